@@ -117,7 +117,7 @@ int check_version(struct command *command, const struct options *o,
  */
 int check_expiry(struct command *command, const struct options *o,
 		 const struct deploy_deployment *before, const struct version *version,
-		 const struct deploy_placement *placement);
+		 const struct deploy_order *order);
 
 /* The same for the stable version, before the rollout of WANTED is rolled back. */
 int check_abort(struct command *command, const struct options *o,

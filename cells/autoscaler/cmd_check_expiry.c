@@ -1,9 +1,6 @@
 /* Before a rollout or its undo: would an expiry come back, and delete rows that were kept? */
 #include "cmd_tables.h"
 
-#include "ops_rules.cell.h"
-
-#include <cell/internal/table/former.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/unit.h>
 
@@ -37,10 +34,13 @@ static int release_tables(struct command *command, const struct ops_declarations
 
 		if (!table_engine_of_cell(item->cell))
 			continue;
-		tables->at[tables->n].declared.ns = item->ns;
+		tables->at[tables->n].declared = (struct macro_declared){
+			.ns = item->ns, .body = item->body, .n_body = item->n_body
+		};
 		err = schema_new(&tables->at[tables->n++].schema, item->body, item->n_body,
 				 &command->error);
 	}
+	tables_set_names(tables, all);
 	return err;
 }
 
@@ -120,10 +120,6 @@ static bool is_here(const struct check *check, const struct table *table,
 static enum verdict engine_judge(const struct check *check, const struct table *table)
 {
 	const struct facts *engine = table_engine_of_namespace(table->declared.ns);
-	const struct table_table *told = table->schema->told;
-	struct ops_history_request request = { .store = told->store,
-					       .name = told->name,
-					       .mode = table_mode_of(told) };
 	struct ops_table_history history;
 	struct cell_call *call;
 	int err;
@@ -131,10 +127,7 @@ static enum verdict engine_judge(const struct check *check, const struct table *
 	if (!engine || !is_here(check, table, engine))
 		return VERDICT_UNKNOWN;
 	call = cell_to(cell_within_ms(command_call(check->command), ASK_MS), engine->name, 0);
-	err = ops_table_rules_get_history(call, &request, &history);
-	request.name = former_name(told);
-	if (!err && !history.n_declarations && *request.name)
-		err = ops_table_rules_get_history(call, &request, &history);
+	err = table_history_read(call, table, &history);
 	for (size_t i = 0; !err && i < history.n_declarations; i++) {
 		cell_cleanup(schema_freep) struct schema *past = NULL;
 
@@ -235,18 +228,21 @@ static int tables_check(const struct check *check, const struct options *o,
 
 int check_expiry(struct command *command, const struct options *o,
 		 const struct deploy_deployment *before, const struct version *version,
-		 const struct deploy_placement *placement)
+		 const struct deploy_order *order)
 {
 	const struct check check = { .command = command,
 				     .before = before,
-				     .placement = placement };
+				     .placement = order->placement };
 	cell_cleanup(tables_deinit) struct tables next = { 0 };
 
-	if (version_tables(command, version, &next) == 0)
-		return tables_check(&check, o, &next);
 	/* An engine will refuse what cannot be read. */
-	command->error = (struct cell_error){ .code = 0 };
-	return 0;
+	if (version_tables(command, version, &next) < 0) {
+		command->error = (struct cell_error){ .code = 0 };
+		return 0;
+	}
+	tables_set_names(&next,
+			 declarations_in(command, order->release, version->bundle.hash));
+	return tables_check(&check, o, &next);
 }
 
 int check_abort(struct command *command, const struct options *o,

@@ -4,7 +4,6 @@
 
 #include <cell/internal/release.h>
 #include <cell/internal/table/engine.h>
-#include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/text.h>
@@ -168,10 +167,8 @@ bool table_is_same(const struct table *a, const struct table *b)
 {
 	const struct table_table *old = a->schema->told, *now = b->schema->told;
 
-	return strcmp(a->declared.ns, b->declared.ns) == 0 &&
-	       strcmp(old->store, now->store) == 0 && old->shared == now->shared &&
-	       (strcmp(old->name, now->name) == 0 ||
-		strcmp(old->name, former_name(now)) == 0);
+	return strcmp(a->declared.ns, b->declared.ns) == 0 && old->shared == now->shared &&
+	       table_has_name_of(b, old);
 }
 
 static void harms_find(const struct tables *stable, struct tables *next)
@@ -202,6 +199,36 @@ static bool is_among(const struct table *table, const char *ns, bool replicated)
 	       (mode_of(table) != TABLE_LOCAL) == replicated;
 }
 
+/* Give the tables of check_at() the declarations that DATABASE can check before a rename. */
+static int renames_check(struct check *check, const char *ns, bool replicated,
+			 const char *database)
+{
+	struct command *command = check->command;
+	struct table **all = command_alloc(command, check->next.n * sizeof *all);
+	const struct ops_previewed *now;
+	size_t n = 0;
+	int err;
+
+	for (size_t i = 0; i < check->next.n; i++)
+		if (is_among(&check->next.at[i], ns, replicated))
+			all[n++] = &check->next.at[i];
+	for (size_t i = 0; i < n; i++)
+		all[i]->checked = all[i]->declared;
+	err = tables_preview(cell_to(cell_within_ms(command_call(command), ASK_MS), database,
+				     0),
+			     (const struct table *const *)all, n, &now);
+	for (size_t i = 0; !err && now && i < n; i++) {
+		const struct cell_bytes body = { .at = now[i].body, .len = now[i].n_body };
+
+		all[i]->checked = table_declare(command, ns, now[i].name, body);
+		if (*now[i].obstacle)
+			strbuf_put(&check->harms->fatal,
+				   "%s cannot rename table %s to %s: %s\n", database,
+				   now[i].name, all[i]->schema->told->name, now[i].obstacle);
+	}
+	return err;
+}
+
 /* Check the REPLICATED tables of NS, or its others, at DATABASE: "CELL" or "CELL@NODE". */
 static void check_at(struct check *check, const char *ns, bool replicated,
 		     const char *database)
@@ -210,13 +237,17 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		command_alloc(check->command, check->next.n * sizeof *all);
 	struct table *const end = check->next.at + check->next.n;
 	struct macro_provisioned answer = { 0 };
+	const size_t harms_len = check->harms->fatal.len;
 	size_t n = 0;
-	int err;
+	int err = renames_check(check, ns, replicated, database);
 
+	if (check->harms->fatal.len > harms_len)
+		return;
 	for (const struct table *table = check->next.at; table < end; table++)
 		if (is_among(table, ns, replicated))
-			all[n++] = table->declared;
-	err = n ? ask(check, database, all, n, &answer) : 0;
+			all[n++] = table->checked;
+	if (!err && n)
+		err = ask(check, database, all, n, &answer);
 	/* A node may deploy programs without sharing their tables. */
 	if (!err && replicated &&
 	    cell_status_from_wire(answer.status) == CELL_PERMISSION_DENIED)
@@ -247,7 +278,7 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 			continue;
 		/* The start of an older version leaves a table as it is. */
 		if (err ? check->has_run
-			: ask(check, database, &table->declared, 1, &answer) == 0 &&
+			: ask(check, database, &table->checked, 1, &answer) == 0 &&
 				    !answer.status && !answer.n_changes)
 			continue;
 		table->is_reported = true;
@@ -309,6 +340,8 @@ void check_tables(struct command *command, const struct planned *cell, const str
 	else
 		(void)tables_parse(command, stable, &old, &why);
 	if (tables_parse(command, next, &check.next, &why) == 0) {
+		tables_set_names(&check.next, declarations_in(command, cell->order->release,
+							      cell->version->bundle.hash));
 		if (!why.code)
 			harms_find(&old, &check.next);
 		check_nodes(&check, deployment_revision(wanted, wanted->stable),

@@ -28,6 +28,7 @@ struct move {
 struct moves {
 	struct command *command;
 	const char *cell;
+	const struct ops_declarations *declarations; /* of the new version; or NULL */
 	struct program program;
 	struct tables old, next;
 	struct move *at;
@@ -57,17 +58,12 @@ static struct cell_call *call_to(const struct moves *moves, const struct facts *
 /* The one of TABLES in ENGINE that has the name of TABLE, or a former name; or NULL. */
 static const struct table *namesake_find(const struct tables *tables,
 					 const struct facts *engine,
-					 const struct table_table *table)
+					 const struct table *table)
 {
-	for (const struct table *it = tables->at; it < tables->at + tables->n; it++) {
-		const struct table_table *other = it->schema->told;
-
-		if (engine_of(it) == engine && strcmp(other->store, table->store) == 0 &&
-		    (strcmp(other->name, table->name) == 0 ||
-		     strcmp(other->name, former_name(table)) == 0 ||
-		     strcmp(former_name(other), table->name) == 0))
+	for (const struct table *it = tables->at; it < tables->at + tables->n; it++)
+		if (engine_of(it) == engine && (table_has_name_of(table, it->schema->told) ||
+						table_has_name_of(it, table->schema->told)))
 			return it;
-	}
 	return NULL;
 }
 
@@ -86,13 +82,13 @@ static int move_find(struct moves *moves, const struct table *table, const struc
 {
 	struct cell_call *call = command_call(moves->command);
 	const struct table_table *told = table->schema->told;
-	const struct table *old = namesake_find(&moves->old, from, told);
+	const struct table *old = namesake_find(&moves->old, from, table);
 	struct move move = { .from = from,
 			     .to = engine_of(table),
 			     .declared = table->declared };
 
-	if (!move.to || namesake_find(&moves->next, from, told) ||
-	    namesake_find(&moves->old, move.to, told))
+	if (!move.to || namesake_find(&moves->next, from, table) ||
+	    namesake_find(&moves->old, move.to, table))
 		return 0;
 	if (!old && (!table_engine_runs(call, from) || !has_rows(moves, from, told) ||
 		     has_rows(moves, move.to, told)))
@@ -184,6 +180,7 @@ static int moves_find(struct moves *moves, const struct deploy_deployment *last,
 		err = tables_parse(command, &moves->program, &moves->next, &command->error);
 	if (err || (!moves->next.n && !moves->program.may_have_tables))
 		return err;
+	tables_set_names(&moves->next, moves->declarations);
 	/* check_tables() warns of an old version that no node has. */
 	if (writer && version_fetch(command, writer, &old) == 0 &&
 	    program_read(command, &old.bundle, &program) == 0)
@@ -278,6 +275,7 @@ int check_engines(struct command *command, const struct options *o,
 	const bool is_live = status->deployment && !status->deployment->ended;
 	int err = 0;
 
+	moves.declarations = declarations_in(command, order->release, version->bundle.hash);
 	if (!writer_of(status->deployment))
 		err = holders_check(command, o, version);
 	if (!err)

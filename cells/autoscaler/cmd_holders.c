@@ -241,7 +241,7 @@ bool holders_may_exist(struct command *command, const struct table *table, const
 
 	/* Reports do not show such rows, or show them under another name. */
 	if (!engine || table_mode_of(told) != TABLE_LOCAL || told->shared ||
-	    *former_text(told))
+	    *former_text(told) || table->renamed)
 		return true;
 	if (*node && table_is_local(table))
 		return node_may_hold(command, node, engine, told);

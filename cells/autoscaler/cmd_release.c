@@ -279,7 +279,7 @@ int release_prepare(struct command *command, const struct options *o,
 	if (!err && order.release && !wanted)
 		check_adoptions(command, version, order.placement);
 	if (!err && order.release)
-		err = check_expiry(command, o, status.deployment, version, order.placement);
+		err = check_expiry(command, o, status.deployment, version, &order);
 	if (!err && order.release && wanted)
 		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
 	if (!err && wanted)

@@ -4,13 +4,16 @@
 #include "cmd_check.h"
 
 #include "macro.cell.h"
+#include "ops_rules.cell.h"
 
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/schema.h>
 
 struct table {
 	struct macro_declared declared;
+	struct macro_declared checked; /* the same, with the names that a database has now */
 	struct schema *schema;
+	const struct ops_renamed *renamed; /* see tables_set_names(); or NULL */
 	struct cell_error harm; /* to the stable version, if the table is migrated */
 	const struct macro_declared
 		*other_mode; /* the stable version's, if its mode differs */
@@ -51,3 +54,22 @@ struct own_data {
 
 /* Blocks. */
 struct own_data own_data_read(struct command *command, const struct program *program);
+
+/* ---- cmd_table_names.c ---- */
+
+/* Give TABLES the other names that their VERSION lists. That may be NULL. */
+void tables_set_names(struct tables *tables, const struct ops_declarations *version);
+
+/* Whether TABLE has the name of OTHER, or is renamed from it or to it. */
+bool table_has_name_of(const struct table *table, const struct table_table *other);
+
+/*
+ * What the call DATABASE has of N TABLES before a rename: an entry for each, in that call.
+ * *RET is NULL if none has had another name. Blocks.
+ */
+int tables_preview(struct cell_call *database, const struct table *const *tables, size_t n,
+		   const struct ops_previewed **ret);
+
+/* The declarations that TABLE has had in DATABASE, whatever it is called there. Blocks. */
+int table_history_read(struct cell_call *database, const struct table *table,
+		       struct ops_table_history *ret);

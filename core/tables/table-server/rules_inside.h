@@ -77,10 +77,12 @@ bool rules_entry_add(struct table_table *table, const char *entry, struct cell_a
 int rules_table_change(struct cell_call *call, const char *program, const struct past *now,
 		       struct table_table next);
 
-/* ---- rules_rename.c and rules_retire.c: handlers ---- */
+/* ---- rules_rename*.c and rules_retire.c: handlers ---- */
 
 int rules_rename(struct cell_call *call, void *self, const struct ops_rename_request *in,
 		 struct ops_rename_reply *out);
+int rules_rename_preview(struct cell_call *call, void *self,
+			 const struct ops_rename_request *in, struct ops_rename_preview *out);
 int rules_retire(struct cell_call *call, void *self, const struct ops_retire_request *in,
 		 struct ops_rules_reply *out);
 

@@ -32,8 +32,9 @@ static int schema_parse(struct cell_call *call, struct cell_bytes body, struct s
 	return schema_new(ret, body.at, body.len, cell_error_slot(call));
 }
 
-int rules_known_add(struct cell_call *call, const char *program, struct cell_bytes body,
-		    struct known *known)
+/* As rules_known_add(). The table is called NAME now; with NULL, as in BODY. */
+static int known_add_as(struct cell_call *call, const char *program, struct cell_bytes body,
+			const char *name, struct known *known)
 {
 	cell_cleanup(schema_freep) struct schema *wanted = NULL, *now = NULL;
 	const struct table_table *table;
@@ -43,7 +44,7 @@ int rules_known_add(struct cell_call *call, const char *program, struct cell_byt
 	if (r < 0 || !rules_may_declare(program ?: wanted->told->store, wanted->told))
 		return r;
 	table = wanted->told;
-	r = rules_history_read(call, table_mode_of(table), table->store, table->name,
+	r = rules_history_read(call, table_mode_of(table), table->store, name ?: table->name,
 			       &history);
 	if (r < 0 || !rules_history_find(&history, wanted->version))
 		return r;
@@ -55,6 +56,25 @@ int rules_known_add(struct cell_call *call, const char *program, struct cell_byt
 			(struct rules_pair){ .wanted = wanted, .now = now });
 	if (r == 0)
 		wanted = now = NULL;
+	return r;
+}
+
+int rules_known_add(struct cell_call *call, const char *program, struct cell_bytes body,
+		    struct known *known)
+{
+	return known_add_as(call, program, body, NULL, known);
+}
+
+/* The same for the replaced version. A WANTED table may have had its name, and not say so. */
+static int replaced_add(struct cell_call *call, const char *program, struct cell_bytes body,
+			const struct known *wanted, struct known *replaced)
+{
+	const size_t n_before = replaced->n;
+	int r = rules_known_add(call, program, body, replaced);
+
+	for (size_t i = 0; r == 0 && replaced->n == n_before && i < wanted->n; i++)
+		r = known_add_as(call, program, body, wanted->at[i].now->told->name,
+				 replaced);
 	return r;
 }
 
@@ -115,7 +135,7 @@ static int plan(struct cell_call *call, const struct ops_rules_request *in,
 	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
 		r = rules_known_add(call, in->program, in->tables[i], &wanted);
 	for (size_t i = 0; r == 0 && i < in->n_replaced; i++)
-		r = rules_known_add(call, in->program, in->replaced[i], &replaced);
+		r = replaced_add(call, in->program, in->replaced[i], &wanted, &replaced);
 	*ret = (struct macro_provision_request){ .program = in->program };
 	for (size_t i = 0; r == 0 && i < wanted.n; i++) {
 		const struct rules_pair pair = wanted.at[i];
@@ -249,6 +269,7 @@ int rules_serve(struct cell_call *call, const struct rules_engine *engine)
 	static const struct ops_table_rules_handlers handlers = {
 		.restore = restore,
 		.rename = rules_rename,
+		.preview = rules_rename_preview,
 		.retire = rules_retire,
 		.get_history = get_history,
 	};

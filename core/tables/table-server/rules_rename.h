@@ -1,0 +1,34 @@
+/* What the files rules_rename*.c share. All results live in the call. */
+#pragma once
+
+#include "rules_inside.h"
+
+/* One table of the release, and what the engine has of it. */
+struct renaming {
+	struct cell_call *call;
+	const struct ops_rename_request *in;
+	const struct ops_table_names *names; /* NULL: it has had no other */
+	struct past wanted;
+	enum table_mode mode;
+	struct history target; /* of the table that has the wanted name; may be empty */
+	bool target_has_rows;
+	struct history source; /* of the table that must get it; may be empty */
+	bool source_has_rows;
+	const struct table_table *rival; /* one more that has a former name, and rows */
+};
+
+/* Begin with table I of IN. */
+int renaming_init(struct renaming *it, struct cell_call *call,
+		  const struct ops_rename_request *in, size_t i);
+
+/* Whether all nodes see the table change at once. */
+bool renaming_is_of_all_nodes(const struct renaming *it);
+
+/* Set the target, and the source if a rename is due. Waits. */
+int renaming_plan(struct renaming *it);
+
+/* Whether the source has had the wanted declaration. The program then finds it by that. */
+bool renaming_is_known(const struct renaming *it);
+
+/* CELL_FAILED_PRECONDITION, with advice, if the source cannot be renamed. */
+int renaming_check(const struct renaming *it);

@@ -1,0 +1,288 @@
+#!/usr/bin/env bats
+# Tables that a release renames, or no longer declares.
+# shellcheck disable=SC2034,SC2154 # variables of the helpers
+
+load site
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	site_start "$([[ $BATS_TEST_DESCRIPTION == *servers* ]] && echo 3 || echo 1)"
+	own=$BATS_TEST_TMPDIR
+	[[ $BATS_TEST_DESCRIPTION != *PostgreSQL* ]] || engine_choose postgres
+	engine_start
+}
+
+teardown() {
+	calls_stop
+	engine_stop
+	site_stop
+}
+
+# shop_write [SED]: posts, and comments that refer to them
+shop_write() {
+	sed -e "${1:-}" -e "${mode_edit:-}" -e "$to_engine" <<-'C' | site_program shop
+		struct [[db::table]] post {
+			[[db::key, db::serial]] uint64_t id;
+			[[db::index]] const char *title;
+			[[db::encrypted]] const char *note;
+		};
+		struct [[db::table]] comment { [[db::key]] uint64_t id; [[db::ref("post")]] uint64_t parent; };
+
+		struct [[cell::message]] number { uint64_t id; };
+
+		[[cell::handler]] int add(struct cell_call *call, const struct number *in, struct number *out)
+		{
+			struct post row = { .id = in->id, .title = "hello", .note = "private" };
+			int err = post_insert(call, &row);
+
+			out->id = row.id;
+			return err;
+		}
+	C
+}
+
+to_article='s/\<post/article/g'
+
+# shop_version [SED]
+shop_version() {
+	shop_write "${1:-}"
+	site_builder_start
+	# The node that builds has a server of its own.
+	(
+		export CELL_RUNDIR=$builder/run CELL_STATEDIR=$builder/state
+		dir=$builder
+		engine_start
+		trap engine_stop EXIT
+		cell -q build --fix -- -s
+	)
+	site_builder_stop
+}
+
+# shop_begin [SED [OPTION...]]: deploy the first version, and write rows
+shop_begin() {
+	shop_version "${1:-}"
+	site_deploy "${@:2}"
+	for _ in 1 2 3; do cell -q call shop add >/dev/null; done
+	cell -q db put shop/comment id=1 parent=1
+}
+
+# The program is called until calls_end, which counts the calls that succeeded.
+calls_begin() {
+	: >"$own/calls"
+	while [ -e "$own/calls" ]; do
+		cell call shop add >>"$own/added" 2>>"$own/failed" && echo >>"$own/calls.done"
+		sleep 0.1
+	done 3>&- &
+	caller=$!
+}
+
+calls_stop() {
+	[ -n "${caller:-}" ] || return 0
+	rm "$own/calls"
+	wait "$caller"
+	caller=
+}
+
+calls_end() {
+	calls_stop
+	diff /dev/null "$own/failed"
+	n_calls=$(wc -l <"$own/calls.done")
+}
+
+# is_called NAME OTHER: only NAME is a table, and it has all that the first version wrote
+is_called() {
+	[ "$(cell db scan "shop/$1" --json | grep -c '"private"')" = $((3 + ${n_calls:-0})) ] &&
+		! cell db count "shop/$2" 2>/dev/null
+}
+
+is_referred() {
+	run ! cell db delete "shop/$1" 1
+	run ! cell db put shop/comment id=2 parent=9999
+}
+
+# bats test_tags=engines
+@test "a line renames a table under load, and an undo gives its name back" {
+	shop_begin
+	shop_version "$to_article"
+	site_add renamed 'table.post = article'
+	calls_begin
+	site_deploy
+	calls_end
+	is_called article post
+	is_referred article
+
+	calls_begin
+	site_undo
+	calls_end
+	is_called post article
+	is_referred post
+
+	site_deploy
+	is_called article post
+	is_referred article
+	[ "$(cell call shop add --json | jq -r .id)" -gt $((3 + n_calls)) ]
+}
+
+# bats test_tags=engines
+@test "an empty table of the new name gives way" {
+	shop_begin
+	cell -q db delete shop/comment 1
+	shop_version "$to_article"
+	# A start by hand makes that table, and points the reference at it.
+	run ! shop/build/shop
+	[ "$(site_rows shop/article)" = 0 ]
+	site_add renamed 'table.post = article'
+	if [ "$database" = mongo ]; then
+		run ! site_deploy
+		[[ $output == *"mongo drops no table"* ]]
+		return
+	fi
+	site_deploy
+	cell -q db put shop/comment id=1 parent=1
+	is_called article post
+	is_referred article
+}
+
+@test "a rollback gives the name back, and a search and a watch go on" {
+	searched='s/table]] post/table, search::index]] post/; s/db::index/search::text/'
+	shop_begin "$searched"
+	mesh_begin 1 cell db watch shop/post --json >"$own/watched"
+	site_add renamed 'table.post = article'
+	# This start fails only where the table has its rows.
+	shop_version "$searched; $to_article; \$a [[cell::start]] int seed(struct cell_call *call) \\
+		{ return add(call, &(struct number){ .id = 1 }, &(struct number){ 0 }); }"
+	run ! site_deploy
+	[[ $output == *"seed: "*"id 1"* ]]
+	until_so 60 is_called post article
+
+	shop_version "$searched; $to_article"
+	site_deploy
+	cell -q call shop add >/dev/null
+	until_so 60 eval 'cell search --wait shop/article hello | grep -q hello'
+	until_so 30 grep -q hello "$own/watched"
+}
+
+# bats test_tags=engines
+@test "the deploy judges the new declaration by the rows of the old name" {
+	shop_begin
+	site_add renamed 'table.post = article'
+	shop_version "$to_article; s/db::index/db::unique/"
+	run -1 site_deploy
+	[[ $output == *"refuses the new version"*title* ]]
+	run ! grep 'renamed table' <(cell logs "$database")
+	is_called post article
+}
+
+@test "a rename that cannot work is refused, and its advice works" {
+	early='s/^.*db::index.*/bool has_n; int64_t n; &/'
+	shop_begin
+	shop_version "$early"
+	site_deploy
+	cp shop/.cell/db.schema.lock "$own"
+	site_add renamed 'table.post = article'
+
+	shop_version "$early; $to_article"
+	run -1 site_deploy
+	[[ $output == *"another number; restore .cell/db.schema.lock"*'db::renamed(from = "post")'* ]]
+
+	cp "$own/db.schema.lock" shop/.cell
+	shop_version "$early; $to_article; s/db::table/&(replicate = \"raft\")/"
+	run -1 site_deploy
+	[[ $output == *"post is local, not raft"* ]]
+	run ! site_deploy --force
+	is_called post article
+
+	cp "$own/db.schema.lock" shop/.cell
+	shop_version "$early; $to_article; s/table]] article/table, db::renamed(from = \"post\")]] article/"
+	site_deploy
+	is_called article post
+	site_undo
+	is_called post article
+}
+
+@test "an undo of a rename brings no expiry back unasked" {
+	shop_begin 's/^.*db::encrypted.*/& bool has_until; [[db::expires]] cell_time until;/'
+	site_add renamed 'table.post = article'
+	shop_version "$to_article; s/^.*db::encrypted.*/& bool has_until; cell_time until;/"
+	site_deploy --force
+	run -1 site_undo
+	[[ $output == *"brings back the expiry of shop/post"* ]]
+}
+
+# bats test_tags=engines
+@test "a table that is no longer declared keeps its rows, and loses its rules until an undo" {
+	expiring='s/uint64_t parent;/& bool has_until; [[db::expires]] cell_time until;/'
+	shop_begin "$expiring"
+	cell -q db put shop/comment id=2 parent=2
+	shop_version '/]] comment/d'
+	site_add unused 'table = comment'
+	site_deploy
+	until_so 60 cell -q db delete shop/post 1
+	cell -q db put shop/comment id=1 parent=3 until=2001-01-01T00:00:00Z
+	[ "$(site_rows shop/comment)" = 2 ]
+
+	site_undo --accept expiry
+	run ! cell db delete shop/post 2
+	[ "$(site_rows shop/comment)" = 1 ]
+
+	site_deploy
+	cell app show site | grep 'shop/comment.* 1 row'
+	[ "$database" != mongo ] || return 0
+	cell app delete site table shop/comment
+	run -3 cell db count shop/comment
+	cell -q db delete shop/post 2
+}
+
+@test "a shared table keeps its expiry, and an adopted one of PostgreSQL is not deleted" {
+	psql -qc 'CREATE TABLE draft (id bigint PRIMARY KEY); INSERT INTO draft VALUES (1)'
+	shop_begin '$a struct [[postgres::table]] draft { [[postgres::key]] int64_t id; }; \
+		struct [[postgres::table(shared = "all")]] pass { \
+		[[postgres::key]] int64_t id; [[postgres::expires]] cell_time until; };'
+	shop_version '/]] comment/d'
+	site_deploy
+	until_so 60 cell -q db delete shop/post 1
+	cell -q db put all/pass id=1 until=2001-01-01T00:00:00Z
+	[ "$(site_rows all/pass)" = 0 ]
+	run ! cell app delete site table shop/draft
+	[[ $output == *"was adopted"* ]]
+	[ "$(site_rows shop/draft)" = 1 ]
+}
+
+# Both happen under load.
+rename_and_undo() {
+	shop_version "$to_article"
+	site_add renamed 'table.post = article'
+	calls_begin
+	site_deploy
+	calls_end
+	until_so 60 is_called article post
+	calls_begin
+	site_undo
+	calls_end
+	until_so 60 is_called post article
+}
+
+@test "a sharded table is renamed, too" {
+	cell -q db shards 2
+	mode_edit='s/db::table/&(replicate = "sharded", key = id)/; s/\[\[db::ref([^)]*)]]//'
+	shop_begin
+	rename_and_undo
+}
+
+@test "three servers rename a raft table" {
+	mode_edit='s/db::table/&(replicate = "raft")/'
+	shop_begin '' --instances 3
+	rename_and_undo
+	is_referred post
+}
+
+@test "three servers rename their copies of a gossip table" {
+	mode_edit='s/db::table/&(replicate = "gossip")/; s/\[\[db::ref([^)]*)]]//; s/, db::serial//
+		s/in->id/cell_now_ns()/; 1i #include <cell/extend.h>'
+	shop_begin '' --instances 2
+	rename_and_undo
+	mesh_down 3
+	site_deploy
+	mesh_again 3
+	for i in 1 2 3; do until_so 60 mesh_on "$i" is_called article post; done
+}
