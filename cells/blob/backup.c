@@ -23,14 +23,16 @@ struct search {
 	struct ops_missing_file_sink *out;
 };
 
-static int missing_send(const struct search *it, struct cell_call *call, const char *program,
-			const struct blob_row *row)
+static int missing_send(const struct search *it, struct cell_call *call,
+			const struct page *page, const struct blob_row *row)
 {
+	const char *program = page->program.name;
+	const char *bucket = row_bucket_name(call, &page->rows, row);
 	struct cell_arena *arena = cell_arena(call);
 	const struct ops_missing_file file = {
 		.path = cell_arena_printf(arena, "contents/%.2s/%s", row->id, row->id),
 		.program = program,
-		.name = cell_arena_printf(arena, "%s/%s/%s", program, row->bucket, row->name),
+		.name = cell_arena_printf(arena, "%s/%s/%s", program, bucket, row->name),
 	};
 
 	if (!file.path || !file.name)
@@ -55,7 +57,7 @@ static int page_search(struct cell_call *call, const struct page *page, void *se
 	}
 	for (size_t i = 0; !err && i < page->n; i++)
 		if (!is_held[i] && strcmp(page->at[i].store, disk_store.name) == 0)
-			err = missing_send(it, call, page->program.name, &page->at[i]);
+			err = missing_send(it, call, page, &page->at[i]);
 	return err;
 }
 

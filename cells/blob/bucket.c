@@ -2,6 +2,7 @@
 #include "names.h"
 #include "object.h"
 #include "peers.h"
+#include "rename.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
@@ -20,15 +21,102 @@ int bucket_decode(struct cell_arena *arena, const struct blob_row *row,
 	return message_decode(arena, &blob_bucket_type, details, ret_bucket, err);
 }
 
+bool bucket_has_name(const struct blob_bucket *bucket, const char *name)
+{
+	return strcmp(bucket->name, name) == 0 ||
+	       strings_have(bucket->aliases, bucket->n_aliases, name);
+}
+
+/* A program has few buckets, so this reads them all. */
+static int alias_read(struct cell_call *call, const struct rows *rows, const char *name,
+		      struct blob_bucket *ret_bucket)
+{
+	const struct blob_row bound = row_at(rows, ROW_BUCKET, "", "");
+	const struct cell_scan scan = {
+		.from = &bound, .n_from = 2, .to = &bound, .n_to = 2
+	};
+	struct cell_cursor cursor = cell_table_scan(call, rows->table, &scan);
+	struct blob_bucket found = { 0 };
+	const struct blob_row *next;
+	int err = 0, ended;
+
+	while (!err && (next = cell_cursor_next(&cursor))) {
+		struct blob_row row = *next;
+		struct blob_bucket bucket;
+
+		err = cell_blob_row_keep(call, &row);
+		if (!err)
+			err = bucket_decode(cell_arena(call), &row, &bucket,
+					    cell_error_slot(call));
+		if (!err && bucket_has_name(&bucket, name))
+			found = bucket;
+	}
+	ended = cell_cursor_end(&cursor);
+	if (err || ended)
+		return err ?: ended;
+	if (!found.name)
+		return cell_refuse(call, CELL_NOT_FOUND, "there is no bucket %.63s", name);
+	*ret_bucket = found;
+	return 0;
+}
+
 int bucket_read(struct cell_call *call, const struct rows *rows, const char *name,
 		struct blob_bucket *ret_bucket)
 {
 	struct blob_row row = row_at(rows, ROW_BUCKET, name, "");
 	int err = cell_table_get(call, rows->table, 0, &row, &row);
 
+	if (err == CELL_NOT_FOUND)
+		return alias_read(call, rows, name, ret_bucket);
 	if (err)
 		return err;
 	return bucket_decode(cell_arena(call), &row, ret_bucket, cell_error_slot(call));
+}
+
+const char *row_bucket_name(struct cell_call *call, const struct rows *rows,
+			    const struct blob_row *row)
+{
+	struct blob_bucket bucket;
+
+	if (bucket_read(call, rows, row->bucket, &bucket))
+		return row->bucket;
+	return bucket_declared_name(&bucket);
+}
+
+int bucket_has_objects(struct cell_call *call, const struct rows *rows,
+		       const char *stored_name, bool *ret_has)
+{
+	const struct blob_key all = { .bucket = stored_name, .name = "" };
+	const struct blob_query query = { .prefix = &all, .after = "", .limit = 1 };
+	struct blob_object_list list;
+	int err = cell_blob_rows_list(call, rows, &query, &list);
+
+	if (!err)
+		*ret_has = list.n_objects > 0;
+	return err;
+}
+
+int bucket_put(struct cell_call *call, const struct rows *rows,
+	       const struct blob_bucket *bucket)
+{
+	const struct cell_bytes details =
+		message_encode(cell_arena(call), &blob_bucket_type, bucket);
+	struct blob_row row = row_at(rows, ROW_BUCKET, bucket->name, "");
+
+	if (!details.at)
+		return no_memory(cell_error_slot(call), "a bucket");
+	row.details = details.at;
+	row.n_details = details.len;
+	row.at = cell_time_now();
+	return cell_table_put(call, rows->table, &row);
+}
+
+int bucket_drop(struct cell_call *call, const struct rows *rows,
+		const struct blob_bucket *bucket)
+{
+	const struct blob_row row = row_at(rows, ROW_BUCKET, bucket->name, "");
+
+	return cell_table_delete(call, rows->table, &row);
 }
 
 /* ---- rights ---- */
@@ -85,7 +173,6 @@ struct declaring {
 static int bucket_write(struct cell_call *call, void *userdata)
 {
 	struct declaring *it = userdata;
-	struct blob_row row = row_at(&it->rows, ROW_BUCKET, it->bucket->name, "");
 	struct blob_bucket bucket = *it->bucket, old = { 0 };
 	uint8_t secret[SECRET_BYTES];
 	struct cell_bytes now, before;
@@ -95,7 +182,15 @@ static int bucket_write(struct cell_call *call, void *userdata)
 		return err;
 	if (old.is_released && it->yields_to_release)
 		return 0;
-	it->is_news = err == CELL_NOT_FOUND || old.is_undeclared != bucket.is_undeclared;
+	it->is_news = err == CELL_NOT_FOUND || old.is_undeclared != bucket.is_undeclared ||
+		      old.is_unused != bucket.is_unused;
+	bucket.aliases = old.aliases;
+	bucket.n_aliases = old.n_aliases;
+	bucket.declared_name = "";
+	if (old.name && strcmp(old.name, bucket.name) != 0) {
+		bucket.declared_name = bucket.name;
+		bucket.name = old.name;
+	}
 	randombytes_buf(secret, sizeof secret);
 	bucket.secret = old.n_secret == SECRET_BYTES ? old.secret : secret;
 	bucket.n_secret = SECRET_BYTES;
@@ -107,10 +202,7 @@ static int bucket_write(struct cell_call *call, void *userdata)
 	/* So a program starts also on a full disk. */
 	if (now.len == before.len && memcmp(now.at, before.at, now.len) == 0)
 		return 0;
-	row.details = now.at;
-	row.n_details = now.len;
-	row.at = cell_time_now();
-	return cell_table_put(call, it->rows.table, &row);
+	return bucket_put(call, &it->rows, &bucket);
 }
 
 int bucket_store(struct blob *blob, struct cell_call *call, const struct blob_bucket *bucket,
@@ -141,6 +233,7 @@ static int mark_clear(struct cell_call *call, void *userdata)
 
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;
+	stored.name = bucket_declared_name(&stored);
 	stored.is_released = false;
 	return bucket_write(call, &(struct declaring){ .rows = it->rows, .bucket = &stored });
 }
@@ -156,33 +249,52 @@ int bucket_leave_release(struct cell_call *call, const struct rows *rows, const 
 /* The program had its names in another table before. They must not vanish unnoticed. */
 static int former_remove(struct cell_call *call, struct blob_program former, const char *name)
 {
-	const struct blob_key all = { .bucket = name, .name = "" };
-	const struct blob_query query = { .prefix = &all, .after = "", .limit = 1 };
-	struct blob_object_list list;
-	struct blob_row row;
+	struct blob_bucket bucket;
+	bool has_objects = false;
 	struct rows rows;
 	int err = program_rows(call, former, &rows);
 
 	if (err)
 		return err;
-	err = cell_blob_rows_list(call, &rows, &query, &list);
+	err = bucket_read(call, &rows, name, &bucket);
 	if (err)
 		return err;
-	if (list.n_objects)
+	err = bucket_has_objects(call, &rows, bucket.name, &has_objects);
+	if (err)
+		return err;
+	if (has_objects)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"the bucket %s has objects whose names are in %s; save them, or copy that table, and run `cell blob forget %s`",
 			name, *former.database ? former.database : "blob's table",
 			former.name);
-	row = row_at(&rows, ROW_BUCKET, name, "");
-	return cell_table_delete(call, rows.table, &row);
+	return bucket_drop(call, &rows, &bucket);
+}
+
+/* For a new bucket, that is NAME. */
+static int stored_name_find(struct blob *blob, struct cell_call *call,
+			    struct blob_program program, const char *name,
+			    const char **ret_stored_name)
+{
+	struct blob_bucket bucket = { .name = name };
+	struct rows rows;
+	int err = renames_apply(blob, call, program) ?: program_rows(call, program, &rows);
+
+	if (err)
+		return err;
+	err = bucket_read(call, &rows, name, &bucket);
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	*ret_stored_name = bucket.name;
+	return 0;
 }
 
 int bucket_declare(struct blob *blob, struct cell_call *call,
-		   const struct blob_bucket *bucket)
+		   const struct blob_bucket *bucket, struct blob_attached *ret_attached)
 {
 	const struct blob_program program = { .name = bucket->program,
 					      .database = bucket->database };
+	const char *stored_name;
 	int err = cell_blob_bucket_check(bucket->name, cell_error_slot(call));
 
 	if (err)
@@ -196,10 +308,21 @@ int bucket_declare(struct blob *blob, struct cell_call *call,
 		if (strcmp(known.name, program.name) != 0 ||
 		    strcmp(known.database, program.database) == 0)
 			continue;
-		err = former_remove(call, known, bucket->name);
+		err = renames_apply(blob, call, known)
+			      ?: former_remove(call, known, bucket->name);
 		if (err && err != CELL_NOT_FOUND)
 			return err;
 	}
+	err = stored_name_find(blob, call, program, bucket->name, &stored_name);
+	if (err)
+		return err;
+	if (ret_attached)
+		ret_attached->stored_name = stored_name;
+	else if (*program.database && strcmp(stored_name, bucket->name) != 0)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the bucket %s was renamed from %s, and %s is too old for that; build it with this release of Cell",
+			bucket->name, stored_name, program.name);
 	err = bucket_store(blob, call, bucket, false);
 	if (err)
 		return err;
@@ -311,9 +434,13 @@ int buckets_list(struct blob *blob, struct cell_call *call, struct blob_bucket_l
 	if (err)
 		return err;
 	found = (struct blob_bucket_list){ .buckets = listing.buckets };
-	for (size_t i = 0; i < listing.n; i++)
-		if (listing.buckets[i].objects || !listing.buckets[i].is_undeclared)
-			listing.buckets[found.n_buckets++] = listing.buckets[i];
+	for (size_t i = 0; i < listing.n; i++) {
+		struct blob_bucket bucket = listing.buckets[i];
+
+		bucket.name = bucket_declared_name(&bucket);
+		if (bucket.objects || !bucket.is_undeclared)
+			listing.buckets[found.n_buckets++] = bucket;
+	}
 	return message_copy(cell_arena(call), &blob_bucket_list_type, &found, list,
 			    cell_error_slot(call));
 }

@@ -151,7 +151,7 @@ static int bucket_visit(struct cell_call *call, struct walk *walk, const struct 
 	int err = 0;
 
 	it.place.place = cell_arena_printf(walk->arena, "bucket %s/%s", page->program.name,
-					   bucket->name);
+					   bucket_declared_name(bucket));
 	if (!it.place.place)
 		return no_memory(cell_error_slot(call), "a name");
 	for (size_t i = 0; !err && i < walk->subjects.n_subjects; i++) {

@@ -2,6 +2,7 @@
 #include "disk.h"
 #include "program.h"
 #include "release.h"
+#include "rename.h"
 #include "s3/s3.h"
 
 #include "core.cell.h"
@@ -25,6 +26,9 @@ static int services_serve(struct blob *blob, struct cell_call *call)
 	if (err)
 		return err;
 	err = blob_erase_serve(call, blob);
+	if (err)
+		return err;
+	err = blob_inventory_serve(call, blob);
 	if (err)
 		return err;
 	err = cell_serve(call, &blob_service, &blob_rpc, blob);
@@ -74,6 +78,7 @@ int main(void)
 	err = start(&blob, call) ?: cell_loop_run(call);
 	health_on_ask(call, NULL, NULL);
 	exit_code = cell_exit(call, err);
+	renames_free(&blob);
 	cell_arena_deinit(&blob.arena);
 	return exit_code;
 }

@@ -72,10 +72,34 @@ static int request_check(struct cell_call *call, const struct blob_name_request 
 	return cell_blob_key_check(in->key, cell_error_slot(call));
 }
 
+int bucket_locate(struct blob *blob, struct cell_call *call, const struct blob_key *key,
+		  struct rows *ret_rows, struct blob_bucket *ret_bucket)
+{
+	for (size_t i = 0; i < blob->n_programs; i++) {
+		struct rows rows;
+		int err;
+
+		if (strcmp(blob->programs[i].name, key->program) != 0)
+			continue;
+		err = program_rows(call, blob->programs[i], &rows);
+		if (!err)
+			err = bucket_read(call, &rows, key->bucket, ret_bucket);
+		if (err == CELL_NOT_FOUND)
+			continue;
+		if (err)
+			return err;
+		rows.bucket = ret_bucket->name;
+		*ret_rows = rows;
+		return 0;
+	}
+	return cell_refuse(call, CELL_NOT_FOUND, "this node has no such bucket");
+}
+
 int names_serve(struct blob *blob, struct cell_call *call,
 		const struct blob_name_request *request, struct blob_name_reply *reply)
 {
 	struct answer *answer = cell_arena_calloc(cell_arena(call), 1, sizeof *answer);
+	struct rows rows;
 	int err = request_check(call, request);
 
 	*reply = (struct blob_name_reply){ 0 };
@@ -83,27 +107,16 @@ int names_serve(struct blob *blob, struct cell_call *call,
 		return err;
 	if (!answer)
 		return no_memory(cell_error_slot(call), "a bucket");
-	for (size_t i = 0; i < blob->n_programs; i++) {
-		struct rows rows;
-
-		if (strcmp(blob->programs[i].name, request->key->program) != 0)
-			continue;
-		err = program_rows(call, blob->programs[i], &rows);
-		if (!err)
-			err = bucket_read(call, &rows, request->key->bucket, &answer->bucket);
-		if (err == CELL_NOT_FOUND)
-			continue;
-		if (err)
-			return err;
-		*reply = (struct blob_name_reply){ .bucket = &answer->bucket,
-						   .object = &answer->object,
-						   .list = &answer->list };
-		err = act(call, &rows, request, answer);
-		if (answer->bucket.is_undeclared && request->action == BLOB_ACTION_UNBIND)
-			upkeep_wake_all(blob);
-		return err;
-	}
-	return 0;
+	err = bucket_locate(blob, call, request->key, &rows, &answer->bucket);
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	*reply = (struct blob_name_reply){ .bucket = &answer->bucket,
+					   .object = &answer->object,
+					   .list = &answer->list };
+	err = act(call, &rows, request, answer);
+	if (answer->bucket.is_undeclared && request->action == BLOB_ACTION_UNBIND)
+		upkeep_wake_all(blob);
+	return err;
 }
 
 int names_ask(struct blob *blob, struct cell_call *call,

@@ -141,7 +141,7 @@ int program_forget(struct blob *blob, struct cell_call *call, const char *name)
 
 int shared_rows(struct cell_call *call, const char *owner, struct rows *ret_rows)
 {
-	ret_rows->owner = owner;
+	*ret_rows = (struct rows){ .owner = owner };
 	return cell_own_table(call, &cell_blob_table, &ret_rows->table);
 }
 
@@ -151,7 +151,7 @@ int program_rows(struct cell_call *call, struct blob_program program, struct row
 		return cell_refuse(call, CELL_NOT_FOUND, "the program is forgotten");
 	if (!*program.database)
 		return shared_rows(call, program.name, ret_rows);
-	ret_rows->owner = "";
+	*ret_rows = (struct rows){ .owner = "" };
 	return cell_own_table_of(call, &cell_blob_table, program.database, program.name,
 				 &ret_rows->table);
 }

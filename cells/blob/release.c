@@ -1,6 +1,7 @@
 #include "release.h"
 
 #include "names.h"
+#include "rename.h"
 
 #include <cell/internal/encode.h>
 #include <cell/extend.h>
@@ -9,16 +10,18 @@
 
 #define RETRY_MS 2000
 
-/* All buckets of a program. In a rollout, each has the rights of both versions. */
+/* All buckets of a program, those of the newest version first. */
 struct wanted {
 	struct blob *blob;
 	const char *program;
 	struct blob_bucket *buckets;
 	size_t n;
+	const struct ops_declarations *newest; /* NULL without a release */
 	bool is_released;
 	bool is_unmanaged; /* the buckets stay as they are, and follow starts again */
 };
 
+/* In a rollout, a bucket has the rights of both versions. */
 static int bucket_widen(struct cell_call *call, struct blob_bucket *bucket,
 			const struct blob_bucket *other)
 {
@@ -49,22 +52,42 @@ static int wanted_add(struct cell_call *call, struct wanted *wanted, const uint8
 
 	if (err)
 		return err;
-	for (size_t i = 0; i < wanted->n; i++)
-		if (strcmp(wanted->buckets[i].name, bucket.name) == 0)
-			return bucket_widen(call, &wanted->buckets[i], &bucket);
 	return cell_append(call, wanted->n, wanted->buckets, bucket);
 }
 
-static struct blob_bucket wanted_for(const struct wanted *wanted,
-				     const struct blob_bucket *old)
+static bool is_unused(const struct wanted *wanted, const struct blob_bucket *old)
 {
-	for (size_t i = 0; i < wanted->n; i++)
-		if (strcmp(wanted->buckets[i].name, old->name) == 0)
-			return wanted->buckets[i];
-	return (struct blob_bucket){ .name = old->name,
-				     .max_bytes = old->max_bytes,
-				     .subject = old->subject,
-				     .is_undeclared = true };
+	if (!wanted->newest)
+		return old->is_unused;
+	for (size_t i = 0; i < wanted->newest->n_unused; i++) {
+		const char *name = item_bucket_name(wanted->newest->unused[i]);
+
+		if (name && bucket_has_name(old, name))
+			return true;
+	}
+	return false;
+}
+
+/* The versions may give OLD different names. That of the newest one counts. */
+static int wanted_for(struct cell_call *call, const struct wanted *wanted,
+		      const struct blob_bucket *old, struct blob_bucket *bucket)
+{
+	int err = 0;
+
+	*bucket = (struct blob_bucket){ .name = bucket_declared_name(old),
+					.max_bytes = old->max_bytes,
+					.subject = old->subject,
+					.is_undeclared = true,
+					.is_unused = is_unused(wanted, old) };
+	for (size_t i = 0; !err && i < wanted->n; i++) {
+		if (!bucket_has_name(old, wanted->buckets[i].name))
+			continue;
+		if (bucket->is_undeclared)
+			*bucket = wanted->buckets[i];
+		else
+			err = bucket_widen(call, bucket, &wanted->buckets[i]);
+	}
+	return err;
 }
 
 static int page_match(struct cell_call *call, const struct page *page, void *userdata)
@@ -76,9 +99,10 @@ static int page_match(struct cell_call *call, const struct page *page, void *use
 		int err = bucket_decode(cell_arena(call), &page->at[i], &old,
 					cell_error_slot(call));
 
+		if (!err)
+			err = wanted_for(call, wanted, &old, &bucket);
 		if (err)
 			return err;
-		bucket = wanted_for(wanted, &old);
 		bucket.program = page->program.name;
 		bucket.database = page->program.database;
 		bucket.is_released = wanted->is_released;
@@ -100,7 +124,10 @@ static int buckets_match(struct cell_call *call, struct wanted *wanted)
 	for (size_t i = 0; !err && i < wanted->blob->n_programs; i++) {
 		const struct blob_program program = wanted->blob->programs[i];
 
-		if (strcmp(program.name, wanted->program) == 0 && *program.database)
+		if (strcmp(program.name, wanted->program) != 0 || !*program.database)
+			continue;
+		err = renames_apply(wanted->blob, call, program);
+		if (!err)
 			err = names_walk(call, program, ROW_BUCKET, page_match, wanted);
 	}
 	return err;
@@ -112,9 +139,10 @@ static int match(struct cell_call *call, void *blob, const struct ops_release *i
 {
 	struct wanted wanted = { .blob = blob,
 				 .program = in->program,
+				 .newest = in->n_versions ? in->versions : NULL,
 				 .is_released = in->n_versions > 0,
 				 .is_unmanaged = in->state == OPS_RELEASE_STATE_UNMANAGED };
-	int err = release_check(call, wanted.blob->node, in);
+	int err = release_check(call, wanted.blob->node, in) ?: renames_note(blob, call, in);
 
 	if (err || (!wanted.is_released && !wanted.is_unmanaged))
 		return err;
@@ -248,23 +276,22 @@ struct cell_error release_trouble(const struct blob *blob)
 static int page_check(struct cell_call *call, const struct page *page, void *found)
 {
 	for (size_t i = 0; i < page->n; i++) {
-		const struct blob_key all = { .bucket = page->at[i].bucket, .name = "" };
-		const struct blob_query query = { .prefix = &all, .after = "", .limit = 1 };
-		struct blob_object_list list = { 0 };
 		struct blob_bucket bucket;
+		bool has_objects = false;
 		int err = bucket_decode(cell_arena(call), &page->at[i], &bucket,
 					cell_error_slot(call));
 
-		if (!err && bucket.is_undeclared)
-			err = cell_blob_rows_list(call, &page->rows, &query, &list);
+		if (!err && bucket.is_undeclared && !bucket.is_unused)
+			err = bucket_has_objects(call, &page->rows, bucket.name,
+						 &has_objects);
 		if (err)
 			return err;
-		if (list.n_objects)
+		if (has_objects)
 			(void)cell_fail(
 				found, CELL_FAILED_PRECONDITION,
 				"%s no longer declares the bucket %s, which has objects; declare it again, or run `cell blob delete --prefix %s/%s ''`",
-				page->program.name, bucket.name, page->program.name,
-				bucket.name);
+				page->program.name, bucket_declared_name(&bucket),
+				page->program.name, bucket_declared_name(&bucket));
 	}
 	return 0;
 }

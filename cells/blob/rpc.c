@@ -8,7 +8,8 @@
 #include <cell/internal/owner.h>
 #include <string.h>
 
-static int on_declare(struct cell_call *call, void *self, const struct blob_bucket *in)
+static int on_attach(struct cell_call *call, void *self, const struct blob_bucket *in,
+		     struct blob_attached *out)
 {
 	const struct blob_key asked = { .program = in->program,
 					.bucket = in->name,
@@ -20,8 +21,13 @@ static int on_declare(struct cell_call *call, void *self, const struct blob_buck
 	if (err)
 		return err;
 	bucket.program = key.program;
-	bucket.is_released = bucket.is_undeclared = false;
-	return membership_check(self, call) ?: bucket_declare(self, call, &bucket);
+	bucket.is_released = bucket.is_undeclared = bucket.is_unused = false;
+	return membership_check(self, call) ?: bucket_declare(self, call, &bucket, out);
+}
+
+static int on_declare(struct cell_call *call, void *self, const struct blob_bucket *in)
+{
+	return on_attach(call, self, in, NULL);
 }
 
 /* ---- objects ---- */
@@ -221,6 +227,7 @@ static int on_orphans(struct cell_call *call, void *self,
 
 const struct blob_handlers blob_rpc = {
 	.declare = on_declare,
+	.attach = on_attach,
 	.put = on_put,
 	.get = on_get,
 	.stat = on_stat,

@@ -27,6 +27,8 @@ struct blob {
 	struct start *starts;
 	struct cell_error undeclared; /* a bucket that still has objects */
 
+	struct renames *renames; /* rename.c */
+
 	unsigned n_uploads;
 	struct list fetches;
 	struct condition fetched;
@@ -64,6 +66,7 @@ int blob_backup_serve(struct cell_call *call, struct blob *blob);
 int blob_checks_serve(struct cell_call *call, struct blob *blob);
 int blob_erase_serve(struct cell_call *call, struct blob *blob);
 int blob_holder_serve(struct cell_call *call, struct blob *blob);
+int blob_inventory_serve(struct cell_call *call, struct blob *blob);
 int blob_metrics_serve(struct cell_call *call, struct blob *blob);
 
 /* Repair and collect from now on: each hour, and whenever `has_work` is set. */

@@ -143,12 +143,20 @@ int upload_write(struct upload *upload, struct cell_bytes bytes)
 static int row_change(struct upload *upload, enum blob_action action,
 		      const struct blob_object *object)
 {
+	const struct blob_key *key = upload->request.key;
 	const struct blob_name_request request = { .action = action,
-						   .key = upload->request.key,
+						   .key = key,
 						   .object = object };
 	struct blob_name_reply reply;
+	int err = names_ask(upload->blob, upload->call, &request, &reply);
 
-	return names_ask(upload->blob, upload->call, &request, &reply);
+	/* The program would write a row that nobody finds. */
+	if (!err && upload->request.is_unnamed &&
+	    strcmp(reply.bucket->name, key->bucket) != 0)
+		return cell_refuse(upload->call, CELL_FAILED_PRECONDITION,
+				   "a rename has replaced the bucket %s; restart %s",
+				   key->bucket, key->program);
+	return err;
 }
 
 int upload_finish(struct upload *upload, const char *sha256, struct blob_object *ret_object)

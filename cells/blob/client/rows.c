@@ -42,6 +42,11 @@ int cell_blob_row_keep(struct cell_call *call, struct blob_row *row)
 	return 0;
 }
 
+static struct blob_row object_row(const struct rows *rows, const struct blob_key *key)
+{
+	return row_at(rows, ROW_OBJECT, rows->bucket ?: key->bucket, key->name);
+}
+
 /* ---- reading ---- */
 
 static struct blob_object object_of(const struct blob_row *row)
@@ -56,7 +61,7 @@ static struct blob_object object_of(const struct blob_row *row)
 int cell_blob_rows_find(struct cell_call *call, const struct rows *rows,
 			const struct blob_key *key, struct blob_object *ret_object)
 {
-	struct blob_row row = row_at(rows, ROW_OBJECT, key->bucket, key->name);
+	struct blob_row row = object_row(rows, key);
 	struct blob_content *content;
 	int err = cell_table_get(call, rows->table, 0, &row, &row);
 
@@ -104,8 +109,7 @@ static int page_fill(struct cell_cursor *cursor, const struct blob_query *query,
 int cell_blob_rows_list(struct cell_call *call, const struct rows *rows,
 			const struct blob_query *query, struct blob_object_list *ret_list)
 {
-	struct blob_row first =
-		row_at(rows, ROW_OBJECT, query->prefix->bucket, query->prefix->name);
+	struct blob_row first = object_row(rows, query->prefix);
 	struct cell_scan scan = { .from = &first, .n_from = 4, .to = &first, .n_to = 3 };
 	struct blob_object_list list = { .next = "" };
 	size_t limit = PAGE_OBJECTS;
@@ -163,7 +167,7 @@ static int pending_take(struct cell_call *call, const struct binding *it)
 	if (err)
 		return err;
 	row.kind = ROW_OBJECT;
-	row.bucket = it->key->bucket;
+	row.bucket = it->rows->bucket ?: it->key->bucket;
 	row.name = it->key->name;
 	row.type = it->object->type;
 	row.at = it->object->stored_us;
@@ -173,7 +177,7 @@ static int pending_take(struct cell_call *call, const struct binding *it)
 static int rebind(struct cell_call *call, void *userdata)
 {
 	const struct binding *it = userdata;
-	struct blob_row old = row_at(it->rows, ROW_OBJECT, it->key->bucket, it->key->name);
+	struct blob_row old = object_row(it->rows, it->key);
 	struct blob_content replaced;
 	int err = cell_table_get(call, it->rows->table, 0, &old, &old);
 

@@ -42,6 +42,9 @@ struct blob_row {
 struct rows {
 	const struct cell_table *table;
 	const char *owner; /* "" in the program's own table */
+	/* The stored name of the keys' bucket, which may be renamed. NULL = as in each key.
+	 */
+	const char *bucket;
 };
 
 /* A row with this key, and nothing else. */

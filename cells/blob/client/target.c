@@ -2,53 +2,87 @@
 #include "target.h"
 
 #include <cell/extend.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-/* The buckets that this process has declared. */
+/* A bucket that this process has declared. Its address never changes. */
 struct declared {
-	const struct cell_blob_bucket **buckets;
-	size_t n;
+	struct declared *next;
+	const struct cell_blob_bucket *bucket;
+	char stored_name[BUCKET_NAME_MAX + 1];
 };
 
 static void declared_end(void *state)
 {
-	free(((struct declared *)state)->buckets);
+	struct declared *next = *(struct declared **)state;
+
+	while (next) {
+		struct declared *it = next;
+
+		next = it->next;
+		free(it);
+	}
 }
 
-static const struct cell_slot declared_slot = { .size = sizeof(struct declared),
+static const struct cell_slot declared_slot = { .size = sizeof(struct declared *),
 						.is_shared = true,
 						.on_end = declared_end };
 
-static int declare_once(struct cell_call *call, const struct cell_blob_bucket *bucket,
-			const struct cell_table *table)
+static int declare(struct cell_call *call, const struct cell_blob_bucket *bucket,
+		   const struct cell_table *table, struct blob_attached *ret_attached)
 {
-	struct declared *declared = cell_slot_get(call, &declared_slot);
-	const struct cell_blob_bucket **grown;
+	const struct blob_bucket request = { .program = table->store,
+					     .name = bucket->name,
+					     .max_bytes = bucket->max_bytes,
+					     .n_readers = names_count(bucket->readers),
+					     .readers = bucket->readers,
+					     .n_writers = names_count(bucket->writers),
+					     .writers = bucket->writers,
+					     .subject = bucket->subject,
+					     .database = table->ref->cell };
+	int err = blob_attach(call, &request, ret_attached);
+
+	if (err != CELL_UNIMPLEMENTED)
+		return err;
+	/* A cell of an earlier release renames no bucket. */
+	ret_attached->stored_name = bucket->name;
+	return blob_declare(call, &request);
+}
+
+/* Set `bucket` of ROWS. */
+static int declare_once(struct cell_call *call, const struct cell_blob_bucket *bucket,
+			struct rows *rows)
+{
+	struct declared **first = cell_slot_get(call, &declared_slot), *it;
+	struct blob_attached attached;
 	int err;
 
-	if (!declared)
+	if (!first)
 		return -ENOMEM;
-	for (size_t i = 0; i < declared->n; i++)
-		if (declared->buckets[i] == bucket)
+	for (it = *first; it; it = it->next) {
+		if (it->bucket == bucket) {
+			rows->bucket = it->stored_name;
 			return 0;
-	err = blob_declare(call, &(struct blob_bucket){
-					 .program = table->store,
-					 .name = bucket->name,
-					 .max_bytes = bucket->max_bytes,
-					 .n_readers = names_count(bucket->readers),
-					 .readers = bucket->readers,
-					 .n_writers = names_count(bucket->writers),
-					 .writers = bucket->writers,
-					 .subject = bucket->subject,
-					 .database = table->ref->cell,
-				 });
+		}
+	}
+	err = declare(call, bucket, rows->table, &attached);
 	if (err)
 		return err;
-	grown = reallocarray(declared->buckets, declared->n + 1, sizeof *grown);
-	if (!grown)
+	for (it = *first; it; it = it->next)
+		if (strcmp(it->stored_name, attached.stored_name) == 0 &&
+		    strcmp(it->bucket->name, bucket->name) != 0)
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"%s and %s are two names of one renamed bucket; give the new bucket another name",
+				it->bucket->name, bucket->name);
+	it = malloc(sizeof *it);
+	if (!it)
 		return cell_refuse(call, -ENOMEM, "no memory for a bucket");
-	grown[declared->n++] = bucket;
-	declared->buckets = grown;
+	*it = (struct declared){ .next = *first, .bucket = bucket };
+	(void)snprintf(it->stored_name, sizeof it->stored_name, "%s", attached.stored_name);
+	*first = it;
+	rows->bucket = it->stored_name;
 	return 0;
 }
 
@@ -68,7 +102,7 @@ static int target_init(struct target *target, struct cell_call *call,
 	if (err)
 		return err;
 	target->key.program = target->rows.table->store;
-	return declare_once(target->call, bucket, target->rows.table);
+	return declare_once(target->call, bucket, &target->rows);
 }
 
 int cell_blob_attach(struct cell_call *call, const struct cell_blob_bucket *bucket,

@@ -62,6 +62,7 @@ int cell_blob_create(struct cell_call *call, const struct cell_blob_bucket *buck
 		cell_arena_calloc(cell_arena(call), 1, sizeof *writer);
 	struct blob_upload upload = { .type = type, .is_unnamed = !bucket->of };
 	struct cell_error why;
+	struct blob_key key;
 	int err;
 
 	if (!writer)
@@ -75,7 +76,10 @@ int cell_blob_create(struct cell_call *call, const struct cell_blob_bucket *buck
 		return cell_refuse(call, why.code, "%s", why.text);
 	writer->max_bytes = bucket->max_bytes ?: UINT64_MAX;
 	writer->put = blob_put_open(writer->target.call);
-	upload.key = &writer->target.key;
+	key = writer->target.key;
+	if (upload.is_unnamed)
+		key.bucket = writer->target.rows.bucket;
+	upload.key = &key;
 	err = part_send(writer, &(struct blob_part){ .upload = &upload });
 	if (!err)
 		*ret_writer = writer;

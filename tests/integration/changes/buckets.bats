@@ -1,0 +1,132 @@
+#!/usr/bin/env bats
+# A bucket is renamed, and removed.
+# shellcheck disable=SC2154 # bats sets them
+
+load site
+
+teardown() { site_stop; }
+
+# shop_build BUCKET [ATTRIBUTE]
+shop_build() {
+	site_program shop <<-EOF
+		#include <cell/blob.h>
+		#include <string.h>
+
+		[[blob::bucket("$1", subject = "member", readers = ["printer"], database = "raft")]];
+		[[image::variant("thumb", of = "$1", width = 1)]];
+		${2:-}
+
+		struct [[db::table(replicate = "raft"), security::subject(id)]] member {
+			[[db::key]] uint64_t id;
+		};
+		struct [[cell::message]] line { const char *text; };
+
+		[[cell::handler, db::atomic]]
+		static int put(struct cell_call *call, const struct line *in)
+		{
+			return $1_put(call, in->text, "$1", strlen("$1"), NULL);
+		}
+
+		[[cell::handler]]
+		static int get(struct cell_call *call, const struct line *in, struct line *out)
+		{
+			struct cell_blob object;
+			int err = $1_get(call, in->text, &object);
+
+			if (!err)
+				out->text = cell_arena_printf(cell_arena(call), "$1 has %s", object.data);
+			return err;
+		}
+
+		[[cell::handler]]
+		static int sign(struct cell_call *call, const struct line *in, struct line *out)
+		{
+			return thumb_url(call, in->text, NULL, &out->text);
+		}
+	EOF
+	site_build
+}
+
+shop() { cell call --json shop "$1" "{\"text\": \"$2\"}"; }
+text() { shop "$@" | jq -er .text; }
+buckets() { cell blob --json | jq -r '[.buckets[] | "\(.name) \(.objects) \(.readers)"] | join(", ")'; }
+type_at() { cell call --json blob Open "{\"url\": \"$1\"}" | jq -r .object.type; }
+
+# both_serve: each version has put an object, and has read one of the other
+both_serve() {
+	local name=8/$((++n_puts))
+	shop Put "$name" >/dev/null || touch failed
+	text Get "$name" >>answers || touch failed
+	text Get 7/a >>answers || touch failed
+	text Get 8/1 >>answers || touch failed
+	grep -qx 'photos has images' answers && grep -qx 'images has photos' answers
+}
+
+@test "a renamed bucket keeps all that it has, in the rollout and after an undo" {
+	local address n_puts=0
+	site_start "${SERVERS:-1}"
+	shop_build photos
+	site_deploy
+	shop Put 7/a
+	printf 'GIF89a\1\0\1\0\200\0\0\0\0\0\377\377\377,\0\0\0\0\1\0\1\0\0\2\2D\1\0;' |
+		cell blob put shop/photos 7/face
+	address=$(text Sign 7/face)
+	[ "$(type_at "$address")" = image/webp ]
+
+	shop_build images
+	site_add renamed 'bucket.photos = images'
+	site_deploy --detach --strategy canary --wait 1h
+	until_so 120 both_serve
+	[ ! -e failed ]
+	[ "$(buckets)" = "images $((n_puts + 2)) [\"printer\"]" ]
+	site_undo
+	until_so 60 prints "photos $((n_puts + 2)) [\"printer\"]" buckets
+
+	site_deploy
+	shop Put 7/b
+	[ "$(text Get 7/a)" = 'images has photos' ]
+	[ "$(cell blob get shop/images 7/a)" = photos ]
+	[ "$(type_at "$address")" = image/webp ]
+	[ "$(type_at "$(text Sign 7/face)")" = image/webp ]
+	run -3 shop Get 7/c
+	[[ $output == *"images has no object '7/c'"* ]]
+	run -0 cell security export shop/member:7
+	[[ $output == *'bucket shop/images'*7/a*7/b* ]]
+	cell health blob
+
+	# A program of an earlier release declares its bucket so.
+	run ! cell call blob Declare '{"program": "shop", "name": "images", "database": "celldb"}'
+	[[ $output == *'build it with this release'* ]]
+	run ! cell call blob Put <<<'{"upload": {"key": {"program": "shop", "bucket": "images", "name": "7/d"}, "is_unnamed": true}, "is_last": true}'
+	[[ $output == *'restart shop'* ]]
+
+	site_undo
+	[ "$(text Get 7/b)" = 'photos has images' ]
+	[ "$(buckets)" = "photos $((n_puts + 3)) [\"printer\"]" ]
+	cell security forget --yes shop/member:7
+	[ "$(buckets)" = "photos $n_puts [\"printer\"]" ]
+}
+
+@test "a removed bucket keeps its objects in good health, until they are deleted" {
+	site_start
+	shop_build photos '[[blob::bucket("scans")]];'
+	site_deploy
+	shop Put 7/a
+	for i in 1 2 3; do
+		echo "scan $i" | cell blob put shop/scans "$i"
+	done
+
+	shop_build photos
+	site_add unused 'bucket = scans'
+	site_deploy
+	until_so 60 prints 'photos 1 ["printer"], scans 3 []' buckets
+	cell blob collect
+	[ "$(cell blob get shop/scans 2)" = 'scan 2' ]
+	run -0 cell app show site
+	[[ $output =~ 'bucket shop/scans'[^0-9]*3 ]]
+	cell health blob
+
+	cell app delete site bucket shop/scans
+	[ "$(buckets)" = 'photos 1 ["printer"]' ]
+	[ "$(cell blob collect --json | jq .objects)" = 3 ]
+}
