@@ -20,7 +20,7 @@ photos() { bucket photos '[.max_bytes, .readers, .writers]'; }
 	album_build 's/"1M", readers/"2M", writers/; s/films/clips/g; s/"clips"/&, readers = ["guest"]/'
 	[ "$(photos)" = "$first" ]
 	run -0 cell deploy . --plan
-	[[ $output == *'lacks the bucket films'*'bucket clips'* && $output != *'not compared'* ]]
+	[[ $output == *'bucket clips'*'bucket films'* && $output != *'not compared'* ]]
 	cell deploy . --detach --strategy canary --wait 1h
 	until_so 60 prints '["guest"]' bucket clips .readers
 	[ "$(photos)" = '[2097152,["guest"],["guest"]]' ]
@@ -37,7 +37,7 @@ photos() { bucket photos '[.max_bytes, .readers, .writers]'; }
 	cell deploy . --strategy rolling --wait 10ms
 	until_so 60 prints '[2097152,[],["guest"]]' photos
 	album_build 's/, readers = ."guest".//'
-	cell deploy . --wait 10ms
+	cell deploy . --wait 10ms --accept bucket.clips
 	refused 'guest may write bucket photos' cell rollout undo album
 
 	cell forget album

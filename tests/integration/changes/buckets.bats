@@ -52,19 +52,19 @@ text() { shop "$@" | jq -er .text; }
 buckets() { cell blob --json | jq -r '[.buckets[] | "\(.name) \(.objects) \(.readers)"] | join(", ")'; }
 type_at() { cell call --json blob Open "{\"url\": \"$1\"}" | jq -r .object.type; }
 
-# both_serve: each version has put an object, and has read one of the other
+# both_serve: each version has put an object, and has read one of the other. Calls may take
+# turns, so it makes an odd number of them.
 both_serve() {
 	local name=8/$((++n_puts))
 	shop Put "$name" >/dev/null || touch failed
 	text Get "$name" >>answers || touch failed
 	text Get 7/a >>answers || touch failed
-	text Get 8/1 >>answers || touch failed
 	grep -qx 'photos has images' answers && grep -qx 'images has photos' answers
 }
 
-@test "a renamed bucket keeps all that it has, in the rollout and after an undo" {
+@test "a renamed bucket keeps all that it has, through a rollback and an undo" {
 	local address n_puts=0
-	site_start "${SERVERS:-1}"
+	site_start
 	shop_build photos
 	site_deploy
 	shop Put 7/a
@@ -75,11 +75,12 @@ both_serve() {
 
 	shop_build images
 	site_add renamed 'bucket.photos = images'
-	site_deploy --detach --strategy canary --wait 1h
-	until_so 120 both_serve
+	cell deploy --grant --strategy rolling --wait 1h 3>&- &
+	until_so 40 both_serve
 	[ ! -e failed ]
 	[ "$(buckets)" = "images $((n_puts + 2)) [\"printer\"]" ]
-	site_undo
+	kill $!
+	wait $! || :
 	until_so 60 prints "photos $((n_puts + 2)) [\"printer\"]" buckets
 
 	site_deploy
@@ -109,24 +110,38 @@ both_serve() {
 
 @test "a removed bucket keeps its objects in good health, until they are deleted" {
 	site_start
+	site_cells shop album
+	site_program album <<-EOF
+		#include <cell/blob.h>
+		[[blob::bucket("films")]];
+
+		[[cell::handler]]
+		static int fill(struct cell_call *call)
+		{
+			int err = 0;
+
+			for (int i = 0; !err && i < 101; i++)
+				err = films_put(call, cell_arena_printf(cell_arena(call), "%d", i), "", 0, NULL);
+			return err;
+		}
+	EOF
 	shop_build photos '[[blob::bucket("scans")]];'
 	site_deploy
 	shop Put 7/a
-	for i in 1 2 3; do
-		echo "scan $i" | cell blob put shop/scans "$i"
-	done
+	echo scan | cell blob put shop/scans one
+	cell call --timeout 5m album Fill
 
+	site_cells shop
 	shop_build photos
-	site_add unused 'bucket = scans'
 	site_deploy
-	until_so 60 prints 'photos 1 ["printer"], scans 3 []' buckets
 	cell blob collect
-	[ "$(cell blob get shop/scans 2)" = 'scan 2' ]
+	[ "$(cell blob get shop/scans one)" = scan ]
 	run -0 cell app show site
-	[[ $output =~ 'bucket shop/scans'[^0-9]*3 ]]
+	[[ $output =~ shop/scans\ +'1 object' && $output =~ album/films\ +'101 objects' ]]
 	cell health blob
 
 	cell app delete site bucket shop/scans
+	cell app delete site bucket album/films
 	[ "$(buckets)" = 'photos 1 ["printer"]' ]
-	[ "$(cell blob collect --json | jq .objects)" = 3 ]
+	[ "$(cell blob collect --json | jq .objects)" = 102 ]
 }
