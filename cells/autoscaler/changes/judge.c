@@ -406,6 +406,25 @@ static void rival_judge(struct planner *planner, struct entry *entry)
 		    "choose a name that was never used, or remove the line");
 }
 
+/* The data of a program from `cell run` is in no record, so no release could rename it. */
+static void unrecorded_judge(struct planner *planner, struct entry *entry)
+{
+	for (size_t i = 0; *entry->stored.keeper && i < entry->n_unrecorded; i++) {
+		const char *from = entry->unrecorded[i];
+		const struct amount amount =
+			planner->count(planner->userdata, entry->stored.keeper, from);
+
+		if (!amount.stored)
+			continue;
+		line_report(
+			planner, entry,
+			planner_text(planner, "%s, but no release of %s has declared it",
+				     has_text(planner, from, amount), planner->application),
+			"first deploy a release that has the old name, or remove the line");
+		return;
+	}
+}
+
 static void line_judge(struct planner *planner, struct entry *entry)
 {
 	const char *item = entry->stored.item, *keeper = entry->stored.keeper;
@@ -452,7 +471,8 @@ static void left_judge(struct planner *planner, struct entry *entry)
 	finding.text = planner_text(planner, "%s, which must move from %s to %s first",
 				    has_text(planner, from, amount), old, now);
 	if (planner->goes_back) {
-		finding.advice[0] = "an undo cannot do that; deploy the earlier source instead";
+		finding.advice[0] =
+			"an undo cannot do that; deploy the earlier source instead";
 	} else if (item_is(from, "table") && strcmp(keeper, "celldb") != 0) {
 		finding.advice[0] = planner_text(
 			planner,
@@ -490,6 +510,8 @@ void planner_judge(struct planner *planner)
 
 		if (entry->rival)
 			rival_judge(planner, entry);
+		else if (entry->n_unrecorded)
+			unrecorded_judge(planner, entry);
 		else if (entry->line)
 			line_judge(planner, entry);
 	}

@@ -37,6 +37,9 @@ struct entry {
 	const struct app_value *line; /* that renames it for the first time */
 	bool takes_used_name;         /* that line's new name was another item's */
 	struct entry *rival;          /* which a line would rename to this item, but cannot */
+	/* Of a new item: the names that lines give it, and that no release has had. */
+	const char **unrecorded;
+	size_t n_unrecorded;
 
 	struct amount amount;
 	bool is_counted, is_reported;

@@ -244,6 +244,15 @@ struct former {
 	struct entry *entry; /* NULL: the record has none of its names */
 };
 
+/* What LINE says that the item NAME was called. */
+static const char *name_before(struct planner *planner, const struct app_value *line,
+			       const char *name)
+{
+	if (strchr(line->name, '/') || !strchr(name, '/'))
+		return line->name;
+	return name_make(planner, name, item_scope(planner, name), item_path(line->name));
+}
+
 /* A mesh may have missed releases, so one line may lead to another. */
 static struct former former_find(struct planner *planner, const char *name)
 {
@@ -251,12 +260,7 @@ static struct former former_find(struct planner *planner, const char *name)
 	const struct app_value *line = former.line;
 
 	for (size_t i = 0; line && !former.entry && i < planner->n_renamed; i++) {
-		if (strchr(line->name, '/') || !strchr(former.name, '/'))
-			former.name = line->name;
-		else
-			former.name =
-				name_make(planner, name, item_scope(planner, former.name),
-					  item_path(line->name));
+		former.name = name_before(planner, line, former.name);
 		former.entry = name_resolve(planner, former.name);
 		line = line_find(planner, former.name);
 	}
@@ -342,6 +346,31 @@ static void attribute_apply(struct planner *planner, const struct item *item)
 	entry_bind(planner, entry, item);
 }
 
+static struct entry *new_entry_add(struct planner *planner, const struct item *item)
+{
+	struct entry *entry = entry_add(planner, item);
+	const struct app_value *line = item->former ? NULL : line_find(planner, item->name);
+	const char *name = item->name;
+
+	if (!entry)
+		return NULL;
+	entry->is_new = true;
+	for (size_t i = 0; line && i < planner->n_renamed; i++) {
+		const char **slot;
+
+		name = name_before(planner, line, name);
+		if (name_resolve(planner, name) || items_find(&planner->next, name))
+			break;
+		slot = array_push(planner->arena, entry->unrecorded, entry->n_unrecorded);
+		planner->failed |= !slot;
+		if (slot)
+			*slot = name;
+		entry->line = entry->line ?: line;
+		line = line_find(planner, name);
+	}
+	return entry;
+}
+
 static void next_add(struct planner *planner, const struct item *item)
 {
 	struct entry *entry = entry_find(planner, item->name);
@@ -350,12 +379,7 @@ static void next_add(struct planner *planner, const struct item *item)
 		attribute_apply(planner, item);
 	if (items_find(&planner->next, item->name) == item)
 		line_apply(planner, item, entry_find(planner, item->name));
-	entry = entry_find(planner, item->name);
-	if (!entry) {
-		entry = entry_add(planner, item);
-		if (entry)
-			entry->is_new = true;
-	}
+	entry = entry_find(planner, item->name) ?: new_entry_add(planner, item);
 	if (entry && (!entry->next || strcmp(entry->next->name, item->name) == 0))
 		entry_bind(planner, entry, item);
 }

@@ -93,6 +93,15 @@ TEST(lines_are_harmless_on_a_fresh_mesh)
 	ck_assert_str_eq(names_of(&last, "topic purchases"), "");
 }
 
+TEST(a_line_does_not_pass_over_data_that_no_release_has_declared)
+{
+	world_begin();
+	data_put("bucket shop/a", 2, 0);
+	assert_has(deploy("shop: bucket shop/c", "[renamed]\nbucket.a = b\nbucket.b = c"),
+		   "the bucket a has 2 objects, but no release of shop has declared it");
+	ck_assert(planner_refuses(&last));
+}
+
 TEST(a_new_table_may_take_a_former_name_and_the_line_stays_harmless)
 {
 	static const char line[] = "[renamed] table.post = article";
