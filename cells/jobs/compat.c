@@ -1,9 +1,11 @@
 /* Whether a new version of a program fits the steps and requests of its unfinished runs. */
 #include "jobs.h"
+#include "request.h"
 #include "stand_in.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 
 /* A step that a run has passed, and that the new version lacks. */
 struct stale_step {
@@ -12,6 +14,7 @@ struct stale_step {
 
 struct search {
 	const struct declared *now;
+	const struct jobs_stored *stored;
 	struct stale_step *stale; /* by key, as the table has them */
 	size_t n;
 };
@@ -22,8 +25,7 @@ static int stale_step_add(struct cell_call *call, struct search *search,
 	struct cell_arena *arena = cell_arena(call);
 	struct stale_step *added;
 
-	if (step->kind != STEP_CALL ||
-	    declared_has_step(search->now, step->name, step->shape))
+	if (step->kind != STEP_CALL || declared_has_step(search->now, step))
 		return 0;
 	/* One is enough for each run. */
 	if (search->n && strcmp(search->stale[search->n - 1].key, step->run) == 0)
@@ -77,7 +79,8 @@ static int runs_check(struct cell_call *call, struct queue *queue,
 	for (const struct run *run; (run = cell_cursor_next(&cursor));) {
 		const struct stale_step *found;
 
-		if (run_has_ended(run))
+		if (run_has_ended(run) ||
+		    strings_have(search->stored->unused, search->stored->n_unused, run->job))
 			continue;
 		found = bsearch(run->key, search->stale, search->n, sizeof *found, by_key);
 		if (!found)
@@ -97,9 +100,9 @@ static int runs_check(struct cell_call *call, struct queue *queue,
 }
 
 int compat_check_steps(struct cell_call *call, struct queue *queue,
-		       const struct declared *now)
+		       const struct declared *now, const struct jobs_stored *stored)
 {
-	struct search search = { .now = now };
+	struct search search = { .now = now, .stored = stored };
 	struct cell_cursor cursor;
 	int err = queue_tables(queue, call), end;
 
@@ -131,9 +134,11 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 	if (stand_in_find(job->queue->all, job->program))
 		return 0;
 	err = cell_jobs_steps_load(call, &job->queue->tables, run->key, &steps, &n);
+	if (!err)
+		err = renames_mend_signals(call, job, steps, n);
 	for (size_t i = 0; !err && i < n; i++) {
 		if (steps[i].kind != STEP_CALL ||
-		    declared_has_step(&program->declared, steps[i].name, steps[i].shape))
+		    declared_has_step(&program->declared, &steps[i]))
 			continue;
 		*is_incompatible = true;
 		err = cell_refuse(
@@ -145,14 +150,6 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 	return err;
 }
 
-/* Without its package, which a program may rename. */
-static const char *request_of(const struct declared_job *job)
-{
-	const char *dot = strrchr(job->input_type, '.');
-
-	return dot ? dot + 1 : job->input_type;
-}
-
 /* What to do about JOB, whose unfinished runs have the request OLD, but which takes NEXT. */
 typedef int mismatch_fn(struct cell_call *call, struct job *job, const char *old,
 			const char *next);
@@ -162,15 +159,11 @@ static int mismatch_visit(struct cell_call *call, struct job *job,
 			  const struct declared_job *was, const struct declared *now,
 			  mismatch_fn *fn)
 {
-	for (size_t i = 0; i < now->n_jobs; i++) {
-		const struct declared_job *is = &now->jobs[i];
+	const struct declared_job *is = declared_named(now, was->first_name);
 
-		if (strcmp(is->name, was->name) == 0 &&
-		    is->has_own_tables == was->has_own_tables &&
-		    strcmp(request_of(is), request_of(was)) != 0)
-			return fn(call, job, request_of(was), request_of(is));
-	}
-	return 0;
+	if (!is || is->has_own_tables != was->has_own_tables || request_is_same(was, is))
+		return 0;
+	return fn(call, job, request_name(was), request_name(is));
 }
 
 static int mismatches_visit(struct cell_call *call, struct jobs *all,
@@ -210,7 +203,8 @@ static int mismatch_refuse(struct cell_call *call, struct job *job, const char *
 	n -= n_paused;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
 			   "%s has %" PRIu64 " unfinished %s with the request %s, and now "
-			   "takes %s; keep it, and give the new job another name",
+			   "takes %s, which has other fields; keep it, and give the new job "
+			   "another name",
 			   job->name, n, n == 1 ? "run" : "runs", old, next);
 }
 

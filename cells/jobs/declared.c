@@ -8,6 +8,7 @@
 
 struct reader {
 	struct declared *to;
+	struct part schema;
 	struct cell_arena *arena;
 	struct cell_error *err;
 	bool lacks_memory;
@@ -71,6 +72,7 @@ static int job_add(struct reader *reader, struct declared_job job,
 	if (r == 0) {
 		if (*mark.name)
 			job.name = mark.name;
+		job.first_name = job.name;
 		job.unique = mark.unique;
 		job.has_own_tables = mark.own_tables;
 		r = job_check(reader, &job);
@@ -95,6 +97,7 @@ static int method_read(struct reader *reader, const char *service, struct part m
 		return 0;
 	job = (struct declared_job){
 		.name = text_of(reader, method, DESCRIPTOR_NAME),
+		.schema = reader->schema,
 		.input_type = text_of(reader, method, DESCRIPTOR_METHOD_INPUT),
 		.output_type = text_of(reader, method, DESCRIPTOR_METHOD_OUTPUT)
 	};
@@ -117,17 +120,30 @@ int declared_add(struct declared *declared, const char *method, struct descripto
 	return r;
 }
 
+static uint64_t digest_find(const struct jobs_step_digests *digests, const char *name)
+{
+	for (size_t i = 0; i < digests->n_steps; i++)
+		if (strcmp(digests->steps[i].name, name) == 0)
+			return digests->steps[i].digest;
+	return 0;
+}
+
 static int steps_read(struct reader *reader, struct descriptor_marks marks)
 {
+	struct jobs_step_digests digests;
 	struct jobs_passable mark;
 	int r = descriptor_decode_mark(marks, MARK_STEPS, &jobs_passable_type, &mark,
 				       reader->arena, reader->err);
 
 	if (r < 0)
 		return r;
+	r = descriptor_decode_mark(marks, MARK_DIGESTS, &jobs_step_digests_type, &digests,
+				   reader->arena, reader->err);
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < mark.n_steps; i++) {
 		const char *known = declared_shape(reader->to, mark.steps[i].name);
-		struct jobs_step_shape *added;
+		struct declared_step *added;
 
 		if (known && strcmp(known, mark.steps[i].shape) != 0)
 			return cell_fail(reader->err, CELL_INVALID_ARGUMENT,
@@ -135,7 +151,11 @@ static int steps_read(struct reader *reader, struct descriptor_marks marks)
 					 mark.steps[i].name);
 		added = array_push(reader->arena, reader->to->steps, reader->to->n_steps);
 		if (added)
-			*added = mark.steps[i];
+			*added = (struct declared_step){
+				.name = mark.steps[i].name,
+				.shape = mark.steps[i].shape,
+				.digest = digest_find(&digests, mark.steps[i].name),
+			};
 		reader->lacks_memory |= !added;
 	}
 	return 0;
@@ -167,7 +187,7 @@ int declared_read(struct declared *ret, const struct ops_schema_report *report,
 	const struct part set =
 		descriptor_of(report->file_descriptor_set, report->n_file_descriptor_set);
 	struct declared declared = { 0 };
-	struct reader reader = { .to = &declared, .arena = arena, .err = err };
+	struct reader reader = { .to = &declared, .schema = set, .arena = arena, .err = err };
 	int r = 0;
 
 	descriptor_walk(file, set, DESCRIPTOR_SET_FILE)
@@ -197,39 +217,71 @@ const char *declared_shape(const struct declared *declared, const char *name)
 	return NULL;
 }
 
-bool declared_has_step(const struct declared *declared, const char *name, const char *shape)
+bool declared_has_step(const struct declared *declared, const struct step *row)
 {
 	/* A library's step has no shape, and no program declares it. */
-	if (!*shape)
+	if (!*row->shape)
 		return true;
-	for (size_t i = 0; i < declared->n_steps; i++)
-		if (strcmp(declared->steps[i].name, name) == 0 &&
-		    strcmp(declared->steps[i].shape, shape) == 0)
+	for (size_t i = 0; i < declared->n_steps; i++) {
+		const struct declared_step *step = &declared->steps[i];
+
+		if (strcmp(step->name, row->name) == 0 &&
+		    step_fits(row, step->shape, step->digest))
 			return true;
+	}
+	return false;
+}
+
+/* With a digest, OLD has also taken the rows of other shapes. */
+static bool keeps_step(const struct declared *now, const struct declared_step *old)
+{
+	for (size_t i = 0; i < now->n_steps; i++) {
+		const struct declared_step *step = &now->steps[i];
+
+		if (strcmp(step->name, old->name) == 0 &&
+		    strcmp(step->shape, old->shape) == 0)
+			return !old->digest || step->digest == old->digest;
+	}
 	return false;
 }
 
 bool declared_keeps_steps(const struct declared *old, const struct declared *now)
 {
 	for (size_t i = 0; i < old->n_steps; i++)
-		if (!declared_has_step(now, old->steps[i].name, old->steps[i].shape))
+		if (!keeps_step(now, &old->steps[i]))
 			return false;
 	return true;
 }
 
-static bool has_job(const struct declared *declared, const char *name)
+const struct declared_job *declared_named(const struct declared *declared,
+					  const char *first_name)
 {
 	for (size_t i = 0; i < declared->n_jobs; i++)
-		if (strcmp(declared->jobs[i].name, name) == 0)
-			return true;
-	return false;
+		if (strcmp(declared->jobs[i].first_name, first_name) == 0)
+			return &declared->jobs[i];
+	return NULL;
 }
 
-/* A schedule's run must not wait for a version: that may never come again. */
-static struct declared_job job_beside(struct declared_job job, const struct declared *other)
+void declared_rename(struct declared *declared, struct jobs_names names)
 {
+	for (size_t i = 0; i < declared->n_jobs; i++) {
+		struct declared_job *job = &declared->jobs[i];
+
+		job->first_name = name_first(names, NAME_OF_JOB, job->name);
+	}
+}
+
+/* JOB is of the version OWN. A schedule's run must not wait for a version that may never
+ * come. */
+static struct declared_job job_beside(struct declared_job job, const struct declared *own,
+				      const struct declared *other)
+{
+	const struct declared_job *twin = declared_named(other, job.first_name);
+
 	job.is_partial =
 		!policy_is_schedule(&job.policy) && !declared_find(other, job.method);
+	if (twin && twin->policy.kind == job.policy.kind && !declared_find(own, twin->method))
+		job.stable_method = twin->method;
 	return job;
 }
 
@@ -245,14 +297,14 @@ int declared_merge(struct declared *newer, const struct declared *older,
 	newer->n_jobs = 0;
 	for (size_t i = 0; i < own.n_jobs; i++)
 		if (!policy_is_schedule(&own.jobs[i].policy) ||
-		    has_job(older, own.jobs[i].name))
-			newer->jobs[newer->n_jobs++] = job_beside(own.jobs[i], older);
+		    declared_named(older, own.jobs[i].first_name))
+			newer->jobs[newer->n_jobs++] = job_beside(own.jobs[i], &own, older);
 	for (size_t i = 0; i < older->n_jobs; i++)
-		if (!has_job(&own, older->jobs[i].name))
-			newer->jobs[newer->n_jobs++] = job_beside(older->jobs[i], &own);
+		if (!declared_named(&own, older->jobs[i].first_name))
+			newer->jobs[newer->n_jobs++] =
+				job_beside(older->jobs[i], older, &own);
 	for (size_t i = 0; i < older->n_steps; i++) {
-		struct jobs_step_shape *added =
-			array_push(arena, newer->steps, newer->n_steps);
+		struct declared_step *added = array_push(arena, newer->steps, newer->n_steps);
 
 		if (!added)
 			return no_memory(err, "the steps of a program");

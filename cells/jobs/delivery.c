@@ -197,6 +197,7 @@ static struct cell_call *call_for(struct cell_call *call, const struct delivery 
 	values_fill(&values, delivery);
 	if (delivery->run.n_trace == RUN_TRACE_BYTES)
 		cell_call_set_trace(call, delivery->run.trace);
+	call = renames_with_methods(call, job);
 	call = cell_with_key(call, delivery->run.key, strlen(delivery->run.key));
 	for (size_t i = 0; i < N_VALUES; i++)
 		call = cell_with_value(call, values.items[i].name, values.items[i].text);
@@ -246,11 +247,11 @@ static int loss_explain(struct cell_call *task, struct delivery *delivery,
 			   delivery->reason);
 }
 
-static int input_send(struct cell_call *task, struct delivery *delivery,
+/* NAME is that of the method. */
+static int input_send(struct cell_call *task, struct delivery *delivery, const char *name,
 		      struct cell_bytes input, struct outcome *outcome)
 {
 	static struct cell_ref none = { .cell = "" };
-	const char *name = cell_arena_strdup(cell_arena(task), delivery->job->method) ?: "";
 	const struct cell_method method = { .name = name,
 					    .full_name = name,
 					    .hash = cell_method_hash(name),
@@ -295,10 +296,23 @@ static int deliver(struct cell_call *task, struct delivery *delivery, struct out
 {
 	struct cell_bytes input = run_input(&delivery->run);
 	const struct cell_bytes members = cell_personal_members_take(&input);
+	const struct declared_job *declared = job_declared(delivery->job);
+	struct cell_arena *arena = cell_arena(task);
+	const char *method = cell_arena_strdup(arena, delivery->job->method), *stable = "";
+	int err;
 
-	if (!personal_delivery_make(cell_arena(task), members, &input))
+	if (declared && declared->stable_method)
+		stable = cell_arena_strdup(arena, declared->stable_method);
+	if (!method || !stable || !personal_delivery_make(arena, members, &input))
 		return no_memory(cell_error_slot(task), "a request");
-	return input_send(task, delivery, input, outcome);
+	err = input_send(task, delivery, method, input, outcome);
+	if (err != CELL_UNIMPLEMENTED || !*stable)
+		return err;
+	/* The connection leads to the stable version, whose function has another name. */
+	err = input_send(task, delivery, stable, input, outcome);
+	if (err == CELL_UNIMPLEMENTED)
+		outcome->was_sent = false;
+	return err;
 }
 
 /* The same for a TEST that stands in for the program. It is on this node, so no lease ends.
@@ -341,7 +355,7 @@ static int lock_take(struct cell_call *call, struct delivery *delivery,
 	err = mesh_refresh(job->queue->all, call);
 	if (err || !job->queue->all->has_cluster)
 		return err;
-	(void)snprintf(name, sizeof name, "jobs/%s", job->name);
+	(void)snprintf(name, sizeof name, "jobs/%s", job->first_name);
 	cell_idle_begin(call);
 	err = cell_lock_take(call, name, &options, ret_lock);
 	cell_idle_end(call);

@@ -129,7 +129,10 @@ static int stuck_count(struct cell_call *call, struct job *job, enum kind kind)
 	uint64_t n = 0;
 	int err;
 
-	if (kind == KIND_GONE)
+	job->last.code = 0;
+	if (kind == KIND_GONE && job->has_alarm)
+		err = 0;
+	else if (kind == KIND_GONE)
 		err = runs_count_unfinished(call, job, &n);
 	else if (kind == KIND_TASK)
 		err = runs_count(call, job, JOBS_STATE_FAILED, &n);

@@ -46,8 +46,8 @@ static int erase_commit(struct cell_call *call, void *erasing)
 	return cell_atomically(call, erase_some, erasing);
 }
 
-static int program_erase(struct cell_call *call, struct erasing *it, const char *program,
-			 struct ops_erased *out)
+static int runs_erase(struct cell_call *call, struct erasing *it, const char *program,
+		      struct ops_erased *out)
 {
 	int err;
 
@@ -67,7 +67,7 @@ static int program_erase(struct cell_call *call, struct erasing *it, const char 
 	return err;
 }
 
-static int erase(struct cell_call *call, void *, const struct ops_erasure *in,
+static int erase(struct cell_call *call, void *all, const struct ops_erasure *in,
 		 struct ops_erased *out)
 {
 	struct erasing it = { .only_lists = in->only_lists };
@@ -75,8 +75,11 @@ static int erase(struct cell_call *call, void *, const struct ops_erasure *in,
 
 	if (!err)
 		err = cell_own_table_of(call, &cell_jobs_runs, "celldb", JOBS_CELL, &it.runs);
-	for (size_t i = 0; !err && i < in->n_programs; i++)
-		err = program_erase(call, &it, in->programs[i], out);
+	for (size_t i = 0; !err && i < in->n_programs; i++) {
+		err = runs_erase(call, &it, in->programs[i], out);
+		if (!err && !in->only_lists)
+			err = program_erase(all, call, in->programs[i]);
+	}
 	return err;
 }
 

@@ -26,7 +26,7 @@ static int run_delete(struct cell_call *call, const struct job *job,
 		return err;
 	if (run.state != expired->state || run.due != expired->due)
 		return 0;
-	return steps_delete(call, job, run.key, n_rows)
+	return steps_delete(call, &job->queue->tables, run.key, n_rows)
 		       ?: cell_table_delete(call, table, &run);
 }
 

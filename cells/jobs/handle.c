@@ -8,7 +8,7 @@
 void handle_write(char handle[static HANDLE_SIZE], const struct job *job,
 		  const struct run *run)
 {
-	(void)snprintf(handle, HANDLE_SIZE, "%s %s %s", job->name, run->key, run->id);
+	(void)snprintf(handle, HANDLE_SIZE, "%s %s %s", job->first_name, run->key, run->id);
 }
 
 static struct job *job_named(struct jobs *all, const char *name)
@@ -18,7 +18,7 @@ static struct job *job_named(struct jobs *all, const char *name)
 
 	list_walk(queue, &all->queues, struct queue, node)
 		list_walk(job, &queue->jobs, struct job, node) {
-			if (!queue->is_open || strcmp(job->name, name) != 0)
+			if (!queue->is_open || strcmp(job->first_name, name) != 0)
 				continue;
 			if (!found || job->policy.kind != KIND_GONE)
 				found = job;

@@ -1,6 +1,7 @@
 /* A job of a queue, and what `cell health` says about it. */
 #include "jobs.h"
 
+#include <cell/internal/text.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -16,12 +17,13 @@ static struct job *job_new(struct queue *queue, const char *stored)
 	if (!job)
 		return NULL;
 	*job = (struct job){ .queue = queue, .policy = policy_gone, .needs_count = true };
-	end = job->name;
+	end = job->first_name;
 	if (*queue->program)
-		end += snprintf(end, sizeof job->name, "%s/", queue->program);
+		end += snprintf(end, sizeof job->first_name, "%s/", queue->program);
 	job->stored = memcpy(end, stored, strlen(stored) + 1);
 	(void)snprintf(job->program, sizeof job->program, "%.*s",
-		       (int)strcspn(job->name, "/"), job->name);
+		       (int)strcspn(job->first_name, "/"), job->first_name);
+	job_set_name(job, NULL);
 	list_init(&job->deliveries);
 	list_init(&job->waiters);
 	list_append(&queue->jobs, &job->node);
@@ -38,6 +40,43 @@ struct job *job_get(struct queue *queue, const char *stored)
 		if (strcmp(job->stored, stored) == 0)
 			return job;
 	return job_new(queue, stored);
+}
+
+const char *job_first_name(const struct job *job)
+{
+	const char *slash = strchr(job->first_name, '/');
+
+	return slash ? slash + 1 : "";
+}
+
+void job_set_name(struct job *job, const char *name)
+{
+	const struct jobs_names names = renames_of(job->queue->all, job->program);
+
+	if (!name)
+		name = name_present(names, NAME_OF_JOB, job_first_name(job));
+	(void)snprintf(job->name, sizeof job->name, "%s/%.*s", job->program, RUN_NAME_MAX,
+		       name);
+}
+
+bool job_has_name(const struct job *job, const char *name)
+{
+	const struct jobs_names names = renames_of(job->queue->all, job->program);
+	const char *rest = text_after(name, job->program);
+
+	if (strcmp(job->name, name) == 0)
+		return true;
+	if (!rest || *rest != '/')
+		return false;
+	return strcmp(name_first(names, NAME_OF_JOB, rest + 1), job_first_name(job)) == 0;
+}
+
+struct tables job_tables(const struct job *job)
+{
+	struct tables tables = job->queue->tables;
+
+	tables.job_name = job->name;
+	return tables;
 }
 
 void job_wake(struct job *job, int64_t at)
@@ -62,7 +101,11 @@ const struct declared_job *job_declared(const struct job *job)
 static void unreachable_explain(const struct job *job, struct cell_error *out)
 {
 	const bool lacks_method = job->failure.code == CELL_UNIMPLEMENTED;
+	const struct declared_job *declared = job_declared(job);
 
+	/* Each of its two methods has met an instance of the other version. */
+	if (lacks_method && declared && declared->stable_method)
+		return;
 	if (lacks_method && job->is_renamed) {
 		explain(out,
 			"%s was renamed, and waits for a version that has its function; let "
@@ -113,11 +156,17 @@ static void stuck_explain(const struct job *job, struct cell_error *out)
 			job->name, job->n_stuck, runs, job->name);
 }
 
-/* Its runs wait for the program's return. */
-static bool is_forgotten(const struct job *job)
+/* Its runs wait for the return of the program, or of a version that has the job. */
+static bool is_left_behind(const struct job *job)
 {
-	return job->policy.kind == KIND_GONE &&
-	       !program_is_known(job->queue->all, job->program);
+	const struct program *program = program_find(job->queue->all, job->program);
+
+	if (job->policy.kind != KIND_GONE)
+		return false;
+	if (!program_is_known(job->queue->all, job->program))
+		return true;
+	return strings_have(program->stored.unused, program->stored.n_unused,
+			    job_first_name(job));
 }
 
 const char *job_trouble(const struct job *job, struct cell_error *out)
@@ -129,7 +178,7 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		unreachable_explain(job, out);
 	else if (job->last.code)
 		last_run_explain(job, out);
-	else if (is_forgotten(job))
+	else if (is_left_behind(job))
 		return NULL;
 	else if (job->n_stuck)
 		stuck_explain(job, out);

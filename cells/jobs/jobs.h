@@ -26,7 +26,9 @@
 struct job {
 	struct list node;
 	struct queue *queue;
-	char name[JOB_NAME_SIZE]; /* "shop/send" */
+	char name[JOB_NAME_SIZE];       /* "shop/send", for people */
+	char first_name[JOB_NAME_SIZE]; /* the same before any rename, for all that is stored
+					 */
 	const char *stored; /* in its rows: that, or only its end in a program's queue */
 	char program[CELL_NAME_SIZE];
 	char method[METHOD_NAME_MAX + 1];
@@ -44,6 +46,7 @@ struct job {
 	uint64_t skew_revision, skew_seen_ns;
 
 	bool needs_count;
+	bool has_alarm;   /* it is a schedule, or was one a moment ago */
 	uint64_t n_stuck; /* runs that need a person: see job_trouble() */
 	uint64_t n_attempts, n_failures;
 	struct cell_error trouble; /* of the last dispatch */
@@ -118,8 +121,37 @@ int program_match(struct jobs *all, struct cell_call *call,
 		  const struct ops_release *release);
 int program_forget(struct jobs *all, struct cell_call *call, const char *name);
 
+/* Delete what is remembered of NAME, if that program is forgotten. */
+int program_erase(struct jobs *all, struct cell_call *call, const char *name);
+
 /* Set up the jobs of NAME anew, because a test has begun or ended to stand in for it. */
 int program_refresh(struct jobs *all, struct cell_call *call, const char *name);
+
+/* ---- renames.c ---- */
+
+static inline struct jobs_names renames_in(const struct jobs_stored *stored)
+{
+	return (struct jobs_names){ .n_renamed = stored->n_renamed,
+				    .renamed = stored->renamed };
+}
+
+/* The renamed jobs and signals of PROGRAM. They last until the next wait. */
+struct jobs_names renames_of(const struct jobs *all, const char *program);
+/*
+ * Fill `renamed` and `unused` of WANTED from RELEASE, and from what OLD remembers. They live
+ * in CALL. CELL_FAILED_PRECONDITION if its newest version cannot follow a rename.
+ */
+int renames_take(struct cell_call *call, const struct ops_release *release,
+		 const struct jobs_stored *old, struct jobs_stored *wanted);
+/* Give WANTED the former methods of OLD, and those that its own jobs no longer have. */
+int renames_note_methods(struct cell_call *call, const struct program *old,
+			 struct jobs_stored *wanted);
+/* CALL, which has no values yet, with those that name JOB's former methods. */
+struct cell_call *renames_with_methods(struct cell_call *call, const struct job *job);
+/* A process that started before a rename may have stored one of the N STEPS under a new name.
+ */
+int renames_mend_signals(struct cell_call *call, const struct job *job,
+			 const struct step *steps, size_t n);
 
 /* ---- queue.c ---- */
 
@@ -138,6 +170,14 @@ int jobs_settle(struct cell_call *call, void *self, cell_time *next);
 
 /* The job of QUEUE with this stored name. A new one is of KIND_GONE. NULL without room. */
 struct job *job_get(struct queue *queue, const char *stored);
+/* JOB's first name, without its program. */
+const char *job_first_name(const struct job *job);
+/* Set JOB's `name`: to NAME, or with NULL to the last one that its program has given it. */
+void job_set_name(struct job *job, const char *name);
+/* Whether JOB has ever had NAME, such as "shop/send". */
+bool job_has_name(const struct job *job, const char *name);
+/* The tables of its queue, whose errors then name JOB. */
+struct tables job_tables(const struct job *job);
 /* Have JOB dispatched by AT. */
 void job_wake(struct job *job, int64_t at);
 /* What a person has to do about JOB, in OUT; or NULL. */
@@ -170,7 +210,7 @@ int runs_retry(struct cell_call *call, struct job *job, const char *id);
 /* Pause all that wait. A task has no such state, so it fails. WHY becomes their error. */
 int runs_pause(struct cell_call *call, struct job *job, const struct cell_error *why);
 /* Delete the steps of the run with KEY, and add their number to *N_ROWS. */
-int steps_delete(struct cell_call *call, const struct job *job, const char *key,
+int steps_delete(struct cell_call *call, const struct tables *tables, const char *key,
 		 size_t *n_rows);
 
 /* ---- expire.c ---- */
@@ -200,9 +240,12 @@ int deliveries_watch(struct jobs *all, struct cell_call *call);
 
 /* ---- compat.c ---- */
 
-/* CELL_FAILED_PRECONDITION if unfinished runs have passed a step that NOW lacks. */
+/*
+ * CELL_FAILED_PRECONDITION if unfinished runs have passed a step that NOW lacks. Those of the
+ * jobs that STORED leaves unused do not count.
+ */
 int compat_check_steps(struct cell_call *call, struct queue *queue,
-		       const struct declared *now);
+		       const struct declared *now, const struct jobs_stored *stored);
 /* The same if a job of OLD has unfinished runs, and takes another message in NOW. */
 int compat_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct declared *now);
@@ -226,3 +269,7 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 /* ---- erase.c ---- */
 
 int jobs_erase_serve(struct cell_call *call, struct jobs *all);
+
+/* ---- inventory.c ---- */
+
+int jobs_inventory_serve(struct cell_call *call, struct jobs *all);

@@ -52,6 +52,9 @@ static int services_serve(struct jobs *all, struct cell_call *call)
 	err = jobs_erase_serve(call, all);
 	if (err)
 		return err;
+	err = jobs_inventory_serve(call, all);
+	if (err)
+		return err;
 	err = cell_serve(call, &ops_releases_service, &jobs_releases, all);
 	if (err)
 		return err;

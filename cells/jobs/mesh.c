@@ -145,7 +145,7 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 		job->skew.code = 0;
 		return err;
 	}
-	(void)snprintf(key, sizeof key, "jobs/%s", job->name);
+	(void)snprintf(key, sizeof key, "jobs/%s", job->first_name);
 	(void)snprintf(mine, sizeof mine, "%" PRId64 " %" PRId64 " %s", firing->covered, due,
 		       all->node);
 	err = key_read(call, key, &reply);

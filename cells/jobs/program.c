@@ -80,6 +80,7 @@ static void job_set(struct job *job, const struct declared_job *from)
 		job->policy = policy_gone;
 		job->method[0] = '\0';
 	}
+	job_set_name(job, from ? from->name : NULL);
 	job->failure.code = job->last.code = 0;
 	job->n_stuck = job->hold_ms = 0;
 	job->needs_count = true;
@@ -105,11 +106,11 @@ static int job_apply(struct jobs *all, struct cell_call *call, const char *progr
 	char name[JOB_NAME_SIZE];
 	struct job *job;
 
-	(void)snprintf(name, sizeof name, "%s/%s", program, from->name);
+	(void)snprintf(name, sizeof name, "%s/%s", program, from->first_name);
 	if (from->has_own_tables) {
 		if (!own)
 			return 0;
-		job = job_get(own, from->name);
+		job = job_get(own, from->first_name);
 	} else {
 		struct queue *shared = queue_open(all, call, "", "");
 
@@ -167,6 +168,18 @@ int program_refresh(struct jobs *all, struct cell_call *call, const char *name)
 	return program_apply(all, call, program);
 }
 
+/* The jobs of SCHEMA, which is one of the versions in STORED. */
+static int version_read(struct declared *ret, const struct jobs_stored *stored,
+			const struct ops_schema_report *schema, struct cell_arena *arena,
+			struct cell_error *err)
+{
+	int r = declared_read(ret, schema, arena, err);
+
+	if (r == 0)
+		declared_rename(ret, renames_in(stored));
+	return r;
+}
+
 /* Fill the arena, `stored` and `declared` of a zeroed PROGRAM from the BODY of its file. */
 static int program_decode(struct program *program, struct cell_bytes body,
 			  struct cell_error *err)
@@ -175,11 +188,12 @@ static int program_decode(struct program *program, struct cell_bytes body,
 	struct declared stable;
 	int r = message_decode(arena, &jobs_stored_type, body, &program->stored, err);
 
-	if (r < 0)
+	if (r < 0 || program->stored.is_forgotten)
 		return r;
 	if (!program->stored.schema)
 		return cell_fail(err, CELL_DATA_LOSS, "it has no schema");
-	r = declared_read(&program->declared, program->stored.schema, arena, err);
+	r = version_read(&program->declared, &program->stored, program->stored.schema, arena,
+			 err);
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < program->declared.n_jobs; i++) {
@@ -189,7 +203,7 @@ static int program_decode(struct program *program, struct cell_bytes body,
 	}
 	if (!program->stored.stable)
 		return 0;
-	r = declared_read(&stable, program->stored.stable, arena, err);
+	r = version_read(&stable, &program->stored, program->stored.stable, arena, err);
 	if (r < 0)
 		return r;
 	return declared_merge(&program->declared, &stable, arena, err);
@@ -296,6 +310,7 @@ static struct cell_bytes body_make(struct cell_call *call, const struct program 
 	const size_t n_earlier_max = *program->placed ? 1 : 2;
 	const char *databases[2];
 
+	wanted.last_database = program->stored.last_database;
 	wanted.databases = databases;
 	wanted.n_databases = 0;
 	for (size_t i = 0; i < program->stored.n_databases; i++)
@@ -322,8 +337,8 @@ static int next_check(struct jobs *all, struct cell_call *call, const struct pro
 	const size_t n_databases = next->stored.n_databases;
 	struct declared newest;
 	bool keeps_steps;
-	int err = declared_read(&newest, next->stored.schema, cell_arena(call),
-				cell_error_slot(call));
+	int err = version_read(&newest, &next->stored, next->stored.schema, cell_arena(call),
+			       cell_error_slot(call));
 
 	if (err)
 		return err;
@@ -337,7 +352,7 @@ static int next_check(struct jobs *all, struct cell_call *call, const struct pro
 
 		if (!queue)
 			return cell_error(call)->code;
-		err = compat_check_steps(call, queue, &newest);
+		err = compat_check_steps(call, queue, &newest, &next->stored);
 		if (err)
 			return err;
 	}
@@ -369,22 +384,29 @@ static int next_store(struct jobs *all, struct cell_call *call, const struct pro
 	return file_write(all, call, program->name, body);
 }
 
+/* PROGRAM takes over the arena of NEXT, and what is in it. */
+static void program_replace(struct program *program, const struct program *next)
+{
+	cell_arena_deinit(&program->arena);
+	program->arena = next->arena;
+	program->stored = next->stored;
+	program->declared = next->declared;
+	program->trouble.code = 0;
+}
+
 /* With the lock `registering`. Unless IS_CHECKED, the runs that do not fit pause. */
 static int program_renew(struct jobs *all, struct cell_call *call, struct program *program,
-			 const struct jobs_stored *wanted, bool is_checked)
+			 struct jobs_stored wanted, bool is_checked)
 {
 	struct program next = { 0 };
-	int err = next_store(all, call, program, wanted, is_checked, &next);
+	int err = renames_note_methods(call, program, &wanted)
+			  ?: next_store(all, call, program, &wanted, is_checked, &next);
 
 	if (err) {
 		cell_arena_deinit(&next.arena);
 		return err;
 	}
-	cell_arena_deinit(&program->arena);
-	program->arena = next.arena;
-	program->stored = next.stored;
-	program->declared = next.declared;
-	program->trouble.code = 0;
+	program_replace(program, &next);
 	return program_apply(all, call, program);
 }
 
@@ -411,11 +433,57 @@ int program_register(struct jobs *all, struct cell_call *call, const char *name,
 	if (err)
 		return err;
 	if (program->stored.is_released && release_is_in_force(call, name))
-		err = program_renew(all, call, program, &program->stored, false);
+		err = program_renew(all, call, program, program->stored, false);
 	else
 		err = program_renew(all, call, program,
-				    &(struct jobs_stored){ .schema = report }, true);
+				    (struct jobs_stored){
+					    .schema = report,
+					    .n_renamed = program->stored.n_renamed,
+					    .renamed = program->stored.renamed },
+				    true);
 	task_lock_release(&all->registering);
+	return err;
+}
+
+static int file_remove(const struct jobs *all, struct cell_call *call,
+		       struct program *program)
+{
+	char path[PATH_MAX];
+
+	if (unlink(path_of(all, program->name, SUFFIX, path)) < 0 && errno != ENOENT)
+		return path_fail(cell_error_slot(call), -errno, "remove", path);
+	program_replace(program, &(struct program){ 0 });
+	return 0;
+}
+
+/* Keep only what is needed to find PROGRAM's runs. */
+static int file_reduce(const struct jobs *all, struct cell_call *call,
+		       struct program *program)
+{
+	const struct jobs_stored *old = &program->stored;
+	struct jobs_stored kept = { .is_forgotten = true,
+				    .last_database = old->last_database ?: "",
+				    .n_renamed = old->n_renamed,
+				    .renamed = old->renamed,
+				    .n_former_methods = old->n_former_methods,
+				    .former_methods = old->former_methods };
+	struct program next = { 0 };
+	struct cell_bytes body;
+	int err;
+
+	if (old->n_databases)
+		kept.last_database = old->databases[old->n_databases - 1];
+	if (!*kept.last_database && !kept.n_renamed)
+		return file_remove(all, call, program);
+	body = message_encode(cell_arena(call), &jobs_stored_type, &kept);
+	if (!body.at)
+		return no_memory(cell_error_slot(call), "the names of %s", program->name);
+	err = program_decode(&next, body, cell_error_slot(call))
+		      ?: file_write(all, call, program->name, body);
+	if (err)
+		cell_arena_deinit(&next.arena);
+	else
+		program_replace(program, &next);
 	return err;
 }
 
@@ -424,13 +492,10 @@ static int forget(struct jobs *all, struct cell_call *call, struct program *prog
 	char path[PATH_MAX];
 	struct queue *queue;
 	bool is_needed = false;
+	int err = file_reduce(all, call, program);
 
-	if (unlink(path_of(all, program->name, SUFFIX, path)) < 0 && errno != ENOENT)
-		return path_fail(cell_error_slot(call), -errno, "remove", path);
-	cell_arena_deinit(&program->arena);
-	program->stored = (struct jobs_stored){ 0 };
-	program->declared = (struct declared){ 0 };
-	program->trouble.code = 0;
+	if (err)
+		return err;
 	jobs_unset(all, program->name);
 	list_walk(queue, &all->queues, struct queue, node)
 		if (strcmp(queue->program, program->name) == 0)
@@ -459,6 +524,19 @@ int program_forget(struct jobs *all, struct cell_call *call, const char *name)
 	return err;
 }
 
+int program_erase(struct jobs *all, struct cell_call *call, const char *name)
+{
+	struct program *program = program_find(all, name);
+	int err = task_lock_take(&all->registering, call);
+
+	if (err)
+		return err;
+	if (program && program->stored.is_forgotten)
+		err = file_remove(all, call, program);
+	task_lock_release(&all->registering);
+	return err;
+}
+
 /* ---- releases ---- */
 
 static int release_end(struct jobs *all, struct cell_call *call, struct program *program,
@@ -472,7 +550,7 @@ static int release_end(struct jobs *all, struct cell_call *call, struct program 
 		return 0;
 	wanted.is_released = false;
 	wanted.stable = NULL;
-	return program_renew(all, call, program, &wanted, false);
+	return program_renew(all, call, program, wanted, false);
 }
 
 static int release_take(struct jobs *all, struct cell_call *call, struct program *program,
@@ -483,13 +561,16 @@ static int release_take(struct jobs *all, struct cell_call *call, struct program
 	struct jobs_stored wanted = { .schema = release->versions[0].schema ?: &none,
 				      .is_released = true };
 	const bool has_changed = !was || was->fingerprint != wanted.schema->fingerprint;
+	int err = renames_take(call, release, &program->stored, &wanted);
 
+	if (err)
+		return err;
 	if (release->state == OPS_RELEASE_STATE_ROLLING_OUT)
 		wanted.stable = &none;
 	if (release->n_versions > 1 && release->versions[1].schema)
 		wanted.stable = release->versions[1].schema;
 	/* Once it runs beside the stable version, that may add runs that do not fit it. */
-	return program_renew(all, call, program, &wanted, release->is_new && has_changed);
+	return program_renew(all, call, program, wanted, release->is_new && has_changed);
 }
 
 int program_match(struct jobs *all, struct cell_call *call, const struct ops_release *release)

@@ -86,7 +86,7 @@ static int program_tables(const struct queue *queue, struct cell_call *call,
 
 int queue_tables(struct queue *queue, struct cell_call *call)
 {
-	struct tables tables;
+	struct tables tables = { 0 };
 	int err;
 
 	if (queue->tables.runs)

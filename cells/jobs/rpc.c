@@ -63,7 +63,7 @@ static int job_find(struct cell_call *call, struct jobs *all, const char *name,
 			guess_try(&guess, job->name);
 			if (*job->method && strcmp(strchr(job->name, '/') + 1, name) == 0)
 				whole = job->name;
-			if (strcmp(job->name, name) != 0)
+			if (!job_has_name(job, name))
 				continue;
 			if (!found || fits_better(job, found, wants_left))
 				found = job;
@@ -166,7 +166,7 @@ static bool has_runs(const struct jobs_job_info *info)
 static bool is_listed(struct cell_call *call, const struct jobs *all, const struct job *job,
 		      const char *wanted)
 {
-	if (*wanted && strcmp(wanted, job->program) != 0 && strcmp(wanted, job->name) != 0)
+	if (*wanted && strcmp(wanted, job->program) != 0 && !job_has_name(job, wanted))
 		return false;
 	if (job->queue->is_open && is_cell(call, all, "telemetry"))
 		return true;
@@ -211,7 +211,38 @@ static const char *status_name(uint32_t status)
 	return status ? cell_status_name(cell_status_from_wire(status)) : "";
 }
 
-static struct jobs_run run_describe(const struct run *run)
+static int run_get(struct cell_call *call, const struct job *job, const char *id,
+		   struct run *ret_run)
+{
+	const struct tables tables = job_tables(job);
+
+	return cell_jobs_run_get(call, &tables, job->stored, id, ret_run);
+}
+
+/* The present name of the signal whose rows have NAME. It lives in CALL. */
+static const char *signal_name(struct cell_call *call, const struct job *job,
+			       const char *name)
+{
+	const struct jobs_names names = renames_of(job->queue->all, job->program);
+
+	return cell_arena_strdup(cell_arena(call), name_present(names, NAME_OF_SIGNAL, name))
+		       ?: name;
+}
+
+static const char *wait_describe(struct cell_call *call, const struct job *job,
+				 const struct run *run)
+{
+	const char *signal = text_after(run->waits_for, RUN_AWAITS);
+
+	if (!signal)
+		return run->waits_for;
+	return cell_arena_printf(cell_arena(call), RUN_AWAITS "%s",
+				 signal_name(call, job, signal))
+		       ?: run->waits_for;
+}
+
+static struct jobs_run run_describe(struct cell_call *call, const struct job *job,
+				    const struct run *run)
 {
 	const bool waits = run->state == JOBS_STATE_WAITING;
 
@@ -222,7 +253,7 @@ static struct jobs_run run_describe(const struct run *run)
 		.due_us = waits && run->due != RUN_NEVER ? run->due : 0,
 		.ended_us = run_has_ended(run) ? run->due : 0,
 		.attempts = run->attempts,
-		.waits_for = waits ? run->waits_for : "",
+		.waits_for = waits ? wait_describe(call, job, run) : "",
 		.status = status_name(run->status),
 		.error = run->error,
 		.node = run->node,
@@ -242,7 +273,9 @@ static int runs_list(struct cell_call *call, const struct job *job, enum jobs_st
 		return err;
 	out->more = runs.n > room;
 	for (size_t i = 0; i < runs.n && i < room; i++) {
-		err = cell_append(call, out->n_runs, out->runs, run_describe(&runs.items[i]));
+		const struct jobs_run run = run_describe(call, job, &runs.items[i]);
+
+		err = cell_append(call, out->n_runs, out->runs, run);
 		if (err)
 			return err;
 	}
@@ -268,10 +301,10 @@ static int list_runs(struct cell_call *call, void *self, const struct jobs_query
 	return err;
 }
 
-static int details_fill(struct cell_call *call, const struct run *run,
+static int details_fill(struct cell_call *call, const struct job *job, const struct run *run,
 			struct jobs_details *out)
 {
-	const struct jobs_run described = run_describe(run);
+	const struct jobs_run described = run_describe(call, job, run);
 
 	*out = (struct jobs_details){
 		.run = arena_copy(cell_arena(call), &described, sizeof described),
@@ -340,10 +373,13 @@ static int steps_fill(struct cell_call *call, const struct job *job, const char 
 
 	if (n)
 		qsort(steps, n, sizeof *steps, by_time);
-	for (size_t i = 0; !err && i < n; i++)
+	for (size_t i = 0; !err && i < n; i++) {
+		if (steps[i].kind == STEP_AWAIT || steps[i].kind == STEP_SIGNAL)
+			steps[i].name = signal_name(call, job, steps[i].name);
 		if (steps[i].kind != STEP_PENDING)
 			err = cell_append(call, out->n_steps, out->steps,
 					  step_describe(&steps[i]));
+	}
 	return err;
 }
 
@@ -357,10 +393,10 @@ static int show(struct cell_call *call, void *self, const struct jobs_query *in,
 	if (err)
 		return err;
 	if (*in->id) {
-		err = cell_jobs_run_get(call, &job->queue->tables, job->stored, in->id, &run);
+		err = run_get(call, job, in->id, &run);
 		if (err)
 			return err;
-		err = details_fill(call, &run, out);
+		err = details_fill(call, job, &run, out);
 		if (err)
 			return err;
 		err = steps_fill(call, job, run.key, out);
@@ -376,8 +412,7 @@ static int run_await(struct cell_call *call, const struct job *job, struct waite
 		     uint32_t state, struct run *ret_run)
 {
 	for (;;) {
-		int err = cell_jobs_run_get(call, &job->queue->tables, job->stored,
-					    waiter->id, ret_run);
+		int err = run_get(call, job, waiter->id, ret_run);
 
 		if (err)
 			return err;
@@ -408,7 +443,7 @@ static int wait_ended(struct cell_call *call, void *self, const struct jobs_quer
 		return cell_refuse(call, CELL_UNAVAILABLE, "the cell jobs stops");
 	if (err)
 		return err;
-	return details_fill(call, &run, out);
+	return details_fill(call, job, &run, out);
 }
 
 /* ---- changing ---- */
@@ -454,6 +489,7 @@ static int start(struct cell_call *call, void *self, const struct jobs_order *in
 			   .n_input = in->n_input,
 			   .input = in->input };
 	struct job *job = NULL;
+	struct tables tables;
 	int err;
 
 	if (in->delay_us > RUN_DELAY_MAX_US)
@@ -468,10 +504,10 @@ static int start(struct cell_call *call, void *self, const struct jobs_order *in
 		return err;
 	run.job = job->stored;
 	run.due = cell_time_now() + (int64_t)in->delay_us;
-	err = cell_jobs_run_add(call, &job->queue->tables, &run,
-				job->policy.kind == KIND_TASK);
+	tables = job_tables(job);
+	err = cell_jobs_run_add(call, &tables, &run, job->policy.kind == KIND_TASK);
 	if (!err)
-		*out = run_describe(&run);
+		*out = run_describe(call, job, &run);
 	return err;
 }
 
@@ -567,8 +603,9 @@ static int retry(struct cell_call *call, void *self, const struct jobs_query *in
 static int cancel_one(struct cell_call *call, const struct changing *changing, const char *id)
 {
 	const struct job *job = changing->job;
+	const struct tables tables = job_tables(job);
 
-	return cell_jobs_run_cancel(call, &job->queue->tables, job->stored, id,
+	return cell_jobs_run_cancel(call, &tables, job->stored, id,
 				    job->policy.kind == KIND_WORKFLOW &&
 					    !changing->query->force);
 }
@@ -601,7 +638,7 @@ static int signal_check(struct cell_call *call, const struct jobs *all, const st
 	err = input_plan(call, &types, &plan);
 	if (err || !plan || !*in->text)
 		return err;
-	err = cell_jobs_run_get(call, &job->queue->tables, job->stored, in->id, &run)
+	err = run_get(call, job, in->id, &run)
 		      ?: cell_personal_subject_of(call, plan, run_input(&run), &subject);
 	if (err || !subject)
 		return err;
@@ -611,7 +648,9 @@ static int signal_check(struct cell_call *call, const struct jobs *all, const st
 
 static int signal_send(struct cell_call *call, void *self, const struct jobs_sending *in)
 {
+	struct jobs_sending signal = *in;
 	struct job *job = NULL;
+	struct tables tables;
 	int err = job_find_live(call, self, in->job, &job);
 
 	if (err)
@@ -619,9 +658,14 @@ static int signal_send(struct cell_call *call, void *self, const struct jobs_sen
 	if (job->policy.kind != KIND_WORKFLOW)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "%s is no workflow, so it takes no signal", job->name);
+	signal.name =
+		cell_arena_strdup(cell_arena(call), name_first(renames_of(self, job->program),
+							       NAME_OF_SIGNAL, in->name));
+	if (!signal.name)
+		return no_memory(cell_error_slot(call), "a signal");
+	tables = job_tables(job);
 	return signal_check(call, self, job, in)
-		       ?: cell_jobs_run_signal(call, &job->queue->tables, job->stored, NULL,
-					       in);
+		       ?: cell_jobs_run_signal(call, &tables, job->stored, NULL, &signal);
 }
 
 /* ---- programs ---- */
@@ -641,6 +685,14 @@ static int place(struct cell_call *call, void *self, const struct jobs_placing *
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "'%.63s' is no database",
 				   in->database);
 	return program_place(self, call, in->store, in->database);
+}
+
+/* The reply is encoded before the program's release can change. */
+static int list_renamed(struct cell_call *, void *self, const struct jobs_query *in,
+			struct jobs_names *out)
+{
+	*out = renames_of(self, in->job);
+	return 0;
 }
 
 static int forget(struct cell_call *call, void *self, const struct jobs_query *in)
@@ -677,6 +729,7 @@ const struct jobs_handlers jobs_rpc = {
 	.cancel = cancel,
 	.signal = signal_send,
 	.place = place,
+	.list_renamed = list_renamed,
 	.forget = forget,
 	.stand_in = stand_in_serve,
 	.report = stand_in_report,

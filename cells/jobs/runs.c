@@ -161,16 +161,15 @@ int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_
 	return 0;
 }
 
-int steps_delete(struct cell_call *call, const struct job *job, const char *key,
+int steps_delete(struct cell_call *call, const struct tables *tables, const char *key,
 		 size_t *n_rows)
 {
-	const struct tables *tables = &job->queue->tables;
 	struct step *steps = NULL;
 	size_t n = 0;
 	int err;
 
 	/* The cell's own queue has no workflows. */
-	if (!*job->queue->program)
+	if (strcmp(tables->runs->store, JOBS_CELL) == 0)
 		return 0;
 	err = cell_jobs_steps_load(call, tables, key, &steps, &n);
 	for (size_t i = 0; !err && i < n; i++)
@@ -184,8 +183,9 @@ static int retry(struct cell_call *call, void *userdata)
 {
 	const struct change *change = userdata;
 	const struct job *job = change->job;
+	const struct tables tables = job_tables(job);
 	struct run run;
-	int err = cell_jobs_run_get(call, &job->queue->tables, job->stored, change->id, &run);
+	int err = cell_jobs_run_get(call, &tables, job->stored, change->id, &run);
 
 	if (err)
 		return err;
@@ -198,7 +198,7 @@ static int retry(struct cell_call *call, void *userdata)
 		run.n_signals = run.n_steps = 0;
 	}
 	if (run_has_ended(&run) && job->policy.kind == KIND_WORKFLOW) {
-		err = steps_delete(call, job, run.key, &(size_t){ 0 });
+		err = steps_delete(call, &tables, run.key, &(size_t){ 0 });
 		if (err)
 			return err;
 		run.key = cell_jobs_key_new(call);

@@ -84,12 +84,33 @@ static int alarm_fire(struct cell_call *call, struct job *job,
 	return alarm_store(call, job, alarm, firing.starts ? due : RUN_NEVER);
 }
 
+/*
+ * The job is no schedule any more. If it is gone, so is the need for its unfinished runs. The
+ * alarm stays while N_RUNNING of them may come back.
+ */
+static int schedule_end(struct cell_call *call, struct job *job,
+			const struct job_policy *policy, struct run *alarm, size_t n_running)
+{
+	struct runs waiting = { 0 };
+	int err = 0;
+
+	if (policy->kind == KIND_GONE)
+		err = runs_read(call, job, JOBS_STATE_WAITING, 0, READ_HEADS, &waiting);
+	for (size_t i = 0; !err && i < waiting.n; i++)
+		err = cell_jobs_run_cancel(call, &job->queue->tables, job->stored,
+					   waiting.items[i].id, false);
+	if (err || (policy->kind == KIND_GONE && n_running))
+		return err;
+	return cell_table_delete(call, job->queue->tables.runs, alarm);
+}
+
 int schedule_dispatch(struct cell_call *call, struct job *job,
 		      const struct job_policy *policy, size_t n_active, int64_t now)
 {
 	struct run alarm = { .job = job->stored, .id = "" };
 	int err = cell_table_get(call, job->queue->tables.runs, RUN_BY_ID, &alarm, &alarm);
 
+	job->has_alarm = !err;
 	if (err || alarm.due > now)
 		job->skew.code = 0;
 	if (err == CELL_NOT_FOUND)
@@ -97,7 +118,7 @@ int schedule_dispatch(struct cell_call *call, struct job *job,
 	if (err)
 		return err;
 	if (!policy_is_schedule(policy))
-		return cell_table_delete(call, job->queue->tables.runs, &alarm);
+		return schedule_end(call, job, policy, &alarm, n_active);
 	if (!policy_keeps_alarm(policy, &alarm, now, zone_offset))
 		return alarm_reset(call, job, policy, now);
 	if (alarm.due > now) {

@@ -9,6 +9,7 @@
 
 #include "history.h"
 #include "jobs.h"
+#include "names.h"
 #include "stored_error.h"
 
 #include <cell/bytes.h>
@@ -35,6 +36,7 @@ struct step_call {
 struct attempt {
 	struct cell_arena arena; /* the workflow may rewind its call */
 	struct tables tables;
+	struct jobs_names names;
 	struct run run; /* as it was at the start, but for `is_cancelled` */
 	struct history history;
 	uint32_t retries, n_stored; /* steps that this attempt has stored */
@@ -61,6 +63,17 @@ static inline uint64_t hash_of(const void *bytes, size_t len)
 		hash = (hash ^ ((const uint8_t *)bytes)[i]) * UINT64_C(0x100000001b3);
 	return hash;
 }
+
+/*
+ * This program's tables, for the runs of JOB, and its renamed jobs and signals. Both live
+ * until cell_close(). The first call waits for the cell `jobs`.
+ */
+int cell_jobs_open(struct cell_call *call, const char *job, struct tables *ret_tables,
+		   struct jobs_names *ret_names);
+
+/* As StepDigest of proto/jobs.proto. Either type may be NULL. Its values are stored. */
+uint64_t cell_jobs_step_digest(const struct cell_message_type *in,
+			       const struct cell_message_type *out);
 
 /* CALL's attempt, or NULL if it serves no workflow. */
 struct attempt *cell_jobs_attempt(const struct cell_call *call);

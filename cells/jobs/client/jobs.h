@@ -83,6 +83,24 @@ int cell_jobs_step_begin(struct cell_call *call, bool *ret_is_done, const char *
 			 const void *in, const struct cell_message_type *out_type, void *out,
 			 int (*undo)(struct cell_call *, const void *in, const void *out));
 int cell_jobs_step_end(struct cell_call *call, int err);
+
+/* Each step also leaves its types in the program, so that the schema can describe them. */
+struct cell_jobs_step_types {
+	const char *name;
+	const struct cell_message_type *in, *out;
+};
+
+#define cell_jobs_step_begin(call, is_done, name, shape, in_type, in, out_type, out, undo)   \
+	__extension__({                                                                      \
+		static const struct cell_jobs_step_types cell_types = { name, in_type,       \
+									out_type };          \
+		static const struct cell_jobs_step_types *const cell_types_link              \
+			__attribute__((used, retain, section("cell_jobs_step_types"))) =     \
+				&cell_types;                                                 \
+		cell_jobs_step_begin(call, is_done, name, shape, in_type, in, out_type, out, \
+				     undo);                                                  \
+	})
+
 /* Whether CALL serves a workflow, and is outside of its steps. */
 bool cell_jobs_may_sleep(const struct cell_call *call);
 /* The last thing inside the transaction of a step. */

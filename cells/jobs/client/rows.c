@@ -60,6 +60,7 @@ const struct cell_own_table cell_jobs_steps = {
 
 int cell_jobs_tables(struct cell_call *call, struct tables *ret_tables)
 {
+	ret_tables->job_name = NULL;
 	return cell_own_table(call, &cell_jobs_runs, &ret_tables->runs)
 		       ?: cell_own_table(call, &cell_jobs_steps, &ret_tables->steps);
 }
@@ -111,7 +112,8 @@ int cell_jobs_run_get(struct cell_call *call, const struct tables *tables, const
 		return err;
 	err = cell_table_get(call, tables->runs, RUN_BY_ID, &key, ret_run);
 	if (err == CELL_NOT_FOUND)
-		return cell_refuse(call, err, "%s has no run '%s'", job, id);
+		return cell_refuse(call, err, "%s has no run '%s'", tables->job_name ?: job,
+				   id);
 	return err;
 }
 
@@ -134,7 +136,7 @@ static int add(struct cell_call *call, void *userdata)
 
 	if (!err && !(change->may_replace && run_has_ended(&old)))
 		return cell_refuse(call, CELL_ALREADY_EXISTS, "%s has a run '%s' already",
-				   run->job, run->id);
+				   change->tables->job_name ?: run->job, run->id);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
 	return cell_table_put(call, change->tables->runs, run);
@@ -147,8 +149,8 @@ int cell_jobs_run_add(struct cell_call *call, const struct tables *tables, struc
 
 	if (run->n_input > RUN_BODY_MAX)
 		return cell_refuse(call, CELL_OUT_OF_RANGE,
-				   "the request of %s has %zu bytes, limit %d", run->job,
-				   run->n_input, RUN_BODY_MAX);
+				   "the request of %s has %zu bytes, limit %d",
+				   tables->job_name ?: run->job, run->n_input, RUN_BODY_MAX);
 	run->key = cell_jobs_key_new(call);
 	if (!run->key)
 		return cell_error(call)->code;
@@ -173,7 +175,7 @@ static int cancel(struct cell_call *call, void *userdata)
 		return err;
 	if (run.state == JOBS_STATE_DONE)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "run '%s' of %s is done",
-				   run.id, run.job);
+				   run.id, change->tables->job_name ?: run.job);
 	if (!change->has_undo || run.state == JOBS_STATE_FAILED) {
 		run_move(&run, JOBS_STATE_CANCELLED, cell_time_now());
 	} else if (run.state != JOBS_STATE_RUNNING) {
@@ -208,11 +210,12 @@ static int signal_add(struct cell_call *call, void *userdata)
 		return err;
 	if (run_has_ended(&run))
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "run '%s' of %s has ended",
-				   run.id, run.job);
+				   run.id, change->tables->job_name ?: run.job);
 	if (run.n_signals >= RUN_SIGNALS_MAX)
 		return cell_refuse(call, CELL_OUT_OF_RANGE,
 				   "run '%s' of %s has had %d signals, which is the limit",
-				   run.id, run.job, RUN_SIGNALS_MAX);
+				   run.id, change->tables->job_name ?: run.job,
+				   RUN_SIGNALS_MAX);
 	err = cell_jobs_signal_seal(call, change->plan, run_input(&run), &signal);
 	if (err)
 		return err;

@@ -11,6 +11,7 @@
 #include <cell/table.h>
 #include <cell/time.h>
 #include <jobs.cell.h>
+#include <string.h>
 
 #define RUN_NEVER        INT64_MAX
 #define RUN_NAME_MAX     100 /* bytes of the name of a job, a step or a signal */
@@ -78,7 +79,8 @@ struct step {
 	const char *name;
 	uint32_t count; /* from 1, for each kind and name */
 	int64_t at;
-	int64_t until; /* of a sleep or an await; 0 once an await has its result */
+	/* The end of a sleep or an await; 0 once an await has its result. See step_fits(). */
+	int64_t until;
 	const char *shape;
 	uint64_t input_hash;
 	bool has_undo;
@@ -91,6 +93,7 @@ struct step {
 /* The two tables of one store. */
 struct tables {
 	const struct cell_table *runs, *steps;
+	const char *job_name; /* for errors, since rows have a job's first name; or NULL */
 };
 
 /* ---- pure ---- */
@@ -98,6 +101,15 @@ struct tables {
 static inline bool run_has_ended(const struct run *run)
 {
 	return run->state >= JOBS_STATE_DONE && run->state <= JOBS_STATE_CANCELLED;
+}
+
+/*
+ * Whether the stored call ROW has the messages of a step with this SHAPE and DIGEST. A call
+ * has its digest in `until`. That is 0 in the rows of earlier releases.
+ */
+static inline bool step_fits(const struct step *row, const char *shape, uint64_t digest)
+{
+	return strcmp(row->shape, shape) == 0 || (digest && (uint64_t)row->until == digest);
 }
 
 /* Give it a STATE other than RUNNING. */

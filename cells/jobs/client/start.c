@@ -11,14 +11,12 @@
 CELL_LINK_OWN(cell_jobs_runs);
 CELL_LINK_OWN(cell_jobs_steps);
 
-/* The program lists its signals, even if it waits for none. */
-CELL_JOBS_NOTE("signals", "");
-
 int cell_jobs_attach(struct cell_call *call, void *)
 {
 	static const struct cell_slot slot = { .size = sizeof(bool), .is_shared = true };
 	bool *is_attached = cell_slot_get(call, &slot);
 	struct jobs_placing placing;
+	struct jobs_names names;
 	struct tables tables;
 	int err;
 
@@ -26,7 +24,7 @@ int cell_jobs_attach(struct cell_call *call, void *)
 		return -ENOMEM;
 	if (*is_attached)
 		return 0;
-	err = cell_jobs_tables(call, &tables);
+	err = cell_jobs_open(call, NULL, &tables, &names);
 	if (err)
 		return err;
 	placing = (struct jobs_placing){ .database = tables.runs->ref->cell,
@@ -124,6 +122,7 @@ int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
 {
 	struct run run = { .job = job };
 	struct cell_bytes input = { 0 };
+	struct jobs_names names;
 	struct tables tables;
 	va_list args;
 	int err = cell_jobs_after(call, delay ?: "0", &run.due);
@@ -143,9 +142,10 @@ int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
 			return err;
 	}
 	call = cell_to_default(call);
-	err = cell_jobs_tables(call, &tables);
+	err = cell_jobs_open(call, job, &tables, &names);
 	if (err)
 		return err;
+	run.job = name_first(names, NAME_OF_JOB, job);
 	err = cell_jobs_run_add(call, &tables, &run, !is_workflow);
 	if (err && err != CELL_ALREADY_EXISTS)
 		return err;
@@ -156,25 +156,36 @@ int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
 
 int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id)
 {
+	struct jobs_names names;
 	struct tables tables;
+	int err;
 
 	call = cell_to_default(call);
-	return cell_jobs_tables(call, &tables)
-		       ?: cell_jobs_run_cancel(call, &tables, job, id, true);
+	err = cell_jobs_open(call, job, &tables, &names);
+	if (err)
+		return err;
+	return cell_jobs_run_cancel(call, &tables, name_first(names, NAME_OF_JOB, job), id,
+				    true);
 }
 
 int cell_jobs_signal_typed(struct cell_call *call, const struct cell_message_type *type,
 			   const char *job, const char *id, const char *name,
 			   const char *text)
 {
-	const struct jobs_sending signal = { .id = id, .name = name, .text = text ?: "" };
+	struct jobs_sending signal = { .id = id, .text = text ?: "" };
 	const struct cell_personal_plan *plan = NULL;
+	struct jobs_names names;
 	struct tables tables;
 	int err;
 
 	call = cell_to_default(call);
-	err = cell_jobs_tables(call, &tables) ?: cell_personal_plan(call, type, &plan);
-	return err ?: cell_jobs_run_signal(call, &tables, job, plan, &signal);
+	err = cell_jobs_open(call, job, &tables, &names)
+		      ?: cell_personal_plan(call, type, &plan);
+	if (err)
+		return err;
+	signal.name = name_first(names, NAME_OF_SIGNAL, name ?: "");
+	return cell_jobs_run_signal(call, &tables, name_first(names, NAME_OF_JOB, job), plan,
+				    &signal);
 }
 
 int cell_jobs_signal(struct cell_call *call, const char *job, const char *id,

@@ -153,7 +153,7 @@ static int replay(struct cell_call *call, struct attempt *attempt, struct step_c
 {
 	const struct step *row = &step->row;
 
-	if (strcmp(stored->shape, row->shape) != 0)
+	if (!step_fits(stored, row->shape, (uint64_t)row->until))
 		return cell_jobs_halt(
 			call, attempt, HALT_PAUSE,
 			"step '%s' was (%s) when the run passed it, and is now (%s)",
@@ -190,10 +190,10 @@ static int input_keep(struct cell_call *call, struct attempt *attempt, struct st
 	return err;
 }
 
-int cell_jobs_step_begin(struct cell_call *call, bool *ret_is_done, const char *name,
-			 const char *shape, const struct cell_message_type *in_type,
-			 const void *in, const struct cell_message_type *out_type, void *out,
-			 int (*undo)(struct cell_call *, const void *in, const void *out))
+int(cell_jobs_step_begin)(struct cell_call *call, bool *ret_is_done, const char *name,
+			  const char *shape, const struct cell_message_type *in_type,
+			  const void *in, const struct cell_message_type *out_type, void *out,
+			  int (*undo)(struct cell_call *, const void *in, const void *out))
 {
 	struct attempt *attempt = cell_jobs_attempt(call);
 	const struct step *stored = NULL;
@@ -223,6 +223,7 @@ int cell_jobs_step_begin(struct cell_call *call, bool *ret_is_done, const char *
 		return cell_jobs_halt(call, attempt, HALT_PAUSE, "the input of step '%s': %s",
 				      name, cell_error(call)->text);
 	step->row.shape = shape;
+	step->row.until = (int64_t)cell_jobs_step_digest(in_type, out_type);
 	step->row.has_undo = undo;
 	*ret_is_done = stored;
 	if (stored)
@@ -311,6 +312,8 @@ static int wait_find(struct cell_call *call, enum step_kind kind, const char *na
 	err = cell_jobs_name_check(call, "the name of a wait", name, RUN_NAME_MAX);
 	if (err)
 		return err;
+	if (kind == STEP_AWAIT)
+		name = name_first(attempt->names, NAME_OF_SIGNAL, name);
 	err = visit(call, attempt, kind, name, row, &stored);
 	if (err)
 		return err;
@@ -342,8 +345,8 @@ int jobs_sleep(struct cell_call *call, const char *name, const char *duration)
 }
 
 /* Give an open await its result, or halt. */
-static int await_close(struct cell_call *call, struct attempt *attempt, struct step *row,
-		       const struct step *signal)
+static int await_close(struct cell_call *call, struct attempt *attempt, const char *name,
+		       struct step *row, const struct step *signal)
 {
 	if (!signal && row->until > cell_time_now())
 		return wait_halt(call, attempt, row);
@@ -351,7 +354,7 @@ static int await_close(struct cell_call *call, struct attempt *attempt, struct s
 	if (signal)
 		return outcome_store(call, attempt, row, 0);
 	(void)cell_refuse(call, CELL_DEADLINE_EXCEEDED, "no signal '%s' has come in time",
-			  row->name);
+			  name);
 	return outcome_store(call, attempt, row, CELL_DEADLINE_EXCEEDED);
 }
 
@@ -389,10 +392,10 @@ int cell_jobs_await(struct cell_call *call, const char *name, const char *timeou
 			return err;
 	}
 	if (!row.status)
-		signal = cell_jobs_history_take(&attempt->history, name,
+		signal = cell_jobs_history_take(&attempt->history, row.name,
 						row.until ?: RUN_NEVER);
 	if (row.until) {
-		err = await_close(call, attempt, &row, signal);
+		err = await_close(call, attempt, name, &row, signal);
 		if (err)
 			return err;
 	}

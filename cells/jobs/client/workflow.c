@@ -85,7 +85,7 @@ static int run_fetch(struct cell_call *call, struct attempt *attempt, struct run
 	if (run->state != JOBS_STATE_RUNNING || run->token != attempt->run.token)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "run '%s' of %s is no longer this attempt's", run->id,
-				   run->job);
+				   attempt->tables.job_name);
 	if (run->is_cancelled)
 		attempt->run.is_cancelled = true;
 	return 0;
@@ -142,15 +142,15 @@ int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t r
 			job);
 	on_end(attempt);
 	*attempt = (struct attempt){
-		.run = { .job = job,
-			 .id = jobs_id(call),
+		.run = { .id = jobs_id(call),
 			 .token = strtoull(cell_call_value(call, RUN_VALUE_TOKEN) ?: "", NULL,
 					   10) },
 		.retries = retries,
 	};
-	err = cell_jobs_tables(call, &attempt->tables);
+	err = cell_jobs_open(call, job, &attempt->tables, &attempt->names);
 	if (err)
 		return err;
+	attempt->run.job = name_first(attempt->names, NAME_OF_JOB, job);
 	/* The run comes first. A signal between the two then wakes it once too often. */
 	err = run_fetch(call, attempt, &run);
 	if (err)

@@ -6,6 +6,75 @@ load site
 setup() { site_start; }
 teardown() { site_stop; }
 
+# shop_write: each job notes in its run's row what it has done, and in which version
+shop_write() {
+	site_program shop <<-'C'
+		#include <cell/jobs.h>
+		#define VERSION "1"
+		struct [[db::table]] diary { [[db::key]] uint64_t id; const char *text; };
+		struct [[cell::message]] order { uint64_t id; const char *word; };
+		struct [[cell::message]] bill { uint64_t id; };
+		struct [[cell::message]] receipt { const char *key; };
+
+		[[db::atomic]] static int note(struct cell_call *call, uint64_t id, const char *word)
+		{
+			struct diary row = { id, "" };
+
+			(void)diary_get(call, id, &row);
+			row.text = cell_arena_printf(cell_arena(call), "%s%s" VERSION " ", row.text, word);
+			return diary_put(call, &row);
+		}
+		[[jobs::task(unique = "{id}", retries = 0), db::atomic]]
+		static int mail(struct cell_call *call, const struct order *in) { return note(call, in->id, "mail"); }
+		[[cell::handler, db::atomic]] static int post(struct cell_call *call, const struct order *in)
+		{
+			return note(call, in->id, "post") ?: mail_later(call, in, *in->word ? in->word : NULL);
+		}
+		// The workflow
+		[[jobs::step]] static int charge(struct cell_call *call, const struct bill *in, struct receipt *out)
+		{
+			out->key = jobs_key(call);
+			return note(call, in->id, "charge");
+		}
+		[[jobs::step]] static int ship(struct cell_call *call, const struct order *in) { return note(call, in->id, in->word); }
+		[[jobs::workflow(unique = "{id}")]]
+		static int fulfil(struct cell_call *call, const struct order *in, struct receipt *out)
+		{
+			struct order paid = *in;
+
+			return charge(call, &(struct bill){ in->id }, out) ?: jobs_await(call, "paid", "3d", &paid.word)
+				?: ship(call, &paid) ?: jobs_await(call, "arrived", "3d", NULL);
+		}
+		[[cell::handler]] static int buy(struct cell_call *call, const struct order *in) { return fulfil_start(call, in, NULL); }
+		[[cell::handler]] static int tell(struct cell_call *call, const struct order *in)
+		{
+			return fulfil_signal(call, cell_arena_printf(cell_arena(call), "%d", (int)in->id), in->word, "told");
+		}
+	C
+}
+
+# shop_edit SED-SCRIPT: build version 2
+shop_edit() {
+	sed -i "s/VERSION \"1\"/VERSION \"2\"/; $1" shop/shop.c
+	site_build
+}
+
+shop_deploy() {
+	shop_write
+	site_build
+	site_deploy
+}
+
+# shop METHOD ID [WORD]
+shop() { cell call shop "$1" "{\"id\": $2, \"word\": \"${3:-}\"}" >/dev/null; }
+diary() { cell db get --json shop/diary "$1" | jq -r '.text | rtrimstr(" ")'; }
+# field JOB ID FILTER
+field() { cell jobs show --json "shop/$1" "$2" | jq -r "$3"; }
+# reaches JOB ID STATE-OR-WAIT
+reaches() { until_so 60 prints "$3" field "$1" "$2" 'if .waits_for > "" then .waits_for else .state end'; }
+kinds() { cell jobs --json | jq -r '[.jobs[] | "\(.job):\(.kind)"] | join(" ")'; }
+# counted JOB FILTER
+counted() { cell jobs --json | jq -r ".jobs[] | select(.job == \"shop/$1\") | $2"; }
 signals() { cell app show | awk '$2 == "signal" { print $3 }' | xargs -d '\n'; }
 
 @test "a version declares the signals that it waits for" {
@@ -28,4 +97,193 @@ signals() { cell app show | awk '$2 == "signal" { print $3 }' | xargs -d '\n'; }
 	site_build
 	site_deploy
 	[ "$(signals)" = "* paid shipped" ]
+}
+
+@test "a renamed task keeps its runs, and both versions add and run them" {
+	shop_deploy
+	shop post 1
+	shop post 2 1h
+	shop post 3 1h
+	reaches mail 1 'done'
+	shop_edit 's/int mail(/int letter(/; s/mail_later/letter_later/'
+	run ! site_deploy
+	[[ $output == *"has 2 unfinished runs"*"[renamed] job.mail = letter"* ]]
+	site_add renamed 'job.mail = letter'
+
+	site_deploy --strategy canary --steps 50%,100% --wait 1h 3>&- &
+	deployer=$!
+	until_so 60 prints watching eval "cell rollout status shop --json | jq -r .rollout.phase"
+	for id in $(seq 100 139); do shop post "$id"; done
+	until_so 60 prints 41 counted letter .done
+	run -0 eval "cell db scan --json shop/diary | jq -r 'select(.id | tonumber >= 100).text'"
+	[ "$(grep -cx 'post. mail. ' <<<"$output")" = 40 ]
+	[[ $output == *post1* && $output == *post2* ]]
+	cell health jobs
+	cell rollout undo shop
+	wait "$deployer" || [ $? = 8 ]
+	until_so 60 prints "shop/fulfil:workflow shop/mail:task" kinds
+
+	site_deploy
+	[ "$(kinds)" = "shop/fulfil:workflow shop/letter:task" ]
+	shop post 2
+	[ "$(counted letter '[.waiting, .done] | @csv')" = 2,41 ]
+	cell jobs retry shop/letter 2
+	reaches letter 2 'done'
+	[ "$(diary 2)" = "post1 post2 mail2" ]
+	run ! cell jobs show shop/letter 9
+	[[ $output == *"shop/letter has no run '9'"* ]]
+
+	# The old function has committed, but the end of its attempt is lost.
+	cell db get --json shop/cell_jobs mail 1 | jq -c '.state = 1' | cell db put shop/cell_jobs
+	reaches letter 1 'done'
+	[ "$(field letter 1 .attempts) $(diary 1)" = "2 post1 mail1" ]
+
+	shop post 4 1h
+	site_undo
+	[ "$(kinds)" = "shop/fulfil:workflow shop/mail:task" ]
+	cell jobs retry --all --state waiting shop/mail
+	until_so 60 prints 44 counted mail .done
+	[ "$(diary 3), $(diary 4)" = "post1 mail1, post2 mail1" ]
+	cell health jobs
+}
+
+@test "a workflow, its signal and its messages are renamed while runs wait" {
+	shop_deploy
+	for id in 1 2 3 4 5; do shop buy $id; done
+	shop tell 1 paid
+	reaches fulfil 1 "signal arrived"
+	for id in 2 3 4 5; do reaches fulfil $id "signal paid"; done
+	cell jobs run shop/fulfil --id 6 --delay 1h '{"id": 6}'
+	cell jobs signal shop/fulfil 6 paid early
+	key=$(cell db get --json shop/cell_jobs fulfil 1 | jq -r .key)
+
+	shop_edit 's/"paid"/"settled"/; s/fulfil/process/; s/struct order/struct purchase/; s/\]\] order/]] purchase/
+		s/\<bill\>/invoice/g; s/\<receipt\>/proof/g'
+	site_add renamed 'job.fulfil = process'
+	run ! site_deploy
+	[[ $output == *"has 6 unfinished runs"*"[renamed] signal.paid = settled"* ]]
+	site_add renamed 'signal.paid = settled'
+	site_deploy
+
+	reaches process 2 "signal settled"
+	shop tell 2 settled
+	shop tell 3 paid
+	cell jobs signal shop/process 4 settled typed
+	cell jobs retry shop/process 6
+	shop buy 1
+	for id in 7 8; do shop buy $id; done
+	shop tell 7 settled
+	for id in 2 3 4 6 7; do reaches process $id "signal arrived"; done
+	shop tell 1 arrived
+	reaches process 1 'done'
+	[[ $(field process 1 .output.key) == "$key"-* ]]
+	[ "$(diary 1), $(diary 2), $(diary 3)" = "charge1 told1, charge1 told2, charge1 told2" ]
+	[ "$(diary 4), $(diary 6)" = "charge1 typed2, charge2 early2" ]
+	reaches process 8 "signal settled"
+
+	# A process that started before the rename has stored the new name.
+	key=$(cell db get --json shop/cell_jobs fulfil 5 | jq -r .key)
+	cell db get --json shop/cell_job_steps "$key" 3 paid 1 |
+		jq -c '.kind = 4 | .name = "settled" | .until = 0 | .text = "late"' | cell db put shop/cell_job_steps
+	cell db get --json shop/cell_jobs fulfil 5 | jq -c '.due = 0 | .n_signals = 1' | cell db put shop/cell_jobs
+	reaches process 5 "signal arrived"
+
+	site_undo
+	reaches fulfil 8 "signal paid"
+	shop tell 8 settled
+	for id in 2 7 8; do shop tell $id arrived; done
+	for id in 2 7 8; do reaches fulfil $id 'done'; done
+	[ "$(diary 7), $(diary 8)" = "charge2 told2, charge2 told1" ]
+	cell health jobs
+}
+
+@test "a renamed request or step message with other fields is refused" {
+	shop_deploy
+	shop buy 1
+	reaches fulfil 1 "signal paid"
+	shop_edit 's/\<bill\>/invoice/g; s/invoice { uint64_t id/invoice { uint32_t id/'
+	run ! site_deploy
+	[[ $output == *"passed step 'charge' as (bill -> receipt), and it is now (invoice -> receipt)"* ]]
+
+	shop_write
+	shop_edit 's/struct order/struct purchase/; s/\]\] order/]] purchase/; s/word/code/g'
+	run ! site_deploy
+	[[ $output == *"1 unfinished run with the request Order, and now takes Purchase, which has other fields"* ]]
+}
+
+@test "the runs of an unused job wait in good health, until an undo or their deletion" {
+	shop_deploy
+	for id in 1 2; do shop buy $id; done
+	for id in 1 2; do reaches fulfil $id "signal paid"; done
+	shop_edit '/The workflow/,$d'
+	run ! site_deploy
+	[[ $output == *"has 2 unfinished runs"*"[unused] job = fulfil"* ]]
+	site_add unused 'job = fulfil'
+	site_deploy --accept callers
+	[ "$(kinds)" = "shop/fulfil:gone shop/mail:task" ]
+	cell health jobs
+
+	site_undo
+	shop tell 1 paid
+	shop tell 1 arrived
+	reaches fulfil 1 'done'
+	[ "$(diary 1)" = "charge1 told1" ]
+
+	site_deploy --accept callers
+	run ! cell app delete site signal paid
+	[[ $output == *"unfinished runs have the signal shop/paid"* ]]
+	cell app delete site job fulfil
+	[ "$(kinds) $(site_rows shop/cell_jobs) $(site_rows shop/cell_job_steps)" = "shop/mail:task 0 0" ]
+}
+
+@test "the runs of a cell that has ended are still counted" {
+	shop_deploy
+	shop post 1 1h
+	cell forget shop
+	cell -q retire jobs
+	shop_edit 's/int mail(/int letter(/; s/mail_later/letter_later/'
+	run ! site_deploy
+	[[ $output == *"the job mail has 1 unfinished run"* ]]
+	site_add renamed 'job.mail = letter'
+	site_deploy
+	cell jobs retry shop/letter 1
+	reaches letter 1 'done'
+}
+
+@test "a schedule that is undone leaves good health" {
+	shop_deploy
+	shop_edit '$a [[jobs::every("1s")]] static int tick(struct cell_call *call) { return cell_sleep_ms(call, 900); }'
+	site_deploy
+	until_so 60 prints true counted tick '.done > 0'
+	cell jobs run shop/tick --id later --delay 1h
+	site_undo
+	reaches tick later cancelled
+	until_so 60 prints 0 counted tick '.waiting + .running'
+	cell health jobs
+}
+
+@test "a task of another language is renamed" {
+	/usr/bin/python3 -c 'import google.protobuf' 2>/dev/null || skip "python3-protobuf is not installed"
+	mkdir snake
+	cp -r "$CELL_TOP"/tests/integration/jobs/snake.* "$CELL_TOP/clients/python/src/cell" snake
+	sed -i '1a ready-timeout = 60s' snake/snake.cell
+	printf '[deploy]\nwait = 10ms\n' >>snake/snake.cell
+	generate() { cell generate snake/snake.proto --language python --output snake/snake_cell.py; }
+	site_cells snake
+	generate
+	site_deploy
+	for id in 1 2; do cell jobs run snake/Double --id $id --delay 1h '{"n": 21}'; done
+
+	sed -i 's/Double/Twice/; s/double/twice/' snake/snake.{proto,py}
+	generate
+	site_add renamed 'job.Double = Twice'
+	site_deploy
+	run ! cell jobs run snake/Double --id 1 '{}'
+	[[ $output == *"snake/Twice has a run '1' already"* ]]
+	cell jobs retry snake/Twice 1
+	until_so 60 prints 42 eval "cell jobs show --json snake/Twice 1 | jq .output.n"
+
+	site_undo
+	cell jobs retry snake/Double 2
+	until_so 60 prints 42 eval "cell jobs show --json snake/Double 2 | jq .output.n"
 }

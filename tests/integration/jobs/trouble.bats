@@ -271,6 +271,16 @@ is_past() { [ "$EPOCHSECONDS" -gt "$1" ]; }
 	[ "$(diary 1) $(field fulfil 1 .output.number)" = "ship 101" ]
 }
 
+@test "the file of a forgotten program still gives the first names" {
+	cell -q run jobs
+	install -m 644 "$CELL_TOP/tests/formats/jobs-1/forgotten.jobs" "$CELL_STATEDIR/jobs/shop.jobs"
+	cell -q retire jobs
+	shop_run more
+	cell call shop Post '{"id": 1}'
+	reaches letter mail-1 'done'
+	cell db get shop/cell_jobs mail mail-1
+}
+
 @test "the example of the manual runs as typed" {
 	node_stop
 	node_folder jobs

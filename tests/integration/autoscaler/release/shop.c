@@ -83,7 +83,7 @@ struct [[db::table, search::index(language = LANGUAGE)]] product {
 #endif
 
 struct [[cell::message]] ticket {
-	uint64_t id;
+	uint64_t id, seat;
 };
 
 [[jobs::workflow]] static int fulfil(struct cell_call *call, const struct REQUEST *)
