@@ -7,6 +7,7 @@
 #include "../libcell/call/server.h"
 
 #include <cell/cell.h>
+#include <cell/context.h>
 #include <cell/extend.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/personal_message.h>
@@ -51,6 +52,7 @@ struct cell_inbox {
 	struct inbox_row row;
 	uint8_t plain_hash[HASH_BYTES]; /* in a row from before the request was personal */
 	int64_t keep_s;
+	bool is_delivery;
 	bool is_found;             /* after a failure */
 	struct cell_atomic atomic; /* its `call` is NULL before the first run */
 	struct list node;          /* among the running ones */
@@ -78,19 +80,20 @@ static const char *method_name(struct cell_call *call, const struct cell_method 
 }
 
 /* Stored rows have this hash, so it never changes. */
-static void id_make(struct cell_inbox *inbox)
+static void id_make(const struct cell_inbox *inbox, const char *method,
+		    uint8_t out[static HASH_BYTES])
 {
 	const struct call_root *root = inbox->call->root;
 	const char *user = root->user ?: root->peer->principal;
 	crypto_generichash_state state;
 
 	(void)crypto_generichash_init(&state, NULL, 0, HASH_BYTES);
-	hash_add(&state, method_name(inbox->call, inbox->method));
+	hash_add(&state, method);
 	hash_add(&state, *user ? "user" : "cell");
 	hash_add(&state, *user ? user : root->peer->cell);
 	(void)crypto_generichash_update(&state, root->idempotency_key,
 					root->idempotency_key_len);
-	(void)crypto_generichash_final(&state, inbox->row.id, HASH_BYTES);
+	(void)crypto_generichash_final(&state, out, HASH_BYTES);
 }
 
 /* A plain hash would confirm a guess. This one needs the caller's key, and a key of ours. */
@@ -173,9 +176,41 @@ static int inbox_open(struct cell_inbox *inbox)
 	inbox->keep_s = keep ? strtoll(keep, NULL, 10) : KEEP_S;
 	if (inbox->keep_s <= 0 || inbox->keep_s > KEEP_MAX_S)
 		inbox->keep_s = KEEP_MAX_S;
-	id_make(inbox);
+	inbox->is_delivery = is_delivery;
+	id_make(inbox, method_name(call, inbox->method), inbox->row.id);
 	return (inbox->in && !is_delivery ? request_hash(inbox) : 0)
 		       ?: own_table_open(call, &inbox_table, NULL, &inbox->table) ?: running_enter(inbox);
+}
+
+/* The call's row, if the method with the name METHOD has stored one. */
+static int row_get_of(struct cell_inbox *inbox, struct cell_call *call, const char *method,
+		      struct inbox_row *ret_row)
+{
+	struct inbox_row wanted = { 0 };
+
+	id_make(inbox, method, wanted.id);
+	return cell_table_get(call, inbox->table, 0, &wanted, ret_row);
+}
+
+/* The program may have had another name, too. So method_name() may have given either form. */
+static int former_row_get(struct cell_inbox *inbox, struct cell_call *call,
+			  struct inbox_row *ret_row)
+{
+	const struct cell_entries values = cell_call_values(inbox->call);
+	int r = CELL_NOT_FOUND;
+
+	for (size_t i = 0; r == CELL_NOT_FOUND && i < values.n; i++) {
+		const char *full_name = values.items[i].value, *slash;
+
+		if (strcmp(values.items[i].name, "cell-former-method") != 0)
+			continue;
+		slash = strrchr(full_name, '/');
+		if (slash)
+			r = row_get_of(inbox, call, slash + 1, ret_row);
+		if (r == CELL_NOT_FOUND)
+			r = row_get_of(inbox, call, full_name, ret_row);
+	}
+	return r;
 }
 
 /* Returns 0, an error, or INBOX_FOUND after it has given the stored reply. */
@@ -185,6 +220,12 @@ static int reply_find(struct cell_inbox *inbox, struct cell_call *call)
 	struct cell_bytes reply;
 	int r = cell_table_get(call, inbox->table, 0, &inbox->row, &found);
 
+	if (r == CELL_NOT_FOUND && inbox->is_delivery) {
+		r = former_row_get(inbox, call, &found);
+		/* That method's reply may have another type, and nobody reads it. */
+		if (r == 0)
+			return INBOX_FOUND;
+	}
 	if (r < 0)
 		return r == CELL_NOT_FOUND ? 0 : r;
 	if (memcmp(found.request, inbox->row.request, HASH_BYTES) != 0 &&
