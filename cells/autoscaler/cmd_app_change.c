@@ -116,7 +116,8 @@ int change_prepare(struct command *command, struct change *change)
 		n++;
 	}
 	return change_check_routes(command, change)
-		       ?: check_topics_between(command, cells, n, has_replicated);
+		       ?: check_topics_between(command, change->changes, cells, n,
+					       has_replicated);
 }
 
 /* ---- applying ---- */

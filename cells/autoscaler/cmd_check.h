@@ -215,8 +215,8 @@ int check_topics(struct command *command, const struct options *o,
 		 const struct planned *cell);
 
 /* The same for topics between the N CELLS of an application. */
-int check_topics_between(struct command *command, const struct planned *cells, size_t n,
-			 bool has_replicated_table);
+int check_topics_between(struct command *command, struct changes *changes,
+			 const struct planned *cells, size_t n, bool has_replicated_table);
 
 /* The same for an ORDER that only scales. It only warns. */
 void check_topics_of_scaling(struct command *command, const struct deploy_deployment *wanted,

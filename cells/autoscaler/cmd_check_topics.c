@@ -1,6 +1,7 @@
 /* Before a deploy: would the messages of a topic stay on one node, away from their groups? */
 #include "cmd_check.h"
 
+#include "cmd_changes.h"
 #include "events.cell.h"
 #include "nucleus.cell.h"
 #include "stream_marks.cell.h"
@@ -153,8 +154,20 @@ struct listing {
 	struct uses uses;
 };
 
-static int listing_read(struct command *command, const struct version *version,
-			struct listing *listing)
+/* The mesh knows a topic that this deploy renames only by its running name. */
+static void uses_name_as_running(struct changes *changes, struct uses *uses)
+{
+	for (struct use *use = uses->at; use < uses->at + uses->n; use++) {
+		const struct entry *entry =
+			entry_named(&changes->planner, "topic", use->topic);
+
+		if (entry && entry->former_name)
+			use->topic = item_path(entry->former_name);
+	}
+}
+
+static int listing_read(struct command *command, struct changes *changes,
+			const struct version *version, struct listing *listing)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	const char *text = version->bundle.manifest_text;
@@ -175,6 +188,7 @@ static int listing_read(struct command *command, const struct version *version,
 		err = uses_read(command_call(command), all, &listing->uses);
 	if (!err && !cell_manifest_is_hosted(manifest))
 		listing->is_whole = program.declared[0] || !listing->uses.n;
+	uses_name_as_running(changes, &listing->uses);
 	return err;
 }
 
@@ -467,7 +481,7 @@ int check_topics(struct command *command, const struct options *o, const struct 
 	struct listing listing = { 0 };
 	struct uses *uses = &listing.uses;
 	bool is_refused = false;
-	int err = listing_read(command, version, &listing);
+	int err = listing_read(command, o->changes, version, &listing);
 
 	if (err || !listing.may_call_stream || (listing.is_whole && !uses->n) ||
 	    !mesh_read(&check))
@@ -525,15 +539,16 @@ static bool pair_check(const struct check *check, const struct participant *publ
 	return is_refused;
 }
 
-int check_topics_between(struct command *command, const struct planned *cells, size_t n,
-			 bool has_replicated_table)
+int check_topics_between(struct command *command, struct changes *changes,
+			 const struct planned *cells, size_t n, bool has_replicated_table)
 {
 	struct participant *participants = command_alloc(command, n * sizeof *participants);
 	struct check check = { .command = command, .prefers_raft = has_replicated_table };
 	size_t n_users = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		int err = listing_read(command, cells[i].version, &participants[i].listing);
+		int err = listing_read(command, changes, cells[i].version,
+				       &participants[i].listing);
 
 		if (err)
 			return err;
@@ -576,7 +591,7 @@ int topics_prefer_raft(struct command *command, const struct options *o,
 	struct listing listing = { 0 };
 	struct uses *uses = &listing.uses;
 	struct stream_overview mesh;
-	int err = listing_read(command, version, &listing);
+	int err = listing_read(command, o->changes, version, &listing);
 
 	if (err || !listing.may_call_stream || !prefers_raft(command, o, version))
 		return err;

@@ -47,7 +47,7 @@ int answer_query(struct cell_call *call, void *self, const struct macro_query *q
 {
 	const char *name = text_after(query->key, "topic ");
 	struct plan **plan = name ? plan_find(name) : NULL;
-	const struct topic *live = name ? topic_find(self, name) : NULL;
+	const struct topic *live = name ? topic_named(self, name) : NULL;
 	struct cell_bytes value;
 
 	ret_result->outcome = MACRO_QUERY_RESULT_OUTCOME_UNKNOWN;

@@ -116,6 +116,8 @@ static int topic_take(struct stream *self, struct cell_bytes bytes, struct cell_
 	}
 	parsed_swap(&parsed, &topic->arena, &topic->schema);
 	topic->declared = it;
+	(void)snprintf(topic->present_name, sizeof topic->present_name, "%s",
+		       *it.present_name ? it.present_name : it.name);
 	topic->is_news = true;
 	topic->type = topic->schema ? schema_message(topic->schema, it.type) : NULL;
 	groups_walk(group, self)
@@ -177,6 +179,8 @@ static int group_take(struct stream *self, struct cell_bytes bytes, struct cell_
 	parsed_swap(&parsed, &group->arena, &group->schema);
 	method = group->schema ? schema_method(group->schema, it.method) : NULL;
 	group->declared = it;
+	(void)snprintf(group->present_name, sizeof group->present_name, "%s",
+		       *it.present_name ? it.present_name : it.settings->group);
 	group->type = method ? method->in : NULL;
 	group->fit = FIT_UNKNOWN;
 	return 0;

@@ -256,7 +256,7 @@ int dead_add(struct lane *lane, struct cell_call *call, const struct stream_reco
 	}
 	cell_log(CELL_LOG_WARN, "deliver", "dead_letter",
 		 "topic=%s group=%s offset=%" PRIu64 " attempts=%u status=%s",
-		 group->topic->name, group->name, record->offset, attempts,
+		 group->topic->present_name, group->present_name, record->offset, attempts,
 		 cell_status_name(why.code));
 	return 0;
 }

@@ -1,5 +1,6 @@
 /* Releases, builds, starting programs and first publishes declare topics and groups. */
 #include "follow.h"
+#include "handover.h"
 #include "holders.h"
 #include "raft.h"
 #include "sealing.h"
@@ -31,7 +32,7 @@ static int check_listed(const struct topic *topic, struct cell_call *call, const
 	return cell_refuse(call, CELL_PERMISSION_DENIED,
 			   "%s is not among the %s of topic %s; add it to `%s` of its "
 			   "stream::topic, and build that program",
-			   *cell ? cell : "this program", list, topic->name, list);
+			   *cell ? cell : "this program", list, topic->present_name, list);
 }
 
 int topic_check_writer(const struct topic *topic, struct cell_call *call, const char *cell)
@@ -74,7 +75,7 @@ static int holders_merge(struct cell_call *call, const struct topic *old,
 		    settings_differ(call, in->settings, next->settings))
 			how->warning =
 				SAY(call, "topic %s keeps the settings that %s gave it",
-				    in->name, next->holders[0].cell);
+				    old->present_name, next->holders[0].cell);
 		in->settings = NULL;
 	}
 	if (!how->release)
@@ -132,7 +133,7 @@ static int numbers_check(struct cell_call *call, const struct topic *old,
 			call, CELL_FAILED_PRECONDITION,
 			"topic %s has '%s' as field %u, and this program as field %u; "
 			"change its number, in C with [[cell::field(%u)]]",
-			old->name, moved->name, number, moved->number, number);
+			old->present_name, moved->name, number, moved->number, number);
 	for (size_t i = 0; !may_rename && i < type->n_fields; i++) {
 		const struct schema_field *own = &type->fields[i];
 		const struct schema_field *theirs = schema_field(old->type, own->number);
@@ -141,7 +142,8 @@ static int numbers_check(struct cell_call *call, const struct topic *old,
 			return cell_refuse(call, CELL_FAILED_PRECONDITION,
 					   "topic %s has '%s' as field %u; give '%s' another "
 					   "number, in C with cell::field",
-					   old->name, theirs->name, own->number, own->name);
+					   old->present_name, theirs->name, own->number,
+					   own->name);
 	}
 	return 0;
 }
@@ -158,7 +160,7 @@ static int publisher_check(struct cell_call *call, const struct topic *old,
 	r = fit_check_enums(&NAMES_OF(old), type, is_owner || is_version,
 			    cell_error_slot(call));
 	if (r < 0)
-		return cell_wrap(cell_error_slot(call), r, "topic %s", old->name);
+		return cell_wrap(cell_error_slot(call), r, "topic %s", old->present_name);
 	return 0;
 }
 
@@ -316,16 +318,16 @@ static void groups_warn(struct stream *self, struct cell_call *call,
 		    next->n_fields && strcmp(group->declared.cell, how->by) != 0 &&
 		    fit_check(FIELDS_OF(next), FIELDS_OF(&group->declared),
 			      fit_is_version(group->topic->type, group->type), &why) < 0)
-			how->warning =
-				SAY(call, "group %s of %s does not fit topic %s: %s",
-				    group->name, group->declared.cell, next->name, why.text);
+			how->warning = SAY(call, "group %s of %s does not fit topic %s: %s",
+					   group->present_name, group->declared.cell,
+					   group->topic->present_name, why.text);
 }
 
 static int topic_merge(struct stream *self, struct cell_call *call,
 		       const struct stream_topic *in, struct declaring *how)
 {
 	static const struct stream_settings usual = { .retention_ms = RETENTION_MS };
-	const struct topic *old = topic_find(self, in->name);
+	const struct topic *old = topic_named(self, in->name);
 	struct stream_topic next = { .name = in->name, .settings = &usual, .program = "" };
 	struct stream_topic wanted = *in;
 	int r;
@@ -347,6 +349,8 @@ static int topic_merge(struct stream *self, struct cell_call *call,
 		r = mode_set_raft(call, how, &next);
 	if (r == 0 && how->is_learned)
 		r = history_learn(call, in, &next);
+	if (r == 0 && (how->is_learned || how->renames))
+		r = topic_aliases_take(self, call, in, &next);
 	if (r < 0)
 		return r;
 	groups_warn(self, call, &next, how);
@@ -389,9 +393,11 @@ int topic_declare(struct stream *self, struct cell_call *call, const struct stre
 	task_lock_release(&self->catalog);
 	if (r < 0 || how->only_checks)
 		return r;
-	topic = topic_find(self, in->name);
+	topic = topic_named(self, in->name);
 	if (!topic)
 		return 0;
+	if (how->is_learned && in->n_aliases)
+		merge_ask(self);
 	follows_review(self);
 	move_start(self, call, topic);
 	survey_ask(self, SURVEY_NOW);
@@ -429,16 +435,32 @@ static int subscription_complete(struct cell_call *call, struct stream_subscript
 		       ?: group_name_check(it->group, cell_error_slot(call));
 }
 
+/* A subscriber may follow the rename of a member before the publisher does. */
+int group_check_fit(const struct topic *topic, struct cell_call *call,
+		    const struct topics_group *group, const struct schema_message *type)
+{
+	const struct names names = { .message = type, .former = FORMER_NAMES_OF(group) };
+	const struct fields known = FIELDS_OF(&topic->declared);
+	struct fields read;
+	int r;
+
+	if (!known.n)
+		return 0;
+	r = fields_as_known(call, known, FIELDS_OF(group), &names, &read);
+	if (r < 0)
+		return r;
+	return fit_check(known, read, fit_is_version(topic->type, type),
+			 cell_error_slot(call));
+}
+
 static int group_check(const struct topic *topic, struct cell_call *call,
 		       const struct topics_group *in, const struct schema_message *type)
 {
-	struct cell_error why;
+	int r = group_check_fit(topic, call, in, type);
 
-	if (topic->declared.n_fields &&
-	    fit_check(FIELDS_OF(&topic->declared), FIELDS_OF(in),
-		      fit_is_version(topic->type, type), &why) < 0)
-		return cell_refuse(call, why.code, "the message does not fit topic %s: %s",
-				   topic->name, why.text);
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r,
+				 "the message does not fit topic %s", topic->present_name);
 	return topic_check_reader(topic, call, in->cell);
 }
 
@@ -460,7 +482,9 @@ static int formers_detach(struct stream *self, struct cell_call *call,
 			continue;
 		former.method = "";
 		former.n_schema = 0;
-		r = group_store(self, call, &former);
+		r = group_history_take(call, &group->declared, &former);
+		if (r == 0)
+			r = group_store(self, call, &former);
 	}
 	return r;
 }
@@ -473,6 +497,9 @@ static int group_inherit(struct stream *self, struct cell_call *call, const stru
 	const struct group *other;
 	int r = 0;
 
+	/* Another cell numbers its fields in its own way. */
+	if (old && strcmp(old->declared.cell, next->cell) != 0)
+		old = NULL;
 	groups_walk(other, self)
 		if ((!old || !old->type) && other->type &&
 		    strcmp(other->declared.cell, next->cell) == 0 &&
@@ -485,6 +512,24 @@ static int group_inherit(struct stream *self, struct cell_call *call, const stru
 	return r;
 }
 
+/* A drop forgets the position, so it is no advice while a release has the group. */
+static int taken_refuse(struct cell_call *call, const struct group *old,
+			const struct topics_group *next)
+{
+	const char *topic = old->topic->present_name, *name = old->present_name;
+
+	if (old->declared.is_released && !old->declared.is_withdrawn && !next->is_released)
+		return cell_refuse(
+			call, CELL_ALREADY_EXISTS,
+			"group %s of topic %s belongs to the cell %s; choose another, "
+			"or to move it within an application, build on another node",
+			name, topic, old->declared.cell);
+	return cell_refuse(call, CELL_ALREADY_EXISTS,
+			   "group %s of topic %s belongs to the cell %s; choose another "
+			   "group, or run: cell stream drop %s %s",
+			   name, topic, old->declared.cell, topic, name);
+}
+
 static int group_merge(struct stream *self, struct cell_call *call, struct topics_group *next,
 		       struct declaring *how)
 {
@@ -492,10 +537,17 @@ static int group_merge(struct stream *self, struct cell_call *call, struct topic
 	const struct topic *topic = topic_find(self, of->topic);
 	const struct group *old = group_find(self, of->topic, of->group);
 	const bool has_run = old && *old->declared.method;
+	const bool is_taken = has_run && strcmp(old->declared.cell, next->cell) != 0;
+	const char *topic_name = topic ? topic->present_name : of->topic;
+	const char *name = next->present_name;
 	int r = 0;
 
-	if (topic)
+	if (how->type)
+		r = group_inherit(self, call, old, how->type, next);
+	if (r == 0 && topic)
 		r = group_check(topic, call, next, how->type);
+	if (r == 0 && old)
+		r = group_history_take(call, &old->declared, next);
 	if (r < 0)
 		return r;
 	if (old && old->declared.is_dropped) {
@@ -505,32 +557,40 @@ static int group_merge(struct stream *self, struct cell_call *call, struct topic
 			SAY(call,
 			    "group %s was dropped, and gets no messages; to bring it back, "
 			    "run: cell stream seek %s %s start",
-			    of->group, of->topic, of->group);
-	} else if (has_run && strcmp(old->declared.cell, next->cell) != 0) {
-		r = cell_refuse(call, CELL_ALREADY_EXISTS,
-				"group %s of topic %s belongs to the cell %s; choose another "
-				"group, or run: cell stream drop %s %s",
-				of->group, of->topic, old->declared.cell, of->topic,
-				of->group);
+			    name, topic_name, name);
+	} else if (is_taken && how->is_build) {
 		/* A build only guesses the name of its cell. */
-		how->warning = SAY(call, "%s", cell_error(call)->text);
-		return how->is_build ? 0 : r;
+		how->warning = SAY(call,
+				   "group %s of topic %s belongs to the cell %s; unless you "
+				   "move it within an application, choose another group",
+				   name, topic_name, old->declared.cell);
+		return 0;
+	} else if (is_taken && !handover_is_allowed(old, next)) {
+		return taken_refuse(call, old, next);
+	} else if (is_taken && !old->declared.is_withdrawn) {
+		return handover_prepare(self, call, old, next);
+	} else if (is_taken) {
+		how->change = SAY(call, "moved group %s of topic %s from %s to %s", name,
+				  topic_name, old->declared.cell, next->cell);
 	}
 	if (!old)
-		how->change = SAY(call, "created group %s of topic %s", of->group, of->topic);
+		how->change = SAY(call, "created group %s of topic %s", name, topic_name);
 	/* The running program decides, and not the one that is being built. */
 	if (how->only_checks || (how->is_build && (has_run || next->is_dropped)))
 		return 0;
 	if (!topic)
 		r = topic_merge(self, call, &(struct stream_topic){ .name = of->topic },
 				&(struct declaring){ .by = how->by });
-	if (r == 0 && how->type)
-		r = group_inherit(self, call, old, how->type, next);
 	if (r < 0)
 		return r;
 	r = formers_detach(self, call, next);
 	if (r < 0)
 		return r;
+	if (old && old->declared.successor &&
+	    strcmp(old->declared.successor->cell, next->cell) != 0)
+		next->successor = old->declared.successor;
+	if (strcmp(name, of->group) == 0)
+		next->present_name = "";
 	return group_store(self, call, next);
 }
 
@@ -551,14 +611,24 @@ int group_declare(struct stream *self, struct cell_call *call, const struct topi
 
 	if (r < 0)
 		return r;
+	if (how->type) {
+		next.present_name = in->present_name;
+		next.n_aliases = in->n_aliases;
+		next.aliases = in->aliases;
+		next.n_cells = in->n_cells;
+		next.cells = in->cells;
+		next.older_method = in->older_method;
+	}
 	r = task_lock_take(&self->catalog, call);
 	if (r < 0)
 		return r;
-	r = group_merge(self, call, &next, how);
+	r = group_resolve(self, call, &next);
+	if (r == 0)
+		r = group_merge(self, call, &next, how);
 	task_lock_release(&self->catalog);
 	if (r < 0 || how->only_checks)
 		return r;
-	group = group_find(self, settings.topic, settings.group);
+	group = group_find(self, next.settings->topic, next.settings->group);
 	if (group) {
 		survey_ask(self, SURVEY_NOW);
 		r = group_renew(group, call);

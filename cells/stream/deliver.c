@@ -107,9 +107,7 @@ static int fit_learn(struct group *group, struct cell_call *call)
 	if (!group->type)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "%s does not subscribe to it", group->declared.cell);
-	if (topic->declared.n_fields &&
-	    fit_check(FIELDS_OF(&topic->declared), FIELDS_OF(&group->declared),
-		      fit_is_version(topic->type, group->type), cell_error_slot(call)) < 0)
+	if (group_check_fit(topic, call, &group->declared, group->type) < 0)
 		return cell_wrap(cell_error_slot(call), CELL_FAILED_PRECONDITION,
 				 "%s does not fit the topic", group->declared.cell);
 	if (topic_check_reader(topic, call, group->declared.cell) < 0)
@@ -221,17 +219,36 @@ static struct cell_bytes key_make(const struct group *group, uint64_t instance,
 	return (struct cell_bytes){ .at = out, .len = KEY_BYTES };
 }
 
-/* TO, with the values and the trace of RECORD. The user is only a value. */
+/* An inbox knows a message by the method that has handled it. Name all but METHOD. */
+static void methods_add(struct cell_entry *values, size_t *n, const struct group *group,
+			const char *method)
+{
+	const struct topics_group *declared = &group->declared;
+
+	if (strcmp(declared->method, method) != 0)
+		value_add(values, n, "cell-former-method", declared->method,
+			  strlen(declared->method));
+	for (size_t i = 0; i < declared->n_former_methods && i < FORMER_METHODS_MAX; i++) {
+		const char *former = declared->former_methods[i];
+
+		if (strcmp(former, method) != 0)
+			value_add(values, n, "cell-former-method", former, strlen(former));
+	}
+}
+
+/* TO, with the values and the trace of RECORD for METHOD. The user is only a value. */
 static struct cell_call *with_context(const struct group *group, struct cell_call *to,
-				      const struct stream_record *record, uint32_t attempt)
+				      const char *method, const struct stream_record *record,
+				      uint32_t attempt)
 {
 	static const char *const passed[] = { HEADER_FROM, HEADER_USER, HEADER_TYPE };
 	char numbers[3][24], place[4 * 24];
 	uint8_t trace[TRACE_BYTES];
-	struct cell_entry values[9];
+	struct cell_entry values[9 + FORMER_METHODS_MAX + 1];
 	size_t n = 0;
 
-	value_add(values, &n, "cell-topic", group->topic->name, strlen(group->topic->name));
+	value_add(values, &n, "cell-topic", group->topic->present_name,
+		  strlen(group->topic->present_name));
 	value_add(values, &n, "cell-key", record->key, record->n_key);
 	value_add(values, &n, "cell-offset", numbers[0],
 		  (size_t)sprintf(numbers[0], "%" PRIu64, record->offset));
@@ -251,6 +268,7 @@ static struct cell_call *with_context(const struct group *group, struct cell_cal
 
 		value_add(values, &n, passed[i], value.at, value.len);
 	}
+	methods_add(values, &n, group, method);
 	if (record_trace_read(record, trace))
 		cell_call_set_trace(to, trace);
 	return cell_with_values(to, (struct cell_entries){ .items = values, .n = n });
@@ -320,11 +338,11 @@ void deliver_on_instance(void *userdata, const struct core_instance_info *info, 
 
 /* libcell must not repeat the call: we count the attempts. */
 static enum outcome send_once(struct group *group, struct cell_call *to,
-			      struct cell_bytes request)
+			      const char *method_name, struct cell_bytes request)
 {
 	static struct cell_ref ref = { .cell = "" };
 	const uint32_t timeout_ms = group->declared.settings->timeout_ms;
-	const char *name = cell_arena_strdup(cell_arena(to), group->declared.method) ?: "";
+	const char *name = cell_arena_strdup(cell_arena(to), method_name) ?: "";
 	const struct cell_method method = { .name = name,
 					    .full_name = name,
 					    .hash = cell_method_hash(name),
@@ -375,16 +393,25 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 }
 
 static enum outcome record_send(struct group *group, struct cell_call *to, uint64_t instance,
-				const struct stream_record *record, uint32_t attempt,
-				struct cell_bytes request)
+				const char *method, const struct stream_record *record,
+				uint32_t attempt, struct cell_bytes request)
 {
 	uint8_t room[KEY_BYTES];
 	const struct cell_bytes key = key_make(group, instance, record, room);
 
-	to = with_context(group, to, record, attempt);
+	to = with_context(group, to, method, record, attempt);
 	if (group->test)
 		return stand_in_deliver(group, to, key, request);
-	return send_once(group, cell_with_key(to, key.at, key.len), request);
+	return send_once(group, cell_with_key(to, key.at, key.len), method, request);
+}
+
+static enum outcome outcome_count(struct group *group, enum outcome outcome)
+{
+	if (outcome == OUTCOME_DONE)
+		group->n_delivered++;
+	else if (outcome != OUTCOME_UNREACHED)
+		group->n_failed++;
+	return outcome;
 }
 
 enum outcome deliver_once(struct group *group, struct cell_call *call,
@@ -403,13 +430,16 @@ enum outcome deliver_to(struct group *group, struct cell_call *call, uint64_t in
 	if (!to)
 		return OUTCOME_UNREACHED;
 	outcome = deliver_request(group, call, record, &request);
-	if (outcome == OUTCOME_DONE)
-		outcome = record_send(group, to, instance, record, attempt, request);
-	if (outcome == OUTCOME_DONE)
-		group->n_delivered++;
-	else if (outcome != OUTCOME_UNREACHED)
-		group->n_failed++;
-	return outcome;
+	if (outcome != OUTCOME_DONE)
+		return outcome_count(group, outcome);
+	outcome = record_send(group, to, instance, group->declared.method, record, attempt,
+			      request);
+	/* The instance is of the other version, which has another name for the function. */
+	if (outcome == OUTCOME_UNREACHED && cell_error(to)->code == CELL_UNIMPLEMENTED &&
+	    *group->declared.older_method)
+		outcome = record_send(group, to, instance, group->declared.older_method,
+				      record, attempt, request);
+	return outcome_count(group, outcome);
 }
 
 /* ---- what follows from it ---- */

@@ -22,9 +22,8 @@ struct erased {
 };
 
 /* The name of each note is one of these, its topic, and perhaps its group and more. */
-static const char *const note_kinds[] = {
-	"position", "claim", "seek", "log", "group", "topic"
-};
+static const char *const note_kinds[] = { "position", "done",  "claim", "seek",
+					  "log",      "group", "topic" };
 
 bool erase_is_recent(const struct stream *self, const char *name)
 {
@@ -152,6 +151,11 @@ static int group_erase(struct cell_call *call, void *userdata)
 	return r;
 }
 
+int erase_group(struct group *group, struct cell_call *call)
+{
+	return cell_call_apart(call, group_erase, group);
+}
+
 struct topic_erasing {
 	struct stream *self;
 	struct topic *topic;
@@ -177,6 +181,30 @@ static int topic_erase(struct cell_call *call, void *userdata)
 	follows_review(self);
 	if (r == 0)
 		r = stores_erase(self, call, topic, topic->name, topic->name);
+	task_lock_release(&self->catalog);
+	return r;
+}
+
+int erase_topic(struct stream *self, struct cell_call *call, struct topic *topic)
+{
+	return cell_call_apart(call, topic_erase,
+			       &(struct topic_erasing){ .self = self, .topic = topic });
+}
+
+int erase_declaration(struct stream *self, struct cell_call *call, struct topic *topic)
+{
+	int r = 0;
+
+	if (topic_is_in_raft(self, topic))
+		r = notes_erase(self, call, &self->raft->copy, "topic", topic->name);
+	if (r == 0)
+		r = task_lock_take(&self->catalog, call);
+	if (r < 0)
+		return r;
+	r = notes_erase(self, call, &self->local, "topic", topic->name);
+	if (r == 0 && topic_find(self, topic->name) == topic)
+		r = catalog_remove(self, call, topic, NULL);
+	follows_review(self);
 	task_lock_release(&self->catalog);
 	return r;
 }
@@ -279,11 +307,11 @@ static int groups_visit(struct stream *self, struct cell_call *call,
 		    !(takes_all || erasure_has(in, group->declared.cell)))
 			continue;
 		r = erased_add(call, out,
-			       cell_arena_printf(cell_arena(call), "group %s/%s", topic->name,
-						 group->name),
+			       cell_arena_printf(cell_arena(call), "group %s/%s",
+						 topic->present_name, group->present_name),
 			       NULL);
 		if (r == 0 && !in->only_lists)
-			r = cell_call_apart(call, group_erase, group);
+			r = erase_group(group, call);
 		if (r < 0)
 			return r;
 	}
@@ -293,7 +321,8 @@ static int groups_visit(struct stream *self, struct cell_call *call,
 static int topic_visit(struct stream *self, struct cell_call *call, struct topic *topic,
 		       const struct ops_erasure *in, struct ops_erased *out)
 {
-	const char *item = cell_arena_printf(cell_arena(call), "topic %s", topic->name);
+	const char *item =
+		cell_arena_printf(cell_arena(call), "topic %s", topic->present_name);
 	bool is_theirs = false;
 	const char *reason = NULL;
 	int r;
@@ -317,8 +346,7 @@ static int topic_visit(struct stream *self, struct cell_call *call, struct topic
 			       "a broker has them");
 	if (r < 0 || in->only_lists)
 		return r;
-	return cell_call_apart(call, topic_erase,
-			       &(struct topic_erasing){ .self = self, .topic = topic });
+	return erase_topic(self, call, topic);
 }
 
 static int erase(struct cell_call *call, void *userdata, const struct ops_erasure *in,

@@ -128,6 +128,69 @@ int fit_check(struct fields topic, struct fields read, bool may_be_new,
 	return 0;
 }
 
+/* The path of FIELD inside PREFIX, by a name that TOPIC has if there is one. Or NULL. */
+static const char *path_extend(struct cell_arena *arena, struct fields topic,
+			       const char *prefix, const struct names *names,
+			       const struct schema_field *field)
+{
+	const char *dot = *prefix ? "." : "";
+	const char *path = cell_arena_printf(arena, "%s%s%s", prefix, dot, field->name);
+
+	if (!path || fields_find(topic, path))
+		return path;
+	for (size_t i = 0; i < names->former.n; i++) {
+		const struct stream_former_name *former = &names->former.items[i];
+		const char *known;
+
+		if (former->number != (int32_t)field->number ||
+		    strcmp(former->type, names->message->name) != 0)
+			continue;
+		known = cell_arena_printf(arena, "%s%s%s", prefix, dot, former->name);
+		if (!known || fields_find(topic, known))
+			return known;
+	}
+	return path;
+}
+
+/* PATH, if TOPIC has it under no name. NULL without memory. */
+static const char *path_as_known(struct cell_arena *arena, struct fields topic,
+				 struct names names, const char *path)
+{
+	char *rest = cell_arena_strdup(arena, path);
+	const char *known = rest ? "" : NULL;
+
+	while (known && rest) {
+		const char *name = strsep(&rest, ".");
+		const struct schema_field *field =
+			names.message ? schema_field_named(names.message, name) : NULL;
+
+		if (!field)
+			return path;
+		known = path_extend(arena, topic, known, &names, field);
+		names = names_inside(&names, field);
+	}
+	if (known && !fields_find(topic, known))
+		return path;
+	return known;
+}
+
+int fields_as_known(struct cell_call *call, struct fields topic, struct fields read,
+		    const struct names *names, struct fields *ret_fields)
+{
+	struct stream_field *copy =
+		array_copy(cell_arena(call), read.items, read.n, 1, sizeof *copy);
+
+	if (!copy)
+		return no_memory(cell_error_slot(call), "%zu fields", read.n);
+	for (size_t i = 0; names->former.n && i < read.n; i++) {
+		copy[i].path = path_as_known(cell_arena(call), topic, *names, copy[i].path);
+		if (!copy[i].path)
+			return no_memory(cell_error_slot(call), "%zu fields", read.n);
+	}
+	*ret_fields = (struct fields){ .n = read.n, .items = copy };
+	return 0;
+}
+
 /* BUDGET ends the search in messages that contain each other. */
 static const struct schema_field *moved_find(const struct schema_message *a,
 					     const struct schema_message *b, unsigned depth,

@@ -45,6 +45,13 @@ int fit_check(struct fields topic, struct fields read, bool may_be_new,
 	      struct cell_error *err);
 
 /*
+ * READ, whose message and former names are NAMES, as TOPIC knows them. A field that TOPIC
+ * lacks takes a former name that TOPIC has. Returns 0 or -ENOMEM.
+ */
+int fields_as_known(struct cell_call *call, struct fields topic, struct fields read,
+		    const struct names *names, struct fields *ret_fields);
+
+/*
  * A field of B that has another number in A; NULL if there is none. Then A's is *RET_NUMBER.
  */
 const struct schema_field *fit_find_moved(const struct schema_message *a,

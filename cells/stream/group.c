@@ -1,6 +1,7 @@
 /*
  * Each group has a supervisor. It gets the partitions from the log, and keeps a lane on each.
  */
+#include "progress.h"
 #include "raft.h"
 #include "stream.h"
 
@@ -18,8 +19,8 @@ int group_note(struct group *group, enum group_trouble trouble, struct cell_call
 		return r;
 	if (r < 0 && !kept->code)
 		cell_log(CELL_LOG_WARN, "deliver", "group_trouble",
-			 "topic=%s group=%s reason=\"%s\"", group->topic->name, group->name,
-			 cell_error(call)->text);
+			 "topic=%s group=%s reason=\"%s\"", group->topic->present_name,
+			 group->present_name, cell_error(call)->text);
 	if (r < 0)
 		return cell_fail(kept, r, "%s", cell_error(call)->text);
 	kept->code = 0;
@@ -242,7 +243,7 @@ int group_withdraw(struct group *group, struct cell_call *call, bool is_withdraw
 	if (r < 0)
 		return r;
 	cell_log(CELL_LOG_INFO, "catalog", "group_withdrawn", "topic=%s group=%s",
-		 group->topic->name, group->name);
+		 group->topic->present_name, group->present_name);
 	group_stop(group, call);
 	/* It may have come back meanwhile. */
 	group_start(group);
@@ -270,10 +271,12 @@ static int partition_seek(struct group *group, struct cell_call *call,
 	else if (offset < bounds.first || offset > bounds.end)
 		r = cell_refuse(call, CELL_OUT_OF_RANGE,
 				"topic %s has the offsets from %" PRIu64 " to %" PRIu64,
-				topic, bounds.first, bounds.end);
+				in->topic, bounds.first, bounds.end);
 	if (r < 0)
 		return r;
 	r = move_note_seek(group, call, bounds.end);
+	if (r == 0)
+		r = progress_forget(group, call, partition);
 	if (r < 0)
 		return r;
 	return log->ops->commit(log, call, topic, group->name, partition, offset);
@@ -295,14 +298,14 @@ static int seek_check(const struct group *group, struct cell_call *call,
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"group %s was dropped; seek to start, end, an offset or a time",
-			group->name);
+			group->present_name);
 	if (in->to != STREAM_SEEKING_TO_HERE && group->is_supervised &&
 	    group->log->ops->claim && !group->share.has[in->partition])
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"this node does not deliver to group %s now; seek on the node "
 			"where `cell stream lag` shows it as active",
-			group->name);
+			group->present_name);
 	return 0;
 }
 
@@ -313,7 +316,7 @@ static int seek_broadcast(struct group *group, struct cell_call *call,
 	if (in->to != STREAM_SEEKING_TO_HERE && !group->declared.is_dropped)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "group %s is a broadcast, so it has no position to move",
-				   group->name);
+				   group->present_name);
 	return leftovers_accept(group, call) ?: dropped_store(group, call, false);
 }
 

@@ -1,4 +1,5 @@
 /* A lane has up to three workers: they read forward, read back, and store its position. */
+#include "progress.h"
 #include "stream.h"
 
 #include <cell/extend.h>
@@ -95,9 +96,15 @@ static int commit_step(struct lane *lane, struct cell_call *call)
 {
 	int r = cell_sleep_ms(call, COMMIT_MS);
 
-	if (r == 0)
+	if (r < 0)
+		return r;
+	/* Only a position that stands still is worth a second write. */
+	if (schedule_position(&lane->schedule) != lane->committed)
 		r = position_store(lane, call);
-	if (r < 0 || schedule_position(&lane->schedule) != lane->committed)
+	else if (progress_is_due(lane))
+		r = progress_store(lane, call);
+	if (r < 0 || schedule_position(&lane->schedule) != lane->committed ||
+	    progress_is_due(lane))
 		return r;
 	lane->commits = false;
 	return WORKER_DONE;
@@ -116,7 +123,7 @@ static int loss_note(struct lane *lane, struct cell_call *call, uint64_t from)
 	if (r < 0 || bounds.is_shared || bounds.first <= from)
 		return r;
 	cell_log(CELL_LOG_ERR, "deliver", "messages_lost", "topic=%s group=%s count=%" PRIu64,
-		 group->topic->name, group->name, bounds.first - from);
+		 group->topic->present_name, group->present_name, bounds.first - from);
 	group->lost += bounds.first - from;
 	/* If this fails, health has the count from memory, and the next save stores it. */
 	(void)group_save(group, call);
@@ -150,9 +157,15 @@ static int lane_open(struct lane *lane, struct cell_call *call)
 	schedule_init(&lane->schedule, position, WINDOW_SLOTS / shares,
 		      WINDOW_BYTES / shares);
 	r = position_store(lane, call);
-	if (r < 0)
+	if (r == 0)
+		r = progress_restore(lane, call);
+	if (r < 0) {
+		schedule_deinit(&lane->schedule);
 		return r;
+	}
 	lane->is_open = true;
+	if (lane->schedule.n_skipped)
+		lane_proceed(lane);
 	lanes_walk(other, group)
 		if (!other->is_open || group->has_begun)
 			return 0;
@@ -293,7 +306,10 @@ static int stop_run(struct cell_call *call, void *userdata)
 	call = cell_within_ms(call, LAST_COMMIT_MS);
 	lanes_walk(lane, group) {
 		if (lane->is_open) {
-			(void)position_store(lane, call); /* else some messages come again */
+			/* After a failure, some messages come again. */
+			(void)position_store(lane, call);
+			if (progress_is_due(lane))
+				(void)progress_store(lane, call);
 			schedule_deinit(&lane->schedule);
 		}
 		list_unlink(&lane->node);

@@ -170,7 +170,7 @@ static int left_count(struct group *group, struct cell_call *call, enum log_kind
 /* Set the group's trouble for one log. Returns an error if that log must be asked again. */
 static int log_look(struct group *group, struct cell_call *call, enum log_kind kind)
 {
-	const char *topic = group->topic->name;
+	const char *topic = group->topic->present_name;
 	struct left left = { 0 };
 	int r;
 
@@ -189,7 +189,7 @@ static int log_look(struct group *group, struct cell_call *call, enum log_kind k
 		return cell_fail(
 			&group->leftovers[kind], r,
 			"its former log %s may have messages, but cannot be read; to give them up, run: cell stream seek %s %s here",
-			kinds[kind], topic, group->name);
+			kinds[kind], topic, group->present_name);
 	group->leftovers[kind].code = 0;
 	if (!left.unread && !left.dead) {
 		if (!is_server(kind))
@@ -200,7 +200,7 @@ static int log_look(struct group *group, struct cell_call *call, enum log_kind k
 		&group->leftovers[kind], CELL_FAILED_PRECONDITION,
 		"the %s log still has %" PRIu64 " unread and %" PRIu64
 		" dead; go back to it as in cell-broker(7), or give them up: cell stream seek %s %s here",
-		kinds[kind], left.unread, left.dead, topic, group->name);
+		kinds[kind], left.unread, left.dead, topic, group->present_name);
 	return 0;
 }
 
@@ -247,7 +247,7 @@ int leftovers_start(struct stream *self, struct cell_call *call)
 				" unread messages in the embedded "
 				"log; keep `server = embedded` in stream.conf until `cell "
 				"stream lag` shows none",
-				group->name, group->topic->name, left.unread);
+				group->present_name, group->topic->present_name, left.unread);
 	}
 	return cell_spawn_task(call, look_task, self);
 }

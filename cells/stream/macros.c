@@ -157,7 +157,7 @@ static int renames_note(struct cell_macro_work *work, const char *name,
 
 	if (!facts_caller_is(cell_macro_call(work), "macro"))
 		return 0;
-	topic = topic_find(cell_macro_self(work), name);
+	topic = topic_named(cell_macro_self(work), name);
 	if (!topic || topic->type || (is_subscriber && topic->declared.n_fields))
 		return 0;
 	return renames_walk(work, topic, type, "", 0, &(unsigned){ FIT_FIELDS_MAX });

@@ -58,6 +58,7 @@ static int start(struct stream *self, struct cell_call *call)
 	if (r < 0)
 		return r;
 	survey_ask(self, SURVEY_NOW);
+	merge_ask(self);
 	groups_walk(group, self)
 		group_start(group);
 	return cell_spawn_task(call, retention_task, self);

@@ -171,7 +171,7 @@ int mode_keep(struct stream *self, struct cell_call *call, const struct topic *o
 	if (wanted->is_local)
 		how->warning =
 			SAY(call, "topic %s stays replicated; a local one needs another name",
-			    old->name);
+			    old->present_name);
 	return settings_replicate(call, ret_settings);
 }
 
@@ -185,7 +185,7 @@ int mode_check(struct stream *self, struct cell_call *call, const struct topic *
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
 			   "topic %s has had messages without replicate = \"raft\"; to move "
 			   "them, run: cell stream replicate %s",
-			   old->name, old->name);
+			   old->present_name, old->present_name);
 }
 
 int mode_set_raft(struct cell_call *call, struct declaring *how, struct stream_topic *next)
@@ -249,7 +249,7 @@ int mode_follow(struct stream *self, struct cell_call *call, const char *name)
 	if (r < 0 || !how.change)
 		return r;
 	/* Our settings must not replace those that the mesh has. */
-	topic_find(self, name)->is_news = false;
+	topic_named(self, name)->is_news = false;
 	raft_sync(self->raft);
 	return 0;
 }
@@ -257,7 +257,7 @@ int mode_follow(struct stream *self, struct cell_call *call, const char *name)
 static int move_report(struct stream *self, struct cell_call *call, const char *name,
 		       struct stream_move *out)
 {
-	struct topic *topic = topic_find(self, name);
+	struct topic *topic = topic_named(self, name);
 	int r = 0;
 
 	cell_idle_begin(call);
@@ -346,7 +346,7 @@ static int fellows_ask(struct cell_call *call, const struct stream_overview *mes
 
 int mode_prefer_raft(struct stream *self, struct cell_call *call, const char *name)
 {
-	const struct topic *topic = topic_find(self, name);
+	const struct topic *topic = topic_named(self, name);
 	const struct stream_settings *settings = topic->declared.settings;
 	struct stream_overview mesh;
 	int r;

@@ -320,8 +320,11 @@ static int topic_announce(struct raft *raft, struct cell_call *call, struct topi
 	if (r == 0 && value.len)
 		r = message_decode(cell_arena(call), &stream_topic_type, value, &known,
 				   cell_error_slot(call));
-	if (r < 0 || (value.len && !topic->is_news && (known.n_schema || !topic->type)))
+	if (r < 0)
 		return r;
+	if (value.len && !topic->is_news && (known.n_schema || !topic->type) &&
+	    known.n_aliases >= topic->declared.n_aliases)
+		return 0;
 	topic->is_news = false;
 	value = message_encode(cell_arena(call), &stream_topic_type, &topic->declared);
 	if (value.at)
@@ -343,7 +346,10 @@ static int topic_learn(struct raft *raft, struct cell_call *call, struct cell_by
 
 	if (r < 0)
 		return r;
-	topic = topic_find(raft->self, in.name);
+	topic = topic_named(raft->self, in.name);
+	/* A node that has not heard of the rename has announced it. */
+	if (topic && strcmp(topic->name, in.name) != 0)
+		return 0;
 	if (topic && topic->is_news && topic->declared.settings->is_replicated)
 		return 0;
 	if (!topic && !in.n_holders && erase_is_recent(raft->self, in.name))
@@ -380,7 +386,8 @@ static int sync_once(struct raft *raft, struct cell_call *call)
 	(void)catch_up(&raft->copy, call); /* a node that cannot read only announces */
 	reads = can_read(raft, call);
 	topics_walk(topic, raft->self)
-		if (r == 0 && topic->declared.settings->is_replicated)
+		if (r == 0 && topic->declared.settings->is_replicated &&
+		    !topic_gives_way(raft->self, topic))
 			r = topic_announce(raft, call, topic, reads);
 	if (r < 0 || !can_read(raft, call))
 		return r;

@@ -285,12 +285,15 @@ static int entries_apply(const struct following *it, struct cell_call *call,
 		       awaited_n * sizeof *results);
 		raft->awaited.index = 0;
 	}
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		if (changes[i].kind == TOPICS_CHANGE_KIND_NOTE &&
 		    starts_with(changes[i].name, "topic "))
 			raft_sync(raft);
-		else if (changes[i].kind == TOPICS_CHANGE_KIND_APPEND)
-			retention_note(raft->self, changes[i].topic);
+		if (changes[i].kind != TOPICS_CHANGE_KIND_APPEND)
+			continue;
+		retention_note(raft->self, changes[i].topic);
+		merge_note(raft->self, changes[i].topic);
+	}
 	return 0;
 }
 

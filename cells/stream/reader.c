@@ -26,8 +26,8 @@ static void miss_note(struct reader *reader, struct cell_call *call, uint64_t of
 	reader->missed_ms = clock_ms(CLOCK_MONOTONIC);
 	cell_log(CELL_LOG_WARN, "deliver", "broadcast_missed",
 		 "topic=%s group=%s instance=%" PRIu64 " reason=\"%s\"",
-		 reader->group->topic->name, reader->group->name, reader->instance,
-		 cell_log_quote(shown, sizeof shown, reader->miss.text));
+		 reader->group->topic->present_name, reader->group->present_name,
+		 reader->instance, cell_log_quote(shown, sizeof shown, reader->miss.text));
 }
 
 static enum outcome attempt_make(struct reader *reader, struct cell_call *call,

@@ -1,5 +1,7 @@
 /* The topics and groups that deployed releases declare: proto/ops_release.proto. */
+#include "handover.h"
 #include "holders.h"
+#include "renames.h"
 #include "subscribe.h"
 
 #include <cell/internal/array.h>
@@ -25,10 +27,13 @@ static void trouble_note(struct matching *it, int r)
 
 /* ---- topics ---- */
 
+/* NAME may be any that the topic has had. */
 static struct stream_topic *wanted_find(const struct matching *it, const char *name)
 {
+	const char *stored = topic_stored_name(it->self, name);
+
 	for (size_t i = 0; i < it->n_topics; i++)
-		if (strcmp(it->topics[i].name, name) == 0)
+		if (strcmp(topic_stored_name(it->self, it->topics[i].name), stored) == 0)
 			return &it->topics[i];
 	return NULL;
 }
@@ -76,11 +81,11 @@ static void topics_match(struct matching *it)
 	if (it->release->is_behind)
 		return;
 	for (size_t i = 0; i < it->n_topics; i++)
-		if (!it->release->only_updates || topic_find(it->self, it->topics[i].name))
+		if (!it->release->only_updates || topic_named(it->self, it->topics[i].name))
 			topic_match(it, &it->topics[i]);
 	topics_walk(topic, it->self)
 		if (holders_have(&topic->declared, it->release->program) &&
-		    !wanted_find(it, topic->name))
+		    !topic_gives_way(it->self, topic) && !wanted_find(it, topic->name))
 			topic_match(it, &(struct stream_topic){ .name = topic->name });
 }
 
@@ -94,7 +99,19 @@ static bool is_replaced(const struct subscription *older, const struct subscript
 	for (size_t i = 0; i < newer->n; i++)
 		if (strcmp(newer->items[i].group.method, older->group.method) == 0)
 			return true;
-	return subscriptions_have(newer, of->topic, of->group);
+	return subscriptions_find(newer, of->topic, of->group);
+}
+
+/* If OLDER only has another name for the function, its instances get messages, too. */
+static void older_note(const struct subscription *older, struct subscriptions *newer)
+{
+	const struct stream_subscription *of = older->group.settings;
+	struct subscription *same = subscriptions_find(newer, of->topic, of->group);
+
+	if (same && strcmp(same->group.method, older->group.method) != 0 &&
+	    (fit_is_subset(same->method->in, older->method->in) ||
+	     fit_is_version(same->method->in, older->method->in)))
+		same->group.older_method = older->group.method;
 }
 
 static void groups_declare(struct matching *it)
@@ -102,9 +119,11 @@ static void groups_declare(struct matching *it)
 	struct subscriptions *newer = &it->versions[0], *older = &it->versions[1];
 	size_t n_kept = 0;
 
-	for (size_t i = 0; i < older->n; i++)
+	for (size_t i = 0; i < older->n; i++) {
+		older_note(&older->items[i], newer);
 		if (!is_replaced(&older->items[i], newer))
 			older->items[n_kept++] = older->items[i];
+	}
 	older->n = n_kept;
 	for (struct subscriptions *all = newer; all <= older; all++)
 		for (size_t i = 0; i < all->n; i++) {
@@ -130,11 +149,16 @@ static void groups_withdraw(struct matching *it)
 			is_released || group->declared.is_withdrawn ||
 			release_withdraws(release, group->declared.is_released);
 
-		if (strcmp(group->declared.cell, release->program) == 0 &&
-		    !subscriptions_have(&it->versions[0], topic, group->name) &&
-		    !subscriptions_have(&it->versions[1], topic, group->name))
-			trouble_note(it,
-				     group_withdraw(group, it->call, withdraws, is_released));
+		if (subscriptions_find(&it->versions[0], topic, group->name) ||
+		    subscriptions_find(&it->versions[1], topic, group->name))
+			continue;
+		if (handover_awaits(group, release->program) &&
+		    (is_released || release_withdraws(release, true)))
+			trouble_note(it, handover_cancel(group, it->call));
+		if (strcmp(group->declared.cell, release->program) != 0)
+			continue;
+		trouble_note(it, group_withdraw(group, it->call, withdraws, is_released));
+		trouble_note(it, handover_finish(group, it->call));
 	}
 }
 
@@ -142,9 +166,14 @@ bool release_has_groups(struct stream *self, const char *cell)
 {
 	struct group *group;
 
-	groups_walk(group, self)
-		if (group->declared.is_released && strcmp(group->declared.cell, cell) == 0)
+	groups_walk(group, self) {
+		const struct topics_group *it = &group->declared;
+
+		if (handover_awaits(group, cell))
+			it = it->successor;
+		if (it->is_released && strcmp(it->cell, cell) == 0)
 			return true;
+	}
 	return false;
 }
 
@@ -162,6 +191,9 @@ static int versions_read(struct matching *it)
 		if (r == 0 && version->schema)
 			r = subscriptions_read(&it->versions[i], it->call,
 					       it->release->program, version->schema);
+		for (size_t k = 0; r == 0 && k < it->versions[i].n; k++)
+			r = renames_match_group(it->self, it->call, version,
+						&it->versions[i].items[k].group);
 	}
 	return r;
 }
@@ -172,12 +204,16 @@ static int match(struct cell_call *call, void *self, const struct ops_release *i
 	int r = release_check(call, it.self->node, in);
 
 	if (r == 0)
+		r = renames_match_topics(it.self, call, in);
+	if (r == 0)
 		r = versions_read(&it);
 	if (r == 0) {
 		topics_match(&it);
 		groups_declare(&it);
 		groups_withdraw(&it);
 	}
+	/* By now the groups have their aliases, too. */
+	merge_ask(self);
 	for (size_t i = 0; i < RELEASE_VERSIONS_MAX; i++)
 		subscriptions_deinit(&it.versions[i]);
 	if (it.trouble.code)

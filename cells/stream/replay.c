@@ -72,7 +72,7 @@ static int record_add_to_reply(struct replay *it, const struct stream_record *re
 
 	if (outcome == OUTCOME_UNREACHED)
 		return cell_wrap(cell_error_slot(it->call), CELL_UNAVAILABLE, "topic %s",
-				 it->group->topic->name);
+				 it->group->topic->present_name);
 	it->next.time_ms = record->time_ms;
 	it->n_records++;
 	it->n_bytes += record->n_value;
@@ -171,7 +171,7 @@ static int replay_run(struct replay *it)
 int replay_serve(struct cell_call *call, void *self, const struct stream_replaying *in,
 		 struct stream_replayed *out)
 {
-	struct group *group = group_find(self, in->topic, in->group);
+	struct group *group = group_named(self, in->topic, in->group);
 	struct replay it = { .call = call, .group = group, .after = in->after, .out = out };
 	int r;
 

@@ -36,7 +36,7 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 {
 	const uint64_t retention_ms = group->topic->declared.settings->retention_ms;
 	const uint64_t age_ms = oldest_age_ms(group);
-	const char *topic = group->topic->name, *name = group->name;
+	const char *topic = group->topic->present_name, *name = group->present_name;
 	const struct cell_error *troubles = group->troubles;
 	char age[OUT_NUMBER_SIZE], limit[OUT_NUMBER_SIZE];
 
@@ -143,19 +143,22 @@ void report_health(struct cell_call *call, void *userdata)
 	struct topic *topic;
 	struct group *group;
 
+	if (self->merge.trouble.code && !n++)
+		first = self->merge.trouble;
 	topics_walk(topic, self)
 		if (topic_trouble(self, topic)->code && !n++)
 			(void)cell_fail(&first, topic->trouble.code,
-					"topic %s takes no messages: %s", topic->name,
+					"topic %s takes no messages: %s", topic->present_name,
 					topic->trouble.text);
 	topics_walk(topic, self)
 		if (topic_stranding(topic)->code && !n++)
 			(void)cell_fail(&first, CELL_FAILED_PRECONDITION, "topic %s: %s",
-					topic->name, topic_stranding(topic)->text);
+					topic->present_name, topic_stranding(topic)->text);
 	groups_walk(group, self)
 		if (group_trouble(group, &one) < 0 && !n++)
-			(void)cell_fail(&first, one.code, "group %s of %s: %s", group->name,
-					group->topic->name, one.text);
+			(void)cell_fail(&first, one.code, "group %s of %s: %s",
+					group->present_name, group->topic->present_name,
+					one.text);
 	if (n > 1)
 		(void)cell_wrap(&first, first.code, "%u troubles; the first", n);
 	cell_set_health(call, n ? first.text : NULL);
@@ -167,27 +170,64 @@ static const char *text_copy(struct cell_call *call, const struct cell_error *er
 	return error->code ? cell_arena_strdup(cell_arena(call), error->text) : "";
 }
 
-static struct stream_topic_info topic_describe(struct stream *self, struct cell_call *call,
-					       struct topic *topic)
+int topic_count(struct stream *self, struct cell_call *call, struct topic *topic,
+		uint64_t *ret_messages, uint64_t *ret_end)
 {
 	struct log *log = topic_log(self, topic);
-	struct stream_topic_info info = { .name = topic->name, .log = log->kind };
+	uint64_t messages = 0, end = 0;
 	int r = topic_refresh(self, call, topic);
-	struct group *group;
 
-	if (log == &self->local.log && topic->declared.settings->is_replicated)
-		info.log = self->raft->copy.log.kind;
-	info.partitions = topic->partitions;
-	for (uint32_t i = 0; r == 0 && i < info.partitions; i++) {
+	for (uint32_t i = 0; r == 0 && i < topic->partitions; i++) {
 		struct log_bounds bounds = { 0 };
 		uint64_t n = 0;
 
 		r = log->ops->bounds(log, call, topic->name, i, &bounds);
 		if (r == 0)
 			r = log_count(log, call, topic->name, i, bounds, &n);
-		info.messages += n;
-		info.end += bounds.end;
+		messages += n;
+		end += bounds.end;
 	}
+	if (r < 0)
+		return r;
+	*ret_messages = messages;
+	*ret_end = end;
+	return 0;
+}
+
+static int names_list(struct cell_call *call, const struct topic *topic,
+		      struct stream_topic_info *info)
+{
+	const struct stream_topic *declared = &topic->declared;
+	int r = 0;
+
+	if (declared->n_aliases)
+		r = alias_add(call, &info->n_names, &info->names, topic->name);
+	for (size_t i = 0; r == 0 && i < declared->n_aliases; i++)
+		r = alias_add(call, &info->n_names, &info->names, declared->aliases[i]);
+	return r;
+}
+
+/* Commands show this declaration, and publish by its name. */
+static const struct stream_topic *declared_copy(struct cell_call *call,
+						const struct topic *topic)
+{
+	struct stream_topic shown = topic->declared;
+
+	shown.name = topic->present_name;
+	return message_clone(cell_arena(call), &stream_topic_type, &shown);
+}
+
+static struct stream_topic_info topic_describe(struct stream *self, struct cell_call *call,
+					       struct topic *topic)
+{
+	struct log *log = topic_log(self, topic);
+	struct stream_topic_info info = { .name = topic->present_name, .log = log->kind };
+	int r = topic_count(self, call, topic, &info.messages, &info.end);
+	struct group *group;
+
+	if (log == &self->local.log && topic->declared.settings->is_replicated)
+		info.log = self->raft->copy.log.kind;
+	info.partitions = topic->partitions;
 	info.retention_ms = topic->declared.settings->retention_ms;
 	info.trouble = text_copy(call, r < 0 ? cell_error(call) : topic_trouble(self, topic));
 	if (info.trouble && !*info.trouble)
@@ -213,13 +253,14 @@ int report_topics(struct cell_call *call, void *self, const struct stream_name *
 	topics_walk(topic, (struct stream *)self) {
 		struct stream_topic_info info;
 
-		if (r < 0 || (named && topic != named))
+		if (r < 0 || (named && topic != named) || topic_gives_way(self, topic))
 			continue;
 		info = topic_describe(self, call, topic);
 		if (named)
-			info.declared = message_clone(cell_arena(call), &stream_topic_type,
-						      &topic->declared);
-		r = cell_append(call, out->n_topics, out->topics, info);
+			info.declared = declared_copy(call, topic);
+		r = names_list(call, topic, &info);
+		if (r == 0)
+			r = cell_append(call, out->n_topics, out->topics, info);
 	}
 	return r;
 }
@@ -274,7 +315,8 @@ static const char *group_state(const struct group *group)
 
 static struct stream_group_info group_describe(struct group *group, struct cell_call *call)
 {
-	struct stream_group_info info = { .topic = group->topic->name, .group = group->name };
+	struct stream_group_info info = { .topic = group->topic->present_name,
+					  .group = group->present_name };
 	int r = topic_ensure(group->self, call, group->topic);
 	struct cell_error trouble;
 	struct lane *lane;
@@ -312,7 +354,7 @@ int report_lag(struct cell_call *call, void *self, const struct stream_name *in,
 	call = cell_within_ms(call, ASK_MS);
 	groups_walk(group, (struct stream *)self)
 		if (r == 0 && (!named || group->topic == named) &&
-		    (!*in->group || strcmp(group->name, in->group) == 0))
+		    (!*in->group || group_has_name(group, in->group)))
 			r = cell_append(call, out->n_groups, out->groups,
 					group_describe(group, call));
 	return r;

@@ -49,7 +49,7 @@ int rpc_caller(struct stream *self, struct cell_call *call, const char **ret_nam
 int rpc_topic(struct stream *self, struct cell_call *call, const char *name,
 	      struct topic **ret_topic)
 {
-	*ret_topic = topic_find(self, name);
+	*ret_topic = topic_named(self, name);
 	if (*ret_topic)
 		return 0;
 	return cell_refuse(call, CELL_NOT_FOUND,
@@ -67,7 +67,7 @@ static int owned_group(struct stream *self, struct cell_call *call, const char *
 	struct topic *found;
 	int r = owner_check(call);
 
-	*ret_group = group_find(self, topic, name);
+	*ret_group = group_named(self, topic, name);
 	if (r < 0)
 		return r;
 	r = rpc_topic(self, call, topic, &found);
@@ -161,7 +161,7 @@ static int target_find(struct stream *self, struct cell_call *call, const char *
 
 	if (r < 0)
 		return r;
-	*ret_topic = topic_find(self, in->topic);
+	*ret_topic = topic_named(self, in->topic);
 	if (!*ret_topic) {
 		r = topic_declare(self, call, &(struct stream_topic){ .name = in->topic },
 				  &(struct declaring){ .by = from });
@@ -181,9 +181,7 @@ static int records_append(struct stream *self, struct cell_call *call, struct to
 
 	topic->is_written = true;
 	if (r == 0)
-		r = topic_ensure(self, call, topic);
-	if (r == 0)
-		r = move_append(self, call, topic, records, n);
+		r = merge_append(self, call, topic, records, n);
 	if (r == 0)
 		topic->trouble.code = 0;
 	else if (r != CELL_INVALID_ARGUMENT && r != CELL_CANCELLED)
@@ -470,6 +468,8 @@ int rpc_serve(struct stream *self, struct cell_call *call)
 		err = backup_serve(self, call);
 	if (!err)
 		err = erase_serve(self, call);
+	if (!err)
+		err = inventory_serve(self, call);
 	if (!err)
 		err = subject_serve(self, call);
 	if (err)

@@ -1,6 +1,8 @@
 #include "schedule.h"
 
+#include <cell/bytes.h>
 #include <cell/cell.h>
+#include <cell/internal/fnv.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -143,12 +145,15 @@ bool schedule_spill(struct schedule *schedule)
 	return slots_count(schedule) < before;
 }
 
-/* A record without a key waits for no other. */
+/* A record without a key waits for no other. A Progress stores this, so it never changes. */
 static uint64_t hash_of(const struct stream_record *record)
 {
+	uint8_t offset[8];
+
 	if (record->n_key)
-		return hash_bytes(0, record->key, record->n_key);
-	return hash_bytes(1, &record->offset, sizeof record->offset);
+		return fnv64(FNV64_BASIS, record->key, record->n_key);
+	cell_store_u64(offset, record->offset);
+	return fnv64(~FNV64_BASIS, offset, sizeof offset);
 }
 
 /* The oldest message runs first. Else a key that reads back might never catch up. */
@@ -187,11 +192,9 @@ static int slot_add(struct schedule *schedule, enum schedule_reader reader,
 	return 0;
 }
 
-/* The key of RECORD, which may be new. NULL without memory. */
-static struct schedule_key *key_get(struct schedule *schedule,
-				    const struct stream_record *record)
+/* The key with HASH, which may be new. NULL without memory. */
+static struct schedule_key *key_get(struct schedule *schedule, uint64_t hash)
 {
-	const uint64_t hash = hash_of(record);
 	struct hash_link *link = hash_first(&schedule->keys, hash);
 	struct schedule_key *key;
 
@@ -208,7 +211,7 @@ static struct schedule_key *key_get(struct schedule *schedule,
 
 static int forward_add(struct schedule *schedule, const struct stream_record *record)
 {
-	struct schedule_key *key = key_get(schedule, record);
+	struct schedule_key *key = key_get(schedule, hash_of(record));
 
 	if (!key)
 		return -ENOMEM;
@@ -301,22 +304,29 @@ void schedule_finish(struct schedule *schedule, struct slot *slot)
 
 	if (slot->due_ms)
 		schedule->n_held--;
+	if (slot->offset >= schedule->done_end) {
+		schedule->done_end = slot->offset + 1;
+		schedule->done_time_ms = slot->time_ms;
+	}
+	schedule->n_finished++;
 	key->first = slot->follower;
 	slot_free(schedule, slot);
 	key_free_if_idle(schedule, key);
+}
+
+/* Of its oldest message that is not finished. */
+static uint64_t key_offset(const struct schedule_key *key)
+{
+	return key->first ? key->first->offset : key->resume;
 }
 
 uint64_t schedule_position(const struct schedule *schedule)
 {
 	uint64_t position = schedule->next;
 
-	keys_walk(it, schedule) {
-		const struct schedule_key *key = key_of(it);
-		uint64_t oldest = key->first ? key->first->offset : key->resume;
-
-		if (oldest < position)
-			position = oldest;
-	}
+	keys_walk(it, schedule)
+		if (key_offset(key_of(it)) < position)
+			position = key_offset(key_of(it));
 	return position;
 }
 
@@ -329,4 +339,72 @@ int64_t schedule_oldest_ms(const struct schedule *schedule)
 		if (slot->time_ms < oldest_ms)
 			oldest_ms = slot->time_ms;
 	return oldest_ms;
+}
+
+static int by_hash(const void *a, const void *b)
+{
+	const struct topics_progress_key *x = a, *y = b;
+
+	return (x->hash > y->hash) - (x->hash < y->hash);
+}
+
+int schedule_save(const struct schedule *schedule, struct cell_arena *arena,
+		  struct topics_progress *ret_progress)
+{
+	struct topics_progress_key *keys =
+		cell_arena_calloc(arena, schedule->keys.n + 1, sizeof *keys);
+	size_t n = 0;
+
+	if (!keys)
+		return -ENOMEM;
+	keys_walk(it, schedule) {
+		const struct topics_progress_key key = { .hash = it->hash,
+							 .offset = key_offset(key_of(it)) };
+
+		if (key.offset < schedule->done_end)
+			keys[n++] = key;
+	}
+	qsort(keys, n, sizeof *keys, by_hash);
+	*ret_progress = (struct topics_progress){ .position = schedule_position(schedule),
+						  .end = schedule->done_end,
+						  .time_ms = schedule->done_time_ms,
+						  .n_keys = n,
+						  .keys = keys };
+	return 0;
+}
+
+/* Each of its keys counts as skipped, so the back reader fetches their messages. */
+int schedule_restore(struct schedule *schedule, const struct topics_progress *progress)
+{
+	const uint64_t position = schedule->next;
+
+	if (progress->end <= position)
+		return 0;
+	for (size_t i = 0; i < progress->n_keys; i++) {
+		const struct topics_progress_key *saved = &progress->keys[i];
+		struct schedule_key *key = key_get(schedule, saved->hash);
+
+		if (!key)
+			return -ENOMEM;
+		key->resume = saved->offset > position ? saved->offset : position;
+	}
+	schedule->n_skipped = schedule->keys.n;
+	schedule->next = progress->end;
+	schedule->done_end = progress->end;
+	schedule->done_time_ms = progress->time_ms;
+	return 0;
+}
+
+bool schedule_had_finished(const struct topics_progress *progress,
+			   const struct stream_record *record)
+{
+	const struct topics_progress_key wanted = { .hash = hash_of(record) };
+	const struct topics_progress_key *key = NULL;
+
+	if (record->offset >= progress->end)
+		return false;
+	if (progress->n_keys)
+		key = bsearch(&wanted, progress->keys, progress->n_keys, sizeof *key,
+			      by_hash);
+	return !key || record->offset < key->offset;
 }

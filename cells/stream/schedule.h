@@ -10,6 +10,7 @@
 #pragma once
 
 #include "stream.cell.h"
+#include "topics.cell.h"
 
 #include <cell/internal/hash.h>
 #include <cell/internal/list.h>
@@ -38,6 +39,9 @@ struct schedule {
 	struct hash keys;
 	uint64_t next;            /* the forward reader's offset */
 	size_t n_held, n_skipped; /* keys */
+	uint64_t n_finished;
+	uint64_t done_end;    /* above all finished messages */
+	int64_t done_time_ms; /* of the last of them */
 	/* A reader stops at these limits, so one batch may exceed them. */
 	size_t max_slots, max_bytes;
 	struct {
@@ -75,3 +79,12 @@ void schedule_finish(struct schedule *schedule, struct slot *slot);
 uint64_t schedule_position(const struct schedule *schedule);
 /* The time of the oldest message in the window; INT64_MAX if it is empty. */
 int64_t schedule_oldest_ms(const struct schedule *schedule);
+
+/* Describe the finished messages above the position. The keys are in ARENA. 0 or -ENOMEM. */
+int schedule_save(const struct schedule *schedule, struct cell_arena *arena,
+		  struct topics_progress *ret_progress);
+/* Let a new SCHEDULE pass over the messages that PROGRESS has as finished. 0 or -ENOMEM. */
+int schedule_restore(struct schedule *schedule, const struct topics_progress *progress);
+/* Whether PROGRESS has RECORD as finished. */
+bool schedule_had_finished(const struct topics_progress *progress,
+			   const struct stream_record *record);

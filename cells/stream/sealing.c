@@ -45,7 +45,7 @@ int sealing_check_kind(const struct topic *topic, struct cell_call *call, const 
 		return 0;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
 			   "topic %s has subjects of another kind; write of = \"%.*s\"",
-			   topic->name, (int)part_len(&kind), (const char *)kind.at);
+			   topic->present_name, (int)part_len(&kind), (const char *)kind.at);
 }
 
 int sealing_check_type(const struct topic *topic, struct cell_call *call, const char *by,
@@ -58,7 +58,7 @@ int sealing_check_type(const struct topic *topic, struct cell_call *call, const 
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"topic %s holds '%s' sealed; mark it as its other publishers do",
-			topic->name, clear->path);
+			topic->present_name, clear->path);
 	return sealing_check_kind(topic, call, by, type);
 }
 
@@ -116,13 +116,13 @@ int sealing_check_message(struct topic *topic, struct cell_call *call, const cha
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"topic %s holds '%s' sealed, and this message does not; %s",
-			topic->name, clear,
+			topic->present_name, clear,
 			topic->type ? "mark that member, or use `cell stream publish`"
 				    : "let a program with the mark publish first");
 	/* It comes from an older instance, or has waited in the outbox. */
 	if (!topic->has_logged_clear)
 		cell_log(CELL_LOG_WARN, "stream", "not_sealed", "topic=%s member=%s from=%s",
-			 topic->name, clear, by);
+			 topic->present_name, clear, by);
 	topic->has_logged_clear = true;
 	return 0;
 }

@@ -79,7 +79,8 @@ static int group_check(struct group *group, struct cell_call *call, uint64_t *du
 
 	if (obstacle && group->test)
 		return cell_refuse(call, obstacle->code, "group %s of topic %s: %s",
-				   group->name, group->topic->name, obstacle->text);
+				   group->present_name, group->topic->present_name,
+				   obstacle->text);
 	if (obstacle || !group->is_supervised || !group->type)
 		return 0;
 	if (group->declared.settings->broadcast)

@@ -144,7 +144,7 @@ static int group_take(struct stream *self, struct cell_call *call, struct stand_
 		      struct subscription *it)
 {
 	const struct stream_subscription *of = it->group.settings;
-	struct group *group = group_find(self, of->topic, of->group);
+	struct group *group = group_named(self, of->topic, of->group);
 	int r;
 
 	if (group) {
@@ -156,7 +156,7 @@ static int group_take(struct stream *self, struct cell_call *call, struct stand_
 	r = subscription_declare(self, call, it);
 	if (r < 0)
 		return r;
-	group = group_find(self, of->topic, of->group);
+	group = group_named(self, of->topic, of->group);
 	if (group->test)
 		return cell_refuse(
 			call, CELL_ALREADY_EXISTS,

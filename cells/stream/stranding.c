@@ -1,12 +1,12 @@
 #include "stranding.h"
 
 /* Whether GROUP, of another node, wants messages that HOLDER does not give it. */
-static bool misses(const struct stream_node_view *holder,
+static bool misses(const struct stream_node_view *holder, const char *topic,
 		   const struct stream_group_info *group)
 {
 	if (group->is_broadcast)
 		return strcmp(group->state, "active") == 0;
-	return group_subscribes(group) && !view_has_group(holder, group->topic, group->group);
+	return group_subscribes(group) && !view_has_group(holder, topic, group->group);
 }
 
 static bool strands(const struct stream_node_view *holder,
@@ -21,7 +21,7 @@ static bool strands(const struct stream_node_view *holder,
 	for (size_t i = 0; i < other->groups->n_groups; i++) {
 		const struct stream_group_info *it = &other->groups->groups[i];
 
-		if (strcmp(it->topic, name) != 0 || !misses(holder, it))
+		if (!view_group_reads(other, it, name) || !misses(holder, name, it))
 			continue;
 		*ret_stranding = (struct stranding){ .holder = holder->node,
 						     .group = it->group,

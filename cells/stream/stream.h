@@ -3,10 +3,12 @@
  */
 #pragma once
 
+#include "alias.h"
 #include "broadcast.h"
 #include "embedded.h"
 #include "erase.h"
 #include "fit.h"
+#include "merge.h"
 #include "mode.h"
 #include "move.h"
 #include "record.h"
@@ -43,6 +45,7 @@ struct stream {
 	struct task_lock catalog; /* held while one of them changes */
 	struct cell_event expiry; /* wakes retention.c */
 	struct survey survey;
+	struct merge merge;
 	uint64_t id_base, n_ids;
 	bool has_mesh_cells; /* a gateway and a resolver */
 	bool is_alone; /* no mesh and no cluster: `local` has the replicated topics, too */
@@ -60,7 +63,8 @@ struct stream {
  */
 struct topic {
 	struct list node;
-	char name[TOPIC_NAME_MAX + 1];
+	char name[TOPIC_NAME_MAX + 1];         /* in the logs; it never changes */
+	char present_name[TOPIC_NAME_MAX + 1]; /* for people */
 	struct cell_arena arena;
 	struct stream_topic declared; /* it always has settings */
 	struct schema *schema;
@@ -76,6 +80,7 @@ struct topic {
 	uint64_t troubled_ms;
 	uint64_t troubled_room_bytes; /* that the local store had then */
 	struct move move;
+	unsigned n_publishing;      /* calls that append to it */
 	uint64_t heard_digest;      /* of its declaration in the cluster, as a guest */
 	uint64_t awaited_round;     /* of the survey, before its first message */
 	struct cell_error stranded; /* as the last survey found it */
@@ -98,7 +103,8 @@ struct group {
 	struct list node;
 	struct stream *self;
 	struct topic *topic;
-	char name[GROUP_NAME_MAX + 1];
+	char name[GROUP_NAME_MAX + 1]; /* these two as in a topic */
+	char present_name[GROUP_NAME_MAX + 1];
 	char dead_topic[TOPIC_NAME_MAX + GROUP_NAME_MAX + 8];
 	struct cell_arena arena;
 	struct topics_group declared;
@@ -153,6 +159,7 @@ struct lane {
 	uint64_t jump_at_ms;    /* when it may jump ahead */
 	bool awaits_room, reads_back, commits;
 	uint64_t committed;
+	uint64_t n_finished_stored; /* of its schedule, when progress.c last stored that */
 	/* Sorted hashes of records that are dead letters already: see dead.c. */
 	uint64_t *dead_hashes;
 	size_t n_dead_hashes, dead_hashes_room;
@@ -174,7 +181,7 @@ int catalog_load(struct stream *self, struct cell_call *call);
 void catalog_deinit(struct stream *self);
 /* From now on, the cell starts with its node. */
 int catalog_deploy(struct stream *self, struct cell_call *call);
-/* NULL if there is none. */
+/* By the names in the logs; alias.h finds them by all names. NULL if there is none. */
 struct topic *topic_find(const struct stream *self, const char *name);
 struct group *group_find(const struct stream *self, const char *topic, const char *name);
 /* With the lock `catalog`: store DECLARED, and then use it. The topic or group may be new. */
@@ -182,6 +189,11 @@ int topic_store(struct stream *self, struct cell_call *call,
 		const struct stream_topic *declared);
 int group_store(struct stream *self, struct cell_call *call,
 		const struct topics_group *declared);
+/* Whether a program has ever subscribed with it here. A build alone does not count. */
+static inline bool group_has_run(const struct group *group)
+{
+	return *group->declared.method || group->declared.n_former_methods;
+}
 /* Store `lost`, `may_have_lost` and `has_begun`. It takes the lock. */
 int group_save(struct group *group, struct cell_call *call);
 struct log *topic_log(struct stream *self, const struct topic *topic);
@@ -198,6 +210,7 @@ struct declaring {
 	bool is_build;
 	bool is_learned; /* from another node */
 	bool replicates; /* whatever the settings say, and with the messages that it has */
+	bool renames;    /* a release has given the topic's aliases */
 	bool only_checks;
 	const struct ops_release *release; /* that declares it; or NULL */
 	/* The message of a subscriber that starts, or NULL. */
@@ -211,6 +224,9 @@ int topic_declare(struct stream *self, struct cell_call *call, const struct stre
 		  struct declaring *how);
 int group_declare(struct stream *self, struct cell_call *call, const struct topics_group *in,
 		  struct declaring *how);
+/* 0 if GROUP, whose message is TYPE or unknown, can read TOPIC. Never waits. */
+int group_check_fit(const struct topic *topic, struct cell_call *call,
+		    const struct topics_group *group, const struct schema_message *type);
 /* Its log must hear of new settings, and its groups may have to read from another log. */
 void topic_renew(struct stream *self, struct cell_call *call, struct topic *topic);
 /* A build has shown RENAME. TOPIC keeps it for the JSON that it has. */
@@ -305,10 +321,16 @@ void retention_note(struct stream *self, const char *name);
 
 /* release.c */
 int release_serve(struct stream *self, struct cell_call *call);
-/* Whether a release decides about the groups of CELL. */
+/* Whether a release decides about the groups of CELL, or about one that will pass to it. */
 bool release_has_groups(struct stream *self, const char *cell);
 
+/* inventory.c */
+int inventory_serve(struct stream *self, struct cell_call *call);
+
 /* report.c */
+/* The number of messages that TOPIC keeps, and the sum of its partitions' ends. */
+int topic_count(struct stream *self, struct cell_call *call, struct topic *topic,
+		uint64_t *ret_messages, uint64_t *ret_end);
 int report_topics(struct cell_call *call, void *self, const struct stream_name *in,
 		  struct stream_topic_list *out);
 int report_lag(struct cell_call *call, void *self, const struct stream_name *in,

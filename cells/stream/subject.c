@@ -73,7 +73,7 @@ static int letters_search(struct search *it, struct group *group)
 	if (r < 0)
 		return r;
 	it->place = cell_arena_printf(cell_arena(it->call), "dead letters %s/%s",
-				      group->topic->name, group->name);
+				      group->topic->present_name, group->present_name);
 	if (!it->place)
 		return no_memory(cell_error_slot(it->call), "a name");
 	return partition_search(it, group->dead_topic, 0, bounds);
@@ -85,7 +85,7 @@ static int topic_search(struct stream *self, struct search *it, struct topic *to
 	int r = topic_refresh(self, it->call, topic);
 
 	it->log = topic_log(self, topic);
-	it->place = cell_arena_printf(cell_arena(it->call), "topic %s", topic->name);
+	it->place = cell_arena_printf(cell_arena(it->call), "topic %s", topic->present_name);
 	if (!it->place)
 		return no_memory(cell_error_slot(it->call), "a name");
 	for (uint32_t i = 0; r == 0 && i < topic->partitions; i++) {

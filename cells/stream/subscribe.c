@@ -4,15 +4,16 @@
 #include <cell/internal/memory.h>
 #include <ops.cell.h>
 
-bool subscriptions_have(const struct subscriptions *all, const char *topic, const char *name)
+struct subscription *subscriptions_find(const struct subscriptions *all, const char *topic,
+					const char *name)
 {
 	for (size_t i = 0; i < all->n; i++) {
 		const struct stream_subscription *it = all->items[i].group.settings;
 
 		if (strcmp(it->topic, topic) == 0 && strcmp(it->group, name) == 0)
-			return true;
+			return &all->items[i];
 	}
-	return false;
+	return NULL;
 }
 
 static int method_read(struct subscriptions *all, struct cell_call *call, const char *cell,
@@ -33,7 +34,7 @@ static int method_read(struct subscriptions *all, struct cell_call *call, const 
 		mark.group = cell_arena_printf(arena, "%s-%s", cell,
 					       schema_snake(name, sizeof name, method->name))
 				     ?: "";
-	if (subscriptions_have(all, mark.topic, mark.group))
+	if (subscriptions_find(all, mark.topic, mark.group))
 		return cell_refuse(call, CELL_ALREADY_EXISTS,
 				   "%s: another method has the group %s; give each its own",
 				   method->name, mark.group);
@@ -96,4 +97,24 @@ int subscription_declare(struct stream *self, struct cell_call *call,
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "%s", it->method->name);
 	return declared_log(&how, 0);
+}
+
+int subscription_declare_stored(struct stream *self, struct cell_call *call,
+				const struct topics_group *group)
+{
+	struct subscription it = { .group = *group };
+	struct schema *schema;
+	int r = schema_parse(&schema, group->schema, group->n_schema, NULL, 0,
+			     cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	it.method = schema_method(schema, group->method);
+	if (it.method)
+		r = subscription_declare(self, call, &it);
+	else
+		r = cell_refuse(call, CELL_DATA_LOSS, "the schema of %s has no method %s",
+				group->cell, group->method);
+	schema_release(schema);
+	return r;
 }

@@ -21,8 +21,12 @@ int subscriptions_read(struct subscriptions *all, struct cell_call *call, const 
 		       const struct ops_schema_report *report);
 void subscriptions_deinit(struct subscriptions *all);
 
-/* Whether one of ALL is the group NAME of TOPIC. */
-bool subscriptions_have(const struct subscriptions *all, const char *topic, const char *name);
+/* The one of ALL that is the group NAME of TOPIC, or NULL. */
+struct subscription *subscriptions_find(const struct subscriptions *all, const char *topic,
+					const char *name);
 
 int subscription_declare(struct stream *self, struct cell_call *call,
 			 const struct subscription *it);
+/* The same for GROUP, which has a method and a schema, and must last for the call. */
+int subscription_declare_stored(struct stream *self, struct cell_call *call,
+				const struct topics_group *group);

@@ -119,12 +119,13 @@ static void topic_judge(struct stream *self, struct cell_call *call,
 			(void)cell_fail(&topic->stranded, CELL_FAILED_PRECONDITION,
 					"the mesh replicates it, but %s keeps its own; run "
 					"there: cell stream replicate %s",
-					self->node, topic->name);
+					self->node, topic->present_name);
 	} else if (stranding_find(mesh, topic->name, &it)) {
 		(void)cell_fail(&topic->stranded, CELL_FAILED_PRECONDITION,
 				"group %s on %s does not get the %" PRIu64
 				" messages on %s; run: cell stream replicate %s",
-				it.group, it.group_node, it.messages, it.holder, topic->name);
+				it.group, it.group_node, it.messages, it.holder,
+				topic->present_name);
 	} else {
 		topic->stranded.code = 0;
 	}
@@ -150,7 +151,7 @@ static void round_run(struct stream *self, struct cell_call *call)
 	if (mesh.n_nodes > 1 && views_fill(self, call, &mesh) < 0)
 		return;
 	topics_walk(topic, self)
-		if (topic_may_be_stranded(self, topic))
+		if (topic_may_be_stranded(self, topic) && !topic_gives_way(self, topic))
 			topic_judge(self, call, &mesh, topic);
 }
 

@@ -177,3 +177,18 @@ replay() { cell stream seek orders billing start; }
 	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-former-secrets.tar.gz"
 	[ "$(cell stream tail --json notes | jq -r '.value.b // empty' | xargs)" = '(secret) (secret)' ]
 }
+
+# The topic orders has become purchases, and its group billing has become invoicing. Of six
+# messages, 1 and 4 wait for a retry, and 2 is a dead letter.
+@test "a stored catalog keeps its aliases, and a group its finished messages" {
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-aliases.tar.gz"
+	program shop <<-'C'
+		struct [[cell::message]] sale { int64_t id; };
+		[[stream::subscribe("purchases", group = "invoicing")]]
+		static int bill(struct cell_call *, const struct sale *) { return 0; }
+	C
+	start shop
+	until_so 60 prints 0 lag .lag
+	[ "$(lag '"\(.topic) \(.group) \(.delivered) \(.dead)"')" = "purchases invoicing 2 1" ]
+	[ "$(cell stream dead orders billing --json | jq -r .value.id)" = 2 ]
+}

@@ -6,6 +6,8 @@
 #include "quick_check.h"
 #include "test.h"
 
+#include <cell/cell.h>
+
 enum { N = 3000, WINDOW = 16, BATCH = 8, PARALLEL = 4 };
 
 static struct stream_record records[N];
@@ -97,6 +99,78 @@ TEST(each_message_finishes_once_and_in_the_order_of_its_key, .times = 20)
 	ck_assert(has_skipped);
 	ck_assert_uint_eq(schedule.keys.n + schedule.n_held + schedule.n_skipped, 0);
 	schedule_deinit(&schedule);
+}
+
+/* Replace the schedule by a new one, which begins at POSITION and has its progress. */
+static void schedule_restart(uint64_t position)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct topics_progress progress;
+
+	ck_assert_int_eq(schedule_save(&schedule, &arena, &progress), 0);
+	for (size_t i = 0; i < N; i++)
+		if (records[i].offset >= position)
+			ck_assert(schedule_had_finished(&progress, &records[i]) ==
+				  is_finished[i]);
+	schedule_deinit(&schedule);
+	schedule_init(&schedule, position, WINDOW, SIZE_MAX);
+	ck_assert_int_eq(schedule_restore(&schedule, &progress), 0);
+}
+
+TEST(a_restored_schedule_runs_just_the_unfinished_messages, .times = 10)
+{
+	uint64_t due_ms = SCHEDULE_NEVER;
+	unsigned n_restarts_ahead = 0;
+
+	draw_state = (uint64_t)_i;
+	log_fill(2 + 12 * (unsigned)_i);
+	for (uint64_t now_ms = 1; schedule_position(&schedule) < 2 * N; now_ms++) {
+		const enum schedule_reader reader = (enum schedule_reader)draw(2);
+		const uint64_t from = schedule_wanted(&schedule, reader);
+		struct slot *slot;
+
+		ck_assert_msg(now_ms < 1000 * N, "it is stuck");
+		if (from < 2 * N)
+			log_read(reader, from);
+		slot = schedule_peek(&schedule, now_ms, &due_ms);
+		if (!slot) {
+			(void)schedule_spill(&schedule);
+			continue;
+		}
+		check_may_run(slot);
+		if (draw_percent(5)) {
+			schedule_retry(&schedule, slot, now_ms + 1 + draw(300));
+		} else {
+			is_finished[slot->offset / 2] = true;
+			schedule_finish(&schedule, slot);
+		}
+		if (draw_percent(2)) {
+			n_restarts_ahead += schedule.done_end > schedule_position(&schedule);
+			schedule_restart(schedule_position(&schedule));
+		}
+	}
+	ck_assert_uint_eq(first_unfinished(), N);
+	ck_assert_uint_gt(n_restarts_ahead, 0);
+	schedule_deinit(&schedule);
+}
+
+TEST(the_hashes_of_a_stored_progress_keep_their_meaning)
+{
+	const struct topics_progress_key stored[] = {
+		{ .hash = UINT64_C(0x194279bbc20731f9),
+		  .offset = 3 }, /* the offset 3, without a key */
+		{ .hash = UINT64_C(0xaf63dc4c8601ec8c), .offset = 5 }, /* the key "a" */
+	};
+	const struct topics_progress progress = { .end = 9, .n_keys = 2, .keys = stored };
+	struct stream_record record = { .offset = 3 };
+
+	ck_assert(!schedule_had_finished(&progress, &record));
+	record = (struct stream_record){ .n_key = 1,
+					 .key = (const uint8_t *)"a",
+					 .offset = 4 };
+	ck_assert(schedule_had_finished(&progress, &record));
+	record.offset = 5;
+	ck_assert(!schedule_had_finished(&progress, &record));
 }
 
 TEST(a_key_that_fails_for_ever_holds_back_no_other)

@@ -1,17 +1,30 @@
 /* What an Overview of proto/stream.proto says of one topic. Pure. */
 #pragma once
 
+#include <cell/internal/text.h>
 #include <stream.cell.h>
 #include <string.h>
 
-/* NULL if that node lacks the topic, or has not answered. */
+/* NAME may be a former one. NULL if that node lacks the topic, or has not answered. */
 static inline const struct stream_topic_info *view_topic(const struct stream_node_view *view,
 							 const char *name)
 {
-	for (size_t i = 0; view->topics && i < view->topics->n_topics; i++)
-		if (strcmp(view->topics->topics[i].name, name) == 0)
-			return &view->topics->topics[i];
+	for (size_t i = 0; view->topics && i < view->topics->n_topics; i++) {
+		const struct stream_topic_info *it = &view->topics->topics[i];
+
+		if (strcmp(it->name, name) == 0 || strings_have(it->names, it->n_names, name))
+			return it;
+	}
 	return NULL;
+}
+
+/* Whether GROUP, which VIEW lists, reads the topic that has or had the name TOPIC. */
+static inline bool view_group_reads(const struct stream_node_view *view,
+				    const struct stream_group_info *group, const char *topic)
+{
+	const struct stream_topic_info *info = view_topic(view, topic);
+
+	return strcmp(group->topic, info ? info->name : topic) == 0;
 }
 
 /* Whether its cell has run on that node, and still wants the messages. */
@@ -29,7 +42,7 @@ static inline bool view_has_group(const struct stream_node_view *view, const cha
 	for (size_t i = 0; view->groups && i < view->groups->n_groups; i++) {
 		const struct stream_group_info *it = &view->groups->groups[i];
 
-		if (strcmp(it->topic, topic) == 0 && strcmp(it->group, group) == 0)
+		if (strcmp(it->group, group) == 0 && view_group_reads(view, it, topic))
 			return group_subscribes(it) || strcmp(it->state, "dropped") == 0;
 	}
 	return false;
