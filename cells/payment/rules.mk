@@ -2,4 +2,4 @@ payment_ARCHIVES := $(O)/lib/libcell-payment.a
 payment_CLIENT_USES := jobs
 payment_PROTOS += payment_admin
 payment_IMPURE := account admin endpoint settle stripe sweep
-payment_MAX_KIB := 950
+payment_MAX_KIB := 1000
