@@ -91,8 +91,8 @@ calls_end() {
 
 # is_called NAME OTHER: only NAME is a table, and it has all that the first version wrote
 is_called() {
-	[ "$(cell db scan "shop/$1" --json | grep -c '"private"')" = $((3 + ${n_calls:-0})) ] &&
-		! cell db count "shop/$2" 2>/dev/null
+	[ "$(cell db scan "shop/$1" --json | grep -c '"private"')" = $((3 + ${n_calls:-0})) ] || return
+	! cell db count "shop/$2" 2>/dev/null
 }
 
 is_referred() {
