@@ -117,6 +117,9 @@ int change_apply(struct command *command, const struct change *change);
 
 /* ---- cmd_app_routes.c ---- */
 
+/* A and B are names of struct declared. Those of the placeholders do not matter. */
+bool is_same_route(const char *a, const char *b);
+
 /* Fail if two cells would have one route after some step of the prepared CHANGE. */
 int change_check_routes(struct command *command, const struct change *change);
 
@@ -134,6 +137,7 @@ int app_pack(struct command *command, const struct options *o, const struct app_
 struct declared {
 	const char *name;   /* "table item", "route GET /items" */
 	const char *detail; /* for people; or "" */
+	const char *method; /* the full name of the one that declares it; or NULL */
 	uint64_t digest;    /* it changes with the declaration */
 };
 

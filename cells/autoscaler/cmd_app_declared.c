@@ -27,6 +27,7 @@ struct lister {
 	struct command *command;
 	struct cell_arena *arena;
 	struct declared_list list;
+	const char *method; /* whose marks it reads; or NULL */
 };
 
 struct declared *declared_find(const struct declared_list *list, const char *name)
@@ -48,7 +49,7 @@ static void declared_add(struct lister *lister, const char *name, const char *de
 		if (!item)
 			exit(command_end(lister->command,
 					 no_memory(&lister->command->error, "a list")));
-		*item = (struct declared){ .name = name, .detail = "" };
+		*item = (struct declared){ .name = name, .detail = "", .method = lister->method };
 	}
 	if (*detail)
 		item->detail = command_text(lister->command, "%s", detail);
@@ -279,12 +280,15 @@ static void service_add(struct lister *lister, const struct schema_service *serv
 		return;
 	folders_add(lister, service);
 	for (size_t i = 0; i < service->n_methods; i++) {
+		lister->method =
+			command_text(lister->command, "%s", service->methods[i].full_name);
 		job_add(lister, &service->methods[i]);
 		group_add(lister, &service->methods[i]);
 		rests_add(lister, &service->methods[i]);
 		rpc_add(lister, &service->methods[i]);
 		resolvers_add(lister, &service->methods[i]);
 	}
+	lister->method = NULL;
 }
 
 static void schema_add(struct lister *lister, const struct ops_schema_report *report)

@@ -34,8 +34,7 @@ static bool share_host(const struct declared_list *a, const struct declared_list
 	return !has_host;
 }
 
-/* The names of variables do not matter. */
-static bool is_same_route(const char *a, const char *b)
+bool is_same_route(const char *a, const char *b)
 {
 	for (; *a && *a == *b; a++, b++)
 		if (*a == '{') {

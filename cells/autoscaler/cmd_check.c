@@ -1,5 +1,6 @@
 /* Before a rollout: would the new version break the callers, or the old version? */
 #include "cmd_check.h"
+#include "cmd_check_api.h"
 
 #include "jobs_marks.cell.h"
 #include "stream_marks.cell.h"
@@ -16,6 +17,8 @@ struct successors {
 	struct command *command;
 	const char *cell;
 	const struct ops_declarations *next; /* NULL: the program registers itself */
+	const struct api *api;
+	const char *caller; /* another deployed cell that may call this one; or NULL */
 };
 
 /* Whether the new version's item IS is the item WAS, such as "job shop/mail". */
@@ -91,7 +94,18 @@ static bool is_same_group(const struct successors *all, const struct schema_meth
 static bool is_successor(const struct schema_method *was, const struct schema_method *is,
 			 void *userdata)
 {
-	return is_same_job(userdata, was, is) || is_same_group(userdata, was, is);
+	const struct successors *all = userdata;
+
+	return is_same_job(all, was, is) || is_same_group(all, was, is) ||
+	       api_passes_route(all->api, was->full_name, is->full_name);
+}
+
+/* The clients of a route never see the name of its method. Other cells do. */
+static bool may_go(const struct schema_method *method, void *userdata)
+{
+	const struct successors *all = userdata;
+
+	return api_had_route(all->api, method->full_name) && !all->caller;
 }
 
 /* Jobs and subscribers. */
@@ -122,20 +136,15 @@ static int stable_schema(struct command *command, const struct deploy_deployment
 	return ops_schema(call, ret_schema) == 0 ? 0 : err;
 }
 
-static void check_methods(struct command *command, const struct planned *cell,
+static void check_methods(struct successors *successors, const struct deploy_deployment *wanted,
 			  const struct program *stable, const struct program *next,
 			  struct strbuf *harms, struct strbuf *gone)
 {
-	const struct deploy_deployment *wanted = cell->wanted;
-	struct successors successors = {
-		.command = command,
-		.cell = wanted->cell,
-		.next = declarations_in(command, cell->order->release,
-					cell->version->bundle.hash),
-	};
+	struct command *command = successors->command;
 	const struct losses_matcher matcher = { .is_successor = is_successor,
 						.is_stored = is_delivered,
-						.userdata = &successors };
+						.may_go = may_go,
+						.userdata = successors };
 	struct ops_schema_report before, after;
 	struct cell_error why;
 	int err = program_describe(command, next, &after, &why);
@@ -207,7 +216,9 @@ int check_version(struct command *command, const struct options *o,
 	/* What an undo may take away: the additions of the version that it undoes. */
 	struct strbuf added = strbuf_new(arena);
 	struct strbuf *gone = &harms.callers;
+	struct successors successors = { .command = command, .cell = wanted->cell };
 	struct program stable, next;
+	struct api api;
 	struct version old;
 	bool has_stable, has_harms;
 	int err;
@@ -223,9 +234,19 @@ int check_version(struct command *command, const struct options *o,
 	command->error = (struct cell_error){ .code = 0 };
 	if (o->goes_back && is_older_version(wanted, version))
 		gone = &added;
+	api = api_read(command, cell);
+	successors.api = &api;
+	successors.next = declarations_in(command, cell->order->release, version->bundle.hash);
+	err = caller_find(command, wanted->cell, &successors.caller);
+	if (!err && has_stable)
+		err = api_warn(command, &api, &stable, &next);
+	if (err)
+		return err;
 	if (!o->force)
-		check_methods(command, cell, has_stable ? &stable : NULL, &next,
+		check_methods(&successors, wanted, has_stable ? &stable : NULL, &next,
 			      &harms.callers, gone);
+	if (harms.callers.len && successors.caller)
+		strbuf_put(&harms.callers, "%s may call %s\n", successors.caller, wanted->cell);
 	if (added.len)
 		err = check_newer_callers(command, o, wanted, &harms.callers);
 	if (err)

@@ -125,6 +125,9 @@ int check_abort(struct command *command, const struct options *o,
 
 /* ---- cmd_check_undo.c ---- */
 
+/* *RET_CALLER is another deployed cell that may call CELL, or NULL. */
+int caller_find(struct command *command, const char *cell, const char **ret_caller);
+
 /* Whether VERSION first ran before the stable version of WANTED did. */
 bool is_older_version(const struct deploy_deployment *wanted, const struct version *version);
 

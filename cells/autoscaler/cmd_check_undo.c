@@ -1,4 +1,4 @@
-/* Before an undo: who may need what the newer version has added? The histories tell. */
+/* Who may call a cell, and so need what a deploy or undo takes away? The histories tell. */
 #include "cmd_app.h"
 #include "cmd_check.h"
 
@@ -31,23 +31,52 @@ bool is_older_version(const struct deploy_deployment *wanted, const struct versi
 	return old && stable && old->revision->number < stable->revision->number;
 }
 
+/* Whether the version BUNDLE of CALLER may call CELL. */
+static bool may_call(struct command *command, const struct deploy_deployment *caller,
+		     const char *bundle, const char *cell)
+{
+	const char *right = command_text(command, "uses %s app", cell);
+
+	for (size_t i = 0; i < caller->n_history; i++) {
+		const struct deploy_past *past = &caller->history[i];
+
+		if (strcmp(past->revision->bundle, bundle) == 0)
+			return strings_have(past->rights, past->n_rights, right) ||
+			       strings_have(past->rights, past->n_rights, "uses * app");
+	}
+	return false;
+}
+
+int caller_find(struct command *command, const char *cell, const char **ret_caller)
+{
+	struct deploy_copies all;
+	int err = deployments_get(command, &all);
+
+	if (err)
+		return err;
+	*ret_caller = NULL;
+	for (size_t i = 0; i < all.n_deployments; i++) {
+		const struct deploy_deployment *other = &all.deployments[i];
+
+		if (other->ended || strcmp(other->cell, cell) == 0)
+			continue;
+		for (size_t k = 0; k < other->n_revisions; k++)
+			if (may_call(command, other, other->revisions[k].bundle, cell))
+				*ret_caller = other->cell;
+	}
+	return 0;
+}
+
 /* Whether the version that CALLER wants may call CELL, and has not run before SINCE_MS. */
 static bool is_newer_caller(struct command *command, const struct deploy_deployment *caller,
 			    const char *cell, uint64_t since_ms)
 {
 	const char *bundle = revision_wanted(caller)->bundle;
-	const char *right = command_text(command, "uses %s app", cell);
 	const struct deploy_past *first = first_run(caller, bundle);
 
 	if (first && first->at_ms < since_ms)
 		return false;
-	for (size_t i = 0; i < caller->n_history; i++) {
-		const struct deploy_past *past = &caller->history[i];
-
-		if (strcmp(past->revision->bundle, bundle) == 0)
-			return strings_have(past->rights, past->n_rights, right);
-	}
-	return false;
+	return may_call(command, caller, bundle, cell);
 }
 
 int check_newer_callers(struct command *command, const struct options *o,

@@ -114,6 +114,20 @@ static struct graph *graph_get(struct route_table *table, const char *host)
 	return graph;
 }
 
+/* If a newer version has only renamed the handler of OLDER, both can answer the field. */
+static void newer_join(const struct route_table *table, const struct graph *graph,
+		       const struct route *older)
+{
+	for (size_t i = 0; i < graph->n_resolvers; i++) {
+		struct resolver *it = graph->resolvers[i];
+
+		if (it->route.cell != older->cell && is_same_cell(it->route.cell, older->cell) &&
+		    strcmp(it->route.path, older->path) == 0 &&
+		    route_join(table, &it->route, older))
+			it->is_partial = false;
+	}
+}
+
 /* FAULT is that of MODEL, if it has a code. */
 static int resolver_add(struct route_table *table, const char *host,
 			const struct resolver *model, const struct cell_error *fault,
@@ -126,6 +140,7 @@ static int resolver_add(struct route_table *table, const char *host,
 	    !array_push(&table->arena, graph->resolvers, graph->n_resolvers))
 		return no_memory(err, "a resolver");
 	graph->resolvers[graph->n_resolvers - 1] = resolver;
+	newer_join(table, graph, &resolver->route);
 	resolver->bound.userdata = resolver;
 	if (graph->fault.code)
 		return 0;

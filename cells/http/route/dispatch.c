@@ -12,6 +12,8 @@
 #include <cell/internal/http/exchange.h>
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/own_error.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/steer.h>
@@ -22,6 +24,8 @@
 
 #define TRACE_BYTES     25
 #define TRACEPARENT_LEN 55
+/* For a renamed handler. The next call may reach another instance, so two are too few. */
+#define NAME_ATTEMPTS 16
 
 /* The next of the N lanes from FIRST on. */
 static struct cell_ref *lane_next(struct cell_call *call, struct route_cell *cell,
@@ -37,6 +41,25 @@ static struct cell_ref *lane_next(struct cell_call *call, struct route_cell *cel
 	return ref;
 }
 
+static int method_invoke(struct cell_call *call, struct cell_ref *ref,
+			 const struct route *route, const struct cell_method *method,
+			 const struct cell_raw *request, struct cell_raw *reply)
+{
+	if (route->steer.is_near || route->steer.budget_ms)
+		return steer_invoke(call, ref, method, route->steer, request, reply);
+	return cell_invoke(call, ref, method, request, reply);
+}
+
+/*
+ * Whether R means that the instance lacks METHOD, so that no handler has run. libcell then
+ * names the method. A handler that passes on another cell's error does not.
+ */
+static bool lacks_method(struct cell_call *call, const struct cell_method *method, int r)
+{
+	return r == CELL_UNIMPLEMENTED && !error_is_handlers_own(call) &&
+	       strstr(cell_error(call)->text, method->full_name);
+}
+
 int route_invoke(struct cell_call *call, const struct route *route, const uint8_t *in,
 		 size_t in_len, const uint8_t **ret_bytes, size_t *ret_len)
 {
@@ -44,12 +67,17 @@ int route_invoke(struct cell_call *call, const struct route *route, const uint8_
 	struct cell_ref *ref =
 		lane_next(call, route->cell, 0, n < LANES_UNARY ? n : LANES_UNARY);
 	struct cell_raw request = { .bytes = in, .len = in_len }, reply;
-	int r;
+	const struct cell_method *method = &route->raw;
+	int r = method_invoke(call, ref, route, method, &request, &reply);
 
-	if (route->steer.is_near || route->steer.budget_ms)
-		r = steer_invoke(call, ref, &route->raw, route->steer, &request, &reply);
-	else
-		r = cell_invoke(call, ref, &route->raw, &request, &reply);
+	for (unsigned i = 1; route->former.full_name && i < NAME_ATTEMPTS; i++) {
+		if (!lacks_method(call, method, r))
+			break;
+		/* Each name gets two turns, because the instances may take turns, too. */
+		if (i % 2)
+			method = method == &route->raw ? &route->former : &route->raw;
+		r = method_invoke(call, ref, route, method, &request, &reply);
+	}
 	if (r < 0)
 		return r;
 	*ret_bytes = reply.bytes;
@@ -57,13 +85,29 @@ int route_invoke(struct cell_call *call, const struct route *route, const uint8_
 	return 0;
 }
 
+/* The name of ROUTE's method at the instance behind REF. A stream cannot be sent again. */
+static const char *method_ask(struct cell_call *call, struct cell_ref *ref,
+			      const struct route *route)
+{
+	struct ops_schema_report schema;
+	struct cell_bytes bytes;
+
+	if (!route->former.full_name ||
+	    cell_invoke_bytes(call, ref, CELL_CHANNEL_HTTP, "cell.ops.v1.Ops/Schema", NULL, 0,
+			      &bytes.at, &bytes.len) < 0 ||
+	    message_decode(cell_arena(call), &ops_schema_report_type, bytes, &schema, NULL) < 0)
+		return route->raw.full_name;
+	return route_is_served_by(route, &schema) ? route->raw.full_name
+						  : route->former.full_name;
+}
+
 struct cell_stream *route_stream(struct cell_call *call, const struct route *route,
 				 const uint8_t *in, size_t in_len)
 {
 	struct cell_ref *ref = lane_next(call, route->cell, LANES_UNARY, LANES_STREAM);
 
-	return cell_stream_open_bytes(call, ref, CELL_CHANNEL_HTTP, route->raw.full_name,
-				      route->raw.flags, in, in_len);
+	return cell_stream_open_bytes(call, ref, CELL_CHANNEL_HTTP,
+				      method_ask(call, ref, route), route->raw.flags, in, in_len);
 }
 
 /* "00-TRACE-SPAN-FLAGS" of W3C Trace Context, which wants a wrong one to be ignored. */

@@ -19,6 +19,7 @@
 struct graph;
 struct rest_plan;
 struct route_node;
+struct route_table;
 
 /*
  * Connections to one cell. Each goes to one instance, so unary calls get one for each.
@@ -61,6 +62,8 @@ struct route {
 	const struct schema_method *method; /* NULL for files */
 	bool has_siblings; /* its method has other REST routes; a field's, any others */
 	struct cell_method raw; /* the method by bytes, on the channel http */
+	/* The same of the cell's older version, if its handler has another name; or zeros. */
+	struct cell_method former;
 	struct cell_steer_marks steer;
 	struct route_guard guard;
 	const struct schema_field *address; /* the member for http::address; or NULL */
@@ -85,6 +88,13 @@ static inline bool route_needs_auth(const struct route *route)
 
 /* Whether a cell with this SCHEMA lets the door call ROUTE's method. */
 bool route_is_served_by(const struct route *route, const struct ops_schema_report *schema);
+
+/*
+ * NEWER and OLDER are one route in two versions of a cell of TABLE. If only their methods'
+ * names differ, this sets NEWER's `former`, and returns true.
+ */
+bool route_join(const struct route_table *table, struct route *newer,
+		const struct route *older);
 
 /* The routes for one host name. */
 struct route_host {

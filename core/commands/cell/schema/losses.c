@@ -1,5 +1,5 @@
 /*
- * Methods are the same by the matcher, or else by their full names. Fields and enum values
+ * Methods are the same by the matcher, and by their full names. Fields and enum values
  * are the same by their numbers, and messages by the place where they are used: no other name
  * is on the wire.
  */
@@ -94,35 +94,9 @@ static const char *streams_of(const struct schema_method *method)
 	return texts[method->client_streams + 2 * method->server_streams];
 }
 
-static const struct schema_method *successor_find(struct losses_matcher matcher,
-						  const struct schema_method *was,
-						  const struct schema *after)
-{
-	for (size_t f = 0; f < after->n_files; f++)
-		for (size_t s = 0; s < after->files[f].n_services; s++) {
-			const struct schema_service *service = &after->files[f].services[s];
-
-			for (size_t i = 0; service->is_served && i < service->n_methods; i++)
-				if (matcher.is_successor(was, &service->methods[i],
-							 matcher.userdata))
-					return &service->methods[i];
-		}
-	return NULL;
-}
-
 static void method_compare(struct walk *walk, const struct schema_method *was,
-			   const struct schema *after)
+			   const struct schema_method *is)
 {
-	const struct schema_method *is = successor_find(walk->matcher, was, after);
-
-	/* A stored request goes to its successor, or to no method at all. */
-	if (!is && walk->takes_stored)
-		return;
-	is = is ?: schema_method(after, was->full_name);
-	if (!is || !is->service->is_served) {
-		strbuf_put(walk->gone, "the method %s is gone\n", was->full_name);
-		return;
-	}
 	if (streams_of(is) != streams_of(was))
 		strbuf_put(walk->losses, "the method %s streamed %s, and now streams %s\n",
 			   was->full_name, streams_of(was), streams_of(is));
@@ -139,6 +113,41 @@ static void method_compare(struct walk *walk, const struct schema_method *was,
 	}
 }
 
+/* Compare WAS with each method of AFTER that takes its place, but for NAMED. */
+static void successors_compare(struct walk *walk, const struct schema_method *was,
+			       const struct schema_method *named, const struct schema *after)
+{
+	for (size_t f = 0; f < after->n_files; f++)
+		for (size_t s = 0; s < after->files[f].n_services; s++) {
+			const struct schema_service *service = &after->files[f].services[s];
+
+			for (size_t i = 0; service->is_served && i < service->n_methods; i++) {
+				const struct schema_method *is = &service->methods[i];
+
+				if (is != named &&
+				    walk->matcher.is_successor(was, is, walk->matcher.userdata))
+					method_compare(walk, was, is);
+			}
+		}
+}
+
+static void method_follow(struct walk *walk, const struct schema_method *was,
+			  const struct schema *after)
+{
+	const struct schema_method *named = schema_method(after, was->full_name);
+
+	/* A stored request goes to its successor, or to no method at all. */
+	if (walk->takes_stored) {
+		successors_compare(walk, was, NULL, after);
+		return;
+	}
+	if (named && named->service->is_served)
+		method_compare(walk, was, named);
+	else if (!walk->matcher.may_go(was, walk->matcher.userdata))
+		strbuf_put(walk->gone, "the method %s is gone\n", was->full_name);
+	successors_compare(walk, was, named, after);
+}
+
 static void service_compare(struct walk *walk, const struct schema_service *service,
 			    const struct schema *after)
 {
@@ -150,7 +159,7 @@ static void service_compare(struct walk *walk, const struct schema_service *serv
 
 		if (walk->matcher.is_stored(method, walk->matcher.userdata) ==
 		    walk->takes_stored)
-			method_compare(walk, method, after);
+			method_follow(walk, method, after);
 	}
 }
 

@@ -17,6 +17,8 @@ struct losses_matcher {
 	 * calls such a method by its name, so it is no loss if it has no successor.
 	 */
 	bool (*is_stored)(const struct schema_method *method, void *userdata);
+	/* Whether nobody calls METHOD by its name, though its requests are not stored. */
+	bool (*may_go)(const struct schema_method *method, void *userdata);
 	void *userdata;
 };
 
