@@ -2,6 +2,7 @@
 
 #include "cmd_app.h"
 #include "cmd_check.h"
+#include "cmd_numbers.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/release.h>
@@ -327,6 +328,9 @@ int changes_prepare(struct command *command, const struct options *o,
 	if (planner_refuses(planner))
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "nothing was changed; see cell-changes(7)");
+	err = check_numbers(changes, o, cells, n);
+	if (err)
+		return err;
 	*ret_changes = changes;
 	return 0;
 }

@@ -18,6 +18,7 @@ struct program {
 	const char **settings;   /* those of CELL_CONFIG_SECTION */
 	const char **declared;   /* those of ELF_SECTION_DECLARED */
 	const char **signals;    /* those that CELL_JOBS_NOTE() of cell/jobs.h writes */
+	const char **numbers;    /* those of ELF_SECTION_NUMBERS; or NULL */
 	bool may_have_tables;    /* its manifest lets it declare some */
 	bool may_open_sealed;    /* and get the keys of personal data */
 	uint64_t ready_timeout_ms;

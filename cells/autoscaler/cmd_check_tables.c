@@ -229,6 +229,21 @@ static int renames_check(struct check *check, const char *ns, bool replicated,
 	return err;
 }
 
+/* The notes have the remedies. */
+static void refusal_put(struct strbuf *out, const char *database,
+			const struct macro_provisioned *answer)
+{
+	if (!answer->n_diagnostics)
+		strbuf_put(out, "%s refuses the new version: it gives no reason\n", database);
+	for (size_t i = 0; i < answer->n_diagnostics; i++) {
+		const struct macro_diagnostic *it = &answer->diagnostics[i];
+
+		strbuf_put(out, "%s refuses the new version: %s\n", database, it->text);
+		for (size_t k = 0; k < it->n_notes; k++)
+			strbuf_put(out, "  %s\n", it->notes[k]);
+	}
+}
+
 /* Check the REPLICATED tables of NS, or its others, at DATABASE: "CELL" or "CELL@NODE". */
 static void check_at(struct check *check, const char *ns, bool replicated,
 		     const char *database)
@@ -259,10 +274,7 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		command_note(check->command, "warning: the rows in %s were not checked: %s",
 			     database, cell_error(command_call(check->command))->text);
 	if (!err && answer.status) {
-		for (size_t i = 0; i == 0 || i < answer.n_diagnostics; i++)
-			strbuf_put(&check->harms->fatal, "%s refuses the new version: %s\n", database,
-				   answer.n_diagnostics ? answer.diagnostics[i].text
-							: "it gives no reason");
+		refusal_put(&check->harms->fatal, database, &answer);
 		return;
 	}
 	for (size_t i = 0; !err && i < answer.n_diagnostics; i++)

@@ -73,6 +73,8 @@ int program_read_sections(struct command *command, const char *path, struct prog
 				 &program->declared);
 	if (r == 0)
 		r = strings_read(command, file, len, "cell_jobs_signals", &program->signals);
+	if (r == 0)
+		r = strings_read(command, file, len, ELF_SECTION_NUMBERS, &program->numbers);
 	(void)munmap(file, len);
 	return r;
 }

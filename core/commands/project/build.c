@@ -8,6 +8,7 @@
 #include "app_build.h"
 #include "dev.h"
 #include "http.cell.h"
+#include "renumber.h"
 #include "saves.h"
 #include "steps.h"
 #include "watcher.h"
@@ -34,6 +35,7 @@ struct options {
 	bool is_alone;
 	bool locked, offline, frozen;
 	const char *folder;
+	struct opts_list fields, columns;
 };
 
 static const struct opts_option options[] = {
@@ -41,6 +43,10 @@ static const struct opts_option options[] = {
 	  .help = "build again whenever a file changes" },
 	{ 0, "fix", OPTS_FLAG, offsetof(struct options, fix),
 	  .help = "add the cells that the code calls to the manifest" },
+	{ 0, "field", OPTS_LIST, offsetof(struct options, fields), .value = "NUMBERS",
+	  .help = "first put these field numbers into the lock, as a deploy has advised" },
+	{ 0, "column", OPTS_LIST, offsetof(struct options, columns), .value = "NUMBERS",
+	  .help = "the same for columns; here, a renumbered column loses its values" },
 	{ 0, "locked", OPTS_FLAG, offsetof(struct options, locked),
 	  .help = "fail if the cells' answers differ from .cell" },
 	{ 0, "offline", OPTS_FLAG, offsetof(struct options, offline),
@@ -316,6 +322,14 @@ static int run(struct command *command, const struct options *o, struct cell_are
 				      .offline = o->offline || o->frozen,
 				      .args = command->opts.args,
 				      .n_args = command->opts.n_args };
+	if (o->fields.n || o->columns.n) {
+		if (job.how.locked || job.how.offline)
+			return command_usage(command, "--field and --column change the lock, so "
+						      "they need a node, and no --locked");
+		r = renumber(command, &job.app, &o->fields, &o->columns, ret_status);
+	}
+	if (r || *ret_status)
+		return r;
 	if (!job.app.n_cells)
 		r = project_prepare(&job, o, arena, ret_status);
 	if (r < 0 || *ret_status)
@@ -341,5 +355,7 @@ int main(int argc, char **argv)
 	r = run(&command, &o, &arena, &status);
 	cell_arena_deinit(&arena);
 	exit_code = command_end(&command, r);
+	if (r > 0)
+		return r;
 	return exit_code ? exit_code : status > 128 ? status : status != 0;
 }

@@ -205,6 +205,12 @@ static int refuse_contested(const struct numbering *n)
 				"table, build, and put them back; Merging in cell-lock(5) "
 				"has the commands",
 				read->store, read->name);
+			cell_macro_note(read->work,
+					"or let '%s' lose its values here: cell build --column "
+					"%s/%s@%s/%s:%s=%u",
+					c->name, cell_macro_request(read->work)->program,
+					cell_macro_declaration(read->work)->name, read->store,
+					read->name, name, number);
 			cell_macro_note(
 				read->work,
 				"if no database that matters has '%s' as column %u: delete "

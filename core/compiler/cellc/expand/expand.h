@@ -84,6 +84,9 @@ struct expansion {
 		size_t n_lines;
 	} *pieces;
 	size_t n_pieces;
+	/* The strings of ELF_SECTION_NUMBERS. */
+	const char **numberings;
+	size_t n_numberings;
 	const char **functions; /* that are declared */
 	size_t n_functions;
 	const struct macro_file *files;  /* beside the build */

@@ -166,6 +166,11 @@ void tables_check_references(struct work *w, const struct expansion *e);
 /* Say so if a new table takes the place of another in its file. Call it before saving. */
 void tables_note_replaced(struct work *w, const struct expansion *e);
 
+/* ---- numbering.c ---- */
+
+/* Add to E the numbers that the locks give to ITEM, if that is a message or a table. */
+void numbering_collect(struct work *w, struct expansion *e, const struct item *item);
+
 /* ---- accessors.c ---- */
 
 /* Add the accessors of references that the unit calls, behind all other insertions. */

@@ -261,6 +261,7 @@ void outcome_collect(struct work *w, struct expansion *e)
 		for (size_t k = 0; k < code->n_files; k++)
 			*must_add(w->arena, files, e->n_files) = code->files[k];
 		collect_pieces(w, e, item);
+		numbering_collect(w, e, item);
 		strings_unite(w->arena, (const char *const **)&e->link, &e->n_link,
 			      item->answer.plan.link, item->answer.plan.n_link);
 		e->is_degraded = e->is_degraded || item->is_degraded;

@@ -185,14 +185,13 @@ static size_t remote_notes(struct elf_note *notes, const struct expansion_basis 
 	return n;
 }
 
-static void section_add(struct strbuf *out, const char *section, size_t i, const char *ns,
-			const char *hex)
+static void section_add(struct strbuf *out, const char *section, size_t i, const char *text)
 {
 	strbuf_put(out,
 		   "\n# 1 \"<cell notes>\" 3\n"
 		   "static const char cell_table_text_%zu[] __attribute__((used, "
-		   "retain, section(\"%s\"))) = \"%s %s\";\n",
-		   i, section, ns, hex);
+		   "retain, section(\"%s\"))) = \"%s\";\n",
+		   i, section, text);
 }
 
 /* NOTES, and the declarations for `cell deploy`. */
@@ -206,11 +205,16 @@ static const char *tables_add(const char *notes, const struct expansion *expansi
 		const struct macro_declared *declared = &expansion->declared[i];
 
 		if (references_table(declared, arena))
-			section_add(&out, ELF_SECTION_TABLES, i, declared->ns,
-				    hex_of(arena, declared->body, declared->n_body));
+			section_add(&out, ELF_SECTION_TABLES, i,
+				    must_printf(arena, "%s %s", declared->ns,
+						hex_of(arena, declared->body, declared->n_body)));
 		else
-			section_add(&out, ELF_SECTION_DECLARED, i, declared->ns, "");
+			section_add(&out, ELF_SECTION_DECLARED, i,
+				    must_printf(arena, "%s ", declared->ns));
 	}
+	for (size_t i = 0; i < expansion->n_numberings; i++)
+		section_add(&out, ELF_SECTION_NUMBERS, expansion->n_declared + i,
+			    expansion->numberings[i]);
 	return out.text;
 }
 

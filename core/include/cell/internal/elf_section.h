@@ -20,6 +20,12 @@
  */
 #define ELF_SECTION_DECLARED "cell_declared"
 
+/*
+ * A section with one string for each message and table whose numbers a lock file has: the
+ * encoded record.v1.Numbering in hex. Earlier releases wrote none.
+ */
+#define ELF_SECTION_NUMBERS "cell_numbers"
+
 /* Bytes of a file, and its byte order. */
 struct elf_view {
 	const uint8_t *bytes;

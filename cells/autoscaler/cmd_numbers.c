@@ -1,0 +1,237 @@
+#include "cmd_numbers.h"
+
+#include "celldb.cell.h"
+#include "database.cell.h"
+
+#include <cell/internal/encode.h>
+#include <cell/internal/json/schema.h>
+#include <cell/internal/table/engine.h>
+#include <cell/internal/text.h>
+#include <sodium.h>
+
+#define ASK_MS 5000
+
+struct reader {
+	struct command *command;
+	const char *cell;
+	struct numberings *all;
+	const char *package; /* of the service that is read */
+	const char **seen;   /* the full names of messages */
+	size_t n_seen;
+};
+
+/* FORMER may be "". */
+static struct record_number number_make(struct command *command, uint32_t number,
+					const char *name, const char *former)
+{
+	const char **names = command_alloc(command, 2 * sizeof *names);
+
+	names[0] = command_text(command, "%s", name);
+	names[1] = command_text(command, "%s", former);
+	return (struct record_number){ .number = number,
+				       .names = names,
+				       .n_names = *former ? 2 : 1 };
+}
+
+/* ---- what cellc has taken from the lock files ---- */
+
+/* TEXT is a string of ELF_SECTION_NUMBERS. */
+static void locked_add(struct reader *reader, const char *text)
+{
+	const size_t len = strlen(text);
+	uint8_t *bytes = command_alloc(reader->command, len / 2 + 1);
+	struct record_numbering numbering;
+	size_t n;
+
+	if (sodium_hex2bin(bytes, len / 2, text, len, NULL, &n, NULL) < 0 ||
+	    message_decode(reader->all->arena, &record_numbering_type,
+			   (struct cell_bytes){ .at = bytes, .len = n }, &numbering,
+			   NULL) < 0) {
+		warn_always(reader->command, "%s has damaged field numbers; build it again",
+			    reader->cell);
+		return;
+	}
+	numbering.cell = reader->cell;
+	numberings_add(reader->all, &numbering);
+}
+
+/* ---- messages ---- */
+
+/* A renamed cell has another package, but the same messages. */
+static const char *message_name(const struct reader *reader,
+				const struct schema_message *message)
+{
+	const char *rest = text_after(message->name, reader->package);
+
+	return rest && *rest == '.' ? rest + 1 : message->name;
+}
+
+static void message_add(struct reader *reader, const struct schema_message *message)
+{
+	struct command *command = reader->command;
+	struct record_numbering numbering = { .cell = reader->cell, .tag = "", .former = "" };
+	struct record_number *numbers;
+
+	if (!message || starts_with(message->name, "google.") ||
+	    strings_have(reader->seen, reader->n_seen, message->name))
+		return;
+	if (cell_append(command_call(command), reader->n_seen, reader->seen, message->name)) {
+		reader->all->failed = true;
+		return;
+	}
+	numbers = command_alloc(command, message->n_fields * sizeof *numbers);
+	for (size_t i = 0; i < message->n_fields; i++) {
+		const struct schema_field *field = &message->fields[i];
+
+		numbers[i] = number_make(command, field->number, field->name, "");
+		numbers[i].has_wire_type = true;
+		/* A list of numbers is packed, so it has a length as a text does. */
+		numbers[i].wire_type =
+			schema_wire_type(field->is_repeated ? FIELD_BYTES : field->type);
+		message_add(reader, field->message);
+	}
+	numbering.type = command_text(command, "message %s", message_name(reader, message));
+	numbering.numbers = numbers;
+	numbering.n_numbers = message->n_fields;
+	if (numbering.n_numbers && !message->is_map_entry)
+		numberings_add(reader->all, &numbering);
+}
+
+static void service_add(struct reader *reader, const struct schema_service *service)
+{
+	/* Ops comes with libcell, not with the version. */
+	if (!service->is_served || strcmp(service->name, ops_service.name) == 0)
+		return;
+	reader->package = service->file->package;
+	for (size_t i = 0; i < service->n_methods; i++) {
+		message_add(reader, service->methods[i].in);
+		message_add(reader, service->methods[i].out);
+	}
+}
+
+/* check_version() warns of a program that tells no schema. */
+static void schema_add(struct reader *reader, const struct program *program)
+{
+	struct ops_schema_report report;
+	struct cell_error why;
+	struct schema *schema;
+
+	if (program_describe(reader->command, program, &report, &why) ||
+	    schema_parse(&schema, report.file_descriptor_set, report.n_file_descriptor_set,
+			 report.services, report.n_services, &why))
+		return;
+	for (size_t f = 0; f < schema->n_files; f++)
+		for (size_t i = 0; i < schema->files[f].n_services; i++)
+			service_add(reader, &schema->files[f].services[i]);
+	schema_release(schema);
+}
+
+/* ---- tables ---- */
+
+static void table_add(struct reader *reader, const struct table_table *table)
+{
+	struct command *command = reader->command;
+	struct record_number *numbers =
+		command_alloc(command, table->n_columns * sizeof *numbers);
+	const struct record_numbering numbering = {
+		.cell = reader->cell,
+		.type = command_text(command, "table %s/%s", table->store, table->name),
+		.numbers = numbers,
+		.n_numbers = table->n_columns,
+		.tag = "",
+		.former = "",
+	};
+
+	for (size_t i = 0; i < table->n_columns; i++)
+		numbers[i] =
+			number_make(command, table->columns[i].number, table->columns[i].name,
+				    table->columns[i].renamed_from);
+	numberings_add(reader->all, &numbering);
+}
+
+/* Returns false if ITEM is no table. */
+static bool table_decode(const struct reader *reader, const struct ops_declaration *item,
+			 struct table_table *ret_table)
+{
+	return starts_with(item->name, "table ") && table_engine_of_cell(item->cell) &&
+	       declaration_decode(reader->all->arena, item, &table_table_type, ret_table,
+				  NULL) == 0;
+}
+
+/* release_prepare() warns of a program that does not tell them. */
+static const struct ops_declarations *declared_read(struct command *command,
+						    const struct version *version)
+{
+	static const struct ops_declarations none;
+	const struct ops_declarations *declared = &none;
+
+	(void)declarations_read(command, version, &declared, &(struct cell_error){ 0 });
+	return declared;
+}
+
+int numbers_read(struct command *command, const struct version *version,
+		 struct numberings *all)
+{
+	struct reader reader = { .command = command,
+				 .cell = version->bundle.cell,
+				 .all = all };
+	const struct ops_declarations *declared;
+	struct table_table table;
+	struct program program;
+	int err = program_read(command, &version->bundle, &program);
+
+	if (err)
+		return err;
+	for (size_t i = 0; program.numbers && program.numbers[i]; i++)
+		locked_add(&reader, program.numbers[i]);
+	schema_add(&reader, &program);
+	declared = declared_read(command, version);
+	for (size_t i = 0; i < declared->n_items; i++)
+		if (table_decode(&reader, &declared->items[i], &table))
+			table_add(&reader, &table);
+	return 0;
+}
+
+static void live_add(struct reader *reader, const char *engine, const char *node,
+		     const struct table_table *declared)
+{
+	struct command *command = reader->command;
+	const char *database = *node ? command_text(command, "%s@%s", engine, node) : engine;
+	struct cell_call *call =
+		cell_to(cell_within_ms(command_call(command), ASK_MS), database, 0);
+	struct table_table table;
+	struct celldb_table_description found = { .table = &table };
+	int err;
+
+	/* This node may have no use for the engine, and a call would start it. */
+	if (!*node && strcmp(engine, ENGINE_DEFAULT) != 0 &&
+	    !table_engine_runs(command_call(command), table_engine_of_cell(engine)))
+		return;
+	if (strcmp(engine, ENGINE_DEFAULT) == 0)
+		err = celldb_admin_describe_table(call,
+						  &(struct celldb_table_name){
+							  .store = declared->store,
+							  .name = declared->name },
+						  &found);
+	else
+		err = database_describe(call,
+					&(struct table_table_ref){ .store = declared->store,
+								   .name = declared->name },
+					&table);
+	if (!err && found.table)
+		table_add(reader, found.table);
+}
+
+void numbers_read_live(struct command *command, const struct version *version,
+		       const char *node, struct numberings *all)
+{
+	struct reader reader = { .command = command,
+				 .cell = version->bundle.cell,
+				 .all = all };
+	const struct ops_declarations *declared = declared_read(command, version);
+	struct table_table table;
+
+	for (size_t i = 0; i < declared->n_items; i++)
+		if (table_decode(&reader, &declared->items[i], &table))
+			live_add(&reader, declared->items[i].cell, node, &table);
+}
