@@ -121,7 +121,8 @@ static void newer_join(const struct route_table *table, const struct graph *grap
 	for (size_t i = 0; i < graph->n_resolvers; i++) {
 		struct resolver *it = graph->resolvers[i];
 
-		if (it->route.cell != older->cell && is_same_cell(it->route.cell, older->cell) &&
+		if (it->route.cell != older->cell &&
+		    is_same_cell(it->route.cell, older->cell) &&
 		    strcmp(it->route.path, older->path) == 0 &&
 		    route_join(table, &it->route, older))
 			it->is_partial = false;

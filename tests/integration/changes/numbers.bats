@@ -130,3 +130,43 @@ jobs_write() {
 	mend
 	[ "$(number 'column rank') $(number 'column views')" = '4 5' ]
 }
+
+@test "a renamed table keeps its numbers, though the lock knows nothing of the new name" {
+	site_program shop <<-'C'
+		struct [[db::table]] item { [[db::key]] uint64_t id; int64_t price; int64_t stock; };
+		[[cell::handler]] static int ping(struct cell_call *) { return 0; }
+	C
+	site_build
+	site_deploy
+	cell db put shop/item id=1 price=10 stock=20
+	edit 's/]] item/]] article/; s/int64_t price; int64_t stock/int64_t stock; int64_t price/'
+	site_add renamed 'table.item = article'
+	site_builder_start
+	laptop_build
+	run -1 site_deploy
+	[[ $output == *'cell build --column shop/article:stock=3,price=2'$'\n'* ]]
+	mend
+	site_deploy
+	[ "$(cell db get shop/article 1 --json | jq -r '"\(.price) \(.stock)"')" = '10 20' ]
+}
+
+@test "without the lock's numbers, only a name that follows a gap is refused" {
+	hide() { objcopy --rename-section cell_numbers=unknown shop/build/shop; }
+	jobs_write
+	edit 's|/\* more|int64_t coupon; &|'
+	laptop_build
+	site_deploy
+	edit 's/int64_t coupon/[[cell::renamed(from = "coupon")]] int64_t voucher/'
+	laptop_build
+	hide
+	site_deploy
+	revert
+	laptop_build
+	site_deploy --accept callers
+	edit 's|/\* more|int64_t discount; &|'
+	laptop_build
+	hide
+	run -1 site_deploy
+	[[ $output == *'2 belongs to voucher'*'add --accept numbers'* ]]
+	site_deploy --accept numbers
+}

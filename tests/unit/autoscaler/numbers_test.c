@@ -3,6 +3,8 @@
 
 #include "test.h"
 
+#include <cell/internal/encode.h>
+#include <cell/internal/path.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -95,4 +97,22 @@ TEST(a_column_keeps_the_number_that_it_has_in_the_table)
 TEST(the_numbers_of_protobuf_are_left_out)
 {
 	ck_assert_str_eq(mend("a=1", "b=18999", NULL, "c=1"), "a=1,b=18999,c=20000");
+}
+
+TEST(reads_version_1_of_a_numbering)
+{
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/numbering-1",
+					     getenv("CELL_TOP") ?: ".");
+	struct record_numbering stored;
+	struct cell_bytes file;
+	char *bytes;
+
+	ck_assert_int_eq(path_read(path, 4096, &arena, &bytes, &file.len, NULL), 0);
+	file.at = (const uint8_t *)bytes;
+	ck_assert_int_eq(message_decode(&arena, &record_numbering_type, file, &stored, NULL),
+			 0);
+	ck_assert_str_eq(stored.tag, "order");
+	ck_assert(numbering_find(&stored, 1)->has_wire_type);
+	ck_assert_str_eq(numbering_find(&stored, 2)->names[1], "coupon");
+	cell_arena_deinit(&arena);
 }
