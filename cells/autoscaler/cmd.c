@@ -41,7 +41,9 @@ bool options_accept(const struct options *o, const char *risk)
 
 static int risks_check(struct command *command, const struct options *o)
 {
-	static const char *const named[] = { "slower", "expiry", "callers", "old-version" };
+	static const char *const named[] = { "slower",      "expiry",  "callers",
+					     "old-version", "numbers", "left-rows",
+					     "other-app",   "no-app",  "other-env" };
 
 	for (size_t i = 0; i < o->accept.n; i++) {
 		const char *risk = o->accept.items[i];
@@ -51,8 +53,8 @@ static int risks_check(struct command *command, const struct options *o)
 		    (risk[len] && risk[len + 1] && app_kind_is_valid(risk, len)))
 			continue;
 		return command_usage(command,
-				     "--accept: '%.40s' is not slower, expiry, callers, old-version, "
-				     "or a kind and a name, such as topic.orders",
+				     "--accept: '%.40s' is no risk of cell-deploy(1), such as slower, "
+				     "nor a kind and a name, such as topic.orders",
 				     risk);
 	}
 	return 0;

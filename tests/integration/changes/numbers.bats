@@ -151,7 +151,10 @@ jobs_write() {
 }
 
 @test "without the lock's numbers, only a name that follows a gap is refused" {
-	hide() { objcopy --rename-section cell_numbers=unknown shop/build/shop; }
+	hide() {
+		objcopy --rename-section cell_numbers=unknown shop/build/shop hidden
+		mv hidden shop/build/shop
+	}
 	jobs_write
 	edit 's|/\* more|int64_t coupon; &|'
 	laptop_build

@@ -182,12 +182,12 @@ is_referred() {
 	site_add renamed 'table.post = article'
 
 	shop_version "$early; $to_article"
-	run -1 site_deploy
+	run -1 site_deploy --accept numbers
 	[[ $output == *"another number; restore .cell/db.schema.lock"*'db::renamed(from = "post")'* ]]
 
 	cp "$own/db.schema.lock" shop/.cell
 	shop_version "$early; $to_article; s/db::table/&(replicate = \"raft\")/"
-	run -1 site_deploy
+	run -1 site_deploy --accept numbers
 	[[ $output == *"post is local, not raft"* ]]
 	run ! site_deploy --force
 	is_called post article
