@@ -176,6 +176,15 @@ void shards_prepare(struct command *command, const struct version *version);
 
 bool declares_aggregate(const struct ops_declaration *item);
 
+/* ---- cmd_backfill.c ---- */
+
+/*
+ * Have celldb fill the new indexes of VERSION before its first start, and show the progress.
+ * That may take longer than a start may. Fails if rows break a new unique index.
+ */
+int backfills_await(struct command *command, const struct version *version,
+		    const struct deploy_placement *placement);
+
 /* ---- cmd_engines.c ---- */
 
 /*

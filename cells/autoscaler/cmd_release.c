@@ -303,7 +303,9 @@ int release_submit(struct command *command, const struct options *o,
 		     !before.deployment->ended && before.deployment->scaling;
 	if (order->release && !order->stable)
 		shards_prepare(command, version);
-	err = topics_prefer_raft(command, o, version);
+	err = order->release ? backfills_await(command, version, order->placement) : 0;
+	if (!err)
+		err = topics_prefer_raft(command, o, version);
 	if (!err && order->release && o->copies_rows)
 		err = engines_copy_rows(command, version);
 	if (!err)

@@ -112,7 +112,8 @@ static bool has_work_within(struct celldb *celldb, int64_t span_s)
 
 	list_walk(db, &celldb->context.databases, struct database, link)
 		if (!db->is_retired && (group_doubts(db->group, CELL_TIME_MAX, &doubt, 1) ||
-					expiry_comes_by(db, at_us)))
+					expiry_comes_by(db, at_us) ||
+					backfill_comes_by(db, at_us)))
 			return true;
 	return replicas_have_logs(celldb->modes.replicas);
 }
@@ -137,8 +138,12 @@ static void on_doubt_timer(struct ev_loop *loop, ev_timer *timer, int)
 	replicas_each_led(celldb->modes.replicas, doubt_ask);
 	expiry_sweep(celldb->modes.local);
 	replicas_each_led(celldb->modes.replicas, expiry_sweep);
-	list_walk(db, &celldb->context.databases, struct database, link)
+	backfill_sweep(celldb->modes.local);
+	replicas_each_led(celldb->modes.replicas, backfill_sweep);
+	list_walk(db, &celldb->context.databases, struct database, link) {
 		expiry_report(db);
+		backfill_report(db);
+	}
 	survey_look(celldb);
 	timer->repeat = DOUBT_INTERVAL_S;
 	ev_timer_again(loop, timer);

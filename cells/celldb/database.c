@@ -183,6 +183,7 @@ void database_unref(struct database *db)
 	health_clear(&db->context->health, &db->trouble);
 	health_clear(&db->context->health, &db->expiry.unit);
 	health_clear(&db->context->health, &db->expiry.failure);
+	health_clear(&db->context->health, &db->backfill.trouble);
 	if (db->context->call)
 		ev_timer_stop(cell_loop_ev(db->context->call), &db->watch_timer);
 	if (db->is_left)

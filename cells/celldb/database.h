@@ -32,6 +32,14 @@ struct expiry_state {
 	struct trouble unit, failure;
 };
 
+/* Of rpc/backfill.c. */
+struct backfill_task {
+	bool is_running;
+	uint64_t retry_at_ms; /* after a failure */
+	struct cell_error failure;
+	struct trouble trouble;
+};
+
 struct database {
 	struct context *context;
 	struct list link;            /* among the context's */
@@ -48,6 +56,7 @@ struct database {
 	struct trouble trouble; /* of writing */
 	uint64_t paused_until_ms; /* prepares wait so long, since a backup is starting */
 	struct expiry_state expiry;
+	struct backfill_task backfill;
 	unsigned n_refs;
 	bool is_retired; /* another takes its place: watches end */
 	bool is_asking;  /* for decisions */

@@ -55,6 +55,8 @@ const struct operation operations[OP_END] = {
 		      .serve = serve_past },
 	[OP_ALTER] = { "alter", &macro_provision_request_type, &replica_altered_type,
 		       serve_alter, .is_write = true },
+	[OP_BACKFILL] = { "backfill", &celldb_backfill_request_type,
+			  &celldb_backfill_reply_type, serve_backfill, .is_write = true },
 	[OP_MARKS] = { "marks", &move_marks_type, &move_marks_type, .serve = serve_marks },
 	[OP_MARKING] = { "marking", &move_marking_type, &move_marks_type, serve_marking,
 			 .is_write = true },

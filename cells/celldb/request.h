@@ -33,6 +33,7 @@ enum op {
 	OP_FIND,  /* table.TableRef to replica.Found, whoever asks */
 	OP_PAST,  /* the same to replica.Past */
 	OP_ALTER, /* macro.ProvisionRequest, parents first, to replica.Altered */
+	OP_BACKFILL, /* celldb.BackfillRequest to celldb.BackfillReply */
 	OP_HEAD,  /* replica.Head to the same */
 	/* Of shards, with the types of proto/shard.proto: */
 	OP_SHARD_DECLARATION,

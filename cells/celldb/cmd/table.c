@@ -306,7 +306,7 @@ static json_t *info_json(const struct celldb_table_info *info)
 {
 	json_t *value = show_value(
 		&celldb_table_info_type, info,
-		"store name shared rows columns indexes versions version doc mode uncounted");
+		"store name shared rows columns indexes versions version doc mode uncounted backfills");
 	char version[17];
 
 	(void)json_object_set_new(value, "version",
@@ -366,6 +366,10 @@ int db_list(struct command *command, const struct options *)
 	}
 	out_table_print(table, &command->out);
 	out_table_free(table);
+	for (size_t i = 0; i < list.n_tables; i++)
+		for (size_t k = 0; k < list.tables[i].n_backfills; k++)
+			command_note(command, "%s/%s: %s", list.tables[i].store,
+				     list.tables[i].name, list.tables[i].backfills[k]);
 	if (db_engines_note(command, query.store, NULL) == 0 && list.n_tables == 0)
 		command_note(command, store ? "no table in store '%s'" : "no tables yet",
 			     store);

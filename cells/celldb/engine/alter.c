@@ -252,6 +252,11 @@ static int indexes_drop(struct alter *alter, struct cell_error *err)
 		layout_index(&begin, alter->before->id, alter->before->indexes[i].id);
 		if (is_kept)
 			continue;
+		if (alter->is_sliced) {
+			r = backfill_remove(alter->engine, alter->before->id,
+					    alter->before->indexes[i].id, alter->arena, err);
+			continue;
+		}
 		r = alter_rows_expect(alter->engine, alter->before, err);
 		if (r == 0)
 			r = alter_drop(alter->engine, &begin, err);
@@ -338,7 +343,8 @@ static int plan(struct alter *alter, struct cell_error *err)
 	if (alter->report->refusals)
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "%s",
 				 alter->report->refusals->text);
-	r = alter->before ? alter_may(alter->engine, alter->before, err) : 0;
+	if (alter->before && !alter->only_backfill)
+		r = alter_may(alter->engine, alter->before, err);
 	if (r < 0)
 		return r;
 	return indexes_plan(alter, err);
@@ -364,7 +370,7 @@ static int judge(struct alter *alter, struct cell_error *err)
 
 static int carry_out(struct alter *alter, struct cell_error *err)
 {
-	int r = alter_rows(alter, err);
+	int r = alter_fill(alter, err);
 
 	if (r == 0)
 		r = judge(alter, err);
@@ -530,6 +536,9 @@ static int alter_with(struct alter *alter, const struct catalog_peer *peer,
 		return r;
 	if (is_known && !alter->is_compiling)
 		return coexist(alter, peer, err);
+	/* A rename may rewrite rows. */
+	if (alter->only_backfill && (!alter->before || alter_is_renaming(alter)))
+		return 0;
 	if (alter->before)
 		r = before_prepare(alter, err);
 	if (r == 0 && is_known)
@@ -544,6 +553,38 @@ static int alter_with(struct alter *alter, const struct catalog_peer *peer,
 	return carry_out(alter, err);
 }
 
+static int alter_run(struct alter *alter, const struct catalog_peer *peer,
+		     struct cell_error *err)
+{
+	struct catalog_table *after = &alter->after;
+	struct schema *schema;
+	int r = schema_new(&schema, alter->body, alter->body_len, err);
+
+	*alter->report = (struct alter_report){ 0 };
+	if (r == 0) {
+		after->schema = schema;
+		after->name = schema->told->name;
+		after->store = schema->told->store;
+		after->is_shared = schema->told->shared;
+		alter->before = catalog_by_name(alter->engine->view.catalog, after->is_shared,
+						after->store, after->name);
+		if (catalog_may_use(peer, after->store, after->name, after->is_shared) ||
+		    alter->is_compiling)
+			r = marks_check(alter, peer, err) ?: alter_with(alter, peer, err);
+		else
+			r = cell_fail(err, CELL_PERMISSION_DENIED,
+				      "'%s' may not declare tables of store '%s'", peer->cell,
+				      after->store);
+	}
+	if (r < 0 && !alter->report->refusals)
+		refuse(alter, "", "table", err->text, "");
+	schema_free(alter->stored);
+	schema_free(alter->older.schema);
+	if (after->schema)
+		schema_free(schema);
+	return r;
+}
+
 int alter_table(struct engine *engine, const struct catalog_peer *peer, const uint8_t *body,
 		size_t len, const struct macro_provision_request *together, bool only_check,
 		struct alter_report *report, struct cell_arena *arena, struct cell_error *err)
@@ -556,33 +597,25 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 			       .together = together,
 			       .only_check = only_check,
 			       .is_compiling = strcmp(peer->cell, ALTER_COORDINATOR) == 0 };
-	struct schema *schema;
-	int r = schema_new(&schema, body, len, err);
 
-	*report = (struct alter_report){ 0 };
-	if (r == 0) {
-		alter.after.schema = schema;
-		alter.after.name = schema->told->name;
-		alter.after.store = schema->told->store;
-		alter.after.is_shared = schema->told->shared;
-		alter.before = catalog_by_name(engine->view.catalog, alter.after.is_shared,
-					       alter.after.store, alter.after.name);
-		if (catalog_may_use(peer, alter.after.store, alter.after.name,
-				    alter.after.is_shared) ||
-		    alter.is_compiling)
-			r = marks_check(&alter, peer, err) ?: alter_with(&alter, peer, err);
-		else
-			r = cell_fail(err, CELL_PERMISSION_DENIED,
-				      "'%s' may not declare tables of store '%s'", peer->cell,
-				      alter.after.store);
-	}
-	if (r < 0 && !report->refusals)
-		refuse(&alter, "", "table", err->text, "");
-	schema_free(alter.stored);
-	schema_free(alter.older.schema);
-	if (alter.after.schema)
-		schema_free(schema);
-	return r;
+	return alter_run(&alter, peer, err);
+}
+
+int alter_plan_backfill(struct engine *engine, const struct catalog_peer *peer,
+			struct cell_bytes body, struct alter_report *report,
+			struct cell_arena *arena, struct cell_error *err)
+{
+	struct alter alter = { .engine = engine,
+			       .arena = arena,
+			       .report = report,
+			       .body = body.at,
+			       .body_len = body.len,
+			       .only_check = true,
+			       .only_backfill = true };
+	int r = alter_run(&alter, peer, err);
+
+	/* The migration itself gives all other refusals. */
+	return alter.is_sliced ? r : 0;
 }
 
 int alter_add_past(struct engine *engine, const struct catalog_table *table,

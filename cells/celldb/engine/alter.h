@@ -1,9 +1,11 @@
 /*
  * A declaration becomes what the database has: planned, counted, judged and carried out in one
- * transaction of its own, on the writing thread.
+ * transaction of its own, on the writing thread. The new indexes of a large table are filled
+ * before that: see backfill.h.
  */
 #pragma once
 
+#include "backfill.h"
 #include "engine.h"
 
 struct alter_refusal {
@@ -21,6 +23,8 @@ struct alter_report {
 	 * allowed.
 	 */
 	struct alter_refusal *wrong_unit;
+	/* With CELL_ABORTED: fill this index, and try again. Its `table` is 0 otherwise. */
+	struct backfill_request missing;
 	size_t n_changes;
 	const char **changes; /* for people: what was, or would be, done */
 };
@@ -45,6 +49,14 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 		size_t len, const struct macro_provision_request *together, bool only_check,
 		struct alter_report *report, struct cell_arena *arena,
 		struct cell_error *err);
+
+/*
+ * As a check by alter_table(), but it reads no rows. It only reports a missing index, or rows
+ * that a backfill has found to break one. Abort the transaction afterwards.
+ */
+int alter_plan_backfill(struct engine *engine, const struct catalog_peer *peer,
+			struct cell_bytes body, struct alter_report *report,
+			struct cell_arena *arena, struct cell_error *err);
 
 /* Remember a DECLARATION that TABLE has had in another database. TABLE may be NULL. */
 int alter_add_past(struct engine *engine, const struct catalog_table *table,

@@ -16,6 +16,8 @@ struct alter {
 	size_t body_len;
 	const struct macro_provision_request *together; /* may be NULL */
 	bool only_check, is_compiling;
+	bool only_backfill; /* for alter_plan_backfill() */
+	bool is_sliced;     /* its indexes come and go by backfills */
 	const char *renamed;    /* says that the table got another name; or NULL */
 	struct lineage lineage; /* of BEFORE */
 	struct derived older;   /* what takes the declaration's place, if any; owned */
@@ -44,6 +46,12 @@ int alter_write(struct alter *alter, struct cell_error *err);
  * entries of new indexes.
  */
 int alter_rows(struct alter *alter, struct cell_error *err);
+
+/*
+ * alter_backfill.c: alter_rows(), unless the table is large and its rows stay as they are. Then
+ * each new index takes over the entries of a backfill, or is reported as missing.
+ */
+int alter_fill(struct alter *alter, struct cell_error *err);
 
 /*
  * Call this before all rows of TABLE are changed, while no cursor is open. If there are many, the

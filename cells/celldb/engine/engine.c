@@ -1,5 +1,6 @@
 #include "inside.h"
 
+#include "backfill.h"
 #include "reply.h"
 #include "../storage/entries.h"
 
@@ -126,6 +127,7 @@ static int memory_read(struct engine *engine, struct cell_error *err)
 	struct layout_key begin;
 	int r = cell_store_read(engine->store, &engine->txn, err);
 
+	engine->backfills = ENGINE_BACKFILLS_STALE; /* until a transaction has looked */
 	if (r == 0)
 		r = meta_read(engine, err);
 	if (r == CELL_STORE_ABSENT) {
@@ -258,6 +260,8 @@ int engine_begin(struct engine *engine, int64_t now_us, int64_t expiry_us,
 		r = engine->options.log->begin(engine->options.log, engine, err);
 	if (r == 0)
 		r = engine_look(engine, err);
+	if (r == 0)
+		r = backfill_stamp_read(engine, err);
 	if (r < 0) {
 		cell_store_abort(&engine->txn);
 		transaction_end(engine, false);
@@ -428,6 +432,8 @@ int engine_end(struct engine *engine, struct cell_error *err)
 	if (r == 0)
 		r = answers_trim(engine, err);
 	if (r == 0)
+		r = backfill_stamp_write(engine, err);
+	if (r == 0)
 		r = meta_write(engine, err);
 	if (engine->options.log && !engine_is_broken(engine)) {
 		if (r >= 0)
@@ -537,6 +543,8 @@ int engine_write(struct engine *engine, struct draft *draft, struct cell_error *
 	engine->meta.version++;
 	engine->is_dirty = true;
 	r = apply_draft(draft, engine->meta.version, engine->now_us, &changes, err);
+	if (r == 0 && engine->backfills == ENGINE_BACKFILLS_CURRENT)
+		r = backfill_follow(engine, draft, err);
 	if (r < 0)
 		return engine_spoil(engine, r);
 	engine->meta.has_hashes |= draft->has_hashes;

@@ -46,6 +46,13 @@ struct engine_hold {
 	int64_t until_us;
 };
 
+/* Whether the store has backfills: see backfill.h. */
+enum engine_backfills {
+	ENGINE_BACKFILLS_NONE,
+	ENGINE_BACKFILLS_CURRENT,
+	ENGINE_BACKFILLS_STALE /* an earlier release has written since */
+};
+
 struct engine {
 	struct cell_store *store;
 	struct seal *seal;          /* this thread's; not owned */
@@ -65,6 +72,7 @@ struct engine {
 			      mended */
 	uint64_t seals; /* of the pulse, when SEAL was read */
 	struct engine_hold hold;
+	enum engine_backfills backfills; /* in the transaction that is under way */
 	bool is_dirty;              /* something was written */
 	bool grows;                 /* and more than deletions, and what was promised */
 	bool gives_way;             /* there is no room: the log keeps what is new alone */

@@ -129,6 +129,32 @@ static int drop(struct cell_call *call, void *self, const struct celldb_drop_req
 	return celldb_serve(self, mode, call, &request);
 }
 
+static int backfill(struct cell_call *call, void *self,
+		    const struct celldb_backfill_request *in,
+		    struct celldb_backfill_reply *out)
+{
+	struct celldb *celldb = self;
+	const struct request request = {
+		.op = OP_BACKFILL, .peer = request_peer(call), .in = in, .out = out
+	};
+	struct table_table table;
+	enum table_mode mode;
+	int r = only_owner(call);
+
+	if (r == 0)
+		r = table_table_type.decode(&table, in->table, in->n_table, 0,
+					    cell_arena(call), cell_error_slot(call));
+	if (r < 0)
+		return r;
+	mode = table_mode_of(&table);
+	if (mode != TABLE_LOCAL && mode != TABLE_RAFT)
+		return 0;
+	r = modes_has(&celldb->modes, mode, call);
+	if (r <= 0)
+		return r;
+	return celldb_serve(celldb, mode, call, &request);
+}
+
 /* ---- all of it ---- */
 
 /* "STATE/alone/raft" and "STATE/raft/store.2" are both "raft". */
@@ -284,6 +310,7 @@ const struct celldb_admin_handlers celldb_admin_handlers = {
 	.list_tables = list_tables,
 	.describe_table = describe_table,
 	.drop_table = drop,
+	.backfill = backfill,
 	.stats = stats,
 	.replicas = replicas,
 	.backup = backup,

@@ -90,8 +90,11 @@ static int answer(struct cell_call *call, struct job *job, int status,
 			    cell_error_slot(call));
 }
 
-int serve_alter(struct database *db, struct cell_call *call, const struct request *request)
+/* Answer REQUEST, unless an index must be filled first: that goes to *RET_MISSING. */
+static int alter_try(struct database *db, struct cell_call *call,
+		     const struct request *request, struct backfill_request *ret_missing)
 {
+	const struct alter_report *reports;
 	const struct macro_provision_request *in = request->in;
 	cell_cleanup(job_freep) struct job *job = NULL;
 	int r = serve_job(&job, call, in->only_check ? run_check : run_alter, request,
@@ -103,5 +106,25 @@ int serve_alter(struct database *db, struct cell_call *call, const struct reques
 	r = job_wait(&job, db->group, call);
 	if (!job || r == CELL_UNAVAILABLE)
 		return r;
+	reports = job->out;
+	for (size_t i = 0; i < in->n_declared; i++)
+		if (reports[i].missing.table) {
+			*ret_missing = reports[i].missing;
+			return 0;
+		}
 	return answer(call, job, in->only_check && r == CELL_CANCELLED ? 0 : r, request->out);
+}
+
+int serve_alter(struct database *db, struct cell_call *call, const struct request *request)
+{
+	for (;;) {
+		struct backfill_request missing = { .table = 0 };
+		int r = alter_try(db, call, request, &missing);
+
+		if (r < 0 || !missing.table)
+			return r;
+		r = backfill_await(db, call, &missing);
+		if (r < 0)
+			return r;
+	}
 }

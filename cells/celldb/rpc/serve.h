@@ -28,6 +28,7 @@ serve_fn serve_part, serve_fence;                               /* write.c */
 serve_fn serve_turn;                                            /* write.c */
 serve_fn serve_past;                                            /* tables.c */
 serve_fn serve_alter;                                           /* alter.c */
+serve_fn serve_backfill;                                        /* backfill.c */
 serve_fn serve_list, serve_describe, serve_find, serve_drop;    /* tables.c */
 serve_fn serve_position;                                        /* ../raft/copy.c */
 serve_fn serve_audit;                                           /* ../raft/audit.c */
@@ -68,6 +69,17 @@ int serve_pause(struct database *db, struct cell_call *call);
 
 /* in_doubt.c: ask for decisions that do not come; to be called from the loop each second. */
 void doubt_ask(struct database *db);
+
+/* backfill.c: begin to work off the slices that are due, unless that is under way. */
+void backfill_sweep(struct database *db);
+/* Update the health of any copy, after each round of backfill_sweep(). */
+void backfill_report(struct database *db);
+/* Whether a slice is due by AT_US, of the wall clock. */
+bool backfill_comes_by(struct database *db, int64_t at_us);
+/* Start to fill the index, and wait until that has ended, well or not. */
+struct backfill_request;
+int backfill_await(struct database *db, struct cell_call *call,
+		   const struct backfill_request *request);
 
 /* expiry.c: begin to delete the rows that have expired, unless that is under way. */
 void expiry_sweep(struct database *db);

@@ -1,6 +1,7 @@
 /* Which tables a database has, and their end. */
 #include "../engine/apply.h"
 #include "../engine/drop.h"
+#include "../storage/backfills.h"
 #include "serve.h"
 
 #include <cell/cell.h>
@@ -20,11 +21,31 @@ int serve_declaration(struct cell_call *call, const struct catalog_table *table,
 	return 0;
 }
 
+static int backfills_tell(struct cell_call *call, const struct view *view, uint32_t table,
+			  struct celldb_table_info *info)
+{
+	struct backfills all;
+	int r = backfills_read(view->txn, table, cell_arena(call), &all, cell_error_slot(call));
+
+	for (size_t i = 0; r == 0 && i < all.n; i++) {
+		const char *text;
+
+		if (all.at[i].state == BACKFILL_FAILED)
+			continue;
+		text = backfill_print(&all.at[i], info->rows, cell_arena(call));
+		if (!text)
+			return no_memory(cell_error_slot(call), "the table '%s'", info->name);
+		r = cell_append(call, info->n_backfills, info->backfills, text);
+	}
+	return r;
+}
+
 static int info_of(struct cell_call *call, const struct view *view,
 		   const struct catalog_table *table, struct celldb_table_info *ret)
 {
 	const struct table_table *declaration = table->schema->told;
 	struct cell_arena *arena = cell_arena(call);
+	int r;
 
 	*ret = (struct celldb_table_info){
 		.store = cell_arena_strdup(arena, declaration->store),
@@ -43,7 +64,10 @@ static int info_of(struct cell_call *call, const struct view *view,
 		ret->encrypted += declaration->columns[i].encrypted;
 	if (!ret->store || !ret->name || !ret->doc)
 		return no_memory(cell_error_slot(call), "the table '%s'", table->name);
-	return apply_count(view, table, &ret->rows, cell_error_slot(call));
+	r = apply_count(view, table, &ret->rows, cell_error_slot(call));
+	if (r < 0)
+		return r;
+	return backfills_tell(call, view, table->id, ret);
 }
 
 int serve_list(struct database *db, struct cell_call *call, const struct request *request)

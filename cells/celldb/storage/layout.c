@@ -124,6 +124,29 @@ void layout_index(struct layout_key *key, uint32_t table, uint16_t index)
 	put(key, index, 2);
 }
 
+void layout_backfill_stamp(struct layout_key *key)
+{
+	begin(key, 'C');
+	put(key, 'B', 1);
+}
+
+void layout_backfills(struct layout_key *key)
+{
+	begin(key, 'B');
+}
+
+void layout_backfills_of(struct layout_key *key, uint32_t table)
+{
+	layout_backfills(key);
+	put(key, table, 4);
+}
+
+void layout_backfill(struct layout_key *key, uint32_t table, uint16_t index)
+{
+	layout_backfills_of(key, table);
+	put(key, index, 2);
+}
+
 void layout_count(struct layout_key *key, uint32_t table)
 {
 	begin(key, 'N');

@@ -8,6 +8,8 @@
  *	C X                          of a raft database: its place in the log (raft/entry.h)
  *	C K                          the name of its key (engine/shared_key.h)
  *	C A                          its last audit (raft/audit.c)
+ *	C B                          the stamp of the backfills: engine/backfill.h
+ *	B table index                an index that is not in use: struct record_backfill
  *	R table KEY                  version, row
  *	I table index KEY [KEY]      KEY of the row; the second if the first may repeat
  *	                             (a long one ends in a hash: ties.h)
@@ -59,6 +61,10 @@ void layout_version(struct layout_key *key, uint32_t table, const uint8_t digest
 void layout_rows(struct layout_key *key, uint32_t table);
 void layout_indexes(struct layout_key *key, uint32_t table);
 void layout_index(struct layout_key *key, uint32_t table, uint16_t index);
+void layout_backfill_stamp(struct layout_key *key);
+void layout_backfills(struct layout_key *key);
+void layout_backfills_of(struct layout_key *key, uint32_t table);
+void layout_backfill(struct layout_key *key, uint32_t table, uint16_t index);
 void layout_count(struct layout_key *key, uint32_t table);
 void layout_sequences(struct layout_key *key, uint32_t table);
 void layout_sequence(struct layout_key *key, uint32_t table, uint32_t column);

@@ -93,13 +93,27 @@ int record_meta_decode(struct record_meta *ret, struct cell_store_bytes bytes,
 
 /* ---- tables ------------------------------------------------------------------------------- */
 
+static size_t index_size(const struct record_index *index)
+{
+	return 2 + 1 + 2 + 4u * index->n;
+}
+
 static size_t table_size(const struct record_table *table)
 {
 	size_t size = 1 + LAYOUT_DIGEST + 8 + 2 + 2;
 
 	for (size_t i = 0; i < table->n_indexes; i++)
-		size += 2 + 1 + 2 + 4u * table->indexes[i].n;
+		size += index_size(&table->indexes[i]);
 	return size;
+}
+
+static void index_put(struct cell_writer *writer, const struct record_index *index)
+{
+	cell_write_u16(writer, index->id);
+	cell_write_u8(writer, index->is_unique);
+	cell_write_u16(writer, index->n);
+	for (size_t i = 0; i < index->n; i++)
+		cell_write_u32(writer, index->columns[i]);
 }
 
 struct cell_store_bytes record_table_encode(const struct record_table *table,
@@ -116,15 +130,8 @@ struct cell_store_bytes record_table_encode(const struct record_table *table,
 	cell_write_u64(&writer, table->log_from);
 	cell_write_u16(&writer, table->next_index);
 	cell_write_u16(&writer, (uint16_t)table->n_indexes);
-	for (size_t i = 0; i < table->n_indexes; i++) {
-		const struct record_index *index = &table->indexes[i];
-
-		cell_write_u16(&writer, index->id);
-		cell_write_u8(&writer, index->is_unique);
-		cell_write_u16(&writer, index->n);
-		for (size_t j = 0; j < index->n; j++)
-			cell_write_u32(&writer, index->columns[j]);
-	}
+	for (size_t i = 0; i < table->n_indexes; i++)
+		index_put(&writer, &table->indexes[i]);
 	return written(&writer, size);
 }
 
@@ -172,6 +179,49 @@ int record_table_decode(struct record_table *ret, struct cell_store_bytes bytes,
 	if (r == 0)
 		*ret = table;
 	return r;
+}
+
+/* ---- backfills ---- */
+
+struct cell_store_bytes record_backfill_encode(const struct record_backfill *backfill,
+					       struct cell_arena *arena)
+{
+	size_t size = 4 + index_size(&backfill->index) + 1 + 8 + 8 +
+		      part_size(backfill->from) + part_size(backfill->duplicates[0]) +
+		      part_size(backfill->duplicates[1]);
+	struct cell_writer writer = writer_of(arena, size);
+
+	cell_write_u32(&writer, backfill->table);
+	index_put(&writer, &backfill->index);
+	cell_write_u8(&writer, (uint8_t)backfill->state);
+	cell_write_u64(&writer, backfill->rows);
+	cell_write_u64(&writer, backfill->at_us);
+	part_put(&writer, backfill->from);
+	part_put(&writer, backfill->duplicates[0]);
+	part_put(&writer, backfill->duplicates[1]);
+	return written(&writer, size);
+}
+
+int record_backfill_decode(struct record_backfill *ret, struct cell_store_bytes bytes,
+			   struct cell_arena *arena, struct cell_error *err)
+{
+	struct cell_reader reader = cell_reader(bytes.at, bytes.len);
+	struct record_backfill backfill = { .table = cell_read_u32(&reader) };
+	int r = index_get(&backfill.index, &reader, arena, err);
+
+	if (r < 0)
+		return r;
+	backfill.state = cell_read_u8(&reader);
+	backfill.rows = cell_read_u64(&reader);
+	backfill.at_us = cell_read_u64(&reader);
+	backfill.from = part_get(&reader);
+	backfill.duplicates[0] = part_get(&reader);
+	backfill.duplicates[1] = part_get(&reader);
+	if (!cell_reader_is_done(&reader) || backfill.state < BACKFILL_FILLING ||
+	    backfill.state > BACKFILL_FAILED)
+		return damaged(err, "record of a new index");
+	*ret = backfill;
+	return 0;
 }
 
 /* ---- changes and answers ------------------------------------------------------------------ */

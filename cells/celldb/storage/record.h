@@ -54,6 +54,29 @@ struct cell_store_bytes record_table_encode(const struct record_table *table,
 int record_table_decode(struct record_table *ret, struct cell_store_bytes bytes,
 			struct cell_arena *arena, struct cell_error *err);
 
+enum record_backfill_state {
+	BACKFILL_FILLING = 1,
+	BACKFILL_READY = 2,    /* every row has its entry */
+	BACKFILL_REMOVING = 3, /* its entries mean nothing */
+	BACKFILL_FAILED = 4    /* it has no entries, and only remembers its duplicates */
+};
+
+/* An index that its table does not have yet, or any more. */
+struct record_backfill {
+	uint32_t table;
+	struct record_index index;
+	enum record_backfill_state state;
+	uint64_t rows;                /* that the slices have read */
+	uint64_t at_us;               /* of the last change of this record */
+	struct cell_store_bytes from; /* the key of the store where the next slice begins */
+	struct cell_store_bytes duplicates[2]; /* keys of two rows; .at is NULL if none */
+};
+
+struct cell_store_bytes record_backfill_encode(const struct record_backfill *backfill,
+					       struct cell_arena *arena);
+int record_backfill_decode(struct record_backfill *ret, struct cell_store_bytes bytes,
+			   struct cell_arena *arena, struct cell_error *err);
+
 /* A row: its version, then its columns. */
 #define RECORD_ROW_HEAD 8
 

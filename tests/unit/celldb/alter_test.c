@@ -437,6 +437,8 @@ TEST(many_rows_are_migrated_and_dropped_in_little_memory)
 	base.stored.journal_bytes = 1024 * 1024;
 	base_reopen(&base);
 	many_rows();
+	/* With such a change, an index comes or goes in the migration's own transaction. */
+	now.columns[2].nullable = true;
 	now.indexes[0] = (struct table_index){ .name = "owner", .n_columns = 1, .columns = owner_alone,
 					       .unique = true };
 	now.table.n_indexes = 1;
@@ -453,6 +455,7 @@ TEST(many_rows_are_migrated_and_dropped_in_little_memory)
 	alter_in_little_memory();
 	ck_assert_str_eq(get(&now.table, "36383"), "36383 \"a\" 0 3");
 
+	now.columns[1].nullable = true;
 	now.table.n_indexes = 0;
 	alter_in_little_memory();
 	ck_assert_uint_eq(base_entries(&base, 'I'), 0);

@@ -1,0 +1,65 @@
+/*
+ * A backfill makes the entries of a new index in slices, each in a transaction of its own.
+ * Other writes pass between them.
+ *
+ * The index has an id of its table, but the catalog does not list it. So no reader uses it,
+ * and it refuses no write. Each commit keeps its entries right, for rows before and behind
+ * the slices. If two rows get the same entry of a unique index, the backfill fails. A
+ * migration takes a ready backfill over in its own transaction (alter_backfill.c), so no
+ * write is missed.
+ *
+ * An earlier release reads and writes such a store, but leaves these entries alone. So each
+ * transaction stamps the backfills with the database's version and generation. Backfills with
+ * an old stamp are stale, and are removed.
+ */
+#pragma once
+
+#include "../storage/backfills.h"
+#include "engine.h"
+
+/* A smaller table is migrated in one transaction. */
+#define BACKFILL_MIN_ROWS 5000
+/* One slice reads or deletes so many rows or entries, at most. */
+#define BACKFILL_SLICE_ROWS 500
+
+/* An index to fill, as in struct record_index. */
+struct backfill_request {
+	uint32_t table;
+	bool is_unique;
+	uint16_t n;
+	uint32_t columns[SCHEMA_KEY_COLUMNS_MAX];
+};
+
+/* Whether BACKFILL is, or was, for that index. */
+bool backfill_is_for(const struct record_backfill *backfill,
+		     const struct backfill_request *request);
+
+/* ---- each in a transaction of its own, which an error leaves to be aborted ---- */
+
+/* Begin a backfill, unless there is a live one for that index. */
+int backfill_start(struct engine *engine, const struct backfill_request *request,
+		   struct cell_arena *arena, struct cell_error *err);
+/* One slice of a backfill that is due. *ret_is_idle: there was none. */
+int backfill_step(struct engine *engine, bool *ret_is_idle, struct cell_arena *arena,
+		  struct cell_error *err);
+
+/* ---- in any transaction; later slices delete the entries ---- */
+
+/* Give up the live backfills of TABLE, or all for 0. */
+int backfill_give_up(struct engine *engine, uint32_t table, struct cell_arena *arena,
+		     struct cell_error *err);
+/* TABLE loses the index with this id. */
+int backfill_remove(struct engine *engine, uint32_t table, uint16_t index,
+		    struct cell_arena *arena, struct cell_error *err);
+/* Delete the record of BACKFILL. Its entries stay. */
+int backfill_forget(struct engine *engine, const struct record_backfill *backfill,
+		    struct cell_error *err);
+
+/* ---- for engine.c ---- */
+
+/* Set engine->backfills, at the beginning of a transaction. It writes nothing. */
+int backfill_stamp_read(struct engine *engine, struct cell_error *err);
+/* At the end of a transaction that has written. */
+int backfill_stamp_write(struct engine *engine, struct cell_error *err);
+/* Give the live backfills the changes of DRAFT. */
+int backfill_follow(struct engine *engine, const struct draft *draft, struct cell_error *err);
