@@ -2,6 +2,7 @@
 #include "graphql/graph.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/node.h>
@@ -24,6 +25,8 @@ static const char *path_of(const struct door *door, const char *name, char out[P
 
 static void table_take(struct door *door, struct route_table *table, const struct stat *file)
 {
+	if (door->table)
+		route_table_inherit(table, door->table, cell_now_ns());
 	route_table_unref(door->table);
 	door->table = table;
 	door->loaded = *file;

@@ -1,6 +1,8 @@
 /* Methods that stream: uploads, server-sent events, downloads and WebSockets. */
 #include "serving.h"
 
+#include "../route/dispatch.h"
+
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/stream_poll.h>
@@ -203,21 +205,32 @@ static int replies_write(struct serving *s, struct cell_bytes item)
 	return r;
 }
 
-int stream_replies(struct serving *s)
+/* Open the stream. Events need not wait for the FIRST reply, unless it has the headers. */
+static int replies_open(struct serving *s, struct cell_bytes *first)
 {
 	const unsigned any = STREAM_READABLE | STREAM_AT_END;
-	bool is_events = s->plan->kind == REST_EVENTS;
-	struct cell_bytes first = { 0 };
-	const char *text;
-	int r = 0;
+	int r;
 
 	s->stream = visitor_stream(s->visitor, s->call,
 				   (struct cell_bytes){ s->e.len, s->e.bytes });
-	/* Events need not wait for the first one, unless it has the headers. */
-	if (!is_events || s->plan->out.bound->n_fields)
-		r = item_read(s, &first);
-	else if ((r = stream_await(s, any | STREAM_HEADED, EVENTS_HEAD_MS)) > 0)
-		r = stream_poll(s->stream) & any ? item_read(s, &first) : 0;
+	if (s->plan->kind != REST_EVENTS || s->plan->out.bound->n_fields)
+		return item_read(s, first);
+	r = stream_await(s, any | STREAM_HEADED, EVENTS_HEAD_MS);
+	if (r <= 0)
+		return r;
+	return stream_poll(s->stream) & any ? item_read(s, first) : 0;
+}
+
+int stream_replies(struct serving *s)
+{
+	const struct route *route = s->match->route;
+	bool is_events = s->plan->kind == REST_EVENTS;
+	struct cell_bytes first = { 0 };
+	const char *text;
+	int r = replies_open(s, &first);
+
+	for (unsigned i = 1; i < ROUTE_ATTEMPTS && route_missed_handler(s->call, route, r); i++)
+		r = replies_open(s, &first);
 	if (r == 0 && s->stream && (first.at || (stream_poll(s->stream) & STREAM_HEADED)))
 		s->metadata.headers = cell_stream_headers(s->stream);
 	r = r ? r : replies_begin(s, first);

@@ -9,6 +9,7 @@
 #include "../rest/rest.h"
 #include "../site/front.h"
 #include "host.h"
+#include <cell/extend.h>
 #include <cell/internal/http/exchange.h>
 
 #include <cell/cell.h>
@@ -24,8 +25,6 @@
 
 #define TRACE_BYTES     25
 #define TRACEPARENT_LEN 55
-/* For a renamed handler. The next call may reach another instance, so two are too few. */
-#define NAME_ATTEMPTS 16
 
 /* The next of the N lanes from FIRST on. */
 static struct cell_ref *lane_next(struct cell_call *call, struct route_cell *cell,
@@ -50,14 +49,13 @@ static int method_invoke(struct cell_call *call, struct cell_ref *ref,
 	return cell_invoke(call, ref, method, request, reply);
 }
 
-/*
- * Whether R means that the instance lacks METHOD, so that no handler has run. libcell then
- * names the method. A handler that passes on another cell's error does not.
- */
-static bool lacks_method(struct cell_call *call, const struct cell_method *method, int r)
+/* libcell names a method that is missing. A handler that passes an error on names another. */
+bool route_missed_handler(struct cell_call *call, const struct route *route, int r)
 {
-	return r == CELL_UNIMPLEMENTED && !error_is_handlers_own(call) &&
-	       strstr(cell_error(call)->text, method->full_name);
+	if (!route->former.full_name || r != CELL_UNIMPLEMENTED || error_is_handlers_own(call))
+		return false;
+	return strstr(cell_error(call)->text, route->raw.full_name) ||
+	       strstr(cell_error(call)->text, route->former.full_name);
 }
 
 int route_invoke(struct cell_call *call, const struct route *route, const uint8_t *in,
@@ -70,9 +68,7 @@ int route_invoke(struct cell_call *call, const struct route *route, const uint8_
 	const struct cell_method *method = &route->raw;
 	int r = method_invoke(call, ref, route, method, &request, &reply);
 
-	for (unsigned i = 1; route->former.full_name && i < NAME_ATTEMPTS; i++) {
-		if (!lacks_method(call, method, r))
-			break;
+	for (unsigned i = 1; i < ROUTE_ATTEMPTS && route_missed_handler(call, route, r); i++) {
 		/* Each name gets two turns, because the instances may take turns, too. */
 		if (i % 2)
 			method = method == &route->raw ? &route->former : &route->raw;
@@ -85,14 +81,14 @@ int route_invoke(struct cell_call *call, const struct route *route, const uint8_
 	return 0;
 }
 
-/* The name of ROUTE's method at the instance behind REF. A stream cannot be sent again. */
+/* The name of ROUTE's method at the instance behind REF. An upload cannot be repeated. */
 static const char *method_ask(struct cell_call *call, struct cell_ref *ref,
 			      const struct route *route)
 {
 	struct ops_schema_report schema;
 	struct cell_bytes bytes;
 
-	if (!route->former.full_name ||
+	if (!route->former.full_name || !route_has_former(route, cell_now_ns()) ||
 	    cell_invoke_bytes(call, ref, CELL_CHANNEL_HTTP, "cell.ops.v1.Ops/Schema", NULL, 0,
 			      &bytes.at, &bytes.len) < 0 ||
 	    message_decode(cell_arena(call), &ops_schema_report_type, bytes, &schema, NULL) < 0)

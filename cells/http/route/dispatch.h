@@ -24,6 +24,15 @@ int route_invoke(struct cell_call *call, const struct route *route, const uint8_
 struct cell_stream *route_stream(struct cell_call *call, const struct route *route,
 				 const uint8_t *in, size_t in_len);
 
+/* For a renamed handler. The next call may reach another instance, so two are too few. */
+#define ROUTE_ATTEMPTS 16
+
+/*
+ * Whether CALL has failed with R only because the instance has the other name of ROUTE's
+ * handler. Then no handler has run.
+ */
+bool route_missed_handler(struct cell_call *call, const struct route *route, int r);
+
 /* CALL with a client's idempotency KEY. A key that is too long gives way to its hash. */
 struct cell_call *route_with_key(struct cell_call *call, const char *key);
 

@@ -64,6 +64,7 @@ struct route {
 	struct cell_method raw; /* the method by bytes, on the channel http */
 	/* The same of the cell's older version, if its handler has another name; or zeros. */
 	struct cell_method former;
+	uint64_t former_until_ns; /* 0 while the table has that version */
 	struct cell_steer_marks steer;
 	struct route_guard guard;
 	const struct schema_field *address; /* the member for http::address; or NULL */
@@ -95,6 +96,12 @@ bool route_is_served_by(const struct route *route, const struct ops_schema_repor
  */
 bool route_join(const struct route_table *table, struct route *newer,
 		const struct route *older);
+
+bool route_has_former(const struct route *route, uint64_t now_ns);
+
+/* TABLE replaces OLD. Its routes keep their handlers' other names for a minute. */
+void route_table_inherit(struct route_table *table, const struct route_table *old,
+			 uint64_t now_ns);
 
 /* The routes for one host name. */
 struct route_host {

@@ -345,22 +345,6 @@ static int cell_read(struct reader *reader, const struct http_version *version)
 	return r;
 }
 
-bool route_join(const struct route_table *table, struct route *newer,
-		const struct route *older)
-{
-	const struct schema_method *is = newer->method, *was = older->method;
-
-	/* Only a deploy has checked that both methods read the same messages. */
-	if (!table->stored.versions[newer->cell - table->cells].is_released)
-		return false;
-	if (!is || !was || strcmp(is->full_name, was->full_name) == 0 ||
-	    is->client_streams != was->client_streams ||
-	    is->server_streams != was->server_streams)
-		return false;
-	newer->former = older->raw;
-	return true;
-}
-
 /* Returns 1; 0 if a newer version of its cell has the route there already; or an error. */
 static int tree_enter(struct route_table *table, struct route_node **root,
 		      const struct route *route, struct cell_error *err)

@@ -5,7 +5,7 @@
 load site
 load "$CELL_TOP/tests/lib/until"
 
-setup() { site_start; }
+setup() { site_start "$([[ $BATS_TEST_DESCRIPTION == *servers* ]] && echo 3 || echo 1)"; }
 teardown() {
 	[ -z "${asker:-}" ] || kill "$asker"
 	site_stop
@@ -51,8 +51,24 @@ ask() {
 	site_undo --wait 1s
 	cell call shop list '{}'
 	[ "$(wc -l <rounds)" -ge 5 ]
-	[ ! -s wrong ] || cat wrong
-	[ ! -s wrong ]
+	diff /dev/null wrong
+}
+
+# The door may lose the old version's routes a moment before its last instance retires.
+@test "on three servers, no request fails at the end of such a rollout" {
+	shop_write
+	site_build
+	site_deploy --instances 2 --node "${name[2]}"
+	url=$(cell http address)
+	edit 's/int list/int show/'
+	while :; do
+		ask || :
+		curl -s "$url/events?count=7#[1-40]" | grep UNIMPLEMENTED || :
+	done >wrong 3>&- &
+	asker=$!
+	site_deploy --wait 100ms --accept slower
+	for _ in {1..12}; do site_undo --wait 100ms; done
+	diff /dev/null wrong
 }
 
 @test "a handler keeps its name while another cell may call it" {
