@@ -76,6 +76,7 @@ static struct ops_amounts node_ask(struct command *command, struct inventory_nod
 
 static void amount_add(struct amount *sum, const struct ops_amount *more)
 {
+	sum->may_be_more |= more->may_be_more;
 	if (!more->is_shared) {
 		sum->stored += more->stored;
 		sum->waiting += more->waiting;

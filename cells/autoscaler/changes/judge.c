@@ -26,6 +26,7 @@ struct amount entry_count(struct planner *planner, struct entry *entry)
 
 		sum->stored = larger(sum->stored, its.stored);
 		sum->waiting = larger(sum->waiting, its.waiting);
+		sum->may_be_more |= its.may_be_more;
 		sum->doubt = sum->doubt ?: its.doubt;
 		sum->old_node = sum->old_node ?: its.old_node;
 	}
@@ -54,7 +55,9 @@ const char *amount_text(struct planner *planner, const char *item, struct amount
 		state = strcmp(unit, "run") == 0 ? "unfinished " : "waiting ";
 	else if (item_is(item, "group"))
 		state = "handled ";
-	return planner_text(planner, "%" PRIu64 " %s%s%s", n, state, unit, n == 1 ? "" : "s");
+	return planner_text(planner, "%s%" PRIu64 " %s%s%s",
+			    amount.may_be_more ? "at least " : "", n, state, unit,
+			    n == 1 ? "" : "s");
 }
 
 /* Whether it is work, which stands still if no version declares it. */

@@ -15,8 +15,9 @@
 /* What the mesh has of an item. */
 struct amount {
 	uint64_t stored, waiting; /* as in cell.ops.v1.Amount */
-	const char *doubt;        /* why it may have more; or NULL */
-	const char *old_node;     /* one that cannot rename the item; or NULL */
+	bool may_be_more;
+	const char *doubt;    /* why it may have more; or NULL */
+	const char *old_node; /* one that cannot rename the item; or NULL */
 };
 
 /* Count ITEM, whose data KEEPER has. */
