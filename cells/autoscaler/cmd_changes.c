@@ -391,6 +391,18 @@ int changes_add(struct changes *changes, struct deploy_grant *grant,
 	return err;
 }
 
+bool changes_concern(const struct changes *changes, const char *cell)
+{
+	for (size_t i = 0; i < changes->planner.n_entries; i++) {
+		const struct entry *entry = changes->planner.entries[i];
+
+		if (entry->is_newly_accepted && item_is(entry->stored.item, "job") &&
+		    strcmp(entry->stored.cell, cell) == 0)
+			return true;
+	}
+	return false;
+}
+
 void changes_recheck(struct changes *changes)
 {
 	if (!changes->is_judged)

@@ -261,6 +261,7 @@ int release_prepare(struct command *command, const struct options *o,
 	}
 	if (libcell_age_of_bundle(command, &version->bundle) == LIBCELL_OLD)
 		warn_always(command, "%s " OLD_LIBCELL_ADVICE, order.cell);
+	is_again |= changes_concern(o->changes, order.cell);
 	goals_set_count(wanted, version, &order);
 	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)

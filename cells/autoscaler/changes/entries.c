@@ -213,6 +213,9 @@ void planner_declare(struct planner *planner, const struct items *items,
 	for (size_t i = 0; i < planner->n_entries; i++) {
 		const struct entry *entry = planner->entries[i];
 
+		/* The health of jobs tells of runs that nobody meant to leave. */
+		if (item_is(entry->stored.item, "job") && !entry->stored.is_accepted)
+			continue;
 		if (entry_is_unused(entry) && !items_have(planner, items, entry) &&
 		    strings_have(entry->stored.cells, entry->stored.n_cells, cell))
 			strings_include(planner, &version->unused, &version->n_unused,

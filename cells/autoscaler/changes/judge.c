@@ -363,8 +363,13 @@ static void unused_judge(struct planner *planner, struct entry *entry)
 	struct amount amount;
 	bool has_data;
 
-	if (item_is(item, "cell") || is_accepted(planner, entry))
+	if (item_is(item, "cell"))
 		return;
+	if (is_accepted(planner, entry)) {
+		entry->is_newly_accepted = !entry->stored.is_accepted;
+		entry->stored.is_accepted = true;
+		return;
+	}
 	if (item_is(item, "group") && (!entry->running || goes_now(topic_of(planner, entry))))
 		return;
 	successor = successor_find(planner, entry);

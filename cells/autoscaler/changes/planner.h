@@ -43,7 +43,7 @@ struct entry {
 	size_t n_unrecorded;
 
 	struct amount amount;
-	bool is_counted, is_reported;
+	bool is_counted, is_reported, is_newly_accepted;
 };
 
 /* What the owner must hear. */

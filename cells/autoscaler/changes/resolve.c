@@ -181,6 +181,7 @@ static void entry_bind(struct planner *planner, struct entry *entry, const struc
 		entry->next = item;
 	entry_update(planner, entry, item);
 	entry->stored.item = entry->next->name;
+	entry->stored.is_accepted = false;
 }
 
 /* The data of these moves to the new name. That of other kinds stays under the first one. */

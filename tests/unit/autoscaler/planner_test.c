@@ -147,6 +147,25 @@ TEST(data_that_comes_during_the_rollout_gets_a_warning)
 	ck_assert(!planner_refuses(&last));
 }
 
+static size_t unused_count(void)
+{
+	struct ops_declarations version = { 0 };
+
+	planner_declare(&last, &last.next, &version);
+	return version.n_unused;
+}
+
+TEST(jobs_hears_that_a_job_is_unused_only_after_its_line)
+{
+	begin("shop: job shop/mail\nshop: table shop/post");
+	(void)deploy("shop: table shop/post", "");
+	ck_assert_uint_eq(unused_count(), 0);
+	(void)deploy("shop: table shop/post", "[unused] job = mail");
+	ck_assert(entry_find(&last, "job shop/mail")->is_newly_accepted);
+	(void)deploy("shop: table shop/post", "");
+	ck_assert_uint_eq(unused_count(), 1);
+}
+
 TEST(waiting_runs_stop_an_undo_too_and_one_line_covers_their_signals)
 {
 	begin("shop: table shop/post\nshop: job shop/fulfil\nshop: signal shop/paid");
