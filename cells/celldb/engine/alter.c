@@ -9,6 +9,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/interim.h>
 #include <cell/internal/table/rules.h>
 #include <macro.cell.h>
 #include <stdio.h>
@@ -404,6 +405,31 @@ static int after_make(struct alter *alter, struct cell_error *err)
 	return 0;
 }
 
+/* The table is to become alter->older, if there is one. */
+static void after_replace(struct alter *alter)
+{
+	if (!alter->older.schema)
+		return;
+	alter->after.schema = alter->older.schema;
+	alter->body = alter->older.body;
+	alter->body_len = alter->older.len;
+}
+
+/* A deploy has announced the declaration: the old version keeps what it drops. */
+static int interim_begin(struct alter *alter, struct cell_error *err)
+{
+	int r = 0;
+
+	if (interim_derive(&alter->older, alter->before->schema, alter->after.schema,
+			   alter->arena) < 0)
+		return no_memory(err, "a change of a table");
+	alter->after.id = alter->before->id;
+	if (alter->older.schema && !alter->only_check)
+		r = version_write(alter, err);
+	after_replace(alter);
+	return r;
+}
+
 /* A declaration that the table has had before is being compiled. */
 static int go_back(struct alter *alter, bool *ret_is_change, struct cell_error *err)
 {
@@ -414,11 +440,7 @@ static int go_back(struct alter *alter, bool *ret_is_change, struct cell_error *
 	    migration_go_back(&migration, alter->renamed != NULL, alter->arena, ret_is_change,
 			      &alter->older) < 0)
 		return no_memory(err, "a change of a table");
-	if (alter->older.schema) {
-		alter->after.schema = alter->older.schema;
-		alter->body = alter->older.body;
-		alter->body_len = alter->older.len;
-	}
+	after_replace(alter);
 	return 0;
 }
 
@@ -543,6 +565,9 @@ static int alter_with(struct alter *alter, const struct catalog_peer *peer,
 		r = before_prepare(alter, err);
 	if (r == 0 && is_known)
 		r = go_back(alter, &is_change, err);
+	else if (r == 0 && alter->before &&
+		 interim_is_for(alter->before->schema, alter->after.schema))
+		r = interim_begin(alter, err);
 	if (r < 0 || !is_change)
 		return r;
 	r = after_make(alter, err);

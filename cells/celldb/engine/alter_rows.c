@@ -171,14 +171,52 @@ static int step_count(struct work *work, struct migration_step *step, struct cel
 	return r;
 }
 
-static void duplicate(struct work *work, const struct schema_key *key)
+/* Name the row at hand, and the earlier one with the key OTHER. */
+static int rows_name(struct work *work, struct migration_step *step,
+		     struct cell_store_bytes other, struct cell_error *err)
+{
+	struct alter *alter = work->alter;
+	const struct schema *after = alter->after.schema;
+	const struct catalog_table *as = work->rewrites ? &alter->after : alter->before;
+	struct value *stored = rows_values(as, alter->arena);
+	struct value *key = rows_values(&alter->after, alter->arena);
+	struct rows_row row;
+	int r;
+
+	if (!stored || !key)
+		return no_memory(err, "a change of a table");
+	r = rows_get(&work->view, as, other, &row, err);
+	if (r == 0)
+		r = rows_decode(&work->view, as, other, row.bytes, stored, alter->arena, err);
+	if (r != 0)
+		return r < 0 ? r : 0;
+	for (size_t i = 0; i < after->n_columns; i++) {
+		const int at = schema_column_by_number(as->schema, after->columns[i].told->number);
+
+		if (at >= 0)
+			key[i] = stored[at];
+	}
+	migration_name_rows(&alter->migration, step, key, work->is, alter->arena);
+	return 0;
+}
+
+/* The row at hand has the same values in INDEX as the one with the key OTHER. */
+static int duplicate(struct work *work, const struct schema_key *index,
+		     struct cell_store_bytes other, struct cell_error *err)
 {
 	struct migration *migration = &work->alter->migration;
 
-	for (size_t i = 0; i < migration->n_steps; i++)
-		if (migration->steps[i].count == MIGRATION_COUNT_DUPLICATES &&
-		    migration->after->keys[migration->steps[i].after].columns == key->columns)
-			migration->steps[i].n++;
+	for (size_t i = 0; i < migration->n_steps; i++) {
+		struct migration_step *step = &migration->steps[i];
+
+		if (step->count != MIGRATION_COUNT_DUPLICATES ||
+		    migration->after->keys[step->after].columns != index->columns)
+			continue;
+		/* After an error, only some rows have their new form. */
+		if (step->n++ == 0 && !work->alter->row_error.code)
+			return rows_name(work, step, other, err);
+	}
+	return 0;
 }
 
 static int entries_add(struct work *work, struct cell_error *err)
@@ -198,7 +236,7 @@ static int entries_add(struct work *work, struct cell_error *err)
 		if (r == 0)
 			r = cell_store_get(work->view.txn, layout_bytes(&place), &other, err);
 		if (r == 0)
-			duplicate(work, &alter->after.indexes[i].key);
+			r = duplicate(work, &alter->after.indexes[i].key, other, err);
 		else if (r == CELL_STORE_ABSENT)
 			r = cell_store_put(work->view.txn, layout_bytes(&place), work->key,
 					   err);

@@ -250,7 +250,7 @@ static void tables_match(struct round *round, struct cell_call *call)
 	rules_match(rules, call);
 	round->trouble = rules->trouble;
 	round->holds_back = rules->holds_back;
-	if (!rules->is_unfinished && !round->plan.is_mixed)
+	if (!rules->is_unfinished && !round->plan.is_mixed && !round->plan.may_go_back)
 		round->holding->declaring.is_replacing = false;
 }
 

@@ -110,7 +110,8 @@ static int engine_match(struct rules_round *round, struct cell_call *call, const
 	const struct deploy_rollout *rollout = round->holding->wanted.rollout;
 	struct ops_rules_request request = { .program = round->holding->cell,
 					     .is_first = rollout && !rollout->from,
-					     .is_mixed = round->plan->is_mixed };
+					     .is_mixed = round->plan->is_mixed,
+					     .may_go_back = round->plan->may_go_back };
 	const bool is_needed = round->replaced && round->plan->runs_here;
 	bool is_asked = false;
 	int err = rules_tables_collect(call, round->wanted, engine, &request.tables,

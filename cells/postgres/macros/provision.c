@@ -5,6 +5,7 @@
 #include "labels.h"
 
 #include <cell/cell.h>
+#include <sodium.h>
 
 /* It becomes a part of statements: nothing but a type's name may be in it. */
 static bool native_is_valid(const char *native)
@@ -105,22 +106,36 @@ int provision_check_labels(struct driver_provision *p)
 	return p->is_refused ? CELL_FAILED_PRECONDITION : 0;
 }
 
-/* With has_references, the record is always that of AFTER. */
+static int version_store(struct driver_provision *p, const struct driver_record *record)
+{
+	const uint64_t version = __builtin_bswap64(record->version);
+	const uint8_t expiry_waits = record->expiry_waits;
+	uint8_t digest[sizeof p->after->digest];
+	const struct pg_value of_version[] = {
+		pg_text_value(record->store),
+		pg_text_value(record->name),
+		{ .bytes = &version, .len = 8, .oid = INT8_OID },
+		{ .bytes = digest, .len = sizeof digest, .oid = BYTEA_OID },
+		{ .bytes = record->body.at, .len = record->body.len, .oid = BYTEA_OID },
+		{ .bytes = &expiry_waits, .len = 1, .oid = BOOL_OID },
+	};
+
+	(void)crypto_generichash(digest, sizeof digest, record->body.at, record->body.len,
+				 NULL, 0);
+	pg_add(p->session->connection,
+	       "INSERT INTO cell.versions (store, name, version, digest, body, made) "
+	       "VALUES ($1, $2, $3, $4, $5, CASE WHEN $6 THEN 'infinity' ELSE now() END) "
+	       "ON CONFLICT (store, name, version) DO UPDATE SET made = EXCLUDED.made",
+	       of_version, 6);
+	return pg_run(p->call, p->session->connection, NULL);
+}
+
+/* With has_references, a current record is always that of AFTER. */
 static int remember(struct driver_provision *p, const struct driver_record *record)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
 	const struct table_table *declared = p->after->told;
-	const uint64_t version = __builtin_bswap64(p->after->version);
 	const uint8_t is_adopted = p->is_adopted, is_shared = declared->shared;
-	const uint8_t expiry_waits = record->expiry_waits;
-	const struct pg_value of_version[] = {
-		pg_text_value(declared->store),
-		pg_text_value(declared->name),
-		{ .bytes = &version, .len = 8, .oid = INT8_OID },
-		{ .bytes = p->after->digest, .len = 32, .oid = BYTEA_OID },
-		{ .bytes = p->body.at, .len = p->body.len, .oid = BYTEA_OID },
-		{ .bytes = &expiry_waits, .len = 1, .oid = BOOL_OID },
-	};
 	const struct pg_value of_table[] = {
 		pg_text_value(declared->store),
 		pg_text_value(declared->name),
@@ -129,15 +144,13 @@ static int remember(struct driver_provision *p, const struct driver_record *reco
 		{ .bytes = &is_shared, .len = 1, .oid = BOOL_OID },
 		{ .bytes = p->after->digest, .len = 32, .oid = BYTEA_OID },
 	};
-	int r = provision_name_clear(p->session, declared, true) ?: provision_triggers(p);
+	int r = version_store(p, record);
 
+	if (r || !record->is_current)
+		return r;
+	r = provision_name_clear(p->session, declared, true) ?: provision_triggers(p);
 	if (r)
 		return r;
-	pg_add(p->session->connection,
-	       "INSERT INTO cell.versions (store, name, version, digest, body, made) "
-	       "VALUES ($1, $2, $3, $4, $5, CASE WHEN $6 THEN 'infinity' ELSE now() END) "
-	       "ON CONFLICT (store, name, version) DO UPDATE SET made = EXCLUDED.made",
-	       of_version, 6);
 	pg_add(p->session->connection,
 	       "INSERT INTO cell.tables (store, name, schema, is_adopted, is_shared, digest) "
 	       "VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (store, name) DO UPDATE "

@@ -236,7 +236,7 @@ static int column_check(struct querying *q, const struct pg_described *described
 	if (sealed->view &&
 	    !is_same_type(declared, sealed->view->columns[sealed->column].told))
 		driver_view_unref(cell_steal(&sealed->view));
-	if (r || sealed->view || type_can_read(declared, type))
+	if (r || sealed->view || type_can_read(declared, type) || type_is_wider(declared, type))
 		return r;
 	return cell_refuse(q->call, CELL_FAILED_PRECONDITION,
 			   "column '%s' is %s in PostgreSQL, not %s: build it again",

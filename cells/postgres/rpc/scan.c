@@ -150,7 +150,7 @@ int postgres_scan(struct driver_session *s, const struct driver_scan *scan,
 	if (r)
 		return r;
 	if (!scan->limit || scan->limit > DRIVER_SCAN_SHORT)
-		return cursor_run(&it, atomic && atomic->is_committing);
+		return cursor_run(&it, s->is_provisioning || (atomic && atomic->is_committing));
 	return pg_do(s->call, s->connection, it.text, it.parameters, it.n_parameters, &result)
 		       ?: result_give(&it, result);
 }

@@ -235,6 +235,14 @@ bool type_can_read(const struct table_column *column, const struct type *type)
 	return shape_fits(column, type) && (held_codecs(column) & BIT(type->codec));
 }
 
+bool type_is_wider(const struct table_column *column, const struct type *type)
+{
+	if (column->repeated || type->is_array || column->encrypted)
+		return false;
+	return (column->type == TABLE_COLUMN_TYPE_INT32 && type->codec == TYPE_INT8) ||
+	       (column->type == TABLE_COLUMN_TYPE_UINT32 && type->codec == TYPE_NUMERIC);
+}
+
 bool type_can_write(const struct table_column *column, const struct type *type)
 {
 	return shape_fits(column, type) && (holding_codecs(column) & BIT(type->codec));

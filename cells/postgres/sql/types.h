@@ -57,6 +57,8 @@ const char *type_declared(const struct table_column *column, struct cell_arena *
 bool type_is(const struct table_column *column, const struct type *type);
 bool type_can_read(const struct table_column *column, const struct type *type);
 bool type_can_write(const struct table_column *column, const struct type *type);
+/* Whether a widening of the 32-bit COLUMN gives TYPE. type_decode() refuses a larger value. */
+bool type_is_wider(const struct table_column *column, const struct type *type);
 
 /* The type of COLUMN for people: "int32_t (integer)". In ARENA. */
 const char *type_member(const struct table_column *column, struct cell_arena *arena);

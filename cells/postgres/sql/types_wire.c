@@ -299,6 +299,8 @@ static int take_decimal(struct value *ret, const struct encoding *e, const uint8
 		    __builtin_add_overflow(n, (uint64_t)(*at - '0'), &n))
 			return does_not_fit(e, text);
 	*ret = (struct value){ .kind = VALUE_UINT, .natural = n };
+	if (e->column->type == TABLE_COLUMN_TYPE_UINT32 && n <= UINT32_MAX)
+		return 0;
 	return e->column->type == TABLE_COLUMN_TYPE_UINT64 ? 0 : does_not_fit(e, text);
 }
 

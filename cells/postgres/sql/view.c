@@ -52,7 +52,8 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 	if (!fact)
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "table %s has no column '%s'",
 				 view->relation, declared->name);
-	if (!type_is(declared, &fact->type) && !type_can_read(declared, &fact->type))
+	if (!type_is(declared, &fact->type) && !type_can_read(declared, &fact->type) &&
+	    (view == view->now || !type_is_wider(declared, &fact->type)))
 		return cell_fail(
 			err, CELL_FAILED_PRECONDITION,
 			"column '%s' of table %s is %s in PostgreSQL, and %s in the struct",

@@ -202,6 +202,9 @@ static inline struct cell_varint varint_decode(const uint8_t *at, const uint8_t 
 	return cell_decode_varint_long(at, end);
 }
 
+/* The table's column may have been widened since the program was built. */
+static const char out_of_range[] = "a number that does not fit the member";
+
 /* A number in its member's width; NULL, and why, if it does not fit. */
 static const uint8_t *number_decode(struct cell_decoder *d, enum cell_column_kind kind,
 				    const uint8_t *at, const uint8_t *end, void *to)
@@ -222,8 +225,8 @@ static const uint8_t *number_decode(struct cell_decoder *d, enum cell_column_kin
 		*(int32_t *)to = (int32_t)v.value;
 		break;
 	}
-	if (CELL_UNLIKELY(!fits)) {
-		d->why = "a number that does not fit the member";
+	if (CELL_UNLIKELY(!fits) && v.at) {
+		d->why = out_of_range;
 		return NULL;
 	}
 	return v.at;
@@ -335,6 +338,8 @@ static RARE int decode_failed(const struct table_row_type *type,
 	int code = d->code == -ENOMEM ? -ENOMEM : CELL_INTERNAL;
 	const char *name = column ? column->name : "a column that is not known";
 
+	if (d->why == out_of_range)
+		code = CELL_OUT_OF_RANGE;
 	if (d->code && !d->why && d->code != -ENOMEM) {
 		d->err->code = code;
 		return cell_wrap(d->err, code, "%s.%s", type->name, name);

@@ -273,8 +273,7 @@ static void plan_column(struct planning *p, int i)
 		add_column_step(p, MIGRATION_SET_REQUIRED, MIGRATION_COUNT_NULLS, i, "table");
 }
 
-/* Whether rows that have no value of it can get one. */
-static bool fills_itself(const struct schema_column *column)
+bool migration_fills(const struct schema_column *column)
 {
 	return column->told->nullable || column->told->repeated || column->computed ||
 	       column->fallback != SCHEMA_FALLBACK_NONE;
@@ -337,8 +336,8 @@ static void plan_columns(struct planning *p)
 			continue;
 		}
 		add_column_step(p, MIGRATION_ADD_COLUMN,
-				fills_itself(&p->after->columns[i]) ? MIGRATION_COUNT_NOTHING
-								    : MIGRATION_COUNT_ROWS,
+				migration_fills(&p->after->columns[i]) ? MIGRATION_COUNT_NOTHING
+								       : MIGRATION_COUNT_ROWS,
 				(int)i, "table");
 		plan_sealing(p, &p->steps[p->n - 1]);
 	}
@@ -418,22 +417,29 @@ static void plan_home(struct planning *p)
 		(void)add(p, MIGRATION_CHANGE_HOME, MIGRATION_COUNT_NOTHING, before, after);
 }
 
+static void plan_index(struct planning *p, int i)
+{
+	struct migration_step *step = add(p, MIGRATION_ADD_INDEX, MIGRATION_COUNT_NOTHING, -1, i);
+
+	if (!p->after->keys[i].is_unique) {
+		blame_key(p, step, "index");
+		return;
+	}
+	blame_key(p, step, "unique");
+	step->count = MIGRATION_COUNT_DUPLICATES;
+	step->rows = cell_arena_calloc(p->arena, MIGRATION_ROWS_SIZE, 1);
+	p->is_out_of_memory |= !step->rows;
+}
+
 static void plan_keys(struct planning *p)
 {
 	plan_home(p);
 	plan_shard_key(p);
 	if (!same_key(p, &p->before->keys[0], &p->after->keys[0]))
 		blame_key(p, add(p, MIGRATION_CHANGE_KEY, MIGRATION_COUNT_ROWS, 0, 0), "key");
-	for (size_t i = 1; i < p->after->n_keys; i++) {
-		const struct schema_key *key = &p->after->keys[i];
-
-		if (find_key(p, p->before, key) < 0)
-			blame_key(p, add(p, MIGRATION_ADD_INDEX,
-					 key->is_unique ? MIGRATION_COUNT_DUPLICATES
-							: MIGRATION_COUNT_NOTHING,
-					 -1, (int)i),
-				  key->is_unique ? "unique" : "index");
-	}
+	for (size_t i = 1; i < p->after->n_keys; i++)
+		if (find_key(p, p->before, &p->after->keys[i]) < 0)
+			plan_index(p, (int)i);
 }
 
 /* --- checks and references ----------------------------------------------------------------------- */

@@ -36,12 +36,23 @@ static int check_members(const char *table, const struct table_column *old,
 		      (int)strcspn(path, " "), path);
 }
 
+bool migration_widens(const struct table_column *before, const struct table_column *after)
+{
+	if (before->repeated || after->repeated)
+		return false;
+	if (before->type == TABLE_COLUMN_TYPE_INT32)
+		return after->type == TABLE_COLUMN_TYPE_INT64 && !*after->native;
+	if (before->type == TABLE_COLUMN_TYPE_UINT32)
+		return after->type == TABLE_COLUMN_TYPE_UINT64 && !*after->native;
+	return false;
+}
+
 static int check_type(const char *table, const struct table_column *old,
 		      const struct table_column *now, struct cell_error *err)
 {
 	bool is_shorter = now->length && (!old->length || old->length > now->length);
 
-	if (old->type != now->type)
+	if (old->type != now->type && !migration_widens(old, now))
 		return REFUSE("%s.%s as %s, which is %s now", table, old->name,
 			      type_of(old->type)->name, type_of(now->type)->name);
 	if (old->repeated != now->repeated)
@@ -94,8 +105,7 @@ static int check_unknown(const struct schema *old, const struct schema *now, str
 		const struct schema_column *column = &now->columns[i];
 		const struct table_column *told = column->told;
 
-		if (schema_column_by_number(old, told->number) >= 0 || told->nullable ||
-		    told->repeated || column->computed || column->fallback != SCHEMA_FALLBACK_NONE)
+		if (schema_column_by_number(old, told->number) >= 0 || migration_fills(column))
 			continue;
 		return REFUSE("%s without %s, which has to be given now", now->told->name,
 			      told->name);
@@ -123,34 +133,39 @@ static int check_personal(const struct schema *old, const struct schema *now,
 	return 0;
 }
 
-static bool same_columns(const struct schema *old, const struct schema_key *old_key,
-			 const struct schema *now, const struct schema_key *now_key)
+bool migration_same_columns(const struct schema *a, const struct schema_key *a_key,
+			    const struct schema *b, const struct schema_key *b_key)
 {
-	if (old_key->n != now_key->n || old_key->descending != now_key->descending)
+	if (a_key->n != b_key->n || a_key->descending != b_key->descending)
 		return false;
-	for (size_t i = 0; i < now_key->n; i++)
-		if (old->told->columns[old_key->columns[i]].number !=
-		    now->told->columns[now_key->columns[i]].number)
+	for (size_t i = 0; i < b_key->n; i++)
+		if (a->told->columns[a_key->columns[i]].number !=
+		    b->told->columns[b_key->columns[i]].number)
 			return false;
 	return true;
 }
 
+/* Engines find a program's index by its columns. A unique one serves as a plain one, too. */
+bool migration_has_index(const struct schema *schema, const struct schema *old, size_t i)
+{
+	const struct schema_key *key = &old->keys[i];
+
+	for (size_t k = 1; k < schema->n_keys; k++)
+		if ((i == old->expires) == (k == schema->expires) &&
+		    (schema->keys[k].is_unique || !key->is_unique) &&
+		    migration_same_columns(old, key, schema, &schema->keys[k]))
+			return true;
+	return false;
+}
+
 static int check_keys(const struct schema *old, const struct schema *now, struct cell_error *err)
 {
-	if (!same_columns(old, &old->keys[0], now, &now->keys[0]))
+	if (!migration_same_columns(old, &old->keys[0], now, &now->keys[0]))
 		return REFUSE("another key of %s", now->told->name);
-	for (size_t i = 1; i < old->n_keys; i++) {
-		const struct schema_key *key = &old->keys[i];
-		bool found = false;
-
-		for (size_t j = 1; j < now->n_keys && !found; j++)
-			found = strcmp(key->name, now->keys[j].name) == 0 &&
-				key->is_unique == now->keys[j].is_unique &&
-				same_columns(old, key, now, &now->keys[j]);
-		if (!found)
-			return REFUSE("the index %s of %s, which was dropped", key->name,
+	for (size_t i = 1; i < old->n_keys; i++)
+		if (!migration_has_index(now, old, i))
+			return REFUSE("the index %s of %s, which was dropped", old->keys[i].name,
 				      now->told->name);
-	}
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/row.h>
 
 #include "migrate_shared.h"
 #include "types.h"
@@ -77,6 +78,26 @@ static void needs_default(struct judging *j, const struct table_column *column, 
 	SAY(j->note, "write [[%s::default(%s)]] before it, or %s", j->ns, literal, may_be);
 }
 
+static void needs_value(struct judging *j, const struct table_column *column)
+{
+	char may_be[TEXT_MAX / 2] = "a serial column can be added only to a new or empty table";
+
+	if (!column->serial)
+		(void)snprintf(may_be, sizeof may_be,
+			       "make it nullable (a 'bool has_%s' before it)", column->name);
+	needs_default(j, column, may_be);
+}
+
+/* What helps the column NAME, which cannot change in place. WITH describes its successor. */
+static void needs_successor(struct judging *j, const char *name, const char *with)
+{
+	SAY(j->note,
+	    "keep '%s' as it was, and replace it in three deploys: 1. add a member of another "
+	    "name with %s, and write both; 2. fill it in a %s::migration, and read only it; "
+	    "3. remove '%s', and write [[%s::dropped(\"%s\")]] at the table",
+	    name, with, j->ns, name, j->ns, name);
+}
+
 static bool judge_sealing(struct judging *j, const struct migration_step *step)
 {
 	if (len_before(after_column(j, step)->name, PERSONAL_HASH)) {
@@ -100,10 +121,7 @@ static bool judge_added(struct judging *j, const struct migration_step *step)
 		return judge_sealing(j, step);
 	SAY(j->text, "'%s' would have no value in the " ROWS_FORMAT " that %s there", column->name,
 	    ROWS(step->n), VERB(step->n, "is", "are"));
-	needs_default(j, column,
-		      column->serial
-			      ? "a serial column can be added only to a new or empty table"
-			      : "make it nullable (a 'bool has_…' before it)");
+	needs_value(j, column);
 	return false;
 }
 
@@ -223,10 +241,7 @@ static bool judge_retyped(struct judging *j, const struct migration_step *step)
 	if (step->count == MIGRATION_COUNT_HELD) {
 		SAY(j->text, ROWS_FORMAT " %s a value of '%s', which was %s and cannot become %s",
 		    ROWS(step->n), VERB(step->n, "has", "have"), after->name, was, is);
-		SAY(j->note,
-		    "give the new one another name, and write [[%s::dropped(\"%s\")]] at the table "
-		    "when the old one is not needed any more",
-		    j->ns, before->name);
+		needs_successor(j, before->name, "the new type and a default");
 		if (column_is_nested(before) && after->type == TABLE_COLUMN_TYPE_MESSAGE)
 			SAY(j->note, "write [[%s::nested]] before it", j->ns);
 		return false;
@@ -324,6 +339,30 @@ static bool judge_renumbered(struct judging *j, const struct migration_step *ste
 
 /* --- rules ------------------------------------------------------------------------------------------ */
 
+static bool has_secret_key(const struct schema *schema)
+{
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (schema->columns[i].is_key && schema->columns[i].told->secret)
+			return true;
+	return false;
+}
+
+void migration_name_rows(const struct migration *migration, struct migration_step *step,
+			 const struct value *a, const struct value *b, struct cell_arena *arena)
+{
+	const struct schema *before = migration->before, *after = migration->after;
+
+	/* This very migration may take the mark away. */
+	if (has_secret_key(before) || has_secret_key(after))
+		return;
+	(void)snprintf(step->rows, MIGRATION_ROWS_SIZE, "(%s) and (%s)",
+		       row_key_print(after, &after->keys[0], a, arena),
+		       row_key_print(after, &after->keys[0], b, arena));
+	/* Half a key would name no row, and might end inside a character. */
+	if (strlen(step->rows) == MIGRATION_ROWS_SIZE - 1)
+		step->rows[0] = '\0';
+}
+
 static bool judge_index(struct judging *j, const struct migration_step *step)
 {
 	const struct schema *after = j->migration->after;
@@ -336,8 +375,9 @@ static bool judge_index(struct judging *j, const struct migration_step *step)
 		len += (size_t)snprintf(names + len, sizeof names - len, "%s%s",
 					i ? ", " : "",
 					personal_name_of(after->told, key->columns[i]));
-	SAY(j->text, ROWS_FORMAT " %s the same %s as another", ROWS(step->n),
-	    VERB(step->n, "has", "have"), names);
+	SAY(j->text, ROWS_FORMAT " %s the same %s as another%s%s", ROWS(step->n),
+	    VERB(step->n, "has", "have"), names, *step->rows ? "; see the rows " : "",
+	    step->rows);
 	SAY(j->note, "change or delete them first, or write [[%s::index]]", j->ns);
 	return false;
 }
@@ -489,4 +529,52 @@ int migration_judge(const struct migration *migration, const char *ns,
 		r = CELL_FAILED_PRECONDITION;
 	}
 	return r;
+}
+
+/* --- for a program that has the old schema ----------------------------------------------------------- */
+
+static void advise_added(struct judging *j, const struct migration_step *step)
+{
+	const struct schema *before = j->migration->before, *after = j->migration->after;
+	const int member = personal_member_of(after->told, (size_t)step->after);
+	size_t len;
+	int was;
+
+	if (step->count == MIGRATION_COUNT_ROWS)
+		needs_value(j, after_column(j, step));
+	if (member < 0 || !len_before(after_column(j, step)->name, PERSONAL_SEALED))
+		return;
+	was = schema_column_by_number(before, after->columns[member].told->number);
+	if (was < 0)
+		return;
+	needs_successor(j, before->columns[was].told->name, "security::pii");
+	len = strlen(j->note);
+	(void)snprintf(j->note + len, TEXT_MAX - len, ". Sealing cannot be undone");
+}
+
+static void advise(struct judging *j, const struct migration_step *step)
+{
+	if (step->kind == MIGRATION_ADD_COLUMN)
+		advise_added(j, step);
+	if (step->kind == MIGRATION_DROP_COLUMN && step->count == MIGRATION_COUNT_HELD &&
+	    !personal_is_hidden(j->migration->before->told, (size_t)step->before))
+		SAY(j->note, "write [[%s::dropped(\"%s\")]] at the table", j->ns,
+		    before_column(j, step)->name);
+	if (step->kind == MIGRATION_RETYPE_COLUMN &&
+	    before_column(j, step)->type != after_column(j, step)->type &&
+	    !migration_widens(before_column(j, step), after_column(j, step)))
+		needs_successor(j, before_column(j, step)->name, "the new type and a default");
+	if (step->kind == MIGRATION_SET_REQUIRED &&
+	    !migration_fills(&j->migration->after->columns[step->after]))
+		needs_default(j, after_column(j, step), "leave it nullable");
+}
+
+const char *migration_advise(const struct migration *migration, const char *ns,
+			     struct cell_arena *arena)
+{
+	struct judging j = { .migration = migration, .ns = ns };
+
+	for (size_t i = 0; i < migration->n_steps && !*j.note; i++)
+		advise(&j, &migration->steps[i]);
+	return cell_arena_strdup(arena, j.note) ?: "";
 }

@@ -216,6 +216,9 @@ static bool is_rule(const struct migration *migration, const struct migration_st
 	case MIGRATION_ADD_CHECK:
 	case MIGRATION_ADD_REFERENCE:
 	case MIGRATION_DROP_REFERENCE: return true;
+	case MIGRATION_RETYPE_COLUMN:
+		return migration_widens(migration->after->columns[step->after].told,
+					migration->before->columns[step->before].told);
 	case MIGRATION_DROP_CHECK: return !migration_overlooks_check(migration, step);
 	case MIGRATION_ADD_INDEX:
 		return migration->after->keys[step->after].is_unique ||

@@ -7,6 +7,7 @@
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/grant.h>
+#include <cell/internal/table/interim.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <ctype.h>
@@ -148,6 +149,9 @@ static bool index_stays(const struct restoring *it, size_t i)
 	for (size_t k = 1; k < wanted->n_keys; k++)
 		if (strcmp(wanted->keys[k].name, now->keys[i].name) == 0)
 			return false;
+	/* Its name differs after a column was renamed. */
+	if (migration_has_index(wanted, now, i))
+		return false;
 	for (size_t k = 0; k < index->n_columns; k++) {
 		const struct table_column *column = column_of(wanted, index->columns[k]);
 
@@ -157,7 +161,9 @@ static bool index_stays(const struct restoring *it, size_t i)
 	}
 	if (it->scope->is_mixed)
 		return true;
-	return i != now->expires && (!index->unique || has_later_column);
+	if (i == now->expires)
+		return false;
+	return has_later_column || (!index->unique && !it->scope->drops_indexes);
 }
 
 static bool indexes_restore(struct restoring *it)
@@ -279,7 +285,7 @@ static bool has_columns(struct rules_pair pair)
 		const struct table_column *was = pair.wanted->columns[i].told;
 		const struct table_column *is = column_of(pair.now, was->number);
 
-		if (!is || is->type != was->type)
+		if (!is || (is->type != was->type && !migration_widens(was, is)))
 			return false;
 	}
 	return true;
@@ -298,12 +304,18 @@ int rules_restore(struct derived *ret, struct rules_pair pair,
 	cell_cleanup(schema_freep) struct schema *schema = NULL;
 	struct cell_bytes body = { 0 };
 	struct migration migration;
-	int r;
+	int r = 0;
 
 	*ret = (struct derived){ 0 };
 	if ((pair.wanted->version == pair.now->version && !scope->drops_expiry) ||
 	    !has_columns(pair))
 		return 0;
+	/* Its rollout was taken back, so a column that it drops may be required again. */
+	if (interim_is_for(pair.now, pair.wanted) &&
+	    migration_harms(pair.wanted, pair.now, NULL))
+		r = interim_derive(ret, pair.now, pair.wanted, arena);
+	if (r < 0 || ret->schema)
+		return r;
 	regions_restore(&it);
 	if (columns_restore(&it) && indexes_restore(&it) && checks_restore(&it) &&
 	    references_restore(&it) && entries_restore(&it))

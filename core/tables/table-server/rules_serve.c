@@ -4,6 +4,8 @@
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/former.h>
+#include <cell/internal/table/interim.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/unit.h>
@@ -125,6 +127,31 @@ static bool is_left_alone(struct rules_pair pair, const struct schema *replaced)
 	       memcmp(replaced->digest, pair.wanted->digest, sizeof replaced->digest) == 0;
 }
 
+/* Announce the declaration BODY if it is new, and drops what the REPLACED version needs. */
+static int interim_add(struct cell_call *call, struct cell_bytes body,
+		       const struct known *wanted, const struct known *replaced,
+		       struct macro_provision_request *request)
+{
+	cell_cleanup(schema_freep) struct schema *next = NULL;
+	int r = schema_parse(call, body, &next);
+
+	for (size_t i = 0; r == 0 && i < replaced->n; i++) {
+		const struct schema *now = replaced->at[i].now;
+		struct derived announced;
+
+		if (known_find(wanted, now->told) ||
+		    strcmp(now->told->store, next->told->store) != 0 ||
+		    (strcmp(now->told->name, next->told->name) != 0 &&
+		     strcmp(now->told->name, former_name(next->told)) != 0))
+			continue;
+		r = interim_announce(&announced, now, next, cell_arena(call));
+		if (announced.schema)
+			r = rules_declared_add(call, announced.schema->told, request);
+		schema_free(announced.schema);
+	}
+	return r;
+}
+
 /* The migrations that IN needs, each with its table's name. */
 static int plan(struct cell_call *call, const struct ops_rules_request *in,
 		struct macro_provision_request *ret)
@@ -139,22 +166,28 @@ static int plan(struct cell_call *call, const struct ops_rules_request *in,
 	*ret = (struct macro_provision_request){ .program = in->program };
 	for (size_t i = 0; r == 0 && i < wanted.n; i++) {
 		const struct rules_pair pair = wanted.at[i];
+		const struct schema *other = known_find(&replaced, pair.now->told);
+		const bool is_private = !pair.now->told->shared;
 		const struct rules_scope scope = { .tables = wanted.at,
 						   .n_tables = wanted.n,
-						   .is_mixed = in->is_mixed &&
-							       !pair.now->told->shared };
-		const struct schema *other = known_find(&replaced, pair.now->told);
-		struct derived next;
+						   .is_mixed = in->is_mixed && is_private,
+						   .drops_indexes = other && is_private };
+		struct derived next = { 0 };
 
 		if (!in->is_first && is_left_alone(pair, other))
 			continue;
-		r = rules_restore(&next, pair, &scope, cell_arena(call),
-				  cell_error_slot(call));
+		if (!in->is_mixed && !in->may_go_back)
+			r = interim_end(&next, pair.now, pair.wanted, cell_arena(call));
+		if (r == 0 && !next.schema)
+			r = rules_restore(&next, pair, &scope, cell_arena(call),
+					  cell_error_slot(call));
 		if (next.schema &&
 		    is_due(pair, next.schema, other, in->is_mixed, cell_arena(call)))
 			r = rules_declared_add(call, next.schema->told, ret);
 		schema_free(next.schema);
 	}
+	for (size_t i = 0; r == 0 && in->is_mixed && i < in->n_tables; i++)
+		r = interim_add(call, in->tables[i], &wanted, &replaced, ret);
 	return r;
 }
 

@@ -265,8 +265,9 @@ TEST(types_may_become_wider)
 	back.columns[2].nullable = true;
 	back.table.columns = back.columns;
 	refused(&back, "1 row has a value of 'balance' that does not fit", "balance", "table");
-	/* What it once was is an older program's, which is told where it stands. */
-	refused(&now, "built with account.balance as int32, which is int64 now", "balance", "table");
+	/* What it once was is an older program's, which goes on. */
+	BASE_OK(&base, base_alter(&base, &now.table, false, &report));
+	ck_assert_uint_eq(report.n_changes, 0);
 	/* Whoever compiles takes the change back, which is one more. */
 	ck_assert_int_lt(base_alter_by(&base, &compiler, &now.table, false, &report), 0);
 	ck_assert_has(report.refusals->text,

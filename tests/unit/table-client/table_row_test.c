@@ -310,7 +310,8 @@ TEST(bytes_that_lie_are_refused, .times = sizeof lies / sizeof *lies)
 		memcpy(bytes, lie->bytes, lie->len);
 		ck_assert_int_eq(table_row_decode(&type, &row, bytes, lie->len, ways[i],
 						  &arena, &err),
-				 CELL_INTERNAL);
+				 strstr(lie->text, "does not fit the member") ? CELL_OUT_OF_RANGE
+									      : CELL_INTERNAL);
 		ck_assert_msg(strncmp(err.text, lie->text, strlen(lie->text)) == 0, "'%s'",
 			      err.text);
 	}

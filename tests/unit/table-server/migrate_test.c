@@ -76,25 +76,25 @@ static struct {
 	  17,
 	  "added column owner to table account#",
 	  "owner/table: 'owner' would have no value in the 17 rows that are there | write "
-	  "[[db::default(\"\")]] before it, or make it nullable (a 'bool has_…' before it)" },
+	  "[[db::default(\"\")]] before it, or make it nullable (a 'bool has_owner' before it)" },
 	{ { .columns = { ID } },
 	  { .columns = { ID, COLUMN("page", TEXT, .native = "jsonb") } },
 	  17,
 	  "added column page to table account#",
 	  "page/table: 'page' would have no value in the 17 rows that are there | write "
-	  "[[db::default(\"{}\")]] before it, or make it nullable (a 'bool has_…' before it)" },
+	  "[[db::default(\"{}\")]] before it, or make it nullable (a 'bool has_page' before it)" },
 	{ { .columns = { ID } },
 	  { .columns = { ID, COLUMN("price", TEXT, .native = "numeric(10,2)") } },
 	  17,
 	  "added column price to table account#",
 	  "price/table: 'price' would have no value in the 17 rows that are there | write "
-	  "[[db::default(\"0\")]] before it, or make it nullable (a 'bool has_…' before it)" },
+	  "[[db::default(\"0\")]] before it, or make it nullable (a 'bool has_price' before it)" },
 	{ { .columns = { ID } },
 	  { .columns = { ID, COLUMN("color", ENUM, .n_values = 2, .values = colors) } },
 	  1,
 	  "added column color to table account#",
 	  "color/table: 'color' would have no value in the 1 row that is there | write "
-	  "[[db::default(RED)]] before it, or make it nullable (a 'bool has_…' before it)" },
+	  "[[db::default(RED)]] before it, or make it nullable (a 'bool has_color' before it)" },
 	/* --- columns that are gone --- */
 	{ { .columns = { ID, NICK } },
 	  { .columns = { ID } },
@@ -207,9 +207,10 @@ static struct {
 	  { .columns = { ID, COLUMN("n", TEXT) } },
 	  3,
 	  "changed column n of table account from int64 to text#",
-	  "n/table: 3 rows have a value of 'n', which was int64 and cannot become text | give the new "
-	  "one another name, and write [[db::dropped(\"n\")]] at the table when the old one is not "
-	  "needed any more" },
+	  "n/table: 3 rows have a value of 'n', which was int64 and cannot become text | keep 'n' "
+	  "as it was, and replace it in three deploys: 1. add a member of another name with the new "
+	  "type and a default, and write both; 2. fill it in a db::migration, and read only it; "
+	  "3. remove 'n', and write [[db::dropped(\"n\")]] at the table" },
 	{ { .columns = { ID, COLUMN("n", INT64) } },
 	  { .columns = { ID, COLUMN("n", INT64, .repeated = true) } },
 	  0,
@@ -426,8 +427,18 @@ static struct {
 	  "built with account.nick, which was dropped" AGAIN, "nick" },
 	{ { .columns = { ID, NICK } },
 	  { .columns = { ID, COLUMN("alias", TEXT, .nullable = true, .renamed_from = "nick") } }, "", NULL },
-	{ { .columns = { ID, COLUMN("n", INT32) } }, { .columns = { ID, COLUMN("n", INT64) } },
+	{ { .columns = { ID, COLUMN("n", INT32) } }, { .columns = { ID, COLUMN("n", INT64) } }, "", NULL },
+	{ { .columns = { ID, COLUMN("n", UINT32) } }, { .columns = { ID, COLUMN("n", UINT64) } }, "", NULL },
+	{ { .columns = { ID, COLUMN("n", INT64) } }, { .columns = { ID, COLUMN("n", INT32) } },
+	  "built with account.n as int64, which is int32 now" AGAIN, "n" },
+	{ { .columns = { ID, COLUMN("n", INT32, .repeated = true) } },
+	  { .columns = { ID, COLUMN("n", INT64, .repeated = true) } },
 	  "built with account.n as int32, which is int64 now" AGAIN, "n" },
+	{ { .columns = { ID, OWNER }, .indexes = { { "by_owner", 1, two, false } } },
+	  { .columns = { ID, OWNER }, .indexes = { { "other", 1, two, true } } }, "", NULL },
+	{ { .columns = { ID, OWNER }, .indexes = { { "by_owner", 1, two, true } } },
+	  { .columns = { ID, OWNER }, .indexes = { { "by_owner", 1, two, false } } },
+	  "built with the index by_owner of account, which was dropped" AGAIN, NULL },
 	{ { .columns = { ID, COLUMN("n", TEXT, .length = 4) } },
 	  { .columns = { ID, COLUMN("n", TEXT, .length = 40) } }, "", NULL },
 	{ { .columns = { ID, COLUMN("n", TEXT, .length = 40) } },
@@ -468,6 +479,48 @@ TEST(an_older_program_goes_on_or_is_told_why_not, .times = (int)COUNT(pairs))
 	ck_assert_int_eq(r, *pairs[_i].text ? CELL_FAILED_PRECONDITION : 0);
 	schema_free(old);
 	schema_free(now);
+}
+
+static const char *advice_for(struct declaration old, struct declaration now)
+{
+	struct schema *before = make(&old), *after = make(&now);
+	struct migration migration;
+	const char *advice;
+
+	ck_assert_int_eq(migration_plan(&migration, before, after, NULL, &test_arena), 0);
+	advice = migration_advise(&migration, "db", &test_arena);
+	schema_free(before);
+	schema_free(after);
+	return advice;
+}
+
+TEST(a_change_that_stops_an_older_program_has_advice_without_rows)
+{
+	const struct declaration bare = { .columns = { ID } };
+	const struct declaration narrow = { .columns = { ID, COLUMN("n", INT32) } };
+	const struct declaration wide = { .columns = { ID, COLUMN("n", INT64) } };
+
+	ck_assert_has(advice_for(bare, narrow), "'bool has_n'");
+	ck_assert_str_eq(advice_for(narrow, bare), "write [[db::dropped(\"n\")]] at the table");
+	ck_assert_has(advice_for(wide, narrow), "three deploys");
+	ck_assert_str_eq(advice_for(narrow, wide), "");
+}
+
+TEST(a_refusal_names_no_secret_key, .times = 3)
+{
+	struct declaration old = { .columns = { COLUMN("id", UINT64, .secret = _i == 1), OWNER } };
+	struct declaration now = { .columns = { COLUMN("id", UINT64, .secret = _i == 2), OWNER },
+				   .indexes = { { "by_owner", 1, two, true } } };
+	struct schema *before = make(&old), *after = make(&now);
+	const struct value a[2] = { { .kind = VALUE_UINT, .natural = 41 } };
+	const struct value b[2] = { { .kind = VALUE_UINT, .natural = 42 } };
+	struct migration migration;
+
+	ck_assert_int_eq(migration_plan(&migration, before, after, NULL, &test_arena), 0);
+	migration_name_rows(&migration, migration.steps, a, b, &test_arena);
+	ck_assert_str_eq(migration.steps->rows, _i ? "" : "(id 41) and (id 42)");
+	schema_free(before);
+	schema_free(after);
 }
 
 /* --- values of another type ------------------------------------------------------------------------ */

@@ -117,6 +117,8 @@ bool driver_provision_is_compiling(const struct driver_provision *p);
 /* Set BEFORE to the table that the declaration means, if any. Has it had this very version?
  */
 int driver_provision_find(struct driver_provision *p, bool *ret_is_known);
+/* After the count: name two rows for each unique index that rows break. */
+int driver_provision_name_rows(struct driver_provision *p, struct migration *migration);
 /* The table NAME of the same store, if it is declared together with P; or NULL. */
 const struct driver_provision *driver_provision_sibling(const struct driver_provision *p,
 							const char *name);

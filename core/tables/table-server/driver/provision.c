@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/table/interim.h>
 #include <cell/internal/table/rules.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -92,9 +93,15 @@ static int judge(struct driver_provision *p, const struct migration *migration)
 
 static int count(struct driver_provision *p, struct migration *migration)
 {
+	int r;
+
 	if (ops_of(p)->count)
-		return ops_of(p)->count(p, migration);
-	return driver_provision_count(p, migration);
+		r = ops_of(p)->count(p, migration);
+	else
+		r = driver_provision_count(p, migration);
+	if (r)
+		return r;
+	return driver_provision_name_rows(p, migration);
 }
 
 /* The rows of an adopted table are judged as if its checks and references were added now. */
@@ -219,10 +226,47 @@ static int go_back(struct driver_provision *p, bool *ret_is_change)
 	return 0;
 }
 
+/*
+ * A deploy has announced the declaration: the old version keeps what it drops. If AFTER is
+ * replaced for that, *RET_DECLARED takes it.
+ */
+static int interim_begin(struct driver_provision *p, struct schema **ret_declared)
+{
+	struct derived interim;
+	int r = interim_derive(&interim, p->before, p->after, cell_arena(p->call));
+
+	if (r || !interim.schema)
+		return r;
+	*ret_declared = p->after;
+	p->after = interim.schema;
+	p->body = (struct cell_bytes){ .at = interim.body, .len = interim.len };
+	return 0;
+}
+
+/* DECLARED is the program's declaration, if AFTER is an interim one; or NULL. */
+static int remember(struct driver_provision *p, const struct schema *declared)
+{
+	const struct driver_record current = record_of(p);
+	struct driver_record past = current;
+	int r = 0;
+
+	if (declared) {
+		past.version = declared->version;
+		past.body = (struct cell_bytes){ .at = p->declared->body,
+						 .len = p->declared->n_body };
+		past.table = declared->told;
+		past.is_current = false;
+		r = ops_of(p)->remember(p, &past);
+	}
+	if (r)
+		return r;
+	return ops_of(p)->remember(p, &current);
+}
+
 static int provision_one(struct driver_provision *p)
 {
+	cell_cleanup(schema_freep) struct schema *declared = NULL;
 	bool is_known = false, is_change = true;
-	struct driver_record record;
 	int r = driver_provision_find(p, &is_known);
 
 	if (!r && p->before && ops_of(p)->check)
@@ -235,6 +279,8 @@ static int provision_one(struct driver_provision *p)
 		r = driver_lineage(p->session, p->stored->store, p->stored->name, &p->lineage) ?: stored_bind(p) ?: before_rename(p);
 	if (!r && p->before && is_known)
 		r = go_back(p, &is_change);
+	else if (!r && p->before && interim_is_for(p->before, p->after))
+		r = interim_begin(p, &declared);
 	if (r || !is_change)
 		return r;
 	r = driver_provision_check_references(p);
@@ -244,8 +290,7 @@ static int provision_one(struct driver_provision *p)
 		r = driver_provision_times(p);
 	if (r || p->is_refused || p->is_dry)
 		return r;
-	record = record_of(p);
-	return ops_of(p)->remember(p, &record);
+	return remember(p, declared);
 }
 
 /* ---- all of them ---- */
@@ -341,7 +386,9 @@ static int pass(const struct driver_provision *model, bool commits, bool tells)
 int driver_on_provision(struct cell_macro_work *work, const struct macro_declared *declared,
 			bool only_check)
 {
-	DRIVER_SESSION s = { .call = cell_macro_call(work), .driver = cell_macro_self(work) };
+	DRIVER_SESSION s = { .call = cell_macro_call(work),
+			     .driver = cell_macro_self(work),
+			     .is_provisioning = true };
 	struct driver_provision model = { .work = work,
 					  .declared = declared,
 					  .call = s.call,

@@ -20,6 +20,11 @@ struct counting {
 	const struct driver_view *to; /* rows are converted to it */
 	const struct schema_key *key; /* of TO, for the digests */
 	struct digests *digests;
+	/* To name two rows: the digest that they share, and the first of them. */
+	const struct migration *migration;
+	struct digest repeated;
+	struct cell_arena *arena;
+	struct value *first;
 };
 
 static int digest_compare(const void *a, const void *b)
@@ -208,6 +213,75 @@ int driver_provision_count(struct driver_provision *p, struct migration *migrati
 		struct counting c = { .p = p, .step = &migration->steps[i], .to = to };
 
 		r = count_step(&c);
+	}
+	return r;
+}
+
+/* ---- naming rows ---- */
+
+static int on_repeated(struct reading *reading, const struct driver_row *row)
+{
+	struct counting *c = cell_container_of(reading, struct counting, reading);
+	const struct driver_env lasting = { .arena = c->arena, .err = reading->env.err };
+	struct digest digest;
+	struct value *values;
+	int r = converted(c, row, &values);
+
+	if (!values || row_key_has_null(c->key, values))
+		return r;
+	reading_key_digest(c->key, values, digest.bytes);
+	if (digest_compare(&digest, &c->repeated) != 0)
+		return 0;
+	if (!c->first)
+		return driver_row_copy(&lasting, c->to, values, &c->first);
+	migration_name_rows(c->migration, c->step, c->first, values, c->arena);
+	return DRIVER_ENOUGH;
+}
+
+static int rows_name(struct counting *c)
+{
+	struct digests keys = { 0 };
+	struct cell_arena arena;
+	size_t i = 1;
+	int r = digests_read(c->p, c->p->stored, c->to, c->key, &keys);
+
+	while (i < keys.n && digest_compare(&keys.all[i], &keys.all[i - 1]) != 0)
+		i++;
+	if (!r && i < keys.n) {
+		cell_arena_init(&arena, 0);
+		c->arena = &arena;
+		c->repeated = keys.all[i];
+		r = rows_scan(c, c->p->stored, on_repeated);
+		c->arena = NULL;
+		cell_arena_deinit(&arena);
+	}
+	free(keys.all);
+	return r;
+}
+
+int driver_provision_name_rows(struct driver_provision *p, struct migration *migration)
+{
+	const struct driver_record after = { .body = p->body };
+	DRIVER_VIEW *to = NULL;
+	int r = 0;
+
+	for (size_t i = 0; !r && i < migration->n_steps; i++) {
+		struct migration_step *step = &migration->steps[i];
+
+		if (step->count != MIGRATION_COUNT_DUPLICATES || !step->n)
+			continue;
+		if (!to)
+			r = driver_view_of(p->call, &after, NULL, &to);
+		if (!r && !p->is_bound)
+			r = driver_bind(p->session, p->stored);
+		if (r)
+			return r;
+		p->is_bound = true;
+		r = rows_name(&(struct counting){ .p = p,
+						  .migration = migration,
+						  .step = step,
+						  .to = to,
+						  .key = &to->schema->keys[step->after] });
 	}
 	return r;
 }

@@ -75,7 +75,10 @@ struct driver_provision_ops {
 	/* Take the steps, which are safe. There may be none. TO is not bound. */
 	int (*migrate)(struct driver_provision *p, const struct migration *migration,
 		       struct driver_view *from, struct driver_view *to);
-	/* Store RECORD, unless it is there, and make it the table's current one. */
+	/*
+	 * Store RECORD, unless it is there, and make it the table's current one. If it lacks
+	 * `is_current`, storing it is enough: a call with the current one follows.
+	 */
 	int (*remember)(struct driver_provision *p, const struct driver_record *record);
 
 	/*

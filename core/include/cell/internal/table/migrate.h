@@ -80,7 +80,11 @@ struct migration_step {
 	/* Of MIGRATION_COUNT_VIOLATIONS: the check, over the new columns. */
 	const struct expression *check;
 	const char *check_text;
+	/* Of MIGRATION_COUNT_DUPLICATES: the text of migration_name_rows(), or "". */
+	char *rows;
 };
+
+#define MIGRATION_ROWS_SIZE 200
 
 struct migration {
 	const struct schema *before; /* NULL: there is no table yet */
@@ -101,6 +105,26 @@ int migration_plan(struct migration *ret, const struct schema *before,
 /* Whether rows hold the names of COLUMN's enumerators, not their numbers. */
 bool migration_has_labels(const struct table_column *column);
 
+/* Whether rows that have no value of COLUMN can get one. */
+bool migration_fills(const struct schema_column *column);
+
+/* Whether AFTER is the 64-bit form of the 32-bit number BEFORE. */
+bool migration_widens(const struct table_column *before, const struct table_column *after);
+
+/* Whether two keys have the same columns, in the same order. Their names do not count. */
+bool migration_same_columns(const struct schema *a, const struct schema_key *a_key,
+			    const struct schema *b, const struct schema_key *b_key);
+
+/* Whether SCHEMA has an index that a program can use as key I of OLD. */
+bool migration_has_index(const struct schema *schema, const struct schema *old, size_t i);
+
+/*
+ * Name two rows that break the unique index of STEP, by their keys. A and B are rows of the new
+ * schema. A secret key is not shown.
+ */
+void migration_name_rows(const struct migration *migration, struct migration_step *step,
+			 const struct value *a, const struct value *b, struct cell_arena *arena);
+
 /* A refusal: TEXT ("17 rows violate balance >= 0") and what helps, NOTE ("" = nothing). */
 typedef void migration_refused_fn(void *userdata, const struct migration_step *step,
 				  const char *text, const char *note);
@@ -112,6 +136,13 @@ typedef void migration_refused_fn(void *userdata, const struct migration_step *s
  */
 int migration_judge(const struct migration *migration, const char *ns,
 		    migration_refused_fn *refused, void *userdata);
+
+/*
+ * How to make MIGRATION so that a program with the old schema can go on. In ARENA; "" if there is
+ * no advice.
+ */
+const char *migration_advise(const struct migration *migration, const char *ns,
+			     struct cell_arena *arena);
 
 /* "added column nick to table account": for people, in ARENA. */
 const char *migration_print(const struct migration *migration, const struct migration_step *step,
@@ -129,7 +160,8 @@ bool migration_convert(const struct table_column *before, const struct table_col
  * and writes no column that is gone or means something else, and every column it does not
  * know may be NULL, has a default or is computed. A column is the same as the one with its number,
  * and of the same type; it may have become longer, or nullable: who does not know of NULL reads
- * zero. Returns 0, or CELL_FAILED_PRECONDITION: "built with account.nick, which was dropped;
+ * zero. It may have been widened too: the program's reads fail for a value that does not fit.
+ * Returns 0, or CELL_FAILED_PRECONDITION: "built with account.nick, which was dropped;
  * change the declaration to match the table, and build it again". *ret_member is the member
  * of OLD that is in the way, "" for none in particular; it lives as long as OLD.
  */

@@ -34,6 +34,7 @@ struct rules_scope {
 	size_t n_tables;
 	bool is_mixed;     /* another version runs too, so all indexes and grants stay */
 	bool drops_expiry; /* as if the wanted declaration had none */
+	bool drops_indexes; /* plain ones that it lacks go too, unless IS_MIXED */
 };
 
 /*
