@@ -1,6 +1,7 @@
 /* cell deploy --plan: what a prepared change would do. */
 #include "cmd_app.h"
 #include "cmd_changes.h"
+#include "cmd_check.h"
 
 #include <cell/internal/show.h>
 #include <cell/internal/strbuf.h>
@@ -202,6 +203,20 @@ static void declarations_add(struct plan *plan, const struct step *step)
 			plan_add(plan, was->name, detail_of(was), NULL);
 }
 
+static void tables_add(struct plan *plan, const struct step *step)
+{
+	const struct planned cell = { .wanted = step->before,
+				      .version = &step->version,
+				      .order = &step->order };
+	const struct planned_changes all = table_changes_list(plan->command, &cell);
+
+	for (const struct planned_change *it = all.at; it < all.at + all.n; it++)
+		plan_add(plan,
+			 command_text(plan->command, "table %s%s", it->table,
+				      it->is_final ? " (cannot be undone)" : ""),
+			 or_null(it->rows), it->text);
+}
+
 static void step_add(struct plan *plan, const struct step *step)
 {
 	const char *now = NULL;
@@ -220,6 +235,8 @@ static void step_add(struct plan *plan, const struct step *step)
 	goals_add(plan, step);
 	application_add(plan, step);
 	declarations_add(plan, step);
+	if (step->order.release)
+		tables_add(plan, step);
 	rights_add(plan, step);
 	if (step->version.policy.goals)
 		goals_warn_ahead(plan->command, step->before, &step->version, &step->order);

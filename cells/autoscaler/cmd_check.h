@@ -185,6 +185,24 @@ bool declares_aggregate(const struct ops_declaration *item);
 int backfills_await(struct command *command, const struct version *version,
 		    const struct deploy_placement *placement);
 
+/* ---- cmd_table_changes.c ---- */
+
+struct planned_changes {
+	const struct planned_change {
+		const char *table;
+		const char *text; /* "dropped column price of table item" */
+		const char *rows; /* that it concerns: "17 rows"; "" if that is not known */
+		bool is_final;    /* no undo leads back to the stable version afterwards */
+	} *at;
+	size_t n;
+};
+
+/*
+ * The changes that CELL makes to the tables of its stable version, in the command's call.
+ * Blocks, and only warns of a failure.
+ */
+struct planned_changes table_changes_list(struct command *command, const struct planned *cell);
+
 /* ---- cmd_engines.c ---- */
 
 /*

@@ -4,6 +4,7 @@
 
 #include <cell/internal/release.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/interim.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/text.h>
@@ -18,6 +19,7 @@ struct check {
 	struct tables next;
 	struct harms *harms;
 	bool has_run; /* the new version has started before, so it has migrated already */
+	bool has_interim; /* the release lists both versions' tables: see interim.h */
 };
 
 void tables_deinit(struct tables *tables)
@@ -171,16 +173,30 @@ bool table_is_same(const struct table *a, const struct table *b)
 	       table_has_name_of(b, old);
 }
 
-static void harms_find(const struct tables *stable, struct tables *next)
+static void harm_find(const struct check *check, const struct table *old, struct table *now)
 {
-	for (struct table *now = next->at; now < next->at + next->n; now++)
+	struct cell_arena *arena = cell_arena(command_call(check->command));
+	struct derived interim = { 0 };
+	struct migration migration;
+
+	if (mode_of(old) != mode_of(now))
+		now->other_mode = &old->declared;
+	if (check->has_interim)
+		(void)interim_derive(&interim, old->schema, now->schema, arena);
+	(void)migration_harms(old->schema, interim.schema ?: now->schema, &now->harm);
+	schema_free(interim.schema);
+	now->advice = "";
+	if (migration_plan(&migration, old->schema, now->schema, NULL, arena) == 0)
+		now->advice = migration_advise(&migration, now->declared.ns, arena);
+}
+
+static void harms_find(const struct check *check, const struct tables *stable)
+{
+	for (struct table *now = check->next.at; now < check->next.at + check->next.n; now++)
 		for (const struct table *old = stable->at; old < stable->at + stable->n;
 		     old++)
-			if (table_is_same(old, now)) {
-				(void)migration_harms(old->schema, now->schema, &now->harm);
-				if (mode_of(old) != mode_of(now))
-					now->other_mode = &old->declared;
-			}
+			if (table_is_same(old, now))
+				harm_find(check, old, now);
 }
 
 /* What a start of the new version would do with the N declarations at the cell DATABASE. */
@@ -284,6 +300,10 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		if (!table->harm.code || table->is_reported ||
 		    !is_among(table, ns, replicated))
 			continue;
+		/* If the stable version has wider numbers, that counts as a harm too. */
+		if (!err)
+			table_check_widths(check->command, database, table,
+					   &check->harms->old_version);
 		/* After `cell db replicate`, the old version fails already. */
 		if (!err && table->other_mode &&
 		    ask(check, database, table->other_mode, 1, &answer) == 0 && answer.status)
@@ -297,6 +317,8 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		strbuf_put(&check->harms->old_version,
 			   "the old version would not survive the migration: it was %s\n",
 			   table->harm.text);
+		if (*table->advice)
+			strbuf_put(&check->harms->old_version, "  %s\n", table->advice);
 	}
 }
 
@@ -330,6 +352,16 @@ static bool may_hide_tables(const struct program *program)
 	return program->may_have_tables && !program->tables[0] && !program->declared[0];
 }
 
+/* A nucleus announces an interim declaration only for versions that its release describes. */
+static bool release_lists_both(struct command *command, const struct planned *cell)
+{
+	const struct deploy_revision *stable =
+		deployment_revision(cell->wanted, cell->wanted->stable);
+
+	return declarations_in(command, cell->order->release, stable->bundle) &&
+	       declarations_in(command, cell->order->release, cell->version->bundle.hash);
+}
+
 void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct harms *harms)
 {
 	const struct deploy_deployment *wanted = cell->wanted;
@@ -343,6 +375,7 @@ void check_tables(struct command *command, const struct planned *cell, const str
 					cell->version->bundle.hash) == 0;
 	if (!next->tables[0] && !may_hide_tables(next))
 		return;
+	check.has_interim = release_lists_both(command, cell);
 	if (!stable)
 		(void)cell_fail(&why, CELL_UNAVAILABLE, "no node has the old version");
 	else if (!next->tables[0] || may_hide_tables(stable))
@@ -355,7 +388,7 @@ void check_tables(struct command *command, const struct planned *cell, const str
 		tables_set_names(&check.next, declarations_in(command, cell->order->release,
 							      cell->version->bundle.hash));
 		if (!why.code)
-			harms_find(&old, &check.next);
+			harms_find(&check, &old);
 		check_nodes(&check, deployment_revision(wanted, wanted->stable),
 			    cell->order->placement->node, next->node.node);
 	}

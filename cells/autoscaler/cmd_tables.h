@@ -15,6 +15,7 @@ struct table {
 	struct schema *schema;
 	const struct ops_renamed *renamed; /* see tables_set_names(); or NULL */
 	struct cell_error harm; /* to the stable version, if the table is migrated */
+	const char *advice;     /* how to avoid that harm; may be "" */
 	const struct macro_declared
 		*other_mode; /* the stable version's, if its mode differs */
 	bool is_reported;
@@ -42,6 +43,11 @@ bool tables_use(const struct tables *tables, const struct facts *engine);
 
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
+
+/* Add to HARMS if DATABASE has widened a column of TABLE, and has values that need it. Blocks.
+ */
+void table_check_widths(struct command *command, const char *database,
+			const struct table *table, struct strbuf *harms);
 
 /* False only if NODE says that it has no rows of TABLE; with "", each node. Blocks. */
 bool holders_may_exist(struct command *command, const struct table *table, const char *node);

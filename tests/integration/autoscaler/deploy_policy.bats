@@ -77,23 +77,23 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	cell call shop add '{"id": 2}'
 	[[ $(columns) == *stock* ]]
 
-	build -DRETYPED -DDROPPED
+	build -DRETYPED -DNARROWED
 	run cell swap shop
 	[ "$status" -eq 1 ]
 	[[ $output == *'the method cell.shop.v1.Shop/Toggle is gone'* ]]
 	[[ $output == *'the field Order.amount had the number 2, and now has 3'* ]]
-	[[ $output == *'it was built with item.price, which was dropped'* ]]
+	[[ $output == *'it was built with item.price as int64, which is int32 now'* ]]
 	[[ $output != *warning* ]]
 	[[ $output == *'add --accept callers --accept old-version' ]]
 	run -1 cell swap shop --accept callers
 	[[ $output == *'anyway, add --accept old-version' ]]
-	[[ $(columns) == *price* ]]
+	[[ $(columns) != *price*int32* ]]
 	cell call shop toggle
 	cell call shop toggle
 	run cell swap shop --accept callers --accept old-version
 	[ "$status" -eq 0 ]
-	[[ $output == *'item.price, which was dropped'*'warning: a rollback keeps the tables'* ]]
-	[[ $(columns) != *price* ]]
+	[[ $output == *'item.price as int64, which is int32 now'*'warning: a rollback keeps the tables'* ]]
+	[[ $(columns) == *price*int32* ]]
 
 	run cell rollout undo shop
 	[ "$status" -eq 1 ]

@@ -23,10 +23,10 @@ struct [[cell::message]] order {
 #endif
 };
 
-#ifdef DROPPED
-struct [[db::table, db::dropped("price")]] item
-{
+#ifdef NARROWED
+struct [[db::table]] item {
 	[[db::key]] uint64_t id;
+	int32_t price;
 };
 #else
 struct [[db::table]] item {

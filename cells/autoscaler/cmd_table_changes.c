@@ -1,0 +1,304 @@
+/* What a deploy would do to the tables that exist, and to how many rows. */
+#include "cmd_tables.h"
+
+#include <cell/internal/table/interim.h>
+#include <cell/internal/table/migrate.h>
+#include <cell/internal/table/mode.h>
+#include <cell/internal/table/personal.h>
+#include <cell/internal/table/rules.h>
+
+#define ASK_MS 60000
+
+/* A table as a database has it now. */
+struct live {
+	struct command *command;
+	const char *database; /* "CELL" or "CELL@NODE" */
+	struct schema
+		*schema; /* NULL: there is no such table, or the database does not say */
+	bool has_had;    /* the new version's declaration */
+};
+
+static void live_deinit(struct live *live)
+{
+	schema_free(live->schema);
+}
+
+static struct cell_call *live_call(const struct live *live)
+{
+	return cell_to(cell_within_ms(command_call(live->command), ASK_MS), live->database,
+		       0);
+}
+
+/* Find the table that NEXT declares. */
+static int live_read(struct live *live, const struct table *next)
+{
+	struct cell_call *call = live_call(live);
+	struct ops_table_history history;
+	int err = table_history_read(call, next, &history);
+
+	if (err || !history.n_declarations)
+		return err;
+	for (size_t i = 0; i < history.n_declarations; i++)
+		live->has_had |= history.declarations[i].len == next->declared.n_body &&
+				 memcmp(history.declarations[i].at, next->declared.body,
+					next->declared.n_body) == 0;
+	return schema_new(&live->schema, history.declarations->at, history.declarations->len,
+			  cell_error_slot(call));
+}
+
+static int live_count(const struct live *live, const char *where, uint64_t *ret_n)
+{
+	const struct table_table_ref ref = { .store = live->schema->told->store,
+					     .name = live->schema->told->name };
+	const struct table_scan_request scan = { .table = &ref, .where = where };
+	struct table_counted counted;
+	int err = table_tables_count(live_call(live), &scan, &counted);
+
+	if (!err)
+		*ret_n = counted.n;
+	return err;
+}
+
+static const char *rows_text(struct command *command, uint64_t n)
+{
+	return command_text(command, "%" PRIu64 " row%s", n, n == 1 ? "" : "s");
+}
+
+/* ---- back to a version with narrower numbers ---- */
+
+static void width_check(const struct live *live, const struct table_column *narrow,
+			const struct table_column *wide, struct strbuf *harms)
+{
+	struct command *command = live->command;
+	const char *where = command_text(command, "%s > %" PRIu32, wide->name, UINT32_MAX);
+	uint64_t n;
+
+	if (narrow->type == TABLE_COLUMN_TYPE_INT32)
+		where = command_text(command, "%s > %d || %s < %d", wide->name, INT32_MAX,
+				     wide->name, INT32_MIN);
+	if (live_count(live, where, &n) < 0)
+		command_note(command, "warning: the values of %s.%s were not checked: %s",
+			     live->schema->told->name, wide->name,
+			     cell_error(command_call(command))->text);
+	else if (n)
+		strbuf_put(
+			harms,
+			"this version cannot read %s of %s, since '%s' needs 64 bits there\n"
+			"  change or delete them first; the filter %s finds them\n",
+			rows_text(command, n), live->schema->told->name, wide->name, where);
+}
+
+void table_check_widths(struct command *command, const char *database,
+			const struct table *table, struct strbuf *harms)
+{
+	cell_cleanup(live_deinit) struct live live = { .command = command,
+						       .database = database };
+
+	/* A new declaration narrows the column, so the engine has judged it. */
+	if (live_read(&live, table) < 0 || !live.has_had)
+		return;
+	for (size_t i = 0; i < table->schema->n_columns; i++) {
+		const struct table_column *narrow = table->schema->columns[i].told;
+		const int at = schema_column_by_number(live.schema, narrow->number);
+
+		if (at >= 0 && migration_widens(narrow, live.schema->columns[at].told))
+			width_check(&live, narrow, live.schema->columns[at].told, harms);
+	}
+}
+
+/* ---- the plan ---- */
+
+struct listing {
+	struct command *command;
+	const struct planned *cell;
+	struct program stable, next;
+	struct planned_changes changes;
+};
+
+/* The rows that have a value of COLUMN; with NULL, all. "" if the database does not say. */
+static const char *rows_count(const struct live *live, const struct table_column *column)
+{
+	const char *where = "";
+	uint64_t n;
+
+	/* A filter cannot see into an encrypted column. */
+	if (column && column->nullable && !column->encrypted &&
+	    !personal_is_member(live->schema->told, column->name))
+		where = command_text(live->command, "!is_null(%s)", column->name);
+	return live_count(live, where, &n) == 0 ? rows_text(live->command, n) : "";
+}
+
+/* STEP adds the envelopes of a personal member. */
+static void sealing_describe(const struct listing *listing, const struct live *live,
+			     const struct migration *m, const struct migration_step *step,
+			     struct planned_change *change)
+{
+	const struct table_column *member =
+		m->after->columns[personal_member_of(m->after->told, (size_t)step->after)]
+			.told;
+	const int was = schema_column_by_number(m->before, member->number);
+
+	change->text = command_text(listing->command, "sealed column %s of table %s",
+				    member->name, change->table);
+	change->is_final = was >= 0 || !listing->stable.may_open_sealed;
+	if (was >= 0)
+		change->rows = rows_count(live, m->before->columns[was].told);
+}
+
+static bool is_hidden(const struct migration *m, const struct migration_step *step)
+{
+	const struct schema *before = m->before, *after = m->after;
+
+	switch (step->kind) {
+	case MIGRATION_DROP_COLUMN:
+		return personal_is_hidden(before->told, (size_t)step->before);
+	case MIGRATION_ADD_COLUMN:
+	case MIGRATION_RENAME_COLUMN:
+		return personal_is_hidden(after->told, (size_t)step->after);
+	case MIGRATION_ADD_INDEX:
+		return after->keys[step->after].columns[0] ==
+		       personal_stamp_column(after->told);
+	case MIGRATION_DROP_INDEX:
+		return before->keys[step->before].columns[0] ==
+		       personal_stamp_column(before->told);
+	default: return false;
+	}
+}
+
+static bool seals(const struct migration *m, const struct migration_step *step)
+{
+	return step->kind == MIGRATION_ADD_COLUMN && is_hidden(m, step) &&
+	       len_before(m->after->columns[step->after].told->name, PERSONAL_SEALED);
+}
+
+static int steps_list(struct listing *listing, const struct live *live,
+		      const struct schema *target)
+{
+	struct cell_call *call = command_call(listing->command);
+	const char *all_rows = NULL;
+	struct migration m;
+	int err = migration_plan(&m, live->schema, target, NULL, cell_arena(call));
+
+	for (size_t i = 0; !err && i < m.n_steps; i++) {
+		const struct migration_step *step = &m.steps[i];
+		struct planned_change change = {
+			.table = command_text(listing->command, "%s", target->told->name),
+			.text = migration_print(&m, step, cell_arena(call)),
+		};
+
+		if (seals(&m, step)) {
+			sealing_describe(listing, live, &m, step, &change);
+		} else if (is_hidden(&m, step)) {
+			continue;
+		} else if (step->kind == MIGRATION_DROP_COLUMN) {
+			change.rows = rows_count(live, m.before->columns[step->before].told);
+			change.is_final = true;
+		}
+		if (!change.rows && !all_rows)
+			all_rows = rows_count(live, NULL);
+		if (!change.rows)
+			change.rows = all_rows;
+		err = cell_append(call, listing->changes.n, listing->changes.at, change);
+	}
+	return err;
+}
+
+/* Of a cell with several nodes and a database on each, this is the first one. */
+static const char *database_of(const struct listing *listing, const struct table *table)
+{
+	const struct deploy_deployment *wanted = listing->cell->wanted;
+	const struct deploy_revision *stable = deployment_revision(wanted, wanted->stable);
+	const char *engine = table_engine_of_namespace(table->declared.ns)->name;
+	const char *node = wanted->placement->node, *own = listing->next.node.node;
+
+	if (!*node && stable->n_shares && !deployment_find_share(stable, own))
+		node = stable->shares[0].node;
+	if (!*node || strcmp(node, own) == 0 ||
+	    table_mode_of(table->schema->told) != TABLE_LOCAL)
+		return engine;
+	return command_text(listing->command, "%s@%s", engine, node);
+}
+
+static int table_list(struct listing *listing, const struct table *old,
+		      const struct table *next)
+{
+	struct command *command = listing->command;
+	struct cell_arena *arena = cell_arena(command_call(command));
+	cell_cleanup(live_deinit) struct live live = { .command = command,
+						       .database =
+							       database_of(listing, next) };
+	struct rules_pair pair = { .wanted = next->schema };
+	const struct rules_scope scope = { .tables = &pair,
+					   .n_tables = 1,
+					   .drops_indexes = !next->schema->told->shared };
+	struct derived restored;
+	int err = 0;
+
+	/* Only a node's owner may read its tables. Then the earlier deploys must tell. */
+	if (live_read(&live, next) < 0 || !live.schema) {
+		live.has_had = deployment_has_passed(listing->cell->wanted,
+						     listing->cell->version->bundle.hash);
+		err = schema_new(&live.schema, old->declared.body, old->declared.n_body,
+				 &command->error);
+	}
+	if (err)
+		return err;
+	if (!live.has_had || interim_is_for(live.schema, next->schema))
+		return steps_list(listing, &live, next->schema);
+	pair.now = live.schema;
+	err = rules_restore(&restored, pair, &scope, arena, &command->error);
+	if (!err && restored.schema)
+		err = steps_list(listing, &live, restored.schema);
+	schema_free(restored.schema);
+	return err;
+}
+
+/* Whether IS declares the table WAS in another way. */
+static bool is_changed(const struct table *was, const struct table *is)
+{
+	return table_engine_of_namespace(is->declared.ns) && table_is_same(was, is) &&
+	       was->schema->version != is->schema->version;
+}
+
+static int tables_list(struct listing *listing, const struct deploy_revision *stable)
+{
+	cell_cleanup(tables_deinit) struct tables old = { 0 }, next = { 0 };
+	struct command *command = listing->command;
+	struct version version;
+	int err = program_read(command, &listing->cell->version->bundle, &listing->next);
+
+	if (!err)
+		err = tables_parse(command, &listing->next, &next, &command->error);
+	if (err || !next.n)
+		return err;
+	tables_set_names(&next, declarations_in(command, listing->cell->order->release,
+						listing->cell->version->bundle.hash));
+	err = version_fetch(command, stable, &version);
+	if (!err)
+		err = program_read(command, &version.bundle, &listing->stable);
+	if (!err)
+		err = tables_parse(command, &listing->stable, &old, &command->error);
+	for (const struct table *is = next.at; !err && is < next.at + next.n; is++)
+		for (const struct table *was = old.at; !err && was < old.at + old.n; was++)
+			if (is_changed(was, is))
+				err = table_list(listing, was, is);
+	return err;
+}
+
+struct planned_changes table_changes_list(struct command *command, const struct planned *cell)
+{
+	struct listing listing = { .command = command, .cell = cell };
+	const struct deploy_revision *stable = NULL;
+
+	if (cell->wanted)
+		stable = deployment_revision(cell->wanted, cell->wanted->stable);
+	if (stable && tables_list(&listing, stable) < 0) {
+		command_note(command,
+			     "warning: the plan lacks changes to the tables of %s: %s",
+			     cell->wanted->cell,
+			     command->error.code ? command->error.text
+						 : cell_error(command_call(command))->text);
+		command->error = (struct cell_error){ .code = 0 };
+	}
+	return listing.changes;
+}

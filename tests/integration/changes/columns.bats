@@ -1,0 +1,238 @@
+#!/usr/bin/env bats
+# Changes to columns and indexes, built on a fresh node and deployed over rows.
+# shellcheck disable=SC2154 # variables of the helpers
+# bats file_tags=engines
+
+load site
+load "$CELL_TOP/tests/lib/engine"
+
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
+
+setup() {
+	site_start
+	dir=${home[1]}
+	engine_start
+	item=$database:shop/item
+	edits=
+	shop_change ''
+	site_deploy -q
+	cell -q db put "$item" id=1 name=ada qty=5
+	cell -q db put "$item" id=2 name=bo qty=6
+	cell -q db put "$item" id=3 name=ada qty=7
+}
+
+teardown() {
+	[ -z "${caller:-}" ] || kill "$caller" || true
+	engine_stop
+	site_stop
+}
+
+# shop_try SED-SCRIPT: build the source so far with these edits, on a fresh node
+shop_try() {
+	local has_queries=
+	engine_has_queries || has_queries='/total/d'
+	sed -e "$edits" -e "$1" -e "$has_queries" -e "$to_engine" <<-'C' | site_program shop
+		struct [[db::table]] item {
+			[[db::key]] int64_t id;
+			[[db::index]] const char *name;
+			int32_t qty;
+			/* members */
+		};
+		[[db::query("SELECT qty FROM item WHERE id = $1")]] int total(struct cell_call *call, int64_t id, int32_t *ret_qty);
+		/* functions */
+		[[cell::handler]] static int work(struct cell_call *call)
+		{
+			struct item row = { .id = 100, .name = "new", .qty = 1, /* values */ };
+			struct item_cursor found = item_by_name(call, "bo");
+			int err = item_next(&found) ? item_end(&found) : item_end(&found) ?: CELL_NOT_FOUND;
+
+			err = err ?: item_put(call, &row) ?: item_get(call, 2, &row);
+			err = err ?: total(call, 2, &(int32_t){ 0 });
+			return err ?: item_delete(call, 100);
+		}
+	C
+	grep -q "^$database" shop/shop.cell || echo "$database = app macro" >>shop/shop.cell
+	site_builder_start
+	(
+		export CELL_RUNDIR=$builder/run CELL_STATEDIR=$builder/state
+		dir=$builder PG_PID=
+		trap engine_stop EXIT
+		engine_start
+		site_builder cell -q build --fix -- -s
+	)
+	site_builder_stop
+}
+
+# shop_change SED-SCRIPT: the same, and later versions have the edits too
+shop_change() {
+	shop_try "$1"
+	edits+=$'\n'$1
+}
+
+# under_load COMMAND...: no call of the shop may fail meanwhile
+under_load() {
+	rm -f ../stop
+	steady_caller shop cell.shop.v1.Shop/Work '' 1 10 ../stop 3>&- &
+	caller=$!
+	"$@" --wait 500ms
+	touch ../stop
+	wait "$caller"
+	caller=
+}
+
+says() { [[ $output == *"$1"* ]] || { echo "not '$1': $output"; false; }; }
+lacks_column() { [ "$(cell db get "$item" 1 --json | jq "has(\"$1\")")" = false ]; }
+has_index() { cell -q db scan "$item" --index name >/dev/null 2>&1; }
+lacks_index() { ! has_index; }
+value() { cell db get "$item" "$1" --json | jq -r ".$2"; }
+plan() { run -0 site_deploy --plan "$@"; }
+
+# refused: the deploy changes nothing, and advises no --force
+refused() {
+	local before
+	before=$(cell db scan "$item")
+	run -1 site_deploy
+	[[ $output != *--force* ]]
+	[ "$(cell db scan "$item")" = "$before" ]
+}
+
+# What a program does once it no longer looks rows up by name.
+no_lookup='s/item_by_name(call, "bo")/item_each(call)/'
+
+@test "a dropped index goes after the rollout, and an undo brings it back" {
+	shop_change "s/..db::index..//; $no_lookup"
+	plan
+	says '3 rows'
+	says 'dropped index name of table item'
+	[[ $output != *undone* ]]
+	under_load site_deploy
+	until_so 60 lacks_index
+	under_load site_undo
+	has_index
+	under_load site_undo
+	until_so 60 lacks_index
+	until_so 60 cell -q health
+}
+
+@test "a unique rule that fails names two rows, and goes with an undo" {
+	shop_change "s/db::index/db::unique/; $no_lookup"
+	refused
+	says 'the same name as another; see the rows (id 1) and (id 3)'
+	says 'change or delete them first'
+	[[ $output != *ada* ]]
+	[[ $output != *--accept* ]]
+	cell -q db put "$item" id=3 name=cy qty=7
+	under_load site_deploy
+	run ! cell db put "$item" id=4 name=ada qty=8
+	under_load site_undo
+	until_so 60 cell -q db put "$item" id=4 name=ada qty=8
+}
+
+@test "a required column is refused with two remedies, and both work" {
+	shop_try 's|/\* members|int64_t stock; int64_t shelf; &|'
+	refused
+	says "'stock' would have no value in the 3 rows"
+	says "write [[$ns::default(0)]] before it, or make it nullable (a 'bool has_stock' before it)"
+	[[ $output != *--accept* ]]
+	shop_change 's|/\* members|[[db::default(0)]] int64_t stock; bool has_shelf; int64_t shelf; &|'
+	under_load site_deploy
+	[ "$(value 1 stock)" = 0 ]
+	under_load site_undo
+}
+
+@test "a column that is renamed with its index, and a new unique uuid, pass" {
+	shop_change 's/const char .name;/[[db::renamed(from = "name")]] const char *title;/
+		s/\.name/.title/; s/by_name/by_title/
+		s|/\* members|[[db::unique, db::default(uuid())]] uint8_t token[16]; &|'
+	under_load site_deploy
+	[ "$(value 1 title)" = ada ]
+	[ "$(value 1 token)" != "$(value 2 token)" ]
+	under_load site_undo
+	until_so 60 cell -q health
+}
+
+@test "a widened number passes, and the old version never reads a cut one" {
+	shop_change 's/int32_t/int64_t/g'
+	plan
+	says 'changed column qty of table item from int32 to int64'
+	under_load site_deploy
+	under_load site_undo
+	under_load site_undo
+
+	cell -q db put "$item" id=2 name=bo qty=5000000000
+	cell -q call shop work
+	run -1 site_undo
+	says "this version cannot read 1 row of item, since 'qty' needs 64 bits"
+	[ "$(site_rows "$item" --where "$(sed -n 's/.*the filter \(.*\) finds them/\1/p' <<<"$output")")" = 1 ]
+	site_undo --accept old-version
+	run ! cell call shop work --json
+	says OUT_OF_RANGE
+	[ "$(value 2 qty)" = 5000000000 ]
+}
+
+# replace OLD MEMBER VALUE COPY LAST-EDITS: the three deploys that a refusal advises
+replace() {
+	says "keep '$1' as it was, and replace it in three deploys"
+	says "write [[$ns::dropped(\"$1\")]] at the table"
+	shop_change "s|/\\* members|$2 &|; s|/\\* values|$3 &|"
+	under_load site_deploy
+	shop_change "s|/\\* functions.*|[[db::migration(1)]] int fill(struct cell_call *call) { \\
+		struct item_cursor all = item_each(call); int err = 0; char text[16]; (void)text; \\
+		for (struct item *row; !err \\&\\& (row = item_next(\\&all));) { $4; err = item_put(call, row); } \\
+		return item_end(\\&all) ?: err; }|"
+	under_load site_deploy
+	shop_change "s/db::table/&, db::dropped(\"$1\")/; /db::migration/d; $5"
+	plan
+	says "dropped column $1 of table item"
+	says 'cannot be undone'
+	under_load site_deploy
+	until_so 60 lacks_column "$1"
+	until_so 60 cell -q health
+}
+
+@test "a number becomes text by the steps that the refusal names" {
+	shop_try '/total/d; s/int32_t qty/const char *qty/; s/qty = 1/qty = "1"/'
+	refused
+	says "3 rows have a value of 'qty', which was int32 and cannot become text"
+	[[ $output != *--accept* ]]
+	edits='1i #include <stdio.h>'
+	replace qty '[[db::default("")]] const char *amount;' '.amount = "1",' \
+		'snprintf(text, sizeof text, "%d", row->qty); row->amount = text' \
+		'/total/d; /int32_t qty/d; s/.qty = 1,//'
+	[ "$(value 3 amount)" = 7 ]
+}
+
+@test "a column becomes personal by the steps that the refusal names" {
+	echo 'security = app' >>shop/shop.cell
+	edits='s/db::table/&, security::subject(id)/'
+	shop_try 's/db::index/&, security::pii/'
+	plan --accept old-version
+	says 'sealed column name of table item'
+	says 'cannot be undone'
+	refused
+	says 'item.name, which is personal data now'
+	replace name '[[security::pii]] const char *owner;' '.owner = "new",' 'row->owner = row->name' \
+		"/const char .name/d; s/.name = \"new\",//; $no_lookup"
+	[ "$(value 3 owner)" = ada ]
+}
+
+@test "a release that fails in a later cell loses no value of a dropped column" {
+	site_cells shop till
+	site_program till <<-'C'
+		#include <unistd.h>
+		[[cell::start]] static int begin(struct cell_call *) { return access("/state/broken", F_OK) ? 0 : CELL_INTERNAL; }
+		[[cell::handler]] static int ring(struct cell_call *) { return 0; }
+	C
+	shop_change 's/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty = 1,//'
+	mkdir -p "$dir/state/till"
+	touch "$dir/state/till/broken"
+	run ! site_deploy
+	says 'shop, revision 2, has 1 instance'
+	says 'site is as it was before'
+	[ "$(value 3 qty)" = 7 ]
+	cell -q call shop work
+
+	rm "$dir/state/till/broken"
+	under_load site_deploy
+	until_so 60 lacks_column qty
+}
