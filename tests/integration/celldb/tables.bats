@@ -167,9 +167,9 @@ refused() {
 		"write [[db::default(0)]] before it, or make it nullable (a 'bool has_"
 	refused '5s/bool has_nick; //' "5:13: error: db::table: 17 rows have NULL in 'nick', which may be NULL no longer" \
 		'write [[db::default("")]] before it, or leave it nullable'
-	refused '4s/const/[[db::unique]] const/' "4:3: error: db::unique: 2 rows have the same name as another" \
+	refused '4s/const/[[db::unique]] const/' "4:3: error: db::unique: 2 rows have the same name as another; see the rows (id 1) and (id 19)" \
 		"change or delete them first, or write [[db::index]]"
-	refused '2s/table/table, db::unique(name, id), db::unique(age, org)/' "2:43: error: db::unique: 2 rows have the same age, org as another" \
+	refused '2s/table/table, db::unique(name, id), db::unique(age, org)/' "2:43: error: db::unique: 2 rows have the same age, org as another; see the rows (id 18) and (id 19)" \
 		"change or delete them first"
 	refused '3s/\[\[db::key\]\] //; 4s/const/[[db::key]] const/' "4:3: error: db::key: the key of person has changed, and the table has 20 rows" \
 		"leave the key as it was"
