@@ -44,7 +44,8 @@ bool tables_use(const struct tables *tables, const struct facts *engine);
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
 
-/* Add to HARMS if DATABASE has widened a column of TABLE, and has values that need it. Blocks.
+/* Add to HARMS if DATABASE has widened a column of TABLE, and has values that need it.
+ * Blocks.
  */
 void table_check_widths(struct command *command, const char *database,
 			const struct table *table, struct strbuf *harms);

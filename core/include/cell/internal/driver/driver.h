@@ -58,9 +58,9 @@ struct driver {
 struct driver_session {
 	struct cell_call *call;
 	struct driver *driver;
-	bool is_long;    /* a client may hold it for as long as it likes */
-	bool is_atomic;  /* a commit relies on its reads */
-	bool is_passive; /* it uses no table: the engine need not create its catalog */
+	bool is_long;         /* a client may hold it for as long as it likes */
+	bool is_atomic;       /* a commit relies on its reads */
+	bool is_passive;      /* it uses no table: the engine need not create its catalog */
 	bool is_provisioning; /* its scans belong to the transaction of a migration */
 	bool is_open;
 	/* A stale read names a replica. That must have all commits from before SINCE_US. */

@@ -32,8 +32,8 @@ struct rules_scope {
 	/* The program's tables. A reference may name one that has another name now. */
 	const struct rules_pair *tables;
 	size_t n_tables;
-	bool is_mixed;     /* another version runs too, so all indexes and grants stay */
-	bool drops_expiry; /* as if the wanted declaration had none */
+	bool is_mixed;      /* another version runs too, so all indexes and grants stay */
+	bool drops_expiry;  /* as if the wanted declaration had none */
 	bool drops_indexes; /* plain ones that it lacks go too, unless IS_MIXED */
 };
 
