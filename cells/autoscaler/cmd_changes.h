@@ -34,7 +34,8 @@ int changes_read(struct command *command, const char *application,
 int changes_add(struct changes *changes, struct deploy_grant *grant,
 		struct deploy_allowed *bundles);
 
-/* Whether CELL needs a new release even if its bundle stays: a line leaves one of its jobs. */
+/* Whether CELL needs a new release even if its bundle stays: a line leaves one of its jobs.
+ */
 bool changes_concern(const struct changes *changes, const char *cell);
 
 /* After the rollout: warn of data that the old versions have left meanwhile. */

@@ -132,8 +132,8 @@ album_in() { uses='sqlite = app macro\n' album_build "/blob::bucket/s/)]]/, data
 	cell deploy .
 	cell call notes add '{"id": 1}'
 	notes_build 'db::table(name = "memo", replicate = "raft")'
-	refused 'deploy without --node first' cell deploy . --node '' --instances 2
-	cell deploy . --instances 2 --wait 10ms
+	refused 'deploy without --node first' cell deploy . --node '' --instances 2 --accept table.note
+	cell deploy . --instances 2 --wait 10ms --accept table.note
 	cell deploy . --node '' --instances 2
 }
 
