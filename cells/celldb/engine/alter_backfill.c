@@ -106,14 +106,6 @@ static int duplicate_read(const struct alter *alter, const struct record_index *
 	return backfill_entry_of(table, index, ret->values, key, &ret->entry, err);
 }
 
-static bool has_secret_key(const struct schema *schema)
-{
-	for (size_t i = 0; i < schema->n_columns; i++)
-		if (schema->columns[i].is_key && schema->columns[i].told->secret)
-			return true;
-	return false;
-}
-
 /* A backfill stops at the first two rows, so it cannot count them all. */
 static int duplicates_refuse(struct alter *alter, const struct schema_key *key,
 			     const struct duplicate rows[static 2], struct cell_error *err)
@@ -131,7 +123,7 @@ static int duplicates_refuse(struct alter *alter, const struct schema_key *key,
 	for (size_t i = 0; i < key->n; i++)
 		strbuf_put(&text, "%s%s", i ? ", " : "",
 			   personal_name_of(after->told, key->columns[i]));
-	if (!has_secret_key(before) && !has_secret_key(after))
+	if (migration_may_name_rows(&alter->migration))
 		strbuf_put(&text, "; see the rows (%s) and (%s)",
 			   row_key_print(before, &before->keys[0], rows[0].values,
 					 alter->arena),

@@ -347,13 +347,18 @@ static bool has_secret_key(const struct schema *schema)
 	return false;
 }
 
+/* This very migration may take the mark away. */
+bool migration_may_name_rows(const struct migration *migration)
+{
+	return !has_secret_key(migration->before) && !has_secret_key(migration->after);
+}
+
 void migration_name_rows(const struct migration *migration, struct migration_step *step,
 			 const struct value *a, const struct value *b, struct cell_arena *arena)
 {
-	const struct schema *before = migration->before, *after = migration->after;
+	const struct schema *after = migration->after;
 
-	/* This very migration may take the mark away. */
-	if (has_secret_key(before) || has_secret_key(after))
+	if (!migration_may_name_rows(migration))
 		return;
 	(void)snprintf(step->rows, MIGRATION_ROWS_SIZE, "(%s) and (%s)",
 		       row_key_print(after, &after->keys[0], a, arena),

@@ -276,8 +276,9 @@ TEST(reads_version_1_of_the_record)
 				 getenv("CELL_TOP") ?: ".");
 	ck_assert_int_eq(path_read(path, 1 << 20, &world.arena, &bytes, &file.len, NULL), 0);
 	file.at = (const uint8_t *)bytes;
-	ck_assert_int_eq(
-		message_decode(&world.arena, &record_record_type, file, &world.record, NULL), 0);
+	ck_assert_int_eq(message_decode(&world.arena, &record_record_type, file,
+					&world.record, NULL),
+			 0);
 	ck_assert_str_eq(deploy(PURCHASES, ""), "");
 	ck_assert_str_eq(names_of(&last, "topic purchases"), "orders purchases");
 	ck_assert(entry_is_unused(entry_find(&last, "table shop/draft")));

@@ -10,7 +10,7 @@
  * A start that no deploy has announced drops them at once.
  *
  * In each function NOW is the table's present declaration, and NEXT is that of the new
- *version. Each returns 0 or -ENOMEM. *RET has no schema if there is nothing to do.
+ * version. Each returns 0 or -ENOMEM. *RET has no schema if there is nothing to do.
  */
 #pragma once
 

@@ -118,6 +118,9 @@ bool migration_same_columns(const struct schema *a, const struct schema_key *a_k
 /* Whether SCHEMA has an index that a program can use as key I of OLD. */
 bool migration_has_index(const struct schema *schema, const struct schema *old, size_t i);
 
+/* Whether a message may show the keys of rows: none of their columns is secret. */
+bool migration_may_name_rows(const struct migration *migration);
+
 /*
  * Name two rows that break the unique index of STEP, by their keys. A and B are rows of the new
  * schema. A secret key is not shown.
