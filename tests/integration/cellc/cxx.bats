@@ -261,6 +261,17 @@ libraries_are_named() {
 	[ -z "$output" ]
 }
 
+@test "a link also names the C++ that options pass to the linker" {
+	cp show.txt ../show.cc
+	libraries_link g++
+	for words in -Wl,--whole-archive,lib/libshow.a,--no-whole-archive '-Wl,-Llib -lshow' \
+		'-Llib -Wl,-lshow' -Wl,-L,lib,--library=show '-Xlinker lib/libshow.a' -Wl,show.o; do
+		# shellcheck disable=SC2086 # words
+		run -0 cellc main.o $words
+		[[ $output == *"show.o"*"' is not checked"* ]]
+	done
+}
+
 @test "a header that another build has precompiled stays valid" {
 	echo '#include <cell/call.h>' >all.h
 	echo '#include "all.h"' >show.cc

@@ -3,6 +3,7 @@
 #include "../util/writer.h"
 
 #include <cell/internal/program.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -52,11 +53,11 @@ const char *link_search(const struct command_line *line, const char *name,
 	const char *path = NULL;
 
 	for (size_t i = 1; !path && i < line->n_expanded; i++) {
-		const char *folder = line->expanded[i];
+		const char *folder = text_after(line->expanded[i], "--library-path=")
+					     ?: text_after(line->expanded[i], "-L");
 
-		if (strncmp(folder, "-L", 2) != 0)
+		if (!folder)
 			continue;
-		folder += 2;
 		if (!*folder && i + 1 < line->n_expanded)
 			folder = line->expanded[++i];
 		path = in_folder(folder, name, arena);
