@@ -138,7 +138,7 @@ static int stable_schema(struct command *command, const struct deploy_deployment
 
 static void check_methods(struct successors *successors, const struct deploy_deployment *wanted,
 			  const struct program *stable, const struct program *next,
-			  struct strbuf *harms, struct strbuf *gone)
+			  struct harms *harms, struct strbuf *gone)
 {
 	struct command *command = successors->command;
 	const struct losses_matcher matcher = { .is_successor = is_successor,
@@ -154,7 +154,8 @@ static void check_methods(struct successors *successors, const struct deploy_dep
 	else if ((err = stable_schema(command, wanted, stable, &before, &why)))
 		(void)cell_wrap(&why, err, "the old version");
 	else
-		err = losses_list(&before, &after, matcher, harms, gone, &why);
+		err = losses_list(&before, &after, matcher, &harms->callers, gone,
+				  &harms->numbers, &why);
 	if (err)
 		command_note(command, "warning: the methods of %s were not checked: %s",
 			     wanted->cell, why.text);
@@ -176,12 +177,14 @@ static int harms_judge(struct command *command, const struct options *o,
 {
 	const bool hurts_callers = harms->callers.len && !options_accept(o, "callers");
 	const bool hurts_old = harms->old_version.len && !options_accept(o, "old-version");
+	const bool misreads = harms->numbers.len && !options_accept(o, "numbers");
 	const char *remedy;
 
 	lines_print(command, &harms->callers);
+	lines_print(command, &harms->numbers);
 	lines_print(command, &harms->old_version);
 	lines_print(command, &harms->fatal);
-	if (o->force || (!hurts_callers && !hurts_old && !harms->fatal.len)) {
+	if (o->force || (!hurts_callers && !hurts_old && !misreads && !harms->fatal.len)) {
 		if (harms->old_version.len || harms->fatal.len)
 			command_note(
 				command,
@@ -193,6 +196,9 @@ static int harms_judge(struct command *command, const struct options *o,
 	}
 	if (harms->fatal.len)
 		remedy = "change the program or its rows first";
+	else if (misreads)
+		remedy = "messages would be misread, so keep each number, in C with "
+			 "[[cell::field(N)]]; --accept numbers takes that risk";
 	else
 		remedy = command_text(command, "to roll it out anyway, add%s%s",
 				      hurts_callers ? " --accept callers" : "",
@@ -211,6 +217,7 @@ int check_version(struct command *command, const struct options *o,
 	const struct deploy_revision *revision = deployment_revision(wanted, wanted->stable);
 	struct cell_arena *arena = cell_arena(command_call(command));
 	struct harms harms = { .callers = strbuf_new(arena),
+			       .numbers = strbuf_new(arena),
 			       .old_version = strbuf_new(arena),
 			       .fatal = strbuf_new(arena) };
 	/* What an undo may take away: the additions of the version that it undoes. */
@@ -244,7 +251,7 @@ int check_version(struct command *command, const struct options *o,
 		return err;
 	if (!o->force)
 		check_methods(&successors, wanted, has_stable ? &stable : NULL, &next,
-			      &harms.callers, gone);
+			      &harms, gone);
 	if (harms.callers.len && successors.caller)
 		strbuf_put(&harms.callers, "%s may call %s\n", successors.caller, wanted->cell);
 	if (added.len)
@@ -259,7 +266,8 @@ int check_version(struct command *command, const struct options *o,
 	if (harms.callers.failed || harms.old_version.failed || harms.fatal.failed ||
 	    added.failed)
 		return no_memory(&command->error, "the checks of %s", wanted->cell);
-	has_harms = harms.callers.len || harms.old_version.len || harms.fatal.len;
+	has_harms = harms.callers.len || harms.numbers.len || harms.old_version.len ||
+		    harms.fatal.len;
 	if (added.len && !has_harms)
 		command_note(command,
 			     "the undo takes away what the newer version of %s has added:",

@@ -34,6 +34,7 @@ struct planned {
 /* What a new version would break, one line for each cause. */
 struct harms {
 	struct strbuf callers;     /* --accept callers */
+	struct strbuf numbers;     /* --accept numbers */
 	struct strbuf old_version; /* --accept old-version */
 	struct strbuf fatal;       /* the new version itself could not run */
 };

@@ -127,6 +127,45 @@ static void renames_follow(struct check *check, const struct record_numbering *n
 			message_follow(check, next, &check->record->entries[i]);
 }
 
+static bool has_member(const struct record_numbering *numbering, const char *name)
+{
+	for (size_t i = 0; i < numbering->n_numbers; i++)
+		if (strings_have(numbering->numbers[i].names, numbering->numbers[i].n_names,
+				 name))
+			return true;
+	return false;
+}
+
+/* Whether the message NEXT has over half of the members of OLD. */
+static bool has_most_members(const struct record_numbering *next,
+			     const struct record_numbering *old)
+{
+	size_t n_kept = 0;
+
+	for (size_t i = 0; i < old->n_numbers; i++)
+		n_kept += has_member(next, old->numbers[i].names[0]);
+	return 2 * n_kept > old->n_numbers;
+}
+
+/* A struct with a new name starts its numbers anew. Stored messages have those of the old
+ * one. */
+static void struct_follow(struct check *check, const struct versions *all,
+			  const struct record_numbering *next)
+{
+	if (is_table(next) || numberings_find(&all->running, all->cell, next->type))
+		return;
+	for (size_t i = 0; i < all->running.n; i++) {
+		const struct record_numbering *old = &all->running.at[i];
+
+		if (is_table(old) || numberings_find(&all->next, all->cell, old->type) ||
+		    !has_most_members(next, old))
+			continue;
+		known_add(check, numberings_find(&check->known, all->cell, old->type),
+			  all->cell, next->type);
+		return;
+	}
+}
+
 /* A build on this node may have made the LIVE table. So the record knows better. */
 static void live_add(struct check *check, const struct record_numbering *live)
 {
@@ -185,15 +224,6 @@ static bool member_judge(struct check *check, const struct numbers_case *c,
 			"  in the %s, %s has the number %u, but this version gives it %u\n",
 			c->next->type, member->names[0], column->number, member->number);
 	return rival || column;
-}
-
-static bool has_member(const struct record_numbering *numbering, const char *name)
-{
-	for (size_t i = 0; i < numbering->n_numbers; i++)
-		if (strings_have(numbering->numbers[i].names, numbering->numbers[i].n_names,
-				 name))
-			return true;
-	return false;
 }
 
 /* Add the option of `cell build` that mends the lock. */
@@ -263,8 +293,8 @@ static int refuse(const struct check *check)
 	if (check->options.len)
 		out_print(
 			&command->err, OUT_PLAIN,
-			"  a lock file forgets numbers in a git revert; to mend it, run this "
-			"beside the sources:\n"
+			"  a lock file forgets numbers in a git revert, or when a struct gets a new "
+			"name; to mend it, run this beside the sources:\n"
 			"    cell build%s\n",
 			check->options.text);
 	if (check->advice.len)
@@ -315,6 +345,7 @@ static int version_check(struct check *check, const struct deploy_deployment *la
 		const struct record_numbering *next = &all.next.at[i];
 
 		renames_follow(check, next);
+		struct_follow(check, &all, next);
 		live_add(check, numberings_find(&all.live, all.cell, next->type));
 		if (is_judged)
 			numbering_judge(check, &all, next);

@@ -60,7 +60,8 @@ build() {
 	[[ $output != *'is gone'* ]]
 	build '/jobs::task/d; s|^//||; s/int enter/int note/'
 	run -1 cell deploy .
-	[[ $output == *'the field Paid.cents had the number 1, and now has 5'*'add --accept callers' ]]
+	[[ $output == *'the field Paid.cents had the number 1, and now has 5'*'would be misread'* ]]
+	run -1 cell deploy . --accept callers
 	build 's/.*subscribe.*/[[cell::handler]] static int ping(struct cell_call *) { return 0; }/'
 	cell deploy .
 }

@@ -173,3 +173,22 @@ jobs_write() {
 	[[ $output == *'2 belongs to voucher'*'add --accept numbers'* ]]
 	site_deploy --accept numbers
 }
+
+@test "a struct with a new name keeps the numbers that waiting runs have" {
+	jobs_write
+	site_deploy
+	edit 's/order { /&int64_t tax; /'
+	laptop_build
+	site_deploy
+	run ! cell jobs run --wait --id 7 shop/bill '{"id": 7, "tax": 19}'
+
+	edit 's/ order / purchase /'
+	laptop_build
+	run -1 site_deploy --accept callers
+	[[ $output == *'would misread'* ]]
+	mend
+	site_deploy
+	cell db put shop/gate id=1
+	cell jobs retry shop/bill 7
+	until_so 30 cell db get shop/paid 7
+}

@@ -19,7 +19,7 @@ struct pair {
 /* Messages may contain themselves, so each pair of types is compared once. */
 struct walk {
 	struct losses_matcher matcher;
-	struct strbuf *losses, *gone;
+	struct strbuf *losses, *gone, *misreads;
 	bool takes_stored; /* it compares the methods with stored requests, or the others */
 	struct pair *seen, *waiting;
 };
@@ -70,7 +70,7 @@ static void field_compare(struct walk *walk, const char *message,
 	const struct schema_field *named = schema_field_named(after, was->name);
 
 	if (named && named != is)
-		strbuf_put(walk->losses,
+		strbuf_put(is || walk->takes_stored ? walk->misreads : walk->losses,
 			   "the field %s.%s had the number %u, and now has %u\n", message,
 			   was->name, was->number, named->number);
 	else if (!is)
@@ -181,12 +181,14 @@ static int parse(const struct ops_schema_report *report, struct schema **ret_sch
 
 int losses_list(const struct ops_schema_report *before, const struct ops_schema_report *after,
 		struct losses_matcher matcher, struct strbuf *losses, struct strbuf *gone,
-		struct cell_error *err)
+		struct strbuf *misreads, struct cell_error *err)
 {
 	struct schema *was = NULL, *is = NULL;
-	struct walk walk = {
-		.matcher = matcher, .losses = losses, .gone = losses, .takes_stored = true
-	};
+	struct walk walk = { .matcher = matcher,
+			     .losses = losses,
+			     .gone = losses,
+			     .misreads = misreads,
+			     .takes_stored = true };
 	int r = parse(before, &was, err) ?: parse(after, &is, err);
 
 	if (r == 0) {
@@ -199,7 +201,7 @@ int losses_list(const struct ops_schema_report *before, const struct ops_schema_
 	}
 	schema_release(was);
 	schema_release(is);
-	if (r == 0 && (losses->failed || gone->failed))
+	if (r == 0 && (losses->failed || gone->failed || misreads->failed))
 		return no_memory(err, "a comparison of schemas");
 	return r;
 }

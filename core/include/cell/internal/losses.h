@@ -25,9 +25,10 @@ struct losses_matcher {
 /*
  * Add a line to LOSSES for each method, field or enum value of BEFORE that AFTER lacks or
  * sends in another way. A method or field that is only gone, and that no stored request
- * needs, goes to GONE instead, which may be LOSSES. Returns 0, or an error if a schema cannot
- * be read.
+ * needs, goes to GONE instead, which may be LOSSES. A field with another number goes to
+ * MISREADS if it is stored, or if its old number has another field now. Returns 0, or an error
+ * if a schema cannot be read.
  */
 int losses_list(const struct ops_schema_report *before, const struct ops_schema_report *after,
 		struct losses_matcher matcher, struct strbuf *losses, struct strbuf *gone,
-		struct cell_error *err);
+		struct strbuf *misreads, struct cell_error *err);
