@@ -288,6 +288,19 @@ static void findings_print(struct changes *changes)
 	}
 }
 
+/* A former name needs no line, so its owner may not expect the data. */
+static void renames_print(struct changes *changes)
+{
+	for (size_t i = 0; i < changes->planner.n_entries; i++) {
+		const struct entry *entry = changes->planner.entries[i];
+
+		if (entry->former_name && !item_is(entry->former_name, "cell") &&
+		    strcmp(item_base(entry->former_name), item_base(entry->stored.item)) != 0)
+			command_note(changes->command, "%s gets the data of the %s",
+				     item_path(entry->stored.item), entry->former_name);
+	}
+}
+
 static int memory_check(struct changes *changes)
 {
 	if (changes->planner.failed || changes->planner.running.failed)
@@ -331,6 +344,8 @@ int changes_prepare(struct command *command, const struct options *o,
 	err = check_numbers(changes, o, cells, n);
 	if (err)
 		return err;
+	if (changes->is_judged && !o->plans)
+		renames_print(changes);
 	*ret_changes = changes;
 	return 0;
 }

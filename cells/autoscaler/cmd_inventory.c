@@ -182,13 +182,19 @@ static int node_fail(struct command *command, int err, const char *node, const c
 
 int inventory_delete(struct command *command, const struct record_entry *entry)
 {
-	const struct ops_items items = { .n_items = entry->n_names, .items = entry->names };
+	const char **names = command_alloc(command, (entry->n_names + 1) * sizeof *names);
+	struct ops_items items = { .items = names };
 	const char **nodes;
 	size_t n;
 	int err = members_list(command, &nodes, &n, &(bool){ false });
 
 	if (err)
 		return err;
+	/* A refusal is about the first one. */
+	names[items.n_items++] = entry->item;
+	for (size_t i = 0; i < entry->n_names; i++)
+		if (strcmp(entry->names[i], entry->item) != 0)
+			names[items.n_items++] = entry->names[i];
 	for (size_t i = 0; i < n; i++) {
 		err = node_count(command, nodes[i], entry->keeper, &items,
 				 &(struct ops_amounts){ 0 });

@@ -2,6 +2,7 @@
 #include "planner.h"
 
 #include <cell/internal/text.h>
+#include <inttypes.h>
 
 /* ---- amounts ---- */
 
@@ -461,6 +462,31 @@ static void line_judge(struct planner *planner, struct entry *entry)
 		    advice);
 }
 
+/* The owner means to leave the data behind, but a former name would find it again. */
+static void return_judge(struct planner *planner, struct entry *entry)
+{
+	const char *was = entry->former_name, *is = entry->stored.item;
+
+	for (size_t i = 0; !planner->goes_back && i < planner->n_unused; i++) {
+		const char *pattern = planner->unused[i].name;
+
+		if (!item_matches(was, pattern) || item_matches(is, pattern))
+			continue;
+		report(planner, entry,
+		       (struct finding){
+			       .refuses = true,
+			       .text = planner_text(
+				       planner,
+				       "%s is a former name of %s, so it would get the data "
+				       "that is to stay unused",
+				       short_name(planner, is), title_of(planner, was)),
+			       .advice = {
+				       "choose a name that was never used; or to get that data, "
+				       "do not call it unused" } });
+		return;
+	}
+}
+
 /* A renamed cell finds only the data that has been moved to its new name. */
 static void left_judge(struct planner *planner, struct entry *entry)
 {
@@ -522,6 +548,8 @@ void planner_judge(struct planner *planner)
 			unrecorded_judge(planner, entry);
 		else if (entry->line)
 			line_judge(planner, entry);
+		else if (entry->former_name)
+			return_judge(planner, entry);
 	}
 	leftovers_judge(planner);
 }

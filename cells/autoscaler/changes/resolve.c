@@ -288,17 +288,18 @@ static bool line_moves(struct planner *planner, const struct former *former,
 	return !item_same_scope(former->entry->stored.item, item->name);
 }
 
-/* The release declares both names of the line. That is harmless if it was applied before. */
+/* The release declares both names of the line. That is harmless only if the old one is new.
+ */
 static void line_skip(struct planner *planner, const struct former *former, struct entry *own)
 {
-	if (own && (own->running || own->is_new) &&
-	    (former->entry->running || former->entry->is_new))
+	if (!former->entry->is_new)
+		line_refuse(
+			planner, former->line,
+			planner_text(planner, "this release still declares the %s",
+				     former->entry->next->name),
+			"first deploy a release in which no cell has that name, or remove the line");
+	else if (own)
 		entry_free_name(planner, own, former->name);
-	else if (!former->entry->is_new)
-		line_refuse(planner, former->line,
-			    planner_text(planner, "this release still declares the %s",
-					 former->entry->next->name),
-			    "rename it in all cells, or remove the line");
 }
 
 /* OWN is the entry that has the name of ITEM already; or NULL. */
@@ -307,6 +308,9 @@ static void line_apply(struct planner *planner, const struct item *item, struct 
 	const struct former former = former_find(planner, item->name);
 	struct entry *entry = former.entry;
 
+	/* This mesh never had the old name, so a later item may take it. */
+	if (!entry && former.line && own && may_reuse_name(item->name))
+		entry_free_name(planner, own, former.name);
 	if (!entry || entry == own)
 		return;
 	if (own && strings_have(own->stored.freed, own->stored.n_freed, former.name))
@@ -360,6 +364,8 @@ static struct entry *new_entry_add(struct planner *planner, const struct item *i
 		const char **slot;
 
 		name = name_before(planner, line, name);
+		if (may_reuse_name(name) && strcmp(name, item->name) != 0)
+			entry_free_name(planner, entry, name);
 		if (name_resolve(planner, name) || items_find(&planner->next, name))
 			break;
 		slot = array_push(planner->arena, entry->unrecorded, entry->n_unrecorded);

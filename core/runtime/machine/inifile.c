@@ -333,6 +333,8 @@ static int line_read(struct inifile *file, char *line, size_t len)
 	cut_at(start, line + len);
 	if (file->on_line)
 		return file->on_line(file->userdata, (size_t)(start - line) + 1, start);
+	if (file->allows_inline && *start == '[')
+		return section_read(file, line, start);
 	if (file->on_section && file->key && start > line)
 		return continuation_read(file, line, start);
 	if (file->on_section && *start == '[')

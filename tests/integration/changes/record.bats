@@ -62,6 +62,25 @@ unused() { cell app show --json | jq -r '.unused[] | "\(.kind) \(.name): \(.deta
 	cell health
 }
 
+@test "a new table under a former name is empty, even if its struct is the old one" {
+	program shop post
+	site_build
+	site_deploy
+	cell db put shop/post id=1 text=hello
+	program shop article
+	site_add renamed 'table.post = article'
+	site_build
+	site_deploy
+	program shop article post
+	sed -i 's/{ return 0; }/{ return post_insert(call, \&(struct post){ 2, "new" }); }/' shop/shop.c
+	sed -i 's/cell_call \*)/cell_call *call)/' shop/shop.c
+	site_build
+	site_deploy
+	cell call shop ping
+	[ "$(site_rows shop/article) $(site_rows shop/post)" = '1 1' ]
+	cell db get shop/post 2
+}
+
 @test "a cell that is deployed alone leaves its data only by a named risk" {
 	program shop post
 	site_build

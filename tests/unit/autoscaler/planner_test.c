@@ -117,6 +117,40 @@ TEST(a_new_table_may_take_a_former_name_and_the_line_stays_harmless)
 		   "warning: the table post has 5 rows");
 }
 
+TEST(two_tables_cannot_swap_their_names)
+{
+	static const char both[] = "shop: table shop/a = id:4\nshop: table shop/b = id:4";
+
+	begin(both);
+	assert_has(deploy(both, "[renamed] table.a = b\n[renamed] table.b = a"),
+		   "this release still declares the table shop/a");
+	ck_assert(planner_refuses(&last));
+}
+
+TEST(a_line_stays_harmless_on_a_mesh_that_began_after_it)
+{
+	static const char line[] = "[renamed] table.post = article";
+	static const char both[] = "shop: table shop/post\nshop: table shop/article";
+
+	world_begin();
+	ck_assert_str_eq(deploy("shop: table shop/article", line), "");
+	ck_assert_str_eq(deploy(both, line), "");
+	ck_assert_str_eq(deploy(both, line), "");
+	world_begin();
+	ck_assert_str_eq(deploy(both, line), "");
+	ck_assert_str_eq(deploy(both, line), "");
+}
+
+TEST(a_former_name_does_not_take_the_data_that_a_line_leaves_behind)
+{
+	begin("shop: table shop/genre");
+	ck_assert_str_eq(deploy("shop: table shop/style", "[renamed] table.genre = style"),
+			 "");
+	assert_has(deploy("shop: table shop/genre", "[unused] table = style"),
+		   "genre is a former name of the table style");
+	ck_assert(planner_refuses(&last));
+}
+
 TEST(other_data_that_stays_behind_gets_a_warning)
 {
 	begin("shop: table shop/post = id:4 text:8");

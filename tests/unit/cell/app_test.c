@@ -58,7 +58,7 @@ TEST(advice_may_be_appended_as_it_is_printed)
 {
 	struct app_file file;
 
-	ck_assert_int_eq(parse(ENV "[renamed] topic.a.b = c\r\n[unused] job = x, y\n"
+	ck_assert_int_eq(parse(ENV "[renamed] topic.a.b = c\r\n   [unused] job = x, y\n"
 				   "[renamed]\ntable.shop/post = article # later\n",
 			       &file),
 			 0);
