@@ -68,37 +68,6 @@ static int renaming_run(const struct renaming *it)
 	return name_replace(it, it->source.at, it->source.at->table, it->wanted.table);
 }
 
-/* ---- gossip tables ---- */
-
-/*
- * Nodes rename their copies one by one, and find each other's by the former name. The
- * program's declaration lacks that, so its start would take it away.
- */
-static bool would_lose_former_name(const struct renaming *it)
-{
-	const struct table_table *now = it->target.n ? it->target.at->table : NULL;
-	const char *item;
-
-	if (it->mode != TABLE_GOSSIP || !now || *former_text(it->wanted.table) ||
-	    rules_history_find(&it->target, it->wanted.version))
-		return false;
-	item = table_state_id(cell_arena(it->call), now->store, former_name(now));
-	return item && strings_have(it->names->others, it->names->n_others, item);
-}
-
-/* Migrate the table as the start would, and give it the former name in that transaction. */
-static int former_name_keep(const struct renaming *it)
-{
-	struct macro_provision_request request = { .program = it->in->program };
-	struct table_table next = *it->wanted.table;
-
-	if (!former_name_set(&next, former_name(it->target.at->table), cell_arena(it->call)))
-		return no_memory(cell_error_slot(it->call), "table %s", next.name);
-	return rules_declared_add(it->call, it->wanted.table, &request)
-		       ?: rules_declared_add(it->call, &next, &request)
-		       ?: rules_migrate(it->call, &request);
-}
-
 /* ---- all tables ---- */
 
 static int table_match(struct renaming *it, struct ops_rename_reply *out)
@@ -106,20 +75,14 @@ static int table_match(struct renaming *it, struct ops_rename_reply *out)
 	const struct table_table *wanted = it->wanted.table;
 	int r = renaming_plan(it);
 
-	if (r < 0 || (!it->source.n && !would_lose_former_name(it)))
+	if (r < 0 || !it->source.n)
 		return r;
-	if (it->source.n && !it->target_has_rows)
+	if (!it->target_has_rows)
 		out->would_start_empty |= it->target.n || !renaming_is_known(it);
 	r = cell_append(it->call, out->n_tables, out->tables, wanted->name);
 	if (r < 0 || it->in->only_compare)
 		return r;
-	if (it->source.n)
-		r = renaming_run(it)
-			    ?: rules_table_read(it->call, it->mode, wanted->store,
-						wanted->name, &it->target);
-	if (r == 0 && would_lose_former_name(it))
-		r = former_name_keep(it);
-	return r;
+	return renaming_run(it);
 }
 
 int rules_rename(struct cell_call *call, void *, const struct ops_rename_request *in,

@@ -118,6 +118,15 @@ bool renaming_is_known(const struct renaming *it)
 	return rules_history_find(&it->source, it->wanted.version) != NULL;
 }
 
+/*
+ * Other programs use a shared table. The nodes find each other's copies of a gossip table by
+ * the former name in its declaration.
+ */
+static bool needs_attribute(const struct table_table *table)
+{
+	return table->shared || table_mode_of(table) == TABLE_GOSSIP;
+}
+
 /* Whether the program's start deals with the source, as it does without a release. */
 static bool is_left_to_start(const struct renaming *it)
 {
@@ -129,7 +138,7 @@ static bool is_left_to_start(const struct renaming *it)
 		return renaming_is_known(it) ||
 		       (path && strcmp(former_path(wanted), path) == 0);
 	if (renaming_is_known(it))
-		return wanted->shared;
+		return needs_attribute(wanted);
 	return strcmp(former_name(wanted), source->name) == 0;
 }
 
@@ -206,10 +215,10 @@ int renaming_check(const struct renaming *it)
 			it->call, CELL_FAILED_PRECONDITION,
 			"%s/%s belongs to another cell; see \"Moving to another store\" in db-macros(7)",
 			source->store, source->name);
-	if (source->shared || wanted->shared)
+	if (needs_attribute(source) || needs_attribute(wanted))
 		return cell_refuse(
 			it->call, CELL_FAILED_PRECONDITION,
-			"other programs may share it; give its struct [[%s::renamed(from = \"%s\")]]",
+			"no line renames a shared table or a gossip table; give its struct [[%s::renamed(from = \"%s\")]]",
 			ns, source->name);
 	if (table_mode_of(source) != it->mode)
 		return cell_refuse(

@@ -276,13 +276,19 @@ rename_and_undo() {
 	is_referred post
 }
 
-@test "three servers rename their copies of a gossip table" {
+@test "three servers rename their copies of a gossip table only by its attribute" {
 	mode_edit='s/db::table/&(replicate = "gossip")/; s/\[\[db::ref([^)]*)]]//; s/, db::serial//
 		s/in->id/cell_now_ns()/; 1i #include <cell/extend.h>'
 	shop_begin '' --instances 2
-	rename_and_undo
-	mesh_down 3
+	shop_version "$to_article"
+	site_add renamed 'table.post = article'
+	run -1 site_deploy
+	[[ $output == *'give its struct [[db::renamed(from = "post")]]'* ]]
+
+	shop_version "$to_article; s/]] article {/, db::renamed(from = \"post\")&/"
+	calls_begin
 	site_deploy
-	mesh_again 3
-	for i in 1 2 3; do until_so 60 mesh_on "$i" is_called article post; done
+	site_undo
+	calls_end
+	until_so 60 is_called article post
 }

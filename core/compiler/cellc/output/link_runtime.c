@@ -3,7 +3,6 @@
 #include "../util/writer.h"
 
 #include <cell/internal/program.h>
-#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -53,22 +52,16 @@ const char *link_search(const struct command_line *line, const char *name,
 	const char *path = NULL;
 
 	for (size_t i = 1; !path && i < line->n_expanded; i++) {
-		const char *folder = text_after(line->expanded[i], "--library-path=")
-					     ?: text_after(line->expanded[i], "-L");
+		const char *folder = line->expanded[i];
 
-		if (!folder)
+		if (strncmp(folder, "-L", 2) != 0)
 			continue;
+		folder += 2;
 		if (!*folder && i + 1 < line->n_expanded)
 			folder = line->expanded[++i];
 		path = in_folder(folder, name, arena);
 	}
 	return path;
-}
-
-const char *link_search_installed(const char *name, struct cell_arena *arena)
-{
-	return in_folders(getenv("LIBRARY_PATH"), name, arena)
-		       ?: in_folders(SYSTEM_FOLDERS, name, arena);
 }
 
 const char *link_runtime_find(const struct command_line *line, const char *flag,

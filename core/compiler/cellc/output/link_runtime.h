@@ -12,9 +12,6 @@ bool link_is_libcell(const struct command_input *input);
 const char *link_search(const struct command_line *line, const char *name,
 			struct cell_arena *arena);
 
-/* The same in $LIBRARY_PATH, /usr/local/lib and /usr/lib. */
-const char *link_search_installed(const char *name, struct cell_arena *arena);
-
 /*
  * The word that makes the linker find the library of FLAG: a path, or FLAG itself. NULL if it
  * is in no folder that we know. The linker may know more.
