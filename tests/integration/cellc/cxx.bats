@@ -264,8 +264,14 @@ libraries_are_named() {
 @test "a link also names the C++ that options pass to the linker" {
 	cp show.txt ../show.cc
 	libraries_link g++
+	echo '"show.o"' >words
+	echo 'GROUP(-lshow)' >lib/libscript.so
+	echo 'INPUT(show.o)' >show.ld
+	gcc -shared -o lib/libshow.so main.o
 	for words in -Wl,--whole-archive,lib/libshow.a,--no-whole-archive '-Wl,-Llib -lshow' \
-		'-Llib -Wl,-lshow' -Wl,-L,lib,--library=show '-Xlinker lib/libshow.a' -Wl,show.o; do
+		'-Llib -Wl,-lshow' -Wl,-L,lib,--library=show '-Xlinker lib/libshow.a' -Wl,show.o \
+		'-Llib -static -lshow' -Wl,@words --for-linker=show.o -Wl,show.ld '-Llib -lscript' \
+		-Wl,--library-path,lib,--library,show '-Llib -Xlinker -l -Xlinker show'; do
 		# shellcheck disable=SC2086 # words
 		run -0 cellc main.o $words
 		[[ $output == *"show.o"*"' is not checked"* ]]

@@ -3,7 +3,7 @@
 #include "../source/unexpanded.h"
 #include "../util/writer.h"
 #include "link.h"
-#include "link_runtime.h"
+#include "link_files.h"
 
 #include <cell/internal/elf_section.h>
 #include <cell/internal/path.h>
@@ -131,100 +131,21 @@ static void thin_check(struct archive *archive, const struct elf_view *file)
 							       (int)(next - 1 - line), line));
 }
 
-static void file_check(const char *path, struct cell_arena *arena)
+static void file_check(const char *path, const struct elf_view *file,
+		       struct cell_arena *arena)
 {
 	struct archive archive = { .path = path, .arena = arena };
-	struct elf_view file = { 0 }, dynamic;
+	struct elf_view dynamic;
 
-	file.bytes = link_file_map(path, &file.len);
-	if (!file.bytes)
-		return;
-	if (elf_is_archive(file.bytes, file.len))
-		(void)elf_archive_each(file.bytes, file.len, on_member, &archive);
-	else if (has_magic(&file, THIN_MAGIC))
-		thin_check(&archive, &file);
-	else if (has_magic(&file, ELFMAG) || has_magic(&file, BITCODE_MAGIC))
-		object_check(&file, path, section_find(&file, ".dynamic", &dynamic));
-	(void)munmap((void *)file.bytes, file.len);
-}
-
-/* The words of LINE as the linker gets them: those of -Wl, and of -Xlinker stand alone. */
-static struct command_line linker_line(const struct command_line *line,
-				       struct cell_arena *arena)
-{
-	struct command_line all = { .n_expanded = 1 };
-	size_t room = 1;
-
-	for (size_t i = 0; i < line->n_expanded; i++)
-		room += strlen(line->expanded[i]) + 1;
-	all.expanded = must_new(arena, char *, room);
-	for (size_t i = 1; i < line->n_expanded; i++) {
-		char *word = line->expanded[i];
-
-		if (starts_with(word, "-Wl,")) {
-			char *rest = (char *)must_printf(arena, "%s", word + strlen("-Wl,"));
-
-			while (rest)
-				all.expanded[all.n_expanded++] = strsep(&rest, ",");
-		} else if (strcmp(word, "-Xlinker") != 0) {
-			all.expanded[all.n_expanded++] = word;
-		}
-	}
-	return all;
-}
-
-static bool is_passed_on(const struct command_line *line, size_t i)
-{
-	return starts_with(line->expanded[i], "-Wl,") ||
-	       strcmp(line->expanded[i - 1], "-Xlinker") == 0;
-}
-
-static void input_check(const struct command_line *linker, const struct command_input *input,
-			struct cell_arena *arena)
-{
-	const char *path = NULL;
-
-	if (link_is_libcell(input))
-		return;
-	if (input->kind == COMMAND_INPUT_LINKED)
-		path = input->path;
-	else if (input->kind == COMMAND_INPUT_LIBRARY)
-		path = link_search(linker, input->path, arena)
-			       ?: link_search_installed(input->path, arena);
-	if (path)
-		file_check(path, arena);
-}
-
-/* WORD has the linker's options, with commas between them. Only objects are checked. */
-static void options_check(const struct command_line *linker, const char *word,
-			  struct cell_arena *arena)
-{
-	char *rest = (char *)must_printf(arena, "%s", text_after(word, "-Wl,") ?: word);
-	const char *before = "";
-
-	for (const char *option; (option = strsep(&rest, ",")); before = option) {
-		const char *library =
-			text_after(option, "--library=") ?: text_after(option, "-l");
-		struct command_input input = { .kind = COMMAND_INPUT_LIBRARY,
-					       .path = library };
-
-		if (strcmp(before, "-l") == 0 || strcmp(before, "--library") == 0)
-			input.path = option;
-		else if (*option != '-' && strcmp(before, "-soname") != 0)
-			input = (struct command_input){ .kind = COMMAND_INPUT_LINKED,
-							.path = option };
-		if (input.path && *input.path)
-			input_check(linker, &input, arena);
-	}
+	if (elf_is_archive(file->bytes, file->len))
+		(void)elf_archive_each(file->bytes, file->len, on_member, &archive);
+	else if (has_magic(file, THIN_MAGIC))
+		thin_check(&archive, file);
+	else if (has_magic(file, ELFMAG) || has_magic(file, BITCODE_MAGIC))
+		object_check(file, path, section_find(file, ".dynamic", &dynamic));
 }
 
 void link_cxx_check(const struct command_line *line, struct cell_arena *arena)
 {
-	const struct command_line linker = linker_line(line, arena);
-
-	for (size_t i = 0; i < line->n_inputs; i++)
-		input_check(&linker, &line->inputs[i], arena);
-	for (size_t i = 1; i < line->n_expanded; i++)
-		if (is_passed_on(line, i))
-			options_check(&linker, line->expanded[i], arena);
+	link_files_each(line, file_check, arena);
 }

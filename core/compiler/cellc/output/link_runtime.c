@@ -7,9 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The linker searches these without being told. */
-#define SYSTEM_FOLDERS "/usr/local/lib:/usr/lib"
-
 static const char *file_of(const struct command_input *input)
 {
 	const char *slash = strrchr(input->path, '/');
@@ -88,5 +85,5 @@ const char *link_runtime_find(const struct command_line *line, const char *flag,
 	if (!path)
 		path = in_folder(must_printf(arena, "%s/../lib", program_folder()), name,
 				 arena);
-	return path || !in_folders(SYSTEM_FOLDERS, name, arena) ? path : flag;
+	return path || !in_folders(LINK_SYSTEM_FOLDERS, name, arena) ? path : flag;
 }

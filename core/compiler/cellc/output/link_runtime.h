@@ -3,6 +3,9 @@
 
 #include "../cmdline/command.h"
 
+/* The linker searches these without being told. */
+#define LINK_SYSTEM_FOLDERS "/usr/local/lib:/usr/lib"
+
 #define LINK_RUNTIME_PREFIX "-lcell-"
 
 /* Whether INPUT is libcell itself, in any of its forms. */
