@@ -293,6 +293,8 @@ int change_apply(struct command *command, const struct change *change)
 	const bool is_json = command->is_json;
 	int err = 0;
 
+	if (change->changes)
+		changes_announce(change->changes);
 	command->is_json = false;
 	follow_defer_signals();
 	for (size_t i = 0; !err && i < change->n_steps; i++) {

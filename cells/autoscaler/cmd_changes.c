@@ -289,9 +289,9 @@ static void findings_print(struct changes *changes)
 }
 
 /* A former name needs no line, so its owner may not expect the data. */
-static void renames_print(struct changes *changes)
+void changes_announce(struct changes *changes)
 {
-	for (size_t i = 0; i < changes->planner.n_entries; i++) {
+	for (size_t i = 0; changes->is_judged && i < changes->planner.n_entries; i++) {
 		const struct entry *entry = changes->planner.entries[i];
 
 		if (entry->former_name && !item_is(entry->former_name, "cell") &&
@@ -344,8 +344,6 @@ int changes_prepare(struct command *command, const struct options *o,
 	err = check_numbers(changes, o, cells, n);
 	if (err)
 		return err;
-	if (changes->is_judged && !o->plans)
-		renames_print(changes);
 	*ret_changes = changes;
 	return 0;
 }

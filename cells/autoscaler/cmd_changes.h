@@ -38,5 +38,8 @@ int changes_add(struct changes *changes, struct deploy_grant *grant,
  */
 bool changes_concern(const struct changes *changes, const char *cell);
 
+/* Before the rollout: say which items get the data of other names. */
+void changes_announce(struct changes *changes);
+
 /* After the rollout: warn of data that the old versions have left meanwhile. */
 void changes_recheck(struct changes *changes);

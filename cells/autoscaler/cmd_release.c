@@ -345,8 +345,10 @@ int release(struct command *command, const struct options *given,
 
 	if (!err)
 		err = release_prepare(command, &o, version, is_again, &order);
-	if (!err)
-		err = release_submit(command, &o, version, &order);
+	if (err)
+		return err;
+	changes_announce(o.changes);
+	err = release_submit(command, &o, version, &order);
 	if (!err && !o.detach)
 		changes_recheck(o.changes);
 	return err;

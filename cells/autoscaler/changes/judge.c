@@ -231,17 +231,19 @@ static const char *delete_command(struct planner *planner, const char *item)
 
 /* ---- findings ---- */
 
+static bool has_same_advice(const struct finding *a, const struct finding *b)
+{
+	return a->advice[1] && b->advice[1] && strcmp(a->advice[0], b->advice[0]) == 0 &&
+	       strcmp(a->advice[1], b->advice[1]) == 0;
+}
+
+/* Several items of one cell may have one remedy. It is told once. */
 static void report(struct planner *planner, struct entry *entry, struct finding finding)
 {
 	entry->is_reported = true;
-	for (size_t i = 0; i < planner->n_findings; i++) {
-		const char *known = planner->findings[i].advice[0];
-
-		/* Several items of one cell have one remedy. */
-		if (known && finding.advice[0] && strcmp(known, finding.advice[0]) == 0 &&
-		    !is_work(entry->stored.item) && planner->file)
+	for (size_t i = 0; i < planner->n_findings; i++)
+		if (has_same_advice(&planner->findings[i], &finding))
 			return;
-	}
 	planner_add(planner, finding);
 }
 

@@ -292,7 +292,14 @@ static bool line_moves(struct planner *planner, const struct former *former,
  */
 static void line_skip(struct planner *planner, const struct former *former, struct entry *own)
 {
-	if (!former->entry->is_new)
+	if (own && own->former_name)
+		line_refuse(
+			planner, former->line,
+			planner_text(planner,
+				     "%s is a former name of the %s, and leads to its data",
+				     item_path(own->stored.item), own->former_name),
+			"choose a name that was never used");
+	else if (!former->entry->is_new)
 		line_refuse(
 			planner, former->line,
 			planner_text(planner, "this release still declares the %s",

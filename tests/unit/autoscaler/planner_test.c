@@ -125,6 +125,19 @@ TEST(two_tables_cannot_swap_their_names)
 	assert_has(deploy(both, "[renamed] table.a = b\n[renamed] table.b = a"),
 		   "this release still declares the table shop/a");
 	ck_assert(planner_refuses(&last));
+	(void)deploy("shop: table shop/x\nshop: table shop/y",
+		     "[renamed] table.a = x\n[renamed] table.b = y");
+	assert_has(deploy(both, "[renamed] table.x = b\n[renamed] table.y = a"),
+		   "shop/a is a former name of the table shop/x");
+}
+
+TEST(a_renamed_cell_gets_its_advice_once)
+{
+	begin("shop: job shop/mail\nshop: signal shop/paid");
+	data_put("job shop/mail", 1, 1);
+	data_put("signal shop/paid", 1, 1);
+	assert_has(deploy("web: job web/mail\nweb: signal web/paid", ""), "cell.shop = web");
+	ck_assert_uint_eq(last.n_findings, 1);
 }
 
 TEST(a_line_stays_harmless_on_a_mesh_that_began_after_it)
