@@ -22,8 +22,8 @@
 extern "C" {
 #endif
 
-/* C++ drops guards. A link by cellc names each object that was not checked for them. */
-#if defined __cplusplus && !defined CELL_CXX_CHECKED
+/* C++ drops guards. A link by cellc names an object with this symbol, unless it was checked. */
+#ifdef __cplusplus
 extern const char cell_cxx_is_unchecked __attribute__((weak, visibility("hidden")));
 const char cell_cxx_is_unchecked = 1;
 #endif
