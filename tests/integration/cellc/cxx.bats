@@ -267,15 +267,23 @@ libraries_are_named() {
 	echo '"show.o"' >words
 	echo 'GROUP(-lshow)' >lib/libscript.so
 	echo 'INPUT(show.o)' >show.ld
-	gcc -shared -o lib/libshow.so main.o
+	echo 'SEARCH_DIR(lib) INCLUDE lib/libscript.so' >search.ld
+	echo 'INPUT(libshow.a)' >lib/beside.ld
+	echo 'STARTUP(show.o) SECTIONS { .own : { *(.own) } } INSERT AFTER .text;' >start.ld
 	for words in -Wl,--whole-archive,lib/libshow.a,--no-whole-archive '-Wl,-Llib -lshow' \
 		'-Llib -Wl,-lshow' -Wl,-L,lib,--library=show '-Xlinker lib/libshow.a' -Wl,show.o \
-		'-Llib -static -lshow' -Wl,@words --for-linker=show.o -Wl,show.ld '-Llib -lscript' \
+		search.ld lib/beside.ld '-T start.ld' '-Blib/ -lshow' \
+		-Wl,@words --for-linker=show.o -Wl,show.ld '-Llib -lscript' \
 		-Wl,--library-path,lib,--library,show '-Llib -Xlinker -l -Xlinker show'; do
 		# shellcheck disable=SC2086 # words
 		run -0 cellc main.o $words
 		[[ $output == *"show.o"*"' is not checked"* ]]
 	done
+	gcc -shared -o lib/libshow.so main.o
+	run -0 cellc main.o -Llib -static -lshow
+	[[ $output == *"libshow.a(show.o)"* ]]
+	run -0 cellc main.o -Llib -lshow -Wl,--exclude-libs,libshow.a
+	[ -z "$output" ]
 }
 
 @test "a header that another build has precompiled stays valid" {

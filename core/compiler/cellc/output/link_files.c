@@ -24,6 +24,7 @@ struct walk {
 	struct words words;   /* that the linker gets; it grows during the walk */
 	struct words folders; /* of libraries */
 	struct words seen;    /* paths */
+	bool may_be_static;   /* an option prefers archives */
 };
 
 static void word_add(struct walk *walk, struct words *words, const char *word)
@@ -59,6 +60,14 @@ static const char *value_take(struct walk *walk, const struct words *words, size
 
 /* ---- the words of the linker ---- */
 
+static bool is_static_option(const char *word)
+{
+	static const char *const all[] = { "-static",  "--static", "-static-pie",
+					   "-Bstatic", "-dn",      "-non_shared" };
+
+	return strings_have(all, sizeof all / sizeof *all, word);
+}
+
 static void line_read(struct walk *walk, const struct command_line *line)
 {
 	const struct words all = { .at = (const char **)line->expanded,
@@ -66,14 +75,21 @@ static void line_read(struct walk *walk, const struct command_line *line)
 
 	for (size_t i = 1; i < all.n; i++) {
 		const char *list = text_after(all.at[i], "-Wl,");
-		const char *word = value_take(walk, &all, &i, "-Xlinker", "--for-linker");
+		const char *word = value_take(walk, &all, &i, "-Xlinker", "--for-linker")
+					   ?: value_take(walk, &all, &i, "-T", "--script");
+		const char *folder = NULL;
 
+		if (!word)
+			folder = value_take(walk, &all, &i, "-L", "--library-directory")
+					 ?: value_take(walk, &all, &i, "-B", "--prefix");
 		if (list)
 			words_split(walk, &walk->words, list, strlen(list), ",");
 		else if (word)
 			word_add(walk, &walk->words, word);
-		else if ((word = value_take(walk, &all, &i, "-L", "--library-directory")))
-			word_add(walk, &walk->folders, word);
+		else if (folder)
+			word_add(walk, &walk->folders, folder);
+		else
+			walk->may_be_static |= is_static_option(all.at[i]);
 	}
 }
 
@@ -96,6 +112,8 @@ static void folders_read(struct walk *walk)
 	const char *rest = must_printf(walk->arena, "%s:" LINK_SYSTEM_FOLDERS,
 				       getenv("LIBRARY_PATH") ?: "");
 
+	for (size_t i = 0; i < walk->words.n; i++)
+		walk->may_be_static |= is_static_option(walk->words.at[i]);
 	for (size_t i = 0; i < walk->words.n; i++) {
 		const char *folder =
 			value_take(walk, &walk->words, &i, "-L", "--library-path");
@@ -110,10 +128,16 @@ static void folders_read(struct walk *walk)
 
 static bool is_script(const struct elf_view *file)
 {
-	if (file->len > SCRIPT_MAX_BYTES || memchr(file->bytes, '\0', file->len))
-		return false;
-	return memmem(file->bytes, file->len, "INPUT", strlen("INPUT")) ||
-	       memmem(file->bytes, file->len, "GROUP", strlen("GROUP"));
+	return file->len <= SCRIPT_MAX_BYTES && !memchr(file->bytes, '\0', file->len);
+}
+
+/* Many commands of a script can name a file, so each of its words may be one. */
+static void script_read(struct walk *walk, const char *path, const struct elf_view *file)
+{
+	word_add(walk, &walk->folders,
+		 must_printf(walk->arena, "%.*s", (int)(base_name(path) - path), path));
+	words_split(walk, &walk->words, (const char *)file->bytes, file->len,
+		    BLANKS "(){},;");
 }
 
 /* Returns whether there is such a file. */
@@ -129,44 +153,55 @@ static bool file_visit(struct walk *walk, const char *path)
 		return false;
 	word_add(walk, &walk->seen, path);
 	if (is_script(&file))
-		words_split(walk, &walk->words, (const char *)file.bytes, file.len,
-			    BLANKS "(),");
+		script_read(walk, path, &file);
 	else
 		walk->fn(path, &file, walk->arena);
 	(void)munmap((void *)file.bytes, file.len);
 	return true;
 }
 
-/* Other options decide between the archive and the shared library, so both count. */
+/* Options decide between an archive and a shared library. In doubt, both count. */
 static void library_visit(struct walk *walk, const char *name)
 {
 	struct cell_arena *arena = walk->arena;
-	bool has_archive = false;
 
-	for (size_t i = 0; !has_archive && i < walk->folders.n; i++) {
+	for (size_t i = 0; i < walk->folders.n; i++) {
 		const char *folder = walk->folders.at[i];
 
 		if (*name == ':') {
-			has_archive = file_visit(walk, must_printf(arena, "%s/%s", folder,
-								   name + 1));
+			if (file_visit(walk, must_printf(arena, "%s/%s", folder, name + 1)))
+				return;
 			continue;
 		}
-		(void)file_visit(walk, must_printf(arena, "%s/lib%s.so", folder, name));
-		has_archive =
-			file_visit(walk, must_printf(arena, "%s/lib%s.a", folder, name));
+		if (file_visit(walk, must_printf(arena, "%s/lib%s.so", folder, name)) &&
+		    !walk->may_be_static)
+			return;
+		if (file_visit(walk, must_printf(arena, "%s/lib%s.a", folder, name)))
+			return;
 	}
 }
 
 static void words_visit(struct walk *walk)
 {
+	/* Their values look like inputs. */
+	static const char *const others[] = { "-h", "-soname", "-Map", "-o",
+					      "--exclude-libs" };
+
 	for (size_t i = 0; i < walk->words.n; i++) {
 		const char *word = walk->words.at[i];
 		const char *library = value_take(walk, &walk->words, &i, "-l", "--library");
+		const char *script = NULL;
 
+		if (!library)
+			script = value_take(walk, &walk->words, &i, "-T", "--script");
+		if (script)
+			word = script;
 		if (library)
 			library_visit(walk, library);
-		else if (strcmp(word, "-soname") == 0)
+		else if (strings_have(others, sizeof others / sizeof *others, word))
 			i++;
+		else if (strcmp(word, "SEARCH_DIR") == 0 && i + 1 < walk->words.n)
+			word_add(walk, &walk->folders, walk->words.at[++i]);
 		else if (*word != '-' && !file_visit(walk, word))
 			library_visit(walk, must_printf(walk->arena, ":%s", word));
 	}

@@ -10,8 +10,7 @@ typedef void link_file_fn(const char *path, const struct elf_view *file,
 
 /*
  * Call FN for each file of LINE but libcell: also for those in the linker's own options, in
- * its response files and in its scripts. For -lNAME, it takes both the shared library and the
- * archive.
+ * its response files and in its scripts.
  */
 void link_files_each(const struct command_line *line, link_file_fn *fn,
 		     struct cell_arena *arena);
