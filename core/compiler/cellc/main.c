@@ -121,7 +121,7 @@ static int pass(struct driver *driver, const char *why)
 		return become(driver, NULL);
 	r = link_read(&link, &driver->line, NULL, &driver->arena, &driver->err);
 	if (r == 0 && link_is_plain(&link))
-		return become(driver, NULL);
+		return become(driver, link.mark);
 	if (r == 0)
 		r = link_run(&link, &driver->line, &driver->compiler, NULL, &status);
 	if (r == CELL_FAILED_PRECONDITION)

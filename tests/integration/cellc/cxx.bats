@@ -261,6 +261,27 @@ libraries_are_named() {
 	[ -z "$output" ]
 }
 
+@test "a checked object does not hide an unchecked one that is joined with it" {
+	export CPLUS_INCLUDE_PATH=$CELL_BUILD/include
+	echo '#include <cell/call.h>' | tee one.cc >two.cc
+	echo 'int main(void) { return 0; }' | gcc -x c -c -o main.o -
+	cellc -fPIC -c one.cc
+	g++ -fPIC -c two.cc
+	gcc -shared -o mixed.so one.o two.o
+	cellc -shared -o warned.so one.o two.o
+	ld -r -o mixed.o one.o two.o
+	for file in ./mixed.so ./warned.so mixed.o; do
+		run -0 cellc main.o $file
+		[[ $output == *"'$file' may hold C++ that is not checked"* ]]
+	done
+
+	cellc -fPIC -c two.cc
+	cellc -shared -o objects.so one.o two.o
+	cellc -shared -fPIC -o sources.so one.cc two.cc
+	run -0 cellc main.o ./objects.so ./sources.so
+	[ -z "$output" ]
+}
+
 @test "a link also names the C++ that options pass to the linker" {
 	cp show.txt ../show.cc
 	libraries_link g++

@@ -272,7 +272,9 @@ int link_read(struct link *ret, const struct command_line *line, const char *con
 	*ret = (struct link){ .arena = arena, .err = err };
 	ret->is_quiet = line->json_diagnostics || is_asked_for(line, "-w");
 	if (!ret->is_quiet)
-		link_cxx_check(line, arena);
+		ret->mark = link_cxx_check(line, arena);
+	if (!is_asked_for(line, "-shared"))
+		ret->mark = NULL;
 	for (size_t i = 0; i < line->n_inputs && r == 0; i++) {
 		const struct command_input *input = &line->inputs[i];
 
@@ -491,7 +493,8 @@ int link_run(const struct link *link, const struct command_line *line,
 		return r;
 	words = words_replaced(line, objects, all.words, all.n_runtimes, arena);
 	if (words)
-		argv = compiler_argv(compiler, arena, units, words, all.words, NULL);
+		argv = compiler_argv(compiler, arena, units, words, all.words,
+				     (const char *const[]){ link->mark, NULL }, NULL);
 	if (!argv)
 		return cell_fail(link->err, -ENOMEM, "linking");
 	process = (struct subprocess)SUBPROCESS(compiler->path, argv);

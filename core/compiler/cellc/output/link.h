@@ -27,6 +27,7 @@ struct link {
 	struct elf_note repeated; /* a handler that two objects have; its kind is 0 if none */
 	const char *repeated_first; /* the file of the first one */
 	bool is_quiet;              /* print no warnings */
+	const char *mark;           /* an option that the link needs, or NULL */
 	struct cell_error *err;
 	const char *file, *member; /* that is read now */
 };
@@ -48,7 +49,7 @@ int link_read(struct link *ret, const struct command_line *line, const char *con
 	      struct cell_arena *arena, struct cell_error *err);
 
 /*
- * Whether the user's own words are all that is needed.
+ * Whether the user's own words and the mark are all that is needed.
  */
 bool link_is_plain(const struct link *link);
 

@@ -5,6 +5,7 @@
 
 /*
  * Warn of each such object of LINE. A shared library or a member of an archive is named only
- * if it shows a use of Cell.
+ * if it shows a use of Cell. Returns the option that marks a shared library of checked C++,
+ * or NULL if the output deserves no mark.
  */
-void link_cxx_check(const struct command_line *line, struct cell_arena *arena);
+const char *link_cxx_check(const struct command_line *line, struct cell_arena *arena);

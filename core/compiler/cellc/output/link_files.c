@@ -21,6 +21,7 @@ struct words {
 struct walk {
 	struct cell_arena *arena;
 	link_file_fn *fn;
+	void *userdata;
 	struct words words;   /* that the linker gets; it grows during the walk */
 	struct words folders; /* of libraries */
 	struct words seen;    /* paths */
@@ -155,7 +156,7 @@ static bool file_visit(struct walk *walk, const char *path)
 	if (is_script(&file))
 		script_read(walk, path, &file);
 	else
-		walk->fn(path, &file, walk->arena);
+		walk->fn(walk->userdata, path, &file);
 	(void)munmap((void *)file.bytes, file.len);
 	return true;
 }
@@ -207,10 +208,10 @@ static void words_visit(struct walk *walk)
 	}
 }
 
-void link_files_each(const struct command_line *line, link_file_fn *fn,
+void link_files_each(const struct command_line *line, link_file_fn *fn, void *userdata,
 		     struct cell_arena *arena)
 {
-	struct walk walk = { .arena = arena, .fn = fn };
+	struct walk walk = { .arena = arena, .fn = fn, .userdata = userdata };
 
 	line_read(&walk, line);
 	responses_read(&walk);
