@@ -26,6 +26,11 @@ extern "C" {
 #ifdef __cplusplus
 extern const char cell_cxx_is_unchecked __attribute__((weak, visibility("hidden")));
 const char cell_cxx_is_unchecked = 1;
+/* Each object has this text once. Unlike a symbol, it outlasts strip and -flto. */
+#if __has_attribute(retain)
+__attribute__((retain))
+#endif
+static const char cell_cxx_text[] __attribute__((used)) = "cell_cxx_is_unchecked: text";
 #endif
 
 struct cell_call;

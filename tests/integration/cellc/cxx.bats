@@ -270,14 +270,19 @@ libraries_are_named() {
 	gcc -shared -o mixed.so one.o two.o
 	cellc -shared -o warned.so one.o two.o
 	ld -r -o mixed.o one.o two.o
-	for file in ./mixed.so ./warned.so mixed.o; do
+	ld -r -x -o bare.o one.o two.o
+	g++ -fPIC -flto -O2 -shared -o lto.so one.o two.cc
+	for file in ./mixed.so ./warned.so mixed.o bare.o ./lto.so; do
 		run -0 cellc main.o $file
 		[[ $output == *"'$file' may hold C++ that is not checked"* ]]
 	done
+	g++ -fPIC -flto -O2 -fdata-sections -shared -s -Wl,--gc-sections -o stripped.so two.cc
+	run -0 cellc main.o ./stripped.so
+	[[ $output == *"'./stripped.so' is not checked"* ]]
 
 	cellc -fPIC -c two.cc
 	cellc -shared -o objects.so one.o two.o
-	cellc -shared -fPIC -o sources.so one.cc two.cc
+	cellc -flto -shared -fPIC -o sources.so one.cc two.cc
 	run -0 cellc main.o ./objects.so ./sources.so
 	[ -z "$output" ]
 }

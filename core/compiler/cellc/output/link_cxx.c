@@ -13,8 +13,9 @@
 #include <string.h>
 #include <sys/mman.h>
 
-/* <cell/call.h> puts it into each object of C++. */
+/* <cell/call.h> puts both into each object of C++. */
 #define HEADER_SYMBOL "cell_cxx_is_unchecked"
+#define HEADER_TEXT   HEADER_SYMBOL ": text"
 /* A shared library has it if cellc has linked it from checked C++ only. */
 #define LINK_SYMBOL   "cell_cxx_link_is_checked"
 #define THIN_MAGIC    "!<thin>\n"
@@ -36,6 +37,14 @@ struct cxx_symbols {
 static bool has_text(const struct elf_view *file, const char *text)
 {
 	return memmem(file->bytes, file->len, text, strlen(text)) != NULL;
+}
+
+static bool has_text_twice(const struct elf_view *file, const char *text)
+{
+	const uint8_t *first = memmem(file->bytes, file->len, text, strlen(text));
+	const uint8_t *end = file->bytes + file->len;
+
+	return first && memmem(first + 1, (size_t)(end - first - 1), text, strlen(text));
 }
 
 static bool has_magic(const struct elf_view *file, const char *magic)
@@ -118,9 +127,9 @@ static bool may_be_mixed(const struct elf_view *file)
 {
 	const size_t n_sources = symbols_find(file).n_sources;
 
-	if (is_shared(file))
-		return n_sources != 1 && !has_text(file, LINK_SYMBOL);
-	return n_sources > 1;
+	if (n_sources > 1 || has_text_twice(file, HEADER_TEXT))
+		return true;
+	return n_sources == 0 && is_shared(file);
 }
 
 static void object_check(struct check *check, const struct elf_view *file, const char *name,
@@ -129,6 +138,8 @@ static void object_check(struct check *check, const struct elf_view *file, const
 	const bool uses_cell = has_text(file, "cell_call") || has_text(file, HEADER_SYMBOL);
 
 	if (!uses_cell && (is_member || is_shared(file)))
+		return;
+	if (is_shared(file) && has_text(file, LINK_SYMBOL))
 		return;
 	if (!has_text(file, CXX_CHECKED_MARK)) {
 		if (!is_cxx(file))

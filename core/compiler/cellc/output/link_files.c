@@ -135,8 +135,11 @@ static bool is_script(const struct elf_view *file)
 /* Many commands of a script can name a file, so each of its words may be one. */
 static void script_read(struct walk *walk, const char *path, const struct elf_view *file)
 {
-	word_add(walk, &walk->folders,
-		 must_printf(walk->arena, "%.*s", (int)(base_name(path) - path), path));
+	const char *slash = strrchr(path, '/');
+
+	if (slash)
+		word_add(walk, &walk->folders,
+			 must_printf(walk->arena, "%.*s", (int)(slash - path), path));
 	words_split(walk, &walk->words, (const char *)file->bytes, file->len,
 		    BLANKS "(){},;");
 }
