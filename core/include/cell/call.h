@@ -30,7 +30,8 @@ const char cell_cxx_is_unchecked = 1;
 #if __has_attribute(retain)
 __attribute__((retain))
 #endif
-static const char cell_cxx_text[] __attribute__((used)) = "cell_cxx_is_unchecked: text";
+static const char cell_cxx_text[] __attribute__((used, section(".rodata.cell_cxx"))) =
+	"cell_cxx_is_unchecked: text";
 #endif
 
 struct cell_call;

@@ -283,7 +283,8 @@ libraries_are_named() {
 	cellc -fPIC -c two.cc
 	cellc -shared -o objects.so one.o two.o
 	cellc -flto -shared -fPIC -o sources.so one.cc two.cc
-	run -0 cellc main.o ./objects.so ./sources.so
+	cellc -flto -ffat-lto-objects -c -o fat.o one.cc
+	run -0 cellc main.o ./objects.so ./sources.so fat.o
 	[ -z "$output" ]
 }
 

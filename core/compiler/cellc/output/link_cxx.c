@@ -126,8 +126,12 @@ static bool is_shared(const struct elf_view *file)
 static bool may_be_mixed(const struct elf_view *file)
 {
 	const size_t n_sources = symbols_find(file).n_sources;
+	struct elf_view texts;
 
-	if (n_sources > 1 || has_text_twice(file, HEADER_TEXT))
+	/* A fat object of -flto has a second copy outside this section. */
+	if (!section_find(file, ".rodata.cell_cxx", &texts))
+		texts = *file;
+	if (n_sources > 1 || has_text_twice(&texts, HEADER_TEXT))
 		return true;
 	return n_sources == 0 && is_shared(file);
 }
