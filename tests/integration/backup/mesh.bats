@@ -79,7 +79,7 @@ restore_kill() {
 		sleep 0.01
 	done
 	kill -9 "$begun"
-	run -1 mesh_await "$begun"
+	if mesh_await "$begun"; then return 1; fi
 }
 is_shut() {
 	local i

@@ -184,7 +184,7 @@ said() {
 	until_so 60 grep -q 'watching toy' note
 	said 1 "table 'toy' has 1 row" drop toy
 	[ "$(cell db drop toy --force --json)" = '{"rows":1}' ]
-	run wait "$watcher"
+	wait "$watcher" || true
 	grep -q 'the table is gone' note
 	said 3 "no table 'toy'" describe toy
 	said 3 "no table 'toy'" drop toy

@@ -264,7 +264,7 @@ revisions() { cell ps --json shop | jq -r '.. | objects | select(.revision and .
 	cell stream publish news '{"id": 1}'
 	until_so 60 prints 3 heard
 	cell rollout undo shop
-	run ! mesh_await "$begun"
+	if mesh_await "$begun"; then return 1; fi
 	until_so 60 prints news topics
 	site_deploy
 
