@@ -117,7 +117,7 @@ int change_apply(struct command *command, const struct change *change);
 
 /* ---- cmd_app_routes.c ---- */
 
-/* A and B are names of struct declared. Those of the placeholders do not matter. */
+/* Compare the routes A and B, and ignore the names of their path parameters. */
 bool is_same_route(const char *a, const char *b);
 
 /* Fail if two cells would have one route after some step of the prepared CHANGE. */

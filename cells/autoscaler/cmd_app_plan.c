@@ -242,7 +242,7 @@ static void step_add(struct plan *plan, const struct step *step)
 		goals_warn_ahead(plan->command, step->before, &step->version, &step->order);
 }
 
-/* What becomes of the data of ENTRY; NULL if nothing does. */
+/* Describe the release's effect on the data of ENTRY. NULL if it has none. */
 static const char *fate_text(struct plan *plan, const struct entry *entry)
 {
 	if (entry->former_name && item_is(entry->former_name, "cell"))

@@ -12,7 +12,7 @@
 
 #include <cell/internal/app_file.h>
 
-/* What the mesh has of an item. */
+/* The amount of data that the mesh holds for an item. */
 struct amount {
 	uint64_t stored, waiting; /* as in cell.ops.v1.Amount */
 	bool may_be_more;
@@ -46,7 +46,7 @@ struct entry {
 	bool is_counted, is_reported, is_newly_accepted;
 };
 
-/* What the owner must hear. */
+/* A result of the plan that is shown to the owner. */
 struct finding {
 	bool refuses; /* else it is a warning */
 	const char *text;
@@ -111,7 +111,7 @@ void planner_judge_again(struct planner *planner);
 
 bool planner_refuses(const struct planner *planner);
 
-/* What the mesh has of ENTRY. It asks once. */
+/* Count the data of ENTRY. The mesh is asked only once. */
 struct amount entry_count(struct planner *planner, struct entry *entry);
 
 /* "14 waiting messages", "3 rows"; "" if there are none. */
@@ -138,5 +138,5 @@ void entry_update(struct planner *planner, struct entry *entry, const struct ite
 /* Let another item take NAME, which ENTRY does not have now. */
 void entry_free_name(struct planner *planner, struct entry *entry, const char *name);
 
-/* What to do for ENTRY, which cannot follow to the item NAME of another cell or topic. */
+/* Return advice for ENTRY, which cannot move to the item NAME of another cell or topic. */
 const char *move_advice(struct planner *planner, const struct entry *entry, const char *name);

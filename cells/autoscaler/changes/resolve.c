@@ -238,7 +238,7 @@ static const struct app_value *line_find(const struct planner *planner, const ch
 	return NULL;
 }
 
-/* What the lines say that an item was called. */
+/* An item's former name, as the lines of [renamed] give it. */
 struct former {
 	const struct app_value *line; /* the last one that leads to the item */
 	const char *name;
