@@ -245,9 +245,6 @@ static void step_add(struct plan *plan, const struct step *step)
 /* Describe the release's effect on the data of ENTRY. NULL if it has none. */
 static const char *fate_text(struct plan *plan, const struct entry *entry)
 {
-	if (entry->former_name && item_is(entry->former_name, "cell"))
-		return command_text(plan->command, "renamed to %s; no undo moves its data back",
-				    item_path(entry->stored.item));
 	if (entry->former_name)
 		return command_text(plan->command, "renamed to %s", item_path(entry->stored.item));
 	if (entry->former_cell)

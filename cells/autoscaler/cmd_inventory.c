@@ -52,12 +52,14 @@ static struct ops_amounts node_ask(struct command *command, struct inventory_nod
 				   const char *keeper, const char *item,
 				   struct amount *doubts)
 {
-	const struct ops_items items = { .n_items = 1, .items = &item };
+	const struct ops_items items = { .n_items = item ? 1 : 0, .items = &item };
 	struct ops_amounts amounts;
 	int err = CELL_DEADLINE_EXCEEDED;
 
 	if (!node->is_down)
 		err = node_count(command, node->name, keeper, &items, &amounts);
+	if (err == CELL_UNIMPLEMENTED || (!err && !amounts.can_move))
+		doubts->unmoving_node = node->name;
 	if (!err)
 		return amounts;
 	node->is_down = err == CELL_DEADLINE_EXCEEDED;

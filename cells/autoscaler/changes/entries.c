@@ -27,9 +27,8 @@ void planner_add(struct planner *planner, struct finding finding)
 	planner->failed |= !added;
 }
 
-/* Add TEXT to the list, unless it is there. The list is copied: a record may share it. */
-static void strings_include(struct planner *planner, const char *const **list, size_t *n,
-			    const char *text)
+void strings_include(struct planner *planner, const char *const **list, size_t *n,
+		     const char *text)
 {
 	const char **copy;
 
@@ -140,9 +139,23 @@ static bool is_known(const struct planner *planner, const struct record_entry *s
 	return false;
 }
 
+/* Its last name, unless the deploy that gave it has failed. */
+static const char *running_name(const struct planner *planner,
+				const struct record_entry *stored)
+{
+	if (items_find(&planner->running, stored->item))
+		return stored->item;
+	for (size_t i = 0; i < stored->n_names; i++)
+		if (items_find(&planner->running, stored->names[i]))
+			return stored->names[i];
+	return stored->item;
+}
+
 void planner_load(struct planner *planner, const struct record_record *record,
 		  const char *cell)
 {
+	const size_t first = planner->n_entries;
+
 	for (size_t i = 0; i < record->n_entries; i++) {
 		const struct record_entry *stored = &record->entries[i];
 
@@ -150,6 +163,12 @@ void planner_load(struct planner *planner, const struct record_record *record,
 			continue;
 		if (stored->n_names && !is_known(planner, stored))
 			(void)entry_push(planner, *stored);
+	}
+	for (size_t i = first; !record->keeps_first_names && i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+
+		if (item_is(entry->stored.item, "cell") && entry->stored.n_names > 1)
+			cell_rehome(planner, entry, running_name(planner, &entry->stored));
 	}
 }
 
@@ -166,13 +185,12 @@ void planner_store(struct planner *planner, struct record_record *record)
 	record->entries = all;
 	record->n_entries = planner->n_entries;
 	record->application = planner->application;
+	record->keeps_first_names = true;
 }
 
 /* Several cells may declare a topic, but a group has one at a time. */
 static bool is_renamed(const struct record_entry *stored)
 {
-	if (item_is(stored->item, "cell"))
-		return false;
 	return stored->n_names > 1 || (item_is(stored->item, "group") && stored->n_cells > 1);
 }
 
@@ -181,6 +199,17 @@ static bool items_have(const struct planner *planner, const struct items *items,
 {
 	for (size_t i = 0; i < items->n; i++)
 		if (entry_find(planner, items->at[i].name) == entry)
+			return true;
+	return false;
+}
+
+/* Whether CELL has declared ENTRY, under any of the cell's names. */
+static bool has_declared(struct planner *planner, const char *cell, const struct entry *entry)
+{
+	const struct entry *own = entry_named(planner, "cell", cell);
+
+	for (size_t i = 0; own && i < entry->stored.n_cells; i++)
+		if (entry_named(planner, "cell", entry->stored.cells[i]) == own)
 			return true;
 	return false;
 }
@@ -217,7 +246,7 @@ void planner_declare(struct planner *planner, const struct items *items,
 		if (item_is(entry->stored.item, "job") && !entry->stored.is_accepted)
 			continue;
 		if (entry_is_unused(entry) && !items_have(planner, items, entry) &&
-		    strings_have(entry->stored.cells, entry->stored.n_cells, cell))
+		    has_declared(planner, cell, entry))
 			strings_include(planner, &version->unused, &version->n_unused,
 					entry->stored.item);
 	}

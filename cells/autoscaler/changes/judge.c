@@ -1,6 +1,7 @@
 /* Would the next release strand work, or lose data from sight? And what would help? */
 #include "planner.h"
 
+#include <cell/internal/deliver.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
 
@@ -74,9 +75,9 @@ static bool goes_now(const struct entry *entry)
 	return entry && entry->running && entry_is_unused(entry);
 }
 
-static struct entry *topic_of(struct planner *planner, const struct entry *group)
+static struct entry *topic_of(struct planner *planner, const char *group)
 {
-	return entry_named(planner, "topic", item_scope(planner, group->stored.item));
+	return entry_named(planner, "topic", item_scope(planner, group));
 }
 
 static bool is_listed(const struct planner *planner, const struct entry *entry)
@@ -123,14 +124,12 @@ static bool is_similar(struct planner *planner, const struct entry *old,
 	if (!item_same_kind(was, is))
 		return false;
 	if (item_is(was, "group"))
-		return topic_of(planner, old) == topic_of(planner, now);
+		return topic_of(planner, was) == topic_of(planner, is);
 	if (strcmp(item_base(was), item_base(is)) == 0)
 		return true;
-	if (item_is(was, "table") || item_is(was, "topic"))
-		return has_same_shape(&old->stored, &now->stored);
-	if (!item_same_scope(was, is))
-		return false;
-	return !item_is(was, "job") || has_same_shape(&old->stored, &now->stored);
+	if (item_is(was, "signal"))
+		return item_same_cell(planner, was, is);
+	return item_is(was, "bucket") || has_same_shape(&old->stored, &now->stored);
 }
 
 /* An item that returns to its own data takes nobody's place. */
@@ -156,8 +155,8 @@ static const struct entry *successor_find(struct planner *planner, const struct 
 			continue;
 		if (strcmp(item_base(old->stored.item), item_base(now->stored.item)) == 0)
 			return now;
-		if (!best || (!item_same_scope(old->stored.item, best->stored.item) &&
-			      item_same_scope(old->stored.item, now->stored.item)))
+		if (!best || (!item_same_cell(planner, old->stored.item, best->stored.item) &&
+			      item_same_cell(planner, old->stored.item, now->stored.item)))
 			best = now;
 	}
 	return best;
@@ -197,30 +196,34 @@ static const char *unused_line(struct planner *planner, const char *item)
 	return planner_text(planner, "[unused] %.*s = %s", item_kind_len(item), item, name);
 }
 
-static const char *rename_advice(struct planner *planner, const char *from, const char *to)
+static const char *line_advice(struct planner *planner, const char *item, const char *from,
+			       const char *to)
 {
 	if (!planner->file)
 		return "keep its name, or rename it in the file of an application; see "
 		       "cell-changes(7)";
 	return planner_text(planner, "add to %s:   [renamed] %.*s.%s = %s", planner->file,
-			    item_kind_len(from), from, short_name(planner, from),
-			    short_name(planner, to));
+			    item_kind_len(item), item, from, to);
 }
 
-const char *move_advice(struct planner *planner, const struct entry *entry, const char *name)
+const char *rename_advice(struct planner *planner, const char *from, const char *to)
 {
-	const char *item = entry->stored.item;
-
-	if (item_is(item, "group"))
+	if (item_same_cell(planner, from, to) ||
+	    (item_is(from, "group") && topic_of(planner, from) == topic_of(planner, to)))
+		return line_advice(planner, from, short_name(planner, from),
+				   short_name(planner, to));
+	if (item_can_move(planner, from, to))
+		return line_advice(planner, from, item_path(from), item_path(to));
+	if (item_is(from, "group"))
 		return "a group stays with its topic; rename the topic instead";
-	if (item_is(item, "table"))
+	if (item_is(from, "table"))
 		return planner_text(planner,
 				    "keep it in %s, or give %s the attribute "
 				    "db::renamed(from = \"%s\"); see db-macros(7)",
-				    item_scope(planner, item), item_path(name),
-				    item_path(item));
-	return planner_text(planner, "keep it in %s%s", item_scope(planner, item),
-			    is_work(item) ? " until its runs have finished" : "");
+				    item_scope(planner, from), item_path(to),
+				    item_path(from));
+	return planner_text(planner, "keep it in %s, or move its job too",
+			    item_scope(planner, from));
 }
 
 static const char *delete_command(struct planner *planner, const char *item)
@@ -262,12 +265,15 @@ static const char *has_text(struct planner *planner, const char *item, struct am
 static bool is_cell_replaced(struct planner *planner, const struct entry *entry,
 			     const struct entry *successor)
 {
-	const struct entry *was = entry_named(planner, "cell", entry->stored.cell);
-	const struct entry *is = entry_named(planner, "cell", successor->stored.cell);
+	struct entry *was = item_cell(planner, entry->stored.item);
+	const struct entry *is = item_cell(planner, successor->stored.item);
 
-	if (item_is(entry->stored.item, "topic") || item_is(entry->stored.item, "group"))
+	if (!was || !is || !entry_is_unused(was) || is->running || is->former_name)
 		return false;
-	return was && is && entry_is_unused(was) && !is->running;
+	/* A cell that is split has one new name. Its other items move alone. */
+	if (!was->heir)
+		was->heir = is;
+	return was->heir == is;
 }
 
 static void replaced_report(struct planner *planner, struct entry *entry,
@@ -285,10 +291,7 @@ static void replaced_report(struct planner *planner, struct entry *entry,
 		from = planner_text(planner, "cell %s", entry->stored.cell);
 		to = planner_text(planner, "cell %s", successor->stored.cell);
 	}
-	if (item_same_scope(from, to) || item_is(from, "group"))
-		finding.advice[0] = rename_advice(planner, from, to);
-	else
-		finding.advice[0] = move_advice(planner, entry, to);
+	finding.advice[0] = rename_advice(planner, from, to);
 	finding.advice[1] =
 		planner_text(planner, "or, to leave it:   %s", unused_line(planner, from));
 	report(planner, entry, finding);
@@ -353,7 +356,9 @@ static struct amount amount_left(struct planner *planner, struct entry *entry,
 	/* The groups of other applications go on. */
 	if (item_is(item, "topic"))
 		amount.waiting = waiting_in(planner, "group", item_path(item));
-	if (item_is(item, "signal") && !successor &&
+	if (successor && item_same_cell(planner, item, successor->stored.item))
+		return amount;
+	if (item_is(item, "signal") &&
 	    amount.waiting <= waiting_in(planner, "job", item_scope(planner, item)))
 		return (struct amount){ 0 };
 	return amount;
@@ -373,7 +378,7 @@ static void unused_judge(struct planner *planner, struct entry *entry)
 		entry->stored.is_accepted = true;
 		return;
 	}
-	if (item_is(item, "group") && (!entry->running || goes_now(topic_of(planner, entry))))
+	if (item_is(item, "group") && (!entry->running || goes_now(topic_of(planner, item))))
 		return;
 	successor = successor_find(planner, entry);
 	if (!entry->running && !successor)
@@ -407,6 +412,13 @@ static void rival_judge(struct planner *planner, struct entry *entry)
 	const char *from = entry->rival->stored.item;
 	const struct amount amount = entry_count(planner, entry->rival);
 
+	if (item_is(from, "cell")) {
+		line_report(planner, entry,
+			    planner_text(planner, "the name %s is in use already",
+					 item_path(entry->stored.item)),
+			    "choose a name that was never used, or remove the line");
+		return;
+	}
 	if (!amount.stored && !amount.doubt)
 		return;
 	entry->rival->is_reported = true;
@@ -489,58 +501,144 @@ static void return_judge(struct planner *planner, struct entry *entry)
 	}
 }
 
-/* A renamed cell finds only the data that has been moved to its new name. */
-static void left_judge(struct planner *planner, struct entry *entry)
-{
-	const char *from = entry->left_name, *old = item_scope(planner, from);
-	const char *keeper = entry->stored.keeper,
-		   *now = item_scope(planner, entry->stored.item);
-	const struct item *next = entry->next;
-	struct finding finding = { .refuses = !planner->is_forced };
-	struct amount amount;
+/* ---- other cells ---- */
 
-	if (next && next->former && strcmp(next->former, from) == 0)
-		return;
-	amount = planner->count(planner->userdata, keeper, from);
-	if (!(is_work(from) ? amount.waiting : amount.stored) && !amount.doubt)
-		return;
-	finding.text = planner_text(planner, "%s, which must move from %s to %s first",
-				    has_text(planner, from, amount), old, now);
-	if (planner->goes_back) {
-		finding.advice[0] =
-			"an undo cannot do that; deploy the earlier source instead";
-	} else if (item_is(from, "table") && strcmp(keeper, "celldb") != 0) {
-		finding.advice[0] = planner_text(
-			planner,
-			"give it the attribute db::renamed(from = \"%s\"); see db-macros(7)",
-			item_path(from));
-	} else {
-		finding.advice[0] =
-			planner_text(planner,
-				     "run:   cell forget %s%s && cell db rename %s %s%s", old,
-				     planner->env, old, now, planner->env);
-		finding.advice[1] =
-			"then repeat this command; calls of that cell fail in between";
-	}
-	report(planner, entry, finding);
+static void refuse(struct planner *planner, struct entry *entry, const char *text,
+		   const char *advice)
+{
+	report(planner, entry,
+	       (struct finding){ .refuses = true, .text = text, .advice = { advice } });
 }
+
+/* Whether the owner has used `cell db rename`, so that the new name of CELL has its data. */
+static bool is_moved_already(struct planner *planner, const struct entry *cell)
+{
+	bool has_moved = false;
+
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct record_entry *stored = &planner->entries[i]->stored;
+
+		if (item_cell(planner, stored->item) != cell)
+			continue;
+		for (size_t k = 0; k < stored->n_names; k++) {
+			const char *name = stored->names[k];
+			const char *moved =
+				item_in(planner, name, item_path(cell->stored.item));
+
+			if (!planner->count(planner->userdata, stored->keeper, name).stored)
+				has_moved |= planner->count(planner->userdata, stored->keeper,
+							    moved)
+						     .stored > 0;
+			else if (strcmp(name, moved) != 0)
+				return false;
+		}
+	}
+	return has_moved;
+}
+
+static bool is_untold(const struct items *items, const char *cell)
+{
+	return strings_have(items->untold_cells, items->n_untold_cells, cell);
+}
+
+/* A cell also has data that is no item, such as its outbox. */
+static void cell_judge(struct planner *planner, struct entry *cell)
+{
+	const char *was = item_path(cell->former_name), *is = item_path(cell->stored.item);
+	const char *node;
+
+	if (cell->line && !cell->running && !cell->takes_used_name &&
+	    is_moved_already(planner, cell)) {
+		cell_rehome(planner, cell, cell->stored.item);
+		return;
+	}
+	node = planner->count(planner->userdata, JOBS_CELL, NULL).unmoving_node;
+	if (node)
+		refuse(planner, cell, planner_text(planner, "%s cannot rename a cell", node),
+		       "upgrade Cell there first");
+	else if (is_untold(&planner->running, was) || is_untold(&planner->next, is))
+		refuse(planner, cell,
+		       planner_text(
+			       planner,
+			       "%s cannot become %s, as its program does not tell what it "
+			       "declares",
+			       was, is),
+		       planner_text(planner, "build it again, and deploy it as %s first",
+				    was));
+}
+
+/* A run stores the first name of a signal, and the job's new cell must know that. */
+static const char *split_signal_find(struct planner *planner, const struct entry *job)
+{
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct entry *was = planner->entries[i], *is;
+		const char *item = was->stored.item;
+
+		if (!item_is(item, "signal") ||
+		    item_cell(planner, item) != item_cell(planner, job->former_name))
+			continue;
+		is = entry_find(planner, item_in(planner, item, job->stored.cell));
+		if (is && is != was &&
+		    strcmp(item_base(is->stored.names[0]), item_base(was->stored.names[0])) !=
+			    0)
+			return item;
+	}
+	return NULL;
+}
+
+static void move_judge(struct planner *planner, struct entry *entry)
+{
+	const char *from = entry->former_name, *to = entry->stored.item;
+	const struct amount amount = entry_count(planner, entry);
+	const struct amount taken =
+		planner->count(planner->userdata, entry->former_keeper, to);
+	const struct entry *cell = item_cell(planner, to);
+	const char *signal = item_is(to, "job") ? split_signal_find(planner, entry) : NULL;
+
+	if (cell && cell->is_reported)
+		return;
+	if (taken.unmoving_node)
+		refuse(planner, entry,
+		       planner_text(planner, "%s cannot move the %s to %s",
+				    taken.unmoving_node, from, entry->stored.cell),
+		       "upgrade Cell there first");
+	else if (strcmp(entry->former_keeper, entry->stored.keeper) != 0)
+		refuse(planner, entry,
+		       planner_text(planner,
+				    "the %s would change both its cell and its engine", from),
+		       "do that in two deploys");
+	else if (signal && (amount.waiting || amount.doubt))
+		refuse(planner, entry,
+		       planner_text(planner, "%s, and the renamed %s cannot go along to %s",
+				    has_text(planner, from, amount), signal,
+				    entry->stored.cell),
+		       "wait until those runs have finished");
+	else if (taken.stored && !entry->line && cell && cell->line)
+		refuse(planner, entry,
+		       planner_text(planner, "%s of its own", has_text(planner, to, taken)),
+		       "give the cell a name that was never used");
+}
+
+/* ---- all entries ---- */
 
 static void leftovers_judge(struct planner *planner)
 {
 	for (size_t i = 0; i < planner->n_entries; i++) {
 		struct entry *entry = planner->entries[i];
 
-		if (entry->is_reported)
-			continue;
-		if (entry->left_name)
-			left_judge(planner, entry);
-		else if (entry_is_unused(entry))
+		if (!entry->is_reported && entry_is_unused(entry))
 			unused_judge(planner, entry);
 	}
 }
 
 void planner_judge(struct planner *planner)
 {
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+
+		if (entry->former_name && item_is(entry->former_name, "cell"))
+			cell_judge(planner, entry);
+	}
 	for (size_t i = 0; i < planner->n_entries; i++) {
 		struct entry *entry = planner->entries[i];
 
@@ -552,6 +650,8 @@ void planner_judge(struct planner *planner)
 			line_judge(planner, entry);
 		else if (entry->former_name)
 			return_judge(planner, entry);
+		if (!entry->is_reported && entry_changes_cell(entry))
+			move_judge(planner, entry);
 	}
 	leftovers_judge(planner);
 }

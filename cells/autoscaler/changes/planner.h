@@ -16,11 +16,12 @@
 struct amount {
 	uint64_t stored, waiting; /* as in cell.ops.v1.Amount */
 	bool may_be_more;
-	const char *doubt;    /* why it may have more; or NULL */
-	const char *old_node; /* one that cannot rename the item; or NULL */
+	const char *doubt;         /* why it may have more; or NULL */
+	const char *old_node;      /* one that cannot rename the item; or NULL */
+	const char *unmoving_node; /* one that cannot move it to another cell; or NULL */
 };
 
-/* Count ITEM, whose data KEEPER has. */
+/* Count ITEM, whose data KEEPER has. With NULL, only ask whether the nodes are too old. */
 typedef struct amount count_fn(void *userdata, const char *keeper, const char *item);
 
 /* An item, under all of its names. */
@@ -34,7 +35,7 @@ struct entry {
 	/* What the next release changes. Each may be NULL. */
 	const char *former_name;      /* that it has until then */
 	const char *former_cell;      /* of a group that moves */
-	const char *left_name;        /* under which the old name of its cell has the data */
+	const char *former_keeper;    /* of its data, under the former name */
 	const struct app_value *line; /* that renames it for the first time */
 	bool takes_used_name;         /* that line's new name was another item's */
 	struct entry *rival;          /* which a line would rename to this item, but cannot */
@@ -42,6 +43,7 @@ struct entry {
 	const char **unrecorded;
 	size_t n_unrecorded;
 
+	const struct entry *heir; /* of a cell that goes: the new one that the advice names */
 	struct amount amount;
 	bool is_counted, is_reported, is_newly_accepted;
 };
@@ -117,11 +119,15 @@ struct amount entry_count(struct planner *planner, struct entry *entry);
 /* "14 waiting messages", "3 rows"; "" if there are none. */
 const char *amount_text(struct planner *planner, const char *item, struct amount amount);
 
-/* ---- for these three files ---- */
+/* ---- for the files of this folder ---- */
 
 const char *planner_text(struct planner *planner, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 void planner_add(struct planner *planner, struct finding finding);
+
+/* Add TEXT to the list, unless it is there. The list is copied: a record may share it. */
+void strings_include(struct planner *planner, const char *const **list, size_t *n,
+		     const char *text);
 
 /* "shop" of "table shop/item". */
 const char *item_scope(struct planner *planner, const char *item);
@@ -138,5 +144,31 @@ void entry_update(struct planner *planner, struct entry *entry, const struct ite
 /* Let another item take NAME, which ENTRY does not have now. */
 void entry_free_name(struct planner *planner, struct entry *entry, const char *name);
 
-/* Return advice for ENTRY, which cannot move to the item NAME of another cell or topic. */
-const char *move_advice(struct planner *planner, const struct entry *entry, const char *name);
+/* Return advice on how the item FROM gets the name TO, or why it cannot. */
+const char *rename_advice(struct planner *planner, const char *from, const char *to);
+
+/* ---- moves.c ---- */
+
+/* ITEM in another SCOPE. */
+const char *item_in(struct planner *planner, const char *item, const char *scope);
+
+/* The entry of the cell with whose name ITEM begins; or NULL. */
+struct entry *item_cell(struct planner *planner, const char *item);
+
+/* Whether the items A and B have one scope, or their scopes are names of one cell. */
+bool item_same_cell(struct planner *planner, const char *a, const char *b);
+
+/* Whether a line can move the item FROM to the cell of the item TO. */
+bool item_can_move(struct planner *planner, const char *from, const char *to);
+
+/* Whether the next release takes ENTRY to another cell, or renames its cell. */
+bool entry_changes_cell(const struct entry *entry);
+
+/* Whether ENTRY gets to the scope of NAME without a line: with its cell, or with its job. */
+bool entry_goes_along(struct planner *planner, const struct entry *entry, const char *name);
+
+/* The entry that is called NAME now, or will be once it has gone along; or NULL. */
+struct entry *carried_find(struct planner *planner, const char *name);
+
+/* Record that all data of CELL is under its name HOME, such as "cell web". */
+void cell_rehome(struct planner *planner, struct entry *cell, const char *home);

@@ -18,14 +18,6 @@ static const char *name_make(struct planner *planner, const char *item, const ch
 	return planner_text(planner, "%.*s %s/%s", item_kind_len(item), item, scope, base);
 }
 
-/* Whether ITEM is stored under the name of CELL. */
-static bool is_inside(const char *item, const char *cell)
-{
-	const char *rest = text_after(item_path(item), cell);
-
-	return rest && *rest == '/' && !item_is(item, "group");
-}
-
 /* The group BASE of the topic of GROUP, under any name that the topic has had. */
 static struct entry *group_find(struct planner *planner, const char *group, const char *base)
 {
@@ -64,9 +56,11 @@ static struct entry *name_resolve(struct planner *planner, const char *name)
 {
 	struct entry *entry = entry_find(planner, name);
 
-	if (entry || !item_is(name, "group"))
+	if (entry)
 		return entry;
-	return group_find(planner, name, item_base(name));
+	if (item_is(name, "group"))
+		return group_find(planner, name, item_base(name));
+	return carried_find(planner, name);
 }
 
 static struct entry *item_resolve(struct planner *planner, const struct item *item)
@@ -76,62 +70,6 @@ static struct entry *item_resolve(struct planner *planner, const struct item *it
 	if (entry || !item_is(item->name, "group"))
 		return entry;
 	return default_group_find(planner, item);
-}
-
-/* ---- a cell that gets another name ---- */
-
-/* `cell db rename` moves the data, so the names are replaced and not added. */
-static void entry_move(struct planner *planner, struct entry *entry, const char *cell)
-{
-	struct record_entry *stored = &entry->stored;
-	const char **names =
-		cell_arena_calloc(planner->arena, stored->n_names, sizeof *names);
-
-	planner->failed |= !names;
-	if (!names)
-		return;
-	for (size_t i = 0; i < stored->n_names; i++)
-		names[i] =
-			name_make(planner, stored->item, cell, item_base(stored->names[i]));
-	stored->names = names;
-	entry_update(planner, entry,
-		     &(struct item){ .name = name_make(planner, stored->item, cell,
-						       item_base(stored->item)),
-				     .cell = cell,
-				     .keeper = stored->keeper });
-}
-
-/* An entry of the cell TO that has the name of one of FROM; or NULL. */
-static struct entry *twin_find(struct planner *planner, const char *from, const char *to)
-{
-	for (size_t i = 0; i < planner->n_entries; i++) {
-		const char *name = planner->entries[i]->stored.item;
-		struct entry *twin = NULL;
-
-		if (is_inside(name, from))
-			twin = entry_find(planner,
-					  name_make(planner, name, to, item_base(name)));
-		if (twin)
-			return twin;
-	}
-	return NULL;
-}
-
-static void cell_rename(struct planner *planner, const char *from, const char *to,
-			bool is_next)
-{
-	/* A deploy that has failed may have recorded those. */
-	for (struct entry *twin; (twin = twin_find(planner, from, to));)
-		entry_remove(planner, twin);
-	for (size_t i = 0; i < planner->n_entries; i++) {
-		struct entry *entry = planner->entries[i];
-
-		if (!is_inside(entry->stored.item, from))
-			continue;
-		if (is_next)
-			entry->left_name = entry->stored.item;
-		entry_move(planner, entry, to);
-	}
 }
 
 /* ---- what runs ---- */
@@ -147,8 +85,6 @@ static void running_add(struct planner *planner, const struct item *item)
 	/* During a rollout, both names run. The first one is that of the stable version. */
 	if (entry->running && strcmp(entry->running, item->name) != 0)
 		return;
-	if (item_is(item->name, "cell") && strcmp(entry->stored.item, item->name) != 0)
-		cell_rename(planner, item_path(entry->stored.item), item->cell, false);
 	entry_update(planner, entry, item);
 	entry->running = item->name;
 }
@@ -172,8 +108,7 @@ static void entry_bind(struct planner *planner, struct entry *entry, const struc
 
 	if (!entry->next && strcmp(before.item, item->name) != 0) {
 		entry->former_name = before.item;
-		if (item_is(item->name, "cell"))
-			cell_rename(planner, item_path(before.item), item->cell, true);
+		entry->former_keeper = before.keeper;
 	}
 	if (item_is(item->name, "group") && strcmp(before.cell, item->cell) != 0)
 		entry->former_cell = before.cell;
@@ -184,10 +119,10 @@ static void entry_bind(struct planner *planner, struct entry *entry, const struc
 	entry->stored.is_accepted = false;
 }
 
-/* The data of these moves to the new name. That of other kinds stays under the first one. */
+/* A table moves to its new name. The data of other kinds stays under the first one. */
 static bool may_reuse_name(const char *item)
 {
-	return item_is(item, "table") || item_is(item, "cell");
+	return item_is(item, "table");
 }
 
 /* ITEM has a name of ENTRY, which the next release also declares under another. */
@@ -217,12 +152,28 @@ static void clash_resolve(struct planner *planner, struct entry *entry,
 				    "that was never used" } });
 }
 
-/* With ONLY_PRESENT, bind ITEM only to an entry that has its name now. */
-static void name_bind(struct planner *planner, const struct item *item, bool only_present)
+/* Bind ITEM to the entry that has its name now, or that goes along to it. */
+static void present_bind(struct planner *planner, const struct item *item)
+{
+	struct entry *entry = carried_find(planner, item->name);
+	struct entry *holder = entry_find(planner, item->name);
+
+	if (!entry)
+		return;
+	if (holder && holder != entry) {
+		if (planner->goes_back || !may_reuse_name(item->name))
+			return;
+		entry_free_name(planner, holder, item->name);
+	}
+	entry_bind(planner, entry, item);
+}
+
+/* Bind ITEM to an entry that has ever had its name. */
+static void name_bind(struct planner *planner, const struct item *item)
 {
 	struct entry *entry = item_resolve(planner, item);
 
-	if (!entry || (only_present && strcmp(entry->stored.item, item->name) != 0))
+	if (!entry)
 		return;
 	if (entry->next && strcmp(entry->next->name, item->name) != 0)
 		clash_resolve(planner, entry, item);
@@ -230,8 +181,12 @@ static void name_bind(struct planner *planner, const struct item *item, bool onl
 		entry_bind(planner, entry, item);
 }
 
+/* A line that names the scope too comes first. */
 static const struct app_value *line_find(const struct planner *planner, const char *name)
 {
+	for (size_t i = 0; i < planner->n_renamed; i++)
+		if (strcmp(name, planner->renamed[i].value) == 0)
+			return &planner->renamed[i];
 	for (size_t i = 0; i < planner->n_renamed; i++)
 		if (item_matches(name, planner->renamed[i].value))
 			return &planner->renamed[i];
@@ -278,14 +233,62 @@ static void line_refuse(struct planner *planner, const struct app_value *line,
 				      .advice = { advice } });
 }
 
-/* Whether the line FORMER would take its item to another cell or topic. */
-static bool line_moves(struct planner *planner, const struct former *former,
-		       const struct item *item)
+/* Whether the line FORMER can take its item to the cell or topic of ITEM. */
+static bool line_reaches(struct planner *planner, const struct former *former,
+			 const struct item *item)
 {
 	if (item_is(item->name, "group"))
-		return group_find(planner, item->name, item_base(former->name)) !=
+		return group_find(planner, item->name, item_base(former->name)) ==
 		       former->entry;
-	return !item_same_scope(former->entry->stored.item, item->name);
+	if (entry_goes_along(planner, former->entry, item->name))
+		return true;
+	/* A line that names only the old cell does not say where the item goes. */
+	if (strchr(former->line->name, '/') && !strchr(former->line->value, '/'))
+		return false;
+	return item_can_move(planner, former->entry->stored.item, item->name);
+}
+
+/* Whether another item has taken NAME from ENTRY, perhaps before its cell was renamed. */
+static bool has_freed(struct planner *planner, const struct entry *entry, const char *name)
+{
+	for (size_t i = 0; i < entry->stored.n_freed; i++) {
+		const char *freed = entry->stored.freed[i];
+
+		if (strcmp(item_base(freed), item_base(name)) == 0 &&
+		    item_same_cell(planner, freed, name))
+			return true;
+	}
+	return false;
+}
+
+/* An entry that has the name which one of CELL would have in the cell TO; or NULL. */
+static struct entry *twin_find(struct planner *planner, const struct entry *cell,
+			       const char *to)
+{
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct entry *entry = planner->entries[i];
+		struct entry *twin = NULL;
+
+		if (item_cell(planner, entry->stored.item) == cell)
+			twin = entry_find(planner, item_in(planner, entry->stored.item, to));
+		if (twin && twin != entry)
+			return twin;
+	}
+	return NULL;
+}
+
+/*
+ * An earlier cell TO, or a deploy that has failed, may have recorded the new names. The judge
+ * counts their data. Returns false if that is under other names.
+ */
+static bool twins_remove(struct planner *planner, const struct entry *cell, const char *to)
+{
+	for (struct entry *twin; (twin = twin_find(planner, cell, to));) {
+		if (twin->stored.n_names > 1)
+			return false;
+		entry_remove(planner, twin);
+	}
+	return true;
 }
 
 /* The release declares both names of the line. That is harmless only if the old one is new.
@@ -320,22 +323,27 @@ static void line_apply(struct planner *planner, const struct item *item, struct 
 		entry_free_name(planner, own, former.name);
 	if (!entry || entry == own)
 		return;
-	if (own && strings_have(own->stored.freed, own->stored.n_freed, former.name))
+	if (own && has_freed(planner, own, former.name))
 		return;
 	if (entry->next) {
 		line_skip(planner, &former, own);
 		return;
 	}
-	if (line_moves(planner, &former, item)) {
+	if (!line_reaches(planner, &former, item)) {
 		line_refuse(planner, former.line,
 			    planner_text(planner, "the %s cannot become %s",
 					 entry->stored.item, item_path(item->name)),
-			    move_advice(planner, entry, item->name));
+			    rename_advice(planner, entry->stored.item, item->name));
 		/* One refusal is enough. */
 		entry->is_foreign = true;
 		return;
 	}
 	if (own && (own->running || own->stored.n_names > 1)) {
+		own->rival = entry;
+		own->line = former.line;
+		return;
+	}
+	if (own && item_is(item->name, "cell") && !twins_remove(planner, entry, item->cell)) {
 		own->rival = entry;
 		own->line = former.line;
 		return;
@@ -349,7 +357,7 @@ static void line_apply(struct planner *planner, const struct item *item, struct 
 /* db::renamed has the engine rename the table. One that changes its store does not return. */
 static void attribute_apply(struct planner *planner, const struct item *item)
 {
-	struct entry *entry = entry_find(planner, item->former);
+	struct entry *entry = name_resolve(planner, item->former);
 
 	if (!entry || entry->next)
 		return;
@@ -405,11 +413,11 @@ static void kind_resolve(struct planner *planner, const char *kind)
 
 	for (const struct item *item = first; item < end; item++)
 		if (item_is(item->name, kind))
-			name_bind(planner, item, true);
+			present_bind(planner, item);
 	for (const struct item *item = first; item < end; item++)
 		if (item_is(item->name, kind) &&
 		    items_find(&planner->next, item->name) == item)
-			name_bind(planner, item, false);
+			name_bind(planner, item);
 	for (const struct item *item = first; item < end; item++)
 		if (item_is(item->name, kind))
 			next_add(planner, item);

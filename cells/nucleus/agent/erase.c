@@ -169,9 +169,12 @@ int agent_count(struct cell_call *call, void *nucleus,
 	if (there)
 		return deploy_agent_count(there, in, out);
 	err = keeper_reach(call, in, &there);
-	if (err || !there)
+	if (err)
 		return err;
-	return ops_inventory_count(there, in->items, out);
+	if (there)
+		return ops_inventory_count(there, in->items, out);
+	out->can_move = true;
+	return 0;
 }
 
 int agent_delete(struct cell_call *call, void *nucleus,

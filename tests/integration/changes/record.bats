@@ -97,29 +97,3 @@ unused() { cell app show --json | jq -r '.unused[] | "\(.kind) \(.name): \(.deta
 	cell rollout undo shop
 	[ "$(site_rows shop/post)" = 1 ]
 }
-
-@test "a renamed cell does not start empty, and the advice takes its rows along and back" {
-	program shop post
-	site_build
-	site_deploy
-	cell db put shop/post id=1 text=hello
-	program store post
-	site_cells store
-	site_build
-
-	run ! site_deploy
-	advice '[renamed] cell.shop = store' >>site.app
-	run ! site_deploy
-	sh -c "$(advice 'cell forget')"
-	site_deploy
-	[ "$(site_rows store/post)" = 1 ]
-
-	run ! site_undo
-	[[ $output == *'deploy the earlier source instead'* ]]
-	site_cells shop
-	run ! site_deploy
-	sh -c "$(advice 'cell forget')"
-	site_deploy
-	[ "$(site_rows shop/post)" = 1 ]
-	cell health
-}

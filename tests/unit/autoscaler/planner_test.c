@@ -291,25 +291,157 @@ TEST(what_another_deployment_declares_is_not_left_behind)
 	ck_assert(!entry_is_unused(entry_find(&last, "table global.books/bill")));
 }
 
-TEST(a_renamed_cell_keeps_the_former_names_of_its_items)
-{
-	static const char next[] = "web: bucket web/images\nweb: table web/post = id:4";
-	static const char line[] = "[renamed] cell.shop = web";
+#define SHOP   "shop: bucket shop/images\nshop: table shop/post = id:4\n"
+#define WEB    "web: bucket web/images\nweb: table web/post = id:4\n"
+#define TO_WEB "[renamed] cell.shop = web"
 
+static void shop_begin(void)
+{
 	begin("shop: bucket shop/photos\nshop: table shop/post = id:4");
-	(void)deploy("shop: bucket shop/images\nshop: table shop/post",
-		     "[renamed] bucket.photos = images");
-	data_put("table shop/post", 3, 0);
-	assert_has(deploy(next, ""), "[renamed] cell.shop = web");
+	ck_assert_str_eq(deploy(SHOP, "[renamed] bucket.photos = images"), "");
+	data_put("bucket shop/photos", 2, 0);
+}
+
+TEST(a_renamed_cell_takes_its_items_along_and_back)
+{
+	shop_begin();
+	assert_has(deploy(WEB, ""), TO_WEB);
 	ck_assert_uint_eq(last.n_findings, 1);
-	assert_has(deploy(next, line), "cell forget shop && cell db rename shop web");
-	data_put("table shop/post", 0, 0);
-	assert_has(deploy(next, ""), "[renamed] cell.shop = web");
-	ck_assert_str_eq(deploy(next, line), "");
+	ck_assert_str_eq(deploy(WEB, TO_WEB), "");
+	ck_assert_str_eq(names_of(&last, "cell web"), "shop web");
+	ck_assert_str_eq(names_of(&last, "bucket web/images"),
+			 "shop/photos shop/images web/images");
+	ck_assert_str_eq(undo(SHOP), "");
+	ck_assert_str_eq(names_of(&last, "cell shop"), "shop web");
+	ck_assert_str_eq(names_of(&last, "table shop/post"), "shop/post web/post");
+	assert_has(deploy(SHOP "web: table web/tag", ""), "two names of one cell");
+}
+
+TEST(a_renamed_cell_finds_what_its_old_name_has_left)
+{
+	shop_begin();
+	assert_has(deploy("web: table web/post", TO_WEB), "warning: the bucket images has 2");
+	ck_assert_str_eq(deploy(WEB, ""), "");
+	ck_assert_str_eq(names_of(&last, "bucket web/images"),
+			 "shop/photos shop/images web/images");
+}
+
+TEST(a_table_that_has_taken_a_former_name_keeps_it_in_a_renamed_cell)
+{
+	static const char lines[] = TO_WEB "\n[renamed] table.post = article";
+
+	begin("shop: table shop/post");
+	ck_assert_str_eq(deploy("web: table web/article", lines), "");
+	ck_assert_str_eq(deploy("web: table web/article\nweb: table web/post", lines), "");
+	ck_assert_str_eq(deploy("shop: table shop/post\nshop: table shop/article", ""), "");
+	ck_assert_str_eq(names_of(&last, "table shop/post"), "web/post shop/post");
+	ck_assert_str_eq(names_of(&last, "table shop/article"), "web/article shop/article");
+}
+
+TEST(a_cell_cannot_take_a_name_that_has_data)
+{
+	begin(SHOP WEB);
+	data_put("table web/post", 1, 0);
+	assert_has(deploy(WEB, TO_WEB), "the name web is in use already");
+	(void)deploy(SHOP, "");
+	assert_has(deploy(WEB, TO_WEB), "has 1 row of its own");
+	ck_assert(planner_refuses(&last));
+}
+
+TEST(a_cell_whose_data_was_moved_by_hand_keeps_the_former_names_of_its_items)
+{
+	shop_begin();
+	world.running.n = 0;
+	data_put("bucket shop/photos", 0, 0);
+	data_put("bucket web/photos", 2, 0);
+	assert_has(deploy(WEB, ""), TO_WEB);
+	ck_assert_str_eq(deploy(WEB, TO_WEB), "");
 	ck_assert_str_eq(names_of(&last, "bucket web/images"), "web/photos web/images");
-	data_put("table web/post", 3, 0);
-	assert_has(undo("shop: table shop/post"), "deploy the earlier source");
-	assert_has(deploy("shop: table shop/post", ""), "cell db rename web shop");
+	ck_assert_str_eq(names_of(&last, "cell web"), "web shop");
+}
+
+/* The record of an earlier release, after its deploy of cell.shop = web. RUNNING runs. */
+static void earlier_begin(const char *running)
+{
+	static const char *const cells[] = { "shop", "web" };
+	static const char *const names[] = { "cell shop", "cell web", "bucket web/photos",
+					     "bucket web/images" };
+	static const struct record_entry entries[] = {
+		{ .item = "cell web",
+		  .n_names = 2,
+		  .names = names,
+		  .n_cells = 2,
+		  .cells = cells,
+		  .keeper = "",
+		  .cell = "web" },
+		{ .item = "bucket web/images",
+		  .n_names = 2,
+		  .names = names + 2,
+		  .n_cells = 2,
+		  .cells = cells,
+		  .keeper = "blob",
+		  .cell = "web" },
+	};
+
+	world_begin();
+	world.record = (struct record_record){ .n_entries = 2, .entries = entries };
+	world.running = items_parse(running);
+}
+
+TEST(an_earlier_record_has_the_data_of_a_renamed_cell_under_the_name_that_runs)
+{
+	earlier_begin(WEB);
+	ck_assert_str_eq(undo(SHOP), "");
+	ck_assert_str_eq(names_of(&last, "cell shop"), "web shop");
+	ck_assert_str_eq(names_of(&last, "bucket shop/images"),
+			 "web/photos web/images shop/images");
+	ck_assert_str_eq(deploy(SHOP, ""), "");
+	ck_assert_str_eq(names_of(&last, "cell shop"), "web shop");
+	earlier_begin(SHOP);
+	ck_assert_str_eq(deploy(SHOP, ""), "");
+	ck_assert_str_eq(names_of(&last, "bucket shop/images"), "shop/photos shop/images");
+}
+
+TEST(a_line_moves_one_item_to_another_cell)
+{
+	static const char next[] = "shop: bucket shop/images\nfeed: table feed/post = id:4";
+	static const char line[] = "[renamed] table.shop/post = feed/post";
+
+	shop_begin();
+	data_put("table shop/post", 3, 0);
+	assert_has(deploy(next, ""), line);
+	assert_has(deploy(next, "[renamed] table.shop/post = post"), line);
+	world.unmoving_node = "two";
+	assert_has(deploy(next, line), "two cannot move the table shop/post to feed");
+	assert_has(deploy(WEB, TO_WEB), "two cannot rename a cell");
+	ck_assert_uint_eq(last.n_findings, 1);
+	world.unmoving_node = NULL;
+	ck_assert_str_eq(deploy(next, line), "");
+	ck_assert_str_eq(names_of(&last, "table feed/post"), "shop/post feed/post");
+	ck_assert_str_eq(undo(SHOP), "");
+	ck_assert_str_eq(names_of(&last, "table shop/post"), "shop/post feed/post");
+}
+
+TEST(a_job_takes_its_signals_along)
+{
+	static const char next[] = SHOP "feed: job feed/mail\nfeed: signal feed/paid\n";
+	static const char line[] = "[renamed] job.shop/mail = feed/mail";
+
+	begin(SHOP "shop: job shop/mail\nshop: signal shop/sent");
+	(void)deploy(SHOP "shop: job shop/mail\nshop: signal shop/paid",
+		     "[renamed] signal.sent = paid");
+	data_put("job shop/mail", 1, 1);
+	data_put("signal shop/sent", 1, 1);
+	assert_has(deploy(next, ""), line);
+	ck_assert_uint_eq(last.n_findings, 1);
+	assert_has(
+		deploy(SHOP
+		       "shop: signal shop/paid\nfeed: job feed/mail\nfeed: signal feed/paid",
+		       line),
+		"the renamed signal shop/paid cannot go along");
+	ck_assert_str_eq(deploy(next, line), "");
+	ck_assert_str_eq(names_of(&last, "signal feed/paid"),
+			 "shop/sent shop/paid feed/paid");
 }
 
 TEST(reads_version_1_of_the_record)

@@ -21,7 +21,7 @@ static struct world {
 	struct items running;
 	struct data data[DATA_MAX];
 	size_t n_data;
-	const char *doubt, *old_node; /* in each answer */
+	const char *doubt, *old_node, *unmoving_node; /* in each answer */
 } world;
 
 static inline void world_begin(void)
@@ -51,11 +51,12 @@ static inline void data_put(const char *item, uint64_t stored, uint64_t waiting)
 
 static inline struct amount data_count(void *, const char *, const char *item)
 {
-	const struct data *data = data_find(item);
+	const struct data *data = item ? data_find(item) : NULL;
 	struct amount amount = data ? data->amount : (struct amount){ 0 };
 
 	amount.doubt = world.doubt;
 	amount.old_node = world.old_node;
+	amount.unmoving_node = world.unmoving_node;
 	return amount;
 }
 

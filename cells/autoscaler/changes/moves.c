@@ -1,0 +1,117 @@
+/* Items that go to another cell: alone, with their renamed cell, or with their job. */
+#include "planner.h"
+
+#include <cell/internal/text.h>
+
+const char *item_in(struct planner *planner, const char *item, const char *scope)
+{
+	return planner_text(planner, "%.*s %s/%s", item_kind_len(item), item, scope,
+			    item_base(item));
+}
+
+struct entry *item_cell(struct planner *planner, const char *item)
+{
+	if (!strchr(item, '/') || item_is(item, "group"))
+		return NULL;
+	return entry_named(planner, "cell", item_scope(planner, item));
+}
+
+bool item_same_cell(struct planner *planner, const char *a, const char *b)
+{
+	const struct entry *cell;
+
+	if (item_same_scope(a, b))
+		return true;
+	cell = item_cell(planner, a);
+	return cell && cell == item_cell(planner, b);
+}
+
+bool entry_changes_cell(const struct entry *entry)
+{
+	const char *was = entry->former_name;
+
+	if (!was || item_is(was, "group") || item_same_scope(was, entry->stored.item))
+		return false;
+	/* An attribute or `cell db rename` moves the data, and the former name goes. */
+	return strings_have(entry->stored.names, entry->stored.n_names, was);
+}
+
+bool item_can_move(struct planner *planner, const char *from, const char *to)
+{
+	return !item_is(from, "signal") && item_cell(planner, from) && item_cell(planner, to);
+}
+
+/* ---- what goes along ---- */
+
+/* Whether a job goes from the cell of the item FROM to that of the item TO. */
+static bool has_moving_job(struct planner *planner, const char *from, const char *to)
+{
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct entry *job = planner->entries[i];
+
+		if (item_is(job->stored.item, "job") && entry_changes_cell(job) &&
+		    item_cell(planner, job->former_name) == item_cell(planner, from) &&
+		    item_cell(planner, job->stored.item) == item_cell(planner, to))
+			return true;
+	}
+	return false;
+}
+
+bool entry_goes_along(struct planner *planner, const struct entry *entry, const char *name)
+{
+	const char *item = entry->stored.item;
+
+	if (item_same_cell(planner, item, name))
+		return true;
+	return item_is(item, "signal") && has_moving_job(planner, item, name);
+}
+
+struct entry *carried_find(struct planner *planner, const char *name)
+{
+	struct entry *found = NULL;
+
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+		const char *item = entry->stored.item;
+
+		if (!item_same_kind(item, name) ||
+		    strcmp(item_base(item), item_base(name)) != 0)
+			continue;
+		if (item_same_scope(item, name))
+			return entry;
+		if (items_find(&planner->next, item) ||
+		    !entry_goes_along(planner, entry, name))
+			continue;
+		if (!found || item_same_cell(planner, item, name))
+			found = entry;
+	}
+	return found;
+}
+
+/* ---- data that `cell db rename` has moved ---- */
+
+static void entry_rehome(struct planner *planner, struct entry *entry, const char *cell)
+{
+	struct record_entry *stored = &entry->stored;
+	const struct record_entry old = *stored;
+
+	stored->n_names = 0;
+	stored->item = item_in(planner, old.item, cell);
+	for (size_t i = 0; i < old.n_names; i++)
+		strings_include(planner, &stored->names, &stored->n_names,
+				item_in(planner, old.names[i], cell));
+}
+
+void cell_rehome(struct planner *planner, struct entry *cell, const char *home)
+{
+	struct record_entry *stored = &cell->stored;
+	const struct record_entry old = *stored;
+
+	for (size_t i = 0; i < planner->n_entries; i++)
+		if (item_cell(planner, planner->entries[i]->stored.item) == cell)
+			entry_rehome(planner, planner->entries[i], item_path(home));
+	stored->n_names = 0;
+	strings_include(planner, &stored->names, &stored->n_names, home);
+	for (size_t i = 0; i < old.n_names; i++)
+		strings_include(planner, &stored->names, &stored->n_names, old.names[i]);
+}
