@@ -134,8 +134,6 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 	if (stand_in_find(job->queue->all, job->program))
 		return 0;
 	err = cell_jobs_steps_load(call, &job->queue->tables, run->key, &steps, &n);
-	if (!err)
-		err = renames_mend_signals(call, job, steps, n);
 	for (size_t i = 0; !err && i < n; i++) {
 		if (steps[i].kind != STEP_CALL ||
 		    declared_has_step(&program->declared, &steps[i]))

@@ -423,7 +423,7 @@ static int attempt_run(struct cell_call *call, struct delivery *delivery,
 
 	if (err)
 		return err;
-	err = attempt_begin(call, delivery);
+	err = attempt_begin(call, delivery) ?: renames_mend_run(call, job, delivery->run.id);
 	if (err)
 		return err;
 	err = cell_call_apart(call, steps_check, delivery);
@@ -468,6 +468,9 @@ static void delivery_task(struct cell_call *call, void *userdata)
 	if (!outcome.pauses)
 		reachability_note(delivery->job, &outcome);
 	outcome_store(call, delivery, &outcome);
+	/* A signal may have come just before the attempt read its steps. */
+	if (renames_mend_run(call, delivery->job, delivery->run.id) < 0)
+		delivery->job->needs_mend = true;
 	cell_lock_release(call, lock);
 	delivery_end(delivery);
 }

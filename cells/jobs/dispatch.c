@@ -199,7 +199,7 @@ int job_dispatch(struct cell_call *call, void *userdata)
 {
 	struct job *job = userdata;
 	const struct job_policy policy = job->policy; /* the program may register meanwhile */
-	int err = start_due(call, job, &policy);
+	int err = start_due(call, job, &policy) ?: renames_mend_waiting(call, job);
 
 	if (err)
 		return err;

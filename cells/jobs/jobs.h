@@ -46,6 +46,7 @@ struct job {
 	uint64_t skew_revision, skew_seen_ns;
 
 	bool needs_count;
+	bool needs_mend;  /* a run may wait for a signal that it has under another name */
 	bool has_alarm;   /* it is a schedule, or was one a moment ago */
 	uint64_t n_stuck; /* runs that need a person: see job_trouble() */
 	uint64_t n_attempts, n_failures;
@@ -148,10 +149,10 @@ int renames_note_methods(struct cell_call *call, const struct program *old,
 			 struct jobs_stored *wanted);
 /* CALL, which has no values yet, with those that name JOB's former methods. */
 struct cell_call *renames_with_methods(struct cell_call *call, const struct job *job);
-/* A process that started before a rename may have stored one of the N STEPS under a new name.
- */
-int renames_mend_signals(struct cell_call *call, const struct job *job,
-			 const struct step *steps, size_t n);
+/* Give the signals of JOB's run ID their first names. If one had another, wake the run. */
+int renames_mend_run(struct cell_call *call, const struct job *job, const char *id);
+/* The same for all runs that wait, if JOB has `needs_mend`. */
+int renames_mend_waiting(struct cell_call *call, struct job *job);
 
 /* ---- queue.c ---- */
 

@@ -259,41 +259,91 @@ struct cell_call *renames_with_methods(struct cell_call *call, const struct job 
 	return cell_with_values(call, (struct cell_entries){ .items = values, .n = n });
 }
 
-/* ---- signals ---- */
+/* ---- signals: a process that started before a rename stores them under any name ---- */
 
-struct mending {
-	const struct cell_table *steps;
-	struct step found, wanted;
-};
-
-static int signal_mend(struct cell_call *call, void *userdata)
+static bool has_renamed_signal(const struct job *job)
 {
-	struct mending *it = userdata;
+	const struct jobs_names names = renames_of(job->queue->all, job->program);
 
-	return cell_table_delete(call, it->steps, &it->found)
-		       ?: cell_table_put(call, it->steps, &it->wanted);
+	for (size_t i = 0; job->policy.kind == KIND_WORKFLOW && i < names.n_renamed; i++)
+		if (strcmp(names.renamed[i].kind, NAME_OF_SIGNAL) == 0)
+			return true;
+	return false;
 }
 
-int renames_mend_signals(struct cell_call *call, const struct job *job,
-			 const struct step *steps, size_t n)
+/* Give STEP its first name, if it is a signal that has another. Then set *IS_MENDED. */
+static int step_mend(struct cell_call *call, const struct job *job, const struct step *step,
+		     bool *is_mended)
 {
-	for (size_t i = 0; i < n; i++) {
-		const struct jobs_names names = renames_of(job->queue->all, job->program);
-		const char *first = name_first(names, NAME_OF_SIGNAL, steps[i].name);
-		struct mending mending;
-		int err;
+	const struct jobs_names names = renames_of(job->queue->all, job->program);
+	const char *first = name_first(names, NAME_OF_SIGNAL, step->name);
+	const struct cell_table *steps = job->queue->tables.steps;
+	struct step wanted = *step;
 
-		if (steps[i].kind != STEP_SIGNAL || strcmp(first, steps[i].name) == 0)
-			continue;
-		mending = (struct mending){ .steps = job->queue->tables.steps,
-					    .found = steps[i],
-					    .wanted = steps[i] };
-		mending.wanted.name = cell_arena_strdup(cell_arena(call), first);
-		if (!mending.wanted.name)
-			return no_memory(cell_error_slot(call), "a signal");
-		err = cell_atomically(call, signal_mend, &mending);
-		if (err)
-			return err;
-	}
-	return 0;
+	if (step->kind != STEP_SIGNAL || strcmp(first, step->name) == 0)
+		return 0;
+	wanted.name = cell_arena_strdup(cell_arena(call), first);
+	if (!wanted.name)
+		return no_memory(cell_error_slot(call), "a signal");
+	*is_mended = true;
+	return cell_table_delete(call, steps, step) ?: cell_table_put(call, steps, &wanted);
+}
+
+struct mending {
+	const struct job *job;
+	const char *id;
+};
+
+static int run_mend(struct cell_call *call, void *userdata)
+{
+	const struct mending *it = userdata;
+	const struct tables *tables = &it->job->queue->tables;
+	struct step *steps = NULL;
+	bool is_mended = false;
+	struct run run;
+	size_t n = 0;
+	int err = cell_jobs_run_get(call, tables, it->job->stored, it->id, &run);
+
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	if (err || !run.n_signals || run_has_ended(&run))
+		return err;
+	err = cell_jobs_steps_load(call, tables, run.key, &steps, &n);
+	for (size_t i = 0; !err && i < n; i++)
+		err = step_mend(call, it->job, &steps[i], &is_mended);
+	if (err || !is_mended)
+		return err;
+	/* As for a new signal. The count tells an attempt that is under way. */
+	run.n_signals++;
+	if (run.state == JOBS_STATE_WAITING && starts_with(run.waits_for, RUN_AWAITS))
+		run.due = cell_time_now();
+	return cell_table_put(call, tables->runs, &run);
+}
+
+static int run_mend_commit(struct cell_call *call, void *mending)
+{
+	return cell_atomically(call, run_mend, mending);
+}
+
+int renames_mend_run(struct cell_call *call, const struct job *job, const char *id)
+{
+	if (!has_renamed_signal(job))
+		return 0;
+	return cell_call_apart(call, run_mend_commit,
+			       &(struct mending){ .job = job, .id = id });
+}
+
+int renames_mend_waiting(struct cell_call *call, struct job *job)
+{
+	struct runs waiting = { 0 };
+	int err = 0;
+
+	if (job->needs_mend && has_renamed_signal(job))
+		err = runs_read(call, job, JOBS_STATE_WAITING, 0, READ_HEADS, &waiting);
+	for (size_t i = 0; !err && i < waiting.n; i++)
+		if (waiting.items[i].n_signals)
+			err = renames_mend_run(call, job, waiting.items[i].id);
+	if (!err)
+		job->needs_mend = false;
+	return err;
 }

@@ -77,6 +77,14 @@ kinds() { cell jobs --json | jq -r '[.jobs[] | "\(.job):\(.kind)"] | join(" ")';
 counted() { cell jobs --json | jq -r ".jobs[] | select(.job == \"shop/$1\") | $2"; }
 signals() { cell app show | awk '$2 == "signal" { print $3 }' | xargs -d '\n'; }
 
+# signal_store ID FILTER: store "settled" as a process does that started before the rename
+signal_store() {
+	key=$(cell db get --json shop/cell_jobs fulfil "$1" | jq -r .key)
+	cell db get --json shop/cell_job_steps "$key" 3 paid 1 |
+		jq -c '.kind = 4 | .name = "settled" | .until = 0 | .text = "late"' | cell db put shop/cell_job_steps
+	cell db get --json shop/cell_jobs fulfil "$1" | jq -c "$2 | .n_signals = 1" | cell db put shop/cell_jobs
+}
+
 @test "a version declares the signals that it waits for" {
 	site_program shop <<-'C'
 		#include <cell/jobs.h>
@@ -181,14 +189,15 @@ signals() { cell app show | awk '$2 == "signal" { print $3 }' | xargs -d '\n'; }
 	[ "$(diary 4), $(diary 6)" = "charge1 typed2, charge2 early2" ]
 	reaches process 8 "signal settled"
 
-	# A process that started before the rename has stored the new name.
-	key=$(cell db get --json shop/cell_jobs fulfil 5 | jq -r .key)
-	cell db get --json shop/cell_job_steps "$key" 3 paid 1 |
-		jq -c '.kind = 4 | .name = "settled" | .until = 0 | .text = "late"' | cell db put shop/cell_job_steps
-	cell db get --json shop/cell_jobs fulfil 5 | jq -c '.due = 0 | .n_signals = 1' | cell db put shop/cell_jobs
+	signal_store 5 '.due = 0'
 	reaches process 5 "signal arrived"
+	# The attempt that this one has woken did not know the name.
+	shop buy 9
+	reaches process 9 "signal settled"
+	signal_store 9 .
 
 	site_undo
+	reaches fulfil 9 "signal arrived"
 	reaches fulfil 8 "signal paid"
 	shop tell 8 settled
 	for id in 2 7 8; do shop tell $id arrived; done
