@@ -148,53 +148,125 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 	return err;
 }
 
-/* What to do about JOB, whose unfinished runs have the request OLD, but which takes NEXT. */
-typedef int mismatch_fn(struct cell_call *call, struct job *job, const char *old,
-			const char *next);
+/* ---- requests ---- */
 
-/* Call FN if JOB, which WAS so, takes another request in NOW. */
-static int mismatch_visit(struct cell_call *call, struct job *job,
-			  const struct declared_job *was, const struct declared *now,
+/* The job of NOW that takes the runs of WAS; or NULL. */
+static const struct declared_job *taker_find(const struct declared *now,
+					     const struct jobs_request *was)
+{
+	const char *slash = strchr(was->job, '/');
+	const struct declared_job *job = declared_named(now, slash ? slash + 1 : was->job);
+
+	return job && job->has_own_tables == !slash ? job : NULL;
+}
+
+struct requests {
+	struct jobs_request *at;
+	size_t n;
+};
+
+/* Those of all jobs that PROGRAM has ever had. A schedule has none. */
+static int requests_list(struct cell_call *call, const struct program *program,
+			 struct requests *all)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && i < program->stored.n_former_requests; i++)
+		err = cell_append(call, all->n, all->at, program->stored.former_requests[i]);
+	for (size_t i = 0; !err && i < program->declared.n_jobs; i++) {
+		const struct declared_job *job = &program->declared.jobs[i];
+		struct jobs_request request = request_of(job);
+		char stored[JOB_NAME_SIZE];
+
+		if (policy_is_schedule(&job->policy))
+			continue;
+		request.job = cell_arena_strdup(cell_arena(call),
+						program_stored_name(program, job, stored));
+		if (!request.job)
+			return no_memory(cell_error_slot(call), "a name");
+		err = cell_append(call, all->n, all->at, request);
+	}
+	return err;
+}
+
+int compat_note_requests(struct cell_call *call, const struct program *old,
+			 const struct declared *now, struct jobs_stored *wanted)
+{
+	struct requests all = { 0 };
+	int err = requests_list(call, old, &all);
+
+	wanted->former_requests = NULL;
+	wanted->n_former_requests = 0;
+	for (size_t i = 0; !err && i < all.n; i++)
+		if (!taker_find(now, &all.at[i]))
+			err = cell_append(call, wanted->n_former_requests,
+					  wanted->former_requests, all.at[i]);
+	return err;
+}
+
+/* The runs of JOB have the request OLD, but the job now takes NEXT. */
+struct mismatch {
+	struct job *job;
+	enum kind kind; /* that it has now */
+	const char *old, *next;
+};
+
+typedef int mismatch_fn(struct cell_call *call, const struct mismatch *it);
+
+/* Call FN if NOW has the job of OLD's request WAS, with another one. */
+static int mismatch_visit(struct cell_call *call, struct jobs *all, const struct program *old,
+			  const struct jobs_request *was, const struct declared *now,
 			  mismatch_fn *fn)
 {
-	const struct declared_job *is = declared_named(now, was->first_name);
+	const struct declared_job *taker = taker_find(now, was);
+	struct jobs_request is;
+	struct mismatch mismatch;
+	struct queue *queue;
+	int err;
 
-	if (!is || is->has_own_tables != was->has_own_tables || request_is_same(was, is))
+	if (!taker)
 		return 0;
-	return fn(call, job, request_name(was), request_name(is));
+	is = request_of(taker);
+	if (request_is_same(was, &is))
+		return 0;
+	if (taker->has_own_tables)
+		queue = queue_get(all, call, old->name, program_database(old));
+	else
+		queue = queue_get(all, call, "", "");
+	if (!queue)
+		return cell_error(call)->code;
+	mismatch = (struct mismatch){ .job = job_get(queue, was->job),
+				      .kind = taker->policy.kind,
+				      .old = was->name,
+				      .next = is.name };
+	if (!mismatch.job)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for %s", was->job);
+	err = fn(call, &mismatch);
+	/* This node has no such table. */
+	return err == CELL_NOT_FOUND ? 0 : err;
 }
 
 static int mismatches_visit(struct cell_call *call, struct jobs *all,
 			    const struct program *old, const struct declared *now,
 			    mismatch_fn *fn)
 {
-	struct queue *queue;
-	struct job *job;
+	struct requests requests = { 0 };
+	int err = requests_list(call, old, &requests);
 
-	list_walk(queue, &all->queues, struct queue, node)
-		list_walk(job, &queue->jobs, struct job, node) {
-			const struct declared_job *was =
-				declared_find(&old->declared, job->method);
-			int err;
-
-			if (!was || strcmp(job->program, old->name) != 0)
-				continue;
-			err = mismatch_visit(call, job, was, now, fn);
-			if (err)
-				return err;
-		}
-	return 0;
+	for (size_t i = 0; !err && i < requests.n; i++)
+		err = mismatch_visit(call, all, old, &requests.at[i], now, fn);
+	return err;
 }
 
-static int mismatch_refuse(struct cell_call *call, struct job *job, const char *old,
-			   const char *next)
+static int mismatch_refuse(struct cell_call *call, const struct mismatch *it)
 {
+	const struct job *job = it->job;
 	const struct program *program = program_find(job->queue->all, job->program);
 	uint64_t n = 0, n_paused = 0;
 	int err = runs_count_unfinished(call, job, &n);
 
 	/* A rollback may have paused them, for the version that now returns. */
-	if (!err && program->stored.is_released)
+	if (!err && program && program->stored.is_released)
 		err = runs_count(call, job, JOBS_STATE_PAUSED, &n_paused);
 	if (err || n <= n_paused)
 		return err;
@@ -203,7 +275,7 @@ static int mismatch_refuse(struct cell_call *call, struct job *job, const char *
 			   "%s has %" PRIu64 " unfinished %s with the request %s, and now "
 			   "takes %s, which has other fields; keep it, and give the new job "
 			   "another name",
-			   job->name, n, n == 1 ? "run" : "runs", old, next);
+			   job->name, n, n == 1 ? "run" : "runs", it->old, it->next);
 }
 
 int compat_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
@@ -212,16 +284,15 @@ int compat_check_requests(struct cell_call *call, struct jobs *all, const struct
 	return mismatches_visit(call, all, old, now, mismatch_refuse);
 }
 
-static int mismatch_pause(struct cell_call *call, struct job *job, const char *old,
-			  const char *next)
+static int mismatch_pause(struct cell_call *call, const struct mismatch *it)
 {
 	struct cell_error why;
 
 	(void)cell_fail(&why, CELL_FAILED_PRECONDITION,
 			"its request is %s, and this version of %s takes %s; deploy one that "
 			"takes it, and retry the run",
-			old, job->program, next);
-	return runs_pause(call, job, &why);
+			it->old, it->job->program, it->next);
+	return runs_pause(call, it->job, it->kind, &why);
 }
 
 int compat_pause_requests(struct cell_call *call, struct jobs *all, const struct program *old,

@@ -26,20 +26,6 @@ struct item {
 	bool is_declared, is_schedule;
 };
 
-static const char *database_of(const struct program *program)
-{
-	const struct jobs_stored *stored;
-
-	if (!program)
-		return ENGINE_DEFAULT;
-	stored = &program->stored;
-	if (stored->n_databases)
-		return stored->databases[stored->n_databases - 1];
-	if (stored->last_database && *stored->last_database)
-		return stored->last_database;
-	return ENGINE_DEFAULT;
-}
-
 /* RET_ITEM gets no `kind` if TEXT is neither a job nor a signal. */
 static int item_read(struct cell_call *call, const struct jobs *all, const char *text,
 		     struct item *ret_item)
@@ -61,7 +47,7 @@ static int item_read(struct cell_call *call, const struct jobs *all, const char 
 		return no_memory(cell_error_slot(call), "a name");
 	program = program_find(all, item.program);
 	names = renames_of(all, item.program);
-	item.database = cell_arena_strdup(arena, database_of(program));
+	item.database = cell_arena_strdup(arena, program_database(program));
 	if (!item.database)
 		return no_memory(cell_error_slot(call), "a name");
 	err = message_copy(arena, &jobs_names_type, &names, &item.names,

@@ -114,6 +114,11 @@ void programs_free(struct jobs *all);
 struct program *program_find(const struct jobs *all, const char *name);
 /* False for a program that was forgotten, too. */
 bool program_is_known(const struct jobs *all, const char *name);
+/* The engine that has the runs of PROGRAM, which may be NULL or forgotten. */
+const char *program_database(const struct program *program);
+/* The name that the rows of PROGRAM's JOB have, in OUT. */
+const char *program_stored_name(const struct program *program, const struct declared_job *job,
+				char out[static JOB_NAME_SIZE]);
 int program_place(struct jobs *all, struct cell_call *call, const char *name,
 		  const char *database);
 int program_register(struct jobs *all, struct cell_call *call, const char *name,
@@ -144,9 +149,9 @@ struct jobs_names renames_of(const struct jobs *all, const char *program);
  */
 int renames_take(struct cell_call *call, const struct ops_release *release,
 		 const struct jobs_stored *old, struct jobs_stored *wanted);
-/* Give WANTED the former methods of OLD, and those that its own jobs no longer have. */
+/* Give WANTED the former methods of OLD, and those that its jobs no longer have in NOW. */
 int renames_note_methods(struct cell_call *call, const struct program *old,
-			 struct jobs_stored *wanted);
+			 const struct declared *now, struct jobs_stored *wanted);
 /* CALL, which has no values yet, with those that name JOB's former methods. */
 struct cell_call *renames_with_methods(struct cell_call *call, const struct job *job);
 /* Give the signals of JOB's run ID their first names. If one had another, wake the run. */
@@ -156,7 +161,10 @@ int renames_mend_waiting(struct cell_call *call, struct job *job);
 
 /* ---- queue.c ---- */
 
-/* The open queue of PROGRAM in DATABASE; both are "" for the cell's own. NULL: see CALL. */
+/* The queue of PROGRAM in DATABASE; both are "" for the cell's own. NULL: see CALL. */
+struct queue *queue_get(struct jobs *all, struct cell_call *call, const char *program,
+			const char *database);
+/* The same, and its tasks run. */
 struct queue *queue_open(struct jobs *all, struct cell_call *call, const char *program,
 			 const char *database);
 /* Stop its tasks. queue_open() starts them again. */
@@ -208,8 +216,9 @@ int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_
 int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_t token,
 		const struct outcome *outcome);
 int runs_retry(struct cell_call *call, struct job *job, const char *id);
-/* Pause all that wait. A task has no such state, so it fails. WHY becomes their error. */
-int runs_pause(struct cell_call *call, struct job *job, const struct cell_error *why);
+/* Pause all that wait, with the error WHY. Unless KIND is a workflow, they fail instead. */
+int runs_pause(struct cell_call *call, struct job *job, enum kind kind,
+	       const struct cell_error *why);
 /* Delete the steps of the run with KEY, and add their number to *N_ROWS. */
 int steps_delete(struct cell_call *call, const struct tables *tables, const char *key,
 		 size_t *n_rows);
@@ -247,7 +256,10 @@ int deliveries_watch(struct jobs *all, struct cell_call *call);
  */
 int compat_check_steps(struct cell_call *call, struct queue *queue,
 		       const struct declared *now, const struct jobs_stored *stored);
-/* The same if a job of OLD has unfinished runs, and takes another message in NOW. */
+/* Give WANTED the requests of the jobs that OLD has ever had, and that NOW lacks. */
+int compat_note_requests(struct cell_call *call, const struct program *old,
+			 const struct declared *now, struct jobs_stored *wanted);
+/* CELL_FAILED_PRECONDITION if NOW has another request for unfinished runs of OLD. */
 int compat_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct declared *now);
 /* A rollback is not checked first. Pause the runs whose request NOW does not take. */

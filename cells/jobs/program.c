@@ -9,6 +9,7 @@
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <cell/internal/zone.h>
 #include <limits.h>
@@ -43,6 +44,30 @@ bool program_is_known(const struct jobs *all, const char *name)
 	const struct program *program = program_find(all, name);
 
 	return program && (program->stored.schema || program->trouble.code);
+}
+
+const char *program_database(const struct program *program)
+{
+	const struct jobs_stored *stored;
+
+	if (!program)
+		return ENGINE_DEFAULT;
+	stored = &program->stored;
+	if (stored->n_databases)
+		return stored->databases[stored->n_databases - 1];
+	if (stored->last_database && *stored->last_database)
+		return stored->last_database;
+	return ENGINE_DEFAULT;
+}
+
+const char *program_stored_name(const struct program *program, const struct declared_job *job,
+				char out[static JOB_NAME_SIZE])
+{
+	if (job->has_own_tables)
+		(void)snprintf(out, JOB_NAME_SIZE, "%s", job->first_name);
+	else
+		(void)snprintf(out, JOB_NAME_SIZE, "%s/%s", program->name, job->first_name);
+	return out;
 }
 
 static struct program *program_get(struct jobs *all, struct cell_call *call, const char *name)
@@ -100,24 +125,21 @@ static void jobs_unset(struct jobs *all, const char *program)
 }
 
 /* OWN is the queue in PROGRAM's tables; NULL if no instance has said where they are. */
-static int job_apply(struct jobs *all, struct cell_call *call, const char *program,
+static int job_apply(struct jobs *all, struct cell_call *call, const struct program *program,
 		     struct queue *own, const struct declared_job *from)
 {
+	struct queue *queue = own;
 	char name[JOB_NAME_SIZE];
 	struct job *job;
 
-	(void)snprintf(name, sizeof name, "%s/%s", program, from->first_name);
-	if (from->has_own_tables) {
-		if (!own)
-			return 0;
-		job = job_get(own, from->first_name);
-	} else {
-		struct queue *shared = queue_open(all, call, "", "");
-
-		if (!shared)
+	if (!from->has_own_tables) {
+		queue = queue_open(all, call, "", "");
+		if (!queue)
 			return cell_error(call)->code;
-		job = job_get(shared, name);
 	}
+	if (!queue)
+		return 0;
+	job = job_get(queue, program_stored_name(program, from, name));
 	if (!job)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for %s", name);
 	job_set(job, from);
@@ -152,7 +174,7 @@ static int program_apply(struct jobs *all, struct cell_call *call,
 
 		if (skips_schedules && policy_is_schedule(&job->policy))
 			continue;
-		err = job_apply(all, call, program->name, own, job);
+		err = job_apply(all, call, program, own, job);
 		if (err)
 			return err;
 	}
@@ -394,12 +416,30 @@ static void program_replace(struct program *program, const struct program *next)
 	program->trouble.code = 0;
 }
 
+/* Give WANTED what it must remember of the jobs of OLD. */
+static int formers_note(struct cell_call *call, const struct program *old,
+			struct jobs_stored *wanted)
+{
+	struct declared now, stable = { 0 };
+	int err = version_read(&now, wanted, wanted->schema, cell_arena(call),
+			       cell_error_slot(call));
+
+	if (!err && wanted->stable)
+		err = version_read(&stable, wanted, wanted->stable, cell_arena(call),
+				   cell_error_slot(call));
+	if (err)
+		return err;
+	return renames_note_methods(call, old, &now, wanted)
+		       ?: declared_merge(&now, &stable, cell_arena(call), cell_error_slot(call))
+		       ?: compat_note_requests(call, old, &now, wanted);
+}
+
 /* With the lock `registering`. Unless IS_CHECKED, the runs that do not fit pause. */
 static int program_renew(struct jobs *all, struct cell_call *call, struct program *program,
 			 struct jobs_stored wanted, bool is_checked)
 {
 	struct program next = { 0 };
-	int err = renames_note_methods(call, program, &wanted)
+	int err = formers_note(call, program, &wanted)
 			  ?: next_store(all, call, program, &wanted, is_checked, &next);
 
 	if (err) {
@@ -469,11 +509,13 @@ static int file_reduce(const struct jobs *all, struct cell_call *call,
 				    .former_methods = old->former_methods };
 	struct program next = { 0 };
 	struct cell_bytes body;
-	int err;
+	int err = compat_note_requests(call, program, &(struct declared){ 0 }, &kept);
 
+	if (err)
+		return err;
 	if (old->n_databases)
 		kept.last_database = old->databases[old->n_databases - 1];
-	if (!*kept.last_database && !kept.n_renamed)
+	if (!*kept.last_database && !kept.n_renamed && !kept.n_former_requests)
 		return file_remove(all, call, program);
 	body = message_encode(cell_arena(call), &jobs_stored_type, &kept);
 	if (!body.at)

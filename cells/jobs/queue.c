@@ -324,8 +324,8 @@ static struct queue *queue_new(struct jobs *all, struct cell_call *call, const c
 	return queue;
 }
 
-static struct queue *queue_find(const struct jobs *all, const char *program,
-				const char *database)
+struct queue *queue_get(struct jobs *all, struct cell_call *call, const char *program,
+			const char *database)
 {
 	struct queue *queue;
 
@@ -333,16 +333,14 @@ static struct queue *queue_find(const struct jobs *all, const char *program,
 		if (strcmp(queue->program, program) == 0 &&
 		    strcmp(queue->database, database) == 0)
 			return queue;
-	return NULL;
+	return queue_new(all, call, program, database);
 }
 
 struct queue *queue_open(struct jobs *all, struct cell_call *call, const char *program,
 			 const char *database)
 {
-	struct queue *queue = queue_find(all, program, database);
+	struct queue *queue = queue_get(all, call, program, database);
 
-	if (!queue)
-		queue = queue_new(all, call, program, database);
 	if (!queue || queue->is_open)
 		return queue;
 	queue->is_open = true;

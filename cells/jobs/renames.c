@@ -202,16 +202,11 @@ static bool has_method(const struct jobs_stored *stored, const struct declared_j
 }
 
 int renames_note_methods(struct cell_call *call, const struct program *old,
-			 struct jobs_stored *wanted)
+			 const struct declared *now, struct jobs_stored *wanted)
 {
 	const struct jobs_stored *stored = &old->stored;
-	struct declared now;
-	int err =
-		declared_read(&now, wanted->schema, cell_arena(call), cell_error_slot(call));
+	int err = 0;
 
-	if (err)
-		return err;
-	declared_rename(&now, renames_in(wanted));
 	wanted->former_methods = NULL;
 	wanted->n_former_methods = 0;
 	for (size_t i = 0; !err && i < stored->n_former_methods; i++)
@@ -219,7 +214,7 @@ int renames_note_methods(struct cell_call *call, const struct program *old,
 				  stored->former_methods[i]);
 	for (size_t i = 0; !err && i < old->declared.n_jobs; i++) {
 		const struct declared_job *was = &old->declared.jobs[i];
-		const struct declared_job *is = declared_named(&now, was->first_name);
+		const struct declared_job *is = declared_named(now, was->first_name);
 		const struct jobs_former_method former = { .job = was->first_name,
 							   .method = was->method };
 

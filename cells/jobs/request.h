@@ -3,11 +3,11 @@
 
 #include "declared.h"
 
-/* The name of JOB's request. It lacks its package, which a program may rename. */
-const char *request_name(const struct declared_job *job);
+/* The request of JOB. It points to the texts of JOB, and has no `job` yet. */
+struct jobs_request request_of(const struct declared_job *job);
 
 /*
  * True if the requests have the same name: `cell deploy` compares those. Others must have the
  * same fields, with the same numbers, names and types.
  */
-bool request_is_same(const struct declared_job *a, const struct declared_job *b);
+bool request_is_same(const struct jobs_request *a, const struct jobs_request *b);

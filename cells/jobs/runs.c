@@ -217,6 +217,7 @@ int runs_retry(struct cell_call *call, struct job *job, const char *id)
 
 struct pausing {
 	struct job *job;
+	enum kind kind;
 	const struct cell_error *why;
 	size_t n; /* in the last commit */
 };
@@ -226,7 +227,7 @@ static int pause_some(struct cell_call *call, void *userdata)
 	struct pausing *pausing = userdata;
 	const struct job *job = pausing->job;
 	const uint32_t state =
-		job->policy.kind == KIND_WORKFLOW ? JOBS_STATE_PAUSED : JOBS_STATE_FAILED;
+		pausing->kind == KIND_WORKFLOW ? JOBS_STATE_PAUSED : JOBS_STATE_FAILED;
 	struct runs runs;
 	int err = runs_read(call, job, JOBS_STATE_WAITING, PAUSE_RUNS, READ_BODIES, &runs);
 
@@ -251,9 +252,10 @@ static int pause_commit(struct cell_call *call, void *pausing)
 	return cell_atomically(call, pause_some, pausing);
 }
 
-int runs_pause(struct cell_call *call, struct job *job, const struct cell_error *why)
+int runs_pause(struct cell_call *call, struct job *job, enum kind kind,
+	       const struct cell_error *why)
 {
-	struct pausing pausing = { .job = job, .why = why, .n = PAUSE_RUNS };
+	struct pausing pausing = { .job = job, .kind = kind, .why = why, .n = PAUSE_RUNS };
 	int err = queue_tables(job->queue, call);
 
 	while (!err && pausing.n == PAUSE_RUNS)

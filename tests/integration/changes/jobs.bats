@@ -245,6 +245,22 @@ signal_store() {
 	[ "$(kinds) $(site_rows shop/cell_jobs) $(site_rows shop/cell_job_steps)" = "shop/mail:task 0 0" ]
 }
 
+@test "a job that returns must take the request of its waiting runs" {
+	shop_deploy
+	shop post 1 1h
+	shop_edit '/jobs::task/,/The workflow/d'
+	site_add unused 'job = mail'
+	site_deploy --accept callers
+
+	site_cells shop
+	shop_write
+	shop_edit 's/ mail_later(call, in,/ mail_later(call, \&(struct note){ "", in->id },/
+		s/\(int mail(.*\)struct order/\1struct note/
+		/jobs::task/i struct [[cell::message]] note { const char *to; uint64_t id; };'
+	run ! site_deploy
+	[[ $output == *"shop/mail has 1 unfinished run with the request Order, and now takes Note"* ]]
+}
+
 @test "the runs of a cell that has ended are still counted" {
 	shop_deploy
 	shop post 1 1h
