@@ -2,6 +2,7 @@
  */
 #include "cmd_tables.h"
 
+#include <cell/internal/inventory.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/text.h>
@@ -17,21 +18,25 @@ static bool item_is_table(const char *item, const struct table_table *table)
 void tables_set_names(struct tables *tables, const struct ops_declarations *version)
 {
 	for (size_t i = 0; version && i < version->n_renamed; i++)
-		for (struct table *it = tables->at; it < tables->at + tables->n; it++)
-			if (it->schema &&
-			    item_is_table(version->renamed[i].item, it->schema->told))
-				it->renamed = &version->renamed[i];
+		for (struct table *it = tables->at; it < tables->at + tables->n; it++) {
+			const struct ops_renamed *renamed = &version->renamed[i];
+
+			if (item_name(renamed->item, "cell"))
+				it->cell = renamed;
+			else if (it->schema && item_is_table(renamed->item, it->schema->told))
+				it->renamed = renamed;
+		}
 }
 
 bool table_has_name_of(const struct table *table, const struct table_table *other)
 {
 	const struct table_table *own = table->schema->told;
 
-	if (strcmp(own->store, other->store) != 0)
-		return false;
 	for (size_t i = 0; table->renamed && i < table->renamed->n_names; i++)
 		if (item_is_table(table->renamed->names[i], other))
 			return true;
+	if (strcmp(own->store, other->store) != 0)
+		return false;
 	return strcmp(other->name, own->name) == 0 ||
 	       strcmp(other->name, former_name(own)) == 0;
 }
@@ -66,6 +71,9 @@ int tables_preview(struct cell_call *database, const struct table *const *tables
 			request.program = tables[i]->schema->told->store;
 		err = request_add(database, tables[i], &request);
 	}
+	for (size_t i = 0; !err && n && tables[0]->cell && i < tables[0]->cell->n_names; i++)
+		err = cell_append(database, request.n_former_cells, request.former_cells,
+				  item_name(tables[0]->cell->names[i], "cell") ?: "");
 	*ret = NULL;
 	if (err || !request.n_renamed)
 		return err;
@@ -93,6 +101,8 @@ int table_history_read(struct cell_call *database, const struct table *table,
 		return err;
 	if (now)
 		request.name = now->name;
+	if (now && *now->store)
+		request.store = now->store;
 	err = ops_table_rules_get_history(database, &request, ret);
 	request.name = former_name(told);
 	if (err || ret->n_declarations || !*request.name)

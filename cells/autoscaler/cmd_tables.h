@@ -14,6 +14,7 @@ struct table {
 	struct macro_declared checked; /* the same, with the names that a database has now */
 	struct schema *schema;
 	const struct ops_renamed *renamed; /* see tables_set_names(); or NULL */
+	const struct ops_renamed *cell;    /* the same for its cell */
 	struct cell_error harm; /* to the stable version, if the table is migrated */
 	const char *advice;     /* how to avoid that harm; may be "" */
 	const struct macro_declared

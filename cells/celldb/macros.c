@@ -34,7 +34,8 @@ int macros_provide(struct celldb *db, struct cell_call *call)
 					     .macros = &provider,
 					     .self = db,
 					     .count = celldb_table_count,
-					     .drop = celldb_table_drop };
+					     .drop = celldb_table_drop,
+					     .list = celldb_table_list };
 
 	db->provider = (struct table_provider){ .ns = "db",
 						.cell = "celldb",

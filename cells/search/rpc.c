@@ -7,16 +7,22 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/grant.h>
+#include <cell/internal/table/moving.h>
 #include <reader.cell.h>
 
 /* ---- rights ---- */
 
-static bool may_read(const struct cell_call *call, const struct table_table *table)
+static bool may_declare(const struct cell_call *call, const struct table_table *table)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 
 	return peer->is_owner || table->shared || strcmp(peer->cell, table->store) == 0 ||
-	       grant_of_caller(table, call);
+	       table_is_moving_from(table, peer->cell);
+}
+
+static bool may_read(const struct cell_call *call, const struct table_table *table)
+{
+	return may_declare(call, table) || grant_of_caller(table, call);
 }
 
 static int refuse_caller(struct cell_call *call, const char *what)
@@ -111,7 +117,6 @@ static int index_declared(struct indexes *indexes, struct cell_call *call,
 			  const struct search_request *in,
 			  const struct table_table **ret_table, struct index **ret)
 {
-	const struct cell_peer *peer = cell_call_peer(call);
 	const struct table_table *table;
 	struct search_declaration declaration;
 	struct index *index;
@@ -122,8 +127,7 @@ static int index_declared(struct indexes *indexes, struct cell_call *call,
 	    !table_engine_of_cell(declaration.cell) || !in->table)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the declaration is damaged");
 	r = table_look(call, declaration.cell, in->table, &table);
-	if (r == 0 &&
-	    (peer->is_owner || table->shared || strcmp(peer->cell, table->store) == 0))
+	if (r == 0 && may_declare(call, table))
 		r = declare(indexes, call, declaration, table, in);
 	if (r < 0)
 		return r;

@@ -9,6 +9,7 @@
 
 #define LAYOUT_STORES "stores"
 #define LAYOUT_MARKER ".file"
+#define LAYOUT_HEIR   ".heir" /* beside it: the store to which the tables are moving */
 #define LAYOUT_FILE_RULE                                                                     \
 	"use letters, digits, '_', '-' and '.', with no '.' first, and no -wal, -shm or -journal last"
 

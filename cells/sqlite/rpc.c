@@ -83,6 +83,8 @@ static int store_erase(struct driver_session *s, struct store *store, bool only_
 	for (size_t i = 0; i < n; i++)
 		if (tables[i].table->shared)
 			reason = "all programs share a table in it";
+	if (*store->heir)
+		reason = "its tables are moving to another store";
 	r = erased_add(s->call, out,
 		       cell_arena_printf(cell_arena(s->call), "SQLite file %s%s", store->name,
 					 strrchr(store->path, '/') ?: ""),

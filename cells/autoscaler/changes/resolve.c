@@ -354,14 +354,16 @@ static void line_apply(struct planner *planner, const struct item *item, struct 
 	entry_bind(planner, entry, item);
 }
 
-/* db::renamed has the engine rename the table. One that changes its store does not return. */
+/* db::renamed counts as a line. But a table that leaves or enters a shared store does not
+ * return. */
 static void attribute_apply(struct planner *planner, const struct item *item)
 {
 	struct entry *entry = name_resolve(planner, item->former);
 
 	if (!entry || entry->next)
 		return;
-	if (!item_same_scope(item->former, item->name))
+	if (!item_same_scope(item->former, item->name) &&
+	    !item_can_move(planner, item->former, item->name))
 		entry->stored.n_names = 0;
 	entry_bind(planner, entry, item);
 }

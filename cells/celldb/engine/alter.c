@@ -566,7 +566,7 @@ static int alter_with(struct alter *alter, const struct catalog_peer *peer,
 	if (r == 0 && is_known)
 		r = go_back(alter, &is_change, err);
 	else if (r == 0 && alter->before &&
-		 interim_is_for(alter->before->schema, alter->after.schema))
+		 interim_is_due(alter->before->schema, alter->after.schema))
 		r = interim_begin(alter, err);
 	if (r < 0 || !is_change)
 		return r;

@@ -4,7 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/table/former.h>
+#include <cell/internal/table/moving.h>
 
 const struct catalog_table *alter_source(const struct alter *alter)
 {
@@ -86,6 +86,12 @@ int alter_find_elsewhere(struct alter *alter, const struct catalog_peer *peer,
 	    (!is_elsewhere(alter, source) || source != table || alter->is_compiling)) {
 		alter->before = source;
 		return is_elsewhere(alter, source) ? take_check(alter, peer, err) : 0;
+	}
+	/* The former cell starts during a move. That changes nothing. */
+	if (is_elsewhere(alter, table) && !alter->is_compiling &&
+	    table_is_moving_from(table->schema->told, alter->after.store)) {
+		alter->before = table;
+		return 0;
 	}
 	if (!table || is_elsewhere(alter, table))
 		return gone_check(alter, table, err);

@@ -43,3 +43,22 @@ int celldb_table_drop(struct cell_call *call, void *self, enum table_mode mode,
 					       .in = &drop,
 					       .out = &(struct celldb_dropped){ 0 } });
 }
+
+int celldb_table_list(struct cell_call *call, void *self, enum table_mode mode,
+		      const char *store, const char *const **ret, size_t *ret_n)
+{
+	const struct celldb_tables_query query = { .store = store };
+	struct celldb_table_list list = { 0 };
+	const struct request request = {
+		.op = OP_LIST, .peer = REQUEST_OWNER, .in = &query, .out = &list
+	};
+	struct celldb *celldb = self;
+	int r = modes_has(&celldb->modes, mode, call);
+
+	*ret_n = 0;
+	if (r > 0)
+		r = celldb_serve(celldb, mode, call, &request);
+	for (size_t i = 0; r == 0 && i < list.n_tables; i++)
+		r = cell_append(call, *ret_n, *ret, list.tables[i].name);
+	return r;
+}

@@ -1,4 +1,4 @@
-/* `count` and `drop` of struct rules_engine. SELF is the struct celldb. */
+/* `count`, `drop` and `list` of struct rules_engine. SELF is the struct celldb. */
 #pragma once
 
 #include <cell/internal/table/rules.h>
@@ -7,3 +7,5 @@ int celldb_table_count(struct cell_call *call, void *self, enum table_mode mode,
 		       const char *store, const char *name, struct rules_count *ret);
 int celldb_table_drop(struct cell_call *call, void *self, enum table_mode mode,
 		      const char *store, const char *name, bool only_empty);
+int celldb_table_list(struct cell_call *call, void *self, enum table_mode mode,
+		      const char *store, const char *const **ret, size_t *ret_n);

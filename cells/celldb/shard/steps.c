@@ -77,12 +77,18 @@ static int hold(struct engine *engine, const struct shard_change *change,
 	for (size_t i = 0; i < change->alter->n_declared; i++) {
 		const struct macro_declared *declared = &change->alter->declared[i];
 		struct table_table table;
+		const char *from, *name;
 
 		r = table_table_type.decode(&table, declared->body, declared->n_body, 0,
 					    arena, err);
 		if (r)
 			return r;
+		from = rename_split(former_path(&table), arena, &name);
+		if (!from)
+			return no_memory(err, "a migration");
 		r = store_hold(engine, table.store, err);
+		if (r == 0 && *from)
+			r = store_hold(engine, from, err);
 		if (r)
 			return r;
 	}

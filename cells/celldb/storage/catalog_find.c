@@ -9,6 +9,7 @@
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/grant.h>
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/moving.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -95,6 +96,8 @@ bool catalog_may_use(const struct catalog_peer *peer, const char *store, const c
 static enum grant grant_of_peer(const struct catalog_peer *peer,
 				const struct catalog_table *table)
 {
+	if (table_is_moving_from(table->schema->told, peer->cell))
+		return GRANT_WRITE;
 	if (peer->has_no_grants)
 		return GRANT_NONE;
 	return grant_of_cell(table->schema->told, peer->cell);
@@ -176,7 +179,8 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 		return r;
 	/* Keep the last three words: table.proto promises them. */
 	if (!version || strcmp(version->name, ref->name) != 0 ||
-	    strcmp(version->table->store, ref->store) != 0)
+	    (strcmp(version->table->store, ref->store) != 0 &&
+	     !table_is_moving_from(version->table->schema->told, ref->store)))
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "table '%s' of store '%s' differs from the program's "
 				 "declaration: provision it again",

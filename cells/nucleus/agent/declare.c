@@ -2,6 +2,7 @@
 
 #include "holding.h"
 #include "instances.h"
+#include "match.h"
 #include "rules.h"
 
 #include <cell/internal/backoff.h>
@@ -246,12 +247,27 @@ static void tables_match(struct round *round, struct cell_call *call)
 
 	rules->holding = round->holding;
 	rules->plan = &round->plan;
-	rules->wanted = &round->versions[0];
+	rules->wanted = round->release.n_versions ? &round->versions[0] : NULL;
 	rules_match(rules, call);
+	round->holding->declaring.is_moving = rules->is_moving;
 	round->trouble = rules->trouble;
 	round->holds_back = rules->holds_back;
 	if (!rules->is_unfinished && !round->plan.is_mixed && !round->plan.may_go_back)
 		round->holding->declaring.is_replacing = false;
+}
+
+/* The move of a table waits for the plan of its other cell. */
+static void moves_wake(struct agent *agent)
+{
+	struct holding *holding;
+
+	list_walk(holding, &agent->holdings, struct holding, in_agent) {
+		if (!holding->declaring.is_moving)
+			continue;
+		holding->declaring.must_repeat = true;
+		holding->declaring.pause_ms = 0;
+		match_wake(holding);
+	}
 }
 
 void declare_run(struct holding *holding, struct cell_call *call)
@@ -267,7 +283,7 @@ void declare_run(struct holding *holding, struct cell_call *call)
 	err = request_make(&round, call);
 	if (err)
 		trouble_set(&round.trouble, err, "%s", cell_error(call)->text);
-	else if (round.release.n_versions)
+	else
 		tables_match(&round, call);
 	for (size_t i = 0; !err && i < N_PROVIDERS; i++)
 		providers_match(&round, call, &providers[i]);
@@ -276,6 +292,8 @@ void declare_run(struct holding *holding, struct cell_call *call)
 		cell_log(CELL_LOG_WARN, "agent", "release_unmatched", "of=%s reason=\"%s\"",
 			 holding->cell,
 			 cell_log_quote(quoted, sizeof quoted, round.trouble.text));
+	if (!plan_equal(&declaring->tried, &round.plan))
+		moves_wake(&holding->nucleus->agent);
 	declaring->tried = round.plan;
 	declaring->lacks_instance = round.lacks_instance;
 	declaring->trouble = round.trouble;

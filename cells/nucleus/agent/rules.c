@@ -161,7 +161,8 @@ static bool has_new_rollout(const struct holding *holding)
 
 static void restore_all(struct rules_round *round, struct cell_call *call)
 {
-	const bool is_ordered = has_new_rollout(round->holding);
+	const bool is_ordered =
+		has_new_rollout(round->holding) || round->holding->declaring.is_moving;
 
 	table_engine_each(engine) {
 		int err;
@@ -179,11 +180,12 @@ static void restore_all(struct rules_round *round, struct cell_call *call)
 
 void rules_match(struct rules_round *round, struct cell_call *call)
 {
-	table_engine_each(engine) {
-		rules_names_match(round, call, engine);
-		if (round->holds_back)
-			return;
-	}
+	table_engine_each(engine)
+		if (round->wanted && !round->holds_back)
+			rules_names_match(round, call, engine);
+	rules_moves_match(round, call);
+	if (!round->wanted || round->holds_back)
+		return;
 	restore_all(round, call);
 	/* Rows that break a rule stop only a new version. An undo must get through. */
 	round->holds_back =

@@ -6,13 +6,14 @@
 struct rules_round {
 	struct holding *holding;
 	const struct plan *plan;
-	const struct ops_declarations *wanted;
+	const struct ops_declarations *wanted;   /* NULL: the cell has no version */
 	const struct ops_declarations *replaced; /* by a rollout or a rollback; or NULL */
 
 	/* The outcome. */
 	struct trouble trouble; /* a table keeps another name, or other rules */
 	bool holds_back;        /* the wanted version must not start for that */
 	bool is_unfinished;     /* try again later */
+	bool is_moving;         /* as in struct declaring */
 };
 
 /* Waits. */

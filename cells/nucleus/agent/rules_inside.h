@@ -25,7 +25,11 @@ int rules_plan_confirm(const struct rules_round *round, struct cell_call *call);
 /* Whether this nucleus saw the last deploy begin, so that it is not from a backup. */
 bool rules_saw_deploy(const struct holding *holding);
 
-/* These two wait, and put their outcome into ROUND. */
+/* Whether ITEM, a table or a cell, belongs to a later release, or to another application. */
+bool rules_name_is_taken(const struct rules_round *round, const char *item);
+
+/* These wait, and put their outcome into ROUND. */
+void rules_moves_match(struct rules_round *round, struct cell_call *call);
 void rules_names_match(struct rules_round *round, struct cell_call *call,
 		       const struct facts *engine);
 void rules_unused_match(struct rules_round *round, struct cell_call *call,

@@ -8,16 +8,23 @@
 #include <cell/internal/inventory.h>
 #include <cell/internal/table/engine.h>
 
-static int names_add(struct cell_call *call, const struct ops_renamed *renamed,
-		     struct ops_rename_request *request)
+static int names_add(const struct rules_round *round, struct cell_call *call,
+		     const struct ops_renamed *renamed, struct ops_rename_request *request)
 {
 	struct ops_table_names names = { .item = renamed->item };
 	int err = 0;
 
-	for (size_t i = 0; !err && i < renamed->n_names; i++)
-		if (strcmp(renamed->names[i], renamed->item) != 0)
-			err = cell_append(call, names.n_others, names.others,
-					  renamed->names[i]);
+	for (size_t i = 0; !err && i < renamed->n_names; i++) {
+		const char *name = renamed->names[i];
+
+		if (strcmp(name, renamed->item) == 0 || rules_name_is_taken(round, name))
+			continue;
+		if (item_name(name, "table"))
+			err = cell_append(call, names.n_others, names.others, name);
+		else if (item_name(name, "cell"))
+			err = cell_append(call, request->n_former_cells,
+					  request->former_cells, item_name(name, "cell"));
+	}
 	if (err || !names.n_others)
 		return err;
 	return cell_append(call, request->n_renamed, request->renamed, names);
@@ -30,9 +37,8 @@ static int request_make(const struct rules_round *round, struct cell_call *call,
 	int err = 0;
 
 	for (size_t i = 0; !err && i < wanted->n_renamed; i++)
-		if (item_name(wanted->renamed[i].item, "table"))
-			err = names_add(call, &wanted->renamed[i], request);
-	if (err || !request->n_renamed)
+		err = names_add(round, call, &wanted->renamed[i], request);
+	if (err || (!request->n_renamed && !request->n_former_cells))
 		return err;
 	return rules_tables_collect(call, wanted, engine->name, &request->tables,
 				    &request->n_tables);
@@ -51,11 +57,12 @@ static void tables_rename(struct rules_round *round, struct cell_call *call,
 			  const struct facts *engine, struct ops_rename_request request)
 {
 	/* Without a majority, a stable version must start. It cannot create a table then. */
-	const bool must_know =
-		!request.of_all_nodes || round->plan->state == OPS_RELEASE_STATE_ROLLING_OUT;
+	const bool is_rolling_out = round->plan->state == OPS_RELEASE_STATE_ROLLING_OUT;
+	const bool must_know = is_rolling_out || (!request.of_all_nodes && request.n_tables);
 	const uint64_t ask_ms = must_know ? ASK_MS : GLANCE_MS;
 	struct cell_call *to = cell_to(call, engine->name, 0);
 	struct ops_rename_reply due;
+	bool is_urgent;
 	int err;
 
 	request.only_compare = true;
@@ -64,12 +71,14 @@ static void tables_rename(struct rules_round *round, struct cell_call *call,
 	if (err == CELL_PERMISSION_DENIED && request.of_all_nodes)
 		return;
 	round->is_unfinished |= err != 0;
-	if (err && must_know)
+	/* An engine that the version does not use may be unable to reach its server. */
+	if (err && must_know && (request.n_tables || engine == table_engine_default()))
 		hold_back(round, call, engine, err);
 	if (err || !due.n_tables)
 		return;
+	is_urgent = due.would_start_empty || (due.has_moves && is_rolling_out);
 	/* A restored node has an old release, but the original's server. */
-	if (table_engine_has(engine, ENGINE_SAME_ROWS) && !due.would_start_empty &&
+	if (table_engine_has(engine, ENGINE_SAME_ROWS) && !is_urgent &&
 	    !rules_saw_deploy(round->holding))
 		return;
 	request.only_compare = false;
@@ -84,8 +93,8 @@ static void tables_rename(struct rules_round *round, struct cell_call *call,
 		    due.tables[0], due.n_tables > 1 ? " or another" : "",
 		    cell_error(call)->text);
 	round->is_unfinished = true;
-	round->holds_back = due.would_start_empty ||
-			    (round->plan->is_new && err == CELL_FAILED_PRECONDITION);
+	round->holds_back =
+		is_urgent || (round->plan->is_new && err == CELL_FAILED_PRECONDITION);
 }
 
 void rules_names_match(struct rules_round *round, struct cell_call *call,
@@ -94,10 +103,12 @@ void rules_names_match(struct rules_round *round, struct cell_call *call,
 	struct ops_rename_request request = { .program = round->holding->cell };
 	bool is_asked = false;
 	int err = request_make(round, call, engine, &request);
+	/* Without tables of its own, a program keeps its jobs in the default engine. */
+	const bool is_needed = round->plan->runs_here &&
+			       (request.n_tables || engine == table_engine_default());
 
-	if (!err && request.n_tables)
-		err = rules_engine_look(call, engine->name, round->plan->runs_here,
-					&is_asked);
+	if (!err && (request.n_tables || request.n_former_cells))
+		err = rules_engine_look(call, engine->name, is_needed, &is_asked);
 	if (err)
 		hold_back(round, call, engine, err);
 	if (!is_asked)

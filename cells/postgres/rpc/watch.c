@@ -199,11 +199,11 @@ static struct cell_bytes side_copy(struct cell_arena *arena, const struct pg_res
 	return (struct cell_bytes){ .at = arena_copy(arena, bytes, len), .len = len };
 }
 
-/* The table may be renamed while it is watched, so its version gives its name. */
+/* The table may be renamed or moved while it is watched, so its version gives its name. */
 static const char changes_text[] =
-	"SELECT at, before, after, name, n < 0 FROM cell.changes WHERE store = $1 "
-	"AND name = (SELECT name FROM cell.versions WHERE store = $1 AND version = $3 "
-	"ORDER BY name = $2 DESC LIMIT 1) "
+	"SELECT at, before, after, name, n < 0, store FROM cell.changes "
+	"WHERE (store, name) = (SELECT store, name FROM cell.versions WHERE version = $3 "
+	"ORDER BY store = $1 DESC, name = $2 DESC LIMIT 1) "
 	"AND at > $4 AND at < pg_snapshot_xmin(pg_current_snapshot())::text::bigint + $6 "
 	"ORDER BY at, n LIMIT $5";
 
@@ -236,10 +236,11 @@ int postgres_log_read(struct driver_session *s, const struct driver_view *view,
 			.at = (uint64_t)pg_integer(result, i, 0),
 			.before = side_copy(arena, result, i, 1),
 			.after = side_copy(arena, result, i, 2),
+			.store = cell_arena_strdup(arena, pg_text(result, i, 5)),
 			.name = cell_arena_strdup(arena, pg_text(result, i, 3)),
 			.is_native = pg_integer(result, i, 4),
 		};
-		if (!all[i].before.at || !all[i].after.at || !all[i].name)
+		if (!all[i].before.at || !all[i].after.at || !all[i].store || !all[i].name)
 			return no_memory(cell_error_slot(s->call), "%zu changes", i);
 	}
 	*ret = all;

@@ -6,7 +6,7 @@
 #include <fcntl.h>
 
 #define FORMAT     1
-#define OWN_STORES "(?1, ?1 || '" OUTBOX_OUTSIDE "')"
+#define OWN_STORES "(?1, ?1 || '" OUTBOX_OUTSIDE "', ?2)"
 
 /* `is_adopted` is 0, 1 or this: adopted, and its expiry waits. */
 #define EXPIRY_WAITS 2
@@ -143,7 +143,7 @@ int catalog_prepare(struct db *db)
 	return r;
 }
 
-int catalog_read(struct db *db, const char *store, struct catalog *catalog)
+int catalog_read(struct db *db, const char *store, const char *heir, struct catalog *catalog)
 {
 	struct cell_arena *arena = db->env.arena;
 	struct db_result result;
@@ -155,7 +155,7 @@ int catalog_read(struct db *db, const char *store, struct catalog *catalog)
 		   "SELECT replace(name, '" OUTBOX_OUTSIDE "', ''), version, body, "
 		   "is_current, is_adopted, store FROM _cell_tables "
 		   "WHERE store IN " OWN_STORES " ORDER BY id DESC",
-		   DB_ARGS(db_text(store)), &result);
+		   DB_ARGS(db_text(store), db_text(heir)), &result);
 	db->env.arena = arena;
 	if (r)
 		return r;
@@ -180,12 +180,12 @@ int catalog_read(struct db *db, const char *store, struct catalog *catalog)
 }
 
 /* A file from another store has the records of that one. Its tables are adopted anew. */
-int catalog_clean(struct db *db, const char *store)
+int catalog_clean(struct db *db, const char *store, const char *heir)
 {
 	return db_run(db,
 		      "DELETE FROM _cell_tables WHERE store NOT IN " OWN_STORES " OR "
 		      "name COLLATE NOCASE NOT IN (SELECT name FROM sqlite_schema)",
-		      DB_ARGS(db_text(store)), NULL);
+		      DB_ARGS(db_text(store), db_text(heir)), NULL);
 }
 
 int catalog_remember(struct db *db, const struct driver_record *record)
@@ -218,6 +218,17 @@ int catalog_rename(struct db *db, const char *from, const char *to)
 		?: db_run(db, "UPDATE OR REPLACE _cell_serials SET name = ?2 WHERE name = ?1", args, NULL)
 		?: db_run(db, "UPDATE _cell_changes SET name = ?2, "
 			  "former_name = coalesce(former_name, name) WHERE name = ?1", args, NULL);
+}
+
+/* A change stays sealed under the store and the name that its table had then. */
+int catalog_move(struct db *db, const char *name, const char *from, const char *to)
+{
+	return db_run(db, "UPDATE _cell_tables SET store = ?2 WHERE name = ?1",
+		      DB_ARGS(db_text(name), db_text(to)), NULL)
+		       ?: db_run(db,
+				 "UPDATE _cell_changes SET former_name = ?2 || '/' || coalesce(former_name, name) "
+				 "WHERE name = ?1 AND instr(coalesce(former_name, name), '/') = 0",
+				 DB_ARGS(db_text(name), db_text(from)), NULL);
 }
 
 int catalog_forget(struct db *db, const char *name)

@@ -20,12 +20,13 @@ bool catalog_is_current(const struct catalog *catalog, const struct driver_view 
 
 /* Make the file ready for use. It needs the write lock only if the file is new, or a copy. */
 int catalog_prepare(struct db *db);
-/* Replace CATALOG by the records of STORE. */
-int catalog_read(struct db *db, const char *store, struct catalog *catalog);
+/* Replace CATALOG by the records of STORE and of HEIR, which may be "". */
+int catalog_read(struct db *db, const char *store, const char *heir, struct catalog *catalog);
 
 /* These need a transaction. The first forgets tables that another tool has dropped. */
-int catalog_clean(struct db *db, const char *store);
+int catalog_clean(struct db *db, const char *store, const char *heir);
 int catalog_remember(struct db *db, const struct driver_record *record);
 int catalog_expiry_start(struct db *db, const struct driver_view *view);
 int catalog_rename(struct db *db, const char *from, const char *to);
+int catalog_move(struct db *db, const char *name, const char *from, const char *to);
 int catalog_forget(struct db *db, const char *name);

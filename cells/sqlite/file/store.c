@@ -19,15 +19,23 @@
 #define LOCKED_GAP_MS 1000
 #define PAUSE_MS      5
 
+static bool is_part_of(const char *name, const char *store)
+{
+	const char *rest = text_after(name, store);
+
+	return *store && rest && strcmp(rest, layout_suffix(name)) == 0;
+}
+
 bool store_keeps(const struct store *store, const char *name)
 {
-	const char *rest = text_after(name, store->name);
-
-	return rest && strcmp(rest, layout_suffix(name)) == 0;
+	return is_part_of(name, store->name) || is_part_of(name, store->heir);
 }
 
 struct store *store_find(struct stores *stores, const char *name)
 {
+	stores_each(store, stores)
+		if (is_part_of(name, store->heir))
+			return store;
 	stores_each(store, stores)
 		if (store_keeps(store, name))
 			return store;
@@ -39,21 +47,37 @@ static void path_of(char ret[static PATH_MAX], const struct store *store, const 
 	(void)snprintf(ret, PATH_MAX, "%s/%s/%s", store->stores->folder, store->name, file);
 }
 
-static int marker_read(struct store *store, struct cell_call *call)
+/* The first line of FILE in its folder; "" if there is no such file. */
+static int line_read(const struct store *store, struct cell_call *call, const char *file,
+		     const char **ret)
 {
-	char marker[PATH_MAX], *file;
+	char path[PATH_MAX], *text;
 	size_t len;
 	int r;
 
-	path_of(marker, store, LAYOUT_MARKER);
-	if (!path_exists(marker))
+	*ret = "";
+	path_of(path, store, file);
+	if (!path_exists(path))
 		return 0;
-	r = path_read_text(marker, NAME_MAX, cell_arena(call), &file, &len,
+	r = path_read_text(path, NAME_MAX, cell_arena(call), &text, &len,
 			   cell_error_slot(call));
 	if (r)
 		return r;
-	file[strcspn(file, "\n")] = '\0';
+	text[strcspn(text, "\n")] = '\0';
+	*ret = text;
+	return 0;
+}
+
+static int marker_read(struct store *store, struct cell_call *call)
+{
+	const char *file, *heir;
+	int r = line_read(store, call, LAYOUT_MARKER, &file)
+			?: line_read(store, call, LAYOUT_HEIR, &heir);
+
+	if (r || !*file)
+		return r;
 	path_of(store->path, store, file);
+	(void)snprintf(store->heir, sizeof store->heir, "%s", heir);
 	return 0;
 }
 
@@ -189,7 +213,8 @@ static int load(struct db *db, void *userdata)
 	if (stat(db->path, &loading->status) < 0)
 		return path_fail(db->env.err, -errno, "read", db->path);
 	return catalog_prepare(db)
-		       ?: catalog_read(db, loading->store->name, &loading->catalog);
+		       ?: catalog_read(db, loading->store->name, loading->store->heir,
+				       &loading->catalog);
 }
 
 int store_load(struct store *store, struct cell_call *call)
@@ -301,6 +326,66 @@ int store_rename(struct store *store, struct cell_call *call, const char *file)
 	return 0;
 }
 
+int store_set_heir(struct store *store, struct cell_call *call, const char *heir)
+{
+	char path[PATH_MAX];
+	int r;
+
+	path_of(path, store, LAYOUT_HEIR);
+	r = path_write(path, heir, strlen(heir), cell_error_slot(call));
+	if (!r)
+		(void)snprintf(store->heir, sizeof store->heir, "%s", heir);
+	return r;
+}
+
+/* Views point to the struct of a store. So it takes the name of its heir, which has no file.
+ */
+static void names_exchange(struct store *moved)
+{
+	stores_each(store, moved->stores)
+		if (strcmp(store->name, moved->heir) == 0)
+			memcpy(store->name, moved->name, sizeof store->name);
+	memcpy(moved->name, moved->heir, sizeof moved->name);
+}
+
+static int folder_rename(struct store *store, struct cell_call *call)
+{
+	char from[PATH_MAX], to[PATH_MAX], file[NAME_MAX + 1];
+	int r = readers_await(store, call);
+
+	if (r)
+		return r;
+	(void)snprintf(from, sizeof from, "%s/%s", store->stores->folder, store->name);
+	(void)snprintf(to, sizeof to, "%s/%s", store->stores->folder, store->heir);
+	(void)snprintf(file, sizeof file, "%s", basename(store->path));
+	store_close(store);
+	if (rename(from, to) < 0)
+		return path_fail(cell_error_slot(call), -errno, "create", to);
+	names_exchange(store);
+	path_of(store->path, store, file);
+	return folder_sync(store->stores->folder, cell_error_slot(call));
+}
+
+void store_settle(struct store *store, struct cell_call *call)
+{
+	char path[PATH_MAX];
+	bool has_moved = false;
+
+	if (!*store->heir)
+		return;
+	for (size_t i = 0; i < store->catalog.n; i++)
+		has_moved |= strcmp(store->catalog.records[i].store, store->heir) == 0;
+	if (has_moved && strcmp(store->name, store->heir) != 0 &&
+	    folder_rename(store, call)) {
+		cell_log(CELL_LOG_WARN, "store", "folder_stays", "store=%s reason=\"%s\"",
+			 store->heir, cell_error(call)->text);
+		return;
+	}
+	path_of(path, store, LAYOUT_HEIR);
+	(void)unlink(path);
+	*store->heir = '\0';
+}
+
 static int folder_remove(void *folder)
 {
 	return path_remove(folder, NULL) ?: folder_flush_above(folder);
@@ -317,7 +402,7 @@ int store_drop(struct store *store, struct cell_call *call)
 	if (unlink(store->path) < 0 && errno != ENOENT)
 		return path_fail(cell_error_slot(call), -errno, "remove", store->path);
 	store_close(store);
-	*store->path = '\0';
+	*store->path = *store->heir = '\0';
 	(void)snprintf(folder, sizeof folder, "%s/%s", store->stores->folder, store->name);
 	r = thread_run(call, folder_remove, folder);
 	return r ? path_fail(cell_error_slot(call), r, "remove", folder) : 0;

@@ -14,8 +14,9 @@ struct store {
 	struct list link;
 	struct stores *stores;
 	char name[SCHEMA_NAME_MAX + 1];
-	char path[PATH_MAX]; /* "" = it has no file */
-	ino_t inode;         /* of the file, since it was loaded; else 0 */
+	char heir[SCHEMA_NAME_MAX + 1]; /* the store that shares the file for a move; or "" */
+	char path[PATH_MAX];            /* "" = it has no file */
+	ino_t inode;                    /* of the file, since it was loaded; else 0 */
 	struct catalog catalog;
 	uint64_t n_migrations; /* rises when the catalog changes */
 
@@ -68,6 +69,9 @@ struct store *store_find(struct stores *stores, const char *name);
 int store_add(struct stores *stores, struct cell_call *call, const char *name,
 	      struct store **ret);
 
+/* From now on the store HEIR, which has no file, finds this one. That is durable. */
+int store_set_heir(struct store *store, struct cell_call *call, const char *heir);
+
 /* ---- with the lock ---- */
 
 /* Open its file and read the catalog, unless that is done. -EBUSY if the file is locked. */
@@ -79,6 +83,8 @@ int store_confirm(struct store *store, struct db *db);
 void store_abandon(struct store *store);
 /* Give its file another name. No other program may have it open. */
 int store_rename(struct store *store, struct cell_call *call, const char *file);
+/* After a commit: the store that has the tables keeps the file. A later call may do that. */
+void store_settle(struct store *store, struct cell_call *call);
 /* Delete its folder. */
 int store_drop(struct store *store, struct cell_call *call);
 

@@ -5,9 +5,8 @@
 #include "../file/writer.h"
 #include "../layout.h"
 #include "../sql/ddl.h"
+#include "move.h"
 #include "table.h"
-
-#include <cell/internal/table/former.h>
 
 static struct store *store_of(const struct driver_provision *p)
 {
@@ -29,11 +28,6 @@ static int prepare(struct driver_provision *p)
 		return driver_provision_refuse(p, "", "table",
 					       "names that begin with " DDL_OWN
 					       " or sqlite_ are reserved");
-	if (*former_path(table))
-		return driver_provision_refuse(
-			p, "", "renamed",
-			"a table cannot move to the file of another store; "
-			"`cell sqlite adopt` copies a whole file");
 	return store_add(stores_of(p->session->driver), p->call, table->store, &store);
 }
 
@@ -71,8 +65,8 @@ static int restage(struct db *db, void *userdata)
 {
 	struct store *store = userdata;
 
-	return catalog_clean(db, store->name)
-		       ?: catalog_read(db, store->name, &store->staged);
+	return catalog_clean(db, store->name, store->heir)
+		       ?: catalog_read(db, store->name, store->heir, &store->staged);
 }
 
 /* A table without `file` may come first. So the default name gives way to another. */
@@ -130,6 +124,8 @@ static int end(struct driver_session *s, bool commits)
 		catalog_deinit(&store->staged);
 		store->provisioner = NULL;
 		store_abandon(store);
+		if (ending.has_committed)
+			store_settle(store, s->call);
 		writer_end(store, s->call);
 	}
 	return r;
@@ -137,7 +133,7 @@ static int end(struct driver_session *s, bool commits)
 
 static int begin(struct driver_provision *all, size_t n)
 {
-	int r = 0;
+	int r = move_begin(all, n);
 
 	stores_each(store, stores_of(all->session->driver)) {
 		const char *file = file_wanted(store, all, n);

@@ -245,8 +245,11 @@ int table_rename(struct db *db, void *userdata)
 	const struct driver_view *from = work->from, *to = work->to;
 	int r = from->has_encrypted ? convert_into(db, work, from->relation) : 0;
 
-	if (!r)
-		r = db_exec(db, "ALTER TABLE %s RENAME TO %s", from->relation, to->relation);
+	if (!r && strcmp(from->store, to->store) != 0)
+		r = catalog_move(db, LAYOUT_NAME(from), from->store, to->store);
+	if (r || strcmp(from->name, to->name) == 0)
+		return r;
+	r = db_exec(db, "ALTER TABLE %s RENAME TO %s", from->relation, to->relation);
 	if (r)
 		return r;
 	return catalog_rename(db, LAYOUT_NAME(from), LAYOUT_NAME(to)) ?: indexes_drop_unused(db, to->schema)

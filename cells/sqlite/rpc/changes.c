@@ -51,14 +51,21 @@ int sqlite_log_read(struct driver_session *s, const struct driver_view *view, ui
 	*ret = cell_arena_calloc(cell_arena(s->call), log.n + 1, sizeof **ret);
 	if (!*ret)
 		return no_memory(cell_error_slot(s->call), "%zu changes", log.n);
-	for (size_t i = 0; i < log.n; i++)
-		(*ret)[i] = (struct driver_logged){
+	for (size_t i = 0; i < log.n; i++) {
+		struct driver_logged *it = &(*ret)[i];
+
+		*it = (struct driver_logged){
 			.at = (uint64_t)log.rows[i][0].integer,
 			.before = db_bytes_of(log.rows[i][1]),
 			.after = db_bytes_of(log.rows[i][2]),
 			.store = view->store,
 			.name = db_text_of(log.rows[i][3]),
 		};
+		if (strchr(it->name, '/'))
+			it->store = rename_split(it->name, cell_arena(s->call), &it->name);
+		if (!it->store)
+			return no_memory(cell_error_slot(s->call), "a name");
+	}
 	*ret_n = log.n;
 	return 0;
 }

@@ -5,6 +5,7 @@
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/moving.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/rules.h>
 #include <errno.h>
@@ -20,6 +21,29 @@ bool interim_is_for(const struct schema *now, const struct schema *next)
 	const char *version = former_entry(now->told, ENTRY_INTERIM);
 
 	return *version && strtoull(version, NULL, 16) == next->version;
+}
+
+/* A release derives the declarations that have RULES_ENTRY_AFTER. */
+bool interim_is_due(const struct schema *now, const struct schema *next)
+{
+	return interim_is_for(now, next) ||
+	       (table_is_moving(now->told) && !*former_entry(next->told, RULES_ENTRY_AFTER));
+}
+
+/* TABLE goes on with the move of NOW. False: no memory. */
+static bool move_keep(struct table_table *table, const struct table_table *now,
+		      struct cell_arena *arena)
+{
+	const char **all = cell_arena_calloc(arena, table->n_dropped + 1, sizeof *all);
+
+	if (!all)
+		return false;
+	all[0] = MOVING_ENTRY;
+	for (size_t i = 0; i < table->n_dropped; i++)
+		all[i + 1] = table->dropped[i];
+	table->dropped = all;
+	table->n_dropped++;
+	return former_name_set(table, former_path(now), arena);
 }
 
 static bool has_column(const struct table_table *table, const char *name)
@@ -200,7 +224,9 @@ int interim_derive(struct derived *ret, const struct schema *now, const struct s
 	for (size_t i = 0; i < now->n_columns; i++)
 		if (column_stays(now, next, i))
 			columns[table.n_columns++] = column_keep(now, i);
-	keeps = table.n_columns > next->n_columns;
+	if (table_is_moving(now->told) && !move_keep(&table, now->told, arena))
+		return -ENOMEM;
+	keeps = table.n_columns > next->n_columns || table_is_moving(now->told);
 	for (size_t i = 1; i < now->n_keys; i++)
 		if (index_stays(now, next, i))
 			keeps |= index_keep(indexes, &table.n_indexes, now, next, i);

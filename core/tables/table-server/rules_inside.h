@@ -28,6 +28,9 @@ int rules_apply(struct cell_call *call, const char *program, struct rules_pair p
 /* Whether all nodes, and their restored copies, have the same rows. */
 bool rules_engine_has_server(void);
 
+/* Whether each store has its own file, and a transaction writes only one. */
+bool rules_engine_has_files(void);
+
 /* 0 if this node's nucleus calls. Waits. */
 int rules_caller_check(struct cell_call *call);
 
@@ -37,6 +40,9 @@ int rules_caller_check(struct cell_call *call);
  */
 extern const enum table_mode rules_modes[TABLE_MODES];
 size_t rules_n_modes(void);
+
+/* Whether all nodes see a table of MODE change at once. */
+bool rules_is_of_all_nodes(enum table_mode mode);
 
 bool rules_may_declare(const char *program, const struct table_table *table);
 
@@ -65,6 +71,15 @@ int rules_table_read(struct cell_call *call, enum table_mode mode, const char *s
 		     const char *name, struct history *ret);
 const struct past *rules_history_find(const struct history *history, uint64_t version);
 
+struct tables_of {
+	const struct history *at;
+	size_t n;
+};
+
+/* The private tables of the program STORE. Waits. */
+int rules_store_read(struct cell_call *call, enum table_mode mode, const char *store,
+		     struct tables_of *ret);
+
 /* Append a copy of TABLE to REQUEST. */
 int rules_declared_add(struct cell_call *call, const struct table_table *table,
 		       struct macro_provision_request *request);
@@ -73,12 +88,44 @@ int rules_migrate(struct cell_call *call, const struct macro_provision_request *
 
 /* TABLE gets a new `dropped`, with ENTRY and without RULES_ENTRY_AFTER. False: no memory. */
 bool rules_entry_add(struct table_table *table, const char *entry, struct cell_arena *arena);
-/* Migrate a table from NOW to NEXT, also if it has had NEXT before. Waits. */
+/* Append the change of a table from NOW to NEXT, also if it has had NEXT before. */
+int rules_change_add(struct cell_call *call, const struct past *now, struct table_table next,
+		     struct macro_provision_request *request);
+/* Make that one change. Waits. */
 int rules_table_change(struct cell_call *call, const char *program, const struct past *now,
 		       struct table_table next);
 
-/* ---- rules_rename*.c and rules_retire.c: handlers ---- */
+/* ---- rules_move.c ---- */
 
+struct moves {
+	const struct move {
+		struct history table;
+		const char *store, *name; /* that it gets */
+		const char *schema;       /* NULL: no declaration names one */
+	} *at;
+	size_t n;
+};
+
+/* TABLE gets a new `dropped`, without MOVING_ENTRY and its former name. False: no memory. */
+bool rules_move_entries_remove(struct table_table *table, struct cell_arena *arena);
+
+/* Whether TABLE goes along with its renamed cell. The old cell empties its own outbox. */
+bool rules_follows_cell(const struct table_table *table);
+
+/* The move of the table that is STORE/NAME now; or NULL. */
+const struct move *moves_find(const struct moves *moves, const char *store, const char *name);
+/* Begin all of them. Tables of one mode move in one transaction. Waits. */
+int moves_run(struct cell_call *call, const char *program, const struct moves *moves);
+
+/* ---- rules_retire.c ---- */
+
+/* The table NOW loses its references and its expiry, until a release restores them. Waits. */
+int rules_table_retire(struct cell_call *call, const char *program, const struct past *now);
+
+/* ---- handlers ---- */
+
+int rules_finish_moves(struct cell_call *call, void *self, const struct ops_moves_request *in,
+		       struct ops_moves_reply *out);
 int rules_rename(struct cell_call *call, void *self, const struct ops_rename_request *in,
 		 struct ops_rename_reply *out);
 int rules_rename_preview(struct cell_call *call, void *self,
@@ -87,6 +134,9 @@ int rules_retire(struct cell_call *call, void *self, const struct ops_retire_req
 		 struct ops_rules_reply *out);
 
 /* ---- rules_inventory.c ---- */
+
+/* CELL_FAILED_PRECONDITION if other programs, or an instance here, use the table. Waits. */
+int rules_unused_check(struct cell_call *call, const struct history *history);
 
 int rules_inventory_serve(struct cell_call *call);
 

@@ -47,12 +47,13 @@ static int count(struct cell_call *call, void *, const struct ops_items *in,
 {
 	int r = inventory_check(call);
 
+	out->can_move = true;
 	for (size_t i = 0; r == 0 && i < in->n_items; i++)
 		r = amount_add(call, in->items[i], out);
 	return r;
 }
 
-static int unused_check(struct cell_call *call, const struct history *history)
+int rules_unused_check(struct cell_call *call, const struct history *history)
 {
 	const struct table_table *table = history->at->table;
 	struct running_tables uses;
@@ -88,7 +89,7 @@ static int item_delete(struct cell_call *call, const char *item)
 		return r;
 	if (!history.n)
 		return CELL_NOT_FOUND;
-	return unused_check(call, &history)
+	return rules_unused_check(call, &history)
 		       ?: rules_engine.drop(call, rules_engine.self, table.mode, table.store,
 					    table.name, false);
 }

@@ -15,17 +15,31 @@ struct renaming {
 	struct history source; /* of the table that must get it; may be empty */
 	bool source_has_rows;
 	const struct table_table *rival; /* one more that has a former name, and rows */
+	bool is_unlisted; /* the release lacks it, so `wanted` has only a table */
+};
+
+/* Each of these has a source. */
+struct renamings {
+	const struct renaming *at;
+	size_t n;
 };
 
 /* Begin with table I of IN. */
 int renaming_init(struct renaming *it, struct cell_call *call,
 		  const struct ops_rename_request *in, size_t i);
 
-/* Whether all nodes see the table change at once. */
-bool renaming_is_of_all_nodes(const struct renaming *it);
-
 /* Set the target, and the source if a rename is due. Waits. */
 int renaming_plan(struct renaming *it);
+
+/* With a source: set the target, and look for rows. The source goes if none is due. Waits. */
+int renaming_count(struct renaming *it);
+
+/* Add the other tables of the program's former names. Waits. */
+int renamings_add_unlisted(struct cell_call *call, const struct ops_rename_request *in,
+			   struct renamings *all);
+
+/* Whether the source belongs to another cell. */
+bool renaming_is_move(const struct renaming *it);
 
 /* Whether the source has had the wanted declaration. The program then finds it by that. */
 bool renaming_is_known(const struct renaming *it);

@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/macros.h>
+#include <cell/internal/table/outbox.h>
 
 static bool is_at(const struct table_table *table, const char *item)
 {
@@ -53,9 +54,9 @@ int renaming_init(struct renaming *it, struct cell_call *call,
 	return 0;
 }
 
-bool renaming_is_of_all_nodes(const struct renaming *it)
+bool renaming_is_move(const struct renaming *it)
 {
-	return has_log(it->mode) || rules_engine_has_server();
+	return strcmp(it->source.at->table->store, it->wanted.table->store) != 0;
 }
 
 /* ---- finding the table ---- */
@@ -80,13 +81,12 @@ static int source_try(struct renaming *it, const char *item, enum table_mode mod
 
 	if (r == 0)
 		r = rules_table_read(it->call, mode, store, name, &found);
-	if (r < 0 || !found.n)
+	if (r < 0 || !found.n || !rules_may_declare(store, found.at->table))
 		return r;
 	r = has_rows(it->call, &found, &found_has_rows);
 	if (r < 0)
 		return r;
-	if (!found_has_rows &&
-	    (mode != it->mode || strcmp(store, it->wanted.table->store) != 0))
+	if (!found_has_rows && mode != it->mode)
 		return 0;
 	if (found_has_rows && it->source_has_rows) {
 		it->rival = found.at->table;
@@ -134,30 +134,45 @@ static bool is_left_to_start(const struct renaming *it)
 	const char *path =
 		cell_arena_printf(cell_arena(it->call), "%s/%s", source->store, source->name);
 
-	if (strcmp(source->store, wanted->store) != 0)
-		return renaming_is_known(it) ||
-		       (path && strcmp(former_path(wanted), path) == 0);
+	if (renaming_is_move(it))
+		return (source->shared || wanted->shared) &&
+		       (renaming_is_known(it) ||
+			(path && strcmp(former_path(wanted), path) == 0));
 	if (renaming_is_known(it))
 		return needs_attribute(wanted);
 	return strcmp(former_name(wanted), source->name) == 0;
 }
 
+static int target_read(struct renaming *it)
+{
+	return rules_table_read(it->call, it->mode, it->wanted.table->store,
+				it->wanted.table->name, &it->target);
+}
+
+int renaming_count(struct renaming *it)
+{
+	int r = target_read(it) ?: has_rows(it->call, &it->source, &it->source_has_rows);
+
+	if (r == 0 && it->target.n)
+		r = has_rows(it->call, &it->target, &it->target_has_rows);
+	if (it->target_has_rows && !it->source_has_rows)
+		it->source.n = 0;
+	return r;
+}
+
 int renaming_plan(struct renaming *it)
 {
-	const struct table_table *wanted = it->wanted.table;
-	int r = rules_table_read(it->call, it->mode, wanted->store, wanted->name,
-				 &it->target);
+	int r = target_read(it);
 
 	if (r < 0 || !it->names || is_applied(it))
 		return r;
 	r = source_find(it);
 	if (r < 0 || !it->source.n)
 		return r;
-	if (it->target.n)
-		r = has_rows(it->call, &it->target, &it->target_has_rows);
-	if (is_left_to_start(it) || (it->target_has_rows && !it->source_has_rows))
-		it->source.n = 0;
-	return r;
+	if (!is_left_to_start(it))
+		return renaming_count(it);
+	it->source.n = 0;
+	return 0;
 }
 
 /* ---- obstacles ---- */
@@ -168,9 +183,8 @@ static int rivals_refuse(const struct renaming *it, const struct table_table *ot
 
 	return cell_refuse(
 		it->call, CELL_FAILED_PRECONDITION,
-		"%s/%s and %s/%s both have rows; move the rows that you need into %s, and delete those of %s",
-		source->store, source->name, other->store, other->name, source->name,
-		other->name);
+		"%s/%s and %s/%s both have rows; move the rows that you need into the first, and delete those of the second",
+		source->store, source->name, other->store, other->name);
 }
 
 static bool is_declared(const struct renaming *it, const struct table_table *table)
@@ -201,6 +215,43 @@ static const char *renumbered_find(const struct renaming *it)
 	return NULL;
 }
 
+/* A receiver knows an entry by its sender. So two cells must not send from one outbox. */
+static int outbox_check(const struct renaming *it)
+{
+	const char *from = it->source.at->table->store;
+	int r = rules_unused_check(it->call, &it->source);
+
+	if (r != CELL_FAILED_PRECONDITION)
+		return r;
+	return cell_refuse(
+		it->call, r,
+		"the outbox of %s must move with its file, and two cells cannot share it; run `cell forget %s`, and deploy again",
+		from, from);
+}
+
+static int move_check(const struct renaming *it)
+{
+	const struct table_table *wanted = it->wanted.table, *source = it->source.at->table;
+
+	if (table_mode_of(source) == TABLE_GOSSIP)
+		return cell_refuse(
+			it->call, CELL_FAILED_PRECONDITION,
+			"the gossip table %s/%s cannot move to another cell; first deploy %s with replicate = \"raft\"",
+			source->store, source->name, source->store);
+	if (rules_engine_has_files() &&
+	    !strings_have(it->in->former_cells, it->in->n_former_cells, source->store))
+		return cell_refuse(
+			it->call, CELL_FAILED_PRECONDITION,
+			"each cell has its own file, so %s/%s moves only if %s is renamed; keep the table there, or change its engine first: see db-engines(7)",
+			source->store, source->name, source->store);
+	if (source->shared || wanted->shared)
+		return cell_refuse(
+			it->call, CELL_FAILED_PRECONDITION,
+			"no line moves a shared table; give its struct [[%s::renamed(from = \"%s/%s\")]]",
+			rules_engine.tables->ns, source->store, source->name);
+	return strcmp(source->name, OUTBOX_TABLE) == 0 ? outbox_check(it) : 0;
+}
+
 int renaming_check(const struct renaming *it)
 {
 	const struct table_table *wanted = it->wanted.table, *source = it->source.at->table;
@@ -210,11 +261,8 @@ int renaming_check(const struct renaming *it)
 		return rivals_refuse(it, it->rival);
 	if (it->target_has_rows)
 		return rivals_refuse(it, wanted);
-	if (strcmp(source->store, wanted->store) != 0)
-		return cell_refuse(
-			it->call, CELL_FAILED_PRECONDITION,
-			"%s/%s belongs to another cell; see \"Moving to another store\" in db-macros(7)",
-			source->store, source->name);
+	if (renaming_is_move(it) && move_check(it) < 0)
+		return cell_error(it->call)->code;
 	if (needs_attribute(source) || needs_attribute(wanted))
 		return cell_refuse(
 			it->call, CELL_FAILED_PRECONDITION,

@@ -7,31 +7,49 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 
-/* The present name of the table NAME of STORE, by the N plans in ALL. */
-static const char *name_now(const struct renaming *all, size_t n, const char *store,
-			    const char *name)
+/* The present place of the table NAME of STORE, by the N plans in ALL. */
+static struct table_table_ref place_now(const struct renaming *all, size_t n,
+					const char *store, const char *name)
 {
 	for (const struct renaming *it = all; it < all + n; it++)
 		if (it->source.n && strcmp(it->wanted.table->store, store) == 0 &&
 		    strcmp(it->wanted.table->name, name) == 0)
-			return it->source.at->table->name;
-	return name;
+			return (struct table_table_ref){ .store = it->source.at->table->store,
+							 .name = it->source.at->table->name };
+	return (struct table_table_ref){ .store = store, .name = name };
 }
 
-/* Without memory, it has no bytes. */
+/* Without memory, it has no bytes. A reference to another store cannot be checked yet. */
 static struct cell_bytes body_translate(const struct renaming *all, size_t n,
-					struct table_table table, struct cell_arena *arena)
+					const struct renaming *it)
 {
+	const struct table_table *wanted = it->wanted.table;
+	const struct table_table_ref own = place_now(all, n, wanted->store, wanted->name);
+	struct cell_arena *arena = cell_arena(it->call);
 	struct table_reference *references =
-		array_copy(arena, table.references, table.n_references, 1,
-			   sizeof *references);
+		cell_arena_calloc(arena, wanted->n_references + 1, sizeof *references);
+	struct table_table table = *wanted;
 
 	if (!references)
 		return (struct cell_bytes){ 0 };
-	for (size_t i = 0; i < table.n_references; i++)
-		references[i].table = name_now(all, n, table.store, references[i].table);
+	table.n_references = 0;
+	for (size_t i = 0; i < wanted->n_references; i++) {
+		const struct table_table_ref parent =
+			place_now(all, n, wanted->store, wanted->references[i].table);
+
+		if (strcmp(parent.store, own.store) != 0)
+			continue;
+		references[table.n_references] = wanted->references[i];
+		references[table.n_references++].table = parent.name;
+	}
 	table.references = references;
-	table.name = name_now(all, n, table.store, table.name);
+	table.store = own.store;
+	table.name = own.name;
+	if (it->source.n && renaming_is_move(it) && rules_engine_has_server())
+		table.schema = it->source.at->table->schema;
+	/* The former path is its present one. */
+	if (it->source.n && renaming_is_move(it) && !rules_move_entries_remove(&table, arena))
+		return (struct cell_bytes){ 0 };
 	return message_encode(arena, &table_table_type, &table);
 }
 
@@ -41,13 +59,15 @@ static int table_add(const struct renaming *all, size_t n, const struct renaming
 	const struct table_table *wanted = it->wanted.table;
 	const struct history *history = it->source.n ? &it->source : &it->target;
 	struct cell_arena *arena = cell_arena(it->call);
-	struct ops_previewed table = { .name = name_now(all, n, wanted->store, wanted->name),
-				       .obstacle = "" };
+	const struct table_table_ref now = place_now(all, n, wanted->store, wanted->name);
+	struct ops_previewed table = { .store = now.store, .name = now.name, .obstacle = "" };
 	struct cell_bytes body = it->wanted.body;
 
 	/* A check must still know an older version by its digest. */
 	if (!rules_history_find(history, it->wanted.version))
-		body = body_translate(all, n, *wanted, arena);
+		body = body_translate(all, n, it);
+	else if (it->source.n && renaming_is_move(it))
+		body = it->source.at->body;
 	if (it->source.n && renaming_check(it) < 0)
 		table.obstacle = cell_arena_strdup(arena, cell_error(it->call)->text);
 	if (!body.at || !table.obstacle)

@@ -19,7 +19,7 @@ static bool has_active_rules(const struct table_table *table)
 	return table->n_references > 0;
 }
 
-static int table_retire(struct cell_call *call, const char *program, const struct past *now)
+int rules_table_retire(struct cell_call *call, const char *program, const struct past *now)
 {
 	struct cell_arena *arena = cell_arena(call);
 	struct table_table next = *now->table;
@@ -56,7 +56,7 @@ static int item_retire(struct cell_call *call, const struct ops_retire_request *
 	r = cell_append(call, out->n_tables, out->tables, name);
 	if (r < 0 || in->only_compare)
 		return r;
-	return table_retire(call, in->program, history.at);
+	return rules_table_retire(call, in->program, history.at);
 }
 
 /* One table that fails does not hold up the others. */

@@ -8,6 +8,7 @@
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/moving.h>
 #include <cell/internal/table/unit.h>
 #include <cell/internal/text.h>
 #include <core.cell.h>
@@ -19,6 +20,12 @@ bool rules_engine_has_server(void)
 {
 	return table_engine_has(table_engine_of_cell(rules_engine.tables->cell),
 				ENGINE_SAME_ROWS);
+}
+
+bool rules_engine_has_files(void)
+{
+	return table_engine_has(table_engine_of_cell(rules_engine.tables->cell),
+				ENGINE_ONE_STORE);
 }
 
 void rules_known_deinit(struct known *known)
@@ -120,7 +127,7 @@ static bool is_left_alone(struct rules_pair pair, const struct schema *replaced)
 {
 	const struct table_table *now = pair.now->told;
 
-	if (!rules_engine_has_server() ||
+	if (!rules_engine_has_server() || interim_is_for(pair.now, pair.wanted) ||
 	    strings_have(now->dropped, now->n_dropped, RULES_ENTRY_UNUSED))
 		return false;
 	return !replaced ||
@@ -168,15 +175,16 @@ static int plan(struct cell_call *call, const struct ops_rules_request *in,
 		const struct rules_pair pair = wanted.at[i];
 		const struct schema *other = known_find(&replaced, pair.now->told);
 		const bool is_private = !pair.now->told->shared;
+		const bool is_mixed = in->is_mixed || table_is_moving(pair.now->told);
 		const struct rules_scope scope = { .tables = wanted.at,
 						   .n_tables = wanted.n,
-						   .is_mixed = in->is_mixed && is_private,
+						   .is_mixed = is_mixed && is_private,
 						   .drops_indexes = other && is_private };
 		struct derived next = { 0 };
 
 		if (!in->is_first && is_left_alone(pair, other))
 			continue;
-		if (!in->is_mixed && !in->may_go_back)
+		if (!is_mixed && !in->may_go_back)
 			r = interim_end(&next, pair.now, pair.wanted, cell_arena(call));
 		if (r == 0 && !next.schema)
 			r = rules_restore(&next, pair, &scope, cell_arena(call),
@@ -302,6 +310,7 @@ int rules_serve(struct cell_call *call, const struct rules_engine *engine)
 	static const struct ops_table_rules_handlers handlers = {
 		.restore = restore,
 		.rename = rules_rename,
+		.finish_moves = rules_finish_moves,
 		.preview = rules_rename_preview,
 		.retire = rules_retire,
 		.get_history = get_history,

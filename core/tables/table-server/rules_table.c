@@ -21,6 +21,11 @@ size_t rules_n_modes(void)
 	return rules_engine.tables->replicated ? TABLE_MODES : 1;
 }
 
+bool rules_is_of_all_nodes(enum table_mode mode)
+{
+	return mode == TABLE_RAFT || mode == TABLE_SHARDED || rules_engine_has_server();
+}
+
 /* A user's cell has the same store as the shipped cell of its name. */
 bool rules_may_declare(const char *program, const struct table_table *table)
 {
@@ -105,6 +110,25 @@ const struct past *rules_history_find(const struct history *history, uint64_t ve
 	return NULL;
 }
 
+int rules_store_read(struct cell_call *call, enum table_mode mode, const char *store,
+		     struct tables_of *ret)
+{
+	const char *const *names = NULL;
+	size_t n = 0;
+	int r = rules_engine.list(call, rules_engine.self, mode, store, &names, &n);
+
+	*ret = (struct tables_of){ 0 };
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		struct history found;
+
+		r = rules_table_read(call, mode, store, names[i], &found);
+		if (found.n && !found.at->table->shared &&
+		    rules_may_declare(store, found.at->table))
+			r = cell_append(call, ret->n, ret->at, found);
+	}
+	return r;
+}
+
 /* ---- changing ---- */
 
 int rules_declared_add(struct cell_call *call, const struct table_table *table,
@@ -163,15 +187,22 @@ bool rules_entry_add(struct table_table *table, const char *entry, struct cell_a
 	return true;
 }
 
-int rules_table_change(struct cell_call *call, const char *program, const struct past *now,
-		       struct table_table next)
+int rules_change_add(struct cell_call *call, const struct past *now, struct table_table next,
+		     struct macro_provision_request *request)
 {
-	struct macro_provision_request request = { .program = program };
 	struct cell_arena *arena = cell_arena(call);
 	const char *after =
 		cell_arena_printf(arena, RULES_ENTRY_AFTER "%016" PRIx64, now->version);
 
 	if (!rules_entry_add(&next, after, arena))
 		return no_memory(cell_error_slot(call), "table %s", next.name);
-	return rules_declared_add(call, &next, &request) ?: rules_migrate(call, &request);
+	return rules_declared_add(call, &next, request);
+}
+
+int rules_table_change(struct cell_call *call, const char *program, const struct past *now,
+		       struct table_table next)
+{
+	struct macro_provision_request request = { .program = program };
+
+	return rules_change_add(call, now, next, &request) ?: rules_migrate(call, &request);
 }

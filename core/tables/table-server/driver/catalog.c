@@ -8,6 +8,7 @@
 #include <cell/internal/table/rules.h>
 #include <cell/internal/table/tapped.h>
 #include <cell/internal/table/grant.h>
+#include <cell/internal/table/moving.h>
 #include <cell/internal/table/personal.h>
 #include <stdlib.h>
 
@@ -280,6 +281,30 @@ static int version_load(struct driver_session *s, const struct driver_record *re
 	return driver_bind(s, *ret);
 }
 
+int driver_moving_find(struct driver_session *s, const struct table_table_ref *ref,
+		       const struct driver_record **ret)
+{
+	const struct table_table_ref anywhere = { .name = ref->name,
+						  .version = ref->version };
+	const struct driver_record *record;
+	const struct driver_view *cached;
+	struct driver_record now;
+	int r = version_find(s, &anywhere, &record);
+
+	*ret = NULL;
+	if (r || !record)
+		return r;
+	r = driver_current(s, record->store, record->name, &now);
+	if (r || !table_is_moving_from(now.table, ref->store))
+		return r;
+	/* Another node may have moved it. */
+	cached = cached_find(s->driver, now.store, now.name, 0);
+	if (cached && cached->schema->version != now.version)
+		driver_forget(s->driver, now.store, now.name);
+	*ret = record;
+	return 0;
+}
+
 static int refuse_unknown(struct driver_session *s, const struct table_table_ref *ref)
 {
 	struct driver_record record;
@@ -306,6 +331,8 @@ static int ref_load(struct driver_session *s, const struct table_table_ref *ref,
 	if (!ref->version)
 		return newest_load(s, ref->store, ref->name, ret);
 	r = version_find(s, ref, &record);
+	if (!r && !record)
+		r = driver_moving_find(s, ref, &record);
 	if (r)
 		return r;
 	return record ? version_load(s, record, ret) : refuse_unknown(s, ref);
@@ -383,7 +410,8 @@ static enum grant caller_grant(const struct driver_session *s, const struct driv
 
 	/* The cell's own tasks may use all tables. */
 	if (table->shared || peer == cell_call_peer(s->driver->call) || peer->is_outside ||
-	    !*peer->cell || strcmp(peer->cell, view->store) == 0)
+	    !*peer->cell || strcmp(peer->cell, view->store) == 0 ||
+	    table_is_moving_from(table, peer->cell))
 		return GRANT_WRITE;
 	return grant_of_caller(table, s->call);
 }

@@ -30,6 +30,9 @@ int driver_check_current(struct driver_session *s, const struct driver_view *vie
 /* Today's name of the table that has had REF's version; NULL if none has. */
 int driver_name_now(struct driver_session *s, const struct table_table_ref *ref,
 		    const char **ret);
+/* The record of REF's version, if its table is moving from REF's store; or NULL. */
+int driver_moving_find(struct driver_session *s, const struct table_table_ref *ref,
+		       const struct driver_record **ret);
 /* The Ith cached table whose rows expire, until the next wait; or NULL. */
 const struct driver_view *driver_expiring(const struct driver *driver, size_t i);
 /* For cell_guard_taps(): a tap sees only the rows of cached tables without a secret. */
@@ -135,6 +138,8 @@ int driver_table_count(struct cell_call *call, void *self, enum table_mode mode,
 		       const char *store, const char *name, struct rules_count *ret);
 int driver_table_drop(struct cell_call *call, void *self, enum table_mode mode,
 		      const char *store, const char *name, bool only_empty);
+int driver_table_list(struct cell_call *call, void *self, enum table_mode mode,
+		      const char *store, const char *const **ret, size_t *ret_n);
 
 /* ---- checks.c ---- */
 

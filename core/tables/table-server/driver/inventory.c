@@ -1,4 +1,4 @@
-/* Counts and drops whole tables, for struct rules_engine. */
+/* Counts, lists and drops whole tables, for struct rules_engine. */
 #include "inside.h"
 
 #include <cell/internal/table/rules.h>
@@ -38,6 +38,21 @@ int driver_table_count(struct cell_call *call, void *self, enum table_mode, cons
 		return 0;
 	}
 	return r ?: rows_count(&s, view, ret);
+}
+
+int driver_table_list(struct cell_call *call, void *self, enum table_mode, const char *store,
+		      const char *const **ret, size_t *ret_n)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self, .is_passive = true };
+	const struct driver_filter filter = { .store = store, .only_current = true };
+	struct driver_record *records;
+	size_t n = 0;
+	int r = driver_open(&s) ?: driver_list(&s, &filter, &records, &n);
+
+	*ret_n = 0;
+	for (size_t i = 0; !r && i < n; i++)
+		r = cell_append(call, *ret_n, *ret, records[i].name);
+	return r;
 }
 
 /* An engine with has_references refuses by itself. */

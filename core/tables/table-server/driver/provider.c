@@ -230,7 +230,8 @@ int driver_provide(struct driver *driver)
 					     .macros = &provider,
 					     .self = driver,
 					     .count = driver_table_count,
-					     .drop = driver_table_drop };
+					     .drop = driver_table_drop,
+					     .list = driver_table_list };
 
 	namespaces[0] = driver->provider.ns;
 	driver->provider.live = on_live;

@@ -279,7 +279,7 @@ static int provision_one(struct driver_provision *p)
 		r = driver_lineage(p->session, p->stored->store, p->stored->name, &p->lineage) ?: stored_bind(p) ?: before_rename(p);
 	if (!r && p->before && is_known)
 		r = go_back(p, &is_change);
-	else if (!r && p->before && interim_is_for(p->before, p->after))
+	else if (!r && p->before && interim_is_due(p->before, p->after))
 		r = interim_begin(p, &declared);
 	if (r || !is_change)
 		return r;

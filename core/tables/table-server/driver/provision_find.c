@@ -2,7 +2,8 @@
  * later. */
 #include "inside.h"
 
-#include <cell/internal/table/former.h>
+#include <cell/internal/table/moving.h>
+#include <cell/internal/table/rules.h>
 
 /* A cell speaks for itself. Compilers come through the macro cell. */
 bool driver_provision_is_compiling(const struct driver_provision *p)
@@ -158,10 +159,25 @@ static int check_taker(struct driver_provision *p)
 	const struct table_table *was = p->before->told, *is = p->after->told;
 
 	if (driver_provision_is_compiling(p) || peer->is_owner ||
+	    rules_are_restored_by(p->call) ||
 	    (strcmp(was->store, is->store) == 0 && was->shared == is->shared))
 		return 0;
 	return rename_check_taker(was, peer->cell, p->session->driver->provider.ns,
 				  cell_error_slot(p->call));
+}
+
+/* The former cell starts during a move. That changes nothing. */
+static int moving_take(struct driver_provision *p)
+{
+	const struct table_table_ref ref = { .store = p->after->told->store,
+					     .name = p->after->told->name,
+					     .version = p->after->version };
+	const struct driver_record *record;
+	int r = driver_moving_find(p->session, &ref, &record);
+
+	if (r || !record || driver_provision_is_compiling(p))
+		return r;
+	return before_take(p, record->store, record->name);
 }
 
 int driver_provision_find(struct driver_provision *p, bool *ret_is_known)
@@ -176,7 +192,13 @@ int driver_provision_find(struct driver_provision *p, bool *ret_is_known)
 		return r;
 	}
 	r = has_had(p, declared, ret_is_known);
-	if (!r && !*ret_is_known && *from)
+	if (!r && !*ret_is_known)
+		r = moving_take(p);
+	if (r || p->before) {
+		*ret_is_known = true;
+		return r;
+	}
+	if (!*ret_is_known && *from)
 		r = before_take(p, declared->store, from);
 	if (!r && !*ret_is_known && *former_path(declared))
 		r = other_store_take(p);

@@ -34,8 +34,9 @@ int driver_check_range(struct driver_session *s, const struct driver_range *rang
 static bool forget_if_altered(struct driver *driver, const struct table_table_ref *table,
 			      int r)
 {
-	if (!table ||
-	    (r != CELL_ABORTED && r != CELL_FAILED_PRECONDITION && r != CELL_INTERNAL))
+	/* After a move, its encrypted values no longer open under the former name. */
+	if (!table || (r != CELL_ABORTED && r != CELL_FAILED_PRECONDITION &&
+		       r != CELL_INTERNAL && r != CELL_DATA_LOSS))
 		return false;
 	driver_forget(driver, table->store, table->name);
 	return true;

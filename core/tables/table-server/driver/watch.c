@@ -78,24 +78,28 @@ int driver_refuse_point(struct cell_call *call, uint64_t point)
 			   point);
 }
 
-/* Other watchers follow a table through migrations and renames. */
+/* Other watchers follow a table through migrations, renames and moves. */
 static int view_renew(struct watching *w, struct driver_session *s)
 {
-	struct table_table_ref ref = { .store = w->view->store,
-				       .name = w->view->name,
-				       .version = w->view->schema->version };
+	const struct driver_filter filter = { .version = w->view->schema->version };
+	struct table_table_ref ref = { 0 };
+	struct driver_record *records;
 	struct driver_view *view;
-	const char *name;
+	size_t n;
 	int r;
 
 	if (w->n_forgets == w->driver->n_forgets)
 		return 0;
 	w->n_forgets = w->driver->n_forgets;
-	r = driver_name_now(s, &ref, &name);
-	if (r || !name)
+	r = driver_list(s, &filter, &records, &n);
+	for (size_t i = 0; i < n; i++) {
+		if (ref.name && strcmp(records[i].name, w->view->name) != 0)
+			continue;
+		ref.store = records[i].store;
+		ref.name = records[i].name;
+	}
+	if (r || !n)
 		return r;
-	ref.name = name;
-	ref.version = 0;
 	r = driver_view_find(s, &ref, &view);
 	if (r)
 		return r;

@@ -22,6 +22,10 @@ int interim_announce(struct derived *ret, const struct schema *now, const struct
 /* Whether NOW is the result of interim_announce() or interim_derive() for NEXT. */
 bool interim_is_for(const struct schema *now, const struct schema *next);
 
+/* Whether a start with NEXT must call interim_derive(): it is announced, or the table moves.
+ */
+bool interim_is_due(const struct schema *now, const struct schema *next);
+
 /* Shared tables and gossip tables keep nothing. Nor do personal and serial columns stay. */
 int interim_derive(struct derived *ret, const struct schema *now, const struct schema *next,
 		   struct cell_arena *arena);

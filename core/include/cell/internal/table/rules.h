@@ -70,6 +70,9 @@ struct rules_engine {
 	/* CELL_FAILED_PRECONDITION: the table must stay. */
 	int (*drop)(struct cell_call *call, void *self, enum table_mode mode,
 		    const char *store, const char *name, bool only_empty);
+	/* The names of the tables of STORE, in CALL. It waits, and creates nothing. */
+	int (*list)(struct cell_call *call, void *self, enum table_mode mode,
+		    const char *store, const char *const **ret, size_t *ret_n);
 };
 
 /*

@@ -1,0 +1,247 @@
+#!/usr/bin/env bats
+# Tables that a release moves to another cell, alone or with their renamed cell.
+# shellcheck disable=SC2034,SC2154 # variables of the helpers
+
+load site
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	site_start "$([[ $BATS_TEST_DESCRIPTION == *servers* ]] && echo 3 || echo 1)"
+	own=$BATS_TEST_TMPDIR
+	engine_start
+	: >"$own/added"
+}
+
+teardown() {
+	calls_stop
+	engine_stop
+	site_stop
+}
+
+# posts_write CELL [SED]: posts, and comments that refer to them
+posts_write() {
+	sed -e "${2:-}" -e "${mode_edit:-}" -e "$to_engine" <<-'C' | site_program "$1"
+		struct [[db::table]] post {
+			[[db::key, db::serial]] uint64_t id;
+			[[db::index]] const char *title;
+			[[db::encrypted]] const char *note;
+		};
+		struct [[db::table]] comment { [[db::key]] uint64_t id; [[db::ref("post")]] uint64_t parent; };
+
+		struct [[cell::message]] number { uint64_t id; };
+
+		[[cell::handler]] int add(struct cell_call *call, const struct number *in, struct number *out)
+		{
+			struct post row = { .id = in->id, .title = "hello", .note = "private" };
+			int err = post_insert(call, &row);
+
+			out->id = row.id;
+			return err;
+		}
+	C
+}
+
+# plain_write CELL: the same method, without tables
+plain_write() {
+	site_program "$1" <<-'C'
+		struct [[cell::message]] number { uint64_t id; };
+		[[cell::handler]] int add(struct cell_call *, const struct number *, struct number *) { return 0; }
+	C
+}
+
+# The node that builds has a server of its own.
+all_build() {
+	site_builder_start
+	(
+		export CELL_RUNDIR=$builder/run CELL_STATEDIR=$builder/state
+		dir=$builder
+		engine_start
+		trap engine_stop EXIT
+		cell -q build --fix -- -s
+	)
+	site_builder_stop
+}
+
+# blog_begin [SED [OPTION...]]: deploy the first version, and write rows
+blog_begin() {
+	site_cells blog
+	posts_write blog "${1:-}"
+	all_build
+	site_deploy "${@:2}"
+	for _ in 1 2 3; do cell call blog add --json >>"$own/added"; done
+	cell -q db put blog/comment id=1 parent=1
+}
+
+# feed_rename [SED]: the next version is called feed
+feed_rename() {
+	site_cells feed
+	site_add renamed 'cell.blog = feed'
+	posts_write feed "${1:-}"
+	all_build
+}
+
+# calls_begin CELL: it is called until calls_stop.
+calls_begin() {
+	: >"$own/calls"
+	while [ -e "$own/calls" ]; do
+		cell call "$1" add --json >>"$own/added" 2>>"$own/failed" || true
+		sleep 0.1
+	done 3>&- &
+	caller=$!
+}
+
+calls_stop() {
+	[ -n "${caller:-}" ] || return 0
+	rm "$own/calls"
+	wait "$caller"
+	caller=
+}
+
+# A renamed cell ends, and its name with it.
+calls_end() {
+	calls_stop
+	run ! grep -v NOT_FOUND "$own/failed"
+	run ! grep table "$own/failed"
+}
+
+# is_at PATH OTHER: only PATH is a table, and it has a row for each call that gave an id
+is_at() {
+	diff <(jq -r '.id // empty' "$own/added" | grep -vx 0 | sort -n) \
+		<(cell db scan "$1" --json | jq -r 'select(.note == "private").id' | sort -n) || return
+	! cell db count "$2" 2>/dev/null
+}
+
+# has_lost PROGRAM: the move has ended, so that the former program cannot start
+has_lost() { "$1" 2>&1 | grep -q 'has moved to'; }
+
+# bats test_tags=engines
+@test "a renamed cell takes its tables along under load, and an undo takes them back" {
+	blog_begin '$a struct [[db::table]] draft { [[db::key]] uint64_t id; };'
+	cell -q db put blog/draft id=1
+	feed_rename
+	site_add unused 'table = draft'
+	mesh_begin 1 cell db watch blog/post --json >"$own/watched"
+	calls_begin blog
+	site_deploy
+	calls_end
+	cell call feed add '{"id": 1000}' --json >>"$own/added"
+	is_at feed/post blog/post
+	until_so 30 grep -q '1000.*private' "$own/watched"
+	run ! cell db delete feed/post 1
+	[ "$(site_rows feed/draft)" = 1 ]
+	until_so 60 has_lost blog/build/blog
+
+	calls_begin feed
+	site_undo
+	calls_end
+	cell call blog add --json >>"$own/added"
+	is_at blog/post feed/post
+	run ! cell db delete blog/post 1
+	[ "$(site_rows blog/draft)" = 1 ]
+	until_so 60 has_lost feed/build/feed
+}
+
+# bats test_tags=engines
+@test "a rollback gives the tables back to the old cell" {
+	blog_begin
+	# This start fails only where the table has its rows.
+	feed_rename '$a [[cell::start]] int seed(struct cell_call *call) \
+		{ return add(call, &(struct number){ .id = 1 }, &(struct number){ 0 }); }'
+	calls_begin blog
+	run ! site_deploy
+	[[ $output == *"seed: "* ]]
+	until_so 60 cell -q db count blog/post
+	until_so 60 has_lost feed/build/feed
+	calls_end
+	is_at blog/post feed/post
+}
+
+# tables_move: blog loses its tables to feed, where the posts are articles
+tables_move() {
+	site_cells feed blog
+	site_add renamed 'table.blog/post = feed/article'
+	site_add renamed 'table.blog/comment = feed/comment'
+	posts_write feed "${1:-}; s/\\<post/article/g"
+	plain_write blog
+	all_build
+}
+
+# bats test_tags=engines
+@test "a line moves tables to another cell under load, and an undo moves them back" {
+	blog_begin
+	cp blog/build/blog "$own"
+	tables_move
+	if engine_has one-store; then
+		run ! site_deploy
+		[[ $output == *"moves only if blog is renamed"* ]]
+		is_at blog/post feed/article
+		return
+	fi
+	calls_begin blog
+	site_deploy
+	calls_end
+	is_at feed/article blog/post
+	run ! cell db delete feed/article 1
+	until_so 60 has_lost "$own/blog"
+
+	calls_begin feed
+	site_undo
+	calls_end
+	cell call blog add --json >>"$own/added"
+	is_at blog/post feed/article
+	run ! cell db delete blog/post 1
+}
+
+@test "the attribute moves a table as a line does" {
+	blog_begin '/]] comment/s/\[\[db::ref([^)]*)]]//'
+	site_cells feed blog
+	site_add unused 'table = comment'
+	posts_write feed '/]] comment/d; s|table]] post|table, db::renamed(from = "blog/post")]] post|'
+	plain_write blog
+	all_build
+	calls_begin blog
+	site_deploy
+	calls_end
+	is_at feed/post blog/post
+	site_undo
+	is_at blog/post feed/post
+}
+
+@test "a search and personal data go on in a renamed cell" {
+	edit='s/table]] post/table, search::index, security::subject(id, of = "blog\/post")]] post/
+		s/db::index/search::text/; s/db::encrypted/security::pii/'
+	blog_begin "$edit"
+	feed_rename "$edit"
+	calls_begin blog
+	site_deploy
+	calls_end
+	cell call feed add --json >>"$own/added"
+	is_at feed/post blog/post
+	until_so 60 eval 'cell search --wait feed/post hello | grep -q hello'
+}
+
+@test "a sharded table moves, too" {
+	cell -q db shards 2
+	mode_edit='s/db::table/&(replicate = "sharded", key = id)/; s/\[\[db::ref([^)]*)]]//'
+	blog_begin
+	feed_rename
+	calls_begin blog
+	site_deploy
+	calls_end
+	is_at feed/post blog/post
+}
+
+@test "three servers move raft tables, and move them back" {
+	mode_edit='s/db::table/&(replicate = "raft")/'
+	blog_begin '' --instances 3
+	feed_rename
+	calls_begin blog
+	site_deploy
+	calls_end
+	is_at feed/post blog/post
+	until_so 60 has_lost blog/build/blog
+	calls_begin feed
+	site_undo
+	calls_end
+	is_at blog/post feed/post
+}
