@@ -25,6 +25,8 @@ struct options {
 	bool is_of_application;    /* no option */
 	bool has_replicated_table; /* no option: some cell of the application has one */
 	struct changes *changes;   /* no option: of the whole application; or NULL */
+	/* No option: the cell under the name that it has until this release; or NULL. */
+	const struct autoscaler_status *predecessor;
 	bool separate_tables, plans, checks, removes_data, copies_rows;
 
 	const char *strategy, *steps;

@@ -115,6 +115,17 @@ int change_prepare(struct command *command, struct change *change);
 /* Take the steps. If one fails, or on Ctrl-C, take back those before it. */
 int change_apply(struct command *command, const struct change *change);
 
+/* ---- cmd_app_rename.c ---- */
+
+/* Whether A and B are names of one cell, by the record of CHANGE. */
+bool change_joins(const struct change *change, const char *a, const char *b);
+
+/* If STEP starts a renamed cell, give its options the predecessor. */
+int predecessor_find(struct command *command, const struct change *change, struct step *step);
+
+/* Refuse the prepared STEP, or warn, if something needs the name of its predecessor. */
+int rename_check(struct command *command, const struct change *change, const struct step *step);
+
 /* ---- cmd_app_routes.c ---- */
 
 /* Compare the routes A and B, and ignore the names of their path parameters. */

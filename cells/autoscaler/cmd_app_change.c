@@ -48,13 +48,29 @@ static int deployment_get(struct command *command, const char *cell,
 	return 0;
 }
 
-static int step_prepare(struct command *command, struct step *step)
+/* Whether CELL goes on under another name. */
+static bool is_renamed(const struct change *change, const char *cell)
+{
+	const struct entry *entry = entry_named(&change->changes->planner, "cell", cell);
+
+	return entry && entry->next;
+}
+
+static int step_prepare(struct command *command, const struct change *change, struct step *step)
 {
 	const struct deploy_application *now, *next = step->version.policy.application;
 	bool moves;
 	int err = deployment_get(command, step->cell, &step->before);
 
-	if (err || step->ends)
+	if (err)
+		return err;
+	if (step->ends) {
+		if (step->before && !is_renamed(change, step->cell))
+			check_stored(command, &(struct planned){ .wanted = step->before });
+		return 0;
+	}
+	err = predecessor_find(command, change, step);
+	if (err)
 		return err;
 	now = step->before ? application_of(step->before) : NULL;
 	if (now && next && strcmp(now->name, next->name) != 0 && !step->o.force &&
@@ -66,7 +82,10 @@ static int step_prepare(struct command *command, struct step *step)
 			step->cell, now->name, next->name);
 	/* The bundle does not name the environment. */
 	moves = next && (!now || strcmp(now->env, next->env) != 0);
-	return release_prepare(command, &step->o, &step->version, moves, &step->order);
+	err = release_prepare(command, &step->o, &step->version, moves, &step->order);
+	if (err || !step->o.predecessor)
+		return err;
+	return rename_check(command, change, step);
 }
 
 /* All steps have the options of one command. */
@@ -101,7 +120,7 @@ int change_prepare(struct command *command, struct change *change)
 		step->o.changes = change->changes;
 		step->o.is_of_application = true;
 		step->o.has_replicated_table = has_replicated;
-		err = step_prepare(command, step);
+		err = step_prepare(command, change, step);
 		if (err)
 			return err;
 		if (step->ends)

@@ -24,6 +24,7 @@ struct packing {
 	struct cell_arena *arena;
 	const struct app_file *file;
 	const struct app_env *env;
+	const struct app *app;
 	const char *root;                     /* the text of `acme-root`; or NULL */
 	struct source sources[APP_CELLS_MAX]; /* one for each cell of FILE */
 };
@@ -123,6 +124,48 @@ static bool is_caller(const struct packing *packing, const struct source *source
 	       program_declares_at(command_call(packing->command), source->manifest, cell);
 }
 
+static bool file_has(const struct app_file *file, const char *cell)
+{
+	for (size_t i = 0; i < file->n_cells; i++)
+		if (strcmp(base_name(file->cells[i]), cell) == 0)
+			return true;
+	return false;
+}
+
+/* A cell that gets a former name back needs no line for that. */
+static bool has_returning_cell(const struct packing *packing)
+{
+	for (size_t i = 0; i < packing->file->n_cells; i++) {
+		const struct deploy_deployment *last =
+			app_deployment(packing->app, base_name(packing->file->cells[i]));
+
+		if (last && last->ended)
+			return true;
+	}
+	return false;
+}
+
+/* A renamed cell calls the others under its old name, until the rollout has passed. */
+static void old_names_put(struct strbuf *lines, const struct packing *packing)
+{
+	const struct deploy_application *current = packing->app->current;
+	const struct app_file *file = packing->file;
+	bool has_line = false;
+
+	for (size_t i = 0; i < file->n_renamed; i++) {
+		const char *old = text_after(file->renamed[i].name, "cell ");
+
+		if (old && cell_name_is_valid(old))
+			strbuf_put(lines, "remote = */%s\n", old);
+		has_line |= old != NULL;
+	}
+	if (has_line || !current || !has_returning_cell(packing))
+		return;
+	for (size_t i = 0; i < current->n_members; i++)
+		if (!file_has(file, current->members[i].cell))
+			strbuf_put(lines, "remote = */%s\n", current->members[i].cell);
+}
+
 /* Admit the application's cells, front doors, deliverers and databases, from any node. */
 static void callers_put(struct strbuf *lines, const struct packing *packing,
 			const struct source *source)
@@ -135,6 +178,7 @@ static void callers_put(struct strbuf *lines, const struct packing *packing,
 	strings_sort(names, file->n_cells);
 	for (size_t i = 0; i < file->n_cells; i++)
 		strbuf_put(lines, "remote = */%s\n", names[i]);
+	old_names_put(lines, packing);
 	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
 		if (is_caller(packing, source, it))
 			strbuf_put(lines, "remote = */%s\n", it->name);
@@ -343,6 +387,7 @@ int app_pack(struct command *command, const struct options *o, const struct app_
 		.arena = cell_arena(command_call(command)),
 		.file = file,
 		.env = env,
+		.app = app,
 		.root = o->acme_root,
 	};
 	struct change change = change_new(command, app, file->n_cells);

@@ -93,7 +93,7 @@ int change_check_routes(struct command *command, const struct change *change)
 		for (size_t k = 0; k < change->n_steps; k++) {
 			const char *route = common_route(&running[i], &running[k]);
 
-			if (k != i && route)
+			if (k != i && route && !change_joins(change, steps[i].cell, steps[k].cell))
 				return clash_fail(command, &steps[i], &steps[k], route);
 		}
 	}

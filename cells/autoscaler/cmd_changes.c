@@ -112,6 +112,27 @@ static int grant_read(struct reading *reading, const struct deploy_deployment *w
 	return err;
 }
 
+/* A renamed cell has its data under its first name for good. */
+static int names_check(const struct reading *reading, const struct deploy_deployment *other)
+{
+	struct command *command = reading->changes->command;
+	const struct ops_declarations *version =
+		declarations_of(command, other, revision_wanted(other));
+
+	for (size_t i = 0; version && i < version->n_renamed; i++) {
+		const struct ops_renamed *renamed = &version->renamed[i];
+
+		for (size_t k = 0; item_is(renamed->item, "cell") && k < renamed->n_cells; k++)
+			if (changed_find(reading, renamed->cells[k]))
+				return command_fail(
+					command, CELL_FAILED_PRECONDITION,
+					"%s is a former name of the cell %s, and leads to its "
+					"data, so nothing was changed; choose another name",
+					renamed->cells[k], other->cell);
+	}
+	return 0;
+}
+
 static int deployment_read(struct reading *reading, const struct deploy_deployment *wanted)
 {
 	struct command *command = reading->changes->command;
@@ -122,7 +143,7 @@ static int deployment_read(struct reading *reading, const struct deploy_deployme
 	if (err || wanted->ended)
 		return err;
 	if (!is_own)
-		return live_read(command, wanted, &planner->foreign);
+		return names_check(reading, wanted) ?: live_read(command, wanted, &planner->foreign);
 	err = live_read(command, wanted, &planner->running);
 	if (err || changed_find(reading, wanted->cell))
 		return err;

@@ -249,7 +249,9 @@ int check_version(struct command *command, const struct options *o,
 		err = api_warn(command, &api, &stable, &next);
 	if (err)
 		return err;
-	if (!o->force)
+	check_stored(command, cell);
+	/* The callers of a renamed cell change with it. */
+	if (!o->force && !o->predecessor)
 		check_methods(&successors, wanted, has_stable ? &stable : NULL, &next,
 			      &harms, gone);
 	if (harms.callers.len && successors.caller)

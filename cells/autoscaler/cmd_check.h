@@ -19,6 +19,7 @@ struct program {
 	const char **declared;   /* those of ELF_SECTION_DECLARED */
 	const char **signals;    /* those that CELL_JOBS_NOTE() of cell/jobs.h writes */
 	const char **numbers;    /* those of ELF_SECTION_NUMBERS; or NULL */
+	const char **stored;     /* those of the section cell_stored; or NULL */
 	bool may_have_tables;    /* its manifest lets it declare some */
 	bool may_open_sealed;    /* and get the keys of personal data */
 	uint64_t ready_timeout_ms;
@@ -26,7 +27,7 @@ struct program {
 
 /* A cell, with the order that is prepared for it. */
 struct planned {
-	const struct deploy_deployment *wanted; /* NULL: it is new */
+	const struct deploy_deployment *wanted; /* NULL: it is new. It may have a former name */
 	const struct version *version;
 	const struct deploy_order *order;
 };
@@ -266,6 +267,14 @@ int topics_prefer_raft(struct command *command, const struct options *o,
 /* Refuse CELL if it may run on this node, which does not give it a secret that it declares.
  */
 int check_secrets(struct command *command, const struct planned *cell);
+
+/* ---- cmd_check_stored.c ---- */
+
+/*
+ * Warn of each aggregate, time series and kind of document that the stable version of CELL
+ * has, and the next one lacks. CELL has no version if it ends.
+ */
+void check_stored(struct command *command, const struct planned *cell);
 
 /* ---- cmd_check_uses.c ---- */
 

@@ -365,7 +365,7 @@ static bool release_lists_both(struct command *command, const struct planned *ce
 void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct harms *harms)
 {
 	const struct deploy_deployment *wanted = cell->wanted;
-	struct check check = { command, wanted->cell, .harms = harms };
+	struct check check = { command, cell->order->cell, .harms = harms };
 	cell_cleanup(tables_deinit) struct tables old = { 0 };
 	struct cell_error why = { .code = 0 };
 

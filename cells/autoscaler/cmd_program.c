@@ -75,6 +75,8 @@ int program_read_sections(struct command *command, const char *path, struct prog
 		r = strings_read(command, file, len, "cell_jobs_signals", &program->signals);
 	if (r == 0)
 		r = strings_read(command, file, len, ELF_SECTION_NUMBERS, &program->numbers);
+	if (r == 0)
+		r = strings_read(command, file, len, "cell_stored", &program->stored);
 	(void)munmap(file, len);
 	return r;
 }

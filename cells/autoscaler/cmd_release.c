@@ -2,6 +2,7 @@
 #include "cmd.h"
 #include "cmd_changes.h"
 #include "cmd_check.h"
+#include "order.h"
 
 #include "core.cell.h"
 #include "gateway.cell.h"
@@ -13,6 +14,7 @@
 #include <cell/internal/routes.h>
 #include <cell/internal/old_libcell.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 
 /* ---- the pace ---- */
@@ -116,15 +118,35 @@ static bool allowed_stable(struct command *command, const struct deploy_deployme
 	return true;
 }
 
+/* Whether STABLE has RIGHT, perhaps under another name of the cell that it is about. */
+static bool had_right(struct changes *changes, const struct deploy_allowed *stable,
+		      const char *right)
+{
+	struct planner *planner = &changes->planner;
+	const char *name = text_after(right, "serves */") ?: text_after(right, "uses ");
+	const int len = name ? (int)strcspn(name, " ") : 0;
+	const struct entry *cell = NULL;
+
+	if (name)
+		cell = entry_named(planner, "cell", planner_text(planner, "%.*s", len, name));
+	for (size_t i = 0; cell && i < cell->stored.n_cells; i++)
+		if (deployment_has_right(stable, planner_text(planner, "%.*s%s%s",
+							      (int)(name - right), right,
+							      cell->stored.cells[i], name + len)))
+			return true;
+	return deployment_has_right(stable, right);
+}
+
 /* A way back must not bring back what a later version has taken from other cells, either. */
-static int check_rights(struct command *command, const struct deploy_deployment *last,
+static int check_rights(struct changes *changes, const struct deploy_deployment *last,
 			const struct deploy_allowed *next,
 			const struct deploy_allowed *stable)
 {
+	struct command *command = changes->command;
 	struct strbuf more = strbuf_new(cell_arena(command_call(command)));
 
 	for (size_t i = 0; i < next->n_rights; i++)
-		if (!deployment_has_right(stable, next->rights[i]))
+		if (!had_right(changes, stable, next->rights[i]))
 			strbuf_put(&more, "%s%s", more.len ? "; " : "", next->rights[i]);
 	if (next->declarations && stable->declarations &&
 	    deployment_has_passed(last, next->bundle))
@@ -134,6 +156,21 @@ static int check_rights(struct command *command, const struct deploy_deployment 
 	out_print(&command->err, OUT_WARN, "  %s asks for more: %s\n", last->cell, more.text);
 	return command_fail(command, CELL_PERMISSION_DENIED,
 			    "nothing was changed; to allow the new rights, add --grant");
+}
+
+/* A new name is no way around --grant. */
+static int check_former_rights(struct changes *changes, const struct deploy_deployment *former,
+			       const struct deploy_allowed *next)
+{
+	struct command *command = changes->command;
+	struct deploy_allowed stable;
+	struct deploy_grant grant;
+	int err = deployment_grant(former->release, cell_arena(command_call(command)), &grant,
+				   &command->error);
+
+	if (err || !allowed_stable(command, former, &grant, &stable))
+		return err;
+	return check_rights(changes, former, next, &stable);
 }
 
 static int sign(struct command *command, const struct deploy_grant *grant,
@@ -180,7 +217,9 @@ static int release_add(struct command *command, const struct options *o,
 	if (!err && last && allowed_stable(command, last, &before, stable))
 		grant.n_bundles++;
 	if (!err && stable->bundle && !o->grant)
-		err = check_rights(command, last, next, stable);
+		err = check_rights(o->changes, last, next, stable);
+	if (!err && o->predecessor && !o->grant)
+		err = check_former_rights(o->changes, o->predecessor->deployment, next);
 	if (err)
 		return err;
 	err = changes_add(o->changes, &grant, bundles);
@@ -240,6 +279,23 @@ static void warn_of_name(struct command *command, const char *cell)
 			     cell);
 }
 
+/* A renamed cell begins with the count of FORMER. New scaling in its manifest wins. */
+static void count_inherit(struct command *command, const struct deploy_deployment *former,
+			  const struct version *version, struct deploy_order *order)
+{
+	const struct deploy_scaling *next = version->policy.scaling;
+
+	if (order->has_count)
+		return;
+	order->has_count = true;
+	order->count = former->count;
+	order->base_count = former->base_count;
+	order->scaling = next;
+	if (is_same_scaling(revision_wanted(former)->policy->scaling, next,
+			    cell_arena(command_call(command))))
+		order->scaling = former->scaling;
+}
+
 int release_prepare(struct command *command, const struct options *o,
 		    const struct version *version, bool is_again,
 		    struct deploy_order *ret_order)
@@ -249,23 +305,27 @@ int release_prepare(struct command *command, const struct options *o,
 				      .count = o->instances != UNSET ? (uint32_t)o->instances
 								     : 0 };
 	struct autoscaler_status status = { 0 };
+	/* The checks compare a renamed cell with what runs under its former name. */
+	const struct autoscaler_status *last = o->predecessor ? o->predecessor : &status;
 	const struct deploy_deployment *wanted;
 	int err = status_get(command, order.cell, &status);
 
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	wanted = err || status.deployment->ended ? NULL : status.deployment;
-	if (!wanted && o->resumes && !err && status.deployment->last_count) {
+	wanted = last->deployment && !last->deployment->ended ? last->deployment : NULL;
+	if (!wanted && o->resumes && last->deployment && last->deployment->last_count) {
 		order.has_count = true;
-		order.count = status.deployment->last_count;
+		order.count = last->deployment->last_count;
 	}
 	if (libcell_age_of_bundle(command, &version->bundle) == LIBCELL_OLD)
 		warn_always(command, "%s " OLD_LIBCELL_ADVICE, order.cell);
 	is_again |= changes_concern(o->changes, order.cell);
 	goals_set_count(wanted, version, &order);
+	if (wanted && o->predecessor)
+		count_inherit(command, wanted, version, &order);
 	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)
-		err = placement_choose(command, o, status.deployment,
+		err = placement_choose(command, o, last->deployment,
 				       version, &order);
 	if (!err)
 		err = check_topics(command, o,
@@ -276,11 +336,11 @@ int release_prepare(struct command *command, const struct options *o,
 		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
 		err = release_add(command, o, status.deployment, version, &order);
 	if (!err && order.release)
-		err = check_engines(command, o, &status, version, &order);
+		err = check_engines(command, o, last, version, &order);
 	if (!err && order.release && !wanted)
 		check_adoptions(command, version, order.placement);
 	if (!err && order.release)
-		err = check_expiry(command, o, status.deployment, version, &order);
+		err = check_expiry(command, o, last->deployment, version, &order);
 	if (!err && order.release && wanted)
 		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
 	if (!err && wanted)
@@ -317,7 +377,7 @@ int release_submit(struct command *command, const struct options *o,
 		warn_always(command, "the autoscaler is of an earlier release, and may still "
 				     "refuse this version as slower; upgrade its node");
 	warn_of_callers(command, version, order);
-	if (order->has_count && (version->policy.scaling || was_scaled))
+	if (order->has_count && !order->scaling && (version->policy.scaling || was_scaled))
 		command_note(command,
 			     "%s has a fixed count now; `cell scale %s auto` autoscales it",
 			     order->cell, order->cell);

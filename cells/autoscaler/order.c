@@ -1,6 +1,5 @@
 #include "order.h"
 
-#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <inttypes.h>
 #include <string.h>
@@ -102,18 +101,6 @@ int order_check_scaling(const struct record *record, const struct deploy_scaling
 }
 
 /* ---- a new revision ---- */
-
-static bool is_same_scaling(const struct deploy_scaling *a, const struct deploy_scaling *b,
-			    struct cell_arena *arena)
-{
-	struct cell_bytes x, y;
-
-	if (!a || !b)
-		return a == b;
-	x = message_encode(arena, &deploy_scaling_type, a);
-	y = message_encode(arena, &deploy_scaling_type, b);
-	return x.at && y.at && x.len == y.len && memcmp(x.at, y.at, x.len) == 0;
-}
 
 /* Nodes check the signature. A release that they would refuse must not replace a good one. */
 static int check_release(const struct record *record, const struct deploy_order *order,

@@ -3,6 +3,9 @@
 
 #include "decide.h"
 
+#include <cell/internal/encode.h>
+#include <string.h>
+
 #include "gateway.cell.h"
 
 /* The circumstances of an order. */
@@ -28,3 +31,16 @@ int order_check_sender(const struct node *node, const char *sender, struct cell_
 /* 0, or CELL_INVALID_ARGUMENT: SCALING makes no sense, or not for RECORD. */
 int order_check_scaling(const struct record *record, const struct deploy_scaling *scaling,
 			struct cell_error *err);
+
+/* Either may be NULL. */
+static inline bool is_same_scaling(const struct deploy_scaling *a,
+				   const struct deploy_scaling *b, struct cell_arena *arena)
+{
+	struct cell_bytes x, y;
+
+	if (!a || !b)
+		return a == b;
+	x = message_encode(arena, &deploy_scaling_type, a);
+	y = message_encode(arena, &deploy_scaling_type, b);
+	return x.at && y.at && x.len == y.len && memcmp(x.at, y.at, x.len) == 0;
+}

@@ -29,6 +29,21 @@ bool release_has_routes(struct door *door, const char *cell)
 	return newest && newest->is_released;
 }
 
+/* Give VERSION the names that its cell has had, by the release IN. */
+static void names_set(const struct ops_release *in,
+		     struct http_version *version)
+{
+	const struct ops_declarations *newest = &in->versions[0];
+
+	for (size_t i = 0; i < newest->n_renamed; i++) {
+		if (!starts_with(newest->renamed[i].item, "cell "))
+			continue;
+		version->n_names = newest->renamed[i].n_cells;
+		version->names = newest->renamed[i].cells;
+		version->waits = in->state == OPS_RELEASE_STATE_ROLLING_OUT && in->n_versions == 1;
+	}
+}
+
 static int routes_put(struct door *door, const struct ops_release *in, struct cell_error *err)
 {
 	struct http_version versions[VERSIONS_MAX];
@@ -61,6 +76,8 @@ static int routes_put(struct door *door, const struct ops_release *in, struct ce
 						       .is_released = true };
 	for (size_t i = 0; i < n; i++)
 		versions[i].has_unmarked_peer = n < in->n_versions;
+	for (size_t i = 0; in->n_versions && i < n; i++)
+		names_set(in, &versions[i]);
 	return store_put(door, in->program, versions, n, false, err);
 }
 

@@ -120,6 +120,7 @@ static bool is_among(const struct http_version *one, const struct http_version *
 		if (all[i].schema->fingerprint == one->schema->fingerprint &&
 		    all[i].is_added == one->is_added &&
 		    all[i].is_released == one->is_released &&
+		    all[i].waits == one->waits && all[i].n_names == one->n_names &&
 		    all[i].has_unmarked_peer == one->has_unmarked_peer &&
 		    is_same_site(all[i].site, one->site))
 			return true;

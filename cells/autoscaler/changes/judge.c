@@ -429,13 +429,33 @@ static void rival_judge(struct planner *planner, struct entry *entry)
 		    "choose a name that was never used, or remove the line");
 }
 
+/* The data under the name *FROM. For a cell, *FROM becomes an item of it that has some. */
+static struct amount unrecorded_count(struct planner *planner, const struct entry *entry,
+				      const char **from)
+{
+	if (*entry->stored.keeper)
+		return planner->count(planner->userdata, entry->stored.keeper, *from);
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct record_entry *own = &planner->entries[i]->stored;
+		const char *item = item_in(planner, own->item, item_path(*from));
+		struct amount amount = { 0 };
+
+		if (item_cell(planner, own->item) == entry)
+			amount = planner->count(planner->userdata, own->keeper, item);
+		if (amount.stored) {
+			*from = item;
+			return amount;
+		}
+	}
+	return (struct amount){ 0 };
+}
+
 /* The data of a program from `cell run` is in no record, so no release could rename it. */
 static void unrecorded_judge(struct planner *planner, struct entry *entry)
 {
-	for (size_t i = 0; *entry->stored.keeper && i < entry->n_unrecorded; i++) {
+	for (size_t i = 0; i < entry->n_unrecorded; i++) {
 		const char *from = entry->unrecorded[i];
-		const struct amount amount =
-			planner->count(planner->userdata, entry->stored.keeper, from);
+		const struct amount amount = unrecorded_count(planner, entry, &from);
 
 		if (!amount.stored)
 			continue;

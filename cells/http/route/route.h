@@ -136,7 +136,8 @@ struct match {
 
 /*
  * Make a table of STORED, which it copies. Of a cell's versions, the first that has a route
- * answers it. Returns 0; CELL_ALREADY_EXISTS if two cells have one route for a host;
+ * answers it. A renamed cell has routes under one name only; see Version in http.proto.
+ * Returns 0; CELL_ALREADY_EXISTS if two cells have one route for a host;
  * CELL_INVALID_ARGUMENT for a wrong mark; -ENOMEM. A wrong resolver only spoils its graph.
  */
 int route_table_new(struct route_table **ret_table, const struct http_stored *stored,

@@ -440,6 +440,28 @@ static bool is_overridden(const struct reader *reader, const struct route *route
 	return tree_add(&root, &arena, route, &other) == 0 && other;
 }
 
+static bool is_other_name(const struct http_version *a, const struct http_version *b)
+{
+	if (strcmp(a->cell, b->cell) == 0)
+		return false;
+	return strings_have(a->names, a->n_names, b->cell) ||
+	       strings_have(b->names, b->n_names, a->cell);
+}
+
+/* Whether the cell of VERSION has its routes under another of its names. */
+static bool gives_way(const struct http_stored *stored, const struct http_version *version)
+{
+	for (size_t i = 0; i < stored->n_versions; i++) {
+		const struct http_version *other = &stored->versions[i];
+
+		if (!is_other_name(version, other))
+			continue;
+		if (version->waits == other->waits ? other > version : version->waits)
+			return true;
+	}
+	return false;
+}
+
 static int table_fill(struct route_table *table, struct cell_error *err)
 {
 	struct reader reader = { .arena = &table->arena, .err = err };
@@ -451,11 +473,16 @@ static int table_fill(struct route_table *table, struct cell_error *err)
 		return no_memory(err, "the table of routes");
 	for (; r == 0 && table->n_cells < n; table->n_cells++) {
 		const struct http_version *version = &table->stored.versions[table->n_cells];
+		const size_t n_routes = reader.n_routes;
 
 		if (!table->auth && strcmp(version->cell, AUTH_CELL) == 0)
 			table->auth = version;
 		reader.cell = &table->cells[table->n_cells];
 		r = cell_read(&reader, version);
+		if (gives_way(&table->stored, version)) {
+			reader.n_routes = n_routes;
+			reader.cell->handlers = (struct handlers){ 0 };
+		}
 	}
 	if (r == 0)
 		r = handlers_compare(table, err);

@@ -100,6 +100,8 @@ TEST(a_line_does_not_pass_over_data_that_no_release_has_declared)
 	assert_has(deploy("shop: bucket shop/c", "[renamed]\nbucket.a = b\nbucket.b = c"),
 		   "the bucket a has 2 objects, but no release of shop has declared it");
 	ck_assert(planner_refuses(&last));
+	assert_has(deploy("web: bucket web/a", "[renamed] cell.shop = web"),
+		   "has 2 objects, but no release of shop has declared it");
 }
 
 TEST(a_new_table_may_take_a_former_name_and_the_line_stays_harmless)

@@ -182,6 +182,7 @@ static void make(struct work *w, struct expansion *e, struct header_mutex *mutex
 	tables_check_references(w, e);
 	nested_check_attributes(w);
 	gossip_check_writers(w);
+	stored_collect(w, e);
 	caution_homes(w);
 	caution_public(w);
 	engines_check_transactions(w);

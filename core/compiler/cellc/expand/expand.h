@@ -87,6 +87,8 @@ struct expansion {
 	/* The strings of ELF_SECTION_NUMBERS. */
 	const char **numberings;
 	size_t n_numberings;
+	const char **stored; /* those of the section cell_stored */
+	size_t n_stored;
 	const char **functions; /* that are declared */
 	size_t n_functions;
 	const struct macro_file *files;  /* beside the build */

@@ -186,6 +186,9 @@ void nested_check_attributes(struct work *w);
 /* Report each function that writes a gossip table, and could never commit that. */
 void gossip_check_writers(struct work *w);
 
+/* stored.c: give E the strings of the section cell_stored. */
+void stored_collect(struct work *w, struct expansion *e);
+
 /* caution_home.c: warn of attributes that may take values out of their home region. */
 void caution_homes(const struct work *w);
 /* caution_public.c: warn of personal members in arguments that become public. */

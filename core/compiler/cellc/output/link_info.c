@@ -215,6 +215,10 @@ static const char *tables_add(const char *notes, const struct expansion *expansi
 	for (size_t i = 0; i < expansion->n_numberings; i++)
 		section_add(&out, ELF_SECTION_NUMBERS, expansion->n_declared + i,
 			    expansion->numberings[i]);
+	for (size_t i = 0; i < expansion->n_stored; i++)
+		section_add(&out, "cell_stored",
+			    expansion->n_declared + expansion->n_numberings + i,
+			    expansion->stored[i]);
 	return out.text;
 }
 

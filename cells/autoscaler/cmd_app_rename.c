@@ -1,0 +1,238 @@
+/*
+ * A cell that a release renames. Its items go along; see changes/moves.c. This file checks
+ * what else knows a cell by its name.
+ */
+#include "cmd_app.h"
+#include "cmd_changes.h"
+#include "cmd_check.h"
+
+#include "auth_marks.cell.h"
+#include "nucleus.cell.h"
+
+#include <cell/internal/auth_handler.h>
+#include <cell/internal/json/schema.h>
+#include <cell/internal/node.h>
+#include <cell/internal/text.h>
+#include <dirent.h>
+
+/* What shipped cells keep under the name of their caller. */
+static const struct {
+	const char *right;
+	bool refuses;
+	const char *text;
+} keepers[] = {
+	{ "uses auth issue", true,
+	  "the ids of the users that it issues tokens for begin with its name" },
+	{ "uses collab app", true, "its documents stay under the old name" },
+	{ "uses coord app", false,
+	  "a mutex, leader, limit or coord::once without `name =` begins anew; see coord-macros(7)" },
+	{ "uses ml app", false, "it has no model until one is trained" },
+	{ "uses analytics app", false, "its earlier events keep the old name" },
+	{ "uses payment app", false, "it needs `cell payment grant` for its accounts" },
+	{ "uses chain app", false, "it needs `cell chain grant` for its accounts" },
+	{ "uses bft app", false, "the grants of bft are for the old name" },
+};
+
+struct rename {
+	struct command *command;
+	const struct change *change;
+	const struct step *step;
+	const char *from, *to;
+};
+
+/* ---- the former deployment ---- */
+
+bool change_joins(const struct change *change, const char *a, const char *b)
+{
+	struct planner *planner = &change->changes->planner;
+	const struct entry *entry = entry_named(planner, "cell", a);
+
+	return entry && entry == entry_named(planner, "cell", b);
+}
+
+int predecessor_find(struct command *command, const struct change *change, struct step *step)
+{
+	const struct entry *entry =
+		entry_named(&change->changes->planner, "cell", step->cell);
+	struct autoscaler_status *status = command_alloc(command, sizeof *status);
+	int err;
+
+	if (step->before || !entry || !entry->former_name)
+		return 0;
+	err = status_get(command, item_path(entry->former_name), status);
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	step->o.predecessor = status;
+	step->o.resumes = true;
+	return 0;
+}
+
+/* ---- callers ---- */
+
+static bool may_call(const char *const *rights, size_t n, struct command *command,
+		     const char *cell)
+{
+	return strings_have(rights, n, command_text(command, "uses %s app", cell));
+}
+
+static int members_check(const struct rename *it)
+{
+	for (size_t i = 0; i < it->change->n_steps; i++) {
+		const struct step *step = &it->change->steps[i];
+		const struct registry_bundle *bundle = &step->version.bundle;
+
+		if (!step->ends &&
+		    may_call(bundle->rights, bundle->n_rights, it->command, it->from))
+			return command_fail(
+				it->command, CELL_FAILED_PRECONDITION,
+				"%s still uses %s, so nothing was changed; let it call %s, "
+				"with \"%s = app\" under [uses]",
+				step->cell, it->from, it->to, it->to);
+	}
+	return 0;
+}
+
+static int others_check(const struct rename *it)
+{
+	struct command *command = it->command;
+	struct deploy_copies all;
+	int err = deployments_get(command, &all);
+
+	for (size_t i = 0; !err && i < all.n_deployments; i++) {
+		const struct deploy_deployment *other = &all.deployments[i];
+		struct deploy_grant grant;
+
+		if (other->ended || application_has(it->change->name, other))
+			continue;
+		err = deployment_grant(other->release, cell_arena(command_call(command)),
+				       &grant, &command->error);
+		if (!err && may_call(grant.bundles[0].rights, grant.bundles[0].n_rights,
+				     command, it->from))
+			return command_fail(
+				command, CELL_FAILED_PRECONDITION,
+				"%s calls %s, and is no cell of %s, so nothing was changed; "
+				"--accept callers lets its calls fail until it calls %s",
+				other->cell, it->from, it->change->name, it->to);
+	}
+	return err;
+}
+
+/* ---- what stays with the old name ---- */
+
+static bool has_auth_handler(struct command *command, const struct ops_declarations *version)
+{
+	const struct ops_schema_report *report = version ? version->schema : NULL;
+	struct auth_handler_list list;
+	struct schema *schema;
+	bool has_one = false;
+
+	if (!report ||
+	    schema_parse(&schema, report->file_descriptor_set, report->n_file_descriptor_set,
+			 report->services, report->n_services, NULL) < 0)
+		return false;
+	for (size_t f = 0; f < schema->n_files; f++)
+		for (size_t s = 0; s < schema->files[f].n_services; s++)
+			has_one |= schema_mark(&schema->files[f].services[s].options,
+					       MARK_HANDLERS, &auth_handler_list_type, &list,
+					       cell_arena(command_call(command)), NULL) > 0;
+	schema_release(schema);
+	return has_one;
+}
+
+static void loss_warn(const struct rename *it, const char *text)
+{
+	warn_always(it->command, "%s becomes %s, but %s", it->from, it->to, text);
+}
+
+static bool is_own_file(const struct dirent *entry)
+{
+	static const char *const others[] = { ".", "..", CELL_DEPLOYED_FILE };
+
+	return !strings_have(others, sizeof others / sizeof *others, entry->d_name);
+}
+
+/* Warn of files in the state folder. Returns whether this node has some. */
+static bool state_warn(const struct rename *it)
+{
+	const struct deploy_deployment *former = it->step->o.predecessor->deployment;
+	const char *tied = former->ended ? "" : former->placement->node;
+	struct cell_call *call = command_call(it->command);
+	struct nucleus_node_list mesh;
+	struct core_node_status own;
+	bool has_files = false;
+	struct dirent *entry;
+	DIR *folder = NULL;
+
+	if (core_status(call, &own) == 0)
+		folder = opendir(command_text(it->command, "%s/%s", own.statedir, it->from));
+	while (folder && !has_files && (entry = readdir(folder)))
+		has_files = is_own_file(entry);
+	if (folder)
+		(void)closedir(folder);
+	if (has_files)
+		loss_warn(it, "the files in its state folder stay under the old name");
+	else if (!folder || (strcmp(tied, own.node) != 0 &&
+			     (nucleus_nodes(call, &mesh) || mesh.n_nodes > 1)))
+		loss_warn(it, "any files in its state folders stay under the old name");
+	return has_files;
+}
+
+static int losses_check(const struct rename *it)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	struct command *command = it->command;
+	const struct step *step = it->step;
+	const struct registry_bundle *bundle = &step->version.bundle;
+	bool refuses = has_auth_handler(command, declarations_in(command, step->order.release,
+								 bundle->hash));
+	int err = cell_manifest_parse(&manifest, bundle->manifest_text,
+				      strlen(bundle->manifest_text), bundle->manifest,
+				      &command->error);
+
+	if (err)
+		return err;
+	if (refuses)
+		loss_warn(it,
+			  "the ids of the users of its auth::handler begin with its name");
+	if (manifest->state)
+		refuses |= state_warn(it);
+	for (size_t i = 0; i < sizeof keepers / sizeof *keepers; i++) {
+		if (!strings_have(bundle->rights, bundle->n_rights, keepers[i].right))
+			continue;
+		loss_warn(it, keepers[i].text);
+		refuses |= keepers[i].refuses;
+	}
+	if (!refuses || step->o.is_undo || step->o.force ||
+	    options_accept(&step->o, "old-name"))
+		return 0;
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"nothing was changed; keep the name %s, or add --accept old-name to go on without that",
+		it->from);
+}
+
+int rename_check(struct command *command, const struct change *change,
+		 const struct step *step)
+{
+	const struct deploy_deployment *former = step->o.predecessor->deployment;
+	const struct rename it = { .command = command,
+				   .change = change,
+				   .step = step,
+				   .from = former->cell,
+				   .to = step->cell };
+	int err = 0;
+
+	if (step->o.force)
+		return losses_check(&it);
+	if (!former->ended && step->version.policy.singleton)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"%s is a singleton, so it cannot run beside %s; run `cell "
+			"forget %s%s` and repeat this. Its data goes along",
+			it.to, it.from, it.from, change->changes->planner.env);
+	if (!options_accept(&step->o, "callers"))
+		err = members_check(&it) ?: others_check(&it);
+	if (err)
+		return err;
+	return losses_check(&it);
+}
