@@ -1,4 +1,4 @@
-/* Waits while celldb fills the new indexes of a version. The old version serves meanwhile. */
+/* Waits while celldb fills a version's new columns and indexes. The old version still serves. */
 #include "cmd_tables.h"
 
 #include "celldb.cell.h"

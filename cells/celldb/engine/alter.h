@@ -1,7 +1,7 @@
 /*
  * A declaration becomes what the database has: planned, counted, judged and carried out in one
- * transaction of its own, on the writing thread. The new indexes of a large table are filled
- * before that: see backfill.h.
+ * transaction of its own, on the writing thread. The new columns and indexes of a large table
+ * are filled before that: see backfill.h.
  */
 #pragma once
 
@@ -23,7 +23,7 @@ struct alter_report {
 	 * allowed.
 	 */
 	struct alter_refusal *wrong_unit;
-	/* With CELL_ABORTED: fill this index, and try again. Its `table` is 0 otherwise. */
+	/* With CELL_ABORTED: fill this, and try again. Its `table` is 0 otherwise. */
 	struct backfill_request missing;
 	size_t n_changes;
 	const char **changes; /* for people: what was, or would be, done */
@@ -35,6 +35,9 @@ struct alter_report {
  */
 int alter_may(const struct engine *engine, const struct catalog_table *table,
 	      struct cell_error *err);
+
+/* The `program` of a check that its migration follows at once. Its backfills stay for that. */
+#define ALTER_BEFORE_MIGRATION "migration"
 
 /* Who may provision for others: what cellc says comes through it. */
 #define ALTER_COORDINATOR "macro"
@@ -51,8 +54,8 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 		struct cell_error *err);
 
 /*
- * As a check by alter_table(), but it reads no rows. It only reports a missing index, or rows
- * that a backfill has found to break one. Abort the transaction afterwards.
+ * As a check by alter_table(), but it reads no rows. It only reports a missing backfill, or
+ * rows that one has failed on. Abort the transaction afterwards.
  */
 int alter_plan_backfill(struct engine *engine, const struct catalog_peer *peer,
 			struct cell_bytes body, struct alter_report *report,

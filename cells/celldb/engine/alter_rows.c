@@ -35,7 +35,8 @@ static bool rewrites(const struct alter *alter, const struct migration_step *ste
 	switch (step->kind) {
 	case MIGRATION_ADD_COLUMN:
 		column = &alter->after.schema->columns[step->after];
-		return column->fallback != SCHEMA_FALLBACK_NONE || column->computed;
+		return column->fallback != SCHEMA_FALLBACK_NONE || column->computed ||
+		       alter->has_undeclared_fields;
 	case MIGRATION_DROP_COLUMN:
 	case MIGRATION_RETYPE_COLUMN:
 	case MIGRATION_SET_REQUIRED:
@@ -244,29 +245,6 @@ static int entries_add(struct work *work, struct cell_error *err)
 	return r;
 }
 
-static int rewrite(struct work *work, struct cell_error *err)
-{
-	struct alter *alter = work->alter;
-	struct cell_store_bytes bytes;
-	struct layout_key place;
-	uint8_t *value;
-	int r = rows_encode(&work->view, &alter->after, work->key, work->is, alter->arena,
-			    &bytes, err);
-
-	if (r < 0)
-		return r;
-	value = cell_arena_alloc(alter->arena, RECORD_ROW_HEAD + bytes.len);
-	if (!value)
-		return no_memory(err, "a change of a table");
-	cell_store_u64(value, work->row.version);
-	if (bytes.len)
-		memcpy(value + RECORD_ROW_HEAD, bytes.at, bytes.len);
-	rows_place(&alter->after, work->key, &place);
-	return cell_store_put(work->view.txn, layout_bytes(&place),
-			      (struct cell_store_bytes){ value, RECORD_ROW_HEAD + bytes.len },
-			      err);
-}
-
 static void unit_check(struct work *work)
 {
 	const struct value *time = &work->is[expiry_column(work->alter->after.schema)];
@@ -300,7 +278,8 @@ static int row_alter(struct work *work, struct cell_error *err)
 	if (r == 0)
 		r = entries_add(work, err);
 	if (r == 0 && work->rewrites && !alter->row_error.code)
-		r = rewrite(work, err);
+		r = rows_rewrite(&work->view, &alter->after, work->key, &work->row, work->is,
+				 alter->arena, err);
 	return r;
 }
 
@@ -389,6 +368,8 @@ int alter_rows(struct alter *alter, struct cell_error *err)
 	r = work.rewrites || alter->has_new
 		    ? alter_rows_expect(alter->engine, alter->before, err)
 		    : 0;
+	if (r == 0)
+		r = backfill_give_up(alter->engine, alter->before->id, alter->arena, err);
 	while (entries_step(&all, &r, err)) {
 		struct cell_arena_mark mark = cell_arena_mark(alter->arena);
 

@@ -17,7 +17,8 @@ struct alter {
 	const struct macro_provision_request *together; /* may be NULL */
 	bool only_check, is_compiling;
 	bool only_backfill; /* for alter_plan_backfill() */
-	bool is_sliced;     /* its indexes come and go by backfills */
+	bool is_sliced;     /* its columns and indexes come and go by backfills */
+	bool has_undeclared_fields; /* the rows may have, from a backfill or a dropped column */
 	const char *renamed;    /* says that the table got another name; or NULL */
 	struct lineage lineage; /* of BEFORE */
 	struct derived older;   /* what takes the declaration's place, if any; owned */
@@ -48,8 +49,8 @@ int alter_write(struct alter *alter, struct cell_error *err);
 int alter_rows(struct alter *alter, struct cell_error *err);
 
 /*
- * alter_backfill.c: alter_rows(), unless the table is large and its rows stay as they are. Then
- * each new index takes over the entries of a backfill, or is reported as missing.
+ * alter_backfill.c: alter_rows(), unless the table is large and backfills can do all steps. Then
+ * it takes them over, or reports one as missing.
  */
 int alter_fill(struct alter *alter, struct cell_error *err);
 

@@ -1,6 +1,7 @@
 #include "backfill.h"
 
 #include "../storage/entries.h"
+#include "extended.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -16,7 +17,19 @@ struct work {
 	struct engine *engine;
 	struct record_backfill *backfill;
 	struct cell_arena *arena;
+	const struct catalog_table *table;
+	struct extended extended; /* TABLE as its rows are stored; no schema: the same */
 };
+
+static void work_deinit(struct work *work)
+{
+	extended_deinit(&work->extended);
+}
+
+static const struct catalog_table *stored_table(const struct work *work)
+{
+	return work->extended.schema ? &work->extended.table : work->table;
+}
 
 static bool is_same(struct cell_store_bytes a, struct cell_store_bytes b)
 {
@@ -34,30 +47,64 @@ static int copy(struct cell_arena *arena, struct cell_store_bytes from,
 
 /* ---- the stamp ---- */
 
-static void stamp_make(const struct record_meta *meta, uint8_t out[static STAMP_BYTES])
+struct stamp {
+	bool has_backfills;
+	uint8_t bytes[STAMP_BYTES + 1];
+	size_t len;
+};
+
+static int has_entry(struct engine *engine, const struct layout_key *begin, bool *ret,
+		     struct cell_error *err)
 {
-	cell_store_u64(out, meta->version);
-	cell_store_u64(out + 8, meta->generation);
+	struct entries all = { .txn = &engine->txn, .begin = begin };
+	int r = 0;
+
+	*ret = false;
+	while (entries_step(&all, &r, err))
+		*ret = true;
+	return r;
+}
+
+/* One earlier release keeps only indexes right. A further byte makes it see a stale stamp. */
+static int stamp_make(struct engine *engine, const struct record_meta *meta,
+		      struct stamp *ret, struct cell_error *err)
+{
+	bool has_rows = false, has_indexes = false;
+	struct layout_key of_rows, of_indexes;
+	int r;
+
+	layout_row_backfills(&of_rows);
+	layout_backfills(&of_indexes);
+	r = has_entry(engine, &of_rows, &has_rows, err);
+	if (r == 0)
+		r = has_entry(engine, &of_indexes, &has_indexes, err);
+	*ret = (struct stamp){ .has_backfills = has_rows || has_indexes,
+			       .len = STAMP_BYTES + has_rows };
+	cell_store_u64(ret->bytes, meta->version);
+	cell_store_u64(ret->bytes + 8, meta->generation);
+	return r;
 }
 
 int backfill_stamp_read(struct engine *engine, struct cell_error *err)
 {
 	struct cell_store_bytes stored;
-	uint8_t stamp[STAMP_BYTES];
 	struct layout_key key;
+	struct stamp stamp;
 	int r;
 
 	/* Only this engine makes one, or it is reloaded. */
 	if (engine->backfills == ENGINE_BACKFILLS_NONE)
 		return 0;
 	layout_backfill_stamp(&key);
-	r = cell_store_get(&engine->txn, layout_bytes(&key), &stored, err);
+	r = stamp_make(engine, &engine->durable, &stamp, err);
+	if (r == 0)
+		r = cell_store_get(&engine->txn, layout_bytes(&key), &stored, err);
 	if (r < 0)
 		return r;
-	stamp_make(&engine->durable, stamp);
-	if (r == CELL_STORE_ABSENT)
+	if (r == CELL_STORE_ABSENT && !stamp.has_backfills)
 		engine->backfills = ENGINE_BACKFILLS_NONE;
-	else if (is_same(stored, (struct cell_store_bytes){ stamp, sizeof stamp }))
+	else if (r == 0 &&
+		 is_same(stored, (struct cell_store_bytes){ stamp.bytes, stamp.len }))
 		engine->backfills = ENGINE_BACKFILLS_CURRENT;
 	else
 		engine->backfills = ENGINE_BACKFILLS_STALE;
@@ -66,24 +113,19 @@ int backfill_stamp_read(struct engine *engine, struct cell_error *err)
 
 int backfill_stamp_write(struct engine *engine, struct cell_error *err)
 {
-	struct layout_key begin, key;
-	struct entries all = { .txn = &engine->txn, .begin = &begin };
-	uint8_t stamp[STAMP_BYTES];
-	bool has_any = false;
-	int r = 0;
+	struct layout_key key;
+	struct stamp stamp;
+	int r;
 
 	if (engine->backfills == ENGINE_BACKFILLS_NONE)
 		return 0;
-	layout_backfills(&begin);
-	while (entries_step(&all, &r, err))
-		has_any = true;
 	layout_backfill_stamp(&key);
-	stamp_make(&engine->meta, stamp);
-	if (r == 0 && !has_any)
+	r = stamp_make(engine, &engine->meta, &stamp, err);
+	if (r == 0 && !stamp.has_backfills)
 		r = cell_store_delete(&engine->txn, layout_bytes(&key), err);
 	else if (r == 0 && engine->backfills == ENGINE_BACKFILLS_CURRENT)
 		r = cell_store_put(&engine->txn, layout_bytes(&key),
-				   (struct cell_store_bytes){ stamp, sizeof stamp }, err);
+				   (struct cell_store_bytes){ stamp.bytes, stamp.len }, err);
 	return r < 0 ? engine_spoil(engine, r) : 0;
 }
 
@@ -118,7 +160,7 @@ int backfill_forget(struct engine *engine, const struct record_backfill *backfil
 	return r < 0 ? r : 0;
 }
 
-static int give_up(const struct work *work, struct cell_error *err)
+static int removal_begin(const struct work *work, struct cell_error *err)
 {
 	work->backfill->state = BACKFILL_REMOVING;
 	work->backfill->from = (struct cell_store_bytes){ .at = NULL };
@@ -135,12 +177,27 @@ int backfill_give_up(struct engine *engine, uint32_t table, struct cell_arena *a
 		return 0;
 	r = backfills_read(&engine->txn, table, arena, &all, err);
 	for (size_t i = 0; r == 0 && i < all.n; i++) {
-		const struct work work = { engine, &all.at[i], arena };
+		const struct work work = { .engine = engine,
+					   .backfill = &all.at[i],
+					   .arena = arena };
 
 		if (backfill_is_live(work.backfill))
-			r = give_up(&work, err);
+			r = removal_begin(&work, err);
 	}
 	return r;
+}
+
+/* The stored rows change their fields, so the entries that were made of them are void. */
+static int indexes_give_up(const struct work *work, struct cell_error *err)
+{
+	if (!backfill_is_of_rows(work->backfill))
+		return 0;
+	return backfill_give_up(work->engine, work->backfill->table, work->arena, err);
+}
+
+static int give_up(const struct work *work, struct cell_error *err)
+{
+	return indexes_give_up(work, err) ?: removal_begin(work, err);
 }
 
 int backfill_remove(struct engine *engine, uint32_t table, uint16_t index,
@@ -148,7 +205,27 @@ int backfill_remove(struct engine *engine, uint32_t table, uint16_t index,
 {
 	struct record_backfill backfill = { .table = table, .index.id = index };
 
-	return give_up(&(struct work){ engine, &backfill, arena }, err);
+	return give_up(&(struct work){ .engine = engine,
+				       .backfill = &backfill,
+				       .arena = arena },
+		       err);
+}
+
+/* Find the table, and the form of its rows. WORK gives up if it cannot go on. */
+static int table_find(struct work *work, const struct backfills *all, struct cell_error *err)
+{
+	const struct record_backfill *rows = backfills_find_rows(all, work->backfill->table);
+	int r;
+
+	work->table = catalog_by_id(work->engine->view.catalog, work->backfill->table);
+	if (!work->table)
+		return give_up(work, err);
+	if (rows != work->backfill && (!rows || rows->state != BACKFILL_READY))
+		return 0;
+	r = extended_init(&work->extended, work->table, rows->additions, work->arena, err);
+	if (r < 0 && r != -ENOMEM)
+		return give_up(work, err);
+	return r;
 }
 
 static int stale_give_up(struct engine *engine, struct cell_arena *arena,
@@ -162,13 +239,28 @@ static int stale_give_up(struct engine *engine, struct cell_arena *arena,
 
 /* ---- the start ---- */
 
+struct backfill_request *backfill_request_copy(const struct backfill_request *request,
+					       struct cell_arena *arena)
+{
+	struct backfill_request *ret = arena_copy(arena, request, sizeof *request);
+
+	if (!ret || !request->additions.at)
+		return ret;
+	ret->additions.at = arena_copy(arena, request->additions.at, request->additions.len);
+	return ret->additions.at ? ret : NULL;
+}
+
 bool backfill_is_for(const struct record_backfill *backfill,
 		     const struct backfill_request *request)
 {
 	const struct record_index *index = &backfill->index;
 
-	return backfill->table == request->table && index->is_unique == request->is_unique &&
-	       index->n == request->n &&
+	if (backfill->table != request->table)
+		return false;
+	if (request->n == 0)
+		return backfill_is_of_rows(backfill) &&
+		       is_same(backfill->additions, request->additions);
+	return index->is_unique == request->is_unique && index->n == request->n &&
 	       memcmp(index->columns, request->columns, index->n * sizeof *index->columns) ==
 		       0;
 }
@@ -210,7 +302,9 @@ int backfill_start(struct engine *engine, const struct backfill_request *request
 					    .index = { .is_unique = request->is_unique,
 						       .n = request->n,
 						       .columns = request->columns },
-					    .state = BACKFILL_FILLING };
+					    .state = BACKFILL_FILLING,
+					    .additions = request->additions };
+	const struct work work = { .engine = engine, .backfill = &backfill, .arena = arena };
 	struct backfills all;
 	int r = stale_give_up(engine, arena, err);
 
@@ -223,14 +317,76 @@ int backfill_start(struct engine *engine, const struct backfill_request *request
 			return 0;
 	if (table && request->n > table->schema->n_columns)
 		return cell_fail(err, CELL_ABORTED, "the table has lost columns meanwhile");
-	r = id_take(engine, request->table, &backfill.index.id, arena, err);
+	if (request->n)
+		r = id_take(engine, request->table, &backfill.index.id, arena, err);
+	else
+		r = indexes_give_up(&work, err);
 	if (r < 0)
 		return r;
 	engine->grows = true;
-	return save(&(struct work){ engine, &backfill, arena }, err);
+	return save(&work, err);
+}
+
+/* ---- rows ---- */
+
+/* Store the row KEY anew, with no other undeclared fields than those of WORK. */
+static int row_rewrite(const struct work *work, struct cell_store_bytes key,
+		       struct cell_error *err)
+{
+	const struct view *view = &work->engine->view;
+	struct value *values = rows_values(stored_table(work), work->arena);
+	struct rows_row row;
+	int r;
+
+	if (!values)
+		return no_memory(err, "a new column");
+	r = rows_get(view, work->table, key, &row, err);
+	if (r == 0)
+		r = rows_decode(view, work->table, key, row.bytes, values, work->arena, err);
+	if (r != 0)
+		return r < 0 ? r : 0;
+	if (work->extended.schema)
+		r = extended_finish(&work->extended, work->engine, values, work->arena, err);
+	if (r == 0)
+		return rows_rewrite(view, stored_table(work), key, &row, values, work->arena,
+				    err);
+	if (r == -ENOMEM)
+		return r;
+	work->backfill->duplicates[0] = key;
+	return give_up(work, err);
 }
 
 /* ---- entries ---- */
+
+/* The entry of the row KEY, which is stored as BYTES. No indexed column is encrypted. */
+static int entry_of(const struct work *work, struct cell_store_bytes key,
+		    struct cell_store_bytes bytes, struct backfill_entry *ret,
+		    struct cell_error *err)
+{
+	const struct catalog_table *table = stored_table(work);
+	struct value *values = rows_values(table, work->arena);
+	int r;
+
+	if (!values)
+		return no_memory(err, "a new index");
+	r = row_decode(table->stored, bytes.at, bytes.len, values, work->arena, err);
+	if (r < 0)
+		return r;
+	return backfill_entry_of(table, &work->backfill->index, values, key, ret, err);
+}
+
+/* The same for the row as the store has it now. */
+static int entry_read(const struct work *work, struct cell_store_bytes key,
+		      struct backfill_entry *ret, struct cell_error *err)
+{
+	struct rows_row row;
+	int r = rows_get(&work->engine->view, work->table, key, &row, err);
+
+	if (r == CELL_STORE_ABSENT)
+		return cell_fail(err, CELL_DATA_LOSS, "'%s' has lost a row",
+				 work->table->name);
+	return r ?: entry_of(work, key, row.bytes, ret, err);
+}
 
 /* Give ENTRY to the row KEY. If another row has it, the backfill fails. */
 static int entry_put(const struct work *work, const struct backfill_entry *entry,
@@ -267,41 +423,61 @@ static int entry_delete(const struct work *work, const struct backfill_entry *en
 	return r < 0 ? r : 0;
 }
 
-/* ---- commits ---- */
-
-/* Delete the entry of ROW as it was, or put that of ROW as it IS_AFTER the commit. */
-static int row_follow(const struct work *work, const struct draft_row *row, bool is_after,
-		      struct cell_error *err)
+/* Bring the stored row KEY into the backfill. */
+static int row_fill(const struct work *work, struct cell_store_bytes key,
+		    struct cell_error *err)
 {
-	const struct value *values = is_after ? row->after : row->before;
-	const struct record_index *index = &work->backfill->index;
-	struct backfill_entry entry, other;
-	int r;
+	struct backfill_entry entry;
 
-	if (!values || !row->is_changed || row->table->id != work->backfill->table)
-		return 0;
-	r = backfill_entry_of(row->table, index, values, row->key, &entry, err);
-	if (r == 0 && row->before && row->after) {
-		r = backfill_entry_of(row->table, index, is_after ? row->before : row->after,
-				      row->key, &other, err);
-		if (r == 0 && backfill_entry_is_same(&entry, &other))
-			return 0;
-	}
-	if (r < 0)
-		return r;
-	if (is_after)
-		return entry_put(work, &entry, row->key, err);
-	return entry_delete(work, &entry, row->key, err);
+	if (backfill_is_of_rows(work->backfill))
+		return row_rewrite(work, key, err);
+	return entry_read(work, key, &entry, err) ?: entry_put(work, &entry, key, err);
 }
 
-static int rows_follow(const struct work *work, const struct draft *draft, bool is_after,
-		       struct cell_error *err)
-{
-	const struct draft_row *row = draft->first;
-	int r = 0;
+/* ---- commits ---- */
 
-	for (; r == 0 && row && backfill_is_live(work->backfill); row = row->next)
-		r = row_follow(work, row, is_after, err);
+/* Delete the entry that ROW had before the commit, unless it has the same now. */
+static int row_leave(const struct work *work, const struct draft_row *row,
+		     struct cell_error *err)
+{
+	struct backfill_entry was, is;
+	int r = entry_of(work, row->key, row->stored, &was, err);
+
+	if (r == 0 && row->after)
+		r = entry_read(work, row->key, &is, err);
+	if (r < 0 || (row->after && backfill_entry_is_same(&was, &is)))
+		return r;
+	return entry_delete(work, &was, row->key, err);
+}
+
+static bool is_concerned(const struct record_backfill *backfill, const struct draft_row *row)
+{
+	return backfill_is_live(backfill) && row->is_changed &&
+	       row->table->id == backfill->table;
+}
+
+static int draft_follow(struct engine *engine, const struct draft *draft,
+			const struct backfills *all, struct record_backfill *backfill,
+			struct cell_error *err)
+{
+	cell_cleanup(work_deinit) struct work work = { .engine = engine,
+						       .backfill = backfill,
+						       .arena = draft->arena };
+	const struct draft_row *first = draft->first, *row;
+	int r;
+
+	while (first && !is_concerned(backfill, first))
+		first = first->next;
+	if (!first)
+		return 0;
+	r = table_find(&work, all, err);
+	/* All old entries go first: rows may swap unique values. */
+	for (row = first; r == 0 && row && !backfill_is_of_rows(backfill); row = row->next)
+		if (row->before && is_concerned(backfill, row))
+			r = row_leave(&work, row, err);
+	for (row = first; r == 0 && row; row = row->next)
+		if (row->after && is_concerned(backfill, row))
+			r = row_fill(&work, row->key, err);
 	return r;
 }
 
@@ -310,14 +486,8 @@ int backfill_follow(struct engine *engine, const struct draft *draft, struct cel
 	struct backfills all;
 	int r = backfills_read(&engine->txn, 0, draft->arena, &all, err);
 
-	for (size_t i = 0; r == 0 && i < all.n; i++) {
-		const struct work work = { engine, &all.at[i], draft->arena };
-
-		/* All old entries go first: rows may swap unique values. */
-		r = rows_follow(&work, draft, false, err);
-		if (r == 0)
-			r = rows_follow(&work, draft, true, err);
-	}
+	for (size_t i = 0; r == 0 && i < all.n; i++)
+		r = draft_follow(engine, draft, &all, &all.at[i], err);
 	return r;
 }
 
@@ -325,7 +495,7 @@ int backfill_follow(struct engine *engine, const struct draft *draft, struct cel
 
 /* Copies of what the store has: writing moves that. */
 struct slice {
-	struct cell_store_bytes keys[BACKFILL_SLICE_ROWS], values[BACKFILL_SLICE_ROWS];
+	struct cell_store_bytes keys[BACKFILL_SLICE_ROWS];
 	size_t n, size_bytes;
 	struct cell_store_bytes next; /* the key behind them; .at is NULL at the end */
 };
@@ -334,16 +504,10 @@ static int slice_add(struct slice *slice, struct cell_store_bytes key,
 		     struct cell_store_bytes value, struct cell_arena *arena,
 		     struct cell_error *err)
 {
-	int r;
-
 	if (slice->n == BACKFILL_SLICE_ROWS || slice->size_bytes >= SLICE_BYTES)
 		return copy(arena, key, &slice->next, err);
-	r = copy(arena, key, &slice->keys[slice->n], err);
-	if (r == 0)
-		r = copy(arena, value, &slice->values[slice->n], err);
-	slice->n++;
 	slice->size_bytes += value.len;
-	return r;
+	return copy(arena, key, &slice->keys[slice->n++], err);
 }
 
 /* The backfill's next slice of the entries whose keys begin with BEGIN. */
@@ -368,66 +532,70 @@ static int slice_read(const struct work *work, const struct layout_key *begin,
 	return r < 0 ? r : 0;
 }
 
-/* An indexed column is not encrypted, so no key is needed. */
-static int row_fill(const struct work *work, const struct catalog_table *table,
-		    struct cell_store_bytes place, struct cell_store_bytes value,
-		    struct cell_error *err)
+/* The next slice of the table's rows. It ends early if the backfill fails. */
+static int slice_fill_rows(const struct work *work, struct slice *slice,
+			   struct cell_error *err)
 {
-	const struct cell_store_bytes key = { (const uint8_t *)place.at + LAYOUT_ROWS_SIZE,
-					      place.len - LAYOUT_ROWS_SIZE };
-	struct value *values = rows_values(table, work->arena);
-	struct backfill_entry entry;
-	struct rows_row row;
-	int r;
-
-	if (!values)
-		return no_memory(err, "a new index");
-	r = rows_split(value, &row, err);
-	if (r == 0)
-		r = row_decode(table->stored, row.bytes.at, row.bytes.len, values,
-			       work->arena, err);
-	if (r == 0)
-		r = backfill_entry_of(table, &work->backfill->index, values, key, &entry,
-				      err);
-	if (r < 0)
-		return r;
-	return entry_put(work, &entry, key, err);
-}
-
-static int slice_fill(const struct work *work, struct slice *slice, struct cell_error *err)
-{
-	struct record_backfill *backfill = work->backfill;
-	const struct catalog_table *table =
-		catalog_by_id(work->engine->view.catalog, backfill->table);
+	const enum record_backfill_state state = work->backfill->state;
 	struct layout_key begin;
 	int r;
 
-	if (!table)
-		return give_up(work, err);
-	work->engine->grows = true;
-	layout_rows(&begin, table->id);
+	layout_rows(&begin, work->backfill->table);
 	r = slice_read(work, &begin, slice, err);
-	for (size_t i = 0; r == 0 && i < slice->n && backfill_is_live(backfill); i++)
-		r = row_fill(work, table, slice->keys[i], slice->values[i], err);
+	for (size_t i = 0; r == 0 && i < slice->n && work->backfill->state == state; i++) {
+		const struct cell_store_bytes key = {
+			.at = (const uint8_t *)slice->keys[i].at + LAYOUT_ROWS_SIZE,
+			.len = slice->keys[i].len - LAYOUT_ROWS_SIZE,
+		};
+
+		r = row_fill(work, key, err);
+	}
+	return r;
+}
+
+static int slice_fill(struct work *work, const struct backfills *all, struct slice *slice,
+		      struct cell_error *err)
+{
+	struct record_backfill *backfill = work->backfill;
+	int r = table_find(work, all, err);
+
+	if (r < 0 || !backfill_is_live(backfill))
+		return r;
+	work->engine->grows = true;
+	r = slice_fill_rows(work, slice, err);
 	if (r < 0 || !backfill_is_live(backfill))
 		return r;
 	backfill->rows += slice->n;
 	backfill->from = slice->next;
-	if (!slice->next.at)
-		backfill->state = BACKFILL_READY;
-	return save(work, err);
+	if (slice->next.at)
+		return save(work, err);
+	backfill->state = BACKFILL_READY;
+	return indexes_give_up(work, err) ?: save(work, err);
 }
 
-static int slice_remove(const struct work *work, struct slice *slice, struct cell_error *err)
+static int slice_delete_entries(const struct work *work, struct slice *slice,
+				struct cell_error *err)
 {
-	struct record_backfill *backfill = work->backfill;
 	struct layout_key begin;
 	int r;
 
-	layout_index(&begin, backfill->table, backfill->index.id);
+	layout_index(&begin, work->backfill->table, work->backfill->index.id);
 	r = slice_read(work, &begin, slice, err);
 	for (size_t i = 0; r >= 0 && i < slice->n; i++)
 		r = cell_store_delete(&work->engine->txn, slice->keys[i], err);
+	return r < 0 ? r : 0;
+}
+
+static int slice_remove(struct work *work, struct slice *slice, struct cell_error *err)
+{
+	struct record_backfill *backfill = work->backfill;
+	int r = 0;
+
+	work->table = catalog_by_id(work->engine->view.catalog, backfill->table);
+	if (!backfill_is_of_rows(backfill))
+		r = slice_delete_entries(work, slice, err);
+	else if (work->table)
+		r = slice_fill_rows(work, slice, err);
 	if (r < 0)
 		return r;
 	if (!slice->next.at && !backfill->duplicates[0].at)
@@ -456,7 +624,7 @@ int backfill_step(struct engine *engine, bool *ret_is_idle, struct cell_arena *a
 		  struct cell_error *err)
 {
 	struct slice *slice = cell_arena_calloc(arena, 1, sizeof *slice);
-	struct work work = { .engine = engine, .arena = arena };
+	cell_cleanup(work_deinit) struct work work = { .engine = engine, .arena = arena };
 	struct backfills all;
 	int r;
 
@@ -472,7 +640,7 @@ int backfill_step(struct engine *engine, bool *ret_is_idle, struct cell_arena *a
 	if (!work.backfill)
 		return 0;
 	if (work.backfill->state == BACKFILL_FILLING)
-		return slice_fill(&work, slice, err);
+		return slice_fill(&work, &all, slice, err);
 	if (work.backfill->state == BACKFILL_REMOVING)
 		return slice_remove(&work, slice, err);
 	if (work.backfill->state == BACKFILL_READY)

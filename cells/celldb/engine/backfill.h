@@ -8,6 +8,11 @@
  * migration takes a ready backfill over in its own transaction (alter_backfill.c), so no
  * write is missed.
  *
+ * A backfill of the rows works alike. It stores the values of new columns in each row, and tests
+ * new checks: see extended.h. It fails on a row that does not fit. Once it is ready, an index may
+ * have those columns. Its removal takes all undeclared fields out of the rows, also those of
+ * dropped columns. A table has one such backfill at most.
+ *
  * An earlier release reads and writes such a store, but leaves these entries alone. So each
  * transaction stamps the backfills with the database's version and generation. Backfills with
  * an old stamp are stale, and are removed.
@@ -22,13 +27,18 @@
 /* One slice reads or deletes so many rows or entries, at most. */
 #define BACKFILL_SLICE_ROWS 500
 
-/* An index to fill, as in struct record_index. */
+/* An index to fill, as in struct record_index. Without columns: the rows, with ADDITIONS. */
 struct backfill_request {
 	uint32_t table;
 	bool is_unique;
 	uint16_t n;
 	uint32_t columns[SCHEMA_KEY_COLUMNS_MAX];
+	struct cell_store_bytes additions;
 };
+
+/* A copy in ARENA, with all that it points to; NULL without memory. */
+struct backfill_request *backfill_request_copy(const struct backfill_request *request,
+					       struct cell_arena *arena);
 
 /* Whether BACKFILL is, or was, for that index. */
 bool backfill_is_for(const struct record_backfill *backfill,
@@ -48,7 +58,7 @@ int backfill_step(struct engine *engine, bool *ret_is_idle, struct cell_arena *a
 /* Give up the live backfills of TABLE, or all for 0. */
 int backfill_give_up(struct engine *engine, uint32_t table, struct cell_arena *arena,
 		     struct cell_error *err);
-/* TABLE loses the index with this id. */
+/* TABLE loses the index with this id; with 0, the fields that it does not declare. */
 int backfill_remove(struct engine *engine, uint32_t table, uint16_t index,
 		    struct cell_arena *arena, struct cell_error *err);
 /* Delete the record of BACKFILL. Its entries stay. */

@@ -32,7 +32,7 @@ static int referrers_check(const struct catalog_table *table, struct cell_error 
 /* Its changes stay in the log until they are too old: nobody else's have its number. */
 static int drop_all(struct engine *engine, uint32_t id, struct cell_error *err)
 {
-	struct layout_key begins[8];
+	struct layout_key begins[9];
 	int r = 0;
 
 	layout_rows(&begins[0], id);
@@ -43,6 +43,7 @@ static int drop_all(struct engine *engine, uint32_t id, struct cell_error *err)
 	layout_table(&begins[5], id);
 	layout_cuts(&begins[6], id);
 	layout_backfills_of(&begins[7], id);
+	layout_backfill(&begins[8], id, 0);
 	for (size_t i = 0; r == 0 && i < sizeof begins / sizeof *begins; i++)
 		r = alter_drop(engine, &begins[i], err);
 	return r;

@@ -12,10 +12,8 @@ static int row_reseal(struct engine *engine, const struct catalog_table *table,
 		      struct cell_arena *arena, struct cell_error *err)
 {
 	struct value *values = rows_values(table, arena);
-	struct cell_store_bytes bytes;
-	struct layout_key place;
 	struct rows_row row;
-	uint8_t *copy, *fresh;
+	uint8_t *copy;
 	int r;
 
 	copy = cell_arena_alloc(arena, value.len);
@@ -25,19 +23,9 @@ static int row_reseal(struct engine *engine, const struct catalog_table *table,
 	r = rows_split((struct cell_store_bytes){ copy, value.len }, &row, err);
 	if (r == 0)
 		r = rows_decode(&engine->view, table, key, row.bytes, values, arena, err);
-	if (r == 0)
-		r = rows_encode(&engine->view, table, key, values, arena, &bytes, err);
 	if (r < 0)
 		return r;
-	fresh = cell_arena_alloc(arena, RECORD_ROW_HEAD + bytes.len);
-	if (!fresh)
-		return no_memory(err, "a row");
-	cell_store_u64(fresh, row.version);
-	memcpy(fresh + RECORD_ROW_HEAD, bytes.at, bytes.len);
-	rows_place(table, key, &place);
-	return cell_store_put(&engine->txn, layout_bytes(&place),
-			      (struct cell_store_bytes){ fresh, RECORD_ROW_HEAD + bytes.len },
-			      err);
+	return rows_rewrite(&engine->view, table, key, &row, values, arena, err);
 }
 
 static int table_reseal(struct engine *engine, const struct catalog_table *table,
@@ -120,6 +108,8 @@ int engine_reseal(struct engine *engine, uint64_t *ret_rows, struct cell_error *
 		engine->grows = true;
 		engine_alter(engine, tables[i]->id);
 		r = alter_rows_expect(engine, tables[i], err);
+		if (r == 0)
+			r = backfill_give_up(engine, tables[i]->id, &arena, err);
 		if (r == 0)
 			r = table_reseal(engine, tables[i], ret_rows, &arena, err);
 		if (r == 0)

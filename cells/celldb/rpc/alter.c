@@ -6,6 +6,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <replica.cell.h>
+#include <string.h>
 
 /*
  * All that is declared at once in one transaction, so that each finds what the ones before
@@ -90,9 +91,10 @@ static int answer(struct cell_call *call, struct job *job, int status,
 			    cell_error_slot(call));
 }
 
-/* Answer REQUEST, unless an index must be filled first: that goes to *RET_MISSING. */
+/* Answer REQUEST, unless a backfill is needed first: that goes to *RET_MISSING. */
 static int alter_try(struct database *db, struct cell_call *call,
-		     const struct request *request, struct backfill_request *ret_missing)
+		     const struct request *request,
+		     const struct backfill_request **ret_missing)
 {
 	const struct alter_report *reports;
 	const struct macro_provision_request *in = request->in;
@@ -109,22 +111,48 @@ static int alter_try(struct database *db, struct cell_call *call,
 	reports = job->out;
 	for (size_t i = 0; i < in->n_declared; i++)
 		if (reports[i].missing.table) {
-			*ret_missing = reports[i].missing;
-			return 0;
+			*ret_missing =
+				backfill_request_copy(&reports[i].missing, cell_arena(call));
+			return *ret_missing ? 0
+					    : no_memory(cell_error_slot(call), "a backfill");
 		}
 	return answer(call, job, in->only_check && r == CELL_CANCELLED ? 0 : r, request->out);
 }
 
-int serve_alter(struct database *db, struct cell_call *call, const struct request *request)
+struct table_ids {
+	const uint32_t *at;
+	size_t n;
+};
+
+/* FILLED gets the table of each backfill that it waits for. */
+static int alter_await(struct database *db, struct cell_call *call,
+		       const struct request *request, struct table_ids *filled)
 {
 	for (;;) {
-		struct backfill_request missing = { .table = 0 };
+		const struct backfill_request *missing = NULL;
 		int r = alter_try(db, call, request, &missing);
 
-		if (r < 0 || !missing.table)
+		if (r < 0 || !missing)
 			return r;
-		r = backfill_await(db, call, &missing);
+		r = cell_append(call, filled->n, filled->at, missing->table);
+		if (r == 0)
+			r = backfill_await(db, call, missing);
 		if (r < 0)
 			return r;
 	}
+}
+
+int serve_alter(struct database *db, struct cell_call *call, const struct request *request)
+{
+	const struct macro_provision_request *in = request->in;
+	struct table_ids filled = { .n = 0 };
+	const int r = alter_await(db, call, request, &filled);
+	const struct cell_error why = *cell_error(call);
+
+	if (!filled.n || !in->only_check || strcmp(in->program, ALTER_BEFORE_MIGRATION) == 0)
+		return r;
+	for (size_t i = 0; i < filled.n; i++)
+		backfill_discard(db, call, filled.at[i]);
+	*cell_error_slot(call) = why;
+	return r;
 }

@@ -32,7 +32,10 @@ static int run_step(struct engine *engine, struct job *job)
 
 static int run_give_up(struct engine *engine, struct job *job)
 {
-	return backfill_give_up(engine, 0, job->scratch, &job->err);
+	const struct backfill_request *request = job->in;
+
+	return backfill_give_up(engine, request ? request->table : 0, job->scratch,
+				&job->err);
 }
 
 /* REQUEST is the job's input, or NULL. RET_IS_IDLE may be NULL. */
@@ -45,7 +48,7 @@ static int job_do(struct database *db, struct cell_call *call, job_fn *run,
 	if (r < 0)
 		return r;
 	if (request) {
-		job->in = arena_copy(&job->arena, request, sizeof *request);
+		job->in = backfill_request_copy(request, &job->arena);
 		if (!job->in)
 			return no_memory(cell_error_slot(call), "a job");
 	}
@@ -67,7 +70,7 @@ static void failure_note(struct database *db, struct cell_call *call, int status
 {
 	struct backfill_task *task = &db->backfill;
 
-	(void)cell_fail(&task->failure, status, "a new index cannot be filled: %s",
+	(void)cell_fail(&task->failure, status, "a new column or index cannot be filled: %s",
 			cell_error(call)->text);
 	task->retry_at_ms = clock_ms(CLOCK_MONOTONIC) + REST_MS;
 	health_set(&db->context->health, &task->trouble, "%s", task->failure.text);
@@ -158,7 +161,7 @@ static int progress_read(struct database *db, struct cell_call *call,
 		r = backfills_read(view->txn, request->table, cell_arena(call), &all, err);
 	if (r < 0)
 		return r;
-	*ret = (struct progress){ .text = "the filling of a new index has stopped" };
+	*ret = (struct progress){ .text = "the filling has stopped" };
 	for (size_t i = 0; i < all.n; i++)
 		if (backfill_is_live(&all.at[i]) && backfill_is_for(&all.at[i], request)) {
 			ret->is_filling = all.at[i].state == BACKFILL_FILLING;
@@ -207,6 +210,46 @@ int backfill_await(struct database *db, struct cell_call *call,
 	struct progress progress;
 
 	return await_until(db, call, request, UINT64_MAX, &progress);
+}
+
+struct discarding {
+	struct database *db;
+	struct backfill_request request;
+};
+
+static int discard_begin(struct cell_call *call, void *userdata)
+{
+	const struct discarding *it = userdata;
+
+	return job_do(it->db, call, run_give_up, &it->request, NULL);
+}
+
+static bool is_removing(struct database *db, uint32_t table)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct view *view;
+	struct cell_error err;
+	struct backfills all;
+
+	if (reader_view(db->reader, &view, &err) < 0 ||
+	    backfills_read(view->txn, table, &arena, &all, &err) < 0)
+		return false;
+	for (size_t i = 0; i < all.n; i++)
+		if (all.at[i].state == BACKFILL_REMOVING)
+			return true;
+	return false;
+}
+
+void backfill_discard(struct database *db, struct cell_call *call, uint32_t table)
+{
+	struct discarding it = { .db = db, .request.table = table };
+
+	if (cell_call_apart(call, discard_begin, &it) < 0)
+		return;
+	task_start(db);
+	while (db->backfill.is_running && is_removing(db, table))
+		if (cell_sleep_ms(call, LOOK_MS) < 0)
+			return;
 }
 
 /* An error leaves the transaction undone. */

@@ -74,6 +74,8 @@ static int share_alter(const struct provisioning *p, struct share *share, bool o
 	if (!n)
 		return 0;
 	share->request.only_check = only_check;
+	if (only_check && !p->only_check && !share->is_for_start)
+		share->request.program = ALTER_BEFORE_MIGRATION;
 	share->altered = (struct replica_altered){ 0 };
 	r = celldb_serve(p->celldb, share->mode, p->call, &request);
 	if (r < 0)

@@ -80,6 +80,8 @@ bool backfill_comes_by(struct database *db, int64_t at_us);
 struct backfill_request;
 int backfill_await(struct database *db, struct cell_call *call,
 		   const struct backfill_request *request);
+/* Give up the backfills of TABLE, also if CALL is cancelled. Waits until they are gone. */
+void backfill_discard(struct database *db, struct cell_call *call, uint32_t table);
 
 /* expiry.c: begin to delete the rows that have expired, unless that is under way. */
 void expiry_sweep(struct database *db);

@@ -21,23 +21,46 @@ static int backfills_add(struct backfills *all, struct cell_store_bytes value,
 	return record_backfill_decode(backfill, value, arena, err);
 }
 
+static int backfills_add_all(struct backfills *all, struct cell_store_txn *txn,
+			     const struct layout_key *begin, struct cell_arena *arena,
+			     struct cell_error *err)
+{
+	struct entries records = { .txn = txn, .begin = begin };
+	int r = 0;
+
+	while (entries_step(&records, &r, err))
+		r = backfills_add(all, records.value, arena, err);
+	return r;
+}
+
 int backfills_read(struct cell_store_txn *txn, uint32_t table, struct cell_arena *arena,
 		   struct backfills *ret, struct cell_error *err)
 {
-	struct layout_key begin;
-	struct entries records = { .txn = txn, .begin = &begin };
+	struct layout_key of_rows, of_indexes;
 	struct backfills all = { .n = 0 };
-	int r = 0;
+	int r;
 
-	if (table)
-		layout_backfills_of(&begin, table);
-	else
-		layout_backfills(&begin);
-	while (entries_step(&records, &r, err))
-		r = backfills_add(&all, records.value, arena, err);
+	if (table) {
+		layout_backfill(&of_rows, table, 0);
+		layout_backfills_of(&of_indexes, table);
+	} else {
+		layout_row_backfills(&of_rows);
+		layout_backfills(&of_indexes);
+	}
+	r = backfills_add_all(&all, txn, &of_rows, arena, err);
+	if (r == 0)
+		r = backfills_add_all(&all, txn, &of_indexes, arena, err);
 	if (r == 0)
 		*ret = all;
 	return r;
+}
+
+struct record_backfill *backfills_find_rows(const struct backfills *all, uint32_t table)
+{
+	for (size_t i = 0; i < all->n; i++)
+		if (all->at[i].table == table && backfill_is_of_rows(&all->at[i]))
+			return &all->at[i];
+	return NULL;
 }
 
 bool backfill_is_due(const struct record_backfill *backfill, uint64_t now_us)
@@ -50,14 +73,20 @@ bool backfill_is_due(const struct record_backfill *backfill, uint64_t now_us)
 const char *backfill_print(const struct record_backfill *backfill, uint64_t rows,
 			   struct cell_arena *arena)
 {
-	if (backfill->state == BACKFILL_READY)
-		return "a new index is filled, and waits for its migration";
-	if (backfill->state != BACKFILL_FILLING)
-		return "removing the entries of an unused index";
+	const bool is_of_rows = backfill_is_of_rows(backfill);
+	const char *what = is_of_rows ? "a new column or check" : "a new index";
 	/* Rows that were read may be gone. */
-	return cell_arena_printf(arena,
-				 "filling a new index: %" PRIu64 " of %" PRIu64 " rows",
-				 backfill->rows < rows ? backfill->rows : rows, rows);
+	const uint64_t done = backfill->rows < rows ? backfill->rows : rows;
+
+	if (backfill->state == BACKFILL_READY)
+		return cell_arena_printf(arena, "%s is filled, and waits for its migration",
+					 what);
+	if (backfill->state == BACKFILL_FILLING)
+		return cell_arena_printf(arena, "filling %s: %" PRIu64 " of %" PRIu64 " rows",
+					 what, done, rows);
+	if (is_of_rows)
+		return "removing the values of an unused column";
+	return "removing the entries of an unused index";
 }
 
 int backfill_entry_of(const struct catalog_table *table, const struct record_index *index,

@@ -11,9 +11,17 @@ struct backfills {
 	size_t n;
 };
 
-/* Those of TABLE, or all for 0. *ret is in ARENA, with all that it points to. */
+/* Those of TABLE, or all for 0; those of rows first. *ret is in ARENA, with all that it has. */
 int backfills_read(struct cell_store_txn *txn, uint32_t table, struct cell_arena *arena,
 		   struct backfills *ret, struct cell_error *err);
+
+/* The one of the rows of TABLE; or NULL. */
+struct record_backfill *backfills_find_rows(const struct backfills *all, uint32_t table);
+
+static inline bool backfill_is_of_rows(const struct record_backfill *backfill)
+{
+	return backfill->index.id == 0;
+}
 
 /* Whether commits keep its entries right. */
 static inline bool backfill_is_live(const struct record_backfill *backfill)

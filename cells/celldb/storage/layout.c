@@ -141,8 +141,18 @@ void layout_backfills_of(struct layout_key *key, uint32_t table)
 	put(key, table, 4);
 }
 
+void layout_row_backfills(struct layout_key *key)
+{
+	begin(key, 'W');
+}
+
 void layout_backfill(struct layout_key *key, uint32_t table, uint16_t index)
 {
+	if (index == 0) {
+		layout_row_backfills(key);
+		put(key, table, 4);
+		return;
+	}
 	layout_backfills_of(key, table);
 	put(key, index, 2);
 }

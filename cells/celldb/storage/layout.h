@@ -10,6 +10,7 @@
  *	C A                          its last audit (raft/audit.c)
  *	C B                          the stamp of the backfills: engine/backfill.h
  *	B table index                an index that is not in use: struct record_backfill
+ *	W table                      the same, for rows that are written anew in slices
  *	R table KEY                  version, row
  *	I table index KEY [KEY]      KEY of the row; the second if the first may repeat
  *	                             (a long one ends in a hash: ties.h)
@@ -64,6 +65,8 @@ void layout_index(struct layout_key *key, uint32_t table, uint16_t index);
 void layout_backfill_stamp(struct layout_key *key);
 void layout_backfills(struct layout_key *key);
 void layout_backfills_of(struct layout_key *key, uint32_t table);
+void layout_row_backfills(struct layout_key *key);
+/* INDEX 0 stands for the rows. */
 void layout_backfill(struct layout_key *key, uint32_t table, uint16_t index);
 void layout_count(struct layout_key *key, uint32_t table);
 void layout_sequences(struct layout_key *key, uint32_t table);

@@ -189,8 +189,11 @@ struct cell_store_bytes record_backfill_encode(const struct record_backfill *bac
 	size_t size = 4 + index_size(&backfill->index) + 1 + 8 + 8 +
 		      part_size(backfill->from) + part_size(backfill->duplicates[0]) +
 		      part_size(backfill->duplicates[1]);
-	struct cell_writer writer = writer_of(arena, size);
+	struct cell_writer writer;
 
+	if (backfill->index.id == 0)
+		size += part_size(backfill->additions);
+	writer = writer_of(arena, size);
 	cell_write_u32(&writer, backfill->table);
 	index_put(&writer, &backfill->index);
 	cell_write_u8(&writer, (uint8_t)backfill->state);
@@ -199,6 +202,8 @@ struct cell_store_bytes record_backfill_encode(const struct record_backfill *bac
 	part_put(&writer, backfill->from);
 	part_put(&writer, backfill->duplicates[0]);
 	part_put(&writer, backfill->duplicates[1]);
+	if (backfill->index.id == 0)
+		part_put(&writer, backfill->additions);
 	return written(&writer, size);
 }
 
@@ -217,6 +222,8 @@ int record_backfill_decode(struct record_backfill *ret, struct cell_store_bytes 
 	backfill.from = part_get(&reader);
 	backfill.duplicates[0] = part_get(&reader);
 	backfill.duplicates[1] = part_get(&reader);
+	if (backfill.index.id == 0)
+		backfill.additions = part_get(&reader);
 	if (!cell_reader_is_done(&reader) || backfill.state < BACKFILL_FILLING ||
 	    backfill.state > BACKFILL_FAILED)
 		return damaged(err, "record of a new index");

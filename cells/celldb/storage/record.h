@@ -61,7 +61,10 @@ enum record_backfill_state {
 	BACKFILL_FAILED = 4    /* it has no entries, and only remembers its duplicates */
 };
 
-/* An index that its table does not have yet, or any more. */
+/*
+ * An index that its table does not have yet, or any more. The index with the id 0 stands for the
+ * rows, whose "entries" are the fields that the table does not declare.
+ */
 struct record_backfill {
 	uint32_t table;
 	struct record_index index;
@@ -70,6 +73,8 @@ struct record_backfill {
 	uint64_t at_us;               /* of the last change of this record */
 	struct cell_store_bytes from; /* the key of the store where the next slice begins */
 	struct cell_store_bytes duplicates[2]; /* keys of two rows; .at is NULL if none */
+	/* Only for the rows: see engine/extended.h. A row that does not fit is duplicates[0]. */
+	struct cell_store_bytes additions;
 };
 
 struct cell_store_bytes record_backfill_encode(const struct record_backfill *backfill,

@@ -165,6 +165,30 @@ int rows_encode(const struct view *view, const struct catalog_table *table,
 	return 0;
 }
 
+int rows_rewrite(const struct view *view, const struct catalog_table *table,
+		 struct cell_store_bytes key, const struct rows_row *row,
+		 const struct value *values, struct cell_arena *arena, struct cell_error *err)
+{
+	struct cell_store_bytes bytes;
+	struct layout_key place;
+	uint8_t *value;
+	int r = rows_encode(view, table, key, values, arena, &bytes, err);
+
+	if (r < 0)
+		return r;
+	if (bytes.len == row->bytes.len && memcmp(bytes.at, row->bytes.at, bytes.len) == 0)
+		return 0;
+	value = cell_arena_alloc(arena, RECORD_ROW_HEAD + bytes.len);
+	if (!value)
+		return no_memory(err, "a row of '%s'", table->name);
+	cell_store_u64(value, row->version);
+	memcpy(value + RECORD_ROW_HEAD, bytes.at, bytes.len);
+	rows_place(table, key, &place);
+	return cell_store_put(view->txn, layout_bytes(&place),
+			      (struct cell_store_bytes){ value, RECORD_ROW_HEAD + bytes.len },
+			      err);
+}
+
 struct cell_store_bytes rows_wire_values(const struct catalog_table *table,
 					 const struct value *values, struct cell_arena *arena)
 {

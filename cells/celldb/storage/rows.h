@@ -79,6 +79,11 @@ int rows_encode(const struct view *view, const struct catalog_table *table,
 		struct cell_store_bytes key, const struct value *values, struct cell_arena *arena,
 		struct cell_store_bytes *ret, struct cell_error *err);
 
+/* Store VALUES in the place of ROW, unless they give the same bytes. It keeps its version. */
+int rows_rewrite(const struct view *view, const struct catalog_table *table,
+		 struct cell_store_bytes key, const struct rows_row *row,
+		 const struct value *values, struct cell_arena *arena, struct cell_error *err);
+
 /* BYTES as stored → what clients see: the same bytes, unless columns are encrypted. */
 int rows_wire(const struct view *view, const struct catalog_table *table,
 	      struct cell_store_bytes key, struct cell_store_bytes bytes, struct cell_arena *arena,

@@ -430,6 +430,18 @@ static void alter_in_little_memory(void)
 	end_in_little_memory();
 }
 
+/* The next migration makes a column required. So it does all in its own transaction. */
+static void column_require(void)
+{
+	static const char *const entries[] = { "a", "b", "c" };
+
+	now.table.dropped = entries;
+	now.table.n_dropped++;
+	now.columns[2].nullable = true;
+	BASE_OK(&base, base_alter(&base, &now.table, false, NULL));
+	now.columns[2].nullable = false;
+}
+
 TEST(many_rows_are_migrated_and_dropped_in_little_memory)
 {
 	const struct celldb_drop_request request = { .store = "bank", .name = "account" };
@@ -438,8 +450,7 @@ TEST(many_rows_are_migrated_and_dropped_in_little_memory)
 	base.stored.journal_bytes = 1024 * 1024;
 	base_reopen(&base);
 	many_rows();
-	/* With such a change, an index comes or goes in the migration's own transaction. */
-	now.columns[2].nullable = true;
+	column_require();
 	now.indexes[0] = (struct table_index){ .name = "owner", .n_columns = 1, .columns = owner_alone,
 					       .unique = true };
 	now.table.n_indexes = 1;
@@ -450,13 +461,14 @@ TEST(many_rows_are_migrated_and_dropped_in_little_memory)
 	alter_in_little_memory();
 	ck_assert_uint_eq(base_entries(&base, 'I'), MANY);
 
+	column_require();
 	now.columns[3] = (struct table_column){ .number = 4, .name = "level", .fallback = "3",
 						.type = TABLE_COLUMN_TYPE_INT32 };
 	now.table.n_columns = 4;
 	alter_in_little_memory();
 	ck_assert_str_eq(get(&now.table, "36383"), "36383 \"a\" 0 3");
 
-	now.columns[1].nullable = true;
+	column_require();
 	now.table.n_indexes = 0;
 	alter_in_little_memory();
 	ck_assert_uint_eq(base_entries(&base, 'I'), 0);

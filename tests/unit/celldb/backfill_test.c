@@ -1,10 +1,12 @@
-/* New indexes of large tables: slices, the writes between them, and their migration. */
+/* New columns and indexes of large tables: slices, the writes between them, and their
+ * migration. */
 #include "base.h"
 
 #include "celldb/engine/drop.h"
 #include "celldb/storage/entries.h"
 #include "test.h"
 
+#include <cell/internal/encode.h>
 #include <stdio.h>
 
 #define ROWS     (BACKFILL_MIN_ROWS + 250)
@@ -18,7 +20,8 @@ struct declared {
 	struct table_table table;
 };
 
-static const uint32_t id_alone[] = { 1 }, owner_alone[] = { 2 }, note_and_owner[] = { 4, 2 };
+static const uint32_t id_alone[] = { 1 }, owner_alone[] = { 2 }, note_alone[] = { 4 };
+static const uint32_t note_and_owner[] = { 4, 2 };
 static struct declared now, next;
 static struct alter_report report;
 
@@ -218,7 +221,7 @@ TEST(slices_and_the_migration_write_little_each)
 }
 
 /* Rows before and behind the slices come, go, change and swap their owners. */
-static void fill_among_writes(void)
+static void slices_among_writes(void)
 {
 	start();
 	for (unsigned i = 0; i < N_SLICES + 2; i++) {
@@ -235,6 +238,11 @@ static void fill_among_writes(void)
 		BASE_OK(&base, BASE_COMMIT(&base, put_of(low + 1, high - 1),
 					   put_of(fresh, low + 1)));
 	}
+}
+
+static void fill_among_writes(void)
+{
+	slices_among_writes();
 	BASE_OK(&base, migrate());
 	index_check();
 }
@@ -344,6 +352,7 @@ TEST(a_migration_that_rewrites_rows_ends_a_backfill)
 	(void)finish();
 	now.table.n_columns = 4;
 	now.columns[3].fallback = next.columns[3].fallback = "\"none\"";
+	now.columns[2].encrypted = next.columns[2].encrypted = true;
 	BASE_OK(&base, base_alter(&base, &now.table, false, NULL));
 	start();
 	(void)finish();
@@ -393,11 +402,240 @@ TEST(a_dropped_table_takes_its_backfill_along)
 	ck_assert_uint_eq(base_entries(&base, 'C'), 1); /* the head */
 }
 
-/* Each line of the file has a key and its value, in hex. */
-static void format_put(void)
+/* ---- columns ---- */
+
+static const char *row_text(const char *id)
 {
-	FILE *file = fopen(cell_arena_printf(&base.arena, "%s/tests/formats/db-backfill-1",
-					     getenv("CELL_TOP") ?: "."),
+	return base_get(&base, &now.table, base_row(&base, &now.table, "id", id, NULL));
+}
+
+/* The rows whose stored bytes have the field of `note`, declared or not. */
+static unsigned notes_count(void)
+{
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	struct layout_key begin;
+	struct entries all = { .txn = &base.engine->txn, .begin = &begin };
+	struct table_table table = { .store = "bank",
+				     .name = "account",
+				     .n_columns = 4,
+				     .columns = next.columns,
+				     .key = &next.key };
+	const struct cell_bytes body = message_encode(&base.arena, &table_table_type, &table);
+	unsigned n = 0;
+	int r = 0;
+
+	BASE_OK(&base, schema_new(&schema, body.at, body.len, &base.err));
+	base_begin(&base);
+	layout_rows(&begin, account()->id);
+	while (entries_step(&all, &r, &base.err)) {
+		struct value values[4];
+
+		r = row_decode(schema, (const uint8_t *)all.value.at + RECORD_ROW_HEAD,
+			       all.value.len - RECORD_ROW_HEAD, values, &base.arena,
+			       &base.err);
+		n += values[3].kind != VALUE_NULL;
+	}
+	BASE_OK(&base, r);
+	engine_abort(base.engine);
+	return n;
+}
+
+static void note_add(void)
+{
+	next.table.n_columns = 4;
+	next.columns[3].nullable = false;
+	next.index =
+		(struct table_index){ .name = "note", .n_columns = 1, .columns = note_alone };
+}
+
+static void migrate_by_few_changes(void)
+{
+	unsigned n_changes = 0;
+
+	cell_store_on_change(base.stored.store, on_change, &n_changes);
+	BASE_OK(&base, migrate());
+	cell_store_on_change(base.stored.store, NULL, NULL);
+	ck_assert_uint_lt(n_changes, 20);
+}
+
+/* Each row has a note and its entry, though rows change during and after both backfills. */
+static void note_fill(void)
+{
+	slices_among_writes();
+	start();
+	for (unsigned i = 0; i < N_SLICES + 2; i++) {
+		(void)step();
+		BASE_OK(&base, BASE_COMMIT(&base, put_of(300 + i, 1), put_of(4900 + i, 2),
+					   delete_of(400 + i), put_of(20000 + i, 3)));
+	}
+	ck_assert_str_eq(row_text("300"), "300 \"1\" 1");
+	migrate_by_few_changes();
+	ck_assert_uint_eq(notes_count(), base_entries(&base, 'R'));
+	ck_assert_uint_eq(base_entries(&base, 'W'), 0);
+	index_check();
+}
+
+TEST(a_column_with_a_default_is_filled_in_slices)
+{
+	note_add();
+	next.columns[3].fallback = "\"none\"";
+	note_fill();
+	ck_assert_str_eq(row_text("2000"), "2000 \"2000\" 1 \"none\"");
+}
+
+TEST(a_computed_column_follows_the_writes)
+{
+	note_add();
+	next.columns[3].type = TABLE_COLUMN_TYPE_INT64;
+	next.columns[3].computed = "length(owner)";
+	note_fill();
+	ck_assert_str_eq(row_text("300"), "300 \"1\" 1 1");
+	ck_assert_str_eq(row_text("2000"), "2000 \"2000\" 1 4");
+}
+
+static void random_fill(uint8_t out[static 16])
+{
+	randombytes_buf(out, 16);
+}
+
+TEST(a_unique_uuid_is_filled_in_slices_and_needs_no_check)
+{
+	note_add();
+	next.index.unique = true;
+	next.columns[3] = (struct table_column){ .number = 4,
+						 .name = "note",
+						 .type = TABLE_COLUMN_TYPE_BYTES,
+						 .length = 16,
+						 .fixed = true,
+						 .fallback = "uuid()" };
+	base.engine->options.fill_random = random_fill;
+	BASE_OK(&base, base_alter(&base, &next.table, true, NULL));
+	for (unsigned i = 0; i < 2; i++) {
+		start();
+		while (step())
+			BASE_OK(&base, BASE_COMMIT(&base, put_of(1, 1), put_of(ROWS, 1)));
+	}
+	migrate_by_few_changes();
+	index_check();
+}
+
+TEST(equal_values_of_a_new_unique_column_are_named)
+{
+	note_add();
+	next.index.unique = true;
+	next.columns[3].fallback = "\"none\"";
+	for (unsigned i = 0; i < 2; i++) {
+		start();
+		(void)finish();
+	}
+	ck_assert_int_eq(migrate(), CELL_FAILED_PRECONDITION);
+	ck_assert_has(report.refusals->text, "the same note; see the rows (id 1) and (id 2)");
+}
+
+TEST(a_row_that_breaks_a_new_check_is_named_and_the_values_go)
+{
+	next.table.n_indexes = 0;
+	next.table.n_columns = 4;
+	next.columns[3].fallback = "\"none\"";
+	next.table.n_checks = 1;
+	next.table.checks = &(struct table_check){ .text = "id < 9000" };
+	start();
+	(void)finish();
+	BASE_OK(&base, BASE_COMMIT(&base, put_of(9000, 1)));
+	ck_assert_int_eq(migrate(), CELL_FAILED_PRECONDITION);
+	ck_assert_has(report.refusals->text, "id < 9000 does not hold");
+	ck_assert_has(report.refusals->text, "see the row (id 9000)");
+	(void)finish();
+	ck_assert_uint_eq(notes_count(), 0);
+
+	BASE_OK(&base, BASE_COMMIT(&base, delete_of(9000)));
+	start();
+	(void)finish();
+	migrate_by_few_changes();
+}
+
+static void notes_prepare(void)
+{
+	next.table.n_indexes = 0;
+	next.table.n_columns = 4;
+	next.columns[3].fallback = "\"none\"";
+	start();
+	(void)finish();
+}
+
+TEST(another_column_of_that_number_gets_none_of_the_values)
+{
+	notes_prepare();
+	next.columns[3].fallback = "";
+	start();
+	(void)finish();
+	migrate_by_few_changes();
+	ck_assert_uint_eq(notes_count(), 0);
+}
+
+TEST(nor_does_it_get_them_in_a_table_that_has_become_small)
+{
+	notes_prepare();
+	for (unsigned id = ROWS; id >= BACKFILL_MIN_ROWS; id -= 2)
+		BASE_OK(&base, BASE_COMMIT(&base, delete_of(id), delete_of(id - 1)));
+	next.columns[3].fallback = "";
+	BASE_OK(&base, migrate());
+	ck_assert_uint_eq(notes_count(), 0);
+}
+
+TEST(a_write_of_an_earlier_release_makes_a_column_begin_again)
+{
+	const struct base_write write = put_of(1, 9000);
+	struct layout_key stamp;
+
+	notes_prepare();
+	base_begin(&base);
+	base.engine->backfills = ENGINE_BACKFILLS_NONE;
+	BASE_OK(&base, base_commit_id(&base, ++base.next_id, &write, 1, NULL));
+	layout_backfill_stamp(&stamp);
+	BASE_OK(&base, cell_store_delete(&base.engine->txn, layout_bytes(&stamp), &base.err));
+	base_end(&base);
+	base_reopen(&base);
+	start();
+	(void)finish();
+	BASE_OK(&base, migrate());
+	ck_assert_uint_eq(notes_count(), ROWS);
+}
+
+TEST(a_key_rotation_makes_a_column_begin_again)
+{
+	now.columns[1].encrypted = next.columns[1].encrypted = true;
+	BASE_OK(&base, base_alter(&base, &now.table, false, NULL));
+	notes_prepare();
+	base_begin(&base);
+	BASE_OK(&base, engine_reseal(base.engine, &(uint64_t){ 0 }, &base.err));
+	base_end(&base);
+	start();
+	(void)finish();
+	BASE_OK(&base, migrate());
+	ck_assert_str_eq(row_text("2000"), "2000 \"2000\" 1 \"none\"");
+}
+
+TEST(a_dropped_column_goes_in_slices)
+{
+	notes_prepare();
+	BASE_OK(&base, migrate());
+	next.table.n_columns = 3;
+	next.table.n_dropped = 1;
+	next.table.dropped = (const char *[]){ "note" };
+	migrate_by_few_changes();
+	ck_assert_uint_eq(finish(), N_SLICES);
+	ck_assert_uint_eq(notes_count(), 0);
+	ck_assert_uint_eq(base_entries(&base, 'W'), 0);
+}
+
+/* ---- stored forms ---- */
+
+/* Each line of the file has a key and its value, in hex. */
+static void format_put(const char *name)
+{
+	FILE *file = fopen(cell_arena_printf(&base.arena, "%s/tests/formats/%s",
+					     getenv("CELL_TOP") ?: ".", name),
 			   "r");
 	char hex[2][256];
 
@@ -421,7 +659,7 @@ TEST(a_stored_backfill_keeps_its_meaning)
 	struct backfills all;
 
 	base_begin(&base);
-	format_put();
+	format_put("db-backfill-1");
 	base.engine->backfills = ENGINE_BACKFILLS_STALE;
 	base.engine->durable.version = 7;
 	base.engine->durable.generation = 3;
@@ -438,5 +676,28 @@ TEST(a_stored_backfill_keeps_its_meaning)
 	ck_assert_uint_eq(all.at[1].rows, 500);
 	ck_assert_uint_eq(all.at[1].at_us, 1700000000000000);
 	ck_assert_uint_eq(all.at[1].from.len, LAYOUT_ROWS_SIZE + 9);
+	engine_abort(base.engine);
+}
+
+TEST(a_stored_backfill_of_rows_keeps_its_meaning)
+{
+	struct backfills all;
+
+	next.table.n_indexes = 0;
+	next.table.n_columns = 4;
+	next.columns[3].fallback = "\"none\"";
+	ck_assert_int_eq(migrate(), CELL_ABORTED);
+	base_begin(&base);
+	format_put("db-row-backfill-1");
+	base.engine->backfills = ENGINE_BACKFILLS_STALE;
+	base.engine->durable.version = 7;
+	base.engine->durable.generation = 3;
+	BASE_OK(&base, backfill_stamp_read(base.engine, &base.err));
+	ck_assert_int_eq(base.engine->backfills, ENGINE_BACKFILLS_CURRENT);
+	BASE_OK(&base, backfills_read(&base.engine->txn, 1, &base.arena, &all, &base.err));
+	ck_assert_uint_eq(all.n, 1);
+	ck_assert_int_eq(all.at[0].state, BACKFILL_FILLING);
+	ck_assert_uint_eq(all.at[0].rows, 500);
+	ck_assert(backfill_is_for(&all.at[0], &report.missing));
 	engine_abort(base.engine);
 }
