@@ -281,29 +281,53 @@ static void error_print(struct command *command, int err)
 	command->error = (struct cell_error){ .code = 0 };
 }
 
+/* Warn of what the first N steps have left in their tables. */
+static bool tables_have_changed(struct command *command, const struct change *change, size_t n)
+{
+	bool has_changed = false;
+
+	for (const struct step *step = change->steps; step < change->steps + n; step++) {
+		struct planned cell = { .wanted = step->before,
+					.version = &step->version,
+					.order = &step->order };
+
+		if (step->o.predecessor)
+			cell.wanted = step->o.predecessor->deployment;
+		if (!step->ends && table_changes_report_kept(command, &cell))
+			has_changed = true;
+	}
+	return has_changed;
+}
+
 /* Take back the first N steps, the last of which has failed with CAUSE. */
 static int change_revert(struct command *command, const struct change *change, size_t n,
 			 int cause)
 {
 	const int exit_code = cause == CELL_CANCELLED ? 128 + SIGINT : command->exit_on_error;
 	const char *stuck = NULL;
+	bool has_changed;
 
 	error_print(command, cause);
 	command_note(command, "%s goes back to what ran before", change->name);
-	while (n-- > 0) {
-		int err = step_revert(command, &change->steps[n]);
+	for (size_t i = n; i-- > 0;) {
+		int err = step_revert(command, &change->steps[i]);
 
 		if (!err)
 			continue;
 		error_print(command, err);
-		stuck = change->steps[n].cell;
+		stuck = change->steps[i].cell;
 	}
+	has_changed = tables_have_changed(command, change, n);
 	command->exit_on_error = exit_code;
 	if (stuck)
 		return command_fail(command, cause,
 				    "%s may be half new, because %s did not go back cleanly; "
 				    "see `cell app show %s`",
 				    change->name, stuck, change->name);
+	if (has_changed)
+		return command_fail(command, cause,
+				    "%s runs what ran before, but its tables keep those changes",
+				    change->name);
 	return command_fail(command, cause, "%s is as it was before", change->name);
 }
 

@@ -1,5 +1,6 @@
 /* Before a rollout: can the new version migrate its tables, and the old one go on with them?
  */
+#include "cmd_inventory.h"
 #include "cmd_tables.h"
 
 #include <cell/internal/release.h>
@@ -7,11 +8,14 @@
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/rules.h>
 #include <cell/internal/text.h>
 #include <cell/own.h>
 #include <sodium.h>
 
 #define ASK_MS 60000
+/* The check of a large table may read all of its rows. */
+#define CHECK_MS 600000
 
 struct check {
 	struct command *command;
@@ -34,6 +38,7 @@ struct macro_declared table_declare(struct command *command, const char *ns, con
 
 	(void)crypto_generichash(digest, crypto_generichash_BYTES, body.at, body.len, NULL, 0);
 	return (struct macro_declared){
+		.attribute = RULES_NOT_A_START,
 		.ns = ns,
 		.name = command_text(command, "table %s", name),
 		.n_digest = crypto_generichash_BYTES,
@@ -173,6 +178,40 @@ bool table_is_same(const struct table *a, const struct table *b)
 	       table_has_name_of(b, old);
 }
 
+/* A node whose Cell keeps no dropped column or index of TABLE during a rollout; or NULL. */
+static const char *old_node_find(struct command *command, const struct table *table)
+{
+	const struct table_table *declaration = table->schema->told;
+	struct inventory inventory = { .command = command };
+
+	return inventory_count(&inventory, table_engine_of_namespace(table->declared.ns)->name,
+			       command_text(command, "table %s/%s", declaration->store,
+					    declaration->name))
+		.old_node;
+}
+
+/* The table would keep what NOW drops. That may still not do for OLD. */
+static void interim_harm_find(struct command *command, const struct table *old,
+			      struct table *now)
+{
+	const int column = interim_unfilled_column(old->schema, now->schema);
+	const char *node;
+
+	if (column >= 0) {
+		(void)cell_fail(&now->harm, CELL_FAILED_PRECONDITION,
+				"built with %s.%s, which has no value in the new version's rows",
+				old->schema->told->name, old->schema->columns[column].told->name);
+		now->advice = migration_advise_drop(old->schema, (size_t)column, now->declared.ns,
+						    cell_arena(command_call(command)));
+		return;
+	}
+	node = old_node_find(command, old);
+	if (node && migration_harms(old->schema, now->schema, &now->harm))
+		now->advice = command_text(
+			command, "%s would drop it before the rollout ends; upgrade Cell there first",
+			node);
+}
+
 static void harm_find(const struct check *check, const struct table *old, struct table *now)
 {
 	struct cell_arena *arena = cell_arena(command_call(check->command));
@@ -184,10 +223,12 @@ static void harm_find(const struct check *check, const struct table *old, struct
 	if (check->has_interim)
 		(void)interim_derive(&interim, old->schema, now->schema, arena);
 	(void)migration_harms(old->schema, interim.schema ?: now->schema, &now->harm);
-	schema_free(interim.schema);
 	now->advice = "";
 	if (migration_plan(&migration, old->schema, now->schema, NULL, arena) == 0)
 		now->advice = migration_advise(&migration, now->declared.ns, arena);
+	if (interim.schema && !now->harm.code && table_engine_of_namespace(now->declared.ns))
+		interim_harm_find(check->command, old, now);
+	schema_free(interim.schema);
 }
 
 static void harms_find(const struct check *check, const struct tables *stable)
@@ -204,7 +245,7 @@ static int ask(struct check *check, const char *database,
 	       const struct macro_declared *declared, size_t n, struct macro_provisioned *ret)
 {
 	const struct macro_provision_request request = { n, declared, check->cell, true };
-	struct cell_call *call = cell_within_ms(command_call(check->command), ASK_MS);
+	struct cell_call *call = cell_within_ms(command_call(check->command), CHECK_MS);
 
 	return macro_provider_provision(cell_to(call, database, 0), &request, ret);
 }

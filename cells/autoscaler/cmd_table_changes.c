@@ -1,4 +1,4 @@
-/* What a deploy would do to the tables that exist, and to how many rows. */
+/* What a deploy would do to the tables that exist, and what a failed one has left of that. */
 #include "cmd_tables.h"
 
 #include <cell/internal/table/interim.h>
@@ -113,6 +113,9 @@ struct listing {
 	const struct planned *cell;
 	struct program stable, next;
 	struct planned_changes changes;
+	/* It is called for each table that the versions declare differently. */
+	int (*visit)(struct listing *listing, const struct table *old,
+		     const struct table *next);
 };
 
 /* The rows that have a value of COLUMN; with NULL, all. "" if the database does not say. */
@@ -281,13 +284,13 @@ static int tables_list(struct listing *listing, const struct deploy_revision *st
 	for (const struct table *is = next.at; !err && is < next.at + next.n; is++)
 		for (const struct table *was = old.at; !err && was < old.at + old.n; was++)
 			if (is_changed(was, is))
-				err = table_list(listing, was, is);
+				err = listing->visit(listing, was, is);
 	return err;
 }
 
 struct planned_changes table_changes_list(struct command *command, const struct planned *cell)
 {
-	struct listing listing = { .command = command, .cell = cell };
+	struct listing listing = { .command = command, .cell = cell, .visit = table_list };
 	const struct deploy_revision *stable = NULL;
 
 	if (cell->wanted)
@@ -301,4 +304,81 @@ struct planned_changes table_changes_list(struct command *command, const struct 
 		command->error = (struct cell_error){ .code = 0 };
 	}
 	return listing.changes;
+}
+
+/* ---- after a failure ---- */
+
+/* A rollback brings rules back, but no columns. */
+static bool step_stays(const struct migration *m, const struct migration_step *step)
+{
+	switch (step->kind) {
+	case MIGRATION_ADD_COLUMN: return !is_hidden(m, step) || seals(m, step);
+	case MIGRATION_DROP_COLUMN:
+	case MIGRATION_RENAME_COLUMN: return !is_hidden(m, step);
+	case MIGRATION_RETYPE_COLUMN: return true;
+	default: return false;
+	}
+}
+
+/* A migration goes on when its program has ended. The answer to a check comes after it. */
+static int migration_await(const struct live *live, const struct table *old)
+{
+	const struct macro_provision_request request = { .declared = &old->declared,
+							 .n_declared = 1,
+							 .only_check = true };
+
+	return macro_provider_provision(live_call(live), &request,
+					&(struct macro_provisioned){ 0 });
+}
+
+static int table_list_kept(struct listing *listing, const struct table *old,
+			   const struct table *next)
+{
+	struct command *command = listing->command;
+	struct cell_call *call = command_call(command);
+	cell_cleanup(live_deinit) struct live live = { .command = command,
+						       .database =
+							       database_of(listing, next) };
+	const bool is_known = migration_await(&live, old) == 0 && live_read(&live, next) == 0;
+	struct migration m;
+	int err;
+
+	if (is_known && !live.has_had)
+		return 0;
+	err = migration_plan(&m, old->schema, is_known ? live.schema : next->schema, NULL,
+			     cell_arena(call));
+	for (size_t i = 0; !err && i < m.n_steps; i++) {
+		const struct planned_change change = {
+			.text = command_text(command, "this %s: %s",
+					     is_known ? "stays" : "may stay",
+					     migration_print(&m, &m.steps[i],
+							     cell_arena(call))),
+		};
+
+		if (step_stays(&m, &m.steps[i]))
+			err = cell_append(call, listing->changes.n, listing->changes.at,
+					  change);
+	}
+	return err;
+}
+
+bool table_changes_report_kept(struct command *command, const struct planned *cell)
+{
+	struct listing listing = { .command = command,
+				   .cell = cell,
+				   .visit = table_list_kept };
+	const struct deploy_revision *stable = NULL;
+	int err = 0;
+
+	if (cell->wanted && cell->order->release)
+		stable = deployment_revision(cell->wanted, cell->wanted->stable);
+	if (stable)
+		err = tables_list(&listing, stable);
+	command->error = (struct cell_error){ .code = 0 };
+	for (size_t i = 0; i < listing.changes.n; i++)
+		warn_always(command, "%s", listing.changes.at[i].text);
+	if (err)
+		warn_always(command, "the tables of %s may keep new columns",
+			    cell->wanted->cell);
+	return err || listing.changes.n;
 }

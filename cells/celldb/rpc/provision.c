@@ -196,7 +196,9 @@ int celldb_provision(struct cell_macro_work *work, const struct macro_declared *
 		return -ENOMEM;
 	p.is_compiling = strcmp(request_peer(p.call).cell, ALTER_COORDINATOR) == 0;
 	p.only_check = only_check;
-	r = provision_all(&p, only_check);
+	r = only_check ? 0 : rules_check_start(work);
+	if (r == 0)
+		r = provision_all(&p, only_check);
 	if (r == 0 && !only_check)
 		rules_note_start(work);
 	reported = states_tell(&p);

@@ -49,6 +49,7 @@ struct declaring {
 	uint64_t held_back;          /* the revision that must not start for that; or 0 */
 	uint64_t pause_ms, retry_ms; /* after a trouble: how long, and until when */
 	bool is_running, must_repeat;
+	bool is_waiting;     /* being held back is no failure yet */
 	bool is_replacing;   /* tables may have the rules of the release's other version */
 	bool is_moving;      /* a table is on its way to this cell, or from it */
 	bool lacks_instance; /* a version had none here to ask for its schema */

@@ -303,5 +303,6 @@ void declare_run(struct holding *holding, struct cell_call *call)
 			backoff_next(declaring->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
 	else
 		declaring->pause_ms = 0;
+	declaring->is_waiting = round.rules.must_wait && declaring->pause_ms < PAUSE_MAX_MS;
 	declaring->retry_ms = clock_ms(CLOCK_MONOTONIC) + declaring->pause_ms;
 }

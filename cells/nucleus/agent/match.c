@@ -239,7 +239,7 @@ static void match_slot(struct turn *turn, struct slot *slot, const struct deploy
 	if (holding->declaring.held_back == slot->number) {
 		(void)snprintf(slot->reason, sizeof slot->reason, "%s",
 			       holding->declaring.trouble.text);
-		slot->failures++;
+		slot->failures += !holding->declaring.is_waiting;
 		return;
 	}
 	while (n + slot->n_spawning < wanted + n_failed &&

@@ -8,6 +8,7 @@
 #include "ops_rules.cell.h"
 
 #include <cell/internal/table/engine.h>
+#include <string.h>
 
 int rules_tables_collect(struct cell_call *call, const struct ops_declarations *version,
 			 const char *engine, const struct cell_bytes **tables, size_t *n)
@@ -62,6 +63,44 @@ int rules_plan_confirm(const struct rules_round *round, struct cell_call *call)
 	return 0;
 }
 
+/* Whether the version is new, and its start may migrate a table of REQUEST. */
+static bool start_may_migrate(const struct rules_round *round,
+			      const struct ops_rules_request *request)
+{
+	if (!round->plan->is_new || !round->replaced)
+		return false;
+	for (size_t i = 0; i < request->n_tables; i++) {
+		const struct cell_bytes table = request->tables[i];
+		bool is_same = false;
+
+		for (size_t k = 0; k < request->n_replaced; k++)
+			is_same |= request->replaced[k].len == table.len &&
+				   memcmp(request->replaced[k].at, table.at, table.len) == 0;
+		if (!is_same)
+			return true;
+	}
+	return false;
+}
+
+/* A restored node has an old release, but the original's server. */
+static int server_check_migrated(struct cell_call *call, const char *engine,
+				 struct ops_rules_request *request)
+{
+	struct ops_rules_reply found;
+	int err;
+
+	request->only_compare = true;
+	err = ops_table_rules_restore(cell_within_ms(cell_to(call, engine, 0), ASK_MS),
+				      request, &found);
+	if (err || !found.n_unmigrated)
+		return err;
+	return cell_refuse(
+		call, CELL_ABORTED,
+		"this node has not seen the deploy begin, so it leaves table %s as it "
+		"is; deploy again",
+		found.unmigrated[0]);
+}
+
 static int engine_restore(struct rules_round *round, struct cell_call *call,
 			  const char *engine, struct ops_rules_request *request)
 {
@@ -80,6 +119,8 @@ static int engine_restore(struct rules_round *round, struct cell_call *call,
 		trouble_set(&round->trouble, err,
 			    "a table cannot get the rules of its release: %s",
 			    cell_error(call)->text);
+	if (!err && !found.n_tables && found.n_unmigrated && round->plan->is_new)
+		return rules_plan_confirm(round, cell_within_ms(call, ask_ms));
 	if (err || !found.n_tables)
 		return err;
 	request->only_compare = false;
@@ -105,14 +146,30 @@ static int engine_restore(struct rules_round *round, struct cell_call *call,
 	return err;
 }
 
-static int engine_match(struct rules_round *round, struct cell_call *call, const char *engine)
+/* Without the announcement, the start would drop columns that a rollback needs. */
+static void start_delay(struct rules_round *round, struct cell_call *call, int err)
+{
+	/* The engine is of an earlier release, or refuses the version for good. */
+	if (err == CELL_UNIMPLEMENTED || err == CELL_PERMISSION_DENIED ||
+	    round->trouble.code == CELL_FAILED_PRECONDITION)
+		return;
+	if (!round->trouble.code)
+		trouble_set(&round->trouble, err, "the new version waits for its tables: %s",
+			    cell_error(call)->text);
+	round->must_wait = true;
+}
+
+/* Unless it MAY_CHANGE the tables, it only keeps a start from changing them. */
+static int engine_match(struct rules_round *round, struct cell_call *call, const char *engine,
+			bool may_change)
 {
 	const struct deploy_rollout *rollout = round->holding->wanted.rollout;
 	struct ops_rules_request request = { .program = round->holding->cell,
 					     .is_first = rollout && !rollout->from,
 					     .is_mixed = round->plan->is_mixed,
 					     .may_go_back = round->plan->may_go_back };
-	const bool is_needed = round->replaced && round->plan->runs_here;
+	const bool is_needed =
+		(round->replaced || round->plan->may_go_back) && round->plan->runs_here;
 	bool is_asked = false;
 	int err = rules_tables_collect(call, round->wanted, engine, &request.tables,
 				       &request.n_tables);
@@ -121,11 +178,16 @@ static int engine_match(struct rules_round *round, struct cell_call *call, const
 		return err;
 	err = rules_tables_collect(call, round->replaced, engine, &request.replaced,
 				   &request.n_replaced);
-	if (!err)
-		err = rules_engine_look(call, engine, is_needed, &is_asked);
-	if (!is_asked)
+	if (err || (!may_change && !start_may_migrate(round, &request)))
 		return err;
-	return engine_restore(round, call, engine, &request);
+	err = rules_engine_look(call, engine, is_needed, &is_asked);
+	if (is_asked && may_change)
+		err = engine_restore(round, call, engine, &request);
+	else if (is_asked && round->plan->runs_here)
+		err = server_check_migrated(call, engine, &request);
+	if (err && round->plan->runs_here && start_may_migrate(round, &request))
+		start_delay(round, call, err);
+	return err;
 }
 
 /* The deploy that brought the newest version. A restart only repeats it. */
@@ -165,12 +227,11 @@ static void restore_all(struct rules_round *round, struct cell_call *call)
 		has_new_rollout(round->holding) || round->holding->declaring.is_moving;
 
 	table_engine_each(engine) {
-		int err;
-
 		/* A restored node has an old release, but the original's server. */
-		if (!is_ordered && table_engine_has(engine, ENGINE_SAME_ROWS))
-			continue;
-		err = engine_match(round, call, engine->name);
+		const bool may_change =
+			is_ordered || !table_engine_has(engine, ENGINE_SAME_ROWS);
+		const int err = engine_match(round, call, engine->name, may_change);
+
 		/* The engine is of an earlier release, or this node shares no tables. */
 		if (err == CELL_UNIMPLEMENTED || err == CELL_PERMISSION_DENIED)
 			continue;
@@ -190,6 +251,7 @@ void rules_match(struct rules_round *round, struct cell_call *call)
 	/* Rows that break a rule stop only a new version. An undo must get through. */
 	round->holds_back =
 		round->plan->is_new && round->trouble.code == CELL_FAILED_PRECONDITION;
+	round->holds_back |= round->must_wait;
 	table_engine_each(engine)
 		rules_unused_match(round, call, engine);
 }

@@ -12,6 +12,7 @@ struct rules_round {
 	/* The outcome. */
 	struct trouble trouble; /* a table keeps another name, or other rules */
 	bool holds_back;        /* the wanted version must not start for that */
+	bool must_wait;         /* the same, but a later try may well succeed */
 	bool is_unfinished;     /* try again later */
 	bool is_moving;         /* as in struct declaring */
 };

@@ -32,8 +32,8 @@ static bool is_in_rollout(const struct nucleus *nucleus, const char *program)
 	const struct holding *holding = holding_find(&nucleus->agent, program);
 
 	return holding && holding_is_active(holding) &&
-	       (holding->declaring.tried.is_mixed || holding->declaring.is_replacing ||
-		holding->declaring.trouble.code);
+	       (holding->declaring.tried.is_mixed || holding->declaring.tried.may_go_back ||
+		holding->declaring.is_replacing || holding->declaring.trouble.code);
 }
 
 static bool is_open(const struct ops_table_use *use)

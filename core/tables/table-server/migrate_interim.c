@@ -119,13 +119,30 @@ static bool column_stays(const struct schema *now, const struct schema *next, si
 	       strings_have(next->told->dropped, next->told->n_dropped, column->name);
 }
 
-static bool is_in_unique_index(const struct schema *schema, size_t column)
+bool migration_is_in_unique_index(const struct schema *schema, size_t column)
 {
 	for (size_t i = 1; i < schema->n_keys; i++)
 		for (size_t k = 0; schema->keys[i].is_unique && k < schema->keys[i].n; k++)
 			if (schema->keys[i].columns[k] == column)
 				return true;
 	return false;
+}
+
+/* Whether any number of rows may come without column I. */
+static bool column_is_filled(const struct schema *schema, size_t i)
+{
+	if (schema->columns[i].fallback == SCHEMA_FALLBACK_VALUE &&
+	    migration_is_in_unique_index(schema, i))
+		return false;
+	return migration_fills(&schema->columns[i]);
+}
+
+int interim_unfilled_column(const struct schema *old, const struct schema *next)
+{
+	for (size_t i = 0; i < old->n_columns; i++)
+		if (column_stays(old, next, i) && !column_is_filled(old, i))
+			return (int)i;
+	return -1;
 }
 
 /* The zero of COLUMN as a default; NULL if not every engine takes one. */
@@ -153,12 +170,14 @@ static struct table_column column_keep(const struct schema *now, size_t i)
 	const char *zero = zero_of(&column);
 
 	column.renamed_from = "";
-	if (migration_fills(&now->columns[i]))
+	if (column_is_filled(now, i))
 		return column;
-	if (zero && !is_in_unique_index(now, i))
+	if (zero && !migration_is_in_unique_index(now, i)) {
 		column.fallback = zero;
-	else
+	} else {
+		column.fallback = "";
 		column.nullable = true;
+	}
 	return column;
 }
 

@@ -93,9 +93,9 @@ static void needs_successor(struct judging *j, const char *name, const char *wit
 {
 	SAY(j->note,
 	    "keep '%s' as it was, and replace it in three deploys: 1. add a member of another "
-	    "name with %s, and write both; 2. fill it in a %s::migration, and read only it; "
-	    "3. remove '%s', and write [[%s::dropped(\"%s\")]] at the table",
-	    name, with, j->ns, name, j->ns, name);
+	    "name with %s, and write both; 2. fill it in a %s::migration, read only it, "
+	    "and give '%s' a default; 3. remove '%s', and write [[%s::dropped(\"%s\")]] at the table",
+	    name, with, j->ns, name, name, j->ns, name);
 }
 
 static bool judge_sealing(struct judging *j, const struct migration_step *step)
@@ -582,4 +582,20 @@ const char *migration_advise(const struct migration *migration, const char *ns,
 	for (size_t i = 0; i < migration->n_steps && !*j.note; i++)
 		advise(&j, &migration->steps[i]);
 	return cell_arena_strdup(arena, j.note) ?: "";
+}
+
+const char *migration_advise_drop(const struct schema *old, size_t column, const char *ns,
+				  struct cell_arena *arena)
+{
+	const struct table_column *dropped = old->columns[column].told;
+	struct judging j = { .ns = ns };
+
+	if (migration_is_in_unique_index(old, column))
+		SAY(j.note, "make it nullable (a 'bool has_%s' before it), without a default",
+		    dropped->name);
+	else
+		needs_value(&j, dropped);
+	return cell_arena_printf(arena, "restore '%s' and the lock file, and deploy this first: %s",
+				 dropped->name, j.note)
+		       ?: "";
 }

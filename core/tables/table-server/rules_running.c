@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/interim.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/unit.h>
@@ -62,6 +63,30 @@ static struct rules_scope scope_of(const struct survey *survey)
 	return (struct rules_scope){ .tables = survey->known.at, .n_tables = survey->n };
 }
 
+/*
+ * The table of entry I without what it has kept for a rollout. *RET has no schema if that is
+ * nothing. A nucleus that has not seen the deploy begin leaves a server's table so.
+ */
+static int leftovers_drop(struct cell_call *call, const struct survey *survey, size_t i,
+			  struct derived *ret)
+{
+	const struct rules_pair pair = survey->known.at[i];
+	struct migration migration = { 0 };
+	int r;
+
+	*ret = (struct derived){ 0 };
+	if (!survey->uses[i].instance || !rules_engine_has_server())
+		return 0;
+	r = interim_end(ret, pair.now, pair.wanted, cell_arena(call));
+	if (ret->schema)
+		r = migration_plan(&migration, pair.now, ret->schema, NULL, cell_arena(call));
+	if (!migration.n_steps) {
+		schema_free(ret->schema);
+		*ret = (struct derived){ 0 };
+	}
+	return r;
+}
+
 /* Judge entry I. *RET has no table if the entry does not count. */
 static int use_judge(struct cell_call *call, const struct survey *survey, size_t i,
 		     struct ops_table_use *ret)
@@ -71,12 +96,15 @@ static int use_judge(struct cell_call *call, const struct survey *survey, size_t
 	const struct rules_pair pair = survey->known.at[i];
 	const struct table_table *table = pair.now->told;
 	struct cell_arena *arena = cell_arena(call);
-	struct derived next;
+	struct derived next, ended;
 	int r;
 
 	*ret = (struct ops_table_use){ .program = use->program, .fault = "" };
 	if (!use->instance && use->present != pair.now->version)
 		return 0;
+	if (leftovers_drop(call, survey, i, &ended) < 0)
+		return no_memory(cell_error_slot(call), "table %s", table->name);
+	schema_free(ended.schema);
 	r = rules_restore(&next, pair, &scope, arena, cell_error_slot(call));
 	schema_free(next.schema);
 	/* No migration helps such a program, and its calls fail. */
@@ -93,6 +121,11 @@ static int use_judge(struct cell_call *call, const struct survey *survey, size_t
 	if (r < 0)
 		ret->fault = cell_arena_printf(arena, "table %s cannot get its rules: %s",
 					       ret->table, cell_error(call)->text);
+	else if (ended.body)
+		ret->fault = cell_arena_printf(
+			arena,
+			"its table still has columns or indexes that it has dropped; delete them (not in a drill): cell db apply-rules %s %s",
+			ret->table, use->program);
 	else if (next.body)
 		ret->fault = cell_arena_printf(
 			arena,
@@ -134,6 +167,22 @@ static int compare(struct cell_call *call, void *, const struct ops_compare_requ
 	return r;
 }
 
+/* Give the table of entry I the rules of that entry. */
+static int use_apply(struct cell_call *call, const struct survey *survey, size_t i)
+{
+	struct macro_provision_request request = { .program = survey->uses[i].program };
+	const struct rules_scope scope = scope_of(survey);
+	struct derived ended;
+	int r = leftovers_drop(call, survey, i, &ended);
+
+	if (r == 0 && !ended.schema)
+		return rules_apply(call, request.program, survey->known.at[i], &scope);
+	if (r == 0)
+		r = rules_declared_add(call, ended.schema->told, &request);
+	schema_free(ended.schema);
+	return r ?: rules_migrate(call, &request);
+}
+
 static int apply(struct cell_call *call, void *, const struct ops_table_use *in,
 		 struct ops_table_use *out)
 {
@@ -145,12 +194,10 @@ static int apply(struct cell_call *call, void *, const struct ops_table_use *in,
 				   "only the node's owner may ask");
 	r = survey_read(call, in->program, &survey);
 	for (size_t i = survey.n; r == 0 && i-- > 0;) {
-		const struct rules_scope scope = scope_of(&survey);
-
 		r = use_judge(call, &survey, i, out);
 		if (r == 0 && out->table && strcmp(out->table, in->table) == 0) {
 			out->fault = "";
-			return rules_apply(call, in->program, survey.known.at[i], &scope);
+			return use_apply(call, &survey, i);
 		}
 	}
 	return r

@@ -11,6 +11,7 @@
 #include <cell/internal/table/moving.h>
 #include <cell/internal/table/unit.h>
 #include <cell/internal/text.h>
+#include <cell/macro.h>
 #include <core.cell.h>
 #include <string.h>
 
@@ -134,34 +135,88 @@ static bool is_left_alone(struct rules_pair pair, const struct schema *replaced)
 	       memcmp(replaced->digest, pair.wanted->digest, sizeof replaced->digest) == 0;
 }
 
-/* Announce the declaration BODY if it is new, and drops what the REPLACED version needs. */
-static int interim_add(struct cell_call *call, struct cell_bytes body,
-		       const struct known *wanted, const struct known *replaced,
-		       struct macro_provision_request *request)
+/* The table that the start of NEXT would migrate. *RET is empty if there is none. */
+static int unmigrated_find(struct cell_call *call, const struct schema *next,
+			   struct history *ret)
 {
-	cell_cleanup(schema_freep) struct schema *next = NULL;
+	const struct table_table *table = next->told;
+	const enum table_mode mode = table_mode_of(table);
+	int r = rules_table_read(call, mode, table->store, table->name, ret);
+
+	if (r == 0 && !ret->n && *former_name(table))
+		r = rules_table_read(call, mode, table->store, former_name(table), ret);
+	if (r < 0 || rules_history_find(ret, next->version))
+		ret->n = 0;
+	return r;
+}
+
+/* Announce the declaration BODY if it is new, and drops columns or indexes. */
+static int interim_add(struct cell_call *call, struct cell_bytes body,
+		       struct macro_provision_request *request, struct ops_rules_reply *out)
+{
+	cell_cleanup(schema_freep) struct schema *next = NULL, *now = NULL;
+	struct derived announced = { 0 };
+	struct history history = { 0 };
 	int r = schema_parse(call, body, &next);
 
-	for (size_t i = 0; r == 0 && i < replaced->n; i++) {
-		const struct schema *now = replaced->at[i].now;
-		struct derived announced;
-
-		if (known_find(wanted, now->told) ||
-		    strcmp(now->told->store, next->told->store) != 0 ||
-		    (strcmp(now->told->name, next->told->name) != 0 &&
-		     strcmp(now->told->name, former_name(next->told)) != 0))
-			continue;
+	if (r == 0 && rules_may_declare(request->program, next->told))
+		r = unmigrated_find(call, next, &history);
+	if (r < 0 || !history.n)
+		return r;
+	r = cell_append(call, out->n_unmigrated, out->unmigrated, history.at->table->name);
+	if (r == 0)
+		r = schema_parse(call, history.at->body, &now);
+	if (r == 0)
 		r = interim_announce(&announced, now, next, cell_arena(call));
-		if (announced.schema)
-			r = rules_declared_add(call, announced.schema->told, request);
-		schema_free(announced.schema);
-	}
+	if (announced.schema)
+		r = rules_declared_add(call, announced.schema->told, request);
+	schema_free(announced.schema);
 	return r;
+}
+
+/* The owner's own program may declare any table. But a deployed cell's follow its releases.
+ */
+int rules_check_start(struct cell_macro_work *work)
+{
+	struct cell_call *call = cell_macro_call(work);
+	size_t n;
+	const struct macro_declared *const *all = cell_provision_together(work, &n);
+
+	if (!rules_engine.tables || !cell_call_peer(call)->is_outside)
+		return 0;
+	for (size_t i = 0; i < n; i++) {
+		cell_cleanup(schema_freep) struct schema *next = NULL;
+		struct history history;
+		const char *store;
+		int r;
+
+		/* The engine refuses a damaged declaration itself. */
+		if (all[i]->attribute == RULES_NOT_A_START ||
+		    schema_new(&next, all[i]->body, all[i]->n_body,
+			       &(struct cell_error){ 0 }) < 0)
+			continue;
+		store = next->told->store;
+		if (next->told->shared ||
+		    core_get_deployment(call,
+					&(struct core_deployment_request){ .cell = store },
+					&(struct core_deployment){ 0 }) < 0)
+			continue;
+		r = unmigrated_find(call, next, &history);
+		if (r < 0)
+			return cell_provision_refuse(work, all[i], r, "%s",
+						     cell_error(call)->text);
+		if (history.n)
+			return cell_provision_refuse(
+				work, all[i], CELL_FAILED_PRECONDITION,
+				"%s is deployed, so only `cell deploy` changes its table %s",
+				store, history.at->table->name);
+	}
+	return 0;
 }
 
 /* The migrations that IN needs, each with its table's name. */
 static int plan(struct cell_call *call, const struct ops_rules_request *in,
-		struct macro_provision_request *ret)
+		struct macro_provision_request *ret, struct ops_rules_reply *out)
 {
 	cell_cleanup(rules_known_deinit) struct known wanted = { 0 }, replaced = { 0 };
 	int r = 0;
@@ -194,8 +249,10 @@ static int plan(struct cell_call *call, const struct ops_rules_request *in,
 			r = rules_declared_add(call, next.schema->told, ret);
 		schema_free(next.schema);
 	}
-	for (size_t i = 0; r == 0 && in->is_mixed && i < in->n_tables; i++)
-		r = interim_add(call, in->tables[i], &wanted, &replaced, ret);
+	if (!in->is_mixed && !in->may_go_back)
+		return r;
+	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
+		r = interim_add(call, in->tables[i], ret, out);
 	return r;
 }
 
@@ -273,7 +330,7 @@ static int restore(struct cell_call *call, void *, const struct ops_rules_reques
 		   struct ops_rules_reply *out)
 {
 	struct macro_provision_request request = { 0 };
-	int r = rules_caller_check(call) ?: plan(call, in, &request);
+	int r = rules_caller_check(call) ?: plan(call, in, &request, out);
 
 	for (size_t i = 0; r == 0 && i < request.n_declared; i++)
 		r = cell_append(call, out->n_tables, out->tables, request.declared[i].name);

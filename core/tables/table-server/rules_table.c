@@ -137,7 +137,8 @@ int rules_declared_add(struct cell_call *call, const struct table_table *table,
 	struct cell_arena *arena = cell_arena(call);
 	const struct cell_bytes body = message_encode(arena, &table_table_type, table);
 	uint8_t *digest = cell_arena_alloc(arena, crypto_generichash_BYTES);
-	const struct macro_declared declared = { .ns = rules_engine.tables->ns,
+	const struct macro_declared declared = { .attribute = RULES_NOT_A_START,
+						 .ns = rules_engine.tables->ns,
 						 .name = cell_arena_strdup(arena,
 									   table->name),
 						 .digest = digest,

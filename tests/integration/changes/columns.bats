@@ -22,6 +22,8 @@ setup() {
 }
 
 teardown() {
+	[ -z "${stopped:-}" ] || kill -CONT "$stopped"
+	[ ! -e ../deploy.log ] || cat ../deploy.log
 	[ -z "${caller:-}" ] || kill "$caller" || true
 	engine_stop
 	site_stop
@@ -98,6 +100,8 @@ refused() {
 
 # What a program does once it no longer looks rows up by name.
 no_lookup='s/item_by_name(call, "bo")/item_each(call)/'
+qty_default='s/int32_t qty;/[[db::default(0)]] &/'
+qty_drop='s/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty = 1,//'
 
 @test "a dropped index goes after the rollout, and an undo brings it back" {
 	shop_change "s/..db::index..//; $no_lookup"
@@ -170,13 +174,14 @@ no_lookup='s/item_by_name(call, "bo")/item_each(call)/'
 	[ "$(value 2 qty)" = 5000000000 ]
 }
 
-# replace OLD MEMBER VALUE COPY LAST-EDITS: the three deploys that a refusal advises
+# replace OLD MEMBER VALUE COPY LAST-EDITS DEFAULT-EDIT: the three deploys that a refusal advises
 replace() {
 	says "keep '$1' as it was, and replace it in three deploys"
+	says "give '$1' a default"
 	says "write [[$ns::dropped(\"$1\")]] at the table"
 	shop_change "s|/\\* members|$2 &|; s|/\\* values|$3 &|"
 	under_load site_deploy
-	shop_change "s|/\\* functions.*|[[db::migration(1)]] int fill(struct cell_call *call) { \\
+	shop_change "$6; s|/\\* functions.*|[[db::migration(1)]] int fill(struct cell_call *call) { \\
 		struct item_cursor all = item_each(call); int err = 0; char text[16]; (void)text; \\
 		for (struct item *row; !err \\&\\& (row = item_next(\\&all));) { $4; err = item_put(call, row); } \\
 		return item_end(\\&all) ?: err; }|"
@@ -198,7 +203,7 @@ replace() {
 	edits='1i #include <stdio.h>'
 	replace qty '[[db::default("")]] const char *amount;' '.amount = "1",' \
 		'snprintf(text, sizeof text, "%d", row->qty); row->amount = text' \
-		'/total/d; /int32_t qty/d; s/.qty = 1,//'
+		'/total/d; /int32_t qty/d; s/.qty = 1,//' "$qty_default"
 	[ "$(value 3 amount)" = 7 ]
 }
 
@@ -212,22 +217,43 @@ replace() {
 	refused
 	says 'item.name, which is personal data now'
 	replace name '[[security::pii]] const char *owner;' '.owner = "new",' 'row->owner = row->name' \
-		"/const char .name/d; s/.name = \"new\",//; $no_lookup"
+		"/const char .name/d; s/.name = \"new\",//; $no_lookup" \
+		's/const char .name;/[[db::default("")]] &/'
 	[ "$(value 3 owner)" = ada ]
 }
 
-@test "a release that fails in a later cell loses no value of a dropped column" {
-	site_cells shop till
+# till_add CELL...: the application gets the cell till. That fails to start while it is `broken`,
+# and does not get ready while it is `slow`.
+till_add() {
+	site_cells "$@"
 	site_program till <<-'C'
 		#include <unistd.h>
-		[[cell::start]] static int begin(struct cell_call *) { return access("/state/broken", F_OK) ? 0 : CELL_INTERNAL; }
+		[[cell::start]] static int begin(struct cell_call *call)
+		{
+			while (access("/state/slow", F_OK) == 0 && cell_sleep_ms(call, 20) == 0)
+				;
+			return access("/state/broken", F_OK) ? 0 : CELL_INTERNAL;
+		}
 		[[cell::handler]] static int ring(struct cell_call *) { return 0; }
 	C
-	shop_change 's/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty = 1,//'
 	mkdir -p "$dir/state/till"
+}
+
+@test "a dropped column needs a default first, and a failed release loses none of its values" {
+	cp -a shop/.cell ../lock
+	shop_try "$qty_drop"
+	refused
+	says "item.qty, which has no value in the new version's rows"
+	says "restore 'qty' and the lock file, and deploy this first: write [[$ns::default(0)]]"
+	cp -a ../lock/. shop/.cell
+	shop_change "$qty_default"
+	site_deploy -q
+
+	till_add shop till
+	shop_change "$qty_drop"
 	touch "$dir/state/till/broken"
 	run ! site_deploy
-	says 'shop, revision 2, has 1 instance'
+	says 'shop, revision 3, has 1 instance'
 	says 'site is as it was before'
 	[ "$(value 3 qty)" = 7 ]
 	cell -q call shop work
@@ -235,4 +261,75 @@ replace() {
 	rm "$dir/state/till/broken"
 	under_load site_deploy
 	until_so 60 lacks_column qty
+}
+
+@test "only a deploy adds a column, and a failed one says that it stays" {
+	till_add shop till
+	shop_change 's|/\* members|[[db::default(4)]] int64_t stock; &|'
+	run -1 timeout 20 shop/build/shop
+	says 'shop is deployed, so only `cell deploy` changes its table item'
+	lacks_column stock
+
+	touch "$dir/state/till/broken"
+	run ! site_deploy
+	says 'this stays: added column stock to table item'
+	says 'site runs what ran before, but its tables keep those changes'
+	[ "$(value 1 stock)" = 4 ]
+}
+
+shop_is() { cell rollout status shop --json | jq -e "$1" >/dev/null; }
+till_is_starting() { [[ $(cell ps) =~ till\ +starting ]]; }
+
+# deploy_begin OPTION...: the command may end with the nucleus, and the rollout goes on
+deploy_begin() {
+	site_deploy "$@" >../deploy.log 2>&1 3>&- &
+	caller=$!
+}
+
+deploy_end() {
+	until_so 120 shop_is '.rollout == null'
+	wait "$caller" || true
+	caller=
+}
+
+# The nucleus hears of the rollout, but ends before the engine does.
+announcement_lose() {
+	touch "$dir/state/till/slow"
+	deploy_begin
+	until_so 60 till_is_starting
+	stopped=$(node_pids "$database")
+	kill -STOP "$stopped"
+	rm "$dir/state/till/slow"
+	until_so 60 shop_is '.rollout != null'
+	node_kill nucleus
+	kill -CONT "$stopped"
+	stopped=
+	deploy_end
+}
+
+@test "a nucleus that restarts in a rollout drops a column neither early nor never" {
+	local has_server=
+	[[ $database != postgres && $database != mongo ]] || has_server=yes
+	shop_change "$qty_default"
+	site_deploy -q
+	till_add till shop
+	shop_change "$qty_drop"
+	if [ -n "$has_server" ]; then
+		announcement_lose
+		[ "$(value 3 qty)" = 7 ]
+		run -0 cell rollout history shop
+		says 'has not seen the deploy begin'
+	fi
+
+	deploy_begin --wait 5s
+	until_so 60 shop_is '.rollout.phase == "watching"'
+	node_kill nucleus
+	deploy_end
+	if [ -n "$has_server" ]; then
+		run ! cell health
+		says 'still has columns or indexes that it has dropped'
+		$(grep -o 'cell db apply-rules [^ ]* shop' <<<"$output" | head -n 1)
+	fi
+	until_so 60 lacks_column qty
+	until_so 60 cell -q health
 }

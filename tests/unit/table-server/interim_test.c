@@ -110,6 +110,16 @@ TEST(a_unique_column_gets_null_in_new_rows_and_another_gets_zero)
 	ck_assert(unique->nullable);
 }
 
+TEST(a_dropped_column_needs_a_default_that_any_number_of_rows_can_have)
+{
+	struct declaration old = { .columns = { NUMBER("id"), NUMBER("n", .fallback = "1") } };
+
+	ck_assert_int_eq(interim_unfilled_column(with_n(), without_n()), 1);
+	ck_assert_int_eq(interim_unfilled_column(make(old), without_n()), -1);
+	old.indexes[0] = (struct table_index)INDEX("n", 2, true);
+	ck_assert_int_eq(interim_unfilled_column(make(old), without_n()), 1);
+}
+
 TEST(a_column_that_is_not_named_as_dropped_is_left_to_the_judge)
 {
 	const struct schema *bare = make((struct declaration){ .columns = { NUMBER("id") } });

@@ -209,8 +209,8 @@ static struct {
 	  "changed column n of table account from int64 to text#",
 	  "n/table: 3 rows have a value of 'n', which was int64 and cannot become text | keep 'n' "
 	  "as it was, and replace it in three deploys: 1. add a member of another name with the new "
-	  "type and a default, and write both; 2. fill it in a db::migration, and read only it; "
-	  "3. remove 'n', and write [[db::dropped(\"n\")]] at the table" },
+	  "type and a default, and write both; 2. fill it in a db::migration, read only it, "
+	  "and give 'n' a default; 3. remove 'n', and write [[db::dropped(\"n\")]] at the table" },
 	{ { .columns = { ID, COLUMN("n", INT64) } },
 	  { .columns = { ID, COLUMN("n", INT64, .repeated = true) } },
 	  0,

@@ -205,11 +205,14 @@ static int on_provision(struct cell_macro_work *work, const struct macro_declare
 			bool only_check)
 {
 	const struct driver_provision p = { .call = cell_macro_call(work) };
-	int r = driver_on_provision(work, declared, only_check);
+	const bool is_first = declared == cell_provision_together(work, &(size_t){ 0 })[0];
+	int r = is_first && !only_check ? rules_check_start(work) : 0;
 
+	if (r == 0)
+		r = driver_on_provision(work, declared, only_check);
 	if (r || only_check)
 		return r;
-	if (declared == cell_provision_together(work, &(size_t){ 0 })[0])
+	if (is_first)
 		rules_note_start(work);
 	if (driver_provision_is_compiling(&p))
 		return 0;

@@ -7,7 +7,8 @@
  *	                    declaration that the program has
  *	interim_end()       after the rollout: the table loses what it has kept
  *
- * A start that no deploy has announced drops them at once.
+ * A start that no deploy has announced drops them at once. So the nucleus lets a new version
+ * wait for its announcement.
  *
  * In each function NOW is the table's present declaration, and NEXT is that of the new
  * version. Each returns 0 or -ENOMEM. *RET has no schema if there is nothing to do.
@@ -29,6 +30,9 @@ bool interim_is_due(const struct schema *now, const struct schema *next);
 /* Shared tables and gossip tables keep nothing. Nor do personal and serial columns stay. */
 int interim_derive(struct derived *ret, const struct schema *now, const struct schema *next,
 		   struct cell_arena *arena);
+
+/* A column of OLD that NEXT drops, and for which OLD has no default; or -1. Rows of NEXT lack it. */
+int interim_unfilled_column(const struct schema *old, const struct schema *next);
 
 int interim_end(struct derived *ret, const struct schema *now, const struct schema *next,
 		struct cell_arena *arena);

@@ -108,6 +108,8 @@ bool migration_has_labels(const struct table_column *column);
 /* Whether rows that have no value of COLUMN can get one. */
 bool migration_fills(const struct schema_column *column);
 
+bool migration_is_in_unique_index(const struct schema *schema, size_t column);
+
 /* Whether AFTER is the 64-bit form of the 32-bit number BEFORE. */
 bool migration_widens(const struct table_column *before, const struct table_column *after);
 
@@ -146,6 +148,10 @@ int migration_judge(const struct migration *migration, const char *ns,
  */
 const char *migration_advise(const struct migration *migration, const char *ns,
 			     struct cell_arena *arena);
+
+/* The same for dropping COLUMN of OLD, which the new version's rows would lack. */
+const char *migration_advise_drop(const struct schema *old, size_t column, const char *ns,
+				  struct cell_arena *arena);
 
 /* "added column nick to table account": for people, in ARENA. */
 const char *migration_print(const struct migration *migration, const struct migration_step *step,

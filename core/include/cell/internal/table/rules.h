@@ -84,6 +84,15 @@ int rules_serve(struct cell_call *call, const struct rules_engine *engine);
 /* Whether the table has had the declaration BODY, and has other rules now. Waits. */
 bool rules_differ(struct cell_call *call, struct cell_bytes body);
 
+/* The `attribute` of a declaration that a deploy provisions, or that an engine derives. */
+#define RULES_NOT_A_START UINT32_MAX
+
+/*
+ * Call it before WORK provisions. It refuses a program outside the node that would migrate a
+ * deployed cell's table. Waits.
+ */
+int rules_check_start(struct cell_macro_work *work);
+
 /*
  * Call it after WORK has provisioned. It records an instance's tables, and tells a program
  * which of them have other rules. Waits.
