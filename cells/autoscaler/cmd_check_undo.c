@@ -47,23 +47,41 @@ static bool may_call(struct command *command, const struct deploy_deployment *ca
 	return false;
 }
 
-int caller_find(struct command *command, const char *cell, const char **ret_caller)
+/* Whether a version of CALLER that runs, or is rolled out, may call CELL. */
+static bool is_caller(struct command *command, const struct deploy_deployment *caller,
+		      const char *cell)
+{
+	if (caller->ended || strcmp(caller->cell, cell) == 0)
+		return false;
+	for (size_t i = 0; i < caller->n_revisions; i++)
+		if (may_call(command, caller, caller->revisions[i].bundle, cell))
+			return true;
+	return false;
+}
+
+/* The other deployments that may call CELL. */
+static int callers_list(struct command *command, const char *cell,
+			struct deploy_copies *ret_callers)
 {
 	struct deploy_copies all;
 	int err = deployments_get(command, &all);
 
+	*ret_callers = (struct deploy_copies){ 0 };
+	for (size_t i = 0; !err && i < all.n_deployments; i++)
+		if (is_caller(command, &all.deployments[i], cell))
+			err = cell_append(command_call(command), ret_callers->n_deployments,
+					  ret_callers->deployments, all.deployments[i]);
+	return err;
+}
+
+int caller_find(struct command *command, const char *cell, const char **ret_caller)
+{
+	struct deploy_copies callers;
+	int err = callers_list(command, cell, &callers);
+
 	if (err)
 		return err;
-	*ret_caller = NULL;
-	for (size_t i = 0; i < all.n_deployments; i++) {
-		const struct deploy_deployment *other = &all.deployments[i];
-
-		if (other->ended || strcmp(other->cell, cell) == 0)
-			continue;
-		for (size_t k = 0; k < other->n_revisions; k++)
-			if (may_call(command, other, other->revisions[k].bundle, cell))
-				*ret_caller = other->cell;
-	}
+	*ret_caller = callers.n_deployments ? callers.deployments[0].cell : NULL;
 	return 0;
 }
 
@@ -84,16 +102,14 @@ int check_newer_callers(struct command *command, const struct options *o,
 {
 	const struct deploy_application *application = application_of(wanted);
 	const uint64_t since_ms = stable_first_run(wanted)->at_ms;
-	struct deploy_copies all;
-	int err = deployments_get(command, &all);
+	struct deploy_copies callers;
+	int err = callers_list(command, wanted->cell, &callers);
 
 	if (err)
 		return err;
-	for (size_t i = 0; i < all.n_deployments; i++) {
-		const struct deploy_deployment *other = &all.deployments[i];
+	for (size_t i = 0; i < callers.n_deployments; i++) {
+		const struct deploy_deployment *other = &callers.deployments[i];
 
-		if (other->ended || strcmp(other->cell, wanted->cell) == 0)
-			continue;
 		if (o->is_of_application && application &&
 		    application_has(application->name, other))
 			continue;
