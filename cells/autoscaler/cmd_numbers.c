@@ -2,7 +2,9 @@
 
 #include "celldb.cell.h"
 #include "database.cell.h"
+#include "jobs_marks.cell.h"
 
+#include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/json/schema.h>
 #include <cell/internal/table/engine.h>
@@ -28,9 +30,15 @@ static struct record_number number_make(struct command *command, uint32_t number
 
 	names[0] = command_text(command, "%s", name);
 	names[1] = command_text(command, "%s", former);
-	return (struct record_number){ .number = number,
-				       .names = names,
-				       .n_names = *former ? 2 : 1 };
+	return (struct record_number){
+		.number = number, .names = names, .n_names = *former ? 2 : 1, .type = ""
+	};
+}
+
+static void numbering_add(struct reader *reader, const char *type,
+			  const struct record_number *numbers, size_t n)
+{
+	numberings_add_numbers(reader->all, reader->cell, type, numbers, n);
 }
 
 /* ---- what cellc has taken from the lock files ---- */
@@ -58,18 +66,52 @@ static void locked_add(struct reader *reader, const char *text)
 /* ---- messages ---- */
 
 /* A renamed cell has another package, but the same messages. */
-static const char *message_name(const struct reader *reader,
+static const char *message_type(const struct reader *reader,
 				const struct schema_message *message)
 {
 	const char *rest = text_after(message->name, reader->package);
 
-	return rest && *rest == '.' ? rest + 1 : message->name;
+	if (rest && *rest == '.')
+		return command_text(reader->command, "message %s", rest + 1);
+	return command_text(reader->command, "message %s", message->name);
+}
+
+static void values_set(struct command *command, struct record_number *field,
+		       const struct schema_enum *enumeration)
+{
+	struct record_number *values =
+		command_alloc(command, enumeration->n_values * sizeof *values);
+
+	for (size_t i = 0; i < enumeration->n_values; i++)
+		values[i] = number_make(command, (uint32_t)enumeration->values[i].number,
+					enumeration->values[i].name, "");
+	field->type = "enum";
+	field->values = values;
+	field->n_values = enumeration->n_values;
+}
+
+static struct record_number field_make(const struct reader *reader,
+				       const struct schema_field *field)
+{
+	struct record_number number =
+		number_make(reader->command, field->number, field->name, "");
+
+	number.is_repeated = field->is_repeated;
+	number.has_wire_type = true;
+	/* A list of numbers is packed, so it has a length as a text does. */
+	number.wire_type = schema_wire_type(field->is_repeated ? FIELD_BYTES : field->type);
+	if (field->message)
+		number.type = message_type(reader, field->message);
+	else if (field->enumeration)
+		values_set(reader->command, &number, field->enumeration);
+	else
+		number.type = schema_type_name(field);
+	return number;
 }
 
 static void message_add(struct reader *reader, const struct schema_message *message)
 {
 	struct command *command = reader->command;
-	struct record_numbering numbering = { .cell = reader->cell, .tag = "", .former = "" };
 	struct record_number *numbers;
 
 	if (!message || starts_with(message->name, "google.") ||
@@ -81,20 +123,28 @@ static void message_add(struct reader *reader, const struct schema_message *mess
 	}
 	numbers = command_alloc(command, message->n_fields * sizeof *numbers);
 	for (size_t i = 0; i < message->n_fields; i++) {
-		const struct schema_field *field = &message->fields[i];
-
-		numbers[i] = number_make(command, field->number, field->name, "");
-		numbers[i].has_wire_type = true;
-		/* A list of numbers is packed, so it has a length as a text does. */
-		numbers[i].wire_type =
-			schema_wire_type(field->is_repeated ? FIELD_BYTES : field->type);
-		message_add(reader, field->message);
+		numbers[i] = field_make(reader, &message->fields[i]);
+		message_add(reader, message->fields[i].message);
 	}
-	numbering.type = command_text(command, "message %s", message_name(reader, message));
-	numbering.numbers = numbers;
-	numbering.n_numbers = message->n_fields;
-	if (numbering.n_numbers && !message->is_map_entry)
-		numberings_add(reader->all, &numbering);
+	numbering_add(reader, message_type(reader, message), numbers, message->n_fields);
+}
+
+/* The record must know the request of a job that is gone, in case it returns. */
+static void job_add(struct reader *reader, const struct schema_method *method)
+{
+	struct command *command = reader->command;
+	struct record_number request = number_make(command, 1, "request", "");
+	struct jobs_job job;
+
+	if (schema_mark(&method->options, MARK_JOBS_FIRST, &jobs_job_type, &job,
+			reader->all->arena, NULL) <= 0 ||
+	    *job.cron || job.every_ms)
+		return;
+	if (!*job.name)
+		job.name = method->name;
+	request.type = message_type(reader, method->in);
+	numbering_add(reader, command_text(command, "job %s/%s", reader->cell, job.name),
+		      &request, 1);
 }
 
 static void service_add(struct reader *reader, const struct schema_service *service)
@@ -106,6 +156,7 @@ static void service_add(struct reader *reader, const struct schema_service *serv
 	for (size_t i = 0; i < service->n_methods; i++) {
 		message_add(reader, service->methods[i].in);
 		message_add(reader, service->methods[i].out);
+		job_add(reader, &service->methods[i]);
 	}
 }
 
@@ -133,20 +184,13 @@ static void table_add(struct reader *reader, const struct table_table *table)
 	struct command *command = reader->command;
 	struct record_number *numbers =
 		command_alloc(command, table->n_columns * sizeof *numbers);
-	const struct record_numbering numbering = {
-		.cell = reader->cell,
-		.type = command_text(command, "table %s/%s", table->store, table->name),
-		.numbers = numbers,
-		.n_numbers = table->n_columns,
-		.tag = "",
-		.former = "",
-	};
 
 	for (size_t i = 0; i < table->n_columns; i++)
 		numbers[i] =
 			number_make(command, table->columns[i].number, table->columns[i].name,
 				    table->columns[i].renamed_from);
-	numberings_add(reader->all, &numbering);
+	numbering_add(reader, command_text(command, "table %s/%s", table->store, table->name),
+		      numbers, table->n_columns);
 }
 
 /* Returns false if ITEM is no table. */

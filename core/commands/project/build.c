@@ -35,7 +35,7 @@ struct options {
 	bool is_alone;
 	bool locked, offline, frozen;
 	const char *folder;
-	struct opts_list fields, columns;
+	struct renumber_options numbers;
 };
 
 static const struct opts_option options[] = {
@@ -43,10 +43,12 @@ static const struct opts_option options[] = {
 	  .help = "build again whenever a file changes" },
 	{ 0, "fix", OPTS_FLAG, offsetof(struct options, fix),
 	  .help = "add the cells that the code calls to the manifest" },
-	{ 0, "field", OPTS_LIST, offsetof(struct options, fields), .value = "NUMBERS",
+	{ 0, "field", OPTS_LIST, offsetof(struct options, numbers.fields), .value = "NUMBERS",
 	  .help = "first put these field numbers into the lock, as a deploy has advised" },
-	{ 0, "column", OPTS_LIST, offsetof(struct options, columns), .value = "NUMBERS",
+	{ 0, "column", OPTS_LIST, offsetof(struct options, numbers.columns), .value = "NUMBERS",
 	  .help = "the same for columns; here, a renumbered column loses its values" },
+	{ 0, "enumerator", OPTS_LIST, offsetof(struct options, numbers.enumerators),
+	  .value = "CELL/NAME", .help = "let the lock take a new value for this enumerator" },
 	{ 0, "locked", OPTS_FLAG, offsetof(struct options, locked),
 	  .help = "fail if the cells' answers differ from .cell" },
 	{ 0, "offline", OPTS_FLAG, offsetof(struct options, offline),
@@ -322,11 +324,12 @@ static int run(struct command *command, const struct options *o, struct cell_are
 				      .offline = o->offline || o->frozen,
 				      .args = command->opts.args,
 				      .n_args = command->opts.n_args };
-	if (o->fields.n || o->columns.n) {
+	if (o->numbers.fields.n || o->numbers.columns.n || o->numbers.enumerators.n) {
 		if (job.how.locked || job.how.offline)
-			return command_usage(command, "--field and --column change the lock, so "
-						      "they need a node, and no --locked");
-		r = renumber(command, &job.app, &o->fields, &o->columns, ret_status);
+			return command_usage(command,
+					     "--field, --column and --enumerator change the "
+					     "lock, so they need a node, and no --locked");
+		r = renumber(command, &job.app, &o->numbers, ret_status);
 	}
 	if (r || *ret_status)
 		return r;

@@ -202,18 +202,26 @@ static bool is_wanted(const struct lock *lock, const struct lock_kept *kept,
 	return lock_find_use(lock, kept->file, kept->declaration);
 }
 
-static int lock_search(struct command *command, const struct renumbering *wanted,
-		       const char *path, struct cell_arena *arena, struct found *found)
+static int lock_read(struct command *command, const char *path, struct cell_arena *arena,
+		     struct lock *ret_lock)
 {
 	const char *name = base_name(path);
 	const char *ns = must_printf(arena, "%.*s", (int)len_before(name, LOCK_SUFFIX), name);
-	struct lock lock;
 	char *text;
 	size_t len;
 	int r = fs_read_text(path, LOCK_MAX_BYTES, arena, &text, &len, &command->error);
 
-	if (r == 0)
-		r = lock_parse(&lock, ns, text, len, path, arena, &command->error);
+	if (r < 0)
+		return r;
+	return lock_parse(ret_lock, ns, text, len, path, arena, &command->error);
+}
+
+static int lock_search(struct command *command, const struct renumbering *wanted,
+		       const char *path, struct cell_arena *arena, struct found *found)
+{
+	struct lock lock;
+	int r = lock_read(command, path, arena, &lock);
+
 	for (size_t i = 0; r == 0 && i < lock.n_kept; i++) {
 		const struct lock_kept *kept = &lock.kept[i];
 
@@ -288,11 +296,11 @@ static int folder_renumber(struct command *command, const struct renumbering *wa
 	return r < 0 ? r : lock_renumber(command, wanted, &found, arena);
 }
 
-/* The .cell of the project that builds CELL; or NULL. */
-static const char *folder_find(const struct app *app, const char *cell,
-			       struct cell_arena *arena)
+/* *RET_FOLDER is the .cell of the project that builds CELL. */
+static int folder_find(struct command *command, const struct app *app, const char *cell,
+		       struct cell_arena *arena, const char **ret_folder)
 {
-	const char *root = NULL, *folder;
+	const char *root = NULL;
 
 	for (size_t i = 0; i < app->n_cells; i++)
 		if (strcmp(app->cells[i].name, cell) == 0)
@@ -300,8 +308,69 @@ static const char *folder_find(const struct app *app, const char *cell,
 	if (!app->n_cells && (path_exists(must_printf(arena, "%s.cell", cell)) ||
 			      path_exists(must_printf(arena, "%s/%s.cell", cell, cell))))
 		root = ".";
-	folder = root ? must_printf(arena, "%s/.cell", root) : NULL;
-	return folder && path_exists(folder) ? folder : NULL;
+	if (!root || !path_exists(must_printf(arena, "%s/.cell", root)))
+		return command_fail(command, CELL_NOT_FOUND,
+				    "no project here builds %s; run this in the folder of "
+				    "its application, or of its manifest",
+				    cell);
+	*ret_folder = must_printf(arena, "%s/.cell", root);
+	return 0;
+}
+
+/* ---- enumerators ---- */
+
+/* Whether KEY is "wire NUMBER FIELD NAME". */
+static bool is_enumerator(const char *key, const char *name)
+{
+	int end = 0;
+
+	(void)sscanf(key, "wire %*s %*s %n", &end);
+	return end && strcmp(key + end, name) == 0;
+}
+
+/* Delete the lines of the enumerator NAME in FOLDER. The build then takes its present value.
+ */
+static int enumerator_forget(struct command *command, const char *folder, const char *name,
+			     struct cell_arena *arena)
+{
+	cell_cleanup(fd_close) int held = fs_lock(folder, &command->error);
+	const char *path = must_printf(arena, "%s/cell" LOCK_SUFFIX, folder), *text;
+	struct lock lock;
+	size_t n = 0;
+	int r;
+
+	if (held < 0)
+		return held;
+	r = lock_read(command, path, arena, &lock);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < lock.n_kept; i++)
+		if (!is_enumerator(lock.kept[i].key, name))
+			lock.kept[n++] = lock.kept[i];
+	if (n == lock.n_kept)
+		return command_fail(command, CELL_NOT_FOUND, "%s has no enumerator %s", path,
+				    name);
+	lock.n_kept = n;
+	text = lock_text(&lock, arena);
+	command_note(command, "%s gets its new value in %s; commit that file", name, path);
+	return fs_write(path, text, strlen(text), &command->error);
+}
+
+/* OPTION is "CELL/NAME". */
+static int enumerator_renumber(struct command *command, const struct app *app,
+			       const char *option, struct cell_arena *arena)
+{
+	char *name = must_printf(arena, "%s", option);
+	const char *cell = strsep(&name, "/"), *folder = NULL;
+	int r;
+
+	if (!name || !is_identifier(name))
+		return command_usage(command, "--enumerator takes CELL/NAME; not '%s'",
+				     option);
+	r = folder_find(command, app, cell, arena, &folder);
+	if (r < 0)
+		return r;
+	return enumerator_forget(command, folder, name, arena);
 }
 
 /* ---- all options ---- */
@@ -318,6 +387,7 @@ static int options_parse(struct command *command, const struct app *app, const c
 {
 	for (size_t i = 0; i < options->n; i++, all->n++) {
 		struct renumbering *wanted = &all->at[all->n];
+		int r;
 
 		wanted->word = word;
 		if (!option_parse(wanted, options->items[i], arena))
@@ -326,31 +396,29 @@ static int options_parse(struct command *command, const struct app *app, const c
 				"--%s takes CELL/STRUCT:MEMBER=NUMBER,..., with each "
 				"number once; not '%s'",
 				word, options->items[i]);
-		all->folders[all->n] = folder_find(app, wanted->cell, arena);
-		if (!all->folders[all->n])
-			return command_fail(
-				command, CELL_NOT_FOUND,
-				"no project here builds %s; run this in the folder of "
-				"its application, or of its manifest",
-				wanted->cell);
+		r = folder_find(command, app, wanted->cell, arena, &all->folders[all->n]);
+		if (r < 0)
+			return r;
 	}
 	return 0;
 }
 
-int renumber(struct command *command, const struct app *app, const struct opts_list *fields,
-	     const struct opts_list *columns, int *ret_status)
+int renumber(struct command *command, const struct app *app, const struct renumber_options *o,
+	     int *ret_status)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
-	const size_t n = fields->n + columns->n;
+	const size_t n = o->fields.n + o->columns.n;
 	struct renumberings all = { .at = must_new(&arena, struct renumbering, n),
 				    .folders = must_new(&arena, const char *, n) };
-	int r = options_parse(command, app, "column", columns, &all, &arena);
+	int r = options_parse(command, app, "column", &o->columns, &all, &arena);
 
 	if (r == 0)
-		r = options_parse(command, app, "field", fields, &all, &arena);
-	if (r == 0 && columns->n)
+		r = options_parse(command, app, "field", &o->fields, &all, &arena);
+	if (r == 0 && o->columns.n)
 		r = steps_node(ret_status, &command->error);
 	for (size_t i = 0; r == 0 && *ret_status == 0 && i < all.n; i++)
 		r = folder_renumber(command, &all.at[i], all.folders[i], &arena);
+	for (size_t i = 0; r == 0 && *ret_status == 0 && i < o->enumerators.n; i++)
+		r = enumerator_renumber(command, app, o->enumerators.items[i], &arena);
 	return r;
 }

@@ -1,9 +1,14 @@
-/* cell build --field and --column: mend the numbers of a lock. See cell-lock(5). */
+/* cell build --field, --column and --enumerator: mend the numbers of a lock. See
+ * cell-lock(5). */
 #pragma once
 
 #include "app_build.h"
 
-/* What one of these options says. */
+struct renumber_options {
+	struct opts_list fields, columns, enumerators;
+};
+
+/* What one --field or --column says. */
 struct renumbering {
 	const char *word; /* "field" or "column" */
 	const char *cell, *tag;
@@ -20,11 +25,11 @@ struct renumbering {
 /* ---- renumber.c ---- */
 
 /*
- * Apply FIELDS and COLUMNS to the locks of APP. If that has no cells, they are those of the
+ * Apply the options O to the locks of APP. If that has no cells, they are those of the
  * current folder's project. Returns as step_run() or command_usage().
  */
-int renumber(struct command *command, const struct app *app, const struct opts_list *fields,
-	     const struct opts_list *columns, int *ret_status);
+int renumber(struct command *command, const struct app *app, const struct renumber_options *o,
+	     int *ret_status);
 
 /* ---- renumber_table.c ---- */
 

@@ -43,7 +43,7 @@ builds() {
 	builds make
 	run cell swap shop
 	[ "$status" -eq 1 ]
-	[[ $output == *'.count was uint32, and is now int32'* ]]
+	[[ $output == *', count was uint32, and is now int32'* ]]
 }
 
 @test "a Python version is refused for each thing that its callers would lose" {

@@ -210,12 +210,12 @@ signal_store() {
 	shop_deploy
 	shop buy 1
 	reaches fulfil 1 "signal paid"
-	shop_edit 's/\<bill\>/invoice/g; s/invoice { uint64_t id/invoice { uint32_t id/'
+	shop_edit 's/\<bill\>/invoice/g; s/invoice { uint64_t id;/& bool is_due;/; s/{ in->id }/{ .id = in->id }/'
 	run ! site_deploy
 	[[ $output == *"passed step 'charge' as (bill -> receipt), and it is now (invoice -> receipt)"* ]]
 
 	shop_write
-	shop_edit 's/struct order/struct purchase/; s/\]\] order/]] purchase/; s/word/code/g'
+	shop_edit 's/struct order/struct purchase/; s/\]\] order\(.*\)}/]] purchase\1 bool is_gift; }/'
 	run ! site_deploy
 	[[ $output == *"1 unfinished run with the request Order, and now takes Purchase, which has other fields"* ]]
 }
@@ -257,7 +257,7 @@ signal_store() {
 	shop_edit 's/ mail_later(call, in,/ mail_later(call, \&(struct note){ "", in->id },/
 		s/\(int mail(.*\)struct order/\1struct note/
 		/jobs::task/i struct [[cell::message]] note { const char *to; uint64_t id; };'
-	run ! site_deploy
+	run ! site_deploy --accept numbers
 	[[ $output == *"shop/mail has 1 unfinished run with the request Order, and now takes Note"* ]]
 }
 

@@ -27,6 +27,7 @@ static void version_add(struct numberings *all, const char *text)
 		while (names)
 			list[number->n_names++] = strsep(&names, "/");
 		number->names = list;
+		number->type = "";
 		number->number = (uint32_t)strtoul(strsep(&word, ":"), NULL, 10);
 		number->has_wire_type = word != NULL;
 		number->wire_type = word ? (uint32_t)strtoul(word, NULL, 10) : 0;
@@ -97,6 +98,69 @@ TEST(a_column_keeps_the_number_that_it_has_in_the_table)
 TEST(the_numbers_of_protobuf_are_left_out)
 {
 	ck_assert_str_eq(mend("a=1", "b=18999", NULL, "c=1"), "a=1,b=18999,c=20000");
+}
+
+static bool reads(const char *was, const char *is)
+{
+	const char *name = "a";
+	struct record_number old = { .names = &name, .n_names = 1, .type = was }, now = old;
+
+	now.type = is;
+	return number_is_same(&old, &now);
+}
+
+TEST(a_type_may_only_become_one_that_keeps_each_value)
+{
+	ck_assert(reads("int32", "int64"));
+	ck_assert(reads("string", "bytes"));
+	ck_assert(reads("", "bool"));
+	ck_assert(!reads("int64", "int32"));
+	ck_assert(!reads("int32", "sint32"));
+	ck_assert(!reads("uint64", "bool"));
+	ck_assert(!reads("float", "fixed32"));
+	ck_assert(!reads("string", "message Line"));
+}
+
+/* Give TYPE of CELL the member NAME. */
+static void member_add(struct numberings *all, const char *cell, const char *type,
+		       uint32_t number, const char *name, const char *of)
+{
+	const struct record_number member = {
+		.number = number, .names = &name, .n_names = 1, .type = of
+	};
+
+	numberings_add_numbers(all, cell, type, &member, 1);
+}
+
+TEST(a_table_takes_the_numbers_of_its_messages_to_another_cell)
+{
+	const char *names[] = { "table blog/post", "table feed/post" };
+	const struct record_entry entry = { .item = names[1], .names = names, .n_names = 2 };
+	const struct numberings none = { .arena = &arena };
+	struct numbers_change change = {
+		.record = &(struct record_record){ .entries = &entry, .n_entries = 1 },
+		.known = none,
+		.running = none,
+		.live = none,
+		.next = none,
+	};
+	struct numbers_case c;
+
+	member_add(&change.running, "blog", names[0], 1, "place", "message Place");
+	member_add(&change.running, "blog", "message Place", 1, "city", "string");
+	member_add(&change.next, "feed", names[1], 1, "place", "message Place");
+	member_add(&change.next, "feed", "message Place", 1, "street", "string");
+	/* Its own past must not hide the other cell's. */
+	member_add(&change.known, "feed", "message Place", 1, "street", "string");
+	numbers_inherit(&change);
+	c = (struct numbers_case){
+		.known = numberings_find(&change.known, "feed", "message Place"),
+		.next = numberings_find(&change.next, "feed", "message Place"),
+	};
+	ck_assert_ptr_nonnull(numbers_rival(&c, c.next->numbers));
+	ck_assert_str_eq(numbers_mend(&c, &arena), "city=1,street=2");
+	ck_assert_ptr_null(numberings_find(&change.known, "blog", names[0]));
+	cell_arena_deinit(&arena);
 }
 
 TEST(reads_version_1_of_a_numbering)
