@@ -130,6 +130,8 @@ int change_prepare(struct command *command, struct change *change)
 					     .order = &step->order };
 		if (step->order.release && !step->o.force)
 			err = check_secrets(command, &cells[n]);
+		if (!err && step->o.checks)
+			err = check_order(command, &step->order);
 		if (err)
 			return err;
 		n++;

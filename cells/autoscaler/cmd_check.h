@@ -22,6 +22,7 @@ struct program {
 	const char **stored;     /* those of the section cell_stored; or NULL */
 	bool may_have_tables;    /* its manifest lets it declare some */
 	bool may_open_sealed;    /* and get the keys of personal data */
+	bool has_old_buckets;    /* its library for buckets cannot follow a rename */
 	uint64_t ready_timeout_ms;
 };
 
@@ -61,7 +62,7 @@ int program_list(struct command *command, const struct program *program,
 
 /* ---- cmd_signals.c ---- */
 
-/* Add to ALL the signals that PROGRAM waits for. */
+/* Add to ALL the signals that PROGRAM waits for, and its sleeps. */
 int signals_declare(struct command *command, const struct program *program,
 		    struct ops_declarations *all);
 
@@ -125,6 +126,15 @@ int check_expiry(struct command *command, const struct options *o,
 /* The same for the stable version, before the rollout of WANTED is rolled back. */
 int check_abort(struct command *command, const struct options *o,
 		const struct deploy_deployment *wanted);
+
+/* ---- cmd_check_rollout.c ---- */
+
+/* Refuse CELL if it does not fit its unfinished runs, or is too old for a rename. Blocks. */
+int check_rollout(struct command *command, const struct options *o,
+		  const struct planned *cell);
+
+/* Refuse ORDER if the autoscaler would. It changes nothing. Blocks. */
+int check_order(struct command *command, const struct deploy_order *order);
 
 /* ---- cmd_check_undo.c ---- */
 

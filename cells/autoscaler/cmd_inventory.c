@@ -134,6 +134,30 @@ void inventory_list_signals(struct inventory *inventory, const char *cell,
 			    doubts.doubt);
 }
 
+const char *inventory_try_release(struct inventory *inventory, const char *keeper,
+				  const struct ops_release *release)
+{
+	struct command *command = inventory->command;
+	const struct ops_items items = { .release = release };
+
+	if (nodes_read(inventory))
+		return NULL;
+	for (size_t i = 0; i < inventory->n_nodes; i++) {
+		const struct inventory_node *node = &inventory->nodes[i];
+		struct ops_amounts answer;
+		int err = CELL_DEADLINE_EXCEEDED;
+
+		if (!node->is_down)
+			err = node_count(command, node->name, keeper, &items, &answer);
+		if (!err && *answer.refusal)
+			return answer.refusal;
+		if (err && err != CELL_PERMISSION_DENIED && err != CELL_UNIMPLEMENTED)
+			command_note(command, "warning: %s on %s has not checked %s", keeper,
+				     node->name, release->program);
+	}
+	return NULL;
+}
+
 /* ---- deleting ---- */
 
 int members_list(struct command *command, const char ***ret_nodes, size_t *ret_n,

@@ -18,6 +18,10 @@ struct amount inventory_count(void *inventory, const char *keeper, const char *i
 void inventory_list_signals(struct inventory *inventory, const char *cell,
 			    struct items *items);
 
+/* Why KEEPER would refuse RELEASE on some node; or NULL. Blocks. */
+const char *inventory_try_release(struct inventory *inventory, const char *keeper,
+				  const struct ops_release *release);
+
 /* The members of the mesh, this node first. *RET_IS_PLAIN: there are servers, and it is none.
  */
 int members_list(struct command *command, const char ***ret_nodes, size_t *ret_n,

@@ -51,6 +51,12 @@ static int strings_read(struct command *command, const uint8_t *file, size_t len
 	return 0;
 }
 
+/* A program has the full name of each method that it may call. */
+static bool has_method(const void *file, size_t len, const char *name)
+{
+	return memmem(file, len, name, strlen(name)) != NULL;
+}
+
 int program_read_sections(struct command *command, const char *path, struct program *program)
 {
 	size_t len = 0;
@@ -77,6 +83,8 @@ int program_read_sections(struct command *command, const char *path, struct prog
 		r = strings_read(command, file, len, ELF_SECTION_NUMBERS, &program->numbers);
 	if (r == 0)
 		r = strings_read(command, file, len, "cell_stored", &program->stored);
+	program->has_old_buckets = has_method(file, len, "cell.blob.v1.Blob/Declare") &&
+				   !has_method(file, len, "cell.blob.v1.Blob/Attach");
 	(void)munmap(file, len);
 	return r;
 }

@@ -343,6 +343,11 @@ int release_prepare(struct command *command, const struct options *o,
 		err = check_expiry(command, o, last->deployment, version, &order);
 	if (!err && order.release && wanted)
 		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
+	if (!err && order.release)
+		err = check_rollout(command, o,
+				    &(struct planned){ .wanted = wanted,
+						       .version = version,
+						       .order = &order });
 	if (!err && wanted)
 		err = holders_check_stable(command, o, wanted, order.placement);
 	if (!err)

@@ -1,9 +1,10 @@
 /*
- * The signals that a version's workflows wait for, as items of the cell jobs without a body:
+ * The waits of a version's workflows, as items of the cell jobs without a body:
  *
  *	"signal paid"   for each name that is a literal
  *	"signal *"      if a name is computed
  *	"signals"       always; a program of an earlier release lacks all three
+ *	"sleep trial"   and "sleep *", in the same way
  *
  * They grant nothing, so the manifest needs no channel for them.
  */
@@ -31,17 +32,18 @@ static const char *literal_value(struct command *command, const char *source)
 	return value;
 }
 
+/* NOTE is "signals", or a kind and the source text of a name. */
 static const char *item_name_make(struct command *command, const char *note)
 {
-	const char *source = text_after(note, "signal ");
+	const char *blank = strchr(note, ' ');
 	const char *name;
 
-	if (!source)
+	if (!blank)
 		return note;
-	name = literal_value(command, source);
+	name = literal_value(command, blank + 1);
 	if (!name || !cell_text_is_valid((const uint8_t *)name, strlen(name)))
 		name = "*";
-	return command_text(command, "signal %s", name);
+	return command_text(command, "%.*s %s", (int)(blank - note), note, name);
 }
 
 int signals_declare(struct command *command, const struct program *program,

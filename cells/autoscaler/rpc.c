@@ -37,6 +37,16 @@ static int copy_of(struct cell_call *call, const struct deployment *deployment,
 
 /* ---- changes ---- */
 
+/* Open the record of CELL. That of a cell that was never deployed has ended. */
+static void record_of(const struct autoscaler *autoscaler, const char *cell,
+		      struct record *ret_record)
+{
+	const struct deploy_deployment none = { .cell = cell, .ended = true, .trouble = "" };
+	const struct deployment *deployment = store_find(&autoscaler->store, cell);
+
+	record_open(ret_record, deployment ? &deployment->wanted : &none);
+}
+
 /* Changes RECORD. It runs under the lock, and does not wait. */
 typedef int change_fn(struct autoscaler *autoscaler, struct cell_call *call,
 		      struct record *record, const void *in);
@@ -44,8 +54,6 @@ typedef int change_fn(struct autoscaler *autoscaler, struct cell_call *call,
 static int change(struct autoscaler *autoscaler, struct cell_call *call, const char *cell,
 		  change_fn *fn, const void *in)
 {
-	const struct deploy_deployment none = { .cell = cell, .ended = true, .trouble = "" };
-	const struct deployment *deployment;
 	struct record record;
 	int err = cell_name_is_valid(cell)
 			  ? turn_await(autoscaler, call)
@@ -55,8 +63,7 @@ static int change(struct autoscaler *autoscaler, struct cell_call *call, const c
 	err = err ? err : task_lock_take(&autoscaler->lock, call);
 	if (err)
 		return err;
-	deployment = store_find(&autoscaler->store, cell);
-	record_open(&record, deployment ? &deployment->wanted : &none);
+	record_of(autoscaler, cell, &record);
 	err = fn(autoscaler, call, &record, in);
 	err = err ? err : store_put(&autoscaler->store, call, &record.wanted);
 	task_lock_release(&autoscaler->lock);
@@ -95,6 +102,28 @@ static int apply_order(struct autoscaler *autoscaler, struct cell_call *call,
 	return order_apply(record, order, &scene, cell_error_slot(call));
 }
 
+static int order_try(struct autoscaler *autoscaler, struct cell_call *call,
+		     const struct deploy_order *in)
+{
+	struct deploy_order order = *in;
+	struct cell_error why;
+	struct record record;
+	int err = turn_await(autoscaler, call);
+
+	if (!err)
+		err = task_lock_take(&autoscaler->lock, call);
+	if (err)
+		return err;
+	order.verb = DEPLOY_VERB_DEPLOY;
+	record_of(autoscaler, in->cell, &record);
+	err = apply_order(autoscaler, call, &record, &order);
+	task_lock_release(&autoscaler->lock);
+	if (!err)
+		return 0;
+	why = *cell_error(call);
+	return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s", why.text);
+}
+
 /* The node itself remembers that it is drained. */
 static int drain(struct autoscaler *autoscaler, struct cell_call *call,
 		 const struct deploy_order *in)
@@ -128,6 +157,8 @@ static int submit(struct cell_call *call, void *self, const struct deploy_order 
 
 	if (!err && (in->verb == DEPLOY_VERB_DRAIN || in->verb == DEPLOY_VERB_UNDRAIN))
 		return drain(autoscaler, call, in);
+	if (!err && in->verb == DEPLOY_VERB_CHECK)
+		return order_try(autoscaler, call, in);
 	err = err ? err : change(autoscaler, call, in->cell, apply_order, in);
 	return err ? err : copy_of(call, store_find(&autoscaler->store, in->cell), out);
 }

@@ -13,11 +13,38 @@ struct stale_step {
 };
 
 struct search {
-	const struct declared *now;
+	const struct declared *now;            /* to find calls */
+	const struct ops_declarations *sleeps; /* or to find the sleeps that this lacks */
 	const struct jobs_stored *stored;
 	struct stale_step *stale; /* by key, as the table has them */
 	size_t n;
 };
+
+/* The name of the sleep that ITEM declares; or NULL. */
+static const char *sleep_name(const struct ops_declaration *item)
+{
+	if (strcmp(item->cell, JOBS_CELL) != 0)
+		return NULL;
+	return text_after(item->name, RUN_SLEEPS);
+}
+
+static bool has_sleep(const struct ops_declarations *version, const char *name)
+{
+	for (size_t i = 0; i < version->n_items; i++) {
+		const char *own = sleep_name(&version->items[i]);
+
+		if (own && strcmp(own, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool is_stale(const struct search *search, const struct step *step)
+{
+	if (search->sleeps)
+		return step->kind == STEP_SLEEP && !has_sleep(search->sleeps, step->name);
+	return step->kind == STEP_CALL && !declared_has_step(search->now, step);
+}
 
 static int stale_step_add(struct cell_call *call, struct search *search,
 			  const struct step *step)
@@ -25,7 +52,7 @@ static int stale_step_add(struct cell_call *call, struct search *search,
 	struct cell_arena *arena = cell_arena(call);
 	struct stale_step *added;
 
-	if (step->kind != STEP_CALL || declared_has_step(search->now, step))
+	if (!is_stale(search, step))
 		return 0;
 	/* One is enough for each run. */
 	if (search->n && strcmp(search->stale[search->n - 1].key, step->run) == 0)
@@ -49,14 +76,23 @@ static int by_key(const void *key, const void *stale)
 static int refuse(struct cell_call *call, const struct search *search,
 		  const struct stale_step *first, const char *job, uint64_t n)
 {
-	const char *shape = declared_shape(search->now, first->step);
 	const char *runs = n == 1 ? "run" : "runs", *have = n == 1 ? "has" : "have";
+	const char *shape;
 
+	if (search->sleeps)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"%" PRIu64 " unfinished %s of %s %s begun the sleep '%s', and would "
+			"sleep again under a new name; keep its name, or remove it in one deploy "
+			"and add the new one in the next",
+			n, runs, job, have, first->step);
+	shape = declared_shape(search->now, first->step);
 	if (shape)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"%" PRIu64 " unfinished %s of %s %s passed step '%s' as (%s), "
-			"and it is now (%s); keep it, and give the new step another name",
+			"and it is now (%s); keep the old structs and their names until no "
+			"such run is left",
 			n, runs, job, have, first->step, first->shape, shape);
 	return cell_refuse(
 		call, CELL_FAILED_PRECONDITION,
@@ -99,10 +135,8 @@ static int runs_check(struct cell_call *call, struct queue *queue,
 	return refuse(call, search, first, job->name, n);
 }
 
-int compat_check_steps(struct cell_call *call, struct queue *queue,
-		       const struct declared *now, const struct jobs_stored *stored)
+static int steps_check(struct cell_call *call, struct queue *queue, struct search search)
 {
-	struct search search = { .now = now, .stored = stored };
 	struct cell_cursor cursor;
 	int err = queue_tables(queue, call), end;
 
@@ -119,6 +153,35 @@ int compat_check_steps(struct cell_call *call, struct queue *queue,
 	if (end || !search.n)
 		return end;
 	return runs_check(call, queue, &search);
+}
+
+int compat_check_steps(struct cell_call *call, struct queue *queue,
+		       const struct declared *now, const struct jobs_stored *stored)
+{
+	return steps_check(call, queue, (struct search){ .now = now, .stored = stored });
+}
+
+/* A program of an earlier release lists no sleeps. */
+static bool has_new_sleep(const struct ops_release *release)
+{
+	for (size_t i = 0; i < release->versions->n_items; i++) {
+		const char *name = sleep_name(&release->versions->items[i]);
+
+		if (name &&
+		    (release->n_versions < 2 || !has_sleep(&release->versions[1], name)))
+			return true;
+	}
+	return false;
+}
+
+int compat_check_sleeps(struct cell_call *call, struct queue *queue,
+			const struct ops_release *release, const struct jobs_stored *stored)
+{
+	/* A computed name may be any. */
+	if (!has_new_sleep(release) || has_sleep(release->versions, "*"))
+		return 0;
+	return steps_check(call, queue,
+			   (struct search){ .sleeps = release->versions, .stored = stored });
 }
 
 int compat_check_run(struct cell_call *call, const struct job *job, const struct run *run,

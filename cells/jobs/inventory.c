@@ -365,6 +365,17 @@ static int item_count(struct cell_call *call, const struct jobs *all, const char
 	return signal_count(call, &item, out);
 }
 
+static int release_try(struct cell_call *call, struct jobs *all,
+		       const struct ops_release *release, struct ops_amounts *out)
+{
+	int err = program_try(all, call, release);
+
+	if (err != CELL_FAILED_PRECONDITION && err != CELL_INVALID_ARGUMENT)
+		return err;
+	out->refusal = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+	return out->refusal ? 0 : -ENOMEM;
+}
+
 static int count(struct cell_call *call, void *all, const struct ops_items *in,
 		 struct ops_amounts *out)
 {
@@ -372,6 +383,8 @@ static int count(struct cell_call *call, void *all, const struct ops_items *in,
 
 	for (size_t i = 0; !err && i < in->n_items; i++)
 		err = item_count(call, all, in->items[i], out);
+	if (!err && in->release)
+		err = release_try(call, all, in->release, out);
 	return err;
 }
 

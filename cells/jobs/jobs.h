@@ -81,6 +81,7 @@ struct program {
 	struct jobs_stored stored;
 	struct declared declared;  /* of both its versions */
 	struct cell_error trouble; /* its file is damaged */
+	const struct ops_release *trial; /* only in the copy that program_try() makes */
 };
 
 struct jobs {
@@ -125,6 +126,9 @@ int program_register(struct jobs *all, struct cell_call *call, const char *name,
 		     const struct ops_schema_report *report);
 int program_match(struct jobs *all, struct cell_call *call,
 		  const struct ops_release *release);
+/* Fail as program_match() would for the new RELEASE, or for a renamed sleep. Changes nothing.
+ */
+int program_try(struct jobs *all, struct cell_call *call, const struct ops_release *release);
 int program_forget(struct jobs *all, struct cell_call *call, const char *name);
 
 /* Delete what is remembered of NAME, if that program is forgotten. */
@@ -256,6 +260,9 @@ int deliveries_watch(struct jobs *all, struct cell_call *call);
  */
 int compat_check_steps(struct cell_call *call, struct queue *queue,
 		       const struct declared *now, const struct jobs_stored *stored);
+/* The same for a sleep, if the newest version of RELEASE has a new one in its place. */
+int compat_check_sleeps(struct cell_call *call, struct queue *queue,
+			const struct ops_release *release, const struct jobs_stored *stored);
 /* Give WANTED the requests of the jobs that OLD has ever had, and that NOW lacks. */
 int compat_note_requests(struct cell_call *call, const struct program *old,
 			 const struct declared *now, struct jobs_stored *wanted);

@@ -368,13 +368,16 @@ static int next_check(struct jobs *all, struct cell_call *call, const struct pro
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "it has not said where its tables are; start it again");
 	keeps_steps = old->stored.schema && declared_keeps_steps(&old->declared, &newest);
-	if (n_databases && !keeps_steps) {
+	if (n_databases && (!keeps_steps || next->trial)) {
 		const char *database = next->stored.databases[n_databases - 1];
 		struct queue *queue = queue_open(all, call, old->name, database);
 
 		if (!queue)
 			return cell_error(call)->code;
-		err = compat_check_steps(call, queue, &newest, &next->stored);
+		if (!keeps_steps)
+			err = compat_check_steps(call, queue, &newest, &next->stored);
+		if (!err && next->trial)
+			err = compat_check_sleeps(call, queue, next->trial, &next->stored);
 		if (err)
 			return err;
 	}
@@ -395,11 +398,11 @@ static int next_store(struct jobs *all, struct cell_call *call, const struct pro
 	err = program_decode(next, body, cell_error_slot(call));
 	if (err)
 		return err;
-	if (is_checked)
+	if (is_checked || next->trial)
 		err = next_check(all, call, program, next);
 	else
 		err = compat_pause_requests(call, all, program, &next->declared);
-	if (err)
+	if (err || next->trial)
 		return err;
 	if (body.len == old.len && memcmp(body.at, old.at, old.len) == 0)
 		return 0;
@@ -438,11 +441,11 @@ static int formers_note(struct cell_call *call, const struct program *old,
 static int program_renew(struct jobs *all, struct cell_call *call, struct program *program,
 			 struct jobs_stored wanted, bool is_checked)
 {
-	struct program next = { 0 };
+	struct program next = { .trial = program->trial };
 	int err = formers_note(call, program, &wanted)
 			  ?: next_store(all, call, program, &wanted, is_checked, &next);
 
-	if (err) {
+	if (err || next.trial) {
 		cell_arena_deinit(&next.arena);
 		return err;
 	}
@@ -633,6 +636,28 @@ int program_match(struct jobs *all, struct cell_call *call, const struct ops_rel
 		err = release_take(all, call, program, release);
 	else
 		err = release_end(all, call, program, release);
+	task_lock_release(&all->registering);
+	return err;
+}
+
+int program_try(struct jobs *all, struct cell_call *call, const struct ops_release *release)
+{
+	const struct program *program;
+	struct program copy = { 0 };
+	int err;
+
+	if (!cell_name_is_valid(release->program) || !release->n_versions)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "the release of '%.63s' makes no sense", release->program);
+	err = task_lock_take(&all->registering, call);
+	if (err)
+		return err;
+	program = program_find(all, release->program);
+	if (program)
+		copy = *program;
+	(void)snprintf(copy.name, sizeof copy.name, "%s", release->program);
+	copy.trial = release;
+	err = release_take(all, call, &copy, release);
 	task_lock_release(&all->registering);
 	return err;
 }

@@ -38,13 +38,14 @@ const char *jobs_key(struct cell_call *call);
 /* --- what generated code calls; a type is NULL where the function has no such message --- */
 
 /*
- * Each call of jobs_await() leaves the source text of its name in the program's file, where
- * `cell deploy` reads it. Only assembly can fill a section from a template of C++.
+ * Each call of jobs_await() or jobs_sleep() leaves the source text of its name in the program's
+ * file, where `cell deploy` reads it. Only assembly can fill a section from a template of C++.
  */
-#define jobs_await(...) cell_jobs_await(CELL_JOBS_NOTED(__VA_ARGS__))
-#define CELL_JOBS_NOTED(call, name, ...)                                                     \
+#define jobs_await(...) cell_jobs_await(CELL_JOBS_NOTED("signal ", __VA_ARGS__))
+#define jobs_sleep(...) jobs_sleep(CELL_JOBS_NOTED("sleep ", __VA_ARGS__))
+#define CELL_JOBS_NOTED(kind, call, name, ...)                                               \
 	__extension__({                                                                      \
-		CELL_JOBS_NOTE("signal ", #name);                                            \
+		CELL_JOBS_NOTE(kind, #name);                                                 \
 		false;                                                                       \
 	}) ? NULL : call, name, __VA_ARGS__
 #define CELL_JOBS_NOTE(kind, text)                                                           \

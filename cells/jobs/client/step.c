@@ -333,7 +333,7 @@ static int wait_halt(struct cell_call *call, struct attempt *attempt, const stru
 			      row->name);
 }
 
-int jobs_sleep(struct cell_call *call, const char *name, const char *duration)
+int(jobs_sleep)(struct cell_call *call, const char *name, const char *duration)
 {
 	struct attempt *attempt = cell_jobs_attempt(call);
 	struct step row = { 0 };
