@@ -2,6 +2,7 @@
 
 #include "celldb.cell.h"
 #include "database.cell.h"
+#include "db_marks.cell.h"
 #include "jobs_marks.cell.h"
 
 #include <cell/internal/deliver.h>
@@ -12,6 +13,9 @@
 #include <sodium.h>
 
 #define ASK_MS 5000
+
+/* Options of db_marks.proto. */
+enum { MARK_TABLE = 211060, MARK_COLUMN };
 
 struct reader {
 	struct command *command;
@@ -90,11 +94,22 @@ static void values_set(struct command *command, struct record_number *field,
 	field->n_values = enumeration->n_values;
 }
 
+/* A column's mark is the only way for a .proto to tell of a rename. */
+static const char *field_former(const struct reader *reader, const struct schema_field *field)
+{
+	struct db_column mark;
+
+	if (schema_mark(&field->options, MARK_COLUMN, &db_column_type, &mark,
+			reader->all->arena, NULL) <= 0)
+		return "";
+	return mark.renamed_from;
+}
+
 static struct record_number field_make(const struct reader *reader,
 				       const struct schema_field *field)
 {
-	struct record_number number =
-		number_make(reader->command, field->number, field->name, "");
+	struct record_number number = number_make(reader->command, field->number, field->name,
+						  field_former(reader, field));
 
 	number.is_repeated = field->is_repeated;
 	number.has_wire_type = true;
@@ -160,6 +175,33 @@ static void service_add(struct reader *reader, const struct schema_service *serv
 	}
 }
 
+/* If ROW is a table, add the messages in its columns. No method need have them. */
+static void row_add(struct reader *reader, const struct schema_message *row)
+{
+	const char *table;
+	struct db_table mark;
+
+	for (size_t i = 0; i < row->n_nested; i++)
+		row_add(reader, &row->nested[i]);
+	if (schema_mark(&row->options, MARK_TABLE, &db_table_type, &mark, reader->all->arena,
+			NULL) <= 0)
+		return;
+	if (!*mark.shared)
+		mark.shared = reader->cell;
+	table = command_text(reader->command, "table %s/%s", mark.shared, mark.name);
+	for (size_t i = 0; i < row->n_fields; i++) {
+		const struct schema_field *field = &row->fields[i];
+		struct record_number column;
+
+		if (!field->message || field->message->special == SCHEMA_TIMESTAMP)
+			continue;
+		column = number_make(reader->command, field->number, field->name, "");
+		column.type = message_type(reader, field->message);
+		numbering_add(reader, table, &column, 1);
+		message_add(reader, field->message);
+	}
+}
+
 /* check_version() warns of a program that tells no schema. */
 static void schema_add(struct reader *reader, const struct program *program)
 {
@@ -174,6 +216,9 @@ static void schema_add(struct reader *reader, const struct program *program)
 	for (size_t f = 0; f < schema->n_files; f++)
 		for (size_t i = 0; i < schema->files[f].n_services; i++)
 			service_add(reader, &schema->files[f].services[i]);
+	for (size_t f = 0; f < schema->n_files; f++)
+		for (size_t i = 0; i < schema->files[f].n_messages; i++)
+			row_add(reader, &schema->files[f].messages[i]);
 	schema_release(schema);
 }
 
@@ -216,9 +261,9 @@ static const struct ops_declarations *declared_read(struct command *command,
 int numbers_read(struct command *command, const struct version *version,
 		 struct numberings *all)
 {
-	struct reader reader = { .command = command,
-				 .cell = version->bundle.cell,
-				 .all = all };
+	struct reader reader = {
+		.command = command, .cell = version->bundle.cell, .all = all, .package = ""
+	};
 	const struct ops_declarations *declared;
 	struct table_table table;
 	struct program program;

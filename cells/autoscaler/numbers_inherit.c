@@ -224,7 +224,13 @@ static void number_inherit(struct numberings *known, const struct record_numberi
 	*(struct record_number *)own = *was;
 }
 
-/* A member must stay where the data has it. Other checks compare with the running version. */
+/* Whether a service has the message NUMBERING, which is not empty. */
+static bool is_served(const struct record_numbering *numbering)
+{
+	return numbering->numbers[0].has_wire_type;
+}
+
+/* A member must stay where the data has it. check_version() sees to that for a service. */
 static void live_inherit(struct walk *walk, struct pair pair)
 {
 	const struct record_numbering *next = pair.next;
@@ -232,7 +238,8 @@ static void live_inherit(struct walk *walk, struct pair pair)
 	struct numberings *live = &walk->change->live;
 	const struct record_numbering *found = numberings_find(live, next->cell, next->type);
 
-	if (last == numberings_find(&walk->change->running, next->cell, next->type))
+	if (last == numberings_find(&walk->change->running, next->cell, next->type) &&
+	    is_served(last))
 		return;
 	if (is_table(next) && strcmp(pair.type, next->type) == 0)
 		return;

@@ -208,6 +208,10 @@ jobs_write() {
 	laptop_build
 	run -1 site_deploy --check
 	[[ $output == *'in the message Found, n was int64, and is now bool'*'keep the type of n'* ]]
+	edit 's/bool n/[[cell::field(7)]] int64_t n/'
+	laptop_build
+	run -1 site_deploy --check
+	[[ $output == *'in the message Found, n has the number 2, but this version gives it 7'* ]]
 	run -2 cell build --enumerator GIVEN
 	run ! cell build --enumerator shop/NONE
 	[[ $output == *'has no enumerator NONE'* ]]
@@ -225,22 +229,28 @@ snake_edit() {
 	cp -r "$CELL_TOP"/tests/integration/jobs/snake.* "$CELL_TOP/clients/python/src/cell" snake
 	sed -i '1a ready-timeout = 60s' snake/snake.cell
 	printf '[deploy]\nwait = 10ms\n' >>snake/snake.cell
-	sed 's/int32 n = 1;/& int32 coupon = 2; Size size = 3; Tax tax = 4;/
-		$a enum Size { SMALL = 0; LARGE = 1; } message Tax { int32 rate = 1; } message Tip { int32 cents = 1; }' \
+	printf '[uses]\ncelldb = app macro\n' >>snake/snake.cell
+	sed 's/^import.*/& import "db_marks.proto";/; s/int32 n = 1;/& int32 coupon = 2; Size size = 3; Tax tax = 4;/
+		$a enum Size { SMALL = 0; LARGE = 1; } message Tax { int32 rate = 1; } message Tip { int32 cents = 1; }
+		$a message Place { string city = 1; }
+		$a message Shop { option (cell.db.table).name = "shop"; int64 id = 1 [(cell.db.column).key = true]; Place place = 2; }' \
 		snake/snake.proto >"$BATS_TEST_TMPDIR/snake.proto"
 	site_cells snake
 	snake_edit ''
 	site_deploy
 
-	snake_edit 's/int32 n/sint32 n/; s/LARGE/TINY/; s/Tax tax/Tip tax/'
+	snake_edit 's/int32 n/sint32 n/; s/LARGE/TINY/; s/Tax tax/Tip tax/; s/city/street/'
 	run -1 site_deploy --check --accept callers
 	[[ $output == *'n was int32, and is now sint32'*'1 of size belongs to LARGE'*'tax was message Tax, and is now message Tip'* ]]
+	[[ $output == *'in the message Place, the number 1 belongs to city'* ]]
 	[[ $output == *'write the enum as { SMALL = 0, LARGE = 1, TINY = 2 }'*'add --accept numbers --accept callers'* ]]
 
 	snake_edit 's/coupon/discount/'
 	run -1 site_deploy
 	[[ $output == *'2 belongs to coupon'*'coupon=2,discount=5'*'deploy with --accept callers'*'add --accept numbers instead'* ]]
 	site_deploy --check --accept numbers
+	snake_edit 's/coupon = 2/voucher = 2 [(cell.db.column).renamed_from = "coupon"]/'
+	site_deploy --check
 	snake_edit 's/coupon = 2/discount = 5/; s/Tax/Duty/g'
 	site_deploy --accept callers
 }
