@@ -141,7 +141,7 @@ static int steps_check(struct cell_call *call, struct queue *queue, struct searc
 	int err = queue_tables(queue, call), end;
 
 	if (err)
-		return err;
+		return err == CELL_NOT_FOUND ? 0 : err;
 	cursor = cell_table_scan(call, queue->tables.steps, &(struct cell_scan){ 0 });
 	for (const struct step *step; !err && (step = cell_cursor_next(&cursor));)
 		err = stale_step_add(call, &search, step);
@@ -184,6 +184,18 @@ int compat_check_sleeps(struct cell_call *call, struct queue *queue,
 			   (struct search){ .sleeps = release->versions, .stored = stored });
 }
 
+/* Another node may give the runs to another name of the cell. */
+static bool cell_has_step(const struct jobs *all, const char *name, const struct step *step)
+{
+	const struct program *program;
+
+	list_walk(program, &all->programs, struct program, node)
+		if (declared_has_step(&program->declared, step) &&
+		    programs_are_same(all, program->name, name))
+			return true;
+	return false;
+}
+
 int compat_check_run(struct cell_call *call, const struct job *job, const struct run *run,
 		     bool *is_incompatible)
 {
@@ -199,7 +211,7 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 	err = cell_jobs_steps_load(call, &job->queue->tables, run->key, &steps, &n);
 	for (size_t i = 0; !err && i < n; i++) {
 		if (steps[i].kind != STEP_CALL ||
-		    declared_has_step(&program->declared, &steps[i]))
+		    cell_has_step(job->queue->all, job->program, &steps[i]))
 			continue;
 		*is_incompatible = true;
 		err = cell_refuse(
@@ -304,7 +316,7 @@ static int mismatch_visit(struct cell_call *call, struct jobs *all, const struct
 				      .next = is.name };
 	if (!mismatch.job)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for %s", was->job);
-	err = fn(call, &mismatch);
+	err = queue_tables(queue, call) ?: fn(call, &mismatch);
 	/* This node has no such table. */
 	return err == CELL_NOT_FOUND ? 0 : err;
 }

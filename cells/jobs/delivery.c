@@ -142,10 +142,9 @@ static bool is_draining(const struct delivery *delivery)
 static int renew(struct cell_call *call, void *userdata)
 {
 	struct delivery *delivery = userdata;
-	const struct cell_table *table = delivery->job->queue->tables.runs;
+	const struct job *job = delivery->job;
 	struct run run;
-	int err = cell_table_get(cell_within_ms(call, RENEW_MS), table, RUN_BY_ID,
-				 &delivery->run, &run);
+	int err = job_run_get(cell_within_ms(call, RENEW_MS), job, delivery->run.id, &run);
 
 	if (err == CELL_NOT_FOUND)
 		delivery->is_dropped = true;
@@ -160,7 +159,7 @@ static int renew(struct cell_call *call, void *userdata)
 		policy_note_drain(&run);
 	else if (policy_is_excused(&run))
 		run.error = "";
-	return cell_table_put(cell_within_ms(call, RENEW_MS), table, &run);
+	return cell_table_put(cell_within_ms(call, RENEW_MS), job->queue->tables.runs, &run);
 }
 
 /* The values of a delivery's call. */

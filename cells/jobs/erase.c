@@ -49,6 +49,7 @@ static int erase_commit(struct cell_call *call, void *erasing)
 static int runs_erase(struct cell_call *call, struct erasing *it, const char *program,
 		      struct ops_erased *out)
 {
+	const char *item = cell_arena_printf(cell_arena(call), "runs of %s", program);
 	int err;
 
 	it->prefix = cell_arena_printf(cell_arena(call), "%s/", program);
@@ -59,9 +60,7 @@ static int runs_erase(struct cell_call *call, struct erasing *it, const char *pr
 	if (err == CELL_NOT_FOUND)
 		return 0;
 	if (!err && it->n)
-		err = erased_add(call, out,
-				 cell_arena_printf(cell_arena(call), "runs of %s", program),
-				 NULL);
+		err = erased_add(call, out, item, NULL);
 	while (!err && it->n == RUNS_MAX)
 		err = cell_call_apart(call, erase_commit, it);
 	return err;
@@ -76,7 +75,11 @@ static int erase(struct cell_call *call, void *all, const struct ops_erasure *in
 	if (!err)
 		err = cell_own_table_of(call, &cell_jobs_runs, "celldb", JOBS_CELL, &it.runs);
 	for (size_t i = 0; !err && i < in->n_programs; i++) {
-		err = runs_erase(call, &it, in->programs[i], out);
+		const struct program *program = program_find(all, in->programs[i]);
+
+		err = runs_erase(call, &it,
+				 program ? program_first_name(program) : in->programs[i],
+				 out);
 		if (!err && !in->only_lists)
 			err = program_erase(all, call, in->programs[i]);
 	}

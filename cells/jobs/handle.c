@@ -18,7 +18,7 @@ static struct job *job_named(struct jobs *all, const char *name)
 
 	list_walk(queue, &all->queues, struct queue, node)
 		list_walk(job, &queue->jobs, struct job, node) {
-			if (!queue->is_open || strcmp(job->first_name, name) != 0)
+			if (!queue->is_open || !job_has_name(job, name))
 				continue;
 			if (!found || job->policy.kind != KIND_GONE)
 				found = job;
@@ -41,9 +41,7 @@ static int check(struct cell_call *call, void *all, const struct jobs_run_handle
 	key = strsep(&rest, " ");
 	if (!job || !rest)
 		return 0;
-	err = queue_tables(job->queue, call)
-		      ?: cell_jobs_run_get(call, &job->queue->tables, job->stored, rest,
-					   &run);
+	err = queue_tables(job->queue, call) ?: job_run_get(call, job, rest, &run);
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;
 	out->is_cancelled = run.state == JOBS_STATE_CANCELLED && strcmp(run.key, key) == 0;

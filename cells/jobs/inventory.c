@@ -19,7 +19,7 @@
 /* One item of a request. It has copies, since its program may change during a wait. */
 struct item {
 	const char *text, *kind, *program;
-	const char *name; /* the first one */
+	const char *name, *first_program; /* as its rows have them */
 	struct jobs_names names;
 	const char *database; /* of the program's tables */
 	struct tables own;    /* those tables */
@@ -47,8 +47,11 @@ static int item_read(struct cell_call *call, const struct jobs *all, const char 
 		return no_memory(cell_error_slot(call), "a name");
 	program = program_find(all, item.program);
 	names = renames_of(all, item.program);
+	item.first_program = item.program;
+	if (program)
+		item.first_program = cell_arena_strdup(arena, program_first_name(program));
 	item.database = cell_arena_strdup(arena, program_database(program));
-	if (!item.database)
+	if (!item.database || !item.first_program)
 		return no_memory(cell_error_slot(call), "a name");
 	err = message_copy(arena, &jobs_names_type, &names, &item.names,
 			   cell_error_slot(call));
@@ -60,10 +63,7 @@ static int item_read(struct cell_call *call, const struct jobs *all, const char 
 	item.is_declared = job;
 	item.is_schedule = job && policy_is_schedule(&job->policy);
 	*ret_item = item;
-	return cell_own_table_of(call, &cell_jobs_runs, item.database, item.program,
-				 &ret_item->own.runs)
-		       ?: cell_own_table_of(call, &cell_jobs_steps, item.database,
-					    item.program, &ret_item->own.steps);
+	return tables_in(call, item.database, item.program, &ret_item->own);
 }
 
 /* Whether other nodes have the same tables as ITEM's program has here. */
@@ -99,8 +99,9 @@ static int rows_find(struct cell_call *call, const struct item *item, struct row
 		     struct rows *ret_ours)
 {
 	*ret_own = (struct rows){ .tables = item->own, .job = item->name };
-	*ret_ours = (struct rows){ .job = cell_arena_printf(cell_arena(call), "%s/%s",
-							    item->program, item->name) };
+	*ret_ours =
+		(struct rows){ .job = cell_arena_printf(cell_arena(call), "%s/%s",
+							item->first_program, item->name) };
 	if (!ret_ours->job)
 		return no_memory(cell_error_slot(call), "a name");
 	return cell_own_table_of(call, &cell_jobs_runs, ENGINE_DEFAULT, JOBS_CELL,
@@ -381,6 +382,7 @@ static int count(struct cell_call *call, void *all, const struct ops_items *in,
 {
 	int err = inventory_check(call);
 
+	out->can_move = true;
 	for (size_t i = 0; !err && i < in->n_items; i++)
 		err = item_count(call, all, in->items[i], out);
 	if (!err && in->release)

@@ -23,6 +23,7 @@ static struct job *job_new(struct queue *queue, const char *stored)
 	job->stored = memcpy(end, stored, strlen(stored) + 1);
 	(void)snprintf(job->program, sizeof job->program, "%.*s",
 		       (int)strcspn(job->first_name, "/"), job->first_name);
+	job_set_program(job, program_present_name(queue->all, job->program));
 	job_set_name(job, NULL);
 	list_init(&job->deliveries);
 	list_init(&job->waiters);
@@ -49,6 +50,12 @@ const char *job_first_name(const struct job *job)
 	return slash ? slash + 1 : "";
 }
 
+void job_set_program(struct job *job, const char *name)
+{
+	if (name != job->program)
+		(void)snprintf(job->program, sizeof job->program, "%s", name);
+}
+
 void job_set_name(struct job *job, const char *name)
 {
 	const struct jobs_names names = renames_of(job->queue->all, job->program);
@@ -62,13 +69,16 @@ void job_set_name(struct job *job, const char *name)
 bool job_has_name(const struct job *job, const char *name)
 {
 	const struct jobs_names names = renames_of(job->queue->all, job->program);
-	const char *rest = text_after(name, job->program);
+	const char *slash = strchr(name, '/');
+	char program[CELL_NAME_SIZE];
 
 	if (strcmp(job->name, name) == 0)
 		return true;
-	if (!rest || *rest != '/')
+	if (!slash || slash - name >= CELL_NAME_SIZE)
 		return false;
-	return strcmp(name_first(names, NAME_OF_JOB, rest + 1), job_first_name(job)) == 0;
+	(void)snprintf(program, sizeof program, "%.*s", (int)(slash - name), name);
+	return programs_are_same(job->queue->all, program, job->program) &&
+	       strcmp(name_first(names, NAME_OF_JOB, slash + 1), job_first_name(job)) == 0;
 }
 
 struct tables job_tables(const struct job *job)

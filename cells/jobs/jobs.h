@@ -30,7 +30,7 @@ struct job {
 	char first_name[JOB_NAME_SIZE]; /* the same before any rename, for all that is stored
 					 */
 	const char *stored; /* in its rows: that, or only its end in a program's queue */
-	char program[CELL_NAME_SIZE];
+	char program[CELL_NAME_SIZE]; /* that gets its runs */
 	char method[METHOD_NAME_MAX + 1];
 	uint64_t method_hash; /* of the last method that it had; 0 = none yet */
 	bool is_renamed;      /* so an instance of another version may lack its method */
@@ -137,6 +137,33 @@ int program_erase(struct jobs *all, struct cell_call *call, const char *name);
 /* Set up the jobs of NAME anew, because a test has begun or ended to stand in for it. */
 int program_refresh(struct jobs *all, struct cell_call *call, const char *name);
 
+/* ---- aliases.c ---- */
+
+/* Fill `cells` of WANTED. They point into RELEASE. */
+int aliases_take(struct cell_call *call, const struct ops_release *release,
+		 struct jobs_stored *wanted);
+/* Whether the cell of RELEASE is known, under any of its names. */
+bool release_is_known(const struct jobs *all, const struct ops_release *release);
+/* Whether A and B are names of one cell. */
+bool programs_are_same(const struct jobs *all, const char *a, const char *b);
+/* The name that PROGRAM's cell had first. */
+const char *program_first_name(const struct program *program);
+/* Another name of the cell NAME that has not ended; or NULL. */
+const struct program *program_other(const struct jobs *all, const char *name);
+/* NAME; but if that program has ended, a name of its cell that has not. */
+const char *program_present_name(const struct jobs *all, const char *name);
+/* PROGRAM; but if it is a new name of the cell that WANTED names, the one that it follows. */
+const struct program *program_predecessor(const struct jobs *all,
+					  const struct program *program,
+					  const struct jobs_stored *wanted);
+/* Let QUEUE use the tables of the program STORE. CELL_NOT_FOUND if that has none. */
+int queue_look_in(struct queue *queue, struct cell_call *call, const char *store);
+/* Find the tables of QUEUE again, which may have moved. CELL_NOT_FOUND if they are gone. */
+int queue_follow(struct queue *queue, struct cell_call *call);
+/* As cell_jobs_run_get(). If the table is missing and not the run, CELL_UNAVAILABLE. */
+int job_run_get(struct cell_call *call, const struct job *job, const char *id,
+		struct run *ret_run);
+
 /* ---- renames.c ---- */
 
 static inline struct jobs_names renames_in(const struct jobs_stored *stored)
@@ -174,6 +201,9 @@ struct queue *queue_open(struct jobs *all, struct cell_call *call, const char *p
 /* Stop its tasks. queue_open() starts them again. */
 void queue_close(struct queue *queue);
 void queue_free(struct queue *queue);
+/* The tables of the program STORE in DATABASE. Never waits. */
+int tables_in(struct cell_call *call, const char *database, const char *store,
+	      struct tables *ret_tables);
 /* QUEUE's tables. The cell's own are created at their first use. */
 int queue_tables(struct queue *queue, struct cell_call *call);
 /* Wait until nothing is due or under way, and lower *NEXT to the next due time. */
@@ -185,6 +215,8 @@ int jobs_settle(struct cell_call *call, void *self, cell_time *next);
 struct job *job_get(struct queue *queue, const char *stored);
 /* JOB's first name, without its program. */
 const char *job_first_name(const struct job *job);
+/* NAME may be JOB's `program` itself. */
+void job_set_program(struct job *job, const char *name);
 /* Set JOB's `name`: to NAME, or with NULL to the last one that its program has given it. */
 void job_set_name(struct job *job, const char *name);
 /* Whether JOB has ever had NAME, such as "shop/send". */

@@ -66,7 +66,8 @@ const char *program_stored_name(const struct program *program, const struct decl
 	if (job->has_own_tables)
 		(void)snprintf(out, JOB_NAME_SIZE, "%s", job->first_name);
 	else
-		(void)snprintf(out, JOB_NAME_SIZE, "%s/%s", program->name, job->first_name);
+		(void)snprintf(out, JOB_NAME_SIZE, "%s/%s", program_first_name(program),
+			       job->first_name);
 	return out;
 }
 
@@ -120,7 +121,7 @@ static void jobs_unset(struct jobs *all, const char *program)
 
 	list_walk(queue, &all->queues, struct queue, node)
 		list_walk(job, &queue->jobs, struct job, node)
-			if (strcmp(job->program, program) == 0)
+			if (programs_are_same(all, job->program, program))
 				job_set(job, NULL);
 }
 
@@ -142,13 +143,12 @@ static int job_apply(struct jobs *all, struct cell_call *call, const struct prog
 	job = job_get(queue, program_stored_name(program, from, name));
 	if (!job)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for %s", name);
+	job_set_program(job, program->name);
 	job_set(job, from);
 	return 0;
 }
 
-/* It does not wait, so no dispatch sees half of it. */
-static int program_apply(struct jobs *all, struct cell_call *call,
-			 const struct program *program)
+static int jobs_set(struct jobs *all, struct cell_call *call, const struct program *program)
 {
 	const struct stand_in *test = stand_in_find(all, program->name);
 	const struct declared *declared = test ? &test->declared : &program->declared;
@@ -156,7 +156,6 @@ static int program_apply(struct jobs *all, struct cell_call *call,
 	const bool skips_schedules = !test && stand_in_has_service(all, program->name);
 	struct queue *own = NULL;
 
-	jobs_unset(all, program->name);
 	/* Earlier databases stay open: health has to say if runs are left there. */
 	for (size_t i = 0; i < program->stored.n_databases; i++) {
 		own = queue_open(all, call, program->name, program->stored.databases[i]);
@@ -179,6 +178,32 @@ static int program_apply(struct jobs *all, struct cell_call *call,
 			return err;
 	}
 	return 0;
+}
+
+/* Set the jobs of those names of the cell NAME whose rollout IS_UNDER_WAY. */
+static int aliases_set(struct jobs *all, struct cell_call *call, const char *name,
+		       bool is_under_way)
+{
+	const struct program *program;
+	int err = 0;
+
+	list_walk(program, &all->programs, struct program, node)
+		if (!err && programs_are_same(all, program->name, name) &&
+		    (program->stored.stable != NULL) == is_under_way)
+			err = jobs_set(all, call, program);
+	return err;
+}
+
+/*
+ * It does not wait, so no dispatch sees half of it. If two names of a cell have a job, the
+ * one that has passed its rollout gets the runs.
+ */
+static int program_apply(struct jobs *all, struct cell_call *call,
+			 const struct program *program)
+{
+	jobs_unset(all, program->name);
+	return aliases_set(all, call, program->name, true)
+		       ?: aliases_set(all, call, program->name, false);
 }
 
 int program_refresh(struct jobs *all, struct cell_call *call, const char *name)
@@ -261,7 +286,7 @@ static int program_load(struct jobs *all, struct cell_call *call, const char *na
 		return -ENOMEM;
 	r = file_read(all, program, &why);
 	if (r == 0)
-		return program_apply(all, call, program);
+		return 0;
 	program->stored = (struct jobs_stored){ 0 };
 	program->declared = (struct declared){ 0 };
 	(void)cell_fail(
@@ -274,6 +299,7 @@ static int program_load(struct jobs *all, struct cell_call *call, const char *na
 
 int programs_load(struct jobs *all, struct cell_call *call)
 {
+	const struct program *program;
 	const char **names = NULL;
 	size_t n = 0;
 	int err = folder_list(all->state, "*" SUFFIX, cell_arena(call), &names, &n,
@@ -287,6 +313,10 @@ int programs_load(struct jobs *all, struct cell_call *call)
 		if (cell_name_is_valid(name))
 			err = program_load(all, call, name);
 	}
+	/* Only now is it known which of them are one cell. */
+	list_walk(program, &all->programs, struct program, node)
+		if (!err)
+			err = program_apply(all, call, program);
 	return err;
 }
 
@@ -388,6 +418,7 @@ static int next_check(struct jobs *all, struct cell_call *call, const struct pro
 static int next_store(struct jobs *all, struct cell_call *call, const struct program *program,
 		      const struct jobs_stored *wanted, bool is_checked, struct program *next)
 {
+	const struct program *before = program_predecessor(all, program, wanted);
 	const struct cell_bytes body = body_make(call, program, *wanted);
 	const struct cell_bytes old =
 		message_encode(cell_arena(call), &jobs_stored_type, &program->stored);
@@ -399,9 +430,9 @@ static int next_store(struct jobs *all, struct cell_call *call, const struct pro
 	if (err)
 		return err;
 	if (is_checked || next->trial)
-		err = next_check(all, call, program, next);
+		err = next_check(all, call, before, next);
 	else
-		err = compat_pause_requests(call, all, program, &next->declared);
+		err = compat_pause_requests(call, all, before, &next->declared);
 	if (err || next->trial)
 		return err;
 	if (body.len == old.len && memcmp(body.at, old.at, old.len) == 0)
@@ -442,7 +473,7 @@ static int program_renew(struct jobs *all, struct cell_call *call, struct progra
 			 struct jobs_stored wanted, bool is_checked)
 {
 	struct program next = { .trial = program->trial };
-	int err = formers_note(call, program, &wanted)
+	int err = formers_note(call, program_predecessor(all, program, &wanted), &wanted)
 			  ?: next_store(all, call, program, &wanted, is_checked, &next);
 
 	if (err || next.trial) {
@@ -479,10 +510,12 @@ int program_register(struct jobs *all, struct cell_call *call, const char *name,
 		err = program_renew(all, call, program, program->stored, false);
 	else
 		err = program_renew(all, call, program,
-				    (struct jobs_stored){
-					    .schema = report,
-					    .n_renamed = program->stored.n_renamed,
-					    .renamed = program->stored.renamed },
+				    (struct jobs_stored){ .schema = report,
+							  .n_renamed =
+								  program->stored.n_renamed,
+							  .renamed = program->stored.renamed,
+							  .n_cells = program->stored.n_cells,
+							  .cells = program->stored.cells },
 				    true);
 	task_lock_release(&all->registering);
 	return err;
@@ -509,7 +542,9 @@ static int file_reduce(const struct jobs *all, struct cell_call *call,
 				    .n_renamed = old->n_renamed,
 				    .renamed = old->renamed,
 				    .n_former_methods = old->n_former_methods,
-				    .former_methods = old->former_methods };
+				    .former_methods = old->former_methods,
+				    .n_cells = old->n_cells,
+				    .cells = old->cells };
 	struct program next = { 0 };
 	struct cell_bytes body;
 	int err = compat_note_requests(call, program, &(struct declared){ 0 }, &kept);
@@ -518,7 +553,8 @@ static int file_reduce(const struct jobs *all, struct cell_call *call,
 		return err;
 	if (old->n_databases)
 		kept.last_database = old->databases[old->n_databases - 1];
-	if (!*kept.last_database && !kept.n_renamed && !kept.n_former_requests)
+	if (!*kept.last_database && !kept.n_renamed && !kept.n_former_requests &&
+	    !kept.n_cells)
 		return file_remove(all, call, program);
 	body = message_encode(cell_arena(call), &jobs_stored_type, &kept);
 	if (!body.at)
@@ -532,24 +568,46 @@ static int file_reduce(const struct jobs *all, struct cell_call *call,
 	return err;
 }
 
+/* The program NAME has ended. HEIR is NAME, or another name of its cell. */
+static void queues_leave(struct jobs *all, const char *name, const char *heir)
+{
+	struct queue *queue;
+	struct job *job;
+
+	list_walk(queue, &all->queues, struct queue, node) {
+		list_walk(job, &queue->jobs, struct job, node)
+			if (strcmp(job->program, name) == 0)
+				job_set_program(job, heir);
+		if (strcmp(queue->program, name) != 0)
+			continue;
+		queue_close(queue);
+		(void)snprintf(queue->program, sizeof queue->program, "%s", heir);
+	}
+}
+
 static int forget(struct jobs *all, struct cell_call *call, struct program *program)
 {
+	const struct program *heir = program_other(all, program->name);
 	char path[PATH_MAX];
-	struct queue *queue;
 	bool is_needed = false;
-	int err = file_reduce(all, call, program);
+	int err = 0;
 
+	/* Its rollout has failed, and the runs that it has added stay. */
+	if (heir && program->stored.stable)
+		err = compat_pause_requests(call, all, program, &heir->declared);
+	if (!err)
+		err = file_reduce(all, call, program);
 	if (err)
 		return err;
-	jobs_unset(all, program->name);
-	list_walk(queue, &all->queues, struct queue, node)
-		if (strcmp(queue->program, program->name) == 0)
-			queue_close(queue);
+	if (!heir)
+		heir = program;
+	queues_leave(all, program->name, heir->name);
+	err = program_apply(all, call, heir);
 	list_walk(program, &all->programs, struct program, node)
 		is_needed |= program_is_known(all, program->name);
 	if (!is_needed)
 		(void)unlink(path_of(all, CELL_DEPLOYED_FILE, "", path));
-	return 0;
+	return err;
 }
 
 int program_forget(struct jobs *all, struct cell_call *call, const char *name)
@@ -598,6 +656,22 @@ static int release_end(struct jobs *all, struct cell_call *call, struct program 
 	return program_renew(all, call, program, wanted, false);
 }
 
+/* PROGRAM is a new name of the cell BEFORE. The engine has moved its tables just now. */
+static int runs_take_over(struct jobs *all, struct cell_call *call, struct program *program,
+			  const struct program *before)
+{
+	const char *database = program_database(before);
+	struct queue *queue = queue_get(all, call, before->name, database);
+	int err;
+
+	if (!queue)
+		return cell_error(call)->code;
+	err = queue_look_in(queue, call, program->name);
+	if (err == 0 || before->stored.n_databases)
+		(void)snprintf(program->placed, sizeof program->placed, "%s", database);
+	return err == CELL_NOT_FOUND ? 0 : err;
+}
+
 static int release_take(struct jobs *all, struct cell_call *call, struct program *program,
 			const struct ops_release *release)
 {
@@ -606,8 +680,17 @@ static int release_take(struct jobs *all, struct cell_call *call, struct program
 	struct jobs_stored wanted = { .schema = release->versions[0].schema ?: &none,
 				      .is_released = true };
 	const bool has_changed = !was || was->fingerprint != wanted.schema->fingerprint;
-	int err = renames_take(call, release, &program->stored, &wanted);
+	const struct program *before;
+	int err = aliases_take(call, release, &wanted);
 
+	if (err)
+		return err;
+	before = program_predecessor(all, program, &wanted);
+	err = renames_take(call, release, &before->stored, &wanted);
+	if (err)
+		return err;
+	if (before != program)
+		err = runs_take_over(all, call, program, before);
 	if (err)
 		return err;
 	if (release->state == OPS_RELEASE_STATE_ROLLING_OUT)
@@ -623,7 +706,7 @@ int program_match(struct jobs *all, struct cell_call *call, const struct ops_rel
 	struct program *program;
 	int err;
 
-	if (!program_is_known(all, release->program) &&
+	if (!release_is_known(all, release) &&
 	    (release->only_updates || !release_needs(release, JOBS_CELL)))
 		return 0;
 	program = program_get(all, call, release->program);

@@ -72,33 +72,34 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 		job_wake(job, run->due);
 }
 
-static int program_tables(const struct queue *queue, struct cell_call *call,
-			  struct tables *ret_tables)
+int tables_in(struct cell_call *call, const char *database, const char *store,
+	      struct tables *ret_tables)
 {
-	int err = cell_own_table_of(call, &cell_jobs_runs, queue->database, queue->program,
-				    &ret_tables->runs);
+	ret_tables->job_name = NULL;
+	return cell_own_table_of(call, &cell_jobs_runs, database, store, &ret_tables->runs)
+		       ?: cell_own_table_of(call, &cell_jobs_steps, database, store,
+					    &ret_tables->steps);
+}
 
-	if (err)
-		return err;
-	return cell_own_table_of(call, &cell_jobs_steps, queue->database, queue->program,
-				 &ret_tables->steps);
+static bool may_have_moved(const struct queue *queue)
+{
+	return *queue->program && (strcmp(queue->tables.runs->store, queue->program) != 0 ||
+				   program_other(queue->all, queue->program));
 }
 
 int queue_tables(struct queue *queue, struct cell_call *call)
 {
-	struct tables tables = { 0 };
-	int err;
+	struct tables tables = queue->tables;
+	int err = 0;
 
-	if (queue->tables.runs)
-		return 0;
-	if (*queue->program)
-		err = program_tables(queue, call, &tables);
-	else
+	if (!tables.runs && *queue->program)
+		err = tables_in(call, queue->database, queue->program, &tables);
+	else if (!tables.runs)
 		err = cell_jobs_tables(call, &tables);
 	if (err)
 		return err;
 	queue->tables = tables;
-	return 0;
+	return may_have_moved(queue) ? queue_follow(queue, call) : 0;
 }
 
 /* The watch comes first, and then all is read anew. So no change falls between the two. */
@@ -184,7 +185,7 @@ static int names_find(struct queue *queue, struct cell_call *call)
 static int rescan(struct cell_call *call, void *userdata)
 {
 	struct queue *queue = userdata;
-	const int err = names_find(queue, call);
+	const int err = queue_tables(queue, call) ?: names_find(queue, call);
 	struct waiter *waiter;
 	struct job *job;
 
@@ -205,6 +206,8 @@ static void dispatch_apart(struct cell_call *call, struct job *job)
 	job->dispatch_at = RUN_NEVER;
 	err = cell_call_apart(call, job_dispatch, job);
 	job->trouble.code = 0;
+	if (err == CELL_NOT_FOUND && queue_follow(job->queue, call) == 0)
+		err = cell_call_apart(call, job_dispatch, job);
 	if (!err) {
 		job->retry_ms = 0;
 		return;
@@ -330,7 +333,7 @@ struct queue *queue_get(struct jobs *all, struct cell_call *call, const char *pr
 	struct queue *queue;
 
 	list_walk(queue, &all->queues, struct queue, node)
-		if (strcmp(queue->program, program) == 0 &&
+		if (programs_are_same(all, queue->program, program) &&
 		    strcmp(queue->database, database) == 0)
 			return queue;
 	return queue_new(all, call, program, database);
@@ -341,6 +344,9 @@ struct queue *queue_open(struct jobs *all, struct cell_call *call, const char *p
 {
 	struct queue *queue = queue_get(all, call, program, database);
 
+	/* It may have a former name of the cell. */
+	if (queue && !program_is_known(all, queue->program))
+		(void)snprintf(queue->program, sizeof queue->program, "%s", program);
 	if (!queue || queue->is_open)
 		return queue;
 	queue->is_open = true;

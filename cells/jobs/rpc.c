@@ -33,8 +33,12 @@ static bool is_cell(struct cell_call *call, const struct jobs *all, const char *
 
 static bool may_use(struct cell_call *call, const struct jobs *all, const struct job *job)
 {
-	return job->queue->is_open &&
-	       (cell_call_peer(call)->is_owner || is_cell(call, all, job->program));
+	const struct cell_peer *peer = cell_call_peer(call);
+
+	if (!job->queue->is_open)
+		return false;
+	return peer->is_owner ||
+	       (is_local_cell(call, all) && programs_are_same(all, peer->cell, job->program));
 }
 
 /*
@@ -166,7 +170,8 @@ static bool has_runs(const struct jobs_job_info *info)
 static bool is_listed(struct cell_call *call, const struct jobs *all, const struct job *job,
 		      const char *wanted)
 {
-	if (*wanted && strcmp(wanted, job->program) != 0 && !job_has_name(job, wanted))
+	if (*wanted && !programs_are_same(all, wanted, job->program) &&
+	    !job_has_name(job, wanted))
 		return false;
 	if (job->queue->is_open && is_cell(call, all, "telemetry"))
 		return true;
@@ -209,14 +214,6 @@ static int list(struct cell_call *call, void *self, const struct jobs_query *in,
 static const char *status_name(uint32_t status)
 {
 	return status ? cell_status_name(cell_status_from_wire(status)) : "";
-}
-
-static int run_get(struct cell_call *call, const struct job *job, const char *id,
-		   struct run *ret_run)
-{
-	const struct tables tables = job_tables(job);
-
-	return cell_jobs_run_get(call, &tables, job->stored, id, ret_run);
 }
 
 /* The present name of the signal whose rows have NAME. It lives in CALL. */
@@ -393,7 +390,7 @@ static int show(struct cell_call *call, void *self, const struct jobs_query *in,
 	if (err)
 		return err;
 	if (*in->id) {
-		err = run_get(call, job, in->id, &run);
+		err = job_run_get(call, job, in->id, &run);
 		if (err)
 			return err;
 		err = details_fill(call, job, &run, out);
@@ -412,7 +409,7 @@ static int run_await(struct cell_call *call, const struct job *job, struct waite
 		     uint32_t state, struct run *ret_run)
 {
 	for (;;) {
-		int err = run_get(call, job, waiter->id, ret_run);
+		int err = job_run_get(call, job, waiter->id, ret_run);
 
 		if (err)
 			return err;
@@ -638,7 +635,7 @@ static int signal_check(struct cell_call *call, const struct jobs *all, const st
 	err = input_plan(call, &types, &plan);
 	if (err || !plan || !*in->text)
 		return err;
-	err = run_get(call, job, in->id, &run)
+	err = job_run_get(call, job, in->id, &run)
 		      ?: cell_personal_subject_of(call, plan, run_input(&run), &subject);
 	if (err || !subject)
 		return err;

@@ -119,7 +119,7 @@ static int settle(struct cell_call *call, void *userdata)
 	const struct job *job = change->job;
 	const struct tables *tables = &job->queue->tables;
 	struct run run;
-	int err = cell_jobs_run_get(call, tables, job->stored, change->id, &run);
+	int err = job_run_get(call, job, change->id, &run);
 
 	change->is_made = false;
 	if (err == CELL_NOT_FOUND)

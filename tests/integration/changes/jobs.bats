@@ -6,9 +6,10 @@ load site
 setup() { site_start; }
 teardown() { site_stop; }
 
-# shop_write: each job notes in its run's row what it has done, and in which version
+# shop_write: each job notes in its run's row what it has done, and in which version.
+# These functions mean the cell $at, if that is set.
 shop_write() {
-	site_program shop <<-'C'
+	site_program "${at:-shop}" <<-'C'
 		#include <cell/jobs.h>
 		#define VERSION "1"
 		struct [[db::table]] diary { [[db::key]] uint64_t id; const char *text; };
@@ -55,7 +56,7 @@ shop_write() {
 
 # shop_edit SED-SCRIPT: build version 2
 shop_edit() {
-	sed -i "s/VERSION \"1\"/VERSION \"2\"/; $1" shop/shop.c
+	sed -i "s/VERSION \"1\"/VERSION \"2\"/; $1" "${at:-shop}/${at:-shop}.c"
 	site_build
 }
 
@@ -66,15 +67,15 @@ shop_deploy() {
 }
 
 # shop METHOD ID [WORD]
-shop() { cell call shop "$1" "{\"id\": $2, \"word\": \"${3:-}\"}" >/dev/null; }
-diary() { cell db get --json shop/diary "$1" | jq -r '.text | rtrimstr(" ")'; }
+shop() { cell call "${at:-shop}" "$1" "{\"id\": $2, \"word\": \"${3:-}\"}" >/dev/null; }
+diary() { cell db get --json "${at:-shop}/diary" "$1" | jq -r '.text | rtrimstr(" ")'; }
 # field JOB ID FILTER
-field() { cell jobs show --json "shop/$1" "$2" | jq -r "$3"; }
+field() { cell jobs show --json "${at:-shop}/$1" "$2" | jq -r "$3"; }
 # reaches JOB ID STATE-OR-WAIT
 reaches() { until_so 60 prints "$3" field "$1" "$2" 'if .waits_for > "" then .waits_for else .state end'; }
 kinds() { cell jobs --json | jq -r '[.jobs[] | "\(.job):\(.kind)"] | join(" ")'; }
 # counted JOB FILTER
-counted() { cell jobs --json | jq -r ".jobs[] | select(.job == \"shop/$1\") | $2"; }
+counted() { cell jobs --json | jq -r ".jobs[] | select(.job == \"${at:-shop}/$1\") | $2"; }
 signals() { cell app show | awk '$2 == "signal" { print $3 }' | xargs -d '\n'; }
 
 # signal_store ID FILTER: store "settled" as a process does that started before the rename
@@ -204,6 +205,93 @@ signal_store() {
 	for id in 2 7 8; do reaches fulfil $id 'done'; done
 	[ "$(diary 7), $(diary 8)" = "charge2 told2, charge2 told1" ]
 	cell health jobs
+}
+
+# posts_begin ID: the present cell gets orders from ID on, until it has ended
+posts_begin() {
+	(
+		for ((id = $1; ; id++)); do
+			shop post $id || break
+			echo $id >>posted
+		done 2>ended
+		! grep -i 'job\|run\|table' ended
+	) 3>&- &
+	poster=$!
+}
+
+# all_mailed: each order has had one mail
+all_mailed() {
+	diff posted <(cell db scan --json "$at/diary" |
+		jq -r 'select(.text | test("^post. mail. $")).id' | sort -n) >/dev/null
+}
+
+@test "a renamed cell keeps its runs and schedules under load, through a rollback and an undo" {
+	local tick='$a [[jobs::every("1h")]] static int tick(struct cell_call *call) { return note(call, 0, "tick"); }'
+	shop_write
+	sed -i "$tick" shop/shop.c
+	site_build
+	site_deploy
+	shop post 1 1h
+	for id in 2 3; do shop buy $id; done
+	for id in 2 3; do reaches fulfil $id "signal paid"; done
+	cell jobs run shop/tick --id later --delay 1h
+	posts_begin 100
+
+	site_cells store
+	site_add renamed 'cell.shop = store'
+	site_add renamed 'job.mail = letter'
+	site_add renamed 'signal.paid = settled'
+	at=store shop_write
+	sed -i "s/int mail(/int letter(/; s/mail_later/letter_later/; s/\"paid\"/\"settled\"/; s/VERSION \"1/VERSION \"2/; $tick" store/store.c
+	cp store/store.c good.c
+	at=store shop_edit '$a [[cell::start]] int fail(struct cell_call *call) \
+		{ return diary_get(call, 2, &(struct diary){ 0 }) ? 0 : cell_refuse(call, CELL_INTERNAL, "not here"); }'
+	run ! site_deploy
+	[[ $output == *"not here"* ]]
+	until_so 60 prints "shop/fulfil:workflow shop/mail:task shop/tick:every" kinds
+
+	cp good.c store/store.c
+	site_build
+	site_deploy
+	wait "$poster"
+	at=store
+	until_so 60 prints "store/fulfil:workflow store/letter:task store/tick:every" kinds
+	until_so 60 all_mailed
+	[ "$(field tick later .state)" = waiting ]
+	cell -q retire jobs
+	shop buy 2
+	shop tell 2 settled
+	reaches fulfil 2 "signal arrived"
+	[ "$(diary 2)" = "charge1 told2" ]
+	# The old cell has committed, but the end of its attempt is lost.
+	cell db get --json store/cell_jobs mail 100 | jq -c '.state = 1' | cell db put store/cell_jobs
+	reaches letter 100 'done'
+	cell health jobs
+
+	posts_begin 100000
+	site_undo
+	wait "$poster"
+	at=shop
+	until_so 60 prints "shop/fulfil:workflow shop/mail:task shop/tick:every" kinds
+	until_so 60 all_mailed
+	shop tell 3 paid
+	cell jobs retry shop/mail 1
+	cell jobs retry shop/tick later
+	reaches fulfil 3 "signal arrived"
+	reaches mail 1 'done'
+	reaches tick later 'done'
+	cell health jobs
+}
+
+@test "a renamed cell must take the requests of its waiting runs" {
+	shop_deploy
+	shop post 1 1h
+	site_cells store
+	site_add renamed 'cell.shop = store'
+	at=store shop_write
+	at=store shop_edit 's/struct order/struct purchase/; s/\]\] order/]] purchase/; s/word/code/g'
+	run ! site_deploy
+	[[ $output == *"1 unfinished run with the request Order, and now takes Purchase"* ]]
 }
 
 @test "a renamed request or step message with other fields is refused" {
