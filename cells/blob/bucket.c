@@ -121,12 +121,21 @@ int bucket_drop(struct cell_call *call, const struct rows *rows,
 
 /* ---- rights ---- */
 
-static bool bucket_grants(const struct blob_bucket *bucket, const char *cell,
-			  enum access access)
+static bool is_among(const struct blob *blob, const char *const *cells, size_t n,
+		     const char *cell)
 {
-	if (access == ACCESS_READ && strings_have(bucket->readers, bucket->n_readers, cell))
+	for (size_t i = 0; i < n; i++)
+		if (programs_are_same(blob, cells[i], cell))
+			return true;
+	return false;
+}
+
+static bool bucket_grants(const struct blob *blob, const struct blob_bucket *bucket,
+			  const char *cell, enum access access)
+{
+	if (access == ACCESS_READ && is_among(blob, bucket->readers, bucket->n_readers, cell))
 		return true;
-	return strings_have(bucket->writers, bucket->n_writers, cell);
+	return is_among(blob, bucket->writers, bucket->n_writers, cell);
 }
 
 int access_check(struct blob *blob, struct cell_call *call, const struct blob_key *key,
@@ -145,7 +154,7 @@ int access_check(struct blob *blob, struct cell_call *call, const struct blob_ke
 	*ret_key = *key;
 	if (!*key->program)
 		ret_key->program = peer->cell;
-	if (peer->is_owner || strcmp(ret_key->program, peer->cell) == 0)
+	if (peer->is_owner || programs_are_same(blob, ret_key->program, peer->cell))
 		return 0;
 	if (access == ACCESS_OWN)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
@@ -153,7 +162,7 @@ int access_check(struct blob *blob, struct cell_call *call, const struct blob_ke
 	err = bucket_find(blob, call, key, &bucket);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	if (bucket_grants(&bucket, peer->cell, access))
+	if (bucket_grants(blob, &bucket, peer->cell, access))
 		return 0;
 	return cell_refuse(call, CELL_PERMISSION_DENIED,
 			   "%.63s has no bucket %s with %s = [\"%s\"]", key->program,
@@ -289,23 +298,38 @@ static int stored_name_find(struct blob *blob, struct cell_call *call,
 	return 0;
 }
 
-int bucket_declare(struct blob *blob, struct cell_call *call,
-		   const struct blob_bucket *bucket, struct blob_attached *ret_attached)
+/* Give BUCKET that name of its cell under which its rows are. */
+static int owner_find(struct blob *blob, struct cell_call *call, struct blob_bucket *bucket)
+{
+	const struct blob_key key = { .program = bucket->program, .bucket = bucket->name };
+	struct blob_bucket found;
+	struct rows rows;
+	int err;
+
+	if (!program_is_renamed(blob, bucket->program))
+		return 0;
+	if (!*bucket->database) {
+		bucket->program = program_first_name(blob, call, bucket->program);
+		return bucket->program ? 0 : no_memory(cell_error_slot(call), "a name");
+	}
+	err = bucket_locate(blob, call, &key, &rows, &found);
+	if (!err && !*rows.owner)
+		bucket->program = rows.table->store;
+	return err == CELL_NOT_FOUND ? 0 : err;
+}
+
+static int owned_declare(struct blob *blob, struct cell_call *call,
+			 const struct blob_bucket *bucket, struct blob_attached *ret_attached)
 {
 	const struct blob_program program = { .name = bucket->program,
 					      .database = bucket->database };
 	const char *stored_name;
-	int err = cell_blob_bucket_check(bucket->name, cell_error_slot(call));
+	int err;
 
-	if (err)
-		return err;
-	if (!cell_name_is_valid(program.name))
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "'%.63s' is no name of a cell", program.name);
 	for (size_t i = 0; i < blob->n_programs; i++) {
 		const struct blob_program known = blob->programs[i];
 
-		if (strcmp(known.name, program.name) != 0 ||
+		if (!programs_are_same(blob, known.name, program.name) ||
 		    strcmp(known.database, program.database) == 0)
 			continue;
 		err = renames_apply(blob, call, known)
@@ -326,7 +350,22 @@ int bucket_declare(struct blob *blob, struct cell_call *call,
 	err = bucket_store(blob, call, bucket, false);
 	if (err)
 		return err;
-	return programs_add(blob, call, &program, 1);
+	return programs_add(blob, call, &program, 1) ?: aliases_add(blob, call, program.name);
+}
+
+int bucket_declare(struct blob *blob, struct cell_call *call,
+		   const struct blob_bucket *bucket, struct blob_attached *ret_attached)
+{
+	struct blob_bucket owned = *bucket;
+	int err = cell_blob_bucket_check(bucket->name, cell_error_slot(call));
+
+	if (err)
+		return err;
+	if (!cell_name_is_valid(bucket->program))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "'%.63s' is no name of a cell", bucket->program);
+	return owner_find(blob, call, &owned)
+		       ?: owned_declare(blob, call, &owned, ret_attached);
 }
 
 /* ---- comparing: each table gives a bucket another secret ---- */
@@ -438,6 +477,7 @@ int buckets_list(struct blob *blob, struct cell_call *call, struct blob_bucket_l
 		struct blob_bucket bucket = listing.buckets[i];
 
 		bucket.name = bucket_declared_name(&bucket);
+		bucket.program = program_present_name(blob, bucket.program);
 		if (bucket.objects || !bucket.is_undeclared)
 			listing.buckets[found.n_buckets++] = bucket;
 	}

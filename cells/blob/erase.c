@@ -1,6 +1,7 @@
 /* Deletes the buckets of removed programs, on all servers: proto/ops_erase.proto. */
 #include "collect.h"
 #include "peers.h"
+#include "rename.h"
 
 #include <cell/internal/erase.h>
 
@@ -53,6 +54,14 @@ static int program_erase(struct blob *blob, struct cell_call *call,
 	return err;
 }
 
+static bool is_erased(const struct blob *blob, const struct ops_erasure *in, const char *name)
+{
+	for (size_t i = 0; i < in->n_programs; i++)
+		if (programs_are_same(blob, in->programs[i], name))
+			return true;
+	return false;
+}
+
 static int erase(struct cell_call *call, void *self, const struct ops_erasure *in,
 		 struct ops_erased *out)
 {
@@ -60,9 +69,11 @@ static int erase(struct cell_call *call, void *self, const struct ops_erasure *i
 	int err = erasure_check(call);
 
 	for (size_t i = 0; !err && i < blob->n_programs; i++)
-		if (erasure_has(in, blob->programs[i].name))
+		if (is_erased(blob, in, blob->programs[i].name))
 			err = program_erase(blob, call, blob->programs[i], in->only_lists,
 					    out);
+	for (size_t i = 0; !err && !in->only_lists && i < in->n_programs; i++)
+		err = renames_forget(blob, call, in->programs[i]);
 	return err;
 }
 

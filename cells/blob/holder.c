@@ -1,5 +1,6 @@
 /* Lists and deletes the objects of a subject: proto/ops_subject.proto. */
 #include "collect.h"
+#include "rename.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
@@ -95,14 +96,15 @@ static int subject_visit(struct cell_call *call, struct visit *it)
 	return err;
 }
 
-static bool is_of_kind(const struct ops_subject *subject, const char *program,
-		       const char *kind)
+static bool is_of_kind(const struct blob *blob, const struct ops_subject *subject,
+		       const char *program, const char *kind)
 {
 	const size_t len = strlen(kind);
 
 	if (strchr(kind, '/'))
 		return strncmp(subject->name, kind, len) == 0 && subject->name[len] == ':';
-	return strcmp(subject->store, program) == 0 && strcmp(subject->kind, kind) == 0;
+	return programs_are_same(blob, subject->store, program) &&
+	       strcmp(subject->kind, kind) == 0;
 }
 
 /* The link checks "KIND", but not "STORE/KIND". */
@@ -150,12 +152,14 @@ static int bucket_visit(struct cell_call *call, struct walk *walk, const struct 
 	struct ops_held_place *place;
 	int err = 0;
 
-	it.place.place = cell_arena_printf(walk->arena, "bucket %s/%s", page->program.name,
-					   bucket_declared_name(bucket));
+	it.place.place =
+		cell_arena_printf(walk->arena, "bucket %s/%s",
+				  program_present_name(walk->blob, page->program.name),
+				  bucket_declared_name(bucket));
 	if (!it.place.place)
 		return no_memory(cell_error_slot(call), "a name");
 	for (size_t i = 0; !err && i < walk->subjects.n_subjects; i++) {
-		if (!is_of_kind(&walk->subjects.subjects[i], page->program.name,
+		if (!is_of_kind(walk->blob, &walk->subjects.subjects[i], page->program.name,
 				bucket->subject))
 			continue;
 		it.subject = &walk->subjects.subjects[i];

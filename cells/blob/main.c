@@ -62,7 +62,7 @@ static int start(struct blob *blob, struct cell_call *call)
 	err = disk_drop_unfinished(blob, call);
 	if (err)
 		return err;
-	err = programs_load(blob, call);
+	err = programs_load(blob, call) ?: renames_load(blob, call);
 	if (err)
 		return err;
 	return services_serve(blob, call) ?: upkeep_start(blob, call);

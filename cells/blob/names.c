@@ -2,10 +2,15 @@
 
 #include "object.h"
 #include "peers.h"
+#include "rename.h"
 
 #include <cell/internal/memory.h>
 #include <stdio.h>
 #include <string.h>
+
+/* How long a request waits for a table that has left. It is below PEER_TIMEOUT_MS. */
+#define MOVE_MS      4000
+#define MOVE_POLL_MS 50
 
 /* ---- one request ---- */
 
@@ -72,14 +77,17 @@ static int request_check(struct cell_call *call, const struct blob_name_request 
 	return cell_blob_key_check(in->key, cell_error_slot(call));
 }
 
-int bucket_locate(struct blob *blob, struct cell_call *call, const struct blob_key *key,
-		  struct rows *ret_rows, struct blob_bucket *ret_bucket)
+/* ---- finding the table ---- */
+
+static int bucket_search(struct blob *blob, struct cell_call *call,
+			 const struct blob_key *key, struct rows *ret_rows,
+			 struct blob_bucket *ret_bucket)
 {
 	for (size_t i = 0; i < blob->n_programs; i++) {
 		struct rows rows;
 		int err;
 
-		if (strcmp(blob->programs[i].name, key->program) != 0)
+		if (!programs_are_same(blob, blob->programs[i].name, key->program))
 			continue;
 		err = program_rows(call, blob->programs[i], &rows);
 		if (!err)
@@ -88,12 +96,63 @@ int bucket_locate(struct blob *blob, struct cell_call *call, const struct blob_k
 			continue;
 		if (err)
 			return err;
+		program_note_table(blob, blob->programs[i].name, true);
 		rows.bucket = ret_bucket->name;
 		*ret_rows = rows;
 		return 0;
 	}
 	return cell_refuse(call, CELL_NOT_FOUND, "this node has no such bucket");
 }
+
+/* It leaves the error of CALL as it is. */
+static bool table_is_missing(struct cell_call *call, const struct rows *rows)
+{
+	const struct cell_error before = *cell_error(call);
+	struct cell_cursor cursor =
+		cell_table_scan(call, rows->table, &(struct cell_scan){ .limit = 1 });
+	int err;
+
+	(void)cell_cursor_next(&cursor);
+	err = cell_cursor_end(&cursor);
+	*cell_error_slot(call) = before;
+	return err == CELL_NOT_FOUND;
+}
+
+/* Whether this node has had a table of the cell NAME, and has none under its known names. */
+static bool table_has_left(struct blob *blob, struct cell_call *call, const char *name)
+{
+	bool had_table = false;
+
+	for (size_t i = 0; i < blob->n_programs; i++) {
+		struct rows rows;
+
+		if (!programs_are_same(blob, blob->programs[i].name, name))
+			continue;
+		had_table |= blob->had_table[i];
+		if (program_rows(call, blob->programs[i], &rows) ||
+		    !table_is_missing(call, &rows))
+			return false;
+	}
+	return had_table;
+}
+
+int bucket_locate(struct blob *blob, struct cell_call *call, const struct blob_key *key,
+		  struct rows *ret_rows, struct blob_bucket *ret_bucket)
+{
+	struct cell_call *briefly;
+	int err = bucket_search(blob, call, key, ret_rows, ret_bucket);
+
+	if (err != CELL_NOT_FOUND || !table_has_left(blob, call, key->program))
+		return err;
+	/* The table of a renamed cell moves before the release with the new name comes. */
+	briefly = cell_within_ms(call, MOVE_MS);
+	while (err == CELL_NOT_FOUND && cell_sleep_ms(briefly, MOVE_POLL_MS) == 0)
+		err = bucket_search(blob, call, key, ret_rows, ret_bucket);
+	program_note_table(blob, key->program, false);
+	return err;
+}
+
+/* ---- asking ---- */
 
 int names_serve(struct blob *blob, struct cell_call *call,
 		const struct blob_name_request *request, struct blob_name_reply *reply)
@@ -107,13 +166,16 @@ int names_serve(struct blob *blob, struct cell_call *call,
 		return err;
 	if (!answer)
 		return no_memory(cell_error_slot(call), "a bucket");
-	err = bucket_locate(blob, call, request->key, &rows, &answer->bucket);
-	if (err)
-		return err == CELL_NOT_FOUND ? 0 : err;
+	/* The table may move in between. */
+	do {
+		err = bucket_locate(blob, call, request->key, &rows, &answer->bucket);
+		if (err)
+			return err == CELL_NOT_FOUND ? 0 : err;
+		err = act(call, &rows, request, answer);
+	} while (err == CELL_NOT_FOUND && table_is_missing(call, &rows));
 	*reply = (struct blob_name_reply){ .bucket = &answer->bucket,
 					   .object = &answer->object,
 					   .list = &answer->list };
-	err = act(call, &rows, request, answer);
 	if (answer->bucket.is_undeclared && request->action == BLOB_ACTION_UNBIND)
 		upkeep_wake_all(blob);
 	return err;

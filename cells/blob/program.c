@@ -44,11 +44,13 @@ static int remember(struct blob *blob, struct cell_call *call,
 		.name = cell_arena_strdup(&blob->arena, program->name),
 		.database = cell_arena_strdup(&blob->arena, program->database),
 	};
+	size_t n = blob->n_programs;
 
-	if (!copy.name || !copy.database ||
+	if (!copy.name || !copy.database || !array_push(&blob->arena, blob->had_table, n) ||
 	    !array_push(&blob->arena, blob->programs, blob->n_programs))
 		return no_memory(cell_error_slot(call), "a program");
-	blob->programs[blob->n_programs - 1] = copy;
+	blob->programs[n - 1] = copy;
+	blob->had_table[n - 1] = false;
 	return 0;
 }
 
@@ -116,6 +118,13 @@ int programs_add(struct blob *blob, struct cell_call *call,
 		if (*programs[i].name && !is_known(blob, &programs[i]))
 			err = program_add(blob, call, &programs[i]);
 	return err;
+}
+
+void program_note_table(struct blob *blob, const char *name, bool is_here)
+{
+	for (size_t i = 0; i < blob->n_programs; i++)
+		if (strcmp(blob->programs[i].name, name) == 0)
+			blob->had_table[i] = is_here;
 }
 
 int program_forget(struct blob *blob, struct cell_call *call, const char *name)

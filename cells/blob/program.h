@@ -16,6 +16,9 @@ bool programs_have(const struct blob *blob, const char *name);
 int programs_add(struct blob *blob, struct cell_call *call,
 		 const struct blob_program *programs, size_t n);
 
+/* Set `had_table` for the program NAME. */
+void program_note_table(struct blob *blob, const char *name, bool is_here);
+
 /* Its entries stay in the list, with the name "". */
 int program_forget(struct blob *blob, struct cell_call *call, const char *name);
 

@@ -94,6 +94,7 @@ static int page_match(struct cell_call *call, const struct page *page, void *use
 {
 	const struct wanted *wanted = userdata;
 
+	program_note_table(wanted->blob, page->program.name, true);
 	for (size_t i = 0; i < page->n; i++) {
 		struct blob_bucket old, bucket;
 		int err = bucket_decode(cell_arena(call), &page->at[i], &old,
@@ -144,6 +145,8 @@ static int match(struct cell_call *call, void *blob, const struct ops_release *i
 				 .is_unmanaged = in->state == OPS_RELEASE_STATE_UNMANAGED };
 	int err = release_check(call, wanted.blob->node, in) ?: renames_note(blob, call, in);
 
+	if (!err)
+		err = aliases_add(blob, call, in->program);
 	if (err || (!wanted.is_released && !wanted.is_unmanaged))
 		return err;
 	for (size_t i = 0; i < in->n_versions; i++) {

@@ -4,10 +4,17 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/inventory.h>
+#include <cell/internal/path.h>
 #include <cell/internal/release.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-/* The last release of a program, if that has a renamed bucket. */
+/* The file PROGRAM.release is a message Release. */
+#define SUFFIX   ".release"
+#define FILE_MAX (2 * RELEASE_VERSIONS_MAX * DECLARATIONS_MAX_BYTES)
+
+/* The last release of a program, if that has a renamed bucket or cell. */
 struct renames {
 	struct renames *next;
 	struct cell_arena arena;
@@ -26,12 +33,16 @@ const char *item_bucket_name(const char *item)
 
 /* ---- remembering ---- */
 
-static bool has_renamed_bucket(const struct ops_release *release)
+static bool has_renames(const struct ops_release *release)
 {
-	for (size_t i = 0; i < release->n_versions; i++)
-		for (size_t k = 0; k < release->versions[i].n_renamed; k++)
-			if (item_bucket_name(release->versions[i].renamed[k].item))
+	for (size_t i = 0; i < release->n_versions; i++) {
+		const struct ops_declarations *version = &release->versions[i];
+
+		for (size_t k = 0; k < version->n_renamed; k++)
+			if (item_bucket_name(version->renamed[k].item) ||
+			    item_name(version->renamed[k].item, "cell"))
 				return true;
+	}
 	return false;
 }
 
@@ -54,24 +65,117 @@ static void link_remove(struct renames **link)
 	free(renames);
 }
 
-int renames_note(struct blob *blob, struct cell_call *call, const struct ops_release *release)
+static int renames_add(struct blob *blob, struct cell_bytes file, struct cell_error *err)
 {
-	struct renames **link = link_find(blob, release->program), *renames;
-	int err;
+	struct renames *renames = calloc(1, sizeof *renames);
+	int r;
 
-	if (*link)
-		link_remove(link);
-	if (!has_renamed_bucket(release))
-		return 0;
-	renames = calloc(1, sizeof *renames);
 	if (!renames)
-		return no_memory(cell_error_slot(call), "a release");
+		return no_memory(err, "a release");
 	renames->next = blob->renames;
 	blob->renames = renames;
-	err = message_copy(&renames->arena, &ops_release_type, release, &renames->release,
-			   cell_error_slot(call));
-	if (err)
+	r = message_decode(&renames->arena, &ops_release_type, file, &renames->release, err);
+	if (r < 0)
 		link_remove(&blob->renames);
+	return r;
+}
+
+static const char *path_of(const struct blob *blob, const char *program, char out[PATH_MAX])
+{
+	(void)snprintf(out, PATH_MAX, "%s/%s" SUFFIX, blob->state, program);
+	return out;
+}
+
+/* Without its schemas. `at` is NULL without memory. */
+static struct cell_bytes release_encode(struct cell_arena *arena, struct ops_release release)
+{
+	struct ops_declarations versions[RELEASE_VERSIONS_MAX];
+
+	for (size_t i = 0; i < release.n_versions; i++) {
+		versions[i] = release.versions[i];
+		versions[i].schema = NULL;
+	}
+	release.versions = versions;
+	return message_encode(arena, &ops_release_type, &release);
+}
+
+static int renames_store(struct blob *blob, struct cell_call *call,
+			 const struct ops_release *release)
+{
+	const struct cell_bytes file = release_encode(cell_arena(call), *release);
+	struct renames **link = link_find(blob, release->program);
+	struct cell_bytes old = { 0 };
+	char path[PATH_MAX];
+	int r;
+
+	if (!file.at)
+		return no_memory(cell_error_slot(call), "a release");
+	if (*link)
+		old = release_encode(cell_arena(call), (*link)->release);
+	if (old.at && old.len == file.len && memcmp(old.at, file.at, file.len) == 0)
+		return 0;
+	r = path_put(path_of(blob, release->program, path), file.at, file.len, 0600,
+		     PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);
+	if (r < 0)
+		return path_fail(cell_error_slot(call), r, "write", path);
+	if (*link)
+		link_remove(link);
+	return renames_add(blob, file, cell_error_slot(call));
+}
+
+int renames_forget(struct blob *blob, struct cell_call *call, const char *program)
+{
+	struct renames **link = link_find(blob, program);
+	char path[PATH_MAX];
+
+	if (!*link)
+		return 0;
+	link_remove(link);
+	return path_remove(path_of(blob, program, path), cell_error_slot(call));
+}
+
+int renames_note(struct blob *blob, struct cell_call *call, const struct ops_release *release)
+{
+	const struct renames *old = *link_find(blob, release->program);
+	struct ops_release ended;
+
+	if (has_renames(release))
+		return renames_store(blob, call, release);
+	if (!old || release->n_versions)
+		return renames_forget(blob, call, release->program);
+	/* Its signed addresses still have its names. */
+	ended = old->release;
+	ended.state = OPS_RELEASE_STATE_ENDED;
+	ended.is_new = false;
+	return renames_store(blob, call, &ended);
+}
+
+static int file_load(struct blob *blob, struct cell_call *call, const char *name)
+{
+	char path[PATH_MAX], *bytes;
+	size_t len;
+	int r;
+
+	(void)snprintf(path, sizeof path, "%s/%s", blob->state, name);
+	r = path_read(path, FILE_MAX, cell_arena(call), &bytes, &len, cell_error_slot(call));
+	if (r < 0)
+		return r;
+	return renames_add(blob, (struct cell_bytes){ .at = (uint8_t *)bytes, .len = len },
+			   cell_error_slot(call));
+}
+
+int renames_load(struct blob *blob, struct cell_call *call)
+{
+	const char **files = NULL;
+	size_t n = 0;
+	int err = folder_list(blob->state, "*" SUFFIX, cell_arena(call), &files, &n,
+			      cell_error_slot(call));
+
+	/* The nucleus sends each release again, which replaces a damaged file. */
+	for (size_t i = 0; !err && i < n; i++)
+		if (file_load(blob, call, files[i]) < 0)
+			cell_log(CELL_LOG_WARN, "bucket", "release_damaged", "file=%s",
+				 files[i]);
 	return err;
 }
 
@@ -79,6 +183,85 @@ void renames_free(struct blob *blob)
 {
 	while (blob->renames)
 		link_remove(&blob->renames);
+}
+
+/* ---- renamed cells ---- */
+
+static bool has_cell(const struct ops_renamed *renamed, const char *name)
+{
+	for (size_t i = 0; i < renamed->n_names; i++)
+		if (strcmp(item_name(renamed->names[i], "cell") ?: "", name) == 0)
+			return true;
+	return false;
+}
+
+/* The release of the old name may be older than the rename. */
+static const struct ops_renamed *renamed_cell_find(const struct blob *blob, const char *name)
+{
+	const struct ops_renamed *found = NULL;
+
+	for (const struct renames *it = blob->renames; it; it = it->next) {
+		const struct ops_declarations *version = it->release.versions;
+
+		for (size_t i = 0; it->release.n_versions && i < version->n_renamed; i++) {
+			const struct ops_renamed *renamed = &version->renamed[i];
+
+			if (!item_name(renamed->item, "cell") || !has_cell(renamed, name))
+				continue;
+			if (!found || renamed->n_names > found->n_names)
+				found = renamed;
+		}
+	}
+	return found;
+}
+
+bool program_is_renamed(const struct blob *blob, const char *name)
+{
+	return renamed_cell_find(blob, name);
+}
+
+bool programs_are_same(const struct blob *blob, const char *a, const char *b)
+{
+	const struct ops_renamed *cell = renamed_cell_find(blob, a);
+
+	return strcmp(a, b) == 0 || (cell && has_cell(cell, b));
+}
+
+const char *program_first_name(const struct blob *blob, struct cell_call *call,
+			       const char *name)
+{
+	const struct ops_renamed *cell = renamed_cell_find(blob, name);
+
+	if (!cell)
+		return name;
+	return cell_arena_strdup(cell_arena(call), item_name(cell->names[0], "cell") ?: name);
+}
+
+const char *program_present_name(const struct blob *blob, const char *name)
+{
+	for (const struct renames *it = blob->renames; it; it = it->next)
+		if (it->release.state != OPS_RELEASE_STATE_ENDED &&
+		    programs_are_same(blob, it->release.program, name))
+			return it->release.program;
+	return name;
+}
+
+int aliases_add(struct blob *blob, struct cell_call *call, const char *name)
+{
+	const struct ops_renamed *cell = renamed_cell_find(blob, name);
+	int err = 0;
+
+	for (size_t i = 0; !err && cell && i < blob->n_programs; i++) {
+		struct blob_program program = blob->programs[i];
+
+		if (!*program.database || !has_cell(cell, program.name))
+			continue;
+		for (size_t k = 0; !err && k < cell->n_names; k++) {
+			program.name = item_name(cell->names[k], "cell") ?: "";
+			err = programs_add(blob, call, &program, 1);
+		}
+	}
+	return err;
 }
 
 /* ---- applying ---- */

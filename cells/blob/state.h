@@ -19,6 +19,7 @@ struct blob {
 
 	/* The list only grows. An index outlasts a wait, but a pointer does not. */
 	struct blob_program *programs;
+	bool *had_table; /* of each program: this node has seen its buckets */
 	size_t n_programs;
 	struct cell_arena arena;
 

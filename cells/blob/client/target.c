@@ -29,9 +29,45 @@ static const struct cell_slot declared_slot = { .size = sizeof(struct declared *
 						.is_shared = true,
 						.on_end = declared_end };
 
-static int declare(struct cell_call *call, const struct cell_blob_bucket *bucket,
-		   const struct cell_table *table, struct blob_attached *ret_attached)
+/*
+ * A cell of an earlier release would make an empty bucket for the new NAME of a renamed one.
+ * It also drops the aliases of that bucket, and marks it as undeclared.
+ */
+static int new_name_check(struct cell_call *call, const struct rows *rows, const char *name)
 {
+	const struct blob_row bound = row_at(rows, ROW_BUCKET, "", "");
+	const struct cell_scan scan = {
+		.from = &bound, .n_from = 2, .to = &bound, .n_to = 2
+	};
+	struct cell_cursor cursor = cell_table_scan(call, rows->table, &scan);
+	bool exists = false, may_be_renamed = false;
+	const struct blob_row *row;
+	int err = 0, ended;
+
+	while (!err && (row = cell_cursor_next(&cursor))) {
+		struct blob_bucket bucket;
+
+		exists |= strcmp(row->bucket, name) == 0;
+		err = blob_bucket_type.decode(&bucket, row->details, row->n_details, 0,
+					      cell_arena(call), cell_error_slot(call));
+		may_be_renamed |= !err && (bucket.n_aliases || bucket.is_undeclared);
+	}
+	ended = cell_cursor_end(&cursor);
+	if (err || ended)
+		return err ?: ended;
+	if (exists || !may_be_renamed)
+		return 0;
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"the bucket %s may have had another name, and the cell blob of this "
+		"node is too old to find it; upgrade Cell here",
+		name);
+}
+
+static int declare(struct cell_call *call, const struct cell_blob_bucket *bucket,
+		   const struct rows *rows, struct blob_attached *ret_attached)
+{
+	const struct cell_table *table = rows->table;
 	const struct blob_bucket request = { .program = table->store,
 					     .name = bucket->name,
 					     .max_bytes = bucket->max_bytes,
@@ -45,9 +81,8 @@ static int declare(struct cell_call *call, const struct cell_blob_bucket *bucket
 
 	if (err != CELL_UNIMPLEMENTED)
 		return err;
-	/* A cell of an earlier release renames no bucket. */
 	ret_attached->stored_name = bucket->name;
-	return blob_declare(call, &request);
+	return new_name_check(call, rows, bucket->name) ?: blob_declare(call, &request);
 }
 
 /* Set `bucket` of ROWS. */
@@ -66,7 +101,7 @@ static int declare_once(struct cell_call *call, const struct cell_blob_bucket *b
 			return 0;
 		}
 	}
-	err = declare(call, bucket, rows->table, &attached);
+	err = declare(call, bucket, rows, &attached);
 	if (err)
 		return err;
 	for (it = *first; it; it = it->next)

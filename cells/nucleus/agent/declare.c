@@ -218,9 +218,9 @@ static void provider_match(struct round *round, struct cell_call *call,
 	holds_back = is_needed && plan->state == OPS_RELEASE_STATE_ROLLING_OUT &&
 		     (!provider->is_optional || err == CELL_ALREADY_EXISTS ||
 		      err == CELL_INVALID_ARGUMENT);
-	/* An instance asks jobs under which names it must store its runs. */
-	if (is_needed && strcmp(provider->cell, JOBS_CELL) == 0 &&
-	    round->versions[0].n_renamed)
+	/* An instance asks these under which names it must store its runs and objects. */
+	if (is_needed && round->versions[0].n_renamed &&
+	    (strcmp(provider->cell, JOBS_CELL) == 0 || strcmp(provider->cell, "blob") == 0))
 		holds_back = true;
 	if (!round->trouble.code || holds_back)
 		trouble_set(&round->trouble, err, "%s does not take its release: %s",

@@ -6,9 +6,9 @@ load site
 
 teardown() { site_stop; }
 
-# shop_build BUCKET [ATTRIBUTE]
+# shop_build BUCKET [ATTRIBUTE]: the cell is $at, or shop
 shop_build() {
-	site_program shop <<-EOF
+	site_program "${at:-shop}" <<-EOF
 		#include <cell/blob.h>
 		#include <string.h>
 
@@ -47,7 +47,7 @@ shop_build() {
 	site_build
 }
 
-shop() { cell call --json shop "$1" "{\"text\": \"$2\"}"; }
+shop() { cell call --json "${at:-shop}" "$1" "{\"text\": \"$2\"}"; }
 text() { shop "$@" | jq -er .text; }
 buckets() { cell blob --json | jq -r '[.buckets[] | "\(.name) \(.objects) \(.readers)"] | join(", ")'; }
 type_at() { cell call --json blob Open "{\"url\": \"$1\"}" | jq -r .object.type; }
@@ -106,6 +106,81 @@ both_serve() {
 	[ "$(buckets)" = "photos $((n_puts + 3)) [\"printer\"]" ]
 	cell security forget --yes shop/member:7
 	[ "$(buckets)" = "photos $n_puts [\"printer\"]" ]
+}
+
+# puts_begin: the present cell puts and gets objects, until it has ended
+puts_begin() {
+	(
+		for ((n = 0; ; n++)); do
+			shop Put "9/${at:-shop}$n" >/dev/null || break
+			echo >>puts
+			text Get 7/a >/dev/null || break
+		done 2>ended
+		! grep -i 'bucket\|object\|table' ended
+	) 3>&- &
+	putter=$!
+}
+
+@test "a renamed cell keeps its buckets under load, through a rollback and an undo" {
+	local address
+	site_start
+	shop_build photos
+	site_deploy
+	shop Put 7/a
+	printf 'GIF89a\1\0\1\0\200\0\0\0\0\0\377\377\377,\0\0\0\0\1\0\1\0\0\2\2D\1\0;' |
+		cell blob put shop/photos 7/face
+	address=$(text Sign 7/face)
+	puts_begin
+
+	site_cells store
+	site_add renamed 'cell.shop = store'
+	site_add renamed 'bucket.photos = images'
+	at=store shop_build images '[[cell::start]] int fail(struct cell_call *call)
+		{
+			return images_stat(call, "7/a", &(struct cell_blob){ 0 }) ? 0 : cell_refuse(call, CELL_INTERNAL, "not here");
+		}'
+	run ! site_deploy
+	[[ $output == *"not here"* ]]
+	until_so 60 prints shop/photos eval "cell blob --json | jq -r '.buckets[] | .program + \"/\" + .name'"
+
+	at=store shop_build images
+	site_deploy
+	wait "$putter"
+	at=store
+	[ "$(text Get 7/a)" = 'images has photos' ]
+	[ "$(buckets)" = "images $(($(wc -l <puts) + 2)) [\"printer\"]" ]
+	[ "$(type_at "$address")" = image/webp ]
+	address=$(text Sign 7/face)
+	cell health blob
+
+	puts_begin
+	site_undo
+	wait "$putter"
+	at=shop
+	[ "$(text Get 9/store0)" = 'photos has images' ]
+	[ "$(type_at "$address")" = image/webp ]
+	cell security forget --yes shop/member:7
+	[ "$(buckets)" = "photos $(wc -l <puts) [\"printer\"]" ]
+	cell health blob
+}
+
+@test "a renamed bucket does not start empty where blob is too old" {
+	local hook='#include <cell/hook.h>
+		static bool is_attach(const struct cell_hook *, struct cell_call *, const struct cell_outgoing *it)
+		{
+			return strcmp(it->method->name, "Attach") == 0;
+		}
+		static int refuse(const struct cell_hook *, struct cell_call *, struct cell_outgoing *) { return CELL_UNIMPLEMENTED; }
+		static const struct cell_hook old = { CELL_HOOK_RECORD, .wants = is_attach, .around = refuse };
+		CELL_LINK_HOOK(old_link, old);'
+	site_start
+	shop_build photos "$hook"
+	site_deploy
+	shop Put 7/a
+	shop_build images "$hook"
+	site_add renamed 'bucket.photos = images'
+	run ! site_deploy
+	[[ $output == *'too old to find it; upgrade Cell here'* ]]
 }
 
 @test "a removed bucket keeps its objects in good health, until they are deleted" {

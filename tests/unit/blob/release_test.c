@@ -18,7 +18,10 @@ typeof(facts_caller_is) __wrap_facts_caller_is;
 typeof(upkeep_wake_all) __wrap_upkeep_wake_all;
 
 static struct blob_program album = { .name = "album", .database = "celldb" };
-static struct blob blob = { .node = "here", .programs = &album, .n_programs = 1 };
+static bool had_table;
+static struct blob blob = {
+	.node = "here", .programs = &album, .had_table = &had_table, .n_programs = 1
+};
 static struct blob_bucket stored = { .name = "photos" };
 static const struct ops_releases_handlers *releases;
 static bool is_withdrawn_after_scan;

@@ -2,6 +2,7 @@
 #include "blob/names.h"
 #include "blob/rename.h"
 
+#include "scratch.h"
 #include "test.h"
 
 #include <cell/internal/encode.h>
@@ -97,6 +98,8 @@ static int release_apply(const struct ops_release *release)
 
 static void setup(void)
 {
+	scratch_setup();
+	blob.state = scratch;
 	blob.root = cell_open("blob");
 	table[0] =
 		(struct blob_bucket){ .name = "photos", .declared_name = "", .objects = 1 };
@@ -108,6 +111,7 @@ static void teardown(void)
 	renames_free(&blob);
 	cell_close(blob.root);
 	cell_arena_deinit(&blob.arena);
+	scratch_teardown();
 }
 
 TEST_DEFAULTS(.before = setup, .after = teardown);
@@ -117,6 +121,17 @@ TEST(an_empty_bucket_gives_way)
 	ck_assert_int_eq(release_apply(&rollout), 0);
 	ck_assert_str_eq(table_find("images")->name, "photos");
 	ck_assert_ptr_null(table[1].name);
+}
+
+TEST(a_rename_outlasts_a_restart_before_the_table_is_found)
+{
+	const struct blob_program shop = { .name = "shop", .database = "celldb" };
+
+	ck_assert_int_eq(renames_note(&blob, blob.root, &rollout), 0);
+	renames_free(&blob);
+	ck_assert_int_eq(renames_load(&blob, blob.root), 0);
+	ck_assert_int_eq(renames_apply(&blob, blob.root, shop), 0);
+	ck_assert_str_eq(table_find("images")->name, "photos");
 }
 
 TEST(a_bucket_with_objects_stops_the_rollout_but_not_its_rollback)
