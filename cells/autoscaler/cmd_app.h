@@ -126,6 +126,11 @@ int predecessor_find(struct command *command, const struct change *change, struc
 /* Refuse the prepared STEP, or warn, if something needs the name of its predecessor. */
 int rename_check(struct command *command, const struct change *change, const struct step *step);
 
+/* ---- cmd_app_outbox.c ---- */
+
+/* Wait until CELL, which CHANGE renames, has sent its outbox. It fails if that takes long. */
+int outbox_drain(struct command *command, const struct change *change, const char *cell);
+
 /* ---- cmd_app_routes.c ---- */
 
 /* Compare the routes A and B, and ignore the names of their path parameters. */

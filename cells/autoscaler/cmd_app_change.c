@@ -347,7 +347,11 @@ int change_apply(struct command *command, const struct change *change)
 		/* Only ends are left, so the new release runs whole, and stays. */
 		if (change->steps[i].ends)
 			follow_ignore_signals();
-		err = step_apply(command, &change->steps[i]);
+		if (change->steps[i].ends && change->changes &&
+		    is_renamed(change, change->steps[i].cell))
+			err = outbox_drain(command, change, change->steps[i].cell);
+		if (!err)
+			err = step_apply(command, &change->steps[i]);
 		if (!err || change->steps[i].ends)
 			continue;
 		follow_ignore_signals();

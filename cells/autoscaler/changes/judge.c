@@ -206,6 +206,25 @@ static const char *line_advice(struct planner *planner, const char *item, const 
 			    item_kind_len(item), item, from, to);
 }
 
+/* FROM is a bucket, job or signal, and TO is in another cell. */
+static const char *stay_advice(struct planner *planner, const char *from, const char *to)
+{
+	const struct entry *cell = item_cell(planner, from);
+	const char *owner = cell ? item_path(cell->stored.item) : item_scope(planner, from);
+
+	if (item_is(from, "bucket"))
+		return planner_text(
+			planner,
+			"no line moves a bucket; keep it in %s with writers = [\"%s\"], "
+			"and in %s write blob::bucket(\"%s\", of = \"%s\")",
+			owner, item_scope(planner, to), item_scope(planner, to),
+			item_base(from), owner);
+	return planner_text(planner,
+			    "no line moves a %.*s; keep it also in %s until its runs have "
+			    "finished, and start new runs in %s",
+			    item_kind_len(from), from, owner, item_scope(planner, to));
+}
+
 const char *rename_advice(struct planner *planner, const char *from, const char *to)
 {
 	if (item_same_cell(planner, from, to) ||
@@ -222,8 +241,7 @@ const char *rename_advice(struct planner *planner, const char *from, const char 
 				    "db::renamed(from = \"%s\"); see db-macros(7)",
 				    item_scope(planner, from), item_path(to),
 				    item_path(from));
-	return planner_text(planner, "keep it in %s, or move its job too",
-			    item_scope(planner, from));
+	return stay_advice(planner, from, to);
 }
 
 static const char *delete_command(struct planner *planner, const char *item)
@@ -587,33 +605,12 @@ static void cell_judge(struct planner *planner, struct entry *cell)
 				    was));
 }
 
-/* A run stores the first name of a signal, and the job's new cell must know that. */
-static const char *split_signal_find(struct planner *planner, const struct entry *job)
-{
-	for (size_t i = 0; i < planner->n_entries; i++) {
-		const struct entry *was = planner->entries[i], *is;
-		const char *item = was->stored.item;
-
-		if (!item_is(item, "signal") ||
-		    item_cell(planner, item) != item_cell(planner, job->former_name))
-			continue;
-		is = entry_find(planner, item_in(planner, item, job->stored.cell));
-		if (is && is != was &&
-		    strcmp(item_base(is->stored.names[0]), item_base(was->stored.names[0])) !=
-			    0)
-			return item;
-	}
-	return NULL;
-}
-
 static void move_judge(struct planner *planner, struct entry *entry)
 {
 	const char *from = entry->former_name, *to = entry->stored.item;
-	const struct amount amount = entry_count(planner, entry);
 	const struct amount taken =
 		planner->count(planner->userdata, entry->former_keeper, to);
 	const struct entry *cell = item_cell(planner, to);
-	const char *signal = item_is(to, "job") ? split_signal_find(planner, entry) : NULL;
 
 	if (cell && cell->is_reported)
 		return;
@@ -627,12 +624,6 @@ static void move_judge(struct planner *planner, struct entry *entry)
 		       planner_text(planner,
 				    "the %s would change both its cell and its engine", from),
 		       "do that in two deploys");
-	else if (signal && (amount.waiting || amount.doubt))
-		refuse(planner, entry,
-		       planner_text(planner, "%s, and the renamed %s cannot go along to %s",
-				    has_text(planner, from, amount), signal,
-				    entry->stored.cell),
-		       "wait until those runs have finished");
 	else if (taken.stored && !entry->line && cell && cell->line)
 		refuse(planner, entry,
 		       planner_text(planner, "%s of its own", has_text(planner, to, taken)),

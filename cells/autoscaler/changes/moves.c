@@ -1,4 +1,4 @@
-/* Items that go to another cell: alone, with their renamed cell, or with their job. */
+/* Items that go to another cell: alone, or with their renamed cell. */
 #include "planner.h"
 
 #include <cell/internal/text.h>
@@ -36,35 +36,13 @@ bool entry_changes_cell(const struct entry *entry)
 	return strings_have(entry->stored.names, entry->stored.n_names, was);
 }
 
+/* Runs and objects are rows of their program's own tables, which two cells cannot share. */
 bool item_can_move(struct planner *planner, const char *from, const char *to)
 {
-	return !item_is(from, "signal") && item_cell(planner, from) && item_cell(planner, to);
+	return item_is(from, "table") && item_cell(planner, from) && item_cell(planner, to);
 }
 
 /* ---- what goes along ---- */
-
-/* Whether a job goes from the cell of the item FROM to that of the item TO. */
-static bool has_moving_job(struct planner *planner, const char *from, const char *to)
-{
-	for (size_t i = 0; i < planner->n_entries; i++) {
-		const struct entry *job = planner->entries[i];
-
-		if (item_is(job->stored.item, "job") && entry_changes_cell(job) &&
-		    item_cell(planner, job->former_name) == item_cell(planner, from) &&
-		    item_cell(planner, job->stored.item) == item_cell(planner, to))
-			return true;
-	}
-	return false;
-}
-
-bool entry_goes_along(struct planner *planner, const struct entry *entry, const char *name)
-{
-	const char *item = entry->stored.item;
-
-	if (item_same_cell(planner, item, name))
-		return true;
-	return item_is(item, "signal") && has_moving_job(planner, item, name);
-}
 
 struct entry *carried_find(struct planner *planner, const char *name)
 {
@@ -79,10 +57,7 @@ struct entry *carried_find(struct planner *planner, const char *name)
 			continue;
 		if (item_same_scope(item, name))
 			return entry;
-		if (items_find(&planner->next, item) ||
-		    !entry_goes_along(planner, entry, name))
-			continue;
-		if (!found || item_same_cell(planner, item, name))
+		if (!items_find(&planner->next, item) && item_same_cell(planner, item, name))
 			found = entry;
 	}
 	return found;

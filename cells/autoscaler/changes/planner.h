@@ -164,9 +164,6 @@ bool item_can_move(struct planner *planner, const char *from, const char *to);
 /* Whether the next release takes ENTRY to another cell, or renames its cell. */
 bool entry_changes_cell(const struct entry *entry);
 
-/* Whether ENTRY gets to the scope of NAME without a line: with its cell, or with its job. */
-bool entry_goes_along(struct planner *planner, const struct entry *entry, const char *name);
-
 /* The entry that is called NAME now, or will be once it has gone along; or NULL. */
 struct entry *carried_find(struct planner *planner, const char *name);
 

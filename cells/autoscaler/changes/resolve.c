@@ -52,6 +52,27 @@ static struct entry *default_group_find(struct planner *planner, const struct it
 	return NULL;
 }
 
+/* So does the topic of an aggregate, which is called CELL.AGGREGATE. */
+static struct entry *default_topic_find(struct planner *planner, const char *topic)
+{
+	const char *path = item_path(topic), *dot = strchr(path, '.');
+	const struct entry *cell;
+
+	if (!dot)
+		return NULL;
+	cell = entry_named(planner, "cell",
+			   planner_text(planner, "%.*s", (int)(dot - path), path));
+	for (size_t i = 0; cell && i < cell->stored.n_names; i++) {
+		const char *former = planner_text(planner, "topic %s%s",
+						  item_path(cell->stored.names[i]), dot);
+		struct entry *found = entry_find(planner, former);
+
+		if (found && !items_find(&planner->next, found->stored.item))
+			return found;
+	}
+	return NULL;
+}
+
 static struct entry *name_resolve(struct planner *planner, const char *name)
 {
 	struct entry *entry = entry_find(planner, name);
@@ -67,6 +88,8 @@ static struct entry *item_resolve(struct planner *planner, const struct item *it
 {
 	struct entry *entry = name_resolve(planner, item->name);
 
+	if (!entry && item_is(item->name, "topic"))
+		return default_topic_find(planner, item->name);
 	if (entry || !item_is(item->name, "group"))
 		return entry;
 	return default_group_find(planner, item);
@@ -240,7 +263,7 @@ static bool line_reaches(struct planner *planner, const struct former *former,
 	if (item_is(item->name, "group"))
 		return group_find(planner, item->name, item_base(former->name)) ==
 		       former->entry;
-	if (entry_goes_along(planner, former->entry, item->name))
+	if (item_same_cell(planner, former->entry->stored.item, item->name))
 		return true;
 	/* A line that names only the old cell does not say where the item goes. */
 	if (strchr(former->line->name, '/') && !strchr(former->line->value, '/'))

@@ -270,6 +270,29 @@ static void moves_wake(struct agent *agent)
 	}
 }
 
+/* The tables of ENDED go back to another name of its cell, whose buckets need their grants.
+ */
+static void aliases_wake(const struct holding *ended)
+{
+	const struct ops_declarations *version = NULL;
+
+	if (ended->grant.n_bundles)
+		version = ended->grant.bundles[0].declarations;
+	for (size_t i = 0; version && i < version->n_renamed; i++) {
+		const struct ops_renamed *renamed = &version->renamed[i];
+
+		for (size_t k = 0; k < renamed->n_cells; k++) {
+			struct holding *other =
+				holding_find(&ended->nucleus->agent, renamed->cells[k]);
+
+			if (!other || other->wanted.ended)
+				continue;
+			other->declaring.must_repeat = true;
+			match_wake(other);
+		}
+	}
+}
+
 void declare_run(struct holding *holding, struct cell_call *call)
 {
 	struct declaring *declaring = &holding->declaring;
@@ -294,6 +317,8 @@ void declare_run(struct holding *holding, struct cell_call *call)
 			 cell_log_quote(quoted, sizeof quoted, round.trouble.text));
 	if (!plan_equal(&declaring->tried, &round.plan))
 		moves_wake(&holding->nucleus->agent);
+	if (round.rules.is_moving && holding->wanted.ended)
+		aliases_wake(holding);
 	declaring->tried = round.plan;
 	declaring->lacks_instance = round.lacks_instance;
 	declaring->trouble = round.trouble;

@@ -12,7 +12,7 @@ shop_build() {
 		#include <cell/blob.h>
 		#include <string.h>
 
-		[[blob::bucket("$1", subject = "member", readers = ["printer"], database = "raft")]];
+		[[blob::bucket("$1", subject = "member", readers = ["${readers:-printer}"], database = "raft")]];
 		[[image::variant("thumb", of = "$1", width = 1)]];
 		${2:-}
 
@@ -135,13 +135,13 @@ puts_begin() {
 	site_cells store
 	site_add renamed 'cell.shop = store'
 	site_add renamed 'bucket.photos = images'
-	at=store shop_build images '[[cell::start]] int fail(struct cell_call *call)
+	at=store readers=guest shop_build images '[[cell::start]] int fail(struct cell_call *call)
 		{
 			return images_stat(call, "7/a", &(struct cell_blob){ 0 }) ? 0 : cell_refuse(call, CELL_INTERNAL, "not here");
 		}'
 	run ! site_deploy
 	[[ $output == *"not here"* ]]
-	until_so 60 prints shop/photos eval "cell blob --json | jq -r '.buckets[] | .program + \"/\" + .name'"
+	until_so 60 prints 'shop photos printer' eval "cell blob --json | jq -r '.buckets[] | [.program, .name, .readers[]] | join(\" \")'"
 
 	at=store shop_build images
 	site_deploy
@@ -162,6 +162,46 @@ puts_begin() {
 	cell security forget --yes shop/member:7
 	[ "$(buckets)" = "photos $(wc -l <puts) [\"printer\"]" ]
 	cell health blob
+}
+
+# reader_write CELL ARGUMENTS: of its bucket
+reader_write() {
+	site_program "$1" <<-EOF
+		#include <cell/blob.h>
+		[[blob::bucket($2)]];
+		struct [[cell::message]] line { const char *text; };
+
+		[[cell::handler]] static int get(struct cell_call *call, const struct line *in, struct line *out)
+		{
+			struct cell_blob object;
+			int err = photos_put(call, "new", "", 0, NULL) ?: photos_get(call, in->text, &object);
+
+			out->text = err ? "" : (const char *)object.data;
+			return err;
+		}
+	EOF
+}
+
+@test "a bucket stays in its cell, and another one uses it as the refusal says" {
+	site_start
+	reader_write shop '"photos"'
+	site_build
+	site_deploy
+	echo -n old | cell blob put shop/photos a
+
+	site_cells shop album
+	site_add renamed 'bucket.shop/photos = album/photos'
+	site_program shop <<<'[[cell::handler]] static int get(struct cell_call *) { return 0; }'
+	reader_write album '"photos"'
+	site_build
+	run ! site_deploy
+	[[ $output == *'keep it in shop with writers = ["album"], and in album write blob::bucket("photos", of = "shop")'* ]]
+
+	reader_write shop '"photos", writers = ["album"]'
+	reader_write album '"photos", of = "shop"'
+	site_build
+	site_deploy
+	[ "$(at=album text Get a)" = old ]
 }
 
 @test "a renamed bucket does not start empty where blob is too old" {

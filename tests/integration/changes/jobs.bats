@@ -283,6 +283,28 @@ all_mailed() {
 	cell health jobs
 }
 
+@test "a job stays in its cell while runs wait, as the refusal says" {
+	shop_deploy
+	shop post 1 1h
+	site_cells shop store
+	at=store shop_write
+	cp shop/shop.c kept.c
+	shop_edit '/jobs::task/,/The workflow/d'
+	run ! site_deploy
+	[[ $output == *"keep it also in shop until its runs have finished, and start new runs in store"* ]]
+
+	mv shop/shop.c without.c
+	cp kept.c shop/shop.c
+	site_build
+	site_deploy
+	cell jobs retry shop/mail 1
+	reaches mail 1 'done'
+	cp without.c shop/shop.c
+	site_build
+	site_deploy --accept callers
+	cell health jobs
+}
+
 @test "a renamed cell must take the requests of its waiting runs" {
 	shop_deploy
 	shop post 1 1h
@@ -290,7 +312,7 @@ all_mailed() {
 	site_add renamed 'cell.shop = store'
 	at=store shop_write
 	at=store shop_edit 's/struct order/struct purchase/; s/\]\] order/]] purchase/; s/word/code/g'
-	run ! site_deploy
+	run ! site_deploy --accept numbers
 	[[ $output == *"1 unfinished run with the request Order, and now takes Purchase"* ]]
 }
 
@@ -375,7 +397,7 @@ all_mailed() {
 	cell health jobs
 }
 
-@test "a task of another language is renamed" {
+@test "a task of another language is renamed, and then its cell" {
 	/usr/bin/python3 -c 'import google.protobuf' 2>/dev/null || skip "python3-protobuf is not installed"
 	mkdir snake
 	cp -r "$CELL_TOP"/tests/integration/jobs/snake.* "$CELL_TOP/clients/python/src/cell" snake
@@ -399,4 +421,14 @@ all_mailed() {
 	site_undo
 	cell jobs retry snake/Double 2
 	until_so 60 prints 42 eval "cell jobs show --json snake/Double 2 | jq .output.n"
+
+	cell jobs run snake/Twice --id 3 --delay 1h '{"n": 4}'
+	mv snake viper
+	mv viper/{snake,viper}.cell
+	sed -i 's/^name = snake/name = viper/' viper/viper.cell
+	sed -i 's/^cells = snake/cells = viper/' site.app
+	site_add renamed 'cell.snake = viper'
+	site_deploy
+	cell jobs retry viper/Twice 3
+	until_so 60 prints 8 eval "cell jobs show --json viper/Twice 3 | jq .output.n"
 }

@@ -424,26 +424,23 @@ TEST(a_line_moves_one_item_to_another_cell)
 	ck_assert_str_eq(names_of(&last, "table shop/post"), "shop/post feed/post");
 }
 
-TEST(a_job_takes_its_signals_along)
+TEST(a_job_stays_in_its_cell_until_its_runs_have_finished)
 {
-	static const char next[] = SHOP "feed: job feed/mail\nfeed: signal feed/paid\n";
-	static const char line[] = "[renamed] job.shop/mail = feed/mail";
+	static const char moved[] = SHOP "feed: job feed/mail\nfeed: signal feed/paid\n";
+	static const char both[] = SHOP "shop: job shop/mail\nshop: signal shop/paid\n"
+					"feed: job feed/mail\nfeed: signal feed/paid\n";
 
-	begin(SHOP "shop: job shop/mail\nshop: signal shop/sent");
-	(void)deploy(SHOP "shop: job shop/mail\nshop: signal shop/paid",
-		     "[renamed] signal.sent = paid");
+	begin(SHOP "shop: job shop/mail\nshop: signal shop/paid");
 	data_put("job shop/mail", 1, 1);
-	data_put("signal shop/sent", 1, 1);
-	assert_has(deploy(next, ""), line);
+	data_put("signal shop/paid", 1, 1);
+	assert_has(deploy(moved, ""), "keep it also in shop");
 	ck_assert_uint_eq(last.n_findings, 1);
-	assert_has(
-		deploy(SHOP
-		       "shop: signal shop/paid\nfeed: job feed/mail\nfeed: signal feed/paid",
-		       line),
-		"the renamed signal shop/paid cannot go along");
-	ck_assert_str_eq(deploy(next, line), "");
-	ck_assert_str_eq(names_of(&last, "signal feed/paid"),
-			 "shop/sent shop/paid feed/paid");
+	assert_has(deploy(moved, "[renamed] job.shop/mail = feed/mail"),
+		   "no line moves a job");
+	ck_assert_str_eq(deploy(both, ""), "");
+	data_put("job shop/mail", 1, 0);
+	data_put("signal shop/paid", 0, 0);
+	ck_assert_str_eq(deploy(moved, ""), "");
 }
 
 TEST(reads_version_1_of_the_record)
