@@ -274,7 +274,7 @@ snake_edit() {
 	until_so 30 cell db get shop/paid 7
 }
 
-@test "a job that returns keeps the numbers that waiting runs have" {
+@test "a job that returns, and a renamed cell, keep the numbers that waiting runs have" {
 	jobs_write
 	edit 's/order { /&int64_t tax; /; $a [[cell::handler]] static int ping(struct cell_call *) { return 0; }'
 	laptop_build
@@ -289,6 +289,18 @@ snake_edit() {
 	laptop_build
 	run -1 site_deploy --check
 	[[ $output == *'cell build --field shop/purchase:tax=2,id=1'$'\n'* ]]
+
+	site_program web < <(tail -n +3 with-job)
+	site_cells web
+	site_add renamed 'cell.shop = web'
+	laptop_build
+	run -1 site_deploy
+	[[ $output == *'cell build --field web/order:tax=2,id=1'$'\n'* ]]
+	mend
+	site_deploy
+	cell db put web/gate id=1
+	cell jobs retry web/bill 7
+	until_so 30 cell db get web/paid 7
 }
 
 @test "--check fails for a step or a sleep that unfinished runs still need" {
@@ -319,6 +331,14 @@ snake_edit() {
 	laptop_build
 	site_deploy --check
 	[ "$(cell jobs --json | jq -r '.jobs[].kind')" = workflow ]
+
+	site_program web < <(tail -n +3 shop/shop.c | sed 's/"reserve"/"hold"/')
+	site_cells web
+	site_add renamed 'cell.shop = web'
+	laptop_build
+	run -1 site_deploy --check
+	[[ $output == *"has passed step 'reserve', which is gone"* ]]
+	site_cells shop
 
 	# An earlier release has stored no digest of the step's fields.
 	cell db scan --json shop/cell_job_steps | jq -c 'select(.name == "reserve").until = 0' | cell db put shop/cell_job_steps
