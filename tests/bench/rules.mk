@@ -326,6 +326,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REPLICAS_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/backfill.sh $(if $(ROWS),-n $(ROWS)))
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/queries.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/engines.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_STREAMS_RUN))
@@ -410,6 +411,10 @@ bench-consensus: $(BENCH_CONSENSUS)
 bench-replicas: $(BENCH_CONSENSUS)
 	$(BENCH_REPLICAS_RUN)
 
+.PHONY: bench-backfill
+bench-backfill: $(BENCH_CONSENSUS)
+	O=$(O) tests/bench/backfill.sh $(if $(ROWS),-n $(ROWS))
+
 .PHONY: bench-search
 bench-search: all
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh search)
@@ -431,6 +436,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/cellc.sh -n 1 core/runtime/machine/guess.c
 	O=$(O) tests/bench/consensus.sh -q
 	O=$(O) tests/bench/replicas.sh -n 1 -t 100ms
+	O=$(O) tests/bench/backfill.sh -n 6000
 	O=$(O) tests/bench/queries.sh -q
 	O=$(O) tests/bench/personal.sh -q
 	O=$(O) tests/bench/engines.sh -n 1 -t 100
