@@ -1,4 +1,4 @@
-/* Waits while celldb fills a version's new columns and indexes. The old version still serves. */
+/* Waits while celldb fills new columns and indexes. The old version serves meanwhile. */
 #include "cmd_tables.h"
 
 #include "celldb.cell.h"

@@ -8,10 +8,10 @@
  * migration takes a ready backfill over in its own transaction (alter_backfill.c), so no
  * write is missed.
  *
- * A backfill of the rows works alike. It stores the values of new columns in each row, and tests
- * new checks: see extended.h. It fails on a row that does not fit. Once it is ready, an index may
- * have those columns. Its removal takes all undeclared fields out of the rows, also those of
- * dropped columns. A table has one such backfill at most.
+ * A backfill of the rows works alike. It stores the values of new columns in each row, and
+ * tests new checks: see extended.h. It fails on a row that does not fit. Once it is ready, an
+ * index may have those columns. Its removal takes all undeclared fields out of the rows, also
+ * those of dropped columns. A table has one such backfill at most.
  *
  * An earlier release reads and writes such a store, but leaves these entries alone. So each
  * transaction stamps the backfills with the database's version and generation. Backfills with

@@ -11,7 +11,7 @@ struct backfills {
 	size_t n;
 };
 
-/* Those of TABLE, or all for 0; those of rows first. *ret is in ARENA, with all that it has. */
+/* Those of TABLE, or all for 0; those of rows first. All of *ret is in ARENA. */
 int backfills_read(struct cell_store_txn *txn, uint32_t table, struct cell_arena *arena,
 		   struct backfills *ret, struct cell_error *err);
 

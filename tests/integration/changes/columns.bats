@@ -328,7 +328,8 @@ announcement_lose() {
 	if [ -n "$has_server" ]; then
 		run ! cell health
 		says 'still has columns or indexes that it has dropped'
-		$(grep -o 'cell db apply-rules [^ ]* shop' <<<"$output" | head -n 1)
+		says "cell db apply-rules $item shop"
+		cell db apply-rules "$item" shop
 	fi
 	until_so 60 lacks_column qty
 	until_so 60 cell -q health

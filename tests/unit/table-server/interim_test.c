@@ -112,7 +112,8 @@ TEST(a_unique_column_gets_null_in_new_rows_and_another_gets_zero)
 
 TEST(a_dropped_column_needs_a_default_that_any_number_of_rows_can_have)
 {
-	struct declaration old = { .columns = { NUMBER("id"), NUMBER("n", .fallback = "1") } };
+	struct declaration old = { .columns = { NUMBER("id"),
+						NUMBER("n", .fallback = "1") } };
 
 	ck_assert_int_eq(interim_unfilled_column(with_n(), without_n()), 1);
 	ck_assert_int_eq(interim_unfilled_column(make(old), without_n()), -1);

@@ -31,7 +31,7 @@ bool interim_is_due(const struct schema *now, const struct schema *next);
 int interim_derive(struct derived *ret, const struct schema *now, const struct schema *next,
 		   struct cell_arena *arena);
 
-/* A column of OLD that NEXT drops, and for which OLD has no default; or -1. Rows of NEXT lack it. */
+/* A column that NEXT drops, and for which OLD has no default; or -1. */
 int interim_unfilled_column(const struct schema *old, const struct schema *next);
 
 int interim_end(struct derived *ret, const struct schema *now, const struct schema *next,
