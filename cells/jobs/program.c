@@ -662,11 +662,14 @@ static int runs_take_over(struct jobs *all, struct cell_call *call, struct progr
 {
 	const char *database = program_database(before);
 	struct queue *queue = queue_get(all, call, before->name, database);
-	int err;
+	int err = CELL_NOT_FOUND;
 
 	if (!queue)
 		return cell_error(call)->code;
-	err = queue_look_in(queue, call, program->name);
+	/* Before a trial nothing has moved, and a build may have made tables of the new name.
+	 */
+	if (!program->trial)
+		err = queue_look_in(queue, call, program->name);
 	if (err == 0 || before->stored.n_databases)
 		(void)snprintf(program->placed, sizeof program->placed, "%s", database);
 	return err == CELL_NOT_FOUND ? 0 : err;
