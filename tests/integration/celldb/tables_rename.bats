@@ -245,6 +245,23 @@ stranded_story() {
 	advice=$(sed -n 's/.*drop the other: //p' <<<"$output")
 }
 
+@test "a build suggests a rename only for a table with like columns" {
+	cat >blog.c <<-'C'
+		#include <cell/cell.h>
+		struct [[db::table]] draft { [[db::key]] int64_t id; int64_t words; };
+		struct [[db::table]] post { [[db::key]] int64_t id; const char *title; };
+	C
+	cellc --start $flags -c blog.c
+	cat >blog.c <<-'C'
+		#include <cell/cell.h>
+		struct [[db::table]] invoice { [[db::key]] int64_t id; int64_t cents; };
+		struct [[db::table]] article { [[db::key]] int64_t id; const char *title; };
+	C
+	run -0 cellc $flags -c blog.c
+	[[ $output == *'table article is new, and the rows of post stay behind'* ]]
+	[[ $output != *'table invoice is new'* ]]
+}
+
 @test "a table that moves to another store gets advice that works" {
 	printf '#include <cell/cell.h>\nstruct [[db::table]] post { [[db::key]] int64_t id; };\n' >blog.c
 	cellc --start $flags -c blog.c

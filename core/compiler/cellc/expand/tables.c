@@ -84,25 +84,63 @@ static bool is_claimed(const struct work *w, const struct expansion *e, const ch
 	return false;
 }
 
-/* A table that ITEM's file had, that exists, and that is not declared there any more. */
+static bool has_column(const struct table_table *table, const char *name)
+{
+	for (size_t i = 0; i < table->n_columns; i++)
+		if (strcmp(table->columns[i].name, name) == 0 ||
+		    strcmp(table->columns[i].renamed_from, name) == 0)
+			return true;
+	return false;
+}
+
+/* Whether TABLE and the table of USE share more than half of the columns of each. */
+static bool is_similar(const struct lock *lock, const struct lock_use *use,
+		       const struct table_table *table)
+{
+	size_t n_old = 0, n_shared = 0;
+
+	for (const struct lock_kept *it = lock->kept; it < lock->kept + lock->n_kept; it++) {
+		const char *column = text_after(it->key, "column ");
+
+		if (!column || strcmp(it->file, use->file) != 0 ||
+		    strcmp(it->declaration, use->declaration) != 0)
+			continue;
+		n_old++;
+		n_shared += has_column(table, column);
+	}
+	return 2 * n_shared > n_old && 2 * n_shared > table->n_columns;
+}
+
+/*
+ * A table that ITEM's file had, that exists, and that is not declared there any more. It has
+ * the name of the new TABLE, or else similar columns.
+ */
 static const char *table_left(const struct work *w, const struct expansion *e,
-			      const struct item *item, const char *ns)
+			      const struct item *item, const char *ns,
+			      const struct table_table *table)
 {
 	const struct provider *provider = providers_find(&w->providers, ns);
+	const char *similar = NULL;
 
 	for (size_t i = 0; provider && i < provider->lock.n_uses; i++) {
 		const struct lock_use *use = &provider->lock.uses[i];
 
 		for (size_t k = 0;
-		     !strcmp(use->file, item->prepared.file) && k < use->n_reads; k++)
-			if (strncmp(use->reads[k], "table ", 6) == 0 &&
-			    strchr(use->reads[k], '/') &&
-			    references_exists(session_catalogs(w->session), ns,
-					      use->reads[k]) &&
-			    !is_claimed(w, e, use->reads[k]))
-				return use->reads[k] + 6;
+		     !strcmp(use->file, item->prepared.file) && k < use->n_reads; k++) {
+			const char *path = text_after(use->reads[k], "table ");
+
+			if (!path || !strchr(path, '/') ||
+			    !references_exists(session_catalogs(w->session), ns,
+					       use->reads[k]) ||
+			    is_claimed(w, e, use->reads[k]))
+				continue;
+			if (strcmp(strchr(path, '/') + 1, table->name) == 0)
+				return path;
+			if (!similar && is_similar(&provider->lock, use, table))
+				similar = path;
+		}
 	}
-	return NULL;
+	return similar;
 }
 
 /* Says so if the new TABLE is to come from one that is not there. A new node has none. */
@@ -144,7 +182,7 @@ void tables_note_replaced(struct work *w, const struct expansion *e)
 							       w->arena)) ||
 			    note_no_source(w, table, declared[i].ns))
 				continue;
-			left = table_left(w, e, item, declared[i].ns);
+			left = table_left(w, e, item, declared[i].ns, table);
 			if (!left)
 				continue;
 			name = strchr(left, '/') + 1;
