@@ -6,6 +6,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/release.h>
+#include <cell/internal/table/engine.h>
 
 /* A deployment also has two versions' declarations, and must fit into a value of consensus.
  */
@@ -122,7 +123,8 @@ static int names_check(const struct reading *reading, const struct deploy_deploy
 	for (size_t i = 0; version && i < version->n_renamed; i++) {
 		const struct ops_renamed *renamed = &version->renamed[i];
 
-		for (size_t k = 0; item_is(renamed->item, "cell") && k < renamed->n_cells; k++)
+		for (size_t k = 0; item_is(renamed->item, "cell") && k < renamed->n_cells;
+		     k++)
 			if (changed_find(reading, renamed->cells[k]))
 				return command_fail(
 					command, CELL_FAILED_PRECONDITION,
@@ -143,7 +145,8 @@ static int deployment_read(struct reading *reading, const struct deploy_deployme
 	if (err || wanted->ended)
 		return err;
 	if (!is_own)
-		return names_check(reading, wanted) ?: live_read(command, wanted, &planner->foreign);
+		return names_check(reading, wanted)
+			       ?: live_read(command, wanted, &planner->foreign);
 	err = live_read(command, wanted, &planner->running);
 	if (err || changed_find(reading, wanted->cell))
 		return err;
@@ -292,6 +295,54 @@ static void lines_take(struct changes *changes, const struct options *o,
 	planner->n_renamed = file->n_renamed;
 }
 
+/* The tables that the engines have of the running cells, and that no instance uses. */
+static struct items tables_list(struct changes *changes)
+{
+	const struct items *running = &changes->planner.running;
+	struct items tables = { .arena = running->arena };
+
+	for (size_t i = 0; i < running->n; i++) {
+		if (!item_is(running->at[i].name, "cell") ||
+		    items_find(running, running->at[i].name) != &running->at[i])
+			continue;
+		table_engine_each(engine)
+			inventory_list_tables(&changes->inventory, running->at[i].cell,
+					      engine->name, &tables);
+	}
+	changes->planner.failed |= tables.failed;
+	return tables;
+}
+
+static bool line_is_known(const struct planner *planner, const char *pattern)
+{
+	for (size_t i = 0; i < planner->n_entries; i++)
+		if (item_matches(planner->entries[i]->stored.item, pattern))
+			return true;
+	return false;
+}
+
+/*
+ * The record lacks what was left behind before it began. A program may also declare a table
+ * at run time, so only a line under [unused] adds one.
+ */
+static void unrecorded_add(struct changes *changes)
+{
+	struct planner *planner = &changes->planner;
+
+	for (size_t i = 0; i < planner->n_unused; i++) {
+		const char *pattern = planner->unused[i].name;
+		struct items tables;
+
+		if (!item_is(pattern, "table") || line_is_known(planner, pattern))
+			continue;
+		tables = tables_list(changes);
+		for (const struct item *it = tables.at; it < tables.at + tables.n; it++)
+			if (item_matches(it->name, pattern))
+				(void)items_add(&planner->past, it->name, it->cell,
+						it->keeper);
+	}
+}
+
 static void findings_print(struct changes *changes)
 {
 	struct command *command = changes->command;
@@ -348,6 +399,7 @@ int changes_prepare(struct command *command, const struct options *o,
 	if (err)
 		return err;
 	lines_take(changes, o, file);
+	unrecorded_add(changes);
 	planner->goes_back = o->is_undo;
 	planner->is_forced = o->force;
 	planner_resolve(planner);
@@ -374,9 +426,13 @@ int changes_read(struct command *command, const char *application,
 {
 	struct changes *changes = changes_new(command, application);
 	int err = mesh_read(changes, NULL, 0);
+	struct items tables;
 
 	if (err)
 		return err;
+	tables = tables_list(changes);
+	for (const struct item *it = tables.at; it < tables.at + tables.n; it++)
+		(void)items_add(&changes->planner.past, it->name, it->cell, it->keeper);
 	changes->planner.goes_back = true;
 	planner_resolve(&changes->planner);
 	*ret_changes = changes;
@@ -429,9 +485,10 @@ bool changes_concern(const struct changes *changes, const char *cell)
 {
 	for (size_t i = 0; i < changes->planner.n_entries; i++) {
 		const struct entry *entry = changes->planner.entries[i];
+		const char *item = entry->stored.item;
 
-		if (entry->is_newly_accepted && item_is(entry->stored.item, "job") &&
-		    strcmp(entry->stored.cell, cell) == 0)
+		if (entry->is_newly_accepted && strcmp(entry->stored.cell, cell) == 0 &&
+		    (item_is(item, "job") || item_is(item, "table")))
 			return true;
 	}
 	return false;

@@ -158,6 +158,33 @@ const char *inventory_try_release(struct inventory *inventory, const char *keepe
 	return NULL;
 }
 
+void inventory_list_tables(struct inventory *inventory, const char *cell, const char *engine,
+			   struct items *items)
+{
+	struct command *command = inventory->command;
+	const char *pattern = command_text(command, "table %s/*", cell);
+	struct items all = { .arena = items->arena }, used = all;
+	struct amount doubts = { 0 };
+
+	if (nodes_read(inventory))
+		doubts.doubt = "the nodes are not known";
+	for (size_t i = 0; i < inventory->n_nodes; i++) {
+		const struct ops_amounts its =
+			node_ask(command, &inventory->nodes[i], engine, pattern, &doubts);
+
+		for (size_t k = 0; k < its.n_amounts; k++)
+			(void)items_add(its.amounts[k].is_in_use ? &used : &all,
+					its.amounts[k].item, cell, engine);
+	}
+	items->failed |= all.failed || used.failed;
+	for (size_t i = 0; i < all.n; i++)
+		if (!items_find(&used, all.at[i].name))
+			(void)items_add(items, all.at[i].name, cell, engine);
+	if (doubts.doubt)
+		command_note(command, "warning: %s may have more tables of %s: %s", engine,
+			     cell, doubts.doubt);
+}
+
 /* ---- deleting ---- */
 
 int members_list(struct command *command, const char ***ret_nodes, size_t *ret_n,

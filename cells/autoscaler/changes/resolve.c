@@ -335,6 +335,21 @@ static void line_skip(struct planner *planner, const struct former *former, stru
 		entry_free_name(planner, own, former->name);
 }
 
+/* The names that a table has got with its renamed cell do not count. It has left nothing
+ * there. */
+static bool has_other_names(struct planner *planner, const struct entry *entry)
+{
+	const struct record_entry *stored = &entry->stored;
+
+	if (!item_is(stored->item, "table"))
+		return stored->n_names > 1;
+	for (size_t i = 0; i < stored->n_names; i++)
+		if (strcmp(item_base(stored->names[i]), item_base(stored->item)) != 0 ||
+		    !item_same_cell(planner, stored->names[i], stored->item))
+			return true;
+	return false;
+}
+
 /* OWN is the entry that has the name of ITEM already; or NULL. */
 static void line_apply(struct planner *planner, const struct item *item, struct entry *own)
 {
@@ -361,7 +376,7 @@ static void line_apply(struct planner *planner, const struct item *item, struct 
 		entry->is_foreign = true;
 		return;
 	}
-	if (own && (own->running || own->stored.n_names > 1)) {
+	if (own && (own->running || has_other_names(planner, own))) {
 		own->rival = entry;
 		own->line = former.line;
 		return;
@@ -493,6 +508,22 @@ static void line_check(struct planner *planner, const struct app_value *line)
 	entry->is_foreign = true;
 }
 
+/* An engine moves all tables of a renamed cell, so an unused one gets the new name, too. */
+static void unused_table_follow(struct planner *planner, struct entry *entry)
+{
+	const struct entry *cell = item_cell(planner, entry->stored.item);
+	struct item item = { .keeper = entry->stored.keeper };
+	const struct entry *other;
+
+	if (!item_is(entry->stored.item, "table") || entry->next || !cell)
+		return;
+	item.cell = item_path(cell->stored.item);
+	item.name = item_in(planner, entry->stored.item, item.cell);
+	other = entry_find(planner, item.name);
+	if (strcmp(item.name, entry->stored.item) != 0 && (!other || other == entry))
+		entry_update(planner, entry, &item);
+}
+
 void planner_resolve(struct planner *planner)
 {
 	for (size_t k = 0; k < N_KINDS; k++)
@@ -507,6 +538,7 @@ void planner_resolve(struct planner *planner)
 		struct entry *entry = planner->entries[i];
 
 		entry->is_foreign |= !entry->next && is_foreign(planner, &entry->stored);
+		unused_table_follow(planner, entry);
 	}
 	for (size_t i = 0; i < planner->n_renamed; i++)
 		line_check(planner, &planner->renamed[i]);

@@ -548,6 +548,8 @@ static int alter_with(struct alter *alter, const struct catalog_peer *peer,
 
 	if (!alter->before)
 		r = alter_find_elsewhere(alter, peer, err);
+	if (r == ALTER_ELSEWHERE)
+		return 0;
 	if (r < 0)
 		return r;
 	is_known = alter->before &&

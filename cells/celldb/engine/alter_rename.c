@@ -74,6 +74,21 @@ static int gone_check(const struct alter *alter, const struct catalog_table *kno
 	return r;
 }
 
+/* TABLE has had the declaration, and is in another store now. */
+static int moved_check(const struct alter *alter, const struct catalog_table *table,
+		       struct cell_error *err)
+{
+	struct lineage lineage;
+	int r = catalog_lineage(table, &alter->engine->txn, alter->arena, &lineage, err);
+
+	if (r < 0 || !lineage_was_moved(&lineage))
+		return r ?: gone_check(alter, table, err);
+	if (alter->is_compiling)
+		return ALTER_ELSEWHERE;
+	return cell_fail(err, CELL_FAILED_PRECONDITION, MOVED_TEXT, alter->after.store,
+			 alter->after.name, table->store, table->name);
+}
+
 int alter_find_elsewhere(struct alter *alter, const struct catalog_peer *peer,
 			 struct cell_error *err)
 {
@@ -93,8 +108,10 @@ int alter_find_elsewhere(struct alter *alter, const struct catalog_peer *peer,
 		alter->before = table;
 		return 0;
 	}
-	if (!table || is_elsewhere(alter, table))
-		return gone_check(alter, table, err);
+	if (!table)
+		return gone_check(alter, NULL, err);
+	if (is_elsewhere(alter, table))
+		return moved_check(alter, table, err);
 	/* A program that declares that table, too, means a new one. */
 	alter->before = alter_is_together(alter, table->name) ? NULL : table;
 	return 0;

@@ -9,8 +9,10 @@
 /*
  * No table has the declaration's name. Set alter->before to the one that it is renamed from,
  * or that had its name before a rename, if any. Refuses a table that PEER may not take, and
- * one that has left for another store.
+ * one that has left for another store. But if a release has moved it, a compiler gets
+ * ALTER_ELSEWHERE, and must change nothing.
  */
+#define ALTER_ELSEWHERE 1
 int alter_find_elsewhere(struct alter *alter, const struct catalog_peer *peer,
 			 struct cell_error *err);
 

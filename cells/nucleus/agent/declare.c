@@ -33,6 +33,7 @@ struct round {
 	struct holding *holding;
 	struct instances instances;
 	struct plan plan;
+	struct plan first; /* see first_copy() */
 	struct ops_declarations versions[RELEASE_VERSIONS_MAX];
 	struct ops_release release;
 	struct rules_round rules;
@@ -118,6 +119,23 @@ static int replaced_copy(struct round *round, struct cell_call *call)
 	return 0;
 }
 
+/* A first rollout beside strays is unmanaged. Its tables must still get their names. */
+static int first_copy(struct round *round, struct cell_call *call)
+{
+	struct holding *holding = round->holding;
+	const struct slot *slot;
+
+	round->first = plan_make(&holding->nucleus->agent, holding, holding->nucleus->node, false);
+	if (!round->first.revisions[0])
+		return 0;
+	slot = holding_slot(holding, round->first.revisions[0]);
+	round->rules.plan = &round->first;
+	round->rules.only_names = true;
+	round->rules.wanted = message_clone(cell_arena(call), &ops_declarations_type,
+					    holding_allowed(holding, slot->bundle)->declarations);
+	return round->rules.wanted ? 0 : no_memory(cell_error_slot(call), "a release");
+}
+
 /* A start function may serve further services, which the deploy could not see. */
 static void version_complete(struct round *round, struct cell_call *call, size_t at)
 {
@@ -156,6 +174,8 @@ static int request_make(struct round *round, struct cell_call *call)
 		err = versions_copy(round, call);
 	if (!err && round->release.n_versions)
 		err = replaced_copy(round, call);
+	else if (!err)
+		err = first_copy(round, call);
 	task_lock_release(lock);
 	for (size_t i = 0; !err && i < round->release.n_versions; i++)
 		version_complete(round, call, i);
@@ -246,8 +266,8 @@ static void tables_match(struct round *round, struct cell_call *call)
 	struct rules_round *rules = &round->rules;
 
 	rules->holding = round->holding;
-	rules->plan = &round->plan;
-	rules->wanted = round->release.n_versions ? &round->versions[0] : NULL;
+	if (round->release.n_versions)
+		rules->wanted = &round->versions[0];
 	rules_match(rules, call);
 	round->holding->declaring.is_moving = rules->is_moving;
 	round->trouble = rules->trouble;
@@ -296,7 +316,7 @@ static void aliases_wake(const struct holding *ended)
 void declare_run(struct holding *holding, struct cell_call *call)
 {
 	struct declaring *declaring = &holding->declaring;
-	struct round round = { .holding = holding, .plan = declaring->tried };
+	struct round round = { .holding = holding, .plan = declaring->tried, .rules.plan = &round.plan };
 	char quoted[2 * sizeof round.trouble.text];
 	int err;
 
@@ -322,7 +342,7 @@ void declare_run(struct holding *holding, struct cell_call *call)
 	declaring->tried = round.plan;
 	declaring->lacks_instance = round.lacks_instance;
 	declaring->trouble = round.trouble;
-	declaring->held_back = round.holds_back ? round.plan.revisions[0] : 0;
+	declaring->held_back = round.holds_back ? round.rules.plan->revisions[0] : 0;
 	if (round.trouble.code || round.rules.is_unfinished)
 		declaring->pause_ms =
 			backoff_next(declaring->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);

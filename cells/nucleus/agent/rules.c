@@ -215,6 +215,12 @@ bool rules_saw_deploy(const struct holding *holding)
 	       change->at_ms >= holding->nucleus->incarnation;
 }
 
+bool rules_saw_rollout(const struct holding *holding)
+{
+	return holding->wanted.n_history &&
+	       holding->wanted.history->at_ms >= holding->nucleus->incarnation;
+}
+
 static bool has_new_rollout(const struct holding *holding)
 {
 	return (holding->wanted.rollout || holding->declaring.is_replacing) &&
@@ -245,7 +251,7 @@ void rules_match(struct rules_round *round, struct cell_call *call)
 		if (round->wanted && !round->holds_back)
 			rules_names_match(round, call, engine);
 	rules_moves_match(round, call);
-	if (!round->wanted || round->holds_back)
+	if (!round->wanted || round->only_names || round->holds_back)
 		return;
 	restore_all(round, call);
 	/* Rows that break a rule stop only a new version. An undo must get through. */

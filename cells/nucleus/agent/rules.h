@@ -8,6 +8,7 @@ struct rules_round {
 	const struct plan *plan;
 	const struct ops_declarations *wanted;   /* NULL: the cell has no version */
 	const struct ops_declarations *replaced; /* by a rollout or a rollback; or NULL */
+	bool only_names;                         /* the tables keep their rules */
 
 	/* The outcome. */
 	struct trouble trouble; /* a table keeps another name, or other rules */

@@ -24,6 +24,8 @@ int rules_plan_confirm(const struct rules_round *round, struct cell_call *call);
 
 /* Whether this nucleus saw the last deploy begin, so that it is not from a backup. */
 bool rules_saw_deploy(const struct holding *holding);
+/* The same, but a first deploy and a restart of the cell count too. */
+bool rules_saw_rollout(const struct holding *holding);
 
 /* Whether ITEM, a table or a cell, belongs to a later release, or to another application. */
 bool rules_name_is_taken(const struct rules_round *round, const char *item);

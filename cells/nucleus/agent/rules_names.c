@@ -4,7 +4,10 @@
 #include "holding.h"
 
 #include "ops_rules.cell.h"
+#include "record.cell.h"
 
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/inventory.h>
 #include <cell/internal/table/engine.h>
 
@@ -30,6 +33,36 @@ static int names_add(const struct rules_round *round, struct cell_call *call,
 	return cell_append(call, request->n_renamed, request->renamed, names);
 }
 
+/* Only the record has the former names that other tables have taken. */
+static int reused_add(const struct holding *holding, struct cell_call *call,
+		      const struct facts *engine, struct ops_rename_request *request)
+{
+	/* The holding may change during a wait. */
+	const struct cell_bytes bytes = { .at = arena_copy(cell_arena(call),
+							   holding->grant.record,
+							   holding->grant.n_record),
+					  .len = holding->grant.n_record };
+	struct record_record record;
+	int err;
+
+	if (!bytes.at)
+		return no_memory(cell_error_slot(call), "a record");
+	err = message_decode(cell_arena(call), &record_record_type, bytes, &record,
+			     cell_error_slot(call));
+	for (size_t i = 0; !err && i < record.n_entries; i++) {
+		const struct record_entry *entry = &record.entries[i];
+
+		if (strcmp(entry->keeper, engine->name) != 0 ||
+		    strcmp(entry->cell, holding->cell) != 0)
+			continue;
+		for (size_t k = 0; !err && k < entry->n_freed; k++)
+			err = cell_append(call, request->n_reused, request->reused,
+					  ((struct ops_table_move){ .from = entry->freed[k],
+								    .to = entry->item }));
+	}
+	return err;
+}
+
 static int request_make(const struct rules_round *round, struct cell_call *call,
 			const struct facts *engine, struct ops_rename_request *request)
 {
@@ -38,7 +71,10 @@ static int request_make(const struct rules_round *round, struct cell_call *call,
 
 	for (size_t i = 0; !err && i < wanted->n_renamed; i++)
 		err = names_add(round, call, &wanted->renamed[i], request);
-	if (err || (!request->n_renamed && !request->n_former_cells))
+	if (!err && round->holding->grant.n_record &&
+	    !table_engine_has(engine, ENGINE_SAME_ROWS))
+		err = reused_add(round->holding, call, engine, request);
+	if (err || (!request->n_renamed && !request->n_former_cells && !request->n_reused))
 		return err;
 	return rules_tables_collect(call, wanted, engine->name, &request->tables,
 				    &request->n_tables);
@@ -115,6 +151,6 @@ void rules_names_match(struct rules_round *round, struct cell_call *call,
 		return;
 	tables_rename(round, call, engine, request);
 	request.of_all_nodes = true;
-	if (!round->holds_back)
+	if (!round->holds_back && (request.n_renamed || request.n_former_cells))
 		tables_rename(round, call, engine, request);
 }

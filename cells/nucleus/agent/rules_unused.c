@@ -9,9 +9,9 @@
 #include <cell/internal/table/engine.h>
 
 static int tables_retire(struct rules_round *round, struct cell_call *call,
-			 const char *engine, struct ops_retire_request *request)
+			 const struct facts *engine, struct ops_retire_request *request)
 {
-	struct cell_call *to = cell_to(call, engine, 0);
+	struct cell_call *to = cell_to(call, engine->name, 0);
 	struct ops_rules_reply due;
 	int err;
 
@@ -20,7 +20,14 @@ static int tables_retire(struct rules_round *round, struct cell_call *call,
 	if (err || !due.n_tables)
 		return err;
 	request->only_compare = false;
-	err = rules_plan_confirm(round, cell_within_ms(call, GLANCE_MS));
+	/* A restored node has an old release, but the original's server. */
+	if (table_engine_has(engine, ENGINE_SAME_ROWS) && !rules_saw_rollout(round->holding))
+		err = cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"this node has restarted since the deploy; unless this is a drill, run: cell restart %s",
+			request->program);
+	else
+		err = rules_plan_confirm(round, cell_within_ms(call, GLANCE_MS));
 	if (!err)
 		err = ops_table_rules_retire(cell_within_ms(to, MIGRATE_MS), request,
 					     &(struct ops_rules_reply){ 0 });
@@ -41,9 +48,6 @@ void rules_unused_match(struct rules_round *round, struct cell_call *call,
 
 	if (plan->state != OPS_RELEASE_STATE_STABLE || plan->is_mixed || plan->may_go_back)
 		return;
-	/* A restored node has an old release, but the original's server. */
-	if (table_engine_has(engine, ENGINE_SAME_ROWS) && !rules_saw_deploy(round->holding))
-		return;
 	for (size_t i = 0; !err && i < wanted->n_unused; i++)
 		if (item_name(wanted->unused[i], "table"))
 			err = cell_append(call, request.n_items, request.items,
@@ -51,7 +55,7 @@ void rules_unused_match(struct rules_round *round, struct cell_call *call,
 	if (!err && request.n_items)
 		err = rules_engine_look(call, engine->name, false, &is_asked);
 	if (is_asked)
-		err = tables_retire(round, call, engine->name, &request);
+		err = tables_retire(round, call, engine, &request);
 	/* The engine is of an earlier release, or this node shares no tables. */
 	if (err != CELL_UNIMPLEMENTED && err != CELL_PERMISSION_DENIED)
 		round->is_unfinished |= err != 0;

@@ -3,6 +3,8 @@
 
 #include <cell/cell.h>
 #include <cell/internal/inventory.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/table/macros.h>
 
 /* A table that an item names. */
 struct found {
@@ -42,17 +44,6 @@ static int amount_add(struct cell_call *call, const char *item, struct ops_amoun
 	return cell_append(call, out->n_amounts, out->amounts, amount);
 }
 
-static int count(struct cell_call *call, void *, const struct ops_items *in,
-		 struct ops_amounts *out)
-{
-	int r = inventory_check(call);
-
-	out->can_move = true;
-	for (size_t i = 0; r == 0 && i < in->n_items; i++)
-		r = amount_add(call, in->items[i], out);
-	return r;
-}
-
 int rules_unused_check(struct cell_call *call, const struct history *history)
 {
 	const struct table_table *table = history->at->table;
@@ -73,6 +64,53 @@ int rules_unused_check(struct cell_call *call, const struct history *history)
 					   "an instance of '%s' still uses table %s/%s",
 					   use->program, table->store, table->name);
 	}
+	return r;
+}
+
+/* Add the tables of STORE, without counts. The names of Cell's own begin with "cell_". */
+static int tables_add(struct cell_call *call, const char *store, enum table_mode mode,
+		      struct ops_amounts *out)
+{
+	struct tables_of tables;
+	int r = rules_store_read(call, mode, store, &tables);
+
+	for (size_t i = 0; r == 0 && i < tables.n; i++) {
+		const char *name = tables.at[i].at->table->name;
+		struct ops_amount amount = { .item = table_state_id(cell_arena(call), store,
+								    name) };
+
+		if (starts_with(name, "cell_"))
+			continue;
+		if (!amount.item)
+			return no_memory(cell_error_slot(call), "a name");
+		r = rules_unused_check(call, &tables.at[i]);
+		amount.is_in_use = r == CELL_FAILED_PRECONDITION;
+		if (r == 0 || amount.is_in_use)
+			r = cell_append(call, out->n_amounts, out->amounts, amount);
+	}
+	return r;
+}
+
+static int item_add(struct cell_call *call, const char *item, struct ops_amounts *out)
+{
+	const char *store, *name;
+	int r = 0;
+
+	if (rules_item_split(call, item, &store, &name) < 0 || strcmp(name, "*") != 0)
+		return amount_add(call, item, out);
+	for (size_t i = 0; r == 0 && i < rules_n_modes(); i++)
+		r = tables_add(call, store, rules_modes[i], out);
+	return r;
+}
+
+static int count(struct cell_call *call, void *, const struct ops_items *in,
+		 struct ops_amounts *out)
+{
+	int r = inventory_check(call);
+
+	out->can_move = true;
+	for (size_t i = 0; r == 0 && i < in->n_items; i++)
+		r = item_add(call, in->items[i], out);
 	return r;
 }
 

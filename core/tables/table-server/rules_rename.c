@@ -109,9 +109,10 @@ static int renamings_plan(struct cell_call *call, const struct ops_rename_reques
 		struct renaming it;
 
 		r = renaming_init(&it, call, in, i);
-		if (r < 0 || !it.names || in->of_all_nodes != rules_is_of_all_nodes(it.mode))
+		if (r < 0 || in->of_all_nodes != rules_is_of_all_nodes(it.mode))
 			continue;
-		r = renaming_plan(&it);
+		if (it.names || (in->n_reused && it.mode == TABLE_LOCAL))
+			r = renaming_plan(&it) ?: renaming_plan_missed(&it);
 		if (r == 0 && it.source.n)
 			r = cell_append(call, all->n, all->at, it);
 	}
@@ -121,7 +122,8 @@ static int renamings_plan(struct cell_call *call, const struct ops_rename_reques
 static int renaming_report(const struct renaming *it, struct ops_rename_reply *out)
 {
 	if (!it->target_has_rows && !it->is_unlisted)
-		out->would_start_empty |= it->target.n || !renaming_is_known(it);
+		out->would_start_empty |=
+			it->target.n || it->was_missed || !renaming_is_known(it);
 	out->has_moves |= renaming_is_move(it);
 	return cell_append(it->call, out->n_tables, out->tables, it->wanted.table->name);
 }
@@ -136,10 +138,12 @@ int rules_rename(struct cell_call *call, void *, const struct ops_rename_request
 	for (size_t i = 0; r == 0 && i < all.n; i++)
 		r = renaming_report(&all.at[i], out);
 	if (in->only_compare)
-		return r;
+		return r ?: reused_mark(call, in, out);
 	for (size_t i = 0; r == 0 && i < all.n; i++)
 		r = renaming_check(&all.at[i]);
 	for (size_t i = 0; r == 0 && i < all.n; i++)
 		r = renaming_run(all.at[i], &moves);
-	return r ?: moves_run(call, in->program, &moves);
+	if (r < 0)
+		return r;
+	return moves_run(call, in->program, &moves) ?: reused_mark(call, in, out);
 }

@@ -15,6 +15,7 @@ struct renaming {
 	struct history source; /* of the table that must get it; may be empty */
 	bool source_has_rows;
 	const struct table_table *rival; /* one more that has a former name, and rows */
+	bool was_missed;  /* a new table of the release has the name of the source */
 	bool is_unlisted; /* the release lacks it, so `wanted` has only a table */
 };
 
@@ -37,6 +38,13 @@ int renaming_count(struct renaming *it);
 /* Add the other tables of the program's former names. Waits. */
 int renamings_add_unlisted(struct cell_call *call, const struct ops_rename_request *in,
 			   struct renamings *all);
+
+/* After renaming_plan(): set the source, if this node has missed its rename. Waits. */
+int renaming_plan_missed(struct renaming *it);
+
+/* Mark the tables that have a reused name, and list them in OUT. Waits. */
+int reused_mark(struct cell_call *call, const struct ops_rename_request *in,
+		struct ops_rename_reply *out);
 
 /* Whether the source belongs to another cell. */
 bool renaming_is_move(const struct renaming *it);

@@ -279,7 +279,7 @@ int renaming_check(const struct renaming *it)
 			it->call, CELL_FAILED_PRECONDITION,
 			"the build gave '%s' another number; restore .cell/%s.schema.lock from before the rename, give the struct [[%s::renamed(from = \"%s\")]], and build again",
 			renumbered, ns, ns, source->name);
-	if (is_declared(it, source))
+	if (!it->was_missed && is_declared(it, source))
 		return cell_refuse(
 			it->call, CELL_FAILED_PRECONDITION,
 			"%s is still a table of the program; deploy the new name first, and the new table after it",

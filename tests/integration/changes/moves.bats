@@ -82,9 +82,9 @@ feed_rename() {
 
 # calls_begin CELL: it is called until calls_stop.
 calls_begin() {
-	: >"$own/calls"
+	for file in calls failed lost; do : >"$own/$file"; done
 	while [ -e "$own/calls" ]; do
-		cell call "$1" add --json >>"$own/added" 2>>"$own/failed" || true
+		cell call "$1" add --json >>"$own/added" 2>>"$own/failed" && cat "$own/failed" >>"$own/lost"
 		sleep 0.1
 	done 3>&- &
 	caller=$!
@@ -97,10 +97,10 @@ calls_stop() {
 	caller=
 }
 
-# A renamed cell ends, and its name with it.
+# Only the last calls may fail, as a renamed cell ends.
 calls_end() {
 	calls_stop
-	run ! grep -v NOT_FOUND "$own/failed"
+	diff /dev/null "$own/lost"
 	run ! grep table "$own/failed"
 }
 
@@ -111,13 +111,13 @@ is_at() {
 	! cell db count "$2" 2>/dev/null
 }
 
-# has_lost PROGRAM: the move has ended, so that the former program cannot start
-has_lost() { "$1" 2>&1 | grep -q 'has moved to'; }
+# has_lost PROGRAM: its table has moved away, and that move has ended
+has_lost() { "$1" 2>&1 | grep -q 'only a deploy moves it back'; }
 
 # bats test_tags=engines
 @test "a renamed cell takes its tables along under load, and an undo takes them back" {
-	blog_begin '$a struct [[db::table]] draft { [[db::key]] uint64_t id; };'
-	cell -q db put blog/draft id=1
+	blog_begin '/]] comment/s/$/ struct [[db::table]] draft { [[db::key, db::ref("post")]] uint64_t id; };/'
+	cell -q db put blog/draft id=2
 	feed_rename
 	site_add unused 'table = draft'
 	mesh_begin 1 cell db watch blog/post --json >"$own/watched"
@@ -128,7 +128,10 @@ has_lost() { "$1" 2>&1 | grep -q 'has moved to'; }
 	is_at feed/post blog/post
 	until_so 30 grep -q '1000.*private' "$own/watched"
 	run ! cell db delete feed/post 1
-	[ "$(site_rows feed/draft)" = 1 ]
+	cell app show site | grep 'draft.* 1 row'
+	# The unused table has lost its reference.
+	until_so 60 cell -q db put feed/draft id=9999
+	cell -q db delete feed/draft 9999
 	until_so 60 has_lost blog/build/blog
 
 	calls_begin feed
@@ -207,10 +210,39 @@ tables_move() {
 	is_at blog/post feed/post
 }
 
+# bats test_tags=engines
+@test "the node that serves may build both names" {
+	[ "$database" != mongo ] || skip 'mongo drops no table'
+	[ "$database" != postgres ] || mode_edit='s/db::table/&(schema = "blog")/'
+	blog_begin
+	site_cells feed
+	site_add renamed 'cell.blog = feed'
+	mode_edit=${mode_edit/blog/feed}
+	posts_write feed
+	cell -q build --fix -- -s
+	[ "$(site_rows feed/post)" = 0 ]
+	site_deploy
+	is_at feed/post blog/post
+	run ! cell db delete feed/post 1
+
+	site_undo
+	until_so 60 has_lost feed/build/feed
+	echo 'int later;' >>feed/feed.c
+	run ! cell -q build
+	[[ $output == *'`cell build -- program` builds'* ]]
+	cell -q build -- program
+	is_at blog/post feed/post
+	site_deploy
+	is_at feed/post blog/post
+}
+
 @test "a search and personal data go on in a renamed cell" {
 	edit='s/table]] post/table, search::index, security::subject(id, of = "blog\/post")]] post/
 		s/db::index/search::text/; s/db::encrypted/security::pii/'
 	blog_begin "$edit"
+	feed_rename "$edit; s/, of = [^)]*//"
+	run ! site_deploy
+	[[ $output == *'security::subject(id, of = "blog/post")'* ]]
 	feed_rename "$edit"
 	calls_begin blog
 	site_deploy
@@ -218,6 +250,38 @@ tables_move() {
 	cell call feed add --json >>"$own/added"
 	is_at feed/post blog/post
 	until_so 60 eval 'cell search --wait feed/post hello | grep -q hello'
+}
+
+@test "a gossip table does not move" {
+	mode_edit='s/db::table/&(replicate = "gossip")/; s/\[\[db::ref([^)]*)]]//; s/, db::serial//
+		s/in->id/cell_now_ns()/; 1i #include <cell/extend.h>'
+	blog_begin
+	feed_rename
+	run -1 site_deploy --check
+	[[ $output == *'the gossip table blog/post cannot move'* ]]
+}
+
+@test "an outbox in a file of SQLite moves only once its old cell has ended" {
+	engine_choose sqlite
+	engine_start
+	edit='$a [[cell::handler]] int nothing(struct cell_call *, const struct number *, struct number *) { return 0; } \
+		[[cell::handler]] int later(struct cell_call *call, const struct number *in, struct number *) { \
+		static const struct cell_method method = { .full_name = "cell.blog.v1.Blog/Nothing", .in = &cell_number_type }; \
+		static struct cell_ref self = CELL_REF("blog"); \
+		return cell_invoke(cell_after_commit(call), &self, &method, in, 0); }'
+	for one in blog feed; do
+		plain_write "$one"
+		echo "$one = app" >>"$one/$one.cell"
+	done
+	blog_begin "$edit"
+	cell call blog later
+	feed_rename "$(sed 's/blog/feed/; s/Blog/Feed/' <<<"$edit")"
+	run ! site_deploy
+	[[ $output == *'run `cell forget blog`, and deploy again'* ]]
+	is_at blog/post feed/post
+	cell forget blog
+	site_deploy
+	is_at feed/post blog/post
 }
 
 @test "a sharded table moves, too" {

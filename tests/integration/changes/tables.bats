@@ -248,6 +248,74 @@ is_referred() {
 	[ "$(site_rows shop/draft)" = 1 ]
 }
 
+# bats test_tags=engines
+@test "a table that no record has is listed, and a line ends its rules" {
+	# A start by hand makes the table, as an earlier release of Cell did.
+	shop_version
+	run ! shop/build/shop
+	shop_version '/]] comment/d'
+	site_deploy
+	cell -q call shop add >/dev/null
+	cell -q db put shop/comment id=1 parent=1
+	cell app show site | grep 'shop/comment.* 1 row'
+	run ! cell db delete shop/post 1
+
+	site_add unused 'table = comment'
+	site_deploy
+	until_so 60 cell -q db delete shop/post 1
+	[ "$(site_rows shop/comment)" = 1 ]
+}
+
+@test "health tells of an unused table of PostgreSQL that a restart has left its rules" {
+	shop_begin
+	shop_version '/]] comment/d'
+	mesh_begin 1 cell deploy --grant --wait 5s >/dev/null 2>&1
+	until_so 60 eval 'cell rollout status shop --json | grep -qi watching'
+	node_kill nucleus
+	until_so 60 eval 'cell health 2>&1 | grep "unused table comment keeps" >"$own/health"'
+	run ! cell db delete shop/post 1
+	$(grep -o 'cell restart [a-z]*' "$own/health" | head -1)
+	until_so 60 cell -q db delete shop/post 1
+	until_so 60 cell health
+}
+
+@test "a node that has missed a rename gives its old rows to the renamed table" {
+	both='$a struct [[db::table]] post { [[db::key, db::serial]] uint64_t id; \
+		[[db::index]] const char *title; [[db::encrypted]] const char *note; };'
+	shop_begin
+	cp shop/build/shop "$own/first"
+	shop_version "$to_article"
+	site_add renamed 'table.post = article'
+	site_deploy
+	shop_version "$to_article; $both"
+	site_deploy
+	# The new table keeps its name, also if the renamed one is gone.
+	cell -q db put shop/post id=7 title=new note=new
+	for table in comment article; do cell -q db drop --force "shop/$table"; done
+	cell restart shop
+	[ "$(site_rows shop/post) $(site_rows shop/article)" = "1 0" ]
+
+	# The node gets back the tables that it had before the rename.
+	for table in comment article post; do cell -q db drop --force "shop/$table"; done
+	run ! "$own/first"
+	cell -q db put shop/post id=1 title=old note=old
+	cell restart shop
+	[ "$(site_rows shop/post) $(site_rows shop/article)" = "0 1" ]
+}
+
+@test "a shared table is renamed only by its attribute" {
+	pass='$a struct [[db::table(shared = "all")]] pass { [[db::key]] int64_t id; };'
+	shop_begin "$pass"
+	cell -q db put all/pass id=1
+	site_add renamed 'table.pass = ticket'
+	shop_version "${pass/pass/ticket}"
+	run -1 site_deploy --check
+	[[ $output == *'give its struct [[db::renamed(from = "pass")]]'* ]]
+	shop_version "${pass/]] pass/, db::renamed(from = \"pass\")]] ticket}"
+	site_deploy
+	[ "$(site_rows all/ticket)" = 1 ]
+}
+
 # Both happen under load.
 rename_and_undo() {
 	shop_version "$to_article"
@@ -282,7 +350,7 @@ rename_and_undo() {
 	shop_begin '' --instances 2
 	shop_version "$to_article"
 	site_add renamed 'table.post = article'
-	run -1 site_deploy
+	run -1 site_deploy --check
 	[[ $output == *'give its struct [[db::renamed(from = "post")]]'* ]]
 
 	shop_version "$to_article; s/]] article {/, db::renamed(from = \"post\")&/"

@@ -118,7 +118,9 @@ int driver_on_provision(struct cell_macro_work *work, const struct macro_declare
 			bool only_check);
 bool driver_provision_is_compiling(const struct driver_provision *p);
 /* Set BEFORE to the table that the declaration means, if any. Has it had this very version?
+ * A compiler gets DRIVER_ELSEWHERE if a release has moved the table. It must change nothing.
  */
+#define DRIVER_ELSEWHERE 1
 int driver_provision_find(struct driver_provision *p, bool *ret_is_known);
 /* After the count: name two rows for each unique index that rows break. */
 int driver_provision_name_rows(struct driver_provision *p, struct migration *migration);

@@ -269,6 +269,8 @@ static int provision_one(struct driver_provision *p)
 	bool is_known = false, is_change = true;
 	int r = driver_provision_find(p, &is_known);
 
+	if (r == DRIVER_ELSEWHERE)
+		return 0;
 	if (!r && p->before && ops_of(p)->check)
 		r = ops_of(p)->check(p);
 	if (r)

@@ -110,11 +110,15 @@ static int check_moved(struct driver_provision *p, const char *path,
 		struct lineage lineage;
 
 		r = driver_lineage(p->session, it->store, it->name, &lineage);
-		if (!r && strcmp(it->store, declared->store) != 0 &&
-		    lineage_was_at(&lineage, path))
-			return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
-					   RENAME_GONE_TEXT, declared->store, declared->name,
-					   it->store, it->name);
+		if (r || strcmp(it->store, declared->store) == 0 ||
+		    !lineage_was_at(&lineage, path))
+			continue;
+		if (driver_provision_is_compiling(p) && lineage_was_moved(&lineage))
+			return DRIVER_ELSEWHERE;
+		return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
+				   lineage_was_moved(&lineage) ? MOVED_TEXT
+							       : RENAME_GONE_TEXT,
+				   declared->store, declared->name, it->store, it->name);
 	}
 	return r;
 }

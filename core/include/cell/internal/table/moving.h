@@ -7,9 +7,14 @@
 #pragma once
 
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/rename.h>
 
 /* An entry of `dropped`. */
 #define MOVING_ENTRY "still moving"
+
+/* The refusal of a start, if lineage_was_moved(). */
+#define MOVED_TEXT                                                                           \
+	"table %s/%s has moved to %s/%s; only a deploy moves it back; `cell build -- program` builds without a start"
 
 static inline bool table_is_moving(const struct table_table *table)
 {
@@ -21,4 +26,13 @@ static inline bool table_is_moving_from(const struct table_table *table, const c
 	const char *rest = text_after(former_path(table), store);
 
 	return rest && *rest == '/' && table_is_moving(table);
+}
+
+/* Whether a release has ever moved the table. A deploy can then move it back. */
+static inline bool lineage_was_moved(const struct lineage *lineage)
+{
+	for (size_t i = 0; i < lineage->n; i++)
+		if (table_is_moving(&lineage->versions[i]))
+			return true;
+	return false;
 }
