@@ -101,7 +101,7 @@ static struct source source_edit(struct source source)
 		*name = name_make(thing, source.cells[0], base);
 	} else if (*name && draw(3) == 0) {
 		*name = NULL;
-	} else if (*name && item_is(*name, "table") && draw(4)) {
+	} else if (*name && item_is(*name, "table") && draw(8)) {
 		*name = name_make(thing, source.cells[!cell], item_base(*name));
 	} else if (*name) {
 		*name = name_make(thing, source.cells[cell], base);

@@ -164,7 +164,7 @@ tables_move() {
 	site_cells feed blog
 	site_add renamed 'table.blog/post = feed/article'
 	site_add renamed 'table.blog/comment = feed/comment'
-	posts_write feed "${1:-}; s/\\<post/article/g"
+	posts_write feed 's/\<post/article/g'
 	plain_write blog
 	all_build
 }

@@ -129,6 +129,7 @@ is_referred() {
 	cell -q db delete shop/comment 1
 	shop_version "$to_article"
 	# A start by hand makes that table, and points the reference at it.
+	cell -q forget shop
 	run ! shop/build/shop
 	[ "$(site_rows shop/article)" = 0 ]
 	site_add renamed 'table.post = article'
@@ -274,7 +275,8 @@ is_referred() {
 	node_kill nucleus
 	until_so 60 eval 'cell health 2>&1 | grep "unused table comment keeps" >"$own/health"'
 	run ! cell db delete shop/post 1
-	$(grep -o 'cell restart [a-z]*' "$own/health" | head -1)
+	grep -q 'run: cell restart shop' "$own/health"
+	cell restart shop
 	until_so 60 cell -q db delete shop/post 1
 	until_so 60 cell health
 }
