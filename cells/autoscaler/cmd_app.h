@@ -123,6 +123,9 @@ bool change_joins(const struct change *change, const char *a, const char *b);
 /* If STEP starts a renamed cell, give its options the predecessor. */
 int predecessor_find(struct command *command, const struct change *change, struct step *step);
 
+/* Tie STEP to the node that has the local data of the items that move to its cell. */
+int moves_tie(struct command *command, const struct change *change, struct step *step);
+
 /* Refuse the prepared STEP, or warn, if something needs the name of its predecessor. */
 int rename_check(struct command *command, const struct change *change, const struct step *step);
 

@@ -69,7 +69,7 @@ static int step_prepare(struct command *command, const struct change *change, st
 			check_stored(command, &(struct planned){ .wanted = step->before });
 		return 0;
 	}
-	err = predecessor_find(command, change, step);
+	err = predecessor_find(command, change, step) ?: moves_tie(command, change, step);
 	if (err)
 		return err;
 	now = step->before ? application_of(step->before) : NULL;

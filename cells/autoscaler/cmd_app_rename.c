@@ -1,6 +1,6 @@
 /*
  * A cell that a release renames. Its items go along; see changes/moves.c. This file checks
- * what else knows a cell by its name.
+ * what else knows a cell by its name, and keeps a moved item with its node.
  */
 #include "cmd_app.h"
 #include "cmd_changes.h"
@@ -64,6 +64,69 @@ int predecessor_find(struct command *command, const struct change *change, struc
 		return err == CELL_NOT_FOUND ? 0 : err;
 	step->o.predecessor = status;
 	step->o.resumes = true;
+	return 0;
+}
+
+/* ---- single items ---- */
+
+/* The placement of a deployment, or the last one that it had. NULL if it had none. */
+static const struct deploy_placement *placement_of(const struct deploy_deployment *last)
+{
+	if (!last)
+		return NULL;
+	return last->ended ? last->last_placement : last->placement;
+}
+
+static int move_tie(struct command *command, struct step *step, const struct entry *entry,
+		    const char *former_cell)
+{
+	const struct deploy_deployment *last = step->before;
+	const struct deploy_placement *from, *own;
+	struct autoscaler_status status;
+	const char *node = step->o.node;
+	int err = status_get(command, former_cell, &status);
+
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	if (step->o.predecessor)
+		last = step->o.predecessor->deployment;
+	from = placement_of(status.deployment);
+	own = placement_of(last);
+	if (!node && own && own->node[0])
+		node = own->node;
+	if (!from || (node && strcmp(node, from->node) == 0))
+		return 0;
+	if (!node) {
+		step->o.node = from->node[0] ? from->node : NULL;
+		step->o.separate_tables |= from->separate_tables;
+		return 0;
+	}
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "the %s has its data on %s, but %s runs on %s, so nothing was "
+			    "changed; replicate that data first, see db-macros(7)",
+			    entry->former_name, from->node[0] ? from->node : "several nodes",
+			    step->cell, node);
+}
+
+int moves_tie(struct command *command, const struct change *change, struct step *step)
+{
+	struct planner *planner = &change->changes->planner;
+
+	if (change->changes->inventory.n_nodes < 2)
+		return 0;
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+		int err;
+
+		if (!entry_changes_cell(entry) ||
+		    strcmp(entry->stored.cell, step->cell) != 0 ||
+		    item_same_cell(planner, entry->former_name, entry->stored.item) ||
+		    !entry_count(planner, entry).is_local)
+			continue;
+		err = move_tie(command, step, entry, item_scope(planner, entry->former_name));
+		if (err)
+			return err;
+	}
 	return 0;
 }
 
@@ -232,6 +295,8 @@ int rename_check(struct command *command, const struct change *change,
 			it.to, it.from, it.from, change->changes->planner.env);
 	if (!options_accept(&step->o, "callers"))
 		err = members_check(&it) ?: others_check(&it);
+	if (!err)
+		err = check_former_secrets(command, &step->version.bundle, it.from);
 	if (err)
 		return err;
 	return losses_check(&it);

@@ -70,6 +70,11 @@ static int clash_fail(struct command *command, const struct step *step,
 			"%s needs the %s, which %s has, so nothing was changed; "
 			"choose another path, or first deploy a release in which neither has it",
 			step->cell, route, holder->cell);
+	if (app && !step->before && !step->o.predecessor && !step->o.is_undo)
+		command_note(
+			command,
+			"if %s is the new name of %s, add to %s.app:   [renamed] cell.%s = %s",
+			step->cell, holder->cell, app->name, holder->cell, step->cell);
 	return command_fail(
 		command, CELL_FAILED_PRECONDITION,
 		"%s needs the %s, which %s has, so nothing was changed; run `cell forget %s%s` "
@@ -93,7 +98,8 @@ int change_check_routes(struct command *command, const struct change *change)
 		for (size_t k = 0; k < change->n_steps; k++) {
 			const char *route = common_route(&running[i], &running[k]);
 
-			if (k != i && route && !change_joins(change, steps[i].cell, steps[k].cell))
+			if (k != i && route &&
+			    !change_joins(change, steps[i].cell, steps[k].cell))
 				return clash_fail(command, &steps[i], &steps[k], route);
 		}
 	}

@@ -73,38 +73,22 @@ static int entry_choose(struct changes *changes, const char *pattern,
 	return 0;
 }
 
-/* An item that has moved from CELL to another, and has left its data there; or NULL. */
-static const struct entry *moved_find(struct planner *planner, const struct entry *cell)
-{
-	for (size_t i = 0; i < planner->n_entries; i++) {
-		const struct entry *entry = planner->entries[i];
-
-		if (!entry_is_unused(entry) && !item_is(entry->stored.item, "table") &&
-		    item_cell(planner, entry->stored.names[0]) == cell)
-			return entry;
-	}
-	return NULL;
-}
-
 /* As `cell app remove --data` does, for one CELL that has ended, under all of its names. */
-static int cell_delete(struct changes *changes, const struct app *app, const struct entry *cell)
+static int cell_delete(struct changes *changes, const struct app *app,
+		       const struct entry *cell)
 {
 	cell_cleanup(erasing_deinit) struct erasing erasing = { 0 };
 	struct command *command = changes->command;
-	const struct entry *moved = moved_find(&changes->planner, cell);
 	struct app part = { .name = app->name,
-			    .cells = command_alloc(command, app->n_cells * sizeof *part.cells) };
+			    .cells = command_alloc(command,
+						   app->n_cells * sizeof *part.cells) };
 	const char *item;
 	json_t *reason;
 	int err;
 
-	if (moved)
-		return command_fail(command, CELL_FAILED_PRECONDITION,
-				    "the %s has the data of the %s, so nothing was deleted; "
-				    "delete its other items one by one",
-				    cell->stored.item, moved->stored.item);
 	for (size_t i = 0; i < app->n_cells; i++)
-		if (entry_named(&changes->planner, "cell", app->cells[i].deployment->cell) == cell)
+		if (entry_named(&changes->planner, "cell", app->cells[i].deployment->cell) ==
+		    cell)
 			part.cells[part.n_cells++] = app->cells[i];
 	err = erasing_begin(command, &part, &erasing)
 		      ?: erasing_run(command, &part, &erasing);

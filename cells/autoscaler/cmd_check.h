@@ -281,6 +281,10 @@ int topics_prefer_raft(struct command *command, const struct options *o,
  */
 int check_secrets(struct command *command, const struct planned *cell);
 
+/* Refuse BUNDLE if a secret of its manifest is granted only to its cell's FORMER name. */
+int check_former_secrets(struct command *command, const struct registry_bundle *bundle,
+			 const char *former);
+
 /* ---- cmd_check_stored.c ---- */
 
 /*

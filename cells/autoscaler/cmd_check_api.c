@@ -18,7 +18,9 @@ struct api api_read(struct command *command, const struct planned *cell)
 	const bool is_renamed = strcmp(wanted->cell, cell->order->cell) != 0;
 
 	return (struct api){
-		.before = declared_list(command, is_renamed ? wanted->release : cell->order->release, stable),
+		.before = declared_list(command,
+					is_renamed ? wanted->release : cell->order->release,
+					stable),
 		.after = declared_list(command, cell->order->release,
 				       cell->version->bundle.hash),
 	};

@@ -33,6 +33,26 @@ static int grant_check(struct command *command, const struct secret_listing *lis
 	return 0;
 }
 
+int check_former_secrets(struct command *command, const struct registry_bundle *bundle,
+			 const char *former)
+{
+	struct secret_listing listing;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < bundle->n_rights; i++) {
+		const char *name = text_after(bundle->rights[i], "secrets ");
+		const struct secret_info *info;
+
+		if (!name)
+			continue;
+		err = secret_list(cell_to(command_call(command), "secret", 0), &listing);
+		info = err ? NULL : secret_find(&listing, name);
+		if (info && strings_have(info->cells, info->n_cells, former))
+			err = grant_check(command, &listing, bundle->cell, name);
+	}
+	return err;
+}
+
 /* Only this node's secrets are known, and another node may have some of its own. */
 static bool may_run_here(const struct deploy_order *order, const char *node)
 {

@@ -80,6 +80,7 @@ static void amount_add(struct amount *sum, const struct ops_amount *more)
 {
 	sum->may_be_more |= more->may_be_more;
 	if (!more->is_shared) {
+		sum->is_local = true;
 		sum->stored += more->stored;
 		sum->waiting += more->waiting;
 		return;

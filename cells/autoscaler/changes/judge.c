@@ -29,6 +29,7 @@ struct amount entry_count(struct planner *planner, struct entry *entry)
 		sum->stored = larger(sum->stored, its.stored);
 		sum->waiting = larger(sum->waiting, its.waiting);
 		sum->may_be_more |= its.may_be_more;
+		sum->is_local |= its.is_local;
 		sum->doubt = sum->doubt ?: its.doubt;
 		sum->old_node = sum->old_node ?: its.old_node;
 	}

@@ -17,6 +17,34 @@ struct [[cell::message]] order { int64_t id; };
 static int ping(struct cell_call *, struct order *out) { out->id = 7; return 0; }
 '
 
+# A request leads to a row, a message, a run and one more row. A schedule adds a row a second.
+shop='
+struct [[db::table]] sale { [[db::key]] int64_t id; };
+struct [[db::table]] bill { [[db::key, db::serial]] int64_t id; int64_t sale; };
+struct [[db::table]] beat { [[db::key, db::serial]] int64_t id; bool is_due; };
+struct [[cell::message, stream::topic("orders")]] placed { int64_t id; };
+[[jobs::task, db::atomic]] static int charge(struct cell_call *call, const struct order *in)
+{
+	return bill_insert(call, &(struct bill){ .sale = in->id });
+}
+[[stream::subscribe("orders"), db::atomic]] static int note(struct cell_call *call, const struct placed *in)
+{
+	return charge_later(call, &(struct order){ in->id }, "100ms");
+}
+[[cell::handler, http::post("/buy/{id}", public = true), db::atomic]]
+static int buy(struct cell_call *call, const struct order *in)
+{
+	return sale_insert(call, &(struct sale){ in->id }) ?: placed_publish(call, &(struct placed){ in->id });
+}
+[[jobs::every("1s"), db::atomic]] static int tick(struct cell_call *call)
+{
+	return beat_insert(call, &(struct beat){ .is_due = true });
+}
+'
+
+# advice TEXT: the line or command of the last output that has it
+advice() { sed -n "s/.*   //p" <<<"$output" | grep -F "$1"; }
+plan() { cell deploy --plan --grant --json | jq -r '.changes[] | "\(.what): \(.now), \(.next)"'; }
 cells() { cell autoscaler --json | jq -r '.deployments[] | "\(.cell) \(.ready)"' | sort | xargs; }
 
 # asker_start CURL_OPTION...: ask again and again. {} is the number of the request.
@@ -39,6 +67,68 @@ asker_stop() {
 	asker=
 }
 
+has_more() { [ "$(site_rows "$1")" -gt "$2" ]; }
+
+# is_whole CELL: it runs alone, and takes new work
+is_whole() {
+	[ "$(cells)" = "$1 2" ]
+	until_so 60 has_more "$1/bill" "$(site_rows "$1/bill")"
+	until_so 60 has_more "$1/beat" "$(site_rows "$1/beat")"
+}
+
+@test "a cell is renamed, undone and renamed again under load, and nothing fails or repeats" {
+	site_cells front
+	site_program front <<<"$route$shop"
+	site_build
+	began=$SECONDS
+	site_deploy --instances 2
+	asker_start -X POST "$(cell http address)/buy/{}"
+	site_cells store
+	site_program store <<<"$route$shop"
+	site_build
+
+	run ! site_deploy
+	advice '[renamed] cell.front = store' >>site.app
+	plan | grep 'data of table front/sale: [0-9]* rows, renamed to store/sale'
+	site_deploy
+	is_whole store
+	site_undo
+	is_whole front
+	site_deploy
+	is_whole store
+
+	asker_stop
+	diff /dev/null failed
+	[ "$(site_rows store/sale)" = "$(cat asked)" ]
+	until_so 60 prints "$(cat asked)" site_rows store/bill
+	[ "$(site_rows store/beat)" -le $((SECONDS - began + 1)) ]
+	cell health
+}
+
+@test "a rollout that fails leaves the old cell its routes and rows" {
+	site_cells front
+	site_program front <<<"$route$shop"
+	site_build
+	site_deploy --instances 2
+	asker_start -X POST "$(cell http address)/buy/{}"
+	site_cells store last
+	site_add renamed 'cell.front = store'
+	site_program store <<<"$route$shop"
+	site_program last <<<'
+		#include <stdlib.h>
+		[[cell::handler]] static int ping(struct cell_call *) { return 0; }
+		[[cell::start]] static int start(struct cell_call *call) { return getenv("CELL_APP") ? cell_refuse(call, CELL_INTERNAL, "no") : 0; }'
+	site_build
+
+	run ! site_deploy
+	[[ $output == *'store, revision 1, has 2 instances'*'site is as it was before'* ]]
+	is_whole front
+	asker_stop
+	diff /dev/null failed
+	until_so 60 prints "$(cat asked)" site_rows front/bill
+	cell health
+}
+
 @test "on three servers, each door hands its routes over" {
 	site_cells front
 	site_program front <<<"$route"
@@ -46,10 +136,11 @@ asker_stop() {
 	site_deploy --instances 2 --node "${name[2]}"
 	asker_start "$(cell http address)/ping#[1-10]"
 	site_cells store
-	site_add renamed 'cell.front = store'
 	site_program store <<<"$route"
 	site_build
 
+	run ! site_deploy
+	advice '[renamed] cell.front = store' >>site.app
 	run -0 site_deploy
 	[[ $output == *"store, revision 1, has 2 instances: 2 on ${name[2]}"* ]]
 	for _ in 1 2 3; do site_undo; done
@@ -58,22 +149,49 @@ asker_stop() {
 	[ "$(cells)" = 'front 2' ]
 }
 
+@test "on three servers, a local table that moves keeps its node" {
+	table='struct [[db::table]] post { [[db::key]] int64_t id; };'
+	ping='[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
+	site_cells blog
+	site_program blog <<<"$table$ping"
+	site_build
+	site_deploy --node "${name[2]}"
+	mesh_on 2 cell db put blog/post id=1
+	site_cells feed blog
+	site_program blog <<<"$ping"
+	site_program feed <<<"$table$ping"
+	site_build
+
+	run ! site_deploy
+	advice '[renamed] table.blog/post = feed/post' >>site.app
+	run ! site_deploy --node "${name[3]}"
+	[[ $output == *"has its data on ${name[2]}, but feed runs on ${name[3]}"* ]]
+	site_deploy
+	[ "$(mesh_on 2 cell db count feed/post | tr -dc 0-9)" = 1 ]
+	cell rollout status feed | grep -w "${name[2]}"
+}
+
 @test "what needs the old name stops the rename, and the old name stays taken" {
 	site_cells front caller
 	site_program front <<<"$route"
 	site_program caller <<<'[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
 	echo 'front = app' >>caller/caller.cell
 	site_build
+	printf 'secret = app\n[sandbox]\nsecrets = token\n' >>front/front.cell
+	echo hush | cell secret set token --cell front
 	site_deploy
 	site_cells store caller
 	site_add renamed 'cell.front = store'
 	site_program store <<<"$route"
-	touch "$(cell up --json | jq -r .statedir)/front/notes"
 	site_build
+	printf 'secret = app\n[sandbox]\nsecrets = token\n' >>store/store.cell
+	touch "$(cell up --json | jq -r .statedir)/front/notes"
 
 	run ! site_deploy
 	[[ $output == *'caller still uses front'*'"store = app" under [uses]'* ]]
 	sed -i 's/^front = app/store = app/' caller/caller.cell
+	run ! site_deploy
+	sh -c "${output##*run: }"
 	run ! site_deploy
 	[[ $output == *'its state folder stay under the old name'*'--accept old-name'* ]]
 	sed -i '/^\[uses\]/a log = app' store/store.cell
