@@ -3,6 +3,7 @@
 #include <cell/internal/deployment.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 /* A version that nobody calls passes after it has stayed healthy so long. */
 #define IDLE_MS 1000
@@ -30,18 +31,43 @@
 /* The share of faults must be higher by so much. */
 #define FAULTS_MIN       3
 #define FAULT_SHARE_MORE 0.02
-/* An old version of which nothing is known counts as so many good calls. */
+/* An old version of which nothing is known counts as so many good requests. */
 #define ASSUMED_CALLS 100
 
 #define SAY(verdict, ...) ((void)snprintf(why, CELL_ERROR_TEXT_MAX, __VA_ARGS__), (verdict))
 
+static void history_extend(struct gate_history *history, const struct load_part *old)
+{
+	if (old->calls >= GATE_CALLS_MIN || old->calls > history->earlier.calls)
+		history->earlier = *old;
+	history->slow_since_ms = 0;
+}
+
 void gate_open(struct gate *gate, uint64_t now_ms)
 {
-	if (gate->old.calls >= GATE_CALLS_MIN || gate->old.calls > gate->earlier.calls)
-		gate->earlier = gate->old;
+	const struct load_part requests = load_requests(&gate->old);
+
+	history_extend(&gate->requests, &requests);
+	history_extend(&gate->deliveries, &gate->old.deliveries);
 	gate->old = gate->new = (struct load){ 0 };
 	gate->opened_ms = now_ms;
-	gate->slow_since_ms = 0;
+}
+
+/* One kind of calls, in both versions. */
+struct pair {
+	const char *unit; /* "calls" */
+	struct load_part new, old;
+	const struct load_part *usual; /* OLD, or the earlier one if OLD has too few */
+	struct gate_history *history;
+};
+
+static void pair_choose_usual(struct pair *pair)
+{
+	const struct load_part *earlier = &pair->history->earlier;
+
+	pair->usual = &pair->old;
+	if (pair->old.calls < GATE_CALLS_MIN && pair->old.calls < earlier->calls)
+		pair->usual = earlier;
 }
 
 /* So many of a version's calls. */
@@ -59,7 +85,7 @@ static bool is_higher(struct share new, struct share old, double margin)
 	return more > margin && more * more > STANDARD_ERRORS * STANDARD_ERRORS * variance;
 }
 
-static bool has_more_faults(const struct load *new, const struct load *old)
+static bool has_more_faults(const struct load_part *new, const struct load_part *old)
 {
 	const struct share of_new = { .some = (double)new->faults,
 				      .all = (double)new->calls };
@@ -70,6 +96,22 @@ static bool has_more_faults(const struct load *new, const struct load *old)
 	if (!old->calls)
 		of_old.all = ASSUMED_CALLS;
 	return is_higher(of_new, of_old, FAULT_SHARE_MORE);
+}
+
+static enum gate_verdict judge_faults(const struct pair *pair,
+				      char why[static CELL_ERROR_TEXT_MAX])
+{
+	const struct load_part *new = &pair->new, *old = pair->usual;
+
+	if (!has_more_faults(new, old))
+		return GATE_PASSES;
+	/* A cause outside may have begun with this step. */
+	if (pair->old.faults && !has_more_faults(new, &pair->old))
+		return GATE_PASSES;
+	return SAY(GATE_FAILS,
+		   "it failed %" PRIu64 " of %" PRIu64 " %s, the old version %" PRIu64
+		   " of %" PRIu64,
+		   new->faults, new->calls, pair->unit, old->faults, old->calls);
 }
 
 static struct share share_above(const struct latency *latency, uint64_t ns)
@@ -85,52 +127,60 @@ static struct share share_above(const struct latency *latency, uint64_t ns)
 }
 
 /* OLD_NS is the old version's quartile, which is the upper edge of a bucket. */
-static bool is_surely_slower(const struct load *new, const struct load *old, uint64_t old_ns)
+static bool is_surely_slower(const struct load_part *new, const struct load_part *old,
+			     uint64_t old_ns)
 {
 	return is_higher(share_above(&new->handler, SLOW_FACTOR * (old_ns - 1)),
 			 share_above(&old->handler, old_ns - 1), 0);
 }
 
-/* Long calls may be the cell's nature, so those of USUAL count against them. */
-static bool is_stuck(const struct gate *gate, const struct load *usual, uint64_t for_ms)
+static uint64_t longest_ms(const struct latency *latency)
 {
-	uint64_t usual_ms = latency_quantile(&usual->handler, 0.999) / 1000000;
+	return latency_quantile(latency, 0.999) / 1000000;
+}
 
+/* Long calls may be the cell's nature, so USUAL_MS counts against them. */
+static bool is_stuck(const struct gate *gate, uint64_t usual_ms, uint64_t for_ms)
+{
 	if (gate->old.stuck_ms > usual_ms)
 		usual_ms = gate->old.stuck_ms;
 	return gate->new.stuck_ms >= for_ms && gate->new.stuck_ms > 3 * usual_ms;
 }
 
-static enum gate_verdict judge_latency(struct gate *gate, const struct load *old,
-				       uint64_t now_ms, char why[static CELL_ERROR_TEXT_MAX])
+static enum gate_verdict judge_latency(const struct pair *pair, uint64_t now_ms,
+				       char why[static CELL_ERROR_TEXT_MAX])
 {
-	uint64_t new_ns = latency_quantile(&gate->new.handler, SLOW_QUANTILE);
+	const struct load_part *new = &pair->new, *old = pair->usual;
+	struct gate_history *history = pair->history;
+	uint64_t new_ns = latency_quantile(&new->handler, SLOW_QUANTILE);
 	uint64_t old_ns = latency_quantile(&old->handler, SLOW_QUANTILE);
 	uint64_t for_ms = MAYBE_SLOW_FOR_MS;
 
-	if (gate->new.calls < GATE_CALLS_MIN || old->calls < GATE_CALLS_MIN ||
+	if (new->calls < GATE_CALLS_MIN || old->calls < GATE_CALLS_MIN ||
 	    new_ns <= SLOW_FACTOR * old_ns || new_ns < old_ns + SLOW_FLOOR_NS) {
-		gate->slow_since_ms = 0;
+		history->slow_since_ms = 0;
 		return GATE_PASSES;
 	}
-	if (!gate->slow_since_ms)
-		gate->slow_since_ms = now_ms;
-	if (is_surely_slower(&gate->new, old, old_ns))
+	if (!history->slow_since_ms)
+		history->slow_since_ms = now_ms;
+	if (is_surely_slower(new, old, old_ns))
 		for_ms = SLOW_FOR_MS;
 	return SAY(
-		now_ms - gate->slow_since_ms < for_ms ? GATE_WAITS : GATE_FAILS,
-		"it is slower: a quarter of its calls take %.3g ms or more, against %.3g ms" SLOWER_ADVICE,
-		(double)new_ns / 1e6, (double)old_ns / 1e6);
+		now_ms - history->slow_since_ms < for_ms ? GATE_WAITS : GATE_FAILS,
+		"it is slower: a quarter of its %s take %.3g ms or more, against %.3g ms" SLOWER_ADVICE,
+		pair->unit, (double)new_ns / 1e6, (double)old_ns / 1e6);
 }
 
 /* Only the version's own answers say what is late. */
 static enum gate_verdict judge_slower(const struct gate *gate,
 				      char why[static CELL_ERROR_TEXT_MAX])
 {
-	if (is_stuck(gate, &gate->new, SLOWER_HANG_MS))
+	const uint64_t usual_ms = longest_ms(&gate->new.handler);
+
+	if (is_stuck(gate, usual_ms, SLOWER_HANG_MS))
 		return SAY(GATE_FAILS, "it hangs: no answer for %" PRIu64 " s",
 			   gate->new.stuck_ms / 1000);
-	if (is_stuck(gate, &gate->new, IDLE_MS))
+	if (is_stuck(gate, usual_ms, IDLE_MS))
 		return SAY(GATE_WAITS, "an answer is late");
 	return GATE_PASSES;
 }
@@ -138,25 +188,37 @@ static enum gate_verdict judge_slower(const struct gate *gate,
 static enum gate_verdict compare(struct gate *gate, struct gate_rule rule, uint64_t now_ms,
 				 char why[static CELL_ERROR_TEXT_MAX])
 {
-	const struct load *new = &gate->new, *old = &gate->old;
-	enum gate_verdict latency;
+	struct pair requests = { .unit = "calls",
+				 .new = load_requests(&gate->new),
+				 .old = load_requests(&gate->old),
+				 .history = &gate->requests };
+	struct pair deliveries = { .unit = "deliveries",
+				   .new = gate->new.deliveries,
+				   .old = gate->old.deliveries,
+				   .history = &gate->deliveries };
+	enum gate_verdict verdict;
+	uint64_t usual_ms;
 
-	if (old->calls < GATE_CALLS_MIN && old->calls < gate->earlier.calls)
-		old = &gate->earlier;
-	if (!rule.accepts_slower && is_stuck(gate, old, DEPLOYMENT_HANG_MS))
+	pair_choose_usual(&requests);
+	pair_choose_usual(&deliveries);
+	usual_ms = MAX(longest_ms(&requests.usual->handler),
+		       longest_ms(&deliveries.usual->handler));
+	if (!rule.accepts_slower && is_stuck(gate, usual_ms, DEPLOYMENT_HANG_MS))
 		return SAY(GATE_FAILS, "it hangs: no answer for %" PRIu64 " s" SLOWER_ADVICE,
-			   new->stuck_ms / 1000);
-	if (has_more_faults(new, old))
-		return SAY(GATE_FAILS,
-			   "it failed %" PRIu64 " of %" PRIu64
-			   " calls, the old version %" PRIu64 " of %" PRIu64,
-			   new->faults, new->calls, old->faults, old->calls);
+			   gate->new.stuck_ms / 1000);
+	if (judge_faults(&requests, why) == GATE_FAILS)
+		return GATE_FAILS;
+	/* If the old version has had no message, it might have failed the same ones. */
+	if (deliveries.usual->calls && judge_faults(&deliveries, why) == GATE_FAILS)
+		return GATE_FAILS;
 	if (rule.accepts_slower)
 		return judge_slower(gate, why);
-	latency = judge_latency(gate, old, now_ms, why);
-	if (latency == GATE_PASSES && is_stuck(gate, old, IDLE_MS))
+	verdict = judge_latency(&requests, now_ms, why);
+	if (verdict == GATE_PASSES)
+		verdict = judge_latency(&deliveries, now_ms, why);
+	if (verdict == GATE_PASSES && is_stuck(gate, usual_ms, IDLE_MS))
 		return SAY(GATE_WAITS, "an answer is late");
-	return latency;
+	return verdict;
 }
 
 enum gate_verdict gate_judge(struct gate *gate, struct gate_rule rule, uint64_t now_ms,

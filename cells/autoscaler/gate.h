@@ -1,6 +1,9 @@
 /*
  * The gate between two steps of a rollout. It compares the new version's errors and latency
  * with those of the old one over the same time. Pure.
+ *
+ * Deliveries do not follow the weights, so one version may get all of them. That is why they
+ * are compared only with deliveries, and requests only with requests.
  */
 #pragma once
 
@@ -21,12 +24,17 @@ struct gate_rule {
 	bool accepts_slower;
 };
 
+/* What the gate remembers of requests, or of deliveries. */
+struct gate_history {
+	uint64_t slow_since_ms;   /* 0: the new version is not slower now */
+	struct load_part earlier; /* of the old version, for a step in which that gets none */
+};
+
 /* A zeroed one knows nothing. */
 struct gate {
 	uint64_t opened_ms;
-	uint64_t slow_since_ms; /* 0: the new version is not slower now */
-	struct load old, new;   /* since it was opened */
-	struct load earlier; /* of the old version, for a step in which that gets no calls */
+	struct load old, new; /* since it was opened */
+	struct gate_history requests, deliveries;
 };
 
 /* Begin a new comparison. */

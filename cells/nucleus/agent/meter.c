@@ -10,9 +10,16 @@
 #include <cell/internal/facts.h>
 #include <cell/internal/latency.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/raw.h>
 #include <stdlib.h>
 
 #define ASK_MS 500
+
+/* Calls that have ended. */
+struct counts {
+	uint64_t calls, faults;
+	uint64_t handler[LATENCY_BUCKETS];
+};
 
 /* An instance's sums, when it was last measured. */
 struct sample {
@@ -21,14 +28,22 @@ struct sample {
 	bool is_seen;       /* by the current reading */
 	uint64_t uptime_ms; /* then; 0: it was never measured */
 	uint64_t silent_ms; /* since when it does not answer; 0: it does */
-	uint64_t calls, faults, cpu_us, lent_us, in_flight;
-	uint64_t handler[LATENCY_BUCKETS], response[LATENCY_BUCKETS];
+	uint64_t cpu_us, lent_us, in_flight;
+	struct counts all, deliveries;
+	uint64_t response[LATENCY_BUCKETS];
 };
 
 /* A load under construction. */
 struct sum {
-	struct deploy_load load;
-	uint64_t handler[LATENCY_BUCKETS], response[LATENCY_BUCKETS];
+	struct deploy_load load, delivered;
+	struct counts all, deliveries;
+	uint64_t response[LATENCY_BUCKETS];
+};
+
+/* What an instance has answered to Ops.Load. */
+struct reply {
+	struct ops_load_report all;
+	struct deploy_more_load more;
 };
 
 static struct sample *sample_of(struct holding *holding, uint64_t instance)
@@ -94,8 +109,8 @@ static bool is_fault(uint32_t wire_status)
 	       status == CELL_DATA_LOSS;
 }
 
-static void add_calls(struct sum *sum, struct sample *sample,
-		      const struct ops_load_report *reply)
+static void add_counts(struct counts *sum, struct counts *last,
+		       const struct ops_load_report *reply)
 {
 	uint64_t calls = 0, faults = 0;
 
@@ -103,17 +118,32 @@ static void add_calls(struct sum *sum, struct sample *sample,
 		calls += reply->calls[i];
 		faults += is_fault(i) ? reply->calls[i] : 0;
 	}
-	sum->load.calls += rise(&sample->calls, calls);
-	sum->load.faults += rise(&sample->faults, faults);
-	counts_rise(sum->handler, sample->handler, reply->handler);
-	counts_rise(sum->response, sample->response, reply->response);
-	sample->in_flight = reply->in_flight;
+	sum->calls += rise(&last->calls, calls);
+	sum->faults += rise(&last->faults, faults);
+	counts_rise(sum->handler, last->handler, reply->handler);
+}
+
+static void add_calls(struct sum *sum, struct sample *sample, const struct reply *reply)
+{
+	add_counts(&sum->all, &sample->all, &reply->all);
+	if (reply->more.deliveries)
+		add_counts(&sum->deliveries, &sample->deliveries, reply->more.deliveries);
+	counts_rise(sum->response, sample->response, reply->all.response);
+	sample->in_flight = reply->all.in_flight;
+}
+
+static void counts_report(const struct counts *counts, struct deploy_load *load)
+{
+	load->calls = counts->calls;
+	load->faults = counts->faults;
+	load->n_handler = LATENCY_BUCKETS;
+	load->handler = counts->handler;
 }
 
 /* REPLY is NULL if it did not answer: an overloaded instance still counts, by its CPU. */
 static void add_instance(struct sum *sum, struct sample *sample,
 			 const struct core_instance_info *info,
-			 const struct ops_load_report *reply, const struct reading *reading)
+			 const struct reply *reply, const struct reading *reading)
 {
 	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 	uint64_t cpu_us = rise(&sample->cpu_us, info->cpu_us);
@@ -125,7 +155,7 @@ static void add_instance(struct sum *sum, struct sample *sample,
 	if (reply)
 		add_calls(sum, sample, reply);
 	sample->silent_ms = reply ? 0 : sample->silent_ms ?: now_ms - ASK_MS;
-	stuck_ms = reply ? reply->oldest_ms : now_ms - sample->silent_ms;
+	stuck_ms = reply ? reply->all.oldest_ms : now_ms - sample->silent_ms;
 	if (stuck_ms > sum->load.stuck_ms)
 		sum->load.stuck_ms = stuck_ms;
 	if (sample->uptime_ms && sample->uptime_ms >= reading->measure->warm_ms) {
@@ -194,6 +224,34 @@ static int lent_add(struct reading *reading, struct cell_call *call,
 
 /* ---- the report ---- */
 
+/* The reply has two messages, so it is taken as bytes. */
+static struct cell_future load_ask(struct cell_call *call)
+{
+	static struct cell_method method = { .name = "Load",
+					     .full_name = "cell.ops.v1.Ops/Load",
+					     .flags = CELL_METHOD_IDEMPOTENT,
+					     .channel = CELL_CHANNEL_OPS,
+					     .in = &common_empty_type,
+					     .out = &cell_raw_type };
+
+	method.hash = cell_method_hash(method.full_name);
+	return cell_invoke_start(cell_within_ms(call, ASK_MS), &ops_ref, &method,
+				 &(struct common_empty){ 0 });
+}
+
+static int load_await(struct cell_future *asked, struct cell_arena *arena, struct reply *reply)
+{
+	struct cell_raw raw;
+	int err = cell_invoke_wait(asked, &raw);
+
+	if (!err)
+		err = deploy_more_load_type.decode(&reply->more, raw.bytes, raw.len, 0, arena,
+						   NULL);
+	if (err)
+		return err;
+	return ops_load_report_type.decode(&reply->all, raw.bytes, raw.len, 0, arena, NULL);
+}
+
 int meter_begin(struct reading *reading, struct cell_call *call)
 {
 	const struct instances *instances = &reading->instances;
@@ -214,17 +272,17 @@ int meter_begin(struct reading *reading, struct cell_call *call)
 		if (instances->all[i].state == CORE_INSTANCE_STATE_READY &&
 		    instance_revision(&instances->all[i])) {
 			reading->n_ready++;
-			reading->loads[i] = ops_load_start(cell_within_ms(
-				cell_to(call, cell, instances->all[i].instance), ASK_MS));
+			reading->loads[i] =
+				load_ask(cell_to(call, cell, instances->all[i].instance));
 		}
 	return 0;
 }
 
-static void count_instance(struct reading *reading, size_t i,
+static void count_instance(struct reading *reading, struct cell_call *call, size_t i,
 			   struct deploy_revision_report *report, struct sum *sum)
 {
 	const struct core_instance_info *info = &reading->instances.all[i];
-	struct ops_load_report reply = { .healthy = true };
+	struct reply reply = { .all.healthy = true };
 	struct sample *sample;
 	int err;
 
@@ -233,14 +291,14 @@ static void count_instance(struct reading *reading, size_t i,
 	if (info->state != CORE_INSTANCE_STATE_READY)
 		return;
 	if (reading->measure) {
-		err = ops_load_wait(&reading->loads[i], &reply);
+		err = load_await(&reading->loads[i], cell_arena(call), &reply);
 		sample = sample_of(reading->holding, info->instance);
 		if (sample && (!err || err == CELL_DEADLINE_EXCEEDED))
 			add_instance(sum, sample, info, err ? NULL : &reply, reading);
 	}
-	report->ready += reply.healthy;
-	if (!reply.healthy && !report->failures)
-		report->reason = reply.reason;
+	report->ready += reply.all.healthy;
+	if (!reply.all.healthy && !report->failures)
+		report->reason = reply.all.reason;
 }
 
 static int report_slot(struct reading *reading, struct cell_call *call, struct slot *live,
@@ -265,11 +323,13 @@ static int report_slot(struct reading *reading, struct cell_call *call, struct s
 						   .fetched_percent = slot->fetched_percent };
 	for (size_t i = 0; i < reading->instances.n; i++)
 		if (instance_revision(&reading->instances.all[i]) == slot->number)
-			count_instance(reading, i, report, sum);
+			count_instance(reading, call, i, report, sum);
 	if (!reading->measure || !report->instances)
 		return 0;
-	sum->load.n_handler = sum->load.n_response = LATENCY_BUCKETS;
-	sum->load.handler = sum->handler;
+	counts_report(&sum->all, &sum->load);
+	counts_report(&sum->deliveries, &sum->delivered);
+	sum->load.deliveries = &sum->delivered;
+	sum->load.n_response = LATENCY_BUCKETS;
 	sum->load.response = sum->response;
 	report->load = &sum->load;
 	live->stuck_ms = sum->load.stuck_ms;

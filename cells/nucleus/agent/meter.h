@@ -12,7 +12,7 @@ struct reading {
 	struct holding *holding;
 	const struct deploy_measure *measure; /* NULL: no loads */
 	struct instances instances;
-	struct ops_load_future *loads; /* one for each instance */
+	struct cell_future *loads; /* one for each instance */
 	bool has_metric;               /* it was read */
 	uint64_t lent_us; /* CPU time that other cells have spent for it; UINT64_MAX: unknown
 			   */

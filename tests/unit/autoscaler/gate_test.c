@@ -84,3 +84,63 @@ TEST(a_version_that_may_take_seconds_must_neither_hang_nor_fail)
 	gate.new.faults = 50;
 	ck_assert_int_eq(gate_judge(&gate, slower, 25000, why), GATE_FAILS);
 }
+
+/* N deliveries of MS each, of which FAULTS fail. */
+static void deliveries_add(struct load *load, unsigned n, unsigned faults, uint64_t ms)
+{
+	calls_add(load, n, ms);
+	load->faults += faults;
+	load->deliveries.calls += n;
+	load->deliveries.faults += faults;
+	for (unsigned i = 0; i < n; i++)
+		latency_add(&load->deliveries.handler, ms * MS);
+}
+
+TEST(a_version_that_gets_all_deliveries_is_not_worse_for_that, .times = 2)
+{
+	struct gate gate = { 0 };
+
+	calls_add(&gate.old, 1000, 1);
+	if (_i)
+		deliveries_add(&gate.old, 100, 30, 20);
+	gate_open(&gate, 0);
+	calls_add(&gate.old, 1000, 1);
+	calls_add(&gate.new, 100, 1);
+	deliveries_add(&gate.new, 100, 30, 20);
+	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_PASSES);
+}
+
+TEST(many_good_requests_do_not_hide_failed_deliveries)
+{
+	struct gate gate = { 0 };
+
+	deliveries_add(&gate.old, 20, 0, 1);
+	gate_open(&gate, 0);
+	calls_add(&gate.old, 10000, 1);
+	gate_open(&gate, 0);
+	calls_add(&gate.new, 10000, 1);
+	deliveries_add(&gate.new, 20, 20, 1);
+	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_FAILS);
+	ck_assert_str_eq(why, "it failed 20 of 20 deliveries, the old version 0 of 20");
+}
+
+TEST(an_outage_that_both_versions_meet_is_not_compared_with_earlier_calls)
+{
+	struct gate gate = { 0 };
+
+	deliveries_add(&gate.old, 100, 0, 1);
+	gate_open(&gate, 0);
+	deliveries_add(&gate.old, 20, 20, 1);
+	deliveries_add(&gate.new, 20, 20, 1);
+	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_WAITS);
+}
+
+TEST(slower_deliveries_fail)
+{
+	struct gate gate = { 0 };
+
+	deliveries_add(&gate.old, GATE_CALLS_MIN, 0, 10);
+	deliveries_add(&gate.new, GATE_CALLS_MIN, 0, 30);
+	ck_assert_int_eq(gate_judge(&gate, rule, 1000, why), GATE_WAITS);
+	ck_assert_int_eq(gate_judge(&gate, rule, 4000, why), GATE_FAILS);
+}

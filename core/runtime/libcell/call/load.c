@@ -5,6 +5,7 @@
 #include "server_fault.h"
 #include "tally.h"
 
+#include <cell/internal/encode.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/memory.h>
 
@@ -41,6 +42,7 @@ void load_count_trouble(struct served *served, int status)
 		server_fault_note(served, status);
 	if (status >= 0)
 		return;
+	server_fault_excuse(served, status);
 	stats->failed[cell_status_to_wire(status)]++;
 	served->conn->tally->failed[cell_status_to_wire(status)]++;
 }
@@ -92,18 +94,19 @@ static void add_statuses(uint64_t calls[static WIRE_STATUSES],
 	}
 }
 
+static void add_handler_time(const struct method_entry *entry, struct latency *sum)
+{
+	if (entry->method->flags & (CELL_METHOD_CLIENT_STREAM | CELL_METHOD_SERVER_STREAM))
+		return;
+	for (unsigned bucket = 0; bucket < LATENCY_BUCKETS; bucket++)
+		sum->counts[bucket] += entry->stats.latency.counts[bucket];
+}
+
 void load_add_handler_time(const struct runtime *rt, struct latency *sum)
 {
-	const unsigned streams = CELL_METHOD_CLIENT_STREAM | CELL_METHOD_SERVER_STREAM;
-
-	for (unsigned i = 0; i < rt->methods_size; i++) {
-		const struct method_entry *entry = rt->methods[i];
-
-		if (!method_is_load(entry) || entry->method->flags & streams)
-			continue;
-		for (unsigned bucket = 0; bucket < LATENCY_BUCKETS; bucket++)
-			sum->counts[bucket] += entry->stats.latency.counts[bucket];
-	}
+	for (unsigned i = 0; i < rt->methods_size; i++)
+		if (method_is_load(rt->methods[i]))
+			add_handler_time(rt->methods[i], sum);
 }
 
 int load_by_status(struct cell_call *call, const struct runtime *rt,
@@ -169,7 +172,7 @@ static uint64_t oldest_call_ns(const struct connection *conn, uint64_t oldest_ns
 	for (unsigned i = 0; i < CONNECTION_SERVED_BUCKETS; i++)
 		for (const struct served *at = conn->served[i]; at; at = at->next)
 			if (at->is_running && !at->stream && method_is_load(at->entry) &&
-			    at->started_ns < oldest_ns)
+			    at->started_ns < oldest_ns && !server_fault_is_excused(at))
 				oldest_ns = at->started_ns;
 	return oldest_ns;
 }
@@ -189,14 +192,87 @@ static void report_connections(struct runtime *rt, struct ops_load_report *out)
 	out->oldest_ms = (now_ns - oldest_ns) / 1000000;
 }
 
+/* ---- Ops.Load ---- */
+
+/* The key of the field `deliveries` of MoreLoad in proto/deploy.proto. */
+#define DELIVERIES_KEY (20 << 3 | 2)
+#define VARINT_MAX     10
+
+/* The reply as we send it. Released programs depend on the size of the report's struct. */
+struct full_load {
+	struct ops_load_report report;
+	struct cell_bytes deliveries; /* an encoded report */
+};
+
+static size_t full_load_bound(const void *message)
+{
+	const struct full_load *load = message;
+
+	return ops_load_report_type.bound(&load->report) + 2 * (size_t)VARINT_MAX +
+	       load->deliveries.len;
+}
+
+static uint8_t *full_load_encode(const void *message, uint8_t *out)
+{
+	const struct full_load *load = message;
+
+	out = ops_load_report_type.encode(&load->report, out);
+	if (!load->deliveries.len)
+		return out;
+	out = cell_encode_varint(out, DELIVERIES_KEY);
+	out = cell_encode_varint(out, load->deliveries.len);
+	return mempcpy(out, load->deliveries.at, load->deliveries.len);
+}
+
+static const struct cell_message_type full_load_type = {
+	.name = "cell.ops.v1.LoadReport",
+	.size = sizeof(struct full_load),
+	.bound = full_load_bound,
+	.encode = full_load_encode,
+};
+
+const struct cell_method full_load_method = {
+	.name = "Load",
+	.full_name = "cell.ops.v1.Ops/Load",
+	.hash = 0xa29422c1u,
+	.flags = CELL_METHOD_IDEMPOTENT,
+	.channel = CELL_CHANNEL_OPS,
+	.in = &common_empty_type,
+	.out = &full_load_type,
+};
+
+/* What some methods have done. */
+struct sum {
+	uint64_t calls[WIRE_STATUSES];
+	struct latency handler_time;
+	struct ops_histogram handler;
+};
+
+static void sum_add(struct sum *sum, const struct method_entry *entry)
+{
+	add_statuses(sum->calls, &entry->stats);
+	server_fault_recount(entry, sum->calls);
+	add_handler_time(entry, &sum->handler_time);
+}
+
+static void sum_report(struct sum *sum, struct ops_load_report *out)
+{
+	sum->handler = (struct ops_histogram){ .n_counts = LATENCY_BUCKETS,
+					       .counts = sum->handler_time.counts };
+	out->n_calls = WIRE_STATUSES;
+	out->calls = sum->calls;
+	out->handler = &sum->handler;
+}
+
 int load_report(struct cell_call *call, void *self, struct ops_load_report *out)
 {
+	struct full_load *full = cell_container_of(out, struct full_load, report);
+	struct ops_load_report deliveries = { 0 };
 	struct runtime *rt = self;
 	struct ops_health_report health;
 	struct {
-		uint64_t calls[WIRE_STATUSES];
-		struct latency handler_time;
-		struct ops_histogram handler, response;
+		struct sum all, deliveries;
+		struct ops_histogram response;
 	} *own = cell_arena_calloc(cell_arena(call), 1, sizeof *own);
 	int r = ops_may_read_figures(call);
 
@@ -204,26 +280,27 @@ int load_report(struct cell_call *call, void *self, struct ops_load_report *out)
 		return r;
 	if (!own)
 		return no_memory(cell_error_slot(call), "statistics");
-	memcpy(own->calls, rt->stats.turned_away, sizeof own->calls);
+	memcpy(own->all.calls, rt->stats.turned_away, sizeof own->all.calls);
 	for (unsigned i = 0; i < rt->methods_size; i++) {
-		if (!method_is_load(rt->methods[i]))
+		const struct method_entry *entry = rt->methods[i];
+
+		if (!method_is_load(entry))
 			continue;
-		add_statuses(own->calls, &rt->methods[i]->stats);
-		server_fault_recount(rt->methods[i], own->calls);
-		out->in_flight += load_in_flight(&rt->methods[i]->stats);
+		sum_add(&own->all, entry);
+		if (entry->deliverer)
+			sum_add(&own->deliveries, entry);
+		out->in_flight += load_in_flight(&entry->stats);
 	}
-	load_add_handler_time(rt, &own->handler_time);
-	own->handler = own->response = (struct ops_histogram){
-		.n_counts = LATENCY_BUCKETS,
-		.counts = own->handler_time.counts,
-	};
+	sum_report(&own->all, out);
+	sum_report(&own->deliveries, &deliveries);
+	full->deliveries = message_encode(cell_arena(call), &ops_load_report_type, &deliveries);
+	if (!full->deliveries.at)
+		return no_memory(cell_error_slot(call), "statistics");
+	own->response = own->all.handler;
 	if (rt->deployed)
 		own->response.counts = rt->deployed->response.counts;
 	report_connections(rt, out);
 	(void)ops_handlers.health(call, rt, &health);
-	out->n_calls = WIRE_STATUSES;
-	out->calls = own->calls;
-	out->handler = &own->handler;
 	out->response = &own->response;
 	out->healthy = health.healthy;
 	out->reason = health.healthy ? "" : health.reason;

@@ -25,5 +25,6 @@ void load_add_handler_time(const struct runtime *rt, struct latency *sum);
 int load_by_status(struct cell_call *call, const struct runtime *rt,
 		   struct ops_stats_by_status *out);
 
-/* The handler of Ops.Load. */
+/* Ops.Load with the reply that we send, and its handler. */
+extern const struct cell_method full_load_method;
 int load_report(struct cell_call *call, void *self, struct ops_load_report *out);

@@ -3,6 +3,7 @@
 #include "../base/clock.h"
 #include "load.h"
 
+#include <cell/context.h>
 #include <cell/facts.h>
 #include <cell/internal/error_mark.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 
 struct method_faults {
 	uint64_t marked[WIRE_STATUSES]; /* by the status that the caller sees */
+	uint64_t excused[WIRE_STATUSES];
 	uint64_t streak;                /* faults in a row, in calls from the web */
 	uint64_t n_ended;               /* the method's calls, up to the last of these */
 	uint64_t first_ns, last_ns;
@@ -72,6 +74,17 @@ static void streak_extend(struct method_entry *entry, const struct cell_error *c
 	faults->cause = *cause;
 }
 
+bool server_fault_is_excused(const struct served *served)
+{
+	return served->entry->deliverer && cell_call_value(&served->root.call, "cell-excused");
+}
+
+void server_fault_excuse(struct served *served, int status)
+{
+	if (server_fault_is_excused(served) && faults_of(served->entry))
+		served->entry->faults->excused[cell_status_to_wire(status)]++;
+}
+
 void server_fault_note(struct served *served, int status)
 {
 	struct call_root *root = &served->root;
@@ -82,7 +95,7 @@ void server_fault_note(struct served *served, int status)
 	is_marked = error_web_status(&root->call, status) != status;
 	if (is_marked || is_declared(served, status))
 		(void)error_blame_server(&root->call, status);
-	if (is_marked && faults_of(served->entry))
+	if (is_marked && !server_fault_is_excused(served) && faults_of(served->entry))
 		served->entry->faults->marked[cell_status_to_wire(status)]++;
 	if (served->channel == CELL_CHANNEL_HTTP &&
 	    (is_marked || is_plain_fault(served, status)))
@@ -95,7 +108,7 @@ void server_fault_recount(const struct method_entry *entry,
 	if (!entry->faults)
 		return;
 	for (unsigned i = 1; i < WIRE_STATUSES; i++) {
-		calls[i] -= entry->faults->marked[i];
+		calls[i] -= entry->faults->marked[i] + entry->faults->excused[i];
 		calls[cell_status_to_wire(CELL_INTERNAL)] += entry->faults->marked[i];
 	}
 }

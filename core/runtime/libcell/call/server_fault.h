@@ -8,7 +8,15 @@ struct ops_health_report;
 /* SERVED's handler has failed with STATUS. Mark and count that, if it is a fault. */
 void server_fault_note(struct served *served, int status);
 
-/* CALLS has ENTRY's calls by status. Move those with a marked error to INTERNAL. */
+/* Whether SERVED is a delivery that says nothing of this version: see proto/deliver.proto. */
+bool server_fault_is_excused(const struct served *served);
+/* SERVED has ended with STATUS, which is an error. Count that, if it is excused. */
+void server_fault_excuse(struct served *served, int status);
+
+/*
+ * CALLS has ENTRY's calls by status. Move those with a marked error to INTERNAL, and take the
+ * excused ones out.
+ */
 void server_fault_recount(const struct method_entry *entry,
 			  uint64_t calls[static WIRE_STATUSES]);
 

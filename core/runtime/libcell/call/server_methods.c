@@ -122,6 +122,7 @@ int server_register_builtin(struct runtime *rt, struct cell_error *err)
 	rt->stats_method = *stats->method;
 	rt->stats_method.out = &full_stats_type;
 	stats->method = &rt->stats_method;
+	server_find(rt, CELL_CHANNEL_OPS, full_load_method.hash)->method = &full_load_method;
 	return 0;
 }
 
