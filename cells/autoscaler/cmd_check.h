@@ -23,6 +23,7 @@ struct program {
 	bool may_have_tables;    /* its manifest lets it declare some */
 	bool may_open_sealed;    /* and get the keys of personal data */
 	bool has_old_buckets;    /* its library for buckets cannot follow a rename */
+	bool has_old_inbox;      /* which does not look under a function's former names */
 	uint64_t ready_timeout_ms;
 };
 
@@ -274,6 +275,14 @@ void check_topics_of_scaling(struct command *command, const struct deploy_deploy
  */
 int topics_prefer_raft(struct command *command, const struct options *o,
 		       const struct version *version);
+
+/* ---- cmd_check_groups.c ---- */
+
+/*
+ * Refuse CELL if a group that it renames or takes from another cell would get messages
+ * twice, or misread them, unless O accepts that.
+ */
+int check_groups(struct command *command, const struct options *o, const struct planned *cell);
 
 /* ---- cmd_check_secrets.c ---- */
 

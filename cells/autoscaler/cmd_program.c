@@ -57,6 +57,15 @@ static bool has_method(const void *file, size_t len, const char *name)
 	return memmem(file, len, name, strlen(name)) != NULL;
 }
 
+/* A program's copy of libcell tells no version, so two constants of its inbox.c decide. */
+static bool has_old_inbox(const void *file, size_t len)
+{
+	static const char in_all[] = "cell_inbox", in_later[] = "cell-former-method";
+
+	return memmem(file, len, in_all, sizeof in_all) &&
+	       !memmem(file, len, in_later, sizeof in_later);
+}
+
 int program_read_sections(struct command *command, const char *path, struct program *program)
 {
 	size_t len = 0;
@@ -85,6 +94,7 @@ int program_read_sections(struct command *command, const char *path, struct prog
 		r = strings_read(command, file, len, "cell_stored", &program->stored);
 	program->has_old_buckets = has_method(file, len, "cell.blob.v1.Blob/Declare") &&
 				   !has_method(file, len, "cell.blob.v1.Blob/Attach");
+	program->has_old_inbox = has_old_inbox(file, len);
 	(void)munmap(file, len);
 	return r;
 }

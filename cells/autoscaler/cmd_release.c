@@ -341,6 +341,11 @@ int release_prepare(struct command *command, const struct options *o,
 		check_adoptions(command, version, order.placement);
 	if (!err && order.release)
 		err = check_expiry(command, o, last->deployment, version, &order);
+	if (!err && order.release)
+		err = check_groups(command, o,
+				   &(struct planned){ .wanted = wanted,
+						      .version = version,
+						      .order = &order });
 	if (!err && order.release && wanted)
 		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
 	if (!err && order.release)

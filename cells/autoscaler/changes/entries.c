@@ -107,6 +107,8 @@ void entry_update(struct planner *planner, struct entry *entry, const struct ite
 	stored->cell = item->cell;
 	strings_include(planner, &stored->names, &stored->n_names, item->name);
 	strings_include(planner, &stored->cells, &stored->n_cells, item->cell);
+	if (item->method)
+		strings_include(planner, &stored->methods, &stored->n_methods, item->method);
 	if (!item->n_shape)
 		return;
 	stored->shape = item->shape;
@@ -191,7 +193,9 @@ void planner_store(struct planner *planner, struct record_record *record)
 /* Several cells may declare a topic, but a group has one at a time. */
 static bool is_renamed(const struct record_entry *stored)
 {
-	return stored->n_names > 1 || (item_is(stored->item, "group") && stored->n_cells > 1);
+	if (stored->n_names > 1 || stored->n_methods > 1)
+		return true;
+	return item_is(stored->item, "group") && stored->n_cells > 1;
 }
 
 static bool items_have(const struct planner *planner, const struct items *items,
@@ -237,7 +241,9 @@ void planner_declare(struct planner *planner, const struct items *items,
 					      .n_names = entry->stored.n_names,
 					      .names = entry->stored.names,
 					      .n_cells = entry->stored.n_cells,
-					      .cells = entry->stored.cells };
+					      .cells = entry->stored.cells,
+					      .n_methods = entry->stored.n_methods,
+					      .methods = entry->stored.methods };
 	}
 	for (size_t i = 0; i < planner->n_entries; i++) {
 		const struct entry *entry = planner->entries[i];

@@ -218,6 +218,7 @@ static int group_read(struct items *items, const char *cell,
 	char snake[SNAKE_SIZE];
 	int r = schema_mark(&method->options, MARK_STREAM_FIRST, &stream_subscription_type,
 			    &mark, items->arena, err);
+	struct item *group;
 	const char *topic;
 
 	if (r <= 0)
@@ -231,8 +232,10 @@ static int group_read(struct items *items, const char *cell,
 	if (!*mark.group)
 		mark.group = text_make(items, "%s-%s", cell,
 				       schema_snake(snake, sizeof snake, method->name));
-	(void)items_add(items, text_make(items, "group %s/%s", mark.topic, mark.group), cell,
-			STREAM_CELL);
+	group = items_add(items, text_make(items, "group %s/%s", mark.topic, mark.group),
+			  cell, STREAM_CELL);
+	if (group)
+		group->method = text_make(items, "%s", method->full_name);
 	return 0;
 }
 

@@ -11,6 +11,7 @@ struct item {
 	const char *cell;   /* that declares it */
 	const char *keeper; /* the cell that has its data; "" for a cell */
 	const char *former; /* the name that an attribute says it had; or NULL */
+	const char *method; /* of a group: the full name of its function; else NULL */
 	const char **shape; /* its members, as "NAME:TYPE" */
 	size_t n_shape;
 };
