@@ -144,12 +144,13 @@ int group_history_take(struct cell_call *call, const struct topics_group *old,
 
 	if (r == 0)
 		r = aliases_add(call, &next->n_cells, &next->cells, old->n_cells, old->cells);
-	next->n_former_methods = old->n_former_methods;
-	next->former_methods = old->former_methods;
+	if (r == 0)
+		r = aliases_add(call, &next->n_former_methods, &next->former_methods,
+				old->n_former_methods, old->former_methods);
 	if (r == 0 && *old->method && strcmp(old->method, next->method) != 0)
 		r = alias_add(call, &next->n_former_methods, &next->former_methods,
 			      old->method);
-	/* A node that was away, or is new, has not seen that version as the present one. */
+	/* The release of an earlier `cell deploy` does not list the methods. */
 	if (r == 0 && next->older_method && *next->older_method)
 		r = alias_add(call, &next->n_former_methods, &next->former_methods,
 			      next->older_method);

@@ -23,7 +23,7 @@
 
 struct options {
 	uint64_t last, partition;
-	bool follows, discards, shows_secrets;
+	bool follows, discards, shows_secrets, accepts_repeats;
 	const char *key;
 };
 
@@ -32,6 +32,9 @@ struct options {
 #define GROUP      "GROUP", .help = "a group of that topic"
 #define SECRETS                                                                              \
 	0, "show-secrets", OPTS_FLAG, AT(shows_secrets), .help = "also print secret members"
+#define REPEATS                                                                              \
+	0, "accept-repeats", OPTS_FLAG, AT(accepts_repeats),                                 \
+		.help = "also deliver what the group's former cell has handled"
 
 static const struct opts_argument any_topic[] = { { TOPIC, .is_optional = true }, { 0 } };
 static const struct opts_argument one_topic[] = { { TOPIC }, { 0 } };
@@ -74,6 +77,7 @@ static const struct opts_command verbs[] = {
 				   { 'p', "partition", OPTS_NUMBER, AT(partition),
 				     .value = "N", .help = "move only in this partition",
 				     .max = UINT32_MAX },
+				   { REPEATS },
 				   { 0 } },
 		   .arguments =
 			   (const struct opts_argument[]){
@@ -92,6 +96,7 @@ static const struct opts_command verbs[] = {
 			      (const struct opts_option[]){
 				      { 0, "discard", OPTS_FLAG, AT(discards),
 					.help = "remove them, and deliver none" },
+				      { REPEATS },
 				      { 0 } },
 		      .arguments = one_group },
 	[DROP] = { .name = "drop",
@@ -654,7 +659,8 @@ static int run(struct command *command, enum verb verb, const struct options *op
 	struct stream_seeking to = { .topic = name.topic,
 				     .group = name.group,
 				     .has_partition = options->partition != NO_PARTITION,
-				     .partition = (uint32_t)options->partition };
+				     .partition = (uint32_t)options->partition,
+				     .accepts_repeats = options->accepts_repeats };
 	int r = 0;
 
 	if (name.group && !*name.group && verb != PUBLISH)
@@ -677,7 +683,8 @@ static int run(struct command *command, enum verb verb, const struct options *op
 		return redrive(command, call,
 			       (struct stream_redriving){ .topic = name.topic,
 							  .group = name.group,
-							  .discards = options->discards });
+							  .discards = options->discards,
+							  .accepts_repeats = to.accepts_repeats });
 	case SEEK:
 		r = where_read(command, command_arg(command, 2), &to);
 		if (r == 0)

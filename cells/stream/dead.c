@@ -2,6 +2,7 @@
  * A group's dead letters are the topic TOPIC.GROUP.dead, in the same log. The group's
  * position in that topic is below the letters that wait, and above those that were redriven.
  */
+#include "handover.h"
 #include "stream.h"
 
 #include <cell/extend.h>
@@ -146,7 +147,7 @@ static int reason_add(struct cell_call *call, struct stream_record *letter,
 /* The letter gets an id of its own, as a log may leave out one that it has seen. */
 static int letter_write(struct group *group, struct cell_call *call,
 			const struct stream_record *record, const struct cell_error *why,
-			uint64_t attempts)
+			const struct attempt *last)
 {
 	struct stream_record letter = { .n_key = record->n_key,
 					.key = record->key,
@@ -166,7 +167,9 @@ static int letter_write(struct group *group, struct cell_call *call,
 	r = record_add(call, &letter, HEADER_FIRST_ID, deliver_id(record, id));
 	if (r < 0)
 		return r;
-	r = reason_add(call, &letter, record, why, attempts);
+	r = reason_add(call, &letter, record, why, last->number);
+	if (r == 0 && last->is_unanswered)
+		r = record_add(call, &letter, HEADER_DOUBT, group->declared.cell);
 	if (r < 0)
 		return r;
 	r = log_of(group)->ops->append(log_of(group), call, group->dead_topic, &letter, 1);
@@ -229,7 +232,7 @@ static int dead_hashes_load(struct lane *lane, struct cell_call *call)
 }
 
 int dead_add(struct lane *lane, struct cell_call *call, const struct stream_record *record,
-	     uint32_t attempts)
+	     const struct attempt *last)
 {
 	const struct cell_error why = *cell_error(call);
 	const uint64_t hash = record_hash(record);
@@ -248,7 +251,7 @@ int dead_add(struct lane *lane, struct cell_call *call, const struct stream_reco
 		    by_number))
 		return 0;
 	if (r == 0)
-		r = letter_write(group, call, record, &why, attempts);
+		r = letter_write(group, call, record, &why, last);
 	if (r < 0) {
 		lane->has_dead_hashes = false; /* a write that failed may have taken effect */
 		return cell_wrap(cell_error_slot(call), r,
@@ -256,44 +259,52 @@ int dead_add(struct lane *lane, struct cell_call *call, const struct stream_reco
 	}
 	cell_log(CELL_LOG_WARN, "deliver", "dead_letter",
 		 "topic=%s group=%s offset=%" PRIu64 " attempts=%u status=%s",
-		 group->topic->present_name, group->present_name, record->offset, attempts,
+		 group->topic->present_name, group->present_name, record->offset, last->number,
 		 cell_status_name(why.code));
 	return 0;
 }
 
 /* ---- redriving ---- */
 
-/* A letter that fails again goes to the end of the topic. */
-static int letter_redrive(struct group *group, struct cell_call *call,
-			  const struct stream_record *letter, struct stream_redriven *out)
-{
-	char text[RECORD_TEXT_MAX + 1];
-	const uint32_t attempts =
-		(uint32_t)strtoul(record_text(letter, HEADER_ATTEMPTS, text), NULL, 10) + 1;
-	struct stream_record record;
-	struct cell_error why;
-	enum outcome outcome;
-
-	if (letter_open(call, letter, &record) < 0)
-		return cell_error(call)->code;
-	cell_call_set_trace(call, NULL);
-	outcome = deliver_once(group, call, &record, attempts);
-	why = *cell_error(call);
-	if (outcome == OUTCOME_UNREACHED)
-		return why.code ?: CELL_UNAVAILABLE;
-	if (outcome == OUTCOME_DONE) {
-		out->done++;
-		return 0;
-	}
-	out->failed++;
-	return letter_write(group, call, &record, &why, attempts);
-}
-
 struct redriving {
 	struct group *group;
 	const struct stream_redriving *in;
 	struct stream_redriven *out;
 };
+
+/* A letter that fails again goes to the end of the topic. */
+static int letter_redrive(const struct redriving *it, struct cell_call *call,
+			  const struct stream_record *letter)
+{
+	struct group *group = it->group;
+	char text[RECORD_TEXT_MAX + 1];
+	struct attempt attempt = { 0 };
+	struct stream_record record;
+	struct cell_error why;
+	enum outcome outcome;
+
+	attempt.number =
+		(uint32_t)strtoul(record_text(letter, HEADER_ATTEMPTS, text), NULL, 10) + 1;
+	if (letter_open(call, letter, &record) < 0)
+		return cell_error(call)->code;
+	if (*record_text(letter, HEADER_DOUBT, text) && !it->in->accepts_repeats &&
+	    !is_own_cell(&group->declared, text))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%s may have handled message %" PRIu64
+				   " before the group moved; to deliver it, add --accept-repeats",
+				   text, record.offset);
+	cell_call_set_trace(call, NULL);
+	outcome = deliver_once(group, call, &record, &attempt);
+	why = *cell_error(call);
+	if (outcome == OUTCOME_UNREACHED)
+		return why.code ?: CELL_UNAVAILABLE;
+	if (outcome == OUTCOME_DONE) {
+		it->out->done++;
+		return 0;
+	}
+	it->out->failed++;
+	return letter_write(group, call, &record, &why, &attempt);
+}
 
 static int redriven_store(struct group *group, struct cell_call *call, uint64_t position)
 {
@@ -338,7 +349,7 @@ static int page_redrive(struct cell_call *call, void *userdata)
 	for (; r == 0 && i < batch.n && batch.records[i].offset < until; i++) {
 		if (i && clock_ms(CLOCK_MONOTONIC) >= end_ms)
 			break;
-		r = letter_redrive(group, call, &batch.records[i], it->out);
+		r = letter_redrive(it, call, &batch.records[i]);
 		position = batch.records[i].offset;
 	}
 	if (r == 0)

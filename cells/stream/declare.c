@@ -495,18 +495,22 @@ static int group_inherit(struct stream *self, struct cell_call *call, const stru
 {
 	struct former_names former = { 0 };
 	const struct group *other;
+	bool moves = old && old->type && strcmp(old->declared.cell, next->cell) != 0;
 	int r = 0;
 
-	/* Another cell numbers its fields in its own way. */
-	if (old && strcmp(old->declared.cell, next->cell) != 0)
+	/* Another cell may number its fields in its own way. */
+	if (moves && !is_own_cell(next, old->declared.cell) &&
+	    !fit_is_subset(old->type, type)) {
+		moves = false;
 		old = NULL;
+	}
 	groups_walk(other, self)
 		if ((!old || !old->type) && other->type &&
 		    strcmp(other->declared.cell, next->cell) == 0 &&
 		    strcmp(other->type->name, type->name) == 0)
 			old = other;
 	if (old && old->type)
-		r = former_names_inherit(call, &former, &NAMES_OF(old), type, false);
+		r = former_names_inherit(call, &former, &NAMES_OF(old), type, moves);
 	next->n_former_names = former.n;
 	next->former_names = former.items;
 	return r;
@@ -617,7 +621,12 @@ int group_declare(struct stream *self, struct cell_call *call, const struct topi
 		next.aliases = in->aliases;
 		next.n_cells = in->n_cells;
 		next.cells = in->cells;
+		next.n_cell_names = in->n_cell_names;
+		next.cell_names = in->cell_names;
+		next.n_former_methods = in->n_former_methods;
+		next.former_methods = in->former_methods;
 		next.older_method = in->older_method;
+		next.is_arriving = in->is_arriving;
 	}
 	r = task_lock_take(&self->catalog, call);
 	if (r < 0)

@@ -225,7 +225,8 @@ static void methods_add(struct cell_entry *values, size_t *n, const struct group
 {
 	const struct topics_group *declared = &group->declared;
 
-	if (strcmp(declared->method, method) != 0)
+	/* How an inbox writes a method's name depends on the name of its cell. */
+	if (declared->n_cell_names || strcmp(declared->method, method) != 0)
 		value_add(values, n, "cell-former-method", declared->method,
 			  strlen(declared->method));
 	for (size_t i = 0; i < declared->n_former_methods && i < FORMER_METHODS_MAX; i++) {
@@ -239,12 +240,12 @@ static void methods_add(struct cell_entry *values, size_t *n, const struct group
 /* TO, with the values and the trace of RECORD for METHOD. The user is only a value. */
 static struct cell_call *with_context(const struct group *group, struct cell_call *to,
 				      const char *method, const struct stream_record *record,
-				      uint32_t attempt)
+				      const struct attempt *attempt)
 {
 	static const char *const passed[] = { HEADER_FROM, HEADER_USER, HEADER_TYPE };
 	char numbers[3][24], place[4 * 24];
 	uint8_t trace[TRACE_BYTES];
-	struct cell_entry values[9 + FORMER_METHODS_MAX + 1];
+	struct cell_entry values[10 + FORMER_METHODS_MAX + 1];
 	size_t n = 0;
 
 	value_add(values, &n, "cell-topic", group->topic->present_name,
@@ -253,7 +254,10 @@ static struct cell_call *with_context(const struct group *group, struct cell_cal
 	value_add(values, &n, "cell-offset", numbers[0],
 		  (size_t)sprintf(numbers[0], "%" PRIu64, record->offset));
 	value_add(values, &n, "cell-attempt", numbers[1],
-		  (size_t)sprintf(numbers[1], "%u", attempt));
+		  (size_t)sprintf(numbers[1], "%u", attempt->number));
+	/* A rollout blames a version only for a message that any version might have got. */
+	if (attempt->number > 1 || attempt->may_repeat || group->declared.is_arriving)
+		value_add(values, &n, "cell-excused", "1", 1);
 	value_add(values, &n, "cell-keep", numbers[2],
 		  (size_t)sprintf(numbers[2], "%" PRIu64, keep_s(group->topic)));
 	if (group->broadcast.is_running) {
@@ -315,7 +319,7 @@ static int opening_check(struct cell_call *to, struct cell_ref *ref, const char 
 }
 
 /* A call of a subscriber that waits for its answer. */
-struct attempt {
+struct pending {
 	struct list node;
 	uint64_t instance; /* 0: on another node */
 	bool is_retired;   /* its instance was told to drain, and has not crashed */
@@ -325,20 +329,21 @@ struct attempt {
 void deliver_on_instance(void *userdata, const struct core_instance_info *info, const char *)
 {
 	struct stream *self = userdata;
-	struct attempt *attempt;
+	struct pending *pending;
 	struct group *group;
 
 	groups_walk(group, self)
 		if (!info || strcmp(info->cell, group->declared.cell) == 0)
 			broadcast_review(group);
-	list_walk(attempt, &self->attempts, struct attempt, node)
-		if (info && info->instance == attempt->instance)
-			attempt->is_retired = info->retired;
+	list_walk(pending, &self->pending, struct pending, node)
+		if (info && info->instance == pending->instance)
+			pending->is_retired = info->retired;
 }
 
 /* libcell must not repeat the call: we count the attempts. */
 static enum outcome send_once(struct group *group, struct cell_call *to,
-			      const char *method_name, struct cell_bytes request)
+			      const char *method_name, struct cell_bytes request,
+			      struct attempt *attempt)
 {
 	static struct cell_ref ref = { .cell = "" };
 	const uint32_t timeout_ms = group->declared.settings->timeout_ms;
@@ -351,7 +356,7 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 					    .out = &cell_raw_type };
 	struct cell_raw in = { .bytes = request.at, .len = request.len }, out;
 	struct cell_event replied = { 0 };
-	struct attempt attempt = { 0 };
+	struct pending pending = { 0 };
 	struct cell_future future;
 	bool was_lost, was_cut, was_sent, is_permanent;
 	int waited, r;
@@ -359,14 +364,17 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 	to = cell_within_ms(to, timeout_ms);
 	future = cell_invoke_start(to, &ref, &method, &in);
 	cell_future_notify(&future, on_reply, &replied);
-	attempt.instance = cell_future_instance(&future);
-	list_append(&group->self->attempts, &attempt.node);
+	pending.instance = cell_future_instance(&future);
+	list_append(&group->self->pending, &pending.node);
 	waited = cell_event_wait(to, &replied);
-	list_unlink(&attempt.node);
+	list_unlink(&pending.node);
 	was_lost = cell_future_was_lost(&future);
 	was_cut = cell_future_was_cut(&future);
 	r = cell_future_take(&future, &out, &was_sent);
 	is_permanent = cell_error_is_permanent(to, r);
+	if (was_sent && r != CELL_UNIMPLEMENTED)
+		attempt->is_unanswered = waited < 0 || was_lost || was_cut ||
+					 r == CELL_DEADLINE_EXCEEDED || r == CELL_CANCELLED;
 	if (r == CELL_INVALID_ARGUMENT && cell_personal_message_is_sealed(request) &&
 	    opening_check(to, &ref, name) < 0)
 		return OUTCOME_UNREACHED;
@@ -382,7 +390,7 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 	    waited == CELL_CANCELLED)
 		return OUTCOME_UNREACHED;
 	/* A drain has ended the call. A runtime may answer for a handler that it cancels. */
-	if (was_cut || (attempt.is_retired && (was_lost || r == CELL_CANCELLED)))
+	if (was_cut || (pending.is_retired && (was_lost || r == CELL_CANCELLED)))
 		return OUTCOME_UNREACHED;
 	if (waited < 0)
 		(void)cell_refuse(to, waited, "no answer within %u ms", timeout_ms);
@@ -394,7 +402,7 @@ static enum outcome send_once(struct group *group, struct cell_call *to,
 
 static enum outcome record_send(struct group *group, struct cell_call *to, uint64_t instance,
 				const char *method, const struct stream_record *record,
-				uint32_t attempt, struct cell_bytes request)
+				struct attempt *attempt, struct cell_bytes request)
 {
 	uint8_t room[KEY_BYTES];
 	const struct cell_bytes key = key_make(group, instance, record, room);
@@ -402,7 +410,7 @@ static enum outcome record_send(struct group *group, struct cell_call *to, uint6
 	to = with_context(group, to, method, record, attempt);
 	if (group->test)
 		return stand_in_deliver(group, to, key, request);
-	return send_once(group, cell_with_key(to, key.at, key.len), method, request);
+	return send_once(group, cell_with_key(to, key.at, key.len), method, request, attempt);
 }
 
 static enum outcome outcome_count(struct group *group, enum outcome outcome)
@@ -415,13 +423,13 @@ static enum outcome outcome_count(struct group *group, enum outcome outcome)
 }
 
 enum outcome deliver_once(struct group *group, struct cell_call *call,
-			  const struct stream_record *record, uint32_t attempt)
+			  const struct stream_record *record, struct attempt *attempt)
 {
 	return deliver_to(group, call, 0, record, attempt);
 }
 
 enum outcome deliver_to(struct group *group, struct cell_call *call, uint64_t instance,
-			const struct stream_record *record, uint32_t attempt)
+			const struct stream_record *record, struct attempt *attempt)
 {
 	struct cell_call *to = reach(group, call, instance);
 	struct cell_bytes request;
@@ -468,7 +476,8 @@ static void group_pause(struct group *group, struct cell_call *call)
  * them runs alone next time, and none becomes a dead letter for a crash that it shared.
  */
 static void failure_settle(const struct delivery *it, struct cell_call *call,
-			   const struct stream_record *record, enum outcome outcome)
+			   const struct stream_record *record, const struct attempt *attempt,
+			   enum outcome outcome)
 {
 	struct group *group = it->lane->group;
 	const struct stream_subscription of = *group->declared.settings;
@@ -479,7 +488,7 @@ static void failure_settle(const struct delivery *it, struct cell_call *call,
 	slot->is_suspect = outcome == OUTCOME_CRASHED;
 	if (outcome == OUTCOME_BROKEN || (slot->attempts > of.retries && !is_shared)) {
 		if (group_note(group, TROUBLE_DEAD, call,
-			       dead_add(it->lane, call, record, slot->attempts)) == 0) {
+			       dead_add(it->lane, call, record, attempt)) == 0) {
 			schedule_finish(&it->lane->schedule, slot);
 			return;
 		}
@@ -515,6 +524,9 @@ static void delivery_task(struct cell_call *call, void *userdata)
 	const struct delivery it = *(struct delivery *)userdata;
 	struct group *group = it.lane->group;
 	const bool was_stuck = it.slot->attempts >= STUCK_ATTEMPTS;
+	struct attempt attempt = { .number = it.slot->attempts + 1,
+				   .may_repeat = it.slot->offset < it.lane->opened_end,
+				   .is_unanswered = it.slot->is_unanswered };
 	enum outcome outcome = OUTCOME_UNREACHED;
 	struct stream_record record;
 
@@ -522,7 +534,8 @@ static void delivery_task(struct cell_call *call, void *userdata)
 	if (stream_record_type.decode(&record, it.slot->record, it.slot->len,
 				      CELL_DECODE_BYTES_STAY, cell_arena(call),
 				      cell_error_slot(call)) == 0)
-		outcome = deliver_once(group, call, &record, it.slot->attempts + 1);
+		outcome = deliver_once(group, call, &record, &attempt);
+	it.slot->is_unanswered = attempt.is_unanswered;
 	if (outcome == OUTCOME_UNREACHED) {
 		it.slot->is_running = false;
 		group_pause(group, call);
@@ -535,7 +548,7 @@ static void delivery_task(struct cell_call *call, void *userdata)
 			group->troubles[TROUBLE_DEAD].code = 0;
 		schedule_finish(&it.lane->schedule, it.slot);
 	} else if (outcome != OUTCOME_UNREACHED) {
-		failure_settle(&it, call, &record, outcome);
+		failure_settle(&it, call, &record, &attempt, outcome);
 	}
 	if (was_stuck && !has_stuck(group))
 		group->troubles[TROUBLE_STUCK].code = 0;

@@ -22,8 +22,8 @@ struct erased {
 };
 
 /* The name of each note is one of these, its topic, and perhaps its group and more. */
-static const char *const note_kinds[] = { "position", "done",  "claim", "seek",
-					  "log",      "group", "topic" };
+static const char *const note_kinds[] = { "position", "done", "doubt", "claim",
+					  "seek",     "log",  "group", "topic" };
 
 bool erase_is_recent(const struct stream *self, const char *name)
 {

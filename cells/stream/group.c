@@ -1,6 +1,7 @@
 /*
  * Each group has a supervisor. It gets the partitions from the log, and keeps a lane on each.
  */
+#include "handover.h"
 #include "progress.h"
 #include "raft.h"
 #include "stream.h"
@@ -251,8 +252,14 @@ int group_withdraw(struct group *group, struct cell_call *call, bool is_withdraw
 	return 0;
 }
 
-static int partition_seek(struct group *group, struct cell_call *call,
-			  const struct stream_seeking *in, uint32_t partition)
+/* Where a seek leads in one partition. */
+struct target {
+	uint64_t offset, end;
+};
+
+static int target_find(struct group *group, struct cell_call *call,
+		       const struct stream_seeking *in, uint32_t partition,
+		       struct target *ret_target)
 {
 	struct log *log = topic_log(group->self, group->topic);
 	const char *topic = group->topic->name;
@@ -272,14 +279,78 @@ static int partition_seek(struct group *group, struct cell_call *call,
 		r = cell_refuse(call, CELL_OUT_OF_RANGE,
 				"topic %s has the offsets from %" PRIu64 " to %" PRIu64,
 				in->topic, bounds.first, bounds.end);
-	if (r < 0)
-		return r;
-	r = move_note_seek(group, call, bounds.end);
 	if (r == 0)
-		r = progress_forget(group, call, partition);
+		*ret_target = (struct target){ .offset = offset, .end = bounds.end };
+	return r;
+}
+
+/* The inbox of a group's former cell has stayed there. */
+static bool must_not_repeat(const struct group *group, const struct stream_seeking *in)
+{
+	return handover_former_cell(group) && !in->accepts_repeats;
+}
+
+static int repeats_check(struct group *group, struct cell_call *call,
+			 const struct stream_seeking *in, uint32_t partition)
+{
+	struct log *log = topic_log(group->self, group->topic);
+	struct target target;
+	uint64_t position;
+	int r = target_find(group, call, in, partition, &target);
+
+	if (r == 0)
+		r = log->ops->position(log, call, group->topic->name, group->name, partition,
+				       &position);
 	if (r < 0)
 		return r;
-	return log->ops->commit(log, call, topic, group->name, partition, offset);
+	if (group->declared.is_dropped)
+		position = target.end;
+	if (target.offset > position || target.offset == target.end)
+		return 0;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "group %s has also been in the cell %s, so %s would handle its "
+			   "messages again; to allow that, add --accept-repeats",
+			   group->present_name, handover_former_cell(group) ?: "",
+			   group->declared.cell);
+}
+
+static int partition_seek(struct group *group, struct cell_call *call,
+			  const struct stream_seeking *in, uint32_t partition)
+{
+	struct log *log = topic_log(group->self, group->topic);
+	struct target target;
+	int r = target_find(group, call, in, partition, &target);
+
+	if (r == 0 && !must_not_repeat(group, in)) {
+		r = move_note_seek(group, call, target.end);
+		if (r == 0)
+			r = progress_forget(group, call, partition);
+	}
+	if (r < 0)
+		return r;
+	return log->ops->commit(log, call, group->topic->name, group->name, partition,
+				target.offset);
+}
+
+static int doubts_accept(struct group *group, struct cell_call *call,
+			 const struct stream_seeking *, uint32_t partition)
+{
+	return doubt_accept(group, call, partition);
+}
+
+typedef int partition_fn(struct group *group, struct cell_call *call,
+			 const struct stream_seeking *in, uint32_t partition);
+
+/* Call FN for each partition that the seek concerns. */
+static int partitions_each(struct group *group, struct cell_call *call,
+			   const struct stream_seeking *in, partition_fn *fn)
+{
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < group->topic->partitions; i++)
+		if (!in->has_partition || i == in->partition)
+			r = fn(group, call, in, i);
+	return r;
 }
 
 static int seek_check(const struct group *group, struct cell_call *call,
@@ -330,14 +401,17 @@ static int seek_steered(struct group *group, struct cell_call *call,
 	if (group->declared.settings->broadcast)
 		return seek_broadcast(group, call, in);
 	r = seek_check(group, call, in);
+	if (r == 0 && in->accepts_repeats)
+		r = partitions_each(group, call, in, doubts_accept);
 	if (r < 0)
 		return r;
 	if (in->to == STREAM_SEEKING_TO_HERE)
 		return leftovers_accept(group, call) ?: dropped_store(group, call, false);
 	lanes_stop(group, call);
-	for (uint32_t i = 0; r == 0 && i < group->topic->partitions; i++)
-		if (!in->has_partition || i == in->partition)
-			r = partition_seek(group, call, in, i);
+	if (must_not_repeat(group, in))
+		r = partitions_each(group, call, in, repeats_check);
+	if (r == 0)
+		r = partitions_each(group, call, in, partition_seek);
 	if (r == 0)
 		r = dropped_store(group, call, false);
 	/* The lanes start again after a failure, too. */

@@ -6,6 +6,20 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 
+bool is_own_cell(const struct topics_group *group, const char *cell)
+{
+	return strcmp(group->cell, cell) == 0 ||
+	       strings_have(group->cell_names, group->n_cell_names, cell);
+}
+
+const char *handover_former_cell(const struct group *group)
+{
+	for (size_t i = 0; i < group->declared.n_cells; i++)
+		if (!is_own_cell(&group->declared, group->declared.cells[i]))
+			return group->declared.cells[i];
+	return NULL;
+}
+
 bool handover_is_allowed(const struct group *group, const struct topics_group *next)
 {
 	return strings_have(next->cells, next->n_cells, next->cell) &&

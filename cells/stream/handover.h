@@ -7,6 +7,11 @@
 
 #include "stream.h"
 
+/* Whether the cell of GROUP has or had the name CELL. Its inbox has followed it. */
+bool is_own_cell(const struct topics_group *group, const char *cell);
+/* Another cell that may have had GROUP, or NULL. */
+const char *handover_former_cell(const struct group *group);
+
 /* Whether the releases let GROUP move to the cell that declares NEXT. */
 bool handover_is_allowed(const struct group *group, const struct topics_group *next);
 /* Whether CELL is the successor of GROUP. */

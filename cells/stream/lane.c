@@ -147,7 +147,11 @@ static int lane_open(struct lane *lane, struct cell_call *call)
 	r = log->ops->bounds(log, call, topic, lane->partition, &bounds);
 	if (r < 0)
 		return r;
+	r = doubt_begin(lane, call, position);
+	if (r < 0)
+		return r;
 	lane->committed = position;
+	lane->opened_end = bounds.end;
 	/*
 	 * A new group has missed nothing. A position past the end is of a log that began
 	 * anew.
@@ -290,6 +294,19 @@ int lanes_start(struct group *group, struct cell_call *call)
 	return r;
 }
 
+static int lane_store(struct lane *lane, struct cell_call *call)
+{
+	int r = 0;
+
+	if (lane->is_open)
+		r = position_store(lane, call);
+	if (r == 0 && lane->is_open && progress_is_due(lane))
+		r = progress_store(lane, call);
+	if (r < 0)
+		return r;
+	return doubt_end(lane, call);
+}
+
 static int stop_run(struct cell_call *call, void *userdata)
 {
 	struct group *group = userdata;
@@ -305,13 +322,10 @@ static int stop_run(struct cell_call *call, void *userdata)
 			return 0; /* the process ends */
 	call = cell_within_ms(call, LAST_COMMIT_MS);
 	lanes_walk(lane, group) {
-		if (lane->is_open) {
-			/* After a failure, some messages come again. */
-			(void)position_store(lane, call);
-			if (progress_is_due(lane))
-				(void)progress_store(lane, call);
+		/* After a failure, some messages come again. */
+		(void)lane_store(lane, call);
+		if (lane->is_open)
 			schedule_deinit(&lane->schedule);
-		}
 		list_unlink(&lane->node);
 		free(lane->dead_hashes);
 		free(lane);

@@ -124,7 +124,7 @@ int main(void)
 
 	list_init(&self.topics);
 	list_init(&self.groups);
-	list_init(&self.attempts);
+	list_init(&self.pending);
 	cell_on_instance(call, deliver_on_instance, &self);
 	err = serve(&self, call);
 	erase_deinit(&self);

@@ -21,16 +21,17 @@ static bool is_in_raft(const struct progress_place *place)
 	return place->log == &place->self->raft->copy.log;
 }
 
-static char *note_name(char out[static NOTE_NAME_SIZE], const struct progress_place *place)
+static char *note_name(char out[static NOTE_NAME_SIZE], const struct progress_place *place,
+		       const char *kind)
 {
-	(void)snprintf(out, NOTE_NAME_SIZE, "done %s %s %u", place->topic->name, place->group,
-		       place->partition);
+	(void)snprintf(out, NOTE_NAME_SIZE, "%s %s %s %u", kind, place->topic->name,
+		       place->group, place->partition);
 	return out;
 }
 
-/* The caller has just read the position, so a replicated copy has caught up. */
-static int note_read(const struct progress_place *place, struct cell_call *call,
-		     struct topics_progress *ret_progress)
+int progress_note_read(const struct progress_place *place, struct cell_call *call,
+		       const char *kind, const struct cell_message_type *type,
+		       void *ret_message)
 {
 	struct stream *self = place->self;
 	char name[NOTE_NAME_SIZE];
@@ -38,23 +39,29 @@ static int note_read(const struct progress_place *place, struct cell_call *call,
 	int r;
 
 	if (!is_in_raft(place))
-		r = store_note(&self->local.store, call, note_name(name, place), &note);
+		r = store_note(&self->local.store, call, note_name(name, place, kind), &note);
 	else
-		r = raft_note(self->raft, call, note_name(name, place), &note);
+		r = raft_note(self->raft, call, note_name(name, place, kind), &note);
 	if (r < 0 || !note.len)
 		return r;
-	return message_decode(cell_arena(call), &topics_progress_type, note, ret_progress,
+	return message_decode(cell_arena(call), type, note, ret_message,
 			      cell_error_slot(call));
 }
 
-static int note_write(const struct progress_place *place, struct cell_call *call,
-		      struct cell_bytes value)
+int progress_note_write(const struct progress_place *place, struct cell_call *call,
+			const char *kind, const struct cell_message_type *type,
+			const void *message)
 {
 	struct stream *self = place->self;
+	struct cell_bytes value = { 0 };
 	char name[NOTE_NAME_SIZE];
 
+	if (message)
+		value = message_encode(cell_arena(call), type, message);
+	if (message && !value.at)
+		return no_memory(cell_error_slot(call), "a position");
 	return embedded_note(is_in_raft(place) ? &self->raft->copy : &self->local, call,
-			     note_name(name, place), value);
+			     note_name(name, place, kind), value);
 }
 
 /* A broker's topic may have been made again, and have other records at these offsets. */
@@ -86,7 +93,7 @@ int progress_load(const struct progress_place *place, struct cell_call *call,
 {
 	struct topics_progress stored = { 0 };
 	bool is_valid = false;
-	int r = note_read(place, call, &stored);
+	int r = progress_note_read(place, call, "done", &topics_progress_type, &stored);
 
 	/* A seek by an earlier release leaves it behind. */
 	if (r == 0 && stored.position <= position && position < stored.end)
@@ -102,7 +109,7 @@ int progress_forget(struct group *group, struct cell_call *call, uint32_t partit
 	const struct progress_place place =
 		progress_place_of(group, topic_log(group->self, group->topic), partition);
 
-	return note_write(&place, call, (struct cell_bytes){ 0 });
+	return progress_note_write(&place, call, "done", &topics_progress_type, NULL);
 }
 
 /* ---- lanes ---- */
@@ -128,16 +135,12 @@ int progress_store(struct lane *lane, struct cell_call *call)
 		progress_place_of(lane->group, lane->group->log, lane->partition);
 	const uint64_t n_finished = lane->schedule.n_finished;
 	struct topics_progress progress;
-	struct cell_bytes value;
 	int r;
 
 	if (schedule_save(&lane->schedule, cell_arena(call), &progress) < 0)
 		return no_memory(cell_error_slot(call), "a position");
 	progress.position = lane->committed;
-	value = message_encode(cell_arena(call), &topics_progress_type, &progress);
-	if (!value.at)
-		return no_memory(cell_error_slot(call), "a position");
-	r = note_write(&place, call, value);
+	r = progress_note_write(&place, call, "done", &topics_progress_type, &progress);
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "cannot store its position");
 	lane->n_finished_stored = n_finished;

@@ -31,3 +31,15 @@ struct progress_place progress_place_of(const struct group *group, struct log *l
 /* The stored one, in CALL. It is empty if it says nothing of the messages above POSITION. */
 int progress_load(const struct progress_place *place, struct cell_call *call,
 		  uint64_t position, struct topics_progress *ret_progress);
+
+/*
+ * The note "KIND TOPIC GROUP PARTITION". If there is none, *RET_MESSAGE stays as it is. Read
+ * the position first, so that a replicated copy has caught up.
+ */
+int progress_note_read(const struct progress_place *place, struct cell_call *call,
+		       const char *kind, const struct cell_message_type *type,
+		       void *ret_message);
+/* A NULL MESSAGE removes it. */
+int progress_note_write(const struct progress_place *place, struct cell_call *call,
+			const char *kind, const struct cell_message_type *type,
+			const void *message);

@@ -40,7 +40,8 @@ static enum outcome attempt_make(struct reader *reader, struct cell_call *call,
 		if (condition_wait(&group->self->released, call) < 0)
 			return OUTCOME_UNREACHED;
 	group->n_running++;
-	outcome = deliver_to(group, call, reader->instance, record, attempt);
+	outcome = deliver_to(group, call, reader->instance, record,
+			     &(struct attempt){ .number = attempt });
 	group->n_running--;
 	condition_wake(&group->settled);
 	return outcome;

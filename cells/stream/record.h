@@ -30,6 +30,7 @@
 #define HEADER_ATTEMPTS "cell-dead-attempts"
 #define HEADER_ORIGIN   "cell-dead-origin" /* "PARTITION:OFFSET" */
 #define HEADER_FIRST_ID "cell-dead-id"
+#define HEADER_DOUBT    "cell-dead-doubt" /* the cell that has not answered the last attempt */
 
 /* Of the messages that an aggregate of events-macros(7) publishes. */
 #define EVENT_TYPE_PREFIX "cell.events."

@@ -119,6 +119,12 @@ static void groups_declare(struct matching *it)
 	struct subscriptions *newer = &it->versions[0], *older = &it->versions[1];
 	size_t n_kept = 0;
 
+	for (size_t i = 0; it->release->n_versions > 1 && i < newer->n; i++) {
+		const struct stream_subscription *of = newer->items[i].group.settings;
+
+		newer->items[i].group.is_arriving =
+			!subscriptions_find(older, of->topic, of->group);
+	}
 	for (size_t i = 0; i < older->n; i++) {
 		older_note(&older->items[i], newer);
 		if (!is_replaced(&older->items[i], newer))

@@ -146,13 +146,48 @@ static int group_alias_take(struct stream *self, struct cell_call *call,
 	return alias_add(call, &group->n_aliases, &group->aliases, alias);
 }
 
+/* A node that has joined since a rename has not seen the former function. */
+static int methods_read(struct cell_call *call, const struct ops_renamed *renamed,
+			struct topics_group *group)
+{
+	size_t i = 0;
+	int r = 0;
+
+	if (renamed->n_methods > FORMER_METHODS_MAX + 1)
+		i = renamed->n_methods - (FORMER_METHODS_MAX + 1);
+	for (; r == 0 && i < renamed->n_methods; i++)
+		if (strcmp(renamed->methods[i], group->method) != 0)
+			r = alias_add(call, &group->n_former_methods, &group->former_methods,
+				      renamed->methods[i]);
+	return r;
+}
+
+static int cell_names_read(struct cell_call *call, const struct ops_declarations *version,
+			   struct topics_group *group)
+{
+	int r = 0;
+
+	for (size_t i = 0; i < version->n_renamed; i++) {
+		const struct ops_renamed *cell = &version->renamed[i];
+
+		if (!item_name(cell->item, "cell"))
+			continue;
+		for (size_t k = 0; r == 0 && k < cell->n_names; k++)
+			r = alias_add(call, &group->n_cell_names, &group->cell_names,
+				      item_name(cell->names[k], "cell") ?: "");
+	}
+	return r;
+}
+
 int renames_match_group(struct stream *self, struct cell_call *call,
 			const struct ops_declarations *version, struct topics_group *group)
 {
 	const struct ops_renamed *renamed = renamed_find(version, group->settings);
 	struct stream_subscription *first;
-	int r;
+	int r = cell_names_read(call, version, group);
 
+	if (r < 0)
+		return r;
 	if (!renamed || !renamed->n_names)
 		return group_resolve(self, call, group);
 	first = arena_copy(cell_arena(call), group->settings, sizeof *first);
@@ -163,7 +198,9 @@ int renames_match_group(struct stream *self, struct cell_call *call,
 	group->settings = first;
 	group->n_cells = renamed->n_cells;
 	group->cells = renamed->cells;
-	r = group_resolve(self, call, group);
+	r = methods_read(call, renamed, group);
+	if (r == 0)
+		r = group_resolve(self, call, group);
 	for (size_t i = 1; r == 0 && i < renamed->n_names; i++)
 		r = group_alias_take(self, call, group, group_of_item(renamed->names[i]));
 	return r;

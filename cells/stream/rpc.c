@@ -159,6 +159,8 @@ static int target_find(struct stream *self, struct cell_call *call, const char *
 {
 	int r = message_check(call, in);
 
+	if (r == 0)
+		r = survey_check_name(self, call, in->topic);
 	if (r < 0)
 		return r;
 	*ret_topic = topic_named(self, in->topic);
@@ -169,7 +171,10 @@ static int target_find(struct stream *self, struct cell_call *call, const char *
 			return r;
 		r = rpc_topic(self, call, in->topic, ret_topic);
 	}
-	if (r == 0 && !cell_call_peer(call)->is_owner)
+	if (r < 0)
+		return r;
+	(*ret_topic)->is_name_checked = true;
+	if (!cell_call_peer(call)->is_owner)
 		r = topic_check_writer(*ret_topic, call, from);
 	return r ?: sealing_check_message(*ret_topic, call, from, in);
 }

@@ -320,6 +320,23 @@ static uint64_t key_offset(const struct schedule_key *key)
 	return key->first ? key->first->offset : key->resume;
 }
 
+uint64_t schedule_first_in_doubt(const struct schedule *schedule, uint64_t tried_end)
+{
+	uint64_t first = schedule->next < tried_end ? schedule->next : SCHEDULE_NEVER;
+
+	keys_walk(it, schedule) {
+		const struct slot *slot = key_of(it)->first;
+		const uint64_t offset = key_offset(key_of(it));
+		bool is_in_doubt = offset < tried_end;
+
+		if (slot && (slot->attempts || slot->is_unanswered))
+			is_in_doubt = slot->is_unanswered;
+		if (is_in_doubt && offset < first)
+			first = offset;
+	}
+	return first;
+}
+
 uint64_t schedule_position(const struct schedule *schedule)
 {
 	uint64_t position = schedule->next;

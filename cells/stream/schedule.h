@@ -26,8 +26,9 @@ struct slot {
 	uint64_t offset;
 	int64_t time_ms;
 	uint64_t due_ms;   /* of its next attempt; 0 = it has not failed */
-	uint32_t attempts; /* the caller's, as is the next */
+	uint32_t attempts; /* the caller's, as are the next two */
 	bool is_suspect;
+	bool is_unanswered;
 	bool is_running;
 	enum schedule_reader reader;
 	size_t len;
@@ -77,6 +78,11 @@ void schedule_finish(struct schedule *schedule, struct slot *slot);
 
 /* All messages below this offset are finished. */
 uint64_t schedule_position(const struct schedule *schedule);
+/*
+ * The first unfinished message that may have been handled, or SCHEDULE_NEVER: one that is
+ * unanswered, or one below TRIED_END that is next for its key and has had no attempt.
+ */
+uint64_t schedule_first_in_doubt(const struct schedule *schedule, uint64_t tried_end);
 /* The time of the oldest message in the window; INT64_MAX if it is empty. */
 int64_t schedule_oldest_ms(const struct schedule *schedule);
 

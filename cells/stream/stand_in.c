@@ -14,7 +14,7 @@ struct stand_in {
 };
 
 /* It lives on the stack of stand_in_deliver(). */
-struct attempt {
+struct test_attempt {
 	struct list node;
 	struct stream_delivery delivery;
 	bool is_sent;
@@ -56,10 +56,10 @@ static int delivery_fill(struct stream_delivery *delivery, const struct group *g
 enum outcome stand_in_deliver(struct group *group, struct cell_call *call,
 			      struct cell_bytes key, struct cell_bytes request)
 {
-	struct attempt attempt = { .delivery = { .n_input = request.len,
-						 .input = request.at,
-						 .n_key = key.len,
-						 .key = key.at } };
+	struct test_attempt attempt = { .delivery = { .n_input = request.len,
+						      .input = request.at,
+						      .n_key = key.len,
+						      .key = key.at } };
 	int r = delivery_fill(&attempt.delivery, group, call);
 
 	if (r < 0)
@@ -81,22 +81,22 @@ enum outcome stand_in_deliver(struct group *group, struct cell_call *call,
 	return attempt.outcome;
 }
 
-static struct attempt *attempt_find(struct stream *self, uint64_t token)
+static struct test_attempt *attempt_find(struct stream *self, uint64_t token)
 {
-	struct attempt *attempt;
+	struct test_attempt *attempt;
 	struct group *group;
 
 	groups_walk(group, self) {
 		if (!group->test)
 			continue;
-		list_walk(attempt, &group->test->attempts, struct attempt, node)
+		list_walk(attempt, &group->test->attempts, struct test_attempt, node)
 			if (attempt->delivery.token == token)
 				return attempt;
 	}
 	return NULL;
 }
 
-static void attempt_end(struct attempt *attempt, enum outcome outcome)
+static void attempt_end(struct test_attempt *attempt, enum outcome outcome)
 {
 	attempt->outcome = outcome;
 	list_unlink(&attempt->node);
@@ -105,7 +105,7 @@ static void attempt_end(struct attempt *attempt, enum outcome outcome)
 
 int stand_in_report(struct cell_call *call, void *self, const struct stream_outcome *in)
 {
-	struct attempt *attempt;
+	struct test_attempt *attempt;
 	int r = rpc_check_test(call);
 
 	if (r < 0)
@@ -195,7 +195,7 @@ static int groups_take(struct stream *self, struct cell_call *call, struct stand
 
 static void groups_return(struct stream *self, struct stand_in *test)
 {
-	struct attempt *attempt;
+	struct test_attempt *attempt;
 	struct group *group;
 
 	groups_walk(group, self)
@@ -203,7 +203,7 @@ static void groups_return(struct stream *self, struct stand_in *test)
 			group->test = NULL;
 			broadcast_restart(group);
 		}
-	list_walk(attempt, &test->attempts, struct attempt, node) {
+	list_walk(attempt, &test->attempts, struct test_attempt, node) {
 		(void)cell_fail(&attempt->result, CELL_UNAVAILABLE, "the test has ended");
 		attempt_end(attempt, OUTCOME_UNREACHED);
 	}
@@ -211,18 +211,18 @@ static void groups_return(struct stream *self, struct stand_in *test)
 
 /* ---- the stream ---- */
 
-static struct attempt *unsent_find(const struct stand_in *test)
+static struct test_attempt *unsent_find(const struct stand_in *test)
 {
-	struct attempt *attempt;
+	struct test_attempt *attempt;
 
-	list_walk(attempt, &test->attempts, struct attempt, node)
+	list_walk(attempt, &test->attempts, struct test_attempt, node)
 		if (!attempt->is_sent)
 			return attempt;
 	return NULL;
 }
 
 /* It sends a copy, because the attempt may end while the stream is full. */
-static int attempt_send(struct cell_call *call, struct attempt *attempt,
+static int attempt_send(struct cell_call *call, struct test_attempt *attempt,
 			struct stream_delivery_sink *out)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
@@ -242,7 +242,7 @@ static int attempts_send(struct cell_call *call, struct stand_in *test,
 	int r = stream_delivery_send(out, &(struct stream_delivery){ 0 });
 
 	while (r == 0) {
-		struct attempt *attempt = unsent_find(test);
+		struct test_attempt *attempt = unsent_find(test);
 
 		if (attempt)
 			r = attempt_send(call, attempt, out);

@@ -5,6 +5,7 @@
 
 #include "alias.h"
 #include "broadcast.h"
+#include "doubt.h"
 #include "embedded.h"
 #include "erase.h"
 #include "fit.h"
@@ -38,7 +39,7 @@ struct stream {
 	struct log *log;       /* for topics: `local`, or a broker */
 	struct raft *raft;
 	struct mesh_clock clock;    /* of replicated topics */
-	struct list attempts;       /* of deliver.c */
+	struct list pending;        /* of deliver.c */
 	struct list topics, groups; /* only erase.c takes any out, and it frees none */
 	struct erased *erased;
 	size_t n_topics, n_groups;
@@ -71,6 +72,7 @@ struct topic {
 	const struct schema_message *type; /* NULL until a publisher has declared it */
 	uint32_t partitions;               /* 0 until its log has it */
 	bool is_written;                   /* this process has published to it */
+	bool is_name_checked;              /* by survey_check_name() */
 	bool is_adopted;                   /* its log has heard that we do not only read it */
 	bool is_news;                      /* other nodes have not heard of its last change */
 	bool is_outdated;                  /* a release on other nodes keeps it longer */
@@ -159,6 +161,8 @@ struct lane {
 	uint64_t jump_at_ms;    /* when it may jump ahead */
 	bool awaits_room, reads_back, commits;
 	uint64_t committed;
+	uint64_t opened_end;        /* of its partition, when it was opened */
+	struct doubt doubt;
 	uint64_t n_finished_stored; /* of its schedule, when progress.c last stored that */
 	/* Sorted hashes of records that are dead letters already: see dead.c. */
 	uint64_t *dead_hashes;
@@ -273,6 +277,13 @@ enum outcome {
 	OUTCOME_UNREACHED /* the message is not to blame */
 };
 
+struct attempt {
+	uint32_t number; /* from 1 */
+	bool may_repeat; /* an earlier lane may have tried the message */
+	/* A result: the cell may have handled it. It stays as it is if no handler was reached. */
+	bool is_unanswered;
+};
+
 /* The time of pauses and retries. A test's clock moves it. */
 uint64_t deliver_now_ms(void);
 /* Start all deliveries that may run now. Never waits. USERDATA is the group. */
@@ -284,12 +295,12 @@ void deliver_on_instance(void *userdata, const struct core_instance_info *info, 
 enum outcome deliver_request(struct group *group, struct cell_call *call,
 			     const struct stream_record *record,
 			     struct cell_bytes *ret_request);
-/* One attempt, counted from 1. Unless it is done, CALL has the error. */
+/* One attempt. Unless it is done, CALL has the error. */
 enum outcome deliver_once(struct group *group, struct cell_call *call,
-			  const struct stream_record *record, uint32_t attempt);
+			  const struct stream_record *record, struct attempt *attempt);
 /* The same for one INSTANCE on this node; 0 = any, or the test. */
 enum outcome deliver_to(struct group *group, struct cell_call *call, uint64_t instance,
-			const struct stream_record *record, uint32_t attempt);
+			const struct stream_record *record, struct attempt *attempt);
 /* What makes RECORD unique in its topic. Returns OUT. */
 char *deliver_id(const struct stream_record *record, char out[static RECORD_TEXT_MAX + 1]);
 
@@ -297,7 +308,7 @@ char *deliver_id(const struct stream_record *record, char out[static RECORD_TEXT
 
 /* Make RECORD a dead letter, with CALL's error as the reason. */
 int dead_add(struct lane *lane, struct cell_call *call, const struct stream_record *record,
-	     uint32_t attempts);
+	     const struct attempt *last);
 /* The offsets in `dead_topic` of the letters that wait. Also sets `n_dead`. */
 int dead_bounds(struct group *group, struct cell_call *call, struct log_bounds *ret_bounds);
 int dead_redrive(struct group *group, struct cell_call *call,

@@ -217,3 +217,61 @@ int survey_before_publish(struct stream *self, struct cell_call *call, struct to
 	survey_ask(self, SURVEY_SOON);
 	return r;
 }
+
+/* ---- a node that has not heard of a rename ---- */
+
+static bool may_be_alias(const struct stream *self, const char *name)
+{
+	const struct topic *topic;
+
+	if (self->log == &self->local.log || !self->has_mesh_cells)
+		return false;
+	topic = topic_named(self, name);
+	return !topic || (!topic->is_name_checked && !topic->declared.n_holders &&
+			  !topic->declared.n_aliases);
+}
+
+/* The name under which NODE stores the topic NAME. NAME itself if it does not tell. */
+static const char *stored_name_on(struct cell_call *call, const char *node, const char *name)
+{
+	const struct stream_name asked = { .topic = name, .group = "" };
+	struct stream_topic_list list;
+
+	if (stream_topics(raft_fellow(cell_within_ms(call, ASK_MS), node), &asked, &list) < 0 ||
+	    !list.n_topics || !list.topics[0].n_names)
+		return name;
+	return list.topics[0].names[0];
+}
+
+static int name_check(struct stream *self, struct cell_call *call, const char *name)
+{
+	struct stream_overview mesh = { 0 };
+
+	/* The nodes that it has found may be enough. */
+	(void)nodes_find(self, call, &mesh);
+	for (size_t i = 1; i < mesh.n_nodes; i++) {
+		const char *stored = stored_name_on(call, mesh.nodes[i].node, name);
+
+		if (strcmp(stored, name) != 0 && may_be_alias(self, name))
+			return cell_refuse(call, CELL_UNAVAILABLE,
+					   "%s is another name of topic %s, but %s does not "
+					   "have that release yet; see: cell health",
+					   name, stored, self->node);
+	}
+	return 0;
+}
+
+int survey_check_name(struct stream *self, struct cell_call *call, const char *name)
+{
+	int r;
+
+	if (!may_be_alias(self, name))
+		return 0;
+	r = task_lock_take(&self->survey.naming, call);
+	if (r < 0)
+		return r;
+	if (may_be_alias(self, name))
+		r = name_check(self, call, name);
+	task_lock_release(&self->survey.naming);
+	return r;
+}

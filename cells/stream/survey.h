@@ -22,6 +22,7 @@ struct survey {
 	enum survey_urgency wanted;
 	uint64_t n_begun, n_ended; /* rounds */
 	struct condition changed;
+	struct task_lock naming; /* held by survey_check_name() */
 };
 
 /*
@@ -36,3 +37,8 @@ bool topic_may_be_stranded(const struct stream *self, const struct topic *topic)
 void survey_ask(struct stream *self, enum survey_urgency urgency);
 /* The first message of TOPIC waits for a round: the mesh may have replicated it. */
 int survey_before_publish(struct stream *self, struct cell_call *call, struct topic *topic);
+/*
+ * Before a message goes to the topic NAME. CELL_UNAVAILABLE: another node knows NAME as that
+ * of a renamed topic, so the broker would get a second one. Waits.
+ */
+int survey_check_name(struct stream *self, struct cell_call *call, const char *name);

@@ -129,7 +129,8 @@ check-stream: everything $(TEST_TOOLS)
 	for log in $(or $(T),embedded raft nats kafka kafka-cell); do \
 		echo "check-stream: $$log"; \
 		if [ $$log = kafka-cell ]; then SERVER=kafka sh tests/run.sh tests/integration/stream/brokers.bats \
-			tests/integration/personal/messages.bats tests/real/kafka.bats tests/real/broadcast.bats; \
+			tests/integration/personal/messages.bats tests/real/kafka.bats tests/real/broadcast.bats \
+			tests/integration/changes/brokers.bats; \
 		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
 	done
 

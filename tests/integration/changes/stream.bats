@@ -1,151 +1,7 @@
 #!/usr/bin/env bats
 # Topics and groups get other names and other cells, while messages wait.
 
-load site
-load "$CELL_TOP/tests/lib/brokers"
-
-teardown() {
-	if [ -z "$BATS_TEST_COMPLETED" ]; then
-		cell stream lag || true
-		cell logs stream | tail -n 30 || true
-	fi
-	buyer_stop
-	site_stop
-	server_stop
-}
-
-books='
-struct [[db::table(replicate = "raft", shared = "global.books")]]
-bill { [[db::key, db::serial]] int64_t id; int64_t sale; };
-struct [[db::table(replicate = "raft", shared = "global.books")]]
-hold { [[db::key]] int64_t customer; bool is_final; };
-'
-
-publisher='
-struct [[cell::message, stream::topic("orders", key = customer)]] placed { int64_t id, customer; };
-[[cell::handler, db::atomic]] static int buy(struct cell_call *call, const struct placed *in)
-{
-	return placed_publish(call, in);
-}
-'
-
-# It fails for a customer who is on hold.
-subscriber='
-struct [[cell::message]] sale { int64_t customer, id; };
-[[stream::subscribe("orders", group = "billing", parallel = 4, retries = 100, backoff = "5m"), db::atomic]]
-static int charge(struct cell_call *call, const struct sale *in)
-{
-	struct hold hold;
-	int err = hold_get(call, in->customer, &hold);
-
-	if (err == CELL_NOT_FOUND)
-		return bill_insert(call, &(struct bill){ .sale = in->id });
-	if (err)
-		return err;
-	err = cell_refuse(call, CELL_FAILED_PRECONDITION, "on hold");
-	return hold.is_final ? cell_permanent(call, err) : err;
-}
-'
-
-buy() { cell call shop buy "{\"id\": $1, \"customer\": $2}" >/dev/null; }
-bills() { site_rows global.books/bill "$@"; }
-groups() { cell stream lag --json | jq -r '.groups[] | "\(.topic)/\(.group) \(.cell) \(.dead)"' | sort | xargs; }
-topics() { cell stream topics --json | jq -r '.topics[].name' | xargs; }
-batch() { jq -nc --arg topic "$1" --arg value "$(base64 -w0 <<<"$2")" '{messages: [{$topic, $value, isJson: true}]}'; }
-lag() { cell stream lag --json | jq -r ".groups[0] | $1"; }
-
-shop_open() {
-	site_program shop <<<"#include <cell/permanent.h>$books$publisher$subscriber"
-	shop_fill shop
-}
-
-# shop_fill CELL: two messages wait for it, one is a dead letter, and three later ones are billed
-shop_fill() {
-	site_build
-	site_deploy
-	cell db put global.books/hold customer=1 is_final=false
-	cell db put global.books/hold customer=2 is_final=true
-	buy 1 1
-	buy 2 2
-	buy 3 3
-	buy 4 1
-	buy 5 3
-	buy 6 4
-	sold=6
-	until_so 60 prints 3 bills
-	until_so 60 prints "orders/billing $1 1" groups
-}
-
-buyer_start() {
-	touch "$BATS_TEST_TMPDIR/buys"
-	(
-		while [ -e "$BATS_TEST_TMPDIR/buys" ]; do
-			buy $((sold + 1)) $((sold % 3 + 3))
-			echo $((++sold)) >"$BATS_TEST_TMPDIR/sold"
-			sleep 0.2
-		done
-	) 3>&- &
-	buyer=$!
-}
-
-buyer_stop() {
-	[ -n "${buyer:-}" ] || return 0
-	local pid=$buyer
-	buyer=
-	rm "$BATS_TEST_TMPDIR/buys"
-	wait "$pid"
-	sold=$(<"$BATS_TEST_TMPDIR/sold")
-}
-
-# while_buying COMMAND...: afterwards, each sale is billed once, except the three that wait
-while_buying() {
-	buyer_start
-	"$@"
-	buyer_stop
-	buy $((++sold)) 3
-	until_so 60 prints 1 bills --where "sale == $sold"
-	until_so 60 prints $((sold - 3)) bills
-}
-
-# shop_close TOPIC GROUP: the three that have waited are billed, too
-shop_close() {
-	cell db delete global.books/hold 1
-	cell db delete global.books/hold 2
-	cell -q retire stream
-	until_so 60 prints 0 lag .lag
-	cell stream redrive "$1" "$2"
-	[ "$(bills)" = "$sold" ]
-	[ "$(bills --where 'sale <= 6')" = 6 ]
-}
-
-# sources_rename [FILE]: in shop.c, and there
-sources_rename() {
-	sed -i 's/"orders"/"purchases"/; s/"billing"/"invoicing"/; s/charge/invoice/' shop/shop.c "$@"
-}
-
-renames_add() {
-	run ! site_deploy
-	[[ $output == *"orders has 3 waiting"* ]]
-	site_add renamed 'topic.orders = purchases'
-	site_add renamed 'group.billing = invoicing'
-}
-
-# renames_deploy CELL: it has the group afterwards
-renames_deploy() {
-	renames_add
-	while_buying site_deploy
-	[ "$(topics)" = purchases ]
-	[ "$(groups)" = "purchases/invoicing $1 1" ]
-	[ "$(cell stream dead purchases invoicing --json | jq -r .value.id)" = 2 ]
-}
-
-# billing_move CELL...: in the order of their rollouts
-billing_move() {
-	site_program shop <<<"$books$publisher"
-	site_program money <<<"#include <cell/permanent.h>$books$subscriber"
-	site_cells "$@"
-	site_build
-}
+load orders
 
 @test "a topic, its group and its function are renamed, and an undo gives the names back" {
 	site_start
@@ -155,10 +11,7 @@ billing_move() {
 	renames_deploy shop
 
 	# The inbox knows what the function has handled under its old name.
-	cell -q retire stream
-	cell stream seek purchases invoicing start
-	until_so 60 prints $((sold - 3)) lag .delivered
-	[ "$(bills)" = $((sold - 3)) ]
+	replay_bills_nothing purchases invoicing
 
 	while_buying site_undo
 	[ "$(topics)" = orders ]
@@ -172,9 +25,24 @@ billing_move() {
 	billing_move shop money
 	while_buying site_deploy
 	until_so 60 prints "orders/billing money 1" groups
+
+	# The inbox of shop has stayed there.
+	run ! cell stream seek orders billing start
+	[[ $output == *"in the cell shop"*"add --accept-repeats"* ]]
 	while_buying site_undo
 	until_so 60 prints "orders/billing shop 1" groups
 	shop_close orders billing
+
+	# A seek past a held message delivers none of the finished ones behind it.
+	cell db put global.books/hold customer=1 is_final=false
+	buy $((++sold)) 1
+	buy $((++sold)) 3
+	until_so 60 prints $((sold - 1)) bills
+	until_so 60 prints 1 lag .held
+	delivered=$(lag .delivered)
+	cell stream seek orders billing "$(cell stream tail -n 1 orders --json | jq .offset)"
+	until_so 60 prints 0 lag .lag
+	[ "$(lag .delivered)" = "$delivered" ]
 }
 
 @test "a member of a topic is renamed in two cells by one deploy" {
@@ -218,21 +86,77 @@ billing_move() {
 	shop_close orders billing
 }
 
-@test "on NATS, what a build on the same node has made gives way" {
+# slow MEMBER SLEEP-MS: two groups, whose functions take so long for the number 7
+slow() {
+	cat <<-C
+		struct [[cell::message]] sale { int64_t $1; };
+		[[stream::subscribe("orders", group = "billing", timeout = "3s", backoff = "5m")]]
+		static int charge(struct cell_call *call, const struct sale *in)
+		{
+			return in->$1 == 7 ? cell_sleep_ms(call, $2) : 0;
+		}
+		[[stream::subscribe("orders", group = "mails", timeout = "3s", retries = 0)]]
+		static int mail(struct cell_call *call, const struct sale *in)
+		{
+			return in->$1 == 7 ? cell_sleep_ms(call, $2) : 0;
+		}
+	C
+}
+
+group_of() { cell stream lag --json | jq -r ".groups[] | select(.group == \"$1\") | $2"; }
+is_in_doubt() { [[ $(cell health 2>&1) == *"shop may have handled"*"here --accept-repeats"* ]]; }
+
+@test "a move is refused for other members, and waits for a message without an answer" {
 	site_start
-	server_start nats "$BATS_TEST_TMPDIR/server"
-	server_use
-	shop_open
-	site_program shop <<<"$books$publisher"
-	site_program money <<<"#include <cell/permanent.h>$books$subscriber"
-	site_cells shop money
-	run ! cell -q build --fix -- -s
-	[[ $output == *"to move it within an application, build on another node"* ]]
-	sources_rename money/money.c
-	cell -q build --fix -- -s
-	[ "$(topics)" = "orders purchases" ]
-	renames_deploy money
-	shop_close purchases invoicing
+	slow id 60000 | site_program shop
+	site_build
+	site_deploy
+	cell stream publish orders '{"id": 7}'
+	until_so 60 prints "orders/billing shop 0 orders/mails shop 1" groups
+	until_so 60 prints 1 group_of billing .held
+
+	site_program shop <<<'[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
+	slow number 1 | site_program money
+	site_cells money shop
+	site_build
+	run ! site_deploy --check
+	[[ $output == *"keep id for now"* ]]
+	rm -r money
+	slow id 1 | sed 's/int64_t id;/int64_t customer, id;/' | site_program money
+	site_build
+	run ! site_deploy --check
+	[[ $output == *"give id the number 1"* ]]
+
+	rm -r money
+	slow id 1 | site_program money
+	site_build
+	site_deploy
+	until_so 60 is_in_doubt
+	[ "$(group_of billing '"\(.cell) \(.delivered)"')" = "money 0" ]
+	cell stream seek orders billing here --accept-repeats
+	until_so 60 prints 0 group_of billing .lag
+	run ! cell stream redrive orders mails
+	[[ $output == *"shop may have handled"* ]]
+	cell stream redrive orders mails --accept-repeats
+	cell stream seek orders billing start --accept-repeats
+	until_so 60 prints 2 group_of billing .delivered
+	cell health
+}
+
+@test "the function of a program with an old inbox is not renamed" {
+	site_start
+	site_program shop <<<"#include <cell/permanent.h>$books$publisher$subscriber"
+	site_build
+	# An earlier libcell does not know this value.
+	sed -i 's/cell-former-method/cell-unheard-value/' shop/build/shop
+	site_deploy
+	sed -i 's/charge/invoice/' shop/shop.c
+	site_build
+	run ! site_deploy --check
+	[[ $output == *"rename of Charge"*"first deploy the running source again"* ]]
+	site_deploy --accept repeats
+	run ! site_undo
+	[[ $output == *"rename of Invoice"*"--accept repeats"* ]]
 }
 
 heard() { cell stream lag --json | jq '.groups[] | select(.is_broadcast) | .delivered'; }
@@ -302,4 +226,81 @@ revisions() { cell ps --json shop | jq -r '.. | objects | select(.revision and .
 	for i in 1 2 3; do
 		until_so 60 prints "purchases/invoicing money 1" mesh_on "$i" groups
 	done
+}
+
+# noting STATUS: a subscriber of another group, which returns STATUS
+noting() {
+	echo 'struct [[cell::message]] event { int64_t id; };'
+	echo '[[stream::subscribe("orders", group = "audit", parallel = 4, retries = 100, backoff = "20ms")]]'
+	echo "static int note(struct cell_call *, const struct event *) { return $1; }"
+}
+
+# flood COMMAND...: meanwhile, sales without a number come; those are on hold
+flood() {
+	mesh_begin 1 "$@"
+	while kill -0 "$begun" 2>/dev/null; do
+		jq -nc "range(4) | {id: 0, customer: ($((n += 4)) + .)}" | cell -q stream publish orders
+		sleep 0.3
+	done
+	mesh_await "$begun"
+}
+
+@test "the gate blames a version only for messages that the old one would have handled" {
+	site_start
+	subscriber=${subscriber/CELL_FAILED_PRECONDITION/CELL_UNAVAILABLE}
+	subscriber=${subscriber/5m/20ms}
+	subscriber=${subscriber/call, in->customer/call, in->id ? in->customer : 1}
+	site_program shop <<<"#include <cell/permanent.h>$books$publisher$subscriber"
+	noting 0 | site_program money
+	site_cells shop money
+	site_build
+	site_deploy
+	cell db put global.books/hold customer=1 is_final=false
+	buy 1 3
+	until_so 60 prints 1 bills
+
+	site_program shop <<<"$books$publisher"
+	site_program money <<<"#include <cell/permanent.h>$books$subscriber$(noting 0)"
+	site_build
+	flood cell deploy --grant
+	[ "$(group_of billing .cell)" = money ]
+	flood cell rollout undo site --grant
+	until_so 60 prints shop group_of billing .cell
+
+	site_program money <<<"#include <cell/permanent.h>$books$subscriber$(noting CELL_INTERNAL)"
+	site_build
+	if flood cell deploy --grant; then return 1; fi
+	[[ $(cell rollout history money) == *"deliveries, the old version 0 of"* ]]
+}
+
+# cell_rename SERVICE: shop becomes store, and back. A group is named after its service.
+cell_rename() {
+	site_start
+	subscriber=${subscriber/group = \"billing\", /}
+	site_program shop <<<"#include <cell/permanent.h>$books$publisher$subscriber"
+	shop_fill shop shop-charge
+
+	site_program store <<<"#include <cell/permanent.h>$books$publisher$subscriber"
+	sed -i "s/service(\"store\")/service(\"$1\")/" store/store.c
+	site_cells store
+	site_add renamed 'cell.shop = store'
+	site_build
+	# The name of the cell changes, so the sales go straight to the topic.
+	# shellcheck disable=SC2317 # while_buying calls it
+	buy() { cell -q stream publish orders "{\"id\": $1, \"customer\": $2}"; }
+	while_buying site_deploy
+	until_so 60 prints "orders/$1-charge store 1" groups
+	replay_bills_nothing orders "$1-charge"
+	while_buying site_undo
+	until_so 60 prints "orders/shop-charge shop 1" groups
+	replay_bills_nothing orders shop-charge
+	shop_close orders shop-charge
+}
+
+@test "the group of a renamed cell keeps its position and its inbox" {
+	cell_rename store
+}
+
+@test "the inbox of a renamed cell knows its messages if the service keeps its name" {
+	cell_rename shop
 }

@@ -192,3 +192,13 @@ replay() { cell stream seek orders billing start; }
 	[ "$(lag '"\(.topic) \(.group) \(.delivered) \(.dead)"')" = "purchases invoicing 2 1" ]
 	[ "$(cell stream dead orders billing --json | jq -r .value.id)" = 2 ]
 }
+
+is_in_doubt() { [[ $(cell stream lag) == *"shop may have handled messages from 0:0"* ]]; }
+
+# The groups billing and mails have moved from shop to money. shop has answered neither.
+@test "a stored catalog keeps the messages that a former cell may have handled" {
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-doubt.tar.gz"
+	until_so 60 is_in_doubt
+	run ! cell stream redrive orders mails
+	[[ $output == *"shop may have handled message 0"* ]]
+}
