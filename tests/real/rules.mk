@@ -9,7 +9,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-site-mutants check-avro check-influx check-train check-chain
-HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment
+HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -107,6 +107,16 @@ check-upgrade: everything $(TEST_TOOLS)
 	@MAKE='$(MAKE)' sh scripts/build-release.sh $(RELEASED) $(O)/released/$(RELEASED)
 	@O=$(O) RELEASED=$(abspath $(O))/released/$(RELEASED)/build VERBOSE=1 \
 		TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/upgrade.bats
+
+# Random changes of an application: 100 on celldb, and 30 on each other ENGINE. STEPS and SEED
+# choose others.
+check-changes: everything $(TEST_TOOLS)
+	@export O=$(O) TEST_TIMEOUT=7200 BATS_TEST_TIMEOUT=2400; \
+	for engine in $(or $(ENGINE),celldb postgres sqlite); do \
+		if [ $$engine = celldb ]; then steps=100; else steps=30; fi; \
+		ENGINE=$$engine STEPS=$${STEPS:-$$steps} sh tests/run.sh -m "That was $$engine." \
+			tests/integration/changes/random.bats || exit; \
+	done
 
 # MESSAGES and SEED choose the messages.
 check-models: everything
