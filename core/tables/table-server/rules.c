@@ -131,6 +131,10 @@ static bool columns_restore(struct restoring *it)
 		is->encrypted = wanted->encrypted;
 		is->serial = wanted->serial;
 		is->nullable |= wanted->nullable;
+		if (migration_widens(is, wanted)) {
+			is->type = wanted->type;
+			is->native = wanted->native;
+		}
 		is->fallback = expression_now(it, wanted->fallback);
 		is->computed = expression_now(it, wanted->computed);
 		if (!is->fallback || !is->computed)
@@ -285,7 +289,10 @@ static bool has_columns(struct rules_pair pair)
 		const struct table_column *was = pair.wanted->columns[i].told;
 		const struct table_column *is = column_of(pair.now, was->number);
 
-		if (!is || (is->type != was->type && !migration_widens(was, is)))
+		if (!is)
+			return false;
+		if (is->type != was->type && !migration_widens(was, is) &&
+		    !migration_widens(is, was))
 			return false;
 	}
 	return true;

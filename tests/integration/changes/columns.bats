@@ -174,6 +174,16 @@ qty_drop='s/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty =
 	[ "$(value 2 qty)" = 5000000000 ]
 }
 
+@test "a column that was narrowed again is widened by an undo" {
+	shop_try 's/int32_t/int64_t/g'
+	site_deploy -q
+	shop_try 's/int32_t qty;/[[db::default(1)]] &/'
+	site_deploy -q --accept old-version
+	site_undo
+	cell -q db put "$item" id=2 name=bo qty=5000000000
+	cell -q call shop work
+}
+
 # replace OLD MEMBER VALUE COPY LAST-EDITS DEFAULT-EDIT: the three deploys that a refusal advises
 replace() {
 	says "keep '$1' as it was, and replace it in three deploys"

@@ -1,7 +1,7 @@
 /*
  * A table gets back the rules of a declaration that it has had before: defaults, computed
  * values, checks, references, unique indexes, expiry, encryption, grants and regions. Its
- * columns, their types and all names stay.
+ * columns, their types and all names stay, but a number that has become narrower is widened.
  *
  * The result is a declaration that the table has never had, so an engine takes it as any
  * other migration. All nodes derive the same one, so a late second copy changes nothing.
