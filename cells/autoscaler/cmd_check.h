@@ -211,10 +211,14 @@ struct planned_changes {
 };
 
 /*
- * The changes that CELL makes to the tables of its stable version, in the command's call.
+ * The changes that CELL makes to tables that exist, in the command's call.
  * Blocks, and only warns of a failure.
  */
 struct planned_changes table_changes_list(struct command *command, const struct planned *cell);
+
+/* Refuse CELL if it takes a table from another cell, and changes it too much for that one. */
+int check_moved_tables(struct command *command, const struct options *o,
+		       const struct planned *cell);
 
 /* CELL has gone back to its stable version. Warn of the changes that stay; false if none do. */
 bool table_changes_report_kept(struct command *command, const struct planned *cell);

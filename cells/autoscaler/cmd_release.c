@@ -349,6 +349,11 @@ int release_prepare(struct command *command, const struct options *o,
 	if (!err && order.release && wanted)
 		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
 	if (!err && order.release)
+		err = check_moved_tables(command, o,
+					 &(struct planned){ .wanted = wanted,
+							    .version = version,
+							    .order = &order });
+	if (!err && order.release)
 		err = check_rollout(command, o,
 				    &(struct planned){ .wanted = wanted,
 						       .version = version,

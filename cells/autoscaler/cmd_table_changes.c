@@ -111,9 +111,11 @@ void table_check_widths(struct command *command, const char *database,
 struct listing {
 	struct command *command;
 	const struct planned *cell;
+	const struct deploy_deployment *holder; /* it has the table now */
 	struct program stable, next;
 	struct planned_changes changes;
-	/* It is called for each table that the versions declare differently. */
+	/* It is called for each table that changes. OLD is NULL if no stable version has it.
+	 */
 	int (*visit)(struct listing *listing, const struct table *old,
 		     const struct table *next);
 };
@@ -209,7 +211,7 @@ static int steps_list(struct listing *listing, const struct live *live,
 /* Of a cell with several nodes and a database on each, this is the first one. */
 static const char *database_of(const struct listing *listing, const struct table *table)
 {
-	const struct deploy_deployment *wanted = listing->cell->wanted;
+	const struct deploy_deployment *wanted = listing->holder;
 	const struct deploy_revision *stable = deployment_revision(wanted, wanted->stable);
 	const char *engine = table_engine_of_namespace(table->declared.ns)->name;
 	const char *node = wanted->placement->node, *own = listing->next.node.node;
@@ -239,7 +241,9 @@ static int table_list(struct listing *listing, const struct table *old,
 
 	/* Only a node's owner may read its tables. Then the earlier deploys must tell. */
 	if (live_read(&live, next) < 0 || !live.schema) {
-		live.has_had = deployment_has_passed(listing->cell->wanted,
+		if (!old)
+			return 0;
+		live.has_had = deployment_has_passed(listing->holder,
 						     listing->cell->version->bundle.hash);
 		err = schema_new(&live.schema, old->declared.body, old->declared.n_body,
 				 &command->error);
@@ -256,18 +260,58 @@ static int table_list(struct listing *listing, const struct table *old,
 	return err;
 }
 
-/* Whether IS declares the table WAS in another way. */
-static bool is_changed(const struct table *was, const struct table *is)
+/* Visit those of NEXT that the stable version of HOLDER has, and mark them as reported. */
+static int holder_list(struct listing *listing, const struct deploy_deployment *holder,
+		       struct tables *next)
 {
-	return table_engine_of_namespace(is->declared.ns) && table_is_same(was, is) &&
-	       was->schema->version != is->schema->version;
-}
-
-static int tables_list(struct listing *listing, const struct deploy_revision *stable)
-{
-	cell_cleanup(tables_deinit) struct tables old = { 0 }, next = { 0 };
+	const struct deploy_revision *stable = deployment_revision(holder, holder->stable);
+	cell_cleanup(tables_deinit) struct tables old = { 0 };
 	struct command *command = listing->command;
 	struct version version;
+	int err;
+
+	if (!stable || holder->ended)
+		return 0;
+	listing->holder = holder;
+	err = version_fetch(command, stable, &version);
+	if (!err)
+		err = program_read(command, &version.bundle, &listing->stable);
+	if (!err)
+		err = tables_parse(command, &listing->stable, &old, &command->error);
+	for (struct table *is = next->at; !err && is < next->at + next->n; is++)
+		for (const struct table *was = old.at; was < old.at + old.n; was++) {
+			if (is->is_reported || !table_is_same(was, is))
+				continue;
+			is->is_reported = true;
+			if (was->schema->version != is->schema->version)
+				err = listing->visit(listing, was, is);
+		}
+	return err;
+}
+
+/* The same for the other cells that have had TABLE. */
+static int former_holders_list(struct listing *listing, const struct table *table,
+			       struct tables *next)
+{
+	int err = 0;
+
+	for (size_t i = 0; !err && !table->is_reported && i < table->renamed->n_cells; i++) {
+		struct autoscaler_status status;
+
+		err = status_get(listing->command, table->renamed->cells[i], &status);
+		if (!err)
+			err = holder_list(listing, status.deployment, next);
+		else if (err == CELL_NOT_FOUND)
+			err = 0;
+	}
+	return err;
+}
+
+static int tables_list(struct listing *listing)
+{
+	const struct deploy_deployment *wanted = listing->cell->wanted;
+	cell_cleanup(tables_deinit) struct tables next = { 0 };
+	struct command *command = listing->command;
 	int err = program_read(command, &listing->cell->version->bundle, &listing->next);
 
 	if (!err)
@@ -276,34 +320,85 @@ static int tables_list(struct listing *listing, const struct deploy_revision *st
 		return err;
 	tables_set_names(&next, declarations_in(command, listing->cell->order->release,
 						listing->cell->version->bundle.hash));
-	err = version_fetch(command, stable, &version);
-	if (!err)
-		err = program_read(command, &version.bundle, &listing->stable);
-	if (!err)
-		err = tables_parse(command, &listing->stable, &old, &command->error);
-	for (const struct table *is = next.at; !err && is < next.at + next.n; is++)
-		for (const struct table *was = old.at; !err && was < old.at + old.n; was++)
-			if (is_changed(was, is))
-				err = listing->visit(listing, was, is);
+	for (struct table *it = next.at; it < next.at + next.n; it++)
+		it->is_reported = !table_engine_of_namespace(it->declared.ns);
+	if (wanted)
+		err = holder_list(listing, wanted, &next);
+	for (const struct table *it = next.at; !err && it < next.at + next.n; it++)
+		if (it->renamed)
+			err = former_holders_list(listing, it, &next);
+	if (!wanted || !deployment_revision(wanted, wanted->stable))
+		return err;
+	listing->holder = wanted;
+	for (const struct table *it = next.at; !err && it < next.at + next.n; it++)
+		if (!it->is_reported)
+			err = listing->visit(listing, NULL, it);
 	return err;
 }
 
 struct planned_changes table_changes_list(struct command *command, const struct planned *cell)
 {
 	struct listing listing = { .command = command, .cell = cell, .visit = table_list };
-	const struct deploy_revision *stable = NULL;
 
-	if (cell->wanted)
-		stable = deployment_revision(cell->wanted, cell->wanted->stable);
-	if (stable && tables_list(&listing, stable) < 0) {
+	if (tables_list(&listing) < 0) {
 		command_note(command,
 			     "warning: the plan lacks changes to the tables of %s: %s",
-			     cell->wanted->cell,
+			     cell->version->bundle.cell,
 			     command->error.code ? command->error.text
 						 : cell_error(command_call(command))->text);
 		command->error = (struct cell_error){ .code = 0 };
 	}
 	return listing.changes;
+}
+
+/* ---- tables that come from another cell ---- */
+
+static int table_list_harm(struct listing *listing, const struct table *old,
+			   const struct table *next)
+{
+	struct command *command = listing->command;
+	cell_cleanup(live_deinit) struct live live = { .command = command,
+						       .database =
+							       database_of(listing, next) };
+	struct planned_change change = { 0 };
+	struct cell_error harm;
+
+	/* check_tables() judges the cell's own. An earlier declaration changes no column. */
+	if (listing->holder == listing->cell->wanted ||
+	    migration_harms(old->schema, next->schema, &harm) == 0 ||
+	    (live_read(&live, next) == 0 && live.has_had))
+		return 0;
+	change.text = command_text(command, "%s would not survive the migration: it was %s",
+				   listing->holder->cell, harm.text);
+	return cell_append(command_call(command), listing->changes.n, listing->changes.at,
+			   change);
+}
+
+int check_moved_tables(struct command *command, const struct options *o,
+		       const struct planned *cell)
+{
+	struct listing listing = { .command = command,
+				   .cell = cell,
+				   .visit = table_list_harm };
+	const struct ops_declarations *next =
+		declarations_in(command, cell->order->release, cell->version->bundle.hash);
+	int err;
+
+	if (!next || !next->n_renamed || o->force || options_accept(o, "old-version"))
+		return 0;
+	err = tables_list(&listing);
+	if (err) {
+		warn_always(command,
+			    "the tables that come from other cells were not compared");
+		command->error = (struct cell_error){ .code = 0 };
+	}
+	if (!listing.changes.n)
+		return 0;
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"%s; so nothing was changed. Move the table in one deploy, and change "
+		"it in another; or add --accept old-version",
+		listing.changes.at->text);
 }
 
 /* ---- after a failure ---- */
@@ -339,10 +434,13 @@ static int table_list_kept(struct listing *listing, const struct table *old,
 	cell_cleanup(live_deinit) struct live live = { .command = command,
 						       .database =
 							       database_of(listing, next) };
-	const bool is_known = migration_await(&live, old) == 0 && live_read(&live, next) == 0;
 	struct migration m;
+	bool is_known;
 	int err;
 
+	if (!old)
+		return 0;
+	is_known = migration_await(&live, old) == 0 && live_read(&live, next) == 0;
 	if (is_known && !live.has_had)
 		return 0;
 	err = migration_plan(&m, old->schema, is_known ? live.schema : next->schema, NULL,
@@ -367,18 +465,15 @@ bool table_changes_report_kept(struct command *command, const struct planned *ce
 	struct listing listing = { .command = command,
 				   .cell = cell,
 				   .visit = table_list_kept };
-	const struct deploy_revision *stable = NULL;
 	int err = 0;
 
-	if (cell->wanted && cell->order->release)
-		stable = deployment_revision(cell->wanted, cell->wanted->stable);
-	if (stable)
-		err = tables_list(&listing, stable);
+	if (cell->order->release)
+		err = tables_list(&listing);
 	command->error = (struct cell_error){ .code = 0 };
 	for (size_t i = 0; i < listing.changes.n; i++)
 		warn_always(command, "%s", listing.changes.at[i].text);
 	if (err)
 		warn_always(command, "the tables of %s may keep new columns",
-			    cell->wanted->cell);
+			    cell->version->bundle.cell);
 	return err || listing.changes.n;
 }

@@ -6,6 +6,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/migrate.h>
 
 /* The present place of the table NAME of STORE, by the N plans in ALL. */
 static struct table_table_ref place_now(const struct renaming *all, size_t n,
@@ -21,7 +22,8 @@ static struct table_table_ref place_now(const struct renaming *all, size_t n,
 
 /* Without memory, it has no bytes. A reference to another store cannot be checked yet. */
 static struct cell_bytes body_translate(const struct renaming *all, size_t n,
-					const struct renaming *it)
+					const struct renaming *it,
+					const struct history *history)
 {
 	const struct table_table *wanted = it->wanted.table;
 	const struct table_table_ref own = place_now(all, n, wanted->store, wanted->name);
@@ -29,6 +31,7 @@ static struct cell_bytes body_translate(const struct renaming *all, size_t n,
 	struct table_reference *references =
 		cell_arena_calloc(arena, wanted->n_references + 1, sizeof *references);
 	struct table_table table = *wanted;
+	struct cell_bytes body;
 
 	if (!references)
 		return (struct cell_bytes){ 0 };
@@ -50,7 +53,33 @@ static struct cell_bytes body_translate(const struct renaming *all, size_t n,
 	/* The former path is its present one. */
 	if (it->source.n && renaming_is_move(it) && !rules_move_entries_remove(&table, arena))
 		return (struct cell_bytes){ 0 };
+	body = message_encode(arena, &table_table_type, &table);
+	if (!body.at || !rules_history_find(history, rules_version_of(body)))
+		return body;
+	/* The start will judge a new declaration. So the check must not take it for an old
+	 * one. */
+	if (!rules_entry_add(&table, RULES_ENTRY_AFTER "a rename", arena))
+		return (struct cell_bytes){ 0 };
 	return message_encode(arena, &table_table_type, &table);
+}
+
+/* Fail if the table has had the wanted declaration, and can no longer serve it. */
+static int return_check(const struct renaming *it)
+{
+	cell_cleanup(schema_freep) struct schema *wanted = NULL, *now = NULL;
+	const struct cell_bytes present = it->source.at->body;
+	struct cell_error *err = cell_error_slot(it->call);
+	const char *member;
+	int r;
+
+	if (!renaming_is_known(it))
+		return 0;
+	r = schema_new(&wanted, it->wanted.body.at, it->wanted.body.len, err)
+		    ?: schema_new(&now, present.at, present.len, err);
+	if (r < 0 || rules_can_restore((struct rules_pair){ .wanted = wanted, .now = now },
+				       cell_arena(it->call)))
+		return r;
+	return migration_coexists(wanted, now, &member, err);
 }
 
 static int table_add(const struct renaming *all, size_t n, const struct renaming *it,
@@ -65,10 +94,10 @@ static int table_add(const struct renaming *all, size_t n, const struct renaming
 
 	/* A check must still know an older version by its digest. */
 	if (!rules_history_find(history, it->wanted.version))
-		body = body_translate(all, n, it);
+		body = body_translate(all, n, it, history);
 	else if (it->source.n && renaming_is_move(it))
 		body = it->source.at->body;
-	if (it->source.n && renaming_check(it) < 0)
+	if (it->source.n && (renaming_check(it) < 0 || return_check(it) < 0))
 		table.obstacle = cell_arena_strdup(arena, cell_error(it->call)->text);
 	if (!body.at || !table.obstacle)
 		return no_memory(cell_error_slot(it->call), "table %s", wanted->name);

@@ -160,11 +160,12 @@ has_lost() { "$1" 2>&1 | grep -q 'only a deploy moves it back'; }
 }
 
 # tables_move: blog loses its tables to feed, where the posts are articles
+# tables_move [SED]
 tables_move() {
 	site_cells feed blog
 	site_add renamed 'table.blog/post = feed/article'
 	site_add renamed 'table.blog/comment = feed/comment'
-	posts_write feed 's/\<post/article/g'
+	posts_write feed "${1:-}; s/\\<post/article/g"
 	plain_write blog
 	all_build
 }
@@ -193,6 +194,25 @@ tables_move() {
 	cell call blog add --json >>"$own/added"
 	is_at blog/post feed/article
 	run ! cell db delete blog/post 1
+}
+
+@test "a table that moves and loses a column is refused, and the plan tells of the loss" {
+	local without='s/table]] post/table, db::dropped("stars")]] post/'
+	blog_begin 's/^.*db::encrypted.*/& int64_t stars;/'
+	feed_rename "$without"
+	run -0 site_deploy --plan --accept old-version
+	[[ $output == *'cannot be undone'*'3 rows'*'dropped column stars'* ]]
+
+	tables_move "$without"
+	run -1 site_deploy
+	[[ $output == *'blog would not survive'*'stars'*'add --accept old-version'* ]]
+	run -0 site_deploy --plan --accept old-version
+	[[ $output == *'cannot be undone'*'3 rows'*'dropped column stars'* ]]
+
+	site_deploy --accept old-version
+	until_so 60 prints false eval 'cell db get feed/article 1 --json | jq "has(\"stars\")"'
+	run -1 site_undo --accept old-version
+	[[ $output == *'stars, which was dropped'*'nothing was changed'* ]]
 }
 
 @test "the attribute moves a table as a line does" {

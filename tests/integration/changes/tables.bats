@@ -174,6 +174,18 @@ is_referred() {
 	is_called post article
 }
 
+@test "the deploy judges a renamed table anew, also if the old name has had its declaration" {
+	shop_begin
+	cp -a shop/.cell "$own/lock"
+	shop_version 's/^.*db::encrypted.*/& [[db::default(1)]] int64_t stars;/'
+	site_deploy
+	cp -a "$own/lock/." shop/.cell
+	site_add renamed 'table.post = article'
+	shop_version "$to_article"
+	run -1 site_deploy --plan
+	[[ $output == *"3 rows have a value of 'stars'"* ]]
+}
+
 @test "a rename that cannot work is refused, and its advice works" {
 	early='s/^.*db::index.*/bool has_n; int64_t n; &/'
 	shop_begin
