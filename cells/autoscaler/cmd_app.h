@@ -129,10 +129,10 @@ int moves_tie(struct command *command, const struct change *change, struct step 
 /* Refuse the prepared STEP, or warn, if something needs the name of its predecessor. */
 int rename_check(struct command *command, const struct change *change, const struct step *step);
 
-/* ---- cmd_app_outbox.c ---- */
+/* ---- cmd_app_drain.c ---- */
 
-/* Wait until CELL, which CHANGE renames, has sent its outbox. It fails if that takes long. */
-int outbox_drain(struct command *command, const struct change *change, const char *cell);
+/* Wait until CELL, which CHANGE renames, may end. It fails if that takes long. */
+int renamed_drain(struct command *command, const struct change *change, const char *cell);
 
 /* ---- cmd_app_routes.c ---- */
 

@@ -349,7 +349,7 @@ int change_apply(struct command *command, const struct change *change)
 			follow_ignore_signals();
 		if (change->steps[i].ends && change->changes &&
 		    is_renamed(change, change->steps[i].cell))
-			err = outbox_drain(command, change, change->steps[i].cell);
+			err = renamed_drain(command, change, change->steps[i].cell);
 		if (!err)
 			err = step_apply(command, &change->steps[i]);
 		if (!err || change->steps[i].ends)

@@ -24,7 +24,8 @@
 #define N_VALUES      4
 #define DAY_S         86400
 /* From a lost connection to the end of its process. It fits into the lease. */
-#define END_MS 10000
+#define END_MS  10000
+#define LONG_NS UINT64_C(2000000000)
 
 struct delivery {
 	struct list node;
@@ -32,6 +33,7 @@ struct delivery {
 	struct cell_arena arena; /* of the run */
 	struct run run;
 	int64_t due; /* before its claim */
+	uint64_t started_ns;
 	struct cell_event event;
 	bool is_dropped;
 	bool is_incompatible; /* only another version can continue the run */
@@ -54,6 +56,18 @@ static struct delivery *delivery_find(const struct job *job, uint64_t token)
 bool delivery_exists(const struct job *job, uint64_t token)
 {
 	return delivery_find(job, token);
+}
+
+uint64_t deliveries_count_unsure(const struct job *job)
+{
+	const struct delivery *delivery;
+	uint64_t n = 0;
+
+	list_walk(delivery, &job->deliveries, struct delivery, node)
+		if (delivery->run.attempts > 1 ||
+		    cell_now_ns() - delivery->started_ns > LONG_NS)
+			n++;
+	return n;
 }
 
 static void on_answer(void *delivery)
@@ -485,6 +499,7 @@ void delivery_start(struct cell_call *call, struct job *job, const struct run *r
 	if (delivery) {
 		delivery->job = job;
 		delivery->due = due;
+		delivery->started_ns = cell_now_ns();
 		list_append(&job->deliveries, &delivery->node);
 		job->n_deliveries++;
 		job->queue->all->n_started++;

@@ -351,6 +351,38 @@ static int signal_delete(struct cell_call *call, const struct item *item)
 			   item->text, item->program);
 }
 
+/* ---- cells ---- */
+
+/* Add the runs of JOB whose calls another attempt may repeat. */
+static int repeats_add(struct cell_call *call, struct job *job, struct ops_amount *amount)
+{
+	uint64_t n = 0;
+	/* A retry may begin or end during the count, so its delivery counts twice. */
+	const uint64_t n_before = deliveries_count_unsure(job);
+	int err = queue_tables(job->queue, call) ?: runs_count_retries(call, job, &n);
+
+	amount->waiting += n_before + n + job->n_stuck + deliveries_count_unsure(job);
+	return err == CELL_NOT_FOUND ? 0 : err;
+}
+
+static int cell_count(struct cell_call *call, const struct jobs *all, const char *text,
+		      struct ops_amounts *out)
+{
+	struct ops_amount amount = { .item = text };
+	struct queue *queue;
+	struct job *job;
+	int err = 0;
+
+	list_walk(queue, &all->queues, struct queue, node)
+		list_walk(job, &queue->jobs, struct job, node)
+			if (!err && job->policy.kind != KIND_GONE &&
+			    strcmp(job->program, item_name(text, "cell")) == 0)
+				err = repeats_add(call, job, &amount);
+	if (err || !amount.waiting)
+		return err;
+	return cell_append(call, out->n_amounts, out->amounts, amount);
+}
+
 /* ---- the service ---- */
 
 static int item_count(struct cell_call *call, const struct jobs *all, const char *text,
@@ -359,6 +391,8 @@ static int item_count(struct cell_call *call, const struct jobs *all, const char
 	struct item item;
 	int err = item_read(call, all, text, &item);
 
+	if (!err && item_name(text, "cell"))
+		return cell_count(call, all, text, out);
 	if (err || !item.kind)
 		return err;
 	if (strcmp(item.kind, NAME_OF_JOB) == 0)

@@ -248,6 +248,8 @@ int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uin
 int runs_count(struct cell_call *call, const struct job *job, uint32_t state,
 	       uint64_t *ret_n);
 int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_t *ret_n);
+/* Those that wait for another attempt. */
+int runs_count_retries(struct cell_call *call, const struct job *job, uint64_t *ret_n);
 /* Record how the attempt TOKEN has ended, unless the run has gone on without it. */
 int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_t token,
 		const struct outcome *outcome);
@@ -278,6 +280,8 @@ int schedule_dispatch(struct cell_call *call, struct job *job,
 /* Call the program for RUN, which was DUE and is now claimed. RUN is copied. */
 void delivery_start(struct cell_call *call, struct job *job, const struct run *run,
 		    int64_t due);
+/* The attempts of JOB that are retries, or so long that a drain may cut them off. */
+uint64_t deliveries_count_unsure(const struct job *job);
 bool delivery_exists(const struct job *job, uint64_t token);
 /* Cancel the call of the attempt TOKEN, if it is ours. */
 void delivery_drop(struct job *job, uint64_t token);

@@ -666,10 +666,15 @@ static int runs_take_over(struct jobs *all, struct cell_call *call, struct progr
 
 	if (!queue)
 		return cell_error(call)->code;
-	/* Before a trial nothing has moved, and a build may have made tables of the new name.
-	 */
-	if (!program->trial)
+	/* Before a trial nothing has moved, and a build may have made tables there. */
+	if (!program->trial) {
+		struct program *last = program_find(all, before->name);
+
+		/* The last name in the list gets the runs. That must stay the old one. */
+		list_unlink(&last->node);
+		list_append(&all->programs, &last->node);
 		err = queue_look_in(queue, call, program->name);
+	}
 	if (err == 0 || before->stored.n_databases)
 		(void)snprintf(program->placed, sizeof program->placed, "%s", database);
 	return err == CELL_NOT_FOUND ? 0 : err;

@@ -88,6 +88,16 @@ int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_
 	return err;
 }
 
+int runs_count_retries(struct cell_call *call, const struct job *job, uint64_t *ret_n)
+{
+	struct cell_cursor cursor = runs_scan(call, job, JOBS_STATE_WAITING, 0, READ_HEADS);
+
+	*ret_n = 0;
+	for (const struct run *run; (run = cell_cursor_next(&cursor));)
+		*ret_n += run->attempts > 0;
+	return cell_cursor_end(&cursor);
+}
+
 /* The arguments of a change, for cell_atomically(). */
 struct change {
 	struct job *job;

@@ -283,6 +283,33 @@ all_mailed() {
 	cell health jobs
 }
 
+@test "the old name of a cell retries its own attempts before it ends" {
+	local flaky='s/retries = 0/retries = 100/
+		s/{ return note(call, in->id, "mail"); }/{ return diary_get(call, 9, \&(struct diary){ 0 }) ? CELL_UNAVAILABLE : note(call, in->id, "mail"); }/'
+	shop_write
+	sed -i "$flaky" shop/shop.c
+	site_build
+	site_deploy
+	shop post 1
+	site_cells store
+	site_add renamed 'cell.shop = store'
+	at=store shop_write
+	at=store shop_edit "$flaky"
+	run ! site_deploy
+	[[ $output == *"shop goes on, as it has runs"*"cell jobs list shop"* ]]
+	cell jobs list shop
+
+	at=store
+	cell db put store/diary id=9 text=x
+	cell jobs retry store/mail 1
+	reaches mail 1 'done'
+	[ "$(diary 1)" = "post1 mail1" ]
+	cell forget shop
+	shop post 2
+	reaches mail 2 'done'
+	[ "$(diary 2)" = "post2 mail2" ]
+}
+
 @test "a job stays in its cell while runs wait, as the refusal says" {
 	shop_deploy
 	shop post 1 1h

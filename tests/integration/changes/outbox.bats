@@ -57,7 +57,7 @@ total() { cell db get --json "$1/total" 1 | jq -r .cents; }
 	bank_write bank
 	site_build
 	run ! site_deploy
-	[[ $output == *"shop has not sent all of its outbox"*"cell outbox list shop"* ]]
+	[[ $output == *"shop goes on, as it has entries in its outbox"*"cell outbox list shop"* ]]
 	[ "$(deposit bank 1) $(deposit shop 10) $(deposit bank 100)" = "1 11 111" ]
 	cell outbox drop shop
 	site_deploy
