@@ -147,6 +147,12 @@ static bool is_stuck(const struct gate *gate, uint64_t usual_ms, uint64_t for_ms
 	return gate->new.stuck_ms >= for_ms && gate->new.stuck_ms > 3 * usual_ms;
 }
 
+/* Streams and excused deliveries are calls, but have no time. */
+static bool has_enough_times(const struct load_part *part)
+{
+	return share_above(&part->handler, 0).all >= GATE_CALLS_MIN;
+}
+
 static enum gate_verdict judge_latency(const struct pair *pair, uint64_t now_ms,
 				       char why[static CELL_ERROR_TEXT_MAX])
 {
@@ -156,7 +162,7 @@ static enum gate_verdict judge_latency(const struct pair *pair, uint64_t now_ms,
 	uint64_t old_ns = latency_quantile(&old->handler, SLOW_QUANTILE);
 	uint64_t for_ms = MAYBE_SLOW_FOR_MS;
 
-	if (new->calls < GATE_CALLS_MIN || old->calls < GATE_CALLS_MIN ||
+	if (!has_enough_times(new) || !has_enough_times(old) ||
 	    new_ns <= SLOW_FACTOR * old_ns || new_ns < old_ns + SLOW_FLOOR_NS) {
 		history->slow_since_ms = 0;
 		return GATE_PASSES;

@@ -239,7 +239,7 @@ noting() {
 flood() {
 	mesh_begin 1 "$@"
 	while kill -0 "$begun" 2>/dev/null; do
-		jq -nc "range(4) | {id: 0, customer: ($((n += 4)) + .)}" | cell -q stream publish orders
+		jq -nc "range(10) | {id: 0, customer: ($((n += 10)) + .)}" | cell -q stream publish orders
 		sleep 0.3
 	done
 	mesh_await "$begun"

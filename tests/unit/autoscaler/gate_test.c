@@ -144,3 +144,11 @@ TEST(slower_deliveries_fail)
 	ck_assert_int_eq(gate_judge(&gate, rule, 1000, why), GATE_WAITS);
 	ck_assert_int_eq(gate_judge(&gate, rule, 4000, why), GATE_FAILS);
 }
+
+TEST(calls_without_a_time_are_no_measure_of_speed)
+{
+	struct gate gate = { .old = { .calls = 100, .deliveries.calls = 100 } };
+
+	deliveries_add(&gate.new, 100, 0, 30);
+	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_PASSES);
+}

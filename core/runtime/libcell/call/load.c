@@ -100,6 +100,7 @@ static void add_handler_time(const struct method_entry *entry, struct latency *s
 		return;
 	for (unsigned bucket = 0; bucket < LATENCY_BUCKETS; bucket++)
 		sum->counts[bucket] += entry->stats.latency.counts[bucket];
+	server_fault_recount_time(entry, sum);
 }
 
 void load_add_handler_time(const struct runtime *rt, struct latency *sum)

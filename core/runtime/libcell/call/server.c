@@ -11,6 +11,7 @@
 #include "stream.h"
 #include "tracer.h"
 #include "share.h"
+#include "server_fault.h"
 #include "tally.h"
 
 #include <cell/cell.h>
@@ -340,6 +341,8 @@ static void run_handler(struct served *served)
 	rt->batch_ns = clock_fast_ns();
 	latency_add(&entry->stats.latency, rt->batch_ns - served->started_ns);
 	tally_add(conn, entry, rt->batch_ns - served->started_ns);
+	if (CELL_UNLIKELY(entry->deliverer != NULL))
+		server_fault_excuse_time(served, rt->batch_ns - served->started_ns);
 	if (CELL_UNLIKELY(status < 0 || served->root.is_cancelled ||
 			  rt->batch_ns + rt->late_ahead_ns > served->root.call.deadline_ns)) {
 		if (served->hold)

@@ -16,6 +16,7 @@
 struct method_faults {
 	uint64_t marked[WIRE_STATUSES]; /* by the status that the caller sees */
 	uint64_t excused[WIRE_STATUSES];
+	struct latency excused_time;
 	uint64_t streak;                /* faults in a row, in calls from the web */
 	uint64_t n_ended;               /* the method's calls, up to the last of these */
 	uint64_t first_ns, last_ns;
@@ -83,6 +84,18 @@ void server_fault_excuse(struct served *served, int status)
 {
 	if (server_fault_is_excused(served) && faults_of(served->entry))
 		served->entry->faults->excused[cell_status_to_wire(status)]++;
+}
+
+void server_fault_excuse_time(struct served *served, uint64_t took_ns)
+{
+	if (server_fault_is_excused(served) && faults_of(served->entry))
+		latency_add(&served->entry->faults->excused_time, took_ns);
+}
+
+void server_fault_recount_time(const struct method_entry *entry, struct latency *sum)
+{
+	for (unsigned i = 0; entry->faults && i < LATENCY_BUCKETS; i++)
+		sum->counts[i] -= entry->faults->excused_time.counts[i];
 }
 
 void server_fault_note(struct served *served, int status)

@@ -12,6 +12,10 @@ void server_fault_note(struct served *served, int status);
 bool server_fault_is_excused(const struct served *served);
 /* SERVED has ended with STATUS, which is an error. Count that, if it is excused. */
 void server_fault_excuse(struct served *served, int status);
+/* The same for the time of its handler, whatever the status. */
+void server_fault_excuse_time(struct served *served, uint64_t took_ns);
+/* SUM has the times of ENTRY's handler. Take the excused ones out. */
+void server_fault_recount_time(const struct method_entry *entry, struct latency *sum);
 
 /*
  * CALLS has ENTRY's calls by status. Move those with a marked error to INTERNAL, and take the
