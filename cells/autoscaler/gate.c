@@ -214,8 +214,7 @@ static enum gate_verdict compare(struct gate *gate, struct gate_rule rule, uint6
 			   gate->new.stuck_ms / 1000);
 	if (judge_faults(&requests, why) == GATE_FAILS)
 		return GATE_FAILS;
-	/* If the old version has had no message, it might have failed the same ones. */
-	if (deliveries.usual->calls && judge_faults(&deliveries, why) == GATE_FAILS)
+	if (judge_faults(&deliveries, why) == GATE_FAILS)
 		return GATE_FAILS;
 	if (rule.accepts_slower)
 		return judge_slower(gate, why);

@@ -237,6 +237,15 @@ static void methods_add(struct cell_entry *values, size_t *n, const struct group
 	}
 }
 
+/* A rollout does not blame a version for a message that the old one may have failed too. */
+static bool is_excused(const struct group *group, const struct attempt *attempt)
+{
+	/* The group moves here from another cell, or is new. */
+	if (group->declared.is_arriving)
+		return group->declared.n_cells > 1;
+	return attempt->number > 1 || attempt->may_repeat;
+}
+
 /* TO, with the values and the trace of RECORD for METHOD. The user is only a value. */
 static struct cell_call *with_context(const struct group *group, struct cell_call *to,
 				      const char *method, const struct stream_record *record,
@@ -255,8 +264,7 @@ static struct cell_call *with_context(const struct group *group, struct cell_cal
 		  (size_t)sprintf(numbers[0], "%" PRIu64, record->offset));
 	value_add(values, &n, "cell-attempt", numbers[1],
 		  (size_t)sprintf(numbers[1], "%u", attempt->number));
-	/* A rollout blames a version only for a message that any version might have got. */
-	if (attempt->number > 1 || attempt->may_repeat || group->declared.is_arriving)
+	if (is_excused(group, attempt))
 		value_add(values, &n, "cell-excused", "1", 1);
 	value_add(values, &n, "cell-keep", numbers[2],
 		  (size_t)sprintf(numbers[2], "%" PRIu64, keep_s(group->topic)));

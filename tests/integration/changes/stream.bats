@@ -271,6 +271,13 @@ flood() {
 	site_build
 	if flood cell deploy --grant; then return 1; fi
 	[[ $(cell rollout history money) == *"deliveries, the old version 0 of"* ]]
+
+	# A new group that has not moved has no excuse.
+	site_program shop <<<"$books$publisher$(noting CELL_INTERNAL | sed s/audit/first/)"
+	site_program money <<<"#include <cell/permanent.h>$books$subscriber$(noting 0)"
+	site_build
+	if flood cell deploy --grant --wait 3s; then return 1; fi
+	[[ $(cell rollout history shop) == *"deliveries, the old version 0 of 0"* ]]
 }
 
 # cell_rename SERVICE: shop becomes store, and back. A group is named after its service.

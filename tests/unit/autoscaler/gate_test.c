@@ -96,18 +96,26 @@ static void deliveries_add(struct load *load, unsigned n, unsigned faults, uint6
 		latency_add(&load->deliveries.handler, ms * MS);
 }
 
-TEST(a_version_that_gets_all_deliveries_is_not_worse_for_that, .times = 2)
+TEST(a_version_that_gets_all_deliveries_is_not_worse_for_that)
 {
 	struct gate gate = { 0 };
 
 	calls_add(&gate.old, 1000, 1);
-	if (_i)
-		deliveries_add(&gate.old, 100, 30, 20);
+	deliveries_add(&gate.old, 100, 30, 20);
 	gate_open(&gate, 0);
 	calls_add(&gate.old, 1000, 1);
 	calls_add(&gate.new, 100, 1);
 	deliveries_add(&gate.new, 100, 30, 20);
 	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_PASSES);
+}
+
+TEST(a_first_job_that_fails_is_rolled_back)
+{
+	struct gate gate = { 0 };
+
+	calls_add(&gate.old, 1000, 1);
+	deliveries_add(&gate.new, 20, 20, 1);
+	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_FAILS);
 }
 
 TEST(many_good_requests_do_not_hide_failed_deliveries)
