@@ -10,6 +10,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
+HEAVY_CHECKS += check-year
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -117,6 +118,13 @@ check-changes: everything $(TEST_TOOLS)
 		ENGINE=$$engine STEPS=$${STEPS:-$$steps} sh tests/run.sh -m "That was $$engine." \
 			tests/integration/changes/random.bats || exit; \
 	done
+
+# CHANGES='8 22' takes only those. The upgrade begins at the last release without a record.
+UNRECORDED := f218aac6
+check-year: everything $(TEST_TOOLS)
+	@MAKE='$(MAKE)' sh scripts/build-release.sh $(UNRECORDED) $(O)/released/$(UNRECORDED)
+	@O=$(O) RELEASED=$(abspath $(O))/released/$(UNRECORDED)/build VERBOSE=1 \
+		TEST_TIMEOUT=7200 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/year.bats
 
 # MESSAGES and SEED choose the messages.
 check-models: everything
