@@ -253,29 +253,34 @@ TEST(waiting_where_it_is_forbidden_is_a_deadlock)
 	ck_assert_str_eq(order, "a");
 }
 
+static const int main_rounding = FE_DOWNWARD;
+
 static void job_round(unsigned number)
 {
 	static const int modes[] = { FE_TONEAREST, FE_UPWARD, FE_DOWNWARD, FE_TOWARDZERO };
 	volatile double one = 1.0, three = 3.0;
 	double before, after;
 
+	ck_assert_int_eq(fegetround(), main_rounding);
 	ck_assert_int_eq(fesetround(modes[number % 4]), 0);
 	before = one / three;
 	job_wait(number);
 	after = one / three;
 	ck_assert_int_eq(fegetround(), modes[number % 4]);
 	ck_assert_int_eq(memcmp(&before, &after, sizeof before), 0);
-	ck_assert_int_eq(fesetround(FE_TONEAREST), 0);
+	ck_assert_int_eq(fesetround(main_rounding), 0);
 }
 
-TEST(each_stack_keeps_its_rounding)
+TEST(each_stack_begins_with_the_rounding_of_main_and_keeps_its_own)
 {
+	ck_assert_int_eq(fesetround(main_rounding), 0);
 	for (unsigned i = 0; i < 8; i++)
 		add(job_round, i);
 	add(job_wake_all, 8);
 	run_all();
 	ck_assert_uint_eq(n_order, 8);
-	ck_assert_int_eq(fegetround(), FE_TONEAREST);
+	ck_assert_int_eq(fegetround(), main_rounding);
+	ck_assert_int_eq(fesetround(FE_TONEAREST), 0);
 }
 
 /* Many values alive over the switch: some are in the registers that it must keep. */

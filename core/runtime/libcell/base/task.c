@@ -115,6 +115,9 @@ static struct task *task_new(struct task_pool *pool)
 		free(task);
 		return NULL;
 	}
+	/* The handler that waits now may have changed the rounding for itself. */
+	if (pool->current != &pool->first)
+		task_stack_copy_modes(&task->stack, &pool->first.stack);
 	task->pool = pool;
 	all_add(task);
 	return task;

@@ -109,6 +109,15 @@ static void stack_prepare(struct task_stack *stack, void (*entry)(void *), void 
 	stack->saved = pushed;
 }
 
+void task_stack_copy_modes(struct task_stack *stack, const struct task_stack *from)
+{
+	const struct pushed *source = from->saved;
+	struct pushed *pushed = stack->saved;
+
+	pushed->mxcsr = source->mxcsr;
+	pushed->x87_control = source->x87_control;
+}
+
 #elif !defined(TASK_UCONTEXT) && defined(__aarch64__)
 
 /* clang-format off */
@@ -195,6 +204,14 @@ static void stack_prepare(struct task_stack *stack, void (*entry)(void *), void 
 	stack->saved = pushed;
 }
 
+void task_stack_copy_modes(struct task_stack *stack, const struct task_stack *from)
+{
+	const struct pushed *source = from->saved;
+	struct pushed *pushed = stack->saved;
+
+	pushed->fpcr = source->fpcr;
+}
+
 #else
 
 /* makecontext() passes ints: the halves of a pointer. */
@@ -202,6 +219,7 @@ static void context_start(unsigned high, unsigned low)
 {
 	struct task_stack *stack = (void *)(((uintptr_t)high << 16 << 16) | low);
 
+	(void)fesetenv(&stack->modes);
 	stack->entry(stack->argument);
 }
 
@@ -211,12 +229,18 @@ static void stack_prepare(struct task_stack *stack, void (*entry)(void *), void 
 
 	stack->entry = entry;
 	stack->argument = argument;
+	(void)fegetenv(&stack->modes);
 	(void)getcontext(&stack->context);
 	stack->context.uc_stack.ss_sp = stack->base;
 	stack->context.uc_stack.ss_size = TASK_STACK_SIZE;
 	stack->context.uc_link = NULL;
 	makecontext(&stack->context, (void (*)(void))context_start, 2,
 		    (unsigned)(self >> 16 >> 16), (unsigned)self);
+}
+
+void task_stack_copy_modes(struct task_stack *stack, const struct task_stack *from)
+{
+	stack->modes = from->modes;
 }
 
 #endif
@@ -235,6 +259,7 @@ static void swap(struct task_stack *from, struct task_stack *to)
 	__tsan_switch_to_fiber(to->fiber, 0);
 #endif
 #ifdef TASK_UCONTEXT
+	(void)fegetenv(&from->modes);
 	(void)swapcontext(&from->context, &to->context);
 #else
 	task_stack_swap(&from->saved, to->saved);

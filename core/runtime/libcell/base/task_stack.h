@@ -14,6 +14,7 @@
 #define TASK_UCONTEXT 1
 #endif
 #ifdef TASK_UCONTEXT
+#include <fenv.h>
 #include <ucontext.h>
 #endif
 
@@ -29,6 +30,7 @@ struct task_stack {
 	void *fiber; /* of the thread sanitizer */
 #ifdef TASK_UCONTEXT
 	ucontext_t context;
+	fenv_t modes;
 	void (*entry)(void *argument);
 	void *argument;
 #endif
@@ -39,6 +41,9 @@ void task_stack_init_own(struct task_stack *stack);
 
 /* A new stack that will run ENTRY, which must not return. 0 or -ENOMEM. */
 int task_stack_init(struct task_stack *stack, void (*entry)(void *argument), void *argument);
+
+/* Give a new STACK the floating-point modes of FROM, which has run and does not run now. */
+void task_stack_copy_modes(struct task_stack *stack, const struct task_stack *from);
 
 /* Drop a stack that does not run, and whatever is on it. */
 void task_stack_deinit(struct task_stack *stack);
