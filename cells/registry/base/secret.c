@@ -11,6 +11,8 @@
 #define KEY_START_BYTES 256
 #define KEY_LINE_MIN    60
 
+#define TAR_HEADER_BYTES 512
+
 static const struct sign {
 	const char *name; /* a pattern */
 	const char *text; /* the file must have it */
@@ -62,6 +64,18 @@ static bool has_private_key(const char *content, size_t len)
 	return false;
 }
 
+static bool has_at(const char *content, size_t len, size_t at, const char *text)
+{
+	return len >= at + strlen(text) && memcmp(content + at, text, strlen(text)) == 0;
+}
+
+/* What `cell backup` writes: a tar file whose first member names the format, and the keys. */
+static bool is_backup(const char *content, size_t len)
+{
+	return has_at(content, len, TAR_HEADER_BYTES, "cell node backup ") ||
+	       has_at(content, len, 0, "cell-keys ");
+}
+
 bool secret_is_likely(const char *path, const void *content, size_t len)
 {
 	const char *slash = strrchr(path, '/');
@@ -69,7 +83,7 @@ bool secret_is_likely(const char *path, const void *content, size_t len)
 
 	if (len == 0)
 		return false;
-	if (has_private_key(content, len))
+	if (has_private_key(content, len) || is_backup(content, len))
 		return !matches(PACKAGES, path);
 	for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
 		if (matches(signs[i].name, name) &&

@@ -77,6 +77,13 @@ warnings() { { cell -q registry bundle --files . >/dev/null; } 2>&1; }
 	[ "$(warnings | grep -o '[^ ]* looks' | cut -d ' ' -f 1 | xargs)" = '.ssh/deploy locked prod.pem.bak values.yaml' ]
 }
 
+@test "a backup and its keys get a warning under any name" {
+	cp "$CELL_TOP/tests/formats/backup-1/node.tar" monday
+	cp "$CELL_TOP/tests/formats/keys-backup-2" people
+	tar cf other.tar site.cell
+	[ "$(warnings | grep -o '[^ ]* looks' | cut -d ' ' -f 1 | xargs)" = 'monday people' ]
+}
+
 @test "--quiet does not hide a stale program" {
 	touch -d '1 minute' Makefile site.c
 	[[ $(warnings) == *'site.c has changed since site was last built'* ]]
