@@ -36,7 +36,7 @@ CC := cellc
 endif
 # cellc refuses a guard that C++ would drop, in whichever header.
 ifeq ($(origin CXX),default)
-CXX := env CELLC_CC=$(CXX) $(CELL)/bin/cellc
+CXX := env CELLC_CC=$(CXX) $(CELL)/bin/cellc -fstack-clash-protection
 endif
 # So it does for a compiler that a rule calls by name. `cell build` sets the same variables.
 cell_cxx := $(CELL)/lib/cell/cxx

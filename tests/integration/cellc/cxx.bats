@@ -117,6 +117,7 @@ refuses() {
 	export CPATH=..
 	cell build --offline
 	run -3 ./bank
+	grep -qa -e -fstack-clash-protection build/rates.o
 	cat ../notes/show.txt >>../rate.h
 	refuses rate.h:2:3 auth::protected cell build --offline
 }
