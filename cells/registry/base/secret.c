@@ -11,8 +11,6 @@
 #define KEY_START_BYTES 256
 #define KEY_LINE_MIN    60
 
-#define TAR_HEADER_BYTES 512
-
 static const struct sign {
 	const char *name; /* a pattern */
 	const char *text; /* the file must have it */
@@ -25,6 +23,18 @@ static const struct sign {
 	{ .name = "@(id_*|*_key|*.pem|*.json)", .text = "PRIVATE KEY-----" },
 	{ .name = ".npmrc", .text = "_auth" },
 	{ .name = ".pypirc", .text = "password" },
+};
+
+/* How the backups of cell-formats(5) begin, and their key files. */
+static const struct magic {
+	size_t offset;
+	const char *text;
+} backups[] = {
+	{ .offset = 512, .text = "cell node backup " }, /* after a header of tar */
+	{ .text = "cell-keys " },
+	{ .text = "cell-backup " },
+	{ .text = "cell-seal " },
+	{ .text = "KVP1" }, /* consensus */
 };
 
 static bool matches(const char *pattern, const char *text)
@@ -64,16 +74,15 @@ static bool has_private_key(const char *content, size_t len)
 	return false;
 }
 
-static bool has_at(const char *content, size_t len, size_t at, const char *text)
-{
-	return len >= at + strlen(text) && memcmp(content + at, text, strlen(text)) == 0;
-}
-
-/* What `cell backup` writes: a tar file whose first member names the format, and the keys. */
 static bool is_backup(const char *content, size_t len)
 {
-	return has_at(content, len, TAR_HEADER_BYTES, "cell node backup ") ||
-	       has_at(content, len, 0, "cell-keys ");
+	for (size_t i = 0; i < sizeof backups / sizeof *backups; i++) {
+		const size_t at = backups[i].offset, n = strlen(backups[i].text);
+
+		if (len >= at + n && memcmp(content + at, backups[i].text, n) == 0)
+			return true;
+	}
+	return false;
 }
 
 bool secret_is_likely(const char *path, const void *content, size_t len)

@@ -80,8 +80,11 @@ warnings() { { cell -q registry bundle --files . >/dev/null; } 2>&1; }
 @test "a backup and its keys get a warning under any name" {
 	cp "$CELL_TOP/tests/formats/backup-1/node.tar" monday
 	cp "$CELL_TOP/tests/formats/keys-backup-2" people
+	echo 'cell-backup 2' >rows
+	echo 'cell-seal 1' >seal
+	printf KVP1 >votes
 	tar cf other.tar site.cell
-	[ "$(warnings | grep -o '[^ ]* looks' | cut -d ' ' -f 1 | xargs)" = 'monday people' ]
+	[ "$(warnings | grep -o '[^ ]* looks' | cut -d ' ' -f 1 | xargs)" = 'monday people rows seal votes' ]
 }
 
 @test "--quiet does not hide a stale program" {
