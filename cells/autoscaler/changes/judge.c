@@ -280,13 +280,28 @@ static const char *has_text(struct planner *planner, const char *item, struct am
 	return planner_text(planner, "%s has had other names", title_of(planner, item));
 }
 
+/* What follows the name of its cell in that of a group, such as "-bill"; or NULL. */
+static const char *group_suffix(const struct entry *entry)
+{
+	const char *rest = text_after(item_base(entry->stored.item), entry->stored.cell);
+
+	if (!item_is(entry->stored.item, "group") || !rest || *rest != '-')
+		return NULL;
+	return rest;
+}
+
 /* Whether a new cell has SUCCESSOR, in the place of the cell that had ENTRY. */
 static bool is_cell_replaced(struct planner *planner, const struct entry *entry,
 			     const struct entry *successor)
 {
 	struct entry *was = item_cell(planner, entry->stored.item);
 	const struct entry *is = item_cell(planner, successor->stored.item);
+	const char *old_suffix = group_suffix(entry), *new_suffix = group_suffix(successor);
 
+	if (old_suffix && new_suffix && strcmp(old_suffix, new_suffix) == 0) {
+		was = entry_named(planner, "cell", entry->stored.cell);
+		is = entry_named(planner, "cell", successor->stored.cell);
+	}
 	if (!was || !is || !entry_is_unused(was) || is->running || is->former_name)
 		return false;
 	/* A cell that is split has one new name. Its other items move alone. */

@@ -135,10 +135,15 @@ TEST(two_tables_cannot_swap_their_names)
 
 TEST(a_renamed_cell_gets_its_advice_once)
 {
-	begin("shop: job shop/mail\nshop: signal shop/paid");
+	begin("shop: job shop/mail\nshop: signal shop/paid\n"
+	      "shop: topic orders\nshop: group orders/shop-bill");
 	data_put("job shop/mail", 1, 1);
 	data_put("signal shop/paid", 1, 1);
-	assert_has(deploy("web: job web/mail\nweb: signal web/paid", ""), "cell.shop = web");
+	data_put("group orders/shop-bill", 1, 1);
+	assert_has(deploy("web: job web/mail\nweb: signal web/paid\n"
+			  "web: topic orders\nweb: group orders/web-bill",
+			  ""),
+		   "cell.shop = web");
 	ck_assert_uint_eq(last.n_findings, 1);
 }
 
