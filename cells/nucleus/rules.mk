@@ -3,5 +3,5 @@ nucleus_PROTOS := deploy majority witness
 nucleus_IMPURE := local peers distances cluster server singleton foreign majority
 nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon agent/witness
 nucleus_VERBS := topology discover
-nucleus_MAX_KIB := 960
+nucleus_MAX_KIB := 1020
 nucleus_IMPURE += checks agent/rpc agent/declare agent/retain agent/rules_running
