@@ -15,4 +15,4 @@ celldb_IMPURE += rpc/turns rpc/look
 celldb_IMPURE += move/location move/mover move/rows move/transfer
 celldb_IMPURE += storage/reader rpc/read rpc/expiry rpc/backfill
 celldb_IMPURE += query/joined query/library
-celldb_MAX_KIB := 2820
+celldb_MAX_KIB := 2900

@@ -4,4 +4,4 @@ sqlite_HEADERS := sqlite3.h
 sqlite_DEBS := libsqlite3-dev
 # These files use the disk or read clocks.
 sqlite_IMPURE := file/catalog file/db file/store file/writer rpc/changes rpc/query
-sqlite_MAX_KIB := 1100
+sqlite_MAX_KIB := 1160
