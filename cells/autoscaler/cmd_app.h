@@ -129,6 +129,10 @@ int moves_tie(struct command *command, const struct change *change, struct step 
 /* Refuse the prepared STEP, or warn, if something needs the name of its predecessor. */
 int rename_check(struct command *command, const struct change *change, const struct step *step);
 
+/* FORMER ends, and a new cell of CHANGE may take its place. Warn of what would begin anew. */
+void replacement_warn(struct command *command, const struct change *change,
+		      const struct deploy_deployment *former);
+
 /* ---- cmd_app_drain.c ---- */
 
 /* Wait until CELL, which CHANGE renames, may end. It fails if that takes long. */
@@ -164,6 +168,7 @@ struct declared_list {
 	struct declared *items; /* sorted by name */
 	size_t n;
 	bool is_known; /* false if the program registers itself */
+	bool has_workflow;
 };
 
 /* List what BUNDLE declares, by its RELEASE. */

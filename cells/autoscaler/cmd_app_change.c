@@ -65,8 +65,11 @@ static int step_prepare(struct command *command, const struct change *change, st
 	if (err)
 		return err;
 	if (step->ends) {
-		if (step->before && !is_renamed(change, step->cell))
-			check_stored(command, &(struct planned){ .wanted = step->before });
+		if (!step->before || is_renamed(change, step->cell))
+			return 0;
+		check_stored(command, &(struct planned){ .wanted = step->before });
+		/* The ends come last, so all other steps are prepared. */
+		replacement_warn(command, change, step->before);
 		return 0;
 	}
 	err = predecessor_find(command, change, step) ?: moves_tie(command, change, step);

@@ -117,6 +117,7 @@ static void job_add(struct lister *lister, const struct schema_method *method)
 
 	if (!mark_read(lister, &method->options, MARK_JOBS_FIRST, &jobs_job_type, &job))
 		return;
+	lister->list.has_workflow |= job.workflow;
 	if (*job.cron)
 		detail = command_text(lister->command, "cron %s%s%s", job.cron,
 				      *job.zone ? " in " : "", job.zone);

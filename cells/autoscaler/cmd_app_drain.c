@@ -24,7 +24,7 @@ static bool has_entries(struct changes *changes, const char *cell)
 	return false;
 }
 
-/* For a cell, jobs counts the runs that have failed, wait for a retry, or take long. */
+/* For a cell, jobs counts the attempts and retries. For a moment, it begins no others. */
 static bool has_attempts(struct changes *changes, const char *cell)
 {
 	const char *item = command_text(changes->command, "cell %s", cell);

@@ -10,6 +10,7 @@
 #include "nucleus.cell.h"
 
 #include <cell/internal/auth_handler.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/json/schema.h>
 #include <cell/internal/node.h>
 #include <cell/internal/text.h>
@@ -37,7 +38,9 @@ struct rename {
 	struct command *command;
 	const struct change *change;
 	const struct step *step;
+	const struct deploy_deployment *former;
 	const char *from, *to;
+	bool is_guess; /* one cell ends and one begins, but no line joins them */
 };
 
 /* ---- the former deployment ---- */
@@ -204,7 +207,11 @@ static bool has_auth_handler(struct command *command, const struct ops_declarati
 
 static void loss_warn(const struct rename *it, const char *text)
 {
-	warn_always(it->command, "%s becomes %s, but %s", it->from, it->to, text);
+	if (it->is_guess)
+		warn_always(it->command, "%s ends and %s is new; if that is a rename, %s",
+			    it->from, it->to, text);
+	else
+		warn_always(it->command, "%s becomes %s, but %s", it->from, it->to, text);
 }
 
 static bool is_own_file(const struct dirent *entry)
@@ -217,8 +224,7 @@ static bool is_own_file(const struct dirent *entry)
 /* Warn of files in the state folder. Returns whether this node has some. */
 static bool state_warn(const struct rename *it)
 {
-	const struct deploy_deployment *former = it->step->o.predecessor->deployment;
-	const char *tied = former->ended ? "" : former->placement->node;
+	const char *tied = it->former->ended ? "" : it->former->placement->node;
 	struct cell_call *call = command_call(it->command);
 	struct nucleus_node_list mesh;
 	struct core_node_status own;
@@ -240,14 +246,14 @@ static bool state_warn(const struct rename *it)
 	return has_files;
 }
 
-static int losses_check(const struct rename *it)
+/* Warn of what BUNDLE of RELEASE keeps by name. *RET_REFUSES: that includes data or users. */
+static int losses_warn(const struct rename *it, const struct deploy_release *release,
+		       const struct registry_bundle *bundle, bool *ret_refuses)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct command *command = it->command;
-	const struct step *step = it->step;
-	const struct registry_bundle *bundle = &step->version.bundle;
-	bool refuses = has_auth_handler(command, declarations_in(command, step->order.release,
-								 bundle->hash));
+	bool refuses =
+		has_auth_handler(command, declarations_in(command, release, bundle->hash));
 	int err = cell_manifest_parse(&manifest, bundle->manifest_text,
 				      strlen(bundle->manifest_text), bundle->manifest,
 				      &command->error);
@@ -265,11 +271,56 @@ static int losses_check(const struct rename *it)
 		loss_warn(it, keepers[i].text);
 		refuses |= keepers[i].refuses;
 	}
-	if (!refuses || step->o.is_undo || step->o.force ||
-	    options_accept(&step->o, "old-name"))
+	*ret_refuses = refuses;
+	return 0;
+}
+
+/* Whether CELL may remember the idempotency keys of its callers. */
+static bool keeps_keys(const struct rename *it, const char *cell)
+{
+	static const char *const shipped[] = { "audit", "mail", "payment" };
+
+	if (change_joins(it->change, cell, it->to))
+		return false;
+	return !facts_shipped(cell) ||
+	       entry_named(&it->change->changes->planner, "cell", cell) ||
+	       strings_have(shipped, sizeof shipped / sizeof *shipped, cell);
+}
+
+/* Only cellcore could tell a receiver that two names are one sender. */
+static void keys_warn(const struct rename *it)
+{
+	const struct registry_bundle *bundle = &it->step->version.bundle;
+
+	for (size_t i = 0; i < bundle->n_rights; i++) {
+		const char *used = text_after(bundle->rights[i], "uses ");
+		const char *blank = used ? strchr(used, ' ') : NULL;
+
+		if (!blank || strcmp(blank, " app") != 0)
+			continue;
+		used = command_text(it->command, "%.*s", (int)(blank - used), used);
+		if (keeps_keys(it, used))
+			loss_warn(it, command_text(it->command,
+						   "an idempotency key that both names send "
+						   "to %s counts twice; see cell-changes(7)",
+						   used));
+	}
+}
+
+static int losses_check(const struct rename *it)
+{
+	const struct options *o = &it->step->o;
+	bool refuses;
+	int err =
+		losses_warn(it, it->step->order.release, &it->step->version.bundle, &refuses);
+
+	if (err)
+		return err;
+	keys_warn(it);
+	if (!refuses || o->is_undo || o->force || options_accept(o, "old-name"))
 		return 0;
 	return command_fail(
-		command, CELL_FAILED_PRECONDITION,
+		it->command, CELL_FAILED_PRECONDITION,
 		"nothing was changed; keep the name %s, or add --accept old-name to go on without that",
 		it->from);
 }
@@ -281,6 +332,7 @@ int rename_check(struct command *command, const struct change *change,
 	const struct rename it = { .command = command,
 				   .change = change,
 				   .step = step,
+				   .former = former,
 				   .from = former->cell,
 				   .to = step->cell };
 	int err = 0;
@@ -300,4 +352,37 @@ int rename_check(struct command *command, const struct change *change,
 	if (err)
 		return err;
 	return losses_check(&it);
+}
+
+/* ---- a rename without a line ---- */
+
+/* The first cell that CHANGE begins, and that is not renamed; or NULL. */
+static const char *newcomer_find(const struct change *change)
+{
+	for (size_t i = 0; i < change->n_steps; i++) {
+		const struct step *step = &change->steps[i];
+
+		if (!step->ends && !step->before && !step->o.predecessor)
+			return step->cell;
+	}
+	return NULL;
+}
+
+void replacement_warn(struct command *command, const struct change *change,
+		      const struct deploy_deployment *former)
+{
+	const struct deploy_revision *stable = deployment_revision(former, former->stable);
+	const struct rename it = { .command = command,
+				   .former = former,
+				   .from = former->cell,
+				   .to = newcomer_find(change),
+				   .is_guess = true };
+	struct version old;
+
+	if (!it.to || !stable)
+		return;
+	if (version_fetch(command, stable, &old) ||
+	    losses_warn(&it, former->release, &old.bundle, &(bool){ false }))
+		loss_warn(&it, "what it keeps under its name stays behind");
+	command->error = (struct cell_error){ .code = 0 };
 }

@@ -1,4 +1,5 @@
 /* Before a rollout: would the cell jobs, blob or autoscaler stop it? */
+#include "cmd_app.h"
 #include "cmd_changes.h"
 #include "cmd_check.h"
 
@@ -65,22 +66,50 @@ static int runs_check(struct command *command, struct changes *changes,
 			    release.program);
 }
 
+/* jobs cannot refuse a sleep whose new name is computed, or is not listed at all. */
+static void sleeps_warn(struct command *command, struct changes *changes,
+			const struct planned *cell)
+{
+	const struct registry_bundle *bundle = &cell->version->bundle;
+	const struct declared_list next =
+		declared_list(command, cell->order->release, bundle->hash);
+	const char *name = cell->wanted ? cell->wanted->cell : bundle->cell;
+	struct items begun = { .arena = cell_arena(command_call(command)) };
+
+	if (!next.has_workflow)
+		return;
+	inventory_list_sleeps(&changes->inventory, name, &begun);
+	for (size_t i = 0; i < begun.n; i++) {
+		const char *sleep = item_base(begun.at[i].name);
+
+		if (declared_find(&next, command_text(command, "sleep %s", sleep)))
+			continue;
+		warn_always(
+			command,
+			"unfinished runs of %s have begun the sleep '%s', which this version "
+			"does not list; if it has another name now, they sleep again",
+			name, sleep);
+		return;
+	}
+}
+
 int check_rollout(struct command *command, const struct options *o,
 		  const struct planned *cell)
 {
 	const char *bundle = cell->version->bundle.hash;
 	const struct ops_declarations *next =
 		declarations_in(command, cell->order->release, bundle);
-	int err;
+	const bool goes_back =
+		o->is_undo || (cell->wanted && deployment_has_passed(cell->wanted, bundle));
+	int err = 0;
 
 	/* A way back is never refused for its runs. */
-	if (!next || o->is_undo ||
-	    (cell->wanted && deployment_has_passed(cell->wanted, bundle)))
-		return 0;
-	err = buckets_check(command, cell->version, next);
-	if (err)
-		return err;
-	return runs_check(command, o->changes, cell, next);
+	if (next && !goes_back)
+		err = buckets_check(command, cell->version, next)
+			      ?: runs_check(command, o->changes, cell, next);
+	if (!err)
+		sleeps_warn(command, o->changes, cell);
+	return err;
 }
 
 int check_order(struct command *command, const struct deploy_order *order)

@@ -1,14 +1,15 @@
 /* Before a deploy: does a cell drop or rename data that is no item of the record? */
+#include "cmd_app.h"
 #include "cmd_check.h"
 
 #include <cell/internal/text.h>
 
 /* The beginnings of strings in the section cell_stored. */
 static const struct {
-	const char *attribute, *title;
+	const char *attribute, *title, *right;
 } kinds[] = {
-	{ "influx::measurement ", "time series" },
-	{ "collab::live ", "documents" },
+	{ "influx::measurement ", "time series", "uses influx app" },
+	{ "collab::live ", "documents", "uses collab app" },
 };
 
 static void loss_warn(struct command *command, const char *cell, const char *title,
@@ -56,6 +57,62 @@ static void programs_compare(struct command *command, const char *cell,
 	}
 }
 
+/* ---- what a program of an earlier release does not list ---- */
+
+static bool lists_kind(const char *const *stored, const char *attribute)
+{
+	for (size_t i = 0; stored[i]; i++)
+		if (starts_with(stored[i], attribute))
+			return true;
+	return false;
+}
+
+static void unlisted_names_warn(struct command *command, const struct registry_bundle *old,
+				const char *const *stored)
+{
+	for (size_t i = 0; stored && i < sizeof kinds / sizeof *kinds; i++)
+		if (strings_have(old->rights, old->n_rights, kinds[i].right) &&
+		    !lists_kind(stored, kinds[i].attribute))
+			warn_always(
+				command,
+				"the running version of %s lists no %s, so the deploy cannot "
+				"tell of a rename; what is stored stays under its old name",
+				old->cell, kinds[i].title);
+}
+
+static bool has_steps_or_events(const struct declared_list *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (starts_with(list->items[i].name, "aggregate "))
+			return true;
+	return list->has_workflow;
+}
+
+/* No schema has the messages of steps and events. */
+static void unlisted_numbers_warn(struct command *command, const struct planned *cell,
+				  const struct registry_bundle *old,
+				  const struct program *before)
+{
+	struct declared_list list;
+
+	/* A program that lists its signals would list its numbers, too. */
+	if (!cell->version || !before->numbers || before->numbers[0] || before->signals[0])
+		return;
+	list = declared_list(command, cell->order->release, old->hash);
+	if (!list.is_known)
+		list = declared_list(command, cell->order->release,
+				     cell->version->bundle.hash);
+	if (has_steps_or_events(&list))
+		warn_always(
+			command,
+			"the running version of %s lists no field numbers, so those of its "
+			"steps and events were not compared; keep the lock file that it was "
+			"built with, see cell-lock(5)",
+			old->cell);
+}
+
+/* ---- all of it ---- */
+
 void check_stored(struct command *command, const struct planned *cell)
 {
 	const struct deploy_deployment *wanted = cell->wanted;
@@ -71,8 +128,11 @@ void check_stored(struct command *command, const struct planned *cell)
 			   declared);
 	if (stable && version_fetch(command, stable, &old) == 0 &&
 	    program_read(command, &old.bundle, &before) == 0 &&
-	    (!cell->version || program_read(command, &cell->version->bundle, &after) == 0))
+	    (!cell->version || program_read(command, &cell->version->bundle, &after) == 0)) {
 		programs_compare(command, wanted->cell, before.stored, after.stored);
+		unlisted_names_warn(command, &old.bundle, before.stored);
+		unlisted_numbers_warn(command, cell, &old.bundle, &before);
+	}
 	/* check_version() tells of a version that cannot be read. */
 	command->error = (struct cell_error){ .code = 0 };
 }

@@ -114,11 +114,12 @@ struct amount inventory_count(void *userdata, const char *keeper, const char *it
 	return sum;
 }
 
-void inventory_list_signals(struct inventory *inventory, const char *cell,
-			    struct items *items)
+/* Add what the runs of CELL have of this KIND to ITEMS. Returns the doubts. */
+static struct amount waits_list(struct inventory *inventory, const char *kind,
+				const char *cell, struct items *items)
 {
 	struct command *command = inventory->command;
-	const char *pattern = command_text(command, "signal %s/*", cell);
+	const char *pattern = command_text(command, "%s %s/*", kind, cell);
 	struct amount doubts = { 0 };
 
 	if (nodes_read(inventory))
@@ -130,8 +131,30 @@ void inventory_list_signals(struct inventory *inventory, const char *cell,
 		for (size_t k = 0; k < its.n_amounts; k++)
 			(void)items_add(items, its.amounts[k].item, cell, JOBS_CELL);
 	}
+	return doubts;
+}
+
+void inventory_list_signals(struct inventory *inventory, const char *cell,
+			    struct items *items)
+{
+	const struct amount doubts = waits_list(inventory, "signal", cell, items);
+
 	if (doubts.doubt)
-		warn_always(command, "the signals of %s were not all checked: %s", cell,
+		warn_always(inventory->command, "the signals of %s were not all checked: %s",
+			    cell, doubts.doubt);
+}
+
+void inventory_list_sleeps(struct inventory *inventory, const char *cell, struct items *items)
+{
+	struct command *command = inventory->command;
+	struct amount doubts = waits_list(inventory, "sleep", cell, items);
+
+	/* The release of jobs that follows a renamed cell is the first to count sleeps. */
+	if (doubts.unmoving_node)
+		doubts.doubt =
+			command_text(command, "%s is too old to tell", doubts.unmoving_node);
+	if (doubts.doubt)
+		warn_always(command, "the sleeps of %s were not all checked: %s", cell,
 			    doubts.doubt);
 }
 

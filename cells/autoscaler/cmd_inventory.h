@@ -18,6 +18,10 @@ struct amount inventory_count(void *inventory, const char *keeper, const char *i
 void inventory_list_signals(struct inventory *inventory, const char *cell,
 			    struct items *items);
 
+/* The same for the sleeps that they have begun, as "sleep shop/trial". Blocks. */
+void inventory_list_sleeps(struct inventory *inventory, const char *cell,
+			   struct items *items);
+
 /* Why KEEPER would refuse RELEASE on some node; or NULL. Blocks. */
 const char *inventory_try_release(struct inventory *inventory, const char *keeper,
 				  const struct ops_release *release);

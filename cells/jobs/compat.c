@@ -83,8 +83,7 @@ static int refuse(struct cell_call *call, const struct search *search,
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"%" PRIu64 " unfinished %s of %s %s begun the sleep '%s', and would "
-			"sleep again under a new name; keep its name, or remove it in one deploy "
-			"and add the new one in the next",
+			"sleep again under a new name; keep its name until no such run is left",
 			n, runs, job, have, first->step);
 	shape = declared_shape(search->now, first->step);
 	if (shape)

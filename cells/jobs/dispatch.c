@@ -57,6 +57,10 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 
 	if (!all)
 		return no_memory(cell_error_slot(call), "%zu runs", waiting.n);
+	if (job->closed_until > now) {
+		job_wake(job, job->closed_until);
+		return 0;
+	}
 	if (running.n)
 		memcpy(all, running.items, running.n * sizeof *all);
 	claimed = all + running.n;
@@ -76,7 +80,9 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 			policy_note_lock_wait(&claimed[n]);
 		bytes += run->n_input;
 	}
+	job->is_claiming = n > 0;
 	err = cell_table_put_all(call, job->queue->tables.runs, claimed, n);
+	job->is_claiming = false;
 	if (err)
 		return err;
 	for (size_t i = 0; i < n; i++)

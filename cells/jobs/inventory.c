@@ -15,6 +15,12 @@
 /* In one commit. */
 #define DELETE_RUNS     64
 #define DELETE_ROWS_MAX 10000
+/* In one count. A program may compute a name for each run. */
+#define SLEEPS_MAX 256
+/* From the count of a renamed cell to its end. */
+#define CLOSED_US (10 * CELL_TIME_SECOND)
+
+#define NAME_OF_SLEEP "sleep"
 
 /* One item of a request. It has copies, since its program may change during a wait. */
 struct item {
@@ -26,11 +32,20 @@ struct item {
 	bool is_declared, is_schedule;
 };
 
-/* RET_ITEM gets no `kind` if TEXT is neither a job nor a signal. */
+static const char *kind_of(const char *text)
+{
+	if (item_name(text, NAME_OF_JOB))
+		return NAME_OF_JOB;
+	if (item_name(text, NAME_OF_SLEEP))
+		return NAME_OF_SLEEP;
+	return NAME_OF_SIGNAL;
+}
+
+/* RET_ITEM gets no `kind` if TEXT is no job, signal or sleep. */
 static int item_read(struct cell_call *call, const struct jobs *all, const char *text,
 		     struct item *ret_item)
 {
-	const char *kind = item_name(text, NAME_OF_JOB) ? NAME_OF_JOB : NAME_OF_SIGNAL;
+	const char *kind = kind_of(text);
 	const char *path = item_name(text, kind), *slash = path ? strchr(path, '/') : NULL;
 	struct cell_arena *arena = cell_arena(call);
 	struct item item = { .text = text, .kind = kind };
@@ -209,7 +224,7 @@ static int job_delete(struct cell_call *call, const struct item *item)
 		       ?: rows_delete(call, &ours);
 }
 
-/* ---- signals ---- */
+/* ---- signals, and sleeps, which are counted in the same way ---- */
 
 /* The unfinished runs of one program, and the signals that they have. */
 struct tally {
@@ -270,15 +285,23 @@ static bool is_any(const struct item *item)
 	return strcmp(item->name, "*") == 0;
 }
 
+static bool is_counted(const struct item *item, const struct step *step,
+		       const struct tally *tally)
+{
+	if (strcmp(item->kind, NAME_OF_SLEEP) == 0)
+		return step->kind == STEP_SLEEP && tally->n_signals < SLEEPS_MAX;
+	return step->kind == STEP_AWAIT || step->kind == STEP_SIGNAL;
+}
+
 /* The steps of one run come together. */
 static int step_count(struct cell_call *call, const struct item *item,
 		      const struct step *step, struct tally *tally)
 {
-	const char *name = name_first(item->names, NAME_OF_SIGNAL, step->name);
+	const char *name = name_first(item->names, item->kind, step->name);
 	const char *const *key;
 	struct signal *signal;
 
-	if (step->kind != STEP_AWAIT && step->kind != STEP_SIGNAL)
+	if (!is_counted(item, step, tally))
 		return 0;
 	if (!is_any(item) && strcmp(name, item->name) != 0)
 		return 0;
@@ -291,7 +314,7 @@ static int step_count(struct cell_call *call, const struct item *item,
 	if (signal->last_key != key)
 		signal->n_runs++;
 	signal->last_key = key;
-	signal->is_awaited |= step->kind == STEP_AWAIT;
+	signal->is_awaited |= step->kind != STEP_SIGNAL;
 	return 0;
 }
 
@@ -324,11 +347,10 @@ static int signal_count(struct cell_call *call, const struct item *item,
 		if (is_any(item) && !signal->is_awaited)
 			continue;
 		if (is_any(item))
-			amount.item =
-				cell_arena_printf(cell_arena(call), NAME_OF_SIGNAL " %s/%s",
-						  item->program,
-						  name_present(item->names, NAME_OF_SIGNAL,
-							       signal->name));
+			amount.item = cell_arena_printf(cell_arena(call), "%s %s/%s",
+							item->kind, item->program,
+							name_present(item->names, item->kind,
+								     signal->name));
 		if (!amount.item)
 			return no_memory(cell_error_slot(call), "a name");
 		amount.stored = amount.waiting = signal->n_runs;
@@ -353,21 +375,42 @@ static int signal_delete(struct cell_call *call, const struct item *item)
 
 /* ---- cells ---- */
 
-/* Add the runs of JOB whose calls another attempt may repeat. */
+/* Add the runs of JOB that need another attempt, or much time. */
 static int repeats_add(struct cell_call *call, struct job *job, struct ops_amount *amount)
 {
 	uint64_t n = 0;
-	/* A retry may begin or end during the count, so its delivery counts twice. */
+	/* A retry may end during the count. */
 	const uint64_t n_before = deliveries_count_unsure(job);
 	int err = queue_tables(job->queue, call) ?: runs_count_retries(call, job, &n);
 
-	amount->waiting += n_before + n + job->n_stuck + deliveries_count_unsure(job);
+	amount->waiting += n_before + n + job->n_stuck;
 	return err == CELL_NOT_FOUND ? 0 : err;
 }
 
+/* Let no attempt of PROGRAM begin before UNTIL. Returns the number that have begun. */
+static uint64_t attempts_stop(const struct jobs *all, const char *program, int64_t until)
+{
+	struct queue *queue;
+	struct job *job;
+	uint64_t n = 0;
+
+	list_walk(queue, &all->queues, struct queue, node)
+		list_walk(job, &queue->jobs, struct job, node) {
+			if (strcmp(job->program, program) != 0)
+				continue;
+			job->closed_until = until;
+			job_wake(job, until);
+			n += job->n_deliveries + job->is_claiming;
+		}
+	return n;
+}
+
+/* The cell is about to end. An attempt that began after this count could still fail. */
 static int cell_count(struct cell_call *call, const struct jobs *all, const char *text,
 		      struct ops_amounts *out)
 {
+	const char *program = item_name(text, "cell");
+	const uint64_t n_begun = attempts_stop(all, program, cell_time_now() + CLOSED_US);
 	struct ops_amount amount = { .item = text };
 	struct queue *queue;
 	struct job *job;
@@ -376,8 +419,12 @@ static int cell_count(struct cell_call *call, const struct jobs *all, const char
 	list_walk(queue, &all->queues, struct queue, node)
 		list_walk(job, &queue->jobs, struct job, node)
 			if (!err && job->policy.kind != KIND_GONE &&
-			    strcmp(job->program, item_name(text, "cell")) == 0)
+			    strcmp(job->program, program) == 0)
 				err = repeats_add(call, job, &amount);
+	/* It cannot end soon, and its retries must run. */
+	if (err || amount.waiting)
+		(void)attempts_stop(all, program, 0);
+	amount.waiting += n_begun;
 	if (err || !amount.waiting)
 		return err;
 	return cell_append(call, out->n_amounts, out->amounts, amount);

@@ -40,6 +40,8 @@ struct job {
 	int64_t dispatch_at, sweep_at; /* or RUN_NEVER */
 	int64_t hold_until; /* its program was out of reach; nothing starts before */
 	uint64_t hold_ms, retry_ms;
+	int64_t closed_until; /* its program is about to end; nothing starts before */
+	bool is_claiming;     /* so deliveries are about to start */
 	struct list deliveries, waiters;
 	uint32_t n_deliveries;
 	/* The revision of the claim in `skew`, and when we first saw it, by cell_now_ns(). */

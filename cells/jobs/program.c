@@ -575,9 +575,12 @@ static void queues_leave(struct jobs *all, const char *name, const char *heir)
 	struct job *job;
 
 	list_walk(queue, &all->queues, struct queue, node) {
-		list_walk(job, &queue->jobs, struct job, node)
-			if (strcmp(job->program, name) == 0)
-				job_set_program(job, heir);
+		list_walk(job, &queue->jobs, struct job, node) {
+			if (strcmp(job->program, name) != 0)
+				continue;
+			job_set_program(job, heir);
+			job->closed_until = 0;
+		}
 		if (strcmp(queue->program, name) != 0)
 			continue;
 		queue_close(queue);

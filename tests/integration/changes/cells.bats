@@ -223,3 +223,70 @@ is_whole() {
 	[[ $output == *'shop no longer declares the aggregate account;'* ]]
 	[[ $output != *heat* ]]
 }
+
+@test "the plan says what a version of an earlier release does not list" {
+	site_program shop <<-'C'
+		#include <cell/influx.h>
+		#include <cell/jobs.h>
+		struct [[influx::measurement]] load { double cpu; };
+		struct [[cell::message]] order { uint64_t id; };
+		[[jobs::step]] static int pack(struct cell_call *, const struct order *) { return 0; }
+		[[jobs::workflow]] static int fulfil(struct cell_call *call, const struct order *in) { return pack(call, in); }
+	C
+	site_build
+	objcopy --rename-section cell_stored=a --rename-section cell_numbers=b \
+		--rename-section cell_jobs_signals=c shop/build/shop
+	site_deploy
+	sed -i 's/ load / cpu_load /' shop/shop.c
+	site_build
+
+	run -0 site_deploy
+	[[ $output == *'shop lists no time series'*'shop lists no field numbers'* ]]
+	run -0 site_undo
+	[[ $output != *'the running version of'* ]]
+}
+
+@test "a cell that takes the place of one with files gets a warning" {
+	ping='[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
+	site_cells front
+	site_program front <<<"$ping"
+	site_build
+	site_deploy
+	site_cells store
+	site_program store <<<"$ping"
+	site_build
+
+	run -0 cell deploy --plan
+	[[ $output != *'if that is a rename'* ]]
+	touch "$(cell up --json | jq -r .statedir)/front/notes"
+	run -0 cell deploy --plan
+	[[ $output == *'front ends and store is new; if that is a rename, the files in its state folder'* ]]
+}
+
+@test "the old name ends between two attempts, and the plan warns of keys" {
+	# Each run begins the next one, so an attempt is always under way.
+	chain='
+		struct [[db::table]] visit { [[db::key, db::serial]] int64_t id; int64_t run; };
+		struct [[cell::message]] turn { int64_t n; };
+		[[jobs::task(unique = "{n}", parallel = 1)]] static int work(struct cell_call *call, const struct turn *in)
+		{
+			return visit_insert(call, &(struct visit){ .run = in->n })
+				?: work_later(call, &(struct turn){ in->n + 1 }, NULL) ?: cell_sleep_ms(call, 1500);
+		}'
+	site_cells front
+	site_program front <<<"$chain"
+	sed -i '/^\[cell\]/a drain-timeout = 10ms' front/front.cell
+	site_build
+	site_deploy
+	cell jobs run front/work --id 1 '{"n": 1}'
+	site_cells store
+	site_add renamed 'cell.front = store'
+	site_program store <<<"$chain"
+	echo 'ledger = app' >>store/store.cell
+	site_build
+
+	run -0 site_deploy
+	until_so 60 has_more store/visit "$(($(site_rows store/visit) + 1))"
+	cell db scan --json store/visit | jq .run | sort | uniq -d | diff /dev/null -
+	[[ $output == *'an idempotency key that both names send to ledger counts twice'* ]]
+}

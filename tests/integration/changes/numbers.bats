@@ -327,9 +327,14 @@ snake_edit() {
 	laptop_build
 	run -1 site_deploy --check
 	[[ $output == *"1 unfinished run of shop/fulfil has begun the sleep 'trial'"* ]]
-	edit 's/"pause"/"trial"/; s/ order / purchase /'
+	edit 's/"pause"/in->id ? & : "rest"/'
 	laptop_build
-	site_deploy --check
+	run -0 site_deploy --check
+	[[ $output == *"runs of shop have begun the sleep 'trial', which this version does not list"* ]]
+	edit 's/in->id ? "pause" : "rest"/"trial"/; s/ order / purchase /'
+	laptop_build
+	run -0 site_deploy --check
+	[[ $output != *'the sleep'* ]]
 	[ "$(cell jobs --json | jq -r '.jobs[].kind')" = workflow ]
 
 	site_program web < <(tail -n +3 shop/shop.c | sed 's/"reserve"/"hold"/')
