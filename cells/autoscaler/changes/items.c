@@ -123,6 +123,10 @@ static int table_read(struct items *items, const char *cell,
 		return r;
 	item = items_add(items, text_make(items, "table %s/%s", table.store, table.name),
 			 cell, declared->cell);
+	if (item) {
+		item->table = arena_copy(items->arena, &table, sizeof table);
+		items->failed |= !item->table;
+	}
 	if (item && *former_name(&table))
 		item->former =
 			text_make(items, "table %s/%s", table.store, former_name(&table));

@@ -6,6 +6,8 @@
 #include <cell/arena.h>
 #include <cell/error.h>
 
+struct table_table;
+
 struct item {
 	const char *name;   /* "table shop/item" */
 	const char *cell;   /* that declares it */
@@ -14,6 +16,7 @@ struct item {
 	const char *method; /* of a group: the full name of its function; else NULL */
 	const char **shape; /* its members, as "NAME:TYPE" */
 	size_t n_shape;
+	const struct table_table *table; /* the declaration of a table; or NULL */
 };
 
 /* A list starts zeroed but for its arena. An item may be in it twice. */

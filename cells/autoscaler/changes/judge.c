@@ -2,6 +2,7 @@
 #include "planner.h"
 
 #include <cell/internal/deliver.h>
+#include <cell/internal/table/schema.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
 
@@ -365,6 +366,45 @@ static void left_report(struct planner *planner, struct entry *entry, struct amo
 	report(planner, entry, finding);
 }
 
+static bool has_expiry(const struct table_table *table)
+{
+	for (size_t i = 0; i < table->n_indexes; i++)
+		if (strcmp(table->indexes[i].name, SCHEMA_EXPIRES) == 0)
+			return true;
+	return false;
+}
+
+/* Only a release of its own cell ends the expiry of a table. A shared table keeps it. */
+static void expiry_judge(struct planner *planner, struct entry *entry)
+{
+	const struct entry *cell = entry_named(planner, "cell", entry->stored.cell);
+	const struct item *item = NULL;
+	struct finding finding = { 0 };
+	struct amount amount;
+
+	if (entry->running)
+		item = items_find(&planner->running, entry->running);
+	if (!item || !item->table || !has_expiry(item->table))
+		return;
+	if (!item->table->shared && !goes_now(cell))
+		return;
+	amount = entry_count(planner, entry);
+	if (!amount.stored && !amount.doubt)
+		return;
+	finding.text =
+		planner_text(planner, "%s, and its expiry goes on deleting rows without %s",
+			     has_text(planner, entry->stored.item, amount),
+			     entry->stored.cell);
+	finding.refuses =
+		!item->table->shared && !planner->is_forced && !planner->accepts_expiry;
+	if (finding.refuses)
+		finding.advice[0] = planner_text(planner,
+						 "first deploy %s without that table; or to "
+						 "let those rows go, add --accept expiry",
+						 entry->stored.cell);
+	report(planner, entry, finding);
+}
+
 /* The waiting work of the items of KIND that go now, in the scope NAME. */
 static uint64_t waiting_in(struct planner *planner, const char *kind, const char *name)
 {
@@ -410,6 +450,7 @@ static void unused_judge(struct planner *planner, struct entry *entry)
 	if (is_accepted(planner, entry)) {
 		entry->is_newly_accepted = !entry->stored.is_accepted;
 		entry->stored.is_accepted = true;
+		expiry_judge(planner, entry);
 		return;
 	}
 	if (item_is(item, "group") && (!entry->running || goes_now(topic_of(planner, item))))
@@ -426,7 +467,9 @@ static void unused_judge(struct planner *planner, struct entry *entry)
 		replaced_report(planner, entry, successor, amount);
 	else if (amount.waiting || (has_data && amount.doubt && is_work(item)))
 		stranded_report(planner, entry, amount);
-	else if (has_data && !is_work(item))
+	else
+		expiry_judge(planner, entry);
+	if (!entry->is_reported && has_data && !is_work(item))
 		left_report(planner, entry, amount);
 }
 
@@ -555,6 +598,27 @@ static void return_judge(struct planner *planner, struct entry *entry)
 	}
 }
 
+/* A node that has missed the rename of ENTRY would take its old table for the new one. */
+static void reuse_judge(struct planner *planner, struct entry *entry)
+{
+	const char *name = entry->freed_name;
+	const struct amount left =
+		planner->count(planner->userdata, entry->stored.keeper, name);
+
+	if (!left.stored && !left.doubt)
+		return;
+	report(planner, entry,
+	       (struct finding){
+		       .refuses = !planner->is_forced,
+		       .text = planner_text(planner,
+					    "%s from before it became %s, so no new table "
+					    "can take that name yet",
+					    has_text(planner, name, left),
+					    item_path(entry->stored.item)),
+		       .advice = { "wait until every node has the running release, or choose "
+				   "a name that was never used" } });
+}
+
 /* ---- other cells ---- */
 
 static void refuse(struct planner *planner, struct entry *entry, const char *text,
@@ -679,6 +743,8 @@ void planner_judge(struct planner *planner)
 			return_judge(planner, entry);
 		if (!entry->is_reported && entry_changes_cell(entry))
 			move_judge(planner, entry);
+		if (!entry->is_reported && entry->freed_name)
+			reuse_judge(planner, entry);
 	}
 	leftovers_judge(planner);
 }

@@ -35,6 +35,7 @@ struct entry {
 
 	/* What the next release changes. Each may be NULL. */
 	const char *former_name;      /* that it has until then */
+	const char *freed_name;       /* a former one, which a new table takes */
 	const char *former_cell;      /* of a group that moves */
 	const char *former_keeper;    /* of its data, under the former name */
 	const struct app_value *line; /* that renames it for the first time */
@@ -67,8 +68,9 @@ struct planner {
 	/* The lines of [renamed] and [unused]. The second also has those of --accept. */
 	const struct app_value *renamed, *unused;
 	size_t n_renamed, n_unused;
-	bool goes_back; /* the next release has run before */
-	bool is_forced; /* it may leave anything behind */
+	bool goes_back;      /* the next release has run before */
+	bool is_forced;      /* it may leave anything behind */
+	bool accepts_expiry; /* of the tables that it leaves behind */
 	count_fn *count;
 	void *userdata;
 

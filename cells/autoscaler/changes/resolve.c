@@ -160,6 +160,7 @@ static void clash_resolve(struct planner *planner, struct entry *entry,
 		return;
 	if (may_reuse_name(item->name)) {
 		entry_free_name(planner, entry, item->name);
+		entry->freed_name = item->name;
 		return;
 	}
 	planner_add(

@@ -246,6 +246,27 @@ is_referred() {
 	cell -q db delete shop/post 2
 }
 
+@test "a removed cell is refused while its table would go on expiring, and the advice works" {
+	site_cells shop till
+	site_program till <<<'[[cell::handler]] int ping(struct cell_call *) { return 0; }'
+	shop_begin 's/uint64_t parent;/& bool has_until; [[db::expires]] cell_time until;/'
+	site_cells till
+	run -1 site_deploy --check
+	[[ $output == *'comment has 1 row, and its expiry'*'first deploy shop without that table'* ]]
+	site_add unused 'cell = shop'
+	run -1 site_deploy --check
+	run -0 site_deploy --check --accept expiry
+	[[ $output == *'warning: the table comment has 1 row, and its expiry'* ]]
+
+	site_cells shop till
+	shop_version '/]] comment/d'
+	site_deploy
+	site_cells till
+	site_deploy
+	cell -q db put shop/comment id=2 parent=1 until=2001-01-01T00:00:00Z
+	[ "$(site_rows shop/comment)" = 2 ]
+}
+
 @test "a shared table keeps its expiry, and an adopted one of PostgreSQL is not deleted" {
 	psql -qc 'CREATE TABLE draft (id bigint PRIMARY KEY); INSERT INTO draft VALUES (1)'
 	shop_begin '$a struct [[postgres::table]] draft { [[postgres::key]] int64_t id; }; \

@@ -113,7 +113,10 @@ TEST(a_new_table_may_take_a_former_name_and_the_line_stays_harmless)
 	assert_has(deploy("shop: table shop/post\nshop: table shop/article", line),
 		   "shop.app:3: this release still declares the table shop/post");
 	ck_assert_str_eq(deploy("shop: table shop/article", line), "");
+	/* The engine has renamed the table. */
+	data_put("table shop/post", 0, 0);
 	ck_assert_str_eq(deploy("shop: table shop/post\nshop: table shop/article", line), "");
+	data_put("table shop/post", 5, 0);
 	ck_assert_str_eq(names_of(&last, "table shop/article"), "");
 	assert_has(deploy("shop: table shop/article", line),
 		   "warning: the table post has 5 rows");
@@ -446,6 +449,26 @@ TEST(a_job_stays_in_its_cell_until_its_runs_have_finished)
 	data_put("job shop/mail", 1, 0);
 	data_put("signal shop/paid", 0, 0);
 	ck_assert_str_eq(deploy(moved, ""), "");
+}
+
+TEST(a_new_table_takes_a_former_name_only_when_no_node_has_the_old_rows)
+{
+	const char *both = "shop: table shop/article\nshop: table shop/post";
+
+	begin("shop: table shop/post");
+	ck_assert_str_eq(deploy("shop: table shop/article", "[renamed] table.post = article"),
+			 "");
+	data_put("table shop/post", 2, 0);
+	assert_has(deploy(both, ""), "has 2 rows");
+	ck_assert(planner_refuses(&last));
+	data_put("table shop/post", 0, 0);
+	world.doubt = "two does not answer";
+	assert_has(deploy(both, ""), "two does not answer");
+	ck_assert(planner_refuses(&last));
+	world.doubt = NULL;
+	ck_assert_str_eq(deploy(both, ""), "");
+	world.doubt = "two does not answer";
+	ck_assert_str_eq(deploy(both, ""), "");
 }
 
 TEST(reads_version_1_of_the_record)
