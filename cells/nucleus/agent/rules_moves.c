@@ -173,8 +173,39 @@ static int move_judge(const struct rules_round *round, struct cell_call *call,
 	return is_declared(round, move.to) ? 0 : move_add(call, move, reverse);
 }
 
+static bool is_watched(const struct rules_round *round, const char *item)
+{
+	const struct holding *holding = holding_of(round, item);
+
+	return holding && holding->declaring.is_moving;
+}
+
+/* Tell the owner of MOVE, which is due. KEPT is its side that is still declared. */
+static void move_report(struct rules_round *round, struct ops_table_move move,
+			const char *kept)
+{
+	const struct holding *holding = holding_of(round, kept);
+
+	if (!holding || holding->wanted.ended || round->trouble.code ||
+	    is_watched(round, move.from) || is_watched(round, move.to))
+		return;
+	trouble_set(
+		&round->trouble, CELL_FAILED_PRECONDITION,
+		"the move of %s to %s has not ended, as this node has restarted; unless this is a drill, run: cell restart %s",
+		move.from, move.to, holding->cell);
+}
+
+/* A restored node has an old release, but the original's server. */
+static bool may_finish(const struct rules_round *round, const struct facts *engine)
+{
+	return !table_engine_has(engine, ENGINE_SAME_ROWS) ||
+	       rules_saw_deploy(round->holding) || round->holding->declaring.is_moving ||
+	       round->plan->state == OPS_RELEASE_STATE_ROLLING_OUT;
+}
+
+/* With ONLY_REPORTS, it changes nothing. */
 static int moves_finish(struct rules_round *round, struct cell_call *call, const char *engine,
-			const struct ops_moves_request *request)
+			const struct ops_moves_request *request, bool only_reports)
 {
 	struct cell_call *to = cell_to(call, engine, 0);
 	struct ops_moves_request reverse = { .program = request->program,
@@ -189,12 +220,20 @@ static int moves_finish(struct rules_round *round, struct cell_call *call, const
 		return 0;
 	if (err || !open.n_moves)
 		return err;
-	round->is_moving = true;
+	round->is_unfinished = true;
+	round->is_moving |= !only_reports;
 	end.action = OPS_MOVES_REQUEST_ACTION_END;
 	for (size_t i = 0; !err && i < open.n_moves; i++)
 		err = move_judge(round, call, open.moves[i], &reverse, &end);
 	if (err)
 		return err;
+	if (only_reports) {
+		if (reverse.n_moves)
+			move_report(round, reverse.moves[0], reverse.moves[0].from);
+		if (end.n_moves)
+			move_report(round, end.moves[0], end.moves[0].to);
+		return 0;
+	}
 	if (reverse.n_moves)
 		err = ops_table_rules_finish_moves(cell_within_ms(to, MIGRATE_MS), &reverse,
 						   &open);
@@ -207,24 +246,22 @@ static int moves_finish(struct rules_round *round, struct cell_call *call, const
 	return err;
 }
 
-static int engine_match(struct rules_round *round, struct cell_call *call,
-			const struct facts *engine, struct ops_moves_request request)
+static void engine_match(struct rules_round *round, struct cell_call *call,
+			 const struct facts *engine, struct ops_moves_request request)
 {
-	const struct holding *holding = round->holding;
+	const bool only_reports = !may_finish(round, engine);
 	bool is_asked = false;
-	int err;
+	int err = rules_engine_look(call, engine->name, false, &is_asked);
 
-	/* A restored node has an old release, but the original's server. */
-	if (table_engine_has(engine, ENGINE_SAME_ROWS) && !rules_saw_deploy(holding) &&
-	    !holding->declaring.is_moving &&
-	    round->plan->state != OPS_RELEASE_STATE_ROLLING_OUT)
-		return 0;
-	err = rules_engine_look(call, engine->name, false, &is_asked);
-	if (!is_asked)
-		return err;
-	err = moves_finish(round, call, engine->name, &request);
+	if (is_asked)
+		err = moves_finish(round, call, engine->name, &request, only_reports);
 	request.of_all_nodes = true;
-	return err ?: moves_finish(round, call, engine->name, &request);
+	if (is_asked && !err)
+		err = moves_finish(round, call, engine->name, &request, only_reports);
+	if (!err)
+		return;
+	round->is_unfinished = true;
+	round->is_moving |= !only_reports;
 }
 
 void rules_moves_match(struct rules_round *round, struct cell_call *call)
@@ -233,7 +270,7 @@ void rules_moves_match(struct rules_round *round, struct cell_call *call)
 
 	round->is_moving = moves_collect(round, call, &request) != 0;
 	table_engine_each(engine)
-		if (request.n_moves && engine_match(round, call, engine, request) != 0)
-			round->is_moving = true;
+		if (request.n_moves)
+			engine_match(round, call, engine, request);
 	round->is_unfinished |= round->is_moving;
 }

@@ -159,6 +159,27 @@ has_lost() { "$1" 2>&1 | grep -q 'only a deploy moves it back'; }
 	is_at blog/post feed/post
 }
 
+@test "health tells of a move in PostgreSQL that a restart has left open" {
+	engine_choose postgres
+	engine_start
+	blog_begin
+	# The deploy must die before it ends blog.
+	feed_rename '$a [[cell::start]] int slow(struct cell_call *call) { return cell_sleep_ms(call, 2000); }'
+	cell deploy --grant >/dev/null 2>&1 3>&- &
+	until_so 60 eval 'cell rollout status feed >/dev/null 2>&1'
+	kill -KILL $!
+	cell rollout status --wait feed
+	node_kill nucleus
+	until_so 60 cell forget blog
+	until_so 60 eval 'cell health 2>&1 | grep "move of .* has not ended" >"$own/health"'
+	run ! has_lost blog/build/blog
+	grep -q 'run: cell restart feed' "$own/health"
+	cell restart feed
+	until_so 60 has_lost blog/build/blog
+	until_so 60 cell health
+	is_at feed/post blog/post
+}
+
 # tables_move: blog loses its tables to feed, where the posts are articles
 # tables_move [SED]
 tables_move() {
