@@ -338,6 +338,20 @@ is_referred() {
 	[ "$(site_rows shop/post) $(site_rows shop/article)" = "0 1" ]
 }
 
+@test "a start by hand changes no shared table of a deployed cell, and no mode" {
+	more='$a struct [[db::table(shared = "all")]] pass { [[db::key]] int64_t id; }; \
+		struct [[db::table]] draft { [[db::key]] int64_t id; };'
+	shop_begin "$more"
+	cp -a shop/.cell "$own/lock"
+	shop_version "${more/id;/id; [[db::default(1)]] int64_t n;}"
+	run ! timeout 20 shop/build/shop
+	[[ $output == *'shop is deployed, so only `cell deploy` changes its table pass'* ]]
+	cp -a "$own/lock/." shop/.cell
+	shop_version "${more/table]] draft/table(replicate = \"gossip\")]] draft}"
+	run ! timeout 20 shop/build/shop
+	[[ $output == *'shop is deployed, so only `cell deploy` changes its table draft'* ]]
+}
+
 @test "a shared table is renamed only by its attribute" {
 	pass='$a struct [[db::table(shared = "all")]] pass { [[db::key]] int64_t id; };'
 	shop_begin "$pass"
