@@ -169,6 +169,9 @@ bool program_declares_at(struct cell_call *call, const struct cell_manifest *man
  */
 void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct harms *harms);
 
+/* For a first deploy: refuse CELL if rows that come from other cells do not fit it. */
+int check_moved_rows(struct command *command, const struct planned *cell);
+
 /* For a first deploy: print the warnings of the engines that adopt tables. */
 void check_adoptions(struct command *command, const struct version *version,
 		     const struct deploy_placement *placement);

@@ -447,6 +447,43 @@ bool tables_use(const struct tables *tables, const struct facts *engine)
 	return false;
 }
 
+static bool has_moved_table(const struct tables *tables)
+{
+	for (size_t i = 0; i < tables->n; i++)
+		if (tables->at[i].renamed && tables->at[i].renamed->n_cells > 1)
+			return true;
+	return false;
+}
+
+int check_moved_rows(struct command *command, const struct planned *cell)
+{
+	const struct ops_declarations *version =
+		declarations_in(command, cell->order->release, cell->version->bundle.hash);
+	struct harms harms = { .fatal = strbuf_new(cell_arena(command_call(command))) };
+	struct check check = { .command = command,
+			       .cell = cell->order->cell,
+			       .harms = &harms };
+	struct program program;
+	int err;
+
+	if (!version || !version->n_renamed)
+		return 0;
+	err = program_read(command, &cell->version->bundle, &program)
+		      ?: tables_parse(command, &program, &check.next, &command->error);
+	tables_set_names(&check.next, version);
+	if (!err && has_moved_table(&check.next))
+		check_nodes(&check, cell->order->revision, cell->order->placement->node,
+			    program.node.node);
+	tables_deinit(&check.next);
+	if (err || !harms.fatal.len)
+		return err;
+	out_print(&command->err, OUT_WARN, "%s", harms.fatal.text);
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "%s does not fit the tables that move to it, so nothing was "
+			    "changed; change the program or its rows first",
+			    check.cell);
+}
+
 static void adoptions_check_at(struct check *check, const struct facts *engine,
 			       const struct deploy_placement *placement, const char *own)
 {

@@ -353,6 +353,9 @@ int release_prepare(struct command *command, const struct options *o,
 					 &(struct planned){ .wanted = wanted,
 							    .version = version,
 							    .order = &order });
+	if (!err && order.release && !wanted && !o->force)
+		err = check_moved_rows(command, &(struct planned){ .version = version,
+								   .order = &order });
 	if (!err && order.release)
 		err = check_rollout(command, o,
 				    &(struct planned){ .wanted = wanted,

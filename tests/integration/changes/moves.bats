@@ -224,6 +224,10 @@ tables_move() {
 	run -0 site_deploy --plan --accept old-version
 	[[ $output == *'cannot be undone'*'3 rows'*'dropped column stars'* ]]
 
+	tables_move
+	run -1 site_deploy --plan --accept old-version
+	[[ $output == *"3 rows have a value of 'stars'"* ]]
+
 	tables_move "$without"
 	run -1 site_deploy
 	[[ $output == *'blog would not survive'*'stars'*'add --accept old-version'* ]]
