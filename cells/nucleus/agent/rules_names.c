@@ -11,6 +11,9 @@
 #include <cell/internal/inventory.h>
 #include <cell/internal/table/engine.h>
 
+#define RENAME_TRIES    10
+#define RENAME_PAUSE_MS 200
+
 static int names_add(const struct rules_round *round, struct cell_call *call,
 		     const struct ops_renamed *renamed, struct ops_rename_request *request)
 {
@@ -89,6 +92,20 @@ static void hold_back(struct rules_round *round, struct cell_call *call,
 	round->holds_back = true;
 }
 
+/* Each node renames the tables that they share, so another one may be a step ahead. */
+static int rename_apply(struct cell_call *to, const struct ops_rename_request *request)
+{
+	for (unsigned tries = 1;; tries++) {
+		const int err =
+			ops_table_rules_rename(cell_within_ms(to, MIGRATE_MS), request,
+					       &(struct ops_rename_reply){ 0 });
+
+		if ((err != CELL_NOT_FOUND && err != CELL_ABORTED) || tries == RENAME_TRIES)
+			return err;
+		(void)cell_sleep_ms(to, RENAME_PAUSE_MS);
+	}
+}
+
 static void tables_rename(struct rules_round *round, struct cell_call *call,
 			  const struct facts *engine, struct ops_rename_request request)
 {
@@ -121,8 +138,7 @@ static void tables_rename(struct rules_round *round, struct cell_call *call,
 	if (request.of_all_nodes)
 		err = rules_plan_confirm(round, cell_within_ms(call, ask_ms));
 	if (!err)
-		err = ops_table_rules_rename(cell_within_ms(to, MIGRATE_MS), &request,
-					     &(struct ops_rename_reply){ 0 });
+		err = rename_apply(to, &request);
 	if (!err)
 		return;
 	trouble_set(&round->trouble, err, "table %s%s cannot get the name of its release: %s",
