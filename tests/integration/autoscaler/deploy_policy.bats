@@ -98,8 +98,9 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	run cell rollout undo shop
 	[ "$status" -eq 1 ]
 	[[ $output == *'the field Order.amount had the number 3, and now has 2'* ]]
-	[[ $output == *'celldb refuses the new version: built with item.price'* ]]
-	[[ $output != *' --'[af]* ]]
+	[[ $output == *'anyway, add --accept callers' ]]
+	cell rollout undo shop --accept callers
+	[[ $(columns) == *price*int64* ]]
 }
 
 @test "a version that follows its table into another mode needs no force" {
