@@ -40,21 +40,15 @@ released_start() {
 	servers_at 1
 }
 
-# server_upgrade I: by cell-servers(7)
+# server_upgrade I: without visitors, because the till has only one server
 server_upgrade() {
-	touch "$own/drained$1"
-	visitor_stop
-	visitor_start
-	cell drain "${name[$1]}"
-	programs_install "$1" "$CELL_BUILD"
 	mesh_down "$1"
+	programs_install "$1" "$CELL_BUILD"
 	mesh_again "$1"
-	servers_at 1
-	until_so 120 cell drain --undo "${name[$1]}"
-	until_so 120 mesh_on "$1" cell -q http address
-	door[$1]=$(mesh_on "$1" cell http address)
+	until_so 120 cell -q http address
+	door[$1]=$(cell http address)
 	until_so 120 curl -sfo /dev/null "${door[$1]}/show"
-	rm "$own/drained$1"
+	servers_at 1
 }
 
 @test "an application of an earlier release is upgraded, changed and undone" {
@@ -64,13 +58,12 @@ server_upgrade() {
 	for i in 1 2 3; do
 		server_upgrade $i
 	done
-	visitor_stop
 	work_finish
 	books_check
 
 	# The first change meets programs and waiting work of that release.
 	rm -r -- */build
-	for n in ${CHANGES:-12 20 23 26 9 21 22 8 13 14}; do
+	for n in ${CHANGES:-20 23 26 9 21 22 8 12 13 14}; do
 		change_take "$n"
 	done
 }

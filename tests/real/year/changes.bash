@@ -73,7 +73,8 @@ has() { until_so 60 prints "$2" value "$1"; }
 has_table() { until_so 60 cell -q db count "$1" >/dev/null; }
 column_add() { edit "s|/\\* columns|$1 &|"; }
 
-# reverted SED-SCRIPT COMMAND: deploy that edit, run the command, and deploy the reverted source
+# reverted SED-SCRIPT COMMAND [OPTION...]: deploy that edit, run the command, and deploy the
+# reverted source, which needs the options
 reverted() {
 	edit "$1"
 	site_build
@@ -82,7 +83,8 @@ reverted() {
 	eval "$2"
 	git revert --no-edit HEAD
 	site_build
-	site_deploy
+	[ $# -eq 2 ] || refused "add ${*:3}"
+	site_deploy "${@:3}"
 }
 
 # column_replace OLD MEMBER VALUE ROW COPY LAST-EDITS DEFAULT-EDIT: the three deploys that a refusal advises
@@ -289,12 +291,17 @@ change_24() {
 # Add a member to a job's request after a revert.
 change_25() {
 	reverted 's|/\* members|int64_t coupon; &|' \
-		"cell -q jobs run shop/mail --id 7000000 --delay 1h '{\"id\": 7000000, \"coupon\": 50}'"
+		"cell -q jobs run shop/mail --id 7000000 --delay 1h '{\"id\": 7000000, \"coupon\": 50}'" \
+		--accept callers
 	edit 's|/\* members|int64_t discount; &|; s/"mail", in->id, in->cents/& - in->discount/'
 	site_build
 	refused 'cell build --field'
 	lock_mend
-	there_and_back
+	site_deploy
+	run -1 site_undo
+	says 'add --accept callers'
+	site_undo --accept callers
+	site_deploy
 	cell -q jobs retry shop/mail 7000000
 	until_so 60 prints 1 site_rows global.books/deed --where 'sale == 7000000 && cents == 0'
 	cell -q db delete global.books/deed "$(cell db scan global.books/deed --where 'sale == 7000000' --json | jq -r .id)"

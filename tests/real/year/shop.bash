@@ -6,7 +6,6 @@ load "$CELL_TOP/tests/integration/changes/site"
 sources=$CELL_TOP/tests/real/year
 
 # The story judges no times.
-# shellcheck disable=SC2120 # the changes give options
 site_deploy() { cell deploy --grant --accept slower "$@"; }
 
 # shop_open: write it, deploy it, give it rows, and let visitors come
@@ -23,7 +22,7 @@ shop_open() {
 	git init -q
 	echo build/ >.gitignore
 	site_build
-	site_deploy
+	cell deploy --grant
 	commit
 
 	cell -q db put shop/item id=1 title=chair maker=ada code=a weight=5 shelf=1
@@ -44,7 +43,7 @@ shop_open() {
 }
 
 shop_close() {
-	if [ -z "$BATS_TEST_COMPLETED" ] && [ -n "${own:-}" ]; then
+	if [ -z "$BATS_TEST_COMPLETED" ] && [ -e "${own:-}/failed" ]; then
 		cat "$own/failed"
 		cell health --mesh || true
 		cell stream lag || true
@@ -83,7 +82,6 @@ visitor_start() {
 		id=$(wc -l <"$own/sold")
 		while [ -e "$own/visits" ]; do
 			at=$((++id % 3 + 1))
-			[ ! -e "$own/drained$at" ] || continue
 			order_place $at $id pay arrive
 			ask $at POST /stock
 			ask $at GET /show 'chair 5 open picture'
