@@ -93,12 +93,12 @@ static void hold_back(struct rules_round *round, struct cell_call *call,
 }
 
 /* Each node renames the tables that they share, so another one may be a step ahead. */
-static int rename_apply(struct cell_call *to, const struct ops_rename_request *request)
+static int rename_ask(struct cell_call *to, uint64_t within_ms,
+		      const struct ops_rename_request *request, struct ops_rename_reply *ret)
 {
 	for (unsigned tries = 1;; tries++) {
 		const int err =
-			ops_table_rules_rename(cell_within_ms(to, MIGRATE_MS), request,
-					       &(struct ops_rename_reply){ 0 });
+			ops_table_rules_rename(cell_within_ms(to, within_ms), request, ret);
 
 		if ((err != CELL_NOT_FOUND && err != CELL_ABORTED) || tries == RENAME_TRIES)
 			return err;
@@ -119,7 +119,7 @@ static void tables_rename(struct rules_round *round, struct cell_call *call,
 	int err;
 
 	request.only_compare = true;
-	err = ops_table_rules_rename(cell_within_ms(to, ask_ms), &request, &due);
+	err = rename_ask(to, ask_ms, &request, &due);
 	/* This node shares no tables. */
 	if (err == CELL_PERMISSION_DENIED && request.of_all_nodes)
 		return;
@@ -138,7 +138,7 @@ static void tables_rename(struct rules_round *round, struct cell_call *call,
 	if (request.of_all_nodes)
 		err = rules_plan_confirm(round, cell_within_ms(call, ask_ms));
 	if (!err)
-		err = rename_apply(to, &request);
+		err = rename_ask(to, MIGRATE_MS, &request, &(struct ops_rename_reply){ 0 });
 	if (!err)
 		return;
 	trouble_set(&round->trouble, err, "table %s%s cannot get the name of its release: %s",
