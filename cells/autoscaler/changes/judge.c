@@ -85,9 +85,8 @@ static struct entry *topic_of(struct planner *planner, const char *group)
 static bool is_listed(const struct planner *planner, const struct entry *entry)
 {
 	for (size_t i = 0; entry && i < planner->n_unused; i++)
-		for (size_t k = 0; k < entry->stored.n_names; k++)
-			if (item_matches(entry->stored.names[k], planner->unused[i].name))
-				return true;
+		if (entry_matches(entry, planner->unused[i].name))
+			return true;
 	return false;
 }
 

@@ -150,6 +150,19 @@ void entry_free_name(struct planner *planner, struct entry *entry, const char *n
 /* Return advice on how the item FROM gets the name TO, or why it cannot. */
 const char *rename_advice(struct planner *planner, const char *from, const char *to);
 
+/* ---- lines.c ---- */
+
+/* Whether PATTERN, as a line writes it, matches a name that ENTRY has had. */
+bool entry_matches(const struct entry *entry, const char *pattern);
+/* The first such entry, or NULL. */
+struct entry *pattern_find(const struct planner *planner, const char *pattern);
+
+void line_refuse(struct planner *planner, const struct app_value *line, const char *reason,
+		 const char *advice);
+
+/* Add a finding for each line that does nothing. All items must be resolved. */
+void lines_check(struct planner *planner);
+
 /* ---- moves.c ---- */
 
 /* ITEM in another SCOPE. */

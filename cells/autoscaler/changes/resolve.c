@@ -247,16 +247,6 @@ static struct former former_find(struct planner *planner, const char *name)
 	return former;
 }
 
-static void line_refuse(struct planner *planner, const struct app_value *line,
-			const char *reason, const char *advice)
-{
-	planner_add(planner,
-		    (struct finding){ .refuses = true,
-				      .text = planner_text(planner, "%s:%u: %s",
-							   planner->file, line->line, reason),
-				      .advice = { advice } });
-}
-
 /* Whether the line FORMER can take its item to the cell or topic of ITEM. */
 static bool line_reaches(struct planner *planner, const struct former *former,
 			 const struct item *item)
@@ -483,32 +473,6 @@ static bool is_foreign(const struct planner *planner, const struct record_entry 
 	       strings_have(next->untold_signals, next->n_untold_signals, stored->cell);
 }
 
-static struct entry *pattern_find(const struct planner *planner, const char *pattern)
-{
-	for (size_t i = 0; i < planner->n_entries; i++) {
-		const struct record_entry *stored = &planner->entries[i]->stored;
-
-		for (size_t k = 0; k < stored->n_names; k++)
-			if (item_matches(stored->names[k], pattern))
-				return planner->entries[i];
-	}
-	return NULL;
-}
-
-/* A line for an item that goes now must lead to something. */
-static void line_check(struct planner *planner, const struct app_value *line)
-{
-	struct entry *entry = pattern_find(planner, line->name);
-
-	if (!entry || !entry->running || !entry_is_unused(entry) ||
-	    pattern_find(planner, line->value))
-		return;
-	line_refuse(planner, line,
-		    planner_text(planner, "this release declares no %s", line->value),
-		    "correct the name, or build the cells again");
-	entry->is_foreign = true;
-}
-
 /* An engine moves all tables of a renamed cell, so an unused one gets the new name, too. */
 static void unused_table_follow(struct planner *planner, struct entry *entry)
 {
@@ -541,6 +505,5 @@ void planner_resolve(struct planner *planner)
 		entry->is_foreign |= !entry->next && is_foreign(planner, &entry->stored);
 		unused_table_follow(planner, entry);
 	}
-	for (size_t i = 0; i < planner->n_renamed; i++)
-		line_check(planner, &planner->renamed[i]);
+	lines_check(planner);
 }

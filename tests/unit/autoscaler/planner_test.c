@@ -289,6 +289,33 @@ TEST(a_mistyped_line_or_an_old_node_stops_a_rename)
 		   "two cannot rename a topic");
 }
 
+TEST(a_line_that_does_nothing_gets_a_warning)
+{
+	static const char all[] = ORDERS "shop: table shop/post\nshop: bucket shop/photos\n"
+					 "shop: job shop/mail\nshop: signal shop/paid\n";
+	static const char *const names[][2] = {
+		{ "cell", "shop" },     { "table", "post" },    { "topic", "orders" },
+		{ "group", "billing" }, { "bucket", "photos" }, { "job", "mail" },
+		{ "signal", "paid" },
+	};
+
+	begin(all);
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		const char *kind = names[i][0], *name = names[i][1];
+
+		assert_has(deploy(all, planner_text(&last, "[renamed] %s.%s = nowhere", kind,
+						    name)),
+			   planner_text(
+				   &last,
+				   "warning: shop.app:3: this release declares no %s nowhere",
+				   kind));
+		assert_has(deploy(all, planner_text(&last, "[unused] %s = %s", kind, name)),
+			   "warning: shop.app:3: this release still declares");
+		assert_has(deploy(all, planner_text(&last, "[unused] %s = nowhere", kind)),
+			   "warning: shop.app:3: the record of shop has no");
+	}
+}
+
 TEST(what_another_deployment_declares_is_not_left_behind)
 {
 	struct planner planner;
