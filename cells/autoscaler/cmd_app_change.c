@@ -287,10 +287,8 @@ static void error_print(struct command *command, int err)
 }
 
 /* Warn of what the first N steps have left in their tables. */
-static bool tables_have_changed(struct command *command, const struct change *change, size_t n)
+static void tables_report(struct command *command, const struct change *change, size_t n)
 {
-	bool has_changed = false;
-
 	for (const struct step *step = change->steps; step < change->steps + n; step++) {
 		struct planned cell = { .wanted = step->before,
 					.version = &step->version,
@@ -298,10 +296,9 @@ static bool tables_have_changed(struct command *command, const struct change *ch
 
 		if (step->o.predecessor)
 			cell.wanted = step->o.predecessor->deployment;
-		if (!step->ends && table_changes_report_kept(command, &cell))
-			has_changed = true;
+		if (!step->ends)
+			table_changes_report_kept(command, &cell);
 	}
-	return has_changed;
 }
 
 /* Take back the first N steps, the last of which has failed with CAUSE. */
@@ -310,7 +307,6 @@ static int change_revert(struct command *command, const struct change *change, s
 {
 	const int exit_code = cause == CELL_CANCELLED ? 128 + SIGINT : command->exit_on_error;
 	const char *stuck = NULL;
-	bool has_changed;
 
 	error_print(command, cause);
 	command_note(command, "%s goes back to what ran before", change->name);
@@ -322,18 +318,17 @@ static int change_revert(struct command *command, const struct change *change, s
 		error_print(command, err);
 		stuck = change->steps[i].cell;
 	}
-	has_changed = tables_have_changed(command, change, n);
+	tables_report(command, change, n);
 	command->exit_on_error = exit_code;
 	if (stuck)
 		return command_fail(command, cause,
 				    "%s may be half new, because %s did not go back cleanly; "
 				    "see `cell app show %s`",
 				    change->name, stuck, change->name);
-	if (has_changed)
-		return command_fail(command, cause,
-				    "%s runs what ran before, but its tables keep those changes",
-				    change->name);
-	return command_fail(command, cause, "%s is as it was before", change->name);
+	return command_fail(command, cause,
+			    "%s runs what ran before; if the new version has made tables or "
+			    "changed data, that stays",
+			    change->name);
 }
 
 int change_apply(struct command *command, const struct change *change)

@@ -55,7 +55,8 @@ static int table_await(struct command *command, const struct table *table,
 		if (err == CELL_UNIMPLEMENTED)
 			return 0;
 		if (err)
-			return command_fail(command, err, "table %s/%s is as it was: %s",
+			return command_fail(command, err,
+					    "table %s/%s may not be filled yet: %s",
 					    declaration->store, declaration->name,
 					    command_text(command, "%s",
 							 cell_error(call)->text));

@@ -194,7 +194,10 @@ static int harms_judge(struct command *command, const struct options *o,
 				wanted->stable);
 		return 0;
 	}
-	if (harms->fatal.len)
+	if (harms->fatal.len && o->is_undo)
+		remedy = "an undo changes no source, so change the rows first, or edit the "
+			 "source of that version and deploy it";
+	else if (harms->fatal.len)
 		remedy = "change the program or its rows first";
 	else if (misreads)
 		remedy = "messages would be misread, so keep each number, in C with "

@@ -223,8 +223,8 @@ struct planned_changes table_changes_list(struct command *command, const struct 
 int check_moved_tables(struct command *command, const struct options *o,
 		       const struct planned *cell);
 
-/* CELL has gone back to its stable version. Warn of the changes that stay; false if none do. */
-bool table_changes_report_kept(struct command *command, const struct planned *cell);
+/* CELL has gone back to its stable version. Warn of the changes that stay. */
+void table_changes_report_kept(struct command *command, const struct planned *cell);
 
 /* ---- cmd_engines.c ---- */
 

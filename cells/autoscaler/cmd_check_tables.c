@@ -278,10 +278,11 @@ static int renames_check(struct check *check, const char *ns, bool replicated,
 		const struct cell_bytes body = { .at = now[i].body, .len = now[i].n_body };
 
 		all[i]->checked = table_declare(command, ns, now[i].name, body);
-		if (*now[i].obstacle)
-			strbuf_put(&check->harms->fatal,
-				   "%s cannot rename table %s to %s: %s\n", database,
-				   now[i].name, all[i]->schema->told->name, now[i].obstacle);
+		if (!*now[i].obstacle)
+			continue;
+		strbuf_put(&check->harms->fatal, "%s cannot rename table %s to %s: %s\n",
+			   database, now[i].name, all[i]->schema->told->name, now[i].obstacle);
+		table_advise_dropped(command, database, all[i], &check->harms->fatal);
 	}
 	return err;
 }
@@ -332,6 +333,10 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 			     database, cell_error(command_call(check->command))->text);
 	if (!err && answer.status) {
 		refusal_put(&check->harms->fatal, database, &answer);
+		for (const struct table *table = check->next.at; table < end; table++)
+			if (is_among(table, ns, replicated))
+				table_advise_dropped(check->command, database, table,
+						     &check->harms->fatal);
 		return;
 	}
 	for (size_t i = 0; !err && i < answer.n_diagnostics; i++)

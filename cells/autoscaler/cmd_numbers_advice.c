@@ -208,8 +208,11 @@ static bool is_kept(const struct judging *j, const struct record_number *old)
 /* A table with values of an undeclared column refuses a new version. */
 static void columns_advise(struct judging *j, const char *table)
 {
-	const struct record_numbering *had = j->c.live ? j->c.live : j->c.known;
+	const struct record_numbering *had = j->c.known;
 
+	/* The live columns of a renamed table are only those that its cell has declared. */
+	if (j->c.live && j->running)
+		had = j->c.live;
 	for (size_t i = 0; i < had->n_numbers; i++) {
 		const char *name = had->numbers[i].names[0];
 

@@ -106,6 +106,54 @@ void table_check_widths(struct command *command, const char *database,
 	}
 }
 
+/* ---- back to a version with a dropped column ---- */
+
+static bool lacks_column(const struct live *live, const struct schema *wanted, size_t i)
+{
+	return !personal_is_hidden(wanted->told, i) &&
+	       schema_column_by_number(live->schema, wanted->columns[i].told->number) < 0;
+}
+
+void table_advise_dropped(struct command *command, const char *database,
+			  const struct table *table, struct strbuf *harms)
+{
+	cell_cleanup(live_deinit) struct live live = { .command = command,
+						       .database = database };
+	const char *ns = table->declared.ns, *table_name = table->schema->told->name;
+	const size_t len = harms->len;
+	struct migration m;
+
+	if (live_read(&live, table) < 0 || !live.has_had)
+		return;
+	for (size_t i = 0; i < table->schema->n_columns; i++) {
+		const char *name = table->schema->columns[i].told->name;
+
+		if (lacks_column(&live, table->schema, i))
+			strbuf_put(
+				harms,
+				"  '%s' is gone with its values: remove it from the source, "
+				"and write [[%s::dropped(\"%s\")]] at the table %s\n",
+				name, ns, name, table_name);
+	}
+	if (harms->len == len || migration_plan(&m, live.schema, table->schema, NULL,
+						cell_arena(command_call(command))))
+		return;
+	/* That edit makes a new declaration, which must name the later columns. */
+	for (const struct migration_step *it = m.steps; it < m.steps + m.n_steps; it++) {
+		const char *name;
+
+		if (it->kind != MIGRATION_DROP_COLUMN || it->count != MIGRATION_COUNT_HELD ||
+		    personal_is_hidden(m.before->told, (size_t)it->before))
+			continue;
+		name = m.before->columns[it->before].told->name;
+		strbuf_put(
+			harms,
+			"  also declare '%s' again, or write [[%s::dropped(\"%s\")]] there, "
+			"which deletes its values\n",
+			name, ns, name);
+	}
+}
+
 /* ---- the plan ---- */
 
 struct listing {
@@ -460,7 +508,7 @@ static int table_list_kept(struct listing *listing, const struct table *old,
 	return err;
 }
 
-bool table_changes_report_kept(struct command *command, const struct planned *cell)
+void table_changes_report_kept(struct command *command, const struct planned *cell)
 {
 	struct listing listing = { .command = command,
 				   .cell = cell,
@@ -475,5 +523,4 @@ bool table_changes_report_kept(struct command *command, const struct planned *ce
 	if (err)
 		warn_always(command, "the tables of %s may keep new columns",
 			    cell->version->bundle.cell);
-	return err || listing.changes.n;
 }

@@ -51,6 +51,11 @@ bool table_is_local(const struct table *table);
 void table_check_widths(struct command *command, const char *database,
 			const struct table *table, struct strbuf *harms);
 
+/* If DATABASE has had TABLE, and has dropped a column of it, add the remedy to HARMS. Blocks.
+ */
+void table_advise_dropped(struct command *command, const char *database,
+			  const struct table *table, struct strbuf *harms);
+
 /* False only if NODE says that it has no rows of TABLE; with "", each node. Blocks. */
 bool holders_may_exist(struct command *command, const struct table *table, const char *node);
 

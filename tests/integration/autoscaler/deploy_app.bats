@@ -98,14 +98,14 @@ plan() { cell deploy --plan --json | jq -r '.changes[] | "\(.cell) \(.what) \(.n
 @test "if one cell fails, those before it go back, and an undo skips that release" {
 	app_write 'config.broken = yes'
 	run -8 cell deploy
-	[[ $output == *'shop is as it was before' ]]
+	[[ $output == *'shop runs what ran before;'* ]]
 	[ "$(revisions)" = '' ]
 
 	app_write
 	cell deploy
 	app_write 'config.currency = NOK' 'config.broken = yes' 'instances = 2'
 	run -8 cell deploy
-	[[ $output == *'billing, revision 3, has 2 instances'*'shop is as it was before' ]]
+	[[ $output == *'billing, revision 3, has 2 instances'*'shop runs what ran before;'* ]]
 	[ "$(app_page)" = '20 EUR' ]
 	[ "$(cell app show --json | jq -c '[.release, .state, .deployments[].count]')" = '[2,"as wanted",1,1]' ]
 

@@ -83,7 +83,7 @@ bad_replaces_good() {
 	shop_version bad
 	cp /bin/false front/front
 	run -8 cell deploy --wait 4s
-	[[ $output == *'shop, revision 2'*'store is as it was before' ]]
+	[[ $output == *'shop, revision 2'*'store runs what ran before;'* ]]
 	prints good shop_label
 }
 

@@ -63,7 +63,7 @@ run_field() { cell jobs show --json shop/fulfil "$1" | jq -r "$2"; }
 	chmod +x billing/hang
 	printf '[cell]\nname = billing\nexec = hang\nready-timeout = 3s\n' >billing/billing.cell
 	run -8 cell deploy --force
-	[[ $output == *'shop, revision 2'*'store is as it was before' ]]
+	[[ $output == *'shop, revision 2'*'store runs what ran before;'* ]]
 	[ "$(topic .retention_ms) $(topic .messages)" = "$WEEK_MS 1" ]
 
 	# Only billing changes last, and yet the retention of shop follows.

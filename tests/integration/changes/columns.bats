@@ -264,13 +264,35 @@ till_add() {
 	touch "$dir/state/till/broken"
 	run ! site_deploy
 	says 'shop, revision 3, has 1 instance'
-	says 'site is as it was before'
+	says 'site runs what ran before;'
 	[ "$(value 3 qty)" = 7 ]
 	cell -q call shop work
 
 	rm "$dir/state/till/broken"
 	under_load site_deploy
 	until_so 60 lacks_column qty
+}
+
+@test "an undo or a revert past a dropped column names the edits that pass" {
+	shop_change "$qty_default"
+	site_deploy -q
+	cp -a shop/.cell ../lock
+	shop_try "$qty_drop; s|/\\* members|[[db::default(4)]] int64_t stock; &|"
+	site_deploy -q
+	until_so 60 lacks_column qty
+
+	run -1 site_undo
+	says "'qty' is gone with its values: remove it from the source, and write [[$ns::dropped(\"qty\")]]"
+	says 'an undo changes no source'
+	rm -r shop/.cell
+	cp -a ../lock shop/.cell
+	shop_try ''
+	refused
+	says "'qty' is gone with its values"
+	says "declare 'stock' again, or write [[$ns::dropped(\"stock\")]]"
+	shop_try "$qty_drop"'; s/("qty")/&, db::dropped("stock")/'
+	under_load site_deploy
+	[ "$(value 3 name)" = ada ]
 }
 
 @test "only a deploy adds a column, and a failed one says that it stays" {
@@ -283,7 +305,7 @@ till_add() {
 	touch "$dir/state/till/broken"
 	run ! site_deploy
 	says 'this stays: added column stock to table item'
-	says 'site runs what ran before, but its tables keep those changes'
+	says 'site runs what ran before; if the new version has made tables or changed data, that stays'
 	[ "$(value 1 stock)" = 4 ]
 }
 

@@ -129,6 +129,32 @@ jobs_write() {
 	[ "$(number 'column rank') $(number 'column views')" = '4 5' ]
 }
 
+@test "the first refusal names a reverted column, also if its table is renamed" {
+	site_program shop <<-'C'
+		struct [[db::table]] item { [[db::key]] uint64_t id; /* more */ };
+		[[cell::handler]] static int ping(struct cell_call *) { return 0; }
+	C
+	site_build
+	site_deploy
+	commit
+	edit 's|/\* more|[[db::default(1)]] int64_t stars; &|'
+	site_build
+	site_deploy
+	cell db put shop/item id=1 stars=5
+	site_undo
+	revert
+	edit 's/]] item/]] article/; s|/\* more|[[db::default(2)]] int64_t rank; &|'
+	site_add renamed 'table.item = article'
+	site_builder_start
+	laptop_build
+	run -1 site_deploy
+	[[ $output == *'write [[db::dropped("stars")]] at struct article'* ]]
+	edit 's/db::table/&, db::dropped("stars")/'
+	mend
+	site_deploy
+	[ "$(cell db get shop/article 1 --json | jq -r .rank)" = 2 ]
+}
+
 @test "a renamed table keeps its numbers, though the lock knows nothing of the new name" {
 	site_program shop <<-'C'
 		struct [[db::table]] item { [[db::key]] uint64_t id; int64_t price; int64_t stock; };
