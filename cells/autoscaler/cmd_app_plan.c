@@ -133,18 +133,22 @@ static void application_add(struct plan *plan, const struct step *step)
 static void rights_add(struct plan *plan, const struct step *step)
 {
 	const struct registry_bundle *next = &step->version.bundle;
+	const struct deploy_deployment *before = step->before;
+	struct changes *changes = step->o.changes;
 
-	for (size_t p = 0; step->before && p < step->before->n_history; p++) {
-		const struct deploy_past *now = &step->before->history[p];
+	if (step->o.predecessor)
+		before = step->o.predecessor->deployment;
+	for (size_t p = 0; before && p < before->n_history; p++) {
+		const struct deploy_past *now = &before->history[p];
 
-		if (now->revision->number != step->before->stable)
+		if (now->revision->number != before->stable)
 			continue;
 		for (size_t i = 0; i < next->n_rights; i++)
-			if (!strings_have(now->rights, now->n_rights, next->rights[i]))
+			if (!changes_had_right(changes, now->rights, now->n_rights, next->rights[i]))
 				plan_add(plan, "right (needs --grant)", NULL,
 					 next->rights[i]);
 		for (size_t i = 0; i < now->n_rights; i++)
-			if (!strings_have(next->rights, next->n_rights, now->rights[i]))
+			if (!changes_had_right(changes, next->rights, next->n_rights, now->rights[i]))
 				plan_add(plan, "right", now->rights[i], NULL);
 	}
 }

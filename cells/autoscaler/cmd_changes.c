@@ -5,8 +5,10 @@
 #include "cmd_numbers.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/deliver.h>
 #include <cell/internal/release.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/text.h>
 
 /* A deployment also has two versions' declarations, and must fit into a value of consensus.
  */
@@ -142,6 +144,9 @@ static int deployment_read(struct reading *reading, const struct deploy_deployme
 	const bool is_own = is_member(reading, wanted);
 	int err = grant_read(reading, wanted, is_own);
 
+	if (!err && is_own)
+		err = cell_append(command_call(command), reading->changes->n_members,
+				  reading->changes->members, wanted->cell);
 	if (err || wanted->ended)
 		return err;
 	if (!is_own)
@@ -295,52 +300,54 @@ static void lines_take(struct changes *changes, const struct options *o,
 	planner->n_renamed = file->n_renamed;
 }
 
-/* The tables that the engines have of the running cells, and that no instance uses. */
-static struct items tables_list(struct changes *changes)
+/* The items that the keepers have of the application's cells, and that no program uses. */
+static struct items unused_find(struct changes *changes)
 {
-	const struct items *running = &changes->planner.running;
-	struct items tables = { .arena = running->arena };
+	struct inventory *inventory = &changes->inventory;
+	struct planner *planner = &changes->planner;
+	struct items items = { .arena = planner->arena };
 
-	for (size_t i = 0; i < running->n; i++) {
-		if (!item_is(running->at[i].name, "cell") ||
-		    items_find(running, running->at[i].name) != &running->at[i])
+	for (size_t i = 0; i < changes->n_members; i++) {
+		const char *cell = changes->members[i];
+		const struct entry *entry = entry_named(planner, "cell", cell);
+		const char *present = entry ? item_path(entry->stored.item) : cell;
+		const size_t first = items.n;
+
+		inventory_list_unused(inventory, STREAM_CELL, "group", cell, &items);
+		for (size_t k = first; k < items.n; k++)
+			items.at[k].cell = present;
+		/* The other kinds have gone along to the cell's new name. */
+		if (strcmp(present, cell) != 0)
 			continue;
 		table_engine_each(engine)
-			inventory_list_tables(&changes->inventory, running->at[i].cell,
-					      engine->name, &tables);
+			inventory_list_unused(inventory, engine->name, "table", cell, &items);
+		inventory_list_unused(inventory, "blob", "bucket", cell, &items);
+		inventory_list_unused(inventory, JOBS_CELL, "job", cell, &items);
 	}
-	changes->planner.failed |= tables.failed;
-	return tables;
-}
-
-static bool line_is_known(const struct planner *planner, const char *pattern)
-{
-	for (size_t i = 0; i < planner->n_entries; i++)
-		if (item_matches(planner->entries[i]->stored.item, pattern))
-			return true;
-	return false;
+	planner->failed |= items.failed;
+	return items;
 }
 
 /*
  * The record lacks what was left behind before it began. A program may also declare a table
- * at run time, so only a line under [unused] adds one.
+ * at run time, so only a line under [unused] adds an item.
  */
 static void unrecorded_add(struct changes *changes)
 {
 	struct planner *planner = &changes->planner;
+	struct items items;
+	bool has_unknown = false;
 
-	for (size_t i = 0; i < planner->n_unused; i++) {
-		const char *pattern = planner->unused[i].name;
-		struct items tables;
-
-		if (!item_is(pattern, "table") || line_is_known(planner, pattern))
-			continue;
-		tables = tables_list(changes);
-		for (const struct item *it = tables.at; it < tables.at + tables.n; it++)
-			if (item_matches(it->name, pattern))
+	for (size_t i = 0; i < planner->n_unused; i++)
+		has_unknown |= !pattern_find(planner, planner->unused[i].name);
+	if (!has_unknown)
+		return;
+	items = unused_find(changes);
+	for (const struct item *it = items.at; it < items.at + items.n; it++)
+		for (size_t i = 0; i < planner->n_unused; i++)
+			if (item_matches(it->name, planner->unused[i].name))
 				(void)items_add(&planner->past, it->name, it->cell,
 						it->keeper);
-	}
 }
 
 static void findings_print(struct changes *changes)
@@ -427,12 +434,12 @@ int changes_read(struct command *command, const char *application,
 {
 	struct changes *changes = changes_new(command, application);
 	int err = mesh_read(changes, NULL, 0);
-	struct items tables;
+	struct items items;
 
 	if (err)
 		return err;
-	tables = tables_list(changes);
-	for (const struct item *it = tables.at; it < tables.at + tables.n; it++)
+	items = unused_find(changes);
+	for (const struct item *it = items.at; it < items.at + items.n; it++)
 		(void)items_add(&changes->planner.past, it->name, it->cell, it->keeper);
 	changes->planner.goes_back = true;
 	planner_resolve(&changes->planner);
@@ -493,6 +500,24 @@ bool changes_concern(const struct changes *changes, const char *cell)
 			return true;
 	}
 	return false;
+}
+
+bool changes_had_right(struct changes *changes, const char *const *rights, size_t n,
+		       const char *right)
+{
+	struct planner *planner = &changes->planner;
+	const char *name = text_after(right, "serves */") ?: text_after(right, "uses ");
+	const int len = name ? (int)strcspn(name, " ") : 0;
+	const struct entry *cell = NULL;
+
+	if (name)
+		cell = entry_named(planner, "cell", planner_text(planner, "%.*s", len, name));
+	for (size_t i = 0; cell && i < cell->stored.n_cells; i++)
+		if (strings_have(rights, n,
+				 planner_text(planner, "%.*s%s%s", (int)(name - right), right,
+					      cell->stored.cells[i], name + len)))
+			return true;
+	return strings_have(rights, n, right);
 }
 
 void changes_recheck(struct changes *changes)

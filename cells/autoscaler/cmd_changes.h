@@ -9,7 +9,9 @@ struct changes {
 	struct planner planner;
 	struct inventory inventory;
 	struct record_record record; /* that the next release carries */
-	bool is_judged;              /* false for a restart, or a new count */
+	const char *const *members; /* the application's cells in the mesh, also ended ones */
+	size_t n_members;
+	bool is_judged; /* false for a restart, or a new count */
 };
 
 /* A cell that the command changes. */
@@ -37,6 +39,11 @@ int changes_add(struct changes *changes, struct deploy_grant *grant,
 /* Whether CELL needs a new release even if its bundle stays: a line leaves one of its jobs.
  */
 bool changes_concern(const struct changes *changes, const char *cell);
+
+/* Whether the N RIGHTS have RIGHT, perhaps under another name of the cell that it is about.
+ */
+bool changes_had_right(struct changes *changes, const char *const *rights, size_t n,
+		       const char *right);
 
 /* Before the rollout: say which items get the data of other names. */
 void changes_announce(struct changes *changes);

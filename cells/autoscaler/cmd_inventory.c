@@ -114,30 +114,37 @@ struct amount inventory_count(void *userdata, const char *keeper, const char *it
 	return sum;
 }
 
-/* Add what the runs of CELL have of this KIND to ITEMS. Returns the doubts. */
-static struct amount waits_list(struct inventory *inventory, const char *kind,
-				const char *cell, struct items *items)
+/* Add the items of KIND that KEEPER has of CELL, and that no node uses. Returns the doubts.
+ */
+static struct amount items_list(struct inventory *inventory, const char *keeper,
+				const char *kind, const char *cell, struct items *items)
 {
 	struct command *command = inventory->command;
 	const char *pattern = command_text(command, "%s %s/*", kind, cell);
+	struct items all = { .arena = items->arena }, used = all;
 	struct amount doubts = { 0 };
 
 	if (nodes_read(inventory))
 		doubts.doubt = "the nodes are not known";
 	for (size_t i = 0; i < inventory->n_nodes; i++) {
 		const struct ops_amounts its =
-			node_ask(command, &inventory->nodes[i], JOBS_CELL, pattern, &doubts);
+			node_ask(command, &inventory->nodes[i], keeper, pattern, &doubts);
 
 		for (size_t k = 0; k < its.n_amounts; k++)
-			(void)items_add(items, its.amounts[k].item, cell, JOBS_CELL);
+			(void)items_add(its.amounts[k].is_in_use ? &used : &all,
+					its.amounts[k].item, cell, keeper);
 	}
+	items->failed |= all.failed || used.failed;
+	for (size_t i = 0; i < all.n; i++)
+		if (!items_find(&used, all.at[i].name))
+			(void)items_add(items, all.at[i].name, cell, keeper);
 	return doubts;
 }
 
 void inventory_list_signals(struct inventory *inventory, const char *cell,
 			    struct items *items)
 {
-	const struct amount doubts = waits_list(inventory, "signal", cell, items);
+	const struct amount doubts = items_list(inventory, JOBS_CELL, "signal", cell, items);
 
 	if (doubts.doubt)
 		warn_always(inventory->command, "the signals of %s were not all checked: %s",
@@ -147,7 +154,7 @@ void inventory_list_signals(struct inventory *inventory, const char *cell,
 void inventory_list_sleeps(struct inventory *inventory, const char *cell, struct items *items)
 {
 	struct command *command = inventory->command;
-	struct amount doubts = waits_list(inventory, "sleep", cell, items);
+	struct amount doubts = items_list(inventory, JOBS_CELL, "sleep", cell, items);
 
 	/* The release of jobs that follows a renamed cell is the first to count sleeps. */
 	if (doubts.unmoving_node)
@@ -182,31 +189,14 @@ const char *inventory_try_release(struct inventory *inventory, const char *keepe
 	return NULL;
 }
 
-void inventory_list_tables(struct inventory *inventory, const char *cell, const char *engine,
-			   struct items *items)
+void inventory_list_unused(struct inventory *inventory, const char *keeper, const char *kind,
+			   const char *cell, struct items *items)
 {
-	struct command *command = inventory->command;
-	const char *pattern = command_text(command, "table %s/*", cell);
-	struct items all = { .arena = items->arena }, used = all;
-	struct amount doubts = { 0 };
+	const struct amount doubts = items_list(inventory, keeper, kind, cell, items);
 
-	if (nodes_read(inventory))
-		doubts.doubt = "the nodes are not known";
-	for (size_t i = 0; i < inventory->n_nodes; i++) {
-		const struct ops_amounts its =
-			node_ask(command, &inventory->nodes[i], engine, pattern, &doubts);
-
-		for (size_t k = 0; k < its.n_amounts; k++)
-			(void)items_add(its.amounts[k].is_in_use ? &used : &all,
-					its.amounts[k].item, cell, engine);
-	}
-	items->failed |= all.failed || used.failed;
-	for (size_t i = 0; i < all.n; i++)
-		if (!items_find(&used, all.at[i].name))
-			(void)items_add(items, all.at[i].name, cell, engine);
 	if (doubts.doubt)
-		command_note(command, "warning: %s may have more tables of %s: %s", engine,
-			     cell, doubts.doubt);
+		command_note(inventory->command, "warning: %s may have more %ss of %s: %s",
+			     keeper, kind, cell, doubts.doubt);
 }
 
 /* ---- deleting ---- */

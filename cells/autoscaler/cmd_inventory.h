@@ -26,9 +26,10 @@ void inventory_list_sleeps(struct inventory *inventory, const char *cell,
 const char *inventory_try_release(struct inventory *inventory, const char *keeper,
 				  const struct ops_release *release);
 
-/* Add the tables of CELL that ENGINE has, and that no instance uses, to ITEMS. Blocks. */
-void inventory_list_tables(struct inventory *inventory, const char *cell, const char *engine,
-			   struct items *items);
+/* Add the items of KIND that KEEPER has of CELL, and that no program uses, to ITEMS. Blocks.
+ */
+void inventory_list_unused(struct inventory *inventory, const char *keeper, const char *kind,
+			   const char *cell, struct items *items);
 
 /* The members of the mesh, this node first. *RET_IS_PLAIN: there are servers, and it is none.
  */

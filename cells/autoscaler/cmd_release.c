@@ -118,25 +118,6 @@ static bool allowed_stable(struct command *command, const struct deploy_deployme
 	return true;
 }
 
-/* Whether STABLE has RIGHT, perhaps under another name of the cell that it is about. */
-static bool had_right(struct changes *changes, const struct deploy_allowed *stable,
-		      const char *right)
-{
-	struct planner *planner = &changes->planner;
-	const char *name = text_after(right, "serves */") ?: text_after(right, "uses ");
-	const int len = name ? (int)strcspn(name, " ") : 0;
-	const struct entry *cell = NULL;
-
-	if (name)
-		cell = entry_named(planner, "cell", planner_text(planner, "%.*s", len, name));
-	for (size_t i = 0; cell && i < cell->stored.n_cells; i++)
-		if (deployment_has_right(stable, planner_text(planner, "%.*s%s%s",
-							      (int)(name - right), right,
-							      cell->stored.cells[i], name + len)))
-			return true;
-	return deployment_has_right(stable, right);
-}
-
 /* A way back must not bring back what a later version has taken from other cells, either. */
 static int check_rights(struct changes *changes, const struct deploy_deployment *last,
 			const struct deploy_allowed *next,
@@ -146,7 +127,7 @@ static int check_rights(struct changes *changes, const struct deploy_deployment 
 	struct strbuf more = strbuf_new(cell_arena(command_call(command)));
 
 	for (size_t i = 0; i < next->n_rights; i++)
-		if (!had_right(changes, stable, next->rights[i]))
+		if (!changes_had_right(changes, stable->rights, stable->n_rights, next->rights[i]))
 			strbuf_put(&more, "%s%s", more.len ? "; " : "", next->rights[i]);
 	if (next->declarations && stable->declarations &&
 	    deployment_has_passed(last, next->bundle))

@@ -2,6 +2,7 @@
 #include "names.h"
 #include "rename.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/inventory.h>
 #include <cell/internal/release.h>
 #include <stdio.h>
@@ -49,32 +50,6 @@ static int objects_count(struct cell_call *call, const struct found *found, uint
 	return 0;
 }
 
-static int on_count(struct cell_call *call, void *blob, const struct ops_items *in,
-		    struct ops_amounts *out)
-{
-	int err = inventory_check(call);
-
-	if (err)
-		return err;
-	out->can_move = true;
-	for (size_t i = 0; i < in->n_items; i++) {
-		/* A mesh has one table for a bucket. Health reports a second one. */
-		struct ops_amount amount = { .item = in->items[i], .is_shared = true };
-		struct found found;
-
-		err = item_find(blob, call, in->items[i], &found);
-		if (err == CELL_NOT_FOUND)
-			continue;
-		if (!err)
-			err = objects_count(call, &found, &amount.stored);
-		if (!err)
-			err = cell_append(call, out->n_amounts, out->amounts, amount);
-		if (err)
-			return err;
-	}
-	return 0;
-}
-
 /* The row of a program that has ended still says that it declares the bucket. */
 static int unused_check(struct cell_call *call, const struct found *found)
 {
@@ -93,6 +68,103 @@ static int unused_check(struct cell_call *call, const struct found *found)
 		return 0;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s still declares the bucket %s",
 			   program, bucket_declared_name(&found->bucket));
+}
+
+/* The buckets of one cell. A walk rewinds its call, so they have their own arena. */
+struct listing {
+	struct cell_arena arena;
+	const char *cell;
+	struct ops_amount *amounts;
+	size_t n;
+};
+
+static int page_list(struct cell_call *call, const struct page *page, void *userdata)
+{
+	struct listing *it = userdata;
+
+	for (size_t i = 0; i < page->n; i++) {
+		struct found found = { .all.program = it->cell };
+		struct ops_amount *amount = array_push(&it->arena, it->amounts, it->n);
+		int err;
+
+		if (!amount)
+			return no_memory(cell_error_slot(call), "a bucket");
+		err = bucket_decode(cell_arena(call), &page->at[i], &found.bucket,
+				    cell_error_slot(call))
+			      ?: unused_check(call, &found);
+		if (err && err != CELL_FAILED_PRECONDITION)
+			return err;
+		*amount = (struct ops_amount){
+			.item = cell_arena_printf(&it->arena, "bucket %s/%s", it->cell,
+						  bucket_declared_name(&found.bucket)),
+			.is_in_use = err != 0,
+		};
+		if (!amount->item)
+			return no_memory(cell_error_slot(call), "a bucket");
+	}
+	return 0;
+}
+
+static int names_list(struct blob *blob, struct cell_call *call, const char *cell,
+		      struct ops_amounts *out)
+{
+	struct listing it = { .cell = cell };
+	int err = 0;
+
+	for (size_t i = 0; !err && i < blob->n_programs; i++)
+		if (programs_are_same(blob, blob->programs[i].name, cell))
+			err = names_walk(call, blob->programs[i], ROW_BUCKET, page_list, &it);
+	for (size_t i = 0; !err && i < it.n; i++) {
+		struct ops_amount amount = it.amounts[i];
+
+		amount.item = cell_arena_strdup(cell_arena(call), amount.item);
+		if (!amount.item || cell_append(call, out->n_amounts, out->amounts, amount))
+			err = no_memory(cell_error_slot(call), "a bucket");
+	}
+	cell_arena_deinit(&it.arena);
+	return err;
+}
+
+/* The cell whose buckets ITEM asks for, with a star in place of a name; or NULL. */
+static const char *listed_cell(struct cell_call *call, const char *item)
+{
+	const char *path = item_name(item, "bucket");
+	const size_t len = path ? len_before(path, "/*") : 0;
+
+	return len ? cell_arena_strndup(cell_arena(call), path, len) : NULL;
+}
+
+static int on_count(struct cell_call *call, void *blob, const struct ops_items *in,
+		    struct ops_amounts *out)
+{
+	int err = inventory_check(call);
+
+	if (err)
+		return err;
+	out->can_move = true;
+	for (size_t i = 0; i < in->n_items; i++) {
+		/* A mesh has one table for a bucket. Health reports a second one. */
+		struct ops_amount amount = { .item = in->items[i], .is_shared = true };
+		const char *cell = listed_cell(call, in->items[i]);
+		struct found found;
+
+		if (cell) {
+			err = names_list(blob, call, cell, out);
+			if (err)
+				return err;
+			continue;
+		}
+		err = item_find(blob, call, in->items[i], &found);
+		if (err == CELL_NOT_FOUND)
+			continue;
+		if (!err)
+			err = objects_count(call, &found, &amount.stored);
+		if (!err)
+			err = cell_append(call, out->n_amounts, out->amounts, amount);
+		if (err)
+			return err;
+	}
+	return 0;
 }
 
 struct deletion {

@@ -175,6 +175,49 @@ static int job_count(struct cell_call *call, const struct item *item, struct ops
 	return cell_append(call, out->n_amounts, out->amounts, amount);
 }
 
+/* List the jobs whose stored names begin with that of ROWS. That takes one seek for each. */
+static int names_list(struct cell_call *call, const struct jobs *all, const struct item *item,
+		      const struct rows *rows, struct ops_amounts *out)
+{
+	struct cell_arena *arena = cell_arena(call);
+	struct run from = { .job = rows->job };
+	const struct cell_scan scan = { .from = &from, .n_from = 1, .limit = 1 };
+
+	for (;;) {
+		struct cell_cursor cursor = cell_table_scan(call, rows->tables.runs, &scan);
+		const struct run *run = cell_cursor_next(&cursor);
+		const char *name = run ? text_after(run->job, rows->job) : NULL;
+		const struct program *program = program_find(all, item->program);
+		struct ops_amount amount = { 0 };
+		int err;
+
+		if (name) {
+			amount.is_in_use =
+				program && declared_named(&program->declared, name);
+			amount.item = cell_arena_printf(arena, "job %s/%s", item->program,
+							name_present(item->names, NAME_OF_JOB,
+								     name));
+			from.job = cell_arena_printf(arena, "%s\1", run->job);
+		}
+		err = cell_cursor_end(&cursor);
+		if (err || !name)
+			return err == CELL_NOT_FOUND ? 0 : err;
+		if (!amount.item || !from.job ||
+		    cell_append(call, out->n_amounts, out->amounts, amount))
+			return no_memory(cell_error_slot(call), "a name");
+	}
+}
+
+static int job_names_list(struct cell_call *call, const struct jobs *all, struct item item,
+			  struct ops_amounts *out)
+{
+	struct rows own, ours;
+
+	item.name = "";
+	return rows_find(call, &item, &own, &ours) ?: names_list(call, all, &item, &own, out)
+		       ?: names_list(call, all, &item, &ours, out);
+}
+
 static int delete_some(struct cell_call *call, void *userdata)
 {
 	struct rows *rows = userdata;
@@ -442,6 +485,8 @@ static int item_count(struct cell_call *call, const struct jobs *all, const char
 		return cell_count(call, all, text, out);
 	if (err || !item.kind)
 		return err;
+	if (strcmp(item.kind, NAME_OF_JOB) == 0 && is_any(&item))
+		return job_names_list(call, all, item, out);
 	if (strcmp(item.kind, NAME_OF_JOB) == 0)
 		return job_count(call, &item, out);
 	return signal_count(call, &item, out);

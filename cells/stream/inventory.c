@@ -218,6 +218,32 @@ static int remote_groups_count(const struct item *item, struct stream *self,
 	return r;
 }
 
+static bool group_is_in_use(const struct group *group)
+{
+	return group->type && !group->declared.is_withdrawn && !group->declared.is_dropped;
+}
+
+/* List the groups of the cell in TEXT, which is "group CELL", a slash and a star. */
+static int groups_list(struct stream *self, struct cell_call *call, const char *text,
+		       struct ops_amounts *out)
+{
+	struct group *group;
+
+	groups_walk(group, self) {
+		const char *rest = text_after(item_name(text, "group"), group->declared.cell);
+		struct ops_amount amount = { .is_in_use = group_is_in_use(group) };
+
+		if (!rest || strcmp(rest, "/*") != 0 || !group_has_run(group))
+			continue;
+		amount.item =
+			cell_arena_printf(cell_arena(call), "group %s/%s",
+					  group->topic->present_name, group->present_name);
+		if (!amount.item || cell_append(call, out->n_amounts, out->amounts, amount))
+			return no_memory(cell_error_slot(call), "a name");
+	}
+	return 0;
+}
+
 static int item_count(struct stream *self, struct cell_call *call, const char *text,
 		      struct ops_amounts *out)
 {
@@ -226,6 +252,8 @@ static int item_count(struct stream *self, struct cell_call *call, const char *t
 	struct item item;
 	int r = item_find(self, call, text, &item);
 
+	if (r == 0 && item.group_name && strcmp(item.group_name, "*") == 0)
+		return groups_list(self, call, text, out);
 	if (r < 0 || !item.topic)
 		return r;
 	amount.is_shared = topic_log(self, item.topic) != &self->local.log;
@@ -257,7 +285,7 @@ static int group_check_unused(const struct group *group, struct cell_call *call)
 {
 	const struct topics_group *it = &group->declared;
 
-	if (!group->type || it->is_withdrawn || it->is_dropped)
+	if (!group_is_in_use(group))
 		return 0;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
 			   "%s still subscribes to topic %s, as group %s", it->cell,

@@ -81,6 +81,40 @@ unused() { cell app show --json | jq -r '.unused[] | "\(.kind) \(.name): \(.deta
 	cell db get shop/post 2
 }
 
+@test "data from before the record is listed, and can be deleted" {
+	site_program shop <<-'C'
+		#include <cell/blob.h>
+		#include <cell/jobs.h>
+		[[blob::bucket("scans")]];
+		struct [[cell::message, stream::topic("orders")]] placed { int64_t id; };
+		[[jobs::task]] static int mail(struct cell_call *, const struct placed *) { return 0; }
+		[[stream::subscribe("orders", group = "billing")]]
+		static int bill(struct cell_call *, const struct placed *) { return CELL_UNAVAILABLE; }
+		[[cell::handler]] static int fill(struct cell_call *call)
+		{
+			const struct placed order = { .id = 1 };
+
+			return scans_put(call, "a", "", 0, NULL) ?: mail_later(call, &order, "1h") ?: placed_publish(call, &order);
+		}
+	C
+	# A program that is started by hand leaves no record.
+	cell -q build --fix -- -s
+	cell call shop fill
+	program shop post
+	cell -q build --fix -- -s
+	site_deploy
+
+	diff - <(unused | sort) <<-END
+		bucket shop/scans: 1 object
+		group orders/billing: 1 waiting message
+		job shop/mail: 1 unfinished run
+	END
+	for item in 'bucket scans' 'group billing' 'job mail'; do
+		cell app delete site "${item% *}" "${item#* }"
+	done
+	[ -z "$(unused)" ]
+}
+
 @test "a cell that is deployed alone leaves its data only by a named risk" {
 	program shop post
 	site_build
