@@ -6,12 +6,9 @@
 #include "cmd_changes.h"
 #include "cmd_check.h"
 
-#include "auth_marks.cell.h"
 #include "nucleus.cell.h"
 
-#include <cell/internal/auth_handler.h>
 #include <cell/internal/facts.h>
-#include <cell/internal/json/schema.h>
 #include <cell/internal/node.h>
 #include <cell/internal/text.h>
 #include <dirent.h>
@@ -185,26 +182,6 @@ static int others_check(const struct rename *it)
 
 /* ---- what stays with the old name ---- */
 
-static bool has_auth_handler(struct command *command, const struct ops_declarations *version)
-{
-	const struct ops_schema_report *report = version ? version->schema : NULL;
-	struct auth_handler_list list;
-	struct schema *schema;
-	bool has_one = false;
-
-	if (!report ||
-	    schema_parse(&schema, report->file_descriptor_set, report->n_file_descriptor_set,
-			 report->services, report->n_services, NULL) < 0)
-		return false;
-	for (size_t f = 0; f < schema->n_files; f++)
-		for (size_t s = 0; s < schema->files[f].n_services; s++)
-			has_one |= schema_mark(&schema->files[f].services[s].options,
-					       MARK_HANDLERS, &auth_handler_list_type, &list,
-					       cell_arena(command_call(command)), NULL) > 0;
-	schema_release(schema);
-	return has_one;
-}
-
 static void loss_warn(const struct rename *it, const char *text)
 {
 	if (it->is_guess)
@@ -246,25 +223,21 @@ static bool state_warn(const struct rename *it)
 	return has_files;
 }
 
-/* Warn of what BUNDLE of RELEASE keeps by name. *RET_REFUSES: that includes data or users. */
-static int losses_warn(const struct rename *it, const struct deploy_release *release,
-		       const struct registry_bundle *bundle, bool *ret_refuses)
+/* Warn of what BUNDLE keeps by name. *RET_REFUSES: that includes data or users. */
+static int losses_warn(const struct rename *it, const struct registry_bundle *bundle,
+		       bool *ret_refuses)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct command *command = it->command;
-	bool refuses =
-		has_auth_handler(command, declarations_in(command, release, bundle->hash));
+	bool refuses = false;
 	int err = cell_manifest_parse(&manifest, bundle->manifest_text,
 				      strlen(bundle->manifest_text), bundle->manifest,
 				      &command->error);
 
 	if (err)
 		return err;
-	if (refuses)
-		loss_warn(it,
-			  "the ids of the users of its auth::handler begin with its name");
 	if (manifest->state)
-		refuses |= state_warn(it);
+		refuses = state_warn(it);
 	for (size_t i = 0; i < sizeof keepers / sizeof *keepers; i++) {
 		if (!strings_have(bundle->rights, bundle->n_rights, keepers[i].right))
 			continue;
@@ -311,8 +284,7 @@ static int losses_check(const struct rename *it)
 {
 	const struct options *o = &it->step->o;
 	bool refuses;
-	int err =
-		losses_warn(it, it->step->order.release, &it->step->version.bundle, &refuses);
+	int err = losses_warn(it, &it->step->version.bundle, &refuses);
 
 	if (err)
 		return err;
@@ -382,7 +354,7 @@ void replacement_warn(struct command *command, const struct change *change,
 	if (!it.to || !stable)
 		return;
 	if (version_fetch(command, stable, &old) ||
-	    losses_warn(&it, former->release, &old.bundle, &(bool){ false }))
+	    losses_warn(&it, &old.bundle, &(bool){ false }))
 		loss_warn(&it, "what it keeps under its name stays behind");
 	command->error = (struct cell_error){ .code = 0 };
 }

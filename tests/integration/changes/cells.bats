@@ -11,6 +11,7 @@ teardown() {
 	site_stop
 }
 
+ping='[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
 route='
 struct [[cell::message]] order { int64_t id; };
 [[cell::handler, http::get("/ping", public = true)]]
@@ -44,7 +45,7 @@ static int buy(struct cell_call *call, const struct order *in)
 
 # advice TEXT: the line or command of the last output that has it
 advice() { sed -n "s/.*   //p" <<<"$output" | grep -F "$1"; }
-plan() { cell deploy --plan --grant --json | jq -r '.changes[] | "\(.what): \(.now), \(.next)"'; }
+plan() { cell deploy --plan --grant --json "$@" | jq -r '.changes[] | "\(.what): \(.now), \(.next)"'; }
 cells() { cell autoscaler --json | jq -r '.deployments[] | "\(.cell) \(.ready)"' | sort | xargs; }
 
 # asker_start CURL_OPTION...: ask again and again. {} is the number of the request.
@@ -121,7 +122,7 @@ is_whole() {
 	site_build
 
 	run ! site_deploy
-	[[ $output == *'store, revision 1, has 2 instances'*'site is as it was before'* ]]
+	[[ $output == *'store, revision 1, has 2 instances'*'site runs what ran before;'* ]]
 	is_whole front
 	asker_stop
 	diff /dev/null failed
@@ -151,7 +152,6 @@ is_whole() {
 
 @test "on three servers, a local table that moves keeps its node" {
 	table='struct [[db::table]] post { [[db::key]] int64_t id; };'
-	ping='[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
 	site_cells blog
 	site_program blog <<<"$table$ping"
 	site_build
@@ -174,7 +174,7 @@ is_whole() {
 @test "what needs the old name stops the rename, and the old name stays taken" {
 	site_cells front caller
 	site_program front <<<"$route"
-	site_program caller <<<'[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
+	site_program caller <<<"$ping"
 	echo 'front = app' >>caller/caller.cell
 	site_build
 	printf 'secret = app\n[sandbox]\nsecrets = token\n' >>front/front.cell
@@ -197,11 +197,47 @@ is_whole() {
 	sed -i '/^\[uses\]/a log = app' store/store.cell
 	run ! cell deploy --accept old-name
 	[[ $output == *'front asks for more: uses log app'$'\n'* ]]
+	[ "$(plan --accept old-name | grep -e --grant)" = 'right (needs --grant): null, uses log app' ]
 	sed -i '/^log = app/d' store/store.cell
 	cell deploy --accept old-name
 	[ "$(cells)" = 'caller 1 store 1' ]
 	run ! cell deploy ./front
 	[[ $output == *'front is a former name of the cell store'* ]]
+}
+
+@test "a singleton, another deployment, documents and own users each stop a rename" {
+	site_program front <<<"$ping"
+	site_program other <<<"$ping"
+	site_program store <<<"$ping"
+	site_cells front other store
+	site_build
+	site_cells front
+	site_deploy
+	site_cells store
+	site_add renamed 'cell.front = store'
+	cell deploy --check --grant
+
+	echo 'collab = app' >>store/store.cell
+	run -1 site_deploy
+	[[ $output == *'its documents stay under the old name'*'--accept old-name'* ]]
+	sed -i 's/^collab = app/auth = issue/' store/store.cell
+	run -1 site_deploy
+	[[ $output == *'the users that it issues tokens for'*'--accept old-name'* ]]
+	sed -i '/^auth = issue/d' store/store.cell
+
+	echo 'front = app' >>other/other.cell
+	cell deploy ./other
+	run -1 site_deploy
+	[[ $output == *'other calls front, and is no cell of site'*'--accept callers'* ]]
+	cell deploy --check --grant --accept callers
+	cell forget other
+
+	sed -i '/^\[cell\]/a singleton = yes' store/store.cell
+	run -1 site_deploy
+	[[ $output == *'store is a singleton'*'run `cell forget front`'* ]]
+	cell forget front
+	site_deploy
+	[ "$(cells)" = 'store 1' ]
 }
 
 @test "a renamed time series or aggregate gets a warning" {
@@ -247,7 +283,6 @@ is_whole() {
 }
 
 @test "a cell that takes the place of one with files gets a warning" {
-	ping='[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
 	site_cells front
 	site_program front <<<"$ping"
 	site_build
