@@ -1,4 +1,5 @@
 /* Before a rollout: would the new version break the callers, or the old version? */
+#include "cmd_changes.h"
 #include "cmd_check.h"
 #include "cmd_check_api.h"
 
@@ -18,6 +19,7 @@ struct successors {
 	const char *cell;
 	const struct ops_declarations *next; /* NULL: the program registers itself */
 	const struct api *api;
+	struct inventory *inventory;
 	const char *caller; /* another deployed cell that may call this one; or NULL */
 };
 
@@ -108,6 +110,15 @@ static bool may_go(const struct schema_method *method, void *userdata)
 	return api_had_route(all->api, method->full_name) && !all->caller;
 }
 
+/* check_rollout() counts the runs that have a value for the field. */
+static bool may_lose_field(const struct schema_method *method, void *userdata)
+{
+	const struct successors *all = userdata;
+	const char *job = job_item(all, method);
+
+	return job && all->next && inventory_counts_members(all->inventory, job);
+}
+
 /* Jobs and subscribers. */
 static bool is_delivered(const struct schema_method *method, void *)
 {
@@ -144,6 +155,7 @@ static void check_methods(struct successors *successors, const struct deploy_dep
 	const struct losses_matcher matcher = { .is_successor = is_successor,
 						.is_stored = is_delivered,
 						.may_go = may_go,
+						.may_lose_field = may_lose_field,
 						.userdata = successors };
 	struct ops_schema_report before, after;
 	struct cell_error why;
@@ -246,6 +258,7 @@ int check_version(struct command *command, const struct options *o,
 		gone = &added;
 	api = api_read(command, cell);
 	successors.api = &api;
+	successors.inventory = &o->changes->inventory;
 	successors.next = declarations_in(command, cell->order->release, version->bundle.hash);
 	err = caller_find(command, wanted->cell, &successors.caller);
 	if (!err && has_stable)

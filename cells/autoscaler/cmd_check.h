@@ -63,6 +63,9 @@ int program_list(struct command *command, const struct program *program,
 
 /* ---- cmd_signals.c ---- */
 
+/* Among the `signals` of a program that pauses a run before it would wait again. */
+#define NOTE_CHECKS_WAITS "checks-waits"
+
 /* Add to ALL the signals that PROGRAM waits for, and its sleeps. */
 int signals_declare(struct command *command, const struct program *program,
 		    struct ops_declarations *all);

@@ -33,9 +33,37 @@ static int buckets_check(struct command *command, const struct version *version,
 	return 0;
 }
 
+static int dropped_judge(struct command *command, const struct options *o,
+			 const struct trial *trial)
+{
+	const char *job = NULL;
+
+	for (size_t i = 0; i < trial->n_dropped; i++) {
+		const char *path = item_path(trial->dropped[i].item);
+		const uint64_t n = trial->dropped[i].amount.waiting;
+		const char *member = strrchr(path, '.');
+
+		if (!member)
+			continue;
+		job = command_text(command, "%.*s", (int)(member - path), path);
+		out_print(&command->err, OUT_WARN,
+			  "  %s has %" PRIu64 " %s with a value for %s, which this version "
+			  "lacks\n",
+			  job, n, n == 1 ? "run" : "runs", member + 1);
+	}
+	if (!job || o->force || options_accept(o, "runs"))
+		return 0;
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "those runs would lose that value, and pause if they have passed it "
+			    "to a step, so nothing was changed; let them end or cancel them (see "
+			    "`cell jobs list %s`), or add --accept runs",
+			    job);
+}
+
 /* Only the runs tell which steps they have passed, so the cell jobs must try the release. */
-static int runs_check(struct command *command, struct changes *changes,
-		      const struct planned *cell, const struct ops_declarations *next)
+static int runs_check(struct command *command, const struct options *o,
+		      const struct planned *cell, const struct ops_declarations *next,
+		      bool goes_back)
 {
 	struct ops_declarations versions[RELEASE_VERSIONS_MAX] = { *next };
 	struct ops_release release = { .program = cell->version->bundle.cell,
@@ -46,7 +74,8 @@ static int runs_check(struct command *command, struct changes *changes,
 	const struct deploy_deployment *wanted = cell->wanted;
 	const struct deploy_revision *revision = NULL;
 	const struct ops_declarations *stable = NULL;
-	const char *refusal;
+	struct trial trial;
+	int err;
 
 	if (wanted)
 		revision = deployment_revision(wanted, wanted->stable);
@@ -56,41 +85,48 @@ static int runs_check(struct command *command, struct changes *changes,
 		versions[release.n_versions++] = *stable;
 	if (!release_needs(&release, JOBS_CELL))
 		return 0;
-	refusal = inventory_try_release(&changes->inventory, JOBS_CELL, &release);
-	if (!refusal)
-		return 0;
-	out_print(&command->err, OUT_WARN, "  %s\n", refusal);
+	err = inventory_try_release(&o->changes->inventory, &release, &trial);
+	if (err)
+		return err;
+	/* A way back is never refused for its steps. */
+	if (trial.refusal && goes_back)
+		warn_always(command, "runs may pause in this earlier version: %s",
+			    trial.refusal);
+	if (!trial.refusal || goes_back)
+		return dropped_judge(command, o, &trial);
+	out_print(&command->err, OUT_WARN, "  %s\n", trial.refusal);
 	return command_fail(command, CELL_FAILED_PRECONDITION,
 			    "the cell jobs would refuse this version of %s, so nothing was "
 			    "changed; see New versions in jobs-macros(7)",
 			    release.program);
 }
 
-/* jobs cannot refuse a sleep whose new name is computed, or is not listed at all. */
-static void sleeps_warn(struct command *command, struct changes *changes,
-			const struct planned *cell)
+/* A program of an earlier release does not notice that a run misses a sleep. */
+static int sleeps_warn(struct command *command, struct changes *changes,
+		       const struct planned *cell)
 {
 	const struct registry_bundle *bundle = &cell->version->bundle;
-	const struct declared_list next =
-		declared_list(command, cell->order->release, bundle->hash);
 	const char *name = cell->wanted ? cell->wanted->cell : bundle->cell;
-	struct items begun = { .arena = cell_arena(command_call(command)) };
+	const char *sleeps = command_text(command, "sleep %s/*", name);
+	struct program program;
+	struct amount begun;
+	int err;
 
-	if (!next.has_workflow)
-		return;
-	inventory_list_sleeps(&changes->inventory, name, &begun);
-	for (size_t i = 0; i < begun.n; i++) {
-		const char *sleep = item_base(begun.at[i].name);
-
-		if (declared_find(&next, command_text(command, "sleep %s", sleep)))
-			continue;
-		warn_always(
-			command,
-			"unfinished runs of %s have begun the sleep '%s', which this version "
-			"does not list; if it has another name now, they sleep again",
-			name, sleep);
-		return;
-	}
+	if (!declared_list(command, cell->order->release, bundle->hash).has_workflow)
+		return 0;
+	err = program_read(command, bundle, &program);
+	if (err)
+		return err;
+	if (program.signals &&
+	    strings_have(program.signals, strings_count(program.signals), NOTE_CHECKS_WAITS))
+		return 0;
+	begun = inventory_count(&changes->inventory, JOBS_CELL, sleeps);
+	if (begun.waiting || begun.doubt)
+		warn_always(command,
+			    "an earlier release of Cell has built this version of %s; if a "
+			    "sleep has another name there, unfinished runs sleep again",
+			    name);
+	return 0;
 }
 
 int check_rollout(struct command *command, const struct options *o,
@@ -103,13 +139,13 @@ int check_rollout(struct command *command, const struct options *o,
 		o->is_undo || (cell->wanted && deployment_has_passed(cell->wanted, bundle));
 	int err = 0;
 
-	/* A way back is never refused for its runs. */
 	if (next && !goes_back)
-		err = buckets_check(command, cell->version, next)
-			      ?: runs_check(command, o->changes, cell, next);
-	if (!err)
-		sleeps_warn(command, o->changes, cell);
-	return err;
+		err = buckets_check(command, cell->version, next);
+	if (!err && next)
+		err = runs_check(command, o, cell, next, goes_back);
+	if (err)
+		return err;
+	return sleeps_warn(command, o->changes, cell);
 }
 
 int check_order(struct command *command, const struct deploy_order *order)

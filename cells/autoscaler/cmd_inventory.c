@@ -151,42 +151,66 @@ void inventory_list_signals(struct inventory *inventory, const char *cell,
 			    cell, doubts.doubt);
 }
 
-void inventory_list_sleeps(struct inventory *inventory, const char *cell, struct items *items)
+static int dropped_add(struct command *command, struct trial *trial,
+		       const struct ops_amount *more)
 {
-	struct command *command = inventory->command;
-	struct amount doubts = items_list(inventory, JOBS_CELL, "sleep", cell, items);
+	struct dropped added = { .item = more->item };
 
-	/* The release of jobs that follows a renamed cell is the first to count sleeps. */
-	if (doubts.unmoving_node)
-		doubts.doubt =
-			command_text(command, "%s is too old to tell", doubts.unmoving_node);
-	if (doubts.doubt)
-		warn_always(command, "the sleeps of %s were not all checked: %s", cell,
-			    doubts.doubt);
+	for (size_t i = 0; i < trial->n_dropped; i++) {
+		if (strcmp(trial->dropped[i].item, more->item) != 0)
+			continue;
+		amount_add(&trial->dropped[i].amount, more);
+		return 0;
+	}
+	amount_add(&added.amount, more);
+	return cell_append(command_call(command), trial->n_dropped, trial->dropped, added);
 }
 
-const char *inventory_try_release(struct inventory *inventory, const char *keeper,
-				  const struct ops_release *release)
+int inventory_try_release(struct inventory *inventory, const struct ops_release *release,
+			  struct trial *ret_trial)
 {
 	struct command *command = inventory->command;
 	const struct ops_items items = { .release = release };
+	struct trial trial = { 0 };
+	int err = nodes_read(inventory);
 
-	if (nodes_read(inventory))
-		return NULL;
-	for (size_t i = 0; i < inventory->n_nodes; i++) {
+	for (size_t i = 0; !err && !trial.refusal && i < inventory->n_nodes; i++) {
 		const struct inventory_node *node = &inventory->nodes[i];
 		struct ops_amounts answer;
-		int err = CELL_DEADLINE_EXCEEDED;
+		int r = CELL_DEADLINE_EXCEEDED;
 
 		if (!node->is_down)
-			err = node_count(command, node->name, keeper, &items, &answer);
-		if (!err && *answer.refusal)
-			return answer.refusal;
-		if (err && err != CELL_PERMISSION_DENIED && err != CELL_UNIMPLEMENTED)
-			command_note(command, "warning: %s on %s has not checked %s", keeper,
-				     node->name, release->program);
+			r = node_count(command, node->name, JOBS_CELL, &items, &answer);
+		if (r && r != CELL_PERMISSION_DENIED && r != CELL_UNIMPLEMENTED)
+			warn_always(command, "jobs on %s has not checked the runs of %s",
+				    node->name, release->program);
+		if (r)
+			continue;
+		if (*answer.refusal)
+			trial.refusal = answer.refusal;
+		for (size_t k = 0; !err && k < answer.n_amounts; k++)
+			err = dropped_add(command, &trial, &answer.amounts[k]);
 	}
-	return NULL;
+	if (!err)
+		*ret_trial = trial;
+	return err;
+}
+
+bool inventory_counts_members(struct inventory *inventory, const char *job)
+{
+	struct command *command = inventory->command;
+	struct amount doubts = { 0 };
+
+	if (nodes_read(inventory))
+		return false;
+	for (size_t i = 0; i < inventory->n_nodes; i++) {
+		struct inventory_node *node = &inventory->nodes[i];
+
+		if (node_ask(command, node, JOBS_CELL, job, &doubts).n_amounts &&
+		    !node_ask(command, node, JOBS_CELL, "members", &doubts).n_amounts)
+			return false;
+	}
+	return !doubts.doubt;
 }
 
 void inventory_list_unused(struct inventory *inventory, const char *keeper, const char *kind,

@@ -66,7 +66,8 @@ int signals_declare(struct command *command, const struct program *program,
 						      .name = names[i] };
 		int err;
 
-		if (strings_have(names, i, names[i]))
+		if (strings_have(names, i, names[i]) ||
+		    strcmp(names[i], NOTE_CHECKS_WAITS) == 0)
 			continue;
 		err = cell_append(command_call(command), all->n_items, all->items, item);
 		if (err)

@@ -6,6 +6,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
+#include <stdio.h>
 
 /* A step that a run has passed, and that the new version lacks. */
 struct stale_step {
@@ -82,8 +83,8 @@ static int refuse(struct cell_call *call, const struct search *search,
 	if (search->sleeps)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
-			"%" PRIu64 " unfinished %s of %s %s begun the sleep '%s', and would "
-			"sleep again under a new name; keep its name until no such run is left",
+			"%" PRIu64 " unfinished %s of %s %s begun the sleep '%s', which is "
+			"gone; keep it under that name until no such run is left",
 			n, runs, job, have, first->step);
 	shape = declared_shape(search->now, first->step);
 	if (shape)
@@ -160,14 +161,14 @@ int compat_check_steps(struct cell_call *call, struct queue *queue,
 	return steps_check(call, queue, (struct search){ .now = now, .stored = stored });
 }
 
-/* A program of an earlier release lists no sleeps. */
-static bool has_new_sleep(const struct ops_release *release)
+/* Whether VERSION has a sleep that OTHER lacks. One of an earlier release lists none. */
+static bool has_more_sleeps(const struct ops_declarations *version,
+			    const struct ops_declarations *other)
 {
-	for (size_t i = 0; i < release->versions->n_items; i++) {
-		const char *name = sleep_name(&release->versions->items[i]);
+	for (size_t i = 0; i < version->n_items; i++) {
+		const char *name = sleep_name(&version->items[i]);
 
-		if (name &&
-		    (release->n_versions < 2 || !has_sleep(&release->versions[1], name)))
+		if (name && !has_sleep(other, name))
 			return true;
 	}
 	return false;
@@ -176,8 +177,14 @@ static bool has_new_sleep(const struct ops_release *release)
 int compat_check_sleeps(struct cell_call *call, struct queue *queue,
 			const struct ops_release *release, const struct jobs_stored *stored)
 {
-	/* A computed name may be any. */
-	if (!has_new_sleep(release) || has_sleep(release->versions, "*"))
+	static const struct ops_declarations none = { 0 };
+	const struct ops_declarations *next = release->versions;
+	const struct ops_declarations *stable = release->n_versions > 1 ? next + 1 : &none;
+
+	/* A computed name may be any. The program itself then pauses a run that misses one. */
+	if (!has_more_sleeps(next, &none) || has_sleep(next, "*"))
+		return 0;
+	if (!has_more_sleeps(next, stable) && !has_more_sleeps(stable, next))
 		return 0;
 	return steps_check(call, queue,
 			   (struct search){ .sleeps = release->versions, .stored = stored });
@@ -281,16 +288,22 @@ int compat_note_requests(struct cell_call *call, const struct program *old,
 /* The runs of JOB have the request OLD, but the job now takes NEXT. */
 struct mismatch {
 	struct job *job;
-	enum kind kind; /* that it has now */
-	const char *old, *next;
+	const struct declared_job *was, *is; /* WAS is NULL if the job returns */
+	struct jobs_request old, next;
+	struct ops_amounts *dropped;
 };
 
-typedef int mismatch_fn(struct cell_call *call, const struct mismatch *it);
+/* What to do for each job whose requests do not fit. */
+struct visitor {
+	bool (*fits)(const struct jobs_request *a, const struct jobs_request *b);
+	int (*fn)(struct cell_call *call, const struct mismatch *it);
+	struct ops_amounts *dropped; /* for FN */
+};
 
-/* Call FN if NOW has the job of OLD's request WAS, with another one. */
+/* Call VISITOR if NOW has the job of OLD's request WAS, with another one. */
 static int mismatch_visit(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct jobs_request *was, const struct declared *now,
-			  mismatch_fn *fn)
+			  struct visitor visitor)
 {
 	const struct declared_job *taker = taker_find(now, was);
 	struct jobs_request is;
@@ -301,7 +314,7 @@ static int mismatch_visit(struct cell_call *call, struct jobs *all, const struct
 	if (!taker)
 		return 0;
 	is = request_of(taker);
-	if (request_is_same(was, &is))
+	if (visitor.fits(was, &is))
 		return 0;
 	if (taker->has_own_tables)
 		queue = queue_get(all, call, old->name, program_database(old));
@@ -310,25 +323,27 @@ static int mismatch_visit(struct cell_call *call, struct jobs *all, const struct
 	if (!queue)
 		return cell_error(call)->code;
 	mismatch = (struct mismatch){ .job = job_get(queue, was->job),
-				      .kind = taker->policy.kind,
-				      .old = was->name,
-				      .next = is.name };
+				      .was = taker_find(&old->declared, was),
+				      .is = taker,
+				      .old = *was,
+				      .next = is,
+				      .dropped = visitor.dropped };
 	if (!mismatch.job)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for %s", was->job);
-	err = queue_tables(queue, call) ?: fn(call, &mismatch);
+	err = queue_tables(queue, call) ?: visitor.fn(call, &mismatch);
 	/* This node has no such table. */
 	return err == CELL_NOT_FOUND ? 0 : err;
 }
 
 static int mismatches_visit(struct cell_call *call, struct jobs *all,
 			    const struct program *old, const struct declared *now,
-			    mismatch_fn *fn)
+			    struct visitor visitor)
 {
 	struct requests requests = { 0 };
 	int err = requests_list(call, old, &requests);
 
 	for (size_t i = 0; !err && i < requests.n; i++)
-		err = mismatch_visit(call, all, old, &requests.at[i], now, fn);
+		err = mismatch_visit(call, all, old, &requests.at[i], now, visitor);
 	return err;
 }
 
@@ -349,13 +364,15 @@ static int mismatch_refuse(struct cell_call *call, const struct mismatch *it)
 			   "%s has %" PRIu64 " unfinished %s with the request %s, and now "
 			   "takes %s, which has other fields; keep it, and give the new job "
 			   "another name",
-			   job->name, n, n == 1 ? "run" : "runs", it->old, it->next);
+			   job->name, n, n == 1 ? "run" : "runs", it->old.name,
+			   it->next.name);
 }
 
 int compat_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct declared *now)
 {
-	return mismatches_visit(call, all, old, now, mismatch_refuse);
+	return mismatches_visit(call, all, old, now,
+				(struct visitor){ .fits = request_is_same, .fn = mismatch_refuse });
 }
 
 static int mismatch_pause(struct cell_call *call, const struct mismatch *it)
@@ -365,12 +382,87 @@ static int mismatch_pause(struct cell_call *call, const struct mismatch *it)
 	(void)cell_fail(&why, CELL_FAILED_PRECONDITION,
 			"its request is %s, and this version of %s takes %s; deploy one that "
 			"takes it, and retry the run",
-			it->old, it->job->program, it->next);
-	return runs_pause(call, it->job, it->kind, &why);
+			it->old.name, it->job->program, it->next.name);
+	return runs_pause(call, it->job, it->is->policy.kind, &why);
 }
 
 int compat_pause_requests(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct declared *now)
 {
-	return mismatches_visit(call, all, old, now, mismatch_pause);
+	return mismatches_visit(call, all, old, now,
+				(struct visitor){ .fits = request_is_same, .fn = mismatch_pause });
+}
+
+/* ---- members that a request loses ---- */
+
+/* The runs of one job that have a value for each member. */
+struct tally {
+	struct ops_amount *members;
+	size_t n;
+};
+
+static int tally_add(struct cell_call *call, struct tally *tally, const char *item)
+{
+	struct ops_amount added = { .waiting = 1 };
+
+	for (size_t i = 0; i < tally->n; i++) {
+		if (strcmp(tally->members[i].item, item) != 0)
+			continue;
+		tally->members[i].waiting++;
+		return 0;
+	}
+	added.item = cell_arena_strdup(cell_arena(call), item);
+	if (!added.item)
+		return no_memory(cell_error_slot(call), "a name");
+	return cell_append(call, tally->n, tally->members, added);
+}
+
+static int state_count(struct cell_call *call, const struct mismatch *it, uint32_t state,
+		       struct tally *tally)
+{
+	struct cell_cursor cursor = runs_scan(call, it->job, state, 0, READ_BODIES);
+	char member[MEMBER_NAME_SIZE], item[sizeof "member " + JOB_NAME_SIZE + sizeof member];
+	int err = 0, end;
+
+	for (const struct run *run; !err && (run = cell_cursor_next(&cursor));) {
+		if (!request_drops_member(it->was, it->is, run_input(run), member))
+			continue;
+		(void)snprintf(item, sizeof item, "member %s.%s", it->job->name, member);
+		err = tally_add(call, tally, item);
+	}
+	end = cell_cursor_end(&cursor);
+	return err ?: end;
+}
+
+static int dropped_count(struct cell_call *call, const struct mismatch *it)
+{
+	const struct queue *queue = it->job->queue;
+	struct ops_amounts *out = it->dropped;
+	struct tally tally = { 0 };
+	bool is_shared = false;
+	int err = 0;
+
+	for (uint32_t state = JOBS_STATE_WAITING; !err && state <= JOBS_STATE_PAUSED; state++)
+		err = state_count(call, it, state, &tally);
+	/* A failed task waits for a person, who may retry it. */
+	if (!err && it->is->policy.kind == KIND_TASK)
+		err = state_count(call, it, JOBS_STATE_FAILED, &tally);
+	if (!err && tally.n && *queue->program)
+		err = tables_are_shared(call, queue->database, queue->tables.runs->store,
+					&is_shared);
+	for (size_t i = 0; !err && i < tally.n; i++) {
+		tally.members[i].is_shared = is_shared;
+		err = cell_append(call, out->n_amounts, out->amounts, tally.members[i]);
+	}
+	return err;
+}
+
+int compat_count_dropped(struct cell_call *call, struct jobs *all, const struct program *old,
+			 const struct declared *now, struct ops_amounts *out)
+{
+	const struct visitor visitor = { .fits = request_has_same_fields,
+					 .fn = dropped_count,
+					 .dropped = out };
+
+	return mismatches_visit(call, all, old, now, visitor);
 }

@@ -15,7 +15,7 @@
 /* In one commit. */
 #define DELETE_RUNS     64
 #define DELETE_ROWS_MAX 10000
-/* In one count. A program may compute a name for each run. */
+/* In one count. A program may compute a name for each run, and a deploy needs only one. */
 #define SLEEPS_MAX 256
 /* From the count of a renamed cell to its end. */
 #define CLOSED_US (10 * CELL_TIME_SECOND)
@@ -81,16 +81,15 @@ static int item_read(struct cell_call *call, const struct jobs *all, const char 
 	return tables_in(call, item.database, item.program, &ret_item->own);
 }
 
-/* Whether other nodes have the same tables as ITEM's program has here. */
-static int sharing_find(struct cell_call *call, const struct item *item, bool *ret_is_shared)
+int tables_are_shared(struct cell_call *call, const char *database, const char *store,
+		      bool *ret_is_shared)
 {
-	const struct celldb_table_name name = { .store = item->program,
-						.name = cell_jobs_runs.name };
+	const struct celldb_table_name name = { .store = store, .name = cell_jobs_runs.name };
 	struct celldb_table_description table;
 	int err;
 
-	if (strcmp(item->database, ENGINE_DEFAULT) != 0) {
-		*ret_is_shared = table_engine_has(table_engine_of_cell(item->database),
+	if (strcmp(database, ENGINE_DEFAULT) != 0) {
+		*ret_is_shared = table_engine_has(table_engine_of_cell(database),
 						  ENGINE_SAME_ROWS);
 		return 0;
 	}
@@ -167,7 +166,8 @@ static int job_count(struct cell_call *call, const struct item *item, struct ops
 	int err = rows_find(call, item, &own, &ours) ?: amount_add(call, item, &own, &amount);
 
 	if (!err && amount.stored)
-		err = sharing_find(call, item, &amount.is_shared);
+		err = tables_are_shared(call, item->database, item->program,
+					&amount.is_shared);
 	if (!err)
 		err = amount_add(call, item, &ours, &amount);
 	if (err || !amount.stored)
@@ -383,7 +383,8 @@ static int signal_count(struct cell_call *call, const struct item *item,
 	int err = tally_make(call, item, &tally);
 
 	if (!err && tally.n_signals)
-		err = sharing_find(call, item, &amount.is_shared);
+		err = tables_are_shared(call, item->database, item->program,
+					&amount.is_shared);
 	for (size_t i = 0; !err && i < tally.n_signals; i++) {
 		const struct signal *signal = &tally.signals[i];
 
@@ -481,6 +482,9 @@ static int item_count(struct cell_call *call, const struct jobs *all, const char
 	struct item item;
 	int err = item_read(call, all, text, &item);
 
+	if (!err && strcmp(text, "members") == 0)
+		return cell_append(call, out->n_amounts, out->amounts,
+				   (struct ops_amount){ .item = text });
 	if (!err && item_name(text, "cell"))
 		return cell_count(call, all, text, out);
 	if (err || !item.kind)
@@ -495,7 +499,7 @@ static int item_count(struct cell_call *call, const struct jobs *all, const char
 static int release_try(struct cell_call *call, struct jobs *all,
 		       const struct ops_release *release, struct ops_amounts *out)
 {
-	int err = program_try(all, call, release);
+	int err = program_try(all, call, &(struct trial){ .release = release, .dropped = out });
 
 	if (err != CELL_FAILED_PRECONDITION && err != CELL_INVALID_ARGUMENT)
 		return err;

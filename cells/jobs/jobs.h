@@ -10,6 +10,7 @@
 #include "declared.h"
 
 #include "deliver.cell.h"
+#include "ops_inventory.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
@@ -74,6 +75,12 @@ struct queue {
 	struct cell_error trouble;
 };
 
+/* A release that a deploy asks about, and the answer. */
+struct trial {
+	const struct ops_release *release;
+	struct ops_amounts *dropped; /* see compat_count_dropped() */
+};
+
 /* A program that has a release, or has registered. */
 struct program {
 	struct list node;
@@ -83,7 +90,7 @@ struct program {
 	struct jobs_stored stored;
 	struct declared declared;  /* of both its versions */
 	struct cell_error trouble; /* its file is damaged */
-	const struct ops_release *trial; /* only in the copy that program_try() makes */
+	const struct trial *trial; /* only in the copy that program_try() makes */
 };
 
 struct jobs {
@@ -128,9 +135,8 @@ int program_register(struct jobs *all, struct cell_call *call, const char *name,
 		     const struct ops_schema_report *report);
 int program_match(struct jobs *all, struct cell_call *call,
 		  const struct ops_release *release);
-/* Fail as program_match() would for the new RELEASE, or for a renamed sleep. Changes nothing.
- */
-int program_try(struct jobs *all, struct cell_call *call, const struct ops_release *release);
+/* Fail as program_match() would for a new release, or for a sleep that goes. Changes nothing. */
+int program_try(struct jobs *all, struct cell_call *call, const struct trial *trial);
 int program_forget(struct jobs *all, struct cell_call *call, const char *name);
 
 /* Delete what is remembered of NAME, if that program is forgotten. */
@@ -244,7 +250,10 @@ struct runs {
 
 /* False without memory. */
 bool run_copy(struct cell_arena *arena, const struct run *from, struct run *to);
-/* At most LIMIT of them in STATE, or all with 0, by their due time. They live in CALL. */
+/* At most LIMIT of them in STATE, or all with 0, by their due time. */
+struct cell_cursor runs_scan(struct cell_call *call, const struct job *job, uint32_t state,
+			     uint64_t limit, enum reading how);
+/* The same, and they live in CALL. */
 int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uint64_t limit,
 	      enum reading how, struct runs *ret_runs);
 int runs_count(struct cell_call *call, const struct job *job, uint32_t state,
@@ -298,7 +307,7 @@ int deliveries_watch(struct jobs *all, struct cell_call *call);
  */
 int compat_check_steps(struct cell_call *call, struct queue *queue,
 		       const struct declared *now, const struct jobs_stored *stored);
-/* The same for a sleep, if the newest version of RELEASE has a new one in its place. */
+/* The same for a sleep, if the newest version of RELEASE has others. */
 int compat_check_sleeps(struct cell_call *call, struct queue *queue,
 			const struct ops_release *release, const struct jobs_stored *stored);
 /* Give WANTED the requests of the jobs that OLD has ever had, and that NOW lacks. */
@@ -307,6 +316,9 @@ int compat_note_requests(struct cell_call *call, const struct program *old,
 /* CELL_FAILED_PRECONDITION if NOW has another request for unfinished runs of OLD. */
 int compat_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct declared *now);
+/* Add to OUT the runs of OLD with a value that NOW would drop, as "member shop/mail.coupon". */
+int compat_count_dropped(struct cell_call *call, struct jobs *all, const struct program *old,
+			 const struct declared *now, struct ops_amounts *out);
 /* A rollback is not checked first. Pause the runs whose request NOW does not take. */
 int compat_pause_requests(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct declared *now);
@@ -330,4 +342,7 @@ int jobs_erase_serve(struct cell_call *call, struct jobs *all);
 
 /* ---- inventory.c ---- */
 
+/* Whether other nodes have the same tables as STORE has here. */
+int tables_are_shared(struct cell_call *call, const char *database, const char *store,
+		      bool *ret_is_shared);
 int jobs_inventory_serve(struct cell_call *call, struct jobs *all);

@@ -392,6 +392,8 @@ static int next_check(struct jobs *all, struct cell_call *call, const struct pro
 	int err = version_read(&newest, &next->stored, next->stored.schema, cell_arena(call),
 			       cell_error_slot(call));
 
+	if (!err && next->trial)
+		err = compat_count_dropped(call, all, old, &newest, next->trial->dropped);
 	if (err)
 		return err;
 	if (!n_databases && !next->stored.is_released && needs_own_tables(&newest))
@@ -407,7 +409,8 @@ static int next_check(struct jobs *all, struct cell_call *call, const struct pro
 		if (!keeps_steps)
 			err = compat_check_steps(call, queue, &newest, &next->stored);
 		if (!err && next->trial)
-			err = compat_check_sleeps(call, queue, next->trial, &next->stored);
+			err = compat_check_sleeps(call, queue, next->trial->release,
+						  &next->stored);
 		if (err)
 			return err;
 	}
@@ -734,8 +737,9 @@ int program_match(struct jobs *all, struct cell_call *call, const struct ops_rel
 	return err;
 }
 
-int program_try(struct jobs *all, struct cell_call *call, const struct ops_release *release)
+int program_try(struct jobs *all, struct cell_call *call, const struct trial *trial)
 {
+	const struct ops_release *release = trial->release;
 	const struct program *program;
 	struct program copy = { 0 };
 	int err;
@@ -750,7 +754,7 @@ int program_try(struct jobs *all, struct cell_call *call, const struct ops_relea
 	if (program)
 		copy = *program;
 	(void)snprintf(copy.name, sizeof copy.name, "%s", release->program);
-	copy.trial = release;
+	copy.trial = trial;
 	err = release_take(all, call, &copy, release);
 	task_lock_release(&all->registering);
 	return err;

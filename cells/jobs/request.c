@@ -2,12 +2,14 @@
 
 #include <cell/internal/descriptor.h>
 #include <cell/internal/fnv.h>
+#include <cell/internal/personal_message.h>
 #include <inttypes.h>
 #include <stdio.h>
 
 /* Inside a request. One with more has no digest. */
 #define MESSAGES_MAX 128
 #define TEXT_SIZE    512
+#define DEPTH_MAX    100
 
 /* A message may contain itself, so each is read once. */
 struct walk {
@@ -81,7 +83,119 @@ struct jobs_request request_of(const struct declared_job *job)
 				      .digest = digest_of(job) };
 }
 
+bool request_has_same_fields(const struct jobs_request *a, const struct jobs_request *b)
+{
+	return a->digest && a->digest == b->digest;
+}
+
 bool request_is_same(const struct jobs_request *a, const struct jobs_request *b)
 {
-	return strcmp(a->name, b->name) == 0 || (a->digest && a->digest == b->digest);
+	return strcmp(a->name, b->name) == 0 || request_has_same_fields(a, b);
+}
+
+/* ---- values that a new version would drop ---- */
+
+/* A message of one version. */
+struct type {
+	struct part schema, message;
+	bool is_known;
+};
+
+/* One message of a request, in both versions. */
+struct types {
+	struct type was, is;
+};
+
+static struct type type_named(struct part schema, const char *name)
+{
+	struct type type = { .schema = schema };
+
+	type.is_known = descriptor_lookup(schema, DESCRIPTOR_FILE_MESSAGE,
+					  name + (*name == '.'), &type.message);
+	return type;
+}
+
+/* Find the field NUMBER of TYPE. TYPE then becomes that of the field. */
+static bool type_enter(struct type *type, uint64_t number, struct part *ret_field)
+{
+	char text[TEXT_SIZE];
+
+	if (!type->is_known)
+		return false;
+	type->is_known = false;
+	descriptor_walk(field, type->message, DESCRIPTOR_MESSAGE_FIELD) {
+		const struct part name = descriptor_get(field, DESCRIPTOR_FIELD_TYPE_NAME);
+
+		if (descriptor_get(field, DESCRIPTOR_FIELD_NUMBER).value != number)
+			continue;
+		*ret_field = field;
+		if (descriptor_get(field, DESCRIPTOR_FIELD_TYPE).value != FIELD_MESSAGE)
+			return true;
+		(void)snprintf(text, sizeof text, "%.*s", (int)part_len(&name),
+			       (const char *)name.at);
+		*type = type_named(type->schema, text);
+		return true;
+	}
+	return false;
+}
+
+/* Whether the field NUMBER of TYPES goes. TYPES then become those of the field. */
+static bool field_goes(struct types *types, uint64_t number, char *member)
+{
+	const bool knows_old = types->was.is_known;
+	struct part was, is, name;
+	const bool had_it = type_enter(&types->was, number, &was);
+
+	if (type_enter(&types->is, number, &is) || (knows_old && !had_it))
+		return false;
+	if (!had_it) {
+		(void)snprintf(member, MEMBER_NAME_SIZE, "the field %" PRIu64, number);
+		return true;
+	}
+	name = descriptor_get(was, DESCRIPTOR_NAME);
+	(void)snprintf(member, MEMBER_NAME_SIZE, "%.*s", (int)part_len(&name),
+		       (const char *)name.at);
+	return true;
+}
+
+static bool message_drops(struct types types, struct part bytes, unsigned depth, char *member)
+{
+	descriptor_walk(value, bytes, 0) {
+		struct types inner = types;
+
+		if (field_goes(&inner, value.field, member))
+			return true;
+		if (inner.is.is_known && depth < DEPTH_MAX &&
+		    message_drops(inner, value, depth + 1, member))
+			return true;
+	}
+	return false;
+}
+
+/* PATH is that of a sealed member: fields, with an index between each two. */
+static bool path_goes(struct types types, struct cell_bytes path, char *member)
+{
+	uint64_t number, index;
+
+	while (types.is.is_known && personal_varint_take(&path, &number)) {
+		if (field_goes(&types, number, member))
+			return true;
+		(void)personal_varint_take(&path, &index);
+	}
+	return false;
+}
+
+bool request_drops_member(const struct declared_job *was, const struct declared_job *is,
+			  struct cell_bytes input, char member[static MEMBER_NAME_SIZE])
+{
+	struct types types = { .is = type_named(is->schema, is->input_type) };
+	struct cell_bytes sealed = cell_personal_members_take(&input);
+	struct cell_personal_member it;
+
+	if (was)
+		types.was = type_named(was->schema, was->input_type);
+	while (cell_personal_members_next(&sealed, &it))
+		if (path_goes(types, it.path, member))
+			return true;
+	return message_drops(types, descriptor_of(input.at, input.len), 0, member);
 }

@@ -8,8 +8,8 @@
 /* In one commit, with their requests. */
 #define PAUSE_RUNS 8
 
-static struct cell_cursor runs_scan(struct cell_call *call, const struct job *job,
-				    uint32_t state, uint64_t limit, enum reading how)
+struct cell_cursor runs_scan(struct cell_call *call, const struct job *job, uint32_t state,
+			     uint64_t limit, enum reading how)
 {
 	const struct run bound = { .job = job->stored,
 				   .state = state,

@@ -121,6 +121,28 @@ const struct step *cell_jobs_history_unvisited(const struct history *history)
 	return NULL;
 }
 
+const struct step *cell_jobs_history_missed(const struct history *history, enum step_kind kind)
+{
+	int64_t allowed_at = INT64_MIN;
+
+	for (size_t i = 0; i < history->n_steps; i++) {
+		const struct step *step = &history->steps[i];
+
+		if (step->kind == kind && history->is_visited[i] && *step->shape &&
+		    step->at > allowed_at)
+			allowed_at = step->at;
+	}
+	for (size_t i = 0; i < history->n_steps; i++) {
+		const struct step *step = &history->steps[i];
+		const bool is_open = kind == STEP_AWAIT && step->until;
+
+		if (step->kind == kind && !history->is_visited[i] && !is_open &&
+		    step->at > allowed_at)
+			return step;
+	}
+	return NULL;
+}
+
 bool cell_jobs_is_transient(int code)
 {
 	switch (cell_status_from_wire(cell_status_to_wire(code))) {

@@ -33,5 +33,11 @@ const struct step *cell_jobs_history_take(struct history *history, const char *n
 /* A call that still needs its undo, but that the replay has not come to; or NULL. */
 const struct step *cell_jobs_history_unvisited(const struct history *history);
 
+/*
+ * A begun sleep or a passed await, by KIND, that this attempt has not come to; or NULL. It does
+ * not count if the run's owner has let a later wait begin without it.
+ */
+const struct step *cell_jobs_history_missed(const struct history *history, enum step_kind kind);
+
 /* Whether the same call may succeed later. A step stores every other error as its result. */
 bool cell_jobs_is_transient(int code);

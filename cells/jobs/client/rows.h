@@ -30,6 +30,9 @@
 #define RUN_VALUE_ID    "cell-run"
 #define RUN_VALUE_TOKEN "cell-attempt"
 
+/* The status of a run that has paused before a wait. A retry then lets that wait begin. */
+#define RUN_WOULD_WAIT_AGAIN CELL_ALREADY_EXISTS
+
 /* The state of the one row, with the id "", that has the next due time of a schedule. */
 #define RUN_ALARM 100
 
@@ -81,7 +84,7 @@ struct step {
 	int64_t at;
 	/* The end of a sleep or an await; 0 once an await has its result. See step_fits(). */
 	int64_t until;
-	const char *shape;
+	const char *shape; /* of a wait: the name of one that the run was let to miss; or "" */
 	uint64_t input_hash;
 	bool has_undo;
 	uint32_t status;

@@ -326,8 +326,34 @@ static int wait_find(struct cell_call *call, enum step_kind kind, const char *na
 	return err;
 }
 
-static int wait_halt(struct cell_call *call, struct attempt *attempt, const struct step *row)
+/* `cell deploy` warns of a program that lacks this, and so the check below. */
+CELL_JOBS_NOTE("checks-waits", "");
+
+/* No deploy can tell that ROW is MISSED under another name: a program may compute names. */
+static int repeat_halt(struct cell_call *call, struct attempt *attempt, const struct step *row,
+		       const struct step *missed)
 {
+	const char *kind = row->kind == STEP_SLEEP ? "sleep" : "signal";
+
+	(void)cell_jobs_halt(call, attempt, HALT_PAUSE,
+			     "it comes to the %s '%s' in place of '%s'; deploy the old name and "
+			     "retry, or only retry to let it wait again",
+			     kind, row->name, missed->name);
+	attempt->why.code = RUN_WOULD_WAIT_AGAIN;
+	return cell_refuse_as(call, CELL_ORIGIN_OTHER, attempt->why.code, "%s",
+			      attempt->why.text);
+}
+
+static int wait_halt(struct cell_call *call, struct attempt *attempt, struct step *row)
+{
+	const struct step *missed = NULL;
+
+	if (attempt->is_wait_new)
+		missed = cell_jobs_history_missed(&attempt->history, row->kind);
+	if (missed && attempt->run.status != cell_status_to_wire(RUN_WOULD_WAIT_AGAIN))
+		return repeat_halt(call, attempt, row, missed);
+	if (missed)
+		row->shape = missed->name;
 	attempt->wait = *row;
 	return cell_jobs_halt(call, attempt, HALT_WAIT, "the workflow waits at '%s'",
 			      row->name);

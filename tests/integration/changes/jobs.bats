@@ -357,6 +357,90 @@ all_mailed() {
 	[[ $output == *"1 unfinished run with the request Order, and now takes Purchase, which has other fields"* ]]
 }
 
+@test "a request loses a member without a flag, unless runs have a value for it" {
+	site_program shop <<-'C'
+		#include <cell/jobs.h>
+		struct [[cell::message]] line { uint64_t item; uint64_t gift; };
+		struct [[cell::message]] order { uint64_t id; struct line line; uint64_t coupon; uint64_t spare; };
+		[[jobs::step]] static int charge(struct cell_call *, const struct order *) { return 0; }
+		[[jobs::workflow]] static int fulfil(struct cell_call *call, const struct order *in)
+		{
+			return charge(call, in) ?: jobs_await(call, "paid", NULL, NULL);
+		}
+	C
+	site_build
+	site_deploy
+	cell jobs run shop/fulfil --id 1 '{"id": 1, "line": {"item": 1}}'
+	cell jobs run shop/fulfil --id 2 '{"id": 2, "coupon": 5}'
+	cell jobs run shop/fulfil --id 3 '{"id": 3, "line": {"gift": 1}}'
+	for id in 1 2 3; do reaches fulfil $id "signal paid"; done
+	shop_edit 's/ uint64_t \(gift\|coupon\|spare\);//g'
+	run -1 site_deploy --check --accept callers
+	[[ $output == *"shop/fulfil has 1 run with a value for coupon"*"--accept runs"* ]]
+	[[ $output == *"1 run with a value for gift"* && $output != *spare* ]]
+	site_deploy --check --accept runs
+
+	for id in 2 3; do cell jobs signal shop/fulfil $id paid; done
+	for id in 2 3; do reaches fulfil $id 'done'; done
+	site_deploy
+	cell jobs signal shop/fulfil 1 paid
+	reaches fulfil 1 'done'
+
+	site_undo
+	cell jobs run shop/fulfil --id 4 '{"spare": 4}'
+	run -1 site_undo
+	[[ $output == *"1 run with a value for spare"* ]]
+	cell jobs cancel --force shop/fulfil 4
+	site_undo
+	cell health jobs
+}
+
+@test "a run pauses before it would wait again under a new name" {
+	site_program shop <<-'C'
+		#include <cell/jobs.h>
+		struct [[cell::message]] order { uint64_t id; };
+		static int rest(struct cell_call *call, int day)
+		{
+			return jobs_sleep(call, cell_arena_printf(cell_arena(call), "day-%d", day), "1ms");
+		}
+		static int begin(struct cell_call *call, uint64_t id)
+		{
+			if (id == 3)
+				return jobs_await(call, "paid", NULL, NULL); // changes
+			if (id == 2)
+				return rest(call, 1) ?: rest(call, 2);
+			return jobs_sleep(call, "trial", "1ms"); // changes
+		}
+		[[jobs::workflow]] static int fulfil(struct cell_call *call, const struct order *in)
+		{
+			return begin(call, in->id) ?: jobs_await(call, "arrived", NULL, NULL);
+		}
+		[[jobs::workflow]] static int renew(struct cell_call *call)
+		{
+			return jobs_sleep(call, "trial", "1d") ?: jobs_await(call, "paid", NULL, NULL);
+		}
+	C
+	site_build
+	site_deploy
+	for id in 1 2 3; do cell jobs run shop/fulfil --id $id "{\"id\": $id}"; done
+	cell jobs signal shop/fulfil 3 paid
+	for id in 1 2 3; do reaches fulfil $id "signal arrived"; done
+	shop_edit '/changes/{ s/trial/grace/; s/paid/settled/ }; s/day-/night-/'
+	site_deploy
+	for id in 1 2 3; do cell jobs signal shop/fulfil $id arrived; done
+	for id in 1 2 3; do reaches fulfil $id paused; done
+	[[ $(field fulfil 1 .error) == *"sleep 'grace'"*"'trial'"* ]]
+	run ! cell health jobs
+
+	# Its owner lets this one sleep again.
+	cell jobs retry shop/fulfil 2
+	reaches fulfil 2 'done'
+	site_undo
+	cell jobs retry --all shop/fulfil
+	for id in 1 3; do reaches fulfil $id 'done'; done
+	until_so 60 cell health jobs
+}
+
 @test "the runs of an unused job wait in good health, until an undo or their deletion" {
 	shop_deploy
 	for id in 1 2; do shop buy $id; done

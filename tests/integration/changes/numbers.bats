@@ -48,7 +48,7 @@ jobs_write() {
 	run ! cell jobs run --wait --id 7 shop/bill '{"id": 7, "coupon": 50}'
 	revert
 	laptop_build
-	site_deploy --accept callers
+	site_deploy --accept runs
 
 	edit 's|/\* more|int64_t discount; &|; s/discount = 0/discount = in->discount/'
 	laptop_build
@@ -355,8 +355,7 @@ snake_edit() {
 	[[ $output == *"1 unfinished run of shop/fulfil has begun the sleep 'trial'"* ]]
 	edit 's/"pause"/in->id ? & : "rest"/'
 	laptop_build
-	run -0 site_deploy --check
-	[[ $output == *"runs of shop have begun the sleep 'trial', which this version does not list"* ]]
+	site_deploy --check
 	edit 's/in->id ? "pause" : "rest"/"trial"/; s/ order / purchase /'
 	laptop_build
 	run -0 site_deploy --check

@@ -292,15 +292,13 @@ change_24() {
 change_25() {
 	reverted 's|/\* members|int64_t coupon; &|' \
 		"cell -q jobs run shop/mail --id 7000000 --delay 1h '{\"id\": 7000000, \"coupon\": 50}'" \
-		--accept callers
+		--accept runs
 	edit 's|/\* members|int64_t discount; &|; s/"mail", in->id, in->cents/& - in->discount/'
 	site_build
 	refused 'cell build --field'
 	lock_mend
 	site_deploy
-	run -1 site_undo
-	says 'add --accept callers'
-	site_undo --accept callers
+	site_undo
 	site_deploy
 	cell -q jobs retry shop/mail 7000000
 	until_so 60 prints 1 site_rows global.books/deed --where 'sale == 7000000 && cents == 0'

@@ -21,6 +21,8 @@ struct walk {
 	struct losses_matcher matcher;
 	struct strbuf *losses, *gone, *misreads;
 	bool takes_stored; /* it compares the methods with stored requests, or the others */
+	const struct schema_method *method; /* that it compares now */
+	bool has_excused;                   /* a field of that method, which is gone */
 	struct pair *seen, *waiting;
 };
 
@@ -63,6 +65,17 @@ static void enum_compare(struct walk *walk, const struct schema_enum *before,
 	}
 }
 
+static void field_report_gone(struct walk *walk, const char *message,
+			      const struct schema_field *was)
+{
+	const struct losses_matcher *matcher = &walk->matcher;
+
+	if (!walk->has_excused && walk->takes_stored && matcher->may_lose_field)
+		walk->has_excused = matcher->may_lose_field(walk->method, matcher->userdata);
+	if (!walk->has_excused)
+		strbuf_put(walk->gone, "the field %s.%s is gone\n", message, was->name);
+}
+
 static void field_compare(struct walk *walk, const char *message,
 			  const struct schema_field *was, const struct schema_message *after)
 {
@@ -74,7 +87,7 @@ static void field_compare(struct walk *walk, const char *message,
 			   "the field %s.%s had the number %u, and now has %u\n", message,
 			   was->name, was->number, named->number);
 	else if (!is)
-		strbuf_put(walk->gone, "the field %s.%s is gone\n", message, was->name);
+		field_report_gone(walk, message, was);
 	else if (is->type != was->type || is->is_repeated != was->is_repeated)
 		strbuf_put(walk->losses, "the field %s.%s was %s%s, and is now %s%s\n",
 			   message, was->name, was->is_repeated ? "repeated " : "",
@@ -97,6 +110,10 @@ static const char *streams_of(const struct schema_method *method)
 static void method_compare(struct walk *walk, const struct schema_method *was,
 			   const struct schema_method *is)
 {
+	struct pair *const seen = walk->seen;
+
+	walk->method = was;
+	walk->has_excused = false;
 	if (streams_of(is) != streams_of(was))
 		strbuf_put(walk->losses, "the method %s streamed %s, and now streams %s\n",
 			   was->full_name, streams_of(was), streams_of(is));
@@ -111,6 +128,9 @@ static void method_compare(struct walk *walk, const struct schema_method *was,
 			field_compare(walk, before->short_name, &before->fields[i],
 				      pair->after);
 	}
+	/* Another method may need that field. */
+	if (walk->has_excused)
+		walk->seen = seen;
 }
 
 /* Compare WAS with each method of AFTER that takes its place, but for NAMED. */

@@ -19,6 +19,8 @@ struct losses_matcher {
 	bool (*is_stored)(const struct schema_method *method, void *userdata);
 	/* Whether nobody calls METHOD by its name, though its requests are not stored. */
 	bool (*may_go)(const struct schema_method *method, void *userdata);
+	/* Whether another check counts the stored requests of METHOD that lose a field; or NULL. */
+	bool (*may_lose_field)(const struct schema_method *method, void *userdata);
 	void *userdata;
 };
 
