@@ -198,9 +198,6 @@ int release_prepare(struct command *command, const struct options *o,
 int release_submit(struct command *command, const struct options *o,
 		   const struct version *version, const struct deploy_order *order);
 
-/* The steps that TEXT names, in the call. */
-int steps_parse(struct command *command, const char *text, struct deploy_pace *pace);
-
 /* ---- cmd_follow.c ---- */
 
 /*

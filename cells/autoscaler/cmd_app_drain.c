@@ -32,7 +32,7 @@ static bool has_attempts(struct changes *changes, const char *cell)
 	return inventory_count(&changes->inventory, JOBS_CELL, item).waiting > 0;
 }
 
-/* What CELL has yet to finish, and the command that shows it. */
+/* The work that a cell has yet to finish, and the command that shows it. */
 struct obstacle {
 	const char *text, *command;
 };

@@ -144,11 +144,13 @@ static void rights_add(struct plan *plan, const struct step *step)
 		if (now->revision->number != before->stable)
 			continue;
 		for (size_t i = 0; i < next->n_rights; i++)
-			if (!changes_had_right(changes, now->rights, now->n_rights, next->rights[i]))
+			if (!changes_had_right(changes, now->rights, now->n_rights,
+					       next->rights[i]))
 				plan_add(plan, "right (needs --grant)", NULL,
 					 next->rights[i]);
 		for (size_t i = 0; i < now->n_rights; i++)
-			if (!changes_had_right(changes, next->rights, next->n_rights, now->rights[i]))
+			if (!changes_had_right(changes, next->rights, next->n_rights,
+					       now->rights[i]))
 				plan_add(plan, "right", now->rights[i], NULL);
 	}
 }

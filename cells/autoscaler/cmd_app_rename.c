@@ -13,7 +13,7 @@
 #include <cell/internal/text.h>
 #include <dirent.h>
 
-/* What shipped cells keep under the name of their caller. */
+/* The data that shipped cells keep under the name of their caller. */
 static const struct {
 	const char *right;
 	bool refuses;

@@ -34,7 +34,7 @@ struct planned {
 	const struct deploy_order *order;
 };
 
-/* What a new version would break, one line for each cause. */
+/* The harms of a new version, one line for each cause. */
 struct harms {
 	struct strbuf callers;     /* --accept callers */
 	struct strbuf numbers;     /* --accept numbers */
@@ -57,7 +57,10 @@ int program_read_sections(struct command *command, const char *path, struct prog
 int program_describe(struct command *command, const struct program *program,
 		     struct ops_schema_report *ret_schema, struct cell_error *why);
 
-/* The same for the rest of what it tells. */
+/* The same, parsed; NULL after a failure. The caller calls schema_release(). */
+struct schema *program_schema(struct command *command, const struct program *program);
+
+/* As program_describe(), for the rest of what it tells. */
 int program_list(struct command *command, const struct program *program,
 		 struct ops_description *ret_description, struct cell_error *why);
 

@@ -181,7 +181,7 @@ static int pair_add(struct comparison *c, struct pair pair)
 	return cell_append(command_call(c->command), c->n_pairs, c->pairs, pair);
 }
 
-/* What the clients of METHOD call FIELD. NULL if they see no name. */
+/* The name of FIELD for the clients of METHOD. NULL if they see none. */
 static const char *public_name(const struct comparison *c, const struct schema_method *method,
 			       const struct schema_field *field)
 {
@@ -344,23 +344,11 @@ static void service_compare(struct command *command, const struct api *api,
 	}
 }
 
-static struct schema *schema_of(struct command *command, const struct program *program)
-{
-	struct ops_schema_report report;
-	struct cell_error why;
-	struct schema *schema;
-
-	if (program_describe(command, program, &report, &why) ||
-	    schema_parse(&schema, report.file_descriptor_set, report.n_file_descriptor_set,
-			 report.services, report.n_services, &why))
-		return NULL;
-	return schema;
-}
-
 int api_warn(struct command *command, const struct api *api, const struct program *stable,
 	     const struct program *next)
 {
-	struct schema *before = schema_of(command, stable), *after = schema_of(command, next);
+	struct schema *before = program_schema(command, stable);
+	struct schema *after = program_schema(command, next);
 	int err = 0;
 
 	if (before && after && api->after.is_known)

@@ -4,7 +4,7 @@
 #include "cmd_app.h"
 #include "cmd_check.h"
 
-/* What the stable version and the new one declare. */
+/* The declarations of the stable version, and of the new one. */
 struct api {
 	struct declared_list before, after;
 };

@@ -110,7 +110,7 @@ static const char *enum_advice(struct command *command, const struct schema_enum
 	return NULL;
 }
 
-/* What NOW must change to read messages as OLD does; NULL if nothing. */
+/* The edit that lets NOW read messages as OLD does; NULL if it needs none. */
 static const char *message_advice(struct command *command, const struct schema_message *old,
 				  const struct schema_message *now, bool by_number,
 				  unsigned depth)

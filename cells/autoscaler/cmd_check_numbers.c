@@ -100,7 +100,7 @@ static int cell_read(struct check *check, const struct changed_cell *cell)
 
 /* ---- jobs ---- */
 
-/* What ALL has of the job ENTRY, under any of its names; or NULL. */
+/* The numbering of the job ENTRY in ALL, under any of its names; or NULL. */
 static const struct record_numbering *job_find(const struct numberings *all,
 					       const struct record_entry *entry)
 {

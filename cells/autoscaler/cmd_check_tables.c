@@ -415,10 +415,7 @@ void check_tables(struct command *command, const struct planned *cell, const str
 	cell_cleanup(tables_deinit) struct tables old = { 0 };
 	struct cell_error why = { .code = 0 };
 
-	for (size_t i = 0; i < wanted->n_history; i++)
-		check.has_run |= wanted->history[i].outcome == DEPLOY_OUTCOME_DONE &&
-				 strcmp(wanted->history[i].revision->bundle,
-					cell->version->bundle.hash) == 0;
+	check.has_run = deployment_has_passed(wanted, cell->version->bundle.hash);
 	if (!next->tables[0] && !may_hide_tables(next))
 		return;
 	check.has_interim = release_lists_both(command, cell);

@@ -1,4 +1,4 @@
-/* Who may call a cell, and so need what a deploy or undo takes away? The histories tell. */
+/* Finds the callers of a cell, which may need what a deploy or an undo takes away. */
 #include "cmd_app.h"
 #include "cmd_check.h"
 

@@ -154,7 +154,7 @@ static bool may_have_rows(const struct node *node, const struct facts *engine)
 	return !table_engine_has(engine, ENGINE_SAME_ROWS);
 }
 
-/* What ENGINE has on NODE; empty if it does not say. */
+/* The report of ENGINE on NODE; empty if it does not say. */
 static struct ops_check_report report_get(struct command *command, const struct node *node,
 					  const struct facts *engine)
 {

@@ -47,7 +47,7 @@ static int nodes_read(struct inventory *inventory)
 	return 0;
 }
 
-/* What NODE has of ITEM. If it does not say, DOUBTS gets the reason. */
+/* The amounts that NODE has of ITEM. If it does not say, DOUBTS gets the reason. */
 static struct ops_amounts node_ask(struct command *command, struct inventory_node *node,
 				   const char *keeper, const char *item,
 				   struct amount *doubts)

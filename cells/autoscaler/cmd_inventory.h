@@ -1,4 +1,4 @@
-/* What the nodes have of an application's items: proto/ops_inventory.proto. */
+/* Counts and deletes an application's items on all nodes: proto/ops_inventory.proto. */
 #pragma once
 
 #include "changes/planner.h"

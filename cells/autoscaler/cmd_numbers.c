@@ -205,13 +205,9 @@ static void row_add(struct reader *reader, const struct schema_message *row)
 /* check_version() warns of a program that tells no schema. */
 static void schema_add(struct reader *reader, const struct program *program)
 {
-	struct ops_schema_report report;
-	struct cell_error why;
-	struct schema *schema;
+	struct schema *schema = program_schema(reader->command, program);
 
-	if (program_describe(reader->command, program, &report, &why) ||
-	    schema_parse(&schema, report.file_descriptor_set, report.n_file_descriptor_set,
-			 report.services, report.n_services, &why))
+	if (!schema)
 		return;
 	for (size_t f = 0; f < schema->n_files; f++)
 		for (size_t i = 0; i < schema->files[f].n_services; i++)

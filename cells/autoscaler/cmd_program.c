@@ -4,6 +4,7 @@
 #include <cell/config.h>
 #include <cell/internal/elf_section.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/json/schema.h>
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
@@ -338,6 +339,19 @@ int program_describe(struct command *command, const struct program *program,
 		return cell_fail(why, CELL_UNAVAILABLE,
 				 "it tells no schema without its node");
 	return err;
+}
+
+struct schema *program_schema(struct command *command, const struct program *program)
+{
+	struct ops_schema_report report;
+	struct cell_error why;
+	struct schema *schema;
+
+	if (program_describe(command, program, &report, &why) ||
+	    schema_parse(&schema, report.file_descriptor_set, report.n_file_descriptor_set,
+			 report.services, report.n_services, &why))
+		return NULL;
+	return schema;
 }
 
 int program_list(struct command *command, const struct program *program,

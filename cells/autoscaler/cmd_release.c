@@ -19,7 +19,7 @@
 
 /* ---- the pace ---- */
 
-int steps_parse(struct command *command, const char *text, struct deploy_pace *pace)
+static int steps_parse(struct command *command, const char *text, struct deploy_pace *pace)
 {
 	struct policy_steps *steps = command_alloc(command, sizeof *steps);
 
@@ -127,7 +127,8 @@ static int check_rights(struct changes *changes, const struct deploy_deployment 
 	struct strbuf more = strbuf_new(cell_arena(command_call(command)));
 
 	for (size_t i = 0; i < next->n_rights; i++)
-		if (!changes_had_right(changes, stable->rights, stable->n_rights, next->rights[i]))
+		if (!changes_had_right(changes, stable->rights, stable->n_rights,
+				       next->rights[i]))
 			strbuf_put(&more, "%s%s", more.len ? "; " : "", next->rights[i]);
 	if (next->declarations && stable->declarations &&
 	    deployment_has_passed(last, next->bundle))
@@ -277,6 +278,27 @@ static void count_inherit(struct command *command, const struct deploy_deploymen
 		order->scaling = former->scaling;
 }
 
+/* The checks of a new release. LAST is the cell's deployment, ended or not; or NULL. */
+static int release_check(struct command *command, const struct options *o,
+			 const struct deploy_deployment *last, const struct planned *cell)
+{
+	int err;
+
+	if (!cell->wanted)
+		check_adoptions(command, cell->version, cell->order->placement);
+	err = check_expiry(command, o, last, cell->version, cell->order)
+		      ?: check_groups(command, o, cell);
+	if (!err && cell->wanted)
+		err = check_version(command, o, cell);
+	if (!err)
+		err = check_moved_tables(command, o, cell);
+	if (!err && !cell->wanted && !o->force)
+		err = check_moved_rows(command, cell);
+	if (err)
+		return err;
+	return check_rollout(command, o, cell);
+}
+
 int release_prepare(struct command *command, const struct options *o,
 		    const struct version *version, bool is_again,
 		    struct deploy_order *ret_order)
@@ -288,12 +310,14 @@ int release_prepare(struct command *command, const struct options *o,
 	struct autoscaler_status status = { 0 };
 	/* The checks compare a renamed cell with what runs under its former name. */
 	const struct autoscaler_status *last = o->predecessor ? o->predecessor : &status;
+	struct planned cell = { .version = version, .order = &order };
 	const struct deploy_deployment *wanted;
 	int err = status_get(command, order.cell, &status);
 
 	if (err && err != CELL_NOT_FOUND)
 		return err;
 	wanted = last->deployment && !last->deployment->ended ? last->deployment : NULL;
+	cell.wanted = wanted;
 	if (!wanted && o->resumes && last->deployment && last->deployment->last_count) {
 		order.has_count = true;
 		order.count = last->deployment->last_count;
@@ -306,42 +330,15 @@ int release_prepare(struct command *command, const struct options *o,
 		count_inherit(command, wanted, version, &order);
 	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)
-		err = placement_choose(command, o, last->deployment,
-				       version, &order);
+		err = placement_choose(command, o, last->deployment, version, &order);
 	if (!err)
-		err = check_topics(command, o,
-				   &(struct planned){ .wanted = wanted,
-						      .version = version,
-						      .order = &order });
+		err = check_topics(command, o, &cell);
 	if (!err && (is_again || !wanted || has_stricter_gate(wanted, order.pace) ||
 		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
 		err = release_add(command, o, status.deployment, version, &order);
 	if (!err && order.release)
-		err = check_engines(command, o, last, version, &order);
-	if (!err && order.release && !wanted)
-		check_adoptions(command, version, order.placement);
-	if (!err && order.release)
-		err = check_expiry(command, o, last->deployment, version, &order);
-	if (!err && order.release)
-		err = check_groups(command, o,
-				   &(struct planned){ .wanted = wanted,
-						      .version = version,
-						      .order = &order });
-	if (!err && order.release && wanted)
-		err = check_version(command, o, &(struct planned){ .wanted = wanted, .version = version, .order = &order });
-	if (!err && order.release)
-		err = check_moved_tables(command, o,
-					 &(struct planned){ .wanted = wanted,
-							    .version = version,
-							    .order = &order });
-	if (!err && order.release && !wanted && !o->force)
-		err = check_moved_rows(command, &(struct planned){ .version = version,
-								   .order = &order });
-	if (!err && order.release)
-		err = check_rollout(command, o,
-				    &(struct planned){ .wanted = wanted,
-						       .version = version,
-						       .order = &order });
+		err = check_engines(command, o, last, version, &order)
+			      ?: release_check(command, o, last->deployment, &cell);
 	if (!err && wanted)
 		err = holders_check_stable(command, o, wanted, order.placement);
 	if (!err)

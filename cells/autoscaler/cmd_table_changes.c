@@ -1,4 +1,4 @@
-/* What a deploy would do to the tables that exist, and what a failed one has left of that. */
+/* The changes that a deploy would make to existing tables, or that a failed one has left. */
 #include "cmd_tables.h"
 
 #include <cell/internal/table/interim.h>

@@ -77,7 +77,7 @@ void tables_set_names(struct tables *tables, const struct ops_declarations *vers
 bool table_has_name_of(const struct table *table, const struct table_table *other);
 
 /*
- * What the call DATABASE has of N TABLES before a rename: an entry for each, in that call.
+ * Get the state of N TABLES before a rename: an entry for each, in the call DATABASE.
  * *RET is NULL if none has had another name. Blocks.
  */
 int tables_preview(struct cell_call *database, const struct table *const *tables, size_t n,

@@ -24,7 +24,7 @@ struct gate_rule {
 	bool accepts_slower;
 };
 
-/* What the gate remembers of requests, or of deliveries. */
+/* The gate's history of requests, or of deliveries. */
 struct gate_history {
 	uint64_t slow_since_ms;   /* 0: the new version is not slower now */
 	struct load_part earlier; /* of the old version, for a step in which that gets none */

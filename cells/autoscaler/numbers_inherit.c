@@ -163,7 +163,7 @@ static void renames_follow(struct walk *walk, const struct record_numbering *nex
 			item_follow(walk, next, &record->entries[i]);
 }
 
-/* What TYPE of CELL has now, or else has ever had; or NULL. */
+/* The numbers that TYPE of CELL has now, or else has ever had; or NULL. */
 static const struct record_numbering *last_find(const struct walk *walk, const char *cell,
 						const char *type)
 {

@@ -280,7 +280,7 @@ static const char *has_text(struct planner *planner, const char *item, struct am
 	return planner_text(planner, "%s has had other names", title_of(planner, item));
 }
 
-/* What follows the name of its cell in that of a group, such as "-bill"; or NULL. */
+/* The part of a group's name behind that of its cell, such as "-bill"; or NULL. */
 static const char *group_suffix(const struct entry *entry)
 {
 	const char *rest = text_after(item_base(entry->stored.item), entry->stored.cell);
@@ -419,7 +419,7 @@ static uint64_t waiting_in(struct planner *planner, const char *kind, const char
 	return sum;
 }
 
-/* What ENTRY leaves behind, without what another finding tells. */
+/* The data that ENTRY leaves behind, unless another finding tells of it. */
 static struct amount amount_left(struct planner *planner, struct entry *entry,
 				 const struct entry *successor)
 {

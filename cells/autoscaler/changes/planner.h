@@ -33,7 +33,7 @@ struct entry {
 	bool is_new;             /* the next release is its first */
 	bool is_foreign;         /* a program that the planner does not see may use it */
 
-	/* What the next release changes. Each may be NULL. */
+	/* The changes of the next release. Each may be NULL. */
 	const char *former_name;      /* that it has until then */
 	const char *freed_name;       /* a former one, which a new table takes */
 	const char *former_cell;      /* of a group that moves */

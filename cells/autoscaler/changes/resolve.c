@@ -224,7 +224,7 @@ struct former {
 	struct entry *entry; /* NULL: the record has none of its names */
 };
 
-/* What LINE says that the item NAME was called. */
+/* The former name that LINE gives the item NAME. */
 static const char *name_before(struct planner *planner, const struct app_value *line,
 			       const char *name)
 {
@@ -367,12 +367,9 @@ static void line_apply(struct planner *planner, const struct item *item, struct 
 		entry->is_foreign = true;
 		return;
 	}
-	if (own && (own->running || has_other_names(planner, own))) {
-		own->rival = entry;
-		own->line = former.line;
-		return;
-	}
-	if (own && item_is(item->name, "cell") && !twins_remove(planner, entry, item->cell)) {
+	if (own &&
+	    (own->running || has_other_names(planner, own) ||
+	     (item_is(item->name, "cell") && !twins_remove(planner, entry, item->cell)))) {
 		own->rival = entry;
 		own->line = former.line;
 		return;
