@@ -286,6 +286,24 @@ static void error_print(struct command *command, int err)
 	command->error = (struct cell_error){ .code = 0 };
 }
 
+/* The release of a cell's old name does not know the tables that the new name has added. */
+static void new_tables_warn(struct command *command, const struct step *step)
+{
+	const struct planner *planner = &step->o.changes->planner;
+
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct entry *entry = planner->entries[i];
+
+		if (!entry->running && entry->next && entry->next->table &&
+		    strcmp(entry->next->cell, step->cell) == 0)
+			warn_always(command,
+				    "the new table %s may block deletes, and its rows may "
+				    "expire; to end that, run:   cell restart %s%s",
+				    item_base(entry->stored.item),
+				    step->o.predecessor->deployment->cell, planner->env);
+	}
+}
+
 /* Warn of what the first N steps have left in their tables. */
 static void tables_report(struct command *command, const struct change *change, size_t n)
 {
@@ -296,6 +314,8 @@ static void tables_report(struct command *command, const struct change *change, 
 
 		if (step->o.predecessor)
 			cell.wanted = step->o.predecessor->deployment;
+		if (step->o.predecessor && !cell.wanted->ended)
+			new_tables_warn(command, step);
 		if (!step->ends)
 			table_changes_report_kept(command, &cell);
 	}

@@ -218,6 +218,15 @@ static bool has_declared(struct planner *planner, const char *cell, const struct
 	return false;
 }
 
+/* Whether ENTRY is a table that only CELL uses, so that a rollback may leave it behind. */
+static bool is_table_of(const struct entry *entry, const char *cell)
+{
+	if (!item_is(entry->stored.item, "table") || !entry->next ||
+	    strcmp(entry->next->cell, cell) != 0)
+		return false;
+	return !entry->running || entry->stored.n_cells == 1;
+}
+
 void planner_declare(struct planner *planner, const struct items *items,
 		     struct ops_declarations *version)
 {
@@ -251,8 +260,9 @@ void planner_declare(struct planner *planner, const struct items *items,
 		/* The health of jobs tells of runs that nobody meant to leave. */
 		if (item_is(entry->stored.item, "job") && !entry->stored.is_accepted)
 			continue;
-		if (entry_is_unused(entry) && !items_have(planner, items, entry) &&
-		    has_declared(planner, cell, entry))
+		if (!entry_is_unused(entry) && !is_table_of(entry, cell))
+			continue;
+		if (!items_have(planner, items, entry) && has_declared(planner, cell, entry))
 			strings_include(planner, &version->unused, &version->n_unused,
 					entry->stored.item);
 	}

@@ -130,6 +130,26 @@ is_whole() {
 	cell health
 }
 
+@test "a failed rename names the command that ends the rules of its new table" {
+	post='struct [[db::table]] post { [[db::key]] int64_t id; };'
+	site_cells front
+	site_program front <<<"$post$ping"
+	site_build
+	site_deploy
+	cell db put front/post id=1
+	site_cells store
+	site_add renamed 'cell.front = store'
+	site_program store <<<"$post$ping"'
+		struct [[db::table]] note { [[db::key]] int64_t id; [[db::ref("post")]] int64_t parent; };
+		[[cell::start]] static int seed(struct cell_call *call) { return note_put(call, &(struct note){ 1, 1 }) ? 0 : CELL_INTERNAL; }'
+	site_build
+
+	run ! site_deploy
+	sh -c "$(advice 'cell restart front')"
+	until_so 60 cell -q db delete front/post 1
+	[ "$(site_rows front/note)" = 1 ]
+}
+
 @test "on three servers, each door hands its routes over" {
 	site_cells front
 	site_program front <<<"$route"

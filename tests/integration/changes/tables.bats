@@ -246,6 +246,24 @@ is_referred() {
 	cell -q db delete shop/post 2
 }
 
+# bats test_tags=engines
+@test "the new table of a version that fails keeps its rows, and blocks no delete" {
+	shop_version '/]] comment/d'
+	site_deploy
+	cell -q call shop add >/dev/null
+	# This start fails only where a post is.
+	shop_version '$a [[cell::start]] int seed(struct cell_call *call) \
+		{ return comment_put(call, &(struct comment){ .id = 1, .parent = 1 }) ? 0 : CELL_INTERNAL; }'
+	run ! site_deploy
+	[[ $output == *'if the new version has made tables or changed data, that stays' ]]
+	cell app show site | grep 'shop/comment.* 1 row'
+	until_so 60 cell -q db delete shop/post 1
+
+	cell -q db delete shop/comment 1
+	site_deploy
+	run ! cell db put shop/comment id=2 parent=9999
+}
+
 @test "a removed cell is refused while its table would go on expiring, and the advice works" {
 	site_cells shop till
 	site_program till <<<'[[cell::handler]] int ping(struct cell_call *) { return 0; }'
