@@ -89,8 +89,8 @@ int tables_are_shared(struct cell_call *call, const char *database, const char *
 	int err;
 
 	if (strcmp(database, ENGINE_DEFAULT) != 0) {
-		*ret_is_shared = table_engine_has(table_engine_of_cell(database),
-						  ENGINE_SAME_ROWS);
+		*ret_is_shared =
+			table_engine_has(table_engine_of_cell(database), ENGINE_SAME_ROWS);
 		return 0;
 	}
 	err = celldb_admin_describe_table(call, &name, &table);
@@ -499,7 +499,8 @@ static int item_count(struct cell_call *call, const struct jobs *all, const char
 static int release_try(struct cell_call *call, struct jobs *all,
 		       const struct ops_release *release, struct ops_amounts *out)
 {
-	int err = program_try(all, call, &(struct trial){ .release = release, .dropped = out });
+	int err =
+		program_try(all, call, &(struct trial){ .release = release, .dropped = out });
 
 	if (err != CELL_FAILED_PRECONDITION && err != CELL_INVALID_ARGUMENT)
 		return err;
