@@ -129,6 +129,9 @@ int moves_tie(struct command *command, const struct change *change, struct step 
 /* Refuse the prepared STEP, or warn, if something needs the name of its predecessor. */
 int rename_check(struct command *command, const struct change *change, const struct step *step);
 
+/* Refuse STEP if it takes over work of another name, whose calls a receiver could do twice. */
+int keys_check(struct command *command, const struct change *change, const struct step *step);
+
 /* FORMER ends, and a new cell of CHANGE may take its place. Warn of what would begin anew. */
 void replacement_warn(struct command *command, const struct change *change,
 		      const struct deploy_deployment *former);

@@ -86,9 +86,11 @@ static int step_prepare(struct command *command, const struct change *change, st
 	/* The bundle does not name the environment. */
 	moves = next && (!now || strcmp(now->env, next->env) != 0);
 	err = release_prepare(command, &step->o, &step->version, moves, &step->order);
-	if (err || !step->o.predecessor)
+	if (!err && step->o.predecessor)
+		err = rename_check(command, change, step);
+	if (err)
 		return err;
-	return rename_check(command, change, step);
+	return keys_check(command, change, step);
 }
 
 /* All steps have the options of one command. */

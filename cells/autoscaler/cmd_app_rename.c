@@ -8,7 +8,6 @@
 
 #include "nucleus.cell.h"
 
-#include <cell/internal/facts.h>
 #include <cell/internal/node.h>
 #include <cell/internal/text.h>
 #include <dirent.h>
@@ -248,38 +247,6 @@ static int losses_warn(const struct rename *it, const struct registry_bundle *bu
 	return 0;
 }
 
-/* Whether CELL may remember the idempotency keys of its callers. */
-static bool keeps_keys(const struct rename *it, const char *cell)
-{
-	static const char *const shipped[] = { "audit", "mail", "payment" };
-
-	if (change_joins(it->change, cell, it->to))
-		return false;
-	return !facts_shipped(cell) ||
-	       entry_named(&it->change->changes->planner, "cell", cell) ||
-	       strings_have(shipped, sizeof shipped / sizeof *shipped, cell);
-}
-
-/* Only cellcore could tell a receiver that two names are one sender. */
-static void keys_warn(const struct rename *it)
-{
-	const struct registry_bundle *bundle = &it->step->version.bundle;
-
-	for (size_t i = 0; i < bundle->n_rights; i++) {
-		const char *used = text_after(bundle->rights[i], "uses ");
-		const char *blank = used ? strchr(used, ' ') : NULL;
-
-		if (!blank || strcmp(blank, " app") != 0)
-			continue;
-		used = command_text(it->command, "%.*s", (int)(blank - used), used);
-		if (keeps_keys(it, used))
-			loss_warn(it, command_text(it->command,
-						   "an idempotency key that both names send "
-						   "to %s counts twice; see cell-changes(7)",
-						   used));
-	}
-}
-
 static int losses_check(const struct rename *it)
 {
 	const struct options *o = &it->step->o;
@@ -288,7 +255,6 @@ static int losses_check(const struct rename *it)
 
 	if (err)
 		return err;
-	keys_warn(it);
 	if (!refuses || o->is_undo || o->force || options_accept(o, "old-name"))
 		return 0;
 	return command_fail(

@@ -23,6 +23,7 @@ struct program {
 	bool may_have_tables;    /* its manifest lets it declare some */
 	bool may_open_sealed;    /* and get the keys of personal data */
 	bool has_old_buckets;    /* its library for buckets cannot follow a rename */
+	bool may_keep_keys;      /* of calls: it has an inbox, or is not in C */
 	bool has_old_inbox;      /* which does not look under a function's former names */
 	uint64_t ready_timeout_ms;
 };

@@ -58,13 +58,16 @@ static bool has_method(const void *file, size_t len, const char *name)
 	return memmem(file, len, name, strlen(name)) != NULL;
 }
 
+static bool has_text(const void *file, size_t len, const char *text)
+{
+	return memmem(file, len, text, strlen(text) + 1) != NULL;
+}
+
 /* A program's copy of libcell tells no version, so two constants of its inbox.c decide. */
 static bool has_old_inbox(const void *file, size_t len)
 {
-	static const char in_all[] = "cell_inbox", in_later[] = "cell-former-method";
-
-	return memmem(file, len, in_all, sizeof in_all) &&
-	       !memmem(file, len, in_later, sizeof in_later);
+	return has_text(file, len, "cell_inbox") &&
+	       !has_text(file, len, "cell-former-method");
 }
 
 int program_read_sections(struct command *command, const char *path, struct program *program)
@@ -95,6 +98,7 @@ int program_read_sections(struct command *command, const char *path, struct prog
 		r = strings_read(command, file, len, "cell_stored", &program->stored);
 	program->has_old_buckets = has_method(file, len, "cell.blob.v1.Blob/Declare") &&
 				   !has_method(file, len, "cell.blob.v1.Blob/Attach");
+	program->may_keep_keys = has_text(file, len, "cell_inbox");
 	program->has_old_inbox = has_old_inbox(file, len);
 	(void)munmap(file, len);
 	return r;
@@ -151,6 +155,7 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 	program.ready_timeout_ms = manifest->ready_timeout_ns / 1000000;
 	program.may_open_sealed = uses_shipped(command_call(command), manifest,
 					       facts_shipped("security"), CELL_CHANNEL_APP);
+	program.may_keep_keys = cell_manifest_is_hosted(manifest);
 	if (!cell_manifest_is_hosted(manifest)) {
 		program.may_have_tables = declares_tables(command, manifest);
 		err = program_read_sections(command, manifest->program, &program);

@@ -318,7 +318,7 @@ is_whole() {
 	[[ $output == *'front ends and store is new; if that is a rename, the files in its state folder'* ]]
 }
 
-@test "the old name ends between two attempts, and the plan warns of keys" {
+@test "the old name ends between two attempts" {
 	# Each run begins the next one, so an attempt is always under way.
 	chain='
 		struct [[db::table]] visit { [[db::key, db::serial]] int64_t id; int64_t run; };
@@ -337,11 +337,32 @@ is_whole() {
 	site_cells store
 	site_add renamed 'cell.front = store'
 	site_program store <<<"$chain"
-	echo 'ledger = app' >>store/store.cell
 	site_build
 
-	run -0 site_deploy
+	site_deploy
 	until_so 60 has_more store/visit "$(($(site_rows store/visit) + 1))"
 	cell db scan --json store/visit | jq .run | sort | uniq -d | diff /dev/null -
-	[[ $output == *'an idempotency key that both names send to ledger counts twice'* ]]
+}
+
+@test "a rename is refused if a receiver knows keys by the old name" {
+	ping='[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
+	site_cells ledger plain front
+	site_program ledger <<<"${ping/handler/handler, db::idempotent}"
+	site_program plain <<<"$ping"
+	site_program front <<<"$ping"
+	site_build
+	site_deploy
+	site_cells ledger plain store
+	site_add renamed 'cell.front = store'
+	site_program store <<<"$ping"
+	site_build
+
+	echo 'plain = app' >>store/store.cell
+	site_deploy --check
+	for receiver in mail stranger ledger; do
+		sed -i "\$s/.*/$receiver = app/" store/store.cell
+		run -1 site_deploy --check
+		[[ $output == *"both front and store send to $receiver would count twice"*'--accept repeats'* ]]
+	done
+	site_deploy --accept repeats
 }
