@@ -1,3 +1,4 @@
+#include "gateway.cell.h"
 #include "nucleus.cell.h"
 #include "raft.h"
 #include "stream.h"
@@ -243,6 +244,57 @@ static const char *stored_name_on(struct cell_call *call, const char *node, cons
 	return list.topics[0].names[0];
 }
 
+/* A refusal is an answer, too. */
+static bool node_answers(struct stream *self, struct cell_call *call, const char *node,
+			 const char *name)
+{
+	const struct stream_name asked = { .topic = name, .group = "" };
+	int r;
+
+	if (strcmp(node, self->node) == 0)
+		return true;
+	r = stream_topics(raft_fellow(cell_within_ms(call, ASK_MS), node), &asked,
+			  &(struct stream_topic_list){ 0 });
+	return r != CELL_UNAVAILABLE && r != CELL_DEADLINE_EXCEEDED;
+}
+
+/* A deploy needs most servers. In a mesh without servers, each member counts as one. */
+static int servers_check(struct stream *self, struct cell_call *call, const char *name)
+{
+	struct gateway_member_list mesh;
+	size_t n_servers = 0, n_answers = 0;
+	bool has_servers = false;
+	int r = gateway_list_members(cell_within_ms(call, ASK_MS), &mesh);
+
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "listing the mesh");
+	for (size_t i = 0; i < mesh.n_members; i++)
+		has_servers |= mesh.members[i].server;
+	for (size_t i = 0; i < mesh.n_members; i++) {
+		const struct gateway_member *member = &mesh.members[i];
+
+		if (member->removed || (has_servers && !member->server))
+			continue;
+		n_servers++;
+		n_answers += node_answers(self, call, member->node, name);
+	}
+	if (!n_servers || n_answers > n_servers / 2)
+		return 0;
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "%s is cut off, so it cannot tell whether %s is a new topic or a "
+			   "renamed one; see: cell health --mesh",
+			   self->node, name);
+}
+
+/* A topic that this node knows, and that has messages, goes on without the mesh. */
+static bool is_in_use(struct stream *self, struct cell_call *call, const char *name)
+{
+	struct topic *topic = topic_named(self, name);
+	uint64_t n = 0;
+
+	return topic && topic_count(self, call, topic, &n, &(uint64_t){ 0 }) == 0 && n;
+}
+
 static int name_check(struct stream *self, struct cell_call *call, const char *name)
 {
 	struct stream_overview mesh = { 0 };
@@ -258,7 +310,9 @@ static int name_check(struct stream *self, struct cell_call *call, const char *n
 					   "have that release yet; see: cell health",
 					   name, stored, self->node);
 	}
-	return 0;
+	if (is_in_use(self, call, name))
+		return 0;
+	return servers_check(self, call, name);
 }
 
 int survey_check_name(struct stream *self, struct cell_call *call, const char *name)

@@ -39,6 +39,7 @@ void survey_ask(struct stream *self, enum survey_urgency urgency);
 int survey_before_publish(struct stream *self, struct cell_call *call, struct topic *topic);
 /*
  * Before a message goes to the topic NAME. CELL_UNAVAILABLE: another node knows NAME as that
- * of a renamed topic, so the broker would get a second one. Waits.
+ * of a renamed topic, so the broker would get a second one. The same if this node is cut off,
+ * and the topic is new to it. Waits.
  */
 int survey_check_name(struct stream *self, struct cell_call *call, const char *name);

@@ -32,6 +32,12 @@ load orders
 	until_so 60 mesh_finds 2 stream 1
 	run ! cell call stream publish "$(batch purchases '{"id": 7, "customer": 3}')"
 	[[ $output == *"purchases is another name of topic orders"* ]]
+
+	# Now nobody can tell it so.
+	mesh_down 1
+	run ! cell call stream publish "$(batch purchases '{"id": 7, "customer": 3}')"
+	[[ $output == *"is cut off"*"purchases"* ]]
+	[ -z "$(topics)" ]
 }
 
 @test "what a build on the same node has made gives way" {
