@@ -141,9 +141,11 @@ int change_prepare(struct command *command, struct change *change)
 			return err;
 		n++;
 	}
-	return change_check_routes(command, change)
-		       ?: check_topics_between(command, change->changes, cells, n,
-					       has_replicated);
+	err = change_check_routes(command, change)
+		      ?: check_messages(command, change->changes, cells, n);
+	if (err)
+		return err;
+	return check_topics_between(command, change->changes, cells, n, has_replicated);
 }
 
 /* ---- applying ---- */

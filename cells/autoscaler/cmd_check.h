@@ -141,6 +141,10 @@ int check_abort(struct command *command, const struct options *o,
 int check_rollout(struct command *command, const struct options *o,
 		  const struct planned *cell);
 
+/* Refuse the N CELLS, which roll out in this order, if a message does not fit its topic. */
+int check_messages(struct command *command, struct changes *changes,
+		   const struct planned *cells, size_t n);
+
 /* Refuse ORDER if the autoscaler would. It changes nothing. Blocks. */
 int check_order(struct command *command, const struct deploy_order *order);
 

@@ -85,7 +85,7 @@ static int runs_check(struct command *command, const struct options *o,
 		versions[release.n_versions++] = *stable;
 	if (!release_needs(&release, JOBS_CELL))
 		return 0;
-	err = inventory_try_release(&o->changes->inventory, &release, &trial);
+	err = inventory_try_release(&o->changes->inventory, JOBS_CELL, &release, &trial);
 	if (err)
 		return err;
 	/* A way back is never refused for its steps. */
@@ -143,6 +143,8 @@ int check_rollout(struct command *command, const struct options *o,
 		err = buckets_check(command, cell->version, next);
 	if (!err && next)
 		err = runs_check(command, o, cell, next, goes_back);
+	if (!err && !o->is_of_application && !o->is_undo)
+		err = check_messages(command, o->changes, cell, 1);
 	if (err)
 		return err;
 	return sleeps_warn(command, o->changes, cell);

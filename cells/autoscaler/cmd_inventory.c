@@ -166,8 +166,8 @@ static int dropped_add(struct command *command, struct trial *trial,
 	return cell_append(command_call(command), trial->n_dropped, trial->dropped, added);
 }
 
-int inventory_try_release(struct inventory *inventory, const struct ops_release *release,
-			  struct trial *ret_trial)
+int inventory_try_release(struct inventory *inventory, const char *keeper,
+			  const struct ops_release *release, struct trial *ret_trial)
 {
 	struct command *command = inventory->command;
 	const struct ops_items items = { .release = release };
@@ -180,10 +180,10 @@ int inventory_try_release(struct inventory *inventory, const struct ops_release 
 		int r = CELL_DEADLINE_EXCEEDED;
 
 		if (!node->is_down)
-			r = node_count(command, node->name, JOBS_CELL, &items, &answer);
+			r = node_count(command, node->name, keeper, &items, &answer);
 		if (r && r != CELL_PERMISSION_DENIED && r != CELL_UNIMPLEMENTED)
-			warn_always(command, "jobs on %s has not checked the runs of %s",
-				    node->name, release->program);
+			warn_always(command, "%s on %s has not checked %s", keeper, node->name,
+				    release->program);
 		if (r)
 			continue;
 		if (*answer.refusal)

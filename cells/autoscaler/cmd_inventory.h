@@ -18,7 +18,7 @@ struct amount inventory_count(void *inventory, const char *keeper, const char *i
 void inventory_list_signals(struct inventory *inventory, const char *cell,
 			    struct items *items);
 
-/* What the cell jobs says of a release, on all nodes. */
+/* What the cell jobs or stream says of a release, on all nodes. */
 struct trial {
 	const char *refusal; /* why it would not take the release; or NULL */
 	/* The runs with a value for a member that goes, such as "member shop/mail.coupon". */
@@ -30,8 +30,8 @@ struct trial {
 };
 
 /* Blocks. It warns of a node that cannot tell. */
-int inventory_try_release(struct inventory *inventory, const struct ops_release *release,
-			  struct trial *ret_trial);
+int inventory_try_release(struct inventory *inventory, const char *keeper,
+			  const struct ops_release *release, struct trial *ret_trial);
 
 /* Whether that finds each run of JOB that has a value for such a member. Blocks. */
 bool inventory_counts_members(struct inventory *inventory, const char *job);

@@ -273,9 +273,9 @@ static int history_learn(struct cell_call *call, const struct stream_topic *in,
 	return r;
 }
 
-static int fields_update(struct cell_call *call, const struct topic *old,
-			 const struct stream_topic *in, struct declaring *how,
-			 struct stream_topic *next)
+int topic_fields_update(struct cell_call *call, const struct topic *old,
+			const struct stream_topic *in, struct declaring *how,
+			struct stream_topic *next)
 {
 	/* Until a program has published, a build may change everything. */
 	const bool begins_anew = how->is_build && in->settings && !next->n_schema;
@@ -344,7 +344,7 @@ static int topic_merge(struct stream *self, struct cell_call *call,
 	if (r == 0)
 		r = settings_merge(self, call, old, &wanted, how, &next);
 	if (r == 0)
-		r = fields_update(call, old, in, how, &next);
+		r = topic_fields_update(call, old, in, how, &next);
 	if (r == 0 && how->replicates)
 		r = mode_set_raft(call, how, &next);
 	if (r == 0 && how->is_learned)
@@ -490,8 +490,8 @@ static int formers_detach(struct stream *self, struct cell_call *call,
 }
 
 /* A new group learns from one that has the same message. */
-static int group_inherit(struct stream *self, struct cell_call *call, const struct group *old,
-			 const struct schema_message *type, struct topics_group *next)
+int group_inherit(struct stream *self, struct cell_call *call, const struct group *old,
+		  const struct schema_message *type, struct topics_group *next)
 {
 	struct former_names former = { 0 };
 	const struct group *other;

@@ -1,6 +1,7 @@
 /* Counts and deletes topics and groups for a deploy: proto/ops_inventory.proto. */
 #include "progress.h"
 #include "raft.h"
+#include "trial.h"
 
 #include <cell/internal/inventory.h>
 #include <sys/param.h>
@@ -276,7 +277,9 @@ static int count(struct cell_call *call, void *self, const struct ops_items *in,
 
 	for (size_t i = 0; r == 0 && i < in->n_items; i++)
 		r = item_count(self, call, in->items[i], out);
-	return r;
+	if (r < 0 || !in->release || !in->release->n_versions)
+		return r;
+	return trial_run(self, call, in->release, &out->refusal);
 }
 
 /* ---- deleting ---- */

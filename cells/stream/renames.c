@@ -38,6 +38,21 @@ static int names_read(struct cell_call *call, const struct ops_renamed *renamed,
 	return r;
 }
 
+const char *renames_first_topic(struct cell_call *call,
+				const struct ops_declarations *version, const char *name)
+{
+	for (size_t i = 0; i < version->n_renamed; i++) {
+		const struct ops_renamed *renamed = &version->renamed[i];
+		const char *topic = topic_of_item(call, renamed->item);
+
+		if (!topic)
+			return NULL;
+		if (renamed->n_names && strcmp(topic, name) == 0)
+			return topic_of_item(call, renamed->names[0]);
+	}
+	return name;
+}
+
 /* A topic under ALIAS gives way, unless its own groups have had messages from it. */
 static int alias_check(struct stream *self, struct cell_call *call, const char *name,
 		       const char *alias)
@@ -121,6 +136,16 @@ static const char *group_of_item(const char *item)
 	return slash ? slash + 1 : "";
 }
 
+const char *renames_first_group(const struct ops_declarations *version,
+				const struct stream_subscription *of)
+{
+	const struct ops_renamed *renamed = renamed_find(version, of);
+
+	if (!renamed || !renamed->n_names)
+		return of->group;
+	return group_of_item(renamed->names[0]);
+}
+
 /* Let GROUP have the name ALIAS. Only an unused group of that name gives way. */
 static int group_alias_take(struct stream *self, struct cell_call *call,
 			    struct topics_group *group, const char *alias)
@@ -162,8 +187,8 @@ static int methods_read(struct cell_call *call, const struct ops_renamed *rename
 	return r;
 }
 
-static int cell_names_read(struct cell_call *call, const struct ops_declarations *version,
-			   struct topics_group *group)
+int renames_read_cell(struct cell_call *call, const struct ops_declarations *version,
+		      struct topics_group *group)
 {
 	int r = 0;
 
@@ -184,7 +209,7 @@ int renames_match_group(struct stream *self, struct cell_call *call,
 {
 	const struct ops_renamed *renamed = renamed_find(version, group->settings);
 	struct stream_subscription *first;
-	int r = cell_names_read(call, version, group);
+	int r = renames_read_cell(call, version, group);
 
 	if (r < 0)
 		return r;

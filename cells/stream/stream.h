@@ -228,6 +228,13 @@ int topic_declare(struct stream *self, struct cell_call *call, const struct stre
 		  struct declaring *how);
 int group_declare(struct stream *self, struct cell_call *call, const struct topics_group *in,
 		  struct declaring *how);
+/* Add the fields of IN to NEXT, which will replace OLD or is new. Never waits. */
+int topic_fields_update(struct cell_call *call, const struct topic *old,
+			const struct stream_topic *in, struct declaring *how,
+			struct stream_topic *next);
+/* Give NEXT, which will replace OLD or is new, the former names of TYPE. Never waits. */
+int group_inherit(struct stream *self, struct cell_call *call, const struct group *old,
+		  const struct schema_message *type, struct topics_group *next);
 /* 0 if GROUP, whose message is TYPE or unknown, can read TOPIC. Never waits. */
 int group_check_fit(const struct topic *topic, struct cell_call *call,
 		    const struct topics_group *group, const struct schema_message *type);

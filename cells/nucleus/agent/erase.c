@@ -4,6 +4,7 @@
 #include "holding.h"
 #include "instances.h"
 
+#include <cell/internal/deliver.h>
 #include <cell/internal/erase.h>
 #include <cell/internal/table/engine.h>
 
@@ -140,6 +141,14 @@ int agent_erase(struct cell_call *call, void *userdata, const struct deploy_eras
 
 /* ---- single items ---- */
 
+/* The cells of a first deploy may not fit each other. One node is enough to tell. */
+static bool compares_messages(struct cell_call *call,
+			      const struct deploy_inventory_request *in)
+{
+	return in->items->release && strcmp(in->keeper, STREAM_CELL) == 0 &&
+	       cell_call_peer(call)->is_owner;
+}
+
 /* *RET_KEEPER is a call to it, or NULL if it has nothing here. A question would start it. */
 static int keeper_reach(struct cell_call *call, const struct deploy_inventory_request *in,
 			struct cell_call **ret_keeper)
@@ -152,8 +161,10 @@ static int keeper_reach(struct cell_call *call, const struct deploy_inventory_re
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "'%.63s' keeps no such items",
 				   in->keeper);
 	err = cell_look_up(call, in->keeper, &info);
-	if (err || !info.name || info.of_user || !info.has_state)
+	if (err || !info.name || info.of_user)
 		return err;
+	if (!info.has_state && (info.disabled || !compares_messages(call, in)))
+		return 0;
 	*ret_keeper = cell_to(call, in->keeper, 0);
 	return 0;
 }

@@ -311,3 +311,45 @@ cell_rename() {
 @test "the inbox of a renamed cell knows its messages if the service keeps its name" {
 	cell_rename shop
 }
+
+# misfit_is_refused TEXT [ARGUMENT...]: by the check, and before a rollout
+misfit_is_refused() {
+	run -1 site_deploy --check "${@:2}"
+	[[ $output == *"$1"* ]]
+	run -1 site_deploy "${@:2}"
+	[[ $output == *"$1"*'nothing was changed'* ]]
+}
+
+@test "the check finds a message that does not fit its topic" {
+	site_start
+	reader='struct [[cell::message]] sale { int64_t id; const char *note; };
+		[[stream::subscribe("orders")]] static int charge(struct cell_call *, const struct sale *) { return 0; }'
+	site_program money <<<"$reader"
+	site_cells money
+	site_build
+	site_program shop <<<"$publisher"
+	site_cells shop
+	site_build
+
+	# The publisher comes in the same deploy, or has come before.
+	site_cells shop money
+	misfit_is_refused "its messages have no field 'note'"
+	site_cells shop
+	site_deploy
+	misfit_is_refused "its messages have no field 'note'" ./money
+
+	# A new field and its reader may come together, also with a new name of the topic.
+	site_program shop <<<"${publisher/customer; /customer; const char *note; }"
+	sed -i 's/"orders"/"purchases"/' shop/shop.c money/money.c
+	site_cells shop money
+	site_add renamed 'topic.orders = purchases'
+	site_build
+	site_deploy --check
+
+	rm -r shop
+	site_program shop <<<"${publisher/id, customer/id; int32_t customer}"
+	sed -i 's/"orders"/"purchases"/' shop/shop.c
+	sed -i 's/^cells.*/cells = shop/' site.app
+	site_build
+	misfit_is_refused "its field 'customer' is" --accept numbers --accept callers
+}
