@@ -129,6 +129,10 @@ int moves_tie(struct command *command, const struct change *change, struct step 
 /* Refuse the prepared STEP, or warn, if something needs the name of its predecessor. */
 int rename_check(struct command *command, const struct change *change, const struct step *step);
 
+/* Refuse the prepared STEP if a bucket that moves to it would lose its rows or its subjects. */
+int moved_buckets_check(struct command *command, const struct change *change,
+			const struct step *step);
+
 /* Refuse STEP if it takes over work of another name, whose calls a receiver could do twice. */
 int keys_check(struct command *command, const struct change *change, const struct step *step);
 

@@ -90,7 +90,7 @@ static int step_prepare(struct command *command, const struct change *change, st
 		err = rename_check(command, change, step);
 	if (err)
 		return err;
-	return keys_check(command, change, step);
+	return keys_check(command, change, step) ?: moved_buckets_check(command, change, step);
 }
 
 /* All steps have the options of one command. */

@@ -9,6 +9,8 @@
 #include "nucleus.cell.h"
 
 #include <cell/internal/node.h>
+#include <cell/internal/table/buckets.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <dirent.h>
 
@@ -107,6 +109,18 @@ static int move_tie(struct command *command, struct step *step, const struct ent
 			    step->cell, node);
 }
 
+/* blob does not tell whether the table of a bucket is local. */
+static bool has_local_data(struct planner *planner, struct entry *entry)
+{
+	const char *table;
+
+	if (!item_is(entry->former_name, "bucket"))
+		return entry_count(planner, entry).is_local;
+	table = item_in(planner, "table " BUCKETS_TABLE,
+			item_scope(planner, entry->former_name));
+	return planner->count(planner->userdata, ENGINE_DEFAULT, table).is_local;
+}
+
 int moves_tie(struct command *command, const struct change *change, struct step *step)
 {
 	struct planner *planner = &change->changes->planner;
@@ -120,7 +134,7 @@ int moves_tie(struct command *command, const struct change *change, struct step 
 		if (!entry_changes_cell(entry) ||
 		    strcmp(entry->stored.cell, step->cell) != 0 ||
 		    item_same_cell(planner, entry->former_name, entry->stored.item) ||
-		    !entry_count(planner, entry).is_local)
+		    !has_local_data(planner, entry))
 			continue;
 		err = move_tie(command, step, entry, item_scope(planner, entry->former_name));
 		if (err)

@@ -60,6 +60,8 @@ static struct ops_amounts node_ask(struct command *command, struct inventory_nod
 		err = node_count(command, node->name, keeper, &items, &amounts);
 	if (err == CELL_UNIMPLEMENTED || (!err && !amounts.can_move))
 		doubts->unmoving_node = node->name;
+	if (err == CELL_UNIMPLEMENTED || (!err && !amounts.can_move_buckets))
+		doubts->old_blob_node = node->name;
 	if (!err)
 		return amounts;
 	node->is_down = err == CELL_DEADLINE_EXCEEDED;

@@ -154,11 +154,15 @@ int access_check(struct blob *blob, struct cell_call *call, const struct blob_ke
 	*ret_key = *key;
 	if (!*key->program)
 		ret_key->program = peer->cell;
-	if (peer->is_owner || programs_are_same(blob, ret_key->program, peer->cell))
+	if (peer->is_owner || program_owns(blob, peer->cell, ret_key))
 		return 0;
+	if (access == ACCESS_OWN && bucket_is_moved(blob, ret_key))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "a deploy has moved the bucket %s to another cell", key->bucket);
 	if (access == ACCESS_OWN)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only %.63s may do that with its buckets", key->program);
+	key = ret_key;
 	err = bucket_find(blob, call, key, &bucket);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
@@ -298,21 +302,43 @@ static int stored_name_find(struct blob *blob, struct cell_call *call,
 	return 0;
 }
 
+/* The program of a moved BUCKET would not see its objects, which are in the table of HOME. */
+static int second_table_check(struct cell_call *call, const struct blob_bucket *bucket,
+			      const struct cell_table *home)
+{
+	const struct blob_program own = { .name = bucket->program,
+					  .database = bucket->database };
+	struct rows rows;
+	int err;
+
+	if (strcmp(home->store, own.name) == 0)
+		return 0;
+	err = program_rows(call, own, &rows);
+	if (err || table_is_missing(call, &rows))
+		return err;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "the bucket %s has not come from %s yet; see: cell health",
+			   bucket->name, home->store);
+}
+
 /* Give BUCKET that name of its cell under which its rows are. */
 static int owner_find(struct blob *blob, struct cell_call *call, struct blob_bucket *bucket)
 {
 	const struct blob_key key = { .program = bucket->program, .bucket = bucket->name };
+	const bool is_moved = bucket_is_moved(blob, &key);
 	struct blob_bucket found;
 	struct rows rows;
 	int err;
 
-	if (!program_is_renamed(blob, bucket->program))
+	if (!program_is_renamed(blob, bucket->program) && !is_moved)
 		return 0;
 	if (!*bucket->database) {
 		bucket->program = program_first_name(blob, call, bucket->program);
 		return bucket->program ? 0 : no_memory(cell_error_slot(call), "a name");
 	}
 	err = bucket_locate(blob, call, &key, &rows, &found);
+	if (!err && !*rows.owner && is_moved)
+		err = second_table_check(call, bucket, rows.table);
 	if (!err && !*rows.owner)
 		bucket->program = rows.table->store;
 	return err == CELL_NOT_FOUND ? 0 : err;

@@ -141,7 +141,7 @@ static int on_count(struct cell_call *call, void *blob, const struct ops_items *
 
 	if (err)
 		return err;
-	out->can_move = true;
+	out->can_move = out->can_move_buckets = true;
 	for (size_t i = 0; i < in->n_items; i++) {
 		/* A mesh has one table for a bucket. Health reports a second one. */
 		struct ops_amount amount = { .item = in->items[i], .is_shared = true };

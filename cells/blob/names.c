@@ -87,7 +87,7 @@ static int bucket_search(struct blob *blob, struct cell_call *call,
 		struct rows rows;
 		int err;
 
-		if (!programs_are_same(blob, blob->programs[i].name, key->program))
+		if (!program_may_have(blob, blob->programs[i].name, key))
 			continue;
 		err = program_rows(call, blob->programs[i], &rows);
 		if (!err)
@@ -104,8 +104,7 @@ static int bucket_search(struct blob *blob, struct cell_call *call,
 	return cell_refuse(call, CELL_NOT_FOUND, "this node has no such bucket");
 }
 
-/* It leaves the error of CALL as it is. */
-static bool table_is_missing(struct cell_call *call, const struct rows *rows)
+bool table_is_missing(struct cell_call *call, const struct rows *rows)
 {
 	const struct cell_error before = *cell_error(call);
 	struct cell_cursor cursor =
@@ -118,15 +117,16 @@ static bool table_is_missing(struct cell_call *call, const struct rows *rows)
 	return err == CELL_NOT_FOUND;
 }
 
-/* Whether this node has had a table of the cell NAME, and has none under its known names. */
-static bool table_has_left(struct blob *blob, struct cell_call *call, const char *name)
+/* Whether this node has had the table of KEY, and has none under its known names. */
+static bool table_has_left(struct blob *blob, struct cell_call *call,
+			   const struct blob_key *key)
 {
 	bool had_table = false;
 
 	for (size_t i = 0; i < blob->n_programs; i++) {
 		struct rows rows;
 
-		if (!programs_are_same(blob, blob->programs[i].name, name))
+		if (!program_may_have(blob, blob->programs[i].name, key))
 			continue;
 		had_table |= blob->had_table[i];
 		if (program_rows(call, blob->programs[i], &rows) ||
@@ -142,9 +142,9 @@ int bucket_locate(struct blob *blob, struct cell_call *call, const struct blob_k
 	struct cell_call *briefly;
 	int err = bucket_search(blob, call, key, ret_rows, ret_bucket);
 
-	if (err != CELL_NOT_FOUND || !table_has_left(blob, call, key->program))
+	if (err != CELL_NOT_FOUND || !table_has_left(blob, call, key))
 		return err;
-	/* The table of a renamed cell moves before the release with the new name comes. */
+	/* A table moves before the release with the new name comes. */
 	briefly = cell_within_ms(call, MOVE_MS);
 	while (err == CELL_NOT_FOUND && cell_sleep_ms(briefly, MOVE_POLL_MS) == 0)
 		err = bucket_search(blob, call, key, ret_rows, ret_bucket);

@@ -8,6 +8,9 @@
 int bucket_locate(struct blob *blob, struct cell_call *call, const struct blob_key *key,
 		  struct rows *ret_rows, struct blob_bucket *ret_bucket);
 
+/* It leaves the error of CALL as it is. */
+bool table_is_missing(struct cell_call *call, const struct rows *rows);
+
 /* Carry out REQUEST if this node has the bucket's table. Otherwise REPLY gets no bucket. */
 int names_serve(struct blob *blob, struct cell_call *call,
 		const struct blob_name_request *request, struct blob_name_reply *reply);

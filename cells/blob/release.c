@@ -18,6 +18,7 @@ struct wanted {
 	size_t n;
 	const struct ops_declarations *newest; /* NULL without a release */
 	bool is_released;
+	bool may_go_back;
 	bool is_unmanaged; /* the buckets stay as they are, and follow starts again */
 };
 
@@ -104,6 +105,9 @@ static int page_match(struct cell_call *call, const struct page *page, void *use
 			err = wanted_for(call, wanted, &old, &bucket);
 		if (err)
 			return err;
+		/* Another cell is about to take it, with its grants. */
+		if (bucket.is_undeclared && !bucket.is_unused && wanted->may_go_back)
+			continue;
 		bucket.program = page->program.name;
 		bucket.database = page->program.database;
 		bucket.is_released = wanted->is_released;
@@ -142,6 +146,7 @@ static int match(struct cell_call *call, void *blob, const struct ops_release *i
 				 .program = in->program,
 				 .newest = in->n_versions ? in->versions : NULL,
 				 .is_released = in->n_versions > 0,
+				 .may_go_back = in->may_go_back,
 				 .is_unmanaged = in->state == OPS_RELEASE_STATE_UNMANAGED };
 	int err = release_check(call, wanted.blob->node, in) ?: renames_note(blob, call, in);
 

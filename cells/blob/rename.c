@@ -14,7 +14,7 @@
 #define SUFFIX   ".release"
 #define FILE_MAX (2 * RELEASE_VERSIONS_MAX * DECLARATIONS_MAX_BYTES)
 
-/* The last release of a program, if that has a renamed bucket or cell. */
+/* The last release of a program, if that has a bucket, or a renamed cell. */
 struct renames {
 	struct renames *next;
 	struct cell_arena arena;
@@ -33,14 +33,17 @@ const char *item_bucket_name(const char *item)
 
 /* ---- remembering ---- */
 
-static bool has_renames(const struct ops_release *release)
+static bool is_of_use(const struct ops_release *release)
 {
 	for (size_t i = 0; i < release->n_versions; i++) {
 		const struct ops_declarations *version = &release->versions[i];
 
+		/* The bucket may move, and its cell then has it as long as it declares it. */
+		for (size_t k = 0; k < version->n_items; k++)
+			if (declares_bucket(&version->items[k]))
+				return true;
 		for (size_t k = 0; k < version->n_renamed; k++)
-			if (item_bucket_name(version->renamed[k].item) ||
-			    item_name(version->renamed[k].item, "cell"))
+			if (item_name(version->renamed[k].item, "cell"))
 				return true;
 	}
 	return false;
@@ -139,7 +142,7 @@ int renames_note(struct blob *blob, struct cell_call *call, const struct ops_rel
 	const struct renames *old = *link_find(blob, release->program);
 	struct ops_release ended;
 
-	if (has_renames(release))
+	if (is_of_use(release))
 		return renames_store(blob, call, release);
 	if (!old || release->n_versions)
 		return renames_forget(blob, call, release->program);
@@ -246,22 +249,118 @@ const char *program_present_name(const struct blob *blob, const char *name)
 	return name;
 }
 
-int aliases_add(struct blob *blob, struct cell_call *call, const char *name)
+/* ---- buckets that have moved to another cell ---- */
+
+static bool has_bucket(const struct ops_renamed *renamed, const char *name)
 {
-	const struct ops_renamed *cell = renamed_cell_find(blob, name);
+	for (size_t i = 0; i < renamed->n_names; i++)
+		if (strcmp(item_bucket_name(renamed->names[i]) ?: "", name) == 0)
+			return true;
+	return false;
+}
+
+static size_t cells_count(const struct blob *blob, const struct ops_renamed *renamed,
+			  const char *cell)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < renamed->n_cells; i++)
+		n += programs_are_same(blob, renamed->cells[i], cell);
+	return n;
+}
+
+/* Whether RENAMED is a bucket that both CELL and another cell have had. */
+static bool is_moved(const struct blob *blob, const struct ops_renamed *renamed,
+		     const char *cell)
+{
+	const size_t n = cells_count(blob, renamed, cell);
+
+	return item_bucket_name(renamed->item) && n > 0 && n < renamed->n_cells;
+}
+
+/* The moved bucket of CELL with the name BUCKET, or with NULL any. Or NULL. */
+static const struct ops_renamed *moved_find(const struct blob *blob, const char *cell,
+					    const char *bucket)
+{
+	const struct ops_renamed *found = NULL;
+
+	for (const struct renames *it = blob->renames; it; it = it->next) {
+		const struct ops_declarations *version = it->release.versions;
+
+		for (size_t i = 0; it->release.n_versions && i < version->n_renamed; i++) {
+			const struct ops_renamed *renamed = &version->renamed[i];
+
+			if (!is_moved(blob, renamed, cell) ||
+			    (bucket && !has_bucket(renamed, bucket)))
+				continue;
+			if (!found || renamed->n_names > found->n_names)
+				found = renamed;
+		}
+	}
+	return found;
+}
+
+bool bucket_is_moved(const struct blob *blob, const struct blob_key *key)
+{
+	return moved_find(blob, key->program, key->bucket);
+}
+
+bool program_may_have(const struct blob *blob, const char *name, const struct blob_key *key)
+{
+	const struct ops_renamed *moved = moved_find(blob, key->program, key->bucket);
+
+	if (moved)
+		return cells_count(blob, moved, name) > 0;
+	return programs_are_same(blob, name, key->program);
+}
+
+static bool release_declares(const struct ops_release *release,
+			     const struct ops_renamed *bucket)
+{
+	for (size_t i = 0; i < release->n_versions; i++) {
+		const struct ops_declaration *items = release->versions[i].items;
+
+		for (size_t k = 0; k < release->versions[i].n_items; k++)
+			if (declares_bucket(&items[k]) &&
+			    has_bucket(bucket, item_name(items[k].name, "bucket")))
+				return true;
+	}
+	return false;
+}
+
+bool program_owns(struct blob *blob, const char *name, const struct blob_key *key)
+{
+	const struct ops_renamed *moved = moved_find(blob, key->program, key->bucket);
+	const struct renames *own = *link_find(blob, name);
+
+	if (!program_may_have(blob, name, key))
+		return false;
+	return !moved || (own && release_declares(&own->release, moved));
+}
+
+/* Where one of the cells of RENAMED is listed, list all of them. */
+static int cells_add(struct blob *blob, struct cell_call *call,
+		     const struct ops_renamed *renamed)
+{
 	int err = 0;
 
-	for (size_t i = 0; !err && cell && i < blob->n_programs; i++) {
+	for (size_t i = 0; !err && renamed && i < blob->n_programs; i++) {
 		struct blob_program program = blob->programs[i];
 
-		if (!*program.database || !has_cell(cell, program.name))
+		if (!*program.database || !cells_count(blob, renamed, program.name))
 			continue;
-		for (size_t k = 0; !err && k < cell->n_names; k++) {
-			program.name = item_name(cell->names[k], "cell") ?: "";
+		for (size_t k = 0; !err && k < renamed->n_cells; k++) {
+			program.name = renamed->cells[k];
 			err = programs_add(blob, call, &program, 1);
 		}
 	}
 	return err;
+}
+
+int aliases_add(struct blob *blob, struct cell_call *call, const char *name)
+{
+	return cells_add(blob, call, renamed_cell_find(blob, name))
+		       ?: cells_add(blob, call, moved_find(blob, name, NULL));
 }
 
 /* ---- applying ---- */

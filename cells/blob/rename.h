@@ -4,6 +4,8 @@
  *
  * The table of a renamed cell is under one of the cell's names, and its engine moves it. Rows
  * in this cell's own table keep the first name as their owner.
+ *
+ * Buckets move to another cell in the same way, all at once: their table moves.
  */
 #pragma once
 
@@ -37,7 +39,16 @@ const char *program_first_name(const struct blob *blob, struct cell_call *call,
 /* For people: a name of the cell NAME that is deployed. It lasts until the next wait. */
 const char *program_present_name(const struct blob *blob, const char *name);
 
-/* List the cell NAME under all of its names, since its table may have any. Never waits. */
+/* Whether KEY's bucket has been in two cells, and not only under two names of one. */
+bool bucket_is_moved(const struct blob *blob, const struct blob_key *key);
+
+/* Whether KEY's bucket may be in the table of the cell NAME. */
+bool program_may_have(const struct blob *blob, const char *name, const struct blob_key *key);
+
+/* Whether the cell NAME needs no grant. A moved bucket must be in that cell's release. */
+bool program_owns(struct blob *blob, const char *name, const struct blob_key *key);
+
+/* List all cells under whose name the table of the cell NAME may be. Never waits. */
 int aliases_add(struct blob *blob, struct cell_call *call, const char *name);
 
 /*

@@ -254,6 +254,7 @@ void planner_declare(struct planner *planner, const struct items *items,
 					      .n_methods = entry->stored.n_methods,
 					      .methods = entry->stored.methods };
 	}
+	buckets_declare(planner, version);
 	for (size_t i = 0; i < planner->n_entries; i++) {
 		const struct entry *entry = planner->entries[i];
 

@@ -216,7 +216,8 @@ static const char *stay_advice(struct planner *planner, const char *from, const 
 	if (item_is(from, "bucket"))
 		return planner_text(
 			planner,
-			"no line moves a bucket; keep it in %s with writers = [\"%s\"], "
+			"a bucket moves only with all others of its cell, to a cell that has "
+			"none; else keep it in %s with writers = [\"%s\"], "
 			"and in %s write blob::bucket(\"%s\", of = \"%s\")",
 			owner, item_scope(planner, to), item_scope(planner, to),
 			item_base(from), owner);
@@ -745,6 +746,7 @@ void planner_judge(struct planner *planner)
 		if (!entry->is_reported && entry->freed_name)
 			reuse_judge(planner, entry);
 	}
+	buckets_judge(planner);
 	leftovers_judge(planner);
 }
 

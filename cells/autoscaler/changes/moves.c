@@ -36,9 +36,11 @@ bool entry_changes_cell(const struct entry *entry)
 	return strings_have(entry->stored.names, entry->stored.n_names, was);
 }
 
-/* Runs and objects are rows of their program's own tables, which two cells cannot share. */
+/* Runs are rows of their program's own tables, which two cells cannot share. */
 bool item_can_move(struct planner *planner, const char *from, const char *to)
 {
+	if (item_is(from, "bucket"))
+		return bucket_can_move(planner, from, to);
 	return item_is(from, "table") && item_cell(planner, from) && item_cell(planner, to);
 }
 

@@ -20,6 +20,7 @@ struct amount {
 	const char *doubt;         /* why it may have more; or NULL */
 	const char *old_node;      /* one that cannot rename the item; or NULL */
 	const char *unmoving_node; /* one that cannot move it to another cell; or NULL */
+	const char *old_blob_node; /* one that cannot move a bucket alone; or NULL */
 };
 
 /* Count ITEM, whose data KEEPER has. With NULL, only ask whether the nodes are too old. */
@@ -162,6 +163,20 @@ void line_refuse(struct planner *planner, const struct app_value *line, const ch
 
 /* Add a finding for each line that does nothing. All items must be resolved. */
 void lines_check(struct planner *planner);
+
+/* ---- buckets.c ---- */
+
+/* Whether the bucket FROM can go to the cell of the bucket TO, as far as the releases tell. */
+bool bucket_can_move(struct planner *planner, const char *from, const char *to);
+
+/* Whether the next release takes the bucket ENTRY out of a cell that is not renamed. */
+bool bucket_leaves_cell(struct planner *planner, const struct entry *entry);
+
+/* Refuse a release that would have the buckets of one table in two cells. */
+void buckets_judge(struct planner *planner);
+
+/* Add that table to `renamed` of VERSION, if it has a bucket that has ever moved. */
+void buckets_declare(struct planner *planner, struct ops_declarations *version);
 
 /* ---- moves.c ---- */
 

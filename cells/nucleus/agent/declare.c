@@ -290,22 +290,17 @@ static void moves_wake(struct agent *agent)
 	}
 }
 
-/* The tables of ENDED go back to another name of its cell, whose buckets need their grants.
- */
-static void aliases_wake(const struct holding *ended)
+/* A table may have gone back to another cell of VERSION, whose buckets need their grants. */
+static void others_wake(const struct holding *holding, const struct ops_declarations *version)
 {
-	const struct ops_declarations *version = NULL;
-
-	if (ended->grant.n_bundles)
-		version = ended->grant.bundles[0].declarations;
 	for (size_t i = 0; version && i < version->n_renamed; i++) {
 		const struct ops_renamed *renamed = &version->renamed[i];
 
 		for (size_t k = 0; k < renamed->n_cells; k++) {
 			struct holding *other =
-				holding_find(&ended->nucleus->agent, renamed->cells[k]);
+				holding_find(&holding->nucleus->agent, renamed->cells[k]);
 
-			if (!other || other->wanted.ended)
+			if (!other || other == holding || other->wanted.ended)
 				continue;
 			other->declaring.must_repeat = true;
 			match_wake(other);
@@ -317,6 +312,7 @@ void declare_run(struct holding *holding, struct cell_call *call)
 {
 	struct declaring *declaring = &holding->declaring;
 	struct round round = { .holding = holding, .plan = declaring->tried, .rules.plan = &round.plan };
+	const bool was_moving = declaring->is_moving;
 	char quoted[2 * sizeof round.trouble.text];
 	int err;
 
@@ -337,8 +333,10 @@ void declare_run(struct holding *holding, struct cell_call *call)
 			 cell_log_quote(quoted, sizeof quoted, round.trouble.text));
 	if (!plan_equal(&declaring->tried, &round.plan))
 		moves_wake(&holding->nucleus->agent);
-	if (round.rules.is_moving && holding->wanted.ended)
-		aliases_wake(holding);
+	if ((declaring->is_moving && holding->wanted.ended) ||
+	    (was_moving && !declaring->is_moving))
+		for (size_t i = 0; i < holding->grant.n_bundles; i++)
+			others_wake(holding, holding->grant.bundles[i].declarations);
 	declaring->tried = round.plan;
 	declaring->lacks_instance = round.lacks_instance;
 	declaring->trouble = round.trouble;

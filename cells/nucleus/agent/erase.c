@@ -184,7 +184,7 @@ int agent_count(struct cell_call *call, void *nucleus,
 		return err;
 	if (there)
 		return ops_inventory_count(there, in->items, out);
-	out->can_move = true;
+	out->can_move = out->can_move_buckets = true;
 	return 0;
 }
 

@@ -12,6 +12,8 @@
 
 #include <cell/internal/app_release.h>
 #include <cell/internal/inventory.h>
+#include <cell/internal/release.h>
+#include <cell/internal/table/buckets.h>
 #include <cell/internal/table/engine.h>
 #include <stdio.h>
 
@@ -49,9 +51,12 @@ static bool is_declared(const struct rules_round *round, const char *item)
 	if (!slash || !version->declarations)
 		return true;
 	for (size_t i = 0; i < version->declarations->n_items; i++) {
-		const char *name = item_name(version->declarations->items[i].name, "table");
+		const struct ops_declaration *declared = &version->declarations->items[i];
+		const char *name = item_name(declared->name, "table");
 
 		if (name && strcmp(name, slash + 1) == 0)
+			return true;
+		if (is_buckets_table(item) && declares_bucket(declared))
 			return true;
 	}
 	return false;

@@ -9,6 +9,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/inventory.h>
+#include <cell/internal/table/buckets.h>
 #include <cell/internal/table/engine.h>
 
 #define RENAME_TRIES    10
@@ -149,6 +150,15 @@ static void tables_rename(struct rules_round *round, struct cell_call *call,
 		is_urgent || (round->plan->is_new && err == CELL_FAILED_PRECONDITION);
 }
 
+/* Any engine may have a table that no version declares. */
+static bool moves_unlisted(const struct ops_rename_request *request)
+{
+	for (size_t i = 0; i < request->n_renamed; i++)
+		if (is_buckets_table(request->renamed[i].item))
+			return true;
+	return request->n_former_cells > 0;
+}
+
 void rules_names_match(struct rules_round *round, struct cell_call *call,
 		       const struct facts *engine)
 {
@@ -159,7 +169,7 @@ void rules_names_match(struct rules_round *round, struct cell_call *call,
 	const bool is_needed = round->plan->runs_here &&
 			       (request.n_tables || engine == table_engine_default());
 
-	if (!err && (request.n_tables || request.n_former_cells))
+	if (!err && (request.n_tables || moves_unlisted(&request)))
 		err = rules_engine_look(call, engine->name, is_needed, &is_asked);
 	if (err)
 		hold_back(round, call, engine, err);

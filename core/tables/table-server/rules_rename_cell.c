@@ -1,11 +1,13 @@
 /*
  * A renamed cell also takes the tables that its release does not list: unused ones, those
- * that it declares at run time, and those of jobs, events and buckets.
+ * that it declares at run time, and those of jobs, events and buckets. The table of the
+ * buckets may also move alone.
  */
 #include "rules_rename.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/buckets.h>
 #include <cell/internal/table/moving.h>
 
 /* Whether a move from the store FROM has ended. A later store of that name is another's. */
@@ -71,6 +73,25 @@ static int store_add(struct cell_call *call, const struct ops_rename_request *in
 	return r;
 }
 
+static int buckets_add(struct cell_call *call, const struct ops_rename_request *in,
+		       const struct ops_table_names *names, enum table_mode mode,
+		       struct renamings *all)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < names->n_others; i++) {
+		struct history found = { 0 };
+		const char *store, *name;
+
+		r = rules_item_split(call, names->others[i], &store, &name);
+		if (r == 0)
+			r = rules_table_read(call, mode, store, BUCKETS_TABLE, &found);
+		if (r == 0 && found.n && !is_planned(all, found.at->table))
+			r = table_add(call, in, found, all);
+	}
+	return r;
+}
+
 int renamings_add_unlisted(struct cell_call *call, const struct ops_rename_request *in,
 			   struct renamings *all)
 {
@@ -81,6 +102,10 @@ int renamings_add_unlisted(struct cell_call *call, const struct ops_rename_reque
 			continue;
 		for (size_t k = 0; r == 0 && k < in->n_former_cells; k++)
 			r = store_add(call, in, in->former_cells[k], rules_modes[i], all);
+		for (size_t k = 0; r == 0 && k < in->n_renamed; k++)
+			if (is_buckets_table(in->renamed[k].item))
+				r = buckets_add(call, in, &in->renamed[k], rules_modes[i],
+						all);
 	}
 	return r;
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A bucket is renamed, and removed.
+# A bucket is renamed, moved and removed.
 # shellcheck disable=SC2154 # bats sets them
 
 load site
@@ -182,7 +182,7 @@ reader_write() {
 	EOF
 }
 
-@test "a bucket stays in its cell, and another one uses it as the refusal says" {
+@test "one of two buckets stays in its cell, and another cell uses it as the refusal says" {
 	site_start
 	reader_write shop '"photos"'
 	site_build
@@ -191,7 +191,8 @@ reader_write() {
 
 	site_cells shop album
 	site_add renamed 'bucket.shop/photos = album/photos'
-	site_program shop <<<'[[cell::handler]] static int get(struct cell_call *) { return 0; }'
+	reader_write shop '"scans"'
+	sed -i 's/photos_/scans_/g' shop/shop.c
 	reader_write album '"photos"'
 	site_build
 	run ! site_deploy
@@ -202,6 +203,128 @@ reader_write() {
 	site_build
 	site_deploy
 	[ "$(at=album text Get a)" = old ]
+}
+
+# keeper_write CELL [TEXT]: it has the bucket photos, and puts in a transaction
+keeper_write() {
+	site_program "$1" <<-EOF
+		#include <cell/blob.h>
+		#include <string.h>
+		[[blob::bucket("photos", readers = ["$1-printer"], database = "raft")]];
+		struct [[cell::message]] line { const char *text; };
+		${2:-}
+
+		[[cell::handler, db::atomic]] static int put(struct cell_call *call, const struct line *in)
+		{
+			int err = photos_put(call, in->text, "$1", strlen("$1"), NULL);
+
+			return strcmp(in->text, "failed") == 0 ? CELL_INTERNAL : err;
+		}
+		[[cell::handler]] static int get(struct cell_call *call, const struct line *in, struct line *out)
+		{
+			struct cell_blob object;
+			int err = photos_get(call, in->text, &object);
+
+			out->text = err ? "" : (const char *)object.data;
+			return err;
+		}
+		[[cell::handler]] static int sign(struct cell_call *call, const struct line *in, struct line *out)
+		{
+			return photos_url(call, in->text, NULL, &out->text);
+		}
+	EOF
+}
+
+# guest_write CELL OWNER: it only uses the bucket
+guest_write() {
+	keeper_write "$1"
+	sed -i "s/readers = .*\"raft\"/of = \"$2\"/" "$1/$1.c"
+}
+
+is_denied() {
+	run ! "$@"
+	[[ $output == *'has no bucket photos with'* ]]
+}
+
+is_kept_by() { until_so 60 prints "$1 $1-printer" eval "cell blob --json | jq -r '.buckets[] | [.program, .readers[]] | join(\" \")'"; }
+
+@test "a bucket moves to another cell while both serve, through a rollback and an undo" {
+	local address
+	site_start
+	site_cells shop album
+	keeper_write shop
+	guest_write album shop
+	site_build
+	site_deploy
+	shop Put 7/a
+	address=$(text Sign 7/a)
+
+	# The new cell fails, after the old one has passed.
+	guest_write shop album
+	keeper_write album '[[cell::start]] int fail(struct cell_call *call)
+		{
+			return photos_stat(call, "7/a", &(struct cell_blob){ 0 }) ? 0 : cell_refuse(call, CELL_INTERNAL, "not here");
+		}'
+	site_build
+	run ! site_deploy
+	grep -o '\[renamed\] bucket.shop/photos = album/photos' <<<"$output" >>site.app
+	run ! site_deploy
+	[[ $output == *'not here'* ]]
+	is_kept_by shop
+	until_so 60 prints shop text Get 7/a
+
+	# Both cells serve, until the old one has its new version.
+	keeper_write album
+	site_build
+	sed -i 's/^cells.*/cells = album shop/' site.app
+	sed -i 's/^wait.*/wait = 3s/' shop/shop.cell
+	site_deploy 3>&- &
+	until_so 60 prints shop eval 'at=album text Get 7/a'
+	until_so 10 shop Put 7/b
+	wait $!
+	[ "$(at=album text Get 7/b)" = shop ]
+	is_kept_by album
+	is_denied shop Get 7/a
+	is_denied shop Put 7/c
+	[ "$(type_at "$address")" = application/octet-stream ]
+	at=album shop Put 7/d
+	at=album run ! shop Put failed
+	at=album run -3 shop Get failed
+	cell health
+
+	site_undo
+	is_kept_by shop
+	[ "$(text Get 7/d)" = album ]
+	at=album is_denied shop Get 7/a
+	cell health
+
+	# The old name gives no access either.
+	guest_write shop shop
+	site_build
+	site_deploy
+	is_denied shop Get 7/a
+}
+
+@test "a bucket does not move to another database, or away from its subjects" {
+	site_start
+	keeper_write shop
+	site_build
+	site_deploy
+	site_cells album
+	site_add renamed 'bucket.shop/photos = album/photos'
+
+	keeper_write album 'struct [[db::table]] note { [[db::key]] int64_t id; };'
+	sed -i 's/, database = "raft"//' album/album.c
+	site_build
+	run -1 site_deploy --check
+	[[ $output == *'shop and album must have the same database and mode'* ]]
+
+	rm -r album
+	keeper_write album
+	sed -i 's|"photos",|& subject = "shop/member",|' album/album.c
+	site_build
+	run -1 site_deploy --check
+	[[ $output == *'subject = "STORE/KIND"'* ]]
 }
 
 @test "a renamed bucket does not start empty where blob is too old" {

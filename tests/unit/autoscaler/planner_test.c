@@ -439,6 +439,32 @@ TEST(an_earlier_record_has_the_data_of_a_renamed_cell_under_the_name_that_runs)
 	ck_assert_str_eq(names_of(&last, "bucket shop/images"), "shop/photos shop/images");
 }
 
+#define A_MOVED    "shop: job shop/k\nfeed: job feed/j\nfeed: bucket feed/a\n"
+#define BOTH_MOVED A_MOVED "feed: bucket feed/b\n"
+
+TEST(the_buckets_of_a_cell_move_only_together)
+{
+	static const char before[] =
+		"shop: bucket shop/a\nshop: bucket shop/b\nfeed: job feed/j";
+	static const char line[] = "[renamed] bucket.shop/a = feed/a";
+	static const char lines[] =
+		"[renamed]\nbucket.shop/a = feed/a\nbucket.shop/b = feed/b";
+
+	begin(before);
+	data_put("bucket shop/a", 2, 0);
+	assert_has(deploy(A_MOVED "shop: bucket shop/b", line), "only with all others");
+	assert_has(deploy(A_MOVED, line), "beside the bucket shop/b");
+	assert_has(deploy(BOTH_MOVED "feed: bucket feed/c", lines),
+		   "beside the bucket feed/c");
+	world.old_blob_node = "two";
+	assert_has(deploy(BOTH_MOVED, lines), "two cannot move the bucket shop/a to feed");
+	world.old_blob_node = NULL;
+	ck_assert_str_eq(deploy(BOTH_MOVED, lines), "");
+	ck_assert_str_eq(names_of(&last, "bucket feed/b"), "shop/b feed/b");
+	assert_has(deploy(BOTH_MOVED "shop: bucket shop/c", ""), "have moved to feed");
+	ck_assert_str_eq(undo(before), "");
+}
+
 TEST(a_line_moves_one_item_to_another_cell)
 {
 	static const char next[] = "shop: bucket shop/images\nfeed: table feed/post = id:4";

@@ -21,7 +21,7 @@ static struct world {
 	struct items running;
 	struct data data[DATA_MAX];
 	size_t n_data;
-	const char *doubt, *old_node, *unmoving_node; /* in each answer */
+	const char *doubt, *old_node, *unmoving_node, *old_blob_node; /* in each answer */
 } world;
 
 static inline void world_begin(void)
@@ -57,6 +57,7 @@ static inline struct amount data_count(void *, const char *, const char *item)
 	amount.doubt = world.doubt;
 	amount.old_node = world.old_node;
 	amount.unmoving_node = world.unmoving_node;
+	amount.old_blob_node = world.old_blob_node;
 	return amount;
 }
 
