@@ -44,7 +44,8 @@ static int risks_check(struct command *command, const struct options *o)
 	static const char *const named[] = { "slower",      "expiry",  "callers",
 					     "old-version", "numbers", "left-rows",
 					     "other-app",   "no-app",  "other-env",
-					     "old-name",    "repeats", "runs" };
+					     "old-name",    "repeats", "runs",
+					     "reused-name" };
 
 	for (size_t i = 0; i < o->accept.n; i++) {
 		const char *risk = o->accept.items[i];

@@ -410,6 +410,7 @@ int changes_prepare(struct command *command, const struct options *o,
 	planner->goes_back = o->is_undo;
 	planner->is_forced = o->force;
 	planner->accepts_expiry = o->is_undo || options_accept(o, "expiry");
+	planner->accepts_reuse = o->is_undo || options_accept(o, "reused-name");
 	planner_resolve(planner);
 	changes->is_judged |= file || n > 1;
 	if (changes->is_judged)

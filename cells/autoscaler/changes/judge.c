@@ -598,6 +598,25 @@ static void return_judge(struct planner *planner, struct entry *entry)
 	}
 }
 
+/* Nothing can count the tables in a backup, so only the owner knows whether one matters. */
+static void backups_judge(struct planner *planner, struct entry *entry)
+{
+	if (planner->accepts_reuse || planner->is_forced)
+		return;
+	report(planner, entry,
+	       (struct finding){
+		       .refuses = true,
+		       .text = planner_text(planner,
+					    "%s is a former name of the table %s, so a node "
+					    "from an older backup or disk snapshot would mix "
+					    "up the two tables",
+					    item_path(entry->freed_name),
+					    item_path(entry->stored.item)),
+		       .advice = { "give the new table a name that was never used",
+				   "or, if you will restore no node from before that rename, "
+				   "add --accept reused-name" } });
+}
+
 /* A node that has missed the rename of ENTRY would take its old table for the new one. */
 static void reuse_judge(struct planner *planner, struct entry *entry)
 {
@@ -605,8 +624,10 @@ static void reuse_judge(struct planner *planner, struct entry *entry)
 	const struct amount left =
 		planner->count(planner->userdata, entry->stored.keeper, name);
 
-	if (!left.stored && !left.doubt)
+	if (!left.stored && !left.doubt) {
+		backups_judge(planner, entry);
 		return;
+	}
 	report(planner, entry,
 	       (struct finding){
 		       .refuses = !planner->is_forced,

@@ -72,6 +72,7 @@ struct planner {
 	bool goes_back;      /* the next release has run before */
 	bool is_forced;      /* it may leave anything behind */
 	bool accepts_expiry; /* of the tables that it leaves behind */
+	bool accepts_reuse;  /* of a table's former name by a new table */
 	count_fn *count;
 	void *userdata;
 

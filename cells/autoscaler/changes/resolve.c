@@ -188,6 +188,7 @@ static void present_bind(struct planner *planner, const struct item *item)
 		if (planner->goes_back || !may_reuse_name(item->name))
 			return;
 		entry_free_name(planner, holder, item->name);
+		holder->freed_name = item->name;
 	}
 	entry_bind(planner, entry, item);
 }

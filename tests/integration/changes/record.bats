@@ -75,7 +75,7 @@ unused() { cell app show --json | jq -r '.unused[] | "\(.kind) \(.name): \(.deta
 	sed -i 's/{ return 0; }/{ return post_insert(call, \&(struct post){ 2, "new" }); }/' shop/shop.c
 	sed -i 's/cell_call \*)/cell_call *call)/' shop/shop.c
 	site_build
-	site_deploy
+	site_deploy --accept reused-name
 	cell call shop ping
 	[ "$(site_rows shop/article) $(site_rows shop/post)" = '1 1' ]
 	cell db get shop/post 2

@@ -341,7 +341,9 @@ is_referred() {
 	site_add renamed 'table.post = article'
 	site_deploy
 	shop_version "$to_article; $both"
-	site_deploy
+	run -1 site_deploy
+	[[ $output == *'post is a former name'*backup*'add --accept reused-name'* ]]
+	site_deploy --accept reused-name
 	# The new table keeps its name, also if the renamed one is gone.
 	cell -q db put shop/post id=7 title=new note=new
 	for table in comment article; do cell -q db drop --force "shop/$table"; done

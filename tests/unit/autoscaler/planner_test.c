@@ -23,6 +23,15 @@ static const char *deploy(const char *items, const char *lines)
 	return run(planner_new(items_parse(items), lines));
 }
 
+/* The same with --accept reused-name. */
+static const char *deploy_reusing(const char *items, const char *lines)
+{
+	struct planner planner = planner_new(items_parse(items), lines);
+
+	planner.accepts_reuse = true;
+	return run(planner);
+}
+
 static const char *undo(const char *items)
 {
 	struct planner planner = planner_new(items_parse(items), "");
@@ -115,7 +124,8 @@ TEST(a_new_table_may_take_a_former_name_and_the_line_stays_harmless)
 	ck_assert_str_eq(deploy("shop: table shop/article", line), "");
 	/* The engine has renamed the table. */
 	data_put("table shop/post", 0, 0);
-	ck_assert_str_eq(deploy("shop: table shop/post\nshop: table shop/article", line), "");
+	ck_assert_str_eq(deploy_reusing("shop: table shop/post\nshop: table shop/article", line),
+			 "");
 	data_put("table shop/post", 5, 0);
 	ck_assert_str_eq(names_of(&last, "table shop/article"), "");
 	assert_has(deploy("shop: table shop/article", line),
@@ -366,11 +376,14 @@ TEST(a_renamed_cell_finds_what_its_old_name_has_left)
 TEST(a_table_that_has_taken_a_former_name_keeps_it_in_a_renamed_cell)
 {
 	static const char lines[] = TO_WEB "\n[renamed] table.post = article";
+	static const char both[] = "shop: table shop/post\nshop: table shop/article";
 
 	begin("shop: table shop/post");
 	ck_assert_str_eq(deploy("web: table web/article", lines), "");
-	ck_assert_str_eq(deploy("web: table web/article\nweb: table web/post", lines), "");
-	ck_assert_str_eq(deploy("shop: table shop/post\nshop: table shop/article", ""), "");
+	ck_assert_str_eq(deploy_reusing("web: table web/article\nweb: table web/post", lines),
+			 "");
+	assert_has(deploy(both, ""), "shop/post is a former name");
+	ck_assert_str_eq(deploy_reusing(both, ""), "");
 	ck_assert_str_eq(names_of(&last, "table shop/post"), "web/post shop/post");
 	ck_assert_str_eq(names_of(&last, "table shop/article"), "web/article shop/article");
 }
@@ -519,7 +532,9 @@ TEST(a_new_table_takes_a_former_name_only_when_no_node_has_the_old_rows)
 	assert_has(deploy(both, ""), "two does not answer");
 	ck_assert(planner_refuses(&last));
 	world.doubt = NULL;
-	ck_assert_str_eq(deploy(both, ""), "");
+	assert_has(deploy(both, ""), "add --accept reused-name");
+	ck_assert(planner_refuses(&last));
+	ck_assert_str_eq(deploy_reusing(both, ""), "");
 	world.doubt = "two does not answer";
 	ck_assert_str_eq(deploy(both, ""), "");
 }
