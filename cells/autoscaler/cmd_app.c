@@ -2,6 +2,7 @@
 #include "cmd_app.h"
 
 #include <cell/internal/show.h>
+#include <cell/internal/table/command_expiry.h>
 
 #define STATE_SIZE     512
 #define RELEASES_SHOWN 10
@@ -28,6 +29,8 @@ static const struct opts_command remove_table = {
 		(const struct opts_option[]){
 			{ 0, "data", OPTS_FLAG, OPTION(removes_data),
 			  .help = "also delete its tables, topics, groups and certificates" },
+			{ 0, "accept", OPTS_LIST, OPTION(accept), .value = "RISK",
+			  .help = "expiry: its tables may go on deleting rows" },
 			{ 0 } },
 	.arguments =
 		(const struct opts_argument[]){ { "APP", .help = "an application" }, { 0 } },
@@ -335,6 +338,9 @@ static int remove_app(struct command *command, const struct options *o, const st
 	int err = o->removes_data ? erasing_begin(command, app, &erasing) : 0;
 
 	change_add_ends(&change, app);
+	for (size_t i = 0; !err && !o->removes_data && i < change.n_steps; i++)
+		err = command_expiry_check(command, app_deployment(app, change.steps[i].cell),
+					   options_accept(o, "expiry"));
 	if (!err)
 		err = change_apply(command, &change);
 	if (!err && o->removes_data)

@@ -8,11 +8,22 @@
 
 #include <cell/internal/command_audit.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/command_expiry.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
 
 #define LOOK_MS 50
+
+struct options {
+	const char *accept;
+};
+
+static const struct opts_option options[] = {
+	{ 0, "accept", OPTS_TEXT, offsetof(struct options, accept), .value = "RISK",
+	  .help = "expiry: the tables of a deployed cell may go on deleting rows" },
+	{ 0 },
+};
 
 static const struct opts_argument arguments[] = {
 	{ "CELL", .help = "a deployed cell, or one that was run by its path",
@@ -30,6 +41,7 @@ static const struct opts_command table = {
 	.summary = "stop a cell that was deployed or run by its path, and forget it",
 	.text = "Its folder, log and state are not deleted.",
 	.examples = examples,
+	.options = options,
 	.arguments = arguments,
 	.has_json = true,
 };
@@ -77,13 +89,27 @@ static int await_end(struct command *command, const char *cell)
 	return err;
 }
 
-static int deployment_end(struct command *command, const char *cell)
+static int expiry_check(struct command *command, const char *cell, bool is_accepted)
+{
+	struct deploy_copies copies;
+	int err = deploy_agent_list(cell_within_ms(command_call(command), DEPLOYED_ORDER_MS),
+				    &copies);
+
+	for (size_t i = 0; !err && i < copies.n_deployments; i++)
+		if (strcmp(copies.deployments[i].cell, cell) == 0)
+			err = command_expiry_check(command, &copies.deployments[i], is_accepted);
+	return err;
+}
+
+static int deployment_end(struct command *command, const char *cell, bool accepts_expiry)
 {
 	const struct deploy_order order = { .verb = DEPLOY_VERB_FORGET, .cell = cell };
-	int err =
-		deploy_agent_submit(cell_within_ms(command_call(command), DEPLOYED_ORDER_MS),
-				    &order, &(struct deploy_deployment){ 0 });
+	int err = expiry_check(command, cell, accepts_expiry);
 
+	if (err)
+		return err;
+	err = deploy_agent_submit(cell_within_ms(command_call(command), DEPLOYED_ORDER_MS),
+				  &order, &(struct deploy_deployment){ 0 });
 	err = err ? err : await_end(command, cell);
 	if (err)
 		return err;
@@ -96,7 +122,7 @@ static int deployment_end(struct command *command, const char *cell)
 	return 0;
 }
 
-static int forget(struct command *command, const char *cell)
+static int forget(struct command *command, const char *cell, bool accepts_expiry)
 {
 	struct cell_call *call = command_call(command);
 	struct core_cell_info info;
@@ -107,7 +133,7 @@ static int forget(struct command *command, const char *cell)
 		const struct cell_error refusal = *cell_error(call);
 
 		return deployed_has(call, cell)
-			       ? deployment_end(command, cell)
+			       ? deployment_end(command, cell, accepts_expiry)
 			       : command_fail(command, err, "%s", refusal.text);
 	}
 	err = known_stop(command, info.name);
@@ -124,10 +150,14 @@ static int forget(struct command *command, const char *cell)
 
 int main(int argc, char **argv)
 {
+	struct options o = { 0 };
 	struct command command;
 
-	if (!command_begin(&command, &table, argc, argv, NULL))
+	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
+	if (o.accept && strcmp(o.accept, "expiry") != 0)
+		return command_usage(&command, "--accept: the only risk here is expiry");
 	command_audit(&command, "forget", argv);
-	return command_end(&command, forget(&command, command_arg(&command, 0)));
+	return command_end(&command,
+			   forget(&command, command_arg(&command, 0), o.accept != NULL));
 }

@@ -285,6 +285,27 @@ is_referred() {
 	[ "$(site_rows shop/comment)" = 2 ]
 }
 
+@test "a forget and a remove are refused while a table would go on expiring" {
+	shop_begin 's/uint64_t parent;/& bool has_until; [[db::expires]] cell_time until;/'
+	for verb in 'forget shop' 'app remove site'; do
+		# shellcheck disable=SC2086 # words
+		run -1 cell $verb
+		[[ $output == *'expiry of shop/comment'*'first deploy shop without'*'add --accept expiry'* ]]
+		cell -q call shop add
+		# shellcheck disable=SC2086
+		run -0 cell $verb --accept expiry
+		[[ $output == *'warning: the expiry of shop/comment goes on'* ]]
+		site_deploy
+	done
+
+	shop_version '/]] comment/d'
+	site_deploy
+	run -0 cell forget shop
+	[[ $output != *expiry* ]]
+	cell -q db put shop/comment id=2 parent=1 until=2001-01-01T00:00:00Z
+	[ "$(site_rows shop/comment)" = 2 ]
+}
+
 @test "a shared table keeps its expiry, and an adopted one of PostgreSQL is not deleted" {
 	psql -qc 'CREATE TABLE draft (id bigint PRIMARY KEY); INSERT INTO draft VALUES (1)'
 	shop_begin '$a struct [[postgres::table]] draft { [[postgres::key]] int64_t id; }; \
