@@ -115,7 +115,7 @@ $(O)/tests/unit/cell/backup_tar_test $(O)/tests/fuzz/backup_fuzz: private TEST_L
 $(O)/tests/unit/s3/protocol_test $(O)/tests/fuzz/s3_fuzz: private TEST_LIBS += $(S3_LIBS)
 # These define __wrap_NAME, which the linker calls in place of NAME.
 $(O)/tests/unit/celldb/catalog_test $(O)/tests/unit/blob/release_test \
-$(O)/tests/unit/blob/rename_test: private TEST_LIBS += \
+$(O)/tests/unit/blob/rename_test $(O)/tests/unit/nucleus/rules_names_test: private TEST_LIBS += \
 	$(patsubst __wrap_%,-Wl$(COMMA)--wrap=%,$(sort $(shell grep -o '__wrap_[a-z_]*' $(@:$(O)/%=%).c)))
 $(foreach s,$(TEST_SOURCES),$(eval $(call program,$(O)/$(s:.c=),$(call objects,$(s)) $(call disk_object,$(s)),$(call test_archives,$(s)) $(TEST_ARCHIVES),$$(TEST_LIBS) $(call test_libs,$(s)))))
 

@@ -340,6 +340,21 @@ tables_move() {
 	is_at feed/post blog/post
 }
 
+@test "two instances on three servers move raft tables by a line at the same time" {
+	mode_edit='s/db::table/&(replicate = "raft")/'
+	blog_begin '' --instances 2
+	sed -i '/^celldb =/d' blog/blog.cell
+	tables_move
+	calls_begin blog
+	site_deploy --instances 2 --steps 100%
+	calls_end
+	is_at feed/article blog/post
+	calls_begin feed
+	site_undo --steps 100%
+	calls_end
+	is_at blog/post feed/article
+}
+
 @test "three servers move raft tables, and move them back" {
 	mode_edit='s/db::table/&(replicate = "raft")/'
 	blog_begin '' --instances 3
