@@ -4,6 +4,7 @@
  * cellcore reports the instances of this node. Other nuclei report theirs.
  */
 #include "agent/rpc.h"
+#include "agent/rules_starts.h"
 #include "agent/witness.h"
 #include "checks.h"
 #include "events.h"
@@ -49,6 +50,8 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 		err = agent_start(nucleus, call);
 	if (!err)
 		err = witness_serve(call, &nucleus->agent);
+	if (!err)
+		err = rules_starts_serve(call, &nucleus->agent);
 	if (!err)
 		err = steering_start(nucleus, call);
 	if (!err)

@@ -41,14 +41,15 @@ int rules_engine_look(struct cell_call *call, const char *engine, bool is_needed
 }
 
 /* Other nodes use the same tables. A node that was away must not take their release back. */
-int rules_plan_confirm(const struct rules_round *round, struct cell_call *call)
+int rules_revision_confirm(const struct holding *holding, uint64_t revision,
+			   struct cell_call *call)
 {
-	const struct autoscaler_cell_name name = { .cell = round->holding->cell };
+	const struct autoscaler_cell_name name = { .cell = holding->cell };
 	const struct deploy_rollout *rollout;
 	struct autoscaler_status status;
 	struct cell_call *there;
 	uint64_t wanted;
-	int err = summon(round->holding->nucleus, call, &there);
+	int err = summon(holding->nucleus, call, &there);
 
 	if (!err)
 		err = autoscaler_get(there, &name, &status);
@@ -58,9 +59,14 @@ int rules_plan_confirm(const struct rules_round *round, struct cell_call *call)
 	wanted = status.deployment->stable;
 	if (rollout && rollout->phase <= DEPLOY_PHASE_WATCHING)
 		wanted = rollout->to;
-	if (status.deployment->ended || wanted != round->plan->revisions[0])
+	if (status.deployment->ended || wanted != revision)
 		return cell_refuse(call, CELL_ABORTED, "this node lacks the newest release");
 	return 0;
+}
+
+int rules_plan_confirm(const struct rules_round *round, struct cell_call *call)
+{
+	return rules_revision_confirm(round->holding, round->plan->revisions[0], call);
 }
 
 /* Whether the version is new, and its start may migrate a table of REQUEST. */

@@ -19,7 +19,10 @@ int rules_tables_collect(struct cell_call *call, const struct ops_declarations *
 int rules_engine_look(struct cell_call *call, const char *engine, bool is_needed,
 		      bool *ret_is_asked);
 
-/* CELL_ABORTED unless ROUND is of the mesh's newest release. Waits. */
+/* CELL_ABORTED unless the mesh wants REVISION now. Waits. */
+int rules_revision_confirm(const struct holding *holding, uint64_t revision,
+			   struct cell_call *call);
+/* The same for the version of ROUND. */
 int rules_plan_confirm(const struct rules_round *round, struct cell_call *call);
 
 /* Whether this nucleus saw the last deploy begin, so that it is not from a backup. */

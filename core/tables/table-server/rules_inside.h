@@ -8,6 +8,8 @@
 
 /* ---- rules_serve.c ---- */
 
+struct history;
+
 extern struct rules_engine rules_engine;
 
 /* Declarations that their tables have had. It owns the schemas. */
@@ -20,6 +22,10 @@ struct known {
 int rules_known_add(struct cell_call *call, const char *program, struct cell_bytes body,
 		    struct known *known);
 void rules_known_deinit(struct known *known);
+
+/* The table that the start of NEXT would migrate. *RET is empty if there is none. Waits. */
+int rules_unmigrated_find(struct cell_call *call, const struct schema *next,
+			  struct history *ret);
 
 /* Migrate one table to what rules_restore() gives. */
 int rules_apply(struct cell_call *call, const char *program, struct rules_pair pair,

@@ -135,9 +135,8 @@ static bool is_left_alone(struct rules_pair pair, const struct schema *replaced)
 	       memcmp(replaced->digest, pair.wanted->digest, sizeof replaced->digest) == 0;
 }
 
-/* The table that the start of NEXT would migrate. *RET is empty if there is none. */
-static int unmigrated_find(struct cell_call *call, const struct schema *next,
-			   struct history *ret)
+int rules_unmigrated_find(struct cell_call *call, const struct schema *next,
+			  struct history *ret)
 {
 	const struct table_table *table = next->told;
 	const enum table_mode mode = table_mode_of(table);
@@ -160,7 +159,7 @@ static int interim_add(struct cell_call *call, struct cell_bytes body,
 	int r = schema_parse(call, body, &next);
 
 	if (r == 0 && rules_may_declare(request->program, next->told))
-		r = unmigrated_find(call, next, &history);
+		r = rules_unmigrated_find(call, next, &history);
 	if (r < 0 || !history.n)
 		return r;
 	r = cell_append(call, out->n_unmigrated, out->unmigrated, history.at->table->name);
@@ -172,111 +171,6 @@ static int interim_add(struct cell_call *call, struct cell_bytes body,
 		r = rules_declared_add(call, announced.schema->told, request);
 	schema_free(announced.schema);
 	return r;
-}
-
-/* ---- a start by hand ---- */
-
-static bool is_deployed(struct cell_call *call, const char *cell)
-{
-	return core_get_deployment(call, &(struct core_deployment_request){ .cell = cell },
-				   &(struct core_deployment){ 0 }) == 0;
-}
-
-/* The table that the start of NEXT would migrate, or replace by one of another mode. */
-static int changed_find(struct cell_call *call, const struct schema *next,
-			struct history *ret)
-{
-	const struct table_table *table = next->told;
-	const enum table_mode mode = table_mode_of(table);
-	int r = rules_table_read(call, mode, table->store, table->name, ret);
-
-	if (r < 0)
-		return r;
-	if (ret->n || rules_n_modes() == 1)
-		return unmigrated_find(call, next, ret);
-	/* The start itself judges a table with rows, and a mode that does not answer. */
-	for (size_t i = 0; i < rules_n_modes(); i++) {
-		struct rules_count count = { 0 };
-
-		r = rules_engine.count(call, rules_engine.self, rules_modes[i], table->store,
-				       table->name, &count);
-		if (r == 0 && !count.n_rows && rules_modes[i] != mode)
-			return rules_table_read(call, rules_modes[i], table->store,
-						table->name, ret);
-	}
-	return unmigrated_find(call, next, ret);
-}
-
-/* A deployed cell with an instance here that has declared TABLE; or NULL. */
-static const char *user_find(struct cell_call *call, const struct running_tables *uses,
-			     const struct table_table *table)
-{
-	for (size_t i = 0; i < uses->n_tables; i++) {
-		const struct running_table *use = &uses->tables[i];
-		const struct cell_bytes body = { .at = use->body, .len = use->n_body };
-		struct past its;
-
-		if (!use->instance || rules_past_decode(call, body, &its) < 0 ||
-		    strcmp(its.table->store, table->store) != 0)
-			continue;
-		if (strcmp(its.table->name, table->name) != 0 &&
-		    strcmp(its.table->name, former_name(table)) != 0)
-			continue;
-		if (is_deployed(call, use->program))
-			return use->program;
-	}
-	return NULL;
-}
-
-/* Fail if the start of NEXT would change the table of a deployed cell. */
-static int start_check(struct cell_call *call, const struct schema *next)
-{
-	const char *cell = next->told->store;
-	struct running_tables uses;
-	struct history history;
-	int r;
-
-	if (next->told->shared) {
-		r = rules_uses_read(call, &uses);
-		if (r < 0)
-			return r;
-		cell = user_find(call, &uses, next->told);
-	}
-	if (!cell || !is_deployed(call, cell))
-		return 0;
-	r = changed_find(call, next, &history);
-	if (r < 0 || !history.n)
-		return r;
-	return cell_refuse(call, CELL_FAILED_PRECONDITION,
-			   "%s is deployed, so only `cell deploy` changes its table %s", cell,
-			   history.at->table->name);
-}
-
-/* The owner's own program may declare any table. But a deployed cell's follow its releases.
- */
-int rules_check_start(struct cell_macro_work *work)
-{
-	struct cell_call *call = cell_macro_call(work);
-	size_t n;
-	const struct macro_declared *const *all = cell_provision_together(work, &n);
-
-	if (!rules_engine.tables || !cell_call_peer(call)->is_outside)
-		return 0;
-	for (size_t i = 0; i < n; i++) {
-		cell_cleanup(schema_freep) struct schema *next = NULL;
-		int r;
-
-		/* The engine refuses a damaged declaration itself. */
-		if (all[i]->attribute == RULES_NOT_A_START ||
-		    schema_new(&next, all[i]->body, all[i]->n_body,
-			       &(struct cell_error){ 0 }) < 0)
-			continue;
-		r = start_check(call, next);
-		if (r < 0)
-			return cell_provision_refuse(work, all[i], r, "%s",
-						     cell_error(call)->text);
-	}
-	return 0;
 }
 
 /* ---- the rules of a release ---- */

@@ -6,6 +6,7 @@ load site
 load "$CELL_TOP/tests/lib/engine"
 
 setup() {
+	[[ $BATS_TEST_DESCRIPTION != *'cut off'* ]] || mesh_switch
 	site_start "$([[ $BATS_TEST_DESCRIPTION == *servers* ]] && echo 3 || echo 1)"
 	own=$BATS_TEST_TMPDIR
 	[[ $BATS_TEST_DESCRIPTION != *PostgreSQL* ]] || engine_choose postgres
@@ -391,6 +392,53 @@ is_referred() {
 	shop_version "${more/table]] draft/table(replicate = \"gossip\")]] draft}"
 	run ! timeout 20 shop/build/shop
 	[[ $output == *'shop is deployed, so only `cell deploy` changes its table draft'* ]]
+}
+
+# bats test_tags=engines
+@test "a shared table is safe from other programs where its deployed cell has no instance" {
+	pass="struct [[$ns::table(shared = \"all\")]] pass { [[$ns::key]] int64_t id; };"
+	shop_begin "\$a $pass"
+	cell -q db put all/pass id=1
+	cell scale shop 0
+	pass=${pass/id;/id; [[$ns::default(1)]] int64_t n;}
+	site_cells shop till
+	site_program till <<<"$pass [[cell::handler]] int ping(struct cell_call *) { return 0; }"
+	shop_version "\$a $pass"
+	run ! timeout 20 till/build/till
+	[[ $output == *'shop is deployed, so only `cell deploy` changes its table pass'* ]]
+	run ! cell run ./till
+	[[ $output == *'shop is deployed, so only `cell deploy` changes its table pass'* ]]
+	touch till/till.c
+	run ! cell build -C till
+	[[ $output == *'changes its table pass; build this program on a node outside'* ]]
+	[ "$(cell db get all/pass 1 --json | jq 'has("n")')" = false ]
+
+	# Once shop has the change, only the earlier source is refused.
+	cell deploy --grant ./shop --instances 1 --accept no-app
+	cell -q build -C till
+	sed -i 's/ \[\[[a-z]*::default.* n;//' till/till.c
+	run ! cell build -C till
+	[[ $output == *'changes its table pass; build this program on a node outside'* ]]
+	[ "$(cell db get all/pass 1 --json | jq -r .n)" = 1 ]
+}
+
+@test "one of three servers, which is cut off, migrates no table for an aborted rollout" {
+	shop_version
+	site_deploy --node "${name[3]}"
+	mesh_on 3 cell -q call shop add
+	# This version waits before it declares its tables.
+	shop_version 's/^.*db::encrypted.*/& [[db::default(1)]] int64_t stars;/; 1i #include <unistd.h>
+		$a [[gnu::constructor]] static void await(void) { while (!access("/state/slow", F_OK)) usleep(20000); }'
+	touch "${home[3]}/state/shop/slow"
+	mesh_begin 1 cell deploy --grant >/dev/null 2>&1
+	until_so 60 eval 'mesh_on 3 cell ps | grep -q "shop *starting"'
+	mesh_unplug 3
+	mesh_begin 1 cell rollout abort shop >/dev/null 2>&1
+	until_so 60 eval 'cell rollout status shop --json | jq -e ".rollout.phase != \"starting\"" >/dev/null'
+	rm "${home[3]}/state/shop/slow"
+	has_stars() { mesh_on 3 cell db get shop/post 1 --json | grep -q stars; }
+	until_so 60 eval 'has_stars || mesh_on 3 cell logs shop | grep -q "table post stays as it is"'
+	run ! has_stars
 }
 
 @test "a shared table is renamed only by its attribute" {

@@ -88,8 +88,8 @@ bool rules_differ(struct cell_call *call, struct cell_bytes body);
 #define RULES_NOT_A_START UINT32_MAX
 
 /*
- * Call it before WORK provisions. It refuses a program outside the node that would migrate a
- * deployed cell's table. Waits.
+ * Call it before WORK provisions. It refuses a start by hand that would migrate a deployed
+ * cell's table, and a version that the mesh no longer rolls out. Waits.
  */
 int rules_check_start(struct cell_macro_work *work);
 
