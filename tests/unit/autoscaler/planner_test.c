@@ -124,7 +124,8 @@ TEST(a_new_table_may_take_a_former_name_and_the_line_stays_harmless)
 	ck_assert_str_eq(deploy("shop: table shop/article", line), "");
 	/* The engine has renamed the table. */
 	data_put("table shop/post", 0, 0);
-	ck_assert_str_eq(deploy_reusing("shop: table shop/post\nshop: table shop/article", line),
+	ck_assert_str_eq(deploy_reusing("shop: table shop/post\nshop: table shop/article",
+					line),
 			 "");
 	data_put("table shop/post", 5, 0);
 	ck_assert_str_eq(names_of(&last, "table shop/article"), "");
