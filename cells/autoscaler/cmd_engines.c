@@ -111,20 +111,28 @@ static const struct deploy_revision *writer_of(const struct deploy_deployment *l
 	return NULL;
 }
 
+static bool has_item(const struct ops_description *all,
+		     bool (*is_wanted)(const struct ops_declaration *))
+{
+	for (size_t i = 0; i < all->n_items; i++)
+		if (is_wanted(&all->items[i]))
+			return true;
+	return false;
+}
+
 /* Aggregates and buckets name their engine with `database =`. */
 static void own_move_find(struct moves *moves, const struct program *old_program)
 {
 	struct ops_description old, next;
 	struct cell_error why;
-	bool has_data = false;
 
 	if (!old_program->may_have_tables ||
-	    program_list(moves->command, old_program, &old, &why) < 0)
+	    program_list(moves->command, old_program, &old, &why) < 0 ||
+	    program_list(moves->command, &moves->program, &next, &why) < 0)
 		return;
-	for (size_t i = 0; i < old.n_items; i++)
-		has_data |=
-			declares_aggregate(&old.items[i]) || declares_bucket(&old.items[i]);
-	if (!has_data || program_list(moves->command, &moves->program, &next, &why) < 0)
+	/* The planner judges buckets that all go, or move to another cell. */
+	if (!has_item(&old, declares_aggregate) &&
+	    !(has_item(&old, declares_bucket) && has_item(&next, declares_bucket)))
 		return;
 
 	const struct move own = { .from = table_engine_of_cell(old.own_engine),

@@ -327,6 +327,44 @@ is_kept_by() { until_so 60 prints "$1 $1-printer" eval "cell blob --json | jq -r
 	[[ $output == *'subject = "STORE/KIND"'* ]]
 }
 
+@test "a bucket of SQLite does not move" {
+	site_start
+	for one in shop album; do
+		keeper_write "$one"
+		sed -i 's/"raft"/"sqlite"/; s/, db::atomic//' "$one/$one.c"
+	done
+	site_cells shop album
+	site_build
+	site_cells shop
+	site_deploy
+	site_cells album
+	site_add renamed 'bucket.shop/photos = album/photos'
+	run -1 site_deploy --check
+	[[ $output == *'moves only if shop is renamed'* ]]
+}
+
+@test "on three servers, a local bucket that moves keeps its node" {
+	site_start 3
+	for one in shop album; do
+		keeper_write "$one" 'struct [[db::table]] note { [[db::key]] int64_t id; };'
+		sed -i 's/, database = "raft"//' "$one/$one.c"
+	done
+	site_cells shop album
+	site_build
+	site_cells shop
+	site_deploy --node "${name[2]}"
+	mesh_on 2 shop Put 7/a
+	site_cells album
+	site_add renamed 'bucket.shop/photos = album/photos'
+
+	run ! site_deploy --node "${name[3]}"
+	[[ $output == *"has its data on ${name[2]}, but album runs on ${name[3]}"* ]]
+	site_deploy
+	[ "$(at=album mesh_on 2 text Get 7/a)" = shop ]
+	[ "$(cell blob get album/photos 7/a)" = shop ]
+	until_so 60 cell -q health --mesh
+}
+
 @test "a renamed bucket does not start empty where blob is too old" {
 	local hook='#include <cell/hook.h>
 		static bool is_attach(const struct cell_hook *, struct cell_call *, const struct cell_outgoing *it)

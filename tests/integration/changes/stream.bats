@@ -23,6 +23,10 @@ load orders
 	site_start
 	shop_open
 	billing_move shop money
+	echo 'mail = app' >>money/money.cell
+	run -1 site_deploy --check
+	[[ $output == *'both shop and money send to mail would count twice'* ]]
+	sed -i '$d' money/money.cell
 	while_buying site_deploy
 	until_so 60 prints "orders/billing money 1" groups
 
