@@ -302,6 +302,11 @@ int topics_prefer_raft(struct command *command, const struct options *o,
  */
 int check_groups(struct command *command, const struct options *o, const struct planned *cell);
 
+/* ---- cmd_check_tasks.c ---- */
+
+/* Refuse CELL if a task of another cell cannot move to it, or may run twice. Blocks. */
+int check_tasks(struct command *command, const struct options *o, const struct planned *cell);
+
 /* ---- cmd_check_secrets.c ---- */
 
 /* Refuse CELL if it may run on this node, which does not give it a secret that it declares.

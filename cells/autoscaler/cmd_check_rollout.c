@@ -142,7 +142,8 @@ int check_rollout(struct command *command, const struct options *o,
 	if (next && !goes_back)
 		err = buckets_check(command, cell->version, next);
 	if (!err && next)
-		err = runs_check(command, o, cell, next, goes_back);
+		err = runs_check(command, o, cell, next, goes_back)
+			      ?: check_tasks(command, o, cell);
 	if (!err && !o->is_of_application && !o->is_undo)
 		err = check_messages(command, o->changes, cell, 1);
 	if (err)

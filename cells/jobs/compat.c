@@ -270,6 +270,22 @@ static int requests_list(struct cell_call *call, const struct program *program,
 	return err;
 }
 
+int compat_find_request(struct cell_call *call, const struct job *job,
+			struct jobs_request *ret_request)
+{
+	const struct program *program = program_find(job->queue->all, job->program);
+	struct requests all = { 0 };
+	int err = program ? requests_list(call, program, &all) : 0;
+
+	if (err)
+		return err;
+	*ret_request = (struct jobs_request){ 0 };
+	for (size_t i = 0; i < all.n; i++)
+		if (strcmp(all.at[i].job, job->stored) == 0)
+			*ret_request = all.at[i];
+	return 0;
+}
+
 int compat_note_requests(struct cell_call *call, const struct program *old,
 			 const struct declared *now, struct jobs_stored *wanted)
 {

@@ -33,6 +33,7 @@ struct delivery {
 	struct cell_arena arena; /* of the run */
 	struct run run;
 	int64_t due; /* before its claim */
+	bool is_first; /* no attempt has reached the program before */
 	uint64_t started_ns;
 	struct cell_event event;
 	bool is_dropped;
@@ -291,7 +292,8 @@ static int input_send(struct cell_call *task, struct delivery *delivery, const c
 		return cell_refuse(call, CELL_DEADLINE_EXCEEDED,
 				   "the attempt took longer than its `timeout`");
 	if (outcome->code == CELL_UNIMPLEMENTED &&
-	    (delivery->job->is_renamed || delivery->job->is_partial))
+	    (delivery->job->is_renamed || delivery->job->is_partial ||
+	     job_heir(delivery->job)))
 		outcome->was_sent = false;
 	if (outcome->code && error_has_mark(call, MARK_NO_KEY))
 		outcome->was_sent = false;
@@ -443,6 +445,8 @@ static int attempt_run(struct cell_call *call, struct delivery *delivery,
 	outcome->pauses = delivery->is_incompatible;
 	if (err)
 		return err;
+	if (job->policy.kind == KIND_GONE)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s has just gone", job->name);
 	test = stand_in_find(job->queue->all, job->program);
 	if (test)
 		err = deliver_to_test(call, delivery, test, outcome);
@@ -471,7 +475,7 @@ static void outcome_store(struct cell_call *call, struct delivery *delivery,
 static void delivery_task(struct cell_call *call, void *userdata)
 {
 	struct delivery *delivery = userdata;
-	struct outcome outcome = { .due = delivery->due };
+	struct outcome outcome = { .due = delivery->due, .is_first = delivery->is_first };
 	struct cell_lock *lock = NULL;
 	struct cell_error why;
 
@@ -489,16 +493,19 @@ static void delivery_task(struct cell_call *call, void *userdata)
 }
 
 void delivery_start(struct cell_call *call, struct job *job, const struct run *run,
-		    int64_t due)
+		    const struct run *before)
 {
 	const struct outcome no_room = {
-		.due = due, .text = "the cell jobs has no room for another call"
+		.due = before->due,
+		.is_first = !before->token,
+		.text = "the cell jobs has no room for another call",
 	};
 	struct delivery *delivery = calloc(1, sizeof *delivery);
 
 	if (delivery) {
 		delivery->job = job;
-		delivery->due = due;
+		delivery->due = before->due;
+		delivery->is_first = !before->token;
 		delivery->started_ns = cell_now_ns();
 		list_append(&job->deliveries, &delivery->node);
 		job->n_deliveries++;

@@ -86,7 +86,7 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 	if (err)
 		return err;
 	for (size_t i = 0; i < n; i++)
-		delivery_start(call, job, &claimed[i], waiting.items[i].due);
+		delivery_start(call, job, &claimed[i], &waiting.items[i]);
 	return 0;
 }
 
@@ -207,6 +207,8 @@ int job_dispatch(struct cell_call *call, void *userdata)
 	const struct job_policy policy = job->policy; /* the program may register meanwhile */
 	int err = start_due(call, job, &policy) ?: renames_mend_waiting(call, job);
 
+	if (!err)
+		err = moves_dispatch(call, job);
 	if (err)
 		return err;
 	return health_update(call, job, &policy) ?: sweep_if_due(call, job);

@@ -101,6 +101,8 @@ const struct declared_job *job_declared(const struct job *job)
 {
 	const struct program *program = program_find(job->queue->all, job->program);
 
+	if (job->policy.kind == KIND_GONE)
+		return job_heir(job);
 	return program ? declared_find(&program->declared, job->method) : NULL;
 }
 
@@ -166,14 +168,14 @@ static void stuck_explain(const struct job *job, struct cell_error *out)
 			job->name, job->n_stuck, runs, job->name);
 }
 
-/* Its runs wait for the return of the program, or of a version that has the job. */
+/* Its runs wait for the return of the program, or of a version that has the job; or they move. */
 static bool is_left_behind(const struct job *job)
 {
 	const struct program *program = program_find(job->queue->all, job->program);
 
 	if (job->policy.kind != KIND_GONE)
 		return false;
-	if (!program_is_known(job->queue->all, job->program))
+	if (!program_is_known(job->queue->all, job->program) || job_heir(job))
 		return true;
 	return strings_have(program->stored.unused, program->stored.n_unused,
 			    job_first_name(job));

@@ -183,8 +183,9 @@ static inline struct jobs_names renames_in(const struct jobs_stored *stored)
 /* The renamed jobs and signals of PROGRAM. They last until the next wait. */
 struct jobs_names renames_of(const struct jobs *all, const char *program);
 /*
- * Fill `renamed` and `unused` of WANTED from RELEASE, and from what OLD remembers. They live
- * in CALL. CELL_FAILED_PRECONDITION if its newest version cannot follow a rename.
+ * Fill `renamed`, `moved` and `unused` of WANTED, which has its `cells`, from RELEASE and from
+ * what OLD remembers. They live in CALL.
+ * CELL_FAILED_PRECONDITION if its newest version cannot follow a rename.
  */
 int renames_take(struct cell_call *call, const struct ops_release *release,
 		 const struct jobs_stored *old, struct jobs_stored *wanted);
@@ -197,6 +198,18 @@ struct cell_call *renames_with_methods(struct cell_call *call, const struct job 
 int renames_mend_run(struct cell_call *call, const struct job *job, const char *id);
 /* The same for all runs that wait, if JOB has `needs_mend`. */
 int renames_mend_waiting(struct cell_call *call, struct job *job);
+
+/* ---- moves.c ---- */
+
+/* If JOB is gone and another cell has it now, what that declares of it. Else NULL. */
+const struct declared_job *job_heir(const struct job *job);
+/* CELL_FAILED_PRECONDITION if OLD's next version NOW cannot take a task of another cell. */
+int moves_check(struct cell_call *call, struct jobs *all, const struct program *old,
+		const struct jobs_stored *next, const struct declared *now);
+/* If JOB has moved, give some of its unfinished runs to its new cell. */
+int moves_dispatch(struct cell_call *call, struct job *job);
+/* Have all jobs dispatched that have moved. Never waits. */
+int moves_resume(struct cell_call *call, struct jobs *all);
 
 /* ---- queue.c ---- */
 
@@ -235,7 +248,7 @@ struct tables job_tables(const struct job *job);
 void job_wake(struct job *job, int64_t at);
 /* What a person has to do about JOB, in OUT; or NULL. */
 const char *job_trouble(const struct job *job, struct cell_error *out);
-/* What JOB's program declares of it; NULL if the job is gone. */
+/* What JOB's program declares of it, or else job_heir(). */
 const struct declared_job *job_declared(const struct job *job);
 
 /* ---- runs.c: the rows of a job ---- */
@@ -288,9 +301,9 @@ int schedule_dispatch(struct cell_call *call, struct job *job,
 
 /* ---- delivery.c ---- */
 
-/* Call the program for RUN, which was DUE and is now claimed. RUN is copied. */
+/* Call the program for RUN, which is the claimed BEFORE. RUN is copied. */
 void delivery_start(struct cell_call *call, struct job *job, const struct run *run,
-		    int64_t due);
+		    const struct run *before);
 /* The attempts of JOB that are retries, or so long that a drain may cut them off. */
 uint64_t deliveries_count_unsure(const struct job *job);
 bool delivery_exists(const struct job *job, uint64_t token);
@@ -310,6 +323,9 @@ int compat_check_steps(struct cell_call *call, struct queue *queue,
 /* The same for a sleep, if the newest version of RELEASE has others. */
 int compat_check_sleeps(struct cell_call *call, struct queue *queue,
 			const struct ops_release *release, const struct jobs_stored *stored);
+/* The request that JOB has or has had. Its digest is 0 if that is not known. */
+int compat_find_request(struct cell_call *call, const struct job *job,
+			struct jobs_request *ret_request);
 /* Give WANTED the requests of the jobs that OLD has ever had, and that NOW lacks. */
 int compat_note_requests(struct cell_call *call, const struct program *old,
 			 const struct declared *now, struct jobs_stored *wanted);

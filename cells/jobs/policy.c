@@ -250,6 +250,8 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 	if (!outcome->was_sent || outcome->was_interrupted) {
 		if (run->attempts)
 			run->attempts--;
+		if (!outcome->was_sent && outcome->is_first)
+			run->token = 0;
 		run_move(run, JOBS_STATE_WAITING, outcome->due);
 		return;
 	}

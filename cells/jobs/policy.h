@@ -86,6 +86,7 @@ bool policy_is_excused(const struct run *run);
 struct outcome {
 	bool was_sent; /* else no handler has seen it, and it does not count */
 	int64_t due;   /* that the run then gets back */
+	bool is_first; /* no handler has seen the run before */
 	bool was_interrupted; /* by a drain: the same follows as if it was not sent */
 	bool pauses;          /* the program cannot continue the run, so it was not sent */
 	bool is_permanent;    /* the handler wants no retry */

@@ -203,7 +203,7 @@ static int program_apply(struct jobs *all, struct cell_call *call,
 {
 	jobs_unset(all, program->name);
 	return aliases_set(all, call, program->name, true)
-		       ?: aliases_set(all, call, program->name, false);
+		       ?: aliases_set(all, call, program->name, false) ?: moves_resume(call, all);
 }
 
 int program_refresh(struct jobs *all, struct cell_call *call, const char *name)
@@ -393,7 +393,8 @@ static int next_check(struct jobs *all, struct cell_call *call, const struct pro
 			       cell_error_slot(call));
 
 	if (!err && next->trial)
-		err = compat_count_dropped(call, all, old, &newest, next->trial->dropped);
+		err = compat_count_dropped(call, all, old, &newest, next->trial->dropped)
+			      ?: moves_check(call, all, old, &next->stored, &newest);
 	if (err)
 		return err;
 	if (!n_databases && !next->stored.is_released && needs_own_tables(&newest))
@@ -517,6 +518,8 @@ int program_register(struct jobs *all, struct cell_call *call, const char *name,
 							  .n_renamed =
 								  program->stored.n_renamed,
 							  .renamed = program->stored.renamed,
+							  .n_moved = program->stored.n_moved,
+							  .moved = program->stored.moved,
 							  .n_cells = program->stored.n_cells,
 							  .cells = program->stored.cells },
 				    true);
@@ -544,6 +547,8 @@ static int file_reduce(const struct jobs *all, struct cell_call *call,
 				    .last_database = old->last_database ?: "",
 				    .n_renamed = old->n_renamed,
 				    .renamed = old->renamed,
+				    .n_moved = old->n_moved,
+				    .moved = old->moved,
 				    .n_former_methods = old->n_former_methods,
 				    .former_methods = old->former_methods,
 				    .n_cells = old->n_cells,
@@ -557,7 +562,7 @@ static int file_reduce(const struct jobs *all, struct cell_call *call,
 	if (old->n_databases)
 		kept.last_database = old->databases[old->n_databases - 1];
 	if (!*kept.last_database && !kept.n_renamed && !kept.n_former_requests &&
-	    !kept.n_cells)
+	    !kept.n_cells && !kept.n_moved)
 		return file_remove(all, call, program);
 	body = message_encode(cell_arena(call), &jobs_stored_type, &kept);
 	if (!body.at)

@@ -1,5 +1,6 @@
 /* When to dispatch a job. The watch and the timer say so; nothing polls. */
 #include "jobs.h"
+#include "stand_in.h"
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
@@ -131,6 +132,15 @@ static void queue_set_trouble(struct queue *queue, struct cell_call *call, int e
 				cell_error(call)->text);
 }
 
+/* Its queue is open only for the runs of a task that has moved. */
+static bool has_ended(const struct queue *queue)
+{
+	const struct program *program = program_find(queue->all, queue->program);
+
+	return program && program->stored.is_forgotten &&
+	       !stand_in_find(queue->all, queue->program);
+}
+
 static void watch_task(struct cell_call *call, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
@@ -146,6 +156,10 @@ static void watch_task(struct cell_call *call, void *userdata)
 
 		if (queue->watcher != call)
 			break;
+		if (err == CELL_NOT_FOUND && has_ended(queue)) {
+			queue_close(queue);
+			break;
+		}
 		queue->is_watched = false;
 		queue_set_trouble(queue, call, err ?: CELL_UNAVAILABLE);
 		condition_wake(&queue->all->idle);

@@ -29,6 +29,47 @@ static const char *item_own_name(const char *item, const char *kind)
 	return slash ? slash + 1 : NULL;
 }
 
+/* Whether the ITEM is in the cell of the item OWN, under any name that WANTED has for it. */
+static bool is_own(const char *item, const char *own, const struct jobs_stored *wanted)
+{
+	const char *cell = item + strcspn(item, " ") + 1;
+	const size_t len = strcspn(cell, "/");
+
+	for (size_t i = 0; i < wanted->n_cells; i++)
+		if (strlen(wanted->cells[i]) == len && memcmp(wanted->cells[i], cell, len) == 0)
+			return true;
+	return strncmp(item, own, (size_t)(cell - item) + len + 1) == 0;
+}
+
+static bool has_move(const struct jobs_stored *stored, const char *first_name)
+{
+	const struct jobs_names moved = { .n_renamed = stored->n_moved,
+					  .renamed = stored->moved };
+
+	return renamed_find(moved, NAME_OF_JOB, first_name);
+}
+
+/* Add FROM to WANTED, if it is a job that another cell has had too. */
+static int moved_add(struct cell_call *call, const struct ops_renamed *from,
+		     struct jobs_stored *wanted)
+{
+	struct jobs_renamed move = { .kind = NAME_OF_JOB,
+				     .name = item_own_name(from->item, NAME_OF_JOB) };
+	bool has_moved = false;
+
+	for (size_t i = 0; move.name && i < from->n_names; i++) {
+		if (!item_own_name(from->names[i], NAME_OF_JOB))
+			continue;
+		has_moved |= !is_own(from->names[i], from->item, wanted);
+		if (cell_append(call, move.n_names, move.names,
+				item_name(from->names[i], NAME_OF_JOB)))
+			return -ENOMEM;
+	}
+	if (!has_moved || has_move(wanted, move.names[0]))
+		return 0;
+	return cell_append(call, wanted->n_moved, wanted->moved, move);
+}
+
 /* Add FROM to WANTED, if it is of this KIND and is not there yet. */
 static int renamed_add(struct cell_call *call, const struct ops_renamed *from,
 		       const char *kind, struct jobs_stored *wanted)
@@ -41,7 +82,8 @@ static int renamed_add(struct cell_call *call, const struct ops_renamed *from,
 	for (size_t i = 0; i < from->n_names; i++) {
 		const char *name = item_own_name(from->names[i], kind);
 
-		if (!name || strings_have(renamed.names, renamed.n_names, name))
+		if (!name || !is_own(from->names[i], from->item, wanted) ||
+		    strings_have(renamed.names, renamed.n_names, name))
 			continue;
 		if (cell_append(call, renamed.n_names, renamed.names, name))
 			return -ENOMEM;
@@ -134,6 +176,8 @@ static int renamed_read(struct cell_call *call, const struct ops_declarations *v
 				  ?: renamed_add(call, &version->renamed[i], NAME_OF_SIGNAL,
 						 wanted);
 
+		if (!err)
+			err = moved_add(call, &version->renamed[i], wanted);
 		if (err)
 			return err;
 	}
@@ -154,6 +198,16 @@ static int former_keep(struct cell_call *call, const struct version *newest,
 	if (strcmp(former.kind, NAME_OF_SIGNAL) == 0 && !version_has_item(newest, NULL))
 		former.name = former.names[0];
 	return cell_append(call, wanted->n_renamed, wanted->renamed, former);
+}
+
+/* The same for a move. If NEWEST has the job without one, that is a new job. */
+static int move_keep(struct cell_call *call, const struct version *newest,
+		     const struct jobs_renamed *move, struct jobs_stored *wanted)
+{
+	if (!move->n_names || has_move(wanted, move->names[0]) ||
+	    declared_named(&newest->declared, move->name))
+		return 0;
+	return cell_append(call, wanted->n_moved, wanted->moved, *move);
 }
 
 static int unused_read(struct cell_call *call, const struct ops_declarations *version,
@@ -184,6 +238,8 @@ int renames_take(struct cell_call *call, const struct ops_release *release,
 		err = renamed_read(call, &release->versions[1], wanted);
 	for (size_t i = 0; !err && i < old->n_renamed; i++)
 		err = former_keep(call, &newest, old->renamed[i], wanted);
+	for (size_t i = 0; !err && i < old->n_moved; i++)
+		err = move_keep(call, &newest, &old->moved[i], wanted);
 	if (err)
 		return err;
 	return unused_read(call, release->versions, wanted);

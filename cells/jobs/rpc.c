@@ -91,6 +91,9 @@ static int job_find_live(struct cell_call *call, struct jobs *all, const char *n
 {
 	int err = job_find(call, all, name, false, ret_job);
 
+	if (!err && job_heir(*ret_job))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%s has moved to another cell; see `cell jobs`", name);
 	if (!err && (*ret_job)->policy.kind == KIND_GONE)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s is no job any more",
 				   name);
@@ -317,10 +320,8 @@ static int details_fill(struct cell_call *call, const struct job *job, const str
 }
 
 /* The reply is encoded before the program can register again. */
-static void types_fill(const struct jobs *all, const struct job *job,
-		       struct jobs_details *out)
+static void types_fill(const struct job *job, struct jobs_details *out)
 {
-	const struct program *program = program_find(all, job->program);
 	const struct declared_job *it = job_declared(job);
 
 	if (!it)
@@ -328,8 +329,8 @@ static void types_fill(const struct jobs *all, const struct job *job,
 	out->program = job->program;
 	out->input_type = it->input_type;
 	out->output_type = it->output_type;
-	out->schema = program->stored.schema->file_descriptor_set;
-	out->n_schema = program->stored.schema->n_file_descriptor_set;
+	out->schema = it->schema.at;
+	out->n_schema = part_len(&it->schema);
 }
 
 static int by_time(const void *a, const void *b)
@@ -400,7 +401,7 @@ static int show(struct cell_call *call, void *self, const struct jobs_query *in,
 		if (err)
 			return err;
 	}
-	types_fill(self, job, out);
+	types_fill(job, out);
 	return 0;
 }
 
@@ -459,15 +460,14 @@ static int random_id_check(struct cell_call *call, const struct job *job)
 }
 
 /* This cell has no keys, so the caller must have sealed the personal members. */
-static int input_check(struct cell_call *call, const struct jobs *all, const struct job *job,
-		       const struct run *run)
+static int input_check(struct cell_call *call, const struct job *job, const struct run *run)
 {
 	struct cell_bytes input = run_input(run), rest;
 	const struct cell_personal_plan *plan;
 	struct jobs_details types = { 0 };
 	int err;
 
-	types_fill(all, job, &types);
+	types_fill(job, &types);
 	(void)cell_personal_members_take(&input);
 	rest = input;
 	err = input_plan(call, &types, &plan)
@@ -493,16 +493,20 @@ static int start(struct cell_call *call, void *self, const struct jobs_order *in
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a delay has up to 100 years");
 	err = job_find_live(call, self, in->job, &job);
+	/* The old version may still start a run, which then follows the others. */
+	if (err == CELL_FAILED_PRECONDITION && job && job_heir(job))
+		err = 0;
 	if (!err && !run.id)
 		err = random_id_check(call, job);
 	if (!err)
-		err = input_check(call, self, job, &run);
+		err = input_check(call, job, &run);
 	if (err)
 		return err;
 	run.job = job->stored;
 	run.due = cell_time_now() + (int64_t)in->delay_us;
 	tables = job_tables(job);
-	err = cell_jobs_run_add(call, &tables, &run, job->policy.kind == KIND_TASK);
+	err = cell_jobs_run_add(call, &tables, &run,
+				job->policy.kind == KIND_TASK || job_heir(job));
 	if (!err)
 		*out = run_describe(call, job, &run);
 	return err;
@@ -619,7 +623,7 @@ static int cancel(struct cell_call *call, void *self, const struct jobs_query *i
 }
 
 /* This cell has no keys, so the caller must have sealed a personal text. */
-static int signal_check(struct cell_call *call, const struct jobs *all, const struct job *job,
+static int signal_check(struct cell_call *call, const struct job *job,
 			const struct jobs_sending *in)
 {
 	const struct cell_bytes sealed = { .at = in->sealed, .len = in->n_sealed };
@@ -631,7 +635,7 @@ static int signal_check(struct cell_call *call, const struct jobs *all, const st
 
 	if (sealed.len && !cell_personal_peek(sealed, &(struct cell_personal_label){ 0 }))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "`sealed` is no envelope");
-	types_fill(all, job, &types);
+	types_fill(job, &types);
 	err = input_plan(call, &types, &plan);
 	if (err || !plan || !*in->text)
 		return err;
@@ -661,7 +665,7 @@ static int signal_send(struct cell_call *call, void *self, const struct jobs_sen
 	if (!signal.name)
 		return no_memory(cell_error_slot(call), "a signal");
 	tables = job_tables(job);
-	return signal_check(call, self, job, in)
+	return signal_check(call, job, in)
 		       ?: cell_jobs_run_signal(call, &tables, job->stored, NULL, &signal);
 }
 

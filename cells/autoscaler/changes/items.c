@@ -206,12 +206,18 @@ static int job_read(struct items *items, const char *cell, const struct schema_m
 	int r = schema_mark(&method->options, MARK_JOBS_FIRST, &jobs_job_type, &job,
 			    items->arena, err);
 	const char *name;
+	struct item *item;
 
 	if (r <= 0 || *job.cron || job.every_ms)
 		return r < 0 ? r : 0;
 	*has_workflow |= job.workflow;
 	name = text_make(items, "job %s/%s", cell, *job.name ? job.name : method->name);
-	request_add(items, items_add(items, name, cell, JOBS_CELL), method);
+	item = items_add(items, name, cell, JOBS_CELL);
+	request_add(items, item, method);
+	if (!item)
+		return 0;
+	item->job = arena_copy(items->arena, &job, sizeof job);
+	items->failed |= !item->job;
 	return 0;
 }
 

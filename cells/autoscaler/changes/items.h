@@ -6,6 +6,7 @@
 #include <cell/arena.h>
 #include <cell/error.h>
 
+struct jobs_job;
 struct table_table;
 
 struct item {
@@ -17,6 +18,7 @@ struct item {
 	const char **shape; /* its members, as "NAME:TYPE" */
 	size_t n_shape;
 	const struct table_table *table; /* the declaration of a table; or NULL */
+	const struct jobs_job *job;      /* the mark of a job; or NULL */
 };
 
 /* A list starts zeroed but for its arena. An item may be in it twice. */

@@ -222,9 +222,9 @@ static const char *stay_advice(struct planner *planner, const char *from, const 
 			owner, item_scope(planner, to), item_scope(planner, to),
 			item_base(from), owner);
 	return planner_text(planner,
-			    "no line moves a %.*s; keep it also in %s until its runs have "
-			    "finished, and start new runs in %s",
-			    item_kind_len(from), from, owner, item_scope(planner, to));
+			    "only a deployed task can move; keep it also in %s until its runs "
+			    "have finished, and start new runs in %s",
+			    owner, item_scope(planner, to));
 }
 
 const char *rename_advice(struct planner *planner, const char *from, const char *to)

@@ -1,6 +1,8 @@
 /* Items that go to another cell: alone, or with their renamed cell. */
 #include "planner.h"
 
+#include "jobs_marks.cell.h"
+
 #include <cell/internal/text.h>
 
 const char *item_in(struct planner *planner, const char *item, const char *scope)
@@ -36,9 +38,17 @@ bool entry_changes_cell(const struct entry *entry)
 	return strings_have(entry->stored.names, entry->stored.n_names, was);
 }
 
-/* Runs are rows of their program's own tables, which two cells cannot share. */
+static bool is_task(const struct item *item)
+{
+	return item && item->job && !item->job->workflow;
+}
+
+/* A workflow stays: only its own cell can signal a run, or commit a step with its writes. */
 bool item_can_move(struct planner *planner, const char *from, const char *to)
 {
+	if (item_is(from, "job"))
+		return is_task(items_find(&planner->running, from)) &&
+		       is_task(items_find(&planner->next, to));
 	if (item_is(from, "bucket"))
 		return bucket_can_move(planner, from, to);
 	return item_is(from, "table") && item_cell(planner, from) && item_cell(planner, to);

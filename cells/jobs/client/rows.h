@@ -45,7 +45,8 @@ struct run {
 	bool has_slot;
 	uint32_t slot;
 	const char *key; /* random, and new when the run starts anew; its steps have it */
-	uint64_t token;  /* random, and new with each attempt; only that attempt may write */
+	/* Random for each attempt; only that attempt may write. 0: no handler has seen the run. */
+	uint64_t token;
 	const char *node;
 	uint32_t attempts;
 	uint32_t n_steps;   /* when its last attempt failed */

@@ -310,25 +310,110 @@ all_mailed() {
 	[ "$(diary 2)" = "post2 mail2" ]
 }
 
-@test "a job stays in its cell while runs wait, as the refusal says" {
-	shop_deploy
-	shop post 1 1h
+# mail_move: store gets the task of shop, as letter. It notes its runs in its own diary.
+mail_move() {
 	site_cells shop store
+	site_add renamed 'job.shop/mail = store/letter'
 	at=store shop_write
-	cp shop/shop.c kept.c
-	shop_edit '/jobs::task/,/The workflow/d'
-	run ! site_deploy
-	[[ $output == *"keep it also in shop until its runs have finished, and start new runs in store"* ]]
+	sed -i '/The workflow/,$d; s/int mail(/int letter(/; s/mail_later/letter_later/; s/VERSION "1/VERSION "2/' store/store.c
+	shop_edit '/jobs::task/,/^static int mail/d; s/ ?: mail_later(.*);/;/'
+}
 
-	mv shop/shop.c without.c
+@test "a task moves to a new cell with its waiting runs, and an undo takes them back" {
+	shop_deploy
+	for id in 1 2 3 4; do shop post $id 1h; done
+	# Its attempt has committed, but the end of that is lost.
+	cell db get --json shop/cell_jobs mail 4 | jq -c '.token = 7' | cell db put shop/cell_jobs
+	mail_move
+	cell db get --json shop/cell_jobs mail 3 | jq -c '.attempts = 1' | cell db put shop/cell_jobs
+	run -1 site_deploy --check
+	[[ $output == *"shop/mail cannot move yet, as 1 of its runs wait for a retry"* ]]
+	cell jobs cancel shop/mail 3
+	run -1 site_deploy --check
+	[[ $output == *"an id that both start may run twice"*"--accept repeats"* ]]
+	site_deploy --accept repeats
+
+	at=store
+	until_so 60 prints 2,1 counted letter '[.waiting, .failed] | @csv'
+	[[ $(field letter 4 .error) == *"its former cell has begun an attempt"* ]]
+	until_so 60 eval '! cell health jobs'
+	cell jobs cancel store/letter 4
+	cell jobs retry store/letter 1
+	reaches letter 1 'done'
+	shop post 2
+	[ "$(diary 1), $(diary 2)" = "mail2, post2" ]
+	# A last instance of the old version adds one.
+	cell jobs run shop/mail --id 5 '{"id": 5}'
+	reaches letter 5 'done'
+	[ "$(diary 5)" = mail2 ]
+	shop post 6 1h
+	cell health jobs
+
+	site_undo
+	at=shop
+	until_so 60 prints 2 counted mail .waiting
+	cell -q retire jobs
+	cell db get --json store/cell_jobs letter 5 | jq -c '.state = 1 | .token = 0' | cell db put store/cell_jobs
+	cell jobs retry --all --state waiting shop/mail
+	for id in 2 5 6; do reaches mail $id 'done'; done
+	[ "$(diary 2), $(diary 6)" = "post1 mail1, mail1" ]
+	cell health jobs
+}
+
+@test "a task that moves runs once under load, also if the deploy fails" {
+	shop_deploy
+	sed -i '/The workflow/,$d' shop/shop.c
+	mail_move
+	# The last cell fails, after the other two have passed.
+	mkdir last
+	cp /bin/false last
+	printf '[cell]\nexec = false\n[uses]\nshop = app\nstore = app\n' >last/last.cell
+	sed -i 's/^cells = .*/cells = store shop last/' site.app
+	(
+		for ((id = 1; ; id++)); do
+			[ ! -e stop ] || break
+			cell jobs run shop/mail --id $id --delay 2s "{\"id\": $id}" >/dev/null
+			echo $id >>posted
+			sleep 0.1
+		done
+	) 3>&- &
+	poster=$!
+	run ! site_deploy --accept repeats --accept callers
+	[[ $output == *"store, revision 1"*"site goes back"* ]]
+	sed -i 's/ last$//' site.app
+	site_deploy --accept repeats --accept callers
+	touch stop
+	wait "$poster"
+	mailed() { for cell in shop store; do cell db scan --json $cell/diary; done | jq -r 'select(.text | test("^mail. $")).id' | sort -n; }
+	until_so 60 prints "$(cat posted)" mailed
+	cell health jobs
+}
+
+@test "a task cannot move to another request, and a workflow or a schedule stays" {
+	shop_deploy
+	shop buy 1
+	cp shop/shop.c kept.c
+	mail_move
+	sed -i 's/order { uint64_t id;/& bool is_gift;/' store/store.c
+	echo '[[jobs::every("1h")]] static int tick(struct cell_call *) { return 0; }' >>store/store.c
+	site_build
+	run -1 site_deploy --check --accept repeats
+	[[ $output == *"shop/mail takes a request with other fields in its new cell"* ]]
+	site_cells shop store
+	site_add renamed 'job.shop/tick = store/tick'
+	run -1 site_deploy --check
+	[[ $output == *"no line moves a schedule"* ]]
+
+	site_cells shop store
+	site_add renamed 'job.shop/fulfil = store/fulfil'
+	at=store shop_write
+	shop_edit '/The workflow/,$d'
+	run -1 site_deploy
+	[[ $output == *"keep it also in shop until its runs have finished, and start new runs in store"* ]]
+	site_cells shop store
 	cp kept.c shop/shop.c
 	site_build
 	site_deploy
-	cell jobs retry shop/mail 1
-	reaches mail 1 'done'
-	cp without.c shop/shop.c
-	site_build
-	site_deploy --accept callers
 	cell health jobs
 }
 
@@ -393,6 +478,13 @@ all_mailed() {
 	cell jobs cancel --force shop/fulfil 4
 	site_undo
 	cell health jobs
+
+	# The callers of a handler need what the job can do without.
+	shop_edit '$a [[cell::handler]] static int look(struct cell_call *, const struct order *) { return 0; }'
+	site_deploy
+	shop_edit 's/uint64_t id; //'
+	run -1 site_deploy --check
+	[[ $output == *"the field Order.id is gone"*"--accept callers"* ]]
 }
 
 @test "a run pauses before it would wait again under a new name" {
@@ -508,7 +600,7 @@ all_mailed() {
 	cell health jobs
 }
 
-@test "a task of another language is renamed, and then its cell" {
+@test "a task of another language is renamed, then its cell, and then it moves" {
 	/usr/bin/python3 -c 'import google.protobuf' 2>/dev/null || skip "python3-protobuf is not installed"
 	mkdir snake
 	cp -r "$CELL_TOP"/tests/integration/jobs/snake.* "$CELL_TOP/clients/python/src/cell" snake
@@ -542,4 +634,16 @@ all_mailed() {
 	site_deploy
 	cell jobs retry viper/Twice 3
 	until_so 60 prints 8 eval "cell jobs show --json viper/Twice 3 | jq .output.n"
+
+	cell jobs run viper/Twice --id 4 --delay 1h '{"n": 5}'
+	cp -r viper cobra
+	mv cobra/{viper,cobra}.cell
+	sed -i 's/^name = viper/name = cobra/' cobra/cobra.cell
+	sed -i '/rpc Twice/s/(cell.jobs.job) = {/& name: "other",/' viper/snake.proto
+	cell generate viper/snake.proto --language python --output viper/snake_cell.py
+	sed -i 's/^cells = viper/& cobra/' site.app
+	site_add renamed 'job.viper/Twice = cobra/Twice'
+	site_deploy --accept repeats
+	until_so 60 cell jobs retry cobra/Twice 4
+	until_so 60 prints 10 eval "cell jobs show --json cobra/Twice 4 | jq .output.n"
 }

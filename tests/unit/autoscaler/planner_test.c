@@ -499,7 +499,7 @@ TEST(a_line_moves_one_item_to_another_cell)
 	ck_assert_str_eq(names_of(&last, "table shop/post"), "shop/post feed/post");
 }
 
-TEST(a_job_stays_in_its_cell_until_its_runs_have_finished)
+TEST(a_job_that_is_no_task_stays_in_its_cell_until_its_runs_have_finished)
 {
 	static const char moved[] = SHOP "feed: job feed/mail\nfeed: signal feed/paid\n";
 	static const char both[] = SHOP "shop: job shop/mail\nshop: signal shop/paid\n"
@@ -511,7 +511,7 @@ TEST(a_job_stays_in_its_cell_until_its_runs_have_finished)
 	assert_has(deploy(moved, ""), "keep it also in shop");
 	ck_assert_uint_eq(last.n_findings, 1);
 	assert_has(deploy(moved, "[renamed] job.shop/mail = feed/mail"),
-		   "no line moves a job");
+		   "only a deployed task can move");
 	ck_assert_str_eq(deploy(both, ""), "");
 	data_put("job shop/mail", 1, 0);
 	data_put("signal shop/paid", 0, 0);
