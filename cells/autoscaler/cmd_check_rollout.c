@@ -53,11 +53,12 @@ static int dropped_judge(struct command *command, const struct options *o,
 	}
 	if (!job || o->force || options_accept(o, "runs"))
 		return 0;
-	return command_fail(command, CELL_FAILED_PRECONDITION,
-			    "those runs would lose that value, and pause if they have passed it "
-			    "to a step, so nothing was changed; let them end or cancel them (see "
-			    "`cell jobs list %s`), or add --accept runs",
-			    job);
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"those runs would lose that value, and pause if they have passed it "
+		"to a step, so nothing was changed; let them end or cancel them (see "
+		"`cell jobs list %s`), or add --accept runs",
+		job);
 }
 
 /* Only the runs tell which steps they have passed, so the cell jobs must try the release. */

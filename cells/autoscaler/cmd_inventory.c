@@ -184,8 +184,8 @@ int inventory_try_release(struct inventory *inventory, const char *keeper,
 		if (!node->is_down)
 			r = node_count(command, node->name, keeper, &items, &answer);
 		if (r && r != CELL_PERMISSION_DENIED && r != CELL_UNIMPLEMENTED)
-			warn_always(command, "%s on %s has not checked %s", keeper, node->name,
-				    release->program);
+			warn_always(command, "%s on %s has not checked %s", keeper,
+				    node->name, release->program);
 		if (r)
 			continue;
 		if (*answer.refusal)

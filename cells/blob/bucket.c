@@ -158,7 +158,8 @@ int access_check(struct blob *blob, struct cell_call *call, const struct blob_ke
 		return 0;
 	if (access == ACCESS_OWN && bucket_is_moved(blob, ret_key))
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "a deploy has moved the bucket %s to another cell", key->bucket);
+				   "a deploy has moved the bucket %s to another cell",
+				   key->bucket);
 	if (access == ACCESS_OWN)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only %.63s may do that with its buckets", key->program);

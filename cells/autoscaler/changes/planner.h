@@ -167,7 +167,7 @@ void lines_check(struct planner *planner);
 
 /* ---- buckets.c ---- */
 
-/* Whether the bucket FROM can go to the cell of the bucket TO, as far as the releases tell. */
+/* Whether the releases let the bucket FROM go to the cell of the bucket TO. */
 bool bucket_can_move(struct planner *planner, const char *from, const char *to);
 
 /* Whether the next release takes the bucket ENTRY out of a cell that is not renamed. */
