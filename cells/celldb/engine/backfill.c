@@ -1,30 +1,13 @@
-#include "backfill.h"
+#include "backfill_work.h"
 
 #include "../storage/entries.h"
-#include "extended.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
-/* A slice also ends after so many bytes of rows. */
-#define SLICE_BYTES ((size_t)1 << 20)
 #define STAMP_BYTES 16
-
-/* One backfill, in one transaction. */
-struct work {
-	struct engine *engine;
-	struct record_backfill *backfill;
-	struct cell_arena *arena;
-	const struct catalog_table *table;
-	struct extended extended; /* TABLE as its rows are stored; no schema: the same */
-};
-
-static void work_deinit(struct work *work)
-{
-	extended_deinit(&work->extended);
-}
 
 static const struct catalog_table *stored_table(const struct work *work)
 {
@@ -36,8 +19,8 @@ static bool is_same(struct cell_store_bytes a, struct cell_store_bytes b)
 	return a.len == b.len && (!a.len || memcmp(a.at, b.at, a.len) == 0);
 }
 
-static int copy(struct cell_arena *arena, struct cell_store_bytes from,
-		struct cell_store_bytes *ret, struct cell_error *err)
+int work_copy(struct cell_arena *arena, struct cell_store_bytes from,
+	      struct cell_store_bytes *ret, struct cell_error *err)
 {
 	*ret = (struct cell_store_bytes){ arena_copy(arena, from.at, from.len), from.len };
 	if (!ret->at)
@@ -131,7 +114,7 @@ int backfill_stamp_write(struct engine *engine, struct cell_error *err)
 
 /* ---- records ---- */
 
-static int save(const struct work *work, struct cell_error *err)
+int work_save(const struct work *work, struct cell_error *err)
 {
 	struct engine *engine = work->engine;
 	struct cell_store_bytes bytes;
@@ -164,7 +147,7 @@ static int removal_begin(const struct work *work, struct cell_error *err)
 {
 	work->backfill->state = BACKFILL_REMOVING;
 	work->backfill->from = (struct cell_store_bytes){ .at = NULL };
-	return save(work, err);
+	return work_save(work, err);
 }
 
 int backfill_give_up(struct engine *engine, uint32_t table, struct cell_arena *arena,
@@ -187,17 +170,16 @@ int backfill_give_up(struct engine *engine, uint32_t table, struct cell_arena *a
 	return r;
 }
 
-/* The stored rows change their fields, so the entries that were made of them are void. */
-static int indexes_give_up(const struct work *work, struct cell_error *err)
+int work_give_up_indexes(const struct work *work, struct cell_error *err)
 {
 	if (!backfill_is_of_rows(work->backfill))
 		return 0;
 	return backfill_give_up(work->engine, work->backfill->table, work->arena, err);
 }
 
-static int give_up(const struct work *work, struct cell_error *err)
+int work_give_up(const struct work *work, struct cell_error *err)
 {
-	return indexes_give_up(work, err) ?: removal_begin(work, err);
+	return work_give_up_indexes(work, err) ?: removal_begin(work, err);
 }
 
 int backfill_remove(struct engine *engine, uint32_t table, uint16_t index,
@@ -205,31 +187,30 @@ int backfill_remove(struct engine *engine, uint32_t table, uint16_t index,
 {
 	struct record_backfill backfill = { .table = table, .index.id = index };
 
-	return give_up(&(struct work){ .engine = engine,
-				       .backfill = &backfill,
-				       .arena = arena },
-		       err);
+	return work_give_up(&(struct work){ .engine = engine,
+					    .backfill = &backfill,
+					    .arena = arena },
+			    err);
 }
 
-/* Find the table, and the form of its rows. WORK gives up if it cannot go on. */
-static int table_find(struct work *work, const struct backfills *all, struct cell_error *err)
+int work_find_table(struct work *work, const struct backfills *all, struct cell_error *err)
 {
 	const struct record_backfill *rows = backfills_find_rows(all, work->backfill->table);
 	int r;
 
 	work->table = catalog_by_id(work->engine->view.catalog, work->backfill->table);
 	if (!work->table)
-		return give_up(work, err);
+		return work_give_up(work, err);
 	if (rows != work->backfill && (!rows || rows->state != BACKFILL_READY))
 		return 0;
 	r = extended_init(&work->extended, work->table, rows->additions, work->arena, err);
 	if (r < 0 && r != -ENOMEM)
-		return give_up(work, err);
+		return work_give_up(work, err);
 	return r;
 }
 
-static int stale_give_up(struct engine *engine, struct cell_arena *arena,
-			 struct cell_error *err)
+int backfill_give_up_stale(struct engine *engine, struct cell_arena *arena,
+			   struct cell_error *err)
 {
 	if (engine->backfills != ENGINE_BACKFILLS_STALE)
 		return 0;
@@ -306,7 +287,7 @@ int backfill_start(struct engine *engine, const struct backfill_request *request
 					    .additions = request->additions };
 	const struct work work = { .engine = engine, .backfill = &backfill, .arena = arena };
 	struct backfills all;
-	int r = stale_give_up(engine, arena, err);
+	int r = backfill_give_up_stale(engine, arena, err);
 
 	if (r == 0)
 		r = backfills_read(&engine->txn, request->table, arena, &all, err);
@@ -320,18 +301,17 @@ int backfill_start(struct engine *engine, const struct backfill_request *request
 	if (request->n)
 		r = id_take(engine, request->table, &backfill.index.id, arena, err);
 	else
-		r = indexes_give_up(&work, err);
+		r = work_give_up_indexes(&work, err);
 	if (r < 0)
 		return r;
 	engine->grows = true;
-	return save(&work, err);
+	return work_save(&work, err);
 }
 
 /* ---- rows ---- */
 
-/* Store the row KEY anew, with no other undeclared fields than those of WORK. */
-static int row_rewrite(const struct work *work, struct cell_store_bytes key,
-		       struct cell_error *err)
+int work_rewrite_row(const struct work *work, struct cell_store_bytes key,
+		     struct cell_error *err)
 {
 	const struct view *view = &work->engine->view;
 	struct value *values = rows_values(stored_table(work), work->arena);
@@ -353,15 +333,14 @@ static int row_rewrite(const struct work *work, struct cell_store_bytes key,
 	if (r == -ENOMEM)
 		return r;
 	work->backfill->duplicates[0] = key;
-	return give_up(work, err);
+	return work_give_up(work, err);
 }
 
 /* ---- entries ---- */
 
-/* The entry of the row KEY, which is stored as BYTES. No indexed column is encrypted. */
-static int entry_of(const struct work *work, struct cell_store_bytes key,
-		    struct cell_store_bytes bytes, struct backfill_entry *ret,
-		    struct cell_error *err)
+int work_entry_of(const struct work *work, struct cell_store_bytes key,
+		  struct cell_store_bytes bytes, struct backfill_entry *ret,
+		  struct cell_error *err)
 {
 	const struct catalog_table *table = stored_table(work);
 	struct value *values = rows_values(table, work->arena);
@@ -375,9 +354,8 @@ static int entry_of(const struct work *work, struct cell_store_bytes key,
 	return backfill_entry_of(table, &work->backfill->index, values, key, ret, err);
 }
 
-/* The same for the row as the store has it now. */
-static int entry_read(const struct work *work, struct cell_store_bytes key,
-		      struct backfill_entry *ret, struct cell_error *err)
+int work_read_entry(const struct work *work, struct cell_store_bytes key,
+		    struct backfill_entry *ret, struct cell_error *err)
 {
 	struct rows_row row;
 	int r = rows_get(&work->engine->view, work->table, key, &row, err);
@@ -385,12 +363,11 @@ static int entry_read(const struct work *work, struct cell_store_bytes key,
 	if (r == CELL_STORE_ABSENT)
 		return cell_fail(err, CELL_DATA_LOSS, "'%s' has lost a row",
 				 work->table->name);
-	return r ?: entry_of(work, key, row.bytes, ret, err);
+	return r ?: work_entry_of(work, key, row.bytes, ret, err);
 }
 
-/* Give ENTRY to the row KEY. If another row has it, the backfill fails. */
-static int entry_put(const struct work *work, const struct backfill_entry *entry,
-		     struct cell_store_bytes key, struct cell_error *err)
+int work_put_entry(const struct work *work, const struct backfill_entry *entry,
+		   struct cell_store_bytes key, struct cell_error *err)
 {
 	struct cell_store_bytes *duplicates = work->backfill->duplicates, holder;
 	struct engine *engine = work->engine;
@@ -402,12 +379,12 @@ static int entry_put(const struct work *work, const struct backfill_entry *entry
 	}
 	if (r < 0 || is_same(holder, key))
 		return r;
-	r = copy(work->arena, holder, &duplicates[0], err);
+	r = work_copy(work->arena, holder, &duplicates[0], err);
 	if (r == 0)
-		r = copy(work->arena, key, &duplicates[1], err);
+		r = work_copy(work->arena, key, &duplicates[1], err);
 	if (r < 0)
 		return r;
-	return give_up(work, err);
+	return work_give_up(work, err);
 }
 
 /* A row that no slice has read yet may have the same values as the row that holds ENTRY. */
@@ -430,8 +407,9 @@ static int row_fill(const struct work *work, struct cell_store_bytes key,
 	struct backfill_entry entry;
 
 	if (backfill_is_of_rows(work->backfill))
-		return row_rewrite(work, key, err);
-	return entry_read(work, key, &entry, err) ?: entry_put(work, &entry, key, err);
+		return work_rewrite_row(work, key, err);
+	return work_read_entry(work, key, &entry, err)
+		       ?: work_put_entry(work, &entry, key, err);
 }
 
 /* ---- commits ---- */
@@ -441,10 +419,10 @@ static int row_leave(const struct work *work, const struct draft_row *row,
 		     struct cell_error *err)
 {
 	struct backfill_entry was, is;
-	int r = entry_of(work, row->key, row->stored, &was, err);
+	int r = work_entry_of(work, row->key, row->stored, &was, err);
 
 	if (r == 0 && row->after)
-		r = entry_read(work, row->key, &is, err);
+		r = work_read_entry(work, row->key, &is, err);
 	if (r < 0 || (row->after && backfill_entry_is_same(&was, &is)))
 		return r;
 	return entry_delete(work, &was, row->key, err);
@@ -470,7 +448,7 @@ static int draft_follow(struct engine *engine, const struct draft *draft,
 		first = first->next;
 	if (!first)
 		return 0;
-	r = table_find(&work, all, err);
+	r = work_find_table(&work, all, err);
 	/* All old entries go first: rows may swap unique values. */
 	for (row = first; r == 0 && row && !backfill_is_of_rows(backfill); row = row->next)
 		if (row->before && is_concerned(backfill, row))
@@ -489,161 +467,4 @@ int backfill_follow(struct engine *engine, const struct draft *draft, struct cel
 	for (size_t i = 0; r == 0 && i < all.n; i++)
 		r = draft_follow(engine, draft, &all, &all.at[i], err);
 	return r;
-}
-
-/* ---- slices ---- */
-
-/* Copies of what the store has: writing moves that. */
-struct slice {
-	struct cell_store_bytes keys[BACKFILL_SLICE_ROWS];
-	size_t n, size_bytes;
-	struct cell_store_bytes next; /* the key behind them; .at is NULL at the end */
-};
-
-static int slice_add(struct slice *slice, struct cell_store_bytes key,
-		     struct cell_store_bytes value, struct cell_arena *arena,
-		     struct cell_error *err)
-{
-	if (slice->n == BACKFILL_SLICE_ROWS || slice->size_bytes >= SLICE_BYTES)
-		return copy(arena, key, &slice->next, err);
-	slice->size_bytes += value.len;
-	return copy(arena, key, &slice->keys[slice->n++], err);
-}
-
-/* The backfill's next slice of the entries whose keys begin with BEGIN. */
-static int slice_read(const struct work *work, const struct layout_key *begin,
-		      struct slice *slice, struct cell_error *err)
-{
-	struct cell_store_bytes from = work->backfill->from, key, value;
-	struct cell_store_cursor cursor;
-	int r = cell_store_cursor_open(&work->engine->txn, &cursor, err);
-
-	if (r < 0)
-		return r;
-	if (!from.at)
-		from = layout_bytes(begin);
-	r = cell_store_seek(&cursor, from, false, &key, &value, err);
-	while (r == 0 && !slice->next.at && layout_begins(key, begin)) {
-		r = slice_add(slice, key, value, work->arena, err);
-		if (r == 0)
-			r = cell_store_next(&cursor, false, &key, &value, err);
-	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
-}
-
-/* The next slice of the table's rows. It ends early if the backfill fails. */
-static int slice_fill_rows(const struct work *work, struct slice *slice,
-			   struct cell_error *err)
-{
-	const enum record_backfill_state state = work->backfill->state;
-	struct layout_key begin;
-	int r;
-
-	layout_rows(&begin, work->backfill->table);
-	r = slice_read(work, &begin, slice, err);
-	for (size_t i = 0; r == 0 && i < slice->n && work->backfill->state == state; i++) {
-		const struct cell_store_bytes key = {
-			.at = (const uint8_t *)slice->keys[i].at + LAYOUT_ROWS_SIZE,
-			.len = slice->keys[i].len - LAYOUT_ROWS_SIZE,
-		};
-
-		r = row_fill(work, key, err);
-	}
-	return r;
-}
-
-static int slice_fill(struct work *work, const struct backfills *all, struct slice *slice,
-		      struct cell_error *err)
-{
-	struct record_backfill *backfill = work->backfill;
-	int r = table_find(work, all, err);
-
-	if (r < 0 || !backfill_is_live(backfill))
-		return r;
-	work->engine->grows = true;
-	r = slice_fill_rows(work, slice, err);
-	if (r < 0 || !backfill_is_live(backfill))
-		return r;
-	backfill->rows += slice->n;
-	backfill->from = slice->next;
-	if (slice->next.at)
-		return save(work, err);
-	backfill->state = BACKFILL_READY;
-	return indexes_give_up(work, err) ?: save(work, err);
-}
-
-static int slice_delete_entries(const struct work *work, struct slice *slice,
-				struct cell_error *err)
-{
-	struct layout_key begin;
-	int r;
-
-	layout_index(&begin, work->backfill->table, work->backfill->index.id);
-	r = slice_read(work, &begin, slice, err);
-	for (size_t i = 0; r >= 0 && i < slice->n; i++)
-		r = cell_store_delete(&work->engine->txn, slice->keys[i], err);
-	return r < 0 ? r : 0;
-}
-
-static int slice_remove(struct work *work, struct slice *slice, struct cell_error *err)
-{
-	struct record_backfill *backfill = work->backfill;
-	int r = 0;
-
-	work->table = catalog_by_id(work->engine->view.catalog, backfill->table);
-	if (!backfill_is_of_rows(backfill))
-		r = slice_delete_entries(work, slice, err);
-	else if (work->table)
-		r = slice_fill_rows(work, slice, err);
-	if (r < 0)
-		return r;
-	if (!slice->next.at && !backfill->duplicates[0].at)
-		return backfill_forget(work->engine, backfill, err);
-	backfill->from = slice->next;
-	if (!slice->next.at)
-		backfill->state = BACKFILL_FAILED;
-	return save(work, err);
-}
-
-/* One that fills comes first: a migration may wait for it. */
-static struct record_backfill *due_find(const struct backfills *all, uint64_t now_us)
-{
-	struct record_backfill *due = NULL;
-
-	for (size_t i = 0; i < all->n; i++) {
-		if (all->at[i].state == BACKFILL_FILLING)
-			return &all->at[i];
-		if (!due && backfill_is_due(&all->at[i], now_us))
-			due = &all->at[i];
-	}
-	return due;
-}
-
-int backfill_step(struct engine *engine, bool *ret_is_idle, struct cell_arena *arena,
-		  struct cell_error *err)
-{
-	struct slice *slice = cell_arena_calloc(arena, 1, sizeof *slice);
-	cell_cleanup(work_deinit) struct work work = { .engine = engine, .arena = arena };
-	struct backfills all;
-	int r;
-
-	if (!slice)
-		return no_memory(err, "a new index");
-	r = stale_give_up(engine, arena, err);
-	if (r == 0)
-		r = backfills_read(&engine->txn, 0, arena, &all, err);
-	if (r < 0)
-		return r;
-	work.backfill = due_find(&all, (uint64_t)engine->expiry_us);
-	*ret_is_idle = !work.backfill;
-	if (!work.backfill)
-		return 0;
-	if (work.backfill->state == BACKFILL_FILLING)
-		return slice_fill(&work, &all, slice, err);
-	if (work.backfill->state == BACKFILL_REMOVING)
-		return slice_remove(&work, slice, err);
-	if (work.backfill->state == BACKFILL_READY)
-		return give_up(&work, err);
-	return backfill_forget(engine, work.backfill, err);
 }

@@ -188,6 +188,7 @@ int engine_reload(struct engine *engine, struct cell_error *err)
 	engine->log_oldest_us = 0;
 	engine->hold = (struct engine_hold){ 0 };
 	answers_undo(engine->answers, 0);
+	backfill_run_drop(engine);
 	return memory_read(engine, err);
 }
 
@@ -199,6 +200,7 @@ void engine_close(struct engine *engine)
 	catalog_free(engine->view.catalog);
 	participants_free(engine->participants);
 	answers_free(engine->answers);
+	backfill_run_drop(engine);
 	free(engine);
 }
 

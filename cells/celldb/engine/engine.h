@@ -73,6 +73,7 @@ struct engine {
 	uint64_t seals; /* of the pulse, when SEAL was read */
 	struct engine_hold hold;
 	enum engine_backfills backfills; /* in the transaction that is under way */
+	struct backfill_run *run;        /* of the index that is being filled; or NULL */
 	bool is_dirty;              /* something was written */
 	bool grows;                 /* and more than deletions, and what was promised */
 	bool gives_way;             /* there is no room: the log keeps what is new alone */

@@ -11,11 +11,11 @@ struct backfills {
 	size_t n;
 };
 
-/* Those of TABLE, or all for 0; those of rows first. All of *ret is in ARENA. */
+/* Read the backfills of TABLE, or all for 0. Backfills of rows come first. All of *ret is in ARENA. */
 int backfills_read(struct cell_store_txn *txn, uint32_t table, struct cell_arena *arena,
 		   struct backfills *ret, struct cell_error *err);
 
-/* The one of the rows of TABLE; or NULL. */
+/* The backfill of the rows of TABLE; or NULL. */
 struct record_backfill *backfills_find_rows(const struct backfills *all, uint32_t table);
 
 static inline bool backfill_is_of_rows(const struct record_backfill *backfill)

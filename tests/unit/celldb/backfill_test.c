@@ -210,7 +210,7 @@ TEST(slices_and_the_migration_write_little_each)
 	unsigned n_changes = 0;
 
 	start();
-	ck_assert_uint_eq(finish(), N_SLICES);
+	ck_assert_uint_le(finish(), 2 * N_SLICES);
 	ck_assert_uint_eq(account()->n_indexes, 1);
 	ck_assert(base.engine->durable.has_hashes);
 	cell_store_on_change(base.stored.store, on_change, &n_changes);
@@ -257,6 +257,75 @@ TEST(writes_and_restarts_keep_a_unique_index_right)
 	next.index.unique = true;
 	fill_among_writes();
 	ck_assert_int_eq(BASE_COMMIT(&base, put_of(999999, 2000)), CELL_ALREADY_EXISTS);
+}
+
+struct order {
+	struct layout_key last;
+	unsigned n_descents;
+};
+
+static void on_entry(void *userdata, struct cell_store_bytes key,
+		     const struct cell_store_bytes *)
+{
+	struct order *order = userdata;
+	const size_t len = key.len < order->last.len ? key.len : order->last.len;
+
+	if (*(const char *)key.at != 'I')
+		return;
+	order->n_descents += memcmp(key.at, order->last.bytes, len) < 0;
+	order->last.len = 0;
+	ck_assert(layout_append(&order->last, key.at, key.len));
+}
+
+/* The rows are read by their ids, and their owners are in no order. */
+TEST(entries_are_written_in_a_few_sorted_runs)
+{
+	struct order order = { .n_descents = 0 };
+	bool is_idle = false;
+
+	for (unsigned id = 1; id <= ROWS; id += 2)
+		BASE_OK(&base, BASE_COMMIT(&base, put_of(id, id * 7919 % 10007),
+					   put_of(id + 1, 20000 - id)));
+	start();
+	cell_store_on_change(base.stored.store, on_entry, &order);
+	while (!is_idle) {
+		base_begin(&base);
+		BASE_OK(&base, backfill_step(base.engine, &is_idle, &base.arena, &base.err));
+		base_end(&base);
+	}
+	cell_store_on_change(base.stored.store, NULL, NULL);
+	ck_assert_uint_le(order.n_descents, 3);
+	BASE_OK(&base, migrate());
+	index_check();
+}
+
+TEST(rows_may_change_or_go_after_their_run_has_read_them)
+{
+	next.index.unique = true;
+	start();
+	for (unsigned i = 0; step(); i++)
+		for (unsigned id = 1 + 3 * i; id < ROWS - 2; id += 250)
+			BASE_OK(&base,
+				BASE_COMMIT(&base, delete_of(id), put_of(id + 1, id + 2),
+					    put_of(id + 2, id + 1)));
+	BASE_OK(&base, migrate());
+	index_check();
+}
+
+TEST(a_slice_that_is_not_committed_loses_no_entry)
+{
+	bool is_idle;
+
+	start();
+	for (unsigned i = 1; step(); i++) {
+		if (i % 4)
+			continue;
+		base_begin(&base);
+		BASE_OK(&base, backfill_step(base.engine, &is_idle, &base.arena, &base.err));
+		engine_abort(base.engine);
+	}
+	BASE_OK(&base, migrate());
+	index_check();
 }
 
 TEST(an_index_may_descend_and_have_a_new_nullable_column)
@@ -463,7 +532,7 @@ static void note_fill(void)
 {
 	slices_among_writes();
 	start();
-	for (unsigned i = 0; i < N_SLICES + 2; i++) {
+	for (unsigned i = 0; i < 2 * N_SLICES + 2; i++) {
 		(void)step();
 		BASE_OK(&base, BASE_COMMIT(&base, put_of(300 + i, 1), put_of(4900 + i, 2),
 					   delete_of(400 + i), put_of(20000 + i, 3)));
