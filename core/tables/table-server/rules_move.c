@@ -135,7 +135,7 @@ static int moving_find(struct cell_call *call, const struct ops_moves_request *i
 		       struct moves *found)
 {
 	const char *store = item_name(move->to, "cell"), *only = NULL;
-	const char *from = item_name(move->from, "cell"), *from_name;
+	const char *from = item_name(move->from, "cell"), *from_name = NULL;
 	struct tables_of tables;
 	int r = 0;
 
@@ -152,6 +152,10 @@ static int moving_find(struct cell_call *call, const struct ops_moves_request *i
 		    (only && strcmp(table->name, only) != 0))
 			continue;
 		back.name = strchr(former_path(table), '/') + 1;
+		/* The table may have had several names in that cell. It has left the last
+		 * one. */
+		if (from_name && strcmp(back.name, from_name) != 0)
+			continue;
 		r = cell_append(call, found->n, found->at, back);
 	}
 	if (r < 0 || only || !found->n || in->action != OPS_MOVES_REQUEST_ACTION_REVERSE)

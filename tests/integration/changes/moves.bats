@@ -145,6 +145,28 @@ has_lost() { "$1" 2>&1 | grep -q 'only a deploy moves it back'; }
 }
 
 # bats test_tags=engines
+@test "the old cell uses a table that had another name before, until it ends" {
+	local edit='s/post/article/g'
+	blog_begin
+	posts_write blog "$edit"
+	site_add renamed 'table.post = article'
+	all_build
+	site_deploy
+
+	# The deploy of a second cell keeps the old one alive.
+	feed_rename "$edit"
+	sed -i 's/^cells = feed/& slow/' site.app
+	site_program slow <<-'C'
+		[[cell::start]] static int begin(struct cell_call *call) { return cell_sleep_ms(call, 4000); }
+		[[cell::handler]] static int ping(struct cell_call *) { return 0; }
+	C
+	all_build
+	calls_begin blog
+	site_deploy
+	calls_end
+	is_at feed/article blog/article
+}
+
 @test "a rollback gives the tables back to the old cell" {
 	blog_begin
 	# This start fails only where the table has its rows.
