@@ -3,6 +3,7 @@
 #include "handover.h"
 #include "holders.h"
 #include "raft.h"
+#include "renames.h"
 #include "sealing.h"
 #include "secrecy.h"
 #include "stream.h"
@@ -61,6 +62,21 @@ static bool settings_differ(struct cell_call *call, const struct stream_settings
 }
 
 /*
+ * A topic whose program no longer holds it passes to that cell's new name. If its program
+ * leaves now, it also passes to the only holder that is left.
+ */
+static void program_pass(const struct topic *old, const struct ops_release *release,
+			 struct stream_topic *next)
+{
+	if (!old || holders_have(next, next->program))
+		return;
+	if (holders_have(next, release->program) && renames_had_cell(release, next->program))
+		next->program = release->program;
+	else if (next->n_holders == 1 && holders_have(&old->declared, next->program))
+		next->program = next->holders[0].cell;
+}
+
+/*
  * A release changes NEXT's holders, and IN then has the settings that all of them need.
  * While there are holders, the settings of others do not count.
  */
@@ -82,6 +98,7 @@ static int holders_merge(struct cell_call *call, const struct topic *old,
 		return 0;
 	if (!holders_put(next, how->by, in->settings, cell_arena(call), &merged))
 		return no_memory(cell_error_slot(call), "the topic %s", in->name);
+	program_pass(old, how->release, next);
 	in->settings = merged;
 	if (merged && !holders_have(next, how->by))
 		how->by = next->holders[0].cell;
@@ -137,13 +154,18 @@ static int numbers_check(struct cell_call *call, const struct topic *old,
 	for (size_t i = 0; !may_rename && i < type->n_fields; i++) {
 		const struct schema_field *own = &type->fields[i];
 		const struct schema_field *theirs = schema_field(old->type, own->number);
+		int32_t known;
 
-		if (theirs && strcmp(theirs->name, own->name) != 0)
-			return cell_refuse(call, CELL_FAILED_PRECONDITION,
-					   "topic %s has '%s' as field %u; give '%s' another "
-					   "number, in C with cell::field",
-					   old->present_name, theirs->name, own->number,
-					   own->name);
+		/* The topic may have had that name before. */
+		if (!theirs || (names_find(&NAMES_OF(old), own->name, &known) &&
+				(uint32_t)known == own->number))
+			continue;
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"topic %s has '%s' as field %u; give '%s' another number, in C with cell::field; if both are one member, %s must publish its new name first",
+			old->present_name, theirs->name, own->number, own->name,
+			*old->declared.program ? old->declared.program
+					       : "its first publisher");
 	}
 	return 0;
 }

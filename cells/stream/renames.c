@@ -53,6 +53,23 @@ const char *renames_first_topic(struct cell_call *call,
 	return name;
 }
 
+bool renames_had_cell(const struct ops_release *release, const char *cell)
+{
+	const struct ops_declarations *version = release->versions;
+
+	for (size_t i = 0; release->n_versions && i < version->n_renamed; i++) {
+		const struct ops_renamed *renamed = &version->renamed[i];
+
+		for (size_t k = 0; k < renamed->n_names; k++) {
+			const char *name = item_name(renamed->names[k], "cell");
+
+			if (name && strcmp(name, cell) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
 /* A topic under ALIAS gives way, unless its own groups have had messages from it. */
 static int alias_check(struct stream *self, struct cell_call *call, const char *name,
 		       const char *alias)

@@ -28,3 +28,5 @@ const char *renames_first_group(const struct ops_declarations *version,
 /* Give GROUP all names of its cell. Returns 0 or -ENOMEM. */
 int renames_read_cell(struct cell_call *call, const struct ops_declarations *version,
 		      struct topics_group *group);
+/* Whether the cell of RELEASE has ever had the name CELL. */
+bool renames_had_cell(const struct ops_release *release, const char *cell);

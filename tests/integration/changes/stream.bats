@@ -49,13 +49,18 @@ load orders
 	[ "$(lag .delivered)" = "$delivered" ]
 }
 
+# member_rename CELL: its message has `number` in place of `id`
+member_rename() {
+	sed -i 's/int64_t id, customer;/[[cell::renamed(from = "id")]] int64_t number; int64_t customer;/' "$1/$1.c"
+}
+
 @test "a member of a topic is renamed in two cells by one deploy" {
 	site_start
 	site_program shop <<<"$books$publisher"
 	site_program money <<<"#include <cell/permanent.h>$books$subscriber"
 	site_cells money shop
 	shop_fill money
-	sed -i 's/int64_t id, customer;/[[cell::renamed(from = "id")]] int64_t number; int64_t customer;/' shop/shop.c
+	member_rename shop
 	sed -i 's/int64_t customer, id;/int64_t customer; [[cell::renamed(from = "id")]] int64_t number;/
 		s/in->id/in->number/' money/money.c
 	site_build
@@ -65,6 +70,38 @@ load orders
 	sold=7
 	shop_close orders billing
 	[ "$(bills --where 'sale == 0')" = 0 ]
+}
+
+topic_program() { cell stream topics --json | jq -r '.topics[].program'; }
+
+@test "a topic goes along with its renamed cell, which may then rename a member" {
+	site_start
+	site_program shop <<<"$books$publisher"
+	site_program cart <<<"$books$publisher"
+	site_cells cart shop
+	site_build
+	site_deploy
+	buy 1 1
+	cell call cart buy '{"id": 2, "customer": 1}'
+	[ "$(topic_program)" = shop ]
+
+	site_program store <<<"$books$publisher"
+	site_cells cart store
+	site_add renamed 'cell.shop = store'
+	site_build
+	site_deploy
+	member_rename store
+	site_build
+	site_deploy
+	[ "$(topic_program)" = store ]
+	cell call store buy '{"number": 3, "customer": 1}'
+	until_so 30 sh -c 'cell stream tail orders | grep -q number'
+
+	# The other publisher starts again with the former name.
+	cell restart cart
+	cell call cart buy '{"id": 4, "customer": 1}'
+	until_so 30 prints 4 sh -c 'cell stream tail -n 9 orders --json | wc -l'
+	cell health
 }
 
 @test "a group stays with its cell when the deploy that moves it fails" {
