@@ -17,9 +17,9 @@
  * the numbers that the running program tells in its schema, in the same form.
  */
 
-#define NUMBER_MAX 536870911u
+#define NUMBER_MAX     536870911u
 #define RESERVED_FIRST 19000u /* protobuf's own */
-#define RESERVED_LAST 19999u
+#define RESERVED_LAST  19999u
 
 struct numbering {
 	struct cell_macro_work *work;
@@ -49,9 +49,8 @@ static void on_free(void *, void *)
 }
 
 /* The message called NAME in PACKAGE, or NULL. */
-static const Google__Protobuf__DescriptorProto *
-live_message(const Google__Protobuf__FileDescriptorSet *set, const char *package,
-	     const char *name)
+static const Google__Protobuf__DescriptorProto *live_message(
+	const Google__Protobuf__FileDescriptorSet *set, const char *package, const char *name)
 {
 	for (size_t i = 0; i < set->n_file; i++) {
 		const Google__Protobuf__FileDescriptorProto *file = set->file[i];
@@ -106,9 +105,11 @@ static const struct macro_kept_of *kept_live(struct cell_macro_work *work,
 
 	if (!schema->len)
 		return NULL;
-	set = google__protobuf__file_descriptor_set__unpack(&memory, schema->len, schema->bytes);
+	set = google__protobuf__file_descriptor_set__unpack(&memory, schema->len,
+							    schema->bytes);
 	if (set)
-		live = live_message(set, gen_printf("cell.%s.v1", service_word(work, program)),
+		live = live_message(set,
+				    gen_printf("cell.%s.v1", service_word(work, program)),
 				    m->full_name + 1);
 	if (!live)
 		return NULL;
@@ -212,20 +213,24 @@ static int lock_check(const struct numbering *numbering, const struct gen_messag
 			if (!other || strcmp(former_name(work, name), other) == 0 ||
 			    strcmp(former_name(work, other), name) == 0)
 				continue;
-			if (number_of(kept->kept[j].value) == number && strcmp(other, name) != 0) {
-				(void)cell_macro_refuse(work, NULL, NULL,
-							"%s.%s: both field %u ('%s', '%s') in .cell/cell.schema.lock",
-							m->tag, other, number, other, name);
+			if (number_of(kept->kept[j].value) == number &&
+			    strcmp(other, name) != 0) {
+				(void)cell_macro_refuse(
+					work, NULL, NULL,
+					"%s.%s: both field %u ('%s', '%s') in .cell/cell.schema.lock",
+					m->tag, other, number, other, name);
 			} else if (strcmp(other, name) == 0 &&
 				   number_of(kept->kept[j].value) != number) {
-				(void)cell_macro_refuse(work, NULL, NULL,
-							"%s.%s: both field %s and field %s in .cell/cell.schema.lock",
-							m->tag, name, kept->kept[j].value,
-							kept->kept[i].value);
+				(void)cell_macro_refuse(
+					work, NULL, NULL,
+					"%s.%s: both field %s and field %s in .cell/cell.schema.lock",
+					m->tag, name, kept->kept[j].value,
+					kept->kept[i].value);
 			} else {
 				continue;
 			}
-			cell_macro_note(work, "keep the one already deployed, delete the other line");
+			cell_macro_note(
+				work, "keep the one already deployed, delete the other line");
 			return CELL_INVALID_ARGUMENT;
 		}
 	}
@@ -241,7 +246,8 @@ static const struct macro_attribute *number_attribute(struct cell_macro_work *wo
 	for (size_t i = 0; i < type->n_members; i++)
 		if (strcmp(type->members[i].name, field->name) == 0)
 			return cell_macro_find(type->members[i].attributes,
-					       type->members[i].n_attributes, "cell", "field");
+					       type->members[i].n_attributes, "cell",
+					       "field");
 	return NULL;
 }
 
@@ -306,7 +312,8 @@ static int clash(struct cell_macro_work *work, const struct gen_message *m)
 {
 	for (size_t i = 0; i < m->n_fields; i++)
 		for (size_t j = 0; j < i; j++) {
-			if (!m->fields[i].number || m->fields[i].number != m->fields[j].number)
+			if (!m->fields[i].number ||
+			    m->fields[i].number != m->fields[j].number)
 				continue;
 			(void)cell_macro_refuse_member(work, m->fields[i].name,
 						       "'%s' and '%s' are both field %u",
@@ -353,10 +360,10 @@ static int refuse_renames(const struct numbering *numbering, const struct gen_me
 					       name, m->tag, gone);
 		cell_macro_note(
 			work,
-			"if so, write [[cell::renamed(from = \"%s\")]] before its new name",
-			gone);
-		cell_macro_note(work, "if not, write [[cell::dropped(\"%s\")]] at the struct",
-				gone);
+			"if so, write [[%s::renamed(from = \"%s\")]] before its new name",
+			gone_namespace(work), gone);
+		cell_macro_note(work, "if not, write [[%s::dropped(\"%s\")]] at the struct",
+				gone_namespace(work), gone);
 		return CELL_INVALID_ARGUMENT;
 	}
 	return 0;

@@ -74,6 +74,8 @@ int message_number(struct cell_macro_work *work, const struct live_schema *live,
 const struct macro_attribute *member_renamed(struct cell_macro_work *work, const char *name);
 /* Whether the struct's attribute `dropped` names NAME. */
 bool member_is_dropped(struct cell_macro_work *work, const char *name);
+/* The namespace for both attributes. A struct that is a table too needs that of its engine. */
+const char *gone_namespace(struct cell_macro_work *work);
 bool message_has(const struct gen_message *m, const char *name);
 /* Check cell::renamed and cell::dropped. Returns 0, or CELL_INVALID_ARGUMENT after a refusal.
  */

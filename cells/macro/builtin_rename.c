@@ -53,6 +53,16 @@ bool member_is_dropped(struct cell_macro_work *work, const char *name)
 	return false;
 }
 
+const char *gone_namespace(struct cell_macro_work *work)
+{
+	const struct macro_type *type = own_type(work);
+
+	for (size_t i = 0; i < type->n_attributes; i++)
+		if (strcmp(type->attributes[i].name, "table") == 0)
+			return type->attributes[i].ns;
+	return "cell";
+}
+
 bool message_has(const struct gen_message *m, const char *name)
 {
 	for (size_t i = 0; i < m->n_fields; i++)

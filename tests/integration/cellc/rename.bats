@@ -70,6 +70,8 @@ numbers() { sed -n "/ wire /d; s/^kept ${1:-m.c} struct://p" .cell/cell.schema.l
 }
 
 @test "a message that is a table says it once" {
+	run ! message ', db::table' '[[db::key]] int64_t id; int64_t cents;'
+	[[ $output == *'write [[db::renamed(from = "amount")]] before its new name'* ]]
 	message ', db::table' '[[db::key]] int64_t id; [[db::renamed(from = "amount")]] int64_t cents;'
 	[ "$(numbers)" = "order field cents = 1,order field id = 3" ]
 }
