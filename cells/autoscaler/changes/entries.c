@@ -268,3 +268,15 @@ void planner_declare(struct planner *planner, const struct items *items,
 					entry->stored.item);
 	}
 }
+
+bool entry_has_freed(struct planner *planner, const struct entry *entry, const char *name)
+{
+	for (size_t i = 0; i < entry->stored.n_freed; i++) {
+		const char *freed = entry->stored.freed[i];
+
+		if (strcmp(item_base(freed), item_base(name)) == 0 &&
+		    item_same_cell(planner, freed, name))
+			return true;
+	}
+	return false;
+}

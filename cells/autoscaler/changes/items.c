@@ -234,8 +234,13 @@ static int group_read(struct items *items, const char *cell,
 	if (r <= 0)
 		return r;
 	topic = text_make(items, "topic %s", mark.topic);
-	if (!items_find(items, topic))
-		request_add(items, items_add(items, topic, cell, STREAM_CELL), method);
+	if (!items_find(items, topic)) {
+		struct item *read = items_add(items, topic, cell, STREAM_CELL);
+
+		if (read)
+			read->is_only_read = true;
+		request_add(items, read, method);
+	}
 	/* A broadcast has no position. */
 	if (mark.broadcast)
 		return 0;

@@ -17,6 +17,7 @@ struct item {
 	const char *method; /* of a group: the full name of its function; else NULL */
 	const char **shape; /* its members, as "NAME:TYPE" */
 	size_t n_shape;
+	bool is_only_read;               /* a topic that only a subscriber names */
 	const struct table_table *table; /* the declaration of a table; or NULL */
 	const struct jobs_job *job;      /* the mark of a job; or NULL */
 };

@@ -221,10 +221,11 @@ static const char *stay_advice(struct planner *planner, const char *from, const 
 			"and in %s write blob::bucket(\"%s\", of = \"%s\")",
 			owner, item_scope(planner, to), item_scope(planner, to),
 			item_base(from), owner);
-	return planner_text(planner,
-			    "only a deployed task can move; keep it also in %s until its runs "
-			    "have finished, and start new runs in %s",
-			    owner, item_scope(planner, to));
+	return planner_text(
+		planner,
+		"only a deployed task can move; keep it also in %s until its runs "
+		"have finished, and start new runs in %s",
+		owner, item_scope(planner, to));
 }
 
 const char *rename_advice(struct planner *planner, const char *from, const char *to)
@@ -438,6 +439,42 @@ static struct amount amount_left(struct planner *planner, struct entry *entry,
 	return amount;
 }
 
+/* Refuse a table of the shape and a former name of ENTRY, if that name is another table's
+ * now. */
+static void namesake_judge(struct planner *planner, struct entry *entry)
+{
+	const char *item = entry->stored.item;
+
+	if (entry->stored.is_accepted && !planner->goes_back)
+		return;
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct entry *other = planner->entries[i];
+		const char *name = other->stored.item;
+
+		if (!other->next || !item_is(name, "table") ||
+		    !entry_has_freed(planner, entry, name) ||
+		    !has_same_shape(&entry->stored, &other->stored) ||
+		    !entry_count(planner, entry).stored)
+			continue;
+		report(planner, entry,
+		       (struct finding){
+			       .refuses = !planner->is_forced,
+			       .text = planner_text(
+				       planner,
+				       "%s, and was called %s; this release would get another table by that name",
+				       has_text(planner, item, entry->amount),
+				       item_base(name)),
+			       .advice = {
+				       planner_text(
+					       planner,
+					       "to get these rows, deploy a source that calls the table %s",
+					       item_base(item)),
+				       planner_text(planner, "or, to leave it:   %s",
+						    unused_line(planner, item)) } });
+		return;
+	}
+}
+
 static void unused_judge(struct planner *planner, struct entry *entry)
 {
 	const char *item = entry->stored.item;
@@ -455,8 +492,10 @@ static void unused_judge(struct planner *planner, struct entry *entry)
 	}
 	if (item_is(item, "group") && (!entry->running || goes_now(topic_of(planner, item))))
 		return;
+	if (item_is(item, "table"))
+		namesake_judge(planner, entry);
 	successor = successor_find(planner, entry);
-	if (!entry->running && !successor)
+	if (entry->is_reported || (!entry->running && !successor))
 		return;
 	amount = amount_left(planner, entry, successor);
 	has_data = amount.stored || amount.waiting || (amount.doubt && entry->running);
@@ -640,6 +679,44 @@ static void reuse_judge(struct planner *planner, struct entry *entry)
 				   "a name that was never used" } });
 }
 
+/* Whether a cell of ITEMS declares the topic ENTRY, and does not only subscribe to it. */
+static bool is_published(const struct items *items, const struct entry *entry)
+{
+	for (size_t i = 0; i < items->n; i++)
+		if (!items->at[i].is_only_read &&
+		    strings_have(entry->stored.names, entry->stored.n_names,
+				 items->at[i].name))
+			return true;
+	return false;
+}
+
+/* A topic has lost its publishers, perhaps by a rename that its subscribers have missed. */
+static void publishers_judge(struct planner *planner, struct entry *entry)
+{
+	const char *item = entry->stored.item;
+	const struct entry *successor;
+	struct finding finding = { 0 };
+
+	if (!is_published(&planner->running, entry) || is_published(&planner->next, entry) ||
+	    is_published(&planner->foreign, entry) || is_listed(planner, entry))
+		return;
+	finding.text =
+		planner_text(planner,
+			     "%s subscribes to %s, which this release no longer declares",
+			     entry->next->cell, title_of(planner, item));
+	successor = successor_find(planner, entry);
+	if (successor) {
+		finding.refuses = !planner->is_forced;
+		finding.advice[0] =
+			planner_text(planner, "subscribe to %s, and %s",
+				     item_path(successor->stored.item),
+				     rename_advice(planner, item, successor->stored.item));
+		finding.advice[1] = planner_text(planner, "or, to leave it:   %s",
+						 unused_line(planner, item));
+	}
+	report(planner, entry, finding);
+}
+
 /* ---- other cells ---- */
 
 static void refuse(struct planner *planner, struct entry *entry, const char *text,
@@ -766,6 +843,9 @@ void planner_judge(struct planner *planner)
 			move_judge(planner, entry);
 		if (!entry->is_reported && entry->freed_name)
 			reuse_judge(planner, entry);
+		if (!entry->is_reported && entry->next &&
+		    item_is(entry->stored.item, "topic"))
+			publishers_judge(planner, entry);
 	}
 	buckets_judge(planner);
 	leftovers_judge(planner);

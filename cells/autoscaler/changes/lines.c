@@ -82,7 +82,7 @@ static void unused_check(struct planner *planner, const struct app_value *line)
 		if (!entry_matches(entry, line->name))
 			continue;
 		/* The judge refuses an item that would return to a former name. */
-		if (!entry->next || entry->former_name)
+		if (!entry->next || entry->former_name || entry->next->is_only_read)
 			return;
 		declared = entry;
 	}

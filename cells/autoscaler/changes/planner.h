@@ -149,6 +149,9 @@ void entry_update(struct planner *planner, struct entry *entry, const struct ite
 /* Let another item take NAME, which ENTRY does not have now. */
 void entry_free_name(struct planner *planner, struct entry *entry, const char *name);
 
+/* Whether another item has taken NAME from ENTRY, perhaps before its cell was renamed. */
+bool entry_has_freed(struct planner *planner, const struct entry *entry, const char *name);
+
 /* Return advice on how the item FROM gets the name TO, or why it cannot. */
 const char *rename_advice(struct planner *planner, const char *from, const char *to);
 

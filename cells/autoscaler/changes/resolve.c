@@ -263,19 +263,6 @@ static bool line_reaches(struct planner *planner, const struct former *former,
 	return item_can_move(planner, former->entry->stored.item, item->name);
 }
 
-/* Whether another item has taken NAME from ENTRY, perhaps before its cell was renamed. */
-static bool has_freed(struct planner *planner, const struct entry *entry, const char *name)
-{
-	for (size_t i = 0; i < entry->stored.n_freed; i++) {
-		const char *freed = entry->stored.freed[i];
-
-		if (strcmp(item_base(freed), item_base(name)) == 0 &&
-		    item_same_cell(planner, freed, name))
-			return true;
-	}
-	return false;
-}
-
 /* An entry that has the name which one of CELL would have in the cell TO; or NULL. */
 static struct entry *twin_find(struct planner *planner, const struct entry *cell,
 			       const char *to)
@@ -353,7 +340,7 @@ static void line_apply(struct planner *planner, const struct item *item, struct 
 		entry_free_name(planner, own, former.name);
 	if (!entry || entry == own)
 		return;
-	if (own && has_freed(planner, own, former.name))
+	if (own && entry_has_freed(planner, own, former.name))
 		return;
 	if (entry->next) {
 		line_skip(planner, &former, own);

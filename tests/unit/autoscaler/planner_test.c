@@ -133,6 +133,23 @@ TEST(a_new_table_may_take_a_former_name_and_the_line_stays_harmless)
 		   "warning: the table post has 5 rows");
 }
 
+TEST(an_old_program_does_not_get_the_table_that_has_taken_its_name)
+{
+	static const char first[] = "shop: table shop/genre = id:4 name:8";
+	static const char both[] = "shop: table shop/style = id:4 name:8\n"
+				   "shop: table shop/genre = id:4 rank:2 at:12";
+
+	begin(first);
+	(void)deploy("shop: table shop/style = id:4 name:8", "[renamed] table.genre = style");
+	data_put("table shop/style", 25, 0);
+	ck_assert_str_eq(deploy_reusing(both, ""), "");
+	assert_has(undo(first), "the table style has 25 rows, and was called genre");
+	ck_assert(planner_refuses(&last));
+	assert_has(deploy(first, ""), "[unused] table = style");
+	ck_assert(planner_refuses(&last));
+	ck_assert_str_eq(deploy(first, "[unused] table = style"), "");
+}
+
 TEST(two_tables_cannot_swap_their_names)
 {
 	static const char both[] = "shop: table shop/a = id:4\nshop: table shop/b = id:4";
