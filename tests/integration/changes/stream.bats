@@ -72,35 +72,53 @@ member_rename() {
 	[ "$(bills --where 'sale == 0')" = 0 ]
 }
 
-topic_program() { cell stream topics --json | jq -r '.topics[].program'; }
+@test "a topic that only its publisher renames is refused" {
+	site_start
+	site_program shop <<<"$books$publisher"
+	site_program money <<<"#include <cell/permanent.h>$books$subscriber"
+	site_cells money shop
+	shop_fill money
+	sed -i 's/"orders"/"purchases"/' shop/shop.c
+	site_build
+	run ! site_deploy
+	[[ $output == *'money subscribes to the topic orders'*'subscribe to purchases, and add to site.app:   [renamed] topic.orders = purchases'* ]]
+	site_add unused 'topic = orders'
+	run -0 cell deploy --check --grant
+	[[ $output != *warning* ]]
+
+	site_cells money shop
+	site_add renamed 'topic.orders = purchases'
+	sed -i 's/"orders"/"purchases"/' money/money.c
+	site_build
+	site_deploy
+	shop_close purchases billing
+}
 
 @test "a topic goes along with its renamed cell, which may then rename a member" {
 	site_start
 	site_program shop <<<"$books$publisher"
-	site_program cart <<<"$books$publisher"
-	site_cells cart shop
 	site_build
 	site_deploy
 	buy 1 1
-	cell call cart buy '{"id": 2, "customer": 1}'
-	[ "$(topic_program)" = shop ]
 
 	site_program store <<<"$books$publisher"
-	site_cells cart store
+	site_cells store
 	site_add renamed 'cell.shop = store'
 	site_build
 	site_deploy
 	member_rename store
 	site_build
 	site_deploy
-	[ "$(topic_program)" = store ]
 	cell call store buy '{"number": 3, "customer": 1}'
 	until_so 30 sh -c 'cell stream tail orders | grep -q number'
 
-	# The other publisher starts again with the former name.
-	cell restart cart
+	# Another publisher still has the former name.
+	site_program cart <<<"$books$publisher"
+	sed -i 's/^cells = store/& cart/' site.app
+	site_build
+	site_deploy
 	cell call cart buy '{"id": 4, "customer": 1}'
-	until_so 30 prints 4 sh -c 'cell stream tail -n 9 orders --json | wc -l'
+	until_so 30 prints 3 sh -c 'cell stream tail -n 9 orders --json | wc -l'
 	cell health
 }
 
