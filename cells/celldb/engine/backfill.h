@@ -71,7 +71,8 @@ int backfill_forget(struct engine *engine, const struct record_backfill *backfil
 int backfill_stamp_read(struct engine *engine, struct cell_error *err);
 /* At the end of a transaction that has written. */
 int backfill_stamp_write(struct engine *engine, struct cell_error *err);
-/* Forget the rows that slices have read, and not yet written. Later slices read them again. */
+/* Forget the rows that slices have read, and not yet written. Later slices read them again.
+ */
 void backfill_run_drop(struct engine *engine);
 /* Give the live backfills the changes of DRAFT. */
 int backfill_follow(struct engine *engine, const struct draft *draft, struct cell_error *err);

@@ -1,6 +1,6 @@
 /*
- * A sorted run: the keys of many rows, in the order of their entries in a new index. It is only
- * in memory. Entries that are written in this order change few pages of the store. Pure.
+ * A sorted run: the keys of many rows, in the order of their entries in a new index. It is
+ * only in memory. Entries that are written in this order change few pages of the store. Pure.
  */
 #pragma once
 

@@ -11,7 +11,8 @@ struct backfills {
 	size_t n;
 };
 
-/* Read the backfills of TABLE, or all for 0. Backfills of rows come first. All of *ret is in ARENA. */
+/* Read the backfills of TABLE, or all for 0. Backfills of rows come first. All of *ret is in
+ * ARENA. */
 int backfills_read(struct cell_store_txn *txn, uint32_t table, struct cell_arena *arena,
 		   struct backfills *ret, struct cell_error *err);
 
