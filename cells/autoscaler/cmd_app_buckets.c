@@ -9,7 +9,7 @@
 #include <cell/internal/release.h>
 #include <cell/internal/table/engine.h>
 
-/* What one version says of the bucket. */
+/* One version's declaration of the bucket. */
 struct side {
 	struct ops_description description;
 	const char *subject;

@@ -18,7 +18,7 @@ struct amount inventory_count(void *inventory, const char *keeper, const char *i
 void inventory_list_signals(struct inventory *inventory, const char *cell,
 			    struct items *items);
 
-/* What the cell jobs or stream says of a release, on all nodes. */
+/* The verdict of the cell jobs or stream on a release, from all nodes. */
 struct trial {
 	const char *refusal; /* why it would not take the release; or NULL */
 	/* The runs with a value for a member that goes, such as "member shop/mail.coupon". */

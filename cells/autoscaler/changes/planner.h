@@ -113,10 +113,14 @@ void planner_resolve(struct planner *planner);
 /* Add the findings that depend on the data. */
 void planner_judge(struct planner *planner);
 
+bool planner_refuses(const struct planner *planner);
+
+/* ---- leftovers.c ---- */
+
 /* After the rollout: replace the findings by those about data that came meanwhile. */
 void planner_judge_again(struct planner *planner);
 
-bool planner_refuses(const struct planner *planner);
+/* ---- findings.c ---- */
 
 /* Count the data of ENTRY. The mesh is asked only once. */
 struct amount entry_count(struct planner *planner, struct entry *entry);
