@@ -116,7 +116,13 @@ static bool may_lose_field(const struct schema_method *method, void *userdata)
 	const struct successors *all = userdata;
 	const char *job = job_item(all, method);
 
-	return job && all->next && inventory_counts_members(all->inventory, job);
+	if (!job || !all->next || !inventory_counts_members(all->inventory, job))
+		return false;
+	warn_always(all->command,
+		    "the request of the %s loses a member; runs that the old version starts "
+		    "during the rollout lose their value for it",
+		    job);
+	return true;
 }
 
 /* Jobs and subscribers. */

@@ -467,7 +467,8 @@ mail_move() {
 
 	for id in 2 3; do cell jobs signal shop/fulfil $id paid; done
 	for id in 2 3; do reaches fulfil $id 'done'; done
-	site_deploy
+	run -0 site_deploy
+	[[ $output == *"runs that the old version starts during the rollout lose their value"* ]]
 	cell jobs signal shop/fulfil 1 paid
 	reaches fulfil 1 'done'
 
