@@ -81,11 +81,11 @@ static int refuse(struct cell_call *call, const struct search *search,
 	const char *shape;
 
 	if (search->sleeps)
-		return cell_refuse(
-			call, CELL_FAILED_PRECONDITION,
-			"%" PRIu64 " unfinished %s of %s %s begun the sleep '%s', which is "
-			"gone; keep it under that name until no such run is left",
-			n, runs, job, have, first->step);
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%" PRIu64
+				   " unfinished %s of %s %s begun the sleep '%s', which is "
+				   "gone; keep it under that name until no such run is left",
+				   n, runs, job, have, first->step);
 	shape = declared_shape(search->now, first->step);
 	if (shape)
 		return cell_refuse(
@@ -181,7 +181,8 @@ int compat_check_sleeps(struct cell_call *call, struct queue *queue,
 	const struct ops_declarations *next = release->versions;
 	const struct ops_declarations *stable = release->n_versions > 1 ? next + 1 : &none;
 
-	/* A computed name may be any. The program itself then pauses a run that misses one. */
+	/* A computed name may be any. The program itself then pauses a run that misses one.
+	 */
 	if (!has_more_sleeps(next, &none) || has_sleep(next, "*"))
 		return 0;
 	if (!has_more_sleeps(next, stable) && !has_more_sleeps(stable, next))
@@ -388,7 +389,8 @@ int compat_check_requests(struct cell_call *call, struct jobs *all, const struct
 			  const struct declared *now)
 {
 	return mismatches_visit(call, all, old, now,
-				(struct visitor){ .fits = request_is_same, .fn = mismatch_refuse });
+				(struct visitor){ .fits = request_is_same,
+						  .fn = mismatch_refuse });
 }
 
 static int mismatch_pause(struct cell_call *call, const struct mismatch *it)
@@ -406,7 +408,8 @@ int compat_pause_requests(struct cell_call *call, struct jobs *all, const struct
 			  const struct declared *now)
 {
 	return mismatches_visit(call, all, old, now,
-				(struct visitor){ .fits = request_is_same, .fn = mismatch_pause });
+				(struct visitor){ .fits = request_is_same,
+						  .fn = mismatch_pause });
 }
 
 /* ---- members that a request loses ---- */

@@ -32,7 +32,7 @@ struct delivery {
 	struct job *job;
 	struct cell_arena arena; /* of the run */
 	struct run run;
-	int64_t due; /* before its claim */
+	int64_t due;   /* before its claim */
 	bool is_first; /* no attempt has reached the program before */
 	uint64_t started_ns;
 	struct cell_event event;

@@ -168,7 +168,8 @@ static void stuck_explain(const struct job *job, struct cell_error *out)
 			job->name, job->n_stuck, runs, job->name);
 }
 
-/* Its runs wait for the return of the program, or of a version that has the job; or they move. */
+/* Its runs wait for the return of the program, or of a version that has the job; or they
+ * move. */
 static bool is_left_behind(const struct job *job)
 {
 	const struct program *program = program_find(job->queue->all, job->program);

@@ -36,7 +36,8 @@ static bool is_own(const char *item, const char *own, const struct jobs_stored *
 	const size_t len = strcspn(cell, "/");
 
 	for (size_t i = 0; i < wanted->n_cells; i++)
-		if (strlen(wanted->cells[i]) == len && memcmp(wanted->cells[i], cell, len) == 0)
+		if (strlen(wanted->cells[i]) == len &&
+		    memcmp(wanted->cells[i], cell, len) == 0)
 			return true;
 	return strncmp(item, own, (size_t)(cell - item) + len + 1) == 0;
 }
