@@ -136,14 +136,14 @@ teardown() {
 	is_healthy
 }
 
-@test "a deploy without such a step is rolled back, and says why" {
+@test "a deploy without such a step is refused, and says why" {
 	cd / || return
 	node_stop
 	node_start "resolver = nucleus" "gateway = gateway" "spawn = nucleus"
 	cell -q deploy "$BATS_FILE_TMPDIR/plain"
 	start fulfil 1 await
 	waits 1 "signal approve"
-	run -8 cell deploy "$BATS_FILE_TMPDIR/fewer"
+	run -1 cell deploy "$BATS_FILE_TMPDIR/fewer"
 	[[ $output == *"1 unfinished run of shop/fulfil has passed step 'reserve'"* ]]
 }
 
