@@ -102,9 +102,30 @@ static int runs_check(struct command *command, const struct options *o,
 			    release.program);
 }
 
-/* A program of an earlier release does not notice that a run misses a sleep. */
-static int sleeps_warn(struct command *command, struct changes *changes,
-		       const struct planned *cell)
+/* Whether CELL gets a signal of a new name while it has unfinished runs. */
+static bool has_new_signal(struct planner *planner, const char *cell)
+{
+	bool is_new = false, has_runs = false;
+
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct entry *entry = planner->entries[i];
+
+		is_new |= entry->is_new && item_is(entry->stored.item, "signal") &&
+			  strcmp(entry->stored.cell, cell) == 0;
+	}
+	for (size_t i = 0; is_new && !has_runs && i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+
+		if (item_is(entry->stored.item, "job") &&
+		    strcmp(entry->stored.cell, cell) == 0)
+			has_runs = entry_count(planner, entry).waiting > 0;
+	}
+	return has_runs;
+}
+
+/* A program of an earlier release does not notice that a run misses a sleep or a signal. */
+static int waits_warn(struct command *command, struct changes *changes,
+		      const struct planned *cell)
 {
 	const struct registry_bundle *bundle = &cell->version->bundle;
 	const char *name = cell->wanted ? cell->wanted->cell : bundle->cell;
@@ -122,11 +143,12 @@ static int sleeps_warn(struct command *command, struct changes *changes,
 	    strings_have(program.signals, strings_count(program.signals), NOTE_CHECKS_WAITS))
 		return 0;
 	begun = inventory_count(&changes->inventory, JOBS_CELL, sleeps);
-	if (begun.waiting || begun.doubt)
-		warn_always(command,
-			    "an earlier release of Cell has built this version of %s; if a "
-			    "sleep has another name there, unfinished runs sleep again",
-			    name);
+	if (begun.waiting || begun.doubt || has_new_signal(&changes->planner, bundle->cell))
+		warn_always(
+			command,
+			"an earlier release of Cell has built this version of %s; if a "
+			"sleep or a signal has another name there, unfinished runs wait again",
+			name);
 	return 0;
 }
 
@@ -149,7 +171,7 @@ int check_rollout(struct command *command, const struct options *o,
 		err = check_messages(command, o->changes, cell, 1);
 	if (err)
 		return err;
-	return sleeps_warn(command, o->changes, cell);
+	return waits_warn(command, o->changes, cell);
 }
 
 int check_order(struct command *command, const struct deploy_order *order)

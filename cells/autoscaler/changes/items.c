@@ -208,10 +208,14 @@ static int job_read(struct items *items, const char *cell, const struct schema_m
 	const char *name;
 	struct item *item;
 
-	if (r <= 0 || *job.cron || job.every_ms)
-		return r < 0 ? r : 0;
-	*has_workflow |= job.workflow;
+	if (r <= 0)
+		return r;
 	name = text_make(items, "job %s/%s", cell, *job.name ? job.name : method->name);
+	if (*job.cron || job.every_ms) {
+		string_push(items, &items->schedules, &items->n_schedules, name);
+		return 0;
+	}
+	*has_workflow |= job.workflow;
 	item = items_add(items, name, cell, JOBS_CELL);
 	request_add(items, item, method);
 	if (!item)

@@ -33,6 +33,9 @@ struct items {
 	/* Cells with workflows, whose programs do not list all of their signals. */
 	const char **untold_signals;
 	size_t n_untold_signals;
+	/* Schedules are no items. Each is "job CELL/NAME". */
+	const char **schedules;
+	size_t n_schedules;
 	bool failed; /* for lack of memory */
 };
 

@@ -294,6 +294,7 @@ void planner_judge(struct planner *planner)
 			publishers_judge(planner, entry);
 	}
 	buckets_judge(planner);
+	schedules_judge(planner);
 	leftovers_judge(planner);
 }
 

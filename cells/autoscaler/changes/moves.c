@@ -54,6 +54,37 @@ bool item_can_move(struct planner *planner, const char *from, const char *to)
 	return item_is(from, "table") && item_cell(planner, from) && item_cell(planner, to);
 }
 
+static bool has_schedule(const struct items *items, const char *name)
+{
+	return strings_have(items->schedules, items->n_schedules, name);
+}
+
+void schedules_judge(struct planner *planner)
+{
+	const struct items *running = &planner->running, *next = &planner->next;
+
+	for (size_t i = 0; i < running->n_schedules; i++) {
+		const char *from = running->schedules[i];
+
+		for (size_t k = 0; !has_schedule(next, from) && k < next->n_schedules; k++) {
+			const char *to = next->schedules[k];
+
+			if (strcmp(item_base(from), item_base(to)) != 0 ||
+			    has_schedule(running, to) || item_same_cell(planner, from, to))
+				continue;
+			planner_add(
+				planner,
+				(struct finding){
+					.text = planner_text(
+						planner,
+						"the schedule %s goes and %s comes; both may run for a time that is due in the rollout",
+						item_path(from), item_path(to)),
+					.advice = {
+						"to prevent that, remove the old one in a deploy of its own" } });
+		}
+	}
+}
+
 /* ---- what goes along ---- */
 
 struct entry *carried_find(struct planner *planner, const char *name)

@@ -200,6 +200,9 @@ bool item_same_cell(struct planner *planner, const char *a, const char *b);
 /* Whether a line can move the item FROM to the cell of the item TO. */
 bool item_can_move(struct planner *planner, const char *from, const char *to);
 
+/* Warn of a schedule that leaves one cell, while one of its name comes to another. */
+void schedules_judge(struct planner *planner);
+
 /* Whether the next release takes ENTRY to another cell, or renames its cell. */
 bool entry_changes_cell(const struct entry *entry);
 

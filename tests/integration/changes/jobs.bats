@@ -389,6 +389,26 @@ mail_move() {
 	cell health jobs
 }
 
+@test "the plan warns of a schedule in another cell, and of an old program's new signal" {
+	local tick='[[jobs::every("1h")]] static int tick(struct cell_call *) { return 0; }'
+	shop_write
+	echo "$tick" >>shop/shop.c
+	site_build
+	site_deploy
+	shop buy 1
+	site_program clock <<<"#include <cell/jobs.h>"$'\n'"$tick"
+	site_cells shop clock
+	shop_edit '/int tick/d; s/?: ship(call, &paid)/& ?: jobs_await(call, "packed", "3d", NULL)/'
+	run -0 site_deploy --check
+	[[ $output == *'the schedule shop/tick goes and clock/tick comes'* ]]
+	[[ $output != *'wait again'* ]]
+
+	# An earlier release leaves no such note.
+	sed -i 's/checks-waits/checks-xxxxx/' shop/build/shop
+	run -0 site_deploy --check
+	[[ $output == *'a sleep or a signal has another name there, unfinished runs wait again'* ]]
+}
+
 @test "a task cannot move to another request, and a workflow or a schedule stays" {
 	shop_deploy
 	shop buy 1
