@@ -34,6 +34,9 @@ int doubt_begin(struct lane *lane, struct cell_call *call, uint64_t position)
 				   left.cell, lane->partition,
 				   left.offset > position ? left.offset : position,
 				   group->topic->present_name, group->present_name);
+	if (left.cell && !*lane->doubt.cell)
+		cell_log(CELL_LOG_INFO, "deliver", "answers_unknown", "topic=%s group=%s",
+			 group->topic->present_name, group->present_name);
 	/* The lane may try to open again, and then finds its own note. */
 	if (!*lane->doubt.cell)
 		lane->doubt.is_inherited = left.cell != NULL;

@@ -219,6 +219,18 @@ static bool runs_subscriber(struct cell_call *call, const struct group *group)
 	return false;
 }
 
+/* Wait until HOLDER does not deliver to the group, or cannot. */
+static int holder_attend(struct cell_call *call, const struct stream_name *name,
+			 const char *holder)
+{
+	struct topics_fellow_attend_cursor cursor =
+		topics_fellow_attend(raft_fellow(call, holder), name);
+
+	while (topics_fellow_attend_next(&cursor))
+		continue;
+	return topics_fellow_attend_end(&cursor);
+}
+
 /* Wait until HOLDER has stopped, or cannot be reached. Then try to take its place. */
 static int holder_succeed(struct raft *raft, struct cell_call *call, const char *topic,
 			  const char *group, const char *holder)
@@ -232,26 +244,24 @@ static int holder_succeed(struct raft *raft, struct cell_call *call, const char 
 		.n_expected = strlen(holder),
 		.expected = (const uint8_t *)holder,
 	};
+	const struct stream_name name = { .topic = topic, .group = group };
+	int r;
 
-	if (*holder) {
-		const struct stream_name name = { .topic = topic, .group = group };
-		struct topics_fellow_attend_cursor cursor =
-			topics_fellow_attend(raft_fellow(call, holder), &name);
-		int r;
-
-		while (topics_fellow_attend_next(&cursor))
-			continue;
-		r = topics_fellow_attend_end(&cursor);
-		if (r == CELL_PERMISSION_DENIED)
-			return r;
-		if (runs_subscriber(call, group_find(raft->self, topic, group)))
-			r = cell_sleep_ms(call, AGAIN_MS);
-		else
-			r = cell_sleep_ms(call, HEAD_START_MS);
-		if (r < 0)
-			return r;
-	}
-	return queue_submit(&raft->copy.upkeep, call, &swap, 1, NULL);
+	if (!*holder)
+		return queue_submit(&raft->copy.upkeep, call, &swap, 1, NULL);
+	r = holder_attend(call, &name, holder);
+	if (r == CELL_PERMISSION_DENIED)
+		return r;
+	if (runs_subscriber(call, group_find(raft->self, topic, group)))
+		r = cell_sleep_ms(call, AGAIN_MS);
+	else
+		r = cell_sleep_ms(call, HEAD_START_MS);
+	if (r == 0)
+		r = queue_submit(&raft->copy.upkeep, call, &swap, 1, NULL);
+	/* A holder that lives stops only now. It must first store what it has finished. */
+	if (r == 0)
+		(void)holder_attend(cell_within_ms(call, LOOK_MS), &name, holder);
+	return r;
 }
 
 /* A guest hears of no change, so it looks now and then. */

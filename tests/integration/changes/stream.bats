@@ -263,6 +263,22 @@ revisions() { cell ps --json shop | jq -r '.. | objects | select(.revision and .
 	[ -z "$(groups)" ]
 }
 
+@test "on three servers, a group with held messages moves, and no answer is unknown" {
+	site_start 3
+	shop_open
+	billing_move shop money
+	sed -i '/^cells = /a instances = 3' site.app
+	for _ in 1 2; do
+		while_buying site_deploy
+		until_so 60 prints "orders/billing money 1" groups
+		while_buying site_undo
+		until_so 60 prints "orders/billing shop 1" groups
+	done
+	shop_close orders billing
+	run -0 cell logs stream --mesh -n 1000
+	[[ $output == *group_withdrawn* && $output != *answers_unknown* ]]
+}
+
 @test "on three servers, a node that was away brings a message with the new name" {
 	site_start 3
 	shop_open
