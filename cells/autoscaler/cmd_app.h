@@ -127,13 +127,19 @@ int predecessor_find(struct command *command, const struct change *change, struc
 int moves_tie(struct command *command, const struct change *change, struct step *step);
 
 /* Refuse the prepared STEP, or warn, if something needs the name of its predecessor. */
-int rename_check(struct command *command, const struct change *change, const struct step *step);
+int rename_check(struct command *command, const struct change *change,
+		 const struct step *step);
 
-/* Refuse the prepared STEP if a bucket that moves to it would lose its rows or its subjects. */
+/* Refuse the prepared STEP if a bucket that moves to it would lose its rows or its subjects.
+ */
 int moved_buckets_check(struct command *command, const struct change *change,
 			const struct step *step);
 
-/* Refuse STEP if it takes over work of another name, whose calls a receiver could do twice. */
+/* Put a bucket's new cell before its old one, whose new version may still use the bucket. */
+void moved_buckets_order(struct change *change);
+
+/* Refuse STEP if it takes over work of another name, whose calls a receiver could do twice.
+ */
 int keys_check(struct command *command, const struct change *change, const struct step *step);
 
 /* FORMER ends, and a new cell of CHANGE may take its place. Warn of what would begin anew. */

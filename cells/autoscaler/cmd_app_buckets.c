@@ -101,3 +101,31 @@ int moved_buckets_check(struct command *command, const struct change *change,
 	}
 	return err;
 }
+
+static struct step *step_find(const struct change *change, const char *cell)
+{
+	for (size_t i = 0; i < change->n_steps; i++)
+		if (strcmp(change->steps[i].cell, cell) == 0)
+			return &change->steps[i];
+	return NULL;
+}
+
+void moved_buckets_order(struct change *change)
+{
+	struct planner *planner = &change->changes->planner;
+
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		const struct entry *entry = planner->entries[i];
+		struct step *from, *to, moved;
+
+		if (!bucket_leaves_cell(planner, entry))
+			continue;
+		from = step_find(change, item_scope(planner, entry->former_name));
+		to = step_find(change, entry->stored.cell);
+		if (!from || !to || to < from)
+			continue;
+		moved = *to;
+		memmove(from + 1, from, (size_t)(to - from) * sizeof *from);
+		*from = moved;
+	}
+}

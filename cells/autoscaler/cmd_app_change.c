@@ -118,6 +118,7 @@ int change_prepare(struct command *command, struct change *change)
 
 	if (err)
 		return err;
+	moved_buckets_order(change);
 	for (const struct step *step = change->steps; step < end; step++)
 		has_replicated |=
 			!step->ends && has_replicated_table(command, &step->version);

@@ -259,7 +259,7 @@ is_kept_by() { until_so 60 prints "$1 $1-printer" eval "cell blob --json | jq -r
 	shop Put 7/a
 	address=$(text Sign 7/a)
 
-	# The new cell fails, after the old one has passed.
+	# The new cell fails.
 	guest_write shop album
 	keeper_write album '[[cell::start]] int fail(struct cell_call *call)
 		{
@@ -273,10 +273,9 @@ is_kept_by() { until_so 60 prints "$1 $1-printer" eval "cell blob --json | jq -r
 	is_kept_by shop
 	until_so 60 prints shop text Get 7/a
 
-	# Both cells serve, until the old one has its new version.
+	# Both cells serve, until the old one has its new version. That comes last.
 	keeper_write album
 	site_build
-	sed -i 's/^cells.*/cells = album shop/' site.app
 	sed -i 's/^wait.*/wait = 3s/' shop/shop.cell
 	site_deploy 3>&- &
 	until_so 60 prints shop eval 'at=album text Get 7/a'
