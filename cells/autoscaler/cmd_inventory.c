@@ -223,6 +223,13 @@ void inventory_list_unused(struct inventory *inventory, const char *keeper, cons
 	if (doubts.doubt)
 		command_note(inventory->command, "warning: %s may have more %ss of %s: %s",
 			     keeper, kind, cell, doubts.doubt);
+	/* The release that moves buckets is also the first that lists these three kinds. */
+	else if (strcmp(kind, "bucket") == 0 && doubts.old_blob_node)
+		command_note(
+			inventory->command,
+			"warning: %s is too old to list the buckets, jobs and groups that "
+			"%s has left",
+			doubts.old_blob_node, cell);
 }
 
 /* ---- deleting ---- */
