@@ -444,21 +444,34 @@ static int go_back(struct alter *alter, bool *ret_is_change, struct cell_error *
 	return 0;
 }
 
+static int change_make(struct alter *alter, struct cell_error *err)
+{
+	int r = after_make(alter, err);
+
+	if (r == 0)
+		r = plan(alter, err);
+	if (r < 0)
+		return r;
+	return carry_out(alter, err);
+}
+
 /* An older program starts: the table stays as it is. */
 static int coexist(struct alter *alter, const struct catalog_peer *peer,
 		   struct cell_error *err)
 {
-	static const char *restored[] = { RULES_RESTORED_TEXT };
 	const struct rules_pair pair = { .wanted = alter->after.schema,
 					 .now = alter->before->schema };
 	const char *member;
 	int r = migration_coexists(pair.wanted, pair.now, &member, err);
 
-	/* The owner checks a version before its deploy. */
-	if (r < 0 && peer->is_owner && alter->together && alter->together->only_check &&
-	    rules_can_restore(pair, alter->arena)) {
-		*alter->report = (struct alter_report){ .changes = restored, .n_changes = 1 };
-		return 0;
+	/* The owner checks a version. Its deploy will give the table its earlier rules. */
+	if (r < 0 && peer->is_owner && alter->together && alter->together->only_check)
+		alter->older = rules_restore_alone(pair, alter->arena);
+	if (alter->older.schema) {
+		after_replace(alter);
+		r = catalog_lineage(alter->before, &alter->engine->txn, alter->arena,
+				    &alter->lineage, err);
+		return r ?: change_make(alter, err);
 	}
 	if (r < 0)
 		refuse(alter, member, "table", err->text, "");
@@ -572,12 +585,7 @@ static int alter_with(struct alter *alter, const struct catalog_peer *peer,
 		r = interim_begin(alter, err);
 	if (r < 0 || !is_change)
 		return r;
-	r = after_make(alter, err);
-	if (r == 0)
-		r = plan(alter, err);
-	if (r < 0)
-		return r;
-	return carry_out(alter, err);
+	return change_make(alter, err);
 }
 
 static int alter_run(struct alter *alter, const struct catalog_peer *peer,

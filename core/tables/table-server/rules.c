@@ -342,14 +342,21 @@ int rules_restore(struct derived *ret, struct rules_pair pair,
 	return 0;
 }
 
-bool rules_can_restore(struct rules_pair pair, struct cell_arena *arena)
+struct derived rules_restore_alone(struct rules_pair pair, struct cell_arena *arena)
 {
 	const struct rules_scope scope = { .tables = &pair, .n_tables = 1 };
 	struct cell_error err = { .code = 0 };
 	struct derived derived;
 
-	if (rules_restore(&derived, pair, &scope, arena, &err) < 0 || !derived.schema)
-		return false;
-	schema_free(derived.schema);
-	return true;
+	if (rules_restore(&derived, pair, &scope, arena, &err) < 0)
+		return (struct derived){ 0 };
+	return derived;
+}
+
+bool rules_can_restore(struct rules_pair pair, struct cell_arena *arena)
+{
+	cell_cleanup(schema_freep) struct schema *restored =
+		rules_restore_alone(pair, arena).schema;
+
+	return restored != NULL;
 }

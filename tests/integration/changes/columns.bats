@@ -130,6 +130,9 @@ qty_drop='s/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty =
 	run ! cell db put "$item" id=4 name=ada qty=8
 	under_load site_undo
 	until_so 60 cell -q db put "$item" id=4 name=ada qty=8
+	# The table has had this declaration before.
+	run -1 site_deploy --check
+	says 'see the rows (id 1) and (id 4)'
 }
 
 @test "a required column is refused with two remedies, and both work" {

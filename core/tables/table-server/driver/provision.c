@@ -197,15 +197,22 @@ static int before_rename(struct driver_provision *p)
 static int coexist(struct driver_provision *p)
 {
 	const struct rules_pair pair = { .wanted = p->after, .now = p->before };
+	struct derived restored = { 0 };
 	const char *member;
 
 	if (migration_coexists(p->after, p->before, &member, cell_error_slot(p->call)) == 0)
 		return 0;
-	/* The owner checks a version before its deploy. */
-	if (p->only_check && cell_call_peer(p->call)->is_owner &&
-	    rules_can_restore(pair, cell_arena(p->call)))
-		return driver_provision_changed(p, RULES_RESTORED_TEXT);
-	return driver_provision_refuse(p, member, "table", "%s", cell_error(p->call)->text);
+	/* The owner checks a version. Its deploy will give the table its earlier rules. */
+	if (p->only_check && cell_call_peer(p->call)->is_owner)
+		restored = rules_restore_alone(pair, cell_arena(p->call));
+	if (!restored.schema)
+		return driver_provision_refuse(p, member, "table", "%s",
+					       cell_error(p->call)->text);
+	schema_free(p->after);
+	p->after = restored.schema;
+	p->body = (struct cell_bytes){ .at = restored.body, .len = restored.len };
+	return driver_lineage(p->session, p->stored->store, p->stored->name, &p->lineage)
+		?: stored_bind(p) ?: migrate(p);
 }
 
 /* A declaration that the table has had before is compiled again. */

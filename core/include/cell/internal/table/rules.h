@@ -45,11 +45,10 @@ int rules_restore(struct derived *ret, struct rules_pair pair,
 		  const struct rules_scope *scope, struct cell_arena *arena,
 		  struct cell_error *err);
 
+/* The same for a table alone. It has no schema after an error, either. */
+struct derived rules_restore_alone(struct rules_pair pair, struct cell_arena *arena);
 /* Whether that gives a schema. */
 bool rules_can_restore(struct rules_pair pair, struct cell_arena *arena);
-
-/* The change that a check reports for it. */
-#define RULES_RESTORED_TEXT "a deploy gives the table its earlier rules"
 
 /* ---- in an engine ---- */
 
