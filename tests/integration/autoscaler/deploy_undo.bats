@@ -78,15 +78,16 @@ front_write() {
 	cell rollout undo links
 }
 
-@test "a field of a job's request stays" {
+@test "a field of a job's request stays while a run has a value for it" {
 	build -DJOB
 	cell deploy .
 	build -DJOB -DSTARS
 	cell deploy .
+	cell jobs run links/fetch --delay 1h '{"id": 1, "stars": 5}'
 	run -1 cell rollout undo links
-	[[ $output == *'the field Link.stars is gone'*'add --accept callers' ]]
+	[[ $output == *'links/fetch has 1 run with a value for stars'*'add --accept runs' ]]
 	run -1 cell rollout undo links --accept old-version
-	cell rollout undo links --accept callers
+	cell rollout undo links --accept runs
 }
 
 @test "the command that a rolled back deploy prints shows the place of the crash" {
