@@ -135,6 +135,29 @@ static const struct cell_error *topic_stranding(const struct topic *topic)
 	return &topic->stranded;
 }
 
+static void recount_task(struct cell_call *call, void *userdata)
+{
+	struct stream *self = userdata;
+	struct group *group;
+
+	groups_walk(group, self)
+		if (group->n_dead)
+			(void)dead_bounds(group, cell_within_ms(call, ASK_MS),
+					  &(struct log_bounds){ 0 });
+	self->is_recounting = false;
+}
+
+/* Another node may have redriven the dead letters that this one reports. */
+static void recount_start(struct stream *self)
+{
+	struct group *group;
+
+	groups_walk(group, self)
+		if (group->n_dead && !self->is_recounting && !self->is_ending)
+			self->is_recounting =
+				cell_spawn_task(self->root, recount_task, self) == 0;
+}
+
 void report_health(struct cell_call *call, void *userdata)
 {
 	struct stream *self = userdata;
@@ -163,6 +186,7 @@ void report_health(struct cell_call *call, void *userdata)
 		(void)cell_wrap(&first, first.code, "%u troubles; the first", n);
 	cell_set_health(call, n ? first.text : NULL);
 	survey_ask(self, SURVEY_SOON);
+	recount_start(self);
 }
 
 static const char *text_copy(struct cell_call *call, const struct cell_error *error)

@@ -52,6 +52,7 @@ struct stream {
 	bool is_alone; /* no mesh and no cluster: `local` has the replicated topics, too */
 	bool awaits_cluster;
 	bool is_ending;
+	bool is_recounting; /* a task counts the dead letters again */
 
 	/* backup.c */
 	struct task_lock holding;
@@ -161,7 +162,7 @@ struct lane {
 	uint64_t jump_at_ms;    /* when it may jump ahead */
 	bool awaits_room, reads_back, commits;
 	uint64_t committed;
-	uint64_t opened_end;        /* of its partition, when it was opened */
+	uint64_t opened_end; /* of its partition, when it was opened */
 	struct doubt doubt;
 	uint64_t n_finished_stored; /* of its schedule, when progress.c last stored that */
 	/* Sorted hashes of records that are dead letters already: see dead.c. */
@@ -287,7 +288,8 @@ enum outcome {
 struct attempt {
 	uint32_t number; /* from 1 */
 	bool may_repeat; /* an earlier lane may have tried the message */
-	/* A result: the cell may have handled it. It stays as it is if no handler was reached. */
+	/* A result: the cell may have handled it. It stays as it is if no handler was
+	 * reached. */
 	bool is_unanswered;
 };
 

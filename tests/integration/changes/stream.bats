@@ -263,6 +263,16 @@ revisions() { cell ps --json shop | jq -r '.. | objects | select(.revision and .
 	[ -z "$(groups)" ]
 }
 
+@test "on three servers, health forgets the dead letters that another server has redriven" {
+	site_start 3
+	sed -i '/^cells = /a instances = 3' site.app
+	shop_open
+	for i in 2 3; do mesh_on $i cell stream lag; done
+	run ! mesh_on 2 cell health stream
+	shop_close orders billing
+	until_so 30 cell -q health --mesh
+}
+
 @test "on three servers, a group with held messages moves, and no answer is unknown" {
 	site_start 3
 	shop_open
