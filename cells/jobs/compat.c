@@ -310,7 +310,7 @@ struct mismatch {
 	struct ops_amounts *dropped;
 };
 
-/* What to do for each job whose requests do not fit. */
+/* A visitor handles each job whose requests do not fit. */
 struct visitor {
 	bool (*fits)(const struct jobs_request *a, const struct jobs_request *b);
 	int (*fn)(struct cell_call *call, const struct mismatch *it);

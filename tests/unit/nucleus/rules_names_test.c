@@ -11,7 +11,7 @@ typeof(cell_sleep_ms) __wrap_cell_sleep_ms;
 typeof(rules_engine_look) __wrap_rules_engine_look;
 typeof(rules_plan_confirm) __wrap_rules_plan_confirm;
 
-/* What the engine answers while the other node takes the table from under it. */
+/* The engine gives these answers while another node takes the table. */
 static struct race {
 	bool is_in_look; /* else it is in the rename */
 	int status;
