@@ -6,13 +6,15 @@
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #define SERVERS_MAX 16
 /* A server that loses power closes no connection. It is gone after so many pings. */
 #define PING_MS   3000
 #define PINGS_MAX 3
 /* Older versions of the library do not find these by themselves. */
-#define MACHINE_CA "/etc/ssl/certs/ca-certificates.crt"
+#define USUAL_CA  "/etc/ssl/certs/ca-certificates.crt"
+#define FEDORA_CA "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"
 
 static void letters_free(struct list *letters)
 {
@@ -102,6 +104,13 @@ static natsStatus login_set(natsOptions *options, const struct broker_settings *
 	return natsOptions_SetUserInfo(options, settings->user, settings->password);
 }
 
+static const char *ca_file(const struct broker_settings *settings)
+{
+	if (settings->ca_file)
+		return settings->ca_file;
+	return access(FEDORA_CA, F_OK) == 0 ? FEDORA_CA : USUAL_CA;
+}
+
 static natsStatus tls_set(natsOptions *options, const struct broker_settings *settings)
 {
 	const char *own = settings->certificate_file;
@@ -111,9 +120,7 @@ static natsStatus tls_set(natsOptions *options, const struct broker_settings *se
 		return NATS_OK;
 	status = natsOptions_SetSecure(options, true);
 	if (status == NATS_OK)
-		status =
-			natsOptions_LoadCATrustedCertificates(options, settings->ca_file
-									       ?: MACHINE_CA);
+		status = natsOptions_LoadCATrustedCertificates(options, ca_file(settings));
 	if (status == NATS_OK && own)
 		status = natsOptions_LoadCertificatesChain(options, own, own);
 	return status;

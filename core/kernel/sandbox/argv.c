@@ -123,10 +123,24 @@ static void add_system(struct words *words, const struct sandbox_plan *plan)
 {
 	static const char *const always[] = { "/etc/ld.so.cache", "/etc/localtime",
 					      "/etc/alternatives" };
-	static const char *const network[] = { "/etc/host.conf",   "/etc/gai.conf",
-					       "/etc/services",    "/etc/protocols",
-					       "/etc/ssl/certs",   "/etc/ssl/openssl.cnf",
-					       "/etc/pki/tls" };
+	static const char *const network[] = {
+		"/etc/host.conf",
+		"/etc/gai.conf",
+		"/etc/services",
+		"/etc/protocols",
+		"/etc/ssl/certs",
+		"/etc/ssl/openssl.cnf",
+		/* Elsewhere than on Debian, certificates are links into these. Arch: */
+		"/etc/ca-certificates/extracted",
+		"/etc/ca-certificates/trust-source",
+		/* Fedora, whose TLS libraries also read its crypto policies: */
+		"/etc/pki/tls",
+		"/etc/pki/java",
+		"/etc/pki/ca-trust",
+		"/etc/crypto-policies",
+		/* openSUSE: */
+		"/var/lib/ca-certificates",
+	};
 
 	words_add(words, "--ro-bind", "/usr", "/usr");
 	for (size_t i = 0; i < plan->n_links; i++) {

@@ -10,6 +10,7 @@ setup() {
 	mkdir -p etc/ssl/certs
 	cp /etc/{passwd,group,ld.so.cache} etc
 	echo first | tee etc/{hosts,resolv.conf,ssl/certs/ca-certificates.crt} >/dev/null
+	mkdir -p etc/ca-certificates/extracted etc/pki/{tls/certs,ca-trust/extracted/pem}
 	printf '#!/bin/sh\nmount --bind %s /etc && exec "$@"\n' "$PWD/etc" >apart
 	NODE_IN="unshare --mount sh $PWD/apart" node_start
 	mkdir "$dir/reader"
@@ -51,6 +52,19 @@ replace() {
 	for text in second third; do
 		replace run/resolve/stub.conf $text
 		sees resolv.conf $text
+	done
+}
+
+@test "a CA bundle that is a link, as on Arch and Fedora" {
+	arch=ca-certificates/extracted/tls-ca-bundle.pem
+	fedora=pki/ca-trust/extracted/pem/tls-ca-bundle.pem
+	ln -sf ../../$arch etc/ssl/certs/ca-certificates.crt
+	ln -s /etc/$fedora etc/pki/tls/certs/ca-bundle.crt
+	for text in second third; do
+		replace etc/$arch "Arch $text"
+		sees ssl/certs/ca-certificates.crt "Arch $text"
+		replace etc/$fedora "Fedora $text"
+		sees pki/tls/certs/ca-bundle.crt "Fedora $text"
 	done
 }
 
