@@ -6,15 +6,16 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/json/schema.h>
 #include <cell/internal/path.h>
+#include <cell/internal/pidfd.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
 #include <cell/internal/text.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/unique.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
 
 #define SCHEMA_MAX (16 << 20)
@@ -219,7 +220,7 @@ static int run_within(const struct subprocess *child, uint64_t timeout_ms)
 static int sandbox_run(struct command *command, const struct program *program, int schema,
 		       int output)
 {
-	const char *group = command_text(command, "describe-%08x", arc4random());
+	const char *group = command_text(command, "describe-%08x", unique_number());
 	char *state = command_text(command, "%s/%s", program->node.rundir, group);
 	const char *argv[] = { "cell-sandbox",
 			       "--cgroup",

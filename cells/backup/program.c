@@ -5,6 +5,7 @@
 #include <cell/extend.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/pidfd.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
 #include <fcntl.h>
@@ -12,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
 
 /* The command starts a drained cell again before it ends. */

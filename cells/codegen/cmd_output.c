@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "disk.h"
 
+#include <cell/internal/unique.h>
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
@@ -157,7 +158,7 @@ static int change_prepare(struct change *change, struct cell_error *err)
 	if (change->state != STATE_STALE && change->state != STATE_MISSING)
 		return 0;
 	temporary = gen_printf("%s/.cell-generate-%08x%08x", disk_folder(change->target),
-			       arc4random(), arc4random());
+			       unique_number(), unique_number());
 	r = disk_create(temporary,
 			(struct blob){ (const uint8_t *)change->text, strlen(change->text) },
 			NULL);

@@ -14,10 +14,10 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/http_marks.h>
 #include <cell/internal/node.h>
+#include <cell/internal/pidfd.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
 #include <signal.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -325,7 +325,7 @@ static int view_start(struct view *view, struct cell_call *call)
 int dev_view(struct command *command, struct dev_cells *cells, uint64_t since_ns,
 	     pid_t builder)
 {
-	cell_cleanup(fd_close) int builder_fd = (int)syscall(SYS_pidfd_open, builder, 0);
+	cell_cleanup(fd_close) int builder_fd = pidfd_open(builder, 0);
 	struct view view = {
 		.command = command, .cells = cells, .builder = builder, .shown_ns = since_ns
 	};

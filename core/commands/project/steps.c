@@ -10,6 +10,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/packages.h>
 #include <cell/internal/path.h>
+#include <cell/internal/pidfd.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
 #include <cell/internal/command.h>
@@ -22,7 +23,6 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #define LOOK_MS 2000
@@ -123,7 +123,7 @@ int step_finally(const char *const *words, int *ret_status, struct cell_error *e
 	r = subprocess_start(&program, &pid);
 	if (r < 0)
 		return cell_fail(err, r, "%s: %s", words[0], strerror(-r));
-	fds[0].fd = (int)syscall(SYS_pidfd_open, pid, 0);
+	fds[0].fd = pidfd_open(pid, 0);
 	while (fds[0].fd >= 0 && poll(fds, 2, -1) > 0 && !fds[0].revents)
 		pass_on(pid);
 	if (fds[0].fd >= 0)

@@ -8,6 +8,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/pidfd.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
 #include <cell/log.h>
@@ -20,7 +21,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/poll.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>

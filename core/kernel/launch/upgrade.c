@@ -4,6 +4,7 @@
 #include "resume.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/pidfd.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -11,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>

@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/unique.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
@@ -190,7 +191,7 @@ static int options_finish_build(struct options *options, char **command,
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "--build excludes --no-sandbox and --program");
 	(void)snprintf(options->build_cgroup, sizeof options->build_cgroup, "build-%08x",
-		       arc4random());
+		       unique_number());
 	options->node = options->cgroup = options->build_cgroup;
 	options->instance = 0;
 	options->state = options->build.folder;

@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/internal/decoder.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/unique.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -104,8 +105,8 @@ static int temporary_name(const char *path, unsigned flags, char name[static PAT
 	int n = flags & PUT_ONLY_WRITER
 			? snprintf(name, PATH_MAX, "%s.new", path)
 			: snprintf(name, PATH_MAX, "%.*s.tmp-%08" PRIx32 "%08" PRIx32,
-				   slash ? (int)(slash - path) + 1 : 0, path, arc4random(),
-				   arc4random());
+				   slash ? (int)(slash - path) + 1 : 0, path, unique_number(),
+				   unique_number());
 
 	return n < 0 || n >= PATH_MAX ? -ENAMETOOLONG : 0;
 }

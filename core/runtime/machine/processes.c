@@ -2,6 +2,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/file.h>
+#include <cell/internal/pidfd.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>

@@ -3,6 +3,7 @@
 #include "../account.h"
 
 #include <cell/cell.h>
+#include <cell/internal/pidfd.h>
 #include <core.cell.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +11,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>

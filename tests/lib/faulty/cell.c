@@ -3,6 +3,7 @@
  * volume (volume.h), and each start finds it as a power loss has left it. Two more switches,
  * clock.ahead and clock.behind, move the cell's wall clock by an hour.
  */
+#include <cell/internal/unique.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,6 +40,6 @@ __attribute__((constructor)) static void power_on(void)
 	folder = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	volume_mount(dir);
 	fd = openat(folder, "disk.lost", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-	cell_assert(dprintf(fd, "%u\n", volume_lose_power(arc4random())) > 0);
+	cell_assert(dprintf(fd, "%u\n", volume_lose_power(unique_number())) > 0);
 	(void)close(fd);
 }

@@ -2,6 +2,7 @@
  * The server's side of --env. Without a terminal, sshd tells a command nothing when the user
  * presses Ctrl-C: it only closes the pipes. So this process watches them, and sends SIGINT.
  */
+#include <cell/internal/pidfd.h>
 #include <cell/internal/remote.h>
 
 #include <cell/cell.h>
@@ -13,7 +14,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
 
 static int fail(const char *what, int error)
