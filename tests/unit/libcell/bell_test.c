@@ -7,11 +7,23 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "test.h"
 
 static struct carrier ours, peer;
+static bool lacks_preadv2;
+
+/* An emulator or a container's filter may lack the system call. */
+ssize_t preadv2(int fd, const struct iovec *parts, int n, off_t offset, int flags)
+{
+	if (!lacks_preadv2)
+		return syscall(SYS_preadv2, fd, parts, n, offset, offset, flags);
+	errno = ENOTSUP;
+	return -1;
+}
 
 static void setup(void)
 {
@@ -116,8 +128,34 @@ TEST(our_own_bell_does_not_block_us)
 	ck_assert(!ours.wakes_by_read);
 }
 
-TEST(only_a_full_bell_is_unblocked)
+TEST(without_preadv2_a_write_wakes_a_prepared_peer)
 {
+	struct epoll_event event = { .events = EPOLLIN | EPOLLOUT | EPOLLET };
+	int waits = epoll_create1(EPOLL_CLOEXEC);
+
+	ck_assert_int_eq(eventfd_write(peer.bell, UINT64_C(1) << 62), 0);
+	peer.ring.own->wakes_by_read = true;
+	ck_assert_int_eq(epoll_ctl(waits, EPOLL_CTL_ADD, peer.bell, &event), 0);
+	ck_assert_int_eq(epoll_wait(waits, &event, 1, 0), 1);
+	lacks_preadv2 = true;
+	carrier_ring_bell(&ours);
+	ck_assert_int_eq(epoll_wait(waits, &event, 1, 0), 1);
+	close(waits);
+}
+
+TEST(without_preadv2_our_bell_stays_empty)
+{
+	eventfd_t count;
+
+	lacks_preadv2 = true;
+	carrier_prepare_bell(&ours);
+	ck_assert(!ours.wakes_by_read);
+	ck_assert_int_eq(eventfd_read(ours.bell, &count), -1);
+}
+
+TEST(only_a_full_bell_is_unblocked, .times = 2)
+{
+	lacks_preadv2 = _i;
 	ck_assert(!bell_unblock(ours.peer_bell));
 	make_block(peer.bell);
 	ck_assert(bell_unblock(ours.peer_bell));

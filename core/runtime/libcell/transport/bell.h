@@ -17,8 +17,8 @@ int bell_create(void);
  */
 bool bell_prepare_for_reads(int bell);
 
-/* Wake a peer that has prepared BELL for reads. */
-void bell_ring_by_read(int bell);
+/* Wake a peer that has prepared BELL for reads. Returns false if we lack preadv2(). */
+bool bell_ring_by_read(int bell);
 
 /* Wake any peer. Returns false, after 10 ms, if the peer made the write block. */
 bool bell_ring_by_write(int bell);

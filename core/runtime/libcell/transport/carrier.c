@@ -181,9 +181,10 @@ void carrier_prepare_bell(struct carrier *carrier)
 void carrier_ring_bell(struct carrier *carrier)
 {
 	carrier->has_rung = true;
-	if (atomic_load(&carrier->ring.peer->wakes_by_read)) {
-		bell_ring_by_read(carrier->peer_bell);
-	} else if (!bell_ring_by_write(carrier->peer_bell)) {
+	if (atomic_load(&carrier->ring.peer->wakes_by_read) &&
+	    bell_ring_by_read(carrier->peer_bell))
+		return;
+	if (!bell_ring_by_write(carrier->peer_bell)) {
 		cell_log(CELL_LOG_WARN, "ring", "doorbell_blocked", "action=disconnect");
 		fd_close(&carrier->peer_bell);
 		(void)shutdown(carrier->fd, SHUT_RDWR);
