@@ -12,6 +12,7 @@
 #include "order.h"
 #include "room.h"
 #include "settle.h"
+#include "space.h"
 
 /* How long a store that was not closed is looked through. What is larger than can be read in
  * that time is opened all the same: cell_store_verify() reads all of it. */
@@ -24,23 +25,6 @@
 /* Slots of those that are kept for the next, and of processes that verify. */
 #define READERS_MORE (STORE_SPARE_MAX + 16)
 #define MAP_MIN      (1024 * 1024)
-
-/*
- * What is reserved of the address space; nothing is taken of it before it is used.
- * Sanitizers keep most of the address space, or shadow of all that is mapped.
- */
-#ifdef __has_feature
-#define HAS_FEATURE(name) __has_feature(name)
-#else
-#define HAS_FEATURE(name) 0
-#endif
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__) ||                         \
-	HAS_FEATURE(address_sanitizer) || HAS_FEATURE(thread_sanitizer)
-#define MAP_DEFAULT (UINT64_C(8) << 30)
-#else
-#define MAP_DEFAULT (UINT64_C(1) << 40)
-#endif
-#define MAP_LEAST (UINT64_C(64) << 20)
 
 /* One try with a map of BYTES. LMDB wants a new environment after each that failed. */
 static int env_open_with(struct cell_store *store, uint64_t bytes)
@@ -64,10 +48,17 @@ static int env_open_with(struct cell_store *store, uint64_t bytes)
 	return rc;
 }
 
+static uint64_t file_bytes(const struct cell_store *store)
+{
+	struct stat file;
+
+	return fstat(store->folder.data_fd, &file) == 0 ? (uint64_t)file.st_size : 0;
+}
+
 static int env_open(struct cell_store *store, uint64_t max_bytes, struct cell_error *err)
 {
 	uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
-	uint64_t bytes = max_bytes ? max_bytes : MAP_DEFAULT;
+	uint64_t bytes = max_bytes ? max_bytes : space_share(file_bytes(store));
 	int rc;
 
 	/* A huge page is the most that LMDB's own page can be; so the sum is whole pages. */
@@ -79,8 +70,8 @@ static int env_open(struct cell_store *store, uint64_t max_bytes, struct cell_er
 		return rc;
 	rc = env_open_with(store, bytes);
 	/* Under valgrind it is EINVAL. */
-	while ((rc == ENOMEM || rc == EINVAL) && !max_bytes && bytes > MAP_LEAST) {
-		bytes /= 2;
+	while ((rc == ENOMEM || rc == EINVAL) && !max_bytes && bytes > SPACE_LEAST) {
+		bytes = bytes / 2 / page * page;
 		rc = env_open_with(store, bytes);
 	}
 	if (rc == ENOMEM)
@@ -88,6 +79,7 @@ static int env_open(struct cell_store *store, uint64_t max_bytes, struct cell_er
 				 "opening '%s': no room in the address space for %llu bytes",
 				 store->folder.data_path, (unsigned long long)bytes);
 	store->max_bytes = bytes;
+	space_take(bytes);
 	return rc ? store_fail(err, store, rc, "opening") : 0;
 }
 
@@ -218,6 +210,8 @@ static void store_free(struct cell_store *store)
 		mdb_txn_abort(store->spare[i]);
 	if (store->env)
 		mdb_env_close(store->env);
+	if (store->max_bytes)
+		space_release(store->max_bytes);
 	folder_close(&store->folder);
 	pthread_mutex_destroy(&store->lock);
 	free(store);
