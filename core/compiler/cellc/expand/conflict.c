@@ -50,6 +50,7 @@ static const char *ns_of(const struct attribute *a)
 static void describe(const struct place *place, char *out, size_t size)
 {
 	static const char *const system[] = { "/usr/include/x86_64-linux-gnu/",
+					      "/usr/include/aarch64-linux-gnu/",
 					      "/usr/include/", "/usr/local/include/", NULL };
 
 	for (const char *const *s = system; *s; s++) {
