@@ -50,9 +50,15 @@ static int receiver_find(struct command *command, const struct change *change,
 	return version_fetch(command, revision_wanted(status.deployment), ret_version);
 }
 
-/* A program that cannot be read may do so. Of the shipped cells, only mail does. */
-static bool may_keep_keys(struct command *command, const struct change *change,
-			  const char *cell)
+enum keeping {
+	KEEPS_NONE,
+	KEEPS_BY_HAND, /* only if its own code does so */
+	KEEPS_KEYS,
+};
+
+/* A program that cannot be read may keep keys. Of the shipped cells, only mail does. */
+static enum keeping keeping_of(struct command *command, const struct change *change,
+			       const char *cell)
 {
 	struct program program;
 	struct version version;
@@ -61,42 +67,47 @@ static bool may_keep_keys(struct command *command, const struct change *change,
 	if (!err)
 		err = program_read(command, &version.bundle, &program);
 	if (!err)
-		return program.may_keep_keys;
+		return program.may_keep_keys ? KEEPS_KEYS : KEEPS_BY_HAND;
 	command->error = (struct cell_error){ .code = 0 };
-	return !facts_shipped(cell) || strcmp(cell, "mail") == 0;
+	if (facts_shipped(cell) && strcmp(cell, "mail") != 0)
+		return KEEPS_NONE;
+	return KEEPS_KEYS;
 }
 
-/* The first cell that STEP may call, and that may keep its keys; or NULL. */
-static const char *keeper_find(struct command *command, const struct change *change,
-			       const struct step *step)
+static int receiver_check(struct command *command, const struct change *change,
+			  const struct step *step, const char *former, const char *receiver)
 {
-	const struct registry_bundle *bundle = &step->version.bundle;
+	const enum keeping keeping = keeping_of(command, change, receiver);
 
-	for (size_t i = 0; i < bundle->n_rights; i++) {
-		const char *used = text_after(bundle->rights[i], "uses ");
-		const size_t len = used ? len_before(used, " app") : 0;
-
-		if (!len)
-			continue;
-		used = command_text(command, "%.*s", (int)len, used);
-		if (may_keep_keys(command, change, used))
-			return used;
-	}
-	return NULL;
+	if (keeping == KEEPS_KEYS)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"an idempotency key that both %s and %s send to %s would count twice, so "
+			"nothing was changed; if no call of %s will be retried, add --accept repeats",
+			former, step->cell, receiver, former);
+	if (keeping == KEEPS_BY_HAND)
+		warn_always(command,
+			    "if %s stores idempotency keys itself, one that both %s and %s "
+			    "send counts twice",
+			    receiver, former, step->cell);
+	return 0;
 }
 
 int keys_check(struct command *command, const struct change *change, const struct step *step)
 {
-	const char *former = former_sender(change, step), *keeper;
+	const struct registry_bundle *bundle = &step->version.bundle;
+	const char *former = former_sender(change, step);
+	int err = 0;
 
 	if (!former || step->o.force || options_accept(&step->o, "repeats"))
 		return 0;
-	keeper = keeper_find(command, change, step);
-	if (!keeper)
-		return 0;
-	return command_fail(
-		command, CELL_FAILED_PRECONDITION,
-		"an idempotency key that both %s and %s send to %s would count twice, so "
-		"nothing was changed; if no call of %s will be retried, add --accept repeats",
-		former, step->cell, keeper, former);
+	for (size_t i = 0; !err && i < bundle->n_rights; i++) {
+		const char *used = text_after(bundle->rights[i], "uses ");
+		const size_t len = used ? len_before(used, " app") : 0;
+
+		if (len)
+			err = receiver_check(command, change, step, former,
+					     command_text(command, "%.*s", (int)len, used));
+	}
+	return err;
 }

@@ -358,7 +358,8 @@ is_whole() {
 	site_build
 
 	echo 'plain = app' >>store/store.cell
-	site_deploy --check
+	run -0 site_deploy --check
+	[[ $output == *'warning: if plain stores idempotency keys itself, one that both front and store send'* ]]
 	for receiver in mail stranger ledger; do
 		sed -i "\$s/.*/$receiver = app/" store/store.cell
 		run -1 site_deploy --check
