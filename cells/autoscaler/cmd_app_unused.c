@@ -21,14 +21,19 @@ int unused_list(struct command *command, const struct app *app, json_t *rows)
 		detail = amount_text(&changes->planner, item, amount);
 		if (!*detail && !amount.doubt)
 			continue;
-		(void)json_array_append_new(rows,
-					    json_pack("{s:s, s:s%, s:s, s:I, s:I, s:s}",
-						      "cell", entry->stored.cell, "kind",
-						      item, (size_t)item_kind_len(item),
-						      "name", item_path(item), "stored",
-						      (json_int_t)amount.stored, "waiting",
-						      (json_int_t)amount.waiting, "detail",
-						      *detail ? detail : amount.doubt));
+		if (!*detail)
+			detail = amount.doubt;
+		/* A topic that is declared at run time is in no release. */
+		if (item_is(item, "topic") && items_find(&changes->unrecorded, item))
+			detail =
+				command_text(command, "%s; a program may still publish to it",
+					     detail);
+		(void)json_array_append_new(
+			rows, json_pack("{s:s, s:s%, s:s, s:I, s:I, s:s}", "cell",
+					entry->stored.cell, "kind", item,
+					(size_t)item_kind_len(item), "name", item_path(item),
+					"stored", (json_int_t)amount.stored, "waiting",
+					(json_int_t)amount.waiting, "detail", detail));
 	}
 	return err;
 }

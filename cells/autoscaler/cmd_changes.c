@@ -314,6 +314,7 @@ static struct items unused_find(struct changes *changes)
 		const size_t first = items.n;
 
 		inventory_list_unused(inventory, STREAM_CELL, "group", cell, &items);
+		inventory_list_unused(inventory, STREAM_CELL, "topic", cell, &items);
 		for (size_t k = first; k < items.n; k++)
 			items.at[k].cell = present;
 		/* The other kinds have gone along to the cell's new name. */
@@ -434,16 +435,22 @@ int changes_read(struct command *command, const char *application,
 		 struct changes **ret_changes)
 {
 	struct changes *changes = changes_new(command, application);
+	struct planner *planner = &changes->planner;
 	int err = mesh_read(changes, NULL, 0);
 	struct items items;
 
 	if (err)
 		return err;
 	items = unused_find(changes);
-	for (const struct item *it = items.at; it < items.at + items.n; it++)
-		(void)items_add(&changes->planner.past, it->name, it->cell, it->keeper);
-	changes->planner.goes_back = true;
-	planner_resolve(&changes->planner);
+	changes->unrecorded.arena = planner->arena;
+	for (const struct item *it = items.at; it < items.at + items.n; it++) {
+		if (!entry_find(planner, it->name) && !items_find(&planner->past, it->name))
+			(void)items_add(&changes->unrecorded, it->name, it->cell, it->keeper);
+		(void)items_add(&planner->past, it->name, it->cell, it->keeper);
+	}
+	planner->failed |= changes->unrecorded.failed;
+	planner->goes_back = true;
+	planner_resolve(planner);
 	*ret_changes = changes;
 	return memory_check(changes);
 }

@@ -11,7 +11,8 @@ struct changes {
 	struct record_record record; /* that the next release carries */
 	const char *const *members; /* the application's cells in the mesh, also ended ones */
 	size_t n_members;
-	bool is_judged; /* false for a restart, or a new count */
+	struct items unrecorded; /* that changes_read() has learnt only from their keepers */
+	bool is_judged;          /* false for a restart, or a new count */
 };
 
 /* A cell that the command changes. */

@@ -245,14 +245,47 @@ static int groups_list(struct stream *self, struct cell_call *call, const char *
 	return 0;
 }
 
+static bool topic_is_in_use(struct stream *self, const struct topic *topic)
+{
+	struct group *group;
+
+	groups_walk(group, self)
+		if (group->topic == topic && group_is_in_use(group))
+			return true;
+	return topic->declared.n_holders != 0;
+}
+
+/* List the topics of the cell in PATH, which is its name, a slash and a star. */
+static int topics_list(struct stream *self, struct cell_call *call, const char *path,
+		       struct ops_amounts *out)
+{
+	struct topic *topic;
+
+	topics_walk(topic, self) {
+		const char *rest = text_after(path, topic->declared.program);
+		struct ops_amount amount = { .is_in_use = topic_is_in_use(self, topic) };
+
+		if (!rest || strcmp(rest, "/*") != 0)
+			continue;
+		amount.item =
+			cell_arena_printf(cell_arena(call), "topic %s", topic->present_name);
+		if (!amount.item || cell_append(call, out->n_amounts, out->amounts, amount))
+			return no_memory(cell_error_slot(call), "a name");
+	}
+	return 0;
+}
+
 static int item_count(struct stream *self, struct cell_call *call, const char *text,
 		      struct ops_amounts *out)
 {
+	const char *topic = item_name(text, "topic");
 	struct ops_amount amount = { .item = text };
 	bool has_group = false;
 	struct item item;
 	int r = item_find(self, call, text, &item);
 
+	if (r == 0 && topic && strchr(topic, '*'))
+		return topics_list(self, call, topic, out);
 	if (r == 0 && item.group_name && strcmp(item.group_name, "*") == 0)
 		return groups_list(self, call, text, out);
 	if (r < 0 || !item.topic)

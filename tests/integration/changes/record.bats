@@ -108,8 +108,9 @@ unused() { cell app show --json | jq -r '.unused[] | "\(.kind) \(.name): \(.deta
 		bucket shop/scans: 1 object
 		group orders/billing: 1 waiting message
 		job shop/mail: 1 unfinished run
+		topic orders: 1 waiting message; a program may still publish to it
 	END
-	for item in 'bucket scans' 'group billing' 'job mail'; do
+	for item in 'bucket scans' 'group billing' 'job mail' 'topic orders'; do
 		cell app delete site "${item% *}" "${item#* }"
 	done
 	[ -z "$(unused)" ]
