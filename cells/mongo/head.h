@@ -8,12 +8,13 @@
 #include "server/link.h"
 
 /* The cell's own collections. No table can have such a name. */
-#define OWN_HEAD    "cell-head"
-#define OWN_TABLES  "cell-tables"
-#define OWN_REPLIES "cell-replies"
-#define OWN_CHANGES "cell-changes"
-#define OWN_SERIALS "cell-serials"
-#define OWN_CLAIMS  "cell-claims"
+#define OWN_HEAD     "cell-head"
+#define OWN_TABLES   "cell-tables"
+#define OWN_REPLIES  "cell-replies"
+#define OWN_CHANGES  "cell-changes"
+#define OWN_SERIALS  "cell-serials"
+#define OWN_CLAIMS   "cell-claims"
+#define OWN_DEPLOYED "cell-deployed"
 
 /* All is zero while the database has no head. */
 struct head {

@@ -84,6 +84,7 @@ static const struct driver_ops ops = {
 	.status = status,
 	.place = place,
 	.provision = &mongo_provision,
+	.marks = &mongo_marks,
 	.macros = mongo_macros,
 };
 

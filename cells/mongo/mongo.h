@@ -92,6 +92,10 @@ int serial_adopt(struct link *link, const struct layout *layout);
 int serial_raise(struct driver_session *s, const struct driver_view *view, size_t column,
 		 int64_t first);
 
+/* ---- deployed.c ---- */
+
+extern const struct rules_marks mongo_marks;
+
 /* ---- macros.c and provision/provision.c ---- */
 
 extern const struct cell_macro mongo_macros[];

@@ -109,6 +109,7 @@ static const struct driver_ops ops = {
 	.schema_digest = postgres_schema_digest,
 	.macros = postgres_macros,
 	.provision = &postgres_provision,
+	.marks = &postgres_marks,
 	.jobs = jobs,
 	.tables = { .prepare = tables_prepare,
 		    .decide = tables_decide,

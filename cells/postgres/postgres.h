@@ -47,6 +47,10 @@ struct atomic_session {
 	bool is_committing; /* so scans are in a transaction already */
 };
 
+/* ---- deployed.c ---- */
+
+extern const struct rules_marks postgres_marks;
+
 /* ---- rpc.c ---- */
 
 extern const struct postgres_handlers postgres_handlers;

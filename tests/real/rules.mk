@@ -226,7 +226,8 @@ check-mongo: everything $(TEST_TOOLS)
 		micromamba create -qy -p $(abspath $(O))/mongodb -c conda-forge mongodb || \
 		{ echo 'check-mongo needs mongod or micromamba in PATH' >&2; exit 1; }
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/mongodb/bin" TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
-		sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo)
+		sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo) \
+		tests/integration/changes/outsiders.bats@mongo
 	@PATH="$$PATH:$(abspath $(O))/mongodb/bin" $(MAKE) --no-print-directory check-serializable ENGINE=mongo
 
 .PHONY: s3-tools

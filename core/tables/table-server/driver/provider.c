@@ -231,6 +231,7 @@ int driver_provide(struct driver *driver)
 	};
 	const struct rules_engine engine = { .tables = &driver->provider,
 					     .macros = &provider,
+					     .marks = driver->ops->marks,
 					     .self = driver,
 					     .count = driver_table_count,
 					     .drop = driver_table_drop,

@@ -17,6 +17,7 @@ struct database_status_report;
 struct driver_provision_ops;
 struct query_item_sink;
 struct reader_looked;
+struct rules_marks;
 
 /* An engine keeps replies and changes for at least so long. */
 #define DRIVER_REPLIES_KEPT_S 3600
@@ -195,6 +196,7 @@ struct driver_ops {
 	int (*schema_digest)(struct driver_session *s, uint8_t ret[static TABLE_DIGEST_SIZE]);
 
 	const struct driver_provision_ops *provision;
+	const struct rules_marks *marks; /* or NULL */
 	const struct cell_macro *macros; /* for table_macros() */
 	const struct driver_job *jobs;   /* up to one without `run`; or NULL */
 	/* The engine's `prepare`, `decide` and `query`, if it has them. */
