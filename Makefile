@@ -10,7 +10,7 @@
 # As many jobs as there are CPUs, unless -j says otherwise.
 MAKEFLAGS += --no-builtin-rules -j$(shell nproc)
 
-VERSION := 0.1.0
+VERSION := 0.5.0
 
 # ---- What one may set --------------------------------------------------------
 
@@ -102,7 +102,7 @@ $(O)/obj/core/runtime/libcell/%.o: private CELL_CFLAGS += -g2 # for scripts/gdb-
 OPTIMIZE := $(if $(SAN),-Og,-O2)
 
 # -fPIC everywhere: the same objects serve the archive and the shared library.
-CELL_CPPFLAGS := -D_GNU_SOURCE -DCELL_VERSION='"$(VERSION)"' -Icore/include -I$(O)/gen
+CELL_CPPFLAGS := -D_GNU_SOURCE -Icore/include -I$(O)/gen
 CELL_CFLAGS := -std=gnu2x $(OPTIMIZE) $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-semantic-interposition -fno-common \
 	-fstack-protector-strong $(WARNINGS)
 CELL_LDFLAGS := -Wl,--as-needed -Wl,-z,relro -Wl,-z,now

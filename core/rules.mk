@@ -7,6 +7,18 @@ STORE_LIBS := -llmdb
 linked_in = $(if $(filter /%,$(shell $(CC) -print-file-name=lib$(1).a 2>/dev/null)),-l:lib$(1).a,-l$(1))
 BASE_LINKED_IN := $(foreach l,ev protobuf-c sodium,$(call linked_in,$(l))) -lm -lpthread
 
+# ---- the version ----
+# Only libcell and cellcore include this header, so a new version compiles three files.
+$(O)/gen/version.gen.h: FORCE
+	@mkdir -p $(@D)
+	@line='#define CELL_VERSION "$(VERSION)"'; grep -qsxF "$$line" $@ || echo "$$line" >$@
+# Only the main.c of `cell` includes this one, so a new commit links no other program.
+$(O)/gen/commit.gen.h: FORCE
+	@mkdir -p $(@D)
+	@commit=$$(sh scripts/commit.sh) && line="#define CELL_COMMIT \"$$commit\"" && \
+		{ grep -qsxF "$$line" $@ || echo "$$line" >$@; }
+GENERATED_HEADERS += $(O)/gen/version.gen.h $(O)/gen/commit.gen.h
+
 # ---- libcell: one library of several folders ----
 LIBCELL_FOLDERS := $(addprefix libcell/,base wire transport call) machine linked personal provider table-client trail
 # Releases had these run-time libraries in libcell, so it keeps a copy. This list never grows.

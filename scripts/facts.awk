@@ -1,5 +1,5 @@
 # usage: awk -f facts.awk NAME...
-# Prints cells/NAME/NAME.facts as initializers of struct facts. A missing file has no facts.
+# Prints cells/NAME/NAME.facts as initializers of struct facts.
 # Refuses what cell-facts(5) does not define. A unit test compares the result with facts_read().
 
 # Each of the keys NAMES takes a value of KIND: "one" or "some" of WORDS, "numbers" or "text".
@@ -17,6 +17,8 @@ function define_all() {
 	define("cell", "roles", "some",
 	       "front-door ticket-issuer deliverer auditor collector table-keeper table-user " \
 	       "no-ticket application")
+	define("cell", "status", "one", "stable preview")
+	define("cell", "preview-reason", "text")
 	define("cell", "reserved", "some", "name namespace grants")
 	define("cell", "plain-state tables reads", "text")
 	define("cell", "plain-calls copy", "one", "yes no")
@@ -109,19 +111,29 @@ function read_facts(path,    line, number, section, n) {
 	return n
 }
 
-function print_cell(name,    n, i, roles) {
-	n = read_facts("cells/" name "/" name ".facts")
+function check_status(path, n,    i, cell) {
+	for (i = 1; i <= n; i++)
+		if (sections[i] == "cell")
+			cell[keys[i]] = values[i]
+	if (!("status" in cell))
+		refuse(path, "[cell] needs 'status = stable' or 'status = preview'")
+	if ((cell["status"] == "preview") != ("preview-reason" in cell))
+		refuse(path, "'status = preview' and 'preview-reason' go together")
+}
+
+function print_cell(name,    path, n, i, roles) {
+	path = "cells/" name "/" name ".facts"
+	n = read_facts(path)
 	printf "{ .name = %s, .n_items = %d,\n", quoted(name), n
-	if (n)
-		print "  .items = (const struct fact[]){"
+	print "  .items = (const struct fact[]){"
 	for (i = 1; i <= n; i++) {
 		check_fact(places[i], sections[i], keys[i], trimmed(values[i]))
 		printf "\t{ %s, %s, %s },\n", quoted(sections[i]), quoted(keys[i]), quoted(values[i])
 		if (sections[i] == "cell" && keys[i] == "roles")
 			roles = toupper(values[i])
 	}
-	if (n)
-		print "  },"
+	check_status(path, n)
+	print "  },"
 	gsub(/-/, "_", roles)
 	gsub(/[^ \t]+/, "| ROLE_&", roles)
 	print "  .roles = 0 " roles " },"

@@ -62,9 +62,8 @@ analyzed() {
 packages='libprotobuf-c libsodium jansson libseccomp ncursesw check libpq vips'
 packages="$packages $(pkg-config --exists mongoc2 && echo mongoc2 || echo libmongoc-1.0)"
 [ ! -d cells/collab ] || packages="$packages $(sed -n 's/^collab_PKGS := //p' cells/collab/rules.mk)"
-printf '#define CELL_VERSION "lint"\n' >"$temp/lint.h"
 # shellcheck disable=SC2086 # words
-flags="-D_GNU_SOURCE -include $temp/lint.h -Icore/include -I$O/gen $(pkg-config --cflags $packages)"
+flags="-D_GNU_SOURCE -Icore/include -I$O/gen $(pkg-config --cflags $packages)"
 # core/compiler/cellc/source/clang.c alone sees libclang's headers; the oldest, as in core/rules.mk.
 for clang_header in /usr/lib/llvm-*/include/clang-c/Index.h; do
 	[ ! -e "$clang_header" ] || flags="$flags -isystem ${clang_header%/clang-c/Index.h}"

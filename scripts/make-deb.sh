@@ -8,7 +8,7 @@ usage: make-deb.sh [-h] TARBALL FOLDER
 
 Empties FOLDER, unpacks TARBALL there, and builds the packages for this machine's release
 of Debian. Their version names that release and the time of the commit, as in
-0.1.0+debian12.20261230061500. Never calls apt.
+0.5.0+debian12.20270103061500. Never calls apt.
 With DEB_BUILD_OPTIONS set, even to nothing, it also builds packages of debug symbols.
 TXT
 }

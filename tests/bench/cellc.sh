@@ -70,7 +70,7 @@ trap 'exit 1' INT TERM HUP
 export CELLC_CC=$compiler CELLC_FLAGS=
 export XDG_CACHE_HOME=$dir/cache
 # An include of its own folder must be found from a copy, too.
-flags=(-std=gnu2x -D_GNU_SOURCE '-DCELL_VERSION="0"' "-I$top/core/include" "-I$O/gen" -g -c
+flags=(-std=gnu2x -D_GNU_SOURCE "-I$top/core/include" "-I$O/gen" -g -c
 	-o "$dir/o.o")
 
 # sample NAME COMMAND...: one line "user+sys wall" in ms into NAME's file

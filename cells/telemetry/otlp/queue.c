@@ -101,7 +101,7 @@ static void group_describe(struct group *group, const char *node, const struct o
 static struct cell_bytes request_encode(struct placed *placed, size_t n, const char *node,
 					struct cell_arena *arena)
 {
-	static const struct otlp_scope scope = { "cell", CELL_VERSION };
+	const struct otlp_scope scope = { "cell", cell_version() };
 	struct cell_bytes *items = cell_arena_calloc(arena, n, sizeof *items);
 	struct otlp_origin *origins = cell_arena_calloc(arena, n, sizeof *origins);
 	struct otlp_request request = { .origins = origins };

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/remote.h>
+#include <commit.gen.h>
 #include <string.h>
 
 static const struct opts_argument arguments[] = {
@@ -47,12 +48,16 @@ int main(int argc, char **argv)
 	if (argc >= 2 && strcmp(argv[1], REMOTE_OPTION) == 0)
 		return remote_serve(argv + 2);
 	if (argc == 1) {
-		help_overview(stderr);
+		help_short(stderr);
 		return 2;
 	}
 	/* -h is ours only before the verb; after it, it is the verb's. */
 	if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
 		help_overview(stdout);
+		return 0;
+	}
+	if (strcmp(argv[1], "--version") == 0) {
+		printf("cell %s (%s)\n", cell_version(), CELL_COMMIT);
 		return 0;
 	}
 	if (!command_read_args(&command, &table, argc, argv, NULL))

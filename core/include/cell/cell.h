@@ -56,7 +56,7 @@ extern "C" {
 void cell_assert_failed(const char *condition, const char *file, int line)
 	__attribute__((noreturn));
 
-/* libcell's version, "0.1.0". */
+/* libcell's version, such as "0.5.0". */
 const char *cell_version(void);
 
 #ifdef __cplusplus

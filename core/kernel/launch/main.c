@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include <version.gen.h>
 
 struct options {
 	const char *statedir;

@@ -23,6 +23,7 @@
 #include <sys/statvfs.h>
 #include <test_node.cell.h>
 #include <unistd.h>
+#include <version.gen.h>
 
 #define CELLS_PER_PAGE 8
 /* So many fit in a packet. */

@@ -239,6 +239,19 @@ client_write() {
 	tree dist O="$dir/dist"
 	diff <(tar -tf "$dir"/dist/cell-*.tar.gz --quoting-style=literal | grep -v '/$' | cut -d / -f 2-) \
 		<(git -C "$CELL_TOP" -c core.quotePath=off ls-tree -r --name-only HEAD)
+	tar -xf "$dir"/dist/cell-*.tar.gz -C "$dir/dist" --strip-components=1 --wildcards '*/scripts/commit.sh'
+	[ "$(sh "$dir/dist/scripts/commit.sh")" = "$(git -C "$CELL_TOP" rev-parse HEAD | cut -c -12)" ]
+}
+
+@test "builds and packages that ask for 0.1 accept this release" {
+	pkg-config --exists 'cell >= 0.1, cellstore >= 0.1, cell-json >= 0.1'
+	[ "$(pkg-config --modversion cell)" = "$("$prefix/bin/cell" --version | cut -d ' ' -f 2)" ]
+	# `cargo add` and the manual of Java wrote this version into users' projects.
+	cd "$prefix/share/cell/clients"
+	grep -qx 'version = "0.1.0"' rust/Cargo.toml
+	grep -qx 'version = "0.1.0"' python/pyproject.toml
+	grep -qx '  <version>0.1.0</version>' java/pom.xml
+	[ "$(jq -r .version typescript/package.json)" = 0.1.0 ]
 }
 
 # The last one, as it takes away what the others use.

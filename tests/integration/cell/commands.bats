@@ -29,7 +29,19 @@ verbs() { cell --complete '' | cut -f1 | grep -vx help; }
 	# Without a verb the same goes to stderr, as it is no result.
 	run -2 bash -c 'cell 2>/dev/null'
 	[ -z "$output" ]
-	[ "$(cell --version)" = "$(cell ps --version | sed 's/ ps//')" ]
+	[[ $(cell --version) == "$(cell ps --version | sed 's/ ps//') ("?*")" ]]
+}
+
+@test "help opens with twelve verbs, and marks the previews" {
+	cell help >"$dir/help"
+	[ "$(grep -m 1 ':$' "$dir/help")" = 'First verbs:' ]
+	[ "$(sed -n '/^First verbs:/,/^$/p' "$dir/help" | grep -c '^  ')" = 12 ]
+	run -2 cell
+	[[ $output == *"First verbs:"* && $output != *"Start and stop:"* ]]
+	grep -q '^  payment .* (preview)$' "$dir/help"
+	run -1 grep '^  jobs .* (preview)$' "$dir/help"
+	cell payment --help | grep -qx 'It has met only mocks of Stripe.'
+	[[ $(cell jobs --help) != *preview* ]]
 }
 
 @test "help of every command is at most 80 columns wide, with examples first" {

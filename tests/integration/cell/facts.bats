@@ -20,4 +20,7 @@ refused() {
 	refused '[calls]\nrecrod = no' "2: unknown key 'recrod' (known: record slow-start cpu-metric repeat faults)"
 	refused '[cell]\nroles = collector\n  no_ticket' "2: unknown value 'no_ticket'"
 	refused '[deliver]\nmarks = 1 x' "2: 'marks' takes numbers"
+	refused '[cell]\nstatus = beta' "2: unknown value 'beta'"
+	refused '[verbs]\nzip = use' " [cell] needs 'status = stable' or 'status = preview'"
+	refused '[cell]\nstatus = preview' " 'status = preview' and 'preview-reason' go together"
 }

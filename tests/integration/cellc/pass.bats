@@ -100,7 +100,7 @@ each() {
 @test "a project of real C: the same objects and messages" {
 	[ -e "$CELL_BUILD/gen/common.cell.h" ] || skip "the tree is built elsewhere"
 	cd "$CELL_TOP"
-	set -- -std=gnu2x -D_GNU_SOURCE '-DCELL_VERSION="0"' -Icore/include "-I$CELL_BUILD/gen" -g -Wall -Wextra -Wpadded
+	set -- -std=gnu2x -D_GNU_SOURCE -Icore/include "-I$CELL_BUILD/gen" -g -Wall -Wextra -Wpadded
 	for file in core/runtime/libcell/{base/arena,transport/sock}.c; do
 		gcc "$@" -c "$file" -o "$dir/o" 2>"$dir/expected.err" && mv "$dir/o" "$dir/expected.o"
 		cellc "$@" -c "$file" -o "$dir/o" 2>"$dir/got.err"

@@ -4,6 +4,9 @@
  */
 #include <cell/internal/command.h>
 
+#include "verbs.h"
+
+#include <cell/cell.h>
 #include <cell/internal/program.h>
 #include <cell/internal/remote.h>
 #include <errno.h>
@@ -67,6 +70,15 @@ static int remote_become(struct command *command, const struct opts_command *tab
 	return 1;
 }
 
+static void preview_print(const struct opts_command *table)
+{
+	const char *space = strchr(table->name, ' ');
+	const char *reason = space ? verb_preview_reason(space + 1) : NULL;
+
+	if (reason)
+		printf("\nThis is a preview; see cell-releases(7).\n%s\n", reason);
+}
+
 bool command_read_args(struct command *command, const struct opts_command *table, int argc,
 		       char **argv, void *options)
 {
@@ -84,10 +96,11 @@ bool command_read_args(struct command *command, const struct opts_command *table
 		return done(command, usage_fail(command, err.text));
 	if (common->help) {
 		opts_help(stdout, command->opts.parent, command->opts.command);
+		preview_print(table);
 		return done(command, 0);
 	}
 	if (common->version) {
-		printf("%s %s\n", command->name, CELL_VERSION);
+		printf("%s %s\n", command->name, cell_version());
 		return done(command, 0);
 	}
 	if (remote_is_wanted(command) && !table->handles_env)

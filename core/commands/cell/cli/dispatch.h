@@ -21,5 +21,8 @@ int dispatch_complete(char **words, size_t n);
 /* `cell help [VERB]`: the manual page on a terminal, else what VERB --help prints. */
 int help(const struct command *command, const char *verb);
 
-/* What there is: the verbs, in groups. */
+/* Only the verbs that a newcomer needs. */
+void help_short(FILE *file);
+
+/* Those, and then all verbs, in groups. */
 void help_overview(FILE *file);

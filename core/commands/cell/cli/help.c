@@ -9,11 +9,17 @@
 #include <string.h>
 #include <unistd.h>
 
+#define SUMMARY_COLUMNS 64
+
 struct group {
 	const char *name; /* by which cells add their verbs: [verbs] of cell-facts(5) */
 	const char *title;
 	const char *verbs[12]; /* those that belong to no cell */
 };
+
+static const char *const first_verbs[] = { "new",  "dev",       "build",  "test",
+					   "up",   "deploy",    "call",   "ps",
+					   "logs", "dashboard", "doctor", "down" };
 
 /* The order in which somebody new meets them; what is in no group comes last. */
 static const struct group groups[] = {
@@ -37,10 +43,13 @@ static const struct group groups[] = {
 
 static void verb_print(FILE *file, const struct verb *verb)
 {
-	char plain[OUT_PLAIN_SIZE(64)];
+	char plain[OUT_PLAIN_SIZE(SUMMARY_COLUMNS)];
+	const char *mark = "";
 
-	fprintf(file, "  %-12s %.64s\n", verb->name,
-		out_plain(plain, sizeof plain, verb->summary));
+	if (verb_preview_reason(verb->name) && !verb_is_replaced(verb->name))
+		mark = " (preview)";
+	fprintf(file, "  %-12s %.*s%s\n", verb->name, SUMMARY_COLUMNS - (int)strlen(mark),
+		out_plain(plain, sizeof plain, verb->summary), mark);
 }
 
 static void missing_print(FILE *file, const struct verbs *verbs)
@@ -95,22 +104,42 @@ static void group_print(FILE *file, struct verbs *verbs, const struct group *gro
 				member_print(file, verbs, it->items[i].key, &title);
 }
 
+static void opening_print(FILE *file, struct verbs *verbs)
+{
+	const char *title = "First verbs";
+
+	fputs("cell: processes that call each other\n", file);
+	for (size_t i = 0; i < sizeof first_verbs / sizeof *first_verbs; i++)
+		member_print(file, verbs, first_verbs[i], &title);
+	fputs("\n"
+	      "Examples:\n"
+	      "  cell new --web notes && cd notes && cell dev   start a web application\n"
+	      "  cell up                                        start the node\n"
+	      "  cell call greeter greet '{\"name\": \"Ada\"}'      call a cell\n"
+	      "  cell help call                                 read more about a verb\n"
+	      "\n"
+	      "Usage:\n"
+	      "  cell [OPTION]... VERB [ARGUMENT]...\n",
+	      file);
+}
+
+void help_short(FILE *file)
+{
+	struct verbs verbs;
+
+	verbs_find(&verbs, true);
+	opening_print(file, &verbs);
+	fputs("\n`cell help` lists all verbs and options.\n", file);
+	verbs_free(&verbs);
+}
+
 void help_overview(FILE *file)
 {
 	struct verbs verbs;
 	bool has_more = false;
 
 	verbs_find(&verbs, true);
-	fputs("cell: processes that call each other\n"
-	      "\n"
-	      "  cell up                                        start the node\n"
-	      "  cell call greeter greet '{\"name\": \"Ada\"}'      call a cell\n"
-	      "  cell ps                                        see what runs\n"
-	      "  cell help call                                 read more about a verb\n"
-	      "\n"
-	      "Usage:\n"
-	      "  cell [OPTION]... VERB [ARGUMENT]...\n",
-	      file);
+	opening_print(file, &verbs);
 	for (size_t i = 0; i < N_GROUPS; i++)
 		group_print(file, &verbs, &groups[i]);
 	for (size_t i = 0; i < verbs.n; i++) {
@@ -123,6 +152,8 @@ void help_overview(FILE *file)
 	}
 	missing_print(file, &verbs);
 	fputs("\n"
+	      "A preview has had little real use; see cell-releases(7).\n"
+	      "\n"
 	      "Options:\n"
 	      "      --rundir DIR       the node's run directory\n"
 	      "      --env NAME         run it on a server of this environment of NAME.app\n"

@@ -139,6 +139,14 @@ bool verb_is_replaced(const char *name)
 	return is_replaced;
 }
 
+const char *verb_preview_reason(const char *name)
+{
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+		if (facts_get(it, "verbs", name))
+			return facts_get(it, "cell", "preview-reason");
+	return NULL;
+}
+
 char *verb_path(const char *name)
 {
 	char *program = NULL, *path;

@@ -42,6 +42,9 @@ bool verb_exists(const char *name);
  */
 bool verb_is_replaced(const char *name);
 
+/* Why the shipped verb NAME is a preview. NULL if it is stable, or unknown. */
+const char *verb_preview_reason(const char *name);
+
 /*
  * The page NAME in section 1 to 8: "…/man1/cell-ps.1", or in the tree "man/cell-ps.1". The
  * caller's, or NULL.

@@ -178,6 +178,10 @@ static const char readme[] =
 
 static const char facts[] =
 	"; What the rest of Cell must know of @NAME@: cell-facts(5) has every key.\n"
+	"[cell]\n"
+	"status = preview\n"
+	"preview-reason = It is new.\n"
+	"\n"
 	"[verbs]\n"
 	"@NAME@ = use\n"
 	"\n"

@@ -1,6 +1,7 @@
 #include <cell/cell.h>
 
 #include <stdlib.h>
+#include <version.gen.h>
 
 void cell_assert_failed(const char *condition, const char *file, int line)
 {
@@ -11,5 +12,5 @@ void cell_assert_failed(const char *condition, const char *file, int line)
 
 const char *cell_version(void)
 {
-	return "0.1.0";
+	return CELL_VERSION;
 }
