@@ -153,8 +153,8 @@ tools_build() {
 	until_so 30 cell health
 }
 
-@test "the command of cell-upgrading(7) finds old programs on the disk" {
+@test "the command of cell-releases(7) finds old programs on the disk" {
 	tools_build
-	run -0 sh -c "$(blocks cell-upgrading.7 | sed -n '/^find /,/-print$/p')"
+	run -0 sh -c "$(blocks cell-releases.7 | sed -n '/^find /,/-print$/p')"
 	[ "$output" = ./shop-old ]
 }

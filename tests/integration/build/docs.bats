@@ -6,7 +6,7 @@ bats_require_minimum_version 1.5.0
 setup() {
 	cd "$CELL_TOP"
 	cp -a --parents README.md man scripts core/include core/commands/cell/*.c core/commands/project cells/README.md \
-		cells/*/{*.cell,README.md,client/*.h} "$BATS_TEST_TMPDIR"
+		cells/*/{*.cell,*.facts,README.md,client/*.h} "$BATS_TEST_TMPDIR"
 	cd "$BATS_TEST_TMPDIR"
 }
 

@@ -69,14 +69,15 @@ changed() { grep -vxFf - before | awk '{ print $2 }' | xargs; }
 
 @test "edits no existing file but generated lists" {
 	[ -z "$(changed <unlisted)" ]
-	[ "$(sums | changed)" = 'cells/README.md man/cell-attributes.7 man/cell-manual.7' ]
+	[ "$(sums | changed)" = 'cells/README.md man/cell-attributes.7 man/cell-manual.7 man/cell-releases.7' ]
+	grep -q '^- Previews.* new-macros, newcomer,' README.md
 	grep -q '^| .new-macros.*new_macros::' cells/README.md
 	grep -qx '.It Ic new_macros::slow Ns Pq Ar limit' man/cell-attributes.7
 	grep -qx '.Xr new_macros-macros 7' man/cell-manual.7
 }
 
 @test "shows in help, and leaves its verb to a user who has one" {
-	cell help | sed -n '/^Use:/,/^$/p' | grep -q '^  new-macros  *say back'
+	cell help | sed -n '/^Use:/,/^$/p' | grep -q '^  new-macros  *say back.* (preview)$'
 	printf '#!/bin/sh\necho mine\n' >"$BATS_TEST_TMPDIR/cell-new-macros"
 	chmod +x "$BATS_TEST_TMPDIR/cell-new-macros"
 	[ "$(PATH=$PATH:$BATS_TEST_TMPDIR cell new-macros)" = mine ]
