@@ -20,8 +20,8 @@ static int marks_make(struct driver_session *s)
 	static const char *const making[] = {
 		"BEGIN",
 		"SELECT pg_advisory_xact_lock(1667591276)",
-		"CREATE TABLE IF NOT EXISTS cell.deployed (store text COLLATE \"C\", "
-		"name text COLLATE \"C\", node text NOT NULL, PRIMARY KEY (store, name))",
+		("CREATE TABLE IF NOT EXISTS cell.deployed (store text COLLATE \"C\", "
+		 "name text COLLATE \"C\", node text NOT NULL, PRIMARY KEY (store, name))"),
 		"COMMIT",
 	};
 	bool exists;
