@@ -82,7 +82,16 @@ int cmd_listen(struct command *command, const struct options *options)
 	struct gateway_gateway_status status;
 	int err = wanted ? cmd_resolve(command, wanted, address) : 0;
 
-	err = err ? err : gateway_listen(command_call(command), &in, &status);
+	if (err)
+		return err;
+	if (wanted)
+		in.address = host_lasting(command, wanted, address);
+	err = gateway_listen(command_call(command), &in, &status);
+	if (err == CELL_INVALID_ARGUMENT && in.address != address) {
+		host_note_not_kept(command, in.address);
+		in.address = address;
+		err = gateway_listen(command_call(command), &in, &status);
+	}
 	if (err)
 		return err;
 	if (command->is_json)

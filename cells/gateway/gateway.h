@@ -54,6 +54,8 @@ struct gateway {
 	char awaited[ROSTER_ADDRESS_SIZE]; /* where it will listen: that is not there yet */
 	struct cell_error deaf;            /* why it does not listen; code 0: it does */
 	ev_timer listen_again;
+	bool is_finding_self; /* a task looks up its own DNS name */
+	unsigned n_lookups;   /* tasks that look up those of members */
 	enum link_transport transport; /* that links are made over; 0 = what gets through */
 	const char *from;              /* where links leave; NULL: anywhere */
 	const char

@@ -16,9 +16,13 @@ int listen_remember(struct gateway *gateway);
 void listen_stop(struct gateway *gateway);
 
 /*
- * Listen at ADDRESS ("" = the default) from now on, and tell the members. What listened
- * before goes on if this fails. 0 or an error that names it.
+ * Listen at ADDRESS from now on, and tell the members. It may be "" for the default, or have a
+ * DNS name, for which this waits. What listened before goes on if this fails. 0 or an error in
+ * CALL that names it.
  */
+int listen_change(struct gateway *gateway, struct cell_call *call, const char *address);
+
+/* The same without a DNS name, and without a change of the owner's settings. */
 int listen_bind(struct gateway *gateway, const char *address, struct cell_error *err);
 
 /* Tell the members and each rendezvous where this node is now. 0 or CELL_INVALID_ARGUMENT. */

@@ -28,8 +28,10 @@ void membership_on_member(void *userdata, enum roster_change change,
 			"a majority of the members removed this node; `cell gateway invite` on "
 			"a member prints the command to join again");
 	/* Failures at its last address say nothing about this one. */
-	if (peer && change == ROSTER_MOVED)
+	if (peer && change == ROSTER_MOVED) {
 		peer->retry_ns = peer->retry_at_ns = 0;
+		peer->resolved.n = 0;
+	}
 	if (is_self || change == ROSTER_MOVED)
 		return;
 	cell_log(CELL_LOG_INFO, "roster", change == ROSTER_ADDED ? "member" : "removed",

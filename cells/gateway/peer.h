@@ -60,6 +60,8 @@ struct peer {
 	char name[ROSTER_NAME_SIZE];
 	struct trunk *best; /* where new sessions go; NULL: none is up */
 	struct dial *dial;
+	struct roster_addresses resolved; /* what its DNS name stood for last */
+	bool is_looked_up;       /* a task asks for that again */
 	bool is_joining;         /* by a link that it has made, and that is up for it soon */
 	bool knows_twin;         /* it has refused this node as a clone: twin.h */
 	bool prefers_tls;        /* QUIC did not get through last time */

@@ -3,6 +3,7 @@
 #include "carry.h"
 #include "dial.h"
 #include "discovery/announce.h"
+#include "resolve.h"
 #include "subscriber.h"
 #include "trunk.h"
 
@@ -11,6 +12,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* Lookups of DNS names at a time. Each takes a thread. */
+#define LOOKUPS_MAX 8
 
 /* ---- waiting for a link ---------------------------------------------------- */
 
@@ -100,6 +104,63 @@ static void on_dialled(void *userdata, struct trunk *trunk, const struct cell_er
 	waiting_go(peer, NULL, &peer->why);
 }
 
+/* Where to dial MEMBER: first where its DNS name has led, then where it was heard of. */
+static struct roster_addresses addresses_of(const struct peer *peer,
+					    const struct roster_member *member)
+{
+	struct roster_addresses addresses = peer->resolved, known;
+
+	(void)heard_addresses(peer->gateway->heard, member, &known);
+	(void)resolve_merge(&addresses, &known);
+	return addresses;
+}
+
+/* The dial does not wait for this, so a dead name server costs no link. */
+static void lookup_task(struct cell_call *call, void *userdata)
+{
+	struct peer *peer = userdata;
+	const struct roster_member *member;
+	struct roster_addresses found = { 0 }, dialled = { 0 };
+	const char *name = NULL;
+
+	if (cell_call_is_cancelled(call))
+		return;
+	member = roster_find(peer->gateway->roster, peer->key);
+	if (member) {
+		name = resolve_find_name(&member->card.addresses);
+		dialled = addresses_of(peer, member);
+	}
+	cell_idle_begin(call);
+	if (name && resolve_name(call, name, &found) < 0)
+		cell_log(CELL_LOG_DEBUG, "peer", "not_resolved", "reason=\"%s\"",
+			 cell_error(call)->text);
+	cell_idle_end(call);
+	/* The gateway ends, and has freed its peers. */
+	if (cell_call_is_cancelled(call))
+		return;
+	if (resolve_merge(&dialled, &found)) {
+		peer->resolved = found;
+		peer_look_again(peer);
+	}
+	peer->is_looked_up = false;
+	peer->gateway->n_lookups--;
+}
+
+static void lookup_start(struct peer *peer, const struct roster_member *member)
+{
+	struct gateway *gateway = peer->gateway;
+
+	if (peer->is_looked_up || gateway->n_lookups == LOOKUPS_MAX ||
+	    !resolve_find_name(&member->card.addresses))
+		return;
+	peer->is_looked_up = true;
+	gateway->n_lookups++;
+	if (cell_spawn_task(gateway->call, lookup_task, peer) < 0) {
+		peer->is_looked_up = false;
+		gateway->n_lookups--;
+	}
+}
+
 bool peer_reach(struct peer *peer)
 {
 	const struct roster_member *member = roster_find(peer->gateway->roster, peer->key);
@@ -125,7 +186,7 @@ bool peer_reach(struct peer *peer)
 		return false;
 	}
 	if (member && !member->statement.is_removed) {
-		(void)heard_addresses(peer->gateway->heard, member, &addresses);
+		addresses = addresses_of(peer, member);
 		peer->dial = dial_start(peer->gateway, &addresses, peer->key,
 					peer->prefers_tls, on_dialled, peer);
 		peer->dialled_ns = clock_ns(CLOCK_MONOTONIC);
@@ -135,6 +196,7 @@ bool peer_reach(struct peer *peer)
 		peer->patience.data = peer;
 		if (peer->is_silent && !peer->retry_ns)
 			ev_timer_start(peer->gateway->loop, &peer->patience);
+		lookup_start(peer, member);
 	}
 	if (!peer->dial)
 		(void)cell_fail(&peer->why, CELL_UNAVAILABLE, "node %s: %s", peer->name,

@@ -204,12 +204,11 @@ static int listen_at(struct cell_call *call, void *self,
 	int err = owner_only(call, "where to listen");
 
 	if (!err)
-		err = listen_bind(gateway, in->address, cell_error_slot(call));
+		err = listen_change(gateway, call, in->address);
 	if (err == -EADDRINUSE || err == -EADDRNOTAVAIL)
 		err = cell_error_slot(call)->code = CELL_UNAVAILABLE;
 	if (err)
 		return err;
-	gateway->settings.is_listen_overridden = false;
 	gateway->settings.is_discoverable = in->discoverable;
 	nearby_changed(gateway->nearby);
 	err = keep_settings(call, gateway);

@@ -3,6 +3,7 @@
 #include "core.cell.h"
 #include "subscriber.h"
 
+#include <cell/internal/dns_name.h>
 #include <cell/internal/memory.h>
 #include <stdio.h>
 
@@ -118,6 +119,15 @@ void server_review(struct gateway *gateway)
 		task_start(gateway);
 }
 
+static void address_take(struct store_settings *settings, const char *address)
+{
+	bool is_name = dns_name_is_valid(address);
+
+	(void)snprintf(settings->listen, sizeof settings->listen, "%s", is_name ? "" : address);
+	(void)snprintf(settings->dns_name, sizeof settings->dns_name, "%s",
+		       is_name ? address : "");
+}
+
 int server_start(struct gateway *gateway)
 {
 	struct roster *roster = gateway->roster;
@@ -132,8 +142,7 @@ int server_start(struct gateway *gateway)
 	/* A former server does not begin anew by itself. */
 	if (*conf.address && !roster_count_appointments(roster) &&
 	    roster_be_first(roster, NULL) == 0)
-		(void)snprintf(gateway->settings.listen, sizeof gateway->settings.listen,
-			       "%s", conf.address);
+		address_take(&gateway->settings, conf.address);
 	if (conf.n_nodes || gateway_is_server(gateway))
 		task_start(gateway);
 	return 0;

@@ -19,6 +19,7 @@ struct store;
 
 struct store_settings {
 	char listen[ROSTER_ADDRESS_SIZE]; /* "" = the default */
+	char dns_name[ROSTER_ADDRESS_SIZE]; /* that LISTEN was given as; "" = none */
 	bool is_discoverable;
 	enum link_transport transport; /* that links are made over; 0 = what gets through */
 	struct nat_settings nat;

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <cell/cell.h>
+#include <cell/internal/dns_name.h>
 #include <cell/internal/setting.h>
 #include <cell/internal/strbuf.h>
 #include <ctype.h>
@@ -125,6 +126,8 @@ char *store_print_settings(const struct store_settings *settings)
 	strbuf_put(&text, "# Settings of the gateway; `cell gateway listen` changes them.\n");
 	if (*listen)
 		strbuf_put(&text, "listen = %s\n", listen);
+	if (*settings->dns_name)
+		strbuf_put(&text, "dns-name = %s\n", settings->dns_name);
 	strbuf_put(&text, "discoverable = %s\n", settings->is_discoverable ? "yes" : "no");
 	if (settings->transport)
 		strbuf_put(&text, "transport = %s\n", transport_names[settings->transport]);
@@ -322,10 +325,17 @@ static int rendezvous_add(struct setting_reader *reader, char *value)
 	return 0;
 }
 
+static int dns_name_check(struct setting_reader *reader, char *value)
+{
+	return dns_name_is_valid(value) ? 0 : setting_refuse(reader);
+}
+
 #define AT(member) SETTING_AT(struct store_settings, member)
 #define AUDIENCES  .choices = nat_audience_names + NAT_NOBODY, .min = NAT_NOBODY
 static const struct setting rows[] = {
 	{ NULL, "listen", SETTING_BUFFER, AT(listen) },
+	{ NULL, "dns-name", SETTING_BUFFER, AT(dns_name), .take = dns_name_check,
+	  .rule = "a name and a port, such as one.example.org:7411" },
 	{ NULL, "discoverable", SETTING_BOOL, AT(is_discoverable) },
 	{ NULL, "transport", SETTING_CHOICE, AT(transport), .choices = transport_names },
 	{ NULL, "rendezvous", AT(nat), .take = rendezvous_add },

@@ -87,7 +87,7 @@ static int init(struct command *command, const struct options *o, const char *di
 	if (err == 0 && setup.is_made && o->name)
 		err = setup_set(&setup, "name", o->name, &command->error);
 	if (err == 0 && o->server)
-		err = server_make(command, &setup, address, &is_running);
+		err = server_make(command, &setup, o->server, address, &is_running);
 	if (err)
 		return err;
 	if (command->is_json)

@@ -1,6 +1,7 @@
 #include "conf.h"
 
 #include <cell/internal/text.h>
+#include <cell/internal/dns_name.h>
 #include <cell/internal/file.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/label.h>
@@ -173,7 +174,7 @@ static int metrics_check(struct setting_reader *reader, char *value)
 
 static int server_check(struct setting_reader *reader, char *value)
 {
-	if (strcmp(value, "no") != 0 && !is_address(value))
+	if (strcmp(value, "no") != 0 && !is_address(value) && !dns_name_is_valid(value))
 		return setting_refuse(reader);
 	return 0;
 }

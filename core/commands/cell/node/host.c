@@ -1,6 +1,9 @@
 #include <cell/internal/host.h>
 
+#include <cell/cell.h>
+#include <cell/internal/address.h>
 #include <cell/internal/command.h>
+#include <cell/internal/dns_name.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,6 +35,43 @@ static bool address_split(const char *text, char host[static 256], char port[sta
 	(void)snprintf(host, 256, "%.*s", (int)(end - text), text);
 	(void)snprintf(port, 8, "%s", colon ? colon + 1 : "");
 	return true;
+}
+
+bool host_with_port(const char *text, char out[HOST_TEXT_SIZE])
+{
+	char host[256], port[8];
+
+	if (!address_split(text, host, port) || !*host)
+		return false;
+	(void)snprintf(out, HOST_TEXT_SIZE, strchr(host, ':') ? "[%s]:%s" : "%s:%s", host,
+		       *port ? port : HOST_PORT);
+	return true;
+}
+
+const char *host_lasting(struct command *command, const char *text, const char *address)
+{
+	char name[HOST_TEXT_SIZE];
+	union address parsed;
+
+	if (!host_with_port(text, name) || address_parse(&parsed, address, NULL) < 0 ||
+	    address_is_loopback(&parsed) || address_port(&parsed) == 0)
+		return address;
+	if (dns_name_is_valid(name))
+		return cell_arena_strdup(cell_arena(command_call(command)), name) ?: address;
+	if (strlen(name) >= DNS_NAME_SIZE)
+		command_note(command,
+			     "warning: '%s' has more than %d bytes, so the node keeps only "
+			     "its present address",
+			     name, DNS_NAME_SIZE - 1);
+	return address;
+}
+
+void host_note_not_kept(struct command *command, const char *name)
+{
+	command_note(command,
+		     "warning: the running gateway cannot keep a DNS name; restart the node, "
+		     "and run: cell gateway listen %s",
+		     name);
 }
 
 int host_find(struct command *command, const char *text, struct addrinfo **ret_found)

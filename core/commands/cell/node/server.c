@@ -52,10 +52,10 @@ int server_address(struct command *command, const char *text,
 		text);
 }
 
-int server_make(struct command *command, const struct setup *setup, const char *address,
-		bool *ret_is_running)
+int server_make(struct command *command, const struct setup *setup, const char *text,
+		const char *address, bool *ret_is_running)
 {
-	const struct gateway_listen_request in = { .address = address };
+	struct gateway_listen_request in = { .address = host_lasting(command, text, address) };
 	struct gateway_gateway_status gateway;
 	struct core_node_status node;
 	int err;
@@ -64,12 +64,17 @@ int server_make(struct command *command, const struct setup *setup, const char *
 		setup->has_node &&
 		core_status(cell_within_ms(command_call(command), ASK_MS), &node) == 0;
 	if (!*ret_is_running)
-		return setup_set(setup, "server", address, &command->error);
+		return setup_set(setup, "server", in.address, &command->error);
 	if (!*node.gateway)
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "a server needs \"gateway = gateway\" in %s",
 				    setup->conf);
 	err = gateway_become_server(command_call(command), &in, &gateway);
+	if (err == CELL_INVALID_ARGUMENT && in.address != address) {
+		host_note_not_kept(command, in.address);
+		in.address = address;
+		err = gateway_become_server(command_call(command), &in, &gateway);
+	}
 	if (err == CELL_UNIMPLEMENTED)
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "the node runs an older release; run `cell down`, this "

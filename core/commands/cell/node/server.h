@@ -10,6 +10,9 @@
 int server_address(struct command *command, const char *text,
 		   char ret_address[ADDRESS_TEXT_SIZE]);
 
-/* A node that runs becomes a server now. Any other does when it starts. */
-int server_make(struct command *command, const struct setup *setup, const char *address,
-		bool *ret_is_running);
+/*
+ * A node that runs becomes a server now. Any other does when it starts. TEXT is what the owner
+ * has typed for ADDRESS.
+ */
+int server_make(struct command *command, const struct setup *setup, const char *text,
+		const char *address, bool *ret_is_running);

@@ -37,6 +37,12 @@ TEST(a_file_of_version_1_stays_one)
 	ck_assert_int_eq(nat_options_effective(&settings.nat.options).relay, NAT_NOBODY);
 }
 
+TEST(a_file_of_version_3_has_a_dns_name)
+{
+	sample_read(3);
+	ck_assert_str_eq(settings.dns_name, "one.example.org:7411");
+}
+
 TEST(a_file_of_version_2_is_read)
 {
 	sample_read(2);
