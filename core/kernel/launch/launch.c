@@ -8,6 +8,7 @@
 #include "catalog.h"
 #include "conf.h"
 #include "dialer.h"
+#include "name.h"
 #include "notify.h"
 #include "orphans.h"
 #include "outside.h"
@@ -71,6 +72,9 @@ int launch_conf_read(const struct launch *launch, struct settings *ret_conf,
 	conf_init(ret_conf);
 	overrides_find(ret_conf, path);
 	ret_warning->text[0] = '\0';
+	r = name_load(launch, ret_conf, err);
+	if (r < 0)
+		return r;
 	r = conf_read(ret_conf, path, ret_warning, err);
 	return r == -ENOENT && !launch->conf_path ? 0 : r;
 }
@@ -436,6 +440,7 @@ int launch_run(struct launch *launch, const char *rundir, const char *statedir, 
 	launch_init(launch);
 	r = start(launch, rundir, statedir, resume_fd, err);
 	if (r == 0) {
+		name_store(launch);
 		cell_log(CELL_LOG_INFO, "daemon", resume_fd < 0 ? "started" : "resumed",
 			 "node=%s rundir=\"%s\" sandbox=%s cells=%zu", daemon->conf.node,
 			 launch->rundir.path, daemon->conf.is_sandboxed ? "bwrap" : "none",

@@ -1,6 +1,7 @@
 #include "rundir.h"
 
 #include "../../runtime/machine/writers.h"
+#include "volume.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -50,14 +51,14 @@ static int make_folders(const char *path, mode_t mode)
 	return mkdir(part, mode) < 0 && errno != EEXIST ? -errno : 0;
 }
 
-static int folder_ensure(const char *path, mode_t mode, char ret_real[static RUNDIR_PATH_MAX],
+static int folder_ensure(const char *path, bool is_start, char ret_real[static RUNDIR_PATH_MAX],
 			 struct cell_error *err)
 {
 	struct stat st;
 	char *real;
 	int r;
 
-	r = make_folders(path, mode);
+	r = make_folders(path, 0700);
 	if (r < 0)
 		return cell_fail(err, r, "making '%s': %s", path, strerror(-r));
 	real = realpath(path, NULL);
@@ -71,8 +72,10 @@ static int folder_ensure(const char *path, mode_t mode, char ret_real[static RUN
 		return cell_fail(err, -ENOTDIR, "'%s' is not a folder", path);
 	if (st.st_uid != geteuid() && st.st_uid != 0)
 		return cell_fail(err, -EPERM, "'%s' belongs to another user", path);
+	if (volume_has_fs_group(&st) && !(st.st_mode & S_IWOTH))
+		return is_start ? volume_make_private(ret_real, err) : 0;
 	if (others_may_write(&st))
-		return cell_fail(err, -EPERM, "'%s' is writable by other users; fix it with chmod go-w", path);
+		return cell_fail(err, -EPERM, "'%s' is writable by other users; fix it with chmod go-w, or name a folder below it", path);
 	return 0;
 }
 
@@ -175,11 +178,11 @@ int rundir_open(struct rundir *rundir, const char *path, const char *state, bool
 	int r;
 
 	rundir->lock = rundir->kept = rundir->state_lock = -1;
-	r = folder_ensure(path, 0700, rundir->path, err);
+	r = folder_ensure(path, lock, rundir->path, err);
 	if (r == 0 && lock)
 		r = lock_take(rundir, err);
 	if (r == 0)
-		r = folder_ensure(state, 0700, rundir->state, err);
+		r = folder_ensure(state, lock, rundir->state, err);
 	if (r == 0 && strcmp(rundir->path, rundir->state) != 0)
 		rundir->kept = folder_keep(rundir->path);
 	/* Other users must be able to reach the sockets of the cells that serve them. */

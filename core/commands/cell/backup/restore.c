@@ -11,6 +11,7 @@
 #include <cell/internal/command_audit.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/own_folder.h>
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
 #include <cell/internal/rfc3339.h>
@@ -135,7 +136,7 @@ static int statedir_take(struct restoring *restoring)
 		return r;
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(names[i], RESTORE_STAGE) != 0 &&
-		    strcmp(names[i], "lost+found") != 0)
+		    strcmp(names[i], OWN_FOLDER) != 0 && strcmp(names[i], "lost+found") != 0)
 			return command_fail(
 				command, CELL_ALREADY_EXISTS,
 				"'%s' has state already, such as '%s': move it away, or give --statedir",
