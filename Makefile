@@ -436,6 +436,7 @@ help:
 #: make check-graphql  compare /graphql with graphql-js; try graphql-http, graphql-ws and GraphiQL
 #: make check-place   run calls beside their data, in three regions that are 80 ms apart
 #: make check-site    run a shop through 200 deploys, faults and restores; SEEDS=1 STEPS=20 for less
+#: make check-containers  run a shop in three containers, and replace each
 #: make check-site-mutants  plant faults, each of which must fail that story
 #: make check-changes  take an application through 160 random changes; SEED=7 STEPS=20 ENGINE=sqlite
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium

@@ -23,6 +23,8 @@ struct log {
 	struct recent *recent;
 	struct files *files;
 	struct intake_counts counts;
+	bool has_output;        /* lines also go to stderr */
+	uint64_t output_dropped; /* lines that did not fit there, since the last report */
 	uint64_t write_errors;
 	int fault; /* of the last write, or 0; health tells it */
 	struct source *sources;

@@ -1,12 +1,17 @@
 #include "sources.h"
 
+#include "rotate.h"
+
 #include <cell/cell.h>
 #include <cell/internal/health.h>
+#include <cell/internal/log_output.h>
 #include <cell/internal/timer.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -47,6 +52,25 @@ static void on_health(struct cell_call *, void *userdata)
 		write_result(log, 0, NULL);
 }
 
+/* A pipe takes up to PIPE_BUF bytes whole or not at all, so lines never mix. */
+static void output_write(struct log *log, const struct recent_line *line)
+{
+	char bytes[PIPE_BUF];
+	size_t len = rotate_head_write(bytes, line), text_len = line->text_len;
+
+	if (log->output_dropped &&
+	    dprintf(STDERR_FILENO, "level=warn cell=log event=lines_dropped lines=%" PRIu64 "\n",
+		    log->output_dropped) > 0)
+		log->output_dropped = 0;
+	if (text_len >= sizeof bytes - len)
+		text_len = sizeof bytes - len - 1;
+	memcpy(bytes + len, line->text, text_len);
+	len += text_len;
+	bytes[len++] = '\n';
+	if (write(STDERR_FILENO, bytes, len) < 0)
+		log->output_dropped++;
+}
+
 static void on_line(void *userdata, const char *text, size_t len)
 {
 	struct source *source = userdata;
@@ -64,6 +88,8 @@ static void on_line(void *userdata, const char *text, size_t len)
 	int r;
 
 	(void)recent_add(log->recent, &line);
+	if (log->has_output)
+		output_write(log, &line);
 	r = files_append(log->files, &line, source->file_bytes, &err);
 	if (r < 0)
 		write_result(log, r, &err);
@@ -174,6 +200,7 @@ static void on_source(void *userdata, const char *cell, uint64_t instance, uint3
 void sources_start(struct log *log)
 {
 	health_on_ask(log->call, on_health, log);
+	log->has_output = getenv(LOG_OUTPUT_VARIABLE) != NULL;
 	log->loop = cell_loop_ev(log->call);
 	ev_timer_init(&log->tick, on_tick, 0, 0);
 	files_reload(log->files, on_old_line, log);

@@ -10,7 +10,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
-HEAVY_CHECKS += check-year
+HEAVY_CHECKS += check-year check-containers
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -98,6 +98,12 @@ check-site: everything $(TEST_TOOLS)
 	@printf '%s\n' $(or $(SEEDS),1 2 3) | \
 		O=$(O) TEST_TIMEOUT=14400 BATS_TEST_TIMEOUT=14400 \
 		xargs -I % env SEED=% sh tests/run.sh -m 'That was seed %.' tests/real/site.bats
+
+# CONTAINER_ROOT names an unpacked image. Without it, the containers get an installed tree.
+check-containers: everything $(TEST_TOOLS)
+	@$(if $(CONTAINER_ROOT),:,$(MAKE) -s install DESTDIR=$(abspath $(O))/containers PREFIX=/usr/local)
+	@O=$(O) CONTAINER_PREFIX=$(abspath $(O))/containers/usr/local TEST_TIMEOUT=1200 \
+		BATS_TEST_TIMEOUT=900 sh tests/run.sh tests/real/containers.bats
 
 check-site-mutants: everything $(TEST_TOOLS)
 	@O=$(O) sh tests/integration/site/mutate.sh

@@ -186,7 +186,8 @@ static int end(struct command *command, const struct options *o, struct node *no
 	int err = core_status(cell_within_ms(command_call(command), ANSWER_MS), &status);
 
 	if (err == 0) {
-		door_leave(command, in.drain_ms);
+		if (door_leave(command, UINT64_MAX))
+			door_close(command, in.drain_ms);
 		processes_add_watcher(&node->processes, node->core);
 		processes_add_below(&node->processes, node->core);
 		err = core_shutdown(command_call(command), &in);

@@ -1,5 +1,6 @@
 /* cell init: the place for a node. */
 #include "node/member.h"
+#include "node/name.h"
 #include "node/server.h"
 #include "node/setup.h"
 
@@ -16,7 +17,7 @@ struct options {
 
 static const struct opts_option options[] = {
 	{ 'n', "name", OPTS_TEXT, offsetof(struct options, name), .value = "NAME",
-	  .help = "the node's name (the host's name)" },
+	  .help = "the node's name (the host's name at its first start)" },
 	{ 0, "node-id", OPTS_TEXT, offsetof(struct options, id), .value = "N",
 	  .help = "short for --name nodeN" },
 	{ 0, "server", OPTS_TEXT, offsetof(struct options, server), .value = "ADDRESS",
@@ -49,19 +50,6 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
-static bool name_is_valid(const char *name)
-{
-	size_t n = 0;
-
-	for (; name[n]; n++)
-		if (!(name[n] >= 'a' && name[n] <= 'z') &&
-		    !(name[n] >= 'A' && name[n] <= 'Z') &&
-		    !(name[n] >= '0' && name[n] <= '9') && name[n] != '_' && name[n] != '-' &&
-		    (name[n] != '.' || n == 0))
-			return false;
-	return n > 0 && n <= 63;
-}
-
 static int init(struct command *command, const struct options *o, const char *dir)
 {
 	char address[ADDRESS_TEXT_SIZE];
@@ -69,23 +57,21 @@ static int init(struct command *command, const struct options *o, const char *di
 	struct setup setup;
 	int err;
 
-	if (o->name && !name_is_valid(o->name))
-		return command_fail(
-			command, CELL_INVALID_ARGUMENT,
-			"'%.60s' is not a valid node name: letters, digits, '.', '_' and "
-			"'-', at most 63",
-			o->name);
+	if (o->name && name_check(o->name, &command->error) < 0)
+		return CELL_INVALID_ARGUMENT;
 	if (dir && setenv("CELL_RUNDIR", dir, 1) < 0)
 		return command_fail(command, -errno, "%s", dir);
 	err = setup_find(&setup, NULL, &command->error);
 	if (err == 0 && o->server)
 		err = server_address(command, o->server, address);
-	if (err == 0 && setup.is_made && o->name)
+	if (err == 0 && o->name)
 		err = member_check_name(&setup, o->name, &command->error);
 	if (err == 0)
 		err = setup_make(&setup, o->name, &command->error);
 	if (err == 0 && setup.is_made && o->name)
 		err = setup_set(&setup, "name", o->name, &command->error);
+	if (err == 0)
+		err = name_recover(&setup, &command->error);
 	if (err == 0 && o->server)
 		err = server_make(command, &setup, o->server, address, &is_running);
 	if (err)

@@ -1,8 +1,11 @@
 /* cell up: starts this user's node, or says that it runs. */
+#include "node/foreground.h"
+#include "node/name.h"
 #include "node/node.h"
 #include "node/part.h"
 #include "node/probe.h"
 #include "node/setup.h"
+#include "node/variables.h"
 #include "cli/verbs.h"
 
 #include "core.cell.h"
@@ -42,7 +45,7 @@ struct options {
 
 static const struct opts_option options[] = {
 	{ 'f', "foreground", OPTS_FLAG, offsetof(struct options, foreground),
-	  .help = "stay in the foreground; Ctrl-C ends the node" },
+	  .help = "stay in the foreground and print the log, as in a container" },
 	{ 's', "statedir", OPTS_TEXT, offsetof(struct options, statedir), .value = "DIR",
 	  .help = "the folder for the persistent state of cells", .words = OPTS_FOLDER },
 	{ 0, "no-sandbox", OPTS_FLAG, offsetof(struct options, no_sandbox),
@@ -80,6 +83,8 @@ struct start {
 	char log[PATH_MAX + 32];
 	off_t log_from;
 	pid_t pid;
+	int exit_code; /* of a node in the foreground */
+	struct variables variables; /* in the foreground */
 	bool has_packages;
 	char project[PATH_MAX]; /* its root, if it has packages */
 };
@@ -375,39 +380,87 @@ static int prepare(struct command *command)
 			    "the project's packages are not ready");
 }
 
-/* NOTIFY_SOCKET may be a service manager's, so ask until the process NODE answers. */
-static int load_when_up(struct start *start, pid_t node)
-{
-	uint64_t until_ns = clock_ns(CLOCK_MONOTONIC) + start->options->timeout_ns;
-	struct core_node_status status;
+/* ---- in the foreground --------------------------------------------------------------- */
 
-	while (status_get(start->command, &status) != 0 && kill(node, 0) == 0 &&
-	       clock_ns(CLOCK_MONOTONIC) < until_ns)
-		(void)poll(NULL, 0, TURN_MS);
-	return packages_load(start->command, start->project);
+static void on_execute(void *userdata)
+{
+	execute(userdata);
 }
 
-/* We become the node. A grandchild loads the cells, so the node inherits no child. */
-static int load_later(struct start *start)
+static int on_ready(void *userdata)
 {
-	pid_t node = getpid(), pid = fork();
-	int status;
+	struct start *start = userdata;
+	struct command *command = start->command;
+	int err = variables_enter_mesh(&start->variables, command);
 
-	if (pid == 0) {
-		pid = fork();
-		_exit(pid == 0 ? command_end(start->command, load_when_up(start, node))
-			       : pid < 0);
-	}
-	if (pid < 0 || waitpid(pid, &status, 0) < 0 || status != 0)
-		return command_fail(start->command, -EAGAIN, "cannot start a process");
+	if (err || !start->has_packages)
+		return err;
+	/* As in the background, the node runs without them. */
+	(void)command_end(command, packages_load(command, start->project));
+	_exit(0);
+}
+
+static int run_in_foreground(struct start *start)
+{
+	const struct foreground foreground = {
+		.command = start->command,
+		.execute = on_execute,
+		.on_ready = on_ready,
+		.userdata = start,
+		.stop_timeout_ms = start->variables.stop_timeout_ms,
+	};
+	int code = foreground_run(&foreground);
+
+	if (code < 0)
+		return code;
+	start->exit_code = code;
 	return 0;
+}
+
+/* ---- the folders --------------------------------------------------------------------- */
+
+/* Say if the node's settings are lost, or will be lost with its container. */
+static void note_conf(const struct start *start, bool has_name)
+{
+	const struct setup *setup = &start->setup;
+
+	if (!setup->is_made && has_name)
+		command_note(start->command,
+			     "this node has run before, but its node.conf is gone; the new %s has the default settings",
+			     setup->conf);
+	else if (setup->is_made && !setup->is_conf_in_state && getpid() == 1)
+		command_note(start->command,
+			     "%s and the overrides beside it are not in the state directory",
+			     setup->conf);
+}
+
+static int folders_prepare(struct start *start)
+{
+	struct command *command = start->command;
+	struct setup *setup = &start->setup;
+	char statedir[PATH_MAX], name[SETUP_NAME_SIZE];
+	int err = setup_find_for_start(setup, start->options->foreground, &command->error);
+
+	if (err)
+		return err;
+	(void)snprintf(statedir, sizeof statedir, "%s", setup->statedir);
+	setup_move(setup);
+	if (strcmp(statedir, setup->statedir) != 0)
+		command_note(command, "moved %s to %s, where it survives a reboot", statedir,
+			     setup->statedir);
+	note_conf(start, name_find(setup, name));
+	err = setup_make(setup, NULL, &command->error);
+	if (err == 0)
+		err = name_recover(setup, &command->error);
+	if (err == 0 && start->options->foreground)
+		err = variables_apply(&start->variables, command, setup);
+	return err;
 }
 
 static int up(struct start *start)
 {
 	struct command *command = start->command;
 	struct core_node_status status;
-	char statedir[PATH_MAX];
 	int err = setup_find(&start->setup, start->options->statedir, &command->error);
 
 	start->has_packages = packages_find(start->project);
@@ -424,21 +477,11 @@ static int up(struct start *start)
 	if (!start->program)
 		return command_fail(command, CELL_NOT_FOUND,
 				    "no program 'cellcore' beside cell or in $PATH");
-	(void)snprintf(statedir, sizeof statedir, "%s", start->setup.statedir);
-	setup_move(&start->setup);
-	if (strcmp(statedir, start->setup.statedir) != 0)
-		command_note(command, "moved %s to %s, where it survives a reboot", statedir,
-			     start->setup.statedir);
-	err = setup_make(&start->setup, NULL, &command->error);
-	if (err == 0 && start->has_packages && start->options->foreground)
-		err = load_later(start);
+	err = folders_prepare(start);
 	if (err)
 		return err;
-	if (start->options->foreground) {
-		execute(start);
-		return command_fail(command, -errno, "%s: %s", start->program,
-				    strerror(errno));
-	}
+	if (start->options->foreground)
+		return run_in_foreground(start);
 	err = start_node(start);
 	return err < 0 ? err : report(start, err != NODE_WAS_THERE);
 }
@@ -456,5 +499,5 @@ int main(int argc, char **argv)
 	free(start.program);
 	if (start.notify_fd >= 0)
 		(void)close(start.notify_fd);
-	return command_end(&command, err);
+	return command_end(&command, err) ?: start.exit_code;
 }

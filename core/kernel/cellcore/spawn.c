@@ -8,6 +8,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/log_output.h>
 #include <cell/internal/pidfd.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
@@ -71,6 +72,12 @@ static int child_log(const struct daemon *daemon, const char *cell, struct child
 {
 	char path[PATH_MAX];
 
+	if (strcmp(cell, daemon->conf.log) == 0 && getenv(LOG_OUTPUT_VARIABLE)) {
+		child->log[1] = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+		if (child->log[1] < 0)
+			return cell_fail(err, -errno, "stderr of %s: %s", cell, strerror(errno));
+		return 0;
+	}
 	if (!daemon->conf.log[0] || strcmp(cell, daemon->conf.log) == 0) {
 		(void)snprintf(path, sizeof path, "%s/log/%s.log", daemon->rundir, cell);
 		child->log[1] = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY | O_NOFOLLOW, 0600);

@@ -14,16 +14,23 @@ static struct cell_call *to_instance(struct cell_call *call, uint64_t instance, 
 	return cell_within_ms(cell_to(call, HTTP_CELL, instance), ms);
 }
 
-void door_leave(struct command *command, uint64_t drain_ms)
+static struct core_instance_page instances_list(struct cell_call *call)
+{
+	const struct core_list_request in = { .cell = HTTP_CELL };
+	struct core_instance_page page;
+
+	if (core_list_instances(cell_within_ms(call, ANSWER_MS), &in, &page) < 0)
+		return (struct core_instance_page){ 0 };
+	return page;
+}
+
+bool door_leave(struct command *command, uint64_t max_ms)
 {
 	struct cell_call *call = command_call(command);
-	struct core_instance_page page;
+	struct core_instance_page page = instances_list(call);
 	uint64_t wait_ms = 0;
 	bool is_public = false;
 
-	if (core_list_instances(cell_within_ms(call, ANSWER_MS),
-				&(struct core_list_request){ .cell = HTTP_CELL }, &page) < 0)
-		return;
 	for (size_t i = 0; i < page.n_instances; i++) {
 		const struct core_instance_info *it = &page.instances[i];
 		struct http_leaving leaving;
@@ -35,12 +42,22 @@ void door_leave(struct command *command, uint64_t drain_ms)
 		if (leaving.wait_ms > wait_ms)
 			wait_ms = leaving.wait_ms;
 	}
+	if (wait_ms > max_ms)
+		wait_ms = max_ms;
 	if (wait_ms) {
 		command_note(command, "waiting %" PRIu64 " s for load balancers to notice",
 			     (wait_ms + 999) / 1000);
 		(void)cell_sleep_ms(call, wait_ms);
 	}
-	for (size_t i = 0; is_public && i < page.n_instances; i++)
+	return is_public;
+}
+
+void door_close(struct command *command, uint64_t drain_ms)
+{
+	struct cell_call *call = command_call(command);
+	struct core_instance_page page = instances_list(call);
+
+	for (size_t i = 0; i < page.n_instances; i++)
 		(void)http_close(to_instance(call, page.instances[i].instance,
 					     drain_ms + ANSWER_MS),
 				 &(struct http_closing){ .drain_ms = drain_ms });

@@ -1,5 +1,7 @@
 #include "member.h"
 
+#include "name.h"
+
 #include <cell/error.h>
 #include <limits.h>
 #include <stdio.h>
@@ -15,7 +17,8 @@ int member_check_name(const struct setup *setup, const char *name, struct cell_e
 	size_t size = 0;
 	FILE *file;
 
-	setup_name(setup, own);
+	if (!name_find(setup, own))
+		return 0;
 	(void)snprintf(path, sizeof path, "%s/gateway/members", setup->statedir);
 	file = strcmp(own, name) == 0 ? NULL : fopen(path, "re");
 	if (!file)

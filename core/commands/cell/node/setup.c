@@ -3,6 +3,7 @@
 #include "../../../runtime/libcell/base/rundir.h"
 
 #include <cell/internal/file.h>
+#include <cell/internal/own_folder.h>
 #include <cell/internal/path.h>
 #include <cell/internal/subprocess.h>
 #include <errno.h>
@@ -179,7 +180,8 @@ static int statedir_find(struct setup *setup, const char *given, struct cell_err
 
 	if (!given || !*given)
 		given = getenv("CELL_STATEDIR");
-	if (given && *given)
+	setup->is_state_given = given && *given;
+	if (setup->is_state_given)
 		return absolute(given, setup->statedir, err);
 	if (r == 0 && is_standard(setup->rundir) &&
 	    !(is_in_tmp(setup) && access(own, F_OK) == 0))
@@ -187,27 +189,84 @@ static int statedir_find(struct setup *setup, const char *given, struct cell_err
 	return r ? r : absolute(*lasting ? lasting : own, setup->statedir, err);
 }
 
-/*
- * The standard run directories are gone when the machine has been started again, and with them
- * the node's name, by which its mesh knows it.
- */
-static int conf_find(struct setup *setup, struct cell_error *err)
+/* The standard run directories are gone after a reboot, so they have only a link. */
+static int conf_find_usual(struct setup *setup, const char *path, struct cell_error *err)
 {
-	char path[PATH_MAX], lasting[PATH_MAX];
-	int r = path_in(path, setup->rundir, "node.conf", err);
-	ssize_t n;
+	char lasting[PATH_MAX];
 
-	if (r || realpath(path, setup->conf))
-		return r;
-	/* A link may lead to where nothing is yet: cellcore.service made it so. */
-	n = readlink(path, setup->conf, sizeof setup->conf - 1);
-	setup->conf[n > 0 ? n : 0] = '\0';
-	if (setup->conf[0] == '/')
-		return 0;
 	lasting_find(lasting, "XDG_CONFIG_HOME", ".config", "/etc/cell");
 	if (!is_standard(setup->rundir) || !*lasting)
 		return absolute(path, setup->conf, err);
 	return path_in(setup->conf, lasting, "node.conf", err);
+}
+
+/* Take the file that the run directory has at PATH, or that a link there leads to. */
+static bool conf_follow(struct setup *setup, const char *path)
+{
+	ssize_t n;
+
+	if (realpath(path, setup->conf))
+		return true;
+	/* A link may lead to where nothing is yet: cellcore.service made it so. */
+	n = readlink(path, setup->conf, sizeof setup->conf - 1);
+	setup->conf[n > 0 ? n : 0] = '\0';
+	return setup->conf[0] == '/';
+}
+
+static bool is_in_own_folder(const char *conf)
+{
+	const char *rest = strstr(conf, "/" OWN_CONF);
+
+	return rest && strcmp(rest, "/" OWN_CONF) == 0;
+}
+
+/*
+ * A container keeps only the state directory that it is given, so a new node.conf goes there.
+ * Such a file belongs to that state: another link in the run directory is of an earlier node.
+ */
+static int conf_choose(struct setup *setup, bool is_foreground, struct cell_error *err)
+{
+	char path[PATH_MAX], own[PATH_MAX];
+	struct stat st;
+	bool is_file, is_new;
+	int r = path_in(path, setup->rundir, "node.conf", err)
+			?: path_in(own, setup->statedir, OWN_CONF, err);
+
+	if (r)
+		return r;
+	is_file = lstat(path, &st) == 0 && !S_ISLNK(st.st_mode);
+	if (conf_follow(setup, path)) {
+		bool is_stale = path_exists(own) ||
+				(setup->is_state_given && is_in_own_folder(setup->conf));
+
+		if (is_file || setup->has_node || !is_stale)
+			return 0;
+	}
+	r = conf_find_usual(setup, path, err);
+	if (r)
+		return r;
+	if (is_standard(setup->rundir))
+		is_new = !path_exists(setup->conf);
+	else
+		is_new = is_foreground || path_exists(path);
+	setup->is_conf_in_state = path_exists(own) || (setup->is_state_given && is_new);
+	return setup->is_conf_in_state ? absolute(own, setup->conf, err) : 0;
+}
+
+static int conf_find(struct setup *setup, bool is_foreground, struct cell_error *err)
+{
+	int r;
+
+	setup->is_conf_in_state = false;
+	r = conf_choose(setup, is_foreground, err);
+	setup->is_made = access(setup->conf, F_OK) == 0;
+	return r;
+}
+
+int setup_find_for_start(struct setup *setup, bool is_foreground, struct cell_error *err)
+{
+	setup->has_node = false;
+	return conf_find(setup, is_foreground, err);
 }
 
 int setup_find(struct setup *setup, const char *statedir, struct cell_error *err)
@@ -224,13 +283,9 @@ int setup_find(struct setup *setup, const char *statedir, struct cell_error *err
 	if (r)
 		return r;
 	setup->is_volatile = is_volatile(setup->statedir);
-	r = conf_find(setup, err);
-	if (r)
-		return r;
-	setup->is_made = access(setup->conf, F_OK) == 0;
 	if (path_in(path, setup->rundir, "core.sock", err) == 0)
 		setup->has_node = access(path, F_OK) == 0;
-	return 0;
+	return conf_find(setup, false, err);
 }
 
 static int folders_make(const char *path, struct cell_error *err)
@@ -296,7 +351,7 @@ static int conf_text_read(const char *path, char out[static CONF_TEXT_MAX + 1],
 					     CONF_TEXT_MAX);
 }
 
-void setup_name(const struct setup *setup, char out[SETUP_NAME_SIZE])
+bool setup_conf_name(const struct setup *setup, char out[SETUP_NAME_SIZE])
 {
 	char text[CONF_TEXT_MAX + 1];
 	struct cell_error ignored;
@@ -304,12 +359,7 @@ void setup_name(const struct setup *setup, char out[SETUP_NAME_SIZE])
 				   ? key_line(text, "name")
 				   : NULL;
 
-	if (line && sscanf(line, " name = %63s", out) == 1)
-		return;
-	if (gethostname(out, SETUP_NAME_SIZE - 1) < 0)
-		out[0] = '\0';
-	out[SETUP_NAME_SIZE - 1] = '\0';
-	out[strcspn(out, ".")] = '\0';
+	return line && sscanf(line, " name = %63s", out) == 1;
 }
 
 const char *setup_server_line(char *text)
@@ -357,6 +407,13 @@ static int conf_link(struct setup *setup, const char *path, struct cell_error *e
 		(void)unlink(path);
 		(void)snprintf(setup->conf, sizeof setup->conf, "%s", path);
 		return 0;
+	}
+	/* The links of a node with another state directory. */
+	if (!setup->has_node && realpath(path, folder) && is_in_own_folder(folder) &&
+	    strcmp(folder, setup->conf) != 0) {
+		(void)unlink(path);
+		if (path_in(folder, setup->rundir, "manifests", err) == 0)
+			(void)unlink(folder);
 	}
 	return symlink(setup->conf, path) < 0 && errno != EEXIST
 		       ? cell_fail(err, -errno, "%s: %s", path, strerror(errno))
@@ -414,6 +471,45 @@ void setup_move(struct setup *setup)
 	conf_move(setup);
 }
 
+int setup_make_own_folder(const struct setup *setup, struct cell_error *err)
+{
+	char path[PATH_MAX];
+	int r = path_in(path, setup->statedir, OWN_FOLDER, err);
+
+	if (r == 0)
+		r = folders_make(setup->statedir, err);
+	if (r == 0)
+		r = folders_make(path, err);
+	if (r == 0) {
+		(void)folder_flush_above(setup->statedir);
+		(void)folder_flush_above(path);
+	}
+	return r;
+}
+
+/* The run directory gets links to node.conf, and to the list of cells that were run by path. */
+static int state_link(const struct setup *setup, const char *conf_path, struct cell_error *err)
+{
+	char folder[PATH_MAX], path[PATH_MAX];
+	struct stat st;
+	int r = setup_make_own_folder(setup, err);
+
+	if (r == 0)
+		r = path_link(conf_path, setup->conf, err);
+	if (r == 0)
+		r = path_in(folder, setup->statedir, OWN_MANIFESTS, err);
+	if (r == 0)
+		r = path_in(path, setup->rundir, "manifests", err);
+	if (r == 0)
+		r = folders_make(folder, err);
+	if (r < 0)
+		return r;
+	/* A folder with entries stays in use. */
+	if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && rmdir(path) < 0)
+		return 0;
+	return path_link(path, folder, err);
+}
+
 int setup_make(struct setup *setup, const char *name, struct cell_error *err)
 {
 	char path[PATH_MAX];
@@ -421,7 +517,9 @@ int setup_make(struct setup *setup, const char *name, struct cell_error *err)
 
 	if (r == 0)
 		r = path_in(path, setup->rundir, "node.conf", err);
-	if (r == 0 && strcmp(path, setup->conf) != 0)
+	if (r == 0 && setup->is_conf_in_state)
+		r = state_link(setup, path, err);
+	else if (r == 0 && strcmp(path, setup->conf) != 0)
 		r = conf_link(setup, path, err);
 	if (r < 0 || setup->is_made)
 		return r;

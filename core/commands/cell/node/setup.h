@@ -16,6 +16,8 @@ struct setup {
 	char conf[PATH_MAX]; /* node.conf, where it lasts: the run directory may have a link to it */
 	bool has_node;    /* something listens there */
 	bool is_made;     /* node.conf was there already */
+	bool is_state_given; /* the owner has chosen the state directory */
+	bool is_conf_in_state;
 	bool is_volatile; /* the state directory is lost at the next boot */
 };
 
@@ -24,6 +26,12 @@ struct setup {
  * $CELL_STATEDIR, or what belongs to that run directory. Makes nothing.
  */
 int setup_find(struct setup *setup, const char *statedir, struct cell_error *err);
+
+/*
+ * Choose the place of node.conf again, for a node that is about to start. In the FOREGROUND,
+ * as in a container, no run directory is taken to last.
+ */
+int setup_find_for_start(struct setup *setup, bool is_foreground, struct cell_error *err);
 
 /*
  * Move what the node kept in a run directory below /tmp, its state and its node.conf, to
@@ -37,8 +45,11 @@ void setup_move(struct setup *setup);
  */
 int setup_make(struct setup *setup, const char *name, struct cell_error *err);
 
-/* What the node is called: by its node.conf, else as the host up to its first dot. */
-void setup_name(const struct setup *setup, char out[SETUP_NAME_SIZE]);
+/* Make the state directory (0700), and the node's own folder in it. */
+int setup_make_own_folder(const struct setup *setup, struct cell_error *err);
+
+/* The name that node.conf gives the node; false if it gives none. */
+bool setup_conf_name(const struct setup *setup, char out[SETUP_NAME_SIZE]);
 
 /* The line `server = ADDRESS` in the TEXT of a node.conf, or NULL. */
 const char *setup_server_line(char *text);
