@@ -230,15 +230,17 @@ static int sandbox_run(struct command *command, const struct program *program, i
 			       "--keep-fd=0",
 			       "--describe",
 			       command_text(command, "%d", schema),
-			       "--no-sandbox",
+			       "--",
 			       program->manifest,
 			       NULL };
 	char *path = program_beside("cell-sandbox");
 	struct subprocess child = SUBPROCESS(path, argv);
 	int control[2], r;
 
-	if (strcmp(program->node.sandbox, "none") != 0)
-		argv[8] = "--";
+	if (strcmp(program->node.sandbox, "none") == 0)
+		argv[8] = "--no-sandbox";
+	if (strcmp(program->node.sandbox, "landlock") == 0)
+		argv[8] = "--landlock";
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, control) < 0) {
 		free(path);
 		return -errno;

@@ -12,6 +12,7 @@
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <cell/internal/sqlite_paths.h>
 #include <cell/internal/state.h>
 #include <cell/internal/thread.h>
 #include <stdlib.h>
@@ -141,6 +142,7 @@ static int run_open(struct job *job)
 
 static int file_open(struct copy *copy, struct cell_call *call)
 {
+	(void)sqlite_keep_paths(cell_state_folder());
 	copy->handle = calloc(1, sizeof(struct file));
 	return copy->handle
 		       ? job_do(&(struct job){ run_open, .text = path_of(copy, call, "") },

@@ -16,7 +16,7 @@ blocks() {
 normalise() {
 	sed -E -e 's,SHA256:[^ ]*,FINGERPRINT,' \
 		-e '/^late /d' -e '/ is lost when this machine stops/d' -e 's,(^|[ (])/[^ ,)]*,\1PATH,g' -e 's/node [^ ]+ is/node NAME is/' \
-		-e 's/bwrap, rlimits only/bwrap/' -e 's/^[A-Z][a-z][a-z] +[0-9]+ /DATE /' -e 's/"(number|left)":("?)[0-9]+/"\1":\2N/g' \
+		-e '/: with landlock, /d' -e 's/(bwrap|landlock), rlimits only/bwrap/' -e 's/^[A-Z][a-z][a-z] +[0-9]+ /DATE /' -e 's/"(number|left)":("?)[0-9]+/"\1":\2N/g' \
 		-e 's/[0-9]+([.:][0-9]+)*[a-zA-Z]*/N/g' -e 's/ +- / N /g' -e 's/ +/ /g' -e 's/ $//' | sort
 }
 
@@ -48,7 +48,8 @@ as_told() {
 	}
 }
 
-# follow PAGE [SECTION]: what is typed there, in one shell of its own, prints what is there
+# follow PAGE [SECTION]: what is typed there, in one shell of its own, prints what is there.
+# The array $follow_in may hold a command that runs this shell.
 follow() {
 	mkdir "$dir/steps"
 	blocks "$@" | steps
@@ -61,5 +62,5 @@ follow() {
 			as_told "${command%.command}" || exit 1
 		done
 	READER
-	bash "$dir/reader" "$dir/steps" </dev/null 3>&-
+	"${follow_in[@]}" bash "$dir/reader" "$dir/steps" </dev/null 3>&-
 }

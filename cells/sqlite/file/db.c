@@ -11,21 +11,6 @@
 #define ROW_BYTES_MAX  (128 << 20)
 #define DISK_FULL      "the disk is full; make room"
 
-static int on_full_path(sqlite3_vfs *, const char *path, int size, char *ret)
-{
-	return snprintf(ret, (size_t)size, "%s", path) < size ? SQLITE_OK : SQLITE_CANTOPEN;
-}
-
-void db_keep_paths(void)
-{
-	static sqlite3_vfs vfs;
-
-	vfs = *sqlite3_vfs_find(NULL);
-	vfs.zName = "cell";
-	vfs.xFullPathname = on_full_path;
-	(void)sqlite3_vfs_register(&vfs, true);
-}
-
 struct db *db_new(const char *path)
 {
 	struct db *db = calloc(1, sizeof *db + strlen(path) + 1);

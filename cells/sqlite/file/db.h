@@ -32,9 +32,6 @@ struct db {
 	struct list link;                /* while it is idle */
 };
 
-/* Before any file is opened: SQLite takes all paths as they are, and resolves no links. */
-void db_keep_paths(void);
-
 /* Does not open the file yet. NULL without memory. */
 struct db *db_new(const char *path);
 /* It rolls an open transaction back. */

@@ -7,6 +7,7 @@
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/path.h>
+#include <cell/internal/sqlite_paths.h>
 #include <cell/internal/thread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,16 +120,14 @@ int stores_scan(struct stores *stores, struct cell_call *call)
 	return r;
 }
 
-/* Without a sandbox, the folder may be a descriptor whose real path is closed to this user.
- */
+/* The folder may be a descriptor, which means nothing to people. */
 static const char *public_folder_find(struct stores *stores, const char *state_folder)
 {
 	char real[PATH_MAX] = "";
 
-	if (!starts_with(state_folder, "/proc/self/fd/") ||
+	if (!sqlite_keep_paths(state_folder) ||
 	    readlink(state_folder, real, sizeof real - 1) < 0)
 		return stores->folder;
-	db_keep_paths();
 	return cell_arena_printf(cell_arena(stores->root), "%s/" LAYOUT_STORES, real);
 }
 

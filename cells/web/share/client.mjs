@@ -8,9 +8,28 @@ import { BuildError, attempt, run } from "./tools.mjs";
 const DESCRIBE_S = 60;
 const EXIT_NOT_FOUND = 3;
 
-/** Most containers cannot make a sandbox, and must still build. @param {string} program */
+/** @param {string[]} flags */
+async function sandboxWorks(flags) {
+  return (await attempt(["cell-sandbox", "--check", ...flags])).status === 0;
+}
+
+/**
+ * Most containers forbid bwrap, and must still build. A weaker mode gets a warning, unless
+ * CELL_SANDBOX has chosen it.
+ * @param {string} program
+ */
 async function sandboxFlags(program) {
-  if ((await attempt(["cell-sandbox", "--check"])).status === 0) return [];
+  const chosen = process.env.CELL_SANDBOX;
+
+  if (await sandboxWorks([])) return [];
+  if (chosen === "none") return ["--as-owner"];
+  if (await sandboxWorks(["--landlock"])) {
+    if (chosen !== "landlock")
+      console.error(
+        `warning: web::bundle: bwrap does not work here, so ${program} runs in the mode landlock; see cell-sandbox(1)`,
+      );
+    return ["--landlock"];
+  }
   console.error(
     `warning: web::bundle: no sandbox works here, so ${program} runs without one; see: cell-sandbox --check`,
   );

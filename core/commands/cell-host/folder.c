@@ -1,17 +1,36 @@
 #include "folder.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define TEMPLATE "cell-host.XXXXXX"
+
+/* Where /tmp is closed, use $TMPDIR. A descriptor, which stays open, keeps its name short. */
+static bool folder_make(char path[static FOLDER_PATH_MAX])
+{
+	const char *other = getenv("TMPDIR");
+	int fd;
+
+	if (mkdtemp(strcpy(path, "/tmp/" TEMPLATE)))
+		return true;
+	fd = other ? open(other, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+	if (fd < 0)
+		return false;
+	(void)snprintf(path, FOLDER_PATH_MAX, "/proc/%d/fd/%d/" TEMPLATE, (int)getpid(), fd);
+	return mkdtemp(path) != NULL;
+}
+
 int socket_folder_open(struct socket_folder *folder, struct cell_error *err)
 {
-	char path[] = FOLDER_TEMPLATE;
+	char path[FOLDER_PATH_MAX] = "";
 
-	if (!mkdtemp(path))
+	if (!folder_make(path))
 		return cell_fail(err, -errno, "creating %s: %s", path, strerror(errno));
 	memcpy(folder->path, path, sizeof path);
 	(void)snprintf(folder->host_socket, sizeof folder->host_socket, "%s/host.sock", path);

@@ -5,18 +5,18 @@
 
 #include <cell/error.h>
 
-/* Not in $TMPDIR: the path of a socket must be short. */
-#define FOLDER_TEMPLATE "/tmp/cell-host.XXXXXX"
+/* The path of a socket must be short. */
+#define FOLDER_PATH_MAX 64
 
 struct socket_folder {
-	char path[sizeof FOLDER_TEMPLATE]; /* "" if there is none */
-	char host_socket[sizeof FOLDER_TEMPLATE "/host.sock"];
-	char connect_socket[sizeof FOLDER_TEMPLATE "/connect.sock"];
-	char loan_socket[sizeof FOLDER_TEMPLATE "/loans.sock"];
+	char path[FOLDER_PATH_MAX]; /* "" if there is none */
+	char host_socket[FOLDER_PATH_MAX + sizeof "/host.sock"];
+	char connect_socket[FOLDER_PATH_MAX + sizeof "/connect.sock"];
+	char loan_socket[FOLDER_PATH_MAX + sizeof "/loans.sock"];
 	/* A second run directory, whose only cell is the host. */
-	char assist[sizeof FOLDER_TEMPLATE "/assist"];
-	char assist_cells[sizeof FOLDER_TEMPLATE "/assist/cells"];
-	char assist_socket[sizeof FOLDER_TEMPLATE "/assist/cells/host.sock"];
+	char assist[FOLDER_PATH_MAX + sizeof "/assist"];
+	char assist_cells[FOLDER_PATH_MAX + sizeof "/assist/cells"];
+	char assist_socket[FOLDER_PATH_MAX + sizeof "/assist/cells/host.sock"];
 };
 
 /* Create the folder, and name the sockets. Returns 0 or -errno. */

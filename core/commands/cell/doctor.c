@@ -3,6 +3,7 @@
 #include "node/node.h"
 #include "node/part.h"
 #include "node/probe.h"
+#include "node/sandbox.h"
 #include "node/setup.h"
 #include "cli/verbs.h"
 
@@ -91,30 +92,61 @@ __attribute__((format(printf, 5, 6))) static void finding(struct doctor *doctor,
 
 /* ---- programs -------------------------------------------------------------------------- */
 
-static void check_bwrap(struct doctor *doctor)
+/* WHY says what is wrong, and after its last colon what mends it. Returns that part. */
+static const char *mend_cut(char *why)
+{
+	char *mend = strstr(why, ": "), *next;
+
+	if (!mend)
+		return "see cell-sandbox(1)";
+	while ((next = strstr(mend + 2, ": ")))
+		mend = next;
+	*mend = '\0';
+	return mend + 2;
+}
+
+/* The mode of the node that runs, or else the one that it would get. */
+static int sandbox_mode_get(struct doctor *doctor, enum sandbox_mode *ret_mode)
+{
+	struct cell_call *call = command_call(doctor->command);
+	struct core_node_status status;
+
+	if (!doctor->setup.has_node || core_status(cell_within_ms(call, 2000), &status) != 0)
+		return sandbox_next(&doctor->setup, ret_mode, &doctor->command->error);
+	*ret_mode = sandbox_mode_find(status.sandbox);
+	return 0;
+}
+
+static void check_sandbox(struct doctor *doctor)
 {
 	static const char *const version[] = { "bwrap", "--version", NULL };
-	char out[PROBE_MAX_BYTES], why[PROBE_MAX_BYTES], *mend, *next;
+	char out[PROBE_MAX_BYTES], *rest = out;
+	enum sandbox_mode mode;
+	const char *gap;
 
-	if (probe(version, out) != 0) {
-		finding(doctor, BAD, "bubblewrap", "apt-get install bubblewrap",
-			"not installed: cells cannot be sandboxed");
+	if (sandbox_mode_get(doctor, &mode) < 0) {
+		finding(doctor, BAD, "sandbox", "unset " SANDBOX_VARIABLE, "%s",
+			doctor->command->error.text);
 		return;
 	}
-	doctor->makes_sandboxes = probe_sandbox(why);
-	if (doctor->makes_sandboxes) {
+	doctor->makes_sandboxes = sandbox_works(&doctor->setup, mode, out);
+	if (!doctor->makes_sandboxes) {
+		const char *mend = mend_cut(out);
+
+		finding(doctor, BAD, mode == SANDBOX_BWRAP ? "bubblewrap" : "sandbox", mend,
+			"no cell can start: %s", out);
+	} else if (mode == SANDBOX_NONE) {
+		finding(doctor, WARN, "sandbox",
+			"start the node with the mode bwrap or landlock",
+			"none: cells can do all that their user can");
+	} else if (mode == SANDBOX_LANDLOCK) {
+		while ((gap = strsep(&rest, "\n")) && *gap)
+			finding(doctor, WARN, "sandbox", NULL, "with landlock, %s", gap);
+	} else {
+		(void)probe(version, out);
 		finding(doctor, GOOD, "bubblewrap", NULL, "%s, makes sandboxes",
 			probe_first_line(out));
-		return;
 	}
-	/* It says what is wrong, and after the last colon what mends it. */
-	mend = strstr(why, ": ");
-	while (mend && (next = strstr(mend + 2, ": ")))
-		mend = next;
-	if (mend)
-		*mend = '\0';
-	finding(doctor, BAD, "bubblewrap", mend ? mend + 2 : "cell up --no-sandbox",
-		"%s cannot make a sandbox: %s", probe_first_line(out), why);
 }
 
 static void check_compiler(struct doctor *doctor)
@@ -450,14 +482,8 @@ static void check_node(struct doctor *doctor)
 			cell_error(call)->text);
 		return;
 	}
-	if (strcmp(status.sandbox, "none") == 0)
-		finding(doctor, WARN, "node", "cell down && cell up",
-			"%s runs (pid %u), its cells without a sandbox", status.node,
-			status.pid);
-	else
-		finding(doctor, GOOD, "node", NULL, "%s runs (pid %u), %u instance%s",
-			status.node, status.pid, status.instances,
-			status.instances == 1 ? "" : "s");
+	finding(doctor, GOOD, "node", NULL, "%s runs (pid %u), %u instance%s", status.node,
+		status.pid, status.instances, status.instances == 1 ? "" : "s");
 	if (*status.version && strcmp(status.version, cell_version()) != 0)
 		finding(doctor, WARN, "versions", "cell upgrade",
 			"cellcore is %s, these commands are %s", status.version,
@@ -466,7 +492,7 @@ static void check_node(struct doctor *doctor)
 	(void)setup_find(&doctor->setup, status.statedir, &doctor->command->error);
 	check_settings(doctor);
 	/* Without sandboxes all fail for that reason, which has been said. */
-	if (!doctor->makes_sandboxes && strcmp(status.sandbox, "none") != 0)
+	if (!doctor->makes_sandboxes)
 		return;
 	check_cells(doctor);
 	check_parts(doctor, &status);
@@ -508,7 +534,7 @@ static int doctor_run(struct doctor *doctor)
 	if (err)
 		return err;
 	check_own(doctor);
-	check_bwrap(doctor);
+	check_sandbox(doctor);
 	check_cgroups(doctor);
 	check_files(doctor);
 	check_memory(doctor);

@@ -1,5 +1,6 @@
 /* cell ps: the instances that run here or elsewhere, and with -a the cells that do not. */
 #include "node/node.h"
+#include "node/sandbox.h"
 
 #include "nucleus.cell.h"
 
@@ -7,6 +8,7 @@
 #include <cell/internal/command.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,6 +157,7 @@ struct listing {
 	struct out_table *rows;
 	json_t *instances, *cells;
 	bool has_nodes; /* a column for them */
+	bool has_landlock;
 };
 
 /* The instances of NAME, which are those of NODE (NULL: this one). */
@@ -168,6 +171,8 @@ static int add_instances(struct command *command, struct listing *listing, const
 		json_t *value = node_instance_json(&(*ret_instances)[i]);
 		uint64_t revision = revision_of(&(*ret_instances)[i]);
 
+		if (starts_with((*ret_instances)[i].sandbox, "landlock"))
+			listing->has_landlock = true;
 		if (revision)
 			(void)json_object_set_new(value, "revision",
 						  json_integer((json_int_t)revision));
@@ -247,6 +252,9 @@ static void print(struct command *command, const struct listing *listing, const 
 	else
 		command_note(command, "nothing runs here (start something: cell run NAME; "
 				      "cell ps -a lists all cells)");
+	if (listing->has_landlock)
+		command_note(command,
+			     "with landlock, " SANDBOX_LANDLOCK_GAPS "; see cell doctor");
 	if (!only || listing->has_nodes || json_array_size(listing->instances))
 		return;
 	elsewhere = place_elsewhere(call, only);
@@ -256,8 +264,10 @@ static void print(struct command *command, const struct listing *listing, const 
 
 static int list(struct command *command, const struct options *o, const char *name)
 {
-	struct listing listing = { out_table_new(columns + !o->mesh), json_array(),
-				   json_array(), o->mesh };
+	struct listing listing = { .rows = out_table_new(columns + !o->mesh),
+				   .instances = json_array(),
+				   .cells = json_array(),
+				   .has_nodes = o->mesh };
 	int err = o->mesh               ? add_all(command, &listing, name)
 		  : place_of(name).node ? add_there(command, &listing, name)
 					: add_own(command, o, &listing, name);

@@ -3,7 +3,7 @@
 #include "node/name.h"
 #include "node/node.h"
 #include "node/part.h"
-#include "node/probe.h"
+#include "node/sandbox.h"
 #include "node/setup.h"
 #include "node/variables.h"
 #include "cli/verbs.h"
@@ -159,14 +159,64 @@ static void note_mistakes(struct command *command)
 	}
 }
 
+static void note_sandbox(const struct start *start, const struct core_node_status *status)
+{
+	const enum sandbox_mode mode = sandbox_mode_find(status->sandbox);
+	const char *wanted = getenv(SANDBOX_VARIABLE);
+	char lines[PROBE_MAX_BYTES], *rest = lines;
+	struct command *command = start->command;
+	const char *gap;
+
+	if (wanted && *wanted && strcmp(wanted, status->sandbox) != 0)
+		command_note(command, SANDBOX_VARIABLE "=%s is not used: this node has %s",
+			     wanted, status->sandbox);
+	if (mode == SANDBOX_NONE)
+		command_note(command, "cells run without a sandbox");
+	if (mode != SANDBOX_LANDLOCK || !sandbox_works(&start->setup, mode, lines))
+		return;
+	while ((gap = strsep(&rest, "\n")) && *gap)
+		command_note(command, "with landlock, %s", gap);
+}
+
+/* Fail if no cell can start in MODE. */
+static int sandbox_check(const struct start *start, enum sandbox_mode mode)
+{
+	struct command *command = start->command;
+	char why[PROBE_MAX_BYTES];
+
+	if (sandbox_works(&start->setup, mode, why))
+		return 0;
+	/* An error's text is too short for the cause and the advice. */
+	fprintf(command->err.file, "cell up: %s\n", why);
+	if (sandbox_setting(&start->setup) == mode)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "no cell can start here; the variable cannot weaken "
+				    "`sandbox = %s`, so change that in %s",
+				    sandbox_mode_name(mode), start->setup.conf);
+	return command_fail(command, CELL_FAILED_PRECONDITION, "no cell can start here");
+}
+
+/* The node may run outside of our container. A ready cell proves that it works there. */
+static int running_check(const struct start *start, const struct core_node_status *status)
+{
+	const struct core_instance_info *instances;
+	size_t n = 0;
+
+	(void)node_instances(command_call(start->command), "", &instances, &n);
+	for (size_t i = 0; i < n; i++)
+		if (instances[i].state == CORE_INSTANCE_STATE_READY)
+			return 0;
+	return sandbox_check(start, sandbox_mode_find(status->sandbox));
+}
+
 static int report(struct start *start, bool started)
 {
 	struct command *command = start->command;
 	struct core_node_status status;
-	char why[PROBE_MAX_BYTES];
 	int err = status_get(command, &status);
-	bool is_sandboxed;
 
+	if (err == 0 && !started)
+		err = running_check(start, &status);
 	if (err == 0 && start->has_packages)
 		err = packages_load(command, start->project);
 	if (err)
@@ -180,13 +230,8 @@ static int report(struct start *start, bool started)
 	command_note(command, "node %s is %s (pid %u, %s)", status.node,
 		     started ? "up" : "running already", status.pid, status.rundir);
 	note_mistakes(command);
-	is_sandboxed = strcmp(status.sandbox, "none") != 0;
-	if (started && !is_sandboxed)
-		command_note(command, "cells run without a sandbox");
-	if (is_sandboxed && !probe_sandbox(why))
-		command_note(command, "no cell can start here: %s", why);
-	else
-		note_parts(command, &status);
+	note_sandbox(start, &status);
+	note_parts(command, &status);
 	if (started && start->setup.is_volatile)
 		command_note(command,
 			     "%s is lost when this machine stops; choose another place with "
@@ -461,6 +506,7 @@ static int up(struct start *start)
 {
 	struct command *command = start->command;
 	struct core_node_status status;
+	enum sandbox_mode mode;
 	int err = setup_find(&start->setup, start->options->statedir, &command->error);
 
 	start->has_packages = packages_find(start->project);
@@ -478,6 +524,10 @@ static int up(struct start *start)
 		return command_fail(command, CELL_NOT_FOUND,
 				    "no program 'cellcore' beside cell or in $PATH");
 	err = folders_prepare(start);
+	if (err == 0)
+		err = sandbox_next(&start->setup, &mode, &command->error);
+	if (err == 0)
+		err = sandbox_check(start, start->options->no_sandbox ? SANDBOX_NONE : mode);
 	if (err)
 		return err;
 	if (start->options->foreground)

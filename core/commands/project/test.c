@@ -14,6 +14,7 @@
 #include <cell/internal/command.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/user_node.h>
 #include <cell/test_node.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -88,8 +89,20 @@ static int rundir_make(char folder[static FOLDER_MAX], struct cell_error *err)
 	return 0;
 }
 
+/* The user hears of a weaker mode, which this command line does not show. */
+static const char *sandbox_inherit(const struct command *command)
+{
+	const char *mode = user_node_sandbox();
+
+	if (mode && strcmp(mode, "bwrap") != 0 && !getenv("CELL_SANDBOX"))
+		command_note(command, "the tests run with sandbox = %s, as your node does",
+			     mode);
+	return mode;
+}
+
 /* Only a test's node lets a test set the user and the time, or lets guards be off. */
-static int node_mark(const char *folder, int *ret_status, struct cell_error *err)
+static int node_mark(const char *folder, const char *sandbox, int *ret_status,
+		     struct cell_error *err)
 {
 	const char *const init[] = { "cell", "-q", "init", NULL };
 	char path[FOLDER_MAX + sizeof "/node.conf"];
@@ -99,7 +112,8 @@ static int node_mark(const char *folder, int *ret_status, struct cell_error *err
 		return r;
 	(void)snprintf(path, sizeof path, "%s/node.conf", folder);
 	fd = open(path, O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0 || dprintf(fd, "test = yes\n") < 0)
+	if (fd < 0 || dprintf(fd, "test = yes\n") < 0 ||
+	    (sandbox && dprintf(fd, "sandbox = %s\n", sandbox) < 0))
 		r = cell_fail(err, -errno, "%s: %s", path, strerror(errno));
 	fd_close(&fd);
 	return r;
@@ -157,6 +171,7 @@ struct job {
 	struct project project;
 	struct recordings recordings;
 	char node[FOLDER_MAX];
+	const char *sandbox; /* that node's setting, or NULL */
 };
 
 static int project_prepare(struct job *job, const char *folder, int *ret_status)
@@ -311,7 +326,7 @@ static int tests_run(struct job *job, int *ret_status)
 
 static int node_test(struct job *job, int *ret_status)
 {
-	int r = node_mark(job->node, ret_status, &job->command->error);
+	int r = node_mark(job->node, job->sandbox, ret_status, &job->command->error);
 
 	if (r == 0 && *ret_status == 0 && job->o->sanitize)
 		r = findings_begin(job->command, job->node);
@@ -347,6 +362,7 @@ static int run(struct job *job, int *ret_status)
 		r = project_prepare(job, ".", ret_status);
 	if (r < 0 || *ret_status)
 		return r;
+	job->sandbox = sandbox_inherit(command);
 	r = rundir_make(job->node, &command->error);
 	if (r < 0)
 		return r;

@@ -57,11 +57,21 @@ static void label_yielding(struct cell_arena *arena, struct core_instance_info *
 	info->n_labels++;
 }
 
+static const char *sandbox_name(const struct daemon *daemon,
+				const struct kernel_instance *instance, bool lacks_cgroup)
+{
+	if (kernel_instance_is_owners(instance))
+		return sandbox_mode_name(SANDBOX_NONE);
+	if (lacks_cgroup && daemon->conf.sandbox == SANDBOX_BWRAP)
+		return "bwrap, rlimits only";
+	if (lacks_cgroup && daemon->conf.sandbox == SANDBOX_LANDLOCK)
+		return "landlock, rlimits only";
+	return sandbox_mode_name(daemon->conf.sandbox);
+}
+
 void info_of_instance(struct daemon *daemon, const struct kernel_instance *instance,
 		      bool usage, struct core_instance_info *ret)
 {
-	const bool is_sandboxed =
-		daemon->conf.is_sandboxed && !kernel_instance_is_owners(instance);
 	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	const struct kernel_revision *revision = instance->revision;
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
@@ -82,9 +92,7 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 		.connections = instance->n_links,
 		.restarts = revision ? revision->restarts : instance->cell->restarts,
 		.reason = kernel_instance_reason(instance),
-		.sandbox = !is_sandboxed                ? "none"
-			   : usage && !used.controllers ? "bwrap, rlimits only"
-							: "bwrap",
+		.sandbox = sandbox_name(daemon, instance, usage && !used.controllers),
 		.memory_bytes = used.memory_bytes,
 		.cpu_us = used.cpu_ns / 1000,
 		.tasks = used.tasks,

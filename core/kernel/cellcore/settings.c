@@ -9,7 +9,7 @@ void settings_init(struct settings *conf)
 	*conf = (struct settings){
 		.node = "node",
 		.macro = "macro", /* a default of node.conf */
-		.is_sandboxed = true,
+		.sandbox = SANDBOX_BWRAP,
 	};
 	conf->limits = conf->limits_owner = conf->limits_boot = conf->limits_node =
 		quota_defaults;

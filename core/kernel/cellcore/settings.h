@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "../../runtime/machine/sandbox_mode.h"
 #include "../cellcore/quota.h"
 
 #include <cell/internal/manifest.h>
@@ -49,7 +50,7 @@ struct settings {
 	double trace_sample;               /* the share of requests that are traced: 0 to 1 */
 	char metrics[SETTINGS_ADDRESS_MAX]; /* "", "auto", "off", or where telemetry listens
 					     */
-	bool is_sandboxed;
+	enum sandbox_mode sandbox;          /* SANDBOX_UNSET only while node.conf is read */
 	bool is_test;                     /* tests may set the user and the time */
 	bool is_development;              /* guards that are off let every call in */
 	struct quota_limits limits;       /* of cells and foreign users */

@@ -140,8 +140,8 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 	}
 	if (kernel_instance_is_owners(instance))
 		argv[n++] = "--as-owner";
-	else if (!daemon->conf.is_sandboxed)
-		argv[n++] = "--no-sandbox";
+	else if (daemon->conf.sandbox != SANDBOX_BWRAP)
+		argv[n++] = sandbox_mode_option(daemon->conf.sandbox);
 	argv[n++] = kernel_instance_path(instance);
 	for (size_t i = 0; i < n; i++)
 		if (!argv[i])
@@ -426,7 +426,7 @@ static void spawn_term(struct spawn *spawn)
 {
 	int pidfd = spawn->cell_pidfd;
 
-	if (pidfd < 0 && !spawn->daemon->conf.is_sandboxed)
+	if (pidfd < 0 && spawn->daemon->conf.sandbox != SANDBOX_BWRAP)
 		pidfd = spawn->pidfd;
 	if (pidfd >= 0)
 		(void)pidfd_send_signal(pidfd, SIGTERM, NULL, 0);
@@ -547,7 +547,8 @@ static bool end_reason(const struct spawn *spawn, const siginfo_t *info, char *o
 	int status = info->si_status;
 	bool is_signal = info->si_code != CLD_EXITED;
 
-	if (!is_signal && status > 128 && status < 128 + NSIG && spawn->daemon->conf.is_sandboxed) {
+	if (!is_signal && status > 128 && status < 128 + NSIG &&
+	    spawn->daemon->conf.sandbox == SANDBOX_BWRAP) {
 		is_signal = true;
 		status -= 128;
 	}
@@ -671,7 +672,7 @@ static void spawn_ended(struct spawn *spawn, const siginfo_t *info)
 	/* Kill the processes that it left behind. */
 	if (spawn->cgroup.path[0])
 		(void)cell_cgroup_kill(&spawn->cgroup);
-	else if (!daemon->conf.is_sandboxed)
+	else if (daemon->conf.sandbox != SANDBOX_BWRAP)
 		session_kill(spawn->pid);
 	ev_timer_start(daemon->loop, &spawn->on_cleanup);
 	logs_trim(daemon);

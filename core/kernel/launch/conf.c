@@ -190,8 +190,6 @@ static int share_set(struct setting_reader *reader, char *value)
 	return 0;
 }
 
-static const char *const sandboxes[] = { "none", "bwrap", NULL };
-
 #define AT(member)    SETTING_AT(struct settings, member)
 #define LIST(member)  SETTING_BUFFER, AT(member), .list = SETTING_LINES
 #define QUOTA(member) SETTING_AT(struct quota_limits, member)
@@ -215,7 +213,8 @@ static const struct setting rows[] = {
 	  .rule = "a number from 0 to 1, such as 0.01" },
 	{ "node", "metrics", SETTING_BUFFER, AT(metrics), .take = metrics_check,
 	  .rule = "auto, off, or an address such as 127.0.0.1:9464" },
-	{ "node", "sandbox", SETTING_CHOICE, AT(is_sandboxed), .choices = sandboxes },
+	{ "node", "sandbox", SETTING_CHOICE, AT(sandbox), .choices = sandbox_modes,
+	  .min = SANDBOX_NONE },
 	{ "node", "development", SETTING_BOOL, AT(is_development) },
 	{ "node", "test", SETTING_BOOL, AT(is_test) },
 	{ "quota", "connections", SETTING_NUMBER, QUOTA(max[QUOTA_CONNECTIONS]) },

@@ -70,13 +70,33 @@ int launch_conf_read(const struct launch *launch, struct settings *ret_conf,
 	int r;
 
 	conf_init(ret_conf);
+	ret_conf->sandbox = SANDBOX_UNSET;
 	overrides_find(ret_conf, path);
 	ret_warning->text[0] = '\0';
 	r = name_load(launch, ret_conf, err);
 	if (r < 0)
 		return r;
 	r = conf_read(ret_conf, path, ret_warning, err);
-	return r == -ENOENT && !launch->conf_path ? 0 : r;
+	if (r < 0 && (r != -ENOENT || launch->conf_path))
+		return r;
+	r = sandbox_mode_choose(ret_conf->sandbox, getenv(SANDBOX_VARIABLE),
+				&ret_conf->sandbox, err);
+	if (launch->no_sandbox)
+		ret_conf->sandbox = SANDBOX_NONE;
+	return r;
+}
+
+/* All cells of a node have one mode. So it lasts over a reload, and over an upgrade. */
+static void sandbox_keep(struct launch *launch, struct settings *conf)
+{
+	if (launch->sandbox == SANDBOX_UNSET)
+		launch->sandbox = conf->sandbox;
+	if (conf->sandbox != launch->sandbox)
+		cell_log(CELL_LOG_WARN, "daemon", "sandbox_kept",
+			 "sandbox=%s advice=\"cell down && cell up\"",
+			 sandbox_mode_name(launch->sandbox));
+	conf->sandbox = launch->sandbox;
+	(void)setenv(LAUNCH_SANDBOX_VARIABLE, sandbox_mode_name(launch->sandbox), 1);
 }
 
 /* Read node.conf. On failure the settings stay as they were. */
@@ -93,8 +113,7 @@ static int configure(struct launch *launch, struct cell_error *err)
 	if (!conf.cells[0])
 		(void)snprintf(conf.cells, sizeof conf.cells, "%s%s",
 			       is_system ? SYSTEM_CELLS ":" : "", launch->default_cells);
-	if (launch->no_sandbox)
-		conf.is_sandboxed = false;
+	sandbox_keep(launch, &conf);
 	/* The name is part of cgroups and introductions, so a reload keeps it. */
 	if (launch->daemon.conf.node[0])
 		(void)snprintf(conf.node, sizeof conf.node, "%s", launch->daemon.conf.node);
@@ -443,7 +462,7 @@ int launch_run(struct launch *launch, const char *rundir, const char *statedir, 
 		name_store(launch);
 		cell_log(CELL_LOG_INFO, "daemon", resume_fd < 0 ? "started" : "resumed",
 			 "node=%s rundir=\"%s\" sandbox=%s cells=%zu", daemon->conf.node,
-			 launch->rundir.path, daemon->conf.is_sandboxed ? "bwrap" : "none",
+			 launch->rundir.path, sandbox_mode_name(daemon->conf.sandbox),
 			 daemon->kernel.n_cells);
 		watchdog_start(launch);
 		if (daemon->conf.trace_sample > 0)

@@ -11,6 +11,9 @@
 
 #include <limits.h>
 
+/* An upgrade passes the mode of the running cells on in this variable. */
+#define LAUNCH_SANDBOX_VARIABLE "CELL_RESUME_SANDBOX"
+
 struct launch {
 	struct daemon daemon;
 
@@ -21,6 +24,7 @@ struct launch {
 	char installed_cells[PATH_MAX]; /* where `cell registry install` puts them */
 	char **argv;                    /* for an upgrade */
 	bool no_sandbox;                /* from the command line; overrides node.conf */
+	enum sandbox_mode sandbox;      /* of the running cells; SANDBOX_UNSET before */
 
 	struct rundir rundir;
 	struct etc_copies etc;

@@ -230,6 +230,8 @@ int main(int argc, char **argv)
 	(void)xdg_path(launch.installed_cells, XDG_DATA, "installed/current/cells");
 	launch.argv = argv;
 	launch.no_sandbox = options.no_sandbox;
+	if (options.resume != NO_RESUME)
+		launch.sandbox = sandbox_mode_find(getenv(LAUNCH_SANDBOX_VARIABLE));
 	if (options.check_table)
 		return check(&launch, opts.common.rundir, &options);
 	if (options.watch && options.resume == NO_RESUME)

@@ -183,6 +183,10 @@ static int order_list_mistakes(struct order_call *call)
 	list->mistakes = all;
 	if (launch_conf_read(launch_of(call->daemon), &conf, &warning, &why) < 0)
 		mistake_add(all, n, "", cell_arena_strdup(arena, why.text), false);
+	else if (conf.sandbox != call->daemon->conf.sandbox)
+		mistake_add(all, n, "",
+			    "the new setting `sandbox` needs a restart: cell down && cell up",
+			    true);
 	etc_mistakes_add(call->daemon, all, n);
 	catalog_scan_again(launch_of(call->daemon));
 	for (size_t i = 0; i < kernel->n_cells; i++) {
@@ -512,7 +516,7 @@ static void status_fill(struct daemon *daemon, struct core_node_status *status)
 		.log = daemon->conf.log,
 		.labels = daemon->conf.labels,
 		.development = daemon->conf.is_development || daemon->conf.is_test,
-		.sandbox = daemon->conf.is_sandboxed ? "bwrap" : "none",
+		.sandbox = sandbox_mode_name(daemon->conf.sandbox),
 		.rundir = daemon->rundir,
 		.statedir = daemon->statedir,
 		.refused = kernel->refused,

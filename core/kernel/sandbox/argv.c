@@ -392,7 +392,7 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 	const struct cell_manifest *manifest = plan->manifest;
 
 	env_set(&words, "PATH", SANDBOX_PATH);
-	env_set(&words, "HOME", state ? state : "/tmp");
+	env_set(&words, "HOME", state ?: plan->tmp ?: "/tmp");
 	env_pass(&words, from, "LANG", "C.UTF-8");
 	env_pass(&words, from, "TZ", NULL);
 	/* How libcell behaves is for who runs the node to say. */
@@ -411,6 +411,8 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 #endif
 	env_add_manifest(&words, manifest, from);
 	env_add_language(&words, plan);
+	if (plan->tmp)
+		env_set(&words, "TMPDIR", plan->tmp);
 	env_pass(&words, from, "CELL_LOG", manifest->log_level);
 	/* Which descriptor is the control socket: said by who opened it. */
 	env_pass(&words, from, "CELL_CONTROL_FD", NULL);

@@ -71,6 +71,8 @@ struct sandbox_plan {
 	const struct sandbox_library *libraries;
 	size_t n_libraries;
 	const char *library_path; /* without a sandbox: the folder that has them; or NULL */
+	const char *app;     /* without bwrap: the folder with the cell's `files`; or NULL */
+	const char *tmp;     /* the value of TMPDIR, if there is no private /tmp; or NULL */
 	const char *reports; /* a folder that sanitizers write to, the same inside; or NULL */
 	const char *asan_options; /* for a program that has AddressSanitizer; else NULL */
 

@@ -146,15 +146,30 @@ static bool make_absolute(const char **path, struct cell_arena *arena)
 	return realpath(*path, resolved) && (*path = cell_arena_strdup(arena, resolved));
 }
 
-int files_enter(struct files *files, struct cell_arena *arena, struct cell_error *err)
+/* Libraries such as SQLite resolve each path, so a descriptor cannot stand in for it. */
+static void node_state_open_up(const struct user *user)
+{
+	const char *folder = getenv("CELL_STATEDIR");
+	struct stat st;
+
+	if (user->is_change && folder && stat(folder, &st) == 0 && st.st_uid == 0 &&
+	    !(st.st_mode & S_IXOTH))
+		(void)chmod(folder, (st.st_mode & ALLPERMS) | S_IXOTH);
+}
+
+int files_enter(struct files *files, const struct user *user, struct cell_arena *arena,
+		struct cell_error *err)
 {
 	const char *folder = files->mounts.folder, *libraries = files->libraries.folder;
 
+	node_state_open_up(user);
 	if (libraries) {
 		files->libraries_fd = open(libraries, O_PATH | O_DIRECTORY | O_CLOEXEC);
 		if (files->libraries_fd < 0)
 			return cell_fail(err, -errno, "'%s': %s", libraries, strerror(errno));
 	}
+	if (!folder)
+		folder = files->state;
 	if (folder && (!make_absolute(&files->program, arena) ||
 		       !make_absolute(&files->state, arena) || chdir(folder) < 0))
 		return cell_fail(err, -errno, "entering '%s': %s", folder, strerror(errno));

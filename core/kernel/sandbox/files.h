@@ -49,10 +49,12 @@ int files_stage(struct files *files, const struct user *user, struct cell_arena 
 		struct cell_error *err);
 
 /*
- * Without a sandbox there is no /app: change to the manifest's folder instead. Also open the
- * libraries' folder while we may. Returns 0 or -errno.
+ * Without bwrap there is neither /app nor /state: change to the manifest's folder or the
+ * state directory instead. Open the libraries' folder while we may. If we are root, let USER
+ * pass through the node's state directory. Returns 0 or -errno.
  */
-int files_enter(struct files *files, struct cell_arena *arena, struct cell_error *err);
+int files_enter(struct files *files, const struct user *user, struct cell_arena *arena,
+		struct cell_error *err);
 
 void files_close(struct files *files);
 

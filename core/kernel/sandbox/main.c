@@ -3,9 +3,10 @@
  *
  * A chain of steps, each giving up something, in an order that matters: read and open what
  * needs rights, join the cgroup, give the state directory away, become the user, build the
- * filter, close descriptors, execute bwrap. Nothing of us remains in the running cell.
+ * filter, close descriptors, execute bwrap or the program. Nothing of us remains in the cell.
  */
 #include <cell/internal/manifest.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -25,6 +26,7 @@
 #include "argv.h"
 #include "build.h"
 #include "bwrap.h"
+#include "confine.h"
 #include "fds.h"
 #include "files.h"
 #include "guard.h"
@@ -32,6 +34,7 @@
 #include "limits.h"
 #include "options.h"
 #include "sanitizer.h"
+#include "scratch.h"
 #include "seccomp.h"
 #include "secrets.h"
 #include "user.h"
@@ -56,20 +59,32 @@ struct sandbox {
 	struct files files;
 	struct fds fds;
 	struct sanitizer sanitizer;
+	struct landlock rules;
+	struct scratch scratch;
 	pid_t parent;
 };
 
 /* ---- steps ---- */
 
-/* Returns R, a result of bwrap.h. A cell can run without a sandbox; a build cannot. */
+static bool uses_bwrap(const struct sandbox *sandbox)
+{
+	return sandbox->options->mode == SANDBOX_BWRAP;
+}
+
+/* Returns R, and names the next weaker mode that works. A build has none. */
 static int offer_way_out(const struct sandbox *sandbox, int r, struct cell_error *err)
 {
 	const struct cell_error cause = *err;
 
-	if (r == 0 || sandbox->options->build.folder)
+	if (r >= 0 || sandbox->options->build.folder)
 		return r;
+	if (uses_bwrap(sandbox) && landlock_abi(NULL) > 0)
+		return cell_fail(err, r,
+				 "%s, or set " SANDBOX_VARIABLE
+				 "=landlock, which protects less",
+				 cause.text);
 	return cell_fail(err, r,
-			 "%s, or start the node with --no-sandbox, which protects nothing",
+			 "%s, or set " SANDBOX_VARIABLE "=none, which protects nothing",
 			 cause.text);
 }
 
@@ -111,12 +126,12 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 		user_own(&sandbox->user);
 	else
 		r = user_find(&sandbox->user, user_named(sandbox), options->checked_user, err);
-	if (r == 0 && !options->no_sandbox)
+	if (r == 0 && uses_bwrap(sandbox))
 		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 	if (r == 0)
 		r = files_open(&sandbox->files, manifest, options->program,
 			       manifest->state ? options->state : NULL, &sandbox->arena, err);
-	if (r == 0 && !options->no_sandbox)
+	if (r == 0 && options->mode != SANDBOX_NONE)
 		r = mounts_check_command(&sandbox->files.mounts, manifest, err);
 	if (r == 0 && !options->build.folder && !reports_folder())
 		sandbox->sanitizer = sanitizer_find(sandbox->files.program_fd, rundir);
@@ -157,10 +172,10 @@ static int give_up_rights(struct sandbox *sandbox, struct cell_error *err)
 			options->instance, err);
 	if (r == 0 && sandbox->files.state)
 		r = user_gets_folder(&sandbox->user, sandbox->files.state_fd, err);
-	if (r == 0 && !options->no_sandbox)
+	if (r == 0 && uses_bwrap(sandbox))
 		r = files_stage(&sandbox->files, &sandbox->user, &sandbox->arena, err);
-	if (r == 0 && options->no_sandbox)
-		r = files_enter(&sandbox->files, &sandbox->arena, err);
+	if (r == 0 && !uses_bwrap(sandbox))
+		r = files_enter(&sandbox->files, &sandbox->user, &sandbox->arena, err);
 	if (r < 0)
 		return r;
 	if (options->is_metered)
@@ -188,14 +203,19 @@ static int plan_text(struct sandbox *sandbox, int *ret_fd, const char *name, con
 	return 0;
 }
 
-static int plan_filter(struct sandbox *sandbox, int *ret_fd, struct cell_error *err)
+static struct seccomp_options filter_options(const struct sandbox *sandbox)
 {
-	const struct seccomp_options options = {
+	return (struct seccomp_options){
 		.network = sandbox->manifest->network == CELL_NETWORK_HOST,
 		.unix_sockets = cell_manifest_is_hosted(sandbox->manifest),
 		.report = sandbox->manifest->report_denied && cell_sigsys_is_supported(),
 		.leaks = reports_folder() || sandbox->sanitizer.is_allowed,
 	};
+}
+
+static int plan_filter(struct sandbox *sandbox, int *ret_fd, struct cell_error *err)
+{
+	const struct seccomp_options options = filter_options(sandbox);
 	int r = seccomp_filter(ret_fd, &options, err);
 
 	if (r < 0)
@@ -258,7 +278,7 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 		.program = files->program,
 		.program_fd = -1,
 		.state = files->state,
-		.state_path = options->no_sandbox ? NULL : files->state_path,
+		.state_path = uses_bwrap(sandbox) ? files->state_path : NULL,
 		.etc = files->etc,
 		.links = files->links,
 		.n_links = files->n_links,
@@ -274,8 +294,13 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 		.has_size = sandbox->bwrap.has_size,
 		.args = options->args,
 	};
-	if (options->no_sandbox) {
+	if (!uses_bwrap(sandbox)) {
 		plan->library_path = files->libraries.folder;
+		plan->libraries = files->libraries.at;
+		plan->n_libraries = files->libraries.n;
+		plan->etc = NULL;
+		plan->app = files->mounts.folder;
+		plan->tmp = sandbox->scratch.path;
 		return 0;
 	}
 	if (options->build.folder)
@@ -304,7 +329,7 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 	return r;
 }
 
-/* ---- with a sandbox ---- */
+/* ---- with bwrap ---- */
 
 /* The probe only explains a failure better than bwrap would, so a node needs it once. */
 static int probe(const struct sandbox *sandbox, struct cell_error *err)
@@ -357,15 +382,14 @@ static int print(struct sandbox *sandbox, struct cell_error *err)
 	int r;
 
 	r = plan_make(sandbox, &plan, err);
-	if (r == 0 && sandbox->options->no_sandbox)
+	if (r == 0 && !uses_bwrap(sandbox))
 		r = sandbox_exec(&vector, &plan, plan.program, &sandbox->arena, err);
 	else if (r == 0)
 		r = sandbox_argv(&vector, &plan, &sandbox->arena, err);
 	if (r == 0)
 		r = sandbox_environ(&environment, &plan, environ,
-				    !plan.state                    ? NULL
-				    : sandbox->options->no_sandbox ? plan.state
-								   : SANDBOX_STATE,
+				    plan.state && uses_bwrap(sandbox) ? SANDBOX_STATE
+								      : plan.state,
 				    &sandbox->arena, err);
 	if (r < 0)
 		return r;
@@ -378,9 +402,35 @@ static int print(struct sandbox *sandbox, struct cell_error *err)
 
 /* ---- without ---- */
 
+/* Make Landlock's rules while we may still open all paths. */
+static int rules_make(struct sandbox *sandbox, struct cell_error *err)
+{
+	const struct options *options = sandbox->options;
+	struct scratch *scratch = &sandbox->scratch;
+	const char *rundir = getenv("CELL_RUNDIR");
+	struct sandbox_plan plan;
+	int r = 0;
+
+	/* The state directory of a program that only tells its schema is temporary. */
+	if (options->describe_fd >= 0)
+		rundir = options->state;
+	if (options->describe_fd >= 0 && rundir)
+		r = folder_create(rundir, err);
+	if (r == 0 && rundir)
+		r = scratch_open(scratch, rundir, sandbox->manifest->name, &sandbox->arena,
+				 err);
+	if (r == 0 && rundir)
+		r = user_gets_folder(&sandbox->user, scratch->fd, err);
+	if (r == 0)
+		r = plan_make(sandbox, &plan, err);
+	if (r < 0)
+		return r;
+	return confine_prepare(&sandbox->rules, &plan, &sandbox->user, &sandbox->arena, err);
+}
+
 /*
  * Make *PATH a name that the program can use with MODE; folders above may be closed to it.
- * *FD is that folder.
+ * *FD is that folder. The name has our pid, so it works in the cell's children, too.
  */
 static int folder_outside(struct sandbox *sandbox, const char **path, int *fd, int mode,
 			  struct cell_error *err)
@@ -392,8 +442,24 @@ static int folder_outside(struct sandbox *sandbox, const char **path, int *fd, i
 	*fd = fds_keep_moved(&sandbox->fds, *fd);
 	if (*fd < 0)
 		return cell_fail(err, *fd, "keeping '%s' open", folder);
-	*path = cell_arena_printf(&sandbox->arena, "/proc/self/fd/%d", *fd);
+	*path = cell_arena_printf(&sandbox->arena, "/proc/%d/fd/%d", (int)getpid(), *fd);
 	return *path ? 0 : cell_fail(err, -ENOMEM, "naming '%s'", folder);
+}
+
+static int confine(struct sandbox *sandbox, struct sandbox_plan *plan, struct cell_error *err)
+{
+	struct scratch *scratch = &sandbox->scratch;
+	int r = confine_apply(&sandbox->rules, filter_options(sandbox), &sandbox->user, err);
+
+	if (r < 0 || !scratch->path)
+		return r;
+	/* The descriptor holds the folder's lock. */
+	scratch->fd = fds_keep_moved(&sandbox->fds, scratch->fd);
+	r = folder_outside(sandbox, &scratch->path, &scratch->fd, W_OK | X_OK, err);
+	if (r < 0)
+		return r;
+	plan->tmp = scratch->path;
+	return scratch_take(scratch, &sandbox->arena, err);
 }
 
 /* What bwrap would have done for who watches us. */
@@ -419,10 +485,14 @@ static int run_outside(struct sandbox *sandbox, struct cell_error *err)
 	const char *state = files->state;
 	int r;
 
-	cell_log(sandbox->options->as_owner ? CELL_LOG_INFO : CELL_LOG_WARN, "sandbox", "no_sandbox",
-		 "reason=\"--no-sandbox: the cell can do all that user %s can\"",
-		 sandbox->user.name);
+	if (sandbox->options->mode == SANDBOX_NONE)
+		cell_log(sandbox->options->as_owner ? CELL_LOG_INFO : CELL_LOG_WARN,
+			 "sandbox", "no_sandbox",
+			 "reason=\"--no-sandbox: the cell can do all that user %s can\"",
+			 sandbox->user.name);
 	r = plan_make(sandbox, &plan, err);
+	if (r == 0 && sandbox->options->mode == SANDBOX_LANDLOCK)
+		r = confine(sandbox, &plan, err);
 	if (r == 0)
 		r = sandbox_exec(&vector, &plan, plan.program, &sandbox->arena, err);
 	if (r == 0)
@@ -456,13 +526,10 @@ static int run_outside(struct sandbox *sandbox, struct cell_error *err)
 
 /* ---- the whole ---- */
 
-static int check(struct sandbox *sandbox, struct cell_error *err)
+static int check_bwrap(struct sandbox *sandbox, struct cell_error *err)
 {
-	int r;
+	int r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 
-	r = user_find(&sandbox->user, sandbox->options->user, NULL, err);
-	if (r == 0)
-		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 	if (r == 0)
 		r = user_become(&sandbox->user, err);
 	if (r == 0)
@@ -471,6 +538,42 @@ static int check(struct sandbox *sandbox, struct cell_error *err)
 		printf("sandboxes work here: %s, as user %s\n", sandbox->bwrap.path,
 		       sandbox->user.name);
 	return r;
+}
+
+static int check_landlock(struct sandbox *sandbox, struct cell_error *err)
+{
+	int r, abi = confine_check(err);
+
+	if (abi < 0)
+		return offer_way_out(sandbox, abi, err);
+	r = landlock_open(&sandbox->rules, abi, err);
+	if (r == 0)
+		r = confine_apply(&sandbox->rules,
+				  (struct seccomp_options){ .network = true }, &sandbox->user,
+				  err);
+	if (r < 0)
+		return offer_way_out(sandbox, r, err);
+	printf("Landlock works here: version %d, as user %s, but:\n", abi,
+	       sandbox->user.name);
+	confine_print_gaps(stdout, abi, &sandbox->user);
+	return 0;
+}
+
+static int check(struct sandbox *sandbox, struct cell_error *err)
+{
+	int r = user_find(&sandbox->user, sandbox->options->user, NULL, err);
+
+	if (r < 0)
+		return r;
+	if (uses_bwrap(sandbox))
+		return check_bwrap(sandbox, err);
+	r = user_become(&sandbox->user, err);
+	if (r < 0)
+		return r;
+	if (sandbox->options->mode == SANDBOX_LANDLOCK)
+		return check_landlock(sandbox, err);
+	printf("cells start here without a sandbox, as user %s\n", sandbox->user.name);
+	return 0;
 }
 
 /* Returns only with 0 from what is not running, or with why it failed. */
@@ -510,11 +613,13 @@ static int run(struct sandbox *sandbox, struct cell_error *err)
 	}
 	if (r == 0 && !options->build.folder && options->describe_fd < 0)
 		r = secrets_prepare(sandbox->manifest, &sandbox->fds, &sandbox->arena, err);
+	if (r == 0 && options->mode == SANDBOX_LANDLOCK)
+		r = rules_make(sandbox, err);
 	if (r == 0)
 		r = give_up_rights(sandbox, err);
 	if (r < 0)
 		return r;
-	return options->no_sandbox ? run_outside(sandbox, err) : run_inside(sandbox, err);
+	return uses_bwrap(sandbox) ? run_inside(sandbox, err) : run_outside(sandbox, err);
 }
 
 /* For who watches us: why there is no cell. Its stderr may have no reader yet. */

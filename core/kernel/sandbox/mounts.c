@@ -46,8 +46,13 @@ static const char *foreign_refusal(const struct search *search, const char *reso
 {
 	const char *why = cell_mount_refusal(resolved);
 
-	return !why && overlaps(resolved, search->rundir) ? "is the node's run directory"
-							  : why;
+	if (why)
+		return why;
+	if (overlaps(resolved, search->rundir))
+		return "is the node's run directory";
+	if (overlaps(resolved, search->state))
+		return "overlaps the node's state directory";
+	return NULL;
 }
 
 /* Whether the manifest lies in one of the node's bundles, and RESOLVED in the same one. */

@@ -15,7 +15,7 @@
 void options_help(FILE *out)
 {
 	fputs("usage: cell-sandbox [OPTION ...] MANIFEST [-- ARGUMENT ...]\n"
-	      "       cell-sandbox --check [--user NAME]\n"
+	      "       cell-sandbox --check [--landlock | --no-sandbox] [--user NAME]\n"
 	      "       cell-sandbox --cleanup {--node | --cgroup} NAME\n"
 	      "       cell-sandbox --build DIR [OPTION ...] -- COMMAND ...\n"
 	      "\n"
@@ -36,6 +36,7 @@ void options_help(FILE *out)
 	      "  --keep-fd FD       leave descriptor FD open; may be repeated\n"
 	      "  --status-fd FD     let bwrap report the child's pid on FD, as JSON; or why not\n"
 	      "  --describe FD      let the program only write its schema to FD\n"
+	      "  --landlock         no namespaces: Landlock and seccomp protect less\n"
 	      "  --no-sandbox       limits and user only: no protection\n"
 	      "  --as-owner         the same, and keep our own user, even root\n"
 	      "  --print            show the command instead of executing it\n"
@@ -92,6 +93,7 @@ enum {
 	OPTION_KEEP_FD,
 	OPTION_STATUS_FD,
 	OPTION_DESCRIBE,
+	OPTION_LANDLOCK,
 	OPTION_NO_SANDBOX,
 	OPTION_AS_OWNER,
 	OPTION_PRINT,
@@ -116,6 +118,7 @@ static const struct option long_options[] = {
 	{ "keep-fd", required_argument, NULL, OPTION_KEEP_FD },
 	{ "status-fd", required_argument, NULL, OPTION_STATUS_FD },
 	{ "describe", required_argument, NULL, OPTION_DESCRIBE },
+	{ "landlock", no_argument, NULL, OPTION_LANDLOCK },
 	{ "no-sandbox", no_argument, NULL, OPTION_NO_SANDBOX },
 	{ "as-owner", no_argument, NULL, OPTION_AS_OWNER },
 	{ "print", no_argument, NULL, OPTION_PRINT },
@@ -131,6 +134,15 @@ static const struct option long_options[] = {
 	{ NULL, 0, NULL, 0 }
 };
 
+static int mode_take(struct options *options, enum sandbox_mode mode, struct cell_error *err)
+{
+	if (options->mode != SANDBOX_BWRAP && options->mode != mode)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "--landlock excludes --no-sandbox and --as-owner");
+	options->mode = mode;
+	return 0;
+}
+
 static int option_take(struct options *options, int option, char *value,
 		       struct cell_error *err)
 {
@@ -144,8 +156,12 @@ static int option_take(struct options *options, int option, char *value,
 	case OPTION_USER: options->user = value; break;
 	case OPTION_CGROUP: options->cgroup = value; break;
 	case OPTION_CGROUP_ROOT: options->cgroup_root = value; break;
-	case OPTION_NO_SANDBOX: options->no_sandbox = true; break;
-	case OPTION_AS_OWNER: options->no_sandbox = options->as_owner = true; break;
+	case OPTION_LANDLOCK: r = mode_take(options, SANDBOX_LANDLOCK, err); break;
+	case OPTION_NO_SANDBOX: r = mode_take(options, SANDBOX_NONE, err); break;
+	case OPTION_AS_OWNER:
+		options->as_owner = true;
+		r = mode_take(options, SANDBOX_NONE, err);
+		break;
 	case OPTION_PRINT: options->action = ACTION_PRINT; break;
 	case OPTION_CHECK: options->action = ACTION_CHECK; break;
 	case OPTION_CLEANUP: options->action = ACTION_CLEANUP; break;
@@ -187,9 +203,9 @@ static int options_finish_build(struct options *options, char **command,
 {
 	if (!*command)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "--build needs a command");
-	if (options->no_sandbox || options->program)
+	if (options->mode != SANDBOX_BWRAP || options->program)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "--build excludes --no-sandbox and --program");
+				 "--build excludes --landlock, --no-sandbox and --program");
 	(void)snprintf(options->build_cgroup, sizeof options->build_cgroup, "build-%08x",
 		       unique_number());
 	options->node = options->cgroup = options->build_cgroup;
@@ -217,7 +233,8 @@ int options_parse(struct options *options, int argc, char **argv, struct cell_er
 	int option, r;
 
 	/* No node yet: all of one is cleaned up only for who names it. */
-	*options = (struct options){ .status_fd = -1, .describe_fd = -1 };
+	*options =
+		(struct options){ .status_fd = -1, .describe_fd = -1, .mode = SANDBOX_BWRAP };
 	fds_start(&options->fds);
 	while ((option = getopt_long(argc, argv, "+h", long_options, NULL)) != -1) {
 		if (option == 'h' || option == OPTION_VERSION) {

@@ -1,6 +1,7 @@
 /* The command line of cell-sandbox, and the variables by which cellcore adds to it. */
 #pragma once
 
+#include "../../runtime/machine/sandbox_mode.h"
 #include "build.h"
 #include "fds.h"
 
@@ -35,7 +36,7 @@ struct options {
 	const char *checked_user; /* sandboxes have worked for this default user; or NULL */
 	bool reports_check;       /* on status_fd */
 	bool is_metered; /* cellcore measures the cell's memory, and holds its limit */
-	bool no_sandbox;
+	enum sandbox_mode mode;
 	bool as_owner;
 	struct build_options build;
 	char build_cgroup[24];

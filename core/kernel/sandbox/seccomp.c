@@ -1,6 +1,7 @@
 #include "seccomp.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <stdint.h>
@@ -15,6 +16,8 @@
 #ifndef CLONE_NEWTIME
 #define CLONE_NEWTIME 0x00000080
 #endif
+
+#define DENIED SCMP_ACT_ERRNO(EPERM)
 
 static const char *const refused[] = {
 	/* other processes */
@@ -129,9 +132,63 @@ static int refuse_sockets(scmp_filter_ctx ctx, uint32_t action,
 	return refuse(ctx, action, "socket");
 }
 
+/* Landlock guards neither the objects of IPC nor the limits of other processes. */
+static int refuse_shared(scmp_filter_ctx ctx)
+{
+	static const char *const calls[] = { "shmget",     "shmat",  "shmctl", "semget",
+					     "semop",      "semctl", "msgget", "msgsnd",
+					     "semtimedop", "msgrcv", "msgctl", "mq_open",
+					     "mq_unlink" };
+	int r = refuse_if(ctx, DENIED, "prlimit64", SCMP_A0_64(SCMP_CMP_NE, 0, 0));
+
+	for (size_t i = 0; i < sizeof calls / sizeof calls[0] && r == 0; i++)
+		r = refuse(ctx, DENIED, calls[i]);
+	return r;
+}
+
+/* Refuse to open a file if its flags, under MASK, are FLAGS. */
+static int refuse_open(scmp_filter_ctx ctx, uint64_t mask, uint64_t flags)
+{
+	int r = refuse_if(ctx, DENIED, "open", SCMP_A1_64(SCMP_CMP_MASKED_EQ, mask, flags));
+
+	if (r < 0)
+		return r;
+	return refuse_if(ctx, DENIED, "openat", SCMP_A2_64(SCMP_CMP_MASKED_EQ, mask, flags));
+}
+
+static int refuse_truncate(scmp_filter_ctx ctx)
+{
+	int r = refuse(ctx, DENIED, "truncate");
+
+	if (r == 0)
+		r = refuse_open(ctx, O_ACCMODE | O_TRUNC, O_RDONLY | O_TRUNC);
+	/* This mode neither reads nor writes, so Landlock allows it for every file. */
+	if (r == 0)
+		r = refuse_open(ctx, O_ACCMODE | O_TRUNC, O_ACCMODE | O_TRUNC);
+	/* Its flags are in memory, where no filter sees them. */
+	if (r == 0)
+		r = refuse(ctx, SCMP_ACT_ERRNO(ENOSYS), "openat2");
+	return r;
+}
+
+/* One end of a pair of datagram sockets can send to any name. SOCK_RAW makes those, too. */
+static int refuse_unix_sockets(scmp_filter_ctx ctx, const struct seccomp_options *options)
+{
+	const uint64_t type_mask = 0xf;
+	int r = refuse_if(ctx, DENIED, "socketpair",
+			  SCMP_A1_64(SCMP_CMP_MASKED_EQ, type_mask, SOCK_DGRAM));
+
+	if (r == 0)
+		r = refuse_if(ctx, DENIED, "socketpair",
+			      SCMP_A1_64(SCMP_CMP_MASKED_EQ, type_mask, SOCK_RAW));
+	if (r == 0 && (options->network || options->unix_sockets))
+		r = refuse_if(ctx, DENIED, "socket", SCMP_A0_64(SCMP_CMP_EQ, AF_UNIX, 0));
+	return r;
+}
+
 static int rules_add(scmp_filter_ctx ctx, const struct seccomp_options *options)
 {
-	uint32_t action = options->report ? SCMP_ACT_TRAP : SCMP_ACT_ERRNO(EPERM);
+	uint32_t action = options->report ? SCMP_ACT_TRAP : DENIED;
 	int r = 0;
 
 	for (size_t i = 0; refused[i] && r == 0; i++)
@@ -147,6 +204,12 @@ static int rules_add(scmp_filter_ctx ctx, const struct seccomp_options *options)
 		r = refuse_personalities(ctx, action);
 	if (r == 0)
 		r = refuse_sockets(ctx, action, options);
+	if (r == 0 && options->no_namespaces)
+		r = refuse_shared(ctx);
+	if (r == 0 && options->no_truncate)
+		r = refuse_truncate(ctx);
+	if (r == 0 && options->no_unix_sockets)
+		r = refuse_unix_sockets(ctx, options);
 	return r;
 }
 

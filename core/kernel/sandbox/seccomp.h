@@ -13,6 +13,11 @@ struct seccomp_options {
 	bool unix_sockets; /* socket() for local ones alone */
 	bool report;  /* answer with SIGSYS, for libcell to log, instead of EPERM */
 	bool leaks;   /* a sanitizer may stop its own threads, with ptrace, to look for leaks */
+
+	/* For the mode landlock. These calls fail without a report. */
+	bool no_namespaces;   /* refuse the machine's IPC, and limits of other processes */
+	bool no_truncate;     /* refuse to truncate a file that is not open for writing */
+	bool no_unix_sockets; /* refuse all that could reach a Unix socket by its name */
 };
 
 /*

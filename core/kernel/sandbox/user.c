@@ -230,8 +230,11 @@ int user_become(const struct user *user, struct cell_error *err)
 		return 0;
 	if (setgroups(0, NULL) < 0 || setresgid(user->gid, user->gid, user->gid) < 0 ||
 	    setresuid(user->uid, user->uid, user->uid) < 0)
-		return cell_fail(err, -errno, "becoming user '%s': %s", user->name,
-				 strerror(errno));
+		return cell_fail(
+			err, -errno,
+			"root cannot become user '%s' here (%s): start the node as another "
+			"user, or give the container the capabilities SETUID and SETGID",
+			user->name, strerror(errno));
 	/* Not a matter to trust to return values alone. */
 	if (getuid() == 0 || geteuid() == 0 || setresuid(0, 0, 0) == 0)
 		return cell_fail(err, CELL_PERMISSION_DENIED,

@@ -3,6 +3,7 @@
 # what the page says.
 
 load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/restricted"
 load "$CELL_TOP/tests/lib/follow"
 
 setup() {
@@ -60,7 +61,7 @@ first_terminal_open() {
 	export -f dev_await cell curl
 }
 
-@test "every command of the tutorial prints what it says" {
+tutorial_follow() {
 	local cell
 	# It makes a cell `hello`; the tree may have one of its own.
 	mkdir "$dir/cells"
@@ -73,6 +74,29 @@ first_terminal_open() {
 	first_terminal_open
 	follow cell-tutorial.7
 	[ "$(ls "$dir"/steps/*.printed | wc -l)" -ge 35 ]
+}
+
+# tutorial_in_container UID
+tutorial_in_container() {
+	restricted_setup
+	export CELL_SANDBOX=landlock
+	# shellcheck disable=SC2034 # follow reads it
+	follow_in=(restricted_run "$1" "$dir")
+	tutorial_follow
+	grep -q ' landlock, rlimits only ' "$dir"/steps/*.printed
+}
+
+@test "every command of the tutorial prints what it says" {
+	tutorial_follow
+}
+
+@test "the tutorial passes as root of a container without user namespaces" {
+	tutorial_in_container 0
+}
+
+@test "the tutorial passes as a user without a name, on a read-only root with one volume" {
+	[ -z "$(getent passwd 1000570000)" ]
+	tutorial_in_container 1000570000
 }
 
 @test "every command of the examples of attributes prints what it says" {

@@ -668,8 +668,13 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 		skip "no user namespace to forbid others in"
 	cat >"$dir/story" <<-'SH'
 		trap 'cell -q down --force' EXIT
+		if cell up; then exit 1; fi
+		# A service manager starts it without that check.
+		cell -q init
+		cellcore &
+		until cell ps >/dev/null 2>&1; do sleep 0.05; done
 		for words in up "greeter Ada" "run greeter" "logs greeter" doctor; do
-			cell $words 2>&1 | tr '\n' ' ' | grep "user.max_user_namespaces is reached.*--no-sandbox"
+			cell $words 2>&1 | tr '\n' ' ' | grep "user.max_user_namespaces is reached.*CELL_SANDBOX="
 		done
 		# Once, not for each cell that the node needs.
 		for words in up doctor; do

@@ -513,7 +513,7 @@ memroy = 1M'
 	[[ "$output" = *"probe.cell:2:1: "* ]]
 	manifest probe ''
 	run -3 env PATH=/nowhere "$dir/cell-sandbox" --node "$node" "$dir/probe.cell"
-	[[ "$output" = *"bubblewrap"*"--no-sandbox"* ]]
+	[[ "$output" = *"bubblewrap"*"CELL_SANDBOX="* ]]
 	sandbox
 	[ "$status" -eq 2 ]
 	sandbox --bogus
@@ -534,10 +534,10 @@ memroy = 1M'
 	[ "$status" -eq 0 ] || skip "no chroot here"
 	in_chroot "$dir/cell-sandbox" --check
 	[ "$status" -eq 5 ]
-	[[ "$output" = *"user namespaces"*"--no-sandbox"* ]]
+	[[ "$output" = *"user namespaces"*"CELL_SANDBOX="* ]]
 	in_chroot "$dir/cell-sandbox" --node "$node" "$dir/probe.cell" -- id
 	[ "$status" -eq 5 ]
-	[[ "$output" = *"user namespaces"*"--no-sandbox"* ]]
+	[[ "$output" = *"user namespaces"*"CELL_SANDBOX="* ]]
 	in_chroot "$dir/cell-sandbox" --node "$node" --no-sandbox "$dir/probe.cell" -- id
 	[ "$status" -eq 0 ]
 }
@@ -574,7 +574,7 @@ memroy = 1M'
 		while read -r at; do mount -t tmpfs tmpfs "$at" || exit 77; done'
 	[ "$status" -ne 77 ] || skip "this user cannot hide another mount of proc"
 	[ "$status" -eq 5 ]
-	[[ $output == *"systempaths=unconfined"*"--no-sandbox, which protects nothing"* ]]
+	[[ $output == *"systempaths=unconfined"*"CELL_SANDBOX="*", which protects "* ]]
 }
 
 @test "help fits a terminal" {

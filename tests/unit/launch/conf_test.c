@@ -25,7 +25,7 @@ TEST_DEFAULTS(.before = setup);
 TEST(the_defaults_make_a_node)
 {
 	ck_assert(settings_is_node(conf.node));
-	ck_assert(conf.is_sandboxed);
+	ck_assert_int_eq(conf.sandbox, SANDBOX_BWRAP);
 	ck_assert_str_eq(conf.resolver, "");
 	ck_assert_str_eq(conf.macro, "macro");
 	ck_assert_uint_eq(conf.limits.max[QUOTA_CONNECTIONS], 256);
@@ -41,7 +41,7 @@ TEST(reads_what_a_node_is)
 	ck_assert_str_eq(conf.node, "n1");
 	ck_assert_str_eq(conf.resolver, "nucleus");
 	ck_assert_str_eq(conf.cells, "/a:/b");
-	ck_assert(!conf.is_sandboxed);
+	ck_assert_int_eq(conf.sandbox, SANDBOX_NONE);
 	ck_assert(settings_list_has(conf.spawn, "nucleus"));
 	ck_assert(!settings_list_has(conf.spawn, "nucle"));
 	ck_assert(!settings_list_has(conf.trusted, "nucleus"));

@@ -3,8 +3,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 #define PROBE_MAX_BYTES 4096
 
 /* Run ARGV, give its output (both streams, NUL-terminated); its exit status, or -1. */
@@ -12,9 +10,3 @@ int probe(const char *const *argv, char out[static PROBE_MAX_BYTES]);
 
 /* Cut TEXT after its first line; returns it. */
 char *probe_first_line(char *text);
-
-/*
- * Whether cells can be sandboxed here: tries what is done for each, as the user that they run
- * as. If not, OUT says why, and what mends it.
- */
-bool probe_sandbox(char out[static PROBE_MAX_BYTES]);

@@ -56,7 +56,7 @@ static const char conf_text[] =
 	"; trace-sample = 0.01\n"
 	"; yes: programs built without the feature auth let every call past their guards\n"
 	"; development = no\n"
-	"; bwrap, or none: cells then run without protection from them\n"
+	"; bwrap; landlock protects less, but needs no user namespaces; none protects nothing\n"
 	"; sandbox = bwrap\n";
 
 /* The folder of PATH that exists, PATH itself or above, in OUT. */

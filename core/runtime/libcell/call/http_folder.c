@@ -13,6 +13,7 @@
 #include <http_files.cell.h>
 #include <limits.h>
 #include <linux/openat2.h>
+#include <stdio.h>
 #include <sys/syscall.h>
 
 #define PIECE_BYTES (32 << 10)
@@ -23,18 +24,55 @@ struct folder {
 	char real[PATH_MAX]; /* the program may change its directory */
 };
 
-int http_folder_open(const char *dir, const char *path, struct stat *ret_stat)
+/* The real path of FD. Unlike realpath(), it needs no right to the folders above. */
+static bool fd_path(int fd, char ret[static PATH_MAX])
+{
+	char link[32];
+	ssize_t n;
+
+	(void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+	n = readlink(link, ret, PATH_MAX - 1);
+	ret[n > 0 ? n : 0] = '\0';
+	return n > 0;
+}
+
+static bool fd_is_below(int fd, int folder_fd)
+{
+	char path[PATH_MAX], folder[PATH_MAX];
+
+	return fd_path(fd, path) && fd_path(folder_fd, folder) &&
+	       cell_path_is_below(path, folder);
+}
+
+/* Open PATH, unless it leads out of ROOT. Returns -1 and sets errno on failure. */
+static int open_beneath(int root, const char *path)
 {
 	/* O_NONBLOCK, because opening a FIFO would wait. */
 	const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY,
 				      .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS };
+	int fd = (int)syscall(SYS_openat2, root, path, &how, sizeof how);
+
+	if (fd >= 0 || errno != ENOSYS)
+		return fd;
+	/* The mode landlock refuses openat2 before Linux 6.2. */
+	fd = openat(root, path, (int)how.flags);
+	if (fd >= 0 && fd_is_below(fd, root))
+		return fd;
+	if (fd >= 0 || errno == EACCES)
+		errno = EXDEV;
+	fd_close(&fd);
+	return -1;
+}
+
+int http_folder_open(const char *dir, const char *path, struct stat *ret_stat)
+{
 	cell_cleanup(fd_close) int root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	int fd;
 
 	for (const char *at = path; (at = strchr(at, '.')); at++)
 		if ((at == path || at[-1] == '/') && !starts_with(at, ".well-known/"))
 			return -ENOENT;
-	fd = root < 0 ? -1 : (int)syscall(SYS_openat2, root, path, &how, sizeof how);
+	fd = root < 0 ? -1 : open_beneath(root, path);
 	if (fd < 0)
 		return errno == EXDEV || errno == ELOOP || errno == ENOTDIR ||
 				       errno == ENAMETOOLONG || errno == ENXIO
@@ -91,13 +129,34 @@ struct folders {
 	int r;
 };
 
+/* A cell without files starts in its state folder, which "." must not show. */
+static bool is_in_state(int fd)
+{
+	const char *path = getenv("CELL_STATEDIR");
+	cell_cleanup(fd_close) int state = path ? open(path, O_PATH | O_CLOEXEC) : -1;
+
+	return state >= 0 && fd_is_below(fd, state);
+}
+
+/* Without bwrap the folders above may be closed to us. Then a descriptor stands in. */
+static bool folder_find(struct folder *folder)
+{
+	cell_cleanup(fd_close) int fd = open(folder->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || (*folder->dir != '/' && is_in_state(fd)) || !fd_path(fd, folder->real))
+		return false;
+	if (access(folder->real, X_OK) == 0)
+		return true;
+	(void)snprintf(folder->real, sizeof folder->real, "/proc/self/fd/%d", fd);
+	fd = -1;
+	return true;
+}
+
 static void on_folder(void *userdata, const char *text, size_t len)
 {
 	struct folders *all = userdata;
 	struct folder *folder = cell_arena_alloc(cell_arena(all->call), sizeof *folder);
 	const char *dir = cell_arena_strndup(cell_arena(all->call), text, len);
-	const char *state = getenv("CELL_STATEDIR");
-	struct stat st;
 
 	if (!folder || !dir) {
 		all->r = no_memory(cell_error_slot(all->call), "a folder");
@@ -105,10 +164,7 @@ static void on_folder(void *userdata, const char *text, size_t len)
 	}
 	*folder = (struct folder){ .next = all->first, .dir = dir };
 	all->first = folder;
-	/* A cell without files starts in its state folder, which "." must not show. */
-	if (!realpath(dir, folder->real) || stat(folder->real, &st) < 0 ||
-	    !S_ISDIR(st.st_mode) ||
-	    (*dir != '/' && state && cell_path_is_below(folder->real, state)))
+	if (!folder_find(folder))
 		all->r = cell_fail(
 			cell_error_slot(all->call), CELL_FAILED_PRECONDITION,
 			"it does not see the folder '%s'; check the name, or add `%s = %s` under "
