@@ -33,7 +33,7 @@ peer_begin() {
 	mesh_begin "$1" env -C "${home[$1]}/$2" "${@:3}" >>"${home[$1]}/$2/log" 2>&1
 	processes[$2]+=" $begun"
 	group=$(awk -F : '$2 ~ /(^|,)cpu(,|$)/ || $1 == 0 { print $2 $3; exit }' "/proc/$(mesh_on "$1" node_pids bft)/cgroup")
-	[[ $group != */bft-* ]] || echo "$begun" >"/sys/fs/cgroup/$group/cgroup.procs"
+	[[ $group != *[/@]bft-* ]] || echo "$begun" >"/sys/fs/cgroup/$group/cgroup.procs"
 }
 
 # CometBFT may hang at a SIGTERM once its application has ended.

@@ -177,8 +177,8 @@ static size_t groups_remove(const struct node *node)
 	glob_t found;
 	size_t n = 0;
 
-	(void)snprintf(pattern, sizeof pattern, "/sys/fs/cgroup/{cell,*/cell}/%s{,-*}",
-		       node->name);
+	(void)snprintf(pattern, sizeof pattern,
+		       "/sys/fs/cgroup/{cell/,*/cell/,*/cell@}%s{,-*,@*}", node->name);
 	if (glob(pattern, GLOB_BRACE, NULL, &found) == 0) {
 		n = found.gl_pathc;
 		for (size_t i = 0; i < n; i++)

@@ -10,6 +10,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <sodium/crypto_generichash.h>
@@ -29,16 +30,25 @@
 /* Where cellcore itself goes on version 2. */
 #define CORE          "core"
 #define CPU_PERIOD_US 100000
+/* It stands for '/' in the name of a flat cgroup. No node or cell has it in its name. */
+#define FLAT "@"
 
-/* The trees of version 1 that we use. cpuacct only counts, so it is part of CPU here. */
+/*
+ * The trees of version 1 that we use. cpuacct only counts, so it is part of CPU here.
+ *
+ * At the top of the CPU tree, a cgroup weighs as much as one process. A folder of all
+ * instances would starve beside a few busy processes, so that tree is flat:
+ * cell@NODE@NAME-INSTANCE. Most machines mount cpu and cpuacct as one tree.
+ */
 static const struct tree {
 	const char *name;
 	unsigned controller;
+	bool is_flat;
 } trees[] = {
-	{ "memory", CELL_CGROUP_MEMORY },
-	{ "cpu", CELL_CGROUP_CPU },
-	{ "cpuacct", 0 },
-	{ "pids", CELL_CGROUP_TASKS },
+	{ .name = "memory", .controller = CELL_CGROUP_MEMORY },
+	{ .name = "cpu", .controller = CELL_CGROUP_CPU, .is_flat = true },
+	{ .name = "cpuacct", .is_flat = true },
+	{ .name = "pids", .controller = CELL_CGROUP_TASKS },
 };
 #define N_TREES (sizeof trees / sizeof trees[0])
 
@@ -150,6 +160,22 @@ static bool tree_folder(const struct cell_cgroup_root *root, size_t i, const cha
 		return false;
 	(void)snprintf(folder, FILE_MAX, "%s/%s/%s", root->path, trees[i].name, path);
 	return true;
+}
+
+static bool tree_is_flat(const struct cell_cgroup_root *root, size_t i)
+{
+	return root->version == CELL_CGROUP_V1 && trees[i].is_flat;
+}
+
+/* The folder of an instance in tree I. False as for tree_folder(). */
+static bool instance_folder(const struct cell_cgroup *cgroup, size_t i, char folder[FILE_MAX])
+{
+	char path[CELL_CGROUP_PATH_MAX], *slash;
+
+	strcpy(path, cgroup->path);
+	while (tree_is_flat(&cgroup->root, i) && (slash = strchr(path, '/')))
+		*slash = FLAT[0];
+	return tree_folder(&cgroup->root, i, path, folder);
 }
 
 static int find_v1(struct cell_cgroup_root *root)
@@ -356,7 +382,8 @@ static void rundir_mark(char ret[static MARK_MAX], const char *rundir)
 
 	(void)crypto_generichash(hash, sizeof hash, (const uint8_t *)rundir, strlen(rundir),
 				 NULL, 0);
-	(void)snprintf(ret, MARK_MAX, "-%02x%02x%02x%02x", hash[0], hash[1], hash[2], hash[3]);
+	(void)snprintf(ret, MARK_MAX, "-%02x%02x%02x%02x", hash[0], hash[1], hash[2],
+		       hash[3]);
 }
 
 void cell_cgroup_group(char ret[static CELL_CGROUP_GROUP_MAX], const char *node,
@@ -483,20 +510,29 @@ int cell_cgroup_create(struct cell_cgroup *cgroup, const struct cell_cgroup_limi
 		       struct cell_error *err)
 {
 	char folder[FILE_MAX], base[FILE_MAX];
-	struct cell_cgroup_root root = cgroup->root;
+	/* A copy: limits_set() strikes off controllers, which would hide trees. */
+	const struct cell_cgroup whole = *cgroup;
+	const struct cell_cgroup_root root = cgroup->root;
 	bool has_us;
 
 	if (root.version == CELL_CGROUP_NONE)
 		return cell_fail(err, -ENOENT, "there are no cgroups to use");
+	/*
+	 * The cgroup of a dead instance would count into our usage. Remove all before making
+	 * any: two trees may be one mount, and a removed cgroup loses its limit.
+	 */
 	for (size_t i = 0; i < N_TREES; i++) {
-		int r = 0;
-
-		if (!tree_folder(&root, i, cgroup->path, folder))
+		if (!instance_folder(&whole, i, folder))
 			continue;
-		/* What a dead instance left would count into our usage. */
 		if (rmdir(folder) < 0 && errno == EBUSY && others_in(folder, &has_us) > 0)
 			return cell_fail(err, -EBUSY, "processes live in cgroup '%s'",
 					 folder);
+	}
+	for (size_t i = 0; i < N_TREES; i++) {
+		int r = 0;
+
+		if (!instance_folder(&whole, i, folder))
+			continue;
 		if (root.version == CELL_CGROUP_V2)
 			strcpy(base, root.path);
 		else
@@ -504,7 +540,7 @@ int cell_cgroup_create(struct cell_cgroup *cgroup, const struct cell_cgroup_limi
 		/* Another instance that ends may remove the node's folder between our steps.
 		 */
 		for (int tries = 0; tries < 16; tries++) {
-			r = folders_make(base, cgroup->path);
+			r = folders_make(base, folder + strlen(base) + 1);
 			if (r != -ENOENT)
 				break;
 		}
@@ -541,7 +577,7 @@ int cell_cgroup_join(const struct cell_cgroup *cgroup, pid_t pid, struct cell_er
 	for (size_t i = 0; i < N_TREES; i++) {
 		int r;
 
-		if (!tree_folder(&cgroup->root, i, cgroup->path, folder))
+		if (!instance_folder(cgroup, i, folder))
 			continue;
 		r = join_folder(cgroup, folder, pid);
 		if (r < 0)
@@ -601,8 +637,7 @@ int cell_cgroup_usage(const struct cell_cgroup *cgroup, struct cell_cgroup_usage
 	bool exists = false;
 
 	for (size_t i = 0; i < N_TREES; i++) {
-		if (!tree_folder(&cgroup->root, i, cgroup->path, folder) ||
-		    !is_folder(folder))
+		if (!instance_folder(cgroup, i, folder) || !is_folder(folder))
 			continue;
 		exists = true;
 		if (cgroup->root.version == CELL_CGROUP_V2)
@@ -650,7 +685,7 @@ int cell_cgroup_kill(const struct cell_cgroup *cgroup)
 	int result = 0;
 
 	for (size_t i = 0; i < N_TREES; i++) {
-		int r = tree_folder(&cgroup->root, i, cgroup->path, folder)
+		int r = instance_folder(cgroup, i, folder)
 				? folder_kill(&cgroup->root, folder)
 				: 0;
 
@@ -668,12 +703,14 @@ int cell_cgroup_remove(const struct cell_cgroup *cgroup)
 	for (size_t i = 0; i < N_TREES; i++) {
 		char *slash;
 
-		if (!tree_folder(&cgroup->root, i, cgroup->path, folder))
+		if (!instance_folder(cgroup, i, folder))
 			continue;
 		if (rmdir(folder) < 0 && errno != ENOENT) {
 			result = -errno;
 			continue;
 		}
+		if (tree_is_flat(&cgroup->root, i))
+			continue;
 		/* The node's folder, then that of all nodes, if nobody needs them. */
 		for (int up = 0; up < 2 && (slash = strrchr(folder, '/')); up++) {
 			*slash = '\0';
@@ -684,31 +721,64 @@ int cell_cgroup_remove(const struct cell_cgroup *cgroup)
 	return result;
 }
 
+/* Kill and remove the cgroups in FOLDER whose names match PATTERN. Returns how many stay. */
+static int children_clear(const struct cell_cgroup_root *root, const char *folder,
+			  const char *pattern)
+{
+	char child[FILE_MAX + 256];
+	DIR *dir = opendir(folder);
+	struct dirent *entry;
+	int left = 0;
+
+	if (!dir)
+		return 0;
+	while ((entry = readdir(dir))) {
+		if (entry->d_type != DT_DIR ||
+		    fnmatch(pattern, entry->d_name, FNM_PERIOD) != 0)
+			continue;
+		(void)snprintf(child, sizeof child, "%s/%s", folder, entry->d_name);
+		if (rmdir(child) == 0)
+			continue;
+		(void)folder_kill(root, child);
+		left += rmdir(child) < 0;
+	}
+	(void)closedir(dir);
+	return left;
+}
+
+/* The same in the flat trees, for the nodes whose names match the pattern NODES. */
+static int flat_clear(const struct cell_cgroup_root *root, const char *nodes)
+{
+	char pattern[CELL_CGROUP_PATH_MAX], folder[FILE_MAX];
+	int left = 0;
+
+	(void)snprintf(pattern, sizeof pattern, TOP FLAT "%s" FLAT "*", nodes);
+	for (size_t i = 0; i < N_TREES; i++) {
+		int here = 0;
+
+		if (tree_is_flat(root, i) && tree_folder(root, i, "", folder))
+			here = children_clear(root, folder, pattern);
+		left = here > left ? here : left;
+	}
+	return left;
+}
+
 int cell_cgroup_clear(const struct cell_cgroup_root *root, const char *node)
 {
-	char path[CELL_CGROUP_PATH_MAX], folder[FILE_MAX], child[FILE_MAX + 256];
-	int left = 0;
+	char path[CELL_CGROUP_PATH_MAX], folder[FILE_MAX];
+	int left;
 
 	if (!node_is_valid(node))
 		return CELL_INVALID_ARGUMENT;
+	left = flat_clear(root, node);
 	(void)snprintf(path, sizeof path, TOP "/%s", node);
+	/* In the flat trees too, where an earlier release made folders. */
 	for (size_t i = 0; i < N_TREES; i++) {
-		struct dirent *entry;
-		DIR *dir;
-		int here = 0;
+		int here;
 
-		if (!tree_folder(root, i, path, folder) || !(dir = opendir(folder)))
+		if (!tree_folder(root, i, path, folder))
 			continue;
-		while ((entry = readdir(dir))) {
-			if (entry->d_type != DT_DIR || entry->d_name[0] == '.')
-				continue;
-			(void)snprintf(child, sizeof child, "%s/%s", folder, entry->d_name);
-			if (rmdir(child) == 0)
-				continue;
-			(void)folder_kill(root, child);
-			here += rmdir(child) < 0;
-		}
-		(void)closedir(dir);
+		here = children_clear(root, folder, "*");
 		/* And that of all nodes, if this was the last. */
 		if (rmdir(folder) == 0) {
 			*strrchr(folder, '/') = '\0';
@@ -722,10 +792,12 @@ int cell_cgroup_clear(const struct cell_cgroup_root *root, const char *node)
 
 int cell_cgroup_clear_rundir(const struct cell_cgroup_root *root, const char *rundir)
 {
-	char mark[MARK_MAX], folder[FILE_MAX];
-	int left = 0;
+	char mark[MARK_MAX], nodes[MARK_MAX + 1], folder[FILE_MAX];
+	int left;
 
 	rundir_mark(mark, rundir);
+	(void)snprintf(nodes, sizeof nodes, "*%s", mark);
+	left = flat_clear(root, nodes);
 	for (size_t i = 0; i < N_TREES; i++) {
 		struct dirent *entry;
 		DIR *dir;
@@ -736,7 +808,8 @@ int cell_cgroup_clear_rundir(const struct cell_cgroup_root *root, const char *ru
 			size_t len = strlen(entry->d_name);
 			int here = 0;
 
-			if (len >= MARK_MAX && strcmp(entry->d_name + len - (MARK_MAX - 1), mark) == 0)
+			if (len >= MARK_MAX &&
+			    strcmp(entry->d_name + len - (MARK_MAX - 1), mark) == 0)
 				here = cell_cgroup_clear(root, entry->d_name);
 			left = here > left ? here : left;
 		}

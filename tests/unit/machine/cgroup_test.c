@@ -176,15 +176,15 @@ TEST(version_1_has_a_folder_in_every_tree)
 	ck_assert_int_eq(cell_cgroup_create(&cgroup, &limits, &err), 0);
 	holds("memory/cell/node1/greeter-3/memory.limit_in_bytes", "67108864");
 	holds("memory/cell/node1/greeter-3/memory.memsw.limit_in_bytes", "67108864");
-	holds("cpu/cell/node1/greeter-3/cpu.cfs_period_us", "100000");
-	holds("cpu/cell/node1/greeter-3/cpu.cfs_quota_us", "150000");
+	holds("cpu/cell@node1@greeter-3/cpu.cfs_period_us", "100000");
+	holds("cpu/cell@node1@greeter-3/cpu.cfs_quota_us", "150000");
 	holds("pids/cell/node1/greeter-3/pids.max", "20");
 	ck_assert(!exists("freezer/cell"));
 	/* One thread that moves itself is cheap; a process is not. */
 	ck_assert_int_eq(cell_cgroup_join(&cgroup, 0, &err), 0);
 	holds("memory/cell/node1/greeter-3/tasks", "0");
-	holds("cpu/cell/node1/greeter-3/tasks", "0");
-	holds("cpuacct/cell/node1/greeter-3/tasks", "0");
+	holds("cpu/cell@node1@greeter-3/tasks", "0");
+	holds("cpuacct/cell@node1@greeter-3/tasks", "0");
 	holds("pids/cell/node1/greeter-3/tasks", "0");
 	ck_assert_int_eq(cell_cgroup_join(&cgroup, 4711, &err), 0);
 	holds("memory/cell/node1/greeter-3/cgroup.procs", "4711");
@@ -274,7 +274,7 @@ TEST(reads_usage_of_version_1)
 	put("memory/cell/node1/greeter-3/memory.max_usage_in_bytes", "500000\n");
 	put("memory/cell/node1/greeter-3/memory.oom_control",
 	    "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n");
-	put("cpuacct/cell/node1/greeter-3/cpuacct.usage", "123456789012\n");
+	put("cpuacct/cell@node1@greeter-3/cpuacct.usage", "123456789012\n");
 	put("pids/cell/node1/greeter-3/pids.current", "4\n");
 	ck_assert_int_eq(cell_cgroup_usage(&cgroup, &usage), 0);
 	ck_assert_uint_eq(usage.memory_bytes, 385024);
@@ -348,6 +348,34 @@ TEST(clears_what_an_earlier_node_left)
 	ck_assert(exists("memory/cell"));
 	ck_assert_int_eq(cell_cgroup_clear(&found, "node2"), 0);
 	ck_assert(!exists("memory/cell"));
+}
+
+TEST(removes_and_clears_only_its_own_in_the_flat_tree)
+{
+	char group[CELL_CGROUP_GROUP_MAX], path[128];
+
+	looks_like_v1();
+	find_and_init();
+	cell_cgroup_group(group, "node2", "/run/two");
+	snprintf(path, sizeof path, "cpu/cell@%s@log-0", group);
+	folder(path);
+	folder("cpu/cell@node1@log-0");
+	folder("cpu/cell@node10@log-0");
+	folder("cpuacct/cell@node1@greeter-3");
+	ck_assert_int_eq(cell_cgroup_remove(&cgroup), 0);
+	ck_assert(!exists("cpuacct/cell@node1@greeter-3"));
+	ck_assert(exists("cpuacct"));
+	/* An earlier release made these. */
+	folder("cpu/cell");
+	folder("cpu/cell/node1");
+	folder("cpu/cell/node1/log-1");
+	ck_assert_int_eq(cell_cgroup_clear(&found, "node1"), 0);
+	ck_assert(!exists("cpu/cell@node1@log-0"));
+	ck_assert(!exists("cpu/cell"));
+	ck_assert(exists(path));
+	ck_assert_int_eq(cell_cgroup_clear_rundir(&found, "/run/two"), 0);
+	ck_assert(!exists(path));
+	ck_assert(exists("cpu/cell@node10@log-0"));
 }
 
 TEST(clears_what_the_node_of_a_run_directory_left)
