@@ -281,6 +281,33 @@ static pid_t cgroup_holder(struct doctor *doctor)
 	return getpid();
 }
 
+/* The user's systemd and /run/user/UID end with the last session, unless the user lingers. */
+static bool ends_at_logout(void)
+{
+	char uid[16], out[PROBE_MAX_BYTES];
+	const char *const argv[] = { "loginctl", "show-user", "--property=Linger", uid,
+				     NULL };
+
+	(void)snprintf(uid, sizeof uid, "%u", (unsigned)geteuid());
+	return geteuid() != 0 && probe(argv, out) == 0 &&
+	       strcmp(probe_first_line(out), "Linger=no") == 0;
+}
+
+#define LINGER "sudo loginctl enable-linger $USER"
+#define SCOPE  "--scope -p Delegate=yes cell up"
+
+/* The way to a cgroup of version 2 that the node may use. */
+static const char *delegation_mend(void)
+{
+	if (access("/run/systemd/system", F_OK) < 0)
+		return "limit the whole node instead; see `man 7 cell-container`";
+	if (geteuid() == 0)
+		return "cell down; systemd-run " SCOPE;
+	if (ends_at_logout())
+		return LINGER "; cell down; systemd-run --user " SCOPE;
+	return "cell down; systemd-run --user " SCOPE;
+}
+
 /* Only looks: finding a place for good is cellcore's, and may move processes on version 2. */
 static void check_cgroups(struct doctor *doctor)
 {
@@ -291,9 +318,7 @@ static void check_cgroups(struct doctor *doctor)
 	int r = 0;
 
 	if (is_v2) {
-		mend = geteuid()
-			       ? "cell down; systemd-run --user --scope -p Delegate=yes cell up"
-			       : "cell down; systemd-run --scope -p Delegate=yes cell up";
+		mend = "the cgroup above must pass on memory, cpu and pids; see `man 8 cellcore`";
 		(void)snprintf(path, sizeof path, "/proc/%ld/cgroup",
 			       (long)cgroup_holder(doctor));
 		r = cell_cgroup_home(root, CGROUPS, text_read(path, own));
@@ -301,7 +326,7 @@ static void check_cgroups(struct doctor *doctor)
 	}
 	n = controllers_find(is_v2, root, list);
 	if (r < 0)
-		finding(doctor, WARN, "cgroups", mend,
+		finding(doctor, WARN, "cgroups", delegation_mend(),
 			"version 2, but %s is not %s: the CPU of cells is not limited", root,
 			r == -EBUSY ? "delegated" : "writable");
 	else if (n < 3)
@@ -311,6 +336,18 @@ static void check_cgroups(struct doctor *doctor)
 	else
 		finding(doctor, GOOD, "cgroups", NULL, "version %d at %s:%s", is_v2 ? 2 : 1,
 			root, list);
+}
+
+static void check_logout(struct doctor *doctor)
+{
+	char path[32], cgroup[PROBE_MAX_BYTES];
+	bool needs_session = strncmp(doctor->setup.rundir, "/run/user/", 10) == 0;
+
+	(void)snprintf(path, sizeof path, "/proc/%ld/cgroup", (long)cgroup_holder(doctor));
+	if (strstr(text_read(path, cgroup), "/user@"))
+		needs_session = true;
+	if (needs_session && ends_at_logout())
+		finding(doctor, WARN, "logout", LINGER, "the node is lost when you log out");
 }
 
 static void check_files(struct doctor *doctor)
@@ -438,8 +475,8 @@ static void check_settings(struct doctor *doctor)
 
 	for (size_t i = 0; i < list.n_mistakes; i++)
 		finding(doctor, list.mistakes[i].is_warning ? WARN : BAD, "settings",
-			"follow the advice, or edit that line; see `man 5 cell-settings`", "%s",
-			list.mistakes[i].text);
+			"follow the advice, or edit that line; see `man 5 cell-settings`",
+			"%s", list.mistakes[i].text);
 }
 
 static void check_parts(struct doctor *doctor, const struct core_node_status *status)
@@ -512,8 +549,7 @@ static void check_state(struct doctor *doctor)
 	if (doctor->setup.is_volatile)
 		finding(doctor, WARN, "state directory",
 			"cell up --statedir DIR, or CELL_STATEDIR=DIR",
-			"%s is lost when the machine stops",
-			doctor->setup.statedir);
+			"%s is lost when the machine stops", doctor->setup.statedir);
 	(void)snprintf(folder, sizeof folder, "%s", doctor->setup.statedir);
 	/* It may not exist yet: then what it will be made in. */
 	while (statvfs(folder, &fs) < 0 && strrchr(folder, '/') > folder)
@@ -536,6 +572,7 @@ static int doctor_run(struct doctor *doctor)
 	check_own(doctor);
 	check_sandbox(doctor);
 	check_cgroups(doctor);
+	check_logout(doctor);
 	check_files(doctor);
 	check_memory(doctor);
 	check_mode(doctor, "run directory", doctor->setup.rundir, others_may_write,

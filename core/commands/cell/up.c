@@ -8,6 +8,8 @@
 #include "node/variables.h"
 #include "cli/verbs.h"
 
+#include "../../runtime/machine/cgroup.h"
+
 #include "core.cell.h"
 
 #include <cell/cell.h>
@@ -391,11 +393,17 @@ static int wait_ready(struct start *start)
 static int start_node(struct start *start)
 {
 	int log_fd = -1, err = notify_open(start);
+	struct cell_cgroup_root cgroups;
 
 	if (err == 0)
 		err = log_open(start, &log_fd);
 	if (err)
 		return err;
+	/*
+	 * Take our cgroup if we are alone in it. cellcore would find us there, and leave it
+	 * alone: a user's systemd 252 does not mark the cgroups that it delegates.
+	 */
+	(void)cell_cgroup_find(&cgroups, NULL, NULL);
 	start->pid = fork();
 	if (start->pid == 0)
 		become_node(start, log_fd);
