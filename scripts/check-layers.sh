@@ -27,6 +27,7 @@ for each breach; exits 1 if there is one.
   - the gateway's files call each other in no circle, and use only federation.h of federation
   - the layers of celldb, as its README lists them, call each other one way only
   - libcell, cellcore and cell-sandbox link the libraries named below and no other
+  - no file uses a function that glibc 2.34 lacks
   - LMDB is seen by libcellstore and the cells' store.c alone
   - libcellgen is for protoc-gen-cell, the cells macro and codegen, and the pages of crud
 Then prints how many lines core/kernel/cellcore and core/kernel/launch have.
@@ -325,6 +326,21 @@ grep -rlE '<cell/internal/gen\.h>' core cells --include='*.[ch]' 2>/dev/null |
 grep -rlE '<lmdb\.h>' core cells --include='*.[ch]' 2>/dev/null |
 	grep -vE '^(core/tables/libcellstore/.*|cells/[^/]+/store\.[ch]|core/include/cell/store\.h)$' |
 	sed 's,$,: includes lmdb.h; that is for store.c,' >>"$faults" || true
+
+# This machine's glibc says when each function came. Its headers rename strtol and others to
+# __isoc23_*, and gcc's unwinder calls _dl_find_object only where that exists.
+nm -Dj --defined-only "$(cc -print-file-name=libc.so.6)" "$(cc -print-file-name=libm.so.6)" | awk '
+	NR == FNR && split($0, symbol, /@+GLIBC_2\./) == 2 {
+		if (symbol[2] + 0 > 34)
+			is_new[symbol[1]]
+		else
+			is_old[symbol[1]]
+	}
+	NR > FNR && $2 in is_new && !($2 in is_old) && $2 !~ /^(__isoc23_|_dl_find_object$)/ {
+		sub(".*/obj/", "", $1)
+		sub("\\.o:", ".c", $1)
+		print $1 ": uses " $2 " (glibc 2.34 lacks it)"
+	}' - "$undefined" >>"$faults"
 
 check_links() {
 	[ -e "$1" ] || return 0

@@ -12,7 +12,7 @@ object() {
 
 calls() { object "$1" "void $2(void); void caller(void) { $2(); }"; }
 
-@test "a layer uses only those before it, and none uses the kernel" {
+@test "a layer uses only those before it, none uses the kernel, and none a newer glibc" {
 	cd "$CELL_TOP"
 	cp -R --parents core scripts cells/greeter "$BATS_TEST_TMPDIR"
 	cd "$BATS_TEST_TMPDIR"
@@ -22,6 +22,8 @@ calls() { object "$1" "void $2(void); void caller(void) { $2(); }"; }
 	calls core/runtime/part/wrong.c of_tables
 	calls core/kernel/part/wrong.c of_tables
 	calls cells/greeter/wrong.c of_kernel
+	calls cells/greeter/new.c arc4random
+	object cells/greeter/old.c 'double hypot(double, double); double f(double x) { return hypot(x, x); }'
 	echo '#include "../../core/runtime/libcell-json/schema_index.h"' >cells/greeter/private.c
 	mkdir core/stray
 	O=b run -1 sh scripts/check-layers.sh -c
@@ -31,5 +33,6 @@ calls() { object "$1" "void $2(void); void caller(void) { $2(); }"; }
 		cells/greeter/wrong.c: uses of_kernel (that is in the layer kernel)
 		core/kernel/part/wrong.c: uses of_tables (that is in the layer tables)
 		core/runtime/part/wrong.c: uses of_tables (that is in the layer tables)
+		cells/greeter/new.c: uses arc4random (glibc 2.34 lacks it)
 	END
 }

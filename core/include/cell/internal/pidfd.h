@@ -3,7 +3,13 @@
 
 #include <signal.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
+
+/* See waitid(2). */
+#ifndef P_PIDFD
+#define P_PIDFD ((idtype_t)3)
+#endif
 
 /* See pidfd_open(2). */
 static inline int pidfd_open(pid_t pid, unsigned flags)
