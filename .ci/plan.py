@@ -37,6 +37,7 @@ STORY_FOLDERS = {
     "launch": "cellcore",
     "libcell-json": "libcell",
     "libcell-main": "libcell",
+    "libcell-static": "cellc",
     "libcellbroker": "stream",
     "libcells3": "s3",
     "libcellgen": "codegen",

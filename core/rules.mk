@@ -44,6 +44,10 @@ LIBRARIES += $(LIBCELL)
 $(eval $(call archive,$(O)/lib/libcell-main.a,$(call objects,$(wildcard core/runtime/libcell-main/*.c))))
 LIBRARIES += $(O)/lib/libcell-main.a
 
+# ---- the guards of a static program; only options of the linker refer to them ----
+$(eval $(call archive,$(O)/lib/libcell-static.a,$(call objects,$(wildcard core/runtime/libcell-static/*.c))))
+LIBRARIES += $(O)/lib/libcell-static.a
+
 # ---- libcellstore: the only library that knows LMDB ----
 STORE_OBJECTS := $(call objects,$(wildcard core/tables/libcellstore/*.c))
 STORE_LIB := $(if $(STORE_OBJECTS),$(O)/lib/libcellstore.a)

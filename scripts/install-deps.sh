@@ -127,7 +127,7 @@ test="$first_tier $cell_tests gdb libclang-rt-dev faketime e2fsprogs"
 wasm='lld wasi-libc libclang-rt-dev-wasm32'
 test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valgrind clangd-19 ccache
 	etcd-server etcd-client git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client
-	nats-server pebble influxdb'
+	nats-server pebble influxdb cmake meson'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite libmongoc-dev python3-pymongo

@@ -121,6 +121,7 @@ static void sanitizer_warn(struct command *command, const struct registry_invent
 static void stale_warn(struct command *command, const struct cell_manifest *manifest)
 {
 	const char *folder = path_parent(manifest->path), *source;
+	const bool has_makefile = path_exists(string_concat(folder, "/Makefile"));
 
 	/* An interpreter, such as python3, was not built from these sources. */
 	if (!text_after(manifest->program, folder) || !path_exists(manifest->program))
@@ -130,8 +131,9 @@ static void stale_warn(struct command *command, const struct cell_manifest *mani
 		warn(command,
 		     string_format(
 			     "%s has changed since %s was last built, and that change is "
-			     "left out; run `cell build` first",
-			     source, manifest->name));
+			     "left out; %s first",
+			     source, manifest->name,
+			     has_makefile ? "run `cell build`" : "build it"));
 }
 
 /* SOURCE is what --json says of where it came from. */

@@ -19,6 +19,8 @@
 #define LIBRARY_FOLDERS "/usr/lib64:/usr/lib"
 #define CACHE_MAX_BYTES ((size_t)8 << 20)
 
+#define STATIC_ADVICE "add STATIC_LINK = yes to its Makefile (see cell-make(7))"
+
 #define lack(err, ...) cell_fail(err, CELL_FAILED_PRECONDITION, __VA_ARGS__)
 
 struct machine {
@@ -91,7 +93,7 @@ static bool library_find(const struct machine *machine,
 
 static int library_check(const struct machine *machine,
 			 const struct registry_library *library, const char *cell,
-			 struct cell_error *err)
+			 const char *remedy, struct cell_error *err)
 {
 	struct elf elf;
 
@@ -105,8 +107,8 @@ static int library_check(const struct machine *machine,
 		if (!strings_has(&elf.versions, library->versions[i]))
 			return lack(err,
 				    "%s needs %.60s with %.40s, and this node's is older; "
-				    "upgrade it, or build on a system like this node's",
-				    cell, library->name, library->versions[i]);
+				    "%s, or build on a system like this node's",
+				    cell, library->name, library->versions[i], remedy);
 	return 0;
 }
 
@@ -162,7 +164,7 @@ static bool is_loadable(const struct recorder *recorder, const struct elf *elf)
 		return false;
 	add_needs(&alone, elf);
 	for (size_t i = 0; i < alone.n; i++)
-		if (library_check(&recorder->machine, &alone.libraries[i], "", NULL) < 0)
+		if (library_check(&recorder->machine, &alone.libraries[i], "", "", NULL) < 0)
 			return false;
 	return true;
 }
@@ -290,6 +292,7 @@ static int interpreter_check(const struct registry_inventory *content, struct ce
 int needs_check(const struct registry_inventory *content, struct cell_error *err)
 {
 	const struct machine machine = machine_read();
+	const char *remedy = content->interpreter[0] ? "upgrade it" : STATIC_ADVICE;
 	int r = 0;
 
 	if (content->architecture[0] &&
@@ -298,6 +301,6 @@ int needs_check(const struct registry_inventory *content, struct cell_error *err
 			    "%s is built for %.50s, and this node is %s; build it for that",
 			    content->cell, content->architecture, machine.architecture);
 	for (size_t i = 0; r == 0 && i < content->n_libraries; i++)
-		r = library_check(&machine, &content->libraries[i], content->cell, err);
+		r = library_check(&machine, &content->libraries[i], content->cell, remedy, err);
 	return r == 0 && content->interpreter[0] ? interpreter_check(content, err) : r;
 }

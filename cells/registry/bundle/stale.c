@@ -65,7 +65,9 @@ const char *stale_source(const char *folder, const char *program)
 	const int64_t passed_ns = modified_ns(stamp);
 	const int64_t slack_ns = has_first_time(stamp) ? 0 : COPY_SLACK_NS;
 
-	if (!path_exists(string_concat(folder, "/Makefile")))
+	if (!path_exists(string_concat(folder, "/Makefile")) &&
+	    !path_exists(string_concat(folder, "/CMakeLists.txt")) &&
+	    !path_exists(string_concat(folder, "/meson.build")))
 		return NULL;
 	if (passed_ns > search.built_ns)
 		search.built_ns = passed_ns;

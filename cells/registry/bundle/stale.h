@@ -3,6 +3,7 @@
 
 /*
  * A source in the project at FOLDER that is newer than PROGRAM and than the last `cell build`
- * that passed, relative to FOLDER. NULL if there is none, or if FOLDER has no Makefile.
+ * that passed, relative to FOLDER. NULL if there is none, or if FOLDER has no Makefile,
+ * CMakeLists.txt or meson.build.
  */
 const char *stale_source(const char *folder, const char *program);

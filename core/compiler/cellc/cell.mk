@@ -123,7 +123,7 @@ cell_pkgs_cflags = $(eval cell_pkgs_cflags := $$(call cell_ask,--cflags))$(cell_
 cell_folders := $(if $(cell_protos),$(O)) . $(wildcard src lib) \
 	$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen)
 cell_flags = -std=gnu2x -D_GNU_SOURCE= $(WARNINGS) $(CPPFLAGS) $(CFLAGS) $(cell_sanitize) \
-	$(cell_folders:%=-I%)
+	$(if $(cell_is_static),-fPIE) $(cell_folders:%=-I%)
 
 # Archives, so that a program does not depend on the libcell of its node. The linker takes only
 # what is called.
@@ -136,8 +136,14 @@ cell_is_clang = $(findstring clang,$(CC) $(CELLC_CC) $(file <.cell/project))
 cell_probes = -fstack-clash-protection $(if $(cell_is_clang),, \
 	--param=stack-clash-protection-guard-size=16 --param=stack-clash-protection-probe-interval=16)
 
+# Sanitizers need their shared libraries. libcell-static.a has what the linker's options name.
+cell_is_static = $(if $(filter-out yes no,$(STATIC_LINK)),$(error STATIC_LINK = $(STATIC_LINK): \
+	use yes or no),$(if $(SAN),,$(filter yes,$(STATIC_LINK))))
+cell_static_flags = -static-pie \
+	-Wl,-u,cell_static_names,--wrap=dlopen,--wrap=dlmopen,--wrap=iconv_open
+
 COMPILE = $(CC) $(cell_flags) $(cell_pkgs_cflags)
-CELL_LIBS = $(LDLIBS) $(call cell_ask,--libs) -L$(CELL)/lib \
+CELL_LIBS = $(LDLIBS) $(call cell_ask,--libs $(if $(cell_static),--static)) -L$(CELL)/lib \
 	-Wl,--start-group $(cell_archives) -Wl,--end-group -Wl,--as-needed \
 	-lev -ljansson -llmdb $(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread
 
@@ -193,6 +199,7 @@ $(sort $(cell_replaced)): cell_always
 $(cell_main): $(call cell_objects,$(cell_own))
 $(foreach cell,$(cell_others),$(eval $(call cell_program,$(cell)): $(O)/$(cell).o))
 $(cell_programs): $(CELL)/lib/libcell-main.a
+$(cell_programs): private cell_static = $(if $(cell_is_static),$(cell_static_flags))
 $(cell_tool_programs) $(cell_test_programs): %: %.o
 $(cell_test_programs): $(call cell_objects,$(filter-out $(cell_mains),$(cell_own)) $(cell_helpers))
 
@@ -203,7 +210,7 @@ cell_library_folders = $(patsubst -L%,%,$(filter -L%,$(subst -L ,-L,$(LDFLAGS) $
 $(cell_programs) $(cell_tool_programs) $(cell_test_programs): $(cell_common) $(O)/.links \
 		$(cell_archives) $$(wildcard $$(addsuffix /libcell-*.a,$$(cell_library_folders)))
 	$(if $(findstring cellc,$(CC)),,@$(CELL)/bin/cellc --check-clang)
-	$(call cell_say,LD,$@) $(CC) $(CFLAGS) $(cell_sanitize) $(LDFLAGS) -o $@ \
+	$(call cell_say,LD,$@) $(CC) $(CFLAGS) $(cell_sanitize) $(cell_static) $(LDFLAGS) -o $@ \
 		$(filter %.o,$^) $(filter %/libcell-main.a,$^) $(CELL_LIBS)
 
 # ---- Build steps ----

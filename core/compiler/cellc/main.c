@@ -12,6 +12,7 @@
 #include "output/compdb.h"
 #include "output/ide_files.h"
 #include "output/link.h"
+#include "output/with_cell.h"
 #include "source/clang_jobs.h"
 #include "source/unexpanded.h"
 #include "util/fs.h"
@@ -61,6 +62,7 @@ static const char help[] =
 	"  --strict             fail if an optional part of an expansion is missing\n"
 	"  --fix                add the cells that the code calls to the manifest's [uses]\n"
 	"  --features NAME=off  leave out the attributes of a namespace\n"
+	"  --with-cell          add Cell's headers and libraries, for CMake and Meson\n"
 	"  --cellc-verbose      print each step on standard error\n"
 	"\n"
 	"The compiler is $CELLC_CC, else the one in .cell/project, else gcc.\n"
@@ -267,6 +269,9 @@ static int sources_look(struct driver *driver, bool *ret_any)
 		if (line->inputs[i].kind != COMMAND_INPUT_C)
 			continue;
 		r = source_look(driver, &line->inputs[i], source);
+		if (r == 0 && source->has_attributes && line->with_cell)
+			r = with_cell_check_source(line->inputs[i].path, &driver->arena,
+						   &driver->err);
 		*ret_any |= source->has_attributes;
 		driver->n_sources++;
 	}
@@ -480,6 +485,14 @@ static int makefile_print(void)
 			      program_folder());
 		return 1;
 	}
+	if (strpbrk(path, " \t\n")) {
+		(void)fprintf(stderr,
+			      "cellc: error: make cannot use a path with a space; move or "
+			      "install Cell elsewhere: %s\n",
+			      path);
+		free(path);
+		return 1;
+	}
 	status = puts(path) < 0 || fflush(stdout) != 0;
 	free(path);
 	return status;
@@ -573,6 +586,9 @@ int main(int argc, char **argv)
 	if (command_parse(&driver.line, argc, argv, getenv("CELLC_FLAGS"), on_read, NULL,
 			  &driver.arena, &driver.err) < 0 ||
 	    compiler_choose(&driver) < 0)
+		return fail(&driver.err);
+	if (driver.line.with_cell &&
+	    with_cell_extend(&driver.line, &driver.compiler, &driver.arena, &driver.err) < 0)
 		return fail(&driver.err);
 	if (!driver.ide)
 		commands_record(&driver);

@@ -76,7 +76,7 @@ struct command_line {
 	bool json_diagnostics;
 	bool warnings_are_errors, no_warnings;
 	/* cellc's own: from $CELLC_FLAGS and argv */
-	bool locked, offline, strict, fresh, fix, start, verbose;
+	bool locked, offline, strict, fresh, fix, start, verbose, with_cell;
 	const char *features; /* "telemetry=off,…"; NULL = none */
 };
 

@@ -37,6 +37,8 @@ int own_option(struct parser *parser, const char *word, const char *next, size_t
 		line->start = true;
 	} else if (strcmp(word, "--strict") == 0) {
 		line->strict = true;
+	} else if (strcmp(word, "--with-cell") == 0) {
+		line->with_cell = true;
 	} else if (strcmp(word, "--cellc-verbose") == 0) {
 		line->verbose = true;
 	} else if (strcmp(word, "--features") == 0) {

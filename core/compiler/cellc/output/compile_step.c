@@ -85,7 +85,8 @@ static void add_lto(struct words *words)
 {
 	const struct compile_step *step = words->step;
 
-	if (step->line->optimizes_links && has(step, ELF_NOTE_SECTION))
+	if (step->line->optimizes_links &&
+	    (step->line->with_cell || has(step, ELF_NOTE_SECTION)))
 		add(words, step->compiler->kind == COMPILER_CLANG ? "-fno-lto"
 								  : "-ffat-lto-objects");
 }

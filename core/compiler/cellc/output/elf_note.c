@@ -191,6 +191,7 @@ int elf_note_read_object(const uint8_t *bytes, size_t len, elf_note_fn *on_note,
 /* ---- archives ---- */
 
 #define ARCHIVE_MAGIC  "!<arch>\n"
+#define THIN_MAGIC     "!<thin>\n"
 #define ARCHIVE_HEADER 60
 
 bool elf_is_archive(const uint8_t *bytes, size_t len)
@@ -219,21 +220,47 @@ static void member_name(char *name, size_t size, const uint8_t *header, const ui
 	name[strcspn(name, "/\n ")] = '\0';
 }
 
+static size_t member_size(const uint8_t *header)
+{
+	char digits[11] = "";
+
+	memcpy(digits, header + 48, 10);
+	return strtoul(digits, NULL, 10);
+}
+
+/* The table of names is the first member, or follows the table of symbols. */
+char *elf_thin_archive_names(const uint8_t *bytes, size_t len, struct cell_arena *arena)
+{
+	size_t at = strlen(THIN_MAGIC);
+
+	if (len < at || memcmp(bytes, THIN_MAGIC, at) != 0)
+		return NULL;
+	while (at < len && len - at >= ARCHIVE_HEADER) {
+		const uint8_t *header = bytes + at;
+		const size_t size = member_size(header);
+
+		at += ARCHIVE_HEADER;
+		if (size > len - at)
+			break;
+		if (header[0] == '/' && header[1] == '/')
+			return cell_arena_strndup(arena, (const char *)bytes + at, size);
+		at += size + (size & 1);
+	}
+	return NULL;
+}
+
 int elf_archive_each(const uint8_t *bytes, size_t len, elf_object_fn *on_object,
 		     void *userdata)
 {
 	const uint8_t *longs = NULL;
 	size_t longs_len = 0, at = strlen(ARCHIVE_MAGIC);
-	char name[256], digits[11];
+	char name[256];
 	int r = 0;
 
 	while (r == 0 && at < len && len - at >= ARCHIVE_HEADER) {
 		const uint8_t *header = bytes + at;
-		size_t size;
+		const size_t size = member_size(header);
 
-		memcpy(digits, header + 48, 10);
-		digits[10] = '\0';
-		size = strtoul(digits, NULL, 10);
 		at += ARCHIVE_HEADER;
 		if (size > len - at)
 			break;

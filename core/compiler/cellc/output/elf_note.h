@@ -86,3 +86,9 @@ int elf_note_read_object(const uint8_t *bytes, size_t len, elf_note_fn *on_note,
 bool elf_is_archive(const uint8_t *bytes, size_t len);
 int elf_archive_each(const uint8_t *bytes, size_t len, elf_object_fn *on_object,
 		     void *userdata);
+
+/*
+ * A thin archive, as Meson makes it, only names its members. Returns a copy of its table of
+ * names, in ARENA; or NULL for any other file.
+ */
+char *elf_thin_archive_names(const uint8_t *bytes, size_t len, struct cell_arena *arena);

@@ -136,12 +136,28 @@ static int on_note(void *userdata, const struct elf_note *note)
 	return 0;
 }
 
+/* A program without the results of its build step would lack its pages, for example. */
+static int steps_refuse(const struct link *link, const uint8_t *bytes, size_t len)
+{
+	static const char mark[] = "cell-build-step:";
+
+	if (!memmem(bytes, len, mark, strlen(mark)))
+		return 0;
+	return cell_fail(link->err, CELL_UNIMPLEMENTED,
+			 "an attribute in %s needs a build step, which only the rules of "
+			 "cell-make(7) run",
+			 where(link));
+}
+
 static int on_object(void *userdata, const char *member, const uint8_t *bytes, size_t len)
 {
 	struct link *link = userdata;
 	int r;
 
 	link->member = member;
+	r = link->runs_no_steps ? steps_refuse(link, bytes, len) : 0;
+	if (r < 0)
+		return r;
 	r = elf_note_read_object(bytes, len, on_note, link, link->err);
 	return r == -EPROTO ? cell_wrap(link->err, r, "%s", where(link)) : r;
 }
@@ -163,18 +179,52 @@ const uint8_t *link_file_map(const char *path, size_t *ret_len)
 	return bytes;
 }
 
-/* A file that people know as NAME. Not unmapped: notes point into it. */
-static int file_read(struct link *link, const char *path, const char *name)
+/* NAMES has a line for each member: its path from the folder of ARCHIVE, and a slash. */
+static int thin_members_each(const char *archive, char *names, elf_object_fn *fn,
+			     void *userdata, struct cell_arena *arena)
+{
+	const int folder_len = (int)(base_name(archive) - archive);
+
+	for (char *name; (name = strsep(&names, "\n"));) {
+		const uint8_t *bytes;
+		size_t len = len_before(name, "/");
+		int r;
+
+		if (len == 0)
+			continue;
+		name[len] = '\0';
+		if (*name != '/')
+			name = must_printf(arena, "%.*s%s", folder_len, archive, name);
+		bytes = link_file_map(name, &len);
+		r = bytes ? fn(userdata, base_name(name), bytes, len) : 0;
+		if (r != 0)
+			return r;
+	}
+	return 0;
+}
+
+int link_objects_each(const char *path, elf_object_fn *fn, void *userdata,
+		      struct cell_arena *arena)
 {
 	size_t len;
 	const uint8_t *bytes = link_file_map(path, &len);
+	char *names;
 
 	if (!bytes)
 		return 0;
-	link->file = name;
 	if (elf_is_archive(bytes, len))
-		return elf_archive_each(bytes, len, on_object, link);
-	return on_object(link, "", bytes, len);
+		return elf_archive_each(bytes, len, fn, userdata);
+	names = elf_thin_archive_names(bytes, len, arena);
+	if (names)
+		return thin_members_each(path, names, fn, userdata, arena);
+	return fn(userdata, "", bytes, len);
+}
+
+/* A file that people know as NAME. Notes point into it. */
+static int file_read(struct link *link, const char *path, const char *name)
+{
+	link->file = name;
+	return link_objects_each(path, on_object, link, link->arena);
 }
 
 /* -lNAME in the folders of -L; what is the system's is none of ours. */
@@ -264,12 +314,24 @@ static int subjects_check(const struct link *link, const struct elf_note *use)
 		use->words, use->name);
 }
 
+/* Cell's main() serves only the handlers of the program itself. */
+static int handlers_refuse(const struct link *link)
+{
+	for (size_t i = 0; i < link->n_notes; i++)
+		if (link->notes[i].note.kind == ELF_NOTE_HANDLER)
+			return cell_fail(link->err, CELL_UNIMPLEMENTED,
+					 "a shared library cannot have the handler '%s' of %s; "
+					 "make it a static library",
+					 link->notes[i].note.name, link->notes[i].note.words);
+	return 0;
+}
+
 int link_read(struct link *ret, const struct command_line *line, const char *const *objects,
 	      struct cell_arena *arena, struct cell_error *err)
 {
 	int r = 0;
 
-	*ret = (struct link){ .arena = arena, .err = err };
+	*ret = (struct link){ .arena = arena, .err = err, .runs_no_steps = line->with_cell };
 	ret->is_quiet = line->json_diagnostics || is_asked_for(line, "-w");
 	if (!ret->is_quiet)
 		ret->mark = link_cxx_check(line, arena);
@@ -287,6 +349,8 @@ int link_read(struct link *ret, const struct command_line *line, const char *con
 	}
 	if (r == 0 && !line->is_relocatable)
 		link_deferred_report(ret, line);
+	if (r == 0 && line->with_cell && is_asked_for(line, "-shared"))
+		return handlers_refuse(ret);
 	if (line->is_relocatable || is_asked_for(line, "-shared"))
 		return r;
 	for (size_t i = 0; i < ret->n_notes && r == 0; i++)

@@ -27,6 +27,7 @@ struct link {
 	struct elf_note repeated; /* a handler that two objects have; its kind is 0 if none */
 	const char *repeated_first; /* the file of the first one */
 	bool is_quiet;              /* print no warnings */
+	bool runs_no_steps;         /* the build has none of cell.mk's build steps */
 	const char *mark;           /* an option that the link needs, or NULL */
 	struct cell_error *err;
 	const char *file, *member; /* that is read now */
@@ -34,6 +35,13 @@ struct link {
 
 /* Map the regular file PATH. NULL if it is empty, or cannot be read. */
 const uint8_t *link_file_map(const char *path, size_t *ret_len);
+
+/*
+ * Call FN for the file PATH, or for each member if it is an archive, also a thin one.
+ * Returns 0, or the first other result of FN. The bytes stay mapped.
+ */
+int link_objects_each(const char *path, elf_object_fn *fn, void *userdata,
+		      struct cell_arena *arena);
 
 /*
  * Read the notes of what LINE links. OBJECTS has for each of its inputs the object that

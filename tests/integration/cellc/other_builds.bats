@@ -1,0 +1,110 @@
+#!/usr/bin/env bats
+# Projects of CMake and Meson, which use `cellc --with-cell`: cell-make(7).
+# shellcheck disable=SC2154 # the helpers set $dir
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/story"
+
+setup() {
+	skip_if_sanitized
+	compile_by_make
+	unset CC MAKEFLAGS MAKELEVEL
+	export CELL_TELEMETRY_HTTP=off
+	node_folder builds
+	cell -q up 3>&-
+	project_enter "$dir/my bank"
+	printf '[cell]\nexec = build/bank\n[uses]\ncelldb = app macro\n' >bank.cell
+	cat >bank.h <<-'C'
+		#include <cell/cell.h>
+		struct [[db::table, cell::message]] account { [[db::key]] const char *owner; int64_t balance; };
+		[[cell::service("bank")]];
+	C
+	cat >bank.c <<-'C'
+		#include "bank.h"
+		struct [[cell::message]] deposit { const char *owner; [[validate::range(1, 9)]] int64_t amount; };
+		[[cell::handler, validate::checked]]
+		static int deposit(struct cell_call *call, const struct deposit *in, struct account *out)
+		{
+			*out = (struct account){ .owner = in->owner, .balance = in->amount };
+			return account_put(call, out);
+		}
+	C
+	# It is in a library, and nothing refers to it.
+	cat >reports.c <<-'C'
+		#include "bank.h"
+		[[cell::handler]] static int get(struct cell_call *call, const struct account *in, struct account *out)
+		{
+			return account_get(call, in->owner, out);
+		}
+	C
+}
+
+teardown() {
+	[ -n "${dir:-}" ] || return 0
+	cell -q down --force || true
+	rm -rf "$dir"
+}
+
+# serves AMOUNT: both handlers answer, and the request is checked
+serves() {
+	cell call bank deposit "{\"owner\": \"ada\", \"amount\": $1}"
+	[ "$(cell call bank get '{"owner": "ada"}' | jq -r .balance)" = "$1" ]
+	run ! cell call bank deposit '{"owner": "ada", "amount": 10}'
+}
+
+# runs_and_deploys BUILD...: the built program runs, and its next version is deployed
+runs_and_deploys() {
+	cell -q run .
+	serves 5
+	sed -i 's/range(1, 9)/range(1, 7)/' bank.c
+	"$@"
+	cell -q deploy .
+	serves 6
+	run ! cell call bank deposit '{"owner": "ada", "amount": 8}'
+	touch -d '+1 minute' reports.c
+	run -0 cell deploy .
+	[[ $output == *'reports.c has changed since bank was last built'* ]]
+}
+
+@test "a project of CMake builds, runs and is deployed" {
+	cat >CMakeLists.txt <<-'E'
+		cmake_minimum_required(VERSION 3.19)
+		set(CMAKE_C_COMPILER cellc --with-cell)
+		project(bank C)
+		add_library(reports STATIC reports.c)
+		add_executable(bank bank.c)
+		target_link_libraries(bank reports)
+	E
+	cmake -B build
+	cmake --build build
+	runs_and_deploys cmake --build build
+}
+
+@test "so does one of Meson, with a static program" {
+	cat >meson.build <<-'E'
+		project('bank', 'c', default_options: ['b_pie=true', 'b_lto=true'])
+		reports = static_library('reports', 'reports.c')
+		executable('bank', 'bank.c', link_with: reports, link_args: '-static-pie')
+	E
+	CC='cellc --with-cell' meson setup build
+	meson compile -C build
+	run -1 grep NEEDED <(readelf -d build/bank)
+	runs_and_deploys meson compile -C build
+}
+
+@test "it refuses what such a build would lose" {
+	cellc --with-cell -fPIC -c reports.c
+	run -1 cellc --with-cell -shared -o libreports.so reports.o
+	[[ $output == *"a shared library cannot have the handler 'get'"* ]]
+
+	echo 'const char step[] = "cell-build-step:web:";' >page.c
+	cellc --with-cell -c page.c
+	run -1 cellc --with-cell -o bank reports.o page.o
+	[[ $output == *'page.o needs a build step'* ]]
+
+	rm -r .cell
+	mkdir build
+	cd build
+	run -1 cellc --with-cell -c ../bank.c
+	[[ $output == *'bank.c has attributes, but is in no project'* ]]
+}
