@@ -49,12 +49,29 @@ override O := $(O)-fuzz
 CC := clang
 endif
 
+# ---- Where it cannot work --------------------------------------------------------
+
+ifeq ($(filter grouped-target,$(.FEATURES)),)
+$(error make $(MAKE_VERSION) is too old; Cell needs GNU make 4.3)
+endif
+
+# The rules of projects and the tests use whole paths, and make or the shell would split these.
+BAD_IN_PATHS := ' " ` \ ( ) & ; : | < > * ? [ % $$ \#
+check_path = $(if $(word 2,x$(1)x)$(strip $(foreach c,$(BAD_IN_PATHS),$(findstring $(c),$(1)))), \
+	$(error cannot build in '$(1)': use a path without spaces and without $(BAD_IN_PATHS)))
+$(call check_path,$(CURDIR))
+$(call check_path,$(O))
+
 # ---- What is missing gets installed, before anything else is read -------------
 
 GOALS := $(or $(MAKECMDGOALS),all)
 QUIET_GOALS := help clean dist deb check-deb check-readme uninstall size stop-mesh stop-shop list-cells list-omitted list-checks
 ifneq ($(filter-out $(QUIET_GOALS),$(GOALS)),)
 include $(O)/deps-run.mk
+# A single file may need less than the whole core.
+ifneq ($(filter-out $(QUIET_GOALS) $(O)/%,$(GOALS)),)
+include $(O)/deps-checked.mk
+endif
 ifneq ($(filter $(if $(T),test) tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
 else ifneq ($(filter test,$(MAKECMDGOALS)),)
@@ -75,6 +92,9 @@ endif
 $(O)/deps-first-tier.mk $(O)/deps-bench.mk $(O)/deps-replicas.mk: $(O)/deps-run.mk
 $(O)/deps-test.mk: $(O)/deps-first-tier.mk
 $(O)/deps-test-all.mk: $(O)/deps-test.mk
+$(O)/deps-checked.mk: $(O)/deps-run.mk scripts/check-deps.sh
+	@CC='$(subst ','\'',$(CC) $(CPPFLAGS))' GOOGLE_INCLUDE=$(GOOGLE_INCLUDE) sh scripts/check-deps.sh
+	@echo '# scripts/check-deps.sh found all that the core needs' >$@
 $(O)/deps-%.mk: scripts/install-deps.sh $(wildcard cells/*/rules.mk)
 	@mkdir -p $(@D)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $*)
@@ -341,7 +361,7 @@ $(O)/prefix: FORCE
 INSTALLED := \
 	$(foreach f,$(filter-out %.so,$(LIBRARIES)),library:$(f):LIBDIR/$(notdir $(f))) \
 	$(foreach f,$(filter %.so,$(LIBRARIES)),data:$(f):LIBDIR/$(notdir $(f))) \
-	$(foreach f,libcell.a libcell-main.a libcell-json.a libcellstore.a $(notdir $(CLIENT_LIBS)),link:LIBDIR/$(f):lib/$(f)) \
+	$(foreach f,libcell.a libcell-main.a libcell-static.a libcell-json.a libcellstore.a $(notdir $(CLIENT_LIBS)),link:LIBDIR/$(f):lib/$(f)) \
 	$(foreach f,$(if $(SYSTEM_LIBDIR),,$(SHARED)),link:LIBDIR/$(f):lib/cell/lib/$(f)) \
 	$(foreach f,$(filter $(O)/bin/%,$(PROGRAMS)),program:$(f):bin/$(notdir $(f))) \
 	$(foreach f,$(filter $(O)/cells/%.cell $(O)/cells/%.facts,$(PROGRAMS)),data:$(f):lib/cell/$(f:$(O)/%=%)) \
@@ -441,6 +461,7 @@ help:
 #: make check-changes  take an application through 160 random changes; SEED=7 STEPS=20 ENGINE=sqlite
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium
 #: make check-dashboard  drive the page of cell dashboard in Chromium, and take screenshots
+#: make check-distros  build a node with glibc 2.34, and deploy a program of Debian 13 here
 #: make check-readme  type the first commands of the README in a bare Debian 12
 #: make check-deb     try the packages, and an upgrade from the last release, in Debian 12; T=trixie for 13
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'

@@ -10,7 +10,7 @@ cell_package = $(if $(wildcard cells/$(1)/debian.control),cell-$(1))
 
 # has_libraries,NAMES: not empty if this machine has all that these cells declare
 has_libraries = $(shell exec 2>/dev/null; \
-	set -- $(foreach c,$(1),$($(c)_PKGS) $($(c)_CMD_PKGS)); \
+	set -- $(foreach c,$(1),$($(c)_PKGS) $($(c)_CMD_PKGS) $(if $($(c)_LEAST),'$($(c)_LEAST)')); \
 	flags=$$([ -z "$$*" ] || pkg-config --cflags "$$@") && \
 	printf '\043if !__has_include(<%s>)\n\043error\n\043endif\n' stdio.h $(foreach c,$(1),$($(c)_HEADERS)) | \
 	$(CC) $(CPPFLAGS) $(CFLAGS) $$flags -E -x c - >/dev/null && echo yes)
@@ -55,8 +55,11 @@ LEFT_OUT := $(sort $(LACKING) $(UNNEEDED))
 LEFT_OUT_PROGRAMS := $(foreach c,$(LEFT_OUT),$(call cell_programs,$(c)))
 LEFT_OUT_OBJECTS := $(foreach c,$(LEFT_OUT),$($(c)_OBJECTS) $(call objects,$(wildcard cells/$(c)/*.c cells/$(c)/cmd/*.c)))
 
+# too_old,NAME: the version that it needs, if the machine has an older one
+too_old = $(if $($(1)_LEAST),$(shell pkg-config --exists $(firstword $($(1)_LEAST)) && \
+	! pkg-config --exists '$($(1)_LEAST)' && echo '$($(1)_LEAST)'))
 # needs,NAME: its libraries, by their names in Debian if it declares those
-needs = $(or $($(1)_NEEDS),$(shell sh scripts/install-deps.sh -l cells $(1)),$(strip $($(1)_PKGS) $($(1)_CMD_PKGS) $($(1)_HEADERS)))
+needs = $(or $($(1)_NEEDS),$(call too_old,$(1)),$(shell sh scripts/install-deps.sh -l cells $(1)),$(strip $($(1)_PKGS) $($(1)_CMD_PKGS) $($(1)_HEADERS)))
 reason = $(if $(filter $(1),$(LACKING)),it needs $(call needs,$(1)),the mesh runs without it)
 
 .PHONY: everything left-out list-cells list-omitted $(OPTIONAL)

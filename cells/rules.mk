@@ -10,6 +10,7 @@
 #   NAME_PKGS    pkg-config packages of its daemon    NAME_LIBS    libraries without one
 #   NAME_HEADERS  a header of each library. The cell is left out if a header or a package
 #                is missing; client/ is always built, so it may use neither
+#   NAME_LEAST   the least version of a package, as "sqlite3 >= 3.40"; an older one is as none
 #   NAME_DEBS    the Debian packages with those libraries; a,b|c means c if apt lacks a or b
 #   NAME_NEEDS   the name of its library in messages, if Debian lacks it. The first tier of
 #                tests and the packages then do without the cell, until it is installed

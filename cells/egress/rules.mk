@@ -5,6 +5,7 @@ egress_LIBS := $(filter /%,$(shell $(CC) -print-file-name=libcurl-gnutls.so.4 2>
 egress_PKGS := $(if $(egress_LIBS),,libcurl)
 egress_HEADERS := curl/curl.h
 # In Debian 13, librdkafka-dev needs the headers of curl for OpenSSL, which exclude those for GnuTLS.
+egress_LEAST := libcurl >= 7.88
 egress_DEBS := libcurl3t64-gnutls,libcurl4-openssl-dev|libcurl4-gnutls-dev
 egress_IMPURE := curl proxy
 egress_MAX_KIB := 500

@@ -1,6 +1,7 @@
 gateway_PROTOS := clocks mesh
 gateway_PKGS := gnutls libngtcp2 libngtcp2_crypto_gnutls libsodium
 gateway_HEADERS := ngtcp2/ngtcp2.h ngtcp2/ngtcp2_crypto_gnutls.h
+gateway_LEAST := libngtcp2 >= 0.12
 gateway_DEBS := libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev
 # Sockets, TLS and QUIC. mux/ and roster/ are pure.
 gateway_IMPURE := link/link link/listener link/receive link/credential link/tls link/udp

@@ -2,6 +2,7 @@
 mail_LIBS := $(filter /%,$(shell $(CC) -print-file-name=libcurl-gnutls.so.4 2>/dev/null))
 mail_PKGS := $(if $(mail_LIBS),,libcurl)
 mail_HEADERS := curl/curl.h
+mail_LEAST := libcurl >= 7.88
 mail_DEBS := libcurl3t64-gnutls,libcurl4-openssl-dev|libcurl4-gnutls-dev
 mail_ARCHIVES := $(O)/lib/libcell-mail.a
 mail_CMD_ARCHIVES := $(O)/lib/libcell-mail.a

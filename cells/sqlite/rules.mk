@@ -1,6 +1,7 @@
 sqlite_PKGS := sqlite3
 sqlite_CMD_PKGS := sqlite3
 sqlite_HEADERS := sqlite3.h
+sqlite_LEAST := sqlite3 >= 3.40
 sqlite_DEBS := libsqlite3-dev
 # These files use the disk or read clocks.
 sqlite_IMPURE := file/catalog file/db file/store file/writer rpc/changes rpc/query

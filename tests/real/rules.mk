@@ -10,7 +10,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
-HEAVY_CHECKS += check-year check-containers
+HEAVY_CHECKS += check-year check-containers check-distros
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -42,6 +42,9 @@ $(dir $(COMETBFT))abci-cli: | $(COMETBFT)
 check-bft: everything $(TEST_TOOLS) $(COMETBFT)
 	@O=$(O) COMETBFT=$(COMETBFT) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
 		sh tests/run.sh tests/real/bft.bats tests/real/bft_use.bats tests/real/market_settle.bats
+
+check-distros: all $(TEST_TOOLS)
+	@O=$(O) JOBS=1 TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/distros.bats
 
 check-etcd:
 	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)
