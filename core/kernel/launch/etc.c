@@ -1,14 +1,15 @@
 #include "etc.h"
 
-#include "../../runtime/machine/etc_files.h"
-
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
 #include <cell/log.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <unistd.h>
@@ -106,6 +107,42 @@ static int files_copy(const char *folder, struct cell_error *err)
 	return err->code;
 }
 
+/* For Landlock, a file in one of etc_folders stays the same as long as that folder does. */
+static int original_stat(const char *path, struct stat *ret_stat)
+{
+	char real[PATH_MAX];
+
+	if (!realpath(path, real))
+		return -1;
+	for (const char *const *folder = etc_folders; *folder; folder++)
+		if (cell_path_is_below(real, *folder))
+			return stat(*folder, ret_stat);
+	return stat(real, ret_stat);
+}
+
+static void originals_note(struct etc_copies *copies, uint64_t now_ns)
+{
+	for (unsigned i = 0; i < ETC_FILES; i++) {
+		struct etc_original *original = &copies->originals[i];
+		struct stat st;
+
+		if (original_stat(etc_files[i], &st) < 0 ||
+		    (st.st_dev == original->device && st.st_ino == original->inode))
+			continue;
+		*original = (struct etc_original){ .device = st.st_dev,
+						   .inode = st.st_ino,
+						   .since_ns = now_ns };
+	}
+}
+
+const char *etc_copies_replaced(const struct etc_copies *copies, uint64_t started_ns)
+{
+	for (unsigned i = 0; i < ETC_FILES; i++)
+		if (copies->originals[i].since_ns > started_ns)
+			return etc_files[i];
+	return NULL;
+}
+
 const char *etc_copies_update(struct etc_copies *copies)
 {
 	const bool was_stale = copies->failure.code < 0;
@@ -116,6 +153,7 @@ const char *etc_copies_update(struct etc_copies *copies)
 		return "";
 	for (unsigned i = 0; i < ETC_FILES; i++)
 		is_watched &= file_watch(copies->changes.fd, etc_files[i]);
+	originals_note(copies, clock_ns(CLOCK_MONOTONIC));
 	r = files_copy(copies->folder, &copies->failure);
 	copies->folder_watch =
 		inotify_add_watch(copies->changes.fd, copies->folder, IN_DELETE);
@@ -174,6 +212,7 @@ void etc_copies_open(struct etc_copies *copies, struct ev_loop *loop,
 
 	copies->loop = loop;
 	(void)rundir_path(rundir, copies->folder, FOLDER);
+	originals_note(copies, 0);
 	ev_io_init(&copies->changes, on_change, fd, EV_READ);
 	/* It is never writable. A mount raises POLLERR once, which libev gives to writers. */
 	ev_io_init(&copies->mounts, on_mount, mounts_fd, EV_WRITE);

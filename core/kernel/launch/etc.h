@@ -1,10 +1,13 @@
 /* Keeps the copies of machine/etc_files.h current. */
 #pragma once
 
+#include "../../runtime/machine/etc_files.h"
 #include "rundir.h"
 
 #include <cell/error.h>
 #include <ev.h>
+#include <stdint.h>
+#include <sys/types.h>
 
 /* A zeroed one is closed. */
 struct etc_copies {
@@ -15,6 +18,11 @@ struct etc_copies {
 	ev_io mounts;  /* of mountinfo; its fd may be -1 */
 	ev_timer poll; /* runs only while a watch or a copy fails, or a copy is missing */
 	struct cell_error failure; /* of the last update; its code is 0 if that passed */
+	struct etc_original {
+		dev_t device;
+		ino_t inode;
+		uint64_t since_ns; /* when it took the place of another file; 0: never */
+	} originals[ETC_FILES];
 };
 
 /* Each mount on the machine then wakes the loop, so do this only when a cell needs it. */
@@ -30,5 +38,9 @@ const char *etc_copies_update(struct etc_copies *copies);
 
 /* Whether the sandbox of PID has a former folder, which somebody has deleted or moved. */
 bool etc_copies_are_lost(const struct etc_copies *copies, pid_t pid);
+
+/* A file that a cell in the mode landlock has lost since it started at STARTED_NS; or NULL.
+ */
+const char *etc_copies_replaced(const struct etc_copies *copies, uint64_t started_ns);
 
 void etc_copies_close(struct etc_copies *copies);

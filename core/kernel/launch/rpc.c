@@ -149,6 +149,23 @@ static void mistake_add(struct core_mistake *mistakes, size_t *n, const char *ce
 							  .is_warning = is_warning };
 }
 
+/* The advice for INSTANCE if Landlock keeps it from a new file in /etc; else NULL. */
+static const char *etc_closed(struct daemon *daemon, const struct kernel_instance *instance)
+{
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
+	const char *file = etc_copies_replaced(&launch_of(daemon)->etc, instance->started_ns);
+
+	if (daemon->conf.sandbox != SANDBOX_LANDLOCK || !file || !instance->has_process ||
+	    !manifest || manifest->network != CELL_NETWORK_HOST ||
+	    kernel_instance_is_owners(instance))
+		return NULL;
+	return cell_arena_printf(
+		&daemon->arena,
+		"%s was replaced, and Landlock keeps it from the new file; run: "
+		"cell retire %s",
+		file, instance->cell->name);
+}
+
 static void etc_mistakes_add(struct daemon *daemon, struct core_mistake *mistakes, size_t *n)
 {
 	struct etc_copies *etc = &launch_of(daemon)->etc;
@@ -159,6 +176,7 @@ static void etc_mistakes_add(struct daemon *daemon, struct core_mistake *mistake
 	list_walk(instance, &daemon->kernel.instances, struct kernel_instance, in_all) {
 		const char *name = instance->cell->name, *text;
 
+		mistake_add(mistakes, n, name, etc_closed(daemon, instance), false);
 		if (!instance->has_process || !etc_copies_are_lost(etc, instance->pid))
 			continue;
 		text = cell_arena_printf(&daemon->arena,

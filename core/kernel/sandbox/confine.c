@@ -9,6 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "../../runtime/machine/etc_files.h"
 #include "../../runtime/machine/sandbox_mode.h"
 
 /* bwrap makes its own copies of these. */
@@ -16,8 +17,6 @@ static const char *const readable[] = { "/proc", "/etc/passwd", "/etc/group",
 					"/etc/nsswitch.conf", NULL };
 static const char *const devices[] = { "/dev/null",   "/dev/zero",    "/dev/full",
 				       "/dev/random", "/dev/urandom", NULL };
-/* A rule follows a file, not its name. Resolvers replace resolv.conf in these folders. */
-static const char *const resolvers[] = { "/run/systemd/resolve", "/run/resolvconf", NULL };
 
 /*
  * A cell with the uid of the node's owner could use the node's sockets as that owner. So it
@@ -112,7 +111,7 @@ int confine_prepare(struct landlock *ret_rules, const struct sandbox_plan *plan,
 	if (r == 0)
 		r = allow_all(ret_rules, devices, LANDLOCK_WRITE, err);
 	if (r == 0 && plan->manifest->network == CELL_NETWORK_HOST)
-		r = allow_all(ret_rules, resolvers, LANDLOCK_READ, err);
+		r = allow_all(ret_rules, etc_folders, LANDLOCK_READ, err);
 	/* An interpreter lists this folder to find its modules. */
 	if (r == 0 && plan->app)
 		r = allow(ret_rules, plan->app, LANDLOCK_LIST, err);

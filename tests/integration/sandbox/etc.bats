@@ -12,6 +12,10 @@ setup() {
 	echo first | tee etc/{hosts,resolv.conf,ssl/certs/ca-certificates.crt} >/dev/null
 	mkdir -p etc/ca-certificates/extracted etc/pki/{tls/certs,ca-trust/extracted/pem}
 	printf '#!/bin/sh\nmount --bind %s /etc && exec "$@"\n' "$PWD/etc" >apart
+	if [[ $BATS_TEST_DESCRIPTION == "with landlock"* ]]; then
+		cell-sandbox --check --landlock >/dev/null 2>&1 || skip "no Landlock here"
+		export CELL_SANDBOX=landlock
+	fi
 	NODE_IN="unshare --mount sh $PWD/apart" node_start
 	mkdir "$dir/reader"
 	printf '[cell]\nexec = %s\n[sandbox]\nnetwork = host\nread-only = /etc/hosts\n' \
@@ -66,6 +70,17 @@ replace() {
 		replace etc/$fedora "Fedora $text"
 		sees pki/tls/certs/ca-bundle.crt "Fedora $text"
 	done
+}
+
+@test "with landlock, health names a cell that has lost a replaced file" {
+	echo second >etc/hosts
+	cell health
+	replace etc/hosts third
+	run -8 cell health
+	[[ $output == *'/etc/hosts was replaced'*'cell retire reader'* ]]
+	cell -q retire reader
+	cell -q run reader
+	cell health
 }
 
 @test "health fails while a file cannot be copied" {
