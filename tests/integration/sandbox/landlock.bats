@@ -26,7 +26,8 @@ story() {
 			shift 2
 			"$@" >said 2>&1 || status=$?
 			cat said
-			[ "$status" -eq "$wanted" ] && grep -q -- "$text" said
+			[ "$status" -eq "$wanted" ]
+			grep -q -- "$text" said
 		}
 		mode() { cell -q up --json | jq -r .sandbox; }
 	SH
