@@ -26,6 +26,8 @@ restricted_root() {
 	done
 	mkdir -p "$root$volume"
 	mount --bind "$volume" "$root$volume"
+	# `cell test` takes only a short TMPDIR.
+	ln -s "$volume/tmp" "$root/scratch"
 	mount --rbind /dev "$root/dev"
 	mount -t proc proc "$root/proc"
 	mount -o remount,ro "$root"
@@ -40,7 +42,7 @@ restricted_enter() {
 	ip link set lo up
 	exec chroot "$root" setpriv --reuid="$uid" --regid=0 --clear-groups \
 		--bounding-set=-all,+chown,+dac_override,+fowner,+kill,+setuid,+setgid \
-		env -C "$PWD" TMPDIR="$volume/tmp" "$@"
+		env -C "$PWD" TMPDIR=/scratch "$@"
 }
 
 restricted_run() {
