@@ -94,7 +94,7 @@ int serial_raise(struct driver_session *s, const struct driver_view *view, size_
 
 /* ---- deployed.c ---- */
 
-extern const struct rules_marks mongo_marks;
+extern const struct driver_marks mongo_marks;
 
 /* ---- macros.c and provision/provision.c ---- */
 

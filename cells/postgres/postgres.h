@@ -49,7 +49,7 @@ struct atomic_session {
 
 /* ---- deployed.c ---- */
 
-extern const struct rules_marks postgres_marks;
+extern const struct driver_marks postgres_marks;
 
 /* ---- rpc.c ---- */
 

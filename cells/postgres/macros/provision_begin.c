@@ -245,6 +245,8 @@ static int check_owner(struct driver_provision *p)
 			"write [[postgres::table(schema = \"%s\")]] for one of its own, or "
 			"shared = \"…\" in both programs",
 			p->after->told->store);
+	cell_macro_note(p->work, "if the program was renamed, build it on an empty database; "
+				 "its deploy moves the table");
 	return r;
 }
 

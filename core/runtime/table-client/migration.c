@@ -20,7 +20,7 @@ static const struct cell_column columns[] = {
 static const struct cell_table_key keys[] = { CELL_OWN_KEY("number", true, 0) };
 
 const struct cell_own_table migrations_table = {
-	CELL_OWN_TABLE("cell_migrations", migration_row, columns, keys),
+	CELL_OWN_TABLE(MIGRATIONS_TABLE, migration_row, columns, keys),
 };
 
 struct migrating {

@@ -146,18 +146,6 @@ int rules_unused_check(struct cell_call *call, const struct history *history);
 
 int rules_inventory_serve(struct cell_call *call);
 
-/* ---- rules_marks.c: only for an engine with `marks` ---- */
-
-/* Mark the tables that a deployed instance has provisioned in WORK. Waits. */
-void rules_marks_put(struct cell_macro_work *work);
-/* CELL_FAILED_PRECONDITION if another node has marked TABLE. Waits. */
-int rules_mark_check(struct cell_macro_work *work, const struct macro_declared *declared,
-		     const struct table_table *table);
-
-/* ---- rules_start.c ---- */
-
-bool rules_is_deployed(struct cell_call *call, const char *cell);
-
 /* ---- rules_uses.c ---- */
 
 /* The tables of the instances that run now, and of programs outside the node. Waits. */

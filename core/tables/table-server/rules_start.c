@@ -18,7 +18,7 @@
 /* For the nucleus, which may have to ask another node. */
 #define ASK_MS 15000
 
-bool rules_is_deployed(struct cell_call *call, const char *cell)
+static bool is_deployed(struct cell_call *call, const char *cell)
 {
 	return core_get_deployment(call, &(struct core_deployment_request){ .cell = cell },
 				   &(struct core_deployment){ 0 }) == 0;
@@ -75,7 +75,7 @@ static int instance_find(struct cell_call *call, const struct table_table *table
 		const struct cell_bytes body = { .at = use->body, .len = use->n_body };
 
 		if (use->instance && is_same_table(call, body, table) &&
-		    rules_is_deployed(call, use->program))
+		    is_deployed(call, use->program))
 			*ret_cell = use->program;
 	}
 	return r;
@@ -117,7 +117,7 @@ static int user_find(struct cell_call *call, const struct table_table *table,
 	if (table->shared)
 		return instance_find(call, table, ret_cell)
 			       ?: release_find(call, table, ret_cell);
-	if (rules_is_deployed(call, table->store))
+	if (is_deployed(call, table->store))
 		*ret_cell = table->store;
 	return 0;
 }
@@ -178,24 +178,6 @@ static int build_check(struct cell_call *call, const struct schema *next)
 			   cell, history.at->table->name);
 }
 
-/* ---- a node outside the mesh ---- */
-
-/* Fail if NEXT would change a table that is deployed elsewhere. The refusal is in WORK. */
-static int outsider_check(struct cell_macro_work *work, const struct macro_declared *declared,
-			  const struct schema *next, bool is_build)
-{
-	struct cell_call *call = cell_macro_call(work);
-	struct history history;
-	int r = is_build ? rebuilt_find(call, next, &history)
-			 : changed_find(call, next, &history);
-
-	if (r < 0)
-		return cell_provision_refuse(work, declared, r, "%s", cell_error(call)->text);
-	if (!history.n)
-		return 0;
-	return rules_mark_check(work, declared, history.at->table);
-}
-
 /* ---- an instance of a deployed cell ---- */
 
 /*
@@ -239,7 +221,7 @@ int rules_check_start(struct cell_macro_work *work)
 	/* The other cells that come with Cell provision their own tables. */
 	if (!rules_engine.tables || (facts_of_caller(call) && !is_build))
 		return 0;
-	is_manual = peer->is_outside || !rules_is_deployed(call, peer->cell);
+	is_manual = peer->is_outside || !is_deployed(call, peer->cell);
 	glance = cell_within_ms(call, GLANCE_MS);
 	for (size_t i = 0; i < n; i++) {
 		cell_cleanup(schema_freep) struct schema *next = NULL;
@@ -259,10 +241,6 @@ int rules_check_start(struct cell_macro_work *work)
 		if (r < 0)
 			return cell_provision_refuse(work, all[i], r, "%s",
 						     cell_error(call)->text);
-		if (rules_engine.marks && (is_build || is_manual))
-			r = outsider_check(work, all[i], next, is_build);
-		if (r < 0)
-			return r;
 	}
 	return 0;
 }

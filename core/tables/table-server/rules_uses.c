@@ -303,8 +303,6 @@ void rules_note_start(struct cell_macro_work *work)
 	n_provisions++;
 	if (!caller_is_program(call))
 		return;
-	if (rules_engine.marks)
-		rules_marks_put(work);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		const struct cell_bytes body = { .at = all[i]->body, .len = all[i]->n_body };
 		const struct running_table table = { .program = peer->cell,

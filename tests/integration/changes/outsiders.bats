@@ -17,10 +17,13 @@ teardown() {
 	site_stop
 }
 
-# shop_write [MEMBER]
+stock='[[db::default(4)]] int64_t stock;'
+
+# shop_write [MEMBER [DECLARATION]]
 shop_write() {
 	sed "$to_engine" <<-C | site_program shop
 		struct [[db::table]] item { [[db::key]] int64_t id; ${1:-} };
+		${2:-}
 		[[cell::handler]] static int ping(struct cell_call *) { return 0; }
 	C
 }
@@ -49,32 +52,63 @@ has_column() {
 	fi
 }
 
-@test "a node outside the mesh does not migrate a deployed table" {
+# is_refused NODE COMMAND...: it fails, because shop is deployed there
+is_refused() {
+	run ! "${@:2}"
+	[[ $output == *"shop is deployed on $1"*'this node needs a database of its own'* ]]
+}
+
+shop_deploy() {
 	laptop_start
-	shop_write
+	shop_write "$@"
 	laptop_build
 	site_deploy
-	laptop_build
+}
 
-	shop_write '[[db::default(4)]] int64_t stock;'
-	run ! laptop_build
-	[[ $output == *'table item is deployed on '*'give this node a database of its own'* ]]
-	advice=${output#*has ended, run \`}
+@test "a node outside the mesh does not migrate a deployed table" {
+	shop_deploy
+	laptop_build
+	shop_write "$stock"
+	is_refused node1 laptop_build
+	advice=${output#*is gone, run \`}
 	advice=${advice%%\`*}
 	run ! has_column stock
-	# It is for a copy of the database. pymongo spells the method otherwise than mongosh.
-	server_do "${advice/deleteMany/delete_many}"
-	laptop_build
-	has_column stock
 
-	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/deployed-1.txt")"
-	shop_write '[[db::default(4)]] int64_t stock; [[db::default(1)]] int64_t price;'
-	run ! laptop_build
-	[[ $output == *'table item is deployed on web1 (/var/lib/cell)'* ]]
-	# The node of the deployment goes by what it knows itself.
 	cell -q build --fix -- -s
-	run ! site_builder timeout 60 shop/build/shop
-	[[ $output == *'table item is deployed on web1'* ]]
+	is_refused node1 site_builder timeout 60 shop/build/shop
+	is_refused node1 site_builder cell deploy --grant
+	run ! has_column stock
 	site_deploy
+	has_column stock
+	site_undo
+	shop_write
+	laptop_build
+
+	# The advice is for a copy. pymongo spells the method otherwise than mongosh.
+	server_do "${advice/deleteMany/delete_many}"
+	shop_write "$stock ${stock/stock/price}"
+	laptop_build
 	has_column price
+	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/deployed-1.txt")"
+	shop_write "$stock ${stock/stock/price} ${stock/stock/weight}"
+	is_refused web1 laptop_build
+}
+
+@test "a node outside the mesh neither binds, takes nor rewrites a deployed table" {
+	first='[[db::migration(1)]] int first(struct cell_call *) { return 0; }'
+	shop_deploy '' "$first"
+	shop_write '' "$first"'
+		struct [[db::table]] like { [[db::key]] int64_t id; [[db::ref("item")]] int64_t of; };'
+	is_refused node1 laptop_build
+	shop_write '' "$first"'
+		[[db::migration(2)]] int fill(struct cell_call *call) { return item_put(call, &(struct item){ 7 }); }'
+	is_refused node1 laptop_build
+	[ "$(site_rows shop/item)" -eq 0 ]
+
+	sed "$to_engine" <<-'C' | site_program store
+		struct [[db::table, db::renamed(from = "shop/item")]] item { [[db::key]] int64_t id; };
+	C
+	site_cells store
+	is_refused node1 laptop_build
+	cell db put shop/item id=1
 }

@@ -7,6 +7,7 @@
 
 #include <cell/internal/fnv.h>
 #include <cell/internal/table/increment.h>
+#include <cell/internal/table/migrations.h>
 
 /*
  * After so many lost races, the client must run its transaction again. The pauses add up to
@@ -24,6 +25,16 @@ static void views_release(struct driver_commit *c)
 	c->n_views = 0;
 }
 
+static int write_check(struct driver_session *s, const struct driver_view *view)
+{
+	int r = driver_check_write(s, view);
+
+	/* Each step of a migration of data writes its row in the same commit. */
+	if (r || strcmp(view->name, MIGRATIONS_TABLE) != 0)
+		return r;
+	return driver_deployed_check(s, view->store);
+}
+
 static int views_find(struct driver_session *s, struct driver_commit *c)
 {
 	const struct table_commit_request *in = c->in;
@@ -37,7 +48,7 @@ static int views_find(struct driver_session *s, struct driver_commit *c)
 		r = driver_view_find(s, &in->tables[i], &c->known[i])
 			    ?: driver_commit_add(c, driver_view_used(s->driver, c->known[i]));
 	for (size_t i = 0; !r && i < in->n_writes; i++)
-		r = driver_check_write(s, c->views[in->writes[i].table]);
+		r = write_check(s, c->views[in->writes[i].table]);
 	if (r || s->driver->ops->has_references || !in->n_writes)
 		return r;
 	return driver_links_add(s, c);

@@ -161,6 +161,13 @@ int driver_provision_times(struct driver_provision *p);
 /* Tell the user the warnings of that check. */
 void driver_provision_warn(const struct driver_provision *p);
 
+/* ---- deployed.c ---- */
+
+/* If a deployed instance has provisioned WORK, mark its stores. Waits. */
+void driver_deployed_mark(struct cell_macro_work *work);
+/* CELL_FAILED_PRECONDITION if another mesh has marked STORE. Waits. */
+int driver_deployed_check(struct driver_session *s, const char *store);
+
 /* ---- convert.c ---- */
 
 /* As driver_convert(), for rows that are not sealed. Checks are left out. */

@@ -105,6 +105,9 @@ int driver_table_drop(struct cell_call *call, void *self, enum table_mode, const
 			call, CELL_FAILED_PRECONDITION,
 			"table %s was adopted, and Cell drops only what it has made",
 			driver_place(call, s.driver, record.table));
+	r = driver_deployed_check(&s, store);
+	if (r)
+		return r;
 	r = s.driver->ops->provision->drop(&s, &record, only_empty);
 	driver_forget(s.driver, NULL, NULL);
 	driver_plans_forget(s.driver, store, name);

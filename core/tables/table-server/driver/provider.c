@@ -212,8 +212,10 @@ static int on_provision(struct cell_macro_work *work, const struct macro_declare
 		r = driver_on_provision(work, declared, only_check);
 	if (r || only_check)
 		return r;
-	if (is_first)
+	if (is_first) {
+		driver_deployed_mark(work);
 		rules_note_start(work);
+	}
 	if (driver_provision_is_compiling(&p))
 		return 0;
 	return driver_expiry_start(p.call, cell_macro_self(work), declared);
@@ -231,7 +233,6 @@ int driver_provide(struct driver *driver)
 	};
 	const struct rules_engine engine = { .tables = &driver->provider,
 					     .macros = &provider,
-					     .marks = driver->ops->marks,
 					     .self = driver,
 					     .count = driver_table_count,
 					     .drop = driver_table_drop,

@@ -166,6 +166,14 @@ static int stored_rename(struct driver_provision *p, struct cell_bytes body)
 	return stored_bind(p) ?: driver_provision_repoint(p);
 }
 
+/* An engine without a rollback has asked in its dry pass. */
+static int deployed_check(struct driver_provision *p, const char *store)
+{
+	if (!ops_of(p)->has_rollback && !p->is_dry)
+		return 0;
+	return driver_deployed_check(p->session, store);
+}
+
 /* Give BEFORE the store and name of AFTER. */
 static int before_rename(struct driver_provision *p)
 {
@@ -176,6 +184,9 @@ static int before_rename(struct driver_provision *p)
 
 	if (strcmp(was->name, is->name) == 0 && strcmp(was->store, is->store) == 0)
 		return 0;
+	r = deployed_check(p, was->store);
+	if (r)
+		return r;
 	p->former_store = cell_arena_strdup(arena, was->store);
 	p->former_name = cell_arena_strdup(arena, was->name);
 	if (!p->former_store || !p->former_name)
@@ -292,7 +303,11 @@ static int provision_one(struct driver_provision *p)
 		r = interim_begin(p, &declared);
 	if (r || !is_change)
 		return r;
-	r = driver_provision_check_references(p);
+	/* Any program may add a table to a shared store, if that binds no other. */
+	if (p->before || !p->after->told->shared || p->after->told->n_references)
+		r = deployed_check(p, p->after->told->store);
+	if (!r)
+		r = driver_provision_check_references(p);
 	if (!r)
 		r = p->before ? migrate(p) : create(p);
 	if (!r && !p->is_refused)

@@ -17,7 +17,6 @@ struct database_status_report;
 struct driver_provision_ops;
 struct query_item_sink;
 struct reader_looked;
-struct rules_marks;
 
 /* An engine keeps replies and changes for at least so long. */
 #define DRIVER_REPLIES_KEPT_S 3600
@@ -95,6 +94,17 @@ struct driver_logged {
 	struct cell_bytes before, after;
 	const char *store, *name; /* of its view when it was written; NULL = as now */
 	bool is_native;           /* its rows need `log_decode` */
+};
+
+/*
+ * Nodes outside the mesh may use the same server. So it keeps a mark for each store that is
+ * deployed. The mark is a text that names the mesh.
+ */
+struct driver_marks {
+	int (*put)(struct driver_session *s, const char *store, const char *mesh);
+	/* *RET_MESH is not set if STORE has no mark. */
+	int (*get)(struct driver_session *s, const char *store, const char **ret_mesh);
+	const char *clear_statement; /* for people: it removes all marks */
 };
 
 /* A task that runs at intervals. */
@@ -196,7 +206,7 @@ struct driver_ops {
 	int (*schema_digest)(struct driver_session *s, uint8_t ret[static TABLE_DIGEST_SIZE]);
 
 	const struct driver_provision_ops *provision;
-	const struct rules_marks *marks; /* or NULL */
+	const struct driver_marks *marks; /* NULL: the engine has no server */
 	const struct cell_macro *macros; /* for table_macros() */
 	const struct driver_job *jobs;   /* up to one without `run`; or NULL */
 	/* The engine's `prepare`, `decide` and `query`, if it has them. */

@@ -4,6 +4,8 @@
 #include <cell/own.h>
 #include <cell/time.h>
 
+#define MIGRATIONS_TABLE "cell_migrations"
+
 struct migration_row {
 	uint64_t number;
 	const char *name;

@@ -57,24 +57,10 @@ struct rules_count {
 	bool may_be_more;
 };
 
-/*
- * Nodes outside the mesh may use the same database server. So it keeps a mark for each table
- * of a deployed cell, with the node where that last started. Both functions wait.
- */
-struct rules_marks {
-	int (*put)(struct cell_call *call, void *self, const struct table_table *table,
-		   const char *node);
-	/* *RET_NODE lives in CALL. It is not set if TABLE has no mark. */
-	int (*get)(struct cell_call *call, void *self, const struct table_table *table,
-		   const char **ret_node);
-	const char *clear_statement; /* for people: it removes all marks */
-};
-
 struct rules_engine {
 	const struct table_provider *tables;
 	const struct cell_macro_provider *macros;
-	const struct rules_marks *marks; /* NULL: the engine has no server */
-	void *self; /* of these, and of the functions below */
+	void *self; /* of both, and of the functions below */
 
 	/* Both wait, and return CELL_NOT_FOUND if MODE has no such table. This creates
 	 * nothing. */
