@@ -9,6 +9,9 @@ teardown() {
 	containers_stop
 }
 
+# The image has neither of the optional cells that sales need.
+# shellcheck disable=SC2034 # for shop_build
+has_sales=
 names=(one two three)
 declare -gA line
 

@@ -70,6 +70,9 @@ static int init(struct command *command, const struct options *o, const char *di
 		err = setup_make(&setup, o->name, &command->error);
 	if (err == 0 && setup.is_made && o->name)
 		err = setup_set(&setup, "name", o->name, &command->error);
+	/* The state directory may outlast node.conf even before the first start. */
+	if (err == 0 && o->name && setup.is_state_given && !setup.has_node)
+		err = name_store(&setup, o->name, &command->error);
 	if (err == 0)
 		err = name_recover(&setup, &command->error);
 	if (err == 0 && o->server)

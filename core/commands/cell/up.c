@@ -479,7 +479,8 @@ static void note_conf(const struct start *start, bool has_name)
 
 	if (!setup->is_made && has_name)
 		command_note(start->command,
-			     "this node has run before, but its node.conf is gone; the new %s has the default settings",
+			     "the node's earlier node.conf is gone; the new %s has the default "
+			     "settings",
 			     setup->conf);
 	else if (setup->is_made && !setup->is_conf_in_state && getpid() == 1)
 		command_note(start->command,
