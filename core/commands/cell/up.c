@@ -21,6 +21,7 @@
 #include <cell/internal/subprocess.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -211,6 +212,15 @@ static int running_check(const struct start *start, const struct core_node_statu
 	return sandbox_check(start, sandbox_mode_find(status->sandbox));
 }
 
+static void note_volatile(const struct start *start)
+{
+	if (start->setup.is_volatile)
+		command_note(start->command,
+			     "%s is lost when this machine stops; choose another place with "
+			     "--statedir",
+			     start->setup.statedir);
+}
+
 static int report(struct start *start, bool started)
 {
 	struct command *command = start->command;
@@ -234,11 +244,8 @@ static int report(struct start *start, bool started)
 	note_mistakes(command);
 	note_sandbox(start, &status);
 	note_parts(command, &status);
-	if (started && start->setup.is_volatile)
-		command_note(command,
-			     "%s is lost when this machine stops; choose another place with "
-			     "--statedir",
-			     start->setup.statedir);
+	if (started)
+		note_volatile(start);
 	return 0;
 }
 
@@ -462,8 +469,10 @@ static int run_in_foreground(struct start *start)
 		.userdata = start,
 		.stop_timeout_ms = start->variables.stop_timeout_ms,
 	};
-	int code = foreground_run(&foreground);
+	int code;
 
+	note_volatile(start);
+	code = foreground_run(&foreground);
 	if (code < 0)
 		return code;
 	start->exit_code = code;
@@ -545,6 +554,11 @@ static int up(struct start *start)
 	return err < 0 ? err : report(start, err != NODE_WAS_THERE);
 }
 
+static void on_early_signal(int number)
+{
+	_exit(128 + number);
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { .timeout_ns = UINT64_C(10000000000) };
@@ -552,6 +566,9 @@ int main(int argc, char **argv)
 	struct start start = { .command = &command, .options = &o, .notify_fd = -1 };
 	int err;
 
+	/* The kernel drops a signal that process 1 does not handle. */
+	if (getpid() == 1)
+		(void)signal(SIGTERM, on_early_signal);
 	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
 	err = up(&start);

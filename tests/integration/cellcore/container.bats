@@ -48,6 +48,17 @@ server() { container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_
 	((grace_ms <= 2500))
 }
 
+@test "SIGTERM lets load balancers notice, but not for longer than the grace allows" {
+	container_start one CELL_STOP_TIMEOUT=5s
+	door=$(one cell http address)
+	for _ in 1 2 3; do
+		nsenter --target "${container_pid[one]}" --net curl -s --noproxy '*' "$door/.well-known/cell/ready"
+		sleep 1
+	done
+	container_stop one
+	grep 'waiting 1 s for load balancers' "$dir/one.log"
+}
+
 @test "the volume keeps the name, the settings, the secrets and cells that were run by path" {
 	local state
 	for state in /volume/node /volume; do
