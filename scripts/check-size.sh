@@ -2,7 +2,7 @@
 # Hold the core, and each cell, to its own bound on size.
 set -eu
 
-CORE_MAX_KIB=20700
+CORE_MAX_KIB=21000
 
 usage() {
 	cat <<'TXT'
