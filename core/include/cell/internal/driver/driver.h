@@ -207,8 +207,8 @@ struct driver_ops {
 
 	const struct driver_provision_ops *provision;
 	const struct driver_marks *marks; /* NULL: the engine has no server */
-	const struct cell_macro *macros; /* for table_macros() */
-	const struct driver_job *jobs;   /* up to one without `run`; or NULL */
+	const struct cell_macro *macros;  /* for table_macros() */
+	const struct driver_job *jobs;    /* up to one without `run`; or NULL */
 	/* The engine's `prepare`, `decide` and `query`, if it has them. */
 	struct table_tables_handlers tables;
 };
