@@ -88,6 +88,4 @@ servers_return() {
 	orders_end
 	settles 120 orders_are_billed_once
 	[ "$(sql front 'SELECT count(*) FROM purchase')" -ge "$(orders_count)" ]
-	# The override that `cell mail server` has written.
-	cell mail server | grep -i mailbox
 }

@@ -68,6 +68,9 @@ server() { container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_
 		name=$(name_of one)
 		[ "$name" = "$(one hostname)" ]
 		one sh -c "echo 'labels = zone=kept' >>/tmp/cell-$container_uid/node.conf"
+		conf=$(one realpath "/tmp/cell-$container_uid/node.conf")
+		one mkdir "${conf%/*}/trial.cell.d"
+		printf '[limits]\nfiles = 777\n' | one tee "${conf%/*}/trial.cell.d/files.conf"
 		one cell -q secret set motto <<<tea
 		trial_run
 		container_kill one
@@ -78,6 +81,8 @@ server() { container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_
 		one cell topology --json | grep kept
 		one cell secret list | grep motto
 		one cell call trial sleep '{"ms": 1}'
+		pid=$(one cell ps | awk '$2 == "trial" { print $4 }')
+		one grep 'open files  *777 ' "/proc/$pid/limits"
 		one cell health
 		[ "$(stat -c %a "$dir/one.volume${state#/volume}/gateway/key")" = 600 ]
 		container_stop one
