@@ -172,7 +172,7 @@ changed() { grep -vxFf - before | awk '{ print $2 }' | xargs; }
 	done
 	rm man/new_macros-macros.7
 	run -1 env O="$build" sh scripts/lists.sh -c 3>&-
-	[ "$(grep -c 'is out of date; run: make lists' <<<"$output")" -eq 3 ]
+	[ "$(grep -c 'is out of date; run: make lists' <<<"$output")" -eq 5 ]
 	O=$build sh scripts/lists.sh 3>&-
 	# Only its date may differ.
 	diff -I '^\.Dd' {"$CELL_TOP",.}/man/cell-attributes.7
