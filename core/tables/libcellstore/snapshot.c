@@ -17,6 +17,8 @@ int snapshot_begin(struct cell_store *store, MDB_txn **ret_txn)
 
 void snapshot_end(struct cell_store *store, MDB_txn *txn)
 {
+	/* LMDB frees the pages by a plain store. On ARM, that could pass our reads of them. */
+	atomic_thread_fence(memory_order_release);
 	if (store->n_spare == STORE_SPARE_MAX) {
 		mdb_txn_abort(txn);
 		return;
