@@ -430,6 +430,7 @@ help:
 #: make check-layers  who includes what, what cellcore links
 #: make check-packages  install each language's runtime and run its examples; T=word
 #: make check-real    all checks against heavy outside servers, such as the next ones
+#: make check-aarch64  cross-compile, and run the unit tests and the tutorial under qemu; T=word
 #: make check-etcd    build the newest etcd and run its stories against it; T=v3.6.5
 #: make check-h2spec  let h2spec judge the HTTP/2 of the cell http
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary

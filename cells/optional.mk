@@ -25,7 +25,7 @@ LACKING := $(strip $(foreach c,$(OPTIONAL),$(if $(call has_libraries,$(c)),,$(c)
 endif
 
 # These goals build no cell of ON_REQUEST that was not built before.
-LEAN_GOALS := run-mesh stop-mesh run-shop stop-shop $(OPTIONAL) $(if $(T),,test build-for-test)
+LEAN_GOALS := run-mesh stop-mesh run-shop stop-shop test-emulated $(OPTIONAL) $(if $(T),,test build-for-test)
 # Only these goals may leave out a cell. All others require every cell.
 PARTIAL_GOALS := all install html lists $(LEAN_GOALS) $(QUIET_GOALS) $(O)/%
 REQUIRED := $(if $(filter-out $(PARTIAL_GOALS),$(GOALS)),$(OPTIONAL),$(filter $(OPTIONAL),$(GOALS)))

@@ -22,6 +22,7 @@ Installs the missing Debian packages of a set, and says which:
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
   check-conduit   test, and what `make check-conduit` uses
+  check-aarch64   test, and what `make check-aarch64` uses
   check-cache     test, and what `make check-cache` uses
   check-train     test, and what `make check-train` uses
   check-mongo     test, and what `make check-mongo` uses
@@ -188,6 +189,8 @@ check-influx) wanted="$everything $test influxdb" ;;
 check-ai) wanted="$everything $test python3-venv" ;;
 check-payment) wanted="$everything $test python3-venv$(toolchain go golang-go)" ;;
 check-prometheus) wanted="$everything $test prometheus" ;;
+check-aarch64) wanted="$everything $test gcc-aarch64-linux-gnu libc6-dev-arm64-cross cpio
+	qemu-user-static qemu-system-arm" ;;
 check-cache) wanted="$everything $test redis-server" ;;
 check-train) wanted="$everything $test python3-pip python3-sklearn python3-xgboost" ;;
 check-mongo) wanted="$everything $test python3-pymongo" ;;

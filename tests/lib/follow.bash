@@ -14,7 +14,11 @@ blocks() {
 # What differs from run to run: numbers, times, paths, the node's name; of commands in the
 # background, the order; and where /tmp is in memory, a warning that the state is.
 normalise() {
-	sed -E -e 's,SHA256:[^ ]*,FINGERPRINT,' \
+	local unsandboxed=
+	if [ "${CELL_SANDBOX:-}" = none ]; then
+		unsandboxed='/: cells run without a sandbox$/d; / event=no_sandbox /d; s/s +none( |$)/s bwrap /'
+	fi
+	sed -E -e "$unsandboxed" -e 's,SHA256:[^ ]*,FINGERPRINT,' \
 		-e '/^late /d' -e '/ is lost when this machine stops/d' -e 's,(^|[ (])/[^ ,)]*,\1PATH,g' -e 's/node [^ ]+ is/node NAME is/' \
 		-e '/: with landlock, /d' -e 's/(bwrap|landlock), rlimits only/bwrap/' -e 's/^[A-Z][a-z][a-z] +[0-9]+ /DATE /' -e 's/"(number|left)":("?)[0-9]+/"\1":\2N/g' \
 		-e 's/[0-9]+([.:][0-9]+)*[a-zA-Z]*/N/g' -e 's/ +- / N /g' -e 's/ +/ /g' -e 's/ $//' | sort

@@ -8,7 +8,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-patroni check-prometheus check-resilience check-s3 check-search check-stream \
 	check-stream-backlog check-vault check-web check-workflows check-serializable check-site \
 	check-upgrade check-conduit check-react check-shop check-collab
-HEAVY_CHECKS += check-site-mutants check-avro check-influx check-train check-chain
+HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
 HEAVY_CHECKS += check-year check-containers check-distros
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
@@ -19,6 +19,8 @@ REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$
 check-real:
 	@MAKEFLAGS=$$(echo "$$MAKEFLAGS" | sed 's/ --jobserver-[^ ]*//') \
 		LIGHT_CHECKS='$(LIGHT_CHECKS)' sh scripts/check-real.sh $(REAL_CHECKS)
+
+include tests/real/aarch64/rules.mk
 
 # The stories of the second tier, at their full size and with the promised time.
 WRITES ?= 1000000
