@@ -65,7 +65,7 @@ $(call check_path,$(O))
 # ---- What is missing gets installed, before anything else is read -------------
 
 GOALS := $(or $(MAKECMDGOALS),all)
-QUIET_GOALS := help clean dist deb check-deb check-readme uninstall size stop-mesh stop-shop list-cells list-omitted list-checks
+QUIET_GOALS := help clean dist deb oci check-deb check-readme uninstall size stop-mesh stop-shop list-cells list-omitted list-checks
 ifneq ($(filter-out $(QUIET_GOALS),$(GOALS)),)
 include $(O)/deps-run.mk
 # A single file may need less than the whole core.
@@ -422,6 +422,7 @@ help:
 #: make uninstall     remove it again; give the same variables
 #: make dist          pack the last commit into build/cell-VERSION.tar.gz
 #: make deb           build Debian packages of the last commit into build/deb
+#: make oci           build two container images of them into build/oci; see cell-container(7)
 #: make clean         remove the build folder
 #:
 #: make lint          compiler warnings, clang-tidy, shellcheck, headers alone
@@ -465,6 +466,7 @@ help:
 #: make check-distros  build a node with glibc 2.34, and deploy a program of Debian 13 here
 #: make check-readme  type the first commands of the README in a bare Debian 12
 #: make check-deb     try the packages, and an upgrade from the last release, in Debian 12; T=trixie for 13
+#: make check-oci     run the image of a node under Podman, and try cgroups, in a qemu guest
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'
 #: make fuzz          drive every harness with libFuzzer for a while; T=word
 #: make coverage      which lines the tests reach

@@ -20,6 +20,8 @@ Installs the missing Debian packages of a set, and says which:
   replicas    everything, and what `make bench-replicas` compares with
   search  everything, and what `make bench-search` compares with
   deb     to build the packages, with `make deb`
+  oci     to build images of the packages, with `make oci`
+  check-oci   test, oci, and what `make check-oci` uses
   check-deb   to make the clean roots of `make check-deb`
   check-conduit   test, and what `make check-conduit` uses
   check-aarch64   test, and what `make check-aarch64` uses
@@ -122,6 +124,7 @@ build_depends="$core $cells $drivers"
 run="build-essential $core $cells libinih-dev libclang1 bubblewrap mandoc man-db procps git
 	openssh-client ca-certificates tzdata dehydrated"
 everything="$run $drivers"
+oci='buildah mmdebstrap debian-archive-keyring uidmap'
 first_tier='check bats clang clang-19 libclang1-19 python3 python3-protobuf jq gojq sqlite3
 	iproute2 strace tmux openssl curl python3-aiosmtpd protoc-gen-go'
 test="$first_tier $cell_tests gdb libclang-rt-dev faketime e2fsprogs"
@@ -172,6 +175,8 @@ bench) wanted="$everything $bench $(languages)" ;;
 search) wanted="$everything postgresql python3-xapian" ;;
 replicas) wanted="$everything postgresql go-dqlite jq" ;;
 deb) wanted="build-essential git debhelper po-debconf $build_depends" ;;
+oci) wanted=$oci ;;
+check-oci) wanted="$everything $test $oci qemu-system-x86" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-cron) wanted="$everything python3-venv" ;;
 check-models) wanted="$everything $test python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;

@@ -10,7 +10,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
-HEAVY_CHECKS += check-year check-containers check-distros
+HEAVY_CHECKS += check-year check-containers check-distros check-oci
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -313,3 +313,12 @@ check-chain: everything $(TEST_TOOLS) $(O)/lib/cells/chain.a
 
 check-chain-short:
 	@TRANSFERS=20 $(MAKE) --no-print-directory check-chain CHAIN_STORIES=tests/real/chain.bats
+
+# It needs root. DEBS=FOLDER takes packages that are built already.
+check-oci: oci $(O)/tests/bin/sandbox_probe
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@[ -x $(O)/kubernetes/bin/kube-apiserver ] || micromamba create -qy -p $(abspath $(O))/kubernetes \
+		-c conda-forge kubernetes-server kubernetes-client etcd docker-compose || \
+		{ echo 'check-oci needs micromamba in PATH' >&2; exit 1; }
+	@O=$(O) DEBS=$(abspath $(or $(DEBS),$(O)/deb)) JOBS=1 TEST_TIMEOUT=7200 BATS_TEST_TIMEOUT=2400 \
+		sh tests/run.sh $(wildcard tests/real/oci/*.bats)

@@ -80,6 +80,21 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
+/* Editors open the project in this image. It has only the tools for C. */
+static const struct scaffold_file dev_container = {
+	.path = ".devcontainer/devcontainer.json",
+	.text = "// `make oci` in Cell's source tree builds this image; see cell-container(7).\n"
+		"{\n"
+		"\t\"name\": \"@NAME@\",\n"
+		"\t\"image\": \"localhost/cell-dev\",\n"
+		"\t\"remoteUser\": \"dev\",\n"
+		"\t\"init\": true,\n"
+		"\t// cell-sandbox(1) says what this mode does not protect.\n"
+		"\t\"containerEnv\": { \"CELL_SANDBOX\": \"landlock\" }\n"
+		"}\n",
+	.mode = 0644,
+};
+
 static int file_write(struct command *command, const char *path, const char *text,
 		      mode_t mode)
 {
@@ -120,11 +135,17 @@ static int file_make(struct command *command, const struct scaffold_file *file,
 static int name_check(struct command *command, const struct options *o, const char *name)
 {
 	static const char *const web_messages[] = { "note", "draft", "note-list" };
-	static const char *const react_names[] = { "blob", "draft", "image", "line", "mail", "measures", "photo", "photo-list", "upload", "web" };
+	static const char *const react_names[] = { "blob",  "draft",      "image",
+						   "line",  "mail",       "measures",
+						   "photo", "photo-list", "upload",
+						   "web" };
 
-	if (o->is_react && strings_have(react_names, sizeof react_names / sizeof *react_names, name))
-		return command_fail(command, CELL_INVALID_ARGUMENT,
-				    "the template uses a cell or message '%s'; choose another name", name);
+	if (o->is_react &&
+	    strings_have(react_names, sizeof react_names / sizeof *react_names, name))
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"the template uses a cell or message '%s'; choose another name",
+			name);
 	if (o->is_web && !o->is_react &&
 	    strings_have(web_messages, sizeof web_messages / sizeof *web_messages, name))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
@@ -179,7 +200,8 @@ static int tree_path_check(struct command *command, const struct scaffold_cell *
 
 	if (filled && glob(filled, 0, NULL, &found) == 0)
 		err = command_fail(command, CELL_ALREADY_EXISTS,
-				   "%s exists already; choose another name", found.gl_pathv[0]);
+				   "%s exists already; choose another name",
+				   found.gl_pathv[0]);
 	globfree(&found);
 	free(filled);
 	return err;
@@ -239,7 +261,8 @@ static void react_report(struct command *command, const char *folder)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 
-	command_note(command,
+	command_note(
+		command,
 		"made %s. Next:\n"
 		"    cd %s\n"
 		"    npm install\n"
@@ -269,6 +292,11 @@ static int report(struct command *command, const struct options *o, const char *
 	return 0;
 }
 
+static bool is_hosted(const struct options *o)
+{
+	return o->language && strcmp(o->language, "c") != 0;
+}
+
 static int make(struct command *command, const struct options *o,
 		const struct scaffold *scaffold, const char *name, const char *dir)
 {
@@ -289,6 +317,8 @@ static int make(struct command *command, const struct options *o,
 		for (size_t i = 0; !err && i < part->n_files; i++)
 			err = file_make(command, &part->files[i], &cell,
 					is_in_tree ? "" : dir, files);
+	if (!err && !is_in_tree && !is_hosted(o))
+		err = file_make(command, &dev_container, &cell, dir, files);
 	if (!err && is_in_tree)
 		tree_format(command, name);
 	if (!err)
@@ -297,11 +327,6 @@ static int make(struct command *command, const struct options *o,
 		name_warn(command, name);
 	json_decref(files);
 	return err;
-}
-
-static bool is_hosted(const struct options *o)
-{
-	return o->language && strcmp(o->language, "c") != 0;
 }
 
 /* The files that the options ask for. Those that are read from a template live in ARENA. */

@@ -102,4 +102,5 @@ teardown() {
 	[ "$(ls)" = hello ]
 	[ "$(cell new --json other "$dir/elsewhere" | jq -r '.folder')" = "$dir/elsewhere" ]
 	[ -e elsewhere/other.proto ]
+	grep -F '"name": "other"' elsewhere/.devcontainer/devcontainer.json
 }

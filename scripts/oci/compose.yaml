@@ -1,0 +1,37 @@
+# Three servers on one machine. cell-container(7) says how they join, and how to deploy.
+
+x-node: &node
+  image: localhost/cell
+  user: "1000:1000"
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+  restart: unless-stopped
+  stop_grace_period: 30s
+  healthcheck:
+    test: [CMD, cell, -q, ps]
+
+x-environment: &environment
+  CELL_SANDBOX: landlock # cell-sandbox(1) says what this mode does not protect
+  CELL_FIRST_SERVER: one
+  CELL_STOP_TIMEOUT: 30s
+
+services:
+  one:
+    <<: *node
+    environment: {<<: *environment, CELL_NODE_NAME: one, CELL_ADDRESS: one}
+    volumes: ["one:/var/lib/cell", /var/tmp]
+    ports: ["127.0.0.1:8080:8080"]
+  two:
+    <<: *node
+    environment: {<<: *environment, CELL_NODE_NAME: two, CELL_ADDRESS: two}
+    volumes: ["two:/var/lib/cell", /var/tmp]
+  three:
+    <<: *node
+    environment: {<<: *environment, CELL_NODE_NAME: three, CELL_ADDRESS: three}
+    volumes: ["three:/var/lib/cell", /var/tmp]
+
+volumes:
+  one:
+  two:
+  three:
