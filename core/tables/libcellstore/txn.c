@@ -13,6 +13,8 @@
 
 /* Write transactions between two looks for readers that died without letting go. */
 #define READERS_CHECK_EVERY 256
+/* Half of LMDB's largest page. A longer value has pages of its own, which do not move. */
+#define SHARED_PAGE_VALUE_MAX 16384
 
 int txn_why_over(const struct cell_store_txn *txn, struct cell_error *err)
 {
@@ -259,27 +261,38 @@ static int check_change(struct cell_store_txn *txn, struct cell_store_bytes key,
 	return r;
 }
 
+/* KEY and VALUE may lie in a page that this put rearranges, so it takes copies. LMDB's result. */
+static int put_direct(struct cell_store_txn *txn, struct cell_store_bytes key,
+		      struct cell_store_bytes value)
+{
+	uint8_t key_copy[CELL_STORE_KEY_MAX], value_copy[SHARED_PAGE_VALUE_MAX];
+	MDB_val k = { key.len, memcpy(key_copy, key.at, key.len) };
+	MDB_val v = { value.len + CHECKSUM_BYTES, NULL };
+	const uint64_t sum = checksum_of(key, value);
+	int rc;
+
+	if (value.len && value.len <= sizeof value_copy)
+		value.at = memcpy(value_copy, value.at, value.len);
+	rc = mdb_put(txn->handle, txn->store->dbi, &k, &v, MDB_RESERVE);
+	if (rc)
+		return rc;
+	memmove((char *)v.mv_data + sizeof sum, value.at, value.len);
+	memcpy(v.mv_data, &sum, sizeof sum);
+	return 0;
+}
+
 int cell_store_put(struct cell_store_txn *txn, struct cell_store_bytes key,
 		   struct cell_store_bytes value, struct cell_error *err)
 {
-	MDB_val k = { key.len, (void *)key.at }, v = { value.len + CHECKSUM_BYTES, NULL };
-	uint64_t sum;
 	int rc, r = check_change(txn, key, &value, err);
 
 	if (r < 0)
 		return r;
-	if (!txn_is_direct(txn)) {
+	if (txn_is_direct(txn))
+		rc = put_direct(txn, key, value);
+	else
 		rc = settle_change(txn, key, value, false);
-		return rc ? txn_fail_rc(txn, rc, "writing to", err) : 0;
-	}
-	/* Before the room is made: VALUE may lie on a page that is about to move. */
-	sum = checksum_of(key, value);
-	rc = mdb_put(txn->handle, txn->store->dbi, &k, &v, MDB_RESERVE);
-	if (rc)
-		return txn_fail_rc(txn, rc, "writing to", err);
-	memcpy(v.mv_data, &sum, sizeof sum);
-	memcpy((char *)v.mv_data + sizeof sum, value.at, value.len);
-	return 0;
+	return rc ? txn_fail_rc(txn, rc, "writing to", err) : 0;
 }
 
 /* In a store with a journal. */

@@ -264,6 +264,22 @@ TEST(a_value_may_be_put_under_another_key)
 	ck_ok(cell_store_commit(&txn, &s.err));
 }
 
+/* The old value of "k" makes room, and that moves "l" within their page. */
+TEST(a_value_may_be_put_while_its_page_changes)
+{
+	const char *text = "the value of l, which lies beside that of k";
+	struct cell_store_bytes value;
+	struct cell_store_txn txn;
+
+	ck_ok(cell_store_write(s.store, &txn, &s.err));
+	ck_ok(cell_store_put(&txn, stored_text("k"), stored_text("short"), &s.err));
+	ck_ok(cell_store_put(&txn, stored_text("l"), stored_text(text), &s.err));
+	ck_ok(cell_store_get(&txn, stored_text("l"), &value, &s.err));
+	ck_ok(cell_store_put(&txn, stored_text("k"), value, &s.err));
+	ck_ok(cell_store_commit(&txn, &s.err));
+	ck_assert_str_eq(stored_get(&s, "k"), text);
+}
+
 TEST(a_second_opening_is_refused)
 {
 	struct cell_store *second = NULL;
@@ -352,7 +368,7 @@ TEST(what_is_full_can_be_emptied)
 	while (stored_fill(&s, (char)('a' + n), 100, 1000) == 0)
 		n++;
 	/* And what still fits, to the last page. */
-	for (unsigned i = 0; stored_fill(&s, (char)('A' + i), 1, 1000) == 0;)
+	for (unsigned i = 0; stored_fill(&s, (char)('A' + i), 1, getpagesize() / 4) == 0;)
 		ck_assert_uint_lt(++i, 26);
 	ck_assert_int_eq(s.err.code, CELL_RESOURCE_EXHAUSTED);
 	for (unsigned i = 0; i < n; i++)
