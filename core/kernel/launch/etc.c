@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define POLL_S    2
@@ -108,30 +110,48 @@ static int files_copy(const char *folder, struct cell_error *err)
 }
 
 /* For Landlock, a file in one of etc_folders stays the same as long as that folder does. */
-static int original_stat(const char *path, struct stat *ret_stat)
+static int original_stat(const char *path, struct statx *ret_stat)
 {
 	char real[PATH_MAX];
+	const char *original = real;
 
 	if (!realpath(path, real))
 		return -1;
 	for (const char *const *folder = etc_folders; *folder; folder++)
 		if (cell_path_is_below(real, *folder))
-			return stat(*folder, ret_stat);
-	return stat(real, ret_stat);
+			original = *folder;
+	return statx(AT_FDCWD, original, 0, STATX_INO | STATX_BTIME, ret_stat);
 }
 
+/* When the file was made, on CLOCK_MONOTONIC; 0 if before the boot, or if that is not known.
+ */
+static uint64_t birth_ns(const struct statx *st)
+{
+	const uint64_t born_ns =
+		(uint64_t)st->stx_btime.tv_sec * 1000000000 + st->stx_btime.tv_nsec;
+	const uint64_t real_ns = clock_ns(CLOCK_REALTIME), now_ns = clock_ns(CLOCK_MONOTONIC);
+
+	if (!(st->stx_mask & STATX_BTIME) || born_ns > real_ns || real_ns - born_ns > now_ns)
+		return 0;
+	return now_ns - (real_ns - born_ns);
+}
+
+/* NOW_NS is 0 at the first look. Instances may be older than that, after an upgrade. */
 static void originals_note(struct etc_copies *copies, uint64_t now_ns)
 {
 	for (unsigned i = 0; i < ETC_FILES; i++) {
 		struct etc_original *original = &copies->originals[i];
-		struct stat st;
+		struct statx st;
+		dev_t device;
 
-		if (original_stat(etc_files[i], &st) < 0 ||
-		    (st.st_dev == original->device && st.st_ino == original->inode))
+		if (original_stat(etc_files[i], &st) < 0)
 			continue;
-		*original = (struct etc_original){ .device = st.st_dev,
-						   .inode = st.st_ino,
-						   .since_ns = now_ns };
+		device = makedev(st.stx_dev_major, st.stx_dev_minor);
+		if (device == original->device && st.stx_ino == original->inode)
+			continue;
+		*original = (struct etc_original){ .device = device,
+						   .inode = st.stx_ino,
+						   .since_ns = now_ns ?: birth_ns(&st) };
 	}
 }
 

@@ -78,6 +78,9 @@ replace() {
 	replace etc/hosts third
 	run -8 cell health
 	[[ $output == *'/etc/hosts was replaced'*'cell retire reader'* ]]
+	cell -q upgrade
+	run -8 cell health
+	[[ $output == *'/etc/hosts was replaced'* ]]
 	cell -q retire reader
 	cell -q run reader
 	cell health
