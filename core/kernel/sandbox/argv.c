@@ -143,6 +143,12 @@ static void add_system(struct words *words, const struct sandbox_plan *plan)
 	};
 
 	words_add(words, "--ro-bind", "/usr", "/usr");
+	for (size_t i = 0; i < sizeof plan->hidden / sizeof *plan->hidden; i++) {
+		if (!plan->hidden[i])
+			continue;
+		words_add(words, "--tmpfs", plan->hidden[i], NULL);
+		words_add(words, "--remount-ro", plan->hidden[i], NULL);
+	}
 	for (size_t i = 0; i < plan->n_links; i++) {
 		const struct sandbox_link *link = &plan->links[i];
 

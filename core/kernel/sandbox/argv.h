@@ -68,6 +68,7 @@ struct sandbox_plan {
 	size_t n_links;
 	const struct sandbox_mount *mounts;
 	size_t n_mounts;
+	const char *hidden[2]; /* the node's folders that lie below /usr; or NULL */
 	const struct sandbox_library *libraries;
 	size_t n_libraries;
 	const char *library_path; /* without a sandbox: the folder that has them; or NULL */

@@ -1,5 +1,7 @@
 #include "confine.h"
 
+#include "mounts.h"
+
 #include <cell/internal/manifest.h>
 #include <errno.h>
 #include <limits.h>
@@ -32,11 +34,9 @@ static int folder_check(const char *variable, struct cell_error *err)
 	const char *folder = getenv(variable);
 	char resolved[PATH_MAX];
 
-	if (!folder)
-		return 0;
-	if (realpath(folder, resolved))
+	if (mounts_folder_in_usr(variable, resolved))
 		folder = resolved;
-	if (!cell_path_is_below(folder, "/usr"))
+	if (!folder || !cell_path_is_below(folder, "/usr"))
 		return 0;
 	return cell_fail(err, CELL_PERMISSION_DENIED,
 			 "every cell may read /usr, and so the node's folder '%.80s': choose "

@@ -305,8 +305,10 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 	}
 	if (options->build.folder)
 		plan_build(plan);
-	r = plan_text(sandbox, &plan->passwd_fd, "passwd",
-		      sandbox_passwd(plan, &sandbox->arena), err);
+	r = mounts_hide_node(plan, &sandbox->arena, err);
+	if (r == 0)
+		r = plan_text(sandbox, &plan->passwd_fd, "passwd",
+			      sandbox_passwd(plan, &sandbox->arena), err);
 	if (r == 0)
 		r = plan_text(sandbox, &plan->group_fd, "group",
 			      sandbox_group(plan, &sandbox->arena), err);

@@ -244,6 +244,32 @@ int mounts_find(struct mounts *ret, const struct cell_manifest *manifest,
 	return r;
 }
 
+bool mounts_folder_in_usr(const char *variable, char ret[static PATH_MAX])
+{
+	const char *folder = getenv(variable);
+
+	return folder && realpath(folder, ret) && cell_path_is_below(ret, "/usr");
+}
+
+int mounts_hide_node(struct sandbox_plan *plan, struct cell_arena *arena,
+		     struct cell_error *err)
+{
+	char run[PATH_MAX], state[PATH_MAX];
+	bool hides_run = mounts_folder_in_usr("CELL_RUNDIR", run);
+	bool hides_state = mounts_folder_in_usr("CELL_STATEDIR", state);
+
+	/* One may lie in the other. */
+	if (hides_run && hides_state) {
+		hides_run = !cell_path_is_below(run, state);
+		hides_state = !hides_run || !cell_path_is_below(state, run);
+	}
+	plan->hidden[0] = hides_run ? cell_arena_strdup(arena, run) : NULL;
+	plan->hidden[1] = hides_state ? cell_arena_strdup(arena, state) : NULL;
+	if ((hides_run && !plan->hidden[0]) || (hides_state && !plan->hidden[1]))
+		return cell_fail(err, -ENOMEM, "out of memory for the node's folders");
+	return 0;
+}
+
 int mounts_check_command(const struct mounts *mounts, const struct cell_manifest *manifest,
 			 struct cell_error *err)
 {

@@ -6,6 +6,7 @@
 
 #include <cell/arena.h>
 #include <cell/error.h>
+#include <limits.h>
 
 #include "argv.h"
 
@@ -24,6 +25,13 @@ struct mounts {
  */
 int mounts_find(struct mounts *ret, const struct cell_manifest *manifest,
 		struct cell_arena *arena, struct cell_error *err);
+
+/* The real path of the folder that VARIABLE names, in RET, if this user finds it in /usr. */
+bool mounts_folder_in_usr(const char *variable, char ret[static PATH_MAX]);
+
+/* Set `hidden` of PLAN, in ARENA. Returns 0 or -ENOMEM. */
+int mounts_hide_node(struct sandbox_plan *plan, struct cell_arena *arena,
+		     struct cell_error *err);
 
 /* Returns 0, or -ENOENT if the command is a link to a file that the sandbox does not show. */
 int mounts_check_command(const struct mounts *mounts, const struct cell_manifest *manifest,
