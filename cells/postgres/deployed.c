@@ -66,5 +66,6 @@ static int mark_get(struct driver_session *s, const char *store, const char **re
 const struct driver_marks postgres_marks = {
 	.put = mark_put,
 	.get = mark_get,
-	.clear_statement = "DELETE FROM cell.deployed",
+	.removal_begin = "DELETE FROM cell.deployed WHERE store = '",
+	.removal_end = "'",
 };

@@ -17,6 +17,7 @@ teardown() {
 	site_stop
 }
 
+ping='[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
 stock='[[db::default(4)]] int64_t stock;'
 
 # shop_write [MEMBER [DECLARATION]]
@@ -24,7 +25,7 @@ shop_write() {
 	sed "$to_engine" <<-C | site_program shop
 		struct [[db::table]] item { [[db::key]] int64_t id; ${1:-} };
 		${2:-}
-		[[cell::handler]] static int ping(struct cell_call *) { return 0; }
+		$ping
 	C
 }
 
@@ -70,7 +71,7 @@ shop_deploy() {
 	laptop_build
 	shop_write "$stock"
 	is_refused node1 laptop_build
-	advice=${output#*is gone, run \`}
+	advice=${output#*, run \`}
 	advice=${advice%%\`*}
 	run ! has_column stock
 
@@ -85,7 +86,8 @@ shop_deploy() {
 	laptop_build
 
 	# The advice is for a copy. pymongo spells the method otherwise than mongosh.
-	server_do "${advice/deleteMany/delete_many}"
+	[[ $advice == *"'shop'"* ]]
+	server_do "${advice/deleteOne/delete_one}"
 	shop_write "$stock ${stock/stock/price}"
 	laptop_build
 	has_column price
@@ -111,4 +113,24 @@ shop_deploy() {
 	site_cells store
 	is_refused node1 laptop_build
 	cell db put shop/item id=1
+}
+
+@test "another program outside the mesh neither changes nor binds a deployed table" {
+	# In MongoDB a collection has one program, and the other gets a new one.
+	[ "$database" = mongo ] || sql 'CREATE TABLE item (id bigint PRIMARY KEY, stock bigint NOT NULL)'
+	shop_deploy 'int64_t stock;'
+	cell db put shop/item id=1 stock=5
+	site_cells store
+	store_write() { sed "$to_engine" <<<"$1 $ping" | site_program store; }
+	store_write 'struct [[db::table]] item { [[db::key]] int64_t id; int64_t stock; };'
+	laptop_build
+
+	store_write 'struct [[db::table, db::dropped("stock")]] item { [[db::key]] int64_t id; };'
+	[ "$database" = mongo ] || is_refused node1 laptop_build
+	[ "$database" = postgres ] || laptop_build
+	[ "$(cell db get --json shop/item 1 | jq .stock)" -eq 5 ]
+
+	store_write 'struct [[db::table]] item { [[db::key]] int64_t id; int64_t stock; };
+		struct [[db::table]] like { [[db::key]] int64_t id; [[db::ref("item")]] int64_t of; };'
+	[ "$database" = mongo ] || is_refused node1 laptop_build
 }

@@ -115,6 +115,26 @@ int driver_deployed_check(struct driver_session *s, const char *store)
 	return cell_refuse(
 		s->call, CELL_FAILED_PRECONDITION,
 		"%s is deployed on %.*s, so this node needs a database of its own; "
-		"in a copy, or if that mesh is gone, run `%s`",
-		store, (int)strcspn(marked, " "), marked, marks->clear_statement);
+		"in a copy, or to take it over, run `%s%s%s`",
+		store, (int)strcspn(marked, " "), marked, marks->removal_begin, store,
+		marks->removal_end);
+}
+
+int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,
+				const char *name)
+{
+	const struct driver_filter filter = { .name = name, .only_current = true };
+	struct table_table table = *near;
+	struct driver_record *others = NULL;
+	const char *place;
+	size_t n = 0;
+	int r = s->driver->ops->marks ? driver_list(s, &filter, &others, &n) : 0;
+
+	table.name = name;
+	place = driver_place(s->call, s->driver, &table);
+	for (size_t i = 0; !r && i < n; i++)
+		if (strcmp(others[i].store, near->store) != 0 &&
+		    strcmp(driver_place(s->call, s->driver, others[i].table), place) == 0)
+			r = driver_deployed_check(s, others[i].store);
+	return r;
 }

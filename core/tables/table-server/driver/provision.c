@@ -166,12 +166,23 @@ static int stored_rename(struct driver_provision *p, struct cell_bytes body)
 	return stored_bind(p) ?: driver_provision_repoint(p);
 }
 
-/* An engine without a rollback has asked in its dry pass. */
-static int deployed_check(struct driver_provision *p, const char *store)
+/* Refuse to make or change TABLE if that touches a table of another mesh. */
+static int deployed_check(struct driver_provision *p, const struct table_table *table)
 {
+	int r = 0;
+
+	/* Such an engine has asked in its dry pass. */
 	if (!ops_of(p)->has_rollback && !p->is_dry)
 		return 0;
-	return driver_deployed_check(p->session, store);
+	/* Any program may add a table to a shared store, if that binds no other. */
+	if (p->before || !table->shared || table->n_references)
+		r = driver_deployed_check(p->session, table->store);
+	/* Several programs may adopt one table, or refer to it. */
+	if (!r && p->before)
+		r = driver_deployed_check_place(p->session, table, table->name);
+	for (size_t i = 0; !r && i < table->n_references; i++)
+		r = driver_deployed_check_place(p->session, table, table->references[i].table);
+	return r;
 }
 
 /* Give BEFORE the store and name of AFTER. */
@@ -184,7 +195,7 @@ static int before_rename(struct driver_provision *p)
 
 	if (strcmp(was->name, is->name) == 0 && strcmp(was->store, is->store) == 0)
 		return 0;
-	r = deployed_check(p, was->store);
+	r = deployed_check(p, was);
 	if (r)
 		return r;
 	p->former_store = cell_arena_strdup(arena, was->store);
@@ -303,9 +314,7 @@ static int provision_one(struct driver_provision *p)
 		r = interim_begin(p, &declared);
 	if (r || !is_change)
 		return r;
-	/* Any program may add a table to a shared store, if that binds no other. */
-	if (p->before || !p->after->told->shared || p->after->told->n_references)
-		r = deployed_check(p, p->after->told->store);
+	r = deployed_check(p, p->after->told);
 	if (!r)
 		r = driver_provision_check_references(p);
 	if (!r)

@@ -104,7 +104,8 @@ struct driver_marks {
 	int (*put)(struct driver_session *s, const char *store, const char *mesh);
 	/* *RET_MESH is not set if STORE has no mark. */
 	int (*get)(struct driver_session *s, const char *store, const char **ret_mesh);
-	const char *clear_statement; /* for people: it removes all marks */
+	/* For people: a statement that removes a mark is these two around the store. */
+	const char *removal_begin, *removal_end;
 };
 
 /* A task that runs at intervals. */
