@@ -10,11 +10,16 @@
 #define SPARE_BYTES (UINT64_C(4) << 20)
 #define SPARE_MAP   8
 #define SPARE_DISK  16
+/* A delete copies whole pages, and those of some ARM machines are large. */
+#define SPARE_PAGES_MIN 32
 
 uint64_t room_spare(uint64_t max_bytes)
 {
+	const uint64_t least = SPARE_PAGES_MIN * (uint64_t)getpagesize();
 	uint64_t share = max_bytes / SPARE_MAP;
 
+	if (share < least)
+		return least;
 	return share < SPARE_BYTES ? share : SPARE_BYTES;
 }
 
