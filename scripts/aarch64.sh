@@ -7,7 +7,7 @@ usage() {
 usage: aarch64.sh [-h] FOLDER COMMAND...
 
 Runs COMMAND in a user namespace, where programs for aarch64 start under qemu-user.
-There, /usr also has Debian's arm64 libraries, and cc, gcc and binutils are the cross tools.
+There, /usr also has Debian's arm64 libraries, and the compilers and binutils are cross tools.
 The first run downloads the libraries into FOLDER. The machine itself does not change.
 Needs Linux 6.7, and the packages of `install-deps.sh check-aarch64`.
 TXT
@@ -62,6 +62,11 @@ link_tools() {
 		ln -sf "/usr/bin/$triplet-$tool" "$folder/tools/$tool"
 	done
 	ln -sf "/usr/bin/$triplet-gcc" "$folder/tools/cc"
+	for clang in /usr/bin/clang /usr/bin/clang-[0-9]*; do
+		[ -e "$clang" ] || continue
+		printf '#!/bin/sh\nexec %s --target=%s "$@"\n' "$clang" $triplet >"$folder/tools/${clang##*/}"
+		chmod +x "$folder/tools/${clang##*/}"
+	done
 }
 
 if ! $inside; then

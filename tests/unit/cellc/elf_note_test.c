@@ -95,7 +95,9 @@ static void samples_are_read(void)
 
 static const char *const commands[] = {
 	"gcc -std=gnu2x -Wall -Wextra -Werror -c b.c",
+#ifdef __x86_64__
 	"gcc -std=c99 -O2 -g -m32 -Wall -Werror -c b.c",
+#endif
 	"gcc -fpreprocessed -fdirectives-only -Wall -Wpedantic -Werror -c b.c",
 	"clang-14 -std=gnu2x -Wall -Wextra -Wpedantic -Werror -c b.c",
 	"clang-19 -std=gnu2x -Wall -Wextra -Werror -c b.c",
