@@ -3,6 +3,7 @@
 #include "carry.h"
 #include "dial.h"
 #include "federation/federation.h"
+#include "health.h"
 #include "join.h"
 #include "peer_link.h"
 #include "subscriber.h"
@@ -247,11 +248,13 @@ static void on_room(void *userdata, struct link *)
 	carry_pump(userdata, clock_ns(CLOCK_MONOTONIC));
 }
 
-static void on_down(void *userdata, struct link *, const struct cell_error *why)
+static void on_down(void *userdata, struct link *link, const struct cell_error *why)
 {
 	struct trunk *trunk = userdata;
 	struct cell_error lost = *why;
 
+	if (why->code == CELL_PERMISSION_DENIED && !link_is_outgoing(link))
+		health_note_refusal(trunk->gateway, why);
 	if (trunk->peer)
 		(void)cell_fail(&lost, CELL_UNAVAILABLE, "the link to node %s is lost: %s",
 				trunk->peer->name, why->text);

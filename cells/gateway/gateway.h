@@ -54,8 +54,8 @@ struct gateway {
 	char awaited[ROSTER_ADDRESS_SIZE]; /* where it will listen: that is not there yet */
 	struct cell_error deaf;            /* why it does not listen; code 0: it does */
 	ev_timer listen_again;
-	bool is_finding_self; /* a task looks up its own DNS name */
-	unsigned n_lookups;   /* tasks that look up those of members */
+	bool is_finding_self;          /* a task looks up its own DNS name */
+	unsigned n_lookups;            /* tasks that look up those of members */
 	enum link_transport transport; /* that links are made over; 0 = what gets through */
 	const char *from;              /* where links leave; NULL: anywhere */
 	const char
@@ -79,6 +79,7 @@ struct gateway {
 	struct cell_error unsafe; /* why the roster could not be stored */
 	uint64_t started_ns;      /* wall time; it tells this process from a clone's */
 	struct cell_error cloned; /* a member has refused this node as a clone */
+	bool has_wrong_key;       /* a caller has expected another key at this address */
 	struct clocks clocks;
 	struct server server;
 	struct cell_error misplaced; /* what health.c has found */

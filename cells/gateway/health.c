@@ -4,6 +4,8 @@
 
 #include <cell/internal/address.h>
 #include <cell/internal/health.h>
+#include <stdlib.h>
+#include <string.h>
 
 /* Whether only programs of its own machine reach MEMBER. */
 static bool is_on_loopback(const struct roster_member *member)
@@ -57,12 +59,38 @@ static int check_server_key(const struct gateway *gateway, struct cell_error *er
 			 "node.conf says \"server =\", but this node is none");
 }
 
+/* Whether this node would found a mesh on an empty volume, and no other node has joined. */
+static bool is_lone_founder(const struct gateway *gateway)
+{
+	const char *first = getenv("CELL_FIRST_SERVER");
+
+	return first && strcmp(first, gateway->node) == 0 &&
+	       roster_count(gateway->roster) == 1;
+}
+
+/*
+ * The members of an earlier mesh still dial this address, and refuse the new key before they
+ * show theirs. A stranger can do the same, so nothing but the health depends on it.
+ */
+static int check_second_mesh(const struct gateway *gateway, struct cell_error *err)
+{
+	if (!gateway->has_wrong_key || !is_lone_founder(gateway))
+		return 0;
+	return cell_fail(
+		err, CELL_FAILED_PRECONDITION,
+		"callers expect another key. If this node lost its volume, run "
+		"`cell gateway trust remove %s` on the others, then give it an empty "
+		"volume and CELL_JOIN. Else unset CELL_FIRST_SERVER",
+		gateway->node);
+}
+
 static void on_ask(struct cell_call *, void *userdata)
 {
 	struct gateway *gateway = userdata;
 
 	gateway->misplaced = (struct cell_error){ 0 };
-	if (check_server_key(gateway, &gateway->misplaced) == 0)
+	if (check_second_mesh(gateway, &gateway->misplaced) == 0 &&
+	    check_server_key(gateway, &gateway->misplaced) == 0)
 		(void)check_loopback(gateway, &gateway->misplaced);
 	gateway_tell_health(gateway);
 }
@@ -70,4 +98,13 @@ static void on_ask(struct cell_call *, void *userdata)
 void health_start(struct gateway *gateway)
 {
 	health_on_ask(gateway->call, on_ask, gateway);
+}
+
+void health_note_refusal(struct gateway *gateway, const struct cell_error *why)
+{
+	if (gateway->has_wrong_key || !is_lone_founder(gateway))
+		return;
+	gateway->has_wrong_key = true;
+	cell_log(CELL_LOG_ERR, "health", "other_key_expected", "reason=\"%s\"", why->text);
+	on_ask(gateway->call, gateway);
 }

@@ -1,4 +1,5 @@
 /* cell init: the place for a node. */
+#include "node/conf_recover.h"
 #include "node/member.h"
 #include "node/name.h"
 #include "node/server.h"
@@ -68,7 +69,9 @@ static int init(struct command *command, const struct options *o, const char *di
 		err = member_check_name(&setup, o->name, &command->error);
 	if (err == 0)
 		err = setup_make(&setup, o->name, &command->error);
-	if (err == 0 && setup.is_made && o->name)
+	if (err == 0)
+		err = conf_recover(command, &setup);
+	if (err == 0 && o->name)
 		err = setup_set(&setup, "name", o->name, &command->error);
 	/* The state directory may outlast node.conf even before the first start. */
 	if (err == 0 && o->name && setup.is_state_given && !setup.has_node)
@@ -85,8 +88,9 @@ static int init(struct command *command, const struct options *o, const char *di
 					      "statedir", setup.statedir, "made",
 					      !setup.is_made));
 	if (setup.is_made && o->name)
-		command_note(command, "%s is called %s from its next start on%s", setup.rundir,
-			     o->name, setup.has_node ? " (cell down && cell up)" : "");
+		command_note(command, "%s is called %s from its next start on%s",
+			     setup.rundir, o->name,
+			     setup.has_node ? " (cell down && cell up)" : "");
 	else if (setup.is_made && !o->server)
 		command_note(command, "%s is a run directory already", setup.rundir);
 	else if (!setup.is_made)

@@ -1,4 +1,5 @@
 /* cell up: starts this user's node, or says that it runs. */
+#include "node/conf_recover.h"
 #include "node/foreground.h"
 #include "node/name.h"
 #include "node/node.h"
@@ -86,7 +87,7 @@ struct start {
 	char log[PATH_MAX + 32];
 	off_t log_from;
 	pid_t pid;
-	int exit_code; /* of a node in the foreground */
+	int exit_code;              /* of a node in the foreground */
 	struct variables variables; /* in the foreground */
 	bool has_packages;
 	char project[PATH_MAX]; /* its root, if it has packages */
@@ -481,17 +482,12 @@ static int run_in_foreground(struct start *start)
 
 /* ---- the folders --------------------------------------------------------------------- */
 
-/* Say if the node's settings are lost, or will be lost with its container. */
-static void note_conf(const struct start *start, bool has_name)
+/* Say if the node's settings will be lost with its container. */
+static void note_conf(const struct start *start)
 {
 	const struct setup *setup = &start->setup;
 
-	if (!setup->is_made && has_name)
-		command_note(start->command,
-			     "the node's earlier node.conf is gone; the new %s has the default "
-			     "settings",
-			     setup->conf);
-	else if (setup->is_made && !setup->is_conf_in_state && getpid() == 1)
+	if (setup->is_made && !setup->is_conf_in_state && getpid() == 1)
 		command_note(start->command,
 			     "%s and the overrides beside it are not in the state directory",
 			     setup->conf);
@@ -501,7 +497,7 @@ static int folders_prepare(struct start *start)
 {
 	struct command *command = start->command;
 	struct setup *setup = &start->setup;
-	char statedir[PATH_MAX], name[SETUP_NAME_SIZE];
+	char statedir[PATH_MAX];
 	int err = setup_find_for_start(setup, start->options->foreground, &command->error);
 
 	if (err)
@@ -511,8 +507,10 @@ static int folders_prepare(struct start *start)
 	if (strcmp(statedir, setup->statedir) != 0)
 		command_note(command, "moved %s to %s, where it survives a reboot", statedir,
 			     setup->statedir);
-	note_conf(start, name_find(setup, name));
+	note_conf(start);
 	err = setup_make(setup, NULL, &command->error);
+	if (err == 0)
+		err = conf_recover(command, setup);
 	if (err == 0)
 		err = name_recover(setup, &command->error);
 	if (err == 0 && start->options->foreground)

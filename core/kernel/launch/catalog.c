@@ -3,6 +3,7 @@
 #include "../cellcore/instance.h"
 #include "../cellcore/watch.h"
 #include "activate.h"
+#include "conf_keep.h"
 #include "marks.h"
 #include "origin.h"
 #include "revisions.h"
@@ -309,6 +310,9 @@ void catalog_lookup(void *userdata, const char *name)
 		revisions_refresh(launch, cell);
 	if (cell && (cell->has_deployment || known_is_current(launch, cell)))
 		return;
+	/* An override may have changed. */
+	if (cell && cell->path)
+		conf_keep_copy(launch);
 	path = find_manifest(launch, name);
 	is_installed = !path;
 	if (is_installed)

@@ -7,6 +7,7 @@
 #include "activate.h"
 #include "catalog.h"
 #include "conf.h"
+#include "conf_keep.h"
 #include "dialer.h"
 #include "name.h"
 #include "notify.h"
@@ -33,9 +34,8 @@
 #define LISTEN_BACKLOG 128
 /* The first descriptor that systemd passes. */
 #define LISTEN_FD_FIRST 3
-/* The machine's own node, and the folder with the manifests of its administrator. */
+/* The machine's own node. */
 #define SYSTEM_RUNDIR "/run/cell"
-#define SYSTEM_CELLS  "/etc/cell"
 
 /* Overrides lie beside node.conf. The run directory may have only a link to that file. */
 static void overrides_find(struct settings *conf, const char *path)
@@ -62,13 +62,14 @@ const char *launch_conf_path(const struct launch *launch, char usual[static RUND
 				 : rundir_path(&launch->rundir, usual, "node.conf");
 }
 
-int launch_conf_read(const struct launch *launch, struct settings *ret_conf,
+int launch_conf_read(struct launch *launch, struct settings *ret_conf,
 		     struct inifile_warning *ret_warning, struct cell_error *err)
 {
 	char usual[RUNDIR_PATH_MAX];
 	const char *path = launch_conf_path(launch, usual);
 	int r;
 
+	conf_keep_link(launch);
 	conf_init(ret_conf);
 	ret_conf->sandbox = SANDBOX_UNSET;
 	overrides_find(ret_conf, path);
@@ -112,7 +113,7 @@ static int configure(struct launch *launch, struct cell_error *err)
 	inifile_log(&warning);
 	if (!conf.cells[0])
 		(void)snprintf(conf.cells, sizeof conf.cells, "%s%s",
-			       is_system ? SYSTEM_CELLS ":" : "", launch->default_cells);
+			       is_system ? LAUNCH_SYSTEM_CELLS ":" : "", launch->default_cells);
 	sandbox_keep(launch, &conf);
 	/* The name is part of cgroups and introductions, so a reload keeps it. */
 	if (launch->daemon.conf.node[0])
@@ -143,6 +144,7 @@ static void on_reload(struct ev_loop *, ev_signal *signal, int)
 		tracing_tell_all(&launch->daemon);
 	/* Manifests are reloaded even if node.conf is wrong. */
 	catalog_reload(launch);
+	conf_keep_copy(launch);
 	watch_reloaded(&launch->daemon);
 	if (!launch->daemon.kernel.is_stopping)
 		boot_begin(&launch->daemon.kernel, clock_ns(CLOCK_MONOTONIC));
@@ -460,6 +462,7 @@ int launch_run(struct launch *launch, const char *rundir, const char *statedir, 
 	r = start(launch, rundir, statedir, resume_fd, err);
 	if (r == 0) {
 		name_store(launch);
+		conf_keep_copy(launch);
 		cell_log(CELL_LOG_INFO, "daemon", resume_fd < 0 ? "started" : "resumed",
 			 "node=%s rundir=\"%s\" sandbox=%s cells=%zu", daemon->conf.node,
 			 launch->rundir.path, sandbox_mode_name(daemon->conf.sandbox),
@@ -470,6 +473,7 @@ int launch_run(struct launch *launch, const char *rundir, const char *statedir, 
 		daemon_settle(daemon);
 		notify_send("READY=1");
 		ev_run(daemon->loop, 0);
+		conf_keep_copy(launch);
 		cell_log(CELL_LOG_INFO, "daemon", "stopped", NULL);
 	}
 	launch_end(launch);

@@ -13,6 +13,8 @@
 
 /* An upgrade passes the mode of the running cells on in this variable. */
 #define LAUNCH_SANDBOX_VARIABLE "CELL_RESUME_SANDBOX"
+/* The folder with the manifests of the machine's administrator. */
+#define LAUNCH_SYSTEM_CELLS "/etc/cell"
 
 struct launch {
 	struct daemon daemon;
@@ -27,6 +29,8 @@ struct launch {
 	enum sandbox_mode sandbox;      /* of the running cells; SANDBOX_UNSET before */
 
 	struct rundir rundir;
+	char conf_target[PATH_MAX]; /* where RUNDIR/node.conf led when it was a link last */
+	struct cell_error conf_copy_failure;
 	struct etc_copies etc;
 	struct outside_paths outside;
 	bool listener_is_systemd; /* systemd made core.sock, and keeps it */
@@ -64,5 +68,5 @@ void launch_signals_hold(bool hold);
 /* The path of node.conf. It may be written to USUAL. */
 const char *launch_conf_path(const struct launch *launch, char usual[static RUNDIR_PATH_MAX]);
 /* What node.conf says now; it is not applied. Returns as conf_read(). */
-int launch_conf_read(const struct launch *launch, struct settings *ret_conf,
+int launch_conf_read(struct launch *launch, struct settings *ret_conf,
 		     struct inifile_warning *ret_warning, struct cell_error *err);

@@ -5,6 +5,7 @@
 #include "../cellcore/route.h"
 #include "../cellcore/watch.h"
 #include "catalog.h"
+#include "conf_keep.h"
 #include "marks.h"
 #include "origin.h"
 #include "outside.h"
@@ -205,6 +206,7 @@ static int order_list_mistakes(struct order_call *call)
 		mistake_add(all, n, "",
 			    "the new setting `sandbox` needs a restart: cell down && cell up",
 			    true);
+	mistake_add(all, n, "", conf_keep_fault(launch_of(call->daemon)), false);
 	etc_mistakes_add(call->daemon, all, n);
 	catalog_scan_again(launch_of(call->daemon));
 	for (size_t i = 0; i < kernel->n_cells; i++) {

@@ -194,3 +194,144 @@ listens_at() { [ "$(container_exec "$1" cell gateway --json | jq -r '.addresses[
 	until_so 30 listens_at two 10.78.0.200
 	until_so 60 container_sees one 2
 }
+
+@test "an editor that replaces the link to node.conf loses no setting" {
+	local conf=/tmp/cell-$container_uid/node.conf
+	container_start one
+	one sed -i '$a labels = zone=first' "$conf"
+	kill -HUP "${container_pid[one]}"
+	until_so 10 grep -q event=reloaded "$dir/one.log"
+	container_kill one
+	container_start one
+	one cell topology --json | grep first
+	one sed -i s/zone=first/zone=second/ "$conf"
+	container_stop one
+	container_start one
+	one cell topology --json | grep second
+
+	# The volume takes no new file.
+	chmod u-w "$dir/one.volume/node/.node"
+	one sed -i s/zone=second/zone=third/ "$conf"
+	run -8 one cell health
+	chmod u+w "$dir/one.volume/node/.node"
+	one cell health
+	grep zone=third "$dir/one.volume/node/.node/node.conf"
+}
+
+@test "the settings in /etc/cell move with /var/lib/cell" {
+	cat >"$dir/story" <<-'SH'
+		machine_new() { for path in /run /etc /var/lib; do mount -t tmpfs -o mode=755 none $path; done; }
+		# The commands of cellcore.service.
+		start() {
+			cell --rundir /run/cell -q init 2>"$dir/said"
+			cellcore --rundir /run/cell --statedir /var/lib/cell --no-sandbox &
+			until cell health >/dev/null 2>&1 && [ -e /var/lib/cell/gateway/key ]; do sleep 0.1; done
+		}
+		advice_follow() {
+			if cell health >"$dir/said" 2>&1; then exit 1; fi
+			sed -n 's/.*; run: //p' "$dir/said" | sh -e
+			cell health
+		}
+		stop() { cell -q down && wait; }
+		state_bring() { rm -rf /var/lib/cell && cp -a "$dir/state" /var/lib/cell; }
+
+		mount -t proc proc /proc
+		machine_new
+		start
+		echo 'labels = zone=kept' >>/etc/cell/node.conf
+		mkdir /etc/cell/greeter.cell.d
+		printf '[limits]\nfiles = 777\n' | tee /etc/cell/greeter.cell.d/files.conf >/etc/cell/greeter.cell.d/gone.conf
+		cell ps --all >/dev/null
+		rm /etc/cell/greeter.cell.d/gone.conf
+		stop
+		cp -a /var/lib/cell "$dir/state"
+		cp -a /etc/cell "$dir/etc"
+
+		machine_new
+		state_bring
+		start
+		diff -r /etc/cell "$dir/etc"
+		grep 'restored /etc/cell/node.conf' "$dir/said"
+		stop
+
+		# The package has started a node before the state came.
+		machine_new
+		cell -q init
+		cp /etc/cell/node.conf "$dir/default"
+		state_bring
+		start
+		diff -r /etc/cell "$dir/etc"
+		stop
+
+		# The owner goes back to the defaults.
+		cp "$dir/default" /etc/cell/node.conf
+		start
+		cmp /etc/cell/node.conf "$dir/default"
+		[ ! -s "$dir/said" ]
+
+		# An editor replaces the link, and a reboot would lose that file.
+		sed -i '$a labels = zone=edited' /run/cell/node.conf
+		advice_follow
+		grep zone=edited /etc/cell/node.conf
+		rm /etc/cell/node.conf
+		advice_follow
+		grep zone=edited /etc/cell/node.conf
+		stop
+
+		# The new machine has settings of its own.
+		machine_new
+		cell -q init
+		echo 'labels = zone=new' >>/etc/cell/node.conf
+		state_bring
+		cell -q init 2>&1 | grep 'earlier settings are in /var/lib/cell/.node/settings.old'
+		grep zone=new /etc/cell/node.conf
+		diff -r -x origin /var/lib/cell/.node/settings.old "$dir/etc"
+
+		# Release 0.1.0 kept no copy.
+		rm /etc/cell/node.conf
+		cell -q init 2>&1 | grep 'earlier node.conf is gone'
+
+		cp -R "$CELL_TOP/tests/formats/node-settings-1" /var/lib/cell/.node/settings
+		cell -q init
+		grep zone=stored /etc/cell/node.conf
+	SH
+	env -u CELL_RUNDIR -u CELL_STATEDIR -u XDG_RUNTIME_DIR dir="$dir" \
+		timeout -s KILL 200 unshare --mount --net --pid --fork --kill-child \
+		sh -euxc 'ip link set lo up; . "$0"' "$dir/story" 3>&-
+}
+
+is_unhealthy() { ! container_exec "$1" cell health gateway; }
+
+@test "a first server that has lost its volume is unhealthy until it joins its mesh again" {
+	local name
+	server one
+	container_await one
+	until_so 30 grep -q 'one is the first server' "$dir/one.log"
+	for name in two three; do
+		server $name "CELL_JOIN=$(one cell gateway invite --server)"
+		container_await $name
+	done
+	until_so 60 container_votes one
+	container_kill one
+	rm -r "$dir/one.volume"
+	until_so 60 container_sees two 2
+
+	server one
+	container_await one
+	until_so 30 grep -q 'one is the first server' "$dir/one.log"
+	until_so 60 is_unhealthy one
+	run -8 one cell health
+	[[ $output == *'`cell gateway trust remove one`'*'empty volume'*CELL_JOIN*'unset CELL_FIRST_SERVER'* ]]
+	# Anybody can cause this, so the node goes on working.
+	one cell gateway invite
+
+	container_exec two cell gateway trust remove one
+	container_exec three cell gateway trust remove one
+	container_stop one
+	rm -r "$dir/one.volume"
+	server one "CELL_JOIN=$(container_exec two cell gateway invite --server)"
+	container_await one
+	until_so 60 container_sees one 3
+	until_so 90 container_votes one
+	one cell health gateway
+}

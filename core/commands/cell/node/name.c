@@ -76,10 +76,14 @@ static bool listed_find(const struct setup *setup, char out[SETUP_NAME_SIZE])
 	return is_found;
 }
 
+bool name_find_in_state(const struct setup *setup, char out[SETUP_NAME_SIZE])
+{
+	return stored_find(setup, out) || listed_find(setup, out);
+}
+
 bool name_find(const struct setup *setup, char out[SETUP_NAME_SIZE])
 {
-	return setup_conf_name(setup, out) || stored_find(setup, out) ||
-	       listed_find(setup, out);
+	return setup_conf_name(setup, out) || name_find_in_state(setup, out);
 }
 
 int name_store(const struct setup *setup, const char *name, struct cell_error *err)

@@ -12,6 +12,9 @@ int name_check(const char *name, struct cell_error *err);
  */
 bool name_find(const struct setup *setup, char out[SETUP_NAME_SIZE]);
 
+/* The same without node.conf. */
+bool name_find_in_state(const struct setup *setup, char out[SETUP_NAME_SIZE]);
+
 /* Store NAME in the state directory, where cellcore finds it. */
 int name_store(const struct setup *setup, const char *name, struct cell_error *err);
 

@@ -301,7 +301,8 @@ static int folders_make(const char *path, struct cell_error *err)
 }
 
 /* The whole file appears at once, or not at all; one that is there stays, unless REPLACES. */
-static int conf_write(const char *path, const char *text, bool replaces, struct cell_error *err)
+static int conf_write(const char *path, const char *text, bool replaces,
+		      struct cell_error *err)
 {
 	int r = path_put(path, text, strlen(text), 0666, PUT_SYNC | (replaces ? 0 : PUT_NEW));
 
@@ -310,11 +311,19 @@ static int conf_write(const char *path, const char *text, bool replaces, struct 
 	return r < 0 && r != -EEXIST ? cell_fail(err, r, "%s: %s", path, strerror(-r)) : 0;
 }
 
+#define CONF_NEW_SIZE (sizeof conf_text + CONF_NAME_MAX + 16)
+
+static void conf_print(char out[static CONF_NEW_SIZE], const char *name)
+{
+	(void)snprintf(out, CONF_NEW_SIZE, conf_text, name ? "" : "; ",
+		       name ? name : "node1");
+}
+
 static int conf_make(const char *path, const char *name, struct cell_error *err)
 {
-	char text[sizeof conf_text + CONF_NAME_MAX + 16];
+	char text[CONF_NEW_SIZE];
 
-	(void)snprintf(text, sizeof text, conf_text, name ? "" : "; ", name ? name : "node1");
+	conf_print(text, name);
 	return conf_write(path, text, false, err);
 }
 
@@ -328,8 +337,8 @@ static char *key_line(char *text, const char *key)
 		char *word = line + strspn(line, " \t;#");
 		bool is_key = strncmp(word, key, len) == 0 &&
 			      word[len + strspn(word + len, " \t")] == '=';
-		bool is_comment = line[strspn(line, " \t")] == ';' ||
-				  line[strspn(line, " \t")] == '#';
+		bool is_comment =
+			line[strspn(line, " \t")] == ';' || line[strspn(line, " \t")] == '#';
 
 		if (is_key && !is_comment)
 			return line;
@@ -360,6 +369,15 @@ bool setup_conf_name(const struct setup *setup, char out[SETUP_NAME_SIZE])
 				   : NULL;
 
 	return line && sscanf(line, " name = %63s", out) == 1;
+}
+
+bool setup_conf_is_default(const struct setup *setup)
+{
+	char text[CONF_TEXT_MAX + 1], fresh[CONF_NEW_SIZE];
+	struct cell_error ignored;
+
+	conf_print(fresh, NULL);
+	return conf_text_read(setup->conf, text, &ignored) == 0 && strcmp(text, fresh) == 0;
 }
 
 const char *setup_server_line(char *text)
@@ -487,8 +505,10 @@ int setup_make_own_folder(const struct setup *setup, struct cell_error *err)
 	return r;
 }
 
-/* The run directory gets links to node.conf, and to the list of cells that were run by path. */
-static int state_link(const struct setup *setup, const char *conf_path, struct cell_error *err)
+/* The run directory gets links to node.conf, and to the list of cells that were run by path.
+ */
+static int state_link(const struct setup *setup, const char *conf_path,
+		      struct cell_error *err)
 {
 	char folder[PATH_MAX], path[PATH_MAX];
 	struct stat st;

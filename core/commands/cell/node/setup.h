@@ -13,9 +13,10 @@
 struct setup {
 	char rundir[PATH_MAX];
 	char statedir[PATH_MAX];
-	char conf[PATH_MAX]; /* node.conf, where it lasts: the run directory may have a link to it */
-	bool has_node;    /* something listens there */
-	bool is_made;     /* node.conf was there already */
+	char conf[PATH_MAX]; /* node.conf, where it lasts: the run directory may have a link
+				to it */
+	bool has_node;       /* something listens there */
+	bool is_made;        /* node.conf was there already */
 	bool is_state_given; /* the owner has chosen the state directory */
 	bool is_conf_in_state;
 	bool is_volatile; /* the state directory is lost at the next boot */
@@ -50,6 +51,9 @@ int setup_make_own_folder(const struct setup *setup, struct cell_error *err);
 
 /* The name that node.conf gives the node; false if it gives none. */
 bool setup_conf_name(const struct setup *setup, char out[SETUP_NAME_SIZE]);
+
+/* Whether node.conf is as setup_make() writes it without a name. */
+bool setup_conf_is_default(const struct setup *setup);
 
 /* The line `server = ADDRESS` in the TEXT of a node.conf, or NULL. */
 const char *setup_server_line(char *text);
