@@ -63,7 +63,9 @@ TEST_DEFAULTS(.before = set_up, .after = tear_down);
 
 TEST(a_new_folder_has_defaults)
 {
-	struct store_settings settings = { "1.2.3.4:5", true, .transport = LINK_TLS };
+	struct store_settings settings = { .listen = "1.2.3.4:5",
+					   .is_discoverable = true,
+					   .transport = LINK_TLS };
 
 	ck_assert_int_eq(store_read_roster(store, roster, &err), 0);
 	ck_assert_uint_eq(roster_count(roster), 1);
@@ -75,7 +77,9 @@ TEST(a_new_folder_has_defaults)
 
 TEST(what_was_written_is_read)
 {
-	struct store_settings settings = { "0.0.0.0:7411", true, .transport = LINK_QUIC },
+	struct store_settings settings = { .listen = "0.0.0.0:7411",
+					   .is_discoverable = true,
+					   .transport = LINK_QUIC },
 			      again;
 	struct roster *other = new_roster();
 	const struct roster_member *member;
@@ -130,9 +134,8 @@ TEST(what_makes_no_sense_is_refused_by_line)
 	struct store_settings settings;
 	char text[8192], *at;
 
-	refuse_members(
-		"# nodes\n\nnode2 friend\n",
-		"/members:3: the state, member or removed is missing or invalid");
+	refuse_members("# nodes\n\nnode2 friend\n",
+		       "/members:3: the state, member or removed is missing or invalid");
 	refuse_members("node2 member ed25519:abc 10.0.0.1:1 1\n", "/members:1: the key");
 	add_them();
 	ck_assert_int_eq(store_write_roster(store, call, roster, &err), 0);
