@@ -13,8 +13,8 @@
 
 /* Write transactions between two looks for readers that died without letting go. */
 #define READERS_CHECK_EVERY 256
-/* Half of LMDB's largest page. A longer value has pages of its own, which do not move. */
-#define SHARED_PAGE_VALUE_MAX 16384
+/* The copy of a longer value is on the heap. */
+#define STACK_VALUE_MAX 16384
 
 int txn_why_over(const struct cell_store_txn *txn, struct cell_error *err)
 {
@@ -200,7 +200,8 @@ int cell_store_make_direct(struct cell_store_txn *txn, struct cell_error *err)
 	if (r < 0 || txn_is_direct(txn))
 		return r;
 	if (!txn->is_write)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "a read transaction cannot write");
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "a read transaction cannot write");
 	r = settle_make_direct(txn, &text);
 	return r < 0 ? txn_fail(txn, r, err, &text) : 0;
 }
@@ -261,24 +262,30 @@ static int check_change(struct cell_store_txn *txn, struct cell_store_bytes key,
 	return r;
 }
 
-/* KEY and VALUE may lie in a page that this put rearranges, so it takes copies. LMDB's result. */
+/* KEY and VALUE may lie in a page that this put rearranges or spills, so it takes copies.
+ * LMDB's result. */
 static int put_direct(struct cell_store_txn *txn, struct cell_store_bytes key,
 		      struct cell_store_bytes value)
 {
-	uint8_t key_copy[CELL_STORE_KEY_MAX], value_copy[SHARED_PAGE_VALUE_MAX];
+	uint8_t key_copy[CELL_STORE_KEY_MAX], on_stack[STACK_VALUE_MAX];
+	uint8_t *copy = value.len > sizeof on_stack ? malloc(value.len) : on_stack;
 	MDB_val k = { key.len, memcpy(key_copy, key.at, key.len) };
 	MDB_val v = { value.len + CHECKSUM_BYTES, NULL };
 	const uint64_t sum = checksum_of(key, value);
 	int rc;
 
-	if (value.len && value.len <= sizeof value_copy)
-		value.at = memcpy(value_copy, value.at, value.len);
+	if (!copy)
+		return ENOMEM;
+	if (value.len)
+		memcpy(copy, value.at, value.len);
 	rc = mdb_put(txn->handle, txn->store->dbi, &k, &v, MDB_RESERVE);
-	if (rc)
-		return rc;
-	memmove((char *)v.mv_data + sizeof sum, value.at, value.len);
-	memcpy(v.mv_data, &sum, sizeof sum);
-	return 0;
+	if (rc == 0) {
+		memcpy(v.mv_data, &sum, sizeof sum);
+		memcpy((char *)v.mv_data + sizeof sum, copy, value.len);
+	}
+	if (copy != on_stack)
+		free(copy);
+	return rc;
 }
 
 int cell_store_put(struct cell_store_txn *txn, struct cell_store_bytes key,
