@@ -1,6 +1,7 @@
 #include "inside.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cell/cell.h>
