@@ -90,6 +90,13 @@ runs_and_deploys() {
 	meson compile -C build
 	run -1 grep NEEDED <(readelf -d build/bank)
 	runs_and_deploys meson compile -C build
+
+	# Meson's own files in another build folder are not sources.
+	touch -r bank.h reports.c
+	CC='cellc --with-cell' meson setup debug
+	touch -d '+1 minute' debug/meson-private/*.c
+	run -0 cell deploy .
+	[[ $output != *'has changed since'* ]]
 }
 
 @test "it refuses what such a build would lose" {

@@ -12,7 +12,7 @@
 
 #define RULE_FILES "@(Makefile|*.mk|*.d)"
 #define SKIPPED    "@(.?*|node_modules|target)"
-#define OUTPUT     "@(*/build?(-*)/*|*/CMakeFiles/*|*.cell.[ch])"
+#define OUTPUT     "@(*/build?(-*)/*|*/CMakeFiles/*|*/meson-private/*|*.cell.[ch])"
 
 #define RULES_MAX_BYTES (16 << 20)
 
