@@ -15,6 +15,7 @@ x-environment: &environment
   CELL_SANDBOX: landlock # cell-sandbox(1) says what this mode does not protect
   CELL_FIRST_SERVER: one
   CELL_STOP_TIMEOUT: 30s
+  CELL_HTTP_LISTEN: 0.0.0.0:8080
 
 services:
   one:

@@ -46,6 +46,7 @@ spec:
             - {name: CELL_ADDRESS, value: $(CELL_NODE_NAME).cell}
             - {name: CELL_FIRST_SERVER, value: cell-0}
             - {name: CELL_STOP_TIMEOUT, value: 30s}
+            - {name: CELL_HTTP_LISTEN, value: "0.0.0.0:8080"}
             # cell-sandbox(1) says what this mode does not protect.
             - {name: CELL_SANDBOX, value: landlock}
           readinessProbe:

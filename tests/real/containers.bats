@@ -17,15 +17,13 @@ declare -gA line
 
 # server_begin NAME: the command and the variables are the same at each start
 server_begin() {
-	container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_FIRST_SERVER=one "CELL_JOIN=${line[$1]:-}"
+	container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_FIRST_SERVER=one \
+		CELL_HTTP_LISTEN=0.0.0.0:8080 "CELL_JOIN=${line[$1]:-}"
 }
 
 servers_form() {
 	local name
 	for name in "${names[@]}"; do
-		mkdir -p "$dir/$name.volume/node/http"
-		printf '[http]\nlisten = 0.0.0.0:8080\n' >"$dir/$name.volume/node/http/http.conf"
-		chown -R "$container_uid" "$dir/$name.volume/node"
 		[ "$name" = one ] || line[$name]=$(cell gateway invite --server)
 		server_begin "$name"
 		container_await "$name"

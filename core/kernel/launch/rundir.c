@@ -51,8 +51,23 @@ static int make_folders(const char *path, mode_t mode)
 	return mkdir(part, mode) < 0 && errno != EEXIST ? -errno : 0;
 }
 
-static int folder_ensure(const char *path, bool is_start, char ret_real[static RUNDIR_PATH_MAX],
-			 struct cell_error *err)
+enum folder_kind { FOLDER_RUN, FOLDER_STATE };
+
+static int owner_refuse(const char *path, enum folder_kind kind, uid_t owner,
+			struct cell_error *err)
+{
+	/* Anybody may have made a run folder in /tmp, so we do not advise taking it over. */
+	if (kind == FOLDER_RUN)
+		return cell_fail(err, -EPERM, "'%s' belongs to another user", path);
+	return cell_fail(
+		err, -EPERM,
+		"'%s' belongs to another user; start the node as uid %u, or run as root: "
+		"chown -R %u '%s'",
+		path, owner, geteuid(), path);
+}
+
+static int folder_ensure(const char *path, enum folder_kind kind, bool is_start,
+			 char ret_real[static RUNDIR_PATH_MAX], struct cell_error *err)
 {
 	struct stat st;
 	char *real;
@@ -71,11 +86,14 @@ static int folder_ensure(const char *path, bool is_start, char ret_real[static R
 	if (stat(ret_real, &st) < 0 || !S_ISDIR(st.st_mode))
 		return cell_fail(err, -ENOTDIR, "'%s' is not a folder", path);
 	if (st.st_uid != geteuid() && st.st_uid != 0)
-		return cell_fail(err, -EPERM, "'%s' belongs to another user", path);
+		return owner_refuse(ret_real, kind, st.st_uid, err);
 	if (volume_has_fs_group(&st) && !(st.st_mode & S_IWOTH))
 		return is_start ? volume_make_private(ret_real, err) : 0;
 	if (others_may_write(&st))
-		return cell_fail(err, -EPERM, "'%s' is writable by other users; fix it with chmod go-w, or name a folder below it", path);
+		return cell_fail(
+			err, -EPERM,
+			"'%s' is writable by other users; fix it with chmod go-w, or name a folder below it",
+			path);
 	return 0;
 }
 
@@ -92,8 +110,8 @@ static bool is_same_file(int fd, const char *path)
 {
 	struct stat ours, named;
 
-	return fstat(fd, &ours) == 0 && stat(path, &named) == 0 && ours.st_ino == named.st_ino &&
-	       ours.st_dev == named.st_dev;
+	return fstat(fd, &ours) == 0 && stat(path, &named) == 0 &&
+	       ours.st_ino == named.st_ino && ours.st_dev == named.st_dev;
 }
 
 /* A killed process loses its program at once. Closing its inotify takes some ticks more. */
@@ -125,8 +143,8 @@ static int lock_try(struct rundir *rundir, const char *path, struct cell_error *
 		long pid = lock_holder(fd);
 
 		(void)close(fd);
-		return cell_fail(err, -EEXIST, "a cellcore already runs in '%s' (pid %ld)", rundir->path,
-				 pid);
+		return cell_fail(err, -EEXIST, "a cellcore already runs in '%s' (pid %ld)",
+				 rundir->path, pid);
 	}
 	if (!is_same_file(fd, path)) {
 		(void)close(fd);
@@ -178,11 +196,11 @@ int rundir_open(struct rundir *rundir, const char *path, const char *state, bool
 	int r;
 
 	rundir->lock = rundir->kept = rundir->state_lock = -1;
-	r = folder_ensure(path, lock, rundir->path, err);
+	r = folder_ensure(path, FOLDER_RUN, lock, rundir->path, err);
 	if (r == 0 && lock)
 		r = lock_take(rundir, err);
 	if (r == 0)
-		r = folder_ensure(state, lock, rundir->state, err);
+		r = folder_ensure(state, FOLDER_STATE, lock, rundir->state, err);
 	if (r == 0 && strcmp(rundir->path, rundir->state) != 0)
 		rundir->kept = folder_keep(rundir->path);
 	/* Other users must be able to reach the sockets of the cells that serve them. */
@@ -212,9 +230,10 @@ static int state_check(const struct rundir *rundir, struct cell_error *err)
 {
 	if (faccessat(rundir->state_lock, RESTORE_STAGE "/" RESTORE_MOVING, F_OK, 0) < 0)
 		return 0;
-	return cell_fail(err, CELL_FAILED_PRECONDITION,
-			 "a restore into '%s' did not finish; remove that folder, and restore again",
-			 rundir->state);
+	return cell_fail(
+		err, CELL_FAILED_PRECONDITION,
+		"a restore into '%s' did not finish; remove that folder, and restore again",
+		rundir->state);
 }
 
 int rundir_lock_state(struct rundir *rundir, struct cell_error *err)

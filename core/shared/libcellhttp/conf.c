@@ -4,6 +4,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/setting.h>
 #include <cell/internal/text.h>
+#include <errno.h>
 #include <stdio.h>
 
 #define DIGITS "0123456789"
@@ -152,4 +153,28 @@ int http_conf_parse(struct http_conf *ret_conf, const char *path, const char *te
 	if (r == 0)
 		*ret_conf = conf;
 	return r;
+}
+
+int http_conf_add_listen(struct http_conf *conf, const char *text, struct cell_arena *arena,
+			 struct cell_error *err)
+{
+	struct conf_listen wanted = { .is_from_variable = true }, *item;
+
+	if (!listen_parse(&wanted, text))
+		return cell_fail(err, -EINVAL,
+				 "%s: '%.60s' is not an address like 0.0.0.0:8080",
+				 CONF_LISTEN_VARIABLE, text);
+	for (size_t i = 0; i < conf->n_listen; i++)
+		if (endpoint_is_equal(&conf->listen[i].at, &wanted.at) &&
+		    conf->listen[i].is_tls == wanted.is_tls)
+			return 0;
+	if (conf->n_listen == CONF_LISTEN_MAX)
+		return cell_fail(err, -E2BIG,
+				 "%s: http.conf already has the limit of %d addresses",
+				 CONF_LISTEN_VARIABLE, CONF_LISTEN_MAX);
+	item = array_push(arena, conf->listen, conf->n_listen);
+	if (!item)
+		return cell_fail(err, -ENOMEM, "%s: out of memory", CONF_LISTEN_VARIABLE);
+	*item = wanted;
+	return 0;
 }

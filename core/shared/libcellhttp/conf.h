@@ -5,11 +5,12 @@
 #include <cell/error.h>
 #include <cell/internal/endpoint.h>
 
-#define CONF_LISTEN_MAX 16
+#define CONF_LISTEN_MAX      16
+#define CONF_LISTEN_VARIABLE "CELL_HTTP_LISTEN"
 
 struct conf_listen {
 	struct endpoint at; /* port 0: a free one, which is kept */
-	bool is_tls;
+	bool is_tls, is_from_variable;
 };
 
 struct conf_network {
@@ -30,6 +31,10 @@ struct http_conf {
  */
 int http_conf_parse(struct http_conf *ret_conf, const char *path, const char *text,
 		    size_t len, struct cell_arena *arena, struct cell_error *err);
+
+/* Add TEXT, the value of CONF_LISTEN_VARIABLE, if it is new. Returns 0 or an error. */
+int http_conf_add_listen(struct http_conf *conf, const char *text, struct cell_arena *arena,
+			 struct cell_error *err);
 
 bool http_conf_is_proxy(const struct http_conf *conf, const struct endpoint *at);
 

@@ -191,6 +191,8 @@ static int configured_add(struct http_server *server, struct conf_listen wanted,
 		r = shared_bind(server->call, &wanted.at, is_first);
 	if (r >= 0)
 		r = listener_add(server, r, wanted.is_tls);
+	if (r < 0 && wanted.is_from_variable)
+		return listen_fail(err, r, &wanted.at, "change " CONF_LISTEN_VARIABLE);
 	if (r < 0)
 		return listen_fail(err, r, &wanted.at, "change listen in http.conf");
 	return 0;

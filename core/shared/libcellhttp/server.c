@@ -10,6 +10,7 @@
 #include <cell/internal/path.h>
 #include <malloc.h>
 #include <signal.h>
+#include <stdlib.h>
 
 #define CONF_MAX         (1u << 20)
 #define ACCEPTS_PER_TURN 64
@@ -216,6 +217,7 @@ static int configure_from(struct http_server *server, const char *folder,
 {
 	const char *path = cell_arena_printf(&server->arena, "%s/http.conf", folder);
 	const char *certificates = cell_arena_printf(&server->arena, "%s/tls", folder);
+	const char *address = getenv(CONF_LISTEN_VARIABLE);
 	char *text = NULL;
 	size_t len = 0;
 	int r = 0;
@@ -227,6 +229,8 @@ static int configure_from(struct http_server *server, const char *folder,
 	if (r == 0)
 		r = http_conf_parse(&server->conf, path, text ?: "", len, &server->arena,
 				    err);
+	if (r == 0 && address && *address)
+		r = http_conf_add_listen(&server->conf, address, &server->arena, err);
 	if (r == 0)
 		r = listeners_open(server, folder, err);
 	for (size_t i = 0; i < server->n_listeners && r == 0; i++) {

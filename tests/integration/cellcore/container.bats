@@ -59,6 +59,41 @@ server() { container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_
 	grep 'waiting 1 s for load balancers' "$dir/one.log"
 }
 
+@test "the door listens at CELL_HTTP_LISTEN on a new volume, and also where http.conf says" {
+	urls() { one cell http address --json | jq -r '.urls | join(" ")'; }
+	container_start one CELL_HTTP_LISTEN=0.0.0.0:8080
+	[ "$(urls)" = http://0.0.0.0:8080 ]
+	nsenter --net="/run/netns/$switch" curl -fsS --noproxy '*' "${container_ip[one]}:8080/.well-known/cell/ready"
+	printf '[http]\nlisten = 127.0.0.1:8181 0.0.0.0:8080\n' | one tee /volume/node/http/http.conf
+	one cell restart http
+	until_so 20 prints 'http://127.0.0.1:8181 http://0.0.0.0:8080' urls
+	container_stop one
+
+	container_start one CELL_HTTP_LISTEN=8080
+	run ! one cell run http
+	[[ $output == *"CELL_HTTP_LISTEN: '8080' is not an address like"* ]]
+}
+
+@test "a volume of another user is refused, and both remedies work" {
+	local first=$container_uid remedy
+	container_start one
+	one cell -q secret set motto <<<tea
+	container_stop one
+	container_uid=4323
+	refused 5 "start the node as uid $first, or run as root: chown -R 4323 '/volume/node'"
+	remedy=$(sed -n "s|.*run as root: \(.*\)'/volume|\1'$dir/one.volume|p" "$dir/one.log")
+
+	container_uid=$first
+	container_start one
+	container_stop one
+
+	sh -ec "$remedy"
+	container_uid=4323
+	container_start one
+	one cell secret list | grep motto
+	one cell health
+}
+
 @test "the volume keeps the name, the settings, the secrets and cells that were run by path" {
 	local state
 	for state in /volume/node /volume; do
