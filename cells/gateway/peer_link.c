@@ -79,6 +79,17 @@ static void why_set(struct peer *peer, const char *why)
 			peer->name, why);
 }
 
+/* Cells know nodes by name. A new member may have the name of a removed PEER by now. */
+static void tell_down(const struct peer *peer, const char *why)
+{
+	const struct roster_member *member =
+		roster_find_name(peer->gateway->roster, peer->name);
+
+	if (member && memcmp(member->key, peer->key, sizeof peer->key) != 0)
+		return;
+	subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0, why);
+}
+
 static void on_dialled(void *userdata, struct trunk *trunk, const struct cell_error *why)
 {
 	struct peer *peer = userdata;
@@ -100,7 +111,7 @@ static void on_dialled(void *userdata, struct trunk *trunk, const struct cell_er
 		return;
 	cell_log(CELL_LOG_DEBUG, "peer", "not_reached", "node=%s reason=\"%s\"", peer->name,
 		 why->text);
-	subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0, why->text);
+	tell_down(peer, why->text);
 	waiting_go(peer, NULL, &peer->why);
 }
 
@@ -181,8 +192,7 @@ bool peer_reach(struct peer *peer)
 			"no link from here to node %s: it is blocked here; `cell gateway "
 			"trust keep %s` undoes that",
 			peer->name, peer->name);
-		subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0,
-				"blocked");
+		tell_down(peer, "blocked");
 		return false;
 	}
 	if (member && !member->statement.is_removed) {
@@ -310,7 +320,7 @@ void peer_down(struct peer *peer, struct trunk *trunk, const struct cell_error *
 	why_set(peer, why->text);
 	cell_log(CELL_LOG_INFO, "peer", "down", "node=%s reason=\"%s\"", peer->name,
 		 why->text);
-	subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0, why->text);
+	tell_down(peer, why->text);
 }
 
 void peer_send(struct peer *peer, const char *topic, const void *bytes, size_t len)

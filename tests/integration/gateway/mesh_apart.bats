@@ -86,6 +86,25 @@ each_runs() {
 	until_so 10 mesh_on 1 cell greeter Ada
 }
 
+@test "a new node takes the name of a removed one that is still being dialled" {
+	mesh_start_apart 2
+	mesh_up 3
+	mesh_on 3 cell -q init --name "${name[2]}"
+	mesh_down 3
+	mesh_again 3
+	until_so 30 mesh_on 3 cell gateway
+	mesh_between 1 2 cut
+	until_so 30 prints 0 mesh_on 1 sh -c 'cell gateway --json | jq ".links | length"'
+	# This call starts a dial, unless one is under way. It fails after 2.3 s.
+	run ! mesh_on 1 cell call -t 200ms "greeter@${name[2]}" greet "$greet"
+	mesh_on 1 cell -q gateway trust remove "${name[2]}"
+	mesh_join 3
+	sleep 3
+	mesh_on 3 cell -q run greeter
+	is_passing() { [ "$(mesh_on 1 cell discover greeter --json | jq -r '.instances[].health')" = passing ]; }
+	until_so 20 is_passing
+}
+
 @test "a node that is stopped for 2 s is not given up" {
 	mesh_start_apart 3
 	stopped=$(mesh_pids 2)
