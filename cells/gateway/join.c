@@ -295,10 +295,12 @@ static int admit(struct trunk *trunk, const struct token_join *join, struct cell
 	/* A name that is taken does not cost the token. Machines made of one image have one. */
 	other = roster_find_name(gateway->roster, join->name);
 	if (other && memcmp(other->key, trunk->key, sizeof other->key) != 0)
-		return cell_fail(err, CELL_ALREADY_EXISTS,
-				 "the mesh has another node '%s': rename this one with "
-				 "`cell init --name NAME && cell down && cell up`",
-				 join->name);
+		return cell_fail(
+			err, CELL_ALREADY_EXISTS,
+			"the mesh has another node '%s': if it is lost, run "
+			"`cell gateway trust remove` on the members; or rename this "
+			"one with `cell init --name NAME`, and in CELL_NODE_NAME if set",
+			join->name);
 	r = roster_add(gateway->roster, trunk->key, join->name, &join->addresses,
 		       clock_ms(CLOCK_REALTIME), NULL, err);
 	if (r == 0 && join->as_server)

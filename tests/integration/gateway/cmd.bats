@@ -107,8 +107,9 @@ greet() { on "$1" cell call "greeter@n$2-$$" greet '{"name": "Ada"}'; }
 	line=$(on 1 cell gateway invite -q)
 	# shellcheck disable=SC2086 # it is a command
 	run -7 on 3 $line
-	[[ "$output" = *"cell init --name NAME && cell down && cell up"* ]]
-	on 3 cell init --name "n3-$$"
+	[[ "$output" = *"cell gateway trust remove"*"cell init --name NAME"*CELL_NODE_NAME* ]]
+	run -0 on 3 cell init --name "n3-$$"
+	[[ "$output" = *"cell down && cell up"* ]]
 	on 3 cell down
 	node_up 3
 	# shellcheck disable=SC2086 # the same one: it was not used up
