@@ -12,6 +12,7 @@
 struct backups {
 	struct cell_call *root;
 	const char *folder;
+	const char *node;
 	const char *program; /* the path of cell-backup */
 
 	/* schedule.c */

@@ -60,7 +60,8 @@ int program_find(struct backups *self, struct cell_call *call)
 	if (err)
 		return err;
 	self->folder = cell_arena_strdup(cell_arena(call), self->folder);
-	if (!self->folder || variables_set(&node) < 0)
+	self->node = cell_arena_strdup(cell_arena(call), node.node);
+	if (!self->folder || !self->node || variables_set(&node) < 0)
 		return no_memory(cell_error_slot(call), "the environment");
 	self->program = path_find(cell_arena(call));
 	return 0;

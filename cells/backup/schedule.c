@@ -8,8 +8,10 @@
 #include <cell/internal/path.h>
 #include <cell/internal/subprocess.h>
 #include <cell/internal/text.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #define FILE_NAME      "schedule"
 #define FILE_MAX_BYTES (1024 * 1024)
@@ -20,6 +22,8 @@
 #define SLEEP_MAX_MS (10 * 60 * 1000)
 /* Health shows a backup that takes longer than this, and than its period. */
 #define SLOW_MS (60 * 60 * 1000)
+/* The end of a backup's name; see cell-backup(1). The owner may have compressed the file. */
+#define NAME_END "-[0-9]???????[-]??????.???.tar*"
 
 static const char *path_of(const struct backups *self, struct cell_call *call,
 			   const char *name)
@@ -96,9 +100,50 @@ int schedule_set(struct cell_call *call, void *userdata, const struct backup_sch
 	return 0;
 }
 
+/* Whether NAME is a backup of this node, from TIME or later. */
+static bool is_backup_since(const struct backups *self, const char *name, const char *time)
+{
+	const char *end = text_after(name, self->node);
+
+	if (!end)
+		return false;
+	if (*end == '.')
+		end += strcspn(end, "-");
+	return fnmatch(NAME_END, end, 0) == 0 && strcmp(end + 1, time) >= 0;
+}
+
+/* Why the last whole backup is lost, in CALL; or NULL. Only a folder can be checked. */
+static const char *loss_find(const struct backups *self, struct cell_call *call)
+{
+	const struct backup_schedule *schedule = &self->schedule;
+	const time_t tried_s = (time_t)(schedule->tried_ms / 1000);
+	struct cell_error error = { 0 };
+	const char *folder, **names;
+	char time[64];
+	struct tm utc;
+	size_t n, len;
+
+	if (!schedule->n_words || !schedule->tried_ms || *schedule->failure)
+		return NULL;
+	folder = schedule->words[schedule->n_words - 1];
+	if (*folder != '/' || !gmtime_r(&tried_s, &utc))
+		return NULL;
+	len = strftime(time, sizeof time, "%Y%m%d-%H%M%S", &utc);
+	(void)snprintf(time + len, sizeof time - len, ".%03" PRIu64,
+		       schedule->tried_ms % 1000);
+	if (folder_list(folder, "*" NAME_END, cell_arena(call), &names, &n, &error) < 0)
+		return cell_arena_strdup(cell_arena(call), error.text) ?: "no memory";
+	for (size_t i = 0; i < n; i++)
+		if (is_backup_since(self, names[i], time))
+			return NULL;
+	return cell_arena_printf(cell_arena(call), "its file is no longer in '%s'", folder)
+		       ?: "its file is gone";
+}
+
 int schedule_get(struct cell_call *call, void *userdata, struct backup_schedule *out)
 {
 	const struct backups *self = userdata;
+	const char *loss;
 	int err = owner_check(call);
 
 	if (err)
@@ -106,6 +151,9 @@ int schedule_get(struct cell_call *call, void *userdata, struct backup_schedule 
 	err = message_copy(cell_arena(call), &backup_schedule_type, &self->schedule, out,
 			   cell_error_slot(call));
 	out->warnings = self->warnings;
+	loss = loss_find(self, call);
+	if (loss)
+		out->failure = loss;
 	return err;
 }
 
@@ -258,6 +306,7 @@ int schedule_start(struct backups *self, struct cell_call *call)
 const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 {
 	const uint64_t now_ms = clock_ms(CLOCK_REALTIME);
+	const char *loss = loss_find(self, call);
 
 	if (*self->schedule.failure) {
 		const char *text = cell_arena_printf(
@@ -266,6 +315,14 @@ const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 			self->schedule.failure);
 
 		return text ?: "the last backup has failed";
+	}
+	if (loss) {
+		const char *text = cell_arena_printf(
+			cell_arena(call),
+			"the last backup is lost (`cell backup --schedule` shows how to make another): %s",
+			loss);
+
+		return text ?: "the last backup is lost";
 	}
 	if (!self->schedule.every_ms && self->schedule.n_words)
 		return "a restore has paused the backup schedule; `cell backup --schedule` shows "

@@ -21,18 +21,19 @@ services:
   one:
     <<: *node
     environment: {<<: *environment, CELL_NODE_NAME: one, CELL_ADDRESS: one}
-    volumes: ["one:/var/lib/cell", /var/tmp]
+    volumes: ["one:/var/lib/cell", "backups:/backups", /var/tmp]
     ports: ["127.0.0.1:8080:8080"]
   two:
     <<: *node
     environment: {<<: *environment, CELL_NODE_NAME: two, CELL_ADDRESS: two}
-    volumes: ["two:/var/lib/cell", /var/tmp]
+    volumes: ["two:/var/lib/cell", "backups:/backups", /var/tmp]
   three:
     <<: *node
     environment: {<<: *environment, CELL_NODE_NAME: three, CELL_ADDRESS: three}
-    volumes: ["three:/var/lib/cell", /var/tmp]
+    volumes: ["three:/var/lib/cell", "backups:/backups", /var/tmp]
 
 volumes:
+  backups:
   one:
   two:
   three:

@@ -58,6 +58,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: state, mountPath: /var/lib/cell}
+            - {name: backups, mountPath: /backups}
             - {name: tmp, mountPath: /tmp}
             - {name: uploads, mountPath: /var/tmp}
       volumes:
@@ -66,6 +67,12 @@ spec:
   volumeClaimTemplates:
     - metadata:
         name: state
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
+    - metadata:
+        name: backups
       spec:
         accessModes: [ReadWriteOnce]
         resources:

@@ -72,3 +72,41 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	cell -q backup --every 0
 	cell -q health backup
 }
+
+@test "a command that prints the backup has not stored it" {
+	for command in cat gzip 'gzip | base64'; do
+		run -2 cell backup --pipe "$command"
+		[[ $output == "cell backup: the command of --pipe has printed data"* ]]
+		[ "${#lines[@]}" = 1 ]
+	done
+	cell backup --json --pipe 'cat >node.tar; echo stored' >list 2>said
+	grep -qx stored said
+	jq -e .cells list
+}
+
+@test "health fails when the file of the last scheduled backup is gone" {
+	cell -q backup --keep 2 'my saves'
+	older=$(echo 'my saves'/*)
+	cell -q backup --every 1d 'my saves'
+	until_so 30 schedule_says '.last != null and .failure == null'
+	cell -q health backup
+	find 'my saves' -type f ! -path "$older" -delete
+	touch 'my saves/other-29990101-000000.000.tar'
+	until_so 10 is_unhealthy "the last backup is lost"
+	rm -r 'my saves'
+	run -0 cell backup --schedule
+	[[ $output == *"is no longer in"* && $output != *"is whole"* ]]
+
+	sh -c "${output##*run: }"
+	until_so 30 schedule_says '.last != null and .failure == null'
+	until_so 10 cell -q health backup
+	cell -q backup --verify 'my saves'/*
+}
+
+@test "a schedule warns of a folder in memory" {
+	memory=$(mktemp -d /dev/shm/cell-backups.XXXXXX)
+	run cell -q backup --every 1d "$memory"
+	until_so 30 schedule_says '.last != null'
+	rm -r "$memory"
+	[[ $status == 0 && $output == *"warning: '$memory' is in memory"* ]]
+}

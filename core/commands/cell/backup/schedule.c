@@ -8,6 +8,8 @@
 #include <cell/internal/path.h>
 #include <cell/internal/rfc3339.h>
 #include <limits.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 
 /* The options that are flags or have one value, and a word for the folder. */
 #define WORDS_MAX      (8 + OPTS_LIST_MAX)
@@ -35,6 +37,26 @@ static size_t words_make(struct command *command, const struct backup_options *o
 		words[n++] = folder;
 	}
 	return n;
+}
+
+static void volatile_warn(struct command *command, const char *folder)
+{
+	struct statfs fs;
+	unsigned long type;
+
+	if (statfs(folder, &fs) < 0)
+		return;
+	type = (unsigned long)fs.f_type;
+	if (type == TMPFS_MAGIC || type == RAMFS_MAGIC)
+		backup_warn(
+			command,
+			"'%s' is in memory, so a restart loses the backups: choose a folder on a disk",
+			folder);
+	if (type == OVERLAYFS_SUPER_MAGIC)
+		backup_warn(
+			command,
+			"'%s' is on an overlay, so a new container loses the backups: choose a volume",
+			folder);
 }
 
 /* The cell has another current folder, so it needs the whole path. */
@@ -77,6 +99,8 @@ int schedule_set(struct command *command, const struct backup_options *options,
 	r = backup_set_schedule(command_call(command), &schedule);
 	if (r < 0)
 		return r;
+	if (path == folder)
+		volatile_warn(command, folder);
 	if (command->is_json)
 		return schedule_show(command);
 	if (options->every_ns && path == folder)
@@ -155,8 +179,11 @@ int schedule_show(struct command *command)
 	out_print(&command->out, OUT_PLAIN, "every %s: %s\n",
 		  period_of(command, schedule.every_ms), line);
 	if (*schedule.failure)
-		out_print(&command->out, OUT_BAD, "the backup of %s has failed: %s\n", tried,
-			  schedule.failure);
+		out_print(&command->out, OUT_BAD,
+			  "the backup of %s has failed: %s\n"
+			  "to make one now, run: %s --every=%s\n",
+			  tried, schedule.failure, line,
+			  period_of(command, schedule.every_ms));
 	else if (*tried)
 		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n%s", tried, schedule.warnings);
 	return 0;

@@ -14,6 +14,9 @@
 #include <time.h>
 
 #define COPY_DIGITS 8
+/* No message has so many characters of base64 in a row. */
+#define ENCODED_MIN_BYTES 512
+#define BASE64_LINES      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/\r\n"
 
 /* ---- files without a name, which vanish if we are killed ---- */
 
@@ -74,6 +77,17 @@ int target_check_file(struct command *command, const struct backup_options *opti
 	return 0;
 }
 
+/* path_fail() for the folder of a backup, with advice. */
+static int folder_fail(struct command *command, int code, const char *verb, const char *path)
+{
+	if (code != -EROFS && code != -EACCES)
+		return path_fail(&command->error, code, verb, path);
+	return command_fail(
+		command, code,
+		"cannot %s '%s': %s; name a folder that you can write; in a container, mount a volume at /backups (see: man cell-container)",
+		verb, path, strerror(-code));
+}
+
 int target_make_folder(struct command *command, const char *path)
 {
 	struct stat status;
@@ -82,10 +96,13 @@ int target_make_folder(struct command *command, const char *path)
 	if (r == 0 && mkdir(path, 0700) < 0 && errno != EEXIST)
 		r = -errno;
 	if (r < 0)
-		return path_fail(&command->error, r, "make", path);
+		return folder_fail(command, r, "make", path);
 	if (stat(path, &status) < 0 || !S_ISDIR(status.st_mode))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "'%s' is not a folder: name one for the backups", path);
+	/* Other errors show when the file is opened. */
+	if (access(path, W_OK) < 0 && errno == EROFS)
+		return folder_fail(command, -EROFS, "write in", path);
 	return 0;
 }
 
@@ -188,6 +205,8 @@ int target_open(struct target *ret, struct command *command,
 	if (ret->path && target_check_place(command, ret->folder, node->statedir) < 0)
 		return command->error.code;
 	ret->fd = unnamed_open(command, ret->folder, &ret->temporary);
+	if (ret->fd < 0 && ret->path && !ret->remote)
+		return folder_fail(command, ret->fd, "write in", ret->folder);
 	return ret->fd < 0 ? ret->fd : 0;
 }
 
@@ -272,20 +291,19 @@ static int pipe_fill(int from, int to)
 	return r;
 }
 
-/* Its output goes to stderr, since stdout has the list of contents. */
-static int shell_start(const char *line, int in, pid_t *ret_pid)
+static int shell_start(const char *line, int in, int out, pid_t *ret_pid)
 {
 	const char *const argv[] = { "sh", "-c", line, NULL };
 	struct subprocess shell = SUBPROCESS("/bin/sh", argv);
 
 	shell.in = in;
-	shell.out = STDERR_FILENO;
+	shell.out = out;
 	shell.closes_others = true;
 	return subprocess_start(&shell, ret_pid);
 }
 
 /* -EPIPE: LINE has ended, and has not read all. */
-static int shell_feed(const char *line, int from, int *ret_status)
+static int shell_feed(const char *line, int from, int out, int *ret_status)
 {
 	cell_cleanup(fd_close) int rest = -1;
 	int ends[2], n_unread = 0, waited, r;
@@ -294,7 +312,7 @@ static int shell_feed(const char *line, int from, int *ret_status)
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -errno;
-	r = shell_start(line, ends[0], &pid);
+	r = shell_start(line, ends[0], out, &pid);
 	(void)close(ends[0]);
 	if (r < 0) {
 		(void)close(ends[1]);
@@ -312,10 +330,41 @@ static int shell_feed(const char *line, int from, int *ret_status)
 	return r ?: waited;
 }
 
+/* Whether the file FD has binary data or base64, and not messages. */
+static bool has_data(int fd)
+{
+	static char text[TAR_CHUNK_BYTES + 1];
+	const ssize_t n = pread(fd, text, TAR_CHUNK_BYTES, 0);
+
+	if (n <= 0)
+		return false;
+	text[n] = '\0';
+	if (strlen(text) < (size_t)n)
+		return true;
+	for (const char *at = text; *at; at += strcspn(at, BASE64_LINES)) {
+		const size_t len = strspn(at, BASE64_LINES);
+
+		if (len >= ENCODED_MIN_BYTES)
+			return true;
+		at += len;
+	}
+	return false;
+}
+
+/* The command's messages go to stderr, since stdout has the list of contents. */
 static int pipe_run(const struct target *target)
 {
-	int status = 0, r = shell_feed(target->options->pipe, target->fd, &status);
+	cell_cleanup(fd_close) int printed = spool_open(target->command, target->folder);
+	int status = 0, r;
 
+	if (printed < 0)
+		return printed;
+	r = shell_feed(target->options->pipe, target->fd, printed, &status);
+	if (has_data(printed))
+		return command_fail(
+			target->command, CELL_INVALID_ARGUMENT,
+			"the command of --pipe has printed data, which is not kept: redirect it inside the quotes, as in --pipe 'gzip >FILE'");
+	(void)pipe_fill(printed, STDERR_FILENO);
 	if (status)
 		return command_fail(target->command, CELL_FAILED_PRECONDITION,
 				    "the command of --pipe has ended with status %d",

@@ -42,7 +42,7 @@ schedule_works() {
 	until_so 60 complains 1 "the region 'us' has no backup" --mesh --redundancy
 	until_so 60 complains 1 "three nodes with region=us" --mesh --redundancy
 	until_so 60 prints 1 eval "cell health --mesh --redundancy | grep -c region=us"
-	mv backups/*.tar eu.tar
+	cp backups/*.tar eu.tar
 	run -1 grep -q MARK-US eu.tar
 	run -0 cell backup --verify eu.tar
 	[[ $output == *"lacks the rows of the region 'us'"* && $output != *"eu.tar' is whole"* ]]
