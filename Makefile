@@ -122,9 +122,10 @@ $(O)/obj/core/runtime/libcell/%.o: private CELL_CFLAGS += -g2 # for scripts/gdb-
 OPTIMIZE := $(if $(SAN),-Og,-O2)
 
 # -fPIC everywhere: the same objects serve the archive and the shared library.
+# No fused multiply-add: replicas on ARM and on x86-64 must compute the same bits.
 CELL_CPPFLAGS := -D_GNU_SOURCE -Icore/include -I$(O)/gen
 CELL_CFLAGS := -std=gnu2x $(OPTIMIZE) $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-semantic-interposition -fno-common \
-	-fstack-protector-strong $(WARNINGS)
+	-ffp-contract=off -fstack-protector-strong $(WARNINGS)
 CELL_LDFLAGS := -Wl,--as-needed -Wl,-z,relro -Wl,-z,now
 DROP_UNUSED := -Wl,--gc-sections
 # Packed relocations make each program about 6 % smaller. glibc reads them from 2.36 on.
