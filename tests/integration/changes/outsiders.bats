@@ -29,9 +29,11 @@ shop_write() {
 	C
 }
 
-# The node that builds gets the settings of the first one.
+# The node that builds gets the settings of the first one, and even its name.
 laptop_start() {
-	site_builder_start
+	builder=$(folder_new builder)
+	site_builder cell -q init --name "$(cell gateway --json | jq -r .node)"
+	site_builder cell -q up -t 60s
 	if [ "$database" = mongo ]; then
 		CELL_STATEDIR=$builder/state mongo_use cell
 	else

@@ -1,74 +1,80 @@
 /* Keeps other meshes from changing the tables of a deployed cell: see struct driver_marks. */
 #include "inside.h"
 
-#include <cell/internal/strbuf.h>
-#include <cell/internal/text.h>
 #include <core.cell.h>
+#include <gateway.cell.h>
+#include <sodium.h>
 
-/*
- * A mesh is named by its deployers and this node: "web1 web2 web3". A node alone adds its
- * folder, since two nodes of one machine may have the same name: "web1 (/var/lib/cell)".
+#define ASK_MS 5000
+
+/* A mark is "NODE KEY", with the key in hex. A node without a gateway writes "NODE FOLDER".
  */
-#define FOLDER_BEGIN " ("
+struct mesh {
+	const char *own;        /* this node's mark */
+	const char *of_folder;  /* its mark of the second form */
+	const char *const *all; /* of all members, also of removed ones */
+	size_t n;
+};
 
-static int mesh_name(struct cell_call *call, const char **ret_mesh)
+static int member_add(struct cell_call *call, const struct gateway_member *member,
+		      const char *own_node, struct mesh *mesh)
 {
-	struct strbuf text = strbuf_new(cell_arena(call));
-	struct core_deployers deployers;
+	char key[2 * crypto_sign_PUBLICKEYBYTES + 1] = "";
+	const char *mark;
+
+	if (member->n_key == crypto_sign_PUBLICKEYBYTES)
+		(void)sodium_bin2hex(key, sizeof key, member->key, member->n_key);
+	mark = cell_arena_printf(cell_arena(call), "%s %s", member->node, key);
+	if (!mark)
+		return no_memory(cell_error_slot(call), "a name");
+	if (!member->removed && strcmp(member->node, own_node) == 0)
+		mesh->own = mark;
+	return cell_append(call, mesh->n, mesh->all, mark);
+}
+
+static int mesh_read(struct cell_call *call, struct mesh *ret)
+{
+	struct gateway_member_list list = { 0 };
 	struct core_node_status status;
-	bool is_alone = true;
-	int r = core_status(call, &status) ?: core_get_deployers(call, &deployers);
+	int r = core_status(call, &status);
 
 	if (r)
 		return r;
-	strbuf_put(&text, "%s", status.node);
-	for (size_t i = 0; i < deployers.n_nodes; i++) {
-		if (strcmp(deployers.nodes[i], status.node) == 0)
-			continue;
-		strbuf_put(&text, " %s", deployers.nodes[i]);
-		is_alone = false;
-	}
-	if (is_alone)
-		strbuf_put(&text, FOLDER_BEGIN "%s)", status.statedir);
-	*ret_mesh = strbuf_text(&text);
-	return *ret_mesh ? 0 : no_memory(cell_error_slot(call), "a name");
+	if (status.gateway[0])
+		r = gateway_list_members(cell_within_ms(call, ASK_MS), &list);
+	/* A node may be installed without a gateway. */
+	if (r && r != CELL_NOT_FOUND)
+		return cell_wrap(cell_error_slot(call), r, "listing the mesh's nodes");
+	*ret = (struct mesh){ .of_folder = cell_arena_printf(cell_arena(call), "%s %s",
+							     status.node, status.statedir) };
+	ret->own = ret->of_folder;
+	r = ret->own ? 0 : no_memory(cell_error_slot(call), "a name");
+	for (size_t i = 0; !r && i < list.n_members; i++)
+		r = member_add(call, &list.members[i], status.node, ret);
+	return r;
 }
 
-/* The node after the one at AT, in the name of a mesh; or NULL. */
-static const char *node_next(const char *at)
+/* Only the key counts, since a node can be renamed. */
+static bool mesh_has(const struct mesh *mesh, const char *mark)
 {
-	const char *blank = strchr(at, ' ');
+	const char *key = strchrnul(mark, ' ');
 
-	if (!blank || starts_with(blank, FOLDER_BEGIN))
-		return NULL;
-	return blank + 1;
-}
-
-/* Servers come and go one by one, so one common node is enough. */
-static bool is_same_mesh(const char *one, const char *other)
-{
-	if (!node_next(one) && !node_next(other))
-		return strcmp(one, other) == 0;
-	for (const char *a = one; a; a = node_next(a)) {
-		const size_t len = strcspn(a, " ");
-
-		for (const char *b = other; b; b = node_next(b))
-			if (strcspn(b, " ") == len && memcmp(a, b, len) == 0)
-				return true;
-	}
-	return false;
+	for (size_t i = 0; i < mesh->n; i++)
+		if (strcmp(strchrnul(mesh->all[i], ' '), key) == 0)
+			return true;
+	return strcmp(mark, mesh->of_folder) == 0;
 }
 
 /* The first mesh keeps its mark. */
-static int store_mark(struct driver_session *s, const char *store, const char *own)
+static int store_mark(struct driver_session *s, const char *store, const struct mesh *mesh)
 {
 	const struct driver_marks *marks = s->driver->ops->marks;
 	const char *marked = NULL;
 	int r = marks->get(s, store, &marked);
 
-	if (r || (marked && (strcmp(marked, own) == 0 || !is_same_mesh(marked, own))))
+	if (r || (marked && (strcmp(marked, mesh->own) == 0 || !mesh_has(mesh, marked))))
 		return r;
-	return marks->put(s, store, own);
+	return marks->put(s, store, mesh->own);
 }
 
 void driver_deployed_mark(struct cell_macro_work *work)
@@ -78,13 +84,14 @@ void driver_deployed_mark(struct cell_macro_work *work)
 	const struct core_deployment_request request = { .cell = peer->cell };
 	size_t n;
 	const struct macro_declared *const *all = cell_provision_together(work, &n);
-	const char *own = NULL, *last = "";
+	const char *last = "";
+	struct mesh mesh = { 0 };
 	int r;
 
 	if (!s.driver->ops->marks || peer->is_outside ||
 	    core_get_deployment(s.call, &request, &(struct core_deployment){ 0 }) < 0)
 		return;
-	r = mesh_name(s.call, &own) ?: driver_open(&s);
+	r = mesh_read(s.call, &mesh) ?: driver_open(&s);
 	for (size_t i = 0; !r && i < n; i++) {
 		struct table_table table;
 
@@ -93,7 +100,7 @@ void driver_deployed_mark(struct cell_macro_work *work)
 		if (r || strcmp(table.store, last) == 0)
 			continue;
 		last = table.store;
-		r = store_mark(&s, table.store, own);
+		r = store_mark(&s, table.store, &mesh);
 	}
 	/* The instance must start, also while the server only reads. */
 	if (r)
@@ -104,13 +111,14 @@ void driver_deployed_mark(struct cell_macro_work *work)
 int driver_deployed_check(struct driver_session *s, const char *store)
 {
 	const struct driver_marks *marks = s->driver->ops->marks;
-	const char *marked = NULL, *own = NULL;
+	const char *marked = NULL;
+	struct mesh mesh = { 0 };
 	int r = marks ? marks->get(s, store, &marked) : 0;
 
 	if (r || !marked)
 		return r;
-	r = mesh_name(s->call, &own);
-	if (r || is_same_mesh(marked, own))
+	r = mesh_read(s->call, &mesh);
+	if (r || mesh_has(&mesh, marked))
 		return r;
 	return cell_refuse(
 		s->call, CELL_FAILED_PRECONDITION,

@@ -98,7 +98,7 @@ struct driver_logged {
 
 /*
  * Nodes outside the mesh may use the same server. So it keeps a mark for each store that is
- * deployed. The mark is a text that names the mesh.
+ * deployed. The mark is a text that names a node of the mesh.
  */
 struct driver_marks {
 	int (*put)(struct driver_session *s, const char *store, const char *mesh);
