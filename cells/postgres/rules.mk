@@ -5,5 +5,5 @@ postgres_DEBS := libpq-dev
 postgres_DRIVER := yes
 postgres_IMPURE := pg/pg pg/connect pg/error pg/statement catalog rpc/commit rpc/twophase
 postgres_IMPURE += replica rpc/attempt
-postgres_MAX_KIB := 1320
+postgres_MAX_KIB := 1370
 postgres_TEST_DEBS := postgresql
