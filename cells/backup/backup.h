@@ -4,6 +4,7 @@
 #include "backup.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/checks.h>
 #include <cell/internal/condition.h>
 #include <sys/types.h>
 
@@ -62,6 +63,9 @@ int session_serve(struct cell_call *call, void *self, struct backup_step_source 
 int schedule_start(struct backups *self, struct cell_call *call);
 int schedule_set(struct cell_call *call, void *self, const struct backup_schedule *in);
 int schedule_get(struct cell_call *call, void *self, struct backup_schedule *out);
+
+/* Checks.Report. The nucleus knows only when the last backup was made. */
+int schedule_report(struct cell_call *call, void *self, struct ops_check_report *out);
 
 /* What the health is to say, in CALL; or NULL. Never waits. */
 const char *schedule_trouble(const struct backups *self, struct cell_call *call);

@@ -36,6 +36,7 @@ static int serve(struct backups *self, struct cell_call *call)
 		.set_schedule = schedule_set,
 		.get_schedule = schedule_get,
 	};
+	static const struct ops_checks_handlers checks = { .report = schedule_report };
 	int err;
 
 	if (!self->folder)
@@ -48,6 +49,9 @@ static int serve(struct backups *self, struct cell_call *call)
 	if (err)
 		return err;
 	err = cell_serve(call, &backup_service, &handlers, self);
+	if (err)
+		return err;
+	err = cell_serve(call, &ops_checks_service, &checks, self);
 	if (err)
 		return err;
 	health_on_ask(call, on_health, self);

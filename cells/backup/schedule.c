@@ -303,9 +303,9 @@ int schedule_start(struct backups *self, struct cell_call *call)
 	return cell_spawn_task(call, schedule_task, self);
 }
 
-const char *schedule_trouble(const struct backups *self, struct cell_call *call)
+/* Why the last backup cannot be restored, in CALL; or NULL. */
+static const char *last_trouble(const struct backups *self, struct cell_call *call)
 {
-	const uint64_t now_ms = clock_ms(CLOCK_REALTIME);
 	const char *loss = loss_find(self, call);
 
 	if (*self->schedule.failure) {
@@ -324,6 +324,31 @@ const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 
 		return text ?: "the last backup is lost";
 	}
+	return NULL;
+}
+
+int schedule_report(struct cell_call *call, void *self, struct ops_check_report *out)
+{
+	const char *trouble;
+	struct checks checks;
+	int err = checks_begin(&checks, call, out);
+
+	if (err)
+		return err;
+	trouble = last_trouble(self, call);
+	if (trouble)
+		checks_fail(&checks, "backup", trouble,
+			    "run the command that `cell backup --schedule` prints");
+	return checks.err;
+}
+
+const char *schedule_trouble(const struct backups *self, struct cell_call *call)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_REALTIME);
+	const char *trouble = last_trouble(self, call);
+
+	if (trouble)
+		return trouble;
 	if (!self->schedule.every_ms && self->schedule.n_words)
 		return "a restore has paused the backup schedule; `cell backup --schedule` shows "
 		       "how to resume it, and `cell backup --every 0` drops it";

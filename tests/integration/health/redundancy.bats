@@ -83,6 +83,23 @@ obey() {
 	is backup failed "hours old"
 }
 
+@test "a scheduled backup that has vanished is no backup" {
+	mesh_start 2 "observers = *"
+	until_so 40 mesh_on 1 cell health nucleus
+	until_so 40 mesh_on 2 cell health nucleus
+	mesh_on 1 cell -q backup first.tar
+	export CELL_RUNDIR=${home[1]}/run CELL_STATEDIR=${home[1]}/state
+	mesh_on 2 cell -q backup --every 1d "$PWD/saves"
+	becomes backup passing
+	rm -r saves
+	is backup failed "the last backup is lost"
+	# The next try fails, and the record of the lost backup is still fresh.
+	mesh_on 2 cell -q backup --every 1d --pipe false
+	becomes backup failed "the last backup has failed"
+	mesh_on 2 cell -q backup --every 1d "$PWD/saves"
+	becomes backup passing
+}
+
 @test "a node is unknown until it lets us observe, and then its faults count" {
 	mesh_start 2
 	shop_at 1
