@@ -74,7 +74,7 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 }
 
 @test "a command that prints the backup has not stored it" {
-	for command in cat gzip 'gzip | base64'; do
+	for command in cat gzip 'gzip | base64' 'od -v' 'od -v -tx1 | tr -d " "'; do
 		run -2 cell backup --pipe "$command"
 		[[ $output == "cell backup: the command of --pipe has printed data"* ]]
 		[ "${#lines[@]}" = 1 ]
@@ -82,6 +82,16 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	cell backup --json --pipe 'cat >node.tar; echo stored' >list 2>said
 	grep -qx stored said
 	jq -e .cells list
+	run -1 grep warning said
+	# Messages on stderr may have any size.
+	cell -q backup --pipe 'tee node.tar | od -v >&2' 2>/dev/null
+}
+
+@test "a command that prints enough for a compressed backup gets a warning" {
+	run -0 cell -q backup --pipe 'gzip | od -tx8 -An'
+	[[ ${lines[-1]} == *"warning: the command of --pipe has printed"*"not kept"* ]]
+	run -0 cell backup --pipe 'cat >/dev/null'
+	[[ $output == *"the command has read the backup of"* && $output != *saved* ]]
 }
 
 @test "health fails when the file of the last scheduled backup is gone" {

@@ -16,6 +16,8 @@
 #define COPY_DIGITS 8
 /* No message has so many characters of base64 in a row. */
 #define ENCODED_MIN_BYTES 512
+/* A dump of even the smallest compressed backup has so many bytes. */
+#define PRINTED_WARN_BYTES 1024
 #define BASE64_LINES      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/\r\n"
 
 /* ---- files without a name, which vanish if we are killed ---- */
@@ -351,6 +353,13 @@ static bool has_data(int fd)
 	return false;
 }
 
+static uint64_t size_of(int fd)
+{
+	struct stat status;
+
+	return fstat(fd, &status) == 0 ? (uint64_t)status.st_size : 0;
+}
+
 /* The command's messages go to stderr, since stdout has the list of contents. */
 static int pipe_run(const struct target *target)
 {
@@ -360,10 +369,10 @@ static int pipe_run(const struct target *target)
 	if (printed < 0)
 		return printed;
 	r = shell_feed(target->options->pipe, target->fd, printed, &status);
-	if (has_data(printed))
+	if (has_data(printed) || size_of(printed) >= size_of(target->fd))
 		return command_fail(
 			target->command, CELL_INVALID_ARGUMENT,
-			"the command of --pipe has printed data, which is not kept: redirect it inside the quotes, as in --pipe 'gzip >FILE'");
+			"the command of --pipe has printed data, which is not kept: redirect it inside the quotes, as in --pipe 'gzip >FILE'; for messages, add >&2");
 	(void)pipe_fill(printed, STDERR_FILENO);
 	if (status)
 		return command_fail(target->command, CELL_FAILED_PRECONDITION,
@@ -375,6 +384,11 @@ static int pipe_run(const struct target *target)
 	if (r < 0)
 		return command_fail(target->command, r,
 				    "cannot run the command of --pipe: %s", strerror(-r));
+	if (size_of(printed) >= PRINTED_WARN_BYTES)
+		backup_warn(target->command,
+			    "the command of --pipe has printed %" PRIu64
+			    " bytes, which are not kept: check that it has stored the backup",
+			    size_of(printed));
 	return 0;
 }
 
@@ -416,13 +430,16 @@ int target_finish(struct target *target, const json_t *contents)
 
 void target_note(const struct target *target, const char *what, uint64_t bytes)
 {
+	const char *keys = target->options->no_keys ? "without its keys"
+						    : "with its keys: keep the file secret";
 	struct command *command = target->command;
 	char size[OUT_NUMBER_SIZE];
 
-	command_note(command, "saved %s %s, %s, %s", what,
-		     target->path ? command_text(command, "in '%s'", target->path)
-				  : "through the command",
-		     out_bytes(size, bytes),
-		     target->options->no_keys ? "without its keys"
-					      : "with its keys: keep the file secret");
+	/* Only the command knows whether it has stored the backup. */
+	if (target->path)
+		command_note(command, "saved %s in '%s', %s, %s", what, target->path,
+			     out_bytes(size, bytes), keys);
+	else
+		command_note(command, "the command has read the backup of %s, %s, %s", what,
+			     out_bytes(size, bytes), keys);
 }
