@@ -7,6 +7,7 @@ usage() {
 usage: O=BUILD attributes.sh [-h]
 
 Starts a node with every cell of cells/ that provides macros, and prints one line for each macro.
+It leaves out what scripts/refused-attributes.txt names.
 `make lists` writes the result to man/cell-attributes.7.
 TXT
 }
@@ -28,6 +29,10 @@ for provider in macro $providers; do
 	cell -q run "$provider"
 done
 
+# {"sqlite::merge": [], "db::table": ["partitions", ...], ...}
+refused=$(grep '^[a-z]' scripts/refused-attributes.txt |
+	jq -Rn '[inputs | split(" ") | { key: .[0], value: .[1:] }] | from_entries')
+
 cat <<TXT
 .Dd $(LC_ALL=C date '+%B %-d, %Y')
 .Dt CELL-ATTRIBUTES 7
@@ -41,6 +46,8 @@ These are the attributes of the cells that come with Cell.
 Each has the names of its arguments, and ends with the places where it can stand.
 .Ql cell macro info db::table
 describes the arguments.
+That command also shows a few attributes and arguments that cannot work, such as those for the replication of an SQLite table.
+This page leaves them out.
 TXT
 for namespace in $(cell macro list --json | jq -r '.[].namespaces[]' | LC_ALL=C sort); do
 	page=$namespace-macros.7
@@ -48,8 +55,10 @@ for namespace in $(cell macro list --json | jq -r '.[].namespaces[]' | LC_ALL=C 
 	[ "$namespace" != dht ] || page=cell_announce.3
 	printf '.Ss %s\nSee\n.Xr %s %s .\n.Bl -tag -width Ds -compact\n' \
 		"$namespace" "${page%.*}" "${page##*.}"
-	cell macro info "$namespace" --json | jq -r 'sort_by(.name)[] |
-		(.arguments | map("Ar " + .name) | join(" , ")) as $arguments |
+	cell macro info "$namespace" --json | jq -r --argjson refused "$refused" 'sort_by(.name)[] |
+		$refused["\(.namespace)::\(.name)"] as $left_out |
+		select($left_out != []) |
+		([.arguments[].name] - ($left_out // []) | map("Ar " + .) | join(" , ")) as $arguments |
 		".It Ic \(.namespace)::\(.name)\(if $arguments == "" then "" else " Ns Pq " + $arguments end)\n" +
 		"\(.doc | split("\n")[0] | gsub("\\. "; ".\n"))\n" +
 		".Pq \(.places | join(" , "))"'
