@@ -99,6 +99,26 @@ runs_and_deploys() {
 	[[ $output != *'has changed since'* ]]
 }
 
+@test "without --with-cell, a link names the handlers that stay in an archive" {
+	local libraries=("-Wl,--start-group" "$CELL_BUILD"/lib/libcell{-main,,store}.a "-Wl,--end-group"
+		-lev -llmdb -lprotobuf-c -lsodium -ljansson -lm)
+	cellc --with-cell -c bank.c reports.c
+	ar rcs libreports.a reports.o
+	run -0 cellc -o bank bank.o libreports.a "${libraries[@]}"
+	[[ $output == *"warning: "*"handler 'get'"*'libreports.a(reports.o)'*--whole-archive* ]]
+	run -0 cellc -s -o bank bank.o -L. -lreports "${libraries[@]}"
+	[[ $output == *"handler 'get'"* ]]
+
+	run -0 cellc -s -o bank bank.o -Wl,--whole-archive libreports.a -Wl,--no-whole-archive "${libraries[@]}"
+	[ -z "$output" ]
+	run -0 cellc --with-cell -o bank bank.o libreports.a
+	[ -z "$output" ]
+	# This tool has no part of the service.
+	echo 'int main(void) { return 0; }' >tool.c
+	run -0 cellc -o tool tool.c libreports.a "${libraries[@]}"
+	[ -z "$output" ]
+}
+
 @test "it refuses what such a build would lose" {
 	cellc --with-cell -fPIC -c reports.c
 	run -1 cellc --with-cell -shared -o libreports.so reports.o

@@ -7,6 +7,7 @@
 #include "../util/writer.h"
 #include "link_cxx.h"
 #include "link_deferred.h"
+#include "link_omitted.h"
 #include "link_runtime.h"
 
 #include <cell/internal/array.h>
@@ -363,7 +364,8 @@ int link_read(struct link *ret, const struct command_line *line, const char *con
 
 bool link_is_plain(const struct link *link)
 {
-	return link->n_units == 0 && link->n_libraries == 0 && !link->repeated.kind;
+	return link->n_units == 0 && link->n_libraries == 0 && !link->repeated.kind &&
+	       !link_may_omit(link);
 }
 
 /* ---- linking ---- */
@@ -563,6 +565,8 @@ int link_run(const struct link *link, const struct command_line *line,
 		return cell_fail(link->err, -ENOMEM, "linking");
 	process = (struct subprocess)SUBPROCESS(compiler->path, argv);
 	r = process_run(&process, ret_status, link->err);
+	if (r == 0 && *ret_status == 0 && !line->is_relocatable)
+		link_omitted_report(link, line->output ?: "a.out");
 	if (r == 0 && *ret_status != 0 && link->repeated.kind)
 		return repeated_explain(link);
 	if (r == 0 && *ret_status != 0 && all.missing)
