@@ -80,9 +80,8 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 }
 
 @test "arguments stay text; input, exit codes and Ctrl-C pass; nothing is repeated" {
-	mesh_up 1
+	mesh_start 2
 	consensus_start 1
-	mesh_up 2
 	laptop
 	words=('' 'a b' "it's" '$(touch made) `id`; *' $'two\nlines' '\' '%41' '!x' 'é' --env)
 	[ "$(on_server printf '<%s>' "${words[@]}")" = "$(printf '<%s>' "${words[@]}")" ]
@@ -122,6 +121,20 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	sshd_stop
 	run -4 cell ps --env production
 	[[ $output == *'no server of production answers, so nothing was done' ]]
+}
+
+@test "a machine that is in no mesh is passed over, unless all are" {
+	ran_on() { there gateway --json | jq -r .node; }
+	mesh_up 1
+	mesh_up 2
+	laptop
+	[ "$(ran_on)" = "${name[1]}" ]
+	mesh_on 2 cell -q init --server "${ip[2]}"
+	[ "$(ran_on)" = "${name[2]}" ]
+	run -0 there ps
+	[[ $output == *"${sshd_url[1]} is in no mesh"*"the command runs on ${sshd_url[2]}"* ]]
+	servers_join 1 2
+	[ "$(ran_on)" = "${name[1]}" ]
 }
 
 @test "a root certificate travels along; Ctrl-C takes a deploy back on the server" {

@@ -11,6 +11,7 @@
 #include <cell/internal/text.h>
 #include <fcntl.h>
 #include <pwd.h>
+#include <sys/mman.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -180,24 +181,83 @@ static const char *failure_text(int code)
 	return has_run(code) ? "has no node that answers" : "does not answer";
 }
 
-/*
- * The first server whose node answers. If none does, the first that has Cell: the command may
- * be `cell up`. *ret_server is NULL if there is none. Returns 0 or -errno.
- */
-static int server_choose(struct session *session, const struct app_server **ret_server)
+/* Ask SERVER `cell WORDS...`, and write the answer to OUT. Returns as ssh_run(). */
+static int server_ask(struct session *session, const struct app_server *server,
+		      char *const *words, int out)
 {
-	static char verb[] = "ps";
 	cell_cleanup(fd_close) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	const struct app_env *env = session->env;
-	const char *line = line_make(session, REMOTE_RUN, (char *const[]){ verb, NULL });
-	const struct app_server *fallback = NULL;
 
 	if (null < 0)
 		return -errno;
+	return ssh_run(session, server, line_make(session, REMOTE_RUN, words), null,
+		       out < 0 ? null : out);
+}
+
+/* Whether the first KEY in JSON has VALUE. The program `cell` links no parser. */
+static bool json_has(const char *json, const char *key, const char *value)
+{
+	const char *at = strstr(json, key);
+
+	if (!at)
+		return false;
+	at += strlen(key);
+	return starts_with(at + strspn(at, " "), value);
+}
+
+/* Whether the output of `cell gateway --json` in FD says that its node is in no mesh. */
+static bool is_lone(int fd)
+{
+	char json[4096] = "";
+
+	if (pread(fd, json, sizeof json - 1, 0) < 0)
+		return false;
+	return json_has(json, "\"members\":", "0") && json_has(json, "\"server\":", "false");
+}
+
+/* 0 if the node of SERVER answers. Returns as ssh_run(). */
+static int server_probe(struct session *session, const struct app_server *server,
+			bool *ret_is_lone)
+{
+	static char ps[] = "ps", gateway[] = "gateway", json[] = "--json";
+	cell_cleanup(fd_close) int answer = -1;
+	int code;
+
+	*ret_is_lone = false;
+	if (session->env->n_servers > 1) {
+		answer = memfd_create("answer", MFD_CLOEXEC);
+		if (answer < 0)
+			return -errno;
+		code = server_ask(session, server, (char *const[]){ gateway, json, NULL },
+				  answer);
+		*ret_is_lone = code == 0 && is_lone(answer);
+		/* Otherwise the node may still answer, without its gateway. */
+		if (code <= 0 || code == EXIT_SSH || session->signal)
+			return code;
+	}
+	return server_ask(session, server, (char *const[]){ ps, NULL }, -1);
+}
+
+/*
+ * The first server whose node answers. One that is in no mesh may have lost its state, so it
+ * comes after the others. If no node answers, the first that has Cell: the command may be
+ * `cell up`. *ret_server is NULL if there is none. Returns 0 or -errno.
+ */
+static int server_choose(struct session *session, const struct app_server **ret_server)
+{
+	const struct app_env *env = session->env;
+	const struct app_server *first_lone = NULL, *fallback = NULL;
+
 	for (size_t i = 0; i < env->n_servers && !session->signal; i++) {
 		const struct app_server *server = &env->servers[i];
-		int code = ssh_run(session, server, line, null, null);
+		bool is_alone;
+		int code = server_probe(session, server, &is_alone);
 
+		if (is_alone) {
+			if (!first_lone)
+				first_lone = server;
+			say(session, "%s is in no mesh", server->url);
+			continue;
+		}
 		if (code <= 0) {
 			*ret_server = server;
 			return code;
@@ -207,7 +267,7 @@ static int server_choose(struct session *session, const struct app_server **ret_
 		if (!session->signal)
 			say(session, "%s %s", server->url, failure_text(code));
 	}
-	*ret_server = fallback;
+	*ret_server = first_lone ?: fallback;
 	return 0;
 }
 
