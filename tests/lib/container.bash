@@ -12,7 +12,7 @@
 
 load "$CELL_TOP/tests/lib/mesh"
 
-container_uid=4321 container_group=4322
+container_uid=4321 container_group=4322 has_fs_group=yes
 
 containers_setup() {
 	declare -gA container_pid container_ip container_parent
@@ -34,6 +34,7 @@ containers_setup() {
 # volume_mount NAME: the kubelet does this at each mount of a volume with fsGroup
 volume_mount() {
 	mkdir -p "$dir/$1.volume"
+	[ -n "$has_fs_group" ] || return 0
 	chgrp -hR "$container_group" "$dir/$1.volume"
 	find "$dir/$1.volume" ! -type l -exec chmod ug+rw {} +
 	find "$dir/$1.volume" -type d -exec chmod ug+x,g+s {} +
@@ -59,7 +60,7 @@ container_enter() {
 	hostname "$2"
 	mount -t tmpfs -o mode=755 root "$root"
 	cd "$root" || return
-	mkdir usr etc dev proc sys tmp volume old
+	mkdir usr etc dev proc run sys tmp volume old
 	for path in bin sbin lib lib64; do
 		ln -s "usr/$path" .
 	done
@@ -71,6 +72,7 @@ container_enter() {
 	mount -t proc proc proc
 	mount -t sysfs -o ro sysfs sys
 	mount -t tmpfs tmp tmp
+	mount -t tmpfs -o mode=755 run run
 	mount --bind "$dir/$1.volume" volume
 	for path in "${container_shown[@]}"; do
 		mkdir -p ".$path"

@@ -10,6 +10,7 @@
 #include "cli/verbs.h"
 
 #include "../../runtime/machine/cgroup.h"
+#include "../../runtime/machine/state_owner.h"
 
 #include "core.cell.h"
 
@@ -500,6 +501,8 @@ static int folders_prepare(struct start *start)
 	char statedir[PATH_MAX];
 	int err = setup_find_for_start(setup, start->options->foreground, &command->error);
 
+	if (err == 0)
+		err = state_owner_check(setup->statedir, &command->error);
 	if (err)
 		return err;
 	(void)snprintf(statedir, sizeof statedir, "%s", setup->statedir);

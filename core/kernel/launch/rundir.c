@@ -1,5 +1,6 @@
 #include "rundir.h"
 
+#include "../../runtime/machine/state_owner.h"
 #include "../../runtime/machine/writers.h"
 #include "volume.h"
 
@@ -59,11 +60,7 @@ static int owner_refuse(const char *path, enum folder_kind kind, uid_t owner,
 	/* Anybody may have made a run folder in /tmp, so we do not advise taking it over. */
 	if (kind == FOLDER_RUN)
 		return cell_fail(err, -EPERM, "'%s' belongs to another user", path);
-	return cell_fail(
-		err, -EPERM,
-		"'%s' belongs to another user; start the node as uid %u, or run as root: "
-		"chown -R %u '%s'",
-		path, owner, geteuid(), path);
+	return state_owner_refuse(path, owner, err);
 }
 
 static int folder_ensure(const char *path, enum folder_kind kind, bool is_start,
@@ -87,7 +84,9 @@ static int folder_ensure(const char *path, enum folder_kind kind, bool is_start,
 		return cell_fail(err, -ENOTDIR, "'%s' is not a folder", path);
 	if (st.st_uid != geteuid() && st.st_uid != 0)
 		return owner_refuse(ret_real, kind, st.st_uid, err);
-	if (volume_has_fs_group(&st) && !(st.st_mode & S_IWOTH))
+	if (kind == FOLDER_STATE && is_start && state_owner_check(ret_real, err) < 0)
+		return -EPERM;
+	if (volume_has_fs_group(ret_real, &st) && !(st.st_mode & S_IWOTH))
 		return is_start ? volume_make_private(ret_real, err) : 0;
 	if (others_may_write(&st))
 		return cell_fail(

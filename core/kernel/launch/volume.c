@@ -1,10 +1,14 @@
 #include "volume.h"
 
+#include "../../runtime/machine/writers.h"
 #include "launch.h"
 
+#include <cell/internal/own_folder.h>
 #include <cell/internal/path.h>
 #include <cell/log.h>
 #include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -16,10 +20,25 @@ struct walk {
 	struct cell_error *err;
 };
 
-bool volume_has_fs_group(const struct stat *status)
+static bool has_group_bits(const struct stat *status)
 {
 	return (status->st_mode & FS_GROUP_BITS) == FS_GROUP_BITS &&
 	       (status->st_gid == getegid() || group_member(status->st_gid));
+}
+
+bool volume_has_fs_group(const char *path, const struct stat *status)
+{
+	char own[PATH_MAX];
+	struct stat own_status;
+
+	if (!has_group_bits(status))
+		return false;
+	if (others_may_write(status))
+		return true;
+	/* The owner may choose that mode for a group of their own. We make this one private.
+	 */
+	(void)snprintf(own, sizeof own, "%s/" OWN_FOLDER, path);
+	return lstat(own, &own_status) == 0 && has_group_bits(&own_status);
 }
 
 static int mode_restore(struct walk *walk, const char *path, const struct stat *status)
@@ -60,7 +79,7 @@ int volume_make_private(const char *path, struct cell_error *err)
 	/* The top comes last, so that the next start finishes what this one could not. */
 	r = mode_restore(&walk, path, &status);
 	if (walk.n_changed)
-		cell_log(CELL_LOG_INFO, "daemon", "made_private", "folder=\"%s\" files=%zu",
+		cell_log(CELL_LOG_WARN, "daemon", "made_private", "folder=\"%s\" files=%zu",
 			 QUOTED(path), walk.n_changed);
 	return r;
 }

@@ -9,8 +9,11 @@
 #include <stdbool.h>
 #include <sys/stat.h>
 
-/* Whether the folder with STATUS looks like that, and the group is one of ours. */
-bool volume_has_fs_group(const struct stat *status);
+/*
+ * Whether the folder PATH with STATUS looks like that, and the group is one of ours. If the
+ * group has only its owner, the node's own folder in PATH must look like that too.
+ */
+bool volume_has_fs_group(const char *path, const struct stat *status);
 
 /*
  * Take those rights back from all our files in the folder PATH: the group keeps what other
