@@ -29,7 +29,8 @@ struct gateway_handlers;
 
 /* Of server.c. */
 struct server {
-	bool is_wanted; /* by node.conf */
+	bool is_wanted;   /* by node.conf */
+	bool has_founded; /* a mesh, at the start of this process */
 	bool has_task;
 	struct cell_event changed;
 	uint64_t sent_revision;  /* of the roster, when cellcore was told last */

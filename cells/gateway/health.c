@@ -3,9 +3,11 @@
 #include "peer.h"
 
 #include <cell/internal/address.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/health.h>
-#include <stdlib.h>
-#include <string.h>
+
+/* The members of an earlier mesh dial within this time. Later callers are strangers. */
+#define DIALLED_WITHIN_NS (UINT64_C(10) * 60 * 1000000000)
 
 /* Whether only programs of its own machine reach MEMBER. */
 static bool is_on_loopback(const struct roster_member *member)
@@ -59,13 +61,10 @@ static int check_server_key(const struct gateway *gateway, struct cell_error *er
 			 "node.conf says \"server =\", but this node is none");
 }
 
-/* Whether this node would found a mesh on an empty volume, and no other node has joined. */
+/* Whether node.conf has just made this node found a mesh, and no other node has joined. */
 static bool is_lone_founder(const struct gateway *gateway)
 {
-	const char *first = getenv("CELL_FIRST_SERVER");
-
-	return first && strcmp(first, gateway->node) == 0 &&
-	       roster_count(gateway->roster) == 1;
+	return gateway->server.has_founded && roster_count(gateway->roster) == 1;
 }
 
 /*
@@ -78,9 +77,9 @@ static int check_second_mesh(const struct gateway *gateway, struct cell_error *e
 		return 0;
 	return cell_fail(
 		err, CELL_FAILED_PRECONDITION,
-		"callers expect another key. If this node lost its volume, run "
-		"`cell gateway trust remove %s` on the others, then give it an empty "
-		"volume and CELL_JOIN. Else unset CELL_FIRST_SERVER",
+		"callers expect another key. If this node lost its state, run "
+		"`cell gateway trust remove %s` on the others, then start it on an empty "
+		"state, and invite it. Else run: cell retire gateway",
 		gateway->node);
 }
 
@@ -103,6 +102,8 @@ void health_start(struct gateway *gateway)
 void health_note_refusal(struct gateway *gateway, const struct cell_error *why)
 {
 	if (gateway->has_wrong_key || !is_lone_founder(gateway))
+		return;
+	if (clock_ns(CLOCK_REALTIME) > gateway->started_ns + DIALLED_WITHIN_NS)
 		return;
 	gateway->has_wrong_key = true;
 	cell_log(CELL_LOG_ERR, "health", "other_key_expected", "reason=\"%s\"", why->text);

@@ -141,8 +141,10 @@ int server_start(struct gateway *gateway)
 	gateway->server.is_wanted = *conf.address;
 	/* A former server does not begin anew by itself. */
 	if (*conf.address && !roster_count_appointments(roster) &&
-	    roster_be_first(roster, NULL) == 0)
+	    roster_be_first(roster, NULL) == 0) {
+		gateway->server.has_founded = true;
 		address_take(&gateway->settings, conf.address);
+	}
 	if (conf.n_nodes || gateway_is_server(gateway))
 		task_start(gateway);
 	return 0;

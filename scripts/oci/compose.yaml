@@ -8,12 +8,11 @@ x-node: &node
   cap_drop: [ALL]
   restart: unless-stopped
   stop_grace_period: 30s
-  healthcheck:
-    test: [CMD, cell, -q, ps]
+  healthcheck: # a node on an empty volume is no server, until it joins
+    test: [CMD, sh, -c, 'cell gateway --json | grep -q "\"server\": *true"']
 
 x-environment: &environment
   CELL_SANDBOX: landlock # cell-sandbox(1) says what this mode does not protect
-  CELL_FIRST_SERVER: one
   CELL_STOP_TIMEOUT: 30s
   CELL_HTTP_LISTEN: 0.0.0.0:8080
 

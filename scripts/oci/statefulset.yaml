@@ -44,13 +44,12 @@ spec:
             - name: CELL_NODE_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: CELL_ADDRESS, value: $(CELL_NODE_NAME).cell}
-            - {name: CELL_FIRST_SERVER, value: cell-0}
             - {name: CELL_STOP_TIMEOUT, value: 30s}
             - {name: CELL_HTTP_LISTEN, value: "0.0.0.0:8080"}
             # cell-sandbox(1) says what this mode does not protect.
             - {name: CELL_SANDBOX, value: landlock}
-          readinessProbe:
-            exec: {command: [cell, -q, ps]}
+          readinessProbe: # a node on an empty volume is no server, until it joins
+            exec: {command: [sh, -c, 'cell gateway --json | grep -q "\"server\": *true"']}
             timeoutSeconds: 5
           securityContext:
             readOnlyRootFilesystem: true

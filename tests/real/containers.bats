@@ -17,7 +17,7 @@ declare -gA line
 
 # server_begin NAME: the command and the variables are the same at each start
 server_begin() {
-	container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_FIRST_SERVER=one \
+	container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" \
 		CELL_HTTP_LISTEN=0.0.0.0:8080 "CELL_JOIN=${line[$1]:-}"
 }
 
@@ -27,7 +27,11 @@ servers_form() {
 		[ "$name" = one ] || line[$name]=$(cell gateway invite --server)
 		server_begin "$name"
 		container_await "$name"
-		until_so 30 grep -q 'first server\|joined the mesh' "$dir/$name.log"
+		if [ "$name" = one ]; then
+			cell init --server 0.0.0.0
+		else
+			until_so 30 grep -q 'joined the mesh' "$dir/$name.log"
+		fi
 	done
 	until_so 60 container_votes one
 }

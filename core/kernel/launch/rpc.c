@@ -186,6 +186,18 @@ static void etc_mistakes_add(struct daemon *daemon, struct core_mistake *mistake
 	}
 }
 
+/* CONF is what node.conf says now. */
+static void conf_mistakes_add(struct daemon *daemon, const struct settings *conf,
+			      struct core_mistake *mistakes, size_t *n)
+{
+	if (conf->sandbox != daemon->conf.sandbox)
+		mistake_add(mistakes, n, "",
+			    "the new setting `sandbox` needs a restart: cell down && cell up",
+			    true);
+	mistake_add(mistakes, n, "", servers_fault(launch_of(daemon), conf), false);
+	mistake_add(mistakes, n, "", servers_warning(launch_of(daemon), conf), true);
+}
+
 static int order_list_mistakes(struct order_call *call)
 {
 	struct cell_arena *arena = &call->daemon->arena;
@@ -202,10 +214,8 @@ static int order_list_mistakes(struct order_call *call)
 	list->mistakes = all;
 	if (launch_conf_read(launch_of(call->daemon), &conf, &warning, &why) < 0)
 		mistake_add(all, n, "", cell_arena_strdup(arena, why.text), false);
-	else if (conf.sandbox != call->daemon->conf.sandbox)
-		mistake_add(all, n, "",
-			    "the new setting `sandbox` needs a restart: cell down && cell up",
-			    true);
+	else
+		conf_mistakes_add(call->daemon, &conf, all, n);
 	mistake_add(all, n, "", conf_keep_fault(launch_of(call->daemon)), false);
 	etc_mistakes_add(call->daemon, all, n);
 	catalog_scan_again(launch_of(call->daemon));

@@ -1,5 +1,7 @@
 #include "servers.h"
 
+#include "../../runtime/machine/founded.h"
+
 #include <cell/internal/file.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
@@ -47,6 +49,50 @@ static void servers_store(struct launch *launch, const char *names)
 	(void)folder_flush_above(path);
 }
 
+static bool record_find(const struct launch *launch, char out[PATH_MAX])
+{
+	char usual[RUNDIR_PATH_MAX];
+
+	return founded_path(launch_conf_path(launch, usual), out);
+}
+
+static bool has_founded(const struct launch *launch)
+{
+	char path[PATH_MAX];
+
+	return record_find(launch, path) && path_exists(path);
+}
+
+/* Returns 0 or -errno. */
+static int record_keep(const struct launch *launch)
+{
+	char path[PATH_MAX];
+
+	if (!record_find(launch, path) || path_exists(path))
+		return 0;
+	return path_put(path, FOUNDED_TEXT, strlen(FOUNDED_TEXT), 0644,
+			PUT_SYNC | PUT_SYNC_NAME);
+}
+
+const char *servers_fault(const struct launch *launch, const struct settings *conf)
+{
+	if (!*conf->server || refuses(conf) || *launch->daemon.conf.servers ||
+	    !has_founded(launch))
+		return NULL;
+	return "this node was a server, and founds no second mesh; if it lost its state, "
+	       "replace it as in cell-servers(7); for a new mesh, run `cell init --server "
+	       "ADDRESS`; else remove the line `server`";
+}
+
+const char *servers_warning(const struct launch *launch, const struct settings *conf)
+{
+	if (!*conf->server || refuses(conf) || !*launch->daemon.conf.servers ||
+	    record_keep(launch) == 0)
+		return NULL;
+	return "cannot write node.conf.founded beside it; remove the line `server`, or this "
+	       "node founds a second mesh if it loses its state";
+}
+
 /* What node.conf says now, so that a new line needs no reload. */
 static int setting_read(struct order_call *call, struct core_servers *out)
 {
@@ -60,7 +106,9 @@ static int setting_read(struct order_call *call, struct core_servers *out)
 	const struct settings *conf = is_read ? &fresh : &call->daemon->conf;
 
 	out->refuses = refuses(conf);
-	out->address = cell_arena_strdup(arena, out->refuses ? "" : conf->server);
+	out->address = "";
+	if (!out->refuses && !has_founded(launch))
+		out->address = cell_arena_strdup(arena, conf->server);
 	out->conf = cell_arena_strdup(arena, launch_conf_path(launch, usual));
 	return out->address && out->conf ? 0 : no_memory(call->err, "the servers");
 }
@@ -107,5 +155,8 @@ int order_set_servers(struct order_call *call)
 	if (r < 0)
 		return r;
 	servers_store(launch_of(call->daemon), out->refuses ? "" : names);
+	/* A gateway that fails to start has stored nothing. A ready one calls again. */
+	if (*names && *out->address && asker->state == KERNEL_READY)
+		(void)record_keep(launch_of(call->daemon));
 	return servers_list(call, out);
 }

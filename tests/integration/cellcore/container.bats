@@ -18,7 +18,23 @@ trial_run() {
 in_flight() { one cell top --json --once -n 20ms trial | jq '.instances[0].in_flight'; }
 
 # server NAME [VARIABLE=VALUE...]
-server() { container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_FIRST_SERVER=one "${@:2}"; }
+server() { container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" "${@:2}"; }
+
+# found: the server one starts, and gets the command of cell-container(7)
+found() {
+	server one
+	container_await one
+	one cell init --server 0.0.0.0
+}
+
+# probe NAME: what both examples run to see whether a server is ready
+probe() {
+	local example line
+	for example in compose statefulset; do
+		line=$(sed -n "s/.*, '\(cell .*\)'\]}\?\$/\1/p" "$CELL_TOP/scripts/oci/$example.yaml")
+		container_exec "$1" sh -c "${line:?}" && echo ready || echo waiting
+	done | sort -u
+}
 
 @test "process 1 prints the log, reaps orphans, reloads, and lets a call finish at SIGTERM" {
 	container_start one
@@ -94,6 +110,30 @@ server() { container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_
 	one cell health
 }
 
+@test "a volume that root has used is refused, and the remedy works" {
+	local user=$container_uid state remedy
+	for state in /volume/node /volume; do
+		rm -rf "$dir/one.volume"
+		container_env+=("CELL_STATEDIR=$state")
+		container_uid=0
+		container_start one
+		one cell -q secret set motto <<<tea
+		container_stop one
+		container_uid=$user
+		refused 5 "start the node as uid 0, or run as root: chown -R $user '$state'"
+		# So it is without fsGroup.
+		chmod -R g-rwx,g-s "$dir/one.volume"
+		chmod 755 "$dir/one.volume"
+		has_fs_group='' refused 5 "chown -R $user '$state'"
+		remedy=$(sed -n "s|.*run as root: \(.*\)'/volume|\1'$dir/one.volume|p" "$dir/one.log")
+		sh -ec "${remedy:?}"
+		container_start one
+		one cell secret list | grep motto
+		one cell health
+		container_stop one
+	done
+}
+
 @test "the volume keeps the name, the settings, the secrets and cells that were run by path" {
 	local state
 	for state in /volume/node /volume; do
@@ -142,8 +182,7 @@ server() { container_begin "$1" CELL_NODE_NAME="$1" CELL_ADDRESS="$1.test" CELL_
 	container_stop one
 	rm -r "$dir/one.volume/node/.node"
 	# That release took no volume with fsGroup.
-	volume_mount() { :; }
-	container_start one
+	has_fs_group='' container_start one
 	[ "$(name_of one)" = "$name" ]
 }
 
@@ -159,7 +198,6 @@ refused() {
 @test "wrong variables are refused, and a failed join ends the container" {
 	refused 2 "CELL_NODE_NAME: 'a b' is not" 'CELL_NODE_NAME=a b'
 	refused 2 "CELL_ADDRESS: 'one.test:http' is not" CELL_ADDRESS=one.test:http
-	refused 2 'CELL_FIRST_SERVER needs CELL_ADDRESS' CELL_FIRST_SERVER=one
 	refused 2 'CELL_JOIN must be the whole line' CELL_JOIN=two.test
 	refused 2 "CELL_STOP_TIMEOUT: '30' is not" CELL_STOP_TIMEOUT=30
 	refused 2 'CELL_JOIN: the node could not join' CELL_NODE_NAME=one 'CELL_JOIN=cell join 127.0.0.1:7411 short'
@@ -169,9 +207,7 @@ refused() {
 @test "three servers find each other when all come back at new addresses, and refuse a clone" {
 	local -A line
 	local name
-	server one
-	container_await one
-	until_so 30 grep -q 'one is the first server' "$dir/one.log"
+	found
 	for name in two three; do
 		line[$name]=$(one cell gateway invite --server)
 		server $name "CELL_JOIN=${line[$name]}"
@@ -335,13 +371,9 @@ listens_at() { [ "$(container_exec "$1" cell gateway --json | jq -r '.addresses[
 		sh -euxc 'ip link set lo up; . "$0"' "$dir/story" 3>&-
 }
 
-is_unhealthy() { ! container_exec "$1" cell health gateway; }
-
-@test "a first server that has lost its volume is unhealthy until it joins its mesh again" {
+@test "a first server that has lost its volume founds no mesh, and is not ready until it joins" {
 	local name
-	server one
-	container_await one
-	until_so 30 grep -q 'one is the first server' "$dir/one.log"
+	found
 	for name in two three; do
 		server $name "CELL_JOIN=$(one cell gateway invite --server)"
 		container_await $name
@@ -353,19 +385,14 @@ is_unhealthy() { ! container_exec "$1" cell health gateway; }
 
 	server one
 	container_await one
-	until_so 30 grep -q 'one is the first server' "$dir/one.log"
-	until_so 60 is_unhealthy one
-	run -8 one cell health
-	[[ $output == *'`cell gateway trust remove one`'*'empty volume'*CELL_JOIN*'unset CELL_FIRST_SERVER'* ]]
-	# Anybody can cause this, so the node goes on working.
-	one cell gateway invite
+	one cell gateway --json | jq -e '.server | not'
+	prints waiting probe one
+	prints ready probe two
 
 	container_exec two cell gateway trust remove one
 	container_exec three cell gateway trust remove one
-	container_stop one
-	rm -r "$dir/one.volume"
-	server one "CELL_JOIN=$(container_exec two cell gateway invite --server)"
-	container_await one
+	container_exec two cell gateway invite --server | one sh
+	prints ready probe one
 	until_so 60 container_sees one 3
 	until_so 90 container_votes one
 	one cell health gateway

@@ -1,10 +1,14 @@
 #include "server.h"
 
+#include "../../../runtime/machine/founded.h"
+
 #include "core.cell.h"
 #include "gateway.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/host.h>
+#include <cell/internal/path.h>
+#include <errno.h>
 #include <netdb.h>
 #include <string.h>
 #include <unistd.h>
@@ -52,6 +56,17 @@ int server_address(struct command *command, const char *text,
 		text);
 }
 
+/* The owner asks for a first server, also if the node has been one before. */
+static int setting_write(struct command *command, const struct setup *setup,
+			 const char *address)
+{
+	char record[PATH_MAX];
+
+	if (founded_path(setup->conf, record) && unlink(record) < 0 && errno != ENOENT)
+		return path_fail(&command->error, -errno, "remove", record);
+	return setup_set(setup, "server", address, &command->error);
+}
+
 int server_make(struct command *command, const struct setup *setup, const char *text,
 		const char *address, bool *ret_is_running)
 {
@@ -64,7 +79,7 @@ int server_make(struct command *command, const struct setup *setup, const char *
 		setup->has_node &&
 		core_status(cell_within_ms(command_call(command), ASK_MS), &node) == 0;
 	if (!*ret_is_running)
-		return setup_set(setup, "server", in.address, &command->error);
+		return setting_write(command, setup, in.address);
 	if (!*node.gateway)
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "a server needs \"gateway = gateway\" in %s",

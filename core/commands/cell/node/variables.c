@@ -105,23 +105,6 @@ static int address_apply(struct command *command)
 	return 0;
 }
 
-static int first_server_read(struct variables *variables, struct command *command)
-{
-	const char *name = variable_get("CELL_FIRST_SERVER");
-
-	if (!name)
-		return 0;
-	if (name_check(name, &command->error) < 0)
-		return cell_wrap(&command->error, CELL_INVALID_ARGUMENT, "CELL_FIRST_SERVER");
-	if (!variable_get("CELL_ADDRESS"))
-		return command_fail(
-			command, CELL_INVALID_ARGUMENT,
-			"CELL_FIRST_SERVER needs CELL_ADDRESS: the DNS name at which "
-			"the other nodes reach this one");
-	variables->first_server = name;
-	return 0;
-}
-
 static int name_apply(struct command *command, const struct setup *setup)
 {
 	const char *wanted = variable_get("CELL_NODE_NAME");
@@ -153,8 +136,6 @@ int variables_apply(struct variables *variables, struct command *command,
 		err = join_read(variables, command);
 	if (err == 0)
 		err = address_apply(command);
-	if (err == 0)
-		err = first_server_read(variables, command);
 	if (err == 0)
 		err = name_apply(command, setup);
 	return err;
@@ -218,22 +199,14 @@ static int join(const struct variables *variables, struct command *command)
 
 int variables_enter_mesh(const struct variables *variables, struct command *command)
 {
-	const struct gateway_listen_request in = { .address = getenv("CELL_GATEWAY_LISTEN") };
 	struct cell_call *call = command_call(command);
 	struct gateway_gateway_status status;
 	int err;
 
-	if (!variables->token && !variables->first_server)
+	if (!variables->token)
 		return 0;
 	err = gateway_status(cell_within_ms(call, ENTER_MS), &status);
 	if (err || status.server || status.members > 0)
 		return err;
-	if (variables->token)
-		return join(variables, command);
-	if (strcmp(variables->first_server, status.node) != 0)
-		return 0;
-	err = gateway_become_server(call, &in, &status);
-	if (err == 0)
-		command_note(command, "%s is the first server of a new mesh", status.node);
-	return err;
+	return join(variables, command);
 }

@@ -10,7 +10,6 @@
 
 struct variables {
 	uint64_t stop_timeout_ms;
-	const char *first_server; /* a node's name, or NULL */
 	/* The parts of CELL_JOIN. Without it, TOKEN is NULL. */
 	char line[512];
 	const char *token;
@@ -23,5 +22,5 @@ struct variables {
 int variables_apply(struct variables *variables, struct command *command,
 		    const struct setup *setup);
 
-/* The node runs now. If it is in no mesh, it joins one or becomes the first server. Waits. */
+/* The node runs now. If it is in no mesh, it joins the one of CELL_JOIN. Waits. */
 int variables_enter_mesh(const struct variables *variables, struct command *command);
