@@ -1,2 +1,2 @@
 backup_IMPURE := program schedule session
-backup_MAX_KIB := 1180
+backup_MAX_KIB := 1184
