@@ -212,7 +212,9 @@ static int harms_judge(struct command *command, const struct options *o,
 				wanted->stable);
 		return 0;
 	}
-	if (harms->fatal.len && o->is_undo)
+	if (harms->is_denied)
+		remedy = "first mend what the database says above";
+	else if (harms->fatal.len && o->is_undo)
 		remedy = "an undo changes no source, so change the rows first, or edit the "
 			 "source of that version and deploy it";
 	else if (harms->fatal.len)

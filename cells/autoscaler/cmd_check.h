@@ -41,6 +41,7 @@ struct harms {
 	struct strbuf numbers;     /* --accept numbers */
 	struct strbuf old_version; /* --accept old-version */
 	struct strbuf fatal;       /* the new version itself could not run */
+	bool is_denied;            /* that is because an engine denies access */
 };
 
 /* ---- cmd_program.c ---- */
@@ -183,9 +184,9 @@ void check_tables(struct command *command, const struct planned *cell, const str
 /* For a first deploy: refuse CELL if rows that come from other cells do not fit it. */
 int check_moved_rows(struct command *command, const struct planned *cell);
 
-/* For a first deploy: print the warnings of the engines that adopt tables. */
-void check_adoptions(struct command *command, const struct version *version,
-		     const struct deploy_placement *placement);
+/* For a first deploy: print the engines' warnings. Refuse it if one denies access. */
+int check_adoptions(struct command *command, const struct version *version,
+		    const struct deploy_placement *placement);
 
 /* Whether VERSION has a raft, sharded or gossip table. */
 bool has_replicated_table(struct command *command, const struct version *version);

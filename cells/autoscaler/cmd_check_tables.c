@@ -333,6 +333,8 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 			     database, cell_error(command_call(check->command))->text);
 	if (!err && answer.status) {
 		refusal_put(&check->harms->fatal, database, &answer);
+		if (cell_status_from_wire(answer.status) == CELL_PERMISSION_DENIED)
+			check->harms->is_denied = true;
 		for (const struct table *table = check->next.at; table < end; table++)
 			if (is_among(table, ns, replicated))
 				table_advise_dropped(check->command, database, table,
@@ -504,7 +506,7 @@ static void adoptions_check_at(struct check *check, const struct facts *engine,
 			engine->name);
 }
 
-void check_adoptions(struct command *command, const struct version *version,
+int check_adoptions(struct command *command, const struct version *version,
 		     const struct deploy_placement *placement)
 {
 	/* A table may need a cell that is deployed before it. So only the start may refuse.
@@ -520,10 +522,17 @@ void check_adoptions(struct command *command, const struct version *version,
 	    tables_parse(command, &program, &check.next, &why) == 0)
 		table_engine_each(engine)
 			adoptions_check_at(&check, engine, placement, program.node.node);
+	tables_deinit(&check.next);
+	if (harms.is_denied) {
+		out_print(&command->err, OUT_WARN, "%s", harms.fatal.text);
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "%s may not change its tables from here, so nothing was changed",
+				    check.cell);
+	}
 	if (harms.fatal.len)
 		command_note(command, "warning: %.*s", (int)strcspn(harms.fatal.text, "\n"),
 			     harms.fatal.text);
-	tables_deinit(&check.next);
+	return 0;
 }
 
 void shards_prepare(struct command *command, const struct version *version)

@@ -282,12 +282,13 @@ static void count_inherit(struct command *command, const struct deploy_deploymen
 static int release_check(struct command *command, const struct options *o,
 			 const struct deploy_deployment *last, const struct planned *cell)
 {
-	int err;
+	int err = 0;
 
 	if (!cell->wanted)
-		check_adoptions(command, cell->version, cell->order->placement);
-	err = check_expiry(command, o, last, cell->version, cell->order)
-		      ?: check_groups(command, o, cell);
+		err = check_adoptions(command, cell->version, cell->order->placement);
+	if (!err)
+		err = check_expiry(command, o, last, cell->version, cell->order)
+			      ?: check_groups(command, o, cell);
 	if (!err && cell->wanted)
 		err = check_version(command, o, cell);
 	if (!err)

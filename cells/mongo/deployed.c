@@ -40,6 +40,4 @@ static int mark_get(struct driver_session *s, const char *store, const char **re
 const struct driver_marks mongo_marks = {
 	.put = mark_put,
 	.get = mark_get,
-	.removal_begin = "db['" OWN_DEPLOYED "'].deleteOne({'_id': '",
-	.removal_end = "'})",
 };

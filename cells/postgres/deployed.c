@@ -66,6 +66,4 @@ static int mark_get(struct driver_session *s, const char *store, const char **re
 const struct driver_marks postgres_marks = {
 	.put = mark_put,
 	.get = mark_get,
-	.removal_begin = "DELETE FROM cell.deployed WHERE store = '",
-	.removal_end = "'",
 };

@@ -115,31 +115,66 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 	return ret->there ? 0 : cell_refuse(call, -ENOMEM, "type %s", column->native);
 }
 
-static int column_add(struct cell_call *call, struct pg_session *session,
-		      const struct ddl_place *place, const struct schema *schema, size_t i)
+/* A new label cannot be taken back, and every table with a column of that type gets it. */
+static int users_check(struct driver_session *s, const struct table_column *column)
+{
+	const char *type = ddl_enum_name(column, cell_arena(s->call));
+	const struct pg_result *result;
+	struct pg_value value;
+	const char **stores = NULL;
+	size_t n = 0;
+	int r;
+
+	if (!type)
+		return cell_refuse(s->call, -ENOMEM, "a statement");
+	value = pg_text_value(type);
+	r = pg_do(s->call, s->connection,
+		  "SELECT DISTINCT t.store FROM cell.tables t "
+		  "JOIN pg_namespace n ON n.nspname = t.schema "
+		  "JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = t.name "
+		  "JOIN pg_attribute a ON a.attrelid = c.oid AND NOT a.attisdropped "
+		  "JOIN pg_type y ON a.atttypid IN (y.oid, y.typarray) "
+		  "WHERE y.oid = to_regtype($1)",
+		  &value, 1, &result);
+	/* The next statement frees RESULT. */
+	for (size_t i = 0; !r && i < pg_rows(result); i++) {
+		const char *store = cell_arena_strdup(cell_arena(s->call), pg_text(result, i, 0));
+
+		if (!store)
+			return cell_refuse(s->call, -ENOMEM, "a name");
+		r = cell_append(s->call, n, stores, store);
+	}
+	for (size_t i = 0; !r && i < n; i++)
+		r = driver_deployed_check(s, stores[i]);
+	return r;
+}
+
+static int column_add(struct driver_session *s, const struct ddl_place *place,
+		      const struct schema *schema, size_t i)
 {
 	const struct table_column *column = schema->columns[i].told;
 	struct labels labels;
-	int r = labels_look(call, session, place, schema, i, &labels);
+	int r = labels_look(s->call, s->connection, place, schema, i, &labels);
 
 	if (r || !labels.are_lacking || labels.are_others)
 		return r;
+	r = users_check(s, column);
 	for (size_t k = 0; !r && k < column->n_values; k++) {
-		const char *text = ddl_enum_add(column, k, cell_arena(call));
+		const char *text = ddl_enum_add(column, k, cell_arena(s->call));
 
-		r = text ? pg_do(call, session, text, NULL, 0, NULL)
-			 : cell_refuse(call, -ENOMEM, "a statement");
+		r = text ? pg_do(s->call, s->connection, text, NULL, 0, NULL)
+			 : cell_refuse(s->call, -ENOMEM, "a statement");
 	}
 	return r;
 }
 
-int labels_add(struct cell_call *call, struct pg_session *session,
-	       const struct ddl_place *place, const struct schema *schema)
+int labels_add(struct driver_session *s, const struct ddl_place *place,
+	       const struct schema *schema)
 {
 	int r = 0;
 
 	for (size_t i = 0; !r && i < schema->n_columns; i++)
 		if (ddl_is_enum(schema->columns[i].told))
-			r = column_add(call, session, place, schema, i);
+			r = column_add(s, place, schema, i);
 	return r;
 }

@@ -10,6 +10,8 @@
 #include "../sql/ddl.h"
 #include "../pg/pg.h"
 
+#include <cell/internal/driver/driver.h>
+
 struct labels {
 	bool is_made;      /* the type is there; else it will be made with all of them */
 	bool are_others;   /* and is another enum's */
@@ -23,5 +25,5 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 		struct labels *ret);
 
 /* Add what SCHEMA's columns lack. The session is in no transaction. */
-int labels_add(struct cell_call *call, struct pg_session *session,
-	       const struct ddl_place *place, const struct schema *schema);
+int labels_add(struct driver_session *s, const struct ddl_place *place,
+	       const struct schema *schema);

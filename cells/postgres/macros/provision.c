@@ -40,7 +40,7 @@ static int prepare(struct driver_provision *p)
 		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
 				   "schema '%s' is not for tables", declared->schema);
 	/* Labels are added before the transaction, even if it only checks: see labels.h. */
-	return labels_add(p->call, p->session->connection, &place, p->after);
+	return labels_add(p->session, &place, p->after);
 }
 
 int provision_lock(struct driver_session *s)

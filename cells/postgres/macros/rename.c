@@ -23,8 +23,10 @@ int provision_check_alone(struct driver_session *s, const struct table_table *de
 	if (r || !pg_rows(result))
 		return r;
 	return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
-			   "table %s.%s cannot be %s: program '%s' declares it too", schema,
-			   declared->name, change, pg_text(result, 0, 0));
+			   "table %s.%s cannot be %s: program '%s' declares it too; if that is gone, "
+			   "run `DELETE FROM cell.tables WHERE store = '%s' AND name = '%s'`",
+			   schema, declared->name, change, pg_text(result, 0, 0),
+			   pg_text(result, 0, 0), declared->name);
 }
 
 /* What the catalog has under the new name is of a table that was dropped. */

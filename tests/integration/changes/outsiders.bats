@@ -2,83 +2,18 @@
 # A node outside the mesh, such as a laptop, uses the database server of a deployed cell.
 # shellcheck disable=SC2154 # variables of the helpers
 
-load site
-load "$CELL_TOP/tests/lib/engine"
-
-setup() {
-	site_start
-	[ "$database" = mongo ] || engine_choose postgres
-	engine_start
-}
-
-teardown() {
-	site_builder_stop
-	engine_stop
-	site_stop
-}
-
-ping='[[cell::handler]] static int ping(struct cell_call *) { return 0; }'
-stock='[[db::default(4)]] int64_t stock;'
-
-# shop_write [MEMBER [DECLARATION]]
-shop_write() {
-	sed "$to_engine" <<-C | site_program shop
-		struct [[db::table]] item { [[db::key]] int64_t id; ${1:-} };
-		${2:-}
-		$ping
-	C
-}
-
-# The node that builds gets the settings of the first one, and even its name.
-laptop_start() {
-	builder=$(folder_new builder)
-	site_builder cell -q init --name "$(cell gateway --json | jq -r .node)"
-	site_builder cell -q up -t 60s
-	if [ "$database" = mongo ]; then
-		CELL_STATEDIR=$builder/state mongo_use cell
-	else
-		mkdir -p "$builder/state/postgres/s"
-		cp "$PG_STATE/postgres.conf" "$builder/state/postgres"
-		ln "$PG_SOCKET/.s.PGSQL.5432" "$builder/state/postgres/s"
-	fi
-	site_builder cell -q run "$database"
-}
-
-laptop_build() { site_builder cell -q build --fix -- -s; }
-server_do() { if [ "$database" = mongo ]; then mongo_py "$1"; else sql "$1"; fi; }
-
-has_column() {
-	if [ "$database" = mongo ]; then
-		mongo_py "sys.exit('$1' not in str(db['cell-tables'].find_one()))"
-	else
-		sql "SELECT $1 FROM item"
-	fi
-}
-
-# is_refused NODE COMMAND...: it fails, because shop is deployed there
-is_refused() {
-	run ! "${@:2}"
-	[[ $output == *"shop is deployed on $1"*'this node needs a database of its own'* ]]
-}
-
-shop_deploy() {
-	laptop_start
-	shop_write "$@"
-	laptop_build
-	site_deploy
-}
+load outsiders
 
 @test "a node outside the mesh does not migrate a deployed table" {
 	shop_deploy
 	laptop_build
 	shop_write "$stock"
 	is_refused node1 laptop_build
-	advice=${output#*, run \`}
-	advice=${advice%%\`*}
 	run ! has_column stock
 
 	cell -q build --fix -- -s
 	is_refused node1 site_builder timeout 60 shop/build/shop
+	is_refused node1 site_builder cell deploy --grant --check
 	is_refused node1 site_builder cell deploy --grant
 	run ! has_column stock
 	site_deploy
@@ -87,9 +22,10 @@ shop_deploy() {
 	shop_write
 	laptop_build
 
-	# The advice is for a copy. pymongo spells the method otherwise than mongosh.
-	[[ $advice == *"'shop'"* ]]
-	server_do "${advice/deleteOne/delete_one}"
+	# The page's statement. pymongo spells the method otherwise than mongosh.
+	[ "$database" = mongo ] && place=cell-deployed || place=cell.deployed
+	advice=$(mandoc -T ascii "$CELL_TOP/man/cell-changes.7" | grep -F "$place" | grep "'shop'")
+	server_do "$(sed 's/^[[:space:]]*//; s/deleteOne/delete_one/' <<<"$advice")"
 	shop_write "$stock ${stock/stock/price}"
 	laptop_build
 	has_column price
@@ -135,4 +71,23 @@ shop_deploy() {
 	store_write 'struct [[db::table]] item { [[db::key]] int64_t id; int64_t stock; };
 		struct [[db::table]] like { [[db::key]] int64_t id; [[db::ref("item")]] int64_t of; };'
 	[ "$database" = mongo ] || is_refused node1 laptop_build
+}
+
+@test "a member that does not run the cell changes none of its tables, nor does a removed one" {
+	laptop_start laptop
+	shop_write "$stock"
+	laptop_build
+	site_deploy
+	cell db put shop/item id=1 stock=5
+	cell -q gateway invite | site_builder sh
+	shop_write
+	sed -i 's/::table]]/::table, db::dropped("stock")]]/' shop/shop.c
+	sed -i "$to_engine" shop/shop.c
+	is_refused node1 laptop_build
+	cell -q build --fix -- -s
+	is_refused node1 site_builder timeout 60 shop/build/shop
+	touch shop/shop.c
+	cell gateway trust remove laptop
+	is_refused node1 laptop_build
+	[ "$(cell db get --json shop/item 1 | jq .stock)" -eq 5 ]
 }

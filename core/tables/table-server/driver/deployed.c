@@ -1,6 +1,7 @@
-/* Keeps other meshes from changing the tables of a deployed cell: see struct driver_marks. */
+/* Keeps other nodes from changing the tables of a deployed cell: see struct driver_marks. */
 #include "inside.h"
 
+#include <cell/internal/facts.h>
 #include <core.cell.h>
 #include <gateway.cell.h>
 #include <sodium.h>
@@ -14,6 +15,7 @@ struct mesh {
 	const char *of_folder;  /* its mark of the second form */
 	const char *const *all; /* of all members, also of removed ones */
 	size_t n;
+	bool is_server; /* this node is */
 };
 
 static int member_add(struct cell_call *call, const struct gateway_member *member,
@@ -27,8 +29,10 @@ static int member_add(struct cell_call *call, const struct gateway_member *membe
 	mark = cell_arena_printf(cell_arena(call), "%s %s", member->node, key);
 	if (!mark)
 		return no_memory(cell_error_slot(call), "a name");
-	if (!member->removed && strcmp(member->node, own_node) == 0)
+	if (!member->removed && strcmp(member->node, own_node) == 0) {
 		mesh->own = mark;
+		mesh->is_server = member->server;
+	}
 	return cell_append(call, mesh->n, mesh->all, mark);
 }
 
@@ -77,19 +81,23 @@ static int store_mark(struct driver_session *s, const char *store, const struct 
 	return marks->put(s, store, mesh->own);
 }
 
+static bool is_deployed(struct cell_call *call, const char *cell)
+{
+	return core_get_deployment(call, &(struct core_deployment_request){ .cell = cell },
+				   &(struct core_deployment){ 0 }) == 0;
+}
+
 void driver_deployed_mark(struct cell_macro_work *work)
 {
 	DRIVER_SESSION s = { .call = cell_macro_call(work), .driver = cell_macro_self(work) };
 	const struct cell_peer *peer = cell_call_peer(s.call);
-	const struct core_deployment_request request = { .cell = peer->cell };
 	size_t n;
 	const struct macro_declared *const *all = cell_provision_together(work, &n);
 	const char *last = "";
 	struct mesh mesh = { 0 };
 	int r;
 
-	if (!s.driver->ops->marks || peer->is_outside ||
-	    core_get_deployment(s.call, &request, &(struct core_deployment){ 0 }) < 0)
+	if (!s.driver->ops->marks || peer->is_outside || !is_deployed(s.call, peer->cell))
 		return;
 	r = mesh_read(s.call, &mesh) ?: driver_open(&s);
 	for (size_t i = 0; !r && i < n; i++) {
@@ -108,24 +116,47 @@ void driver_deployed_mark(struct cell_macro_work *work)
 			 peer->cell, cell_status_name(r));
 }
 
+/*
+ * Whether a caller in the mesh may change STORE. A node that has the deployment keeps builds
+ * and starts by hand from doing so: see rules_check_start(). Other members know nothing of
+ * it.
+ */
+static bool may_change(const struct driver_session *s, const struct mesh *mesh,
+		       const char *store)
+{
+	const struct cell_peer *peer = cell_call_peer(s->call);
+
+	if (mesh->n <= 1 || is_deployed(s->call, store))
+		return true;
+	if (s->is_command && (mesh->is_server || !peer->is_owner))
+		return true;
+	if (facts_of_caller(s->call))
+		return !facts_caller_is(s->call, "macro");
+	return !peer->is_outside && is_deployed(s->call, peer->cell);
+}
+
 int driver_deployed_check(struct driver_session *s, const char *store)
 {
 	const struct driver_marks *marks = s->driver->ops->marks;
 	const char *marked = NULL;
 	struct mesh mesh = { 0 };
+	bool is_own_mesh;
 	int r = marks ? marks->get(s, store, &marked) : 0;
 
 	if (r || !marked)
 		return r;
 	r = mesh_read(s->call, &mesh);
-	if (r || mesh_has(&mesh, marked))
+	if (r)
 		return r;
+	is_own_mesh = mesh_has(&mesh, marked);
+	if (is_own_mesh && may_change(s, &mesh, store))
+		return 0;
 	return cell_refuse(
-		s->call, CELL_FAILED_PRECONDITION,
-		"%s is deployed on %.*s, so this node needs a database of its own; "
-		"in a copy, or to take it over, run `%s%s%s`",
-		store, (int)strcspn(marked, " "), marked, marks->removal_begin, store,
-		marks->removal_end);
+		s->call, CELL_PERMISSION_DENIED,
+		"%s is deployed on %.*s, %s; give this node a database of its own, "
+		"or see cell-changes(7)",
+		store, (int)strcspn(marked, " "), marked,
+		is_own_mesh ? "and not here" : "in another mesh");
 }
 
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,

@@ -165,9 +165,8 @@ void driver_provision_warn(const struct driver_provision *p);
 
 /* If a deployed instance has provisioned WORK, mark its stores. Waits. */
 void driver_deployed_mark(struct cell_macro_work *work);
-/* CELL_FAILED_PRECONDITION if another mesh has marked STORE. Waits. */
-int driver_deployed_check(struct driver_session *s, const char *store);
-/* The same for each other store that uses the engine's table NAME, in the schema of NEAR. */
+/* Call driver_deployed_check() for each other store that uses the table NAME in NEAR's
+ * schema. */
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,
 				const char *name);
 

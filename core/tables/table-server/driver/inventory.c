@@ -94,7 +94,7 @@ int driver_drop_check(struct driver_session *s, const struct driver_record *reco
 int driver_table_drop(struct cell_call *call, void *self, enum table_mode, const char *store,
 		      const char *name, bool only_empty)
 {
-	DRIVER_SESSION s = { .call = call, .driver = self };
+	DRIVER_SESSION s = { .call = call, .driver = self, .is_command = true };
 	struct driver_record record;
 	int r = driver_open(&s) ?: driver_current(&s, store, name, &record);
 

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/rules.h>
 #include <stdarg.h>
@@ -166,7 +167,7 @@ static int stored_rename(struct driver_provision *p, struct cell_bytes body)
 	return stored_bind(p) ?: driver_provision_repoint(p);
 }
 
-/* Refuse to make or change TABLE if that touches a table of another mesh. */
+/* Refuse to make or change TABLE if that touches a table that is deployed elsewhere. */
 static int deployed_check(struct driver_provision *p, const struct table_table *table)
 {
 	int r = 0;
@@ -177,11 +178,13 @@ static int deployed_check(struct driver_provision *p, const struct table_table *
 	/* Any program may add a table to a shared store, if that binds no other. */
 	if (p->before || !table->shared || table->n_references)
 		r = driver_deployed_check(p->session, table->store);
-	/* Several programs may adopt one table, or refer to it. */
-	if (!r && p->before)
+	/* Several programs may adopt one table. Expiry and triggers would act on all of them.
+	 */
+	if (!r && (p->before || p->after->expires || table_has_outside_writes(table)))
 		r = driver_deployed_check_place(p->session, table, table->name);
 	for (size_t i = 0; !r && i < table->n_references; i++)
-		r = driver_deployed_check_place(p->session, table, table->references[i].table);
+		r = driver_deployed_check_place(p->session, table,
+						table->references[i].table);
 	return r;
 }
 
@@ -421,7 +424,8 @@ int driver_on_provision(struct cell_macro_work *work, const struct macro_declare
 {
 	DRIVER_SESSION s = { .call = cell_macro_call(work),
 			     .driver = cell_macro_self(work),
-			     .is_provisioning = true };
+			     .is_provisioning = true,
+			     .is_command = only_check };
 	struct driver_provision model = { .work = work,
 					  .declared = declared,
 					  .call = s.call,

@@ -62,6 +62,7 @@ struct driver_session {
 	bool is_atomic;       /* a commit relies on its reads */
 	bool is_passive;      /* it uses no table: the engine need not create its catalog */
 	bool is_provisioning; /* its scans belong to the transaction of a migration */
+	bool is_command;      /* it serves a check or a drop, and not a program */
 	bool is_open;
 	/* A stale read names a replica. That must have all commits from before SINCE_US. */
 	const char *replica;
@@ -104,8 +105,6 @@ struct driver_marks {
 	int (*put)(struct driver_session *s, const char *store, const char *mesh);
 	/* *RET_MESH is not set if STORE has no mark. */
 	int (*get)(struct driver_session *s, const char *store, const char **ret_mesh);
-	/* For people: a statement that removes a mark is these two around the store. */
-	const char *removal_begin, *removal_end;
 };
 
 /* A task that runs at intervals. */
@@ -235,6 +234,9 @@ int driver_list(struct driver_session *s, const struct driver_filter *filter,
 /* The current record of a table, or CELL_NOT_FOUND. */
 int driver_current(struct driver_session *s, const char *store, const char *name,
 		   struct driver_record *ret);
+
+/* CELL_PERMISSION_DENIED if STORE is deployed, and this caller may not change it. Waits. */
+int driver_deployed_check(struct driver_session *s, const char *store);
 
 /* All declarations of a table; none if it does not exist. */
 int driver_lineage(struct driver_session *s, const char *store, const char *name,
