@@ -145,6 +145,13 @@ int app_deploy(struct command *command, const struct options *o, const char *pat
 		err = app_pack(command, o, &file, &env, &app, &change);
 	if (err)
 		return err;
+	/* A node that has lost its state looks like a new one. */
+	if (command->opts.common.env && !app.current)
+		command_note(
+			command,
+			"this is the first deploy of %s to %s; if it should run there "
+			"already, see Replacing a server in cell-servers(7)",
+			file.name, env.name);
 	return change_run(command, o, &change);
 }
 

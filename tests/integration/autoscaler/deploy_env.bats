@@ -137,6 +137,48 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	[ "$(ran_on)" = "${name[1]}" ]
 }
 
+@test "a node that has lost its state is not taken for the environment in silence" {
+	servers_start 3
+	laptop
+	run -0 there deploy
+	[[ $output == *'this is the first deploy of shop to production'* ]]
+	mesh_down 1
+	rm -r "${home[1]}/state"
+	mesh_again 1
+	run -0 there deploy
+	[[ $output == *"${sshd_url[1]} is in no mesh"*'cell-servers(7)'*"runs on ${sshd_url[2]}"* ]]
+	[[ $output != *'first deploy'* ]]
+
+	# Its owner founds a second mesh there.
+	mesh_on 1 cell -q init --server "${ip[1]}"
+	run -1 there deploy
+	[[ $output == *"${sshd_url[1]} is alone in its mesh, and ${sshd_url[2]} is in another"* ]]
+	[ "$(mesh_on 1 cell app list --json | jq '.apps | length')" = 0 ]
+
+	# Without the others, this looks like a new environment.
+	sshd_stop 2 3
+	run -0 there -q ps
+	[[ $output == *"warning: ${sshd_url[1]} knows no other node"*'cell-servers(7)'* ]]
+}
+
+@test "machines that have not joined yet, and two names of one machine, take a deploy" {
+	mesh_up 1
+	mesh_up 2
+	mesh_on 1 cell -q init --server "${ip[1]}"
+	laptop
+	app_write '[env production]' "servers = ${sshd_url[1]} ssh://$(id -un)@${sshd_url[1]#ssh://} ${sshd_url[2]}"
+	run -0 there deploy
+	[[ $output != *warning* ]]
+	[ "$(mesh_on 1 app_page)" = '20 EUR' ]
+}
+
+@test "the search for a server prints no note of another command" {
+	CELL_SANDBOX=landlock mesh_up 1 'sandbox = landlock'
+	laptop
+	[[ $(there ps 2>&1) == *'with landlock'* ]]
+	[[ $(there greeter Ada 2>&1) != *landlock* ]]
+}
+
 @test "a root certificate travels along; Ctrl-C takes a deploy back on the server" {
 	mesh_up 1
 	laptop 'host = shop.example.org' 'acme = https://ca.invalid/directory' 'acme-root = ../root.pem'

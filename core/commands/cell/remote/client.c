@@ -11,6 +11,7 @@
 #include <cell/internal/text.h>
 #include <fcntl.h>
 #include <pwd.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
@@ -23,6 +24,8 @@
 #define EXIT_SSH         255
 
 #define SSH_WORDS_MAX 24
+
+#define REPLACING "Replacing a server in cell-servers(7)"
 
 static const int ending_signals[] = { SIGINT, SIGTERM, SIGHUP };
 
@@ -204,70 +207,119 @@ static bool json_has(const char *json, const char *key, const char *value)
 	return starts_with(at + strspn(at, " "), value);
 }
 
-/* Whether the output of `cell gateway --json` in FD says that its node is in no mesh. */
-static bool is_lone(int fd)
+enum membership {
+	MEMBERSHIP_MESH,        /* it knows other nodes, or we have not learnt otherwise */
+	MEMBERSHIP_LONE_SERVER, /* it is the only node of its mesh */
+	MEMBERSHIP_NONE,
+};
+
+/* FD has the output of `cell gateway --json`. */
+static enum membership membership_read(int fd)
 {
 	char json[4096] = "";
 
-	if (pread(fd, json, sizeof json - 1, 0) < 0)
-		return false;
-	return json_has(json, "\"members\":", "0") && json_has(json, "\"server\":", "false");
+	if (pread(fd, json, sizeof json - 1, 0) < 0 || !json_has(json, "\"members\":", "0"))
+		return MEMBERSHIP_MESH;
+	if (json_has(json, "\"server\":", "true"))
+		return MEMBERSHIP_LONE_SERVER;
+	return MEMBERSHIP_NONE;
 }
 
 /* 0 if the node of SERVER answers. Returns as ssh_run(). */
 static int server_probe(struct session *session, const struct app_server *server,
-			bool *ret_is_lone)
+			enum membership *ret_membership)
 {
-	static char ps[] = "ps", gateway[] = "gateway", json[] = "--json";
+	static char ps[] = "ps", quiet[] = "-q", gateway[] = "gateway", json[] = "--json";
 	cell_cleanup(fd_close) int answer = -1;
 	int code;
 
-	*ret_is_lone = false;
+	*ret_membership = MEMBERSHIP_MESH;
 	if (session->env->n_servers > 1) {
 		answer = memfd_create("answer", MFD_CLOEXEC);
 		if (answer < 0)
 			return -errno;
 		code = server_ask(session, server, (char *const[]){ gateway, json, NULL },
 				  answer);
-		*ret_is_lone = code == 0 && is_lone(answer);
+		if (code == 0)
+			*ret_membership = membership_read(answer);
 		/* Otherwise the node may still answer, without its gateway. */
 		if (code <= 0 || code == EXIT_SSH || session->signal)
 			return code;
 	}
-	return server_ask(session, server, (char *const[]){ ps, NULL }, -1);
+	return server_ask(session, server, (char *const[]){ ps, quiet, NULL }, -1);
+}
+
+/* The first server of each kind, or NULL. */
+struct survey {
+	const struct app_server *member;
+	const struct app_server *lone_server;
+	const struct app_server *in_no_mesh;
+	const struct app_server *with_cell; /* but its node does not answer */
+	bool has_unanswered;
+};
+
+/* Ask the servers in turn, until one is a member of a mesh. Returns 0 or -errno. */
+static int survey_make(struct session *session, struct survey *survey)
+{
+	const struct app_env *env = session->env;
+
+	for (size_t i = 0; i < env->n_servers && !survey->member; i++) {
+		const struct app_server *server = &env->servers[i];
+		enum membership membership;
+		int code = server_probe(session, server, &membership);
+
+		if (code < 0)
+			return code;
+		if (session->signal)
+			return 0;
+		if (code > 0) {
+			survey->has_unanswered = true;
+			if (!survey->with_cell && has_run(code))
+				survey->with_cell = server;
+			say(session, "%s %s", server->url, failure_text(code));
+		} else if (membership == MEMBERSHIP_MESH) {
+			survey->member = server;
+		} else if (membership == MEMBERSHIP_LONE_SERVER) {
+			survey->lone_server = survey->lone_server ?: server;
+		} else {
+			survey->in_no_mesh = survey->in_no_mesh ?: server;
+			say(session, "%s is in no mesh", server->url);
+		}
+	}
+	return 0;
 }
 
 /*
- * The first server whose node answers. One that is in no mesh may have lost its state, so it
- * comes after the others. If no node answers, the first that has Cell: the command may be
- * `cell up`. *ret_server is NULL if there is none. Returns 0 or -errno.
+ * A node that knows no other may have lost its state, so it comes after the members of a
+ * mesh. If no node answers, the first server that has Cell: the command may be `cell up`.
+ * Returns 0, or an exit code after it has said why there is none.
  */
-static int server_choose(struct session *session, const struct app_server **ret_server)
+static int server_choose(const struct session *session, const struct survey *survey,
+			 const struct app_server **ret_server)
 {
-	const struct app_env *env = session->env;
-	const struct app_server *first_lone = NULL, *fallback = NULL;
+	const struct app_server *lone = survey->lone_server ?: survey->in_no_mesh;
+	const struct app_server *server = survey->member ?: lone ?: survey->with_cell;
+	const char *env = session->env->name;
 
-	for (size_t i = 0; i < env->n_servers && !session->signal; i++) {
-		const struct app_server *server = &env->servers[i];
-		bool is_alone;
-		int code = server_probe(session, server, &is_alone);
-
-		if (is_alone) {
-			if (!first_lone)
-				first_lone = server;
-			say(session, "%s is in no mesh", server->url);
-			continue;
-		}
-		if (code <= 0) {
-			*ret_server = server;
-			return code;
-		}
-		if (!fallback && has_run(code))
-			fallback = server;
-		if (!session->signal)
-			say(session, "%s %s", server->url, failure_text(code));
+	if (!server) {
+		say(session, "no server of %s answers, so nothing was done", env);
+		return EXIT_UNREACHABLE;
 	}
-	*ret_server = first_lone ?: fallback;
+	if (survey->member && survey->lone_server) {
+		say(session,
+		    "%s is alone in its mesh, and %s is in another, so nothing was done; take "
+		    "the wrong one out of `servers` in [env %s], and see " REPLACING,
+		    lone->url, server->url, env);
+		return EXIT_FAILURE;
+	}
+	if (survey->member && lone)
+		say(session, "if %s has lost its state, see " REPLACING, lone->url);
+	if (server == lone && survey->has_unanswered)
+		say(session,
+		    "warning: %s knows no other node; if it has lost its state, this command "
+		    "does not reach %s; see " REPLACING,
+		    lone->url, env);
+	*ret_server = server;
 	return 0;
 }
 
@@ -276,17 +328,15 @@ static int session_run(struct session *session, char *const *words, int files)
 	const char *line =
 		line_make(session, files < 0 ? REMOTE_RUN : REMOTE_WITH_FILES, words);
 	const struct app_server *server = NULL;
-	int code = server_choose(session, &server);
+	struct survey survey = { 0 };
+	int code = survey_make(session, &survey);
 
 	if (session->signal)
 		return 128 + session->signal;
-	if (code < 0)
+	if (code == 0)
+		code = server_choose(session, &survey, &server);
+	if (code)
 		return code;
-	if (!server) {
-		say(session, "no server of %s answers, so nothing was done",
-		    session->env->name);
-		return EXIT_UNREACHABLE;
-	}
 	if (server != session->env->servers || session->command->opts.common.verbose)
 		say(session, "the command runs on %s", server->url);
 	code = ssh_run(session, server, line, files, -1);
