@@ -134,6 +134,22 @@ probe() {
 	done
 }
 
+@test "an empty volume that root owns is refused, and the remedy works" {
+	local state remedy
+	has_fs_group=''
+	for state in /volume/node /volume; do
+		rm -rf "$dir/one.volume"
+		mkdir -m 755 "$dir/one.volume"
+		container_env+=("CELL_STATEDIR=$state")
+		refused 5 "run as root: install -d -m 700 -o $container_uid '$state'"
+		remedy=$(sed -n "s|.*run as root: \(.*\)'/volume|\1'$dir/one.volume|p" "$dir/one.log")
+		sh -ec "${remedy:?}"
+		container_start one
+		one cell health
+		container_stop one
+	done
+}
+
 @test "the volume keeps the name, the settings, the secrets and cells that were run by path" {
 	local state
 	for state in /volume/node /volume; do
