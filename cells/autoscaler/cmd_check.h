@@ -136,6 +136,14 @@ int check_expiry(struct command *command, const struct options *o,
 int check_abort(struct command *command, const struct options *o,
 		const struct deploy_deployment *wanted);
 
+/* ---- cmd_check_needs.c ---- */
+
+/* CELL_FAILED_PRECONDITION, with WHY, if this node cannot load VERSION. Blocks. */
+int needs_ask(struct command *command, const struct version *version, struct cell_error *why);
+
+/* Refuse CELL if it may be placed on this node, which cannot load it. Blocks. */
+int check_needs(struct command *command, const struct planned *cell);
+
 /* ---- cmd_check_rollout.c ---- */
 
 /* Refuse CELL if it does not fit its unfinished runs, or is too old for a rename. Blocks. */

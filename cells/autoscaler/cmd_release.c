@@ -82,6 +82,9 @@ static int allowed_new(struct command *command, const struct version *version,
 	struct cell_error why;
 	int err = declarations_read(command, version, &allowed.declarations, &why);
 
+	/* If this node cannot load the program, that is the cause. */
+	if (err && err != CELL_UNIMPLEMENTED)
+		(void)needs_ask(command, version, &why);
 	if (err && version->site.n_hosts)
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
@@ -332,6 +335,9 @@ int release_prepare(struct command *command, const struct options *o,
 	err = check_uses(command, version) ?: pace_choose(command, o, version, &order);
 	if (!err)
 		err = placement_choose(command, o, last->deployment, version, &order);
+	/* In a real deploy, each node judges for itself. */
+	if (!err && o->plans && !o->force)
+		err = check_needs(command, &cell);
 	if (!err)
 		err = check_topics(command, o, &cell);
 	if (!err && (is_again || !wanted || has_stricter_gate(wanted, order.pace) ||

@@ -93,15 +93,17 @@ static bool library_find(const struct machine *machine,
 
 static int library_check(const struct machine *machine,
 			 const struct registry_library *library, const char *cell,
-			 const char *remedy, struct cell_error *err)
+			 bool is_script, struct cell_error *err)
 {
+	const char *remedy = is_script ? "upgrade it" : STATIC_ADVICE;
 	struct elf elf;
 
 	if (!library_find(machine, library, &elf))
 		return lack(err,
-			    "%s needs the library %.80s, which this node lacks; install the "
-			    "package that has it",
-			    cell, library->name);
+			    "%s needs the library %.80s, which this node lacks; install its "
+			    "package, %sor bundle it (see cell-deployment(7))",
+			    cell, library->name,
+			    is_script ? "" : "build with STATIC_LINK = yes, ");
 	/* The loader accepts a library that has no versions at all. */
 	for (size_t i = 0; elf.versions.n && i < library->n_versions; i++)
 		if (!strings_has(&elf.versions, library->versions[i]))
@@ -164,7 +166,7 @@ static bool is_loadable(const struct recorder *recorder, const struct elf *elf)
 		return false;
 	add_needs(&alone, elf);
 	for (size_t i = 0; i < alone.n; i++)
-		if (library_check(&recorder->machine, &alone.libraries[i], "", "", NULL) < 0)
+		if (library_check(&recorder->machine, &alone.libraries[i], "", false, NULL) < 0)
 			return false;
 	return true;
 }
@@ -292,7 +294,7 @@ static int interpreter_check(const struct registry_inventory *content, struct ce
 int needs_check(const struct registry_inventory *content, struct cell_error *err)
 {
 	const struct machine machine = machine_read();
-	const char *remedy = content->interpreter[0] ? "upgrade it" : STATIC_ADVICE;
+	const bool is_script = content->interpreter[0] != '\0';
 	int r = 0;
 
 	if (content->architecture[0] &&
@@ -301,6 +303,6 @@ int needs_check(const struct registry_inventory *content, struct cell_error *err
 			    "%s is built for %.50s, and this node is %s; build it for that",
 			    content->cell, content->architecture, machine.architecture);
 	for (size_t i = 0; r == 0 && i < content->n_libraries; i++)
-		r = library_check(&machine, &content->libraries[i], content->cell, remedy, err);
+		r = library_check(&machine, &content->libraries[i], content->cell, is_script, err);
 	return r == 0 && content->interpreter[0] ? interpreter_check(content, err) : r;
 }

@@ -179,6 +179,40 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	[[ $(there greeter Ada 2>&1) != *landlock* ]]
 }
 
+@test "a check fails for a program that the server cannot load; a bundled library loads" {
+	mesh_up 1
+	CELLS=rare laptop
+	mkdir rare
+	echo 'int f(void) { return 42; }' >f.c
+	cc -shared -fPIC -Wl,-soname,librare.so -o rare/librare.so f.c
+	# shellcheck disable=SC2016 # for the loader
+	cc -xc - -xnone -o rare/rare -Wl,-rpath,'/app:$ORIGIN' rare/librare.so <<-C
+		#include <stdio.h>
+		int f(void);
+		int main(void) { return printf("f gives %d\n", f()) < 0; }
+	C
+	printf '[cell]\nname = rare\nexec = rare\n' >rare/rare.cell
+	for option in --check --plan; do
+		run -1 there deploy $option
+		[[ $output == *'rare needs the library librare.so'*STATIC_LINK*bundle* ]]
+		[[ $output != *'tells no schema'* ]]
+	done
+	run -8 there deploy
+	[[ $output == *STATIC_LINK*'cell-deployment(7)'* && $output != *'tells no schema'* ]]
+
+	# Other nodes are to run it.
+	printf '[deploy]\nrequires = libraries=rare\n' >>rare/rare.cell
+	run -0 there deploy --check
+	[[ $output == *'warning: '*'rare needs the library librare.so'* ]]
+
+	printf '[cell]\nname = rare\nexec = rare\n[sandbox]\nfiles = librare.so\n' >rare/rare.cell
+	run -0 there deploy --check
+	[[ $output == *'f gives 42'* ]]
+	CELL_SANDBOX=landlock mesh_up 2 'sandbox = landlock'
+	run -0 mesh_on 2 cell deploy --check
+	[[ $output == *'f gives 42'* ]]
+}
+
 @test "a root certificate travels along; Ctrl-C takes a deploy back on the server" {
 	mesh_up 1
 	laptop 'host = shop.example.org' 'acme = https://ca.invalid/directory' 'acme-root = ../root.pem'
