@@ -334,6 +334,38 @@ static void plan_wanted(struct work *w, const struct asked *asked)
 	}
 }
 
+static bool is_queried(const struct asked *asked, const struct item *item)
+{
+	const struct macro_declared *table;
+
+	if (!queries_table_of(item, &table))
+		return false;
+	for (size_t i = 0; i < asked->n; i++)
+		if (queries_need_server(asked->items[i], table->ns))
+			return true;
+	return false;
+}
+
+/*
+ * A server checks a statement against its own tables, and against those that it has expanded.
+ * It may have neither for a table whose answer is in the lock. So that is expanded again.
+ */
+static void expand_queried(struct work *w, const struct asked *asked)
+{
+	for (const struct item *item = w->items; item < w->items + w->n_items; item++) {
+		const struct macro_plan_request *request = &item->prepared.request;
+		struct cell_error error = { .code = 0 };
+		struct macro_generated_code code;
+		struct macro_plan plan;
+
+		if (item->is_new || !is_queried(asked, item) || lookup_unreachable(item))
+			continue;
+		session_plan(w->session, &request, 1, &plan, &error);
+		if (!error.code)
+			session_expand(w->session, &request, &plan, 1, &code, &error);
+	}
+}
+
 /* Those whose plan or request has changed stay in ASKED, to be planned again. */
 static void ask_texts(struct work *w, struct asked *asked, bool is_last)
 {
@@ -401,6 +433,7 @@ static void ask_some(struct work *w, bool is_query)
 		if (w->err < 0)
 			return;
 		plan_wanted(w, &asked);
+		expand_queried(w, &asked);
 		ask_texts(w, &asked, attempt >= ATTEMPTS);
 	}
 }

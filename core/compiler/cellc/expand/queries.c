@@ -57,6 +57,13 @@ bool queries_has(const struct item *item)
 	return namespace_of(item) != NULL;
 }
 
+bool queries_need_server(const struct item *item, const char *ns)
+{
+	if (!attribute_of(item, ns, "query") && !attribute_of(item, ns, "exec"))
+		return false;
+	return !table_engine_has(table_engine_of_namespace(ns), ENGINE_SOURCE_QUERIES);
+}
+
 const char *queries_table_of(const struct item *item, const struct macro_declared **ret)
 {
 	const struct macro_attribute *table;
