@@ -31,8 +31,8 @@
 /* ---- rows of no table ------------------------------------------------------------------------- */
 
 /* A schema for COLUMNS: what row_encode() and row_decode() need of one. NULL for none of them. */
-static int schema_of(struct cell_call *call, const struct table_column *columns, size_t n,
-		     struct schema **ret)
+static int schema_of(struct cell_call *call, const struct table_column *columns,
+		     const size_t *places, size_t n, struct schema **ret)
 {
 	struct cell_arena *arena = cell_arena(call);
 	struct table_column *loose = cell_arena_calloc(arena, n + 1, sizeof *loose);
@@ -46,9 +46,9 @@ static int schema_of(struct cell_call *call, const struct table_column *columns,
 		return 0;
 	if (!loose || n > COLUMNS_MAX)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%zu columns, at most %d", n, COLUMNS_MAX);
-	/* Column N of the statement is the one with number N, wherever the struct has it. */
+	/* It has the order of the statement, wherever the struct has each column. */
 	for (size_t at = 0; at < n; at++) {
-		size_t i = columns[at].number - 1u;
+		size_t i = places[at];
 
 		if (i >= n || loose[i].number)
 			return cell_refuse(call, CELL_INVALID_ARGUMENT, "column number %u of %zu",
@@ -146,6 +146,7 @@ struct querying {
 	struct schema *parameters, *columns;
 	struct query_types types;
 	struct pg_value *values;
+	size_t *places;              /* in the statement, of each of the request's columns */
 	bool *takes_null;            /* of each column */
 	struct query_sealed *sealed; /* the same */
 	uint64_t sent;
@@ -155,8 +156,9 @@ struct querying {
  * The schema of the N COLUMNS. An enum is a plain number, unless TYPES (N_TYPES) say that it
  * has labels. Then it gets the enumerators of a table that declares the type.
  */
-static int enums_complete(struct querying *q, const struct table_column *columns, size_t n,
-			  const struct type *types, size_t n_types, struct schema **ret)
+static int enums_complete(struct querying *q, const struct table_column *columns,
+			  const size_t *places, size_t n, const struct type *types,
+			  size_t n_types, struct schema **ret)
 {
 	struct table_column *copy =
 		cell_arena_calloc(cell_arena(q->call), n + 1, sizeof *copy);
@@ -164,7 +166,7 @@ static int enums_complete(struct querying *q, const struct table_column *columns
 	if (!copy)
 		return cell_refuse(q->call, -ENOMEM, "a query");
 	for (size_t i = 0; i < n; i++) {
-		size_t at = columns[i].number - 1u;
+		size_t at = places[i];
 		const struct table_column *declared;
 		int r;
 
@@ -183,7 +185,7 @@ static int enums_complete(struct querying *q, const struct table_column *columns
 		copy[i].values = declared->values;
 		copy[i].n_values = declared->n_values;
 	}
-	return schema_of(q->call, copy, n, ret);
+	return schema_of(q->call, copy, places, n, ret);
 }
 
 static int parameters_read(struct querying *q, const struct pg_described *described)
@@ -255,7 +257,7 @@ static int columns_check(struct querying *q, const struct pg_described *describe
 	if (!q->takes_null || !q->sealed)
 		return cell_refuse(q->call, -ENOMEM, "a query");
 	for (size_t i = 0; i < count(schema); i++)
-		q->takes_null[q->in->column_types[i].number - 1] =
+		q->takes_null[q->places[i]] =
 			q->in->column_types[i].nullable || q->in->column_types[i].repeated;
 	/* Who wants no columns gets none of those that there are. */
 	if (!schema)
@@ -466,6 +468,65 @@ static int text_describe(struct querying *q, struct pg_described *ret)
 	return r ?: savepoint_do(q, "RELEASE cell_list");
 }
 
+/* The column with number N is the Nth of the statement. NULL without memory. */
+static size_t *places_new(struct querying *q, const struct table_column *columns, size_t n)
+{
+	size_t *places = cell_arena_calloc(cell_arena(q->call), n + 1, sizeof *places);
+
+	for (size_t i = 0; places && i < n; i++)
+		places[i] = columns[i].number - 1u;
+	return places;
+}
+
+/*
+ * A star gives the columns in the table's order, and the database of the build may have had
+ * another one. So a member trades places with the one that has the column of its name.
+ */
+static void places_follow_names(struct querying *q, const struct pg_described *described)
+{
+	const struct table_column *members = q->in->column_types;
+	const size_t n = q->in->n_column_types;
+	size_t *places = q->places;
+
+	if (n != described->n_columns || !strchr(q->text, '*'))
+		return;
+	for (size_t i = 0; i < n; i++)
+		if (places[i] >= n)
+			return;
+	for (size_t i = 0; i < n; i++) {
+		const size_t own = places[i];
+
+		if (strcmp(described->columns[own].name, members[i].name) == 0)
+			continue;
+		for (size_t k = 0; k < n; k++) {
+			if (strcmp(described->columns[places[k]].name, members[i].name) != 0)
+				continue;
+			places[i] = places[k];
+			places[k] = own;
+			break;
+		}
+	}
+}
+
+static int schemas_make(struct querying *q, const struct pg_described *described)
+{
+	const struct table_query_request *in = q->in;
+	const size_t *of_parameters =
+		places_new(q, in->parameter_types, in->n_parameter_types);
+	int r;
+
+	q->places = places_new(q, in->column_types, in->n_column_types);
+	if (!of_parameters || !q->places)
+		return cell_refuse(q->call, -ENOMEM, "a query");
+	places_follow_names(q, described);
+	r = enums_complete(q, in->parameter_types, of_parameters, in->n_parameter_types,
+			   q->types.parameters, described->n_parameters, &q->parameters);
+	if (r)
+		return r;
+	return enums_complete(q, in->column_types, q->places, in->n_column_types,
+			      q->types.columns, described->n_columns, &q->columns);
+}
+
 static int query_in(struct querying *q)
 {
 	struct pg_described described;
@@ -473,12 +534,7 @@ static int query_in(struct querying *q)
 	int r = text_specialize(q) ?: text_describe(q, &described);
 
 	r = r ? r : query_types(q->call, q->session, &described, &q->types);
-	r = r ? r
-	      : enums_complete(q, q->in->parameter_types, q->in->n_parameter_types,
-			       q->types.parameters, described.n_parameters, &q->parameters);
-	r = r ? r
-	      : enums_complete(q, q->in->column_types, q->in->n_column_types,
-			       q->types.columns, described.n_columns, &q->columns);
+	r = r ? r : schemas_make(q, &described);
 	r = r ? r : parameters_read(q, &described);
 	r = r ? r : columns_check(q, &described);
 	if (r)
