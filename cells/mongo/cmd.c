@@ -21,19 +21,23 @@ static const struct opts_command table = {
 	.text = "Tables come from mongo:: attributes; see mongo-macros(7). "
 		"cell-mongo(8) says how to name the server.",
 	.examples = examples,
+	.options = driver_command_options,
 	.arguments = arguments,
 	.has_json = true,
 };
 
 int main(int argc, char **argv)
 {
+	struct driver_options options = { 0 };
 	struct command command;
 	const char *action;
 
-	if (!command_begin(&command, &table, argc, argv, NULL))
+	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
 	action = command_arg(&command, 0);
 	if (action && strcmp(action, "rotate-key") == 0)
-		return command_end(&command, driver_command_rotate_key(&command, "mongo"));
+		return command_end(&command,
+				   driver_command_rotate_key(&command, "mongo",
+							     options.others_stopped));
 	return command_end(&command, driver_command_status(&command, "mongo"));
 }

@@ -25,6 +25,7 @@ static const struct opts_command table = {
 	.text = "Tables come from postgres:: attributes; see postgres-macros(7). The server's address "
 		"and password are in postgres.conf of the cell's state folder: see cell-postgres(8).",
 	.examples = examples,
+	.options = driver_command_options,
 	.arguments = arguments,
 	.has_json = true,
 };
@@ -93,15 +94,16 @@ static int status(struct command *command)
 
 int main(int argc, char **argv)
 {
+	struct driver_options options = { 0 };
 	struct command command;
 	const char *action;
 	int err;
 
-	if (!command_begin(&command, &table, argc, argv, NULL))
+	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
 	action = command_arg(&command, 0);
 	if (action && strcmp(action, "rotate-key") == 0)
-		err = driver_command_rotate_key(&command, "postgres");
+		err = driver_command_rotate_key(&command, "postgres", options.others_stopped);
 	else
 		err = status(&command);
 	return command_end(&command, err);

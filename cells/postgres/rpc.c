@@ -106,8 +106,9 @@ static int status(struct cell_call *call, void *self, const struct postgres_stat
 static int rotate_key(struct cell_call *call, void *self,
 		      const struct postgres_rotate_request *, struct postgres_rotated *out)
 {
+	const struct database_rotate_request request = { .others_stopped = false };
 	struct database_rotated rotated = { 0 };
-	int r = driver_database.rotate_key(call, self, NULL, &rotated);
+	int r = driver_database.rotate_key(call, self, &request, &rotated);
 
 	out->key = rotated.key;
 	out->rows = rotated.rows;

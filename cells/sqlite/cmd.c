@@ -196,7 +196,7 @@ static int act(struct command *command, const struct options *options)
 	if (verb == &table || verb == &status_verb)
 		return driver_command_status(command, "sqlite");
 	if (verb == &rotate_verb)
-		return driver_command_rotate_key(command, "sqlite");
+		return driver_command_rotate_key(command, "sqlite", false);
 	r = sqlite_files(command_call(command), &list);
 	if (!r && verb == &adopt_verb)
 		r = adopt(command, &list);

@@ -238,6 +238,7 @@ check-mongo: everything $(TEST_TOOLS)
 		{ echo 'check-mongo needs mongod or micromamba in PATH' >&2; exit 1; }
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/mongodb/bin" TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
 		sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo) \
+		tests/integration/changes/keys.bats@mongo \
 		tests/integration/changes/outsiders.bats@mongo
 	@PATH="$$PATH:$(abspath $(O))/mongodb/bin" $(MAKE) --no-print-directory check-serializable ENGINE=mongo
 

@@ -5,6 +5,12 @@
 #include <database.cell.h>
 #include <inttypes.h>
 
+const struct opts_option driver_command_options[] = {
+	{ 0, "others-stopped", OPTS_FLAG, offsetof(struct driver_options, others_stopped),
+	  .help = "for rotate-key: no other node that uses this database runs" },
+	{ 0 },
+};
+
 static const struct show listing = {
 	.rows = "tables",
 	.columns = { { "place", "TABLE", .may_shrink = true },
@@ -41,11 +47,12 @@ int driver_command_status(struct command *command, const char *cell)
 	return show_reply(command, &database_status_report_type, &report, &listing);
 }
 
-int driver_command_rotate_key(struct command *command, const char *cell)
+int driver_command_rotate_key(struct command *command, const char *cell, bool others_stopped)
 {
+	const struct database_rotate_request request = { .others_stopped = others_stopped };
 	struct database_rotated rotated;
-	int err = database_rotate_key(cell_to(command_call(command), cell, 0),
-				      &(struct database_rotate_request){ 0 }, &rotated);
+	int err = database_rotate_key(cell_to(command_call(command), cell, 0), &request,
+				      &rotated);
 
 	if (err)
 		return err;
@@ -54,5 +61,11 @@ int driver_command_rotate_key(struct command *command, const char *cell)
 				    show_value(&database_rotated_type, &rotated, NULL));
 	out_print(&command->out, OUT_PLAIN, "key %u; %" PRIu64 " rows sealed again\n",
 		  rotated.key, rotated.rows);
+	if (others_stopped)
+		command_note(
+			command,
+			"now copy the file keys from the state folder of %s to the other "
+			"nodes, then start them; see cell-%s(8)",
+			cell, cell);
 	return 0;
 }

@@ -65,44 +65,6 @@ static int on_describe(struct cell_call *call, void *self, const struct table_ta
 	return r;
 }
 
-static int table_reseal(struct cell_call *call, struct driver *driver,
-			const struct driver_record *record, uint64_t *n)
-{
-	const struct table_table_ref ref = { .store = record->store, .name = record->name };
-	DRIVER_SESSION s = { .call = call, .driver = driver, .is_long = true };
-	DRIVER_VIEW *view = NULL;
-	int r = driver_open(&s) ?: driver_view_find(&s, &ref, &view);
-
-	if (r || !view->has_encrypted)
-		return r;
-	if (driver->ops->reseal)
-		return driver->ops->reseal(&s, view, n);
-	driver_close(&s);
-	return driver_reseal(call, driver, view, n);
-}
-
-static int on_rotate_key(struct cell_call *call, void *self,
-			 const struct database_rotate_request *, struct database_rotated *out)
-{
-	const struct driver_filter filter = { .only_current = true };
-	struct driver_session s = { .call = call, .driver = self };
-	const struct cell_peer *peer = cell_call_peer(call);
-	struct driver_record *records = NULL;
-	size_t n = 0;
-	int r;
-
-	if (!peer->is_outside && *peer->cell)
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "only a user may rotate the key, not cell '%s'",
-				   peer->cell);
-	r = driver_open(&s) ?: seal_rotate(s.driver->seal, cell_error_slot(call)) ?: driver_list(&s, &filter, &records, &n);
-	driver_close(&s);
-	for (size_t i = 0; !r && i < n; i++)
-		r = table_reseal(call, self, &records[i], &out->rows);
-	out->key = seal_newest(s.driver->seal);
-	return r;
-}
-
 const char *driver_place(struct cell_call *call, const struct driver *driver,
 			 const struct table_table *table)
 {
@@ -162,7 +124,7 @@ static int on_status(struct cell_call *call, void *self,
 
 const struct database_handlers driver_database = {
 	.status = on_status,
-	.rotate_key = on_rotate_key,
+	.rotate_key = driver_on_rotate_key,
 	.describe = on_describe,
 	.raise_serial = on_raise_serial,
 };

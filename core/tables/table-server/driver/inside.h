@@ -170,6 +170,14 @@ void driver_deployed_mark(struct cell_macro_work *work);
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,
 				const char *name);
 
+/* ---- rotate.c ---- */
+
+struct database_rotate_request;
+struct database_rotated;
+int driver_on_rotate_key(struct cell_call *call, void *self,
+			 const struct database_rotate_request *in,
+			 struct database_rotated *out);
+
 /* ---- convert.c ---- */
 
 /* As driver_convert(), for rows that are not sealed. Checks are left out. */

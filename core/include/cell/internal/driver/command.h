@@ -1,7 +1,15 @@
 /* The actions that the commands of all driver cells have. Both know --json. */
 #pragma once
 
+#include <cell/internal/opts.h>
+
 struct command;
 
+/* The options of an engine whose server several nodes may use. */
+struct driver_options {
+	bool others_stopped;
+};
+extern const struct opts_option driver_command_options[];
+
 int driver_command_status(struct command *command, const char *cell);
-int driver_command_rotate_key(struct command *command, const char *cell);
+int driver_command_rotate_key(struct command *command, const char *cell, bool others_stopped);
