@@ -20,6 +20,7 @@ struct program {
 	const char **signals;    /* those that CELL_JOBS_NOTE() of cell/jobs.h writes */
 	const char **numbers;    /* those of ELF_SECTION_NUMBERS; or NULL */
 	const char **stored;     /* those of the section cell_stored; or NULL */
+	const char **statements; /* see statements_find(); or NULL */
 	bool may_have_tables;    /* its manifest lets it declare some */
 	bool may_open_sealed;    /* and get the keys of personal data */
 	bool has_old_buckets;    /* its library for buckets cannot follow a rename */
@@ -159,6 +160,10 @@ int check_order(struct command *command, const struct deploy_order *order);
 
 /* ---- cmd_check_undo.c ---- */
 
+/* The other deployments that may call CELL. */
+int callers_list(struct command *command, const char *cell,
+		 struct deploy_copies *ret_callers);
+
 /* *RET_CALLER is another deployed cell that may call CELL, or NULL. */
 int caller_find(struct command *command, const char *cell, const char **ret_caller);
 
@@ -245,6 +250,14 @@ int check_moved_tables(struct command *command, const struct options *o,
 
 /* CELL has gone back to its stable version. Warn of the changes that stay. */
 void table_changes_report_kept(struct command *command, const struct planned *cell);
+
+/* ---- cmd_check_sql.c ---- */
+
+/*
+ * Refuse CELL if a statement that PostgreSQL runs as it is written would not fit its table,
+ * unless O accepts that. It looks at the new version, and at all deployed cells. Blocks.
+ */
+int check_sql(struct command *command, const struct options *o, const struct planned *cell);
 
 /* ---- cmd_engines.c ---- */
 

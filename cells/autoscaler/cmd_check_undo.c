@@ -59,9 +59,7 @@ static bool is_caller(struct command *command, const struct deploy_deployment *c
 	return false;
 }
 
-/* The other deployments that may call CELL. */
-static int callers_list(struct command *command, const char *cell,
-			struct deploy_copies *ret_callers)
+int callers_list(struct command *command, const char *cell, struct deploy_copies *ret_callers)
 {
 	struct deploy_copies all;
 	int err = deployments_get(command, &all);

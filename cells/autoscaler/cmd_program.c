@@ -1,5 +1,6 @@
 /* Looks into the program of a bundle: its ELF sections, and its schema. */
 #include "cmd_check.h"
+#include "cmd_statements.h"
 
 #include <cell/config.h>
 #include <cell/internal/elf_section.h>
@@ -53,6 +54,19 @@ static int strings_read(struct command *command, const uint8_t *file, size_t len
 	return 0;
 }
 
+static int statements_read(struct command *command, const uint8_t *file, size_t len,
+			   struct program *program)
+{
+	struct elf_view constants = { 0 };
+	int r = elf_section_next(file, len, ".rodata", &(uint64_t){ 0 }, &constants,
+				 &command->error);
+
+	if (r < 0)
+		return r;
+	program->statements = statements_find(command, &constants);
+	return 0;
+}
+
 /* A program has the full name of each method that it may call. */
 static bool has_method(const void *file, size_t len, const char *name)
 {
@@ -97,6 +111,8 @@ int program_read_sections(struct command *command, const char *path, struct prog
 		r = strings_read(command, file, len, ELF_SECTION_NUMBERS, &program->numbers);
 	if (r == 0)
 		r = strings_read(command, file, len, "cell_stored", &program->stored);
+	if (r == 0 && has_text(file, len, SQL_ENGINE))
+		r = statements_read(command, file, len, program);
 	program->has_old_buckets = has_method(file, len, "cell.blob.v1.Blob/Declare") &&
 				   !has_method(file, len, "cell.blob.v1.Blob/Attach");
 	program->may_keep_keys = has_text(file, len, "cell_inbox");

@@ -295,7 +295,7 @@ static int release_check(struct command *command, const struct options *o,
 	if (!err && cell->wanted)
 		err = check_version(command, o, cell);
 	if (!err)
-		err = check_moved_tables(command, o, cell);
+		err = check_moved_tables(command, o, cell) ?: check_sql(command, o, cell);
 	if (!err && !cell->wanted && !o->force)
 		err = check_moved_rows(command, cell);
 	if (err)

@@ -1,4 +1,5 @@
 /* The changes that a deploy would make to existing tables, or that a failed one has left. */
+#include "cmd_statements.h"
 #include "cmd_tables.h"
 
 #include <cell/internal/table/interim.h>
@@ -6,6 +7,7 @@
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/rules.h>
+#include <cell/internal/text.h>
 
 #define ASK_MS 60000
 
@@ -224,6 +226,23 @@ static bool seals(const struct migration *m, const struct migration_step *step)
 	       len_before(m->after->columns[step->after].told->name, PERSONAL_SEALED);
 }
 
+/* An undo neither renames nor removes a column, so such a statement fails for good. */
+static bool breaks_stable_sql(const struct listing *listing, const struct live *live,
+			      const struct migration *m, const struct migration_step *step)
+{
+	struct statement_filter filter = { .table = m->before->told->name };
+
+	if (!starts_with(live->database, SQL_ENGINE))
+		return false;
+	if (step->kind == MIGRATION_RENAME_COLUMN)
+		filter.column = m->before->columns[step->before].told->name;
+	else if (step->kind == MIGRATION_ADD_COLUMN)
+		filter.need = STATEMENT_NEEDS_STAR;
+	else
+		return false;
+	return statements_match(listing->command, listing->stable.statements, filter) != NULL;
+}
+
 static int steps_list(struct listing *listing, const struct live *live,
 		      const struct schema *target)
 {
@@ -247,6 +266,7 @@ static int steps_list(struct listing *listing, const struct live *live,
 			change.rows = rows_count(live, m.before->columns[step->before].told);
 			change.is_final = true;
 		}
+		change.is_final |= breaks_stable_sql(listing, live, &m, step);
 		if (!change.rows && !all_rows)
 			all_rows = rows_count(live, NULL);
 		if (!change.rows)
@@ -272,6 +292,21 @@ static const char *database_of(const struct listing *listing, const struct table
 	return command_text(listing->command, "%s@%s", engine, node);
 }
 
+/*
+ * Only a node's owner may read its tables. Then the earlier deploys must tell.
+ * LIVE gets no schema if the table is new.
+ */
+static int live_find(struct live *live, const struct listing *listing,
+		     const struct table *old, const struct table *next)
+{
+	if ((live_read(live, next) == 0 && live->schema) || !old)
+		return 0;
+	live->has_had =
+		deployment_has_passed(listing->holder, listing->cell->version->bundle.hash);
+	return schema_new(&live->schema, old->declared.body, old->declared.n_body,
+			  &listing->command->error);
+}
+
 static int table_list(struct listing *listing, const struct table *old,
 		      const struct table *next)
 {
@@ -285,18 +320,9 @@ static int table_list(struct listing *listing, const struct table *old,
 					   .n_tables = 1,
 					   .drops_indexes = !next->schema->told->shared };
 	struct derived restored;
-	int err = 0;
+	int err = live_find(&live, listing, old, next);
 
-	/* Only a node's owner may read its tables. Then the earlier deploys must tell. */
-	if (live_read(&live, next) < 0 || !live.schema) {
-		if (!old)
-			return 0;
-		live.has_had = deployment_has_passed(listing->holder,
-						     listing->cell->version->bundle.hash);
-		err = schema_new(&live.schema, old->declared.body, old->declared.n_body,
-				 &command->error);
-	}
-	if (err)
+	if (err || !live.schema)
 		return err;
 	if (!live.has_had || interim_is_for(live.schema, next->schema))
 		return steps_list(listing, &live, next->schema);
@@ -397,6 +423,49 @@ struct planned_changes table_changes_list(struct command *command, const struct 
 		command->error = (struct cell_error){ .code = 0 };
 	}
 	return listing.changes;
+}
+
+/* ---- for other checks ---- */
+
+struct visitor {
+	struct listing listing;
+	const char *ns;
+	void (*visit)(const struct changed_table *change, void *userdata);
+	void *userdata;
+};
+
+static int table_visit(struct listing *listing, const struct table *old,
+		       const struct table *next)
+{
+	const struct visitor *visitor = cell_container_of(listing, struct visitor, listing);
+	cell_cleanup(live_deinit) struct live live = { .command = listing->command };
+	struct changed_table change = { .next = next->schema };
+	int err;
+
+	if (strcmp(next->declared.ns, visitor->ns) != 0)
+		return 0;
+	live.database = database_of(listing, next);
+	err = live_find(&live, listing, old, next);
+	if (err || !live.schema)
+		return err;
+	change.now = live.schema;
+	change.keeps_columns = live.has_had && !interim_is_for(live.schema, next->schema);
+	visitor->visit(&change, visitor->userdata);
+	return 0;
+}
+
+int table_changes_each(struct command *command, const struct planned *cell, const char *ns,
+		       void (*visit)(const struct changed_table *change, void *userdata),
+		       void *userdata)
+{
+	struct visitor visitor = {
+		.listing = { .command = command, .cell = cell, .visit = table_visit },
+		.ns = ns,
+		.visit = visit,
+		.userdata = userdata,
+	};
+
+	return tables_list(&visitor.listing);
 }
 
 /* ---- tables that come from another cell ---- */

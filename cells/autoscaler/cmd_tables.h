@@ -56,6 +56,18 @@ void table_check_widths(struct command *command, const char *database,
 void table_advise_dropped(struct command *command, const char *database,
 			  const struct table *table, struct strbuf *harms);
 
+/* A table that a deploy may change. */
+struct changed_table {
+	const struct schema *now;  /* as the database has it */
+	const struct schema *next; /* as the new version declares it */
+	bool keeps_columns; /* it has had that declaration, so only its name may change */
+};
+
+/* Call VISIT for each such table of CELL in the namespace NS. Blocks. */
+int table_changes_each(struct command *command, const struct planned *cell, const char *ns,
+		       void (*visit)(const struct changed_table *change, void *userdata),
+		       void *userdata);
+
 /* False only if NODE says that it has no rows of TABLE; with "", each node. Blocks. */
 bool holders_may_exist(struct command *command, const struct table *table, const char *node);
 

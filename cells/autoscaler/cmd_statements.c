@@ -1,0 +1,115 @@
+#include "cmd_statements.h"
+
+#include <cell/internal/table/token.h>
+#include <ctype.h>
+
+/* A statement that uses a table has a verb, and later one more keyword. */
+static const struct form {
+	const char *verb, *later;
+} forms[] = {
+	{ "SELECT", "FROM" }, { "UPDATE", "SET" },  { "INSERT", "INTO" },
+	{ "DELETE", "FROM" }, { "MERGE", "USING" }, { "TRUNCATE", NULL },
+};
+
+static bool is_in_name(char c)
+{
+	return isalnum((unsigned char)c) || c == '_';
+}
+
+static bool has_word(const char *text, const char *word)
+{
+	for (const char *at = text; (at = strcasestr(at, word)); at++)
+		if ((at == text || !is_in_name(at[-1])) && !is_in_name(at[strlen(word)]))
+			return true;
+	return false;
+}
+
+/* Other constants may stand right before a statement, so it begins at its first verb. */
+static const char *statement_start(const char *text)
+{
+	const char *first = NULL;
+
+	for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+		const char *verb = strcasestr(text, forms[i].verb);
+
+		if (!verb || !has_word(verb, forms[i].verb))
+			continue;
+		if (forms[i].later && !has_word(verb, forms[i].later))
+			continue;
+		if (!first || verb < first)
+			first = verb;
+	}
+	return first;
+}
+
+const char **statements_find(struct command *command, const struct elf_view *constants)
+{
+	/* No statement is shorter than its verb. */
+	const size_t n_max = constants->len / strlen("MERGE");
+	const char **all = command_alloc(command, (n_max + 1) * sizeof *all);
+	size_t n = 0;
+
+	for (size_t at = 0, len; at < constants->len; at += len + 1) {
+		const char *text = (const char *)constants->bytes + at;
+		const char *start;
+
+		len = strnlen(text, constants->len - at);
+		if (at + len == constants->len)
+			break;
+		start = statement_start(text);
+		if (start)
+			all[n++] = command_text(command, "%s", start);
+	}
+	return all;
+}
+
+/* A star in parentheses gives no columns to the program. */
+static bool returns_star(const struct sql_token *at)
+{
+	for (; at->kind != SQL_END; at = at->next)
+		if (sql_token_is(at, "SELECT DISTINCT ALL RETURNING , .") &&
+		    sql_token_is(at->next, "*"))
+			return true;
+	return false;
+}
+
+static bool inserts_by_order(const struct sql_token *at)
+{
+	for (; at->kind != SQL_END; at++) {
+		const struct sql_token *end = at + 1;
+
+		if (!sql_token_is(at, "INTO"))
+			continue;
+		while (end->kind != SQL_END && !sql_token_is(end, "( VALUES SELECT"))
+			end++;
+		if (sql_token_is(end, "VALUES SELECT"))
+			return true;
+	}
+	return false;
+}
+
+static bool has_need(struct command *command, const char *text, enum statement_need need)
+{
+	const struct sql_token *tokens;
+
+	if (need == STATEMENT_NEEDS_NAME)
+		return true;
+	tokens = sql_tokens_in(SQL_SYNTAX_POSTGRES, text, cell_arena(command_call(command)));
+	if (!tokens)
+		return true;
+	return need == STATEMENT_NEEDS_STAR ? returns_star(tokens) : inserts_by_order(tokens);
+}
+
+const char *statements_match(struct command *command, const char *const *statements,
+			     struct statement_filter filter)
+{
+	for (const char *const *it = statements; it && *it; it++) {
+		if (!has_word(*it, filter.table))
+			continue;
+		if (filter.column && !has_word(*it, filter.column))
+			continue;
+		if (has_need(command, *it, filter.need))
+			return *it;
+	}
+	return NULL;
+}
