@@ -1,12 +1,12 @@
 /* cell call: one method of a running cell, by its live schema, with JSON. */
 #include "cli/input.h"
-#include "node/node.h"
 
 #include "ops.cell.h"
 #include "ticket.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/descriptor.h>
 #include <cell/internal/json/json.h>
 #include <cell/internal/json/text.h>

@@ -4,11 +4,11 @@
  * The node is told nothing. Its watchdog leaves an instance alone while the kernel says that
  * a debugger is attached, and the kernel decides who may attach one.
  */
-#include "node/node.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/command_arena.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/place.h>
 #include <errno.h>

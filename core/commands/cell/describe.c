@@ -1,9 +1,9 @@
 /* cell describe: what a running cell serves, from its own schema. */
-#include "node/node.h"
 #include "schema/print.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_node.h>
 
 struct options {
 	uint64_t instance;

@@ -1,10 +1,10 @@
 /* cell disable: a cell does not run here until it is enabled again. */
-#include "node/deployed.h"
-#include "node/known.h"
-#include "node/node.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_known.h>
+#include <cell/internal/command_node.h>
 
 static const struct opts_argument arguments[] = {
 	{ "CELL", .help = "the cell to disable; without it: list the disabled cells",

@@ -1,11 +1,8 @@
 /* cell doctor: whether this machine can run cells, and what would mend it. */
 #include "node/filesystem.h"
-#include "node/node.h"
 #include "node/part.h"
 #include "node/probe.h"
 #include "node/sandbox.h"
-#include "node/setup.h"
-#include "cli/verbs.h"
 
 #include "../../runtime/machine/cgroup.h"
 #include "../../runtime/machine/writers.h"
@@ -15,6 +12,9 @@
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_node.h>
+#include <cell/internal/command_setup.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/optional.h>
 #include <dirent.h>
 #include <fcntl.h>

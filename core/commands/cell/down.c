@@ -1,6 +1,5 @@
 /* cell down: ends the node, and sees to it that nothing of it is left. */
 #include "node/door.h"
-#include "node/setup.h"
 
 #include "../../runtime/machine/cgroup.h"
 #include "../../runtime/machine/processes.h"
@@ -12,6 +11,7 @@
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_setup.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>

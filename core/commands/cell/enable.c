@@ -1,9 +1,9 @@
 /* cell enable: what `cell disable` did is taken back. */
-#include "node/deployed.h"
-#include "node/node.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_node.h>
 
 static const struct opts_argument arguments[] = {
 	{ "CELL", .help = "a cell that was disabled", .words = OPTS_CELL },

@@ -1,12 +1,12 @@
 /* cell forget: the node does not know a cell any more that was run from elsewhere, or
  * deployed. */
-#include "node/deployed.h"
-#include "node/known.h"
-#include "node/node.h"
 
 #include "nucleus.cell.h"
 
 #include <cell/internal/command_audit.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_known.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/command_expiry.h>
 #include <cell/cell.h>

@@ -1,7 +1,5 @@
 /* cell health: asks every instance whether it can do its work. */
-#include "node/deployed.h"
 #include "node/mesh.h"
-#include "node/node.h"
 #include "node/old_programs.h"
 #include "node/part.h"
 #include "node/redundancy.h"
@@ -13,6 +11,8 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
 #include <cell/internal/table/engine.h>

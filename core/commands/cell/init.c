@@ -3,10 +3,10 @@
 #include "node/member.h"
 #include "node/name.h"
 #include "node/server.h"
-#include "node/setup.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_setup.h>
 #include <stdlib.h>
 #include <string.h>
 

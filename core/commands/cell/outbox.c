@@ -1,12 +1,12 @@
 /* cell outbox: the calls that wait in a program's outbox, and those that have failed. */
-#include "node/deployed.h"
-#include "node/node.h"
 
 #include "celldb.cell.h"
 #include "macro.cell.h"
 #include "database.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/show.h>
 #include <cell/internal/table/engine.h>

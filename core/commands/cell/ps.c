@@ -1,11 +1,11 @@
 /* cell ps: the instances that run here or elsewhere, and with -a the cells that do not. */
-#include "node/node.h"
 #include "node/sandbox.h"
 
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
 #include <cell/internal/text.h>

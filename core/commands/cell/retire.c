@@ -1,12 +1,12 @@
 /* cell retire: one instance fewer, drained first. */
-#include "node/deployed.h"
-#include "node/node.h"
 #include "node/part.h"
 
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/place.h>
 #include <cell/internal/routes.h>
 

@@ -1,14 +1,14 @@
 /* cell run: one instance, ready and healthy, or the reason why not. */
 #include "node/changed.h"
-#include "node/node.h"
 #include "node/region.h"
-#include "node/setup.h"
 
 #include "ops.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_node.h>
+#include <cell/internal/command_setup.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/last_words.h>
 #include <cell/internal/manifest_path.h>

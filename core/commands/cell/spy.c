@@ -1,5 +1,4 @@
 /* cell spy: the calls of a cell as they pass, decoded. */
-#include "node/node.h"
 #include "schema/tapped.h"
 
 #include "ops.cell.h"
@@ -7,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/frame.h>
 #include <cell/internal/json/text.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* cell top: what instances do, live. */
 #include "node/breakers.h"
-#include "node/node.h"
 #include "node/sample.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
 #include <curses.h>

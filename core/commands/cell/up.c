@@ -2,12 +2,9 @@
 #include "node/conf_recover.h"
 #include "node/foreground.h"
 #include "node/name.h"
-#include "node/node.h"
 #include "node/part.h"
 #include "node/sandbox.h"
-#include "node/setup.h"
 #include "node/variables.h"
-#include "cli/verbs.h"
 
 #include "../../runtime/machine/cgroup.h"
 
@@ -17,6 +14,9 @@
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_node.h>
+#include <cell/internal/command_setup.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/optional.h>
 #include <cell/internal/packages.h>
 #include <cell/internal/subprocess.h>

@@ -10,9 +10,6 @@
  */
 #include "mesh.h"
 
-#include "../node/known.h"
-#include "../node/node.h"
-
 #include "celldb.cell.h"
 #include "deploy.cell.h"
 #include "ops.cell.h"
@@ -20,6 +17,8 @@
 #include "stream.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_known.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>

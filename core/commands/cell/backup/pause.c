@@ -1,11 +1,10 @@
 #include "backup.h"
 
-#include "../node/deployed.h"
-#include "../node/known.h"
-#include "../node/node.h"
-
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_known.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>

@@ -1,9 +1,8 @@
 #include "backup.h"
 
-#include "../cli/verbs.h"
-
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/path.h>
 #include <cell/internal/subprocess.h>
 #include <string.h>

@@ -5,10 +5,9 @@
  */
 #include "remote.h"
 
-#include "../node/setup.h"
-
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
+#include <cell/internal/command_setup.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/own_folder.h>

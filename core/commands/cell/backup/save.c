@@ -1,13 +1,12 @@
 #include "mesh.h"
 
-#include "../node/node.h"
-
 #include "celldb.cell.h"
 #include "locator.cell.h"
 #include "ops_checks.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>

@@ -1,8 +1,7 @@
 /* A node is restored while it does not run, but only the cell egress can download. */
 #include "remote.h"
 
-#include "../cli/verbs.h"
-
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/path.h>
 #include <cell/internal/subprocess.h>
 #include <fcntl.h>

@@ -1,10 +1,10 @@
 #include <cell/internal/command.h>
 
 #include "offer.h"
-#include "verbs.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/file.h>
 #include <cell/internal/inifile.h>
 #include <cell/internal/manifest.h>

@@ -4,9 +4,8 @@
  */
 #include <cell/internal/command.h>
 
-#include "verbs.h"
-
 #include <cell/cell.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/program.h>
 #include <cell/internal/remote.h>
 #include <errno.h>

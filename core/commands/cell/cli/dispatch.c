@@ -1,7 +1,6 @@
 #include "dispatch.h"
 
-#include "verbs.h"
-
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/optional.h>
 #include <errno.h>

@@ -1,8 +1,7 @@
 /* What `cell help` shows. */
 #include "dispatch.h"
 
-#include "verbs.h"
-
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/optional.h>
 #include <stdlib.h>

@@ -1,11 +1,10 @@
 #include "offer.h"
 
-#include "../node/node.h"
-#include "verbs.h"
-
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_node.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/place.h>
 #include <string.h>
 

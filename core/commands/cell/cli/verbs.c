@@ -1,4 +1,4 @@
-#include "verbs.h"
+#include <cell/internal/command_verbs.h>
 
 #include <cell/internal/facts.h>
 #include <cell/internal/program.h>

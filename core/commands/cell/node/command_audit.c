@@ -1,9 +1,9 @@
 #include <cell/internal/command_audit.h>
 
 #include "core.cell.h"
-#include "setup.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_setup.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/path.h>
 #include <cell/internal/remote.h>

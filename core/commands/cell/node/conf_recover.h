@@ -1,7 +1,7 @@
 /* The settings of a node whose state directory has come without them. */
 #pragma once
 
-#include "setup.h"
+#include <cell/internal/command_setup.h>
 
 struct command;
 

@@ -1,8 +1,7 @@
-#include "deployed.h"
-
-#include "node.h"
+#include <cell/internal/command_deployed.h>
 
 #include <cell/cell.h>
+#include <cell/internal/command_node.h>
 #include <string.h>
 
 #define ASK_MS 2000

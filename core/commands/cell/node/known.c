@@ -1,4 +1,4 @@
-#include "known.h"
+#include <cell/internal/command_known.h>
 
 #include "core.cell.h"
 

@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "setup.h"
+#include <cell/internal/command_setup.h>
 
 /*
  * Whether the node may be called NAME from now on. A member that others know by its name may

@@ -1,7 +1,5 @@
 #include "mesh.h"
 
-#include "deployed.h"
-#include "node.h"
 #include "old_programs.h"
 #include "unchecked.h"
 
@@ -10,6 +8,8 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/engine.h>

@@ -1,7 +1,7 @@
 /* A node's name, as the commands find it while the node does not run. */
 #pragma once
 
-#include "setup.h"
+#include <cell/internal/command_setup.h>
 
 /* 0, or CELL_INVALID_ARGUMENT with the rule. */
 int name_check(const char *name, struct cell_error *err);

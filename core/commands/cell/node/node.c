@@ -1,4 +1,4 @@
-#include "node.h"
+#include <cell/internal/command_node.h>
 
 #include "ops.cell.h"
 

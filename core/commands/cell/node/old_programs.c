@@ -1,7 +1,5 @@
 #include "old_programs.h"
 
-#include "deployed.h"
-#include "node.h"
 #include "old_libcell.h"
 #include "unchecked.h"
 
@@ -10,6 +8,8 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command_arena.h>
+#include <cell/internal/command_deployed.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/deployment.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/path.h>

@@ -1,11 +1,10 @@
 #include <cell/internal/packages.h>
 
-#include "known.h"
-
 #include "core.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_known.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/trust.h>

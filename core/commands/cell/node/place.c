@@ -1,12 +1,11 @@
 #include <cell/internal/place.h>
 
-#include "../cli/verbs.h"
-#include "node.h"
-
 #include "core.cell.h"
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_node.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/optional.h>

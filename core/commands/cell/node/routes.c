@@ -1,11 +1,10 @@
 #include <cell/internal/routes.h>
 
-#include "node.h"
-
 #include "http.cell.h"
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/http_marks.h>
 #include <string.h>
 

@@ -1,10 +1,9 @@
 #include "sandbox.h"
 
-#include "../cli/verbs.h"
-
 #include "core.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/file.h>
 #include <cell/internal/inifile.h>
 #include <cell/internal/user_node.h>

@@ -3,8 +3,8 @@
 
 #include "../../../runtime/machine/sandbox_mode.h"
 #include "probe.h"
-#include "setup.h"
 
+#include <cell/internal/command_setup.h>
 #include <stdbool.h>
 
 /* The setting in SETUP's node.conf. SANDBOX_UNSET if it has none, or cannot be read. */

@@ -1,10 +1,9 @@
 /* `cell init --server`: the first server of a mesh. See cell-servers(7). */
 #pragma once
 
-#include "setup.h"
-
 #include <cell/internal/address.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_setup.h>
 
 /* The first address of this machine that HOST[:PORT] stands for, in numbers. May block. */
 int server_address(struct command *command, const char *text,

@@ -1,4 +1,4 @@
-#include "setup.h"
+#include <cell/internal/command_setup.h>
 
 #include "../../../runtime/libcell/base/rundir.h"
 

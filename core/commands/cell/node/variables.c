@@ -1,6 +1,5 @@
 #include "variables.h"
 
-#include "../cli/verbs.h"
 #include "name.h"
 
 #include "gateway.cell.h"
@@ -9,6 +8,7 @@
 #include <cell/duration.h>
 #include <cell/internal/address.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/dns_name.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/host.h>

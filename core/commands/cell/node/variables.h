@@ -1,9 +1,8 @@
 /* The variables with which a container starts its node. See cell-up(1). */
 #pragma once
 
-#include "setup.h"
-
 #include <cell/internal/command.h>
+#include <cell/internal/command_setup.h>
 
 /* Of the inviter. */
 #define VARIABLES_ADDRESSES_MAX 4
