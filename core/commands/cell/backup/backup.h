@@ -19,7 +19,7 @@
 #define ONLINE_FORGOTTEN "online/forgotten"
 
 /* In the state directory: what a restore leaves for the owner. */
-#define RESTORE_KEPT  ".restored"
+#define RESTORE_KEPT ".restored"
 
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;

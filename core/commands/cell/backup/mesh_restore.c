@@ -56,9 +56,10 @@ static int nodes_assign(struct mesh_restoring *mesh)
 
 static json_t *step_new(const struct mesh_restoring *mesh, const char *name)
 {
-	return json_pack("{s:s, s:s, s:s, s:O, s:O*, s:b}", "step", name, "id", mesh->id, "main",
-			 mesh->main->name, "names", mesh->names, "time_ms",
-			 json_object_get(mesh->contents, "time_ms"), "is_copy", !mesh->options->same_mesh);
+	return json_pack("{s:s, s:s, s:s, s:O, s:O*, s:b}", "step", name, "id", mesh->id,
+			 "main", mesh->main->name, "names", mesh->names, "time_ms",
+			 json_object_get(mesh->contents, "time_ms"), "is_copy",
+			 !mesh->options->same_mesh);
 }
 
 static int step_take(struct mesh_restoring *mesh, const char *name)
@@ -310,8 +311,7 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 		return 0;
 	}
 	command->exit_on_error = EXIT_UNHEALTHY;
-	return command_fail(
-		command, CELL_UNAVAILABLE,
-		"the data is whole and the doors are open, but %s",
-mesh.lacks_programs ? "not all programs run" : REPLICATE_ADVICE);
+	return command_fail(command, CELL_UNAVAILABLE,
+			    "the data is whole and the doors are open, but %s",
+			    mesh.lacks_programs ? "not all programs run" : REPLICATE_ADVICE);
 }

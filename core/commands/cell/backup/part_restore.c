@@ -468,10 +468,12 @@ static void secrets_warn(struct restoring *it)
 	for (size_t i = 0; i < listing.n_secrets; i++) {
 		const struct secret_info *secret = &listing.secrets[i];
 
-		if (!secret->shared && secret->n_cells && secret->source == SECRET_SOURCE_FILE)
-			backup_warn(it->command,
-				    "%s may lack a secret on the other servers; run on %s: cell secret share %s",
-				    secret->cells[0], it->part->node.node, secret->name);
+		if (!secret->shared && secret->n_cells &&
+		    secret->source == SECRET_SOURCE_FILE)
+			backup_warn(
+				it->command,
+				"%s may lack a secret on the other servers; run on %s: cell secret share %s",
+				secret->cells[0], it->part->node.node, secret->name);
 	}
 }
 
@@ -575,24 +577,15 @@ static const struct step {
 	const char *name;
 	int (*take)(struct restoring *it);
 } steps[] = {
-	{ "look", step_look },
-	{ "shut", step_shut },
-	{ "unpack", step_unpack },
-	{ "objects", step_objects },
-	{ "cluster", step_cluster },
-	{ "stream", step_stream },
-	{ "topics", step_topics },
-	{ "place", step_place },
-	{ "databases", step_databases },
-	{ "tables", step_tables },
-	{ "whole", step_whole },
-	{ "start", step_start },
-	{ "tokens", step_tokens },
-	{ "programs", step_programs },
-	{ "open", step_open },
-	{ "end", step_end },
-	{ "copies", step_copies },
-	{ "dht", step_dht },
+	{ "look", step_look },           { "shut", step_shut },
+	{ "unpack", step_unpack },       { "objects", step_objects },
+	{ "cluster", step_cluster },     { "stream", step_stream },
+	{ "topics", step_topics },       { "place", step_place },
+	{ "databases", step_databases }, { "tables", step_tables },
+	{ "whole", step_whole },         { "start", step_start },
+	{ "tokens", step_tokens },       { "programs", step_programs },
+	{ "open", step_open },           { "end", step_end },
+	{ "copies", step_copies },       { "dht", step_dht },
 };
 
 static int step_take(struct restoring *it)

@@ -233,9 +233,9 @@ int part_snapshots_take(struct saving *saving)
 		return r;
 	json_object_foreach(before, table, value)
 		if (!json_object_get(after, table))
-			return command_fail(saving->command, CELL_ABORTED,
-					    "the %s was moved or dropped meanwhile; try again",
-					    table);
+			return command_fail(
+				saving->command, CELL_ABORTED,
+				"the %s was moved or dropped meanwhile; try again", table);
 	return 0;
 }
 

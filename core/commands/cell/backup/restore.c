@@ -259,7 +259,8 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 	/* A new node must not found a mesh at the address of the old one. */
 	server = setup_server_line(saved);
 	if (server && to == conf && !restoring->options->same_node) {
-		saved = command_text(command, "%.*s; %s", (int)(server - saved), saved, server);
+		saved = command_text(command, "%.*s; %s", (int)(server - saved), saved,
+				     server);
 		len = strlen(saved);
 	}
 	r = folder_create_above(command_text(command, "%s", to), 0755);
@@ -361,7 +362,8 @@ static int stage_move(struct restoring *restoring, int statedir)
 	if (rename("state", RESTORE_MOVING) < 0 || syncfs(statedir) < 0)
 		return path_fail(err, -errno, "sync", restoring->setup.statedir);
 	for (size_t i = 0; i < n; i++)
-		if (renameat(AT_FDCWD, command_text(restoring->command, RESTORE_MOVING "/%s", names[i]),
+		if (renameat(AT_FDCWD,
+			     command_text(restoring->command, RESTORE_MOVING "/%s", names[i]),
 			     statedir, names[i]) < 0)
 			return path_fail(err, -errno, "move the state of", names[i]);
 	if (rmdir(RESTORE_MOVING) < 0 ||

@@ -185,7 +185,8 @@ int schedule_show(struct command *command)
 			  tried, schedule.failure, line,
 			  period_of(command, schedule.every_ms));
 	else if (*tried)
-		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n%s", tried, schedule.warnings);
+		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n%s", tried,
+			  schedule.warnings);
 	return 0;
 }
 

@@ -18,7 +18,7 @@
 #define ENCODED_MIN_BYTES 512
 /* A dump of even the smallest compressed backup has so many bytes. */
 #define PRINTED_WARN_BYTES 1024
-#define BASE64_LINES      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/\r\n"
+#define BASE64_LINES       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/\r\n"
 
 /* ---- files without a name, which vanish if we are killed ---- */
 
@@ -142,7 +142,8 @@ static int stem_choose(struct target *target, const struct core_node_status *nod
 		return r;
 	if (strspn(id, "0123456789abcdef") != COPY_DIGITS)
 		return command_fail(command, CELL_DATA_LOSS,
-				    "'%s' is damaged: write any %d digits into it", path, COPY_DIGITS);
+				    "'%s' is damaged: write any %d digits into it", path,
+				    COPY_DIGITS);
 	target->stem = command_text(command, "%s.%.*s%s", node->node, COPY_DIGITS, id, kind);
 	return 0;
 }
