@@ -23,7 +23,7 @@ SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) 
 QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c \
 	$(patsubst %,cells/%/*.c,autoscaler chaos codegen codegen/* dashboard http/openapi) \
 	$(patsubst %,cells/registry/%/*.c,build git index package release resolve serve trust) \
-	$(patsubst %,core/commands/%/*.c,project cell/app cell/backup cell/remote cell/scaffold) \
+	$(patsubst %,core/commands/%/*.c,project cell/app cell/remote cell/scaffold) \
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
 QUICK_PROTOS := %_admin %_marks ops ops_% auth autoscaler backup bft celldb clocks codegen consensus \

@@ -138,11 +138,7 @@ $(eval $(call archive,$(O)/lib/libcellcmd.a,$(COMMAND_OBJECTS)))
 
 VERBS := $(patsubst core/commands/cell/%.c,%,$(filter-out core/commands/cell/main.c,$(filter core/commands/cell/%,$(MAIN_FILES))))
 COMMANDS := $(if $(filter core/commands/cell/main.c,$(MAIN_FILES)),$(O)/bin/cell) $(VERBS:%=$(O)/bin/cell-%)
-backup_VERB_LIBS := $(call pkg_libs,libarchive) $(S3_LIBS)
-$(foreach v,$(VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/commands/cell/$(v).o,$(COMMAND_ARCHIVES),$($(v)_VERB_LIBS) $(COMMAND_LIBS))))
-$(O)/bin/cell-restore: $(O)/bin/cell-backup
-	@ln -sf cell-backup $@
-COMMANDS += $(O)/bin/cell-restore
+$(foreach v,$(VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/commands/cell/$(v).o,$(COMMAND_ARCHIVES),$(COMMAND_LIBS))))
 # `cell` starts before each verb, so it loads no library but libc.
 $(if $(filter core/commands/cell/main.c,$(MAIN_FILES)),$(eval $(call program,$(O)/bin/cell,$(O)/obj/core/commands/cell/main.o,$(COMMAND_LIB) $(LIBCELL))))
 PROGRAMS += $(COMMANDS)

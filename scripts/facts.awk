@@ -19,7 +19,7 @@ function define_all() {
 	       "no-ticket application")
 	define("cell", "status", "one", "stable preview")
 	define("cell", "preview-reason", "text")
-	define("cell", "reserved", "some", "name namespace grants")
+	define("cell", "reserved", "some", "name namespace grants verbs")
 	define("cell", "plain-state tables reads", "text")
 	define("cell", "plain-calls copy", "one", "yes no")
 	define("cell", "runs-as", "one", "owner")

@@ -111,7 +111,7 @@ $(O)/tests/faulty/%.cell: cells/%.cell
 	@cp $< $@
 
 TEST_PROGRAMS := $(TEST_SOURCES:%.c=$(O)/%)
-$(O)/tests/unit/cell/backup_tar_test $(O)/tests/fuzz/backup_fuzz: private TEST_LIBS += $(backup_VERB_LIBS)
+$(O)/tests/unit/backup/tar_test $(O)/tests/fuzz/backup_fuzz: private TEST_LIBS += $(backup_CMD_LIBS)
 $(O)/tests/unit/s3/protocol_test $(O)/tests/fuzz/s3_fuzz: private TEST_LIBS += $(S3_LIBS)
 # These define __wrap_NAME, which the linker calls in place of NAME.
 $(O)/tests/unit/celldb/catalog_test $(O)/tests/unit/blob/release_test \

@@ -1,5 +1,5 @@
 /* A node's backup is a file that somebody brings. */
-#include "cell/backup/tar.h"
+#include "backup/tar.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>

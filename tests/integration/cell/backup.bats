@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# cell backup and cell restore on one node. tests/unit/cell/backup_tar_test.c damages each byte.
+# cell backup and cell restore on one node. tests/unit/backup/tar_test.c damages each byte.
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/deploy"

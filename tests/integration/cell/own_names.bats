@@ -33,7 +33,7 @@ restore() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state cell -q restore "$
 
 @test "older verbs stay Cell's, and another installation replaces none" {
 	PATH=$dir/bin:$PATH
-	for verb in ps test coord; do
+	for verb in ps test coord backup restore; do
 		own_program "cell-$verb"
 		[[ $(cell $verb --help) == *"cell $verb"* ]]
 	done

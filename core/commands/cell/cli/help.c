@@ -36,7 +36,7 @@ static const struct group groups[] = {
 	  "Write",
 	  { "new", "dev", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
 	{ "later", "Work later", { "outbox" } },
-	{ "keep", "Keep and measure", { "backup", "restore" } },
+	{ "keep", "Keep and measure", { NULL } },
 };
 #define N_GROUPS (sizeof groups / sizeof groups[0])
 

@@ -100,8 +100,8 @@ char *program_path(const char *name)
 }
 
 /*
- * Whether NAME is a verb of a shipped cell that has not reserved its name, or a verb that
- * came after users could have taken its name.
+ * Whether NAME is a verb of a shipped cell that has reserved neither its name nor its verbs,
+ * or a verb that came after users could have taken its name.
  */
 static bool gives_way(const char *name)
 {
@@ -113,7 +113,8 @@ static bool gives_way(const char *name)
 		for (size_t i = 0; i < it->n_items; i++)
 			if (strcmp(it->items[i].section, "verbs") == 0 &&
 			    strcmp(it->items[i].key, name) == 0)
-				return facts_give_way(it);
+				return facts_give_way(it) &&
+				       !facts_have(it, "cell", "reserved", "verbs");
 	return false;
 }
 

@@ -38,7 +38,7 @@ bool verb_exists(const char *name);
 
 /*
  * Whether a user's program takes the place of a shipped cell's verb NAME. It does so from any
- * of those places, unless the cell has reserved its name: see cell-facts(5).
+ * of those places, unless the cell has reserved its name or its verbs: see cell-facts(5).
  */
 bool verb_is_replaced(const char *name);
 

@@ -1,4 +1,4 @@
-#include "cell/backup/plan.h"
+#include "backup/plan.h"
 
 #include <cell/internal/show.h>
 #include <stdio.h>

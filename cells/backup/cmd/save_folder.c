@@ -3,7 +3,7 @@
  * changed during the copy. The cell may have made any link in it, so none is followed.
  */
 #include "backup.h"
-#include "treatment.h"
+#include "../treatment.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>

@@ -1,5 +1,5 @@
 /* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
-#include "backup/remote.h"
+#include "cmd/remote.h"
 
 #include <cell/internal/command_audit.h>
 #include <cell/internal/text.h>

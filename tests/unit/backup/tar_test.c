@@ -1,4 +1,4 @@
-#include "cell/backup/tar.h"
+#include "backup/tar.h"
 
 #include <cell/cell.h>
 #include <cell/internal/path.h>

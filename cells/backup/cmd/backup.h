@@ -1,9 +1,9 @@
 /* What the files of `cell backup` and `cell restore` share. All functions block. */
 #pragma once
 
-#include "plan.h"
-#include "tar.h"
-#include "treatment.h"
+#include "../plan.h"
+#include "../tar.h"
+#include "../treatment.h"
 
 #include "core.cell.h"
 
