@@ -4,6 +4,7 @@
 #   client/*.c                    $(O)/lib/libcell-NAME.a, for the programs of users
 #   client/NAME.h                 its public header, <cell/NAME.h>
 #   cmd.c, cmd_*.c and cmd/*.c    $(O)/bin/cell-NAME
+#   backup_hooks.c                a part of $(O)/bin/cell-backup; see backup/rules.mk
 #   any other file with a main    $(O)/bin/FILE
 #   debian.control                the Debian package cell-NAME; see scripts/packaging.sh
 # A rules.mk in a cell's folder, or in a folder of that, may set, with its name in front:
@@ -41,7 +42,7 @@ CELL_LIBS := $(call pkg_libs,jansson) $(BASE_LIBS) $(STORE_LIBS)
 
 # One cell. Its logic is also an archive, for the tests.
 define cell
-$(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_% cells/$(1)/cmd/% cells/$(1)/client/% cells/$(1)/share/%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c cells/$(1)/*/*/*.c)))
+$(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_% cells/$(1)/cmd/% cells/$(1)/backup_hooks.c cells/$(1)/client/% cells/$(1)/share/%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c cells/$(1)/*/*/*.c)))
 $(1)_OBJECTS := $$(call objects,$$($(1)_FILES)) $($(1)_GENERATED)
 $(1)_LIB := $$(if $$($(1)_OBJECTS),$(O)/lib/cells/$(1).a)
 $(1)_ALL_LIBS := $$(call pkg_libs,$($(1)_PKGS)) $($(1)_LIBS) $(CELL_LIBS)

@@ -5,6 +5,7 @@
 
 # These parse arguments and wait for answers.
 SMALL_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
+SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \

@@ -15,7 +15,7 @@ for each breach; exits 1 if there is one.
     and the parts of libcell below it
   - pure files include no header for I/O, clocks or randomness, and their objects
     call no such function: every .c in cells/NAME/ but main, store, rpc, cmd, cmd_*, cmd/*,
-    macros and those that NAME_IMPURE in cells/NAME/rules.mk lists; in core the list below
+    macros, backup_hooks and those that NAME_IMPURE in cells/NAME/rules.mk lists; in core the list below
   - core/runtime/libcell uses the other folders of its library only through hooks, and
     its folders base, wire and transport use nothing of call
   - the folders of core that make libcell name no provider, but for macro, http, stream
@@ -24,6 +24,7 @@ for each breach; exits 1 if there is one.
   - core/kernel/cellcore uses nothing of core/kernel/launch, and no function that reads a
     configuration, a manifest or a folder; its pure files call each other one way only
   - core/kernel/cellcore and core/kernel/launch name no cell, apart from the keys and defaults of node.conf
+  - cells/backup names no cell that has backup_hooks.c
   - the gateway's files call each other in no circle, and use only federation.h of federation
   - the layers of celldb, as its README lists them, call each other one way only
   - libcell, cellcore and cell-sandbox link the libraries named below and no other
@@ -170,7 +171,7 @@ for folder in cells/*/; do
 		stem=${file#"$folder"}
 		stem=${stem%.c}
 		case $stem in cmd_* | cmd/* | client/*) continue ;; esac
-		case " main store rpc cmd macros $impure " in
+		case " main store rpc cmd macros backup_hooks $impure " in
 		*" $stem "*) continue ;;
 		esac
 		! grep -qE '^(int[ \t]+)?main[ \t]*\(' "$file" || continue
@@ -282,6 +283,14 @@ grep -HnE "\"($names)[\"@]|\\b([A-Z]+_CELL$macros)\\b" core/kernel/cellcore/*.[c
 	grep -vE '^[^ ]*:[[:space:]]*(/\*|\* )|/\* (not a cell|a default of node.conf) \*/$' |
 	grep -vE '^core/kernel/launch/conf\.c:[0-9]+:[[:space:]]*\{ "' |
 	sed 's,$,    (cellcore names no cell; give it a role in cell-facts(5)),' >>"$faults" || true
+
+for hooks in cells/*/backup_hooks.c; do
+	[ -e "$hooks" ] || continue
+	name=$(basename "${hooks%/*}")
+	grep -rnE --include='*.[ch]' "[\"/]${name}[\"/.]|\\b${name}_" cells/backup |
+		grep -vE '/\* not a cell \*/$' |
+		sed "s,\$,    (that belongs in $hooks)," >>"$faults" || true
+done
 
 above=$(printf '%s\n' core/kernel/cellcore/*.c)
 for stem in $kernel_pure; do

@@ -4,6 +4,7 @@
 #include "../plan.h"
 #include "../tar.h"
 #include "../treatment.h"
+#include "hooks.h"
 
 #include "core.cell.h"
 
@@ -11,9 +12,7 @@
 #include <cell/internal/show.h>
 #include <signal.h>
 
-/* Members that celldb and consensus wrote. Their own commands can restore them. */
-#define ONLINE_TABLES    "online/celldb"
-#define ONLINE_KEYS      "online/celldb.keys"
+/* The member that `cell consensus` wrote, and can restore. */
 #define ONLINE_CONSENSUS "online/consensus"
 /* The forgotten subjects, so that an older key file revives none of them. */
 #define ONLINE_FORGOTTEN "online/forgotten"
@@ -42,7 +41,7 @@ struct bar {
 };
 
 void bar_init(struct bar *bar, struct command *command);
-/* Begin a step, such as "saving" "celldb". TOTAL_BYTES 0: not known. */
+/* Begin a step, such as "saving" "registry". TOTAL_BYTES 0: not known. */
 void bar_step(struct bar *bar, const char *verb, const char *what, uint64_t total_bytes);
 
 /* Print the list of a backup's CONTENTS, as a table or as JSON. */
@@ -132,6 +131,15 @@ const char *spool_folder(void);
 
 /* ---- save.c, save_folder.c ---- */
 
+/* Of one cell that has hooks. */
+struct snapshot {
+	const struct backup_hooks *hooks;
+	bool has_begun;
+	struct cell_stream *stream; /* NULL before it has begun, and after its last item */
+	const void *item;           /* the next one */
+	struct cell_stream *hold;   /* NULL unless the cell is held */
+};
+
 struct saving {
 	struct tar_writer tar;
 	struct bar bar;
@@ -143,9 +151,9 @@ struct saving {
 	const struct target *target; /* NULL for a part */
 	json_t *contents;            /* it has the next three */
 	json_t *cells, *programs, *left_out;
-	json_t *awaited;                  /* for pause_await() */
-	struct cell_stream *tables;       /* from celldb, once it has begun */
-	const struct celldb_chunk *chunk; /* its next item */
+	json_t *awaited; /* for pause_await() */
+	struct snapshot *snapshots;
+	size_t n_snapshots;
 };
 
 /* Write a backup of the running node, or of its mesh. PATH is NULL with --pipe. */
@@ -167,9 +175,8 @@ int save_fd(struct saving *saving, const char *name, int fd, uint64_t *bytes);
 void save_record(struct command *command);
 
 bool save_is_without(const struct saving *saving, const char *cell);
-bool save_has_tables(struct saving *saving);
-/* Make celldb take its snapshot now. An error shows when the tables are saved. */
-void save_tables_begin(struct saving *saving);
+/* Of the parts of a mesh's backup, only one saves what is replicated. */
+bool save_has_replicated(const struct saving *saving);
 
 /* Fail with CODE and the last error, and advise to leave CELL out. */
 int save_blame(struct saving *saving, int code, const char *cell);
@@ -191,6 +198,17 @@ struct state_folder {
 /* Save FOLDER as of one moment, and add its size to *BYTES. Sets *HOW. */
 int save_folder(struct saving *saving, const struct state_folder *folder, const char **how,
 		uint64_t *bytes);
+
+/* ---- snapshot.c ---- */
+
+/* Give SAVING a snapshot for each cell that has hooks. None has begun. */
+void snapshots_init(struct saving *saving);
+/* Whether this node's backup is to have it. */
+bool snapshot_is_due(struct saving *saving, const struct snapshot *snapshot);
+/* Make the cell take it now. */
+int snapshot_begin(struct saving *saving, struct snapshot *snapshot);
+/* Add its members to the file, and their size to *BYTES. It begins, unless it has begun. */
+int snapshot_save(struct saving *saving, struct snapshot *snapshot, uint64_t *bytes);
 
 /* ---- save_immutable.c: these do nothing for a cell that has no such folder ---- */
 

@@ -9,11 +9,6 @@
 
 /* A member of the mesh's file for each server: NAME.tar, which is a backup of that node. */
 #define MESH_NODES "nodes/"
-/* In one of those: the items of TopicsBackup.Save, each after its length in 4 bytes. */
-#define ONLINE_TOPICS "online/topics"
-
-/* For the session of a node, and for other calls that move all its data. */
-#define MESH_LONG_MS (24 * UINT64_C(3600000))
 
 /* ---- servers.c: the leader's side of the sessions ---- */
 
@@ -60,8 +55,6 @@ struct part {
 	/* part_save.c */
 	bool is_main;   /* it also saves what is replicated */
 	bool may_offer; /* the leader says which immutable files it wants */
-	struct cell_stream *topics;
-	int topics_file;
 };
 
 /* Send ANSWER, which it takes, and wait for the next step. CELL_CANCELLED: none comes. */
@@ -84,28 +77,21 @@ int part_turn_end(struct saving *saving);
 /* Begin to read the topics and the tables of all nodes, as of one moment. */
 int part_snapshots_take(struct saving *saving);
 
-/* Read the rest of the topics. Then `topics_file` has them all. */
-int part_topics_finish(struct part *part);
-
 /* ---- part_restore.c ---- */
+
+/* The step that starts the cells with the hook `load`. Released servers know it by this name.
+ */
+#define STEP_LOADERS "stream" /* not a cell */
 
 int part_restore(struct part *part);
 
 /* ---- part_cluster.c: for the part that restores what is replicated ---- */
 
-/* Remove the replicated tables and topics. Their cells must not run. */
+/* Remove the named logs of the cells that have hooks. Those must not run. */
 int cluster_drop_logs(struct command *command);
 
 /* Sign each deployment of the store as NODE. NAMES has the new name of each saved node. */
 int cluster_adopt_deployments(struct command *command, const char *node, const json_t *names);
 
-/* Put the topics of the file at PATH into the new replicated log. */
-int cluster_load_topics(struct command *command, const char *path);
-
 /* A text that says which deployment lacks instances; or NULL. */
 const char *cluster_find_unready(struct command *command);
-
-struct locator_homes;
-
-/* The regions that keep rows of their own. An older celldb has none. */
-int save_list_homes(struct saving *saving, struct locator_homes *ret);

@@ -141,7 +141,7 @@ static int objects_move(struct mesh_restoring *mesh)
 
 static int data_restore(struct mesh_restoring *mesh)
 {
-	static const char *const steps[] = { "cluster", "stream", "topics", "place",
+	static const char *const steps[] = { "cluster", STEP_LOADERS, "topics", "place",
 					     "databases" };
 	int r = step_take(mesh, "shut");
 

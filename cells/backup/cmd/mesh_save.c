@@ -2,7 +2,6 @@
 #include "mesh.h"
 
 #include "gateway.cell.h"
-#include "locator.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -69,19 +68,26 @@ static int absent_note(struct mesh_saving *mesh)
 static int homes_check(const struct mesh_saving *mesh)
 {
 	struct saving *saving = mesh->saving;
-	struct locator_homes all;
-	int r;
 
-	if (strcmp(mesh->main->name, saving->node.node) == 0 ||
-	    save_is_without(saving, "celldb"))
+	if (strcmp(mesh->main->name, saving->node.node) == 0)
 		return 0;
-	r = save_list_homes(saving, &all);
-	if (r < 0 || !all.n_homes)
-		return r;
-	return command_fail(
-		saving->command, CELL_FAILED_PRECONDITION,
-		"rows with a home could leave their region: run this on a member of the consensus cluster, such as %s",
-		mesh->main->name);
+	hooks_each(hooks) {
+		const struct backup_home *homes;
+		size_t n = 0;
+		int r;
+
+		if (!hooks->homes_list || save_is_without(saving, hooks->cell))
+			continue;
+		r = hooks->homes_list(saving->command, &homes, &n);
+		if (r < 0)
+			return r;
+		if (n)
+			return command_fail(
+				saving->command, CELL_FAILED_PRECONDITION,
+				"rows with a home could leave their region: run this on a member of the consensus cluster, such as %s",
+				mesh->main->name);
+	}
+	return 0;
 }
 
 /* A misspelled name would put into the file what was meant to stay out. */

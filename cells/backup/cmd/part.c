@@ -103,7 +103,7 @@ static int part_run(struct part *part)
 
 int backup_part(struct command *command)
 {
-	struct part part = { .command = command, .file = -1, .topics_file = -1 };
+	struct part part = { .command = command, .file = -1 };
 	char text[CELL_ERROR_TEXT_MAX];
 	int r = files_take(&part);
 
@@ -118,6 +118,5 @@ int backup_part(struct command *command)
 	json_decref(part.step);
 	(void)fclose(part.steps);
 	fd_close(&part.file);
-	fd_close(&part.topics_file);
 	return 0;
 }

@@ -5,18 +5,11 @@
 #include "gateway.cell.h"
 #include "kv.cell.h"
 #include "logs.cell.h"
-#include "topics_backup.cell.h"
 
-#include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/deployment.h>
-#include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/path.h>
-
-/* Of one item in ONLINE_TOPICS. */
-#define ENTRY_MAX_BYTES ((size_t)64 << 20)
 
 int cluster_drop_logs(struct command *command)
 {
@@ -30,7 +23,7 @@ int cluster_drop_logs(struct command *command)
 		const struct logs_log_status *log = &list.logs[i];
 		struct logs_done done;
 
-		if (strcmp(log->owner, "celldb") == 0 || strcmp(log->owner, "stream") == 0)
+		if (hooks_find(log->owner))
 			r = logs_drop(call, &(struct logs_log){ .log = log->log }, &done);
 	}
 	return r;
@@ -221,46 +214,4 @@ const char *cluster_find_unready(struct command *command)
 		return command_text(command, "the autoscaler: %s",
 				    cell_error(command_call(command))->text);
 	return *text ? command_text(command, "%s", text) : NULL;
-}
-
-/* ---- topics ---- */
-
-/* Returns 1 at the end of the file. An item may be empty. */
-static int entry_send(struct command *command, int fd, struct cell_stream *stream)
-{
-	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
-	struct topics_entry entry;
-	uint8_t head[4] = { 0 }, *bytes;
-	const ssize_t n = fd_read_all(fd, head, sizeof head);
-	const size_t len = cell_load_u32(head);
-	int r;
-
-	if (n == 0)
-		return 1;
-	bytes = len <= ENTRY_MAX_BYTES ? cell_arena_alloc(&arena, len + 1) : NULL;
-	if (n != sizeof head || !bytes || fd_read_all(fd, bytes, len) != (ssize_t)len)
-		return command_fail(command, CELL_DATA_LOSS, "cannot read the saved topics");
-	r = message_decode(&arena, &topics_entry_type, (struct cell_bytes){ len, bytes },
-			   &entry, &command->error);
-	if (r < 0)
-		return r;
-	return cell_stream_send(stream, &entry);
-}
-
-int cluster_load_topics(struct command *command, const char *path)
-{
-	cell_cleanup(fd_close) int fd =
-		path_open(path, SIZE_MAX, &(size_t){ 0 }, &command->error);
-	struct cell_stream *stream;
-	int end, r = 0;
-
-	if (fd < 0)
-		return fd;
-	stream = topics_backup_load_open(cell_within_ms(command_call(command), MESH_LONG_MS))
-			 .stream;
-	while (r == 0)
-		r = entry_send(command, fd, stream);
-	(void)cell_stream_close_send(stream);
-	end = cell_stream_end(stream, &(struct common_empty){ 0 });
-	return r < 0 ? r : end;
 }

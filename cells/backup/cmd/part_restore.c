@@ -10,11 +10,9 @@
  */
 #include "mesh.h"
 
-#include "celldb.cell.h"
 #include "deploy.cell.h"
 #include "ops.cell.h"
 #include "secret.cell.h"
-#include "stream.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command_known.h>
@@ -44,6 +42,11 @@ static bool is_main(const struct restoring *it)
 static const char *stage_path(const struct restoring *it, const char *name)
 {
 	return part_path(it->part, command_text(it->command, RESTORE_STAGE "/%s", name));
+}
+
+static const char *folder_of(const struct restoring *it, const struct backup_hooks *hooks)
+{
+	return hooks_folder(hooks, it->command, it->part->node.statedir);
 }
 
 static int answer_set(struct restoring *it, const char *key, const char *text)
@@ -177,41 +180,14 @@ static const char *deployment_find(struct restoring *it)
 	return NULL;
 }
 
-/* New servers have audit entries, too: those of their own setup. */
-static bool is_of_trail(const char *store, const char *table)
+static const char *data_find(struct restoring *it)
 {
-	const struct facts *facts = facts_shipped(store);
+	hooks_each(hooks) {
+		const char *found = hooks->data_find(it->command, folder_of(it, hooks));
 
-	return facts_have_role(facts, ROLE_AUDITOR) &&
-	       facts_have(facts, "cell", "tables", table);
-}
-
-static const char *table_find(struct restoring *it)
-{
-	const struct celldb_tables_query all = { .store = "" };
-	struct celldb_table_list list;
-
-	if (!path_exists(part_path(it->part, "celldb/data.mdb")))
-		return NULL;
-	if (celldb_admin_list_tables(command_call(it->command), &all, &list) < 0)
-		return "a database that does not list its tables";
-	for (size_t i = 0; i < list.n_tables; i++)
-		if (list.tables[i].rows &&
-		    !is_of_trail(list.tables[i].store, list.tables[i].name))
-			return command_text(it->command, "rows in %s/%s",
-					    list.tables[i].store, list.tables[i].name);
-	return NULL;
-}
-
-static const char *topic_find(struct restoring *it)
-{
-	const struct stream_name all = { "", "" };
-	struct stream_topic_list list;
-
-	if (!node_runs(command_call(it->command), "stream"))
-		return NULL;
-	if (stream_topics(command_call(it->command), &all, &list) < 0 || list.n_topics)
-		return "topics";
+		if (found)
+			return found;
+	}
 	return NULL;
 }
 
@@ -224,7 +200,7 @@ static int step_look(struct restoring *it)
 		(void)json_object_update(it->answer, it->mark);
 		return 0;
 	}
-	return answer_set(it, "has", deployment_find(it) ?: table_find(it) ?: topic_find(it));
+	return answer_set(it, "has", deployment_find(it) ?: data_find(it));
 }
 
 /* ---- the data ---- */
@@ -320,17 +296,36 @@ static int step_cluster(struct restoring *it)
 					 json_object_get(it->part->step, "names"));
 }
 
-/* It has no groups yet, so it only keeps its copy of the log. */
-static int step_stream(struct restoring *it)
+/* The cells that load their snapshots run for that, before they get their files. */
+static int loaders_switch(struct restoring *it, bool is_enabled)
 {
-	return cell_switch(it, "stream", true);
+	hooks_each(hooks) {
+		const int r = hooks->load ? cell_switch(it, hooks->cell, is_enabled) : 0;
+
+		if (r < 0)
+			return r;
+	}
+	return 0;
 }
 
-static int step_topics(struct restoring *it)
+static int step_loaders(struct restoring *it)
 {
-	const char *path = stage_path(it, ONLINE_TOPICS);
+	return loaders_switch(it, true);
+}
 
-	return path_exists(path) ? cluster_load_topics(it->command, path) : 0;
+static int step_load(struct restoring *it)
+{
+	hooks_each(hooks) {
+		const char *path = stage_path(it, hooks->member);
+		int r;
+
+		if (!hooks->load || !path_exists(path))
+			continue;
+		r = hooks->load(it->command, path);
+		if (r < 0)
+			return r;
+	}
+	return 0;
 }
 
 /* Files that the backup lacks stay, as the new copy of the replicated topics does. */
@@ -370,7 +365,7 @@ static int step_place(struct restoring *it)
 	const json_t *time_ms = json_object_get(it->part->step, "time_ms");
 	const struct facts *facts;
 	size_t n = 0;
-	int r = cell_switch(it, "stream", false);
+	int r = loaders_switch(it, false);
 
 	if (r < 0)
 		return r;
@@ -398,35 +393,21 @@ static int step_databases(struct restoring *it)
 	return cells_enable(it, ROLE_TABLE_KEEPER);
 }
 
-/* celldb moves the replicated tables into the cluster by itself. */
-static int move_report(struct restoring *it)
-{
-	struct cell_call *celldb = cell_to(command_call(it->command), "celldb", 0);
-	const char *text = "celldb moves the tables into the cluster";
-	struct ops_health_report health;
-	int r = ops_health(celldb, &health);
-
-	if (r < 0)
-		return r;
-	if (!health.healthy)
-		text = command_text(it->command, "%s; it says: %s", text, health.reason);
-	return answer_set(it, "waits", text);
-}
-
 static int step_tables(struct restoring *it)
 {
-	const char **aside;
-	size_t n = 0;
-	int r;
+	hooks_each(hooks) {
+		const char *waits;
+		int r;
 
-	if (path_exists(part_path(it->part, "celldb/alone")))
-		return move_report(it);
-	r = backup_list(it->command, part_path(it->part, "celldb/aside"), "*", &aside, &n);
-	if (r == 0 && n)
-		return command_fail(
-			it->command, CELL_ABORTED,
-			"the cluster has not taken all tables; `cell logs celldb` says why");
-	return r;
+		if (!hooks->mesh_poll)
+			continue;
+		r = hooks->mesh_poll(it->command, folder_of(it, hooks), &waits);
+		if (r < 0)
+			return r;
+		if (waits)
+			return answer_set(it, "waits", waits);
+	}
+	return 0;
 }
 
 /* ---- the programs ---- */
@@ -579,8 +560,8 @@ static const struct step {
 } steps[] = {
 	{ "look", step_look },           { "shut", step_shut },
 	{ "unpack", step_unpack },       { "objects", step_objects },
-	{ "cluster", step_cluster },     { "stream", step_stream },
-	{ "topics", step_topics },       { "place", step_place },
+	{ "cluster", step_cluster },     { STEP_LOADERS, step_loaders },
+	{ "topics", step_load },         { "place", step_place },
 	{ "databases", step_databases }, { "tables", step_tables },
 	{ "whole", step_whole },         { "start", step_start },
 	{ "tokens", step_tokens },       { "programs", step_programs },

@@ -4,22 +4,16 @@
  *
  *	1. All outboxes are paused, until every cell of every node is saved.
  *	2. The nodes save their own topics, in turn. So no position is ahead of a table.
- *	3. Deliveries stop, and then publishers wait: see cells/stream/backup.c.
+ *	3. Deliveries stop, and then publishers wait.
  *	4. The main part takes a snapshot of the replicated topics.
  *	5. Each part takes one of its tables, the main part also of the replicated ones.
  *	6. Deliveries and publishers go on. The nodes save the rest, in turn.
  */
 #include "mesh.h"
 
-#include "celldb.cell.h"
 #include "ops.cell.h"
-#include "topics_backup.cell.h"
 
-#include <cell/bytes.h>
 #include <cell/cell.h>
-#include <cell/internal/encode.h>
-#include <cell/internal/fd.h>
-#include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
@@ -66,151 +60,124 @@ int part_turn_end(struct saving *saving)
 		return 0;
 	pause_await(saving->command, saving->awaited);
 	(void)json_array_clear(saving->awaited);
-	return cell_start(saving, "stream") ?: barrier_wait(saving, "turn");
-}
+	hooks_each(hooks) {
+		const int r = hooks->hold_open ? cell_start(saving, hooks->cell) : 0;
 
-/* ---- the replicated topics ---- */
-
-static int entry_write(struct part *part, const struct topics_entry *entry)
-{
-	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
-	const struct cell_bytes bytes = message_encode(&arena, &topics_entry_type, entry);
-	uint8_t len[4];
-	int r;
-
-	if (!bytes.at)
-		return no_memory(&part->command->error, "topics");
-	cell_store_u32(len, (uint32_t)bytes.len);
-	r = fd_write_all(part->topics_file, len, sizeof len);
-	if (r == 0)
-		r = fd_write_all(part->topics_file, bytes.at, bytes.len);
-	return r < 0 ? path_fail(&part->command->error, r, "write in", spool_folder()) : 0;
-}
-
-/* Read one item. After the last, `topics` is NULL. */
-static int topics_read(struct part *part)
-{
-	const struct topics_entry *entry = cell_stream_recv(part->topics);
-
-	if (entry)
-		return entry_write(part, entry);
-	return cell_stream_end(cell_steal(&part->topics), NULL);
-}
-
-static int topics_begin(struct saving *saving)
-{
-	struct cell_call *call = cell_within_ms(command_call(saving->command), MESH_LONG_MS);
-	struct part *part = saving->part;
-	int r;
-
-	part->topics_file = spool_open(saving->command, saving->folder);
-	if (part->topics_file < 0)
-		return part->topics_file;
-	part->topics = topics_backup_save(call).stream;
-	r = topics_read(part);
-	if (r < 0 && !saving->command->error.code)
-		return save_blame(saving, r, "stream");
-	return r;
-}
-
-int part_topics_finish(struct part *part)
-{
-	int r = 0;
-
-	while (r == 0 && part->topics)
-		r = topics_read(part);
-	return r;
+		if (r < 0)
+			return r;
+	}
+	return barrier_wait(saving, "turn");
 }
 
 /* ---- one moment ---- */
 
-/* *STREAM is NULL after an error, and if nothing is to be held. */
-static int hold(struct saving *saving, struct cell_stream **stream,
-		enum topics_backup_holding_what what)
+static void holds_open(struct saving *saving)
 {
-	if (!*stream)
-		return 0;
-	if (cell_stream_send(*stream, &(struct topics_backup_holding){ .what = what }) == 0 &&
-	    cell_stream_recv(*stream))
-		return 0;
-	return save_blame(saving, cell_stream_end(cell_steal(stream), NULL) ?: CELL_ABORTED,
-			  "stream");
-}
+	struct cell_call *call = cell_within_ms(command_call(saving->command), HOLD_MS);
 
-/* Hold WHAT on this node, and wait until all nodes hold it. */
-static int hold_all(struct saving *saving, struct cell_stream **holding,
-		    enum topics_backup_holding_what what, const char *point)
-{
-	return hold(saving, holding, what) ?: barrier_wait(saving, point);
-}
+	for (size_t i = 0; i < saving->n_snapshots; i++) {
+		struct snapshot *snapshot = &saving->snapshots[i];
 
-static int snapshots_take(struct saving *saving, struct cell_stream **holding)
-{
-	int r = hold_all(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_DELIVERIES,
-			 "deliveries");
-
-	if (r < 0)
-		return r;
-	r = hold_all(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS, "publishers");
-	if (r < 0)
-		return r;
-	if (*holding && saving->part->is_main) {
-		r = topics_begin(saving);
-		if (r < 0)
-			return r;
+		if (snapshot->hooks->hold_open &&
+		    !save_is_without(saving, snapshot->hooks->cell))
+			snapshot->hold = snapshot->hooks->hold_open(call);
 	}
-	r = barrier_wait(saving, "topics");
+}
+
+/* The call keeps the error that it had. */
+static void holds_close(struct saving *saving)
+{
+	struct cell_call *call = command_call(saving->command);
+	const struct cell_error before = *cell_error(call);
+
+	for (size_t i = 0; i < saving->n_snapshots; i++) {
+		struct cell_stream *stream = cell_steal(&saving->snapshots[i].hold);
+
+		if (!stream)
+			continue;
+		/* Only a call sends the end, so wait for the cell's own. */
+		if (cell_stream_close_send(stream) == 0)
+			(void)cell_stream_recv(stream);
+		(void)cell_stream_end(stream, NULL);
+	}
+	*cell_error_slot(call) = before;
+}
+
+/* Hold WHAT on this node. */
+static int hold(struct saving *saving, enum backup_hold what)
+{
+	for (size_t i = 0; i < saving->n_snapshots; i++) {
+		struct snapshot *snapshot = &saving->snapshots[i];
+		int r;
+
+		if (!snapshot->hold)
+			continue;
+		if (snapshot->hooks->hold_send(snapshot->hold, what) == 0 &&
+		    cell_stream_recv(snapshot->hold))
+			continue;
+		r = cell_stream_end(cell_steal(&snapshot->hold), NULL);
+		return save_blame(saving, r ?: CELL_ABORTED, snapshot->hooks->cell);
+	}
+	return 0;
+}
+
+static int snapshots_begin(struct saving *saving, enum backup_kind kind)
+{
+	for (size_t i = 0; i < saving->n_snapshots; i++) {
+		struct snapshot *snapshot = &saving->snapshots[i];
+		int r;
+
+		if (snapshot->hooks->kind != kind || !snapshot_is_due(saving, snapshot))
+			continue;
+		r = snapshot_begin(saving, snapshot);
+		if (r < 0)
+			return save_blame(saving, r, snapshot->hooks->cell);
+	}
+	return 0;
+}
+
+static int snapshots_take(struct saving *saving)
+{
+	int r = hold(saving, BACKUP_HOLD_DELIVERIES) ?: barrier_wait(saving, "deliveries");
+
 	if (r < 0)
 		return r;
-	if (save_has_tables(saving))
-		save_tables_begin(saving);
-	r = barrier_wait(saving, "tables");
+	r = hold(saving, BACKUP_HOLD_PUBLISHERS) ?: barrier_wait(saving, "publishers");
+	if (r < 0)
+		return r;
+	r = snapshots_begin(saving, BACKUP_TOPICS) ?: barrier_wait(saving, "topics");
+	if (r < 0)
+		return r;
+	r = snapshots_begin(saving, BACKUP_TABLES) ?: barrier_wait(saving, "tables");
 	if (r < 0)
 		return r;
 	/* Its answer shows that the hold has lasted. */
-	return hold(saving, holding, TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS);
+	return hold(saving, BACKUP_HOLD_PUBLISHERS);
 }
 
 static int snapshots_take_held(struct saving *saving)
 {
-	struct cell_call *call = command_call(saving->command);
-	struct cell_stream *holding = NULL;
-	struct cell_error before;
 	int r;
 
-	if (!save_is_without(saving, "stream"))
-		holding = topics_backup_hold_open(cell_within_ms(call, HOLD_MS)).stream;
-	r = snapshots_take(saving, &holding);
-	before = *cell_error(call);
-	/* Only a call sends the end, so wait for the cell's own. */
-	if (holding && cell_stream_close_send(holding) == 0)
-		(void)cell_stream_recv(holding);
-	if (holding)
-		(void)cell_stream_end(holding, NULL);
-	*cell_error_slot(call) = before;
+	holds_open(saving);
+	r = snapshots_take(saving);
+	holds_close(saving);
 	return r;
 }
 
-/* Add each table of this node's celldb to SET, as a key that also has its mode. */
-static int tables_list(struct saving *saving, json_t *set)
+static int movables_list(struct saving *saving, json_t *set)
 {
 	struct cell_call *call = cell_within_ms(command_call(saving->command), START_MS);
-	const struct celldb_tables_query all = { .store = "" };
-	struct celldb_table_list list;
-	int r;
 
-	if (!save_has_tables(saving))
-		return 0;
-	r = celldb_admin_list_tables(call, &all, &list);
-	if (r < 0)
-		return save_blame(saving, r, "celldb");
-	for (size_t i = 0; i < list.n_tables; i++) {
-		const struct celldb_table_info *it = &list.tables[i];
-		const char *key = command_text(saving->command, "%s table %s/%s", it->mode,
-					       it->store, it->name);
+	for (size_t i = 0; i < saving->n_snapshots; i++) {
+		const struct backup_hooks *hooks = saving->snapshots[i].hooks;
+		int r;
 
-		if (json_object_set_new(set, key, json_true()) < 0)
-			return no_memory(&saving->command->error, "the list of tables");
+		if (!hooks->movables_list || !snapshot_is_due(saving, &saving->snapshots[i]))
+			continue;
+		r = hooks->movables_list(saving->command, call, set);
+		if (r < 0)
+			return save_blame(saving, r, hooks->cell);
 	}
 	return 0;
 }
@@ -225,10 +192,10 @@ int part_snapshots_take(struct saving *saving)
 
 	if (!saving->part)
 		return 0;
-	r = tables_list(saving, before) ?: snapshots_take_held(saving);
+	r = movables_list(saving, before) ?: snapshots_take_held(saving);
 	if (r < 0)
 		return r;
-	r = tables_list(saving, after);
+	r = movables_list(saving, after);
 	if (r < 0)
 		return r;
 	json_object_foreach(before, table, value)
@@ -283,13 +250,12 @@ static int node_write(struct saving *saving)
 		return r;
 	part->is_main = strcmp(show_text(part->step, "main"), part->node.node) == 0;
 	/* A cell that has not run here has no folder yet, but may have replicated data. */
-	if (part->is_main)
-		r = cell_start(saving, "celldb");
-	if (r < 0)
-		return r;
-	r = cell_start(saving, "stream");
-	if (r < 0)
-		return r;
+	hooks_each(hooks) {
+		if (part->is_main || hooks->hold_open)
+			r = cell_start(saving, hooks->cell);
+		if (r < 0)
+			return r;
+	}
 	return save_node(saving, part->file);
 }
 

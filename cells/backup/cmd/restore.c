@@ -204,24 +204,39 @@ static bool is_wanted(void *userdata, const char *member)
 	return restoring->options->same_node || !(flags & TREAT_SAME_NODE);
 }
 
-static int tables_restore(struct restoring *restoring)
+/* The cell's own verb makes its folder of the snapshot. */
+static int snapshot_unpack(struct restoring *restoring, const struct backup_hooks *hooks)
 {
 	struct command *command = restoring->command;
-	const char *keys = path_exists(ONLINE_KEYS) ? ONLINE_KEYS : restoring->db_keys;
-	const char *const argv[] = { "cell",        "db",
-				     "restore",     "-q",
-				     "--into",      "state/celldb",
-				     ONLINE_TABLES, keys ? "--keys" : "--force",
-				     keys,          NULL };
-	int r;
+	const bool has_keys = hooks->keys_member && path_exists(hooks->keys_member);
+	const char *keys = has_keys ? hooks->keys_member : restoring->db_keys;
+	const char *folder = hooks_folder(hooks, command, "state");
+	const char *const argv[] = {
+		"cell",        hooks->restore_verb,         "restore", "-q", "--into", folder,
+		hooks->member, keys ? "--keys" : "--force", keys,      NULL
+	};
+	int r = backup_run(command, argv, -1);
 
-	if (!path_exists(ONLINE_TABLES))
-		return 0;
-	r = backup_run(command, argv, -1);
 	if (r < 0)
 		return r;
-	return path_remove(ONLINE_TABLES, &command->error)
-		       ?: path_remove(ONLINE_KEYS, &command->error);
+	r = path_remove(hooks->member, &command->error);
+	if (r < 0 || !has_keys)
+		return r;
+	return path_remove(hooks->keys_member, &command->error);
+}
+
+static int cells_prepare(struct command *command)
+{
+	hooks_each(hooks) {
+		int r;
+
+		if (!hooks->node_prepare)
+			continue;
+		r = hooks->node_prepare(command, hooks_folder(hooks, command, "state"));
+		if (r < 0)
+			return r;
+	}
+	return 0;
 }
 
 /* A file that the node has already stays. */
@@ -317,7 +332,13 @@ static int stage_unpack(struct restoring *restoring)
 	r = file_read(restoring, "unpacking", is_wanted);
 	if (r < 0)
 		return r;
-	return tables_restore(restoring);
+	hooks_each(hooks) {
+		if (hooks->restore_verb && path_exists(hooks->member))
+			r = snapshot_unpack(restoring, hooks);
+		if (r < 0)
+			return r;
+	}
+	return 0;
 }
 
 static int settings_place(struct restoring *restoring)
@@ -338,7 +359,7 @@ static int stage_fill(struct restoring *restoring)
 		r = key_file_restore(&restoring->keys, restoring->command, "state");
 	if (r < 0)
 		return r;
-	r = restored_bind_tables("state/celldb", err);
+	r = cells_prepare(restoring->command);
 	if (r < 0)
 		return r;
 	r = restored_end_tokens("state", time_ms_of(restoring->contents), err);
@@ -383,6 +404,14 @@ bool restore_lacks(const json_t *contents, const char *name)
 	return false;
 }
 
+static bool lacks_column_keys(const json_t *contents)
+{
+	hooks_each(hooks)
+		if (hooks->keys_member && restore_lacks(contents, hooks->keys_member))
+			return true;
+	return false;
+}
+
 /* Say what the node lacks, while the owner can still mend it before the first start. */
 static void gaps_warn(struct restoring *restoring)
 {
@@ -408,7 +437,7 @@ static void gaps_warn(struct restoring *restoring)
 				    restoring->setup.statedir,
 				    out_plain(path, sizeof path, name + strlen("state/")));
 	}
-	if (restore_lacks(contents, ONLINE_KEYS) && !restoring->db_keys)
+	if (lacks_column_keys(contents) && !restoring->db_keys)
 		backup_warn(
 			command,
 			"no encrypted column can be read; if there is one, restore again with --db-keys");

@@ -1,7 +1,5 @@
 #include "mesh.h"
 
-#include "celldb.cell.h"
-#include "locator.cell.h"
 #include "ops_checks.cell.h"
 
 #include <cell/cell.h>
@@ -148,135 +146,38 @@ static int manifests_save(struct saving *saving)
 
 /* ---- online backups ---- */
 
-/* Of the parts of a mesh's backup, only one saves what is replicated. */
-static bool saves_replicated(const struct saving *saving)
+bool save_has_replicated(const struct saving *saving)
 {
 	return !saving->part || saving->part->is_main;
 }
 
-bool save_has_tables(struct saving *saving)
+/* The snapshot that has the tables of FOLDER, or NULL. */
+static struct snapshot *tables_find(struct saving *saving, const struct state_folder *folder)
 {
-	return state_has(saving, "celldb/data.mdb") && !save_is_without(saving, "celldb");
-}
+	for (size_t i = 0; i < saving->n_snapshots; i++) {
+		struct snapshot *snapshot = &saving->snapshots[i];
+		const char *path =
+			hooks_folder(snapshot->hooks, saving->command, saving->node.statedir);
 
-void save_tables_begin(struct saving *saving)
-{
-	struct cell_call *call =
-		cell_within_ms(cell_to(command_call(saving->command), "celldb", 0),
-			       MESH_LONG_MS);
-
-	if (!saves_replicated(saving))
-		saving->tables = celldb_admin_backup_own(call).stream;
-	else if (saving->options->no_keys)
-		saving->tables = celldb_admin_backup(call).stream;
-	else
-		saving->tables = celldb_admin_backup_with_keys(call).stream;
-	saving->chunk = cell_stream_recv(saving->tables);
-}
-
-/* KEYS is -1 if they are left out. */
-static int chunk_write(struct saving *saving, const struct celldb_chunk *chunk, int tables,
-		       int keys)
-{
-	struct cell_error *err = &saving->command->error;
-	int r = fd_write_all(tables, chunk->data, chunk->n_data);
-
-	if (r == 0 && keys >= 0)
-		r = fd_write_all(keys, chunk->keys, chunk->n_keys);
-	if (r < 0)
-		return path_fail(err, r, "write in", saving->folder);
-	return saving->bar.watcher.on_bytes(&saving->bar.watcher, chunk->n_data, err);
-}
-
-static int tables_receive(struct saving *saving, int tables, int keys)
-{
-	const struct celldb_chunk *chunk;
-	int r = 0, end;
-
-	if (!saving->tables)
-		save_tables_begin(saving);
-	for (chunk = saving->chunk; chunk; chunk = cell_stream_recv(saving->tables)) {
-		r = chunk_write(saving, chunk, tables, keys);
-		if (r < 0)
-			break;
+		if (snapshot->hooks->kind == BACKUP_TABLES &&
+		    strcmp(base_name(path), folder->name) == 0)
+			return snapshot;
 	}
-	end = cell_stream_end(saving->tables, NULL);
-	return r < 0 ? r : end;
+	return NULL;
 }
 
-int save_list_homes(struct saving *saving, struct locator_homes *ret)
-{
-	int r = locator_list_homes(cell_to(command_call(saving->command), "celldb", 0),
-				   &(struct locator_homes_request){ 0 }, ret);
-
-	if (r != CELL_UNIMPLEMENTED)
-		return r;
-	*ret = (struct locator_homes){ 0 };
-	return 0;
-}
-
-/* celldb sends no rows of other regions. */
-static int homes_note(struct saving *saving)
-{
-	struct locator_homes all;
-	int r = save_list_homes(saving, &all);
-
-	for (size_t i = 0; r == 0 && i < all.n_homes; i++) {
-		const char *region = all.homes[i].region;
-
-		if (all.homes[i].is_here)
-			(void)json_object_set_new(saving->contents, "home",
-						  json_string(region));
-		else
-			save_leave_out(
-				saving,
-				command_text(saving->command, LEFT_OUT_REGION "%s", region),
-				"the rows whose home it is; run `cell backup` on a node there");
-	}
-	return r;
-}
-
-/* celldb's health names the regions that no backup has. */
 static void homes_record(struct saving *saving)
 {
-	struct cell_call *call = command_call(saving->command);
-	struct locator_homes all;
+	struct command *command = saving->command;
 
 	if (!json_object_get(saving->contents, "home") &&
 	    !plan_other_region(saving->contents))
 		return;
-	if (locator_note_backup(cell_to(call, "celldb", 0),
-				&(struct locator_homes_request){ 0 }, &all) < 0)
-		backup_warn(saving->command,
-			    "`cell health` will not know which regions are saved: %s",
-			    cell_error(call)->text);
-}
-
-static int tables_save(struct saving *saving, uint64_t *bytes)
-{
-	cell_cleanup(fd_close) int tables = spool_open(saving->command, saving->folder);
-	cell_cleanup(fd_close) int keys = -1;
-	int r;
-
-	if (tables < 0)
-		return tables;
-	if (saving->options->no_keys) {
-		save_leave_out(saving, ONLINE_KEYS, "the keys of encrypted columns");
-	} else {
-		keys = spool_open(saving->command, saving->folder);
-		if (keys < 0)
-			return keys;
-	}
-	bar_step(&saving->bar, "reading", "celldb", 0);
-	r = tables_receive(saving, tables, keys);
-	if (r == 0 && saves_replicated(saving))
-		r = homes_note(saving);
-	if (r < 0)
-		return r;
-	r = save_fd(saving, ONLINE_TABLES, tables, bytes);
-	if (r < 0 || keys < 0)
-		return r;
-	return save_fd(saving, ONLINE_KEYS, keys, bytes);
+	hooks_each(hooks)
+		if (hooks->homes_record && hooks->homes_record(command) < 0)
+			backup_warn(command,
+				    "`cell health` will not know which regions are saved: %s",
+				    cell_error(command_call(command))->text);
 }
 
 /* Its command waits for a leader, and checks what it gets. */
@@ -298,19 +199,20 @@ static int consensus_save(struct saving *saving, uint64_t *bytes)
 /* The part has begun to read them, at the moment of the tables. */
 static int topics_save(struct saving *saving)
 {
-	struct part *part = saving->part;
-	uint64_t bytes = 0;
-	int r;
+	for (size_t i = 0; i < saving->n_snapshots; i++) {
+		struct snapshot *snapshot = &saving->snapshots[i];
+		uint64_t bytes = 0;
+		int r;
 
-	if (!part || part->topics_file < 0)
-		return 0;
-	r = part_topics_finish(part);
-	if (r < 0)
-		return r;
-	r = save_fd(saving, ONLINE_TOPICS, part->topics_file, &bytes);
-	if (r == 0 && bytes)
-		save_note(saving, "stream", "online", bytes);
-	return r;
+		if (snapshot->hooks->kind != BACKUP_TOPICS || !snapshot->has_begun)
+			continue;
+		r = snapshot_save(saving, snapshot, &bytes);
+		if (r < 0)
+			return r;
+		if (bytes)
+			save_note(saving, snapshot->hooks->cell, "online", bytes);
+	}
+	return 0;
 }
 
 /* ---- the node ---- */
@@ -392,6 +294,7 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 	struct command *command = saving->command;
 	const char *name = folder->owner.cell, *how = NULL;
 	const char *member = command_text(command, "state/%s", folder->name);
+	struct snapshot *tables = tables_find(saving, folder);
 	uint64_t bytes = 0;
 	int r = 0;
 
@@ -407,9 +310,9 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 	outside_note(saving, folder->facts);
 	if (!folder->is_unused)
 		missing_note(saving, folder->facts);
-	if (strcmp(folder->name, "celldb") == 0 && save_has_tables(saving))
-		r = tables_save(saving, &bytes);
-	else if (strcmp(folder->name, "consensus") == 0 && saves_replicated(saving) &&
+	if (tables && snapshot_is_due(saving, tables))
+		r = snapshot_save(saving, tables, &bytes);
+	else if (strcmp(folder->name, "consensus") == 0 && save_has_replicated(saving) &&
 		 state_has(saving, "consensus/deployed"))
 		r = consensus_save(saving, &bytes);
 	if (r < 0)
@@ -619,6 +522,7 @@ int saving_init(struct saving *ret, struct command *command,
 	if (r < 0)
 		return r;
 	bar_init(&ret->bar, command);
+	snapshots_init(ret);
 	(void)text_timestamp_write(now, now_ms / 1000, 0);
 	ret->awaited = json_array();
 	ret->contents =

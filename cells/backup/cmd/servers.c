@@ -141,7 +141,7 @@ static int server_open(struct servers *servers, struct server *server, json_t *s
 	struct cell_call *to = cell_to(command_call(command),
 				       command_text(command, "backup@%s", server->name), 0);
 
-	server->stream = backup_session_open(cell_within_ms(to, MESH_LONG_MS)).stream;
+	server->stream = backup_session_open(cell_within_ms(to, BACKUP_LONG_MS)).stream;
 	return server_ask(servers, server, step);
 }
 

@@ -5,6 +5,7 @@
 #include "../raft/replica.h"
 #include "../shard/home_backups.h"
 #include "../shard/homes.h"
+#include "restored.h"
 #include "transfer.h"
 
 #include <cell/cell.h>
@@ -12,7 +13,6 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
-#include <cell/internal/restored.h>
 #include <cell/internal/timer.h>
 #include <celldb.cell.h>
 #include <limits.h>

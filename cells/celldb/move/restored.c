@@ -4,6 +4,8 @@
  * its tables, by marks in the raft database. The first claim of a store stays for good. It is
  * RESTORING while the tables move, and GONE afterwards.
  */
+#include "restored.h"
+
 #include "inside.h"
 
 #include "../peers.h"

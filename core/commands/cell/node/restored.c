@@ -8,7 +8,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 static int text_put(const char *folder, const char *name, const char *text,
 		    struct cell_error *err)
@@ -60,18 +59,4 @@ bool restored_issuer_has(const char *statedir, const char *name)
 			return true;
 	}
 	return false;
-}
-
-int restored_bind_tables(const char *folder, struct cell_error *err)
-{
-	char path[PATH_MAX], text[RESTORED_TEXT_SIZE];
-	uint64_t id;
-
-	(void)snprintf(path, sizeof path, "%s/alone", folder);
-	if (!path_exists(path))
-		return 0;
-	if (getrandom(&id, sizeof id, 0) < 0)
-		return cell_fail(err, -errno, "no random numbers: %s", strerror(errno));
-	(void)snprintf(text, sizeof text, "%" PRIu64 "\n", id | 1);
-	return text_put(folder, RESTORED_ID_FILE, text, err);
 }

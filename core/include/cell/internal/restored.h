@@ -11,12 +11,6 @@
  */
 #define RESTORED_TIME_FILE "restored-time"
 
-/*
- * In that of celldb: a random number. The raft and sharded tables of the folder must go into
- * a cluster all together, or not at all.
- */
-#define RESTORED_ID_FILE "restored-id"
-
 /* In that of the cell `backup`, while a mesh is restored. The restore removes it. */
 #define RESTORING_FILE "restoring"
 
@@ -25,7 +19,7 @@
 /* In that, while the cells' folders move into place. No node may start with only some. */
 #define RESTORE_MOVING "moving"
 
-/* Room for the text of the first two, which is a decimal number and a line end. */
+/* Room for the text of such a file: a decimal number and a line end. */
 #define RESTORED_TEXT_SIZE 32
 
 /* ---- for the commands; these block ---- */
@@ -38,6 +32,3 @@ int restored_end_tokens(const char *statedir, int64_t since_ms, struct cell_erro
 
 /* Whether the folder of an issuer in STATEDIR has the file NAME; "." is the folder itself. */
 bool restored_issuer_has(const char *statedir, const char *name);
-
-/* Keep the raft and sharded tables in celldb's FOLDER together, if it has any. */
-int restored_bind_tables(const char *folder, struct cell_error *err);
