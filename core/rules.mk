@@ -86,6 +86,10 @@ include core/shared/libcellhttp/rules.mk
 BROKER_LIB := $(O)/lib/libcellbroker.a
 $(eval $(call archive,$(BROKER_LIB),$(call objects,$(wildcard core/shared/libcellbroker/*.c))))
 
+# ---- libcelldue: leases, retries and the tasks of a queue; not installed ----
+DUE_LIB := $(O)/lib/libcelldue.a
+$(eval $(call archive,$(DUE_LIB),$(call objects,$(wildcard core/shared/libcelldue/*.c))))
+
 # ---- libcells3: the client of S3, for the cell blob and for backups; not installed ----
 S3_LIB := $(O)/lib/libcells3.a
 S3_LIBS := $(call pkg_libs,expat)
