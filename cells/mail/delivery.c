@@ -1,6 +1,5 @@
 /* One attempt. A claim in the mail's row keeps other nodes away until its lease ends. */
 #include "mailer.h"
-#include "queue_clock.h"
 #include "mime.h"
 #include "smtp.h"
 
@@ -13,9 +12,9 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
-#define LEASE_US (30 * CELL_TIME_SECOND)
-#define RENEW_US (10 * CELL_TIME_SECOND)
+#define RENEW_NS UINT64_C(10000000000)
 #define PAUSE_MS 1000 /* after the tables have failed */
 /* Of one node. An attempt takes several times the memory of its mail. */
 #define DELIVERIES_MAX       16
@@ -33,7 +32,7 @@ struct delivery {
 	struct claim claim;
 	char to[MAIL_ADDRESS_MAX + 1];
 	uint64_t size_bytes;
-	cell_time renew_at;
+	uint64_t renew_at_ns; /* a clock that is set back must not delay it; 0: no claim */
 	bool is_claimed;
 	/* These live in the task's call. */
 	struct mail_server server;
@@ -70,13 +69,20 @@ static int claim_take(struct cell_call *call, void *userdata)
 	const struct store *store = it->claim.store;
 	struct entry *entry = &it->entry;
 	int err = store_get(store, call, it->claim.id, entry);
+	enum due_step step;
 
 	it->is_claimed = false;
-	/* It was dropped, or another node was first. */
-	if (err == CELL_NOT_FOUND || (!err && !entry_is_due(entry)))
+	if (err == CELL_NOT_FOUND) /* it was dropped */
 		return 0;
 	if (err)
 		return err;
+	step = entry_step(entry);
+	if (step == DUE_WAIT) /* another node was first */
+		return 0;
+	if (step == DUE_SHORTEN_LEASE) {
+		entry->due = due_lease_end(&mail_rules, due_clock_now());
+		return store_put(store, call, entry);
+	}
 	if (entry_is_forgotten(entry)) {
 		entry_reset(entry, MAIL_STATE_FORGOTTEN);
 		return store_put(store, call, entry);
@@ -90,7 +96,7 @@ static int claim_take(struct cell_call *call, void *userdata)
 		return err;
 	entry->summary.attempts++;
 	entry->token = it->claim.token;
-	entry->due = queue_clock_now() + LEASE_US;
+	entry->due = due_lease_end(&mail_rules, due_clock_now());
 	it->is_claimed = true;
 	return store_put(store, call, entry);
 }
@@ -115,7 +121,7 @@ static int claim_renew(struct cell_call *call, void *userdata)
 
 	if (err)
 		return err;
-	entry.due = queue_clock_now() + LEASE_US;
+	entry.due = due_lease_end(&mail_rules, due_clock_now());
 	return store_put(claim->store, call, &entry);
 }
 
@@ -151,7 +157,7 @@ static void attempt_make(struct cell_call *call, struct delivery *it)
 		cell_personal_redact(call, it->outcome.recipients[i].text);
 	outcome_apply(&it->outcome, summary, it->entry.recipients);
 	it->entry.token = 0;
-	it->entry.due = queue_clock_now() + outcome_pause_us(summary->attempts);
+	it->entry.due = due_clock_now() + due_pause_us(&mail_rules, summary->attempts);
 	if (summary->state != MAIL_STATE_SENT)
 		cell_log(CELL_LOG_WARN, "smtp", "not_sent", "id=%s attempt=%u reason=\"%s\"",
 			 summary->id, summary->attempts,
@@ -196,7 +202,7 @@ static void delivery_task(struct cell_call *call, void *userdata)
 		mailer->claim_trouble = *cell_error(call);
 		(void)cell_sleep_ms(call, PAUSE_MS);
 	} else if (it->is_claimed) {
-		it->renew_at = queue_clock_now() + RENEW_US;
+		it->renew_at_ns = cell_now_ns() + RENEW_NS;
 		cell_event_set(&mailer->wake);
 		attempt_make(call, it);
 		outcome_store(call, it);
@@ -225,7 +231,6 @@ int delivery_start(struct mailer *mailer, struct cell_call *call,
 	randombytes_buf(&it->claim.token, sizeof it->claim.token);
 	(void)snprintf(it->to, sizeof it->to, "%s", to);
 	it->size_bytes = summary->size_bytes;
-	it->renew_at = MAIL_NEVER;
 	list_append(&mailer->deliveries, &it->node);
 	if (cell_spawn_task(mailer->root, delivery_task, it) == 0)
 		return 0;
@@ -248,18 +253,20 @@ bool deliveries_are_full(const struct mailer *mailer)
 
 void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *next)
 {
-	const cell_time now = queue_clock_now();
+	const cell_time now = due_clock_now();
+	const uint64_t now_ns = cell_now_ns();
 	struct claim due[DELIVERIES_MAX]; /* an attempt may end while we wait */
 	struct delivery *it;
 	size_t n = 0;
 
 	list_walk(it, &mailer->deliveries, struct delivery, node) {
-		if (it->renew_at <= now) {
-			it->renew_at = now + RENEW_US;
+		if (!it->renew_at_ns)
+			continue;
+		if (it->renew_at_ns <= now_ns) {
+			it->renew_at_ns = now_ns + RENEW_NS;
 			due[n++] = it->claim;
 		}
-		if (it->renew_at < *next)
-			*next = it->renew_at;
+		*next = MIN(*next, now + (cell_time)(it->renew_at_ns - now_ns) / 1000);
 	}
 	/* A lease outlasts one renewal that fails. */
 	for (size_t i = 0; i < n; i++)

@@ -3,6 +3,7 @@
 
 #include "store.h"
 
+#include <cell/internal/due_worker.h>
 #include <cell/internal/list.h>
 #include <cell/server.h>
 #include <ops_checks.cell.h>

@@ -1,11 +1,14 @@
 #include "outcome.h"
 
-#include <cell/internal/backoff.h>
-#include <cell/time.h>
 #include <ctype.h>
 #include <string.h>
 
-#define PAUSE_MAX_S 600
+const struct due_rules mail_rules = {
+	.lease_us = 30 * CELL_TIME_SECOND,
+	.first_pause_us = CELL_TIME_SECOND,
+	.max_pause_us = 600 * CELL_TIME_SECOND,
+	.max_attempts = ATTEMPTS_MAX,
+};
 
 static void text_keep(struct reply *reply, const char *line, size_t len)
 {
@@ -108,7 +111,7 @@ void outcome_apply(const struct outcome *outcome, struct mail_summary *summary,
 			continue;
 		recipient_settle(outcome, own++, &recipients[i]);
 		if (recipients[i].state == MAIL_STATE_WAITING &&
-		    summary->attempts >= ATTEMPTS_MAX)
+		    due_gives_up(&mail_rules, summary->attempts, false))
 			recipients[i].state = MAIL_STATE_FAILED;
 	}
 	deciding = recipient_deciding(summary);
@@ -116,9 +119,4 @@ void outcome_apply(const struct outcome *outcome, struct mail_summary *summary,
 	summary->error = deciding->reply;
 	if (summary->state == MAIL_STATE_WAITING && summary->attempts >= stuck_at)
 		summary->state = MAIL_STATE_STUCK;
-}
-
-int64_t outcome_pause_us(uint32_t attempts)
-{
-	return (int64_t)backoff_nth(attempts - 1, 1, PAUSE_MAX_S) * CELL_TIME_SECOND;
 }

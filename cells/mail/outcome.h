@@ -3,11 +3,15 @@
 
 #include "client/check.h"
 
+#include <cell/internal/due.h>
+
 /* The pauses add up to three days. */
 #define ATTEMPTS_MAX 442
 /* A mail is stuck after a quarter of an hour, or after 3 s if no session begins. */
 #define STUCK_ATTEMPTS            11
 #define STUCK_ATTEMPTS_NO_SESSION 3
+
+extern const struct due_rules mail_rules;
 
 struct reply {
 	unsigned code;  /* 0: none has come */
@@ -45,6 +49,3 @@ static inline bool state_has_content(enum mail_state state)
  */
 void outcome_apply(const struct outcome *outcome, struct mail_summary *summary,
 		   struct mail_recipient *recipients);
-
-/* The pause after so many failed ATTEMPTS, which are at least one. */
-int64_t outcome_pause_us(uint32_t attempts);

@@ -1,29 +1,25 @@
 /* When to send. The watches and the next due time say so; nothing polls. */
 #include "mailer.h"
-#include "queue_clock.h"
+#include "outcome.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/deployed_mark.h>
+#include <sys/param.h>
 
-#define PAUSE_FIRST_MS 100
-#define PAUSE_MAX_MS   3000
-/* Changes within this time share one look at the queue. */
 #define GATHER_MS 20
 
 struct look {
 	struct mailer *mailer;
-	cell_time next; /* when the next look is due */
+	cell_time waits_until; /* the first mail that is not due */
 };
 
 static int on_queued(struct cell_call *call, const struct entry *entry, void *userdata)
 {
 	struct look *look = userdata;
 
-	if (!entry_is_due(entry)) {
-		if (entry->due < look->next)
-			look->next = entry->due;
+	if (entry_step(entry) == DUE_WAIT) {
+		look->waits_until = MIN(look->waits_until, entry->due);
 		return STORE_STOP;
 	}
 	/* The end of an attempt causes the next look. */
@@ -32,97 +28,72 @@ static int on_queued(struct cell_call *call, const struct entry *entry, void *us
 	return delivery_start(look->mailer, call, &entry->summary);
 }
 
-static int queue_look(struct cell_call *call, void *userdata)
+static int deliveries_start(struct mailer *mailer, struct cell_call *call, cell_time *next)
 {
-	struct look *look = userdata;
-	struct mailer *mailer = look->mailer;
-	int err = store_open(&mailer->store, call) ?: queue_clock_open(mailer->root, call);
+	struct look look = { .mailer = mailer, .waits_until = MAIL_NEVER };
+	int err = store_walk_queue(&mailer->store, call, 0, on_queued, &look);
+
+	if (err || look.waits_until == MAIL_NEVER)
+		return err;
+	*next = MIN(*next, look.waits_until);
+	return store_walk_queue(&mailer->store, call,
+				due_horizon(&mail_rules, due_clock_now()) + 1, on_queued,
+				&look);
+}
+
+static int queue_look(struct cell_call *call, void *userdata, cell_time *next)
+{
+	struct mailer *mailer = userdata;
+	int err = store_open(&mailer->store, call) ?: due_clock_open(mailer->root, call);
 
 	if (err)
 		return err;
-	deliveries_renew(mailer, call, &look->next);
+	deliveries_renew(mailer, call, next);
 	if (mailer->is_draining)
 		return 0;
-	err = store_walk_queue(&mailer->store, call, on_queued, look);
+	err = deliveries_start(mailer, call, next);
 	if (err)
 		return err;
 	return peers_invite(mailer, call) ?: health_update(mailer, call);
 }
 
-static void change_wait(struct mailer *mailer, struct cell_call *call, cell_time until)
-{
-	const cell_time left = until - queue_clock_now();
-
-	if (until == MAIL_NEVER)
-		(void)cell_event_wait(call, &mailer->wake);
-	else if (left > 0)
-		(void)cell_event_wait(cell_within_ms(call, (uint64_t)left / 1000 + 1),
-				      &mailer->wake);
-}
-
 static void queue_task(struct cell_call *call, void *userdata)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
 	struct mailer *mailer = userdata;
-	uint64_t pause_ms = 0;
 
-	cell_idle_begin(call);
-	while (cell_sleep_ms(call, pause_ms ?: GATHER_MS) == 0) {
-		struct look look = { .mailer = mailer, .next = MAIL_NEVER };
-		const int err = cell_call_apart(call, queue_look, &look);
-
-		if (err) {
-			(void)cell_wrap(cell_error_slot(call), err,
-					"this node sends no mail");
-			cell_set_health(call, cell_error(call)->text);
-			pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS);
-		} else {
-			pause_ms = 0;
-			change_wait(mailer, call, look.next);
-		}
-		cell_rewind(call, mark);
-	}
-	cell_idle_end(call);
+	due_work(call, (struct due_worker){ .look = queue_look,
+					    .userdata = mailer,
+					    .wake = &mailer->wake,
+					    .gather_ms = GATHER_MS,
+					    .failure = "this node sends no mail" });
 }
 
-/* A look follows the start of each watch, so no change is missed. It also reports faults. */
-static void table_watch(struct mailer *mailer, struct cell_call *call,
-			const struct cell_table *const *table)
+static const struct cell_table *mails_open(struct cell_call *call, void *userdata)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
-	uint64_t pause_ms = 0;
+	struct store *store = userdata;
 
-	cell_idle_begin(call);
-	do {
-		if (store_open(&mailer->store, call) == 0) {
-			struct cell_cursor cursor =
-				cell_table_watch(call, *table, UINT64_MAX);
+	return store_open(store, call) == 0 ? store->mails : NULL;
+}
 
-			cell_event_set(&mailer->wake);
-			while (cell_cursor_next(&cursor)) {
-				cell_event_set(&mailer->wake);
-				pause_ms = 0;
-			}
-			(void)cell_cursor_end(&cursor);
-		}
-		cell_rewind(call, mark);
-		pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS);
-	} while (cell_sleep_ms(call, pause_ms) == 0);
-	cell_idle_end(call);
+static const struct cell_table *settings_open(struct cell_call *call, void *userdata)
+{
+	struct store *store = userdata;
+
+	return store_open(store, call) == 0 ? store->settings : NULL;
 }
 
 static void mails_task(struct cell_call *call, void *userdata)
 {
 	struct mailer *mailer = userdata;
 
-	table_watch(mailer, call, &mailer->store.mails);
+	due_watch(call, mails_open, &mailer->store, &mailer->wake);
 }
 
 static void settings_task(struct cell_call *call, void *userdata)
 {
 	struct mailer *mailer = userdata;
 
-	table_watch(mailer, call, &mailer->store.settings);
+	due_watch(call, settings_open, &mailer->store, &mailer->wake);
 }
 
 static int tasks_start(struct mailer *mailer)
@@ -149,7 +120,7 @@ int queue_resume(struct mailer *mailer)
 
 int queue_open(struct mailer *mailer, struct cell_call *call)
 {
-	int err = store_open(&mailer->store, call) ?: queue_clock_open(mailer->root, call);
+	int err = store_open(&mailer->store, call) ?: due_clock_open(mailer->root, call);
 
 	/* An outbox keeps trying after this status. */
 	if (err)

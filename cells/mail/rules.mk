@@ -4,8 +4,8 @@ mail_PKGS := $(if $(mail_LIBS),,libcurl)
 mail_HEADERS := curl/curl.h
 mail_LEAST := libcurl >= 7.88
 mail_DEBS := libcurl3t64-gnutls,libcurl4-openssl-dev|libcurl4-gnutls-dev
-mail_ARCHIVES := $(O)/lib/libcell-mail.a
+mail_ARCHIVES := $(O)/lib/libcell-mail.a $(DUE_LIB)
 mail_CMD_ARCHIVES := $(O)/lib/libcell-mail.a
 # mime.c only formats a date, by <time.h>.
-mail_IMPURE := admin delivery health mime peers queue queue_clock smtp
+mail_IMPURE := admin delivery health mime peers queue smtp
 mail_MAX_KIB := 700

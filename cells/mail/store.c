@@ -2,18 +2,16 @@
 
 #include "outcome.h"
 #include "privacy.h"
-#include "queue_clock.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/due_worker.h>
 #include <cell/internal/encode.h>
 #include <cell/own.h>
 #include <cell/personal_message.h>
 #include <cell/test_node.h>
 
-#define KEEP_US (7 * 86400 * CELL_TIME_SECOND)
-/* No pause is so long. A later due time is from a clock that was wrong. */
-#define DUE_MAX_US (86400 * CELL_TIME_SECOND)
+#define KEEP_US    (7 * 86400 * CELL_TIME_SECOND)
 #define SERVER_KEY "server"
 
 /* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
@@ -155,15 +153,19 @@ void entry_reset(struct entry *entry, enum mail_state state)
 	entry->summary.state = state;
 	entry->summary.attempts = 0;
 	entry->summary.error = entry->summary.preview = "";
-	entry->due = queue_clock_now();
+	entry->due = due_clock_now();
 	entry->token = 0;
 }
 
-bool entry_is_due(const struct entry *entry)
+enum due_step entry_step(const struct entry *entry)
 {
-	const cell_time left = entry->due - queue_clock_now();
+	const struct due_item item = { .at = entry->due,
+				       .attempts = entry->summary.attempts,
+				       .is_claimed = entry->token != 0 };
 
-	return state_is_queued(entry->summary.state) && (left <= 0 || left > DUE_MAX_US);
+	if (!state_is_queued(entry->summary.state))
+		return DUE_WAIT;
+	return due_step_of(&mail_rules, item, due_clock_now());
 }
 
 bool entry_has_recipient(const struct entry *entry, const char *address)
@@ -404,11 +406,13 @@ int store_walk_after(const struct store *store, struct cell_call *call, enum mai
 		    on_page_entry, &page);
 }
 
-int store_walk_queue(const struct store *store, struct cell_call *call, store_visit_fn *visit,
-		     void *userdata)
+int store_walk_queue(const struct store *store, struct cell_call *call, cell_time from,
+		     store_visit_fn *visit, void *userdata)
 {
-	const struct mail_row last = { .due = MAIL_NEVER - 1 };
-	const struct cell_scan scan = { .key = BY_DUE, .to = &last, .n_to = 1 };
+	const struct mail_row first = { .due = from }, last = { .due = MAIL_NEVER - 1 };
+	const struct cell_scan scan = {
+		.key = BY_DUE, .from = &first, .n_from = 1, .to = &last, .n_to = 1
+	};
 
 	return walk(call, cell_table_scan(call, store->mails, &scan), visit, userdata);
 }

@@ -6,6 +6,7 @@
 
 #include "mail.cell.h"
 
+#include <cell/internal/due.h>
 #include <cell/table.h>
 #include <cell/time.h>
 
@@ -63,9 +64,9 @@ int store_walk(const struct store *store, struct cell_call *call, enum mail_stat
 /* Visit the mails in STATE that follow the mail ID in that order. */
 int store_walk_after(const struct store *store, struct cell_call *call, enum mail_state state,
 		     const char *id, store_visit_fn *visit, void *userdata);
-/* Visit the queue in the order of its due times. */
-int store_walk_queue(const struct store *store, struct cell_call *call, store_visit_fn *visit,
-		     void *userdata);
+/* Visit the queue in the order of its due times, FROM that time on. */
+int store_walk_queue(const struct store *store, struct cell_call *call, cell_time from,
+		     store_visit_fn *visit, void *userdata);
 int store_count(const struct store *store, struct cell_call *call, enum mail_state state,
 		uint64_t *ret_n);
 
@@ -79,7 +80,7 @@ static inline bool entry_is_forgotten(const struct entry *entry)
 
 /* Give ENTRY, and each recipient that lacks the mail, this STATE. It is due at once. */
 void entry_reset(struct entry *entry, enum mail_state state);
-/* Whether an attempt may begin now. */
-bool entry_is_due(const struct entry *entry);
+/* What to do about ENTRY now. It is DUE_WAIT for a mail that has left the queue. */
+enum due_step entry_step(const struct entry *entry);
 /* Case does not matter. */
 bool entry_has_recipient(const struct entry *entry, const char *address);

@@ -1,6 +1,7 @@
 /* The state of a mail with two recipients, after an attempt. */
 #include "mail/outcome.h"
 
+#include "due_suite.h"
 #include "test.h"
 
 #include <cell/time.h>
@@ -61,6 +62,11 @@ TEST(is_stuck_first_and_fails_after_three_days)
 	ck_assert_int_eq(state_after(STUCK_ATTEMPTS, "MAIL |451 |", false), MAIL_STATE_STUCK);
 	ck_assert_int_eq(state_after(ATTEMPTS_MAX, "", false), MAIL_STATE_FAILED);
 	for (uint32_t i = 1; i < ATTEMPTS_MAX; i++)
-		sum_us += outcome_pause_us(i);
+		sum_us += due_pause_us(&mail_rules, i);
 	ck_assert_int_eq(sum_us / CELL_TIME_SECOND / 3600, 72);
+}
+
+TEST(its_rules_pass_the_scenes_of_due_work)
+{
+	due_suite_run(&mail_rules, 1);
 }

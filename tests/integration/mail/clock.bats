@@ -1,0 +1,55 @@
+#!/usr/bin/env bats
+# Mail after the clock of the whole mesh was wrong: cell-mail(8).
+# shellcheck disable=SC2154 # the helpers set them
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/clock"
+load smtp
+
+setup() {
+	clock_start 5
+	node_start
+	cd "$BATS_TEST_TMPDIR" || return
+	smtp_start
+	smtp_use
+}
+teardown() {
+	smtp_stop
+	node_stop && clock_stop
+}
+
+is_deferred() { cell mail list --json --to "$1" | jq -e '.mails[0].error | length > 0'; }
+is_offered() { [ "$(grep -c "$1" "$smtp/offered")" -ge "$2" ]; }
+
+@test "deferred mail goes on after a clock was ahead" {
+	clock_set +8h
+	mail_to busy@example.org
+	until_so 60 is_deferred busy@example.org
+	clock_set +0
+	touch "$smtp/open"
+	until_so 30 smtp_got busy@example.org
+}
+
+# The server holds the first mail. Its lease is from the right clock, until the next renewal.
+@test "a mail that rightly waits does not hide one from a clock that was ahead" {
+	mail_to slow@example.org
+	until_so 60 has_lines "$smtp/ids" 1
+	clock_set +8h
+	mail_to quoted@example.org
+	until_so 60 is_deferred quoted@example.org
+	clock_set +0
+	offers=$(grep -c quoted "$smtp/offered")
+	until_so 30 is_offered quoted $((offers + 2))
+	mail_is slow@example.org waiting
+	[ "$(wc -l <"$smtp/ids")" = 1 ]
+}
+
+@test "an attempt that was killed while the clock was ahead is repeated" {
+	clock_set +8h
+	mail_to slow@example.org
+	until_so 60 has_lines "$smtp/ids" 1
+	node_kill mail
+	clock_set +0
+	touch "$smtp/open"
+	until_so 60 mail_is slow@example.org sent
+}
