@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/due.h>
 #include <cell/internal/memory.h>
 #include <stdio.h>
 
@@ -27,7 +28,7 @@ static int lease_write(struct cell_call *call, const struct cell_table *table,
 	const cell_time now = (cell_time)clock_us(CLOCK_REALTIME);
 
 	if (r == 0 && !found.joins && strcmp(found.cell, mine->cell) != 0 &&
-	    outbox_lease_holds(found.until, now)) {
+	    due_is_pending(found.until, now, OUTBOX_LEASE_MAX)) {
 		*ret_ms = (uint64_t)(found.until - now) / 1000 + 1;
 		return CELL_ABORTED;
 	}

@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/due.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>
@@ -84,16 +85,19 @@ static size_t key_put(uint8_t *out, unsigned n, enum outbox_state state, cell_ti
 	return (size_t)(end - out);
 }
 
-/* The entries in STATE that are older than AGE, up to LIMIT. 0 if they cannot be read. */
-static uint64_t entries_count(const struct look *look, enum outbox_state state, cell_time age,
-			      uint64_t limit)
+/*
+ * The entries in STATE from the time FIRST to LAST, up to LIMIT; 0 if they cannot be read.
+ * A time of 0 is no bound.
+ */
+static uint64_t entries_count(const struct look *look, enum outbox_state state,
+			      cell_time first, cell_time last, uint64_t limit)
 {
 	uint8_t from[48], to[48];
 	const struct table_scan_request scan = {
 		.table = &look->table,
-		.n_from = key_put(from, 1, state, 0),
+		.n_from = key_put(from, first ? 2 : 1, state, first),
 		.from = from,
-		.n_to = key_put(to, age ? 2 : 1, state, look->now - age),
+		.n_to = key_put(to, last ? 2 : 1, state, last),
 		.to = to,
 		.limit = limit,
 		.where = "",
@@ -103,6 +107,13 @@ static uint64_t entries_count(const struct look *look, enum outbox_state state, 
 	return look->reader->count(look->call, look->reader->self, &scan, &counted) < 0
 		       ? 0
 		       : counted.n;
+}
+
+/* Whether an entry has waited for AGE. One from a clock that was ahead may have any age. */
+static bool has_waited(const struct look *look, cell_time age)
+{
+	return entries_count(look, OUTBOX_WAITING, 0, look->now - age, 1) ||
+	       entries_count(look, OUTBOX_WAITING, look->now + DUE_SKEW_US, 0, 1);
 }
 
 /* What holds the sender up: "" if nothing does, and NULL if there is no sender. */
@@ -119,8 +130,8 @@ static const char *sender_trouble(const struct look *look)
 		return NULL;
 	row = (struct part){ .at = got.row, .end = got.row + got.n_row };
 	error = part_find(&row, OUTBOX_COLUMN_ERROR);
-	if (!outbox_lease_holds((cell_time)part_find(&row, OUTBOX_COLUMN_UNTIL).value,
-				(cell_time)clock_us(CLOCK_REALTIME)))
+	if (!due_is_pending((cell_time)part_find(&row, OUTBOX_COLUMN_UNTIL).value,
+			    (cell_time)clock_us(CLOCK_REALTIME), OUTBOX_LEASE_MAX))
 		return NULL;
 	return cell_arena_strndup(cell_arena(look->call), (const char *)error.at,
 				  part_len(&error));
@@ -151,7 +162,7 @@ static const char *waiting_look(const struct look *look)
 	const char *store = look->table.store, *trouble;
 	int r;
 
-	if (!entries_count(look, OUTBOX_WAITING, WAKE_AFTER, 1))
+	if (!has_waited(look, WAKE_AFTER))
 		return NULL;
 	trouble = sender_trouble(look);
 	if (trouble)
@@ -186,12 +197,12 @@ const char *outbox_look(struct cell_call *call, const struct outbox_reader *read
 	uint64_t n;
 
 	boot_mark();
-	if (why && *why && entries_count(&look, OUTBOX_WAITING, TROUBLE_AFTER, 1))
+	if (why && *why && has_waited(&look, TROUBLE_AFTER))
 		return cell_arena_printf(
 			cell_arena(call),
 			"entries wait in an outbox (see `cell outbox list %s`): %s", store,
 			why);
-	n = entries_count(&look, OUTBOX_FAILED, 0, COUNT_MAX);
+	n = entries_count(&look, OUTBOX_FAILED, 0, 0, COUNT_MAX);
 	return n ? cell_arena_printf(cell_arena(call),
 				     "%" PRIu64
 				     " %s of an outbox failed; see `cell outbox list %s`",
@@ -204,5 +215,5 @@ bool outbox_has_waiting(struct cell_call *call, const struct outbox_reader *read
 {
 	const struct look look = { call, reader, .table = { store, OUTBOX_TABLE, 0 } };
 
-	return entries_count(&look, OUTBOX_WAITING, 0, 1);
+	return entries_count(&look, OUTBOX_WAITING, 0, 0, 1);
 }

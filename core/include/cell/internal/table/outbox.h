@@ -50,14 +50,8 @@ enum { OUTBOX_COLUMN_UNTIL = 5, OUTBOX_COLUMN_ERROR };
 
 extern const struct cell_own_table outbox_table;
 
-/* No sender takes a longer lease. One that ends later is from before the clock was set back.
- */
-#define OUTBOX_LEASE_MAX (10 * CELL_TIME_SECOND)
-
-static inline bool outbox_lease_holds(cell_time until, cell_time now)
-{
-	return until > now && until - now <= OUTBOX_LEASE_MAX;
-}
+/* No sender takes a longer lease. It covers the longest pause, too. */
+#define OUTBOX_LEASE_MAX (5 * CELL_TIME_SECOND)
 
 /* ---- for the databases: core/tables/table-server/outbox.c ---- */
 
