@@ -169,7 +169,7 @@ static int renew(struct cell_call *call, void *userdata)
 		delivery->is_dropped = true;
 	if (delivery->is_dropped || run.state != JOBS_STATE_RUNNING)
 		return 0;
-	run.due = cell_time_now() + LEASE_US;
+	run.due = policy_lease_end(due_clock_now());
 	if (is_draining(delivery))
 		policy_note_drain(&run);
 	else if (policy_is_excused(&run))

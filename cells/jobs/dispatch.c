@@ -26,15 +26,20 @@ static int orphans_settle(struct cell_call *call, struct job *job, struct runs r
 			.text = is_ours ? "the cell jobs has lost the attempt"
 					: "its node has stopped"
 		};
+		const enum due_step step =
+			is_ours ? DUE_CLAIM : policy_lease_step(run, due_clock_now());
 		int err;
 
 		if (delivery_exists(job, run->token))
 			continue;
-		if (!is_ours && run->due > now) {
-			job_wake(job, run->due);
+		if (step == DUE_WAIT) {
+			job_wake_for_lease(job, run);
 			continue;
 		}
-		err = runs_settle(call, job, run->id, run->token, &lost);
+		if (step == DUE_SHORTEN_LEASE)
+			err = run_mend_time(call, job, run->id);
+		else
+			err = runs_settle(call, job, run->id, run->token, &lost);
 		job_wake(job, 0);
 		if (err)
 			return err;
@@ -75,7 +80,7 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 		randombytes_buf(&token, sizeof token);
 		claimed[n] = *run;
 		policy_claim(&claimed[n], policy_free_slot(all, running.n + n),
-			     job->queue->all->node, token, now);
+			     job->queue->all->node, token, due_clock_now());
 		if (job->queue->all->has_gateway && policy_needs_lock(&job->policy))
 			policy_note_lock_wait(&claimed[n]);
 		bytes += run->n_input;
@@ -205,10 +210,14 @@ int job_dispatch(struct cell_call *call, void *userdata)
 {
 	struct job *job = userdata;
 	const struct job_policy policy = job->policy; /* the program may register meanwhile */
-	int err = start_due(call, job, &policy) ?: renames_mend_waiting(call, job);
+	int err =
+		due_clock_open(job->queue->all->root, call) ?: start_due(call, job, &policy);
 
+	if (err)
+		return err;
+	err = renames_mend_waiting(call, job) ?: moves_dispatch(call, job);
 	if (!err)
-		err = moves_dispatch(call, job);
+		err = runs_check_clock(call, job);
 	if (err)
 		return err;
 	return health_update(call, job, &policy) ?: sweep_if_due(call, job);

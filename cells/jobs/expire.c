@@ -78,16 +78,12 @@ static int state_sweep(struct cell_call *call, const struct job *job, uint32_t s
 
 int runs_sweep(struct cell_call *call, const struct job *job, int64_t *ret_next)
 {
-	struct jobs *all = job->queue->all;
 	int64_t earliest, now, keep_us, next = RUN_NEVER;
-	int err = mesh_clock_start(&all->clock, all->root);
+	int err = due_clock_open(job->queue->all->root, call);
 
 	if (err)
 		return err;
-	err = mesh_clock_await(&all->clock, call);
-	if (err)
-		return err;
-	earliest = mesh_clock_earliest(&all->clock);
+	earliest = due_clock_earliest();
 	now = cell_time_now();
 	/* A clock that is ahead must not shorten the time. */
 	keep_us = job->policy.keep_us + (now - earliest);

@@ -16,7 +16,10 @@ static struct job *job_new(struct queue *queue, const char *stored)
 	job = malloc(sizeof *job);
 	if (!job)
 		return NULL;
-	*job = (struct job){ .queue = queue, .policy = policy_gone, .needs_count = true };
+	*job = (struct job){ .queue = queue,
+			     .policy = policy_gone,
+			     .needs_count = true,
+			     .needs_clock_check = true };
 	end = job->first_name;
 	if (*queue->program)
 		end += snprintf(end, sizeof job->first_name, "%s/", queue->program);
@@ -95,6 +98,16 @@ void job_wake(struct job *job, int64_t at)
 		return;
 	job->dispatch_at = at;
 	cell_event_set(&job->queue->wake);
+}
+
+void job_wake_for_lease(struct job *job, const struct run *run)
+{
+	const int64_t mesh_now = due_clock_now();
+
+	if (policy_lease_step(run, mesh_now) == DUE_WAIT)
+		job_wake(job, cell_time_now() + (run->due - mesh_now));
+	else
+		job_wake(job, 0);
 }
 
 const struct declared_job *job_declared(const struct job *job)

@@ -14,7 +14,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
-#include <cell/internal/mesh_clock.h>
+#include <cell/internal/due_worker.h>
 #include <cell/internal/release.h>
 #include <cell/kit.h>
 #include <ev.h>
@@ -49,6 +49,7 @@ struct job {
 	uint64_t skew_revision, skew_seen_ns;
 
 	bool needs_count;
+	bool needs_clock_check; /* a clock that was ahead may have stored a run */
 	bool needs_mend;  /* a run may wait for a signal that it has under another name */
 	bool has_alarm;   /* it is a schedule, or was one a moment ago */
 	uint64_t n_stuck; /* runs that need a person: see job_trouble() */
@@ -95,7 +96,6 @@ struct program {
 
 struct jobs {
 	struct cell_call *root;
-	struct mesh_clock clock; /* by which finished runs age */
 	const char *state, *node;
 	bool has_gateway, has_cluster, is_draining;
 	struct list programs, queues, stand_ins;
@@ -246,6 +246,8 @@ bool job_has_name(const struct job *job, const char *name);
 struct tables job_tables(const struct job *job);
 /* Have JOB dispatched by AT. */
 void job_wake(struct job *job, int64_t at);
+/* Have it dispatched when the lease of RUN, which another node has, needs a step. */
+void job_wake_for_lease(struct job *job, const struct run *run);
 /* What a person has to do about JOB, in OUT; or NULL. */
 const char *job_trouble(const struct job *job, struct cell_error *out);
 /* What JOB's program declares of it, or else job_heir(). */
@@ -284,6 +286,13 @@ int runs_pause(struct cell_call *call, struct job *job, enum kind kind,
 /* Delete the steps of the run with KEY, and add their number to *N_ROWS. */
 int steps_delete(struct cell_call *call, const struct tables *tables, const char *key,
 		 size_t *n_rows);
+
+/* ---- clock.c ---- */
+
+/* Shorten the lease or end the pause of the run ID, if a clock that was ahead has set it. */
+int run_mend_time(struct cell_call *call, const struct job *job, const char *id);
+/* The same for all runs that wait, if JOB has `needs_clock_check`. */
+int runs_check_clock(struct cell_call *call, struct job *job);
 
 /* ---- expire.c ---- */
 

@@ -9,6 +9,8 @@
 #define WEEK_MS        (INT64_C(168) * HOUR_MS)
 #define BACKOFF_MAX_US (INT64_C(1000) * HOUR_MS)
 
+static const struct due_rules lease_rules = { .lease_us = 30 * CELL_TIME_SECOND };
+
 const struct job_policy policy_gone = { .retries = RETRIES_MAX, .keep_us = WEEK_MS * 1000 };
 
 static int range_check(const struct jobs_job *mark, struct cell_error *err)
@@ -155,21 +157,50 @@ bool policy_keeps_alarm(const struct job_policy *policy, const struct run *alarm
 	return !policy_is_ahead(policy, alarm->due, now, offset);
 }
 
-static uint64_t pause_us(const struct job_policy *policy, const struct run *run)
+struct due_rules policy_rules(const struct job_policy *policy)
 {
-	return backoff_nth(run->attempts - 1, (uint64_t)policy->backoff_us, BACKOFF_MAX_US);
+	return (struct due_rules){ .lease_us = lease_rules.lease_us,
+				   .first_pause_us = policy->backoff_us,
+				   .max_pause_us = BACKOFF_MAX_US,
+				   .max_attempts = policy->retries + 1 };
+}
+
+enum due_step policy_lease_step(const struct run *run, int64_t now)
+{
+	return due_step_of(&lease_rules,
+			   (struct due_item){ .at = run->due, .is_claimed = true }, now);
+}
+
+int64_t policy_lease_end(int64_t now)
+{
+	return due_lease_end(&lease_rules, now);
+}
+
+bool policy_is_put_off(const struct job_policy *policy, const struct run *run, int64_t now)
+{
+	const struct due_rules rules = policy_rules(policy);
+	const struct due_item item = { .at = run->due, .attempts = run->attempts };
+
+	/* The program chooses a sleep or a delay, so that may have any length. */
+	if (run->due <= now || *run->waits_for)
+		return false;
+	if (!run->attempts)
+		return run->due <= run->created;
+	return due_step_of(&rules, item, now) == DUE_CLAIM;
 }
 
 bool policy_is_due(const struct job_policy *policy, const struct run *run, int64_t now)
 {
 	if (run->due <= now)
 		return true;
-	/* It was stored without a delay. */
-	if (!run->attempts)
-		return !*run->waits_for && run->due <= run->created;
-	/* Other runs may be in shared tables, and then our clock may be the wrong one. */
-	return policy_is_schedule(policy) &&
-	       run->due > now + SKEW_US + (int64_t)pause_us(policy, run);
+	/*
+	 * A node that is still ahead may share the tables. If we took its retries at once,
+	 * the two would use up all attempts without a pause. runs_check_clock() finds such
+	 * runs.
+	 */
+	if (run->attempts && !policy_is_schedule(policy))
+		return false;
+	return policy_is_put_off(policy, run, now);
 }
 
 struct firing policy_fire(const struct job_policy *policy, int64_t due, int64_t now,
@@ -206,7 +237,7 @@ void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t tok
 		  int64_t now)
 {
 	run->state = JOBS_STATE_RUNNING;
-	run->due = now + LEASE_US;
+	run->due = policy_lease_end(now);
 	run->has_slot = true;
 	run->slot = slot;
 	run->node = node;
@@ -242,6 +273,9 @@ bool policy_is_excused(const struct run *run)
 void policy_settle(const struct job_policy *policy, struct run *run,
 		   const struct outcome *outcome, int64_t now)
 {
+	const struct due_rules rules = policy_rules(policy);
+	uint64_t pause_us;
+
 	if (outcome->pauses) {
 		run_move(run, JOBS_STATE_PAUSED, now);
 		run_set_error(run, outcome->code, outcome->text);
@@ -265,9 +299,9 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 	if (outcome->n_steps > run->n_steps || !run->attempts)
 		run->attempts = 1;
 	run->n_steps = outcome->n_steps;
-	if (run->attempts <= policy->retries && !outcome->is_permanent)
-		run_move(run, JOBS_STATE_WAITING,
-			 now + (int64_t)backoff_jitter(pause_us(policy, run), run->token));
+	pause_us = backoff_jitter((uint64_t)due_pause_us(&rules, run->attempts), run->token);
+	if (!due_gives_up(&rules, run->attempts, outcome->is_permanent))
+		run_move(run, JOBS_STATE_WAITING, now + (int64_t)pause_us);
 	else if (policy->kind == KIND_WORKFLOW) /* only it can undo its steps */
 		run_move(run, JOBS_STATE_PAUSED, now);
 	else

@@ -6,12 +6,12 @@
 
 #include "jobs_marks.cell.h"
 
+#include <cell/internal/due.h>
+
 #define PARALLEL_MAX 256 /* a connection carries 1,024 calls */
 #define RETRIES_MAX  1000
 #define EVERY_MIN_MS 1000
 #define SPAN_MAX_MS  (RUN_DELAY_MAX_US / 1000)
-/* A run of another node is taken over when its lease has ended. */
-#define LEASE_US (30 * CELL_TIME_SECOND)
 #define RENEW_MS 10000
 /* With `missed = "none"`, a run may still start this late. */
 #define GRACE_US (60 * CELL_TIME_SECOND)
@@ -44,6 +44,9 @@ static inline bool policy_is_schedule(const struct job_policy *policy)
 /* Returns 0 or CELL_INVALID_ARGUMENT. It does not check that the zone exists. */
 int policy_read(struct job_policy *ret, const struct jobs_job *mark, struct cell_error *err);
 
+/* A run of another node is taken over when its lease has ended. */
+struct due_rules policy_rules(const struct job_policy *policy);
+
 /* The first due time of a schedule after AFTER. */
 int64_t policy_next(const struct job_policy *policy, int64_t after, cron_offset_fn *offset);
 
@@ -56,6 +59,11 @@ bool policy_is_ahead(const struct job_policy *policy, int64_t next, int64_t now,
 /* False if ALARM is of another schedule, or of a clock that was ahead. */
 bool policy_keeps_alarm(const struct job_policy *policy, const struct run *alarm, int64_t now,
 			cron_offset_fn *offset);
+/* Whether the waiting RUN is not due at NOW only because a clock was ahead. */
+bool policy_is_put_off(const struct job_policy *policy, const struct run *run, int64_t now);
+/* What to do about the running RUN of another node, at the mesh's time NOW. */
+enum due_step policy_lease_step(const struct run *run, int64_t now);
+int64_t policy_lease_end(int64_t now);
 /* Whether the waiting RUN may start, also if a clock that was ahead has stored it. */
 bool policy_is_due(const struct job_policy *policy, const struct run *run, int64_t now);
 
@@ -71,7 +79,7 @@ struct firing policy_fire(const struct job_policy *policy, int64_t due, int64_t 
 /* The lowest slot that none of the N RUNS has. */
 uint32_t policy_free_slot(const struct run *runs, size_t n);
 
-/* An attempt of RUN begins. TOKEN is random. */
+/* An attempt of RUN begins. TOKEN is random, and NOW is the mesh's time. */
 void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t token,
 		  int64_t now);
 

@@ -69,8 +69,10 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 	/* The end of a delivery causes a dispatch anyway. */
 	if (job->n_deliveries >= job->policy.parallel || is_stuck(run))
 		return;
-	if (!run->has_slot || runs_elsewhere(queue, run))
+	if (!run->has_slot)
 		job_wake(job, run->due);
+	else if (runs_elsewhere(queue, run))
+		job_wake_for_lease(job, run);
 }
 
 int tables_in(struct cell_call *call, const char *database, const char *store,
@@ -205,7 +207,7 @@ static int rescan(struct cell_call *call, void *userdata)
 
 	list_walk(job, &queue->jobs, struct job, node) {
 		job->dispatch_at = job->sweep_at = job->hold_until = 0;
-		job->needs_count = true;
+		job->needs_count = job->needs_clock_check = true;
 		list_walk(waiter, &job->waiters, struct waiter, node)
 			cell_event_set(&waiter->event);
 	}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Schedules after a clock was ahead. Only the cell jobs gets that clock.
+# Schedules and retries after a clock was ahead. Only the cell jobs gets that clock.
 # shellcheck disable=SC2154 # the helpers set them
 
 load shop
@@ -9,6 +9,7 @@ load "$CELL_TOP/tests/lib/clock"
 setup_file() {
 	node_start
 	shop_build ticking -DTICK
+	SHOP_EDIT='s/retries = 2, backoff = "10ms", parallel/backoff = "5s", parallel/' shop_build patient
 	node_stop
 }
 teardown_file() { node_stop; }
@@ -37,6 +38,22 @@ has_ticked() {
 	until_so 60 has_ticked "$EPOCHSECONDS"
 	cell jobs run --wait shop/report
 	until_so 60 is_healthy
+}
+
+@test "a task's retry follows a clock that is set back, also behind a task with a delay" {
+	node_start
+	shop_run patient
+	clock_set +8h jobs
+	start mail 1 fail
+	until_so 60 prints true field mail 1 '.state == "waiting" and .attempts > 0'
+	cell -q disable jobs
+	until_so 60 prints '' node_pids jobs
+	clock_set +0 jobs
+	cell call shop post '{"id": 2, "mode": "plain", "delay": "2h"}'
+	switch mended
+	cell -q enable jobs
+	reaches mail 1 'done'
+	[ "$(field mail mail-2 .state)" = waiting ]
 }
 
 any_has_ticked() { mesh_on 1 has_ticked "$1" || mesh_on 2 has_ticked "$1"; }

@@ -76,6 +76,34 @@ has_started() { [ "$(started | wc -l)" -ge "$1" ]; }
 	[ "$(mesh_on 2 field mail 1 .state)" = 'done' ]
 }
 
+@test "a node whose clock is ahead leaves a running attempt to its node" {
+	clock_start
+	replicas_start 1 2
+	mesh_on 2 clock_set +8h gateway jobs
+	shops_run raft 1
+	mesh_on 1 start mail 1 hold
+	mesh_on 1 reaches mail 1 running
+	shops_run raft 2
+	mesh_on 2 start mail 3 plain
+	mesh_on 2 reaches mail 3 'done'
+	mesh_on 1 switch open
+	mesh_on 1 reaches mail 1 'done'
+	[ "$(mesh_on 1 diary 1)" = mail ]
+}
+
+@test "a node takes over a lease from the time when all clocks were ahead" {
+	clock_start
+	replicas_start 3 3
+	for node in 1 2 3; do mesh_on $node clock_set +8h gateway jobs; done
+	shops_run raft 3
+	mesh_on 3 start mail 1 hold
+	until_so 60 prints mail mesh_on 3 diary 1
+	mesh_kill 3
+	for node in 1 2; do mesh_on $node clock_set +0 gateway jobs; done
+	until_so 60 shops_run raft 1
+	until_so 100 prints 'mail mail' mesh_on 1 diary 1
+}
+
 @test "nodes that share the tables keep one limit, and run each workflow once" {
 	replicas_start 1 2
 	shops_run raft 1 2

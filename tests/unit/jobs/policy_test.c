@@ -2,6 +2,7 @@
 #include "jobs/client/history.h"
 #include "jobs/policy.h"
 
+#include "due_suite.h"
 #include "test.h"
 
 #define SECOND CELL_TIME_SECOND
@@ -164,6 +165,26 @@ TEST(starts_what_a_clock_that_was_ahead_has_stored_without_a_delay)
 	run.attempts = 1;
 	ck_assert(policy_is_due(&schedule, &run, 0));
 	ck_assert(!policy_is_due(&schedule, &run, run.due - 1));
+}
+
+TEST(tells_a_retry_of_a_wrong_clock_from_a_sleep)
+{
+	const struct job_policy task = policy_of((struct jobs_job){ 0 });
+	struct run run = { .waits_for = "", .attempts = 1, .due = 900 * SECOND };
+
+	ck_assert(policy_is_put_off(&task, &run, 0));
+	ck_assert(!policy_is_due(&task, &run, 0));
+	ck_assert(!policy_is_put_off(&task, &run, run.due - SECOND));
+	run.waits_for = RUN_SLEEPS "nap";
+	ck_assert(!policy_is_put_off(&task, &run, 0));
+}
+
+TEST(its_rules_pass_the_scenes_of_due_work)
+{
+	const struct job_policy task = policy_of((struct jobs_job){ 0 });
+	const struct due_rules rules = policy_rules(&task);
+
+	due_suite_run(&rules, 1);
 }
 
 TEST(forgets_a_drain_with_the_next_attempt)
