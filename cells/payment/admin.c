@@ -44,7 +44,7 @@ static int order_apply(struct cell_call *call, struct payment_record *record,
 	case PAYMENT_ACTION_APPROVE:
 	case PAYMENT_ACTION_DECLINE:
 		return ledger_answer(record, in->action == PAYMENT_ACTION_APPROVE,
-				     cell_time_now(), cell_arena(call),
+				     due_clock_now(), cell_arena(call),
 				     cell_error_slot(call));
 	default: return cell_refuse(call, CELL_INVALID_ARGUMENT, "there is no such action");
 	}

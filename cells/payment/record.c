@@ -1,7 +1,6 @@
 #include "record.h"
 
 #include <cell/internal/array.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/encode.h>
 #include <ctype.h>
 #include <inttypes.h>
@@ -11,10 +10,15 @@
 /* Nobody expects a charge after this time. A step's default retries last longer. */
 #define CONFIRM_WITHIN_US (600 * CELL_TIME_SECOND)
 /* Other nodes leave a payment to its caller for so long. */
-#define CALLER_US      (15 * CELL_TIME_SECOND)
-#define PAUSE_FIRST_US CELL_TIME_SECOND
-#define PAUSE_MAX_US   (300 * CELL_TIME_SECOND)
-#define REFUNDS_MAX    100
+#define CALLER_US   (15 * CELL_TIME_SECOND)
+#define REFUNDS_MAX 100
+
+/* Only the owner gives a payment up. */
+const struct due_rules payment_rules = {
+	.lease_us = 30 * CELL_TIME_SECOND,
+	.first_pause_us = 2 * CELL_TIME_SECOND,
+	.max_pause_us = 300 * CELL_TIME_SECOND,
+};
 
 const char *texts_hash(char hash[static HASH_LEN + 1], const char *const *texts)
 {
@@ -375,9 +379,15 @@ cell_time record_due(const struct payment_record *record, cell_time now)
 	if (record_has_work(record) && !record->attempts)
 		return now + CALLER_US;
 	if (record_has_work(record))
-		return now +
-		       (cell_time)backoff_nth(record->attempts, PAUSE_FIRST_US, PAUSE_MAX_US);
+		return now + due_pause_us(&payment_rules, record->attempts);
 	if (record->state == PAYMENT_STATE_NEEDS_ACTION)
 		return record->created_us + record->wait_us;
 	return NEVER;
+}
+
+enum due_step record_lease_step(const struct payment_record *record, cell_time now)
+{
+	const struct due_item item = { .at = record->lease_end_us, .is_claimed = true };
+
+	return due_step_of(&payment_rules, item, now);
 }

@@ -8,6 +8,7 @@
 
 #include "client/check.h"
 
+#include <cell/internal/due.h>
 #include <cell/time.h>
 #include <payment_admin.cell.h>
 
@@ -103,3 +104,7 @@ bool record_has_work(const struct payment_record *record);
 bool record_is_in_trouble(const struct payment_record *record);
 /* When to look at it again, or NEVER. */
 cell_time record_due(const struct payment_record *record, cell_time now);
+
+extern const struct due_rules payment_rules;
+/* DUE_CLAIM if no node has a lease on it. */
+enum due_step record_lease_step(const struct payment_record *record, cell_time now);

@@ -135,7 +135,7 @@ static int charge(struct cell_call *call, void *all, const struct payment_charge
 
 	if (err)
 		return err;
-	err = record_make(&account, in->request, cell_time_now(), cell_arena(call), &fresh,
+	err = record_make(&account, in->request, due_clock_now(), cell_arena(call), &fresh,
 			  cell_error_slot(call));
 	if (!err)
 		err = provider_check(call, all, &account, fresh.reference);

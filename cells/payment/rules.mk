@@ -1,4 +1,4 @@
-payment_ARCHIVES := $(O)/lib/libcell-payment.a
+payment_ARCHIVES := $(O)/lib/libcell-payment.a $(DUE_LIB)
 payment_CLIENT_USES := jobs
 payment_PROTOS += payment_admin
 payment_IMPURE := account admin endpoint settle stripe sweep

@@ -23,7 +23,6 @@
 #define VERBS_MAX 3
 #define JOBS_MS   3000
 /* The requests under a lease end before it does, even if the clocks differ a little. */
-#define LEASE_US      (30 * CELL_TIME_SECOND)
 #define LEASE_WORK_MS 25000
 
 struct work {
@@ -67,7 +66,7 @@ static int change_store(struct cell_call *call, void *userdata)
 	struct work *work = userdata;
 	const struct change *change = work->change;
 	struct payment_record *record = &work->record;
-	const cell_time now = cell_time_now();
+	const cell_time now = due_clock_now();
 	int err = load(call, work);
 
 	if (err == CELL_NOT_FOUND && change->fresh) {
@@ -100,7 +99,7 @@ static int compare_and_put(struct cell_call *call, void *userdata)
 	work->is_overtaken = stored.version != next.version;
 	if (work->is_overtaken)
 		return 0;
-	return store_put(&work->all->store, call, &next, record_due(&next, cell_time_now()));
+	return store_put(&work->all->store, call, &next, record_due(&next, due_clock_now()));
 }
 
 static int save(struct cell_call *call, struct work *work)
@@ -135,7 +134,7 @@ static bool is_leased_elsewhere(const struct work *work)
 {
 	const struct payment_record *record = &work->record;
 
-	return record->lease_end_us > cell_time_now() &&
+	return record_lease_step(record, due_clock_now()) != DUE_CLAIM &&
 	       strcmp(record->lease_node, work->all->node) != 0;
 }
 
@@ -151,7 +150,7 @@ static int lease_take(struct stripe *stripe, struct work *work)
 	struct cell_call *call = stripe->call;
 
 	work->record.lease_node = work->all->node;
-	work->record.lease_end_us = cell_time_now() + LEASE_US;
+	work->record.lease_end_us = due_lease_end(&payment_rules, due_clock_now());
 	stripe->call = cell_within_ms(call, LEASE_WORK_MS);
 	return save(call, work);
 }
@@ -253,7 +252,7 @@ static int intent_follow(struct stripe *stripe, struct work *work)
 		err = lease_take(stripe, work);
 	if (err)
 		return err;
-	while ((verb = record_decide(record, &intent, cell_time_now())) != VERB_NONE) {
+	while ((verb = record_decide(record, &intent, due_clock_now())) != VERB_NONE) {
 		if (n_sent++ == VERBS_MAX)
 			return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 					   "%s does not change its status", intent.id);

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
+#include <cell/internal/due_worker.h>
 #include <cell/internal/manifest.h>
 #include <ops_erase.cell.h>
 #include <ops_metrics.cell.h>
@@ -18,6 +19,7 @@ struct payments {
 	char node[CELL_NAME_MAX + 1]; /* its name, from the first attempt on */
 	bool is_started;              /* the tasks of sweep.c run */
 	struct cell_event wake;       /* they need to look */
+	uint64_t clock_check_at_ns;   /* of their next search for times that are too late */
 	struct list busy; /* the payments for which this instance is asking Stripe */
 	struct condition released;
 	struct { /* the last caller that had no account */

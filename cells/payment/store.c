@@ -257,6 +257,31 @@ int store_next(const struct store *store, struct cell_call *call,
 	return cell_cursor_end(&cursor);
 }
 
+int store_find_put_off(const struct store *store, struct cell_call *call, cell_time now,
+		       char id[static HASH_LEN + 1])
+{
+	const struct row first = { .due = due_horizon(&payment_rules, now) + 1 };
+	const struct row last = { .due = NEVER - 1 };
+	const struct cell_scan scan = {
+		.key = BY_DUE, .from = &first, .n_from = 1, .to = &last, .n_to = 1
+	};
+	struct cell_cursor cursor = cell_table_scan(call, store->payments, &scan);
+	const struct row *row;
+	int err = 0;
+
+	*id = '\0';
+	while (!err && !*id && (row = cell_cursor_next(&cursor))) {
+		struct payment_record record;
+
+		err = row_decode(call, row, &record);
+		/* The others wait for a customer, who may have days. */
+		if (!err && (record_has_work(&record) ||
+			     record_lease_step(&record, now) == DUE_SHORTEN_LEASE))
+			(void)snprintf(id, HASH_LEN + 1, "%s", row->id);
+	}
+	return scan_end(&cursor, err);
+}
+
 int store_erase(const struct store *store, struct cell_call *call, const char *program,
 		bool only_counts, struct erased *erased)
 {

@@ -37,6 +37,10 @@ int store_count(const struct store *store, struct cell_call *call,
 /* The payment that is due first. *RET_DUE is NEVER if there is none. */
 int store_next(const struct store *store, struct cell_call *call,
 	       char id[static HASH_LEN + 1], cell_time *ret_due);
+/* A payment whose pause or lease is from a clock that was ahead. ID is "" if there is none.
+ */
+int store_find_put_off(const struct store *store, struct cell_call *call, cell_time now,
+		       char id[static HASH_LEN + 1]);
 
 struct erased {
 	uint64_t n_test, n_kept;

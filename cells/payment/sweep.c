@@ -2,20 +2,14 @@
 #include "state.h"
 
 #include <cell/extend.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/deployed_mark.h>
+#include <sys/param.h>
 
-#define PAUSE_FIRST_MS 100
-#define PAUSE_MAX_MS   3000
-/* Changes within this time share one look. */
 #define GATHER_MS 50
 
 #define REFUSAL_CHECK_US (2 * CELL_TIME_SECOND)
-
-struct look {
-	struct payments *all;
-	cell_time next; /* when the next one is due */
-};
+/* The search reads all payments that wait for a customer, so not each look makes one. */
+#define CLOCK_CHECK_NS UINT64_C(10000000000)
 
 static void trouble_tell(const struct payment_record *record, struct cell_error *text)
 {
@@ -48,93 +42,102 @@ static bool is_still_refused(struct payments *all, struct cell_call *call)
 	return false;
 }
 
-static int health_update(struct look *look, struct cell_call *call)
+static int health_update(struct payments *all, struct cell_call *call, cell_time *next)
 {
 	const struct payment_query query = { .in_trouble = true, .limit = 1 };
 	struct cell_error trouble = { 0 };
 	struct payment_listing listing;
-	const int err = store_list(&look->all->store, call, &query, &listing);
+	const int err = store_list(&all->store, call, &query, &listing);
 
 	if (err)
 		return err;
 	if (listing.n_payments) {
 		trouble_tell(listing.payments, &trouble);
-	} else if (is_still_refused(look->all, call) ||
-		   endpoints_check(look->all, call) < 0) {
+	} else if (is_still_refused(all, call) || endpoints_check(all, call) < 0) {
 		trouble = *cell_error(call);
-		if (look->next > cell_time_now() + REFUSAL_CHECK_US)
-			look->next = cell_time_now() + REFUSAL_CHECK_US;
+		*next = MIN(*next, due_clock_now() + REFUSAL_CHECK_US);
 	}
 	cell_set_health(call, trouble.text);
 	return 0;
 }
 
-static int look_once(struct cell_call *call, void *userdata)
+static int time_mend(struct cell_call *, struct payment_record *record, const void *)
 {
-	struct look *look = userdata;
-	struct store *store = &look->all->store;
-	char id[HASH_LEN + 1];
-	cell_time due = NEVER;
-	int err = store_open(store, call) ?: store_next(store, call, id, &due);
+	const cell_time now = due_clock_now();
 
+	if (record_lease_step(record, now) == DUE_SHORTEN_LEASE)
+		record->lease_end_us = due_lease_end(&payment_rules, now);
+	record->version++; /* so it is stored, with a new due time */
+	return 0;
+}
+
+/* Mend one payment that a clock has put off while it was ahead. That causes the next look. */
+static int clock_check(struct payments *all, struct cell_call *call, cell_time *next)
+{
+	const uint64_t now_ns = cell_now_ns();
+	const cell_time now = due_clock_now();
+	char id[HASH_LEN + 1];
+	const struct change change = { .id = id,
+				       .edit = time_mend,
+				       .when = PAYMENT_WHEN_LATER };
+	int err;
+
+	if (now_ns < all->clock_check_at_ns) {
+		*next = MIN(*next, now + (cell_time)(all->clock_check_at_ns - now_ns) / 1000);
+		return 0;
+	}
+	err = store_find_put_off(&all->store, call, now, id);
 	if (err)
 		return err;
-	look->next = due;
-	err = health_update(look, call);
-	if (err || due > cell_time_now())
+	if (*id)
+		return settle(all, call, &change, &(struct payment_record){ 0 });
+	all->clock_check_at_ns = now_ns + CLOCK_CHECK_NS;
+	return 0;
+}
+
+static int look_once(struct cell_call *call, void *userdata, cell_time *next)
+{
+	struct payments *all = userdata;
+	char id[HASH_LEN + 1];
+	cell_time due = NEVER;
+	int err = store_open(&all->store, call) ?: due_clock_open(all->root, call);
+
+	if (!err)
+		err = store_next(&all->store, call, id, &due);
+	if (err)
 		return err;
-	return settle(look->all, call, &(struct change){ .id = id },
-		      &(struct payment_record){ 0 });
+	*next = due;
+	err = health_update(all, call, next);
+	if (err || due == NEVER)
+		return err;
+	if (due > due_clock_now())
+		return clock_check(all, call, next);
+	return settle(all, call, &(struct change){ .id = id }, &(struct payment_record){ 0 });
 }
 
 static void sweep_task(struct cell_call *call, void *userdata)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
 	struct payments *all = userdata;
-	uint64_t pause_ms = 0;
 
-	cell_idle_begin(call);
-	while (cell_sleep_ms(call, pause_ms ?: GATHER_MS) == 0) {
-		struct look look = { .all = all };
-		const int err = cell_call_apart(call, look_once, &look);
-		const cell_time left = look.next - cell_time_now();
-
-		pause_ms = err ? backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS) : 0;
-		if (err) {
-			(void)cell_wrap(cell_error_slot(call), err,
-					"this node cannot finish payments");
-			cell_set_health(call, cell_error(call)->text);
-		} else if (look.next == NEVER) {
-			(void)cell_event_wait(call, &all->wake);
-		} else if (left > 0) {
-			(void)cell_event_wait(cell_within_ms(call, (uint64_t)left / 1000 + 1),
-					      &all->wake);
-		}
-		cell_rewind(call, mark);
-	}
-	cell_idle_end(call);
+	due_work(call, (struct due_worker){ .look = look_once,
+					    .userdata = all,
+					    .wake = &all->wake,
+					    .gather_ms = GATHER_MS,
+					    .failure = "this node cannot finish payments" });
 }
 
-/* A look follows the start of each watch, so no change is missed. */
+static const struct cell_table *payments_open(struct cell_call *call, void *userdata)
+{
+	struct store *store = userdata;
+
+	return store_open(store, call) == 0 ? store->payments : NULL;
+}
+
 static void watch_task(struct cell_call *call, void *userdata)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
 	struct payments *all = userdata;
 
-	cell_idle_begin(call);
-	do {
-		if (store_open(&all->store, call) == 0) {
-			struct cell_cursor cursor =
-				cell_table_watch(call, all->store.payments, UINT64_MAX);
-
-			do
-				cell_event_set(&all->wake);
-			while (cell_cursor_next(&cursor));
-			(void)cell_cursor_end(&cursor);
-		}
-		cell_rewind(call, mark);
-	} while (cell_sleep_ms(call, PAUSE_MAX_MS) == 0);
-	cell_idle_end(call);
+	due_watch(call, payments_open, &all->store, &all->wake);
 }
 
 static int tasks_start(struct payments *all)
@@ -157,7 +160,7 @@ int sweep_resume(struct payments *all)
 int sweep_open(struct payments *all, struct cell_call *call)
 {
 	/* Steps and outboxes try again after this status. */
-	if (store_open(&all->store, call) < 0)
+	if (store_open(&all->store, call) < 0 || due_clock_open(all->root, call) < 0)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 				 "payment has no tables");
 	if (all->is_started)

@@ -2,6 +2,7 @@
 #include "payment/ledger.h"
 #include "payment/protocol.h"
 
+#include "due_suite.h"
 #include "test.h"
 
 #define MINUTE (60 * CELL_TIME_SECOND)
@@ -163,4 +164,9 @@ TEST(only_the_step_that_relies_on_a_charge_withdraws_it)
 	record_repeat(&record, "second");
 	ck_assert(!record_may_withdraw(&record, "first", true));
 	ck_assert(!record_may_withdraw(&record, "second", true));
+}
+
+TEST(its_rules_pass_the_scenes_of_due_work)
+{
+	due_suite_run(&payment_rules, 1);
 }

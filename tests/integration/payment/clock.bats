@@ -1,0 +1,52 @@
+#!/usr/bin/env bats
+# Payments after the clock of the whole mesh was ahead: cell-payment(8).
+# shellcheck disable=SC2154 # the helpers set them
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/clock"
+load till
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	python3 -B "$BATS_TEST_DIRNAME/stripe_stub.py" 2>log 3>&- &
+	server_pid=$!
+	clock_start
+	node_start
+	cd "$BATS_TEST_TMPDIR" || return
+	until_so 60 test -s port
+	cell -q secret set stripe-key --cell payment <<<sk_test_123
+	cell -q payment stripe stripe-key "http://127.0.0.1:$(<port)" --cell till --no-search
+}
+teardown() {
+	kill "$server_pid"
+	node_stop && clock_stop
+}
+
+refund_order() {
+	cell call payment Refund '{"account": "stripe-key", "reference": "a", "amount": 1,
+		"key": "first", "when": "WHEN_LATER"}'
+}
+
+@test "a refund that has failed goes on after a clock was ahead" {
+	charges a
+	touch down
+	clock_set +8h
+	refund_order
+	until_so 60 prints true payment_of a '.error | length > 0'
+	clock_set +0
+	rm down
+	until_so 60 prints true payment_of a '.refunded > 0'
+	until_so 60 cell health payment
+}
+
+@test "a refund that was killed under a lease of such a clock ends, and is made once" {
+	charges a
+	touch slow
+	clock_set +8h
+	refund_order
+	until_so 60 grep -q refunds posts
+	node_kill payment
+	clock_set +0
+	until_so 90 prints true payment_of a '.refunded > 0'
+	[ "$(grep -c refunds posts)" = 1 ]
+}
