@@ -25,7 +25,7 @@ static int list(struct cell_call *call, void *self, const struct chain_query *in
 static int account_show(struct cell_call *call, struct chain_account account,
 			struct chain_accounts *out)
 {
-	const cell_time now = cell_time_now();
+	const cell_time now = due_clock_now();
 	struct chain_contract *contracts;
 	const int err = contracts_edit(call, &account, &contracts);
 

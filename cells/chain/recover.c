@@ -42,7 +42,7 @@ static int records_reopen(struct chains *all, struct server *server,
 			*block = record.block;
 			return err;
 		}
-		record_reopen(&record, cell_time_now());
+		record_reopen(&record, due_clock_now());
 		account->settled_nonce = record.nonce;
 		err = store_commit(&all->store, server->call, account, &record, 1);
 		if (err)

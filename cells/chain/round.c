@@ -2,22 +2,24 @@
 
 #include "wallet.h"
 
+#include <cell/internal/due.h>
 #include <core.cell.h>
 #include <sys/param.h>
 
 #define LEASE_US (15 * CELL_TIME_SECOND)
 /* Health reports a chain that has no new block for so long. */
-#define STILL_US (600 * CELL_TIME_SECOND)
+#define STILL_NS UINT64_C(600000000000)
 
 int round_commit(struct round *round, struct chain_record *records, size_t n)
 {
-	round->account.lease_end_us = cell_time_now() + LEASE_US;
+	round->account.lease_end_us = due_clock_now() + LEASE_US;
 	return store_commit(round->store, round->call, &round->account, records, n);
 }
 
 int round_renew(struct round *round)
 {
-	if (round->account.lease_end_us - cell_time_now() > LEASE_US / 2)
+	if (due_is_pending(round->account.lease_end_us - LEASE_US / 2, due_clock_now(),
+			   LEASE_US / 2))
 		return 0;
 	return round_commit(round, NULL, 0);
 }
@@ -60,9 +62,9 @@ static int chain_look(struct round *round)
 
 	if (err)
 		return err;
-	if (!worker->head_seen || worker->head != round->head.number) {
+	if (!worker->head_seen_ns || worker->head != round->head.number) {
 		worker->head = round->head.number;
-		worker->head_seen = cell_time_now();
+		worker->head_seen_ns = cell_now_ns();
 	}
 	round->confirmed = round->head.number -
 			   MIN(round->head.number, round->account.confirmations - 1);
@@ -97,7 +99,7 @@ static int work_do(struct round *round, const char *node)
 	struct worker *worker = round->worker;
 	int err;
 
-	if (cell_time_now() - worker->head_seen > STILL_US)
+	if (cell_now_ns() - worker->head_seen_ns > STILL_NS)
 		(void)cell_fail(
 			&round->trouble, CELL_UNAVAILABLE,
 			"the server has had no new block for 10 minutes; check that it is in sync");
@@ -108,18 +110,24 @@ static int work_do(struct round *round, const char *node)
 	if (err)
 		return err;
 	err = send_all(round) ?: events_publish(round);
-	worker->due = cell_time_now();
+	worker->due = due_clock_now();
 	if (!round->has_more)
 		worker->due += (cell_time)round->account.poll_ms * 1000;
 	return err;
 }
 
-/* A lease that ends much too late comes from a wrong clock. */
 static bool is_leased_to_other(const struct chain_account *account, const char *node)
 {
-	const cell_time left = account->lease_end_us - cell_time_now();
+	return strcmp(account->holder, node) != 0 &&
+	       due_is_pending(account->lease_end_us, due_clock_now(), LEASE_US);
+}
 
-	return strcmp(account->holder, node) != 0 && left > 0 && left < 4 * LEASE_US;
+static bool is_resting(const struct worker *worker, const struct chain_account *account)
+{
+	const int64_t longest_us = MAX((int64_t)account->poll_ms * 1000, LEASE_US);
+
+	return worker->due == INT64_MAX ||
+	       due_is_pending(worker->due, due_clock_now(), longest_us);
 }
 
 int round_run(struct round *round)
@@ -137,7 +145,7 @@ int round_run(struct round *round)
 		worker->due = MIN(worker->due, account->lease_end_us);
 	else if (worker->has_news || worker->version != account->version)
 		worker->due = 0;
-	if (cell_time_now() < worker->due) {
+	if (is_resting(worker, account)) {
 		round->trouble = worker->trouble;
 		return 0;
 	}
@@ -151,7 +159,7 @@ int round_run(struct round *round)
 		return err;
 	err = chain_look(round) ?: work_find(round, &has_work);
 	if (err || !has_work) {
-		worker->head_seen = 0;
+		worker->head_seen_ns = 0;
 		return err;
 	}
 	return work_do(round, own.node);

@@ -106,7 +106,7 @@ static int work_open(struct cell_call *call, struct work *work,
 	err = account_choose(call, work, &known, in);
 	if (!peer->is_owner)
 		denial_update(work->all, call, in, err);
-	work->asked = record_new(&work->account, NULL, cell_time_now());
+	work->asked = record_new(&work->account, NULL, due_clock_now());
 	return err;
 }
 

@@ -6,6 +6,7 @@
 #include "round.h"
 #include "wallet.h"
 
+#include <cell/internal/due.h>
 #include <jobs_cancel.cell.h>
 
 /* The pool of geth guarantees so many places to one sender. */
@@ -26,8 +27,9 @@ struct sender {
 
 static bool has_waited(const struct round *round, cell_time since, unsigned periods)
 {
-	return cell_time_now() - since >=
-	       (cell_time)(periods * round->account.raise_after_ms * 1000);
+	const int64_t span_us = (int64_t)(periods * round->account.raise_after_ms * 1000);
+
+	return !due_is_pending(since + span_us, due_clock_now(), span_us);
 }
 
 static int prices_read(struct sender *sender)
@@ -81,7 +83,7 @@ static int version_store(struct round *round, struct chain_record *record)
 	struct cell_call *call = round->call;
 	int err;
 
-	record->signed_us = cell_time_now();
+	record->signed_us = due_clock_now();
 	record->signed_block = round->head.number;
 	err = limit_count(&round->account, record, record->signed_us, cell_arena(call),
 			  cell_error_slot(call));
@@ -110,7 +112,7 @@ static int fee_raise(struct sender *sender, struct chain_record *record)
 	if (!err && next.is_cancelling)
 		err = gas_estimate(round, &next);
 	if (err || !fees_set(sender, &next) ||
-	    limit_check(&round->account, &next, cell_time_now(), &round->trouble) < 0)
+	    limit_check(&round->account, &next, due_clock_now(), &round->trouble) < 0)
 		return err;
 	err = version_store(round, &next);
 	if (err)
@@ -237,14 +239,14 @@ static int queued_sign(struct sender *sender, struct chain_record record)
 	if (err)
 		return refuse(round, &record, CHAIN_STATE_REFUSED);
 	is_payable = fees_set(sender, &record);
-	if (limit_check(account, &record, cell_time_now(), why) < 0)
+	if (limit_check(account, &record, due_clock_now(), why) < 0)
 		return refuse(round, &record, CHAIN_STATE_OVER_LIMIT);
 	if (!is_payable)
 		return SEND_LATER;
 
 	record.state = CHAIN_STATE_PENDING;
 	record.nonce = account->next_nonce++;
-	record.pending_us = cell_time_now();
+	record.pending_us = due_clock_now();
 	err = version_store(round, &record);
 	if (err)
 		return err;

@@ -78,7 +78,7 @@ static int blocks_search(struct round *round, struct settlement *it)
 /* The receipt counts only if its block is confirmed, and is a part of the chain. */
 static int outcome_read(struct round *round, struct settlement *it, cell_time *ret_mined_at)
 {
-	const uint64_t now_s = (uint64_t)(cell_time_now() / CELL_TIME_SECOND);
+	const uint64_t now_s = (uint64_t)(due_clock_now() / CELL_TIME_SECOND);
 	struct block block;
 	const int err =
 		ethereum_get_outcome(&round->server, it->seen.hash, &it->outcome)
@@ -189,7 +189,7 @@ static int settle_next(struct round *round)
 {
 	const struct chain_account *account = &round->account;
 	struct settlement it = { .nonce = account->settled_nonce };
-	cell_time mined_at = cell_time_now();
+	cell_time mined_at = due_clock_now();
 	struct chain_listing pending;
 	int r = store_get_stage(round->store, round->call, account->name, STAGE_PENDING, 1,
 				&pending);

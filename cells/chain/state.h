@@ -4,6 +4,7 @@
 #include "store.h"
 
 #include <cell/cell.h>
+#include <cell/internal/due_worker.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/manifest.h>
 #include <ops_checks.cell.h>
@@ -37,7 +38,7 @@ struct worker {
 	bool is_able;           /* this node has the key, and reaches the server */
 	struct cell_error trouble, alert;
 	uint64_t head; /* the newest block, and when it was first seen */
-	cell_time head_seen;
+	uint64_t head_seen_ns;
 	uint64_t log_span; /* blocks in one request for logs */
 };
 

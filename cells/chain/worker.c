@@ -50,7 +50,9 @@ static int turn(struct cell_call *call, void *userdata)
 {
 	struct worker *worker = userdata;
 	struct round round = { .worker = worker, .call = call, .store = &worker->all->store };
-	int err = store_get_account(round.store, call, worker->account, &round.account);
+	int err = due_clock_open(worker->all->root, call)
+			  ?: store_get_account(round.store, call, worker->account,
+					       &round.account);
 
 	/* The task of a removed account sleeps until its name is used again. */
 	if (err == CELL_NOT_FOUND) {
@@ -77,8 +79,8 @@ static void worker_task(struct cell_call *call, void *userdata)
 
 	cell_idle_begin(call);
 	while (cell_sleep_ms(call, pause_ms ?: GATHER_MS) == 0) {
+		const cell_time began = due_clock_now();
 		const int err = cell_call_apart(call, turn, worker);
-		const cell_time left = worker->due - cell_time_now();
 
 		/* A single failure may be a lost race, or a reorganisation. */
 		if (err && pause_ms)
@@ -87,11 +89,8 @@ static void worker_task(struct cell_call *call, void *userdata)
 		pause_ms = err ? backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS) : 0;
 		if (err)
 			worker->due = 0;
-		else if (worker->due == INT64_MAX)
-			(void)cell_event_wait(call, &worker->wake);
-		else if (left > 0)
-			(void)cell_event_wait(cell_within_ms(call, (uint64_t)left / 1000 + 1),
-					      &worker->wake);
+		else
+			due_wait(call, &worker->wake, began, worker->due);
 		cell_rewind(call, mark);
 	}
 	cell_idle_end(call);

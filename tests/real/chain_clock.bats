@@ -1,0 +1,41 @@
+#!/usr/bin/env bats
+# An account after a clock was ahead, on anvil: `make check-chain`.
+# shellcheck disable=SC2154 # the helpers set them
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/clock"
+load chain/anvil
+
+setup_file() { token_compile; }
+
+setup() {
+	anvil_start
+	clock_start
+	node_start
+	account_set
+}
+
+teardown() {
+	anvil_stop
+	node_stop && clock_stop
+}
+
+next_block() { cell chain contracts --json | jq -r '.. | .next_block? // empty'; }
+has_passed() { [ "$(next_block)" -gt "$1" ]; }
+
+# follows: the account reads the events of new blocks
+follows() {
+	local before
+	before=$(next_block)
+	mine 8
+	until_so 30 has_passed "$before"
+}
+
+@test "an account follows its chain after a clock was ahead" {
+	follows
+	clock_set +8h chain
+	follows
+	clock_set +0 chain
+	follows
+	follows
+}
