@@ -50,14 +50,15 @@ static int training_find(struct cell_call *call, const char *name, struct ml_tra
 
 static const char *state_of(const struct ml_training *training)
 {
-	const int64_t due_us = training_due_us(training);
+	const int64_t now_us = due_clock_now();
+	const int64_t due_us = training_due_us(training, now_us);
 
 	if (training->is_withdrawn)
 		return "withdrawn";
-	if (due_us && due_us + OVERDUE_US < cell_time_now())
+	if (due_us && due_us + OVERDUE_US < now_us)
 		return "overdue";
 	if (training->run)
-		return due_us < cell_time_now() ? "failed" : "training";
+		return due_us < now_us ? "failed" : "training";
 	if (training_has_failed(training))
 		return "failed";
 	return training_model(training, training->declaration) ? "ready" : "waiting";
@@ -79,7 +80,7 @@ static int summarize(struct trainer *trainer, struct cell_call *call,
 	if (!training_serving(training, signature))
 		to->note = training_explain(training, signature);
 	if (!training->run && !training->is_withdrawn)
-		to->next_us = training_due_us(training);
+		to->next_us = training_due_us(training, due_clock_now());
 	for (size_t i = 0; !err && i < training->n_versions; i++) {
 		struct ml_version *version = (struct ml_version *)&training->versions[i];
 

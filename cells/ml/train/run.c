@@ -14,7 +14,6 @@
 #include <sodium.h>
 #include <stdatomic.h>
 
-#define LEASE_US (30 * CELL_TIME_SECOND)
 /* A renewal also stores the progress, for `cell ml train` on any node. */
 #define RENEW_MS 500
 #define STORE_MS 30000
@@ -42,12 +41,13 @@ static bool is_claimed(const struct ml_training *training, const struct run *run
 static int claim(struct cell_call *call, struct ml_training *training, void *userdata)
 {
 	const struct ml_run *other = training->run;
-	const int64_t now_us = cell_time_now();
+	const struct due_rules rules = training_rules(training);
+	const int64_t now_us = due_clock_now();
 	struct run *run = userdata;
 
 	/* This node has no other run now, so its own claim is a dead one. */
-	if (other &&
-	    (other->lease_us <= now_us || strcmp(other->node, run->claim.node) == 0)) {
+	if (other && (training_due_us(training, now_us) <= now_us ||
+		      strcmp(other->node, run->claim.node) == 0)) {
 		const char *error =
 			cell_arena_printf(cell_arena(call), "the run on %s was interrupted",
 					  other->node);
@@ -56,9 +56,9 @@ static int claim(struct cell_call *call, struct ml_training *training, void *use
 			return no_memory(cell_error_slot(call), "a text");
 		training_fail(training, error, false, now_us);
 	}
-	if (training_due_us(training) > now_us)
+	if (training_due_us(training, now_us) > now_us)
 		return 0;
-	run->claim.lease_us = now_us + LEASE_US;
+	run->claim.lease_us = due_lease_end(&rules, now_us);
 	training->run = &run->claim;
 	training->is_ordered = false;
 	training->runs++;
@@ -67,13 +67,14 @@ static int claim(struct cell_call *call, struct ml_training *training, void *use
 
 static int renew(struct cell_call *call, struct ml_training *training, void *userdata)
 {
+	const struct due_rules rules = training_rules(training);
 	struct run *run = userdata;
 
 	if (!is_claimed(training, run))
 		return cell_refuse(call, CELL_NOT_FOUND, "the claim is lost");
 	if (run->n_rounds)
 		run->progress.done = run->n_rounds;
-	run->claim.lease_us = cell_time_now() + LEASE_US;
+	run->claim.lease_us = due_lease_end(&rules, due_clock_now());
 	training->run = &run->claim;
 	return 0;
 }
@@ -174,7 +175,7 @@ static int model_make(struct run *run, struct cell_call *call)
 	};
 	err = model_fit(run, call, &fit);
 	cell_arena_deinit(&fit.arena);
-	run->version.trained_us = cell_time_now();
+	run->version.trained_us = due_clock_now();
 	run->version.took_ms = (cell_now_ns() - began_ns) / 1000000;
 	return err;
 }
@@ -190,7 +191,7 @@ static int finish(struct cell_call *call, struct ml_training *training, void *us
 		return 0;
 	if (!run->error.code)
 		return training_add(training, run->version, wins, cell_arena(call));
-	training_fail(training, run->error.text, run->lacks_rows, cell_time_now());
+	training_fail(training, run->error.text, run->lacks_rows, due_clock_now());
 	return 0;
 }
 

@@ -35,7 +35,7 @@ static int task_start(struct cell_call *call, const struct ml_task *task, int64_
 	struct jobs_order order = { .job = "ml/train",
 				    .input = input.at,
 				    .n_input = input.len };
-	const int64_t now_us = cell_time_now();
+	const int64_t now_us = due_clock_now();
 	struct jobs_run run;
 	int err;
 
@@ -61,7 +61,7 @@ int schedule_next(struct trainer *trainer, struct cell_call *call,
 	if (training->is_withdrawn)
 		return 0;
 	return health_activate(trainer, call)
-		       ?: task_start(call, &task, training_due_us(training));
+		       ?: task_start(call, &task, training_due_us(training, due_clock_now()));
 }
 
 static int table_await(struct cell_call *call, const struct ml_task *task)
@@ -69,7 +69,7 @@ static int table_await(struct cell_call *call, const struct ml_task *task)
 	const struct ml_task next = { .name = task->name, .waits = task->waits + 1 };
 	const uint64_t pause_ms = backoff_nth(task->waits, WAIT_FIRST_MS, WAIT_MAX_MS);
 
-	return task_start(call, &next, cell_time_now() + (int64_t)pause_ms * 1000);
+	return task_start(call, &next, due_clock_now() + (int64_t)pause_ms * 1000);
 }
 
 static int task_run(struct trainer *trainer, struct cell_call *call,
@@ -77,7 +77,8 @@ static int task_run(struct trainer *trainer, struct cell_call *call,
 {
 	cell_cleanup(source_close) struct source source = { 0 };
 	struct ml_training training;
-	int err = store_get(call, task->name, &training);
+	int err =
+		due_clock_open(trainer->root, call) ?: store_get(call, task->name, &training);
 
 	if (err || training.is_withdrawn)
 		return err;

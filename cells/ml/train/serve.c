@@ -174,8 +174,9 @@ static void schedule_check(struct cell_call *call, const struct refreshing *it,
 			   const struct ml_training *training)
 {
 	struct served *served = it->served;
-	const int64_t due_us = training_due_us(training);
-	const bool is_late = due_us && due_us < cell_time_now();
+	const int64_t now_us = due_clock_now();
+	const int64_t due_us = training_due_us(training, now_us);
+	const bool is_late = due_us ? due_us < now_us : !training->is_ordered;
 
 	if (served->is_scheduled && (!is_late || due_us == served->due_us))
 		return;

@@ -3,6 +3,7 @@
 
 #include "store.h"
 
+#include <cell/internal/due_worker.h>
 #include <cell/internal/condition.h>
 
 struct samples;

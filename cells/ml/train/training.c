@@ -1,11 +1,11 @@
 #include "training.h"
 
 #include <cell/internal/array.h>
-#include <cell/internal/backoff.h>
 #include <sys/param.h>
 
-#define RETRY_FIRST_MS 60000
-#define RETRY_MAX_MS   3600000
+#define LEASE_US       (30 * CELL_TIME_SECOND)
+#define RETRY_FIRST_US (60 * CELL_TIME_SECOND)
+#define RETRY_MAX_US   (3600 * CELL_TIME_SECOND)
 
 /* The last model of SIGNATURE that was promoted before PROMOTION. */
 static struct ml_version *promoted_before(const struct ml_training *training,
@@ -79,18 +79,28 @@ bool training_has_failed(const struct ml_training *training)
 	return *training->error;
 }
 
-int64_t training_due_us(const struct ml_training *training)
+struct due_rules training_rules(const struct ml_training *training)
 {
-	int64_t pause_ms = training->declaration->every_ms;
+	return (struct due_rules){
+		.lease_us = LEASE_US,
+		.first_pause_us = RETRY_FIRST_US,
+		.max_pause_us = MIN(training->declaration->every_ms * 1000, RETRY_MAX_US),
+	};
+}
 
-	if (training->run)
-		return training->run->lease_us;
-	if (training->is_ordered)
+int64_t training_due_us(const struct ml_training *training, int64_t now_us)
+{
+	const struct due_rules rules = training_rules(training);
+	const struct ml_run *run = training->run;
+
+	if (run)
+		return due_is_too_far(run->lease_us, now_us, rules.lease_us) ? 0
+									     : run->lease_us;
+	if (training->is_ordered || due_is_too_far(training->ended_us, now_us, 0))
 		return 0;
 	if (training->retries)
-		pause_ms = (int64_t)backoff_nth(training->retries - 1, RETRY_FIRST_MS,
-						(uint64_t)MIN(pause_ms, RETRY_MAX_MS));
-	return training->ended_us + pause_ms * 1000;
+		return training->ended_us + due_pause_us(&rules, training->retries);
+	return training->ended_us + training->declaration->every_ms * 1000;
 }
 
 void training_declare(struct ml_training *training, const struct ml_declaration *declaration)

@@ -6,6 +6,8 @@
 
 #include "declaration.h"
 
+#include <cell/internal/due.h>
+
 #define VERSIONS_MAX 10
 
 /* The model for PROGRAM: that of its signature, or else the newest that it covers; or NULL.
@@ -23,8 +25,13 @@ const char *training_explain(const struct ml_training *training, uint64_t signat
 /* Whether the last run needs a person. A table that is still filling up does not. */
 bool training_has_failed(const struct ml_training *training);
 
-/* The time of the next run, or the end of the lease of the present one. */
-int64_t training_due_us(const struct ml_training *training);
+/* Its lease, and its pauses after failed runs. */
+struct due_rules training_rules(const struct ml_training *training);
+/*
+ * The time of the next run, or the end of the lease of the present one. It is 0 if a run is
+ * ordered, or if the stored time is from a clock that was ahead of NOW_US.
+ */
+int64_t training_due_us(const struct ml_training *training, int64_t now_us);
 
 /* Features without a model order a run, as new parameters do. DECLARATION is not copied. */
 void training_declare(struct ml_training *training, const struct ml_declaration *declaration);

@@ -1,5 +1,6 @@
 #include "ml/train/training.h"
 
+#include "due_suite.h"
 #include "test.h"
 
 #define DAY_MS    INT64_C(86400000)
@@ -49,7 +50,7 @@ TEST(a_first_model_must_beat_a_guess)
 {
 	add(0, false);
 	ck_assert_uint_eq(serving(), 0);
-	ck_assert_int_eq(training_due_us(&training), MINUTE_US);
+	ck_assert_int_eq(training_due_us(&training, 0), MINUTE_US);
 }
 
 TEST(a_win_does_not_count_after_an_undo_during_the_run)
@@ -66,7 +67,7 @@ TEST(pruning_keeps_the_models_for_an_undo_and_a_rollback)
 	add(0, true);
 	training_declare(&training, &second);
 	ck_assert_uint_eq(serving(), 0);
-	ck_assert_int_eq(training_due_us(&training), 0);
+	ck_assert_int_eq(training_due_us(&training, 0), 0);
 	add(0, true);
 	add(2, true);
 	for (int i = 0; i < 30; i++)
@@ -78,7 +79,7 @@ TEST(pruning_keeps_the_models_for_an_undo_and_a_rollback)
 	ck_assert_int_eq(training_undo(&training, &err), CELL_FAILED_PRECONDITION);
 	training_declare(&training, &first);
 	ck_assert_uint_eq(serving(), 1);
-	ck_assert_int_eq(training_due_us(&training), DAY_MS * 1000);
+	ck_assert_int_eq(training_due_us(&training, 0), DAY_MS * 1000);
 }
 
 TEST(failed_runs_are_repeated_within_an_hour)
@@ -87,7 +88,27 @@ TEST(failed_runs_are_repeated_within_an_hour)
 	for (int i = 0; i < 100; i++)
 		training_fail(&training, "too few rows", true, 0);
 	ck_assert(training_has_failed(&training));
-	ck_assert_int_eq(training_due_us(&training), 60 * MINUTE_US);
+	ck_assert_int_eq(training_due_us(&training, 0), 60 * MINUTE_US);
+}
+
+TEST(waits_for_no_time_of_a_clock_that_was_ahead)
+{
+	const struct ml_run run = { .lease_us = 480 * MINUTE_US };
+
+	training.is_ordered = false;
+	training_fail(&training, "too few rows", true, 480 * MINUTE_US);
+	ck_assert_int_eq(training_due_us(&training, 480 * MINUTE_US), 481 * MINUTE_US);
+	ck_assert_int_eq(training_due_us(&training, 0), 0);
+	training.run = &run;
+	ck_assert_int_eq(training_due_us(&training, run.lease_us - 1), run.lease_us);
+	ck_assert_int_eq(training_due_us(&training, 0), 0);
+}
+
+TEST(its_rules_pass_the_scenes_of_due_work)
+{
+	const struct due_rules rules = training_rules(&training);
+
+	due_suite_run(&rules, 1);
 }
 
 TEST(an_old_model_serves_while_its_target_and_features_exist)
@@ -98,7 +119,7 @@ TEST(an_old_model_serves_while_its_target_and_features_exist)
 	add(1, false);
 	second.n_features = 2;
 	training_declare(&training, &second);
-	ck_assert_int_eq(training_due_us(&training), 0);
+	ck_assert_int_eq(training_due_us(&training, 0), 0);
 	ck_assert_uint_eq(serving(), 1);
 	second.target = members;
 	ck_assert_uint_eq(serving(), 0);
@@ -125,5 +146,5 @@ TEST(another_depth_orders_a_run)
 	second = first;
 	second.depth++;
 	training_declare(&training, &second);
-	ck_assert_int_eq(training_due_us(&training), 0);
+	ck_assert_int_eq(training_due_us(&training, 0), 0);
 }

@@ -1,0 +1,25 @@
+#!/usr/bin/env bats
+# ml::train after a clock was ahead: cell-ml(8).
+
+load churn
+load "$CELL_TOP/tests/lib/clock"
+
+setup() {
+	compile_setup
+	clock_start
+	node_start
+}
+teardown() { node_stop && clock_stop; }
+
+last_trained() { shown '.versions[-1].trained_us // 0'; }
+has_trained_ahead() { [ "$(last_trained)" -gt $(((EPOCHSECONDS + 3600) * 1000000)) ]; }
+has_trained_now() { judge >/dev/null && ! has_trained_ahead; }
+
+@test "runs come on schedule again after a clock was ahead" {
+	churn_start 's/rounds = 20/&, every = "2s"/'
+	fill
+	clock_set +8h
+	until_so 60 has_trained_ahead
+	clock_set +0
+	until_so 60 has_trained_now
+}
