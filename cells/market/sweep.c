@@ -11,6 +11,7 @@
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/deployed_mark.h>
+#include <cell/internal/due_worker.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/health.h>
 #include <dht.cell.h>
@@ -170,26 +171,19 @@ static void sweep_task(struct cell_call *call, void *userdata)
 	cell_idle_end(call);
 }
 
+static const struct cell_table *unsent_open(struct cell_call *call, void *userdata)
+{
+	struct market *market = userdata;
+
+	return market_open(market, call) == 0 ? market->unsent : NULL;
+}
+
 /* Each node watches, so the receipts of a lost node are sent, too. */
 static void watch_task(struct cell_call *call, void *userdata)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
 	struct market *market = userdata;
 
-	cell_idle_begin(call);
-	do {
-		if (market_open(market, call) == 0) {
-			struct cell_cursor cursor =
-				cell_table_watch(call, market->unsent, UINT64_MAX);
-
-			do
-				cell_event_set(&market->wake);
-			while (cell_cursor_next(&cursor));
-			(void)cell_cursor_end(&cursor);
-		}
-		cell_rewind(call, mark);
-	} while (cell_sleep_ms(call, PAUSE_FIRST_MS) == 0);
-	cell_idle_end(call);
+	due_watch(call, unsent_open, market, &market->wake);
 }
 
 /* ---- either mesh may have been restored ---- */
