@@ -13,6 +13,18 @@
 /* After the end of a watch. So one that always fails causes no busy loop. */
 #define WATCH_PAUSE_MS 500
 
+/* Users mistype their addresses. Only so many refused ones in a row point to the server. */
+#define REFUSED_ADDRESSES 3
+#define REFUSED_MAILS_MAX 100 /* that one look reads */
+
+/* What health needs to know about the mails. */
+struct survey {
+	struct mail_summary newest[MAIL_STATE_FAILED + 1]; /* of each state, or zeros */
+	cell_time oldest_due;
+	const char *refused[REFUSED_ADDRESSES]; /* since the last mail that was sent */
+	size_t n_refused;
+};
+
 struct password_watch {
 	struct list node;
 	struct mailer *mailer;
@@ -65,10 +77,57 @@ static int on_newest(struct cell_call *call, const struct entry *entry, void *su
 			    cell_error_slot(call));
 }
 
-/* NEWEST has the newest mail of each state, or zeros. Returns as cell_fail(), or 0. */
-static int trouble_find(const struct mail_summary *newest, const struct mail_server *server,
+static int on_oldest(struct cell_call *, const struct entry *entry, void *userdata)
+{
+	struct survey *survey = userdata;
+
+	survey->oldest_due = entry->due;
+	return STORE_STOP;
+}
+
+static int on_refused(struct cell_call *call, const struct entry *entry, void *userdata)
+{
+	const struct mail_summary *summary = &entry->summary;
+	const char *to = *summary->about ? summary->about : summary->to;
+	struct survey *survey = userdata;
+
+	if (summary->created_us <= survey->newest[MAIL_STATE_SENT].created_us)
+		return STORE_STOP;
+	for (size_t i = 0; i < summary->n_recipients; i++)
+		if (summary->recipients[i].state == MAIL_STATE_SENT)
+			return STORE_STOP;
+	for (size_t i = 0; i < survey->n_refused; i++)
+		if (strcasecmp(survey->refused[i], to) == 0)
+			return 0;
+	to = cell_arena_strdup(cell_arena(call), to);
+	if (!to)
+		return no_memory(cell_error_slot(call), "an address");
+	survey->refused[survey->n_refused++] = to;
+	return survey->n_refused == REFUSED_ADDRESSES ? STORE_STOP : 0;
+}
+
+static int survey_make(const struct store *store, struct cell_call *call,
+		       struct survey *survey)
+{
+	int err = store_walk_queue(store, call, 0, 1, on_oldest, survey);
+
+	for (enum mail_state state = MAIL_STATE_STUCK; !err && state <= MAIL_STATE_FAILED;
+	     state++)
+		err = store_walk(store, call, state, 1, on_newest, &survey->newest[state]);
+	if (err)
+		return err;
+	if (survey->newest[MAIL_STATE_REFUSED].created_us <=
+	    survey->newest[MAIL_STATE_SENT].created_us)
+		return 0;
+	return store_walk(store, call, MAIL_STATE_REFUSED, REFUSED_MAILS_MAX, on_refused,
+			  survey);
+}
+
+/* Returns as cell_fail(), or 0. */
+static int trouble_find(const struct survey *survey, const struct mail_server *server,
 			bool is_server, struct cell_error *trouble)
 {
+	const struct mail_summary *newest = survey->newest;
 	const struct mail_summary *stuck = &newest[MAIL_STATE_STUCK];
 	const struct mail_summary *failed = &newest[MAIL_STATE_FAILED];
 	const struct mail_summary *refused = &newest[MAIL_STATE_REFUSED];
@@ -83,14 +142,17 @@ static int trouble_find(const struct mail_summary *newest, const struct mail_ser
 			"mail has failed: %.120s; run `cell mail retry --state failed`, "
 			"or `cell mail drop --state failed`",
 			failed->error);
-	/* Users mistype their addresses. A later mail shows that the server is not to blame.
-	 */
-	if (refused->created_us > newest[MAIL_STATE_SENT].created_us)
+	if (due_is_overdue(survey->oldest_due, due_clock_now()))
+		return cell_fail(trouble, CELL_UNAVAILABLE,
+				 "a mail has waited for its turn for over %d minutes; see "
+				 "`cell mail list --state waiting`",
+				 DUE_OVERDUE_MINUTES);
+	if (survey->n_refused == REFUSED_ADDRESSES)
 		return cell_fail(
 			trouble, CELL_UNAVAILABLE,
-			"a recipient of the last mail was refused: %.100s; run `cell mail "
+			"the last %d recipients were refused: %.100s; run `cell mail "
 			"retry --state refused`, or `cell mail drop --state refused`",
-			refused->error);
+			REFUSED_ADDRESSES, refused->error);
 	if (newest[MAIL_STATE_MAILBOX].id && is_server && !*server->url &&
 	    !server->wants_mailbox)
 		return cell_fail(
@@ -103,7 +165,7 @@ static int trouble_find(const struct mail_summary *newest, const struct mail_ser
 
 int health_update(struct mailer *mailer, struct cell_call *call)
 {
-	struct mail_summary newest[MAIL_STATE_FAILED + 1] = { 0 };
+	struct survey survey = { .oldest_due = MAIL_NEVER };
 	struct cell_error trouble = { 0 };
 	struct core_servers servers;
 	struct mail_server server;
@@ -119,16 +181,14 @@ int health_update(struct mailer *mailer, struct cell_call *call)
 		      ?: password_watch(mailer, call, server.password_secret);
 	if (err)
 		return err;
-	for (enum mail_state state = MAIL_STATE_STUCK; state <= MAIL_STATE_FAILED; state++) {
-		err = store_walk(&mailer->store, call, state, 1, on_newest, &newest[state]);
-		if (err)
-			return err;
-	}
+	err = survey_make(&mailer->store, call, &survey);
+	if (err)
+		return err;
 	if (mailer->claim_trouble.code && !list_is_empty(&mailer->deliveries))
 		(void)cell_fail(&trouble, CELL_UNAVAILABLE, "an attempt cannot begin: %s",
 				mailer->claim_trouble.text);
 	else
-		(void)trouble_find(newest, &server, servers.n_nodes > 0, &trouble);
+		(void)trouble_find(&survey, &server, servers.n_nodes > 0, &trouble);
 	cell_set_health(call, trouble.text);
 	return 0;
 }

@@ -31,8 +31,10 @@ void outcome_note_command(struct outcome *outcome, const char *line, size_t len)
 	}
 	if (memcmp(line, "QUIT", 4) == 0)
 		outcome->has_quit = true;
-	if (memcmp(line, "RCPT ", 5) == 0 && outcome->n_recipients < MAIL_RECIPIENTS_MAX)
-		outcome->awaits_recipient = true;
+	if (memcmp(line, "RCPT ", 5) == 0) {
+		outcome->has_sender = true;
+		outcome->awaits_recipient = outcome->n_recipients < MAIL_RECIPIENTS_MAX;
+	}
 }
 
 void outcome_note_reply(struct outcome *outcome, const char *line, size_t len)
@@ -67,20 +69,50 @@ void outcome_note_failure(struct outcome *outcome, const char *reason)
 		text_keep(&outcome->failure, reason, strlen(reason));
 }
 
-/* A refused login says nothing about the mail, so that waits for a better password. */
-static void recipient_settle(const struct outcome *outcome, const struct reply *own,
-			     struct mail_recipient *recipient)
+/* 530 asks for a login, and the enhanced status 5.7 is that of a policy, as against relays.
+ */
+static bool refuses_account(const struct reply *reply)
 {
+	return reply->code == 530 ||
+	       (reply->code >= 500 && strncmp(reply->text + 4, "5.7.", 4) == 0);
+}
+
+/* Of the replies to the command MAIL, only 552 is about the mail: it is too large. */
+static bool refuses_content(const struct outcome *outcome)
+{
+	if (outcome->has_sender)
+		return outcome->failure.code >= 500;
+	return outcome->has_session && outcome->failure.code == 552;
+}
+
+static bool has_account_failed(const struct outcome *outcome)
+{
+	if (!outcome->has_sender)
+		return !outcome->has_session || outcome->failure.code >= 500;
+	for (size_t i = 0; i < outcome->n_recipients; i++)
+		if (!refuses_account(&outcome->recipients[i]))
+			return false;
+	return outcome->n_recipients > 0;
+}
+
+/* An error of the account says nothing about the mail, so that waits for the owner's mend. */
+static void recipient_settle(const struct outcome *outcome, const struct reply *own,
+			     uint32_t attempts, struct mail_recipient *recipient)
+{
+	bool is_refused;
+
 	if (own->code && own->code / 100 != 2) {
 		recipient->reply = own->text;
-		if (own->code >= 500)
-			recipient->state = MAIL_STATE_REFUSED;
+		is_refused = own->code >= 500 && !refuses_account(own);
+		if (due_gives_up(&mail_rules, attempts, is_refused))
+			recipient->state =
+				is_refused ? MAIL_STATE_REFUSED : MAIL_STATE_FAILED;
 	} else if (outcome->is_accepted) {
 		recipient->reply = "";
 		recipient->state = MAIL_STATE_SENT;
 	} else {
 		recipient->reply = outcome->failure.text;
-		if (outcome->has_session && outcome->failure.code >= 500)
+		if (due_gives_up(&mail_rules, attempts, refuses_content(outcome)))
 			recipient->state = MAIL_STATE_FAILED;
 	}
 }
@@ -102,18 +134,13 @@ void outcome_apply(const struct outcome *outcome, struct mail_summary *summary,
 		   struct mail_recipient *recipients)
 {
 	const uint32_t stuck_at =
-		outcome->has_session ? STUCK_ATTEMPTS : STUCK_ATTEMPTS_NO_SESSION;
+		has_account_failed(outcome) ? STUCK_ATTEMPTS_ACCOUNT : STUCK_ATTEMPTS;
 	const struct reply *own = outcome->recipients;
 	const struct mail_recipient *deciding;
 
-	for (size_t i = 0; i < summary->n_recipients; i++) {
-		if (recipients[i].state != MAIL_STATE_WAITING)
-			continue;
-		recipient_settle(outcome, own++, &recipients[i]);
-		if (recipients[i].state == MAIL_STATE_WAITING &&
-		    due_gives_up(&mail_rules, summary->attempts, false))
-			recipients[i].state = MAIL_STATE_FAILED;
-	}
+	for (size_t i = 0; i < summary->n_recipients; i++)
+		if (recipients[i].state == MAIL_STATE_WAITING)
+			recipient_settle(outcome, own++, summary->attempts, &recipients[i]);
 	deciding = recipient_deciding(summary);
 	summary->state = deciding->state;
 	summary->error = deciding->reply;

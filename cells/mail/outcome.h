@@ -7,9 +7,9 @@
 
 /* The pauses add up to three days. */
 #define ATTEMPTS_MAX 442
-/* A mail is stuck after a quarter of an hour, or after 3 s if no session begins. */
-#define STUCK_ATTEMPTS            11
-#define STUCK_ATTEMPTS_NO_SESSION 3
+/* A mail is stuck after a quarter of an hour, or after 3 s if the account does not work. */
+#define STUCK_ATTEMPTS         11
+#define STUCK_ATTEMPTS_ACCOUNT 3
 
 extern const struct due_rules mail_rules;
 
@@ -22,6 +22,7 @@ struct reply {
 struct outcome {
 	bool is_accepted; /* for those recipients that the server has not refused */
 	bool has_session; /* TLS and the login have worked */
+	bool has_sender;  /* the server has accepted the command MAIL */
 	bool awaits_recipient;
 	bool has_quit;        /* later replies are not about the mail */
 	struct reply failure; /* of all but the commands RCPT */

@@ -31,13 +31,13 @@ static int on_queued(struct cell_call *call, const struct entry *entry, void *us
 static int deliveries_start(struct mailer *mailer, struct cell_call *call, cell_time *next)
 {
 	struct look look = { .mailer = mailer, .waits_until = MAIL_NEVER };
-	int err = store_walk_queue(&mailer->store, call, 0, on_queued, &look);
+	int err = store_walk_queue(&mailer->store, call, 0, 0, on_queued, &look);
 
 	if (err || look.waits_until == MAIL_NEVER)
 		return err;
 	*next = MIN(*next, look.waits_until);
 	return store_walk_queue(&mailer->store, call,
-				due_horizon(&mail_rules, due_clock_now()) + 1, on_queued,
+				due_horizon(&mail_rules, due_clock_now()) + 1, 0, on_queued,
 				&look);
 }
 

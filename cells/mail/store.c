@@ -258,7 +258,11 @@ int store_get_message(const struct store *store, struct cell_call *call,
 
 static cell_time expiry_of(const struct entry *entry)
 {
-	return state_is_queued(entry->summary.state) ? MAIL_NEVER : cell_time_now() + KEEP_US;
+	const enum mail_state state = entry->summary.state;
+
+	if (state_is_queued(state) || state == MAIL_STATE_FAILED)
+		return MAIL_NEVER;
+	return cell_time_now() + KEEP_US;
 }
 
 static int entry_put(const struct store *store, struct cell_call *call,
@@ -407,11 +411,16 @@ int store_walk_after(const struct store *store, struct cell_call *call, enum mai
 }
 
 int store_walk_queue(const struct store *store, struct cell_call *call, cell_time from,
-		     store_visit_fn *visit, void *userdata)
+		     uint64_t limit, store_visit_fn *visit, void *userdata)
 {
 	const struct mail_row first = { .due = from }, last = { .due = MAIL_NEVER - 1 };
 	const struct cell_scan scan = {
-		.key = BY_DUE, .from = &first, .n_from = 1, .to = &last, .n_to = 1
+		.key = BY_DUE,
+		.from = &first,
+		.n_from = 1,
+		.to = &last,
+		.n_to = 1,
+		.limit = limit,
 	};
 
 	return walk(call, cell_table_scan(call, store->mails, &scan), visit, userdata);

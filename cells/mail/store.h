@@ -49,7 +49,10 @@ int store_get_message(const struct store *store, struct cell_call *call,
 /* These three write two rows, so they need a transaction. MESSAGE is encoded. */
 int store_add(const struct store *store, struct cell_call *call, const struct entry *entry,
 	      struct cell_bytes message);
-/* A mail that leaves the queue expires after a week. A sent one loses its content at once. */
+/*
+ * A mail that leaves the queue expires after a week, unless it has failed. A sent one loses
+ * its content at once.
+ */
 int store_put(const struct store *store, struct cell_call *call, const struct entry *entry);
 int store_delete(const struct store *store, struct cell_call *call, const char *id);
 
@@ -64,9 +67,9 @@ int store_walk(const struct store *store, struct cell_call *call, enum mail_stat
 /* Visit the mails in STATE that follow the mail ID in that order. */
 int store_walk_after(const struct store *store, struct cell_call *call, enum mail_state state,
 		     const char *id, store_visit_fn *visit, void *userdata);
-/* Visit the queue in the order of its due times, FROM that time on. */
+/* Visit the queue in the order of its due times, FROM that time on. LIMIT is as above. */
 int store_walk_queue(const struct store *store, struct cell_call *call, cell_time from,
-		     store_visit_fn *visit, void *userdata);
+		     uint64_t limit, store_visit_fn *visit, void *userdata);
 int store_count(const struct store *store, struct cell_call *call, enum mail_state state,
 		uint64_t *ret_n);
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Mail after the clock of the whole mesh was wrong: cell-mail(8).
+# Mail when the clock of the whole mesh jumps: cell-mail(8).
 # shellcheck disable=SC2154 # the helpers set them
 
 load "$CELL_TOP/tests/lib/node"
@@ -52,4 +52,26 @@ is_offered() { [ "$(grep -c "$1" "$smtp/offered")" -ge "$2" ]; }
 	clock_set +0
 	touch "$smtp/open"
 	until_so 60 mail_is slow@example.org sent
+}
+
+@test "health tells of a mail that waits too long for its turn" {
+	mail_to slow@example.org
+	mail_to slow@example.org
+	until_so 60 has_lines "$smtp/ids" 1
+	cell health mail
+	clock_set +1h
+	until_so 60 mail_health_says 'has waited for its turn'
+	touch "$smtp/open"
+	until_so 60 cell health mail
+}
+
+@test "a failed mail stays in view when the others expire" {
+	mail_to spam@example.org
+	until_so 60 mail_is spam@example.org failed
+	mail_to unknown@example.org
+	until_so 60 mail_is unknown@example.org refused
+	clock_set +192h
+	until_so 60 mail_is unknown@example.org null
+	mail_is spam@example.org failed
+	mail_health_says 'mail has failed'
 }

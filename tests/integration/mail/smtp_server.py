@@ -7,6 +7,8 @@ has parsed it. The start of a recipient's address says what the server does:
   unknown  550 to RCPT        busy  450 to RCPT, until the file `open` exists
   spam     554 to the data    grey  451 to the data, once
   slow     no answer to the data until the file `open` exists
+
+While the file `unverified` exists, it answers 550 to MAIL.
 """
 
 import asyncio
@@ -50,6 +52,14 @@ def describe(content: bytes) -> dict[str, object]:
 class Handler:
     def __init__(self) -> None:
         self.has_deferred = False
+
+    async def handle_MAIL(
+        self, _server: SMTP, _session: Session, envelope: Envelope, address: str, _options: object
+    ) -> str:
+        if Path("unverified").exists():
+            return "550 the sender is not verified"
+        envelope.mail_from = address
+        return "250 OK"
 
     async def handle_RCPT(
         self, _server: SMTP, _session: Session, envelope: Envelope, address: str, _options: object

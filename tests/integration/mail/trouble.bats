@@ -84,12 +84,30 @@ refused() {
 	until_so 60 cell health mail
 }
 
-@test "a refused recipient counts against health only until the next mail is sent" {
+@test "a mistyped address is no fault, but three refused ones in a row are" {
 	smtp_start
 	smtp_use
-	mail_to unknown@example.org
-	until_so 60 mail_health_says 'was refused: 550'
+	for to in unknown1 unknown1 unknown2; do
+		mail_to $to@example.org
+		until_so 60 mail_is $to@example.org refused
+	done
+	# This command sets the health anew.
+	cell mail drop --state mailbox
+	cell health mail
+	mail_to unknown3@example.org
+	until_so 60 mail_health_says 'were refused: 550'
 	mail_to ada@example.org
+	until_so 60 cell health mail
+}
+
+@test "mail waits while the server refuses its sender" {
+	smtp_start
+	touch "$smtp/unverified"
+	smtp_use
+	mail_to ada@example.org
+	until_so 60 mail_health_says 'mail is stuck: 550'
+	rm "$smtp/unverified"
+	until_so 90 smtp_got ada@example.org
 	until_so 60 cell health mail
 }
 

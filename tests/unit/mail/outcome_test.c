@@ -38,10 +38,26 @@ TEST(retries_all_but_a_5xx_about_the_mail)
 			 MAIL_STATE_WAITING);
 	ck_assert_int_eq(state_after(1, BOTH "354 |554 |QUIT |421 |", false),
 			 MAIL_STATE_FAILED);
-	ck_assert_int_eq(state_after(1, "MAIL |553 |", false), MAIL_STATE_FAILED);
+	ck_assert_int_eq(state_after(1, "MAIL |552 |", false), MAIL_STATE_FAILED);
 	ck_assert_int_eq(state_after(1, "AUTH |535 |", false), MAIL_STATE_WAITING);
 	ck_assert_int_eq(state_after(1, "EHLO |502 |HELO |250 |" BOTH, false),
 			 MAIL_STATE_WAITING);
+}
+
+TEST(waits_for_an_account_that_the_server_refuses)
+{
+	static const char *const dialogues[] = {
+		"MAIL |553 |",
+		"MAIL |250 |RCPT |554 5.7.1 no relay|RCPT |554 5.7.1 no relay|",
+		"MAIL |250 |RCPT |530 |RCPT |530 |",
+	};
+
+	for (size_t i = 0; i < sizeof dialogues / sizeof *dialogues; i++) {
+		ck_assert_int_eq(state_after(1, dialogues[i], false), MAIL_STATE_WAITING);
+		ck_assert_int_eq(state_after(3, dialogues[i], false), MAIL_STATE_STUCK);
+		ck_assert_int_eq(state_after(ATTEMPTS_MAX, dialogues[i], false),
+				 MAIL_STATE_FAILED);
+	}
 }
 
 TEST(waits_while_one_recipient_does)
@@ -56,7 +72,7 @@ TEST(is_stuck_first_and_fails_after_three_days)
 {
 	int64_t sum_us = 0;
 
-	ck_assert_int_eq(state_after(STUCK_ATTEMPTS_NO_SESSION, "", false), MAIL_STATE_STUCK);
+	ck_assert_int_eq(state_after(STUCK_ATTEMPTS_ACCOUNT, "", false), MAIL_STATE_STUCK);
 	ck_assert_int_eq(state_after(STUCK_ATTEMPTS - 1, "MAIL |451 |", false),
 			 MAIL_STATE_WAITING);
 	ck_assert_int_eq(state_after(STUCK_ATTEMPTS, "MAIL |451 |", false), MAIL_STATE_STUCK);
