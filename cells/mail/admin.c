@@ -264,6 +264,35 @@ static int set_server(struct cell_call *call, void *self, const struct mail_serv
 	return query_change(mailer, call, &stuck, ACTION_RETRY, &(struct mail_changed){ 0 });
 }
 
+static int get_hold(struct cell_call *call, void *self, struct mail_hold *out)
+{
+	struct mailer *mailer = self;
+	int err;
+
+	if (!facts_caller_is(call, MAIL_CELL) && owner_check(call) < 0)
+		return CELL_PERMISSION_DENIED;
+	err = queue_open_existing(mailer, call);
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	return err ?: store_get_hold(&mailer->store, call, out);
+}
+
+static int set_hold(struct cell_call *call, void *self, const struct mail_hold *in)
+{
+	struct mailer *mailer = self;
+	int err = owner_check(call) ?: queue_open(mailer, call);
+
+	if (!err && in->is_held)
+		err = peers_check_hold(call);
+	if (err)
+		return err;
+	err = store_put_hold(&mailer->store, call, in);
+	/* The owner may ask for the health next. The queue's task reports a failure. */
+	if (!err)
+		(void)health_update(mailer, call);
+	return err;
+}
+
 static int join(struct cell_call *call, void *mailer)
 {
 	if (!facts_caller_is(call, MAIL_CELL) && owner_check(call) < 0)
@@ -278,6 +307,8 @@ const struct mail_admin_handlers mailer_admin = {
 	.drop = drop,
 	.get_server = get_server,
 	.set_server = set_server,
+	.get_hold = get_hold,
+	.set_hold = set_hold,
 	.join = join,
 };
 

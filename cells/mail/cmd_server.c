@@ -115,6 +115,19 @@ static int attempt_wait(struct cell_call *call, const struct mail_query *query,
 	}
 }
 
+static int hold_check(struct command *command)
+{
+	struct mail_hold hold;
+	const int err = mail_admin_get_hold(command_call(command), &hold);
+
+	if (err == CELL_UNIMPLEMENTED) /* a cell of an earlier release */
+		return 0;
+	if (err || !hold.is_held)
+		return err;
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "the queue is held; first run: cell mail release");
+}
+
 int cmd_test(struct command *command)
 {
 	struct cell_call *call = command_call(command);
@@ -134,7 +147,7 @@ int cmd_test(struct command *command)
 
 	if (err)
 		return err;
-	err = mail_send(call, &message, &receipt);
+	err = hold_check(command) ?: mail_send(call, &message, &receipt);
 	if (err)
 		return err;
 	query.id = receipt.id;

@@ -69,6 +69,7 @@ static int claim_take(struct cell_call *call, void *userdata)
 	const struct store *store = it->claim.store;
 	struct entry *entry = &it->entry;
 	int err = store_get(store, call, it->claim.id, entry);
+	struct mail_hold hold;
 	enum due_step step;
 
 	it->is_claimed = false;
@@ -79,6 +80,9 @@ static int claim_take(struct cell_call *call, void *userdata)
 	step = entry_step(entry);
 	if (step == DUE_WAIT) /* another node was first */
 		return 0;
+	err = store_get_hold(store, call, &hold);
+	if (err || hold.is_held)
+		return err;
 	if (step == DUE_SHORTEN_LEASE) {
 		entry->due = due_lease_end(&mail_rules, due_clock_now());
 		return store_put(store, call, entry);

@@ -21,6 +21,7 @@
 struct survey {
 	struct mail_summary newest[MAIL_STATE_FAILED + 1]; /* of each state, or zeros */
 	cell_time oldest_due;
+	struct mail_hold hold;
 	const char *refused[REFUSED_ADDRESSES]; /* since the last mail that was sent */
 	size_t n_refused;
 };
@@ -109,7 +110,8 @@ static int on_refused(struct cell_call *call, const struct entry *entry, void *u
 static int survey_make(const struct store *store, struct cell_call *call,
 		       struct survey *survey)
 {
-	int err = store_walk_queue(store, call, 0, 1, on_oldest, survey);
+	int err = store_get_hold(store, call, &survey->hold)
+			  ?: store_walk_queue(store, call, 0, 1, on_oldest, survey);
 
 	for (enum mail_state state = MAIL_STATE_STUCK; !err && state <= MAIL_STATE_FAILED;
 	     state++)
@@ -132,6 +134,10 @@ static int trouble_find(const struct survey *survey, const struct mail_server *s
 	const struct mail_summary *failed = &newest[MAIL_STATE_FAILED];
 	const struct mail_summary *refused = &newest[MAIL_STATE_REFUSED];
 
+	if (survey->hold.is_held && survey->oldest_due != MAIL_NEVER)
+		return cell_fail(
+			trouble, CELL_UNAVAILABLE,
+			"mail waits because the queue is held; run `cell mail release`");
 	if (stuck->id)
 		return cell_fail(trouble, CELL_UNAVAILABLE,
 				 "mail is stuck: %s; see `cell mail list --state stuck`",

@@ -55,6 +55,8 @@ void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *
 
 /* Ask the other servers to work on the queue, unless that was done lately. */
 int peers_invite(struct mailer *mailer, struct cell_call *call);
+/* CELL_FAILED_PRECONDITION if another server has a release that knows no hold. */
+int peers_check_hold(struct cell_call *call);
 
 /* ---- health.c ---- */
 

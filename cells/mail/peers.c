@@ -57,6 +57,33 @@ int peers_invite(struct mailer *mailer, struct cell_call *call)
 	return cell_spawn_task(mailer->root, invite_task, NULL);
 }
 
+/* A server that does not answer passes: an outage is when the owner needs a hold most. */
+int peers_check_hold(struct cell_call *call)
+{
+	struct core_node_status own;
+	struct core_servers servers;
+	const int err = core_status(call, &own) ?: core_get_servers(call, &servers);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < servers.n_nodes; i++) {
+		const char *node = servers.nodes[i], *peer;
+		struct mail_hold hold;
+
+		if (strcmp(node, own.node) == 0)
+			continue;
+		peer = cell_arena_printf(cell_arena(call), MAIL_CELL "@%s", node);
+		if (!peer)
+			return no_memory(cell_error_slot(call), "a name");
+		if (mail_admin_get_hold(cell_within_ms(cell_to(call, peer, 0), JOIN_MS),
+					&hold) == CELL_UNIMPLEMENTED)
+			return cell_refuse(call, CELL_FAILED_PRECONDITION,
+					   "%s would go on sending; upgrade Cell there first",
+					   node);
+	}
+	return 0;
+}
+
 static int report(struct cell_call *call, void *self, struct ops_check_report *out)
 {
 	const struct mailer *mailer = self;

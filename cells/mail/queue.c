@@ -31,8 +31,12 @@ static int on_queued(struct cell_call *call, const struct entry *entry, void *us
 static int deliveries_start(struct mailer *mailer, struct cell_call *call, cell_time *next)
 {
 	struct look look = { .mailer = mailer, .waits_until = MAIL_NEVER };
-	int err = store_walk_queue(&mailer->store, call, 0, 0, on_queued, &look);
+	struct mail_hold hold;
+	int err = store_get_hold(&mailer->store, call, &hold);
 
+	if (err || hold.is_held)
+		return err;
+	err = store_walk_queue(&mailer->store, call, 0, 0, on_queued, &look);
 	if (err || look.waits_until == MAIL_NEVER)
 		return err;
 	*next = MIN(*next, look.waits_until);

@@ -13,6 +13,7 @@
 
 #define KEEP_US    (7 * 86400 * CELL_TIME_SECOND)
 #define SERVER_KEY "server"
+#define HOLD_KEY   "hold"
 
 /* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
 CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
@@ -141,6 +142,24 @@ int store_put_server(const struct store *store, struct cell_call *call,
 	return value_put(call, store->settings, SERVER_KEY,
 			 message_encode(cell_arena(call), &mail_server_type, server),
 			 MAIL_NEVER);
+}
+
+int store_get_hold(const struct store *store, struct cell_call *call,
+		   struct mail_hold *ret_hold)
+{
+	const int err = value_get(call, store->settings, HOLD_KEY, &mail_hold_type, ret_hold);
+
+	if (err != CELL_NOT_FOUND)
+		return err;
+	*ret_hold = (struct mail_hold){ 0 };
+	return 0;
+}
+
+int store_put_hold(const struct store *store, struct cell_call *call,
+		   const struct mail_hold *hold)
+{
+	return value_put(call, store->settings, HOLD_KEY,
+			 message_encode(cell_arena(call), &mail_hold_type, hold), MAIL_NEVER);
 }
 
 /* ---- one mail ---- */

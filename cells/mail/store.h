@@ -37,6 +37,10 @@ int store_get_server(const struct store *store, struct cell_call *call,
 		     struct mail_server *ret_server);
 int store_put_server(const struct store *store, struct cell_call *call,
 		     const struct mail_server *server);
+int store_get_hold(const struct store *store, struct cell_call *call,
+		   struct mail_hold *ret_hold);
+int store_put_hold(const struct store *store, struct cell_call *call,
+		   const struct mail_hold *hold);
 
 int store_get(const struct store *store, struct cell_call *call, const char *id,
 	      struct entry *ret_entry);

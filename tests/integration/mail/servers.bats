@@ -47,7 +47,9 @@ n_sent() { cell mail list --state sent --json | jq '.mails | length'; }
 	until_so 60 cell health --mesh
 	smtp_start
 	smtp_use
+	cell mail hold
 	for n in {1..30}; do
+		[ "$n" != 7 ] || { [ ! -s "$smtp/offered" ] && mesh_on 2 cell mail release; }
 		mesh_on $((n % 3 + 1)) mail_to "user$n@example.org"
 	done
 	# A mail whose outcome is not in the backup would be sent again.

@@ -111,6 +111,24 @@ refused() {
 	until_so 60 cell health mail
 }
 
+@test "a held queue takes mail and sends none, also after a restart, until it is released" {
+	smtp_start
+	smtp_use
+	cell mail hold
+	cell health mail
+	mail_to ada@example.org
+	until_so 60 mail_health_says 'cell mail release'
+	run ! cell mail test bob@example.org
+	[[ $output == *'the queue is held'* ]]
+	node_kill mail
+	until_so 60 mail_health_says 'cell mail release'
+	[ "$(cell mail list --json | jq -c '[.mails[].attempts]')" = '[0]' ]
+	[ ! -s "$smtp/offered" ]
+	cell mail release
+	until_so 60 smtp_got ada@example.org
+	until_so 60 cell health mail
+}
+
 @test "many mails to one slow recipient hold up no other" {
 	smtp_start
 	smtp_use
@@ -162,5 +180,15 @@ attach() {
 	smtp_start
 	smtp_use
 	cell mail retry --state waiting
+	until_so 60 smtp_got ada@example.org
+}
+
+@test "a hold of format 2 lasts until it is released" {
+	gunzip <"$CELL_TOP/tests/formats/mail-2.gz" >backup
+	cell db -q restore backup
+	smtp_start
+	smtp_use
+	until_so 60 mail_health_says 'the queue is held'
+	cell mail release
 	until_so 60 smtp_got ada@example.org
 }
