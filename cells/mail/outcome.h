@@ -3,11 +3,15 @@
 
 #include "client/check.h"
 
+#include <cell/internal/due.h>
+
 /* The pauses add up to three days. */
 #define ATTEMPTS_MAX 442
-/* A mail is stuck after a quarter of an hour, or after 3 s if no session begins. */
-#define STUCK_ATTEMPTS            11
-#define STUCK_ATTEMPTS_NO_SESSION 3
+/* A mail is stuck after a quarter of an hour, or after 3 s if the account does not work. */
+#define STUCK_ATTEMPTS         11
+#define STUCK_ATTEMPTS_ACCOUNT 3
+
+extern const struct due_rules mail_rules;
 
 struct reply {
 	unsigned code;  /* 0: none has come */
@@ -18,6 +22,7 @@ struct reply {
 struct outcome {
 	bool is_accepted; /* for those recipients that the server has not refused */
 	bool has_session; /* TLS and the login have worked */
+	bool has_sender;  /* the server has accepted the command MAIL */
 	bool awaits_recipient;
 	bool has_quit;        /* later replies are not about the mail */
 	struct reply failure; /* of all but the commands RCPT */
@@ -45,6 +50,3 @@ static inline bool state_has_content(enum mail_state state)
  */
 void outcome_apply(const struct outcome *outcome, struct mail_summary *summary,
 		   struct mail_recipient *recipients);
-
-/* The pause after so many failed ATTEMPTS, which are at least one. */
-int64_t outcome_pause_us(uint32_t attempts);
