@@ -16,10 +16,7 @@ static struct job *job_new(struct queue *queue, const char *stored)
 	job = malloc(sizeof *job);
 	if (!job)
 		return NULL;
-	*job = (struct job){ .queue = queue,
-			     .policy = policy_gone,
-			     .needs_count = true,
-			     .needs_clock_check = true };
+	*job = (struct job){ .queue = queue, .policy = policy_gone, .needs_count = true };
 	end = job->first_name;
 	if (*queue->program)
 		end += snprintf(end, sizeof job->first_name, "%s/", queue->program);

@@ -48,8 +48,10 @@ struct job {
 	/* The revision of the claim in `skew`, and when we first saw it, by cell_now_ns(). */
 	uint64_t skew_revision, skew_seen_ns;
 
+	/* A clock that was ahead may have stored a run with this due time, or a later one. */
+	int64_t clock_check_from; /* RUN_NEVER: all are checked */
+
 	bool needs_count;
-	bool needs_clock_check; /* a clock that was ahead may have stored a run */
 	bool needs_mend;  /* a run may wait for a signal that it has under another name */
 	bool has_alarm;   /* it is a schedule, or was one a moment ago */
 	uint64_t n_stuck; /* runs that need a person: see job_trouble() */
@@ -291,7 +293,7 @@ int steps_delete(struct cell_call *call, const struct tables *tables, const char
 
 /* Shorten the lease or end the pause of the run ID, if a clock that was ahead has set it. */
 int run_mend_time(struct cell_call *call, const struct job *job, const char *id);
-/* The same for all runs that wait, if JOB has `needs_clock_check`. */
+/* The same for the next slice of the runs that wait, from JOB's `clock_check_from`. */
 int runs_check_clock(struct cell_call *call, struct job *job);
 
 /* ---- expire.c ---- */

@@ -207,7 +207,8 @@ static int rescan(struct cell_call *call, void *userdata)
 
 	list_walk(job, &queue->jobs, struct job, node) {
 		job->dispatch_at = job->sweep_at = job->hold_until = 0;
-		job->needs_count = job->needs_clock_check = true;
+		job->clock_check_from = 0;
+		job->needs_count = true;
 		list_walk(waiter, &job->waiters, struct waiter, node)
 			cell_event_set(&waiter->event);
 	}

@@ -40,7 +40,7 @@ has_ticked() {
 	until_so 60 is_healthy
 }
 
-@test "a task's retry follows a clock that is set back, also behind a task with a delay" {
+@test "a task's retry follows a clock that is set back, also behind many tasks with a delay" {
 	node_start
 	shop_run patient
 	clock_set +8h jobs
@@ -49,7 +49,8 @@ has_ticked() {
 	cell -q disable jobs
 	until_so 60 prints '' node_pids jobs
 	clock_set +0 jobs
-	cell call shop post '{"id": 2, "mode": "plain", "delay": "2h"}'
+	# The check reads them in slices of 256.
+	for id in $(seq 2 301); do cell -q call shop post "{\"id\": $id, \"mode\": \"plain\", \"delay\": \"2h\"}" >/dev/null; done
 	switch mended
 	cell -q enable jobs
 	reaches mail 1 'done'
