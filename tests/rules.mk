@@ -62,7 +62,7 @@ $(eval $(call archive,$(O)/lib/libtestlib.a,$(TESTLIB_OBJECTS)))
 DISK_USERS := $(shell grep -lxE '\#include "disk.h"' $(TEST_SOURCES) /dev/null)
 disk_object = $(if $(filter $(1),$(DISK_USERS)),$(O)/obj/tests/lib/disk.o)
 
-TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(S3_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
+TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(DUE_LIB) $(S3_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
 TEST_LIBS = $(TEST_LDFLAGS) $(CHECK_LIBS) $(COMMAND_LIBS) $(SANDBOX_LIBS) $(CELL_LIBS)
 
 # "FILE:CELL" for every include of a cell's header, and every file in a folder of that name.
@@ -111,7 +111,7 @@ $(O)/tests/faulty/%.cell: cells/%.cell
 	@cp $< $@
 
 TEST_PROGRAMS := $(TEST_SOURCES:%.c=$(O)/%)
-$(O)/tests/unit/cell/backup_tar_test $(O)/tests/fuzz/backup_fuzz: private TEST_LIBS += $(backup_VERB_LIBS)
+$(O)/tests/unit/backup/tar_test $(O)/tests/fuzz/backup_fuzz: private TEST_LIBS += $(backup_CMD_LIBS)
 $(O)/tests/unit/s3/protocol_test $(O)/tests/fuzz/s3_fuzz: private TEST_LIBS += $(S3_LIBS)
 # These define __wrap_NAME, which the linker calls in place of NAME.
 $(O)/tests/unit/celldb/catalog_test $(O)/tests/unit/blob/release_test \

@@ -97,6 +97,16 @@ void job_wake(struct job *job, int64_t at)
 	cell_event_set(&job->queue->wake);
 }
 
+void job_wake_for_lease(struct job *job, const struct run *run)
+{
+	const int64_t mesh_now = due_clock_now();
+
+	if (policy_lease_step(run, mesh_now) == DUE_WAIT)
+		job_wake(job, cell_time_now() + (run->due - mesh_now));
+	else
+		job_wake(job, 0);
+}
+
 const struct declared_job *job_declared(const struct job *job)
 {
 	const struct program *program = program_find(job->queue->all, job->program);

@@ -6,6 +6,7 @@
 
 #include "mail.cell.h"
 
+#include <cell/internal/due.h>
 #include <cell/table.h>
 #include <cell/time.h>
 
@@ -36,6 +37,10 @@ int store_get_server(const struct store *store, struct cell_call *call,
 		     struct mail_server *ret_server);
 int store_put_server(const struct store *store, struct cell_call *call,
 		     const struct mail_server *server);
+int store_get_hold(const struct store *store, struct cell_call *call,
+		   struct mail_hold *ret_hold);
+int store_put_hold(const struct store *store, struct cell_call *call,
+		   const struct mail_hold *hold);
 
 int store_get(const struct store *store, struct cell_call *call, const char *id,
 	      struct entry *ret_entry);
@@ -48,7 +53,10 @@ int store_get_message(const struct store *store, struct cell_call *call,
 /* These three write two rows, so they need a transaction. MESSAGE is encoded. */
 int store_add(const struct store *store, struct cell_call *call, const struct entry *entry,
 	      struct cell_bytes message);
-/* A mail that leaves the queue expires after a week. A sent one loses its content at once. */
+/*
+ * A mail that leaves the queue expires after a week, unless it has failed. A sent one loses
+ * its content at once.
+ */
 int store_put(const struct store *store, struct cell_call *call, const struct entry *entry);
 int store_delete(const struct store *store, struct cell_call *call, const char *id);
 
@@ -63,9 +71,9 @@ int store_walk(const struct store *store, struct cell_call *call, enum mail_stat
 /* Visit the mails in STATE that follow the mail ID in that order. */
 int store_walk_after(const struct store *store, struct cell_call *call, enum mail_state state,
 		     const char *id, store_visit_fn *visit, void *userdata);
-/* Visit the queue in the order of its due times. */
-int store_walk_queue(const struct store *store, struct cell_call *call, store_visit_fn *visit,
-		     void *userdata);
+/* Visit the queue in the order of its due times, FROM that time on. LIMIT is as above. */
+int store_walk_queue(const struct store *store, struct cell_call *call, cell_time from,
+		     uint64_t limit, store_visit_fn *visit, void *userdata);
 int store_count(const struct store *store, struct cell_call *call, enum mail_state state,
 		uint64_t *ret_n);
 
@@ -79,7 +87,7 @@ static inline bool entry_is_forgotten(const struct entry *entry)
 
 /* Give ENTRY, and each recipient that lacks the mail, this STATE. It is due at once. */
 void entry_reset(struct entry *entry, enum mail_state state);
-/* Whether an attempt may begin now. */
-bool entry_is_due(const struct entry *entry);
+/* What to do about ENTRY now. It is DUE_WAIT for a mail that has left the queue. */
+enum due_step entry_step(const struct entry *entry);
 /* Case does not matter. */
 bool entry_has_recipient(const struct entry *entry, const char *address);

@@ -1,8 +1,7 @@
 /* What `cell help` shows. */
 #include "dispatch.h"
 
-#include "verbs.h"
-
+#include <cell/internal/command_verbs.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/optional.h>
 #include <stdlib.h>
@@ -37,7 +36,7 @@ static const struct group groups[] = {
 	  "Write",
 	  { "new", "dev", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
 	{ "later", "Work later", { "outbox" } },
-	{ "keep", "Keep and measure", { "backup", "restore" } },
+	{ "keep", "Keep and measure", { NULL } },
 };
 #define N_GROUPS (sizeof groups / sizeof groups[0])
 

@@ -1,0 +1,238 @@
+/* cell backup --every and --schedule. The cell `backup` keeps and runs the schedule. */
+#include "remote.h"
+
+#include "backup.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/path.h>
+#include <cell/internal/rfc3339.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
+
+/* The options that are flags or have one value, and a word for the folder. */
+#define WORDS_MAX      (8 + OPTS_LIST_MAX)
+#define FILE_MAX_BYTES (1024 * 1024)
+
+static size_t words_make(struct command *command, const struct backup_options *options,
+			 const char *folder, const char *words[static WORDS_MAX])
+{
+	size_t n = 0;
+
+	if (options->mesh)
+		words[n++] = "--mesh";
+	if (options->no_keys)
+		words[n++] = "--no-keys";
+	for (size_t i = 0; i < options->without.n; i++)
+		words[n++] = command_text(command, "--without=%s", options->without.items[i]);
+	if (options->keys)
+		words[n++] = command_text(command, "--keys=%s", options->keys);
+	if (options->secret)
+		words[n++] = command_text(command, "--secret=%s", options->secret);
+	if (options->pipe) {
+		words[n++] = command_text(command, "--pipe=%s", options->pipe);
+	} else {
+		words[n++] = command_text(command, "--keep=%" PRIu64, options->keep);
+		words[n++] = folder;
+	}
+	return n;
+}
+
+static void volatile_warn(struct command *command, const char *folder)
+{
+	struct statfs fs;
+	unsigned long type;
+
+	if (statfs(folder, &fs) < 0)
+		return;
+	type = (unsigned long)fs.f_type;
+	if (type == TMPFS_MAGIC || type == RAMFS_MAGIC)
+		backup_warn(
+			command,
+			"'%s' is in memory, so a restart loses the backups: choose a folder on a disk",
+			folder);
+	if (type == OVERLAYFS_SUPER_MAGIC)
+		backup_warn(
+			command,
+			"'%s' is on an overlay, so a new container loses the backups: choose a volume",
+			folder);
+}
+
+/* The cell has another current folder, so it needs the whole path. */
+static int folder_prepare(struct command *command, const char *path,
+			  char out[static PATH_MAX])
+{
+	struct core_node_status node;
+	int r = core_status(command_call(command), &node);
+
+	if (r < 0)
+		return r;
+	r = target_make_folder(command, path);
+	if (r < 0)
+		return r;
+	if (!realpath(path, out))
+		return path_fail(&command->error, -errno, "read", path);
+	return target_check_place(command, out, node.statedir);
+}
+
+int schedule_set(struct command *command, const struct backup_options *options,
+		 const char *path)
+{
+	const char *words[WORDS_MAX];
+	struct backup_schedule schedule = { .words = words };
+	char folder[PATH_MAX];
+	int r = options->mesh ? servers_check(command) : 0;
+
+	if (r == 0 && remote_is_url(path)) {
+		r = remote_open(&(struct remote){ 0 }, command, options, path);
+	} else if (r == 0 && path) {
+		r = folder_prepare(command, path, folder);
+		path = folder;
+	}
+	if (r < 0)
+		return r;
+	if (options->every_ns) {
+		schedule.every_ms = options->every_ns / 1000000 ?: 1;
+		schedule.n_words = words_make(command, options, path, words);
+	}
+	r = backup_set_schedule(command_call(command), &schedule);
+	if (r < 0)
+		return r;
+	if (path == folder)
+		volatile_warn(command, folder);
+	if (command->is_json)
+		return schedule_show(command);
+	if (options->every_ns && path == folder)
+		command_note(command, "the files go to %s; that should be on another machine",
+			     folder);
+	if (options->every_ns)
+		command_note(
+			command,
+			"the first backup begins now; `cell backup --schedule` shows the "
+			"last one, and `cell health` fails if that has failed");
+	else
+		command_note(command, "this node makes no more backups by itself");
+	return 0;
+}
+
+static const char *line_of(struct command *command, const struct backup_schedule *schedule)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	const char *line = "cell backup";
+
+	for (size_t i = 0; i < schedule->n_words; i++)
+		line = command_text(command, "%s %s", line,
+				    shell_word(arena, schedule->words[i]));
+	return line;
+}
+
+/* In the largest unit that is exact. */
+static const char *period_of(struct command *command, uint64_t ms)
+{
+	static const struct {
+		const char *name;
+		uint64_t ms;
+	} units[] = { { "d", 86400000 },
+		      { "h", 3600000 },
+		      { "m", 60000 },
+		      { "s", 1000 },
+		      { "ms", 1 } };
+	size_t i = 0;
+
+	while (ms % units[i].ms)
+		i++;
+	return command_text(command, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
+}
+
+int schedule_show(struct command *command)
+{
+	struct backup_schedule schedule;
+	char tried[TEXT_TIME_SIZE] = "";
+	const char *line;
+	bool is_paused;
+	int r = backup_get_schedule(command_call(command), &schedule);
+
+	if (r < 0)
+		return r;
+	line = line_of(command, &schedule);
+	is_paused = !schedule.every_ms && schedule.n_words;
+	if (schedule.tried_ms)
+		(void)text_timestamp_write(tried, (int64_t)(schedule.tried_ms / 1000), 0);
+	if (command->is_json)
+		return command_json(command,
+				    json_pack("{s:I, s:s?, s:s?, s:s?, s:s?}", "every_ms",
+					      (json_int_t)schedule.every_ms, "command",
+					      schedule.every_ms ? line : NULL, "resume",
+					      is_paused ? line : NULL, "last",
+					      *tried ? tried : NULL, "failure",
+					      *schedule.failure ? schedule.failure : NULL));
+	if (is_paused) {
+		out_print(&command->out, OUT_WARN,
+			  "paused by a restore; to resume it, run: %s\n", line);
+		return 0;
+	}
+	if (!schedule.every_ms) {
+		command_note(command, "this node has no schedule; --every sets one");
+		return 0;
+	}
+	out_print(&command->out, OUT_PLAIN, "every %s: %s\n",
+		  period_of(command, schedule.every_ms), line);
+	if (*schedule.failure)
+		out_print(&command->out, OUT_BAD,
+			  "the backup of %s has failed: %s\n"
+			  "to make one now, run: %s --every=%s\n",
+			  tried, schedule.failure, line,
+			  period_of(command, schedule.every_ms));
+	else if (*tried)
+		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n%s", tried,
+			  schedule.warnings);
+	return 0;
+}
+
+/* A paused schedule has no period. Its words are those of the command that sets it. */
+static struct backup_schedule schedule_pause(struct command *command,
+					     const struct backup_schedule *schedule)
+{
+	const char **words = command_alloc(command, (schedule->n_words + 1) * sizeof *words);
+	size_t n = 0;
+
+	if (schedule->every_ms)
+		words[n++] = command_text(command, "--every=%s",
+					  period_of(command, schedule->every_ms));
+	for (size_t i = 0; i < schedule->n_words; i++)
+		words[n++] = schedule->words[i];
+	return (struct backup_schedule){ .words = words, .n_words = n };
+}
+
+static int file_read(struct command *command, const char *path, struct backup_schedule *ret)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	char *bytes;
+	size_t len;
+	int r = path_read(path, FILE_MAX_BYTES, arena, &bytes, &len, &command->error);
+
+	if (r < 0)
+		return r;
+	return message_decode(arena, &backup_schedule_type,
+			      (struct cell_bytes){ .len = len, .at = (uint8_t *)bytes }, ret,
+			      &command->error);
+}
+
+int schedule_restore(struct command *command, const char *path, const char **ret_line)
+{
+	struct backup_schedule saved, own;
+	int r = file_read(command, path, &saved);
+
+	*ret_line = NULL;
+	if (r < 0 || !saved.n_words)
+		return r;
+	r = backup_get_schedule(command_call(command), &own);
+	if (r < 0 || own.every_ms)
+		return r;
+	saved = schedule_pause(command, &saved);
+	r = backup_set_schedule(command_call(command), &saved);
+	if (r == 0)
+		*ret_line = line_of(command, &saved);
+	return r;
+}
