@@ -40,9 +40,9 @@ keys_copy() { cp -p "$(keys_of 1)" "$(echo "${home[2]}/state/$database"*)"; }
 reads() { [ "$(mesh_on "$1" cell db get "$database:shop/item" 1 --json | jq -r .note)" = hello ]; }
 
 @test "a node outside the mesh does not seal a deployed cell's rows with a new key" {
-	run -1 mesh_on 2 cell "$database" rotate-key
+	run -5 mesh_on 2 cell "$database" rotate-key
 	[[ $output == *'shop is deployed on node1'* ]]
-	run -1 mesh_on 2 cell "$database" rotate-key --others-stopped
+	run -5 mesh_on 2 cell "$database" rotate-key --others-stopped
 	cmp "$(keys_of 1)" "$(keys_of 2)"
 	reads 1
 
