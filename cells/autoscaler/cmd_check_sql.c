@@ -51,7 +51,7 @@ static int running_add(struct check *check, const struct deploy_deployment *depl
 	return cell_append(command_call(command), check->n_running, check->running, running);
 }
 
-static int running_read(struct check *check)
+static int running_list(struct check *check)
 {
 	const struct deploy_deployment *own = check->cell->wanted;
 	struct deploy_copies callers;
@@ -63,6 +63,13 @@ static int running_read(struct check *check)
 		if (!own || strcmp(callers.deployments[i].cell, own->cell) != 0)
 			err = running_add(check, &callers.deployments[i]);
 	return err;
+}
+
+static void running_read(struct check *check)
+{
+	if (!check->has_running)
+		check->err = running_list(check);
+	check->has_running = true;
 }
 
 /* ---- harms ---- */
@@ -84,9 +91,7 @@ enum moment { BEFORE_ROLLOUT, AFTER_ROLLOUT };
 static void running_check(struct check *check, const char *change, enum moment moment,
 			  struct statement_filter filter)
 {
-	if (!check->has_running)
-		check->err = running_read(check);
-	check->has_running = true;
+	running_read(check);
 	for (size_t i = 0; i < check->n_running; i++) {
 		const struct running *it = &check->running[i];
 		const char *text = statements_match(check->command, it->statements, filter);
@@ -172,6 +177,27 @@ static void added_check(struct check *check, const struct changed_table *change,
 		   LIST_ADVICE, filter);
 }
 
+/*
+ * Column I was added after the one behind it, so the server may have them in the other order.
+ * A statement that runs already is left alone: it fits a table that was created as declared.
+ */
+static void order_check(struct check *check, const struct table_table *next, size_t i)
+{
+	struct statement_filter filter = { .table = next->name,
+					   .need = STATEMENT_NEEDS_ORDER };
+
+	if (!statements_match(check->command, check->next.statements, filter))
+		return;
+	running_read(check);
+	for (size_t k = 0; k < check->n_running; k++)
+		if (check->running[k].is_replaced)
+			filter.except = check->running[k].statements;
+	next_check(check,
+		   command_text(check->command, "%s.%s was added after %s", next->name,
+				next->columns[i].name, next->columns[i + 1].name),
+		   LIST_ADVICE, filter);
+}
+
 /* The table has COLUMN, and the new version does not declare it. */
 static void undeclared_check(struct check *check, const struct changed_table *change,
 			     const char *column)
@@ -215,6 +241,8 @@ static void on_table(const struct changed_table *change, void *userdata)
 			added_check(check, change, i);
 		else if (strcmp(now->columns[at].name, column->name) != 0)
 			renamed_check(check, change, now->columns[at].name, column->name);
+		if (at >= 0 && i + 1 < next->n_columns && column->number > column[1].number)
+			order_check(check, next, i);
 	}
 	for (size_t i = 0; i < now->n_columns; i++)
 		if (schema_column_by_number(change->next, now->columns[i].number) < 0)

@@ -100,11 +100,19 @@ static bool has_need(struct command *command, const char *text, enum statement_n
 	return need == STATEMENT_NEEDS_STAR ? returns_star(tokens) : inserts_by_order(tokens);
 }
 
+static bool is_among(const char *const *statements, const char *text)
+{
+	for (const char *const *it = statements; it && *it; it++)
+		if (strcmp(*it, text) == 0)
+			return true;
+	return false;
+}
+
 const char *statements_match(struct command *command, const char *const *statements,
 			     struct statement_filter filter)
 {
 	for (const char *const *it = statements; it && *it; it++) {
-		if (!has_word(*it, filter.table))
+		if (!has_word(*it, filter.table) || is_among(filter.except, *it))
 			continue;
 		if (filter.column && !has_word(*it, filter.column))
 			continue;

@@ -24,6 +24,7 @@ struct statement_filter {
 	const char *table;
 	const char *column; /* may be NULL */
 	enum statement_need need;
+	const char *const *except; /* statements that do not count; may be NULL */
 };
 
 /* The first of STATEMENTS that matches FILTER, or NULL. STATEMENTS may be NULL. */

@@ -168,6 +168,7 @@ struct listing {
 	 */
 	int (*visit)(struct listing *listing, const struct table *old,
 		     const struct table *next);
+	bool visits_unchanged; /* also the tables that both versions declare alike */
 };
 
 /* The rows that have a value of COLUMN; with NULL, all. "" if the database does not say. */
@@ -357,7 +358,8 @@ static int holder_list(struct listing *listing, const struct deploy_deployment *
 			if (is->is_reported || !table_is_same(was, is))
 				continue;
 			is->is_reported = true;
-			if (was->schema->version != is->schema->version)
+			if (listing->visits_unchanged ||
+			    was->schema->version != is->schema->version)
 				err = listing->visit(listing, was, is);
 		}
 	return err;
@@ -459,7 +461,10 @@ int table_changes_each(struct command *command, const struct planned *cell, cons
 		       void *userdata)
 {
 	struct visitor visitor = {
-		.listing = { .command = command, .cell = cell, .visit = table_visit },
+		.listing = { .command = command,
+			     .cell = cell,
+			     .visit = table_visit,
+			     .visits_unchanged = true },
 		.ns = ns,
 		.visit = visit,
 		.userdata = userdata,

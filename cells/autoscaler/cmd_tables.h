@@ -56,7 +56,7 @@ void table_check_widths(struct command *command, const char *database,
 void table_advise_dropped(struct command *command, const char *database,
 			  const struct table *table, struct strbuf *harms);
 
-/* A table that a deploy may change. */
+/* A table that exists, and that a deploy may change. */
 struct changed_table {
 	const struct schema *now;  /* as the database has it */
 	const struct schema *next; /* as the new version declares it */

@@ -197,8 +197,9 @@ add_year='s|/\* members|[[db::default(0)]] int32_t year; &|'
 @test "a member in the middle misleads neither a star nor an INSERT" {
 	shop_begin "$no_query"
 	add_kind='s/.*composer;/[[db::default("live")]] const char *kind; &/'
-	shop_build "$add_kind; s/SELECT count(composer) FROM track/INSERT INTO track VALUES (2, 'a', 'b', 0)/
+	insert="s/SELECT count(composer) FROM track/INSERT INTO track VALUES (2, 'a', 'b', 0)/
 		s/int64_t \*ret)/uint64_t *ret_changed)/; s/(int64_t){ 0 }/(uint64_t){ 0 }/"
+	shop_build "$add_kind; $insert"
 	refused 'track.kind becomes the last column' site_deploy
 
 	shop_write "$add_kind; $star"
@@ -217,6 +218,10 @@ add_year='s|/\* members|[[db::default(0)]] int32_t year; &|'
 	site_deploy
 	sql "UPDATE track SET kind = 'live', composer = 'Angus', ms = 7"
 	[ "$(cell call shop show --json | jq -c '[.kind, .composer, .ms]')" = '["live","Angus",7]' ]
+
+	# The INSERT comes in a later deploy than the member.
+	shop_build "$add_kind; $insert"
+	refused 'track.kind was added after' site_deploy --accept callers
 }
 
 @test "a dropped column serves the old query until the rollout ends" {
