@@ -12,10 +12,12 @@
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_arena.h>
 #include <cell/internal/command_node.h>
 #include <cell/internal/command_setup.h>
 #include <cell/internal/command_verbs.h>
 #include <cell/internal/optional.h>
+#include <cell/internal/path.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -479,6 +481,34 @@ static void check_settings(struct doctor *doctor)
 			"%s", list.mistakes[i].text);
 }
 
+/* Overrides apply only beside node.conf itself, not beside a link to it. */
+static void check_overrides(struct doctor *doctor)
+{
+	struct cell_arena *arena = cell_arena(command_call(doctor->command));
+	const char *rundir = doctor->setup.rundir, **names;
+	char conf[PATH_MAX], used[PATH_MAX], stray[PATH_MAX];
+	struct cell_error err;
+	size_t n = 0;
+
+	if (!realpath(command_text(doctor->command, "%s/node.conf", rundir), conf) ||
+	    folder_list(rundir, "*.cell.d", arena, &names, &n, &err) < 0)
+		return;
+	*strrchr(conf, '/') = '\0';
+	for (size_t i = 0; i < n; i++) {
+		const char *path = command_text(doctor->command, "%s/%s", rundir, names[i]);
+		const char *place = command_text(doctor->command, "%s/%s", conf, names[i]);
+
+		if (realpath(path, stray) && realpath(place, used) &&
+		    strcmp(stray, used) == 0)
+			continue;
+		finding(doctor, WARN, "overrides",
+			command_text(doctor->command,
+				     "mkdir -p '%s' && mv -i '%s'/* '%s' && rmdir '%s'",
+				     place, path, place, path),
+			"%s does not apply: overrides belong in %s", path, conf);
+	}
+}
+
 static void check_parts(struct doctor *doctor, const struct core_node_status *status)
 {
 	struct cell_call *call = command_call(doctor->command);
@@ -581,6 +611,7 @@ static int doctor_run(struct doctor *doctor)
 	check_mode(doctor, "key", key, others_may_read, "others may read it");
 	check_sockets(doctor);
 	check_node(doctor);
+	check_overrides(doctor);
 	check_state(doctor);
 	check_compiler(doctor);
 	check_libraries(doctor);

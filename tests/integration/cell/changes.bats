@@ -102,6 +102,25 @@ is_older() { [ "$(cell ps --json own | jq '[.instances[].started_ms_ago] | min')
 	until_so 10 cell health
 }
 
+@test "doctor names an override beside a link to node.conf, and its advice works" {
+	mesh_up 1
+	mkdir "$dir/conf" "$CELL_RUNDIR/greeter.cell.d"
+	printf '[sandbox]\nenv = MARK=1\n' >"$CELL_RUNDIR/greeter.cell.d/a.conf"
+	mend() { cell doctor --json | jq -r '.findings[] | select(.what == "overrides") | .mend'; }
+	[ -z "$(mend)" ]
+
+	mesh_down 1
+	mv "$CELL_RUNDIR/node.conf" "$dir/conf"
+	ln -s "$dir/conf/node.conf" "$CELL_RUNDIR"
+	mesh_again 1
+	run cell doctor
+	[[ $output == *"greeter.cell.d does not apply: overrides belong in $dir/conf"* ]]
+	sh -c "$(mend)"
+	[ -z "$(mend)" ]
+	cell greeter Ada
+	grep -qz MARK=1 "/proc/$(node_pids greeter)/environ"
+}
+
 @test "cell init --node-id names the node" {
 	mesh_up 1
 	cell init --node-id 7 "$dir/other"
