@@ -222,6 +222,7 @@ int placement_choose(struct command *command, const struct options *o,
 	if (!err && has_tables && !placement->separate_tables)
 		err = tie_to_rows(command, o, wanted, version, former ? former->node : "", &mesh, order,
 			  placement);
+	placement->has_tables = has_tables && placement->node[0];
 	if (!err && !has_tables && !o->node && placement->node[0] && order->count > 1 &&
 	    mesh.n_nodes > 1)
 		command_note(command,

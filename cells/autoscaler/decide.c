@@ -222,6 +222,16 @@ static int follow_renames(struct record *record, const struct mesh *mesh,
 	return err;
 }
 
+/* Only the node that a deployment is tied to reports this. */
+static void note_local_data(struct deploy_deployment *wanted, const struct mesh *mesh)
+{
+	const struct deploy_cell_report *report =
+		node_cell(mesh_find(mesh, wanted->placement->node), wanted->cell);
+
+	if (report && report->has_has_local_data && report->generation == wanted->generation)
+		wanted->has_local_data = report->has_local_data;
+}
+
 int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, uint64_t now_ms,
 	   struct cell_arena *arena)
 {
@@ -241,6 +251,7 @@ int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, ui
 		tracker->window_ms = 0;
 		tracker->memory.n = 0;
 	}
+	note_local_data(&record->wanted, mesh);
 	err = follow_renames(record, mesh, arena);
 	err = err ? err : aim_and_place(record, tracker, mesh, now_ms, room, arena);
 	if (!err && record->wanted.rollout &&

@@ -4,11 +4,15 @@
 #include <cell/cell.h>
 #include <cell/internal/identity.h>
 #include <cell/internal/text.h>
+#include <core.cell.h>
+#include <deploy.cell.h>
 #include <inttypes.h>
 #include <mesh.cell.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+
+#define ASK_MS 2000
 
 /* ---- list ----------------------------------------------------------------------- */
 
@@ -256,6 +260,31 @@ static bool holds_mesh_key(struct command *command, const char *node)
 	return mesh_show(command_call(command), &mesh) == 0 && strcmp(mesh.holder, node) == 0;
 }
 
+/* Name the deployed cells that are tied to NODE. A question must not start the nucleus. */
+static void note_tied_cells(struct command *command, const char *node)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+	const struct core_list_request nucleus = { .cell = "nucleus" };
+	struct core_instance_page running;
+	struct deploy_copies copies;
+
+	if (core_list_instances(call, &nucleus, &running) || !running.n_instances ||
+	    deploy_agent_list(call, &copies))
+		return;
+	for (size_t i = 0; i < copies.n_deployments; i++) {
+		const struct deploy_deployment *it = &copies.deployments[i];
+
+		if (!it->has_local_data || strcmp(it->placement->node, node) != 0)
+			continue;
+		command_note(
+			command,
+			"%s has local data on %s, and starts on no other node. Restore that "
+			"node's backup before you invite the new one (cell-servers(7)). Or "
+			"start empty: run `cell forget %s`, and deploy again",
+			it->cell, node, it->cell);
+	}
+}
+
 static int take_out(struct command *command, const struct options *options)
 {
 	struct gateway_member_name in;
@@ -276,6 +305,7 @@ static int take_out(struct command *command, const struct options *options)
 	} else {
 		note_missing(command, &before, &out);
 	}
+	note_tied_cells(command, out.node);
 	if (is_holder)
 		command_note(command,
 			     "%s held the mesh key, so calls to and from other meshes end; "

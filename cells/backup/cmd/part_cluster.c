@@ -160,6 +160,8 @@ static int deployment_adopt(const struct adoption *it, const struct kv_pair *pai
 	if (deployment.generation < it->now_ms)
 		deployment.generation = it->now_ms;
 	nodes_rename(it, &deployment);
+	/* The new server gets the data, and reports it again. */
+	deployment.has_local_data = false;
 	return value_put(it->call, pair,
 			 message_encode(arena, &deploy_deployment_type, &deployment));
 }

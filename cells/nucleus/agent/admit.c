@@ -47,7 +47,9 @@ int admit_deployment(struct nucleus *nucleus, struct cell_call *call, struct cel
 		return err;
 	if (holding)
 		kept = holding->kept;
-	if (!holding || !names_node(&wanted, kept.node))
+	kept.lacks_data = holding_lacks_data(holding, &wanted, nucleus->node);
+	if (!holding || !names_node(&wanted, kept.node) ||
+	    strcmp(wanted.placement->node, nucleus->node) == 0)
 		kept.node = nucleus->node;
 	kept.n_deployment = bytes.len;
 	kept.deployment = bytes.at;

@@ -62,6 +62,12 @@ struct history_fetch {
 	bool is_running;
 };
 
+/* What this node has of a deployment that is tied to it. See local_data.h. */
+struct local_data {
+	uint64_t generation, next_ms; /* of the last look; the time of the next one */
+	bool is_known, is_found;
+};
+
 /* This node's part in one deployment. It is never freed while the nucleus runs. */
 struct holding {
 	struct list in_agent; /* ordered by name */
@@ -80,6 +86,7 @@ struct holding {
 		unaccepted;         /* why the newest release is refused; code 0: it is not */
 	struct cell_error untold;   /* why cellcore refuses the deployment */
 	struct cell_error unstored; /* why the file is not up to date */
+	struct trouble lost_data;   /* the advice for kept.lacks_data */
 	bool is_registered;         /* cellcore knows it as deployed */
 	/* These have not heard of the last change: cellcore, the file, the registry. */
 	bool must_tell, must_store, must_keep;
@@ -94,6 +101,7 @@ struct holding {
 	struct picker picker;
 	struct declaring declaring;
 	struct history_fetch history;
+	struct local_data local_data;
 };
 
 struct agent {

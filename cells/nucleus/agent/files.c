@@ -31,6 +31,9 @@ static int read_one(struct nucleus *nucleus, struct cell_call *call, const char 
 			   (struct cell_bytes){ len, (const uint8_t *)bytes }, &holding, err))
 		return cell_wrap(err, err->code, "%s", path);
 	holding->nucleus = nucleus;
+	/* The node may have taken the name of a lost one. */
+	holding->kept.lacks_data =
+		holding_lacks_data(holding, &holding->wanted, nucleus->node);
 	return 0;
 }
 

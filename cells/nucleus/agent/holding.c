@@ -35,6 +35,12 @@ static struct holding *holding_add(struct agent *agent, const char *cell)
 	if (!holding)
 		return NULL;
 	(void)snprintf(holding->cell, sizeof holding->cell, "%s", cell);
+	trouble_set(
+		&holding->lost_data, CELL_DATA_LOSS,
+		"its local data was on an earlier node of this name. Replace this node, and "
+		"restore that one's backup before the invitation (cell-servers(7)). Or "
+		"start empty: run `cell forget %s`, and deploy again",
+		cell);
 	list_init(&holding->samples);
 	list_walk(other, &agent->holdings, struct holding, in_agent)
 		if (before == &agent->holdings && strcmp(other->cell, cell) > 0)
@@ -248,8 +254,42 @@ bool holding_is_active(const struct holding *holding)
 	return false;
 }
 
+/* ---- the tie to a node ---- */
+
+bool holding_is_tied_here(const struct holding *holding, const char *node)
+{
+	const char *known_as = holding->kept.node[0] ? holding->kept.node : node;
+
+	return !holding->kept.lacks_data &&
+	       strcmp(holding->wanted.placement->node, known_as) == 0;
+}
+
+/*
+ * A deployment gets `has_local_data` only from a node that has its tie already. A backup has
+ * the tie beside the data. So a node that learns of both at once has never had that data.
+ */
+bool holding_lacks_data(const struct holding *holding, const struct deploy_deployment *wanted,
+			const char *node)
+{
+	const char *tied = wanted->placement->node;
+
+	if (!tied[0])
+		return false;
+	if (holding && holding->kept.lacks_data) {
+		if (strcmp(tied, node) != 0 && strcmp(tied, holding->kept.node) != 0)
+			return false;
+		/* An older autoscaler drops the flag. A new deployment has nothing stable. */
+		return wanted->has_local_data || wanted->stable;
+	}
+	if (!wanted->has_local_data || strcmp(tied, node) != 0)
+		return false;
+	return !holding || !holding_is_tied_here(holding, node);
+}
+
 const char *holding_refusal(const struct holding *holding, const struct slot *slot)
 {
+	if (holding->kept.lacks_data)
+		return holding->lost_data.text;
 	if (!holding_allowed(holding, slot->bundle))
 		return holding->unaccepted.code
 			       ? holding->unaccepted.text

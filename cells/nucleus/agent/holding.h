@@ -41,6 +41,16 @@ const struct deploy_allowed *holding_allowed(const struct holding *holding,
 /* Whether the cell's name belongs to the deployment on this node. */
 bool holding_is_active(const struct holding *holding);
 
+/* Whether the deployment is tied to this very node, whose name is NODE. */
+bool holding_is_tied_here(const struct holding *holding, const char *node);
+
+/*
+ * Whether WANTED is tied to the name NODE, but an earlier node of that name had its local
+ * data. HOLDING is what this node knew before, or NULL.
+ */
+bool holding_lacks_data(const struct holding *holding, const struct deploy_deployment *wanted,
+			const char *node);
+
 /* Why this node does not run SLOT; NULL if it may. */
 const char *holding_refusal(const struct holding *holding, const struct slot *slot);
 

@@ -7,6 +7,7 @@
 #include "erase.h"
 #include "files.h"
 #include "holding.h"
+#include "local_data.h"
 #include "match.h"
 #include "meter.h"
 #include "needs.h"
@@ -49,6 +50,7 @@ static int take(struct nucleus *nucleus, struct cell_call *call,
 			match_wake(holding);
 		admit_tell(holding, call);
 	}
+	local_data_check(nucleus, call);
 	summon_check(nucleus);
 	/* Callers may wait for an instance that the new weights allow. */
 	if (in->n_deployments)
@@ -160,6 +162,8 @@ static const char *trouble_of(const struct holding *holding, struct cell_arena *
 {
 	const struct cell_error *headless = &holding->nucleus->agent.headless;
 
+	if (holding->kept.lacks_data)
+		return cell_arena_strdup(arena, holding->lost_data.text);
 	if (holding->unstored.code)
 		return cell_arena_printf(arena,
 					 "this node would forget its share in a restart: %s",

@@ -2,6 +2,7 @@
 
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -81,6 +82,22 @@ bool state_folder_exists(const struct launch *launch, const struct kernel_cell *
 	char path[PATH_SIZE];
 
 	return access(path_in_cell(launch, cell, "", path), F_OK) == 0;
+}
+
+bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell *cell)
+{
+	char path[PATH_SIZE];
+	DIR *folder = opendir(path_in_cell(launch, cell, "", path));
+	const struct dirent *entry;
+	bool is_empty = true;
+
+	if (!folder)
+		return errno == ENOENT;
+	while (is_empty && (entry = readdir(folder)))
+		is_empty =
+			strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
+	(void)closedir(folder);
+	return is_empty;
 }
 
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell)

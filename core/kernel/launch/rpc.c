@@ -100,6 +100,8 @@ static void cell_info(struct daemon *daemon, const struct kernel_cell *cell,
 	};
 	info->boot = kernel_cell_starts_with_node(cell);
 	info->has_state = state_folder_exists(launch_of(daemon), cell);
+	info->has_files =
+		cell->origin.is_user && !state_folder_is_empty(launch_of(daemon), cell);
 	info->of_user = cell->origin.is_user;
 	info->disabled = cell->is_disabled;
 	info->passive = kernel_cell_is_passive(&daemon->kernel, cell);

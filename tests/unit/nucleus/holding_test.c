@@ -169,6 +169,55 @@ TEST(reads_a_file_of_an_undo)
 	ck_assert(holding->wanted.rollout->pace->accepts_slower);
 }
 
+TEST(reads_a_file_of_a_node_that_lacks_the_data)
+{
+	format_read("lost-data-1.deployment");
+	ck_assert(holding->wanted.placement->has_tables);
+	ck_assert(holding->wanted.has_local_data);
+	ck_assert(holding->kept.lacks_data);
+	ck_assert_ptr_nonnull(
+		strstr(holding_refusal(holding, holding->slots), "cell forget rows"));
+}
+
+static const struct deploy_placement on_three = { .node = "three" };
+static const struct deploy_placement on_two = { .node = "two" };
+static const struct deploy_deployment with_data = { .placement = &on_three,
+						    .stable = 1,
+						    .has_local_data = true };
+
+TEST(only_a_node_that_knew_the_tie_has_the_data)
+{
+	struct holding known = { .kept.node = "three", .wanted.placement = &on_three };
+
+	ck_assert(holding_lacks_data(NULL, &with_data, "three"));
+	ck_assert(!holding_lacks_data(NULL, &with_data, "two"));
+	ck_assert(!holding_lacks_data(&known, &with_data, "three"));
+	/* The first releases stored no name. */
+	known.kept.node = "";
+	ck_assert(!holding_lacks_data(&known, &with_data, "three"));
+	/* Another member has taken the name. */
+	known.kept.node = "four";
+	ck_assert(holding_lacks_data(&known, &with_data, "three"));
+	/* The backup is older than the tie. */
+	known = (struct holding){ .kept.node = "three", .wanted.placement = &on_two };
+	ck_assert(holding_lacks_data(&known, &with_data, "three"));
+}
+
+TEST(a_node_lacks_the_data_until_the_deployment_moves_or_begins_again)
+{
+	const struct holding empty = { .kept = { .node = "three", .lacks_data = true },
+				       .wanted = with_data };
+	struct deploy_deployment wanted = with_data;
+
+	wanted.has_local_data = false;
+	ck_assert(holding_lacks_data(&empty, &wanted, "three"));
+	ck_assert(holding_lacks_data(&empty, &wanted, "renamed"));
+	wanted.placement = &on_two;
+	ck_assert(!holding_lacks_data(&empty, &wanted, "three"));
+	wanted = (struct deploy_deployment){ .placement = &on_three };
+	ck_assert(!holding_lacks_data(&empty, &wanted, "three"));
+}
+
 TEST(reads_a_file_with_goals)
 {
 	const struct deploy_revision *revision;
