@@ -143,15 +143,15 @@ static void renamed_check(struct check *check, const struct changed_table *chang
 	}
 	filter = (struct statement_filter){ .table = change->next->told->name,
 					    .column = next };
-	next_check(check,
-		   command_text(command, "%s.%s keeps its new name %s", filter.table, next,
-				now),
-		   command_text(command,
-				"in its source, write [[" SQL_ENGINE
-				"::renamed(from = \"%s\")]] "
-				"at '%s', and deploy that",
-				now, next),
-		   filter);
+	next_check(
+		check,
+		command_text(command, "%s.%s keeps its new name %s", filter.table, next, now),
+		command_text(command,
+			     "in its source, write [[" SQL_ENGINE
+			     "::renamed(from = \"%s\")]] "
+			     "at '%s', and deploy that, once no running statement names %s",
+			     now, next, now),
+		filter);
 }
 
 /* The new version's column I is not in the table. The server will put it last. */

@@ -149,16 +149,70 @@ static int users_check(struct driver_session *s, const struct table_column *colu
 	return r;
 }
 
+/* Whether an expression of SCHEMA uses COLUMN, and so may use one of its labels. */
+static bool is_in_expression(const struct schema *schema, const struct table_column *column)
+{
+	const struct table_table *table = schema->told;
+
+	for (size_t i = 0; i < table->n_checks; i++)
+		if (strstr(table->checks[i].text, column->name))
+			return true;
+	for (size_t i = 0; i < table->n_columns; i++)
+		if (strstr(table->columns[i].computed, column->name))
+			return true;
+	return false;
+}
+
+/* THERE has the labels that the type has. In doubt the answer is yes. */
+static bool trial_needs(const struct labels_trial *trial, const struct schema *schema,
+			const struct table_column *column, const struct pg_result *there)
+{
+	for (size_t i = 0; i < column->n_values; i++) {
+		const char *label = column->values[i].name;
+
+		if (!is_there(there, label) && strstr(trial->statement, label))
+			return true;
+	}
+	if (*column->fallback && !is_there(there, column->fallback))
+		return true;
+	return is_in_expression(schema, column);
+}
+
+/* *RET_IS_NEEDED says whether TRIAL must add the labels of COLUMN. If so, this warns. */
+static int trial_judge(struct driver_session *s, const struct ddl_place *place,
+		       const struct schema *schema, const struct table_column *column,
+		       const struct labels_trial *trial, bool *ret_is_needed)
+{
+	const struct pg_result *there;
+	int r = read_labels(s->call, s->connection, place, column, &there);
+
+	if (r)
+		return r;
+	*ret_is_needed = trial_needs(trial, schema, column, there);
+	for (size_t i = 0; *ret_is_needed && i < column->n_values; i++)
+		if (!is_there(there, column->values[i].name))
+			cell_macro_warn(trial->work, trial->at,
+					"added the label %s to the type %s, because the server "
+					"cannot check this without it; the label stays",
+					column->values[i].name, column->native);
+	return 0;
+}
+
 static int column_add(struct driver_session *s, const struct ddl_place *place,
-		      const struct schema *schema, size_t i)
+		      const struct schema *schema, size_t i, const struct labels_trial *trial)
 {
 	const struct table_column *column = schema->columns[i].told;
 	struct labels labels;
+	bool is_needed = true;
 	int r = labels_look(s->call, s->connection, place, schema, i, &labels);
 
 	if (r || !labels.are_lacking || labels.are_others)
 		return r;
 	r = users_check(s, column);
+	if (!r && trial)
+		r = trial_judge(s, place, schema, column, trial, &is_needed);
+	if (r || !is_needed)
+		return r;
 	for (size_t k = 0; !r && k < column->n_values; k++) {
 		const char *text = ddl_enum_add(column, k, cell_arena(s->call));
 
@@ -169,12 +223,12 @@ static int column_add(struct driver_session *s, const struct ddl_place *place,
 }
 
 int labels_add(struct driver_session *s, const struct ddl_place *place,
-	       const struct schema *schema)
+	       const struct schema *schema, const struct labels_trial *trial)
 {
 	int r = 0;
 
 	for (size_t i = 0; !r && i < schema->n_columns; i++)
 		if (ddl_is_enum(schema->columns[i].told))
-			r = column_add(s, place, schema, i);
+			r = column_add(s, place, schema, i, trial);
 	return r;
 }

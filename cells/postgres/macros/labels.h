@@ -11,6 +11,7 @@
 #include "../pg/pg.h"
 
 #include <cell/internal/driver/driver.h>
+#include <cell/macro.h>
 
 struct labels {
 	bool is_made;      /* the type is there; else it will be made with all of them */
@@ -24,6 +25,16 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 		const struct ddl_place *place, const struct schema *schema, size_t i,
 		struct labels *ret);
 
-/* Add what SCHEMA's columns lack. The session is in no transaction. */
+/* A trial of a declaration or a statement, whose transaction is rolled back. */
+struct labels_trial {
+	struct cell_macro_work *work;
+	const struct macro_attribute *at; /* for the warning */
+	const char *statement;            /* "": it tries none */
+};
+
+/*
+ * Add what SCHEMA's columns lack. The session is in no transaction. TRIAL may be NULL.
+ * No rollback removes a label, so a trial adds labels only if it needs one, and then warns.
+ */
 int labels_add(struct driver_session *s, const struct ddl_place *place,
-	       const struct schema *schema);
+	       const struct schema *schema, const struct labels_trial *trial);

@@ -95,13 +95,14 @@ static int try_table(struct driver_session *s, const struct driver_record *table
 	return try_create(s->call, s->connection, after, &place);
 }
 
-static int labels_prepare(struct driver_session *s, const struct driver_record *table)
+static int labels_prepare(struct driver_session *s, const struct driver_record *table,
+			  const struct labels_trial *trial)
 {
 	const struct ddl_place place = ddl_place_of(table->table);
 	cell_cleanup(schema_freep) struct schema *schema = NULL;
 
 	return schema_new(&schema, table->body.at, table->body.len, cell_error_slot(s->call))
-		       ?: labels_add(s, &place, schema);
+		       ?: labels_add(s, &place, schema, trial);
 }
 
 /* Try the tables that are not DONE, the oldest first. */
@@ -123,7 +124,8 @@ static int try_tables(struct driver_session *s, const struct driver_record *all,
 	return r;
 }
 
-int planned_begin(struct driver_session *s, const char *store)
+int planned_begin(struct driver_session *s, const char *store,
+		  const struct labels_trial *trial)
 {
 	const struct driver_record *all;
 	bool *done;
@@ -131,7 +133,7 @@ int planned_begin(struct driver_session *s, const char *store)
 	int r = driver_planned(s->call, s->driver, store, &all, &n);
 
 	for (size_t i = 0; !r && i < n; i++)
-		r = labels_prepare(s, &all[i]);
+		r = labels_prepare(s, &all[i], trial);
 	if (r)
 		return r;
 	done = cell_arena_calloc(cell_arena(s->call), n + 1, sizeof *done);

@@ -19,6 +19,9 @@ static int prepare(struct driver_provision *p)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
 	const struct table_table *declared = p->after->told;
+	const struct macro_attribute at = { .id = p->declared->attribute,
+					    .ns = p->declared->ns };
+	const struct labels_trial trial = { .work = p->work, .at = &at, .statement = "" };
 
 	for (size_t i = 0; i < declared->n_columns; i++)
 		if (*declared->columns[i].native &&
@@ -39,8 +42,8 @@ static int prepare(struct driver_provision *p)
 	    strncmp(declared->schema, "pg_", 3) == 0)
 		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
 				   "schema '%s' is not for tables", declared->schema);
-	/* Labels are added before the transaction, even if it only checks: see labels.h. */
-	return labels_add(p->session, &place, p->after);
+	/* Labels are added before the transaction: see labels.h. */
+	return labels_add(p->session, &place, p->after, p->only_check ? &trial : NULL);
 }
 
 int provision_lock(struct driver_session *s)

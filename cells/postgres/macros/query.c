@@ -1,5 +1,6 @@
 /* postgres::query: while the program is compiled, the server says what a statement takes and
  * gives. */
+#include "labels.h"
 #include "../macros.h"
 #include "../rpc/query_declared.h"
 #include "../sql/statement.h"
@@ -225,10 +226,13 @@ static int describe(struct signature *q, struct pg_session *session, struct pg_d
 	struct postgres *postgres = cell_macro_self(q->work);
 	const char *program = cell_macro_request(q->work)->program;
 	struct driver_session s = session_around(call, postgres, session);
+	const struct labels_trial trial = { .work = q->work,
+					    .at = q->mine,
+					    .statement = q->text };
 	int r = catalog_make(call, postgres, session);
 
 	program = *program ? program : "default";
-	r = r ? r : planned_begin(&s, program);
+	r = r ? r : planned_begin(&s, program, &trial);
 	r = r ?: check_personal(q, session);
 	return r ? r : pg_describe(call, session, q->text, ret);
 }

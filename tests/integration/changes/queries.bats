@@ -134,6 +134,16 @@ add_year='s|/\* members|[[db::default(0)]] int32_t year; &|'
 	cell -q call shop work
 }
 
+@test "a second undo, to a query with a column's former name, is refused too" {
+	shop_begin
+	shop_build "$no_query"
+	site_deploy
+	shop_build "$no_query; $to_writer"
+	site_deploy
+	site_undo
+	refused 'track.composer keeps its new name writer' site_undo --to 1
+}
+
 @test "a renamed column that an exec reads, or a renamed table, is refused" {
 	shop_begin
 	shop_build "$to_length"
@@ -254,4 +264,25 @@ renames_pass() {
 		cell -q build -- -s
 		PGDATABASE=${edit:1:4} sql 'SELECT composer FROM track'
 	done
+}
+
+@test "a build and a check add no label to a deployed enum, unless they need it and say so" {
+	media='s|struct .*track {|enum media { MPEG }; &|
+		s|/\* members|[[postgres::enum("media"), db::default(MPEG)]] enum media media; &|'
+	labels() { sql 'SELECT enum_range(NULL::media)'; }
+	shop_begin "$media"
+	shop_write "${media/MPEG \}/MPEG, FLAC \}}"
+	cell -q build --fix -- -s
+	site_deploy --check
+	[ "$(labels)" = '{MPEG}' ]
+	site_deploy
+	[ "$(labels)" = '{MPEG,FLAC}' ]
+
+	sed -i "s/FLAC }/FLAC, OGG }/; s/WHERE ms < 0/WHERE media = 'OGG'/" shop/shop.c
+	run -0 cell build --fix -- -s
+	says 'added the label OGG to the type media'
+	sed -i 's/OGG }/OGG, WAV }/; s/default(MPEG)/default(WAV)/' shop/shop.c
+	run -0 cell build --fix -- -s
+	says 'added the label WAV to the type media'
+	site_deploy
 }
