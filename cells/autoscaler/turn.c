@@ -61,6 +61,37 @@ static bool is_confirmed(const struct deploy_deployment *wanted, const struct me
 	return false;
 }
 
+/* Whether some node has just this generation of WANTED. */
+static bool is_current(const struct deploy_deployment *wanted, const struct mesh *mesh)
+{
+	for (const struct node *node = mesh->nodes; node < mesh->nodes + mesh->n; node++) {
+		const struct deploy_cell_report *report = node_cell(node, wanted->cell);
+
+		if (report && report->generation == wanted->generation)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Whether COPY only looks newer than WANTED. A node that is restored from a backup runs alone
+ * at first, and each change there gives its old copy a new generation.
+ */
+static bool is_outdated(const struct deploy_deployment *copy,
+			const struct deploy_deployment *wanted, const struct mesh *mesh,
+			struct cell_arena *arena)
+{
+	struct deploy_grant its, ours;
+	struct cell_error err;
+
+	if (deployment_grant(copy->release, arena, &its, &err) ||
+	    deployment_grant(wanted->release, arena, &ours, &err))
+		return false;
+	if (its.serial != ours.serial)
+		return its.serial < ours.serial;
+	return is_current(wanted, mesh);
+}
+
 /*
  * A node has a newer copy than the store: it was a lone node, or the cluster was reset or
  * restored. A node that has no part in the deployment cannot overrule those that have.
@@ -68,9 +99,11 @@ static bool is_confirmed(const struct deploy_deployment *wanted, const struct me
 static int import(struct autoscaler *autoscaler, struct cell_call *call,
 		  const struct node *node, struct cell_bytes bytes)
 {
+	const struct mesh *mesh = &autoscaler->survey.mesh;
 	struct deploy_deployment copy, kept;
 	const struct deploy_cell_report *report;
 	const struct deployment *known;
+	bool is_overruled = false;
 
 	if (deployment_decode(cell_arena(call), bytes, &copy, cell_error_slot(call)))
 		return 0;
@@ -79,8 +112,11 @@ static int import(struct autoscaler *autoscaler, struct cell_call *call,
 	    !survey_is_ahead(&autoscaler->store, report))
 		return 0;
 	known = store_find(&autoscaler->store, copy.cell);
-	if (known && !runs_on(&known->wanted, node->name) &&
-	    is_confirmed(&known->wanted, &autoscaler->survey.mesh)) {
+	if (known && !runs_on(&known->wanted, node->name))
+		is_overruled = is_confirmed(&known->wanted, mesh);
+	if (known && !is_overruled)
+		is_overruled = is_outdated(&copy, &known->wanted, mesh, cell_arena(call));
+	if (is_overruled) {
 		kept = known->wanted;
 		kept.generation = copy.generation;
 		return store_put(&autoscaler->store, call, &kept);

@@ -113,6 +113,41 @@ is_reported() {
 	until_so 60 all_healthy
 }
 
+# restored_3_leaves FILTER COMMAND...: what COMMAND changes after a backup outlasts its restore
+restored_3_leaves() {
+	deploy_on_3 shop
+	cell -q backup --mesh mesh.tar
+	"${@:2}"
+	until_so 60 shop_says ".settled and $1"
+	lose_3
+	tar -xf mesh.tar "nodes/${name[3]}.tar"
+	mesh_on 3 cell -q restore "nodes/${name[3]}.tar"
+	mesh_again 3
+	# Alone, the node changes its copy of the deployment, which then looks newer.
+	until_so 60 mesh_on 3 shop_has 1
+	mesh_on 3 cell -q scale shop 3
+	servers_join 3
+	servers_at 1
+	until_so 60 servers_vote 1 3
+	until_so 20 shop_says ".settled and .ready == .count and $1"
+	until_so 60 all_healthy
+	shop_says "$1"
+}
+
+deploy_two() {
+	shop_version two
+	cell -q deploy ./shop
+}
+
+@test "a restored node does not bring back the version of its backup" {
+	restored_3_leaves '.count == 1' deploy_two
+	[ "$(shop_label)" = two ]
+}
+
+@test "a restored node does not change the mesh's count" {
+	restored_3_leaves '.count == 2' cell -q scale shop 2
+}
+
 # program NAME USED-CELL DECLARATION: build it, and deploy it on node 3
 # shellcheck disable=SC2086,SC2154 # lists of words, of compile_setup
 program() {
