@@ -161,6 +161,16 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	[[ $output == *"warning: ${sshd_url[1]} knows no other node"*'cell-servers(7)'* ]]
 }
 
+@test "the only listed machine is named if it has no mesh and no application" {
+	mesh_up 1
+	laptop
+	run -0 there -q health --mesh
+	[[ $output == *"${sshd_url[1]} is in no mesh, and runs no application"*'cell-servers(7)'* ]]
+	there deploy
+	run -0 there health --mesh
+	[[ $output != *'no mesh'* ]]
+}
+
 @test "machines that have not joined yet, and two names of one machine, take a deploy" {
 	mesh_up 1
 	mesh_up 2

@@ -230,23 +230,45 @@ static int server_probe(struct session *session, const struct app_server *server
 			enum membership *ret_membership)
 {
 	static char ps[] = "ps", quiet[] = "-q", gateway[] = "gateway", json[] = "--json";
-	cell_cleanup(fd_close) int answer = -1;
+	cell_cleanup(fd_close) int answer = memfd_create("answer", MFD_CLOEXEC);
 	int code;
 
 	*ret_membership = MEMBERSHIP_MESH;
-	if (session->env->n_servers > 1) {
-		answer = memfd_create("answer", MFD_CLOEXEC);
-		if (answer < 0)
-			return -errno;
-		code = server_ask(session, server, (char *const[]){ gateway, json, NULL },
-				  answer);
-		if (code == 0)
-			*ret_membership = membership_read(answer);
-		/* Otherwise the node may still answer, without its gateway. */
-		if (code <= 0 || code == EXIT_SSH || session->signal)
-			return code;
-	}
+	if (answer < 0)
+		return -errno;
+	code = server_ask(session, server, (char *const[]){ gateway, json, NULL }, answer);
+	if (code == 0)
+		*ret_membership = membership_read(answer);
+	/* Otherwise the node may still answer, without its gateway. */
+	if (code <= 0 || code == EXIT_SSH || session->signal)
+		return code;
 	return server_ask(session, server, (char *const[]){ ps, quiet, NULL }, -1);
+}
+
+/* True only if the node of SERVER says so. */
+static bool has_no_application(struct session *session, const struct app_server *server)
+{
+	static char app[] = "app", list[] = "list", json[] = "--json";
+	cell_cleanup(fd_close) int answer = memfd_create("answer", MFD_CLOEXEC);
+	char text[64] = "";
+
+	if (answer < 0 ||
+	    server_ask(session, server, (char *const[]){ app, list, json, NULL }, answer))
+		return false;
+	return pread(answer, text, sizeof text - 1, 0) > 0 &&
+	       json_has(text, "\"apps\":", "[]");
+}
+
+/* One machine needs no mesh. If it has no application either, it is new or has been emptied. */
+static void note_no_mesh(struct session *session, const struct app_server *server)
+{
+	if (session->env->n_servers > 1)
+		say(session, "%s is in no mesh", server->url);
+	else if (has_no_application(session, server))
+		say(session,
+		    "%s is in no mesh, and runs no application; if it has lost its state, "
+		    "see " REPLACING,
+		    server->url);
 }
 
 /* The first server of each kind, or NULL. */
@@ -283,7 +305,7 @@ static int survey_make(struct session *session, struct survey *survey)
 			survey->lone_server = survey->lone_server ?: server;
 		} else {
 			survey->in_no_mesh = survey->in_no_mesh ?: server;
-			say(session, "%s is in no mesh", server->url);
+			note_no_mesh(session, server);
 		}
 	}
 	return 0;
