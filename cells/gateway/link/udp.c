@@ -204,10 +204,15 @@ int udp_send(struct udp *udp, const uint8_t *bytes, const struct udp_burst *burs
 
 bool udp_refused(struct udp *udp, union address *ret_to)
 {
+	/* Without a buffer, qemu-user returns 0 for ever, and never asks the kernel. */
+	uint8_t unused;
+	struct iovec piece = { &unused, sizeof unused };
 	union control control;
 	struct msghdr message = {
 		.msg_name = ret_to,
 		.msg_namelen = sizeof *ret_to,
+		.msg_iov = &piece,
+		.msg_iovlen = 1,
 		.msg_control = &control,
 		.msg_controllen = sizeof control,
 	};
