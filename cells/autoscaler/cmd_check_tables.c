@@ -348,9 +348,9 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		if (!table->harm.code || table->is_reported ||
 		    !is_among(table, ns, replicated))
 			continue;
-		/* If the stable version has wider numbers, that counts as a harm too. */
+		/* If the stable version has wider numbers or more enumerators, that counts as a harm too. */
 		if (!err)
-			table_check_widths(check->command, database, table,
+			table_check_values(check->command, database, table,
 					   &check->harms->old_version);
 		/* After `cell db replicate`, the old version fails already. */
 		if (!err && table->other_mode &&

@@ -66,31 +66,63 @@ static const char *rows_text(struct command *command, uint64_t n)
 	return command_text(command, "%" PRIu64 " row%s", n, n == 1 ? "" : "s");
 }
 
-/* ---- back to a version with narrower numbers ---- */
+/* ---- back to a version with narrower numbers, or fewer enumerators ---- */
+
+/* Add to HARMS if the filter WHERE finds rows. CAUSE says what their COLUMN has. */
+static void unreadable_check(const struct live *live, const char *column, const char *where,
+			     const char *cause, struct strbuf *harms)
+{
+	struct command *command = live->command;
+	uint64_t n;
+
+	if (live_count(live, where, &n) < 0)
+		command_note(command, "warning: the values of %s.%s were not checked: %s",
+			     live->schema->told->name, column,
+			     cell_error(command_call(command))->text);
+	else if (n)
+		strbuf_put(harms,
+			   "this version cannot read %s of %s, since '%s' %s there\n"
+			   "  change or delete them first; the filter %s finds them\n",
+			   rows_text(command, n), live->schema->told->name, column, cause,
+			   where);
+}
 
 static void width_check(const struct live *live, const struct table_column *narrow,
 			const struct table_column *wide, struct strbuf *harms)
 {
 	struct command *command = live->command;
 	const char *where = command_text(command, "%s > %" PRIu32, wide->name, UINT32_MAX);
-	uint64_t n;
 
 	if (narrow->type == TABLE_COLUMN_TYPE_INT32)
 		where = command_text(command, "%s > %d || %s < %d", wide->name, INT32_MAX,
 				     wide->name, INT32_MIN);
-	if (live_count(live, where, &n) < 0)
-		command_note(command, "warning: the values of %s.%s were not checked: %s",
-			     live->schema->told->name, wide->name,
-			     cell_error(command_call(command))->text);
-	else if (n)
-		strbuf_put(
-			harms,
-			"this version cannot read %s of %s, since '%s' needs 64 bits there\n"
-			"  change or delete them first; the filter %s finds them\n",
-			rows_text(command, n), live->schema->told->name, wide->name, where);
+	unreadable_check(live, wide->name, where, "needs 64 bits", harms);
 }
 
-void table_check_widths(struct command *command, const char *database,
+static bool has_value(const struct table_column *column, int32_t number)
+{
+	for (size_t i = 0; i < column->n_values; i++)
+		if (column->values[i].number == number)
+			return true;
+	return false;
+}
+
+static void enum_check(const struct live *live, const struct table_column *old,
+		       const struct table_column *now, struct strbuf *harms)
+{
+	struct command *command = live->command;
+
+	for (size_t i = 0; i < now->n_values; i++) {
+		const char *name = now->values[i].name;
+
+		if (!has_value(old, now->values[i].number))
+			unreadable_check(live, now->name,
+					 command_text(command, "%s == %s", now->name, name),
+					 command_text(command, "is %s", name), harms);
+	}
+}
+
+void table_check_values(struct command *command, const char *database,
 			const struct table *table, struct strbuf *harms)
 {
 	cell_cleanup(live_deinit) struct live live = { .command = command,
@@ -100,11 +132,15 @@ void table_check_widths(struct command *command, const char *database,
 	if (live_read(&live, table) < 0 || !live.has_had)
 		return;
 	for (size_t i = 0; i < table->schema->n_columns; i++) {
-		const struct table_column *narrow = table->schema->columns[i].told;
-		const int at = schema_column_by_number(live.schema, narrow->number);
+		const struct table_column *old = table->schema->columns[i].told;
+		const int at = schema_column_by_number(live.schema, old->number);
 
-		if (at >= 0 && migration_widens(narrow, live.schema->columns[at].told))
-			width_check(&live, narrow, live.schema->columns[at].told, harms);
+		if (at < 0)
+			continue;
+		if (migration_widens(old, live.schema->columns[at].told))
+			width_check(&live, old, live.schema->columns[at].told, harms);
+		if (old->type == TABLE_COLUMN_TYPE_ENUM)
+			enum_check(&live, old, live.schema->columns[at].told, harms);
 	}
 }
 

@@ -45,10 +45,8 @@ bool tables_use(const struct tables *tables, const struct facts *engine);
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
 
-/* Add to HARMS if DATABASE has widened a column of TABLE, and has values that need it.
- * Blocks.
- */
-void table_check_widths(struct command *command, const char *database,
+/* Add to HARMS if DATABASE has values that TABLE's older types cannot hold. Blocks. */
+void table_check_values(struct command *command, const char *database,
 			const struct table *table, struct strbuf *harms);
 
 /* If DATABASE has had TABLE, and has dropped a column of it, add the remedy to HARMS. Blocks.

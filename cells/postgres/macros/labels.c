@@ -116,12 +116,14 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 }
 
 /* A new label cannot be taken back, and every table with a column of that type gets it. */
-static int users_check(struct driver_session *s, const struct table_column *column)
+static int users_check(struct driver_session *s, const struct table_column *column,
+		       bool *ret_is_deployed)
 {
 	const char *type = ddl_enum_name(column, cell_arena(s->call));
 	const struct pg_result *result;
 	struct pg_value value;
 	const char **stores = NULL;
+	const char *mark = NULL;
 	size_t n = 0;
 	int r;
 
@@ -145,7 +147,9 @@ static int users_check(struct driver_session *s, const struct table_column *colu
 		r = cell_append(s->call, n, stores, store);
 	}
 	for (size_t i = 0; !r && i < n; i++)
-		r = driver_deployed_check(s, stores[i]);
+		r = driver_deployed_check(s, stores[i])
+			    ?: s->driver->ops->marks->get(s, stores[i], &mark);
+	*ret_is_deployed = mark != NULL;
 	return r;
 }
 
@@ -203,13 +207,13 @@ static int column_add(struct driver_session *s, const struct ddl_place *place,
 {
 	const struct table_column *column = schema->columns[i].told;
 	struct labels labels;
-	bool is_needed = true;
+	bool is_deployed = false, is_needed = true;
 	int r = labels_look(s->call, s->connection, place, schema, i, &labels);
 
 	if (r || !labels.are_lacking || labels.are_others)
 		return r;
-	r = users_check(s, column);
-	if (!r && trial)
+	r = users_check(s, column, &is_deployed);
+	if (!r && trial && is_deployed)
 		r = trial_judge(s, place, schema, column, trial, &is_needed);
 	if (r || !is_needed)
 		return r;

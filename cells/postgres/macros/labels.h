@@ -34,7 +34,7 @@ struct labels_trial {
 
 /*
  * Add what SCHEMA's columns lack. The session is in no transaction. TRIAL may be NULL.
- * No rollback removes a label, so a trial adds labels only if it needs one, and then warns.
+ * No rollback removes a label, so a trial adds labels to the type of a deployed table only if it needs one, and then warns.
  */
 int labels_add(struct driver_session *s, const struct ddl_place *place,
 	       const struct schema *schema, const struct labels_trial *trial);

@@ -177,6 +177,22 @@ qty_drop='s/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty =
 	[ "$(value 2 qty)" = 5000000000 ]
 }
 
+@test "an undo is refused while rows have an enumerator that it lacks" {
+	native=
+	[ "$database" != postgres ] || native=', db::enum("kind")'
+	shop_change "s|^struct .* item {|enum kind { PLAIN }; &|
+		s|/\* members|[[db::default(PLAIN)$native]] enum kind kind; &|"
+	site_deploy -q
+	shop_change 's/PLAIN }/PLAIN, GIFT }/'
+	site_deploy -q
+	cell -q db put "$item" id=3 name=ada qty=7 kind=GIFT
+	run -1 site_undo
+	says "this version cannot read 1 row of item, since 'kind' is GIFT"
+	[ "$(site_rows "$item" --where "$(sed -n 's/.*the filter \(.*\) finds them/\1/p' <<<"$output")")" = 1 ]
+	cell -q db put "$item" id=3 name=ada qty=7 kind=PLAIN
+	site_undo
+}
+
 @test "a column that was narrowed again is widened by an undo" {
 	shop_try 's/int32_t/int64_t/g'
 	site_deploy -q

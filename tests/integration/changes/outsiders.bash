@@ -29,6 +29,7 @@ shop_write() {
 }
 
 # laptop_start [NAME]: the node that builds gets the settings of the first one, and even its name
+# shellcheck disable=SC2120 # stories pass it
 laptop_start() {
 	builder=$(folder_new builder)
 	site_builder cell -q init --name "${1:-$(cell gateway --json | jq -r .node)}"
