@@ -891,6 +891,7 @@ TEST(in_a_sandbox_it_is_the_same)
 	char who[128];
 	int life;
 
+	ck_assert_int_eq(unsetenv("CELL_SANDBOX"), 0);
 	node.is_sandboxed = true;
 	test_node_cell(&node, "greeter", "", "");
 	test_node_start(&node);
