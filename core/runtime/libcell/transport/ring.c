@@ -155,11 +155,10 @@ bool ring_sleep(struct ring *ring, bool wants_room)
 
 	/* Again, in an order that ring_release() may have left open. */
 	if (ring->rx_looked != ring->rx_released)
-		atomic_store_explicit(&ring->own->head, ring->rx_released,
-				      memory_order_seq_cst);
+		ring_store_ordered(&ring->own->head, ring->rx_released);
 	if (wants_room)
-		atomic_store_explicit(&ring->own->wants_room, 1, memory_order_seq_cst);
-	atomic_store_explicit(&ring->own->sleeping, 1, memory_order_seq_cst);
+		ring_store_ordered(&ring->own->wants_room, 1);
+	ring_store_ordered(&ring->own->sleeping, 1);
 
 	is_quiet = ring->rx_paused ||
 		   atomic_load_explicit(&ring->peer->tail, memory_order_seq_cst) ==

@@ -132,6 +132,13 @@ static inline void ring_commit(struct ring *ring, size_t length)
 size_t ring_room(struct ring *ring, bool *ret_broken);
 
 /*
+ * A sequentially consistent store. x86-64 uses an exchange for that anyway. On aarch64, qemu
+ * lets a later load pass the plain store, and a side would then sleep through its wake-up.
+ */
+#define ring_store_ordered(object, value) \
+	((void)atomic_exchange_explicit(object, value, memory_order_seq_cst))
+
+/*
  * Make committed frames visible. True: the peer sleeps (its flag was set, and is cleared
  * now by us): ring its doorbell. Call once per turn, not once per frame.
  *
@@ -145,7 +152,7 @@ static inline bool ring_publish(struct ring *ring)
 	if (ring->tx_tail == ring->tx_published)
 		return false;
 	ring->tx_published = ring->tx_tail;
-	atomic_store_explicit(&ring->own->tail, ring->tx_tail, memory_order_seq_cst);
+	ring_store_ordered(&ring->own->tail, ring->tx_tail);
 	sleeps = atomic_load_explicit(&ring->peer->sleeping, memory_order_seq_cst);
 	if (__builtin_expect(!sleeps, 1))
 		return false;
@@ -236,7 +243,7 @@ static inline bool ring_release(struct ring *ring)
 	if (head == ring->rx_looked || ring->rx_tail_seen - head > RING_SIZE / 2)
 		return false;
 	if (head - ring->rx_looked >= RING_LOOK_EVERY) {
-		atomic_store_explicit(&ring->own->head, head, memory_order_seq_cst);
+		ring_store_ordered(&ring->own->head, head);
 		ring->rx_looked = head;
 	}
 	waits = atomic_load_explicit(&ring->peer->wants_room, memory_order_seq_cst);
