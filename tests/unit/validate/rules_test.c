@@ -129,7 +129,7 @@ static const struct passing {
 	{ "it.unsign = 11", "unsign: 11 is not within 0 and 10" },
 	{ "it.unsign = UINT64_MAX", "unsign: 18446744073709551615 is not within 0 and 10" },
 	{ "it.price = 0.25", "price: 0.25 is less than 0.5" },
-	{ "it.price = 0.0 / 0.0 * (it.small = 0, 1)", "price: -nan is less than 0.5" },
+	{ "it.price = (it.small = 0, __builtin_nan(\"\"))", "price: nan is less than 0.5" },
 	{ "it.most = 4", "most: 4 is more than 3" },
 	{ "it.age = 3", NULL },
 	{ "it.has_age = true, it.age = 3", "age: 3 is not within 18 and 99" },
