@@ -223,6 +223,7 @@ static void harm_find(const struct check *check, const struct table *old, struct
 	if (check->has_interim)
 		(void)interim_derive(&interim, old->schema, now->schema, arena);
 	(void)migration_harms(old->schema, interim.schema ?: now->schema, &now->harm);
+	now->lost_value = table_lost_value(check->command, old->schema, now->schema);
 	now->advice = "";
 	if (migration_plan(&migration, old->schema, now->schema, NULL, arena) == 0)
 		now->advice = migration_advise(&migration, now->declared.ns, arena);
@@ -350,8 +351,8 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 			continue;
 		/* If the stable version has wider numbers or more enumerators, that counts as a harm too. */
 		if (!err)
-			table_check_values(check->command, database, table,
-					   &check->harms->old_version);
+			table->are_values_checked |= table_check_values(
+				check->command, database, table, &check->harms->old_version);
 		/* After `cell db replicate`, the old version fails already. */
 		if (!err && table->other_mode &&
 		    ask(check, database, table->other_mode, 1, &answer) == 0 && answer.status)
@@ -392,6 +393,20 @@ static void check_nodes(struct check *check, const struct deploy_revision *revis
 		for (size_t i = 0; !tied[0] && i < revision->n_shares; i++)
 			check_node(check, engine, revision->shares[i].node, own);
 	}
+}
+
+/* The start of an older version does not judge the rows, so only this check can. */
+static void unchecked_values_report(const struct check *check)
+{
+	const struct tables *next = &check->next;
+
+	for (const struct table *it = next->at; it < next->at + next->n; it++)
+		if (it->lost_value && !it->are_values_checked)
+			strbuf_put(&check->harms->old_version,
+				   "this version lacks %s, and the rows could not be searched for "
+				   "it\n  a node that runs the cell can search them, unless it is a "
+				   "list\n",
+				   it->lost_value);
 }
 
 /* A cellc that lists other declarations also lists tables. */
@@ -436,6 +451,8 @@ void check_tables(struct command *command, const struct planned *cell, const str
 			harms_find(&check, &old);
 		check_nodes(&check, deployment_revision(wanted, wanted->stable),
 			    cell->order->placement->node, next->node.node);
+		if (check.has_run)
+			unchecked_values_report(&check);
 	}
 	if (why.code)
 		command_note(command, "warning: the tables of %s were not compared: %s",

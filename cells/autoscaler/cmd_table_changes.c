@@ -68,23 +68,29 @@ static const char *rows_text(struct command *command, uint64_t n)
 
 /* ---- back to a version with narrower numbers, or fewer enumerators ---- */
 
-/* Add to HARMS if the filter WHERE finds rows. CAUSE says what their COLUMN has. */
-static void unreadable_check(const struct live *live, const char *column, const char *where,
+/*
+ * Add to HARMS if the filter WHERE finds rows. CAUSE says what their COLUMN has. Returns
+ * false if the database does not count them.
+ */
+static bool unreadable_check(const struct live *live, const char *column, const char *where,
 			     const char *cause, struct strbuf *harms)
 {
 	struct command *command = live->command;
 	uint64_t n;
 
-	if (live_count(live, where, &n) < 0)
+	if (live_count(live, where, &n) < 0) {
 		command_note(command, "warning: the values of %s.%s were not checked: %s",
 			     live->schema->told->name, column,
 			     cell_error(command_call(command))->text);
-	else if (n)
+		return false;
+	}
+	if (n)
 		strbuf_put(harms,
 			   "this version cannot read %s of %s, since '%s' %s there\n"
 			   "  change or delete them first; the filter %s finds them\n",
 			   rows_text(command, n), live->schema->told->name, column, cause,
 			   where);
+	return true;
 }
 
 static void width_check(const struct live *live, const struct table_column *narrow,
@@ -96,7 +102,7 @@ static void width_check(const struct live *live, const struct table_column *narr
 	if (narrow->type == TABLE_COLUMN_TYPE_INT32)
 		where = command_text(command, "%s > %d || %s < %d", wide->name, INT32_MAX,
 				     wide->name, INT32_MIN);
-	unreadable_check(live, wide->name, where, "needs 64 bits", harms);
+	(void)unreadable_check(live, wide->name, where, "needs 64 bits", harms);
 }
 
 static bool has_value(const struct table_column *column, int32_t number)
@@ -107,7 +113,26 @@ static bool has_value(const struct table_column *column, int32_t number)
 	return false;
 }
 
-static void enum_check(const struct live *live, const struct table_column *old,
+const char *table_lost_value(struct command *command, const struct schema *old,
+			     const struct schema *next)
+{
+	for (size_t i = 0; i < old->n_columns; i++) {
+		const struct table_column *column = old->columns[i].told;
+		const int at = schema_column_by_number(next, column->number);
+
+		if (at < 0 || column->type != TABLE_COLUMN_TYPE_ENUM)
+			continue;
+		for (size_t k = 0; k < column->n_values; k++)
+			if (!has_value(next->columns[at].told, column->values[k].number))
+				return command_text(command, "%s of %s.%s",
+						    column->values[k].name, old->told->name,
+						    column->name);
+	}
+	return NULL;
+}
+
+/* Returns as unreadable_check(). */
+static bool enum_check(const struct live *live, const struct table_column *old,
 		       const struct table_column *now, struct strbuf *harms)
 {
 	struct command *command = live->command;
@@ -115,22 +140,28 @@ static void enum_check(const struct live *live, const struct table_column *old,
 	for (size_t i = 0; i < now->n_values; i++) {
 		const char *name = now->values[i].name;
 
-		if (!has_value(old, now->values[i].number))
-			unreadable_check(live, now->name,
-					 command_text(command, "%s == %s", now->name, name),
-					 command_text(command, "is %s", name), harms);
+		if (has_value(old, now->values[i].number))
+			continue;
+		if (!unreadable_check(live, now->name,
+				      command_text(command, "%s == %s", now->name, name),
+				      command_text(command, "is %s", name), harms))
+			return false;
 	}
+	return true;
 }
 
-void table_check_values(struct command *command, const char *database,
+bool table_check_values(struct command *command, const char *database,
 			const struct table *table, struct strbuf *harms)
 {
 	cell_cleanup(live_deinit) struct live live = { .command = command,
 						       .database = database };
+	bool is_checked = true;
 
+	if (live_read(&live, table) < 0)
+		return false;
 	/* A new declaration narrows the column, so the engine has judged it. */
-	if (live_read(&live, table) < 0 || !live.has_had)
-		return;
+	if (!live.has_had)
+		return true;
 	for (size_t i = 0; i < table->schema->n_columns; i++) {
 		const struct table_column *old = table->schema->columns[i].told;
 		const int at = schema_column_by_number(live.schema, old->number);
@@ -140,8 +171,10 @@ void table_check_values(struct command *command, const char *database,
 		if (migration_widens(old, live.schema->columns[at].told))
 			width_check(&live, old, live.schema->columns[at].told, harms);
 		if (old->type == TABLE_COLUMN_TYPE_ENUM)
-			enum_check(&live, old, live.schema->columns[at].told, harms);
+			is_checked &=
+				enum_check(&live, old, live.schema->columns[at].told, harms);
 	}
+	return is_checked;
 }
 
 /* ---- back to a version with a dropped column ---- */

@@ -18,7 +18,9 @@ struct table {
 	struct cell_error harm; /* to the stable version, if the table is migrated */
 	const char *advice;     /* how to avoid that harm; may be "" */
 	const struct macro_declared
-		*other_mode; /* the stable version's, if its mode differs */
+		*other_mode;     /* the stable version's, if its mode differs */
+	const char *lost_value;  /* "GIFT of item.kind": the stable version has it; or NULL */
+	bool are_values_checked; /* a database has searched its rows for such values */
 	bool is_reported;
 };
 
@@ -45,8 +47,15 @@ bool tables_use(const struct tables *tables, const struct facts *engine);
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
 
-/* Add to HARMS if DATABASE has values that TABLE's older types cannot hold. Blocks. */
-void table_check_values(struct command *command, const char *database,
+/* The first enumerator of OLD's columns that NEXT lacks, as for `lost_value`; or NULL. */
+const char *table_lost_value(struct command *command, const struct schema *old,
+			     const struct schema *next);
+
+/*
+ * Add to HARMS if DATABASE has values that TABLE's older types cannot hold. Returns false if
+ * it could not search for an enumerator. Blocks.
+ */
+bool table_check_values(struct command *command, const char *database,
 			const struct table *table, struct strbuf *harms);
 
 /* If DATABASE has had TABLE, and has dropped a column of it, add the remedy to HARMS. Blocks.

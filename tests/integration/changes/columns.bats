@@ -193,6 +193,18 @@ qty_drop='s/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty =
 	site_undo
 }
 
+@test "an undo past an enumerator is refused for a list, whose values no filter finds" {
+	shop_change "s|^struct .* item {|enum kind { PLAIN }; &|
+		s|/\* members|size_t n_kinds; const enum kind *kinds; &|"
+	site_deploy -q
+	shop_change 's/PLAIN }/PLAIN, GIFT }/'
+	site_deploy -q
+	cell -q db put "$item" id=3 name=ada qty=7 kinds='["GIFT"]'
+	run -1 site_undo
+	says 'this version lacks GIFT of item.kinds, and the rows could not be searched'
+	site_undo --accept old-version
+}
+
 @test "a column that was narrowed again is widened by an undo" {
 	shop_try 's/int32_t/int64_t/g'
 	site_deploy -q

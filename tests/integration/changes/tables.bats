@@ -498,3 +498,20 @@ rename_and_undo() {
 	calls_end
 	until_so 60 is_called article post
 }
+
+@test "an undo past an enumerator is refused on those of three servers that cannot see the rows" {
+	kind_write() {
+		site_program shop <<-C
+			enum kind { $1 };
+			struct [[db::table]] item { [[db::key]] int64_t id; enum kind kind; };
+			[[cell::handler]] static int ping(struct cell_call *) { return 0; }
+		C
+		site_build
+		site_deploy -q
+	}
+	kind_write PLAIN
+	kind_write 'PLAIN, GIFT'
+	run -1 mesh_on 2 site_undo
+	[[ $output == *'this version lacks GIFT of item.kind, and the rows could not be searched'* ]]
+	site_undo
+}
