@@ -101,6 +101,12 @@ attempts() {
 		printf '[cell]\nexec = /bin/true\n[sandbox]\nread-only = /usr/share\n' >peek.cell
 		CELL_STATEDIR=/usr/share fails 5 "overlaps the node's state" cell-sandbox --landlock peek.cell
 		cell -q down
+	SH
+}
+
+# Another user is refused earlier, since it may not write there.
+@test "root's node keeps no state below /usr" {
+	CELL_SANDBOX=landlock story 0 <<-'SH'
 		fails 1 'every cell may read /usr' cell up --statedir /usr/src/state
 	SH
 }
