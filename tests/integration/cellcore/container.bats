@@ -145,7 +145,7 @@ probe() {
 		remedy=$(sed -n "s|.*run as root: \(.*\)'/volume|\1'$dir/one.volume|p" "$dir/one.log")
 		sh -ec "${remedy:?}"
 		container_start one
-		one cell health
+		until_so 30 one cell health
 		container_stop one
 	done
 }
