@@ -61,7 +61,7 @@ bool policy_keeps_alarm(const struct job_policy *policy, const struct run *alarm
 			cron_offset_fn *offset);
 /* Whether the waiting RUN is not due at NOW only because a clock was ahead. */
 bool policy_is_put_off(const struct job_policy *policy, const struct run *run, int64_t now);
-/* What to do about the running RUN of another node, at the mesh's time NOW. */
+/* Returns the next step for RUN, which another node runs. NOW is the mesh's time. */
 enum due_step policy_lease_step(const struct run *run, int64_t now);
 int64_t policy_lease_end(int64_t now);
 /* Whether the waiting RUN may start, also if a clock that was ahead has stored it. */

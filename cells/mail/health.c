@@ -17,7 +17,7 @@
 #define REFUSED_ADDRESSES 3
 #define REFUSED_MAILS_MAX 100 /* that one look reads */
 
-/* What health needs to know about the mails. */
+/* The check of health reads these facts from the queue. */
 struct survey {
 	struct mail_summary newest[MAIL_STATE_FAILED + 1]; /* of each state, or zeros */
 	cell_time oldest_due;

@@ -87,7 +87,7 @@ static inline bool entry_is_forgotten(const struct entry *entry)
 
 /* Give ENTRY, and each recipient that lacks the mail, this STATE. It is due at once. */
 void entry_reset(struct entry *entry, enum mail_state state);
-/* What to do about ENTRY now. It is DUE_WAIT for a mail that has left the queue. */
+/* Returns the next step for ENTRY. A mail that has left the queue gets DUE_WAIT. */
 enum due_step entry_step(const struct entry *entry);
 /* Case does not matter. */
 bool entry_has_recipient(const struct entry *entry, const char *address);

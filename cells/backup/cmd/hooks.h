@@ -10,7 +10,7 @@ const struct backup_hooks *hooks_next(const struct backup_hooks *hooks);
 	for (const struct backup_hooks *hooks = hooks_next(NULL); hooks;                     \
 	     hooks = hooks_next(hooks))
 
-/* Those of CELL, or NULL. */
+/* Returns the hooks of CELL, or NULL if it has none. */
 const struct backup_hooks *hooks_find(const char *cell);
 
 /* The path of the cell's state folder in STATEDIR. */

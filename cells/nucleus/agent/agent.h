@@ -62,7 +62,7 @@ struct history_fetch {
 	bool is_running;
 };
 
-/* What this node has of a deployment that is tied to it. See local_data.h. */
+/* The last search for local data of a tied deployment found this. See local_data.h. */
 struct local_data {
 	uint64_t generation, next_ms; /* of the last look; the time of the next one */
 	bool is_known, is_found;

@@ -27,7 +27,7 @@ enum backup_kind {
 	BACKUP_TABLES,
 };
 
-/* What stops on all nodes during the snapshots, in this order. */
+/* A backup stops these on all nodes during the snapshots, in this order. */
 enum backup_hold { BACKUP_HOLD_DELIVERIES, BACKUP_HOLD_PUBLISHERS };
 
 struct backup_scope {
