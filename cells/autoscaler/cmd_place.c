@@ -230,7 +230,8 @@ int placement_choose(struct command *command, const struct options *o,
 			     order->cell, placement->node);
 	if (!err && has_tables && placement->separate_tables && mesh.n_nodes > 1)
 		command_note(command,
-			     "warning: each node has its own rows of the local tables of %s",
+			     "warning: each node has its own rows of the local tables of %s; "
+			     "a new or replaced node starts without rows",
 			     order->cell);
 	return err;
 }

@@ -52,6 +52,19 @@ static bool has_tables(struct cell_call *call, const struct cell_manifest *manif
 	return false;
 }
 
+/* Whether MANIFEST has no state folder, and uses no cell that keeps messages or objects. */
+static bool is_stateless(const struct cell_manifest *manifest)
+{
+	for (const struct facts *facts = NULL; (facts = facts_next(facts));) {
+		struct cell_channels used = cell_manifest_uses(manifest, facts->name, false);
+
+		if (facts->roles & (ROLE_DELIVERER | ROLE_TABLE_USER) &&
+		    !cell_channels_is_empty(&used))
+			return false;
+	}
+	return !manifest->state;
+}
+
 /* NS in the UNIT of the wire, where 0 means "not given". */
 static uint64_t time_in(uint64_t unit_ns, uint64_t ns)
 {
@@ -84,6 +97,7 @@ static int policy_of(struct command *command, const struct cell_manifest *manife
 					      .labels = said->labels,
 					      .node_max = manifest->max_instances,
 					      .singleton = manifest->is_singleton,
+					      .is_stateless = is_stateless(manifest),
 					      .serves_mesh = serves_mesh(manifest) };
 
 	return message_copy(cell_arena(command_call(command)), &deploy_policy_type, &policy,

@@ -222,14 +222,15 @@ static int follow_renames(struct record *record, const struct mesh *mesh,
 	return err;
 }
 
-/* Only the node that a deployment is tied to reports this. */
+/* This comes before the placing, so the record has the flag before an instance can start. */
 static void note_local_data(struct deploy_deployment *wanted, const struct mesh *mesh)
 {
 	const struct deploy_cell_report *report =
 		node_cell(mesh_find(mesh, wanted->placement->node), wanted->cell);
 
-	if (report && report->has_has_local_data && report->generation == wanted->generation)
-		wanted->has_local_data = report->has_local_data;
+	if (report && (report->has_local_data || report->generation == wanted->generation))
+		wanted->is_tie_new = false;
+	wanted->has_local_data = deployment_may_have_data(wanted);
 }
 
 int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, uint64_t now_ms,

@@ -39,6 +39,12 @@ const struct deploy_revision_report *report_revision(const struct deploy_cell_re
 	return NULL;
 }
 
+bool node_would_start_empty(const struct node *node, const struct deploy_deployment *wanted)
+{
+	return wanted->has_local_data && strcmp(wanted->placement->node, node->name) == 0 &&
+	       !node->report->checks_ties && !node_cell(node, wanted->cell);
+}
+
 bool node_obeys(const struct node *node, const char *sender)
 {
 	for (size_t i = 0; i < node->report->n_deployers; i++)

@@ -31,6 +31,12 @@ const struct deploy_cell_report *node_cell(const struct node *node, const char *
 const struct deploy_revision_report *report_revision(const struct deploy_cell_report *report,
 						     uint64_t number);
 
+/*
+ * Whether NODE, which answers, must not hear of WANTED. It has replaced the node that had the
+ * data, and its release would start the cell without.
+ */
+bool node_would_start_empty(const struct node *node, const struct deploy_deployment *wanted);
+
 /* Whether NODE, which answers, takes orders from the owner of the node SENDER. */
 bool node_obeys(const struct node *node, const char *sender);
 

@@ -191,8 +191,10 @@ static int deploy(struct record *record, const struct deploy_order *order,
 	    (order->release && roll_out(record, order, scene, err)) ||
 	    order_check_scaling(record, order->scaling, err))
 		return err->code;
-	if (placement && strcmp(placement->node, wanted->placement->node) != 0)
+	if (placement && strcmp(placement->node, wanted->placement->node) != 0) {
 		wanted->has_local_data = false;
+		wanted->is_tie_new = placement->node[0];
+	}
 	if (placement)
 		wanted->placement = placement;
 	if (order->has_count)

@@ -70,6 +70,8 @@ struct remark place_refusal(const struct record *record,
 					   .label = label };
 	else if (node->report->drained)
 		refusal.text = "it is drained (`cell drain --undo` ends that)";
+	else if (node_would_start_empty(node, &record->wanted))
+		refusal.text = "it lacks the cell's local data; see cell-servers(7)";
 	else if (!report)
 		refusal.text = "it has not heard of the revision yet";
 	else if (report->refusal[0])

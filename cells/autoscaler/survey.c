@@ -24,6 +24,8 @@ bool survey_is_behind(const struct node *node, const struct deployment *deployme
 
 	if (report)
 		return report->generation < deployment->wanted.generation;
+	if (node_would_start_empty(node, &deployment->wanted))
+		return false;
 	/* Commands find the former cells of an application in their node's copies. */
 	return !deployment->wanted.ended ||
 	       application_in(deployment->wanted.history[0].revision);

@@ -14,6 +14,8 @@ static void tally_node(struct tally *tally, const struct record *record,
 
 	tally->placed += share;
 	tally->is_unheard |= !report;
+	if (node->report && node_would_start_empty(node, &record->wanted))
+		tally->refusal = place_refusal(record, revision, node);
 	if (!report)
 		return;
 	tally->ready += report->ready < share ? report->ready : share;

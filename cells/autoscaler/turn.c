@@ -21,8 +21,6 @@
 /* A node that is silent may be found dead at any moment. */
 #define SILENT_MS 250
 #define EAGER_MS  10000
-/* No event tells that a tied cell has stored its first local data. */
-#define TIED_MS   10000
 #define NEVER     UINT64_MAX
 
 /* What a turn has learned about the next one. */
@@ -218,8 +216,6 @@ static int decide_one(struct autoscaler *autoscaler, struct cell_call *call,
 	due_within(outlook, decide_measure_ms(&record.wanted));
 	if (decide_watches_goals(&record.wanted, &deployment->tracker, mesh))
 		due_within(outlook, MOVE_LOOK_MS);
-	if (record.wanted.placement->node[0] && !record.wanted.has_local_data)
-		due_within(outlook, TIED_MS);
 	return 0;
 }
 

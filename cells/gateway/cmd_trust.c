@@ -2,10 +2,10 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
+#include <cell/internal/deployment.h>
 #include <cell/internal/identity.h>
 #include <cell/internal/text.h>
 #include <core.cell.h>
-#include <deploy.cell.h>
 #include <inttypes.h>
 #include <mesh.cell.h>
 #include <stdio.h>
@@ -260,7 +260,7 @@ static bool holds_mesh_key(struct command *command, const char *node)
 	return mesh_show(command_call(command), &mesh) == 0 && strcmp(mesh.holder, node) == 0;
 }
 
-/* Name the deployed cells that are tied to NODE. A question must not start the nucleus. */
+/* Name the deployed cells that lose data with NODE. A question must not start the nucleus. */
 static void note_tied_cells(struct command *command, const char *node)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
@@ -274,11 +274,17 @@ static void note_tied_cells(struct command *command, const char *node)
 	for (size_t i = 0; i < copies.n_deployments; i++) {
 		const struct deploy_deployment *it = &copies.deployments[i];
 
-		if (!it->has_local_data || strcmp(it->placement->node, node) != 0)
+		if (it->placement->separate_tables && !it->placement->node[0])
+			command_note(
+				command,
+				"%s has separate tables, and goes on without the rows of %s. To "
+				"keep any, restore that node's backup before you invite the new one",
+				it->cell, node);
+		if (!deployment_may_have_data(it) || strcmp(it->placement->node, node) != 0)
 			continue;
 		command_note(
 			command,
-			"%s has local data on %s, and starts on no other node. Restore that "
+			"%s may have data on %s, and starts on no other node. Restore that "
 			"node's backup before you invite the new one (cell-servers(7)). Or "
 			"start empty: run `cell forget %s`, and deploy again",
 			it->cell, node, it->cell);

@@ -194,6 +194,18 @@ static void instance_add(struct checks *checks, const struct core_cell_info *cel
 	checks_add_resource(checks, instance);
 }
 
+/* An autoscaler of this release sets the flag in its first turn. */
+static void tie_report(struct checks *checks, const struct deploy_deployment *deployment)
+{
+	checks_fail(
+		checks, "instances",
+		checks_text(
+			checks,
+			"the autoscaler is too old to keep %s from starting empty if %s is replaced",
+			deployment->cell, deployment->placement->node),
+		"upgrade all nodes; see cell-servers(7)");
+}
+
 static int instances_check(struct checks *checks, struct nucleus *nucleus)
 {
 	struct deploy_copies copies;
@@ -212,6 +224,8 @@ static int instances_check(struct checks *checks, struct nucleus *nucleus)
 	for (size_t i = 0; i < copies.n_deployments; i++) {
 		const struct deploy_deployment *it = &copies.deployments[i];
 
+		if (!it->has_local_data && deployment_may_have_data(it))
+			tie_report(checks, it);
 		if (!it->ended && it->count)
 			checks_add_resource(
 				checks,

@@ -290,6 +290,20 @@ int restore_immutable(struct command *command, int fd);
 /* Whether CONTENTS list NAME as left out. */
 bool restore_lacks(const json_t *contents, const char *name);
 
+/* ---- tied.c: deployed cells that are tied to a node ---- */
+
+struct deploy_deployment;
+
+/* Whether CONTENTS list state as left out that may have had local data of DEPLOYMENT. */
+bool tied_is_left_out(struct command *command, const json_t *contents,
+		      const struct deploy_deployment *deployment);
+
+/* Say that CELL will not start, and how to go on. */
+void tied_warn(struct command *command, const char *cell);
+
+/* In the stage of a node's restore: keep each cell from starting whose data is not there. */
+int tied_hold(struct command *command, const json_t *contents);
+
 /* ---- schedule.c ---- */
 
 /* PATH is the folder; NULL with --pipe, and to end the schedule. */

@@ -90,8 +90,11 @@ int part_restore(struct part *part);
 /* Remove the named logs of the cells that have hooks. Those must not run. */
 int cluster_drop_logs(struct command *command);
 
-/* Sign each deployment of the store as NODE. NAMES has the new name of each saved node. */
-int cluster_adopt_deployments(struct command *command, const char *node, const json_t *names);
+/*
+ * Sign each deployment of the store as NODE. STEP has the new name of each saved node in
+ * "names", and the backup's "left_out".
+ */
+int cluster_adopt_deployments(struct command *command, const char *node, const json_t *step);
 
 /* A text that says which deployment lacks instances; or NULL. */
 const char *cluster_find_unready(struct command *command);

@@ -56,9 +56,10 @@ static int nodes_assign(struct mesh_restoring *mesh)
 
 static json_t *step_new(const struct mesh_restoring *mesh, const char *name)
 {
-	return json_pack("{s:s, s:s, s:s, s:O, s:O*, s:b}", "step", name, "id", mesh->id,
-			 "main", mesh->main->name, "names", mesh->names, "time_ms",
-			 json_object_get(mesh->contents, "time_ms"), "is_copy",
+	return json_pack("{s:s, s:s, s:s, s:O, s:O*, s:O*, s:b}", "step", name, "id",
+			 mesh->id, "main", mesh->main->name, "names", mesh->names, "time_ms",
+			 json_object_get(mesh->contents, "time_ms"), "left_out",
+			 json_object_get(mesh->contents, "left_out"), "is_copy",
 			 !mesh->options->same_mesh);
 }
 

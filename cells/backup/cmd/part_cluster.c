@@ -35,14 +35,14 @@ struct adoption {
 	struct command *command;
 	struct cell_call *call;
 	const char *node;
-	const json_t *names;
+	const json_t *step;
 	uint64_t now_ms;
 };
 
 /* NULL if the node is not restored. */
 static const char *name_now(const struct adoption *it, const char *node)
 {
-	return json_string_value(json_object_get(it->names, node));
+	return json_string_value(json_object_get(json_object_get(it->step, "names"), node));
 }
 
 /* A copy of N ITEMS, with a zero byte behind it. */
@@ -95,6 +95,19 @@ static void nodes_rename(const struct adoption *it, struct deploy_deployment *de
 	placement->node = name_now(it, placement->node) ?: placement->node;
 	deployment->revisions = revisions;
 	deployment->placement = placement;
+}
+
+/* A server that gets the data confirms the tie again. Else it refuses the cell. */
+static void tie_renew(const struct adoption *it, struct deploy_deployment *deployment)
+{
+	const char *node = deployment->placement->node;
+	const bool is_restored =
+		name_now(it, node) && !tied_is_left_out(it->command, it->step, deployment);
+
+	deployment->has_local_data = !is_restored && deployment_may_have_data(deployment);
+	deployment->is_tie_new = node[0] && !deployment->has_local_data;
+	if (deployment->has_local_data)
+		tied_warn(it->command, deployment->cell);
 }
 
 static int release_sign(const struct adoption *it, struct deploy_release *release)
@@ -159,19 +172,18 @@ static int deployment_adopt(const struct adoption *it, const struct kv_pair *pai
 	deployment.release = &release;
 	if (deployment.generation < it->now_ms)
 		deployment.generation = it->now_ms;
+	tie_renew(it, &deployment);
 	nodes_rename(it, &deployment);
-	/* The new server gets the data, and reports it again. */
-	deployment.has_local_data = false;
 	return value_put(it->call, pair,
 			 message_encode(arena, &deploy_deployment_type, &deployment));
 }
 
-int cluster_adopt_deployments(struct command *command, const char *node, const json_t *names)
+int cluster_adopt_deployments(struct command *command, const char *node, const json_t *step)
 {
 	const struct adoption it = { .command = command,
 				     .call = command_call(command),
 				     .node = node,
-				     .names = names,
+				     .step = step,
 				     .now_ms = clock_ms(CLOCK_REALTIME) };
 	char end[] = DEPLOYMENT_PREFIX;
 	struct kv_range_request request = { .key = (const uint8_t *)DEPLOYMENT_PREFIX,

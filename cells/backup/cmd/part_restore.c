@@ -292,8 +292,7 @@ static int step_cluster(struct restoring *it)
 	r = backup_run(it->command, argv, -1);
 	if (r < 0)
 		return r;
-	return cluster_adopt_deployments(it->command, it->part->node.node,
-					 json_object_get(it->part->step, "names"));
+	return cluster_adopt_deployments(it->command, it->part->node.node, it->part->step);
 }
 
 /* The cells that load their snapshots run for that, before they get their files. */

@@ -362,6 +362,9 @@ static int stage_fill(struct restoring *restoring)
 	r = cells_prepare(restoring->command);
 	if (r < 0)
 		return r;
+	r = tied_hold(restoring->command, restoring->contents);
+	if (r < 0)
+		return r;
 	r = restored_end_tokens("state", time_ms_of(restoring->contents), err);
 	if (r < 0)
 		return r;

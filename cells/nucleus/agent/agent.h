@@ -62,12 +62,6 @@ struct history_fetch {
 	bool is_running;
 };
 
-/* The last search for local data of a tied deployment found this. See local_data.h. */
-struct local_data {
-	uint64_t generation, next_ms; /* of the last look; the time of the next one */
-	bool is_known, is_found;
-};
-
 /* This node's part in one deployment. It is never freed while the nucleus runs. */
 struct holding {
 	struct list in_agent; /* ordered by name */
@@ -101,7 +95,6 @@ struct holding {
 	struct picker picker;
 	struct declaring declaring;
 	struct history_fetch history;
-	struct local_data local_data;
 };
 
 struct agent {

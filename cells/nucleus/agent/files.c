@@ -8,13 +8,11 @@
 #include <cell/internal/thread.h>
 #include <unistd.h>
 
-#define FOLDER         "deployments"
-#define DRAINED        ".drained"
-#define FILE_MAX_BYTES ((size_t)16 << 20)
+#define DRAINED ".drained"
 
 static const char *path_of(struct cell_call *call, const char *name)
 {
-	return cell_arena_printf(cell_arena(call), "%s/" FOLDER "/%s",
+	return cell_arena_printf(cell_arena(call), "%s/" DEPLOYMENT_FOLDER "/%s",
 				 cell_state_folder() ?: "", name);
 }
 
@@ -25,7 +23,7 @@ static int read_one(struct nucleus *nucleus, struct cell_call *call, const char 
 	size_t len;
 	char *bytes;
 
-	if (path_read(path, FILE_MAX_BYTES, cell_arena(call), &bytes, &len, err))
+	if (path_read(path, DEPLOYMENT_FILE_MAX, cell_arena(call), &bytes, &len, err))
 		return err->code;
 	if (holding_decode(&nucleus->agent,
 			   (struct cell_bytes){ len, (const uint8_t *)bytes }, &holding, err))

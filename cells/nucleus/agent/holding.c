@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* A file is this line, and then a message Kept. */
-#define HEAD     "cell deployment 1\n"
+#define HEAD     DEPLOYMENT_FILE_HEAD
 #define HEAD_LEN (sizeof HEAD - 1)
 
 struct holding *holding_find(const struct agent *agent, const char *cell)
@@ -37,7 +36,7 @@ static struct holding *holding_add(struct agent *agent, const char *cell)
 	(void)snprintf(holding->cell, sizeof holding->cell, "%s", cell);
 	trouble_set(
 		&holding->lost_data, CELL_DATA_LOSS,
-		"its local data was on an earlier node of this name. Replace this node, and "
+		"an earlier node of this name may have had its data. Replace this node, and "
 		"restore that one's backup before the invitation (cell-servers(7)). Or "
 		"start empty: run `cell forget %s`, and deploy again",
 		cell);
@@ -265,8 +264,9 @@ bool holding_is_tied_here(const struct holding *holding, const char *node)
 }
 
 /*
- * A deployment gets `has_local_data` only from a node that has its tie already. A backup has
- * the tie beside the data. So a node that learns of both at once has never had that data.
+ * A deployment gets `has_local_data` only after its node has confirmed the tie. So a node
+ * that learns of both at once has never had that data. A backup has the tie beside the data,
+ * and the restore sets `lacks_data` where it has not.
  */
 bool holding_lacks_data(const struct holding *holding, const struct deploy_deployment *wanted,
 			const char *node)
@@ -281,9 +281,12 @@ bool holding_lacks_data(const struct holding *holding, const struct deploy_deplo
 		/* An older autoscaler drops the flag. A new deployment has nothing stable. */
 		return wanted->has_local_data || wanted->stable;
 	}
-	if (!wanted->has_local_data || strcmp(tied, node) != 0)
+	if (strcmp(tied, node) != 0)
 		return false;
-	return !holding || !holding_is_tied_here(holding, node);
+	if (holding)
+		return wanted->has_local_data && !holding_is_tied_here(holding, node);
+	/* An older autoscaler sets no flag. But each node hears of each deployment. */
+	return wanted->has_local_data || (wanted->stable && deployment_may_have_data(wanted));
 }
 
 const char *holding_refusal(const struct holding *holding, const struct slot *slot)

@@ -45,8 +45,8 @@ bool holding_is_active(const struct holding *holding);
 bool holding_is_tied_here(const struct holding *holding, const char *node);
 
 /*
- * Whether WANTED is tied to the name NODE, but an earlier node of that name had its local
- * data. HOLDING is what this node knew before, or NULL.
+ * Whether WANTED is tied to the name NODE, but an earlier node of that name may have had its
+ * local data. HOLDING is what this node knew before, or NULL.
  */
 bool holding_lacks_data(const struct holding *holding, const struct deploy_deployment *wanted,
 			const char *node);

@@ -359,8 +359,8 @@ int meter_end(struct reading *reading, struct cell_call *call,
 	if (holding->declaring.trouble.code)
 		ret_report->trouble =
 			cell_arena_strdup(cell_arena(call), holding->declaring.trouble.text);
-	ret_report->has_has_local_data = holding->local_data.is_known;
-	ret_report->has_local_data = holding->local_data.is_found;
+	ret_report->has_local_data = holding_is_tied_here(holding, holding->nucleus->node);
+	ret_report->has_has_local_data = ret_report->has_local_data;
 	if (strcmp(holding->kept.node, holding->nucleus->node) != 0)
 		ret_report->former_node =
 			cell_arena_strdup(cell_arena(call), holding->kept.node);

@@ -7,7 +7,6 @@
 #include "erase.h"
 #include "files.h"
 #include "holding.h"
-#include "local_data.h"
 #include "match.h"
 #include "meter.h"
 #include "needs.h"
@@ -50,7 +49,6 @@ static int take(struct nucleus *nucleus, struct cell_call *call,
 			match_wake(holding);
 		admit_tell(holding, call);
 	}
-	local_data_check(nucleus, call);
 	summon_check(nucleus);
 	/* Callers may wait for an instance that the new weights allow. */
 	if (in->n_deployments)
@@ -136,6 +134,7 @@ static int sync_(struct cell_call *call, void *self, const struct deploy_sync_re
 		.memory_free_bytes = deployers.memory_free_bytes ?: UINT64_MAX,
 		.drained = agent->is_drained,
 		.has_cluster = nucleus->cluster.is_known,
+		.checks_ties = true,
 	};
 	err = err ? err : report_cells(agent, call, in, out);
 	err = err ? err : report_wanted(agent, call, in, out);

@@ -17,9 +17,16 @@ deploy_on_3() {
 	cell -q deploy "./$1" --node "${name[3]}"
 }
 
+# greeter_on_3 CELL [SANDBOX-LINE]: it leaves its state folder empty
+greeter_on_3() {
+	install -D "$CELL_BUILD/cells/greeter/greeter" "$1/greeter"
+	printf '%s\n' '[cell]' 'exec = greeter' '[sandbox]' "${2:-}" >"$1/$1.cell"
+	cell -q deploy "./$1" --node "${name[3]}"
+}
+
 runs_on_3() { mesh_on 3 cell ps "$1" --json | jq -e 'any(.instances[]; .state == "ready")'; }
 
-# is_marked CELL: the servers that stay know of its local data
+# is_marked CELL: the servers that stay know that it may have local data
 is_marked() {
 	local i
 	for i in 1 2; do
@@ -37,6 +44,12 @@ lose_3() {
 	run -0 cell gateway trust remove "${name[3]}"
 }
 
+# restore_3: from its part of mesh.tar; what the command prints is in $output
+restore_3() {
+	tar -xf mesh.tar "nodes/${name[3]}.tar"
+	run -0 mesh_on 3 cell -q restore "nodes/${name[3]}.tar"
+}
+
 invite_3() {
 	mesh_again 3
 	servers_join 3
@@ -51,11 +64,9 @@ is_reported() {
 	[[ $text == *'backup before the invitation'*"\`cell forget $2\`, and deploy again"* ]]
 }
 
-@test "a cell with tables or files waits for its owner, and one without data returns" {
+@test "a cell with tables or files waits for its owner, and one without state returns" {
 	deploy_on_3 rows '[uses]\ncelldb = app'
-	# The greeter leaves its state folder empty.
-	install -D "$CELL_BUILD/cells/greeter/greeter" plain/shop
-	deploy_on_3 plain
+	greeter_on_3 plain 'state = no'
 	deploy_on_3 shop
 	shop_label
 	until_so 30 is_marked rows
@@ -85,14 +96,52 @@ is_reported() {
 	until_so 60 all_healthy
 }
 
-@test "a file that comes long after the start counts as data" {
-	install -D "$CELL_BUILD/cells/greeter/greeter" late/shop
-	deploy_on_3 late
-	# The rollout has long ended then.
-	sleep 12
-	run ! is_marked late
+@test "a first file that comes just before the loss counts as data" {
+	greeter_on_3 late
 	touch "${home[3]}/state/late/file"
-	until_so 30 is_marked late
+	lose_3
+	[[ $output == *'`cell forget late`'* ]]
+	invite_3
+	until_so 60 is_reported 3 late
+	run ! runs_on_3 late
+}
+
+@test "a cell waits after the restore of a backup that lacks its data" {
+	deploy_on_3 rows '[uses]\ncelldb = app'
+	mesh_on 3 cell -q run celldb
+	deploy_on_3 shop
+	shop_label
+	greeter_on_3 late
+	greeter_on_3 saved
+	touch "${home[3]}/state/saved/file"
+	cell -q backup --mesh --without shop --without celldb mesh.tar
+	touch "${home[3]}/state/late/file"
+
+	lose_3
+	restore_3
+	[[ $output == *'`cell forget late`'*'`cell forget rows`'*'`cell forget shop`'* ]]
+	[[ $output != *'forget saved'* ]]
+	invite_3
+	until_so 60 runs_on_3 saved
+	for cell in late rows shop; do
+		until_so 60 is_reported 3 $cell
+		run ! runs_on_3 $cell
+		cell forget $cell
+		cell deploy ./$cell --node "${name[3]}"
+		runs_on_3 $cell
+	done
+	until_so 60 all_healthy
+}
+
+@test "a cell with separate tables goes on without the lost rows, and the removal says so" {
+	MANIFEST='[uses]\ncelldb = app' shop_version one
+	run -0 cell deploy ./shop --instances 3 --separate-tables
+	[[ $output == *'a new or replaced node starts without rows'* ]]
+	lose_3
+	[[ $output == *"shop has separate tables, and goes on without the rows of ${name[3]}"* ]]
+	invite_3
+	until_so 60 shop_has 3
+	until_so 60 all_healthy
 }
 
 @test "a cell returns to the node that has its backup, also after a refusal" {
@@ -105,8 +154,7 @@ is_reported() {
 	until_so 60 is_reported 3 shop
 
 	lose_3
-	tar -xf mesh.tar "nodes/${name[3]}.tar"
-	mesh_on 3 cell -q restore "nodes/${name[3]}.tar"
+	restore_3
 	invite_3
 	until_so 60 shop_has 1
 	[ "$(cat "${home[3]}"/state/shop/one-* | wc -c)" = 1 ]
@@ -120,8 +168,7 @@ restored_3_leaves() {
 	"${@:2}"
 	until_so 60 shop_says ".settled and $1"
 	lose_3
-	tar -xf mesh.tar "nodes/${name[3]}.tar"
-	mesh_on 3 cell -q restore "nodes/${name[3]}.tar"
+	restore_3
 	mesh_again 3
 	# Alone, the node changes its copy of the deployment, which then looks newer.
 	until_so 60 mesh_on 3 shop_has 1
@@ -153,7 +200,8 @@ deploy_two() {
 program() {
 	(
 		project_enter "$BATS_TEST_TMPDIR/$1" "$1"
-		printf '%s\n' '[deploy]' 'wait = 10ms' '[uses]' "$2 = app macro" >"$1.cell"
+		printf '%s\n' '[deploy]' 'wait = 10ms' '[sandbox]' 'state = no' \
+			'[uses]' "$2 = app macro" >"$1.cell"
 		cat >"$1.c" <<-C
 			#include <cell/cell.h>
 			[[cell::service("$1")]];
@@ -165,10 +213,9 @@ program() {
 	cell -q deploy "./$1" --node "${name[3]}"
 }
 
-@test "local topics and SQLite tables count as data, and replicated ones do not" {
+@test "without a state folder, topics and local tables count as data, and replicated tables do not" {
 	skip_if_sanitized
 	compile_setup
-	program copied stream 'struct [[cell::message, stream::topic("a", replicate = "raft")]] a { int64_t id; }'
 	program shared celldb 'struct [[db::table(replicate = "raft")]] b { [[db::key]] int64_t id; }'
 	program news stream 'struct [[cell::message, stream::topic("c")]] c { int64_t id; }'
 	program crates sqlite 'struct [[sqlite::table]] d { [[sqlite::key]] int64_t id; }'
@@ -179,7 +226,6 @@ program() {
 	invite_3
 	until_so 60 is_reported 3 news
 	until_so 60 is_reported 3 crates
-	until_so 60 runs_on_3 copied
 	until_so 60 runs_on_3 shared
 	run ! runs_on_3 news
 	run ! runs_on_3 crates

@@ -179,6 +179,13 @@ TEST(reads_a_file_of_a_node_that_lacks_the_data)
 		strstr(holding_refusal(holding, holding->slots), "cell forget rows"));
 }
 
+TEST(reads_a_file_of_a_new_tie)
+{
+	format_read("new-tie-1.deployment");
+	ck_assert(holding->wanted.is_tie_new);
+	ck_assert(holding->wanted.revisions[0].policy->is_stateless);
+}
+
 static const struct deploy_placement on_three = { .node = "three" };
 static const struct deploy_placement on_two = { .node = "two" };
 static const struct deploy_deployment with_data = { .placement = &on_three,
@@ -201,6 +208,23 @@ TEST(only_a_node_that_knew_the_tie_has_the_data)
 	/* The backup is older than the tie. */
 	known = (struct holding){ .kept.node = "three", .wanted.placement = &on_two };
 	ck_assert(holding_lacks_data(&known, &with_data, "three"));
+}
+
+TEST(an_empty_node_needs_no_flag_of_an_older_autoscaler)
+{
+	struct deploy_policy policy = { 0 };
+	const struct deploy_revision revision = { .policy = &policy };
+	struct deploy_deployment wanted = {
+		.placement = &on_three, .stable = 1, .n_revisions = 1, .revisions = &revision
+	};
+
+	ck_assert(holding_lacks_data(NULL, &wanted, "three"));
+	ck_assert(!holding_lacks_data(NULL, &wanted, "two"));
+	wanted.is_tie_new = true;
+	ck_assert(!holding_lacks_data(NULL, &wanted, "three"));
+	wanted.is_tie_new = false;
+	policy.is_stateless = true;
+	ck_assert(!holding_lacks_data(NULL, &wanted, "three"));
 }
 
 TEST(a_node_lacks_the_data_until_the_deployment_moves_or_begins_again)

@@ -20,6 +20,11 @@
 /* The keys of the wanted state in consensus. No cell but the autoscaler may write them. */
 #define DEPLOYMENT_PREFIX "cell.autoscaler/"
 
+/* The nucleus keeps a file for each deployment in this folder: the line, then a Kept. */
+#define DEPLOYMENT_FOLDER    "deployments"
+#define DEPLOYMENT_FILE_HEAD "cell deployment 1\n"
+#define DEPLOYMENT_FILE_MAX  ((size_t)16 << 20)
+
 /* The purpose of a release's signature: see Gateway.Sign. */
 #define DEPLOYMENT_PURPOSE "deploy 1"
 
@@ -58,6 +63,20 @@ static inline uint32_t deployment_share(const struct deploy_revision *revision,
 	const struct deploy_share *share = deployment_find_share(revision, node);
 
 	return share ? share->count : 0;
+}
+
+/*
+ * Whether the node that DEPLOYMENT is tied to may have data of it. No event tells of a first
+ * file or topic, so each version that could store one counts.
+ */
+static inline bool deployment_may_have_data(const struct deploy_deployment *deployment)
+{
+	if (!deployment->placement->node[0] || deployment->is_tie_new)
+		return false;
+	for (size_t i = 0; i < deployment->n_revisions; i++)
+		if (!deployment->revisions[i].policy->is_stateless)
+			return true;
+	return deployment->has_local_data || deployment->placement->has_tables;
 }
 
 /* 0, or CELL_INVALID_ARGUMENT: it lacks a part that all readers rely on. */
