@@ -490,7 +490,7 @@ static int drop_refuse(struct driver_session *s, const struct driver_record *rec
 	return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
 			   "mongo drops no table; in mongosh, run db['%s'].drop() and "
 			   "db['" OWN_TABLES "'].deleteOne({collection: '%s'}), "
-			   "then `cell restart mongo` on each node",
+			   "then `cell retire mongo` on each node",
 			   collection, collection);
 }
 
