@@ -252,6 +252,17 @@ static int move_check(const struct renaming *it)
 	return strcmp(source->name, OUTBOX_TABLE) == 0 ? outbox_check(it) : 0;
 }
 
+/* The check of a deploy sees the table under its present name, and may find no change. */
+static int meshes_check(const struct renaming *it)
+{
+	if (!rules_engine.check_mesh)
+		return 0;
+	return rules_engine.check_mesh(it->call, rules_engine.self,
+				       it->source.at->table->store)
+		       ?: rules_engine.check_mesh(it->call, rules_engine.self,
+						  it->wanted.table->store);
+}
+
 int renaming_check(const struct renaming *it)
 {
 	const struct table_table *wanted = it->wanted.table, *source = it->source.at->table;
@@ -284,5 +295,5 @@ int renaming_check(const struct renaming *it)
 			it->call, CELL_FAILED_PRECONDITION,
 			"%s is still a table of the program; deploy the new name first, and the new table after it",
 			source->name);
-	return 0;
+	return meshes_check(it);
 }

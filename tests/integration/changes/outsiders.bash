@@ -67,3 +67,24 @@ shop_deploy() {
 	laptop_build
 	site_deploy
 }
+
+# mark_remove CELL: by the page's statement. pymongo spells the method otherwise than mongosh.
+mark_remove() {
+	local place=cell.deployed advice
+	[ "$database" != mongo ] || place=cell-deployed
+	advice=$(mandoc -T ascii "$CELL_TOP/man/cell-changes.7" | grep -F "$place" | grep "'shop'")
+	server_do "$(sed "s/^[[:space:]]*//; s/deleteOne/delete_one/; s/shop/$1/" <<<"$advice")"
+}
+
+# store_build: on a node with an empty database
+store_build() {
+	site_builder_start
+	(
+		export CELL_RUNDIR=$builder/run CELL_STATEDIR=$builder/state
+		dir=$builder PG_PID=
+		trap engine_stop EXIT
+		engine_start
+		site_builder cell -q build --fix -- -s
+	)
+	site_builder_stop
+}

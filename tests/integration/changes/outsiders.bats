@@ -22,10 +22,7 @@ load outsiders
 	shop_write
 	laptop_build
 
-	# The page's statement. pymongo spells the method otherwise than mongosh.
-	[ "$database" = mongo ] && place=cell-deployed || place=cell.deployed
-	advice=$(mandoc -T ascii "$CELL_TOP/man/cell-changes.7" | grep -F "$place" | grep "'shop'")
-	server_do "$(sed 's/^[[:space:]]*//; s/deleteOne/delete_one/' <<<"$advice")"
+	mark_remove shop
 	shop_write "$stock ${stock/stock/price}"
 	laptop_build
 	has_column price
@@ -90,4 +87,28 @@ load outsiders
 	cell gateway trust remove laptop
 	is_refused node1 laptop_build
 	[ "$(cell db get --json shop/item 1 | jq .stock)" -eq 5 ]
+}
+
+@test "a check sees the mark that an undone rename has left" {
+	shop_write
+	cell -q build --fix -- -s
+	site_deploy
+	cell db put "$database:shop/item" id=1
+	site_cells store
+	site_add renamed 'cell.shop = store'
+	sed "$to_engine" <<<"struct [[db::table]] item { [[db::key]] int64_t id; }; $ping" | site_program store
+	store_build
+	site_deploy
+	site_undo
+
+	# After a restore to new servers, that mark names another mesh.
+	mark_remove store
+	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/deployed-1.txt" | sed s/shop/store/)"
+	run ! site_deploy --check
+	[[ $output == *'store is deployed on web1, in another mesh'* ]]
+	run ! site_deploy
+	[[ $output == *'store is deployed on web1'*'nothing was changed'* ]]
+	mark_remove store
+	site_deploy
+	[ "$(site_rows "$database:store/item")" -eq 1 ]
 }

@@ -135,7 +135,8 @@ static bool may_change(const struct driver_session *s, const struct mesh *mesh,
 	return !peer->is_outside && is_deployed(s->call, peer->cell);
 }
 
-int driver_deployed_check(struct driver_session *s, const char *store)
+/* With ONLY_MESH, any caller in the mark's mesh passes. */
+static int mark_check(struct driver_session *s, const char *store, bool only_mesh)
 {
 	const struct driver_marks *marks = s->driver->ops->marks;
 	const char *marked = NULL;
@@ -149,7 +150,7 @@ int driver_deployed_check(struct driver_session *s, const char *store)
 	if (r)
 		return r;
 	is_own_mesh = mesh_has(&mesh, marked);
-	if (is_own_mesh && may_change(s, &mesh, store))
+	if (is_own_mesh && (only_mesh || may_change(s, &mesh, store)))
 		return 0;
 	return cell_refuse(
 		s->call, CELL_PERMISSION_DENIED,
@@ -157,6 +158,18 @@ int driver_deployed_check(struct driver_session *s, const char *store)
 		"or see cell-changes(7)",
 		store, (int)strcspn(marked, " "), marked,
 		is_own_mesh ? "and not here" : "in another mesh");
+}
+
+int driver_deployed_check(struct driver_session *s, const char *store)
+{
+	return mark_check(s, store, false);
+}
+
+int driver_deployed_check_mesh(struct cell_call *call, void *self, const char *store)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self, .is_passive = true };
+
+	return driver_open(&s) ?: mark_check(&s, store, true);
 }
 
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,

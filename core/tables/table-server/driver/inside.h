@@ -167,6 +167,8 @@ void driver_provision_warn(const struct driver_provision *p);
 void driver_deployed_mark(struct cell_macro_work *work);
 /* Call driver_deployed_check() for each other store that uses the table NAME in NEAR's
  * schema. */
+/* `check_mesh` of struct rules_engine. */
+int driver_deployed_check_mesh(struct cell_call *call, void *self, const char *store);
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,
 				const char *name);
 

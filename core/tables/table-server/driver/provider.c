@@ -236,7 +236,8 @@ int driver_provide(struct driver *driver)
 					     .self = driver,
 					     .count = driver_table_count,
 					     .drop = driver_table_drop,
-					     .list = driver_table_list };
+					     .list = driver_table_list,
+					     .check_mesh = driver_deployed_check_mesh };
 
 	namespaces[0] = driver->provider.ns;
 	driver->provider.live = on_live;

@@ -72,6 +72,9 @@ struct rules_engine {
 	/* The names of the tables of STORE, in CALL. It waits, and creates nothing. */
 	int (*list)(struct cell_call *call, void *self, enum table_mode mode,
 		    const char *store, const char *const **ret, size_t *ret_n);
+	/* May be NULL. Fail if another mesh has deployed STORE in the same database. It
+	 * waits. */
+	int (*check_mesh)(struct cell_call *call, void *self, const char *store);
 };
 
 /*
