@@ -67,3 +67,52 @@ reads() { [ "$(mesh_on "$1" cell db get "$database:shop/item" 1 --json | jq -r .
 	reads 1
 	reads 2
 }
+
+lacks_keys() { [[ $(mesh_on "$1" cell health) == *'copy the file keys'* ]]; }
+restart() { mesh_on "$1" sh -c "cell retire $database && cell run $database"; }
+server_do() { if [ "$database" = mongo ]; then mongo_py "$1"; else sql "$1"; fi; }
+
+# remedy_works TEXT: node2 says that, and writes nothing until it has the keys of node1
+remedy_works() {
+	run ! mesh_on 2 cell db put "$database:shop/item" id=2 note=late
+	[[ $output == *"$1"*'copy the file keys'* ]]
+	run ! mesh_on 2 cell "$database" rotate-key --others-stopped
+	until_so 30 lacks_keys 2
+	run ! mesh_on 2 cell health
+	[[ $output == *"$1"*'copy the file keys'*"\`cell retire $database && cell run $database\`"* ]]
+	cell health
+
+	keys_copy
+	restart 2
+	reads 2
+	mesh_on 2 cell db put "$database:shop/item" id=2 note=late
+	cell db scan "$database:shop/item"
+	mesh_on 2 cell health
+}
+
+@test "a node that lacks the new key is unhealthy, and writes nothing" {
+	cell "$database" rotate-key --others-stopped
+	until_so 30 lacks_keys 2
+	run ! mesh_on 2 cell db get "$database:shop/item" 1
+	[[ $output == *'sealed with key 2, which this node lacks'* ]]
+	remedy_works 'lacks key 2'
+}
+
+@test "a node that has made its own key writes nothing" {
+	rm "$(keys_of 2)"
+	restart 2
+	remedy_works 'do not open item'
+}
+
+@test "the note of a lost key stops writes until the page's statement removes it" {
+	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/key-mark-1.txt")"
+	until_so 30 lacks_keys 1
+	run ! cell db put "$database:shop/item" id=2 note=late
+	[[ $output == *'lacks key 7'*'from web1'* ]]
+
+	[ "$database" = mongo ] && place=cell-deployed || place=cell.deployed
+	advice=$(mandoc -T ascii "$CELL_TOP/man/cell-keys.5" | grep -F "$place")
+	server_do "$(sed 's/^[[:space:]]*//; s/deleteOne/delete_one/' <<<"$advice")"
+	cell db put "$database:shop/item" id=2 note=late
+	until_so 30 cell -q health
+}

@@ -200,6 +200,14 @@ const struct driver_view *driver_expiring(const struct driver *driver, size_t i)
 	return NULL;
 }
 
+struct driver_view *driver_encrypted(const struct driver *driver, size_t i)
+{
+	for (const struct driver_cached *it = driver->cached; it; it = it->next)
+		if (it->view->now == it->view && it->view->has_encrypted && i-- == 0)
+			return it->view;
+	return NULL;
+}
+
 static bool is_plain(void *driver, const struct table_table_ref *ref)
 {
 	const struct driver_view *view = cached_find(driver, ref->store, ref->name, 0);

@@ -54,6 +54,24 @@ static int views_find(struct driver_session *s, struct driver_commit *c)
 	return driver_links_add(s, c);
 }
 
+static bool is_written(const struct table_commit_request *in, size_t table)
+{
+	for (size_t i = 0; i < in->n_writes; i++)
+		if (in->writes[i].table == table)
+			return true;
+	return false;
+}
+
+static int keys_check(struct driver_session *s, const struct driver_commit *c)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < c->in->n_tables; i++)
+		if (c->views[i]->now->has_encrypted && is_written(c->in, i))
+			r = driver_keys_check(s, c->views[i]);
+	return r;
+}
+
 static int attempt_prepare(struct driver_session *s, struct driver_commit *c)
 {
 	const struct driver_ops *ops = s->driver->ops;
@@ -68,7 +86,7 @@ static int attempt_prepare(struct driver_session *s, struct driver_commit *c)
 		.moment = driver_moment(),
 		.n_forgets = s->driver->n_forgets,
 	};
-	r = views_find(s, c) ?: request_commit(c);
+	r = views_find(s, c) ?: keys_check(s, c) ?: request_commit(c);
 	if (r || ops->has_filters)
 		return r;
 	return driver_written_translate(s, c);

@@ -113,6 +113,8 @@ static int on_status(struct cell_call *call, void *self,
 		trouble = cell_error(call)->text;
 	else if (driver->ops->trouble)
 		trouble = driver->ops->trouble(call, driver);
+	if (!trouble)
+		trouble = driver_keys_trouble(call, driver);
 	out->trouble = cell_arena_strdup(cell_arena(call), trouble ?: "");
 	if (!out->trouble)
 		return no_memory(cell_error_slot(call), "the status");

@@ -50,6 +50,8 @@ static void health_report(struct cell_call *call, struct driver *driver)
 
 	if (driver->ops->trouble)
 		of_engine = driver->ops->trouble(call, driver);
+	if (!of_engine)
+		of_engine = driver_keys_trouble(call, driver);
 	if (!of_engine && driver->expiry_trouble.code)
 		of_engine = driver->expiry_trouble.text;
 	/* The alarm must return after a restart of the node. */

@@ -35,6 +35,8 @@ int driver_moving_find(struct driver_session *s, const struct table_table_ref *r
 		       const struct driver_record **ret);
 /* The Ith cached table whose rows expire, until the next wait; or NULL. */
 const struct driver_view *driver_expiring(const struct driver *driver, size_t i);
+/* The same for the tables with encrypted columns. */
+struct driver_view *driver_encrypted(const struct driver *driver, size_t i);
 /* For cell_guard_taps(): a tap sees only the rows of cached tables without a secret. */
 bool driver_guard_tap(void *driver, const struct cell_method *method,
 		      struct cell_bytes request);
@@ -165,12 +167,23 @@ void driver_provision_warn(const struct driver_provision *p);
 
 /* If a deployed instance has provisioned WORK, mark its stores. Waits. */
 void driver_deployed_mark(struct cell_macro_work *work);
-/* Call driver_deployed_check() for each other store that uses the table NAME in NEAR's
- * schema. */
 /* `check_mesh` of struct rules_engine. */
 int driver_deployed_check_mesh(struct cell_call *call, void *self, const char *store);
+/* Call driver_deployed_check() for each other store that uses the table NAME in NEAR's
+ * schema. */
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,
 				const char *name);
+
+/* ---- keys.c. All wait, and do nothing for an engine without a server. ---- */
+
+/* Note in the server that all nodes need this node's newest key. */
+int driver_keys_mark(struct driver_session *s);
+/* CELL_FAILED_PRECONDITION if this node lacks that key. */
+int driver_keys_check_mark(struct driver_session *s);
+/* The same if VIEW has encrypted columns, and also if the keys do not open its first rows. */
+int driver_keys_check(struct driver_session *s, struct driver_view *view);
+/* The text of such a refusal, in CALL; or NULL. */
+const char *driver_keys_trouble(struct cell_call *call, struct driver *driver);
 
 /* ---- rotate.c ---- */
 

@@ -145,6 +145,9 @@ static int migrate(struct driver_provision *p)
 			?: migration_plan(&migration, p->before, p->after, &p->lineage,
 					  arena);
 
+	/* As for deployed_check(), an engine without a rollback asks in its dry pass. */
+	if (!r && to->has_encrypted && (ops_of(p)->has_rollback || p->is_dry))
+		r = driver_keys_check_mark(p->session);
 	if (!r)
 		r = count(p, &migration) ?: judge(p, &migration);
 	for (size_t i = 0; !r && i < migration.n_steps; i++)

@@ -45,6 +45,16 @@ static int check_alone(struct driver_session *s)
 	return 0;
 }
 
+/* A node with the wrong keys would make a second key of the same number. */
+static int check_table(struct driver_session *s, const struct driver_record *record)
+{
+	const struct table_table_ref ref = { .store = record->store, .name = record->name };
+	DRIVER_VIEW *view = NULL;
+
+	return driver_deployed_check(s, record->store)
+		       ?: driver_view_find(s, &ref, &view) ?: driver_keys_check(s, view);
+}
+
 static int check_others(struct driver_session *s, const struct database_rotate_request *in,
 			const struct driver_record *records, size_t n)
 {
@@ -52,9 +62,7 @@ static int check_others(struct driver_session *s, const struct database_rotate_r
 	if (!s->driver->ops->marks)
 		return 0;
 	for (size_t i = 0; i < n; i++) {
-		int r = has_encrypted(records[i].table)
-				? driver_deployed_check(s, records[i].store)
-				: 0;
+		int r = has_encrypted(records[i].table) ? check_table(s, &records[i]) : 0;
 
 		if (r)
 			return r;
@@ -95,9 +103,10 @@ int driver_on_rotate_key(struct cell_call *call, void *self,
 				   peer->cell);
 	r = driver_open(&s) ?: driver_list(&s, &filter, &records, &n);
 	if (!r)
-		r = check_others(&s, in, records, n);
+		r = check_others(&s, in, records, n) ?: driver_keys_check_mark(&s);
 	if (!r)
-		r = seal_rotate(s.driver->seal, cell_error_slot(call));
+		r = seal_rotate(s.driver->seal, cell_error_slot(call))
+			    ?: driver_keys_mark(&s);
 	/* A table that was made meanwhile may have rows with the old key. */
 	if (!r)
 		r = driver_list(&s, &filter, &records, &n);

@@ -168,6 +168,12 @@ static int row_crypt(const struct driver_env *env, const struct driver_view *vie
 		if (told->encrypted && values[i].kind != VALUE_NULL)
 			r = crypt(env->seal, &place, told, &values[i], &(*ret)[i], env->arena,
 				  env->err);
+		if (r == CELL_DATA_LOSS && seal_number(&values[i]) > seal_newest(env->seal))
+			return cell_fail(
+				env->err, CELL_FAILED_PRECONDITION,
+				"%s.%s is sealed with key %u, which this node lacks: its "
+				"file keys is older than the data; see `cell health`",
+				view->name, told->name, seal_number(&values[i]));
 	}
 	return r;
 }

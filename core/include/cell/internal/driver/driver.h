@@ -48,8 +48,9 @@ struct driver {
 	uint64_t n_forgets;
 	uint64_t swept;      /* 1 + n_forgets, when all expiring tables were last seen */
 	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
-	bool was_used;       /* a table, since the last pruning */
-	bool is_asleep;      /* the timers are stopped */
+	uint64_t key_fits_until_ms; /* the server's mark of the key is not read before this */
+	bool was_used;              /* a table, since the last pruning */
+	bool is_asleep;             /* the timers are stopped */
 	struct cell_error expiry_trouble; /* of the last pass over all expiring tables */
 	unsigned n_failed_passes;         /* in a row */
 };
@@ -99,7 +100,8 @@ struct driver_logged {
 
 /*
  * Nodes outside the mesh may use the same server. So it keeps a mark for each store that is
- * deployed. The mark is a text that names a node of the mesh.
+ * deployed. The mark is a text that names a node of the mesh. One more mark names the newest
+ * key of the encrypted columns.
  */
 struct driver_marks {
 	int (*put)(struct driver_session *s, const char *store, const char *mesh);

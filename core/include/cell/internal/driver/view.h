@@ -36,7 +36,8 @@ struct driver_view {
 	uint64_t bound_us;             /* of CLOCK_MONOTONIC */
 	struct driver_column *columns; /* as in the schema */
 
-	/* Only the loop uses these two, and it may change them. */
+	/* Only the loop uses these three, and it may change them. */
+	bool keys_fit;     /* its rows need no further look: see driver_keys_check() */
 	bool expiry_waits; /* as in its record */
 	bool has_program;  /* a program that knows of the expiry has used the table */
 
