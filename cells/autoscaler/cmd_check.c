@@ -194,15 +194,22 @@ static int harms_judge(struct command *command, const struct options *o,
 		       const struct deploy_deployment *wanted, const struct harms *harms)
 {
 	const bool hurts_callers = harms->callers.len && !options_accept(o, "callers");
-	const bool hurts_old = harms->old_version.len && !options_accept(o, "old-version");
+	const bool hurts_old = (harms->old_version.len || harms->unreadable.len) &&
+			       !options_accept(o, "old-version");
 	const bool misreads = harms->numbers.len && !options_accept(o, "numbers");
 	const char *remedy;
 
 	lines_print(command, &harms->callers);
 	lines_print(command, &harms->numbers);
 	lines_print(command, &harms->old_version);
+	lines_print(command, &harms->unreadable);
 	lines_print(command, &harms->fatal);
 	if (o->force || (!hurts_callers && !hurts_old && !misreads && !harms->fatal.len)) {
+		if (harms->unreadable.len)
+			command_note(
+				command,
+				"warning: this version fails on rows with such a number, "
+				"and may misread such an enumerator");
 		if (harms->old_version.len || harms->fatal.len)
 			command_note(
 				command,
@@ -242,6 +249,7 @@ int check_version(struct command *command, const struct options *o,
 	struct harms harms = { .callers = strbuf_new(arena),
 			       .numbers = strbuf_new(arena),
 			       .old_version = strbuf_new(arena),
+			       .unreadable = strbuf_new(arena),
 			       .fatal = strbuf_new(arena) };
 	/* What an undo may take away: the additions of the version that it undoes. */
 	struct strbuf added = strbuf_new(arena);
@@ -290,10 +298,10 @@ int check_version(struct command *command, const struct options *o,
 			   "this version cannot open the personal data that %s has sealed; "
 			   "build it again, with security = app under [uses]\n", wanted->cell);
 	if (harms.callers.failed || harms.old_version.failed || harms.fatal.failed ||
-	    added.failed)
+	    harms.unreadable.failed || added.failed)
 		return no_memory(&command->error, "the checks of %s", wanted->cell);
 	has_harms = harms.callers.len || harms.numbers.len || harms.old_version.len ||
-		    harms.fatal.len;
+		    harms.unreadable.len || harms.fatal.len;
 	if (added.len && !has_harms)
 		command_note(command,
 			     "the undo takes away what the newer version of %s has added:",

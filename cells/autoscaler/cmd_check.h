@@ -41,6 +41,7 @@ struct harms {
 	struct strbuf callers;     /* --accept callers */
 	struct strbuf numbers;     /* --accept numbers */
 	struct strbuf old_version; /* --accept old-version */
+	struct strbuf unreadable;  /* the same: rows that an older version cannot read */
 	struct strbuf fatal;       /* the new version itself could not run */
 	bool is_denied;            /* that is because an engine denies access */
 };

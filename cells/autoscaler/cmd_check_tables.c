@@ -312,6 +312,7 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 	struct table *const end = check->next.at + check->next.n;
 	struct macro_provisioned answer = { 0 };
 	const size_t harms_len = check->harms->fatal.len;
+	const char *owner = NULL;
 	size_t n = 0;
 	int err = renames_check(check, ns, replicated, database);
 
@@ -328,7 +329,16 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		err = cell_refuse(command_call(check->command), CELL_PERMISSION_DENIED,
 				  "this node may not use the replicated tables");
 	if (err == CELL_PERMISSION_DENIED && strchr(database, '@'))
-		command_note(check->command, "warning: the rows in %s were not checked: only a deploy on %s can do that; if they do not fit, the new version fails to start", database, strchr(database, '@') + 1);
+		owner = strchr(database, '@') + 1;
+	/* The start of an older version does not judge the rows. */
+	if (owner)
+		command_note(
+			check->command,
+			"warning: the rows in %s were not checked: only a deploy on %s can do that%s",
+			database, owner,
+			check->has_run
+				? ""
+				: "; if they do not fit, the new version fails to start");
 	else if (err)
 		command_note(check->command, "warning: the rows in %s were not checked: %s",
 			     database, cell_error(command_call(check->command))->text);
@@ -350,9 +360,13 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		    !is_among(table, ns, replicated))
 			continue;
 		/* If the stable version has wider numbers or more enumerators, that counts as a harm too. */
-		if (!err)
-			table->are_values_checked |= table_check_values(
-				check->command, database, table, &check->harms->old_version);
+		if (!err && table_check_values(check->command, database, table,
+					       &check->harms->unreadable))
+			table->n_searched++;
+		else
+			table->n_unsearched++;
+		if (owner)
+			table->owner = owner;
 		/* After `cell db replicate`, the old version fails already. */
 		if (!err && table->other_mode &&
 		    ask(check, database, table->other_mode, 1, &answer) == 0 && answer.status)
@@ -399,14 +413,22 @@ static void check_nodes(struct check *check, const struct deploy_revision *revis
 static void unchecked_values_report(const struct check *check)
 {
 	const struct tables *next = &check->next;
+	struct strbuf *out = &check->harms->unreadable;
 
-	for (const struct table *it = next->at; it < next->at + next->n; it++)
-		if (it->lost_value && !it->are_values_checked)
-			strbuf_put(&check->harms->old_version,
-				   "this version lacks %s, and the rows could not be searched for "
-				   "it\n  a node that runs the cell can search them, unless it is a "
-				   "list\n",
-				   it->lost_value);
+	for (const struct table *it = next->at; it < next->at + next->n; it++) {
+		/* Of a local table, each node has other rows. */
+		const bool is_local = table_is_local(it);
+
+		if (!it->lost_value || (it->n_searched && !(is_local && it->n_unsearched)))
+			continue;
+		strbuf_put(
+			out,
+			"this version lacks %s, and the rows could not be searched for such values\n",
+			it->lost_value);
+		if (it->owner && (!is_local || it->n_searched + it->n_unsearched == 1))
+			strbuf_put(out, "  run this command on %s, which can search them\n",
+				   it->owner);
+	}
 }
 
 /* A cellc that lists other declarations also lists tables. */
@@ -451,7 +473,7 @@ void check_tables(struct command *command, const struct planned *cell, const str
 			harms_find(&check, &old);
 		check_nodes(&check, deployment_revision(wanted, wanted->stable),
 			    cell->order->placement->node, next->node.node);
-		if (check.has_run)
+		if (!harms->fatal.len)
 			unchecked_values_report(&check);
 	}
 	if (why.code)

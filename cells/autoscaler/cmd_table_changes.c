@@ -6,6 +6,7 @@
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/row.h>
 #include <cell/internal/table/rules.h>
 #include <cell/internal/text.h>
 
@@ -68,41 +69,113 @@ static const char *rows_text(struct command *command, uint64_t n)
 
 /* ---- back to a version with narrower numbers, or fewer enumerators ---- */
 
-/*
- * Add to HARMS if the filter WHERE finds rows. CAUSE says what their COLUMN has. Returns
- * false if the database does not count them.
- */
-static bool unreadable_check(const struct live *live, const char *column, const char *where,
-			     const char *cause, struct strbuf *harms)
-{
-	struct command *command = live->command;
+/* Looks for one kind of value that an older version cannot read. */
+struct search {
+	size_t column;                         /* of the live table */
+	const struct table_column *old;        /* as that version has it */
+	const struct table_enum_value *wanted; /* NULL: a number that needs 64 bits */
 	uint64_t n;
+	char hint[256]; /* how to find those rows */
+};
 
-	if (live_count(live, where, &n) < 0) {
+static bool search_matches(const struct search *search, struct value value)
+{
+	struct value item;
+
+	if (value.kind == VALUE_LIST) {
+		while (value_next(&value, TABLE_COLUMN_TYPE_ENUM, &item))
+			if (item.integer == search->wanted->number)
+				return true;
+		return false;
+	}
+	if (value.kind == VALUE_NULL)
+		return false;
+	if (search->wanted)
+		return value.integer == search->wanted->number;
+	if (value.kind == VALUE_UINT)
+		return value.natural > UINT32_MAX;
+	return value.integer > INT32_MAX || value.integer < INT32_MIN;
+}
+
+static int search_row(const struct live *live, struct search *search, struct cell_bytes row)
+{
+	struct cell_call *call = command_call(live->command);
+	struct value values[SCHEMA_COLUMNS_MAX];
+	int err = row_decode(live->schema, row.at, row.len, values, cell_arena(call),
+			     cell_error_slot(call));
+
+	if (err || !search_matches(search, values[search->column]) || search->n++)
+		return err;
+	(void)snprintf(search->hint, sizeof search->hint, "the first has %s",
+		       row_key_print(live->schema, live->schema->keys, values,
+				     cell_arena(call)));
+	return 0;
+}
+
+/* No filter looks into a list or an encrypted column. */
+static int search_scan(const struct live *live, struct search *search)
+{
+	const struct table_table_ref ref = { .store = live->schema->told->store,
+					     .name = live->schema->told->name };
+	const struct table_scan_request scan = { .table = &ref, .where = "" };
+	struct table_tables_scan_cursor cursor = table_tables_scan(live_call(live), &scan);
+	const struct table_rows *items;
+	int err = 0, end;
+
+	while (!err && (items = table_tables_scan_next(&cursor)))
+		for (size_t i = 0; !err && i < items->n_rows; i++)
+			err = search_row(live, search, items->rows[i]);
+	end = table_tables_scan_end(&cursor);
+	return err ?: end;
+}
+
+static int search_count(const struct live *live, struct search *search)
+{
+	const char *name = live->schema->columns[search->column].told->name, *where;
+	struct command *command = live->command;
+
+	if (search->wanted)
+		where = command_text(command, "%s == %s", name, search->wanted->name);
+	else if (search->old->type == TABLE_COLUMN_TYPE_INT32)
+		where = command_text(command, "%s > %d || %s < %d", name, INT32_MAX, name,
+				     INT32_MIN);
+	else
+		where = command_text(command, "%s > %" PRIu32, name, UINT32_MAX);
+	(void)snprintf(search->hint, sizeof search->hint, "the filter %s finds them", where);
+	return live_count(live, where, &search->n);
+}
+
+/* Add to HARMS if SEARCH finds rows. Returns false if it cannot look. */
+static bool search_run(const struct live *live, struct search search, struct strbuf *harms)
+{
+	const struct table_table *table = live->schema->told;
+	const struct table_column *column = live->schema->columns[search.column].told;
+	struct command *command = live->command;
+	const char *cause = "needs 64 bits";
+	int err;
+
+	if (personal_is_member(table, column->name))
+		return false;
+	if (column->repeated || column->encrypted)
+		err = search_scan(live, &search);
+	else
+		err = search_count(live, &search);
+	if (err) {
 		command_note(command, "warning: the values of %s.%s were not checked: %s",
-			     live->schema->told->name, column,
+			     table->name, column->name,
 			     cell_error(command_call(command))->text);
 		return false;
 	}
-	if (n)
+	if (search.wanted)
+		cause = command_text(command, "%s %s", column->repeated ? "has" : "is",
+				     search.wanted->name);
+	if (search.n)
 		strbuf_put(harms,
 			   "this version cannot read %s of %s, since '%s' %s there\n"
-			   "  change or delete them first; the filter %s finds them\n",
-			   rows_text(command, n), live->schema->told->name, column, cause,
-			   where);
+			   "  change or delete them first; %s\n",
+			   rows_text(command, search.n), table->name, column->name, cause,
+			   search.hint);
 	return true;
-}
-
-static void width_check(const struct live *live, const struct table_column *narrow,
-			const struct table_column *wide, struct strbuf *harms)
-{
-	struct command *command = live->command;
-	const char *where = command_text(command, "%s > %" PRIu32, wide->name, UINT32_MAX);
-
-	if (narrow->type == TABLE_COLUMN_TYPE_INT32)
-		where = command_text(command, "%s > %d || %s < %d", wide->name, INT32_MAX,
-				     wide->name, INT32_MIN);
-	(void)unreadable_check(live, wide->name, where, "needs 64 bits", harms);
 }
 
 static bool has_value(const struct table_column *column, int32_t number)
@@ -120,6 +193,9 @@ const char *table_lost_value(struct command *command, const struct schema *old,
 		const struct table_column *column = old->columns[i].told;
 		const int at = schema_column_by_number(next, column->number);
 
+		if (at >= 0 && migration_widens(next->columns[at].told, column))
+			return command_text(command, "the 64 bits of %s.%s", old->told->name,
+					    column->name);
 		if (at < 0 || column->type != TABLE_COLUMN_TYPE_ENUM)
 			continue;
 		for (size_t k = 0; k < column->n_values; k++)
@@ -131,20 +207,18 @@ const char *table_lost_value(struct command *command, const struct schema *old,
 	return NULL;
 }
 
-/* Returns as unreadable_check(). */
-static bool enum_check(const struct live *live, const struct table_column *old,
-		       const struct table_column *now, struct strbuf *harms)
+/* Returns as search_run(). */
+static bool column_check(const struct live *live, struct search search, struct strbuf *harms)
 {
-	struct command *command = live->command;
+	const struct table_column *now = live->schema->columns[search.column].told;
 
-	for (size_t i = 0; i < now->n_values; i++) {
-		const char *name = now->values[i].name;
-
-		if (has_value(old, now->values[i].number))
-			continue;
-		if (!unreadable_check(live, now->name,
-				      command_text(command, "%s == %s", now->name, name),
-				      command_text(command, "is %s", name), harms))
+	if (migration_widens(search.old, now))
+		return search_run(live, search, harms);
+	for (size_t i = 0; search.old->type == TABLE_COLUMN_TYPE_ENUM && i < now->n_values;
+	     i++) {
+		search.wanted = &now->values[i];
+		if (!has_value(search.old, search.wanted->number) &&
+		    !search_run(live, search, harms))
 			return false;
 	}
 	return true;
@@ -166,13 +240,11 @@ bool table_check_values(struct command *command, const char *database,
 		const struct table_column *old = table->schema->columns[i].told;
 		const int at = schema_column_by_number(live.schema, old->number);
 
-		if (at < 0)
-			continue;
-		if (migration_widens(old, live.schema->columns[at].told))
-			width_check(&live, old, live.schema->columns[at].told, harms);
-		if (old->type == TABLE_COLUMN_TYPE_ENUM)
-			is_checked &=
-				enum_check(&live, old, live.schema->columns[at].told, harms);
+		if (at >= 0)
+			is_checked &= column_check(&live,
+						   (struct search){ .column = (size_t)at,
+								    .old = old },
+						   harms);
 	}
 	return is_checked;
 }

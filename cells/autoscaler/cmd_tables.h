@@ -18,9 +18,10 @@ struct table {
 	struct cell_error harm; /* to the stable version, if the table is migrated */
 	const char *advice;     /* how to avoid that harm; may be "" */
 	const struct macro_declared
-		*other_mode;     /* the stable version's, if its mode differs */
-	const char *lost_value;  /* "GIFT of item.kind": the stable version has it; or NULL */
-	bool are_values_checked; /* a database has searched its rows for such values */
+		*other_mode;    /* the stable version's, if its mode differs */
+	const char *lost_value; /* "GIFT of item.kind": the stable version has it; or NULL */
+	unsigned n_searched, n_unsearched; /* the databases, for such values */
+	const char *owner; /* a node that lets only its own deploys search; or NULL */
 	bool is_reported;
 };
 
@@ -47,13 +48,14 @@ bool tables_use(const struct tables *tables, const struct facts *engine);
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
 
-/* The first enumerator of OLD's columns that NEXT lacks, as for `lost_value`; or NULL. */
+/* The first enumerator or wide number of OLD that NEXT lacks, as for `lost_value`; or NULL.
+ */
 const char *table_lost_value(struct command *command, const struct schema *old,
 			     const struct schema *next);
 
 /*
  * Add to HARMS if DATABASE has values that TABLE's older types cannot hold. Returns false if
- * it could not search for an enumerator. Blocks.
+ * it could not search for them. Blocks.
  */
 bool table_check_values(struct command *command, const char *database,
 			const struct table *table, struct strbuf *harms);

@@ -515,3 +515,24 @@ rename_and_undo() {
 	[[ $output == *'this version lacks GIFT of item.kind, and the rows could not be searched'* ]]
 	site_undo
 }
+
+@test "an undo past a widened number names the one of three servers that can see the rows" {
+	qty_write() {
+		site_program shop <<-C
+			struct [[db::table]] item { [[db::key]] int64_t id; $1 qty; };
+			[[cell::handler]] static int ping(struct cell_call *) { return 0; }
+		C
+		site_build
+		site_deploy -q
+	}
+	qty_write int32_t
+	qty_write int64_t
+	cell -q db put shop/item id=1 qty=5000000000
+	run -1 mesh_on 2 site_undo
+	[[ $output == *'lacks the 64 bits of item.qty'*'run this command on node1'* ]]
+	[[ $output != *'fails to start'* ]]
+	run -1 site_undo
+	[[ $output == *"cannot read 1 row of item, since 'qty' needs 64 bits"* ]]
+	run -0 mesh_on 2 site_undo --accept old-version
+	[[ $output == *'warning: this version fails on rows'* && $output != *'a rollback keeps'* ]]
+}
