@@ -47,6 +47,13 @@ struct cell_call *db_call(struct command *command, bool is_long);
 
 /* ---- table.c ---- */
 
+/* How the versions that are deployed declare a table. */
+struct db_deployed {
+	const char *program;
+	const struct table_table *tables;
+	size_t n;
+};
+
 /* A table that a command is about. */
 struct db_table {
 	struct command *command;
@@ -54,10 +61,20 @@ struct db_table {
 	const struct celldb_table_info *info;
 	struct schema *schema; /* as it is now */
 	struct schema *stored; /* see personal.c; NULL = SCHEMA is what the database has */
-	struct table_table_ref ref; /* the table as it is, whatever its version */
-	const struct facts *engine; /* NULL for celldb */
-	uint32_t max_age_ms;        /* of --stale; 0 = reads are fresh */
+	struct table_table_ref ref;  /* the table as it is, whatever its version */
+	const struct facts *engine;  /* NULL for celldb */
+	uint32_t max_age_ms;         /* of --stale; 0 = reads are fresh */
+	struct db_deployed deployed; /* only for a command that stores new values */
 };
+
+/* Fill *RET, if TABLE has an enum column. See deployed.c. */
+int db_deployed_read(struct command *command, const struct table_table *table,
+		     struct db_deployed *ret);
+/* Refuse the row VALUES if it has an enumerator that no version of `deployed` has. */
+int db_deployed_check(const struct db_table *table, const struct value *values);
+/* The same for a write to COLUMN whose values are not known beforehand. */
+int db_deployed_check_column(struct command *command, const struct db_deployed *deployed,
+			     const struct table_column *column);
 
 /* Take TYPED apart: NAME, or STORE/NAME. *RET_STORE is "" without one. */
 int db_name_parse(struct command *command, const char *typed, const char **ret_store,

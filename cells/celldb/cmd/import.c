@@ -129,7 +129,8 @@ static int row_check(struct import *import, const struct value *values)
 	const struct db_table *table = import->table;
 	const uint8_t *bytes;
 	size_t len;
-	int r = db_row_encode(table, values, &bytes, &len);
+	int r = db_deployed_check(table, values)
+			?: db_row_encode(table, values, &bytes, &len);
 
 	if (r < 0)
 		return r;

@@ -135,7 +135,8 @@ int db_update(struct command *command, const struct options *options)
 
 	if (r < 0)
 		return r;
-	r = db_given_read(&table, &given);
+	r = db_deployed_read(command, table.schema->told, &table.deployed)
+		    ?: db_given_read(&table, &given);
 	for (size_t i = 0; r == 0 && i < table.schema->n_columns; i++)
 		if (given.has[i] && table.schema->columns[i].is_key)
 			r = command_fail(command, CELL_INVALID_ARGUMENT,

@@ -318,7 +318,7 @@ int db_given_read(const struct db_table *table, struct db_given *given)
 			return r;
 		given->has[column] = true;
 	}
-	return 0;
+	return db_deployed_check(table, given->values);
 }
 
 static bool has_key(const struct db_table *table, const struct db_given *given)
@@ -470,9 +470,10 @@ int db_put(struct command *command, const struct options *options)
 	r = db_table_find(&table, command);
 	if (r < 0)
 		return r;
-	if (command->opts.n_args > 1)
+	r = db_deployed_read(command, table.schema->told, &table.deployed);
+	if (r == 0 && command->opts.n_args > 1)
 		r = put_row(&table);
-	else
+	else if (r == 0)
 		r = db_import(&table, options);
 	db_table_done(&table);
 	return r;

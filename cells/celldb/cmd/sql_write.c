@@ -158,6 +158,19 @@ static int report(struct command *command, const struct sql_exec *exec, uint64_t
 	return 0;
 }
 
+static int enums_check(struct command *command, const struct sql_exec *exec)
+{
+	struct db_deployed deployed;
+	int r;
+
+	if (exec->kind == TABLE_WRITE_KIND_DELETE)
+		return 0;
+	r = db_deployed_read(command, exec->table, &deployed);
+	for (size_t i = 0; r == 0 && i < exec->n_results; i++)
+		r = db_deployed_check_column(command, &deployed, exec->results[i].column);
+	return r;
+}
+
 int db_sql_write(struct command *command, const struct sql_personal *personal,
 		 const struct query_request *request,
 		 const struct query_description *description, const struct sql_exec *exec)
@@ -179,7 +192,7 @@ int db_sql_write(struct command *command, const struct sql_personal *personal,
 				personal, exec, description, &query, members);
 
 	if (r == 0)
-		r = subject_table_declare(call, exec->table);
+		r = enums_check(command, exec) ?: subject_table_declare(call, exec->table);
 	if (r < 0)
 		return r;
 	target_describe(call, exec->table, &target);

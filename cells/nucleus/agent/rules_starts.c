@@ -34,7 +34,7 @@ static int version_list(struct cell_call *call, const char *program,
 							  .n_body = item->n_body };
 
 		if (name && strings_have(in->names, in->n_names, name) &&
-		    facts_caller_is(call, item->cell))
+		    (cell_call_peer(call)->is_owner || facts_caller_is(call, item->cell)))
 			err = cell_append(call, out->n_tables, out->tables, table);
 	}
 	return err;
@@ -70,7 +70,7 @@ static int list_declared(struct cell_call *call, void *self,
 {
 	const struct agent *agent = self;
 	const struct holding *holding;
-	int err = caller_check(call);
+	int err = cell_call_peer(call)->is_owner ? 0 : caller_check(call);
 
 	list_walk(holding, &agent->holdings, struct holding, in_agent)
 		if (!err)

@@ -191,9 +191,24 @@ qty_drop='s/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty =
 	[ "$(site_rows "$item" --where "$(sed -n 's/.*the filter \(.*\) finds them/\1/p' <<<"$output")")" = 1 ]
 	cell -q db put "$item" id=3 name=ada qty=7 kind=PLAIN
 	site_undo
+
+	run -1 cell db put "$item" id=3 kind=GIFT
+	says 'the deployed version of shop lacks GIFT of item.kind'
+	run -1 cell db put "$item" <<<'{"id": 4, "name": "cy", "qty": 1, "kind": "GIFT"}'
+	says 'lacks GIFT of item.kind'
+	run -1 cell db update "$item" --where true kind=GIFT
+	says 'lacks GIFT of item.kind'
+	if [ "$database" = celldb ]; then
+		run -1 cell db sql --write 'UPDATE item SET kind = 1'
+		says 'lacks GIFT, which SQL could store'
+		cell -q db sql --write 'UPDATE item SET qty = 1'
+	fi
+	cell -q db update "$item" --where true kind=PLAIN
+	site_undo
+	cell -q db put "$item" id=3 kind=GIFT
 }
 
-@test "an undo past an enumerator is refused for a list, whose values no filter finds" {
+@test "an undo past an enumerator names the row whose list has it" {
 	shop_change "s|^struct .* item {|enum kind { PLAIN }; &|
 		s|/\* members|size_t n_kinds; const enum kind *kinds; &|"
 	site_deploy -q
@@ -201,8 +216,13 @@ qty_drop='s/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty =
 	site_deploy -q
 	cell -q db put "$item" id=3 name=ada qty=7 kinds='["GIFT"]'
 	run -1 site_undo
-	says 'this version lacks GIFT of item.kinds, and the rows could not be searched'
-	site_undo --accept old-version
+	says "this version cannot read 1 row of item, since 'kinds' has GIFT"
+	says 'change or delete them first; the first has id 3'
+	[[ $output != *warning* ]]
+	cell -q db put "$item" id=3 kinds='["PLAIN"]'
+	site_undo
+	run -1 cell db put "$item" id=3 kinds='["PLAIN", "GIFT"]'
+	says 'lacks GIFT of item.kinds'
 }
 
 @test "a column that was narrowed again is widened by an undo" {
