@@ -46,6 +46,9 @@ int program_start(struct program *ret, const struct backups *self, struct cell_c
 /* Wait for its end. *RET_STATUS is that of waitpid(2). */
 int program_wait(struct program *program, struct cell_call *call, int *ret_status);
 
+/* Replace all but ASCII text, since a message takes only valid text. */
+void printed_make_plain(char *text, size_t len);
+
 /* The end of what it has printed since the last time, as plain text in CALL. Never NULL. */
 const char *program_printed(struct program *program, struct cell_call *call);
 

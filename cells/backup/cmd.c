@@ -1,4 +1,5 @@
 /* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
+#include "cmd/record.h"
 #include "cmd/remote.h"
 
 #include <cell/internal/command_audit.h>
@@ -47,6 +48,8 @@ static const struct opts_command backup_table = {
 			  .help = "FILE is a folder, which keeps the last N backups" },
 			{ 0, "pipe", OPTS_TEXT, AT(pipe), .value = "COMMAND",
 			  .help = "instead of FILE, write to this shell command's stdin" },
+			{ 0, "read-back", OPTS_TEXT, AT(read_back), .value = "COMMAND",
+			  .help = "check that this shell command prints the backup; alone, the last one" },
 			{ 0, "secret", OPTS_TEXT, AT(secret), .value = "NAME",
 			  .help = "the secret with the key for S3" },
 			{ 0, "every", OPTS_DURATION, AT(every_ns), .value = "DURATION",
@@ -133,6 +136,12 @@ static const char *mistake_find(const struct backup_options *options, const char
 {
 	const bool has_every = options->every_ns != UNSET;
 
+	if (options->read_back && !options->pipe) {
+		if (has_saving_option(options) || has_every || path || options->verify ||
+		    options->schedule || options->keys || options->secret)
+			return "--read-back goes with --pipe, or stands alone";
+		return NULL;
+	}
 	if (options->verify && (has_saving_option(options) || has_every || options->schedule))
 		return "--verify only reads: leave out the other options";
 	if (options->schedule && (has_saving_option(options) || has_every || path))
@@ -174,6 +183,8 @@ static int backup(struct command *command, struct backup_options *options, const
 		options->keep = has_every ? KEEP_DEFAULT : 0;
 	if (options->part)
 		return backup_part(command);
+	if (options->read_back && !options->pipe)
+		return record_confirm(command, options->read_back);
 	if (options->verify)
 		return backup_verify(command, options, path);
 	if (options->schedule)

@@ -129,6 +129,13 @@ int program_wait(struct program *program, struct cell_call *call, int *ret_statu
 	return 0;
 }
 
+void printed_make_plain(char *text, size_t len)
+{
+	for (size_t i = 0; i < len; i++)
+		if (text[i] != '\n' && (text[i] < ' ' || text[i] > '~'))
+			text[i] = '?';
+}
+
 const char *program_printed(struct program *program, struct cell_call *call)
 {
 	char *text = cell_arena_alloc(cell_arena(call), PRINTED_MAX_BYTES + 1);
@@ -144,10 +151,7 @@ const char *program_printed(struct program *program, struct cell_call *call)
 		return "";
 	program->n_read += n;
 	text[n] = '\0';
-	/* Another program may print anything, and a message takes only valid text. */
-	for (ssize_t i = 0; i < n; i++)
-		if (text[i] != '\n' && (text[i] < ' ' || text[i] > '~'))
-			text[i] = '?';
+	printed_make_plain(text, (size_t)n);
 	return text;
 }
 

@@ -1,5 +1,7 @@
 #include "backup.h"
 
+#include "last.h"
+
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
@@ -22,6 +24,8 @@
 #define SLEEP_MAX_MS (10 * 60 * 1000)
 /* Health shows a backup that takes longer than this, and than its period. */
 #define SLOW_MS (60 * 60 * 1000)
+/* The nucleus counts no older backup. */
+#define LAST_MAX_S (26 * 60 * 60)
 /* The end of a backup's name; see cell-backup(1). The owner may have compressed the file. */
 #define NAME_END "-[0-9]???????[-]??????.???.tar*"
 
@@ -327,6 +331,50 @@ static const char *last_trouble(const struct backups *self, struct cell_call *ca
 	return NULL;
 }
 
+/* Whether loss_find() looks after the folder of PATH. */
+static bool is_scheduled_place(const struct backup_schedule *schedule, const char *path)
+{
+	const char *rest;
+
+	if (!schedule->n_words || !schedule->tried_ms)
+		return false;
+	rest = text_after(path, schedule->words[schedule->n_words - 1]);
+	return rest && rest + 1 == base_name(path) && fnmatch("*" NAME_END, rest, 0) == 0;
+}
+
+/* A file that has gone may be safe on another machine, so the result is unknown. */
+static void record_check(const struct backups *self, struct checks *checks, const char *name)
+{
+	struct last_backup last;
+	struct cell_error why;
+	struct stat file;
+	int err = last_read(&last, self->folder, name, &why);
+
+	if (err == -ENOENT)
+		return;
+	if (err) {
+		checks_unknown(checks, "backup", checks_text(checks, "%s", why.text),
+			       "make a new backup");
+		return;
+	}
+	if (last.is_stored || last.made_s + LAST_MAX_S < (uint64_t)time(NULL))
+		return;
+	if (!*last.path) {
+		checks_unknown(
+			checks, "backup", "its last backup went to a command, and is not verified",
+			"run `cell backup --read-back COMMAND` with a command that prints it; add that option to --pipe, too");
+		return;
+	}
+	if (is_scheduled_place(&self->schedule, last.path) ||
+	    (stat(last.path, &file) == 0 && (uint64_t)file.st_size == last.bytes))
+		return;
+	printed_make_plain(last.path, strlen(last.path));
+	checks_unknown(
+		checks, "backup",
+		checks_text(checks, "its last backup is no longer at '%s'", last.path),
+		"if you have moved it, run `cell backup --read-back COMMAND` with a command that prints it; else make a new one");
+}
+
 int schedule_report(struct cell_call *call, void *self, struct ops_check_report *out)
 {
 	const char *trouble;
@@ -339,6 +387,8 @@ int schedule_report(struct cell_call *call, void *self, struct ops_check_report 
 	if (trouble)
 		checks_fail(&checks, "backup", trouble,
 			    "run the command that `cell backup --schedule` prints");
+	record_check(self, &checks, LAST_OF_NODE);
+	record_check(self, &checks, LAST_OF_MESH);
 	return checks.err;
 }
 

@@ -284,7 +284,7 @@ static void mesh_key_check(struct checks *checks, const char *last_backup)
 		checks_fail(
 			checks, "backup",
 			"only this node has the mesh key, and no backup of that is on record",
-			"run `cell backup --force node.tar`, and keep the file elsewhere");
+			"run `cell backup --force node.tar`, and keep a copy elsewhere");
 }
 
 static void backup_check(struct checks *checks, bool is_server)
@@ -292,7 +292,7 @@ static void backup_check(struct checks *checks, bool is_server)
 	const char *remedy =
 		is_server
 			? "run `cell backup --mesh --every 1d backups`, and keep copies elsewhere"
-			: "run `cell backup --force node.tar` daily, and keep the file elsewhere";
+			: "run `cell backup --force node.tar` daily, and keep a copy elsewhere";
 	const char *path = checks_text(checks, "%s/" BACKUP_FILE, cell_state_folder() ?: "");
 	long long saved_s = 0, hours;
 	char text[BACKUP_FILE_BYTES] = "";

@@ -24,7 +24,7 @@ struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
 	bool same_mesh, mesh_key;
 	struct opts_list without;
-	const char *statedir, *db_keys, *keys, *pipe, *secret;
+	const char *statedir, *db_keys, *keys, *pipe, *read_back, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
 	uint64_t every_ns; /* 0 ends the schedule */
 };
@@ -91,6 +91,9 @@ void pause_await(struct command *command, const json_t *cells);
 /* In the state directory of a restored copy: a word for the names of its backups. */
 #define COPY_FILE "backup" SHIPPED_STATE_SUFFIX "/copy"
 
+#define NOT_VERIFIED                                                                         \
+	"the backup is not verified: add --read-back with a command that prints it"
+
 struct target {
 	struct command *command;
 	const struct backup_options *options;
@@ -98,6 +101,7 @@ struct target {
 	const char *folder; /* of that file; or for temporary ones */
 	const char *stem;   /* of the names in a folder of backups */
 	const char *temporary;
+	const char *statedir;  /* of the node */
 	struct remote *remote; /* NULL unless it goes to S3 */
 	int fd;
 };
@@ -120,6 +124,8 @@ int target_finish(struct target *target, const json_t *contents);
 int target_open_beside(struct target *ret, const struct target *backup, const char *name);
 /* Give the backups of the node in STATEDIR names of their own, unlike its original's. */
 int target_mark_copy(struct command *command, const char *statedir);
+/* Start the shell's LINE with IN and OUT; -1 is ours. Returns 0 or -errno. */
+int target_shell_start(const char *line, int in, int out, pid_t *ret_pid);
 /* Say where WHAT has gone. */
 void target_note(const struct target *target, const char *what, uint64_t bytes);
 void target_close(struct target *target);

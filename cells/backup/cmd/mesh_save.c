@@ -1,5 +1,6 @@
 /* cell backup --mesh: it leads the parts of all servers, and puts their files into one. */
 #include "mesh.h"
+#include "record.h"
 
 #include "gateway.cell.h"
 
@@ -28,7 +29,8 @@ static json_t *first_step(const struct backup_options *options)
 
 static json_t *last_step(const struct saving *saving)
 {
-	return json_pack("{s:b}", "is_incomplete", plan_gap(saving->contents) != NULL);
+	return json_pack("{s:b, s:s}", "is_incomplete", plan_gap(saving->contents) != NULL,
+			 "leader", saving->node.node);
 }
 
 static bool has_session(const struct servers *servers, const char *node)
@@ -226,7 +228,8 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 	r = file_write(mesh, target->fd);
 	if (r < 0)
 		return r;
-	return target_finish(target, mesh->saving->contents);
+	return target_finish(target, mesh->saving->contents)
+		       ?: record_make(target, mesh->saving->contents);
 }
 
 int mesh_save(struct saving *saving, struct target *target)

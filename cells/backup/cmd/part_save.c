@@ -10,6 +10,7 @@
  *	6. Deliveries and publishers go on. The nodes save the rest, in turn.
  */
 #include "mesh.h"
+#include "record.h"
 
 #include "ops.cell.h"
 
@@ -281,7 +282,10 @@ int part_save(struct part *part)
 					saving.contents));
 	if (r < 0)
 		return r;
-	if (!json_flag(part->step, "is_incomplete"))
+	if (!json_flag(part->step, "is_incomplete")) {
 		save_record(part->command);
+		record_drop(part->command, part->node.statedir,
+			    strcmp(show_text(part->step, "leader"), part->node.node) == 0);
+	}
 	return part_answer(part, json_object());
 }

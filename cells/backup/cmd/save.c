@@ -1,4 +1,5 @@
 #include "mesh.h"
+#include "record.h"
 
 #include "ops_checks.cell.h"
 
@@ -548,6 +549,8 @@ static int node_save(struct saving *saving, struct target *target)
 
 	save_verify(saving);
 	r = save_node(saving, target->fd) ?: target_finish(target, saving->contents);
+	if (r == 0)
+		r = record_make(target, saving->contents);
 	/* Only now, so that the cells are saved close together in time. */
 	if (json_array_size(saving->awaited))
 		bar_step(&saving->bar, "waiting for", "deployed cells", 0);

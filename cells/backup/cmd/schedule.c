@@ -7,6 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/text.h>
 #include <limits.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
@@ -30,6 +31,8 @@ static size_t words_make(struct command *command, const struct backup_options *o
 		words[n++] = command_text(command, "--keys=%s", options->keys);
 	if (options->secret)
 		words[n++] = command_text(command, "--secret=%s", options->secret);
+	if (options->read_back)
+		words[n++] = command_text(command, "--read-back=%s", options->read_back);
 	if (options->pipe) {
 		words[n++] = command_text(command, "--pipe=%s", options->pipe);
 	} else {
@@ -101,6 +104,8 @@ int schedule_set(struct command *command, const struct backup_options *options,
 		return r;
 	if (path == folder)
 		volatile_warn(command, folder);
+	if (options->pipe && !options->read_back)
+		backup_warn(command, NOT_VERIFIED);
 	if (command->is_json)
 		return schedule_show(command);
 	if (options->every_ns && path == folder)
@@ -145,28 +150,38 @@ static const char *period_of(struct command *command, uint64_t ms)
 	return command_text(command, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
 }
 
+static bool has_option(const struct backup_schedule *schedule, const char *start)
+{
+	for (size_t i = 0; i < schedule->n_words; i++)
+		if (starts_with(schedule->words[i], start))
+			return true;
+	return false;
+}
+
 int schedule_show(struct command *command)
 {
 	struct backup_schedule schedule;
 	char tried[TEXT_TIME_SIZE] = "";
 	const char *line;
-	bool is_paused;
+	bool is_paused, reads_back;
 	int r = backup_get_schedule(command_call(command), &schedule);
 
 	if (r < 0)
 		return r;
 	line = line_of(command, &schedule);
 	is_paused = !schedule.every_ms && schedule.n_words;
+	reads_back = has_option(&schedule, "--read-back=");
 	if (schedule.tried_ms)
 		(void)text_timestamp_write(tried, (int64_t)(schedule.tried_ms / 1000), 0);
 	if (command->is_json)
 		return command_json(command,
-				    json_pack("{s:I, s:s?, s:s?, s:s?, s:s?}", "every_ms",
-					      (json_int_t)schedule.every_ms, "command",
-					      schedule.every_ms ? line : NULL, "resume",
-					      is_paused ? line : NULL, "last",
+				    json_pack("{s:I, s:s?, s:s?, s:s?, s:s?, s:b}",
+					      "every_ms", (json_int_t)schedule.every_ms,
+					      "command", schedule.every_ms ? line : NULL,
+					      "resume", is_paused ? line : NULL, "last",
 					      *tried ? tried : NULL, "failure",
-					      *schedule.failure ? schedule.failure : NULL));
+					      *schedule.failure ? schedule.failure : NULL,
+					      "read_back", reads_back));
 	if (is_paused) {
 		out_print(&command->out, OUT_WARN,
 			  "paused by a restore; to resume it, run: %s\n", line);
@@ -184,6 +199,9 @@ int schedule_show(struct command *command)
 			  "to make one now, run: %s --every=%s\n",
 			  tried, schedule.failure, line,
 			  period_of(command, schedule.every_ms));
+	else if (*tried && has_option(&schedule, "--pipe=") && !reads_back)
+		out_print(&command->out, OUT_WARN, "the backup of %s is not verified\n%s",
+			  tried, *schedule.warnings ? schedule.warnings : NOT_VERIFIED "\n");
 	else if (*tried)
 		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n%s", tried,
 			  schedule.warnings);

@@ -181,7 +181,9 @@ int target_open(struct target *ret, struct command *command,
 		const struct backup_options *options, const struct core_node_status *node,
 		const char *path)
 {
-	*ret = (struct target){ .command = command, .options = options, .fd = -1 };
+	*ret = (struct target){
+		.command = command, .options = options, .statedir = node->statedir, .fd = -1
+	};
 	if (options->keep && stem_choose(ret, node) < 0)
 		return command->error.code;
 	if (options->pipe) {
@@ -294,7 +296,7 @@ static int pipe_fill(int from, int to)
 	return r;
 }
 
-static int shell_start(const char *line, int in, int out, pid_t *ret_pid)
+int target_shell_start(const char *line, int in, int out, pid_t *ret_pid)
 {
 	const char *const argv[] = { "sh", "-c", line, NULL };
 	struct subprocess shell = SUBPROCESS("/bin/sh", argv);
@@ -315,7 +317,7 @@ static int shell_feed(const char *line, int from, int out, int *ret_status)
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -errno;
-	r = shell_start(line, ends[0], out, &pid);
+	r = target_shell_start(line, ends[0], out, &pid);
 	(void)close(ends[0]);
 	if (r < 0) {
 		(void)close(ends[1]);
@@ -439,6 +441,9 @@ void target_note(const struct target *target, const char *what, uint64_t bytes)
 	/* Only the command knows whether it has stored the backup. */
 	if (target->path)
 		command_note(command, "saved %s in '%s', %s, %s", what, target->path,
+			     out_bytes(size, bytes), keys);
+	else if (target->options->read_back)
+		command_note(command, "saved %s and read it back, %s, %s", what,
 			     out_bytes(size, bytes), keys);
 	else
 		command_note(command, "the command has read the backup of %s, %s, %s", what,

@@ -79,7 +79,7 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 		[[ $output == "cell backup: the command of --pipe has printed data"* ]]
 		[ "${#lines[@]}" = 1 ]
 	done
-	cell backup --json --pipe 'cat >node.tar; echo stored' >list 2>said
+	cell backup --json --pipe 'cat >node.tar; echo stored' --read-back 'cat node.tar' >list 2>said
 	grep -qx stored said
 	jq -e .cells list
 	run -1 grep warning said
@@ -89,9 +89,41 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 
 @test "a command that prints enough for a compressed backup gets a warning" {
 	run -0 cell -q backup --pipe 'gzip | od -tx8 -An'
-	[[ ${lines[-1]} == *"warning: the command of --pipe has printed"*"not kept"* ]]
+	[[ $output == *"warning: the command of --pipe has printed"*"not kept"* ]]
 	run -0 cell backup --pipe 'cat >/dev/null'
 	[[ $output == *"the command has read the backup of"* && $output != *saved* ]]
+}
+
+@test "a piped backup is not verified unless a command reads it back" {
+	run -0 cell -q backup --pipe 'cat >/dev/null'
+	[[ $output == *"warning: the backup is not verified"*--read-back* ]]
+	run -0 cell -q backup --pipe 'gzip >node.tar.gz' --read-back 'zcat node.tar.gz'
+	[ -z "$output" ]
+	# The file of the backup before is no proof.
+	run -1 cell backup --pipe 'cat >/dev/null' --read-back 'zcat node.tar.gz'
+	[[ $output == *"--read-back has printed"*"not the backup"* ]]
+	run -1 cell backup --pipe 'cat >node.tar' --read-back 'cat node.tar; exit 3'
+	[[ $output == *"--read-back has ended with status 3" ]]
+	run -1 cell backup --pipe 'cat >/dev/null' --read-back yes
+	run -2 cell backup --read-back 'cat other.tar' other.tar
+	run -2 cell backup --every 1d --read-back 'cat node.tar'
+
+	cell -q backup --every 1d --pipe 'cat >/dev/null'
+	until_so 30 schedule_says '.last != null and .failure == null and .read_back == false'
+	cell -q health backup
+	run -0 cell backup --schedule
+	[[ $output == *"is not verified"* && $output != *"is whole"* ]]
+	cell -q backup --every 1d --pipe 'cat >/dev/null' --read-back true
+	until_so 30 is_unhealthy "not the backup"
+	cell -q backup --every 1d --pipe "cat >'$PWD/node.tar'" --read-back "cat '$PWD/node.tar'"
+	until_so 30 schedule_says '.last != null and .failure == null and .read_back'
+}
+
+@test "the record of the last backup, in format 1, is read" {
+	run -3 cell backup --read-back true
+	install -D "$CELL_TOP/tests/formats/backup-last-1" "$CELL_STATEDIR/backup.shipped/last"
+	run -1 cell backup --read-back 'echo other'
+	cell backup --read-back 'echo hello'
 }
 
 @test "health fails when the file of the last scheduled backup is gone" {

@@ -5,6 +5,7 @@ load "$CELL_TOP/tests/lib/replicas"
 load "$CELL_TOP/tests/lib/deploy"
 load "$CELL_TOP/tests/lib/clock"
 load "$CELL_TOP/tests/lib/etcd"
+load "$CELL_TOP/tests/lib/servers"
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
 
@@ -55,7 +56,8 @@ obey() {
 	cp "$CELL_TOP/tests/formats/last-backup-1" "${home[2]}/state/nucleus/last-backup"
 	for text in "hours old" "no backup" "no backup"; do
 		becomes backup failed "$text"
-		obey
+		# Each node needs a file of its own.
+		obey "$(mktemp -d -p .)"
 	done
 	until_so 40 cell health --mesh --redundancy
 
@@ -98,6 +100,50 @@ obey() {
 	becomes backup failed "the last backup has failed"
 	mesh_on 2 cell -q backup --every 1d "$PWD/saves"
 	becomes backup passing
+}
+
+@test "a backup that is piped or has left its place is unknown until it is read back" {
+	mesh_up 1
+	until_so 40 cell health nucleus
+	cell -q backup node.tar
+	is backup passing
+	mv node.tar away.tar
+	is backup unknown "no longer at '$PWD/node.tar'"
+	cell health
+	run -1 cell backup --read-back 'head -c 512 away.tar'
+	is backup unknown
+	cell backup --read-back cat <away.tar
+	is backup passing
+
+	cell -q backup node.tar
+	: >node.tar
+	is backup unknown "no longer at"
+	cell -q backup --pipe 'cat >/dev/null'
+	is backup unknown "not verified"
+	cell -q backup --pipe 'cat >node.tar' --read-back 'cat node.tar'
+	is backup passing
+
+	cell -q backup --every 1d saves
+	until_so 30 sh -c 'cell backup --schedule | grep "is whole"'
+	cell -q backup --every 0
+	is backup passing
+	rm -r saves
+	is backup unknown "no longer at"
+	cell -q backup --force node.tar
+	is backup passing
+}
+
+@test "the node that has led a backup of the mesh answers for its file" {
+	servers_start 3
+	cell -q backup --mesh mesh.tar
+	becomes backup passing
+	rm mesh.tar
+	is backup unknown "no longer at"
+	# This one has no other server.
+	cell -q backup node.tar
+	is backup unknown "mesh.tar"
+	mesh_on 2 cell -q backup --mesh other.tar
+	is backup passing
 }
 
 @test "a node is unknown until it lets us observe, and then its faults count" {

@@ -1,0 +1,181 @@
+#include "record.h"
+
+#include "../last.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/path.h>
+#include <cell/internal/subprocess.h>
+#include <fcntl.h>
+#include <time.h>
+
+static const char *folder_of(struct command *command, const char *statedir)
+{
+	return command_text(command, "%s/backup" SHIPPED_STATE_SUFFIX, statedir);
+}
+
+/* Set the size and the digest of *OUT to those of FD. It stops after more than MAX_BYTES. */
+static int digest_take(int fd, uint64_t max_bytes, struct last_backup *out)
+{
+	static uint8_t chunk[TAR_CHUNK_BYTES];
+	uint8_t sum[LAST_DIGEST_DIGITS / 2];
+	crypto_generichash_state state;
+	ssize_t n = 1;
+
+	(void)crypto_generichash_init(&state, NULL, 0, sizeof sum);
+	for (out->bytes = 0; n && out->bytes <= max_bytes; out->bytes += (uint64_t)n) {
+		n = TEMP_FAILURE_RETRY(read(fd, chunk, sizeof chunk));
+		if (n < 0)
+			return -errno;
+		(void)crypto_generichash_update(&state, chunk, (size_t)n);
+	}
+	(void)crypto_generichash_final(&state, sum, sizeof sum);
+	(void)sodium_bin2hex(out->digest, sizeof out->digest, sum, sizeof sum);
+	return 0;
+}
+
+/* digest_take() for what the shell's LINE prints. */
+static int output_take(struct command *command, const char *line, uint64_t max_bytes,
+		       struct last_backup *out)
+{
+	int ends[2], status = 0, r;
+	pid_t pid = 0;
+
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return path_fail(&command->error, -errno, "run", line);
+	r = target_shell_start(line, -1, ends[1], &pid);
+	(void)close(ends[1]);
+	if (r == 0)
+		r = digest_take(ends[0], max_bytes, out);
+	(void)close(ends[0]);
+	if (pid)
+		r = subprocess_wait(pid, &status) ?: r;
+	if (r < 0)
+		return path_fail(&command->error, r, "run", line);
+	if (status && out->bytes <= max_bytes)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "the command of --read-back has ended with status %d",
+				    subprocess_code(status));
+	return 0;
+}
+
+static int difference_fail(struct command *command, const struct last_backup *copy)
+{
+	return command_fail(command, CELL_DATA_LOSS,
+			    "the command of --read-back has printed %" PRIu64
+			    " bytes that are not the backup: it must print the last one, "
+			    "decrypted and decompressed",
+			    copy->bytes);
+}
+
+/* Root may back up a user's node, whose cell must own its folder. */
+static int record_put(struct command *command, const char *statedir, const char *name,
+		      const struct last_backup *last)
+{
+	const char *folder = folder_of(command, statedir);
+	const bool is_new = mkdir(folder, 0700) == 0;
+	cell_cleanup(fd_close) int fd =
+		open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat state;
+	int r;
+
+	if (fd < 0 || stat(statedir, &state) < 0)
+		return path_fail(&command->error, -errno, "write in", folder);
+	if (is_new && geteuid() == 0 && fchown(fd, state.st_uid, (gid_t)-1) < 0)
+		return path_fail(&command->error, -errno, "write in", folder);
+	r = last_write(last, command_text(command, "/proc/self/fd/%d", fd), name);
+	return r < 0 ? path_fail(&command->error, r, "write in", folder) : 0;
+}
+
+static int pipe_check(const struct target *target, struct last_backup *last)
+{
+	struct command *command = target->command;
+	struct last_backup copy = { 0 };
+	int r;
+
+	if (!target->options->read_back) {
+		backup_warn(command, NOT_VERIFIED);
+		return 0;
+	}
+	r = output_take(command, target->options->read_back, last->bytes, &copy);
+	if (r < 0)
+		return r;
+	if (strcmp(copy.digest, last->digest) != 0)
+		return difference_fail(command, &copy);
+	last->is_stored = true;
+	return 0;
+}
+
+int record_make(const struct target *target, const json_t *contents)
+{
+	struct last_backup last = { .made_s = (uint64_t)time(NULL),
+				    .is_stored = target->remote != NULL };
+	const char *name = target->options->mesh ? LAST_OF_MESH : LAST_OF_NODE;
+	struct command *command = target->command;
+	int r = -ESPIPE;
+
+	if (lseek(target->fd, 0, SEEK_SET) == 0)
+		r = digest_take(target->fd, UINT64_MAX, &last);
+	if (r < 0)
+		return path_fail(&command->error, r, "read the backup in", target->folder);
+	if (target->options->pipe)
+		r = pipe_check(target, &last);
+	else if (!target->remote && !realpath(target->path, last.path))
+		last.path[0] = '\0';
+	if (r < 0 || plan_gap(contents))
+		return r;
+	/* A full disk must not fail the backup that rescues its data. */
+	if (record_put(command, target->statedir, name, &last) < 0) {
+		backup_warn(command, "`cell health` will not check this backup: %s",
+			    command->error.text);
+		command->error.code = 0;
+	}
+	return 0;
+}
+
+void record_drop(struct command *command, const char *statedir, bool is_leader)
+{
+	const char *folder = folder_of(command, statedir);
+
+	(void)unlink(command_text(command, "%s/" LAST_OF_NODE, folder));
+	if (!is_leader)
+		(void)unlink(command_text(command, "%s/" LAST_OF_MESH, folder));
+}
+
+int record_confirm(struct command *command, const char *line)
+{
+	static const char *const names[] = { LAST_OF_NODE, LAST_OF_MESH };
+	struct last_backup lasts[2] = { 0 }, copy = { 0 };
+	struct core_node_status node;
+	uint64_t max_bytes = 0;
+	int r = core_status(command_call(command), &node);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < 2; i++) {
+		struct cell_error why;
+
+		r = last_read(&lasts[i], folder_of(command, node.statedir), names[i], &why);
+		if (r < 0 && r != -ENOENT)
+			return command_fail(command, r, "%s", why.text);
+		if (lasts[i].bytes > max_bytes)
+			max_bytes = lasts[i].bytes;
+	}
+	if (!max_bytes)
+		return command_fail(
+			command, CELL_NOT_FOUND,
+			"this node has stored no backup: run this where it was made");
+	r = output_take(command, line, max_bytes, &copy);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < 2; i++) {
+		if (strcmp(copy.digest, lasts[i].digest) != 0)
+			continue;
+		lasts[i].is_stored = true;
+		r = record_put(command, node.statedir, names[i], &lasts[i]);
+		if (r == 0)
+			command_note(command, "the copy is the last backup, and is whole");
+		return r;
+	}
+	return difference_fail(command, &copy);
+}

@@ -1,0 +1,16 @@
+/* Keeps the record of ../last.h, and compares the output of --read-back with it. */
+#pragma once
+
+#include "backup.h"
+
+/*
+ * TARGET has its backup. Read that back if the options say how; a difference is an error.
+ * Record it unless CONTENTS say that it is incomplete.
+ */
+int record_make(const struct target *target, const json_t *contents);
+
+/* A backup of the mesh has replaced this node's last one. IS_LEADER: this node stores it. */
+void record_drop(struct command *command, const char *statedir, bool is_leader);
+
+/* cell backup --read-back LINE, without --pipe: confirm a copy of the last backup. */
+int record_confirm(struct command *command, const char *line);

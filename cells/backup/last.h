@@ -1,0 +1,31 @@
+/*
+ * The record of where the last backup went. The command writes it into the folder of the cell
+ * backup, which reports on it. The nucleus knows only when that backup was made.
+ */
+#pragma once
+
+#include <cell/error.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* A node's backup does not replace one of the mesh, so each has its own file. */
+#define LAST_OF_NODE "last"
+#define LAST_OF_MESH "last-mesh"
+
+#define LAST_DIGEST_DIGITS 64
+
+struct last_backup {
+	uint64_t made_s; /* since 1970 */
+	uint64_t bytes;
+	char digest[LAST_DIGEST_DIGITS + 1]; /* as of `b2sum -l 256` */
+	bool is_stored;                      /* it was read back, or S3 has taken it */
+	char path[PATH_MAX];                 /* the whole path; "" if it is no file here */
+};
+
+/* Read the record NAME in FOLDER. Returns 0, -ENOENT, CELL_DATA_LOSS or -errno. Blocks. */
+int last_read(struct last_backup *ret, const char *folder, const char *name,
+	      struct cell_error *err);
+
+/* Replace it. Returns 0 or -errno. Blocks. */
+int last_write(const struct last_backup *last, const char *folder, const char *name);
