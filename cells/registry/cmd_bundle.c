@@ -4,6 +4,7 @@
 #include "base/disk.h"
 #include "build/build.h"
 #include "bundle/ignore.h"
+#include "bundle/omitted.h"
 #include "bundle/pack.h"
 #include "bundle/pieces.h"
 #include "bundle/stale.h"
@@ -136,6 +137,24 @@ static void stale_warn(struct command *command, const struct cell_manifest *mani
 			     has_makefile ? "run `cell build`" : "build it"));
 }
 
+static int omitted_check(struct command *command, const struct cell_manifest *manifest)
+{
+	struct omission *all;
+	const size_t n = omitted_find(path_parent(manifest->path), manifest->program, &all);
+
+	for (size_t i = 0; i < n; i++) {
+		const char *text = string_format(
+			"%s lacks the %s '%s', which is in %s; link that archive between "
+			"-Wl,--whole-archive and -Wl,--no-whole-archive, or delete it if it is unused",
+			manifest->name, all[i].kind, all[i].name, all[i].archive);
+
+		if (all[i].is_certain)
+			return command_fail(command, CELL_FAILED_PRECONDITION, "%s", text);
+		warn(command, text);
+	}
+	return 0;
+}
+
 /* SOURCE is what --json says of where it came from. */
 static int bundle(struct command *command, const struct options *options, const char *path,
 		  const char *source)
@@ -153,6 +172,9 @@ static int bundle(struct command *command, const struct options *options, const 
 		command_note(command, "warning: %s.facts: a deployed cell gets no roles",
 			     manifest->name);
 	stale_warn(command, manifest);
+	r = omitted_check(command, manifest);
+	if (r < 0)
+		return r;
 	r = pack_cell(path, options->manifest, on_progress, &meter, &secrets, &inventory,
 		      &command->error);
 	out_progress_end(&meter.line);

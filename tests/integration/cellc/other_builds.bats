@@ -45,6 +45,15 @@ teardown() {
 	rm -rf "$dir"
 }
 
+libraries=("-Wl,--start-group" "$CELL_BUILD"/lib/libcell{-main,,store,-jobs}.a "-Wl,--end-group"
+	-lev -llmdb -lprotobuf-c -lsodium -ljansson -lm)
+
+# compile WORD...: without --with-cell
+compile() {
+	for provider in macro celldb validate jobs; do cell -q run $provider; done
+	cellc -std=gnu2x "-I$CELL_BUILD/include" "-I$CELL_BUILD/gen" "$@"
+}
+
 # serves AMOUNT: both handlers answer, and the request is checked
 serves() {
 	cell call bank deposit "{\"owner\": \"ada\", \"amount\": $1}"
@@ -100,8 +109,6 @@ runs_and_deploys() {
 }
 
 @test "without --with-cell, a link names the handlers that stay in an archive" {
-	local libraries=("-Wl,--start-group" "$CELL_BUILD"/lib/libcell{-main,,store}.a "-Wl,--end-group"
-		-lev -llmdb -lprotobuf-c -lsodium -ljansson -lm)
 	cellc --with-cell -c bank.c reports.c
 	ar rcs libreports.a reports.o
 	run -0 cellc -o bank bank.o libreports.a "${libraries[@]}"
@@ -117,6 +124,103 @@ runs_and_deploys() {
 	echo 'int main(void) { return 0; }' >tool.c
 	run -0 cellc -o tool tool.c libreports.a "${libraries[@]}"
 	[ -z "$output" ]
+}
+
+@test "with -flto, a link names them too, and --with-cell keeps them" {
+	# This object has no table, and so no note that would keep it from being slim.
+	cat >ping.c <<-'C'
+		#include <cell/cell.h>
+		[[cell::service("bank")]];
+		[[cell::handler]] static int ping(struct cell_call *call) { return 0; }
+	C
+	for way in 'gcc rcs -fno-fat-lto-objects' 'gcc rcsT -ffat-lto-objects' 'clang rcs -O2'; do
+		read -r CELLC_CC keys option <<<"$way"
+		export CELLC_CC
+		compile -flto "$option" -c bank.c ping.c
+		rm -f libping.a
+		ar "$keys" libping.a ping.o
+		run -0 cellc -flto -s -o bank bank.o libping.a "${libraries[@]}"
+		[[ $output == *"warning: "*"handler 'ping'"*'libping.a(ping.o)'* ]]
+		run -0 cellc --with-cell -flto -s -Wl,--gc-sections -o bank bank.o libping.a
+		[ -z "$output" ]
+		grep -q Bank/Ping bank
+	done
+}
+
+@test "a link names the tables, jobs, hooks and whole services that stay in an archive" {
+	cat >hook.c <<-'C'
+		#include "bank.h"
+		struct [[db::table]] note { [[db::key]] uint64_t id; };
+		[[cell::start]] static int warm(struct cell_call *call) { return 0; }
+	C
+	echo 'jobs = app' >>bank.cell
+	cat >job.c <<-'C'
+		#include <cell/cell.h>
+		#include <cell/jobs.h>
+		[[cell::service("night")]];
+		struct [[cell::message]] day { uint64_t id; };
+		[[jobs::task]] static int sweep(struct cell_call *call, const struct day *in) { return 0; }
+	C
+	printf '#include "bank.h"\nint unused(void) { return 0; }\n' >unused.c
+	compile -c bank.c hook.c job.c unused.c
+	ar rcs libmore.a hook.o job.o unused.o
+	run -0 cellc -o bank bank.o libmore.a "${libraries[@]}"
+	[[ $output == *"'note'"*"'warm'"*"'sweep'"* && ${#lines[@]} == 3 ]]
+}
+
+@test "a deploy refuses a program whose handlers a plain link has left in an archive" {
+	mkdir build
+	for option in -O0 -flto; do
+		compile $option -c bank.c reports.c
+		ar rcs libreports.a reports.o
+		gcc $option -s -o build/bank bank.o libreports.a "${libraries[@]}"
+		run -1 cell deploy --check .
+		[[ $output == *"lacks the handler 'get'"*libreports.a*--whole-archive* ]]
+		run -1 cell deploy .
+	done
+
+	# The archive may be meant for the other program.
+	gcc -flto -o build/admin bank.o -Wl,--whole-archive libreports.a -Wl,--no-whole-archive "${libraries[@]}"
+	run -0 cell deploy --check .
+	[[ $output == *"warning: "*"lacks the handler 'get'"* ]]
+	mv build/admin build/bank
+	run -0 cell deploy .
+	[[ $output != *lacks* ]]
+	serves 5
+}
+
+@test "a deploy passes over the archives of other programs and build folders" {
+	cat >CMakeLists.txt <<-'E'
+		cmake_minimum_required(VERSION 3.19)
+		set(CMAKE_C_COMPILER cellc --with-cell)
+		set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
+		project(bank C)
+		add_library(reports STATIC reports.c)
+		add_library(desk STATIC desk.c)
+		add_executable(bank bank.c)
+		add_executable(front empty.c)
+		target_link_libraries(bank reports)
+		target_link_libraries(front desk)
+	E
+	cat >desk.c <<-'C'
+		#include <cell/cell.h>
+		[[cell::service("front")]];
+		[[cell::handler]] static int ping(struct cell_call *call) { return 0; }
+	C
+	echo 'int nothing;' >empty.c
+	cmake -B build
+	cmake --build build
+	mkdir debug
+	cp build/{CMakeCache.txt,libreports.a} debug
+	sed -i 's/int get(/int fetch(/' reports.c
+	cmake --build build
+	run -0 cell deploy --check .
+	[[ $output != *lacks* ]]
+	grep -q Bank/Fetch build/bank
+
+	rm build/front
+	run -0 cell deploy --check .
+	[[ $output == *"warning: "*"lacks the handler 'ping'"*libdesk.a* ]]
 }
 
 @test "it refuses what such a build would lose" {

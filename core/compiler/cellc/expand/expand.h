@@ -89,6 +89,8 @@ struct expansion {
 	size_t n_numberings;
 	const char **stored; /* those of the section cell_stored */
 	size_t n_stored;
+	const char **registrations; /* results of registration_source(), each once */
+	size_t n_registrations;
 	const char **functions; /* that are declared */
 	size_t n_functions;
 	const struct macro_file *files;  /* beside the build */

@@ -2,6 +2,7 @@
 
 #include "save.h"
 #include "../lock/key.h"
+#include "../output/registration.h"
 
 #include <cell/internal/text.h>
 #include <errno.h>
@@ -235,6 +236,15 @@ static struct expansion_site site_of(struct work *w, const struct item *item,
 	};
 }
 
+static void collect_registration(struct work *w, struct expansion *e, const struct item *item)
+{
+	const char *source =
+		registration_source(item->prepared.declaration, &item->answer.code, w->arena);
+
+	if (source && !strings_have(e->registrations, e->n_registrations, source))
+		*must_add(w->arena, e->registrations, e->n_registrations) = source;
+}
+
 void outcome_collect(struct work *w, struct expansion *e)
 {
 	struct macro_declared *declared = NULL;
@@ -261,6 +271,7 @@ void outcome_collect(struct work *w, struct expansion *e)
 		for (size_t k = 0; k < code->n_files; k++)
 			*must_add(w->arena, files, e->n_files) = code->files[k];
 		collect_pieces(w, e, item);
+		collect_registration(w, e, item);
 		numbering_collect(w, e, item);
 		strings_unite(w->arena, (const char *const **)&e->link, &e->n_link,
 			      item->answer.plan.link, item->answer.plan.n_link);

@@ -159,6 +159,9 @@ static int on_object(void *userdata, const char *member, const uint8_t *bytes, s
 	r = link->runs_no_steps ? steps_refuse(link, bytes, len) : 0;
 	if (r < 0)
 		return r;
+	/* Generated code refers to what it needs of a provider's library. */
+	if (*member && !starts_with(base_name(link->file), "libcell"))
+		link_omitted_read(link, where(link), bytes, len);
 	r = elf_note_read_object(bytes, len, on_note, link, link->err);
 	return r == -EPROTO ? cell_wrap(link->err, r, "%s", where(link)) : r;
 }
@@ -365,7 +368,7 @@ int link_read(struct link *ret, const struct command_line *line, const char *con
 bool link_is_plain(const struct link *link)
 {
 	return link->n_units == 0 && link->n_libraries == 0 && !link->repeated.kind &&
-	       !link_may_omit(link);
+	       !link->n_archived;
 }
 
 /* ---- linking ---- */

@@ -24,6 +24,8 @@ struct link {
 	} * notes;                 /* one of each kind and name */
 	size_t n_notes;
 	size_t n_units, n_libraries;
+	struct link_archived *archived; /* see link_omitted.h */
+	size_t n_archived;
 	struct elf_note repeated; /* a handler that two objects have; its kind is 0 if none */
 	const char *repeated_first; /* the file of the first one */
 	bool is_quiet;              /* print no warnings */

@@ -219,6 +219,8 @@ static const char *tables_add(const char *notes, const struct expansion *expansi
 		section_add(&out, "cell_stored",
 			    expansion->n_declared + expansion->n_numberings + i,
 			    expansion->stored[i]);
+	for (size_t i = 0; i < expansion->n_registrations; i++)
+		strbuf_put(&out, "\n# 1 \"<cell notes>\" 3\n%s", expansion->registrations[i]);
 	return out.text;
 }
 

@@ -81,8 +81,7 @@ static const char *service_of_state(const struct macro_plan_request *request)
 	return NULL;
 }
 
-/* As cell_macro_service() decides it for providers; "" is the program's only service. */
-static const char *service_of(const struct macro_plan_request *request)
+const char *link_names_service(const struct macro_plan_request *request)
 {
 	const struct macro_attribute *handler =
 		builtin_find(request->attributes, request->n_attributes, "handler");
@@ -312,7 +311,8 @@ static void setting_add(struct names *names, const struct macro_plan_request *re
 			const struct attribute *attribute)
 {
 	const struct setting *setting = setting_find(attribute);
-	struct elf_note note = { .kind = ELF_NOTE_ARGUMENT, .text = service_of(request) };
+	struct elf_note note = { .kind = ELF_NOTE_ARGUMENT,
+				 .text = link_names_service(request) };
 	struct cell_arena *arena = names->arena;
 	const char *key = NULL, *all, *name;
 
@@ -341,7 +341,7 @@ static void guard_add(struct names *names, const struct macro_plan_request *requ
 {
 	const struct elf_note note = { .kind = ELF_NOTE_ARGUMENT,
 				       .name = "the guard of the service",
-				       .text = service_of(request) };
+				       .text = link_names_service(request) };
 
 	if (strcmp(attribute->name, "protected") == 0 ||
 	    strcmp(attribute->name, "optional") == 0)
@@ -370,7 +370,8 @@ static const char *camel_of(const char *tag, struct cell_arena *arena)
 static void messages_add(struct names *names, const struct declaration *handler)
 {
 	const struct macro_plan_request *request = &handler->request;
-	struct elf_note note = { .kind = ELF_NOTE_MESSAGE, .text = service_of(request) };
+	struct elf_note note = { .kind = ELF_NOTE_MESSAGE,
+				 .text = link_names_service(request) };
 
 	for (size_t i = 0; i < request->n_types; i++) {
 		const struct macro_type *type = &request->types[i];
@@ -403,7 +404,7 @@ static void handler_add(struct names *names, const struct declaration *function,
 		.kind = ELF_NOTE_HANDLER,
 		.name = argument_text(handler, "name", request->declaration->name),
 		.words = function->at.file,
-		.text = service_of(request),
+		.text = link_names_service(request),
 	};
 	messages_add(names, function);
 }

@@ -14,3 +14,6 @@
  */
 size_t link_names_notes(const struct unit *unit, const struct expansion *expansion,
 			bool is_brief, struct cell_arena *arena, const struct elf_note **ret);
+
+/* As cell_macro_service() decides it for providers; "" is the program's only service. */
+const char *link_names_service(const struct macro_plan_request *request);

@@ -1,101 +1,54 @@
 #include "link_omitted.h"
 
-#include <ctype.h>
+#include "../util/writer.h"
+
+#include <cell/internal/registration.h>
 #include <stdio.h>
-#include <string.h>
 
-/* A handler's record has its full name, such as "cell.bank.v1.Bank/GetAccount". */
-#define VERSION_PART ".v1."
-
-struct program {
-	const char *begin, *end;
+struct link_archived {
+	struct registration registration;
+	const char *where;
 };
 
-/* The rest of the text AT after NAME, which is in camel case there. NULL if it differs. */
-static const char *name_skip(const char *at, const char *end, const char *name)
+static bool is_known(const struct link *link, const struct registration *registration)
 {
-	for (;; at++, name++) {
-		name += strspn(name, "_-.");
-		while (at < end && *at == '_')
-			at++;
-		if (at == end)
-			return NULL;
-		if (!*name)
-			return at;
-		if (tolower((unsigned char)*at) != tolower((unsigned char)*name))
-			return NULL;
-	}
-}
-
-static bool program_has(const struct program *program, const struct elf_note *handler)
-{
-	const char *at = program->begin, *end = program->end;
-
-	while ((at = memmem(at, (size_t)(end - at), VERSION_PART, strlen(VERSION_PART)))) {
-		const char *rest;
-
-		at += strlen(VERSION_PART);
-		/* A note without a service matches any. */
-		if (*handler->text)
-			rest = name_skip(at, end, handler->text);
-		else
-			rest = memchr(at, '/', strnlen(at, (size_t)(end - at)));
-		if (!rest || *rest != '/')
-			continue;
-		rest = name_skip(rest + 1, end, handler->name);
-		if (rest && !*rest)
-			return true;
-	}
-	return false;
-}
-
-static bool program_serves(const struct program *program, const struct link *link,
-			   const char *service)
-{
-	for (size_t i = 0; i < link->n_notes; i++) {
-		const struct elf_note *note = &link->notes[i].note;
-
-		if (note->kind == ELF_NOTE_HANDLER && strcmp(note->text, service) == 0 &&
-		    program_has(program, note))
-			return true;
-	}
-	return false;
-}
-
-static bool is_archived_handler(const struct link_note *known)
-{
-	return known->note.kind == ELF_NOTE_HANDLER && known->is_member;
-}
-
-bool link_may_omit(const struct link *link)
-{
-	for (size_t i = 0; i < link->n_notes; i++)
-		if (is_archived_handler(&link->notes[i]))
+	for (size_t i = 0; i < link->n_archived; i++)
+		if (strcmp(link->archived[i].registration.text, registration->text) == 0)
 			return true;
 	return false;
+}
+
+void link_omitted_read(struct link *link, const char *where, const uint8_t *bytes, size_t len)
+{
+	struct registrations member = { (const char *)bytes, (const char *)bytes + len };
+	struct link_archived it = { .where = where };
+
+	while (registrations_next(&member, &it.registration))
+		if (!is_known(link, &it.registration))
+			*must_add(link->arena, link->archived, link->n_archived) = it;
 }
 
 void link_omitted_report(const struct link *link, const char *path)
 {
-	struct program program;
+	struct registrations program;
 	size_t len;
 
-	if (link->is_quiet || !link_may_omit(link))
+	if (link->is_quiet || !link->n_archived)
 		return;
-	program.begin = (const char *)link_file_map(path, &len);
-	if (!program.begin)
+	program.at = (const char *)link_file_map(path, &len);
+	if (!program.at)
 		return;
-	program.end = program.begin + len;
-	for (size_t i = 0; i < link->n_notes; i++) {
-		const struct link_note *known = &link->notes[i];
+	program.end = program.at + len;
+	if (!registrations_serve(program, ""))
+		return;
+	for (size_t i = 0; i < link->n_archived; i++) {
+		const struct link_archived *it = &link->archived[i];
 
-		if (!is_archived_handler(known) || program_has(&program, &known->note) ||
-		    !program_serves(&program, link, known->note.text))
+		if (registrations_find(program, it->registration.text))
 			continue;
-		(void)fprintf(
-			stderr,
-			"cellc: warning: %s lacks the handler '%s', since nothing refers "
-			"to %s; link that archive with --whole-archive\n",
-			path, known->note.name, known->where);
+		(void)fprintf(stderr,
+			      "cellc: warning: %s lacks the %s '%s', since nothing refers "
+			      "to %s; link that archive with --whole-archive\n",
+			      path, it->registration.kind, it->registration.name, it->where);
 	}
 }

@@ -8,6 +8,7 @@
 #include <cell/internal/elf_section.h>
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
+#include <cell/internal/registration.h>
 #include <cell/internal/text.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -77,7 +78,10 @@ static int on_member(void *, const char *member, const uint8_t *bytes, size_t le
 	struct elf_view section;
 	uint64_t index = 0;
 
-	return *member &&
+	if (!*member)
+		return 0;
+	/* An object of -flto may have no such section yet. */
+	return memmem(bytes, len, REGISTRATION_PREFIX, strlen(REGISTRATION_PREFIX)) ||
 	       elf_section_next(bytes, len, RECORDS_SECTION, &index, &section, NULL) == 0;
 }
 
