@@ -10,6 +10,8 @@ SMALL_SOURCES += $(BACKUP_HOOKS)
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
 	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files retain rules* witness))
+# No request waits for these, and -Os makes them smaller than -Og.
+SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These expand the macros of tables, and check and plan migrations.
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
@@ -22,7 +24,7 @@ SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) 
 # ---- -Og, which compiles fastest, for what no request waits for ----
 
 QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c \
-	$(patsubst %,cells/%/*.c,autoscaler chaos codegen codegen/* dashboard http/openapi) \
+	$(patsubst %,cells/%/*.c,chaos codegen codegen/* dashboard http/openapi) \
 	$(patsubst %,cells/registry/%/*.c,build git index package release resolve serve trust) \
 	$(patsubst %,core/commands/%/*.c,project cell/app cell/remote cell/scaffold) \
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
