@@ -45,7 +45,7 @@ static int risks_check(struct command *command, const struct options *o)
 					     "old-version", "numbers", "left-rows",
 					     "other-app",   "no-app",  "other-env",
 					     "old-name",    "repeats", "runs",
-					     "reused-name" };
+					     "reused-name", "sql" };
 
 	for (size_t i = 0; i < o->accept.n; i++) {
 		const char *risk = o->accept.items[i];

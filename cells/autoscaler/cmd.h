@@ -86,7 +86,7 @@ bool options_accept(const struct options *o, const char *risk);
 	{ 0, "copy-rows", OPTS_FLAG, OPTION(copies_rows), .help = "copy the rows of tables that change their engine" }, \
 	{                                                                                    \
 		'f', "force", OPTS_FLAG, OPTION(force),                                      \
-			.help = "go on although old callers or the old version would break"  \
+			.help = "accept each risk but slower; that may lose data"            \
 	}
 
 struct verb {

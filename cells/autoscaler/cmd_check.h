@@ -21,6 +21,7 @@ struct program {
 	const char **numbers;    /* those of ELF_SECTION_NUMBERS; or NULL */
 	const char **stored;     /* those of the section cell_stored; or NULL */
 	const char **statements; /* see statements_find(); or NULL */
+	bool hides_statements;   /* it is not in C, so it makes them at run time */
 	bool may_have_tables;    /* its manifest lets it declare some */
 	bool may_open_sealed;    /* and get the keys of personal data */
 	bool has_old_buckets;    /* its library for buckets cannot follow a rename */
@@ -31,7 +32,8 @@ struct program {
 
 /* A cell, with the order that is prepared for it. */
 struct planned {
-	const struct deploy_deployment *wanted; /* NULL: it is new. It may have a former name */
+	const struct deploy_deployment
+		*wanted; /* NULL: it is new. It may have a former name */
 	const struct version *version;
 	const struct deploy_order *order;
 };
@@ -193,7 +195,9 @@ bool program_declares_at(struct cell_call *call, const struct cell_manifest *man
  * Add a line to HARMS for each table that NEXT, the program of CELL, cannot migrate, or
  * that the program STABLE could not use afterwards. Changes no table.
  */
-void check_tables(struct command *command, const struct planned *cell, const struct program *stable, const struct program *next, struct harms *harms);
+void check_tables(struct command *command, const struct planned *cell,
+		  const struct program *stable, const struct program *next,
+		  struct harms *harms);
 
 /* For a first deploy: refuse CELL if rows that come from other cells do not fit it. */
 int check_moved_rows(struct command *command, const struct planned *cell);
@@ -243,7 +247,8 @@ struct planned_changes {
  * The changes that CELL makes to tables that exist, in the command's call.
  * Blocks, and only warns of a failure.
  */
-struct planned_changes table_changes_list(struct command *command, const struct planned *cell);
+struct planned_changes table_changes_list(struct command *command,
+					  const struct planned *cell);
 
 /* Refuse CELL if it takes a table from another cell, and changes it too much for that one. */
 int check_moved_tables(struct command *command, const struct options *o,
@@ -323,7 +328,8 @@ int topics_prefer_raft(struct command *command, const struct options *o,
  * Refuse CELL if a group that it renames or takes from another cell would get messages
  * twice, or misread them, unless O accepts that.
  */
-int check_groups(struct command *command, const struct options *o, const struct planned *cell);
+int check_groups(struct command *command, const struct options *o,
+		 const struct planned *cell);
 
 /* ---- cmd_check_tasks.c ---- */
 

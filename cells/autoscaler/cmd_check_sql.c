@@ -6,11 +6,13 @@
 #define SHOWN_MAX 200
 
 #define LIST_ADVICE "in its source, give that statement a list of columns, and deploy that"
+#define NAME_ADVICE "in its source, write a table's name before that name, and deploy that"
 
 /* The stable version of a deployed cell. */
 struct running {
 	const char *cell;
 	const char **statements;
+	bool hides_statements;
 	bool is_replaced; /* by this deploy */
 };
 
@@ -22,6 +24,8 @@ struct check {
 	size_t n_running;
 	bool has_running; /* they are read when the first table needs them */
 	struct strbuf harms;
+	struct strbuf doubts; /* about SQL that cannot be judged */
+	bool may_hurt_others; /* whose SQL the deploy does not see */
 	int err;
 };
 
@@ -48,6 +52,7 @@ static int running_add(struct check *check, const struct deploy_deployment *depl
 		return 0;
 	}
 	running.statements = program.statements;
+	running.hides_statements = program.hides_statements;
 	return cell_append(command_call(command), check->n_running, check->running, running);
 }
 
@@ -84,31 +89,38 @@ static void statement_put(struct strbuf *out, const char *text)
 	strbuf_put(out, "%s\n", text[len] ? "..." : "");
 }
 
-/* When the table changes: the cell that is replaced runs only during the rollout. */
-enum moment { BEFORE_ROLLOUT, AFTER_ROLLOUT };
-
-/* CHANGE is what the deploy does: "adds track.year". */
-static void running_check(struct check *check, const char *change, enum moment moment,
-			  struct statement_filter filter)
+static const char *running_advice(struct command *command, struct statement_filter filter)
 {
+	if (filter.need == STATEMENT_NEEDS_STAR)
+		return "with a list of columns in place of * or a whole row";
+	if (filter.need == STATEMENT_NEEDS_FREE_NAME)
+		return command_text(command, "with a table's name before each '%s'",
+				    filter.column);
+	return "without that statement; the table's own functions go on working";
+}
+
+static void running_check(struct check *check, const struct sql_change *change,
+			  enum statement_need need, const char *column)
+{
+	const struct statement_filter filter = { .table = change->table,
+						 .column = column,
+						 .need = need };
+
 	running_read(check);
 	for (size_t i = 0; i < check->n_running; i++) {
 		const struct running *it = &check->running[i];
 		const char *text = statements_match(check->command, it->statements, filter);
 
-		if (!text || (moment == AFTER_ROLLOUT && it->is_replaced))
+		/* A column is dropped when the replaced cell has ended. */
+		if (!text || (change->kind == SQL_DROPS_COLUMN && it->is_replaced))
 			continue;
 		strbuf_put(
 			&check->harms,
-			"  this version %s, so a statement of the running %s would fail:\n",
-			change, it->cell);
+			"  this version %s, so a statement of the running %s would not fit:\n",
+			change->text, it->cell);
 		statement_put(&check->harms, text);
-		strbuf_put(
-			&check->harms, "  first deploy the running source of %s %s\n",
-			it->cell,
-			filter.need == STATEMENT_NEEDS_STAR
-				? "with a list of columns in place of *"
-				: "without that statement; the table's own functions go on working");
+		strbuf_put(&check->harms, "  first deploy the running source of %s %s\n",
+			   it->cell, running_advice(check->command, filter));
 	}
 }
 
@@ -120,38 +132,85 @@ static void next_check(struct check *check, const char *cause, const char *advic
 
 	if (!text)
 		return;
-	strbuf_put(&check->harms, "  %s, so a statement of this version would fail:\n",
+	strbuf_put(&check->harms, "  %s, so a statement of this version would not fit:\n",
 		   cause);
 	statement_put(&check->harms, text);
 	strbuf_put(&check->harms, "  %s\n", advice);
 }
 
+/* ---- doubts ---- */
+
+static void objects_check(struct check *check, const struct changed_table *table,
+			  const struct sql_change *change)
+{
+	struct command *command = check->command;
+	const char *names;
+
+	if (sql_objects_find(command, table->database, change, &names) < 0)
+		warn_always(command,
+			    "the server's functions that use %s were not checked: %s",
+			    change->table, cell_error(command_call(command))->text);
+	else if (*names)
+		strbuf_put(&check->doubts,
+			   "  this version %s, which may break these on the server:\n"
+			   "    %s\n  make them fit the table before and after the change\n",
+			   change->text, names);
+}
+
+/* CAUSE says which NAME the table loses, or has lost. */
+static void hidden_doubt_put(struct check *check, const char *cause, const char *version,
+			     const char *name)
+{
+	strbuf_put(&check->doubts,
+		   "  %s, and %s is not in C, so its queries cannot be checked\n"
+		   "  make sure that none has the name %s, or takes whole rows\n",
+		   cause, version, name);
+}
+
 /* ---- changes ---- */
 
-static void renamed_check(struct check *check, const struct changed_table *change,
+static void rename_check(struct check *check, const struct changed_table *table,
+			 const struct sql_change *change)
+{
+	check->may_hurt_others = true;
+	running_check(check, change, STATEMENT_NEEDS_NAME, change->column);
+	objects_check(check, table, change);
+	for (size_t i = 0; i < check->n_running; i++)
+		if (check->running[i].is_replaced && check->running[i].hides_statements)
+			hidden_doubt_put(check,
+					 command_text(check->command, "this version %s",
+						      change->text),
+					 "the running one", change->column ?: change->table);
+}
+
+static void renamed_check(struct check *check, const struct changed_table *table,
 			  const char *now, const char *next)
 {
 	struct command *command = check->command;
-	struct statement_filter filter = { .table = change->now->told->name, .column = now };
+	const struct statement_filter filter = { .table = table->next->told->name,
+						 .column = next };
+	struct sql_change change = { .kind = SQL_RENAMES_COLUMN,
+				     .table = table->now->told->name,
+				     .column = now };
+	const char *cause;
 
-	if (!change->keeps_columns) {
-		running_check(check,
-			      command_text(command, "renames %s.%s to %s", filter.table, now,
-					   next),
-			      BEFORE_ROLLOUT, filter);
+	if (!table->keeps_columns) {
+		change.text =
+			command_text(command, "renames %s.%s to %s", change.table, now, next);
+		rename_check(check, table, &change);
+		running_check(check, &change, STATEMENT_NEEDS_FREE_NAME, next);
 		return;
 	}
-	filter = (struct statement_filter){ .table = change->next->told->name,
-					    .column = next };
-	next_check(
-		check,
-		command_text(command, "%s.%s keeps its new name %s", filter.table, next, now),
-		command_text(command,
-			     "in its source, write [[" SQL_ENGINE
-			     "::renamed(from = \"%s\")]] "
-			     "at '%s', and deploy that, once no running statement names %s",
-			     now, next, now),
-		filter);
+	cause = command_text(command, "%s.%s keeps its new name %s", filter.table, next, now);
+	next_check(check, cause,
+		   command_text(
+			   command,
+			   "in its source, write [[" SQL_ENGINE "::renamed(from = \"%s\")]] "
+			   "at '%s', and deploy that, once no running statement names %s",
+			   now, next, now),
+		   filter);
+	if (check->next.hides_statements)
+		hidden_doubt_put(check, cause, "this version", next);
 }
 
 /* The new version's column I is not in the table. The server will put it last. */
@@ -159,18 +218,20 @@ static void added_check(struct check *check, const struct changed_table *change,
 {
 	const struct table_table *next = change->next->told;
 	const char *column = next->columns[i].name;
-	struct statement_filter filter = { .table = change->now->told->name,
-					   .need = STATEMENT_NEEDS_STAR };
+	const struct statement_filter filter = { .table = next->name,
+						 .need = STATEMENT_NEEDS_ORDER };
+	struct sql_change add = { .kind = SQL_ADDS_COLUMN, .table = change->now->told->name };
 
 	if (change->keeps_columns)
 		return;
-	running_check(check, command_text(check->command, "adds %s.%s", filter.table, column),
-		      BEFORE_ROLLOUT, filter);
+	add.text = command_text(check->command, "adds %s.%s", add.table, column);
+	running_check(check, &add, STATEMENT_NEEDS_STAR, NULL);
+	running_check(check, &add, STATEMENT_NEEDS_FREE_NAME, column);
+	objects_check(check, change, &add);
+	check->may_hurt_others |= check->next.hides_statements;
 	if (i + 1 == next->n_columns ||
 	    schema_column_by_number(change->now, next->columns[i + 1].number) < 0)
 		return;
-	filter = (struct statement_filter){ .table = next->name,
-					    .need = STATEMENT_NEEDS_ORDER };
 	next_check(check,
 		   command_text(check->command, "%s.%s becomes the last column", next->name,
 				column),
@@ -202,37 +263,42 @@ static void order_check(struct check *check, const struct table_table *next, siz
 static void undeclared_check(struct check *check, const struct changed_table *change,
 			     const char *column)
 {
+	struct command *command = check->command;
 	struct statement_filter own = { .table = change->next->told->name,
+					.column = column,
 					.need = STATEMENT_NEEDS_STAR };
-	struct statement_filter others = { .table = change->now->told->name };
-	const char *cause =
-		command_text(check->command, "%s.%s is still there when it starts", own.table,
-			     column);
-	const char *drop = command_text(check->command, "drops %s.%s", others.table, column);
+	struct sql_change drop = { .kind = SQL_DROPS_COLUMN,
+				   .table = change->now->told->name,
+				   .column = column };
+	const char *cause = command_text(command, "%s.%s is still there when it starts",
+					 own.table, column);
 
 	next_check(check, cause, LIST_ADVICE, own);
-	if (change->keeps_columns)
+	if (change->keeps_columns) {
+		own.need = STATEMENT_NEEDS_FREE_NAME;
+		next_check(check, cause, NAME_ADVICE, own);
 		return;
+	}
 	own.need = STATEMENT_NEEDS_ORDER;
 	next_check(check, cause, LIST_ADVICE, own);
-	others.need = STATEMENT_NEEDS_STAR;
-	running_check(check, drop, AFTER_ROLLOUT, others);
-	others.need = STATEMENT_NEEDS_NAME;
-	others.column = column;
-	running_check(check, drop, AFTER_ROLLOUT, others);
+	drop.text = command_text(command, "drops %s.%s", drop.table, column);
+	running_check(check, &drop, STATEMENT_NEEDS_STAR, NULL);
+	running_check(check, &drop, STATEMENT_NEEDS_NAME, column);
+	objects_check(check, change, &drop);
+	check->may_hurt_others = true;
 }
 
 static void on_table(const struct changed_table *change, void *userdata)
 {
 	const struct table_table *now = change->now->told, *next = change->next->told;
+	struct sql_change rename = { .kind = SQL_RENAMES_TABLE, .table = now->name };
 	struct check *check = userdata;
 
-	if (strcmp(now->name, next->name) != 0)
-		running_check(check,
-			      command_text(check->command, "renames the table %s to %s",
-					   now->name, next->name),
-			      BEFORE_ROLLOUT,
-			      (struct statement_filter){ .table = now->name });
+	if (strcmp(now->name, next->name) != 0) {
+		rename.text = command_text(check->command, "renames the table %s to %s",
+					   now->name, next->name);
+		rename_check(check, change, &rename);
+	}
 	for (size_t i = 0; i < next->n_columns; i++) {
 		const struct table_column *column = &next->columns[i];
 		const int at = schema_column_by_number(change->now, column->number);
@@ -249,31 +315,55 @@ static void on_table(const struct changed_table *change, void *userdata)
 			undeclared_check(check, change, now->columns[i].name);
 }
 
+static int verdict_give(struct check *check, const struct options *o)
+{
+	struct command *command = check->command;
+	const char *name = check->cell->version->bundle.cell;
+
+	if (check->harms.failed || check->doubts.failed)
+		return no_memory(&command->error, "the checks of %s", name);
+	if (check->may_hurt_others)
+		warn_always(
+			command,
+			"the tables of %s change for other clients of PostgreSQL too; their "
+			"SQL, and any that a program makes at run time, was not checked",
+			name);
+	if (check->harms.len)
+		out_print(&command->err, OUT_WARN, "%s", check->harms.text);
+	if (check->doubts.len)
+		out_print(&command->err, OUT_WARN, "%s", check->doubts.text);
+	if (o->force || options_accept(o, "old-version"))
+		return 0;
+	if (check->harms.len)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"SQL would not fit the tables of %s, so nothing was changed; to roll "
+			"it out anyway, add --accept old-version",
+			name);
+	if (check->doubts.len && !options_accept(o, "sql"))
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"SQL may not fit the tables of %s, so nothing was changed; once you "
+			"have checked it, add --accept sql",
+			name);
+	return 0;
+}
+
 int check_sql(struct command *command, const struct options *o, const struct planned *cell)
 {
+	struct cell_arena *arena = cell_arena(command_call(command));
 	struct check check = { .command = command,
 			       .cell = cell,
-			       .harms = strbuf_new(cell_arena(command_call(command))) };
-	const char *name = cell->version->bundle.cell;
+			       .harms = strbuf_new(arena),
+			       .doubts = strbuf_new(arena) };
 	int err = program_read(command, &cell->version->bundle, &check.next);
 
 	if (err || !check.next.tables[0])
 		return err;
 	if (table_changes_each(command, cell, SQL_ENGINE, on_table, &check) || check.err) {
 		warn_always(command, "the SQL that uses the tables of %s was not checked",
-			    name);
+			    cell->version->bundle.cell);
 		command->error = (struct cell_error){ .code = 0 };
 	}
-	if (check.harms.failed)
-		return no_memory(&command->error, "the checks of %s", name);
-	if (!check.harms.len)
-		return 0;
-	out_print(&command->err, OUT_WARN, "%s", check.harms.text);
-	if (o->force || options_accept(o, "old-version"))
-		return 0;
-	return command_fail(
-		command, CELL_FAILED_PRECONDITION,
-		"SQL would not fit the tables of %s, so nothing was changed; to roll "
-		"it out anyway, add --accept old-version",
-		name);
+	return verdict_give(&check, o);
 }

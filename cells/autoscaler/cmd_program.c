@@ -173,6 +173,7 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 	program.may_open_sealed = uses_shipped(command_call(command), manifest,
 					       facts_shipped("security"), CELL_CHANNEL_APP);
 	program.may_keep_keys = cell_manifest_is_hosted(manifest);
+	program.hides_statements = cell_manifest_is_hosted(manifest);
 	if (!cell_manifest_is_hosted(manifest)) {
 		program.may_have_tables = declares_tables(command, manifest);
 		err = program_read_sections(command, manifest->program, &program);

@@ -1,6 +1,6 @@
 #include "cmd_statements.h"
+#include "sql_usage.h"
 
-#include <cell/internal/table/token.h>
 #include <ctype.h>
 
 /* A statement that uses a table has a verb, and later one more keyword. */
@@ -63,41 +63,24 @@ const char **statements_find(struct command *command, const struct elf_view *con
 	return all;
 }
 
-/* A star in parentheses gives no columns to the program. */
-static bool returns_star(const struct sql_token *at)
+/* TEXT has the name of the filter's table. */
+static bool has_need(struct command *command, const char *text,
+		     struct statement_filter filter)
 {
-	for (; at->kind != SQL_END; at = at->next)
-		if (sql_token_is(at, "SELECT DISTINCT ALL RETURNING , .") &&
-		    sql_token_is(at->next, "*"))
-			return true;
-	return false;
-}
+	const struct sql_token *tokens =
+		sql_tokens_in(SQL_SYNTAX_POSTGRES, text, cell_arena(command_call(command)));
 
-static bool inserts_by_order(const struct sql_token *at)
-{
-	for (; at->kind != SQL_END; at++) {
-		const struct sql_token *end = at + 1;
-
-		if (!sql_token_is(at, "INTO"))
-			continue;
-		while (end->kind != SQL_END && !sql_token_is(end, "( VALUES SELECT"))
-			end++;
-		if (sql_token_is(end, "VALUES SELECT"))
-			return true;
-	}
-	return false;
-}
-
-static bool has_need(struct command *command, const char *text, enum statement_need need)
-{
-	const struct sql_token *tokens;
-
-	if (need == STATEMENT_NEEDS_NAME)
-		return true;
-	tokens = sql_tokens_in(SQL_SYNTAX_POSTGRES, text, cell_arena(command_call(command)));
 	if (!tokens)
 		return true;
-	return need == STATEMENT_NEEDS_STAR ? returns_star(tokens) : inserts_by_order(tokens);
+	switch (filter.need) {
+	case STATEMENT_NEEDS_NAME:
+		return !filter.column || has_word(text, filter.column) ||
+		       sql_takes_whole_row(tokens, filter.table);
+	case STATEMENT_NEEDS_STAR:
+		return sql_returns_star(tokens) || sql_takes_whole_row(tokens, filter.table);
+	case STATEMENT_NEEDS_ORDER: return sql_inserts_by_order(tokens);
+	default: return sql_has_bare_name(tokens, filter.table, filter.column);
+	}
 }
 
 static bool is_among(const char *const *statements, const char *text)
@@ -114,9 +97,7 @@ const char *statements_match(struct command *command, const char *const *stateme
 	for (const char *const *it = statements; it && *it; it++) {
 		if (!has_word(*it, filter.table) || is_among(filter.except, *it))
 			continue;
-		if (filter.column && !has_word(*it, filter.column))
-			continue;
-		if (has_need(command, *it, filter.need))
+		if (has_need(command, *it, filter))
 			return *it;
 	}
 	return NULL;

@@ -15,9 +15,10 @@
 const char **statements_find(struct command *command, const struct elf_view *constants);
 
 enum statement_need {
-	STATEMENT_NEEDS_NAME,  /* it has the name of the table or column */
-	STATEMENT_NEEDS_STAR,  /* it returns "*" */
-	STATEMENT_NEEDS_ORDER, /* it inserts without a list of columns */
+	STATEMENT_NEEDS_NAME,      /* it names the table or column, or takes whole rows */
+	STATEMENT_NEEDS_STAR,      /* it returns "*", or takes whole rows */
+	STATEMENT_NEEDS_ORDER,     /* it inserts without a list of columns */
+	STATEMENT_NEEDS_FREE_NAME, /* it has the column's name for something else */
 };
 
 struct statement_filter {
@@ -30,3 +31,23 @@ struct statement_filter {
 /* The first of STATEMENTS that matches FILTER, or NULL. STATEMENTS may be NULL. */
 const char *statements_match(struct command *command, const char *const *statements,
 			     struct statement_filter filter);
+
+/* ---- cmd_sql_objects.c ---- */
+
+struct sql_change {
+	enum {
+		SQL_RENAMES_TABLE,
+		SQL_RENAMES_COLUMN,
+		SQL_ADDS_COLUMN,
+		SQL_DROPS_COLUMN
+	} kind;
+	const char *table, *column; /* their names before the change */
+	const char *text;           /* for messages: "adds track.year" */
+};
+
+/*
+ * Name the functions and views on the server of DATABASE that CHANGE may break; "" for none.
+ * The names live in the command's call, as does an error. Blocks.
+ */
+int sql_objects_find(struct command *command, const char *database,
+		     const struct sql_change *change, const char **ret_names);

@@ -591,6 +591,7 @@ static int table_visit(struct listing *listing, const struct table *old,
 	err = live_find(&live, listing, old, next);
 	if (err || !live.schema)
 		return err;
+	change.database = live.database;
 	change.now = live.schema;
 	change.keeps_columns = live.has_had && !interim_is_for(live.schema, next->schema);
 	visitor->visit(&change, visitor->userdata);

@@ -67,6 +67,7 @@ void table_advise_dropped(struct command *command, const char *database,
 
 /* A table that exists, and that a deploy may change. */
 struct changed_table {
+	const char *database;      /* "CELL" or "CELL@NODE" */
 	const struct schema *now;  /* as the database has it */
 	const struct schema *next; /* as the new version declares it */
 	bool keeps_columns; /* it has had that declaration, so only its name may change */

@@ -234,6 +234,91 @@ add_year='s|/\* members|[[db::default(0)]] int32_t year; &|'
 	refused 'track.kind was added after' site_deploy --accept callers
 }
 
+@test "a query that takes whole rows meets no renamed or new column" {
+	whole='s/count(composer) FROM track/sum(length(to_jsonb(t)::text))::bigint FROM track t/'
+	shop_begin "$whole"
+	shop_build "$whole; $to_writer"
+	refused 'to_jsonb(t)' site_deploy
+	shop_revert
+	shop_build "$whole; $add_year"
+	refused 'in place of * or a whole row' site_deploy
+
+	shop_revert
+	shop_build "$no_query"
+	site_deploy
+	shop_build "$no_query; $to_writer"
+	run -0 site_deploy
+	says 'other clients of PostgreSQL'
+	site_undo
+	refused 'track.composer keeps its new name writer' site_undo --to 1
+}
+
+@test "a new column captures no name that a query means for another table" {
+	outer='s/count(composer) FROM track/count(*) FROM (SELECT 1 AS year) a WHERE EXISTS (SELECT FROM track WHERE year = 1)/'
+	shop_begin "$outer"
+	shop_build "$outer; $add_year"
+	refused "with a table's name before each 'year'" site_deploy
+
+	shop_revert
+	shop_build "${outer/WHERE year/WHERE a.year}"
+	site_deploy
+	shop_build "${outer/WHERE year/WHERE a.year}; $add_year"
+	site_deploy
+}
+
+@test "the server's functions, triggers and views that a change may break are named" {
+	shop_begin "$no_query"
+	sql "CREATE TABLE history (doc jsonb); CREATE TABLE twin (LIKE track);
+		CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS
+		'BEGIN INSERT INTO history VALUES (to_jsonb(NEW)); RETURN NEW; END';
+		CREATE TRIGGER keep AFTER INSERT ON track FOR EACH ROW EXECUTE FUNCTION keep();
+		CREATE FUNCTION composers() RETURNS bigint LANGUAGE sql AS 'SELECT count(composer) FROM track';
+		CREATE FUNCTION clone() RETURNS void LANGUAGE sql AS 'INSERT INTO twin SELECT * FROM track';
+		CREATE FUNCTION tracks() RETURNS SETOF track LANGUAGE sql AS 'SELECT * FROM track';
+		CREATE VIEW docs AS SELECT to_jsonb(t) FROM track t;
+		CREATE VIEW plain AS SELECT composer FROM track"
+	shop_build "$no_query; $add_year"
+	run -1 site_deploy --check
+	says $'    function clone()\n'
+
+	shop_revert
+	shop_build "$no_query; $to_writer"
+	run -1 site_deploy
+	says $'    function composers(), function keep(), rule _RETURN on view docs\n'
+	says 'add --accept sql'
+	sql 'SELECT composer FROM track'
+	site_deploy --check --accept sql
+	sql 'DROP FUNCTION keep, composers CASCADE; DROP VIEW docs'
+	site_deploy
+}
+
+@test "a rename under the queries of a Python cell needs --accept sql, and so does its undo" {
+	/usr/bin/python3 -c 'import google.protobuf' 2>/dev/null || skip "python3-protobuf is not installed"
+	mkdir snake
+	cp -r "$CELL_TOP"/tests/integration/jobs/snake.* "$CELL_TOP/clients/python/src/cell" snake
+	sed -i '1a ready-timeout = 60s' snake/snake.cell
+	printf '[deploy]\nwait = 10ms\n[uses]\ncelldb = app macro\npostgres = app macro\n' >>snake/snake.cell
+	sed -i 's/import Number, SnakeServicer/&, Track/; s/^cell.serve/tracks = cell.Table(Track)\n&/' snake/snake.py
+	snake_edit() {
+		sed -i "$1" snake/snake.proto
+		cell generate snake/snake.proto --language python --output snake/snake_cell.py
+	}
+	# shellcheck disable=SC2016 # sed's last line
+	snake_edit 's/^import.*/& import "db_marks.proto";/
+		$a message Track { option (cell.db.table) = { name: "track" database: "postgres" };\
+		int64 id = 1 [(cell.db.column).key = true]; string composer = 2; }'
+	site_cells snake
+	site_deploy
+
+	snake_edit 's/composer = 2/writer = 2 [(cell.db.column).renamed_from = "composer"]/'
+	run -1 site_deploy
+	says 'renames track.composer to writer, and the running one is not in C'
+	site_deploy --accept sql
+	run -1 site_undo
+	says 'make sure that none has the name composer'
+	site_undo --accept sql
+}
+
 @test "a dropped column serves the old query until the rollout ends" {
 	shop_begin
 	shop_build "$no_query"'; /composer/d; s/db::table/&, db::dropped("composer")/'
