@@ -11,6 +11,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_arena.h>
 #include <cell/internal/command_deployed.h>
 #include <cell/internal/command_node.h>
 #include <cell/internal/memory.h>
@@ -255,14 +256,16 @@ static int faults_add(struct cell_call *call, const struct place *place,
 }
 
 /* It is no fault: the machine may be busy, and a broken cell has a line of its own. */
-static void silence_note(struct command *command, const char *cell)
+static void silence_note(struct command *command, json_t *unchecked, const char *cell)
 {
-	command_note(command, "the rules of some tables are not checked: %s gave no answer",
-		     cell);
+	unchecked_add(command, unchecked,
+		      command_text(command,
+				   "the rules of some tables are not checked: %s gave no answer",
+				   cell));
 }
 
 static int rules_ask(struct command *command, const char *cell, const struct place *place,
-		     const struct core_instance_info **instances, size_t *n)
+		     json_t *unchecked, const struct core_instance_info **instances, size_t *n)
 {
 	struct cell_call *call = command_call(command);
 	struct ops_comparison found;
@@ -274,14 +277,14 @@ static int rules_ask(struct command *command, const char *cell, const struct pla
 					&(struct ops_compare_request){ 0 }, &found);
 	if (err) {
 		if (err != CELL_UNIMPLEMENTED && err != CELL_PERMISSION_DENIED)
-			silence_note(command, cell);
+			silence_note(command, unchecked, cell);
 		return 0;
 	}
 	for (size_t i = 0; !err && i < found.n_uses; i++) {
 		const struct ops_table_use *use = &found.uses[i];
 
 		if (!*use->table)
-			silence_note(command, use->program);
+			silence_note(command, unchecked, use->program);
 		if (*use->fault && (!*place->cell || strcmp(place->cell, use->program) == 0))
 			err = cell_append(call, *n, *instances,
 					  absent(use->program, use->fault));
@@ -291,7 +294,7 @@ static int rules_ask(struct command *command, const char *cell, const struct pla
 
 /* So does a program whose table has other rules. A nucleus speaks for its engines. */
 static int rules_add(struct command *command, const struct place *place,
-		     const struct core_instance_info **instances, size_t *n)
+		     json_t *unchecked, const struct core_instance_info **instances, size_t *n)
 {
 	struct cell_call *call = command_call(command);
 	const char *nucleus = "nucleus";
@@ -302,9 +305,9 @@ static int rules_add(struct command *command, const struct place *place,
 	if (place->node)
 		nucleus = cell_arena_printf(cell_arena(call), "nucleus@%s", place->node);
 	if (place->node || (is_resolver && node_runs(call, nucleus)))
-		return rules_ask(command, nucleus, place, instances, n);
+		return rules_ask(command, nucleus, place, unchecked, instances, n);
 	table_engine_each(engine) {
-		const int err = rules_ask(command, engine->name, place, instances, n);
+		const int err = rules_ask(command, engine->name, place, unchecked, instances, n);
 
 		if (err)
 			return err;
@@ -375,7 +378,7 @@ static int health(struct command *command, const struct options *o, const char *
 	if (!err)
 		err = faults_add(call, &place, &instances, &n);
 	if (!err)
-		err = rules_add(command, &place, &instances, &n);
+		err = rules_add(command, &place, unchecked, &instances, &n);
 	if (!err)
 		err = old_programs_add(command, &place, unchecked, &instances, &n);
 	if (!err && !only)

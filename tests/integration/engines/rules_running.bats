@@ -64,6 +64,7 @@ first_start() {
 	cell -q db apply-rules "$database:billing/invoice" billing
 	run -0 cell health billing
 	[[ $output == *"not checked: $other gave no answer"* ]]
+	[[ $(cell health --json billing | jq -r '.unchecked[]') == *"$other gave no answer"* ]]
 	run -0 cell health --mesh --timeout 10s billing
 	[[ $output == *"not checked: $other@"*" gave no answer"* ]]
 }
