@@ -182,8 +182,10 @@ static void etc_mistakes_add(struct daemon *daemon, struct core_mistake *mistake
 		mistake_add(mistakes, n, name, etc_closed(daemon, instance), false);
 		if (!instance->has_process || !etc_copies_are_lost(etc, instance->pid))
 			continue;
-		text = cell_arena_printf(&daemon->arena,
-			"it has lost /etc/resolv.conf and /etc/hosts, because %s was deleted; run: cell retire %s", etc->folder, name);
+		text = cell_arena_printf(
+			&daemon->arena,
+			"it has lost /etc/resolv.conf and /etc/hosts, because %s was deleted; run: cell retire %s",
+			etc->folder, name);
 		mistake_add(mistakes, n, name, text, false);
 	}
 }
@@ -196,8 +198,8 @@ static void conf_mistakes_add(struct daemon *daemon, const struct settings *conf
 		mistake_add(mistakes, n, "",
 			    "the new setting `sandbox` needs a restart: cell down && cell up",
 			    true);
-	mistake_add(mistakes, n, "", servers_fault(launch_of(daemon), conf), false);
-	mistake_add(mistakes, n, "", servers_warning(launch_of(daemon), conf), true);
+	mistake_add(mistakes, n, "", servers_fault(launch_of(daemon), conf, &daemon->arena),
+		    false);
 }
 
 static int order_list_mistakes(struct order_call *call)
@@ -572,7 +574,8 @@ static int order_move_clock(struct order_call *call)
 	struct test_node_clock *sum = call->out;
 
 	if (!call->daemon->conf.is_test)
-		return cell_fail(call->err, CELL_FAILED_PRECONDITION, "this is no test's node");
+		return cell_fail(call->err, CELL_FAILED_PRECONDITION,
+				 "this is no test's node");
 	if (by->ahead_us && !call->process->asker.is_owner)
 		return cell_fail(call->err, CELL_PERMISSION_DENIED,
 				 "only the node's owner moves the clock");

@@ -1,9 +1,8 @@
 #include "servers.h"
 
-#include "../../runtime/machine/founded.h"
-
 #include <cell/internal/file.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/own_folder.h>
 #include <cell/internal/path.h>
 #include <core.cell.h>
 #include <stdio.h>
@@ -49,48 +48,40 @@ static void servers_store(struct launch *launch, const char *names)
 	(void)folder_flush_above(path);
 }
 
-static bool record_find(const struct launch *launch, char out[PATH_MAX])
+static const char *order_path(const struct launch *launch, char out[PATH_SIZE])
 {
-	char usual[RUNDIR_PATH_MAX];
-
-	return founded_path(launch_conf_path(launch, usual), out);
+	(void)snprintf(out, PATH_SIZE, "%s/" OWN_FOUND, launch->rundir.state);
+	return out;
 }
 
-static bool has_founded(const struct launch *launch)
+/* node.conf may be a copy, or older than the state. So its line alone founds nothing. */
+static bool may_found(const struct launch *launch)
 {
-	char path[PATH_MAX];
+	char path[PATH_SIZE];
 
-	return record_find(launch, path) && path_exists(path);
+	return path_exists(order_path(launch, path));
 }
 
-/* Returns 0 or -errno. */
-static int record_keep(const struct launch *launch)
+static void order_remove(const struct launch *launch)
 {
-	char path[PATH_MAX];
+	char path[PATH_SIZE];
 
-	if (!record_find(launch, path) || path_exists(path))
-		return 0;
-	return path_put(path, FOUNDED_TEXT, strlen(FOUNDED_TEXT), 0644,
-			PUT_SYNC | PUT_SYNC_NAME);
+	if (unlink(order_path(launch, path)) == 0)
+		(void)folder_flush_above(path);
 }
 
-const char *servers_fault(const struct launch *launch, const struct settings *conf)
+const char *servers_fault(const struct launch *launch, const struct settings *conf,
+			  struct cell_arena *arena)
 {
 	if (!*conf->server || refuses(conf) || *launch->daemon.conf.servers ||
-	    !has_founded(launch))
+	    may_found(launch))
 		return NULL;
-	return "this node was a server, and founds no second mesh; if it lost its state, "
-	       "replace it as in cell-servers(7); for a new mesh, run `cell init --server "
-	       "ADDRESS`; else remove the line `server`";
-}
-
-const char *servers_warning(const struct launch *launch, const struct settings *conf)
-{
-	if (!*conf->server || refuses(conf) || !*launch->daemon.conf.servers ||
-	    record_keep(launch) == 0)
-		return NULL;
-	return "cannot write node.conf.founded beside it; remove the line `server`, or this "
-	       "node founds a second mesh if it loses its state";
+	return cell_arena_printf(
+		arena,
+		"the line `server` alone founds no mesh; remove it, or join with `cell gateway "
+		"invite --server` of a server (cell-servers(7)); for a new mesh, run: cell init "
+		"--server %s",
+		conf->server);
 }
 
 /* What node.conf says now, so that a new line needs no reload. */
@@ -107,7 +98,7 @@ static int setting_read(struct order_call *call, struct core_servers *out)
 
 	out->refuses = refuses(conf);
 	out->address = "";
-	if (!out->refuses && !has_founded(launch))
+	if (!out->refuses && may_found(launch))
 		out->address = cell_arena_strdup(arena, conf->server);
 	out->conf = cell_arena_strdup(arena, launch_conf_path(launch, usual));
 	return out->address && out->conf ? 0 : no_memory(call->err, "the servers");
@@ -156,7 +147,7 @@ int order_set_servers(struct order_call *call)
 		return r;
 	servers_store(launch_of(call->daemon), out->refuses ? "" : names);
 	/* A gateway that fails to start has stored nothing. A ready one calls again. */
-	if (*names && *out->address && asker->state == KERNEL_READY)
-		(void)record_keep(launch_of(call->daemon));
+	if (*names && asker->state == KERNEL_READY)
+		order_remove(launch_of(call->daemon));
 	return servers_list(call, out);
 }

@@ -11,11 +11,10 @@
 /* Add the stored servers to CONF, unless it refuses them. */
 void servers_load(const struct launch *launch, struct settings *conf);
 
-/* The fault if the line `server` of CONF founds no mesh, since it has done so before; or NULL. */
-const char *servers_fault(const struct launch *launch, const struct settings *conf);
-
-/* The warning if that line could found a second mesh; or NULL. */
-const char *servers_warning(const struct launch *launch, const struct settings *conf);
+/* The fault if CONF has the line `server`, but the node is none and founds no mesh; or NULL.
+ */
+const char *servers_fault(const struct launch *launch, const struct settings *conf,
+			  struct cell_arena *arena);
 
 /* GetServers and SetServers of proto/core.proto. */
 int order_get_servers(struct order_call *call);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The line `server = ADDRESS` of node.conf founds a mesh only once.
+# The line `server = ADDRESS` of node.conf founds a mesh only once, and only after `cell init --server`.
 
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
@@ -13,11 +13,11 @@ setup() {
 	cell -q init --server "${ip[1]}"
 	mesh_again 1
 	until_so 30 servers_vote 1 1
-	record=${home[1]}/run/node.conf.founded
 }
 teardown() { mesh_stop; }
 
 is_server() { [ "$(mesh_on 1 cell gateway --json | jq .server)" = "${1:-true}" ]; }
+has_no_order() { [ ! -e "${home[1]}/state/.node/found" ]; }
 complains() { [[ $(mesh_on 1 cell health) == *"$1"* ]]; }
 
 others_join() {
@@ -39,7 +39,7 @@ state_lose() {
 	state_lose
 	mesh_again 1
 	is_server false
-	complains 'founds no second mesh'
+	complains 'founds no mesh'
 	servers_remove 1 2 3
 	servers_join 1 2
 	until_so 60 servers_vote 1 3
@@ -48,7 +48,7 @@ state_lose() {
 
 @test "cell init --server founds a new mesh, whether the node runs or not" {
 	state_lose
-	cp "$CELL_TOP/tests/formats/node-founded-1" "$record"
+	cp "$CELL_TOP/tests/formats/node-founded-1" "${home[1]}/run/node.conf.founded"
 	mesh_again 1
 	is_server false
 	cell -q init --server "${ip[1]}"
@@ -62,17 +62,42 @@ state_lose() {
 	until_so 30 cell health
 }
 
-@test "a server of an earlier release gets the record" {
-	mesh_down 1
-	rm -f "$record"
-	mesh_again 1
-	until_so 30 cmp "$record" "$CELL_TOP/tests/formats/node-founded-1"
+@test "a new machine with a copied line founds no mesh, and can be invited" {
+	mesh_up 2 "server = ${ip[1]%.*}.2:7411"
+	[ "$(cell gateway --json | jq .server)" = false ]
+	run -8 cell health
+	[[ $output == *'founds no mesh'*'cell gateway invite --server'*"cell init --server ${ip[2]}:7411"* ]]
+	servers_join 2
+	until_so 60 servers_vote 2 2
+	until_so 30 cell health
 }
 
-@test "a new machine with the old line is unhealthy once the old mesh dials it" {
+@test "a server keeps its line and its state, as those of earlier releases do" {
+	until_so 30 has_no_order
+	mesh_down 1
+	grep '^server' "${home[1]}/run/node.conf"
+	mesh_again 1
+	is_server
+	until_so 30 cell health
+}
+
+@test "the stored order founds a mesh once, also if the hidden files outlast the state" {
+	state_lose
+	install -D "$CELL_TOP/tests/formats/node-found-1" "${home[1]}/state/.node/found"
+	mesh_again 1
+	is_server
+	until_so 30 has_no_order
+	mesh_down 1
+	rm -r "${home[1]}"/state/*
+	mesh_again 1
+	is_server false
+	until_so 30 complains 'founds no mesh'
+}
+
+@test "a second mesh that a script has founded is unhealthy once the old mesh dials it" {
 	others_join
 	state_lose
-	rm -f "$record"
+	mesh_on 1 cell -q init --server "${ip[1]}"
 	mesh_again 1
 	until_so 60 complains 'callers expect another key'
 }

@@ -1,19 +1,20 @@
 #include "server.h"
 
-#include "../../../runtime/machine/founded.h"
-
 #include "core.cell.h"
 #include "gateway.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/host.h>
+#include <cell/internal/own_folder.h>
 #include <cell/internal/path.h>
-#include <errno.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #define ASK_MS 2000
+
+#define ORDER_TEXT "This node is to found a mesh at its next start. See cell-servers(7).\n"
 
 static bool is_of_this_machine(union address address)
 {
@@ -56,21 +57,27 @@ int server_address(struct command *command, const char *text,
 		text);
 }
 
-/* The owner asks for a first server, also if the node has been one before. */
-static int setting_write(struct command *command, const struct setup *setup,
-			 const char *address)
+/* The order lies in the state directory, so a copy of node.conf founds no second mesh. */
+static int order_write(struct command *command, const struct setup *setup,
+		       const char *address)
 {
-	char record[PATH_MAX];
+	char path[sizeof setup->statedir + sizeof OWN_FOUND];
+	int r = setup_make_own_folder(setup, &command->error);
 
-	if (founded_path(setup->conf, record) && unlink(record) < 0 && errno != ENOENT)
-		return path_fail(&command->error, -errno, "remove", record);
+	if (r < 0)
+		return r;
+	(void)snprintf(path, sizeof path, "%s/" OWN_FOUND, setup->statedir);
+	r = path_put(path, ORDER_TEXT, strlen(ORDER_TEXT), 0644, PUT_SYNC | PUT_SYNC_NAME);
+	if (r < 0)
+		return path_fail(&command->error, r, "write", path);
 	return setup_set(setup, "server", address, &command->error);
 }
 
 int server_make(struct command *command, const struct setup *setup, const char *text,
 		const char *address, bool *ret_is_running)
 {
-	struct gateway_listen_request in = { .address = host_lasting(command, text, address) };
+	struct gateway_listen_request in = { .address =
+						     host_lasting(command, text, address) };
 	struct gateway_gateway_status gateway;
 	struct core_node_status node;
 	int err;
@@ -79,7 +86,7 @@ int server_make(struct command *command, const struct setup *setup, const char *
 		setup->has_node &&
 		core_status(cell_within_ms(command_call(command), ASK_MS), &node) == 0;
 	if (!*ret_is_running)
-		return setting_write(command, setup, in.address);
+		return order_write(command, setup, in.address);
 	if (!*node.gateway)
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "a server needs \"gateway = gateway\" in %s",

@@ -7,3 +7,5 @@
 /* These two are here only if cell-up(1) has chosen this place for the settings. */
 #define OWN_CONF      OWN_FOLDER "/node.conf"
 #define OWN_MANIFESTS OWN_FOLDER "/manifests"
+/* `cell init --server` lets the line `server = ADDRESS` found a mesh, once. */
+#define OWN_FOUND OWN_FOLDER "/found"
