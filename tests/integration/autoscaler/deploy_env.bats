@@ -24,8 +24,10 @@ laptop() {
 		sshd_start "$i"
 	done
 	production "$@"
-	export CELL_RUNDIR=$BATS_TEST_TMPDIR/none CELL_STATEDIR=$BATS_TEST_TMPDIR/none
+	node_leave
 }
+node_leave() { export CELL_RUNDIR=$BATS_TEST_TMPDIR/none CELL_STATEDIR=$BATS_TEST_TMPDIR/none; }
+node_again() { mesh_again "$1" && node_leave; }
 production() { app_write '[env production]' "servers = ${sshd_url[*]}" "$@"; }
 there() { cell --env production "$@"; }
 # A command of the server's, under a lock.
@@ -155,20 +157,92 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	[[ $output == *"${sshd_url[1]} is alone in its mesh, and ${sshd_url[2]} is in another"* ]]
 	[ "$(mesh_on 1 cell app list --json | jq '.apps | length')" = 0 ]
 
-	# Without the others, this looks like a new environment.
 	sshd_stop 2 3
+	run -1 there -q ps
+	[[ $output == *"${sshd_url[1]} is not in the mesh that ran production"* ]]
+	# Without the others and that file, this looks like a new environment.
+	rm shop.production.known
 	run -0 there -q ps
 	[[ $output == *"warning: ${sshd_url[1]} knows no other node"*'cell-servers(7)'* ]]
 }
 
-@test "the only listed machine is named if it has no mesh and no application" {
+@test "health fails on a lone node without an application, also in a new checkout" {
 	mesh_up 1
 	laptop
-	run -0 there -q health --mesh
-	[[ $output == *"${sshd_url[1]} is in no mesh, and runs no application"*'cell-servers(7)'* ]]
-	there deploy
+	run -8 there -q health --mesh
+	[[ $output == *"${sshd_url[1]} knows no other node, and runs no application"*'cell-restore(1)'* ]]
+	mesh_on 1 cell -q init --server "${ip[1]}"
+	until_so 30 mesh_on 1 cell app list
+	run -8 cell health --env production
+	[ ! -e shop.production.known ]
+	sh -c "${output##*run: }"
 	run -0 there health --mesh
-	[[ $output != *'no mesh'* ]]
+	[[ $output != *'no application'* ]]
+}
+
+# only_server_empty: it keeps its address, and a script makes it a server again
+only_server_empty() {
+	mesh_down 1
+	rm -r "${home[1]}/state"
+	mesh_on 1 cell -q init --server "${ip[1]}"
+	node_again 1
+	until_so 30 servers_vote 1 1
+}
+
+@test "the only server is refused once it was emptied, until the owner accepts it" {
+	servers_start 1
+	laptop
+	there deploy
+	there backup --mesh "$PWD/mesh.tar"
+	only_server_empty
+	run -8 there health
+	run -1 there secret set motto <<<tea
+	run -1 there backup --mesh "$PWD/empty.tar"
+	run -1 there deploy
+	[[ $output == *"${sshd_url[1]} is not in the mesh that ran production"*'cell-restore(1)'* ]]
+	[ "$(mesh_on 1 cell app list --json | jq '.apps | length')" = 0 ]
+	[[ ! -e empty.tar && $(mesh_on 1 cell secret list) != *motto* ]]
+
+	sh -c "${output##*run: }"
+	run -8 there health
+	there restore "$PWD/mesh.tar"
+	[ "$(app_page --env production)" = '20 EUR' ]
+	until_so 30 there health
+
+	# The restored node is now the known one.
+	only_server_empty
+	run -1 there deploy
+	sh -c "${output##*run: }"
+	there deploy
+}
+
+@test "a mesh stays known after the server that the project has met is replaced" {
+	servers_start 3
+	laptop
+	there deploy
+	cp shop.production.known before
+	mesh_down 1
+	rm -r "${home[1]}/state"
+	servers_remove 1 2 3
+	node_again 1
+	servers_join 1 2
+	mesh_wait 3
+	until_so 30 eval 'mesh_on 1 cell gateway trust --all | grep -q removed'
+	[ "$(there gateway --json | jq -r .node)" = "${name[1]}" ]
+	cmp shop.production.known before
+}
+
+@test "the stored key of an environment is read, and a damaged file is refused" {
+	mesh_up 1
+	laptop
+	cp "$CELL_TOP/tests/formats/env-known-1" shop.production.known
+	run -1 there ps
+	[[ $output == *'is not in the mesh that ran production'* ]]
+	sed -i "\$s/.*/$(mesh_on 1 cell gateway --json | jq -r .key)\r/" shop.production.known
+	there ps
+	: >shop.production.known
+	run -1 there ps
+	[[ $output == *'shop.production.known'*'has no key'* ]]
 }
 
 @test "machines that have not joined yet, and two names of one machine, take a deploy" {

@@ -198,8 +198,8 @@ static const char *item_make(struct setting_reader *reader, const char *name)
 
 	if (!app_kind_is_valid(key, (size_t)len)) {
 		(void)inifile_fail(&reader->file, reader->key_column,
-				   "'%.*s' is no kind; choose " APP_KINDS_TEXT, len > 40 ? 40 : len,
-				   key);
+				   "'%.*s' is no kind; choose " APP_KINDS_TEXT,
+				   len > 40 ? 40 : len, key);
 		return NULL;
 	}
 	if (!*name || strpbrk(name, " \t\"") || *name == '/' || len_before(name, "/")) {
@@ -231,8 +231,9 @@ static int add_rename(struct setting_reader *reader, char *value)
 	struct app_value line = { 0 };
 
 	if (!dot)
-		return inifile_fail(&reader->file, reader->key_column,
-				    "write the kind and both names: topic.orders = purchases");
+		return inifile_fail(
+			&reader->file, reader->key_column,
+			"write the kind and both names: topic.orders = purchases");
 	line.name = item_make(reader, dot + 1);
 	line.value = line.name ? item_make(reader, value) : NULL;
 	if (!line.value)
@@ -242,7 +243,8 @@ static int add_rename(struct setting_reader *reader, char *value)
 	for (size_t i = 0; i < file->n_renamed; i++) {
 		const struct app_value *other = &file->renamed[i];
 
-		if (strcmp(other->name, line.name) == 0 || strcmp(other->value, line.value) == 0)
+		if (strcmp(other->name, line.name) == 0 ||
+		    strcmp(other->value, line.value) == 0)
 			return setting_fail(reader, "line %u has one of these names already",
 					    other->line);
 	}
@@ -508,6 +510,12 @@ int app_file_env(const struct app_file *file, const char *name, struct cell_aren
 	    !values_extend(arena, &env.settings, &env.n_settings, base->settings,
 			   base->n_settings))
 		return no_memory(err, "'%s'", file->path);
+	if (name) {
+		env.known = cell_arena_printf(arena, "%s/%s.%s.known", file->folder,
+					      file->name, name);
+		if (!env.known)
+			return no_memory(err, "'%s'", file->path);
+	}
 	*ret_env = env;
 	return 0;
 }

@@ -4,6 +4,8 @@
  */
 #include <cell/internal/remote.h>
 
+#include "known.h"
+
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/strbuf.h>
@@ -13,6 +15,7 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -33,7 +36,8 @@ struct session {
 	struct command *command;
 	const struct app_env *env;
 	struct cell_arena arena;
-	int signal; /* that has ended it; or 0 */
+	int signal;                     /* that has ended it; or 0 */
+	char known[IDENTITY_TEXT_SIZE]; /* the key in the file env->known; or "" */
 };
 
 __attribute__((format(printf, 2, 3))) static void say(const struct session *session,
@@ -150,9 +154,9 @@ static int ssh_wait(struct session *session, struct subprocess ssh)
 	return r < 0 ? r : subprocess_code(status);
 }
 
-/* IN and OUT are as in struct subprocess. Returns the exit code, or -errno. */
+/* IN, OUT and ERR are as in struct subprocess. Returns the exit code, or -errno. */
 static int ssh_run(struct session *session, const struct app_server *server, const char *line,
-		   int in, int out)
+		   int in, int out, int err)
 {
 	bool wants_terminal = in < 0 && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) &&
 			      isatty(STDERR_FILENO);
@@ -164,6 +168,7 @@ static int ssh_run(struct session *session, const struct app_server *server, con
 	argv_make(server, wants_terminal, line, argv);
 	ssh.in = in;
 	ssh.out = out;
+	ssh.err = err;
 	return ssh_wait(session, ssh);
 }
 
@@ -184,27 +189,47 @@ static const char *failure_text(int code)
 	return has_run(code) ? "has no node that answers" : "does not answer";
 }
 
-/* Ask SERVER `cell WORDS...`, and write the answer to OUT. Returns as ssh_run(). */
+struct question {
+	char *const *words; /* after `cell` */
+	bool hides_errors;
+};
+
+/* *ret_answer is the output, in the session's arena. Returns as ssh_run(). */
 static int server_ask(struct session *session, const struct app_server *server,
-		      char *const *words, int out)
+		      struct question question, const char **ret_answer)
 {
 	cell_cleanup(fd_close) int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+	cell_cleanup(fd_close) int out = memfd_create("answer", MFD_CLOEXEC);
+	struct stat status;
+	char *answer;
+	int code;
 
-	if (null < 0)
+	if (null < 0 || out < 0)
 		return -errno;
-	return ssh_run(session, server, line_make(session, REMOTE_RUN, words), null,
-		       out < 0 ? null : out);
+	code = ssh_run(session, server, line_make(session, REMOTE_RUN, question.words), null,
+		       out, question.hides_errors ? null : -1);
+	if (code)
+		return code;
+	if (fstat(out, &status) < 0)
+		return -errno;
+	answer = cell_arena_calloc(&session->arena, (size_t)status.st_size + 1, 1);
+	if (!answer)
+		return -ENOMEM;
+	if (pread(out, answer, (size_t)status.st_size, 0) < 0)
+		return -errno;
+	*ret_answer = answer;
+	return 0;
 }
 
-/* Whether the first KEY in JSON has VALUE. The program `cell` links no parser. */
-static bool json_has(const char *json, const char *key, const char *value)
+/* The text after the first KEY in JSON, or "". The program `cell` links no parser. */
+static const char *json_after(const char *json, const char *key)
 {
 	const char *at = strstr(json, key);
 
 	if (!at)
-		return false;
+		return "";
 	at += strlen(key);
-	return starts_with(at + strspn(at, " "), value);
+	return at + strspn(at, " \"");
 }
 
 enum membership {
@@ -213,70 +238,49 @@ enum membership {
 	MEMBERSHIP_NONE,
 };
 
-/* FD has the output of `cell gateway --json`. */
-static enum membership membership_read(int fd)
-{
-	char json[4096] = "";
+/* What a server has said of its node. */
+struct probe {
+	const struct app_server *server;
+	bool answers;
+	enum membership membership;
+	char key[IDENTITY_TEXT_SIZE]; /* "" if its gateway does not answer */
+};
 
-	if (pread(fd, json, sizeof json - 1, 0) < 0 || !json_has(json, "\"members\":", "0"))
+/* JSON is the output of `cell gateway --json`. */
+static enum membership membership_read(const char *json)
+{
+	if (!starts_with(json_after(json, "\"members\":"), "0"))
 		return MEMBERSHIP_MESH;
-	if (json_has(json, "\"server\":", "true"))
+	if (starts_with(json_after(json, "\"server\":"), "true"))
 		return MEMBERSHIP_LONE_SERVER;
 	return MEMBERSHIP_NONE;
 }
 
-/* 0 if the node of SERVER answers. Returns as ssh_run(). */
-static int server_probe(struct session *session, const struct app_server *server,
-			enum membership *ret_membership)
+/* 0 if the node of PROBE's server answers. Returns as ssh_run(). */
+static int server_probe(struct session *session, struct probe *probe)
 {
 	static char ps[] = "ps", quiet[] = "-q", gateway[] = "gateway", json[] = "--json";
-	cell_cleanup(fd_close) int answer = memfd_create("answer", MFD_CLOEXEC);
-	int code;
+	const struct question status = { .words = (char *const[]){ gateway, json, NULL } };
+	const struct question cells = { .words = (char *const[]){ ps, quiet, NULL } };
+	const char *answer = "";
+	int code = server_ask(session, probe->server, status, &answer);
 
-	*ret_membership = MEMBERSHIP_MESH;
-	if (answer < 0)
-		return -errno;
-	code = server_ask(session, server, (char *const[]){ gateway, json, NULL }, answer);
-	if (code == 0)
-		*ret_membership = membership_read(answer);
+	if (code == 0) {
+		probe->membership = membership_read(answer);
+		(void)known_key_take(json_after(answer, "\"key\":"), probe->key);
+	}
 	/* Otherwise the node may still answer, without its gateway. */
 	if (code <= 0 || code == EXIT_SSH || session->signal)
 		return code;
-	return server_ask(session, server, (char *const[]){ ps, quiet, NULL }, -1);
-}
-
-/* True only if the node of SERVER says so. */
-static bool has_no_application(struct session *session, const struct app_server *server)
-{
-	static char app[] = "app", list[] = "list", json[] = "--json";
-	cell_cleanup(fd_close) int answer = memfd_create("answer", MFD_CLOEXEC);
-	char text[64] = "";
-
-	if (answer < 0 ||
-	    server_ask(session, server, (char *const[]){ app, list, json, NULL }, answer))
-		return false;
-	return pread(answer, text, sizeof text - 1, 0) > 0 &&
-	       json_has(text, "\"apps\":", "[]");
-}
-
-/* One machine needs no mesh. If it has no application either, it is new or has been emptied. */
-static void note_no_mesh(struct session *session, const struct app_server *server)
-{
-	if (session->env->n_servers > 1)
-		say(session, "%s is in no mesh", server->url);
-	else if (has_no_application(session, server))
-		say(session,
-		    "%s is in no mesh, and runs no application; if it has lost its state, "
-		    "see " REPLACING,
-		    server->url);
+	return server_ask(session, probe->server, cells, &answer);
 }
 
 /* The first server of each kind, or NULL. */
 struct survey {
-	const struct app_server *member;
-	const struct app_server *lone_server;
-	const struct app_server *in_no_mesh;
-	const struct app_server *with_cell; /* but its node does not answer */
+	const struct probe *member;
+	const struct probe *lone_server;
+	const struct probe *in_no_mesh;
+	const struct probe *with_cell; /* but its node does not answer */
 	bool has_unanswered;
 };
 
@@ -286,26 +290,31 @@ static int survey_make(struct session *session, struct survey *survey)
 	const struct app_env *env = session->env;
 
 	for (size_t i = 0; i < env->n_servers && !survey->member; i++) {
-		const struct app_server *server = &env->servers[i];
-		enum membership membership;
-		int code = server_probe(session, server, &membership);
+		struct probe *probe = cell_arena_calloc(&session->arena, 1, sizeof *probe);
+		int code;
 
+		if (!probe)
+			return -ENOMEM;
+		probe->server = &env->servers[i];
+		code = server_probe(session, probe);
 		if (code < 0)
 			return code;
 		if (session->signal)
 			return 0;
-		if (code > 0) {
+		probe->answers = code == 0;
+		if (!probe->answers) {
 			survey->has_unanswered = true;
 			if (!survey->with_cell && has_run(code))
-				survey->with_cell = server;
-			say(session, "%s %s", server->url, failure_text(code));
-		} else if (membership == MEMBERSHIP_MESH) {
-			survey->member = server;
-		} else if (membership == MEMBERSHIP_LONE_SERVER) {
-			survey->lone_server = survey->lone_server ?: server;
+				survey->with_cell = probe;
+			say(session, "%s %s", probe->server->url, failure_text(code));
+		} else if (probe->membership == MEMBERSHIP_MESH) {
+			survey->member = probe;
+		} else if (probe->membership == MEMBERSHIP_LONE_SERVER) {
+			survey->lone_server = survey->lone_server ?: probe;
 		} else {
-			survey->in_no_mesh = survey->in_no_mesh ?: server;
-			note_no_mesh(session, server);
+			survey->in_no_mesh = survey->in_no_mesh ?: probe;
+			if (env->n_servers > 1)
+				say(session, "%s is in no mesh", probe->server->url);
 		}
 	}
 	return 0;
@@ -317,13 +326,13 @@ static int survey_make(struct session *session, struct survey *survey)
  * Returns 0, or an exit code after it has said why there is none.
  */
 static int server_choose(const struct session *session, const struct survey *survey,
-			 const struct app_server **ret_server)
+			 const struct probe **ret_chosen)
 {
-	const struct app_server *lone = survey->lone_server ?: survey->in_no_mesh;
-	const struct app_server *server = survey->member ?: lone ?: survey->with_cell;
+	const struct probe *lone = survey->lone_server ?: survey->in_no_mesh;
+	const struct probe *chosen = survey->member ?: lone ?: survey->with_cell;
 	const char *env = session->env->name;
 
-	if (!server) {
+	if (!chosen) {
 		say(session, "no server of %s answers, so nothing was done", env);
 		return EXIT_UNREACHABLE;
 	}
@@ -331,38 +340,170 @@ static int server_choose(const struct session *session, const struct survey *sur
 		say(session,
 		    "%s is alone in its mesh, and %s is in another, so nothing was done; take "
 		    "the wrong one out of `servers` in [env %s], and see " REPLACING,
-		    lone->url, server->url, env);
+		    lone->server->url, chosen->server->url, env);
 		return EXIT_FAILURE;
 	}
 	if (survey->member && lone)
-		say(session, "if %s has lost its state, see " REPLACING, lone->url);
-	if (server == lone && survey->has_unanswered)
+		say(session, "if %s has lost its state, see " REPLACING, lone->server->url);
+	if (chosen == lone && !*session->known && survey->has_unanswered)
 		say(session,
 		    "warning: %s knows no other node; if it has lost its state, this command "
 		    "does not reach %s; see " REPLACING,
-		    lone->url, env);
-	*ret_server = server;
+		    lone->server->url, env);
+	*ret_chosen = chosen;
 	return 0;
+}
+
+/* ---- whether it is the environment ---- */
+
+/* `cell deploy` has a name of its own, and its first argument is no verb. */
+static bool is_health(const struct session *session)
+{
+	return strcmp(session->command->name, "cell") == 0 &&
+	       strcmp(command_arg(session->command, 0), "health") == 0;
+}
+
+/* The JSON after the '[' of the node's list of applications. NULL if it does not say. */
+static const char *applications_ask(struct session *session, const struct probe *probe)
+{
+	static char app[] = "app", list[] = "list", json[] = "--json";
+	const struct question question = { .words = (char *const[]){ app, list, json, NULL },
+					   .hides_errors = true };
+	const char *answer = "";
+
+	if (server_ask(session, probe->server, question, &answer))
+		return NULL;
+	return text_after(json_after(answer, "\"apps\":"), "[");
+}
+
+/* Refuse a node whose mesh has never had the known key. Returns as ssh_run(). */
+static int mesh_check(struct session *session, const struct probe *probe)
+{
+	static char gateway[] = "gateway", trust[] = "trust", all[] = "--all",
+		    json[] = "--json";
+	const struct question question = { .words = (char *const[]){ gateway, trust, all,
+								     json, NULL } };
+	const char *answer = "", *url = probe->server->url;
+	int code;
+
+	if (!*session->known || !probe->answers || strcmp(probe->key, session->known) == 0)
+		return 0;
+	code = server_ask(session, probe->server, question, &answer);
+	if (code < 0 || session->signal)
+		return code;
+	/* The command may be the one that mends the gateway. */
+	if (code > 0 && !*probe->key) {
+		say(session, "warning: without its gateway, %s cannot show that it runs %s",
+		    url, session->env->name);
+		return 0;
+	}
+	if (code > 0) {
+		say(session, "%s does not list its mesh, so nothing was done", url);
+		return EXIT_UNREACHABLE;
+	}
+	if (strstr(answer, session->known))
+		return 0;
+	say(session,
+	    "%s is not in the mesh that ran %s, so nothing was done; if it has lost its state, "
+	    "see cell-restore(1) and " REPLACING
+	    "; to take it for %s from now on, run: rm %s",
+	    url, session->env->name, session->env->name,
+	    shell_word(&session->arena, session->env->known));
+	return is_health(session) ? EXIT_UNHEALTHY : EXIT_FAILURE;
+}
+
+/*
+ * A lone node without an application is new or has been emptied. The project may lack the
+ * file that tells which, so a first deploy goes on. But neither node is a healthy
+ * environment.
+ */
+static int emptiness_check(struct session *session, const struct probe *probe)
+{
+	const char *applications;
+
+	if (probe->membership == MEMBERSHIP_MESH)
+		return 0;
+	if (!is_health(session) && (*session->known || session->env->n_servers > 1))
+		return 0;
+	applications = applications_ask(session, probe);
+	if (!applications || *applications != ']')
+		return 0;
+	say(session,
+	    "%s knows no other node, and runs no application; if it has lost its state, see "
+	    "cell-restore(1)",
+	    probe->server->url);
+	if (!is_health(session))
+		return 0;
+	say(session, "so %s is not healthy; if it is new, run: cell deploy --env %s",
+	    session->env->name, session->env->name);
+	return EXIT_UNHEALTHY;
+}
+
+/* Machines may still be joined or installed anew, until one of them runs an application. */
+static void mesh_remember(struct session *session, const struct probe *probe)
+{
+	const struct app_env *env = session->env;
+	const char *applications;
+	int r;
+
+	if (*session->known || !*probe->key)
+		return;
+	applications = applications_ask(session, probe);
+	if (!applications || *applications == ']')
+		return;
+	r = known_write(env->known, probe->key);
+	if (r < 0)
+		say(session, "warning: cannot write %s (%s), so a new mesh would pass for %s",
+		    env->known, strerror(-r), env->name);
+	else if (!session->command->opts.common.quiet)
+		say(session, "wrote %s, which identifies the mesh of %s; commit it",
+		    env->known, env->name);
+}
+
+/* ---- running ---- */
+
+/* Returns 0, -errno, or an exit code after it has said why the command may not run. */
+static int server_find(struct session *session, const struct probe **ret_chosen)
+{
+	struct survey survey = { 0 };
+	struct cell_error why;
+	int code;
+
+	if (known_read(session->env->known, session->known, &why) < 0) {
+		say(session, "%s", why.text);
+		return EXIT_FAILURE;
+	}
+	code = survey_make(session, &survey);
+	if (code || session->signal)
+		return code;
+	code = server_choose(session, &survey, ret_chosen);
+	if (code)
+		return code;
+	code = mesh_check(session, *ret_chosen);
+	if (code || session->signal)
+		return code;
+	return emptiness_check(session, *ret_chosen);
 }
 
 static int session_run(struct session *session, char *const *words, int files)
 {
 	const char *line =
 		line_make(session, files < 0 ? REMOTE_RUN : REMOTE_WITH_FILES, words);
-	const struct app_server *server = NULL;
-	struct survey survey = { 0 };
-	int code = survey_make(session, &survey);
+	const struct probe *chosen = NULL;
+	const struct app_server *server;
+	int code = server_find(session, &chosen);
 
 	if (session->signal)
 		return 128 + session->signal;
-	if (code == 0)
-		code = server_choose(session, &survey, &server);
 	if (code)
 		return code;
+	server = chosen->server;
 	if (server != session->env->servers || session->command->opts.common.verbose)
 		say(session, "the command runs on %s", server->url);
-	code = ssh_run(session, server, line, files, -1);
-	if (code == EXIT_SSH)
+	code = ssh_run(session, server, line, files, -1, -1);
+	if (code == 0)
+		mesh_remember(session, chosen);
+	else if (code == EXIT_SSH)
 		say(session,
 		    "the connection to %s has failed; the command may have run, so it was "
 		    "not repeated",

@@ -37,6 +37,7 @@ struct app_env {
 	unsigned line;
 	struct app_server *servers;
 	size_t n_servers;
+	const char *known;  /* the path of APP.ENV.known, from app_file_env(); or NULL */
 	const char **hosts; /* in lower case */
 	size_t n_hosts;
 	const char *acme,
