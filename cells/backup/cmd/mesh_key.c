@@ -22,6 +22,7 @@
 struct saved {
 	char policy[TEXT_SIZE]; /* the holder's KEY_MEMBER, or "" */
 	json_t *seeds;          /* its keys are addresses in the DHT */
+	bool has_certificate;   /* a saved node got one from the key's holder */
 };
 
 static void saved_deinit(struct saved *saved)
@@ -59,6 +60,8 @@ static int member_read(struct saved *saved, struct archive *archive, const char 
 		seeds_add(saved->seeds, text);
 	else if (strstr(text, "\nsecret "))
 		memcpy(saved->policy, text, (size_t)len + 1);
+	else if (strstr(text, "\ngranted "))
+		saved->has_certificate = true;
 	sodium_memzero(text, sizeof text);
 	return ARCHIVE_OK;
 }
@@ -172,8 +175,10 @@ int mesh_key_restore(struct command *command, const struct backup_options *optio
 		return command_fail(
 			command, CELL_NOT_FOUND,
 			"the backup has no mesh key; give one of the node that held it, made without --no-keys");
-	} else {
-		backup_warn(command, "the backup has no mesh key");
+	} else if (saved.has_certificate) {
+		backup_warn(
+			command,
+			"the backup lacks the node that held the mesh key; give that node's backup to `cell restore --mesh-key`");
 	}
 	if (*saved.policy || json_object_size(saved.seeds))
 		dht_rejoin(command, saved.seeds, contents, servers);

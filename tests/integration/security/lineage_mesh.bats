@@ -30,7 +30,9 @@ health_says() { [[ $(cell health security) == *"$1"* ]]; }
 	servers_lose 2 3 4
 
 	servers_new 5
-	cell -q restore --same-mesh "saves/${name[4]}.$word.mesh"-*.tar
+	run -0 cell restore --same-mesh "saves/${name[4]}.$word.mesh"-*.tar
+	# This mesh has never had one.
+	[[ $output != *'mesh key'* ]]
 	is_forgotten "$ada"
 	cell -q backup --mesh --keep 1 saves
 	b2sum -c sums
