@@ -103,6 +103,17 @@ int backup_verify(struct command *command, const struct backup_options *options,
 	return 0;
 }
 
+/* Whether process 1 is a node, so that the container ends with it. */
+static bool is_in_container_of_node(void)
+{
+	cell_cleanup(fd_close) int fd = open("/proc/1/comm", O_RDONLY | O_CLOEXEC);
+	char name[32] = "";
+
+	if (fd < 0 || read(fd, name, sizeof name - 1) < 0)
+		return false;
+	return strcmp(name, "cell-up\n") == 0 || strcmp(name, "cellcore\n") == 0;
+}
+
 /* Returns the state directory, open and locked. A running cellcore has that lock. */
 static int statedir_take(struct restoring *restoring)
 {
@@ -118,6 +129,11 @@ static int statedir_take(struct restoring *restoring)
 			return command_fail(command, CELL_FAILED_PRECONDITION,
 					    "a node runs in '%s'; " ADD_REGION_ADVICE,
 					    restoring->setup.rundir);
+		if (is_in_container_of_node())
+			return command_fail(
+				command, CELL_FAILED_PRECONDITION,
+				"a node runs in '%s', and this container ends with it: restore in a one-off container on an empty volume; see Restoring in cell-container(7)",
+				restoring->setup.rundir);
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
 			"a node runs in '%s': stop it with `cell down`, or choose another with --rundir",

@@ -110,6 +110,13 @@ probe() {
 	one cell health
 }
 
+@test "a restore beside process 1 does not advise cell down" {
+	container_start one
+	one cell -q backup /tmp/node.tar
+	run ! one cell restore /tmp/node.tar
+	[[ $output == *'one-off container'*'cell-container(7)'* && $output != *'stop it with'* ]]
+}
+
 @test "a volume that root has used is refused, and the remedy works" {
 	local user=$container_uid state remedy
 	for state in /volume/node /volume; do
