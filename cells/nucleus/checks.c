@@ -105,10 +105,12 @@ static int troubles_add(struct cell_call *call, struct nucleus *nucleus,
 	for (size_t i = 0; !err && i < copies.n_troubles; i++)
 		err = fault_add(call, copies.troubles[i].cell, copies.troubles[i].text, out);
 	if (!err)
-		err = rules_compare(call, nucleus, &(struct ops_compare_request){ 0 }, &rules);
+		err = rules_compare(call, nucleus, &(struct ops_compare_request){ 0 },
+				    &rules);
 	for (size_t i = 0; !err && i < rules.n_uses; i++)
 		if (*rules.uses[i].fault)
-			err = fault_add(call, rules.uses[i].program, rules.uses[i].fault, out);
+			err = fault_add(call, rules.uses[i].program, rules.uses[i].fault,
+					out);
 	return err;
 }
 
@@ -241,6 +243,15 @@ static int instances_check(struct checks *checks, struct nucleus *nucleus)
 	return 0;
 }
 
+/* Until the servers have a cluster, no cell reports its voters. */
+static void cluster_check(struct checks *checks, const struct nucleus *nucleus)
+{
+	if (nucleus->server.is_server && !nucleus->cluster.is_known)
+		checks_fail(
+			checks, "voters", "this server knows no consensus cluster yet",
+			"wait; if it lasts, run `cell enable consensus && cell run consensus`");
+}
+
 static void disk_check(struct checks *checks)
 {
 	struct core_node_metrics disk;
@@ -339,6 +350,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 	err = instances_check(&checks, nucleus);
 	if (err)
 		return err;
+	cluster_check(&checks, nucleus);
 	disk_check(&checks);
 	backup_check(&checks, nucleus->server.is_server);
 	return checks.err;

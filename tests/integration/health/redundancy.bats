@@ -146,6 +146,21 @@ obey() {
 	is backup passing
 }
 
+@test "servers that form have no voters to spare, until the third has its vote" {
+	mesh_up 1
+	cell -q disable consensus
+	cell -q init --server "${ip[1]}"
+	becomes voters failed "no consensus cluster yet"
+	obey
+	mesh_up 2
+	servers_join 2
+	becomes voters failed "is on 2 nodes, and needs 2"
+	mesh_up 3
+	servers_join 3
+	until_so 60 servers_vote 1 3
+	becomes voters passing
+}
+
 @test "a node is unknown until it lets us observe, and then its faults count" {
 	mesh_start 2
 	shop_at 1
