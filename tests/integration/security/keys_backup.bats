@@ -127,7 +127,7 @@ is_whole() {
 	[[ $output == *'cell security backup FILE'* ]]
 	run -2 ls ./*.keys
 
-	cell -q backup --every 1h --keys "$PWD/piped.keys" --pipe "cat >$PWD/piped.tar"
+	cell -q backup --every 1h --keys "$PWD/piped.keys" --pipe "cat >$PWD/piped.tar" --read-back "cat $PWD/piped.tar"
 	has_run() { cell backup --schedule | grep -q 'is whole'; }
 	until_so 30 has_run
 	cell -q backup --verify piped.tar
