@@ -149,6 +149,67 @@ static void jobs_check(struct check *check)
 	}
 }
 
+/* ---- stored messages, which the running and the next version both read ---- */
+
+static void lost_values_warn(struct command *command, const struct record_numbering *next,
+			     const struct record_number *was, const struct record_number *is)
+{
+	const struct record_numbering kept = { .numbers = is->values,
+					       .n_numbers = is->n_values };
+
+	for (size_t i = 0; is->n_values && i < was->n_values; i++)
+		if (!numbering_find(&kept, was->values[i].number))
+			warn_always(
+				command,
+				"the %s of %s lacks %s of %s; stored values keep its number",
+				next->type, next->cell, was->values[i].names[0],
+				is->names[0]);
+}
+
+/*
+ * A decoder cuts a number that does not fit, and nothing can search stored messages. A table
+ * checks its own columns, and check_version() the messages of methods.
+ */
+static void range_check(const struct check *check, const struct record_numbering *next,
+			struct strbuf *harms)
+{
+	const struct numberings *all = &check->change.running;
+	const struct record_numbering *running =
+		numberings_find(all, next->cell, next->type)
+			?: numberings_find(all, next->cell, next->former);
+
+	for (size_t i = 0; starts_with(next->type, "message ") && i < next->n_numbers; i++) {
+		const struct record_number *is = &next->numbers[i];
+		const struct record_number *was = numbering_find(running, is->number);
+
+		if (!was || is->has_wire_type || !number_shares_name(was, is))
+			continue;
+		lost_values_warn(check->command, next, was, is);
+		if (number_changes_range(was, is))
+			strbuf_put(harms, "  in the %s, %s was %s, and is now %s\n",
+				   next->type, is->names[0], was->type, is->type);
+	}
+}
+
+static int ranges_check(const struct check *check, const struct options *o)
+{
+	const struct numberings *next = &check->change.next;
+	struct strbuf harms = strbuf_new(next->arena);
+
+	for (size_t i = 0; i < next->n; i++)
+		range_check(check, &next->at[i], &harms);
+	if (!harms.len)
+		return 0;
+	out_print(&check->command->err, OUT_WARN, "%s", harms.text);
+	if (o->force || options_accept(o, "old-version") || options_accept(o, "numbers"))
+		return 0;
+	return command_fail(
+		check->command, CELL_FAILED_PRECONDITION,
+		"the version with the narrower type would misread a stored value that "
+		"does not fit, so nothing was changed; if none is stored while that "
+		"version runs, add --accept old-version");
+}
+
 /* ---- all of it ---- */
 
 int check_numbers(struct changes *changes, const struct options *o,
@@ -190,5 +251,6 @@ int check_numbers(struct changes *changes, const struct options *o,
 		return no_memory(&command->error, "the numbers of fields");
 	record->numberings = known->at;
 	record->n_numberings = known->n;
-	return numbers_refuse(&check.refusal, options_accept(o, "numbers"));
+	return numbers_refuse(&check.refusal, options_accept(o, "numbers"))
+		       ?: ranges_check(&check, o);
 }

@@ -24,6 +24,7 @@ struct reader {
 	const char *package; /* of the service that is read */
 	const char **seen;   /* the full names of messages */
 	size_t n_seen;
+	bool is_in_row; /* the message that is read belongs to no method */
 };
 
 /* FORMER may be "". */
@@ -112,7 +113,7 @@ static struct record_number field_make(const struct reader *reader,
 						  field_former(reader, field));
 
 	number.is_repeated = field->is_repeated;
-	number.has_wire_type = true;
+	number.has_wire_type = !reader->is_in_row;
 	/* A list of numbers is packed, so it has a length as a text does. */
 	number.wire_type = schema_wire_type(field->is_repeated ? FIELD_BYTES : field->type);
 	if (field->message)
@@ -212,6 +213,7 @@ static void schema_add(struct reader *reader, const struct program *program)
 	for (size_t f = 0; f < schema->n_files; f++)
 		for (size_t i = 0; i < schema->files[f].n_services; i++)
 			service_add(reader, &schema->files[f].services[i]);
+	reader->is_in_row = true;
 	for (size_t f = 0; f < schema->n_files; f++)
 		for (size_t i = 0; i < schema->files[f].n_messages; i++)
 			row_add(reader, &schema->files[f].messages[i]);

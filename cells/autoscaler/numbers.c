@@ -198,6 +198,14 @@ bool number_is_same(const struct record_number *was, const struct record_number 
 	return number_shares_name(was, is) && has_fitting_type(was, is);
 }
 
+bool number_changes_range(const struct record_number *was, const struct record_number *is)
+{
+	if (!*was->type || !*is->type || starts_with(was->type, "message "))
+		return false;
+	return !type_keeps_values(was->type, is->type) ||
+	       !type_keeps_values(is->type, was->type);
+}
+
 const struct record_number *number_value_rival(const struct record_number *was,
 					       const struct record_number *value)
 {

@@ -49,6 +49,9 @@ bool number_shares_name(const struct record_number *a, const struct record_numbe
 /* Whether IS is the member WAS, and reads the values of WAS as they were meant. */
 bool number_is_same(const struct record_number *was, const struct record_number *is);
 
+/* Whether the type of WAS or of IS has values that the other lacks. Not for messages. */
+bool number_changes_range(const struct record_number *was, const struct record_number *is);
+
 /* The enumerator of WAS whose number is now that of VALUE, another one. Else NULL. */
 const struct record_number *number_value_rival(const struct record_number *was,
 					       const struct record_number *value);

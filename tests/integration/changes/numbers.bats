@@ -243,6 +243,27 @@ jobs_write() {
 	[[ $output == *'has no enumerator NONE'* ]]
 }
 
+@test "a struct inside a row gets a wider member, or loses an enumerator, not in silence" {
+	site_program shop <<-'C'
+		enum unit { GRAM, /* units */ };
+		struct [[cell::message]] weight { int32_t n; enum unit unit; };
+		struct [[db::table]] item { [[db::key]] uint64_t id; struct weight weight; };
+		[[cell::handler]] static int work(struct cell_call *) { return 0; }
+	C
+	site_builder_start
+	laptop_build
+	site_deploy
+	edit 's/int32_t n/int64_t n/; s|/\* units|POUND, &|'
+	laptop_build
+	run -1 site_deploy
+	[[ $output == *'in the message Weight, n was int32, and is now int64'*'add --accept old-version'* ]]
+	site_deploy --accept old-version
+	run -1 site_undo
+	[[ $output == *'n was int64, and is now int32'*'add --accept old-version'* ]]
+	run -0 site_undo --accept old-version
+	[[ $output == *'lacks POUND of unit'* ]]
+}
+
 # snake_edit SED-SCRIPT: change the .proto of a Python cell
 snake_edit() {
 	sed "$1" "$BATS_TEST_TMPDIR/snake.proto" >snake/snake.proto
@@ -270,6 +291,10 @@ snake_edit() {
 	[[ $output == *'n was int32, and is now sint32'*'1 of size belongs to LARGE'*'tax was message Tax, and is now message Tip'* ]]
 	[[ $output == *'in the message Place, the number 1 belongs to city'* ]]
 	[[ $output == *'write the enum as { SMALL = 0, LARGE = 1, TINY = 2 }'*'add --accept numbers --accept callers'* ]]
+
+	snake_edit 's/string city = 1/string city = 2/'
+	run -1 site_deploy --check
+	[[ $output == *'city has the number 1, but this version gives it 2'* ]]
 
 	snake_edit 's/coupon/discount/'
 	run -1 site_deploy
