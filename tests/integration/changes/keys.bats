@@ -104,6 +104,24 @@ remedy_works() {
 	remedy_works 'do not open item'
 }
 
+@test "a node that meets a value of another key behind the first rows is unhealthy" {
+	sed -i 's/\[\[db::encrypted\]\]\|\[\[[a-z]*::encrypted\]\]/bool has_note; &/; s/item/memo/' shop/shop.c
+	cell -q build --fix -- -s
+	site_deploy -q --accept table.item
+	for id in {1..16}; do cell -q db put "$database:shop/memo" "id=$id"; done
+	rm "$(keys_of 2)"
+	restart 2
+	mesh_on 2 cell db put "$database:shop/memo" id=17 note=late
+
+	run ! cell db get "$database:shop/memo" 17
+	until_so 30 sh -c 'cell health | grep "could not open a value of memo"'
+	mesh_on 2 cell db delete "$database:shop/memo" 17
+	cell db put "$database:shop/memo" id=17 note=late
+	restart 1
+	cell db scan "$database:shop/memo"
+	cell health
+}
+
 @test "the note of a lost key stops writes until the page's statement removes it" {
 	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/key-mark-1.txt")"
 	until_so 30 lacks_keys 1

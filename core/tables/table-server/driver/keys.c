@@ -170,6 +170,12 @@ const char *driver_keys_trouble(struct cell_call *call, struct driver *driver)
 		DRIVER_VIEW *view = driver_view_ref(cached);
 
 		r = driver_keys_check(&s, view);
+		if (!r && view->has_unopened)
+			r = cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"this node could not open a value of %.40s: it is damaged, "
+				"or its writer has other keys; see cell-keys(5)",
+				view->name);
 	}
 	if (r != CELL_FAILED_PRECONDITION)
 		return NULL;

@@ -168,6 +168,8 @@ static int row_crypt(const struct driver_env *env, const struct driver_view *vie
 		if (told->encrypted && values[i].kind != VALUE_NULL)
 			r = crypt(env->seal, &place, told, &values[i], &(*ret)[i], env->arena,
 				  env->err);
+		if (r == CELL_DATA_LOSS)
+			view->now->has_unopened = true;
 		if (r == CELL_DATA_LOSS && seal_number(&values[i]) > seal_newest(env->seal))
 			return cell_fail(
 				env->err, CELL_FAILED_PRECONDITION,

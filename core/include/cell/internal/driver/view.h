@@ -36,6 +36,8 @@ struct driver_view {
 	uint64_t bound_us;             /* of CLOCK_MONOTONIC */
 	struct driver_column *columns; /* as in the schema */
 
+	_Atomic bool has_unopened; /* of NOW: a value has not opened with this node's keys */
+
 	/* Only the loop uses these three, and it may change them. */
 	bool keys_fit;     /* its rows need no further look: see driver_keys_check() */
 	bool expiry_waits; /* as in its record */
