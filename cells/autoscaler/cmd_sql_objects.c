@@ -1,84 +1,91 @@
-/* Asks PostgreSQL which of its functions and views depend on the columns of a table. */
+/*
+ * Asks PostgreSQL what of its own may depend on the names or the columns of a table. Nobody
+ * can follow a row through functions, so all that gets one counts.
+ */
 #include "cmd_statements.h"
 
 #include <cell/table.h>
 
 #define ASK_MS 10000
 
-/* A function's body is text, so a new name does not reach it. $2 searches that text. */
-#define FUNCTIONS                                                                            \
-	"SELECT 'function ' || p.oid::regprocedure FROM pg_proc p "                          \
-	"WHERE p.pronamespace::regnamespace::text "                                          \
-	"NOT IN ('pg_catalog', 'information_schema', 'cell') AND p.prosrc ~* $2 "            \
-	"AND (p.prosrc ~* ('\\m' || t.relname || '\\M') "                                    \
-	"OR t.reltype = ANY (p.proargtypes) "                                                \
-	"OR p.oid IN (SELECT tgfoid FROM pg_trigger WHERE tgrelid = t.oid))"
-
-/* A view follows new names, as does a parsed body. They print a whole row as "track.*". */
-#define WHOLE_ROWS                                                                           \
-	"SELECT pg_describe_object(classid, objid, 0) FROM pg_depend "                       \
-	"LEFT JOIN pg_rewrite r ON classid = r.tableoid AND objid = r.oid "                  \
-	"LEFT JOIN pg_proc p ON classid = p.tableoid AND objid = p.oid "                     \
-	"WHERE refobjid = t.oid "                                                            \
-	"AND coalesce(pg_get_ruledef(r.oid), pg_get_functiondef(p.oid)) LIKE '%.*%'"
-
-/* It gives no row if the server lacks the table $1. */
+/* OBJECTS select from t, the table $1 and its children. Without that table there is no row.
+ */
 #define NAMES_OF(objects)                                                                    \
-	"SELECT array_to_string(ARRAY(" objects " ORDER BY 1), ', ') FROM pg_class t "       \
-	"WHERE t.relname = $1 AND t.relkind IN ('r', 'p') "                                  \
-	"ORDER BY pg_table_is_visible(t.oid) DESC LIMIT 1"
+	"WITH RECURSIVE t AS ((SELECT oid, relname, reltype FROM pg_class "                  \
+	"WHERE relname = $1 AND relkind IN ('r', 'p') "                                      \
+	"ORDER BY pg_table_is_visible(oid) DESC LIMIT 1) "                                   \
+	"UNION SELECT c.oid, c.relname, c.reltype FROM t "                                   \
+	"JOIN pg_inherits ON inhparent = t.oid JOIN pg_class c ON c.oid = inhrelid), "       \
+	"f AS (SELECT oid, prosrc, prorettype, proargtypes FROM pg_proc "                    \
+	"WHERE pronamespace::regnamespace::text "                                            \
+	"NOT IN ('pg_catalog', 'information_schema', 'cell')) "                              \
+	"SELECT array_to_string(ARRAY(" objects " ORDER BY 1), ', ') FROM t LIMIT 1"
 
-/* These words turn the names of columns into data, or hide what a function runs. */
-#define NAMES_AS_DATA "json|xml|hstore|\\m(natural|execute)\\M"
-/* A star, unless it fills a variable. */
-#define STAR "(\\.|select\\s+|returning\\s+)\\*(?!\\s*into\\M)"
+/* A function's body is text, so a new name does not reach it. */
+#define NAMES_TABLE "f.prosrc ~* ('\\m' || t.relname || '\\M')"
+#define FUNCTIONS(condition)                                                                 \
+	"SELECT DISTINCT 'function ' || f.oid::regprocedure FROM t, f WHERE " condition
 
-struct search {
-	const char *table, *pattern;
-};
+/* A trigger may also have names in its arguments, or look up that of its table. */
+#define TRIGGERS                                                                             \
+	"SELECT pg_describe_object(g.tableoid, g.oid, 0) FROM t JOIN pg_trigger g "          \
+	"ON tgrelid = t.oid JOIN pg_proc p ON p.oid = tgfoid WHERE NOT tgisinternal "        \
+	"AND tgparentid = 0 AND p.pronamespace::regnamespace::text <> 'cell'"
 
-static struct cell_column text_column(const char *name, uint32_t number, size_t offset)
+/* What takes, returns or stores values of the table's row type. */
+#define ROW_TYPE_USERS                                                                       \
+	"SELECT pg_describe_object(classid, objid, objsubid) FROM t "                        \
+	"JOIN pg_type y ON y.oid = t.reltype JOIN pg_depend ON refclassid = y.tableoid "     \
+	"AND refobjid IN (y.oid, y.typarray) AND deptype = 'n'"
+
+/* What the server has parsed follows new names. It prints a whole row as "track.*". */
+#define WHOLE_ROWS                                                                           \
+	"SELECT pg_describe_object(classid, objid, 0) FROM t JOIN pg_depend "                \
+	"ON refclassid = 'pg_class'::regclass AND refobjid = t.oid "                         \
+	"WHERE CASE classid::regclass::text "                                                \
+	"WHEN 'pg_rewrite' THEN pg_get_ruledef(objid) "                                      \
+	"WHEN 'pg_proc' THEN pg_get_functiondef(objid) "                                     \
+	"WHEN 'pg_constraint' THEN pg_get_constraintdef(objid) "                             \
+	"WHEN 'pg_class' THEN pg_get_indexdef(objid) "                                       \
+	"WHEN 'pg_policy' THEN (SELECT concat(pg_get_expr(polqual, polrelid), "              \
+	"pg_get_expr(polwithcheck, polrelid)) FROM pg_policy WHERE oid = objid) "            \
+	"END LIKE '%.*%'"
+
+/* A star gets a new column too. That fits a variable, and the table's own rows. */
+#define TAKES_STAR                                                                           \
+	"f.prosrc ~* '(\\.|select\\s+|returning\\s+)\\*(?!\\s*into\\M)' "                    \
+	"AND f.prorettype <> t.reltype AND (" NAMES_TABLE " "                                \
+	"OR t.reltype = ANY (f.proargtypes) "                                                \
+	"OR f.oid IN (SELECT tgfoid FROM pg_trigger WHERE tgrelid = t.oid))"
+
+static const char *statement_for(const struct sql_change *change)
 {
-	return (struct cell_column){ .name = name,
-				     .number = number,
-				     .kind = CELL_COLUMN_TEXT,
-				     .offset = (uint32_t)offset,
-				     .has_offset = UINT32_MAX,
-				     .count_offset = UINT32_MAX,
-				     .size = sizeof(char *) };
+	if (change->kind == SQL_ADDS_COLUMN)
+		return NAMES_OF(FUNCTIONS(TAKES_STAR));
+	if (change->kind == SQL_RENAMES_TABLE)
+		return NAMES_OF(FUNCTIONS(NAMES_TABLE) " UNION " TRIGGERS);
+	return NAMES_OF(FUNCTIONS(NAMES_TABLE) " UNION " TRIGGERS " UNION " ROW_TYPE_USERS
+					       " UNION " WHOLE_ROWS);
 }
 
 int sql_objects_find(struct command *command, const char *database,
 		     const struct sql_change *change, const char **ret_names)
 {
 	static struct cell_ref ref = CELL_REF(SQL_ENGINE);
-	const struct cell_column names = text_column("names", 1, 0);
-	const struct cell_column parameters[] = {
-		text_column("table", 1, offsetof(struct search, table)),
-		text_column("pattern", 2, offsetof(struct search, pattern)),
-	};
-	struct cell_query query = { .ref = &ref,
-				    .text = NAMES_OF(FUNCTIONS " UNION " WHOLE_ROWS),
-				    .parameters = parameters,
-				    .n_parameters = 2,
-				    .columns = &names,
-				    .n_columns = 1,
-				    .row_size = sizeof *ret_names };
-	struct search search = { .table = change->table };
+	static const struct cell_column text = { .name = "text",
+						 .number = 1,
+						 .kind = CELL_COLUMN_TEXT,
+						 .has_offset = UINT32_MAX,
+						 .count_offset = UINT32_MAX,
+						 .size = sizeof(char *) };
+	const struct cell_query query = { .ref = &ref,
+					  .text = statement_for(change),
+					  .parameters = &text,
+					  .n_parameters = 1,
+					  .columns = &text,
+					  .n_columns = 1,
+					  .row_size = sizeof *ret_names };
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
 
-	if (change->kind == SQL_ADDS_COLUMN) {
-		/* A function that returns the table's own rows gets the new column, too. */
-		query.text = NAMES_OF(FUNCTIONS " AND p.prorettype <> t.reltype");
-		search.pattern = STAR;
-	} else if (change->kind == SQL_RENAMES_TABLE) {
-		query.text = NAMES_OF(FUNCTIONS);
-		search.pattern = command_text(command, "\\m%s\\M", change->table);
-	} else {
-		search.pattern =
-			command_text(command, "\\m%s\\M|" NAMES_AS_DATA "%s", change->column,
-				     change->kind == SQL_DROPS_COLUMN ? "|" STAR : "");
-	}
-	return cell_query_one(cell_to(cell_within_ms(command_call(command), ASK_MS), database,
-				      0),
-			      &query, &search, ret_names);
+	return cell_query_one(cell_to(call, database, 0), &query, &change->table, ret_names);
 }

@@ -46,8 +46,8 @@ struct sql_change {
 };
 
 /*
- * Name the functions and views on the server of DATABASE that CHANGE may break; "" for none.
- * The names live in the command's call, as does an error. Blocks.
+ * Name the functions, triggers and the like on the server of DATABASE that CHANGE may break;
+ * "" for none. The names live in the command's call, as does an error. Blocks.
  */
 int sql_objects_find(struct command *command, const char *database,
 		     const struct sql_change *change, const char **ret_names);

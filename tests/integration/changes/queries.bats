@@ -284,11 +284,25 @@ add_year='s|/\* members|[[db::default(0)]] int32_t year; &|'
 	shop_revert
 	shop_build "$no_query; $to_writer"
 	run -1 site_deploy
-	says $'    function composers(), function keep(), rule _RETURN on view docs\n'
+	says $'    function clone(), function composers(), function tracks(), rule _RETURN on view docs, trigger keep on table track\n'
 	says 'add --accept sql'
 	sql 'SELECT composer FROM track'
 	site_deploy --check --accept sql
-	sql 'DROP FUNCTION keep, composers CASCADE; DROP VIEW docs'
+	sql 'DROP FUNCTION keep, composers, clone, tracks CASCADE; DROP VIEW docs'
+
+	# finds OBJECT SQL: the check names OBJECT, which SQL makes in the schema x
+	finds() {
+		sql "CREATE SCHEMA x; $2"
+		run -1 site_deploy --check
+		says "$1"
+		sql 'DROP SCHEMA x CASCADE'
+	}
+	finds 'trigger words on table x.old' "CREATE TABLE x.old (doc tsvector) INHERITS (track);
+		CREATE TRIGGER words BEFORE INSERT ON x.old FOR EACH ROW
+		EXECUTE FUNCTION tsvector_update_trigger(doc, 'pg_catalog.simple', composer)"
+	finds 'column r of table x.log' 'CREATE TABLE x.log (r track[])'
+	finds 'policy own on table x.old' "CREATE TABLE x.old () INHERITS (track);
+		CREATE POLICY own ON x.old USING (to_jsonb(old) ->> 'composer' = user)"
 	site_deploy
 }
 
