@@ -1,6 +1,7 @@
 /* A table is migrated: the rows in the way are counted, and then each step is taken. */
 #include "provision.h"
 
+#include "../rpc/triggers.h"
 #include "../sql/retype.h"
 
 #include <cell/internal/table/migrate.h>
@@ -130,7 +131,8 @@ static int take_step(struct driver_provision *p, const struct migration *migrati
 
 int provision_count(struct driver_provision *p, struct migration *migration)
 {
-	const int r = provision_name_clear(p->session, p->before->told, false);
+	const int r = triggers_check_personal(p->session, p->before->told, p->after->told)
+			      ?: provision_name_clear(p->session, p->before->told, false);
 
 	if (r)
 		return r;

@@ -5,6 +5,7 @@
  */
 #include "../postgres.h"
 #include "../sql/sql.h"
+#include "triggers.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -73,7 +74,8 @@ static const char *update_text(const struct resealing *s)
 	return n ? strbuf_text(&sql) : "";
 }
 
-static int row_update(struct resealing *s, const char *text, const struct pg_result *result, size_t row)
+static int row_update(struct resealing *s, const char *text, const struct pg_result *result,
+		      size_t row)
 {
 	size_t n_columns = s->to->schema->n_columns, n = 0;
 	struct pg_value *all,
@@ -103,7 +105,23 @@ static int row_update(struct resealing *s, const char *text, const struct pg_res
 	return 0;
 }
 
-static int rows_reseal(struct resealing *s)
+/* Leave out the rows that have only NULL in those columns. */
+static void filter_put(const struct resealing *s, struct strbuf *sql)
+{
+	strbuf_put(sql, " WHERE false");
+	for (size_t i = 0; i < s->to->schema->n_columns; i++) {
+		const struct table_column *column = s->to->columns[i].told;
+
+		if (!is_written(s, i))
+			continue;
+		if (column->nullable)
+			strbuf_put(sql, " OR %s IS NOT NULL", s->from->columns[i].quoted);
+		else
+			strbuf_put(sql, " OR true");
+	}
+}
+
+static int rows_walk(struct resealing *s)
 {
 	struct cell_arena_mark mark;
 	struct strbuf select = strbuf_new(cell_arena(s->call));
@@ -118,6 +136,7 @@ static int rows_reseal(struct resealing *s)
 	for (size_t i = 0; i < s->from->schema->n_columns; i++)
 		strbuf_put(&select, ", %s", s->from->columns[i].quoted);
 	strbuf_put(&select, " FROM %s", s->from->relation);
+	filter_put(s, &select);
 	if (!strbuf_text(&select))
 		return cell_refuse(s->call, -ENOMEM, "a statement");
 	r = pg_do(s->call, s->session, strbuf_text(&select), NULL, 0, NULL);
@@ -136,6 +155,19 @@ static int rows_reseal(struct resealing *s)
 	return r ? r : pg_do(s->call, s->session, "CLOSE cell_reseal", NULL, 0, NULL);
 }
 
+static int rows_reseal(struct driver_session *session, struct resealing *s)
+{
+	const char *resume;
+	int r;
+
+	if (s->only_counts)
+		return rows_walk(s);
+	r = triggers_pause(session, s->to->relation, &resume);
+	if (r)
+		return r;
+	return rows_walk(s) ?: triggers_resume(session, resume);
+}
+
 int reseal_nested(struct driver_session *s, struct driver_view *view,
 		  const struct schema_column *column, uint64_t *ret_unfit)
 {
@@ -144,13 +176,14 @@ int reseal_nested(struct driver_session *s, struct driver_view *view,
 
 	resealing.nested = column;
 	resealing.only_counts = ret_unfit != NULL;
-	r = postgres_bind(s, view) ?: rows_reseal(&resealing);
+	r = postgres_bind(s, view) ?: rows_reseal(s, &resealing);
 	if (!r && ret_unfit)
 		*ret_unfit = resealing.n;
 	return r;
 }
 
-/* ---- a column that becomes encrypted, or is so no longer ------------------------------------- */
+/* ---- a column that becomes encrypted, or is so no longer
+ * ------------------------------------- */
 
 /* The schema of DECLARED with the column at I as WAS has it where it is kept. */
 static int schema_with(struct cell_call *call, const struct table_table *declared, size_t i,
@@ -205,7 +238,7 @@ static int column_copy(struct driver_session *s, const struct table_table *decla
 			?: view_open(s, declared, i, is, is->name, &to);
 	struct resealing resealing = resealing_of(s, from, to);
 
-	return r ?: rows_reseal(&resealing);
+	return r ?: rows_reseal(s, &resealing);
 }
 
 static int alter(struct driver_session *s, const char *on, const char *what)
@@ -314,7 +347,7 @@ int reseal_renamed(struct driver_session *s, const struct driver_view *from,
 	former = *to;
 	former.store = from->store;
 	former.name = from->name;
-	return rows_reseal(&resealing) ?: changes_reseal(&resealing);
+	return rows_reseal(s, &resealing) ?: changes_reseal(&resealing);
 }
 
 /* ---- a new key ---- */
@@ -326,7 +359,7 @@ int postgres_reseal(struct driver_session *s, struct driver_view *view, uint64_t
 	const char *lock =
 		cell_arena_printf(cell_arena(s->call), "LOCK TABLE %s IN EXCLUSIVE MODE",
 				  view->relation);
-	int r = session_do(s, "BEGIN") ?: session_do(s, lock) ?: rows_reseal(&resealing);
+	int r = session_do(s, "BEGIN") ?: session_do(s, lock) ?: rows_reseal(s, &resealing);
 
 	*n += resealing.n;
 	return r ?: session_do(s, "COMMIT");
