@@ -24,6 +24,7 @@ struct check {
 	struct harms *harms;
 	bool has_run; /* the new version has started before, so it has migrated already */
 	bool has_interim; /* the release lists both versions' tables: see interim.h */
+	bool sees_rows;   /* this node checks the rows that all nodes share */
 };
 
 void tables_deinit(struct tables *tables)
@@ -331,7 +332,7 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 	if (err == CELL_PERMISSION_DENIED && strchr(database, '@'))
 		owner = strchr(database, '@') + 1;
 	/* The start of an older version does not judge the rows. */
-	if (owner)
+	if (owner && !check->sees_rows)
 		command_note(
 			check->command,
 			"warning: the rows in %s were not checked: only a deploy on %s can do that%s",
@@ -339,7 +340,7 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 			check->has_run
 				? ""
 				: "; if they do not fit, the new version fails to start");
-	else if (err)
+	else if (err && !owner)
 		command_note(check->command, "warning: the rows in %s were not checked: %s",
 			     database, cell_error(command_call(check->command))->text);
 	if (!err && answer.status) {
@@ -402,6 +403,10 @@ static void check_nodes(struct check *check, const struct deploy_revision *revis
 	/* But replicated tables have the same rows on all nodes. */
 	check_at(check, "db", true, "celldb");
 	table_engine_each(engine) {
+		check->sees_rows = false;
+		for (size_t i = 0; !tied[0] && i < revision->n_shares; i++)
+			if (strcmp(revision->shares[i].node, own) == 0)
+				check->sees_rows = table_engine_has(engine, ENGINE_SAME_ROWS);
 		if (tied[0] || !revision->n_shares)
 			check_node(check, engine, tied[0] ? tied : own, own);
 		for (size_t i = 0; !tied[0] && i < revision->n_shares; i++)

@@ -536,3 +536,22 @@ rename_and_undo() {
 	run -0 mesh_on 2 site_undo --accept old-version
 	[[ $output == *'warning: this version fails on rows'* && $output != *'a rollback keeps'* ]]
 }
+
+@test "one of three servers checks the rows in PostgreSQL for all" {
+	for i in 2 3; do
+		mkdir -p "${home[i]}/state/postgres/s"
+		cp "$PG_STATE/postgres.conf" "${home[i]}/state/postgres"
+		ln "$PG_SOCKET/.s.PGSQL.5432" "${home[i]}/state/postgres/s"
+		mesh_on "$i" cell -q run postgres
+	done
+	site_program shop <<-'C'
+		struct [[postgres::table]] item { [[postgres::key]] int64_t id; };
+		[[cell::handler]] static int ping(struct cell_call *) { return 0; }
+	C
+	cell -q build --fix -- -s
+	site_deploy -q --instances 3
+	sed -i 's/int64_t id;/& [[postgres::default(4)]] int64_t stock;/' shop/shop.c
+	cell -q build --fix -- -s
+	run -0 site_deploy --check
+	[[ $output != *'were not checked'* ]]
+}
