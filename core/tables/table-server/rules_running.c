@@ -9,6 +9,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/macros.h>
+#include <cell/internal/table/mark.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/unit.h>
 #include <ops_running.cell.h>
@@ -87,6 +88,39 @@ static int leftovers_drop(struct cell_call *call, const struct survey *survey, s
 	return r;
 }
 
+/* Whether STEP changes what an older program, or its SQL, finds in a column. */
+static bool changes_column(const struct migration_step *step)
+{
+	return step->kind == MIGRATION_RENAME_COLUMN || step->kind == MIGRATION_DROP_COLUMN ||
+	       step->kind == MIGRATION_RETYPE_COLUMN ||
+	       step->kind == MIGRATION_SET_NULLABLE || step->kind == MIGRATION_SET_VALUES;
+}
+
+/*
+ * A change that the table has had since the program's declaration, if another mesh has made
+ * it; or NULL. An undo checks such changes, but a restore starts the program without that.
+ */
+static const char *foreign_change_find(struct cell_call *call, struct rules_pair pair)
+{
+	const struct table_table *was = pair.wanted->told, *is = pair.now->told;
+	struct cell_arena *arena = cell_arena(call);
+	struct migration migration;
+	const char *change = NULL;
+
+	if (!rules_engine.check_mesh || pair.wanted->version == pair.now->version ||
+	    migration_plan(&migration, pair.wanted, pair.now, NULL, arena) < 0)
+		return NULL;
+	if (strcmp(was->name, is->name) != 0)
+		change = rename_print(was, is, arena);
+	for (size_t i = 0; !change && i < migration.n_steps; i++)
+		if (changes_column(&migration.steps[i]))
+			change = migration_print(&migration, &migration.steps[i], arena);
+	if (!change || rules_engine.check_mesh(call, rules_engine.self, is->store) !=
+			       CELL_PERMISSION_DENIED)
+		return NULL;
+	return change;
+}
+
 /* Judge entry I. *RET has no table if the entry does not count. */
 static int use_judge(struct cell_call *call, const struct survey *survey, size_t i,
 		     struct ops_table_use *ret)
@@ -96,6 +130,7 @@ static int use_judge(struct cell_call *call, const struct survey *survey, size_t
 	const struct rules_pair pair = survey->known.at[i];
 	const struct table_table *table = pair.now->told;
 	struct cell_arena *arena = cell_arena(call);
+	const char *change = use->instance ? foreign_change_find(call, pair) : NULL;
 	struct derived next, ended;
 	int r;
 
@@ -108,7 +143,7 @@ static int use_judge(struct cell_call *call, const struct survey *survey, size_t
 	r = rules_restore(&next, pair, &scope, arena, cell_error_slot(call));
 	schema_free(next.schema);
 	/* No migration helps such a program, and its calls fail. */
-	if (!next.body && migration_harms(pair.wanted, pair.now, NULL))
+	if (!change && !next.body && migration_harms(pair.wanted, pair.now, NULL))
 		return 0;
 	/* A program outside may have ended, so it excuses no other. */
 	if (r == 0 && !next.body && !use->instance)
@@ -121,6 +156,11 @@ static int use_judge(struct cell_call *call, const struct survey *survey, size_t
 	if (r < 0)
 		ret->fault = cell_arena_printf(arena, "table %s cannot get its rules: %s",
 					       ret->table, cell_error(call)->text);
+	else if (change)
+		ret->fault = cell_arena_printf(
+			arena,
+			"another mesh has %s; deploy the newer source, restore the database too, or accept that (not in a drill): %s",
+			change, mark_removal(call, rules_engine.tables->cell, table->store));
 	else if (ended.body)
 		ret->fault = cell_arena_printf(
 			arena,

@@ -348,9 +348,20 @@ static int ref_load(struct driver_session *s, const struct table_table_ref *ref,
 
 /*
  * An engine that takes older views learns of another node's migration when a statement fails.
- * Changed members of a nested column make none fail, so ask its catalog.
+ * Changed members of a nested column make none fail. A command names no version, and its
+ * filter may use what is new. So for those, ask the catalog.
  */
-static int nested_refresh(struct driver_session *s, struct driver_view *cached)
+static bool needs_refresh(const struct driver_session *s, const struct table_table_ref *ref,
+			  const struct driver_view *cached)
+{
+	const struct cell_peer *peer = cell_call_peer(s->call);
+	const bool is_command = !ref->version && (peer->is_outside || !*peer->cell) &&
+				peer != cell_call_peer(s->driver->call);
+
+	return s->driver->ops->has_filters && (cached->schema->has_nested || is_command);
+}
+
+static int cached_refresh(struct driver_session *s, struct driver_view *cached)
 {
 	DRIVER_VIEW *view = driver_view_ref(cached);
 	struct driver_record record;
@@ -372,8 +383,8 @@ int driver_view_load(struct driver_session *s, const struct table_table_ref *ref
 	DRIVER_VIEW *view = NULL;
 	int r;
 
-	if (cached && cached->schema->has_nested && driver->ops->has_filters) {
-		r = nested_refresh(s, cached);
+	if (cached && needs_refresh(s, ref, cached)) {
+		r = cached_refresh(s, cached);
 		if (r)
 			return r;
 		cached = cached_find(driver, ref->store, ref->name, ref->version);

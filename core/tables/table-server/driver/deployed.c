@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/facts.h>
+#include <cell/internal/table/mark.h>
 #include <core.cell.h>
 #include <gateway.cell.h>
 #include <sodium.h>
@@ -152,12 +153,17 @@ static int mark_check(struct driver_session *s, const char *store, bool only_mes
 	is_own_mesh = mesh_has(&mesh, marked);
 	if (is_own_mesh && (only_mesh || may_change(s, &mesh, store)))
 		return 0;
+	if (is_own_mesh)
+		return cell_refuse(s->call, CELL_PERMISSION_DENIED,
+				   "%s is deployed on %.*s, and not here; give this node a "
+				   "database of its own, or see cell-changes(7)",
+				   store, (int)strcspn(marked, " "), marked);
 	return cell_refuse(
 		s->call, CELL_PERMISSION_DENIED,
-		"%s is deployed on %.*s, %s; give this node a database of its own, "
-		"or see cell-changes(7)",
+		"%s is deployed on %.*s, in another mesh; give this node a database "
+		"of its own, or if a restore has replaced that mesh for good: %s",
 		store, (int)strcspn(marked, " "), marked,
-		is_own_mesh ? "and not here" : "in another mesh");
+		mark_removal(s->call, s->driver->provider.cell, store));
 }
 
 int driver_deployed_check(struct driver_session *s, const char *store)
