@@ -12,12 +12,15 @@ SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/check
 	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files retain rules* witness))
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
+# These wait for the disk, and libraries do their hashing and packing.
+SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
 	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
 	read read_* rename* schema_check signature* driver/provi*))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
+SMALL_OBJECTS += $(O)/obj/gen/backup.cell.o
 # The program in another language takes far longer than these.
 SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
 
@@ -29,7 +32,7 @@ QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c
 	$(patsubst %,core/commands/%/*.c,project cell/app cell/remote cell/scaffold) \
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
-QUICK_PROTOS := %_admin %_marks ops ops_% auth autoscaler backup bft celldb clocks codegen consensus \
+QUICK_PROTOS := %_admin %_marks ops ops_% auth autoscaler bft celldb clocks codegen consensus \
 	database deploy figures gateway http issue locator logs macro mail mesh ml move oidc payment \
 	postgres registry secret security security_keys shard signup split sqlite telemetry upkeep
 QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \

@@ -121,12 +121,26 @@ static bool is_incomplete(const char *name)
 	return fnmatch("*" NAME_TIME INCOMPLETE_END, name, 0) == 0;
 }
 
-static bool is_backup_of(const char *name, const char *stem)
+bool plan_is_backup_of(const char *name, const char *stem)
 {
 	const char *end = text_after(name, stem);
 
 	return end && (fnmatch(NAME_END, end, 0) == 0 ||
 		       fnmatch(NAME_TIME INCOMPLETE_END, end, 0) == 0);
+}
+
+bool plan_is_related(const char *name, const char *node, bool is_mesh)
+{
+	const char *rest = text_after(name, node);
+
+	if (is_mesh)
+		return fnmatch("*.mesh" NAME_END, name, 0) == 0 ||
+		       fnmatch("*.mesh" NAME_TIME INCOMPLETE_END, name, 0) == 0;
+	if (!rest)
+		return false;
+	if (*rest == '.' && strspn(rest + 1, "0123456789abcdef") == COPY_DIGITS)
+		rest += 1 + COPY_DIGITS;
+	return plan_is_backup_of(rest, "");
 }
 
 /* NEWEST is not the last name if the clock was set back. */
@@ -136,7 +150,7 @@ size_t plan_expired(const char **names, size_t n, const char *stem, const char *
 	size_t n_older = 0, n_expired = 0, n_whole = !is_incomplete(newest);
 
 	for (size_t i = 0; i < n; i++)
-		if (is_backup_of(names[i], stem) && strcmp(names[i], newest) != 0) {
+		if (plan_is_backup_of(names[i], stem) && strcmp(names[i], newest) != 0) {
 			n_whole += !is_incomplete(names[i]);
 			names[n_older++] = names[i];
 		}

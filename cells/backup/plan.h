@@ -56,6 +56,14 @@ bool plan_is_of_one_region(const json_t *contents);
 /* In the name of a backup with a gap, in place of ".tar". */
 #define INCOMPLETE_END ".incomplete.tar"
 
+/* Of the word in the names of a restored copy's backups. */
+#define COPY_DIGITS 8
+
+/* Whether NAME is STEM-TIME.tar, or the name of such a backup with a gap. */
+bool plan_is_backup_of(const char *name, const char *stem);
+/* Whether --keep gives NAME to a backup of any mesh; or else of NODE, or of a copy of it. */
+bool plan_is_related(const char *name, const char *node, bool is_mesh);
+
 /*
  * Of the N sorted NAMES of a folder, find the backups that are named STEM-TIME.tar and are
  * not among the last KEEP. They move to the front; returns their number. NEWEST always stays.

@@ -361,7 +361,8 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 		return;
 	if (!*last.path) {
 		checks_unknown(
-			checks, "backup", "its last backup went to a command, and is not verified",
+			checks, "backup",
+			"its last backup went to a command, and is not verified",
 			"run `cell backup --read-back COMMAND` with a command that prints it; add that option to --pipe, too");
 		return;
 	}
@@ -372,7 +373,10 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 	checks_unknown(
 		checks, "backup",
 		checks_text(checks, "its last backup is no longer at '%s'", last.path),
-		"if you have moved it, run `cell backup --read-back COMMAND` with a command that prints it; else make a new one");
+		checks_text(
+			checks,
+			"if you have moved it, run `cell backup --read-back COMMAND` with a command that prints it; else run `cell backup%s FILE`",
+			strcmp(name, LAST_OF_MESH) == 0 ? " --mesh" : ""));
 }
 
 int schedule_report(struct cell_call *call, void *self, struct ops_check_report *out)

@@ -101,6 +101,7 @@ struct target {
 	const char *folder; /* of that file; or for temporary ones */
 	const char *stem;   /* of the names in a folder of backups */
 	const char *temporary;
+	const char *node;      /* its name */
 	const char *statedir;  /* of the node */
 	struct remote *remote; /* NULL unless it goes to S3 */
 	int fd;
@@ -177,6 +178,8 @@ void save_verify(struct saving *saving);
 int save_node(struct saving *saving, int fd);
 /* Add the file FD as the member NAME, and its size to *BYTES. */
 int save_fd(struct saving *saving, const char *name, int fd, uint64_t *bytes);
+/* Whether `cell health` counts the backup with these CONTENTS. */
+bool save_counts(const struct backup_options *options, const json_t *contents);
 /* Tell the nucleus that the backup is whole. */
 void save_record(struct command *command);
 

@@ -29,8 +29,9 @@ static json_t *first_step(const struct backup_options *options)
 
 static json_t *last_step(const struct saving *saving)
 {
-	return json_pack("{s:b, s:s}", "is_incomplete", plan_gap(saving->contents) != NULL,
-			 "leader", saving->node.node);
+	return json_pack("{s:b, s:s}", "is_incomplete",
+			 !save_counts(saving->options, saving->contents), "leader",
+			 saving->node.node);
 }
 
 static bool has_session(const struct servers *servers, const char *node)

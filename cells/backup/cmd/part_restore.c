@@ -8,6 +8,7 @@
  *	disabled   the cells that the restore has disabled, and will enable
  *	is_whole   all data of all nodes is in place
  */
+#include "keep.h"
 #include "mesh.h"
 
 #include "deploy.cell.h"
@@ -411,16 +412,21 @@ static int step_tables(struct restoring *it)
 
 /* ---- the programs ---- */
 
-/* With --same-mesh, backups get the names of the saved node's. */
-static int copy_mark(struct restoring *it)
+static int saved_take(struct restoring *it, const char *file)
 {
-	const char *saved = stage_path(it, "state/" COPY_FILE);
+	const char *saved = stage_path(it, command_text(it->command, "state/%s", file));
 
-	if (json_flag(it->part->step, "is_copy"))
-		return target_mark_copy(it->command, it->part->node.statedir);
 	if (!path_exists(saved))
 		return 0;
-	return path_rename(saved, part_path(it->part, COPY_FILE), &it->command->error);
+	return path_rename(saved, part_path(it->part, file), &it->command->error);
+}
+
+/* With --same-mesh, backups get the names of the saved node's, and replace those. */
+static int copy_mark(struct restoring *it)
+{
+	if (json_flag(it->part->step, "is_copy"))
+		return target_mark_copy(it->command, it->part->node.statedir);
+	return saved_take(it, COPY_FILE) ?: saved_take(it, MAKER_FILE);
 }
 
 static int step_whole(struct restoring *it)

@@ -69,22 +69,34 @@ static int difference_fail(struct command *command, const struct last_backup *co
 }
 
 /* Root may back up a user's node, whose cell must own its folder. */
-static int record_put(struct command *command, const char *statedir, const char *name,
-		      const struct last_backup *last)
+int record_folder_open(struct command *command, const char *statedir)
 {
 	const char *folder = folder_of(command, statedir);
 	const bool is_new = mkdir(folder, 0700) == 0;
-	cell_cleanup(fd_close) int fd =
-		open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	int fd = open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC), r;
 	struct stat state;
+
+	if (fd >= 0 && stat(statedir, &state) == 0 &&
+	    (!is_new || geteuid() != 0 || fchown(fd, state.st_uid, (gid_t)-1) == 0))
+		return fd;
+	r = path_fail(&command->error, -errno, "write in", folder);
+	fd_close(&fd);
+	return r;
+}
+
+static int record_put(struct command *command, const char *statedir, const char *name,
+		      const struct last_backup *last)
+{
+	cell_cleanup(fd_close) int fd = record_folder_open(command, statedir);
 	int r;
 
-	if (fd < 0 || stat(statedir, &state) < 0)
-		return path_fail(&command->error, -errno, "write in", folder);
-	if (is_new && geteuid() == 0 && fchown(fd, state.st_uid, (gid_t)-1) < 0)
-		return path_fail(&command->error, -errno, "write in", folder);
+	if (fd < 0)
+		return fd;
 	r = last_write(last, command_text(command, "/proc/self/fd/%d", fd), name);
-	return r < 0 ? path_fail(&command->error, r, "write in", folder) : 0;
+	if (r < 0)
+		return path_fail(&command->error, r, "write in",
+				 folder_of(command, statedir));
+	return 0;
 }
 
 static int pipe_check(const struct target *target, struct last_backup *last)
@@ -122,7 +134,7 @@ int record_make(const struct target *target, const json_t *contents)
 		r = pipe_check(target, &last);
 	else if (!target->remote && !realpath(target->path, last.path))
 		last.path[0] = '\0';
-	if (r < 0 || plan_gap(contents))
+	if (r < 0 || !save_counts(target->options, contents))
 		return r;
 	/* A full disk must not fail the backup that rescues its data. */
 	if (record_put(command, target->statedir, name, &last) < 0) {

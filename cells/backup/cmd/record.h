@@ -3,9 +3,13 @@
 
 #include "backup.h"
 
+/* Open the folder of the cell backup, and make it if it is missing. Returns it, or an error.
+ */
+int record_folder_open(struct command *command, const char *statedir);
+
 /*
  * TARGET has its backup. Read that back if the options say how; a difference is an error.
- * Record it unless CONTENTS say that it is incomplete.
+ * Record it if save_counts() holds for CONTENTS.
  */
 int record_make(const struct target *target, const json_t *contents);
 

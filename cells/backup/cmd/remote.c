@@ -1,5 +1,7 @@
 #include "remote.h"
 
+#include "keep.h"
+
 #include <cell/internal/fd.h>
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
@@ -137,10 +139,10 @@ int remote_finish(const struct target *target)
 	if (s3_uploads_abort(call, &remote->s3, target->stem, S3_ABANDONED_S) < 0)
 		backup_warn(target->command, "the parts of killed uploads may stay: %s",
 			    cell_error(call)->text);
-	r = s3_list(call, &remote->s3, target->stem, &names, &n);
+	r = s3_list(call, &remote->s3, target->options->mesh ? "" : target->node, &names, &n);
 	if (r < 0)
 		return r;
-	n = plan_expired(names, n, target->stem, remote->name, target->options->keep);
+	keep_find_expired(target, names, &n);
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = s3_remove(call, &remote->s3, names[i]);
 	return r;

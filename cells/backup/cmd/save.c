@@ -496,6 +496,26 @@ int save_node(struct saving *saving, int fd)
 	return r;
 }
 
+/* Only the owner knows whether the state of an application's cell is a mere cache. */
+bool save_counts(const struct backup_options *options, const json_t *contents)
+{
+	for (size_t i = 0; i < options->without.n; i++)
+		if (facts_shipped(options->without.items[i]))
+			return false;
+	return !plan_gap(contents);
+}
+
+static void without_warn(struct command *command, const struct opts_list *without)
+{
+	for (size_t i = 0; i < without->n; i++)
+		if (without->items[i][0] != '@')
+			backup_warn(command, "the backup lacks the data of %s%s",
+				    without->items[i],
+				    facts_shipped(without->items[i])
+					    ? ", so `cell health` does not count it"
+					    : "");
+}
+
 /* For `cell health --mesh --redundancy`. An older nucleus keeps no record. */
 void save_record(struct command *command)
 {
@@ -556,7 +576,7 @@ static int node_save(struct saving *saving, struct target *target)
 		bar_step(&saving->bar, "waiting for", "deployed cells", 0);
 	pause_await(saving->command, saving->awaited);
 	out_progress_end(&saving->bar.line);
-	if (r == 0 && !plan_gap(saving->contents))
+	if (r == 0 && save_counts(saving->options, saving->contents))
 		save_record(saving->command);
 	return r;
 }
@@ -598,6 +618,7 @@ int backup_save(struct command *command, const struct backup_options *options,
 	if (r < 0)
 		return r;
 	target_note(&target, options->mesh ? "the mesh" : saving.node.node, saving.tar.bytes);
+	without_warn(command, &options->without);
 	if (command->opts.common.quiet && plan_other_region(saving.contents))
 		backup_warn(command,
 			    "the rows of the region '%s' are left out: each region needs a "

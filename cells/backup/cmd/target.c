@@ -1,4 +1,5 @@
 /* Where a backup goes: a file, a folder that keeps the last few, S3, or a command. */
+#include "keep.h"
 #include "remote.h"
 
 #include <cell/cell.h>
@@ -13,7 +14,6 @@
 #include <sys/random.h>
 #include <time.h>
 
-#define COPY_DIGITS 8
 /* No message has so many characters of base64 in a row. */
 #define ENCODED_MIN_BYTES 512
 /* A dump of even the smallest compressed backup has so many bytes. */
@@ -181,9 +181,13 @@ int target_open(struct target *ret, struct command *command,
 		const struct backup_options *options, const struct core_node_status *node,
 		const char *path)
 {
-	*ret = (struct target){
-		.command = command, .options = options, .statedir = node->statedir, .fd = -1
-	};
+	*ret = (struct target){ .command = command,
+				.options = options,
+				.node = node->node,
+				.statedir = node->statedir,
+				.fd = -1 };
+	if (options->keep)
+		keep_prepare(ret);
 	if (options->keep && stem_choose(ret, node) < 0)
 		return command->error.code;
 	if (options->pipe) {
@@ -272,8 +276,7 @@ static int expired_remove(const struct target *target)
 
 	if (r < 0)
 		return r;
-	n = plan_expired(names, n, target->stem, base_name(target->path),
-			 target->options->keep);
+	keep_find_expired(target, names, &n);
 	for (size_t i = 0; i < n; i++) {
 		const char *path = command_text(command, "%s/%s", target->folder, names[i]);
 

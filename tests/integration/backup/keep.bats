@@ -1,0 +1,72 @@
+#!/usr/bin/env bats
+# --keep removes only the backups that this node has made, whatever their names.
+# shellcheck disable=SC2154 # the libraries set them
+
+load mesh
+load ../s3/server
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	servers_new 1
+}
+teardown() {
+	[ -z "${s3:-}" ] || s3_stop
+	mesh_stop
+}
+
+count() { echo $#; }
+
+refound() {
+	mesh_down 1
+	rm -r "${home[1]}/state"
+	cell -q init --server "${ip[1]}"
+	mesh_again 1
+	until_so 30 servers_vote 1 1
+}
+
+# namesake PLACE FOLDER: the backups go to PLACE, whose files are in FOLDER
+namesake() {
+	local kind old
+	cell -q backup --keep 1 "$1"
+	cell -q backup --mesh --keep 1 "$1"
+	b2sum "$2"/*.tar >sums
+	refound
+	for kind in '' .mesh; do
+		old=$(basename "$2/${name[1]}$kind"-*.tar)
+		cell -q backup ${kind:+--mesh} --keep 1 "$1"
+		run -0 cell -q backup ${kind:+--mesh} --keep 1 "$1"
+		[[ $output == *"warning: --keep leaves 1 backup "*"$old"* ]]
+	done
+	b2sum -c sums
+	[ "$(count "$2"/*.tar)" = 4 ]
+}
+
+@test "an emptied node leaves the backups of its namesake in a folder" {
+	namesake saves saves
+}
+
+@test "an emptied node leaves the backups of its namesake in a bucket" {
+	s3_start
+	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
+	namesake "$bucket/saves" "$s3/bucket/saves"
+}
+
+@test "the node's key proves a backup without a mark, and the mark one without keys" {
+	mkdir saves
+	cell -q backup "saves/${name[1]}-20200101-000000.000.tar"
+	cell -q backup --mesh "saves/${name[1]}.mesh-20200101-000000.000.tar"
+	install -D "$CELL_TOP/tests/formats/backup-maker-1" "${home[1]}/state/backup.shipped/maker"
+	for option in --no-keys --no-keys --mesh; do
+		run -0 cell -q backup "$option" --keep 1 saves
+		[[ $output != *--keep* ]]
+	done
+	[ "$(count saves/*.tar)" = 2 ]
+	cmp "$CELL_TOP/tests/formats/backup-maker-1" "${home[1]}/state/backup.shipped/maker"
+}
+
+@test "a server names the backups of the mesh that another has left" {
+	mkdir saves
+	touch saves/lost.mesh-20200101-000000.000.tar
+	run -0 cell -q backup --mesh --keep 1 saves
+	[[ $output == *"--keep leaves"*lost.mesh-2020* ]]
+}
