@@ -29,8 +29,8 @@ struct gateway_handlers;
 
 /* Of server.c. */
 struct server {
-	bool is_wanted;   /* by node.conf */
-	bool has_founded; /* a mesh, at the start of this process */
+	bool is_wanted;      /* by node.conf */
+	uint64_t founded_ns; /* wall time when this process founded a mesh; or 0 */
 	bool has_task;
 	struct cell_event changed;
 	uint64_t sent_revision;  /* of the roster, when cellcore was told last */

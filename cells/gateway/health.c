@@ -61,10 +61,11 @@ static int check_server_key(const struct gateway *gateway, struct cell_error *er
 			 "node.conf says \"server =\", but this node is none");
 }
 
-/* Whether node.conf has just made this node found a mesh, and no other node has joined. */
-static bool is_lone_founder(const struct gateway *gateway)
+/* Whether this node has never met another, and is no server or has just become one. */
+static bool may_be_emptied(const struct gateway *gateway)
 {
-	return gateway->server.has_founded && roster_count(gateway->roster) == 1;
+	return roster_count(gateway->roster) == 1 &&
+	       (gateway->server.founded_ns || !gateway_is_server(gateway));
 }
 
 /*
@@ -73,14 +74,15 @@ static bool is_lone_founder(const struct gateway *gateway)
  */
 static int check_second_mesh(const struct gateway *gateway, struct cell_error *err)
 {
-	if (!gateway->has_wrong_key || !is_lone_founder(gateway))
+	if (!gateway->has_wrong_key || !may_be_emptied(gateway))
 		return 0;
 	return cell_fail(
 		err, CELL_FAILED_PRECONDITION,
 		"callers expect another key. If this node lost its state, run "
-		"`cell gateway trust remove %s` on the others, then start it on an empty "
-		"state, and invite it. Else run: cell retire gateway",
-		gateway->node);
+		"`cell gateway trust remove %s` on the others, %sand invite it. "
+		"Else run: cell retire gateway",
+		gateway->node,
+		gateway_is_server(gateway) ? "then start it on an empty state, " : "");
 }
 
 static void on_ask(struct cell_call *, void *userdata)
@@ -101,9 +103,11 @@ void health_start(struct gateway *gateway)
 
 void health_note_refusal(struct gateway *gateway, const struct cell_error *why)
 {
-	if (gateway->has_wrong_key || !is_lone_founder(gateway))
+	const uint64_t since_ns = gateway->server.founded_ns ?: gateway->started_ns;
+
+	if (gateway->has_wrong_key || !may_be_emptied(gateway))
 		return;
-	if (clock_ns(CLOCK_REALTIME) > gateway->started_ns + DIALLED_WITHIN_NS)
+	if (clock_ns(CLOCK_REALTIME) > since_ns + DIALLED_WITHIN_NS)
 		return;
 	gateway->has_wrong_key = true;
 	cell_log(CELL_LOG_ERR, "health", "other_key_expected", "reason=\"%s\"", why->text);

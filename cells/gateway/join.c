@@ -189,8 +189,9 @@ static int check_role(struct cell_call *call, const struct join *join)
 	if (gateway_is_server(gateway) && !roster_find(gateway->roster, join->token.inviter))
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
-			"this node is a server of another mesh; to give up that mesh and its "
-			"replicated data, run `cell gateway leave`, this command, and "
+			"this node is a server of another mesh; is the inviter the wrong node, "
+			"such as an emptied one? Only to give up this node's mesh and "
+			"data, run `cell gateway leave`, this command, and "
 			"`cell consensus reset --force`");
 	if (gateway_is_server(gateway) && !join->as_server)
 		return cell_refuse(

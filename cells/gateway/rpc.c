@@ -555,6 +555,7 @@ static int become_server(struct cell_call *call, void *self,
 		err = roster_be_first(gateway->roster, cell_error_slot(call));
 	if (err)
 		return err;
+	gateway->server.founded_ns = clock_ns(CLOCK_REALTIME);
 	out->server = true;
 	gateway_roster_changed(gateway);
 	return keep_roster(call, gateway) ?: server_tell(gateway, call);

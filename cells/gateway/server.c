@@ -142,7 +142,7 @@ int server_start(struct gateway *gateway)
 	/* A former server does not begin anew by itself. */
 	if (*conf.address && !roster_count_appointments(roster) &&
 	    roster_be_first(roster, NULL) == 0) {
-		gateway->server.has_founded = true;
+		gateway->server.founded_ns = gateway->started_ns;
 		address_take(&gateway->settings, conf.address);
 	}
 	if (conf.n_nodes || gateway_is_server(gateway))

@@ -101,3 +101,31 @@ state_lose() {
 	mesh_again 1
 	until_so 60 complains 'callers expect another key'
 }
+
+@test "an emptied node is unhealthy once the old mesh dials it, and founds a mesh with a warning" {
+	others_join
+	state_lose
+	sed -i '/^server/d' "${home[1]}/run/node.conf"
+	mesh_again 1
+	until_so 40 complains 'callers expect another key'
+	run -0 mesh_on 1 cell -q init --server "${ip[1]}"
+	[[ $output == *warning*'callers expect another key'* ]]
+	complains 'callers expect another key'
+
+	# The advice is for the node that invites, and not for the healthy one.
+	line=$(mesh_on 1 cell gateway invite --server)
+	run ! mesh_on 2 sh -c "$line"
+	[[ $output == *'is the inviter the wrong node'*'cell gateway leave'*'reset --force`' ]]
+}
+
+@test "a running node that founds a second mesh is unhealthy once the old mesh dials it" {
+	others_join
+	mesh_down 2
+	mesh_down 3
+	state_lose
+	mesh_again 1
+	cell -q init --server "${ip[1]}"
+	until_so 30 cell health
+	mesh_again 2
+	until_so 40 complains 'callers expect another key'
+}

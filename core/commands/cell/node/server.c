@@ -2,6 +2,7 @@
 
 #include "core.cell.h"
 #include "gateway.cell.h"
+#include "ops.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/host.h>
@@ -73,6 +74,17 @@ static int order_write(struct command *command, const struct setup *setup,
 	return setup_set(setup, "server", address, &command->error);
 }
 
+/* The members of an earlier mesh may have dialled this node already. */
+static void health_warn(struct command *command, const char *gateway)
+{
+	struct cell_call *call = cell_to(command_call(command), gateway, 0);
+	struct ops_health_report report;
+
+	if (ops_health(cell_within_ms(call, ASK_MS), &report) == 0 && !report.healthy)
+		out_print(&command->err, OUT_PLAIN, "%s: warning: %s\n", command->name,
+			  report.reason);
+}
+
 int server_make(struct command *command, const struct setup *setup, const char *text,
 		const char *address, bool *ret_is_running)
 {
@@ -101,5 +113,7 @@ int server_make(struct command *command, const struct setup *setup, const char *
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "the node runs an older release; run `cell down`, this "
 				    "command, and `cell up`");
+	if (err == 0)
+		health_warn(command, node.gateway);
 	return err;
 }
