@@ -36,9 +36,8 @@ static struct holding *holding_add(struct agent *agent, const char *cell)
 	(void)snprintf(holding->cell, sizeof holding->cell, "%s", cell);
 	trouble_set(
 		&holding->lost_data, CELL_DATA_LOSS,
-		"an earlier node of this name may have had its data. Replace this node, and "
-		"restore that one's backup before the invitation (cell-servers(7)). Or "
-		"start empty: run `cell forget %s`, and deploy again",
+		"a lost node may have had its data. Restore its backup before the invitation "
+		"(cell-servers(7)). Or start empty: `cell forget %s`, and deploy again",
 		cell);
 	list_init(&holding->samples);
 	list_walk(other, &agent->holdings, struct holding, in_agent)

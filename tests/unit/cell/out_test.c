@@ -1,6 +1,7 @@
 #include <cell/internal/json/text.h>
 #include <cell/internal/out.h>
 
+#include <locale.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -95,6 +96,18 @@ TEST(columns_leave_in_their_order_for_a_narrow_terminal)
 	ck_assert_str_eq(text, "ID  NOTE\n1   a not\xe2\x80\xa6\n");
 	free(text);
 	out_table_free(table);
+}
+
+TEST(an_ellipsis_is_three_dots_without_utf8)
+{
+	char out[16];
+
+	out_locale_load();
+	(void)setlocale(LC_CTYPE, "C");
+	(void)out_plain(out, sizeof out, "a…b");
+	(void)setlocale(LC_CTYPE, "");
+	ck_assert_str_eq(out, "a...b");
+	ck_assert_str_eq(out_plain(out, sizeof out, "a…b"), "a…b");
 }
 
 TEST(foreign_text_cannot_steer_the_terminal)

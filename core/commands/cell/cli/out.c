@@ -102,6 +102,11 @@ static struct glyph glyph_next(const char **text)
 	if ((uint8_t)*from >= 0x80)
 		out_locale_load();
 	n = mbrtowc(&c, from, MB_CUR_MAX, &state);
+	/* Our own messages have it, also where the locale has not. */
+	if (n != strlen("…") && strncmp(from, "…", strlen("…")) == 0) {
+		*text += strlen("…");
+		return (struct glyph){ .bytes = "...", .len = 3, .columns = 3 };
+	}
 	if (n == (size_t)-1 || n == (size_t)-2 || n == 0) {
 		*text += *from != '\0';
 		return glyph_escape((uint8_t)*from, true);
