@@ -81,6 +81,7 @@ static struct ops_amounts node_ask(struct command *command, struct inventory_nod
 static void amount_add(struct amount *sum, const struct ops_amount *more)
 {
 	sum->may_be_more |= more->may_be_more;
+	sum->is_adopted |= more->is_adopted;
 	if (!more->is_shared) {
 		sum->is_local = true;
 		sum->stored += more->stored;

@@ -23,6 +23,7 @@ struct amount entry_count(struct planner *planner, struct entry *entry)
 		sum->stored = MAX(sum->stored, its.stored);
 		sum->waiting = MAX(sum->waiting, its.waiting);
 		sum->may_be_more |= its.may_be_more;
+		sum->is_adopted |= its.is_adopted;
 		sum->is_local |= its.is_local;
 		sum->doubt = sum->doubt ?: its.doubt;
 		sum->old_node = sum->old_node ?: its.old_node;

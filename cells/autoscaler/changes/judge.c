@@ -103,7 +103,7 @@ static void line_judge(struct planner *planner, struct entry *entry)
 	if (!taken.stored || (item_is(item, "group") && !entry->takes_used_name))
 		return;
 	advice = "choose a name that was never used";
-	if (entry->takes_used_name)
+	if (entry->takes_used_name && !taken.is_adopted)
 		advice = planner_text(planner, "choose another name, or delete that:   %s",
 				      delete_command(planner, item));
 	line_report(planner, entry,

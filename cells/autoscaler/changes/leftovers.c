@@ -181,7 +181,10 @@ static void left_report(struct planner *planner, struct entry *entry, struct amo
 				     amount_claim(planner, item, amount)),
 	};
 
-	if (*planner->application)
+	if (amount.is_adopted)
+		finding.advice[0] =
+			"it was adopted, so only its database's own tools delete it";
+	else if (*planner->application)
 		finding.advice[0] = planner_text(planner, "to delete it later:   %s",
 						 delete_command(planner, item));
 	entry_report(planner, entry, finding);

@@ -16,6 +16,7 @@
 struct amount {
 	uint64_t stored, waiting; /* as in cell.ops.v1.Amount */
 	bool may_be_more;
+	bool is_adopted;
 	bool is_local;             /* some node has data that the others do not see */
 	const char *doubt;         /* why it may have more; or NULL */
 	const char *old_node;      /* one that cannot rename the item; or NULL */

@@ -40,6 +40,7 @@ static int amount_add(struct cell_call *call, const char *item, struct ops_amoun
 		return r == CELL_NOT_FOUND ? 0 : r;
 	amount.stored = table.count.n_rows;
 	amount.may_be_more = table.count.may_be_more;
+	amount.is_adopted = table.count.is_adopted;
 	amount.is_shared = table.mode != TABLE_LOCAL || rules_engine_has_server();
 	return cell_append(call, out->n_amounts, out->amounts, amount);
 }

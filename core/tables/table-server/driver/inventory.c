@@ -31,6 +31,7 @@ int driver_table_count(struct cell_call *call, void *self, enum table_mode, cons
 		r = driver_view_of(call, &record, NULL, &view);
 	if (r)
 		return r;
+	ret->is_adopted = record.is_adopted;
 	r = driver_bind(&s, view);
 	/* Another tool has dropped or changed the table. */
 	if (r == CELL_FAILED_PRECONDITION) {

@@ -55,6 +55,7 @@ bool rules_can_restore(struct rules_pair pair, struct cell_arena *arena);
 struct rules_count {
 	uint64_t n_rows;
 	bool may_be_more;
+	bool is_adopted;
 };
 
 struct rules_engine {
