@@ -34,6 +34,25 @@ int provision_check_labels(struct driver_provision *p);
 int provision_name_clear(struct driver_session *s, const struct table_table *table,
 			 bool hides);
 
+/* The place of AFTER, for statements that change the table. */
+static inline struct ddl_place provision_place(const struct driver_provision *p)
+{
+	struct ddl_place place = ddl_place_of(p->after->told);
+
+	place.is_adopted = p->is_adopted;
+	return place;
+}
+
+/* Whether an index that is unique and complete has just KEY's columns, in any order. */
+int provision_has_unique_index(struct driver_provision *p, const struct schema_key *key,
+			       bool *ret);
+
+/* Refuse if MIGRATION, or the end of its rollout, takes along what others have made. */
+int handmade_check(struct driver_provision *p, const struct migration *migration);
+/* If STEP is to be left out for what others have made, *RET_WHY says so. Else it is NULL. */
+int handmade_spare(struct driver_provision *p, const struct migration *migration,
+		   const struct migration_step *step, const char **ret_why);
+
 /* Run the statements that create AFTER. */
 int provision_create(struct driver_provision *p);
 

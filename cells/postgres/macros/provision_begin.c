@@ -53,8 +53,7 @@ static void adopt_others(struct driver_provision *p, const struct fact *facts, s
 				place.schema, place.name, facts[i].name, facts[i].type.name);
 }
 
-/* Whether an index that is unique and complete has just these columns, in any order. */
-static int has_unique_index(struct driver_provision *p, const struct schema_key *key,
+int provision_has_unique_index(struct driver_provision *p, const struct schema_key *key,
 			    bool *ret)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
@@ -100,7 +99,7 @@ static int adopt_keys(struct driver_provision *p)
 				p, "", "table",
 				"an existing table cannot be used as a single row: it needs a key");
 		else if (key->is_unique || i == 0)
-			r = has_unique_index(p, key, &has);
+			r = provision_has_unique_index(p, key, &has);
 		if (!r && !has)
 			(void)driver_provision_refuse(p, "", "table",
 						      "table %s.%s has no %s on (%s)",

@@ -111,17 +111,29 @@ int provision_name_clear(struct driver_session *s, const struct table_table *tab
 	return r;
 }
 
+/* The user gets TEXT in place of the change SAID. */
+static void change_replace(struct driver_provision *p, const char *said, const char *text)
+{
+	for (size_t i = 0; said && i < p->n_changes; i++)
+		if (strcmp(p->changes[i], said) == 0)
+			((const char **)p->changes)[i] = text;
+}
+
 static int take_step(struct driver_provision *p, const struct migration *migration,
 		     const struct migration_step *step)
 {
-	const struct ddl_place place = ddl_place_of(p->after->told);
+	const struct ddl_place place = provision_place(p);
 	struct cell_arena *arena = cell_arena(p->call);
-	const char *said = migration_print(migration, step, arena);
+	const char *said = migration_print(migration, step, arena), *why = NULL;
 	struct ddl ddl;
-	int r = ddl_step(migration, step, &place, arena, &ddl)
-			? 0
-			: cell_refuse(p->call, -ENOMEM, "a statement");
+	int r = handmade_spare(p, migration, step, &why);
 
+	if (why)
+		change_replace(p, said, why);
+	if (r || why)
+		return r;
+	if (!ddl_step(migration, step, &place, arena, &ddl))
+		return cell_refuse(p->call, -ENOMEM, "a statement");
 	for (size_t i = 0; !r && i < ddl.n; i++)
 		r = session_do(p->session, ddl.texts[i]);
 	if (!r && step->kind == MIGRATION_SET_ENCRYPTED)
@@ -142,7 +154,7 @@ int provision_count(struct driver_provision *p, struct migration *migration)
 int provision_change(struct driver_provision *p, const struct migration *migration,
 		     struct driver_view *, struct driver_view *to)
 {
-	int r = 0;
+	int r = handmade_check(p, migration);
 
 	for (size_t i = 0; !r && i < migration->n_steps; i++)
 		r = take_step(p, migration, &migration->steps[i]);

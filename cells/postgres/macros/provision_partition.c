@@ -144,7 +144,7 @@ int provision_partition(struct driver_provision *p)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
 	struct cell_arena *arena = cell_arena(p->call);
-	const struct ddl_place aside = { place.schema, OLD_NAME };
+	const struct ddl_place aside = { .schema = place.schema, .name = OLD_NAME };
 	const char *from = sql_relation(place.schema, OLD_NAME, arena);
 	const char *to = sql_relation(place.schema, place.name, arena);
 	const bool has_months = table_month_column(p->after->told);

@@ -41,6 +41,16 @@ const char *ddl_index_name(const struct schema *schema, const struct schema_key 
 	return ddl_object_name(table, key->name, key->is_unique ? "key" : "idx", arena);
 }
 
+const char *ddl_reference_name(const struct schema *schema, size_t i, const char *table,
+			       struct cell_arena *arena)
+{
+	int column = schema_column_by_number(schema, schema->told->references[i].column);
+
+	if (column < 0)
+		return NULL;
+	return ddl_object_name(table, schema->columns[column].told->name, "fkey", arena);
+}
+
 /* ---- columns ---- */
 
 bool ddl_is_enum(const struct table_column *column)
@@ -331,8 +341,7 @@ void ddl_put_reference(struct strbuf *sql, const struct schema *schema, size_t i
 		sql->failed = true;
 		return;
 	}
-	name = ddl_object_name(place->name, schema->columns[column].told->name, "fkey",
-			       sql->arena);
+	name = ddl_reference_name(schema, i, place->name, sql->arena);
 	sql->failed |= !name || !to;
 	strbuf_put(sql, "CONSTRAINT %s FOREIGN KEY (", name ? name : "");
 	ddl_put_name(sql, schema->columns[column].told->name);

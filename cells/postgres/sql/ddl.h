@@ -11,7 +11,11 @@
 /* Where a table is, or will be. */
 struct ddl_place {
 	const char *schema, *name; /* in PostgreSQL */
+	bool is_adopted;
 };
+
+/* The comment on each index and foreign key that Cell adds to an adopted table. */
+#define DDL_MARK "'made by Cell'"
 
 static inline struct ddl_place ddl_place_of(const struct table_table *declared)
 {

@@ -20,6 +20,8 @@ const char *ddl_object_name(const char *table, const char *what, const char *suf
 const char *ddl_check_name(const char *table, const char *text, struct cell_arena *arena);
 const char *ddl_index_name(const struct schema *schema, const struct schema_key *key,
 			   const char *table, struct cell_arena *arena);
+const char *ddl_reference_name(const struct schema *schema, size_t i, const char *table,
+			       struct cell_arena *arena);
 const char *ddl_enum_create(const struct table_column *column, struct cell_arena *arena);
 void ddl_put_type(struct strbuf *sql, const struct table_column *column);
 void ddl_put_column(struct strbuf *sql, const struct schema_column *column);

@@ -64,29 +64,6 @@ static void drop_column(struct ddl *ddl, const struct ddl_place *place, const ch
 		  arena);
 }
 
-static void retype(struct ddl *ddl, const struct ddl_place *place,
-		   const struct table_column *before, const struct schema_column *after,
-		   struct cell_arena *arena)
-{
-	const char *name = sql_name(after->told->name, arena);
-	struct strbuf sql = strbuf_new(arena);
-
-	strbuf_put(&sql, "TYPE ");
-	ddl_put_type(&sql, after->told);
-	strbuf_put(&sql, " USING ");
-	sql.failed |= !name;
-	retype_put_value(&sql, before, after->told, name ? name : "");
-	/* A default of the old type may not become one of the new. */
-	add_alter_column(ddl, place, after, "DROP DEFAULT", arena);
-	add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
-	if (ddl_has_default(after)) {
-		sql = strbuf_new(arena);
-		strbuf_put(&sql, "SET DEFAULT ");
-		ddl_put_default(&sql, after);
-		add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
-	}
-}
-
 static void set_fallback(struct ddl *ddl, const struct ddl_place *place,
 			 const struct schema_column *after, struct cell_arena *arena)
 {
@@ -99,6 +76,60 @@ static void set_fallback(struct ddl *ddl, const struct ddl_place *place,
 	strbuf_put(&sql, "SET DEFAULT ");
 	ddl_put_default(&sql, after);
 	add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
+}
+
+/* Text keeps its collation. The sequence of a default grows with the column. */
+static const char *retype_text(const struct ddl_place *place,
+			       const struct table_column *before,
+			       const struct table_column *after, struct cell_arena *arena)
+{
+	const char *name = sql_name(after->name, arena), *on = ddl_relation(place, arena);
+	struct strbuf sql = strbuf_new(arena);
+
+	if (!name || !on)
+		return NULL;
+	strbuf_put(&sql, "DO $cell$ DECLARE a pg_attribute; s regclass; change text := $q$");
+	ddl_put_type(&sql, after);
+	strbuf_put(
+		&sql,
+		"$q$; BEGIN SELECT * INTO a FROM pg_attribute "
+		"WHERE attrelid = '%s'::regclass AND attname = '%s'; "
+		"IF a.attcollation <> 0 THEN "
+		"change := replace(change, '\"C\"', a.attcollation::regcollation::text); END IF; "
+		"EXECUTE 'ALTER TABLE %s ALTER COLUMN %s TYPE ' || change || $q$ USING ",
+		on, after->name, on, name);
+	retype_put_value(&sql, before, after, name);
+	strbuf_put(
+		&sql,
+		"$q$; FOR s, change IN SELECT seqrelid, "
+		"CASE c.attlen WHEN 4 THEN 'integer' ELSE 'bigint' END FROM pg_attrdef f "
+		"JOIN pg_attribute c ON (c.attrelid, c.attnum) = (adrelid, adnum) "
+		"JOIN pg_depend ON classid = f.tableoid AND objid = f.oid "
+		"JOIN pg_sequence ON seqrelid = refobjid JOIN pg_type t ON t.oid = seqtypid "
+		"WHERE (adrelid, adnum) = (a.attrelid, a.attnum) AND typlen < 8 "
+		"AND c.attlen NOT BETWEEN 0 AND typlen "
+		"LOOP EXECUTE format('ALTER SEQUENCE %%s AS %%s', s, change); END LOOP; END $cell$");
+	return strbuf_text(&sql);
+}
+
+/* The server converts a default, or refuses. One that is declared can be written anew. */
+static void retype(struct ddl *ddl, const struct ddl_place *place,
+		   const struct schema_column *before, const struct schema_column *after,
+		   struct cell_arena *arena)
+{
+	const enum retype how = retype_of(before->told, after->told);
+	const bool resets_default =
+		ddl_has_default(before) && (!place->is_adopted || how == RETYPE_TIME ||
+					    how == RETYPE_BYTES || how == RETYPE_NEVER);
+
+	if (ddl_is_enum(after->told))
+		ddl_add(ddl, ddl_enum_create(after->told, arena));
+	if (resets_default)
+		add_alter_column(ddl, place, after, "DROP DEFAULT", arena);
+	if (!retype_keeps_type(before->told, after->told, arena))
+		ddl_add(ddl, retype_text(place, before->told, after->told, arena));
+	if (resets_default)
+		set_fallback(ddl, place, after, arena);
 }
 
 static void drop_constraint(struct ddl *ddl, const struct ddl_place *place, const char *name,
@@ -164,35 +195,48 @@ static void add_check(struct ddl *ddl, const struct migration *m, size_t i,
 	add_alter(ddl, place, strbuf_text(&sql), arena);
 }
 
+static void add_index(struct ddl *ddl, const struct migration *m, size_t i,
+		      const struct ddl_place *place, struct cell_arena *arena)
+{
+	const struct schema_key *key = &m->after->keys[i];
+	const char *name = ddl_index_name(m->after, key, place->name, arena);
+	const char *hash = ddl_object_name(place->name, key->name, "hash", arena);
+
+	ddl_add(ddl, ddl_index_create(m->after, key, place, arena));
+	if (place->is_adopted && name && hash)
+		ddl_add(ddl,
+			cell_arena_printf(
+				arena,
+				"DO $cell$ BEGIN COMMENT ON INDEX \"%s\".%s IS " DDL_MARK
+				"; IF '%d' AND "
+				"to_regclass('\"%s\".%s') IS NOT NULL THEN COMMENT ON INDEX \"%s\".%s IS " DDL_MARK
+				"; END IF; END $cell$",
+				place->schema, name, key->is_long, place->schema, hash,
+				place->schema, hash));
+}
+
 static void add_reference(struct ddl *ddl, const struct migration *m, size_t i,
 			  const struct ddl_place *place, struct cell_arena *arena)
 {
+	const char *name = ddl_reference_name(m->after, i, place->name, arena);
 	struct strbuf sql = strbuf_new(arena);
 
 	strbuf_put(&sql, "ADD ");
 	ddl_put_reference(&sql, m->after, i, place);
 	add_alter(ddl, place, strbuf_text(&sql), arena);
-}
-
-static void drop_reference(struct ddl *ddl, const struct migration *m, size_t i,
-			   const struct ddl_place *place, struct cell_arena *arena)
-{
-	int column =
-		schema_column_by_number(m->before, m->before->told->references[i].column);
-
-	if (column >= 0)
-		drop_constraint(ddl, place,
-				ddl_object_name(place->name,
-						m->before->columns[column].told->name, "fkey",
-						arena),
-				arena);
+	if (place->is_adopted && name)
+		ddl_add(ddl, cell_arena_printf(
+				     arena,
+				     "COMMENT ON CONSTRAINT %s ON \"%s\".\"%s\" IS " DDL_MARK,
+				     name, place->schema, place->name));
 }
 
 /* ---- names ---- */
 
 /*
  * Later steps find constraints, indexes and sequences by their names, which are made of the
- * table's and the column's. An adopted table lacks them. These are statements of a DO block.
+ * table's and the column's. What others have made keeps its name. These are statements of a
+ * DO block.
  */
 static void put_rename(struct strbuf *sql, const char *what, const struct ddl_place *place,
 		       const char *from, const char *to)
@@ -200,9 +244,12 @@ static void put_rename(struct strbuf *sql, const char *what, const struct ddl_pl
 	const char *schema = sql_name(place->schema, sql->arena);
 
 	sql->failed |= !schema || !from || !to;
-	if (!sql->failed)
-		strbuf_put(sql, "ALTER %s IF EXISTS %s.%s RENAME TO %s; ", what, schema, from,
-			   to);
+	if (sql->failed)
+		return;
+	strbuf_put(sql,
+		   "IF '%d' OR obj_description(to_regclass('%s.%s'), 'pg_class') = " DDL_MARK
+		   " THEN ALTER %s IF EXISTS %s.%s RENAME TO %s; END IF; ",
+		   !place->is_adopted, schema, from, what, schema, from, to);
 }
 
 static void put_rename_constraint(struct strbuf *sql, const struct ddl_place *place,
@@ -212,10 +259,13 @@ static void put_rename_constraint(struct strbuf *sql, const struct ddl_place *pl
 
 	sql->failed |= !on || !from || !to;
 	if (!sql->failed)
-		strbuf_put(sql,
-			   "BEGIN ALTER TABLE %s RENAME CONSTRAINT %s TO %s; "
-			   "EXCEPTION WHEN undefined_object THEN NULL; END; ",
-			   on, from, to);
+		strbuf_put(
+			sql,
+			"IF EXISTS (SELECT FROM pg_constraint WHERE conrelid = '%s'::regclass "
+			"AND '\"' || conname || '\"' = '%s' AND ('%d' OR contype = 'c' OR "
+			"obj_description(oid, 'pg_constraint') = " DDL_MARK ")) "
+			"THEN ALTER TABLE %s RENAME CONSTRAINT %s TO %s; END IF; ",
+			on, from, !place->is_adopted, on, from, to);
 }
 
 /* Rename the objects that are named after COLUMN. It is now NAME, in the table at PLACE. */
@@ -343,7 +393,7 @@ static void add_anew(struct ddl *ddl, const struct migration *m,
 		for (size_t k = 0; k < after->keys[i].n && !went; k++)
 			went = is_anew(m, step, after->keys[i].columns[k]);
 		if (went && !has_step(m, MIGRATION_ADD_INDEX, i))
-			ddl_add(ddl, ddl_index_create(after, &after->keys[i], place, arena));
+			add_index(ddl, m, i, place, arena);
 	}
 	for (size_t i = 0; i < after->n_checks; i++) {
 		bool went = false;
@@ -372,7 +422,7 @@ static void retype_column(struct ddl *ddl, const struct migration *m,
 					   : m->after->told->columns[at].name,
 				    arena);
 	}
-	retype(ddl, place, ddl_before(m, step)->told, ddl_after(m, step), arena);
+	retype(ddl, place, ddl_before(m, step), ddl_after(m, step), arena);
 	add_anew(ddl, m, step, place, arena);
 }
 
@@ -399,7 +449,9 @@ bool ddl_step(const struct migration *m, const struct migration_step *step,
 		add_alter_column(ret, place, ddl_after(m, step), "SET NOT NULL", arena);
 		break;
 	case MIGRATION_SET_FALLBACK:
-		set_fallback(ret, place, ddl_after(m, step), arena);
+		if (ddl_has_default(ddl_before(m, step)) ||
+		    ddl_has_default(ddl_after(m, step)))
+			set_fallback(ret, place, ddl_after(m, step), arena);
 		break;
 	case MIGRATION_SET_ENCRYPTED: break; /* rpc/reseal.c, which has the key */
 	case MIGRATION_SET_COMPUTED:
@@ -408,10 +460,7 @@ bool ddl_step(const struct migration *m, const struct migration_step *step,
 		break;
 	case MIGRATION_SET_VALUES:
 		break; /* macros/labels.c, before it begins; of numbers the cell knows */
-	case MIGRATION_ADD_INDEX:
-		ddl_add(ret, ddl_index_create(m->after, &m->after->keys[step->after], place,
-					      arena));
-		break;
+	case MIGRATION_ADD_INDEX: add_index(ret, m, (size_t)step->after, place, arena); break;
 	case MIGRATION_DROP_INDEX: drop_index(ret, m, step, place, arena); break;
 	case MIGRATION_ADD_CHECK: add_check(ret, m, (size_t)step->after, place, arena); break;
 	case MIGRATION_DROP_CHECK:
@@ -425,7 +474,10 @@ bool ddl_step(const struct migration *m, const struct migration_step *step,
 		add_reference(ret, m, (size_t)step->after, place, arena);
 		break;
 	case MIGRATION_DROP_REFERENCE:
-		drop_reference(ret, m, (size_t)step->before, place, arena);
+		drop_constraint(ret, place,
+				ddl_reference_name(m->before, (size_t)step->before,
+						   place->name, arena),
+				arena);
 		break;
 	case MIGRATION_CHANGE_KEY: change_key(ret, m, place, arena); break;
 	}

@@ -186,3 +186,11 @@ void retype_put_value(struct strbuf *sql, const struct table_column *before,
 	default: strbuf_put(sql, "%s::%s", name, type ? type : "");
 	}
 }
+
+bool retype_keeps_type(const struct table_column *before, const struct table_column *after,
+		       struct cell_arena *arena)
+{
+	const char *was = type_declared(before, arena), *is = type_declared(after, arena);
+
+	return was && is && strcmp(was, is) == 0;
+}

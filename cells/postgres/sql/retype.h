@@ -21,3 +21,7 @@ void retype_put_unfit(struct strbuf *sql, const struct table_column *before,
 /* The value as it will be. */
 void retype_put_value(struct strbuf *sql, const struct table_column *before,
 		      const struct table_column *after, const char *name);
+
+/* Whether the server's type is the same for both, as when only a limit in bytes changes. */
+bool retype_keeps_type(const struct table_column *before, const struct table_column *after,
+		       struct cell_arena *arena);

@@ -279,13 +279,20 @@ static void advise_gone(struct judging *j, const struct migration_step *step)
 				  *after = after_column(j, step);
 
 	SAY(j->note, "keep the enumerator, or change those values first");
-	for (size_t i = 0; !migration_has_labels(before) && i < before->n_values; i++)
+	for (size_t i = 0; i < before->n_values; i++)
 		for (size_t k = 0; k < after->n_values; k++) {
 			const char *was = before->values[i].name, *is = after->values[k].name;
 
 			if (before->values[i].number != after->values[k].number ||
 			    has_name(step->lasting, was))
 				continue;
+			if (migration_has_labels(before)) {
+				SAY(j->note,
+				    "the type %s stores names, so %s::renamed has no effect on them: "
+				    "keep %s, or change those values first",
+				    before->native, j->ns, was);
+				return;
+			}
 			SAY(j->note,
 			    "if %s is called %s now, write %s [[%s::renamed(from = \"%s\")]]; if "
 			    "not, keep %s, or change those values first",

@@ -1,0 +1,306 @@
+/*
+ * A migration spares what Cell did not make. In a table of Cell, its objects have their
+ * names. PostgreSQL chooses the same names, so in an adopted table they also have DDL_MARK.
+ */
+#include "provision.h"
+
+#include "../sql/ddl_part.h"
+#include "../sql/retype.h"
+
+#include <cell/cell.h>
+#include <cell/internal/table/expression.h>
+#include <cell/internal/table/rules.h>
+
+/* Run TEXT with the table as $1, and three more texts. NULL is a text that had no memory. */
+static int ask(struct driver_provision *p, const char *text, const char *const args[3],
+	       const struct pg_result **ret)
+{
+	const struct ddl_place place = provision_place(p);
+	const char *on = ddl_relation(&place, cell_arena(p->call));
+	struct pg_value values[4];
+
+	if (!on || !args[0] || !args[1] || !args[2]) {
+		(void)cell_refuse(p->call, -ENOMEM, "a statement");
+		return -ENOMEM;
+	}
+	values[0] = pg_text_value(on);
+	for (size_t i = 0; i < 3; i++)
+		values[i + 1] = pg_text_value(args[i]);
+	return pg_do(p->call, p->session->connection, text, values, 4, ret);
+}
+
+/* ---- what would go with a column ---- */
+
+/* Each query gives an object, and the statement that removes it. $2 is the column. */
+#define COLUMN_SQL "FROM pg_attribute a WHERE attrelid = $1::text::regclass AND attname = $2"
+
+/*
+ * $3 has the columns that go for good; what is about them alone may go too. If it is empty,
+ * the column is made anew. $4 has the names of Cell's objects, and of its defaults behind a
+ * '='. An index counts as its constraint, and a rule as its view.
+ */
+static const char dependents_sql[] =
+	"WITH o AS (SELECT coalesce(i.refclassid, d.classid) class, "
+	"coalesce(i.refobjid, d.objid) id, d.objsubid sub FROM pg_attribute a "
+	"JOIN pg_depend d ON (d.refclassid, d.refobjid, d.refobjsubid) = "
+	"('pg_class'::regclass, attrelid, attnum) LEFT JOIN pg_depend i "
+	"ON (i.classid, i.objid, i.deptype, i.refobjsubid) = (d.classid, d.objid, 'i', 0) "
+	"WHERE attrelid = ANY ($1::text::regclass || "
+	"ARRAY(SELECT relid FROM pg_partition_tree($1::text::regclass))) AND NOT EXISTS "
+	"(SELECT FROM pg_depend WHERE (classid, objid, deptype) = (d.classid, d.objid, 'P')) "
+	"GROUP BY 1, 2, 3 HAVING bool_or(attname = $2) AND ($3 = '' OR d.objsubid > 0 "
+	"OR NOT bool_or(attname = $2 AND d.deptype <> 'n') "
+	"OR bool_or(d.deptype = 'a' AND strpos($3, '\"' || attname || '\"') = 0))) "
+	"SELECT pg_describe_object(class, id, sub), CASE WHEN c.oid IS NOT NULL THEN "
+	"format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) "
+	"WHEN attname IS NOT NULL THEN format('ALTER TABLE %s ALTER %I DROP %s', "
+	"attrelid::regclass, attname, CASE attgenerated WHEN '' THEN 'DEFAULT' ELSE 'EXPRESSION' END) "
+	"ELSE format('DROP %s %s', upper(replace(type, ' object', '')), identity) END "
+	"FROM o CROSS JOIN pg_identify_object(class, id, sub) "
+	"LEFT JOIN pg_constraint c ON (c.tableoid, c.oid) = (class, id) "
+	"LEFT JOIN pg_class r ON (r.tableoid, r.oid) = (class, id) "
+	"LEFT JOIN pg_attrdef f ON (f.tableoid, f.oid) = (class, id) LEFT JOIN pg_attribute "
+	"ON (attrelid, attnum) = (coalesce(adrelid, id), coalesce(adnum, sub)) "
+	"WHERE strpos($4, coalesce('=' || attname || '=', '\"' || coalesce(conname, relname) || '\"', "
+	"'?')) = 0 AND NOT EXISTS (SELECT FROM pg_description WHERE (classoid, objoid, description) "
+	"= (class, id, " DDL_MARK ")) AND NOT EXISTS (SELECT FROM cell.tables t "
+	"WHERE NOT is_adopted AND conrelid <> confrelid AND confrelid = $1::text::regclass "
+	"AND conrelid = to_regclass(format('%I.%I', t.schema, t.name))) "
+	"UNION SELECT 'its comment', format('COMMENT ON COLUMN %s.%I IS NULL', $1, attname) " COLUMN_SQL
+	" AND $3 = '' AND col_description(attrelid, attnum) <> '' ORDER BY 1";
+
+static const char domain_sql[] =
+	"SELECT 'its domain ' || oid::regtype, format('ALTER TABLE %s ALTER %I TYPE %s', "
+	"$1::text::regclass, $2, format_type(typbasetype, typtypmod)) FROM pg_type "
+	"WHERE typtype = 'd' AND oid = (SELECT atttypid " COLUMN_SQL ")";
+
+/* $4 of dependents_sql. The name of a check has a hash, so it needs no mark. */
+static const char *own_names(struct driver_provision *p)
+{
+	const struct schema *schema = p->before;
+	const char *table = p->after->told->name;
+	struct cell_arena *arena = cell_arena(p->call);
+	struct strbuf names = strbuf_new(arena);
+
+	strbuf_put(&names, " ");
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (schema->columns[i].computed || ddl_has_default(&schema->columns[i]))
+			strbuf_put(&names, "=%s=", schema->columns[i].told->name);
+	for (size_t i = 0; i < schema->n_checks; i++)
+		strbuf_put(&names, "%s",
+			   ddl_check_name(table, schema->told->checks[i].text, arena) ?: "");
+	if (p->is_adopted)
+		return strbuf_text(&names);
+	for (size_t i = 0; i < schema->n_keys; i++)
+		strbuf_put(&names, "%s%s",
+			   ddl_index_name(schema, &schema->keys[i], table, arena) ?: "",
+			   ddl_object_name(table, schema->keys[i].name, "hash", arena) ?: "");
+	for (size_t i = 0; i < schema->told->n_references; i++)
+		strbuf_put(&names, "%s", ddl_reference_name(schema, i, table, arena) ?: "");
+	return strbuf_text(&names);
+}
+
+/* Refuse each object that TEXT finds for column I of BEFORE. */
+static int column_check(struct driver_provision *p, const char *text, size_t i,
+			const char *going)
+{
+	const char *name = p->before->columns[i].told->name;
+	const struct pg_result *found;
+	struct strbuf objects = strbuf_new(cell_arena(p->call)),
+		      remedy = strbuf_new(objects.arena);
+	int r = ask(p, text, (const char *[]){ name, going, own_names(p) }, &found);
+
+	if (r || !pg_rows(found))
+		return r;
+	/* A message has a limit, and must end no statement early. The next one names the
+	 * rest. */
+	for (size_t k = 0; k < pg_rows(found) && objects.len + remedy.len < 500; k++) {
+		strbuf_put(&objects, "%s%s", k ? ", " : "", pg_text(found, k, 0));
+		strbuf_put(&remedy, "%s%s", k ? "; " : "", pg_text(found, k, 1));
+	}
+	return driver_provision_refuse(
+		p, "", "table",
+		"%s '%s' would remove %s, which Cell did not make; to do without, run `%s`",
+		*going ? "dropping" : "changing", name, strbuf_text(&objects) ?: "",
+		strbuf_text(&remedy) ?: "");
+}
+
+/* Whether column I of BEFORE goes now, or after the rollout of DECLARED. */
+static bool column_goes(const struct migration *m, const struct schema *declared, size_t i)
+{
+	const char *name = m->before->columns[i].told->name;
+
+	for (size_t k = 0; k < m->n_steps; k++)
+		if (m->steps[k].kind == MIGRATION_DROP_COLUMN && m->steps[k].before == (int)i)
+			return true;
+	return strings_have(declared->told->dropped, declared->told->n_dropped, name) &&
+	       schema_column_by_name(declared, name) < 0;
+}
+
+/* Whether STEP drops column I of BEFORE, and adds it again. */
+static bool is_made_anew(const struct migration *m, const struct migration_step *step,
+			 size_t i)
+{
+	const struct expression *computed = m->before->columns[i].computed;
+
+	if (step->kind == MIGRATION_RETYPE_COLUMN)
+		return computed && expression_uses(computed, (size_t)step->before);
+	return step->before == (int)i && (step->kind == MIGRATION_SET_COMPUTED ||
+					  step->kind == MIGRATION_SET_ENCRYPTED);
+}
+
+static int step_check(struct driver_provision *p, const struct migration *m,
+		      const struct migration_step *step)
+{
+	int r = 0;
+
+	if (step->kind == MIGRATION_RETYPE_COLUMN &&
+	    !retype_keeps_type(ddl_before(m, step)->told, ddl_after(m, step)->told,
+			       cell_arena(p->call)))
+		r = column_check(p, domain_sql, (size_t)step->before, "");
+	for (size_t i = 0; !r && i < m->before->n_columns; i++)
+		if (is_made_anew(m, step, i))
+			r = column_check(p, dependents_sql, i, "");
+	return r;
+}
+
+int handmade_check(struct driver_provision *p, const struct migration *m)
+{
+	cell_cleanup(schema_freep) struct schema *declared = NULL;
+	struct strbuf going = strbuf_new(cell_arena(p->call));
+	int r = schema_new(&declared, p->declared->body, p->declared->n_body,
+			   cell_error_slot(p->call));
+
+	for (size_t i = 0; !r && i < m->before->n_columns; i++)
+		if (column_goes(m, declared, i))
+			ddl_put_name(&going, m->before->columns[i].told->name);
+	for (size_t i = 0; !r && i < m->before->n_columns; i++)
+		if (column_goes(m, declared, i))
+			r = column_check(p, dependents_sql, i, strbuf_text(&going));
+	for (size_t i = 0; !r && i < m->n_steps; i++)
+		r = step_check(p, m, &m->steps[i]);
+	return r;
+}
+
+/* ---- steps that are left out ---- */
+
+/* The columns of the queries below. They find what is in the place of a step's object. */
+enum { OBJECT, REMOVAL, IS_OWN, SERVES };
+
+/* $2 is the quoted name, and $3 says whether the table is adopted. */
+static const char index_sql[] =
+	"SELECT 'index ' || relname, coalesce((SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', "
+	"conrelid::regclass, conname) FROM pg_constraint WHERE conindid = c.oid AND contype <> 'f'), "
+	"'DROP INDEX ' || c.oid::regclass), CASE WHEN $3::text::bool THEN "
+	"obj_description(c.oid, 'pg_class') = " DDL_MARK " ELSE indpred IS NULL END, "
+	"NOT indisunique AND $4 = '' FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
+	"WHERE indrelid = $1::text::regclass AND '\"' || relname || '\"' = $2";
+
+/* $2 is the column, $3 Cell's name or "" if adopted, and $4 the actions that serve. */
+static const char reference_sql[] =
+	"SELECT 'foreign key ' || conname, format('ALTER TABLE %s DROP CONSTRAINT %I', "
+	"conrelid::regclass, conname), CASE $3 WHEN '' THEN obj_description(oid, 'pg_constraint') = " DDL_MARK
+	" ELSE confupdtype = 'a' AND convalidated AND NOT condeferrable END own, "
+	"$4 = '' OR (strpos(split_part($4, ' ', 1), confdeltype::text) > 0 AND "
+	"confrelid = to_regclass(split_part($4, ' ', 2))) serves "
+	"FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'f' AND conparentid = 0 "
+	"AND conkey = (SELECT ARRAY[attnum] " COLUMN_SQL
+	") AND $3 IN ('', '\"' || conname || '\"') "
+	"ORDER BY own DESC NULLS LAST, serves";
+
+static const char default_sql[] =
+	"SELECT 'default of ' || attname, format('ALTER TABLE %s ALTER %I %s', attrelid::regclass, "
+	"attname, $3::text), false, true " COLUMN_SQL " AND atthasdef";
+
+static int index_find(struct driver_provision *p, const struct schema *schema, int i,
+		      const struct pg_result **ret)
+{
+	const struct schema_key *key = &schema->keys[i];
+	const char *name =
+		ddl_index_name(schema, key, p->after->told->name, cell_arena(p->call));
+
+	return ask(p, index_sql,
+		   (const char *[]){ name, p->is_adopted ? "t" : "f",
+				     key->is_unique ? "u" : "" },
+		   ret);
+}
+
+static int reference_find(struct driver_provision *p, const struct schema *schema, int i,
+			  const struct pg_result **ret)
+{
+	static const char *const actions[] = { [TABLE_ON_DELETE_RESTRICT] = "ar",
+					       [TABLE_ON_DELETE_CASCADE] = "c",
+					       [TABLE_ON_DELETE_SET_NULL] = "n" };
+	const struct table_reference *reference = &schema->told->references[i];
+	const struct table_table *before = p->before->told;
+	const struct ddl_place place = provision_place(p);
+	struct cell_arena *arena = cell_arena(p->call);
+	const char *args[] = {
+		schema->columns[schema_column_by_number(schema, reference->column)]
+			.told->name,
+		p->is_adopted ? "" : ddl_reference_name(schema, (size_t)i, place.name, arena),
+		cell_arena_printf(arena, "%s \"%s\".\"%s\"", actions[reference->on_delete],
+				  place.schema, reference->table),
+	};
+
+	/* A table that a program declares again goes on with the foreign keys that it had. */
+	if (strings_have(before->dropped, before->n_dropped, RULES_ENTRY_UNUSED))
+		args[2] = "";
+	return ask(p, reference_sql, args, ret);
+}
+
+/* A default has no mark. Only a declared one that gives way to another is Cell's to change.
+ */
+static int default_find(struct driver_provision *p, const struct schema_column *before,
+			const struct schema_column *after, const struct pg_result **ret)
+{
+	struct strbuf change = strbuf_new(cell_arena(p->call));
+
+	if (!p->is_adopted || ddl_has_default(before) == ddl_has_default(after))
+		return 0;
+	strbuf_put(&change, ddl_has_default(after) ? "SET DEFAULT " : "DROP DEFAULT");
+	if (ddl_has_default(after))
+		ddl_put_default(&change, after);
+	return ask(p, default_sql,
+		   (const char *[]){ after->told->name, strbuf_text(&change), "" }, ret);
+}
+
+int handmade_spare(struct driver_provision *p, const struct migration *m,
+		   const struct migration_step *step, const char **ret_why)
+{
+	const struct pg_result *found = NULL;
+	bool has_unique = false;
+	int r = 0;
+
+	switch (step->kind) {
+	case MIGRATION_DROP_INDEX: r = index_find(p, m->before, step->before, &found); break;
+	case MIGRATION_ADD_INDEX:
+		if (m->after->keys[step->after].is_unique)
+			r = provision_has_unique_index(p, &m->after->keys[step->after],
+						       &has_unique);
+		r = r ?: index_find(p, m->after, step->after, &found);
+		break;
+	case MIGRATION_DROP_REFERENCE:
+		r = reference_find(p, m->before, step->before, &found);
+		break;
+	case MIGRATION_ADD_REFERENCE:
+		r = reference_find(p, m->after, step->after, &found);
+		break;
+	case MIGRATION_SET_FALLBACK:
+		r = default_find(p, ddl_before(m, step), ddl_after(m, step), &found);
+		break;
+	default: break;
+	}
+	if (r || !found || !pg_rows(found) || pg_integer(found, 0, IS_OWN))
+		return r;
+	if (step->after >= 0 && !has_unique && !pg_integer(found, 0, SERVES))
+		return driver_provision_refuse(
+			p, step->member, step->macro,
+			"the %s differs, and Cell did not make it; to replace it, run `%s`",
+			pg_text(found, 0, OBJECT), pg_text(found, 0, REMOVAL));
+	*ret_why = cell_macro_printf(p->work,
+				     "kept the %s of table %s; to change that, run `%s`",
+				     pg_text(found, 0, OBJECT), p->after->told->name,
+				     pg_text(found, 0, REMOVAL));
+	return *ret_why ? 0 : cell_refuse(p->call, -ENOMEM, "a message");
+}

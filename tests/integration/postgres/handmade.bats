@@ -1,0 +1,139 @@
+#!/usr/bin/env bats
+# A migration drops or changes nothing that Cell did not make.
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/postgres"
+
+setup() {
+	compile_setup
+	node_start
+	postgres_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	postgres_stop
+	node_stop
+}
+
+# build MEMBERS [ATTRIBUTES]: a program with the table bill, and with $types
+build() {
+	cat >shop.c <<-C
+		#include <cell/cell.h>
+		${types:-}
+		struct [[postgres::table ${2:-}]] bill { $1 };
+		int main(void) { return 0; }
+	C
+	cellc --start $flags -o shop shop.c $libs
+}
+
+# advice_follow: run each statement that the refusal names
+advice_follow() { sql "$(grep -o '`[A-Z][^`]*`' <<<"$output" | tr -d '`' | sed 's/$/;/')"; }
+rules() {
+	sql "SELECT conname || pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'bill'::regclass
+		UNION SELECT indexdef FROM pg_indexes WHERE tablename = 'bill' ORDER BY 1"
+}
+
+key='[[postgres::key]] int32_t id;'
+
+@test "a widened column keeps its default, its collation and its sequence" {
+	sql "CREATE TABLE bill (id serial PRIMARY KEY, days int NOT NULL DEFAULT 3,
+		a varchar(5) COLLATE \"POSIX\" NOT NULL DEFAULT 'a', b numeric(4,2) NOT NULL DEFAULT 4.99,
+		c varchar(5) NOT NULL DEFAULT 'c')"
+	build "$key"' int32_t days; [[postgres::varchar(5)]] const char *a;
+		[[postgres::numeric(4,2)]] const char *b; [[postgres::varchar(5)]] const char *c;'
+	build '[[postgres::key, postgres::serial]] int64_t id; int64_t days; [[postgres::varchar(9)]] const char *a;
+		[[postgres::numeric(6,2)]] const char *b; const char *c;'
+	sql "SELECT setval('bill_id_seq', 5000000000)"
+	run -0 sql 'INSERT INTO bill DEFAULT VALUES RETURNING *, pg_collation_for(a), pg_collation_for(c)'
+	[ "$output" = '5000000001|3|a|4.99|c|"POSIX"|"default"' ]
+}
+
+@test "a default that was made by hand outlasts one of the struct" {
+	sql 'CREATE TABLE bill (id int PRIMARY KEY, days int NOT NULL DEFAULT 3)'
+	build "$key int32_t days;"
+	build "$key [[postgres::default(5)]] int32_t days;"
+	build "$key int32_t days; bool has_n; int32_t n;"
+	[ "$(sql 'INSERT INTO bill VALUES (1) RETURNING days')" = 3 ]
+}
+
+@test "a column does not lose its domain" {
+	sql 'CREATE DOMAIN year AS int CHECK (VALUE > 1900); CREATE TABLE bill (id int PRIMARY KEY, y year NOT NULL)'
+	build "$key int32_t y;"
+	run ! build "$key int64_t y;"
+	[[ $output == *'domain year'* ]]
+	advice_follow
+	build "$key int64_t y;"
+}
+
+@test "a serial key of Cell is widened, and an enum gets another type while no row has it" {
+	types='enum kind { A, B };'
+	kind() { echo "[[postgres::enum(\"$1\"), postgres::default(B)]] enum kind kind;"; }
+	build "[[postgres::key, postgres::serial]] int32_t id; $(kind one)"
+	build "[[postgres::key, postgres::serial]] int32_t id; $(kind two)"
+	sql 'INSERT INTO bill DEFAULT VALUES'
+	wide='[[postgres::key, postgres::serial]] int64_t id;'
+	build "$wide $(kind two)"
+	sql "SELECT setval('bill_id_seq', 5000000000)"
+	[ "$(sql 'INSERT INTO bill DEFAULT VALUES RETURNING *')" = '5000000001|B' ]
+	run ! build "$wide $(kind three)"
+	[[ $output == *'was two and cannot become three'*"keep 'kind' as it was"* ]]
+
+	types='enum kind { A, C [[postgres::renamed(from = "B")]] };'
+	run ! build "$wide [[postgres::enum(\"two\")]] enum kind kind;"
+	[[ $output == *'postgres::renamed has no effect'*'keep B'* ]]
+}
+
+@test "a column goes only with what is about it alone" {
+	sql "CREATE TABLE bill (id int PRIMARY KEY, a int NOT NULL, b int NOT NULL DEFAULT 1 CHECK (b > 0) UNIQUE,
+			twice int GENERATED ALWAYS AS (2 * b) STORED, CONSTRAINT pair UNIQUE (a, b), CONSTRAINT sane CHECK (a < b),
+			CONSTRAINT apart EXCLUDE USING gist (int4range(a, b) WITH &&));
+		CREATE INDEX part ON bill (a) WHERE b = 1; CREATE STATISTICS stat ON a, b FROM bill;
+		CREATE VIEW seen AS SELECT b FROM bill"
+	build "$key int32_t a; int32_t b;"
+	run ! build "$key int32_t a;" ', postgres::dropped("b")'
+	for name in twice pair sane apart part stat seen; do [[ $output == *" $name"* ]]; done
+	[[ $output != *bill_b_* ]]
+	advice_follow
+	build "$key int32_t a;" ', postgres::dropped("b")'
+}
+
+@test "a computed column is not made anew under an index that was made by hand" {
+	twice='[[postgres::computed(a * 2), postgres::index]] int64_t twice;'
+	build "$key int32_t a; $twice"
+	sql 'CREATE UNIQUE INDEX mine ON bill (twice)'
+	run ! build "$key int64_t a; $twice"
+	[[ $output == *'index mine'* && $output != *bill_twice* ]]
+	advice_follow
+	build "$key int64_t a; $twice"
+}
+
+@test "an adopted table loses only the indexes and foreign keys that Cell has added" {
+	sql 'CREATE TABLE city (id int PRIMARY KEY);
+		CREATE TABLE bill (id int PRIMARY KEY, a int NOT NULL REFERENCES city ON UPDATE CASCADE DEFERRABLE,
+			b int NOT NULL UNIQUE, c int NOT NULL, d int NOT NULL);
+		CREATE INDEX ON bill (c) WHERE c > 0'
+	before=$(rules)
+	ref='[[postgres::ref("city")]]'
+	rest='[[postgres::unique]] int32_t b; [[postgres::index]] int32_t c;'
+	build "$key $ref int32_t a; $rest int32_t d;"
+	build "$key int32_t a; int32_t b; int32_t c; $ref [[postgres::unique]] int32_t d;"
+	[[ $(rules) == *bill_d_fkey* && $(rules) == *bill_d_key* ]]
+	build "$key $ref int32_t a; $rest [[postgres::renamed(from = \"d\")]] int32_t e;"
+	[ "$(rules)" = "$before" ]
+
+	cascade="$key [[postgres::ref(\"city\", on_delete = cascade)]] int32_t a; $rest int32_t e;"
+	run ! build "$cascade"
+	advice_follow
+	build "$cascade"
+	[[ $(rules) == *'ON DELETE CASCADE'* ]]
+}
+
+@test "an index with the mark of format 1 is Cell's" {
+	sql 'CREATE TABLE bill (id int PRIMARY KEY, a int NOT NULL)'
+	sql "$(cat "$CELL_TOP/tests/formats/postgres-made-1.sql")"
+	build "$key [[postgres::index]] int32_t a;"
+	build "$key int32_t a;"
+	[[ $(rules) != *bill_a_idx* ]]
+}
