@@ -9,7 +9,7 @@ SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
-	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files retain rules* witness))
+	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files own_files retain rules* witness))
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These wait for the disk, and libraries do their hashing and packing.

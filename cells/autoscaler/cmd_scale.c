@@ -13,6 +13,8 @@ enum { ADOPTED = 1 };
 /* ---- cell scale ---- */
 
 static const struct opts_option scale_options[] = {
+	{ 'n', "node", OPTS_TEXT, OPTION(node), .value = "NODE",
+	  .help = "tie the cell to this node" },
 	{ 0, "min", OPTS_NUMBER, OPTION(min), .value = "N",
 	  .help = "the fewest instances; with 0, the first call starts one (1)",
 	  .max = DEPLOYMENT_COUNT_MAX },
@@ -142,6 +144,49 @@ static int adopt(struct command *command, const struct options *given,
 	return err ? err : ADOPTED;
 }
 
+/* The first node that runs the cell of STATUS beside its files; only NODE, if given. Or NULL.
+ */
+static const char *files_node(const struct autoscaler_status *status, const char *node)
+{
+	for (size_t i = 0; i < status->n_seats; i++) {
+		const struct autoscaler_seat *seat = &status->seats[i];
+
+		if (seat->has_files && (!node || strcmp(seat->node, node) == 0))
+			return seat->node;
+	}
+	return NULL;
+}
+
+static void scale_warn(struct command *command, const char *cell)
+{
+	struct autoscaler_status status;
+
+	if (status_get(command, cell, &status) || status.deployment->placement->node[0])
+		return;
+	if (files_node(&status, NULL))
+		warn_always(
+			command,
+			"%s has files on %s, which instances on other nodes do not see; see cell-deployment(7)",
+			cell, files_node(&status, NULL));
+}
+
+/* Only a deploy checks what a cell leaves behind, so it alone changes a tie. */
+static int tie_add(struct command *command, const char *node,
+		   const struct deploy_deployment *wanted, struct deploy_order *order)
+{
+	struct deploy_placement *placement = command_alloc(command, sizeof *placement);
+
+	*placement = *wanted->placement;
+	if (placement->node[0] && strcmp(placement->node, node) != 0)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"%s is tied to %s; only a deploy with --node changes that",
+			order->cell, placement->node);
+	placement->node = node;
+	order->placement = placement;
+	return 0;
+}
+
 static int scale(struct command *command, const struct options *o)
 {
 	struct deploy_order order = { .cell = command_arg(command, 0) };
@@ -166,14 +211,18 @@ static int scale(struct command *command, const struct options *o)
 	if (err < 0 || (err == ADOPTED && order.has_count))
 		return err < 0 ? err : 0;
 	err = 0;
-	if (!order.has_count || order.count > 1)
+	if (!order.has_count || order.count > 1 || o->node)
 		err = wanted_get(command, order.cell, &wanted);
 	if (!err && !order.has_count) {
 		err = scaling_choose(command, o, wanted, &scaling);
 		order.scaling = &scaling;
 	}
-	if (!err && wanted)
+	if (!err && o->node)
+		err = tie_add(command, o->node, wanted, &order);
+	if (!err && wanted && !(o->node && o->node[0])) {
 		check_topics_of_scaling(command, wanted, &order);
+		scale_warn(command, order.cell);
+	}
 	err = err ? err : order_submit(command, &order, &result);
 	if (!err && result.scaling)
 		command_note(
@@ -233,6 +282,21 @@ static int look(struct command *command, const char *node, json_t *staying,
 	return autoscaler_list_end(&cursor);
 }
 
+/* If the autoscaler gives no list, it fails the order too. */
+static void drain_warn(struct command *command, const char *node)
+{
+	struct autoscaler_list_cursor cursor = autoscaler_list(command_call(command));
+	const struct autoscaler_status *status;
+
+	while ((status = autoscaler_list_next(&cursor)))
+		if (!status->deployment->placement->node[0] && files_node(status, node))
+			warn_always(
+				command,
+				"%s has files on %s, and starts elsewhere without them; see cell-deployment(7)",
+				status->deployment->cell, node);
+	(void)autoscaler_list_end(&cursor);
+}
+
 static int drain(struct command *command, const struct options *o)
 {
 	const struct deploy_order order = { .verb = o->undo ? DEPLOY_VERB_UNDRAIN
@@ -241,8 +305,11 @@ static int drain(struct command *command, const struct options *o)
 	struct out_progress progress = { .out = &command->err };
 	json_t *staying = json_array();
 	bool is_moving = !o->undo && !o->detach;
-	int err = order_submit(command, &order, &(struct deploy_deployment){ 0 });
+	int err;
 
+	if (!o->undo)
+		drain_warn(command, order.node);
+	err = order_submit(command, &order, &(struct deploy_deployment){ 0 });
 	while (!err && is_moving) {
 		(void)json_array_clear(staying);
 		err = look(command, order.node, staying, &is_moving);

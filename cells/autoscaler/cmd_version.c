@@ -98,6 +98,9 @@ static int policy_of(struct command *command, const struct cell_manifest *manife
 					      .node_max = manifest->max_instances,
 					      .singleton = manifest->is_singleton,
 					      .is_stateless = is_stateless(manifest),
+					      .has_cache = strings_have(manifest->labels,
+									manifest->n_labels,
+									"state=cache"),
 					      .serves_mesh = serves_mesh(manifest) };
 
 	return message_copy(cell_arena(command_call(command)), &deploy_policy_type, &policy,

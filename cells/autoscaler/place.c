@@ -16,12 +16,13 @@ struct seat {
 	bool has_instances;
 };
 
-/* One node. The members from `current` on order the nodes, the most important first. */
+/* One node. The members from `has_files` on order the nodes, the most important first. */
 struct row {
 	struct node *node;
 	struct seat seats[DEPLOYMENT_REVISIONS_MAX];
 	uint32_t taken; /* the targets that are set so far */
 
+	bool has_files;  /* true is better; only if that counts */
 	int64_t current; /* more is better: its share of the revision, and whether it has one
 			  */
 	int64_t replacing; /* more is better: older instances, less newer ones */
@@ -73,7 +74,9 @@ struct remark place_refusal(const struct record *record,
 	else if (node_would_start_empty(node, &record->wanted))
 		refusal.text = "it lacks the cell's local data; see cell-servers(7)";
 	else if (!report)
-		refusal.text = "it has not heard of the revision yet";
+		refusal = (struct remark){ .node = node->name,
+					   .text = "it has not heard of the revision yet",
+					   .is_unheard = true };
 	else if (report->refusal[0])
 		refusal.text = report->refusal;
 	else
@@ -98,6 +101,10 @@ static void seat_read(struct seat *seat, const struct record *record,
 		seat->room = node->report->memory_free_bytes < PLACE_FREE_MIN_BYTES
 				     ? seat->share
 				     : revision->policy->node_max;
+	} else if (!record->wanted.placement->node[0] &&
+		   place_refusal(record, revision, node).is_unheard) {
+		/* After a restore, the share tells which node has got the cell's files. */
+		seat->room = seat->share;
 	}
 	if (report) {
 		seat->ready = MIN(report->ready, seat->share);
@@ -148,6 +155,8 @@ static int best_first(const void *left, const void *right)
 {
 	const struct row *a = *(struct row *const *)left, *b = *(struct row *const *)right;
 
+	if (a->has_files != b->has_files)
+		return a->has_files ? -1 : 1;
 	if (a->current != b->current)
 		return a->current > b->current ? -1 : 1;
 	if (a->replacing != b->replacing)
@@ -163,9 +172,36 @@ static int best_first(const void *left, const void *right)
 	return a < b ? -1 : 1;
 }
 
-/* The rows with room for revision R, the best first, in ORDER. Returns how many. */
-static size_t rows_order(struct row *rows, size_t n_rows, size_t r, struct row **order)
+/* Whether one of the N rows of ORDER says that it has files of CELL. */
+static bool files_are_known(struct row *const *order, size_t n, const char *cell)
 {
+	for (size_t i = 0; i < n; i++) {
+		const struct deploy_cell_report *report = node_cell(order[i]->node, cell);
+
+		if (report && report->has_files)
+			return true;
+	}
+	return false;
+}
+
+static void rows_note_files(struct row **order, size_t n, const char *cell, bool counts)
+{
+	counts = counts && files_are_known(order, n, cell);
+	for (size_t i = 0; i < n; i++) {
+		const struct deploy_cell_report *report = node_cell(order[i]->node, cell);
+
+		/* Without a report it has room only as it runs the cell, so it may have some.
+		 */
+		order[i]->has_files = counts && (!report || report->has_files);
+	}
+}
+
+/* The rows with room for WANTED of revision R, the best first, in ORDER. Returns how many. */
+static size_t rows_order(struct row *rows, size_t n_rows, const struct record *record,
+			 size_t r, uint32_t wanted, struct row **order)
+{
+	/* In a rollout, the new instances follow the old ones. */
+	const bool is_replacing = record->wanted.rollout && record->wanted.stable;
 	size_t n = 0;
 
 	for (struct row *row = rows; row < rows + n_rows; row++) {
@@ -177,6 +213,7 @@ static size_t rows_order(struct row *rows, size_t n_rows, size_t r, struct row *
 			row->replacing += row->seats[older].share;
 		order[n++] = row;
 	}
+	rows_note_files(order, n, record->wanted.cell, wanted < n && !is_replacing);
 	qsort(order, n, sizeof(struct row *), best_first);
 	return n;
 }
@@ -349,7 +386,7 @@ int place(struct record *record, struct mesh *mesh, struct place_memory *memory,
 		if (wanted[r] > 0)
 			node_max = MIN(node_max, record->revisions[r].policy->node_max);
 	for (size_t r = 0; r < n_revisions; r++) {
-		size_t n = rows_order(rows, mesh->n, r, order);
+		size_t n = rows_order(rows, mesh->n, record, r, wanted[r], order);
 
 		if (wanted[r] && goals_choose_nodes(goals_of(&record->revisions[r])))
 			err = deal_by_goals(order, n, r, wanted[r], node_max, record, memory,

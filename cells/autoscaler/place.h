@@ -4,7 +4,8 @@
  * Instances spread evenly over the nodes that may run them, and stay where they are if that
  * is as good. A share rises at once. It falls only as far as ready instances elsewhere keep
  * the count whole, so a move takes two turns: start there, then retire here. For a revision
- * with goals, choose.h picks the nodes.
+ * with goals, choose.h picks the nodes. If some nodes get no instance, those with the cell's
+ * files come first.
  */
 #pragma once
 
@@ -29,6 +30,7 @@ struct remark {
 	const char *text;
 	const char *label; /* that it lacks, or NULL */
 	const char *tied;  /* the only node of the deployment, if that is another; or NULL */
+	bool is_unheard;   /* the node only has yet to hear of the revision */
 };
 
 /* REMARK in words, without its node. Without memory, the label is left out. */

@@ -20,6 +20,7 @@ static bool seat_make(const struct record *record, const struct deploy_revision 
 					  .note = node->report ? "" : "it does not answer" };
 	if (!report)
 		return seat->count > 0;
+	seat->has_files = node_cell(node, record->wanted.cell)->has_files;
 	seat->ready = report->ready;
 	seat->instances = report->instances;
 	seat->refused = report->refusal[0];

@@ -8,6 +8,7 @@
 #include <core.cell.h>
 #include <inttypes.h>
 #include <mesh.cell.h>
+#include <ops_checks.cell.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -260,8 +261,8 @@ static bool holds_mesh_key(struct command *command, const char *node)
 	return mesh_show(command_call(command), &mesh) == 0 && strcmp(mesh.holder, node) == 0;
 }
 
-/* Name the deployed cells that lose data with NODE. A question must not start the nucleus. */
-static void note_tied_cells(struct command *command, const char *node)
+/* This node's deployments. A question must not start the nucleus. */
+static struct deploy_copies deployments_list(struct command *command)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
 	const struct core_list_request nucleus = { .cell = "nucleus" };
@@ -270,7 +271,52 @@ static void note_tied_cells(struct command *command, const char *node)
 
 	if (core_list_instances(call, &nucleus, &running) || !running.n_instances ||
 	    deploy_agent_list(call, &copies))
+		return (struct deploy_copies){ 0 };
+	return copies;
+}
+
+static bool may_leave_files(const struct deploy_deployment *it)
+{
+	if (it->ended || !it->n_revisions || it->placement->node[0])
+		return false;
+	return !it->revisions[0].policy->is_stateless && !it->revisions[0].policy->has_cache;
+}
+
+/* Name the cells that are not tied, and have files on NODE. Only that node knows them. */
+static void note_files(struct command *command, const char *node)
+{
+	const struct deploy_copies copies = deployments_list(command);
+	struct cell_call *call = command_call(command);
+	const char *name = cell_arena_printf(cell_arena(call), "nucleus@%s", node);
+	struct ops_host_survey there;
+	bool may_have_files = false;
+
+	for (size_t i = 0; i < copies.n_deployments; i++)
+		may_have_files |= may_leave_files(&copies.deployments[i]);
+	if (!may_have_files)
 		return;
+	if (!name ||
+	    ops_host_survey(cell_within_ms(cell_to(call, name, 0), ASK_MS), &there) ||
+	    !there.names_deployed) {
+		command_note(
+			command,
+			"%s does not tell which deployed cells have files there; they go on without any",
+			node);
+		return;
+	}
+	for (size_t i = 0; i < there.n_deployed; i++)
+		if (there.deployed[i].has_files &&
+		    strcmp(there.deployed[i].tied_to, node) != 0)
+			command_note(command,
+				     "warning: %s has files on %s, and goes on without them",
+				     there.deployed[i].cell, node);
+}
+
+/* Name the deployed cells that lose data with NODE. */
+static void note_tied_cells(struct command *command, const char *node)
+{
+	const struct deploy_copies copies = deployments_list(command);
+
 	for (size_t i = 0; i < copies.n_deployments; i++) {
 		const struct deploy_deployment *it = &copies.deployments[i];
 
@@ -302,6 +348,8 @@ static int take_out(struct command *command, const struct options *options)
 	err = err ? err : cmd_check_voters(command, options, in.node);
 	/* Afterwards they are members on this node's word. */
 	err = err ? err : gateway_list_members(command_call(command), &before);
+	if (!err)
+		note_files(command, in.node);
 	err = err ? err : gateway_remove_member(command_call(command), &in, &out);
 	if (err || command->is_json)
 		return err ? err : command_json(command, member_json(&out));

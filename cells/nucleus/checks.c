@@ -11,6 +11,7 @@
 #include <cell/internal/facts.h>
 #include <cell/internal/file.h>
 #include <cell/internal/state.h>
+#include <cell/internal/text.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,6 +96,27 @@ static int mistakes_add(struct cell_call *call, struct ops_host_survey *out)
 	return err;
 }
 
+static int deployed_add(struct cell_call *call, const struct deploy_copies *copies,
+			struct ops_host_survey *out)
+{
+	int err = 0;
+
+	out->names_deployed = true;
+	for (size_t i = 0; !err && i < copies->n_deployments; i++) {
+		const struct deploy_deployment *it = &copies->deployments[i];
+		struct ops_deployed deployed = {
+			.cell = it->cell,
+			.has_files = strings_have(copies->with_files, copies->n_with_files,
+						  it->cell),
+		};
+
+		if (!it->ended && it->count && deployment_may_have_data(it))
+			deployed.tied_to = it->placement->node;
+		err = cell_append(call, out->n_deployed, out->deployed, deployed);
+	}
+	return err;
+}
+
 static int troubles_add(struct cell_call *call, struct nucleus *nucleus,
 			struct ops_host_survey *out)
 {
@@ -104,6 +126,8 @@ static int troubles_add(struct cell_call *call, struct nucleus *nucleus,
 
 	for (size_t i = 0; !err && i < copies.n_troubles; i++)
 		err = fault_add(call, copies.troubles[i].cell, copies.troubles[i].text, out);
+	if (!err)
+		err = deployed_add(call, &copies, out);
 	if (!err)
 		err = rules_compare(call, nucleus, &(struct ops_compare_request){ 0 },
 				    &rules);
@@ -178,7 +202,10 @@ static void instance_add(struct checks *checks, const struct core_cell_info *cel
 		.remedy = "in its project, run: cell deploy . --instances 3",
 	};
 
-	if (deployment && deployment->placement && *deployment->placement->node) {
+	if (strings_have(copies->with_files, copies->n_with_files, cell->name)) {
+		instance.remedy =
+			"its files are on this node only, and other instances would not see them; keep that data in a replicated table or bucket, or, if it is a cache, add `labels = state=cache` under [cell] in its manifest and deploy again";
+	} else if (deployment && deployment->placement && *deployment->placement->node) {
 		instance.remedy =
 			"it is tied to its node; in its project, run: cell deploy . --node '' --instances 3";
 		if (application_of(deployment))

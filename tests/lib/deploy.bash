@@ -5,11 +5,12 @@ load "$CELL_TOP/tests/lib/until"
 
 shop=$BATS_TEST_TMPDIR/shop
 
-# shop_version LABEL [VARIABLE=VALUE...]: write the folder; $MANIFEST adds lines below [cell]
+# shop_version LABEL [VARIABLE=VALUE...]: write the folder; $MANIFEST adds lines below [cell].
+# Its files count as a cache.
 shop_version() {
 	mkdir -p "$shop"
 	[ -e "$shop/shop" ] || cp "$(command -v shop_cell)" "$shop/shop"
-	printf '[serves]\nremote = */*\n[sandbox]\nenv = LABEL=%s\n[cell]\nexec = shop\n%b\n' \
+	printf '[serves]\nremote = */*\n[sandbox]\nenv = LABEL=%s\n[cell]\nexec = shop\nlabels = state=cache\n%b\n' \
 		"$*" "${MANIFEST:-}" >"$shop/shop.cell"
 }
 

@@ -1,6 +1,7 @@
 #include "meter.h"
 
 #include "holding.h"
+#include "own_files.h"
 
 #include "ops.cell.h"
 #include "ops_metrics.cell.h"
@@ -361,6 +362,7 @@ int meter_end(struct reading *reading, struct cell_call *call,
 			cell_arena_strdup(cell_arena(call), holding->declaring.trouble.text);
 	ret_report->has_local_data = holding_is_tied_here(holding, holding->nucleus->node);
 	ret_report->has_has_local_data = ret_report->has_local_data;
+	ret_report->has_files = own_files_exist(call, &holding->wanted);
 	if (strcmp(holding->kept.node, holding->nucleus->node) != 0)
 		ret_report->former_node =
 			cell_arena_strdup(cell_arena(call), holding->kept.node);

@@ -10,6 +10,7 @@
 #include "match.h"
 #include "meter.h"
 #include "needs.h"
+#include "own_files.h"
 #include "summon.h"
 
 #include "autoscaler.cell.h"
@@ -187,7 +188,7 @@ static int copies_fill(struct cell_call *call, const struct nucleus *nucleus,
 	size_t n = count_holdings(&nucleus->agent);
 	struct deploy_deployment *all = cell_arena_calloc(arena, n + 1, sizeof *all);
 	struct deploy_trouble *troubles =
-		cell_arena_calloc(arena, 2 * n + 1, sizeof *troubles);
+		cell_arena_calloc(arena, 3 * n + 1, sizeof *troubles);
 	const struct holding *holding;
 	int err =
 		all && troubles ? 0 : no_memory(cell_error_slot(call), "%zu deployments", n);
@@ -215,6 +216,17 @@ static int copies_fill(struct cell_call *call, const struct nucleus *nucleus,
 			troubles[out->n_troubles++] =
 				(struct deploy_trouble){ all[i].cell, trouble };
 	}
+	for (size_t i = 0; !err && i < n; i++) {
+		const char *trouble;
+
+		if (!own_files_exist(call, &all[i]))
+			continue;
+		trouble = own_files_trouble(&all[i], nucleus->node, out->drained, arena);
+		if (trouble)
+			troubles[out->n_troubles++] =
+				(struct deploy_trouble){ all[i].cell, trouble };
+		err = cell_append(call, out->n_with_files, out->with_files, all[i].cell);
+	}
 	return err;
 }
 
@@ -227,8 +239,12 @@ int agent_list(struct cell_call *call, void *self, struct deploy_copies *out)
 int agent_start(struct nucleus *nucleus, struct cell_call *call)
 {
 	static const struct deploy_agent_handlers handlers = {
-		.sync = sync_,        .submit = submit,     .list = agent_list,
-		.erase = agent_erase, .count = agent_count, .delete_ = agent_delete,
+		.sync = sync_,
+		.submit = submit,
+		.list = agent_list,
+		.erase = agent_erase,
+		.count = agent_count,
+		.delete_ = agent_delete,
 	};
 	struct holding *holding;
 	int err = files_read(nucleus, call);

@@ -2,6 +2,7 @@
 
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/text.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -86,6 +87,8 @@ bool state_folder_exists(const struct launch *launch, const struct kernel_cell *
 
 bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell *cell)
 {
+	/* The folder is the cell's HOME, so libraries put their caches there. */
+	static const char *const others[] = { ".", "..", ".cache", CELL_DEPLOYED_FILE };
 	char path[PATH_SIZE];
 	DIR *folder = opendir(path_in_cell(launch, cell, "", path));
 	const struct dirent *entry;
@@ -95,7 +98,7 @@ bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell
 		return errno == ENOENT;
 	while (is_empty && (entry = readdir(folder)))
 		is_empty =
-			strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
+			strings_have(others, sizeof others / sizeof *others, entry->d_name);
 	(void)closedir(folder);
 	return is_empty;
 }

@@ -186,6 +186,12 @@ TEST(reads_a_file_of_a_new_tie)
 	ck_assert(holding->wanted.revisions[0].policy->is_stateless);
 }
 
+TEST(reads_a_file_of_a_cell_with_a_cache)
+{
+	format_read("cache-1.deployment");
+	ck_assert(holding->wanted.revisions[0].policy->has_cache);
+}
+
 static const struct deploy_placement on_three = { .node = "three" };
 static const struct deploy_placement on_two = { .node = "two" };
 static const struct deploy_deployment with_data = { .placement = &on_three,
