@@ -96,6 +96,19 @@ is_reported() {
 	until_so 60 all_healthy
 }
 
+@test "the mesh is never healthy between the loss of a tied cell and its report" {
+	deploy_on_3 shop
+	until_so 30 is_marked shop
+	lose_3
+	run -8 cell health --mesh
+	mesh_again 3
+	servers_join 3
+	servers_at 1
+	until is_reported 3 shop; do
+		run -8 cell health --mesh
+	done
+}
+
 @test "a first file that comes just before the loss counts as data" {
 	greeter_on_3 late
 	touch "${home[3]}/state/late/file"

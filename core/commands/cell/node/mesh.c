@@ -1,6 +1,7 @@
 #include "mesh.h"
 
 #include "old_programs.h"
+#include "ties.h"
 #include "unchecked.h"
 
 #include "ops.cell.h"
@@ -154,6 +155,9 @@ static int host_ask(struct cell_call *call, struct mesh_node *node, const struct
 	node->is_surveyed = true;
 	node->reporters = survey.reporters;
 	node->n_reporters = survey.n_reporters;
+	node->names_deployed = survey.names_deployed;
+	node->deployed = survey.deployed;
+	node->n_deployed = survey.n_deployed;
 	node->names_state = survey.n_with_state > 0;
 	for (size_t i = 0; !err && i < survey.n_with_state; i++) {
 		const char *it = survey.with_state[i];
@@ -449,6 +453,7 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 		for (size_t i = 0; i < n; i++)
 			stopped_engines_note(command, &all[i], unchecked);
 	n_troubles = deployed_troubles(command_call(command), NULL, cell, &troubles);
+	err = ties_check(command_call(command), all, n, cell, &troubles, &n_troubles);
 	for (size_t i = 0; !err && i < n; i++)
 		for (size_t k = 0; !err && k < n_troubles; k++)
 			err = trouble_drop(command_call(command), &all[i], &troubles[k]);

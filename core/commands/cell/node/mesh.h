@@ -29,6 +29,9 @@ struct mesh_node {
 	bool names_state; /* it has named its cells with state */
 	const char **stopped_engines; /* among those */
 	size_t n_stopped_engines;
+	bool names_deployed; /* it has named the deployments that it knows */
+	const struct ops_deployed *deployed;
+	size_t n_deployed;
 };
 
 /* For the question to CELL that has just failed in CALL. */
