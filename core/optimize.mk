@@ -7,6 +7,7 @@
 SMALL_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
+SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,deployed pg/conf restored upgrade))
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
 	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files own_files retain rules* witness))
@@ -16,7 +17,7 @@ SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
-	cells/postgres/sql/ddl*.c cells/postgres/sql/retype.c \
+	$(patsubst %,cells/postgres/%.c,macros sql/ddl* sql/retype pg/connect) \
 	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
 	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
 	read read_* rename* schema_check signature* driver/provi*))
