@@ -5,17 +5,18 @@
 
 /* The gravest first. */
 enum trouble_kind {
-	TROUBLE_REPLACED, /* a new cluster has taken the place of this member's */
-	TROUBLE_DAMAGED,  /* the store does not match its own hash */
-	TROUBLE_DIFFERS,  /* it does not match the leader's */
-	TROUBLE_DISK,     /* the log cannot be written now */
-	TROUBLE_MINORITY, /* no majority is in reach */
-	TROUBLE_FULL,     /* the store takes only deletes */
-	TROUBLE_FOUNDING, /* no cluster can be founded */
-	TROUBLE_FOREIGN,  /* the mesh has a second cluster */
-	TROUBLE_VOTERS,   /* a server gets no vote, or a removed node keeps one */
-	TROUBLE_LOGS,     /* a named log cannot reach all members */
-	TROUBLE_REGION,   /* a named log wants a copy in a region that has no member */
+	TROUBLE_REPLACED,     /* a new cluster has taken the place of this member's */
+	TROUBLE_CONTRADICTED, /* the cluster has lost what this member saw committed */
+	TROUBLE_DAMAGED,      /* the store does not match its own hash */
+	TROUBLE_DIFFERS,      /* it does not match the leader's */
+	TROUBLE_DISK,         /* the log cannot be written now */
+	TROUBLE_MINORITY,     /* no majority is in reach */
+	TROUBLE_FULL,         /* the store takes only deletes */
+	TROUBLE_FOUNDING,     /* no cluster can be founded */
+	TROUBLE_FOREIGN,      /* the mesh has a second cluster */
+	TROUBLE_VOTERS,       /* a server gets no vote, or a removed node keeps one */
+	TROUBLE_LOGS,         /* a named log cannot reach all members */
+	TROUBLE_REGION,       /* a named log wants a copy in a region that has no member */
 	TROUBLE_KINDS
 };
 

@@ -164,6 +164,7 @@ bool group_was_stalled(const struct group *group)
 
 static void beat_group(struct group *group)
 {
+	history_save(group);
 	compact(group);
 	if (group->number != GROUP_STORE)
 		lead_beat(group);

@@ -220,6 +220,7 @@ static int open_raft(struct group *group, struct cell_error *err)
 		.log = group->log,
 		.hard = wal_group_hard(group->wal),
 		.applied = group->applied,
+		.committed = wal_group_seen(group->wal).committed,
 	};
 
 	return raft_new(&group->raft, &config, now_ns, err);
@@ -251,6 +252,7 @@ int group_open(struct groups *groups, uint64_t number,
 		groups->store = group;
 	beat_set_pace(groups, group);
 	peers_list(groups->peers, group_status(group).members);
+	history_load(group);
 	turn_touch(group);
 	*ret_group = group;
 	return 0;

@@ -147,6 +147,8 @@ uint64_t group_next_leader(const struct group *group);
 /* Whether the owner on this node has no room for more entries. */
 void group_set_owner_full(struct group *group, bool is_full);
 uint64_t group_applied(const struct group *group);
+/* This member has seen it committed up to here, perhaps before its start. */
+uint64_t group_seen_committed(const struct group *group);
 const struct raft_log *group_log(const struct group *group);
 /* Woken when entries were applied, or the leader has changed. */
 struct condition *group_news(struct group *group);

@@ -76,9 +76,14 @@ int groups_check_sender(struct groups *groups, struct cell_call *call,
 int groups_receive(struct groups *groups, struct cell_call *call,
 		   const struct consensus_packet *packet)
 {
-	int err = groups_check_sender(groups, call, packet, has_only_prevotes(packet));
+	int err;
 
-	for (size_t i = 0; !err && i < packet->n_messages; i++) {
+	if (groups->is_contradicted)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "this member has changes that the cluster has lost; run "
+				   "`cell health` on its node");
+	err = groups_check_sender(groups, call, packet, has_only_prevotes(packet));
+	for (size_t i = 0; !err && !groups->is_contradicted && i < packet->n_messages; i++) {
 		const struct consensus_message *message = &packet->messages[i];
 		struct group *group = groups_find(groups, message->group);
 
@@ -88,11 +93,13 @@ int groups_receive(struct groups *groups, struct cell_call *call,
 				"a member may not send messages for another member");
 		if (group == groups->store)
 			beat_hear(groups, message);
-		if (group && !lead_hear(group, message))
-			(void)turn_step(group, &(struct raft_event){ RAFT_RECEIVE,
-								     .message = message });
+		if (!group || lead_hear(group, message))
+			continue;
+		(void)turn_step(group,
+				&(struct raft_event){ RAFT_RECEIVE, .message = message });
+		history_check(group, message);
 	}
-	if (!err && groups->is_cut_off)
+	if (!err && groups->is_cut_off && !groups->is_contradicted)
 		beat_check_contact(groups);
 	return err;
 }
@@ -180,6 +187,8 @@ void groups_free(struct groups *groups)
 
 	if (!groups)
 		return;
+	list_walk(group, &groups->all, struct group, in_all)
+		history_save(group);
 	list_move_all(&groups->all, &groups->dropped);
 	list_walk(group, &groups->all, struct group, in_all)
 		group_free(group);

@@ -77,7 +77,7 @@ struct groups {
 	ev_io disk;
 	ev_timer tick, announce;
 	uint64_t tick_ns, beat_ns; /* when the timer and the next heartbeat are due */
-	bool is_cut_off, is_dormant, has_resigned, is_halted;
+	bool is_cut_off, is_dormant, has_resigned, is_halted, is_contradicted;
 };
 
 struct group {
@@ -92,6 +92,7 @@ struct group {
 	struct raft_log log;
 
 	uint64_t commit; /* entries up to here may be applied */
+	uint64_t seen;   /* the highest commit that Raft has told, also before this start */
 	uint64_t applied;
 	uint64_t reset_write; /* the write that puts a snapshot in the place of the log */
 	struct list proposals, reads; /* handlers that wait, the oldest first */
@@ -163,6 +164,14 @@ void groups_note_members(struct groups *groups, const struct group *group);
  * harmless packet may also come from a former member. */
 int groups_check_sender(struct groups *groups, struct cell_call *call,
 			const struct consensus_packet *packet, bool is_harmless);
+
+/* history.c */
+/* The next write of the log says how far GROUP is committed. */
+void history_save(struct group *group);
+/* GROUP is new: take what the log says. */
+void history_load(struct group *group);
+/* After MESSAGE: stand aside if it has contradicted GROUP's log. */
+void history_check(struct group *group, const struct consensus_message *message);
 
 /* request.c */
 /* The proposal that became ENTRY, or NULL. */

@@ -161,6 +161,8 @@ static void take_output(struct group *group)
 
 	if (group->out.commit > group->commit) {
 		group->commit = group->out.commit;
+		if (group->seen < group->commit)
+			group->seen = group->commit;
 		group->stalled_beats = 0;
 		group->must_announce = group_status(group).role == RAFT_LEADER;
 		if (group->must_announce)

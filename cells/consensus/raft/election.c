@@ -113,6 +113,13 @@ static bool is_up_to_date(const struct raft *raft, const struct consensus_messag
 					   : message->index_term > term;
 }
 
+/* A candidate with another history would put all members that share ours out of service. */
+static bool is_fit(const struct raft *raft, const struct consensus_message *message)
+{
+	return is_up_to_date(raft, message) &&
+	       !raft_excludes(raft, raft->settled, message->index, message->index_term);
+}
+
 /*
  * A follower can tell, too: the sender may not know the leader. A follower that lags can be
  * wrong about a new member that still catches up. The leader's next message corrects that.
@@ -131,7 +138,7 @@ static bool was_removed(struct raft *raft, const struct consensus_message *messa
 void raft_on_prevote(struct raft *raft, const struct consensus_message *message)
 {
 	bool grants = message->term > raft->hard.term && !raft_has_live_leader(raft) &&
-		      is_up_to_date(raft, message);
+		      is_fit(raft, message);
 
 	if (was_removed(raft, message)) {
 		raft_tell_removed(raft, message->from);
@@ -148,7 +155,7 @@ void raft_on_prevote(struct raft *raft, const struct consensus_message *message)
 void raft_on_vote(struct raft *raft, const struct consensus_message *message)
 {
 	bool is_free = !raft->hard.vote || raft->hard.vote == message->from;
-	bool grants = is_free && is_up_to_date(raft, message);
+	bool grants = is_free && is_fit(raft, message);
 
 	if (grants) {
 		raft_become_follower(raft, message->term);

@@ -23,6 +23,20 @@ bool raft_has_entry(const struct raft *raft, uint64_t index, uint64_t term)
 	return index < raft_first(raft) - 1 || raft_term_at(raft, index) == term;
 }
 
+/* Terms never fall along a log, which also tells of entries that we do not have. */
+bool raft_excludes(const struct raft *raft, uint64_t known, uint64_t index, uint64_t term)
+{
+	uint64_t oldest = raft_first(raft) - 1;
+
+	if (!known || known < oldest)
+		return false;
+	if (index > known)
+		return term < raft_term_at(raft, known);
+	if (index < oldest)
+		return term > raft_term_at(raft, oldest);
+	return term != raft_term_at(raft, index);
+}
+
 uint64_t raft_last_up_to(const struct raft *raft, uint64_t index, uint64_t term)
 {
 	uint64_t known = raft_first(raft) - 1, last = raft_last(raft);
@@ -86,6 +100,7 @@ void raft_commit_to(struct raft *raft, uint64_t index)
 	if (raft->role == RAFT_LEADER && index > raft->commit)
 		cell_assert(index >= raft->leading.first_index);
 	raft->commit = MAX(raft->commit, index);
+	raft->settled = MAX(raft->settled, index);
 	if (commits_members)
 		raft_load_members(raft);
 }

@@ -5,6 +5,8 @@
  */
 #include "inside.h"
 
+#include <string.h>
+
 /* The hint lets the leader skip a whole term with each probe. */
 static void refuse(struct raft *raft, const struct consensus_message *message)
 {
@@ -36,14 +38,55 @@ static int take_entries(struct raft *raft, const struct consensus_entry *entries
 	return raft_append(raft, entries, n);
 }
 
+/* Members that have forgotten a term use it again, for other entries. */
+static bool has_other_data(struct raft *raft, const struct consensus_entry *entry)
+{
+	const struct raft_log *log = &raft->config.log;
+	struct consensus_entry own;
+
+	if (entry->index <= raft->following.match || entry->index < raft_first(raft) ||
+	    !raft_has_entry(raft, entry->index, entry->term) ||
+	    !log->read(log->self, entry->index, 1, &own, 1, &raft->out->arena))
+		return false;
+	return own.kind != entry->kind || own.n_data != entry->n_data ||
+	       (own.n_data && memcmp(own.data, entry->data, own.n_data) != 0);
+}
+
+/*
+ * An index of MESSAGE that shows the loss of a committed entry; 0 = none. After a crash, the
+ * owner may have applied entries of a term that we have not written. An older leader may lack
+ * those, so they count only as far as this one has committed.
+ */
+static uint64_t find_contradiction(struct raft *raft, const struct consensus_message *message)
+{
+	uint64_t known = MAX(raft->settled, MIN(raft->commit, message->commit));
+
+	if (raft_excludes(raft, known, message->index, message->index_term))
+		return message->index;
+	for (size_t i = 0; i < message->n_entries; i++) {
+		const struct consensus_entry *entry = &message->entries[i];
+
+		if (raft_excludes(raft, known, entry->index, entry->term) ||
+		    has_other_data(raft, entry))
+			return entry->index;
+	}
+	return 0;
+}
+
 int raft_on_append(struct raft *raft, const struct consensus_message *message)
 {
 	struct raft_following *following = &raft->following;
 	uint64_t end = message->index + message->n_entries;
+	uint64_t contradicted;
 	int r;
 
 	if (raft->role == RAFT_LEADER)
 		return CELL_INVALID_ARGUMENT;
+	contradicted = find_contradiction(raft, message);
+	if (contradicted) {
+		raft->out->contradicted = contradicted;
+		return CELL_INVALID_ARGUMENT;
+	}
 	raft->role = RAFT_FOLLOWER;
 	raft->leader = message->from;
 	raft->is_removed = false;

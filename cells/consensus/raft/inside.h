@@ -89,6 +89,8 @@ struct raft {
 	struct raft_hard hard;
 	uint64_t leader;
 	uint64_t commit;
+	/* Committed in HARD's term or before: each leader from now on must have it. */
+	uint64_t settled;
 	uint64_t election_at_ns;
 	bool is_removed;
 
@@ -140,6 +142,8 @@ uint64_t raft_last(const struct raft *raft);
 uint64_t raft_term_at(const struct raft *raft, uint64_t index);
 /* Whether the log has this entry of a leader. Compacted entries are committed: they match. */
 bool raft_has_entry(const struct raft *raft, uint64_t index, uint64_t term);
+/* Whether no log can have both the entry INDEX of TERM, and our entries up to KNOWN. */
+bool raft_excludes(const struct raft *raft, uint64_t known, uint64_t index, uint64_t term);
 /* The last index up to INDEX whose term is at most TERM, or is compacted. */
 uint64_t raft_last_up_to(const struct raft *raft, uint64_t index, uint64_t term);
 int raft_append(struct raft *raft, const struct consensus_entry *entries, size_t n);

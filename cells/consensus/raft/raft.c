@@ -23,7 +23,8 @@ static int check_config(const struct raft_config *config, struct cell_error *err
 	/* A member counts on from the highest number that it accepts. */
 	if (MAX(last, MAX(last_term, config->hard.term)) > 2 * RAFT_NUMBER_MAX)
 		return cell_fail(err, CELL_DATA_LOSS,
-				 "the log of group %" PRIu64 " has an impossible term or index",
+				 "the log of group %" PRIu64
+				 " has an impossible term or index",
 				 config->group);
 	if (config->applied < first - 1 || config->applied > last)
 		return cell_fail(err, CELL_DATA_LOSS,
@@ -69,6 +70,7 @@ int raft_new(struct raft **ret_raft, const struct raft_config *config, uint64_t 
 	raft->hard = config->hard;
 	raft->durable_term = config->hard.term;
 	raft->commit = config->applied;
+	raft->settled = MIN(config->committed, raft_last(raft));
 	start(raft);
 	*ret_raft = raft;
 	return 0;
@@ -177,7 +179,8 @@ bool raft_needs_snapshot(const struct raft *raft, uint64_t index, uint64_t term)
 		return false;
 	if (index > RAFT_NUMBER_MAX || term > RAFT_NUMBER_MAX)
 		return false;
-	return index > raft->commit && !raft_has_entry(raft, index, term);
+	return index > raft->commit && !raft_has_entry(raft, index, term) &&
+	       !raft_excludes(raft, raft->settled, index, term);
 }
 
 void raft_set_times(struct raft *raft, uint64_t heartbeat_ns, uint64_t election_ns)

@@ -84,6 +84,8 @@ struct raft_config {
 	struct raft_log log;
 	struct raft_hard hard; /* as it was written last */
 	uint64_t applied;      /* the owner has it durably up to here: first - 1 to last */
+	/* An out.commit from before this start, written with HARD or after it; 0 = none. */
+	uint64_t committed;
 };
 
 enum raft_event_kind {
@@ -142,6 +144,12 @@ struct raft_output {
 	uint64_t read_index;
 	/* It leads no more: reads up to this number that were not ready never will be. */
 	uint64_t reads_failed;
+	/*
+	 * The leader has another history than this member has seen committed, at this index
+	 * or before it. So some member has forgotten what it had acknowledged. The log was
+	 * not changed. 0 = no.
+	 */
+	uint64_t contradicted;
 	struct cell_arena arena; /* what the sends point to */
 	size_t sends_room;
 	struct consensus_entry *entries; /* for the sends; it grows between turns */
@@ -187,8 +195,8 @@ void raft_free(struct raft *raft);
  * the owner asked for: CELL_ABORTED if it does not lead or hands over (nothing was done),
  * CELL_RESOURCE_EXHAUSTED (too much is not committed yet), CELL_FAILED_PRECONDITION (a change
  * is under way, the leader is not ready for one, or no other voter can take over),
- * CELL_INVALID_ARGUMENT (also for a malformed message, which is dropped), or what the log's
- * append() said.
+ * CELL_INVALID_ARGUMENT (also for a message that is malformed or contradicts this member,
+ * which is dropped), or what the log's append() said.
  */
 int raft_step(struct raft *raft, const struct raft_event *event, uint64_t now_ns,
 	      struct raft_output *out);

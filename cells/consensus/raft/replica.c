@@ -9,10 +9,19 @@
 /* In one message. It bounds the scratch memory when entries are tiny. */
 #define BATCH_ENTRIES_MAX 512
 
+/*
+ * The logs seem to match up to INDEX. That entry is sent too, so that the member can compare
+ * it: a term is used twice if a member has started from an older copy of its files.
+ */
+static uint64_t probe_from(const struct raft *raft, uint64_t index)
+{
+	return MAX(index, raft_first(raft));
+}
+
 void raft_replica_init(const struct raft *raft, struct raft_replica *replica)
 {
 	*replica = (struct raft_replica){ .flow = RAFT_PROBING,
-					  .next = raft_last(raft) + 1,
+					  .next = probe_from(raft, raft_last(raft)),
 					  .since_ns = raft->now_ns };
 }
 
@@ -65,7 +74,8 @@ static void on_refused(struct raft *raft, struct raft_replica *replica,
 	if (index + 1 < raft_first(raft))
 		ask_for_snapshot(raft, replica, message->from);
 	else
-		set_flow(replica, RAFT_PROBING, index + 1);
+		set_flow(replica, RAFT_PROBING,
+			 MAX(probe_from(raft, index), replica->match + 1));
 }
 
 static void on_accepted(struct raft_replica *replica, uint64_t index)

@@ -74,6 +74,7 @@ static uint64_t term_leap(struct wal_group *group)
 	const struct raft_hard hard = { .term = wal_group_hard(group).term + TERM_LEAP };
 
 	wal_set_hard(group, &hard);
+	wal_set_seen(group, (struct wal_seen){ 0 }); /* this history counts from now on */
 	return hard.term;
 }
 

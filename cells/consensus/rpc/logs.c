@@ -160,12 +160,21 @@ static int barrier(struct cell_call *call, void *self, const struct logs_log *in
 {
 	struct route route = { &logs_service, "Barrier", .run = lead_barrier };
 	struct named_log *log;
+	uint64_t seen;
 	int err = rpc_find_log(self, call, in->log, members_is_fellow(call), &log);
 
 	if (err)
 		return err;
 	route.group = log->group;
-	return route_call(self, call, &route, in, out);
+	seen = group_seen_committed(log->group);
+	err = route_call(self, call, &route, in, out);
+	/* An owner would take its own state for wrong, and drop the only copy of those
+	 * entries. */
+	if (!err && out->index < seen)
+		return cell_refuse(call, CELL_ABORTED,
+				   "the leader lacks committed entries of the log '%s'",
+				   log->listing.name);
+	return err;
 }
 
 static int release(struct cell_call *call, void *self, const struct logs_position *in,

@@ -43,6 +43,7 @@ void wal_group_clear(struct wal_group *group)
 	wal_index_reset(&group->index, 0, 0);
 	wal_changes_truncate(&group->changes, 1);
 	group->hard = (struct raft_hard){ 0 };
+	group->seen = (struct wal_seen){ 0 };
 	group->is_dropped = true;
 }
 
@@ -83,6 +84,20 @@ void wal_set_hard(struct wal_group *group, const struct raft_hard *hard)
 	if (group->hard.term == hard->term && group->hard.vote == hard->vote)
 		return;
 	group->hard = *hard;
+	group->is_changed = true;
+}
+
+struct wal_seen wal_group_seen(const struct wal_group *group)
+{
+	return group->seen;
+}
+
+void wal_set_seen(struct wal_group *group, struct wal_seen seen)
+{
+	if (group->seen.committed == seen.committed &&
+	    group->seen.contradicted == seen.contradicted)
+		return;
+	group->seen = seen;
 	group->is_changed = true;
 }
 

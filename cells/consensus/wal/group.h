@@ -11,6 +11,7 @@ struct wal_group {
 	uint64_t number;
 	struct wal_index index;
 	struct raft_hard hard;
+	struct wal_seen seen;
 	struct wal_changes changes;
 	bool is_dropped; /* or not used yet */
 	bool is_changed; /* its state must be written before its next entry */

@@ -49,6 +49,7 @@ struct wal_record {
 	uint8_t entry_kind;
 	uint16_t zero;
 	union {
+		/* In WAL_GROUP, INDEX and TERM are a struct wal_seen, or 0. */
 		struct {
 			uint64_t group, index, term;
 		};

@@ -45,6 +45,8 @@ static int state_take(struct wal_group *group, const struct wal_record *record,
 		wal_changes_compact(&group->changes, state->first);
 	}
 	group->hard = (struct raft_hard){ state->hard_term, state->hard_vote };
+	group->seen =
+		(struct wal_seen){ .committed = record->index, .contradicted = record->term };
 	group->is_dropped = false;
 	return wal_changes_set(&group->changes, 0, (const uint8_t *)(state + 1),
 			       record->len - sizeof *state);

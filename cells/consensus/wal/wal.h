@@ -49,6 +49,15 @@ void wal_drop_group(struct wal_group *group);
 struct raft_log wal_group_log(struct wal_group *group);
 struct raft_hard wal_group_hard(const struct wal_group *group);
 void wal_set_hard(struct wal_group *group, const struct raft_hard *hard);
+
+/* What a member has seen of a group's history. An older release forgets it. */
+struct wal_seen {
+	uint64_t committed;    /* up to here, at least */
+	uint64_t contradicted; /* not 0: a leader had another history, in any group */
+};
+struct wal_seen wal_group_seen(const struct wal_group *group);
+void wal_set_seen(struct wal_group *group, struct wal_seen seen);
+
 /* Drop the entries before KEEP_FROM: the owner has their effect durably. Returns 0. */
 int wal_compact(struct wal_group *group, uint64_t keep_from);
 /*

@@ -40,6 +40,8 @@ static int state_put(struct wal_group *group)
 		const struct wal_members *members = wal_changes_at(&group->changes, 0);
 
 		record.kind = WAL_GROUP;
+		record.index = group->seen.committed;
+		record.term = group->seen.contradicted;
 		body[0] = (struct iovec){ &state, sizeof state };
 		body[1] = (struct iovec){ (void *)(uintptr_t)members->bytes, members->len };
 	}

@@ -148,3 +148,10 @@ replace_cluster() {
 	until_so 20 grep -q '"index":"2","term":"1","data":"aGk="' "$dir/batches"
 	kill $!
 }
+
+@test "a log that a leader has contradicted keeps that mark" {
+	rm -r "${state:?}"/*
+	tar -xzf "$CELL_TOP/tests/formats/consensus-1/contradicted.tar.gz" -C "$state"
+	run -8 start
+	until_so 20 consensus_says '.trouble | test("older copy")'
+}

@@ -283,3 +283,48 @@ SCENE(busy_turns_reuse_their_memory)
 	ck_assert_uint_le(out->sends_room, 8);
 	ck_assert_uint_eq(out->entries_room, room);
 }
+
+/* What member 2 makes of one ENTRY from member 3, which claims to lead in TERM. */
+static uint64_t contradicted_by(uint64_t term, struct consensus_entry entry)
+{
+	const struct consensus_message append = { .kind = CONSENSUS_MESSAGE_KIND_APPEND,
+						  .group = cluster.config.group,
+						  .from = 3,
+						  .to = 2,
+						  .term = term,
+						  .index = entry.index - 1,
+						  .index_term = 1,
+						  .n_entries = 1,
+						  .entries = &entry };
+	struct raft_config config = cluster.config;
+	struct raft_output out = { 0 };
+	struct raft *raft;
+	uint64_t index;
+
+	config.id = 2;
+	config.log = M(2)->log;
+	config.hard = M(2)->status.hard;
+	config.committed = M(2)->status.commit;
+	ck_assert_int_eq(raft_new(&raft, &config, 0, NULL), 0);
+	(void)raft_step(raft, &(struct raft_event){ RAFT_RECEIVE, .message = &append }, 0,
+			&out);
+	index = out.contradicted;
+	raft_output_deinit(&out);
+	raft_free(raft);
+	return index;
+}
+
+SCENE(after_a_restart_no_leader_replaces_a_committed_entry)
+{
+	struct consensus_entry other = { .index = 3, .kind = CONSENSUS_ENTRY_KIND_NOTHING };
+
+	begin(3, 3);
+	propose(1, 3);
+	expect_agreement(UP_TO(3));
+	for (other.term = 1; other.term <= 2; other.term++) {
+		ck_assert_uint_eq(contradicted_by(other.term, other), 3);
+		ck_assert_uint_eq(member_last(M(2)), 4);
+	}
+	other = (struct consensus_entry){ .index = 5, .term = 2, .kind = other.kind };
+	ck_assert_uint_eq(contradicted_by(2, other), 0);
+}
