@@ -182,6 +182,30 @@ int handmade_check(struct driver_provision *p, const struct migration *m)
 	return r;
 }
 
+/* ---- what would go with the table ---- */
+
+/* $2 has the names of Cell's objects. The index of a constraint depends on that alone. */
+static const char additions_sql[] =
+	"SELECT array_to_string(ARRAY(SELECT DISTINCT pg_describe_object(classid, objid, 0) "
+	"FROM pg_depend d LEFT JOIN pg_constraint c ON (c.tableoid, c.oid) = (classid, objid) "
+	"LEFT JOIN pg_class r ON (r.tableoid, r.oid) = (classid, objid) "
+	"WHERE (refclassid, refobjid, deptype) = ('pg_class'::regclass, $1::text::regclass, 'a') "
+	"AND classid <> 'pg_attrdef'::regclass AND coalesce(contype, 'c') NOT IN ('p', 'n') "
+	"AND strpos($2 || $3 || $4, coalesce('\"' || coalesce(conname, relname) || '\"', '?')) = 0 "
+	"AND NOT EXISTS (SELECT FROM pg_trigger g JOIN pg_proc f ON f.oid = tgfoid "
+	"WHERE (g.tableoid, g.oid) = (classid, objid) "
+	"AND pronamespace = 'cell'::regnamespace) ORDER BY 1), ', ')";
+
+int handmade_list(struct driver_provision *p, const char **ret_objects)
+{
+	const struct pg_result *found;
+	int r = ask(p, additions_sql, (const char *[]){ own_names(p), "", "" }, &found);
+
+	if (!r)
+		*ret_objects = pg_text(found, 0, 0);
+	return r;
+}
+
 /* ---- steps that are left out ---- */
 
 /* The columns of the queries below. They find what is in the place of a step's object. */

@@ -49,6 +49,8 @@ int provision_has_unique_index(struct driver_provision *p, const struct schema_k
 
 /* Refuse if MIGRATION, or the end of its rollout, takes along what others have made. */
 int handmade_check(struct driver_provision *p, const struct migration *migration);
+/* What others have added to the table, and a copy of it would lack; or "". */
+int handmade_list(struct driver_provision *p, const char **ret_objects);
 /* If STEP is to be left out for what others have made, *RET_WHY says so. Else it is NULL. */
 int handmade_spare(struct driver_provision *p, const struct migration *migration,
 		   const struct migration_step *step, const char **ret_why);

@@ -43,13 +43,14 @@ static bool key_may_grow(const struct driver_provision *p)
 	return p->after->keys[0].n > p->before->keys[0].n;
 }
 
-/* Without these, the new table would show rows to all, or hide them from subscribers. */
-static int check_unguarded(struct driver_provision *p, const char *name)
+/* The new table has only what is declared. */
+static int check_additions(struct driver_provision *p, const char *name)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
 	const struct pg_value values[] = { pg_text_value(place.schema),
 					   pg_text_value(place.name) };
 	const struct pg_result *result;
+	const char *lost = "";
 	int r = pg_do(p->call, p->session->connection,
 		      "SELECT 'row-level security' FROM pg_class WHERE relrowsecurity AND "
 		      "oid = format('%I.%I', $1::text, $2::text)::regclass UNION ALL "
@@ -58,12 +59,18 @@ static int check_unguarded(struct driver_provision *p, const char *name)
 		      "WHERE prrelid = format('%I.%I', $1::text, $2::text)::regclass",
 		      values, 2, &result);
 
-	if (!r && pg_rows(result))
-		r = cell_refuse(
-			p->call, CELL_FAILED_PRECONDITION,
-			"partitioning %s would lose %s: remove that, build, and add it again",
-			name, pg_text(result, 0, 0));
-	return r;
+	if (r)
+		return r;
+	if (pg_rows(result))
+		lost = pg_text(result, 0, 0);
+	else
+		r = handmade_list(p, &lost);
+	if (r || !*lost)
+		return r;
+	return cell_refuse(
+		p->call, CELL_FAILED_PRECONDITION,
+		"partitioning %s would lose %s: remove that, build, and add it again", name,
+		lost);
 }
 
 int provision_partition_plan(struct driver_provision *p, struct migration *migration)
@@ -96,7 +103,7 @@ int provision_partition_plan(struct driver_provision *p, struct migration *migra
 	for (size_t i = 0; i < migration->n_steps; i++)
 		if (migration->steps[i].kind == MIGRATION_CHANGE_KEY && key_may_grow(p))
 			migration->steps[i].count = MIGRATION_COUNT_NOTHING;
-	return check_unguarded(p, name);
+	return check_additions(p, name);
 }
 
 /* The rows and the counters of the table FROM. */

@@ -687,7 +687,13 @@ health_says() { [[ $(cell health postgres 2>&1) == *"$1"* ]]; }
 	sql 'DROP PUBLICATION pub'
 	run ! build log
 	[[ $output == *"drop what depends on it"*"view notes depends on table event"* ]]
-	sql 'DROP VIEW notes'
+	sql "DROP VIEW notes; CREATE INDEX by_hand ON event (lower(note));
+		ALTER TABLE event ADD CONSTRAINT said CHECK (note <> '');
+		CREATE TRIGGER lazy BEFORE UPDATE ON event FOR EACH ROW
+		EXECUTE FUNCTION suppress_redundant_updates_trigger()"
+	run ! build log
+	[[ $output == *"would lose constraint said on table event, index by_hand, trigger lazy on table event:"* ]]
+	sql 'DROP INDEX by_hand; DROP TRIGGER lazy ON event; ALTER TABLE event DROP CONSTRAINT said'
 	run -0 build log
 	[[ $output == *"partitioned table event by month"* ]]
 	# The last microsecond of January 2030, from several programs at once; and the extremes.
