@@ -337,7 +337,7 @@ static int changes_reseal(struct resealing *s)
 int reseal_renamed(struct driver_session *s, const struct driver_view *from,
 		   struct driver_view *to)
 {
-	struct driver_view former;
+	struct driver_view former = { 0 };
 	struct resealing resealing = resealing_of(s, &former, to);
 	int r = postgres_bind(s, to);
 
