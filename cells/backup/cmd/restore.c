@@ -468,6 +468,15 @@ static void gaps_warn(struct restoring *restoring)
 			"this is one node of a mesh's backup; only the whole file brings back replicated topics and tables, and all objects");
 	if (restore_lacks(contents, "state/registry"))
 		backup_warn(command, "the backup has no bundles: deploy each cell again");
+	/* With another key, the engine's health tells of such tables. */
+	table_engine_each(engine)
+		if (restoring->options->same_node &&
+		    restore_lacks(contents, table_engine_title(engine)))
+			backup_warn(
+				command,
+				"the tables in %s stay as they are; if a deploy has changed them since the "
+				"backup, older programs may misread them, so deploy the newest source",
+				table_engine_title(engine));
 }
 
 /* A copy has the original's settings, so it connects to the same servers. */

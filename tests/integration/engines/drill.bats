@@ -108,6 +108,7 @@ people_make() {
 	copy_start --same-node
 	people_make
 	if engine_has_server; then
+		[[ $restored == *'tables in '*' stay as they are'*'deploy the newest source'* ]]
 		run ! cell security forget --yes billing/person:1
 		[[ $output == *"run: cell security take-over" ]]
 		cell -q security take-over
