@@ -37,6 +37,15 @@ rules() {
 
 key='[[postgres::key]] int32_t id;'
 
+@test "a dropped column takes no rule of a child table along" {
+	build "$key int32_t x;"
+	sql 'CREATE TABLE kid (z int, CONSTRAINT sane CHECK (x < z), UNIQUE (x, z)) INHERITS (bill)'
+	run ! build "$key" ', postgres::dropped("x")'
+	[[ $output == *'constraint sane on table kid'* ]]
+	advice_follow
+	build "$key" ', postgres::dropped("x")'
+}
+
 @test "a widened column keeps its default, its collation and its sequence" {
 	sql "CREATE TABLE bill (id serial PRIMARY KEY, days int NOT NULL DEFAULT 3,
 		a varchar(5) COLLATE \"POSIX\" NOT NULL DEFAULT 'a', b numeric(4,2) NOT NULL DEFAULT 4.99,
