@@ -29,7 +29,9 @@
 /* A trigger may also have names in its arguments, or look up that of its table. */
 #define TRIGGERS                                                                             \
 	"SELECT pg_describe_object(g.tableoid, g.oid, 0) FROM t JOIN pg_trigger g "          \
-	"ON tgrelid = t.oid JOIN pg_proc p ON p.oid = tgfoid WHERE NOT tgisinternal "        \
+	"ON tgrelid = t.oid OR (tgnargs > 0 "                                                \
+	"AND pg_get_triggerdef(g.oid) ~* ('\\m' || t.relname || '\\M')) "                    \
+	"JOIN pg_proc p ON p.oid = tgfoid WHERE NOT tgisinternal "                           \
 	"AND tgparentid = 0 AND p.pronamespace::regnamespace::text <> 'cell'"
 
 /* What takes, returns or stores values of the table's row type. */
@@ -38,7 +40,7 @@
 	"JOIN pg_type y ON y.oid = t.reltype JOIN pg_depend ON refclassid = y.tableoid "     \
 	"AND refobjid IN (y.oid, y.typarray) AND deptype = 'n'"
 
-/* What the server has parsed follows new names. It prints a whole row as "track.*". */
+/* Parsed SQL follows new names, unless it has a whole row ("track.*") or the table's id. */
 #define WHOLE_ROWS                                                                           \
 	"SELECT pg_describe_object(classid, objid, 0) FROM t JOIN pg_depend "                \
 	"ON refclassid = 'pg_class'::regclass AND refobjid = t.oid "                         \
@@ -49,7 +51,7 @@
 	"WHEN 'pg_class' THEN pg_get_indexdef(objid) "                                       \
 	"WHEN 'pg_policy' THEN (SELECT concat(pg_get_expr(polqual, polrelid), "              \
 	"pg_get_expr(polwithcheck, polrelid)) FROM pg_policy WHERE oid = objid) "            \
-	"END LIKE '%.*%'"
+	"END LIKE ANY (ARRAY['%.*%', '%::regclass%'])"
 
 /* A star gets a new column too. That fits a variable, and the table's own rows. */
 #define TAKES_STAR                                                                           \

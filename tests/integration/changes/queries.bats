@@ -300,6 +300,10 @@ add_year='s|/\* members|[[db::default(0)]] int32_t year; &|'
 	finds 'trigger words on table x.old' "CREATE TABLE x.old (doc tsvector) INHERITS (track);
 		CREATE TRIGGER words BEFORE INSERT ON x.old FOR EACH ROW
 		EXECUTE FUNCTION tsvector_update_trigger(doc, 'pg_catalog.simple', composer)"
+	finds 'trigger look on table x.other' "CREATE TABLE x.other (id int);
+		CREATE TRIGGER look BEFORE UPDATE ON x.other FOR EACH ROW
+		EXECUTE FUNCTION suppress_redundant_updates_trigger('composer', 'track')"
+	finds 'on view x.xml' "CREATE VIEW x.xml AS SELECT pg_relation_size('track')"
 	finds 'column r of table x.log' 'CREATE TABLE x.log (r track[])'
 	finds 'policy own on table x.old' "CREATE TABLE x.old () INHERITS (track);
 		CREATE POLICY own ON x.old USING (to_jsonb(old) ->> 'composer' = user)"
