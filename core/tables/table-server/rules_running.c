@@ -92,7 +92,7 @@ static int leftovers_drop(struct cell_call *call, const struct survey *survey, s
 static bool changes_column(const struct migration_step *step)
 {
 	return step->kind == MIGRATION_RENAME_COLUMN || step->kind == MIGRATION_DROP_COLUMN ||
-	       step->kind == MIGRATION_RETYPE_COLUMN ||
+	       step->kind == MIGRATION_ADD_COLUMN || step->kind == MIGRATION_RETYPE_COLUMN ||
 	       step->kind == MIGRATION_SET_NULLABLE || step->kind == MIGRATION_SET_VALUES;
 }
 

@@ -32,6 +32,20 @@ label='[[db::renamed(from = "stock"), db::default(4)]] int64_t amount;'
 	until_so 60 cell -q health
 }
 
+@test "so is a version that lacks a column of another mesh's table" {
+	shop_deploy
+	shop_write "$stock"
+	cell -q build --fix -- -s
+	site_deploy
+	site_undo
+	cell health
+
+	mark_remove shop
+	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/deployed-1.txt")"
+	cell -q retire shop
+	until_so 20 health_says 'added column stock'
+}
+
 @test "the refusal of another mesh's table has the statement that ends it" {
 	shop_deploy
 	shop_write "$stock"
