@@ -156,11 +156,6 @@ static int use_judge(struct cell_call *call, const struct survey *survey, size_t
 	if (r < 0)
 		ret->fault = cell_arena_printf(arena, "table %s cannot get its rules: %s",
 					       ret->table, cell_error(call)->text);
-	else if (change)
-		ret->fault = cell_arena_printf(
-			arena,
-			"another mesh has %s; deploy the newer source, restore the database too, or accept that (not in a drill): %s",
-			change, mark_removal(call, rules_engine.tables->cell, table->store));
 	else if (ended.body)
 		ret->fault = cell_arena_printf(
 			arena,
@@ -175,6 +170,11 @@ static int use_judge(struct cell_call *call, const struct survey *survey, size_t
 			expiry_is_new(pair.now, pair.wanted) ? ", which deletes expired rows"
 							     : "",
 			ret->table, use->program);
+	else if (change)
+		ret->fault = cell_arena_printf(
+			arena,
+			"another mesh has %s; deploy the newer source, restore the database too, or accept that (not in a drill): %s",
+			change, mark_removal(call, rules_engine.tables->cell, table->store));
 	return ret->fault ? 0 : no_memory(cell_error_slot(call), "table %s", table->name);
 }
 

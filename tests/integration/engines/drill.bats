@@ -65,6 +65,10 @@ copy_start() {
 	until_so 60 is_settled
 	until_so 60 has_other_rules
 	[ "$(tax)" = 16 ]
+	# The original's mark guards the table, and the refusal says how to remove it.
+	run -5 cell db apply-rules "$database:billing/invoice" billing
+	removal=${output##*for good: }
+	if [ "$database" = mongo ]; then mongo_py "${removal/deleteOne/delete_one}"; else sql "$removal"; fi
 	advice_follow
 	[ "$(tax)" = 19 ]
 }
