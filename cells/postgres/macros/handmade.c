@@ -69,10 +69,16 @@ static const char dependents_sql[] =
 	"UNION SELECT 'its comment', format('COMMENT ON COLUMN %s.%I IS NULL', $1, attname) " COLUMN_SQL
 	" AND $3 = '' AND col_description(attrelid, attnum) <> '' ORDER BY 1";
 
-static const char domain_sql[] =
+/* What a new type takes from the column. */
+static const char retype_sql[] =
 	"SELECT 'its domain ' || oid::regtype, format('ALTER TABLE %s ALTER %I TYPE %s', "
 	"$1::text::regclass, $2, format_type(typbasetype, typtypmod)) FROM pg_type "
-	"WHERE typtype = 'd' AND oid = (SELECT atttypid " COLUMN_SQL ")";
+	"WHERE typtype = 'd' AND oid = (SELECT atttypid " COLUMN_SQL ") "
+	"UNION SELECT 'its storage settings', format('ALTER TABLE %s ALTER %I SET STORAGE %s, "
+	"ALTER %2$I SET COMPRESSION default', $1::text::regclass, $2, CASE typstorage "
+	"WHEN 'p' THEN 'PLAIN' WHEN 'm' THEN 'MAIN' WHEN 'e' THEN 'EXTERNAL' ELSE 'EXTENDED' END) "
+	"FROM pg_type y WHERE EXISTS (SELECT " COLUMN_SQL " AND atttypid = y.oid "
+	"AND (attstorage <> typstorage OR attcompression <> ''))";
 
 /* $4 of dependents_sql. The name of a check has a hash, so it needs no mark. */
 static const char *own_names(struct driver_provision *p)
@@ -157,7 +163,7 @@ static int step_check(struct driver_provision *p, const struct migration *m,
 	if (step->kind == MIGRATION_RETYPE_COLUMN &&
 	    !retype_keeps_type(ddl_before(m, step)->told, ddl_after(m, step)->told,
 			       cell_arena(p->call)))
-		r = column_check(p, domain_sql, (size_t)step->before, "");
+		r = column_check(p, retype_sql, (size_t)step->before, "");
 	for (size_t i = 0; !r && i < m->before->n_columns; i++)
 		if (is_made_anew(m, step, i))
 			r = column_check(p, dependents_sql, i, "");

@@ -46,6 +46,15 @@ key='[[postgres::key]] int32_t id;'
 	build "$key" ', postgres::dropped("x")'
 }
 
+@test "a new type does not reset a column's storage or compression" {
+	build "$key [[postgres::varchar(5)]] const char *code;"
+	sql 'ALTER TABLE bill ALTER code SET STORAGE MAIN, ALTER code SET COMPRESSION pglz'
+	run ! build "$key [[postgres::varchar(9)]] const char *code;"
+	[[ $output == *'its storage settings'* ]]
+	advice_follow
+	build "$key [[postgres::varchar(9)]] const char *code;"
+}
+
 @test "a widened column keeps its default, its collation and its sequence" {
 	sql "CREATE TABLE bill (id serial PRIMARY KEY, days int NOT NULL DEFAULT 3,
 		a varchar(5) COLLATE \"POSIX\" NOT NULL DEFAULT 'a', b numeric(4,2) NOT NULL DEFAULT 4.99,
