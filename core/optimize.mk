@@ -7,7 +7,8 @@
 SMALL_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
-SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,deployed pg/conf restored rpc/reseal upgrade))
+SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,deployed main pg/conf restored upgrade \
+	rpc/reseal rpc/triggers rpc/violation))
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
 	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files own_files retain rules* witness))

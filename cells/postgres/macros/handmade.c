@@ -1,8 +1,5 @@
-/*
- * A migration spares what Cell did not make. In a table of Cell, its objects have their
- * names. PostgreSQL chooses the same names, so in an adopted table they also have DDL_MARK.
- */
-#include "provision.h"
+/* Refuses a migration that would take along what Cell did not make. */
+#include "handmade.h"
 
 #include "../sql/ddl_part.h"
 #include "../sql/retype.h"
@@ -11,9 +8,8 @@
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/rules.h>
 
-/* Run TEXT with the table as $1, and three more texts. NULL is a text that had no memory. */
-static int ask(struct driver_provision *p, const char *text, const char *const args[3],
-	       const struct pg_result **ret)
+int handmade_ask(struct driver_provision *p, const char *text, const char *const args[3],
+		 const struct pg_result **ret)
 {
 	const struct ddl_place place = provision_place(p);
 	const char *on = ddl_relation(&place, cell_arena(p->call));
@@ -29,10 +25,58 @@ static int ask(struct driver_provision *p, const char *text, const char *const a
 	return pg_do(p->call, p->session->connection, text, values, 4, ret);
 }
 
+/* The planner folds constants, so equal values have one text. It runs nothing. */
+static int expression_fold(struct driver_provision *p, const char *expression,
+			   const char *type, const char **ret)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	const char *text =
+		cell_arena_printf(arena, "EXPLAIN (VERBOSE, COSTS OFF) SELECT (%s)::%s",
+				  expression, type);
+	const struct pg_result *plan;
+	int r;
+
+	if (!text)
+		return cell_refuse(p->call, -ENOMEM, "a statement");
+	r = pg_do(p->call, p->session->connection, text, NULL, 0, &plan);
+	if (r)
+		return r;
+	/* The row after the plan's only node has its output. */
+	*ret = cell_arena_strdup(arena, pg_text(plan, 1, 0));
+	return *ret ? 0 : cell_refuse(p->call, -ENOMEM, "a statement");
+}
+
+int handmade_default_is(struct driver_provision *p, const char *name,
+			const struct schema_column *declared, bool *ret)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	struct strbuf wanted = strbuf_new(arena);
+	const char *type, *actual, *folded_actual = "", *folded_wanted = "";
+	const struct pg_result *found;
+	int r = handmade_ask(
+		p,
+		"SELECT format_type(atttypid, -1), (SELECT pg_get_expr(adbin, adrelid) FROM "
+		"pg_attrdef WHERE (adrelid, adnum) = (attrelid, attnum)) " COLUMN_SQL
+		" AND atthasdef",
+		(const char *[]){ name, "", "" }, &found);
+
+	*ret = false;
+	if (r || !pg_rows(found))
+		return r;
+	ddl_put_default(&wanted, declared);
+	type = cell_arena_strdup(arena, pg_text(found, 0, 0));
+	actual = cell_arena_strdup(arena, pg_text(found, 0, 1));
+	if (!type || !actual || !strbuf_text(&wanted))
+		return cell_refuse(p->call, -ENOMEM, "a statement");
+	r = expression_fold(p, actual, type, &folded_actual)
+		    ?: expression_fold(p, wanted.text, type, &folded_wanted);
+	*ret = !r && strcmp(folded_actual, folded_wanted) == 0;
+	return r;
+}
+
 /* ---- what would go with a column ---- */
 
 /* Each query gives an object, and the statement that removes it. $2 is the column. */
-#define COLUMN_SQL "FROM pg_attribute a WHERE attrelid = $1::text::regclass AND attname = $2"
 
 /*
  * $3 has the columns that go for good; what is about them alone may go too. If it is empty,
@@ -80,6 +124,11 @@ static const char retype_sql[] =
 	"FROM pg_type y WHERE EXISTS (SELECT " COLUMN_SQL " AND atttypid = y.oid "
 	"AND (attstorage <> typstorage OR attcompression <> ''))";
 
+static const char default_sql[] =
+	"SELECT 'its default ' || pg_get_expr(adbin, adrelid), "
+	"format('ALTER TABLE %s ALTER %I DROP DEFAULT', adrelid::regclass, $2) FROM pg_attrdef "
+	"WHERE (adrelid, adnum) = (SELECT attrelid, attnum " COLUMN_SQL ")";
+
 /* $4 of dependents_sql. The name of a check has a hash, so it needs no mark. */
 static const char *own_names(struct driver_provision *p)
 {
@@ -114,7 +163,7 @@ static int column_check(struct driver_provision *p, const char *text, size_t i,
 	const struct pg_result *found;
 	struct strbuf objects = strbuf_new(cell_arena(p->call)),
 		      remedy = strbuf_new(objects.arena);
-	int r = ask(p, text, (const char *[]){ name, going, own_names(p) }, &found);
+	int r = handmade_ask(p, text, (const char *[]){ name, going, own_names(p) }, &found);
 
 	if (r || !pg_rows(found))
 		return r;
@@ -155,15 +204,29 @@ static bool is_made_anew(const struct migration *m, const struct migration_step 
 					  step->kind == MIGRATION_SET_ENCRYPTED);
 }
 
+static int retype_check(struct driver_provision *p, const struct migration *m,
+			const struct migration_step *step)
+{
+	const struct schema_column *before = ddl_before(m, step), *after = ddl_after(m, step);
+	bool is_own = true;
+	int r = 0;
+
+	if (ddl_retype_resets_default(before, after, p->is_adopted))
+		r = handmade_default_is(p, before->told->name, before, &is_own);
+	if (!r && !is_own)
+		r = column_check(p, default_sql, (size_t)step->before, "");
+	if (r || retype_keeps_type(before->told, after->told, cell_arena(p->call)))
+		return r;
+	return column_check(p, retype_sql, (size_t)step->before, "");
+}
+
 static int step_check(struct driver_provision *p, const struct migration *m,
 		      const struct migration_step *step)
 {
 	int r = 0;
 
-	if (step->kind == MIGRATION_RETYPE_COLUMN &&
-	    !retype_keeps_type(ddl_before(m, step)->told, ddl_after(m, step)->told,
-			       cell_arena(p->call)))
-		r = column_check(p, retype_sql, (size_t)step->before, "");
+	if (step->kind == MIGRATION_RETYPE_COLUMN)
+		r = retype_check(p, m, step);
 	for (size_t i = 0; !r && i < m->before->n_columns; i++)
 		if (is_made_anew(m, step, i))
 			r = column_check(p, dependents_sql, i, "");
@@ -205,132 +268,10 @@ static const char additions_sql[] =
 int handmade_list(struct driver_provision *p, const char **ret_objects)
 {
 	const struct pg_result *found;
-	int r = ask(p, additions_sql, (const char *[]){ own_names(p), "", "" }, &found);
+	int r = handmade_ask(p, additions_sql, (const char *[]){ own_names(p), "", "" },
+			     &found);
 
 	if (!r)
 		*ret_objects = pg_text(found, 0, 0);
 	return r;
-}
-
-/* ---- steps that are left out ---- */
-
-/* The columns of the queries below. They find what is in the place of a step's object. */
-enum { OBJECT, REMOVAL, IS_OWN, SERVES };
-
-/* $2 is the quoted name, and $3 says whether the table is adopted. */
-static const char index_sql[] =
-	"SELECT 'index ' || relname, coalesce((SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', "
-	"conrelid::regclass, conname) FROM pg_constraint WHERE conindid = c.oid AND contype <> 'f'), "
-	"'DROP INDEX ' || c.oid::regclass), CASE WHEN $3::text::bool THEN "
-	"obj_description(c.oid, 'pg_class') = " DDL_MARK " ELSE indpred IS NULL END, "
-	"NOT indisunique AND $4 = '' FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
-	"WHERE indrelid = $1::text::regclass AND '\"' || relname || '\"' = $2";
-
-/* $2 is the column, $3 Cell's name or "" if adopted, and $4 the actions that serve. */
-static const char reference_sql[] =
-	"SELECT 'foreign key ' || conname, format('ALTER TABLE %s DROP CONSTRAINT %I', "
-	"conrelid::regclass, conname), CASE $3 WHEN '' THEN obj_description(oid, 'pg_constraint') = " DDL_MARK
-	" ELSE confupdtype = 'a' AND convalidated AND NOT condeferrable END own, "
-	"$4 = '' OR (strpos(split_part($4, ' ', 1), confdeltype::text) > 0 AND "
-	"confrelid = to_regclass(split_part($4, ' ', 2))) serves "
-	"FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'f' AND conparentid = 0 "
-	"AND conkey = (SELECT ARRAY[attnum] " COLUMN_SQL
-	") AND $3 IN ('', '\"' || conname || '\"') "
-	"ORDER BY own DESC NULLS LAST, serves";
-
-static const char default_sql[] =
-	"SELECT 'default of ' || attname, format('ALTER TABLE %s ALTER %I %s', attrelid::regclass, "
-	"attname, $3::text), false, true " COLUMN_SQL " AND atthasdef";
-
-static int index_find(struct driver_provision *p, const struct schema *schema, int i,
-		      const struct pg_result **ret)
-{
-	const struct schema_key *key = &schema->keys[i];
-	const char *name =
-		ddl_index_name(schema, key, p->after->told->name, cell_arena(p->call));
-
-	return ask(p, index_sql,
-		   (const char *[]){ name, p->is_adopted ? "t" : "f",
-				     key->is_unique ? "u" : "" },
-		   ret);
-}
-
-static int reference_find(struct driver_provision *p, const struct schema *schema, int i,
-			  const struct pg_result **ret)
-{
-	static const char *const actions[] = { [TABLE_ON_DELETE_RESTRICT] = "ar",
-					       [TABLE_ON_DELETE_CASCADE] = "c",
-					       [TABLE_ON_DELETE_SET_NULL] = "n" };
-	const struct table_reference *reference = &schema->told->references[i];
-	const struct table_table *before = p->before->told;
-	const struct ddl_place place = provision_place(p);
-	struct cell_arena *arena = cell_arena(p->call);
-	const char *args[] = {
-		schema->columns[schema_column_by_number(schema, reference->column)]
-			.told->name,
-		p->is_adopted ? "" : ddl_reference_name(schema, (size_t)i, place.name, arena),
-		cell_arena_printf(arena, "%s \"%s\".\"%s\"", actions[reference->on_delete],
-				  place.schema, reference->table),
-	};
-
-	/* A table that a program declares again goes on with the foreign keys that it had. */
-	if (strings_have(before->dropped, before->n_dropped, RULES_ENTRY_UNUSED))
-		args[2] = "";
-	return ask(p, reference_sql, args, ret);
-}
-
-/* A default has no mark. Only a declared one that gives way to another is Cell's to change.
- */
-static int default_find(struct driver_provision *p, const struct schema_column *before,
-			const struct schema_column *after, const struct pg_result **ret)
-{
-	struct strbuf change = strbuf_new(cell_arena(p->call));
-
-	if (!p->is_adopted || ddl_has_default(before) == ddl_has_default(after))
-		return 0;
-	strbuf_put(&change, ddl_has_default(after) ? "SET DEFAULT " : "DROP DEFAULT");
-	if (ddl_has_default(after))
-		ddl_put_default(&change, after);
-	return ask(p, default_sql,
-		   (const char *[]){ after->told->name, strbuf_text(&change), "" }, ret);
-}
-
-int handmade_spare(struct driver_provision *p, const struct migration *m,
-		   const struct migration_step *step, const char **ret_why)
-{
-	const struct pg_result *found = NULL;
-	bool has_unique = false;
-	int r = 0;
-
-	switch (step->kind) {
-	case MIGRATION_DROP_INDEX: r = index_find(p, m->before, step->before, &found); break;
-	case MIGRATION_ADD_INDEX:
-		if (m->after->keys[step->after].is_unique)
-			r = provision_has_unique_index(p, &m->after->keys[step->after],
-						       &has_unique);
-		r = r ?: index_find(p, m->after, step->after, &found);
-		break;
-	case MIGRATION_DROP_REFERENCE:
-		r = reference_find(p, m->before, step->before, &found);
-		break;
-	case MIGRATION_ADD_REFERENCE:
-		r = reference_find(p, m->after, step->after, &found);
-		break;
-	case MIGRATION_SET_FALLBACK:
-		r = default_find(p, ddl_before(m, step), ddl_after(m, step), &found);
-		break;
-	default: break;
-	}
-	if (r || !found || !pg_rows(found) || pg_integer(found, 0, IS_OWN))
-		return r;
-	if (step->after >= 0 && !has_unique && !pg_integer(found, 0, SERVES))
-		return driver_provision_refuse(
-			p, step->member, step->macro,
-			"the %s differs, and Cell did not make it; to replace it, run `%s`",
-			pg_text(found, 0, OBJECT), pg_text(found, 0, REMOVAL));
-	*ret_why = cell_macro_printf(p->work,
-				     "kept the %s of table %s; to change that, run `%s`",
-				     pg_text(found, 0, OBJECT), p->after->told->name,
-				     pg_text(found, 0, REMOVAL));
-	return *ret_why ? 0 : cell_refuse(p->call, -ENOMEM, "a message");
 }

@@ -47,13 +47,8 @@ static inline struct ddl_place provision_place(const struct driver_provision *p)
 int provision_has_unique_index(struct driver_provision *p, const struct schema_key *key,
 			       bool *ret);
 
-/* Refuse if MIGRATION, or the end of its rollout, takes along what others have made. */
-int handmade_check(struct driver_provision *p, const struct migration *migration);
-/* What others have added to the table, and a copy of it would lack; or "". */
-int handmade_list(struct driver_provision *p, const char **ret_objects);
-/* If STEP is to be left out for what others have made, *RET_WHY says so. Else it is NULL. */
-int handmade_spare(struct driver_provision *p, const struct migration *migration,
-		   const struct migration_step *step, const char **ret_why);
+/* Refuse if the adopted table lacks a unique index for key I of AFTER. */
+int provision_check_key(struct driver_provision *p, size_t i);
 
 /* Run the statements that create AFTER. */
 int provision_create(struct driver_provision *p);

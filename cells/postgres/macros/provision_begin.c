@@ -3,14 +3,15 @@
 
 #include "../partition.h"
 
-/* "artist_id, name": the columns of KEY. */
-static const char *names_of(struct driver_provision *p, const struct schema_key *key)
+/* "artist_id, name": the columns of KEY, each between two QUOTEs. */
+static const char *names_of(struct driver_provision *p, const struct schema_key *key,
+			    const char *quote)
 {
 	struct strbuf sql = strbuf_new(cell_arena(p->call));
 
 	for (size_t i = 0; i < key->n; i++)
-		strbuf_put(&sql, "%s%s", i ? ", " : "",
-			   p->after->columns[key->columns[i]].told->name);
+		strbuf_put(&sql, "%s%s%s%s", i ? ", " : "", quote,
+			   p->after->columns[key->columns[i]].told->name, quote);
 	return strbuf_text(&sql);
 }
 
@@ -85,29 +86,37 @@ int provision_has_unique_index(struct driver_provision *p, const struct schema_k
 	return r;
 }
 
-static int adopt_keys(struct driver_provision *p)
+int provision_check_key(struct driver_provision *p, size_t i)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
+	const struct schema_key *key = &p->after->keys[i];
+	bool has;
+	int r;
+
+	if (!key->n) {
+		(void)driver_provision_refuse(
+			p, "", "table",
+			"an existing table cannot be used as a single row: it needs a key");
+		return 0;
+	}
+	r = provision_has_unique_index(p, key, &has);
+	if (r || has)
+		return r;
+	(void)driver_provision_refuse(
+		p, "", "table",
+		"table %s.%s has no %s on (%s); run `ALTER TABLE \"%s\".\"%s\" ADD UNIQUE (%s)`",
+		place.schema, place.name, i ? "unique index" : "primary key or unique index",
+		names_of(p, key, ""), place.schema, place.name, names_of(p, key, "\""));
+	return 0;
+}
+
+static int adopt_keys(struct driver_provision *p)
+{
 	int r = 0;
 
-	for (size_t i = 0; !r && i < p->after->n_keys; i++) {
-		const struct schema_key *key = &p->after->keys[i];
-		bool has = true;
-
-		if (!key->n)
-			(void)driver_provision_refuse(
-				p, "", "table",
-				"an existing table cannot be used as a single row: it needs a key");
-		else if (key->is_unique || i == 0)
-			r = provision_has_unique_index(p, key, &has);
-		if (!r && !has)
-			(void)driver_provision_refuse(p, "", "table",
-						      "table %s.%s has no %s on (%s)",
-						      place.schema, place.name,
-						      i ? "unique index"
-							: "primary key or unique index",
-						      names_of(p, key));
-	}
+	for (size_t i = 0; !r && i < p->after->n_keys; i++)
+		if (i == 0 || p->after->keys[i].is_unique)
+			r = provision_check_key(p, i);
 	return r;
 }
 

@@ -3,9 +3,11 @@
 
 #include "../rpc/triggers.h"
 #include "../sql/retype.h"
+#include "handmade.h"
 
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/rules.h>
 
 static int ref_key(struct driver_provision *p, const struct migration_step *step,
 		   const char **ret)
@@ -111,9 +113,14 @@ int provision_name_clear(struct driver_session *s, const struct table_table *tab
 	return r;
 }
 
-/* The user gets TEXT in place of the change SAID. */
+/* The user gets TEXT in place of the change SAID. A deploy's plan lists SAID, so it warns. */
 static void change_replace(struct driver_provision *p, const char *said, const char *text)
 {
+	const struct macro_attribute at = { .id = p->declared->attribute,
+					    .ns = p->declared->ns };
+
+	if (said && at.id == RULES_NOT_A_START && p->only_check)
+		cell_macro_warn(p->work, &at, "%s (in place of: %s)", text, said);
 	for (size_t i = 0; said && i < p->n_changes; i++)
 		if (strcmp(p->changes[i], said) == 0)
 			((const char **)p->changes)[i] = text;
@@ -124,18 +131,21 @@ static int take_step(struct driver_provision *p, const struct migration *migrati
 {
 	const struct ddl_place place = provision_place(p);
 	struct cell_arena *arena = cell_arena(p->call);
-	const char *said = migration_print(migration, step, arena), *why = NULL;
+	const char *said = migration_print(migration, step, arena);
+	struct handmade_verdict verdict = { 0 };
 	struct ddl ddl;
-	int r = handmade_spare(p, migration, step, &why);
+	int r = handmade_spare(p, migration, step, &verdict);
 
-	if (why)
-		change_replace(p, said, why);
-	if (r || why)
+	if (verdict.why_not)
+		change_replace(p, said, verdict.why_not);
+	if (r || verdict.why_not)
 		return r;
 	if (!ddl_step(migration, step, &place, arena, &ddl))
 		return cell_refuse(p->call, -ENOMEM, "a statement");
 	for (size_t i = 0; !r && i < ddl.n; i++)
 		r = session_do(p->session, ddl.texts[i]);
+	if (!r && verdict.marks_default)
+		r = handmade_mark_default(p, migration->after->columns[step->after].told->name);
 	if (!r && step->kind == MIGRATION_SET_ENCRYPTED)
 		r = reseal_column(p->session, migration, step);
 	return r ? cell_wrap(cell_error_slot(p->call), r, "%s", said ?: "a change") : 0;

@@ -2,6 +2,7 @@
 #include "provision.h"
 
 #include "../partition.h"
+#include "handmade.h"
 
 #define OLD_NAME "cell_was"
 
@@ -106,13 +107,66 @@ int provision_partition_plan(struct driver_provision *p, struct migration *migra
 	return check_additions(p, name);
 }
 
-/* The rows and the counters of the table FROM. */
+/* The settings of the table $2 that the new table lacks. Sequences have other names. */
+static const char settings_sql[] =
+	"SELECT string_agg(what, ', ') FROM (SELECT format('the %s of %s', s.what, o.attname) what "
+	"FROM pg_attribute o JOIN pg_attribute n ON (n.attrelid, n.attname) = "
+	"($1::text::regclass, o.attname) "
+	"LEFT JOIN pg_attrdef f ON (f.adrelid, f.adnum) = (o.attrelid, o.attnum) "
+	"LEFT JOIN pg_attrdef g ON (g.adrelid, g.adnum) = (n.attrelid, n.attnum), "
+	"coalesce(pg_get_expr(g.adbin, g.adrelid), '') declared, LATERAL (VALUES "
+	"('NOT NULL', o.attnotnull AND NOT n.attnotnull), "
+	"('default', pg_get_expr(f.adbin, f.adrelid) <> declared AND declared NOT LIKE 'nextval(%'), "
+	"('type or collation', (o.atttypid, o.atttypmod, o.attcollation) <> "
+	"(n.atttypid, n.atttypmod, n.attcollation)), "
+	"('storage settings', (o.attstorage, o.attcompression) <> (n.attstorage, n.attcompression)), "
+	"('comment', col_description(o.attrelid, o.attnum) <> '')) s (what, is_lost) "
+	"WHERE o.attrelid = $2::text::regclass AND o.attnum > 0 AND is_lost "
+	"UNION ALL SELECT what FROM pg_class, LATERAL (VALUES "
+	"('its storage settings', reloptions IS NOT NULL OR reltablespace <> "
+	"(SELECT reltablespace FROM pg_class WHERE oid = $1::text::regclass)), "
+	"('its replica identity', relreplident <> 'd'), "
+	"('its comment', obj_description(oid, 'pg_class') <> '')) s (what, is_lost) "
+	"WHERE oid = $2::text::regclass AND is_lost) lost";
+
+static int check_settings(struct driver_provision *p, const char *from)
+{
+	const struct pg_result *found;
+	int r = handmade_ask(p, settings_sql, (const char *[]){ from, "", "" }, &found);
+
+	if (r || !*pg_text(found, 0, 0))
+		return r;
+	return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
+			   "that would lose %s: remove that, build, and add it again",
+			   pg_text(found, 0, 0));
+}
+
+/* Statements that give TO the grants of FROM, in place of the default ones. */
+static void put_grants(struct strbuf *sql, const char *from, const char *to)
+{
+	strbuf_put(
+		sql,
+		"FOR s IN SELECT format(verb, privilege_type, columns, '%s', CASE grantee WHEN 0 "
+		"THEN 'PUBLIC' ELSE grantee::regrole::text END, CASE WHEN is_grantable THEN "
+		"'WITH GRANT OPTION' END) FROM (SELECT 'REVOKE %%s %%s ON %%s FROM %%s' verb, '' columns, "
+		"relacl acl FROM pg_class WHERE oid = '%s'::regclass UNION ALL "
+		"SELECT 'GRANT %%s %%s ON %%s TO %%s %%s', columns, acl FROM (SELECT '' columns, "
+		"coalesce(relacl, acldefault('r', relowner)) acl FROM pg_class WHERE oid = '%s'::regclass "
+		"UNION ALL SELECT format('(%%I)', attname), attacl FROM pg_attribute "
+		"WHERE attrelid = '%s'::regclass AND NOT attisdropped) old) acls, aclexplode(acl) "
+		"WHERE grantee <> quote_ident(current_user)::regrole ORDER BY verb DESC "
+		"LOOP EXECUTE s; END LOOP; ",
+		to, to, from, from);
+}
+
+/* The rows, the counters and the grants of the table FROM. */
 static const char *copy_text(const struct driver_provision *p, const char *from,
 			     const char *to)
 {
 	struct strbuf sql = strbuf_new(cell_arena(p->call)), columns = strbuf_new(sql.arena);
 
-	strbuf_put(&sql, "DO $cell$ BEGIN ");
+	strbuf_put(&sql, "DO $cell$ DECLARE s text; BEGIN ");
+	put_grants(&sql, from, to);
 	for (size_t i = 0; i < p->after->n_columns; i++) {
 		const struct table_column *declared = p->after->columns[i].told;
 
@@ -162,6 +216,7 @@ int provision_partition(struct driver_provision *p)
 	r = try_drop(p, to);
 	r = r ? r : session_do(p->session, from ? ddl_rename(p->after, &aside, arena) : NULL);
 	r = r ? r : provision_create(p);
+	r = r ? r : check_settings(p, from);
 	if (!r && has_months)
 		r = partitions_make_for(p->call, p->session->connection, p->after->told, true,
 					from);

@@ -6,6 +6,9 @@
 bool ddl_has_default(const struct schema_column *column);
 /* What rows get that lack it, as an expression of SQL. */
 void ddl_put_default(struct strbuf *sql, const struct schema_column *column);
+/* Whether a new type replaces the column's default with that of AFTER. */
+bool ddl_retype_resets_default(const struct schema_column *before,
+			       const struct schema_column *after, bool is_adopted);
 /* NAME in quotes. */
 void ddl_put_name(struct strbuf *sql, const char *name);
 /* The columns of KEY, with commas. */

@@ -113,14 +113,21 @@ static const char *retype_text(const struct ddl_place *place,
 }
 
 /* The server converts a default, or refuses. One that is declared can be written anew. */
+bool ddl_retype_resets_default(const struct schema_column *before,
+			       const struct schema_column *after, bool is_adopted)
+{
+	const enum retype how = retype_of(before->told, after->told);
+
+	return ddl_has_default(before) && (!is_adopted || how == RETYPE_TIME ||
+					   how == RETYPE_BYTES || how == RETYPE_NEVER);
+}
+
 static void retype(struct ddl *ddl, const struct ddl_place *place,
 		   const struct schema_column *before, const struct schema_column *after,
 		   struct cell_arena *arena)
 {
-	const enum retype how = retype_of(before->told, after->told);
 	const bool resets_default =
-		ddl_has_default(before) && (!place->is_adopted || how == RETYPE_TIME ||
-					    how == RETYPE_BYTES || how == RETYPE_NEVER);
+		ddl_retype_resets_default(before, after, place->is_adopted);
 
 	if (ddl_is_enum(after->told))
 		ddl_add(ddl, ddl_enum_create(after->told, arena));

@@ -45,3 +45,24 @@ release() {
 	site_undo
 	[ "$(keys)" = "$before" ]
 }
+
+@test "a deploy and its undo keep a NOT NULL, a default and an index, and the plan says so" {
+	sql 'CREATE TABLE item (id bigint PRIMARY KEY, a bigint NOT NULL, b bigint NOT NULL DEFAULT 3, c bigint NOT NULL);
+		CREATE INDEX item_b_idx ON item (b) WHERE b > 0'
+	shape() {
+		sql "SELECT attname, attnotnull, pg_get_expr(adbin, adrelid) FROM pg_attribute LEFT JOIN pg_attrdef
+			ON (adrelid, adnum) = (attrelid, attnum) WHERE attrelid = 'item'::regclass ORDER BY 1;
+			SELECT conname FROM pg_constraint WHERE conrelid = 'item'::regclass ORDER BY 1;
+			SELECT indexdef FROM pg_indexes WHERE tablename = 'item' ORDER BY 1"
+	}
+	before=$(shape)
+	release 'bool has_a; int64_t a; [[db::index]] int64_t b; int64_t c;'
+	site_deploy
+	release 'int64_t a; [[db::default(5)]] int64_t b; [[db::default(6)]] int64_t c;'
+	run -0 site_deploy --plan --accept old-version
+	[[ $output == *'warning: kept the index item_b_idx'* && $output == *'warning: kept the default of b'* ]]
+	site_deploy --accept old-version
+	[ "$(sql 'INSERT INTO item VALUES (1, 1) RETURNING b, c')" = '3|6' ]
+	site_undo
+	[ "$(shape)" = "$before" ]
+}

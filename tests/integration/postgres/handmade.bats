@@ -155,3 +155,87 @@ key='[[postgres::key]] int32_t id;'
 	build "$key int32_t a;"
 	[[ $(rules) != *bill_a_idx* ]]
 }
+
+@test "a NOT NULL that was made by hand outlasts one of the struct" {
+	required() { sql "SELECT string_agg(attname, ' ') FROM pg_attribute WHERE attrelid = 'bill'::regclass AND attnum > 1 AND attnotnull"; }
+	sql 'CREATE TABLE bill (id int PRIMARY KEY, a int NOT NULL, b int)'
+	before=$(rules)
+	build "$key bool has_a; int32_t a; bool has_b; int32_t b;"
+	build "$key int32_t a; int32_t b;"
+	[ "$(required)" = 'a b' ]
+	run -0 build "$key bool has_c; [[postgres::renamed(from = \"a\")]] int32_t c; bool has_b; int32_t b;"
+	[ "$(required)" = c ]
+	[ "$(rules)" = "$before" ]
+	[[ $output == *'kept the NOT NULL of c'* ]]
+	advice_follow
+	[ "$(required)" = '' ]
+}
+
+@test "a NOT NULL with the mark of format 1 stays" {
+	build "$key int32_t a;"
+	sql "$(cat "$CELL_TOP/tests/formats/postgres-not-null-1.sql")"
+	build "$key bool has_a; int32_t a;"
+	run ! sql 'INSERT INTO bill VALUES (1, NULL)'
+	[[ $(rules) != *CHECK* ]]
+}
+
+@test "an empty adopted table keeps its primary key" {
+	sql 'CREATE TABLE bill (id int PRIMARY KEY, a int NOT NULL)'
+	build "$key int32_t a;"
+	other='int32_t id; [[postgres::key]] int32_t a;'
+	run ! build "$other"
+	advice_follow
+	before=$(rules)
+	build "$other"
+	build "$key int32_t a;"
+	[ "$(rules)" = "$before" ]
+}
+
+@test "a default that was changed by hand stays, also in a table of Cell" {
+	defaults() { sql 'DELETE FROM bill; INSERT INTO bill (id) VALUES (1) RETURNING a, b, c' | tail -1; }
+	with() { echo "[[postgres::default($1)]] ${3:-int32_t} $2;"; }
+	build "$key int32_t a; $(with 1 b) $(with 1 c)"
+	sql 'ALTER TABLE bill ALTER a SET DEFAULT 3, ALTER b SET DEFAULT 3, ALTER c SET DEFAULT 0 + 1'
+	run -0 build "$key $(with 5 a) $(with 5 b) $(with 5 c)"
+	[ "$(defaults)" = '3|3|5' ]
+	[[ $output == *'kept the default of a'*'kept the default of b'* ]]
+
+	wide="$key $(with 5 a) $(with 5 b int64_t) $(with 6 c int64_t)"
+	run ! build "$wide"
+	[[ $output == *"changing 'b' would remove its default 3"* ]]
+	advice_follow
+	build "$wide"
+	[ "$(defaults)" = '3|5|6' ]
+}
+
+@test "new partitions keep a table's grants, and lose nothing of its columns" {
+	members="$key bool has_a; int32_t a; [[postgres::default(2)]] int32_t b;"
+	grants() { sql "SELECT relacl, (SELECT array_agg(attacl::text) FROM pg_attribute WHERE attrelid = c.oid) FROM pg_class c WHERE relname = 'bill'"; }
+	build "$members"
+	sql "CREATE ROLE reader; CREATE ROLE other; GRANT SELECT ON bill TO reader WITH GRANT OPTION;
+		GRANT UPDATE (a) ON bill TO PUBLIC; ALTER DEFAULT PRIVILEGES GRANT DELETE ON TABLES TO other;
+		ALTER TABLE bill ALTER a SET NOT NULL, ALTER b SET DEFAULT 3, SET (fillfactor = 50);
+		COMMENT ON COLUMN bill.b IS 'days'"
+	before=$(grants)
+	run ! build "$members" '(shard_by = "id")'
+	for lost in 'NOT NULL of a' 'default of b' 'comment of b' 'storage settings'; do [[ $output == *"$lost"* ]]; done
+	sql 'ALTER TABLE bill ALTER a DROP NOT NULL, ALTER b DROP DEFAULT, RESET (fillfactor); COMMENT ON COLUMN bill.b IS NULL'
+	build "$members" '(shard_by = "id")'
+	[ "$(grants)" = "$before" ]
+}
+
+@test "an adopted table loses only the defaults that Cell has set, as format 1 marks them" {
+	sql "CREATE TABLE bill (id int PRIMARY KEY, a int NOT NULL, b text NOT NULL, c int NOT NULL DEFAULT 3,
+		d int NOT NULL DEFAULT COALESCE(NULL, 4))"
+	defaults() { sql "SELECT string_agg(attname, ' ') FROM pg_attribute WHERE attrelid = 'bill'::regclass AND atthasdef"; }
+	plain="$key int32_t a; const char *b; int32_t c; int32_t d;"
+	build "$plain"
+	sql "$(cat "$CELL_TOP/tests/formats/postgres-default-1.sql")"
+	for text in "it's, one" two; do
+		build "$key [[postgres::default(1)]] int32_t a; [[postgres::default(\"$text\")]] const char *b;
+			[[postgres::default(3)]] int32_t c; [[postgres::default(4)]] int32_t d;"
+		[ "$(sql 'DELETE FROM bill; INSERT INTO bill VALUES (1) RETURNING *')" = "1|1|$text|3|4" ]
+	done
+	build "$plain bool has_n; int32_t n;"
+	[ "$(defaults)" = 'c d' ]
+}
