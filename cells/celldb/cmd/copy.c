@@ -212,7 +212,8 @@ static int result_check(struct copy *copy, bool deletes)
 	if (r < 0 || (!copy->n_other && counted.n == copy->n_equal))
 		return r;
 	command_note(copy->to.command,
-		     "if a program wrote meanwhile, stop it, and copy again with --force");
+		     "if a program or a trigger wrote meanwhile, stop it, and copy again "
+		     "with --force");
 	return command_fail(copy->to.command, CELL_ABORTED,
 			    "%s has %" PRIu64 " rows in %s, but %s has %" PRIu64
 			    " of them and %" PRIu64 " others%s%s",

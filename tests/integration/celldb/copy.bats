@@ -103,3 +103,12 @@ rows() { cell db scan person --json && cell db scan shift --json; }
 	cell -q db copy person shift --to postgres --force
 	[ "$(sql 'SELECT sum(hours), (SELECT count(*) FROM person) FROM shift')" = '24|3' ]
 }
+
+@test "a copy fails if a trigger of the target changes a row" {
+	people 2
+	build postgres
+	sql 'CREATE FUNCTION cap() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.hours := 7; RETURN NEW; END $$;
+		CREATE TRIGGER cap BEFORE INSERT ON shift FOR EACH ROW EXECUTE FUNCTION cap()'
+	run ! cell db copy shift person --to postgres
+	[[ $output == *'trigger'* && $output == *'such as day mon, person 1'* ]]
+}
