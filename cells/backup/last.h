@@ -12,6 +12,8 @@
 /* A node's backup does not replace one of the mesh, so each has its own file. */
 #define LAST_OF_NODE "last"
 #define LAST_OF_MESH "last-mesh"
+/* Of the last backup that does not count, since options have left something out. */
+#define LAST_PARTIAL "last-partial"
 
 #define LAST_DIGEST_DIGITS 64
 
@@ -20,7 +22,7 @@ struct last_backup {
 	uint64_t bytes;
 	char digest[LAST_DIGEST_DIGITS + 1]; /* as of `b2sum -l 256` */
 	bool is_stored;                      /* it was read back, or S3 has taken it */
-	char path[PATH_MAX];                 /* the whole path; "" if it is no file here */
+	char path[PATH_MAX]; /* whole, or ""; of LAST_PARTIAL, what it lacks */
 };
 
 /* Read the record NAME in FOLDER. Returns 0, -ENOENT, CELL_DATA_LOSS or -errno. Blocks. */

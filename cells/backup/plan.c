@@ -2,16 +2,8 @@
 
 #include <cell/internal/show.h>
 #include <cell/internal/text.h>
-#include <fnmatch.h>
 
 #define TAR_BLOCK_BYTES 512
-
-/* What follows the stem of a backup's name: the time in UTC, as in -20261230-223500.123.tar
- */
-#define DIGITS_2  "[0-9][0-9]"
-#define DIGITS_3  DIGITS_2 "[0-9]"
-#define NAME_TIME "-" DIGITS_3 DIGITS_3 DIGITS_2 "-" DIGITS_3 DIGITS_3 "." DIGITS_3
-#define NAME_END  NAME_TIME ".tar"
 
 bool json_array_has(const json_t *array, const json_t *value)
 {
@@ -116,55 +108,6 @@ const char *plan_other_region(const json_t *contents)
 	return NULL;
 }
 
-static bool is_incomplete(const char *name)
-{
-	return fnmatch("*" NAME_TIME INCOMPLETE_END, name, 0) == 0;
-}
-
-bool plan_is_backup_of(const char *name, const char *stem)
-{
-	const char *end = text_after(name, stem);
-
-	return end && (fnmatch(NAME_END, end, 0) == 0 ||
-		       fnmatch(NAME_TIME INCOMPLETE_END, end, 0) == 0);
-}
-
-bool plan_is_related(const char *name, const char *node, bool is_mesh)
-{
-	const char *rest = text_after(name, node);
-
-	if (is_mesh)
-		return fnmatch("*.mesh" NAME_END, name, 0) == 0 ||
-		       fnmatch("*.mesh" NAME_TIME INCOMPLETE_END, name, 0) == 0;
-	if (!rest)
-		return false;
-	if (*rest == '.' && strspn(rest + 1, "0123456789abcdef") == COPY_DIGITS)
-		rest += 1 + COPY_DIGITS;
-	return plan_is_backup_of(rest, "");
-}
-
-/* NEWEST is not the last name if the clock was set back. */
-size_t plan_expired(const char **names, size_t n, const char *stem, const char *newest,
-		    uint64_t keep)
-{
-	size_t n_older = 0, n_expired = 0, n_whole = !is_incomplete(newest);
-
-	for (size_t i = 0; i < n; i++)
-		if (plan_is_backup_of(names[i], stem) && strcmp(names[i], newest) != 0) {
-			n_whole += !is_incomplete(names[i]);
-			names[n_older++] = names[i];
-		}
-	for (size_t i = 0; i < n_older; i++) {
-		size_t n_newer = n_older - i;
-
-		if (!is_incomplete(names[i]))
-			n_newer = --n_whole;
-		if (n_newer >= keep)
-			names[n_expired++] = names[i];
-	}
-	return n_expired;
-}
-
 json_t *plan_wanted(json_t *offered, const json_t *offer)
 {
 	char *letters = calloc(json_array_size(offer) + 1, 1);
@@ -185,42 +128,6 @@ json_t *plan_wanted(json_t *offered, const json_t *offer)
 }
 
 /* ---- restoring ---- */
-
-static bool has_same_stem(const char *a, const char *b)
-{
-	return strlen(a) == strlen(b) &&
-	       memcmp(a, b, strlen(a) - strlen("20310506-070809.010.tar")) == 0;
-}
-
-int plan_newest(const char *const *names, size_t n, const char **ret_name,
-		struct cell_error *err)
-{
-	const char *newest = NULL;
-
-	while (n--) {
-		if (names[n][token_len(names[n])])
-			continue;
-		if (!newest && is_incomplete(names[n]))
-			return cell_fail(
-				err, CELL_INVALID_ARGUMENT,
-				"the newest backup is %s; add that name, or that of an older one",
-				names[n]);
-		if (fnmatch("*" NAME_END, names[n], 0) != 0)
-			continue;
-		if (!newest)
-			newest = names[n];
-		if (!has_same_stem(newest, names[n]))
-			return cell_fail(
-				err, CELL_INVALID_ARGUMENT,
-				"the folder has backups of several nodes; add a name, such as %s or %s",
-				names[n], newest);
-	}
-	if (!newest)
-		return cell_fail(err, CELL_NOT_FOUND,
-				 "the URL names no backup, and no folder of --keep");
-	*ret_name = newest;
-	return 0;
-}
 
 /* WORD is a value of --without. */
 static int without_check(const json_t *nodes, const char *word, struct cell_error *err)

@@ -1,6 +1,6 @@
 /*
- * The decisions of backups and restores: what a mesh's file lists, which server gets which
- * saved node, and which old backups go. Pure. Errors have their text in ERR.
+ * The decisions of backups and restores: what a mesh's file lists, and which server gets
+ * which saved node. Pure. Errors have their text in ERR.
  */
 #pragma once
 
@@ -53,25 +53,6 @@ bool plan_is_of_one_region(const json_t *contents);
 #define ADD_REGION_ADVICE                                                                    \
 	"to add the rows of this file's region to a running mesh, see \"Backup and restore\" in db-home(7)"
 
-/* In the name of a backup with a gap, in place of ".tar". */
-#define INCOMPLETE_END ".incomplete.tar"
-
-/* Of the word in the names of a restored copy's backups. */
-#define COPY_DIGITS 8
-
-/* Whether NAME is STEM-TIME.tar, or the name of such a backup with a gap. */
-bool plan_is_backup_of(const char *name, const char *stem);
-/* Whether --keep gives NAME to a backup of any mesh; or else of NODE, or of a copy of it. */
-bool plan_is_related(const char *name, const char *node, bool is_mesh);
-
-/*
- * Of the N sorted NAMES of a folder, find the backups that are named STEM-TIME.tar and are
- * not among the last KEEP. They move to the front; returns their number. NEWEST always stays.
- * Incomplete backups expire, too, but do not count against whole ones.
- */
-size_t plan_expired(const char **names, size_t n, const char *stem, const char *newest,
-		    uint64_t keep);
-
 /*
  * A string with a letter for each hash of OFFER: 'n' if the object OFFERED has it, or else
  * 'y'. OFFERED gets the new ones. NULL without memory.
@@ -79,10 +60,6 @@ size_t plan_expired(const char **names, size_t n, const char *stem, const char *
 json_t *plan_wanted(json_t *offered, const json_t *offer);
 
 /* ---- restoring ---- */
-
-/* The newest backup among the N sorted NAMES of a folder. All must be of one node or mesh. */
-int plan_newest(const char *const *names, size_t n, const char **ret_name,
-		struct cell_error *err);
 
 /*
  * Give each row of NODES, unless WITHOUT names it, to one of the N SERVERS: to that of its

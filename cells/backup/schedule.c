@@ -1,6 +1,7 @@
 #include "backup.h"
 
 #include "last.h"
+#include "names.h"
 
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
@@ -26,8 +27,8 @@
 #define SLOW_MS (60 * 60 * 1000)
 /* The nucleus counts no older backup. */
 #define LAST_MAX_S (26 * 60 * 60)
-/* The end of a backup's name; see cell-backup(1). The owner may have compressed the file. */
-#define NAME_END "-[0-9]???????[-]??????.???.tar*"
+/* In a backup's name; see cell-backup(1). */
+#define NAME_TIME "-[0-9]???????[-]??????.???"
 
 static const char *path_of(const struct backups *self, struct cell_call *call,
 			   const char *name)
@@ -104,16 +105,41 @@ int schedule_set(struct cell_call *call, void *userdata, const struct backup_sch
 	return 0;
 }
 
-/* Whether NAME is a backup of this node, from TIME or later. */
-static bool is_backup_since(const struct backups *self, const char *name, const char *time)
+/* The start of the names that the schedule's backups get. */
+static const char *stem_of(const struct backups *self, struct cell_call *call)
 {
-	const char *end = text_after(name, self->node);
+	const bool is_mesh =
+		strings_have(self->schedule.words, self->schedule.n_words, "--mesh");
+	char *copy = NULL;
+	size_t len;
+
+	(void)path_read(path_of(self, call, COPY_NAME), COPY_DIGITS + 1, cell_arena(call),
+			&copy, &len, NULL);
+	return cell_arena_printf(cell_arena(call), "%s%s%.*s%s", self->node, copy ? "." : "",
+				 COPY_DIGITS, copy ?: "", is_mesh ? MESH_MARK : "")
+		       ?: "";
+}
+
+/*
+ * Whether NAME is from TIME or later, and has all that the schedule saves. The owner may have
+ * compressed the file.
+ */
+static bool is_backup_since(const struct backups *self, struct cell_call *call,
+			    const char *name, const char *time)
+{
+	const char *end = text_after(name, stem_of(self, call));
+	char partial[sizeof NAME_TIME PARTIAL_MARK ".tar*" + KIND_DIGITS];
+	uint32_t kind = 0;
 
 	if (!end)
 		return false;
-	if (*end == '.')
-		end += strcspn(end, "-");
-	return fnmatch(NAME_END, end, 0) == 0 && strcmp(end + 1, time) >= 0;
+	for (size_t i = 0; i < self->schedule.n_words; i++)
+		if (name_left_out_by(self->schedule.words[i]))
+			kind = name_kind_add(kind, name_left_out_by(self->schedule.words[i]));
+	(void)snprintf(partial, sizeof partial, NAME_TIME PARTIAL_MARK "%0*" PRIx32 ".tar*",
+		       KIND_DIGITS, kind);
+	return (fnmatch(NAME_TIME ".tar*", end, 0) == 0 || fnmatch(partial, end, 0) == 0) &&
+	       strcmp(end + 1, time) >= 0;
 }
 
 /* Why the last whole backup is lost, in CALL; or NULL. Only a folder can be checked. */
@@ -135,10 +161,10 @@ static const char *loss_find(const struct backups *self, struct cell_call *call)
 	len = strftime(time, sizeof time, "%Y%m%d-%H%M%S", &utc);
 	(void)snprintf(time + len, sizeof time - len, ".%03" PRIu64,
 		       schedule->tried_ms % 1000);
-	if (folder_list(folder, "*" NAME_END, cell_arena(call), &names, &n, &error) < 0)
+	if (folder_list(folder, "*" NAME_TIME ".*", cell_arena(call), &names, &n, &error) < 0)
 		return cell_arena_strdup(cell_arena(call), error.text) ?: "no memory";
 	for (size_t i = 0; i < n; i++)
-		if (is_backup_since(self, names[i], time))
+		if (is_backup_since(self, call, names[i], time))
 			return NULL;
 	return cell_arena_printf(cell_arena(call), "its file is no longer in '%s'", folder)
 		       ?: "its file is gone";
@@ -331,15 +357,18 @@ static const char *last_trouble(const struct backups *self, struct cell_call *ca
 	return NULL;
 }
 
-/* Whether loss_find() looks after the folder of PATH. */
-static bool is_scheduled_place(const struct backup_schedule *schedule, const char *path)
+/* Whether loss_find() looks after the file PATH. */
+static bool is_scheduled_place(const struct backups *self, struct cell_call *call,
+			       const char *path)
 {
+	const struct backup_schedule *schedule = &self->schedule;
 	const char *rest;
 
 	if (!schedule->n_words || !schedule->tried_ms)
 		return false;
 	rest = text_after(path, schedule->words[schedule->n_words - 1]);
-	return rest && rest + 1 == base_name(path) && fnmatch("*" NAME_END, rest, 0) == 0;
+	return rest && rest + 1 == base_name(path) &&
+	       is_backup_since(self, call, rest + 1, "");
 }
 
 /* A file that has gone may be safe on another machine, so the result is unknown. */
@@ -366,7 +395,7 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 			"run `cell backup --read-back COMMAND` with a command that prints it; add that option to --pipe, too");
 		return;
 	}
-	if (is_scheduled_place(&self->schedule, last.path) ||
+	if (is_scheduled_place(self, checks->call, last.path) ||
 	    (stat(last.path, &file) == 0 && (uint64_t)file.st_size == last.bytes))
 		return;
 	printed_make_plain(last.path, strlen(last.path));
@@ -377,6 +406,26 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 			checks,
 			"if you have moved it, run `cell backup --read-back COMMAND` with a command that prints it; else run `cell backup%s FILE`",
 			strcmp(name, LAST_OF_MESH) == 0 ? " --mesh" : ""));
+}
+
+static bool is_recent(const struct backups *self, const char *name, struct last_backup *ret)
+{
+	return last_read(ret, self->folder, name, NULL) == 0 &&
+	       ret->made_s + LAST_MAX_S >= (uint64_t)time(NULL);
+}
+
+/* The nucleus knows of no partial backup, so it cannot say why that does not count. */
+static void partial_check(const struct backups *self, struct checks *checks)
+{
+	struct last_backup last;
+
+	if (is_recent(self, LAST_OF_NODE, &last) || is_recent(self, LAST_OF_MESH, &last) ||
+	    !is_recent(self, LAST_PARTIAL, &last))
+		return;
+	printed_make_plain(last.path, strlen(last.path));
+	checks_fail(checks, "backup",
+		    checks_text(checks, "its last backup lacks %s", last.path),
+		    "make one each day that has neither --without nor --no-keys");
 }
 
 int schedule_report(struct cell_call *call, void *self, struct ops_check_report *out)
@@ -391,6 +440,7 @@ int schedule_report(struct cell_call *call, void *self, struct ops_check_report 
 	if (trouble)
 		checks_fail(&checks, "backup", trouble,
 			    "run the command that `cell backup --schedule` prints");
+	partial_check(self, &checks);
 	record_check(self, &checks, LAST_OF_NODE);
 	record_check(self, &checks, LAST_OF_MESH);
 	return checks.err;

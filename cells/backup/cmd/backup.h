@@ -1,6 +1,7 @@
 /* What the files of `cell backup` and `cell restore` share. All functions block. */
 #pragma once
 
+#include "../names.h"
 #include "../plan.h"
 #include "../tar.h"
 #include "../treatment.h"
@@ -50,6 +51,14 @@ int contents_print(struct command *command, json_t *contents);
 /* 0, unless CONTENTS say that the backup is incomplete. ADVICE ends the error's text. */
 int contents_check(struct command *command, const json_t *contents, const char *advice);
 
+/* In the text of a row of "left_out" that --without has caused. Stored backups have it. */
+#define WITHOUT_SAID ", as --without said"
+
+/* LACKS, which may be NULL, with the words for LEFT_OUT, as name_kind_add() takes it. */
+const char *lacks_add(struct command *command, const char *lacks, const char *left_out);
+/* What the options have left out of the backup with these CONTENTS, in words; or NULL. */
+const char *contents_lacks(struct command *command, const json_t *contents);
+
 /* One line on stderr, also with -q. */
 void backup_warn(struct command *command, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
@@ -89,7 +98,7 @@ void pause_await(struct command *command, const json_t *cells);
 /* ---- target.c ---- */
 
 /* In the state directory of a restored copy: a word for the names of its backups. */
-#define COPY_FILE "backup" SHIPPED_STATE_SUFFIX "/copy"
+#define COPY_FILE "backup" SHIPPED_STATE_SUFFIX "/" COPY_NAME
 
 #define NOT_VERIFIED                                                                         \
 	"the backup is not verified: add --read-back with a command that prints it"
@@ -178,7 +187,7 @@ void save_verify(struct saving *saving);
 int save_node(struct saving *saving, int fd);
 /* Add the file FD as the member NAME, and its size to *BYTES. */
 int save_fd(struct saving *saving, const char *name, int fd, uint64_t *bytes);
-/* Whether `cell health` counts the backup with these CONTENTS. */
+/* Whether the backup with these CONTENTS is a whole one of each node that it has. */
 bool save_counts(const struct backup_options *options, const json_t *contents);
 /* Tell the nucleus that the backup is whole. */
 void save_record(struct command *command);

@@ -1,130 +1,25 @@
 #include "keep.h"
 
-#include "mesh.h"
-#include "record.h"
-#include "remote.h"
-
-#include <cell/cell.h>
-#include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
-#include <fcntl.h>
-#include <sys/random.h>
 
-#define KEY_FILE    "gateway/key"
-#define BLOCK_BYTES 512
-/* Of the size in a tar header. */
-#define SIZE_AT    124
-#define SIZE_BYTES 12
-
-/* A member's header, and its first bytes. */
-struct member {
-	char bytes[2 * BLOCK_BYTES];
-	size_t len;
-};
-
-/* Without the file, the node's key still tells its backups. So a full disk is no error. */
-void keep_prepare(const struct target *target)
-{
-	struct command *command = target->command;
-	cell_cleanup(fd_close) int folder = -1;
-	uint64_t word[2];
-	const char *text;
-
-	if (path_exists(command_text(command, "%s/" MAKER_FILE, target->statedir)) ||
-	    getrandom(word, sizeof word, 0) < 0)
-		return;
-	folder = record_folder_open(command, target->statedir);
-	command->error.code = 0;
-	if (folder < 0)
-		return;
-	text = command_text(command, "%016" PRIx64 "%016" PRIx64 "\n", word[0], word[1]);
-	(void)path_put(command_text(command, "/proc/self/fd/%d/%s", folder,
-				    base_name(MAKER_FILE)),
-		       text, strlen(text), 0644, PUT_SYNC | PUT_SYNC_NAME | PUT_EXACT_MODE);
-}
-
-static int on_bytes(void *userdata, struct cell_bytes bytes)
-{
-	struct member *member = userdata;
-
-	if (bytes.len > sizeof member->bytes - member->len)
-		return -EPROTO;
-	memcpy(member->bytes + member->len, bytes.at, bytes.len);
-	member->len += bytes.len;
-	return 0;
-}
-
-static bool member_read(const struct target *target, const char *name, uint64_t at,
-			struct member *out)
-{
-	struct command *command = target->command;
-	cell_cleanup(fd_close) int fd = -1;
-
-	out->len = 0;
-	if (target->remote)
-		return s3_read(command_call(command), &target->remote->s3, name, at,
-			       sizeof out->bytes, on_bytes, out) == 0;
-	fd = open(command_text(command, "%s/%s", target->folder, name),
-		  O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	return pread(fd, out->bytes, sizeof out->bytes, (off_t)at) == sizeof out->bytes;
-}
-
-/* It is in octal, or from 8 GiB on in base 256. */
-static uint64_t member_size(const struct member *member)
-{
-	const uint8_t *field = (const uint8_t *)member->bytes + SIZE_AT;
-	uint64_t size = 0;
-
-	for (size_t i = 0; i < SIZE_BYTES; i++) {
-		if (field[0] & 0x80)
-			size = size << 8 | field[i];
-		else if (field[i] >= '0' && field[i] <= '7')
-			size = size << 3 | (field[i] & 7);
-	}
-	return size & (UINT64_MAX >> 8);
-}
-
-static bool member_is(const struct member *member, const char *name)
-{
-	return strncmp(member->bytes, name, BLOCK_BYTES) == 0;
-}
-
-/* Whether MEMBER is a copy of the small FILE in the state directory. */
-static bool member_equals(const struct target *target, const struct member *member,
-			  const char *file)
-{
-	struct command *command = target->command;
-	struct cell_error ignored;
-	char *own;
-	size_t len;
-
-	return path_read(command_text(command, "%s/%s", target->statedir, file), BLOCK_BYTES,
-			 cell_arena(command_call(command)), &own, &len, &ignored) == 0 &&
-	       len && len == member_size(member) &&
-	       memcmp(own, member->bytes + BLOCK_BYTES, len) == 0;
-}
-
-/* It reads only headers, so that a backup on S3 is not downloaded. */
 static bool is_ours(const struct target *target, const char *name)
 {
-	const char *part = command_text(target->command, MESH_NODES "%s.tar", target->node);
-	struct member member;
+	const struct place place = { .command = target->command,
+				     .folder = target->folder,
+				     .s3 = target->remote ? &target->remote->s3 : NULL,
+				     .call = command_call(target->command) };
+	const struct maker own = maker_of_node(target), maker = maker_of_backup(&place, name);
 
-	for (uint64_t at = 0; member_read(target, name, at, &member) && *member.bytes;
-	     at += BLOCK_BYTES) {
-		if (member_is(&member, "state/" MAKER_FILE) &&
-		    member_equals(target, &member, MAKER_FILE))
-			return true;
-		/* The folders are saved by name, so the other file has come before. */
-		if (member_is(&member, "state/" KEY_FILE))
-			return member_equals(target, &member, KEY_FILE);
-		/* Our part is a tar file, so its own headers follow. */
-		if (!member_is(&member, part))
-			at += (member_size(&member) + BLOCK_BYTES - 1) / BLOCK_BYTES *
-			      BLOCK_BYTES;
-	}
-	return false;
+	return maker_is_same(&own, &maker);
+}
+
+/* Any server may have saved the mesh. */
+static bool is_related(const struct target *target, const char *name)
+{
+	if (target->options->mesh)
+		return name_is_of_mesh(name);
+	return name_is_by(name, target->node, false);
 }
 
 void keep_find_expired(const struct target *target, const char **names, size_t *n)
@@ -136,9 +31,9 @@ void keep_find_expired(const struct target *target, const char **names, size_t *
 	for (size_t i = 0; i < *n; i++) {
 		if (strcmp(names[i], newest) == 0)
 			continue;
-		if (plan_is_backup_of(names[i], target->stem) && is_ours(target, names[i])) {
+		if (name_is_backup_of(names[i], target->stem) && is_ours(target, names[i])) {
 			names[n_ours++] = names[i];
-		} else if (plan_is_related(names[i], target->node, target->options->mesh)) {
+		} else if (is_related(target, names[i])) {
 			last = names[i];
 			if (!n_others++)
 				first = last;
@@ -151,5 +46,56 @@ void keep_find_expired(const struct target *target, const char **names, size_t *
 			"read: %s%s%s; move or remove old ones by hand",
 			n_others, n_others == 1 ? "" : "s", first,
 			n_others == 1 ? "" : " to ", n_others == 1 ? "" : last);
-	*n = plan_expired(names, n_ours, target->stem, newest, target->options->keep);
+	*n = names_expired(names, n_ours, target->stem, newest, target->options->keep);
+}
+
+/* The backups of one maker that have one stem. */
+struct series {
+	const char *newest;
+	size_t stem_len;
+	struct maker maker;
+};
+
+/* A restore may have changed the key, and old backups have no word. So SERIES learns. */
+static bool series_take(struct series *series, const struct series *older)
+{
+	if (series->stem_len != older->stem_len ||
+	    strncmp(series->newest, older->newest, series->stem_len) != 0 ||
+	    !maker_is_same(&series->maker, &older->maker))
+		return false;
+	if (older->maker.key.len)
+		series->maker.key = older->maker.key;
+	if (older->maker.word.len)
+		series->maker.word = older->maker.word;
+	return true;
+}
+
+int keep_find_newest(const struct place *place, const char *const *names, size_t n,
+		     const char **ret_name)
+{
+	struct command *command = place->command;
+	struct series *all = command_alloc(command, (n + 1) * sizeof *all);
+	size_t n_series = 0;
+
+	for (size_t i = n; i--;) {
+		struct series next = { .newest = names[i],
+				       .stem_len = name_stem_len(names[i]) };
+		size_t k = 0;
+
+		if (!next.stem_len)
+			continue;
+		next.maker = maker_of_backup(place, names[i]);
+		while (k < n_series && !series_take(&all[k], &next))
+			k++;
+		if (k == n_series)
+			all[n_series++] = next;
+	}
+	if (n_series < 2)
+		return names_newest(names, n, ret_name, &command->error);
+	for (size_t k = 0; k < n_series; k++)
+		backup_warn(command, "the newest backup of one node or mesh is %s",
+			    all[k].newest);
+	return command_fail(
+		command, CELL_INVALID_ARGUMENT,
+		"the folder has backups of several nodes or meshes, or some that do not show their maker: add one of these names to the URL");
 }

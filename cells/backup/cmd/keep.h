@@ -1,16 +1,17 @@
-/* --keep removes only what this node has made. A namesake may share its folder. */
+/* The folders of --keep: which backups go, and which one a restore takes. */
 #pragma once
 
-#include "backup.h"
-
-/* In the state directory: a random word. Backups have it, also those without keys. */
-#define MAKER_FILE "backup" SHIPPED_STATE_SUFFIX "/maker"
-
-/* Give the node that file, unless it has one. Call it before the node is saved. */
-void keep_prepare(const struct target *target);
+#include "maker.h"
 
 /*
- * plan_expired() for those of the *N NAMES in TARGET's folder that this node has made.
+ * names_expired() for those of the *N NAMES in TARGET's folder that this node has made.
  * Warns of those that a namesake or an earlier server may have left.
  */
 void keep_find_expired(const struct target *target, const char **names, size_t *n);
+
+/*
+ * names_newest() for the N sorted NAMES in PLACE. Unless all backups have one maker, it
+ * fails, and warns with the newest of each.
+ */
+int keep_find_newest(const struct place *place, const char *const *names, size_t n,
+		     const char **ret_name);

@@ -56,8 +56,7 @@ static int absent_note(struct mesh_saving *mesh)
 		if (list.members[i].removed || has_session(&mesh->servers, node))
 			continue;
 		if (without_has_node(&mesh->saving->options->without, node)) {
-			save_leave_out(mesh->saving, name,
-				       "its local state, as --without said");
+			save_leave_out(mesh->saving, name, "its local state" WITHOUT_SAID);
 			continue;
 		}
 		save_leave_out(mesh->saving, name, "its local state: it is no server");

@@ -8,7 +8,7 @@
  *	disabled   the cells that the restore has disabled, and will enable
  *	is_whole   all data of all nodes is in place
  */
-#include "keep.h"
+#include "maker.h"
 #include "mesh.h"
 
 #include "deploy.cell.h"

@@ -134,8 +134,13 @@ int record_make(const struct target *target, const json_t *contents)
 		r = pipe_check(target, &last);
 	else if (!target->remote && !realpath(target->path, last.path))
 		last.path[0] = '\0';
-	if (r < 0 || !save_counts(target->options, contents))
+	if (r < 0 || plan_gap(contents))
 		return r;
+	if (!save_counts(target->options, contents)) {
+		name = LAST_PARTIAL;
+		(void)snprintf(last.path, sizeof last.path, "%s",
+			       contents_lacks(command, contents) ?: "some data");
+	}
 	/* A full disk must not fail the backup that rescues its data. */
 	if (record_put(command, target->statedir, name, &last) < 0) {
 		backup_warn(command, "`cell health` will not check this backup: %s",
@@ -147,24 +152,27 @@ int record_make(const struct target *target, const json_t *contents)
 
 void record_drop(struct command *command, const char *statedir, bool is_leader)
 {
+	const struct last_backup elsewhere = { .made_s = (uint64_t)time(NULL),
+					       .digest = "0",
+					       .is_stored = true };
 	const char *folder = folder_of(command, statedir);
 
 	(void)unlink(command_text(command, "%s/" LAST_OF_NODE, folder));
 	if (!is_leader)
-		(void)unlink(command_text(command, "%s/" LAST_OF_MESH, folder));
+		(void)last_write(&elsewhere, folder, LAST_OF_MESH);
 }
 
 int record_confirm(struct command *command, const char *line)
 {
-	static const char *const names[] = { LAST_OF_NODE, LAST_OF_MESH };
-	struct last_backup lasts[2] = { 0 }, copy = { 0 };
+	static const char *const names[] = { LAST_OF_NODE, LAST_OF_MESH, LAST_PARTIAL };
+	struct last_backup lasts[3] = { 0 }, copy = { 0 };
 	struct core_node_status node;
 	uint64_t max_bytes = 0;
 	int r = core_status(command_call(command), &node);
 
 	if (r < 0)
 		return r;
-	for (size_t i = 0; i < 2; i++) {
+	for (size_t i = 0; i < 3; i++) {
 		struct cell_error why;
 
 		r = last_read(&lasts[i], folder_of(command, node.statedir), names[i], &why);
@@ -180,13 +188,19 @@ int record_confirm(struct command *command, const char *line)
 	r = output_take(command, line, max_bytes, &copy);
 	if (r < 0)
 		return r;
-	for (size_t i = 0; i < 2; i++) {
+	for (size_t i = 0; i < 3; i++) {
 		if (strcmp(copy.digest, lasts[i].digest) != 0)
 			continue;
+		if (strcmp(names[i], LAST_PARTIAL) == 0) {
+			backup_warn(command,
+				    "the copy is the last partial backup: it lacks %s",
+				    lasts[i].path);
+			return 0;
+		}
 		lasts[i].is_stored = true;
 		r = record_put(command, node.statedir, names[i], &lasts[i]);
 		if (r == 0)
-			command_note(command, "the copy is the last backup, and is whole");
+			command_note(command, "the copy equals the last backup");
 		return r;
 	}
 	return difference_fail(command, &copy);

@@ -9,7 +9,7 @@ int record_folder_open(struct command *command, const char *statedir);
 
 /*
  * TARGET has its backup. Read that back if the options say how; a difference is an error.
- * Record it if save_counts() holds for CONTENTS.
+ * Record it, unless CONTENTS have a gap.
  */
 int record_make(const struct target *target, const json_t *contents);
 

@@ -173,6 +173,9 @@ static int on_bytes(void *userdata, struct cell_bytes bytes)
 static int backup_find(struct fetching *it, struct cell_call *call, uint64_t *ret_size)
 {
 	const struct remote file = file_of(it->command, it->remote);
+	const struct place place = { .command = it->command,
+				     .s3 = &it->remote.s3,
+				     .call = call };
 	const char **names;
 	size_t n;
 	int r = *file.name ? s3_size(call, &file.s3, file.name, ret_size) : CELL_NOT_FOUND;
@@ -189,7 +192,7 @@ static int backup_find(struct fetching *it, struct cell_call *call, uint64_t *re
 	r = s3_list(call, &it->remote.s3, "", &names, &n);
 	if (r < 0)
 		return r;
-	r = plan_newest(names, n, &it->remote.name, &it->command->error);
+	r = keep_find_newest(&place, names, n, &it->remote.name);
 	if (r < 0)
 		return r;
 	command_note(it->command, "the newest backup there is %s", it->remote.name);

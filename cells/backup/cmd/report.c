@@ -5,6 +5,7 @@
 #include <cell/internal/command_verbs.h>
 #include <cell/internal/path.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 #define BAR_WIDTH 24
@@ -110,6 +111,31 @@ int contents_check(struct command *command, const json_t *contents, const char *
 	return command_fail(command, CELL_DATA_LOSS,
 			    "the backup is incomplete: it lacks %s; %s", plan_gap(contents),
 			    advice);
+}
+
+const char *lacks_add(struct command *command, const char *lacks, const char *left_out)
+{
+	const char *what = "the keys";
+	char plain[NAME_MAX];
+
+	if (strcmp(left_out, KIND_KEYS) != 0)
+		what = command_text(command, "the data of %s",
+				    out_plain(plain, sizeof plain, left_out));
+	return lacks ? command_text(command, "%s, %s", lacks, what) : what;
+}
+
+const char *contents_lacks(struct command *command, const json_t *contents)
+{
+	const char *lacks = NULL;
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(contents, "left_out"), i, row)
+		if (len_before(show_text(row, "what"), WITHOUT_SAID))
+			lacks = lacks_add(command, lacks, base_name(show_text(row, "name")));
+	if (json_is_false(json_object_get(contents, "keys")))
+		lacks = lacks_add(command, lacks, KIND_KEYS);
+	return lacks;
 }
 
 void backup_warn(struct command *command, const char *format, ...)

@@ -3,8 +3,7 @@
  * then moves the cells' folders up. What is left in it, the owner may still need: it becomes
  * RESTORE_KEPT.
  */
-#include "keep.h"
-#include "remote.h"
+#include "maker.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
@@ -50,6 +49,12 @@ static int file_read(struct restoring *restoring, const char *verb, tar_wants_fn
 
 static int file_check(struct restoring *restoring)
 {
+	struct stat status;
+
+	if (stat(restoring->path, &status) == 0 && S_ISDIR(status.st_mode))
+		return command_fail(restoring->command, -EINVAL,
+				    "'%s' is a folder: name one of its files",
+				    restoring->path);
 	bar_init(&restoring->bar, restoring->command);
 	if (remote_is_url(restoring->path))
 		restoring->fd = remote_download(restoring->command, restoring->options,
@@ -81,6 +86,7 @@ int backup_verify(struct command *command, const struct backup_options *options,
 								      .options = options,
 								      .path = path };
 	int r = file_check(&restoring) ?: contents_print(command, restoring.contents);
+	const char *lacks;
 
 	if (r == 0)
 		r = contents_check(command, restoring.contents, "the rest can be restored");
@@ -90,6 +96,12 @@ int backup_verify(struct command *command, const struct backup_options *options,
 			    ?: key_file_verify(&restoring.keys, command);
 	if (r < 0)
 		return r;
+	lacks = contents_lacks(command, restoring.contents);
+	if (!lacks && json_object_get(restoring.contents, "is_part"))
+		lacks = "the other parts of the mesh's backup";
+	if (lacks)
+		backup_warn(command, "'%s' is undamaged, but partial: it lacks %s", path,
+			    lacks);
 	if (plan_other_region(restoring.contents)) {
 		backup_warn(
 			command,
@@ -97,6 +109,8 @@ int backup_verify(struct command *command, const struct backup_options *options,
 			path, plan_other_region(restoring.contents));
 		return 0;
 	}
+	if (lacks)
+		return 0;
 	command_note(command, "'%s' is whole: %s%s at %s", path,
 		     is_of_mesh(restoring.contents) ? "the mesh of " : "",
 		     show_text(restoring.contents, "node"),
@@ -641,6 +655,7 @@ int backup_restore(struct command *command, const struct backup_options *options
 		.command = command, .options = options, .path = path, .fd = -1
 	};
 	char db_keys[PATH_MAX];
+	const char *lacks;
 	int r;
 
 	if (options->db_keys && !(restoring.db_keys = realpath(options->db_keys, db_keys)))
@@ -656,6 +671,9 @@ int backup_restore(struct command *command, const struct backup_options *options
 	if (options->mesh_key)
 		return mesh_key_restore(command, options, restoring.fd, restoring.contents,
 					NULL);
+	lacks = contents_lacks(command, restoring.contents);
+	if (lacks)
+		backup_warn(command, "the backup is partial: it lacks %s", lacks);
 	r = key_file_open(&restoring.keys, command, options, path, restoring.fd,
 			  restoring.contents);
 	if (r < 0)

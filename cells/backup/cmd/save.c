@@ -171,6 +171,8 @@ static void homes_record(struct saving *saving)
 {
 	struct command *command = saving->command;
 
+	if (!save_counts(saving->options, saving->contents))
+		return;
 	if (!json_object_get(saving->contents, "home") &&
 	    !plan_other_region(saving->contents))
 		return;
@@ -300,7 +302,7 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 	int r = 0;
 
 	if (save_is_without(saving, name)) {
-		save_leave_out(saving, member, "all of it, as --without said");
+		save_leave_out(saving, member, "all of it" WITHOUT_SAID);
 		return 0;
 	}
 	if (saving->options->no_keys && folder->owner.is_apart && !folder->facts) {
@@ -496,24 +498,24 @@ int save_node(struct saving *saving, int fd)
 	return r;
 }
 
-/* Only the owner knows whether the state of an application's cell is a mere cache. */
+/* A node that is left out gets no record, so its own check fails. */
 bool save_counts(const struct backup_options *options, const json_t *contents)
 {
 	for (size_t i = 0; i < options->without.n; i++)
-		if (facts_shipped(options->without.items[i]))
+		if (options->without.items[i][0] != '@')
 			return false;
-	return !plan_gap(contents);
+	return !options->no_keys && !plan_gap(contents);
 }
 
-static void without_warn(struct command *command, const struct opts_list *without)
+static void partial_warn(struct saving *saving)
 {
-	for (size_t i = 0; i < without->n; i++)
-		if (without->items[i][0] != '@')
-			backup_warn(command, "the backup lacks the data of %s%s",
-				    without->items[i],
-				    facts_shipped(without->items[i])
-					    ? ", so `cell health` does not count it"
-					    : "");
+	const char *lacks = contents_lacks(saving->command, saving->contents);
+
+	if (lacks)
+		backup_warn(saving->command, "the backup lacks %s%s", lacks,
+			    save_counts(saving->options, saving->contents)
+				    ? ""
+				    : ", so `cell health` does not count it");
 }
 
 /* For `cell health --mesh --redundancy`. An older nucleus keeps no record. */
@@ -618,7 +620,7 @@ int backup_save(struct command *command, const struct backup_options *options,
 	if (r < 0)
 		return r;
 	target_note(&target, options->mesh ? "the mesh" : saving.node.node, saving.tar.bytes);
-	without_warn(command, &options->without);
+	partial_warn(&saving);
 	if (command->opts.common.quiet && plan_other_region(saving.contents))
 		backup_warn(command,
 			    "the rows of the region '%s' are left out: each region needs a "

@@ -158,30 +158,42 @@ static bool has_option(const struct backup_schedule *schedule, const char *start
 	return false;
 }
 
+static const char *lacks_of(struct command *command, const struct backup_schedule *schedule)
+{
+	const char *lacks = NULL;
+
+	for (size_t i = 0; i < schedule->n_words; i++)
+		if (name_left_out_by(schedule->words[i]))
+			lacks = lacks_add(command, lacks,
+					  name_left_out_by(schedule->words[i]));
+	return lacks;
+}
+
 int schedule_show(struct command *command)
 {
 	struct backup_schedule schedule;
 	char tried[TEXT_TIME_SIZE] = "";
-	const char *line;
+	const char *line, *lacks;
 	bool is_paused, reads_back;
 	int r = backup_get_schedule(command_call(command), &schedule);
 
 	if (r < 0)
 		return r;
 	line = line_of(command, &schedule);
+	lacks = lacks_of(command, &schedule);
 	is_paused = !schedule.every_ms && schedule.n_words;
 	reads_back = has_option(&schedule, "--read-back=");
 	if (schedule.tried_ms)
 		(void)text_timestamp_write(tried, (int64_t)(schedule.tried_ms / 1000), 0);
 	if (command->is_json)
 		return command_json(command,
-				    json_pack("{s:I, s:s?, s:s?, s:s?, s:s?, s:b}",
+				    json_pack("{s:I, s:s?, s:s?, s:s?, s:s?, s:b, s:s?}",
 					      "every_ms", (json_int_t)schedule.every_ms,
 					      "command", schedule.every_ms ? line : NULL,
 					      "resume", is_paused ? line : NULL, "last",
 					      *tried ? tried : NULL, "failure",
 					      *schedule.failure ? schedule.failure : NULL,
-					      "read_back", reads_back));
+					      "read_back", reads_back, "lacks", lacks));
 	if (is_paused) {
 		out_print(&command->out, OUT_WARN,
 			  "paused by a restore; to resume it, run: %s\n", line);
@@ -202,8 +214,12 @@ int schedule_show(struct command *command)
 	else if (*tried && has_option(&schedule, "--pipe=") && !reads_back)
 		out_print(&command->out, OUT_WARN, "the backup of %s is not verified\n%s",
 			  tried, *schedule.warnings ? schedule.warnings : NOT_VERIFIED "\n");
-	else if (*tried)
+	else if (*tried && !lacks)
 		out_print(&command->out, OUT_PLAIN, "the backup of %s is whole\n%s", tried,
+			  schedule.warnings);
+	else if (*tried)
+		out_print(&command->out, OUT_WARN,
+			  "the backup of %s is partial: it lacks %s\n%s", tried, lacks,
 			  schedule.warnings);
 	return 0;
 }

@@ -127,7 +127,7 @@ static int stem_choose(struct target *target, const struct core_node_status *nod
 {
 	struct command *command = target->command;
 	const char *path = command_text(command, "%s/" COPY_FILE, node->statedir);
-	const char *kind = target->options->mesh ? ".mesh" : "";
+	const char *kind = target->options->mesh ? MESH_MARK : "";
 	size_t len;
 	char *id;
 	int r;
@@ -148,6 +148,18 @@ static int stem_choose(struct target *target, const struct core_node_status *nod
 	return 0;
 }
 
+static const char *kind_mark(const struct target *target)
+{
+	const struct backup_options *options = target->options;
+	uint32_t kind = options->no_keys ? name_kind_add(0, KIND_KEYS) : 0;
+
+	for (size_t i = 0; i < options->without.n; i++)
+		kind = name_kind_add(kind, options->without.items[i]);
+	if (!kind)
+		return "";
+	return command_text(target->command, PARTIAL_MARK "%0*" PRIx32, KIND_DIGITS, kind);
+}
+
 static void name_choose(struct target *target, const char *folder)
 {
 	char text[sizeof "20261230-223500"];
@@ -156,8 +168,9 @@ static void name_choose(struct target *target, const char *folder)
 
 	(void)clock_gettime(CLOCK_REALTIME, &now);
 	(void)strftime(text, sizeof text, "%Y%m%d-%H%M%S", gmtime_r(&now.tv_sec, &utc));
-	target->path = command_text(target->command, "%s/%s-%s.%03ld.tar", folder,
-				    target->stem, text, now.tv_nsec / 1000000);
+	target->path =
+		command_text(target->command, "%s/%s-%s.%03ld%s.tar", folder, target->stem,
+			     text, now.tv_nsec / 1000000, kind_mark(target));
 }
 
 static int url_open(struct target *target, const char *url)
@@ -187,7 +200,7 @@ int target_open(struct target *ret, struct command *command,
 				.statedir = node->statedir,
 				.fd = -1 };
 	if (options->keep)
-		keep_prepare(ret);
+		maker_prepare(ret);
 	if (options->keep && stem_choose(ret, node) < 0)
 		return command->error.code;
 	if (options->pipe) {

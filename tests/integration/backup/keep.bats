@@ -46,8 +46,7 @@ namesake() {
 }
 
 @test "an emptied node leaves the backups of its namesake in a bucket" {
-	s3_start
-	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
+	bucket_start
 	namesake "$bucket/saves" "$s3/bucket/saves"
 }
 
@@ -60,6 +59,8 @@ namesake() {
 		run -0 cell -q backup "$option" --keep 1 saves
 		[[ $output != *--keep* ]]
 	done
+	[ "$(count saves/*.tar)" = 3 ]
+	cell -q backup --keep 1 saves
 	[ "$(count saves/*.tar)" = 2 ]
 	cmp "$CELL_TOP/tests/formats/backup-maker-1" "${home[1]}/state/backup.shipped/maker"
 }
@@ -69,4 +70,56 @@ namesake() {
 	touch saves/lost.mesh-20200101-000000.000.tar
 	run -0 cell -q backup --mesh --keep 1 saves
 	[[ $output == *"--keep leaves"*lost.mesh-2020* ]]
+}
+
+bucket_start() {
+	s3_start
+	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
+}
+
+# partial PLACE FOLDER: as for namesake
+partial() {
+	local option
+	install -D /dev/null "${home[1]}/state/notes/note"
+	cell -q backup --keep 1 "$1"
+	b2sum "$2"/*.tar >sums
+	for option in --without=notes --without=notes --no-keys --no-keys; do
+		cell -q backup "$option" --keep 1 "$1"
+	done
+	b2sum -c sums
+	[ "$(count "$2"/*.partial-*.tar)" = 2 ]
+}
+
+@test "a partial backup pushes no whole one out of a folder" {
+	partial saves saves
+	run ! cell restore saves
+	[[ $output == *"name one of its files"* ]]
+	cell -q backup --keep 1 saves
+	[ "$(count saves/*.tar)" = 1 ]
+}
+
+@test "a partial backup pushes no whole one out of a bucket, and must be named" {
+	bucket_start
+	partial "$bucket/saves" "$s3/bucket/saves"
+	run -2 cell restore "$bucket/saves"
+	[[ $output == *"newest backup"*.partial-*"add that name"* ]]
+	cell -q backup --keep 1 "$bucket/saves"
+	[ "$(count "$s3"/bucket/saves/*.tar)" = 1 ]
+}
+
+@test "a restore does not choose between the backups of two namesakes" {
+	local kind files
+	bucket_start
+	for kind in '' --mesh '' --mesh; do
+		cell -q backup ${kind:+"$kind"} --keep 2 "$bucket/saves$kind"
+		cell -q backup --verify "$bucket/saves$kind"
+	done
+	refound
+	for kind in '' --mesh; do
+		cell -q backup ${kind:+"$kind"} --keep 2 "$bucket/saves$kind"
+		files=("$s3/bucket/saves$kind"/*.tar)
+		run -2 cell -q restore "$bucket/saves$kind"
+		[[ $output == *"${files[2]##*/}"*"${files[1]##*/}"* && $output != *"${files[0]##*/}"* ]]
+		cell -q backup --verify "$bucket/saves$kind/${files[1]##*/}"
+	done
 }

@@ -46,6 +46,8 @@ schedule_works() {
 	run -1 grep -q MARK-US eu.tar
 	run -0 cell backup --verify eu.tar
 	[[ $output == *"lacks the rows of the region 'us'"* && $output != *"eu.tar' is whole"* ]]
+	until_so 120 mesh_on 2 cell -q backup --no-keys partial.tar
+	complains 2 "the region 'us' has no backup" --mesh --redundancy
 	run -0 until_so 120 mesh_on 2 cell backup --mesh us.tar
 	[[ $output == *"region eu"* ]]
 	run -0 until_so 120 mesh_on 2 cell -q backup --mesh quiet.tar

@@ -1,0 +1,143 @@
+#include "names.h"
+
+#include <cell/internal/text.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+
+/* What follows the stem of a backup's name: the time in UTC, as in -20261230-223500.123.tar
+ */
+#define DIGITS_2  "[0-9][0-9]"
+#define DIGITS_3  DIGITS_2 "[0-9]"
+#define NAME_TIME "-" DIGITS_3 DIGITS_3 DIGITS_2 "-" DIGITS_3 DIGITS_3 "." DIGITS_3
+#define TIME_LEN  (sizeof "-20261230-223500.123" - 1)
+
+uint32_t name_kind_add(uint32_t kind, const char *left_out)
+{
+	uint32_t hash = 2166136261; /* FNV-1a */
+
+	for (; *left_out; left_out++)
+		hash = (hash ^ (uint8_t)*left_out) * 16777619;
+	return kind + hash ?: 1;
+}
+
+const char *name_left_out_by(const char *word)
+{
+	return strcmp(word, KIND_KEYS) == 0 ? word : text_after(word, "--without=");
+}
+
+/* STEM-TIME[.partial-KIND][.incomplete].tar */
+struct name {
+	size_t stem_len; /* 0: it is no such name */
+	uint32_t kind;
+	bool is_incomplete;
+};
+
+static struct name name_parse(const char *text)
+{
+	struct name name = { 0 };
+	const char *time = text, *end, *kind;
+
+	while (*time && fnmatch(NAME_TIME ".*", time, 0) != 0)
+		time++;
+	if (!*time || text[token_len(text)])
+		return name;
+	end = time + TIME_LEN;
+	kind = text_after(end, PARTIAL_MARK);
+	if (kind && strspn(kind, "0123456789abcdef") == KIND_DIGITS) {
+		name.kind = (uint32_t)strtoul(kind, NULL, 16);
+		end = kind + KIND_DIGITS;
+	}
+	name.is_incomplete = strcmp(end, INCOMPLETE_END) == 0;
+	if (name.is_incomplete || strcmp(end, ".tar") == 0)
+		name.stem_len = (size_t)(time - text);
+	return name;
+}
+
+size_t name_stem_len(const char *name)
+{
+	return name_parse(name).stem_len;
+}
+
+bool name_is_backup_of(const char *name, const char *stem)
+{
+	return starts_with(name, stem) && name_stem_len(name) == strlen(stem);
+}
+
+bool name_is_by(const char *name, const char *node, bool is_mesh)
+{
+	const char *rest = text_after(name, node);
+
+	if (rest && *rest == '.' && strspn(rest + 1, "0123456789abcdef") == COPY_DIGITS)
+		rest += 1 + COPY_DIGITS;
+	if (rest && is_mesh)
+		rest = text_after(rest, MESH_MARK);
+	return rest == name + name_stem_len(name);
+}
+
+bool name_is_of_mesh(const char *name)
+{
+	const size_t stem_len = name_stem_len(name);
+
+	return stem_len > strlen(MESH_MARK) &&
+	       starts_with(name + stem_len - strlen(MESH_MARK), MESH_MARK);
+}
+
+/* Whether the backup NEWER lacks nothing that OLDER has, as far as their names tell. */
+static bool replaces(const char *newer, struct name older)
+{
+	const struct name name = name_parse(newer);
+
+	return (!name.kind || name.kind == older.kind) &&
+	       (!name.is_incomplete || older.is_incomplete);
+}
+
+/* NEWEST is not the last name if the clock was set back. */
+size_t names_expired(const char **names, size_t n, const char *stem, const char *newest,
+		     uint64_t keep)
+{
+	size_t n_older = 0, n_expired = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (name_is_backup_of(names[i], stem) && strcmp(names[i], newest) != 0)
+			names[n_older++] = names[i];
+	for (size_t i = 0; i < n_older; i++) {
+		const struct name name = name_parse(names[i]);
+		size_t n_newer = replaces(newest, name);
+
+		for (size_t k = i + 1; k < n_older && n_newer < keep; k++)
+			n_newer += replaces(names[k], name);
+		if (n_newer >= keep)
+			names[n_expired++] = names[i];
+	}
+	return n_expired;
+}
+
+int names_newest(const char *const *names, size_t n, const char **ret_name,
+		 struct cell_error *err)
+{
+	const char *newest = NULL;
+
+	while (n--) {
+		const struct name name = name_parse(names[n]);
+
+		if (!name.stem_len)
+			continue;
+		if (!newest && name.is_incomplete)
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"the newest backup is %s; add that name, or that of an older one",
+				names[n]);
+		if (!newest)
+			newest = names[n];
+		if (!replaces(newest, name))
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"the newest backup is %s; add that name, or that of an older one, such as %s",
+				newest, names[n]);
+	}
+	if (!newest)
+		return cell_fail(err, CELL_NOT_FOUND,
+				 "the URL names no backup, and no folder of --keep");
+	*ret_name = newest;
+	return 0;
+}
