@@ -145,6 +145,19 @@ int placement_choose(struct command *command, const struct options *o,
 		     const struct deploy_deployment *last, const struct version *version,
 		     struct deploy_order *order);
 
+static inline bool has_several(uint32_t count, const struct deploy_scaling *scaling)
+{
+	return scaling ? scaling->max > 1 : count > 1;
+}
+
+/* Whether there may be several instances after ORDER, with POLICY. WANTED may be NULL. */
+bool order_has_several(struct command *command, const struct deploy_deployment *wanted,
+		       const struct deploy_policy *policy, const struct deploy_order *order);
+
+/* Warn if ORDER, with POLICY, runs the cell of STATUS away from files that it has. */
+void files_warn(struct command *command, const struct autoscaler_status *status,
+		const struct deploy_policy *policy, const struct deploy_order *order);
+
 /* ---- cmd_goals.c, cmd_explain.c ---- */
 
 /* Put the goals of VERSION's marks into its policy. Blocks. */

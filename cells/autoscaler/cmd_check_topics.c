@@ -14,7 +14,7 @@
 struct use {
 	const char *topic;
 	bool publishes, subscribes;
-	bool preloads; /* each instance follows the topic on its own node */
+	bool preloads;   /* each instance follows the topic on its own node */
 	bool broadcasts; /* each instance gets the messages from its own node */
 	bool has_mode; /* the program names it, or the topic follows an aggregate's events */
 };
@@ -54,8 +54,8 @@ static int preload_read(struct cell_call *call, const struct ops_declaration *it
 			struct uses *uses)
 {
 	struct stream_following following;
-	int err = declaration_decode(cell_arena(call), item, &stream_following_type, &following,
-				     cell_error_slot(call));
+	int err = declaration_decode(cell_arena(call), item, &stream_following_type,
+				     &following, cell_error_slot(call));
 
 	if (err)
 		return err;
@@ -239,30 +239,20 @@ struct check {
 	struct stream_overview mesh;
 };
 
-static bool has_several(uint32_t count, const struct deploy_scaling *scaling)
-{
-	return scaling ? scaling->max > 1 : count > 1;
-}
-
 static struct check check_new(struct command *command, const struct deploy_deployment *wanted,
 			      const struct deploy_policy *policy,
 			      const struct deploy_order *order)
 {
 	const struct deploy_placement *placement = order->placement ?: wanted->placement;
-	const struct deploy_scaling *scaling = wanted ? wanted->scaling : NULL;
-	const bool had_several = wanted && has_several(wanted->count, scaling);
+	const bool had_several = wanted && has_several(wanted->count, wanted->scaling);
 	struct check check = { .command = command,
 			       .cell = order->cell,
 			       .wanted = wanted,
 			       .pinned = placement->node };
-	bool is_several = had_several;
 
-	if (order->has_count || order->scaling)
-		is_several = has_several(order->count, order->scaling);
-	else if (!scaling && policy->scaling)
-		is_several = has_several(0, policy->scaling);
 	check.serves_mesh = policy->serves_mesh;
-	check.is_spread = is_several && !check.pinned[0];
+	check.is_spread =
+		!check.pinned[0] && order_has_several(command, wanted, policy, order);
 	check.is_moved = !wanted || strcmp(wanted->placement->node, check.pinned) != 0 ||
 			 (check.is_spread && !had_several);
 	return check;

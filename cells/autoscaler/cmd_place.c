@@ -1,5 +1,6 @@
 /* Where a deployment may run, by the options of its deploys. */
 #include "cmd_check.h"
+#include "order.h"
 
 #include <cell/internal/entries.h>
 #include <cell/internal/place.h>
@@ -156,9 +157,9 @@ static int tie(struct command *command, const struct options *o,
 
 /* The same, but a node that has rows of VERSION stands in for FORMER. */
 static int tie_to_rows(struct command *command, const struct options *o,
-	       const struct deploy_deployment *wanted, const struct version *version, const char *former,
-	       const struct nucleus_node_list *mesh, struct deploy_order *order,
-	       struct deploy_placement *placement)
+		       const struct deploy_deployment *wanted, const struct version *version,
+		       const char *former, const struct nucleus_node_list *mesh,
+		       struct deploy_order *order, struct deploy_placement *placement)
 {
 	const char **holders = command_alloc(command, (mesh->n_nodes + 1) * sizeof *holders);
 	int err = 0;
@@ -220,8 +221,8 @@ int placement_choose(struct command *command, const struct options *o,
 	if (!err && (!wanted || o->near))
 		err = nearest_set(command, &mesh, o->near, placement);
 	if (!err && has_tables && !placement->separate_tables)
-		err = tie_to_rows(command, o, wanted, version, former ? former->node : "", &mesh, order,
-			  placement);
+		err = tie_to_rows(command, o, wanted, version, former ? former->node : "",
+				  &mesh, order, placement);
 	placement->has_tables = has_tables && placement->node[0];
 	if (!err && !has_tables && !o->node && placement->node[0] && order->count > 1 &&
 	    mesh.n_nodes > 1)
@@ -234,4 +235,44 @@ int placement_choose(struct command *command, const struct options *o,
 			     "a new or replaced node starts without rows",
 			     order->cell);
 	return err;
+}
+
+bool order_has_several(struct command *command, const struct deploy_deployment *wanted,
+		       const struct deploy_policy *policy, const struct deploy_order *order)
+{
+	const struct deploy_revision *stable =
+		wanted ? deployment_revision(wanted, wanted->stable) : NULL;
+
+	if (order->has_count || order->scaling)
+		return has_several(order->count, order->scaling);
+	if (policy->scaling &&
+	    !(stable && is_same_scaling(stable->policy->scaling, policy->scaling,
+					cell_arena(command_call(command)))))
+		return has_several(0, policy->scaling);
+	return wanted && has_several(wanted->count, wanted->scaling);
+}
+
+void files_warn(struct command *command, const struct autoscaler_status *status,
+		const struct deploy_policy *policy, const struct deploy_order *order)
+{
+	const char *tied = (order->placement ?: status->deployment->placement)->node;
+	struct nucleus_node_list mesh;
+
+	if (policy->has_cache)
+		return;
+	if (!tied[0] && !order_has_several(command, status->deployment, policy, order))
+		return;
+	for (size_t i = 0; i < status->n_seats; i++) {
+		const struct autoscaler_seat *seat = &status->seats[i];
+
+		if (!seat->has_files || strcmp(seat->node, tied) == 0)
+			continue;
+		if (nucleus_nodes(command_call(command), &mesh) < 0 || mesh.n_nodes > 1)
+			warn_always(
+				command,
+				"%s has files on %s, which instances on other nodes do not "
+				"see; see cell-deployment(7)",
+				order->cell, seat->node);
+		return;
+	}
 }

@@ -144,7 +144,8 @@ static int check_rights(struct changes *changes, const struct deploy_deployment 
 }
 
 /* A new name is no way around --grant. */
-static int check_former_rights(struct changes *changes, const struct deploy_deployment *former,
+static int check_former_rights(struct changes *changes,
+			       const struct deploy_deployment *former,
 			       const struct deploy_allowed *next)
 {
 	struct command *command = changes->command;
@@ -348,9 +349,12 @@ int release_prepare(struct command *command, const struct options *o,
 			      ?: release_check(command, o, last->deployment, &cell);
 	if (!err && wanted)
 		err = holders_check_stable(command, o, wanted, order.placement);
-	if (!err)
-		*ret_order = order;
-	return err;
+	if (err)
+		return err;
+	if (wanted)
+		files_warn(command, last, &version->policy, &order);
+	*ret_order = order;
+	return 0;
 }
 
 int release_submit(struct command *command, const struct options *o,

@@ -144,30 +144,13 @@ static int adopt(struct command *command, const struct options *given,
 	return err ? err : ADOPTED;
 }
 
-/* The first node that runs the cell of STATUS beside its files; only NODE, if given. Or NULL.
- */
-static const char *files_node(const struct autoscaler_status *status, const char *node)
-{
-	for (size_t i = 0; i < status->n_seats; i++) {
-		const struct autoscaler_seat *seat = &status->seats[i];
-
-		if (seat->has_files && (!node || strcmp(seat->node, node) == 0))
-			return seat->node;
-	}
-	return NULL;
-}
-
-static void scale_warn(struct command *command, const char *cell)
+static void scale_warn(struct command *command, const struct deploy_order *order)
 {
 	struct autoscaler_status status;
 
-	if (status_get(command, cell, &status) || status.deployment->placement->node[0])
-		return;
-	if (files_node(&status, NULL))
-		warn_always(
-			command,
-			"%s has files on %s, which instances on other nodes do not see; see cell-deployment(7)",
-			cell, files_node(&status, NULL));
+	if (status_get(command, order->cell, &status) == 0 && !status.deployment->ended)
+		files_warn(command, &status, revision_wanted(status.deployment)->policy,
+			   order);
 }
 
 /* Only a deploy checks what a cell leaves behind, so it alone changes a tie. */
@@ -219,10 +202,10 @@ static int scale(struct command *command, const struct options *o)
 	}
 	if (!err && o->node)
 		err = tie_add(command, o->node, wanted, &order);
-	if (!err && wanted && !(o->node && o->node[0])) {
+	if (!err && wanted && !(o->node && o->node[0]))
 		check_topics_of_scaling(command, wanted, &order);
-		scale_warn(command, order.cell);
-	}
+	if (!err && wanted)
+		scale_warn(command, &order);
 	err = err ? err : order_submit(command, &order, &result);
 	if (!err && result.scaling)
 		command_note(
@@ -280,6 +263,19 @@ static int look(struct command *command, const char *node, json_t *staying,
 			!(status->deployment->rollout && status->deployment->rollout->paused);
 	}
 	return autoscaler_list_end(&cursor);
+}
+
+/* The first node that runs the cell of STATUS beside its files; only NODE, if given. Or NULL.
+ */
+static const char *files_node(const struct autoscaler_status *status, const char *node)
+{
+	for (size_t i = 0; i < status->n_seats; i++) {
+		const struct autoscaler_seat *seat = &status->seats[i];
+
+		if (seat->has_files && (!node || strcmp(seat->node, node) == 0))
+			return seat->node;
+	}
+	return NULL;
 }
 
 /* If the autoscaler gives no list, it fails the order too. */

@@ -4,6 +4,7 @@
 
 #include <cell/internal/deployment.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 bool own_files_exist(struct cell_call *call, const struct deploy_deployment *wanted)
 {
@@ -17,31 +18,39 @@ bool own_files_exist(struct cell_call *call, const struct deploy_deployment *wan
 	return cell_look_up(call, wanted->cell, &cell) == 0 && cell.has_files;
 }
 
-static bool runs_only_elsewhere(const struct deploy_deployment *wanted, const char *node)
+struct whereabouts {
+	bool is_here, is_elsewhere;
+};
+
+static struct whereabouts whereabouts_of(const struct deploy_deployment *wanted,
+					 const char *node)
 {
-	bool runs = false;
+	struct whereabouts it = { 0 };
 
 	for (size_t r = 0; r < wanted->n_revisions; r++) {
 		const struct deploy_revision *revision = &wanted->revisions[r];
 
-		if (deployment_share(revision, node))
-			return false;
+		it.is_here |= deployment_share(revision, node) > 0;
 		for (size_t i = 0; i < revision->n_shares; i++)
-			runs |= revision->shares[i].count > 0;
+			it.is_elsewhere |= revision->shares[i].count > 0 &&
+					   strcmp(revision->shares[i].node, node) != 0;
 	}
-	return runs;
+	return it;
 }
 
 const char *own_files_trouble(const struct deploy_deployment *wanted, const char *node,
 			      bool is_drained, struct cell_arena *arena)
 {
 	const char *tied = wanted->placement->node, *text;
+	const struct whereabouts runs = whereabouts_of(wanted, node);
 	char count[16] = "auto";
 
-	if (!runs_only_elsewhere(wanted, node))
+	/* A tied cell runs on two nodes only while it moves. */
+	if (!runs.is_elsewhere || (runs.is_here && tied[0]))
 		return NULL;
 	if (!wanted->scaling)
-		(void)snprintf(count, sizeof count, "%u", wanted->count);
+		(void)snprintf(count, sizeof count, "%u",
+			       MIN(wanted->count, wanted->revisions[0].policy->node_max));
 	if (tied[0])
 		text = cell_arena_printf(
 			arena,
@@ -51,9 +60,11 @@ const char *own_files_trouble(const struct deploy_deployment *wanted, const char
 	else
 		text = cell_arena_printf(
 			arena,
-			"it runs elsewhere, without its files on %s. To use them, run `%s%s%s"
+			"%s its files on %s. To use them, run `%s%s%s"
 			"cell scale %s %s --node %s`. If they are only a cache, add `labels = "
 			"state=cache` under [cell] in its manifest, and deploy again",
+			runs.is_here ? "its instances on other nodes do not see"
+				     : "it runs elsewhere, without",
 			node, is_drained ? "cell drain --undo " : "", is_drained ? node : "",
 			is_drained ? " && " : "", wanted->cell, count, node);
 	return text ?: "it does not see its files on this node";

@@ -9,7 +9,7 @@
 bool own_files_exist(struct cell_call *call, const struct deploy_deployment *wanted);
 
 /*
- * The trouble of WANTED, which has files on NODE, if it runs only elsewhere. Else NULL.
+ * The trouble of WANTED, which has files on NODE, if it runs on another node. Else NULL.
  * The text lives in ARENA.
  */
 const char *own_files_trouble(const struct deploy_deployment *wanted, const char *node,

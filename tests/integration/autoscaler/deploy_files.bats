@@ -25,6 +25,8 @@ shop_with_files() {
 
 is_unseen() { [[ "$(mesh_on "$1" cell health shop)" = *"without its files on ${name[$1]}"* ]]; }
 
+advice_on() { mesh_on "$1" cell health shop --json | jq -r '.instances[].reason' | cut -s -d '`' -f 2; }
+
 @test "files that a cell cannot see fail the health, and the cell returns to them" {
 	shop_with_files
 	run -8 cell health --mesh --redundancy
@@ -58,8 +60,7 @@ is_unseen() { [[ "$(mesh_on "$1" cell health shop)" = *"without its files on ${n
 	cell -q deploy "$shop"
 	until_so 30 is_unseen 3
 	mkdir -p "${home[1]}/state/shop/.cache/fonts" "${home[2]}/state/shop/.cache/fonts"
-	advice=$(mesh_on 3 cell health shop --json | jq -r '.instances[].reason' | cut -s -d '`' -f 2)
-	sh -c "$advice"
+	sh -c "$(advice_on 3)"
 	until_so 30 shop_spread 0 0 1
 	until_so 30 cell health --mesh
 	run ! cell scale shop 1 --node "${name[1]}"
@@ -81,4 +82,39 @@ is_unseen() { [[ "$(mesh_on "$1" cell health shop)" = *"without its files on ${n
 	done
 	[ "$(shop_on "$restored")" = 1 ]
 	until_so 30 all_healthy
+}
+
+@test "a plan and a deploy warn of files, whatever raises the count" {
+	shop_with_files
+	warning="shop has files on ${name[3]}"
+	run -0 cell deploy "$shop" --plan
+	[[ $output != *"$warning"* ]]
+	run -0 cell deploy "$shop" --plan --instances 3
+	[[ $output = *"$warning"* ]]
+	shop_write $'[deploy]\nmin = 2\nmax = 3'
+	run -0 cell deploy "$shop" --plan
+	[[ $output = *"$warning"* ]]
+	shop_write 'labels = state=cache'
+	run -0 cell deploy "$shop" --plan --instances 3
+	[[ $output != *"$warning"* ]]
+	shop_write
+	printf '%s\n' '[app]' 'cells = shop' 'instances = 3' >store.app
+	run -0 cell deploy store.app --plan
+	[[ $output = *"$warning"* ]]
+
+	run -0 cell -q deploy "$shop" --instances 3
+	[[ $output = *"$warning"* ]]
+}
+
+@test "a cell that writes its first file after it has spread fails the health" {
+	servers_new 1 2 3
+	shop_write
+	cell -q deploy "$shop" --instances 3
+	until_so 30 cell health --mesh
+	echo 1 >"${home[3]}/state/shop/count"
+	run -8 cell health --mesh
+	[[ $output = *"other nodes do not see its files on ${name[3]}"* ]]
+	sh -c "$(advice_on 3)"
+	until_so 30 shop_spread 0 0 3
+	until_so 30 cell health --mesh
 }
