@@ -240,8 +240,29 @@ static const struct opts_command drain_table = {
 	.has_json = true,
 };
 
-/* Add the cells that run on NODE to STAYING. *RET_IS_MOVING: one may still leave. */
-static int look(struct command *command, const char *node, json_t *staying,
+struct draining {
+	const char *node;
+	json_t *warned; /* its keys are cells */
+	struct out_progress progress;
+};
+
+static void drain_warn(struct command *command, struct draining *it, const char *cell)
+{
+	if (json_object_get(it->warned, cell))
+		return;
+	(void)json_object_set_new(it->warned, cell, json_true());
+	out_progress_end(&it->progress);
+	warn_always(
+		command,
+		"%s has files on %s, and starts elsewhere without them; see cell-deployment(7)",
+		cell, it->node);
+}
+
+/*
+ * Add the cells that run on the node to STAYING, if given. *RET_IS_MOVING: one may still
+ * leave. A cell may write its first file as late as its end, so each look may warn.
+ */
+static int look(struct command *command, struct draining *it, json_t *staying,
 		bool *ret_is_moving)
 {
 	struct autoscaler_list_cursor cursor = autoscaler_list(command_call(command));
@@ -251,10 +272,16 @@ static int look(struct command *command, const char *node, json_t *staying,
 	while ((status = autoscaler_list_next(&cursor))) {
 		uint32_t n = 0;
 
-		for (size_t i = 0; i < status->n_seats; i++)
-			if (strcmp(status->seats[i].node, node) == 0)
-				n += status->seats[i].instances + status->seats[i].count;
-		if (n == 0)
+		for (size_t i = 0; i < status->n_seats; i++) {
+			const struct autoscaler_seat *seat = &status->seats[i];
+
+			if (strcmp(seat->node, it->node) != 0)
+				continue;
+			n += seat->instances + seat->count;
+			if (seat->has_files && !status->deployment->placement->node[0])
+				drain_warn(command, it, status->deployment->cell);
+		}
+		if (n == 0 || !staying)
 			continue;
 		(void)json_array_append_new(staying, json_string(status->deployment->cell));
 		*ret_is_moving |=
@@ -265,55 +292,27 @@ static int look(struct command *command, const char *node, json_t *staying,
 	return autoscaler_list_end(&cursor);
 }
 
-/* The first node that runs the cell of STATUS beside its files; only NODE, if given. Or NULL.
- */
-static const char *files_node(const struct autoscaler_status *status, const char *node)
-{
-	for (size_t i = 0; i < status->n_seats; i++) {
-		const struct autoscaler_seat *seat = &status->seats[i];
-
-		if (seat->has_files && (!node || strcmp(seat->node, node) == 0))
-			return seat->node;
-	}
-	return NULL;
-}
-
-/* If the autoscaler gives no list, it fails the order too. */
-static void drain_warn(struct command *command, const char *node)
-{
-	struct autoscaler_list_cursor cursor = autoscaler_list(command_call(command));
-	const struct autoscaler_status *status;
-
-	while ((status = autoscaler_list_next(&cursor)))
-		if (!status->deployment->placement->node[0] && files_node(status, node))
-			warn_always(
-				command,
-				"%s has files on %s, and starts elsewhere without them; see cell-deployment(7)",
-				status->deployment->cell, node);
-	(void)autoscaler_list_end(&cursor);
-}
-
 static int drain(struct command *command, const struct options *o)
 {
 	const struct deploy_order order = { .verb = o->undo ? DEPLOY_VERB_UNDRAIN
 							    : DEPLOY_VERB_DRAIN,
 					    .node = command_arg(command, 0) };
-	struct out_progress progress = { .out = &command->err };
+	struct draining it = { .node = order.node,
+			       .warned = json_object(),
+			       .progress = { .out = &command->err } };
 	json_t *staying = json_array();
-	bool is_moving = !o->undo && !o->detach;
-	int err;
+	bool is_moving = !o->undo;
+	int err = order_submit(command, &order, &(struct deploy_deployment){ 0 });
 
-	if (!o->undo)
-		drain_warn(command, order.node);
-	err = order_submit(command, &order, &(struct deploy_deployment){ 0 });
 	while (!err && is_moving) {
 		(void)json_array_clear(staying);
-		err = look(command, order.node, staying, &is_moving);
-		out_progress(&progress, "%zu cells are leaving %s", json_array_size(staying),
-			     order.node);
+		err = look(command, &it, o->detach ? NULL : staying, &is_moving);
+		out_progress(&it.progress, "%zu cells are leaving %s",
+			     json_array_size(staying), order.node);
 		(void)cell_sleep_ms(command_call(command), is_moving ? LOOK_MS : 0);
 	}
-	out_progress_end(&progress);
+	out_progress_end(&it.progress);
+	json_decref(it.warned);
 	if (!err && command->is_json)
 		err = command_json(command,
 				   json_pack("{s:s, s:b, s:O}", "node", order.node, "drained",

@@ -36,7 +36,7 @@ static bool seat_make(const struct record *record, const struct deploy_revision 
 		seat->note = report->reason;
 	else
 		seat->note = node_cell(node, record->wanted.cell)->trouble ?: "";
-	return seat->count || seat->instances || seat->refused;
+	return seat->count || seat->instances || seat->refused || seat->has_files;
 }
 
 static const struct autoscaler_decision *decision_make(const struct deploy_scaling *scaling,

@@ -118,3 +118,14 @@ advice_on() { mesh_on "$1" cell health shop --json | jq -r '.instances[].reason'
 	until_so 30 shop_spread 0 0 3
 	until_so 30 cell health --mesh
 }
+
+@test "a drain warns of files right after a start, and if the cell has left already" {
+	shop_with_files
+	for i in 1 2 3; do mesh_down $i; done
+	for i in 1 2 3; do mesh_again $i; done
+	servers_at 1
+	until_so 30 eval 'cell drain "${name[3]}" 2>said'
+	grep "shop has files on ${name[3]}" said
+	run -0 cell drain --detach "${name[3]}"
+	[[ $output = *"shop has files on ${name[3]}"* ]]
+}
