@@ -282,34 +282,50 @@ static bool may_leave_files(const struct deploy_deployment *it)
 	return !it->revisions[0].policy->is_stateless && !it->revisions[0].policy->has_cache;
 }
 
-/* Name the cells that are not tied, and have files on NODE. Only that node knows them. */
-static void note_files(struct command *command, const char *node)
+/* As the survey THERE of a node says. */
+static bool has_files(const struct ops_host_survey *there, const char *cell)
+{
+	for (size_t i = 0; i < there->n_deployed; i++)
+		if (there->deployed[i].has_files &&
+		    strcmp(there->deployed[i].cell, cell) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * Name the cells that leave files on NODE, and are not tied to it. Only that node knows them.
+ * If it does not tell, each cell that could have some counts.
+ */
+static void warn_of_files(struct command *command, const char *node)
 {
 	const struct deploy_copies copies = deployments_list(command);
 	struct cell_call *call = command_call(command);
 	const char *name = cell_arena_printf(cell_arena(call), "nucleus@%s", node);
-	struct ops_host_survey there;
+	struct ops_host_survey there = { 0 };
 	bool may_have_files = false;
 
 	for (size_t i = 0; i < copies.n_deployments; i++)
 		may_have_files |= may_leave_files(&copies.deployments[i]);
 	if (!may_have_files)
 		return;
-	if (!name ||
-	    ops_host_survey(cell_within_ms(cell_to(call, name, 0), ASK_MS), &there) ||
-	    !there.names_deployed) {
-		command_note(
-			command,
-			"%s does not tell which deployed cells have files there; they go on without any",
-			node);
-		return;
+	if (!name || ops_host_survey(cell_within_ms(cell_to(call, name, 0), ASK_MS), &there))
+		there = (struct ops_host_survey){ 0 };
+	for (size_t i = 0; i < copies.n_deployments; i++) {
+		const struct deploy_deployment *it = &copies.deployments[i];
+
+		if (has_files(&there, it->cell) && strcmp(it->placement->node, node) != 0)
+			out_print(
+				&command->err, OUT_PLAIN,
+				"%s: warning: %s has files on %s, and goes on without them\n",
+				command->name, it->cell, node);
+		if (!there.names_deployed && may_leave_files(it))
+			out_print(
+				&command->err, OUT_PLAIN,
+				"%s: warning: %s may have had files on %s, and goes on without "
+				"them. To keep any, restore that node's backup before you "
+				"invite the new one\n",
+				command->name, it->cell, node);
 	}
-	for (size_t i = 0; i < there.n_deployed; i++)
-		if (there.deployed[i].has_files &&
-		    strcmp(there.deployed[i].tied_to, node) != 0)
-			command_note(command,
-				     "warning: %s has files on %s, and goes on without them",
-				     there.deployed[i].cell, node);
 }
 
 /* Name the deployed cells that lose data with NODE. */
@@ -349,7 +365,7 @@ static int take_out(struct command *command, const struct options *options)
 	/* Afterwards they are members on this node's word. */
 	err = err ? err : gateway_list_members(command_call(command), &before);
 	if (!err)
-		note_files(command, in.node);
+		warn_of_files(command, in.node);
 	err = err ? err : gateway_remove_member(command_call(command), &in, &out);
 	if (err || command->is_json)
 		return err ? err : command_json(command, member_json(&out));

@@ -129,3 +129,25 @@ advice_on() { mesh_on "$1" cell health shop --json | jq -r '.instances[].reason'
 	run -0 cell drain --detach "${name[3]}"
 	[[ $output = *"shop has files on ${name[3]}"* ]]
 }
+
+@test "the removal of a lost server names the cells that may have had files there" {
+	shop_with_files
+	shop=plain shop_write $'[sandbox]\nstate = no'
+	mv plain/shop.cell plain/plain.cell
+	cell -q deploy ./plain
+	cell -q backup --mesh mesh.tar
+	mesh_kill 3
+	chmod -R u+w "${home[3]}/state"
+	rm -r "${home[3]}/state"
+	servers_remove 3 2
+	run -0 cell -q gateway trust remove "${name[3]}"
+	[[ $output = *"shop may have had files on ${name[3]}"* && $output != *plain* ]]
+
+	tar -xf mesh.tar "nodes/${name[3]}.tar"
+	mesh_on 3 cell -q restore "nodes/${name[3]}.tar"
+	mesh_again 3
+	servers_join 3
+	servers_at 1
+	until_so 60 shop_spread 0 0 1
+	[ -e "${home[3]}/state/shop/count" ]
+}
