@@ -1,6 +1,7 @@
 #include "cmd_statements.h"
 #include "sql_usage.h"
 
+#include <cell/internal/text.h>
 #include <ctype.h>
 
 /* A statement that uses a table has a verb, and later one more keyword. */
@@ -83,19 +84,12 @@ static bool has_need(struct command *command, const char *text,
 	}
 }
 
-static bool is_among(const char *const *statements, const char *text)
-{
-	for (const char *const *it = statements; it && *it; it++)
-		if (strcmp(*it, text) == 0)
-			return true;
-	return false;
-}
-
 const char *statements_match(struct command *command, const char *const *statements,
 			     struct statement_filter filter)
 {
 	for (const char *const *it = statements; it && *it; it++) {
-		if (!has_word(*it, filter.table) || is_among(filter.except, *it))
+		if (!has_word(*it, filter.table) ||
+		    strings_have(filter.except, strings_count(filter.except), *it))
 			continue;
 		if (has_need(command, *it, filter))
 			return *it;

@@ -172,28 +172,20 @@ static int best_first(const void *left, const void *right)
 	return a < b ? -1 : 1;
 }
 
-/* Whether one of the N rows of ORDER says that it has files of CELL. */
-static bool files_are_known(struct row *const *order, size_t n, const char *cell)
-{
-	for (size_t i = 0; i < n; i++) {
-		const struct deploy_cell_report *report = node_cell(order[i]->node, cell);
-
-		if (report && report->has_files)
-			return true;
-	}
-	return false;
-}
-
+/* Let those of the N rows of ORDER come first that have files of CELL, if one says so. */
 static void rows_note_files(struct row **order, size_t n, const char *cell, bool counts)
 {
-	counts = counts && files_are_known(order, n, cell);
+	bool is_known = false;
+
 	for (size_t i = 0; i < n; i++) {
 		const struct deploy_cell_report *report = node_cell(order[i]->node, cell);
 
-		/* Without a report it has room only as it runs the cell, so it may have some.
-		 */
-		order[i]->has_files = counts && (!report || report->has_files);
+		/* A node without a report has room only if it runs the cell. */
+		order[i]->has_files = !report || report->has_files;
+		is_known |= report && report->has_files;
 	}
+	for (size_t i = 0; i < n; i++)
+		order[i]->has_files &= counts && is_known;
 }
 
 /* The rows with room for WANTED of revision R, the best first, in ORDER. Returns how many. */

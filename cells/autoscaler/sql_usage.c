@@ -21,18 +21,13 @@ static bool follows(const struct sql_token *tokens, const struct sql_token *at,
 }
 
 /* Whether the select list that begins at AT, or a later one outside parentheses, has "*". */
-static bool has_star(const struct sql_token *at)
+bool sql_returns_star(const struct sql_token *at)
 {
 	for (; at->kind != SQL_END && !sql_token_is(at, ")"); at = at->next)
 		if (sql_token_is(at, "SELECT DISTINCT ALL RETURNING , .") &&
 		    sql_token_is(at->next, "*"))
 			return true;
 	return false;
-}
-
-bool sql_returns_star(const struct sql_token *tokens)
-{
-	return has_star(tokens);
 }
 
 bool sql_inserts_by_order(const struct sql_token *tokens)
@@ -95,10 +90,10 @@ static bool has_all_columns(const struct sql_token *tokens, const struct sql_tok
 			    const char *table)
 {
 	if (sql_token_is(relation, "("))
-		return has_star(relation + 1);
+		return sql_returns_star(relation + 1);
 	for (const struct sql_token *at = tokens; at < relation; at++)
 		if (has_name(at, relation->text) && sql_token_is(at + 1, "AS"))
-			return has_star(sql_token_find(at, relation, "(") + 1);
+			return sql_returns_star(sql_token_find(at, relation, "(") + 1);
 	return has_name(relation, table);
 }
 

@@ -11,8 +11,8 @@ static bool seat_make(const struct record *record, const struct deploy_revision 
 		      const struct node *node, struct cell_arena *arena,
 		      struct autoscaler_seat *seat)
 {
-	const struct deploy_revision_report *report =
-		report_revision(node_cell(node, record->wanted.cell), revision->number);
+	const struct deploy_cell_report *cell = node_cell(node, record->wanted.cell);
+	const struct deploy_revision_report *report = report_revision(cell, revision->number);
 
 	*seat = (struct autoscaler_seat){ .node = node->name,
 					  .revision = revision->number,
@@ -20,7 +20,7 @@ static bool seat_make(const struct record *record, const struct deploy_revision 
 					  .note = node->report ? "" : "it does not answer" };
 	if (!report)
 		return seat->count > 0;
-	seat->has_files = node_cell(node, record->wanted.cell)->has_files;
+	seat->has_files = cell->has_files;
 	seat->ready = report->ready;
 	seat->instances = report->instances;
 	seat->refused = report->refusal[0];
@@ -35,7 +35,7 @@ static bool seat_make(const struct record *record, const struct deploy_revision 
 	else if (seat->ready < seat->count)
 		seat->note = report->reason;
 	else
-		seat->note = node_cell(node, record->wanted.cell)->trouble ?: "";
+		seat->note = cell->trouble ?: "";
 	return seat->count || seat->instances || seat->refused || seat->has_files;
 }
 
