@@ -13,6 +13,8 @@
 load "$CELL_TOP/tests/lib/mesh"
 
 container_uid=4321 container_group=4322 has_fs_group=yes
+# A command that is process 1 and runs the node, as with `docker run --init`.
+container_init=()
 
 containers_setup() {
 	declare -gA container_pid container_ip container_parent
@@ -93,7 +95,7 @@ container_begin() {
 	container_as=(setpriv --reuid "$container_uid" --regid "$container_uid" --groups "$container_group" env -i "${container_env[@]}")
 	nsenter --net="/run/netns/$switch-$n_containers" unshare --mount --uts --pid --fork --kill-child \
 		bash -ec "$(declare -p dir container_shown && declare -f container_enter); container_enter \"\$@\"" - \
-		"$1" "host$n_containers" "${container_as[@]}" "${@:2}" cell up --foreground >"$dir/$1.log" 2>&1 3>&- &
+		"$1" "host$n_containers" "${container_as[@]}" "${@:2}" "${container_init[@]}" cell up --foreground >"$dir/$1.log" 2>&1 3>&- &
 	container_parent[$1]=$!
 }
 

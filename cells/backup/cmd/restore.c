@@ -9,6 +9,7 @@
 #include <cell/internal/command_audit.h>
 #include <cell/internal/command_setup.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/own_folder.h>
 #include <cell/internal/path.h>
@@ -31,7 +32,8 @@ struct restoring {
 	bool is_part; /* of the restore of a mesh */
 };
 
-static int file_read(struct restoring *restoring, const char *verb, tar_wants_fn *wants)
+static int backup_file_read(struct restoring *restoring, const char *verb,
+			    tar_wants_fn *wants)
 {
 	struct cell_error *err = &restoring->command->error;
 	json_t *contents = NULL;
@@ -64,7 +66,7 @@ static int file_check(struct restoring *restoring)
 					  &restoring->command->error);
 	if (restoring->fd < 0)
 		return restoring->fd;
-	return file_read(restoring, "checking", NULL);
+	return backup_file_read(restoring, "checking", NULL);
 }
 
 static void restoring_deinit(struct restoring *restoring)
@@ -118,15 +120,38 @@ int backup_verify(struct command *command, const struct backup_options *options,
 	return 0;
 }
 
-/* Whether process 1 is a node, so that the container ends with it. */
-static bool is_in_container_of_node(void)
-{
-	cell_cleanup(fd_close) int fd = open("/proc/1/comm", O_RDONLY | O_CLOEXEC);
-	char name[32] = "";
+struct process {
+	char name[16];
+	unsigned parent;
+};
 
-	if (fd < 0 || read(fd, name, sizeof name - 1) < 0)
-		return false;
-	return strcmp(name, "cell-up\n") == 0 || strcmp(name, "cellcore\n") == 0;
+/* All zeros if it cannot be seen. */
+static struct process process_read(unsigned pid)
+{
+	struct process process = { 0 };
+	char path[32], text[512];
+
+	(void)snprintf(path, sizeof path, "/proc/%u/stat", pid);
+	if (file_read_text(path, text, sizeof text) > 0)
+		(void)sscanf(text, "%*u (%15[^)]) %*c %u", process.name, &process.parent);
+	return process;
+}
+
+/*
+ * Whether a container ends with the node whose cellcore is PID: the node is process 1, or it
+ * runs in the foreground of a container's init.
+ */
+static bool ends_container(unsigned pid)
+{
+	const struct process first = process_read(1);
+	struct process above = process_read(pid);
+
+	if (strcmp(first.name, "cell-up") == 0 || strcmp(first.name, "cellcore") == 0)
+		return true;
+	while (strcmp(above.name, "cellcore") == 0)
+		above = process_read(above.parent);
+	return strcmp(above.name, "cell-up") == 0 && above.parent == 1 &&
+	       strcmp(first.name, "systemd") != 0;
 }
 
 /* Returns the state directory, open and locked. A running cellcore has that lock. */
@@ -135,23 +160,23 @@ static int statedir_take(struct restoring *restoring)
 	struct command *command = restoring->command;
 	const char *path = restoring->setup.statedir, **names;
 	cell_cleanup(fd_close) int fd = -1;
+	struct core_node_status node;
 	size_t n = 0;
 	int r;
 
-	if (restoring->setup.has_node &&
-	    core_status(command_call(command), &(struct core_node_status){ 0 }) == 0) {
+	if (restoring->setup.has_node && core_status(command_call(command), &node) == 0) {
 		if (plan_is_of_one_region(restoring->contents))
 			return command_fail(command, CELL_FAILED_PRECONDITION,
 					    "a node runs in '%s'; " ADD_REGION_ADVICE,
 					    restoring->setup.rundir);
-		if (is_in_container_of_node())
+		if (ends_container(node.pid))
 			return command_fail(
 				command, CELL_FAILED_PRECONDITION,
 				"a node runs in '%s', and this container ends with it: restore in a one-off container on an empty volume; see Restoring in cell-container(7)",
 				restoring->setup.rundir);
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
-			"a node runs in '%s': stop it with `cell down`, or choose another with --rundir",
+			"a node runs in '%s': stop it with `cell down`, or choose another with --rundir; if a container ends with it, see Restoring in cell-container(7)",
 			restoring->setup.rundir);
 	}
 	if (folder_create_above(command_text(command, "%s", path), 0755) < 0 ||
@@ -361,7 +386,7 @@ static int stage_unpack(struct restoring *restoring)
 
 	if (r < 0)
 		return r;
-	r = file_read(restoring, "unpacking", is_wanted);
+	r = backup_file_read(restoring, "unpacking", is_wanted);
 	if (r < 0)
 		return r;
 	hooks_each(hooks) {
@@ -598,7 +623,7 @@ int restore_stage(struct command *command, const struct core_node_status *node, 
 	if (!realpath(settings.conf, setup->conf))
 		(void)snprintf(setup->conf, sizeof setup->conf, "%s", settings.conf);
 	bar_init(&restoring.bar, command);
-	r = file_read(&restoring, "checking", NULL);
+	r = backup_file_read(&restoring, "checking", NULL);
 	if (r == 0)
 		r = stage_unpack(&restoring);
 	if (r == 0)

@@ -117,6 +117,14 @@ probe() {
 	[[ $output == *'one-off container'*'cell-container(7)'* && $output != *'stop it with'* ]]
 }
 
+@test "a restore below an init does not advise cell down" {
+	container_init=(sh -c '"$@"; exit' init)
+	container_start one
+	one cell -q backup /tmp/node.tar
+	run ! one cell restore /tmp/node.tar
+	[[ $output == *'one-off container'*'cell-container(7)'* && $output != *'cell down'* ]]
+}
+
 @test "a volume that root has used is refused, and the remedy works" {
 	local user=$container_uid state remedy
 	for state in /volume/node /volume; do
