@@ -149,9 +149,10 @@ int app_deploy(struct command *command, const struct options *o, const char *pat
 	if (command->opts.common.env && !app.current)
 		command_note(
 			command,
-			"this is the first deploy of %s to %s; if it should run there "
-			"already, see Replacing a server in cell-servers(7)",
-			file.name, env.name);
+			"this mesh has no application %s, so this is the first deploy of %s to %s, "
+			"and it starts empty; if it should run there already, see Replacing a "
+			"server in cell-servers(7)",
+			file.name, file.name, env.name);
 	return change_run(command, o, &change);
 }
 

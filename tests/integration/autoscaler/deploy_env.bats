@@ -85,6 +85,7 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	mesh_start 2
 	consensus_start 1
 	laptop
+	mesh_on 1 cell gateway --json | jq -r .key >shop.production.known
 	words=('' 'a b' "it's" '$(touch made) `id`; *' $'two\nlines' '\' '%41' '!x' 'é' --env)
 	[ "$(on_server printf '<%s>' "${words[@]}")" = "$(printf '<%s>' "${words[@]}")" ]
 	head -c 300000 /dev/urandom >data
@@ -164,6 +165,36 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	rm shop.production.known
 	run -0 there -q ps
 	[[ $output == *"warning: ${sshd_url[1]} knows no other node"*'cell-servers(7)'* ]]
+}
+
+@test "a new checkout refuses servers of two meshes" {
+	servers_start 2
+	mesh_up 3
+	mesh_up 4
+	mesh_on 3 cell -q init --server "${ip[3]}"
+	servers_join 4 3
+	laptop
+	run -1 there deploy
+	[[ $output == *"${sshd_url[1]} and ${sshd_url[3]} are not in one mesh"* ]]
+	[ "$(mesh_on 1 cell app list --json | jq '.apps | length')" = 0 ]
+}
+
+@test "a new checkout deploys to no empty node while another may have the application" {
+	mesh_up 1
+	mesh_up 2
+	laptop
+	app_write '[env production]' "servers = ${sshd_url[2]}"
+	run -0 there deploy --plan
+	[[ $output == *'this mesh has no application shop'*'starts empty'* ]]
+	there deploy
+	rm shop.production.known
+	production
+	run -1 there deploy
+	[[ $output == *"${sshd_url[1]} and ${sshd_url[2]} are not in one mesh"* ]]
+	sshd_stop 2
+	run -1 there deploy
+	[[ $output == *'a server that does not answer may run production'* ]]
+	[ "$(mesh_on 1 cell app list --json | jq '.apps | length')" = 0 ]
 }
 
 @test "health fails on a lone node without an application, also in a new checkout" {

@@ -275,8 +275,10 @@ static int server_probe(struct session *session, struct probe *probe)
 	return server_ask(session, probe->server, cells, &answer);
 }
 
-/* The first server of each kind, or NULL. */
+/* The answers, and the first server of each kind or NULL. */
 struct survey {
+	struct probe *probes; /* of the servers that were asked */
+	size_t n_probes;
 	const struct probe *member;
 	const struct probe *lone_server;
 	const struct probe *in_no_mesh;
@@ -284,17 +286,22 @@ struct survey {
 	bool has_unanswered;
 };
 
-/* Ask the servers in turn, until one is a member of a mesh. Returns 0 or -errno. */
+/*
+ * Ask the servers in turn, until one is a member of a mesh. Without a known key only the
+ * other servers can show that it is the wrong mesh, so ask them all. Returns 0 or -errno.
+ */
 static int survey_make(struct session *session, struct survey *survey)
 {
 	const struct app_env *env = session->env;
 
-	for (size_t i = 0; i < env->n_servers && !survey->member; i++) {
-		struct probe *probe = cell_arena_calloc(&session->arena, 1, sizeof *probe);
+	survey->probes = cell_arena_calloc(&session->arena, env->n_servers + 1,
+					   sizeof *survey->probes);
+	if (!survey->probes)
+		return -ENOMEM;
+	for (size_t i = 0; i < env->n_servers && !(survey->member && *session->known); i++) {
+		struct probe *probe = &survey->probes[survey->n_probes++];
 		int code;
 
-		if (!probe)
-			return -ENOMEM;
 		probe->server = &env->servers[i];
 		code = server_probe(session, probe);
 		if (code < 0)
@@ -307,6 +314,8 @@ static int survey_make(struct session *session, struct survey *survey)
 			if (!survey->with_cell && has_run(code))
 				survey->with_cell = probe;
 			say(session, "%s %s", probe->server->url, failure_text(code));
+		} else if (survey->member) {
+			continue;
 		} else if (probe->membership == MEMBERSHIP_MESH) {
 			survey->member = probe;
 		} else if (probe->membership == MEMBERSHIP_LONE_SERVER) {
@@ -376,19 +385,34 @@ static const char *applications_ask(struct session *session, const struct probe 
 	return text_after(json_after(answer, "\"apps\":"), "[");
 }
 
-/* Refuse a node whose mesh has never had the known key. Returns as ssh_run(). */
-static int mesh_check(struct session *session, const struct probe *probe)
+static bool has_application(struct session *session, const struct probe *probe)
+{
+	const char *applications = applications_ask(session, probe);
+
+	return applications && *applications != ']';
+}
+
+/* The JSON of all nodes that have been in PROBE's mesh. Returns as ssh_run(). */
+static int members_ask(struct session *session, const struct probe *probe,
+		       const char **ret_members)
 {
 	static char gateway[] = "gateway", trust[] = "trust", all[] = "--all",
 		    json[] = "--json";
 	const struct question question = { .words = (char *const[]){ gateway, trust, all,
 								     json, NULL } };
+
+	return server_ask(session, probe->server, question, ret_members);
+}
+
+/* Refuse a node whose mesh has never had the known key. Returns as ssh_run(). */
+static int mesh_check(struct session *session, const struct probe *probe)
+{
 	const char *answer = "", *url = probe->server->url;
 	int code;
 
 	if (!*session->known || !probe->answers || strcmp(probe->key, session->known) == 0)
 		return 0;
-	code = server_ask(session, probe->server, question, &answer);
+	code = members_ask(session, probe, &answer);
 	if (code < 0 || session->signal)
 		return code;
 	/* The command may be the one that mends the gateway. */
@@ -410,6 +434,60 @@ static int mesh_check(struct session *session, const struct probe *probe)
 	    url, session->env->name, session->env->name,
 	    shell_word(&session->arena, session->env->known));
 	return is_health(session) ? EXIT_UNHEALTHY : EXIT_FAILURE;
+}
+
+/*
+ * Without a known key, refuse if a server outside CHOSEN's mesh may be the environment: it
+ * has other members, or an application. Returns 0, -errno or an exit code.
+ */
+static int rivals_check(struct session *session, const struct survey *survey,
+			const struct probe *chosen)
+{
+	const char *members = NULL;
+
+	if (*session->known || !*chosen->key)
+		return 0;
+	for (size_t i = 0; i < survey->n_probes; i++) {
+		const struct probe *other = &survey->probes[i];
+		int code;
+
+		if (!*other->key || strcmp(other->key, chosen->key) == 0)
+			continue;
+		code = members ? 0 : members_ask(session, chosen, &members);
+		if (code < 0 || session->signal)
+			return code;
+		if (code > 0) {
+			say(session, "%s does not list its mesh, so nothing was done",
+			    chosen->server->url);
+			return EXIT_UNREACHABLE;
+		}
+		if (strstr(members, other->key))
+			continue;
+		if (other->membership != MEMBERSHIP_MESH && !has_application(session, other))
+			continue;
+		say(session,
+		    "%s and %s are not in one mesh, so nothing was done; take the wrong one out "
+		    "of `servers` in [env %s], and see " REPLACING,
+		    chosen->server->url, other->server->url, session->env->name);
+		return is_health(session) ? EXIT_UNHEALTHY : EXIT_FAILURE;
+	}
+	return 0;
+}
+
+/* Refuse a first deploy to a lone node while a silent server may have the application. */
+static int silence_check(struct session *session, const struct survey *survey,
+			 const struct probe *chosen)
+{
+	const char *env = session->env->name;
+
+	if (*session->known || !survey->has_unanswered ||
+	    chosen->membership == MEMBERSHIP_MESH || has_application(session, chosen))
+		return 0;
+	say(session,
+	    "%s runs no application, and a server that does not answer may run %s, so nothing "
+	    "was done; start that server, or take it out of `servers` in [env %s]",
+	    chosen->server->url, env, env);
+	return EXIT_FAILURE;
 }
 
 /*
@@ -443,13 +521,9 @@ static int emptiness_check(struct session *session, const struct probe *probe)
 static void mesh_remember(struct session *session, const struct probe *probe)
 {
 	const struct app_env *env = session->env;
-	const char *applications;
 	int r;
 
-	if (*session->known || !*probe->key)
-		return;
-	applications = applications_ask(session, probe);
-	if (!applications || *applications == ']')
+	if (*session->known || !*probe->key || !has_application(session, probe))
 		return;
 	r = known_write(env->known, probe->key);
 	if (r < 0)
@@ -463,7 +537,8 @@ static void mesh_remember(struct session *session, const struct probe *probe)
 /* ---- running ---- */
 
 /* Returns 0, -errno, or an exit code after it has said why the command may not run. */
-static int server_find(struct session *session, const struct probe **ret_chosen)
+static int server_find(struct session *session, bool is_deploy,
+		       const struct probe **ret_chosen)
 {
 	struct survey survey = { 0 };
 	struct cell_error why;
@@ -482,6 +557,11 @@ static int server_find(struct session *session, const struct probe **ret_chosen)
 	code = mesh_check(session, *ret_chosen);
 	if (code || session->signal)
 		return code;
+	code = rivals_check(session, &survey, *ret_chosen);
+	if (!code && !session->signal && is_deploy)
+		code = silence_check(session, &survey, *ret_chosen);
+	if (code || session->signal)
+		return code;
 	return emptiness_check(session, *ret_chosen);
 }
 
@@ -491,7 +571,7 @@ static int session_run(struct session *session, char *const *words, int files)
 		line_make(session, files < 0 ? REMOTE_RUN : REMOTE_WITH_FILES, words);
 	const struct probe *chosen = NULL;
 	const struct app_server *server;
-	int code = server_find(session, &chosen);
+	int code = server_find(session, files >= 0, &chosen);
 
 	if (session->signal)
 		return 128 + session->signal;
