@@ -12,6 +12,7 @@ SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,deployed main pg/con
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
 	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files own_files retain rules* witness))
+SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history main store store_text)
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These wait for the disk, and libraries do their hashing and packing.
@@ -37,7 +38,7 @@ QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
 QUICK_PROTOS := %_admin %_marks ops ops_% auth bft celldb clocks codegen consensus \
-	figures http issue locator logs macro mail mesh ml move oidc payment \
+	figures gateway_alarms http issue locator logs macro mail mesh ml move oidc payment \
 	registry secret security security_keys shard signup split sqlite telemetry upkeep
 QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
 	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))

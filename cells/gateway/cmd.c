@@ -1,6 +1,7 @@
 /* cell gateway, cell join: this node and the others. See cell-gateway(1), cell-join(1). */
 #include "cmd.h"
 
+#include "gateway_alarms.cell.h"
 #include "nat/settings.h"
 #include "roster/token.h"
 
@@ -78,6 +79,17 @@ static const struct opts_command discover_table = {
 	.summary = "list nodes of other meshes on the local network",
 };
 
+static const struct opts_argument dismiss_arguments[] = {
+	{ "ALARM", .help = "older-state or other-key, as `cell health` says",
+	  .choices = "older-state|other-key" },
+	{ 0 },
+};
+static const struct opts_command dismiss_table = {
+	.name = "dismiss",
+	.summary = "end an alarm about this node's state",
+	.arguments = dismiss_arguments,
+};
+
 static const struct opts_option leave_options[] = {
 	OPTION_FORCE,
 	{ 0 },
@@ -126,8 +138,8 @@ static const struct opts_command nat_table = {
 };
 
 static const struct opts_command *const commands[] = {
-	&trust_table,    &listen_table,     &invite_table, &leave_table,
-	&discover_table, &rendezvous_table, &nat_table,    NULL,
+	&trust_table,      &listen_table, &invite_table,  &leave_table, &discover_table,
+	&rendezvous_table, &nat_table,    &dismiss_table, NULL,
 };
 
 static const struct opts_example examples[] = {
@@ -289,6 +301,13 @@ static int show_status(struct command *command)
 	return 0;
 }
 
+static int dismiss(struct command *command)
+{
+	const struct gateway_alarms_alarm alarm = { .name = command_arg(command, 0) };
+
+	return gateway_alarms_dismiss(command_call(command), &alarm);
+}
+
 /* ---- main ----------------------------------------------------------------------- */
 
 static void offer_nodes(void *, enum opts_words, char **, size_t, FILE *file)
@@ -327,7 +346,7 @@ int main(int argc, char **argv)
 	if (!command_begin(&command, table, argc, argv, &options))
 		return command.exit_code;
 	command_audit(&command,
-		      "gateway.invite gateway.leave gateway.trust.add "
+		      "gateway.dismiss gateway.invite gateway.leave gateway.trust.add "
 		      "gateway.trust.remove gateway.trust.block gateway.trust.keep",
 		      argv);
 	command_audit(&command, "join", NULL);
@@ -343,6 +362,8 @@ int main(int argc, char **argv)
 		return command_end(&command, cmd_leave(&command, &options));
 	if (command.opts.command == &rendezvous_table)
 		return command_end(&command, cmd_rendezvous(&command));
+	if (command.opts.command == &dismiss_table)
+		return command_end(&command, dismiss(&command));
 	if (command.opts.command == &nat_table)
 		return command_end(&command, cmd_nat(&command, &options));
 	if (command.opts.command == &invite_table)

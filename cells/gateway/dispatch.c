@@ -89,6 +89,8 @@ static void on_parcel(void *userdata, const char *topic, const uint8_t *bytes, s
 		twin_take(trunk, bytes, len);
 	else if (strcmp(topic, CLOCKS_TOPIC) == 0)
 		clocks_take(trunk, bytes, len);
+	else if (strcmp(topic, MARKS_TOPIC) == 0)
+		marks_take(trunk, bytes, len);
 	else if (peer_is_heard(trunk->peer, len, trunk->used_ns))
 		subscriber_parcel(trunk->gateway, topic, trunk->peer->name, bytes, len);
 }
@@ -325,6 +327,7 @@ void dispatch_tick(struct gateway *gateway)
 	for (struct trunk *trunk = gateway->trunks; trunk; trunk = trunk->next)
 		trunk_tick(trunk, now_ns);
 	clocks_tick(gateway);
+	marks_tick(gateway);
 }
 
 static void on_tick(struct ev_loop *, ev_timer *timer, int)

@@ -4,7 +4,9 @@
 #pragma once
 
 #include "clocks.h"
+#include "history.h"
 #include "link/link.h"
+#include "marks.h"
 #include "discovery/reach.h"
 #include "roster/roster.h"
 #include "store.h"
@@ -29,8 +31,7 @@ struct gateway_handlers;
 
 /* Of server.c. */
 struct server {
-	bool is_wanted;      /* by node.conf */
-	uint64_t founded_ns; /* wall time when this process founded a mesh; or 0 */
+	bool is_wanted; /* by node.conf */
 	bool has_task;
 	struct cell_event changed;
 	uint64_t sent_revision;  /* of the roster, when cellcore was told last */
@@ -80,7 +81,8 @@ struct gateway {
 	struct cell_error unsafe; /* why the roster could not be stored */
 	uint64_t started_ns;      /* wall time; it tells this process from a clone's */
 	struct cell_error cloned; /* a member has refused this node as a clone */
-	bool has_wrong_key;       /* a caller has expected another key at this address */
+	struct history history;
+	struct marks marks;
 	struct clocks clocks;
 	struct server server;
 	struct cell_error misplaced; /* what health.c has found */
@@ -101,8 +103,16 @@ static inline void gateway_roster_changed(struct gateway *gateway)
 /* Report health again, after one of these faults has changed. */
 static inline void gateway_tell_health(struct gateway *gateway)
 {
+	static const struct cell_error older = {
+		.code = CELL_DATA_LOSS,
+		.text = "this node's state directory is older than what the mesh last saw, so its "
+			"local tables, topics and files went back. See Older state in cell-gateway(8). "
+			"To accept the loss, run: cell gateway dismiss older-state",
+	};
 	const struct cell_error *fault = &gateway->cloned;
 
+	if (!fault->code && gateway->history.lost_mark)
+		fault = &older;
 	if (!fault->code)
 		fault = &gateway->unsafe;
 	if (!fault->code)

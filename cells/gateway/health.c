@@ -1,10 +1,12 @@
 #include "health.h"
 
+#include "gateway_alarms.cell.h"
 #include "peer.h"
 
 #include <cell/internal/address.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/health.h>
+#include <string.h>
 
 /* The members of an earlier mesh dial within this time. Later callers are strangers. */
 #define DIALLED_WITHIN_NS (UINT64_C(10) * 60 * 1000000000)
@@ -61,11 +63,18 @@ static int check_server_key(const struct gateway *gateway, struct cell_error *er
 			 "node.conf says \"server =\", but this node is none");
 }
 
-/* Whether this node has never met another, and is no server or has just become one. */
+/* Whether this node has never met another, and is no server or has founded its mesh. */
 static bool may_be_emptied(const struct gateway *gateway)
 {
 	return roster_count(gateway->roster) == 1 &&
-	       (gateway->server.founded_ns || !gateway_is_server(gateway));
+	       (gateway->history.founded_ns || !gateway_is_server(gateway));
+}
+
+/* Nodes that join a second mesh do not make it the right one. */
+static bool has_wrong_key(const struct gateway *gateway)
+{
+	return gateway->history.dialled_ns && !gateway->history.dismissed_ns &&
+	       (roster_count(gateway->roster) == 1 || gateway_is_server(gateway));
 }
 
 /*
@@ -74,15 +83,13 @@ static bool may_be_emptied(const struct gateway *gateway)
  */
 static int check_second_mesh(const struct gateway *gateway, struct cell_error *err)
 {
-	if (!gateway->has_wrong_key || !may_be_emptied(gateway))
+	if (!has_wrong_key(gateway))
 		return 0;
-	return cell_fail(
-		err, CELL_FAILED_PRECONDITION,
-		"callers expect another key. If this node lost its state, run "
-		"`cell gateway trust remove %s` on the others, %sand invite it. "
-		"Else run: cell retire gateway",
-		gateway->node,
-		gateway_is_server(gateway) ? "then start it on an empty state, " : "");
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "callers expect another key. If this node lost its state, run "
+			 "`cell gateway trust remove %s` on the others, %sand invite it. "
+			 "Else run: cell gateway dismiss other-key",
+			 gateway->node, gateway_is_server(gateway) ? "empty it, " : "");
 }
 
 static void on_ask(struct cell_call *, void *userdata)
@@ -99,17 +106,77 @@ static void on_ask(struct cell_call *, void *userdata)
 void health_start(struct gateway *gateway)
 {
 	health_on_ask(gateway->call, on_ask, gateway);
+	if (gateway->history.lost_mark || has_wrong_key(gateway))
+		on_ask(gateway->call, gateway);
+}
+
+static void store_task(struct cell_call *call, void *userdata)
+{
+	struct gateway *gateway = userdata;
+	struct cell_error err = { 0 };
+
+	if (cell_call_is_cancelled(call))
+		return;
+	if (store_write_history(gateway->store, call, &gateway->history, &err) < 0)
+		cell_log(CELL_LOG_WARN, "health", "not_stored", "reason=\"%s\"", err.text);
+}
+
+static void history_store(struct gateway *gateway)
+{
+	gateway->marks.has_news = true;
+	if (gateway->marks.is_on)
+		(void)cell_spawn_task(gateway->call, store_task, gateway);
 }
 
 void health_note_refusal(struct gateway *gateway, const struct cell_error *why)
 {
-	const uint64_t since_ns = gateway->server.founded_ns ?: gateway->started_ns;
+	struct history *history = &gateway->history;
+	const uint64_t now_ns = clock_ns(CLOCK_REALTIME);
 
-	if (gateway->has_wrong_key || !may_be_emptied(gateway))
+	if (history->dialled_ns || !may_be_emptied(gateway))
 		return;
-	if (clock_ns(CLOCK_REALTIME) > since_ns + DIALLED_WITHIN_NS)
+	if (now_ns > (history->founded_ns ?: gateway->started_ns) + DIALLED_WITHIN_NS)
 		return;
-	gateway->has_wrong_key = true;
+	history->dialled_ns = now_ns;
+	history_store(gateway);
 	cell_log(CELL_LOG_ERR, "health", "other_key_expected", "reason=\"%s\"", why->text);
 	on_ask(gateway->call, gateway);
 }
+
+void health_note_founding(struct gateway *gateway)
+{
+	gateway->history.founded_ns = clock_ns(CLOCK_REALTIME);
+	history_store(gateway);
+}
+
+void health_note_join(struct gateway *gateway)
+{
+	gateway->history.dialled_ns = gateway->history.dismissed_ns = 0;
+	history_store(gateway);
+}
+
+static int dismiss(struct cell_call *call, void *self, const struct gateway_alarms_alarm *in)
+{
+	struct gateway *gateway = self;
+	int err;
+
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "dismissing an alarm is for the node's owner");
+	if (strcmp(in->name, "older-state") == 0)
+		marks_accept(gateway);
+	else if (strcmp(in->name, "other-key") != 0)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "there is no alarm '%.40s'",
+				   in->name);
+	else if (gateway->history.dialled_ns)
+		gateway->history.dismissed_ns = clock_ns(CLOCK_REALTIME);
+	on_ask(call, gateway);
+	err = store_write_history(gateway->store, call, &gateway->history,
+				  cell_error_slot(call));
+	if (err)
+		return cell_wrap(cell_error_slot(call), err,
+				 "a restart raises the alarm again");
+	return 0;
+}
+
+const struct gateway_alarms_handlers health_alarms_handlers = { .dismiss = dismiss };

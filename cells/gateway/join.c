@@ -57,6 +57,7 @@ void join_link_member(struct trunk *trunk)
 		return;
 	}
 	twin_check(trunk);
+	marks_ask(trunk);
 	trunk_tell(trunk, digest, roster_digest(trunk->gateway->roster, digest));
 	federation_member_linked(trunk);
 	peer_up(trunk->peer, trunk);

@@ -7,6 +7,7 @@
 #include "dispatch.h"
 #include "federation/federation.h"
 #include "gateway.cell.h"
+#include "gateway_alarms.cell.h"
 #include "health.h"
 #include "listen.h"
 #include "membership.h"
@@ -52,10 +53,11 @@ static int open_state(struct gateway *gateway, struct cell_error *err)
 	empty_key_remove(path);
 	r = identity_load(&gateway->identity, path, err);
 	if (r == CELL_DATA_LOSS)
-		return cell_fail(err, r,
-				 "%s is damaged: stop the node and restore it; or remove it and the file members, "
+		return cell_fail(
+			err, r,
+			"%s is damaged: stop the node and restore it; or remove it and the file members, "
 			"and repeat `cell join` or `cell init --server`",
-				 path);
+			path);
 	if (r == 0)
 		r = roster_new(&gateway->roster, &gateway->identity, gateway->node,
 			       clock_ms(CLOCK_REALTIME), membership_on_member, gateway, err);
@@ -65,6 +67,9 @@ static int open_state(struct gateway *gateway, struct cell_error *err)
 		r = store_read_roster(gateway->store, gateway->roster, err);
 	if (r == 0)
 		r = store_read_settings(gateway->store, &gateway->settings, err);
+	if (r == 0)
+		r = store_read_history(gateway->store, &gateway->history, err);
+	gateway->marks.is_on = r == 0;
 	gateway->stored_revision = gateway->roster ? roster_revision(gateway->roster) : 0;
 	return r;
 }
@@ -91,6 +96,9 @@ static int start(struct gateway *gateway)
 		r = cell_serve(call, &gateway_service, &gateway_handlers, gateway);
 	if (r == 0)
 		r = cell_serve(call, &clocks_service, &gateway_clocks_handlers, gateway);
+	if (r == 0)
+		r = cell_serve(call, &gateway_alarms_service, &health_alarms_handlers,
+			       gateway);
 	if (r == 0)
 		r = gateway_metrics_serve(call, gateway);
 	if (r == 0)
@@ -128,6 +136,7 @@ int main(void)
 
 	if (!err)
 		err = cell_loop_run(gateway.call);
+	marks_stop(&gateway);
 	federation_stop(gateway.federation);
 	listen_stop(&gateway);
 	trunks_stop(&gateway);

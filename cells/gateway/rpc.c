@@ -1,5 +1,6 @@
 /* The methods of proto/gateway.proto, in its order. */
 #include "subscriber.h"
+#include "health.h"
 #include "join.h"
 #include "listen.h"
 #include "nat/rpc.h"
@@ -303,7 +304,11 @@ static int join(struct cell_call *call, void *self, const struct gateway_join_re
 {
 	int err = owner_only(call, "joining a mesh");
 
-	return err ? err : join_mesh(call, self, in, out);
+	if (!err)
+		err = join_mesh(call, self, in, out);
+	if (!err)
+		health_note_join(self);
+	return err;
 }
 
 static int signers_of(struct cell_call *call, const struct roster *roster,
@@ -555,7 +560,7 @@ static int become_server(struct cell_call *call, void *self,
 		err = roster_be_first(gateway->roster, cell_error_slot(call));
 	if (err)
 		return err;
-	gateway->server.founded_ns = clock_ns(CLOCK_REALTIME);
+	health_note_founding(gateway);
 	out->server = true;
 	gateway_roster_changed(gateway);
 	return keep_roster(call, gateway) ?: server_tell(gateway, call);

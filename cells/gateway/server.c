@@ -1,6 +1,7 @@
 #include "server.h"
 
 #include "core.cell.h"
+#include "health.h"
 #include "subscriber.h"
 
 #include <cell/internal/dns_name.h>
@@ -123,7 +124,8 @@ static void address_take(struct store_settings *settings, const char *address)
 {
 	bool is_name = dns_name_is_valid(address);
 
-	(void)snprintf(settings->listen, sizeof settings->listen, "%s", is_name ? "" : address);
+	(void)snprintf(settings->listen, sizeof settings->listen, "%s",
+		       is_name ? "" : address);
 	(void)snprintf(settings->dns_name, sizeof settings->dns_name, "%s",
 		       is_name ? address : "");
 }
@@ -142,7 +144,7 @@ int server_start(struct gateway *gateway)
 	/* A former server does not begin anew by itself. */
 	if (*conf.address && !roster_count_appointments(roster) &&
 	    roster_be_first(roster, NULL) == 0) {
-		gateway->server.founded_ns = gateway->started_ns;
+		health_note_founding(gateway);
 		address_take(&gateway->settings, conf.address);
 	}
 	if (conf.n_nodes || gateway_is_server(gateway))

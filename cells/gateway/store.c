@@ -4,6 +4,7 @@
  */
 #include "store.h"
 
+#include "history.h"
 #include "store_text.h"
 
 #include <cell/internal/file.h>
@@ -42,7 +43,7 @@ struct file {
 struct store {
 	char *folder;
 	int dir;
-	struct file members, settings;
+	struct file members, settings, history;
 	struct list waiters;
 	bool is_closed;
 	struct ev_loop *loop;
@@ -95,6 +96,7 @@ int store_open(struct store **ret_store, const char *folder, struct cell_error *
 	list_init(&store->waiters);
 	store->members.name = "members";
 	store->settings.name = "gateway.conf";
+	store->history.name = "history";
 	store->done.fd = -1;
 	store->folder = strdup(folder);
 	store->dir = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -151,6 +153,17 @@ int store_read_settings(struct store *store, struct store_settings *ret_settings
 	return r;
 }
 
+int store_read_history(struct store *store, struct history *history, struct cell_error *err)
+{
+	char *text;
+	int r = text_read(store->dir, store->history.name, &text, err);
+
+	if (text)
+		r = say_where(store, &store->history, history_parse(history, text, err), err);
+	free(text);
+	return r;
+}
+
 /* ---- writing -------------------------------------------------------------------- */
 
 static void *run(void *userdata)
@@ -187,6 +200,8 @@ static void begin(struct store *store)
 {
 	struct file *file = store->members.next ? &store->members : &store->settings;
 
+	if (!file->next)
+		file = &store->history;
 	if (store->writing || !file->next)
 		return;
 	store->writing = file;
@@ -198,14 +213,20 @@ static void begin(struct store *store)
 		(void)run(store);
 }
 
+static void thread_join(struct store *store)
+{
+	if (store->has_thread)
+		(void)pthread_join(store->thread, NULL);
+	store->has_thread = false;
+}
+
 static void on_done(struct ev_loop *, struct ev_io *watcher, int)
 {
 	struct store *store = cell_container_of(watcher, struct store, done);
 	eventfd_t n;
 
 	(void)eventfd_read(watcher->fd, &n);
-	if (store->has_thread)
-		(void)pthread_join(store->thread, NULL);
+	thread_join(store);
 	finish(store);
 	begin(store);
 }
@@ -275,24 +296,43 @@ int store_write_settings(struct store *store, struct cell_call *call,
 	return write_text(store, call, &store->settings, store_print_settings(settings), err);
 }
 
+int store_write_history(struct store *store, struct cell_call *call,
+			const struct history *history, struct cell_error *err)
+{
+	return write_text(store, call, &store->history, history_print(history), err);
+}
+
 /* What was given is written, though nobody waits any more. */
-static void write_rest(struct store *store, struct file *file)
+static int write_rest(struct store *store, struct file *file)
 {
 	struct cell_error err = { 0 };
 
 	if (file->next && file_replace(store->folder, file->name, file->next, &err) < 0)
 		cell_log(CELL_LOG_ERR, "store", "write_failed", "reason=\"%s\"", err.text);
-	free(file->next);
+	free(cell_steal(&file->next));
+	return err.code;
+}
+
+int store_write_history_now(struct store *store, const struct history *history)
+{
+	char *text = history_print(history);
+
+	if (!text)
+		return -ENOMEM;
+	thread_join(store);
+	free(store->history.next);
+	store->history.next = text;
+	return write_rest(store, &store->history);
 }
 
 void store_close(struct store *store)
 {
 	if (!store)
 		return;
-	if (store->writing && store->has_thread)
-		(void)pthread_join(store->thread, NULL);
-	write_rest(store, &store->members);
-	write_rest(store, &store->settings);
+	thread_join(store);
+	(void)write_rest(store, &store->members);
+	(void)write_rest(store, &store->settings);
+	(void)write_rest(store, &store->history);
 	if (store->loop) {
 		ev_io_stop(store->loop, &store->done);
 		(void)close(store->done.fd);

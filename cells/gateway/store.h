@@ -2,6 +2,7 @@
  * What the gateway keeps in its state folder, as text that people can read:
  *   members         the roster, a line for each node
  *   gateway.conf    what the owner has set
+ *   history         see history.h
  * Each file is written whole or not at all. One that makes no sense is refused with its line,
  * and left as it is.
  */
@@ -15,10 +16,11 @@
 #include <stdbool.h>
 
 struct cell_call;
+struct history;
 struct store;
 
 struct store_settings {
-	char listen[ROSTER_ADDRESS_SIZE]; /* "" = the default */
+	char listen[ROSTER_ADDRESS_SIZE];   /* "" = the default */
 	char dns_name[ROSTER_ADDRESS_SIZE]; /* that LISTEN was given as; "" = none */
 	bool is_discoverable;
 	enum link_transport transport; /* that links are made over; 0 = what gets through */
@@ -37,6 +39,7 @@ void store_close(struct store *store);
 int store_read_roster(struct store *store, struct roster *roster, struct cell_error *err);
 int store_read_settings(struct store *store, struct store_settings *ret_settings,
 			struct cell_error *err);
+int store_read_history(struct store *store, struct history *history, struct cell_error *err);
 
 /*
  * Return when what the roster or SETTINGS says now is on the disk, which a thread sees to:
@@ -47,3 +50,7 @@ int store_write_roster(struct store *store, struct cell_call *call,
 		       const struct roster *roster, struct cell_error *err);
 int store_write_settings(struct store *store, struct cell_call *call,
 			 const struct store_settings *settings, struct cell_error *err);
+int store_write_history(struct store *store, struct cell_call *call,
+			const struct history *history, struct cell_error *err);
+/* The same after the loop has ended. Blocks, and logs a failure. */
+int store_write_history_now(struct store *store, const struct history *history);

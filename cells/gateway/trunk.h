@@ -43,6 +43,7 @@ struct trunk {
 	bool is_admitted; /* its token was good: it is welcome when that is stored */
 	uint64_t up_ns, used_ns;
 	struct twin twin;
+	struct marks_link marks;
 	struct foreign_link foreign; /* to or from another mesh */
 };
 

@@ -129,3 +129,32 @@ state_lose() {
 	mesh_again 2
 	until_so 40 complains 'callers expect another key'
 }
+
+@test "the alarm of a second mesh outlasts restarts and new members, until it is dismissed" {
+	others_join
+	mesh_down 2
+	mesh_down 3
+	state_lose
+	mesh_on 1 cell -q init --server "${ip[1]}"
+	mesh_again 1
+	until_so 30 cell health
+	mesh_down 1
+	mesh_again 1
+	mesh_again 2
+	until_so 40 complains 'callers expect another key'
+	mesh_down 2
+	mesh_down 1
+	mesh_again 1
+	until_so 10 complains 'callers expect another key'
+	mesh_up 4
+	servers_join 4
+	complains 'callers expect another key'
+
+	servers_at 1
+	advice=$(cell health | grep -o 'cell gateway dismiss [a-z-]*')
+	$advice
+	until_so 30 cell health
+	mesh_down 1
+	mesh_again 1
+	until_so 30 cell health
+}

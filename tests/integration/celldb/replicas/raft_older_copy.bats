@@ -43,6 +43,8 @@ setup() {
 	node_again 2
 	until_so 30 stands_aside
 	grep event=contradicted "${home[2]}/state/log/consensus.log"
+	until_so 30 eval 'mesh_on 1 cell health gateway | grep -q older-state'
+	mesh_on 1 cell gateway dismiss older-state
 }
 
 @test "a member whose commits the cluster has lost stands aside, until a reset accepts that" {
