@@ -24,7 +24,6 @@ struct backups {
 	bool is_running;
 	uint64_t began_ms;            /* of the last backup, since 1970 */
 	struct cell_error file_error; /* of reading or writing the schedule */
-	char warnings[PRINTED_MAX_BYTES + 1]; /* of the last backup, if that is whole */
 };
 
 /* ---- program.c ---- */

@@ -14,6 +14,13 @@
 #define LAST_OF_MESH "last-mesh"
 /* Of the last backup that does not count, since options have left something out. */
 #define LAST_PARTIAL "last-partial"
+/* Of the last backup that counts and has the keys. */
+#define LAST_WITH_KEYS "last-with-keys"
+/* Of the schedule's last backup. Its path has a line with what it lacks, and then its file.
+ */
+#define LAST_SCHEDULED "last-scheduled"
+/* The cell sets this variable, so that the command writes that record. */
+#define SCHEDULED_VARIABLE "CELL_BACKUP_SCHEDULED"
 
 #define LAST_DIGEST_DIGITS 64
 
@@ -22,12 +29,20 @@ struct last_backup {
 	uint64_t bytes;
 	char digest[LAST_DIGEST_DIGITS + 1]; /* as of `b2sum -l 256` */
 	bool is_stored;                      /* it was read back, or S3 has taken it */
-	char path[PATH_MAX]; /* whole, or ""; of LAST_PARTIAL, what it lacks */
+	bool is_replaced;                    /* a later backup went to its place */
+	/* Whole; or a hash of its URL or command; or "". Of LAST_PARTIAL, what it lacks. */
+	char path[PATH_MAX];
 };
 
 /* Read the record NAME in FOLDER. Returns 0, -ENOENT, CELL_DATA_LOSS or -errno. Blocks. */
 int last_read(struct last_backup *ret, const char *folder, const char *name,
 	      struct cell_error *err);
+
+/*
+ * Read LAST_SCHEDULED, and leave in its path only what it lacks. Returns its file, which lies
+ * in *RET and may be ""; or NULL if there is no record from SINCE_MS on. Blocks.
+ */
+const char *scheduled_read(struct last_backup *ret, const char *folder, uint64_t since_ms);
 
 /* Replace it. Returns 0 or -errno. Blocks. */
 int last_write(const struct last_backup *last, const char *folder, const char *name);

@@ -2,7 +2,6 @@
 
 #include <cell/internal/text.h>
 #include <fnmatch.h>
-#include <stdlib.h>
 
 /* What follows the stem of a backup's name: the time in UTC, as in -20261230-223500.123.tar
  */
@@ -11,42 +10,22 @@
 #define NAME_TIME "-" DIGITS_3 DIGITS_3 DIGITS_2 "-" DIGITS_3 DIGITS_3 "." DIGITS_3
 #define TIME_LEN  (sizeof "-20261230-223500.123" - 1)
 
-uint32_t name_kind_add(uint32_t kind, const char *left_out)
-{
-	uint32_t hash = 2166136261; /* FNV-1a */
-
-	for (; *left_out; left_out++)
-		hash = (hash ^ (uint8_t)*left_out) * 16777619;
-	return kind + hash ?: 1;
-}
-
-const char *name_left_out_by(const char *word)
-{
-	return strcmp(word, KIND_KEYS) == 0 ? word : text_after(word, "--without=");
-}
-
-/* STEM-TIME[.partial-KIND][.incomplete].tar */
+/* STEM-TIME[.incomplete].tar */
 struct name {
 	size_t stem_len; /* 0: it is no such name */
-	uint32_t kind;
 	bool is_incomplete;
 };
 
 static struct name name_parse(const char *text)
 {
 	struct name name = { 0 };
-	const char *time = text, *end, *kind;
+	const char *time = text, *end;
 
 	while (*time && fnmatch(NAME_TIME ".*", time, 0) != 0)
 		time++;
 	if (!*time || text[token_len(text)])
 		return name;
 	end = time + TIME_LEN;
-	kind = text_after(end, PARTIAL_MARK);
-	if (kind && strspn(kind, "0123456789abcdef") == KIND_DIGITS) {
-		name.kind = (uint32_t)strtoul(kind, NULL, 16);
-		end = kind + KIND_DIGITS;
-	}
 	name.is_incomplete = strcmp(end, INCOMPLETE_END) == 0;
 	if (name.is_incomplete || strcmp(end, ".tar") == 0)
 		name.stem_len = (size_t)(time - text);
@@ -82,18 +61,18 @@ bool name_is_of_mesh(const char *name)
 	       starts_with(name + stem_len - strlen(MESH_MARK), MESH_MARK);
 }
 
-/* Whether the backup NEWER lacks nothing that OLDER has, as far as their names tell. */
-static bool replaces(const char *newer, struct name older)
+/* Whether the backup NEWER lacks nothing that OLDER has. */
+static bool replaces(const json_t *lacks, const char *newer, const char *older)
 {
-	const struct name name = name_parse(newer);
+	const json_t *lack = json_object_get(lacks, newer);
 
-	return (!name.kind || name.kind == older.kind) &&
-	       (!name.is_incomplete || older.is_incomplete);
+	return (!lack || json_equal(lack, json_object_get(lacks, older))) &&
+	       (!name_parse(newer).is_incomplete || name_parse(older).is_incomplete);
 }
 
 /* NEWEST is not the last name if the clock was set back. */
 size_t names_expired(const char **names, size_t n, const char *stem, const char *newest,
-		     uint64_t keep)
+		     uint64_t keep, const json_t *lacks)
 {
 	size_t n_older = 0, n_expired = 0;
 
@@ -101,19 +80,18 @@ size_t names_expired(const char **names, size_t n, const char *stem, const char 
 		if (name_is_backup_of(names[i], stem) && strcmp(names[i], newest) != 0)
 			names[n_older++] = names[i];
 	for (size_t i = 0; i < n_older; i++) {
-		const struct name name = name_parse(names[i]);
-		size_t n_newer = replaces(newest, name);
+		size_t n_newer = replaces(lacks, newest, names[i]);
 
 		for (size_t k = i + 1; k < n_older && n_newer < keep; k++)
-			n_newer += replaces(names[k], name);
+			n_newer += replaces(lacks, names[k], names[i]);
 		if (n_newer >= keep)
 			names[n_expired++] = names[i];
 	}
 	return n_expired;
 }
 
-int names_newest(const char *const *names, size_t n, const char **ret_name,
-		 struct cell_error *err)
+int names_newest(const char *const *names, size_t n, const json_t *lacks,
+		 const char **ret_name, struct cell_error *err)
 {
 	const char *newest = NULL;
 
@@ -129,7 +107,7 @@ int names_newest(const char *const *names, size_t n, const char **ret_name,
 				names[n]);
 		if (!newest)
 			newest = names[n];
-		if (!replaces(newest, name))
+		if (!replaces(lacks, newest, names[n]))
 			return cell_fail(
 				err, CELL_INVALID_ARGUMENT,
 				"the newest backup is %s; add that name, or that of an older one, such as %s",

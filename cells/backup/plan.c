@@ -48,6 +48,15 @@ uint64_t plan_offset(uint64_t bytes, uint64_t end)
 	return end - padding - bytes;
 }
 
+void plan_note_cache(json_t *contents, const char *cell, bool is_cache)
+{
+	if (!json_object_get(contents, "caches"))
+		(void)json_object_set_new(contents, "caches", json_object());
+	contents = json_object_get(contents, "caches");
+	if (!json_is_false(json_object_get(contents, cell)))
+		(void)json_object_set_new(contents, cell, json_boolean(is_cache));
+}
+
 void plan_add_node(json_t *contents, const char *node, bool is_main, const json_t *part,
 		   uint64_t bytes, uint64_t end)
 {
@@ -56,8 +65,12 @@ void plan_add_node(json_t *contents, const char *node, bool is_main, const json_
 		json_pack("{s:s, s:b, s:I, s:I}", "node", node, "is_main", is_main, "offset",
 			  (json_int_t)plan_offset(bytes, end), "bytes", (json_int_t)bytes);
 	json_t *home = json_object_get(part, "home");
+	const char *cell;
+	json_t *is_cache;
 	size_t i;
 
+	json_object_foreach(json_object_get(part, "caches"), cell, is_cache)
+		plan_note_cache(contents, cell, json_is_true(is_cache));
 	if (home) {
 		(void)json_object_set(row, "home", home);
 		(void)json_object_set(contents, "home", home);

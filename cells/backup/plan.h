@@ -81,3 +81,6 @@ int plan_progress(const struct server *servers, size_t n, const char *id,
 
 /* Where a member of so many BYTES begins, if the tar file has END bytes after it. */
 uint64_t plan_offset(uint64_t bytes, uint64_t end);
+
+/* Note in CONTENTS whether CELL, which is left out, is a cache. One node's "no" decides. */
+void plan_note_cache(json_t *contents, const char *cell, bool is_cache);

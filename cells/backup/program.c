@@ -1,5 +1,7 @@
 #include "backup.h"
 
+#include "last.h"
+
 #include "core.cell.h"
 
 #include <cell/extend.h>
@@ -47,6 +49,7 @@ static int variables_set(const struct core_node_status *node)
 		(void)unsetenv(of_cells[i]);
 	if (setenv("CELL_RUNDIR", node->rundir, 1) < 0 ||
 	    setenv("CELL_STATEDIR", node->statedir, 1) < 0 ||
+	    setenv(SCHEDULED_VARIABLE, "1", 1) < 0 ||
 	    setenv("HOME", owner ? owner->pw_dir : "/", 1) < 0)
 		return -errno;
 	return 0;

@@ -120,26 +120,13 @@ static const char *stem_of(const struct backups *self, struct cell_call *call)
 		       ?: "";
 }
 
-/*
- * Whether NAME is from TIME or later, and has all that the schedule saves. The owner may have
- * compressed the file.
- */
+/* Whether the schedule may have given NAME from TIME on. The owner may have compressed it. */
 static bool is_backup_since(const struct backups *self, struct cell_call *call,
 			    const char *name, const char *time)
 {
 	const char *end = text_after(name, stem_of(self, call));
-	char partial[sizeof NAME_TIME PARTIAL_MARK ".tar*" + KIND_DIGITS];
-	uint32_t kind = 0;
 
-	if (!end)
-		return false;
-	for (size_t i = 0; i < self->schedule.n_words; i++)
-		if (name_left_out_by(self->schedule.words[i]))
-			kind = name_kind_add(kind, name_left_out_by(self->schedule.words[i]));
-	(void)snprintf(partial, sizeof partial, NAME_TIME PARTIAL_MARK "%0*" PRIx32 ".tar*",
-		       KIND_DIGITS, kind);
-	return (fnmatch(NAME_TIME ".tar*", end, 0) == 0 || fnmatch(partial, end, 0) == 0) &&
-	       strcmp(end + 1, time) >= 0;
+	return end && fnmatch(NAME_TIME ".tar*", end, 0) == 0 && strcmp(end + 1, time) >= 0;
 }
 
 /* Why the last whole backup is lost, in CALL; or NULL. Only a folder can be checked. */
@@ -148,7 +135,8 @@ static const char *loss_find(const struct backups *self, struct cell_call *call)
 	const struct backup_schedule *schedule = &self->schedule;
 	const time_t tried_s = (time_t)(schedule->tried_ms / 1000);
 	struct cell_error error = { 0 };
-	const char *folder, **names;
+	const char *folder, *own, **names;
+	struct last_backup last;
 	char time[64];
 	struct tm utc;
 	size_t n, len;
@@ -163,8 +151,13 @@ static const char *loss_find(const struct backups *self, struct cell_call *call)
 		       schedule->tried_ms % 1000);
 	if (folder_list(folder, "*" NAME_TIME ".*", cell_arena(call), &names, &n, &error) < 0)
 		return cell_arena_strdup(cell_arena(call), error.text) ?: "no memory";
+	/* An older release has left no record. A running backup may have removed that file.
+	 */
+	own = self->is_running ? NULL
+			       : scheduled_read(&last, self->folder, schedule->tried_ms);
 	for (size_t i = 0; i < n; i++)
-		if (is_backup_since(self, call, names[i], time))
+		if (is_backup_since(self, call, names[i], time) &&
+		    (!own || starts_with(names[i], base_name(own))))
 			return NULL;
 	return cell_arena_printf(cell_arena(call), "its file is no longer in '%s'", folder)
 		       ?: "its file is gone";
@@ -180,7 +173,6 @@ int schedule_get(struct cell_call *call, void *userdata, struct backup_schedule 
 		return err;
 	err = message_copy(cell_arena(call), &backup_schedule_type, &self->schedule, out,
 			   cell_error_slot(call));
-	out->warnings = self->warnings;
 	loss = loss_find(self, call);
 	if (loss)
 		out->failure = loss;
@@ -232,8 +224,9 @@ static void printed_log(const char *printed)
 	}
 }
 
-/* Returns why the backup has failed, or "". */
-static const char *backup_make(struct backups *self, struct cell_call *call)
+/* Returns why the backup has failed, or "". *WARNINGS lie in CALL. */
+static const char *backup_make(struct backups *self, struct cell_call *call,
+			       const char **warnings)
 {
 	const char *printed, *failure = "";
 	struct program program;
@@ -245,7 +238,7 @@ static const char *backup_make(struct backups *self, struct cell_call *call)
 		err = program_wait(&program, call, &status);
 	printed = program_printed(&program, call);
 	printed_log(printed);
-	(void)snprintf(self->warnings, sizeof self->warnings, "%s", status ? "" : printed);
+	*warnings = status ? "" : printed;
 	if (err)
 		failure = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
 	else if (status)
@@ -255,13 +248,15 @@ static const char *backup_make(struct backups *self, struct cell_call *call)
 }
 
 /* The result counts even if the disk is full. */
-static int result_keep(struct backups *self, struct cell_call *call, const char *failure)
+static int result_keep(struct backups *self, struct cell_call *call, const char *failure,
+		       const char *warnings)
 {
 	struct backup_schedule schedule = self->schedule;
 	struct cell_bytes bytes;
 
 	schedule.tried_ms = self->began_ms;
 	schedule.failure = failure;
+	schedule.warnings = warnings;
 	bytes = message_encode(cell_arena(call), &backup_schedule_type, &schedule);
 	self->schedule.tried_ms = self->began_ms;
 	if (!bytes.at)
@@ -272,11 +267,11 @@ static int result_keep(struct backups *self, struct cell_call *call, const char 
 static void backup_run(struct backups *self, struct cell_call *call)
 {
 	const uint64_t n_changes = self->n_changes;
-	const char *failure;
+	const char *failure, *warnings;
 
 	self->began_ms = clock_ms(CLOCK_REALTIME);
 	self->is_running = true;
-	failure = backup_make(self, call);
+	failure = backup_make(self, call, &warnings);
 	self->is_running = false;
 	if (cell_call_is_cancelled(call) || self->n_changes != n_changes)
 		return;
@@ -284,7 +279,7 @@ static void backup_run(struct backups *self, struct cell_call *call)
 		 *failure ? "backup_failed" : "backup_done", "took_ms=%" PRIu64,
 		 clock_ms(CLOCK_REALTIME) - self->began_ms);
 	self->file_error.code = 0;
-	if (result_keep(self, call, failure) < 0)
+	if (result_keep(self, call, failure, warnings) < 0)
 		self->file_error = *cell_error(call);
 }
 
@@ -325,7 +320,7 @@ int schedule_start(struct backups *self, struct cell_call *call)
 {
 	const char *path = path_of(self, call, FILE_NAME);
 
-	self->schedule.failure = "";
+	self->schedule.failure = self->schedule.warnings = "";
 	if (path_exists(path) && file_load(self, call, path) < 0)
 		(void)cell_fail(&self->file_error, CELL_DATA_LOSS,
 				"'%s' is damaged; set the schedule again: %s", path,
@@ -374,6 +369,7 @@ static bool is_scheduled_place(const struct backups *self, struct cell_call *cal
 /* A file that has gone may be safe on another machine, so the result is unknown. */
 static void record_check(const struct backups *self, struct checks *checks, const char *name)
 {
+	const char *mesh = strcmp(name, LAST_OF_MESH) == 0 ? " --mesh" : "";
 	struct last_backup last;
 	struct cell_error why;
 	struct stat file;
@@ -388,7 +384,17 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 	}
 	if (last.is_stored || last.made_s + LAST_MAX_S < (uint64_t)time(NULL))
 		return;
-	if (!*last.path) {
+	if (last.is_replaced) {
+		checks_fail(
+			checks, "backup",
+			"a later backup went to the same place as the last one that counts",
+			checks_text(
+				checks,
+				"run `cell backup%s FILE`, and give each kind of backup a place of its own; if the old one still exists, run `cell backup --read-back COMMAND` with a command that prints it",
+				mesh));
+		return;
+	}
+	if (*last.path != '/') {
 		checks_unknown(
 			checks, "backup",
 			"its last backup went to a command, and is not verified",
@@ -405,7 +411,7 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 		checks_text(
 			checks,
 			"if you have moved it, run `cell backup --read-back COMMAND` with a command that prints it; else run `cell backup%s FILE`",
-			strcmp(name, LAST_OF_MESH) == 0 ? " --mesh" : ""));
+			mesh));
 }
 
 static bool is_recent(const struct backups *self, const char *name, struct last_backup *ret)
@@ -423,9 +429,9 @@ static void partial_check(const struct backups *self, struct checks *checks)
 	    !is_recent(self, LAST_PARTIAL, &last))
 		return;
 	printed_make_plain(last.path, strlen(last.path));
-	checks_fail(checks, "backup",
-		    checks_text(checks, "its last backup lacks %s", last.path),
-		    "make one each day that has neither --without nor --no-keys");
+	checks_fail(
+		checks, "backup", checks_text(checks, "its last backup lacks %s", last.path),
+		"make one each day that lacks nothing; or, if a cell's files are only a cache, add `labels = state=cache` under [cell] in its manifest, deploy again, and make a backup");
 }
 
 int schedule_report(struct cell_call *call, void *self, struct ops_check_report *out)

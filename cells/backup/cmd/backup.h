@@ -53,8 +53,9 @@ int contents_check(struct command *command, const json_t *contents, const char *
 
 /* In the text of a row of "left_out" that --without has caused. Stored backups have it. */
 #define WITHOUT_SAID ", as --without said"
+#define NO_KEYS      "--no-keys"
 
-/* LACKS, which may be NULL, with the words for LEFT_OUT, as name_kind_add() takes it. */
+/* LACKS, which may be NULL, with the words for LEFT_OUT: a value of --without, or NO_KEYS. */
 const char *lacks_add(struct command *command, const char *lacks, const char *left_out);
 /* What the options have left out of the backup with these CONTENTS, in words; or NULL. */
 const char *contents_lacks(struct command *command, const json_t *contents);
@@ -114,6 +115,7 @@ struct target {
 	const char *statedir;  /* of the node */
 	struct remote *remote; /* NULL unless it goes to S3 */
 	int fd;
+	bool counts; /* save_counts(), once the file is written */
 };
 
 /* Whether the file at PATH may be written. */
@@ -187,8 +189,8 @@ void save_verify(struct saving *saving);
 int save_node(struct saving *saving, int fd);
 /* Add the file FD as the member NAME, and its size to *BYTES. */
 int save_fd(struct saving *saving, const char *name, int fd, uint64_t *bytes);
-/* Whether the backup with these CONTENTS is a whole one of each node that it has. */
-bool save_counts(const struct backup_options *options, const json_t *contents);
+/* Whether the written backup counts for the health of each node that it has. */
+bool save_counts(const struct saving *saving);
 /* Tell the nucleus that the backup is whole. */
 void save_record(struct command *command);
 

@@ -3,15 +3,21 @@
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 
-static bool is_ours(const struct target *target, const char *name)
+static bool is_ours(const struct target *target, const struct place *place, const char *name)
 {
-	const struct place place = { .command = target->command,
-				     .folder = target->folder,
-				     .s3 = target->remote ? &target->remote->s3 : NULL,
-				     .call = command_call(target->command) };
-	const struct maker own = maker_of_node(target), maker = maker_of_backup(&place, name);
+	const struct maker own = maker_of_node(target), maker = maker_of_backup(place, name);
 
 	return maker_is_same(&own, &maker);
+}
+
+/* Add to LACKS, as names_expired() takes it. A file without a list is like no other. */
+static void lack_note(json_t *lacks, const struct place *place, const char *name)
+{
+	json_auto_t *contents = maker_read_contents(place, name);
+	const char *lack = contents ? contents_lacks(place->command, contents) : name;
+
+	if (lack)
+		(void)json_object_set_new_nocheck(lacks, name, json_string_nocheck(lack));
 }
 
 /* Any server may have saved the mesh. */
@@ -26,12 +32,20 @@ void keep_find_expired(const struct target *target, const char **names, size_t *
 {
 	const char *newest = target->remote ? target->remote->name : base_name(target->path);
 	const char *first = NULL, *last = NULL;
+	const struct place place = { .command = target->command,
+				     .folder = target->folder,
+				     .s3 = target->remote ? &target->remote->s3 : NULL,
+				     .call = command_call(target->command) };
+	json_auto_t *lacks = json_object();
 	size_t n_ours = 0, n_others = 0;
 
+	lack_note(lacks, &place, newest);
 	for (size_t i = 0; i < *n; i++) {
 		if (strcmp(names[i], newest) == 0)
 			continue;
-		if (name_is_backup_of(names[i], target->stem) && is_ours(target, names[i])) {
+		if (name_is_backup_of(names[i], target->stem) &&
+		    is_ours(target, &place, names[i])) {
+			lack_note(lacks, &place, names[i]);
 			names[n_ours++] = names[i];
 		} else if (is_related(target, names[i])) {
 			last = names[i];
@@ -46,7 +60,7 @@ void keep_find_expired(const struct target *target, const char **names, size_t *
 			"read: %s%s%s; move or remove old ones by hand",
 			n_others, n_others == 1 ? "" : "s", first,
 			n_others == 1 ? "" : " to ", n_others == 1 ? "" : last);
-	*n = names_expired(names, n_ours, target->stem, newest, target->options->keep);
+	*n = names_expired(names, n_ours, target->stem, newest, target->options->keep, lacks);
 }
 
 /* The backups of one maker that have one stem. */
@@ -75,6 +89,7 @@ int keep_find_newest(const struct place *place, const char *const *names, size_t
 {
 	struct command *command = place->command;
 	struct series *all = command_alloc(command, (n + 1) * sizeof *all);
+	json_auto_t *lacks = json_object();
 	size_t n_series = 0;
 
 	for (size_t i = n; i--;) {
@@ -85,13 +100,14 @@ int keep_find_newest(const struct place *place, const char *const *names, size_t
 		if (!next.stem_len)
 			continue;
 		next.maker = maker_of_backup(place, names[i]);
+		lack_note(lacks, place, names[i]);
 		while (k < n_series && !series_take(&all[k], &next))
 			k++;
 		if (k == n_series)
 			all[n_series++] = next;
 	}
 	if (n_series < 2)
-		return names_newest(names, n, ret_name, &command->error);
+		return names_newest(names, n, lacks, ret_name, &command->error);
 	for (size_t k = 0; k < n_series; k++)
 		backup_warn(command, "the newest backup of one node or mesh is %s",
 			    all[k].newest);

@@ -19,7 +19,6 @@
 /* A member's header, and its first bytes. */
 struct member {
 	char bytes[2 * BLOCK_BYTES];
-	size_t len;
 };
 
 /* Without the file, the node's key still tells its backups. So a full disk is no error. */
@@ -43,29 +42,45 @@ void maker_prepare(const struct target *target)
 		       text, strlen(text), 0644, PUT_SYNC | PUT_SYNC_NAME | PUT_EXACT_MODE);
 }
 
+/* The part of a buffer that is still to fill. */
+struct room {
+	char *at;
+	size_t len;
+};
+
 static int on_bytes(void *userdata, struct cell_bytes bytes)
 {
-	struct member *member = userdata;
+	struct room *room = userdata;
 
-	if (bytes.len > sizeof member->bytes - member->len)
+	if (bytes.len > room->len)
 		return -EPROTO;
-	memcpy(member->bytes + member->len, bytes.at, bytes.len);
-	member->len += bytes.len;
+	room->at = mempcpy(room->at, bytes.at, bytes.len);
+	room->len -= bytes.len;
 	return 0;
+}
+
+static const char *path_of(const struct place *place, const char *name)
+{
+	return command_text(place->command, "%s/%s", place->folder, name);
+}
+
+static bool range_read(const struct place *place, const char *name, uint64_t at, void *out,
+		       size_t len)
+{
+	cell_cleanup(fd_close) int fd = -1;
+	struct room room = { .at = out, .len = len };
+
+	if (place->s3)
+		return s3_read(place->call, place->s3, name, at, len, on_bytes, &room) == 0 &&
+		       !room.len;
+	fd = open(path_of(place, name), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	return pread(fd, out, len, (off_t)at) == (ssize_t)len;
 }
 
 static bool member_read(const struct place *place, const char *name, uint64_t at,
 			struct member *out)
 {
-	cell_cleanup(fd_close) int fd = -1;
-
-	out->len = 0;
-	if (place->s3)
-		return s3_read(place->call, place->s3, name, at, sizeof out->bytes, on_bytes,
-			       out) == 0;
-	fd = open(command_text(place->command, "%s/%s", place->folder, name),
-		  O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	return pread(fd, out->bytes, sizeof out->bytes, (off_t)at) == sizeof out->bytes;
+	return range_read(place, name, at, out->bytes, sizeof out->bytes);
 }
 
 /* It is in octal, or from 8 GiB on in base 256. */
@@ -141,6 +156,60 @@ struct maker maker_of_backup(const struct place *place, const char *name)
 			      BLOCK_BYTES;
 	}
 	return maker;
+}
+
+/* Where the member with the seal begins; 0 if the file does not end with one. */
+static uint64_t seal_find(const struct place *place, const char *name)
+{
+	struct member member;
+	struct stat status;
+	uint64_t size = 0;
+
+	if (place->s3)
+		(void)s3_size(place->call, place->s3, name, &size);
+	else if (stat(path_of(place, name), &status) == 0)
+		size = (uint64_t)status.st_size;
+	if (size < TAR_SEAL_FROM_END + BLOCK_BYTES)
+		return 0;
+	size -= TAR_SEAL_FROM_END + BLOCK_BYTES;
+	return member_read(place, name, size, &member) && member_is(&member, TAR_SEAL) ? size
+										       : 0;
+}
+
+static json_t *contents_read(const struct place *place, const char *name, uint64_t at)
+{
+	struct member member;
+	json_t *contents = NULL;
+	uint64_t size;
+	char *text;
+
+	if (!member_read(place, name, at, &member))
+		return NULL;
+	size = member_size(&member);
+	text = size <= TAR_TEXT_MAX_BYTES ? malloc(size) : NULL;
+	if (text && range_read(place, name, at + BLOCK_BYTES, text, size))
+		contents = json_loadb(text, size, 0, NULL);
+	free(text);
+	return contents;
+}
+
+/* Only texts lie between the list's header and the seal, so it searches from the end. */
+json_t *maker_read_contents(const struct place *place, const char *name)
+{
+	static char chunk[TAR_CHUNK_BYTES];
+
+	for (uint64_t at = seal_find(place, name); at;) {
+		size_t len = at < sizeof chunk ? at : sizeof chunk;
+
+		at -= len;
+		if (!range_read(place, name, at, chunk, len))
+			return NULL;
+		for (; len >= BLOCK_BYTES; len -= BLOCK_BYTES)
+			if (memcmp(chunk + len - BLOCK_BYTES, TAR_CONTENTS,
+				   sizeof TAR_CONTENTS) == 0)
+				return contents_read(place, name, at + len - BLOCK_BYTES);
+	}
+	return NULL;
 }
 
 static struct cell_bytes file_copy(const struct target *target, const char *file)

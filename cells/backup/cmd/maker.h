@@ -1,4 +1,4 @@
-/* Which node has made a backup. Its name does not tell: a namesake may share the folder. */
+/* Which node has made a backup, and what that lacks. The file's name tells neither. */
 #pragma once
 
 #include "remote.h"
@@ -27,6 +27,10 @@ struct maker maker_of_node(const struct target *target);
 
 /* NAME is one that --keep gives. A file that cannot be read has an empty maker. */
 struct maker maker_of_backup(const struct place *place, const char *name);
+
+/* The list of contents of the backup NAME, which the caller owns; or NULL. It is not checked.
+ */
+json_t *maker_read_contents(const struct place *place, const char *name);
 
 /* Whether both have the same word, or the same key. */
 bool maker_is_same(const struct maker *a, const struct maker *b);

@@ -29,8 +29,7 @@ static json_t *first_step(const struct backup_options *options)
 
 static json_t *last_step(const struct saving *saving)
 {
-	return json_pack("{s:b, s:s}", "is_incomplete",
-			 !save_counts(saving->options, saving->contents), "leader",
+	return json_pack("{s:b, s:s}", "is_incomplete", !saving->target->counts, "leader",
 			 saving->node.node);
 }
 
@@ -228,6 +227,7 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 	r = file_write(mesh, target->fd);
 	if (r < 0)
 		return r;
+	target->counts = save_counts(mesh->saving);
 	return target_finish(target, mesh->saving->contents)
 		       ?: record_make(target, mesh->saving->contents);
 }

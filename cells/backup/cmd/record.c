@@ -1,4 +1,5 @@
 #include "record.h"
+#include "remote.h"
 
 #include "../last.h"
 
@@ -6,10 +7,11 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
 #include <fcntl.h>
 #include <time.h>
 
-static const char *folder_of(struct command *command, const char *statedir)
+const char *record_folder(struct command *command, const char *statedir)
 {
 	return command_text(command, "%s/backup" SHIPPED_STATE_SUFFIX, statedir);
 }
@@ -71,7 +73,7 @@ static int difference_fail(struct command *command, const struct last_backup *co
 /* Root may back up a user's node, whose cell must own its folder. */
 int record_folder_open(struct command *command, const char *statedir)
 {
-	const char *folder = folder_of(command, statedir);
+	const char *folder = record_folder(command, statedir);
 	const bool is_new = mkdir(folder, 0700) == 0;
 	int fd = open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC), r;
 	struct stat state;
@@ -95,7 +97,7 @@ static int record_put(struct command *command, const char *statedir, const char 
 	r = last_write(last, command_text(command, "/proc/self/fd/%d", fd), name);
 	if (r < 0)
 		return path_fail(&command->error, r, "write in",
-				 folder_of(command, statedir));
+				 record_folder(command, statedir));
 	return 0;
 }
 
@@ -118,35 +120,133 @@ static int pipe_check(const struct target *target, struct last_backup *last)
 	return 0;
 }
 
+/* A command may have a password in it, so only its hash is kept. */
+static void place_write(const struct target *target, char out[static PATH_MAX])
+{
+	const struct remote *remote = target->remote;
+	const char *text = target->options->pipe;
+	uint8_t sum[LAST_DIGEST_DIGITS / 2];
+
+	if (remote)
+		text = command_text(target->command, "%s/%s/%s/%s",
+				    remote->s3.location.server, remote->s3.location.bucket,
+				    remote->s3.location.path, remote->name);
+	if (!text) {
+		if (!realpath(target->path, out))
+			out[0] = '\0';
+		return;
+	}
+	(void)crypto_generichash(sum, sizeof sum, (const uint8_t *)text, strlen(text), NULL,
+				 0);
+	(void)sodium_bin2hex(out, PATH_MAX, sum, sizeof sum);
+}
+
+/* A full disk must not fail the backup that rescues its data. */
+static void record_try(const struct target *target, const char *name,
+		       const struct last_backup *last)
+{
+	struct command *command = target->command;
+	const struct cell_error before = command->error;
+
+	if (record_put(command, target->statedir, name, last) < 0)
+		backup_warn(command, "`cell health` will not check this backup: %s",
+			    command->error.text);
+	command->error = before;
+}
+
+bool record_loses_keys(const struct target *target)
+{
+	struct last_backup last;
+	char place[PATH_MAX];
+
+	place_write(target, place);
+	return last_read(&last, record_folder(target->command, target->statedir),
+			 LAST_WITH_KEYS, NULL) == 0 &&
+	       (last.is_replaced || strcmp(last.path, place) == 0);
+}
+
+void record_replace(const struct target *target, const char *spared)
+{
+	static const char *const names[] = { LAST_OF_NODE, LAST_OF_MESH, LAST_WITH_KEYS };
+	const char *folder = record_folder(target->command, target->statedir);
+	struct last_backup last;
+	char place[PATH_MAX];
+
+	place_write(target, place);
+	for (size_t i = 0; i < 3 && *place; i++) {
+		if (strcmp(names[i], spared) == 0 ||
+		    last_read(&last, folder, names[i], NULL) < 0 ||
+		    strcmp(last.path, place) != 0)
+			continue;
+		last.is_replaced = true;
+		record_try(target, names[i], &last);
+	}
+}
+
+/* Whether the backup at PLACE is to take the role of FILE, which has gone. */
+static bool stands_in(const struct target *target, const char *place, const char *file)
+{
+	return file && *file == '/' && target->options->keep && !path_exists(file) &&
+	       name_is_backup_of(base_name(file), target->stem) &&
+	       base_name(place) - place == base_name(file) - file &&
+	       strncmp(place, file, (size_t)(base_name(file) - file)) == 0;
+}
+
+void record_schedule(const struct target *target, const json_t *contents)
+{
+	struct command *command = target->command;
+	const char *region = plan_other_region(contents);
+	const char *left_out = contents_lacks(command, contents), *lacks = left_out ?: "";
+	struct last_backup old, last = { .made_s = (uint64_t)time(NULL), .digest = "0" };
+	char place[PATH_MAX];
+
+	if (plan_gap(contents))
+		return;
+	place_write(target, place);
+	if (region)
+		lacks = command_text(command, "%s%sthe rows of the region '%s'", lacks,
+				     left_out ? ", " : "", region);
+	if (!getenv(SCHEDULED_VARIABLE)) {
+		const char *file =
+			scheduled_read(&old, record_folder(command, target->statedir), 0);
+
+		if (!stands_in(target, place, file) ||
+		    (left_out && strcmp(lacks, old.path) != 0))
+			return;
+		lacks = old.path;
+		last.made_s = old.made_s;
+	}
+	(void)snprintf(last.path, sizeof last.path, "%s",
+		       command_text(command, "%s\n%s", lacks, *place == '/' ? place : ""));
+	record_try(target, LAST_SCHEDULED, &last);
+}
+
 int record_make(const struct target *target, const json_t *contents)
 {
 	struct last_backup last = { .made_s = (uint64_t)time(NULL),
 				    .is_stored = target->remote != NULL };
-	const char *name = target->options->mesh ? LAST_OF_MESH : LAST_OF_NODE;
 	struct command *command = target->command;
 	int r = -ESPIPE;
+	const char *name = target->options->mesh ? LAST_OF_MESH : LAST_OF_NODE;
 
 	if (lseek(target->fd, 0, SEEK_SET) == 0)
 		r = digest_take(target->fd, UINT64_MAX, &last);
 	if (r < 0)
-		return path_fail(&command->error, r, "read the backup in", target->folder);
-	if (target->options->pipe)
+		r = path_fail(&command->error, r, "read the backup in", target->folder);
+	else if (target->options->pipe)
 		r = pipe_check(target, &last);
-	else if (!target->remote && !realpath(target->path, last.path))
-		last.path[0] = '\0';
+	record_replace(target, r == 0 && target->counts ? name : "");
 	if (r < 0 || plan_gap(contents))
 		return r;
-	if (!save_counts(target->options, contents)) {
+	place_write(target, last.path);
+	if (!target->counts) {
 		name = LAST_PARTIAL;
 		(void)snprintf(last.path, sizeof last.path, "%s",
 			       contents_lacks(command, contents) ?: "some data");
+	} else if (!target->options->no_keys) {
+		record_try(target, LAST_WITH_KEYS, &last);
 	}
-	/* A full disk must not fail the backup that rescues its data. */
-	if (record_put(command, target->statedir, name, &last) < 0) {
-		backup_warn(command, "`cell health` will not check this backup: %s",
-			    command->error.text);
-		command->error.code = 0;
-	}
+	record_try(target, name, &last);
 	return 0;
 }
 
@@ -155,11 +255,13 @@ void record_drop(struct command *command, const char *statedir, bool is_leader)
 	const struct last_backup elsewhere = { .made_s = (uint64_t)time(NULL),
 					       .digest = "0",
 					       .is_stored = true };
-	const char *folder = folder_of(command, statedir);
+	const char *folder = record_folder(command, statedir);
 
 	(void)unlink(command_text(command, "%s/" LAST_OF_NODE, folder));
-	if (!is_leader)
-		(void)last_write(&elsewhere, folder, LAST_OF_MESH);
+	if (is_leader)
+		return;
+	(void)unlink(command_text(command, "%s/" LAST_WITH_KEYS, folder));
+	(void)last_write(&elsewhere, folder, LAST_OF_MESH);
 }
 
 int record_confirm(struct command *command, const char *line)
@@ -175,7 +277,8 @@ int record_confirm(struct command *command, const char *line)
 	for (size_t i = 0; i < 3; i++) {
 		struct cell_error why;
 
-		r = last_read(&lasts[i], folder_of(command, node.statedir), names[i], &why);
+		r = last_read(&lasts[i], record_folder(command, node.statedir), names[i],
+			      &why);
 		if (r < 0 && r != -ENOENT)
 			return command_fail(command, r, "%s", why.text);
 		if (lasts[i].bytes > max_bytes)
@@ -198,6 +301,7 @@ int record_confirm(struct command *command, const char *line)
 			return 0;
 		}
 		lasts[i].is_stored = true;
+		lasts[i].is_replaced = false;
 		r = record_put(command, node.statedir, names[i], &lasts[i]);
 		if (r == 0)
 			command_note(command, "the copy equals the last backup");

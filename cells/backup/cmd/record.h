@@ -3,6 +3,9 @@
 
 #include "backup.h"
 
+/* The path of the folder of the cell backup. */
+const char *record_folder(struct command *command, const char *statedir);
+
 /* Open the folder of the cell backup, and make it if it is missing. Returns it, or an error.
  */
 int record_folder_open(struct command *command, const char *statedir);
@@ -12,6 +15,16 @@ int record_folder_open(struct command *command, const char *statedir);
  * Record it, unless CONTENTS have a gap.
  */
 int record_make(const struct target *target, const json_t *contents);
+
+/* Whether TARGET, or an earlier backup, has overwritten the last one with the keys. */
+bool record_loses_keys(const struct target *target);
+
+/* TARGET may have overwritten a recorded backup. The record SPARED is its own, or "". */
+void record_replace(const struct target *target, const char *spared);
+
+/* TARGET is stored. Note it if it is the schedule's, or stands in for that one's lost file.
+ */
+void record_schedule(const struct target *target, const json_t *contents);
 
 /* A backup of the mesh has replaced this node's last one. IS_LEADER: this node stores it. */
 void record_drop(struct command *command, const char *statedir, bool is_leader);

@@ -118,7 +118,7 @@ const char *lacks_add(struct command *command, const char *lacks, const char *le
 	const char *what = "the keys";
 	char plain[NAME_MAX];
 
-	if (strcmp(left_out, KIND_KEYS) != 0)
+	if (strcmp(left_out, NO_KEYS) != 0)
 		what = command_text(command, "the data of %s",
 				    out_plain(plain, sizeof plain, left_out));
 	return lacks ? command_text(command, "%s, %s", lacks, what) : what;
@@ -134,7 +134,7 @@ const char *contents_lacks(struct command *command, const json_t *contents)
 		if (len_before(show_text(row, "what"), WITHOUT_SAID))
 			lacks = lacks_add(command, lacks, base_name(show_text(row, "name")));
 	if (json_is_false(json_object_get(contents, "keys")))
-		lacks = lacks_add(command, lacks, KIND_KEYS);
+		lacks = lacks_add(command, lacks, NO_KEYS);
 	return lacks;
 }
 

@@ -1,6 +1,7 @@
 #include "mesh.h"
 #include "record.h"
 
+#include "mesh.cell.h"
 #include "ops_checks.cell.h"
 
 #include <cell/cell.h>
@@ -16,6 +17,9 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/file.h>
+
+/* In the state directory: the nucleus notes there which mesh key is saved. */
+#define NOTED_FILE "nucleus/last-backup"
 
 void save_leave_out(struct saving *saving, const char *what, const char *why)
 {
@@ -171,7 +175,7 @@ static void homes_record(struct saving *saving)
 {
 	struct command *command = saving->command;
 
-	if (!save_counts(saving->options, saving->contents))
+	if (!saving->target->counts)
 		return;
 	if (!json_object_get(saving->contents, "home") &&
 	    !plan_other_region(saving->contents))
@@ -292,6 +296,23 @@ static void outside_note(struct saving *saving, const struct facts *facts)
 		       fact + len + strspn(fact + len, " "));
 }
 
+/* Note whether the cell NAME has the label of a cache, if this node knows the cell. */
+static void cache_note(struct saving *saving, const char *name)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	const struct core_list_request request = { .cell = name };
+	struct core_cell_page page;
+	struct cell_error ignored;
+
+	if (facts_shipped(name) ||
+	    core_list_cells(command_call(saving->command), &request, &page) < 0 ||
+	    !page.n_cells ||
+	    cell_manifest_read(&manifest, page.cells->manifest, &ignored) < 0)
+		return;
+	plan_note_cache(saving->contents, name,
+			strings_have(manifest->labels, manifest->n_labels, "state=cache"));
+}
+
 static int cell_save(struct saving *saving, const struct state_folder *folder)
 {
 	struct command *command = saving->command;
@@ -303,6 +324,7 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 
 	if (save_is_without(saving, name)) {
 		save_leave_out(saving, member, "all of it" WITHOUT_SAID);
+		cache_note(saving, name);
 		return 0;
 	}
 	if (saving->options->no_keys && folder->owner.is_apart && !folder->facts) {
@@ -498,13 +520,38 @@ int save_node(struct saving *saving, int fd)
 	return r;
 }
 
-/* A node that is left out gets no record, so its own check fails. */
-bool save_counts(const struct backup_options *options, const json_t *contents)
+/* The owner can copy the other keys by hand, but only a backup saves this one. */
+static bool lacks_mesh_key(const struct saving *saving)
 {
-	for (size_t i = 0; i < options->without.n; i++)
-		if (options->without.items[i][0] != '@')
+	struct command *command = saving->command;
+	struct cell_call *call = command_call(command);
+	struct mesh_state mesh;
+	char *noted;
+	size_t len;
+
+	if (!saving->options->no_keys || !*saving->node.gateway)
+		return false;
+	if (mesh_show(call, &mesh) < 0)
+		return true;
+	if (strcmp(mesh.holder, saving->node.node) != 0)
+		return false;
+	return record_loses_keys(saving->target) ||
+	       path_read(command_text(command, "%s/" NOTED_FILE, saving->node.statedir),
+			 PATH_MAX, cell_arena(call), &noted, &len, NULL) < 0 ||
+	       !strstr(noted, mesh.key);
+}
+
+/* A node that is left out gets no record, so its own check fails. */
+bool save_counts(const struct saving *saving)
+{
+	const struct opts_list *without = &saving->options->without;
+
+	for (size_t i = 0; i < without->n; i++)
+		if (without->items[i][0] != '@' &&
+		    !json_flag(json_object_get(saving->contents, "caches"),
+			       without->items[i]))
 			return false;
-	return !options->no_keys && !plan_gap(contents);
+	return !plan_gap(saving->contents) && !lacks_mesh_key(saving);
 }
 
 static void partial_warn(struct saving *saving)
@@ -513,9 +560,8 @@ static void partial_warn(struct saving *saving)
 
 	if (lacks)
 		backup_warn(saving->command, "the backup lacks %s%s", lacks,
-			    save_counts(saving->options, saving->contents)
-				    ? ""
-				    : ", so `cell health` does not count it");
+			    saving->target->counts ? ""
+						   : ", so `cell health` does not count it");
 }
 
 /* For `cell health --mesh --redundancy`. An older nucleus keeps no record. */
@@ -571,6 +617,7 @@ static int node_save(struct saving *saving, struct target *target)
 
 	save_verify(saving);
 	r = save_node(saving, target->fd) ?: target_finish(target, saving->contents);
+	target->counts = r == 0 && save_counts(saving);
 	if (r == 0)
 		r = record_make(target, saving->contents);
 	/* Only now, so that the cells are saved close together in time. */
@@ -578,7 +625,7 @@ static int node_save(struct saving *saving, struct target *target)
 		bar_step(&saving->bar, "waiting for", "deployed cells", 0);
 	pause_await(saving->command, saving->awaited);
 	out_progress_end(&saving->bar.line);
-	if (r == 0 && save_counts(saving->options, saving->contents))
+	if (r == 0 && saving->target->counts)
 		save_record(saving->command);
 	return r;
 }

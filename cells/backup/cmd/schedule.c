@@ -1,4 +1,6 @@
 /* cell backup --every and --schedule. The cell `backup` keeps and runs the schedule. */
+#include "../last.h"
+#include "record.h"
 #include "remote.h"
 
 #include "backup.cell.h"
@@ -161,11 +163,18 @@ static bool has_option(const struct backup_schedule *schedule, const char *start
 static const char *lacks_of(struct command *command, const struct backup_schedule *schedule)
 {
 	const char *lacks = NULL;
+	struct core_node_status node;
+	struct last_backup last;
 
-	for (size_t i = 0; i < schedule->n_words; i++)
-		if (name_left_out_by(schedule->words[i]))
-			lacks = lacks_add(command, lacks,
-					  name_left_out_by(schedule->words[i]));
+	if (schedule->tried_ms && core_status(command_call(command), &node) == 0 &&
+	    scheduled_read(&last, record_folder(command, node.statedir), schedule->tried_ms))
+		return *last.path ? command_text(command, "%s", last.path) : NULL;
+	for (size_t i = 0; i < schedule->n_words; i++) {
+		const char *word = schedule->words[i], *cell = text_after(word, "--without=");
+
+		if (cell || strcmp(word, NO_KEYS) == 0)
+			lacks = lacks_add(command, lacks, cell ?: word);
+	}
 	return lacks;
 }
 

@@ -1,5 +1,6 @@
 /* Where a backup goes: a file, a folder that keeps the last few, S3, or a command. */
 #include "keep.h"
+#include "record.h"
 #include "remote.h"
 
 #include <cell/cell.h>
@@ -148,18 +149,6 @@ static int stem_choose(struct target *target, const struct core_node_status *nod
 	return 0;
 }
 
-static const char *kind_mark(const struct target *target)
-{
-	const struct backup_options *options = target->options;
-	uint32_t kind = options->no_keys ? name_kind_add(0, KIND_KEYS) : 0;
-
-	for (size_t i = 0; i < options->without.n; i++)
-		kind = name_kind_add(kind, options->without.items[i]);
-	if (!kind)
-		return "";
-	return command_text(target->command, PARTIAL_MARK "%0*" PRIx32, KIND_DIGITS, kind);
-}
-
 static void name_choose(struct target *target, const char *folder)
 {
 	char text[sizeof "20261230-223500"];
@@ -168,9 +157,8 @@ static void name_choose(struct target *target, const char *folder)
 
 	(void)clock_gettime(CLOCK_REALTIME, &now);
 	(void)strftime(text, sizeof text, "%Y%m%d-%H%M%S", gmtime_r(&now.tv_sec, &utc));
-	target->path =
-		command_text(target->command, "%s/%s-%s.%03ld%s.tar", folder, target->stem,
-			     text, now.tv_nsec / 1000000, kind_mark(target));
+	target->path = command_text(target->command, "%s/%s-%s.%03ld.tar", folder,
+				    target->stem, text, now.tv_nsec / 1000000);
 }
 
 static int url_open(struct target *target, const char *url)
@@ -431,7 +419,7 @@ static void target_mark(struct target *target)
 		remote->name = name_mark(target->command, remote->name, strlen(remote->name));
 }
 
-int target_finish(struct target *target, const json_t *contents)
+static int store(struct target *target, const json_t *contents)
 {
 	int r;
 
@@ -445,6 +433,18 @@ int target_finish(struct target *target, const json_t *contents)
 	if (r < 0 || !target->options->keep)
 		return r;
 	return expired_remove(target);
+}
+
+int target_finish(struct target *target, const json_t *contents)
+{
+	const int r = store(target, contents);
+
+	/* A command that fails may have emptied its file. */
+	if (r < 0 && target->options->pipe)
+		record_replace(target, "");
+	if (r == 0 && contents)
+		record_schedule(target, contents);
+	return r;
 }
 
 void target_note(const struct target *target, const char *what, uint64_t bytes)

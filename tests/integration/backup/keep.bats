@@ -87,7 +87,7 @@ partial() {
 		cell -q backup "$option" --keep 1 "$1"
 	done
 	b2sum -c sums
-	[ "$(count "$2"/*.partial-*.tar)" = 2 ]
+	[ "$(count "$2"/*.tar)" = 3 ]
 }
 
 @test "a partial backup pushes no whole one out of a folder" {
@@ -98,11 +98,22 @@ partial() {
 	[ "$(count saves/*.tar)" = 1 ]
 }
 
+@test "--keep reads what a backup lacks from the file" {
+	install -D /dev/null "${home[1]}/state/notes/note"
+	cell -q backup --keep 2 saves
+	b2sum saves/*.tar >sums
+	cell -q backup --without notes "saves/${name[1]}-29990101-000000.000.tar"
+	cell -q backup cut.tar
+	head -c -2048 cut.tar >"saves/${name[1]}-29990102-000000.000.tar"
+	cell -q backup --keep 2 saves
+	b2sum -c sums
+}
+
 @test "a partial backup pushes no whole one out of a bucket, and must be named" {
 	bucket_start
 	partial "$bucket/saves" "$s3/bucket/saves"
 	run -2 cell restore "$bucket/saves"
-	[[ $output == *"newest backup"*.partial-*"add that name"* ]]
+	[[ $output == *"newest backup"*"add that name"* ]]
 	cell -q backup --keep 1 "$bucket/saves"
 	[ "$(count "$s3"/bucket/saves/*.tar)" = 1 ]
 }

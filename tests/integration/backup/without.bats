@@ -1,13 +1,18 @@
 #!/usr/bin/env bats
 # What `cell health --mesh --redundancy` says of a backup that lacks data, or is lost.
+# shellcheck disable=SC2154 # the libraries set them
 
 load mesh
+load ../s3/server
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	servers_new 1
 }
-teardown() { mesh_stop; }
+teardown() {
+	[ -z "${s3:-}" ] || s3_stop
+	mesh_stop
+}
 
 check_says() {
 	[[ $(cell health --mesh --redundancy --json | jq -c '.checks[] | select(.check == "backup")') == *"$1"* ]]
@@ -56,13 +61,80 @@ notes_make() { install -D /dev/null "${home[1]}/state/notes/note"; }
 	[[ $output == *"lacks the data of notes"* ]]
 }
 
-@test "a backup without keys does not count" {
+@test "a backup without keys counts, unless no backup has the mesh key" {
 	cell -q backup --no-keys node.tar
-	check_says 'lacks the keys'
+	check_says passing
 	run -0 cell backup --verify node.tar
 	[[ $output == *"lacks the keys"* && $output != *"is whole"* ]]
-	cp "$CELL_TOP/tests/formats/backup-last-partial-1" "${home[1]}/state/backup.shipped/last-partial"
+	cell -q mesh create
+	cell -q backup --force --no-keys node.tar
+	check_says 'only this node has the mesh key'
+	cell -q backup whole.tar
+	run -0 cell -q backup --force --no-keys node.tar
+	[[ $output != *"does not count"* ]]
+	check_says passing
+	cell -q backup --force --no-keys whole.tar
+	run -0 cell -q backup --force --no-keys node.tar
+	[[ $output == *"does not count"* ]]
+}
+
+@test "a backup without a cache counts" {
+	notes_make
+	install -D "$CELL_TOP/tests/formats/backup-last-partial-1" "${home[1]}/state/backup.shipped/last-partial"
 	check_says 'lacks the data of notes'
+	check_says 'state=cache'
+	mkdir "${home[1]}/state/thumbs"
+	printf '[cell]\nname = thumbs\nexec = /bin/true\nlabels = state=cache\n' >thumbs.cell
+	run ! cell -q run ./thumbs.cell
+	cell -q backup --without thumbs --without notes less.tar
+	check_says 'no backup'
+	run -0 cell -q backup --without thumbs node.tar
+	[[ $output != *"does not count"* ]]
+	check_says passing
+	run -0 cell -q backup --mesh --without thumbs mesh.tar
+	[[ $output != *"does not count"* ]]
+	check_says passing
+}
+
+# replaced WORDS...: they name the place of a backup
+replaced() {
+	cell -q backup "$@"
+	cell -q backup "$@"
+	cell -q backup --without notes --pipe 'cat >other.tar'
+	check_says passing
+	cell -q backup --without notes "$@"
+	check_says 'same place'
+}
+
+@test "a backup to the same place ends the credit of the last one" {
+	notes_make
+	s3_start
+	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
+	replaced --force "$bucket/node.tar"
+	replaced --force node.tar
+	replaced --pipe 'cat >piped.tar' --read-back 'cat piped.tar'
+	cell -q backup --mesh --force mesh.tar
+	cp mesh.tar copy.tar
+	cell -q backup --force mesh.tar
+	check_says 'same place'
+	cell -q backup --read-back 'cat copy.tar'
+	check_says passing
+	cp "$CELL_TOP/tests/formats/backup-last-2" "${home[1]}/state/backup.shipped/last"
+	check_says 'same place'
+}
+
+@test "a schedule keeps its warnings, and what its backup lacks, over a restart" {
+	mkdir saves
+	touch saves/lost.mesh-20200101-000000.000.tar
+	cell -q backup --mesh --every 1d saves
+	until_so 30 sh -c 'cell backup --schedule | grep "keep leaves"'
+	cell -q retire backup
+	cell -q run backup
+	[[ $(cell backup --schedule) == *"keep leaves"* ]]
+	touch "saves/${name[1]}.mesh-21000101-000000.000.tar"
+	sed "s/ada/${name[1]}/" "$CELL_TOP/tests/formats/backup-last-scheduled-1" >"${home[1]}/state/backup.shipped/last-scheduled"
+	run -0 cell backup --schedule
+	[[ $output == *"lacks the rows of the region 'us'"* ]]
 }
 
 @test "no other backup stands in for the lost file of a schedule" {
@@ -70,6 +142,8 @@ notes_make() { install -D /dev/null "${home[1]}/state/notes/note"; }
 	cell -q backup --mesh --every 1d saves
 	until_so 30 sh -c 'cell backup --schedule | grep "is whole"'
 	mv saves/*.tar "saves/${name[1]}.5e1f09c2.mesh-29990101-000000.000.tar"
+	run -8 cell health backup
+	touch "saves/${name[1]}.mesh-29990101-000000.000.tar"
 	run -8 cell health backup
 	cell -q backup --keep 1 saves
 	cell -q backup --mesh --keep 1 --without notes saves

@@ -85,7 +85,7 @@ TEST(the_oldest_backups_expire)
 	for (uint64_t keep = 1; keep <= 4; keep++) {
 		const char *names[] = { FIRST, SECOND, THIRD };
 
-		ck_assert_uint_eq(names_expired(names, 3, "n", THIRD, keep),
+		ck_assert_uint_eq(names_expired(names, 3, "n", THIRD, keep, NULL),
 				  keep < 3 ? 3 - keep : 0);
 		ck_assert_str_eq(names[0], FIRST);
 	}
@@ -95,7 +95,7 @@ TEST(the_new_backup_stays_if_the_clock_was_set_back)
 {
 	const char *names[] = { FIRST, SECOND, THIRD };
 
-	ck_assert_uint_eq(names_expired(names, 3, "n", FIRST, 2), 1);
+	ck_assert_uint_eq(names_expired(names, 3, "n", FIRST, 2, NULL), 1);
 	ck_assert_str_eq(names[0], SECOND);
 }
 
@@ -106,7 +106,7 @@ TEST(an_incomplete_backup_pushes_out_no_whole_one)
 {
 	const char *names[] = { FIRST, EARLY_GAP, SECOND, LATE_GAP };
 
-	ck_assert_uint_eq(names_expired(names, N(names), "n", LATE_GAP, 2), 1);
+	ck_assert_uint_eq(names_expired(names, N(names), "n", LATE_GAP, 2, NULL), 1);
 	ck_assert_str_eq(names[0], EARLY_GAP);
 }
 
@@ -114,39 +114,31 @@ TEST(a_folder_stands_for_no_backup_if_its_newest_is_incomplete)
 {
 	const char *names[] = { FIRST, EARLY_GAP, SECOND }, *name;
 
-	ck_assert_int_eq(names_newest(names, 2, &name, &err), CELL_INVALID_ARGUMENT);
-	ck_assert_int_eq(names_newest(names, 3, &name, &err), 0);
+	ck_assert_int_eq(names_newest(names, 2, NULL, &name, &err), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(names_newest(names, 3, NULL, &name, &err), 0);
 	ck_assert_str_eq(name, SECOND);
 }
 
-#define PARTIAL(day, kind) "n-202601" day "-120000.000" PARTIAL_MARK "0000000" kind
+#define DAY(day) "n-202601" day "-120000.000.tar"
 
 TEST(a_partial_backup_pushes_out_only_its_own_kind)
 {
-	const char *names[] = { FIRST, PARTIAL("04", "a") ".tar", PARTIAL("05", "b") ".tar",
-				PARTIAL("06", "b") INCOMPLETE_END,
-				PARTIAL("07", "a") ".tar" };
+	const char *names[] = { FIRST, DAY("04"), DAY("05"), DAY("07") };
+	json_auto_t *lacks =
+		json_pack("{ssssss}", DAY("04"), "a", DAY("05"), "b", DAY("07"), "a");
 
-	ck_assert_uint_eq(names_expired(names, N(names), "n", names[4], 1), 1);
-	ck_assert_str_eq(names[0], PARTIAL("04", "a") ".tar");
+	ck_assert_uint_eq(names_expired(names, N(names), "n", names[3], 1, lacks), 1);
+	ck_assert_str_eq(names[0], DAY("04"));
 }
 
 TEST(a_folder_stands_for_a_partial_backup_only_if_all_lack_the_same)
 {
-	const char *names[] = { FIRST, PARTIAL("04", "a") ".tar", PARTIAL("05", "a") ".tar" },
-		   *name;
+	const char *names[] = { FIRST, DAY("04"), DAY("05") }, *name;
+	json_auto_t *lacks = json_pack("{ssss}", DAY("04"), "a", DAY("05"), "a");
 
-	ck_assert_int_eq(names_newest(names, 3, &name, &err), CELL_INVALID_ARGUMENT);
-	ck_assert_int_eq(names_newest(names + 1, 2, &name, &err), 0);
+	ck_assert_int_eq(names_newest(names, 3, lacks, &name, &err), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(names_newest(names + 1, 2, lacks, &name, &err), 0);
 	ck_assert_str_eq(name, names[2]);
-}
-
-/* Stored names have it. */
-TEST(the_kind_of_a_partial_backup_stays_the_same)
-{
-	ck_assert_uint_eq(name_kind_add(0, "a"), 0xe40c292c);
-	ck_assert_uint_eq(name_kind_add(name_kind_add(0, "a"), "b"),
-			  name_kind_add(name_kind_add(0, "b"), "a"));
 }
 
 TEST(other_files_neither_expire_nor_count)
@@ -160,7 +152,7 @@ TEST(other_files_neither_expire_nor_count)
 				"n.mesh-20250101-000000.000.tar",
 				"notes.tar" };
 
-	ck_assert_uint_eq(names_expired(names, N(names), "n", THIRD, 2), 1);
+	ck_assert_uint_eq(names_expired(names, N(names), "n", THIRD, 2, NULL), 1);
 	ck_assert_str_eq(names[0], FIRST);
 }
 

@@ -16,6 +16,17 @@ lacks_us() {
 }
 has_tried() { [ "$(cell backup --schedule --json | jq .last)" != null ]; }
 
+# The node seems to have keys of personal data, but their cell cannot save them.
+incomplete_make() {
+	local keys=${home[2]}/state/security.shipped/keys said
+	install -D /dev/null "$keys"
+	mesh_on 2 cell -q disable security
+	said=$(mesh_on 2 cell -q backup --force gap.tar 2>&1) || true
+	rm "$keys"
+	mesh_on 2 cell -q enable security
+	[[ $said == *"is incomplete"* ]]
+}
+
 # An election may fail the first backup, and the next would come ten minutes later.
 schedule_works() {
 	cell -q backup --mesh --every 1d backups || return
@@ -42,11 +53,13 @@ schedule_works() {
 	until_so 60 complains 1 "the region 'us' has no backup" --mesh --redundancy
 	until_so 60 complains 1 "three nodes with region=us" --mesh --redundancy
 	until_so 60 prints 1 eval "cell health --mesh --redundancy | grep -c region=us"
+	[[ $(cell backup --schedule) == *"is partial: it lacks the rows of the region 'us'"* ]]
 	cp backups/*.tar eu.tar
 	run -1 grep -q MARK-US eu.tar
 	run -0 cell backup --verify eu.tar
 	[[ $output == *"lacks the rows of the region 'us'"* && $output != *"eu.tar' is whole"* ]]
-	until_so 120 mesh_on 2 cell -q backup --no-keys partial.tar
+	until_so 120 mesh_on 2 cell -q backup --without gateway partial.tar
+	until_so 120 incomplete_make
 	complains 2 "the region 'us' has no backup" --mesh --redundancy
 	run -0 until_so 120 mesh_on 2 cell backup --mesh us.tar
 	[[ $output == *"region eu"* ]]
