@@ -275,3 +275,56 @@ int handmade_list(struct driver_provision *p, const char **ret_objects)
 		*ret_objects = pg_text(found, 0, 0);
 	return r;
 }
+
+/* ---- what would go with an index or a constraint of Cell ---- */
+
+/* Each row has a setting, the statement that removes it, and the name of its object or ''. */
+#define SETTINGS_SQL                                                                            \
+	"WITH t (id) AS (SELECT $1::text::regclass), "                                          \
+	"o (class, id, name, words, target) AS (SELECT c.tableoid, c.oid, relname, 'index', "   \
+	"'INDEX ' || c.oid::regclass FROM t JOIN pg_index ON indrelid = t.id "                  \
+	"JOIN pg_class c ON c.oid = indexrelid UNION ALL SELECT k.tableoid, oid, conname, "     \
+	"'constraint', format('CONSTRAINT %I ON %s', conname, t.id) FROM t "                    \
+	"JOIN pg_constraint k ON conrelid = t.id), "                                            \
+	"s (what, remedy, name) AS (SELECT format('the comment on %s %s', words, name), "       \
+	"format('COMMENT ON %s IS NULL', target), name::text FROM o JOIN pg_description "       \
+	"ON (classoid, objoid) = (class, id) WHERE description <> " DDL_MARK " UNION ALL "      \
+	"SELECT what, format('ALTER TABLE %s %s', id, undo), '' FROM t JOIN pg_index "          \
+	"ON indrelid = id, LATERAL (VALUES "                                                    \
+	"('its replica identity', 'REPLICA IDENTITY DEFAULT', indisreplident), "                \
+	"('its CLUSTER index', 'SET WITHOUT CLUSTER', indisclustered)) v (what, undo, is_set) " \
+	"WHERE is_set) "
+
+int handmade_settings_read(struct driver_provision *p, const char **ret)
+{
+	const struct pg_result *found;
+	int r = handmade_ask(p,
+			     SETTINGS_SQL "SELECT coalesce(json_agg(s), '[]')::text FROM s",
+			     (const char *[]){ "", "", "" }, &found);
+
+	if (r)
+		return r;
+	*ret = cell_arena_strdup(cell_arena(p->call), pg_text(found, 0, 0));
+	return *ret ? 0 : cell_refuse(p->call, -ENOMEM, "a statement");
+}
+
+/* A comment may go with its object. */
+int handmade_settings_check(struct driver_provision *p, const char *before)
+{
+	const struct pg_result *found;
+	int r = handmade_ask(
+		p,
+		SETTINGS_SQL
+		"SELECT string_agg(what, ', '), string_agg(remedy, '; ') FROM "
+		"json_to_recordset($2::text::json) was (what text, remedy text, name text) "
+		"WHERE what NOT IN (SELECT what FROM s) "
+		"AND (name = '' OR name IN (SELECT name::text FROM o))",
+		(const char *[]){ before, "", "" }, &found);
+
+	if (r || !*pg_text(found, 0, 0))
+		return r;
+	return driver_provision_refuse(
+		p, "", "table",
+		"table %s would lose %s, which Cell did not make; to do without, run `%s`",
+		p->after->told->name, pg_text(found, 0, 0), pg_text(found, 0, 1));
+}

@@ -11,6 +11,11 @@ int handmade_check(struct driver_provision *p, const struct migration *migration
 /* List the objects of others that a copy of the table would lack; or "". */
 int handmade_list(struct driver_provision *p, const char **ret_objects);
 
+/* Before the steps: the settings that others have given to indexes and constraints. */
+int handmade_settings_read(struct driver_provision *p, const char **ret);
+/* After them: refuse if one of those is gone. */
+int handmade_settings_check(struct driver_provision *p, const char *before);
+
 struct handmade_verdict {
 	const char *why_not; /* if the step is to be left out; else NULL */
 	bool marks_default;  /* call handmade_mark_default() after the step */

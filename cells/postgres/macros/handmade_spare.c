@@ -4,6 +4,7 @@
 #include "../sql/ddl_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/personal.h>
 #include <cell/internal/table/rules.h>
 
 /* The columns of the queries below. They find what is in the place of a step's object. */
@@ -30,17 +31,17 @@ static const char reference_sql[] =
 	") AND $3 IN ('', '\"' || conname || '\"') "
 	"ORDER BY own DESC NULLS LAST, serves";
 
-/* A default cannot have a comment, so its mark is a COALESCE with one argument. */
+/* A default cannot have a comment, so its mark is a condition that always holds. */
 static const char default_sql[] =
 	"SELECT 'default of ' || attname, format('ALTER TABLE %s ALTER %I %s', attrelid::regclass, "
-	"attname, $3::text), (SELECT pg_get_expr(adbin, adrelid) ~ '^COALESCE[(]([^,'']|''[^'']*'')*[)]$' "
-	"FROM pg_attrdef WHERE (adrelid, adnum) = (attrelid, attnum)), true " COLUMN_SQL
-	" AND atthasdef";
+	"attname, $3::text), (SELECT strpos(pg_get_expr(adbin, adrelid), quote_literal(" DDL_MARK
+	") || '::text IS NOT NULL') > 0 FROM pg_attrdef "
+	"WHERE (adrelid, adnum) = (attrelid, attnum)), true " COLUMN_SQL " AND atthasdef";
 
 static const char default_mark_sql[] =
-	"SELECT format('ALTER TABLE %s ALTER %I SET DEFAULT COALESCE(%s)', adrelid::regclass, $2, "
-	"pg_get_expr(adbin, adrelid)) FROM pg_attrdef "
-	"WHERE (adrelid, adnum) = (SELECT attrelid, attnum " COLUMN_SQL ")";
+	"SELECT format('ALTER TABLE %s ALTER %I SET DEFAULT CASE WHEN %L::text IS NOT NULL "
+	"THEN %s END', adrelid::regclass, $2, " DDL_MARK ", pg_get_expr(adbin, adrelid)) "
+	"FROM pg_attrdef WHERE (adrelid, adnum) = (SELECT attrelid, attnum " COLUMN_SQL ")";
 
 static const char not_null_sql[] =
 	"SELECT 'NOT NULL of ' || attname, format('ALTER TABLE %s ALTER %I DROP NOT NULL', "
@@ -112,33 +113,40 @@ static int statement_run(struct driver_provision *p, const char *text, const cha
 			  cell_arena_strdup(cell_arena(p->call), pg_text(found, 0, 0)));
 }
 
-/* Whether Cell may replace a default that is there, and has no mark. */
-static int default_is_declared(struct driver_provision *p, const struct schema_column *before,
-			       const struct schema_column *after, bool *ret)
+static int leave_out(struct driver_provision *p, struct handmade_verdict *verdict,
+		     const char *why)
 {
-	const char *name = after->told->name;
-	int r = 0;
-
-	*ret = false;
-	/* It may have been there first, so it only gives way to another. */
-	if (p->is_adopted && ddl_has_default(before) != ddl_has_default(after))
-		return 0;
-	/* A new type may have set it already. */
-	if (ddl_has_default(after))
-		r = handmade_default_is(p, name, after, ret);
-	if (r || *ret || !ddl_has_default(before))
-		return r;
-	return handmade_default_is(p, name, before, ret);
+	verdict->why_not = why;
+	return why ? 0 : cell_refuse(p->call, -ENOMEM, "a message");
 }
 
+/* The column has the default that the struct is about to declare. */
+static int default_share(struct driver_provision *p, const struct schema_column *before,
+			 const char *name, struct handmade_verdict *verdict)
+{
+	const char *fate = "it stays yours";
+
+	/* A new type has set it already. */
+	if (!p->is_adopted && ddl_has_default(before))
+		return 0;
+	if (!p->is_adopted)
+		fate = "from now on it goes when the struct loses it";
+	return leave_out(
+		p, verdict,
+		cell_macro_printf(p->work,
+				  "column %s of table %s has that default already; %s", name,
+				  p->after->told->name, fate));
+}
+
+/* Cell's default is the one with the mark, or in a table of Cell the declared one. */
 static int default_find(struct driver_provision *p, const struct schema_column *before,
 			const struct schema_column *after, const struct pg_result **ret,
-			bool *ret_needs_mark)
+			struct handmade_verdict *verdict)
 {
 	struct strbuf change = strbuf_new(cell_arena(p->call));
-	const char *args[] = { after->told->name, "DROP DEFAULT", "" };
+	const char *name = after->told->name, *args[] = { name, "DROP DEFAULT", "" };
 	const struct pg_result *found;
-	bool is_declared;
+	bool is_same = false;
 	int r;
 
 	if (!ddl_has_default(before) && !ddl_has_default(after))
@@ -152,11 +160,16 @@ static int default_find(struct driver_provision *p, const struct schema_column *
 	if (r)
 		return r;
 	if (!pg_rows(found) || pg_integer(found, 0, IS_OWN)) {
-		*ret_needs_mark = p->is_adopted;
+		verdict->marks_default = p->is_adopted;
 		return 0;
 	}
-	r = default_is_declared(p, before, after, &is_declared);
-	if (r || is_declared)
+	if (ddl_has_default(after))
+		r = handmade_default_is(p, name, after, &is_same);
+	if (r || is_same)
+		return r ?: default_share(p, before, name, verdict);
+	if (ddl_has_default(before) && !p->is_adopted)
+		r = handmade_default_is(p, name, before, &is_same);
+	if (r || is_same)
 		return r;
 	return handmade_ask(p, default_sql, args, ret);
 }
@@ -179,7 +192,7 @@ static int not_null_find(struct driver_provision *p, const char *name,
 }
 
 /* An adopted table keeps its keys. The struct's new key needs a unique index there. */
-static int key_spare(struct driver_provision *p, const char **ret_why)
+static int key_spare(struct driver_provision *p, struct handmade_verdict *verdict)
 {
 	int r = provision_check_key(p, 0);
 
@@ -187,11 +200,40 @@ static int key_spare(struct driver_provision *p, const char **ret_why)
 		return r;
 	if (p->is_refused)
 		return CELL_FAILED_PRECONDITION;
-	*ret_why = cell_macro_printf(
-		p->work,
-		"changed the struct's key; the adopted table %s keeps its old key too",
-		p->after->told->name);
-	return *ret_why ? 0 : cell_refuse(p->call, -ENOMEM, "a message");
+	return leave_out(
+		p, verdict,
+		cell_macro_printf(
+			p->work,
+			"changed the struct's key; the adopted table %s keeps its old key too",
+			p->after->told->name));
+}
+
+/* A new member adopts the column of its name, unless Cell would have to fill that. */
+static int column_spare(struct driver_provision *p, const struct table_column *column,
+			struct handmade_verdict *verdict)
+{
+	const struct ddl_place place = provision_place(p);
+	const struct fact *fact;
+	struct fact *facts;
+	size_t n;
+	int r;
+
+	if (*column->computed || column->encrypted ||
+	    personal_is_member(p->after->told, column->name))
+		return 0;
+	r = catalog_facts(p->call, p->session->connection, place.schema, place.name, &facts,
+			  &n);
+	if (r)
+		return r;
+	fact = fact_find(facts, n, column->name);
+	if (!fact)
+		return 0;
+	provision_check_column(p, column, fact);
+	if (p->is_refused)
+		return CELL_FAILED_PRECONDITION;
+	return leave_out(p, verdict,
+			 cell_macro_printf(p->work, "adopted column %s of table %s",
+					   column->name, place.name));
 }
 
 int handmade_spare(struct driver_provision *p, const struct migration *m,
@@ -216,8 +258,7 @@ int handmade_spare(struct driver_provision *p, const struct migration *m,
 		r = reference_find(p, m->after, step->after, &found);
 		break;
 	case MIGRATION_SET_FALLBACK:
-		r = default_find(p, ddl_before(m, step), ddl_after(m, step), &found,
-				 &ret->marks_default);
+		r = default_find(p, ddl_before(m, step), ddl_after(m, step), &found, ret);
 		break;
 	case MIGRATION_SET_REQUIRED:
 		/* Cell may have made a computed column anew, with its NOT NULL. */
@@ -228,9 +269,10 @@ int handmade_spare(struct driver_provision *p, const struct migration *m,
 	case MIGRATION_SET_NULLABLE:
 		r = not_null_find(p, ddl_after(m, step)->told->name, &found);
 		break;
+	case MIGRATION_ADD_COLUMN: r = column_spare(p, ddl_after(m, step)->told, ret); break;
 	case MIGRATION_CHANGE_KEY:
 		if (p->is_adopted)
-			r = key_spare(p, &ret->why_not);
+			r = key_spare(p, ret);
 		break;
 	default: break;
 	}
@@ -241,9 +283,9 @@ int handmade_spare(struct driver_provision *p, const struct migration *m,
 			p, step->member, step->macro,
 			"the %s differs, and Cell did not make it; to replace it, run `%s`",
 			pg_text(found, 0, OBJECT), pg_text(found, 0, REMOVAL));
-	ret->why_not = cell_macro_printf(p->work,
-					 "kept the %s of table %s; to change that, run `%s`",
-					 pg_text(found, 0, OBJECT), p->after->told->name,
-					 pg_text(found, 0, REMOVAL));
-	return ret->why_not ? 0 : cell_refuse(p->call, -ENOMEM, "a message");
+	return leave_out(p, ret,
+			 cell_macro_printf(
+				 p->work, "kept the %s of table %s; to change that, run `%s`",
+				 pg_text(found, 0, OBJECT), p->after->told->name,
+				 pg_text(found, 0, REMOVAL)));
 }

@@ -47,6 +47,9 @@ static inline struct ddl_place provision_place(const struct driver_provision *p)
 int provision_has_unique_index(struct driver_provision *p, const struct schema_key *key,
 			       bool *ret);
 
+/* Refuse if the member DECLARED does not fit the column FACT. NULL is a missing column. */
+void provision_check_column(struct driver_provision *p, const struct table_column *declared,
+			    const struct fact *fact);
 /* Refuse if the adopted table lacks a unique index for key I of AFTER. */
 int provision_check_key(struct driver_provision *p, size_t i);
 

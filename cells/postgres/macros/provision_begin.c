@@ -15,7 +15,7 @@ static const char *names_of(struct driver_provision *p, const struct schema_key 
 	return strbuf_text(&sql);
 }
 
-static void adopt_column(struct driver_provision *p, const struct table_column *declared,
+void provision_check_column(struct driver_provision *p, const struct table_column *declared,
 			 const struct fact *fact)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
@@ -186,7 +186,7 @@ static int adopt(struct driver_provision *p, const struct fact *facts, size_t n_
 	for (size_t i = 0; i < p->after->n_columns; i++) {
 		const struct table_column *declared = p->after->columns[i].told;
 
-		adopt_column(p, declared, fact_find(facts, n_facts, declared->name));
+		provision_check_column(p, declared, fact_find(facts, n_facts, declared->name));
 	}
 	adopt_others(p, facts, n_facts);
 	if (p->is_refused)

@@ -164,7 +164,8 @@ int provision_count(struct driver_provision *p, struct migration *migration)
 int provision_change(struct driver_provision *p, const struct migration *migration,
 		     struct driver_view *, struct driver_view *to)
 {
-	int r = handmade_check(p, migration);
+	const char *settings = NULL;
+	int r = handmade_check(p, migration) ?: handmade_settings_read(p, &settings);
 
 	for (size_t i = 0; !r && i < migration->n_steps; i++)
 		r = take_step(p, migration, &migration->steps[i]);
@@ -173,5 +174,7 @@ int provision_change(struct driver_provision *p, const struct migration *migrati
 			r = reseal_nested(
 				p->session, to,
 				&migration->after->columns[migration->steps[i].after], NULL);
-	return r ? r : provision_partition(p);
+	if (r)
+		return r;
+	return provision_partition(p) ?: handmade_settings_check(p, settings);
 }

@@ -126,6 +126,7 @@ static const char settings_sql[] =
 	"('its storage settings', reloptions IS NOT NULL OR reltablespace <> "
 	"(SELECT reltablespace FROM pg_class WHERE oid = $1::text::regclass)), "
 	"('its replica identity', relreplident <> 'd'), "
+	"('its owner', relowner <> quote_ident(current_user)::regrole), "
 	"('its comment', obj_description(oid, 'pg_class') <> '')) s (what, is_lost) "
 	"WHERE oid = $2::text::regclass AND is_lost) lost";
 

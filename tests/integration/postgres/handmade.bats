@@ -215,18 +215,19 @@ key='[[postgres::key]] int32_t id;'
 	sql "CREATE ROLE reader; CREATE ROLE other; GRANT SELECT ON bill TO reader WITH GRANT OPTION;
 		GRANT UPDATE (a) ON bill TO PUBLIC; ALTER DEFAULT PRIVILEGES GRANT DELETE ON TABLES TO other;
 		ALTER TABLE bill ALTER a SET NOT NULL, ALTER b SET DEFAULT 3, SET (fillfactor = 50);
-		COMMENT ON COLUMN bill.b IS 'days'"
-	before=$(grants)
+		COMMENT ON COLUMN bill.b IS 'days'; ALTER TABLE bill OWNER TO other"
 	run ! build "$members" '(shard_by = "id")'
-	for lost in 'NOT NULL of a' 'default of b' 'comment of b' 'storage settings'; do [[ $output == *"$lost"* ]]; done
-	sql 'ALTER TABLE bill ALTER a DROP NOT NULL, ALTER b DROP DEFAULT, RESET (fillfactor); COMMENT ON COLUMN bill.b IS NULL'
+	for lost in 'NOT NULL of a' 'default of b' 'comment of b' 'storage settings' owner; do [[ $output == *"$lost"* ]]; done
+	sql 'ALTER TABLE bill ALTER a DROP NOT NULL, ALTER b DROP DEFAULT, RESET (fillfactor); COMMENT ON COLUMN bill.b IS NULL;
+		ALTER TABLE bill OWNER TO CURRENT_USER'
+	before=$(grants)
 	build "$members" '(shard_by = "id")'
 	[ "$(grants)" = "$before" ]
 }
 
 @test "an adopted table loses only the defaults that Cell has set, as format 1 marks them" {
 	sql "CREATE TABLE bill (id int PRIMARY KEY, a int NOT NULL, b text NOT NULL, c int NOT NULL DEFAULT 3,
-		d int NOT NULL DEFAULT COALESCE(NULL, 4))"
+		d int NOT NULL DEFAULT COALESCE(4))"
 	defaults() { sql "SELECT string_agg(attname, ' ') FROM pg_attribute WHERE attrelid = 'bill'::regclass AND atthasdef"; }
 	plain="$key int32_t a; const char *b; int32_t c; int32_t d;"
 	build "$plain"
@@ -236,6 +237,38 @@ key='[[postgres::key]] int32_t id;'
 			[[postgres::default(3)]] int32_t c; [[postgres::default(4)]] int32_t d;"
 		[ "$(sql 'DELETE FROM bill; INSERT INTO bill VALUES (1) RETURNING *')" = "1|1|$text|3|4" ]
 	done
+	run -0 build "$key int32_t a; const char *b; [[postgres::default(7)]] int32_t c; int32_t d;"
+	[[ $output == *'kept the default of c'* ]]
 	build "$plain bool has_n; int32_t n;"
 	[ "$(defaults)" = 'c d' ]
+	[ "$(sql "INSERT INTO bill VALUES (2, 2, '') RETURNING c")" = 3 ]
+}
+
+@test "a key or an index of Cell does not take the settings of others along" {
+	build "$key int32_t a; [[postgres::unique]] int32_t b;"
+	sql "ALTER TABLE bill CLUSTER ON bill_pkey, REPLICA IDENTITY USING INDEX bill_b_key;
+		COMMENT ON CONSTRAINT bill_pkey ON bill IS 'mine'; COMMENT ON INDEX bill_b_key IS 'goes'"
+	other="$key [[postgres::key]] int32_t a; int32_t b;"
+	run ! build "$other"
+	for lost in 'replica identity' CLUSTER 'constraint bill_pkey'; do [[ $output == *"$lost"* ]]; done
+	[[ $output != *bill_b_key* ]]
+	advice_follow
+	build "$other"
+}
+
+@test "a new member adopts the column that its table has" {
+	sql "CREATE TABLE bill (id int PRIMARY KEY, note text); INSERT INTO bill VALUES (1, 'kept')"
+	build "$key"
+	run ! build "$key bool has_note; int32_t note;"
+	[[ $output == *'and text in table'* ]]
+	run -0 build "$key bool has_note; const char *note;"
+	[[ $output == *'adopted column note'* ]]
+	[ "$(sql 'SELECT note FROM bill')" = kept ]
+}
+
+@test "a default of Cell's table that the struct declares later is taken over with a word" {
+	build "$key int32_t a;"
+	sql 'ALTER TABLE bill ALTER a SET DEFAULT 3'
+	run -0 build "$key [[postgres::default(3)]] int32_t a;"
+	[[ $output == *'goes when the struct loses it'* ]]
 }
