@@ -408,6 +408,8 @@ static int steps_list(struct listing *listing, const struct live *live,
 			change.rows = rows_count(live, m.before->columns[step->before].told);
 			change.is_final = true;
 		}
+		/* Only an empty table gets its old key again. */
+		change.is_final |= step->kind == MIGRATION_CHANGE_KEY;
 		change.is_final |= breaks_stable_sql(listing, live, &m, step);
 		if (!change.rows && !all_rows)
 			all_rows = rows_count(live, NULL);

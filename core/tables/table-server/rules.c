@@ -130,7 +130,8 @@ static bool columns_restore(struct restoring *it)
 		is->secret = wanted->secret;
 		is->encrypted = wanted->encrypted;
 		is->serial = wanted->serial;
-		is->nullable |= wanted->nullable;
+		/* The other version may still write NULL. */
+		is->nullable = wanted->nullable || (is->nullable && it->scope->is_mixed);
 		if (migration_widens(is, wanted)) {
 			is->type = wanted->type;
 			is->native = wanted->native;
@@ -323,6 +324,7 @@ int rules_restore(struct derived *ret, struct rules_pair pair,
 		r = interim_derive(ret, pair.now, pair.wanted, arena);
 	if (r < 0 || ret->schema)
 		return r;
+	it.table.key = it.wanted->key;
 	regions_restore(&it);
 	if (columns_restore(&it) && indexes_restore(&it) && checks_restore(&it) &&
 	    references_restore(&it) && entries_restore(&it))

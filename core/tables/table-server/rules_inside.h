@@ -101,6 +101,11 @@ int rules_change_add(struct cell_call *call, const struct past *now, struct tabl
 int rules_table_change(struct cell_call *call, const char *program, const struct past *now,
 		       struct table_table next);
 
+/* ---- rules_nulls.c ---- */
+
+/* Refuse if REQUEST would replace a NULL with a default. Waits. */
+int rules_nulls_check(struct cell_call *call, const struct macro_provision_request *request);
+
 /* ---- rules_move.c ---- */
 
 struct moves {

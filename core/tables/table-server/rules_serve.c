@@ -238,6 +238,12 @@ int rules_caller_check(struct cell_call *call)
 	return 0;
 }
 
+static int restored_migrate(struct cell_call *call,
+			    const struct macro_provision_request *request)
+{
+	return rules_nulls_check(call, request) ?: rules_migrate(call, request);
+}
+
 int rules_apply(struct cell_call *call, const char *program, struct rules_pair pair,
 		const struct rules_scope *scope)
 {
@@ -247,7 +253,7 @@ int rules_apply(struct cell_call *call, const char *program, struct rules_pair p
 
 	if (next.schema)
 		r = rules_declared_add(call, next.schema->told, &request)
-			    ?: rules_migrate(call, &request);
+			    ?: restored_migrate(call, &request);
 	schema_free(next.schema);
 	return r;
 }
@@ -277,7 +283,7 @@ static int migrate_partly(struct cell_call *call, const struct ops_rules_request
 
 	for (size_t i = 0; i < all->n_declared; i++) {
 		one.declared = &all->declared[i];
-		if (rules_migrate(call, &one) < 0 && !first.code)
+		if (restored_migrate(call, &one) < 0 && !first.code)
 			first = *cell_error(call);
 	}
 	if (!first.code)
@@ -297,7 +303,7 @@ static int restore(struct cell_call *call, void *, const struct ops_rules_reques
 		r = cell_append(call, out->n_tables, out->tables, request.declared[i].name);
 	if (r < 0 || in->only_compare || !request.n_declared)
 		return r;
-	r = rules_migrate(call, &request);
+	r = restored_migrate(call, &request);
 	/* During a rollout, the refusal may still stop the version. Then nothing must change.
 	 */
 	if (r != CELL_FAILED_PRECONDITION || in->is_mixed)

@@ -164,7 +164,7 @@ int rules_migrate(struct cell_call *call, const struct macro_provision_request *
 	if (done.status)
 		return cell_refuse(call, cell_status_from_wire(done.status), "%s",
 				   done.n_diagnostics ? done.diagnostics[0].text : "refused");
-	for (size_t i = 0; i < done.n_changes; i++)
+	for (size_t i = 0; !request->only_check && i < done.n_changes; i++)
 		cell_log(CELL_LOG_INFO, "table", "rule_restored", "of=%s change=\"%s\"",
 			 request->program,
 			 cell_log_quote(quoted, sizeof quoted, done.changes[i]));

@@ -88,6 +88,7 @@ has_index() { cell -q db scan "$item" --index name >/dev/null 2>&1; }
 lacks_index() { ! has_index; }
 value() { cell db get "$item" "$1" --json | jq -r ".$2"; }
 plan() { run -0 site_deploy --plan "$@"; }
+fails_health() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 
 # refused: the deploy changes nothing, and advises no --force
 refused() {
@@ -415,5 +416,37 @@ announcement_lose() {
 		cell db apply-rules "$item" shop
 	fi
 	until_so 60 lacks_column qty
+	until_so 60 cell -q health
+}
+
+@test "a column is required again after an undo, and no NULL is replaced for that" {
+	shop_change "$qty_default"
+	site_deploy -q
+	shop_change 's/\[\[db::default(0)\]\] int32_t qty/bool has_qty; int32_t qty/; /total/d'
+	site_deploy -q --accept old-version
+	cell -q db put "$item" id=4 name=cy
+	run -0 site_undo
+	says "1 row has NULL in 'qty'"
+	until_so 60 fails_health "1 row has NULL in 'qty'"
+	[ "$(value 4 qty)" = null ]
+	cell -q db put "$item" id=4 name=cy qty=8
+	until_so 90 cell -q health
+	cell -q db put "$item" id=5 name=di
+	[ "$(value 5 qty)" = 0 ]
+}
+
+@test "an undo gives an empty table its old key" {
+	keyed() { echo "s|/\\* functions \\*/|struct [[db::table]] pair { [[db::key]] int64_t a; $1 int64_t b; };|"; }
+	shop_try "$(keyed '')"
+	site_deploy -q
+	shop_try "$(keyed '[[db::key]]')"
+	plan --accept old-version
+	says 'changed the key of table pair'
+	says 'undone'
+	site_deploy -q --accept old-version
+	site_undo --accept old-version
+	cell -q db put "$database:shop/pair" a=1 b=1
+	cell -q db put "$database:shop/pair" a=1 b=2
+	[ "$(cell db scan "$database:shop/pair" --json | jq -s 'flatten | length')" = 1 ]
 	until_so 60 cell -q health
 }
