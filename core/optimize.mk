@@ -7,12 +7,13 @@
 SMALL_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
-SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,deployed main pg/conf restored upgrade \
+SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed main partition pg/conf restored upgrade \
 	rpc/reseal rpc/triggers rpc/violation))
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
 	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files own_files retain rules* witness))
-SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history main store store_text)
+SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main store store_text \
+	roster/token roster/vote)
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These wait for the disk, and libraries do their hashing and packing.
@@ -21,8 +22,9 @@ SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/postgres/%.c,macros sql/ddl* sql/retype pg/connect) \
 	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
-	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate_judge migrate_print mode_check \
-	read read_* rename* schema_check signature* driver/provi*))
+	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate migrate_interim migrate_judge \
+	expression_type migrate_print mode_check read read_* rename* schema_check signature* \
+	driver/provi* driver/sweep driver/times))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup database deploy gateway postgres)
