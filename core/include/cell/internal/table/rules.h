@@ -1,7 +1,8 @@
 /*
- * A table gets back the rules of a declaration that it has had before: defaults, computed
- * values, checks, references, unique indexes, expiry, encryption, grants and regions. Its
- * columns, their types and all names stay, but a number that has become narrower is widened.
+ * A table gets back the rules of a declaration that it has had before: defaults, required
+ * columns, the key, computed values, checks, references, unique indexes, expiry, encryption,
+ * grants and regions. Its columns, their types and all names stay, but a number that has
+ * become narrower is widened.
  *
  * The result is a declaration that the table has never had, so an engine takes it as any
  * other migration. All nodes derive the same one, so a late second copy changes nothing.
