@@ -279,20 +279,26 @@ int handmade_list(struct driver_provision *p, const char **ret_objects)
 /* ---- what would go with an index or a constraint of Cell ---- */
 
 /* Each row has a setting, the statement that removes it, and the name of its object or ''. */
-#define SETTINGS_SQL                                                                            \
-	"WITH t (id) AS (SELECT $1::text::regclass), "                                          \
-	"o (class, id, name, words, target) AS (SELECT c.tableoid, c.oid, relname, 'index', "   \
-	"'INDEX ' || c.oid::regclass FROM t JOIN pg_index ON indrelid = t.id "                  \
-	"JOIN pg_class c ON c.oid = indexrelid UNION ALL SELECT k.tableoid, oid, conname, "     \
-	"'constraint', format('CONSTRAINT %I ON %s', conname, t.id) FROM t "                    \
-	"JOIN pg_constraint k ON conrelid = t.id), "                                            \
-	"s (what, remedy, name) AS (SELECT format('the comment on %s %s', words, name), "       \
-	"format('COMMENT ON %s IS NULL', target), name::text FROM o JOIN pg_description "       \
-	"ON (classoid, objoid) = (class, id) WHERE description <> " DDL_MARK " UNION ALL "      \
-	"SELECT what, format('ALTER TABLE %s %s', id, undo), '' FROM t JOIN pg_index "          \
-	"ON indrelid = id, LATERAL (VALUES "                                                    \
-	"('its replica identity', 'REPLICA IDENTITY DEFAULT', indisreplident), "                \
-	"('its CLUSTER index', 'SET WITHOUT CLUSTER', indisclustered)) v (what, undo, is_set) " \
+#define SETTINGS_SQL                                                                                       \
+	"WITH t (id) AS (SELECT $1::text::regclass), "                                                     \
+	"o (class, id, name, words, target) AS (SELECT c.tableoid, c.oid, relname, 'index', "              \
+	"'INDEX ' || c.oid::regclass FROM t JOIN pg_index ON indrelid = t.id "                             \
+	"JOIN pg_class c ON c.oid = indexrelid UNION ALL SELECT k.tableoid, oid, conname, "                \
+	"'constraint', format('CONSTRAINT %I ON %s', conname, t.id) FROM t "                               \
+	"JOIN pg_constraint k ON conrelid = t.id), "                                                       \
+	"s (what, remedy, name) AS (SELECT format('the comment on %s %s', words, name), "                  \
+	"format('COMMENT ON %s IS NULL', target), name::text FROM o JOIN pg_description "                  \
+	"ON (classoid, objoid) = (class, id) WHERE description <> " DDL_MARK " UNION ALL "                 \
+	"SELECT format('the %s of index %s', option_name, name), "                                         \
+	"format('ALTER %s RESET (%I)', target, option_name), name FROM o JOIN pg_class c "                 \
+	"ON (c.tableoid, c.oid) = (class, id), pg_options_to_table(reloptions) UNION ALL "                 \
+	"SELECT format('the tablespace of index %s', name), format('ALTER %s SET TABLESPACE pg_default', " \
+	"target), name FROM o JOIN pg_class c ON (c.tableoid, c.oid) = (class, id) "                       \
+	"WHERE reltablespace <> 0 UNION ALL "                                                              \
+	"SELECT what, format('ALTER TABLE %s %s', id, undo), '' FROM t JOIN pg_index "                     \
+	"ON indrelid = id, LATERAL (VALUES "                                                               \
+	"('its replica identity', 'REPLICA IDENTITY DEFAULT', indisreplident), "                           \
+	"('its CLUSTER index', 'SET WITHOUT CLUSTER', indisclustered)) v (what, undo, is_set) "            \
 	"WHERE is_set) "
 
 int handmade_settings_read(struct driver_provision *p, const char **ret)
@@ -308,7 +314,7 @@ int handmade_settings_read(struct driver_provision *p, const char **ret)
 	return *ret ? 0 : cell_refuse(p->call, -ENOMEM, "a statement");
 }
 
-/* A comment may go with its object. */
+/* A setting may go with its object. */
 int handmade_settings_check(struct driver_provision *p, const char *before)
 {
 	const struct pg_result *found;

@@ -218,7 +218,7 @@ static int column_spare(struct driver_provision *p, const struct table_column *c
 	size_t n;
 	int r;
 
-	if (*column->computed || column->encrypted ||
+	if (!p->is_adopted || *column->computed || column->encrypted ||
 	    personal_is_member(p->after->told, column->name))
 		return 0;
 	r = catalog_facts(p->call, p->session->connection, place.schema, place.name, &facts,

@@ -165,7 +165,7 @@ int provision_change(struct driver_provision *p, const struct migration *migrati
 		     struct driver_view *, struct driver_view *to)
 {
 	const char *settings = NULL;
-	int r = handmade_check(p, migration) ?: handmade_settings_read(p, &settings);
+	int r = driver_provision_check_drops(p, migration) ?: handmade_check(p, migration) ?: handmade_settings_read(p, &settings);
 
 	for (size_t i = 0; !r && i < migration->n_steps; i++)
 		r = take_step(p, migration, &migration->steps[i]);

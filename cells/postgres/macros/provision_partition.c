@@ -120,6 +120,7 @@ static const char settings_sql[] =
 	"('type or collation', (o.atttypid, o.atttypmod, o.attcollation) <> "
 	"(n.atttypid, n.atttypmod, n.attcollation)), "
 	"('storage settings', (o.attstorage, o.attcompression) <> (n.attstorage, n.attcompression)), "
+	"('statistics settings', o.attstattarget >= 0 OR o.attoptions IS NOT NULL), "
 	"('comment', col_description(o.attrelid, o.attnum) <> '')) s (what, is_lost) "
 	"WHERE o.attrelid = $2::text::regclass AND o.attnum > 0 AND is_lost "
 	"UNION ALL SELECT what FROM pg_class, LATERAL (VALUES "
@@ -147,7 +148,7 @@ static void put_grants(struct strbuf *sql, const char *from, const char *to)
 {
 	strbuf_put(
 		sql,
-		"FOR s IN SELECT format(verb, privilege_type, columns, '%s', CASE grantee WHEN 0 "
+		"DECLARE s text; BEGIN FOR s IN SELECT format(verb, privilege_type, columns, '%s', CASE grantee WHEN 0 "
 		"THEN 'PUBLIC' ELSE grantee::regrole::text END, CASE WHEN is_grantable THEN "
 		"'WITH GRANT OPTION' END) FROM (SELECT 'REVOKE %%s %%s ON %%s FROM %%s' verb, '' columns, "
 		"relacl acl FROM pg_class WHERE oid = '%s'::regclass UNION ALL "
@@ -156,7 +157,7 @@ static void put_grants(struct strbuf *sql, const char *from, const char *to)
 		"UNION ALL SELECT format('(%%I)', attname), attacl FROM pg_attribute "
 		"WHERE attrelid = '%s'::regclass AND NOT attisdropped) old) acls, aclexplode(acl) "
 		"WHERE grantee <> quote_ident(current_user)::regrole ORDER BY verb DESC "
-		"LOOP EXECUTE s; END LOOP; ",
+		"LOOP EXECUTE s; END LOOP; END; ",
 		to, to, from, from);
 }
 
@@ -166,7 +167,7 @@ static const char *copy_text(const struct driver_provision *p, const char *from,
 {
 	struct strbuf sql = strbuf_new(cell_arena(p->call)), columns = strbuf_new(sql.arena);
 
-	strbuf_put(&sql, "DO $cell$ DECLARE s text; BEGIN ");
+	strbuf_put(&sql, "DO $cell$ BEGIN ");
 	put_grants(&sql, from, to);
 	for (size_t i = 0; i < p->after->n_columns; i++) {
 		const struct table_column *declared = p->after->columns[i].told;

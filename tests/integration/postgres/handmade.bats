@@ -272,3 +272,24 @@ key='[[postgres::key]] int32_t id;'
 	run -0 build "$key [[postgres::default(3)]] int32_t a;"
 	[[ $output == *'goes when the struct loses it'* ]]
 }
+
+@test "an adopted table loses a column only by name, also an empty one" {
+	sql 'CREATE TABLE bill (id int PRIMARY KEY, note text); INSERT INTO bill VALUES (1, NULL)'
+	build "$key bool has_note; const char *note;"
+	run ! build "$key bool has_z; int32_t z;"
+	[[ $output == *'postgres::dropped("note")'* ]]
+	build "$key bool has_z; int32_t z;" ', postgres::dropped("note")'
+}
+
+@test "new partitions lose no tuning, and any name serves for a column" {
+	members="$key int32_t s;"
+	build "$members"
+	sql 'ALTER TABLE bill ALTER s SET STATISTICS 50, ALTER id SET (n_distinct = 5); ALTER INDEX bill_pkey SET (fillfactor = 60)'
+	run ! build "$members" '(shard_by = "id")'
+	[[ $output == *'statistics settings of s'* && $output == *'statistics settings of id'* ]]
+	sql 'ALTER TABLE bill ALTER s SET STATISTICS -1, ALTER id RESET (n_distinct)'
+	run ! build "$members" '(shard_by = "id")'
+	[[ $output == *'fillfactor of index bill_pkey'* ]]
+	advice_follow
+	build "$members" '(shard_by = "id")'
+}

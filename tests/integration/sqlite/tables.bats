@@ -35,6 +35,11 @@ apart='s/table]] card/table(shared = "cards")]] card/; s/sqlite::ref(.*)/sqlite:
 
 	build "$(more '[[sqlite::default(3)]] int32_t floor;')"
 	[ "$(sql 'SELECT remark, floor FROM account WHERE id = 7')" = 'stays|3' ]
+
+	sql 'UPDATE account SET remark = NULL'
+	build "$(more '[[sqlite::default(3)]] int32_t floor; bool has_remark; const char *remark;')"
+	run -1 build "$(more '[[sqlite::default(4)]] int32_t floor;')"
+	[[ $output == *'sqlite::dropped("remark")'* ]]
 }
 
 @test "a write to an adopted table loses nothing unseen" {

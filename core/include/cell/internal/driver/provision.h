@@ -98,6 +98,9 @@ int driver_provision_refuse(struct driver_provision *p, const char *member, cons
 /* Tell the user TEXT, once all has succeeded. Returns -ENOMEM if TEXT is NULL. */
 int driver_provision_changed(struct driver_provision *p, const char *text);
 
+/* Refuse if an adopted table would lose an empty column that `dropped` does not name. */
+int driver_provision_check_drops(struct driver_provision *p, const struct migration *migration);
+
 /* The default of `count`, by scans. */
 int driver_provision_count(struct driver_provision *p, struct migration *migration);
 
