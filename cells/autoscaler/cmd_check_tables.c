@@ -225,6 +225,7 @@ static void harm_find(const struct check *check, const struct table *old, struct
 		(void)interim_derive(&interim, old->schema, now->schema, arena);
 	(void)migration_harms(old->schema, interim.schema ?: now->schema, &now->harm);
 	now->lost_value = table_lost_value(check->command, old->schema, now->schema);
+	now->loses_null = table_loses_null(old->schema, now->schema);
 	now->advice = "";
 	if (migration_plan(&migration, old->schema, now->schema, NULL, arena) == 0)
 		now->advice = migration_advise(&migration, now->declared.ns, arena);
@@ -357,7 +358,7 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		if (answer.diagnostics[i].severity == MACRO_DIAGNOSTIC_SEVERITY_WARNING)
 			command_note(check->command, "warning: %s", answer.diagnostics[i].text);
 	for (struct table *table = check->next.at; table < end; table++) {
-		if (!table->harm.code || table->is_reported ||
+		if ((!table->harm.code && !table->loses_null) || table->is_reported ||
 		    !is_among(table, ns, replicated))
 			continue;
 		/* If the stable version has wider numbers or more enumerators, that counts as a harm too. */
@@ -368,6 +369,8 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 			table->n_unsearched++;
 		if (owner)
 			table->owner = owner;
+		if (!table->harm.code)
+			continue;
 		/* After `cell db replicate`, the old version fails already. */
 		if (!err && table->other_mode &&
 		    ask(check, database, table->other_mode, 1, &answer) == 0 && answer.status)

@@ -67,13 +67,14 @@ static const char *rows_text(struct command *command, uint64_t n)
 	return command_text(command, "%" PRIu64 " row%s", n, n == 1 ? "" : "s");
 }
 
-/* ---- back to a version with narrower numbers, or fewer enumerators ---- */
+/* ---- back to a version with narrower numbers, fewer enumerators, or no NULL ---- */
 
 /* Looks for one kind of value that an older version cannot read. */
 struct search {
 	size_t column;                         /* of the live table */
 	const struct table_column *old;        /* as that version has it */
 	const struct table_enum_value *wanted; /* NULL: a number that needs 64 bits */
+	bool wants_null; /* in place of either */
 	uint64_t n;
 	char hint[256]; /* how to find those rows */
 };
@@ -88,8 +89,8 @@ static bool search_matches(const struct search *search, struct value value)
 				return true;
 		return false;
 	}
-	if (value.kind == VALUE_NULL)
-		return false;
+	if (value.kind == VALUE_NULL || search->wants_null)
+		return value.kind == VALUE_NULL && search->wants_null;
 	if (search->wanted)
 		return value.integer == search->wanted->number;
 	if (value.kind == VALUE_UINT)
@@ -134,7 +135,9 @@ static int search_count(const struct live *live, struct search *search)
 	const char *name = live->schema->columns[search->column].told->name, *where;
 	struct command *command = live->command;
 
-	if (search->wanted)
+	if (search->wants_null)
+		where = command_text(command, "is_null(%s)", name);
+	else if (search->wanted)
 		where = command_text(command, "%s == %s", name, search->wanted->name);
 	else if (search->old->type == TABLE_COLUMN_TYPE_INT32)
 		where = command_text(command, "%s > %d || %s < %d", name, INT32_MAX, name,
@@ -166,6 +169,8 @@ static bool search_run(const struct live *live, struct search search, struct str
 			     cell_error(command_call(command))->text);
 		return false;
 	}
+	if (search.wants_null)
+		cause = "is NULL";
 	if (search.wanted)
 		cause = command_text(command, "%s %s", column->repeated ? "has" : "is",
 				     search.wanted->name);
@@ -207,11 +212,31 @@ const char *table_lost_value(struct command *command, const struct schema *old,
 	return NULL;
 }
 
+static bool loses_null(const struct table_column *now, const struct table_column *wanted)
+{
+	return now->nullable && !wanted->nullable && !wanted->repeated && !*wanted->computed;
+}
+
+bool table_loses_null(const struct schema *old, const struct schema *next)
+{
+	for (size_t i = 0; i < old->n_columns; i++) {
+		const int at = schema_column_by_number(next, old->columns[i].told->number);
+
+		if (at >= 0 && loses_null(old->columns[i].told, next->columns[at].told))
+			return true;
+	}
+	return false;
+}
+
 /* Returns as search_run(). */
 static bool column_check(const struct live *live, struct search search, struct strbuf *harms)
 {
 	const struct table_column *now = live->schema->columns[search.column].told;
+	const struct search nulls = { .column = search.column, .old = search.old, .wants_null = true };
 
+	/* If it cannot look, the rule fails health after the rollout. */
+	if (loses_null(now, search.old))
+		(void)search_run(live, nulls, harms);
 	if (migration_widens(search.old, now))
 		return search_run(live, search, harms);
 	for (size_t i = 0; search.old->type == TABLE_COLUMN_TYPE_ENUM && i < now->n_values;

@@ -22,6 +22,7 @@ struct table {
 	const char *lost_value; /* "GIFT of item.kind": the stable version has it; or NULL */
 	unsigned n_searched, n_unsearched; /* the databases, for such values */
 	const char *owner; /* a node that lets only its own deploys search; or NULL */
+	bool loses_null; /* it requires a column that is nullable in the stable version */
 	bool is_reported;
 };
 
@@ -47,6 +48,8 @@ bool tables_use(const struct tables *tables, const struct facts *engine);
 
 /* Whether each node has its own rows of TABLE. */
 bool table_is_local(const struct table *table);
+
+bool table_loses_null(const struct schema *old, const struct schema *next);
 
 /* The first enumerator or wide number of OLD that NEXT lacks, as for `lost_value`; or NULL.
  */

@@ -425,7 +425,9 @@ announcement_lose() {
 	shop_change 's/\[\[db::default(0)\]\] int32_t qty/bool has_qty; int32_t qty/; /total/d'
 	site_deploy -q --accept old-version
 	cell -q db put "$item" id=4 name=cy
-	run -0 site_undo
+	run -1 site_undo
+	says 'the filter is_null(qty) finds them'
+	run -0 site_undo --accept old-version
 	says "1 row has NULL in 'qty'"
 	until_so 60 fails_health "1 row has NULL in 'qty'"
 	[ "$(value 4 qty)" = null ]
