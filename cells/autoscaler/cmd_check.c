@@ -209,7 +209,7 @@ static int harms_judge(struct command *command, const struct options *o,
 			command_note(
 				command,
 				"warning: this version fails on rows with such a number, "
-				"and may misread such an enumerator");
+				"may misread such an enumerator, and reads NULL as zero");
 		if (harms->old_version.len || harms->fatal.len)
 			command_note(
 				command,

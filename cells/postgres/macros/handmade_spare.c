@@ -216,18 +216,21 @@ static int column_spare(struct driver_provision *p, const struct table_column *c
 	const struct fact *fact;
 	struct fact *facts;
 	size_t n;
-	int r;
+	int r = catalog_facts(p->call, p->session->connection, place.schema, place.name,
+			      &facts, &n);
 
-	if (!p->is_adopted || *column->computed || column->encrypted ||
-	    personal_is_member(p->after->told, column->name))
-		return 0;
-	r = catalog_facts(p->call, p->session->connection, place.schema, place.name, &facts,
-			  &n);
 	if (r)
 		return r;
 	fact = fact_find(facts, n, column->name);
 	if (!fact)
 		return 0;
+	if (!p->is_adopted || *column->computed || column->encrypted ||
+	    personal_is_member(p->after->told, column->name))
+		return driver_provision_refuse(
+			p, column->name, "",
+			"table %s has a column '%s' that Cell did not make; give the member "
+			"another name, or rename that column",
+			place.name, column->name);
 	provision_check_column(p, column, fact);
 	if (p->is_refused)
 		return CELL_FAILED_PRECONDITION;

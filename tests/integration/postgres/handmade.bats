@@ -293,3 +293,22 @@ key='[[postgres::key]] int32_t id;'
 	advice_follow
 	build "$members" '(shard_by = "id")'
 }
+
+@test "new partitions lose nothing of a table's storage, parent or sequence" {
+	members='[[postgres::key, postgres::serial]] int32_t id; const char *note;'
+	build "$members"
+	sql 'CREATE TABLE paper (); ALTER TABLE bill SET (toast.autovacuum_enabled = false), SET UNLOGGED,
+		FORCE ROW LEVEL SECURITY, INHERIT paper, ALTER id SET INCREMENT 10'
+	run ! build "$members" '(shard_by = "id")'
+	for lost in TOAST UNLOGGED FORCE parent 'sequence settings of id'; do [[ $output == *"$lost"* ]]; done
+	sql 'ALTER TABLE bill RESET (toast.autovacuum_enabled), SET LOGGED, NO FORCE ROW LEVEL SECURITY,
+		NO INHERIT paper, ALTER id SET INCREMENT 1'
+	build "$members" '(shard_by = "id")'
+}
+
+@test "a member that cannot adopt the column of its name is refused with advice" {
+	build "$key"
+	sql 'ALTER TABLE bill ADD h int'
+	run ! build "$key bool has_h; int32_t h;"
+	[[ $output == *'give the member another name'* ]]
+}
