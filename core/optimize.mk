@@ -12,8 +12,10 @@ SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed mai
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
 	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
 	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files own_files retain rules* witness))
-SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main store store_text \
-	roster/token roster/vote)
+SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks store store_text \
+	clocks dial listen membership nearby rpc server twin discovery/announce discovery/multicast \
+	discovery/reach federation/listing nat/rpc nat/settings \
+	roster/exchange roster/record roster/servers roster/token roster/vote)
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These wait for the disk, and libraries do their hashing and packing.
@@ -27,7 +29,8 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 	driver/provi* driver/sweep driver/times))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
-SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup database deploy gateway postgres)
+SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup database deploy gateway \
+	gateway_alarms postgres)
 # The program in another language takes far longer than these.
 SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
 
@@ -40,7 +43,7 @@ QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
 QUICK_PROTOS := %_admin %_marks ops ops_% auth bft celldb clocks codegen consensus \
-	figures gateway_alarms http issue locator logs macro mail mesh ml move oidc payment \
+	figures http issue locator logs macro mail mesh ml move oidc payment \
 	registry secret security security_keys shard signup split sqlite telemetry upkeep
 QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
 	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))

@@ -270,6 +270,21 @@ static void print_links(const struct out *out, const struct gateway_gateway_stat
 	json_decref(value);
 }
 
+static int status_print_json(struct command *command,
+			     const struct gateway_gateway_status *status)
+{
+	json_t *value = status_json(status);
+	struct gateway_alarms_raised raised;
+
+	/* An older gateway does not tell. */
+	if (gateway_alarms_list(command_call(command), &raised) == 0)
+		(void)json_object_set_new(value, "alarms",
+					  json_pack("{s:b, s:b}", "older_state",
+						    raised.older_state, "other_key",
+						    raised.other_key));
+	return command_json(command, value);
+}
+
 static int show_status(struct command *command)
 {
 	struct gateway_gateway_status status;
@@ -278,7 +293,7 @@ static int show_status(struct command *command)
 	int err = gateway_status(command_call(command), &status);
 
 	if (err || command->is_json)
-		return err ? err : command_json(command, status_json(&status));
+		return err ? err : status_print_json(command, &status);
 	listens = *status.not_listening ? status.not_listening
 					: cmd_addresses(addresses, sizeof addresses,
 							status.addresses, status.n_addresses);

@@ -101,29 +101,6 @@ static inline void gateway_roster_changed(struct gateway *gateway)
 }
 
 /* Report health again, after one of these faults has changed. */
-static inline void gateway_tell_health(struct gateway *gateway)
-{
-	static const struct cell_error older = {
-		.code = CELL_DATA_LOSS,
-		.text = "this node's state directory is older than what the mesh last saw, so its "
-			"local tables, topics and files went back. See Older state in cell-gateway(8). "
-			"To accept the loss, run: cell gateway dismiss older-state",
-	};
-	const struct cell_error *fault = &gateway->cloned;
-
-	if (!fault->code && gateway->history.lost_mark)
-		fault = &older;
-	if (!fault->code)
-		fault = &gateway->unsafe;
-	if (!fault->code)
-		fault = &gateway->deaf;
-	if (!fault->code)
-		fault = &gateway->clocks.fault;
-	if (!fault->code)
-		fault = &gateway->server.fault;
-	if (!fault->code)
-		fault = &gateway->misplaced;
-	cell_set_health(gateway->call, fault->text);
-}
+void gateway_tell_health(struct gateway *gateway);
 
 extern const struct gateway_handlers gateway_handlers;

@@ -92,6 +92,33 @@ static int check_second_mesh(const struct gateway *gateway, struct cell_error *e
 			 gateway->node, gateway_is_server(gateway) ? "empty it, " : "");
 }
 
+void gateway_tell_health(struct gateway *gateway)
+{
+	const struct cell_error *fault = &gateway->cloned;
+	struct cell_error older = { 0 };
+
+	if (!fault->code && gateway->history.lost_mark) {
+		/* Other nodes show 159 bytes of it. */
+		(void)cell_fail(
+			&older, CELL_DATA_LOSS,
+			"its state directory is older than last seen; see Older state in "
+			"cell-gateway(8), then run on %s: cell gateway dismiss older-state",
+			gateway->node);
+		fault = &older;
+	}
+	if (!fault->code)
+		fault = &gateway->unsafe;
+	if (!fault->code)
+		fault = &gateway->deaf;
+	if (!fault->code)
+		fault = &gateway->clocks.fault;
+	if (!fault->code)
+		fault = &gateway->server.fault;
+	if (!fault->code)
+		fault = &gateway->misplaced;
+	cell_set_health(gateway->call, fault->text);
+}
+
 static void on_ask(struct cell_call *, void *userdata)
 {
 	struct gateway *gateway = userdata;
@@ -158,18 +185,25 @@ void health_note_join(struct gateway *gateway)
 static int dismiss(struct cell_call *call, void *self, const struct gateway_alarms_alarm *in)
 {
 	struct gateway *gateway = self;
+	const bool is_older = strcmp(in->name, "older-state") == 0;
+	const bool is_other = strcmp(in->name, "other-key") == 0;
 	int err;
 
 	if (!cell_call_peer(call)->is_owner)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "dismissing an alarm is for the node's owner");
-	if (strcmp(in->name, "older-state") == 0)
-		marks_accept(gateway);
-	else if (strcmp(in->name, "other-key") != 0)
+	if (!is_older && !is_other)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "there is no alarm '%.40s'",
 				   in->name);
-	else if (gateway->history.dialled_ns)
+	if (is_older && gateway->history.lost_mark)
+		marks_accept(gateway);
+	else if (is_other && has_wrong_key(gateway))
 		gateway->history.dismissed_ns = clock_ns(CLOCK_REALTIME);
+	else
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"%s has no alarm %s; `cell health --mesh` names the nodes that have one",
+			gateway->node, in->name);
 	on_ask(call, gateway);
 	err = store_write_history(gateway->store, call, &gateway->history,
 				  cell_error_slot(call));
@@ -179,4 +213,14 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 	return 0;
 }
 
-const struct gateway_alarms_handlers health_alarms_handlers = { .dismiss = dismiss };
+static int list(struct cell_call *, void *self, struct gateway_alarms_raised *out)
+{
+	const struct gateway *gateway = self;
+
+	out->older_state = gateway->history.lost_mark != 0;
+	out->other_key = has_wrong_key(gateway);
+	return 0;
+}
+
+const struct gateway_alarms_handlers health_alarms_handlers = { .dismiss = dismiss,
+								.list = list };

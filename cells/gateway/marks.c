@@ -58,7 +58,7 @@ static uint64_t mark_make(struct gateway *gateway)
 {
 	struct history *history = &gateway->history;
 
-	if (history->lost_mark || !has_checked_link(gateway))
+	if (!has_checked_link(gateway))
 		return 0;
 	if (!gateway->marks.has_run)
 		run_begin(gateway);
@@ -67,7 +67,7 @@ static uint64_t mark_make(struct gateway *gateway)
 
 static void mark_tell(struct gateway *gateway, uint64_t mark)
 {
-	if (!mark || gateway->history.lost_mark)
+	if (!mark)
 		return;
 	for (struct trunk *at = gateway->trunks; at; at = at->next)
 		if (at->marks.is_checked)
@@ -77,6 +77,7 @@ static void mark_tell(struct gateway *gateway, uint64_t mark)
 static void round_task(struct cell_call *call, void *userdata)
 {
 	struct gateway *gateway = userdata;
+	const uint64_t lost_mark = gateway->history.lost_mark;
 	struct cell_error err = { 0 };
 	uint64_t mark;
 	int r;
@@ -88,9 +89,12 @@ static void round_task(struct cell_call *call, void *userdata)
 	if (cell_call_is_cancelled(call))
 		return;
 	gateway->marks.has_task = false;
-	if (r < 0)
+	if (r < 0) {
 		cell_log(CELL_LOG_WARN, "marks", "not_stored", "reason=\"%s\"", err.text);
-	else if (gateway->marks.is_on)
+		return;
+	}
+	/* A new mark replaces the members' proof, so the alarm must be on the disk first. */
+	if (gateway->marks.is_on && lost_mark == gateway->history.lost_mark)
 		mark_tell(gateway, mark);
 }
 
@@ -131,8 +135,6 @@ void marks_accept(struct gateway *gateway)
 {
 	struct history *history = &gateway->history;
 
-	if (!history->lost_mark)
-		return;
 	if (history->lost_mark > gateway->marks.floor)
 		gateway->marks.floor = history->lost_mark;
 	run_begin(gateway);
@@ -168,6 +170,7 @@ static void seen_take(struct trunk *trunk, uint64_t mark)
 		return;
 	history->lost_mark = mark;
 	cell_log(CELL_LOG_ERR, "marks", "older_state", "seen_by=%s", trunk->peer->name);
+	marks_tick(gateway);
 	gateway_tell_health(gateway);
 }
 

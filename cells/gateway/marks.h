@@ -2,8 +2,8 @@
  * Notices that this node has started from an older copy of its state. See history.h.
  *
  * Over a new link, each end says which mark of the other it has seen last. A node that lacks
- * this mark is older. It tells no new mark until its owner accepts that, so the others keep
- * the proof. A mark is on the disk before it is told, so a crash loses none.
+ * this mark is older. It stores that, and goes on telling marks: the newer state, if it comes
+ * back, lacks those. A mark is on the disk before it is told, so a crash loses none.
  */
 #pragma once
 
@@ -40,5 +40,5 @@ void marks_take(struct trunk *trunk, const uint8_t *bytes, size_t len);
 void marks_tick(struct gateway *gateway);
 /* The same at the gateway's end, before its links close. Blocks. */
 void marks_stop(struct gateway *gateway);
-/* Take the present state for the true one. The caller stores the history. */
+/* End the raised alarm: the present state is the true one. The caller stores the history. */
 void marks_accept(struct gateway *gateway);
