@@ -113,6 +113,7 @@ struct target {
 	const char *temporary;
 	const char *node;      /* its name */
 	const char *statedir;  /* of the node */
+	const char *older;     /* a saved server that has the alarm older-state; or NULL */
 	struct remote *remote; /* NULL unless it goes to S3 */
 	int fd;
 	bool counts; /* save_counts(), once the file is written */

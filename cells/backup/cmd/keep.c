@@ -3,6 +3,21 @@
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 
+#define HISTORY_FILE      "gateway/history"
+#define HISTORY_MAX_BYTES (1 << 20)
+
+bool keep_is_older(struct command *command, const char *statedir)
+{
+	struct cell_error ignored;
+	size_t len;
+	char *text;
+
+	if (path_read(command_text(command, "%s/" HISTORY_FILE, statedir), HISTORY_MAX_BYTES,
+		      cell_arena(command_call(command)), &text, &len, &ignored) < 0)
+		return false;
+	return starts_with(text, "lost ") && !starts_with(text, "lost 0\n");
+}
+
 static bool is_ours(const struct target *target, const struct place *place, const char *name)
 {
 	const struct maker own = maker_of_node(target), maker = maker_of_backup(place, name);
@@ -37,8 +52,20 @@ void keep_find_expired(const struct target *target, const char **names, size_t *
 				     .s3 = target->remote ? &target->remote->s3 : NULL,
 				     .call = command_call(target->command) };
 	json_auto_t *lacks = json_object();
+	const char *older = target->older;
 	size_t n_ours = 0, n_others = 0;
 
+	if (!target->options->mesh && keep_is_older(target->command, target->statedir))
+		older = target->node;
+	if (older) {
+		backup_warn(
+			target->command,
+			"--keep removes nothing: %s has the alarm older-state, and an earlier "
+			"backup may have its lost data; see Older state in cell-gateway(8)",
+			older);
+		*n = 0;
+		return;
+	}
 	lack_note(lacks, &place, newest);
 	for (size_t i = 0; i < *n; i++) {
 		if (strcmp(names[i], newest) == 0)

@@ -224,6 +224,9 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 	r = homes_check(mesh) ?: parts_lead(mesh);
 	if (r < 0)
 		return r;
+	for (size_t i = 0; i < mesh->servers.n; i++)
+		if (json_flag(mesh->servers.all[i].answer, "is_older"))
+			target->older = mesh->servers.all[i].name;
 	r = file_write(mesh, target->fd);
 	if (r < 0)
 		return r;

@@ -9,6 +9,7 @@
  *	5. Each part takes one of its tables, the main part also of the replicated ones.
  *	6. Deliveries and publishers go on. The nodes save the rest, in turn.
  */
+#include "keep.h"
 #include "mesh.h"
 #include "record.h"
 
@@ -278,8 +279,9 @@ int part_save(struct part *part)
 	r = node_write(&saving);
 	if (r < 0)
 		return r;
-	r = part_answer(part, json_pack("{s:s, s:O}", "point", "done", "contents",
-					saving.contents));
+	r = part_answer(part, json_pack("{s:s, s:O, s:b}", "point", "done", "contents",
+					saving.contents, "is_older",
+					keep_is_older(part->command, part->node.statedir)));
 	if (r < 0)
 		return r;
 	if (!json_flag(part->step, "is_incomplete")) {

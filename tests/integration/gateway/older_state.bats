@@ -90,3 +90,71 @@ snapshot_use() {
 	mesh_on 3 cell -q restore --same-node "$BATS_TEST_TMPDIR/node.tar"
 	starts_well
 }
+
+@test "the newer state that is put back lacks what the node did from the older one" {
+	snapshot_take
+	mesh_down 3
+	mv "${home[3]}/state" "${home[3]}/newer"
+	cp -a "${home[3]}/snapshot" "${home[3]}/state"
+	mesh_again 3
+	until_so 20 is_older
+	mesh_down 3
+	rm -r "${home[3]}/state"
+	mv "${home[3]}/newer" "${home[3]}/state"
+	mesh_again 3
+	until_so 20 is_older
+	mesh_on 3 cell gateway dismiss older-state
+	mesh_down 3
+	stopped_at=$(own_mark)
+	starts_well
+}
+
+goes_back() {
+	snapshot_take
+	mesh_down 3
+	snapshot_use
+	mesh_again 3
+	until_so 20 is_older
+	mesh_wait 3
+}
+# holds N FOLDER
+holds() { [ "$(find "$2" -name '*.tar' | wc -l)" = "$1" ]; }
+schedule_warns() { [[ $(mesh_on 3 cell backup --schedule 2>&1) == *'--keep removes nothing'* ]]; }
+
+@test "--keep removes no backup while a saved node has the alarm" {
+	local all=$BATS_TEST_TMPDIR/all own=$BATS_TEST_TMPDIR/own
+	mesh_on 1 cell -q backup --mesh --keep 1 "$all"
+	mesh_on 3 cell -q backup --keep 1 "$own"
+	goes_back
+	until_so 30 servers_vote 1 3
+	run -0 mesh_on 1 cell -q backup --mesh --keep 1 "$all"
+	holds 2 "$all"
+	[[ $output == *"--keep removes nothing: ${name[3]} has"*older-state* ]]
+	run -0 mesh_on 3 cell -q backup --keep 1 "$own"
+	holds 2 "$own"
+	[[ $output == *"--keep removes nothing: ${name[3]} has"* ]]
+	mesh_on 3 cell -q backup --every 1d --keep 1 "$own"
+	until_so 30 schedule_warns
+	holds 3 "$own"
+
+	mesh_on 3 cell gateway dismiss older-state
+	run -0 mesh_on 1 cell -q backup --mesh --keep 1 "$all"
+	[[ $output != *'removes nothing'* ]]
+	holds 1 "$all"
+	mesh_on 3 cell -q backup --keep 1 "$own"
+	holds 1 "$own"
+}
+
+shows_whole() {
+	run mesh_on 1 cell health --mesh
+	[[ $output == *'is older than'*'cell-gateway(8)'*"on ${name[3]}: cell gateway dismiss older-state"* ]]
+}
+
+@test "the alarm names its node, and dismiss refuses on another" {
+	goes_back
+	run ! mesh_on 1 cell gateway dismiss older-state
+	[[ $output == *"${name[1]} has no alarm older-state"* ]]
+	run ! mesh_on 3 cell gateway dismiss other-key
+	[[ $output == *"${name[3]} has no alarm other-key"* ]]
+	until_so 20 shows_whole
+}
