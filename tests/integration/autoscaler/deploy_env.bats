@@ -197,6 +197,24 @@ is_gone() { ! kill -0 "$1" 2>/dev/null; }
 	[ "$(mesh_on 1 cell app list --json | jq '.apps | length')" = 0 ]
 }
 
+expects_other_key() { [[ $(mesh_on 1 cell health) == *'callers expect another key'* ]]; }
+
+@test "a deploy refuses a node whose callers expect another key" {
+	servers_start 2
+	mesh_down 1
+	rm -r "${home[1]}"/state/*
+	mesh_on 1 cell -q init --server "${ip[1]}"
+	mesh_again 1
+	until_so 60 expects_other_key
+	laptop
+	app_write '[env production]' "servers = ${sshd_url[1]}"
+	run -1 there deploy
+	[[ $output == *'callers expect another key'*'cell gateway dismiss other-key'* ]]
+	[ "$(mesh_on 1 cell app list --json | jq '.apps | length')" = 0 ]
+	mesh_on 1 cell gateway dismiss other-key
+	there deploy
+}
+
 @test "health fails on a lone node without an application, also in a new checkout" {
 	mesh_up 1
 	laptop

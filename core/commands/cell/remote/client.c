@@ -242,6 +242,7 @@ enum membership {
 struct probe {
 	const struct app_server *server;
 	bool answers;
+	bool has_wrong_key; /* its gateway has the alarm other-key */
 	enum membership membership;
 	char key[IDENTITY_TEXT_SIZE]; /* "" if its gateway does not answer */
 };
@@ -267,6 +268,8 @@ static int server_probe(struct session *session, struct probe *probe)
 
 	if (code == 0) {
 		probe->membership = membership_read(answer);
+		probe->has_wrong_key =
+			starts_with(json_after(answer, "\"other_key\":"), "true");
 		(void)known_key_take(json_after(answer, "\"key\":"), probe->key);
 	}
 	/* Otherwise the node may still answer, without its gateway. */
@@ -490,6 +493,19 @@ static int silence_check(struct session *session, const struct survey *survey,
 	return EXIT_FAILURE;
 }
 
+/* Refuse a deploy to a node that may have founded a second mesh. */
+static int alarm_check(struct session *session, const struct probe *chosen)
+{
+	if (!chosen->has_wrong_key)
+		return 0;
+	say(session,
+	    "%s has the alarm \"callers expect another key\", so nothing was done; if it has "
+	    "lost its state, see " REPLACING
+	    "; else run there: cell gateway dismiss other-key",
+	    chosen->server->url);
+	return EXIT_FAILURE;
+}
+
 /*
  * A lone node without an application is new or has been emptied. The project may lack the
  * file that tells which, so a first deploy goes on. But neither node is a healthy
@@ -559,7 +575,8 @@ static int server_find(struct session *session, bool is_deploy,
 		return code;
 	code = rivals_check(session, &survey, *ret_chosen);
 	if (!code && !session->signal && is_deploy)
-		code = silence_check(session, &survey, *ret_chosen);
+		code = alarm_check(session, *ret_chosen)
+			       ?: silence_check(session, &survey, *ret_chosen);
 	if (code || session->signal)
 		return code;
 	return emptiness_check(session, *ret_chosen);
