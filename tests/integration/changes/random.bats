@@ -36,7 +36,7 @@ model_building() {
 		dir=$builder PG_PID=
 		trap engine_stop EXIT
 		engine_start
-		BUILDER=$builder CELL_RUNDIR=$rundir CELL_STATEDIR=$statedir model "$@"
+		PG_BIN=${PG_BIN:-} BUILDER=$builder CELL_RUNDIR=$rundir CELL_STATEDIR=$statedir model "$@"
 	)
 	site_builder_stop
 }

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import copy
+import os
 import re
 import shlex
 import shutil
 from pathlib import Path
 
-from commands import run
+from commands import Failure, attempt, run
 from program import program_text
 from source import Source, number_of
 
@@ -16,6 +17,12 @@ APP = Path("site.app")
 GIT = ("git", "-c", "user.name=test", "-c", "user.email=test@example.org")
 # With this target, the build node does not start the cells.
 MAKE_ARGUMENTS = ("--", "-s", "program")
+BUILD = ("cell", "-q", "build", "--fix", *MAKE_ARGUMENTS)
+# The variables of psql name the server of the build node.
+DATABASE_EMPTY = (
+    "DROP SCHEMA public CASCADE; CREATE SCHEMA public; "
+    "DELETE FROM cell.tables; DELETE FROM cell.versions"
+)
 
 
 def folder_rename(old: str, new: str) -> None:
@@ -46,7 +53,15 @@ class Project:
             text = program_text(self.source, i, self.namespace)
             if path.read_text() != text:
                 path.write_text(text)
-        run("cell", "-q", "build", "--fix", *MAKE_ARGUMENTS, on_builder=True)
+        result = attempt(*BUILD, on_builder=True)
+        if result.returncode == 0:
+            return
+        output = result.stdout + result.stderr
+        if "build it on an empty database" not in output:
+            raise Failure(f"the build failed:\n{output}")
+        print("    advice: an empty database for the build")
+        run(f"{os.environ['PG_BIN']}/psql", "-X", "-c", DATABASE_EMPTY)
+        run(*BUILD, on_builder=True)
 
     def commit(self) -> None:
         run(*GIT, "add", "--all")
