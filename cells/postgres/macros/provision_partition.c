@@ -2,6 +2,7 @@
 #include "provision.h"
 
 #include "../partition.h"
+#include "../sql/ddl_part.h"
 #include "handmade.h"
 
 #define OLD_NAME "cell_was"
@@ -121,8 +122,11 @@ static const char settings_sql[] =
 	"(n.atttypid, n.atttypmod, n.attcollation)), "
 	"('storage settings', (o.attstorage, o.attcompression) <> (n.attstorage, n.attcompression)), "
 	"('statistics settings', o.attstattarget >= 0 OR o.attoptions IS NOT NULL), "
-	"('sequence settings', o.attidentity <> n.attidentity OR 1 < (SELECT count(DISTINCT "
-	"(seqincrement, seqmin, seqmax, seqcache, seqcycle)) FROM pg_sequence JOIN pg_depend "
+	"('settings, grants or comment of the sequence', "
+	"o.attidentity <> n.attidentity OR 1 < (SELECT count(DISTINCT "
+	"(seqincrement, seqmin, seqmax, seqcache, seqcycle, seqstart, relpersistence, "
+	"coalesce(relacl, acldefault('s', relowner))::text, obj_description(seqrelid, 'pg_class'))) "
+	"FROM pg_sequence JOIN pg_class ON pg_class.oid = seqrelid JOIN pg_depend "
 	"ON (classid, objid) = ('pg_class'::regclass, seqrelid) WHERE (refobjid, refobjsubid) "
 	"IN ((o.attrelid, o.attnum), (n.attrelid, n.attnum)))), "
 	"('comment', col_description(o.attrelid, o.attnum) <> '')) s (what, is_lost) "
@@ -149,7 +153,7 @@ static int check_settings(struct driver_provision *p, const char *from)
 	if (r || !*pg_text(found, 0, 0))
 		return r;
 	return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
-			   "that would lose %s: remove that, build, and add it again",
+			   "that would lose %s: remove that, build, and add it again to the table or its partitions",
 			   pg_text(found, 0, 0));
 }
 
@@ -171,6 +175,18 @@ static void put_grants(struct strbuf *sql, const char *from, const char *to)
 		to, to, from, from);
 }
 
+/* PostgreSQL has chosen another name for the new sequence, since the old one is there. */
+static void put_sequence_name(struct strbuf *sql, const char *from, const char *to,
+			      const char *column)
+{
+	strbuf_put(sql,
+		   "EXECUTE (SELECT format('ALTER SEQUENCE %%s RENAME TO " OLD_NAME "_%%s; "
+		   "ALTER SEQUENCE %%s RENAME TO %%I', oid::regclass, oid, "
+		   "pg_get_serial_sequence('%s', '%s'), relname) FROM pg_class "
+		   "WHERE oid = pg_get_serial_sequence('%s', '%s')::regclass); ",
+		   to, column, from, column);
+}
+
 /* The rows, the counters and the grants of the table FROM. */
 static const char *copy_text(const struct driver_provision *p, const char *from,
 			     const char *to)
@@ -190,6 +206,8 @@ static const char *copy_text(const struct driver_provision *p, const char *from,
 				   "PERFORM setval(pg_get_serial_sequence('%s', '%s'), "
 				   "nextval(pg_get_serial_sequence('%s', '%s')), false); ",
 				   to, declared->name, from, declared->name);
+		if (declared->serial && !ddl_has_sequence(declared))
+			put_sequence_name(&sql, from, to, declared->name);
 	}
 	if (!strbuf_text(&columns))
 		return NULL;

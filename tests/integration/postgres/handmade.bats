@@ -300,10 +300,19 @@ key='[[postgres::key]] int32_t id;'
 	sql 'CREATE TABLE paper (); ALTER TABLE bill SET (toast.autovacuum_enabled = false), SET UNLOGGED,
 		FORCE ROW LEVEL SECURITY, INHERIT paper, ALTER id SET INCREMENT 10'
 	run ! build "$members" '(shard_by = "id")'
-	for lost in TOAST UNLOGGED FORCE parent 'sequence settings of id'; do [[ $output == *"$lost"* ]]; done
+	for lost in TOAST UNLOGGED FORCE parent 'sequence'; do [[ $output == *"$lost"* ]]; done
 	sql 'ALTER TABLE bill RESET (toast.autovacuum_enabled), SET LOGGED, NO FORCE ROW LEVEL SECURITY,
 		NO INHERIT paper, ALTER id SET INCREMENT 1'
+	for pair in 'GRANT USAGE ON bill_id_seq TO PUBLIC|REVOKE USAGE ON bill_id_seq FROM PUBLIC' \
+		"COMMENT ON SEQUENCE bill_id_seq IS 'mine'|COMMENT ON SEQUENCE bill_id_seq IS NULL" \
+		'ALTER TABLE bill ALTER id SET START 700|ALTER TABLE bill ALTER id SET START 1'; do
+		sql "${pair%|*}"
+		run ! build "$members" '(shard_by = "id")'
+		[[ $output == *'of the sequence of id'* ]]
+		sql "${pair#*|}"
+	done
 	build "$members" '(shard_by = "id")'
+	[ "$(sql "SELECT pg_get_serial_sequence('bill', 'id')")" = public.bill_id_seq ]
 }
 
 @test "a member that cannot adopt the column of its name is refused with advice" {
