@@ -123,11 +123,13 @@ static const char settings_sql[] =
 	"('storage settings', (o.attstorage, o.attcompression) <> (n.attstorage, n.attcompression)), "
 	"('statistics settings', o.attstattarget >= 0 OR o.attoptions IS NOT NULL), "
 	"('settings, grants or comment of the sequence', "
-	"o.attidentity <> n.attidentity OR 1 < (SELECT count(DISTINCT "
-	"(seqincrement, seqmin, seqmax, seqcache, seqcycle, seqstart, relpersistence, "
-	"coalesce(relacl, acldefault('s', relowner))::text, obj_description(seqrelid, 'pg_class'))) "
+	"o.attidentity <> n.attidentity OR (SELECT 1 < count(DISTINCT (seqincrement, seqmin, seqmax, "
+	"seqcache, seqcycle, seqstart, relpersistence, obj_description(seqrelid, 'pg_class'))) OR NOT "
+	"(max(acl) FILTER (WHERE refobjid = o.attrelid))::aclitem[] <@ "
+	"(max(acl) FILTER (WHERE refobjid = n.attrelid))::aclitem[] "
 	"FROM pg_sequence JOIN pg_class ON pg_class.oid = seqrelid JOIN pg_depend "
-	"ON (classid, objid) = ('pg_class'::regclass, seqrelid) WHERE (refobjid, refobjsubid) "
+	"ON (classid, objid) = ('pg_class'::regclass, seqrelid), "
+	"CAST(coalesce(relacl, acldefault('s', relowner)) AS text) acl WHERE (refobjid, refobjsubid) "
 	"IN ((o.attrelid, o.attnum), (n.attrelid, n.attnum)))), "
 	"('comment', col_description(o.attrelid, o.attnum) <> '')) s (what, is_lost) "
 	"WHERE o.attrelid = $2::text::regclass AND o.attnum > 0 AND is_lost "
@@ -157,16 +159,17 @@ static int check_settings(struct driver_provision *p, const char *from)
 			   pg_text(found, 0, 0));
 }
 
-/* Statements that give TO the grants of FROM, in place of the default ones. */
+/* Statements that give TO the grants of FROM, in place of the default ones. The
+ * partitions that hold its rows get none. */
 static void put_grants(struct strbuf *sql, const char *from, const char *to)
 {
 	strbuf_put(
 		sql,
-		"DECLARE s text; BEGIN FOR s IN SELECT format(verb, privilege_type, columns, '%s', CASE grantee WHEN 0 "
+		"DECLARE s text; BEGIN FOR s IN SELECT format(verb, privilege_type, columns, target, CASE grantee WHEN 0 "
 		"THEN 'PUBLIC' ELSE grantee::regrole::text END, CASE WHEN is_grantable THEN "
 		"'WITH GRANT OPTION' END) FROM (SELECT 'REVOKE %%s %%s ON %%s FROM %%s' verb, '' columns, "
-		"relacl acl FROM pg_class WHERE oid = '%s'::regclass UNION ALL "
-		"SELECT 'GRANT %%s %%s ON %%s TO %%s %%s', columns, acl FROM (SELECT '' columns, "
+		"relid target, relacl acl FROM pg_partition_tree('%s') JOIN pg_class ON oid = relid UNION ALL "
+		"SELECT 'GRANT %%s %%s ON %%s TO %%s %%s', columns, '%s', acl FROM (SELECT '' columns, "
 		"coalesce(relacl, acldefault('r', relowner)) acl FROM pg_class WHERE oid = '%s'::regclass "
 		"UNION ALL SELECT format('(%%I)', attname), attacl FROM pg_attribute "
 		"WHERE attrelid = '%s'::regclass AND NOT attisdropped) old) acls, aclexplode(acl) "

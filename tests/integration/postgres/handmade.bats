@@ -223,6 +223,7 @@ key='[[postgres::key]] int32_t id;'
 	before=$(grants)
 	build "$members" '(shard_by = "id")'
 	[ "$(grants)" = "$before" ]
+	[ "$(sql "SELECT has_table_privilege('other', 'bill_0', 'DELETE')")" = f ]
 }
 
 @test "an adopted table loses only the defaults that Cell has set, as format 1 marks them" {
@@ -311,6 +312,7 @@ key='[[postgres::key]] int32_t id;'
 		[[ $output == *'of the sequence of id'* ]]
 		sql "${pair#*|}"
 	done
+	sql 'ALTER DEFAULT PRIVILEGES GRANT USAGE ON SEQUENCES TO PUBLIC'
 	build "$members" '(shard_by = "id")'
 	[ "$(sql "SELECT pg_get_serial_sequence('bill', 'id')")" = public.bill_id_seq ]
 }
