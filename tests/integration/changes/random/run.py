@@ -96,7 +96,13 @@ class Run:
         self.project.commit()
         if kill_after_s is not None:
             deploy_kill(options, kill_after_s)
-        run(*DEPLOY, *options)
+        result = attempt(*DEPLOY, *options)
+        # An order of the killed deploy may arrive after this one has made its plan.
+        if kill_after_s is not None and "has just changed; try again" in result.stderr:
+            print("    advice: try again")
+            result = attempt(*DEPLOY, *options)
+        if result.returncode:
+            raise Failure(f"`{' '.join(DEPLOY)}` failed:\n{result.stdout}{result.stderr}")
         self.released(self.project.source)
 
     def undo(self) -> None:
