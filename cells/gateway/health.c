@@ -202,7 +202,7 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 	else
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
-			"%s has no alarm %s; `cell health --mesh` names the nodes that have one",
+			"%s has no alarm %s; run `cell health` on each node to see its alarms",
 			gateway->node, in->name);
 	on_ask(call, gateway);
 	err = store_write_history(gateway->store, call, &gateway->history,
