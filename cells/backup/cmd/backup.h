@@ -111,10 +111,11 @@ struct target {
 	const char *folder; /* of that file; or for temporary ones */
 	const char *stem;   /* of the names in a folder of backups */
 	const char *temporary;
-	const char *node;      /* its name */
-	const char *statedir;  /* of the node */
-	const char *older;     /* a saved server that has the alarm older-state; or NULL */
-	struct remote *remote; /* NULL unless it goes to S3 */
+	const char *node;        /* its name */
+	const char *statedir;    /* of the node */
+	const char *older;       /* a saved server that has the alarm older-state; or NULL */
+	const char *made_before; /* the last line of MADE_FILE before this backup */
+	struct remote *remote;   /* NULL unless it goes to S3 */
 	int fd;
 	bool counts; /* save_counts(), once the file is written */
 };

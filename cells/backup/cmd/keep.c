@@ -1,5 +1,7 @@
 #include "keep.h"
 
+#include "made.h"
+
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 
@@ -46,7 +48,7 @@ static bool is_related(const struct target *target, const char *name)
 void keep_find_expired(const struct target *target, const char **names, size_t *n)
 {
 	const char *newest = target->remote ? target->remote->name : base_name(target->path);
-	const char *first = NULL, *last = NULL;
+	const char *first = NULL, *last = NULL, *lost = NULL, *made = made_read(target);
 	const struct place place = { .command = target->command,
 				     .folder = target->folder,
 				     .s3 = target->remote ? &target->remote->s3 : NULL,
@@ -72,6 +74,10 @@ void keep_find_expired(const struct target *target, const char **names, size_t *
 			continue;
 		if (name_is_backup_of(names[i], target->stem) &&
 		    is_ours(target, &place, names[i])) {
+			if (made && !made_has(made, made_time(target, names[i]))) {
+				lost = names[i];
+				continue;
+			}
 			lack_note(lacks, &place, names[i]);
 			names[n_ours++] = names[i];
 		} else if (is_related(target, names[i])) {
@@ -87,6 +93,15 @@ void keep_find_expired(const struct target *target, const char **names, size_t *
 			"read: %s%s%s; move or remove old ones by hand",
 			n_others, n_others == 1 ? "" : "s", first,
 			n_others == 1 ? "" : " to ", n_others == 1 ? "" : last);
+	if (lost)
+		backup_warn(
+			target->command,
+			"the node's state may have gone back: --keep leaves the backups that it "
+			"does not remember, up to %s; restore that, or move them away; see Older "
+			"state in cell-gateway(8)",
+			lost);
+	if (lost && strcmp(made_time(target, lost), target->made_before) > 0)
+		n_ours = 0;
 	*n = names_expired(names, n_ours, target->stem, newest, target->options->keep, lacks);
 }
 

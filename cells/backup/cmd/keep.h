@@ -11,6 +11,7 @@ bool keep_is_older(struct command *command, const char *statedir);
  * names_expired() for those of the *N NAMES in TARGET's folder that this node has made.
  * Warns of those that a namesake or an earlier server may have left.
  * None expires while a saved node is older: they may have the data that it has lost.
+ * One that MADE_FILE lacks never expires.
  */
 void keep_find_expired(const struct target *target, const char **names, size_t *n);
 

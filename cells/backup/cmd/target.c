@@ -1,5 +1,6 @@
 /* Where a backup goes: a file, a folder that keeps the last few, S3, or a command. */
 #include "keep.h"
+#include "made.h"
 #include "record.h"
 #include "remote.h"
 
@@ -187,8 +188,6 @@ int target_open(struct target *ret, struct command *command,
 				.node = node->node,
 				.statedir = node->statedir,
 				.fd = -1 };
-	if (options->keep)
-		maker_prepare(ret);
 	if (options->keep && stem_choose(ret, node) < 0)
 		return command->error.code;
 	if (options->pipe) {
@@ -214,6 +213,10 @@ int target_open(struct target *ret, struct command *command,
 	}
 	if (ret->path && target_check_place(command, ret->folder, node->statedir) < 0)
 		return command->error.code;
+	if (options->keep && ret->path) {
+		made_add(ret);
+		maker_prepare(ret);
+	}
 	ret->fd = unnamed_open(command, ret->folder, &ret->temporary);
 	if (ret->fd < 0 && ret->path && !ret->remote)
 		return folder_fail(command, ret->fd, "write in", ret->folder);

@@ -105,6 +105,7 @@ partial() {
 	cell -q backup --without notes "saves/${name[1]}-29990101-000000.000.tar"
 	cell -q backup cut.tar
 	head -c -2048 cut.tar >"saves/${name[1]}-29990102-000000.000.tar"
+	printf '%s-000000.000\n' 29990101 29990102 >>"${home[1]}/state/backup.shipped/made"
 	cell -q backup --keep 2 saves
 	b2sum -c sums
 }
@@ -133,4 +134,49 @@ partial() {
 		[[ $output == *"${files[2]##*/}"*"${files[1]##*/}"* && $output != *"${files[0]##*/}"* ]]
 		cell -q backup --verify "$bucket/saves$kind/${files[1]##*/}"
 	done
+}
+
+schedule_names() { [[ $(cell backup --schedule 2>&1) == *"$1"* ]]; }
+
+@test "a node that has gone back leaves the backups with its newer data" {
+	local newer
+	mesh_down 1
+	cp -a "${home[1]}/state" snapshot
+	mesh_again 1
+	cell -q backup --keep 1 saves
+	cell -q backup --keep 1 others
+	b2sum saves/*.tar others/*.tar >sums
+	newer=$(basename saves/*.tar)
+	mesh_down 1
+	rm -r "${home[1]}/state"
+	mv snapshot "${home[1]}/state"
+	mesh_again 1
+	run -0 cell -q backup --keep 1 saves
+	[[ $output == *"may have gone back"*"$newer"* ]]
+	cell -q backup --keep 1 others
+	cell -q backup --every 1d --keep 1 "$PWD/saves"
+	until_so 30 schedule_names "$newer"
+	b2sum -c sums
+	[ "$(count saves/*.tar)" = 2 ]
+	mv "saves/$newer" .
+	run -0 cell -q backup --keep 1 saves
+	[[ $output != *--keep* ]]
+}
+
+@test "--keep knows its backups after an upgrade, and after a restore" {
+	local made=${home[1]}/state/backup.shipped/made
+	cell -q backup --keep 1 saves
+	rm "$made"
+	run -0 cell -q backup --keep 1 saves
+	[[ $output != *--keep* ]]
+	mesh_down 1
+	rm -r "${home[1]}/state"
+	cell -q restore --same-node saves/*.tar
+	mesh_again 1
+	run -0 cell -q backup --keep 1 saves
+	[[ $output != *--keep* ]]
+	cp "$CELL_TOP/tests/formats/backup-made-1" "$made"
+	mv saves/*.tar "saves/${name[1]}-20200102-000000.000.tar"
+	cell -q backup --keep 1 saves
+	[ "$(count saves/*.tar)" = 1 ]
 }
