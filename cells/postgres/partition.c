@@ -25,7 +25,7 @@
  * the source, and the column and number of each month's shards.
  *
  * A partition gets its table's row-level security, but no policy: a copy would go stale.
- * So its rows show only through the table.
+ * So its rows show only through the table. It gets no default grant that the table lacks.
  */
 #define MAKE_TEXT                                                                                   \
 	"DO $cell$ DECLARE s text := '%s'; t text := '%s'; is_number boolean := '%d'; "             \
@@ -51,7 +51,7 @@
 	"EXECUTE format('ALTER TABLE %%s ENABLE ROW LEVEL SECURITY', piece); END IF; "              \
 	"IF (SELECT relforcerowsecurity FROM pg_class WHERE oid = parent::regclass) THEN "          \
 	"EXECUTE format('ALTER TABLE %%s FORCE ROW LEVEL SECURITY', piece); END IF; "               \
-	"END LOOP; END; "                                                                           \
+	GRANTS_TRIM_TEXT("SELECT piece, parent::regclass") "END LOOP; END; " \
 	"EXECUTE format('ALTER TABLE %%s ATTACH PARTITION %%s FOR VALUES FROM (%%s) TO (%%s)', "    \
 	"parent, part, bounds[1], bounds[2]); "                                                     \
 	"EXCEPTION WHEN invalid_object_definition THEN NULL; /* it is there already */ "            \

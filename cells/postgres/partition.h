@@ -12,6 +12,21 @@
 /* An advisory lock: whoever holds it shared sees no partition appear. "part" in ASCII. */
 #define PARTITIONS_LOCK "1885434484"
 
+/* The role of a row of aclexplode(), for GRANT and REVOKE. */
+#define GRANTEE_SQL "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END"
+
+/*
+ * A block, for a format. PAIRS selects new relations, each with its model. Each one loses the
+ * grants that default privileges gave it, and that its model lacks.
+ */
+#define GRANTS_TRIM_TEXT(pairs) \
+	"DECLARE step text; BEGIN FOR step IN SELECT format('REVOKE %%s ON %%s FROM %%s', " \
+	"privilege_type, made, " GRANTEE_SQL ") FROM (" pairs ") pairs (made, model) " \
+	"JOIN pg_class ON oid = made, aclexplode(relacl) mine WHERE grantee <> relowner " \
+	"AND NOT EXISTS (SELECT FROM pg_class, aclexplode(relacl) its WHERE oid = model AND " \
+	"(its.grantee, its.privilege_type) = (mine.grantee, mine.privilege_type) " \
+	"AND its.is_grantable >= mine.is_grantable) LOOP EXECUTE step; END LOOP; END; "
+
 /*
  * Give the table DECLARED a partition for each time that the statement SOURCE selects, as
  * microseconds. SOURCE is NULL without memory. Waits for commits, but not for cursors.

@@ -159,23 +159,32 @@ static int check_settings(struct driver_provision *p, const char *from)
 			   pg_text(found, 0, 0));
 }
 
-/* Statements that give TO the grants of FROM, in place of the default ones. The
- * partitions that hold its rows get none. */
+/* Statements that give TO the grants of FROM. Its partitions get no others. */
 static void put_grants(struct strbuf *sql, const char *from, const char *to)
 {
+	strbuf_put(sql, GRANTS_TRIM_TEXT("SELECT relid, '%s'::regclass FROM pg_partition_tree('%s')"),
+		   from, to);
 	strbuf_put(
 		sql,
-		"DECLARE s text; BEGIN FOR s IN SELECT format(verb, privilege_type, columns, target, CASE grantee WHEN 0 "
-		"THEN 'PUBLIC' ELSE grantee::regrole::text END, CASE WHEN is_grantable THEN "
-		"'WITH GRANT OPTION' END) FROM (SELECT 'REVOKE %%s %%s ON %%s FROM %%s' verb, '' columns, "
-		"relid target, relacl acl FROM pg_partition_tree('%s') JOIN pg_class ON oid = relid UNION ALL "
-		"SELECT 'GRANT %%s %%s ON %%s TO %%s %%s', columns, '%s', acl FROM (SELECT '' columns, "
-		"coalesce(relacl, acldefault('r', relowner)) acl FROM pg_class WHERE oid = '%s'::regclass "
-		"UNION ALL SELECT format('(%%I)', attname), attacl FROM pg_attribute "
-		"WHERE attrelid = '%s'::regclass AND NOT attisdropped) old) acls, aclexplode(acl) "
-		"WHERE grantee <> quote_ident(current_user)::regrole ORDER BY verb DESC "
-		"LOOP EXECUTE s; END LOOP; END; ",
-		to, to, from, from);
+		"DECLARE step text; BEGIN FOR step IN SELECT format('GRANT %%s %%s ON %%s TO %%s %%s', "
+		"privilege_type, columns, '%s', " GRANTEE_SQL ", CASE WHEN is_grantable THEN "
+		"'WITH GRANT OPTION' END) FROM (SELECT '' columns, relacl acl FROM pg_class "
+		"WHERE oid = '%s'::regclass UNION ALL SELECT format('(%%I)', attname), attacl "
+		"FROM pg_attribute WHERE attrelid = '%s'::regclass AND NOT attisdropped) acls, "
+		"aclexplode(acl) WHERE grantee <> quote_ident(current_user)::regrole "
+		"LOOP EXECUTE step; END LOOP; END; ",
+		to, from, from);
+}
+
+/* The new sequence of COLUMN goes on behind the old one, and has no grant that this lacks. */
+static void put_counter(struct strbuf *sql, const char *from, const char *to,
+			const char *column)
+{
+	strbuf_put(sql,
+		   "DECLARE heir regclass := pg_get_serial_sequence('%s', '%s'); "
+		   "former regclass := pg_get_serial_sequence('%s', '%s'); "
+		   "BEGIN PERFORM setval(heir, nextval(former), false); " GRANTS_TRIM_TEXT("SELECT heir, former") "END; ",
+		   to, column, from, column);
 }
 
 /* PostgreSQL has chosen another name for the new sequence, since the old one is there. */
@@ -205,10 +214,7 @@ static const char *copy_text(const struct driver_provision *p, const char *from,
 			strbuf_put(&columns, "%s\"%s\"", columns.len ? ", " : "",
 				   declared->name);
 		if (declared->serial)
-			strbuf_put(&sql,
-				   "PERFORM setval(pg_get_serial_sequence('%s', '%s'), "
-				   "nextval(pg_get_serial_sequence('%s', '%s')), false); ",
-				   to, declared->name, from, declared->name);
+			put_counter(&sql, from, to, declared->name);
 		if (declared->serial && !ddl_has_sequence(declared))
 			put_sequence_name(&sql, from, to, declared->name);
 	}

@@ -323,3 +323,17 @@ key='[[postgres::key]] int32_t id;'
 	run ! build "$key bool has_h; int32_t h;"
 	[[ $output == *'give the member another name'* ]]
 }
+
+@test "partitions and sequences get only the default grants that the table has" {
+	members='[[postgres::key, postgres::serial]] int32_t id; [[postgres::key]] cell_time at;'
+	may() { sql "SELECT string_agg(rolname || ' ' || relname, ', ' ORDER BY rolname, relname) FROM pg_class, pg_roles
+		WHERE relname LIKE 'bill%' AND rolname IN ('dump', 'guest') AND CASE relkind WHEN 'S' THEN has_sequence_privilege(rolname, pg_class.oid, 'USAGE')
+		WHEN 'r' THEN has_table_privilege(rolname, pg_class.oid, 'SELECT') END"; }
+	sql 'CREATE ROLE dump; CREATE ROLE guest; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO dump'
+	build "$members"
+	sql "INSERT INTO bill (at) VALUES ('2001-01-09'); ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO guest;
+		ALTER DEFAULT PRIVILEGES GRANT USAGE ON SEQUENCES TO guest"
+	build "$members" '(partitions = "by_month(at)")'
+	cell -q db put postgres:shop/bill id=9 at=2001-02-09T00:00:00Z
+	[ "$(may)" = 'dump bill_2001_01, dump bill_2001_02' ]
+}
