@@ -97,8 +97,8 @@ void keep_find_expired(const struct target *target, const char **names, size_t *
 		backup_warn(
 			target->command,
 			"the node's state may have gone back: --keep leaves the backups that it "
-			"does not remember, up to %s; restore that, or move them away; see Older "
-			"state in cell-gateway(8)",
+			"does not remember, up to %s; move them away, and restore one only if you "
+			"miss its data; see Older state in cell-gateway(8)",
 			lost);
 	if (lost && strcmp(made_time(target, lost), target->made_before) > 0)
 		n_ours = 0;
