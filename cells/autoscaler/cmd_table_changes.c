@@ -74,7 +74,7 @@ struct search {
 	size_t column;                         /* of the live table */
 	const struct table_column *old;        /* as that version has it */
 	const struct table_enum_value *wanted; /* NULL: a number that needs 64 bits */
-	bool wants_null; /* in place of either */
+	bool wants_null;                       /* in place of either */
 	uint64_t n;
 	char hint[256]; /* how to find those rows */
 };
@@ -232,7 +232,9 @@ bool table_loses_null(const struct schema *old, const struct schema *next)
 static bool column_check(const struct live *live, struct search search, struct strbuf *harms)
 {
 	const struct table_column *now = live->schema->columns[search.column].told;
-	const struct search nulls = { .column = search.column, .old = search.old, .wants_null = true };
+	const struct search nulls = { .column = search.column,
+				      .old = search.old,
+				      .wants_null = true };
 
 	/* If it cannot look, the rule fails health after the rollout. */
 	if (loses_null(now, search.old))

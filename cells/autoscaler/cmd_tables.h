@@ -22,7 +22,7 @@ struct table {
 	const char *lost_value; /* "GIFT of item.kind": the stable version has it; or NULL */
 	unsigned n_searched, n_unsearched; /* the databases, for such values */
 	const char *owner; /* a node that lets only its own deploys search; or NULL */
-	bool loses_null; /* it requires a column that is nullable in the stable version */
+	bool loses_null;   /* it requires a column that is nullable in the stable version */
 	bool is_reported;
 };
 

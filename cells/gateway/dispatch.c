@@ -76,6 +76,16 @@ static void on_end(void *, struct mux_session *session, bool was_accepted,
 	carry_end(session->owner, was_accepted, why);
 }
 
+static void mark_parcel_take(struct trunk *trunk, const uint8_t *bytes, size_t len)
+{
+	struct gateway *gateway = trunk->gateway;
+	const uint64_t lost_mark = gateway->history.lost_mark;
+
+	marks_take(trunk, bytes, len);
+	if (gateway->history.lost_mark != lost_mark)
+		gateway_tell_health(gateway);
+}
+
 static void on_parcel(void *userdata, const char *topic, const uint8_t *bytes, size_t len)
 {
 	struct trunk *trunk = userdata;
@@ -90,7 +100,7 @@ static void on_parcel(void *userdata, const char *topic, const uint8_t *bytes, s
 	else if (strcmp(topic, CLOCKS_TOPIC) == 0)
 		clocks_take(trunk, bytes, len);
 	else if (strcmp(topic, MARKS_TOPIC) == 0)
-		marks_take(trunk, bytes, len);
+		mark_parcel_take(trunk, bytes, len);
 	else if (peer_is_heard(trunk->peer, len, trunk->used_ns))
 		subscriber_parcel(trunk->gateway, topic, trunk->peer->name, bytes, len);
 }

@@ -171,7 +171,6 @@ static void seen_take(struct trunk *trunk, uint64_t mark)
 	history->lost_mark = mark;
 	cell_log(CELL_LOG_ERR, "marks", "older_state", "seen_by=%s", trunk->peer->name);
 	marks_tick(gateway);
-	gateway_tell_health(gateway);
 }
 
 static void own_take(struct trunk *trunk, uint64_t mark)

@@ -34,7 +34,7 @@ struct marks {
 
 /* TRUNK, a member's, is up. */
 void marks_ask(struct trunk *trunk);
-/* A parcel of MARKS_TOPIC came over TRUNK, a member's. */
+/* A parcel of MARKS_TOPIC came over TRUNK, a member's. It may set `lost_mark`. */
 void marks_take(struct trunk *trunk, const uint8_t *bytes, size_t len);
 /* If it is due: store the history with a new mark, and tell that. */
 void marks_tick(struct gateway *gateway);

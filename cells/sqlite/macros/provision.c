@@ -206,7 +206,9 @@ static int migrate(struct driver_provision *p, const struct migration *migration
 	if (!migration->n_steps)
 		return 0;
 	return driver_provision_check_drops(p, migration)
-		       ?: change(p, table_migrate, (struct table_work){ .from = from, .to = to, .migration = migration });
+		       ?: change(p, table_migrate,
+				 (struct table_work){
+					 .from = from, .to = to, .migration = migration });
 }
 
 static int record_store(struct db *db, void *record)

@@ -136,13 +136,15 @@ static int create(struct driver_provision *p)
 				  driver_place(p->call, p->session->driver, p->after->told)));
 }
 
-int driver_provision_check_drops(struct driver_provision *p, const struct migration *migration)
+int driver_provision_check_drops(struct driver_provision *p,
+				 const struct migration *migration)
 {
 	for (size_t i = 0; p->is_adopted && i < migration->n_steps; i++) {
 		const struct migration_step *step = &migration->steps[i];
 		const char *name;
 
-		if (step->kind != MIGRATION_DROP_COLUMN || step->count != MIGRATION_COUNT_HELD)
+		if (step->kind != MIGRATION_DROP_COLUMN ||
+		    step->count != MIGRATION_COUNT_HELD)
 			continue;
 		name = migration->before->columns[step->before].told->name;
 		return driver_provision_refuse(
