@@ -87,6 +87,17 @@ class Project:
         APP.write_text(f"{APP.read_text()}{line}\n")
         return line
 
+    def unused_follow(self, refusal: str) -> str:
+        """An item that was unused has come back, so its line is stale."""
+        advice = re.search(r"is a former name of the (\w+) (\S+), so it would get", refusal)
+        if not advice:
+            return ""
+        line = f"[unused] {advice[1]} = {advice[2]}\n"
+        if line not in APP.read_text():
+            return ""
+        APP.write_text(APP.read_text().replace(line, ""))
+        return f"remove {line.strip()}"
+
     def lock_follow(self, refusal: str) -> str:
         command = re.search(r"cell build --(field|column) .*", refusal)
         if not command:

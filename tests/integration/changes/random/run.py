@@ -56,6 +56,7 @@ class Run:
             tables = {column: table for table in stored for column in stored[table].columns}
             typed = (
                 project.line_follow(refusal)
+                or project.unused_follow(refusal)
                 or project.lock_follow(refusal)
                 or project.attribute_follow(refusal)
                 or project.drop_follow(refusal, tables)
