@@ -42,7 +42,7 @@ fetch_libraries() {
 		grep -vx -e libclang-dev -e libprotoc-dev)
 	apt_arm64 update
 	# shellcheck disable=SC2086 # the list is words
-	apt_arm64 install --download-only --no-install-recommends $packages check libclang1 \
+	apt_arm64 install --download-only --no-install-recommends $packages check libclang1 libxgboost0 \
 		bubblewrap busybox-static linux-image-cloud-arm64
 	for deb in "$folder"/apt/archives/*.deb; do
 		dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C "$folder/sysroot"
