@@ -99,7 +99,8 @@ int driver_provision_refuse(struct driver_provision *p, const char *member, cons
 int driver_provision_changed(struct driver_provision *p, const char *text);
 
 /* Refuse if an adopted table would lose an empty column that `dropped` does not name. */
-int driver_provision_check_drops(struct driver_provision *p, const struct migration *migration);
+int driver_provision_check_drops(struct driver_provision *p,
+				 const struct migration *migration);
 
 /* The default of `count`, by scans. */
 int driver_provision_count(struct driver_provision *p, struct migration *migration);
