@@ -63,13 +63,6 @@ class Project:
         run(f"{os.environ['PG_BIN']}/psql", "-X", "-c", DATABASE_EMPTY)
         run(*BUILD, on_builder=True)
 
-    def stale_lines_remove(self, plan: str) -> None:
-        """Such a line would leave the item's data behind at its next rename."""
-        stale = re.findall(r"site.app:(\d+): this release still declares", plan)
-        lines = enumerate(APP.read_text().splitlines(keepends=True), 1)
-        kept = [line for i, line in lines if str(i) not in stale or "[unused]" not in line]
-        APP.write_text("".join(kept))
-
     def commit(self) -> None:
         run(*GIT, "add", "--all")
         run(*GIT, "commit", "-q", "--allow-empty", "-m", f"commit {len(self.commits)}")

@@ -94,7 +94,6 @@ class Run:
         plan = self.until_accepted((*DEPLOY, "--plan"), options)
         doomed = self.tables.doomed_by(self.project.source)
         expect(f"{plan}The final steps of this plan", plan.count("cannot be undone"), len(doomed))
-        self.project.stale_lines_remove(plan)
         self.project.commit()
         if kill_after_s is not None:
             deploy_kill(options, kill_after_s)
