@@ -3,7 +3,7 @@
 #include <cell/internal/text.h>
 #include <fnmatch.h>
 
-/* What follows the stem of a backup's name: the time in UTC, as in -20261230-223500.123.tar
+/* A name is the stem and then the time in UTC, as in -20261230-223500.123.tar
  */
 #define DIGITS_2  "[0-9][0-9]"
 #define DIGITS_3  DIGITS_2 "[0-9]"

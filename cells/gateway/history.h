@@ -1,5 +1,5 @@
 /*
- * What the gateway remembers of its own past, and of the other members'. Pure.
+ * The gateway remembers its own marks, and those of the other members. Pure.
  *
  * A mark is a number that a node stores, and then tells the others. Each run of the gateway
  * counts up from a new first mark, far above the last one. So a copy of the state knows no

@@ -57,7 +57,7 @@ int contents_check(struct command *command, const json_t *contents, const char *
 
 /* LACKS, which may be NULL, with the words for LEFT_OUT: a value of --without, or NO_KEYS. */
 const char *lacks_add(struct command *command, const char *lacks, const char *left_out);
-/* What the options have left out of the backup with these CONTENTS, in words; or NULL. */
+/* Name the parts that the options left out of the backup with these CONTENTS; or NULL. */
 const char *contents_lacks(struct command *command, const json_t *contents);
 
 /* One line on stderr, also with -q. */
