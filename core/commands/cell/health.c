@@ -9,6 +9,7 @@
 #include "ops_running.cell.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/command.h>
 #include <cell/internal/command_arena.h>
@@ -22,6 +23,7 @@
 
 /* A nucleus may take 3.5 s. */
 #define RULES_ASK_MS 4000
+#define POLL_MS      50
 
 struct options {
 	uint64_t timeout_ns;
@@ -258,14 +260,16 @@ static int faults_add(struct cell_call *call, const struct place *place,
 /* It is no fault: the machine may be busy, and a broken cell has a line of its own. */
 static void silence_note(struct command *command, json_t *unchecked, const char *cell)
 {
-	unchecked_add(command, unchecked,
-		      command_text(command,
-				   "the rules of some tables are not checked: %s gave no answer",
-				   cell));
+	unchecked_add(
+		command, unchecked,
+		command_text(command,
+			     "the rules of some tables are not checked: %s gave no answer",
+			     cell));
 }
 
 static int rules_ask(struct command *command, const char *cell, const struct place *place,
-		     json_t *unchecked, const struct core_instance_info **instances, size_t *n)
+		     json_t *unchecked, const struct core_instance_info **instances,
+		     size_t *n)
 {
 	struct cell_call *call = command_call(command);
 	struct ops_comparison found;
@@ -293,21 +297,23 @@ static int rules_ask(struct command *command, const char *cell, const struct pla
 }
 
 /* So does a program whose table has other rules. A nucleus speaks for its engines. */
-static int rules_add(struct command *command, const struct place *place,
-		     json_t *unchecked, const struct core_instance_info **instances, size_t *n)
+static int rules_add(struct command *command, const struct place *place, json_t *unchecked,
+		     const struct core_instance_info **instances, size_t *n)
 {
 	struct cell_call *call = command_call(command);
 	const char *nucleus = "nucleus";
 	struct core_node_status status;
 	/* Only as the resolver may it call them. */
-	const bool is_resolver = core_status(call, &status) == 0 && strcmp(status.resolver, nucleus) == 0;
+	const bool is_resolver =
+		core_status(call, &status) == 0 && strcmp(status.resolver, nucleus) == 0;
 
 	if (place->node)
 		nucleus = cell_arena_printf(cell_arena(call), "nucleus@%s", place->node);
 	if (place->node || (is_resolver && node_runs(call, nucleus)))
 		return rules_ask(command, nucleus, place, unchecked, instances, n);
 	table_engine_each(engine) {
-		const int err = rules_ask(command, engine->name, place, unchecked, instances, n);
+		const int err =
+			rules_ask(command, engine->name, place, unchecked, instances, n);
 
 		if (err)
 			return err;
@@ -317,20 +323,24 @@ static int rules_add(struct command *command, const struct place *place,
 
 /* So does a program with an old libcell. */
 static int old_programs_add(struct command *command, const struct place *place,
-			    json_t *unchecked,
-			    const struct core_instance_info **instances, size_t *n)
+			    json_t *unchecked, const struct core_instance_info **instances,
+			    size_t *n)
 {
 	const struct ops_fault *old;
-	const size_t n_old = old_programs_find(command, place->node, place->cell, unchecked, &old);
+	const size_t n_old =
+		old_programs_find(command, place->node, place->cell, unchecked, &old);
 	int err = 0;
 
 	for (size_t i = 0; !err && i < n_old; i++)
-		err = cell_append(command_call(command), *n, *instances, absent(old[i].cell, old[i].reason));
+		err = cell_append(command_call(command), *n, *instances,
+				  absent(old[i].cell, old[i].reason));
 	return err;
 }
 
 /* INSTANCES were asked. An engine that has started since then is not checked either. */
-static void local_engines_note(struct command *command, const struct core_instance_info *instances, size_t n, json_t *unchecked)
+static void local_engines_note(struct command *command,
+			       const struct core_instance_info *instances, size_t n,
+			       json_t *unchecked)
 {
 	const struct core_cell_info *cells;
 	size_t n_cells;
@@ -340,17 +350,21 @@ static void local_engines_note(struct command *command, const struct core_instan
 		return;
 	}
 	for (const struct core_cell_info *it = cells; it < cells + n_cells; it++)
-		if (it->has_state && !it->of_user && table_engine_of_cell(it->name) && !runs(instances, n, it->name))
+		if (it->has_state && !it->of_user && table_engine_of_cell(it->name) &&
+		    !runs(instances, n, it->name))
 			unchecked_add_engine(command, unchecked, it->name, NULL);
 }
 
-static void remote_engines_note(struct command *command, const struct place *place, const struct core_instance_info *instances, size_t n, json_t *unchecked)
+static void remote_engines_note(struct command *command, const struct place *place,
+				const struct core_instance_info *instances, size_t n,
+				json_t *unchecked)
 {
 	struct cell_call *call = command_call(command);
 	struct ops_host_survey survey;
 
 	call = cell_to(call, place_name(call, place, "nucleus"), 0);
-	if (ops_host_survey(cell_within_ms(call, RULES_ASK_MS), &survey) < 0 || !survey.n_with_state) {
+	if (ops_host_survey(cell_within_ms(call, RULES_ASK_MS), &survey) < 0 ||
+	    !survey.n_with_state) {
 		unchecked_add_node(command, unchecked, place->node);
 		return;
 	}
@@ -360,6 +374,31 @@ static void remote_engines_note(struct command *command, const struct place *pla
 		if (table_engine_of_cell(cell) && !runs(instances, n, cell))
 			unchecked_add_engine(command, unchecked, cell, place->node);
 	}
+}
+
+static bool has_starting(const struct core_instance_info *instances, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (instances[i].state == CORE_INSTANCE_STATE_STARTING)
+			return true;
+	return false;
+}
+
+/* Cells start on demand at any time. So a start gets as long as an answer does. */
+static int instances_await(struct cell_call *call, const char *only, uint64_t timeout_ns,
+			   const struct core_instance_info **ret_instances, size_t *ret_n)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	const uint64_t began_ns = cell_now_ns();
+	int err = node_instances(call, only, ret_instances, ret_n);
+
+	while (!err && has_starting(*ret_instances, *ret_n) &&
+	       cell_now_ns() - began_ns < timeout_ns) {
+		cell_rewind(call, mark);
+		err = cell_sleep_ms(call, POLL_MS)
+			      ?: node_instances(call, only, ret_instances, ret_n);
+	}
+	return err;
 }
 
 static int health(struct command *command, const struct options *o, const char *only,
@@ -373,7 +412,7 @@ static int health(struct command *command, const struct options *o, const char *
 	json_auto_t *unchecked = json_array();
 	json_t *list;
 	size_t n;
-	int err = node_instances(call, only ? only : "", &instances, &n);
+	int err = instances_await(call, only ? only : "", o->timeout_ns, &instances, &n);
 
 	if (!err)
 		err = faults_add(call, &place, &instances, &n);
@@ -418,9 +457,9 @@ static int health(struct command *command, const struct options *o, const char *
 			*ret_is_healthy && (verdict.is_healthy || verdict.is_refused);
 	}
 	if (command->is_json)
-		err = command_json(command, json_pack("{s:b, s:O, s:O}", "healthy",
-						      *ret_is_healthy, "instances", list,
-						      "unchecked", unchecked));
+		err = command_json(command,
+				   json_pack("{s:b, s:O, s:O}", "healthy", *ret_is_healthy,
+					     "instances", list, "unchecked", unchecked));
 	else
 		out_table_print(rows, &command->out);
 	if (n == 0)

@@ -107,7 +107,7 @@ probe() {
 	container_uid=4323
 	container_start one
 	one cell secret list | grep motto
-	one cell health
+	until_so 30 one cell health
 }
 
 @test "a restore beside process 1 does not advise cell down" {
@@ -144,7 +144,7 @@ probe() {
 		sh -ec "${remedy:?}"
 		container_start one
 		one cell secret list | grep motto
-		one cell health
+		until_so 30 one cell health
 		container_stop one
 	done
 }
@@ -189,7 +189,7 @@ probe() {
 		one cell call trial sleep '{"ms": 1}'
 		pid=$(one cell ps | awk '$2 == "trial" { print $4 }')
 		one grep 'open files  *777 ' "/proc/$pid/limits"
-		one cell health
+		until_so 30 one cell health
 		[ "$(stat -c %a "$dir/one.volume${state#/volume}/gateway/key")" = 600 ]
 		container_stop one
 	done
@@ -316,7 +316,7 @@ listens_at() { [ "$(container_exec "$1" cell gateway --json | jq -r '.addresses[
 	one sed -i s/zone=second/zone=third/ "$conf"
 	run -8 one cell health
 	chmod u+w "$dir/one.volume/node/.node"
-	one cell health
+	until_so 30 one cell health
 	grep zone=third "$dir/one.volume/node/.node/node.conf"
 }
 

@@ -270,3 +270,15 @@ obey() {
 	run -8 cell health --mesh slow
 	[[ $output == *"slow@${name[1]}"*'still starting'* ]]
 }
+
+@test "an instance that is starting has until the timeout" {
+	mesh_up 1
+	mkdir trial
+	cp "$(command -v trial_cell)" trial
+	printf '#!/bin/sh\nsleep 3\nexec /app/trial_cell\n' >trial/trial
+	chmod +x trial/trial
+	printf '[cell]\nexec = trial\n[sandbox]\nfiles = trial_cell\n' >trial/trial.cell
+	cell run ./trial 3>&- &
+	until_so 30 eval 'cell ps | grep "trial.*starting"'
+	cell health --timeout 30s trial
+}
