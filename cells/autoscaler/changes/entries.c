@@ -133,6 +133,16 @@ bool entry_is_unused(const struct entry *entry)
 	return !entry->next && !entry->is_foreign;
 }
 
+bool entry_is_published(const struct entry *entry, const struct items *items)
+{
+	for (size_t i = 0; i < items->n; i++)
+		if (!items->at[i].is_only_read &&
+		    strings_have(entry->stored.names, entry->stored.n_names,
+				 items->at[i].name))
+			return true;
+	return false;
+}
+
 static bool is_known(const struct planner *planner, const struct record_entry *stored)
 {
 	for (size_t i = 0; i < stored->n_names; i++)

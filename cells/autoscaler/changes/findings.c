@@ -89,7 +89,7 @@ const char *unused_line(struct planner *planner, const char *item)
 {
 	const char *name = item_short_name(planner, item);
 
-	if (!planner->file)
+	if (!planner->file || entry_has_stale_line(entry_find(planner, item)))
 		return planner_text(planner, "--accept %.*s.%s", item_kind_len(item), item,
 				    name);
 	return planner_text(planner, "[unused] %.*s = %s", item_kind_len(item), item, name);
@@ -163,6 +163,11 @@ static bool has_same_advice(const struct finding *a, const struct finding *b)
 void entry_report(struct planner *planner, struct entry *entry, struct finding finding)
 {
 	entry->is_reported = true;
+	if (finding.refuses && !entry->next && planner->file && entry_has_stale_line(entry))
+		finding.text = planner_text(
+			planner,
+			"%s; it has run in spite of its line under [unused], so that line does not count",
+			finding.text);
 	for (size_t i = 0; i < planner->n_findings; i++)
 		if (has_same_advice(&planner->findings[i], &finding))
 			return;

@@ -122,6 +122,8 @@ static void return_judge(struct planner *planner, struct entry *entry)
 
 		if (!item_matches(was, pattern) || item_matches(is, pattern))
 			continue;
+		if (planner->unused[i].line && entry_has_stale_line(entry))
+			continue;
 		refuse(planner, entry,
 		       planner_text(planner,
 				    "%s is a former name of %s, so it would get the data "
@@ -296,6 +298,7 @@ void planner_judge(struct planner *planner)
 	buckets_judge(planner);
 	schedules_judge(planner);
 	leftovers_judge(planner);
+	stale_lines_record(planner);
 }
 
 bool planner_refuses(const struct planner *planner)

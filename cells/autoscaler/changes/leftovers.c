@@ -19,22 +19,16 @@ static bool goes_now(const struct entry *entry)
 	return entry && entry->running && entry_is_unused(entry);
 }
 
-static bool is_listed(const struct planner *planner, const struct entry *entry)
-{
-	for (size_t i = 0; entry && i < planner->n_unused; i++)
-		if (entry_matches(entry, planner->unused[i].name))
-			return true;
-	return false;
-}
-
-/* A line for a cell or a topic also counts for what goes with it. */
-static bool is_accepted(struct planner *planner, const struct entry *entry)
+/* A line for a cell also counts for what goes with it. */
+static const struct app_value *acceptance_find(struct planner *planner,
+					       const struct entry *entry)
 {
 	const struct entry *cell = entry_named(planner, "cell", entry->stored.cell);
+	const struct app_value *own = unused_line_find(planner, entry);
 
-	if (is_listed(planner, entry))
-		return true;
-	return cell && entry_is_unused(cell) && is_listed(planner, cell);
+	if (own || !cell || !entry_is_unused(cell))
+		return own;
+	return unused_line_find(planner, cell);
 }
 
 /* The same types in the same order, or more than half of the old members. */
@@ -157,9 +151,10 @@ static void stranded_report(struct planner *planner, struct entry *entry,
 			    struct amount amount)
 {
 	const char *item = entry->stored.item;
-	const char *lead = planner->file ? planner_text(planner, "add to %s", planner->file)
-					 : "add the option";
+	const char *lead = "add the option";
 
+	if (planner->file && !entry_has_stale_line(entry))
+		lead = planner_text(planner, "add to %s", planner->file);
 	entry_report(planner, entry,
 		     (struct finding){
 			     .refuses = !planner->is_forced,
@@ -299,18 +294,41 @@ static void namesake_judge(struct planner *planner, struct entry *entry)
 	}
 }
 
+/* LINE may be older than the work, or meant for an earlier item of that name. */
+static void accepted_report(struct planner *planner, struct entry *entry,
+			    const struct app_value *line)
+{
+	const struct entry *successor;
+	struct amount amount;
+
+	if (!entry->running || !line->line)
+		return;
+	successor = successor_find(planner, entry);
+	amount = amount_left(planner, entry, successor);
+	if (!amount.waiting && !(successor && amount.stored))
+		return;
+	entry_report(planner, entry,
+		     (struct finding){
+			     .text = planner_text(planner, "%s, and %s:%u leaves it behind",
+						  amount_claim(planner, entry->stored.item,
+							       amount),
+						  planner->file, line->line) });
+}
+
 static void unused_judge(struct planner *planner, struct entry *entry)
 {
 	const char *item = entry->stored.item;
+	const struct app_value *line = acceptance_find(planner, entry);
 	const struct entry *successor;
 	struct amount amount;
 	bool has_data;
 
 	if (item_is(item, "cell"))
 		return;
-	if (is_accepted(planner, entry)) {
+	if (line) {
 		entry->is_newly_accepted = !entry->stored.is_accepted;
 		entry->stored.is_accepted = true;
+		accepted_report(planner, entry, line);
 		expiry_judge(planner, entry);
 		return;
 	}
@@ -337,25 +355,15 @@ static void unused_judge(struct planner *planner, struct entry *entry)
 		left_report(planner, entry, amount);
 }
 
-/* Whether a cell of ITEMS declares the topic ENTRY, and does not only subscribe to it. */
-static bool is_published(const struct items *items, const struct entry *entry)
-{
-	for (size_t i = 0; i < items->n; i++)
-		if (!items->at[i].is_only_read &&
-		    strings_have(entry->stored.names, entry->stored.n_names,
-				 items->at[i].name))
-			return true;
-	return false;
-}
-
 void publishers_judge(struct planner *planner, struct entry *entry)
 {
 	const char *item = entry->stored.item;
 	const struct entry *successor;
 	struct finding finding = { 0 };
 
-	if (!is_published(&planner->running, entry) || is_published(&planner->next, entry) ||
-	    is_published(&planner->foreign, entry) || is_listed(planner, entry))
+	if (!entry_is_published(entry, &planner->running) ||
+	    entry_is_published(entry, &planner->next) ||
+	    entry_is_published(entry, &planner->foreign) || unused_line_find(planner, entry))
 		return;
 	finding.text =
 		planner_text(planner,

@@ -96,6 +96,39 @@ static void unused_check(struct planner *planner, const struct app_value *line)
 				       planner->application, line->name));
 }
 
+bool entry_has_stale_line(const struct entry *entry)
+{
+	return entry && entry->running && entry->stored.has_stale_line;
+}
+
+const struct app_value *unused_line_find(const struct planner *planner,
+					 const struct entry *entry)
+{
+	for (size_t i = 0; entry && i < planner->n_unused; i++) {
+		const struct app_value *line = &planner->unused[i];
+
+		if (entry_matches(entry, line->name) &&
+		    !(line->line && entry_has_stale_line(entry)))
+			return line;
+	}
+	return NULL;
+}
+
+void stale_lines_record(struct planner *planner)
+{
+	for (size_t i = 0; planner->file && i < planner->n_entries; i++) {
+		struct entry *entry = planner->entries[i];
+
+		if (!entry_is_published(entry, &planner->next))
+			continue;
+		entry->stored.has_stale_line = false;
+		for (size_t k = 0; k < planner->n_unused; k++)
+			if (planner->unused[k].line &&
+			    entry_matches(entry, planner->unused[k].name))
+				entry->stored.has_stale_line = true;
+	}
+}
+
 void lines_check(struct planner *planner)
 {
 	for (size_t i = 0; i < planner->n_renamed; i++)

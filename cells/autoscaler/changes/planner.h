@@ -97,6 +97,9 @@ struct entry *entry_find(const struct planner *planner, const char *item);
 /* Whether no program uses ENTRY, once the next release runs. */
 bool entry_is_unused(const struct entry *entry);
 
+/* Whether a cell of ITEMS declares ENTRY, and does not only subscribe to it. */
+bool entry_is_published(const struct entry *entry, const struct items *items);
+
 /* The entries, for the record that the next release carries. */
 void planner_store(struct planner *planner, struct record_record *record);
 
@@ -169,6 +172,16 @@ struct entry *pattern_find(const struct planner *planner, const char *pattern);
 
 void line_refuse(struct planner *planner, const struct app_value *line, const char *reason,
 		 const char *advice);
+
+/* Whether ENTRY has run in spite of a line under [unused]. No line leaves it behind then. */
+bool entry_has_stale_line(const struct entry *entry);
+
+/* The line or --accept that leaves ENTRY behind; or NULL. ENTRY may be NULL. */
+const struct app_value *unused_line_find(const struct planner *planner,
+					 const struct entry *entry);
+
+/* Record which items the next release declares in spite of a line. Call it after judging. */
+void stale_lines_record(struct planner *planner);
 
 /* Add a finding for each line that does nothing. All items must be resolved. */
 void lines_check(struct planner *planner);

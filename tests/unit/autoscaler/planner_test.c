@@ -62,6 +62,9 @@ TEST(refuses_a_topic_in_the_place_of_one_with_waiting_messages)
 			 "purchases in its place\n"
 			 "  add to shop.app:   [renamed] topic.orders = purchases\n"
 			 "  or, to leave it:   [unused] topic = orders\n");
+	ck_assert_str_eq(
+		deploy(PURCHASES, "[unused] topic = orders"),
+		"warning: the topic orders has 14 waiting messages, and shop.app:3 leaves it behind\n");
 	ck_assert_str_eq(deploy(PURCHASES, "[unused] topic = orders"), "");
 	ck_assert_str_eq(names_of(&last, "topic purchases"), "");
 }
@@ -258,7 +261,80 @@ TEST(waiting_runs_stop_an_undo_too_and_one_line_covers_their_signals)
 	data_put("signal shop/paid", 2, 2);
 	assert_has(undo("shop: table shop/post"), "add the option:   --accept job.fulfil\n");
 	ck_assert_uint_eq(last.n_findings, 1);
-	ck_assert_str_eq(deploy("shop: table shop/post", "[unused] job = fulfil"), "");
+	ck_assert_str_eq(
+		deploy("shop: table shop/post", "[unused] job = fulfil"),
+		"warning: the job fulfil has 2 unfinished runs, and shop.app:3 leaves it behind\n");
+}
+
+#define POST  "shop: table shop/post\n"
+#define STALE "[unused] job = mail\n"
+
+/* The job mail was unused, and has come back. Its line has stayed. */
+static void begin_with_a_stale_line(void)
+{
+	begin(POST "shop: job shop/mail");
+	ck_assert_str_eq(deploy(POST, STALE), "");
+	assert_has(deploy(POST "shop: job shop/mail", STALE), "this line does nothing");
+	data_put("job shop/mail", 5, 4);
+}
+
+TEST(a_stale_line_does_not_hide_a_rename)
+{
+	const char *said;
+
+	begin_with_a_stale_line();
+	said = deploy(POST "shop: job shop/letter", STALE);
+	ck_assert(planner_refuses(&last));
+	assert_has(said, "that line does not count");
+	assert_has(said,
+		   "[renamed] job.mail = letter\n  or, to leave it:   --accept job.mail\n");
+	(void)deploy(POST "shop: job shop/letter", STALE "[renamed] job.mail = letter");
+	ck_assert_str_eq(names_of(&last, "job shop/letter"), "shop/mail shop/letter");
+	ck_assert(!planner_refuses(&last));
+	(void)deploy(POST, STALE);
+	ck_assert(planner_refuses(&last));
+}
+
+TEST(the_option_leaves_an_item_with_a_stale_line_behind)
+{
+	struct app_value both[] = { { .name = "job mail", .line = 3 },
+				    { .name = "job mail" } };
+	struct planner planner;
+
+	begin_with_a_stale_line();
+	assert_has(deploy(POST, STALE), "add the option:   --accept job.mail\n");
+	/* A new line would look like the old one. */
+	assert_has(deploy(POST, ""), "add the option:   --accept job.mail\n");
+	planner = planner_new(items_parse(POST), "");
+	planner.unused = both;
+	planner.n_unused = 2;
+	ck_assert_str_eq(run(planner), "");
+	ck_assert_str_eq(deploy(POST, STALE), "");
+}
+
+TEST(a_line_counts_again_after_a_release_without_it)
+{
+	begin_with_a_stale_line();
+	ck_assert_str_eq(deploy(POST "shop: job shop/mail", ""), "");
+	(void)deploy(POST, STALE);
+	ck_assert(!planner_refuses(&last));
+}
+
+TEST(a_stale_line_of_a_cell_leaves_none_of_its_work_behind)
+{
+	begin(POST);
+	(void)deploy(POST "mailer: job mailer/mail", "[unused] cell = mailer");
+	data_put("job mailer/mail", 5, 4);
+	assert_has(deploy(POST, "[unused] cell = mailer"), "[unused] job = mail");
+	ck_assert(planner_refuses(&last));
+}
+
+TEST(a_line_for_one_cell_does_not_cover_the_namesake_in_another)
+{
+	begin(POST "shop: job shop/mail\nfeed: job feed/mail\nfeed: table feed/note");
+	(void)deploy(POST "feed: job feed/mail\nfeed: table feed/note", STALE);
+	data_put("job feed/mail", 5, 4);
+	assert_has(deploy(POST "feed: table feed/note", STALE), "--accept job.feed/mail");
 }
 
 TEST(a_node_that_does_not_answer_may_have_work)

@@ -62,7 +62,7 @@ class Run:
                 or project.drop_follow(refusal, tables)
                 or project.loss_follow(refusal)
             )
-        risk = re.search(r"(?:add|the option:  ) ((?:--accept \S+ ?)+)$", refusal, re.MULTILINE)
+        risk = re.search(r"(?:add|:  ) ((?:--accept \S+ ?)+)$", refusal, re.MULTILINE)
         if not typed and risk and risk[1] not in " ".join(options):
             typed = risk[1]
             options += typed.split()
