@@ -29,8 +29,8 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 	driver/provi* driver/sweep driver/times))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
-SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup database deploy gateway \
-	gateway_alarms postgres)
+SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb database deploy gateway \
+	gateway_alarms mesh postgres secret)
 # The program in another language takes far longer than these.
 SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
 
@@ -42,9 +42,9 @@ QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c
 	$(patsubst %,core/commands/%/*.c,project cell/app cell/remote cell/scaffold) \
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
-QUICK_PROTOS := %_admin %_marks ops ops_% auth bft celldb clocks codegen consensus \
-	figures http issue locator logs macro mail mesh ml move oidc payment \
-	registry secret security security_keys shard signup split sqlite telemetry upkeep
+QUICK_PROTOS := %_admin %_marks ops ops_% auth bft clocks codegen consensus \
+	figures http issue locator logs macro mail ml move oidc payment \
+	registry security security_keys shard signup split sqlite telemetry upkeep
 QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
 	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))
 

@@ -222,5 +222,16 @@ static int list(struct cell_call *, void *self, struct gateway_alarms_raised *ou
 	return 0;
 }
 
+static int mark(struct cell_call *call, void *self)
+{
+	struct gateway *gateway = self;
+
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "a mark is for the node's owner");
+	return gateway->marks.is_on ? marks_renew(gateway, call) : 0;
+}
+
 const struct gateway_alarms_handlers health_alarms_handlers = { .dismiss = dismiss,
-								.list = list };
+								.list = list,
+								.mark = mark };

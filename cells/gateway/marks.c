@@ -74,28 +74,35 @@ static void mark_tell(struct gateway *gateway, uint64_t mark)
 			parcel_send(at, PARCEL_OWN, mark);
 }
 
+int marks_renew(struct gateway *gateway, struct cell_call *call)
+{
+	const uint64_t lost_mark = gateway->history.lost_mark;
+	const uint64_t mark = mark_make(gateway);
+	const int r = store_write_history(gateway->store, call, &gateway->history,
+					  cell_error_slot(call));
+
+	if (r < 0 || cell_call_is_cancelled(call))
+		return r;
+	/* A new mark replaces the members' proof, so the alarm must be on the disk first. */
+	if (gateway->marks.is_on && lost_mark == gateway->history.lost_mark)
+		mark_tell(gateway, mark);
+	return 0;
+}
+
 static void round_task(struct cell_call *call, void *userdata)
 {
 	struct gateway *gateway = userdata;
-	const uint64_t lost_mark = gateway->history.lost_mark;
-	struct cell_error err = { 0 };
-	uint64_t mark;
 	int r;
 
 	if (cell_call_is_cancelled(call))
 		return;
-	mark = mark_make(gateway);
-	r = store_write_history(gateway->store, call, &gateway->history, &err);
+	r = marks_renew(gateway, call);
 	if (cell_call_is_cancelled(call))
 		return;
 	gateway->marks.has_task = false;
-	if (r < 0) {
-		cell_log(CELL_LOG_WARN, "marks", "not_stored", "reason=\"%s\"", err.text);
-		return;
-	}
-	/* A new mark replaces the members' proof, so the alarm must be on the disk first. */
-	if (gateway->marks.is_on && lost_mark == gateway->history.lost_mark)
-		mark_tell(gateway, mark);
+	if (r < 0)
+		cell_log(CELL_LOG_WARN, "marks", "not_stored", "reason=\"%s\"",
+			 cell_error(call)->text);
 }
 
 void marks_tick(struct gateway *gateway)

@@ -14,6 +14,7 @@
 /* The topic of these parcels. No cell can have this name. */
 #define MARKS_TOPIC ":mark"
 
+struct cell_call;
 struct gateway;
 struct trunk;
 
@@ -36,7 +37,9 @@ struct marks {
 void marks_ask(struct trunk *trunk);
 /* A parcel of MARKS_TOPIC came over TRUNK, a member's. It may set `lost_mark`. */
 void marks_take(struct trunk *trunk, const uint8_t *bytes, size_t len);
-/* If it is due: store the history with a new mark, and tell that. */
+/* Store the history with a new mark, and tell that. Waits. Returns 0, or an error in CALL. */
+int marks_renew(struct gateway *gateway, struct cell_call *call);
+/* Start that in a task, if it is due. */
 void marks_tick(struct gateway *gateway);
 /* The same at the gateway's end, before its links close. Blocks. */
 void marks_stop(struct gateway *gateway);

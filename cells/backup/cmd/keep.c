@@ -2,11 +2,20 @@
 
 #include "made.h"
 
+#include "gateway_alarms.cell.h"
+
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 
 #define HISTORY_FILE      "gateway/history"
 #define HISTORY_MAX_BYTES (1 << 20)
+#define MARK_MS           10000
+
+/* A full disk or an older gateway must not fail the backup. */
+void keep_mark(struct command *command)
+{
+	(void)gateway_alarms_mark(cell_within_ms(command_call(command), MARK_MS));
+}
 
 bool keep_is_older(struct command *command, const char *statedir)
 {

@@ -3,6 +3,9 @@
 
 #include "maker.h"
 
+/* This node is saved. Let any earlier copy of its state raise the alarm older-state. */
+void keep_mark(struct command *command);
+
 /* Whether the node in STATEDIR has the alarm older-state, even if its gateway does not run.
  */
 bool keep_is_older(struct command *command, const char *statedir);

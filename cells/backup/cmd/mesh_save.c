@@ -1,4 +1,5 @@
 /* cell backup --mesh: it leads the parts of all servers, and puts their files into one. */
+#include "keep.h"
 #include "mesh.h"
 #include "record.h"
 
@@ -230,6 +231,8 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 	r = file_write(mesh, target->fd);
 	if (r < 0)
 		return r;
+	/* This stores the marks that the parts have told. */
+	keep_mark(mesh->saving->command);
 	target->counts = save_counts(mesh->saving);
 	return target_finish(target, mesh->saving->contents)
 		       ?: record_make(target, mesh->saving->contents);

@@ -279,6 +279,7 @@ int part_save(struct part *part)
 	r = node_write(&saving);
 	if (r < 0)
 		return r;
+	keep_mark(part->command);
 	r = part_answer(part, json_pack("{s:s, s:O, s:b}", "point", "done", "contents",
 					saving.contents, "is_older",
 					keep_is_older(part->command, part->node.statedir)));

@@ -145,6 +145,27 @@ schedule_warns() { [[ $(mesh_on 3 cell backup --schedule 2>&1) == *'--keep remov
 	holds 1 "$own"
 }
 
+@test "--keep leaves the last backup when a member crashes, and starts from just before it" {
+	local all=$BATS_TEST_TMPDIR/all before
+	until_so 40 remembers 1
+	# The next mark of a round comes only after the crash.
+	before=$(own_mark)
+	until_so 20 eval '[ "$(own_mark)" != "$before" ]'
+	snapshot_take
+	mesh_on 3 cell -q secret set motto <<<tea
+	mesh_on 1 cell -q backup --mesh --keep 1 "$all"
+	mesh_kill 1 2 3
+	snapshot_use
+	mesh_again 1
+	mesh_again 2
+	mesh_again 3
+	mesh_wait 3
+	until_so 30 servers_vote 1 3
+	run -0 mesh_on 1 cell -q backup --mesh --keep 1 "$all"
+	holds 2 "$all"
+	is_older
+}
+
 shows_whole() {
 	run mesh_on 1 cell health --mesh
 	[[ $output == *'is older than'*'cell-gateway(8)'*"on ${name[3]}: cell gateway dismiss older-state"* ]]
