@@ -1,13 +1,17 @@
 #include "last.h"
 
+#include "tar.h"
+
 #include <cell/cell.h>
+#include <cell/internal/fd.h>
 #include <cell/internal/path.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-/* The first line has the numbers and the digest. The rest of the file is the path. */
-#define FILE_MAX_BYTES (PATH_MAX + 128)
+/* The first line has the numbers and the hashes. The rest of the file is the path. */
+#define FILE_MAX_BYTES (PATH_MAX + 256)
 
 int last_read(struct last_backup *ret, const char *folder, const char *name,
 	      struct cell_error *err)
@@ -22,8 +26,10 @@ int last_read(struct last_backup *ret, const char *folder, const char *name,
 
 	if (r < 0)
 		return r;
-	if (sscanf(text, "%" SCNu64 " %" SCNu64 " %64[0-9a-f] %c%n", &last.made_s,
-		   &last.bytes, last.digest, &is_stored, &n_taken) != 4 ||
+	/* An earlier release wrote no seal, and the first %n stays. */
+	if (sscanf(text, "%" SCNu64 " %" SCNu64 " %64[0-9a-f] %c%n%*1[ ]%64[0-9a-f]%n",
+		   &last.made_s, &last.bytes, last.digest, &is_stored, &n_taken, last.seal,
+		   &n_taken) < 4 ||
 	    text[n_taken] != '\n')
 		return cell_fail(err, CELL_DATA_LOSS, "'%s' is damaged", path);
 	last.is_stored = is_stored == '1';
@@ -43,12 +49,32 @@ const char *scheduled_read(struct last_backup *ret, const char *folder, uint64_t
 	return file;
 }
 
+bool seal_read(int fd, uint64_t bytes, char out[static LAST_DIGEST_DIGITS + 1])
+{
+	return pread(fd, out, LAST_DIGEST_DIGITS, (off_t)bytes - TAR_SEAL_FROM_END) ==
+	       LAST_DIGEST_DIGITS;
+}
+
+bool last_is_in_place(const struct last_backup *last)
+{
+	cell_cleanup(fd_close) int fd = open(last->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	char seal[LAST_DIGEST_DIGITS + 1] = { 0 };
+	struct stat file;
+
+	if (stat(last->path, &file) < 0 || (uint64_t)file.st_size != last->bytes)
+		return false;
+	/* The backup that root has made of a user's node shows only its size. */
+	return !*last->seal || !seal_read(fd, last->bytes, seal) ||
+	       strcmp(seal, last->seal) == 0;
+}
+
 int last_write(const struct last_backup *last, const char *folder, const char *name)
 {
 	char path[PATH_MAX], text[FILE_MAX_BYTES];
-	const int len = snprintf(text, sizeof text, "%" PRIu64 " %" PRIu64 " %s %d\n%s",
+	const int len = snprintf(text, sizeof text, "%" PRIu64 " %" PRIu64 " %s %d%s%s\n%s",
 				 last->made_s, last->bytes, last->digest,
-				 last->is_replaced ? 2 : last->is_stored, last->path);
+				 last->is_replaced ? 2 : last->is_stored,
+				 *last->seal ? " " : "", last->seal, last->path);
 
 	(void)snprintf(path, sizeof path, "%s/%s", folder, name);
 	/* Root may back up a user's node, whose cell must read the file. */

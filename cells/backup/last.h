@@ -28,6 +28,7 @@ struct last_backup {
 	uint64_t made_s; /* since 1970 */
 	uint64_t bytes;
 	char digest[LAST_DIGEST_DIGITS + 1]; /* as of `b2sum -l 256` */
+	char seal[LAST_DIGEST_DIGITS + 1];   /* as in the file; "" if it is not recorded */
 	bool is_stored;                      /* it was read back, or S3 has taken it */
 	bool is_replaced;                    /* a later backup went to its place */
 	/* Whole; or a hash of its URL or command; or "". Of LAST_PARTIAL, what it lacks. */
@@ -43,6 +44,12 @@ int last_read(struct last_backup *ret, const char *folder, const char *name,
  * in *RET and may be ""; or NULL if there is no record from SINCE_MS on. Blocks.
  */
 const char *scheduled_read(struct last_backup *ret, const char *folder, uint64_t since_ms);
+
+/* Read the seal of the backup FD, which has BYTES. Returns whether it could. Blocks. */
+bool seal_read(int fd, uint64_t bytes, char out[static LAST_DIGEST_DIGITS + 1]);
+
+/* Whether the backup is still at its path. Blocks. */
+bool last_is_in_place(const struct last_backup *last);
 
 /* Replace it. Returns 0 or -errno. Blocks. */
 int last_write(const struct last_backup *last, const char *folder, const char *name);

@@ -372,7 +372,6 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 	const char *mesh = strcmp(name, LAST_OF_MESH) == 0 ? " --mesh" : "";
 	struct last_backup last;
 	struct cell_error why;
-	struct stat file;
 	int err = last_read(&last, self->folder, name, &why);
 
 	if (err == -ENOENT)
@@ -401,8 +400,7 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 			"run `cell backup --read-back COMMAND` with a command that prints it; add that option to --pipe, too");
 		return;
 	}
-	if (is_scheduled_place(self, checks->call, last.path) ||
-	    (stat(last.path, &file) == 0 && (uint64_t)file.st_size == last.bytes))
+	if (is_scheduled_place(self, checks->call, last.path) || last_is_in_place(&last))
 		return;
 	printed_make_plain(last.path, strlen(last.path));
 	checks_unknown(

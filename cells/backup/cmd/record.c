@@ -239,6 +239,7 @@ int record_make(const struct target *target, const json_t *contents)
 	if (r < 0 || plan_gap(contents))
 		return r;
 	place_write(target, last.path);
+	(void)seal_read(target->fd, last.bytes, last.seal);
 	if (!target->counts) {
 		name = LAST_PARTIAL;
 		(void)snprintf(last.path, sizeof last.path, "%s",

@@ -119,11 +119,13 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	until_so 30 schedule_says '.last != null and .failure == null and .read_back'
 }
 
-@test "the record of the last backup, in format 1, is read" {
+@test "the record of the last backup, in formats 1 and 3, is read" {
 	run -3 cell backup --read-back true
-	install -D "$CELL_TOP/tests/formats/backup-last-1" "$CELL_STATEDIR/backup.shipped/last"
-	run -1 cell backup --read-back 'echo other'
-	cell backup --read-back 'echo hello'
+	for format in 1 3; do
+		install -D "$CELL_TOP/tests/formats/backup-last-$format" "$CELL_STATEDIR/backup.shipped/last"
+		run -1 cell backup --read-back 'echo other'
+		cell backup --read-back 'echo hello'
+	done
 }
 
 @test "health fails when the file of the last scheduled backup is gone" {

@@ -133,6 +133,19 @@ obey() {
 	is backup passing
 }
 
+@test "a backup does not count once another of the same size lies in its place" {
+	mesh_up 1
+	until_so 40 cell health nucleus
+	cell -q backup other.tar
+	cell -q backup node.tar
+	cp node.tar copy.tar
+	mv copy.tar node.tar
+	is backup passing
+	truncate --reference node.tar other.tar
+	mv other.tar node.tar
+	is backup unknown "no longer at"
+}
+
 @test "the node that has led a backup of the mesh answers for its file" {
 	servers_start 3
 	cell -q backup --mesh mesh.tar
