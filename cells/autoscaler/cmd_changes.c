@@ -501,10 +501,8 @@ bool changes_concern(const struct changes *changes, const char *cell)
 {
 	for (size_t i = 0; i < changes->planner.n_entries; i++) {
 		const struct entry *entry = changes->planner.entries[i];
-		const char *item = entry->stored.item;
 
-		if (entry->is_newly_accepted && strcmp(entry->stored.cell, cell) == 0 &&
-		    (item_is(item, "job") || item_is(item, "table")))
+		if (entry->needs_release && strcmp(entry->stored.cell, cell) == 0)
 			return true;
 	}
 	return false;

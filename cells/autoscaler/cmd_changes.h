@@ -37,8 +37,7 @@ int changes_read(struct command *command, const char *application,
 int changes_add(struct changes *changes, struct deploy_grant *grant,
 		struct deploy_allowed *bundles);
 
-/* Whether CELL needs a new release even if its bundle stays: a line leaves one of its jobs.
- */
+/* Whether CELL needs a new release even if its bundle stays, since a line has changed. */
 bool changes_concern(const struct changes *changes, const char *cell);
 
 /* Whether the N RIGHTS have RIGHT, perhaps under another name of the cell that it is about.

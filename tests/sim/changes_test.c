@@ -123,20 +123,31 @@ static unsigned thing_of(const struct planner *planner, const char *pattern)
 	return 0;
 }
 
-/* Write a line for the first refusal. A stale one for the same name gives way. */
-static void advice_follow(struct planner *planner, const char *said, struct source *source)
+/*
+ * Write a line for the first refusal. A stale one for the same name gives way.
+ * Returns the item that the next try must accept; or NULL.
+ */
+static const char *advice_follow(struct planner *planner, const char *said,
+				 struct source *source)
 {
-	const char *advice = strstr(said, "[unused] ");
+	const char *advice = strstr(said, ":   [unused] "),
+		   *option = strstr(said, ":   --accept ");
 	char kind[16], name[16];
 	struct strbuf lines = strbuf_new(&world.arena);
 	char *old = text("%s", source->lines);
 	const char *was, *now, *from = name, *to = "";
 	unsigned thing;
 
-	claim(advice && sscanf(advice, "[unused] %15s = %15s", kind, name) == 2, said);
+	if (option)
+		claim(sscanf(option, ":   --accept %15[^.].%15s", kind, name) == 2, said);
+	else
+		claim(advice && sscanf(advice, ":   [unused] %15s = %15s", kind, name) == 2,
+		      said);
 	thing = thing_of(planner, text("%s %s", kind, name));
 	was = entry_find(planner, history.homes[thing])->stored.item;
 	now = source->names[thing];
+	if (option && !now)
+		return text("%s %s", kind, name);
 	if (now && !item_same_cell(planner, was, now)) {
 		from = item_path(was);
 		to = item_path(now);
@@ -155,6 +166,7 @@ static void advice_follow(struct planner *planner, const char *said, struct sour
 	source->lines = strbuf_text(&lines);
 	history.n_refusals++;
 	history.n_renames += now != NULL;
+	return NULL;
 }
 
 static const char *home_of(struct planner *planner, const char *item)
@@ -162,7 +174,8 @@ static const char *home_of(struct planner *planner, const char *item)
 	return entry_find(planner, item)->stored.names[0];
 }
 
-/* Each thing of SOURCE finds its own data, and gets some. Work goes only by a line. */
+/* Each thing of SOURCE finds its own data, and gets some. Work goes only if the owner says
+ * so. */
 static void release_check(struct planner *planner, const struct source *source,
 			  const char *said)
 {
@@ -174,8 +187,7 @@ static void release_check(struct planner *planner, const struct source *source,
 				     item_is(text("%s x", history.kinds[i]), "signal");
 
 		if (!name && was && !planner->goes_back)
-			claim(strstr(source->lines, "[unused]") ||
-				      (!is_work && strstr(said, item_base(was))),
+			claim(planner->n_unused || (!is_work && strstr(said, item_base(was))),
 			      said);
 		if (!name)
 			continue;
@@ -190,17 +202,20 @@ static void release_check(struct planner *planner, const struct source *source,
 
 static void release_run(struct source *source, bool goes_back)
 {
+	const char *accepted[THINGS_MAX + 1] = { 0 }, *said;
 	struct planner planner;
-	const char *said;
 
 	for (unsigned tries = 0;; tries++) {
 		planner = planner_new(items_of(source), goes_back ? "" : source->lines);
 		planner.goes_back = planner.is_forced = goes_back;
+		for (unsigned i = 0; i < tries; i++)
+			if (accepted[i])
+				planner_accept(&planner, accepted[i]);
 		said = planner_say(&planner);
 		if (!planner_refuses(&planner))
 			break;
 		claim(tries < THINGS_MAX, said);
-		advice_follow(&planner, said, source);
+		accepted[tries] = advice_follow(&planner, said, source);
 	}
 	record_sign(&planner);
 	/* A deploy that is killed, or rolled back, has signed its record. */

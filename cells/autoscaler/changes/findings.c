@@ -166,7 +166,7 @@ void entry_report(struct planner *planner, struct entry *entry, struct finding f
 	if (finding.refuses && !entry->next && planner->file && entry_has_stale_line(entry))
 		finding.text = planner_text(
 			planner,
-			"%s; it has run in spite of its line under [unused], so that line does not count",
+			"%s; it was in use after [unused] had named it, so no line there counts",
 			finding.text);
 	for (size_t i = 0; i < planner->n_findings; i++)
 		if (has_same_advice(&planner->findings[i], &finding))

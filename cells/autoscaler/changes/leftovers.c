@@ -143,7 +143,9 @@ static void replaced_report(struct planner *planner, struct entry *entry,
 	}
 	finding.advice[0] = rename_advice(planner, from, to);
 	finding.advice[1] =
-		planner_text(planner, "or, to leave it:   %s", unused_line(planner, from));
+		planner_text(planner, "or, to %s:   %s",
+			     item_is(from, "group") ? "handle all again" : "leave it",
+			     unused_line(planner, from));
 	entry_report(planner, entry, finding);
 }
 
@@ -298,6 +300,7 @@ static void namesake_judge(struct planner *planner, struct entry *entry)
 static void accepted_report(struct planner *planner, struct entry *entry,
 			    const struct app_value *line)
 {
+	const char *item = entry->stored.item, *text;
 	const struct entry *successor;
 	struct amount amount;
 
@@ -307,33 +310,56 @@ static void accepted_report(struct planner *planner, struct entry *entry,
 	amount = amount_left(planner, entry, successor);
 	if (!amount.waiting && !(successor && amount.stored))
 		return;
-	entry_report(planner, entry,
-		     (struct finding){
-			     .text = planner_text(planner, "%s, and %s:%u leaves it behind",
-						  amount_claim(planner, entry->stored.item,
-							       amount),
-						  planner->file, line->line) });
+	text = planner_text(planner, "%s, and %s:%u leaves it behind",
+			    amount_claim(planner, item, amount), planner->file, line->line);
+	if (successor)
+		text = planner_text(planner, "%s; %s %s", text,
+				    item_short_name(planner, successor->stored.item),
+				    item_is(item, "group") ? "may handle them all again"
+							   : "starts empty");
+	entry_report(planner, entry, (struct finding){ .text = text });
+}
+
+/*
+ * An undo or a failed rollout has reversed the line of ENTRY. It still counts for the release
+ * that it was written for, but not for a successor that no release has had.
+ */
+static void reversed_line_distrust(struct planner *planner, struct entry *entry)
+{
+	struct entry *cell = entry_named(planner, "cell", entry->stored.cell);
+	const struct entry *successor;
+
+	if (!entry->running || !(entry->stored.has_returned || entry->stored.is_accepted))
+		return;
+	successor = successor_find(planner, entry);
+	if (!successor || !successor->is_new)
+		return;
+	entry->stored.has_stale_line = true;
+	if (goes_now(cell) && unused_line_find(planner, cell))
+		cell->stored.has_stale_line = true;
 }
 
 static void unused_judge(struct planner *planner, struct entry *entry)
 {
 	const char *item = entry->stored.item;
-	const struct app_value *line = acceptance_find(planner, entry);
+	const struct app_value *line;
 	const struct entry *successor;
 	struct amount amount;
 	bool has_data;
 
 	if (item_is(item, "cell"))
 		return;
+	reversed_line_distrust(planner, entry);
+	line = acceptance_find(planner, entry);
 	if (line) {
-		entry->is_newly_accepted = !entry->stored.is_accepted;
+		entry->needs_release = !entry->stored.is_accepted &&
+				       (item_is(item, "job") || item_is(item, "table"));
 		entry->stored.is_accepted = true;
 		accepted_report(planner, entry, line);
 		expiry_judge(planner, entry);
 		return;
 	}
-	if (item_is(item, "group") &&
-	    (!entry->running || goes_now(group_topic(planner, item))))
+	if (item_is(item, "group") && goes_now(group_topic(planner, item)))
 		return;
 	if (item_is(item, "table"))
 		namesake_judge(planner, entry);

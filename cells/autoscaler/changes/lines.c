@@ -114,18 +114,25 @@ const struct app_value *unused_line_find(const struct planner *planner,
 	return NULL;
 }
 
+static bool has_unused_line(const struct planner *planner, const struct entry *entry)
+{
+	for (size_t i = 0; i < planner->n_unused; i++)
+		if (planner->unused[i].line && entry_matches(entry, planner->unused[i].name))
+			return true;
+	return false;
+}
+
 void stale_lines_record(struct planner *planner)
 {
 	for (size_t i = 0; planner->file && i < planner->n_entries; i++) {
 		struct entry *entry = planner->entries[i];
+		const bool is_stale = has_unused_line(planner, entry);
 
 		if (!entry_is_published(entry, &planner->next))
 			continue;
-		entry->stored.has_stale_line = false;
-		for (size_t k = 0; k < planner->n_unused; k++)
-			if (planner->unused[k].line &&
-			    entry_matches(entry, planner->unused[k].name))
-				entry->stored.has_stale_line = true;
+		entry->needs_release = is_stale != entry->stored.has_stale_line;
+		entry->stored.has_stale_line = is_stale;
+		entry->stored.has_returned = false;
 	}
 }
 

@@ -49,7 +49,8 @@ struct entry {
 
 	const struct entry *heir; /* of a cell that goes: the new one that the advice names */
 	struct amount amount;
-	bool is_counted, is_reported, is_newly_accepted;
+	bool is_counted, is_reported;
+	bool needs_release; /* a line has changed its record, even if its cell is unchanged */
 };
 
 /* A result of the plan that is shown to the owner. */

@@ -139,6 +139,7 @@ static void entry_bind(struct planner *planner, struct entry *entry, const struc
 		entry->next = item;
 	entry_update(planner, entry, item);
 	entry->stored.item = entry->next->name;
+	entry->stored.has_returned |= entry->stored.is_accepted;
 	entry->stored.is_accepted = false;
 }
 

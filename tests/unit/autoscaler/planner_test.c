@@ -64,7 +64,7 @@ TEST(refuses_a_topic_in_the_place_of_one_with_waiting_messages)
 			 "  or, to leave it:   [unused] topic = orders\n");
 	ck_assert_str_eq(
 		deploy(PURCHASES, "[unused] topic = orders"),
-		"warning: the topic orders has 14 waiting messages, and shop.app:3 leaves it behind\n");
+		"warning: the topic orders has 14 waiting messages, and shop.app:3 leaves it behind; purchases starts empty\n");
 	ck_assert_str_eq(deploy(PURCHASES, "[unused] topic = orders"), "");
 	ck_assert_str_eq(names_of(&last, "topic purchases"), "");
 }
@@ -249,7 +249,7 @@ TEST(jobs_hears_that_a_job_is_unused_only_after_its_line)
 	(void)deploy("shop: table shop/post", "");
 	ck_assert_uint_eq(unused_count(), 0);
 	(void)deploy("shop: table shop/post", "[unused] job = mail");
-	ck_assert(entry_find(&last, "job shop/mail")->is_newly_accepted);
+	ck_assert(entry_find(&last, "job shop/mail")->needs_release);
 	(void)deploy("shop: table shop/post", "");
 	ck_assert_uint_eq(unused_count(), 1);
 }
@@ -285,7 +285,7 @@ TEST(a_stale_line_does_not_hide_a_rename)
 	begin_with_a_stale_line();
 	said = deploy(POST "shop: job shop/letter", STALE);
 	ck_assert(planner_refuses(&last));
-	assert_has(said, "that line does not count");
+	assert_has(said, "so no line there counts");
 	assert_has(said,
 		   "[renamed] job.mail = letter\n  or, to leave it:   --accept job.mail\n");
 	(void)deploy(POST "shop: job shop/letter", STALE "[renamed] job.mail = letter");
@@ -297,25 +297,61 @@ TEST(a_stale_line_does_not_hide_a_rename)
 
 TEST(the_option_leaves_an_item_with_a_stale_line_behind)
 {
-	struct app_value both[] = { { .name = "job mail", .line = 3 },
-				    { .name = "job mail" } };
 	struct planner planner;
 
 	begin_with_a_stale_line();
 	assert_has(deploy(POST, STALE), "add the option:   --accept job.mail\n");
 	/* A new line would look like the old one. */
 	assert_has(deploy(POST, ""), "add the option:   --accept job.mail\n");
-	planner = planner_new(items_parse(POST), "");
-	planner.unused = both;
-	planner.n_unused = 2;
+	planner = planner_new(items_parse(POST), STALE);
+	planner_accept(&planner, "job mail");
 	ck_assert_str_eq(run(planner), "");
 	ck_assert_str_eq(deploy(POST, STALE), "");
+}
+
+TEST(a_line_that_an_undo_has_reversed_does_not_hide_a_later_rename)
+{
+	begin(POST "shop: job shop/mail");
+	data_put("job shop/mail", 5, 4);
+	(void)deploy(POST, STALE);
+	ck_assert_str_eq(undo(POST "shop: job shop/mail"), "");
+	assert_has(deploy(POST "shop: job shop/letter", STALE),
+		   "[renamed] job.mail = letter");
+	assert_has(deploy(POST, STALE), "warning: the job mail has 4 unfinished runs");
+}
+
+TEST(the_line_of_a_failed_deploy_counts_for_that_release_only)
+{
+	struct items running;
+
+	begin(POST "shop: job shop/mail");
+	running = world.running;
+	data_put("job shop/mail", 5, 4);
+	(void)deploy(POST "shop: job shop/letter", STALE);
+	world.running = running;
+	assert_has(deploy(POST "shop: job shop/note", STALE), "[renamed] job.mail = note");
+	assert_has(deploy(POST "shop: job shop/letter", STALE),
+		   "warning: the job mail has 4");
+}
+
+TEST(a_reversed_line_of_a_cell_does_not_hide_a_later_rename)
+{
+	static const char line[] = "[unused] cell = mailer";
+
+	begin(POST "mailer: job mailer/mail");
+	data_put("job mailer/mail", 5, 4);
+	(void)deploy(POST, line);
+	(void)undo(POST "mailer: job mailer/mail");
+	assert_has(
+		deploy(POST "sender: job sender/mail", line),
+		"[renamed] cell.mailer = sender\n  or, to leave it:   --accept cell.mailer\n");
 }
 
 TEST(a_line_counts_again_after_a_release_without_it)
 {
 	begin_with_a_stale_line();
 	ck_assert_str_eq(deploy(POST "shop: job shop/mail", ""), "");
+	ck_assert(entry_find(&last, "job shop/mail")->needs_release);
 	(void)deploy(POST, STALE);
 	ck_assert(!planner_refuses(&last));
 }
@@ -353,6 +389,21 @@ TEST(a_new_group_on_the_same_topic_would_repeat_its_messages)
 	begin(ORDERS);
 	data_put("group orders/billing", 3, 0);
 	assert_has(deploy(next, ""), "[renamed] group.billing = invoicing");
+	ck_assert_str_eq(deploy(next, "[renamed] group.billing = invoicing"), "");
+	ck_assert_str_eq(names_of(&last, "group orders/invoicing"),
+			 "orders/billing orders/invoicing");
+}
+
+TEST(a_group_that_returns_under_another_name_would_repeat_its_messages)
+{
+	static const char next[] = "shop: topic orders\nshop: group orders/invoicing";
+
+	begin(ORDERS);
+	data_put("group orders/billing", 3, 0);
+	ck_assert_str_eq(deploy("shop: topic orders", ""), "");
+	assert_has(deploy(next, ""),
+		   "[renamed] group.billing = invoicing\n"
+		   "  or, to handle all again:   [unused] group = billing\n");
 	ck_assert_str_eq(deploy(next, "[renamed] group.billing = invoicing"), "");
 	ck_assert_str_eq(names_of(&last, "group orders/invoicing"),
 			 "orders/billing orders/invoicing");

@@ -111,6 +111,16 @@ static inline struct planner planner_new(struct items next, const char *lines)
 	return planner;
 }
 
+/* As --accept for ITEM, such as "job mail". */
+static inline void planner_accept(struct planner *planner, const char *item)
+{
+	struct app_value *all =
+		array_copy(&world.arena, planner->unused, planner->n_unused, 1, sizeof *all);
+
+	all[planner->n_unused++] = (struct app_value){ .name = item };
+	planner->unused = all;
+}
+
 /* Judge, and return all findings as a deploy would print them. */
 static inline const char *planner_say(struct planner *planner)
 {
