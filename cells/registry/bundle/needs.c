@@ -9,6 +9,8 @@
 #include <cell/cell.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <dlfcn.h>
+#include <gnu/libc-version.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -25,17 +27,21 @@
 
 struct machine {
 	const char *architecture;
-	char *cache; /* ld.so.cache */
+	const char *folder; /* of libc, such as /lib/x86_64-linux-gnu */
+	char *cache;        /* ld.so.cache */
 	size_t cache_len;
 };
 
 static struct machine machine_read(void)
 {
-	struct machine machine = { .cache = string_copy("") };
+	struct machine machine = { .folder = "", .cache = string_copy("") };
 	struct elf own = { .architecture = "unknown" };
+	Dl_info libc;
 
 	(void)elf_read("/proc/self/exe", &own);
 	machine.architecture = own.architecture;
+	if (dladdr(gnu_get_libc_version(), &libc))
+		machine.folder = path_parent(libc.dli_fname);
 	(void)path_read("/etc/ld.so.cache", CACHE_MAX_BYTES, memory_arena(), &machine.cache,
 			&machine.cache_len, NULL);
 	return machine;
@@ -83,6 +89,9 @@ static bool library_find(const struct machine *machine,
 	for (size_t i = 0; i < library->n_folders; i++)
 		add_places(&paths, library->folders[i], name);
 	add_cached(&paths, machine, name);
+	/* A new package replaces the cache, and a running sandbox does not get the new one.
+	 */
+	add_places(&paths, machine->folder, name);
 	add_places(&paths, LIBRARY_FOLDERS, name);
 	for (size_t i = 0; i < paths.n; i++)
 		if (elf_read(paths.items[i], ret_elf) &&
@@ -166,7 +175,8 @@ static bool is_loadable(const struct recorder *recorder, const struct elf *elf)
 		return false;
 	add_needs(&alone, elf);
 	for (size_t i = 0; i < alone.n; i++)
-		if (library_check(&recorder->machine, &alone.libraries[i], "", false, NULL) < 0)
+		if (library_check(&recorder->machine, &alone.libraries[i], "", false, NULL) <
+		    0)
 			return false;
 	return true;
 }
@@ -303,6 +313,7 @@ int needs_check(const struct registry_inventory *content, struct cell_error *err
 			    "%s is built for %.50s, and this node is %s; build it for that",
 			    content->cell, content->architecture, machine.architecture);
 	for (size_t i = 0; r == 0 && i < content->n_libraries; i++)
-		r = library_check(&machine, &content->libraries[i], content->cell, is_script, err);
+		r = library_check(&machine, &content->libraries[i], content->cell, is_script,
+				  err);
 	return r == 0 && content->interpreter[0] ? interpreter_check(content, err) : r;
 }

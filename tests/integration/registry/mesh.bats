@@ -91,6 +91,23 @@ teardown() { mesh_stop; }
 	fetch 2 1
 }
 
+@test "a library of the system is found without the loader's cache, which a sandbox may have lost" {
+	unshare --mount true 2>/dev/null || skip "no namespaces: for root only"
+	cd "$BATS_TEST_TMPDIR"
+	printf '#!/bin/sh\nmount --bind "%s/empty" /etc/ld.so.cache && exec "$@"\n' "$PWD" >uncached
+	: >empty
+	mesh_up 1
+	wired[2]="unshare --mount sh $PWD/uncached"
+	mesh_up 2
+	unset wired
+	mesh_join 2
+	mesh_wait 2
+	echo 'int main(void) { return 0; }' >main.c
+	cc -o "$app/hello" main.c -Wl,--no-as-needed -lev
+	pack
+	fetch 2 1
+}
+
 @test "the owner of another node may not fetch, delete, upload or read" {
 	mesh_start 2
 	pack
