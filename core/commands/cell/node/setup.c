@@ -297,7 +297,12 @@ static int folders_make(const char *path, struct cell_error *err)
 	r = folder_create_above(part, 0755);
 	if (r == 0 && mkdir(part, 0700) < 0 && errno != EEXIST)
 		r = -errno;
-	return r < 0 ? cell_fail(err, r, "making '%s': %s", part, strerror(-r)) : 0;
+	if (r == 0)
+		return 0;
+	return cell_fail(
+		err, r, "making '%s': %s%s", part, strerror(-r),
+		r == -EROFS ? "; mount a volume or a tmpfs there (see: man cell-container)"
+			    : "");
 }
 
 /* The whole file appears at once, or not at all; one that is there stays, unless REPLACES. */
