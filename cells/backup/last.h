@@ -12,6 +12,8 @@
 /* A node's backup does not replace one of the mesh, so each has its own file. */
 #define LAST_OF_NODE "last"
 #define LAST_OF_MESH "last-mesh"
+/* Of the last one of the mesh that has a server: this, "@" and its name. */
+#define LAST_OF_SERVERS LAST_OF_MESH "@*"
 /* Of the last backup that does not count, since options have left something out. */
 #define LAST_PARTIAL "last-partial"
 /* Of the last backup that counts and has the keys. */

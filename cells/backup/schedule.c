@@ -369,7 +369,9 @@ static bool is_scheduled_place(const struct backups *self, struct cell_call *cal
 /* A file that has gone may be safe on another machine, so the result is unknown. */
 static void record_check(const struct backups *self, struct checks *checks, const char *name)
 {
-	const char *mesh = strcmp(name, LAST_OF_MESH) == 0 ? " --mesh" : "";
+	const char *mesh = starts_with(name, LAST_OF_MESH) ? " --mesh" : "";
+	const char *server = text_after(name, LAST_OF_MESH "@");
+	const char *which = server ? checks_text(checks, " that has %s", server) : "";
 	struct last_backup last;
 	struct cell_error why;
 	int err = last_read(&last, self->folder, name, &why);
@@ -386,7 +388,9 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 	if (last.is_replaced) {
 		checks_fail(
 			checks, "backup",
-			"a later backup went to the same place as the last one that counts",
+			checks_text(checks,
+				    "a later backup went to the same place as the last one%s",
+				    server ? which : " that counts"),
 			checks_text(
 				checks,
 				"run `cell backup%s FILE`, and give each kind of backup a place of its own; if the old one still exists, run `cell backup --read-back COMMAND` with a command that prints it",
@@ -396,7 +400,10 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 	if (*last.path != '/') {
 		checks_unknown(
 			checks, "backup",
-			"its last backup went to a command, and is not verified",
+			checks_text(
+				checks,
+				"its last backup%s went to a command, and is not verified",
+				which),
 			"run `cell backup --read-back COMMAND` with a command that prints it; add that option to --pipe, too");
 		return;
 	}
@@ -405,11 +412,28 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 	printed_make_plain(last.path, strlen(last.path));
 	checks_unknown(
 		checks, "backup",
-		checks_text(checks, "its last backup is no longer at '%s'", last.path),
+		checks_text(checks, "its last backup%s is no longer at '%s'", which,
+			    last.path),
 		checks_text(
 			checks,
 			"if you have moved it, run `cell backup --read-back COMMAND` with a command that prints it; else run `cell backup%s FILE`",
 			mesh));
+}
+
+/* An earlier backup answers for a server that the last one lacks. */
+static void servers_check(const struct backups *self, struct checks *checks)
+{
+	struct last_backup newest = { 0 }, last;
+	const char **names;
+	size_t n = 0;
+
+	(void)last_read(&newest, self->folder, LAST_OF_MESH, NULL);
+	(void)folder_list(self->folder, LAST_OF_SERVERS, cell_arena(checks->call), &names, &n,
+			  NULL);
+	for (size_t i = 0; i < n; i++)
+		if (last_read(&last, self->folder, names[i], NULL) < 0 ||
+		    strcmp(last.digest, newest.digest) != 0)
+			record_check(self, checks, names[i]);
 }
 
 static bool is_recent(const struct backups *self, const char *name, struct last_backup *ret)
@@ -447,6 +471,7 @@ int schedule_report(struct cell_call *call, void *self, struct ops_check_report 
 	partial_check(self, &checks);
 	record_check(self, &checks, LAST_OF_NODE);
 	record_check(self, &checks, LAST_OF_MESH);
+	servers_check(self, &checks);
 	return checks.err;
 }
 

@@ -16,22 +16,29 @@ struct mesh_saving {
 	struct saving *saving; /* of the mesh's file */
 };
 
-static json_t *first_step(const struct backup_options *options)
+/* The nodes that --without names, or else the cells. */
+static json_t *without_list(const struct backup_options *options, bool of_nodes)
 {
 	json_t *without = json_array();
 
 	for (size_t i = 0; i < options->without.n; i++)
-		if (options->without.items[i][0] != '@')
+		if ((options->without.items[i][0] == '@') == of_nodes)
 			(void)json_array_append_new(without,
 						    json_string(options->without.items[i]));
-	return json_pack("{s:s, s:o, s:b}", "step", "save", "without", without, "may_offer",
-			 true);
+	return without;
+}
+
+static json_t *first_step(const struct backup_options *options)
+{
+	return json_pack("{s:s, s:o, s:b}", "step", "save", "without",
+			 without_list(options, false), "may_offer", true);
 }
 
 static json_t *last_step(const struct saving *saving)
 {
-	return json_pack("{s:b, s:s}", "is_incomplete", !saving->target->counts, "leader",
-			 saving->node.node);
+	return json_pack("{s:b, s:s, s:o}", "is_incomplete", !saving->target->counts,
+			 "leader", saving->node.node, "without",
+			 without_list(saving->options, true));
 }
 
 static bool has_session(const struct servers *servers, const char *node)

@@ -286,8 +286,9 @@ int part_save(struct part *part)
 	if (r < 0)
 		return r;
 	if (!json_flag(part->step, "is_incomplete")) {
+		options_read(part, &options);
 		save_record(part->command);
-		record_drop(part->command, part->node.statedir,
+		record_drop(part->command, part->node.statedir, &options.without,
 			    strcmp(show_text(part->step, "leader"), part->node.node) == 0);
 	}
 	return part_answer(part, json_object());

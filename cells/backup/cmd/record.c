@@ -165,15 +165,71 @@ bool record_loses_keys(const struct target *target)
 	       (last.is_replaced || strcmp(last.path, place) == 0);
 }
 
+/* The names of the servers' records. */
+static size_t servers_list(struct command *command, const char *statedir,
+			   const char ***ret_names)
+{
+	size_t n = 0;
+
+	*ret_names = NULL;
+	(void)folder_list(record_folder(command, statedir), LAST_OF_SERVERS,
+			  cell_arena(command_call(command)), ret_names, &n, NULL);
+	return n;
+}
+
+/* The names of all records that health checks, and OTHER. A NULL ends them. */
+static const char **records_list(struct command *command, const char *statedir,
+				 const char *other)
+{
+	const char **servers;
+	const size_t n = servers_list(command, statedir, &servers);
+	const char **names = command_alloc(command, (n + 4) * sizeof *names);
+
+	names[0] = LAST_OF_NODE;
+	names[1] = LAST_OF_MESH;
+	names[2] = other;
+	for (size_t i = 0; i < n; i++)
+		names[3 + i] = servers[i];
+	return names;
+}
+
+/* A new backup of the mesh answers for all servers but those in WITHOUT. */
+static void servers_drop(struct command *command, const char *statedir,
+			 const struct opts_list *without)
+{
+	const char **names;
+	const size_t n = servers_list(command, statedir, &names);
+
+	for (size_t i = 0; i < n; i++)
+		if (!without_has_node(without, names[i] + sizeof LAST_OF_MESH))
+			(void)unlink(command_text(command, "%s/%s",
+						  record_folder(command, statedir),
+						  names[i]));
+}
+
+static void servers_record(const struct target *target, const json_t *contents,
+			   const struct last_backup *last)
+{
+	const json_t *row;
+	size_t i;
+
+	servers_drop(target->command, target->statedir, &target->options->without);
+	json_array_foreach(json_object_get(contents, "nodes"), i, row)
+		record_try(target,
+			   command_text(target->command, LAST_OF_MESH "@%s",
+					show_text(row, "node")),
+			   last);
+}
+
 void record_replace(const struct target *target, const char *spared)
 {
-	static const char *const names[] = { LAST_OF_NODE, LAST_OF_MESH, LAST_WITH_KEYS };
+	const char **names = records_list(target->command, target->statedir, LAST_WITH_KEYS);
 	const char *folder = record_folder(target->command, target->statedir);
 	struct last_backup last;
 	char place[PATH_MAX];
 
 	place_write(target, place);
-	for (size_t i = 0; i < 3 && *place; i++) {
+	for (size_t i = 0; names[i] && *place; i++) {
 		if (strcmp(names[i], spared) == 0 ||
 		    last_read(&last, folder, names[i], NULL) < 0 ||
 		    strcmp(last.path, place) != 0)
@@ -248,10 +304,13 @@ int record_make(const struct target *target, const json_t *contents)
 		record_try(target, LAST_WITH_KEYS, &last);
 	}
 	record_try(target, name, &last);
+	if (target->counts && target->options->mesh)
+		servers_record(target, contents, &last);
 	return 0;
 }
 
-void record_drop(struct command *command, const char *statedir, bool is_leader)
+void record_drop(struct command *command, const char *statedir,
+		 const struct opts_list *without, bool is_leader)
 {
 	const struct last_backup elsewhere = { .made_s = (uint64_t)time(NULL),
 					       .digest = "0",
@@ -261,21 +320,56 @@ void record_drop(struct command *command, const char *statedir, bool is_leader)
 	(void)unlink(command_text(command, "%s/" LAST_OF_NODE, folder));
 	if (is_leader)
 		return;
+	servers_drop(command, statedir, without);
 	(void)unlink(command_text(command, "%s/" LAST_WITH_KEYS, folder));
 	(void)last_write(&elsewhere, folder, LAST_OF_MESH);
 }
 
+/* Mark the records LASTS, called NAMES, that have the digest of COPY. */
+static int copy_note(struct command *command, const char *statedir, const char **names,
+		     struct last_backup *lasts, const struct last_backup *copy)
+{
+	bool is_known = false;
+
+	for (size_t i = 0; names[i]; i++) {
+		int r;
+
+		if (strcmp(copy->digest, lasts[i].digest) != 0)
+			continue;
+		if (strcmp(names[i], LAST_PARTIAL) == 0) {
+			backup_warn(command,
+				    "the copy is the last partial backup: it lacks %s",
+				    lasts[i].path);
+			return 0;
+		}
+		lasts[i].is_stored = is_known = true;
+		lasts[i].is_replaced = false;
+		r = record_put(command, statedir, names[i], &lasts[i]);
+		if (r < 0)
+			return r;
+	}
+	if (!is_known)
+		return difference_fail(command, copy);
+	command_note(command, "the copy equals the last backup");
+	return 0;
+}
+
 int record_confirm(struct command *command, const char *line)
 {
-	static const char *const names[] = { LAST_OF_NODE, LAST_OF_MESH, LAST_PARTIAL };
-	struct last_backup lasts[3] = { 0 }, copy = { 0 };
+	struct last_backup *lasts, copy = { 0 };
 	struct core_node_status node;
 	uint64_t max_bytes = 0;
+	const char **names;
+	size_t n = 0;
 	int r = core_status(command_call(command), &node);
 
 	if (r < 0)
 		return r;
-	for (size_t i = 0; i < 3; i++) {
+	names = records_list(command, node.statedir, LAST_PARTIAL);
+	while (names[n])
+		n++;
+	lasts = command_alloc(command, n * sizeof *lasts);
+	for (size_t i = 0; i < n; i++) {
 		struct cell_error why;
 
 		r = last_read(&lasts[i], record_folder(command, node.statedir), names[i],
@@ -289,24 +383,6 @@ int record_confirm(struct command *command, const char *line)
 		return command_fail(
 			command, CELL_NOT_FOUND,
 			"this node has stored no backup: run this where it was made");
-	r = output_take(command, line, max_bytes, &copy);
-	if (r < 0)
-		return r;
-	for (size_t i = 0; i < 3; i++) {
-		if (strcmp(copy.digest, lasts[i].digest) != 0)
-			continue;
-		if (strcmp(names[i], LAST_PARTIAL) == 0) {
-			backup_warn(command,
-				    "the copy is the last partial backup: it lacks %s",
-				    lasts[i].path);
-			return 0;
-		}
-		lasts[i].is_stored = true;
-		lasts[i].is_replaced = false;
-		r = record_put(command, node.statedir, names[i], &lasts[i]);
-		if (r == 0)
-			command_note(command, "the copy equals the last backup");
-		return r;
-	}
-	return difference_fail(command, &copy);
+	return output_take(command, line, max_bytes, &copy)
+		       ?: copy_note(command, node.statedir, names, lasts, &copy);
 }

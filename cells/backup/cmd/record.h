@@ -26,8 +26,12 @@ void record_replace(const struct target *target, const char *spared);
  */
 void record_schedule(const struct target *target, const json_t *contents);
 
-/* A backup of the mesh has replaced this node's last one. IS_LEADER: this node stores it. */
-void record_drop(struct command *command, const char *statedir, bool is_leader);
+/*
+ * A backup of the mesh has replaced this node's last one, but not for the servers in WITHOUT.
+ * IS_LEADER: this node stores it.
+ */
+void record_drop(struct command *command, const char *statedir,
+		 const struct opts_list *without, bool is_leader);
 
 /* cell backup --read-back LINE, without --pipe: confirm a copy of the last backup. */
 int record_confirm(struct command *command, const char *line);

@@ -146,6 +146,26 @@ obey() {
 	is backup unknown "no longer at"
 }
 
+@test "a backup without a server does not hide the loss of that server's last one" {
+	servers_start 3
+	cell -q backup --mesh mesh.tar
+	cell -q backup --mesh --without "@${name[3]}" --force mesh.tar
+	is backup failed "the last one that has ${name[3]}"
+
+	cell -q backup --mesh --force mesh.tar
+	mesh_on 2 cell -q backup --mesh --without "@${name[3]}" other.tar
+	becomes backup passing
+	mv mesh.tar away.tar
+	is backup unknown "that has ${name[3]} is no longer at '$PWD/mesh.tar'"
+	cell backup --read-back 'cat away.tar'
+	is backup passing
+
+	cell -q backup --mesh mesh.tar
+	mesh_on 2 cell -q backup --mesh --force other.tar
+	rm mesh.tar
+	is backup passing
+}
+
 @test "the node that has led a backup of the mesh answers for its file" {
 	servers_start 3
 	cell -q backup --mesh mesh.tar
