@@ -2,10 +2,12 @@
 #include "cmd_statements.h"
 #include "cmd_tables.h"
 
+#include <cell/internal/encode.h>
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/rename.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/rules.h>
 #include <cell/internal/text.h>
@@ -19,6 +21,7 @@ struct live {
 	struct schema
 		*schema; /* NULL: there is no such table, or the database does not say */
 	bool has_had;    /* the new version's declaration */
+	struct lineage lineage; /* after a revert, only it knows of a rename */
 };
 
 static void live_deinit(struct live *live)
@@ -32,6 +35,25 @@ static struct cell_call *live_call(const struct live *live)
 		       0);
 }
 
+static int lineage_read(struct live *live, const struct ops_table_history *history)
+{
+	struct cell_call *call = command_call(live->command);
+	struct table_table *versions =
+		command_alloc(live->command, history->n_declarations * sizeof *versions);
+
+	for (size_t i = 0; i < history->n_declarations; i++) {
+		const int err = message_decode(cell_arena(call), &table_table_type,
+					       history->declarations[i], &versions[i],
+					       cell_error_slot(call));
+
+		if (err)
+			return err;
+	}
+	live->lineage =
+		(struct lineage){ .versions = versions, .n = history->n_declarations };
+	return 0;
+}
+
 /* Find the table that NEXT declares. */
 static int live_read(struct live *live, const struct table *next)
 {
@@ -40,6 +62,9 @@ static int live_read(struct live *live, const struct table *next)
 	int err = table_history_read(call, next, &history);
 
 	if (err || !history.n_declarations)
+		return err;
+	err = lineage_read(live, &history);
+	if (err)
 		return err;
 	for (size_t i = 0; i < history.n_declarations; i++)
 		live->has_had |= history.declarations[i].len == next->declared.n_body &&
@@ -305,7 +330,7 @@ void table_advise_dropped(struct command *command, const char *database,
 				"and write [[%s::dropped(\"%s\")]] at the table %s\n",
 				name, ns, name, table_name);
 	}
-	if (harms->len == len || migration_plan(&m, live.schema, table->schema, NULL,
+	if (harms->len == len || migration_plan(&m, live.schema, table->schema, &live.lineage,
 						cell_arena(command_call(command))))
 		return;
 	/* That edit makes a new declaration, which must name the later columns. */
@@ -418,7 +443,7 @@ static int steps_list(struct listing *listing, const struct live *live,
 	struct cell_call *call = command_call(listing->command);
 	const char *all_rows = NULL;
 	struct migration m;
-	int err = migration_plan(&m, live->schema, target, NULL, cell_arena(call));
+	int err = migration_plan(&m, live->schema, target, &live->lineage, cell_arena(call));
 
 	for (size_t i = 0; !err && i < m.n_steps; i++) {
 		const struct migration_step *step = &m.steps[i];
@@ -736,8 +761,8 @@ static int table_list_kept(struct listing *listing, const struct table *old,
 	is_known = migration_await(&live, old) == 0 && live_read(&live, next) == 0;
 	if (is_known && !live.has_had)
 		return 0;
-	err = migration_plan(&m, old->schema, is_known ? live.schema : next->schema, NULL,
-			     cell_arena(call));
+	err = migration_plan(&m, old->schema, is_known ? live.schema : next->schema,
+			     &live.lineage, cell_arena(call));
 	for (size_t i = 0; !err && i < m.n_steps; i++) {
 		const struct planned_change change = {
 			.text = command_text(command, "this %s: %s",

@@ -159,6 +159,30 @@ qty_drop='s/db::table/&, db::dropped("qty")/; /total/d; /int32_t qty/d; s/.qty =
 	until_so 60 cell -q health
 }
 
+title_rename='s/const char .name;/[[db::renamed(from = "name")]] const char *title;/; s/\.name/.title/; s/by_name/by_title/'
+
+@test "after a reverted rename, the plan and the advice do not take that column for a dropped one" {
+	shop_change "$qty_default"
+	site_deploy -q
+	cp -a shop/.cell ../lock
+	shop_try "$title_rename; $qty_drop"
+	site_deploy -q
+	until_so 60 lacks_column qty
+
+	rm -r shop/.cell
+	cp -a ../lock shop/.cell
+	shop_try ''
+	refused
+	says "'qty' is gone with its values"
+	[[ $output != *'dropped("title")'* ]]
+	shop_try "$qty_drop"
+	plan
+	says 'renamed column title'
+	[[ $output != *'cannot be undone'* ]]
+	site_deploy -q
+	[ "$(value 3 name)" = ada ]
+}
+
 @test "a widened number passes, and the old version never reads a cut one" {
 	shop_change 's/int32_t/int64_t/g'
 	plan
