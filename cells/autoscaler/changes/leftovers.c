@@ -304,9 +304,11 @@ static void accepted_report(struct planner *planner, struct entry *entry,
 	const struct entry *successor;
 	struct amount amount;
 
-	if (!entry->running || !line->line)
+	if (!line->line)
 		return;
 	successor = successor_find(planner, entry);
+	if (!entry->running && !(successor && successor->is_new))
+		return;
 	amount = amount_left(planner, entry, successor);
 	if (!amount.waiting && !(successor && amount.stored))
 		return;

@@ -409,6 +409,19 @@ TEST(a_group_that_returns_under_another_name_would_repeat_its_messages)
 			 "orders/billing orders/invoicing");
 }
 
+TEST(an_old_line_warns_once_of_a_new_item_in_that_place)
+{
+	static const char next[] = "shop: topic orders\nshop: group orders/invoicing";
+	static const char line[] = "[unused] group = billing";
+
+	begin(ORDERS);
+	data_put("group orders/billing", 3, 0);
+	ck_assert_str_eq(deploy("shop: topic orders", line), "");
+	assert_has(deploy(next, line), "invoicing may handle them all again");
+	ck_assert(!planner_refuses(&last));
+	ck_assert_str_eq(deploy(next, line), "");
+}
+
 TEST(a_group_moves_to_another_cell_without_a_line)
 {
 	begin(ORDERS);
