@@ -36,9 +36,10 @@ static json_t *first_step(const struct backup_options *options)
 
 static json_t *last_step(const struct saving *saving)
 {
-	return json_pack("{s:b, s:s, s:o}", "is_incomplete", !saving->target->counts,
+	return json_pack("{s:b, s:s, s:o, s:s}", "is_incomplete", !saving->target->counts,
 			 "leader", saving->node.node, "without",
-			 without_list(saving->options, true));
+			 without_list(saving->options, true), "place",
+			 record_shared_place(saving->target));
 }
 
 static bool has_session(const struct servers *servers, const char *node)

@@ -261,6 +261,22 @@ static int node_write(struct saving *saving)
 	return save_node(saving, part->file);
 }
 
+/* The leader has stored the backup, and its last step says how. */
+static void records_update(struct part *part)
+{
+	const bool is_leader = strcmp(show_text(part->step, "leader"), part->node.node) == 0;
+	struct backup_options options;
+
+	if (!is_leader)
+		record_replace_at(part->command, part->node.statedir,
+				  show_text(part->step, "place"), "");
+	if (json_flag(part->step, "is_incomplete"))
+		return;
+	options_read(part, &options);
+	save_record(part->command);
+	record_drop(part->command, part->node.statedir, &options.without, is_leader);
+}
+
 int part_save(struct part *part)
 {
 	cell_cleanup(saving_deinit) struct saving saving = { 0 };
@@ -285,11 +301,6 @@ int part_save(struct part *part)
 					keep_is_older(part->command, part->node.statedir)));
 	if (r < 0)
 		return r;
-	if (!json_flag(part->step, "is_incomplete")) {
-		options_read(part, &options);
-		save_record(part->command);
-		record_drop(part->command, part->node.statedir, &options.without,
-			    strcmp(show_text(part->step, "leader"), part->node.node) == 0);
-	}
+	records_update(part);
 	return part_answer(part, json_object());
 }

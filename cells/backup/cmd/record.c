@@ -142,13 +142,12 @@ static void place_write(const struct target *target, char out[static PATH_MAX])
 }
 
 /* A full disk must not fail the backup that rescues its data. */
-static void record_try(const struct target *target, const char *name,
+static void record_try(struct command *command, const char *statedir, const char *name,
 		       const struct last_backup *last)
 {
-	struct command *command = target->command;
 	const struct cell_error before = command->error;
 
-	if (record_put(command, target->statedir, name, last) < 0)
+	if (record_put(command, statedir, name, last) < 0)
 		backup_warn(command, "`cell health` will not check this backup: %s",
 			    command->error.text);
 	command->error = before;
@@ -215,28 +214,43 @@ static void servers_record(const struct target *target, const json_t *contents,
 
 	servers_drop(target->command, target->statedir, &target->options->without);
 	json_array_foreach(json_object_get(contents, "nodes"), i, row)
-		record_try(target,
+		record_try(target->command, target->statedir,
 			   command_text(target->command, LAST_OF_MESH "@%s",
 					show_text(row, "node")),
 			   last);
 }
 
-void record_replace(const struct target *target, const char *spared)
+void record_replace_at(struct command *command, const char *statedir, const char *place,
+		       const char *spared)
 {
-	const char **names = records_list(target->command, target->statedir, LAST_WITH_KEYS);
-	const char *folder = record_folder(target->command, target->statedir);
+	const char **names = records_list(command, statedir, LAST_WITH_KEYS);
+	const char *folder = record_folder(command, statedir);
 	struct last_backup last;
-	char place[PATH_MAX];
 
-	place_write(target, place);
 	for (size_t i = 0; names[i] && *place; i++) {
 		if (strcmp(names[i], spared) == 0 ||
 		    last_read(&last, folder, names[i], NULL) < 0 ||
 		    strcmp(last.path, place) != 0)
 			continue;
 		last.is_replaced = true;
-		record_try(target, names[i], &last);
+		record_try(command, statedir, names[i], &last);
 	}
+}
+
+void record_replace(const struct target *target, const char *spared)
+{
+	char place[PATH_MAX];
+
+	place_write(target, place);
+	record_replace_at(target->command, target->statedir, place, spared);
+}
+
+const char *record_shared_place(const struct target *target)
+{
+	char place[PATH_MAX];
+
+	place_write(target, place);
+	return *place == '/' ? "" : command_text(target->command, "%s", place);
 }
 
 /* Whether the backup at PLACE is to take the role of FILE, which has gone. */
@@ -274,7 +288,7 @@ void record_schedule(const struct target *target, const json_t *contents)
 	}
 	(void)snprintf(last.path, sizeof last.path, "%s",
 		       command_text(command, "%s\n%s", lacks, *place == '/' ? place : ""));
-	record_try(target, LAST_SCHEDULED, &last);
+	record_try(target->command, target->statedir, LAST_SCHEDULED, &last);
 }
 
 int record_make(const struct target *target, const json_t *contents)
@@ -301,9 +315,9 @@ int record_make(const struct target *target, const json_t *contents)
 		(void)snprintf(last.path, sizeof last.path, "%s",
 			       contents_lacks(command, contents) ?: "some data");
 	} else if (!target->options->no_keys) {
-		record_try(target, LAST_WITH_KEYS, &last);
+		record_try(target->command, target->statedir, LAST_WITH_KEYS, &last);
 	}
-	record_try(target, name, &last);
+	record_try(target->command, target->statedir, name, &last);
 	if (target->counts && target->options->mesh)
 		servers_record(target, contents, &last);
 	return 0;

@@ -22,6 +22,13 @@ bool record_loses_keys(const struct target *target);
 /* TARGET may have overwritten a recorded backup. The record SPARED is its own, or "". */
 void record_replace(const struct target *target, const char *spared);
 
+/* The same for a backup that another node has sent to PLACE, which may be "". */
+void record_replace_at(struct command *command, const char *statedir, const char *place,
+		       const char *spared);
+
+/* The PLACE of TARGET's URL or command. It is "" for a file, which health can look at. */
+const char *record_shared_place(const struct target *target);
+
 /* TARGET is stored. Note it if it is the schedule's, or stands in for that one's lost file.
  */
 void record_schedule(const struct target *target, const json_t *contents);

@@ -164,6 +164,13 @@ obey() {
 	mesh_on 2 cell -q backup --mesh --force other.tar
 	rm mesh.tar
 	is backup passing
+
+	local piped=(--mesh --pipe "cat >'$PWD/piped.tar'" --read-back "cat '$PWD/piped.tar'")
+	cell -q backup "${piped[@]}"
+	mesh_on 2 cell -q backup "${piped[@]}" --without "@${name[3]}"
+	is backup failed "the last one that has ${name[3]}"
+	mesh_on 2 cell -q backup "${piped[@]}"
+	is backup passing
 }
 
 @test "the node that has led a backup of the mesh answers for its file" {
