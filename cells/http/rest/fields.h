@@ -3,6 +3,8 @@
 
 #include "plan.h"
 
+#include <cell/internal/json/members.h>
+
 typedef int field_visitor(void *userdata, const struct schema_message *type,
 			  const struct schema_field *field);
 
@@ -21,25 +23,3 @@ int fields_have_secret(const struct schema_message *root, struct cell_arena *are
 int fields_find_address(const struct schema_field **ret_field,
 			const struct schema_message *request, struct cell_arena *arena,
 			struct cell_error *err);
-
-/*
- * Take the first name from *PATH, which is "page.size" or "page[size]", and return that field
- * of TYPE. NULL if there is none, or TYPE is NULL.
- */
-const struct schema_field *fields_step(const struct schema_message *type, const char **path);
-
-/* The field at the end of PATH. NULL if there is none. */
-const struct schema_field *fields_find(const struct schema_message *type, const char *path);
-
-/* The digits of the UNIT in FIELD's http::time. Returns 0 or CELL_INVALID_ARGUMENT. */
-int field_time_digits(const struct schema_field *field, const char *unit, int *ret_digits,
-		      struct cell_error *err);
-
-/* The message of FIELD if that is one object with members of its own; else NULL. */
-static inline const struct schema_message *field_object(const struct schema_field *field)
-{
-	if (!field->message || field->is_repeated ||
-	    field->message->special != SCHEMA_ORDINARY)
-		return NULL;
-	return field->message;
-}

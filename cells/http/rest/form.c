@@ -95,7 +95,7 @@ static bool is_word(const char *word, const char *text, size_t len)
 /* The button that NAME stands for, or NULL. An image sends only NAME.x and NAME.y. */
 static const struct schema_field *button_find(const struct rest_plan *plan, const char *name)
 {
-	const struct schema_field *field = fields_step(plan->in.free, &name);
+	const struct schema_field *field = members_step(plan->in.free, &name);
 
 	for (size_t i = 0; field && i < plan->n_buttons; i++)
 		if (plan->buttons[i] == field->number)
@@ -107,7 +107,7 @@ static int browser_input_add(struct form *form, const char *name, const char *te
 			     size_t len)
 {
 	const struct rest_plan *plan = form->plan;
-	const struct schema_field *field = fields_find(plan->in.free, name);
+	const struct schema_field *field = members_find(plan->in.free, name);
 	char time[TEXT_TIME_SIZE];
 	const char *suffix;
 

@@ -11,7 +11,7 @@
 static int time_add(struct planner *p, const struct schema_field *field, const char *unit)
 {
 	struct json_style *style = &p->plan->style;
-	int digits, r = field_time_digits(field, unit, &digits, p->err);
+	int digits, r = members_time_digits(field, unit, &digits, p->err);
 
 	if (r < 0)
 		return r;
@@ -227,7 +227,7 @@ static const struct schema_field *mask_find(const struct rest_side *in)
 {
 	const struct schema_field *mask = schema_field_named(in->free, "update_mask");
 
-	if (!mask || !in->is_bare || !field_object(in->body->fields))
+	if (!mask || !in->is_bare || !members_object(in->body->fields))
 		return NULL;
 	if (mask->is_repeated || !mask->message ||
 	    mask->message->special != SCHEMA_FIELD_MASK)
@@ -247,7 +247,7 @@ static int sent_plan(struct planner *p)
 
 		if (b->place != REST_SENT && b->place != REST_SENT_NULL)
 			continue;
-		if (!fields_find(plan->in.free, b->name))
+		if (!members_find(plan->in.free, b->name))
 			return refuse(
 				p,
 				"'%s' asks about '%s', which is no member of the query or body",

@@ -4,24 +4,6 @@
 
 #include <cell/internal/memory.h>
 
-static const json_t *member_of(const json_t *object, const struct schema_field *field)
-{
-	return json_object_get(object, field->name)
-		       ?: json_object_get(object, field->json_name);
-}
-
-const json_t *sent_value(const struct schema_message *type, const json_t *value,
-			 const char *path)
-{
-	while (*path && value && !json_is_null(value)) {
-		const struct schema_field *field = fields_step(type, &path);
-
-		value = member_of(value, field);
-		type = field->message;
-	}
-	return value;
-}
-
 int sent_add_flags(struct json_encoder *e, const struct rest_plan *plan, const json_t *sent)
 {
 	int r = 0;
@@ -32,7 +14,7 @@ int sent_add_flags(struct json_encoder *e, const struct rest_plan *plan, const j
 
 		if (b->place != REST_SENT && b->place != REST_SENT_NULL)
 			continue;
-		value = sent_value(plan->in.free, sent, b->name);
+		value = members_value_at(plan->in.free, sent, b->name);
 		if (value && (b->place == REST_SENT || json_is_null(value)))
 			r = rest_flag_set(e, b->field);
 	}
@@ -55,7 +37,7 @@ static int paths_add(struct mask *mask, const struct schema_message *type,
 
 	for (size_t i = 0; r == 0 && i < type->n_fields; i++) {
 		const struct schema_field *field = &type->fields[i];
-		const json_t *value = member_of(object, field);
+		const json_t *value = members_value(object, field);
 
 		if (!value)
 			continue;
@@ -64,7 +46,7 @@ static int paths_add(struct mask *mask, const struct schema_message *type,
 		if (mask->path.failed)
 			return no_memory(mask->e.err, "a field mask");
 		/* An empty object still chooses its case of a oneof. */
-		if (field_object(field) && json_is_object(value) &&
+		if (members_object(field) && json_is_object(value) &&
 		    (json_object_size(value) || !field->oneof))
 			r = paths_add(mask, field->message, value);
 		else if (++mask->n_paths <= SENT_PATHS_MAX)
@@ -87,7 +69,7 @@ int sent_add_mask(struct json_encoder *e, const struct rest_plan *plan, const js
 		return 0;
 	body = plan->in.body->fields;
 	mask.paths = plan->mask->message->fields;
-	r = paths_add(&mask, body->message, member_of(sent, body));
+	r = paths_add(&mask, body->message, members_value(sent, body));
 	if (r == 0 && mask.n_paths > SENT_PATHS_MAX)
 		r = json_add_fault(e, "", "a PATCH may change at most 1,000 members");
 	else if (r == 0 && mask.n_paths)
@@ -99,7 +81,7 @@ int sent_add_mask(struct json_encoder *e, const struct rest_plan *plan, const js
 bool sent_note(json_t *sent, const struct schema_message *type, const char *name,
 	       bool is_null)
 {
-	const struct schema_field *field = fields_step(type, &name);
+	const struct schema_field *field = members_step(type, &name);
 	json_t *value;
 
 	if (!field)
@@ -112,5 +94,5 @@ bool sent_note(json_t *sent, const struct schema_message *type, const char *name
 		if (json_object_set_new(sent, field->name, value) < 0)
 			return false;
 	}
-	return !*name || sent_note(value, field_object(field), name, is_null);
+	return !*name || sent_note(value, members_object(field), name, is_null);
 }

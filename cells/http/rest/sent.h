@@ -9,10 +9,6 @@
 /* A mask repeats the names of outer members in each path, so it could dwarf its body. */
 #define SENT_PATHS_MAX 1000
 
-/* The part of VALUE at PATH, which TYPE must have; or NULL. A null has null members. */
-const json_t *sent_value(const struct schema_message *type, const json_t *value,
-			 const char *path);
-
 /*
  * Set the members of http::sent and http::sent_null. SENT is an object with members of the
  * request. Both functions return as json_add_value() does.

@@ -182,3 +182,23 @@ void json_out_integer(struct json_out *out, uint64_t value, bool is_signed, bool
 	else /* jansson has no larger integers */
 		(void)json_out_string(out, text, len);
 }
+
+void json_out_mended(struct strbuf *json, const char *text)
+{
+	struct json_out out = { .text = json };
+	const size_t start = json->len, len = strlen(text);
+	char *mended;
+
+	if (json_out_string(&out, text, len))
+		return;
+	json->len = start;
+	mended = cell_arena_strdup(json->arena, text);
+	if (!mended) {
+		json->failed = true;
+		return;
+	}
+	for (size_t i = 0; i < len; i += utf8_read(mended + i, len - i, NULL))
+		if (!utf8_read(mended + i, len - i, NULL))
+			mended[i] = '?';
+	(void)json_out_string(&out, mended, len);
+}

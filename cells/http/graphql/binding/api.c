@@ -1,10 +1,10 @@
 #include "api.h"
 
-#include "../../rest/fields.h"
 #include "binding.h"
 #include "types.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/json/members.h>
 #include <cell/internal/memory.h>
 #include <ctype.h>
 
@@ -118,7 +118,7 @@ static int flags_check(const struct gql_shape *request, struct cell_error *err)
 		const struct gql_flag *flag = &request->flags[i];
 
 		if (flag->field->type != FIELD_BOOL ||
-		    !fields_find(request->message, flag->path))
+		    !members_find(request->message, flag->path))
 			return cell_fail(
 				err, CELL_INVALID_ARGUMENT,
 				"'%s' must be a bool, and '%s' must be a member of %s",

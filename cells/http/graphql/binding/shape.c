@@ -1,10 +1,10 @@
 #include "shape.h"
 
-#include "../../rest/fields.h"
 #include "http_marks.cell.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/json/members.h>
 #include <errno.h>
 
 const struct gql_member *gql_member_numbered(const struct gql_shape *shape, uint32_t number)
@@ -131,7 +131,7 @@ static int field_read(struct gql_shapes *shapes, struct gql_shape *shape,
 		return flag_add(shapes->arena, shape, field, &mark);
 	member.time_digits = -1;
 	if (*mark.time) {
-		r = field_time_digits(field, mark.time, &member.time_digits, err);
+		r = members_time_digits(field, mark.time, &member.time_digits, err);
 		if (r < 0)
 			return r;
 	}

@@ -1,9 +1,9 @@
 #include "input.h"
 
-#include "../../rest/sent.h"
 #include "../binding/scalar.h"
 #include "../language/limit.h"
 
+#include <cell/internal/json/members.h>
 #include <cell/internal/json/parts.h>
 #include <errno.h>
 #include <string.h>
@@ -251,10 +251,10 @@ static int flags_put(struct json_encoder *e, const struct gql_shape *request,
 
 	for (size_t i = 0; r == 0 && i < request->n_flags; i++) {
 		const struct gql_flag *flag = &request->flags[i];
-		const json_t *value = sent_value(request->message, arguments, flag->path);
+		const json_t *value = members_value_at(request->message, arguments, flag->path);
 
 		if (value && (!flag->wants_null || json_is_null(value)))
-			r = rest_flag_set(e, flag->field);
+			r = json_add_text(e, flag->field, flag->field->name, "1", 1);
 	}
 	return r;
 }

@@ -23,7 +23,7 @@ static bool text_write(struct gql_writer *w, const char *text)
 {
 	if (!text)
 		return word_write(w, "null");
-	gql_text_add(&w->data, text);
+	json_out_mended(&w->data, text);
 	return true;
 }
 
@@ -46,7 +46,7 @@ static bool object_write(struct gql_writer *w, const struct gql_path *path,
 		gql_write(w, child->prefix, child->prefix_len);
 		start = w->data.len;
 		if (child->source == GQL_FROM_TYPENAME)
-			gql_text_add(&w->data, child->owner->name);
+			json_out_mended(&w->data, child->owner->name);
 		else if (!write(w, &inner, object) &&
 			 !gql_writer_recover(w, child->field->type, start, was_bubbling))
 			return false;
@@ -150,7 +150,7 @@ static bool directive_write(struct gql_writer *w, const struct gql_path *path,
 	gql_write_word(w, "[");
 	for (const char *const *location = directive->locations; *location; location++) {
 		json_out_item(&w->out);
-		gql_text_add(&w->data, *location);
+		json_out_mended(&w->data, *location);
 	}
 	return word_write(w, "]");
 }

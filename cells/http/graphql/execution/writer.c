@@ -1,28 +1,6 @@
 /* Errors as JSON, and the nulls that they leave. */
 #include "writer.h"
 
-#include <cell/internal/text.h>
-
-void gql_text_add(struct strbuf *json, const char *text)
-{
-	struct json_out out = { .text = json };
-	const size_t start = json->len, len = strlen(text);
-	char *mended;
-
-	if (json_out_string(&out, text, len))
-		return;
-	json->len = start;
-	mended = cell_arena_strdup(json->arena, text);
-	if (!mended) {
-		json->failed = true;
-		return;
-	}
-	for (size_t i = 0; i < len; i += utf8_read(mended + i, len - i, NULL))
-		if (!utf8_read(mended + i, len - i, NULL))
-			mended[i] = '?';
-	(void)json_out_string(&out, mended, len);
-}
-
 static const char *code_of(const struct gql_failure *failure)
 {
 	return cell_status_name(cell_status_from_wire(cell_status_to_wire(failure->status)));
@@ -31,7 +9,7 @@ static const char *code_of(const struct gql_failure *failure)
 static void error_begin(struct strbuf *json, const struct gql_failure *failure, bool is_first)
 {
 	strbuf_put(json, "%s{\"message\":", is_first ? "" : ",");
-	gql_text_add(json, failure->message ?: code_of(failure));
+	json_out_mended(json, failure->message ?: code_of(failure));
 }
 
 /* The location I of N. */
@@ -88,7 +66,7 @@ static void path_add(struct strbuf *json, const struct gql_path *path)
 	if (path->is_item)
 		strbuf_put(json, "%zu", path->index);
 	else
-		gql_text_add(json, path->node->key);
+		json_out_mended(json, path->node->key);
 }
 
 bool gql_writer_fail(struct gql_writer *w, const struct gql_path *path,

@@ -53,9 +53,6 @@ static inline bool gql_writer_has_room(struct gql_writer *w)
 
 /* ---- writer.c ---- */
 
-/* Add TEXT as a JSON string. Bytes that are not UTF-8 become question marks. */
-void gql_text_add(struct strbuf *json, const char *text);
-
 /* Note a field error. These return false. The second is for a fault of the resolver. */
 bool gql_writer_fail(struct gql_writer *w, const struct gql_path *path,
 		     const struct gql_failure *failure);

@@ -26,6 +26,8 @@ void json_out_item(struct json_out *out);
 
 /* False if TEXT is not UTF-8. */
 bool json_out_string(struct json_out *out, const char *text, size_t len);
+/* Add TEXT to JSON as a string. Each byte that is not UTF-8 becomes a question mark. */
+void json_out_mended(struct strbuf *json, const char *text);
 void json_out_integer(struct json_out *out, uint64_t value, bool is_signed, bool is_quoted);
 /* Takes VALUE, which may be NULL for a lack of memory. */
 void json_out_value(struct json_out *out, json_t *value);
