@@ -1,6 +1,6 @@
 /* Any bytes as a GraphQL document. It has errors, or it is resolved and within the limits. */
-#include "http/graphql/language/document.h"
-#include "http/graphql/language/limit.h"
+#include "graphql/language/document.h"
+#include "graphql/language/limit.h"
 
 #include "graphql_sample.h"
 

@@ -2,7 +2,7 @@
  * The input is a line with a document, a line with its variables, and the bytes of every
  * reply. Without such bytes, each resolver returns its request. The response is always JSON.
  */
-#include "http/graphql/execution/run.h"
+#include "graphql/execution/run.h"
 
 #include "resolved_api.h"
 

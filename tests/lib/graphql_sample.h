@@ -1,7 +1,7 @@
 /* A small GraphQL schema with each kind of type, for tests of the language. */
 #pragma once
 
-#include "http/graphql/language/schema.h"
+#include "graphql/language/schema.h"
 
 #include <cell/cell.h>
 

@@ -1,8 +1,8 @@
 /* GraphQL resolvers from methods that are named TYPE_FIELD, as in resolved.proto. */
 #pragma once
 
-#include "http/graphql/binding/types.h"
-#include "http/graphql/execution/execute.h"
+#include "graphql/binding/types.h"
+#include "graphql/execution/execute.h"
 #include "resolved.cell.h"
 
 #include <cell/cell.h>

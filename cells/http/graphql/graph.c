@@ -4,7 +4,7 @@
 #include "../route/host.h"
 #include "../route/tree.h"
 #include "graphql_marks.cell.h"
-#include "language/sdl.h"
+#include "../../graphql/language/sdl.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/descriptor.h>

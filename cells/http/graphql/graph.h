@@ -5,7 +5,7 @@
 #pragma once
 
 #include "../route/pin.h"
-#include "execution/execute.h"
+#include "../../graphql/execution/execute.h"
 
 #define GRAPHQL_PATH "/graphql"
 

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "execution/execute.h"
+#include "../../graphql/execution/execute.h"
 
 #include <cell/internal/http/exchange.h>
 

@@ -1,4 +1,4 @@
-#include "http/graphql/execution/request.h"
+#include "graphql/execution/request.h"
 
 #include "scripted.h"
 

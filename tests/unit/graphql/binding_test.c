@@ -1,4 +1,4 @@
-#include "http/graphql/language/sdl.h"
+#include "graphql/language/sdl.h"
 
 #include "scripted.h"
 

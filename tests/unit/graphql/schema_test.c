@@ -1,5 +1,5 @@
 /* GraphQL's type system, and its text. */
-#include "http/graphql/language/sdl.h"
+#include "graphql/language/sdl.h"
 
 #include "graphql_sample.h"
 #include "test.h"

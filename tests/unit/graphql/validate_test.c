@@ -1,6 +1,6 @@
 /* GraphQL's rules of validation, and our limits. */
-#include "http/graphql/language/document.h"
-#include "http/graphql/language/limit.h"
+#include "graphql/language/document.h"
+#include "graphql/language/limit.h"
 
 #include "graphql_sample.h"
 #include "test.h"

@@ -1,5 +1,5 @@
 /* GraphQL's syntax. */
-#include "http/graphql/language/document.h"
+#include "graphql/language/document.h"
 
 #include "test.h"
 
