@@ -6,6 +6,8 @@
 /* References to one cell share a connection only if they have the same LANE. It is 0 at
  * first. */
 void ref_set_lane(struct cell_call *call, struct cell_ref *ref, unsigned lane);
+/* The same for methods with CELL_METHOD_SHIPPED, which must not reach a user's cell. */
+void ref_set_shipped_lane(struct cell_call *call, struct cell_ref *ref, unsigned lane);
 
 /* The figures of METHOD, which is served, to count other work in. `cell top` shows them. */
 struct method_stats;

@@ -361,12 +361,21 @@ static struct target *target_of_ref(struct runtime *rt, struct cell_ref *ref,
 	return rt->by_slot[slot];
 }
 
+static void lane_set(struct runtime *rt, struct cell_ref *ref, unsigned lane,
+		     bool wants_shipped)
+{
+	if (target_of_ref(rt, ref, wants_shipped))
+		rt->by_slot[ref->slot] = target_get(rt, ref->cell, 0, lane, wants_shipped);
+}
+
 void ref_set_lane(struct cell_call *call, struct cell_ref *ref, unsigned lane)
 {
-	struct runtime *rt = call->root->rt;
+	lane_set(call->root->rt, ref, lane, false);
+}
 
-	if (target_of_ref(rt, ref, false))
-		rt->by_slot[ref->slot] = target_get(rt, ref->cell, 0, lane, false);
+void ref_set_shipped_lane(struct cell_call *call, struct cell_ref *ref, unsigned lane)
+{
+	lane_set(call->root->rt, ref, lane, true);
 }
 
 int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref,
