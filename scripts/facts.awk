@@ -21,7 +21,7 @@ function define_all() {
 	define("cell", "preview-reason", "text")
 	define("cell", "reserved", "some", "name namespace grants verbs")
 	define("cell", "plain-state tables reads", "text")
-	define("cell", "plain-calls copy", "one", "yes no")
+	define("cell", "plain-calls copy second-name", "one", "yes no")
 	define("cell", "runs-as", "one", "owner")
 	define("macros", "delivered embeds messages methods not-remote publishes readers role-names senders stores table-names", "text")
 	define("tables", "namespace title attribute", "text")

@@ -78,6 +78,7 @@ struct kernel_origin {
 	bool gives_way;       /* any other manifest of its name replaces it */
 	bool yields;          /* to a user's cell on another node: namesake.h */
 	bool has_state_apart; /* its folder has SHIPPED_STATE_SUFFIX */
+	bool is_second_name;  /* its manifest has its name without SECOND_NAME_SUFFIX */
 	bool runs_as_owner;   /* without a sandbox, as cellcore's own user */
 };
 

@@ -113,7 +113,7 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 	struct cell_arena *arena = &daemon->arena;
 	const char *name = instance->cell->name;
 	const char **argv =
-		cell_arena_calloc(arena, 20 + 2 * DAEMON_SOCKETS_MAX, sizeof *argv);
+		cell_arena_calloc(arena, 22 + 2 * DAEMON_SOCKETS_MAX, sizeof *argv);
 	size_t n = 0;
 
 	if (!argv)
@@ -126,6 +126,10 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 	if (daemon->cgroups.version != CELL_CGROUP_NONE) {
 		argv[n++] = "--cgroup-root";
 		argv[n++] = daemon->cgroups.path;
+	}
+	if (instance->cell->origin.is_second_name) {
+		argv[n++] = "--name";
+		argv[n++] = name;
 	}
 	argv[n++] = "--instance";
 	argv[n++] = cell_arena_printf(arena, "%" PRIu64, instance->id);

@@ -126,6 +126,17 @@ static bool has_installed(const struct launch *launch, const char *name)
 	return access(installed_path(launch, name, link), F_OK) == 0;
 }
 
+/* The manifest of the shipped cell whose second name is NAME; or NULL. */
+static char *find_by_second_name(const struct launch *launch, const char *name)
+{
+	const struct facts *facts = facts_shipped(name);
+
+	if (!facts || strcmp(facts->name, name) == 0 || !launch->default_cells ||
+	    !*launch->default_cells)
+		return NULL;
+	return find_in_folder(launch->default_cells, facts->name);
+}
+
 static char *find_manifest(const struct launch *launch, const char *name)
 {
 	const char *folders = launch->daemon.conf.cells;
@@ -141,6 +152,8 @@ static char *find_manifest(const struct launch *launch, const char *name)
 	}
 	if (!found)
 		found = file_at(rundir_path(&launch->rundir, path, "manifests/%s.cell", name));
+	if (!found && !last)
+		last = find_by_second_name(launch, name);
 	if (!found && last && !has_installed(launch, name) && !runs_for_user(launch, name))
 		return last;
 	free(last);
@@ -272,6 +285,11 @@ static void known_read(struct launch *launch, struct kernel_cell *cell, struct k
 			&origin, &err);
 	if (r == 0)
 		r = cell_manifest_read_overridden(&manifest, path, overrides, &err);
+	/* The macros belong to the first name. */
+	if (r == 0 && origin.is_second_name) {
+		manifest->name = cell->name;
+		manifest->n_namespaces = 0;
+	}
 	if (r == 0 && strcmp(manifest->name, cell->name) != 0) {
 		r = cell_fail(&err, CELL_INVALID_ARGUMENT, "%s: the manifest names another cell, '%s'", path,
 			      manifest->name);
@@ -448,6 +466,26 @@ static bool known_gives_way(const struct kernel_cell *cell, const char *real)
 	       kernel_cell_running(cell) == 0;
 }
 
+/* A shipped cell leaves its name to a user's, unless it has marked itself as in use. */
+static void shipped_withdraw(struct launch *launch, struct kernel_cell *cell, const char *why)
+{
+	struct kernel_instance *instance;
+
+	if (!cell->path || !cell->origin.gives_way ||
+	    (kernel_cell_running(cell) > 0 && deployed_has(launch, cell)))
+		return;
+	list_walk(instance, &cell->instances, struct kernel_instance, in_cell)
+		kernel_instance_retire(&launch->daemon.kernel, instance, 0, false, why,
+				       clock_ns(CLOCK_MONOTONIC));
+	known_forget(launch, cell, cell->userdata);
+}
+
+/* The callers of such a cell would start it again as soon as the user has retired it. */
+static bool has_second_name(const struct kernel_cell *cell)
+{
+	return facts_have(facts_shipped(cell->name), "cell", "second-name", "yes");
+}
+
 static int refuse_deployed(struct launch *launch, const char *real, const char *name,
 			   struct cell_error *err)
 {
@@ -473,6 +511,8 @@ static int load_real(struct launch *launch, const char *real, const char *name,
 	cell = kernel_cell_find(&launch->daemon.kernel, name);
 	if (cell && cell->has_deployment)
 		return refuse_deployed(launch, real, name, err);
+	if (cell && cell->path && has_second_name(cell) && strcmp(cell->path, real) != 0)
+		shipped_withdraw(launch, cell, "a user's cell took its name");
 	if (cell && known_gives_way(cell, real))
 		known_forget(launch, cell, cell->userdata);
 	if (cell && cell->path && cell->origin.gives_way && strcmp(cell->path, real) != 0)
@@ -563,21 +603,6 @@ static bool is_loaded_from(const struct kernel_cell *cell, const char *link, con
 	return is;
 }
 
-/* A shipped cell leaves its name to a deployment, unless it has marked itself as in use. */
-static void shipped_withdraw(struct launch *launch, struct kernel_cell *cell)
-{
-	struct kernel_instance *instance;
-
-	if (!cell->path || !cell->origin.gives_way ||
-	    (kernel_cell_running(cell) > 0 && deployed_has(launch, cell)))
-		return;
-	list_walk(instance, &cell->instances, struct kernel_instance, in_cell)
-		kernel_instance_retire(&launch->daemon.kernel, instance, 0, false,
-				       "a deployed cell took its name",
-				       clock_ns(CLOCK_MONOTONIC));
-	known_forget(launch, cell, cell->userdata);
-}
-
 int catalog_give_up(struct launch *launch, struct kernel_cell *cell, const char *replaces,
 		    struct cell_manifest **ret_manifest, struct cell_error *err)
 {
@@ -589,7 +614,7 @@ int catalog_give_up(struct launch *launch, struct kernel_cell *cell, const char 
 		return cell_fail(err, -ENOMEM, "deploying %s", cell->name);
 	(void)rundir_path(&launch->rundir, link, "manifests/%s.cell", cell->name);
 	if (!part)
-		shipped_withdraw(launch, cell);
+		shipped_withdraw(launch, cell, "a deployed cell took its name");
 	if (cell->path && !part && strcmp(cell->path, replaces) != 0 &&
 	    is_loaded_from(cell, link, cell->path))
 		return cell_fail(

@@ -47,6 +47,7 @@ int origin_read(const struct launch *launch, const char *name, const char *path,
 		.gives_way = is_beside && facts_give_way(shipped),
 		.yields = namesake_gets_calls(shipped),
 		.has_state_apart = *facts_state_suffix(shipped, launch->rundir.state) != '\0',
+		.is_second_name = is_beside && strcmp(shipped->name, name) != 0,
 		.runs_as_owner = is_beside && facts_have(shipped, "cell", "runs-as", "owner"),
 	};
 	return r;

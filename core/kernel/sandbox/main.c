@@ -597,6 +597,8 @@ static int run(struct sandbox *sandbox, struct cell_error *err)
 						  getenv("CELL_OVERRIDES"), err);
 	if (r < 0)
 		return r;
+	if (options->name)
+		sandbox->manifest->name = options->name;
 	cell_log_init(sandbox->manifest->name);
 	if (options->action == ACTION_CLEANUP)
 		return limits_remove(sandbox->manifest, options->cgroup_root, options->cgroup,

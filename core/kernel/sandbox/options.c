@@ -28,6 +28,7 @@ void options_help(FILE *out)
 	      "\n"
 	      "  --state DIR        make DIR the cell's state directory\n"
 	      "  --program FILE     run FILE instead of the manifest's program\n"
+	      "  --name NAME        run the cell as NAME instead of the manifest's name\n"
 	      "  --instance N       number of the instance (0)\n"
 	      "  --node NAME        name of the node (" DEFAULT_NODE ")\n"
 	      "  --cgroup NAME      folder of the node's cgroups, below cell (the node's name)\n"
@@ -85,6 +86,7 @@ static int fd_parse(const char *option, const char *text, int *ret, struct cell_
 enum {
 	OPTION_STATE = 256,
 	OPTION_PROGRAM,
+	OPTION_NAME,
 	OPTION_INSTANCE,
 	OPTION_NODE,
 	OPTION_USER,
@@ -110,6 +112,7 @@ enum {
 static const struct option long_options[] = {
 	{ "state", required_argument, NULL, OPTION_STATE },
 	{ "program", required_argument, NULL, OPTION_PROGRAM },
+	{ "name", required_argument, NULL, OPTION_NAME },
 	{ "instance", required_argument, NULL, OPTION_INSTANCE },
 	{ "node", required_argument, NULL, OPTION_NODE },
 	{ "user", required_argument, NULL, OPTION_USER },
@@ -166,6 +169,12 @@ static int option_take(struct options *options, int option, char *value,
 	case OPTION_CHECK: options->action = ACTION_CHECK; break;
 	case OPTION_CLEANUP: options->action = ACTION_CLEANUP; break;
 	case OPTION_GUARD: options->action = ACTION_GUARD; break;
+	case OPTION_NAME:
+		options->name = value;
+		if (!cell_name_is_valid(value))
+			r = cell_fail(err, CELL_INVALID_ARGUMENT,
+				      "--name: '%s' is not a valid cell name", value);
+		break;
 	case OPTION_BUILD: options->build.folder = value; break;
 	case OPTION_SHOW: r = build_show(&options->build, value, err); break;
 	case OPTION_MEMORY:

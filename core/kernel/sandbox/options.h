@@ -25,6 +25,7 @@ struct options {
 	const char *manifest;
 	char **args;
 	const char *program;
+	const char *name; /* NULL: that of the manifest */
 	const char *state;
 	const char *node;
 	const char *cgroup; /* the node's folder of cgroups; NULL: by its name */

@@ -66,6 +66,16 @@ TEST(names_the_line_of_a_mistake)
 	cell_arena_deinit(&arena);
 }
 
+TEST(only_a_cell_that_says_so_has_a_second_name)
+{
+	ck_assert_ptr_nonnull(facts_shipped("graphql"));
+	ck_assert_ptr_eq(facts_shipped("graphql-shipped"), facts_shipped("graphql"));
+	ck_assert_ptr_eq(facts_shipped("graphql-shipped@node2"), facts_shipped("graphql"));
+	ck_assert_ptr_null(facts_shipped("graphql-shipped-shipped"));
+	ck_assert_ptr_null(facts_shipped("http-shipped"));
+	ck_assert_ptr_null(facts_shipped("-shipped"));
+}
+
 TEST(a_call_to_a_users_cell_has_no_facts)
 {
 	const struct cell_method ours = { .flags = CELL_METHOD_SHIPPED }, theirs = { 0 };

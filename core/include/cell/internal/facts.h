@@ -47,7 +47,10 @@ struct facts {
 /* All shipped cells, by name: the first if FACTS is NULL, and NULL after the last. */
 const struct facts *facts_next(const struct facts *facts);
 
-/* Those of the shipped cell NAME, or NAME@NODE. NULL if Cell ships none. */
+/* A cell with `[cell] second-name` also runs with this behind its name. */
+#define SECOND_NAME_SUFFIX "-shipped"
+
+/* Those of the shipped cell NAME, or NAME@NODE, by either name. NULL if Cell ships none. */
 const struct facts *facts_shipped(const char *name);
 
 /* The first value of KEY in SECTION, or NULL. */

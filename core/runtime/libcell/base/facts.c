@@ -22,14 +22,24 @@ static bool is_word(const char *text, size_t len, const char *word)
 	return text[0] == word[0] && strncmp(text, word, len) == 0 && !word[len];
 }
 
-const struct facts *facts_shipped(const char *name)
+static const struct facts *facts_named(const char *name, size_t len)
 {
-	const size_t len = strcspn(name, "@");
-
 	for (const struct facts *it = shipped; it; it = facts_next(it))
 		if (is_word(name, len, it->name))
 			return it;
 	return NULL;
+}
+
+const struct facts *facts_shipped(const char *name)
+{
+	const size_t len = strcspn(name, "@"), suffix_len = strlen(SECOND_NAME_SUFFIX);
+	const struct facts *facts;
+
+	if (len <= suffix_len ||
+	    !is_word(name + len - suffix_len, suffix_len, SECOND_NAME_SUFFIX))
+		return facts_named(name, len);
+	facts = facts_named(name, len - suffix_len);
+	return facts_have(facts, "cell", "second-name", "yes") ? facts : NULL;
 }
 
 const char *facts_get(const struct facts *facts, const char *section, const char *key)
