@@ -3,6 +3,7 @@
 
 #include "blobs/blobs.h"
 #include "files/copies.h"
+#include "graphql/executor.h"
 #include "guard/passes.h"
 #include "route/pin.h"
 #include "site/ready.h"
@@ -31,9 +32,7 @@ struct door {
 	uint64_t auth_refused_by; /* the last table that had no room for the routes of `auth`
 				   */
 	struct list readers;      /* of feed.c */
-	size_t graphql_bytes;     /* held by all operations: see calls_charge() */
-	struct cell_error graphql_fault; /* the last reply that did not fit its parents */
-	uint64_t graphql_fault_until_ms; /* health shows it until then */
+	struct executor executor;
 	struct copies copies;
 	struct blobs blobs;
 	struct passes passes;
@@ -42,19 +41,26 @@ struct door {
 	const char *node, *resolver; /* the latter is "" if there is none */
 };
 
-/* ---- store.c: the file `routes`, which all instances share. Nothing here waits. ---- */
+/* ---- store.c: the file `routes`, which all instances share. ---- */
 
 #define STORE_FILE "routes"
 
-/* Make the table from the file, if that has changed. After an error the old table stays. */
+/*
+ * Make the table from the file, if that has changed. After an error the old table stays.
+ * Never waits.
+ */
 int store_load(struct door *door, struct cell_error *err);
 
 /*
  * Give CELL the N VERSIONS. With KEEPS_OLD its other versions stay behind these.
- * Errors are those of route_table_new() and graphs_compare(), or -errno; nothing changes.
+ * If that changes a GraphQL schema, this waits for the verdict of the cell `graphql`.
+ *
+ * After an error nothing has changed. The errors are those of route_table_new(), also for a
+ * schema; CELL_UNAVAILABLE without a verdict; CELL_ABORTED if CELL's versions have changed
+ * during the wait; -errno.
  */
-int store_put(struct door *door, const char *cell, const struct http_version *versions,
-	      size_t n, bool keeps_old, struct cell_error *err);
+int store_put(struct door *door, struct cell_call *call, const char *cell,
+	      const struct http_version *versions, size_t n, bool keeps_old);
 
 /* ---- release.c: the routes of deployed cells ---- */
 

@@ -287,7 +287,7 @@ static int look_at(struct door *door, struct cell_call *call, struct route_cell 
 			"of=%s reason=\"the node no longer knows the cell; if its folder has "
 			"moved, run `cell run PATH`\"",
 			stored->cell);
-	err = store_put(door, stored->cell, versions, n, false, cell_error_slot(call));
+	err = store_put(door, call, stored->cell, versions, n, false);
 	/* After a refusal the next look asks again: the other route may have gone. */
 	if (!err)
 		newest->asked = survey_hash(&survey);
@@ -332,12 +332,12 @@ int follow_auth(struct door *door, struct cell_call *call)
 	int err;
 
 	if (table->auth && !table->needs_auth && !table->auth->is_added)
-		return store_put(door, AUTH_CELL, NULL, 0, false, cell_error_slot(call));
+		return store_put(door, call, AUTH_CELL, NULL, 0, false);
 	if (table->auth || !table->needs_auth || door->auth_refused_by == door->n_tables)
 		return 0;
 	err = schema_ask(cell_within_ms(call, START_MS), &version);
 	if (!err && !door->table->auth)
-		err = store_put(door, AUTH_CELL, &version, 1, true, cell_error_slot(call));
+		err = store_put(door, call, AUTH_CELL, &version, 1, true);
 	if (err != CELL_ALREADY_EXISTS && err != CELL_UNIMPLEMENTED)
 		return err;
 	/* An application may have its own /auth/login. */
@@ -371,9 +371,14 @@ int follow_add(struct door *door, struct cell_call *call, const char *cell)
 	err = err ?: survey_take(door, call, &survey);
 	version.is_added =
 		(!survey.is_known && !survey.is_deployed) || strcmp(cell, AUTH_CELL) == 0;
-	if (err || release_has_routes(door, cell))
+	if (err)
 		return err;
-	return store_put(door, cell, &version, 1, true, cell_error_slot(call));
+	do {
+		if (release_has_routes(door, cell))
+			return 0;
+		err = store_put(door, call, cell, &version, 1, true);
+	} while (err == CELL_ABORTED);
+	return err;
 }
 
 /* ---- when to look ---- */

@@ -1,13 +1,11 @@
 /* http: passes requests from the web to the methods that are marked for it. */
 #include "checks.h"
 #include "door.h"
-#include "graphql/graph.h"
 #include "macros.h"
 #include "route/dispatch.h"
 #include <cell/internal/http/server.h>
 
 #include <cell/cell.h>
-#include <cell/internal/clock.h>
 #include <cell/internal/health.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/state.h>
@@ -21,13 +19,11 @@ static void health_check(struct cell_call *call, void *userdata)
 	if (r == 0)
 		r = sites_check(&door->sites, &err) ?: http_server_check(door->server, &err);
 	if (r == 0 && !door->refused.code)
-		r = graphs_check(door->table, &err);
+		r = executor_check(door, &err);
 	if (r < 0)
 		cell_set_health(call, err.text);
 	else if (door->refused.code)
 		cell_set_health(call, door->refused.text);
-	else if (clock_ms(CLOCK_MONOTONIC) < door->graphql_fault_until_ms)
-		cell_set_health(call, door->graphql_fault.text);
 	else
 		cell_set_health(call, passes_trouble(&door->passes));
 }
@@ -51,6 +47,8 @@ int main(void)
 	err = err ?: cell_provide_kit(call, &door_kit, NULL);
 	err = err ?: follow_start(&door, call);
 	err = err ?: http_server_open(&door.server, call, door.state, dispatch, &door);
+	if (!err)
+		err = executor_start(&door, call);
 	if (!err)
 		err = sites_start(&door, call);
 	if (!err)

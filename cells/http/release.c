@@ -44,12 +44,12 @@ static void names_set(const struct ops_release *in,
 	}
 }
 
-static int routes_put(struct door *door, const struct ops_release *in, struct cell_error *err)
+static int routes_try(struct door *door, struct cell_call *call, const struct ops_release *in)
 {
 	struct http_version versions[VERSIONS_MAX];
 	const struct http_version *old;
 	size_t n = 0, n_old;
-	int r = store_load(door, err);
+	int r = store_load(door, cell_error_slot(call));
 
 	if (r < 0)
 		return r;
@@ -78,7 +78,17 @@ static int routes_put(struct door *door, const struct ops_release *in, struct ce
 		versions[i].has_unmarked_peer = n < in->n_versions;
 	for (size_t i = 0; in->n_versions && i < n; i++)
 		names_set(in, &versions[i]);
-	return store_put(door, in->program, versions, n, false, err);
+	return store_put(door, call, in->program, versions, n, false);
+}
+
+static int routes_put(struct door *door, struct cell_call *call, const struct ops_release *in)
+{
+	int r;
+
+	do
+		r = routes_try(door, call, in);
+	while (r == CELL_ABORTED);
+	return r;
 }
 
 static int match(struct cell_call *call, void *self, const struct ops_release *in)
@@ -89,12 +99,12 @@ static int match(struct cell_call *call, void *self, const struct ops_release *i
 	/* follow_auth() sees to those. */
 	if (err || strcmp(in->program, AUTH_CELL) == 0)
 		return err;
-	err = routes_put(door, in, cell_error_slot(call));
+	err = routes_put(door, call, in);
 	if (err != CELL_ALREADY_EXISTS)
 		return err;
 	/* The other cell may have gone without a word. */
 	(void)follow_look(door, call);
-	return routes_put(door, in, cell_error_slot(call));
+	return routes_put(door, call, in);
 }
 
 int release_serve(struct door *door, struct cell_call *call)

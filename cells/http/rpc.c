@@ -1,6 +1,5 @@
 /* The methods of proto/http.proto. */
 #include "door.h"
-#include "graphql/graph.h"
 #include "openapi/openapi.h"
 #include "site/list.h"
 #include <cell/internal/http/server.h>
@@ -10,6 +9,23 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/release.h>
 #include <stdlib.h>
+
+/* VERSION is that of an instance. The routes of a release come first. */
+static int version_put(struct door *door, struct cell_call *call,
+		       const struct http_version *version)
+{
+	int err;
+
+	do {
+		if (release_has_routes(door, version->cell) &&
+		    release_is_in_force(call, version->cell))
+			return 0;
+		/* A new instance often comes with new files. */
+		copies_expire(&door->copies);
+		err = store_put(door, call, version->cell, version, 1, true);
+	} while (err == CELL_ABORTED);
+	return err;
+}
 
 static int routes_register(struct cell_call *call, void *self,
 			   const struct ops_schema_report *in)
@@ -24,15 +40,11 @@ static int routes_register(struct cell_call *call, void *self,
 		return cell_refuse(
 			call, CELL_PERMISSION_DENIED,
 			"only a cell of this node registers routes, and only its own");
-	if (release_has_routes(door, peer->cell) && release_is_in_force(call, peer->cell))
-		return 0;
-	/* A new instance often comes with new files. */
-	copies_expire(&door->copies);
-	err = store_put(door, peer->cell, &version, 1, true, cell_error_slot(call));
+	err = version_put(door, call, &version);
 	if (err == CELL_ALREADY_EXISTS || err == CELL_INVALID_ARGUMENT) {
 		/* Another cell or version may have gone without a word. */
 		(void)follow_look(door, call);
-		err = store_put(door, peer->cell, &version, 1, true, cell_error_slot(call));
+		err = version_put(door, call, &version);
 	}
 	return err;
 }
@@ -97,19 +109,29 @@ static int add(struct cell_call *call, void *self, const struct http_cell_name *
 	return err ?: list(call, self, in->cell, out);
 }
 
+static int routes_remove(struct door *door, struct cell_call *call, const char *cell)
+{
+	int err = store_load(door, cell_error_slot(call));
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < door->table->n_cells; i++)
+		if (strcmp(door->table->stored.versions[i].cell, cell) == 0)
+			return store_put(door, call, cell, NULL, 0, false);
+	return cell_refuse(call, CELL_NOT_FOUND,
+			   "%s has no route here; see `cell http routes`", cell);
+}
+
 static int remove_added(struct cell_call *call, void *self, const struct http_cell_name *in)
 {
-	struct door *door = self;
-	int err = owner_check(call, in->cell) ?: store_load(door, cell_error_slot(call));
+	int err = owner_check(call, in->cell);
 
-	for (size_t i = 0; !err && i < door->table->n_cells; i++)
-		if (strcmp(door->table->stored.versions[i].cell, in->cell) == 0)
-			return store_put(door, in->cell, NULL, 0, false,
-					 cell_error_slot(call));
-	return err
-		       ?: cell_refuse(call, CELL_NOT_FOUND,
-				      "%s has no route here; see `cell http routes`",
-				      in->cell);
+	if (err)
+		return err;
+	do
+		err = routes_remove(self, call, in->cell);
+	while (err == CELL_ABORTED);
+	return err;
 }
 
 static int routes(struct cell_call *call, void *self, const struct http_cell_name *in,
@@ -148,14 +170,24 @@ static int describe(struct cell_call *call, void *self, const struct http_subjec
 static int describe_graph(struct cell_call *call, void *self, const struct http_host_name *in,
 			  struct http_graph_schema *out)
 {
+	struct route_table *table;
 	struct door *door = self;
+	struct graph *graph;
 	int err = owner_check(call, NULL);
 
 	if (err)
 		return err;
 	(void)follow_look(door, call);
-	return graph_describe(&out->sdl, door->table, in->host, cell_arena(call),
-			      cell_error_slot(call));
+	table = door->table;
+	err = graph_choose(&graph, table, in->host, cell_error_slot(call));
+	if (err)
+		return err;
+	table->n_refs++;
+	err = executor_describe(door, call, graph, &out->sdl);
+	if (!err)
+		err = graph_check(graph, cell_error_slot(call));
+	route_table_unref(table);
+	return err;
 }
 
 static int address(struct cell_call *, void *self, struct http_addresses *out)

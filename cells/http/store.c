@@ -1,5 +1,5 @@
 #include "door.h"
-#include "graphql/graph.h"
+#include "graphql/change.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
@@ -25,14 +25,17 @@ static const char *path_of(const struct door *door, const char *name, char out[P
 
 static void table_take(struct door *door, struct route_table *table, const struct stat *file)
 {
-	if (door->table)
+	if (door->table) {
 		route_table_inherit(table, door->table, cell_now_ns());
+		graphs_inherit(table, door->table);
+	}
 	route_table_unref(door->table);
 	door->table = table;
 	door->loaded = *file;
 	door->n_tables++;
 	cell_event_set(&door->wake);
 	cell_event_set(&door->sites.wake);
+	cell_event_set(&door->executor.wake);
 }
 
 static int file_decode(const char *path, struct cell_arena *arena, struct http_stored *stored,
@@ -119,65 +122,151 @@ static bool is_among(const struct http_version *one, const struct http_version *
 	for (size_t i = 0; i < n; i++)
 		if (all[i].schema->fingerprint == one->schema->fingerprint &&
 		    all[i].is_added == one->is_added &&
-		    all[i].is_released == one->is_released &&
-		    all[i].waits == one->waits && all[i].n_names == one->n_names &&
+		    all[i].is_released == one->is_released && all[i].waits == one->waits &&
+		    all[i].n_names == one->n_names &&
 		    all[i].has_unmarked_peer == one->has_unmarked_peer &&
 		    is_same_site(all[i].site, one->site))
 			return true;
 	return false;
 }
 
-int store_put(struct door *door, const char *cell, const struct http_version *versions,
-	      size_t n, bool keeps_old, struct cell_error *err)
+/* The versions of one cell, as store_put() shall leave them. */
+struct change {
+	const char *cell;
+	struct http_version own[VERSIONS_MAX];
+	size_t n_own;
+};
+
+static void change_add(struct change *change, const struct http_version *version)
+{
+	if (change->n_own < VERSIONS_MAX && !is_among(version, change->own, change->n_own))
+		change->own[change->n_own++] = *version;
+}
+
+static void change_add_stored(struct change *change, const struct http_stored *stored)
+{
+	for (size_t i = 0; i < stored->n_versions; i++)
+		if (strcmp(stored->versions[i].cell, change->cell) == 0)
+			change_add(change, &stored->versions[i]);
+}
+
+/* Whether STORED has exactly the versions of CHANGE, in their order. */
+static bool change_is_made(const struct change *change, const struct http_stored *stored)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < stored->n_versions; i++) {
+		if (strcmp(stored->versions[i].cell, change->cell) != 0)
+			continue;
+		if (n == change->n_own || !is_among(&stored->versions[i], &change->own[n], 1))
+			return false;
+		n++;
+	}
+	return n == change->n_own;
+}
+
+static int table_make(struct route_table **ret_table, const struct http_stored *old,
+		      const struct change *change, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct http_version *all =
+		cell_arena_calloc(&arena, old->n_versions + VERSIONS_MAX, sizeof *all);
+	size_t n = 0;
+
+	if (!all)
+		return no_memory(err, "the routes of %s", change->cell);
+	for (size_t i = 0; i < old->n_versions; i++)
+		if (strcmp(old->versions[i].cell, change->cell) != 0)
+			all[n++] = old->versions[i];
+	/* It comes last, so an error names it as the newcomer. */
+	for (size_t i = 0; i < change->n_own; i++)
+		all[n++] = change->own[i];
+	return route_table_new(ret_table, &(struct http_stored){ n, all }, err);
+}
+
+enum { TABLE_IS_STALE = 1 };
+
+/* Write TABLE, which was made of OLD, and serve it. Returns 0, TABLE_IS_STALE or an error. */
+static int table_commit(struct door *door, struct route_table *table,
+			const struct route_table *old, struct cell_error *err)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	cell_cleanup(fd_close) int lock =
 		open(door->state, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	struct http_version *all, own[VERSIONS_MAX];
-	size_t n_all = 0, n_own = 0, n_old = 0, n_same = 0;
-	const struct http_stored *old;
-	struct route_table *table;
 	struct stat file;
-	int r = lock < 0 || flock(lock, LOCK_EX) < 0
-			? path_fail(err, -errno, "lock", door->state)
-			: store_load(door, err);
+	int r;
+
+	if (lock < 0 || flock(lock, LOCK_EX) < 0)
+		return path_fail(err, -errno, "lock", door->state);
+	r = store_load(door, err);
+	if (r < 0)
+		return r;
+	if (door->table != old)
+		return TABLE_IS_STALE;
+	r = file_write(door, &table->stored, &arena, &file, err);
+	if (r < 0)
+		return r;
+	table->n_refs++;
+	table_take(door, table, &file);
+	return 0;
+}
+
+/* The lock is not held during the wait for a verdict. Returns as table_commit(). */
+static int change_try(struct door *door, struct cell_call *call, const struct change *change)
+{
+	struct route_table *old = door->table, *table = NULL;
+	int r = table_make(&table, &old->stored, change, cell_error_slot(call));
 
 	if (r < 0)
 		return r;
-	old = &door->table->stored;
-	all = cell_arena_calloc(&arena, old->n_versions + VERSIONS_MAX, sizeof *all);
-	if (!all)
-		return no_memory(err, "the routes of %s", cell);
-	for (size_t i = 0; i < n && n_own < VERSIONS_MAX; i++)
-		if (!is_among(&versions[i], own, n_own))
-			own[n_own++] = versions[i];
-	for (const struct http_version *it = old->versions;
-	     it && it < old->versions + old->n_versions; it++) {
-		if (strcmp(it->cell, cell) != 0) {
-			all[n_all++] = *it;
-			continue;
-		}
-		if (keeps_old && n_own < VERSIONS_MAX && !is_among(it, own, n_own))
-			own[n_own++] = *it;
-		n_same += n_old < n_own && is_among(it, &own[n_old], 1);
-		n_old++;
-	}
-	if (n_same == n_own && n_old == n_own)
-		return 0;
-	/* It comes last, so an error names it as the newcomer. */
-	memcpy(all + n_all, own, n_own * sizeof *own);
-	r = route_table_new(&table, &(struct http_stored){ n_all + n_own, all }, err);
+	old->n_refs++;
+	r = graphs_admit_change(door, call, table, old);
+	if (r == 0)
+		r = table_commit(door, table, old, cell_error_slot(call));
+	if (r == 0)
+		cell_log(CELL_LOG_INFO, "routes", "routes_changed",
+			 "of=%s versions=%zu all_routes=%zu", change->cell, change->n_own,
+			 table->n_routes);
+	route_table_unref(table);
+	route_table_unref(old);
+	return r;
+}
+
+/* The caller has chosen CHANGE when its cell had the versions BEFORE. */
+static int change_make(struct door *door, struct cell_call *call, const struct change *change,
+		       const struct change *before)
+{
+	int r = store_load(door, cell_error_slot(call));
+
 	if (r < 0)
 		return r;
-	r = graphs_compare(table, door->table, err);
-	if (r == 0)
-		r = file_write(door, &table->stored, &arena, &file, err);
-	if (r < 0) {
-		route_table_unref(table);
-		return r;
-	}
-	cell_log(CELL_LOG_INFO, "routes", "routes_changed",
-		 "of=%s versions=%zu all_routes=%zu", cell, n_own, table->n_routes);
-	table_take(door, table, &file);
-	return 0;
+	do {
+		if (change_is_made(change, &door->table->stored))
+			return 0;
+		if (!change_is_made(before, &door->table->stored))
+			return cell_refuse(call, CELL_ABORTED,
+					   "the routes of %s have just changed; try again",
+					   change->cell);
+		r = change_try(door, call, change);
+	} while (r == TABLE_IS_STALE);
+	return r;
+}
+
+int store_put(struct door *door, struct cell_call *call, const char *cell,
+	      const struct http_version *versions, size_t n, bool keeps_old)
+{
+	struct change change = { .cell = cell }, before = { .cell = cell };
+	/* The versions point into it. */
+	struct route_table *first = door->table;
+	int r;
+
+	for (size_t i = 0; i < n; i++)
+		change_add(&change, &versions[i]);
+	if (keeps_old)
+		change_add_stored(&change, &first->stored);
+	change_add_stored(&before, &first->stored);
+	first->n_refs++;
+	r = change_make(door, call, &change, &before);
+	route_table_unref(first);
+	return r;
 }

@@ -24,7 +24,7 @@ struct gql_resolver {
 	const char *name; /* of its field */
 	const char *of;   /* the parent, "line_item" or "LineItem"; NULL for a root */
 	enum gql_operation_kind kind; /* of that root */
-	void *userdata;
+	uint32_t number;              /* for the caller */
 
 	/* gql_api_finish() sets it if no resolver returns the type OF. The field is left out.
 	 */

@@ -70,14 +70,9 @@ struct gql_failure {
 	const char *extensions; /* more members as JSON, without braces; or NULL */
 };
 
-/* A JSON list with FAILURE as its only error. NULL without memory. */
-const char *gql_failure_json(const struct gql_failure *failure, struct cell_arena *arena);
-
 struct gql_call {
 	const struct gql_resolver *resolver;
 	bool needs_version; /* that of RESOLVER, as another lacks an argument or member */
-	/* The caller may append the members for headers, cookies and the address to a copy.
-	 */
 	struct cell_bytes request;
 
 	/* The caller sets one of these. They are not copied, and must last as long as the

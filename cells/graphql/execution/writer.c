@@ -46,17 +46,6 @@ const char *gql_errors_json(const struct gql_errors *errors, int status)
 	return strbuf_text(&json);
 }
 
-const char *gql_failure_json(const struct gql_failure *failure, struct cell_arena *arena)
-{
-	struct strbuf json = { .arena = arena };
-
-	strbuf_put(&json, "[");
-	error_begin(&json, failure, true);
-	error_end(&json, failure);
-	strbuf_put(&json, "]");
-	return strbuf_text(&json);
-}
-
 static void path_add(struct strbuf *json, const struct gql_path *path)
 {
 	if (path->up->up) {

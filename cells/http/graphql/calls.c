@@ -10,35 +10,27 @@
 #include "graphql.h"
 
 #include <cell/cell.h>
-#include <cell/defaults.h>
 #include <cell/hook.h>
 #include <cell/internal/array.h>
-#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
-#include <cell/log.h>
 #include <strings.h>
 
 /* Calls of one level that are under way at a time. */
 #define CALLS_AT_ONCE 16
 
-/* For all operations. Small ones always run, since the server bounds their number. */
-#define HELD_MAX_BYTES (256 * 1024 * 1024)
-#define SMALL_BYTES    (64 * 1024)
-
-#define FAULT_SHOWN_MS 60000
-
+/* Small operations always run, since the server bounds their number. */
 bool calls_charge(struct calls *calls, size_t bytes)
 {
-	calls->door->graphql_bytes -= calls->charged_bytes;
+	calls->door->executor.held_bytes -= calls->charged_bytes;
 	calls->charged_bytes = calls->request_bytes + bytes;
-	calls->door->graphql_bytes += calls->charged_bytes;
-	return calls->charged_bytes <= SMALL_BYTES ||
-	       calls->door->graphql_bytes <= HELD_MAX_BYTES;
+	calls->door->executor.held_bytes += calls->charged_bytes;
+	return calls->charged_bytes <= GRAPHQL_LIMIT_SMALL_BYTES ||
+	       calls->door->executor.held_bytes <= GRAPHQL_LIMIT_HELD_BYTES;
 }
 
 void calls_deinit(struct calls *calls)
 {
-	calls->door->graphql_bytes -= calls->charged_bytes;
+	calls->door->executor.held_bytes -= calls->charged_bytes;
 }
 
 /* ---- one call ---- */
@@ -85,9 +77,9 @@ static int key_add(struct resolving *it, struct calls *calls)
 }
 
 int resolving_begin(struct resolving *it, struct calls *calls, struct cell_call *call,
-		    const struct gql_call *wanted)
+		    const struct resolver_call *wanted)
 {
-	struct resolver *resolver = wanted->resolver->userdata;
+	struct resolver *resolver = wanted->resolver;
 	const struct route *route = &resolver->route;
 	struct exchange head = *calls->head;
 	int r;
@@ -101,6 +93,7 @@ int resolving_begin(struct resolving *it, struct calls *calls, struct cell_call 
 				  .request = wanted->request };
 	calls->has_secrets |= route->plan->has_secrets;
 	calls->is_personal |= route->plan->is_personal;
+	calls->has_mutated |= route->resolver_mark == MARK_MUTATION;
 	head.query = "";
 	r = visitor_admit_head(&it->visitor, call, &head);
 	if (r == 0 && route->plan->in.n_bindings)
@@ -112,22 +105,22 @@ int resolving_begin(struct resolving *it, struct calls *calls, struct cell_call 
 	return r;
 }
 
-struct gql_failure resolving_failure(struct resolving *it, int r)
+struct refusal resolving_failure(struct resolving *it, int r)
 {
 	struct cell_arena *arena = cell_arena(it->call);
 	struct rest_plan plan = *it->visitor.route->plan;
 	struct problem problem = { 0 };
-	struct gql_failure failure;
+	struct refusal failure;
 
 	if (it->visitor.code)
-		return (struct gql_failure){ .status = it->visitor.code,
-					     .message = it->visitor.why };
+		return (struct refusal){ .status = it->visitor.code,
+					 .message = it->visitor.why };
 	/* The service's style is for REST. Here bad fields always look the same. */
 	plan.style.flags = 0;
 	plan.errors = "\"$fields\"";
 	failure_explain(&problem, it->call, &plan, r);
-	failure = (struct gql_failure){ .status = problem.code,
-					.message = problem_message(&problem, arena) };
+	failure = (struct refusal){ .status = problem.code,
+				    .message = problem_message(&problem, arena) };
 	if (problem.n_faults)
 		failure.extensions =
 			cell_arena_printf(arena, "\"fields\":%s",
@@ -164,7 +157,7 @@ static int cookies_set(struct resolving *it, struct cell_bytes reply)
 	return r < 0 ? -EPROTO : 0;
 }
 
-static void resolve(struct calls *calls, struct cell_call *call, struct gql_call *wanted)
+static void resolve(struct calls *calls, struct cell_call *call, struct resolver_call *wanted)
 {
 	const uint64_t began_ns = figures_now();
 	struct cell_bytes reply;
@@ -187,10 +180,9 @@ static void resolve(struct calls *calls, struct cell_call *call, struct gql_call
 
 struct level {
 	struct calls *calls;
-	struct gql_call *wanted;
+	struct resolver_call *wanted;
 	size_t n, n_taken;
-	size_t reply_bytes; /* of the whole run */
-	size_t held_bytes;  /* in the arenas of all tasks */
+	size_t held_bytes; /* in the arenas of all tasks */
 };
 
 /* Take calls from the level until none is left. Several tasks do so at once. */
@@ -199,9 +191,9 @@ static int level_work(struct cell_call *call, void *userdata)
 	struct level *level = userdata;
 
 	while (level->n_taken < level->n) {
-		struct gql_call *wanted = &level->wanted[level->n_taken++];
+		struct resolver_call *wanted = &level->wanted[level->n_taken++];
 
-		if (level->reply_bytes > GQL_TRAFFIC_MAX_BYTES)
+		if (level->calls->reply_bytes > GRAPHQL_LIMIT_TRAFFIC_BYTES)
 			wanted->failure.status = CELL_RESOURCE_EXHAUSTED;
 		else if (!calls_charge(level->calls, level->held_bytes))
 			wanted->failure.status = CELL_UNAVAILABLE;
@@ -209,52 +201,27 @@ static int level_work(struct cell_call *call, void *userdata)
 			wanted->failure.status = CELL_DEADLINE_EXCEEDED;
 		else
 			resolve(level->calls, call, wanted);
-		level->reply_bytes += wanted->reply.len;
+		level->calls->reply_bytes += wanted->reply.len;
 		level->held_bytes += wanted->reply.len;
 	}
 	return 0;
 }
 
 /* CALL works, too. So the level gets done even if no branch can start. */
-static void level_run(struct level *level, struct cell_call *call)
+void calls_make(struct calls *calls, struct cell_call *call, struct resolver_call *wanted,
+		size_t n)
 {
+	struct level level = { .calls = calls,
+			       .wanted = wanted,
+			       .n = n,
+			       .held_bytes = cell_arena(call)->held_bytes };
 	struct cell_branch *branches[CALLS_AT_ONCE];
-	size_t n = 0;
+	size_t n_branches = 0;
 
-	level->n_taken = 0;
-	level->held_bytes = cell_arena(call)->held_bytes;
-	while (n + 1 < CALLS_AT_ONCE && n + 1 < level->n &&
-	       (branches[n] = cell_branch_start(call, level_work, level)))
-		n++;
-	(void)level_work(call, level);
-	for (size_t i = 0; i < n; i++)
+	while (n_branches + 1 < CALLS_AT_ONCE && n_branches + 1 < n &&
+	       (branches[n_branches] = cell_branch_start(call, level_work, &level)))
+		n_branches++;
+	(void)level_work(call, &level);
+	for (size_t i = 0; i < n_branches; i++)
 		(void)cell_branch_join(call, branches[i]);
-}
-
-/* The resolver's cell has seen a call that went well, so only we can tell. */
-static void fault_report(struct door *door, const char *fault)
-{
-	cell_log(CELL_LOG_WARN, "graphql", "reply_refused", "reason=\"%s\"", fault);
-	(void)cell_fail(&door->graphql_fault, CELL_INTERNAL,
-			"%s; it must return one item for each parent", fault);
-	door->graphql_fault_until_ms = clock_ms(CLOCK_MONOTONIC) + FAULT_SHOWN_MS;
-}
-
-int calls_run(struct calls *calls, struct cell_call *call, struct gql_run *run,
-	      struct cell_bytes *ret_json)
-{
-	struct level level = { .calls = calls };
-
-	if (!run)
-		return -ENOMEM;
-	call = cell_within_ms(call, CELL_CALL_TIMEOUT_MS);
-	while ((level.n = gql_run_next(run, &level.wanted)))
-		level_run(&level, call);
-	if (gql_run_fault(run))
-		fault_report(calls->door, gql_run_fault(run));
-	if (gql_run_response(run, ret_json) < 0)
-		return -ENOMEM;
-	/* Sending makes a copy, and may wait for the client. */
-	return calls_charge(calls, cell_arena(call)->held_bytes + ret_json->len) ? 0
-										 : -ENOMEM;
 }

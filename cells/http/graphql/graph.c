@@ -4,12 +4,14 @@
 #include "../route/host.h"
 #include "../route/tree.h"
 #include "graphql_marks.cell.h"
-#include "../../graphql/language/sdl.h"
 
+#include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/descriptor.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <ctype.h>
+#include <sodium.h>
 #include <strings.h>
 
 struct graph *graph_find(const struct route_table *table, const char *host)
@@ -57,8 +59,8 @@ static const char *mark_fault(const struct route *route, const struct graphql_re
 	return NULL;
 }
 
-/* Fill BOUND from ROUTE's mark. The plan of REST places the headers and cookies. */
-static int resolver_read(struct gql_resolver *bound, struct route *route,
+/* Fill FIELD from ROUTE's mark. The plan of REST places the headers and cookies. */
+static int resolver_read(struct graphql_field *field, struct route *route,
 			 struct cell_arena *arena, struct cell_error *err)
 {
 	static const char *const roots[] = { "Query", "Mutation", "Subscription" };
@@ -71,20 +73,19 @@ static int resolver_read(struct gql_resolver *bound, struct route *route,
 		return r;
 	if (mark_fault(route, &mark))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s", mark_fault(route, &mark));
-	*bound = (struct gql_resolver){ .cell = route->cell->ref.cell,
-					.method = method,
-					.name = mark.name };
+	*field = (struct graphql_field){ .method = method->full_name,
+					 .name = mark.name,
+					 .of = mark.of };
 	if (!*mark.name)
-		bound->name = cell_arena_printf(arena, "%c%s", tolower(*method->name),
+		field->name = cell_arena_printf(arena, "%c%s", tolower(*method->name),
 						method->name + 1);
-	if (!bound->name)
+	if (!field->name)
 		return no_memory(err, "a resolver");
-	if (route->resolver_mark == MARK_FIELD)
-		bound->of = mark.of;
-	else
-		bound->kind = route->resolver_mark - MARK_QUERY;
-	route->path = cell_arena_printf(arena, "%s.%s", bound->of ?: roots[bound->kind],
-					bound->name);
+	if (route->resolver_mark != MARK_FIELD)
+		field->kind = route->resolver_mark - MARK_QUERY;
+	route->path =
+		cell_arena_printf(arena, "%s.%s", *field->of ? field->of : roots[field->kind],
+				  field->name);
 	if (!route->path)
 		return no_memory(err, "a resolver");
 	route->mark = (struct http_route){ .body = "*", .response_body = "", .envelope = "" };
@@ -105,11 +106,7 @@ static struct graph *graph_get(struct route_table *table, const char *host)
 	graph = cell_arena_alloc(&table->arena, sizeof *graph);
 	if (!graph)
 		return NULL;
-	*graph = (struct graph){ .next = table->graphs,
-				 .host = host,
-				 .api = gql_api_new(&table->arena) };
-	if (!graph->api)
-		return NULL;
+	*graph = (struct graph){ .next = table->graphs, .host = host };
 	table->graphs = graph;
 	return graph;
 }
@@ -142,13 +139,8 @@ static int resolver_add(struct route_table *table, const char *host,
 		return no_memory(err, "a resolver");
 	graph->resolvers[graph->n_resolvers - 1] = resolver;
 	newer_join(table, graph, &resolver->route);
-	resolver->bound.userdata = resolver;
-	if (graph->fault.code)
-		return 0;
-	if (fault->code)
+	if (fault->code && !graph->fault.code)
 		graph->fault = *fault;
-	else if (gql_api_add(graph->api, &resolver->bound, err) < 0)
-		graph->fault = *err;
 	return 0;
 }
 
@@ -189,7 +181,7 @@ int graphs_enter(struct route_table *table, struct route *route, struct cell_err
 	struct cell_error fault = { 0 };
 	int r = 0;
 
-	if (resolver_read(&model.bound, route, &table->arena, err) < 0)
+	if (resolver_read(&model.field, route, &table->arena, err) < 0)
 		(void)cell_fail(&fault, err->code, "%s: %s: %s", route->cell->ref.cell,
 				route->method->name, err->text);
 	model.route = *route;
@@ -242,16 +234,67 @@ static int path_enter(struct route_table *table, const struct route *route,
 			 other->cell->ref.cell, other->verb, other->path);
 }
 
+/* The resolvers of one version are neighbours. False without memory. */
+static bool parts_make(struct graph *graph, struct cell_arena *arena)
+{
+	struct graphql_field *fields =
+		cell_arena_calloc(arena, graph->n_resolvers, sizeof *fields);
+	struct graphql_graph_part *part = NULL;
+
+	if (!fields)
+		return false;
+	for (size_t i = 0; i < graph->n_resolvers; i++) {
+		const struct route_cell *cell = graph->resolvers[i]->route.cell;
+
+		fields[i] = graph->resolvers[i]->field;
+		if (part && cell == graph->resolvers[i - 1]->route.cell) {
+			part->n_fields++;
+			continue;
+		}
+		part = array_push(arena, graph->parts, graph->n_parts);
+		if (!part)
+			return false;
+		*part = (struct graphql_graph_part){
+			.cell = cell->ref.cell,
+			.descriptors = cell->report->file_descriptor_set,
+			.n_descriptors = cell->report->n_file_descriptor_set,
+			.services = cell->report->services,
+			.n_services = cell->report->n_services,
+			.fields = &fields[i],
+			.n_fields = 1,
+		};
+	}
+	return true;
+}
+
+/* A cell chooses its own fingerprint, so the id is a hash of the bytes. False without memory.
+ */
+static bool id_make(struct graph *graph)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	crypto_generichash_state state;
+
+	(void)crypto_generichash_init(&state, NULL, 0, sizeof graph->id);
+	for (size_t i = 0; i < graph->n_parts; i++) {
+		const struct cell_bytes part =
+			message_encode(&arena, &graphql_graph_part_type, &graph->parts[i]);
+
+		if (!part.at)
+			return false;
+		(void)crypto_generichash_update(&state, (const uint8_t *)&part.len,
+						sizeof part.len);
+		(void)crypto_generichash_update(&state, part.at, part.len);
+		cell_arena_reset(&arena);
+	}
+	(void)crypto_generichash_final(&state, graph->id, sizeof graph->id);
+	return true;
+}
+
 static int graph_finish(struct route_table *table, struct graph *graph,
 			struct cell_error *err)
 {
 	const struct route *first = &graph->resolvers[0]->route;
 
-	if (!graph->fault.code && gql_api_finish(graph->api, err) < 0)
-		graph->fault = *err;
-	graph->cache = gql_cache_new(graph->api);
-	if (!graph->cache)
-		return no_memory(err, "a cache of documents");
 	graph->door = (struct route_cell){ .ref.cell = HTTP_CELL, .site = first->cell->site };
 	graph->get = (struct route){ .kind = ROUTE_GRAPHQL,
 				     .verb = "GET",
@@ -264,7 +307,11 @@ static int graph_finish(struct route_table *table, struct graph *graph,
 	if (path_enter(table, &graph->get, err) < 0 ||
 	    path_enter(table, &graph->post, err) < 0)
 		graph->fault = *err;
-	return graph->fault.code == -ENOMEM ? no_memory(err, "the GraphQL schema") : 0;
+	if (graph->fault.code == -ENOMEM)
+		return no_memory(err, "the GraphQL schema");
+	if (graph->fault.code || (parts_make(graph, &table->arena) && id_make(graph)))
+		return 0;
+	return no_memory(err, "the GraphQL schema");
 }
 
 int graphs_finish(struct route_table *table, struct cell_error *err)
@@ -278,57 +325,84 @@ int graphs_finish(struct route_table *table, struct cell_error *err)
 
 void graphs_deinit(struct route_table *table)
 {
-	for (struct graph *graph = table->graphs; graph; graph = graph->next) {
+	for (struct graph *graph = table->graphs; graph; graph = graph->next)
 		for (size_t i = 0; i < graph->n_resolvers; i++)
 			cell_arena_deinit(&graph->resolvers[i]->pin.arena);
-		gql_cache_free(graph->cache);
-	}
 }
 
-int graphs_compare(const struct route_table *table, const struct route_table *old,
-		   struct cell_error *err)
-{
-	for (const struct graph *graph = table->graphs; graph; graph = graph->next) {
-		const struct graph *before = graph_find(old, graph->host);
+/* ---- verdicts ---- */
 
-		if (graph->fault.code && !(before && before->fault.code))
-			return cell_fail(err, graph->fault.code, "%s", graph->fault.text);
-	}
-	return 0;
+bool graph_is_same(const struct graph *a, const struct graph *b)
+{
+	return !a->fault.code && !b->fault.code && memcmp(a->id, b->id, sizeof a->id) == 0;
 }
 
-static int fault_report(const struct graph *graph, struct cell_error *err)
+void graphs_inherit(struct route_table *table, const struct route_table *old)
 {
+	for (struct graph *graph = table->graphs; graph; graph = graph->next)
+		for (const struct graph *it = old->graphs; it; it = it->next)
+			if (it->verdict.is_known && graph_is_same(graph, it))
+				graph->verdict = it->verdict;
+}
+
+void graph_take_verdict(struct graph *graph, const struct graphql_verdict *verdict)
+{
+	graph->verdict = (struct graph_verdict){
+		.is_known = true,
+		.has_orphan = verdict->has_orphan && verdict->orphan < graph->n_resolvers,
+		.orphan = verdict->orphan,
+	};
+	if (verdict->n_fault)
+		(void)cell_fail(&graph->verdict.fault,
+				verdict->is_conflict ? CELL_ALREADY_EXISTS
+						     : CELL_INVALID_ARGUMENT,
+				"%.*s", (int)verdict->n_fault, (const char *)verdict->fault);
+}
+
+const struct cell_error *graph_fault(const struct graph *graph)
+{
+	if (graph->fault.code)
+		return &graph->fault;
+	return graph->verdict.fault.code ? &graph->verdict.fault : NULL;
+}
+
+int graph_check(const struct graph *graph, struct cell_error *err)
+{
+	if (!graph_fault(graph))
+		return 0;
 	return cell_fail(err, CELL_FAILED_PRECONDITION,
 			 "%s" GRAPHQL_PATH " is not served: %s", graph->host,
-			 graph->fault.text);
+			 graph_fault(graph)->text);
+}
+
+static int orphan_report(const struct graph *graph, struct cell_error *err)
+{
+	const struct resolver *it = graph->resolvers[graph->verdict.orphan];
+
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "GraphQL lacks the field '%s' of the cell %s, since "
+			 "no resolver returns '%s'; start a cell that does%s%s",
+			 it->field.name, it->route.cell->ref.cell, it->field.of,
+			 *graph->host ? ", with the host " : "", graph->host);
 }
 
 int graphs_check(const struct route_table *table, struct cell_error *err)
 {
 	for (const struct graph *graph = table->graphs; graph; graph = graph->next) {
-		if (graph->fault.code)
-			return fault_report(graph, err);
-		for (size_t i = 0; i < graph->n_resolvers; i++) {
-			const struct gql_resolver *it = &graph->resolvers[i]->bound;
+		int r = graph_check(graph, err);
 
-			if (it->is_orphan)
-				return cell_fail(
-					err, CELL_FAILED_PRECONDITION,
-					"GraphQL lacks the field '%s' of the cell %s, since "
-					"no resolver returns '%s'; start a cell that does%s%s",
-					it->name, it->cell, it->of,
-					*graph->host ? ", with the host " : "", graph->host);
-		}
+		if (r < 0)
+			return r;
+		if (graph->verdict.has_orphan)
+			return orphan_report(graph, err);
 	}
 	return 0;
 }
 
-int graph_describe(const char **ret_sdl, const struct route_table *table, const char *host,
-		   struct cell_arena *arena, struct cell_error *err)
+int graph_choose(struct graph **ret_graph, const struct route_table *table, const char *host,
+		 struct cell_error *err)
 {
-	const struct graph *graph = graph_find(table, host);
-	const char *sdl;
+	struct graph *graph = graph_find(table, host);
 
 	if (!table->graphs)
 		return cell_fail(err, CELL_NOT_FOUND,
@@ -344,11 +418,6 @@ int graph_describe(const char **ret_sdl, const struct route_table *table, const 
 			err, CELL_NOT_FOUND,
 			"each host has its own schema; name one: cell graphql schema %s",
 			table->graphs->host);
-	if (graph->fault.code)
-		return fault_report(graph, err);
-	sdl = gql_sdl_print(arena, gql_api_schema(graph->api));
-	if (!sdl)
-		return no_memory(err, "a schema");
-	*ret_sdl = sdl;
+	*ret_graph = graph;
 	return 0;
 }

@@ -3,8 +3,9 @@
 
 #include "../files/answer.h"
 #include "../gzip.h"
-#include "calls.h"
+#include "executor.h"
 #include "params.h"
+#include "run.h"
 #include "socket.h"
 
 #include <cell/cell.h>
@@ -19,7 +20,6 @@ struct answering {
 	struct cell_call *call;
 	struct exchange *exchange;
 	bool is_plain_json; /* the client does not accept TYPE_GRAPHQL */
-	struct gql_errors errors;
 };
 
 /* ---- responses ---- */
@@ -32,13 +32,14 @@ static void respond(struct answering *a, unsigned status, const void *body, size
 			     len);
 }
 
-/* Answer with A's errors and no data. Without memory the server answers 500. */
-static void errors_send(struct answering *a, unsigned status, int code)
+/* Answer with the list ERRORS and no data. If that is NULL, the server answers 500. */
+static void errors_send(struct answering *a, unsigned status, const char *errors)
 {
-	const char *text = code == -ENOMEM ? NULL : gql_errors_json(&a->errors, code);
+	const char *text;
 
-	if (text)
-		text = cell_arena_printf(a->errors.arena, "{\"errors\":%s}", text);
+	if (!errors)
+		return;
+	text = cell_arena_printf(cell_arena(a->call), "{\"errors\":%s}", errors);
 	if (text)
 		respond(a, status, text, strlen(text));
 }
@@ -46,8 +47,10 @@ static void errors_send(struct answering *a, unsigned status, int code)
 /* Returns CODE. */
 static int refuse(struct answering *a, unsigned status, int code, const char *why)
 {
-	(void)gql_errors_add(&a->errors, (struct gql_location){ 0 }, "%s", why);
-	errors_send(a, status, code);
+	const struct refusal refusal = { .status = code, .message = why };
+
+	if (code != -ENOMEM)
+		errors_send(a, status, refusal_json(refusal, cell_arena(a->call)));
 	return code;
 }
 
@@ -62,18 +65,12 @@ static bool should_compress(const struct calls *calls, size_t len)
 			      "gzip");
 }
 
-static void execute(struct answering *a, struct door *door, const struct gql_request *request)
+static void response_send(struct answering *a, const struct calls *calls,
+			  struct cell_bytes json)
 {
-	cell_cleanup(calls_deinit) struct calls calls = { .door = door,
-							  .exchange = a->exchange,
-							  .head = a->exchange };
 	struct strbuf packed = { .arena = cell_arena(a->call) };
-	struct cell_bytes json;
 
-	if (calls_run(&calls, a->call, gql_run_new(request, cell_arena(a->call)), &json) <
-	    0) {
-		(void)refuse(a, 503, CELL_UNAVAILABLE, "the server has no memory");
-	} else if (!should_compress(&calls, json.len)) {
+	if (!should_compress(calls, json.len)) {
 		respond(a, 200, json.at, json.len);
 	} else if (gzip_add(&(struct gzip){ 0 }, a->call, &packed, json, true) == 0) {
 		exchange_add_header(a->exchange, "content-encoding", "gzip");
@@ -118,7 +115,8 @@ static int object_read(struct answering *a, json_t **ret_object)
 	int r;
 
 	if (is_get(a))
-		return params_parse_url(ret_object, a->exchange->query, a->errors.arena, err);
+		return params_parse_url(ret_object, a->exchange->query, cell_arena(a->call),
+					err);
 	r = exchange_read_all(a->call, a->exchange, &body.at, &body.len);
 	return r ?: params_parse_json(ret_object, body, "the body", err);
 }
@@ -129,11 +127,10 @@ static unsigned bad_document_status(const struct answering *a)
 	return a->is_plain_json ? 200 : 400;
 }
 
-static int request_read(struct answering *a, const struct graph *graph,
-			struct gql_request **ret_request)
+static int request_read(struct answering *a, struct graphql_request *request)
 {
 	json_auto_t *object = NULL;
-	struct gql_params params;
+	struct params params;
 	int r;
 
 	if (!is_get(a) && !body_is_json(a->exchange))
@@ -143,43 +140,65 @@ static int request_read(struct answering *a, const struct graph *graph,
 	if (r < 0)
 		return refuse(a, a->exchange->read_status ?: 400, r,
 			      cell_error(a->call)->text);
-	r = gql_request_new(ret_request, graph->cache, &params, &a->errors);
-	if (r < 0)
-		errors_send(a, bad_document_status(a), r);
+	r = params_encode(request, &params, cell_arena(a->call));
+	request->highest = is_get(a) ? GRAPHQL_KIND_QUERY : GRAPHQL_KIND_MUTATION;
 	return r;
 }
 
-static int kind_check(struct answering *a, enum gql_operation_kind kind)
+static void kind_refuse(struct answering *a, enum graphql_kind kind)
 {
-	if (kind == GQL_SUBSCRIPTION)
-		return refuse(
+	if (kind == GRAPHQL_KIND_SUBSCRIPTION) {
+		(void)refuse(
 			a, bad_document_status(a), CELL_INVALID_ARGUMENT,
 			"a subscription needs a WebSocket, with the subprotocol " GRAPHQL_PROTOCOL);
-	if (kind == GQL_QUERY || !is_get(a))
-		return 0;
+		return;
+	}
 	exchange_add_header(a->exchange, "allow", "POST");
-	return refuse(a, 405, CELL_INVALID_ARGUMENT, "a mutation needs POST");
+	(void)refuse(a, 405, CELL_INVALID_ARGUMENT, "a mutation needs POST");
+}
+
+static void execute(struct answering *a, struct door *door, struct graph *graph,
+		    const struct graphql_request *request)
+{
+	cell_cleanup(calls_deinit) struct calls calls = {
+		.door = door, .graph = graph, .exchange = a->exchange, .head = a->exchange
+	};
+	struct run_result result;
+	int r = run_request(&calls, a->call, request, NULL, &result);
+
+	if (r == CELL_CANCELLED)
+		return;
+	if (r == -ENOMEM)
+		(void)refuse(a, 503, CELL_UNAVAILABLE, "the server has no memory");
+	else if (r < 0)
+		(void)refuse(a, 503, CELL_UNAVAILABLE, RUN_OUTAGE_TEXT);
+	else if (result.ending == GRAPHQL_ENDING_RESPONSE)
+		response_send(a, &calls, result.json);
+	else if (result.ending == GRAPHQL_ENDING_WRONG_KIND)
+		kind_refuse(a, result.kind);
+	else
+		errors_send(a, bad_document_status(a), (const char *)result.json.at);
+}
+
+static int graph_admit(struct answering *a, struct door *door, struct graph *graph)
+{
+	if (executor_judge(door, a->call, graph) < 0)
+		return refuse(a, 503, CELL_UNAVAILABLE, RUN_OUTAGE_TEXT);
+	if (graph_fault(graph))
+		return refuse(a, 503, CELL_UNAVAILABLE, "the server's schema is not valid");
+	return 0;
 }
 
 void graphql_serve(struct cell_call *call, struct exchange *exchange, struct door *door,
-		   const struct graph *graph)
+		   struct graph *graph)
 {
-	struct answering a = { .call = call,
-			       .exchange = exchange,
-			       .errors.arena = cell_arena(call) };
-	struct gql_request *request = NULL;
+	struct answering a = { .call = call, .exchange = exchange };
+	struct graphql_request request;
 
-	if (graph->fault.code) {
-		(void)refuse(&a, 503, CELL_UNAVAILABLE, "the server's schema is not valid");
+	if (graph_admit(&a, door, graph) < 0)
 		return;
-	}
-	if (exchange->wants_websocket) {
+	if (exchange->wants_websocket)
 		socket_serve(call, exchange, door, graph);
-		return;
-	}
-	if (type_choose(&a) < 0 || request_read(&a, graph, &request) < 0)
-		return;
-	if (kind_check(&a, gql_request_kind(request)) == 0)
-		execute(&a, door, request);
-	gql_request_free(request);
+	else if (type_choose(&a) == 0 && request_read(&a, &request) == 0)
+		execute(&a, door, graph, &request);
 }

@@ -11,4 +11,4 @@ struct graph;
 
 /* Answer a request whose route is a ROUTE_GRAPHQL. Waits. */
 void graphql_serve(struct cell_call *call, struct exchange *exchange, struct door *door,
-		   const struct graph *graph);
+		   struct graph *graph);

@@ -1,35 +1,30 @@
 /* One operation of a WebSocket, from its document to its last message. */
 #include "../door.h"
+#include "run.h"
 #include "socket.h"
 
 #include <cell/cell.h>
 #include <cell/internal/stream_poll.h>
 #include <errno.h>
 
-/* A parsed document and its variables take about so many times their text. */
+/* In the cell graphql, a parsed document and its variables take about so many times their
+ * text. */
 #define PARSED_FACTOR 32
-/* After so many events in a row, other requests get a turn. */
-#define EVENTS_IN_A_ROW 256
 
 struct running {
 	struct cell_call *call; /* the branch */
 	struct socket *socket;
 	const char *id;
-	struct gql_request *request;
+	struct graphql_request request;
 	struct calls calls;
 };
 
-/* Finish RUN, and send its response. */
-static int result_send(struct running *op, struct gql_run *run)
+static int response_send(struct running *op, const struct run_result *result)
 {
-	struct cell_bytes json;
-	int r = calls_run(&op->calls, op->call, run, &json);
-
-	if (r < 0)
-		return r;
 	if (cell_call_is_cancelled(op->call))
 		return CELL_CANCELLED;
-	return socket_send(op->socket, op->call, "next", op->id, (const char *)json.at);
+	return socket_send(op->socket, op->call, "next", op->id,
+			   (const char *)result->json.at);
 }
 
 static int complete_send(struct running *op)
@@ -39,16 +34,19 @@ static int complete_send(struct running *op)
 
 /* ---- subscriptions ---- */
 
+/* Each event is a run of its own. So a subscription that waits needs nothing of the cell. */
 static int event_send(struct running *op, struct cell_bytes event)
 {
 	const struct cell_arena_mark mark = cell_mark(op->call);
-	struct gql_run *run = gql_run_new(op->request, cell_arena(op->call));
-	struct gql_call *first;
+	struct run_result result;
 	int r;
 
-	if (run && gql_run_next(run, &first))
-		first->reply = event;
-	r = result_send(op, run);
+	op->request.has_event = true;
+	r = run_request(&op->calls, op->call, &op->request, &event, &result);
+	if (r == 0)
+		r = response_send(op, &result);
+	else if (r == CELL_UNAVAILABLE)
+		r = socket_close(op->socket, CLOSE_GOING_AWAY, RUN_OUTAGE_TEXT);
 	cell_rewind(op->call, mark);
 	cell_arena_trim(cell_arena(op->call));
 	(void)calls_charge(&op->calls, cell_arena(op->call)->held_bytes);
@@ -61,7 +59,6 @@ static int event_send(struct running *op, struct cell_bytes event)
  */
 static int events_send(struct running *op, struct cell_stream *stream)
 {
-	unsigned n_in_a_row = 0;
 	int r = 0;
 
 	while (r == 0) {
@@ -73,15 +70,12 @@ static int events_send(struct running *op, struct cell_stream *stream)
 		if (!(state & (STREAM_READABLE | STREAM_AT_END))) {
 			/* Any change of the stream ends this wait. */
 			r = cell_event_wait(op->call, &(struct cell_event){ 0 });
-			n_in_a_row = 0;
 			continue;
 		}
 		event.at = cell_stream_recv_bytes(stream, &event.len);
 		if (!event.at)
 			break;
 		r = event_send(op, event);
-		if (r == 0 && ++n_in_a_row % EVENTS_IN_A_ROW == 0)
-			r = cell_sleep_ms(op->call, 0);
 	}
 	return r;
 }
@@ -101,10 +95,10 @@ static int stream_follow(struct running *op, struct resolving *it)
 	return r;
 }
 
-static int subscribe(struct running *op, const struct gql_call *wanted)
+static int subscribe(struct running *op, const struct resolver_call *wanted)
 {
 	const uint64_t began_ns = figures_now();
-	struct gql_failure failure = { 0 };
+	struct refusal failure = { 0 };
 	struct resolving it;
 	int r = resolving_begin(&it, &op->calls, op->call, wanted);
 
@@ -127,32 +121,45 @@ static int subscribe(struct running *op, const struct gql_call *wanted)
 
 static int execute(struct running *op)
 {
-	struct gql_run *run = gql_run_new(op->request, cell_arena(op->call));
-	struct gql_call *first;
+	const struct refusal outage = { .status = CELL_UNAVAILABLE,
+					.message = RUN_OUTAGE_TEXT };
+	struct run_result result;
+	int r = run_request(&op->calls, op->call, &op->request, NULL, &result);
 
-	if (run && gql_request_kind(op->request) == GQL_SUBSCRIPTION &&
-	    gql_run_next(run, &first))
-		return subscribe(op, first);
-	return result_send(op, run) ?: complete_send(op);
+	if (r == -ENOMEM || r == CELL_CANCELLED)
+		return r;
+	/* After a close, the client sends the operation again. No mutation may run twice. */
+	if (r < 0 && op->calls.has_mutated)
+		return socket_refuse(op->socket, op->call, op->id, outage);
+	if (r < 0)
+		return socket_close(op->socket, CLOSE_GOING_AWAY, RUN_OUTAGE_TEXT);
+	if (result.ending == GRAPHQL_ENDING_SUBSCRIBE)
+		return subscribe(op, &result.subscription);
+	if (result.ending == GRAPHQL_ENDING_RESPONSE)
+		return response_send(op, &result) ?: complete_send(op);
+	return socket_send(op->socket, op->call, "error", op->id,
+			   (const char *)result.json.at);
 }
 
-static int answer(struct running *op, struct operation *operation, const struct graph *graph)
+static int answer(struct running *op, struct operation *operation)
 {
-	struct gql_errors errors = { .arena = cell_arena(op->call) };
-	const char *json;
+	struct graph *graph = op->calls.graph;
 	int r;
 
-	if (!graph || graph->fault.code)
+	if (!graph)
+		return socket_close(op->socket, CLOSE_GOING_AWAY, "");
+	r = executor_judge(op->socket->door, op->call, graph);
+	if (cell_call_is_cancelled(op->call))
+		return CELL_CANCELLED;
+	if (r < 0 || graph_fault(graph))
 		return socket_close(op->socket, CLOSE_GOING_AWAY, "");
 	op->calls.request_bytes = operation->message_len * PARSED_FACTOR;
 	if (!calls_charge(&op->calls, 0))
 		return -ENOMEM;
-	r = gql_request_new(&op->request, graph->cache, &operation->params, &errors);
+	r = params_encode(&op->request, &operation->params, cell_arena(op->call));
 	json_decref(cell_steal(&operation->message));
-	if (r == 0)
-		return execute(op);
-	json = r == -ENOMEM ? NULL : gql_errors_json(&errors, r);
-	return json ? socket_send(op->socket, op->call, "error", op->id, json) : -ENOMEM;
+	op->request.highest = GRAPHQL_KIND_SUBSCRIPTION;
+	return r ?: execute(op);
 }
 
 int operation_run(struct cell_call *call, void *userdata)
@@ -167,17 +174,17 @@ int operation_run(struct cell_call *call, void *userdata)
 		.socket = socket,
 		.id = operation->id,
 		.calls = { .door = socket->door,
+			   .graph = graph_find(table, socket->graph->host),
 			   .exchange = socket->exchange,
 			   .head = &socket->head },
 	};
 	int r;
 
 	table->n_refs++;
-	r = answer(&op, operation, graph_find(table, socket->graph->host));
+	r = answer(&op, operation);
 	if (r < 0 && !cell_call_is_cancelled(call))
 		(void)socket_close(socket, CLOSE_TRY_LATER, "");
 	calls_deinit(&op.calls);
-	gql_request_free(op.request);
 	route_table_unref(table);
 	cell_rewind(call, mark);
 	cell_arena_trim(cell_arena(call));

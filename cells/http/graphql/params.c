@@ -2,7 +2,9 @@
 
 #include "../rest/request.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/strbuf.h>
 #include <cell/internal/url.h>
 #include <strings.h>
 
@@ -87,7 +89,7 @@ static json_t *member_get(const json_t *object, const char *name)
 	return json_is_null(value) ? NULL : value;
 }
 
-int params_read(struct gql_params *ret_params, const json_t *object, struct cell_error *err)
+int params_read(struct params *ret_params, const json_t *object, struct cell_error *err)
 {
 	const json_t *query = member_get(object, "query");
 	const json_t *name = member_get(object, "operationName");
@@ -102,12 +104,38 @@ int params_read(struct gql_params *ret_params, const json_t *object, struct cell
 		return wrong(err, "variables must be an object");
 	if (extensions && !json_is_object(extensions))
 		return wrong(err, "extensions must be an object");
-	*ret_params = (struct gql_params){
+	*ret_params = (struct params){
 		.query = json_string_value(query),
 		.query_len = json_string_length(query),
 		.operation_name = json_string_length(name) ? json_string_value(name) : NULL,
 		.variables = variables,
 	};
+	return 0;
+}
+
+static int on_json(const char *text, size_t len, void *userdata)
+{
+	strbuf_add(userdata, text, len);
+	return 0;
+}
+
+int params_encode(struct graphql_request *ret_request, const struct params *params,
+		  struct cell_arena *arena)
+{
+	const uint8_t *query = arena_copy(arena, params->query, params->query_len);
+	const char *name = cell_arena_strdup(arena, params->operation_name ?: "");
+	struct strbuf json = { .arena = arena };
+
+	if (json_object_size(params->variables) &&
+	    json_dump_callback(params->variables, on_json, &json, JSON_COMPACT) < 0)
+		return -ENOMEM;
+	if (!query || !name || json.failed)
+		return -ENOMEM;
+	*ret_request = (struct graphql_request){ .query = query,
+						 .n_query = params->query_len,
+						 .operation_name = name,
+						 .variables = (const uint8_t *)json.text,
+						 .n_variables = json.len };
 	return 0;
 }
 

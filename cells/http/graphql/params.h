@@ -5,9 +5,17 @@
  */
 #pragma once
 
-#include "../../graphql/execution/execute.h"
+#include "graphql.cell.h"
 
 #include <cell/internal/http/exchange.h>
+#include <jansson.h>
+
+struct params {
+	const char *query;
+	size_t query_len;
+	const char *operation_name; /* or NULL */
+	json_t *variables;          /* an object, or NULL */
+};
 
 /* These two make an object, which is the caller's. The error calls TEXT by its NAME. */
 int params_parse_json(json_t **ret_object, struct cell_bytes text, const char *name,
@@ -16,7 +24,11 @@ int params_parse_url(json_t **ret_object, const char *query, struct cell_arena *
 		     struct cell_error *err);
 
 /* *RET_PARAMS points into OBJECT, which may be NULL. */
-int params_read(struct gql_params *ret_params, const json_t *object, struct cell_error *err);
+int params_read(struct params *ret_params, const json_t *object, struct cell_error *err);
+
+/* A request with a copy of PARAMS, in ARENA. Its other members are zero. */
+int params_encode(struct graphql_request *ret_request, const struct params *params,
+		  struct cell_arena *arena);
 
 /*
  * Give HEAD the credential in the PAYLOAD of connection_init, as a header in ARENA. No other

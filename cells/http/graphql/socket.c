@@ -3,7 +3,6 @@
 #include "../door.h"
 #include "../rest/request.h"
 #include "graphql.h"
-#include "params.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
@@ -47,9 +46,9 @@ int socket_send(struct socket *socket, struct cell_call *call, const char *type,
 }
 
 int socket_refuse(struct socket *socket, struct cell_call *call, const char *id,
-		  struct gql_failure failure)
+		  struct refusal failure)
 {
-	const char *json = gql_failure_json(&failure, cell_arena(call));
+	const char *json = refusal_json(failure, cell_arena(call));
 
 	return json ? socket_send(socket, call, "error", id, json) : -ENOMEM;
 }
@@ -85,19 +84,19 @@ static struct operation *operation_find(struct socket *socket, const char *id)
 }
 
 static int operation_start(struct socket *socket, const char *id, json_t *message, size_t len,
-			   const struct gql_params *params)
+			   const struct params *params)
 {
 	struct operation *operation;
 
 	if (socket->n_operations == OPERATIONS_MAX)
 		return socket_refuse(
 			socket, socket->call, id,
-			(struct gql_failure){
+			(struct refusal){
 				.status = CELL_RESOURCE_EXHAUSTED,
 				.message = "this connection has too many operations" });
 	if (exchange_admit_stream(socket->call, socket->exchange) < 0)
 		return socket_refuse(socket, socket->call, id,
-				     (struct gql_failure){
+				     (struct refusal){
 					     .status = CELL_UNAVAILABLE,
 					     .message = cell_error_text(socket->call) });
 	operation = malloc(sizeof *operation + strlen(id) + 1);
@@ -189,7 +188,7 @@ static int id_read(struct socket *socket, const json_t *message, char id[ID_MAX_
 static int on_subscribe(struct socket *socket, json_t *message, size_t len)
 {
 	char id[ID_MAX_BYTES + 1];
-	struct gql_params params;
+	struct params params;
 	int r = id_read(socket, message, id);
 
 	if (r == 0)

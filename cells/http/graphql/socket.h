@@ -6,6 +6,7 @@
 #pragma once
 
 #include "calls.h"
+#include "params.h"
 
 #include <cell/internal/condition.h>
 
@@ -41,7 +42,7 @@ struct operation {
 	struct cell_branch *branch;
 	json_t *message; /* NULL once PARAMS, which points into it, has been used */
 	size_t message_len;
-	struct gql_params params;
+	struct params params;
 	bool is_done;
 	char id[]; /* as JSON, with its quotes */
 };
@@ -55,7 +56,7 @@ int socket_send(struct socket *socket, struct cell_call *call, const char *type,
 
 /* End the operation ID with one error. Waits. */
 int socket_refuse(struct socket *socket, struct cell_call *call, const char *id,
-		  struct gql_failure failure);
+		  struct refusal failure);
 
 /* Close SOCKET, which ends all its operations. Never waits. Returns CELL_CANCELLED. */
 int socket_close(struct socket *socket, enum close_code code, const char *why);

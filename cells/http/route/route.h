@@ -78,7 +78,7 @@ struct route {
 	struct rest_plan *plan;
 
 	struct http_folder folder; /* only for ROUTE_FILES */
-	const struct graph *graph; /* only for ROUTE_GRAPHQL */
+	struct graph *graph;       /* only for ROUTE_GRAPHQL */
 	uint32_t resolver_mark;    /* only for ROUTE_RESOLVER: MARK_QUERY or the like */
 };
 
