@@ -75,3 +75,13 @@ stars() { ask "$@" | jq -c '[.data[]?.stars]'; }
 	run ! deploy third -DOLD 'host = first.test'
 	[[ $output == *older* && $output == *first* ]]
 }
+
+@test "a deployed cell named graphql answers through the doors of both nodes" {
+	http_build rival "$sources/stars.c" -DOLD
+	deploy graphql -DOLD ''
+	until_so 30 prints '[1]' stars '{ older { stars } }'
+	url=$(CELL_RUNDIR=${home[2]}/run cell http address)
+	until_so 30 prints '[1]' stars '{ older { stars } }'
+	run ! cell deploy "$dir/rival"
+	[[ $output == *older* && $output == *graphql* ]]
+}

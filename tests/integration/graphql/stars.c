@@ -36,6 +36,11 @@ static int rival(struct cell_call *, struct user *) { return 0; }
 static int own(struct cell_call *) { return 0; }
 #endif
 
+#ifdef PLAIN
+[[cell::handler, http::get("/plain", public = true)]]
+static int plain(struct cell_call *) { return 0; }
+#endif
+
 #ifdef GUARDED
 [[auth::protected]];
 
