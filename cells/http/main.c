@@ -46,9 +46,10 @@ int main(void)
 		door.figures = figures_of(call, http_methods);
 	err = err ?: cell_provide_kit(call, &door_kit, NULL);
 	err = err ?: follow_start(&door, call);
-	err = err ?: http_server_open(&door.server, call, door.state, dispatch, &door);
 	if (!err)
 		err = executor_start(&door, call);
+	if (!err)
+		err = http_server_open(&door.server, call, door.state, dispatch, &door);
 	if (!err)
 		err = sites_start(&door, call);
 	if (!err)

@@ -30,8 +30,7 @@ bool release_has_routes(struct door *door, const char *cell)
 }
 
 /* Give VERSION the names that its cell has had, by the release IN. */
-static void names_set(const struct ops_release *in,
-		     struct http_version *version)
+static void names_set(const struct ops_release *in, struct http_version *version)
 {
 	const struct ops_declarations *newest = &in->versions[0];
 
@@ -40,7 +39,8 @@ static void names_set(const struct ops_release *in,
 			continue;
 		version->n_names = newest->renamed[i].n_cells;
 		version->names = newest->renamed[i].cells;
-		version->waits = in->state == OPS_RELEASE_STATE_ROLLING_OUT && in->n_versions == 1;
+		version->waits =
+			in->state == OPS_RELEASE_STATE_ROLLING_OUT && in->n_versions == 1;
 	}
 }
 
@@ -88,6 +88,9 @@ static int routes_put(struct door *door, struct cell_call *call, const struct op
 	do
 		r = routes_try(door, call, in);
 	while (r == CELL_ABORTED);
+	/* The cell graphql gives no verdict. UNAVAILABLE would not stop a rollout. */
+	if (r == CELL_UNAVAILABLE)
+		return cell_wrap(cell_error_slot(call), CELL_ABORTED, "its routes");
 	return r;
 }
 

@@ -9,6 +9,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/facts.h>
 #include <cell/log.h>
+#include <stdio.h>
 
 static const char *const names[] = { "graphql", "graphql" SECOND_NAME_SUFFIX };
 
@@ -83,7 +84,7 @@ static int lane_use(struct executor *executor, unsigned name, struct cell_call *
 		i++;
 	lane = &lanes[i];
 	if (!lane->ref.cell) {
-		lane->ref.cell = names[name];
+		lane->ref.cell = executor->places[name];
 		ref_set_shipped_lane(call, &lane->ref, i);
 	}
 	lane->n_users++;
@@ -275,5 +276,9 @@ static void judge_task(struct cell_call *call, void *userdata)
 
 int executor_start(struct door *door, struct cell_call *call)
 {
+	/* Without the node, a call for a disabled cell would go to another node. */
+	for (unsigned i = 0; i < 2; i++)
+		(void)snprintf(door->executor.places[i], sizeof door->executor.places[i],
+			       "%s@%s", names[i], door->node);
 	return cell_spawn_task(call, judge_task, door);
 }

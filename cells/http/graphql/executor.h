@@ -7,6 +7,8 @@
 
 #include "graph.h"
 
+#include <cell/internal/manifest.h>
+
 struct door;
 
 #define EXECUTOR_LOAD    (&graphql_methods[0])
@@ -24,6 +26,7 @@ struct executor_lane {
 struct executor {
 	struct executor_lane lanes[2][EXECUTOR_LANES]; /* to its first and second name */
 	unsigned name;                                 /* the one that has answered last */
+	char places[2][2 * (CELL_NAME_MAX + 1)];       /* those names, with our node */
 	struct cell_error outage; /* why its last use failed, if it did */
 	struct cell_error fault;  /* the last wrong answer, of it or of a resolver */
 	uint64_t fault_until_ms;  /* health shows that until then */

@@ -125,14 +125,16 @@ static int first_copy(struct round *round, struct cell_call *call)
 	struct holding *holding = round->holding;
 	const struct slot *slot;
 
-	round->first = plan_make(&holding->nucleus->agent, holding, holding->nucleus->node, false);
+	round->first =
+		plan_make(&holding->nucleus->agent, holding, holding->nucleus->node, false);
 	if (!round->first.revisions[0])
 		return 0;
 	slot = holding_slot(holding, round->first.revisions[0]);
 	round->rules.plan = &round->first;
 	round->rules.only_names = true;
-	round->rules.wanted = message_clone(cell_arena(call), &ops_declarations_type,
-					    holding_allowed(holding, slot->bundle)->declarations);
+	round->rules.wanted =
+		message_clone(cell_arena(call), &ops_declarations_type,
+			      holding_allowed(holding, slot->bundle)->declarations);
 	return round->rules.wanted ? 0 : no_memory(cell_error_slot(call), "a release");
 }
 
@@ -237,14 +239,14 @@ static void provider_match(struct round *round, struct cell_call *call,
 		return;
 	holds_back = is_needed && plan->state == OPS_RELEASE_STATE_ROLLING_OUT &&
 		     (!provider->is_optional || err == CELL_ALREADY_EXISTS ||
-		      err == CELL_INVALID_ARGUMENT);
+		      err == CELL_INVALID_ARGUMENT || err == CELL_ABORTED);
 	/* An instance asks these under which names it must store its runs and objects. */
 	if (is_needed && round->versions[0].n_renamed &&
 	    (strcmp(provider->cell, JOBS_CELL) == 0 || strcmp(provider->cell, "blob") == 0))
 		holds_back = true;
 	if (!round->trouble.code || holds_back)
 		trouble_set(&round->trouble, err, "%s does not take its release: %s",
-				provider->cell, cell_error(call)->text);
+			    provider->cell, cell_error(call)->text);
 	round->holds_back |= holds_back;
 }
 
@@ -311,7 +313,9 @@ static void others_wake(const struct holding *holding, const struct ops_declarat
 void declare_run(struct holding *holding, struct cell_call *call)
 {
 	struct declaring *declaring = &holding->declaring;
-	struct round round = { .holding = holding, .plan = declaring->tried, .rules.plan = &round.plan };
+	struct round round = { .holding = holding,
+			       .plan = declaring->tried,
+			       .rules.plan = &round.plan };
 	const bool was_moving = declaring->is_moving;
 	char quoted[2 * sizeof round.trouble.text];
 	int err;

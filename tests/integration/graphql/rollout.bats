@@ -85,3 +85,16 @@ stars() { ask "$@" | jq -c '[.data[]?.stars]'; }
 	run ! cell deploy "$dir/rival"
 	[[ $output == *older* && $output == *graphql* ]]
 }
+
+@test "a rollout is taken back if the door cannot check its resolvers, and names the remedy" {
+	deploy stars -DOLD '' --node "${name[1]}"
+	MANIFEST='[serves]\nremote = */*\n[deploy]\nwait = 100ms' http_build stars "$sources/stars.c" -DNEW
+	cell -q disable graphql
+	run ! cell deploy "$dir/stars" --node "${name[1]}" --force
+	[[ $output == *'cell enable graphql'* ]]
+
+	cell -q enable graphql
+	until_so 30 prints '[1]' stars '{ older { stars } }'
+	cell deploy "$dir/stars" --node "${name[1]}" --force
+	until_so 30 prints '[2]' stars '{ newer { stars } }'
+}
