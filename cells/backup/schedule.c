@@ -385,6 +385,9 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 	}
 	if (last.is_stored || last.made_s + LAST_MAX_S < (uint64_t)time(NULL))
 		return;
+	/* last_trouble() tells if the schedule's backup does not take that place. */
+	if (last.is_replaced && self->is_running && *last.path != '/')
+		return;
 	if (last.is_replaced) {
 		checks_fail(
 			checks, "backup",

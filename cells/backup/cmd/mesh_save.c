@@ -36,10 +36,13 @@ static json_t *first_step(const struct backup_options *options)
 
 static json_t *last_step(const struct saving *saving)
 {
-	return json_pack("{s:b, s:s, s:o, s:s}", "is_incomplete", !saving->target->counts,
-			 "leader", saving->node.node, "without",
-			 without_list(saving->options, true), "place",
-			 record_shared_place(saving->target));
+	json_t *step = record_tell(saving->target, saving->contents);
+
+	(void)json_object_set_new(step, "is_incomplete",
+				  json_boolean(!saving->target->counts));
+	(void)json_object_set_new(step, "leader", json_string(saving->node.node));
+	(void)json_object_set_new(step, "without", without_list(saving->options, true));
+	return step;
 }
 
 static bool has_session(const struct servers *servers, const char *node)

@@ -274,7 +274,8 @@ static void records_update(struct part *part)
 		return;
 	options_read(part, &options);
 	save_record(part->command);
-	record_drop(part->command, part->node.statedir, &options.without, is_leader);
+	record_drop(part->command, part->node.statedir, &options.without,
+		    is_leader ? NULL : part->step);
 }
 
 int part_save(struct part *part)

@@ -206,17 +206,16 @@ static void servers_drop(struct command *command, const char *statedir,
 						  names[i]));
 }
 
-static void servers_record(const struct target *target, const json_t *contents,
-			   const struct last_backup *last)
+/* LAST has the "nodes" of CONTENTS. */
+static void servers_record(struct command *command, const char *statedir,
+			   const json_t *contents, const struct last_backup *last)
 {
 	const json_t *row;
 	size_t i;
 
-	servers_drop(target->command, target->statedir, &target->options->without);
 	json_array_foreach(json_object_get(contents, "nodes"), i, row)
-		record_try(target->command, target->statedir,
-			   command_text(target->command, LAST_OF_MESH "@%s",
-					show_text(row, "node")),
+		record_try(command, statedir,
+			   command_text(command, LAST_OF_MESH "@%s", show_text(row, "node")),
 			   last);
 }
 
@@ -245,12 +244,26 @@ void record_replace(const struct target *target, const char *spared)
 	record_replace_at(target->command, target->statedir, place, spared);
 }
 
-const char *record_shared_place(const struct target *target)
+json_t *record_tell(const struct target *target, const json_t *contents)
 {
+	json_t *nodes;
+	struct last_backup last = { 0 };
 	char place[PATH_MAX];
+	const json_t *row;
+	size_t i;
 
 	place_write(target, place);
-	return *place == '/' ? "" : command_text(target->command, "%s", place);
+	/* Health can look at a file. */
+	if (!*place || *place == '/')
+		return json_object();
+	nodes = json_array();
+	(void)last_read(&last, record_folder(target->command, target->statedir), LAST_OF_MESH,
+			NULL);
+	json_array_foreach(json_object_get(contents, "nodes"), i, row)
+		(void)json_array_append_new(nodes, json_pack("{s:s}", "node",
+							     show_text(row, "node")));
+	return json_pack("{s:s, s:s, s:I, s:o}", "place", place, "digest", last.digest,
+			 "bytes", (json_int_t)last.bytes, "nodes", nodes);
 }
 
 /* Whether the backup at PLACE is to take the role of FILE, which has gone. */
@@ -318,25 +331,35 @@ int record_make(const struct target *target, const json_t *contents)
 		record_try(target->command, target->statedir, LAST_WITH_KEYS, &last);
 	}
 	record_try(target->command, target->statedir, name, &last);
-	if (target->counts && target->options->mesh)
-		servers_record(target, contents, &last);
+	if (target->counts && target->options->mesh) {
+		servers_drop(command, target->statedir, &target->options->without);
+		servers_record(command, target->statedir, contents, &last);
+	}
 	return 0;
 }
 
 void record_drop(struct command *command, const char *statedir,
-		 const struct opts_list *without, bool is_leader)
+		 const struct opts_list *without, const json_t *told)
 {
-	const struct last_backup elsewhere = { .made_s = (uint64_t)time(NULL),
-					       .digest = "0",
-					       .is_stored = true };
+	/* The leader answers for whether it is stored. */
+	struct last_backup elsewhere = {
+		.made_s = (uint64_t)time(NULL),
+		.bytes = (uint64_t)json_integer_value(json_object_get(told, "bytes")),
+		.is_stored = true,
+	};
+	const char *digest = show_text(told, "digest");
 	const char *folder = record_folder(command, statedir);
 
 	(void)unlink(command_text(command, "%s/" LAST_OF_NODE, folder));
-	if (is_leader)
+	if (!told)
 		return;
+	(void)snprintf(elsewhere.digest, sizeof elsewhere.digest, "%s",
+		       *digest ? digest : "0");
+	(void)snprintf(elsewhere.path, sizeof elsewhere.path, "%s", show_text(told, "place"));
 	servers_drop(command, statedir, without);
 	(void)unlink(command_text(command, "%s/" LAST_WITH_KEYS, folder));
 	(void)last_write(&elsewhere, folder, LAST_OF_MESH);
+	servers_record(command, statedir, told, &elsewhere);
 }
 
 /* Mark the records LASTS, called NAMES, that have the digest of COPY. */
@@ -368,6 +391,17 @@ static int copy_note(struct command *command, const char *statedir, const char *
 	return 0;
 }
 
+/* A read-back has failed, and we cannot tell which of the records LASTS it has meant. */
+static void copies_doubt(struct command *command, const char *statedir, const char **names,
+			 struct last_backup *lasts)
+{
+	for (size_t i = 0; names[i]; i++)
+		if (lasts[i].bytes && lasts[i].is_stored) {
+			lasts[i].is_stored = false;
+			record_try(command, statedir, names[i], &lasts[i]);
+		}
+}
+
 int record_confirm(struct command *command, const char *line)
 {
 	struct last_backup *lasts, copy = { 0 };
@@ -397,6 +431,10 @@ int record_confirm(struct command *command, const char *line)
 		return command_fail(
 			command, CELL_NOT_FOUND,
 			"this node has stored no backup: run this where it was made");
-	return output_take(command, line, max_bytes, &copy)
-		       ?: copy_note(command, node.statedir, names, lasts, &copy);
+	r = output_take(command, line, max_bytes, &copy);
+	if (r == 0)
+		r = copy_note(command, node.statedir, names, lasts, &copy);
+	if (r < 0)
+		copies_doubt(command, node.statedir, names, lasts);
+	return r;
 }

@@ -26,8 +26,11 @@ void record_replace(const struct target *target, const char *spared);
 void record_replace_at(struct command *command, const char *statedir, const char *place,
 		       const char *spared);
 
-/* The PLACE of TARGET's URL or command. It is "" for a file, which health can look at. */
-const char *record_shared_place(const struct target *target);
+/*
+ * A new object with what the other servers record of the mesh's backup in TARGET. With its
+ * "place", they know when they overwrite that backup.
+ */
+json_t *record_tell(const struct target *target, const json_t *contents);
 
 /* TARGET is stored. Note it if it is the schedule's, or stands in for that one's lost file.
  */
@@ -35,10 +38,10 @@ void record_schedule(const struct target *target, const json_t *contents);
 
 /*
  * A backup of the mesh has replaced this node's last one, but not for the servers in WITHOUT.
- * IS_LEADER: this node stores it.
+ * TOLD has the members of record_tell(); it is NULL if this node stores the backup.
  */
 void record_drop(struct command *command, const char *statedir,
-		 const struct opts_list *without, bool is_leader);
+		 const struct opts_list *without, const json_t *told);
 
 /* cell backup --read-back LINE, without --pipe: confirm a copy of the last backup. */
 int record_confirm(struct command *command, const char *line);

@@ -440,11 +440,12 @@ static int store(struct target *target, const json_t *contents)
 
 int target_finish(struct target *target, const json_t *contents)
 {
-	const int r = store(target, contents);
+	int r;
 
-	/* A command that fails may have emptied its file. */
-	if (r < 0 && target->options->pipe)
+	/* The command may empty its file, and then fail or be killed with us. */
+	if (target->options->pipe)
 		record_replace(target, "");
+	r = store(target, contents);
 	if (r == 0 && contents)
 		record_schedule(target, contents);
 	return r;

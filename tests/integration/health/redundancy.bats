@@ -173,6 +173,47 @@ obey() {
 	is backup passing
 }
 
+@test "a server knows that it overwrites a backup which another has made" {
+	local piped=(--pipe "sh '$PWD/upload'" --read-back "cat '$PWD/piped.tar'")
+	upload_does() { echo "cat >'$PWD/piped.tar'; $1" >upload; }
+	servers_start 3
+	upload_does true
+	cell -q backup --mesh "${piped[@]}"
+	cp piped.tar whole.tar
+	upload_does false
+	run ! mesh_on 2 cell -q backup --mesh "${piped[@]}"
+	is backup failed "same place"
+	mesh_on 2 cell backup --read-back 'cat whole.tar'
+	is backup passing
+
+	upload_does true
+	mesh_on 3 cell -q backup "${piped[@]}"
+	is backup failed "same place"
+
+	mesh_on 3 cell -q backup --mesh "${piped[@]}"
+	is backup passing
+	cell -q backup --mesh --without "@${name[3]}" "${piped[@]}"
+	is backup failed "the last one that has ${name[3]}"
+}
+
+@test "a piped backup is in doubt once its upload was killed, or a read-back has failed" {
+	local piped=(--pipe 'sh upload' --read-back 'cat piped.tar')
+	mesh_up 1
+	until_so 40 cell health nucleus
+	echo 'cat >piped.tar' >upload
+	cell -q backup "${piped[@]}"
+	is backup passing
+	run -1 cell backup --read-back 'cat gone.tar'
+	is backup unknown "not verified"
+	cell backup --read-back 'cat piped.tar'
+	is backup passing
+
+	# shellcheck disable=SC2016 # for that shell
+	echo ': >piped.tar; kill -9 "$(cat pid)"' >upload
+	run -137 sh -c 'echo $$ >pid; exec cell backup "$@"' - "${piped[@]}"
+	is backup failed "same place"
+}
+
 @test "the node that has led a backup of the mesh answers for its file" {
 	servers_start 3
 	cell -q backup --mesh mesh.tar
