@@ -28,5 +28,8 @@ void entry_report(struct planner *planner, struct entry *entry, struct finding f
 /* Report the topic ENTRY if it loses its publishers, and keeps a subscriber. */
 void publishers_judge(struct planner *planner, struct entry *entry);
 
+/* Warn if the group ENTRY, which does not run, may be the first half of a rename. */
+void new_group_judge(struct planner *planner, struct entry *entry);
+
 /* Add the findings about the entries that the next release lacks. */
 void leftovers_judge(struct planner *planner);

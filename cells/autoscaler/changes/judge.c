@@ -294,6 +294,10 @@ void planner_judge(struct planner *planner)
 		if (!entry->is_reported && entry->next &&
 		    item_is(entry->stored.item, "topic"))
 			publishers_judge(planner, entry);
+		if (!entry->is_reported && entry->next && !entry->running &&
+		    !entry->former_name && !planner->goes_back &&
+		    item_is(entry->stored.item, "group"))
+			new_group_judge(planner, entry);
 	}
 	buckets_judge(planner);
 	schedules_judge(planner);

@@ -64,18 +64,20 @@ static bool is_similar(struct planner *planner, const struct entry *old,
 	return item_is(was, "bucket") || has_same_shape(&old->stored, &now->stored);
 }
 
-/* An item that returns to its own data takes nobody's place. */
-static bool is_newcomer(struct planner *planner, struct entry *now)
+/*
+ * An item that returns to its own data takes nobody's place. But a group does, if it is
+ * behind OLD, which runs.
+ */
+static bool is_newcomer(struct planner *planner, struct entry *old, struct entry *now)
 {
-	if (now->is_new)
+	if (now->is_new || entry_count(planner, now).stored == 0)
 		return true;
-	if (item_is(now->stored.item, "group"))
-		return false;
-	return entry_count(planner, now).stored == 0;
+	return item_is(now->stored.item, "group") && old->running &&
+	       entry_count(planner, now).waiting > entry_count(planner, old).waiting;
 }
 
 /* The item that the next release seems to have in the place of OLD; or NULL. */
-static const struct entry *successor_find(struct planner *planner, const struct entry *old)
+static const struct entry *successor_find(struct planner *planner, struct entry *old)
 {
 	const struct entry *best = NULL;
 
@@ -83,7 +85,7 @@ static const struct entry *successor_find(struct planner *planner, const struct 
 		struct entry *now = planner->entries[i];
 
 		if (!now->next || now->running || now->former_name ||
-		    !is_similar(planner, old, now) || !is_newcomer(planner, now))
+		    !is_similar(planner, old, now) || !is_newcomer(planner, old, now))
 			continue;
 		if (strcmp(item_base(old->stored.item), item_base(now->stored.item)) == 0)
 			return now;
@@ -312,6 +314,9 @@ static void accepted_report(struct planner *planner, struct entry *entry,
 	amount = amount_left(planner, entry, successor);
 	if (!amount.waiting && !(successor && amount.stored))
 		return;
+	/* The successor of a group also gets what waits. */
+	if (successor && amount.stored && item_is(item, "group"))
+		amount.waiting = 0;
 	text = planner_text(planner, "%s, and %s:%u leaves it behind",
 			    amount_claim(planner, item, amount), planner->file, line->line);
 	if (successor)
@@ -408,6 +413,35 @@ void publishers_judge(struct planner *planner, struct entry *entry)
 						 unused_line(planner, item));
 	}
 	entry_report(planner, entry, finding);
+}
+
+void new_group_judge(struct planner *planner, struct entry *entry)
+{
+	const char *item = entry->stored.item;
+
+	for (size_t i = 0; i < planner->n_entries; i++) {
+		struct entry *other = planner->entries[i];
+		const char *name = other->stored.item;
+		struct finding finding = { 0 };
+		struct amount handled = { 0 };
+
+		if (other->running && other->next && is_similar(planner, other, entry))
+			handled.stored = entry_count(planner, other).stored;
+		if (!handled.stored || (!entry->is_new && entry_count(planner, entry).stored))
+			continue;
+		finding.text = planner_text(
+			planner,
+			"the new group %s begins at the oldest message, so it also gets the %s of %s",
+			item_short_name(planner, item), amount_text(planner, name, handled),
+			item_short_name(planner, name));
+		finding.advice[0] =
+			planner_text(planner,
+				     "if it is to replace %s, remove that group now, and %s",
+				     item_short_name(planner, name),
+				     rename_advice(planner, name, item));
+		entry_report(planner, entry, finding);
+		return;
+	}
 }
 
 void leftovers_judge(struct planner *planner)
