@@ -164,6 +164,27 @@ static void rival_explain(struct judging *j, const struct record_number *member,
 			   name, rival->names[0], next->ns, rival->names[0]);
 }
 
+/* The member that is COLUMN under another of its names; or NULL. */
+static const struct record_number *holder_find(const struct judging *j,
+					       const struct record_number *column)
+{
+	const struct record_number *known = numbering_find(j->c.known, column->number);
+
+	return known ? twin_find(j->c.next, known) : NULL;
+}
+
+/* Only the owner knows which of the two members is to have the values of that column. */
+static void holder_explain(struct judging *j, const struct record_number *member,
+			   const struct record_number *holder)
+{
+	strbuf_put(
+		&j->refusal->causes,
+		"  in the %s, %s and %s are two names of one column, and this version has both\n",
+		j->c.next->type, member->names[0], holder->names[0]);
+	strbuf_put(&j->refusal->edits, "    give the new one of %s and %s another name\n",
+		   member->names[0], holder->names[0]);
+}
+
 /* Returns whether MEMBER needs another number. */
 static bool member_judge(struct judging *j, const struct record_number *member)
 {
@@ -175,6 +196,10 @@ static bool member_judge(struct judging *j, const struct record_number *member)
 	if (!rival && !moved) {
 		if (known)
 			values_judge(j, known, member);
+		return false;
+	}
+	if (moved && holder_find(j, moved)) {
+		holder_explain(j, member, holder_find(j, moved));
 		return false;
 	}
 	if (rival && number_shares_name(rival, member))

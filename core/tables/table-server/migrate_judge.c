@@ -8,7 +8,9 @@
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/rename.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/text.h>
 
 #include "migrate_shared.h"
 #include "types.h"
@@ -330,6 +332,7 @@ static bool judge_values(struct judging *j, const struct migration_step *step)
 
 static bool judge_renumbered(struct judging *j, const struct migration_step *step)
 {
+	const struct table_table *next = j->migration->after->told;
 	const struct table_column *before = before_column(j, step), *after = after_column(j, step);
 
 	if (!step->n)
@@ -340,7 +343,12 @@ static bool judge_renumbered(struct judging *j, const struct migration_step *ste
 	else
 		SAY(j->text, "'%s' was built as column %u, which is '%s' in the table", after->name,
 		    after->number, before->name);
-	SAY(j->note, "it was built against another table: build it again against this one");
+	if (lineage_joins(j->migration->lineage, after->number, before->name, after->name) &&
+	    strings_have(next->dropped, next->n_dropped, before->name))
+		SAY(j->note, "that is another name of the same column: remove [[%s::dropped(\"%s\")]]",
+		    j->ns, before->name);
+	else
+		SAY(j->note, "it was built against another table: build it again against this one");
 	return false;
 }
 

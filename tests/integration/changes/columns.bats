@@ -183,6 +183,29 @@ title_rename='s/const char .name;/[[db::renamed(from = "name")]] const char *tit
 	[ "$(value 3 name)" = ada ]
 }
 
+@test "after a reverted rename, the later name leads no advice to move or drop those values" {
+	cp -a shop/.cell ../lock
+	shop_try "$title_rename"
+	site_deploy -q
+	rm -r shop/.cell
+	cp -a ../lock shop/.cell
+	shop_try ''
+	site_deploy -q
+
+	shop_try 's|/\* members|[[db::default("")]] const char *title; &|'
+	refused
+	says 'give the new one of title and name another name'
+	[[ $output != *--column* ]]
+	rm -r shop/.cell
+	cp -a ../lock shop/.cell
+	shop_try 's/db::table/&, db::dropped("title")/'
+	refused
+	says "remove [[$ns::dropped(\"title\")]]"
+	shop_try 's|/\* members|[[db::default("")]] const char *heading; &|'
+	site_deploy -q
+	[ "$(value 3 name)" = ada ]
+}
+
 @test "a widened number passes, and the old version never reads a cut one" {
 	shop_change 's/int32_t/int64_t/g'
 	plan
