@@ -31,6 +31,8 @@ SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb database deploy gateway \
 	gateway_alarms mesh postgres secret)
+# Its requests wait far longer for the network.
+SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o
 # The program in another language takes far longer than these.
 SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
 
