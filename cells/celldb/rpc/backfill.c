@@ -79,6 +79,26 @@ static void failure_note(struct database *db, struct cell_call *call, int status
 		(void)job_do(db, call, run_give_up, NULL, NULL);
 }
 
+/*
+ * While others write, the slices rest as long as they work. The store then flushes half as
+ * many pages at a time, and each write waits for that flush.
+ */
+static int slice_do(struct database *db, struct cell_call *call, bool *ret_is_idle)
+{
+	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
+	struct group_stats before, after;
+	int r;
+
+	group_stats(db->group, &before);
+	r = job_do(db, call, run_step, NULL, ret_is_idle);
+	if (r < 0 || *ret_is_idle || db->is_retired)
+		return r;
+	group_stats(db->group, &after);
+	if (after.commits <= before.commits + 1 && !after.queued)
+		return 0;
+	return cell_sleep_ms(call, clock_ms(CLOCK_MONOTONIC) - began_ms);
+}
+
 static void slices_task(struct cell_call *call, void *userdata)
 {
 	struct database *db = userdata;
@@ -88,7 +108,7 @@ static void slices_task(struct cell_call *call, void *userdata)
 	/* The next celldb goes on, so a drain need not wait. */
 	cell_idle_begin(call);
 	while (r == 0 && !is_idle && !db->is_retired && !cell_call_is_cancelled(call))
-		r = job_do(db, call, run_step, NULL, &is_idle);
+		r = slice_do(db, call, &is_idle);
 	/* CELL_UNAVAILABLE: another node leads, and goes on. */
 	if (r < 0 && r != CELL_UNAVAILABLE && !cell_call_is_cancelled(call))
 		failure_note(db, call, r);
