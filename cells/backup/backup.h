@@ -15,6 +15,7 @@ struct backups {
 	const char *folder;
 	const char *node;
 	const char *program; /* the path of cell-backup */
+	unsigned n_sessions;
 
 	/* schedule.c */
 	struct cell_arena arena; /* has SCHEDULE */
@@ -56,7 +57,7 @@ void program_end(struct program *program, struct cell_call *call);
 
 /* ---- session.c ---- */
 
-int session_serve(struct cell_call *call, void *self, struct backup_step_source *in,
+int session_serve(struct cell_call *call, void *userdata, struct backup_step_source *in,
 		  struct backup_answer_sink *out);
 
 /* ---- schedule.c ---- */

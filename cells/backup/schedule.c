@@ -3,6 +3,8 @@
 #include "last.h"
 #include "names.h"
 
+#include "core.cell.h"
+
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
@@ -385,9 +387,12 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 	}
 	if (last.is_stored || last.made_s + LAST_MAX_S < (uint64_t)time(NULL))
 		return;
-	/* last_trouble() tells if the schedule's backup does not take that place. */
-	if (last.is_replaced && self->is_running && *last.path != '/')
+	if (last.is_replaced && (self->is_running || self->n_sessions)) {
+		checks_unknown(checks, "backup",
+			       "a backup now goes to the place of the last one",
+			       "wait for its end");
 		return;
+	}
 	if (last.is_replaced) {
 		checks_fail(
 			checks, "backup",
@@ -423,6 +428,20 @@ static void record_check(const struct backups *self, struct checks *checks, cons
 			mesh));
 }
 
+/* Only that server may have had the backup, or known that it was overwritten. */
+static void leaver_check(struct checks *checks, const char *server)
+{
+	struct core_servers all;
+
+	if (core_get_servers(checks->call, &all) < 0 ||
+	    strings_have(all.nodes, all.n_nodes, server))
+		return;
+	checks_unknown(checks, "backup",
+		       checks_text(checks, "%s has left the mesh since the last backup",
+				   server),
+		       "run `cell backup --mesh FILE`");
+}
+
 /* An earlier backup answers for a server that the last one lacks. */
 static void servers_check(const struct backups *self, struct checks *checks)
 {
@@ -433,10 +452,14 @@ static void servers_check(const struct backups *self, struct checks *checks)
 	(void)last_read(&newest, self->folder, LAST_OF_MESH, NULL);
 	(void)folder_list(self->folder, LAST_OF_SERVERS, cell_arena(checks->call), &names, &n,
 			  NULL);
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		if (last_read(&last, self->folder, names[i], NULL) < 0 ||
 		    strcmp(last.digest, newest.digest) != 0)
 			record_check(self, checks, names[i]);
+		else if (last.made_s == newest.made_s &&
+			 last.made_s + LAST_MAX_S >= (uint64_t)time(NULL))
+			leaver_check(checks, names[i] + sizeof LAST_OF_MESH);
+	}
 }
 
 static bool is_recent(const struct backups *self, const char *name, struct last_backup *ret)

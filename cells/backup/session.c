@@ -162,9 +162,10 @@ static int session_run(struct session *session, const struct backups *self,
 	return err;
 }
 
-int session_serve(struct cell_call *call, void *self, struct backup_step_source *in,
+int session_serve(struct cell_call *call, void *userdata, struct backup_step_source *in,
 		  struct backup_answer_sink *out)
 {
+	struct backups *self = userdata;
 	struct session session = { .call = call,
 				   .out = out,
 				   .socket = -1,
@@ -176,7 +177,9 @@ int session_serve(struct cell_call *call, void *self, struct backup_step_source 
 		return err;
 	cell_log(CELL_LOG_INFO, "session", "session_begun", "node=%s",
 		 cell_call_peer(call)->node);
+	self->n_sessions++;
 	err = file_make(&session) ?: session_run(&session, self, in);
+	self->n_sessions--;
 	fd_close(&session.file);
 	return err;
 }

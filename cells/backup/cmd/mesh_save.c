@@ -216,6 +216,19 @@ static int sessions_open(struct mesh_saving *mesh)
 	return r;
 }
 
+/* The command may destroy the last backup, and this node may be lost with that knowledge. */
+static int overwrite_announce(struct mesh_saving *mesh)
+{
+	json_auto_t *step = record_tell(mesh->saving->target, NULL);
+	int r = 0;
+
+	(void)json_object_set_new(step, "will_overwrite", json_true());
+	for (size_t i = 0; r == 0 && i < mesh->servers.n; i++)
+		if (json_flag(mesh->servers.all[i].answer, "hears_of_overwrite"))
+			r = server_ask(&mesh->servers, &mesh->servers.all[i], step);
+	return r;
+}
+
 static int servers_save(struct mesh_saving *mesh, struct target *target)
 {
 	int r = sessions_open(mesh);
@@ -240,6 +253,8 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 		if (json_flag(mesh->servers.all[i].answer, "is_older"))
 			target->older = mesh->servers.all[i].name;
 	r = file_write(mesh, target->fd);
+	if (r == 0 && target->options->pipe)
+		r = overwrite_announce(mesh);
 	if (r < 0)
 		return r;
 	/* This stores the marks that the parts have told. */

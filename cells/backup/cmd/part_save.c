@@ -297,9 +297,15 @@ int part_save(struct part *part)
 	if (r < 0)
 		return r;
 	keep_mark(part->command);
-	r = part_answer(part, json_pack("{s:s, s:O, s:b}", "point", "done", "contents",
+	r = part_answer(part, json_pack("{s:s, s:b, s:O, s:b}", "point", "done",
+					"hears_of_overwrite", true, "contents",
 					saving.contents, "is_older",
 					keep_is_older(part->command, part->node.statedir)));
+	if (r == 0 && json_flag(part->step, "will_overwrite")) {
+		record_replace_at(part->command, part->node.statedir,
+				  show_text(part->step, "place"), "");
+		r = part_answer(part, json_object());
+	}
 	if (r < 0)
 		return r;
 	records_update(part);

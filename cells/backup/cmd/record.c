@@ -246,19 +246,19 @@ void record_replace(const struct target *target, const char *spared)
 
 json_t *record_tell(const struct target *target, const json_t *contents)
 {
-	json_t *nodes;
 	struct last_backup last = { 0 };
+	json_t *nodes = json_array();
 	char place[PATH_MAX];
 	const json_t *row;
 	size_t i;
 
 	place_write(target, place);
-	/* Health can look at a file. */
-	if (!*place || *place == '/')
-		return json_object();
-	nodes = json_array();
-	(void)last_read(&last, record_folder(target->command, target->statedir), LAST_OF_MESH,
-			NULL);
+	/* Health looks at a file on this node. */
+	if (*place == '/')
+		place[0] = '\0';
+	if (*place)
+		(void)last_read(&last, record_folder(target->command, target->statedir),
+				LAST_OF_MESH, NULL);
 	json_array_foreach(json_object_get(contents, "nodes"), i, row)
 		(void)json_array_append_new(nodes, json_pack("{s:s}", "node",
 							     show_text(row, "node")));

@@ -183,7 +183,17 @@ obey() {
 	upload_does false
 	run ! mesh_on 2 cell -q backup --mesh "${piped[@]}"
 	is backup failed "same place"
-	mesh_on 2 cell backup --read-back 'cat whole.tar'
+	for i in 1 2 3; do
+		jq -e --arg node "${name[i]}" 'any(.checks[].findings[]?; .node == $node and (.reason | contains("same place")))' verdict
+		mesh_on "$i" cell backup --read-back 'cat whole.tar'
+	done
+	is backup passing
+
+	upload_does "until [ -e '$PWD/go' ]; do sleep 0.1; done"
+	cell -q backup --mesh "${piped[@]}" 3>&- &
+	becomes backup unknown "now goes to the place"
+	touch go
+	wait $!
 	is backup passing
 
 	upload_does true
@@ -194,6 +204,16 @@ obey() {
 	is backup passing
 	cell -q backup --mesh --without "@${name[3]}" "${piped[@]}"
 	is backup failed "the last one that has ${name[3]}"
+}
+
+@test "a backup is in doubt once one of its servers has left the mesh" {
+	servers_start 3
+	mesh_on 3 cell -q backup --mesh mesh.tar
+	mesh_down 3
+	servers_remove 3 1 2
+	becomes backup unknown "${name[3]} has left"
+	until_so 60 obey
+	is backup passing
 }
 
 @test "a piped backup is in doubt once its upload was killed, or a read-back has failed" {
