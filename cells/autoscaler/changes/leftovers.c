@@ -12,6 +12,13 @@ static bool is_work(const char *item)
 	return item_is(item, "group") || item_is(item, "job") || item_is(item, "signal");
 }
 
+/* The part of a group's AMOUNT that it has handled. */
+static struct amount handled_of(struct amount amount)
+{
+	return (struct amount){ .stored =
+					amount.stored - MIN(amount.waiting, amount.stored) };
+}
+
 /* ---- who goes, and who comes ---- */
 
 static bool goes_now(const struct entry *entry)
@@ -315,8 +322,8 @@ static void accepted_report(struct planner *planner, struct entry *entry,
 	if (!amount.waiting && !(successor && amount.stored))
 		return;
 	/* The successor of a group also gets what waits. */
-	if (successor && amount.stored && item_is(item, "group"))
-		amount.waiting = 0;
+	if (successor && item_is(item, "group") && handled_of(amount).stored)
+		amount = handled_of(amount);
 	text = planner_text(planner, "%s, and %s:%u leaves it behind",
 			    amount_claim(planner, item, amount), planner->file, line->line);
 	if (successor)
@@ -426,7 +433,7 @@ void new_group_judge(struct planner *planner, struct entry *entry)
 		struct amount handled = { 0 };
 
 		if (other->running && other->next && is_similar(planner, other, entry))
-			handled.stored = entry_count(planner, other).stored;
+			handled = handled_of(entry_count(planner, other));
 		if (!handled.stored || (!entry->is_new && entry_count(planner, entry).stored))
 			continue;
 		finding.text = planner_text(
@@ -435,10 +442,7 @@ void new_group_judge(struct planner *planner, struct entry *entry)
 			item_short_name(planner, item), amount_text(planner, name, handled),
 			item_short_name(planner, name));
 		finding.advice[0] =
-			planner_text(planner,
-				     "if it is to replace %s, remove that group now, and %s",
-				     item_short_name(planner, name),
-				     rename_advice(planner, name, item));
+			"a rename takes one deploy, and a line under [renamed]; see cell-changes(7)";
 		entry_report(planner, entry, finding);
 		return;
 	}

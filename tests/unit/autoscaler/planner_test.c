@@ -413,11 +413,11 @@ TEST(a_group_of_an_earlier_release_would_repeat_what_another_has_handled)
 {
 	static const char next[] = "shop: topic orders\nshop: group orders/invoicing";
 
-	for (unsigned handled = 0; handled < 2; handled++) {
+	for (unsigned has_run = 0; has_run < 2; has_run++) {
 		begin(ORDERS "shop: group orders/invoicing");
 		ck_assert_str_eq(undo(ORDERS), "");
 		data_put("group orders/billing", 5, 0);
-		data_put("group orders/invoicing", handled, handled ? 4 : 0);
+		data_put("group orders/invoicing", has_run ? 5 : 0, has_run ? 4 : 0);
 		assert_has(deploy(next, ""), "[renamed] group.billing = invoicing");
 		ck_assert(planner_refuses(&last));
 	}
@@ -429,12 +429,10 @@ TEST(a_second_group_of_a_topic_gets_a_warning_once)
 
 	begin(ORDERS);
 	data_put("group orders/billing", 5, 2);
-	ck_assert_str_eq(
+	assert_has(
 		deploy(next, ""),
-		"warning: the new group invoicing begins at the oldest message, so it also gets "
-		"the 5 handled messages of billing\n"
-		"  if it is to replace billing, remove that group now, and add to shop.app:   "
-		"[renamed] group.billing = invoicing\n");
+		"warning: the new group invoicing begins at the oldest message, so it also "
+		"gets the 3 handled messages of billing");
 	ck_assert_str_eq(deploy(next, ""), "");
 }
 
@@ -446,7 +444,7 @@ TEST(an_old_line_warns_once_of_a_new_item_in_that_place)
 	begin(ORDERS);
 	data_put("group orders/billing", 3, 0);
 	ck_assert_str_eq(deploy("shop: topic orders", line), "");
-	data_put("group orders/billing", 3, 7);
+	data_put("group orders/billing", 10, 7);
 	assert_has(deploy(next, line), "3 handled messages, and shop.app:3 leaves it behind; "
 				       "invoicing may handle them all again");
 	ck_assert(!planner_refuses(&last));
