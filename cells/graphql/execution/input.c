@@ -251,7 +251,8 @@ static int flags_put(struct json_encoder *e, const struct gql_shape *request,
 
 	for (size_t i = 0; r == 0 && i < request->n_flags; i++) {
 		const struct gql_flag *flag = &request->flags[i];
-		const json_t *value = members_value_at(request->message, arguments, flag->path);
+		const json_t *value =
+			members_value_at(request->message, arguments, flag->path);
 
 		if (value && (!flag->wants_null || json_is_null(value)))
 			r = json_add_text(e, flag->field, flag->field->name, "1", 1);
