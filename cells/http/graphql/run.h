@@ -7,7 +7,7 @@
 
 #include "calls.h"
 
-/* What the client learns of an outage. The log and health have the cause. */
+/* The client gets this text in an outage. The log and health have the cause. */
 #define RUN_OUTAGE_TEXT "GraphQL is not available now"
 
 /* As Result of graphql.proto. All of it lives in the call. */

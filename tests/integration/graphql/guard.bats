@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What the door does for a faulty cell graphql: see tests/lib/graphql_rogue.c.
+# The door limits a faulty cell graphql. tests/lib/graphql_rogue.c is such a cell.
 # shellcheck disable=SC2034,SC2154 # the helpers share $dir, $sources and $url
 
 load story

@@ -50,7 +50,7 @@ const struct facts *facts_next(const struct facts *facts);
 /* A cell with `[cell] second-name` also runs with this behind its name. */
 #define SECOND_NAME_SUFFIX "-shipped"
 
-/* Those of the shipped cell NAME, or NAME@NODE, by either name. NULL if Cell ships none. */
+/* Return the facts of the shipped cell NAME or NAME@NODE, by either name; or NULL. */
 const struct facts *facts_shipped(const char *name);
 
 /* The first value of KEY in SECTION, or NULL. */
