@@ -30,7 +30,7 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb database deploy gateway \
-	gateway_alarms mesh postgres secret)
+	gateway_alarms mesh ops_checks postgres secret)
 # Its requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o
 # The program in another language takes far longer than these.

@@ -67,8 +67,16 @@ int schedule_start(struct backups *self, struct cell_call *call);
 int schedule_set(struct cell_call *call, void *self, const struct backup_schedule *in);
 int schedule_get(struct cell_call *call, void *self, struct backup_schedule *out);
 
-/* Checks.Report. The nucleus knows only when the last backup was made. */
-int schedule_report(struct cell_call *call, void *self, struct ops_check_report *out);
+/* Why the schedule's last backup cannot be restored, in CALL; or NULL. */
+const char *schedule_failure(const struct backups *self, struct cell_call *call);
+
+/* Whether schedule_failure() looks after the file PATH. */
+bool schedule_has_file(const struct backups *self, struct cell_call *call, const char *path);
 
 /* What the health is to say, in CALL; or NULL. Never waits. */
 const char *schedule_trouble(const struct backups *self, struct cell_call *call);
+
+/* ---- checks.c ---- */
+
+/* Checks.Report. The nucleus knows only when the last backup was made. */
+int backups_report(struct cell_call *call, void *self, struct ops_check_report *out);

@@ -9,9 +9,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 /* The first line has the numbers and the hashes. The rest of the file is the path. */
 #define FILE_MAX_BYTES (PATH_MAX + 256)
+#define RECENT_MAX_S   (26 * 60 * 60)
 
 int last_read(struct last_backup *ret, const char *folder, const char *name,
 	      struct cell_error *err)
@@ -53,6 +55,11 @@ bool seal_read(int fd, uint64_t bytes, char out[static LAST_DIGEST_DIGITS + 1])
 {
 	return pread(fd, out, LAST_DIGEST_DIGITS, (off_t)bytes - TAR_SEAL_FROM_END) ==
 	       LAST_DIGEST_DIGITS;
+}
+
+bool last_is_recent(const struct last_backup *last)
+{
+	return last->made_s + RECENT_MAX_S >= (uint64_t)time(NULL);
 }
 
 bool last_is_in_place(const struct last_backup *last)

@@ -21,6 +21,8 @@
 /* Of the schedule's last backup. Its path has a line with what it lacks, and then its file.
  */
 #define LAST_SCHEDULED "last-scheduled"
+/* Of the node's last upload to a command or URL: this, and the hash of that place. */
+#define LAST_SENT "last-sent@"
 /* The cell sets this variable, so that the command writes that record. */
 #define SCHEDULED_VARIABLE "CELL_BACKUP_SCHEDULED"
 
@@ -49,6 +51,9 @@ const char *scheduled_read(struct last_backup *ret, const char *folder, uint64_t
 
 /* Read the seal of the backup FD, which has BYTES. Returns whether it could. Blocks. */
 bool seal_read(int fd, uint64_t bytes, char out[static LAST_DIGEST_DIGITS + 1]);
+
+/* Whether the nucleus still counts a backup of that age. */
+bool last_is_recent(const struct last_backup *last);
 
 /* Whether the backup is still at its path. Blocks. */
 bool last_is_in_place(const struct last_backup *last);

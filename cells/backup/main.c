@@ -36,7 +36,7 @@ static int serve(struct backups *self, struct cell_call *call)
 		.set_schedule = schedule_set,
 		.get_schedule = schedule_get,
 	};
-	static const struct ops_checks_handlers checks = { .report = schedule_report };
+	static const struct ops_checks_handlers checks = { .report = backups_report };
 	int err;
 
 	if (!self->folder)

@@ -3,8 +3,6 @@
 #include "last.h"
 #include "names.h"
 
-#include "core.cell.h"
-
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
@@ -27,8 +25,6 @@
 #define SLEEP_MAX_MS (10 * 60 * 1000)
 /* Health shows a backup that takes longer than this, and than its period. */
 #define SLOW_MS (60 * 60 * 1000)
-/* The nucleus counts no older backup. */
-#define LAST_MAX_S (26 * 60 * 60)
 /* In a backup's name; see cell-backup(1). */
 #define NAME_TIME "-[0-9]???????[-]??????.???"
 
@@ -330,8 +326,7 @@ int schedule_start(struct backups *self, struct cell_call *call)
 	return cell_spawn_task(call, schedule_task, self);
 }
 
-/* Why the last backup cannot be restored, in CALL; or NULL. */
-static const char *last_trouble(const struct backups *self, struct cell_call *call)
+const char *schedule_failure(const struct backups *self, struct cell_call *call)
 {
 	const char *loss = loss_find(self, call);
 
@@ -354,9 +349,7 @@ static const char *last_trouble(const struct backups *self, struct cell_call *ca
 	return NULL;
 }
 
-/* Whether loss_find() looks after the file PATH. */
-static bool is_scheduled_place(const struct backups *self, struct cell_call *call,
-			       const char *path)
+bool schedule_has_file(const struct backups *self, struct cell_call *call, const char *path)
 {
 	const struct backup_schedule *schedule = &self->schedule;
 	const char *rest;
@@ -368,143 +361,10 @@ static bool is_scheduled_place(const struct backups *self, struct cell_call *cal
 	       is_backup_since(self, call, rest + 1, "");
 }
 
-/* A file that has gone may be safe on another machine, so the result is unknown. */
-static void record_check(const struct backups *self, struct checks *checks, const char *name)
-{
-	const char *mesh = starts_with(name, LAST_OF_MESH) ? " --mesh" : "";
-	const char *server = text_after(name, LAST_OF_MESH "@");
-	const char *which = server ? checks_text(checks, " that has %s", server) : "";
-	struct last_backup last;
-	struct cell_error why;
-	int err = last_read(&last, self->folder, name, &why);
-
-	if (err == -ENOENT)
-		return;
-	if (err) {
-		checks_unknown(checks, "backup", checks_text(checks, "%s", why.text),
-			       "make a new backup");
-		return;
-	}
-	if (last.is_stored || last.made_s + LAST_MAX_S < (uint64_t)time(NULL))
-		return;
-	if (last.is_replaced && (self->is_running || self->n_sessions)) {
-		checks_unknown(checks, "backup",
-			       "a backup now goes to the place of the last one",
-			       "wait for its end");
-		return;
-	}
-	if (last.is_replaced) {
-		checks_fail(
-			checks, "backup",
-			checks_text(checks,
-				    "a later backup went to the same place as the last one%s",
-				    server ? which : " that counts"),
-			checks_text(
-				checks,
-				"run `cell backup%s FILE`, and give each kind of backup a place of its own; if the old one still exists, run `cell backup --read-back COMMAND` with a command that prints it",
-				mesh));
-		return;
-	}
-	if (*last.path != '/') {
-		checks_unknown(
-			checks, "backup",
-			checks_text(
-				checks,
-				"its last backup%s went to a command, and is not verified",
-				which),
-			"run `cell backup --read-back COMMAND` with a command that prints it; add that option to --pipe, too");
-		return;
-	}
-	if (is_scheduled_place(self, checks->call, last.path) || last_is_in_place(&last))
-		return;
-	printed_make_plain(last.path, strlen(last.path));
-	checks_unknown(
-		checks, "backup",
-		checks_text(checks, "its last backup%s is no longer at '%s'", which,
-			    last.path),
-		checks_text(
-			checks,
-			"if you have moved it, run `cell backup --read-back COMMAND` with a command that prints it; else run `cell backup%s FILE`",
-			mesh));
-}
-
-/* Only that server may have had the backup, or known that it was overwritten. */
-static void leaver_check(struct checks *checks, const char *server)
-{
-	struct core_servers all;
-
-	if (core_get_servers(checks->call, &all) < 0 ||
-	    strings_have(all.nodes, all.n_nodes, server))
-		return;
-	checks_unknown(checks, "backup",
-		       checks_text(checks, "%s has left the mesh since the last backup",
-				   server),
-		       "run `cell backup --mesh FILE`");
-}
-
-/* An earlier backup answers for a server that the last one lacks. */
-static void servers_check(const struct backups *self, struct checks *checks)
-{
-	struct last_backup newest = { 0 }, last;
-	const char **names;
-	size_t n = 0;
-
-	(void)last_read(&newest, self->folder, LAST_OF_MESH, NULL);
-	(void)folder_list(self->folder, LAST_OF_SERVERS, cell_arena(checks->call), &names, &n,
-			  NULL);
-	for (size_t i = 0; i < n; i++) {
-		if (last_read(&last, self->folder, names[i], NULL) < 0 ||
-		    strcmp(last.digest, newest.digest) != 0)
-			record_check(self, checks, names[i]);
-		else if (last.made_s == newest.made_s &&
-			 last.made_s + LAST_MAX_S >= (uint64_t)time(NULL))
-			leaver_check(checks, names[i] + sizeof LAST_OF_MESH);
-	}
-}
-
-static bool is_recent(const struct backups *self, const char *name, struct last_backup *ret)
-{
-	return last_read(ret, self->folder, name, NULL) == 0 &&
-	       ret->made_s + LAST_MAX_S >= (uint64_t)time(NULL);
-}
-
-/* The nucleus knows of no partial backup, so it cannot say why that does not count. */
-static void partial_check(const struct backups *self, struct checks *checks)
-{
-	struct last_backup last;
-
-	if (is_recent(self, LAST_OF_NODE, &last) || is_recent(self, LAST_OF_MESH, &last) ||
-	    !is_recent(self, LAST_PARTIAL, &last))
-		return;
-	printed_make_plain(last.path, strlen(last.path));
-	checks_fail(
-		checks, "backup", checks_text(checks, "its last backup lacks %s", last.path),
-		"make one each day that lacks nothing; or, if a cell's files are only a cache, add `labels = state=cache` under [cell] in its manifest, deploy again, and make a backup");
-}
-
-int schedule_report(struct cell_call *call, void *self, struct ops_check_report *out)
-{
-	const char *trouble;
-	struct checks checks;
-	int err = checks_begin(&checks, call, out);
-
-	if (err)
-		return err;
-	trouble = last_trouble(self, call);
-	if (trouble)
-		checks_fail(&checks, "backup", trouble,
-			    "run the command that `cell backup --schedule` prints");
-	partial_check(self, &checks);
-	record_check(self, &checks, LAST_OF_NODE);
-	record_check(self, &checks, LAST_OF_MESH);
-	servers_check(self, &checks);
-	return checks.err;
-}
-
 const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 {
 	const uint64_t now_ms = clock_ms(CLOCK_REALTIME);
-	const char *trouble = last_trouble(self, call);
+	const char *trouble = schedule_failure(self, call);
 
 	if (trouble)
 		return trouble;

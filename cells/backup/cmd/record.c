@@ -164,14 +164,14 @@ bool record_loses_keys(const struct target *target)
 	       (last.is_replaced || strcmp(last.path, place) == 0);
 }
 
-/* The names of the servers' records. */
-static size_t servers_list(struct command *command, const char *statedir,
-			   const char ***ret_names)
+/* The names of the records that match PATTERN. */
+static size_t names_list(struct command *command, const char *statedir, const char *pattern,
+			 const char ***ret_names)
 {
 	size_t n = 0;
 
 	*ret_names = NULL;
-	(void)folder_list(record_folder(command, statedir), LAST_OF_SERVERS,
+	(void)folder_list(record_folder(command, statedir), pattern,
 			  cell_arena(command_call(command)), ret_names, &n, NULL);
 	return n;
 }
@@ -181,7 +181,7 @@ static const char **records_list(struct command *command, const char *statedir,
 				 const char *other)
 {
 	const char **servers;
-	const size_t n = servers_list(command, statedir, &servers);
+	const size_t n = names_list(command, statedir, LAST_OF_SERVERS, &servers);
 	const char **names = command_alloc(command, (n + 4) * sizeof *names);
 
 	names[0] = LAST_OF_NODE;
@@ -197,7 +197,7 @@ static void servers_drop(struct command *command, const char *statedir,
 			 const struct opts_list *without)
 {
 	const char **names;
-	const size_t n = servers_list(command, statedir, &names);
+	const size_t n = names_list(command, statedir, LAST_OF_SERVERS, &names);
 
 	for (size_t i = 0; i < n; i++)
 		if (!without_has_node(without, names[i] + sizeof LAST_OF_MESH))
@@ -236,12 +236,33 @@ void record_replace_at(struct command *command, const char *statedir, const char
 	}
 }
 
+/* Forget the uploads that are old, and that to PLACE. */
+static void sent_drop(struct command *command, const char *statedir, const char *place)
+{
+	const char *folder = record_folder(command, statedir), **names;
+	const size_t n = names_list(command, statedir, LAST_SENT "*", &names);
+	struct last_backup last;
+
+	for (size_t i = 0; i < n; i++)
+		if (last_read(&last, folder, names[i], NULL) < 0 || !last_is_recent(&last) ||
+		    strcmp(last.path, place) == 0)
+			(void)unlink(command_text(command, "%s/%s", folder, names[i]));
+}
+
 void record_replace(const struct target *target, const char *spared)
 {
-	char place[PATH_MAX];
+	struct last_backup sent = { .made_s = (uint64_t)time(NULL), .digest = "0" };
+	struct command *command = target->command;
 
-	place_write(target, place);
-	record_replace_at(target->command, target->statedir, place, spared);
+	place_write(target, sent.path);
+	record_replace_at(command, target->statedir, sent.path, spared);
+	/* A mesh's backup tells the servers its place. A file's name and seal tell, too. */
+	if (target->options->mesh || target->options->keep ||
+	    (!target->options->pipe && !target->remote))
+		return;
+	sent_drop(command, target->statedir, "");
+	record_try(command, target->statedir,
+		   command_text(command, LAST_SENT "%s", sent.path), &sent);
 }
 
 json_t *record_tell(const struct target *target, const json_t *contents)
@@ -332,6 +353,7 @@ int record_make(const struct target *target, const json_t *contents)
 	}
 	record_try(target->command, target->statedir, name, &last);
 	if (target->counts && target->options->mesh) {
+		sent_drop(command, target->statedir, last.path);
 		servers_drop(command, target->statedir, &target->options->without);
 		servers_record(command, target->statedir, contents, &last);
 	}
@@ -356,6 +378,7 @@ void record_drop(struct command *command, const char *statedir,
 	(void)snprintf(elsewhere.digest, sizeof elsewhere.digest, "%s",
 		       *digest ? digest : "0");
 	(void)snprintf(elsewhere.path, sizeof elsewhere.path, "%s", show_text(told, "place"));
+	sent_drop(command, statedir, elsewhere.path);
 	servers_drop(command, statedir, without);
 	(void)unlink(command_text(command, "%s/" LAST_WITH_KEYS, folder));
 	(void)last_write(&elsewhere, folder, LAST_OF_MESH);

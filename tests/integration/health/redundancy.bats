@@ -206,6 +206,36 @@ obey() {
 	is backup failed "the last one that has ${name[3]}"
 }
 
+@test "a node's backup is in doubt once another node has used its command" {
+	save() { mesh_on "$1" cell -q backup --pipe "cat >'$PWD/$2'" --read-back "cat '$PWD/$2'"; }
+	servers_start 3
+	for i in 1 2 3; do save "$i" "$i.tar"; done
+	is backup passing
+
+	save 1 shared.tar
+	# The first server is not there to see it.
+	mesh_down 1
+	save 2 shared.tar
+	mesh_again 1
+	becomes backup unknown "${name[2]} has used the same command"
+	[ "$(jq -r .node finding)" = "${name[1]}" ]
+	# The second server's new place does not bring the first one's backup back.
+	save 2 2.tar
+	is backup unknown "${name[2]} has used the same command"
+	save 1 1.tar
+	becomes backup passing
+
+	run ! mesh_on 2 cell -q backup --pipe "cat >'$PWD/3.tar'" --read-back false
+	is backup unknown "${name[2]} has used the same command"
+	[ "$(jq -r .node finding)" = "${name[3]}" ]
+
+	mesh_on 3 cell -q backup --pipe 'cat >node.tar' --read-back 'cat node.tar'
+	is backup passing
+	# It has the hash of that command, and a time in the year 2100.
+	cp "$CELL_TOP/tests/formats/backup-last-sent-1" "${home[1]}/state/backup.shipped/last-sent@1"
+	is backup unknown "${name[1]} has used the same command"
+}
+
 @test "a backup is in doubt once one of its servers has left the mesh" {
 	servers_start 3
 	mesh_on 3 cell -q backup --mesh mesh.tar

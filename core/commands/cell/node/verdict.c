@@ -106,6 +106,48 @@ static int resource_take(struct judge *judge, const char *node,
 	return err;
 }
 
+/* The node, other than NODE, that may have overwritten UPLOAD; or NULL. */
+static const char *overwriter_find(const struct verdict_input *in, const char *node,
+				   const struct ops_upload *upload)
+{
+	for (size_t i = 0; i < in->n_reports; i++) {
+		const struct verdict_report *it = &in->reports[i];
+
+		if (strcmp(it->node, node) == 0)
+			continue;
+		for (size_t k = 0; k < it->report.n_uploads; k++) {
+			const struct ops_upload *other = &it->report.uploads[k];
+
+			if (other->time_s >= upload->time_s &&
+			    strcmp(other->place, upload->place) == 0 &&
+			    strcmp(other->data, upload->data) != 0)
+				return it->node;
+		}
+	}
+	return NULL;
+}
+
+/* A command may choose its file by the host's name, so an equal one proves no loss. */
+static int upload_judge(struct judge *judge, const char *node,
+			const struct ops_upload *upload)
+{
+	const char *other = *upload->remedy ? overwriter_find(judge->in, node, upload) : NULL;
+
+	if (!other)
+		return 0;
+	return finding_add(
+		judge, upload->check,
+		(struct verdict_finding){
+			.result = VERDICT_UNKNOWN,
+			.node = node,
+			.reason = cell_arena_printf(
+				judge->arena,
+				"%s has used the same command or URL, and may have overwritten its last %s",
+				other, upload->check),
+			.remedy = upload->remedy,
+		});
+}
+
 static int report_take(struct judge *judge, const struct verdict_report *it)
 {
 	int err = 0;
@@ -123,6 +165,8 @@ static int report_take(struct judge *judge, const struct verdict_report *it)
 	}
 	for (size_t i = 0; !err && i < it->report.n_resources; i++)
 		err = resource_take(judge, it->node, &it->report.resources[i]);
+	for (size_t i = 0; !err && i < it->report.n_uploads; i++)
+		err = upload_judge(judge, it->node, &it->report.uploads[i]);
 	return err;
 }
 
