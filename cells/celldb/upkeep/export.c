@@ -380,14 +380,20 @@ static int export_try(struct export *export, enum export_kind kind)
 int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
 	       struct celldb_chunk_sink *out)
 {
-	for (int n_tries = 1;; n_tries++) {
+	/* Another server's backup holds the shared databases for so long at most. */
+	const uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + 2 * HOLD_MS;
+
+	for (int n_aborted = 0;;) {
 		struct export export = { .celldb = celldb,
 					 .call = call,
 					 .out = out,
 					 .request.keys = kind != EXPORT_TABLES };
 		const int r = export_try(&export, kind);
+		bool may_retry = r == CELL_ABORTED && ++n_aborted < TRIES;
 
-		if (r != CELL_ABORTED || export.has_begun || n_tries == TRIES)
+		if (r == CELL_RESOURCE_EXHAUSTED)
+			may_retry = clock_ms(CLOCK_MONOTONIC) < until_ms;
+		if (!may_retry || export.has_begun)
 			return r;
 		if (cell_sleep_ms(call, RETRY_MS) < 0)
 			return r;

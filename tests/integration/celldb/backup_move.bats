@@ -87,3 +87,16 @@ mesh_refuses() { mesh_on 2 cell -q backup --mesh --force mesh.tar 2>&1 | grep 't
 	wait $mover
 	mesh_on 2 cell -q backup --mesh --force mesh.tar
 }
+
+@test "backups that start together wait for each other" {
+	local pids round i
+	for round in {1..10}; do
+		pids=()
+		for i in {1..6}; do
+			cell db -q backup "$round-$i.backup" 3>&- &
+			pids+=($!)
+		done
+		for i in "${pids[@]}"; do wait "$i"; done
+	done
+	all_are_whole
+}
