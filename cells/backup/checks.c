@@ -16,23 +16,24 @@ static bool is_recent(const struct backups *self, const char *name, struct last_
 	return last_read(ret, self->folder, name, NULL) == 0 && last_is_recent(ret);
 }
 
-/* A REMEDY says that this node relies on the record NAME. Health compares it with other
- * nodes'. */
-static void upload_add(const struct backups *self, struct checks *checks, const char *name,
-		       const char *remedy)
+/* Report the upload of the record NAME. A REMEDY says that this node relies on it. */
+static void record_report(const struct backups *self, struct checks *checks, const char *name,
+			  const char *remedy)
 {
 	struct last_backup last;
-	struct ops_upload upload = { .check = "backup", .remedy = remedy };
 
-	if (checks->err || !is_recent(self, name, &last) || last.is_replaced ||
-	    *last.path == '/' || !*last.path)
+	if (!is_recent(self, name, &last) || last.is_replaced || *last.path == '/' ||
+	    (*remedy && !*last.path))
 		return;
-	upload.place = checks_text(checks, "%s", last.path);
-	upload.data = starts_with(name, LAST_OF_MESH) ? "@mesh" : self->node;
-	upload.time_s = last.made_s;
-	if (!checks->err)
-		checks->err = cell_append(checks->call, checks->out->n_uploads,
-					  checks->out->uploads, upload);
+	checks_add_upload(checks,
+			  (struct ops_upload){
+				  .check = "backup",
+				  .place = checks_text(checks, "%s", last.path),
+				  .data = starts_with(name, LAST_OF_MESH) ? "the mesh"
+									  : self->node,
+				  .time_s = last.made_s,
+				  .remedy = remedy,
+			  });
 }
 
 /* A file that has gone may be safe on another machine, so the result is unknown. */
@@ -123,7 +124,7 @@ static void servers_check(const struct backups *self, struct checks *checks)
 		if (last_read(&last, self->folder, names[i], NULL) < 0 ||
 		    strcmp(last.digest, newest.digest) != 0) {
 			record_check(self, checks, names[i]);
-			upload_add(self, checks, names[i], MESH_REMEDY);
+			record_report(self, checks, names[i], MESH_REMEDY);
 		} else if (last.made_s == newest.made_s && last_is_recent(&last)) {
 			leaver_check(checks, names[i] + sizeof LAST_OF_MESH);
 		}
@@ -149,13 +150,13 @@ static void uploads_add(const struct backups *self, struct checks *checks)
 	const char **names;
 	size_t n = 0;
 
-	upload_add(self, checks, LAST_OF_NODE,
-		   "write each node's name into its command or URL, and make a new backup");
-	upload_add(self, checks, LAST_OF_MESH, MESH_REMEDY);
-	(void)folder_list(self->folder, LAST_SENT "*", cell_arena(checks->call), &names, &n,
+	record_report(self, checks, LAST_OF_NODE,
+		      "make a new backup, with this node's name in its command or URL");
+	record_report(self, checks, LAST_OF_MESH, MESH_REMEDY);
+	(void)folder_list(self->folder, LAST_SENT_ALL, cell_arena(checks->call), &names, &n,
 			  NULL);
 	for (size_t i = 0; i < n; i++)
-		upload_add(self, checks, names[i], "");
+		record_report(self, checks, names[i], "");
 }
 
 int backups_report(struct cell_call *call, void *self, struct ops_check_report *out)

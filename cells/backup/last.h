@@ -21,8 +21,10 @@
 /* Of the schedule's last backup. Its path has a line with what it lacks, and then its file.
  */
 #define LAST_SCHEDULED "last-scheduled"
-/* Of the node's last upload to a command or URL: this, and the hash of that place. */
-#define LAST_SENT "last-sent@"
+/* Of the last upload to a command or URL: one of the first two, this, and that place's hash.
+ */
+#define LAST_SENT     "-sent@"
+#define LAST_SENT_ALL "*" LAST_SENT "*"
 /* The cell sets this variable, so that the command writes that record. */
 #define SCHEDULED_VARIABLE "CELL_BACKUP_SCHEDULED"
 

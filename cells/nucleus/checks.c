@@ -4,6 +4,7 @@
 #include "agent/rpc.h"
 #include "agent/rules_running.h"
 #include "core.cell.h"
+#include "gateway.cell.h"
 #include "mesh.cell.h"
 
 #include <cell/internal/app_release.h>
@@ -325,6 +326,35 @@ static void mesh_key_check(struct checks *checks, const char *last_backup)
 			"run `cell backup --force node.tar`, and keep a copy elsewhere");
 }
 
+/* A node that has left took its list of uploads along. So did an earlier one of that name. */
+static void members_report(struct checks *checks)
+{
+	struct gateway_member_list list;
+	struct core_node_status node;
+
+	if (core_status(checks->call, &node) == 0 && !*node.gateway)
+		return;
+	if (gateway_list_members(cell_within_ms(checks->call, GATEWAY_WAIT_MS), &list) < 0) {
+		checks_unknown(checks, "backup",
+			       "its gateway does not tell who has left the mesh",
+			       "see `cell health gateway`");
+		return;
+	}
+	for (size_t i = 0; i < list.n_members; i++) {
+		const struct gateway_member *member = &list.members[i];
+		const uint64_t changed_s = member->changed_ms / 1000;
+
+		if (changed_s + BACKUP_MAX_HOURS * 3600ULL < (uint64_t)time(NULL))
+			continue;
+		/* A backup in that very second is the later one. */
+		checks_add_upload(checks, (struct ops_upload){ .check = "backup",
+							       .place = "",
+							       .data = member->node,
+							       .time_s = changed_s - 1,
+							       .remedy = "" });
+	}
+}
+
 static void backup_check(struct checks *checks, bool is_server)
 {
 	const char *remedy =
@@ -338,6 +368,7 @@ static void backup_check(struct checks *checks, bool is_server)
 	if (file_read(path, text, sizeof text) > 0)
 		saved_s = strtoll(text, NULL, 10);
 	mesh_key_check(checks, text);
+	members_report(checks);
 	if (saved_s <= 0) {
 		checks_fail(checks, "backup", "it has no backup on record", remedy);
 		return;

@@ -236,33 +236,42 @@ void record_replace_at(struct command *command, const char *statedir, const char
 	}
 }
 
-/* Forget the uploads that are old, and that to PLACE. */
-static void sent_drop(struct command *command, const char *statedir, const char *place)
+void record_sent(struct command *command, const char *statedir, const char *kind,
+		 const char *place)
 {
+	struct last_backup sent = { .made_s = (uint64_t)time(NULL), .digest = "0" }, old;
 	const char *folder = record_folder(command, statedir), **names;
-	const size_t n = names_list(command, statedir, LAST_SENT "*", &names);
-	struct last_backup last;
+	const size_t n = names_list(command, statedir, LAST_SENT_ALL, &names);
+	const char *name = command_text(command, "%s" LAST_SENT "%s", kind, place);
 
-	for (size_t i = 0; i < n; i++)
-		if (last_read(&last, folder, names[i], NULL) < 0 || !last_is_recent(&last) ||
-		    strcmp(last.path, place) == 0)
+	(void)snprintf(sent.path, sizeof sent.path, "%s", place);
+	record_try(command, statedir, name, &sent);
+	for (size_t i = 0; i < n; i++) {
+		if (strcmp(names[i], name) == 0)
+			continue;
+		if (last_read(&old, folder, names[i], NULL) < 0 || !last_is_recent(&old))
 			(void)unlink(command_text(command, "%s/%s", folder, names[i]));
+	}
 }
 
 void record_replace(const struct target *target, const char *spared)
 {
-	struct last_backup sent = { .made_s = (uint64_t)time(NULL), .digest = "0" };
-	struct command *command = target->command;
+	const struct backup_options *options = target->options;
+	char place[PATH_MAX];
 
-	place_write(target, sent.path);
-	record_replace_at(command, target->statedir, sent.path, spared);
-	/* A mesh's backup tells the servers its place. A file's name and seal tell, too. */
-	if (target->options->mesh || target->options->keep ||
-	    (!target->options->pipe && !target->remote))
-		return;
-	sent_drop(command, target->statedir, "");
-	record_try(command, target->statedir,
-		   command_text(command, LAST_SENT "%s", sent.path), &sent);
+	place_write(target, place);
+	record_replace_at(target->command, target->statedir, place, spared);
+	/* A file's seal shows a change, and --keep uses no name twice. */
+	if (options->pipe || (target->remote && !options->keep))
+		record_sent(target->command, target->statedir,
+			    options->mesh ? LAST_OF_MESH : LAST_OF_NODE, place);
+}
+
+/* The mesh's backup at PLACE is newer than this node's own, also within the same second. */
+static void sent_drop(struct command *command, const char *statedir, const char *place)
+{
+	(void)unlink(command_text(command, "%s/" LAST_OF_NODE LAST_SENT "%s",
+				  record_folder(command, statedir), place));
 }
 
 json_t *record_tell(const struct target *target, const json_t *contents)
@@ -378,7 +387,8 @@ void record_drop(struct command *command, const char *statedir,
 	(void)snprintf(elsewhere.digest, sizeof elsewhere.digest, "%s",
 		       *digest ? digest : "0");
 	(void)snprintf(elsewhere.path, sizeof elsewhere.path, "%s", show_text(told, "place"));
-	sent_drop(command, statedir, elsewhere.path);
+	if (*elsewhere.path)
+		sent_drop(command, statedir, elsewhere.path);
 	servers_drop(command, statedir, without);
 	(void)unlink(command_text(command, "%s/" LAST_WITH_KEYS, folder));
 	(void)last_write(&elsewhere, folder, LAST_OF_MESH);

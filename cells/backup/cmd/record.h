@@ -19,6 +19,13 @@ int record_make(const struct target *target, const json_t *contents);
 /* Whether TARGET, or an earlier backup, has overwritten the last one with the keys. */
 bool record_loses_keys(const struct target *target);
 
+/*
+ * Note an upload to PLACE, and forget the old ones. KIND is LAST_OF_NODE or LAST_OF_MESH.
+ * The PLACE "" says that the node has lost its earlier notes.
+ */
+void record_sent(struct command *command, const char *statedir, const char *kind,
+		 const char *place);
+
 /* TARGET may have overwritten a recorded backup. The record SPARED is its own, or "". */
 void record_replace(const struct target *target, const char *spared);
 

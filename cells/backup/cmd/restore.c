@@ -4,6 +4,9 @@
  * RESTORE_KEPT.
  */
 #include "maker.h"
+#include "record.h"
+
+#include "../last.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
@@ -410,7 +413,9 @@ static int stage_fill(struct restoring *restoring)
 
 	if (r < 0)
 		return r;
-	if (!restoring->options->same_node)
+	if (restoring->options->same_node)
+		record_sent(restoring->command, "state", LAST_OF_NODE, "");
+	else
 		r = target_mark_copy(restoring->command, "state");
 	if (r == 0)
 		r = key_file_restore(&restoring->keys, restoring->command, "state");

@@ -35,6 +35,9 @@ obey() {
 	(cd "${1:-.}" && mesh_on "$number" sh -c "$remedy")
 }
 
+# save I FILE [OPTION...]: node I pipes a backup into FILE
+save() { mesh_on "$1" cell -q backup --pipe "cat >'$PWD/$2'" --read-back "cat '$PWD/$2'" "${@:3}"; }
+
 @test "the remedies make three nodes redundant, and a lost node ends that" {
 	mesh_start 3 "deployers = node1-$$ node2-$$ node3-$$" "observers = *"
 	consensus_start 2
@@ -207,7 +210,6 @@ obey() {
 }
 
 @test "a node's backup is in doubt once another node has used its command" {
-	save() { mesh_on "$1" cell -q backup --pipe "cat >'$PWD/$2'" --read-back "cat '$PWD/$2'"; }
 	servers_start 3
 	for i in 1 2 3; do save "$i" "$i.tar"; done
 	is backup passing
@@ -217,23 +219,54 @@ obey() {
 	mesh_down 1
 	save 2 shared.tar
 	mesh_again 1
-	becomes backup unknown "${name[2]} has used the same command"
+	becomes backup unknown "a backup of ${name[2]} went to the same"
 	[ "$(jq -r .node finding)" = "${name[1]}" ]
 	# The second server's new place does not bring the first one's backup back.
 	save 2 2.tar
-	is backup unknown "${name[2]} has used the same command"
+	is backup unknown "a backup of ${name[2]} went to the same"
 	save 1 1.tar
 	becomes backup passing
 
 	run ! mesh_on 2 cell -q backup --pipe "cat >'$PWD/3.tar'" --read-back false
-	is backup unknown "${name[2]} has used the same command"
+	is backup unknown "a backup of ${name[2]} went to the same"
 	[ "$(jq -r .node finding)" = "${name[3]}" ]
 
 	mesh_on 3 cell -q backup --pipe 'cat >node.tar' --read-back 'cat node.tar'
 	is backup passing
 	# It has the hash of that command, and a time in the year 2100.
 	cp "$CELL_TOP/tests/formats/backup-last-sent-1" "${home[1]}/state/backup.shipped/last-sent@1"
-	is backup unknown "${name[1]} has used the same command"
+	is backup unknown "a backup of ${name[1]} went to the same"
+}
+
+@test "a node's backup stays in doubt when the mesh's goes elsewhere, or the other node goes" {
+	servers_start 3
+	save 1 shared.tar
+	save 2 shared.tar --mesh --without "@${name[1]}"
+	save 2 mesh.tar --mesh --without "@${name[1]}"
+	is backup unknown "a backup of the mesh went to the same"
+	[ "$(jq -r .node finding)" = "${name[1]}" ]
+
+	save 1 1.tar
+	is backup passing
+	save 3 1.tar
+	mesh_down 3
+	rm -r "${home[3]}/state"
+	mesh_on 3 cell -q restore --same-node 1.tar
+	mesh_again 3
+	servers_at 1
+	# The restored node has no backup on record.
+	becomes backup failed "${name[3]} has joined, left or been restored"
+
+	save 1 1.tar
+	save 3 1.tar
+	saved=$SECONDS
+	mesh_down 3
+	until_so 5 eval '((SECONDS > saved + 1))'
+	servers_remove 3 1 2
+	becomes backup unknown "${name[3]} has joined, left or been restored"
+	for i in 1 2; do save "$i" "$i.tar"; done
+	save 1 mesh.tar --mesh
+	becomes backup passing
 }
 
 @test "a backup is in doubt once one of its servers has left the mesh" {

@@ -106,9 +106,9 @@ static int resource_take(struct judge *judge, const char *node,
 	return err;
 }
 
-/* The node, other than NODE, that may have overwritten UPLOAD; or NULL. */
-static const char *overwriter_find(const struct verdict_input *in, const char *node,
-				   const struct ops_upload *upload)
+/* The upload of a node other than NODE that may have overwritten UPLOAD; or NULL. */
+static const struct ops_upload *later_find(const struct verdict_input *in, const char *node,
+					   const struct ops_upload *upload)
 {
 	for (size_t i = 0; i < in->n_reports; i++) {
 		const struct verdict_report *it = &in->reports[i];
@@ -119,9 +119,9 @@ static const char *overwriter_find(const struct verdict_input *in, const char *n
 			const struct ops_upload *other = &it->report.uploads[k];
 
 			if (other->time_s >= upload->time_s &&
-			    strcmp(other->place, upload->place) == 0 &&
+			    (!*other->place || strcmp(other->place, upload->place) == 0) &&
 			    strcmp(other->data, upload->data) != 0)
-				return it->node;
+				return other;
 		}
 	}
 	return NULL;
@@ -131,21 +131,24 @@ static const char *overwriter_find(const struct verdict_input *in, const char *n
 static int upload_judge(struct judge *judge, const char *node,
 			const struct ops_upload *upload)
 {
-	const char *other = *upload->remedy ? overwriter_find(judge->in, node, upload) : NULL;
+	const struct ops_upload *later = later_find(judge->in, node, upload);
+	struct verdict_finding finding = { .result = VERDICT_UNKNOWN,
+					   .node = node,
+					   .remedy = upload->remedy };
 
-	if (!other)
+	if (!*upload->remedy || !later)
 		return 0;
-	return finding_add(
-		judge, upload->check,
-		(struct verdict_finding){
-			.result = VERDICT_UNKNOWN,
-			.node = node,
-			.reason = cell_arena_printf(
-				judge->arena,
-				"%s has used the same command or URL, and may have overwritten its last %s",
-				other, upload->check),
-			.remedy = upload->remedy,
-		});
+	if (*later->place)
+		finding.reason = cell_arena_printf(
+			judge->arena,
+			"a backup of %s went to the same command or URL, and may have overwritten its last one",
+			later->data);
+	else
+		finding.reason = cell_arena_printf(
+			judge->arena,
+			"%s has joined, left or been restored, so nobody knows whether it has overwritten the last backup",
+			later->data);
+	return finding_add(judge, upload->check, finding);
 }
 
 static int report_take(struct judge *judge, const struct verdict_report *it)

@@ -76,3 +76,10 @@ static inline void checks_add_resource(struct checks *checks, struct ops_resourc
 		checks->err = cell_append(checks->call, checks->out->n_resources,
 					  checks->out->resources, resource);
 }
+
+static inline void checks_add_upload(struct checks *checks, struct ops_upload upload)
+{
+	if (!checks->err)
+		checks->err = cell_append(checks->call, checks->out->n_uploads,
+					  checks->out->uploads, upload);
+}
