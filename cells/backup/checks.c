@@ -145,6 +145,20 @@ static void partial_check(const struct backups *self, struct checks *checks)
 		"make one each day that lacks nothing; or, if a cell's files are only a cache, add `labels = state=cache` under [cell] in its manifest, deploy again, and make a backup");
 }
 
+/* The servers may have been saved while they were still empty. */
+static void restore_check(const struct backups *self, struct checks *checks)
+{
+	struct last_backup restore, node = { 0 }, mesh = { 0 };
+
+	(void)is_recent(self, LAST_OF_NODE, &node);
+	(void)is_recent(self, LAST_OF_MESH, &mesh);
+	if (!is_recent(self, LAST_RESTORE, &restore) || (!node.made_s && !mesh.made_s))
+		return;
+	if (node.made_s < restore.made_s && mesh.made_s < restore.made_s)
+		checks_fail(checks, "backup", "its last backup is from before the restore",
+			    "run `cell backup --mesh FILE`");
+}
+
 static void uploads_add(const struct backups *self, struct checks *checks)
 {
 	const char **names;
@@ -172,6 +186,7 @@ int backups_report(struct cell_call *call, void *self, struct ops_check_report *
 		checks_fail(&checks, "backup", trouble,
 			    "run the command that `cell backup --schedule` prints");
 	partial_check(self, &checks);
+	restore_check(self, &checks);
 	record_check(self, &checks, LAST_OF_NODE);
 	record_check(self, &checks, LAST_OF_MESH);
 	servers_check(self, &checks);

@@ -25,6 +25,8 @@
  */
 #define LAST_SENT     "-sent@"
 #define LAST_SENT_ALL "*" LAST_SENT "*"
+/* The one without a place has the time of the last restore. */
+#define LAST_RESTORE LAST_OF_NODE LAST_SENT
 /* The cell sets this variable, so that the command writes that record. */
 #define SCHEDULED_VARIABLE "CELL_BACKUP_SCHEDULED"
 

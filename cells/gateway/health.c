@@ -5,11 +5,19 @@
 
 #include <cell/internal/address.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/file.h>
 #include <cell/internal/health.h>
+#include <cell/internal/state.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 /* The members of an earlier mesh dial within this time. Later callers are strangers. */
 #define DIALLED_WITHIN_NS (UINT64_C(10) * 60 * 1000000000)
+/* When the owner last accepted an older state, in seconds since 1970. */
+#define ACCEPTED_FILE "history-accepted"
 
 /* Whether only programs of its own machine reach MEMBER. */
 static bool is_on_loopback(const struct roster_member *member)
@@ -182,12 +190,24 @@ void health_note_join(struct gateway *gateway)
 	history_store(gateway);
 }
 
+static int older_accept(struct gateway *gateway, struct cell_call *call)
+{
+	char now[32];
+	int err;
+
+	(void)snprintf(now, sizeof now, "%lld\n", (long long)time(NULL));
+	err = file_replace(cell_state_folder(), ACCEPTED_FILE, now, cell_error_slot(call));
+	if (!err)
+		marks_accept(gateway);
+	return err;
+}
+
 static int dismiss(struct cell_call *call, void *self, const struct gateway_alarms_alarm *in)
 {
 	struct gateway *gateway = self;
 	const bool is_older = strcmp(in->name, "older-state") == 0;
 	const bool is_other = strcmp(in->name, "other-key") == 0;
-	int err;
+	int err = 0;
 
 	if (!cell_call_peer(call)->is_owner)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
@@ -196,7 +216,7 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "there is no alarm '%.40s'",
 				   in->name);
 	if (is_older && gateway->history.lost_mark)
-		marks_accept(gateway);
+		err = older_accept(gateway, call);
 	else if (is_other && has_wrong_key(gateway))
 		gateway->history.dismissed_ns = clock_ns(CLOCK_REALTIME);
 	else
@@ -204,6 +224,8 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 			call, CELL_FAILED_PRECONDITION,
 			"%s has no alarm %s; run `cell health` on each node to see its alarms",
 			gateway->node, in->name);
+	if (err)
+		return err;
 	on_ask(call, gateway);
 	err = store_write_history(gateway->store, call, &gateway->history,
 				  cell_error_slot(call));
@@ -216,7 +238,11 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 static int list(struct cell_call *, void *self, struct gateway_alarms_raised *out)
 {
 	const struct gateway *gateway = self;
+	char path[PATH_MAX], accepted[32];
 
+	(void)snprintf(path, sizeof path, "%s/" ACCEPTED_FILE, cell_state_folder());
+	if (file_read(path, accepted, sizeof accepted) > 0)
+		out->accepted_s = strtoull(accepted, NULL, 10);
 	out->older_state = gateway->history.lost_mark != 0;
 	out->other_key = has_wrong_key(gateway);
 	return 0;

@@ -5,6 +5,7 @@
 #include "agent/rules_running.h"
 #include "core.cell.h"
 #include "gateway.cell.h"
+#include "gateway_alarms.cell.h"
 #include "mesh.cell.h"
 
 #include <cell/internal/app_release.h>
@@ -326,33 +327,41 @@ static void mesh_key_check(struct checks *checks, const char *last_backup)
 			"run `cell backup --force node.tar`, and keep a copy elsewhere");
 }
 
-/* A node that has left took its list of uploads along. So did an earlier one of that name. */
+/* The mesh does not know where NODE has sent backups until TIME_S. */
+static void uploads_lost(struct checks *checks, const char *node, uint64_t time_s)
+{
+	const struct ops_upload any = { .check = "backup",
+					.place = "",
+					.data = node,
+					.time_s = time_s - 1,
+					.remedy = "" };
+
+	/* A backup in that very second counts as the later one. */
+	if (time_s + BACKUP_MAX_HOURS * 3600ULL >= (uint64_t)time(NULL))
+		checks_add_upload(checks, any);
+}
+
+/* A node forgets its uploads when it leaves, is replaced, or goes back to an older state. */
 static void members_report(struct checks *checks)
 {
+	struct cell_call *call = checks->call;
+	struct gateway_alarms_raised alarms;
 	struct gateway_member_list list;
-	struct core_node_status node;
+	struct core_node_status own;
+	int err = core_status(call, &own);
 
-	if (core_status(checks->call, &node) == 0 && !*node.gateway)
+	if (!err && !*own.gateway)
 		return;
-	if (gateway_list_members(cell_within_ms(checks->call, GATEWAY_WAIT_MS), &list) < 0) {
+	if (err || gateway_list_members(cell_within_ms(call, GATEWAY_WAIT_MS), &list) < 0 ||
+	    gateway_alarms_list(cell_within_ms(call, GATEWAY_WAIT_MS), &alarms) < 0) {
 		checks_unknown(checks, "backup",
 			       "its gateway does not tell who has left the mesh",
 			       "see `cell health gateway`");
 		return;
 	}
-	for (size_t i = 0; i < list.n_members; i++) {
-		const struct gateway_member *member = &list.members[i];
-		const uint64_t changed_s = member->changed_ms / 1000;
-
-		if (changed_s + BACKUP_MAX_HOURS * 3600ULL < (uint64_t)time(NULL))
-			continue;
-		/* A backup in that very second is the later one. */
-		checks_add_upload(checks, (struct ops_upload){ .check = "backup",
-							       .place = "",
-							       .data = member->node,
-							       .time_s = changed_s - 1,
-							       .remedy = "" });
-	}
+	for (size_t i = 0; i < list.n_members; i++)
+		uploads_lost(checks, list.members[i].node, list.members[i].changed_ms / 1000);
+	uploads_lost(checks, own.node, alarms.accepted_s);
 }
 
 static void backup_check(struct checks *checks, bool is_server)

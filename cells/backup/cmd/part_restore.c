@@ -10,6 +10,9 @@
  */
 #include "maker.h"
 #include "mesh.h"
+#include "record.h"
+
+#include "../last.h"
 
 #include "deploy.cell.h"
 #include "ops.cell.h"
@@ -530,6 +533,7 @@ static int step_end(struct restoring *it)
 	const char *kept = part_path(it->part, RESTORE_KEPT);
 	int r;
 
+	record_sent(it->command, it->part->node.statedir, LAST_OF_NODE, "");
 	schedule_place(it);
 	r = path_remove(mark_path(it, RESTORING_FILE), err);
 	if (r < 0 || !path_exists(stage))

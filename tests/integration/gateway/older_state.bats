@@ -179,3 +179,22 @@ shows_whole() {
 	[[ $output == *"${name[3]} has no alarm other-key"* ]]
 	until_so 20 shows_whole
 }
+
+@test "a node that went back may have forgotten that it overwrote another's backup" {
+	local file=$BATS_TEST_TMPDIR/shared.tar
+	save() { mesh_on "$1" cell -q backup --pipe "cat >'$file'" --read-back "cat '$file'"; }
+	doubts() { [[ $(mesh_on 1 cell health --mesh --redundancy) == *"${name[3]} has joined, left or been restored"* ]]; }
+	save 1
+	snapshot_take
+	save 3
+	mesh_down 3
+	snapshot_use
+	mesh_again 3
+	until_so 20 is_older
+	mesh_on 3 cell gateway dismiss older-state
+	until_so 20 doubts
+	save 1
+	run ! doubts
+	cp "$CELL_TOP/tests/formats/history-accepted-1" "${home[3]}/state/gateway/history-accepted"
+	doubts
+}

@@ -269,6 +269,16 @@ save() { mesh_on "$1" cell -q backup --pipe "cat >'$PWD/$2'" --read-back "cat '$
 	becomes backup passing
 }
 
+@test "a backup from before a restore does not count" {
+	servers_start 3
+	cell -q backup --mesh mesh.tar
+	is backup passing
+	cell -q restore mesh.tar
+	becomes backup failed "from before the restore"
+	until_so 60 obey
+	is backup passing
+}
+
 @test "a backup is in doubt once one of its servers has left the mesh" {
 	servers_start 3
 	mesh_on 3 cell -q backup --mesh mesh.tar
