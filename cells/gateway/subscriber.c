@@ -3,6 +3,7 @@
 #include "peer.h"
 #include "trunk.h"
 
+#include <cell/internal/facts.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +26,7 @@ struct subscriber {
 	unsigned n_news, n_parcels;
 	size_t bytes;
 	struct cell_event has_news;
+	bool takes_round_trips;
 	bool is_behind; /* it read so slowly that news are missing */
 };
 
@@ -68,6 +70,8 @@ void subscriber_news(struct gateway *gateway, enum gateway_notice_kind kind, con
 {
 	for (struct subscriber *subscriber = gateway->subscribers; subscriber;
 	     subscriber = subscriber->next) {
+		if (kind == GATEWAY_NOTICE_KIND_ROUND_TRIP && !subscriber->takes_round_trips)
+			continue;
 		if (subscriber->n_news < SUBSCRIBER_NEWS_MAX) {
 			push(subscriber, kind, node, rtt_us, reason, NULL, 0);
 		} else if (kind != GATEWAY_NOTICE_KIND_ROUND_TRIP) {
@@ -130,12 +134,20 @@ static int send_next(struct subscriber *subscriber, struct gateway_notice_sink *
 	return err;
 }
 
+/* They come each second, and would wake the shipped cells that only follow the members. */
+static bool takes_round_trips(const struct cell_call *call)
+{
+	return !facts_of_caller(call) || facts_caller_is(call, "nucleus") ||
+	       facts_caller_is(call, "vivaldi");
+}
+
 int subscriber_attend(struct cell_call *call, struct gateway *gateway,
 		      struct gateway_notice_sink *out)
 {
 	struct subscriber subscriber = { .next = gateway->subscribers,
 					 .name = cell_call_peer(call)->cell,
-					 .last = &subscriber.first };
+					 .last = &subscriber.first,
+					 .takes_round_trips = takes_round_trips(call) };
 	struct subscriber **at;
 	int err = 0;
 
