@@ -90,6 +90,10 @@ $(eval $(call archive,$(BROKER_LIB),$(call objects,$(wildcard core/shared/libcel
 DUE_LIB := $(O)/lib/libcelldue.a
 $(eval $(call archive,$(DUE_LIB),$(call objects,$(wildcard core/shared/libcelldue/*.c))))
 
+# ---- libcellmembership: the nodes that share a cell's data; not installed ----
+MEMBERSHIP_LIB := $(O)/lib/libcellmembership.a
+$(eval $(call archive,$(MEMBERSHIP_LIB),$(call objects,$(wildcard core/shared/libcellmembership/*.c))))
+
 # ---- libcells3: the client of S3, for the cell blob and for backups; not installed ----
 S3_LIB := $(O)/lib/libcells3.a
 S3_LIBS := $(call pkg_libs,expat)

@@ -62,7 +62,7 @@ $(eval $(call archive,$(O)/lib/libtestlib.a,$(TESTLIB_OBJECTS)))
 DISK_USERS := $(shell grep -lxE '\#include "disk.h"' $(TEST_SOURCES) /dev/null)
 disk_object = $(if $(filter $(1),$(DISK_USERS)),$(O)/obj/tests/lib/disk.o)
 
-TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(DUE_LIB) $(S3_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
+TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(DUE_LIB) $(MEMBERSHIP_LIB) $(S3_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
 TEST_LIBS = $(TEST_LDFLAGS) $(CHECK_LIBS) $(COMMAND_LIBS) $(SANDBOX_LIBS) $(CELL_LIBS)
 
 # "FILE:CELL" for every include of a cell's header, and every file in a folder of that name.

@@ -4,6 +4,7 @@
 #include "store.h"
 
 #include <cell/internal/condition.h>
+#include <cell/internal/membership.h>
 #include <cell/internal/trail.h>
 #include <ops_metrics.cell.h>
 #include <ops_subject.cell.h>
@@ -19,12 +20,11 @@ struct auditor {
 
 	struct task_lock spool_lock; /* for its writers */
 	size_t n_spooled;            /* files */
-	struct cell_event copy;      /* there is a new one */
 
 	struct cell_event wake; /* of the upkeep */
 	cell_time due;          /* of the next expiry */
-	uint64_t invited;       /* a hash of the servers that have all started the trail */
-	uint64_t invite_at_ns;
+
+	struct membership membership; /* the other servers */
 
 	/* Each has the code 0 while all is well. */
 	struct cell_error chain_trouble, upkeep_trouble, spool_trouble, copy_trouble, damage;
@@ -55,8 +55,13 @@ int spool_drain(struct auditor *auditor, struct cell_call *call);
 
 /* ---- copies.c ---- */
 
-/* USERDATA is the auditor. */
-void copies_task(struct cell_call *call, void *userdata);
+extern const struct membership_rules copies_rules;
+
+/* The error in CALL is why entries may wait on NODE. */
+int delay_add(struct audit_synced *synced, struct cell_call *call, const char *node);
+/* Call Sync of each other server, keep its keys, and add its delay or error to SYNCED. */
+int servers_sync(struct auditor *auditor, struct cell_call *call,
+		 struct audit_synced *synced);
 
 /* ---- signers.c: keys in hex; these never wait ---- */
 
@@ -67,18 +72,11 @@ int signers_add(struct cell_call *call, const char *const *keys, size_t n);
 
 /* The trail is in use from now on, also after a restart. */
 int upkeep_start(struct auditor *auditor, struct cell_call *call);
-/* The same if it was in use before. */
+/* Follow the servers, and start the trail if it was in use before. */
 int upkeep_resume(struct auditor *auditor);
 /* Keep ERR and the text in CALL as one of the troubles, and set the health. Returns ERR. */
 int trouble_note(struct auditor *auditor, struct cell_call *call, struct cell_error *trouble,
 		 int err);
-/* *ret_call leads to the auditor of NODE. */
-int server_call(struct cell_call *call, const char *node, struct cell_call **ret_call);
-/* The error in CALL is why entries may wait on NODE. */
-int delay_add(struct audit_synced *synced, struct cell_call *call, const char *node);
-/* Call Sync of each other server, keep its keys, and add its delay or error to SYNCED. */
-int servers_sync(const struct auditor *auditor, struct cell_call *call,
-		 struct audit_synced *synced);
 
 extern const struct trail_handlers auditor_trail;
 extern const struct audit_handlers auditor_admin;

@@ -1,113 +1,132 @@
 /*
  * Until the trail starts, each server gets a copy of the files that wait. So a deploy
  * outlives its node, and yet starts no database. The chain later takes each entry once.
+ *
+ * From then on, each server is told to start the trail, since its commands write entries,
+ * too.
  */
 #include "auditor.h"
 
-#include "core.cell.h"
-
 #include <cell/cell.h>
-#include <cell/extend.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
 #include <limits.h>
 #include <stdio.h>
 
-#define RETRY_FIRST_MS 100
-#define RETRY_MAX_MS   3000
+#define COPY_MS 10000
+#define SYNC_MS 3000
+
+/* ---- before the trail ---- */
 
 /* A file that is damaged or gone must not hold up the others. */
-static int file_send(struct cell_call *peer, const char *name)
+static int file_send(struct cell_call *call, const char *node, const char *name)
 {
-	const struct cell_arena_mark mark = cell_mark(peer);
+	const struct cell_arena_mark mark = cell_mark(call);
 	struct audit_file file = { .name = name };
 	char path[PATH_MAX], *bytes;
 	int err = 0;
 
 	(void)snprintf(path, sizeof path, "%s/%s", cell_state_folder(), name);
-	if (path_read(path, SPOOL_FILE_BYTES, cell_arena(peer), &bytes, &file.n_batch,
+	if (path_read(path, SPOOL_FILE_BYTES, cell_arena(call), &bytes, &file.n_batch,
 		      NULL) == 0) {
 		file.batch = (const uint8_t *)bytes;
-		err = audit_keep(peer, &file);
+		err = audit_keep(member_call(call, AUDIT_CELL, node, COPY_MS), &file);
 	}
-	cell_rewind(peer, mark);
+	cell_rewind(call, mark);
 	return err;
 }
 
+/* Fails if NODE may lack an entry. */
 static int server_supply(struct auditor *auditor, struct cell_call *call, const char *node)
 {
 	struct audit_files own, theirs;
-	struct cell_call *peer;
 	size_t k = 0;
-	int err = server_call(call, node, &peer) ?: audit_list_files(peer, &theirs);
+	int err = spool_list(call, &own.names, &own.n_names);
 
 	if (err)
 		return err;
+	err = audit_list_files(member_call(call, AUDIT_CELL, node, COPY_MS), &theirs);
+	if (err)
+		return own.n_names ? err : 0;
 	if (theirs.is_started)
 		return upkeep_start(auditor, call);
-	err = spool_list(call, &own.names, &own.n_names);
 	for (size_t i = 0; !err && i < own.n_names; i++) {
 		while (k < theirs.n_names && strcmp(theirs.names[k], own.names[i]) < 0)
 			k++;
 		if (k == theirs.n_names || strcmp(theirs.names[k], own.names[i]) != 0)
-			err = file_send(peer, own.names[i]);
+			err = file_send(call, node, own.names[i]);
 	}
 	return err;
 }
 
-/* Fails if a server may lack an entry. */
-static int servers_supply(struct auditor *auditor, struct cell_call *call)
+/* ---- once it has started ---- */
+
+static int server_sync(struct cell_call *call, const char *node)
 {
-	struct cell_error failure = { 0 };
-	struct core_servers servers;
-	struct audit_files own;
-	int err = core_get_servers(call, &servers);
+	struct audit_sync_request request = { 0 };
+	struct audit_synced answer;
+	int err = signers_list(call, &request.keys, &request.n_keys);
 
 	if (err)
 		return err;
-	for (size_t i = 0; !auditor->is_started && i < servers.n_nodes; i++) {
-		const char *node = servers.nodes[i];
-
-		if (strcmp(node, auditor->signer.node) != 0 &&
-		    server_supply(auditor, call, node) < 0)
-			(void)cell_fail(
-				&failure, CELL_UNAVAILABLE,
-				"waiting audit entries are not copied to %s; bring it back, or remove it from the mesh: %s",
-				node, cell_error(call)->text);
-	}
-	if (!failure.code)
-		return 0;
-	err = spool_list(call, &own.names, &own.n_names);
-	if (err || !own.n_names)
+	err = audit_sync(member_call(call, AUDIT_CELL, node, SYNC_MS), &request, &answer)
+		      ?: signers_add(call, answer.keys, answer.n_keys);
+	if (err || !answer.n_delays)
 		return err;
-	return cell_refuse(call, failure.code, "%s", failure.text);
+	return cell_refuse(call, CELL_UNAVAILABLE, "%s", answer.delays->reason);
 }
 
-void copies_task(struct cell_call *call, void *userdata)
+int delay_add(struct audit_synced *synced, struct cell_call *call, const char *node)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct auditor *auditor = userdata;
-	char quoted[2 * CELL_ERROR_TEXT_MAX];
-	uint64_t pause_ms = 0;
+	const struct audit_delay delay = {
+		.node = node,
+		.reason = cell_arena_strdup(cell_arena(call), cell_error(call)->text),
+	};
 
-	cell_idle_begin(call);
-	while (!auditor->is_started && !cell_call_is_cancelled(call)) {
-		const int err = trouble_note(auditor, call, &auditor->copy_trouble,
-					     servers_supply(auditor, call));
-
-		if (err && !pause_ms)
-			cell_log(CELL_LOG_WARN, "trail", "not_copied", "reason=\"%s\"",
-				 cell_log_quote(quoted, sizeof quoted,
-						auditor->copy_trouble.text));
-		cell_rewind(call, mark);
-		if (err) {
-			pause_ms = backoff_next(pause_ms, RETRY_FIRST_MS, RETRY_MAX_MS);
-			(void)cell_event_wait(cell_within_ms(call, pause_ms), &auditor->copy);
-		} else {
-			pause_ms = 0;
-			(void)cell_event_wait(call, &auditor->copy);
-		}
-	}
-	cell_idle_end(call);
+	return cell_append(call, synced->n_delays, synced->delays, delay);
 }
+
+int servers_sync(struct auditor *auditor, struct cell_call *call, struct audit_synced *synced)
+{
+	const struct member *member;
+	int err = membership_update(call, &auditor->membership);
+
+	list_walk(member, &auditor->membership.members, struct member, node)
+		if (!err && member->is_listed && server_sync(call, member->name) < 0)
+			err = delay_add(synced, call, member->name);
+	return err;
+}
+
+/* ---- catching up ---- */
+
+static int catch_up(struct cell_call *call, struct member *member)
+{
+	struct auditor *auditor = member->membership->userdata;
+
+	if (!member->is_listed)
+		return 0;
+	if (auditor->is_started)
+		return server_sync(call, member->name);
+	return server_supply(auditor, call, member->name);
+}
+
+static void on_try(struct cell_call *call, struct membership *membership)
+{
+	const struct member *behind = membership_find_behind(membership);
+	struct auditor *auditor = membership->userdata;
+	int err = 0;
+
+	if (behind)
+		err = cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"waiting audit entries are not copied to %s; bring it back, or remove it from the mesh: %s",
+			behind->name, behind->error.text);
+	(void)trouble_note(auditor, call, &auditor->copy_trouble, err);
+}
+
+const struct membership_rules copies_rules = {
+	.cell = AUDIT_CELL,
+	.member_size = sizeof(struct member),
+	.catch_up = catch_up,
+	.on_try = on_try,
+};

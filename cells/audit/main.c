@@ -16,6 +16,9 @@ static int start(struct auditor *auditor, struct cell_call *call)
 	if (sodium_init() < 0)
 		return cell_refuse(call, CELL_INTERNAL, "libsodium cannot start");
 	cell_limit_large(call, 16 << 20);
+	err = upkeep_resume(auditor);
+	if (err)
+		return err;
 	err = cell_serve(call, &audit_service, &auditor_admin, auditor)
 		      ?: cell_serve(call, &trail_service, &auditor_trail, auditor);
 	if (err)
@@ -24,13 +27,15 @@ static int start(struct auditor *auditor, struct cell_call *call)
 		      ?: cell_serve(call, &ops_metrics_service, &auditor_metrics, auditor);
 	if (err)
 		return err;
-	return cell_provide_kit(call, &audit_kit, NULL) ?: upkeep_resume(auditor);
+	return cell_provide_kit(call, &audit_kit, NULL);
 }
 
 int main(void)
 {
 	struct cell_call *call = cell_open(AUDIT_CELL);
 	struct auditor auditor = { .root = call };
+	const int exit_code = cell_exit(call, start(&auditor, call) ?: cell_loop_run(call));
 
-	return cell_exit(call, start(&auditor, call) ?: cell_loop_run(call));
+	membership_stop(&auditor.membership);
+	return exit_code;
 }

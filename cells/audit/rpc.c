@@ -82,7 +82,8 @@ static int record(struct cell_call *call, void *self, const struct trail_batch *
 		return err;
 	if (!in->n_entries) {
 		cell_event_set(&auditor->wake);
-		cell_event_set(&auditor->copy);
+		if (!auditor->is_started)
+			membership_wake(&auditor->membership);
 		return 0;
 	}
 	if (auditor->is_started && !auditor->chain_trouble.code &&
@@ -102,12 +103,17 @@ static int owner_check(struct cell_call *call)
 			   "only the node's owner may read the audit trail");
 }
 
+static int peer_check(struct auditor *auditor, struct cell_call *call)
+{
+	return membership_admit(call, &auditor->membership) ? 0 : cell_error(call)->code;
+}
+
 static int trail_sync(struct cell_call *call, void *self, const struct audit_sync_request *in,
 		      struct audit_synced *out)
 {
 	struct auditor *auditor = self;
 	const bool is_peer = !in->all_servers && facts_caller_is(call, AUDIT_CELL);
-	int err = is_peer ? 0 : owner_check(call);
+	int err = is_peer ? peer_check(auditor, call) : owner_check(call);
 
 	if (err)
 		return err;
@@ -128,25 +134,18 @@ static int trail_read(struct cell_call *call, void *, const struct audit_range *
 	return owner_check(call) ?: store_read(call, in, out);
 }
 
-static int peer_check(struct cell_call *call)
-{
-	if (facts_caller_is(call, AUDIT_CELL))
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED,
-			   "this is only for the cell audit of another node");
-}
-
 static int list_files(struct cell_call *call, void *self, struct audit_files *out)
 {
-	const struct auditor *auditor = self;
+	struct auditor *auditor = self;
+	const int err = peer_check(auditor, call);
 
 	out->is_started = auditor->is_started;
-	return peer_check(call) ?: spool_list(call, &out->names, &out->n_names);
+	return err ?: spool_list(call, &out->names, &out->n_names);
 }
 
 static int keep(struct cell_call *call, void *self, const struct audit_file *in)
 {
-	return peer_check(call) ?: spool_keep(self, call, in);
+	return peer_check(self, call) ?: spool_keep(self, call, in);
 }
 
 const struct audit_handlers auditor_admin = {

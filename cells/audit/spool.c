@@ -89,7 +89,8 @@ int spool_put(struct auditor *auditor, struct cell_call *call, const struct entr
 	err = spool_keep(auditor, call,
 			 &(struct audit_file){
 				 .name = name, .n_batch = bytes.len, .batch = bytes.at });
-	cell_event_set(&auditor->copy);
+	if (!auditor->is_started)
+		membership_wake(&auditor->membership);
 	return err;
 }
 

@@ -1,12 +1,9 @@
-/* The work between calls: the spool, expiry, the other servers, and the health. */
+/* The work between calls: the spool, expiry, and the health. */
 #include "auditor.h"
-
-#include "core.cell.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
-#include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
@@ -14,10 +11,8 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#define PAUSE_FIRST_MS  100
-#define PAUSE_MAX_MS    3000
-#define SYNC_MS         3000
-#define INVITE_PAUSE_NS UINT64_C(10000000000)
+#define PAUSE_FIRST_MS 100
+#define PAUSE_MAX_MS   3000
 /* A node knows when its own entries expire. It looks so often for those of a lost one. */
 #define LOOK_US (86400 * CELL_TIME_SECOND)
 
@@ -43,75 +38,6 @@ int trouble_note(struct auditor *auditor, struct cell_call *call, struct cell_er
 	return err;
 }
 
-/* ---- the other servers ---- */
-
-int server_call(struct cell_call *call, const char *node, struct cell_call **ret_call)
-{
-	const char *peer = cell_arena_printf(cell_arena(call), AUDIT_CELL "@%s", node);
-
-	*ret_call = peer ? cell_to(call, peer, 0) : call;
-	return peer ? 0 : no_memory(cell_error_slot(call), "a name");
-}
-
-static int server_sync(struct cell_call *call, const char *node)
-{
-	struct audit_sync_request request = { 0 };
-	struct audit_synced answer;
-	struct cell_call *peer;
-	int err = server_call(call, node, &peer)
-			  ?: signers_list(call, &request.keys, &request.n_keys);
-
-	if (err)
-		return err;
-	err = audit_sync(cell_within_ms(peer, SYNC_MS), &request, &answer)
-		      ?: signers_add(call, answer.keys, answer.n_keys);
-	if (err || !answer.n_delays)
-		return err;
-	return cell_refuse(call, CELL_UNAVAILABLE, "%s", answer.delays->reason);
-}
-
-int delay_add(struct audit_synced *synced, struct cell_call *call, const char *node)
-{
-	const struct audit_delay delay = {
-		.node = node,
-		.reason = cell_arena_strdup(cell_arena(call), cell_error(call)->text),
-	};
-
-	return cell_append(call, synced->n_delays, synced->delays, delay);
-}
-
-int servers_sync(const struct auditor *auditor, struct cell_call *call,
-		 struct audit_synced *synced)
-{
-	struct core_servers servers;
-	int err = core_get_servers(call, &servers);
-
-	for (size_t i = 0; !err && i < servers.n_nodes; i++)
-		if (strcmp(servers.nodes[i], auditor->signer.node) != 0 &&
-		    server_sync(call, servers.nodes[i]) < 0)
-			err = delay_add(synced, call, servers.nodes[i]);
-	return err;
-}
-
-/* Their commands write entries, too. After a failure, a later commit causes the next try. */
-static void servers_invite(struct auditor *auditor, struct cell_call *call)
-{
-	struct audit_synced synced = { 0 };
-	struct core_servers servers;
-	uint64_t hash = 0;
-
-	auditor->invite_at_ns = cell_now_ns() + INVITE_PAUSE_NS;
-	if (core_get_servers(call, &servers) < 0)
-		return;
-	for (size_t i = 0; i < servers.n_nodes; i++)
-		hash = 31 * hash + cell_method_hash(servers.nodes[i]);
-	if (hash != auditor->invited && servers_sync(auditor, call, &synced) == 0 &&
-	    !synced.n_delays)
-		auditor->invited = hash;
-}
-
-/* ---- the task ---- */
-
 static int upkeep_run(struct cell_call *call, void *userdata)
 {
 	struct auditor *auditor = userdata;
@@ -130,8 +56,6 @@ static int upkeep_run(struct cell_call *call, void *userdata)
 		/* The tables answer again, and the writer that failed may never come back. */
 		auditor->chain_trouble.code = 0;
 	}
-	if (cell_now_ns() >= auditor->invite_at_ns)
-		servers_invite(auditor, call);
 	return 0;
 }
 
@@ -192,20 +116,24 @@ int upkeep_start(struct auditor *auditor, struct cell_call *call)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 				 "starting the trail");
 	err = cell_spawn_task(call, upkeep_task, auditor);
-	auditor->is_started = !err;
-	return err;
+	if (err)
+		return err;
+	auditor->is_started = true;
+	membership_wake(&auditor->membership);
+	return 0;
 }
 
 int upkeep_resume(struct auditor *auditor)
 {
-	struct core_node_status own;
+	struct membership *membership = &auditor->membership;
 	char path[PATH_MAX];
-	const int err = core_status(auditor->root, &own);
+	int err = membership_init(membership, auditor->root, &copies_rules, auditor);
 
 	if (err)
 		return err;
-	(void)snprintf(auditor->signer.node, sizeof auditor->signer.node, "%s", own.node);
-	if (!path_exists(state_path(path, CELL_DEPLOYED_FILE)))
-		return cell_spawn_task(auditor->root, copies_task, auditor);
-	return upkeep_start(auditor, auditor->root);
+	(void)snprintf(auditor->signer.node, sizeof auditor->signer.node, "%s",
+		       membership->node);
+	if (path_exists(state_path(path, CELL_DEPLOYED_FILE)))
+		err = upkeep_start(auditor, auditor->root);
+	return err ?: membership_start(membership);
 }

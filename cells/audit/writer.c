@@ -67,8 +67,7 @@ static void commit_task(struct cell_call *call, void *userdata)
 		group->error = auditor->chain_trouble;
 		condition_wake(&group->ended);
 		group_unref(group);
-		if (auditor->due != due || auditor->chain_trouble.code ||
-		    cell_now_ns() >= auditor->invite_at_ns)
+		if (auditor->due != due || auditor->chain_trouble.code)
 			cell_event_set(&auditor->wake);
 	}
 	auditor->is_committing = false;

@@ -246,7 +246,7 @@ static int second_copy_make(struct blob *blob, struct cell_call *call,
 	if (err)
 		return err;
 	if (!peers.n)
-		return membership_check(blob, call);
+		return partner_check(blob, call);
 	peers_sort(&peers, content->id);
 	for (size_t i = 0; i < peers.n; i++) {
 		err = copy_make(blob, call, content, peers.at[i].node);

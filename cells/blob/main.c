@@ -5,8 +5,6 @@
 #include "rename.h"
 #include "s3/s3.h"
 
-#include "core.cell.h"
-
 #include <cell/internal/health.h>
 #include <cell/internal/state.h>
 
@@ -48,17 +46,15 @@ static int services_serve(struct blob *blob, struct cell_call *call)
 
 static int start(struct blob *blob, struct cell_call *call)
 {
-	struct core_node_status status;
 	int err;
 
 	if (!blob->state)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "it has no state folder; start it with: cell run blob");
-	err = core_status(call, &status);
+	err = membership_init(blob->membership, call, &blob_membership_rules, blob);
 	if (err)
 		return err;
-	blob->node = status.node;
-	blob->has_gateway = *status.gateway;
+	blob->node = blob->membership->node;
 	err = disk_drop_unfinished(blob, call);
 	if (err)
 		return err;
@@ -71,13 +67,17 @@ static int start(struct blob *blob, struct cell_call *call)
 int main(void)
 {
 	struct cell_call *call = cell_open(BLOB_CELL);
-	struct blob blob = { .root = call, .state = cell_state_folder() };
+	struct membership membership = { 0 };
+	struct blob blob = { .root = call,
+			     .state = cell_state_folder(),
+			     .membership = &membership };
 	int err, exit_code;
 
 	list_init(&blob.fetches);
 	err = start(&blob, call) ?: cell_loop_run(call);
 	health_on_ask(call, NULL, NULL);
 	exit_code = cell_exit(call, err);
+	membership_stop(&membership);
 	renames_free(&blob);
 	cell_arena_deinit(&blob.arena);
 	return exit_code;

@@ -11,7 +11,8 @@ static int on_greet(struct cell_call *call, void *self, const struct blob_greeti
 		    struct blob_greeting *out)
 {
 	struct blob *blob = self;
-	int err = peer_check(call) ?: programs_add(blob, call, in->programs, in->n_programs);
+	int err = peer_check(self, call)
+			  ?: programs_add(blob, call, in->programs, in->n_programs);
 
 	if (err)
 		return err;
@@ -25,19 +26,19 @@ static int on_greet(struct cell_call *call, void *self, const struct blob_greeti
 static int on_names(struct cell_call *call, void *self, const struct blob_name_request *in,
 		    struct blob_name_reply *out)
 {
-	return peer_check(call) ?: names_serve(self, call, in, out);
+	return peer_check(self, call) ?: names_serve(self, call, in, out);
 }
 
 static int on_has(struct cell_call *call, void *self, const struct blob_content_list *in,
 		  struct blob_presence *out)
 {
-	return peer_check(call) ?: disk_has_each(self, call, in, out);
+	return peer_check(self, call) ?: disk_has_each(self, call, in, out);
 }
 
 static int on_has_rows(struct cell_call *call, void *self, const struct blob_content_list *in,
 		       struct blob_presence *out)
 {
-	return peer_check(call) ?: rows_have_each(self, call, in, out);
+	return peer_check(self, call) ?: rows_have_each(self, call, in, out);
 }
 
 static int on_read(struct cell_call *call, void *self, const struct blob_block *in,
@@ -45,7 +46,7 @@ static int on_read(struct cell_call *call, void *self, const struct blob_block *
 {
 	const size_t count = MIN(in->count, READ_BLOCKS);
 	uint8_t *buffer;
-	int err = peer_check(call);
+	int err = peer_check(self, call);
 
 	if (err)
 		return err;
@@ -69,27 +70,28 @@ static int on_read(struct cell_call *call, void *self, const struct blob_block *
 
 static int on_forget(struct cell_call *call, void *self, const struct blob_key *in)
 {
-	return peer_check(call) ?: program_forget(self, call, in->program);
+	return peer_check(self, call) ?: program_forget(self, call, in->program);
 }
 
 static int on_forget_erased(struct cell_call *call, void *self, const struct blob_key *in)
 {
-	return peer_check(call) ?: erased_forget(self, call, in->program);
+	return peer_check(self, call) ?: erased_forget(self, call, in->program);
 }
 
 static int on_fetch(struct cell_call *call, void *self, const struct blob_content *in)
 {
-	return peer_check(call) ?: copy_fetch(self, call, in, cell_call_peer(call)->node);
+	return peer_check(self, call)
+		       ?: copy_fetch(self, call, in, cell_call_peer(call)->node);
 }
 
 static int on_remove(struct cell_call *call, void *self, const struct blob_content *in)
 {
-	return peer_check(call) ?: disk_remove(self, call, in->id);
+	return peer_check(self, call) ?: disk_remove(self, call, in->id);
 }
 
 static int on_verify(struct cell_call *call, void *self)
 {
-	return peer_check(call) ?: disk_verify(self, call);
+	return peer_check(self, call) ?: disk_verify(self, call);
 }
 
 const struct blob_peer_handlers blob_peer_rpc = {

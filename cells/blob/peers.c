@@ -6,46 +6,32 @@
 #include "gateway.cell.h"
 
 #include <cell/extend.h>
-#include <cell/internal/facts.h>
-#include <cell/internal/manifest.h>
-#include <cell/internal/text.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <xxhash.h>
-
-static bool is_replica(const struct core_replicas *replicas, const char *node)
-{
-	return strings_have(replicas->nodes, replicas->n_nodes, node) ||
-	       strings_have(replicas->nodes, replicas->n_nodes, "*");
-}
 
 int peers_list(const struct blob *blob, struct cell_call *call, struct peers *ret_peers)
 {
-	struct gateway_member_list list = { 0 };
-	struct core_replicas replicas;
-	int err = core_get_replicas(call, &replicas);
+	const struct member *member;
+	int err = membership_update(call, blob->membership);
 
 	*ret_peers = (struct peers){ 0 };
-	if (!err && replicas.n_nodes && blob->has_gateway)
-		err = gateway_list_members(call, &list);
-	for (size_t i = 0; !err && i < list.n_members; i++) {
-		const struct gateway_member *member = &list.members[i];
-		const struct peer peer = { .node = member->node, .is_up = member->linked };
+	list_walk(member, &blob->membership->members, struct member, node) {
+		const struct peer peer = { .node = member->name, .is_up = member->is_linked };
 
-		if (!member->removed && strcmp(peer.node, blob->node) != 0 &&
-		    is_replica(&replicas, peer.node))
+		if (!err && member->is_listed)
 			err = cell_append(call, ret_peers->n, ret_peers->at, peer);
 	}
 	return err;
 }
 
-int membership_check(const struct blob *blob, struct cell_call *call)
+int partner_check(const struct blob *blob, struct cell_call *call)
 {
 	struct gateway_member_list list = { 0 };
 	struct core_replicas replicas;
 	int err = core_get_replicas(call, &replicas);
 
 	/* A node of a mesh has started its gateway. */
-	if (err || replicas.n_nodes || !blob->gateway)
+	if (err || replicas.n_nodes || !blob->membership->gateway)
 		return err;
 	err = gateway_list_members(call, &list);
 	for (size_t i = 0; !err && i < list.n_members; i++)
@@ -57,29 +43,14 @@ int membership_check(const struct blob *blob, struct cell_call *call)
 	return err;
 }
 
-int peer_check(struct cell_call *call)
+int peer_check(const struct blob *blob, struct cell_call *call)
 {
-	const char *node = cell_call_peer(call)->node;
-	struct core_replicas replicas;
-	int err;
-
-	if (!facts_caller_is(call, BLOB_CELL))
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "only the cell blob may call this");
-	err = core_get_replicas(call, &replicas);
-	if (err || is_replica(&replicas, node))
-		return err;
-	return cell_refuse(call, CELL_PERMISSION_DENIED,
-			   "%s is no server; add \"replicas = %s\" under [node] in %s", node,
-			   node, replicas.conf);
+	return membership_admit(call, blob->membership) ? 0 : cell_error(call)->code;
 }
 
 struct cell_call *peer_call(struct cell_call *call, const char *node, uint64_t timeout_ms)
 {
-	char name[sizeof BLOB_CELL "@" + CELL_NAME_MAX + 1];
-
-	(void)snprintf(name, sizeof name, BLOB_CELL "@%s", node);
-	return cell_to(cell_within_ms(call, timeout_ms), name, 0);
+	return member_call(call, BLOB_CELL, node, timeout_ms);
 }
 
 int peer_greet(struct blob *blob, struct cell_call *call, const char *node,

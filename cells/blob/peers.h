@@ -27,10 +27,10 @@ int peer_greet(struct blob *blob, struct cell_call *call, const char *node,
 	       bool may_lack_copies);
 
 /* CELL_FAILED_PRECONDITION if the mesh has servers, and this node has no peer. */
-int membership_check(const struct blob *blob, struct cell_call *call);
+int partner_check(const struct blob *blob, struct cell_call *call);
 
 /* 0 if the caller of the handler CALL is a peer. */
-int peer_check(struct cell_call *call);
+int peer_check(const struct blob *blob, struct cell_call *call);
 
 /* Put those that are up first, in an order that depends only on their names and on ID. */
 void peers_sort(struct peers *peers, const char *id);

@@ -22,7 +22,7 @@ static int on_attach(struct cell_call *call, void *self, const struct blob_bucke
 		return err;
 	bucket.program = key.program;
 	bucket.is_released = bucket.is_undeclared = bucket.is_unused = false;
-	return membership_check(self, call) ?: bucket_declare(self, call, &bucket, out);
+	return partner_check(self, call) ?: bucket_declare(self, call, &bucket, out);
 }
 
 static int on_declare(struct cell_call *call, void *self, const struct blob_bucket *in)

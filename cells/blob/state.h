@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
+#include <cell/internal/membership.h>
 #include <cell/kit.h>
 
 #define BLOB_CELL "blob"
@@ -15,7 +16,7 @@
 struct blob {
 	struct cell_call *root;
 	const char *state, *node;
-	bool has_gateway;
+	struct membership *membership;
 
 	/* The list only grows. An index outlasts a wait, but a pointer does not. */
 	struct blob_program *programs;
@@ -38,7 +39,6 @@ struct blob {
 
 	/* upkeep.c */
 	struct cell_event has_work;
-	uint64_t gateway; /* the instance that it attends */
 	bool is_verifying;
 	bool may_lack_copies;      /* the other servers have not been told */
 	struct cell_error trouble; /* of the last round */
@@ -59,6 +59,7 @@ struct blob {
 	uint64_t written_bytes, read_bytes, n_fetched, n_damaged, n_collected;
 };
 
+extern const struct membership_rules blob_membership_rules;
 extern const struct cell_kit blob_kit;
 extern const struct blob_handlers blob_rpc;
 extern const struct blob_peer_handlers blob_peer_rpc;

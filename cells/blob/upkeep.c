@@ -6,7 +6,6 @@
 #include "s3/s3.h"
 
 #include "core.cell.h"
-#include "gateway.cell.h"
 
 #include <cell/internal/backoff.h>
 #include <cell/internal/node.h>
@@ -117,9 +116,6 @@ static void rounds_run(struct cell_call *call, void *userdata)
 	uint64_t retry_ms = 0;
 
 	cell_idle_begin(call);
-	/* The state may have been lost. Then the other servers know the programs. */
-	if (!blob->n_programs)
-		(void)peers_greet(blob, call, &(struct peers){ 0 });
 	while (work_await(blob, call) == 0) {
 		blob->has_work.has_happened = false;
 		if (round_run(blob, call) < 0)
@@ -139,42 +135,45 @@ static void rounds_run(struct cell_call *call, void *userdata)
 
 /* ---- news of the mesh ---- */
 
-static bool is_news(const struct blob *blob, enum gateway_notice_kind kind)
+/* The state may have been lost. Then the other servers know the programs. */
+static int catch_up(struct cell_call *call, struct member *member)
 {
-	switch (kind) {
-	case GATEWAY_NOTICE_KIND_MESSAGE:
-	case GATEWAY_NOTICE_KIND_ROUND_TRIP: return false;
-	/* Each greeting of an absent server brings one more. */
-	case GATEWAY_NOTICE_KIND_DOWN: return blob->has_peers && !blob->absence.code;
-	case GATEWAY_NOTICE_KIND_UP: return blob->absence.code;
-	default: return true;
-	}
+	struct blob *blob = member->membership->userdata;
+
+	/* With a program, the rounds greet all. */
+	if (!member->is_listed || blob->n_programs)
+		return 0;
+	return peer_greet(blob, call, member->name, true);
 }
 
-static void attend(struct cell_call *call, void *userdata)
+static void on_change(struct member *member, enum member_change change)
 {
-	struct gateway_attend_cursor notices = gateway_attend(call);
-	const struct gateway_notice *notice;
-	struct blob *blob = userdata;
+	struct blob *blob = member->membership->userdata;
 
-	cell_idle_begin(call);
-	while ((notice = gateway_attend_next(&notices)))
-		if (is_news(blob, notice->kind))
-			cell_event_set(&blob->has_work);
-	(void)gateway_attend_end(&notices);
-	cell_idle_end(call);
-}
-
-static void on_instance(void *userdata, const struct core_instance_info *info, const char *)
-{
-	struct blob *blob = userdata;
-
-	if (!info || info->state != CORE_INSTANCE_STATE_READY)
+	/* Each greeting of an absent server brings one more such notice. */
+	if (change == MEMBER_DOWN && blob->absence.code)
 		return;
-	release_note_ready(blob, info);
-	if (strcmp(info->cell, "gateway") == 0 && info->instance != blob->gateway &&
-	    cell_spawn_task(blob->root, attend, blob) == 0)
-		blob->gateway = info->instance;
+	if (change == MEMBER_UP && !blob->absence.code)
+		return;
+	cell_event_set(&blob->has_work);
+}
+
+const struct membership_rules blob_membership_rules = {
+	.cell = BLOB_CELL,
+	.has_replicas = true,
+	.member_size = sizeof(struct member),
+	.catch_up = catch_up,
+	.on_change = on_change,
+};
+
+static void on_instance(void *userdata, const struct core_instance_info *info,
+			const char *cell)
+{
+	struct blob *blob = userdata;
+
+	membership_on_instance(blob->membership, info, cell);
+	if (info && info->state == CORE_INSTANCE_STATE_READY)
+		release_note_ready(blob, info);
 }
 
 int upkeep_start(struct blob *blob, struct cell_call *call)
@@ -188,6 +187,9 @@ int upkeep_start(struct blob *blob, struct cell_call *call)
 		if (strcmp(replicas.nodes[i], blob->node) != 0)
 			blob->awaits_count = programs_have(blob, NULL);
 	blob->may_lack_copies = true;
+	err = membership_start(blob->membership);
+	if (err)
+		return err;
 	cell_on_instance(call, on_instance, blob);
 	err = core_watch(call, &(struct core_watch_request){ .cell = "" });
 	if (err)

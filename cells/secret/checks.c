@@ -41,7 +41,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 		return err;
 	list_walk(entry, &secrets->entries, struct entry, node)
 		if (!entry->record.is_removed)
-			secret_add(&checks, entry, secrets->is_server);
+			secret_add(&checks, entry, secrets->membership.is_server);
 	return checks.err;
 }
 

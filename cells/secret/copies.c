@@ -3,7 +3,7 @@
  * changes its copies. So nobody has to agree on anything. Secrets that the servers share are
  * the exception (shared.c); they travel the same way.
  *
- * Each node that is behind has a courier: a task with the names that it has yet to deliver.
+ * Each node has a courier, with the names that it has yet to deliver there.
  * It always sends what the record says now, so the last change wins.
  */
 #include "secret.h"
@@ -11,16 +11,12 @@
 #include "core.cell.h"
 
 #include <cell/cell.h>
-#include <cell/extend.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
 #include <sodium.h>
 #include <stdio.h>
 
-#define DELIVERY_MS    4000
-#define PAUSE_FIRST_MS 250
-#define PAUSE_MAX_MS   10000
+#define DELIVERY_MS 4000
 
 struct parcel {
 	struct list node;
@@ -31,12 +27,15 @@ struct parcel {
 };
 
 struct courier {
-	struct list node;
-	struct secrets *secrets;
-	char to[CELL_NAME_MAX + 1];
+	struct member to;
 	struct list parcels; /* only its task frees them */
-	struct cell_event news;
+	bool must_ask;       /* the node to send us all again */
 };
+
+static struct courier *courier_of(struct member *member)
+{
+	return (struct courier *)member;
+}
 
 /* ---- sending ---- */
 
@@ -53,7 +52,7 @@ static struct parcel *parcel_find(const struct courier *courier, const char *nam
 static bool is_shared(const struct secrets *secrets, const struct entry *entry,
 		      const char *node)
 {
-	return entry->record.is_shared && shared_with(secrets, node);
+	return entry->record.is_shared && membership_find(&secrets->membership, node);
 }
 
 static bool is_concerned(const struct secrets *secrets, const struct entry *entry,
@@ -64,11 +63,9 @@ static bool is_concerned(const struct secrets *secrets, const struct entry *entr
 			 strings_have(entry->record.leaving, entry->record.n_leaving, node));
 }
 
-struct cell_call *copies_call(struct cell_call *call, const char *node)
+static struct cell_call *copies_call(struct cell_call *call, const char *node)
 {
-	const char *place = cell_arena_printf(cell_arena(call), "secret@%s", node);
-
-	return cell_within_ms(cell_to(call, place ?: "@", 0), DELIVERY_MS);
+	return member_call(call, "secret", node, DELIVERY_MS);
 }
 
 static int box_close(struct cell_call *call, const struct secret_record *copy,
@@ -112,26 +109,25 @@ static int share(struct cell_call *there, const struct entry *entry,
 	return box_close(there, &copy, key, &sealed) ?: secret_share(there, &sealed);
 }
 
-static int deliver(struct cell_call *call, struct courier *courier, struct parcel *parcel)
+static int deliver(struct cell_call *call, struct secrets *secrets, const char *node,
+		   struct parcel *parcel)
 {
-	struct cell_call *there = copies_call(call, courier->to);
+	struct cell_call *there = copies_call(call, node);
 	struct secret_record copy = { .name = parcel->name };
 	struct secret_sealed sealed;
 	const struct entry *entry;
 	struct secret_key key;
 	int err;
 
-	if (!is_concerned(courier->secrets, store_find(courier->secrets, parcel->name),
-			  courier->to))
+	if (!is_concerned(secrets, store_find(secrets, parcel->name), node))
 		return 0;
 	err = secret_get_key(there, &key);
-	entry = store_find(courier->secrets, parcel->name);
-	if (err || !is_concerned(courier->secrets, entry, courier->to))
+	entry = store_find(secrets, parcel->name);
+	if (err || !is_concerned(secrets, entry, node))
 		return err;
-	if (is_shared(courier->secrets, entry, courier->to))
+	if (is_shared(secrets, entry, node))
 		return share(there, entry, &key);
-	copy.is_removed =
-		!strings_have(entry->record.nodes, entry->record.n_nodes, courier->to);
+	copy.is_removed = !strings_have(entry->record.nodes, entry->record.n_nodes, node);
 	if (!copy.is_removed) {
 		copy.value = entry->value;
 		copy.n_value = entry->len;
@@ -142,18 +138,19 @@ static int deliver(struct cell_call *call, struct courier *courier, struct parce
 	err = box_close(call, &copy, &key, &sealed) ?: secret_put(there, &sealed);
 	if (err || !copy.is_removed || parcel->is_due)
 		return err;
-	return leaving_end(call, courier->secrets, parcel->name, courier->to);
+	return leaving_end(call, secrets, parcel->name, node);
 }
 
 static void parcel_try(struct cell_call *call, struct courier *courier, struct parcel *parcel)
 {
+	struct secrets *secrets = courier->to.membership->userdata;
 	int err;
 
 	parcel->is_due = false;
-	err = deliver(call, courier, parcel);
+	err = deliver(call, secrets, courier->to.name, parcel);
 	if (err && !parcel->failure.code && !cell_call_is_cancelled(call))
 		cell_log(CELL_LOG_WARN, "secret", "copy_failed", "name=%s node=%s status=%s",
-			 parcel->name, courier->to, cell_status_name(err));
+			 parcel->name, courier->to.name, cell_status_name(err));
 	parcel->failure = (struct cell_error){ 0 };
 	if (err)
 		(void)cell_fail(&parcel->failure, err, "%s", cell_error(call)->text);
@@ -163,63 +160,30 @@ static void parcel_try(struct cell_call *call, struct courier *courier, struct p
 		list_unlink(&parcel->node);
 		free(parcel);
 	}
-	watchers_wake(&courier->secrets->watchers);
+	watchers_wake(&secrets->watchers);
 }
 
-static void courier_run(struct cell_call *call, void *userdata)
+/* Try each parcel. Those that fail stay. */
+static void parcels_deliver(struct cell_call *call, struct courier *courier)
 {
-	struct cell_arena_mark mark = cell_mark(call);
-	struct courier *courier = userdata;
+	const struct cell_arena_mark mark = cell_mark(call);
 	struct parcel *parcel;
-	uint64_t pause_ms = 0;
 
-	cell_idle_begin(call);
-	while (!list_is_empty(&courier->parcels) && !cell_call_is_cancelled(call)) {
-		cell_rewind(call, mark);
-		parcel = parcel_find(courier, NULL);
-		if (parcel) {
-			parcel_try(call, courier, parcel);
-			continue;
-		}
-		pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS);
-		(void)cell_event_wait(cell_within_ms(call, pause_ms), &courier->news);
-		list_walk(parcel, &courier->parcels, struct parcel, node)
-			parcel->is_due = true;
-	}
-	cell_idle_end(call);
 	list_walk(parcel, &courier->parcels, struct parcel, node)
-		free(parcel);
-	list_unlink(&courier->node);
-	free(courier);
-}
-
-static struct courier *courier_get(struct secrets *secrets, const char *node)
-{
-	struct courier *courier;
-
-	list_walk(courier, &secrets->couriers, struct courier, node)
-		if (strcmp(courier->to, node) == 0)
-			return courier;
-	courier = calloc(1, sizeof *courier);
-	if (!courier)
-		return NULL;
-	courier->secrets = secrets;
-	(void)snprintf(courier->to, sizeof courier->to, "%s", node);
-	list_init(&courier->parcels);
-	if (cell_spawn_task(secrets->root, courier_run, courier) < 0) {
-		free(courier);
-		return NULL;
+		parcel->is_due = true;
+	while (!cell_call_is_cancelled(call) && (parcel = parcel_find(courier, NULL))) {
+		parcel_try(call, courier, parcel);
+		cell_rewind(call, mark);
 	}
-	list_append(&secrets->couriers, &courier->node);
-	return courier;
 }
 
 static void parcel_add(struct secrets *secrets, const char *node, const char *name)
 {
-	struct courier *courier = courier_get(secrets, node);
-	struct parcel *parcel =
-		courier ? parcel_find(courier, name) ?: calloc(1, sizeof *parcel) : NULL;
+	struct member *member = membership_get(&secrets->membership, node);
+	struct parcel *parcel = NULL;
 
+	if (member)
+		parcel = parcel_find(courier_of(member), name) ?: calloc(1, sizeof *parcel);
 	if (!parcel) {
 		cell_log(CELL_LOG_ERR, "secret", "copy_dropped", "name=%s node=%s", name,
 			 node);
@@ -227,11 +191,12 @@ static void parcel_add(struct secrets *secrets, const char *node, const char *na
 	}
 	(void)snprintf(parcel->name, sizeof parcel->name, "%s", name);
 	parcel->is_due = parcel->is_new = true;
-	list_move(&courier->parcels, &parcel->node);
-	cell_event_set(&courier->news);
+	list_move(&courier_of(member)->parcels, &parcel->node);
+	member_wake(member);
 }
 
-void copies_send_all(struct secrets *secrets, const char *node)
+/* Bring NODE up to date with all that it may have. */
+static void copies_send_all(struct secrets *secrets, const char *node)
 {
 	const struct entry *entry;
 
@@ -242,8 +207,11 @@ void copies_send_all(struct secrets *secrets, const char *node)
 
 void copies_send(struct secrets *secrets, const struct secret_record *record)
 {
-	for (size_t i = 0; record->is_shared && i < secrets->n_servers; i++)
-		parcel_add(secrets, secrets->servers[i].name, record->name);
+	const struct member *member;
+
+	list_walk(member, &secrets->membership.members, struct member, node)
+		if (record->is_shared && member->is_listed)
+			parcel_add(secrets, member->name, record->name);
 	for (size_t i = 0; i < record->n_nodes; i++)
 		parcel_add(secrets, record->nodes[i], record->name);
 	for (size_t i = 0; i < record->n_leaving; i++)
@@ -255,7 +223,7 @@ bool copies_are_under_way(const struct secrets *secrets, const char *name)
 	const struct courier *courier;
 	const struct parcel *parcel;
 
-	list_walk(courier, &secrets->couriers, struct courier, node)
+	list_walk(courier, &secrets->membership.members, struct courier, to.node)
 		if ((parcel = parcel_find(courier, name)) && parcel->is_new)
 			return true;
 	return false;
@@ -267,20 +235,20 @@ const char *copies_trouble(const struct secrets *secrets, const char *name,
 	const struct entry *entry = store_find(secrets, name);
 	const struct courier *courier;
 
-	list_walk(courier, &secrets->couriers, struct courier, node) {
+	list_walk(courier, &secrets->membership.members, struct courier, to.node) {
 		const struct parcel *parcel = parcel_find(courier, name);
+		const char *node = courier->to.name;
 
-		if (!parcel || !parcel->failure.code ||
-		    !is_concerned(secrets, entry, courier->to))
+		if (!parcel || !parcel->failure.code || !is_concerned(secrets, entry, node))
 			continue;
-		if (is_shared(secrets, entry, courier->to) ||
-		    strings_have(entry->record.nodes, entry->record.n_nodes, courier->to))
+		if (is_shared(secrets, entry, node) ||
+		    strings_have(entry->record.nodes, entry->record.n_nodes, node))
 			return cell_arena_printf(arena, "%s has not reached node %s: %s",
-						 name, courier->to, parcel->failure.text);
+						 name, node, parcel->failure.text);
 		return cell_arena_printf(arena,
 					 "node %s still has %s; if it is gone for good, run: "
 					 "cell secret revoke %s --node %s --force",
-					 courier->to, name, name, courier->to);
+					 node, name, name, node);
 	}
 	return NULL;
 }
@@ -402,70 +370,115 @@ int copies_put(struct cell_call *call, void *self, const struct secret_sealed *i
 	return err;
 }
 
-/* ---- after a start ---- */
-
 int copies_resend(struct cell_call *call, void *self)
 {
-	int err = fellow_check(call) ?: shared_refresh(self, call);
+	struct secrets *secrets = self;
+	int err = fellow_check(call) ?: membership_update(call, &secrets->membership);
 
 	if (!err)
-		copies_send_all(self, cell_call_peer(call)->node);
+		copies_send_all(secrets, cell_call_peer(call)->node);
 	return err;
 }
 
-/* The first sender after AFTER that we have yet to ask, in CALL; or NULL. */
-static const char *sender_after(struct cell_call *call, const struct secrets *secrets,
-				const char *after)
+/* ---- catching up ---- */
+
+static bool has_copy_from(const struct secrets *secrets, const char *node)
 {
 	const struct entry *entry;
-	const char *first = NULL;
 
 	list_walk(entry, &secrets->entries, struct entry, node)
-		if (entry->is_in_doubt && strcmp(entry->record.place, after) > 0 &&
-		    (!first || strcmp(entry->record.place, first) < 0))
-			first = entry->record.place;
-	return first ? cell_arena_strdup(cell_arena(call), first) : NULL;
+		if (entry->record.source == SECRET_SOURCE_NODE &&
+		    strcmp(entry->record.place, node) == 0)
+			return true;
+	return false;
 }
 
-static void sender_ask(struct cell_call *call, struct secrets *secrets, const char *node)
+static int resend_ask(struct cell_call *call, const struct member *member)
 {
-	int err = sender_check(call, secrets, node) ?: secret_resend(copies_call(call, node));
-	struct entry *entry;
+	int err;
 
-	if (err && err != CELL_PERMISSION_DENIED && err != CELL_UNIMPLEMENTED)
-		return;
-	list_walk(entry, &secrets->entries, struct entry, node)
-		if (strcmp(entry->record.place, node) == 0)
-			entry->is_in_doubt = false;
+	if (member->is_listed)
+		return secret_resend(copies_call(call, member->name));
+	err = sender_check(call, member->membership->userdata, member->name)
+		      ?: secret_resend(copies_call(call, member->name));
+	/* No later try would do better. */
+	return err == CELL_PERMISSION_DENIED || err == CELL_UNIMPLEMENTED ? 0 : err;
 }
 
-static void senders_ask(struct cell_call *call, void *userdata)
+static int catch_up(struct cell_call *call, struct member *member)
 {
-	struct cell_arena_mark mark = cell_mark(call);
-	struct secrets *secrets = userdata;
-	uint64_t pause_ms = 0;
+	struct courier *courier = courier_of(member);
+	const struct parcel *parcel;
 
-	cell_idle_begin(call);
-	for (const char *node;
-	     !cell_call_is_cancelled(call) && (node = sender_after(call, secrets, ""));) {
-		for (; node; node = sender_after(call, secrets, node))
-			sender_ask(call, secrets, node);
-		cell_rewind(call, mark);
-		pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS);
-		(void)cell_sleep_ms(call, pause_ms);
+	parcels_deliver(call, courier);
+	if (courier->must_ask) {
+		const int err = resend_ask(call, member);
+
+		if (err)
+			return err;
+		courier->must_ask = false;
 	}
-	cell_idle_end(call);
+	list_walk(parcel, &courier->parcels, struct parcel, node)
+		if (parcel->failure.code)
+			return cell_refuse(call, parcel->failure.code, "%s",
+					   parcel->failure.text);
+	return 0;
 }
 
-void copies_ask(struct secrets *secrets)
+static void on_change(struct member *member, enum member_change change)
 {
-	bool has_copies = false;
-	struct entry *entry;
+	struct secrets *secrets = member->membership->userdata;
 
+	if (change == MEMBER_JOINED)
+		courier_of(member)->must_ask = true;
+	if (change == MEMBER_LEFT)
+		courier_of(member)->must_ask &= has_copy_from(secrets, member->name);
+	/* A server that has lost its secrets does not start this cell by itself. */
+	if (change == MEMBER_JOINED || change == MEMBER_UP)
+		copies_send_all(secrets, member->name);
+}
+
+static void courier_init(struct member *member)
+{
+	list_init(&courier_of(member)->parcels);
+}
+
+static void courier_deinit(struct member *member)
+{
+	struct parcel *parcel;
+
+	list_walk(parcel, &courier_of(member)->parcels, struct parcel, node)
+		free(parcel);
+}
+
+int copies_start(struct secrets *secrets, struct cell_call *call)
+{
+	static const struct membership_rules rules = {
+		.cell = "secret",
+		.member_size = sizeof(struct courier),
+		.catch_up = catch_up,
+		.member_init = courier_init,
+		.member_deinit = courier_deinit,
+		.on_change = on_change,
+	};
+	struct membership *membership = &secrets->membership;
+	const struct entry *entry;
+	int err = membership_init(membership, call, &rules, secrets);
+
+	if (err)
+		return err;
+	/* We do not remember which nodes are up to date. */
 	list_walk(entry, &secrets->entries, struct entry, node) {
-		entry->is_in_doubt = entry->record.source == SECRET_SOURCE_NODE;
-		has_copies |= entry->is_in_doubt;
+		struct member *sender;
+
+		copies_send(secrets, &entry->record);
+		if (entry->record.source != SECRET_SOURCE_NODE)
+			continue;
+		sender = membership_get(membership, entry->record.place);
+		if (!sender)
+			return no_memory(cell_error_slot(call), "a node");
+		courier_of(sender)->must_ask = true;
+		member_wake(sender);
 	}
-	if (has_copies && cell_spawn_task(secrets->root, senders_ask, secrets) < 0)
-		cell_log(CELL_LOG_ERR, "secret", "copies_unchecked", "reason=\"no task\"");
+	return membership_update(call, membership) ?: membership_start(membership);
 }

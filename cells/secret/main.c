@@ -7,21 +7,16 @@
 
 static int serve(struct secrets *secrets, struct cell_call *call)
 {
-	struct entry *entry;
-	int err = cell_serve(call, &secret_service, &secret_handlers, secrets)
-			  ?: cell_provide_macros(call, &secret_provider, secrets);
+	int err = copies_start(secrets, call)
+			  ?: cell_serve(call, &secret_service, &secret_handlers, secrets);
 
 	if (!err)
-		err = secret_checks_serve(call, secrets);
+		err = cell_provide_macros(call, &secret_provider, secrets);
 	if (!err)
-		err = shared_refresh(secrets, call);
+		err = secret_checks_serve(call, secrets);
 	if (err)
 		return err;
 	health_on_ask(call, health_update, secrets);
-	/* We do not remember which nodes are up to date. */
-	list_walk(entry, &secrets->entries, struct entry, node)
-		copies_send(secrets, &entry->record);
-	copies_ask(secrets);
 	vault_start(secrets);
 	return cell_loop_run(call);
 }
@@ -33,6 +28,7 @@ int main(void)
 	int err = store_open(&secrets, call) ?: serve(&secrets, call);
 	int exit_code = cell_exit(call, err);
 
+	membership_stop(&secrets.membership);
 	store_close(&secrets);
 	return exit_code;
 }

@@ -68,9 +68,13 @@ static int list(struct cell_call *call, void *self, struct secret_listing *out)
 static int servers_leave_out(struct cell_call *call, const struct secrets *secrets,
 			     struct secret_record *record)
 {
-	for (size_t i = 0; i < secrets->n_servers; i++) {
-		const char *node = secrets->servers[i].name;
+	const struct member *member;
 
+	list_walk(member, &secrets->membership.members, struct member, node) {
+		const char *node = member->name;
+
+		if (!member->is_listed)
+			continue;
 		if (!names_change(&record->nodes, &record->n_nodes, node, false,
 				  cell_arena(call)) ||
 		    !names_change(&record->leaving, &record->n_leaving, node, false,
@@ -89,19 +93,20 @@ static int edit_apply(struct cell_call *call, const struct secrets *secrets,
 	uint64_t now_ms = clock_ms(CLOCK_REALTIME);
 	int err;
 
-	if (edit->shares && !secrets->is_server)
+	if (edit->shares && !secrets->membership.is_server)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "only servers share secrets, and this node is none; see "
 				   "cell-servers(7)");
 	if (edit->sets && is_new)
-		record->is_shared = secrets->is_server && !edit->is_local &&
+		record->is_shared = secrets->membership.is_server && !edit->is_local &&
 				    edit->source == SECRET_SOURCE_FILE;
 	if (edit->sets)
 		record->changed_ms = now_ms;
 	err = record_edit(record, edit, cell_arena(call), cell_error_slot(call));
 	if (err || !record->is_shared)
 		return err;
-	err = record_stamp(record, &before, edit, now_ms, cell_arena(call), cell_error_slot(call));
+	err = record_stamp(record, &before, edit, now_ms, cell_arena(call),
+			   cell_error_slot(call));
 	return err ?: servers_leave_out(call, secrets, record);
 }
 
@@ -169,7 +174,7 @@ static int change(struct cell_call *call, void *self, const struct secret_edit *
 	bool is_flushed;
 	int err = owner_check(call) ?: record_check_name(in->name, cell_error_slot(call));
 
-	err = err ?: shared_refresh(secrets, call);
+	err = err ?: membership_update(call, &secrets->membership);
 	if (!err && in->sets)
 		err = edited(call, secrets, in, &record)
 			      ?: source_try(call, secrets, in, &fetched);
@@ -222,7 +227,7 @@ static int keep(struct cell_call *call, void *self, const struct secret_kept *in
 			call, CELL_PERMISSION_DENIED,
 			"only the cell http keeps secrets, and their names begin with http-");
 	err = record_check_name(in->name, cell_error_slot(call))
-		      ?: shared_refresh(secrets, call);
+		      ?: membership_update(call, &secrets->membership);
 	entry = store_find_live(secrets, in->name);
 	if (err || (!entry && edit.removes))
 		return err;
@@ -230,7 +235,7 @@ static int keep(struct cell_call *call, void *self, const struct secret_kept *in
 		return cell_refuse(call, CELL_ALREADY_EXISTS,
 				   "the owner has a secret %s; run: cell secret remove %s",
 				   in->name, in->name);
-	edit.shares = secrets->is_server;
+	edit.shares = secrets->membership.is_server;
 	err = edited(call, secrets, &edit, &record);
 	if (err)
 		return err;

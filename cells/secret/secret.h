@@ -5,11 +5,11 @@
 #include "seal.h"
 
 #include <cell/internal/condition.h>
+#include <cell/internal/membership.h>
 #include <cell/internal/watchers.h>
 #include <cell/macro.h>
 
 #define SECRETS_MAX 1024
-#define SERVERS_MAX 32
 /* Refused reads that `cell health` remembers, and for how long after the last try. */
 #define REFUSALS_MAX    16
 #define REFUSAL_KEPT_MS (10 * 60 * 1000)
@@ -29,7 +29,6 @@ struct entry {
 	size_t len;
 	uint64_t generation; /* rises with each new value */
 	struct trouble trouble;
-	bool is_in_doubt; /* a copy from the disk whose sender we have yet to ask */
 	/* The instances that have read it. They keep the last value while Vault fails. */
 	uint64_t *readers;
 	size_t n_readers;
@@ -39,12 +38,6 @@ struct refusal {
 	char cell[CELL_NAME_MAX + 1], name[CELL_NAME_MAX + 1];
 	bool is_unnamed; /* by the manifest */
 	uint64_t at_ms;  /* 0: the slot is free */
-};
-
-/* Another server, while this node is one. */
-struct server {
-	char name[CELL_NAME_MAX + 1];
-	bool is_asked; /* to send us all that is shared */
 };
 
 struct secrets {
@@ -63,11 +56,7 @@ struct secrets {
 	struct cell_arena settings_arena;
 	struct secret_settings settings;
 	struct refusal refusals[REFUSALS_MAX];
-	struct list couriers;
-	bool is_server;
-	bool follows_servers; /* a task does */
-	struct server servers[SERVERS_MAX];
-	size_t n_servers;
+	struct membership membership; /* the other servers, and the nodes with copies */
 	struct vault_state {
 		struct cell_event news;
 		bool has_task;
@@ -132,32 +121,24 @@ bool access_flush(struct cell_call *call, struct secrets *secrets, const char *n
 
 /* --- copies.c --- */
 
-/* The cell secret of NODE, with the time for one delivery. */
-struct cell_call *copies_call(struct cell_call *call, const char *node);
+/* Follow the servers, and compare all copies in the background: ours may be a backup. */
+int copies_start(struct secrets *secrets, struct cell_call *call);
 /* 0 if the caller is the cell secret of another member. Then open what it has sealed. */
 int copies_open(struct cell_call *call, const struct secrets *secrets,
 		const struct secret_sealed *in, struct secret_record *ret_copy);
-/* Bring NODE up to date with all that it may have, in the background. */
-void copies_send_all(struct secrets *secrets, const char *node);
-/* The same for one secret and all its nodes. */
+/* Bring all nodes of one secret up to date, in the background. */
 void copies_send(struct secrets *secrets, const struct secret_record *record);
 /* Whether a node has not been tried since NAME changed. */
 bool copies_are_under_way(const struct secrets *secrets, const char *name);
 /* Why a node is behind with NAME, in ARENA; or NULL. */
 const char *copies_trouble(const struct secrets *secrets, const char *name,
 			   struct cell_arena *arena);
-/* Ask the senders of our copies for them again, in the background: ours may be a backup. */
-void copies_ask(struct secrets *secrets);
 int copies_resend(struct cell_call *call, void *self);
 int copies_get_key(struct cell_call *call, void *self, struct secret_key *out);
 int copies_put(struct cell_call *call, void *self, const struct secret_sealed *in);
 
 /* --- shared.c --- */
 
-/* Ask cellcore who the servers are. From then on, a server looks again each second. */
-int shared_refresh(struct secrets *secrets, struct cell_call *call);
-/* Whether this node and NODE are two servers. */
-bool shared_with(const struct secrets *secrets, const char *node);
 int shared_put(struct cell_call *call, void *self, const struct secret_sealed *in);
 
 /* --- vault.c: all but the first wait --- */

@@ -47,9 +47,10 @@ static int sealed_write(const struct secrets *secrets, struct cell_call *call,
 	sealed = seal_encrypt(&secrets->keys, name, nonce, plain, cell_arena(call));
 	seal_wipe(plain);
 	if (sealed.len > FILE_MAX_BYTES)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
-				   "%s and its grants need over %d KiB; remove it, and set it again",
-				   name, FILE_MAX_BYTES >> 10);
+		return cell_refuse(
+			call, CELL_RESOURCE_EXHAUSTED,
+			"%s and its grants need over %d KiB; remove it, and set it again",
+			name, FILE_MAX_BYTES >> 10);
 	return file_put(call, path_of(secrets, call, name, SUFFIX), sealed);
 }
 
@@ -442,7 +443,6 @@ int store_open(struct secrets *secrets, struct cell_call *call)
 
 	list_init(&secrets->entries);
 	list_init(&secrets->watches);
-	list_init(&secrets->couriers);
 	cell_arena_init(&secrets->settings_arena, 0);
 	secrets->folder = cell_state_folder();
 	if (!secrets->folder)

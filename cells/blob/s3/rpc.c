@@ -89,7 +89,7 @@ static int on_set(struct cell_call *call, void *self, const struct blob_s3_chang
 
 static int on_show(struct cell_call *call, void *self, struct blob_s3_setting *out)
 {
-	int err = cell_call_peer(call)->is_owner ? 0 : peer_check(call);
+	int err = cell_call_peer(call)->is_owner ? 0 : peer_check(self, call);
 
 	return err ?: s3_setting_read(self, call, out);
 }

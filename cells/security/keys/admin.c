@@ -36,17 +36,18 @@ static int describe(struct cell_call *call, void *self, struct keys_status *out)
 {
 	struct keys *keys = self;
 	struct peer *peer;
-	int err = owner_check(call) ?: peers_refresh(call, keys);
+	int err = owner_check(call) ?: membership_refresh(call, &keys->membership);
 
 	if (err)
 		return err;
 	err = copy_add(call, out,
-		       (struct keys_copy){ .node = keys->node, .votes = keys->votes },
+		       (struct keys_copy){ .node = keys->membership.node,
+					   .votes = keys->votes },
 		       copies_has_joined(keys) || keys->n_voters == keys->votes);
-	list_walk(peer, &keys->peers, struct peer, node) {
-		struct keys_copy copy = { .node = peer->name, .votes = peer->votes };
+	peers_walk(peer, keys) {
+		struct keys_copy copy = { .node = peer->member.name, .votes = peer->votes };
 
-		if (err || !peer->is_listed)
+		if (err || !peer->member.is_listed)
 			continue;
 		if (copies_pull(call, peer, true) < 0)
 			copy.state =

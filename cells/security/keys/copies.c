@@ -5,13 +5,6 @@
  */
 #include "state.h"
 
-#include <cell/extend.h>
-#include <cell/internal/backoff.h>
-
-/* Changes within this time share one pull. */
-#define PAUSE_MS     250
-#define RETRY_MAX_MS 10000
-
 /* ---- joining ---- */
 
 bool copies_has_joined(struct keys *keys)
@@ -25,7 +18,7 @@ bool copies_has_joined(struct keys *keys)
 	cell_log(CELL_LOG_WARN, "security", "keys_damaged", "slots=%zu", keys->n_damaged);
 	keys->has_joined = false;
 	keys->n_resets++;
-	list_walk(peer, &keys->peers, struct peer, node) {
+	peers_walk(peer, keys) {
 		peer->cursor = peer->notice_cursor = (struct personal_cursor){ 0 };
 		peer->is_caught_up = false;
 	}
@@ -41,7 +34,7 @@ static int join_try(struct cell_call *call, struct keys *keys)
 
 	if (copies_has_joined(keys))
 		return 0;
-	list_walk(peer, &keys->peers, struct peer, node) {
+	peers_walk(peer, keys) {
 		n_read += peer->votes && peer->is_caught_up;
 		n_joined += peer->votes && peer->is_caught_up && peer->has_joined;
 	}
@@ -93,51 +86,32 @@ int copies_pull(struct cell_call *call, struct peer *peer, bool only_notices)
 		       ?: join_try(call, keys);
 }
 
-static void follow_run(struct cell_call *call, void *userdata)
+int copies_catch_up(struct cell_call *call, struct member *member)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct peer *peer = userdata;
+	struct peer *peer = peer_of(member);
 	struct keys *keys = peer->keys;
-	uint64_t pause_ms = PAUSE_MS;
+	int err;
 
-	cell_idle_begin(call);
-	while (peer->is_due && peer->is_listed) {
-		peer->is_due = false;
-		if (peers_refresh(call, keys) < 0 || copies_pull(call, peer, false) < 0) {
-			peer->is_due = true;
-			pause_ms = backoff_next(pause_ms, PAUSE_MS, RETRY_MAX_MS);
-		} else {
-			pause_ms = PAUSE_MS;
-			/* Without this file, the next start only reads more. */
-			(void)cursors_save(call, keys);
-		}
-		/* This ends the report of `cell health`, also if no program asks. */
-		if (!peer->error.code && keys->quorum_error.code)
-			(void)quorum_renew(call, keys);
-		cell_rewind(call, mark);
-		if (condition_wait_ms(&peer->woken, call, pause_ms) < 0)
-			break;
-	}
-	cell_idle_end(call);
-	peer->has_task = false;
-}
-
-static void follow(struct peer *peer)
-{
-	peer->is_due = true;
-	if (peer->has_task || !peer->is_listed)
-		return;
-	peer->has_task = true;
-	if (cell_spawn_task(peer->keys->root, follow_run, peer) < 0)
-		peer->has_task = false;
+	if (!member->is_listed)
+		return 0;
+	err = copies_pull(call, peer, false);
+	if (err)
+		return err;
+	/* Without this file, the next start only reads more. */
+	(void)cursors_save(call, keys);
+	/* This ends the report of `cell health`, also if no program asks. */
+	if (keys->quorum_error.code)
+		(void)quorum_renew(call, keys);
+	return 0;
 }
 
 void copies_update(struct keys *keys)
 {
 	struct peer *peer;
 
-	list_walk(peer, &keys->peers, struct peer, node)
-		follow(peer);
+	peers_walk(peer, keys)
+		if (peer->member.is_listed)
+			member_schedule(&peer->member);
 }
 
 /* ---- serving ---- */
@@ -211,9 +185,9 @@ static int pull(struct cell_call *call, void *self, const struct keys_pull_reque
 	if (!peer || introduction_send(call, peer) < 0)
 		return cell_error(call)->code;
 	if (in->has_news)
-		follow(peer);
+		member_schedule(&peer->member);
 	if (in->has_news && peer->error.code)
-		condition_wake(&peer->woken);
+		member_wake(&peer->member);
 	err = page_fill(call, &keys->store, in, out);
 	out->has_joined = copies_has_joined(keys);
 	return err;

@@ -34,14 +34,19 @@ void cursors_load(struct cell_call *call, struct keys *keys)
 	    0)
 		return;
 	/* The machine may be a clone, or the key file an older one. */
-	if (strcmp(saved.node, keys->node) != 0 || !store_has_cursor(&keys->store, saved.own))
+	if (strcmp(saved.node, keys->membership.node) != 0 ||
+	    !store_has_cursor(&keys->store, saved.own))
 		return;
 	keys->has_joined = saved.has_joined;
 	for (size_t i = 0; i < saved.n_peers; i++) {
-		struct peer *peer = peers_get(keys, saved.peers[i].node);
+		struct member *member =
+			membership_get(&keys->membership, saved.peers[i].node);
+		struct peer *peer;
 
-		if (peer && saved.peers[i].cursor)
-			peer->cursor = peer->notice_cursor = *saved.peers[i].cursor;
+		if (!member || !saved.peers[i].cursor)
+			continue;
+		peer = peer_of(member);
+		peer->cursor = peer->notice_cursor = *saved.peers[i].cursor;
 	}
 }
 
@@ -56,18 +61,19 @@ static int file_write(void *userdata)
 static int save(struct cell_call *call, struct keys *keys)
 {
 	const struct personal_cursor own = store_cursor(&keys->store, keys->store.n_slots);
-	struct keys_cursors saved = { .node = keys->node,
+	struct keys_cursors saved = { .node = keys->membership.node,
 				      .own = &own,
 				      .has_joined = keys->has_joined };
 	struct peer *peer;
 	struct file file;
 	int err;
 
-	list_walk(peer, &keys->peers, struct peer, node) {
-		const struct keys_peer_cursor row = { .node = peer->name,
+	peers_walk(peer, keys) {
+		const struct keys_peer_cursor row = { .node = peer->member.name,
 						      .cursor = &peer->cursor };
 
-		if (peer->is_listed && cell_append(call, saved.n_peers, saved.peers, row) < 0)
+		if (peer->member.is_listed &&
+		    cell_append(call, saved.n_peers, saved.peers, row) < 0)
 			return -ENOMEM;
 	}
 	file_name(&file, keys);

@@ -77,8 +77,8 @@ static int refusal_check(struct cell_call *call, struct keys *keys)
 {
 	const struct peer *peer;
 
-	list_walk(peer, &keys->peers, struct peer, node)
-		if (peer->is_listed && peer->error.code == CELL_FAILED_PRECONDITION)
+	peers_walk(peer, keys)
+		if (peer->member.is_listed && peer->error.code == CELL_FAILED_PRECONDITION)
 			return cell_refuse(call, peer->error.code, "%s", peer->error.text);
 	return 0;
 }
@@ -130,7 +130,8 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 				     .name = "the key file of personal data" };
 	struct keys *keys = self;
 	struct checks checks;
-	int err = checks_begin(&checks, call, out) ?: peers_refresh(call, keys);
+	int err = checks_begin(&checks, call, out)
+			  ?: membership_refresh(call, &keys->membership);
 
 	if (err || store_is_empty(&keys->store) || !keys->votes)
 		return err;
@@ -141,7 +142,8 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 	if (keys->n_voters < 3)
 		file.remedy = "add a server: cell gateway invite --server";
 	if (keys->n_voters == 1) {
-		file.name = checks_text(&checks, "%s on %s", file.name, keys->node);
+		file.name =
+			checks_text(&checks, "%s on %s", file.name, keys->membership.node);
 		file.is_here = true;
 	}
 	checks_add_resource(&checks, file);

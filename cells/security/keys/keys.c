@@ -259,24 +259,20 @@ int keys_open(struct cell_call *root, struct keys **ret_keys)
 	*ret_keys = keys;
 	keys->root = root;
 	keys->folder = cell_state_folder();
-	list_init(&keys->peers);
 	(void)snprintf(path, sizeof path, "%s/" USED_FILE, keys->folder);
 	err = store_open(&keys->store, keys->folder, path_exists(path),
 			 cell_error_slot(root));
 	if (err)
 		return err;
 	keys->n_synced_writes = keys->store.n_writes;
-	return serve(root, keys) ?: peers_start(root, keys);
+	return peers_start(root, keys) ?: serve(root, keys);
 }
 
 void keys_close(struct keys *keys)
 {
-	struct peer *peer;
-
 	if (!keys)
 		return;
-	list_walk(peer, &keys->peers, struct peer, node)
-		free(peer);
+	membership_stop(&keys->membership);
 	store_close(&keys->store);
 	free(keys->rights);
 	free(keys);

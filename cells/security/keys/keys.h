@@ -50,9 +50,10 @@ int keys_next_forgotten(struct cell_call *call, struct keys *keys, uint32_t *pos
 /* FN runs when this node gets a tombstone, in whatever way. It must not wait. */
 void keys_on_forgotten(struct keys *keys, void (*fn)(void *), void *userdata);
 
-/* The other nodes that share the keys and tombstones, in CALL. Waits. */
-int keys_list_peers(struct cell_call *call, struct keys *keys, const char ***ret_nodes,
-		    size_t *ret_n);
+/* Pass on each event of cell_on_instance(). Never waits. */
+struct core_instance_info;
+void keys_note_instance(struct keys *keys, const struct core_instance_info *info,
+			const char *cell);
 
 /* A text for `cell health`, in CALL; NULL if all is well. Never waits. */
 const char *keys_trouble(struct cell_call *call, struct keys *keys);

@@ -62,7 +62,7 @@ static void request_run(struct cell_call *call, void *userdata)
 	err = peer_ask(call, peer, round);
 	cell_idle_end(call);
 	if (err) {
-		(void)cell_fail(&round->error, err, "%s: %s", peer->name,
+		(void)cell_fail(&round->error, err, "%s: %s", peer->member.name,
 				cell_error(call)->text);
 	} else {
 		round->n_answers++;
@@ -86,7 +86,7 @@ static void request_start(struct round *round, struct peer *peer)
 		round->n_users--;
 		peer->n_calls--;
 	}
-	(void)cell_fail(&round->error, CELL_UNAVAILABLE, "%s is too slow", peer->name);
+	(void)cell_fail(&round->error, CELL_UNAVAILABLE, "%s is too slow", peer->member.name);
 }
 
 static bool round_is_won(const struct round *round)
@@ -111,14 +111,14 @@ static int round_fail(struct cell_call *call, const struct round *round)
 static int round_run(struct cell_call *call, struct keys *keys, struct round *round)
 {
 	struct peer *peer;
-	int err = peers_refresh(call, keys);
+	int err = membership_refresh(call, &keys->membership);
 
 	if (err)
 		return err;
 	round->n_voters = keys->n_voters;
 	round->n_answers = keys->votes;
 	round->n_joined = keys->votes && copies_has_joined(keys);
-	list_walk(peer, &keys->peers, struct peer, node)
+	peers_walk(peer, keys)
 		if (peer->votes)
 			request_start(round, peer);
 	if (round->offer && round->offer->n_records)

@@ -9,27 +9,23 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/condition.h>
-#include <cell/internal/manifest.h>
+#include <cell/internal/membership.h>
 
 /* Keys may be used so long after a majority was asked for its tombstones. */
 #define LEASE_MS     1000
 #define LEASE_CLOCK  CLOCK_BOOTTIME
 #define PAGE_RECORDS 1024
 
-/* Another node with a copy. It is never freed, so tasks may keep it. */
+/* Another node with a copy. */
 struct peer {
-	struct list node;
+	struct member member;
 	struct keys *keys;
-	char name[CELL_NAME_MAX + 1];
-	bool is_listed; /* it is a member that this node trusts */
 	bool votes;
 	bool has_joined;   /* as it said last */
 	bool is_caught_up; /* we have read its file to the end */
 	bool has_accepted; /* our introduction */
 	struct personal_cursor cursor, notice_cursor;
-	uint32_t n_told;       /* it knows that we have so many slots */
-	bool is_due, has_task; /* of the pull in the background */
-	struct condition woken;
+	uint32_t n_told; /* it knows that we have so many slots */
 	unsigned n_calls;
 	struct cell_error error; /* of the last call */
 };
@@ -46,11 +42,7 @@ struct keys {
 	void (*on_forgotten)(void *);
 	void *userdata;
 
-	char node[CELL_NAME_MAX + 1];
-	bool has_gateway;
-	struct list peers;
-	struct task_lock listing;
-	uint64_t listed_ms;
+	struct membership membership;
 	size_t n_voters; /* 0: not known yet */
 	bool votes, has_joined;
 	unsigned n_resets; /* of the cursors */
@@ -69,6 +61,14 @@ struct keys {
 	struct record unknown; /* the last key that was asked for in vain */
 	uint64_t n_fetched, n_unknown;
 };
+
+#define peers_walk(peer, keys)                                                               \
+	list_walk(peer, &(keys)->membership.members, struct peer, member.node)
+
+static inline struct peer *peer_of(struct member *member)
+{
+	return (struct peer *)member;
+}
 
 /* Functions that take a call may wait, unless they say otherwise. */
 
@@ -93,10 +93,6 @@ int keys_sync(struct cell_call *call, struct keys *keys);
 /* --- peers.c --- */
 
 int peers_start(struct cell_call *call, struct keys *keys);
-/* Learn which nodes have a copy, unless the list is fresh. */
-int peers_refresh(struct cell_call *call, struct keys *keys);
-/* Find or add it. NULL without memory. */
-struct peer *peers_get(struct keys *keys, const char *name);
 /* The peer that calls. NULL: it is refused. */
 struct peer *peers_admit(struct cell_call *call, struct keys *keys);
 /* CALL for one request to PEER. */
@@ -124,6 +120,8 @@ extern const struct keys_peer_handlers copies_handlers;
 
 /* Read PEER's file from our cursor to its end. */
 int copies_pull(struct cell_call *call, struct peer *peer, bool only_notices);
+/* The same for all records, and store the cursor. */
+int copies_catch_up(struct cell_call *call, struct member *member);
 /* Compare our copy with those of all peers, in the background. */
 void copies_update(struct keys *keys);
 /* Whether this node counts for a majority. New damage starts its repair here. */

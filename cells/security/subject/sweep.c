@@ -150,12 +150,14 @@ static void on_forgotten(void *userdata)
 	cell_event_set(&subjects->must_sweep);
 }
 
-static void on_instance(void *userdata, const struct core_instance_info *info, const char *)
+static void on_instance(void *userdata, const struct core_instance_info *info,
+			const char *cell)
 {
 	struct subjects *subjects = userdata;
 	const struct facts *facts;
 	uint32_t cells;
 
+	keys_note_instance(subjects->keys, info, cell);
 	if (!info || info->state != CORE_INSTANCE_STATE_READY)
 		return;
 	facts = facts_shipped(info->cell);

@@ -141,6 +141,31 @@ success() { entries --action "$1" --outcome ok | jq -r "$2"; }
 	grep -q late-key "${home[3]}"/state/audit.shipped/*.entries
 }
 
+# has_entry I TEXT: a file that waits on node I has it
+has_entry() { grep -qs "$2" "${home[$1]}"/state/audit.shipped/*.entries; }
+
+@test "a new server gets the waiting entries, also if no further one comes" {
+	servers_new 1 2
+	cell secret set --local early-key <<<value
+	until_so 60 has_entry 2 early-key
+	mesh_up 3
+	servers_join 3
+	until_so 20 has_entry 3 early-key
+}
+
+@test "an auditor that hangs keeps no entry from the other servers" {
+	servers_new 1 2 3
+	cell secret set --local first-key <<<value
+	until_so 60 has_entry 2 first-key
+	hung=$(mesh_on 2 node_pids audit)
+	kill -STOP "$hung"
+	cell secret set --local second-key <<<value
+	run until_so 5 has_entry 3 second-key
+	kill -CONT "$hung"
+	[ "$status" -eq 0 ]
+	until_so 60 has_entry 2 second-key
+}
+
 @test "a grant works without a quorum, and its entry follows" {
 	servers_start 3
 	servers_at 1

@@ -5,6 +5,7 @@ bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/servers"
+load "$CELL_TOP/tests/lib/wakeups"
 
 teardown() { mesh_stop; }
 
@@ -42,6 +43,30 @@ cells_are() { [ "$(mesh_on "$1" cell secret --json | jq -r '.secrets[0].cells | 
 	has 1 key MARKER-3
 	cells_are 1 ""
 	run ! grep -rlaF -D skip MARKER "${home[@]}"
+}
+
+@test "a server that comes back without its secrets gets them unasked" {
+	servers_start 2
+	cell secret set key <<<one
+	has 2 key one
+	mesh_down 2
+	rm -r "${home[2]}/state/secret"
+	mesh_again 2
+	until_so 20 test -e "${home[2]}/state/secret/key.sealed"
+}
+
+# rests PID: it does not wake for three seconds
+rests() {
+	local before
+	before=$(sleeps "$1")
+	sleep 3
+	[ "$(sleeps "$1")" = "$before" ]
+}
+
+@test "the cell of an idle server does not wake" {
+	servers_start 2
+	cell secret set key <<<one
+	until_so 15 rests "$(node_pids secret)"
 }
 
 @test "a revoked grant stays revoked, though a server that was away grants another" {

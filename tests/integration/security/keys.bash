@@ -9,6 +9,12 @@ is_forgotten() { opens "$1" '(forgotten)'; }
 key_count() { cell security keys --json | jq .keys; }
 is_healthy() { cell health security >/dev/null 2>&1; }
 
+# copies_are I N: node I sees so many copies, and all have caught up
+copies_are() {
+	[ "$(mesh_on "$1" cell security keys --json | jq "[.copies[].state == \"ok\"] | all and length == $2")" = true ]
+}
+has_key() { [ -n "$(secret_of "${home[$1]}" "$2" 2>/dev/null)" ]; }
+
 # secret_of FOLDER SUBJECT: its live keys in the key file of that node, in hexadecimal
 secret_of() {
 	python3 - "$1/$KEY_FILE" "$2" <<-'PY'

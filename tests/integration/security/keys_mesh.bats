@@ -11,12 +11,6 @@ teardown() {
 	mesh_stop
 }
 
-# copies_are I N: node I sees so many copies, and all have caught up
-copies_are() {
-	[ "$(mesh_on "$1" cell security keys --json | jq "[.copies[].state == \"ok\"] | all and length == $2")" = true ]
-}
-has_key() { [ -n "$(secret_of "${home[$1]}" "$2" 2>/dev/null)" ]; }
-
 @test "one node becomes three servers, is replaced, and the mesh is restored" {
 	servers_new 1
 	sealer many shop/customer: "${SUBJECTS:-3000}" >sealed
