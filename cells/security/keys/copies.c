@@ -26,21 +26,34 @@ bool copies_has_joined(struct keys *keys)
 	return false;
 }
 
+static void departures_clear(struct keys *keys)
+{
+	struct peer *peer;
+
+	peers_walk(peer, keys)
+		peer->has_left = false;
+}
+
 /* This node joins when it has read all other voters, or one of each possible majority. */
 static int join_try(struct cell_call *call, struct keys *keys)
 {
-	size_t n_read = 0, n_joined = 0;
+	const bool has_joined = copies_has_joined(keys);
+	size_t n_read = keys->votes, n_joined = 0;
 	struct peer *peer;
 
-	if (copies_has_joined(keys))
-		return 0;
 	peers_walk(peer, keys) {
 		n_read += peer->votes && peer->is_caught_up;
 		n_joined += peer->votes && peer->is_caught_up && peer->has_joined;
 	}
-	if (!n_read ||
-	    (n_read + keys->votes < keys->n_voters && 2 * n_joined < keys->n_voters))
+	if (has_joined) {
+		if (n_read == keys->n_voters || n_joined + keys->votes > keys->n_voters / 2)
+			departures_clear(keys);
 		return 0;
+	}
+	if (n_read == keys->votes ||
+	    (n_read < keys->n_voters && 2 * n_joined < keys->n_voters))
+		return 0;
+	departures_clear(keys);
 	keys->has_joined = true;
 	cell_log(CELL_LOG_INFO, "security", "keys_caught_up", "keys=%" PRIu32,
 		 keys->store.n_keys);

@@ -1,4 +1,7 @@
-/* The file `cursors`. Without it, a node reads the files of its peers again. */
+/*
+ * The file `cursors`. Without it, a node reads the files of its peers again. A voter that has
+ * left stays in it until this node has read a majority, so a restart does not hide that.
+ */
 #include "state.h"
 
 #include <cell/internal/encode.h>
@@ -46,6 +49,8 @@ void cursors_load(struct cell_call *call, struct keys *keys)
 		if (!member || !saved.peers[i].cursor)
 			continue;
 		peer = peer_of(member);
+		/* The file does not say. If the peer is gone, this is the safe guess. */
+		peer->votes = true;
 		peer->cursor = peer->notice_cursor = *saved.peers[i].cursor;
 	}
 }
@@ -72,8 +77,9 @@ static int save(struct cell_call *call, struct keys *keys)
 		const struct keys_peer_cursor row = { .node = peer->member.name,
 						      .cursor = &peer->cursor };
 
-		if (peer->member.is_listed &&
-		    cell_append(call, saved.n_peers, saved.peers, row) < 0)
+		if (!peer->member.is_listed && !peer->has_left)
+			continue;
+		if (cell_append(call, saved.n_peers, saved.peers, row) < 0)
 			return -ENOMEM;
 	}
 	file_name(&file, keys);

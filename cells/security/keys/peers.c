@@ -1,6 +1,10 @@
 /*
  * The nodes that share tables also share keys: the servers, and the `replicas` of node.conf.
  * Each has a whole copy. The servers vote; without a server among them, they all do.
+ *
+ * When one voter leaves, each new majority still shares a node with each old one. When two
+ * leave, that no longer holds. So this node reads a majority after each (copies.c). If it has
+ * missed that, it must join again, like a new one.
  */
 #include "state.h"
 
@@ -13,9 +17,22 @@ static void peer_init(struct member *member)
 	peer_of(member)->keys = member->membership->userdata;
 }
 
+/* Only a pull that begins after this counts. */
+static void departure_note(struct peer *gone)
+{
+	struct peer *peer;
+
+	gone->has_left = true;
+	gone->keys->n_resets++;
+	peers_walk(peer, gone->keys)
+		peer->is_caught_up = false;
+}
+
 /* It may be another machine now, or have another part. */
 static void peer_reset(struct peer *peer, bool votes)
 {
+	if (peer->votes && !votes)
+		departure_note(peer);
 	peer->votes = votes;
 	peer->is_caught_up = false;
 	peer->has_accepted = false;
@@ -26,14 +43,20 @@ static void peer_reset(struct peer *peer, bool votes)
 
 static void on_change(struct member *member, enum member_change change)
 {
+	struct peer *peer = peer_of(member);
+
+	/* It is still there, so drop the guess of cursors_load(). */
+	if (change == MEMBER_JOINED)
+		peer->votes = false;
 	if (change == MEMBER_JOINED || change == MEMBER_LEFT)
-		peer_reset(peer_of(member), false);
+		peer_reset(peer, false);
 }
 
 static int on_list(struct cell_call *call, struct membership *membership)
 {
 	struct keys *keys = membership->userdata;
-	bool has_server = membership->is_server;
+	bool has_server = membership->is_server, is_alone;
+	size_t n_left = 0;
 	struct peer *peer;
 
 	peers_walk(peer, keys)
@@ -47,13 +70,15 @@ static int on_list(struct cell_call *call, struct membership *membership)
 		if (peer->votes != votes)
 			peer_reset(peer, votes);
 		keys->n_voters += votes;
+		n_left += peer->has_left;
 	}
 	/* A member that trusts only some servers still needs a majority of all. */
 	if (!keys->votes)
 		keys->n_voters = membership->n_servers;
-	if (!keys->votes || keys->n_voters > 1 || !keys->has_joined)
+	/* The next mesh of a lone node has other keys. */
+	is_alone = keys->votes && keys->n_voters == 1;
+	if (!keys->has_joined || (!is_alone && n_left < 2))
 		return 0;
-	/* It is alone, and its next mesh has other keys. */
 	keys->has_joined = false;
 	return cursors_save(call, keys);
 }

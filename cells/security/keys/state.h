@@ -21,6 +21,7 @@ struct peer {
 	struct member member;
 	struct keys *keys;
 	bool votes;
+	bool has_left;     /* the voters, and we have not read a majority since */
 	bool has_joined;   /* as it said last */
 	bool is_caught_up; /* we have read its file to the end */
 	bool has_accepted; /* our introduction */
