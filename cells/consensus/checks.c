@@ -2,6 +2,7 @@
 
 #include "consensus.h"
 #include "rpc/rpc.h"
+#include "staffing.h"
 
 static uint32_t majority_of(uint32_t n)
 {
@@ -112,7 +113,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 		alignment_check(&checks, log);
 		log_check(&checks, consensus, log);
 	}
-	return checks.err;
+	return staffing_check(&checks, consensus) ?: checks.err;
 }
 
 int consensus_checks_serve(struct cell_call *call, struct consensus *consensus)

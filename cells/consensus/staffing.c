@@ -3,9 +3,11 @@
 #include "consensus.h"
 #include "member/voters.h"
 #include "place/mover.h"
+#include "rpc/route.h"
 
 #include "core.cell.h"
 
+#include <cell/internal/checks.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
@@ -34,10 +36,131 @@ static bool has_server(const struct gateway_member_list *mesh, const char *node)
 	return false;
 }
 
+/* ---- from three voters to five ---- */
+
+static size_t servers_count(const struct gateway_member_list *mesh)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < mesh->n_members; i++)
+		n += mesh->members[i].server;
+	return n;
+}
+
+static size_t voters_count(const struct consensus *consensus)
+{
+	const struct consensus_members all = group_status(consensus->store.group).members;
+	size_t n = 0;
+
+	for (size_t i = 0; i < all.n_members; i++)
+		n += all.members[i].votes;
+	return n;
+}
+
+static bool has_vote(const struct consensus *consensus, const char *node)
+{
+	const struct consensus_members all = group_status(consensus->store.group).members;
+
+	for (size_t i = 0; i < all.n_members; i++)
+		if (all.members[i].votes && strcmp(all.members[i].node, node) == 0)
+			return true;
+	return false;
+}
+
+/* Shards would move, and any two lost voters would then stop some. The owner decides that. */
+static bool awaits_owner(const struct consensus *consensus)
+{
+	return voters_count(consensus) <= VOTERS_FEW && groups_have_placed(consensus->groups);
+}
+
+/* A server that is not known to be upgraded, or NULL. As leader it would keep only three. */
+static const char *old_server_find(const struct consensus *consensus, struct cell_call *call,
+				   const struct gateway_member_list *mesh)
+{
+	for (size_t i = 0; i < mesh->n_members; i++) {
+		const struct gateway_member *member = &mesh->members[i];
+		struct consensus_standing standing;
+
+		if (!member->server || strcmp(member->node, consensus->node) == 0)
+			continue;
+		if (!member->linked || route_ask(call, member->node, &standing) < 0 ||
+		    !standing.wants_five)
+			return member->node;
+	}
+	return NULL;
+}
+
+/* How many voters the cluster may grow to now. */
+static size_t voters_allowed(const struct consensus *consensus, struct cell_call *call,
+			     const struct gateway_member_list *mesh)
+{
+	const size_t n_voters = voters_count(consensus);
+
+	if (servers_count(mesh) < VOTERS_MANY || n_voters < VOTERS_FEW)
+		return VOTERS_FEW;
+	if (n_voters >= VOTERS_MANY)
+		return VOTERS_MANY;
+	if (awaits_owner(consensus) || old_server_find(consensus, call, mesh))
+		return VOTERS_FEW;
+	return VOTERS_MANY;
+}
+
+static int mesh_list(struct cell_call *call, struct gateway_member_list *ret_mesh)
+{
+	struct core_node_status node;
+	int err = core_status(call, &node);
+
+	*ret_mesh = (struct gateway_member_list){ 0 };
+	if (err || !*node.gateway)
+		return err;
+	return gateway_list_members(call, ret_mesh);
+}
+
+static const char *remedy_find(struct checks *checks, const struct consensus *consensus,
+			       const struct gateway_member_list *mesh)
+{
+	const char *old = old_server_find(consensus, checks->call, mesh);
+
+	if (old)
+		return checks_text(checks, "upgrade Cell on %s, and let it run consensus",
+				   old);
+	for (size_t i = 0; awaits_owner(consensus) && i < mesh->n_members; i++)
+		if (mesh->members[i].server && !has_vote(consensus, mesh->members[i].node))
+			return checks_text(
+				checks,
+				"shards keep their three copies, and will spread over all voters; to accept that, run: cell consensus add %s",
+				mesh->members[i].node);
+	return "wait; if it lasts, see `cell health consensus`";
+}
+
+int staffing_check(struct checks *checks, const struct consensus *consensus)
+{
+	struct gateway_member_list mesh;
+	const char *reason;
+	size_t n_voters;
+	int err;
+
+	if (!group_leads(consensus->store.group))
+		return 0;
+	err = mesh_list(checks->call, &mesh);
+	n_voters = voters_count(consensus);
+	if (err || servers_count(&mesh) < VOTERS_MANY || n_voters >= VOTERS_MANY)
+		return err;
+	reason = checks_text(
+		checks,
+		"%zu servers have only %zu voters, so tables outlast fewer losses than keys",
+		servers_count(&mesh), n_voters);
+	checks_fail(checks, "voters", reason, remedy_find(checks, consensus, &mesh));
+	return 0;
+}
+
+/* ---- changes ---- */
+
 /* The names are in CALL, since the members change while it waits. */
 static struct voters_change plan(struct consensus *consensus, struct cell_call *call,
 				 const struct gateway_member_list *mesh, unsigned turn)
 {
+	const size_t n_allowed = voters_allowed(consensus, call, mesh);
 	struct consensus_members all = group_status(consensus->store.group).members;
 	bool is_spared = clock_ms(CLOCK_MONOTONIC) < consensus->spared_until_ms;
 	struct voter members[RAFT_MEMBERS_MAX];
@@ -51,8 +174,8 @@ static struct voters_change plan(struct consensus *consensus, struct cell_call *
 		if (!members[i].node)
 			return (struct voters_change){ 0 };
 	}
-	return voters_plan(members, all.n_members, mesh, is_spared ? consensus->spared : "",
-			   turn);
+	return voters_plan(members, all.n_members, n_allowed, mesh,
+			   is_spared ? consensus->spared : "", turn);
 }
 
 static int carry_out(struct consensus *consensus, struct cell_call *call,
@@ -83,13 +206,10 @@ static void report(struct consensus *consensus, struct voters_change change, con
 /* Returns the pause before the next look. *N_FAILED counts the failures in a row. */
 static uint64_t look(struct consensus *consensus, struct cell_call *call, unsigned *n_failed)
 {
-	struct gateway_member_list mesh = { 0 };
+	struct gateway_member_list mesh;
 	struct voters_change change;
-	struct core_node_status node;
-	int err = core_status(call, &node);
+	int err = mesh_list(call, &mesh);
 
-	if (!err && *node.gateway)
-		err = gateway_list_members(call, &mesh);
 	if (err)
 		return LOOK_MS;
 	/* The next server of that name is another machine. */

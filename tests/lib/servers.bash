@@ -8,7 +8,7 @@
 
 load "$CELL_TOP/tests/lib/until"
 
-# servers_start N [CONF-LINE...]: N servers, of which three vote; commands go to the first
+# servers_start N [CONF-LINE...]: N servers, of which three or five vote; commands go to the first
 servers_start() {
 	local i n=$1
 	shift
@@ -21,10 +21,13 @@ servers_start() {
 	mesh_wait "$n"
 	for ((i = 1; i <= n; i++)); do
 		until_so 10 servers_are "$i" "$n"
-		until_so 30 servers_vote "$i" $((n < 3 ? n : 3))
+		until_so 30 servers_vote "$i" "$(servers_voters "$n")"
 	done
 	servers_at 1
 }
+
+# servers_voters N: how many of N servers vote
+servers_voters() { echo $(($1 < 3 ? $1 : $1 < 5 ? 3 : 5)); }
 
 # servers_join I [J]: node I, which runs, becomes a server by J's invitation (default: 1)
 servers_join() {

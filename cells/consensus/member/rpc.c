@@ -67,6 +67,7 @@ static int answer(struct members *members, struct cell_call *call,
 	found_standing(&members->found, out);
 	out->places_logs = true;
 	out->keeps_homes = true;
+	out->wants_five = true;
 	out->instance = members->instance;
 	if (members->store) {
 		const struct raft_log *log = group_log(members->store);

@@ -25,7 +25,7 @@ static const struct voter *voter_on(const struct voter *members, size_t n, const
 	return NULL;
 }
 
-struct voters_change voters_plan(const struct voter *members, size_t n,
+struct voters_change voters_plan(const struct voter *members, size_t n, size_t n_wanted,
 				 const struct gateway_member_list *mesh, const char *spared,
 				 unsigned turn)
 {
@@ -48,7 +48,7 @@ struct voters_change voters_plan(const struct voter *members, size_t n,
 		has_servers |= node->server;
 		if (!node->server || !node->linked || strcmp(node->node, spared) == 0)
 			continue;
-		if (!voter && n_staying < VOTERS_WANTED)
+		if (!voter && n_staying < n_wanted)
 			change.add = node->node;
 		/* It may be a new machine with the old name, or have lost its files. */
 		if (voter && !voter->answers)

@@ -1,6 +1,12 @@
 /*
- * In a mesh with servers, the leader keeps the cluster at three voters by itself. It takes
- * the vote from a node that was removed from the mesh, and gives votes to servers. Pure.
+ * In a mesh with servers, the leader keeps the cluster at three or five voters by itself. It
+ * takes the vote from a node that was removed from the mesh, and gives votes to servers.
+ * Pure.
+ *
+ * The keys of personal data need a majority of all servers. With five voters, five servers
+ * may lose any two for both. The keys could not follow three voters instead: they have no log
+ * that orders their writes and a change of voters, so an old and a new majority might not
+ * meet.
  */
 #pragma once
 
@@ -9,7 +15,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define VOTERS_WANTED 3
+#define VOTERS_FEW  3
+#define VOTERS_MANY 5
 
 /* A member of the cluster. */
 struct voter {
@@ -25,9 +32,10 @@ struct voters_change {
 };
 
 /*
- * The next change of the N MEMBERS. SPARED is a node that gets no vote, or "". TURN rises
- * with each try, so that a server that cannot be added does not hold up the others.
+ * The next change of the N MEMBERS, which grow to N_WANTED voters.
+ * SPARED is a node that gets no vote, or "". TURN rises with each try, so that a server that
+ * cannot be added does not hold up the others.
  */
-struct voters_change voters_plan(const struct voter *members, size_t n,
+struct voters_change voters_plan(const struct voter *members, size_t n, size_t n_wanted,
 				 const struct gateway_member_list *mesh, const char *spared,
 				 unsigned turn);

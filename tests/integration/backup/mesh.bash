@@ -16,7 +16,7 @@ servers_new() {
 	done
 	for i; do
 		until_so 30 servers_are "$i" $#
-		until_so 30 servers_vote "$i" $(($# < 3 ? $# : 3))
+		until_so 30 servers_vote "$i" "$(servers_voters $#)"
 	done
 	servers_at "$1"
 }

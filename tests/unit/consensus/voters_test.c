@@ -4,21 +4,21 @@
 
 #include "test.h"
 
-static const char *const names[] = { "a", "b", "c", "d", "e" };
+static const char *const names[] = { "a", "b", "c", "d", "e", "f" };
 
 /*
  * One letter for each node from a on. MESH: s = a linked server, u = an unlinked one, p = a
  * plain member, r = removed, - = unknown. CLUSTER: v = votes, q = votes but is quiet, l = a
  * learner.
  */
-static const char *plan(const char *mesh, const char *cluster, const char *spared,
-			unsigned turn)
+static const char *plan_for(size_t n_wanted, const char *mesh, const char *cluster,
+			    const char *spared, unsigned turn)
 {
 	static char text[16];
-	struct gateway_member nodes[5];
+	struct gateway_member nodes[6];
 	struct gateway_member_list list = { .members = nodes };
 	struct voters_change change;
-	struct voter members[5];
+	struct voter members[6];
 	size_t n = 0;
 
 	for (size_t i = 0; mesh[i]; i++) {
@@ -34,9 +34,29 @@ static const char *plan(const char *mesh, const char *cluster, const char *spare
 						       .votes = cluster[i] != 'l',
 						       .answers = cluster[i] != 'q' };
 	}
-	change = voters_plan(members, n, &list, spared, turn);
+	change = voters_plan(members, n, n_wanted, &list, spared, turn);
 	(void)snprintf(text, sizeof text, "+%s -%s", change.add ?: "", change.remove ?: "");
 	return text;
+}
+
+static const char *plan(const char *mesh, const char *cluster, const char *spared,
+			unsigned turn)
+{
+	return plan_for(VOTERS_FEW, mesh, cluster, spared, turn);
+}
+
+TEST(grows_to_five_if_that_is_wanted)
+{
+	ck_assert_str_eq(plan_for(VOTERS_FEW, "sssss", "vvv--", "", 0), "+ -");
+	ck_assert_str_eq(plan_for(VOTERS_MANY, "sssss", "vvv--", "", 0), "+e -");
+	ck_assert_str_eq(plan_for(VOTERS_MANY, "sssss", "vvv-v", "", 0), "+d -");
+	ck_assert_str_eq(plan_for(VOTERS_MANY, "ssssss", "vvvvv-", "", 0), "+ -");
+	ck_assert_str_eq(plan_for(VOTERS_MANY, "rsssss", "qvvvv-", "", 0), "+f -a");
+}
+
+TEST(takes_no_vote_from_a_server)
+{
+	ck_assert_str_eq(plan_for(VOTERS_FEW, "sssss", "vvvvv", "", 0), "+ -");
 }
 
 TEST(grows_to_three_with_servers_only)
