@@ -113,12 +113,16 @@ check-containers: everything $(TEST_TOOLS)
 check-site-mutants: everything $(TEST_TOOLS)
 	@O=$(O) sh tests/integration/site/mutate.sh
 
-# The same story, from nodes and programs of the last release without servers on.
+# The same story, from the last release without servers on, and from the last without a record.
 RELEASED := d30578d4
+UNRECORDED := f218aac6
 check-upgrade: everything $(TEST_TOOLS)
 	@MAKE='$(MAKE)' sh scripts/build-release.sh $(RELEASED) $(O)/released/$(RELEASED)
 	@O=$(O) RELEASED=$(abspath $(O))/released/$(RELEASED)/build VERBOSE=1 \
 		TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/upgrade.bats
+	@MAKE='$(MAKE)' sh scripts/build-release.sh $(UNRECORDED) $(O)/released/$(UNRECORDED)
+	@O=$(O) RELEASED=$(abspath $(O))/released/$(UNRECORDED)/build VERBOSE=1 \
+		TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/upgrade_servers.bats
 
 # Random changes of an application: 100 on celldb, and 30 on each other ENGINE. STEPS and SEED
 # choose others.
@@ -131,7 +135,6 @@ check-changes: everything $(TEST_TOOLS)
 	done
 
 # CHANGES='8 22' takes only those. The upgrade begins at the last release without a record.
-UNRECORDED := f218aac6
 check-year: everything $(TEST_TOOLS)
 	@MAKE='$(MAKE)' sh scripts/build-release.sh $(UNRECORDED) $(O)/released/$(UNRECORDED)
 	@O=$(O) RELEASED=$(abspath $(O))/released/$(UNRECORDED)/build VERBOSE=1 \
