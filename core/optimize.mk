@@ -9,13 +9,14 @@ SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
 SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed main partition pg/conf restored upgrade \
 	rpc/query_declared rpc/reseal rpc/triggers rpc/twophase rpc/violation sql/view))
-SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c \
-	$(patsubst %,cells/nucleus/%.c,checks main majority* server) \
-	$(patsubst %,cells/nucleus/agent/%.c,admit declare erase files own_files retain rules* witness))
+SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c)
 SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks store store_text \
 	clocks dial listen membership nearby rpc server twin discovery/announce discovery/multicast \
 	discovery/reach federation/listing nat/rpc nat/settings \
 	roster/exchange roster/record roster/servers roster/token roster/vote)
+# Of the nucleus, only these choose the node and the instance for a call.
+NUCLEUS_FAST := $(patsubst %,cells/nucleus/%.c,resolve agent/pick agent/route directory/find directory/order)
+SMALL_SOURCES += $(filter-out $(NUCLEUS_FAST) cells/nucleus/cmd%,$(wildcard cells/nucleus/*.c cells/nucleus/*/*.c))
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These wait for the disk, and libraries do their hashing and packing.
@@ -30,7 +31,8 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb database deploy gateway \
-	gateway_alarms mesh postgres secret)
+	gateway_alarms locator majority mesh postgres record registry secret telemetry vivaldi witness \
+	$(filter ops_%,$(PROTOS)))
 # Its requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o
 # The program in another language takes far longer than these.
@@ -44,9 +46,9 @@ QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c
 	$(patsubst %,core/commands/%/*.c,project cell/app cell/remote cell/scaffold) \
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
-QUICK_PROTOS := %_admin %_marks ops ops_% auth bft clocks codegen consensus \
-	figures http issue locator logs macro mail ml move oidc payment \
-	registry security security_keys shard signup split sqlite telemetry upkeep
+QUICK_PROTOS := %_admin %_marks ops auth bft clocks codegen consensus \
+	figures http issue logs macro mail ml move oidc payment \
+	security security_keys shard signup split sqlite upkeep
 QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
 	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))
 
