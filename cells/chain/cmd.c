@@ -7,6 +7,7 @@
 #include <cell/internal/command_arena.h>
 #include <cell/internal/command_audit.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/override.h>
 #include <cell/internal/text.h>
 
 struct options {
@@ -269,9 +270,13 @@ static int change(struct command *command, enum chain_action action,
 		return err;
 	if (action == CHAIN_ACTION_CANCEL)
 		return cmd_list(command, &(struct chain_query){ .reference = order.subject });
-	if (action == CHAIN_ACTION_REMOVE)
+	if (action == CHAIN_ACTION_REMOVE) {
 		err = cmd_allow(command, "");
-	return err ?: cmd_accounts(command);
+		if (err)
+			return err;
+		override_share(command, "chain", false);
+	}
+	return cmd_accounts(command);
 }
 
 /* Keys that are typed in the wrong place must not get into the audit trail. */
@@ -311,7 +316,7 @@ static int act(struct command *command, const struct options *options, char **ar
 	if (verb == &contract_verb)
 		return contract_set(command, options);
 	if (verb == &allow_verb)
-		return cmd_allow(command, "") ?: cmd_accounts(command);
+		return cmd_allow(command, "") ?: override_resume(command, "chain") ?: cmd_accounts(command);
 	return list(command, options);
 }
 

@@ -1,4 +1,4 @@
-/* The mesh has the accounts, but each node opens its own sandbox for their servers. */
+/* The mesh has the accounts, and the servers share the right to reach their hosts. */
 #include "cmd.h"
 
 #include <cell/cell.h>
@@ -7,7 +7,6 @@
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
-#include <core.cell.h>
 
 int cmd_check_url(struct command *command, const char *url)
 {
@@ -48,7 +47,6 @@ int cmd_set(struct command *command, const struct chain_account *account)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), WAIT_MS);
 	const char *plain = text_after(account->url, "http://");
-	struct core_servers servers;
 	int err = cmd_allow(command, account->url);
 
 	if (err)
@@ -59,12 +57,14 @@ int cmd_set(struct command *command, const struct chain_account *account)
 		return cmd_allow(command, "")
 			       ?: command_fail(command, why.code, "%s", why.text);
 	}
-	err = cmd_allow(command, "") ?: cmd_accounts(command);
+	err = cmd_allow(command, "");
+	if (err)
+		return err;
+	override_share(command, "chain", *account->url);
+	err = cmd_accounts(command);
 	if (plain && !server_is_local(plain))
 		command_note(
 			command,
 			"with http://, anybody on the network can forge the server's answers");
-	if (*account->url && core_get_servers(call, &servers) == 0 && servers.n_nodes > 1)
-		command_note(command, "on each other node, run: cell chain allow");
 	return err;
 }

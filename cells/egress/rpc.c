@@ -4,8 +4,10 @@
 #include "core.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/mesh_setting.h>
 #include <stdlib.h>
 
 #define MIB ((uint64_t)1 << 20)
@@ -48,6 +50,25 @@ void egress_deinit(struct egress *egress)
 	}
 }
 
+/* Replace HOSTS with those that the servers share for CELL, if this node follows them. */
+static int shared_hosts_take(struct cell_call *call, const char *cell,
+			     struct core_hosts *hosts)
+{
+	struct config_setting setting;
+	char *words, *word;
+	int err = mesh_setting_get(call, cell, "", &setting);
+
+	if (err || !setting.serial)
+		return err;
+	words = cell_arena_strdup(cell_arena(call), setting.used);
+	if (!words)
+		return no_memory(cell_error_slot(call), "the hosts of %s", cell);
+	*hosts = (struct core_hosts){ 0 };
+	while (!err && (word = strtok_r(words, " ", &words)))
+		err = cell_append(call, hosts->n_hosts, hosts->hosts, word);
+	return err;
+}
+
 /* cellcore is asked each time, so a changed manifest counts at once. */
 static int rules_ask(struct cell_call *call, struct rules *ret_rules)
 {
@@ -64,9 +85,12 @@ static int rules_ask(struct cell_call *call, struct rules *ret_rules)
 				     &(struct core_hosts_request){ peer->cell,
 								   peer->instance },
 				     &hosts);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err, "asking cellcore for the hosts");
+	if (facts_have(facts_of_caller(call), "settings", "kind", "hosts"))
+		err = shared_hosts_take(call, facts_of_caller(call)->name, &hosts);
 	*ret_rules = (struct rules){ peer->is_outside, hosts.hosts, hosts.n_hosts };
-	return err ? cell_wrap(cell_error_slot(call), err, "asking cellcore for the hosts")
-		   : 0;
+	return err;
 }
 
 static int take(struct exchange *exchange, const uint8_t *bytes, size_t len)

@@ -1,5 +1,4 @@
-/* cell influx server and allow. The mesh has the setting, but each node opens its own
- * sandbox. */
+/* cell influx server and allow. The servers share the right to reach the host. */
 #include "cmd.h"
 
 #include <cell/internal/command_arena.h>
@@ -7,7 +6,6 @@
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
-#include <core.cell.h>
 
 #define OVERRIDE                                                                             \
 	"; Written by `cell influx`.\n[sandbox]\nhosts = %s %s\n" OVERRIDE_PRIVATE_HOSTS
@@ -58,7 +56,6 @@ static int hosts_allow(struct command *command, const char *url, const char *oth
 static void next_steps_note(struct command *command, const char *url)
 {
 	const char *plain = text_after(url, "http://");
-	struct core_servers servers;
 
 	command_note(command, "points go to %s; those that are stored elsewhere do not move",
 		     *url ? url : "the table");
@@ -66,9 +63,6 @@ static void next_steps_note(struct command *command, const char *url)
 		command_note(
 			command,
 			"warning: with http://, points and the password cross the network in the clear");
-	if (*url && core_get_servers(command_call(command), &servers) == 0 &&
-	    servers.n_nodes > 1)
-		command_note(command, "on each other node, run: cell influx allow");
 }
 
 /* Points go to the old server while the cell tries the new one. */
@@ -91,6 +85,7 @@ static int server_set(struct command *command, const struct influx_server *serve
 	err = hosts_allow(command, server->url, "");
 	if (err)
 		return err;
+	override_share(command, INFLUX_CELL, *server->url);
 	if (command->is_json)
 		return show_reply(command, &influx_server_type, server, &settings);
 	next_steps_note(command, server->url);
@@ -128,7 +123,7 @@ int cmd_allow(struct command *command)
 	struct cell_call *call = command_call(command);
 	struct influx_server server;
 	const int err = influx_admin_get_server(call, &server)
-				?: hosts_allow(command, server.url, "");
+				?: hosts_allow(command, server.url, "") ?: override_resume(command, INFLUX_CELL);
 
 	if (!err)
 		command_note(command, "this node may reach %s",

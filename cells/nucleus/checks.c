@@ -378,6 +378,8 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 	if (err)
 		return err;
 	cluster_check(&checks, nucleus);
+	if (nucleus->server.is_server)
+		config_check(&checks, nucleus);
 	disk_check(&checks);
 	backup_check(&checks, nucleus->server.is_server);
 	return checks.err;

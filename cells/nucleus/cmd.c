@@ -51,6 +51,8 @@ static const struct opts_example examples[] = {
 
 static const struct opts_command table = {
 	.name = "cell nucleus",
+	.commands = settings_verbs,
+	.stands_alone = true,
 	.summary = "show what this node knows of the mesh",
 	.examples = examples,
 	.has_json = true,
@@ -112,6 +114,8 @@ static int nucleus_main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, NULL))
 		return command.exit_code;
+	if (command.opts.command != &table)
+		return command_end(&command, settings_run(&command));
 	err = explain(&command, nucleus_nodes(command_call(&command), &list));
 	if (err)
 		return command_end(&command, err);

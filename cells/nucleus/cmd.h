@@ -10,6 +10,10 @@
 int topology_main(int argc, char **argv);
 int discover_main(int argc, char **argv);
 
+/* The verbs of `cell nucleus` for shared settings. The list ends with NULL. */
+extern const struct opts_command *const settings_verbs[];
+int settings_run(struct command *command);
+
 enum out_style health_style(enum nucleus_health health);
 const char *state_name(enum nucleus_node_state state);
 enum out_style state_style(enum nucleus_node_state state);
@@ -23,5 +27,6 @@ const char *rtt_text(char out[OUT_NUMBER_SIZE], uint32_t rtt_us);
 /* The labels and capabilities of ENTRY in one line. */
 const char *what_text(const struct nucleus_entry *entry, char *out, size_t size);
 
-/* `cell discover --watch`: what matches QUERY, and what becomes of it, until the user ends it. */
+/* `cell discover --watch`: what matches QUERY, and what becomes of it, until the user ends
+ * it. */
 int discover_watch(struct command *command, struct nucleus_query *query);

@@ -35,5 +35,10 @@ static void on_ready(struct nucleus *nucleus, const char *cell)
 		cluster_ready(nucleus);
 }
 
-const struct nucleus_events nucleus_events = { on_change, on_instance, on_ready,
-					       server_review };
+static void on_servers(struct nucleus *nucleus)
+{
+	server_review(nucleus);
+	config_review(nucleus);
+}
+
+const struct nucleus_events nucleus_events = { on_change, on_instance, on_ready, on_servers };

@@ -47,6 +47,8 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 	if (!err)
 		err = nucleus_checks_serve(call, nucleus);
 	if (!err)
+		err = config_serve(call, nucleus);
+	if (!err)
 		err = agent_start(nucleus, call);
 	if (!err)
 		err = witness_serve(call, &nucleus->agent);

@@ -8,6 +8,7 @@
 
 #include "agent/agent.h"
 #include "cluster.h"
+#include "config/config.h"
 #include "directory/directory.h"
 #include "server.h"
 #include "singleton.h"
@@ -57,6 +58,7 @@ struct nucleus {
 
 	struct agent agent;
 	struct cluster cluster;
+	struct config config;
 	struct server server;
 	struct singletons singletons;
 	struct peers *peers;

@@ -1,4 +1,4 @@
-nucleus_PROTOS := deploy majority witness
+nucleus_PROTOS := config deploy majority witness
 # The places where the loop, the clock and other cells are.
 nucleus_IMPURE := local peers distances cluster server singleton foreign majority
 nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon agent/witness
@@ -6,3 +6,4 @@ nucleus_VERBS := topology discover
 nucleus_MAX_KIB := 1020
 nucleus_IMPURE += checks agent/rpc agent/declare agent/retain agent/rules_running
 nucleus_IMPURE += agent/rules_starts
+nucleus_IMPURE += config/check config/copy config/rpc config/sync config/task

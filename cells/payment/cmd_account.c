@@ -1,4 +1,4 @@
-/* The mesh has the accounts, but each node opens its own sandbox for their hosts. */
+/* The mesh has the accounts, and the servers share the right to reach their hosts. */
 #include "cmd.h"
 
 #include <cell/cell.h>
@@ -7,7 +7,6 @@
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
-#include <core.cell.h>
 
 static const struct show listing = {
 	.rows = "accounts",
@@ -72,8 +71,6 @@ static int hosts_allow(struct command *command, const char *hosts)
 
 static void next_steps_note(struct command *command, const struct payment_account *account)
 {
-	struct core_servers servers;
-
 	if (!*account->url) {
 		command_note(command, "%s uses the test ledger: no money moves",
 			     account->name);
@@ -83,16 +80,10 @@ static void next_steps_note(struct command *command, const struct payment_accoun
 	if (!*account->webhook_secret)
 		command_note(command,
 			     "it has no --webhook-secret, so payment::on gets nothing");
-	if (core_get_servers(command_call(command), &servers) == 0 && servers.n_nodes > 1)
-		command_note(command, "on each other node, run: cell payment allow");
 }
 
 static int change_finish(struct command *command, const struct payment_account *account)
 {
-	const int err = hosts_allow(command, "");
-
-	if (err)
-		return err;
 	if (command->is_json)
 		return cmd_accounts(command);
 	next_steps_note(command, account);
@@ -117,6 +108,10 @@ int cmd_set(struct command *command, struct payment_account account)
 		return hosts_allow(command, "")
 			       ?: command_fail(command, why.code, "%s", why.text);
 	}
+	err = hosts_allow(command, "");
+	if (err)
+		return err;
+	override_share(command, PAYMENT_CELL, *account.url);
 	return change_finish(command, &account);
 }
 
@@ -131,10 +126,10 @@ int cmd_grant(struct command *command, const char *name, const char *cell)
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
 			"the cell payment is of an earlier release; first run: cell retire payment");
-	return err ?: change_finish(command, &account);
+	return err ?: hosts_allow(command, "") ?: change_finish(command, &account);
 }
 
 int cmd_allow(struct command *command)
 {
-	return hosts_allow(command, "") ?: cmd_accounts(command);
+	return hosts_allow(command, "") ?: override_resume(command, PAYMENT_CELL) ?: cmd_accounts(command);
 }

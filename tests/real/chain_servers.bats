@@ -45,6 +45,7 @@ is_redundant() { [[ $(cell health --mesh --redundancy) != *'chain account'* ]]; 
 	servers_at 1
 	until_so 60 cell secret share treasury
 	run ! is_redundant
+	mesh_on 2 cell nucleus refuse chain
 	mesh_on 2 sends 1
 	until_so 60 mesh_on 2 health_says 'cell chain allow'
 	for i in 1 2 3; do

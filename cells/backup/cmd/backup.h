@@ -334,6 +334,7 @@ int schedule_set(struct command *command, const struct backup_options *options,
 int schedule_show(struct command *command);
 
 /* The member of a node's backup that has its schedule. */
+#define SETTINGS_MEMBER "state/nucleus/settings"
 #define SCHEDULE_MEMBER "state/backup" SHIPPED_STATE_SUFFIX "/schedule"
 
 /*

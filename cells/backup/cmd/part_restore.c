@@ -11,6 +11,7 @@
 #include "maker.h"
 #include "mesh.h"
 
+#include "config.cell.h"
 #include "deploy.cell.h"
 #include "ops.cell.h"
 #include "secret.cell.h"
@@ -27,6 +28,8 @@
 
 /* In the state directory: what the node had before. */
 #define REPLACED ".replaced"
+
+#define SETTINGS_MAX_BYTES (4 * 1024 * 1024)
 
 struct restoring {
 	struct part *part;
@@ -429,9 +432,36 @@ static int copy_mark(struct restoring *it)
 	return saved_take(it, COPY_FILE) ?: saved_take(it, MAKER_FILE);
 }
 
+/* The saved keys in consensus do not count: no new server has seen who wrote them. */
+static int settings_restore(struct restoring *it)
+{
+	struct cell_call *call = command_call(it->command);
+	const char *path = stage_path(it, SETTINGS_MEMBER);
+	struct config_saved saved = { .is_main = is_main(it),
+				      .is_copy = json_flag(it->part->step, "is_copy") };
+	struct config_copy paused;
+	char *bytes;
+	int r;
+
+	if (!path_exists(path))
+		return 0;
+	r = path_read(path, SETTINGS_MAX_BYTES, cell_arena(call), &bytes, &saved.n_file,
+		      &it->command->error);
+	if (r < 0)
+		return r;
+	saved.file = (const uint8_t *)bytes;
+	r = config_restore(call, &saved, &paused);
+	for (size_t i = 0; r == 0 && i < paused.n_settings; i++)
+		backup_warn(
+			it->command,
+			"%s reaches no outside server; unless this is a drill, run: cell nucleus resume %s",
+			paused.settings[i].cell, paused.settings[i].cell);
+	return r;
+}
+
 static int step_whole(struct restoring *it)
 {
-	int r = copy_mark(it);
+	int r = copy_mark(it) ?: settings_restore(it);
 
 	if (r < 0)
 		return r;

@@ -254,9 +254,10 @@ static bool is_wanted(void *userdata, const char *member)
 	if (flags & TREAT_NEVER)
 		return false;
 	/* These stay in the stage, where later steps read them. */
-	if (restoring->is_part && (strcmp(member, SCHEDULE_MEMBER) == 0 ||
-				   strcmp(member, "state/" COPY_FILE) == 0 ||
-				   strcmp(member, "state/" MAKER_FILE) == 0))
+	if (restoring->is_part &&
+	    (strcmp(member, SCHEDULE_MEMBER) == 0 || strcmp(member, SETTINGS_MEMBER) == 0 ||
+	     strcmp(member, "state/" COPY_FILE) == 0 ||
+	     strcmp(member, "state/" MAKER_FILE) == 0))
 		return true;
 	return restoring->options->same_node || !(flags & TREAT_SAME_NODE);
 }

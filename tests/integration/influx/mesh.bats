@@ -28,6 +28,7 @@ teardown() {
 	until_so 60 cell health --mesh
 
 	servers_at 1
+	mesh_on 2 cell nucleus refuse influx
 	influxd_start
 	influxd_use
 	server_stop

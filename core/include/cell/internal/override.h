@@ -16,5 +16,15 @@ int override_find(struct cell_call *call, const char *name, const char **ret_pat
 int override_apply(struct cell_call *call, const char *cell, const char *path,
 		   const char *text);
 
+/*
+ * On a server, give the hosts of CELL's overrides to all servers. Without ADDS_HOST that
+ * happens only if they share them already. A failure is a note with the next step. Waits.
+ */
+struct command;
+void override_share(struct command *command, const char *cell, bool adds_host);
+
+/* On a server, let CELL reach the shared hosts again after a restore. Waits. */
+int override_resume(struct command *command, const char *cell);
+
 /* Whether SERVER, which is HOST or HOST:PORT, is on this machine. */
 bool server_is_local(const char *server);

@@ -1,0 +1,92 @@
+/* The check "settings": would a new server work as this one does? */
+#include "../nucleus.h"
+
+#include <cell/internal/facts.h>
+#include <string.h>
+
+#define CHECK "settings"
+/* `cell health` waits only a few seconds for all checks. */
+#define SYNC_MS 4000
+
+static void local_report(struct checks *checks, const struct config_setting *setting)
+{
+	const char *cell = setting->cell;
+
+	if (!setting->serial) {
+		checks_fail(
+			checks, CHECK,
+			checks_text(
+				checks,
+				"its setting of %s is not shared, so a new server lacks it",
+				cell),
+			checks_text(checks,
+				    "to give it to all servers, run: cell nucleus share %s",
+				    cell));
+		return;
+	}
+	checks_fail(
+		checks, CHECK,
+		checks_text(checks, "its setting of %s differs from the shared one", cell),
+		checks_text(
+			checks,
+			"`cell nucleus share %s` gives it to all servers; `cell nucleus follow %s` drops it; `cell nucleus refuse %s` keeps it",
+			cell, cell, cell));
+}
+
+static void setting_report(struct checks *checks, const struct config_setting *setting)
+{
+	const char *cell = setting->cell;
+
+	if (setting_is_kind(cell, "file") &&
+	    strcmp(setting->used, setting_in_force(setting)) != 0)
+		checks_unknown(checks, CHECK,
+			       checks_text(checks, "%s runs with an earlier setting", cell),
+			       checks_text(checks, "cell retire %s", cell));
+	if (setting_is_pending(setting)) {
+		local_report(checks, setting);
+	} else if (setting->is_paused && !setting->is_refused) {
+		checks_fail(
+			checks, CHECK,
+			checks_text(checks, "a restore has paused the setting of %s", cell),
+			checks_text(
+				checks,
+				"if the original mesh is gone, run: cell nucleus resume %s",
+				cell));
+	} else if (*setting_in_force(setting)) {
+		checks_add_resource(
+			checks,
+			(struct ops_resource){
+				.check = CHECK,
+				.name = checks_text(checks, "the %s setting of %s",
+						    setting->is_refused ? "own" : "shared",
+						    cell),
+				.is_here = true,
+				.needed = 1,
+				.remedy = checks_text(
+					checks,
+					"add a server, or run `cell nucleus follow %s` on one that refuses it",
+					cell),
+			});
+	}
+}
+
+void config_check(struct checks *checks, struct nucleus *nucleus)
+{
+	struct cell_call *call = checks->call;
+	struct config_copy copy;
+
+	/* A cell that has not run since its upgrade has not told what its file says. */
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+		if (setting_is_kind(it->name, "file"))
+			config_ask_cell(call, it->name);
+	copy_note_all_hosts(nucleus, call);
+	if (sync_run(nucleus, cell_within_ms(call, SYNC_MS), &(bool){ false }) < 0)
+		checks_unknown(checks, CHECK,
+			       checks_text(checks, "its settings may be behind: %s",
+					   cell_error(call)->text),
+			       "see `cell health --mesh`");
+	if (copy_read(call, &copy) < 0)
+		return;
+	for (size_t i = 0; i < copy.n_settings; i++)
+		setting_report(checks, &copy.settings[i]);
+}

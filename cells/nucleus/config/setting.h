@@ -1,0 +1,28 @@
+/* One setting of the mesh on one node: which value counts there. Pure. */
+#pragma once
+
+#include "config.cell.h"
+
+/* Whether `[settings] kind` of the shipped CELL is KIND. */
+bool setting_is_kind(const char *cell, const char *kind);
+
+/* That of CELL in COPY; else one that has no value. */
+struct config_setting setting_find(const struct config_copy *copy, const char *cell);
+
+/* Whether the node obeys its own files, and not the mesh. */
+bool setting_is_local(const struct config_setting *setting);
+
+/* Whether it does so without a refusal: the value waits to be shared. */
+bool setting_is_pending(const struct config_setting *setting);
+
+/* What the node obeys. */
+const char *setting_in_force(const struct config_setting *setting);
+
+/* The node's files say OWN now. */
+void setting_note_own(struct config_setting *setting, const char *own);
+
+/* Take the mesh's part of FROM. */
+void setting_take(struct config_setting *setting, const struct config_setting *from);
+
+/* Whether the parts that consensus has are equal. */
+bool setting_equals(const struct config_setting *a, const struct config_setting *b);

@@ -1,0 +1,152 @@
+/* Keeps the copy up to date, and brings changes to the cells. It sleeps while all agree. */
+#include "../nucleus.h"
+
+#include "core.cell.h"
+#include "ops.cell.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <string.h>
+
+#define PAUSE_MIN_MS 250
+#define PAUSE_MAX_MS 10000
+
+int config_wake_cell(struct cell_call *call, const char *cell)
+{
+	struct ops_health_report health;
+	struct core_cell_page page;
+	const int err =
+		core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
+
+	if (err || !page.n_cells || page.cells->of_user || page.cells->disabled)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	return ops_health(cell_to(call, cell, 0), &health);
+}
+
+void config_ask_cell(struct cell_call *call, const char *cell)
+{
+	struct core_cell_page page;
+
+	if (core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page) == 0 &&
+	    page.n_cells && page.cells->has_state &&
+	    page.cells->state == CORE_INSTANCE_STATE_GONE)
+		(void)config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS), cell);
+}
+
+int config_stop_cell(struct cell_call *call, const char *cell)
+{
+	const struct core_spawn_request again = { .cell = cell, .only_if_none = true };
+	struct core_instance_info instance;
+	struct core_cell_page page;
+	int err = core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
+
+	if (err || !page.n_cells || page.cells->of_user)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	if (page.cells->state == CORE_INSTANCE_STATE_STARTING)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s is starting; try again", cell);
+	if (page.cells->state != CORE_INSTANCE_STATE_READY)
+		return 0;
+	err = core_retire(call, &(struct core_retire_request){ .cell = cell }, &instance);
+	if (err || !page.cells->boot)
+		return err;
+	return core_spawn(call, &again, &instance);
+}
+
+/* The cell reads its file only when it starts. */
+static int file_apply(struct nucleus *nucleus, struct cell_call *call,
+		      const struct config_setting *before)
+{
+	struct config_setting now;
+	int err;
+
+	if (strcmp(before->used, setting_in_force(before)) == 0)
+		return 0;
+	err = config_stop_cell(call, before->cell) ?: copy_get(call, before->cell, &now);
+	if (err || strcmp(now.used, before->used) != 0)
+		return err;
+	now.used = setting_in_force(before);
+	return copy_put(nucleus, call, &now);
+}
+
+static int cells_apply(struct nucleus *nucleus, struct cell_call *call)
+{
+	struct config_copy copy;
+	int err = copy_read(call, &copy);
+
+	for (size_t i = 0; i < copy.n_settings; i++) {
+		const struct config_setting *it = &copy.settings[i];
+		int r = 0;
+
+		if (setting_is_kind(it->cell, "file"))
+			r = file_apply(nucleus, call, it);
+		else if (setting_is_kind(it->cell, "task") && it->serial)
+			r = config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS), it->cell);
+		if (r < 0)
+			err = r;
+	}
+	return err;
+}
+
+static bool has_settings(struct cell_call *call)
+{
+	struct config_copy copy;
+
+	return copy_read(call, &copy) == 0 && copy.n_settings;
+}
+
+/* Returns whether nothing is left to do. A step that fails does not hold up the next. */
+static bool review(struct nucleus *nucleus, struct cell_call *call)
+{
+	struct config *config = &nucleus->config;
+	bool is_done = false;
+
+	copy_note_all_hosts(nucleus, call);
+	if (sync_run(nucleus, call, &is_done) < 0)
+		is_done = false;
+	if (cells_apply(nucleus, call) < 0)
+		is_done = false;
+	if (config->must_tell) {
+		config->must_tell = false;
+		if (has_settings(call) && sync_tell(nucleus, call, &(size_t){ 0 }) < 0)
+			config->must_tell = true;
+	}
+	return is_done && !config->must_tell;
+}
+
+static void review_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct nucleus *nucleus = userdata;
+	struct config *config = &nucleus->config;
+	uint64_t pause_ms = 0;
+
+	cell_idle_begin(call);
+	while (!cell_call_is_cancelled(call)) {
+		bool is_done;
+
+		config->has_news = false;
+		is_done = review(nucleus, call);
+		cell_rewind(call, mark);
+		if (config->has_news)
+			continue;
+		if (is_done)
+			break;
+		pause_ms = backoff_next(pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
+		(void)condition_wait_ms(&config->news, call, pause_ms);
+	}
+	cell_idle_end(call);
+	config->has_task = false;
+}
+
+void config_review(struct nucleus *nucleus)
+{
+	struct config *config = &nucleus->config;
+
+	config->has_news = true;
+	condition_wake(&config->news);
+	if (config->has_task)
+		return;
+	config->has_task = true;
+	if (cell_spawn_task(nucleus->call, review_task, nucleus) < 0)
+		config->has_task = false;
+}

@@ -1,0 +1,39 @@
+/* For a shipped cell whose setting the servers share: see `[settings]` in cell-facts(5). */
+#pragma once
+
+#include <cell/cell.h>
+#include <config.cell.h>
+#include <core.cell.h>
+#include <string.h>
+
+/*
+ * The setting of CELL, in CALL. `used` is what this node obeys, and OWN is what its files
+ * say. It asks only this node, and waits for that. Fails only on a server: there OWN may be
+ * old.
+ */
+static inline int mesh_setting_get(struct cell_call *call, const char *cell, const char *own,
+				   struct config_setting *ret_setting)
+{
+	const struct config_setting local = {
+		.cell = cell, .value = "", .own = own, .used = own
+	};
+	struct core_node_status node;
+	struct core_servers servers;
+	int err = core_status(call, &node);
+
+	if (err)
+		return err;
+	if (strcmp(node.resolver, config_ref.cell) == 0) {
+		err = config_get(call, &local, ret_setting);
+		if (!err)
+			return 0;
+	}
+	if (err && err != CELL_UNIMPLEMENTED && core_get_servers(call, &servers) == 0 &&
+	    servers.n_nodes)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the nucleus does not tell the setting of %s; see: "
+				   "cell nucleus settings",
+				   cell);
+	*ret_setting = local;
+	return 0;
+}

@@ -1,0 +1,38 @@
+#!/usr/bin/env bats
+# New servers get the settings of the mesh: cell-servers(7).
+# shellcheck disable=SC2154 # the helpers set them
+
+load settings
+
+setup() {
+	skip_if_sanitized
+	cd "$BATS_TEST_TMPDIR" || return
+}
+teardown() {
+	stripe_stop
+	smtp_stop
+	mesh_stop
+}
+
+# works_on I
+works_on() {
+	until_so 60 pays "$1" "order$1"
+	until_so 60 mesh_on "$1" mail_to "user$1@example.org"
+	until_so 60 smtp_got "user$1@example.org"
+}
+
+@test "three servers are replaced by invitation alone: checkouts and mail go on" {
+	servers_new 1 2 3
+	stripe_use
+	smtp_start
+	smtp_use
+	works_on 1
+
+	server_replace 1 2 3 4
+	works_on 4
+	server_replace 2 4 3 5
+	server_replace 3 5 4 6
+	works_on 6
+	works_on 5
+	check_says passing
+}
