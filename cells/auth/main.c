@@ -16,10 +16,38 @@
 #include <cell/cell.h>
 #include <cell/internal/file.h>
 #include <cell/internal/health.h>
+#include <cell/internal/mesh_setting.h>
 #include <cell/internal/state.h>
+#include <cell/internal/text.h>
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>
+
+/* A comment may be in Latin-1, but a message takes only UTF-8. */
+static void text_make_utf8(char *text)
+{
+	for (const char *end = text + strlen(text); text < end;) {
+		const size_t n = utf8_read(text, (size_t)(end - text), NULL);
+
+		if (!n)
+			*text = '?';
+		text += n ?: 1;
+	}
+}
+
+/* On a server, the file that the servers share may take the place of OWN. */
+static int shared_conf_take(struct conf *conf, struct cell_call *call, char *own)
+{
+	struct config_setting setting;
+	int err;
+
+	text_make_utf8(own);
+	err = mesh_setting_get(call, "auth", own, &setting);
+	if (err || strcmp(setting.used, own) == 0)
+		return err;
+	return conf_parse(conf, cell_arena(call), "the shared " CONF_FILE, setting.used,
+			  strlen(setting.used), cell_error_slot(call));
+}
 
 static int conf_load(struct conf *conf, struct cell_call *call)
 {
@@ -37,7 +65,9 @@ static int conf_load(struct conf *conf, struct cell_call *call)
 	if (len < 0)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s: %s",
 				   path ?: CONF_FILE, strerror((int)-len));
-	return conf_parse(conf, arena, path, text, (size_t)len, cell_error_slot(call));
+	text[len] = '\0';
+	return conf_parse(conf, arena, path, text, (size_t)len, cell_error_slot(call))
+		       ?: shared_conf_take(conf, call, text);
 }
 
 static void on_health(struct cell_call *call, void *userdata)

@@ -4,6 +4,7 @@
 
 load settings
 
+setup_file() { club_build; }
 setup() {
 	skip_if_sanitized
 	cd "$BATS_TEST_TMPDIR" || return
@@ -19,13 +20,19 @@ works_on() {
 	until_so 60 pays "$1" "order$1"
 	until_so 60 mesh_on "$1" mail_to "user$1@example.org"
 	until_so 60 smtp_got "user$1@example.org"
+	mesh_on "$1" club_run
+	until_so 60 gives "$1" editor
+	denies "$1" admin
 }
 
-@test "three servers are replaced by invitation alone: checkouts and mail go on" {
+@test "three servers are replaced by invitation alone: checkouts, mail and roles go on" {
 	servers_new 1 2 3
 	stripe_use
 	smtp_start
 	smtp_use
+	for i in 1 2 3; do
+		roles_write $i editor
+	done
 	works_on 1
 
 	server_replace 1 2 3 4

@@ -1,0 +1,134 @@
+#!/usr/bin/env bats
+# The settings that servers share: cell-servers(7).
+# shellcheck disable=SC2154 # the helpers set them
+
+load settings
+
+setup_file() { club_build; }
+setup() {
+	skip_if_sanitized
+	cd "$BATS_TEST_TMPDIR" || return
+}
+teardown() {
+	stripe_stop
+	mesh_stop
+}
+
+clubs_run() {
+	local i
+	for i; do
+		mesh_on "$i" club_run
+	done
+}
+
+key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
+
+@test "roles that differ stay local until they are shared, and a server may refuse them" {
+	servers_new 1 2 3
+	roles_write 1 'editor admin'
+	roles_write 2 editor
+	# No auth has run yet.
+	check_says '"result":"failed"'
+	check_says 'cell nucleus share auth'
+	clubs_run 1 2 3
+	until_so 60 gives 1 admin
+	denies 2 admin
+	denies 3 editor
+
+	mesh_on 2 cell nucleus share auth
+	until_so 60 gives 3 editor
+	denies 3 admin
+	gives 1 admin
+	check_says 'differs from the shared one'
+	cell nucleus follow auth
+	until_so 60 denies 1 admin
+	check_says passing
+
+	# The old files of 1 and 2 give nothing now.
+	roles_write 3 reader
+	mesh_on 3 cell nucleus share auth
+	until_so 60 gives 2 reader
+	denies 2 editor
+	until_so 60 denies 1 editor
+
+	mesh_on 2 cell nucleus refuse auth
+	until_so 60 denies 2 reader
+	gives 2 editor
+	check_says 'the own setting of auth'
+}
+
+@test "a server starts from its copy, and takes the changes that it has missed" {
+	servers_new 1 2 3
+	for i in 1 2 3; do
+		mesh_on $i auth_conf '[auth]\ntables = local'
+	done
+	clubs_run 1 3
+	denies 1 editor
+	until_so 60 prints shared state_of 3 auth
+	mesh_down 3
+	auth_conf '[auth]\ntables = local\n[issue]\nclub = editor'
+	cell nucleus share auth
+	mesh_down 1
+	mesh_again 3
+	until_so 60 mesh_on 3 club_run
+	until_so 60 gives 3 editor
+
+	mesh_down 2
+	mesh_down 3
+	mesh_again 3
+	until_so 60 mesh_on 3 club_run
+	gives 3 editor
+}
+
+@test "a plain member gets no setting, and what it writes into consensus counts nowhere" {
+	servers_new 1 2
+	auth_conf '# Latin-1: caf\xe9\n[issue]\nclub = editor'
+	cell nucleus share auth
+
+	mesh_up 4
+	mesh_join 4
+	protoc -I"$CELL_TOP/proto" --encode=cell.config.v1.Setting config.proto >forged \
+		<<<'cell: "auth" serial: 999999 value: "[issue]\nclub = master\n"'
+	until_so 60 mesh_on 4 cell consensus put cell.settings/auth --file forged
+	key_has auth master
+	run ! mesh_on 4 cell nucleus share auth
+	[[ $output == *'no setting of its own'* ]]
+	clubs_run 4
+	denies 4 editor
+
+	mesh_up 3
+	servers_join 3
+	clubs_run 3
+	until_so 60 gives 3 editor
+	denies 3 master
+	key_has auth editor
+}
+
+@test "a restored copy has the settings, and reaches no outside server until it is told to" {
+	servers_new 1 2
+	stripe_use
+	roles_write 1 'editor admin'
+	cell nucleus share auth
+	roles_write 2 editor
+	mesh_on 2 cell nucleus share auth
+	cell -q backup --mesh --every 1h backups
+	until_so 90 compgen -G 'backups/*.tar'
+	mv backups/*.tar mesh.tar
+	servers_lose 1 2
+
+	servers_new 3 4 5
+	run -0 cell restore mesh.tar
+	[[ $output == *'cell nucleus resume payment'* ]]
+	[[ $output == *'the backup schedule is paused'* ]]
+	clubs_run 3 5
+	for i in 3 5; do
+		until_so 60 gives $i editor
+		denies $i admin
+		run ! pays $i "early$i"
+	done
+	[ ! -s posts ]
+	check_says 'a restore has paused'
+	cell nucleus resume payment
+	until_so 60 pays 5 late
+	run ! compgen -G 'backups/*.tar'
+}
