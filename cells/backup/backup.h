@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #define PRINTED_MAX_BYTES 4096
+#define SCHEDULE_FILE     "schedule"
 
 struct backups {
 	struct cell_call *root;
@@ -25,6 +26,10 @@ struct backups {
 	bool is_running;
 	uint64_t began_ms;            /* of the last backup, since 1970 */
 	struct cell_error file_error; /* of reading or writing the schedule */
+
+	/* successor.c */
+	struct task_lock reviewing;
+	bool has_review_task, wants_review;
 };
 
 /* ---- program.c ---- */
@@ -64,6 +69,8 @@ int session_serve(struct cell_call *call, void *userdata, struct backup_step_sou
 
 /* Read the schedule, and start the task that follows it. */
 int schedule_start(struct backups *self, struct cell_call *call);
+int schedule_put(struct backups *self, struct cell_call *call,
+		 const struct backup_schedule *in);
 int schedule_set(struct cell_call *call, void *self, const struct backup_schedule *in);
 int schedule_get(struct cell_call *call, void *self, struct backup_schedule *out);
 
@@ -72,3 +79,15 @@ int schedule_report(struct cell_call *call, void *self, struct ops_check_report 
 
 /* What the health is to say, in CALL; or NULL. Never waits. */
 const char *schedule_trouble(const struct backups *self, struct cell_call *call);
+
+/* ---- successor.c: the schedule of the mesh outlasts the server that runs it ---- */
+
+/* Share this node's schedule, or take over that of a former server. Never waits. */
+void successor_review_soon(struct backups *self);
+
+/* schedule_set(), and then such a review. */
+int successor_set(struct cell_call *call, void *self, const struct backup_schedule *in);
+
+struct core_servers;
+void successor_check(struct backups *self, struct checks *checks,
+		     const struct core_servers *servers);

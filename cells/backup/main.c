@@ -1,6 +1,8 @@
 /* backup: runs `cell backup` on a schedule, and for other servers. See cell-backup(8). */
 #include "backup.h"
 
+#include "core.cell.h"
+
 #include <cell/internal/health.h>
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
@@ -20,6 +22,8 @@ static void on_health(struct cell_call *call, void *self)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 
+	/* The nucleus asks when the servers or their settings have changed. */
+	successor_review_soon(self);
 	if (is_restoring(self))
 		cell_set_health(call,
 				"a restore is not finished, so the front door is shut; "
@@ -29,14 +33,26 @@ static void on_health(struct cell_call *call, void *self)
 	cell_rewind(call, mark);
 }
 
+static int report(struct cell_call *call, void *self, struct ops_check_report *out)
+{
+	struct checks checks = { .call = call, .out = out };
+	struct core_servers servers;
+	const int err = schedule_report(call, self, out);
+
+	if (err || core_get_servers(call, &servers) < 0 || !servers.n_nodes)
+		return err;
+	successor_check(self, &checks, &servers);
+	return checks.err;
+}
+
 static int serve(struct backups *self, struct cell_call *call)
 {
 	static const struct backup_handlers handlers = {
 		.session = session_serve,
-		.set_schedule = schedule_set,
+		.set_schedule = successor_set,
 		.get_schedule = schedule_get,
 	};
-	static const struct ops_checks_handlers checks = { .report = schedule_report };
+	static const struct ops_checks_handlers checks = { .report = report };
 	int err;
 
 	if (!self->folder)
@@ -55,6 +71,7 @@ static int serve(struct backups *self, struct cell_call *call)
 	if (err)
 		return err;
 	health_on_ask(call, on_health, self);
+	successor_review_soon(self);
 	return cell_loop_run(call);
 }
 

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <time.h>
 
-#define FILE_NAME      "schedule"
+#define FILE_NAME      SCHEDULE_FILE
 #define FILE_MAX_BYTES (1024 * 1024)
 #define EVERY_MIN_MS   1000
 /* A failed backup is tried again so soon, unless the schedule is quicker. */
@@ -73,7 +73,8 @@ static int owner_check(struct cell_call *call)
 			   "only the node's owner may see or change its schedule");
 }
 
-int schedule_set(struct cell_call *call, void *userdata, const struct backup_schedule *in)
+int schedule_put(struct backups *self, struct cell_call *call,
+		 const struct backup_schedule *in)
 {
 	const struct backup_schedule schedule = {
 		.every_ms = in->every_ms,
@@ -82,11 +83,8 @@ int schedule_set(struct cell_call *call, void *userdata, const struct backup_sch
 	};
 	const struct cell_bytes bytes =
 		message_encode(cell_arena(call), &backup_schedule_type, &schedule);
-	struct backups *self = userdata;
-	int err = owner_check(call);
+	int err;
 
-	if (err)
-		return err;
 	if (in->every_ms && in->every_ms < EVERY_MIN_MS)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "the time between backups must be 1s or more");
@@ -105,6 +103,11 @@ int schedule_set(struct cell_call *call, void *userdata, const struct backup_sch
 	self->n_changes++;
 	condition_wake(&self->changed);
 	return 0;
+}
+
+int schedule_set(struct cell_call *call, void *self, const struct backup_schedule *in)
+{
+	return owner_check(call) ?: schedule_put(self, call, in);
 }
 
 /* The start of the names that the schedule's backups get. */

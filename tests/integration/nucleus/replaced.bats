@@ -15,6 +15,17 @@ teardown() {
 	mesh_stop
 }
 
+# A server that still runs has made a whole backup.
+is_backed_up() {
+	local i
+	for i in "${!home[@]}"; do
+		! compgen -G "backups/${name[i]}.mesh-*.tar" || return 0
+	done
+	return 1
+}
+
+backup_await() { until_so 90 is_backed_up; }
+
 # works_on I
 works_on() {
 	until_so 60 pays "$1" "order$1"
@@ -25,7 +36,7 @@ works_on() {
 	denies "$1" admin
 }
 
-@test "three servers are replaced by invitation alone: checkouts, mail and roles go on" {
+@test "three servers are replaced by invitation alone: checkouts, mail, roles and backups go on" {
 	servers_new 1 2 3
 	stripe_use
 	smtp_start
@@ -34,7 +45,10 @@ works_on() {
 		roles_write $i editor
 	done
 	works_on 1
+	cell -q backup --mesh --every 1h backups
+	backup_await
 
+	before_invitation=backup_await
 	server_replace 1 2 3 4
 	works_on 4
 	server_replace 2 4 3 5

@@ -21,6 +21,11 @@ clubs_run() {
 	done
 }
 
+# runner_on I: the server that makes the backups, as node I knows
+runner_on() {
+	mesh_on "$1" cell nucleus settings --json | jq -r '.settings[] | select(.cell == "backup").value'
+}
+
 key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 
 @test "roles that differ stay local until they are shared, and a server may refuse them" {
@@ -84,6 +89,10 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	servers_new 1 2
 	auth_conf '# Latin-1: caf\xe9\n[issue]\nclub = editor'
 	cell nucleus share auth
+	cell -q backup --mesh --every 1h --pipe 'PASSWORD=sesame cat >/dev/null'
+	until_so 60 prints "${name[1]}" runner_on 2
+	key_has backup "${name[1]}"
+	run ! key_has backup sesame
 
 	mesh_up 4
 	mesh_join 4
@@ -125,10 +134,19 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 		until_so 60 gives $i editor
 		denies $i admin
 		run ! pays $i "early$i"
+		[ -z "$(runner_on $i)" ]
 	done
 	[ ! -s posts ]
 	check_says 'a restore has paused'
 	cell nucleus resume payment
 	until_so 60 pays 5 late
 	run ! compgen -G 'backups/*.tar'
+}
+
+@test "a schedule that its server ends is not taken over" {
+	servers_new 1 2
+	cell -q backup --mesh --every 1h backups
+	until_so 60 prints "${name[1]}" runner_on 2
+	cell -q backup --every 0
+	until_so 60 prints '' runner_on 2
 }
