@@ -42,7 +42,7 @@ static int report(struct cell_call *call, void *self, struct ops_check_report *o
 	if (err || core_get_servers(call, &servers) < 0 || !servers.n_nodes)
 		return err;
 	successor_check(self, &checks, &servers);
-	return checks.err;
+	return local_files_check(&checks) ?: checks.err;
 }
 
 static int serve(struct backups *self, struct cell_call *call)

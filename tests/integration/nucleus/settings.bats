@@ -150,3 +150,13 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	cell -q backup --every 0
 	until_so 60 prints '' runner_on 2
 }
+
+@test "a settings file that only one server has fails the check" {
+	servers_new 1 2
+	check_says passing
+	mkdir "${home[1]}/state/auth" "${home[2]}/state/auth"
+	touch "${home[1]}/state/auth/oidc.conf"
+	check_says "the file oidc.conf is only on ${name[1]}"
+	cp "${home[1]}/state/auth/oidc.conf" "${home[2]}/state/auth"
+	until_so 60 check_says passing
+}
