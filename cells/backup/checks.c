@@ -175,6 +175,7 @@ static void uploads_add(const struct backups *self, struct checks *checks)
 
 int backups_report(struct cell_call *call, void *self, struct ops_check_report *out)
 {
+	struct core_servers servers;
 	const char *trouble;
 	struct checks checks;
 	int err = checks_begin(&checks, call, out);
@@ -191,5 +192,8 @@ int backups_report(struct cell_call *call, void *self, struct ops_check_report *
 	record_check(self, &checks, LAST_OF_MESH);
 	servers_check(self, &checks);
 	uploads_add(self, &checks);
-	return checks.err;
+	if (core_get_servers(call, &servers) < 0 || !servers.n_nodes)
+		return checks.err;
+	successor_check(self, &checks, &servers);
+	return local_files_check(&checks) ?: checks.err;
 }

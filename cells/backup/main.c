@@ -20,6 +20,8 @@ static void on_health(struct cell_call *call, void *self)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 
+	/* The nucleus asks when the servers or their settings have changed. */
+	successor_review_soon(self);
 	if (is_restoring(self))
 		cell_set_health(call,
 				"a restore is not finished, so the front door is shut; "
@@ -33,7 +35,7 @@ static int serve(struct backups *self, struct cell_call *call)
 {
 	static const struct backup_handlers handlers = {
 		.session = session_serve,
-		.set_schedule = schedule_set,
+		.set_schedule = successor_set,
 		.get_schedule = schedule_get,
 	};
 	static const struct ops_checks_handlers checks = { .report = backups_report };
@@ -55,6 +57,7 @@ static int serve(struct backups *self, struct cell_call *call)
 	if (err)
 		return err;
 	health_on_ask(call, on_health, self);
+	successor_review_soon(self);
 	return cell_loop_run(call);
 }
 
