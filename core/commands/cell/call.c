@@ -1,4 +1,5 @@
 /* cell call: one method of a running cell, by its live schema, with JSON. */
+#include "cli/offer.h"
 #include "cli/input.h"
 
 #include "ops.cell.h"
@@ -84,6 +85,7 @@ static const struct opts_command table = {
 	.options = options,
 	.arguments = arguments,
 	.has_json = true,
+	.offer = offer_schema,
 };
 
 /* One call in the making. */

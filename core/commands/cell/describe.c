@@ -1,4 +1,5 @@
 /* cell describe: what a running cell serves, from its own schema. */
+#include "cli/offer.h"
 #include "schema/print.h"
 
 #include <cell/cell.h>
@@ -40,6 +41,7 @@ static const struct opts_command table = {
 	.options = options,
 	.arguments = arguments,
 	.has_json = true,
+	.offer = offer_schema,
 };
 
 /* ---- which cells ------------------------------------------------------------------------

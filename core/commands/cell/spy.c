@@ -1,4 +1,5 @@
 /* cell spy: the calls of a cell as they pass, decoded. */
+#include "cli/offer.h"
 #include "schema/tapped.h"
 
 #include "ops.cell.h"
@@ -69,6 +70,7 @@ static const struct opts_command table = {
 	.options = options,
 	.arguments = arguments,
 	.has_json = true,
+	.offer = offer_schema,
 };
 
 /* A call whose end has not been seen. */
@@ -315,8 +317,8 @@ static void on_item(struct tap *tap, const struct ops_tap_frame *frame,
 	if (call)
 		*(frame->outgoing ? &call->items_out : &call->items_in) += 1;
 	e.reply = tapped_body(frame, !method           ? NULL
-				   : frame->outgoing ? method->out
-						     : method->in);
+				     : frame->outgoing ? method->out
+						       : method->in);
 	event_emit(tap, &e);
 	json_decref(e.reply);
 }

@@ -44,8 +44,8 @@ static void offer_nodes(struct cell_call *call, const char *typed, FILE *file)
 	(void)nucleus_discover_end(&found);
 }
 
-static void offer_schema(struct cell_call *call, const char *cell, bool with_types,
-			 FILE *file)
+static void schema_print_words(struct cell_call *call, const char *cell, bool with_types,
+			       FILE *file)
 {
 	struct schema *schema = NULL;
 	char name[128];
@@ -74,28 +74,39 @@ static void offer_schema(struct cell_call *call, const char *cell, bool with_typ
 	schema_release(schema);
 }
 
+void offer_schema(void *, enum opts_words words, char **args, size_t n_args, FILE *file)
+{
+	struct cell_call *root;
+
+	if (!n_args)
+		return;
+	root = cell_open("cell-complete");
+	schema_print_words(cell_within_ms(root, OFFER_TIMEOUT_MS), args[0],
+			   words == OPTS_TYPE, file);
+	cell_close(root);
+}
+
 void offer_words(void *userdata, enum opts_words words, char **args, size_t n_args,
 		 FILE *file)
 {
 	const struct opts_command *command = userdata;
 	struct cell_call *root, *call;
 
-	if (words == OPTS_OWN && command->offer)
+	if (command->offer &&
+	    (words == OPTS_OWN || words == OPTS_METHOD || words == OPTS_TYPE))
 		command->offer(NULL, words, args, n_args, file);
 	/* Files are the shell's own business: it knows about tildes and quotes. */
 	if (words == OPTS_FILE || words == OPTS_FOLDER)
 		fprintf(file, ":%s\n", words == OPTS_FILE ? "files" : "folders");
 	if (words == OPTS_VERB)
 		verbs_offer(file);
-	if (words != OPTS_CELL && words != OPTS_METHOD && words != OPTS_TYPE)
+	if (words != OPTS_CELL)
 		return;
 	root = cell_open("cell-complete");
 	call = cell_within_ms(root, OFFER_TIMEOUT_MS);
-	if (words != OPTS_CELL && n_args)
-		offer_schema(call, args[0], words == OPTS_TYPE, file);
-	else if (words == OPTS_CELL && args[n_args] && strchr(args[n_args], '@'))
+	if (args[n_args] && strchr(args[n_args], '@'))
 		offer_nodes(call, args[n_args], file);
-	else if (words == OPTS_CELL)
+	else
 		offer_cells(call, file);
 	cell_close(root);
 }
