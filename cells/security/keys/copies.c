@@ -43,7 +43,7 @@ static int join_try(struct cell_call *call, struct keys *keys)
 
 	peers_walk(peer, keys) {
 		n_read += peer->votes && peer->is_caught_up;
-		n_joined += peer->votes && peer->is_caught_up && peer->has_joined;
+		n_joined += peer->votes && peer->is_caught_up && peer_counts(peer);
 	}
 	if (has_joined) {
 		if (n_read == keys->n_voters || n_joined + keys->votes > keys->n_voters / 2)
@@ -161,6 +161,7 @@ static int exchange(struct cell_call *call, void *self, const struct keys_offer 
 			err = page_add(call, out, &history->records[k]);
 	}
 	out->has_joined = copies_has_joined(keys);
+	out->has_no_vote = !keys->votes;
 	return err;
 }
 
@@ -203,6 +204,7 @@ static int pull(struct cell_call *call, void *self, const struct keys_pull_reque
 		member_wake(&peer->member);
 	err = page_fill(call, &keys->store, in, out);
 	out->has_joined = copies_has_joined(keys);
+	out->has_no_vote = !keys->votes;
 	return err;
 }
 

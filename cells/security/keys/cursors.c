@@ -68,7 +68,7 @@ static int save(struct cell_call *call, struct keys *keys)
 	const struct personal_cursor own = store_cursor(&keys->store, keys->store.n_slots);
 	struct keys_cursors saved = { .node = keys->membership.node,
 				      .own = &own,
-				      .has_joined = keys->has_joined };
+				      .has_joined = keys->has_joined && keys->votes };
 	struct peer *peer;
 	struct file file;
 	int err;

@@ -4,7 +4,8 @@
  *
  * When one voter leaves, each new majority still shares a node with each old one. When two
  * leave, that no longer holds. So this node reads a majority after each (copies.c). If it has
- * missed that, it must join again, like a new one.
+ * missed that, it must join again, like a new one. So must a replica that gets a vote, since
+ * no majority has waited for it.
  */
 #include "state.h"
 
@@ -18,21 +19,23 @@ static void peer_init(struct member *member)
 }
 
 /* Only a pull that begins after this counts. */
-static void departure_note(struct peer *gone)
+static void pulls_restart(struct keys *keys)
 {
 	struct peer *peer;
 
-	gone->has_left = true;
-	gone->keys->n_resets++;
-	peers_walk(peer, gone->keys)
+	keys->n_resets++;
+	peers_walk(peer, keys)
 		peer->is_caught_up = false;
+	copies_update(keys);
 }
 
 /* It may be another machine now, or have another part. */
 static void peer_reset(struct peer *peer, bool votes)
 {
-	if (peer->votes && !votes)
-		departure_note(peer);
+	if (peer->votes && !votes) {
+		peer->has_left = true;
+		pulls_restart(peer->keys);
+	}
 	peer->votes = votes;
 	peer->is_caught_up = false;
 	peer->has_accepted = false;
@@ -55,7 +58,8 @@ static void on_change(struct member *member, enum member_change change)
 static int on_list(struct cell_call *call, struct membership *membership)
 {
 	struct keys *keys = membership->userdata;
-	bool has_server = membership->is_server, is_alone;
+	const bool was_replica = keys->n_voters && !keys->votes;
+	bool has_server = membership->is_server, is_alone, has_new_role;
 	size_t n_left = 0;
 	struct peer *peer;
 
@@ -75,9 +79,12 @@ static int on_list(struct cell_call *call, struct membership *membership)
 	/* A member that trusts only some servers still needs a majority of all. */
 	if (!keys->votes)
 		keys->n_voters = membership->n_servers;
+	has_new_role = was_replica != !keys->votes;
+	if (has_new_role)
+		pulls_restart(keys);
 	/* The next mesh of a lone node has other keys. */
 	is_alone = keys->votes && keys->n_voters == 1;
-	if (!keys->has_joined || (!is_alone && n_left < 2))
+	if (!keys->has_joined || (!is_alone && !has_new_role && n_left < 2))
 		return 0;
 	keys->has_joined = false;
 	return cursors_save(call, keys);
@@ -131,6 +138,7 @@ int peer_take(struct cell_call *call, struct peer *peer, int err,
 	}
 	peer->error.code = 0;
 	peer->has_joined = page->has_joined;
+	peer->has_no_vote = page->has_no_vote;
 	return keys_merge(call, peer->keys,
 			  (struct cell_bytes){ .at = page->records, .len = page->n_records });
 }

@@ -66,7 +66,7 @@ static void request_run(struct cell_call *call, void *userdata)
 				cell_error(call)->text);
 	} else {
 		round->n_answers++;
-		round->n_joined += peer->has_joined;
+		round->n_joined += peer_counts(peer);
 	}
 	peer->n_calls--;
 	cell_event_set(&round->answered);

@@ -23,6 +23,7 @@ struct peer {
 	bool votes;
 	bool has_left;     /* the voters, and we have not read a majority since */
 	bool has_joined;   /* as it said last */
+	bool has_no_vote;  /* the same; it may not know yet that it is a server */
 	bool is_caught_up; /* we have read its file to the end */
 	bool has_accepted; /* our introduction */
 	struct personal_cursor cursor, notice_cursor;
@@ -69,6 +70,12 @@ struct keys {
 static inline struct peer *peer_of(struct member *member)
 {
 	return (struct peer *)member;
+}
+
+/* Whether the last answer of PEER counts for a majority. */
+static inline bool peer_counts(const struct peer *peer)
+{
+	return peer->has_joined && !peer->has_no_vote;
 }
 
 /* Functions that take a call may wait, unless they say otherwise. */

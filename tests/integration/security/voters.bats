@@ -1,0 +1,68 @@
+#!/usr/bin/env bats
+# Which nodes count for the majority of the keys: cell-security(8).
+# shellcheck disable=SC2154 # the libraries set them
+
+load ../backup/mesh
+load keys
+
+setup() { cd "$BATS_TEST_TMPDIR" || return; }
+teardown() { mesh_stop; }
+
+# replicas_promote COMMAND...: two replicas miss a forget and a key, and become servers.
+# COMMAND runs on each of them before that.
+replicas_promote() {
+	local i
+	servers_new 1
+	ada=$(sealer seal shop/customer:7 Ada)
+	for i in 2 3; do
+		mesh_up $i
+		mesh_join $i
+	done
+	mesh_wait 3
+	mesh_replicas 1 2 3
+	mesh_replicas 2 1 3
+	mesh_replicas 3 1 2
+	servers_at 1
+	for i in 2 3; do
+		until_so 30 mesh_on $i opens "$ada" Ada
+	done
+	until_so 30 copies_are 1 3
+	for i in 2 3; do
+		mesh_on $i "$@"
+	done
+
+	# Node 1 is the only voter. While it trusts no replica, they hear nothing.
+	mesh_replicas 1 1
+	until_so 30 copies_are 1 1
+	bob=$(sealer seal shop/customer:8 Bob)
+	run forget shop/customer:7
+	is_forgotten "$ada"
+	cell -q disable security
+	servers_join 2
+	servers_join 3
+	for i in 2 3; do
+		until_so 30 servers_are $i 3
+	done
+}
+
+new_servers_catch_up() {
+	run -1 mesh_on 2 sealer open "$ada"
+	[[ $output == *'start or remove the others'* ]]
+	mesh_on 1 cell -q enable security
+	until_so 60 copies_are 2 3
+	mesh_kill 1
+	mesh_on 2 is_forgotten "$ada"
+	mesh_on 3 opens "$bob" Bob
+}
+
+@test "replicas that become servers count only once they have caught up" {
+	replicas_promote true
+	new_servers_catch_up
+}
+
+@test "so do replicas that become servers while their cell does not run" {
+	replicas_promote cell -q disable security
+	mesh_on 2 cell -q enable security
+	mesh_on 3 cell -q enable security
+	new_servers_catch_up
+}
