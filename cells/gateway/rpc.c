@@ -355,6 +355,8 @@ static int member_of(struct cell_call *call, const struct gateway *gateway,
 		.changed_ms = from->statement.changed_ms,
 		.server = roster_is_server(gateway->roster, from->key),
 		.was_server = appointment && appointment->has_ended,
+		.is_blocked_server = from->is_blocked && !from->statement.is_removed &&
+				     appointment && !appointment->has_ended,
 	};
 	for (const struct peer *peer = gateway->peers; peer; peer = peer->next)
 		out->linked |=

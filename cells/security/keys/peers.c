@@ -5,7 +5,7 @@
  * When one voter leaves, each new majority still shares a node with each old one. When two
  * leave, that no longer holds. So this node reads a majority after each (copies.c). If it has
  * missed that, it must join again, like a new one. So must a replica that gets a vote, since
- * no majority has waited for it.
+ * no majority has waited for it. A block is known to one node only, so it takes no vote away.
  */
 #include "state.h"
 
@@ -95,6 +95,7 @@ int peers_start(struct cell_call *call, struct keys *keys)
 	static const struct membership_rules rules = {
 		.cell = "security",
 		.has_replicas = true,
+		.has_blocked = true,
 		.member_size = sizeof(struct peer),
 		.catch_up = copies_catch_up,
 		.member_init = peer_init,

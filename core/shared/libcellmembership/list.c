@@ -112,32 +112,46 @@ static int servers_ask(struct cell_call *call, const struct membership *membersh
 	return err;
 }
 
+/* Whether the gateway's list can have a member. A lone node does not start its gateway. */
+static bool may_have_members(const struct membership *membership,
+			     const struct core_replicas *trusted, bool may_have_blocked)
+{
+	if (!membership->has_gateway)
+		return false;
+	for (size_t i = 0; i < trusted->n_nodes; i++)
+		if (strcmp(trusted->nodes[i], membership->node) != 0)
+			return true;
+	return may_have_blocked;
+}
+
 static int replicas_ask(struct cell_call *call, const struct membership *membership,
 			struct answer *answer)
 {
+	const bool has_blocked = membership->rules->has_blocked;
 	struct gateway_member_list mesh;
 	struct core_replicas trusted;
-	bool trusts_others = false;
+	struct answer own = { 0 };
 	int err = core_get_replicas(call, &trusted);
 
-	if (err)
+	/* cellcore trusts no blocked server, so a server must look for those itself. */
+	if (!err && has_blocked)
+		err = servers_ask(call, membership, &own);
+	if (err || !may_have_members(membership, &trusted, own.is_server))
 		return err;
-	for (size_t i = 0; i < trusted.n_nodes; i++)
-		trusts_others |= strcmp(trusted.nodes[i], membership->node) != 0;
-	if (!trusts_others || !membership->has_gateway)
-		return 0;
 	err = gateway_list_members(call, &mesh);
 	for (size_t i = 0; !err && i < mesh.n_members; i++) {
-		const struct gateway_member *it = &mesh.members[i];
+		struct gateway_member it = mesh.members[i];
 
-		if (it->removed)
+		if (it.removed)
 			continue;
-		answer->n_servers += it->server;
-		if (strcmp(it->node, membership->node) == 0)
-			answer->is_server = it->server;
-		else if (strings_have(trusted.nodes, trusted.n_nodes, it->node) ||
+		it.server |= has_blocked && it.is_blocked_server;
+		answer->n_servers += it.server;
+		if (strcmp(it.node, membership->node) == 0)
+			answer->is_server = it.server;
+		else if ((own.is_server && it.server) ||
+			 strings_have(trusted.nodes, trusted.n_nodes, it.node) ||
 			 strings_have(trusted.nodes, trusted.n_nodes, "*"))
-			err = cell_append(call, answer->n_others, answer->others, *it);
+			err = cell_append(call, answer->n_others, answer->others, it);
 	}
 	return err;
 }

@@ -8,6 +8,9 @@ load keys
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
 teardown() { mesh_stop; }
 
+# is_refused VALUE TEXT
+is_refused() { [[ $(sealer open "$1") == UNAVAILABLE*"$2"* ]]; }
+
 # replicas_promote COMMAND...: two replicas miss a forget and a key, and become servers.
 # COMMAND runs on each of them before that.
 replicas_promote() {
@@ -65,4 +68,63 @@ new_servers_catch_up() {
 	mesh_on 2 cell -q enable security
 	mesh_on 3 cell -q enable security
 	new_servers_catch_up
+}
+
+@test "a server that blocks the others serves no key alone" {
+	servers_new 1 2 3
+	ada=$(sealer seal shop/customer:7 Ada)
+	until_so 30 copies_are 1 3
+	cell -q gateway trust block "${name[2]}"
+	opens "$ada" Ada
+	cell -q gateway trust remove --force "${name[3]}"
+	run mesh_on 2 forget shop/customer:7
+	mesh_on 3 is_forgotten "$ada"
+
+	run sealer open "$ada"
+	[[ $output == UNAVAILABLE*'1 of 3 nodes answer'*'cell gateway trust keep'* ]]
+	run -8 cell health security
+	[[ $output == *'cell gateway trust keep'* ]]
+	mesh_down 1
+	mesh_again 1
+	until_so 30 is_refused "$ada" '1 of 3 nodes answer'
+	run -1 sealer seal shop/customer:8 Bob
+
+	cell -q gateway trust keep "${name[2]}"
+	until_so 60 is_forgotten "$ada"
+	until_so 30 is_healthy
+}
+
+# majority_lose: node 1 is left of three servers, and has signed the removal of the others
+majority_lose() {
+	servers_new 1 2 3
+	ada=$(sealer seal shop/customer:7 Ada)
+	until_so 30 copies_are 1 3
+	servers_lose 2 3
+	cell -q gateway trust remove --force "${name[2]}"
+	cell -q gateway trust remove --force "${name[3]}"
+	until_so 30 is_refused "$ada" '1 of 3 nodes answer'
+}
+
+@test "the last server serves its keys again in a new mesh" {
+	majority_lose
+	cell -q gateway leave --force
+	until_so 30 opens "$ada" Ada
+	until_so 30 is_healthy
+}
+
+@test "the last server serves its keys again when new ones have removed the lost ones" {
+	majority_lose
+	until_so 60 cell -q consensus recover --force
+	for i in 4 5; do
+		mesh_up $i
+		servers_join $i
+	done
+	for i in 4 5; do
+		until_so 30 servers_are $i 5
+	done
+	servers_remove 2 1 4 5
+	servers_remove 3 1 4 5
+	until_so 60 copies_are 4 3
+	mesh_on 5 opens "$ada" Ada
+	until_so 30 mesh_on 1 is_healthy
 }

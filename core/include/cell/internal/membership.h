@@ -38,6 +38,8 @@ struct membership_rules {
 	const char *cell;
 	/* The `replicas` of node.conf are members, too. Else only servers have members. */
 	bool has_replicas;
+	/* With those: a server that is blocked here stays a member, since it still votes. */
+	bool has_blocked;
 	/* Of the cell's own struct, which begins with a struct member. */
 	size_t member_size;
 
