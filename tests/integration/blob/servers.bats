@@ -104,6 +104,26 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 	are_doubled 2 3
 }
 
+@test "a replaced server's copies are made again, also after the gateway has restarted" {
+	servers_start 2
+	cell -q run ./tied
+	program=tied put one text
+	until_so 60 prints 2 copies
+	blob=$(node_pids blob)
+	node_kill gateway
+	until_so 30 servers_are 1 2
+	until_so 60 cell blob repair
+	until_so 60 cell health blob
+
+	# From here on, no command wakes blob.
+	mesh_down 2
+	cell -q gateway trust remove --force "${name[2]}"
+	mesh_up 3
+	servers_join 3
+	until_so 30 are_doubled 1 3
+	[ "$(mesh_on 1 node_pids blob)" = "$blob" ]
+}
+
 @test "a lone node's objects get copies, which are made again after damage and loss" {
 	mesh_up 1
 	cell -q run ./tied
