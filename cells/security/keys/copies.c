@@ -45,6 +45,13 @@ static int join_try(struct cell_call *call, struct keys *keys)
 		n_read += peer->votes && peer->is_caught_up;
 		n_joined += peer->votes && peer->is_caught_up && peer_counts(peer);
 	}
+	if (has_joined && peers_is_only_voter(keys)) {
+		if (!peers_find_unread(keys)) {
+			departures_clear(keys);
+			keys->has_joined = false;
+		}
+		return 0;
+	}
 	if (has_joined) {
 		if (n_read == keys->n_voters || n_joined + keys->votes > keys->n_voters / 2)
 			departures_clear(keys);

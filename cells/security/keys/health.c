@@ -107,7 +107,8 @@ static int trouble_find(struct cell_call *call, struct keys *keys)
 				   keys->write_error.text, keys->folder);
 	if (refusal_check(call, keys) < 0)
 		return cell_error(call)->code;
-	if (keys->quorum_error.code && keys->n_voters > keys->votes)
+	if (keys->quorum_error.code &&
+	    (keys->n_voters > keys->votes || peers_find_unread(keys)))
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s", keys->quorum_error.text);
 	return health_check_store(call, keys) ?: unknown_check(call, keys);
 }

@@ -6,6 +6,9 @@
  * leave, that no longer holds. So this node reads a majority after each (copies.c). If it has
  * missed that, it must join again, like a new one. So must a replica that gets a vote, since
  * no majority has waited for it. A block is known to one node only, so it takes no vote away.
+ *
+ * A node that is left as the only voter has no majority to read. So it first reads each
+ * former voter that is still a member. It stays joined until then, which outlasts a restart.
  */
 #include "state.h"
 
@@ -55,12 +58,27 @@ static void on_change(struct member *member, enum member_change change)
 		peer_reset(peer, false);
 }
 
-static int on_list(struct cell_call *call, struct membership *membership)
+bool peers_is_only_voter(const struct keys *keys)
 {
-	struct keys *keys = membership->userdata;
-	const bool was_replica = keys->n_voters && !keys->votes;
-	bool has_server = membership->is_server, is_alone, has_new_role;
-	size_t n_left = 0;
+	return keys->votes && keys->n_voters == 1;
+}
+
+struct peer *peers_find_unread(const struct keys *keys)
+{
+	struct peer *peer;
+
+	if (!keys->has_joined || !peers_is_only_voter(keys))
+		return NULL;
+	peers_walk(peer, keys)
+		if (peer->has_left && peer->member.is_listed && !peer->is_caught_up)
+			return peer;
+	return NULL;
+}
+
+static void voters_count(struct keys *keys)
+{
+	const struct membership *membership = &keys->membership;
+	bool has_server = membership->is_server;
 	struct peer *peer;
 
 	peers_walk(peer, keys)
@@ -74,17 +92,37 @@ static int on_list(struct cell_call *call, struct membership *membership)
 		if (peer->votes != votes)
 			peer_reset(peer, votes);
 		keys->n_voters += votes;
+	}
+	/* A node that trusts only some servers still needs a majority of all. */
+	if (has_server)
+		keys->n_voters = membership->n_servers;
+}
+
+static int on_list(struct cell_call *call, struct membership *membership)
+{
+	struct keys *keys = membership->userdata;
+	const bool is_first = !keys->n_voters, was_voter = is_first || keys->votes;
+	bool must_join;
+	size_t n_left = 0;
+	struct peer *peer;
+
+	voters_count(keys);
+	peers_walk(peer, keys) {
+		/* The file of cursors says that others have voted, but not which. */
+		if (is_first && keys->has_joined && peers_is_only_voter(keys))
+			peer->has_left = true;
 		n_left += peer->has_left;
 	}
-	/* A member that trusts only some servers still needs a majority of all. */
-	if (!keys->votes)
-		keys->n_voters = membership->n_servers;
-	has_new_role = was_replica != !keys->votes;
-	if (has_new_role)
+	if (was_voter != keys->votes) {
 		pulls_restart(keys);
-	/* The next mesh of a lone node has other keys. */
-	is_alone = keys->votes && keys->n_voters == 1;
-	if (!keys->has_joined || (!is_alone && !has_new_role && n_left < 2))
+		must_join = true;
+	} else if (peers_is_only_voter(keys)) {
+		/* The next mesh of a lone node has other keys. */
+		must_join = !peers_find_unread(keys);
+	} else {
+		must_join = n_left >= 2;
+	}
+	if (!keys->has_joined || !must_join)
 		return 0;
 	keys->has_joined = false;
 	return cursors_save(call, keys);

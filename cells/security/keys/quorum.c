@@ -108,10 +108,28 @@ static int round_fail(struct cell_call *call, const struct round *round)
 			   round->n_voters, need, cause);
 }
 
+static int former_voters_read(struct cell_call *call, struct keys *keys)
+{
+	struct peer *peer;
+
+	while ((peer = peers_find_unread(keys))) {
+		if (copies_pull(call, peer, false) == 0)
+			continue;
+		(void)cell_wrap(
+			cell_error_slot(call), CELL_UNAVAILABLE,
+			"the only server must first read the keys of %s: start or remove it",
+			peer->member.name);
+		keys->quorum_error = *cell_error(call);
+		return CELL_UNAVAILABLE;
+	}
+	return 0;
+}
+
 static int round_run(struct cell_call *call, struct keys *keys, struct round *round)
 {
 	struct peer *peer;
-	int err = membership_refresh(call, &keys->membership);
+	int err =
+		membership_refresh(call, &keys->membership) ?: former_voters_read(call, keys);
 
 	if (err)
 		return err;

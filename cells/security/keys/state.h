@@ -101,6 +101,9 @@ int keys_sync(struct cell_call *call, struct keys *keys);
 /* --- peers.c --- */
 
 int peers_start(struct cell_call *call, struct keys *keys);
+bool peers_is_only_voter(const struct keys *keys);
+/* A former voter that the only voter has yet to read, or NULL. */
+struct peer *peers_find_unread(const struct keys *keys);
 /* The peer that calls. NULL: it is refused. */
 struct peer *peers_admit(struct cell_call *call, struct keys *keys);
 /* CALL for one request to PEER. */

@@ -128,3 +128,32 @@ majority_lose() {
 	mesh_on 5 opens "$ada" Ada
 	until_so 30 mesh_on 1 is_healthy
 }
+
+@test "a replica that becomes the first server reads those that voted before" {
+	mesh_start 3 'replicas = *'
+	servers_at 1
+	ada=$(sealer seal shop/customer:7 Ada)
+	for i in 1 2 3; do
+		until_so 30 copies_are $i 3
+	done
+	cell -q disable security
+	bob=$(mesh_on 2 sealer seal shop/customer:8 Bob)
+	run mesh_on 2 forget shop/customer:7
+	mesh_on 3 is_forgotten "$ada"
+	mesh_on 2 cell -q disable security
+	mesh_on 3 cell -q disable security
+
+	cell -q init --server "${ip[1]}"
+	cell -q enable security
+	run -1 sealer open "$ada"
+	[[ $output == *'start or remove'* ]]
+	run -8 cell health security
+	mesh_on 2 cell -q enable security
+	mesh_on 3 cell -q enable security
+	until_so 60 is_forgotten "$ada"
+	until_so 30 is_healthy
+
+	# From now on it needs no replica.
+	mesh_kill 2 3
+	opens "$bob" Bob
+}
