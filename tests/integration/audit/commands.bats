@@ -166,6 +166,24 @@ has_entry() { grep -qs "$2" "${home[$1]}"/state/audit.shipped/*.entries; }
 	until_so 60 has_entry 2 second-key
 }
 
+is_refused() {
+	cell -q secret set --local stray-key <<<value
+	[[ $(cell health audit 2>&1) == *"${name[1]} does not know ${name[2]} as a server"* ]]
+}
+
+@test "a server takes no entry from a plain member that has a stale list of servers" {
+	servers_new 1
+	mesh_up 2
+	mesh_join 2
+	mesh_wait 2
+	# A gateway that starts would correct the list, so only cellcore reads it again.
+	printf '%s %s' "${name[1]}" "${name[2]}" >"${home[2]}/state/.servers"
+	kill -HUP "${cores[2]}"
+	until_so 30 is_refused
+	has_entry 2 stray-key
+	run ! has_entry 1 stray-key
+}
+
 @test "a grant works without a quorum, and its entry follows" {
 	servers_start 3
 	servers_at 1
