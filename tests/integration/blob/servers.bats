@@ -104,19 +104,27 @@ more_are_answered() { until_so 90 has_answered $(($(wc -l <answered) + 5)); }
 	are_doubled 2 3
 }
 
+# is_idle PID: it does not wake for two seconds, which is longer than its first retry takes
+is_idle() {
+	local before
+	before=$(grep ctxt_switches "/proc/$1/status")
+	sleep 2
+	prints "$before" grep ctxt_switches "/proc/$1/status"
+}
+
 @test "a replaced server's copies are made again, also after the gateway has restarted" {
 	servers_start 2
 	cell -q run ./tied
 	program=tied put one text
 	until_so 60 prints 2 copies
 	blob=$(node_pids blob)
+	until_so 60 is_idle "$blob"
 	node_kill gateway
 	until_so 30 servers_are 1 2
-	until_so 60 cell blob repair
-	until_so 60 cell health blob
+	until_so 60 is_idle "$blob"
 
-	# From here on, no command wakes blob.
-	mesh_down 2
+	# Only the gateway's notices can wake blob now.
+	mesh_kill 2
 	cell -q gateway trust remove --force "${name[2]}"
 	mesh_up 3
 	servers_join 3
