@@ -66,7 +66,7 @@ static void request_run(struct cell_call *call, void *userdata)
 				cell_error(call)->text);
 	} else {
 		round->n_answers++;
-		round->n_joined += peer->has_joined;
+		round->n_joined += peer_counts(peer);
 	}
 	peer->n_calls--;
 	cell_event_set(&round->answered);
@@ -108,10 +108,28 @@ static int round_fail(struct cell_call *call, const struct round *round)
 			   round->n_voters, need, cause);
 }
 
+static int former_voters_read(struct cell_call *call, struct keys *keys)
+{
+	struct peer *peer;
+
+	while ((peer = peers_find_unread(keys))) {
+		if (copies_pull(call, peer, false) == 0)
+			continue;
+		(void)cell_wrap(
+			cell_error_slot(call), CELL_UNAVAILABLE,
+			"the only server must first read the keys of %s: start or remove it",
+			peer->member.name);
+		keys->quorum_error = *cell_error(call);
+		return CELL_UNAVAILABLE;
+	}
+	return 0;
+}
+
 static int round_run(struct cell_call *call, struct keys *keys, struct round *round)
 {
 	struct peer *peer;
-	int err = membership_refresh(call, &keys->membership);
+	int err =
+		membership_refresh(call, &keys->membership) ?: former_voters_read(call, keys);
 
 	if (err)
 		return err;

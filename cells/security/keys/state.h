@@ -23,6 +23,7 @@ struct peer {
 	bool votes;
 	bool has_left;     /* the voters, and we have not read a majority since */
 	bool has_joined;   /* as it said last */
+	bool has_no_vote;  /* the same; it may not know yet that it is a server */
 	bool is_caught_up; /* we have read its file to the end */
 	bool has_accepted; /* our introduction */
 	struct personal_cursor cursor, notice_cursor;
@@ -71,6 +72,12 @@ static inline struct peer *peer_of(struct member *member)
 	return (struct peer *)member;
 }
 
+/* Whether the last answer of PEER counts for a majority. */
+static inline bool peer_counts(const struct peer *peer)
+{
+	return peer->has_joined && !peer->has_no_vote;
+}
+
 /* Functions that take a call may wait, unless they say otherwise. */
 
 /* --- keys.c --- */
@@ -94,6 +101,9 @@ int keys_sync(struct cell_call *call, struct keys *keys);
 /* --- peers.c --- */
 
 int peers_start(struct cell_call *call, struct keys *keys);
+bool peers_is_only_voter(const struct keys *keys);
+/* A former voter that the only voter has yet to read, or NULL. */
+struct peer *peers_find_unread(const struct keys *keys);
 /* The peer that calls. NULL: it is refused. */
 struct peer *peers_admit(struct cell_call *call, struct keys *keys);
 /* CALL for one request to PEER. */
