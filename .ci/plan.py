@@ -40,6 +40,7 @@ STORY_FOLDERS = {
     "libcell-static": "cellc",
     "libcellbroker": "stream",
     "libcelldue": "mail",
+    "libcellfollower": "stream",
     "libcells3": "s3",
     "libcellgen": "codegen",
     "libcellhttp": "http",

@@ -90,6 +90,10 @@ $(eval $(call archive,$(BROKER_LIB),$(call objects,$(wildcard core/shared/libcel
 DUE_LIB := $(O)/lib/libcelldue.a
 $(eval $(call archive,$(DUE_LIB),$(call objects,$(wildcard core/shared/libcelldue/*.c))))
 
+# ---- libcellfollower: a state machine on a named log of consensus; not installed ----
+FOLLOWER_LIB := $(O)/lib/libcellfollower.a
+$(eval $(call archive,$(FOLLOWER_LIB),$(call objects,$(wildcard core/shared/libcellfollower/*.c))))
+
 # ---- libcells3: the client of S3, for the cell blob and for backups; not installed ----
 S3_LIB := $(O)/lib/libcells3.a
 S3_LIBS := $(call pkg_libs,expat)

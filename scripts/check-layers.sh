@@ -67,6 +67,7 @@ core_pure=$(
 	sources runtime/personal envelope key_cache message_plan message_wire
 	sources runtime/provider ctext macro_check macro_text
 	sources shared/libcelldue due
+	sources shared/libcellfollower rules
 	sources shared/libcellhttp body buffer conf http1 http2 origin
 	sources shared/libcellnet endpoint
 	sources shared/libcells3 location reply sign xml

@@ -62,7 +62,7 @@ $(eval $(call archive,$(O)/lib/libtestlib.a,$(TESTLIB_OBJECTS)))
 DISK_USERS := $(shell grep -lxE '\#include "disk.h"' $(TEST_SOURCES) /dev/null)
 disk_object = $(if $(filter $(1),$(DISK_USERS)),$(O)/obj/tests/lib/disk.o)
 
-TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(DUE_LIB) $(S3_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
+TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(DUE_LIB) $(FOLLOWER_LIB) $(S3_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
 TEST_LIBS = $(TEST_LDFLAGS) $(CHECK_LIBS) $(COMMAND_LIBS) $(SANDBOX_LIBS) $(CELL_LIBS)
 
 # "FILE:CELL" for every include of a cell's header, and every file in a folder of that name.
@@ -105,7 +105,7 @@ FAULTY_CELLS := consensus celldb
 faulty = $(O)/tests/faulty/$(1)/$(1)
 FAULTY := $(foreach c,$(FAULTY_CELLS),$(call faulty,$(c)))
 TEST_TOOLS += $(FAULTY) $(FAULTY:%=%.cell)
-$(foreach c,$(FAULTY_CELLS),$(eval $(call program,$(call faulty,$(c)),$(call objects,cells/$(c)/main.c tests/lib/faulty/cell.c tests/lib/disk.c tests/lib/volume.c),$($(c)_LIB) $(CELL_ARCHIVES),$(TEST_LDFLAGS) $$($(c)_ALL_LIBS))))
+$(foreach c,$(FAULTY_CELLS),$(eval $(call program,$(call faulty,$(c)),$(call objects,cells/$(c)/main.c tests/lib/faulty/cell.c tests/lib/disk.c tests/lib/volume.c),$($(c)_LIB) $($(c)_ARCHIVES) $(CELL_ARCHIVES),$(TEST_LDFLAGS) $$($(c)_ALL_LIBS))))
 $(O)/tests/faulty/%.cell: cells/%.cell
 	@mkdir -p $(@D)
 	@cp $< $@
