@@ -22,7 +22,7 @@ static int transaction_apply(struct applying *applying, const struct entry *entr
 
 	if (entry->after.index != at->index ||
 	    (at->index && entry->after.origin != at->origin))
-		return APPLY_FOREIGN;
+		return FOLLOWER_FOREIGN;
 	if (writer->has_parts)
 		r = spool_read(&writer->spool, &changes, err);
 	if (r == 0 && changes.len > SPOOL_MEMORY_BYTES)
@@ -47,7 +47,7 @@ static int entry_apply(struct applying *applying, const struct logs_entry *logge
 		spool_reset(&writer->spool);
 		writer->has_parts = !(entry.flags & ENTRY_LAST);
 	} else if (!writer->has_parts) {
-		return APPLY_FROM_START;
+		return FOLLOWER_AGAIN;
 	}
 	if (writer->has_parts)
 		spool_add(&writer->spool, entry.part.at, entry.part.len);

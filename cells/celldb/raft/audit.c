@@ -290,9 +290,7 @@ static void convict(struct replica *replica, struct cell_call *call)
 	differs_set(replica);
 	lead_end(replica);
 	(void)path_put(mark_path(replica, path), "", 0, 0600, PUT_SYNC_NAME);
-	if (replica_is_self(replica, replica->leader))
-		(void)logs_hand_over(call, &(struct logs_log){ .log = replica->log },
-				     &(struct logs_done){ 0 });
+	follower_hand_over(&replica->follower, call);
 	/* The follower replaces the copy when the next entry comes. */
 	(void)audit_begin(replica, call);
 }
@@ -300,8 +298,8 @@ static void convict(struct replica *replica, struct cell_call *call)
 static void judge(struct replica *replica, struct cell_call *call, const struct database *db,
 		  const struct upkeep_audit *audit)
 {
-	const struct upkeep_hash *hashes[HOLDERS_MAX];
-	struct upkeep_hash replies[HOLDERS_MAX];
+	const struct upkeep_hash *hashes[FOLLOWER_HOLDERS_MAX];
+	struct upkeep_hash replies[FOLLOWER_HOLDERS_MAX];
 	size_t own = SIZE_MAX;
 
 	for (size_t i = 0; i < audit->n_nodes; i++) {

@@ -20,7 +20,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATH_BYTES 300
 /* A shard keeps fewer commits in memory, since there are many. */
 #define SHARD_MEMORY_BYTES ((size_t)2 << 20)
 
@@ -82,7 +81,7 @@ static int store_open(struct replica *replica, struct cell_call *call)
 	char dir[PATH_BYTES], keys[PATH_BYTES];
 	struct database_options options = {
 		.keys = path_of(replica, "keys", keys),
-		.journal_bytes = replica_log_name(replica).copies ? SHARD_MEMORY_BYTES : 0,
+		.journal_bytes = replica_is_shard(replica) ? SHARD_MEMORY_BYTES : 0,
 		.log = &replica->writer.log,
 		.news = &replica->news,
 	};
@@ -103,8 +102,8 @@ static int store_open(struct replica *replica, struct cell_call *call)
 				  cell_error_slot(call));
 	if (r < 0)
 		return r;
-	replica->followed = replica->writer.position.index;
-	atomic_store(&replica->stored, replica->followed);
+	replica->follower.applied = replica->writer.position.index;
+	atomic_store(&replica->stored, replica->follower.applied);
 	replica->copy = cell_steal(&db);
 	audit_recall(replica);
 	return 0;
@@ -138,7 +137,8 @@ static int store_close(struct replica *replica, struct cell_call *call)
 	r = job_wait(&job, replica->copy->group, call);
 	if (r < 0)
 		return r;
-	replica->fresh_ns = replica->followed = replica->released = replica->to_release = 0;
+	replica->fresh_ns = 0;
+	follower_forget(&replica->follower);
 	audit_unpin(replica);
 	keys_reset(replica);
 	database_retire(cell_steal(&replica->copy));
@@ -255,14 +255,13 @@ static int home_note(const struct replica *replica, struct cell_call *call)
 
 int copy_leave(struct replica *replica, struct cell_call *call)
 {
-	const struct logs_name name = replica_log_name(replica);
 	char path[PATH_BYTES];
 	struct logs_log log;
 	int r;
 
 	if (!path_exists(replica->dir))
 		return 0;
-	r = home_note(replica, call) ?: logs_open(call, &name, &log);
+	r = home_note(replica, call) ?: logs_open(call, &replica->follower.name, &log);
 	if (r == 0)
 		r = log_check(replica, call, &log);
 	/* Outside the cluster, or after a recovery, it may have rows that all others lack. */

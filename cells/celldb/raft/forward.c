@@ -42,7 +42,8 @@ static int answer_await(struct forward *forward, struct cell_future *future)
 
 	cell_future_notify(future, on_answer, &waiter.event);
 	while (r == 0 && !cell_future_is_ready(future) &&
-	       (forward->message.max_age_ms || strcmp(replica->leader, forward->node) == 0)) {
+	       (forward->message.max_age_ms ||
+		strcmp(replica->follower.place.leader, forward->node) == 0)) {
 		r = condition_wait_as(&replica->news, cell_within_ms(forward->call, LOOK_MS),
 				      &waiter);
 		if (r == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(forward->call))
@@ -52,7 +53,7 @@ static int answer_await(struct forward *forward, struct cell_future *future)
 			continue;
 		if (forward->message.max_age_ms)
 			break;
-		if (!replica->is_following && replica->located_ms < look_ms)
+		if (!replica->follower.is_following && replica->located_ms < look_ms)
 			r = replica_locate(replica, forward->call);
 		look_ms = clock_ms(CLOCK_MONOTONIC) + LOOK_MS;
 	}

@@ -7,16 +7,15 @@
 #include "replica.h"
 #include "spool.h"
 
+#include <cell/cell.h>
 #include <cell/internal/condition.h>
-#include <logs.cell.h>
+#include <cell/internal/follower.h>
 #include <pthread.h>
 #include <replica.cell.h>
 
-#define NODE_BYTES         64
-/* As many as a log may have. */
-#define HOLDERS_MAX 16
-
 #define AUDIT_RESULTS 4
+/* Of a file in the folder of a copy. */
+#define PATH_BYTES 300
 
 struct replicas {
 	struct context *context;
@@ -97,40 +96,20 @@ struct replica {
 	struct database *alone;
 	bool has_left_alone; /* its folder under alone/ is gone */
 
-	/* Where the log is: from Follow, or else from Locate. */
-	uint64_t log; /* 0 = not known */
-	char leader[NODE_BYTES];
-	char holders[HOLDERS_MAX][NODE_BYTES];
-	size_t n_holders;
-	uint64_t located_ms; /* when Locate last said so; 0 = it is in doubt */
+	/* Its `log` and `place` are from Follow, or else from Locate. */
+	struct follower follower;
+	uint64_t located_ms; /* when Locate last said so; 0 = they are in doubt */
 
 	/* This node's copy. */
 	struct database *copy;   /* NULL = none is open */
 	unsigned generation;     /* its store is in store.GENERATION */
-	unsigned n_fetches;      /* snapshots that were tried in a row */
-	bool has_follower;       /* the task runs */
-	bool is_following;       /* COPY belongs to the log, and hears of it */
-	uint64_t n_batches;      /* that it has heard */
-	uint64_t followed;       /* COPY shows all entries up to here */
 	_Atomic uint64_t stored; /* writer.position.index, once readers see it */
 	uint64_t fresh_ns;       /* COPY has all that was committed before then; 0 = never */
 	uint64_t lagged_ns;      /* when a barrier last found it behind */
 	bool has_barrier;        /* one is under way */
-	struct trouble trouble;
-
-	/* The keeper, a task beside the follower. */
-	bool has_keeper;
-	struct cell_event chores;
-	uint64_t released, to_release; /* the store has them on disk */
-	uint64_t step_ms;              /* when they last moved */
-	bool must_release;             /* consensus has not heard of it */
-	size_t unreleased_bytes;
-
-	bool must_report_room; /* consensus may take the copy for full */
-	struct trouble room_trouble;
+	struct trouble trouble, room_trouble;
 
 	/* Leading. */
-	uint64_t term;      /* as Follow said last */
 	bool has_candidate; /* a task tries to take the lead */
 	bool is_loading;    /* its engine, for that */
 	uint64_t n_leads;   /* tries, which number the leads */
@@ -157,13 +136,19 @@ static inline bool replica_leads(const struct replica *replica)
 	return atomic_load(&replica->lead) != 0;
 }
 
+static inline struct replica *replica_of_follower(struct follower *follower)
+{
+	return cell_container_of(follower, struct replica, follower);
+}
+
+static inline bool replica_is_shard(const struct replica *replica)
+{
+	return replica->follower.name.copies != 0;
+}
+
 /* ---- replica.c ---- */
 
-struct logs_name replica_log_name(const struct replica *replica);
 bool replica_is_self(const struct replica *replica, const char *node);
-/* Note who leads and, unless N is 0, who holds the log. */
-void replica_note(struct replica *replica, const char *leader, const char *const *nodes,
-		  size_t n);
 /* Ask consensus where the log is, and note that. It is created if it is not there. */
 int replica_locate(struct replica *replica, struct cell_call *call);
 /* CELL_DATA_LOSS. An empty database must not stand in for one whose log was lost. */
@@ -195,24 +180,17 @@ int forward_to(struct replica *replica, struct cell_call *call, const char *node
 
 /* ---- follow.c ---- */
 
+/* After the replica has its names. */
+void follow_init(struct replica *replica);
 /* Follow the log from now on, as long as this node holds it. */
 void follow_start(struct replica *replica);
 
-/* ---- keeper.c ---- */
+/* ---- keeper.c: both are in struct follower_ops ---- */
 
-void keeper_start(struct replica *replica);
-/* The follower has applied BYTES more of the log. */
-void keeper_count(struct replica *replica, size_t bytes);
-/* For the follower, at a gap: tell consensus how far the store is. */
-int keeper_release_all(struct replica *replica, struct cell_call *call);
+#define KEEPER_ROUND_MS 2000
 
-/* ---- room.c ---- */
-
-/*
- * Tell consensus and the health whether the copy is full. True: it is, and another node leads
- * or is about to. CALL keeps its error.
- */
-bool room_report(struct replica *replica, struct cell_call *call);
+void keeper_round(struct follower *follower, struct cell_call *call);
+bool keeper_check_room(struct follower *follower);
 
 /* ---- lead.c ---- */
 
@@ -226,11 +204,10 @@ void lead_end(struct replica *replica);
 
 /* ---- apply.c ---- */
 
-/* A transaction has parts that the copy has not seen: follow anew from `stored`. */
-#define APPLY_FROM_START 1
-/* A transaction does not follow from the copy: that has another history than the log. */
-#define APPLY_FOREIGN 2
-/* Apply the entries of BATCH to the copy. Returns 0, one of these two, or an error. */
+/*
+ * Apply the entries of BATCH to the copy. FOLLOWER_AGAIN: a transaction has parts that the
+ * copy has not seen. FOLLOWER_FOREIGN: a transaction does not follow from the copy.
+ */
 int apply_batch(struct replica *replica, struct cell_call *call,
 		const struct logs_batch *batch);
 
@@ -249,11 +226,10 @@ int copy_leave(struct replica *replica, struct cell_call *call);
 
 /* ---- snapshot.c ---- */
 
-/* Replace the copy by that of another node. */
-int snapshot_fetch(struct replica *replica, struct cell_call *call,
-		   const struct logs_gap *gap);
-/* The same for a copy that differs. Returns APPLY_FROM_START or an error. */
-int snapshot_replace(struct replica *replica, struct cell_call *call);
+/* As `fetch` and `install` of struct follower_ops. */
+int snapshot_fetch(struct follower *follower, struct cell_call *call, const char *node,
+		   uint64_t index);
+int snapshot_install(struct follower *follower, struct cell_call *call);
 /* Replica.Snapshot. */
 int snapshot_send(struct replica *replica, struct cell_call *call,
 		  const struct replica_snapshot_request *in, struct replica_piece_sink *out);

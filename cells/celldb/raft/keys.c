@@ -79,7 +79,7 @@ int replica_key_put(struct replica *replica, struct cell_call *call,
 	follow_start(replica);
 	if (!in->number || in->n_key != sizeof key.bytes)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "that is no key");
-	if (!replica->is_following)
+	if (!replica->follower.is_following)
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "its copy does not follow the log yet");
 	r = reader_view(replica->copy->reader, &view, cell_error_slot(call))
@@ -161,9 +161,10 @@ static int align(struct replica *replica, struct cell_call *call)
 	is_needed = catalog_has_sealed(view->catalog);
 	seal_share(view->seal, &shared.name);
 	has = seal_find(view->seal, &shared.name);
-	for (size_t i = 0; is_needed && !has && i < replica->n_holders; i++)
-		has = !replica_is_self(replica, replica->holders[i]) &&
-		      fetch_from(replica, db, call, replica->holders[i], &shared.name) == 0;
+	for (size_t i = 0; is_needed && !has && i < replica->follower.place.n_holders; i++)
+		has = !replica_is_self(replica, replica->follower.place.holders[i]) &&
+		      fetch_from(replica, db, call, replica->follower.place.holders[i],
+				 &shared.name) == 0;
 	if (has && keys->kept != shared.name.number &&
 	    file_change(replica, db, call, NULL, shared.name.number) == 0)
 		keys->kept = shared.name.number;
@@ -318,14 +319,15 @@ static size_t offer(struct replica *replica, struct cell_call *call,
 				       .number = key->number,
 				       .n_key = sizeof key->bytes,
 				       .key = key->bytes };
-	struct upkeep_put_key_future futures[HOLDERS_MAX];
+	struct upkeep_put_key_future futures[FOLLOWER_HOLDERS_MAX];
 	size_t n = 0, n_stored = 0;
 	struct upkeep_done done;
 	struct cell_call *to;
 
-	for (size_t i = 0; i < replica->n_holders; i++)
-		if (!replica_is_self(replica, replica->holders[i]) &&
-		    peers_to(replica->context->peers, call, replica->holders[i], &to) == 0)
+	for (size_t i = 0; i < replica->follower.place.n_holders; i++)
+		if (!replica_is_self(replica, replica->follower.place.holders[i]) &&
+		    peers_to(replica->context->peers, call,
+			     replica->follower.place.holders[i], &to) == 0)
 			futures[n++] = upkeep_put_key_start(cell_within_ms(to, ASK_MS), &in);
 	for (size_t i = 0; i < n; i++)
 		n_stored += upkeep_put_key_wait(&futures[i], &done) == 0;
@@ -340,7 +342,8 @@ static int spread(struct replica *replica, struct database *db, struct cell_call
 	size_t n;
 	int r = 0;
 
-	while (r == 0 && (n = 1 + offer(replica, call, key)) <= replica->n_holders / 2) {
+	while (r == 0 &&
+	       (n = 1 + offer(replica, call, key)) <= replica->follower.place.n_holders / 2) {
 		if (clock_ms(CLOCK_MONOTONIC) < until_ms)
 			r = cell_sleep_ms(call, PAUSE_MS);
 		else
@@ -349,7 +352,7 @@ static int spread(struct replica *replica, struct database *db, struct cell_call
 				"a new key for the encrypted columns of '%s' has reached "
 				"%zu of %zu copies, and needs a majority (see: cell db "
 				"replicas)",
-				replica->name, n, replica->n_holders);
+				replica->name, n, replica->follower.place.n_holders);
 	}
 	if (r < 0)
 		return r;

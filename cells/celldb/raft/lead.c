@@ -41,7 +41,7 @@ static int part_send(struct replica *replica, struct cell_call *call,
 	struct writer *writer = &replica->writer;
 	size_t len = ENTRY_HEAD_BYTES + entry->part.len;
 	uint8_t *data = cell_arena_alloc(cell_arena(call), len);
-	const struct logs_proposal proposal = { replica->log, replica->lead_term,
+	const struct logs_proposal proposal = { replica->follower.log.log, replica->lead_term,
 						writer->last, len, data };
 	struct logs_position position;
 	int r;
@@ -279,22 +279,23 @@ static int engine_take(struct replica *replica, struct cell_call *call, uint64_t
 
 static bool may_lead(const struct replica *replica)
 {
-	return replica->is_following && !replica->audit.differs &&
-	       replica_is_self(replica, replica->leader);
+	return replica->follower.is_following && !replica->audit.differs &&
+	       replica_is_self(replica, replica->follower.place.leader);
 }
 
 static int try_lead(struct replica *replica, struct cell_call *call)
 {
 	uint64_t lead = ++replica->n_leads;
 	struct logs_leadership leadership;
-	int r = logs_lead(call, &(struct logs_log){ .log = replica->log }, &leadership);
+	int r = logs_lead(call, &replica->follower.log, &leadership);
 
 	if (r < 0 || !leadership.term)
 		return r;
-	while (r == 0 && replica->n_leads == lead && replica->followed < leadership.last)
+	while (r == 0 && replica->n_leads == lead &&
+	       replica->follower.applied < leadership.last)
 		r = condition_wait(&replica->news, call);
-	if (r < 0 || replica->n_leads != lead || replica->term != leadership.term ||
-	    replica->followed != leadership.last)
+	if (r < 0 || replica->n_leads != lead || replica->follower.term != leadership.term ||
+	    replica->follower.applied != leadership.last)
 		return r;
 	replica->is_loading = true;
 	r = engine_take(replica, call, lead, leadership.last);
@@ -304,7 +305,7 @@ static int try_lead(struct replica *replica, struct cell_call *call)
 	replica->lead_term = leadership.term;
 	replica->sent = 0;
 	atomic_store(&replica->lead, lead);
-	cell_event_set(&replica->chores);
+	cell_event_set(&replica->follower.upkeep_due);
 	condition_wake(&replica->news);
 	cell_log(CELL_LOG_DEBUG, "raft", "leads", "database=%s term=%" PRIu64, replica->name,
 		 leadership.term);

@@ -17,32 +17,9 @@
 
 /* ---- one ---- */
 
-struct logs_name replica_log_name(const struct replica *replica)
-{
-	bool is_shard = strcmp(replica->name, REPLICA_RAFT) != 0;
-
-	return (struct logs_name){ .name = replica->log_name,
-				   .regions = &replica->home,
-				   .n_regions = replica->home != NULL,
-				   .copies = is_shard ? REPLICA_SHARD_COPIES : 0 };
-}
-
 bool replica_is_self(const struct replica *replica, const char *node)
 {
 	return strcmp(node, peers_self(replica->context->peers)) == 0;
-}
-
-void replica_note(struct replica *replica, const char *leader, const char *const *nodes,
-		  size_t n)
-{
-	if (!n && strcmp(replica->leader, leader) == 0)
-		return;
-	(void)snprintf(replica->leader, NODE_BYTES, "%s", leader);
-	if (n)
-		replica->n_holders = n < HOLDERS_MAX ? n : HOLDERS_MAX;
-	for (size_t i = 0; n && i < replica->n_holders; i++)
-		(void)snprintf(replica->holders[i], NODE_BYTES, "%s", nodes[i]);
-	condition_wake(&replica->news);
 }
 
 /* Clients take CELL_ABORTED for a conflict, and run their transaction again at once. */
@@ -62,11 +39,12 @@ int replica_restate(const struct replica *replica, struct cell_call *call, int s
 
 static void location_note(struct replica *replica, const struct logs_location *location)
 {
-	if (replica->is_following)
+	if (replica->follower.is_following)
 		return;
-	replica->log = location->log;
+	replica->follower.log.log = location->log;
 	replica->located_ms = location->was_lost ? 0 : clock_ms(CLOCK_MONOTONIC);
-	replica_note(replica, location->leader, location->nodes, location->n_nodes);
+	follower_note(&replica->follower, location->leader, location->nodes,
+		      location->n_nodes);
 	if (location->is_here)
 		follow_start(replica);
 }
@@ -81,9 +59,8 @@ int replica_refuse_lost(const struct replica *replica, struct cell_call *call)
 
 int replica_locate(struct replica *replica, struct cell_call *call)
 {
-	const struct logs_name name = replica_log_name(replica);
 	struct logs_location location;
-	int r = logs_locate(call, &name, &location);
+	int r = logs_locate(call, &replica->follower.name, &location);
 
 	if (r < 0)
 		return replica_restate(replica, call, r);
@@ -95,32 +72,30 @@ int replica_locate(struct replica *replica, struct cell_call *call)
 
 void replica_refresh(struct replica *replica, struct cell_call *call)
 {
-	const struct logs_name name = replica_log_name(replica);
 	struct logs_location location;
 	int r;
 
-	if (!replica->home || !replica->log || replica->copy)
+	if (!replica->home || !replica->follower.log.log || replica->copy)
 		return;
-	r = logs_find(call, &name, &location);
+	r = logs_find(call, &replica->follower.name, &location);
 	if (r == 0)
 		location_note(replica, &location);
-	if (r != CELL_NOT_FOUND || replica->is_following)
+	if (r != CELL_NOT_FOUND || replica->follower.is_following)
 		return;
-	replica->log = 0;
+	replica->follower.log.log = 0;
 	replica->located_ms = 0;
-	replica->n_holders = 0;
-	replica->leader[0] = '\0';
+	replica->follower.place.n_holders = 0;
+	replica->follower.place.leader[0] = '\0';
 }
 
 int replica_exists(struct replica *replica, struct cell_call *call)
 {
 	struct peers *peers = replica->context->peers;
-	const struct logs_name name = replica_log_name(replica);
 	struct logs_location location;
 	const char *alone;
 	int r;
 
-	if (replica->log || replica->alone || path_exists(replica->dir))
+	if (replica->follower.log.log || replica->alone || path_exists(replica->dir))
 		return 1;
 	alone = cell_arena_printf(cell_arena(call), "%s/alone/%s", replica->context->dir,
 				  replica->name);
@@ -131,7 +106,7 @@ int replica_exists(struct replica *replica, struct cell_call *call)
 	peers_refresh(peers, call);
 	r = peers_are_named(peers) ? peers_cluster(peers, call) : PEERS_ALONE;
 	if (r == 0)
-		r = logs_find(call, &name, &location);
+		r = logs_find(call, &replica->follower.name, &location);
 	if (r == PEERS_ALONE || r == CELL_NOT_FOUND || r == CELL_FAILED_PRECONDITION)
 		return 0;
 	if (r < 0)
@@ -147,19 +122,18 @@ bool replica_writes_here(const struct replica *replica)
 
 const char *replica_leader(struct replica *replica, struct cell_call *call)
 {
-	const struct logs_name name = replica_log_name(replica);
 	struct peers *peers = replica->context->peers;
 	struct logs_location location;
 
 	if (peers_cluster(peers, call) == PEERS_ALONE)
 		return peers_self(peers);
-	if (replica->is_following ||
+	if (replica->follower.is_following ||
 	    clock_ms(CLOCK_MONOTONIC) < replica->located_ms + LEADER_FRESH_MS)
-		return replica->leader;
-	if (logs_find(call, &name, &location) < 0)
+		return replica->follower.place.leader;
+	if (logs_find(call, &replica->follower.name, &location) < 0)
 		return "";
 	location_note(replica, &location);
-	return replica->leader;
+	return replica->follower.place.leader;
 }
 
 /* ---- all ---- */
@@ -176,27 +150,31 @@ static bool is_name(const char *name)
 
 static void names_set(struct replica *replica, const char *name)
 {
+	struct logs_name *log = &replica->follower.name;
 	char home[HOME_NAME_MAX + 1];
 
 	(void)snprintf(replica->name, sizeof replica->name, "%s", name);
 	strcpy(replica->log_name, replica->name);
+	log->name = replica->log_name;
+	if (strcmp(name, REPLICA_RAFT) != 0)
+		log->copies = REPLICA_SHARD_COPIES;
 	if (!home_of_name(name, home))
 		return;
 	(void)snprintf(replica->log_name, sizeof replica->log_name, "%s@%s", replica->name,
 		       home);
 	replica->home = strchr(replica->log_name, '@') + 1;
+	log->regions = &replica->home;
+	log->n_regions = 1;
 }
 
 int replicas_check_place(struct cell_call *call, const char *name)
 {
 	struct replica replica = { 0 };
 	struct logs_location location;
-	struct logs_name log;
 	int r;
 
 	names_set(&replica, name);
-	log = replica_log_name(&replica);
-	r = logs_locate(call, &log, &location);
+	r = logs_locate(call, &replica.follower.name, &location);
 	return r == CELL_FAILED_PRECONDITION ? r : 0;
 }
 
@@ -221,6 +199,7 @@ int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
 	replica->context = all->context;
 	names_set(replica, name);
 	(void)snprintf(replica->dir, sizeof replica->dir, "%s/%s", all->context->dir, name);
+	follow_init(replica);
 	lead_init(replica);
 	list_append(&all->all, &replica->link);
 	*ret = replica;
@@ -276,13 +255,10 @@ void replicas_hand_over(struct replicas *all, struct cell_call *call)
 {
 	struct cell_call *soon = cell_within_ms(call, HAND_OVER_MS);
 	struct replica *replica;
-	struct logs_done done;
 
-	/* If this fails, consensus moves the lead once this process has gone. */
 	list_walk(replica, &all->all, struct replica, link)
-		if (replica_leads(replica) && replica->n_holders > 1)
-			(void)logs_hand_over(soon, &(struct logs_log){ .log = replica->log },
-					     &done);
+		if (replica_leads(replica))
+			follower_hand_over(&replica->follower, soon);
 }
 
 void replicas_leave_alone(struct replicas *all)

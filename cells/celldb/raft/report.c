@@ -14,14 +14,15 @@
 int replica_holders(const struct replica *replica, struct cell_call *call,
 		    const char *const **ret_nodes, size_t *ret_n)
 {
-	size_t n = replica->n_holders;
+	size_t n = replica->follower.place.n_holders;
 	const char **nodes = cell_arena_calloc(cell_arena(call), n + 1, sizeof *nodes);
-	const char *names = arena_copy(cell_arena(call), replica->holders, n * NODE_BYTES);
+	const char *names = arena_copy(cell_arena(call), replica->follower.place.holders,
+				       n * FOLLOWER_NODE_SIZE);
 
 	if (!nodes || !names)
 		return no_memory(cell_error_slot(call), "the holders of '%s'", replica->name);
 	for (size_t i = 0; i < n; i++)
-		nodes[i] = names + i * NODE_BYTES;
+		nodes[i] = names + i * FOLLOWER_NODE_SIZE;
 	*ret_nodes = nodes;
 	*ret_n = n;
 	return 0;
@@ -32,7 +33,7 @@ bool replicas_have_logs(const struct replicas *all)
 	const struct replica *replica;
 
 	list_walk(replica, &all->all, struct replica, link)
-		if (replica->has_follower)
+		if (replica->follower.is_running)
 			return true;
 	return false;
 }
@@ -43,9 +44,10 @@ static enum celldb_copy_state state_of(const struct replica *replica)
 		return CELLDB_COPY_STATE_DIFFERS;
 	if (replica_leads(replica))
 		return CELLDB_COPY_STATE_LEADER;
-	if (replica->copy && !replica->n_fetches)
+	if (replica->copy && !*replica->follower.source)
 		return CELLDB_COPY_STATE_FOLLOWER;
-	return replica->has_follower ? CELLDB_COPY_STATE_COPYING : CELLDB_COPY_STATE_DOWN;
+	return replica->follower.is_running ? CELLDB_COPY_STATE_COPYING
+					    : CELLDB_COPY_STATE_DOWN;
 }
 
 static const char *trouble_of(const struct replica *replica)
@@ -112,9 +114,9 @@ static void holders_learn(struct replicas *all, struct cell_call *call)
 		return;
 	for (size_t i = 0; i < list.n_logs; i++)
 		if (replicas_get(all, call, list.logs[i].name, &replica) == 0 &&
-		    !replica->is_following)
-			replica_note(replica, replica->leader, list.logs[i].nodes,
-				     list.logs[i].n_nodes);
+		    !replica->follower.is_following)
+			follower_note(&replica->follower, replica->follower.place.leader,
+				      list.logs[i].nodes, list.logs[i].n_nodes);
 	until_ms = clock_ms(CLOCK_MONOTONIC) + ASK_MS;
 	list_walk(replica, &all->all, struct replica, link)
 		if (replica->home && clock_ms(CLOCK_MONOTONIC) < until_ms)
@@ -134,7 +136,7 @@ int replicas_report(struct replicas *all, struct cell_call *call, struct upkeep_
 		holders_learn(all, call);
 	r = 0;
 	list_walk(replica, &all->all, struct replica, link) {
-		if (r < 0 || (!replica->n_holders && !replica->copy))
+		if (r < 0 || (!replica->follower.place.n_holders && !replica->copy))
 			continue;
 		known = array_push(cell_arena(call), list, n);
 		if (known)

@@ -32,7 +32,7 @@ static int barrier(struct replica *replica, struct cell_call *call)
 {
 	uint64_t began_ns = age_clock_ns(), until_ms;
 	struct logs_position position;
-	int r = logs_barrier(call, &(struct logs_log){ .log = replica->log }, &position);
+	int r = logs_barrier(call, &replica->follower.log, &position);
 
 	if (r < 0 && (r == CELL_ABORTED || cell_call_is_cancelled(call)))
 		return replica_restate(replica, call, r);
@@ -40,12 +40,13 @@ static int barrier(struct replica *replica, struct cell_call *call)
 	if (r < 0)
 		return REPLICA_ELSEWHERE;
 	until_ms = clock_ms(CLOCK_MONOTONIC) + CATCH_UP_MS;
-	while (r == 0 && replica->is_following && replica->followed < position.index &&
+	while (r == 0 && replica->follower.is_following &&
+	       replica->follower.applied < position.index &&
 	       clock_ms(CLOCK_MONOTONIC) < until_ms)
 		r = condition_wait_ms(&replica->news, call, CATCH_UP_MS);
 	if (r < 0)
 		return r;
-	if (!replica->is_following || replica->followed < position.index)
+	if (!replica->follower.is_following || replica->follower.applied < position.index)
 		return REPLICA_ELSEWHERE;
 	replica->fresh_ns = began_ns;
 	return 0;
@@ -56,7 +57,7 @@ int route_catch_up(struct replica *replica, struct cell_call *call, uint64_t sin
 {
 	int r = 0;
 
-	while (r == 0 && replica->is_following && replica->fresh_ns < since_ns) {
+	while (r == 0 && replica->follower.is_following && replica->fresh_ns < since_ns) {
 		if (replica->has_barrier) {
 			r = condition_wait(&replica->news, call);
 			if (r == 0 && replica->lagged_ns >= since_ns)
@@ -70,7 +71,7 @@ int route_catch_up(struct replica *replica, struct cell_call *call, uint64_t sin
 			replica->lagged_ns = age_clock_ns();
 		condition_wake(&replica->news);
 	}
-	return r == 0 && !replica->is_following ? REPLICA_ELSEWHERE : r;
+	return r == 0 && !replica->follower.is_following ? REPLICA_ELSEWHERE : r;
 }
 
 static int read_here(struct replica *replica, struct cell_call *call,
@@ -134,7 +135,7 @@ static int write_here(struct replica *replica, struct cell_call *call,
 		return REPLICA_ELSEWHERE;
 	r = home_check(replica, call, request);
 	/* The other holders may be at home, and one of them will lead. */
-	if (r == CELL_FAILED_PRECONDITION && replica->n_holders > 1)
+	if (r == CELL_FAILED_PRECONDITION && replica->follower.place.n_holders > 1)
 		r = REPLICA_ELSEWHERE;
 	if (r == 0)
 		r = keys_await(replica, call);
@@ -149,7 +150,7 @@ static int write_here(struct replica *replica, struct cell_call *call,
 	}
 	if (r < 0 && cell_call_is_cancelled(call))
 		return r;
-	if (r == CELL_RESOURCE_EXHAUSTED && room_report(replica, call))
+	if (r == CELL_RESOURCE_EXHAUSTED && follower_report_room(&replica->follower, call))
 		return REPLICA_ELSEWHERE;
 	if (r == CELL_UNAVAILABLE)
 		return atomic_load(&replica->lead) == lead ? r : REPLICA_ELSEWHERE;
@@ -179,9 +180,11 @@ static int read_anywhere(struct replica *replica, struct cell_call *call,
 {
 	int r = REPLICA_ELSEWHERE;
 
-	for (size_t i = 0; r == REPLICA_ELSEWHERE && i < replica->n_holders; i++)
-		if (!replica_is_self(replica, replica->holders[i]))
-			r = forward_to(replica, call, replica->holders[i], request);
+	for (size_t i = 0; r == REPLICA_ELSEWHERE && i < replica->follower.place.n_holders;
+	     i++)
+		if (!replica_is_self(replica, replica->follower.place.holders[i]))
+			r = forward_to(replica, call, replica->follower.place.holders[i],
+				       request);
 	return r;
 }
 
@@ -202,17 +205,19 @@ int replica_peek(struct replica *replica, struct cell_call *call,
 static int try_leader(struct replica *replica, struct cell_call *call,
 		      const struct request *request)
 {
-	bool is_known = replica->is_following ? *replica->leader : replica->located_ms != 0;
+	bool is_known = replica->follower.is_following ? *replica->follower.place.leader
+						       : replica->located_ms != 0;
 	int r = 0;
 
 	if (!is_known)
 		r = replica_locate(replica, call);
 	if (r < 0)
 		return r;
-	if (!*replica->leader || replica_is_self(replica, replica->leader))
+	if (!*replica->follower.place.leader ||
+	    replica_is_self(replica, replica->follower.place.leader))
 		r = REPLICA_ELSEWHERE;
 	else
-		r = forward_to(replica, call, replica->leader, request);
+		r = forward_to(replica, call, replica->follower.place.leader, request);
 	if (r > 0)
 		replica->located_ms = 0;
 	return r;
@@ -275,7 +280,7 @@ static int alone_open(struct replica *replica, struct cell_call *call)
 {
 	struct database_options options = {
 		.dir = alone_dir(replica, call),
-		.journal_bytes = replica_log_name(replica).copies ? SHARD_JOURNAL_BYTES : 0,
+		.journal_bytes = replica_is_shard(replica) ? SHARD_JOURNAL_BYTES : 0,
 	};
 
 	if (!options.dir)
@@ -331,7 +336,7 @@ int replica_serve(struct replica *replica, struct cell_call *call,
 	struct replicas *all = replica->all;
 	int r = all->on_use(all->on_use_self, call, replica, &replica->fences, request);
 
-	if (r == 0 && !replica->is_following)
+	if (r == 0 && !replica->follower.is_following)
 		r = peers_cluster(replica->context->peers, call);
 	if (r == PEERS_ALONE)
 		return alone_serve(replica, call, request);

@@ -6,16 +6,12 @@
 #include "../rpc/tools.h"
 
 #include <cell/cell.h>
-#include <cell/extend.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <cell/internal/thread.h>
 #include <fcntl.h>
-#include <string.h>
-
-/* A sender that brings nothing for so long is given up. */
-#define SILENCE_S 30.
+#include <stdio.h>
 
 /* ---- sending ---- */
 
@@ -39,8 +35,9 @@ static int piece_send(struct sink *sink, const void *item)
 static int position_advance(struct replica *replica, struct cell_call *call,
 			    const struct replica_snapshot_request *in)
 {
-	if (replica->is_following && replica->log == in->log &&
-	    replica->followed >= in->index && atomic_load(&replica->stored) < in->index)
+	if (replica->follower.is_following && replica->follower.log.log == in->log &&
+	    replica->follower.applied >= in->index &&
+	    atomic_load(&replica->stored) < in->index)
 		return audit_begin(replica, call);
 	return 0;
 }
@@ -73,7 +70,7 @@ int snapshot_send(struct replica *replica, struct cell_call *call,
 	if (replica->audit.differs)
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "its copy differs from the majority");
-	if (!replica->is_following || replica->log != in->log ||
+	if (!replica->follower.is_following || replica->follower.log.log != in->log ||
 	    atomic_load(&replica->stored) < in->index)
 		return cell_refuse(call, CELL_UNAVAILABLE, "its copy has not come that far");
 	db = database_ref(replica->copy);
@@ -84,31 +81,18 @@ int snapshot_send(struct replica *replica, struct cell_call *call,
 
 /* ---- fetching ---- */
 
-/* The follower ends, and another begins. */
-static void on_silence(struct ev_loop *, ev_timer *timer, int)
-{
-	cell_task_cancel(timer->data);
-}
-
-static int pieces_write(struct cell_call *call, struct replica_snapshot_cursor *cursor,
-			int fd)
+static int pieces_write(struct replica *replica, struct cell_stream *stream, int fd)
 {
 	const struct replica_piece *piece;
-	ev_timer silence;
 	off_t at = 0;
 	int r = 0;
 
-	ev_timer_init(&silence, on_silence, 0., SILENCE_S);
-	silence.data = call;
-	ev_timer_again(cell_loop_ev(call), &silence);
-	while (r == 0 && (piece = replica_snapshot_next(cursor))) {
+	while (r == 0 && (piece = follower_receive(&replica->follower, stream))) {
 		r = fd_write_all(fd, piece->data, piece->n_data);
 		/* The kernel begins to write, so the sync at the end has little to do. */
 		(void)sync_file_range(fd, at, (off_t)piece->n_data, SYNC_FILE_RANGE_WRITE);
 		at += (off_t)piece->n_data;
-		ev_timer_again(cell_loop_ev(call), &silence);
 	}
-	ev_timer_stop(cell_loop_ev(call), &silence);
 	return r;
 }
 
@@ -120,7 +104,8 @@ static int run_sync(void *fd)
 static int fetch_from(struct replica *replica, struct cell_call *call, const char *node,
 		      uint64_t index, const char *path)
 {
-	const struct replica_snapshot_request request = { replica->name, replica->log, index,
+	const struct replica_snapshot_request request = { replica->name,
+							  replica->follower.log.log, index,
 							  true };
 	cell_cleanup(fd_close) int fd =
 		open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -132,7 +117,7 @@ static int fetch_from(struct replica *replica, struct cell_call *call, const cha
 	if (r < 0)
 		return r;
 	cursor = replica_snapshot(to, &request);
-	r = pieces_write(call, &cursor, fd);
+	r = pieces_write(replica, cursor.stream, fd);
 	end = replica_snapshot_end(&cursor);
 	if (r == 0 && end < 0)
 		return cell_wrap(cell_error_slot(call), end, "a snapshot from %s", node);
@@ -145,52 +130,41 @@ static int fetch_from(struct replica *replica, struct cell_call *call, const cha
 	return 0;
 }
 
-int snapshot_fetch(struct replica *replica, struct cell_call *call,
-		   const struct logs_gap *gap)
+static const char *incoming_path(const struct replica *replica, char out[static PATH_BYTES])
 {
-	const char *dir = cell_arena_printf(cell_arena(call), "%s/incoming", replica->dir);
-	const char *path =
-		dir ? cell_arena_printf(cell_arena(call), "%s/data.mdb", dir) : NULL;
-	const char *node =
-		gap->n_nodes ? gap->nodes[replica->n_fetches++ % gap->n_nodes] : NULL;
-	int r = 0;
-
-	if (!path)
-		return no_memory(cell_error_slot(call), "a path");
-	/* The copy may have come further than consensus has heard. */
-	if (atomic_load(&replica->stored) < gap->index || replica->audit.differs) {
-		if (node)
-			r = folder_create(dir, cell_error_slot(call));
-		else
-			r = cell_refuse(
-				call, CELL_DATA_LOSS,
-				"it is older than the log, and no other node has one; restore "
-				"a backup (see: man cell-replication)");
-		if (r == 0)
-			r = fetch_from(replica, call, node, gap->index, path);
-		if (r == 0)
-			r = copy_install(replica, call);
-		if (r < 0) {
-			(void)unlink(path);
-			return r;
-		}
-		cell_log(CELL_LOG_INFO, "raft", "snapshot_installed",
-			 "database=%s from=%s index=%" PRIu64, replica->name, node,
-			 replica->followed);
-	}
-	replica->n_fetches = 0;
-	return keeper_release_all(replica, call);
+	(void)snprintf(out, PATH_BYTES, "%s/incoming/data.mdb", replica->dir);
+	return out;
 }
 
-int snapshot_replace(struct replica *replica, struct cell_call *call)
+int snapshot_fetch(struct follower *follower, struct cell_call *call, const char *node,
+		   uint64_t index)
 {
-	struct logs_gap gap = { .index = atomic_load(&replica->stored) };
-	int r = replica_holders(replica, call, &gap.nodes, &gap.n_nodes);
+	struct replica *replica = replica_of_follower(follower);
+	char path[PATH_BYTES];
+	int r;
 
-	if (r == 0 && gap.n_nodes &&
-	    replica_is_self(replica, gap.nodes[replica->n_fetches % gap.n_nodes]))
-		replica->n_fetches++;
-	if (r)
+	(void)snprintf(path, sizeof path, "%s/incoming", replica->dir);
+	r = folder_create(path, cell_error_slot(call));
+	if (r < 0)
 		return r;
-	return snapshot_fetch(replica, call, &gap) ?: APPLY_FROM_START;
+	r = fetch_from(replica, call, node, index, incoming_path(replica, path));
+	if (r < 0)
+		(void)unlink(path);
+	return r;
+}
+
+int snapshot_install(struct follower *follower, struct cell_call *call)
+{
+	struct replica *replica = replica_of_follower(follower);
+	char path[PATH_BYTES];
+	int r = copy_install(replica, call);
+
+	if (r < 0) {
+		(void)unlink(incoming_path(replica, path));
+		return r;
+	}
+	cell_log(CELL_LOG_INFO, "raft", "snapshot_installed",
+		 "database=%s from=%s index=%" PRIu64, replica->name, follower->source,
+		 follower->applied);
+	return 0;
 }

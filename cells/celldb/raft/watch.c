@@ -50,7 +50,7 @@ int watch_resumed(struct replica *replica, struct cell_call *call,
 	struct resume resume = { { resume_send },
 				 request->sink,
 				 *(const struct table_watch_request *)request->in,
-				 .is_shard = replica_log_name(replica).copies != 0 };
+				 .is_shard = replica_is_shard(replica) };
 	int r;
 
 	/* A look is short, and its caller tries again: see rpc/watch.c. */
