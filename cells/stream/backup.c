@@ -113,7 +113,7 @@ static int on_save(struct cell_call *call, void *userdata, struct topics_entry_s
 	if (r < 0)
 		return r;
 	/* A mesh without replicated topics must not get their log. etcd has no logs. */
-	r = logs_find(call, &(struct logs_name){ .name = RAFT_LOG }, &where);
+	r = logs_find(call, &raft->follower.name, &where);
 	if (r == CELL_NOT_FOUND || r == CELL_UNIMPLEMENTED)
 		return 0;
 	if (r < 0)

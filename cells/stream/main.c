@@ -71,6 +71,7 @@ static void on_drain(struct cell_call *call, void *userdata)
 	struct group *group;
 
 	self->is_ending = true;
+	raft_hand_over(self->raft, call);
 	groups_walk(group, self) {
 		if (task_lock_take(&group->control, call) < 0)
 			return;

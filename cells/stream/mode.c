@@ -303,8 +303,7 @@ int mode_survey(struct stream *self, struct cell_call *call, struct stream_overv
 	alone_ask(self, call);
 	if (self->is_alone)
 		return 0;
-	r = logs_find(call, &(struct logs_name){ .name = RAFT_LOG },
-		      &(struct logs_location){ 0 });
+	r = logs_find(call, &self->raft->follower.name, &(struct logs_location){ 0 });
 	if (r == CELL_UNIMPLEMENTED)
 		mesh->obstacle = "consensus on etcd cannot keep topics; see cell-broker(7)";
 	else if (r == CELL_FAILED_PRECONDITION)

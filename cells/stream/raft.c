@@ -16,6 +16,7 @@
 #define raft_of(it) cell_container_of(it, struct raft, copy.log)
 
 #define WRITE_MS     10000
+#define HAND_OVER_MS 1000
 #define AGAIN_MS     50
 #define RETRY_MAX_MS 5000
 /* How often a node that delivers checks whether its copy is stuck. */
@@ -47,7 +48,7 @@ int raft_as_transient(struct cell_call *call, int r)
 /* On the leader. CELL_ABORTED: a member with room takes over. */
 static int room_check(struct raft *raft, struct cell_call *call)
 {
-	if (room_report(raft, call)) {
+	if (follower_report_room(&raft->follower, call)) {
 		raft->term = 0;
 		return cell_refuse(call, CELL_ABORTED, "%s is full, and hands the lead over",
 				   raft->self->node);
@@ -68,7 +69,7 @@ static int append_locked(struct raft *raft, struct cell_call *call, struct cell_
 
 	*ret_leader = NULL;
 	if (!lead.term) {
-		r = logs_lead(call, &raft->opened, &lead);
+		r = logs_lead(call, &raft->follower.log, &lead);
 		if (r < 0)
 			return r;
 	}
@@ -83,7 +84,7 @@ static int append_locked(struct raft *raft, struct cell_call *call, struct cell_
 			return r;
 	}
 	raft->awaited.index = lead.last + 1;
-	proposal = (struct logs_proposal){ .log = raft->opened.log,
+	proposal = (struct logs_proposal){ .log = raft->follower.log.log,
 					   .term = lead.term,
 					   .previous = lead.last,
 					   .n_data = entry.len,
@@ -129,7 +130,7 @@ static int propose_once(struct raft *raft, struct cell_call *call, struct cell_b
 		r = copy_await(raft, call, 0);
 	/* A node that is no member may still publish, and so may one whose copy is full. */
 	if (r == CELL_FAILED_PRECONDITION || (results && is_stuck))
-		r = logs_locate(call, &(struct logs_name){ .name = RAFT_LOG }, &where);
+		r = logs_locate(call, &raft->follower.name, &where);
 	else if (r == 0)
 		r = append_here(raft, call, entry, grows, n, results, &where.leader);
 	if (!where.leader)
@@ -169,6 +170,12 @@ static int upkeep_write(void *raft, struct cell_call *call, struct cell_bytes en
 	return raft_propose(raft, call, entry, false, n, results);
 }
 
+void raft_hand_over(struct raft *raft, struct cell_call *call)
+{
+	if (raft->is_ready)
+		follower_hand_over(&raft->follower, cell_within_ms(call, HAND_OVER_MS));
+}
+
 /* A node that is cut off fails here, so it delivers no more than it has in memory. */
 static int catch_up(struct embedded *copy, struct cell_call *call)
 {
@@ -181,7 +188,7 @@ static int catch_up(struct embedded *copy, struct cell_call *call)
 	call = cell_within_ms(call, WRITE_MS);
 	r = copy_await(raft, call, 0);
 	if (r == 0)
-		r = logs_barrier(call, &raft->opened, &barrier);
+		r = logs_barrier(call, &raft->follower.log, &barrier);
 	if (r == 0)
 		r = copy_await(raft, call, barrier.index);
 	return raft_as_transient(call, r);
@@ -190,7 +197,7 @@ static int catch_up(struct embedded *copy, struct cell_call *call)
 /* ---- who delivers: the note "claim TOPIC GROUP" names a node ---- */
 
 static int holder_read(struct raft *raft, struct cell_call *call, const char *topic,
-		       const char *group, char holder[static RAFT_NODE_SIZE])
+		       const char *group, char holder[static FOLLOWER_NODE_SIZE])
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	const char *name = cell_arena_printf(cell_arena(call), "claim %s %s", topic, group);
@@ -198,7 +205,7 @@ static int holder_read(struct raft *raft, struct cell_call *call, const char *to
 	int r = raft_note(raft, call, name ?: "", &value);
 
 	if (r == 0)
-		(void)snprintf(holder, RAFT_NODE_SIZE, "%.*s", (int)value.len,
+		(void)snprintf(holder, FOLLOWER_NODE_SIZE, "%.*s", (int)value.len,
 			       (const char *)value.at);
 	cell_rewind(call, mark);
 	return r;
@@ -277,7 +284,7 @@ static int claim(struct log *log, struct cell_call *call, const char *topic,
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct raft *raft = raft_of(log);
-	char holder[RAFT_NODE_SIZE];
+	char holder[FOLLOWER_NODE_SIZE];
 	int r = 0;
 
 	while (r == 0) {
@@ -568,7 +575,8 @@ const struct cell_error *raft_trouble(const struct raft *raft)
 		return &raft->full;
 	if (raft->is_guest)
 		return &raft->trouble;
-	return raft->is_followed && raft->failure.code ? &raft->failure : &raft->trouble;
+	return raft->follower.is_running && raft->failure.code ? &raft->failure
+							       : &raft->trouble;
 }
 
 /* ---- the service Fellow ---- */
@@ -615,7 +623,7 @@ static int on_copy(struct cell_call *call, void *userdata, struct topics_entry_s
 	int r = fellow_check(call);
 
 	if (r == 0 && !raft->is_ready) {
-		copy_follow(raft);
+		follower_start(&raft->follower);
 		r = cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is not ready",
 				raft->self->node);
 	}
@@ -657,7 +665,7 @@ static int steering_await(struct raft *raft, struct cell_call *call, struct grou
 /* Whether this node delivers to GROUP, or has claimed it and is about to. */
 static bool holds_group(struct raft *raft, struct cell_call *call, const struct group *group)
 {
-	char holder[RAFT_NODE_SIZE];
+	char holder[FOLLOWER_NODE_SIZE];
 
 	if (!list_is_empty(&group->lanes))
 		return true;
@@ -729,6 +737,7 @@ int raft_new(struct stream *self, struct cell_call *call)
 	raft->ops.claim = claim;
 	raft->copy.log = (struct log){ .ops = &raft->ops, .kind = "raft" };
 	raft->copy.catch_up = catch_up;
+	copy_init(raft);
 	queue_init(&raft->copy.appends, appends_write, raft);
 	queue_init(&raft->copy.upkeep, upkeep_write, raft);
 	return cell_serve(call, &topics_fellow_service, &handlers, raft);

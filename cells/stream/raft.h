@@ -5,10 +5,8 @@
 #pragma once
 
 #include "embedded.h"
-#include "logs.cell.h"
 
-#define RAFT_LOG       "topics"
-#define RAFT_NODE_SIZE 64
+#include <cell/internal/follower.h>
 
 struct stream;
 
@@ -19,20 +17,14 @@ struct raft {
 	char *folder, *new_folder, *old_folder;
 
 	/* raft_copy.c */
-	struct logs_log opened;
-	bool is_followed, is_ready;
-	bool is_foreign;  /* the copy is of another log, as after a restore */
-	uint64_t stored;  /* the last entry that the copy has */
-	uint64_t applied; /* the same, or a later index that is no entry */
-	uint64_t release; /* the index that the log may forget next */
-	size_t unreleased_bytes;
+	struct follower follower;
+	bool is_ready;
+	bool is_foreign; /* the copy is of another log, as after a restore */
+	uint64_t stored; /* the last entry that the copy has */
 	unsigned n_failures, n_senders;
+	unsigned n_holder_lists;   /* that the follower has heard */
 	struct cell_error failure; /* why it is not ready */
-
-	/* raft_room.c */
-	struct cell_error full; /* code 0: the copy has room */
-	bool must_report_room;  /* consensus may take the copy for full */
-	bool has_room_task;
+	struct cell_error full;    /* code 0: the copy has room */
 
 	/* raft_guest.c */
 	bool is_guest; /* at the last guest_check() */
@@ -56,6 +48,8 @@ struct raft {
 int raft_new(struct stream *self, struct cell_call *call);
 /* RAFT may be NULL. */
 void raft_free(struct raft *raft);
+/* Before the process drains: give the lead to another member. */
+void raft_hand_over(struct raft *raft, struct cell_call *call);
 /* Tell the other members of our replicated topics, and learn theirs. Never waits. */
 void raft_sync(struct raft *raft);
 /* Append an encoded ENTRY on the leader. RESULTS NULL: do not wait until it is applied. */
@@ -88,19 +82,12 @@ int raft_note(struct raft *raft, struct cell_call *call, const char *name,
 int raft_notes(struct raft *raft, struct cell_call *call, const char *prefix,
 	       struct topics_entry *ret_notes);
 
-/* ---- raft_room.c ---- */
-
-/* Set `full`, and tell consensus. True: it is full, and another node leads or is about to. */
-bool room_report(struct raft *raft, struct cell_call *call);
-/* Report now, and then every second while the log is followed. */
-void room_watch(struct raft *raft, struct cell_call *call);
-
 /* ---- raft_copy.c ---- */
 
+/* Set up `follower`. */
+void copy_init(struct raft *raft);
 /* Open the copy's store as it is, if this node has one. It needs no cluster. */
 int copy_peek(struct raft *raft, struct cell_call *call);
-/* Follow the log, unless it does already. Never waits. */
-void copy_follow(struct raft *raft);
 /*
  * Wait until the copy has the log up to INDEX. CELL_FAILED_PRECONDITION: this node is no
  * member. All other failures are CELL_UNAVAILABLE.

@@ -1,5 +1,5 @@
 /*
- * One task follows the named log, and is the only writer of this node's copy. The copy's note
+ * What this node's copy does for its follower, which is its only writer. The copy's note
  * "raft" says which log it belongs to, and which entry it has last.
  *
  * After a restore, the copy is of a log that is gone. This node then proposes a seed. If that
@@ -15,31 +15,30 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
-#include <cell/internal/thread.h>
+#include <stdio.h>
 
-#define STATE_NOTE   "raft"
-#define RETRY_MIN_MS 50
-#define RETRY_MAX_MS 2000
-#define WAKE_MS      10000
-#define STUCK_MS     5000
+#define LOG_NAME   "topics"
+#define STATE_NOTE "raft"
+#define UPKEEP_MS  1000
+#define STUCK_MS   5000
+/* A call that wakes a member: its time limit, and the first and the longest pause after it.
+ */
+#define WAKE_MS           10000
+#define WAKE_PAUSE_MS     1000
+#define WAKE_PAUSE_MAX_MS 30000
 /* The log keeps this much that the copy has, for members that are a little behind. */
-#define RELEASE_BYTES ((size_t)32 << 20)
-#define ENTRY_BYTES   4096
+#define KEEP_BYTES  ((size_t)32 << 20)
+#define ENTRY_BYTES 4096
 
-/* The copy was replaced, so the task must follow the log from another index. */
-enum { FOLLOW_AGAIN = 1 };
-
-struct following {
-	struct raft *raft;
-	struct cell_arena arena; /* has the holders */
-	const char **holders;
-	size_t n_holders;
-};
+static struct raft *raft_of(struct follower *follower)
+{
+	return cell_container_of(follower, struct raft, follower);
+}
 
 static struct topics_change state_note(const struct raft *raft, uint64_t index,
 				       uint8_t value[static 16])
 {
-	cell_store_u64(value, raft->opened.incarnation);
+	cell_store_u64(value, raft->follower.log.incarnation);
 	cell_store_u64(value + 8, index);
 	return (struct topics_change){ .kind = TOPICS_CHANGE_KIND_NOTE,
 				       .name = STATE_NOTE,
@@ -90,8 +89,10 @@ static int copy_open(struct raft *raft, struct cell_call *call)
 	if (r < 0)
 		return r;
 	mode_end_alone(raft->self, call);
-	raft->is_foreign = incarnation && incarnation != raft->opened.incarnation;
-	raft->applied = raft->stored = raft->is_foreign ? 0 : index;
+	raft->is_foreign = incarnation && incarnation != raft->follower.log.incarnation;
+	if (raft->is_foreign)
+		follower_forget(&raft->follower);
+	raft->follower.applied = raft->stored = raft->is_foreign ? 0 : index;
 	return 0;
 }
 
@@ -107,10 +108,11 @@ static int copy_replace(struct raft *raft, struct cell_call *call)
 	if (r < 0)
 		return r;
 	store_close(&raft->copy.store);
+	follower_forget(&raft->follower);
 	if (raft->is_foreign) {
 		raft->copy.log.generation++;
 		cell_log(CELL_LOG_ERR, "raft", "copy_set_aside",
-			 "folder=%s reason=\"the cluster has other topics\"",
+			 "folder=%s reason=\"it does not fit the cluster's log\"",
 			 raft->old_folder);
 		r = path_remove(raft->old_folder, err);
 		if (r < 0)
@@ -172,7 +174,7 @@ static int fetch_from(struct raft *raft, struct cell_call *call, const char *nod
 	if (r < 0)
 		return r;
 	cursor = topics_fellow_copy(raft_fellow(call, node));
-	while (r == 0 && (pairs = topics_fellow_copy_next(&cursor)))
+	while (r == 0 && (pairs = follower_receive(&raft->follower, cursor.stream)))
 		r = pairs_store(&store, call, pairs);
 	end = topics_fellow_copy_end(&cursor);
 	if (r < 0)
@@ -192,42 +194,56 @@ static int fetch_from(struct raft *raft, struct cell_call *call, const char *nod
 	return store_apply_aside(&store, call, &note, 1, &last);
 }
 
-/* Returns FOLLOW_AGAIN when it has a new copy. */
-static int fetch(const struct following *it, struct cell_call *call, uint64_t index)
+/* Another member's status must not make this node a guest. */
+static int snapshot_fetch(struct follower *follower, struct cell_call *call, const char *node,
+			  uint64_t index)
 {
-	struct raft *raft = it->raft;
-	struct logs_position at = { .log = raft->opened.log };
-	int r = cell_refuse(call, CELL_UNAVAILABLE, "no other member has one");
+	struct raft *raft = raft_of(follower);
 
-	raft->is_ready = false;
-	for (size_t i = 0; r < 0 && i < it->n_holders; i++)
-		if (strcmp(it->holders[i], raft->self->node) != 0)
-			r = fetch_from(raft, call, it->holders[i], index);
-	if (r == 0)
-		r = copy_replace(raft, call);
-	if (r < 0)
-		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "fetching a copy");
+	if (fetch_from(raft, call, node, index) == 0)
+		return 0;
+	(void)path_remove(raft->new_folder, NULL);
+	return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "fetching a copy");
+}
+
+static int snapshot_install(struct follower *follower, struct cell_call *call)
+{
+	struct raft *raft = raft_of(follower);
+
+	if (copy_replace(raft, call) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "replacing the copy");
 	cell_log(CELL_LOG_INFO, "raft", "copy_fetched", "index=%" PRIu64, raft->stored);
-	at.index = raft->stored;
 	raft_sync(raft);
-	r = logs_release(call, &at, &(struct logs_done){ 0 });
-	return r < 0 ? r : FOLLOW_AGAIN;
+	return 0;
+}
+
+/* No command reads `old_folder`. So the copy stays until another member has sent its own. */
+static int copy_discard(struct follower *follower, struct cell_call *call)
+{
+	const struct cell_error why = *cell_error(call);
+
+	raft_of(follower)->is_foreign = true;
+	if (follower_fetch(follower, call, 0) >= 0)
+		return 0;
+	if (follower->place.n_holders == 1)
+		return cell_refuse(call, CELL_DATA_LOSS, "%s", why.text);
+	return cell_wrap(cell_error_slot(call), CELL_DATA_LOSS, "%s", why.text);
 }
 
 /* ---- applying ---- */
 
-/* The log's first entry decides what becomes of the copy. Returns as fetch(), or 0. */
-static int first_take(const struct following *it, struct cell_call *call,
+/* The log's first entry decides what becomes of the copy. Returns as follower_fetch(), or 0.
+ */
+static int first_take(struct raft *raft, struct cell_call *call,
 		      const struct logs_entry *first, const char *seed)
 {
-	struct raft *raft = it->raft;
-
 	if (raft->is_foreign && strcmp(seed, raft->self->node) == 0) {
 		raft->is_foreign = false;
 		return 0;
 	}
 	if (*seed)
-		return fetch(it, call, first->index);
+		return follower_fetch(&raft->follower, call, first->index);
 	if (!raft->is_foreign)
 		return 0;
 	return path_remove(raft->new_folder, cell_error_slot(call))
@@ -235,13 +251,12 @@ static int first_take(const struct following *it, struct cell_call *call,
 }
 
 /* All entries of BATCH are one write. Returns as first_take(). */
-static int entries_apply(const struct following *it, struct cell_call *call,
+static int entries_apply(struct raft *raft, struct cell_call *call,
 			 const struct logs_batch *batch, struct cell_arena *arena)
 {
 	struct topics_change *changes = NULL, *change = NULL;
 	size_t n = 0, awaited_at = 0, awaited_n = 0;
 	const uint64_t last = batch->entries[batch->n_entries - 1].index;
-	struct raft *raft = it->raft;
 	uint64_t awaited = 0, *results;
 	uint8_t value[16];
 	int r = 0;
@@ -254,7 +269,7 @@ static int entries_apply(const struct following *it, struct cell_call *call,
 					     CELL_DECODE_BYTES_STAY, arena,
 					     cell_error_slot(call));
 		if (r == 0 && !raft->stored && raw == batch->entries)
-			r = first_take(it, call, raw, entry.seed);
+			r = first_take(raft, call, raw, entry.seed);
 		if (r)
 			return r;
 		if (raw->index == raft->awaited.index) {
@@ -268,7 +283,6 @@ static int entries_apply(const struct following *it, struct cell_call *call,
 				return no_memory(cell_error_slot(call), "%zu changes", n);
 			*change = entry.changes[i];
 		}
-		raft->unreleased_bytes += ENTRY_BYTES + raw->n_data;
 	}
 	change = array_push(arena, changes, n);
 	results = cell_arena_calloc(arena, n + 1, sizeof *results);
@@ -297,83 +311,93 @@ static int entries_apply(const struct following *it, struct cell_call *call,
 	return 0;
 }
 
-static void wake_task(struct cell_call *call, void *node)
+struct waking {
+	struct raft *raft;
+	unsigned n_holder_lists; /* a newer list has its own tasks */
+	char node[FOLLOWER_NODE_SIZE];
+};
+
+static void wake_task(struct cell_call *call, void *userdata)
 {
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct waking *waking = userdata;
+	const struct raft *raft = waking->raft;
+	uint64_t pause_ms = 0;
+
 	cell_idle_begin(call);
-	if (topics_fellow_wake(cell_within_ms(raft_fellow(call, node), WAKE_MS)) < 0)
-		cell_log(CELL_LOG_WARN, "raft", "member_not_woken", "node=%s reason=\"%s\"",
-			 (char *)node, cell_error(call)->text);
-	cell_idle_end(call);
-	free(node);
-}
-
-static void wake_start(struct cell_call *call, const char *name)
-{
-	char *node = strdup(name);
-
-	if (node && cell_spawn_task(call, wake_task, node) < 0)
-		free(node);
-}
-
-/*
- * The log keeps its entries on a member until a copy there has them. So each needs a
- * `stream`.
- */
-static int holders_take(struct following *it, struct cell_call *call,
-			const struct logs_batch *batch)
-{
-	cell_arena_reset(&it->arena);
-	it->holders = cell_arena_calloc(&it->arena, batch->n_nodes, sizeof *it->holders);
-	it->n_holders = 0;
-	if (!it->holders)
-		return no_memory(cell_error_slot(call), "the members");
-	for (size_t i = 0; i < batch->n_nodes; i++) {
-		const char *name = batch->nodes[i];
-
-		if (strcmp(name, it->raft->self->node) != 0)
-			wake_start(call, name);
-		it->holders[i] = cell_arena_strdup(&it->arena, name);
-		if (!it->holders[i])
-			return no_memory(cell_error_slot(call), "the members");
-		it->n_holders++;
+	while (raft->follower.is_running && raft->n_holder_lists == waking->n_holder_lists &&
+	       topics_fellow_wake(cell_within_ms(raft_fellow(call, waking->node), WAKE_MS)) <
+		       0) {
+		if (!pause_ms)
+			cell_log(CELL_LOG_WARN, "raft", "member_not_woken",
+				 "node=%s reason=\"%s\"", waking->node,
+				 cell_error(call)->text);
+		pause_ms = backoff_next(pause_ms, WAKE_PAUSE_MS, WAKE_PAUSE_MAX_MS);
+		if (cell_sleep_ms(call, pause_ms) < 0)
+			break;
+		cell_rewind(call, mark);
 	}
-	return 0;
+	cell_idle_end(call);
+	free(waking);
 }
 
-static int release_apart(struct cell_call *call, void *at)
+static void wake_start(struct raft *raft, const char *node)
 {
-	return logs_release(call, at, &(struct logs_done){ 0 });
+	struct waking *waking = malloc(sizeof *waking);
+
+	if (!waking)
+		return;
+	*waking = (struct waking){ .raft = raft, .n_holder_lists = raft->n_holder_lists };
+	(void)snprintf(waking->node, sizeof waking->node, "%s", node);
+	if (cell_spawn_task(raft->self->root, wake_task, waking) < 0)
+		free(waking);
 }
 
-static int batch_take(struct following *it, struct cell_call *call,
-		      const struct logs_batch *batch)
+/* The log keeps its entries on a member until a copy there has them. So each needs a
+ * `stream`. */
+static void holders_wake(struct raft *raft)
+{
+	const struct follower_place *place = &raft->follower.place;
+
+	raft->n_holder_lists++;
+	for (size_t i = 0; i < place->n_holders; i++)
+		if (strcmp(place->holders[i], raft->self->node) != 0)
+			wake_start(raft, place->holders[i]);
+}
+
+static int batch_take(struct follower *follower, struct cell_call *call,
+		      const struct logs_batch *batch, bool)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
-	struct raft *raft = it->raft;
+	struct raft *raft = raft_of(follower);
 	int r = 0;
 
 	if (batch->n_nodes)
-		r = holders_take(it, call, batch);
-	if (r == 0 && batch->n_entries)
-		r = entries_apply(it, call, batch, &arena);
-	if (r == 0 && batch->gap)
-		r = fetch(it, call, batch->gap->index);
+		holders_wake(raft);
+	if (batch->n_entries)
+		r = entries_apply(raft, call, batch, &arena);
 	if (r)
 		return r;
-	raft->applied = batch->index > raft->stored ? batch->index : raft->stored;
+	/* Earlier releases went on with such a log. If it has entries, it stays in use. */
+	if (follower->was_lost && !raft->stored)
+		return cell_refuse(
+			call, CELL_DATA_LOSS,
+			"they were lost when the cluster was recovered; to go on with "
+			"what the members still have, run: cell consensus drop %" PRIu64,
+			follower->log.log);
 	raft->is_ready = !raft->is_foreign;
 	raft->is_guest = false;
 	raft->failure.code = 0;
-	condition_wake(&raft->copy.changed);
-	if (raft->unreleased_bytes >= RELEASE_BYTES) {
-		struct logs_position at = { .log = raft->opened.log, .index = raft->release };
+	return 0;
+}
 
-		raft->release = raft->stored;
-		raft->unreleased_bytes = 0;
-		if (at.index)
-			r = cell_call_apart(call, release_apart, &at);
-	}
-	return r;
+/* ---- following ---- */
+
+/* Open comes first: on a guest it fails at once, and asks no other node. */
+static int log_find(struct follower *follower, struct cell_call *call)
+{
+	return follower_open_log(follower, call)
+		       ?: follower_locate(follower, call, &(struct logs_location){ 0 });
 }
 
 static int seed_propose(struct raft *raft, struct cell_call *call)
@@ -387,72 +411,86 @@ static int seed_propose(struct raft *raft, struct cell_call *call)
 	return raft_propose(raft, call, entry, false, 0, NULL);
 }
 
-/* Returns an error, or FOLLOW_AGAIN. */
-static int follow_once(struct raft *raft, struct cell_call *call)
+static int own_open(struct follower *follower, struct cell_call *call)
 {
-	struct following following = { .raft = raft };
-	struct logs_follow_cursor cursor;
-	const struct logs_batch *batch;
-	int r = logs_open(call, &(struct logs_name){ .name = RAFT_LOG }, &raft->opened);
+	struct raft *raft = raft_of(follower);
+	int r = copy_open(raft, call);
 
-	if (r == 0)
-		r = copy_open(raft, call);
-	raft->term = raft->release = 0;
-	if (r == 0 && raft->is_foreign)
-		r = seed_propose(raft, call);
-	if (r < 0)
+	raft->term = 0;
+	/* The copy of a former holder is old. It must not stand in for the lost ones unasked.
+	 */
+	if (r < 0 || !raft->is_foreign || follower->was_lost)
 		return r;
-	room_watch(raft, call);
-	cursor = logs_follow(call, &(struct logs_position){ .log = raft->opened.log,
-							    .index = raft->applied });
-	while (r == 0 && (batch = logs_follow_next(&cursor)))
-		r = batch_take(&following, call, batch);
-	cell_arena_deinit(&following.arena);
-	if (r) {
-		const struct cell_error why = *cell_error(call);
-
-		(void)logs_follow_end(&cursor);
-		*cell_error_slot(call) = why;
-		return r;
-	}
-	r = logs_follow_end(&cursor);
-	if (r < 0)
-		return r;
-	return cell_refuse(call, CELL_UNAVAILABLE, "consensus has stopped");
+	return seed_propose(raft, call);
 }
 
-static void follow_task(struct cell_call *call, void *userdata)
+static uint64_t stored_index(struct follower *follower)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct raft *raft = userdata;
-	uint64_t pause_ms = 0;
-	int r;
-
-	cell_idle_begin(call);
-	do {
-		r = follow_once(raft, call);
-		if (r == FOLLOW_AGAIN || raft->is_ready)
-			pause_ms = 0;
-		if (r != FOLLOW_AGAIN)
-			pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
-		raft->is_ready = false;
-		if (r < 0) {
-			(void)cell_fail(&raft->failure, r, "replicated topics: %s",
-					cell_error(call)->text);
-			raft->n_failures++;
-			condition_wake(&raft->copy.changed);
-		}
-		cell_rewind(call, mark);
-	} while (r != CELL_FAILED_PRECONDITION && cell_sleep_ms(call, pause_ms) == 0);
-	cell_idle_end(call);
-	raft->is_followed = false;
+	return raft_of(follower)->stored;
 }
 
-void copy_follow(struct raft *raft)
+static bool check_room(struct follower *follower)
 {
-	if (!raft->is_followed)
-		raft->is_followed = cell_spawn_task(raft->self->root, follow_task, raft) == 0;
+	struct raft *raft = raft_of(follower);
+	struct cell_store *map = raft->copy.store.map;
+
+	raft->full.code = 0;
+	if (!map || !follower_room_is_full(cell_store_room(map)))
+		return false;
+	(void)cell_fail(&raft->full, CELL_RESOURCE_EXHAUSTED,
+			"the store of %s is full: make room on its disk, or raise "
+			"CELL_STREAM_MAX if it is set",
+			raft->self->node);
+	return true;
 }
+
+static void on_stop(struct follower *follower)
+{
+	raft_of(follower)->is_ready = false;
+}
+
+/* Calls on this node fail meanwhile, so even a short interruption shows in the health. */
+static bool on_failure(struct follower *follower, const struct cell_error *failure, bool)
+{
+	struct raft *raft = raft_of(follower);
+
+	(void)cell_fail(&raft->failure, failure->code, "replicated topics: %s",
+			failure->text);
+	raft->n_failures++;
+	condition_wake(&raft->copy.changed);
+	if (failure->code != CELL_FAILED_PRECONDITION)
+		return true;
+	/* This node is a guest. */
+	raft->full.code = 0;
+	return false;
+}
+
+void copy_init(struct raft *raft)
+{
+	static const struct follower_ops ops = {
+		.find = log_find,
+		.open = own_open,
+		.discard = copy_discard,
+		.apply = batch_take,
+		.stored = stored_index,
+		.fetch = snapshot_fetch,
+		.install = snapshot_install,
+		.check_room = check_room,
+		.on_stop = on_stop,
+		.on_failure = on_failure,
+	};
+
+	raft->follower = (struct follower){ .ops = &ops,
+					    .root = raft->self->root,
+					    .name = { .name = LOG_NAME },
+					    .self = raft->self->node,
+					    .news = &raft->copy.changed,
+					    .keep_bytes = KEEP_BYTES,
+					    .entry_bytes = ENTRY_BYTES,
+					    .upkeep_ms = UPKEEP_MS };
+}
+
+/* ---- waiting ---- */
 
 static int failure_pass(const struct raft *raft, struct cell_call *call)
 {
@@ -466,8 +504,8 @@ int copy_await(struct raft *raft, struct cell_call *call, uint64_t index)
 	const unsigned n_failures = raft->n_failures;
 	int r = 0;
 
-	copy_follow(raft);
-	while (r == 0 && (!raft->is_ready || raft->applied < index)) {
+	follower_start(&raft->follower);
+	while (r == 0 && (!raft->is_ready || raft->follower.applied < index)) {
 		if (raft->n_failures != n_failures)
 			return failure_pass(raft, call);
 		r = condition_wait(&raft->copy.changed, call);
@@ -481,12 +519,12 @@ bool copy_is_stuck(struct raft *raft, struct cell_call *call)
 	struct cell_call *limited;
 	uint64_t applied;
 
-	if (logs_barrier(cell_within_ms(call, STUCK_MS), &raft->opened, &barrier) < 0 ||
-	    raft->applied >= barrier.index)
+	if (logs_barrier(cell_within_ms(call, STUCK_MS), &raft->follower.log, &barrier) < 0 ||
+	    raft->follower.applied >= barrier.index)
 		return false;
-	applied = raft->applied;
+	applied = raft->follower.applied;
 	limited = cell_within_ms(call, STUCK_MS);
-	while (raft->applied <= applied)
+	while (raft->follower.applied <= applied)
 		if (condition_wait(&raft->copy.changed, limited) < 0)
 			return true;
 	return false;

@@ -26,8 +26,7 @@ int guest_ask(struct raft *raft, struct cell_call *call,
 	      const struct topics_question *question, struct topics_answer *ret_answer)
 {
 	struct logs_location where;
-	int r = logs_locate(cell_within_ms(call, ASK_MS),
-			    &(struct logs_name){ .name = RAFT_LOG }, &where);
+	int r = logs_locate(cell_within_ms(call, ASK_MS), &raft->follower.name, &where);
 
 	call = cell_within_ms(call, question->waits ? ASK_MS + WAIT_MS : ASK_MS);
 	if (r == 0)
@@ -178,7 +177,7 @@ int guest_answer(struct raft *raft, struct cell_call *call, const struct topics_
 	if (strlen(in->topic) > TOPIC_NAME_MAX + GROUP_NAME_MAX + strlen("..dead"))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "the topic's name is too long");
-	out->incarnation = raft->opened.incarnation;
+	out->incarnation = raft->follower.log.incarnation;
 	if (in->max)
 		return records_answer(raft, call, in, out);
 	if (in->has_time_ms)

@@ -1,0 +1,212 @@
+#!/usr/bin/env bats
+# A member's copy of the replicated topics is missing, damaged, or does not fit its log.
+
+load stream
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/consensus"
+
+setup() {
+	compile_setup
+	mesh_start 3
+	consensus_start 3
+}
+teardown() {
+	[ ${#frozen[@]} -eq 0 ] || kill -CONT "${frozen[@]}"
+	[ -n "$BATS_TEST_COMPLETED" ] || for n in "${!cores[@]}"; do mesh_on "$n" report; done
+	mesh_stop
+}
+
+report() { cell health || true; cell logs -n 8 stream || true; }
+has_logged() { [[ $(mesh_on "$1" cell logs stream) == *"event=$2"* ]]; }
+end_on() { mesh_on "$1" cell stream topics orders --json 2>/dev/null | jq -r '.topics[0].end'; }
+# all_have COUNT
+all_have() { for n in 1 2 3; do until_so 60 prints "$1" end_on "$n"; done; }
+topic_declare() { cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'; }
+topic_start() {
+	topic_declare
+	all_have 0
+}
+
+# publish I COUNT: each message is an entry of the log
+publish() { for id in $(seq "$2"); do mesh_on "$1" cell -q stream publish orders "{\"id\": $id}"; done; }
+# publish_large COUNT: 40 of them are more than one step of 32 MiB. The log forgets after two.
+publish_large() { printf '{"a": "%900000s"}\n' $(seq "$1") | cell stream publish orders; }
+has_forgotten() { consensus_log "$1" stream '.first > 10'; }
+log_leader() { consensus_log "$1" stream '.leader[4:5] | tonumber'; }
+
+# stop CELL I...
+stop() {
+	for n in "${@:2}"; do mesh_on "$n" cell -q disable "$1"; done
+	for n in "${@:2}"; do until_so 60 prints "" mesh_on "$n" node_pids "$1"; done
+}
+# start CELL I...
+start() {
+	for n in "${@:2}"; do mesh_on "$n" cell -q enable "$1"; done
+	for n in "${@:2}"; do until_so 60 mesh_on "$n" runs "$1"; done
+}
+runs() { cell -q run "$1" 2>/dev/null || node_pids "$1" | grep -q .; }
+
+# logs_save I..., logs_restore I...: only the files of consensus
+logs_save() {
+	stop consensus "$@"
+	for n; do cp -a --sparse=always "${home[n]}/state/consensus" "${home[n]}/older"; done
+	start consensus "$@"
+	consensus_wait 3
+}
+logs_restore() {
+	stop consensus "$@"
+	for n; do
+		rm -r "${home[n]}/state/consensus"
+		mv "${home[n]}/older" "${home[n]}/state/consensus"
+	done
+	start consensus "$@"
+}
+
+# follow_advice I TEXT: the health has TEXT, and advises to drop the log
+follow_advice() {
+	local advice
+	until_so 30 mesh_on "$1" health_has "$2"
+	advice=$(until_so 30 advice_on "$1")
+	# shellcheck disable=SC2086 # a command
+	mesh_on "$1" $advice
+}
+advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus drop [0-9][0-9]*'; }
+
+@test "a damaged copy is set aside, and another member's takes its place" {
+	topic_start
+	publish 1 2
+	stop stream 1
+	yes | head -c 65536 >"${home[1]}/state/stream/raft/data.mdb"
+	start stream 1
+	until_so 30 prints 2 end_on 1
+	[ -e "${home[1]}/state/stream/raft.old/data.mdb" ]
+	until_so 30 mesh_on 1 is_healthy
+}
+
+@test "a copy that is ahead of its log skips no message when the cluster goes on" {
+	topic_start
+	stop stream 3
+	logs_save 1 2 3
+	until_so 60 publish 1 1
+	publish 1 20
+	logs_restore 1 2 3
+	start stream 3
+	until_so 60 prints 0 end_on 3
+	until_so 60 mesh_on 3 cell -q stream publish orders '{"id": 100}'
+	publish 3 30
+	all_have "$(end_on 3)"
+	for n in 1 2; do
+		[ "$(mesh_on $n cell stream tail orders -n 99 --json | jq .value.id | head -1)" = 100 ]
+	done
+	[ -d "${home[1]}/state/stream/raft.old" ]
+}
+
+@test "copies that are all ahead of their log refuse, and the advice keeps their messages" {
+	topic_start
+	logs_save 1 2 3
+	until_so 60 publish 1 1
+	publish 1 20
+	count=$(end_on 1)
+	all_have "$count"
+	logs_restore 1 2 3
+	for n in 2 3; do until_so 30 mesh_on $n health_has "entries that the log has lost"; done
+	follow_advice 1 "entries that the log has lost"
+	all_have "$count"
+	publish 2 1
+	all_have $((count + 1))
+}
+
+@test "topics that a recovery has lost are not taken for empty" {
+	topic_start
+	consensus_place stream 1
+	holder=$(log_leader 1)
+	survivor=$((holder % 3 + 1))
+	until_so 60 publish "$holder" 1
+	mesh_kill "$holder" $((survivor % 3 + 1))
+	until_so 30 consensus_on "$survivor" recover
+	until_so 30 mesh_on "$survivor" consensus_has 1
+	run -4 mesh_on "$survivor" cell stream publish orders '{}'
+	follow_advice "$survivor" "were lost when the cluster was recovered"
+	until_so 30 mesh_on "$survivor" cell stream publish orders '{}'
+}
+
+@test "the log is trimmed although consensus has restarted" {
+	topic_start
+	publish_large 40
+	all_have 40
+	stop consensus 1 2 3
+	start consensus 1 2 3
+	all_have 40
+	publish_large 40
+	all_have 80
+	for n in 2 3; do until_so 30 has_forgotten $n; done
+}
+
+@test "a copy that has all messages is not fetched when its log needs a snapshot" {
+	topic_start
+	logs_save 1
+	publish_large 80
+	all_have 80
+	for n in 2 3; do until_so 30 has_forgotten $n; done
+	logs_restore 1
+	until_so 60 has_forgotten 1
+	publish 2 1
+	all_have 81
+	run ! has_logged 1 copy_fetched
+}
+
+@test "a member gives up a sender that hangs, and fetches the copy of another" {
+	topic_start
+	publish_large 80
+	all_have 80
+	until_so 30 has_forgotten 1
+	stop stream 1 2 3
+	rm -r "${home[1]}/state/stream/raft"
+	start stream 1
+	until_so 30 mesh_on 1 health_has "fetching a copy"
+	stop stream 1
+	[ ! -e "${home[1]}/state/stream/raft.new" ]
+
+	for n in 2 3; do mesh_on $n watchdog_stop; done
+	start stream 2 3
+	for n in 2 3; do until_so 60 prints 80 end_on $n; done
+	for n in 2 3; do frozen[n]=$(mesh_on $n node_pids stream); done
+	kill -STOP "${frozen[@]}"
+	start stream 1
+	silent=$(until_so 60 silent_node)
+	kill -CONT "${frozen[5 - silent]}"
+	until_so 20 prints 80 end_on 1
+}
+watchdog_stop() {
+	mkdir -p "$CELL_RUNDIR/stream.cell.d"
+	printf '[cell]\nwatchdog = none\n' >"$CELL_RUNDIR/stream.cell.d/patient.conf"
+}
+silent_node() { mesh_on 1 cell health stream 2>&1 | grep -oPm1 'node\K[23](?=\S* has sent nothing)'; }
+
+@test "a member that missed the call for the first topic gets a copy" {
+	stop stream 1
+	topic_declare
+	until_so 60 publish 3 1
+	for n in 2 3; do until_so 60 has_logged $n "member_not_woken node=${name[1]}"; done
+	mesh_on 1 cell -q enable stream
+	until_so 60 test -d "${home[1]}/state/stream/raft"
+}
+
+@test "a leader that drains hands the lead over first" {
+	topic_start
+	build billing 'replicate = "raft"' 'timeout = "10m"'
+	until_so 30 consensus_log 1 stream '.voters == 3'
+	leader=$(log_leader 1)
+	other=$((leader % 3 + 1))
+	mesh_on "$leader" cell -q run "$PWD/billing.cell"
+	# This handler keeps stream from ending.
+	mesh_on "$leader" cell stream publish orders '{"id": 1, "mood": "HANGS"}'
+	until_so 60 prints 1 mesh_on "$leader" attempts 1
+	[ "$(log_leader "$other")" = "$leader" ]
+	pid=$(mesh_on "$leader" node_pids stream)
+	mesh_begin "$leader" cell -q retire stream
+	until_so 30 consensus_log "$other" stream ".leader != \"${name[leader]}\""
+	kill -0 "$pid"
+	touch "${home[leader]}/state/billing/released"
+	mesh_await "$begun"
+}
