@@ -56,7 +56,6 @@ static int start(struct collab *collab, struct cell_call *call)
 	collab->node = status.node;
 	randombytes_buf(&collab->seed, sizeof collab->seed);
 	list_init(&collab->loaded);
-	list_init(&collab->writer.queue);
 	health_on_ask(call, health_update, collab);
 	return serve(collab, call) ?: cell_spawn_task(call, drain, collab);
 }

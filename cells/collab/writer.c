@@ -1,5 +1,6 @@
 #include "writer.h"
 
+#include <cell/cell.h>
 #include <cell/internal/thread.h>
 
 #define GROUP_MAX       128
@@ -14,14 +15,15 @@ struct waiter {
 	struct cell_event done;
 };
 
-static void group_commit(struct writer *writer, struct cell_call *call)
+static void group_commit(struct batcher *waiters, struct cell_call *call)
 {
+	struct writer *writer = cell_container_of(waiters, struct writer, waiters);
 	struct commit commits[GROUP_MAX] = { 0 };
 	size_t n = 0, size_bytes = 0, n_rows = 0;
 	struct waiter *waiter;
 	int err;
 
-	list_walk(waiter, &writer->queue, struct waiter, node) {
+	list_walk(waiter, &waiters->queue, struct waiter, node) {
 		commits[n++] = *waiter->commit;
 		size_bytes += waiter->commit->record.len;
 		n_rows += waiter->commit->after.first - waiter->commit->before.first;
@@ -31,7 +33,7 @@ static void group_commit(struct writer *writer, struct cell_call *call)
 	err = store_commit(call, commits, n);
 	writer->n_commits++;
 	for (size_t i = 0; i < n; i++) {
-		waiter = list_entry(writer->queue.next, struct waiter, node);
+		waiter = list_entry(waiters->queue.next, struct waiter, node);
 		waiter->status = err;
 		if (err == CELL_ABORTED && n > 1)
 			waiter->status = store_commit(call, &commits[i], 1);
@@ -42,31 +44,13 @@ static void group_commit(struct writer *writer, struct cell_call *call)
 	}
 }
 
-static void writer_run(struct cell_call *call, void *userdata)
-{
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct writer *writer = userdata;
-
-	while (!list_is_empty(&writer->queue)) {
-		group_commit(writer, call);
-		cell_rewind(call, mark);
-	}
-	writer->is_running = false;
-}
-
 int writer_commit(struct writer *writer, struct cell_call *call, const struct commit *commit)
 {
 	struct waiter waiter = { .commit = commit, .error = cell_error_slot(call) };
+	const int err = batcher_add(&writer->waiters, call, group_commit, &waiter.node);
 
-	list_append(&writer->queue, &waiter.node);
-	if (!writer->is_running) {
-		writer->is_running = true;
-		waiter.status = cell_spawn_task(call, writer_run, writer);
-	}
-	if (waiter.status) {
-		writer->is_running = false;
-		list_unlink(&waiter.node);
-	}
+	if (err)
+		return err;
 	while (!list_is_empty(&waiter.node))
 		thread_wait_event(call, &waiter.done);
 	return waiter.status;

@@ -3,12 +3,10 @@
 
 #include "store.h"
 
-#include <cell/internal/list.h>
-#include <cell/server.h>
+#include <cell/internal/batcher.h>
 
 struct writer {
-	struct list queue;
-	bool is_running;
+	struct batcher waiters;
 	uint64_t n_commits;
 };
 

@@ -101,7 +101,6 @@ int main(void)
 	};
 	int r;
 
-	list_init(&mongo.queue);
 	server_init(&mongo.server);
 	r = cell_exit(mongo.driver.call, driver_run(&mongo.driver));
 	driver_deinit(&mongo.driver);

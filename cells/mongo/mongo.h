@@ -6,6 +6,8 @@
 #include "head.h"
 #include "server/server.h"
 
+#include <cell/internal/batcher.h>
+
 /* Reads trust the copy of the catalog for so long. A migration waits that out. */
 #define CATALOG_LEASE_MS 1000
 
@@ -18,8 +20,7 @@ struct mongo {
 	struct task_lock provisioning;
 	int64_t unclaimed_generation; /* of the catalog, when there last was no claim */
 
-	struct list queue; /* commits that wait for the next batch */
-	bool is_writing;
+	struct batcher commits; /* that wait for the next batch */
 	uint64_t n_batches;
 };
 

@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/batcher.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
@@ -24,13 +25,13 @@ struct batch {
 	struct cell_error error;
 	struct condition sent;
 	size_t n_holders;
-	bool is_closed, is_sent;
+	bool is_sent;
 };
 
 struct remote_topic {
 	struct remote_topic *next;
 	struct remote *remote;
-	struct list batches;     /* the first one is on its way */
+	struct batcher batches;
 	struct cell_arena arena; /* has the next two */
 	const char *type;
 	struct cell_bytes schema;
@@ -70,7 +71,6 @@ static struct remote_topic *topic_of(struct log *log, const char *name)
 	if (!*at)
 		return NULL;
 	(*at)->remote = remote;
-	list_init(&(*at)->batches);
 	memcpy((*at)->name, name, strlen(name));
 	return *at;
 }
@@ -179,47 +179,47 @@ static void batch_send(struct cell_call *call, struct log *log, struct batch *ba
 		(void)no_memory(&batch->error, "receipts");
 }
 
-/* After a failure the later batches fail, too. Else they would overtake the failed one. */
-static void batches_send(struct cell_call *call, void *userdata)
+static void batch_end(struct batch *batch)
 {
-	struct remote_topic *topic = userdata;
-	struct cell_arena_mark mark = cell_mark(call);
-	struct cell_error error = { 0 };
-	struct batch *batch;
+	batch->is_sent = true;
+	list_unlink(&batch->node);
+	condition_wake(&batch->sent);
+	batch_release(batch);
+}
 
-	while ((batch = list_first(&topic->batches, struct batch, node))) {
-		batch->is_closed = true;
-		if (error.code)
-			batch->error = error;
-		else if (batch_describe(batch, topic) == 0)
-			batch_send(call, &topic->remote->log, batch);
-		error = batch->error;
-		batch->is_sent = true;
-		list_unlink(&batch->node);
-		condition_wake(&batch->sent);
-		batch_release(batch);
-		cell_rewind(call, mark);
+static void batch_run(struct batcher *batches, struct cell_call *call)
+{
+	struct remote_topic *topic = cell_container_of(batches, struct remote_topic, batches);
+	struct batch *batch = list_entry(batches->queue.next, struct batch, node), *later;
+
+	list_unlink(&batch->node);
+	if (batch_describe(batch, topic) == 0)
+		batch_send(call, &topic->remote->log, batch);
+	/* After a failure the later batches fail, too. Else they would overtake this one. */
+	if (batch->error.code) {
+		list_walk(later, &batches->queue, struct batch, node) {
+			later->error = batch->error;
+			batch_end(later);
+		}
 	}
+	batch_end(batch);
 }
 
 /* The batch that takes more records; NULL if that fails. */
 static struct batch *batch_open(struct cell_call *call, struct remote_topic *topic)
 {
-	bool is_first = list_is_empty(&topic->batches);
-	struct batch *batch =
-		is_first ? NULL : list_entry(topic->batches.prev, struct batch, node);
+	struct batch *batch = batcher_last(&topic->batches, struct batch, node);
 
-	if (batch && !batch->is_closed && batch->request.n_records < BATCH_MAX &&
+	if (batch && batch->request.n_records < BATCH_MAX &&
 	    batch->arena.held_bytes < BATCH_MAX_BYTES)
 		return batch;
 	batch = calloc(1, sizeof *batch);
-	if (!batch || (is_first && cell_spawn_task(call, batches_send, topic))) {
+	if (!batch || batcher_add(&topic->batches, call, batch_run, &batch->node) < 0) {
 		free(batch);
 		return NULL;
 	}
 	batch->request.topic = topic->name;
 	batch->n_holders = 1;
-	list_append(&topic->batches, &batch->node);
 	return batch;
 }
 

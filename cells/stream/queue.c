@@ -23,7 +23,6 @@ struct batch {
 void queue_init(struct queue *queue, queue_write_fn *write, void *userdata)
 {
 	*queue = (struct queue){ .write = write, .userdata = userdata };
-	list_init(&queue->batches);
 }
 
 static void batch_unref(struct batch *batch)
@@ -35,40 +34,36 @@ static void batch_unref(struct batch *batch)
 	free(batch);
 }
 
-static void write_task(struct cell_call *call, void *userdata)
+static void batch_write(struct batcher *batches, struct cell_call *call)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct queue *queue = userdata;
-	struct batch *batch;
+	struct queue *queue = cell_container_of(batches, struct queue, batches);
+	struct batch *batch = list_entry(batches->queue.next, struct batch, node);
+	const struct cell_bytes entry = { .len = batch->len, .at = batch->bytes };
+	int r;
 
-	while ((batch = list_first(&queue->batches, struct batch, node))) {
-		const struct cell_bytes entry = { .len = batch->len, .at = batch->bytes };
-		int r;
-
-		list_unlink(&batch->node);
-		r = queue->write(queue->userdata, call, entry, batch->n, batch->results);
-		if (r < 0)
-			(void)cell_fail(&batch->error, r, "%s", cell_error(call)->text);
-		batch->is_done = true;
-		condition_wake(&batch->written);
-		batch_unref(batch);
-		cell_rewind(call, mark);
-	}
-	queue->is_writing = false;
+	list_unlink(&batch->node);
+	r = queue->write(queue->userdata, call, entry, batch->n, batch->results);
+	if (r < 0)
+		(void)cell_fail(&batch->error, r, "%s", cell_error(call)->text);
+	batch->is_done = true;
+	condition_wake(&batch->written);
+	batch_unref(batch);
 }
 
 /* The batch that has taken ENTRY, with a reference. NULL: no memory. */
-static struct batch *batch_join(struct queue *queue, const struct topics_entry *entry,
-				size_t bound)
+static struct batch *batch_join(struct queue *queue, struct cell_call *call,
+				const struct topics_entry *entry, size_t bound)
 {
-	struct batch *batch = list_entry(queue->batches.prev, struct batch, node);
+	struct batch *batch = batcher_last(&queue->batches, struct batch, node);
 
-	if (list_is_empty(&queue->batches) || batch->len + bound > BATCH_BYTES) {
+	if (!batch || batch->len + bound > BATCH_BYTES) {
 		batch = calloc(1, sizeof *batch);
-		if (!batch)
+		if (!batch ||
+		    batcher_add(&queue->batches, call, batch_write, &batch->node) < 0) {
+			free(batch);
 			return NULL;
+		}
 		batch->refs = 1;
-		list_append(&queue->batches, &batch->node);
 	}
 	if (!array_reserve(batch->bytes, batch->room, batch->len + bound) ||
 	    !array_reserve(batch->results, batch->results_room, batch->n + entry->n_changes))
@@ -83,14 +78,10 @@ static struct batch *batch_join(struct queue *queue, const struct topics_entry *
 static int entry_submit(struct queue *queue, struct cell_call *call,
 			const struct topics_entry *entry, size_t bound, uint64_t *results)
 {
-	struct batch *batch = NULL;
+	struct batch *batch = batch_join(queue, call, entry, bound);
 	size_t first;
 	int r = 0;
 
-	if (!queue->is_writing)
-		queue->is_writing = cell_spawn_task(call, write_task, queue) == 0;
-	if (queue->is_writing)
-		batch = batch_join(queue, entry, bound);
 	if (!batch)
 		return cell_refuse(call, CELL_UNAVAILABLE, "no memory to queue a write");
 	first = batch->n - entry->n_changes;

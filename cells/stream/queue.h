@@ -6,17 +6,16 @@
 #include "topics.cell.h"
 
 #include <cell/codec.h>
-#include <cell/internal/list.h>
+#include <cell/internal/batcher.h>
 
 /* Store ENTRY, an encoded Entry with N changes, and write N RESULTS. May wait. */
 typedef int queue_write_fn(void *userdata, struct cell_call *call, struct cell_bytes entry,
 			   size_t n, uint64_t *results);
 
 struct queue {
-	struct list batches;
+	struct batcher batches;
 	queue_write_fn *write;
 	void *userdata;
-	bool is_writing;
 };
 
 void queue_init(struct queue *queue, queue_write_fn *write, void *userdata);

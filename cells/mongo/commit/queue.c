@@ -12,14 +12,13 @@ struct waiter {
 	int result;
 };
 
-static size_t waiters_take(struct mongo *mongo, struct waiter **waiters,
+static size_t waiters_take(struct list *queue, struct waiter **waiters,
 			   struct driver_commit **commits)
 {
 	size_t n = 0, bytes = 0;
 
-	for (; n < BATCH_COMMITS && bytes < BATCH_BYTES && !list_is_empty(&mongo->queue);
-	     n++) {
-		waiters[n] = list_entry(mongo->queue.next, struct waiter, node);
+	for (; n < BATCH_COMMITS && bytes < BATCH_BYTES && !list_is_empty(queue); n++) {
+		waiters[n] = list_entry(queue->next, struct waiter, node);
 		list_unlink(&waiters[n]->node);
 		commits[n] = waiters[n]->commit;
 		for (size_t i = 0; i < commits[n]->in->n_writes; i++)
@@ -28,14 +27,15 @@ static size_t waiters_take(struct mongo *mongo, struct waiter **waiters,
 	return n;
 }
 
-static void queue_step(struct cell_call *call, struct mongo *mongo)
+static void queue_step(struct batcher *batcher, struct cell_call *call)
 {
+	struct mongo *mongo = cell_container_of(batcher, struct mongo, commits);
 	struct driver_commit *commits[BATCH_COMMITS];
 	struct waiter *waiters[BATCH_COMMITS];
 	int results[BATCH_COMMITS];
 	struct link *link = NULL;
 	int r = server_take(call, &mongo->server, false, &link);
-	size_t n = waiters_take(mongo, waiters, commits);
+	size_t n = waiters_take(&batcher->queue, waiters, commits);
 
 	if (r)
 		batch_fail(call, r, commits, results, n);
@@ -49,15 +49,6 @@ static void queue_step(struct cell_call *call, struct mongo *mongo)
 	}
 }
 
-static void queue_task(struct cell_call *call, void *userdata)
-{
-	struct mongo *mongo = userdata;
-
-	while (!list_is_empty(&mongo->queue))
-		queue_step(call, mongo);
-	mongo->is_writing = false;
-}
-
 int queue_commit(struct driver_session *s, struct driver_commit *commit)
 {
 	struct waiter waiter = { .commit = commit };
@@ -66,11 +57,9 @@ int queue_commit(struct driver_session *s, struct driver_commit *commit)
 
 	/* The batch may need this link. */
 	session_close(s);
-	r = mongo->is_writing ? 0 : cell_spawn_task(s->call, queue_task, mongo);
+	r = batcher_add(&mongo->commits, s->call, queue_step, &waiter.node);
 	if (r)
 		return r;
-	mongo->is_writing = true;
-	list_append(&mongo->queue, &waiter.node);
 	r = cell_event_wait(s->call, &waiter.event);
 	if (!list_is_empty(&waiter.node)) {
 		list_unlink(&waiter.node);

@@ -97,7 +97,6 @@ int store_add(struct stores *stores, struct cell_call *call, const char *name,
 		store->stores = stores;
 		memcpy(store->name, name, strlen(name) - strlen(layout_suffix(name)));
 		list_init(&store->idle);
-		list_init(&store->jobs);
 		list_append(&stores->all, &store->link);
 	}
 	*ret = store;

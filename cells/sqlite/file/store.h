@@ -6,6 +6,7 @@
 
 #include "catalog.h"
 
+#include <cell/internal/batcher.h>
 #include <cell/internal/workers.h>
 #include <limits.h>
 #include <sys/types.h>
@@ -27,8 +28,7 @@ struct store {
 	/* Its holder may use `writer`, and replace the file or the catalog. */
 	struct task_lock lock;
 	struct db *writer;
-	struct list jobs; /* writer.c's */
-	bool has_task;
+	struct batcher jobs; /* writer.c's */
 	int64_t last_commit;
 
 	/* While a session provisions it: that one sees its own changes. */

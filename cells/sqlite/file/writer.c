@@ -142,18 +142,19 @@ static void batch_return(struct batch *batch, const struct cell_error *failure)
 			cell_event_set(&job->returned);
 		}
 	}
-	list_move_all(&batch->jobs, &batch->store->jobs);
-	list_move_all(&batch->store->jobs, &batch->jobs);
+	list_move_all(&batch->jobs, &batch->store->jobs.queue);
+	list_move_all(&batch->store->jobs.queue, &batch->jobs);
 }
 
-static void batch_next(struct store *store, struct cell_call *call)
+static void batch_next(struct batcher *jobs, struct cell_call *call)
 {
+	struct store *store = cell_container_of(jobs, struct store, jobs);
 	struct batch batch = { .store = store };
 	struct job *job;
 	int r = task_lock_take(&store->lock, call);
 
 	list_init(&batch.jobs);
-	list_move_all(&batch.jobs, &store->jobs);
+	list_move_all(&batch.jobs, &jobs->queue);
 	list_walk(job, &batch.jobs, struct job, link)
 		job->is_taken = true;
 	if (!r) {
@@ -173,33 +174,15 @@ static void batch_next(struct store *store, struct cell_call *call)
 	batch_return(&batch, r ? cell_error(call) : NULL);
 }
 
-static void writer_task(struct cell_call *call, void *userdata)
-{
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct store *store = userdata;
-
-	while (!list_is_empty(&store->jobs)) {
-		batch_next(store, call);
-		cell_rewind(call, mark);
-	}
-	store->has_task = false;
-}
-
 int writer_run(struct driver_session *s, struct store *store, db_fn *fn, void *userdata)
 {
 	struct job job = { .fn = fn,
 			   .userdata = userdata,
 			   .env = driver_env_of(s->call, s->driver) };
-	int r = 0;
+	int r;
 
 	job.env.err = &job.error;
-	list_append(&store->jobs, &job.link);
-	if (!store->has_task) {
-		store->has_task = true;
-		r = cell_spawn_task(store->stores->root, writer_task, store);
-		if (r)
-			store->has_task = false;
-	}
+	r = batcher_add(&store->jobs, store->stores->root, batch_next, &job.link);
 	if (!r)
 		r = cell_event_wait(s->call, &job.returned);
 	if (job.is_taken) {
