@@ -1,4 +1,5 @@
 /* A nested column as JSON. The database checks it, and makes it canonical. */
+#include <cell/internal/json_escape.h>
 #include <cell/internal/table/nested_json.h>
 
 #include "nested_token.h"
@@ -34,18 +35,14 @@ static void put(struct output *out, const char *text)
 /* At most MAX bytes of TEXT, which may be NULL. */
 static void put_string(struct output *out, const char *text, size_t max)
 {
-	char escape[8];
+	char escape[JSON_ESCAPE_SIZE];
 
 	put(out, "\"");
 	for (size_t i = 0; text && i < max && text[i]; i++) {
-		if (text[i] == '"' || text[i] == '\\')
-			put(out, "\\");
-		if ((uint8_t)text[i] >= ' ') {
+		if (json_needs_escape(text[i]))
+			put_bytes(out, escape, json_escape(text[i], escape));
+		else
 			put_bytes(out, text + i, 1);
-			continue;
-		}
-		(void)snprintf(escape, sizeof escape, "\\u%04x", (uint8_t)text[i]);
-		put(out, text[i] == '\n' ? "\\n" : escape);
 	}
 	put(out, "\"");
 }

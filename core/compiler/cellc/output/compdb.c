@@ -4,20 +4,18 @@
 #include "../lock/key.h"
 #include "../util/writer.h"
 
+#include <cell/internal/json_escape.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 static void put_string(struct strbuf *out, const char *text)
 {
+	char escape[JSON_ESCAPE_SIZE];
+
 	strbuf_put(out, "\"");
-	for (const char *c = text; *c; c++)
-		if (*c == '"' || *c == '\\')
-			strbuf_put(out, "\\%c", *c);
-		else if ((unsigned char)*c < ' ')
-			strbuf_put(out, "\\u%04x", (unsigned char)*c);
-		else
-			strbuf_add(out, c, 1);
+	for (; *text; text++)
+		strbuf_add(out, escape, json_escape(*text, escape));
 	strbuf_put(out, "\"");
 }
 

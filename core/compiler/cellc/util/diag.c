@@ -3,6 +3,7 @@
 #include "vector.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/json_escape.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -243,16 +244,11 @@ static void print(struct diag *diag, const struct message *message)
 
 static void put_json_string(FILE *stream, const char *string)
 {
+	char escape[JSON_ESCAPE_SIZE];
+
 	putc('"', stream);
 	for (; *string; string++)
-		if (*string == '"' || *string == '\\')
-			fprintf(stream, "\\%c", *string);
-		else if (*string == '\n')
-			fputs("\\n", stream);
-		else if ((uint8_t)*string < 0x20)
-			fprintf(stream, "\\u%04x", *string);
-		else
-			putc(*string, stream);
+		(void)fwrite(escape, 1, json_escape(*string, escape), stream);
 	putc('"', stream);
 }
 
