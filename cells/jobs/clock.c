@@ -1,62 +1,182 @@
-/* Mends the times that a clock has stored while it was ahead. */
+/*
+ * Mends the times that a clock has stored while it was ahead. A *pass* reads all runs of a
+ * job that are not due, in slices. Further passes follow while a wait is still to be moved.
+ */
 #include "jobs.h"
 
-#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <sys/param.h>
 
 /* One dispatch reads so many, and due runs start between two dispatches. */
 #define SLICE_RUNS 256
 
-struct slice {
-	const char *put_off[SLICE_RUNS]; /* ids */
-	size_t n_put_off;
-	int64_t next; /* the due time at which the next slice begins, or RUN_NEVER */
-};
-
 struct mend {
 	const struct job *job;
 	const char *id;
+	int64_t noticed; /* to move a wait: it then begins at this time; else 0 */
 };
 
-/* If this node is behind, the stored times are the right ones. */
-static int64_t latest_now(void)
+int64_t clock_latest(void)
 {
 	return MAX(cell_time_now(), due_clock_now());
+}
+
+/*
+ * The wait that the program has chosen for RUN. It lasts from `at` to `until`. A workflow has
+ * it in its last step of that name; a delay has no row. CELL_NOT_FOUND if there is none.
+ */
+static int wait_read(struct cell_call *call, const struct job *job, const struct run *run,
+		     struct step *ret_wait)
+{
+	const char *sleep = text_after(run->waits_for, RUN_SLEEPS);
+	struct step wait = { .run = run->key,
+			     .kind = sleep ? STEP_SLEEP : STEP_AWAIT,
+			     .name = sleep ?: text_after(run->waits_for, RUN_AWAITS) };
+	const struct cell_scan scan = { .from = &wait,
+					.n_from = 3,
+					.to = &wait,
+					.n_to = 3,
+					.is_backwards = true,
+					.limit = 1 };
+	struct cell_cursor cursor;
+	const struct step *last;
+
+	if (!wait.name) {
+		*ret_wait = (struct step){ .at = run->created, .until = run->due };
+		return run->attempts ? CELL_NOT_FOUND : 0;
+	}
+	cursor = cell_table_scan(call, job->queue->tables.steps, &scan);
+	last = cell_cursor_next(&cursor);
+	if (!last)
+		return cell_cursor_end(&cursor) ?: CELL_NOT_FOUND;
+	*ret_wait = (struct step){ .run = wait.run,
+				   .kind = wait.kind,
+				   .name = wait.name,
+				   .count = last->count,
+				   .at = last->at,
+				   .until = last->until };
+	return cell_cursor_end(&cursor);
+}
+
+/* Let WAIT begin at NOTICED, in RUN and in its step. */
+static int wait_move(struct cell_call *call, const struct job *job, struct run *run,
+		     struct step wait, int64_t noticed)
+{
+	const struct cell_table *steps = job->queue->tables.steps;
+	int err;
+
+	run->due = noticed + (wait.until - wait.at);
+	if (!wait.run) {
+		run->created = noticed;
+		return 0;
+	}
+	err = cell_table_get(call, steps, 0, &wait, &wait);
+	if (err)
+		return err;
+	wait.at = noticed;
+	wait.until = run->due;
+	return cell_table_put(call, steps, &wait);
+}
+
+/* Change RUN, which waits. CELL_NOT_FOUND if it needs no change. */
+static int waiting_mend(struct cell_call *call, const struct mend *mend, struct run *run)
+{
+	const int64_t now = clock_latest();
+	struct step wait = { .until = RUN_NEVER };
+
+	if (!policy_is_put_off(&mend->job->policy, run, now)) {
+		const int err = wait_read(call, mend->job, run, &wait);
+
+		if (err)
+			return err;
+	}
+	/* With another end, a signal or a cancel has woken it. */
+	if (wait.until != run->due) {
+		run->due = MIN(cell_time_now(), due_clock_now());
+		return 0;
+	}
+	if (!mend->noticed || !due_is_too_far(wait.at, now, 0))
+		return CELL_NOT_FOUND;
+	return wait_move(call, mend->job, run, wait, mend->noticed);
 }
 
 static int time_mend(struct cell_call *call, void *userdata)
 {
 	const struct mend *mend = userdata;
-	const struct job *job = mend->job;
 	struct run run;
-	const int err = job_run_get(call, job, mend->id, &run);
+	int err = job_run_get(call, mend->job, mend->id, &run);
 
 	if (err)
-		return err == CELL_NOT_FOUND ? 0 : err;
-	if (run.state == JOBS_STATE_RUNNING &&
-	    policy_lease_step(&run, due_clock_now()) == DUE_SHORTEN_LEASE)
+		return err;
+	if (run.state == JOBS_STATE_WAITING)
+		err = waiting_mend(call, mend, &run);
+	else if (run.state == JOBS_STATE_RUNNING &&
+		 policy_lease_step(&run, due_clock_now()) == DUE_SHORTEN_LEASE)
 		run.due = policy_lease_end(due_clock_now());
-	else if (run.state == JOBS_STATE_WAITING &&
-		 policy_is_put_off(&job->policy, &run, latest_now()))
-		run.due = MIN(cell_time_now(), due_clock_now());
 	else
 		return 0;
-	return cell_table_put(call, job->queue->tables.runs, &run);
+	return err ?: cell_table_put(call, mend->job->queue->tables.runs, &run);
+}
+
+static int mend_commit(struct cell_call *call, struct mend mend)
+{
+	const int err = cell_atomically(call, time_mend, &mend);
+
+	return err == CELL_NOT_FOUND ? 0 : err;
 }
 
 int run_mend_time(struct cell_call *call, const struct job *job, const char *id)
 {
-	return cell_atomically(call, time_mend, &(struct mend){ .job = job, .id = id });
+	return mend_commit(call, (struct mend){ .job = job, .id = id });
 }
 
-/* Runs with a delay may come first in the index, so the slices cover all that are not due. */
-static int slice_read(struct cell_call *call, const struct job *job, int64_t from,
-		      struct slice *slice)
+/* ---- a pass ---- */
+
+static int64_t watched_us(const struct clock_check *check)
 {
-	const int64_t now = latest_now();
+	if (!check->noticed_ns)
+		return 0;
+	return (int64_t)(cell_now_ns() - check->noticed_ns) / 1000;
+}
+
+/* Move the wait of RUN if the clock was watched for long enough. Else plan another pass. */
+static int wait_check(struct cell_call *call, struct job *job, const struct run *run)
+{
+	struct clock_check *check = &job->clock_check;
+	struct step wait;
+	int64_t noticed, patience_us;
+	const int err = wait_read(call, job, run, &wait);
+
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	if (wait.until != run->due) {
+		/* The workflow may go back to the same wait. */
+		check->patience_us = MIN(check->patience_us, DUE_SKEW_US);
+		return run_mend_time(call, job, run->id);
+	}
+	if (!due_is_too_far(wait.at, clock_latest(), 0))
+		return 0;
+	if (!check->noticed_ns)
+		check->newest = MAX(check->newest, wait.at);
+	/* A node that is still ahead has stored it since. That node moves it. */
+	if (wait.at > check->newest)
+		return 0;
+	noticed = clock_latest() - watched_us(check);
+	patience_us = policy_wait_patience(&wait, noticed);
+	if (check->noticed_ns && watched_us(check) >= patience_us)
+		return mend_commit(call, (struct mend){ .job = job,
+							.id = run->id,
+							.noticed = noticed });
+	check->patience_us = MIN(check->patience_us, patience_us);
+	return 0;
+}
+
+static int slice_read(struct cell_call *call, const struct job *job, int64_t from,
+		      struct runs *ret_runs)
+{
 	const struct run first = { .job = job->stored,
 				   .state = JOBS_STATE_WAITING,
-				   .due = MAX(from, now + DUE_SKEW_US) };
+				   .due = MAX(from, clock_latest() + DUE_SKEW_US) };
 	const struct run last = { .job = job->stored,
 				  .state = JOBS_STATE_WAITING,
 				  .due = RUN_NEVER - 1 };
@@ -66,42 +186,67 @@ static int slice_read(struct cell_call *call, const struct job *job, int64_t fro
 					.to = &last,
 					.n_to = 3,
 					.limit = SLICE_RUNS };
-	struct cell_cursor cursor = cell_table_scan(call, job->queue->tables.runs, &scan);
-	const struct run *run;
-	size_t n_read = 0;
 
-	while ((run = cell_cursor_next(&cursor))) {
-		if (policy_is_put_off(&job->policy, run, now)) {
-			const char *id = cell_arena_strdup(cell_arena(call), run->id);
+	return runs_collect(call, cell_table_scan(call, job->queue->tables.runs, &scan),
+			    READ_HEADS, ret_runs);
+}
 
-			if (!id) {
-				(void)cell_cursor_end(&cursor);
-				return no_memory(cell_error_slot(call), "the id of a run");
-			}
-			slice->put_off[slice->n_put_off++] = id;
-		}
-		/* Mended runs leave the range, and others may have the same time. */
-		if (++n_read == SLICE_RUNS)
-			slice->next = slice->n_put_off ? run->due : run->due + 1;
+/* *RET_NEXT is the due time at which the next slice begins, or RUN_NEVER. */
+static int slice_check(struct cell_call *call, struct job *job, int64_t from,
+		       int64_t *ret_next)
+{
+	struct runs runs = { 0 };
+	bool is_put_off = false;
+	int err = slice_read(call, job, from, &runs);
+
+	for (size_t i = 0; !err && i < runs.n; i++) {
+		const struct run *run = &runs.items[i];
+
+		is_put_off = policy_is_put_off(&job->policy, run, clock_latest());
+		if (is_put_off)
+			err = run_mend_time(call, job, run->id);
+		else
+			err = wait_check(call, job, run);
 	}
-	return cell_cursor_end(&cursor);
+	if (err)
+		return err;
+	*ret_next = RUN_NEVER;
+	/* A mended run leaves the range, and others may have the same time. */
+	if (runs.n == SLICE_RUNS)
+		*ret_next = runs.items[runs.n - 1].due + (is_put_off ? 0 : 1);
+	return 0;
+}
+
+/* The pauses between passes grow, so many waits of many lengths need only a few. */
+static void pass_end(struct clock_check *check)
+{
+	const int64_t watched = watched_us(check);
+
+	if (check->patience_us == RUN_NEVER)
+		return;
+	if (!check->noticed_ns)
+		check->noticed_ns = cell_now_ns();
+	check->again_at = cell_time_now() + MAX(check->patience_us - watched, watched / 2);
 }
 
 int runs_check_clock(struct cell_call *call, struct job *job)
 {
-	const int64_t from = job->clock_check_from;
-	struct slice slice = { .next = RUN_NEVER };
-	int err;
+	struct clock_check *check = &job->clock_check;
 
-	if (from == RUN_NEVER || job->policy.kind == KIND_GONE)
+	if (job->policy.kind == KIND_GONE)
 		return 0;
-	/* A rescan lowers it meanwhile. */
-	job->clock_check_from = RUN_NEVER;
-	err = slice_read(call, job, from, &slice);
-	for (size_t i = 0; !err && i < slice.n_put_off; i++)
-		err = run_mend_time(call, job, slice.put_off[i]);
-	job->clock_check_from = MIN(job->clock_check_from, err ? from : slice.next);
-	if (slice.n_put_off || slice.next != RUN_NEVER)
-		job_wake(job, 0);
-	return err;
+	if (check->again_at <= cell_time_now()) {
+		check->from = 0;
+		check->again_at = check->patience_us = RUN_NEVER;
+	}
+	if (check->from != RUN_NEVER) {
+		const int err = slice_check(call, job, check->from, &check->from);
+
+		if (err)
+			return err;
+		if (check->from == RUN_NEVER)
+			pass_end(check);
+	}
+	job_wake(job, check->from == RUN_NEVER ? check->again_at : 0);
+	return 0;
 }

@@ -24,6 +24,16 @@
 #define CELL_NAME_SIZE 64
 #define JOB_NAME_SIZE  (CELL_NAME_SIZE + RUN_NAME_MAX + 1)
 
+/* The search for times from a clock that was ahead; see clock.c. Zeroed, it begins anew. */
+struct clock_check {
+	int64_t from;     /* the due time at which the pass goes on, or RUN_NEVER */
+	int64_t again_at; /* when the next pass begins, or RUN_NEVER */
+	/* The end of the first pass that has found waits to move, by cell_now_ns(); or 0. */
+	uint64_t noticed_ns;
+	int64_t newest;      /* the latest start of those waits */
+	int64_t patience_us; /* the least that this pass has found, or RUN_NEVER */
+};
+
 struct job {
 	struct list node;
 	struct queue *queue;
@@ -48,8 +58,7 @@ struct job {
 	/* The revision of the claim in `skew`, and when we first saw it, by cell_now_ns(). */
 	uint64_t skew_revision, skew_seen_ns;
 
-	/* A clock that was ahead may have stored a run with this due time, or a later one. */
-	int64_t clock_check_from; /* RUN_NEVER: all are checked */
+	struct clock_check clock_check;
 
 	bool needs_count;
 	bool needs_mend;  /* a run may wait for a signal that it has under another name */
@@ -73,7 +82,7 @@ struct queue {
 	struct cell_call *watcher; /* its task, while the queue is open */
 	struct cell_event wake;
 	ev_io timer; /* a timerfd of the wall clock */
-	int64_t dispatched_at;
+	int64_t dispatched_at, dispatched_latest; /* by cell_time_now() and clock_latest() */
 	bool is_open, is_watched, needs_rescan, is_dispatching;
 	struct cell_error trouble;
 };
@@ -270,7 +279,10 @@ bool run_copy(struct cell_arena *arena, const struct run *from, struct run *to);
 /* At most LIMIT of them in STATE, or all with 0, by their due time. */
 struct cell_cursor runs_scan(struct cell_call *call, const struct job *job, uint32_t state,
 			     uint64_t limit, enum reading how);
-/* The same, and they live in CALL. */
+/* Copy the runs of CURSOR to CALL, and end it. */
+int runs_collect(struct cell_call *call, struct cell_cursor cursor, enum reading how,
+		 struct runs *ret_runs);
+/* Both in one. */
 int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uint64_t limit,
 	      enum reading how, struct runs *ret_runs);
 int runs_count(struct cell_call *call, const struct job *job, uint32_t state,
@@ -291,9 +303,11 @@ int steps_delete(struct cell_call *call, const struct tables *tables, const char
 
 /* ---- clock.c ---- */
 
+/* This node's time, or the mesh's if that is later. A stored time beyond it is wrong. */
+int64_t clock_latest(void);
 /* Shorten the lease or end the pause of the run ID, if a clock that was ahead has set it. */
 int run_mend_time(struct cell_call *call, const struct job *job, const char *id);
-/* The same for the next slice of the runs that wait, from JOB's `clock_check_from`. */
+/* The same for the next slice of the runs that wait. It also moves delays and sleeps. */
 int runs_check_clock(struct cell_call *call, struct job *job);
 
 /* ---- expire.c ---- */

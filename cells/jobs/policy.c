@@ -3,6 +3,7 @@
 #include <cell/cell.h>
 #include <cell/internal/backoff.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #define SECOND_MS      1000
 #define HOUR_MS        (3600 * SECOND_MS)
@@ -184,9 +185,15 @@ bool policy_is_put_off(const struct job_policy *policy, const struct run *run, i
 	/* The program chooses a sleep or a delay, so that may have any length. */
 	if (run->due <= now || *run->waits_for)
 		return false;
+	/* A run that has been sent, or has an error, has passed its delay. */
 	if (!run->attempts)
-		return run->due <= run->created;
+		return run->due <= run->created || run->token || run->status;
 	return due_step_of(&rules, item, now) == DUE_CLAIM;
+}
+
+int64_t policy_wait_patience(const struct step *wait, int64_t noticed)
+{
+	return MIN(wait->until - wait->at, wait->at - noticed) / 2;
 }
 
 bool policy_is_due(const struct job_policy *policy, const struct run *run, int64_t now)

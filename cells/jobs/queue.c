@@ -5,8 +5,10 @@
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/mesh_clock.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -207,7 +209,7 @@ static int rescan(struct cell_call *call, void *userdata)
 
 	list_walk(job, &queue->jobs, struct job, node) {
 		job->dispatch_at = job->sweep_at = job->hold_until = 0;
-		job->clock_check_from = 0;
+		job->clock_check = (struct clock_check){ 0 };
 		job->needs_count = true;
 		list_walk(waiter, &job->waiters, struct waiter, node)
 			cell_event_set(&waiter->event);
@@ -246,16 +248,17 @@ static int64_t job_next(const struct job *job)
 /* Returns the time of the next dispatch. */
 static int64_t queue_dispatch(struct queue *queue, struct cell_call *call)
 {
-	const int64_t now = cell_time_now();
+	const int64_t now = cell_time_now(), latest = clock_latest();
 	int64_t next = RUN_NEVER;
 	struct job *job;
 
 	if (!queue->is_watched || queue->all->is_draining)
 		return next;
-	/* The clock was set back, so the planned dispatches are too late. */
-	if (now < queue->dispatched_at)
+	/* A clock was set back, so the planned dispatches are too late. */
+	if (now < queue->dispatched_at || due_is_too_far(queue->dispatched_latest, latest, 0))
 		queue->needs_rescan = true;
 	queue->dispatched_at = now;
+	queue->dispatched_latest = latest;
 	if (queue->needs_rescan) {
 		queue->needs_rescan = false;
 		if (cell_call_apart(call, rescan, queue) < 0) {
@@ -270,6 +273,9 @@ static int64_t queue_dispatch(struct queue *queue, struct cell_call *call)
 	list_walk(job, &queue->jobs, struct job, node)
 		if (job_next(job) < next)
 			next = job_next(job);
+	/* Clocks are mended one by one, and no timer tells when the mesh's time follows. */
+	if (next != RUN_NEVER && latest > now + MESH_CLOCK_TOLERANCE_US)
+		return MIN(next, cell_time_now() + MESH_CLOCK_TOLERANCE_US);
 	return next;
 }
 

@@ -43,10 +43,9 @@ bool run_copy(struct cell_arena *arena, const struct run *from, struct run *to)
 	       to->input && to->output && to->trace;
 }
 
-int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uint64_t limit,
-	      enum reading how, struct runs *ret_runs)
+int runs_collect(struct cell_call *call, struct cell_cursor cursor, enum reading how,
+		 struct runs *ret_runs)
 {
-	struct cell_cursor cursor = runs_scan(call, job, state, limit, how);
 	struct runs runs = { 0 };
 	int err;
 
@@ -65,6 +64,12 @@ int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uin
 		return err;
 	*ret_runs = runs;
 	return 0;
+}
+
+int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uint64_t limit,
+	      enum reading how, struct runs *ret_runs)
+{
+	return runs_collect(call, runs_scan(call, job, state, limit, how), how, ret_runs);
 }
 
 int runs_count(struct cell_call *call, const struct job *job, uint32_t state, uint64_t *ret_n)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Schedules and retries after a clock was ahead. Only the cell jobs gets that clock.
+# Schedules, retries and waits after a clock was wrong.
 # shellcheck disable=SC2154 # the helpers set them
 
 load shop
@@ -50,11 +50,64 @@ has_ticked() {
 	until_so 60 prints '' node_pids jobs
 	clock_set +0 jobs
 	# The check reads them in slices of 256.
-	for id in $(seq 2 301); do cell -q call shop post "{\"id\": $id, \"mode\": \"plain\", \"delay\": \"2h\"}" >/dev/null; done
+	for id in $(seq 2 301); do post "$id" 2h; done
 	switch mended
 	cell -q enable jobs
 	reaches mail 1 'done'
 	[ "$(field mail mail-2 .state)" = waiting ]
+}
+
+# post ID DELAY
+post() { cell -q call shop post "{\"id\": $1, \"mode\": \"plain\", \"delay\": \"$2\"}" >/dev/null; }
+
+# is_due_in JOB ID MIN MAX: seconds from now
+is_due_in() { [ "$(field "$1" "$2" ".due_us / 1e6 - $EPOCHSECONDS | . >= $3 and . <= $4")" = true ]; }
+
+# jobs_again HOURS: a test's clock wakes no timer, so the cell starts anew with that clock
+jobs_again() {
+	cell -q disable jobs
+	until_so 60 prints '' node_pids jobs
+	clock_set "$1"
+	cell -q enable jobs
+}
+
+@test "delays, sleeps and timeouts from a clock that was ahead last as long as they should" {
+	node_start
+	shop_run patient
+	start fulfil 5 await
+	waits 5 'signal approve'
+	clock_set +8h
+	post 1 6s
+	start fulfil 2 sleep 6s
+	start fulfil 3 timeout 6s
+	waits 2 'sleep cool-off'
+	waits 3 'signal approve'
+	post 4 2h
+	cell -q disable jobs
+	until_so 60 prints '' node_pids jobs
+	cell call shop approve '{"id": "5"}'
+	began=$SECONDS
+	jobs_again +0
+	reaches fulfil 5 'done'
+	reaches mail mail-1 'done'
+	((SECONDS - began >= 5))
+	reaches fulfil 2 'done'
+	reaches fulfil 3 failed
+	[ "$(field mail mail-4 .state)" = waiting ]
+}
+
+@test "a clock that is behind for a moment shortens no delay" {
+	node_start
+	shop_run patient
+	post 1 2h
+	start fulfil 2 sleep 2h
+	waits 2 'sleep cool-off'
+	post 3 8s
+	jobs_again -240h
+	reaches mail mail-3 'done'
+	jobs_again +0
+	is_due_in mail mail-1 7000 7200
+	is_due_in fulfil 2 7000 7200
 }
 
 any_has_ticked() { mesh_on 1 has_ticked "$1" || mesh_on 2 has_ticked "$1"; }
