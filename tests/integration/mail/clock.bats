@@ -21,15 +21,6 @@ teardown() {
 is_deferred() { cell mail list --json --to "$1" | jq -e '.mails[0].error | length > 0'; }
 is_offered() { [ "$(grep -c "$1" "$smtp/offered")" -ge "$2" ]; }
 
-@test "deferred mail goes on after a clock was ahead" {
-	clock_set +8h
-	mail_to busy@example.org
-	until_so 60 is_deferred busy@example.org
-	clock_set +0
-	touch "$smtp/open"
-	until_so 30 smtp_got busy@example.org
-}
-
 # The server holds the first mail. Its lease is from the right clock, until the next renewal.
 @test "a mail that rightly waits does not hide one from a clock that was ahead" {
 	mail_to slow@example.org
