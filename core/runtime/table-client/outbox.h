@@ -42,6 +42,7 @@ struct outbox_receiver {
 	struct outbox_trouble trouble;
 	cell_time held_at; /* the time of the entry that has the trouble */
 	uint64_t retry_at_ns;
+	uint64_t probe_at_ns;    /* when later entries may next be tried, or 0 */
 	uint64_t denied_at_ns;   /* when this instance first lacked the grant for it, or 0 */
 	struct cell_bytes topic; /* empty for calls; it lies behind `cell` */
 	char cell[];

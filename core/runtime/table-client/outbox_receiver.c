@@ -12,6 +12,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/text.h>
+#include <cell/permanent.h>
 #include <cell/personal_message.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +21,8 @@
 #define BACKOFF_MAX_MS 2000
 /* An entry waits so long for an instance that may send it. */
 #define DENIED_MAX_NS (UINT64_C(30) * 1000000000)
+/* So long an entry that fails keeps the later ones from being tried. */
+#define PROBE_AFTER_NS (UINT64_C(10) * 1000000000)
 
 enum { NO_GRANT = 1 };
 
@@ -98,6 +101,14 @@ static bool is_transient(int status)
 	return status == CELL_UNAVAILABLE || status == CELL_DEADLINE_EXCEEDED ||
 	       status == CELL_ABORTED || status == CELL_RESOURCE_EXHAUSTED ||
 	       status == CELL_CANCELLED || status == -ENOMEM;
+}
+
+/* Whether the error is about this one entry. Any other may be that of its whole receiver. */
+static bool is_refusal(struct cell_call *call, int status)
+{
+	return status == CELL_INVALID_ARGUMENT || status == CELL_NOT_FOUND ||
+	       status == CELL_ALREADY_EXISTS || status == CELL_FAILED_PRECONDITION ||
+	       status == CELL_OUT_OF_RANGE || cell_error_is_permanent(call, status);
 }
 
 /* CALL with the key, values and trace of ROW. */
@@ -238,14 +249,13 @@ uint64_t outbox_trouble_note(struct outbox_trouble *trouble, struct cell_call *c
 	return backoff_jitter(trouble->backoff_ms, cell_now_ns());
 }
 
-/* ROW stays in the table, out of the way of the others. */
+/* ROW, which has its error, stays in the table, out of the way of the others. */
 static int row_fail(struct cell_call *call, const struct cell_table *table,
-		    struct outbox_row *row, int status)
+		    struct outbox_row *row)
 {
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 	int r;
 
-	row->error = error_of(call, status);
 	cell_log(CELL_LOG_ERR, "outbox", "entry_failed", "to=%s method=%s reason=\"%s\"",
 		 row->cell, row->method, cell_log_quote(quoted, sizeof quoted, row->error));
 	r = cell_txn_begin(call) ?: cell_table_delete(call, table, row);
@@ -265,6 +275,43 @@ static bool awaits_grant(struct outbox_receiver *receiver, const struct outbox_r
 	return cell_now_ns() - receiver->denied_at_ns < DENIED_MAX_NS;
 }
 
+/* The rows before the place PASSED are to blame for their errors, since that one was sent. */
+static int rows_pass(struct cell_call *call, struct outbox_receiver *receiver, size_t passed)
+{
+	for (; receiver->n_done < passed; receiver->n_done++) {
+		const int r = row_fail(call, receiver->outbox->table,
+				       &receiver->rows[receiver->n_done]);
+
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+/*
+ * The first row has failed with STATUS, which proves nothing. Now and then, try the later
+ * ones to find out who is to blame. Returns 0 if one has passed; `n_done` is then its place.
+ */
+static int receiver_probe(struct cell_call *call, struct outbox_receiver *receiver,
+			  int status)
+{
+	const struct cell_error first = *cell_error(call);
+	const bool is_due = receiver->probe_at_ns && cell_now_ns() >= receiver->probe_at_ns;
+	int r = status;
+
+	if (is_due || !receiver->probe_at_ns)
+		receiver->probe_at_ns = cell_now_ns() + PROBE_AFTER_NS;
+	for (size_t i = receiver->n_done + 1; is_due && i < receiver->n_rows; i++) {
+		if (r == NO_GRANT || is_transient(r) || !receiver->outbox->renew_at_ns)
+			break;
+		receiver->rows[i - 1].error = error_of(call, r);
+		r = row_send(call, &receiver->rows[i]);
+		if (r == 0)
+			return rows_pass(call, receiver, i);
+	}
+	return cell_refuse(call, status, "calling %s: %s", receiver->cell, first.text);
+}
+
 /* It stops early if the sender loses its lease. */
 static int batch_send(struct cell_call *call, struct outbox_receiver *receiver)
 {
@@ -275,11 +322,13 @@ static int batch_send(struct cell_call *call, struct outbox_receiver *receiver)
 	while (receiver->n_done < receiver->n_rows && outbox->renew_at_ns) {
 		struct outbox_row *row = &receiver->rows[receiver->n_done];
 		const size_t left = receiver->n_rows - receiver->n_done;
+		bool is_denied;
 		int r;
 
 		cell_rewind(call, mark);
 		r = rows_send(call, row, max < left ? max : left, &n);
-		if (r != NO_GRANT)
+		is_denied = r == NO_GRANT;
+		if (!is_denied)
 			receiver->denied_at_ns = 0;
 		else if (awaits_grant(receiver, row))
 			return CELL_PERMISSION_DENIED;
@@ -291,13 +340,17 @@ static int batch_send(struct cell_call *call, struct outbox_receiver *receiver)
 		}
 		if (is_transient(r))
 			return cell_wrap(cell_error_slot(call), r, "calling %s", row->cell);
-		if (r < 0) {
+		if (r < 0)
 			max = OUTBOX_BATCH;
-			r = row_fail(call, outbox->table, row, r);
+		if (r < 0 && (is_denied || is_refusal(call, r))) {
+			row->error = error_of(call, r);
+			r = row_fail(call, outbox->table, row);
+		} else if (r < 0) {
+			r = receiver_probe(call, receiver, r);
 		}
 		if (r < 0)
 			return r;
-		receiver->trouble.backoff_ms = 0;
+		receiver->trouble.backoff_ms = receiver->probe_at_ns = 0;
 		receiver->n_done += n;
 	}
 	return 0;

@@ -69,3 +69,20 @@ story_of_a_stopped_cell() {
 	[ "$(books)" = "4 0" ]
 	[ "$(ledger_runs)" = 4 ]
 }
+
+@test "entries wait while their cell fails them all, and one fails only if a later one passes" {
+	receivers_start local
+	cell call ledger SetMood '{"status": 13}'
+	transfer 13
+	transfer 13
+	tell_sink
+	until_so 30 prints 1 sink_runs
+	until_so 30 health_says 'INTERNAL: calling ledger'
+	[ "$(entries)" = "waiting waiting" ]
+	cell call bank Transfer '{"account": 2, "cents": 5}'
+	until_so 30 prints "failed failed" entries
+	[ "$(books)" = "5 0" ]
+	cell call ledger SetMood '{}'
+	cell outbox retry bank
+	until_so 30 prints "31 0" books
+}
