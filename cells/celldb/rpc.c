@@ -3,6 +3,7 @@
 #include "directory.h"
 #include "dispatch.h"
 #include "split/split.h"
+#include "upkeep/upkeep.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/outbox.h>
@@ -48,7 +49,11 @@ static int scan(struct cell_call *call, void *self, const struct table_scan_requ
 static int commit(struct cell_call *call, void *self, const struct table_commit_request *in,
 		  struct table_committed *out)
 {
-	return outbox_check_commit(call, in) ?: split_commit(call, self, in, out);
+	const struct outbox_reader reader = { .get = get, .self = self };
+	const int r =
+		outbox_check_commit(call, &reader, in) ?: outboxes_check_hold(self, call, in);
+
+	return r ?: split_commit(call, self, in, out);
 }
 
 static int count(struct cell_call *call, void *self, const struct table_scan_request *in,

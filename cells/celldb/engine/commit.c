@@ -2,6 +2,7 @@
 
 #include "../storage/mark.h"
 #include "conflict.h"
+#include "outbox_order.h"
 #include "reference.h"
 #include "unique.h"
 #include "unit.h"
@@ -169,6 +170,8 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 	struct value *values;
 	int r = decode(draft, table, write->row, write->n_row, &values, err);
 
+	if (r == 0 && write->kind == TABLE_WRITE_KIND_INSERT)
+		r = outbox_order_entry(draft, version, values, moment->now_us, err);
 	if (r < 0)
 		return r;
 	key_fall_back(table, values, moment, draft->arena);

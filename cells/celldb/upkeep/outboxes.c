@@ -1,10 +1,14 @@
 /* Each copy looks at the outboxes that it has: their programs may be on any node. */
+#include "../directory.h"
+#include "../peers.h"
 #include "../storage/reader.h"
 #include "upkeep.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/table/outbox.h>
+
+#define ASK_MS 2000
 
 struct found {
 	struct database *db; /* referenced */
@@ -95,4 +99,35 @@ bool outboxes_look(struct celldb *celldb)
 		celldb->outboxes.is_looking =
 			cell_spawn_task(celldb->context.call, look_task, celldb) == 0;
 	return has_any;
+}
+
+/* A node that does not answer passes: an outage is when the owner needs a hold most. */
+int outboxes_check_hold(struct celldb *celldb, struct cell_call *call,
+			const struct table_commit_request *in)
+{
+	const struct table_table_ref *held = outbox_of_commit(in, OUTBOX_HOLD);
+	struct peers *peers = celldb->context.peers;
+	const char *const *nodes;
+	enum table_mode mode;
+	size_t n = 0;
+	int r;
+
+	if (!held)
+		return 0;
+	r = directory_find_aged(celldb, call, held, 0, &mode);
+	if (r < 0 || mode == TABLE_LOCAL)
+		return r;
+	r = peers_list(peers, call, &nodes, &n);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		struct upkeep_report report;
+		struct cell_call *to;
+
+		r = peers_to(peers, call, nodes[i], &to);
+		if (r == 0 && upkeep_survey(cell_within_ms(to, ASK_MS), &report) == 0 &&
+		    !report.holds_outboxes)
+			return cell_refuse(call, CELL_FAILED_PRECONDITION,
+					   "%s would go on sending; upgrade Cell there first",
+					   nodes[i]);
+	}
+	return r;
 }

@@ -51,7 +51,7 @@ static int report_own(struct celldb *celldb, struct cell_call *call,
 	struct upkeep_known *all;
 	int r = replicas_report(celldb->modes.replicas, call, ret);
 
-	ret->keeps_homes = true;
+	ret->keeps_homes = ret->holds_outboxes = true;
 	if (r < 0 || !gossip_database(celldb->modes.gossip))
 		return r;
 	all = array_copy(cell_arena(call), ret->databases, ret->n_databases, 1, sizeof *all);

@@ -51,3 +51,7 @@ extern const struct upkeep_handlers celldb_upkeep_handlers;
  * False if only a commit can give it work.
  */
 bool outboxes_look(struct celldb *celldb);
+/* CELL_FAILED_PRECONDITION if IN holds an outbox, and another node would ignore that. Waits.
+ */
+int outboxes_check_hold(struct celldb *celldb, struct cell_call *call,
+			const struct table_commit_request *in);

@@ -30,7 +30,7 @@ static const struct opts_argument program_argument[] = {
 	{ 0 },
 };
 
-enum verb { VERB_LIST, VERB_RETRY, VERB_DROP, VERB_MOVE };
+enum verb { VERB_LIST, VERB_RETRY, VERB_DROP, VERB_HOLD, VERB_RELEASE, VERB_MOVE };
 
 static const struct opts_command verbs[] = {
 	[VERB_LIST] = { .name = "list",
@@ -57,6 +57,14 @@ static const struct opts_command verbs[] = {
 					{ 0 } },
 			.arguments = program_argument,
 			.has_json = true },
+	[VERB_HOLD] = { .name = "hold",
+			.summary = "keep the entries, and send none",
+			.arguments = program_argument,
+			.has_json = true },
+	[VERB_RELEASE] = { .name = "release",
+			   .summary = "end a hold, and send the entries that wait",
+			   .arguments = program_argument,
+			   .has_json = true },
 	[VERB_MOVE] = { .name = "move",
 			.summary = "give a renamed program its inbox, or another own table",
 			.options =
@@ -74,16 +82,16 @@ static const struct opts_command verbs[] = {
 
 static const struct opts_command table = {
 	.name = "cell outbox",
-	.summary = "show, retry or drop the calls in a program's outbox",
+	.summary = "show, retry, drop or hold the calls in a program's outbox",
 	.examples =
 		(const struct opts_example[]){
 			{ "cell outbox list bank", "what bank has not sent, and why" },
 			{ "cell outbox retry bank", "send its failed entries again" },
 			{ 0 } },
 	.commands =
-		(const struct opts_command *const[]){ &verbs[VERB_LIST], &verbs[VERB_RETRY],
-						      &verbs[VERB_DROP], &verbs[VERB_MOVE],
-						      NULL },
+		(const struct opts_command *const[]){
+			&verbs[VERB_LIST], &verbs[VERB_RETRY], &verbs[VERB_DROP],
+			&verbs[VERB_HOLD], &verbs[VERB_RELEASE], &verbs[VERB_MOVE], NULL },
 };
 
 /* A table, and the cell that has it. */
@@ -144,6 +152,31 @@ static struct cell_cursor entries_scan(struct cell_call *call,
 			.from = &key, .n_from = 1, .to = &key, .n_to = 1, .limit = limit });
 }
 
+/* ---- hold and release ---- */
+
+static const struct outbox_row hold_row = { .state = OUTBOX_HOLD, .has_at = true };
+
+static int hold_set(struct command *command, const struct cell_table *outbox, bool is_held)
+{
+	struct cell_call *call = command_call(command);
+	int r;
+
+	if (is_held)
+		r = cell_table_put(call, outbox, &hold_row);
+	else
+		r = cell_table_delete(call, outbox, &hold_row);
+	if (r < 0 && (is_held || r != CELL_NOT_FOUND))
+		return r;
+	if (command->is_json)
+		return command_json(command, json_pack("{s:b}", "is_held", is_held));
+	if (is_held)
+		command_note(command, "the outbox is held; to go on: cell outbox release %s",
+			     outbox->store);
+	else
+		command_note(command, "the outbox is released");
+	return 0;
+}
+
 /* ---- list ---- */
 
 /* The first entry that waits shows what holds the sender up. */
@@ -177,9 +210,16 @@ static int list(struct command *command, const struct cell_table *outbox, uint64
 	};
 	struct cell_call *call = command_call(command);
 	struct outbox_row lease = { .state = OUTBOX_LEASE, .has_at = true, .error = "" };
-	json_t *all = json_array();
-	int r;
+	int r = cell_table_get(call, outbox, 0, &hold_row, &(struct outbox_row){ 0 });
+	const bool is_held = r == 0;
+	json_t *all;
 
+	if (r < 0 && r != CELL_NOT_FOUND)
+		return r;
+	if (is_held && !command->is_json)
+		command_note(command, "the outbox is held; to go on: cell outbox release %s",
+			     outbox->store);
+	all = json_array();
 	(void)cell_table_get(call, outbox, 0, &lease, &lease);
 	r = entries_list(call, outbox, OUTBOX_FAILED, limit, "", all)
 		    ?: entries_list(call, outbox, OUTBOX_WAITING, limit, lease.error, all);
@@ -187,7 +227,8 @@ static int list(struct command *command, const struct cell_table *outbox, uint64
 		json_decref(all);
 		return r;
 	}
-	return show_json(command, json_pack("{s:o}", "entries", all), &listing);
+	return show_json(command, json_pack("{s:o, s:b}", "entries", all, "is_held", is_held),
+			 &listing);
 }
 
 /* ---- retry and drop ---- */
@@ -331,6 +372,8 @@ static int run(struct command *command, enum verb verb, const struct options *op
 					 found.engine->name, store, &outbox);
 	if (r < 0)
 		return r;
+	if (verb == VERB_HOLD || verb == VERB_RELEASE)
+		return hold_set(command, outbox, verb == VERB_HOLD);
 	return verb == VERB_LIST ? list(command, outbox, options->limit)
 				 : change(command, outbox, verb == VERB_RETRY, options);
 }

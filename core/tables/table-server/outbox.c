@@ -24,6 +24,7 @@
 #define WAKE_AFTER CELL_TIME_SECOND
 /* A restart or a failover is over by then. */
 #define TROUBLE_AFTER (10 * CELL_TIME_SECOND)
+#define OVERDUE_AFTER (CELL_TIME_SECOND * 60 * DUE_OVERDUE_MINUTES)
 #define WAKE_MS       3000
 #define COUNT_MAX     100000
 
@@ -55,14 +56,6 @@ static int pause_check(struct cell_call *call, const struct table_table_ref *tab
 int outbox_check_scan(struct cell_call *call, const struct table_scan_request *in)
 {
 	return pause_check(call, in->table);
-}
-
-/* An entry that is on its way stays in the backup: its receiver may be saved without it. */
-int outbox_check_commit(struct cell_call *call, const struct table_commit_request *in)
-{
-	return in->n_writes && in->writes->kind == TABLE_WRITE_KIND_DELETE && in->n_tables
-		       ? pause_check(call, in->tables)
-		       : 0;
 }
 
 /* ---- looking ---- */
@@ -116,17 +109,38 @@ static bool has_waited(const struct look *look, cell_time age)
 	       entries_count(look, OUTBOX_WAITING, look->now + DUE_SKEW_US, 0, 1);
 }
 
-/* What holds the sender up: "" if nothing does, and NULL if there is no sender. */
-static const char *sender_trouble(const struct look *look)
+/* Read the one row in STATE. */
+static int row_get(const struct look *look, enum outbox_state state,
+		   struct table_get_reply *got)
 {
 	uint8_t key[48];
 	const struct table_get_request get = { .table = &look->table,
-					       .n_key = key_put(key, 4, OUTBOX_LEASE, 0),
+					       .n_key = key_put(key, 4, state, 0),
 					       .key = key };
+
+	return look->reader->get(look->call, look->reader->self, &get, got);
+}
+
+/* CELL_UNAVAILABLE if the outbox is held, or the error of the read. */
+static int hold_check(const struct look *look)
+{
+	struct table_get_reply got = { 0 };
+	const int r = row_get(look, OUTBOX_HOLD, &got);
+
+	if (r < 0 || !got.found)
+		return r;
+	return cell_refuse(look->call, CELL_UNAVAILABLE,
+			   "the outbox is held; run `cell outbox release %s`",
+			   look->table.store);
+}
+
+/* What holds the sender up: "" if nothing does, and NULL if there is no sender. */
+static const char *sender_trouble(const struct look *look)
+{
 	struct table_get_reply got = { 0 };
 	struct part row, error;
 
-	if (look->reader->get(look->call, look->reader->self, &get, &got) < 0 || !got.found)
+	if (row_get(look, OUTBOX_LEASE, &got) < 0 || !got.found)
 		return NULL;
 	row = (struct part){ .at = got.row, .end = got.row + got.n_row };
 	error = part_find(&row, OUTBOX_COLUMN_ERROR);
@@ -164,7 +178,15 @@ static const char *waiting_look(const struct look *look)
 
 	if (!has_waited(look, WAKE_AFTER))
 		return NULL;
+	if (hold_check(look) < 0)
+		return cell_arena_strdup(cell_arena(look->call),
+					 cell_error(look->call)->text);
 	trouble = sender_trouble(look);
+	if (trouble && !*trouble &&
+	    entries_count(look, OUTBOX_WAITING, 0, look->now - OVERDUE_AFTER, 1))
+		return cell_arena_printf(cell_arena(look->call),
+					 "the oldest has waited for over %d minutes",
+					 DUE_OVERDUE_MINUTES);
 	if (trouble)
 		return trouble;
 	if (!cell_name_is_valid(store))
@@ -216,4 +238,47 @@ bool outbox_has_waiting(struct cell_call *call, const struct outbox_reader *read
 	const struct look look = { call, reader, .table = { store, OUTBOX_TABLE, 0 } };
 
 	return entries_count(&look, OUTBOX_WAITING, 0, 0, 1);
+}
+
+bool outbox_is_ahead(struct cell_call *call, const struct outbox_reader *reader,
+		     const char *store)
+{
+	const struct look look = { call, reader, .table = { store, OUTBOX_TABLE, 0 } };
+
+	return entries_count(&look, OUTBOX_WAITING,
+			     (cell_time)clock_us(CLOCK_REALTIME) + CELL_TIME_SECOND, 0, 1);
+}
+
+/* ---- commits ---- */
+
+const struct table_table_ref *outbox_of_commit(const struct table_commit_request *in,
+					       enum outbox_state state)
+{
+	const struct table_write *write = in->writes;
+	struct part row;
+
+	if (in->n_writes != 1 || write->kind >= TABLE_WRITE_KIND_DELETE ||
+	    write->table >= in->n_tables ||
+	    strcmp(in->tables[write->table].name, OUTBOX_TABLE) != 0)
+		return NULL;
+	row = (struct part){ .at = write->row, .end = write->row + write->n_row };
+	if (part_find(&row, OUTBOX_COLUMN_STATE).value != state)
+		return NULL;
+	return &in->tables[write->table];
+}
+
+/* The database keeps the hold, so it also stops a program that has an older libcell. */
+int outbox_check_commit(struct cell_call *call, const struct outbox_reader *reader,
+			const struct table_commit_request *in)
+{
+	const struct table_table_ref *leased = outbox_of_commit(in, OUTBOX_LEASE);
+
+	if (leased)
+		return hold_check(
+			&(struct look){ .call = call, .reader = reader, .table = *leased });
+	/* An entry that is on its way stays in the backup: its receiver may be saved without
+	 * it. */
+	if (in->n_writes && in->writes->kind == TABLE_WRITE_KIND_DELETE && in->n_tables)
+		return pause_check(call, in->tables);
+	return 0;
 }

@@ -4,10 +4,12 @@
 # bats file_tags=engines
 
 load ../table-client/outbox/bank
+load "$CELL_TOP/tests/lib/clock"
 load "$CELL_TOP/tests/lib/engine"
 
 setup() {
 	compile_setup
+	[[ $BATS_TEST_DESCRIPTION != *clock* ]] || clock_start
 	node_start
 	engine_start
 	bank_start engine
@@ -15,7 +17,7 @@ setup() {
 
 teardown() {
 	engine_stop
-	node_stop
+	node_stop && clock_stop
 }
 
 @test "a call leaves only after its commit, and one key commits once" {
@@ -29,4 +31,12 @@ teardown() {
 
 @test "each call takes effect once and in order, while both ends and the engine are killed" {
 	story_of_kills "${TRANSFERS:-100}" "${KILLS:-3}"
+}
+
+@test "entries keep their order when the clock is set back" {
+	story_of_a_clock_set_back
+}
+
+@test "a held outbox takes entries and sends none, also after restarts, until it is released" {
+	story_of_a_hold
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The outbox after a clock was ahead: see cell-outbox(7).
+# The outbox when the clock jumps: see cell-outbox(7).
 
 load outbox/bank
 load "$CELL_TOP/tests/lib/clock"
@@ -24,5 +24,15 @@ teardown() { node_stop && clock_stop; }
 	until_so 60 health_says 'not on a Friday'
 	cell call ledger SetMood '{"status": 0}'
 	until_so 30 prints "13 0" books
+	until_so 30 is_healthy
+}
+
+@test "health tells of entries that go too slowly" {
+	cell call ledger SetMood '{"sleep_ms": 500}'
+	teller transfers a 100
+	is_healthy
+	clock_set +1h
+	until_so 30 health_says 'the oldest has waited for over 15 minutes'
+	cell call ledger SetMood '{}'
 	until_so 30 is_healthy
 }

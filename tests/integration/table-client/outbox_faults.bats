@@ -136,6 +136,17 @@ copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$dir/new/state "$@"; }
 	until_so 30 prints "5 0" books
 }
 
+@test "a hold of format 2 lasts until it is released" {
+	bank_start local
+	transfer 1
+	until_so 30 prints 0 cell db count bank/cell_outbox
+	cell db put bank/cell_outbox <"$CELL_TOP/tests/formats/outbox-2-hold.json"
+	transfer 2
+	until_so 30 health_says 'the outbox is held'
+	cell outbox release bank
+	until_so 30 prints "3 0" books
+}
+
 rename_story() {
 	cell_build ledger
 	cell call ledger Credit --key one '{"account": 1, "turn": 1, "cents": 7}'

@@ -87,6 +87,8 @@ static int attempt_prepare(struct driver_session *s, struct driver_commit *c)
 		.n_forgets = s->driver->n_forgets,
 	};
 	r = views_find(s, c) ?: keys_check(s, c) ?: request_commit(c);
+	if (!r)
+		r = driver_entries_order(s, c);
 	if (r || ops->has_filters)
 		return r;
 	return driver_written_translate(s, c);

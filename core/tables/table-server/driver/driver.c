@@ -21,12 +21,17 @@ struct driver_timer {
 	bool is_running;
 };
 
+static struct outbox_reader reader_of(struct driver *driver)
+{
+	return (struct outbox_reader){ .get = driver_on_get,
+				       .count = driver_on_count,
+				       .self = driver };
+}
+
 static int outboxes_look(struct cell_call *call, struct driver *driver,
 			 const char **ret_trouble)
 {
-	const struct outbox_reader reader = { .get = driver_on_get,
-					      .count = driver_on_count,
-					      .self = driver };
+	const struct outbox_reader reader = reader_of(driver);
 	const struct driver_filter filter = { .name = OUTBOX_TABLE, .only_current = true };
 	struct driver_session s = { .call = call, .driver = driver, .is_passive = true };
 	struct driver_record *records = NULL;
@@ -34,11 +39,15 @@ static int outboxes_look(struct cell_call *call, struct driver *driver,
 	int r = driver_open(&s) ?: driver_list(&s, &filter, &records, &n);
 
 	driver_close(&s);
+	if (!r)
+		driver->n_calm_looks++;
 	for (size_t i = 0; i < n; i++) {
 		const char *trouble = outbox_look(call, &reader, records[i].store);
 
 		if (!*ret_trouble)
 			*ret_trouble = trouble;
+		if (outbox_is_ahead(call, &reader, records[i].store))
+			driver->n_calm_looks = 0;
 	}
 	return r;
 }
@@ -157,7 +166,10 @@ static int jobs_start(struct driver *driver, const struct driver_job *jobs)
 static int on_commit(struct cell_call *call, void *self,
 		     const struct table_commit_request *in, struct table_committed *out)
 {
-	return outbox_check_commit(call, in) ?: driver_on_commit(call, self, in, out);
+	const struct outbox_reader reader = reader_of(self);
+
+	return outbox_check_commit(call, &reader, in)
+		       ?: driver_on_commit(call, self, in, out);
 }
 
 static int serve(struct driver *driver)

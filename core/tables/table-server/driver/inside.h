@@ -70,6 +70,11 @@ int driver_on_count(struct cell_call *call, void *self, const struct table_scan_
 /* The same three, from a replica if the table has one that can answer. */
 extern const struct table_replicated_handlers driver_stale_reads;
 
+/* ---- entries.c ---- */
+
+/* Set the commit's `entries_us`, so that its entries follow all that wait in their outbox. */
+int driver_entries_order(struct driver_session *s, struct driver_commit *commit);
+
 /* ---- commit.c and written.c ---- */
 
 int driver_on_commit(struct cell_call *call, void *self,

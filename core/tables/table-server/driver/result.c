@@ -3,6 +3,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/outbox.h>
 #include <cell/internal/table/seal.h>
 #include <sodium.h>
 
@@ -112,6 +113,8 @@ int driver_write_finish(const struct driver_commit *commit, const struct driver_
 	struct row_moment moment = commit->moment;
 	size_t index = (size_t)(write - commit->writes);
 
+	if (commit->entries_us && strcmp(write->view->name, OUTBOX_TABLE) == 0)
+		moment.now_us = commit->entries_us;
 	/* Each row gets a uuid() of its own. */
 	if (index)
 		(void)crypto_generichash(moment.random, sizeof moment.random,

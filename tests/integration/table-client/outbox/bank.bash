@@ -112,6 +112,43 @@ story_of_a_failed_entry() {
 	until_so 30 prints "" entries
 }
 
+# It needs clock.bash. The database is new for the last entry, so it remembers no time.
+story_of_a_clock_set_back() {
+	cell call ledger SetMood '{"status": 14}'
+	transfer 13
+	clock_set +8h
+	transfer 1
+	clock_set +0
+	transfer 2
+	node_kill "$database"
+	until_so 30 cell call bank Transfer --key last '{"account": 1, "cents": 4}'
+	cell call ledger SetMood '{}'
+	until_so 30 prints "" entries
+	[ "$(books)" = "20 0" ]
+}
+
+# Each instance of the bank logs once that it may not send.
+has_lines_of_a_hold() { [ "$(cat "$CELL_RUNDIR"/log/bank* | grep -c 'held_up.*is held')" -ge "$1" ]; }
+
+story_of_a_hold() {
+	transfer 1
+	until_so 30 prints 0 cell db count bank/cell_outbox
+	cell outbox hold bank
+	transfer 2
+	until_so 30 health_says 'the outbox is held; run `cell outbox release bank`'
+	cell -q retire bank
+	node_kill "$database"
+	until_so 30 cell outbox list bank
+	transfer 4
+	until_so 30 has_lines_of_a_hold 2
+	[ "$(books)" = "1 0" ]
+	[ "$(cell outbox list bank --json | jq .is_held)" = true ]
+	cell -q retire bank
+	cell outbox release bank
+	until_so 30 prints "7 0" books
+	until_so 30 is_healthy
+}
+
 # story_of_kills N KILLS
 story_of_kills() {
 	local victims=(bank ledger "$database") kills=0

@@ -49,6 +49,7 @@ struct driver_commit {
 	/* The rest is made anew for each attempt. */
 	struct driver_env env;
 	struct row_moment moment;
+	int64_t entries_us; /* the time of its entries in an outbox, if that is later; or 0 */
 	uint64_t n_forgets; /* the driver's, before the views were found */
 	/* Those of IN. Without has_references, all that references join to them follow. */
 	struct driver_view **views;

@@ -53,6 +53,8 @@ struct driver {
 	bool is_asleep;             /* the timers are stopped */
 	struct cell_error expiry_trouble; /* of the last pass over all expiring tables */
 	unsigned n_failed_passes;         /* in a row */
+	int64_t entered_us;    /* the clock's time at the last commit of an outbox's entry */
+	uint64_t n_calm_looks; /* in a row, that found no entry from a clock that was ahead */
 };
 
 /* One handler's use of the engine. */

@@ -20,14 +20,15 @@
 enum outbox_state {
 	OUTBOX_LEASE = 1, /* one row, while an instance sends */
 	OUTBOX_WAITING,
-	OUTBOX_FAILED
+	OUTBOX_FAILED,
+	OUTBOX_HOLD /* one row, while the owner holds the outbox: nobody gets the lease */
 };
 
 /* The first four columns are the key. */
 struct outbox_row {
 	uint32_t state;
 	bool has_at;
-	cell_time at;       /* of the commit, by the database's clock: this is the order */
+	cell_time at;       /* of the commit, but after all that wait: this is the order */
 	int64_t origin;     /* random, for each process */
 	int64_t number;     /* rises in that process */
 	cell_time until;    /* of the lease */
@@ -46,7 +47,13 @@ struct outbox_row {
 	const uint8_t *trace;
 };
 
-enum { OUTBOX_COLUMN_UNTIL = 5, OUTBOX_COLUMN_ERROR };
+/* Their numbers, which are their positions from 1. */
+enum {
+	OUTBOX_COLUMN_STATE = 1,
+	OUTBOX_COLUMN_AT,
+	OUTBOX_COLUMN_UNTIL = 5,
+	OUTBOX_COLUMN_ERROR
+};
 
 extern const struct cell_own_table outbox_table;
 
@@ -73,7 +80,15 @@ const char *outbox_look(struct cell_call *call, const struct outbox_reader *read
 /* Whether an entry waits there. If none does, only a commit can make a look worth while. */
 bool outbox_has_waiting(struct cell_call *call, const struct outbox_reader *reader,
 			const char *store);
+/* Whether one has a time that lies over a second in the future. */
+bool outbox_is_ahead(struct cell_call *call, const struct outbox_reader *reader,
+		     const char *store);
 
-/* CELL_UNAVAILABLE if the request reads or deletes entries during a backup. Else 0. */
+/* CELL_UNAVAILABLE if the request reads entries during a backup. Else 0. */
 int outbox_check_scan(struct cell_call *call, const struct table_scan_request *in);
-int outbox_check_commit(struct cell_call *call, const struct table_commit_request *in);
+/* The same if it deletes entries then, or takes the lease of a held outbox. May wait. */
+int outbox_check_commit(struct cell_call *call, const struct outbox_reader *reader,
+			const struct table_commit_request *in);
+/* The outbox to which IN writes only its one row in STATE; or NULL. */
+const struct table_table_ref *outbox_of_commit(const struct table_commit_request *in,
+					       enum outbox_state state);
