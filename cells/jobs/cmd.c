@@ -4,6 +4,8 @@
 #include "jobs.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/deliver.h>
+#include <cell/internal/hold_command.h>
 #include <cell/internal/personal_message.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/show.h>
@@ -103,6 +105,17 @@ static const struct opts_command signal_table = {
 			{ "TEXT", .help = "that the workflow gets", .is_optional = true },
 			{ 0 } },
 };
+static const struct opts_argument job_only[] = { { JOB }, { 0 } };
+static const struct opts_command hold_table = {
+	.name = "hold",
+	.summary = "keep the runs of a job, and start none",
+	.arguments = job_only,
+};
+static const struct opts_command release_table = {
+	.name = "release",
+	.summary = "end a hold, and start the runs that are due",
+	.arguments = job_only,
+};
 static const struct opts_command forget_table = {
 	.name = "forget",
 	.summary = "stop calling a program that is gone",
@@ -122,9 +135,9 @@ static const struct opts_command table = {
 			{ "cell jobs run shop/report", "start a schedule now" },
 			{ 0 } },
 	.commands =
-		(const struct opts_command *const[]){ &list_table, &show_verb, &run_table,
-						      &retry_table, &cancel_table,
-						      &signal_table, &forget_table, NULL },
+		(const struct opts_command *const[]){
+			&list_table, &show_verb, &run_table, &retry_table, &cancel_table,
+			&signal_table, &hold_table, &release_table, &forget_table, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -224,6 +237,8 @@ static int list(struct command *command, const struct jobs_query *query)
 	for (size_t i = 0; i < jobs.n_jobs; i++)
 		if (*jobs.jobs[i].trouble)
 			command_note(command, "warning: %s", jobs.jobs[i].trouble);
+		else if (jobs.jobs[i].is_held)
+			command_note(command, "%s is held", jobs.jobs[i].job);
 	return 0;
 }
 
@@ -492,6 +507,8 @@ static int act(struct command *command, const struct options *options)
 		return run(command, options);
 	if (verb == &retry_table || verb == &cancel_table)
 		return change(command, options, &query);
+	if (verb == &hold_table || verb == &release_table)
+		return hold_command_run(command, JOBS_CELL, query.job, verb == &hold_table);
 	if (verb == &signal_table)
 		err = signal_send(command_call(command), sending);
 	else

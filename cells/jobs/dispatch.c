@@ -7,6 +7,7 @@
 
 #include <cell/internal/memory.h>
 #include <sodium.h>
+#include <sys/param.h>
 
 /* A commit has at most 16 MiB. */
 #define CLAIM_BYTES_MAX (4 << 20)
@@ -62,6 +63,9 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 
 	if (!all)
 		return no_memory(cell_error_slot(call), "%zu runs", waiting.n);
+	/* The hold has come during this dispatch. */
+	if (job->is_held)
+		return 0;
 	if (job->closed_until > now) {
 		job_wake(job, job->closed_until);
 		return 0;
@@ -107,11 +111,16 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 	err = orphans_settle(call, job, running, now);
 	if (err)
 		return err;
+	if (job->is_held) {
+		job->failure.code = 0;
+		return 0;
+	}
 	if (running.n < policy->parallel) {
 		room = policy->parallel - running.n;
 		err = runs_read(call, job, JOBS_STATE_WAITING, room, READ_BODIES, &waiting);
 		if (err)
 			return err;
+		job->oldest_due = waiting.n ? waiting.items->due : RUN_NEVER;
 	}
 	/* Only the cell's own queue has schedules. */
 	if (!*job->queue->program) {
@@ -134,6 +143,62 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 
 /* ---- health ---- */
 
+/* Lower *DUE to that of JOB's first row in STATE. */
+static int first_due_find(struct cell_call *call, const struct job *job, uint32_t state,
+			  int64_t *due)
+{
+	struct runs first;
+	const int err = runs_read(call, job, state, 1, READ_HEADS, &first);
+
+	if (!err && first.n)
+		*due = MIN(*due, first.items->due);
+	return err;
+}
+
+/* A held job stands still once a run or its schedule is due. */
+static int held_check(struct cell_call *call, struct job *job)
+{
+	int64_t due = RUN_NEVER;
+	const int err = first_due_find(call, job, JOBS_STATE_WAITING, &due)
+				?: first_due_find(call, job, RUN_ALARM, &due);
+
+	if (err)
+		return err;
+	job->stalled_at = CELL_TIME_MAX;
+	if (due <= cell_time_now())
+		job->stalled_at = due;
+	else
+		job_wake(job, due);
+	return 0;
+}
+
+/* It reads a row only if `oldest_due` is suspect, so a job that keeps up pays nothing. */
+static int progress_check(struct cell_call *call, struct job *job)
+{
+	int err = 0;
+
+	if (job->is_held)
+		return held_check(call, job);
+	if (job->policy.kind == KIND_GONE) {
+		job->stalled_at = CELL_TIME_MAX;
+		return 0;
+	}
+	if (due_is_overdue(job->oldest_due, due_clock_earliest())) {
+		job->oldest_due = RUN_NEVER;
+		err = first_due_find(call, job, JOBS_STATE_WAITING, &job->oldest_due);
+	}
+	if (err) {
+		job->oldest_due = 0;
+		return err;
+	}
+	job->stalled_at = CELL_TIME_MAX;
+	if (due_is_overdue(job->oldest_due, due_clock_earliest()))
+		job->stalled_at = job->oldest_due;
+	else
+		job_wake_if_overdue(job, job->oldest_due);
+	return 0;
+}
+
 /* A workflow that fails has been undone, so only a paused one needs a person. */
 static int stuck_count(struct cell_call *call, struct job *job, enum kind kind)
 {
@@ -145,7 +210,7 @@ static int stuck_count(struct cell_call *call, struct job *job, enum kind kind)
 		err = 0;
 	else if (kind == KIND_GONE)
 		err = runs_count_unfinished(call, job, &n);
-	else if (kind == KIND_TASK)
+	else if (kind != KIND_WORKFLOW)
 		err = runs_count(call, job, JOBS_STATE_FAILED, &n);
 	else
 		err = runs_count(call, job, JOBS_STATE_PAUSED, &n);
@@ -153,7 +218,7 @@ static int stuck_count(struct cell_call *call, struct job *job, enum kind kind)
 	return err;
 }
 
-/* A later run that succeeds mends a schedule. */
+/* A later run that succeeds mends a schedule, because it stands for the earlier times. */
 static int last_failure_find(struct cell_call *call, struct job *job)
 {
 	const enum reading how = READ_BACKWARDS | READ_PAST;
@@ -180,7 +245,7 @@ static int health_update(struct cell_call *call, struct job *job,
 	if (!job->needs_count && !job->last.code)
 		return 0;
 	job->needs_count = false;
-	if (policy_is_schedule(policy))
+	if (policy_is_schedule(policy) && policy->missed != MISSED_ALL)
 		err = last_failure_find(call, job);
 	else
 		err = stuck_count(call, job, policy->kind);
@@ -210,14 +275,17 @@ int job_dispatch(struct cell_call *call, void *userdata)
 {
 	struct job *job = userdata;
 	const struct job_policy policy = job->policy; /* the program may register meanwhile */
-	int err =
-		due_clock_open(job->queue->all->root, call) ?: start_due(call, job, &policy);
+	int err = due_clock_open(job->queue->all->root, call);
 
-	if (err)
-		return err;
-	err = renames_mend_waiting(call, job) ?: moves_dispatch(call, job);
+	if (!err && job->needs_hold_read)
+		err = hold_read(call, job);
 	if (!err)
-		err = runs_check_clock(call, job);
+		err = start_due(call, job, &policy) ?: renames_mend_waiting(call, job);
+	/* In another cell, its runs would escape the hold. */
+	if (!err && !job->is_held)
+		err = moves_dispatch(call, job);
+	if (!err)
+		err = runs_check_clock(call, job) ?: progress_check(call, job);
 	if (err)
 		return err;
 	return health_update(call, job, &policy) ?: sweep_if_due(call, job);

@@ -88,6 +88,8 @@ int runs_sweep(struct cell_call *call, const struct job *job, int64_t *ret_next)
 	/* A clock that is ahead must not shorten the time. */
 	keep_us = job->policy.keep_us + (now - earliest);
 	for (uint32_t state = JOBS_STATE_DONE; state <= JOBS_STATE_CANCELLED; state++) {
+		if (!policy_expires(&job->policy, state))
+			continue;
 		err = state_sweep(call, job, state, keep_us, now, &next);
 		if (err)
 			return err;

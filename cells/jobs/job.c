@@ -1,6 +1,7 @@
 /* A job of a queue, and what `cell health` says about it. */
 #include "jobs.h"
 
+#include <cell/internal/due_health.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +17,11 @@ static struct job *job_new(struct queue *queue, const char *stored)
 	job = malloc(sizeof *job);
 	if (!job)
 		return NULL;
-	*job = (struct job){ .queue = queue, .policy = policy_gone, .needs_count = true };
+	*job = (struct job){ .queue = queue,
+			     .policy = policy_gone,
+			     .needs_hold_read = true,
+			     .stalled_at = CELL_TIME_MAX,
+			     .needs_count = true };
 	end = job->first_name;
 	if (*queue->program)
 		end += snprintf(end, sizeof job->first_name, "%s/", queue->program);
@@ -107,6 +112,15 @@ void job_wake_for_lease(struct job *job, const struct run *run)
 		job_wake(job, 0);
 }
 
+void job_wake_if_overdue(struct job *job, int64_t due)
+{
+	const int64_t ahead_us = cell_time_now() - due_clock_earliest();
+
+	if (due < CELL_TIME_MAX)
+		job_wake(job,
+			 due + ahead_us + CELL_TIME_SECOND * (60 * DUE_OVERDUE_MINUTES + 1));
+}
+
 const struct declared_job *job_declared(const struct job *job)
 {
 	const struct program *program = program_find(job->queue->all, job->program);
@@ -166,7 +180,7 @@ static void stuck_explain(const struct job *job, struct cell_error *out)
 			"%s has %" PRIu64 " unfinished %s, but is no job any more; give its "
 			"successor name = \"%s\", or run `cell jobs cancel --all %s`",
 			job->name, job->n_stuck, runs, strchr(job->name, '/') + 1, job->name);
-	else if (job->policy.kind == KIND_TASK)
+	else if (job->policy.kind != KIND_WORKFLOW)
 		explain(out,
 			"%s has %" PRIu64 " failed %s; see `cell jobs list --state failed "
 			"%s`, then retry or cancel",
@@ -176,6 +190,21 @@ static void stuck_explain(const struct job *job, struct cell_error *out)
 			"%s has %" PRIu64 " paused %s; see `cell jobs list --state paused "
 			"%s`, then retry or cancel; --force skips an undo that fails",
 			job->name, job->n_stuck, runs, job->name);
+}
+
+static void stall_explain(const struct job *job, struct cell_error *out)
+{
+	char item[JOB_NAME_SIZE + 16], release[JOB_NAME_SIZE + 32], list[JOB_NAME_SIZE + 32];
+	const struct due_words words = {
+		.work = job->name, .item = item, .release = release, .list = list
+	};
+
+	(void)snprintf(item, sizeof item, "a run of %s", job->name);
+	(void)snprintf(release, sizeof release, "cell jobs release %s", job->name);
+	(void)snprintf(list, sizeof list, "cell jobs list %s", job->name);
+	if (due_health_check_hold(&words, job->is_held, job->stalled_at, out) == 0)
+		(void)due_health_check_age(&words, job->stalled_at, due_clock_earliest(),
+					   out);
 }
 
 /* Its runs wait for the return of the program, or of a version that has the job; or they
@@ -199,6 +228,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		explain(out, "%s: %s", job->name, job->trouble.text);
 	else if (job->failure.code)
 		unreachable_explain(job, out);
+	else if (job->stalled_at != CELL_TIME_MAX)
+		stall_explain(job, out);
 	else if (job->last.code)
 		last_run_explain(job, out);
 	else if (is_left_behind(job))

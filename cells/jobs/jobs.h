@@ -60,6 +60,12 @@ struct job {
 
 	struct clock_check clock_check;
 
+	bool is_held, needs_hold_read;
+	int64_t oldest_due; /* no run that waits is due earlier; or RUN_NEVER */
+	/* When its first run was due, if that has waited too long or is held; or
+	 * CELL_TIME_MAX. */
+	int64_t stalled_at;
+
 	bool needs_count;
 	bool needs_mend;  /* a run may wait for a signal that it has under another name */
 	bool has_alarm;   /* it is a schedule, or was one a moment ago */
@@ -259,6 +265,8 @@ struct tables job_tables(const struct job *job);
 void job_wake(struct job *job, int64_t at);
 /* Have it dispatched when the lease of RUN, which another node has, needs a step. */
 void job_wake_for_lease(struct job *job, const struct run *run);
+/* Have it dispatched when a run that is DUE has waited too long. */
+void job_wake_if_overdue(struct job *job, int64_t due);
 /* What a person has to do about JOB, in OUT; or NULL. */
 const char *job_trouble(const struct job *job, struct cell_error *out);
 /* What JOB's program declares of it, or else job_heir(). */
@@ -309,6 +317,12 @@ int64_t clock_latest(void);
 int run_mend_time(struct cell_call *call, const struct job *job, const char *id);
 /* The same for the next slice of the runs that wait. It also moves delays and sleeps. */
 int runs_check_clock(struct cell_call *call, struct job *job);
+
+/* ---- hold.c ---- */
+
+/* Set JOB's `is_held` from its table. */
+int hold_read(struct cell_call *call, struct job *job);
+int holds_serve(struct cell_call *call, struct jobs *all);
 
 /* ---- expire.c ---- */
 

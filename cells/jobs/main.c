@@ -46,7 +46,7 @@ static int services_serve(struct jobs *all, struct cell_call *call)
 	err = jobs_checks_serve(call, all);
 	if (err)
 		return err;
-	err = handles_serve(call, all);
+	err = handles_serve(call, all) ?: holds_serve(call, all);
 	if (err)
 		return err;
 	err = jobs_erase_serve(call, all);

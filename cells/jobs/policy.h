@@ -41,6 +41,15 @@ static inline bool policy_is_schedule(const struct job_policy *policy)
 	return policy->kind == KIND_EVERY || policy->kind == KIND_CRON;
 }
 
+/* Whether the runs that have ended in STATE go after `keep`. Those that need a person stay.
+ */
+static inline bool policy_expires(const struct job_policy *policy, uint32_t state)
+{
+	if (state != JOBS_STATE_FAILED || policy->kind == KIND_WORKFLOW)
+		return true;
+	return policy_is_schedule(policy) && policy->missed != MISSED_ALL;
+}
+
 /* Returns 0 or CELL_INVALID_ARGUMENT. It does not check that the zone exists. */
 int policy_read(struct job_policy *ret, const struct jobs_job *mark, struct cell_error *err);
 

@@ -27,7 +27,8 @@ static void on_ended(struct job *job, const struct run *run)
 	/* A workflow ends its own run, and still has to return. */
 	if (run->state == JOBS_STATE_CANCELLED && job->policy.kind != KIND_WORKFLOW)
 		delivery_drop(job, run->token);
-	if (run->due + job->policy.keep_us < job->sweep_at) {
+	if (policy_expires(&job->policy, run->state) &&
+	    run->due + job->policy.keep_us < job->sweep_at) {
 		job->sweep_at = run->due + job->policy.keep_us;
 		cell_event_set(&job->queue->wake);
 	}
@@ -57,8 +58,10 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 		return;
 	if (is_stuck(before) || is_stuck(run) || job->policy.kind == KIND_GONE)
 		job->needs_count = true;
-	if (job->needs_count || policy_is_schedule(&job->policy) ||
-	    (before && runs_elsewhere(queue, before)))
+	if (row->state == RUN_HOLD)
+		job->needs_hold_read = true;
+	if (job->needs_count || job->needs_hold_read || job->stalled_at != CELL_TIME_MAX ||
+	    policy_is_schedule(&job->policy) || (before && runs_elsewhere(queue, before)))
 		job_wake(job, 0);
 	if (!run)
 		return;
@@ -67,6 +70,10 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 	if (run_has_ended(run)) {
 		on_ended(job, run);
 		return;
+	}
+	if (run->state == JOBS_STATE_WAITING && run->due < job->oldest_due) {
+		job->oldest_due = run->due;
+		job_wake_if_overdue(job, run->due);
 	}
 	/* The end of a delivery causes a dispatch anyway. */
 	if (job->n_deliveries >= job->policy.parallel || is_stuck(run))
@@ -210,7 +217,8 @@ static int rescan(struct cell_call *call, void *userdata)
 	list_walk(job, &queue->jobs, struct job, node) {
 		job->dispatch_at = job->sweep_at = job->hold_until = 0;
 		job->clock_check = (struct clock_check){ 0 };
-		job->needs_count = true;
+		job->oldest_due = 0;
+		job->needs_count = job->needs_hold_read = true;
 		list_walk(waiter, &job->waiters, struct waiter, node)
 			cell_event_set(&waiter->event);
 	}

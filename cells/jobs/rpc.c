@@ -156,6 +156,7 @@ static int info_fill(struct cell_call *call, struct job *job, struct jobs_job_in
 		.schedule = cell_arena_strdup(cell_arena(call), job->policy.schedule),
 		.attempts = job->n_attempts,
 		.failures = job->n_failures,
+		.is_held = job->is_held,
 	};
 	err = info_read(call, job, info);
 	trouble = err ? cell_error(call)->text : job_trouble(job, &why);
@@ -203,7 +204,8 @@ static int list(struct cell_call *call, void *self, const struct jobs_query *in,
 			if (!is_listed(call, all, job, in->job))
 				continue;
 			err = info_fill(call, job, &info);
-			if (!err && job->policy.kind == KIND_GONE && !has_runs(&info))
+			if (!err && job->policy.kind == KIND_GONE && !has_runs(&info) &&
+			    !info.is_held)
 				continue;
 			err = cell_append(call, out->n_jobs, out->jobs, info);
 			if (err)

@@ -35,6 +35,8 @@
 
 /* The state of the one row, with the id "", that has the next due time of a schedule. */
 #define RUN_ALARM 100
+/* That of the one row that holds a job. Its id is too long for a run. */
+#define RUN_HOLD 101
 
 struct run {
 	const char *job, *id;

@@ -110,6 +110,21 @@ jobs_again() {
 	is_due_in fulfil 2 7000 7200
 }
 
+@test "health tells of a run that waits too long for its turn" {
+	node_start
+	shop_run patient
+	for id in 1 2 3; do start mail $id hold; done
+	until_so 60 prints 2,1 counted mail '[.running, .waiting] | @csv'
+	is_healthy
+	clock_set +1h
+	# A test's clock wakes no timer, but a run of another job does.
+	start brief 4 plain
+	until_so 60 health_says 'a run of shop/mail has waited for its turn for over 15 minutes'
+	advice 'cell jobs list'
+	cell jobs cancel shop/mail 3
+	until_so 60 is_healthy
+}
+
 any_has_ticked() { mesh_on 1 has_ticked "$1" || mesh_on 2 has_ticked "$1"; }
 
 @test "in a mesh, health names the node that is ahead, and all go on when it is right or gone" {

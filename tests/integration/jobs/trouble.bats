@@ -11,6 +11,7 @@ setup_file() {
 	shop_build plain
 	SHOP_EDIT='/int brief(/,/^}/{s/struct order/struct ticket/; s/is(in, "hold")/*in->id/}' \
 		shop_build other
+	SHOP_EDIT='s/"0 3 \* \* 1"/&, missed = "all"/' shop_build thorough
 	shop_build fewer -DWITHOUT_RESERVE
 	SHOP_EDIT='s/int mail(/int letter(/; s/mail_later/letter_later/; s/"approve"/"accept"/' \
 		shop_build more -DWITH_WRAP -DTICK
@@ -62,7 +63,7 @@ teardown() {
 	[ "$(diary 3)" = "charge reserve release refund" ]
 }
 
-@test "a job that crashes its program gives up, and one that takes too long ends and expires" {
+@test "a job that crashes its program gives up, and one that takes too long stays until it is cancelled" {
 	shop_run plain
 	start mail 1 crash
 	reaches mail 1 failed
@@ -70,7 +71,12 @@ teardown() {
 	cell jobs cancel shop/mail 1
 	start brief 2 hold
 	until_so 60 prints 1 counted brief .failures
-	until_so 60 prints 0 counted brief .failed
+	start brief 3 plain
+	until_so 60 prints 2,0 counted brief '[.attempts, .done + .running] | @csv'
+	[ "$(counted brief .failed)" = 1 ]
+	health_says 'shop/brief has 1 failed run'
+	cell jobs cancel shop/brief 2
+	until_so 60 prints 0 counted brief '.failed + .cancelled'
 	until_so 60 is_healthy
 }
 
@@ -192,6 +198,17 @@ is_past() { [ "$EPOCHSECONDS" -gt "$1" ]; }
 	until_so 60 has_ticks $(($(ticks) + 2))
 	cell -q run telemetry
 	until_so 60 eval 'cell telemetry metrics --json | grep -q cell_jobs_runs'
+}
+
+@test "a later run does not clear a failed one, if each time of the schedule counts" {
+	shop_run thorough
+	switch broken
+	run -1 cell jobs run --wait shop/report
+	switch mended
+	cell jobs run --wait shop/report
+	until_so 60 health_says 'shop/report has 1 failed run'
+	cell jobs retry --all shop/report
+	until_so 60 is_healthy
 }
 
 @test "a wrong schedule, zone or step does not compile" {

@@ -1,0 +1,75 @@
+#!/usr/bin/env bats
+# cell jobs hold, and release.
+# shellcheck disable=SC2154 # the helpers set them
+
+load shop
+load "$CELL_TOP/tests/lib/replicas"
+load "$CELL_TOP/tests/lib/servers"
+
+setup_file() {
+	node_start
+	shop_build local -DTICK
+	SHOP_EDIT='s/db::table/&(replicate = "raft")/' shop_build raft -DTICK
+	node_stop
+}
+teardown_file() { node_stop; }
+
+setup() { skip_if_sanitized; }
+teardown() { if [ -n "${home[1]:-}" ]; then replicas_stop; else node_stop; fi; }
+
+is_held() { [ "$(counted "$1" .is_held)" = true ]; }
+ticks() { counted tick '.waiting + .running + .done'; }
+
+@test "a held job takes runs and starts none, also after a restart, until it is released" {
+	node_start
+	shop_run local
+	run -3 cell jobs hold shop/nothing
+	start mail 1 hold
+	reaches mail 1 running
+	cell jobs hold shop/mail
+	is_healthy
+	start mail 2 plain
+	switch open
+	reaches mail 1 'done'
+	until_so 60 health_says 'shop/mail waits because the queue is held'
+	cell -q retire jobs
+	cell jobs run --wait shop/brief '{}'
+	until_so 60 health_says 'shop/mail waits because the queue is held'
+	[ "$(field mail 2 .attempts)" = 0 ]
+	advice 'cell jobs release'
+	reaches mail 2 'done'
+	until_so 60 is_healthy
+}
+
+@test "a hold of format 3 lasts until it is released" {
+	node_start
+	shop_run local
+	cell db put shop/cell_jobs <"$CELL_TOP/tests/formats/jobs-3-hold.json"
+	until_so 60 is_held mail
+	start mail 1 plain
+	until_so 60 health_says 'the queue is held'
+	cell jobs release shop/mail
+	reaches mail 1 'done'
+}
+
+@test "a hold reaches all servers, and names one that is down and has its own runs" {
+	servers_start 3
+	for node in 1 2 3; do dir=${home[node]} mesh_on $node shop_run raft; done
+	cell jobs hold shop/mail
+	cell jobs hold shop/tick
+	for node in 1 2 3; do
+		until_so 60 mesh_on $node is_held mail
+		until_so 60 mesh_on $node health_says 'shop/tick waits because the queue is held'
+	done
+	before=$(mesh_on 2 ticks)
+	mesh_on 2 start mail 1 plain
+	mesh_on 2 cell jobs run --wait shop/brief '{}'
+	[ "$(field mail 1 .attempts) $(mesh_on 2 ticks)" = "0 $before" ]
+
+	mesh_down 3
+	until_so 60 mesh_on 2 cell jobs release shop/mail
+	reaches mail 1 'done'
+	run ! mesh_on 2 cell jobs release shop/tick
+	[[ $output == *"${name[3]} has its own runs"* ]]
+	for node in 1 2; do until_so 60 mesh_on $node is_healthy; done
+}
