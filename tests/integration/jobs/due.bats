@@ -2,9 +2,9 @@
 # The suite of due work, on jobs. An item is a run of a task whose tables are replicated.
 # shellcheck disable=SC2034 # the helpers read them
 
-load "$CELL_TOP/tests/lib/due/worker"
+load worker
 
-due_cell=jobs
+due_cell='jobs'
 due_effects_max=1
 due_down_says='worker/work is due, but cannot start'
 due_bad_says='worker/work has 1 failed run'

@@ -2,7 +2,7 @@
 # The suite of due work, on the outbox. An item is an entry in a replicated table.
 # shellcheck disable=SC2034 # the helpers read them
 
-load "$CELL_TOP/tests/lib/due/worker"
+load ../jobs/worker
 
 due_cell=celldb
 due_effects_max=1

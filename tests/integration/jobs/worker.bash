@@ -6,7 +6,7 @@ load "$CELL_TOP/tests/lib/due"
 # worker_start [FLAG...]: build it, and run it on each node
 worker_start() {
 	project_enter "$BATS_FILE_TMPDIR/worker" worker
-	cp "$CELL_TOP/tests/lib/due/worker.c" .
+	cp "$CELL_TOP/tests/integration/jobs/worker.c" .
 	cellc --start $flags -L"$CELL_BUILD/lib" "$@" -o worker worker.c $main $libs
 	printf '%s\n' '[cell]' 'exec = worker' '[uses]' 'celldb = app macro' 'jobs = app' 'worker = app' >worker.cell
 	due_on_each worker_install
