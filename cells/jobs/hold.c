@@ -26,11 +26,14 @@ int hold_read(struct cell_call *call, struct job *job)
 
 	job->needs_hold_read = false;
 	err = runs_count(call, job, RUN_HOLD, &n);
-	if (err)
+	if (err) {
 		job->needs_hold_read = true;
-	else
+		return err;
+	}
+	/* A hold may have come during the read. The next dispatch reads it again. */
+	if (n || !job->needs_hold_read)
 		job->is_held = n > 0;
-	return err;
+	return 0;
 }
 
 static int hold_write(struct cell_call *call, struct job *job, bool is_held)
@@ -171,12 +174,14 @@ static int get_hold(struct cell_call *call, void *all, const struct due_hold *in
 		    struct due_hold *out)
 {
 	struct job *job = NULL;
+	uint64_t n = 0;
 	int err = is_peer(call) ? 0 : owner_check(call);
 
 	if (!err)
-		err = job_pick(call, all, in->part, &job) ?: hold_read(call, job);
+		err = job_pick(call, all, in->part, &job)
+			      ?: runs_count(call, job, RUN_HOLD, &n);
 	if (!err)
-		*out = (struct due_hold){ .is_held = job->is_held, .part = in->part };
+		*out = (struct due_hold){ .is_held = n > 0, .part = in->part };
 	return err;
 }
 

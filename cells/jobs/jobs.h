@@ -320,7 +320,7 @@ int runs_check_clock(struct cell_call *call, struct job *job);
 
 /* ---- hold.c ---- */
 
-/* Set JOB's `is_held` from its table. */
+/* Set JOB's `is_held` from its table. Only for its dispatch. */
 int hold_read(struct cell_call *call, struct job *job);
 int holds_serve(struct cell_call *call, struct jobs *all);
 
