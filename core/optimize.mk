@@ -18,6 +18,8 @@ SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks s
 	roster/exchange roster/record roster/servers roster/token roster/vote)
 SMALL_SOURCES += $(patsubst %,cells/jobs/%.c,aliases clock compat declared erase hold inventory main moves \
 	program renames request stand_in)
+# These start an engine, or look after its outboxes.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,outbox driver/driver driver/entries)
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These wait for the disk, and libraries do their hashing and packing.
