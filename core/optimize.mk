@@ -18,6 +18,10 @@ SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks s
 # Of the nucleus, only these choose the node and the instance for a call.
 NUCLEUS_FAST := $(patsubst %,cells/nucleus/%.c,resolve agent/pick agent/route directory/find directory/order)
 SMALL_SOURCES += $(filter-out $(NUCLEUS_FAST) cells/nucleus/cmd%,$(wildcard cells/nucleus/*.c cells/nucleus/*/*.c))
+SMALL_SOURCES += $(patsubst %,cells/jobs/%.c,aliases clock compat declared erase hold inventory main moves \
+	program renames request stand_in)
+# These start an engine, or look after its outboxes.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,outbox driver/driver driver/entries)
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These wait for the disk, and libraries do their hashing and packing.

@@ -41,6 +41,15 @@ static inline bool policy_is_schedule(const struct job_policy *policy)
 	return policy->kind == KIND_EVERY || policy->kind == KIND_CRON;
 }
 
+/* Whether the runs that have ended in STATE go after `keep`. Those that need a person stay.
+ */
+static inline bool policy_expires(const struct job_policy *policy, uint32_t state)
+{
+	if (state != JOBS_STATE_FAILED || policy->kind == KIND_WORKFLOW)
+		return true;
+	return policy_is_schedule(policy) && policy->missed != MISSED_ALL;
+}
+
 /* Returns 0 or CELL_INVALID_ARGUMENT. It does not check that the zone exists. */
 int policy_read(struct job_policy *ret, const struct jobs_job *mark, struct cell_error *err);
 
@@ -61,6 +70,12 @@ bool policy_keeps_alarm(const struct job_policy *policy, const struct run *alarm
 			cron_offset_fn *offset);
 /* Whether the waiting RUN is not due at NOW only because a clock was ahead. */
 bool policy_is_put_off(const struct job_policy *policy, const struct run *run, int64_t now);
+/*
+ * WAIT has begun after NOTICED by its own times, so a clock was ahead then, or ours is behind.
+ * Returns how long ours must run before the wait may be moved: half of the wait, or of the
+ * move. So a clock that is wrong for a moment, as after a boot, shortens no long wait.
+ */
+int64_t policy_wait_patience(const struct step *wait, int64_t noticed);
 /* Returns the next step for RUN, which another node runs. NOW is the mesh's time. */
 enum due_step policy_lease_step(const struct run *run, int64_t now);
 int64_t policy_lease_end(int64_t now);

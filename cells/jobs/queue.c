@@ -5,8 +5,10 @@
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/mesh_clock.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -25,7 +27,8 @@ static void on_ended(struct job *job, const struct run *run)
 	/* A workflow ends its own run, and still has to return. */
 	if (run->state == JOBS_STATE_CANCELLED && job->policy.kind != KIND_WORKFLOW)
 		delivery_drop(job, run->token);
-	if (run->due + job->policy.keep_us < job->sweep_at) {
+	if (policy_expires(&job->policy, run->state) &&
+	    run->due + job->policy.keep_us < job->sweep_at) {
 		job->sweep_at = run->due + job->policy.keep_us;
 		cell_event_set(&job->queue->wake);
 	}
@@ -55,8 +58,10 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 		return;
 	if (is_stuck(before) || is_stuck(run) || job->policy.kind == KIND_GONE)
 		job->needs_count = true;
-	if (job->needs_count || policy_is_schedule(&job->policy) ||
-	    (before && runs_elsewhere(queue, before)))
+	if (row->state == RUN_HOLD)
+		job->needs_hold_read = true;
+	if (job->needs_count || job->needs_hold_read || job->stalled_at != CELL_TIME_MAX ||
+	    policy_is_schedule(&job->policy) || (before && runs_elsewhere(queue, before)))
 		job_wake(job, 0);
 	if (!run)
 		return;
@@ -65,6 +70,10 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 	if (run_has_ended(run)) {
 		on_ended(job, run);
 		return;
+	}
+	if (run->state == JOBS_STATE_WAITING && run->due < job->oldest_due) {
+		job->oldest_due = run->due;
+		job_wake_if_overdue(job, run->due);
 	}
 	/* The end of a delivery causes a dispatch anyway. */
 	if (job->n_deliveries >= job->policy.parallel || is_stuck(run))
@@ -207,8 +216,9 @@ static int rescan(struct cell_call *call, void *userdata)
 
 	list_walk(job, &queue->jobs, struct job, node) {
 		job->dispatch_at = job->sweep_at = job->hold_until = 0;
-		job->clock_check_from = 0;
-		job->needs_count = true;
+		job->clock_check = (struct clock_check){ 0 };
+		job->oldest_due = 0;
+		job->needs_count = job->needs_hold_read = true;
 		list_walk(waiter, &job->waiters, struct waiter, node)
 			cell_event_set(&waiter->event);
 	}
@@ -246,16 +256,17 @@ static int64_t job_next(const struct job *job)
 /* Returns the time of the next dispatch. */
 static int64_t queue_dispatch(struct queue *queue, struct cell_call *call)
 {
-	const int64_t now = cell_time_now();
+	const int64_t now = cell_time_now(), latest = clock_latest();
 	int64_t next = RUN_NEVER;
 	struct job *job;
 
 	if (!queue->is_watched || queue->all->is_draining)
 		return next;
-	/* The clock was set back, so the planned dispatches are too late. */
-	if (now < queue->dispatched_at)
+	/* A clock was set back, so the planned dispatches are too late. */
+	if (now < queue->dispatched_at || due_is_too_far(queue->dispatched_latest, latest, 0))
 		queue->needs_rescan = true;
 	queue->dispatched_at = now;
+	queue->dispatched_latest = latest;
 	if (queue->needs_rescan) {
 		queue->needs_rescan = false;
 		if (cell_call_apart(call, rescan, queue) < 0) {
@@ -270,6 +281,9 @@ static int64_t queue_dispatch(struct queue *queue, struct cell_call *call)
 	list_walk(job, &queue->jobs, struct job, node)
 		if (job_next(job) < next)
 			next = job_next(job);
+	/* Clocks are mended one by one, and no timer tells when the mesh's time follows. */
+	if (next != RUN_NEVER && latest > now + MESH_CLOCK_TOLERANCE_US)
+		return MIN(next, cell_time_now() + MESH_CLOCK_TOLERANCE_US);
 	return next;
 }
 
