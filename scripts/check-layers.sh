@@ -66,7 +66,7 @@ core_pure=$(
 		secrets
 	sources runtime/personal envelope key_cache message_plan message_wire
 	sources runtime/provider ctext macro_check macro_text
-	sources shared/libcelldue due
+	sources shared/libcelldue due health
 	sources shared/libcellhttp body buffer conf http1 http2 origin
 	sources shared/libcellnet endpoint
 	sources shared/libcells3 location reply sign xml

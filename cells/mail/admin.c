@@ -267,37 +267,34 @@ static int set_server(struct cell_call *call, void *self, const struct mail_serv
 static int get_hold(struct cell_call *call, void *self, struct mail_hold *out)
 {
 	struct mailer *mailer = self;
-	int err;
+	const int err = due_queue_check_peer(&mailer->queue, call)
+				?: queue_open_existing(mailer, call);
 
-	if (!facts_caller_is(call, MAIL_CELL) && owner_check(call) < 0)
-		return CELL_PERMISSION_DENIED;
-	err = queue_open_existing(mailer, call);
 	if (err == CELL_NOT_FOUND)
 		return 0;
-	return err ?: store_get_hold(&mailer->store, call, out);
+	return err ?: due_queue_is_held(&mailer->queue, call, "", &out->is_held);
 }
 
 static int set_hold(struct cell_call *call, void *self, const struct mail_hold *in)
 {
+	const struct due_hold hold = { .is_held = in->is_held };
 	struct mailer *mailer = self;
 	int err = owner_check(call) ?: queue_open(mailer, call);
 
-	if (!err && in->is_held)
-		err = peers_check_hold(call);
 	if (err)
 		return err;
-	err = store_put_hold(&mailer->store, call, in);
+	err = due_queue_set_hold(&mailer->queue, call, &hold, &(struct due_hold_report){ 0 });
 	/* The owner may ask for the health next. The queue's task reports a failure. */
 	if (!err)
 		(void)health_update(mailer, call);
 	return err;
 }
 
-static int join(struct cell_call *call, void *mailer)
+static int join(struct cell_call *call, void *self)
 {
-	if (!facts_caller_is(call, MAIL_CELL) && owner_check(call) < 0)
-		return CELL_PERMISSION_DENIED;
-	return queue_open(mailer, call);
+	struct mailer *mailer = self;
+
+	return due_queue_check_peer(&mailer->queue, call) ?: queue_open(mailer, call);
 }
 
 const struct mail_admin_handlers mailer_admin = {

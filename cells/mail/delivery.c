@@ -69,8 +69,8 @@ static int claim_take(struct cell_call *call, void *userdata)
 	const struct store *store = it->claim.store;
 	struct entry *entry = &it->entry;
 	int err = store_get(store, call, it->claim.id, entry);
-	struct mail_hold hold;
 	enum due_step step;
+	bool is_held;
 
 	it->is_claimed = false;
 	if (err == CELL_NOT_FOUND) /* it was dropped */
@@ -80,8 +80,8 @@ static int claim_take(struct cell_call *call, void *userdata)
 	step = entry_step(entry);
 	if (step == DUE_WAIT) /* another node was first */
 		return 0;
-	err = store_get_hold(store, call, &hold);
-	if (err || hold.is_held)
+	err = due_queue_is_held(&it->mailer->queue, call, "", &is_held);
+	if (err || is_held)
 		return err;
 	if (step == DUE_SHORTEN_LEASE) {
 		entry->due = due_lease_end(&mail_rules, due_clock_now());

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/internal/due_health.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/manifest.h>
 #include <stdio.h>
@@ -17,11 +18,16 @@
 #define REFUSED_ADDRESSES 3
 #define REFUSED_MAILS_MAX 100 /* that one look reads */
 
+static const struct due_words words = { .work = "mail",
+					.item = "a mail",
+					.release = "cell mail release",
+					.list = "cell mail list --state waiting" };
+
 /* The check of health reads these facts from the queue. */
 struct survey {
 	struct mail_summary newest[MAIL_STATE_FAILED + 1]; /* of each state, or zeros */
 	cell_time oldest_due;
-	struct mail_hold hold;
+	bool is_held;
 	const char *refused[REFUSED_ADDRESSES]; /* since the last mail that was sent */
 	size_t n_refused;
 };
@@ -110,8 +116,7 @@ static int on_refused(struct cell_call *call, const struct entry *entry, void *u
 static int survey_make(const struct store *store, struct cell_call *call,
 		       struct survey *survey)
 {
-	int err = store_get_hold(store, call, &survey->hold)
-			  ?: store_walk_queue(store, call, 0, 1, on_oldest, survey);
+	int err = store_walk_queue(store, call, 0, 1, on_oldest, survey);
 
 	for (enum mail_state state = MAIL_STATE_STUCK; !err && state <= MAIL_STATE_FAILED;
 	     state++)
@@ -134,10 +139,8 @@ static int trouble_find(const struct survey *survey, const struct mail_server *s
 	const struct mail_summary *failed = &newest[MAIL_STATE_FAILED];
 	const struct mail_summary *refused = &newest[MAIL_STATE_REFUSED];
 
-	if (survey->hold.is_held && survey->oldest_due != MAIL_NEVER)
-		return cell_fail(
-			trouble, CELL_UNAVAILABLE,
-			"mail waits because the queue is held; run `cell mail release`");
+	if (due_health_check_hold(&words, survey->is_held, survey->oldest_due, trouble) < 0)
+		return trouble->code;
 	if (stuck->id)
 		return cell_fail(trouble, CELL_UNAVAILABLE,
 				 "mail is stuck: %s; see `cell mail list --state stuck`",
@@ -148,11 +151,8 @@ static int trouble_find(const struct survey *survey, const struct mail_server *s
 			"mail has failed: %.120s; run `cell mail retry --state failed`, "
 			"or `cell mail drop --state failed`",
 			failed->error);
-	if (due_is_overdue(survey->oldest_due, due_clock_now()))
-		return cell_fail(trouble, CELL_UNAVAILABLE,
-				 "a mail has waited for its turn for over %d minutes; see "
-				 "`cell mail list --state waiting`",
-				 DUE_OVERDUE_MINUTES);
+	if (due_health_check_age(&words, survey->oldest_due, due_clock_now(), trouble) < 0)
+		return trouble->code;
 	if (survey->n_refused == REFUSED_ADDRESSES)
 		return cell_fail(
 			trouble, CELL_UNAVAILABLE,
@@ -187,7 +187,8 @@ int health_update(struct mailer *mailer, struct cell_call *call)
 		      ?: password_watch(mailer, call, server.password_secret);
 	if (err)
 		return err;
-	err = survey_make(&mailer->store, call, &survey);
+	err = due_queue_is_held(&mailer->queue, call, "", &survey.is_held)
+		      ?: survey_make(&mailer->store, call, &survey);
 	if (err)
 		return err;
 	if (mailer->claim_trouble.code && !list_is_empty(&mailer->deliveries))

@@ -13,13 +13,12 @@
 struct mailer {
 	struct cell_call *root;
 	struct store store;
+	struct due_queue queue;
 	bool is_started; /* the tasks of the queue run */
 	bool is_draining;
 	struct cell_event wake; /* the queue needs a look */
 	struct list deliveries;
 	struct cell_error claim_trouble; /* why the last attempt could not begin */
-	uint64_t invited_at_ns;          /* when the other servers were last asked to join */
-	size_t n_invited;
 	uint64_t n_attempts;
 	struct list password_watches; /* of health.c */
 };
@@ -32,6 +31,7 @@ extern const struct ops_metrics_handlers mailer_metrics;
 
 /* ---- queue.c ---- */
 
+void queue_init(struct mailer *mailer);
 /* Work on the queue if this node has done so before. Never waits. */
 int queue_resume(struct mailer *mailer);
 /* Open the store, and work on the queue from now on, also after a restart of the node. */
@@ -50,13 +50,6 @@ int delivery_start(struct mailer *mailer, struct cell_call *call,
 		   const struct mail_summary *summary);
 /* Renew the leases that need it, and lower *NEXT to the time of the next renewal. */
 void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *next);
-
-/* ---- peers.c ---- */
-
-/* Ask the other servers to work on the queue, unless that was done lately. */
-int peers_invite(struct mailer *mailer, struct cell_call *call);
-/* CELL_FAILED_PRECONDITION if another server has a release that knows no hold. */
-int peers_check_hold(struct cell_call *call);
 
 /* ---- health.c ---- */
 

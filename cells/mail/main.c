@@ -48,6 +48,7 @@ int main(void)
 	struct mailer mailer = { .root = call };
 	int err;
 
+	queue_init(&mailer);
 	list_init(&mailer.deliveries);
 	list_init(&mailer.password_watches);
 	err = smtp_init(call) ?: start(&mailer, call);

@@ -31,10 +31,10 @@ static int on_queued(struct cell_call *call, const struct entry *entry, void *us
 static int deliveries_start(struct mailer *mailer, struct cell_call *call, cell_time *next)
 {
 	struct look look = { .mailer = mailer, .waits_until = MAIL_NEVER };
-	struct mail_hold hold;
-	int err = store_get_hold(&mailer->store, call, &hold);
+	bool is_held;
+	int err = due_queue_is_held(&mailer->queue, call, "", &is_held);
 
-	if (err || hold.is_held)
+	if (err || is_held)
 		return err;
 	err = store_walk_queue(&mailer->store, call, 0, 0, on_queued, &look);
 	if (err || look.waits_until == MAIL_NEVER)
@@ -58,7 +58,7 @@ static int queue_look(struct cell_call *call, void *userdata, cell_time *next)
 	err = deliveries_start(mailer, call, next);
 	if (err)
 		return err;
-	return peers_invite(mailer, call) ?: health_update(mailer, call);
+	return due_queue_invite_soon(&mailer->queue, call) ?: health_update(mailer, call);
 }
 
 static void queue_task(struct cell_call *call, void *userdata)
@@ -79,13 +79,6 @@ static const struct cell_table *mails_open(struct cell_call *call, void *userdat
 	return store_open(store, call) == 0 ? store->mails : NULL;
 }
 
-static const struct cell_table *settings_open(struct cell_call *call, void *userdata)
-{
-	struct store *store = userdata;
-
-	return store_open(store, call) == 0 ? store->settings : NULL;
-}
-
 static void mails_task(struct cell_call *call, void *userdata)
 {
 	struct mailer *mailer = userdata;
@@ -93,28 +86,33 @@ static void mails_task(struct cell_call *call, void *userdata)
 	due_watch(call, mails_open, &mailer->store, &mailer->wake);
 }
 
-static void settings_task(struct cell_call *call, void *userdata)
-{
-	struct mailer *mailer = userdata;
-
-	due_watch(call, settings_open, &mailer->store, &mailer->wake);
-}
-
 static int tasks_start(struct mailer *mailer)
 {
-	static void (*const tasks[])(struct cell_call *, void *) = { queue_task, mails_task,
-								     settings_task };
+	int err;
 
 	mailer->is_started = true;
-	for (size_t i = 0; i < sizeof tasks / sizeof *tasks; i++) {
-		const int err = cell_spawn_task(mailer->root, tasks[i], mailer);
+	err = cell_spawn_task(mailer->root, queue_task, mailer)
+		      ?: cell_spawn_task(mailer->root, mails_task, mailer);
+	if (!err)
+		err = due_queue_watch(&mailer->queue);
+	if (err)
+		cell_loop_stop(mailer->root); /* the next instance tries again */
+	return err;
+}
 
-		if (err) {
-			cell_loop_stop(mailer->root); /* the next instance tries again */
-			return err;
-		}
-	}
-	return 0;
+static int hold_ask(struct cell_call *peer)
+{
+	return mail_admin_get_hold(peer, &(struct mail_hold){ 0 });
+}
+
+void queue_init(struct mailer *mailer)
+{
+	mailer->queue = (struct due_queue){ .cell = MAIL_CELL,
+					    .root = mailer->root,
+					    .table = &store_settings,
+					    .wake = &mailer->wake,
+					    .ask_hold = hold_ask,
+					    .ask_join = mail_admin_join };
 }
 
 int queue_resume(struct mailer *mailer)

@@ -13,7 +13,6 @@
 
 #define KEEP_US    (7 * 86400 * CELL_TIME_SECOND)
 #define SERVER_KEY "server"
-#define HOLD_KEY   "hold"
 
 /* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
 CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
@@ -46,29 +45,9 @@ static const struct cell_own_table mails = {
 	CELL_OWN_TABLE("cell_mails", mail_row, mail_columns, mail_keys),
 };
 
-/* One encoded message. A content has its own row, so that an attempt does not rewrite it. */
-struct value_row {
-	const char *id;
-	cell_time expires;
-	size_t n_value;
-	const uint8_t *value;
-};
-
-static const struct cell_column value_columns[] = {
-	CELL_OWN_COLUMN(value_row, id, TEXT),
-	CELL_OWN_TIME(value_row, expires),
-	CELL_OWN_BYTES(value_row, value),
-};
-static const struct cell_table_key value_keys[] = {
-	CELL_OWN_KEY("id", true, 0),
-	CELL_OWN_EXPIRES(1),
-};
-static const struct cell_own_table contents = {
-	CELL_OWN_TABLE("cell_mail_contents", value_row, value_columns, value_keys),
-};
-static const struct cell_own_table settings = {
-	CELL_OWN_TABLE("cell_mail_settings", value_row, value_columns, value_keys),
-};
+/* A content has its own row, so that an attempt does not rewrite it. */
+static const struct cell_own_table contents = { DUE_QUEUE_TABLE("cell_mail_contents") };
+const struct cell_own_table store_settings = { DUE_QUEUE_TABLE("cell_mail_settings") };
 
 int store_open(struct store *store, struct cell_call *call)
 {
@@ -79,13 +58,13 @@ int store_open(struct store *store, struct cell_call *call)
 	err = cell_own_table(call, &contents, &store->contents);
 	if (err)
 		return err;
-	return cell_own_table(call, &settings, &store->settings);
+	return cell_own_table(call, &store_settings, &store->settings);
 }
 
 int store_probe(struct cell_call *call)
 {
 	const struct cell_table *table;
-	int err = cell_own_table_of(call, &settings, "celldb", MAIL_CELL, &table);
+	int err = cell_own_table_of(call, &store_settings, "celldb", MAIL_CELL, &table);
 
 	if (err)
 		return err;
@@ -95,7 +74,7 @@ int store_probe(struct cell_call *call)
 static int value_get(struct cell_call *call, const struct cell_table *table, const char *id,
 		     const struct cell_message_type *type, void *ret_message)
 {
-	struct value_row row = { .id = id };
+	struct due_value_row row = { .id = id };
 	int err = cell_table_get(call, table, BY_ID, &row, &row);
 	struct cell_bytes value = { .at = row.value, .len = row.n_value };
 
@@ -111,7 +90,7 @@ static int value_get(struct cell_call *call, const struct cell_table *table, con
 static int value_put(struct cell_call *call, const struct cell_table *table, const char *id,
 		     struct cell_bytes value, cell_time expires)
 {
-	const struct value_row row = {
+	const struct due_value_row row = {
 		.id = id, .expires = expires, .n_value = value.len, .value = value.at
 	};
 
@@ -142,24 +121,6 @@ int store_put_server(const struct store *store, struct cell_call *call,
 	return value_put(call, store->settings, SERVER_KEY,
 			 message_encode(cell_arena(call), &mail_server_type, server),
 			 MAIL_NEVER);
-}
-
-int store_get_hold(const struct store *store, struct cell_call *call,
-		   struct mail_hold *ret_hold)
-{
-	const int err = value_get(call, store->settings, HOLD_KEY, &mail_hold_type, ret_hold);
-
-	if (err != CELL_NOT_FOUND)
-		return err;
-	*ret_hold = (struct mail_hold){ 0 };
-	return 0;
-}
-
-int store_put_hold(const struct store *store, struct cell_call *call,
-		   const struct mail_hold *hold)
-{
-	return value_put(call, store->settings, HOLD_KEY,
-			 message_encode(cell_arena(call), &mail_hold_type, hold), MAIL_NEVER);
 }
 
 /* ---- one mail ---- */
@@ -319,7 +280,7 @@ int store_add(const struct store *store, struct cell_call *call, const struct en
 int store_put(const struct store *store, struct cell_call *call, const struct entry *entry)
 {
 	const cell_time expires = expiry_of(entry);
-	struct value_row content = { .id = entry->summary.id };
+	struct due_value_row content = { .id = entry->summary.id };
 	struct mail_row old = { .id = entry->summary.id };
 	int err = cell_table_get(call, store->mails, BY_ID, &old, &old);
 
@@ -347,7 +308,7 @@ int store_delete(const struct store *store, struct cell_call *call, const char *
 	err = cell_table_delete(call, store->mails, &row);
 	if (err || !state_has_content(row.state))
 		return err;
-	return cell_table_delete(call, store->contents, &(struct value_row){ .id = id });
+	return cell_table_delete(call, store->contents, &(struct due_value_row){ .id = id });
 }
 
 /* ---- many mails ---- */

@@ -7,6 +7,7 @@
 #include "mail.cell.h"
 
 #include <cell/internal/due.h>
+#include <cell/internal/due_queue.h>
 #include <cell/table.h>
 #include <cell/time.h>
 
@@ -17,6 +18,9 @@
 struct store {
 	const struct cell_table *mails, *contents, *settings;
 };
+
+/* It has the server and the hold. */
+extern const struct cell_own_table store_settings;
 
 /* A mail without its content. */
 struct entry {
@@ -37,10 +41,6 @@ int store_get_server(const struct store *store, struct cell_call *call,
 		     struct mail_server *ret_server);
 int store_put_server(const struct store *store, struct cell_call *call,
 		     const struct mail_server *server);
-int store_get_hold(const struct store *store, struct cell_call *call,
-		   struct mail_hold *ret_hold);
-int store_put_hold(const struct store *store, struct cell_call *call,
-		   const struct mail_hold *hold);
 
 int store_get(const struct store *store, struct cell_call *call, const char *id,
 	      struct entry *ret_entry);

@@ -1,5 +1,6 @@
 /* The decisions about one item, at their limits. */
 #include <cell/internal/due.h>
+#include <cell/internal/due_health.h>
 
 #include "test.h"
 
@@ -80,4 +81,21 @@ TEST(reports_an_item_after_a_quarter_of_an_hour)
 	ck_assert(!due_is_overdue(NOW - 900 * SECOND, NOW));
 	ck_assert(due_is_overdue(NOW - 900 * SECOND - 1, NOW));
 	ck_assert(!due_is_overdue(CELL_TIME_MAX, NOW));
+}
+
+TEST(health_names_the_next_step)
+{
+	const struct due_words words = {
+		.work = "work", .item = "an item", .release = "x release", .list = "x list"
+	};
+	struct cell_error trouble = { 0 };
+
+	ck_assert_int_eq(due_health_check_hold(&words, true, CELL_TIME_MAX, &trouble), 0);
+	ck_assert_int_eq(due_health_check_hold(&words, false, NOW, &trouble), 0);
+	ck_assert_int_eq(due_health_check_age(&words, NOW - 900 * SECOND, NOW, &trouble), 0);
+	ck_assert_int_lt(due_health_check_hold(&words, true, NOW + SECOND, &trouble), 0);
+	ck_assert_str_eq(trouble.text,
+			 "work waits because the queue is held; run `x release`");
+	ck_assert_int_lt(due_health_check_age(&words, NOW - 901 * SECOND, NOW, &trouble), 0);
+	ck_assert_ptr_nonnull(strstr(trouble.text, "see `x list`"));
 }
