@@ -8,7 +8,8 @@ has parsed it. The start of a recipient's address says what the server does:
   spam     554 to the data    grey  451 to the data, once
   slow     no answer to the data until the file `open` exists
 
-While the file `unverified` exists, it answers 550 to MAIL.
+While the file `unverified` exists, it answers 550 to MAIL. The file `mode` may have a word for all
+mail: `down` is 421 to the login, `fails` is 450 to RCPT, and `stalls` is no answer to the data.
 """
 
 import asyncio
@@ -29,6 +30,10 @@ MODE, PASSWORD = sys.argv[1:]
 def append(name: str, line: str) -> None:
     with Path(name).open("a", encoding="utf-8") as file:
         print(line, file=file)
+
+
+def is_in_mode(word: str) -> bool:
+    return Path("mode").exists() and Path("mode").read_text(encoding="utf-8").strip() == word
 
 
 def describe(content: bytes) -> dict[str, object]:
@@ -69,7 +74,7 @@ class Handler:
             return "550-5.1.1 no such user\r\n550 5.1.1 check the address"
         if address.startswith("quoted"):
             return f"450 4.2.1 <{address}> is busy"
-        if address.startswith("busy") and not Path("open").exists():
+        if is_in_mode("fails") or (address.startswith("busy") and not Path("open").exists()):
             return "450 4.2.1 try later"
         envelope.rcpt_tos.append(address)
         return "250 OK"
@@ -83,13 +88,15 @@ class Handler:
         if first.startswith("grey") and not self.has_deferred:
             self.has_deferred = True
             return "451 4.7.1 try later"
-        while first.startswith("slow") and not Path("open").exists():
+        while is_in_mode("stalls") or (first.startswith("slow") and not Path("open").exists()):
             await asyncio.sleep(0.05)
         append("mails", json.dumps(mail | {"envelope": envelope.rcpt_tos}))
         return "250 OK"
 
 
 def log_in(*arguments: object) -> AuthResult:
+    if is_in_mode("down"):
+        return AuthResult(success=False, handled=False, message="421 4.3.2 the service is down")
     wanted = LoginPassword(b"apikey", PASSWORD.encode())
     return AuthResult(success=arguments[-1] == wanted, handled=False)
 
