@@ -25,3 +25,8 @@ cell_time due_clock_earliest(void)
 {
 	return mesh_clock_earliest(&mesh);
 }
+
+bool due_clock_is_known(void)
+{
+	return mesh.is_known;
+}

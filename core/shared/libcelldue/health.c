@@ -21,3 +21,10 @@ int due_health_check_age(const struct due_words *words, cell_time oldest, cell_t
 			 "%s has waited for its turn for over %d minutes; see `%s`",
 			 words->item, DUE_OVERDUE_MINUTES, words->list);
 }
+
+bool due_lag_note(struct due_lag *state, uint64_t lag, cell_time now)
+{
+	if (!state->least || lag < state->least || now < state->seen)
+		*state = (struct due_lag){ .least = lag, .seen = now };
+	return due_is_overdue(state->seen, now);
+}

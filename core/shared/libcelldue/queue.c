@@ -125,7 +125,12 @@ static int peers_check_hold(const struct due_queue *queue, struct cell_call *cal
 		const int status = peer_ask_hold(queue, peer_call(call, &peers.items[i]));
 
 		/* An older manifest may admit no caller from another node. */
-		if (status == CELL_UNIMPLEMENTED || status == CELL_PERMISSION_DENIED)
+		if (status == CELL_PERMISSION_DENIED)
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"%s may go on sending; upgrade Cell there first, or add */%s to its override of `remote`",
+				node, queue->cell);
+		if (status == CELL_UNIMPLEMENTED)
 			return cell_refuse(call, CELL_FAILED_PRECONDITION,
 					   "%s would go on sending; upgrade Cell there first",
 					   node);

@@ -99,3 +99,18 @@ TEST(health_names_the_next_step)
 	ck_assert_int_lt(due_health_check_age(&words, NOW - 901 * SECOND, NOW, &trouble), 0);
 	ck_assert_ptr_nonnull(strstr(trouble.text, "see `x list`"));
 }
+
+TEST(reports_a_position_that_does_not_catch_up)
+{
+	struct due_lag lag = { 0 };
+
+	ck_assert(!due_lag_note(&lag, 0, NOW));
+	ck_assert(!due_lag_note(&lag, 1000, NOW + 1000 * SECOND));
+	ck_assert(!due_lag_note(&lag, 999, NOW + 2000 * SECOND));
+	ck_assert(!due_lag_note(&lag, 1200, NOW + 2900 * SECOND));
+	ck_assert(due_lag_note(&lag, 1100, NOW + 2901 * SECOND));
+	ck_assert(!due_lag_note(&lag, 998, NOW + 2902 * SECOND));
+	/* The clock is set back. */
+	ck_assert(!due_lag_note(&lag, 998, NOW));
+	ck_assert(due_lag_note(&lag, 998, NOW + 901 * SECOND));
+}

@@ -24,3 +24,12 @@ int due_health_check_hold(const struct due_words *words, bool is_held, cell_time
 /* See due_is_overdue(). */
 int due_health_check_age(const struct due_words *words, cell_time oldest, cell_time now,
 			 struct cell_error *trouble);
+
+/* The least distance of a position to its goal, and when that was seen. Zeroed at first. */
+struct due_lag {
+	uint64_t least;
+	cell_time seen;
+};
+
+/* Note the present distance, LAG. True if it has not shrunk for DUE_OVERDUE_MINUTES. */
+bool due_lag_note(struct due_lag *state, uint64_t lag, cell_time now);

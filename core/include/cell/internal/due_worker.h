@@ -22,6 +22,8 @@ cell_time due_clock_now(void);
 
 /* As mesh_clock_earliest(). Judge the age of data by it before you delete that data. */
 cell_time due_clock_earliest(void);
+/* Delete nothing by its age while this is false. */
+bool due_clock_is_known(void);
 
 /* ---- the tasks ---- */
 
