@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
+#include <cell/internal/hold_command.h>
 
 struct options {
 	const char *state, *reference, *webhook_secret;
@@ -121,7 +122,8 @@ static const struct opts_command table = {
 			&actions[PAYMENT_ACTION_REFUND], &actions[PAYMENT_ACTION_DISMISS],
 			&actions[PAYMENT_ACTION_ABANDON], &actions[PAYMENT_ACTION_APPROVE],
 			&actions[PAYMENT_ACTION_DECLINE], &accounts_verb, &stripe_verb,
-			&ledger_verb, &grant_verb, &allow_verb, NULL },
+			&ledger_verb, &grant_verb, &allow_verb, &hold_verb, &release_verb,
+			NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -220,6 +222,8 @@ static int act(struct command *command, const struct options *options)
 	for (enum payment_action action = 0; action <= PAYMENT_ACTION_DECLINE; action++)
 		if (verb == &actions[action])
 			return change(command, action);
+	if (verb == &hold_verb || verb == &release_verb)
+		return hold_command_run(command, "payment", "", verb == &hold_verb);
 	if (verb == &accounts_verb)
 		return cmd_accounts(command);
 	if (verb == &stripe_verb)
@@ -241,9 +245,10 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
-	command_audit(&command,
-		      "payment.stripe payment.ledger payment.grant "
-		      "payment.refund payment.dismiss payment.abandon",
-		      argv);
+	command_audit(
+		&command,
+		"payment.stripe payment.ledger payment.grant "
+		"payment.refund payment.dismiss payment.abandon payment.hold payment.release",
+		argv);
 	return command_end(&command, act(&command, &options));
 }

@@ -19,15 +19,19 @@ static int start(struct payments *all, struct cell_call *call)
 		      ?: cell_serve(call, &ops_metrics_service, &payments_metrics, all);
 	if (err)
 		return err;
-	return cell_provide_kit(call, &payment_kit, NULL) ?: sweep_resume(all);
+	return cell_provide_kit(call, &payment_kit, NULL) ?: sweep_serve(all) ?: sweep_resume(all);
 }
 
 int main(void)
 {
 	struct cell_call *call = cell_open(PAYMENT_CELL);
 	struct payments all = { .root = call };
+	int exit_code;
 
+	list_init(&all.batches);
 	list_init(&all.busy);
 	list_init(&all.endpoints);
-	return cell_exit(call, start(&all, call) ?: cell_loop_run(call));
+	exit_code = cell_exit(call, start(&all, call) ?: cell_loop_run(call));
+	batches_free(&all);
+	return exit_code;
 }

@@ -391,3 +391,16 @@ enum due_step record_lease_step(const struct payment_record *record, cell_time n
 
 	return due_step_of(&payment_rules, item, now);
 }
+
+bool record_mend_times(struct payment_record *record, cell_time now)
+{
+	const bool has_late_lease = record_lease_step(record, now) == DUE_SHORTEN_LEASE;
+	const bool has_late_deadline =
+		state_is_open(record->state) && due_is_too_far(record->created_us, now, 0);
+
+	if (has_late_lease)
+		record->lease_end_us = due_lease_end(&payment_rules, now);
+	if (has_late_deadline)
+		record->created_us = now;
+	return has_late_lease || has_late_deadline;
+}

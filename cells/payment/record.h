@@ -108,3 +108,8 @@ cell_time record_due(const struct payment_record *record, cell_time now);
 extern const struct due_rules payment_rules;
 /* DUE_CLAIM if no node has a lease on it. */
 enum due_step record_lease_step(const struct payment_record *record, cell_time now);
+/*
+ * Mend the times that a clock has set while it was ahead. The true age of the payment is not
+ * known, so its deadlines begin NOW. Returns whether RECORD has changed.
+ */
+bool record_mend_times(struct payment_record *record, cell_time now);

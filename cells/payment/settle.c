@@ -73,6 +73,8 @@ static int change_store(struct cell_call *call, void *userdata)
 		*record = *change->fresh;
 		err = 0;
 	}
+	if (!err)
+		(void)record_mend_times(record, now);
 	if (!err && change->edit)
 		err = change->edit(call, record, change->userdata);
 	if (!err && record->in_ledger)
@@ -429,6 +431,21 @@ static int attempts_run_alone(struct cell_call *call, struct work *work)
 	return err;
 }
 
+static int attempts_run_unless_held(struct cell_call *call, struct work *work)
+{
+	bool is_held;
+	const int err = due_queue_is_held(&work->all->queue, call, "", &is_held);
+
+	if (err)
+		return err;
+	if (!is_held)
+		return attempts_run_alone(call, work);
+	/* Only the caller gets this text. It is not stored. */
+	if (record_has_work(&work->record))
+		work->record.error = "the queue is held; run: cell payment release";
+	return 0;
+}
+
 int settle(struct payments *all, struct cell_call *call, const struct change *change,
 	   struct payment_record *ret_record)
 {
@@ -436,7 +453,7 @@ int settle(struct payments *all, struct cell_call *call, const struct change *ch
 	int err = cell_atomically(call, change_store, &work);
 
 	if (!err && change->when == PAYMENT_WHEN_NOW && needs_stripe(&work.record))
-		err = attempts_run_alone(call, &work);
+		err = attempts_run_unless_held(call, &work);
 	/* Another attempt has finished it while this call waited. */
 	if (!err && change->tells_program && work.record.is_unclaimed)
 		err = cell_atomically(call, change_store, &work);

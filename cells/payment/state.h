@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
+#include <cell/internal/due_queue.h>
 #include <cell/internal/due_worker.h>
 #include <cell/internal/manifest.h>
 #include <ops_erase.cell.h>
@@ -20,7 +21,10 @@ struct payments {
 	bool is_started;              /* the tasks of sweep.c run */
 	struct cell_event wake;       /* they need to look */
 	uint64_t clock_check_at_ns;   /* of their next search for times that are too late */
-	struct list busy; /* the payments for which this instance is asking Stripe */
+	struct due_queue queue;
+	struct list batches; /* of batch.c */
+	uint64_t scan_at_ns; /* of its next search for due payments */
+	struct list busy;    /* the payments for which this instance is asking Stripe */
 	struct condition released;
 	struct { /* the last caller that had no account */
 		char account[CELL_NAME_MAX + 1], cell[CELL_NAME_MAX + 1];
@@ -87,8 +91,19 @@ int settle_read(struct payments *all, struct cell_call *call, const char *id,
 int settle_mark_stale(struct cell_call *call, struct payment_record *record,
 		      const void *userdata);
 
+/* ---- batch.c ---- */
+
+/* Begin a task for each account that has due payments, and no task. May lower *NEXT. */
+int batches_start(struct payments *all, struct cell_call *call, cell_time *next);
+/* Why this node could not even store an attempt; or NULL. */
+const struct cell_error *batches_trouble(const struct payments *all);
+/* After the tasks have ended. */
+void batches_free(struct payments *all);
+
 /* ---- sweep.c ---- */
 
+/* Serve the hold of the queue. Never waits. */
+int sweep_serve(struct payments *all);
 /* Look after unfinished payments if this node has done so before. Never waits. */
 int sweep_resume(struct payments *all);
 /* Open the store, and look after them from now on, also after a restart of the node. */

@@ -242,19 +242,49 @@ int store_count(const struct store *store, struct cell_call *call,
 	return cell_cursor_count(&cursor, ret_n);
 }
 
-int store_next(const struct store *store, struct cell_call *call,
-	       char id[static HASH_LEN + 1], cell_time *ret_due)
+int store_get_due(const struct store *store, struct cell_call *call, const char *id,
+		  cell_time *ret_due)
 {
-	const struct cell_scan scan = { .key = BY_DUE, .limit = 1 };
+	struct row row = { .id = id };
+	const int err = cell_table_get(call, store->payments, BY_ID, &row, &row);
+
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	*ret_due = err ? NEVER : row.due;
+	return 0;
+}
+
+int store_next_due(const struct store *store, struct cell_call *call, cell_time from,
+		   cell_time *ret_due)
+{
+	const struct row first = { .due = from };
+	const struct cell_scan scan = {
+		.key = BY_DUE, .from = &first, .n_from = 1, .limit = 1
+	};
 	struct cell_cursor cursor = cell_table_scan(call, store->payments, &scan);
 	const struct row *row = cell_cursor_next(&cursor);
 
-	*ret_due = NEVER;
-	if (row) {
-		(void)snprintf(id, HASH_LEN + 1, "%s", row->id);
-		*ret_due = row->due;
-	}
+	*ret_due = row ? row->due : NEVER;
 	return cell_cursor_end(&cursor);
+}
+
+int store_walk_due(const struct store *store, struct cell_call *call, cell_time now,
+		   store_visit_fn *visit, void *userdata)
+{
+	const struct row last = { .due = now };
+	const struct cell_scan scan = { .key = BY_DUE, .to = &last, .n_to = 1 };
+	struct cell_cursor cursor = cell_table_scan(call, store->payments, &scan);
+	const struct row *row;
+	int err = 0;
+
+	while (!err && (row = cell_cursor_next(&cursor))) {
+		struct payment_record record;
+
+		if (row_decode(call, row, &record) < 0)
+			record.account = "";
+		err = visit(call, row->id, record.account, userdata);
+	}
+	return scan_end(&cursor, err);
 }
 
 int store_find_put_off(const struct store *store, struct cell_call *call, cell_time now,
@@ -275,8 +305,7 @@ int store_find_put_off(const struct store *store, struct cell_call *call, cell_t
 
 		err = row_decode(call, row, &record);
 		/* The others wait for a customer, who may have days. */
-		if (!err && (record_has_work(&record) ||
-			     record_lease_step(&record, now) == DUE_SHORTEN_LEASE))
+		if (!err && (record_has_work(&record) || record_mend_times(&record, now)))
 			(void)snprintf(id, HASH_LEN + 1, "%s", row->id);
 	}
 	return scan_end(&cursor, err);

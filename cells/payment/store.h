@@ -34,11 +34,20 @@ int store_list(const struct store *store, struct cell_call *call,
 /* QUERY must have only one condition. */
 int store_count(const struct store *store, struct cell_call *call,
 		const struct payment_query *query, uint64_t *ret_n);
-/* The payment that is due first. *RET_DUE is NEVER if there is none. */
-int store_next(const struct store *store, struct cell_call *call,
-	       char id[static HASH_LEN + 1], cell_time *ret_due);
-/* A payment whose pause or lease is from a clock that was ahead. ID is "" if there is none.
- */
+/* *RET_DUE is NEVER if the payment ID is gone. */
+int store_get_due(const struct store *store, struct cell_call *call, const char *id,
+		  cell_time *ret_due);
+/* The first due time that is not before FROM, or NEVER. */
+int store_next_due(const struct store *store, struct cell_call *call, cell_time from,
+		   cell_time *ret_due);
+
+/* ACCOUNT is "" if the record is damaged. An error ends the walk. */
+typedef int store_visit_fn(struct cell_call *call, const char *id, const char *account,
+			   void *userdata);
+/* Visit the payments that are due at NOW, the oldest first. */
+int store_walk_due(const struct store *store, struct cell_call *call, cell_time now,
+		   store_visit_fn *visit, void *userdata);
+/* A payment with a time from a clock that was ahead. ID is "" if there is none. */
 int store_find_put_off(const struct store *store, struct cell_call *call, cell_time now,
 		       char id[static HASH_LEN + 1]);
 

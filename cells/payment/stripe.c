@@ -42,6 +42,18 @@ int stripe_secret(struct cell_call *call, const char *name, const char **ret_tex
 	return 0;
 }
 
+/* Stripe gives these codes the type of a wrong request, but they are about the account. */
+static bool is_error_of_account(const char *code)
+{
+	static const char *const codes[] = {
+		"account_invalid",     "api_key_expired",          "balance_insufficient",
+		"lock_timeout",        "platform_api_key_expired", "rate_limit",
+		"secret_key_required", "testmode_charges_only",
+	};
+
+	return strings_have(codes, sizeof codes / sizeof *codes, code);
+}
+
 static int failure_read(struct stripe *stripe, unsigned status, const json_t *body)
 {
 	const json_t *error = json_object_get(body, "error");
@@ -57,7 +69,7 @@ static int failure_read(struct stripe *stripe, unsigned status, const json_t *bo
 	stripe->code = protocol_copy(error, "code", cell_arena(call));
 	stripe->message = protocol_copy(error, "message", cell_arena(call));
 	if ((status == 400 || status == 402 || status == 404) &&
-	    strcmp(stripe->code, "rate_limit") != 0 &&
+	    !is_error_of_account(stripe->code) &&
 	    (strcmp(type, "card_error") == 0 || strcmp(type, "invalid_request_error") == 0))
 		code = STRIPE_REFUSED;
 	return cell_refuse(call, code, "Stripe answers %u: %s", status,

@@ -3,6 +3,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/deployed_mark.h>
+#include <cell/internal/due_health.h>
 #include <sys/param.h>
 
 #define GATHER_MS 50
@@ -10,6 +11,22 @@
 #define REFUSAL_CHECK_US (2 * CELL_TIME_SECOND)
 /* The search reads all payments that wait for a customer, so not each look makes one. */
 #define CLOCK_CHECK_NS UINT64_C(10000000000)
+
+/* While a payment waits, a clock that is set back is noticed within this time. */
+#define LOOK_US (60 * CELL_TIME_SECOND)
+
+static const struct cell_own_table queue_table = { DUE_QUEUE_TABLE("cell_payment_queue") };
+
+static const struct due_words words = { .work = "a payment",
+					.item = "a payment",
+					.release = "cell payment release",
+					.list = "cell payment list" };
+
+/* What one look has read. */
+struct survey {
+	bool is_held;
+	cell_time oldest; /* NEVER if no payment is due now */
+};
 
 static void trouble_tell(const struct payment_record *record, struct cell_error *text)
 {
@@ -42,20 +59,32 @@ static bool is_still_refused(struct payments *all, struct cell_call *call)
 	return false;
 }
 
-static int health_update(struct payments *all, struct cell_call *call, cell_time *next)
+static int health_update(struct payments *all, struct cell_call *call,
+			 const struct survey *survey, cell_time *next)
 {
 	const struct payment_query query = { .in_trouble = true, .limit = 1 };
 	struct cell_error trouble = { 0 };
 	struct payment_listing listing;
-	const int err = store_list(&all->store, call, &query, &listing);
+	int err;
 
+	if (due_health_check_hold(&words, survey->is_held, survey->oldest, &trouble) < 0) {
+		cell_set_health(call, trouble.text);
+		return 0;
+	}
+	err = store_list(&all->store, call, &query, &listing);
 	if (err)
 		return err;
-	if (listing.n_payments) {
+	if (batches_trouble(all)) {
+		(void)cell_fail(&trouble, CELL_UNAVAILABLE,
+				"this node cannot finish payments: %s",
+				batches_trouble(all)->text);
+	} else if (listing.n_payments) {
 		trouble_tell(listing.payments, &trouble);
 	} else if (is_still_refused(all, call) || endpoints_check(all, call) < 0) {
 		trouble = *cell_error(call);
 		*next = MIN(*next, due_clock_now() + REFUSAL_CHECK_US);
+	} else {
+		(void)due_health_check_age(&words, survey->oldest, due_clock_now(), &trouble);
 	}
 	cell_set_health(call, trouble.text);
 	return 0;
@@ -63,11 +92,7 @@ static int health_update(struct payments *all, struct cell_call *call, cell_time
 
 static int time_mend(struct cell_call *, struct payment_record *record, const void *)
 {
-	const cell_time now = due_clock_now();
-
-	if (record_lease_step(record, now) == DUE_SHORTEN_LEASE)
-		record->lease_end_us = due_lease_end(&payment_rules, now);
-	record->version++; /* so it is stored, with a new due time */
+	record->version++; /* so settle() stores it, with its mended times */
 	return 0;
 }
 
@@ -98,21 +123,30 @@ static int clock_check(struct payments *all, struct cell_call *call, cell_time *
 static int look_once(struct cell_call *call, void *userdata, cell_time *next)
 {
 	struct payments *all = userdata;
-	char id[HASH_LEN + 1];
-	cell_time due = NEVER;
+	struct survey survey = { .oldest = NEVER };
+	cell_time first = NEVER, now;
 	int err = store_open(&all->store, call) ?: due_clock_open(all->root, call);
 
 	if (!err)
-		err = store_next(&all->store, call, id, &due);
+		err = store_next_due(&all->store, call, INT64_MIN, &first);
 	if (err)
 		return err;
-	*next = due;
-	err = health_update(all, call, next);
-	if (err || due == NEVER)
+	if (first == NEVER)
+		return health_update(all, call, &survey, next);
+
+	now = due_clock_now();
+	*next = first;
+	if (first <= now) {
+		survey.oldest = first;
+		err = due_queue_is_held(&all->queue, call, "", &survey.is_held)
+			      ?: store_next_due(&all->store, call, now + 1, next);
+		if (!err && !survey.is_held)
+			err = batches_start(all, call, next);
+	}
+	if (err)
 		return err;
-	if (due > due_clock_now())
-		return clock_check(all, call, next);
-	return settle(all, call, &(struct change){ .id = id }, &(struct payment_record){ 0 });
+	*next = MIN(*next, now + LOOK_US);
+	return health_update(all, call, &survey, next) ?: clock_check(all, call, next);
 }
 
 static void sweep_task(struct cell_call *call, void *userdata)
@@ -147,9 +181,27 @@ static int tasks_start(struct payments *all)
 	all->is_started = true;
 	err = cell_spawn_task(all->root, sweep_task, all)
 		      ?: cell_spawn_task(all->root, watch_task, all);
+	if (!err)
+		err = due_queue_watch(&all->queue);
 	if (err)
 		cell_loop_stop(all->root); /* the next instance tries again */
 	return err;
+}
+
+static int on_open(struct cell_call *call, void *all)
+{
+	return sweep_open(all, call);
+}
+
+int sweep_serve(struct payments *all)
+{
+	all->queue = (struct due_queue){ .cell = PAYMENT_CELL,
+					 .root = all->root,
+					 .table = &queue_table,
+					 .wake = &all->wake,
+					 .open = on_open,
+					 .userdata = all };
+	return due_queue_serve(&all->queue);
 }
 
 int sweep_resume(struct payments *all)

@@ -22,28 +22,20 @@ teardown() {
 	node_stop && clock_stop
 }
 
-refund_order() {
-	cell call payment Refund '{"account": "stripe-key", "reference": "a", "amount": 1,
-		"key": "first", "when": "WHEN_LATER"}'
-}
-
-@test "a refund that has failed goes on after a clock was ahead" {
-	charges a
-	touch down
+@test "a payment waits no longer for its customer after a clock was ahead" {
+	cell payment ledger stripe-key
 	clock_set +8h
-	refund_order
-	until_so 60 prints true payment_of a '.error | length > 0'
+	charges a 'method: "pm_card_authenticationRequired", wait: "5s"'
 	clock_set +0
-	rm down
-	until_so 60 prints true payment_of a '.refunded > 0'
-	until_so 60 cell health payment
+	[ "$(payment_of a)" = needs_action ]
+	until_so 60 prints cancelled payment_of a
 }
 
 @test "a refund that was killed under a lease of such a clock ends, and is made once" {
 	charges a
 	touch slow
 	clock_set +8h
-	refund_order
+	refund_later a 1
 	until_so 60 grep -q refunds posts
 	node_kill payment
 	clock_set +0

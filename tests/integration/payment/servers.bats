@@ -52,6 +52,12 @@ references() { cell payment list --json | jq -r '.payments[].reference' | xargs;
 	[ "$(references)" = 'late early' ]
 }
 
+remote_override() {
+	mkdir -p "$CELL_RUNDIR/payment.cell.d"
+	printf '%s\n' '[serves]' 'remote =' "remote = $1" >"$CELL_RUNDIR/payment.cell.d/remote.conf"
+}
+hold_is_refused() { [[ $(cell payment hold 2>&1) == *"${name[2]} may go on sending; upgrade Cell"* ]]; }
+
 # refunds KEY WHEN
 refunds() {
 	cell call payment Refund '{"account": "stripe-key", "reference": "a", "amount": 1,
@@ -80,6 +86,17 @@ refunds() {
 	done
 	wait "${pids[@]}"
 	[ "$(grep -c refunds "$server/posts") $(payment_of a .refunded)" = '2 2' ]
+}
+
+@test "one command holds all servers, unless one would ignore it" {
+	servers_new 1 2
+	# The manifest of an older release admits no other server.
+	mesh_on 2 remote_override ''
+	until_so 60 hold_is_refused
+	mesh_on 2 remote_override '*/payment'
+	until_so 60 cell payment hold
+	mesh_on 2 cell call payment GetHold '{}' | jq -e .isHeld
+	mesh_on 2 cell payment release
 }
 
 @test "a node that works for others refuses the ledger, too" {

@@ -5,6 +5,9 @@ Requests that match the pattern in the file `down` get 503.
 With the file `then-down`, a change of an intent takes effect, and then all requests get 503.
 With the file `slow`, a refund takes a second. Idempotency keys are ignored.
 One request renames the file `hold` to `held`, and waits until that is gone.
+Requests with the key in the file `hung` wait until that file is gone.
+With the file `code`, each POST is refused with that code. So is a refund of 52.
+The file `mode` has a word of due.bash. `offered` and `refunded` list the amounts of refunds.
 """
 
 import itertools
@@ -21,11 +24,23 @@ refunds: list[dict[str, Any]] = []
 numbers = itertools.count()
 
 
-def get(path: list[str]) -> dict[str, Any]:
+def text_of(name: str) -> str:
+    try:
+        return Path(name).read_text().strip()
+    except FileNotFoundError:
+        return ""
+
+
+def note(name: str, line: str) -> None:
+    with open(name, "a") as file:
+        print(line, file=file)
+
+
+def get(path: list[str], query: dict[str, str]) -> dict[str, Any]:
     if path[0] == "events":
         return {"pending_webhooks": int(path[1] == "evt_pending")}
     if path[0] == "refunds":
-        return {"data": refunds}
+        return {"data": [it for it in refunds if it["intent"] == query["payment_intent"]]}
     return intents[path[1]] if path[1:] else {"data": []}
 
 
@@ -34,8 +49,10 @@ def post(path: list[str], form: dict[str, str]) -> dict[str, Any]:
         if Path("slow").exists():
             time.sleep(1)
         marks = {"cell_key": form["metadata[cell_key]"]}
-        refunds.append({"status": "succeeded", "amount": int(form["amount"]), "metadata": marks})
-        return refunds[-1]
+        refund = {"status": "succeeded", "amount": int(form["amount"]), "metadata": marks}
+        refunds.append(refund | {"intent": form["payment_intent"]})
+        note("refunded", form["amount"])
+        return refund
     if not path[1:]:
         name = f"pi_a{next(numbers)}"
         intents[name] = {"id": name, "status": "requires_confirmation"}
@@ -52,30 +69,48 @@ def post(path: list[str], form: dict[str, str]) -> dict[str, Any]:
 
 class Handler(BaseHTTPRequestHandler):
     def is_down(self) -> bool:
+        if text_of("mode") == "down" or (text_of("mode") == "fails" and self.command == "POST"):
+            return True
         try:
             return bool(re.search(Path("down").read_text().strip(), self.requestline))
         except FileNotFoundError:
             return False
 
+    def reply(self, status: int, body: dict[str, Any]) -> None:
+        self.send_response(status)
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode())
+
     def do_GET(self) -> None:
-        path = urlsplit(self.path).path.split("/")[2:]
+        url = urlsplit(self.path)
+        path = url.path.split("/")[2:]
         form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()))
+        code = ""
         if self.command == "POST":
-            with open("posts", "a") as file:
-                print(path[-1], file=file)
+            note("posts", path[-1])
+            code = text_of("code")
+        if self.command == "POST" and path == ["refunds"]:
+            note("offered", form["amount"])
+            if form["amount"] == "52":
+                code = "charge_disputed"
+            while text_of("mode") == "stalls":
+                time.sleep(0.05)
+        while self.headers["Authorization"] == f"Bearer {text_of('hung')}":
+            time.sleep(0.05)
+        if code:
+            self.reply(400, {"error": {"type": "invalid_request_error", "code": code}})
+            return
         if Path("hold").exists():
             Path("hold").rename("held")
             while Path("held").exists():
                 time.sleep(0.05)
         body = None
         if not self.is_down():
-            body = post(path, form) if self.command == "POST" else get(path)
+            body = post(path, form) if self.command == "POST" else get(path, dict(parse_qsl(url.query)))
         if body is None or self.is_down():
             self.send_error(503)
             return
-        self.send_response(200)
-        self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
+        self.reply(200, body)
 
     do_POST = do_GET
 

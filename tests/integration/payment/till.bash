@@ -19,11 +19,17 @@ till_build() {
 # till METHOD REFERENCE [MEMBERS]: the members are in jq's syntax
 till() { jq -n --arg reference "$2" "{\$reference${3:+, $3}}" | cell call till "$1" -; }
 
-# charges REFERENCE: as the node's owner
+# charges REFERENCE [MEMBERS]: as the node's owner, on the account $account
 charges() {
-	jq -n --arg reference "$1" '{account: "stripe-key",
-		request: {$reference, amount: 5, currency: "eur", method: "pm_card_visa"}}' |
+	jq -n --arg reference "$1" --arg account "${account:-stripe-key}" '{$account,
+		request: ({$reference, amount: 5, currency: "eur", method: "pm_card_visa"} + {'"${2:-}"'})}' |
 		cell call payment Charge -
+}
+
+# refund_later REFERENCE AMOUNT: the cell sends it without a caller
+refund_later() {
+	jq -n --arg reference "$1" --arg account "${account:-stripe-key}" --argjson amount "$2" \
+		'{$account, $reference, $amount, key: "first", when: "WHEN_LATER"}' | cell call payment Refund -
 }
 
 # payment_of REFERENCE [FILTER]: by default, its state

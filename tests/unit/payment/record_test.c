@@ -71,6 +71,15 @@ TEST(confirms_only_a_young_and_wanted_payment)
 	ck_assert_int_eq(record_due(&record, 0), NEVER);
 }
 
+TEST(confirms_no_late_payment_after_a_clock_was_ahead)
+{
+	record.created_us = 480 * MINUTE;
+	ck_assert(!record_mend_times(&record, 480 * MINUTE - DUE_SKEW_US));
+	ck_assert(record_mend_times(&record, 0));
+	ck_assert_int_eq(meets(INTENT_UNCONFIRMED, 9 * MINUTE), VERB_CONFIRM);
+	ck_assert_int_eq(meets(INTENT_UNCONFIRMED, 11 * MINUTE), VERB_CANCEL);
+}
+
 TEST(declines_an_action_that_nobody_waits_for)
 {
 	ck_assert_int_eq(meets(INTENT_NEEDS_ACTION, 0), VERB_CANCEL);
