@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/command_arena.h>
 #include <cell/internal/command_audit.h>
+#include <cell/internal/hold_command.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/text.h>
 
@@ -170,7 +171,7 @@ static const struct opts_command table = {
 			&actions[CHAIN_ACTION_REVOKE], &allow_verb,
 			&actions[CHAIN_ACTION_CANCEL], &actions[CHAIN_ACTION_DISMISS],
 			&actions[CHAIN_ACTION_RESUME], &actions[CHAIN_ACTION_SKIP],
-			&actions[CHAIN_ACTION_REMOVE], NULL },
+			&actions[CHAIN_ACTION_REMOVE], &hold_verb, &release_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -296,12 +297,14 @@ static int act(struct command *command, const struct options *options, char **ar
 	command_audit(
 		command,
 		"chain.account chain.contract chain.grant chain.revoke chain.allow chain.cancel "
-		"chain.dismiss chain.resume chain.skip chain.remove",
+		"chain.dismiss chain.resume chain.skip chain.remove chain.hold chain.release",
 		argv);
 	for (enum chain_action action = CHAIN_ACTION_CANCEL; action <= CHAIN_ACTION_REVOKE;
 	     action++)
 		if (verb == &actions[action])
 			return change(command, action, options);
+	if (verb == &hold_verb || verb == &release_verb)
+		return hold_command_run(command, "chain", "", verb == &hold_verb);
 	if (verb == &accounts_verb)
 		return cmd_accounts(command);
 	if (verb == &contracts_verb)

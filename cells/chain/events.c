@@ -162,6 +162,25 @@ static int contract_follow(struct round *round, struct chain_contract *contract)
 	return range_commit(round, contract, &range);
 }
 
+static void lag_check(struct round *round)
+{
+	const struct chain_account *account = &round->account;
+	uint64_t lag = 0;
+
+	for (size_t i = 0; i < account->n_contracts; i++) {
+		const struct chain_contract *contract = &account->contracts[i];
+
+		if (*contract->topic && contract->next_block <= round->confirmed)
+			lag += round->confirmed + 1 - contract->next_block;
+	}
+	if (due_lag_note(&round->worker->lag, lag, due_clock_now()) && !round->trouble.code)
+		(void)cell_fail(
+			&round->trouble, CELL_UNAVAILABLE,
+			"the events are %" PRIu64
+			" blocks behind, and do not catch up; see `cell chain contracts`, and use a faster server",
+			lag);
+}
+
 int events_publish(struct round *round)
 {
 	struct chain_account *account = &round->account;
@@ -171,5 +190,7 @@ int events_publish(struct round *round)
 	for (size_t i = 0; !err && i < account->n_contracts; i++)
 		if (*contracts[i].topic && contracts[i].next_block <= round->confirmed)
 			err = contract_follow(round, &contracts[i]);
+	if (!err)
+		lag_check(round);
 	return err;
 }

@@ -185,3 +185,20 @@ int limit_count(struct chain_account *account, struct chain_record *record, cell
 		return no_memory(err, "a spending");
 	return 0;
 }
+
+bool limit_mend(struct chain_account *account, uint64_t now_s)
+{
+	struct chain_spending *spendings =
+		(struct chain_spending *)(uintptr_t)account->spendings;
+	const int64_t hour = (int64_t)(now_s / 3600);
+	bool has_changed = false;
+
+	for (size_t i = 0; i < account->n_spendings; i++) {
+		/* Another node may have reached the next hour. */
+		if (spendings[i].hour <= hour + 1)
+			continue;
+		spendings[i].hour = hour;
+		has_changed = true;
+	}
+	return has_changed;
+}

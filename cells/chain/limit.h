@@ -33,3 +33,10 @@ int limit_check(const struct chain_account *account, const struct chain_record *
 /* Count that part as spent AT that time. Returns 0 or -ENOMEM. */
 int limit_count(struct chain_account *account, struct chain_record *record, cell_time at,
 		struct cell_arena *arena, struct cell_error *err);
+
+/*
+ * A clock that was ahead has stored hours after NOW_S, in seconds since 1970. Move those to
+ * the present one. ACCOUNT must be decoded, so that it owns them. Returns whether it has
+ * changed.
+ */
+bool limit_mend(struct chain_account *account, uint64_t now_s);

@@ -31,7 +31,7 @@ static int start(struct chains *all, struct cell_call *call)
 		return err;
 	err = cell_serve(call, &ops_checks_service, &chains_checks, all)
 		      ?: cell_provide_macros(call, &chain_provider, NULL);
-	return err ?: watch_resume(all);
+	return err ?: watch_serve(all) ?: watch_resume(all);
 }
 
 int main(void)

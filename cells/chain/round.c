@@ -1,5 +1,6 @@
 #include "round.h"
 
+#include "limit.h"
 #include "wallet.h"
 
 #include <cell/internal/due.h>
@@ -77,21 +78,25 @@ static int chain_look(struct round *round)
 	return err;
 }
 
-static int work_find(struct round *round, bool *ret_has_work)
+/* The chain's time is a witness. So a clock that is behind cannot free a limit. */
+static int spendings_mend(struct round *round)
+{
+	const uint64_t now_s = (uint64_t)cell_time_seconds(due_clock_now());
+
+	if (!limit_mend(&round->account, MAX(now_s, round->head.time_s)))
+		return 0;
+	return store_commit(round->store, round->call, &round->account, NULL, 0);
+}
+
+static bool has_work(const struct round *round)
 {
 	const struct chain_account *account = &round->account;
-	struct chain_listing queued;
-	const int err = store_get_stage(round->store, round->call, account->name,
-					STAGE_QUEUED, 1, &queued);
 
-	if (err)
-		return err;
-	*ret_has_work = queued.n_transactions ||
-			account->settled_nonce < MAX(account->next_nonce, round->n_known);
 	for (size_t i = 0; i < account->n_contracts; i++)
 		if (*account->contracts[i].topic)
-			*ret_has_work = true;
-	return 0;
+			return true;
+	return round->has_queued ||
+	       account->settled_nonce < MAX(account->next_nonce, round->n_known);
 }
 
 static int work_do(struct round *round, const char *node)
@@ -109,7 +114,10 @@ static int work_do(struct round *round, const char *node)
 	err = round_renew(round) ?: settle_all(round);
 	if (err)
 		return err;
-	err = send_all(round) ?: events_publish(round);
+	if (!round->is_held)
+		err = send_all(round);
+	if (!err)
+		err = events_publish(round);
 	worker->due = due_clock_now();
 	if (!round->has_more)
 		worker->due += (cell_time)round->account.poll_ms * 1000;
@@ -135,7 +143,7 @@ int round_run(struct round *round)
 	struct chain_account *account = &round->account;
 	struct worker *worker = round->worker;
 	struct core_node_status own;
-	bool stands_by, has_work = false;
+	bool stands_by;
 	int err = core_status(round->call, &own);
 
 	if (err)
@@ -143,13 +151,13 @@ int round_run(struct round *round)
 	stands_by = is_leased_to_other(account, own.node);
 	if (stands_by)
 		worker->due = MIN(worker->due, account->lease_end_us);
-	else if (worker->has_news || worker->version != account->version)
+	else if (round->has_news || worker->version != account->version)
 		worker->due = 0;
 	if (is_resting(worker, account)) {
+		worker->has_news |= round->has_news;
 		round->trouble = worker->trouble;
 		return 0;
 	}
-	worker->has_news = false;
 
 	/* A node that fails here takes no lease, so another one can. */
 	err = wallet_identify(round->call, account) ?: ethereum_check_chain(&round->server);
@@ -157,8 +165,8 @@ int round_run(struct round *round)
 	worker->due = stands_by ? account->lease_end_us : INT64_MAX;
 	if (err || stands_by)
 		return err;
-	err = chain_look(round) ?: work_find(round, &has_work);
-	if (err || !has_work) {
+	err = chain_look(round) ?: spendings_mend(round);
+	if (err || !has_work(round)) {
 		worker->head_seen_ns = 0;
 		return err;
 	}

@@ -19,9 +19,12 @@ struct round {
 	struct chain_account account;
 	struct server server;
 	struct block head;
-	uint64_t confirmed;        /* the newest block with enough confirmations */
-	uint64_t n_mined;          /* nonces up to the head */
-	uint64_t n_known;          /* those, and the ones that wait in the server's pool */
+	uint64_t confirmed; /* the newest block with enough confirmations */
+	uint64_t n_mined;   /* nonces up to the head */
+	uint64_t n_known;   /* those, and the ones that wait in the server's pool */
+	bool has_news;      /* of the worker, from before the first read */
+	bool has_queued;
+	bool is_held;              /* nothing is signed or sent */
 	bool has_more;             /* the next round follows at once */
 	struct cell_error trouble; /* for health; the round goes on */
 };

@@ -7,13 +7,16 @@
 #include "wallet.h"
 
 #include <cell/internal/due.h>
+#include <cell/internal/text.h>
 #include <jobs_cancel.cell.h>
 
 /* The pool of geth guarantees so many places to one sender. */
 #define UNMINED_MAX 16
 /* Health reports a transaction that waits for so many times `raise_after_ms`. */
 #define STUCK_PERIODS 5
-#define JOBS_MS       3000
+/* One round reads so many queued transactions, if the oldest is stuck. */
+#define PROBED_MAX 256
+#define JOBS_MS    3000
 
 /* The transaction has to wait. The round's `trouble` has the reason, if that is a fault. */
 enum { SEND_LATER = 1 };
@@ -23,6 +26,9 @@ struct sender {
 	struct prices prices;
 	const char *balance;          /* NULL until it is read, with the prices */
 	struct cell_uint256 promised; /* the cost of the unmined transactions so far */
+	const char
+		*stuck[UNMINED_MAX]; /* the addresses whose oldest queued transaction waits */
+	size_t n_stuck;
 };
 
 static bool has_waited(const struct round *round, cell_time since, unsigned periods)
@@ -184,14 +190,15 @@ static int token_try(struct round *round, const struct chain_record *record)
 }
 
 /* Set RECORD's gas. Returns an error only if the chain rejects the call. */
-static int queued_try(struct round *round, struct chain_record *record)
+static int queued_try(struct sender *sender, struct chain_record *record)
 {
+	struct round *round = sender->round;
 	struct server *server = &round->server;
 	int err = gas_estimate(round, record) ?: token_try(round, record);
 
 	if (err && server->is_rejected) {
 		/* It may need an earlier one, as transferFrom needs approve. */
-		if (round->account.next_nonce > round->n_mined)
+		if (sender->n_stuck || round->account.next_nonce > round->n_mined)
 			return SEND_LATER;
 		server->required = &round->head;
 		err = gas_estimate(round, record) ?: token_try(round, record);
@@ -233,7 +240,7 @@ static int queued_sign(struct sender *sender, struct chain_record record)
 	}
 	if (limit_permit(account, &record, why) < 0)
 		return refuse(round, &record, CHAIN_STATE_REFUSED);
-	err = queued_try(round, &record);
+	err = queued_try(sender, &record);
 	if (err == SEND_LATER)
 		return err;
 	if (err)
@@ -253,6 +260,35 @@ static int queued_sign(struct sender *sender, struct chain_record record)
 	round->worker->all->n_signed++;
 	sender->promised = amount_add(sender->promised, limit_cost(&record));
 	(void)ethereum_send(&round->server, record.raw);
+	return 0;
+}
+
+/*
+ * Transactions are signed in their order. One that is stuck holds only those to its own
+ * address. A short outage changes no order.
+ */
+static int listing_sign(struct sender *sender, const struct chain_listing *queued)
+{
+	const struct round *round = sender->round;
+
+	for (size_t i = 0; i < queued->n_transactions; i++) {
+		const struct chain_record *record = &queued->transactions[i];
+		int r;
+
+		if (round->account.next_nonce >= round->n_mined + UNMINED_MAX)
+			break;
+		if (strings_have(sender->stuck, sender->n_stuck, record->to))
+			continue;
+		r = queued_sign(sender, *record);
+		if (r < 0)
+			return r;
+		if (r != SEND_LATER)
+			continue;
+		if (sender->n_stuck == UNMINED_MAX ||
+		    !has_waited(round, record->created_us, STUCK_PERIODS))
+			break;
+		sender->stuck[sender->n_stuck++] = record->to;
+	}
 	return 0;
 }
 
@@ -277,11 +313,10 @@ static int queue_sign(struct sender *sender)
 				account->next_nonce);
 		return 0;
 	}
-	for (size_t i = 0; !r && i < queued.n_transactions &&
-			   account->next_nonce < round->n_mined + UNMINED_MAX;
-	     i++)
-		r = queued_sign(sender, queued.transactions[i]);
-	return r == SEND_LATER ? 0 : r;
+	if (has_waited(round, queued.transactions->created_us, STUCK_PERIODS))
+		r = store_get_stage(round->store, round->call, account->name, STAGE_QUEUED,
+				    PROBED_MAX, &queued);
+	return r ?: listing_sign(sender, &queued);
 }
 
 int send_all(struct round *round)

@@ -4,6 +4,8 @@
 #include "store.h"
 
 #include <cell/cell.h>
+#include <cell/internal/due_health.h>
+#include <cell/internal/due_queue.h>
 #include <cell/internal/due_worker.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/manifest.h>
@@ -14,6 +16,7 @@
 struct chains {
 	struct cell_call *root;
 	struct store store;
+	struct due_queue queue;    /* an account with work reads its hold in each round */
 	bool is_started;           /* the tasks of watch.c run */
 	struct cell_error trouble; /* of those */
 	/* The last call of a cell that found no account. */
@@ -37,7 +40,9 @@ struct worker {
 	uint64_t version;       /* of the account after the last round */
 	bool is_able;           /* this node has the key, and reaches the server */
 	struct cell_error trouble, alert;
-	uint64_t head; /* the newest block, and when it was first seen */
+	struct cell_error held, overdue; /* of its transactions */
+	struct due_lag lag;              /* of its events, in blocks */
+	uint64_t head;                   /* the newest block, and when it was first seen */
 	uint64_t head_seen_ns;
 	uint64_t log_span; /* blocks in one request for logs */
 };
@@ -57,6 +62,8 @@ extern const struct ops_metrics_handlers chains_metrics;
 
 /* ---- watch.c ---- */
 
+/* Serve the hold of the queue. Never waits. */
+int watch_serve(struct chains *all);
 /* Work for the accounts if this node has done so before. Never waits. */
 int watch_resume(struct chains *all);
 /* Open the store, and work for them from now on, also after a restart of the node. */

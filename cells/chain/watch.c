@@ -100,6 +100,23 @@ static int tasks_start(struct chains *all)
 	return err;
 }
 
+static int on_open(struct cell_call *call, void *all)
+{
+	return watch_open(all, call);
+}
+
+int watch_serve(struct chains *all)
+{
+	static const struct cell_own_table table = { DUE_QUEUE_TABLE("cell_chain_queue") };
+
+	all->queue = (struct due_queue){ .cell = CHAIN_CELL,
+					 .root = all->root,
+					 .table = &table,
+					 .open = on_open,
+					 .userdata = all };
+	return due_queue_serve(&all->queue);
+}
+
 int watch_resume(struct chains *all)
 {
 	return deployed_mark_exists() ? tasks_start(all) : 0;

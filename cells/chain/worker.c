@@ -13,18 +13,26 @@
 /* Health shows a denied call for so long. */
 #define DENIAL_US (600 * CELL_TIME_SECOND)
 
+static const struct due_words words = { .work = "a transaction",
+					.item = "a transaction",
+					.release = "cell chain release",
+					.list = "cell chain list --state queued" };
+
 void workers_report_health(struct chains *all)
 {
 	struct cell_error first = all->trouble;
 	const struct worker *it;
 
 	list_walk(it, &all->workers, struct worker, node)
+		if (!first.code)
+			first = it->held;
+	list_walk(it, &all->workers, struct worker, node)
 		if (!first.code && it->trouble.code)
 			(void)cell_fail(&first, it->trouble.code, "%s: %s", it->account,
 					it->trouble.text);
 	list_walk(it, &all->workers, struct worker, node)
 		if (!first.code)
-			first = it->alert;
+			first = it->alert.code ? it->alert : it->overdue;
 	if (!first.code && cell_time_now() - all->denial.time < DENIAL_US)
 		first = all->denial.error;
 	cell_set_health(all->root, first.text);
@@ -46,17 +54,51 @@ static int alert_read(struct worker *worker, struct cell_call *call)
 	return 0;
 }
 
+/* Each node judges the progress, as the one that works may not see its own fault. */
+static int progress_read(struct round *round)
+{
+	const struct chain_account *account = &round->account;
+	struct worker *worker = round->worker;
+	cell_time oldest = CELL_TIME_MAX;
+	struct chain_listing queued;
+	int err = store_get_stage(round->store, round->call, account->name, STAGE_QUEUED, 1,
+				  &queued);
+
+	if (err)
+		return err;
+	round->has_queued = queued.n_transactions > 0;
+	if (round->has_queued)
+		oldest = queued.transactions->created_us;
+	err = due_queue_is_held(&worker->all->queue, round->call, "", &round->is_held);
+	if (err)
+		return err;
+	worker->held = worker->overdue = (struct cell_error){ 0 };
+	(void)due_health_check_age(&words, oldest, due_clock_now(), &worker->overdue);
+	/* A pending transaction waits too, if it must be sent again. */
+	if (account->settled_nonce < account->next_nonce)
+		oldest = due_clock_now();
+	(void)due_health_check_hold(&words, round->is_held, oldest, &worker->held);
+	return 0;
+}
+
 static int turn(struct cell_call *call, void *userdata)
 {
 	struct worker *worker = userdata;
-	struct round round = { .worker = worker, .call = call, .store = &worker->all->store };
-	int err = due_clock_open(worker->all->root, call)
-			  ?: store_get_account(round.store, call, worker->account,
-					       &round.account);
+	struct round round = { .worker = worker,
+			       .call = call,
+			       .store = &worker->all->store,
+			       .has_news = worker->has_news };
+	int err;
+
+	worker->has_news = false;
+	err = due_clock_open(worker->all->root, call)
+		      ?: store_get_account(round.store, call, worker->account,
+					   &round.account);
 
 	/* The task of a removed account sleeps until its name is used again. */
 	if (err == CELL_NOT_FOUND) {
 		worker->trouble = worker->alert = (struct cell_error){ 0 };
+		worker->held = worker->overdue = (struct cell_error){ 0 };
 		worker->due = INT64_MAX;
 		worker->version = 0;
 		return 0;
@@ -64,7 +106,7 @@ static int turn(struct cell_call *call, void *userdata)
 	if (err)
 		return err;
 	round.server = (struct server){ .call = call, .account = &round.account };
-	err = alert_read(worker, call) ?: round_run(&round);
+	err = alert_read(worker, call) ?: progress_read(&round) ?: round_run(&round);
 	worker->version = round.account.version;
 	if (!err)
 		worker->trouble = round.trouble;

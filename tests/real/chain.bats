@@ -195,6 +195,35 @@ tables_restore() {
 	[ "$(transfers)" = '1 2' ]
 }
 
+@test "a held queue signs nothing until it is released" {
+	cell chain hold
+	cell health chain
+	queue 1
+	until_so 60 health_says 'cell chain release'
+	before=$(next_block)
+	has_followed() { (($(next_block) > before + 2)); }
+	mining has_followed
+	[ "$(record_of 1) $(n_sent)" = 'queued 0' ]
+	cell chain release
+	mining prints 1 heard
+	until_so 60 cell health chain
+}
+
+@test "a transaction that is stuck holds only those to its own address" {
+	cell chain account treasury --raise-after 1s
+	echo "$token" >"$faults/blocked"
+	queue 1 2
+	until_so 60 prints queued record_of 2
+	rpc anvil_setCode "\"$stranger\", \"0x00\""
+	cell chain contract treasury other "$stranger" --token-limit none
+	cell call chain Send '{"contract": "other", "reference": "other", "data": "AQ=="}'
+	mining prints confirmed record_of other
+	[ "$(record_of 1) $(record_of 2)" = 'queued queued' ]
+	health_says 'refuses eth_estimateGas'
+	rm "$faults/blocked"
+	mining prints '1 2' heard
+}
+
 @test "a provider that splits a batch loses no event" {
 	touch "$faults/split"
 	queue 1 3

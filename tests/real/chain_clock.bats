@@ -39,3 +39,15 @@ follows() {
 	follows
 	follows
 }
+
+hours() { cell call chain ListAccounts '{}' | jq -r '[.accounts[].spendings[].hour | tonumber] | max'; }
+
+@test "what was spent while a clock was ahead counts for a day, and no longer" {
+	clock_set +80h chain
+	sends 1
+	mining prints confirmed record_of 1
+	clock_set +0 chain
+	is_mended() { (($(hours) <= EPOCHSECONDS / 3600)); }
+	until_so 30 is_mended
+	[ "$(cell chain contracts --json | jq -r '.. | .spent? // empty')" = 1 ]
+}

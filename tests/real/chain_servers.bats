@@ -19,15 +19,6 @@ teardown() {
 	mesh_stop
 }
 
-# sends AMOUNT...: as the node's owner; an amount is also its reference
-sends() {
-	local amount data
-	for amount; do
-		data=$(printf 'A9059CBB%024dBB%038d%064X' 0 0 "$amount" | basenc -d --base16 | base64 -w 0)
-		until_so 60 cell call chain Send "{\"contract\": \"token\", \"reference\": \"$amount\", \"data\": \"$data\"}" || return
-	done
-}
-
 is_redundant() { [[ $(cell health --mesh --redundancy) != *'chain account'* ]]; }
 
 @test "an account grows to three servers, outlives the one that works for it, and is restored" {

@@ -70,6 +70,16 @@ account_set() {
 	until_so 60 cell chain contract treasury token "$token" --token-limit 1e12 --topic token-events
 }
 
+# sends AMOUNT...: as the node's owner; an amount is also its reference.
+sends() {
+	local amount data
+	for amount; do
+		data=$(printf 'A9059CBB%024dBB%038d%064X' 0 0 "$amount" | basenc -d --base16 | base64 -w 0)
+		until_so 60 cell call chain Send \
+			"{\"contract\": \"token\", \"reference\": \"$amount\", \"data\": \"$data\"}" || return
+	done
+}
+
 # record_of REFERENCE [FILTER]: by default, its state
 record_of() { cell chain list --json --reference "$1" | jq -r ".transactions[0] | ${2:-.state}"; }
 n_confirmed() { cell chain list --json -s confirmed -n 10000 | jq '.transactions | map(select(.is_foreign | not)) | length'; }

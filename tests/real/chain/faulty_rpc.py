@@ -11,6 +11,8 @@ addresses-N it refuses queries for logs that name N contracts, and says so in th
 gaps        it shows no transactions
 quota       it answers estimates with a provider's own code
 throttled   it answers each fifth request with the status 429
+blocked     it answers estimates for the address in the file with such a code
+mode        it has a word of due.bash; the file `sent` lists the signed transactions
 
 Each error has the URL's path as its text, so a client cannot decide by that.
 """
@@ -26,6 +28,13 @@ from typing import Any
 
 Json = dict[str, Any]
 counter = itertools.count()
+
+
+def text_of(name: str) -> str:
+    try:
+        return Path(name).read_text().strip()
+    except FileNotFoundError:
+        return ""
 
 
 def anvil(method: str, params: list[Any]) -> Json:
@@ -57,6 +66,15 @@ def refuses_addresses(query: Json) -> bool:
 def answer(method: str, params: list[Any]) -> Json:
     if method == "eth_chainId" and Path("chain-id").exists():
         return {"result": Path("chain-id").read_text().strip()}
+    if method == "eth_sendRawTransaction":
+        with open("sent", "a") as sent:
+            print(params[0], file=sent)
+        while text_of("mode") == "stalls":
+            time.sleep(0.05)
+        if text_of("mode") == "fails":
+            return {"error": {"code": -32007}}
+    if method == "eth_estimateGas" and params[0]["to"] == text_of("blocked"):
+        return {"error": {"code": -32007}}
     if method == "eth_sendRawTransaction" and Path("deaf").exists():
         return {"result": "0x" + "00" * 32}
     if Path("pruned").exists() and is_pruned(method, params):
@@ -97,6 +115,9 @@ class Handler(BaseHTTPRequestHandler):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if Path("throttled").exists() and next(counter) % 5 == 0:
             self.send_error(429)
+            return
+        if text_of("mode") == "down":
+            self.send_error(503)
             return
         batch = body if isinstance(body, list) else [body]
         method = batch[-1]["method"]
