@@ -1,14 +1,18 @@
 #include "budget.h"
 
+#include "expiry.h"
 #include "scan.h"
 
 #include <cell/extend.h>
+#include <cell/internal/due_worker.h>
 #include <cell/internal/memory.h>
 #include <cell/own.h>
 #include <inttypes.h>
 
 /* A hold outlasts its call's deadline by so much. */
 #define HOLD_US (600 * CELL_TIME_SECOND)
+/* No purchase takes so long. */
+#define HOLD_MAX_US (HOLD_US + 3600 * CELL_TIME_SECOND)
 
 struct budget_row {
 	const char *name;
@@ -66,6 +70,13 @@ static int holds_sum(struct market *market, struct cell_call *call, const char *
 	for (const struct hold *hold; (hold = cell_cursor_next(&cursor));)
 		*ret_held += hold->cost;
 	return cell_cursor_end(&cursor);
+}
+
+int budget_holds_mend(struct market *market, struct cell_call *call)
+{
+	struct hold row;
+
+	return expiries_mend(call, market->holds, &row, &row.expires, HOLD_MAX_US);
 }
 
 int budgets_list(struct market *market, struct cell_call *call,
@@ -150,7 +161,7 @@ static int hold_put(struct market *market, struct cell_call *call,
 	struct hold hold = { .budget = purchase->budget,
 			     .id = purchase->id,
 			     .cost = purchase->cost,
-			     .expires = cell_time_now() + HOLD_US };
+			     .expires = due_clock_now() + HOLD_US };
 
 	if (left_ns != UINT64_MAX)
 		hold.expires += (cell_time)(left_ns / 1000);

@@ -23,6 +23,8 @@ struct claim {
 
 /* Hold each cost, or return CELL_RESOURCE_EXHAUSTED and hold none. */
 int budget_hold(struct market *market, struct cell_call *call, const struct claim *claim);
+/* Shorten the holds that a clock has stored while it was ahead. */
+int budget_holds_mend(struct market *market, struct cell_call *call);
 
 /* These do nothing for a PURCHASE without a budget. */
 

@@ -1,6 +1,7 @@
 /* cell market: offers, receipts and statements. See cell-market(1). */
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
+#include <cell/internal/hold_command.h>
 #include <cell/internal/show.h>
 #include <cell/internal/strbuf.h>
 #include <inttypes.h>
@@ -136,7 +137,8 @@ static const struct opts_command table = {
 		(const struct opts_command *const[]){
 			&offers_verb, &find_verb, &statement_verb, &receipts_verb, &sync_verb,
 			&prune_verb, &settle_verb, &limit_verb, &scores_verb, &forgive_verb,
-			&budgets_verb, &refill_verb, &storage_verb, &rent_out_verb, NULL },
+			&budgets_verb, &refill_verb, &storage_verb, &rent_out_verb,
+			&hold_verb, &release_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -307,6 +309,8 @@ static int act(struct command *command, const struct options *options)
 	const struct market_selection named = { .name = command_arg(command, 0),
 						.limit = (uint32_t)options->limit };
 
+	if (verb == &hold_verb || verb == &release_verb)
+		return hold_command_run(command, "market", "", verb == &hold_verb);
 	if (verb == &find_verb)
 		return find(command);
 	if (verb == &statement_verb)
@@ -349,7 +353,8 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	command_audit(
 		&command,
-		"market.sync market.prune market.settle market.limit market.forgive market.refill market.rent-out",
+		"market.sync market.prune market.settle market.limit market.forgive market.refill "
+		"market.rent-out market.hold market.release",
 		argv);
 	return command_end(&command, act(&command, &options));
 }

@@ -26,7 +26,7 @@ static int start(struct market *market, struct cell_call *call)
 				    market);
 	if (err)
 		return err;
-	return cell_provide_kit(call, &market_kit, NULL) ?: market_resume(market);
+	return cell_provide_kit(call, &market_kit, NULL) ?: market_serve_queue(market) ?: market_resume(market);
 }
 
 int main(void)

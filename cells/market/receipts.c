@@ -1,11 +1,15 @@
 #include "receipts.h"
 
 #include "account.h"
+#include "expiry.h"
 #include "scan.h"
 #include "terms.h"
 
+#include <cell/internal/due_worker.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/memory.h>
 #include <inttypes.h>
+#include <sodium.h>
 
 /* A buyer that never signs gets so many calls in that time. */
 #define UNSIGNED_MAX 1000
@@ -287,8 +291,16 @@ int receipt_send(struct market *market, struct cell_call *call, struct cell_call
 		 const struct market_receipt *receipt)
 {
 	struct market_receipt_line line;
-	int err = line_of(call, receipt, &line) ?: market_peer_submit(to, receipt);
+	bool is_held = false;
+	int err = line_of(call, receipt, &line)
+			  ?: due_queue_is_held(&market->queue, call, "", &is_held);
 
+	if (err)
+		return err;
+	if (is_held)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the queue is held; run: cell market release");
+	err = market_peer_submit(to, receipt);
 	if (err && err != CELL_ALREADY_EXISTS)
 		return err;
 	err = row_remove(call, market->unsent,
@@ -298,25 +310,57 @@ int receipt_send(struct market *market, struct cell_call *call, struct cell_call
 	return err == CELL_ABORTED ? 0 : err;
 }
 
-int unsent_flush(struct market *market, struct cell_call *call, const struct peer *peer)
+static int unsent_list(struct market *market, struct cell_call *call, const char *key,
+		       size_t *n, const char *const **ids)
 {
 	struct cell_cursor cursor =
-		scan_like(call, market->unsent, &(struct pending){ .mesh = peer->key });
+		scan_like(call, market->unsent, &(struct pending){ .mesh = key });
 	const struct pending *pending;
 	int err = 0;
 
 	while (!err && (pending = cell_cursor_next(&cursor))) {
-		struct row row = { .mesh = peer->key, .id = pending->id };
-		struct market_receipt_line line = { 0 };
+		const char *id = cell_arena_strdup(cell_arena(call), pending->id);
 
-		err = cell_table_get(call, market->receipts, BY_ID, &row, &row)
-			      ?: row_decode(call, &row, &line);
-		if (!err)
-			err = receipt_check_own_key(call, peer, &line)
-				      ?: receipt_send(market, call, to_peer(call, peer),
-						      line.receipt);
+		err = id ? cell_append(call, *n, *ids, id)
+			 : no_memory(cell_error_slot(call), "an id");
 	}
 	return scan_end(&cursor, err);
+}
+
+static int unsent_send(struct market *market, struct cell_call *call, const struct peer *peer,
+		       const char *id)
+{
+	struct row row = { .mesh = peer->key, .id = id };
+	struct market_receipt_line line = { 0 };
+	const int err = cell_table_get(call, market->receipts, BY_ID, &row, &row)
+				?: row_decode(call, &row, &line);
+
+	if (err)
+		return err;
+	return receipt_check_own_key(call, peer, &line)
+		       ?: receipt_send(market, call, to_peer(call, peer), line.receipt);
+}
+
+/* It begins at a random receipt, so a mesh that fails is probed with each of them in time. */
+int unsent_flush(struct market *market, struct cell_call *call, const struct peer *peer)
+{
+	struct cell_error last = { 0 };
+	const char *const *ids = NULL;
+	size_t n = 0, first;
+	int err = unsent_list(market, call, peer->key, &n, &ids);
+
+	if (err || !n)
+		return err;
+	first = randombytes_uniform((uint32_t)n);
+	for (size_t i = 0; i < n; i++) {
+		err = unsent_send(market, call, peer, ids[(first + i) % n]);
+		if (err == CELL_UNAVAILABLE || err == CELL_DEADLINE_EXCEEDED ||
+		    err == CELL_CANCELLED)
+			return err;
+		if (err)
+			last = *cell_error(call);
+	}
+	return last.code ? cell_refuse(call, last.code, "%s", last.text) : 0;
 }
 
 int unsent_count(struct market *market, struct cell_call *call, const char *key,
@@ -361,7 +405,7 @@ int unsigned_add(struct market *market, struct cell_call *call, const char *key,
 {
 	struct pending pending = { .mesh = key,
 				   .id = id,
-				   .expires = cell_time_now() + UNSIGNED_US,
+				   .expires = due_clock_now() + UNSIGNED_US,
 				   .cost = cost,
 				   .has_cost = true };
 	int err = unsigned_check(market, call, key)
@@ -382,6 +426,13 @@ int unsigned_remove(struct market *market, struct cell_call *call, const char *k
 {
 	return row_remove(call, market->unsigned_sales,
 			  &(struct pending){ .mesh = key, .id = id });
+}
+
+int unsigned_mend(struct market *market, struct cell_call *call)
+{
+	struct pending row;
+
+	return expiries_mend(call, market->unsigned_sales, &row, &row.expires, UNSIGNED_US);
 }
 
 int unsigned_check(struct market *market, struct cell_call *call, const char *key)

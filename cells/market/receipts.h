@@ -30,7 +30,7 @@ int receipt_remove(struct market *market, struct cell_call *call, const char *ke
 /* Give the seller one unsent RECEIPT, through the call TO. */
 int receipt_send(struct market *market, struct cell_call *call, struct cell_call *to,
 		 const struct market_receipt *receipt);
-/* Give it all of them. */
+/* Give it all of them. One that it refuses stays, and stops no other. */
 int unsent_flush(struct market *market, struct cell_call *call, const struct peer *peer);
 int unsent_count(struct market *market, struct cell_call *call, const char *key,
 		 uint64_t *ret_n);
@@ -44,5 +44,7 @@ int unsigned_add(struct market *market, struct cell_call *call, const char *key,
 /* The work has failed. */
 int unsigned_remove(struct market *market, struct cell_call *call, const char *key,
 		    const char *id);
+/* Shorten the hours that a clock has set while it was ahead. */
+int unsigned_mend(struct market *market, struct cell_call *call);
 /* CELL_RESOURCE_EXHAUSTED if the buyer has left too many. */
 int unsigned_check(struct market *market, struct cell_call *call, const char *key);

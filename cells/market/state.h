@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
+#include <cell/internal/due_queue.h>
 #include <cell/table.h>
 #include <market_admin.cell.h>
 
@@ -20,6 +21,7 @@ struct market {
 	bool is_enabled;          /* the tasks of sweep.c run */
 	struct cell_event wake;   /* they need to look */
 	struct cell_event traded; /* this node has stored a receipt */
+	struct due_queue queue;   /* unsent receipts, and expired objects */
 	struct list searches;     /* of quotes.c */
 	bool has_searched;
 	bool are_old_debts_paid;   /* those of prune.c */
@@ -33,9 +35,10 @@ struct market {
 	const struct cell_table *space, *rentals;
 	struct cell_event rentals_changed;
 	struct cell_error rentals_error;
-	bool has_seen_space;
 };
 
+/* Serve the hold of the queue. Never waits. */
+int market_serve_queue(struct market *market);
 /* Start the tasks. From now on the cell starts with its node, so buyers can find it. */
 int market_enable(struct market *market, struct cell_call *call);
 /* The same, and open the tables. */

@@ -11,11 +11,13 @@
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/deployed_mark.h>
+#include <cell/internal/due_health.h>
 #include <cell/internal/due_worker.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/health.h>
 #include <dht.cell.h>
 #include <inttypes.h>
+#include <sys/param.h>
 
 #define PAUSE_FIRST_MS 1000
 #define PAUSE_MAX_MS   8000
@@ -75,10 +77,28 @@ static int statement_check(struct market *market, struct cell_call *call,
 			   peer->name, peer->name);
 }
 
+static int hold_check(struct market *market, struct cell_call *call, const struct peer *peer)
+{
+	static const struct due_words words = { .work = "a receipt",
+						.release = "cell market release" };
+	bool is_held = false;
+	uint64_t n = 0;
+	int err = unsent_count(market, call, peer->key, &n);
+
+	if (!err && n)
+		err = due_queue_is_held(&market->queue, call, "", &is_held);
+	return err
+		       ?: due_health_check_hold(&words, is_held, due_clock_now(),
+						cell_error_slot(call));
+}
+
 static int peer_check(struct market *market, struct cell_call *call, const struct peer *peer)
 {
-	int err = unsent_flush(market, call, peer);
+	int err = hold_check(market, call, peer);
 
+	if (err)
+		return err;
+	err = unsent_flush(market, call, peer);
 	if (err)
 		return cell_wrap(
 			cell_error_slot(call), err,
@@ -140,8 +160,11 @@ static int old_debts_check(struct market *market, struct cell_call *call)
 
 static int sweep_once(struct cell_call *call, void *market)
 {
-	int err = peers_visit(market, call, peer_check) ?: offers_check(market, call);
+	int err = market_open(market, call) ?: unsigned_mend(market, call) ?: budget_holds_mend(market, call);
 
+	if (err)
+		return err;
+	err = peers_visit(market, call, peer_check) ?: offers_check(market, call);
 	if (err)
 		return err;
 	err = searches_check(market, call) ?: rentals_check(market, call);
@@ -210,16 +233,22 @@ static void recover_task(struct cell_call *call, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct market *market = userdata;
-	uint64_t pause_ms = PAUSE_FIRST_MS;
+	uint64_t pause_ms = PAUSE_FIRST_MS, retry_ms = PAUSE_FIRST_MS;
 
 	cell_idle_begin(call);
 	while (cell_sleep_ms(call, pause_ms) == 0) {
+		struct cell_call *waiting = call;
+
+		/* A trade ends this wait. So a mesh that is away delays no other. */
 		if (peers_visit(market, call, peer_recover) < 0) {
-			pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, RECOVER_MAX_MS);
+			retry_ms = backoff_next(retry_ms, PAUSE_FIRST_MS, RECOVER_MAX_MS);
+			waiting = cell_within_ms(call, retry_ms);
 		} else {
-			(void)cell_event_wait(call, &market->traded);
-			pause_ms = COMPARE_AFTER_MS;
+			retry_ms = COMPARE_AFTER_MS;
 		}
+		pause_ms = 0;
+		if (cell_event_wait(waiting, &market->traded) == 0)
+			pause_ms = MIN(retry_ms, COMPARE_AFTER_MS);
 		cell_rewind(call, mark);
 	}
 	cell_idle_end(call);
@@ -250,10 +279,30 @@ static int tasks_start(struct market *market)
 		      ?: cell_spawn_task(market->root, watch_task, market);
 	if (!err)
 		err = cell_spawn_task(market->root, recover_task, market)
-			      ?: cell_spawn_task(market->root, rentals_expire_task, market);
+			      ?: rentals_start(market);
+	if (!err)
+		err = due_queue_watch(&market->queue);
 	if (err)
 		cell_loop_stop(market->root); /* the next instance tries again */
 	return err;
+}
+
+static int on_open(struct cell_call *call, void *market)
+{
+	return market_open(market, call);
+}
+
+int market_serve_queue(struct market *market)
+{
+	static const struct cell_own_table table = { DUE_QUEUE_TABLE("cell_market_queue") };
+
+	market->queue = (struct due_queue){ .cell = MARKET_CELL,
+					    .root = market->root,
+					    .table = &table,
+					    .wake = &market->wake,
+					    .open = on_open,
+					    .userdata = market };
+	return due_queue_serve(&market->queue);
 }
 
 int market_resume(struct market *market)
@@ -274,5 +323,5 @@ int market_open(struct market *market, struct cell_call *call)
 	    budgets_open(market, call) < 0)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 				 "the market has no tables");
-	return market_enable(market, call);
+	return due_clock_open(market->root, call) ?: market_enable(market, call);
 }

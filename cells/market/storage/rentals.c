@@ -2,11 +2,14 @@
  */
 #include "rentals.h"
 
+#include "../scan.h"
 #include "../services.h"
 #include "bucket.h"
 #include "lease.h"
 
 #include <cell/extend.h>
+#include <cell/internal/due_health.h>
+#include <cell/internal/due_worker.h>
 #include <cell/internal/memory.h>
 #include <cell/own.h>
 #include <inttypes.h>
@@ -15,11 +18,12 @@
 
 /* An object takes whole blocks of the space. */
 #define BLOCK_BYTES 4096
-#define RETRY_MS    5000
+#define RETRY_US    (5 * CELL_TIME_SECOND)
+#define GATHER_MS   100
 /* The largest object for the longest time still fits one receipt. */
 #define STORAGE_PRICE_MAX 100000000
-/* The node that took an object may be lost, so the others look this often. */
-#define LOOK_MS (UINT64_C(3600) * 1000)
+/* While there are objects, a clock that was set is noticed within this time. */
+#define LOOK_S 3600
 
 /* One row, with the id 0. */
 struct space {
@@ -74,9 +78,10 @@ static int space_get(struct market *market, struct cell_call *call, struct space
 	return cell_table_get(call, market->space, 0, ret_space, ret_space);
 }
 
+/* A clock that is ahead ends no lease early. */
 static uint64_t now_s(void)
 {
-	return (uint64_t)cell_time_seconds(cell_time_now());
+	return (uint64_t)cell_time_seconds(due_clock_earliest());
 }
 
 /* ---- objects ---- */
@@ -127,7 +132,6 @@ static int rental_put(struct change *it, struct cell_call *call, struct cell_byt
 	err = bucket_declare(call) ?: cell_atomically(call, row_add, it);
 	if (err)
 		return err;
-	cell_event_set(&it->market->rentals_changed);
 	err = bucket_put(call, it->rental.name, sealed);
 	/* The row may have gone while the object was on its way. */
 	if (!err && now_s() > it->rental.last_s)
@@ -185,66 +189,99 @@ int rentals_serve(struct market *market, struct cell_call *call,
 
 /* ---- their end ---- */
 
-/* Delete the first object if it is due. *PAUSE_MS becomes the time until the next look. */
-static int expire_one(struct market *market, struct cell_call *call, uint64_t *pause_ms)
+static int deletion_permit(struct market *market, struct cell_call *call)
 {
-	struct change change = { .market = market };
-	const struct rental *first;
-	struct cell_cursor cursor;
-	struct space space;
-	uint64_t now;
-	int err = tables_open(market, call) ?: space_get(market, call, &space);
+	static const struct due_words words = { .work = "an object",
+						.release = "cell market release" };
+	bool is_held = false;
+	const int err = due_queue_is_held(&market->queue, call, "", &is_held);
 
-	*pause_ms = UINT64_MAX;
 	if (err)
-		return err == CELL_NOT_FOUND ? 0 : err;
-	if (space.size)
-		*pause_ms = LOOK_MS;
-	cursor = cell_table_scan(call, market->rentals, &(struct cell_scan){ .limit = 1 });
-	first = cell_cursor_next(&cursor);
-	if (first) {
-		change.rental.last_s = first->last_s;
-		change.rental.name = cell_arena_strdup(cell_arena(call), first->name);
-	}
-	err = cell_cursor_end(&cursor);
-	if (err || !first)
 		return err;
-	if (!change.rental.name)
-		return no_memory(cell_error_slot(call), "a name");
-	now = now_s();
-	if (now <= change.rental.last_s) {
-		*pause_ms = MIN(LOOK_MS, (change.rental.last_s + 1 - now) * 1000);
-		return 0;
-	}
-	*pause_ms = 0;
-	return rental_remove(call, &change);
+	if (!due_clock_is_known())
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the mesh's time is not known; see `cell health gateway`");
+	return due_health_check_hold(&words, is_held, due_clock_now(), cell_error_slot(call));
 }
 
-void rentals_expire_task(struct cell_call *call, void *userdata)
+/* An object that cannot be deleted stops no other. Health has its error at once. */
+static int expired_delete(struct market *market, struct cell_call *call, cell_time *next)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
+	struct cell_cursor cursor =
+		cell_table_scan(call, market->rentals, &(struct cell_scan){ 0 });
+	const struct rental *rental;
+	int err = 0, last = 0;
+
+	while (!err && (rental = cell_cursor_next(&cursor))) {
+		struct change change = { .market = market, .rental = *rental };
+		const uint64_t now = now_s();
+
+		if (now <= rental->last_s) {
+			const uint64_t left_s = MIN(rental->last_s + 1 - now, LOOK_S);
+
+			*next = due_clock_now() + (cell_time)left_s * CELL_TIME_SECOND;
+			break;
+		}
+		err = deletion_permit(market, call);
+		if (!err && cell_call_apart(call, rental_remove, &change) < 0) {
+			market->rentals_error = *cell_error(call);
+			last = market->rentals_error.code;
+		}
+	}
+	err = scan_end(&cursor, err);
+	if (err || !last)
+		return err;
+	return cell_refuse(call, last, "%s", market->rentals_error.text);
+}
+
+/* sweep.c sets the cell's health, so this look never fails. */
+static int expire_look(struct cell_call *call, void *userdata, cell_time *next)
+{
+	struct market *market = userdata;
+	int err = due_clock_open(market->root, call) ?: tables_open(market, call);
+
+	if (!err)
+		err = expired_delete(market, call, next);
+	if (err || market->rentals_error.code)
+		cell_event_set(&market->wake);
+	market->rentals_error.code = 0;
+	if (err) {
+		(void)cell_fail(&market->rentals_error, err, "%s", cell_error(call)->text);
+		*next = due_clock_now() + RETRY_US;
+	}
+	return 0;
+}
+
+static void expire_task(struct cell_call *call, void *userdata)
+{
 	struct market *market = userdata;
 
-	cell_idle_begin(call);
-	while (!cell_call_is_cancelled(call)) {
-		uint64_t pause_ms;
-		const int err = expire_one(market, call, &pause_ms);
+	due_work(call, (struct due_worker){ .look = expire_look,
+					    .userdata = market,
+					    .wake = &market->rentals_changed,
+					    .gather_ms = GATHER_MS,
+					    .failure = "it cannot delete expired objects" });
+}
 
-		market->rentals_error.code = 0;
-		if (err) {
-			(void)cell_fail(&market->rentals_error, err, "%s",
-					cell_error(call)->text);
-			cell_event_set(&market->wake);
-			(void)cell_sleep_ms(call, RETRY_MS);
-		} else if (pause_ms == UINT64_MAX) {
-			(void)cell_event_wait(call, &market->rentals_changed);
-		} else if (pause_ms) {
-			(void)cell_event_wait(cell_within_ms(call, pause_ms),
-					      &market->rentals_changed);
-		}
-		cell_rewind(call, mark);
-	}
-	cell_idle_end(call);
+static const struct cell_table *rentals_open(struct cell_call *call, void *userdata)
+{
+	struct market *market = userdata;
+
+	return tables_open(market, call) == 0 ? market->rentals : NULL;
+}
+
+/* Each node watches, since the one that took an object may be lost. */
+static void watch_task(struct cell_call *call, void *userdata)
+{
+	struct market *market = userdata;
+
+	due_watch(call, rentals_open, market, &market->rentals_changed);
+}
+
+int rentals_start(struct market *market)
+{
+	return cell_spawn_task(market->root, expire_task, market)
+		       ?: cell_spawn_task(market->root, watch_task, market);
 }
 
 int rentals_check(const struct market *market, struct cell_call *call)
@@ -275,10 +312,6 @@ int rentals_offer(struct market *market, struct cell_call *call,
 		return err == CELL_NOT_FOUND ? 0 : err;
 	if (!space.size && !space.used)
 		return 0;
-	/* Another node may have made the offer. */
-	if (!market->has_seen_space)
-		cell_event_set(&market->rentals_changed);
-	market->has_seen_space = true;
 	err = cell_append(call, list->n_offers, list->offers, offer);
 	offer.method = STORAGE_PUT;
 	offer.price = space.price;

@@ -12,7 +12,7 @@ int rentals_serve(struct market *market, struct cell_call *call,
 		  const struct market_quote *quote, const struct market_order *order,
 		  struct market_outcome *out);
 
-/* The task that deletes each object when its time has ended. */
-void rentals_expire_task(struct cell_call *call, void *market);
-/* For the cell's health: the error of that task's last pass. */
+/* Start the tasks that delete each object when its time has ended. Never waits. */
+int rentals_start(struct market *market);
+/* For the cell's health: the error of their last pass. */
 int rentals_check(const struct market *market, struct cell_call *call);
