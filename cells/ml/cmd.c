@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
+#include <cell/internal/hold_command.h>
 #include <cell/internal/show.h>
 #include <cell/time.h>
 #include <stdlib.h>
@@ -92,7 +93,8 @@ static const struct opts_command table = {
 		},
 	.commands = (const struct opts_command *const[]){ &list_verb, &show_verb, &train_verb,
 							  &promote_verb, &undo_verb,
-							  &forget_verb, &runtime_verb, NULL },
+							  &forget_verb, &runtime_verb,
+							  &hold_verb, &release_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -304,6 +306,8 @@ static int run(struct command *command, const struct options *options)
 	const struct opts_command *verb = command->opts.command;
 	const struct ml_choice choice = { .name = command_arg(command, 0) };
 
+	if (verb == &hold_verb || verb == &release_verb)
+		return hold_command_run(command, "ml", "", verb == &hold_verb);
 	if (verb == &show_verb)
 		return show(command, &choice);
 	if (verb == &train_verb)
@@ -327,6 +331,7 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
-	command_audit(&command, "ml.train ml.promote ml.undo ml.forget", argv);
+	command_audit(&command, "ml.train ml.promote ml.undo ml.forget ml.hold ml.release",
+		      argv);
 	return command_end(&command, run(&command, &options));
 }

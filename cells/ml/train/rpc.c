@@ -195,6 +195,18 @@ static int training_of_program(struct cell_call *call, const struct ml_choice *i
 	return declare_started(call, name, &declaration, NULL) ?: store_get(call, name, ret);
 }
 
+/* The caller would wait until the release. */
+static int hold_check(const struct trainer *trainer, struct cell_call *call)
+{
+	bool is_held = false;
+	const int err = due_queue_is_held(&trainer->queue, call, "", &is_held);
+
+	if (err || !is_held)
+		return err;
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "the queue is held; first run: cell ml release");
+}
+
 static int train(struct cell_call *call, void *self, const struct ml_choice *in,
 		 struct ml_progress_sink *sink)
 {
@@ -203,6 +215,8 @@ static int train(struct cell_call *call, void *self, const struct ml_choice *in,
 	int err = in->n_declaration ? training_of_program(call, in, &training)
 				    : training_find(call, in->name, &training);
 
+	if (!err)
+		err = hold_check(self, call);
 	if (err)
 		return err;
 	err = source_open(&source, call, training.declaration)

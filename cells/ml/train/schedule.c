@@ -17,6 +17,9 @@
 #define WAIT_FIRST_MS 500
 #define WAIT_MAX_MS   60000
 
+/* A task of a held queue asks again at each multiple of this time. */
+#define HELD_US (10 * CELL_TIME_SECOND)
+
 static int job_register(struct cell_call *call)
 {
 	const struct ops_schema_report report = {
@@ -64,6 +67,19 @@ int schedule_next(struct trainer *trainer, struct cell_call *call,
 		       ?: task_start(call, &task, training_due_us(training, due_clock_now()));
 }
 
+int schedule_now(struct cell_call *call, const char *name)
+{
+	return task_start(call, &(struct ml_task){ .name = name }, 0);
+}
+
+static int release_await(struct trainer *trainer, struct cell_call *call, const char *name)
+{
+	const int64_t next_us = (due_clock_now() / HELD_US + 1) * HELD_US;
+
+	return health_activate(trainer, call)
+		       ?: task_start(call, &(struct ml_task){ .name = name }, next_us);
+}
+
 static int table_await(struct cell_call *call, const struct ml_task *task)
 {
 	const struct ml_task next = { .name = task->name, .waits = task->waits + 1 };
@@ -77,11 +93,19 @@ static int task_run(struct trainer *trainer, struct cell_call *call,
 {
 	cell_cleanup(source_close) struct source source = { 0 };
 	struct ml_training training;
+	bool is_held = false;
 	int err =
 		due_clock_open(trainer->root, call) ?: store_get(call, task->name, &training);
 
 	if (err || training.is_withdrawn)
 		return err;
+	err = due_queue_is_held(&trainer->queue, call, "", &is_held);
+	if (err)
+		return err;
+	if (is_held && training_due_us(&training, due_clock_now()) <= due_clock_now())
+		return release_await(trainer, call, task->name);
+	if (is_held)
+		return schedule_next(trainer, call, &training);
 	err = source_open(&source, call, training.declaration);
 	if (err && task->waits < WAITS_MAX)
 		return table_await(call, task);
@@ -107,6 +131,22 @@ static int fit(struct cell_call *call, void *self, const struct ml_task *in)
 	return 0;
 }
 
+/* The tasks are in the cell jobs, so a node has nothing to start. */
+static int on_open(struct cell_call *, void *)
+{
+	return 0;
+}
+
+static int queue_serve(struct trainer *trainer)
+{
+	static const struct cell_own_table table = { DUE_QUEUE_TABLE("cell_ml_queue") };
+
+	trainer->queue = (struct due_queue){
+		.cell = "ml", .root = trainer->root, .table = &table, .open = on_open
+	};
+	return due_queue_serve(&trainer->queue);
+}
+
 /* libcell gets a schema without the mark. Otherwise each build would start the cell jobs. */
 int schedule_serve(struct trainer *trainer, struct cell_call *call)
 {
@@ -120,5 +160,5 @@ int schedule_serve(struct trainer *trainer, struct cell_call *call)
 	service.methods = &method;
 	service.schema = ml_service.schema;
 	service.schema_len = ml_service.schema_len;
-	return cell_serve(call, &service, &handlers, trainer);
+	return cell_serve(call, &service, &handlers, trainer) ?: queue_serve(trainer);
 }

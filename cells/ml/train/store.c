@@ -29,7 +29,7 @@ static const struct cell_blob_bucket bucket = { .name = "models", .of = "ml" };
 
 /* ---- trainings ---- */
 
-static int table_find(struct cell_call *call, const struct cell_table **ret_table)
+int store_find_table(struct cell_call *call, const struct cell_table **ret_table)
 {
 	return cell_own_table_of(call, &trainings, "celldb", "ml", ret_table);
 }
@@ -63,7 +63,7 @@ int store_get(struct cell_call *call, const char *name, struct ml_training *ret_
 	const struct cell_table *table;
 	struct row row = { .name = name };
 
-	return table_find(call, &table) ?: cell_table_get(call, table, 0, &row, &row)
+	return store_find_table(call, &table) ?: cell_table_get(call, table, 0, &row, &row)
 		       ?: row_parse(call, &row, ret_training);
 }
 
@@ -74,7 +74,7 @@ int store_list(struct cell_call *call, const struct ml_training **ret_all, size_
 	struct cell_cursor cursor;
 	const struct row *row;
 	size_t n = 0;
-	int ended, err = table_find(call, &table);
+	int ended, err = store_find_table(call, &table);
 
 	if (err)
 		return err;
@@ -125,7 +125,7 @@ int store_change(struct cell_call *call, const char *name, store_change_fn *chan
 {
 	struct changing it = { .name = name, .change = change, .userdata = userdata };
 	const int err =
-		table_find(call, &it.table) ?: cell_atomically(call, change_apply, &it);
+		store_find_table(call, &it.table) ?: cell_atomically(call, change_apply, &it);
 
 	if (!err && ret_training)
 		*ret_training = it.training;
@@ -160,7 +160,7 @@ static int row_delete(struct cell_call *call, void *row)
 {
 	const struct cell_table *table;
 
-	return table_find(call, &table) ?: cell_table_delete(call, table, row);
+	return store_find_table(call, &table) ?: cell_table_delete(call, table, row);
 }
 
 /* The row goes last, so a second try finds the blobs that are left. */

@@ -6,6 +6,11 @@
 
 #include "training.h"
 
+#include <cell/table.h>
+
+/* For a watch. Never waits. */
+int store_find_table(struct cell_call *call, const struct cell_table **ret_table);
+
 /* CELL_NOT_FOUND if there is none. Reads create no table. */
 int store_get(struct cell_call *call, const char *name, struct ml_training *ret_training);
 int store_list(struct cell_call *call, const struct ml_training **ret_all, size_t *ret_n);

@@ -3,6 +3,7 @@
 
 #include "store.h"
 
+#include <cell/internal/due_queue.h>
 #include <cell/internal/due_worker.h>
 #include <cell/internal/condition.h>
 
@@ -13,8 +14,11 @@ struct trainer {
 	char node[64];
 	struct task_lock running; /* one run at a time, for its memory */
 	struct list served;       /* of serve.c */
-	bool is_active; /* this node has had a training, so the cell starts with it */
+	bool is_active;         /* this node has had a training, so the cell starts with it */
+	struct due_queue queue; /* a held task asks again, so nothing watches it */
 	struct cell_event health_changed;
+	cell_time ordered_since;   /* a run is ordered, and has not begun; or 0 */
+	cell_time scheduled_until; /* runs that were due by then have a task here */
 	struct cell_error trouble; /* for the cell's health */
 };
 
@@ -40,6 +44,9 @@ int schedule_serve(struct trainer *trainer, struct cell_call *call);
 int schedule_next(struct trainer *trainer, struct cell_call *call,
 		  const struct ml_training *training);
 
+/* Have this node look at the training NAME now. Waits. */
+int schedule_now(struct cell_call *call, const char *name);
+
 /* --- run.c --- */
 
 /* Train NAME, if that is due and no other node does. A failed run is stored, and gives 0. */
@@ -62,7 +69,7 @@ void served_free_all(struct trainer *trainer);
 
 /* --- health.c --- */
 
-/* Report failed runs from now on, also after a restart. */
+/* Report failed and late runs from now on, also after a restart. */
 int health_activate(struct trainer *trainer, struct cell_call *call);
 /* At the start: go on if an earlier process has done so. */
 int health_resume(struct trainer *trainer, struct cell_call *call);

@@ -150,3 +150,18 @@ teardown() {
 	run ! cell call other ask '{}'
 	[[ $output == *PERMISSION_DENIED*'belong to churn'* ]]
 }
+
+@test "a held queue begins no run, also after a restart, until it is released" {
+	churn_start 's/rounds = 20/&, every = "1s"/'
+	cell ml hold
+	until_so 60 health_says 'cell ml release'
+	fill
+	run ! cell ml train customer
+	[[ $output == *'cell ml release'* ]]
+	node_kill ml
+	until_so 60 health_says 'cell ml release'
+	[ "$(shown '.versions | length')" = 0 ]
+	cell ml release
+	until_so 60 prints stays verdict
+	until_so 60 cell health ml
+}
