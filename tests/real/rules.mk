@@ -218,7 +218,8 @@ check-payment: everything $(TEST_TOOLS)
 # ROWS makes it smaller.
 check-train: everything $(TEST_TOOLS) $(O)/tests/unit/ml/fit_test
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/train.bats
+	@O=$(O) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/train.bats \
+		tests/real/train_due.bats
 
 check-payment-short:
 	@CHECKOUTS=120 $(MAKE) --no-print-directory check-payment

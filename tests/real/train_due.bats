@@ -1,10 +1,9 @@
 #!/usr/bin/env bats
-# The suite of due work, on ml. An item is a further run on the table tID. It stores its model in blob.
+# The suite of due work, on ml: `make check-train`. It takes five minutes.
+# An item is a further run on the table tID. It stores its model in blob.
 # shellcheck disable=SC2034,SC2086,SC2154 # the helpers read and set them
 
 load "$CELL_TOP/tests/lib/due"
-
-export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
 
 due_cell=ml
 due_patience=200 # a lost run is repeated a minute after its lease
@@ -18,7 +17,7 @@ due_set_up() {
 	printf '%s\n' '#include <cell/cell.h>' '[[cell::service("tables")]];' \
 		'struct [[cell::message]] rows { bool are_equal; };' >tables.c
 	for id in "${ids[@]}"; do
-		sed "s/TABLE/t$id/g" "$BATS_TEST_DIRNAME/due_table.c.in" >>tables.c
+		sed "s/TABLE/t$id/g" "$BATS_TEST_DIRNAME/train_due_table.c.in" >>tables.c
 	done
 	cellc --start $flags -o tables tables.c $main $libs
 	printf '%s\n' '[cell]' 'exec = tables' 'ready-timeout = 10m' '[uses]' 'celldb = app macro' 'ml = app macro' >tables.cell
