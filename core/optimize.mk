@@ -18,6 +18,8 @@ SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks s
 	roster/exchange roster/record roster/servers roster/token roster/vote)
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
+# These serve the owner, or wait for other servers.
+SMALL_SOURCES += core/shared/libcelldue/queue.c $(patsubst %,cells/market/%.c,admin expiry prune settle sweep sync)
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
@@ -29,8 +31,8 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 	driver/provi* driver/sweep driver/times))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
-SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb database deploy gateway \
-	gateway_alarms mesh postgres secret)
+SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb database deploy due \
+	gateway gateway_alarms mesh postgres secret)
 # Its requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o
 # The program in another language takes far longer than these.
