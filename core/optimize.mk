@@ -24,6 +24,8 @@ SMALL_SOURCES += $(patsubst %,cells/jobs/%.c,aliases clock compat declared erase
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,outbox driver/driver driver/entries)
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
+# These serve the owner, or wait for other servers.
+SMALL_SOURCES += core/shared/libcelldue/queue.c $(patsubst %,cells/market/%.c,admin expiry prune settle sweep sync)
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
@@ -35,7 +37,7 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 	driver/provi* driver/sweep driver/times))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
-SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb config database deploy gateway \
+SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb config database deploy due gateway \
 	gateway_alarms locator majority mesh postgres record registry secret telemetry vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
 # Its requests wait far longer for the network.
