@@ -6,8 +6,12 @@
 #include <cell/internal/state.h>
 #include <sodium.h>
 
-static void on_health_ask(struct cell_call *, void *all)
+static void on_health_ask(struct cell_call *, void *userdata)
 {
+	struct chains *all = userdata;
+
+	if (!all->is_started)
+		due_queue_join_if_shared(&all->queue);
 	workers_report_health(all);
 }
 

@@ -2,7 +2,16 @@
 #include "macros.h"
 #include "state.h"
 
+#include <cell/internal/health.h>
 #include <cell/internal/state.h>
+
+static void on_health_ask(struct cell_call *, void *userdata)
+{
+	struct payments *all = userdata;
+
+	if (!all->is_started)
+		due_queue_join_if_shared(&all->queue);
+}
 
 static int start(struct payments *all, struct cell_call *call)
 {
@@ -11,6 +20,7 @@ static int start(struct payments *all, struct cell_call *call)
 	if (!cell_state_folder())
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "it has no state folder; start it with: cell run payment");
+	health_on_ask(call, on_health_ask, all);
 	err = cell_serve(call, &payment_api_service, &payments_api, all)
 		      ?: cell_serve(call, &payment_admin_service, &payments_admin, all);
 	if (err)

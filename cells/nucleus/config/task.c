@@ -68,6 +68,14 @@ static int file_apply(struct nucleus *nucleus, struct cell_call *call,
 	return copy_put(nucleus, call, &now);
 }
 
+/* A cell that gets hosts must be ready to take over from a lost server. */
+static bool has_work(const struct config_setting *setting)
+{
+	if (!setting->serial)
+		return false;
+	return setting_is_kind(setting->cell, "task") || *setting_in_force(setting);
+}
+
 static int cells_apply(struct nucleus *nucleus, struct cell_call *call)
 {
 	struct config_copy copy;
@@ -79,7 +87,7 @@ static int cells_apply(struct nucleus *nucleus, struct cell_call *call)
 
 		if (setting_is_kind(it->cell, "file"))
 			r = file_apply(nucleus, call, it);
-		else if (setting_is_kind(it->cell, "task") && it->serial)
+		else if (has_work(it))
 			r = config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS), it->cell);
 		if (r < 0)
 			err = r;

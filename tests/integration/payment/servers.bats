@@ -88,6 +88,22 @@ refunds() {
 	[ "$(grep -c refunds "$server/posts") $(payment_of a .refunded)" = '2 2' ]
 }
 
+@test "servers that have never used payment send the refund of a lost one" {
+	local server=$PWD
+	python3 -B "$BATS_TEST_DIRNAME/stripe_stub.py" 2>log 3>&- &
+	server_pid=$!
+	servers_new 1 2 3
+	until_so 60 test -s "$server/port"
+	cell -q secret set stripe-key --cell payment <<<sk_test_123
+	until_so 60 cell payment stripe stripe-key "http://127.0.0.1:$(<"$server/port")" --cell till --no-search
+	until_so 60 charges a
+	echo down >"$server/mode"
+	until_so 60 refunds first WHEN_LATER
+	mesh_kill 1
+	echo works >"$server/mode"
+	until_so 90 test -s "$server/refunded"
+}
+
 @test "one command holds all servers, unless one would ignore it" {
 	servers_new 1 2
 	# The manifest of an older release admits no other server.

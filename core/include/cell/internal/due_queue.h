@@ -4,9 +4,10 @@
  *
  *	static const struct cell_own_table holds = { DUE_QUEUE_TABLE("cell_payment_queue") };
  *
- *	all->queue = (struct due_queue){ .cell = "payment", .root = call, .table = &holds,
- *					 .open = on_open, .userdata = all, .wake = &all->wake
- *}; err = due_queue_serve(&all->queue);
+ *	all->queue = (struct due_queue){ .cell = "payment", .root = call,
+ *					 .table = &holds, .wake = &all->wake,
+ *					 .open = on_open, .userdata = all };
+ *	err = due_queue_serve(&all->queue);
  *
  * The cell's own tables must be raft tables. Its manifest needs `CELL = app` under [uses],
  * and CELL of any node under [serves]. A function with a call may wait.
@@ -46,9 +47,10 @@ struct due_queue {
 	/* For a cell that has released other methods than those of due.proto; else NULL. */
 	int (*ask_hold)(struct cell_call *peer);
 	int (*ask_join)(struct cell_call *peer);
-	/* Private: the last invitation. */
+	/* Private. */
 	uint64_t invited_at_ns;
 	size_t n_invited;
+	bool is_joining;
 };
 
 /* These two never wait. QUEUE must outlive its root. */
@@ -77,3 +79,9 @@ int due_queue_check_peer(const struct due_queue *queue, struct cell_call *call);
 int due_queue_invite(const struct due_queue *queue, struct cell_call *call);
 /* The same in a task, unless it was done lately. Call it at each look. */
 int due_queue_invite_soon(struct due_queue *queue, struct cell_call *call);
+
+/*
+ * For a cell with `[settings] kind = hosts`: open the queue in a task, if the servers share
+ * those hosts. The nucleus asks for the cell's health when they arrive. Never waits.
+ */
+void due_queue_join_if_shared(struct due_queue *queue);
