@@ -368,7 +368,7 @@ static void backup_check(struct checks *checks, bool is_server)
 {
 	const char *remedy =
 		is_server
-			? "run `cell backup --mesh --every 1d backups`, and keep copies elsewhere"
+			? "run `cell backup --mesh --every 1d backups`, and keep copies elsewhere; if a server has a schedule already, run `cell backup --mesh FILE` instead"
 			: "run `cell backup --force node.tar` daily, and keep a copy elsewhere";
 	const char *path = checks_text(checks, "%s/" BACKUP_FILE, cell_state_folder() ?: "");
 	long long saved_s = 0, hours;

@@ -81,48 +81,6 @@ static int folder_prepare(struct command *command, const char *path,
 	return target_check_place(command, out, node.statedir);
 }
 
-int schedule_set(struct command *command, const struct backup_options *options,
-		 const char *path)
-{
-	const char *words[WORDS_MAX];
-	struct backup_schedule schedule = { .words = words };
-	char folder[PATH_MAX];
-	int r = options->mesh ? servers_check(command) : 0;
-
-	if (r == 0 && remote_is_url(path)) {
-		r = remote_open(&(struct remote){ 0 }, command, options, path);
-	} else if (r == 0 && path) {
-		r = folder_prepare(command, path, folder);
-		path = folder;
-	}
-	if (r < 0)
-		return r;
-	if (options->every_ns) {
-		schedule.every_ms = options->every_ns / 1000000 ?: 1;
-		schedule.n_words = words_make(command, options, path, words);
-	}
-	r = backup_set_schedule(command_call(command), &schedule);
-	if (r < 0)
-		return r;
-	if (path == folder)
-		volatile_warn(command, folder);
-	if (options->pipe && !options->read_back)
-		backup_warn(command, NOT_VERIFIED);
-	if (command->is_json)
-		return schedule_show(command);
-	if (options->every_ns && path == folder)
-		command_note(command, "the files go to %s; that should be on another machine",
-			     folder);
-	if (options->every_ns)
-		command_note(
-			command,
-			"the first backup begins now; `cell backup --schedule` shows the "
-			"last one, and `cell health` fails if that has failed");
-	else
-		command_note(command, "this node makes no more backups by itself");
-	return 0;
-}
-
 static const char *line_of(struct command *command, const struct backup_schedule *schedule)
 {
 	struct cell_arena *arena = cell_arena(command_call(command));
@@ -150,6 +108,64 @@ static const char *period_of(struct command *command, uint64_t ms)
 	while (ms % units[i].ms)
 		i++;
 	return command_text(command, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
+}
+
+/* A node has one schedule, and its owner may have forgotten the OLD one. */
+static void replaced_warn(struct command *command, const struct backup_schedule *old,
+			  const struct backup_schedule *schedule)
+{
+	const char *line = line_of(command, old);
+
+	if (old->every_ms && schedule->every_ms &&
+	    strcmp(line, line_of(command, schedule)) != 0)
+		backup_warn(
+			command,
+			"this replaces the node's schedule; to get that back, run: %s --every=%s",
+			line, period_of(command, old->every_ms));
+}
+
+int schedule_set(struct command *command, const struct backup_options *options,
+		 const char *path)
+{
+	const char *words[WORDS_MAX];
+	struct backup_schedule schedule = { .words = words }, old;
+	char folder[PATH_MAX];
+	int r = options->mesh ? servers_check(command) : 0;
+
+	if (r == 0 && remote_is_url(path)) {
+		r = remote_open(&(struct remote){ 0 }, command, options, path);
+	} else if (r == 0 && path) {
+		r = folder_prepare(command, path, folder);
+		path = folder;
+	}
+	if (r < 0)
+		return r;
+	if (options->every_ns) {
+		schedule.every_ms = options->every_ns / 1000000 ?: 1;
+		schedule.n_words = words_make(command, options, path, words);
+	}
+	r = backup_get_schedule(command_call(command), &old)
+		    ?: backup_set_schedule(command_call(command), &schedule);
+	if (r < 0)
+		return r;
+	replaced_warn(command, &old, &schedule);
+	if (path == folder)
+		volatile_warn(command, folder);
+	if (options->pipe && !options->read_back)
+		backup_warn(command, NOT_VERIFIED);
+	if (command->is_json)
+		return schedule_show(command);
+	if (options->every_ns && path == folder)
+		command_note(command, "the files go to %s; that should be on another machine",
+			     folder);
+	if (options->every_ns)
+		command_note(
+			command,
+			"the first backup begins now; `cell backup --schedule` shows the "
+			"last one, and `cell health` fails if that has failed");
+	else
+		command_note(command, "this node makes no more backups by itself");
+	return 0;
 }
 
 static bool has_option(const struct backup_schedule *schedule, const char *start)

@@ -88,6 +88,16 @@ save() { mesh_on "$1" cell -q backup --pipe "cat >'$PWD/$2'" --read-back "cat '$
 	is backup failed "hours old"
 }
 
+@test "a new schedule names the one that it replaces" {
+	mesh_up 1
+	run -0 cell -q backup --every 6h --keep 30 "$PWD/first"
+	[[ $output != *replaces* ]]
+	run -0 cell -q backup --every 1d "$PWD/second"
+	[[ $output == *"replaces the node's schedule"* ]]
+	sh -c "$(sed -n 's/.*to get that back, run: //p' <<<"$output")"
+	[[ $(cell backup --schedule) == "every 6h: "*--keep=30*/first* ]]
+}
+
 @test "a scheduled backup that has vanished is no backup" {
 	mesh_start 2 "observers = *"
 	until_so 40 mesh_on 1 cell health nucleus
