@@ -25,7 +25,9 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,outbox driver/driver 
 # No request waits for these, and -Os makes them smaller than -Og.
 SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/*.c))
 # These serve the owner, or wait for other servers.
-SMALL_SOURCES += core/shared/libcelldue/queue.c $(patsubst %,cells/market/%.c,admin expiry prune settle sweep sync)
+SMALL_SOURCES += $(wildcard core/shared/libcelldue/*.c) $(patsubst %,cells/market/%.c,admin expiry prune settle sweep sync)
+# Each request waits far longer for a commit, and for Stripe.
+SMALL_SOURCES += $(filter-out cells/payment/cmd%,$(wildcard cells/payment/*.c))
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
@@ -38,7 +40,7 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb config database deploy due gateway \
-	gateway_alarms locator majority mesh postgres record registry secret telemetry vivaldi witness \
+	gateway_alarms locator majority mesh payment payment_admin postgres record registry secret telemetry vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
 # Its requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o
@@ -54,7 +56,7 @@ QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
 QUICK_PROTOS := %_admin %_marks ops auth bft clocks codegen consensus \
-	figures http issue logs macro mail ml move oidc payment \
+	figures http issue logs macro mail ml move oidc \
 	security security_keys shard signup split sqlite upkeep
 QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
 	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))
