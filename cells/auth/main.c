@@ -35,8 +35,21 @@ static void text_make_utf8(char *text)
 	}
 }
 
-/* On a server, the file that the servers share may take the place of OWN. */
-static int shared_conf_take(struct conf *conf, struct cell_call *call, char *own)
+/* The owner's next edit must begin from TEXT. A link stays, and so does a full disk's file. */
+static bool conf_replace(const char *path, const char *old, const char *text)
+{
+	struct cell_error ignored;
+	char target[1];
+
+	if (readlink(path, target, sizeof target) >= 0)
+		return false;
+	if (*old && file_replace(cell_state_folder(), CONF_FILE ".old", old, &ignored) < 0)
+		return false;
+	return file_replace(cell_state_folder(), CONF_FILE, text, &ignored) == 0;
+}
+
+/* On a server, the file that the servers share may take the place of OWN, at PATH. */
+static int shared_conf_take(struct conf *conf, struct cell_call *call, const char *path, char *own)
 {
 	struct config_setting setting;
 	int err;
@@ -44,6 +57,10 @@ static int shared_conf_take(struct conf *conf, struct cell_call *call, char *own
 	text_make_utf8(own);
 	err = mesh_setting_get(call, "auth", own, &setting);
 	if (err || strcmp(setting.used, own) == 0)
+		return err;
+	if (conf_replace(path, own, setting.used))
+		err = mesh_setting_get(call, "auth", setting.used, &setting);
+	if (err)
 		return err;
 	return conf_parse(conf, cell_arena(call), "the shared " CONF_FILE, setting.used,
 			  strlen(setting.used), cell_error_slot(call));
@@ -67,7 +84,7 @@ static int conf_load(struct conf *conf, struct cell_call *call)
 				   path ?: CONF_FILE, strerror((int)-len));
 	text[len] = '\0';
 	return conf_parse(conf, arena, path, text, (size_t)len, cell_error_slot(call))
-		       ?: shared_conf_take(conf, call, text);
+		       ?: shared_conf_take(conf, call, path, text);
 }
 
 static void on_health(struct cell_call *call, void *userdata)

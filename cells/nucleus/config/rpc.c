@@ -136,6 +136,21 @@ static int own_refresh(struct nucleus *nucleus, struct cell_call *call, const ch
 	return config_stop_cell(call, cell) ?: config_wake_cell(call, cell);
 }
 
+/* An edit of an older file would undo later changes, such as a revoked role. */
+static int base_check(struct nucleus *nucleus, struct cell_call *call, const char *cell)
+{
+	struct config_setting setting;
+	const int err =
+		sync_run(nucleus, call, &(bool){ false }) ?: copy_get(call, cell, &setting);
+
+	if (err || !setting.agreed_serial || setting.agreed_serial == setting.serial)
+		return err;
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"this node's file lacks a later change of the mesh; run `cell nucleus follow %s`, and edit it again",
+		cell);
+}
+
 static int share(struct nucleus *nucleus, struct cell_call *call,
 		 const struct config_order *in)
 {
@@ -154,6 +169,8 @@ static int share(struct nucleus *nucleus, struct cell_call *call,
 	if (!only_replaces && !*setting.own && !setting.is_edited)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "this node has no setting of its own for %s", in->cell);
+	if (setting_is_kind(in->cell, "file") && base_check(nucleus, call, in->cell) < 0)
+		return cell_error(call)->code;
 	return sync_write(nucleus, call,
 			  (struct config_setting){ .cell = in->cell, .value = setting.own },
 			  false);

@@ -40,13 +40,18 @@ const char *setting_in_force(const struct config_setting *setting)
 /* A file that has once agreed with the mesh follows it, until its next edit. */
 static void edit_settle(struct config_setting *setting)
 {
-	if (strcmp(setting->own, mesh_value(setting)) == 0)
-		setting->is_edited = false;
+	if (strcmp(setting->own, mesh_value(setting)) != 0)
+		return;
+	setting->is_edited = false;
+	setting->agreed_serial = setting->serial;
 }
 
 void setting_note_own(struct config_setting *setting, const char *own)
 {
-	if (strcmp(setting->own, own) != 0)
+	/* The cell itself writes the value that it was given into its file. */
+	const bool is_copy = *own && strcmp(setting->used, own) == 0;
+
+	if (strcmp(setting->own, own) != 0 && !is_copy)
 		setting->is_edited = true;
 	setting->own = own;
 	edit_settle(setting);

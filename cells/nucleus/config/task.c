@@ -29,7 +29,7 @@ void config_ask_cell(struct cell_call *call, const char *cell)
 
 	if (core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page) == 0 &&
 	    page.n_cells && page.cells->has_state &&
-	    page.cells->state == CORE_INSTANCE_STATE_GONE)
+	    page.cells->state != CORE_INSTANCE_STATE_READY)
 		(void)config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS), cell);
 }
 
@@ -65,7 +65,11 @@ static int file_apply(struct nucleus *nucleus, struct cell_call *call,
 	if (err || strcmp(now.used, before->used) != 0)
 		return err;
 	now.used = setting_in_force(before);
-	return copy_put(nucleus, call, &now);
+	err = copy_put(nucleus, call, &now);
+	/* It then writes the new value into its file, where the owner's next edit begins. */
+	if (!err)
+		config_ask_cell(call, before->cell);
+	return err;
 }
 
 /* A cell that gets hosts must be ready to take over from a lost server. */
