@@ -162,6 +162,24 @@ static int peers_tell(struct cell_call *call, struct peers peers, const struct d
 		missed, hold->is_held ? "hold" : "release", hold->part);
 }
 
+int hold_inherit(struct cell_call *call, struct job *job)
+{
+	const struct due_hold question = { .part = job->name };
+	struct core_servers servers;
+	const int err = core_get_servers(call, &servers);
+
+	if (err)
+		return err == CELL_UNIMPLEMENTED ? 0 : err;
+	for (size_t i = 0; i < servers.n_nodes; i++) {
+		struct peer peer = { .node = servers.nodes[i] };
+
+		if (strcmp(peer.node, job->queue->all->node) != 0 &&
+		    peer_ask(call, &peer, &question) == 0 && peer.is_held)
+			return hold_write(call, job, true);
+	}
+	return 0;
+}
+
 /* ---- the service ---- */
 
 static bool is_peer(struct cell_call *call)

@@ -322,6 +322,8 @@ int runs_check_clock(struct cell_call *call, struct job *job);
 
 /* Set JOB's `is_held` from its table. Only for its dispatch. */
 int hold_read(struct cell_call *call, struct job *job);
+/* JOB is new on this node. Hold it if another server does. */
+int hold_inherit(struct cell_call *call, struct job *job);
 int holds_serve(struct cell_call *call, struct jobs *all);
 
 /* ---- expire.c ---- */

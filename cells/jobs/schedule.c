@@ -113,8 +113,10 @@ int schedule_dispatch(struct cell_call *call, struct job *job,
 	job->has_alarm = !err;
 	if (err || alarm.due > now)
 		job->skew.code = 0;
+	if (err == CELL_NOT_FOUND && !policy_is_schedule(policy))
+		return 0;
 	if (err == CELL_NOT_FOUND)
-		return policy_is_schedule(policy) ? alarm_reset(call, job, policy, now) : 0;
+		return hold_inherit(call, job) ?: alarm_reset(call, job, policy, now);
 	if (err)
 		return err;
 	if (!policy_is_schedule(policy))

@@ -73,3 +73,15 @@ ticks() { counted tick '.waiting + .running + .done'; }
 	[[ $output == *"${name[3]} has its own runs"* ]]
 	for node in 1 2; do until_so 60 mesh_on $node is_healthy; done
 }
+
+@test "a server that joins later keeps the hold of a schedule" {
+	servers_start 2
+	for node in 1 2; do dir=${home[node]} mesh_on $node shop_run raft; done
+	until_so 60 cell jobs hold shop/tick
+	mesh_up 3
+	servers_join 3
+	until_so 60 servers_vote 3 3
+	dir=${home[3]} mesh_on 3 shop_run raft
+	until_so 30 mesh_on 3 health_says 'shop/tick waits because the queue is held'
+	[ "$(mesh_on 3 ticks)" = 0 ]
+}
