@@ -38,7 +38,8 @@ static void trouble_tell(const struct payment_record *record, struct cell_error 
 	else if (record->is_unclaimed)
 		(void)cell_fail(
 			text, CELL_UNAVAILABLE,
-			"a payment was made after its caller had left; run `cell payment "
+			"a payment was made after its caller had left; if no task will ask for it "
+			"again (see `cell jobs`), run `cell payment "
 			"refund %s`, or `cell payment dismiss %s`",
 			record->id, record->id);
 	else
