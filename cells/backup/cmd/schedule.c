@@ -4,6 +4,7 @@
 #include "remote.h"
 
 #include "backup.cell.h"
+#include "config.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -124,6 +125,28 @@ static void replaced_warn(struct command *command, const struct backup_schedule 
 			line, period_of(command, old->every_ms));
 }
 
+/* The servers share only one schedule. The value of its setting names the one that runs it.
+ */
+static void unshared_warn(struct command *command)
+{
+	struct cell_call *call = command_call(command);
+	struct core_node_status node;
+	struct config_copy copy;
+
+	if (core_status(call, &node) < 0 || config_list(call, &copy) < 0)
+		return;
+	for (size_t i = 0; i < copy.n_settings; i++) {
+		const struct config_setting *it = &copy.settings[i];
+
+		if (strcmp(it->cell, "backup") == 0 && *it->value &&
+		    strcmp(it->value, node.node) != 0)
+			backup_warn(
+				command,
+				"%s has the mesh's schedule, so no server takes this one over; to move it here, run `cell backup --every 0` there",
+				it->value);
+	}
+}
+
 int schedule_set(struct command *command, const struct backup_options *options,
 		 const char *path)
 {
@@ -149,6 +172,8 @@ int schedule_set(struct command *command, const struct backup_options *options,
 	if (r < 0)
 		return r;
 	replaced_warn(command, &old, &schedule);
+	if (options->mesh && options->every_ns)
+		unshared_warn(command);
 	if (path == folder)
 		volatile_warn(command, folder);
 	if (options->pipe && !options->read_back)

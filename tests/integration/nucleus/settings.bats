@@ -49,7 +49,6 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	until_so 60 denies 1 admin
 	check_says passing
 
-	# The old files of 1 and 2 give nothing now.
 	roles_write 3 reader
 	mesh_on 3 cell nucleus share auth
 	until_so 60 gives 2 reader
@@ -57,9 +56,47 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	until_so 60 denies 1 editor
 
 	mesh_on 2 cell nucleus refuse auth
+	roles_write 2 editor
+	mesh_on 2 cell -q retire auth
 	until_so 60 denies 2 reader
 	gives 2 editor
 	check_says 'the own setting of auth'
+}
+
+@test "an edit of an older file brings no revoked role back" {
+	local older
+	conf_of() { echo "${home[$1]}/state/auth/auth.conf"; }
+	lacks_admin() { ! grep -q admin "$(conf_of "$1")"; }
+	servers_new 1 2 3
+	for i in 1 2 3; do
+		roles_write $i 'editor admin'
+	done
+	clubs_run 1 2 3
+	gives 1 admin
+	until_so 60 prints shared state_of 3 auth
+	mesh_down 3
+	servers_at 1
+	roles_write 2 editor
+	until_so 60 mesh_on 2 cell nucleus share auth
+	# A server that runs has the change in its file.
+	until_so 30 lacks_admin 1
+	grep -q admin "$(conf_of 1).old"
+
+	older=$(conf_of 3)
+	echo '# edited while it was down' >>"$older"
+	mesh_again 3
+	until_so 60 mesh_on 3 club_run
+	until_so 60 servers_vote 3 3
+	until_so 60 prints local state_of 3 auth
+	run ! mesh_on 3 cell nucleus share auth
+	[[ $output == *'cell nucleus follow auth'* ]]
+	denies 1 admin
+	mesh_on 3 cell nucleus follow auth
+	until_so 30 lacks_admin 3
+	echo '# edited again' >>"$older"
+	until_so 30 mesh_on 3 cell nucleus share auth
+	until_so 30 grep -q 'edited again' "$(conf_of 1)"
+	denies 1 admin
 }
 
 @test "a server starts from its copy, and takes the changes that it has missed" {
@@ -149,6 +186,17 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	until_so 60 prints "${name[1]}" runner_on 2
 	cell -q backup --every 0
 	until_so 60 prints '' runner_on 2
+}
+
+@test "a second schedule says that it is not shared, until the first one ends" {
+	servers_new 1 2
+	run -0 mesh_on 1 cell -q backup --mesh --every 1h backups
+	[[ $output != *"the mesh's schedule"* ]]
+	until_so 60 prints "${name[1]}" runner_on 2
+	run -0 mesh_on 2 cell -q backup --mesh --every 6h others
+	[[ $output == *"${name[1]} has the mesh's schedule"* ]]
+	mesh_on 1 cell -q backup --every 0
+	until_so 60 prints "${name[2]}" runner_on 1
 }
 
 @test "a settings file that only one server has fails the check" {
