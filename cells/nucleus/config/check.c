@@ -10,7 +10,7 @@
 
 static void local_report(struct checks *checks, const struct config_setting *setting)
 {
-	const char *cell = setting->cell;
+	const char *cell = setting->cell, *remedy;
 
 	if (!setting->serial) {
 		checks_fail(
@@ -24,13 +24,18 @@ static void local_report(struct checks *checks, const struct config_setting *set
 				    cell));
 		return;
 	}
-	checks_fail(
-		checks, CHECK,
-		checks_text(checks, "its setting of %s differs from the shared one", cell),
-		checks_text(
-			checks,
-			"`cell nucleus share %s` gives it to all servers; `cell nucleus follow %s` drops it; `cell nucleus refuse %s` keeps it",
-			cell, cell, cell));
+	remedy = checks_text(
+		checks,
+		"`cell nucleus follow %s` drops it; `cell nucleus refuse %s` keeps it", cell,
+		cell);
+	if (!setting_is_stale(setting))
+		remedy = checks_text(checks,
+				     "`cell nucleus share %s` gives it to all servers; %s",
+				     cell, remedy);
+	checks_fail(checks, CHECK,
+		    checks_text(checks, "its setting of %s differs from the shared one",
+				cell),
+		    remedy);
 }
 
 static void setting_report(struct checks *checks, const struct config_setting *setting)

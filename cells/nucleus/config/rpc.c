@@ -143,11 +143,11 @@ static int base_check(struct nucleus *nucleus, struct cell_call *call, const cha
 	const int err =
 		sync_run(nucleus, call, &(bool){ false }) ?: copy_get(call, cell, &setting);
 
-	if (err || !setting.agreed_serial || setting.agreed_serial == setting.serial)
+	if (err || !setting_is_stale(&setting))
 		return err;
 	return cell_refuse(
 		call, CELL_FAILED_PRECONDITION,
-		"this node's file lacks a later change of the mesh; run `cell nucleus follow %s`, and edit it again",
+		"this node's file may lack a change of the mesh; run `cell nucleus follow %s`, and edit it again",
 		cell);
 }
 

@@ -27,6 +27,12 @@ bool setting_is_pending(const struct config_setting *setting)
 	return setting_is_local(setting) && !setting->is_refused;
 }
 
+bool setting_is_stale(const struct config_setting *setting)
+{
+	return setting->serial && setting_is_kind(setting->cell, "file") &&
+	       setting->agreed_serial != setting->serial;
+}
+
 static const char *mesh_value(const struct config_setting *setting)
 {
 	return setting->is_paused ? "" : setting->value;

@@ -14,6 +14,8 @@ bool setting_is_local(const struct config_setting *setting);
 
 /* Whether it does so without a refusal: the value waits to be shared. */
 bool setting_is_pending(const struct config_setting *setting);
+/* The node's file did not begin from the mesh's present value. */
+bool setting_is_stale(const struct config_setting *setting);
 
 /* What the node obeys. */
 const char *setting_in_force(const struct config_setting *setting);

@@ -45,6 +45,10 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	denies 3 admin
 	gives 1 admin
 	check_says 'differs from the shared one'
+	# That file has never had the shared value, and may be from before it.
+	run ! check_says 'cell nucleus share auth'
+	run ! cell nucleus share auth
+	denies 3 admin
 	cell nucleus follow auth
 	until_so 60 denies 1 admin
 	check_says passing
@@ -155,6 +159,7 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	stripe_use
 	roles_write 1 'editor admin'
 	cell nucleus share auth
+	mesh_on 2 cell -q run auth
 	roles_write 2 editor
 	mesh_on 2 cell nucleus share auth
 	cell -q backup --mesh --every 1h backups
