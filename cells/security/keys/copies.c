@@ -26,14 +26,6 @@ bool copies_has_joined(struct keys *keys)
 	return false;
 }
 
-static void departures_clear(struct keys *keys)
-{
-	struct peer *peer;
-
-	peers_walk(peer, keys)
-		peer->has_left = false;
-}
-
 /* This node joins when it has read all other voters, or one of each possible majority. */
 static int join_try(struct cell_call *call, struct keys *keys)
 {
@@ -45,22 +37,22 @@ static int join_try(struct cell_call *call, struct keys *keys)
 		n_read += peer->votes && peer->is_caught_up;
 		n_joined += peer->votes && peer->is_caught_up && peer_counts(peer);
 	}
-	if (has_joined && peers_is_only_voter(keys)) {
-		if (!peers_find_unread(keys)) {
-			departures_clear(keys);
-			keys->has_joined = false;
-		}
+	if (peers_find_unread(keys))
+		return 0;
+	if (peers_is_only_voter(keys)) {
+		peers_clear_departures(keys);
+		keys->has_joined = false;
 		return 0;
 	}
 	if (has_joined) {
 		if (n_read == keys->n_voters || n_joined + keys->votes > keys->n_voters / 2)
-			departures_clear(keys);
+			peers_clear_departures(keys);
 		return 0;
 	}
 	if (n_read == keys->votes ||
 	    (n_read < keys->n_voters && 2 * n_joined < keys->n_voters))
 		return 0;
-	departures_clear(keys);
+	peers_clear_departures(keys);
 	keys->has_joined = true;
 	cell_log(CELL_LOG_INFO, "security", "keys_caught_up", "keys=%" PRIu32,
 		 keys->store.n_keys);
@@ -155,7 +147,7 @@ static int exchange(struct cell_call *call, void *self, const struct keys_offer 
 	struct peer *peer = peers_admit(call, keys);
 	int err = 0;
 
-	if (!peer || introduction_send(call, peer) < 0)
+	if (!peer || introduction_send(call, peer) < 0 || quorum_read_former(call, keys) < 0)
 		return cell_error(call)->code;
 	if (records.len)
 		err = keys_merge(call, keys, records) ?: keys_sync(call, keys);
@@ -203,7 +195,7 @@ static int pull(struct cell_call *call, void *self, const struct keys_pull_reque
 	struct peer *peer = peers_admit(call, keys);
 	int err;
 
-	if (!peer || introduction_send(call, peer) < 0)
+	if (!peer || introduction_send(call, peer) < 0 || quorum_read_former(call, keys) < 0)
 		return cell_error(call)->code;
 	if (in->has_news)
 		member_schedule(&peer->member);

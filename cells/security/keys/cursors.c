@@ -22,7 +22,7 @@ static void file_name(struct file *file, const struct keys *keys)
 	(void)snprintf(file->path, sizeof file->path, "%s/cursors", keys->folder);
 }
 
-void cursors_load(struct cell_call *call, struct keys *keys)
+bool cursors_load(struct cell_call *call, struct keys *keys)
 {
 	struct keys_cursors saved;
 	struct file file;
@@ -31,15 +31,15 @@ void cursors_load(struct cell_call *call, struct keys *keys)
 	file_name(&file, keys);
 	if (path_read(file.path, FILE_MAX_BYTES, cell_arena(call), &bytes, &file.bytes.len,
 		      NULL) < 0)
-		return;
+		return false;
 	file.bytes.at = (const uint8_t *)bytes;
 	if (message_decode(cell_arena(call), &keys_cursors_type, file.bytes, &saved, NULL) <
 	    0)
-		return;
+		return false;
 	/* The machine may be a clone, or the key file an older one. */
 	if (strcmp(saved.node, keys->membership.node) != 0 ||
 	    !store_has_cursor(&keys->store, saved.own))
-		return;
+		return false;
 	keys->has_joined = saved.has_joined;
 	for (size_t i = 0; i < saved.n_peers; i++) {
 		struct member *member =
@@ -49,10 +49,12 @@ void cursors_load(struct cell_call *call, struct keys *keys)
 		if (!member || !saved.peers[i].cursor)
 			continue;
 		peer = peer_of(member);
-		/* The file does not say. If the peer is gone, this is the safe guess. */
+		/* An older file does not say. If the peer is gone, this is the safe guess. */
 		peer->votes = true;
+		peer->has_left = saved.peers[i].has_voted; /* on_list() checks that */
 		peer->cursor = peer->notice_cursor = *saved.peers[i].cursor;
 	}
+	return true;
 }
 
 static int file_write(void *userdata)
@@ -75,7 +77,9 @@ static int save(struct cell_call *call, struct keys *keys)
 
 	peers_walk(peer, keys) {
 		const struct keys_peer_cursor row = { .node = peer->member.name,
-						      .cursor = &peer->cursor };
+						      .cursor = &peer->cursor,
+						      .has_voted =
+							      peer->votes || peer->has_left };
 
 		if (!peer->member.is_listed && !peer->has_left)
 			continue;

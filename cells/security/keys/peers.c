@@ -7,8 +7,10 @@
  * missed that, it must join again, like a new one. So must a replica that gets a vote, since
  * no majority has waited for it. A block is known to one node only, so it takes no vote away.
  *
- * A node that is left as the only voter has no majority to read. So it first reads each
- * former voter that is still a member. It stays joined until then, which outlasts a restart.
+ * The voters that are left may all have missed a write. So a voter that is alone, or must
+ * join again, first reads each former voter that is still a member. It answers nobody before
+ * that. The only voter stays joined until then, which outlasts a restart. A new server takes
+ * each replica for a former voter, until a voter that has joined answers.
  */
 #include "state.h"
 
@@ -67,12 +69,22 @@ struct peer *peers_find_unread(const struct keys *keys)
 {
 	struct peer *peer;
 
-	if (!keys->has_joined || !peers_is_only_voter(keys))
+	if (!keys->votes || (keys->has_joined && !peers_is_only_voter(keys)))
 		return NULL;
 	peers_walk(peer, keys)
-		if (peer->has_left && peer->member.is_listed && !peer->is_caught_up)
+		if (peer->has_left && !peer->votes && peer->member.is_listed &&
+		    !peer->is_caught_up)
 			return peer;
 	return NULL;
+}
+
+void peers_clear_departures(struct keys *keys)
+{
+	struct peer *peer;
+
+	keys->is_new = false;
+	peers_walk(peer, keys)
+		peer->has_left = false;
 }
 
 static void voters_count(struct keys *keys)
@@ -108,8 +120,12 @@ static int on_list(struct cell_call *call, struct membership *membership)
 
 	voters_count(keys);
 	peers_walk(peer, keys) {
-		/* The file of cursors says that others have voted, but not which. */
+		if (is_first && peer->votes)
+			peer->has_left = false;
+		/* An older file of cursors says that others have voted, but not which. */
 		if (is_first && keys->has_joined && peers_is_only_voter(keys))
+			peer->has_left = true;
+		if (is_first && keys->is_new && keys->votes && !peer->votes)
 			peer->has_left = true;
 		n_left += peer->has_left;
 	}
@@ -144,7 +160,7 @@ int peers_start(struct cell_call *call, struct keys *keys)
 
 	if (err)
 		return err;
-	cursors_load(call, keys);
+	keys->is_new = !cursors_load(call, keys) && !keys->store.n_keys;
 	return membership_start(&keys->membership);
 }
 
@@ -173,11 +189,16 @@ int peer_take(struct cell_call *call, struct peer *peer, int err,
 {
 	if (err) {
 		peer->error = *cell_error(call);
+		/* It does not share its keys with this node. */
+		if (err == CELL_PERMISSION_DENIED && peer->keys->is_new)
+			peer->has_left = false;
 		return err;
 	}
 	peer->error.code = 0;
 	peer->has_joined = page->has_joined;
 	peer->has_no_vote = page->has_no_vote;
+	if (peer->keys->is_new && peer->votes && peer_counts(peer))
+		peers_clear_departures(peer->keys);
 	return keys_merge(call, peer->keys,
 			  (struct cell_bytes){ .at = page->records, .len = page->n_records });
 }

@@ -108,16 +108,16 @@ static int round_fail(struct cell_call *call, const struct round *round)
 			   round->n_voters, need, cause);
 }
 
-static int former_voters_read(struct cell_call *call, struct keys *keys)
+int quorum_read_former(struct cell_call *call, struct keys *keys)
 {
 	struct peer *peer;
 
 	while ((peer = peers_find_unread(keys))) {
-		if (copies_pull(call, peer, false) == 0)
+		if (copies_pull(call, peer, false) == 0 || !peer->has_left)
 			continue;
 		(void)cell_wrap(
 			cell_error_slot(call), CELL_UNAVAILABLE,
-			"the only server must first read the keys of %s: start or remove it",
+			"this server must first read the keys of %s: start or remove it",
 			peer->member.name);
 		keys->quorum_error = *cell_error(call);
 		return CELL_UNAVAILABLE;
@@ -129,7 +129,7 @@ static int round_run(struct cell_call *call, struct keys *keys, struct round *ro
 {
 	struct peer *peer;
 	int err =
-		membership_refresh(call, &keys->membership) ?: former_voters_read(call, keys);
+		membership_refresh(call, &keys->membership) ?: quorum_read_former(call, keys);
 
 	if (err)
 		return err;

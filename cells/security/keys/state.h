@@ -47,6 +47,7 @@ struct keys {
 	struct membership membership;
 	size_t n_voters; /* 0: not known yet */
 	bool votes, has_joined;
+	bool is_new;       /* it has started without keys, and does not know who has voted */
 	unsigned n_resets; /* of the cursors */
 	size_t n_damaged;  /* slots, at the last reset */
 	struct task_lock saving;
@@ -102,8 +103,9 @@ int keys_sync(struct cell_call *call, struct keys *keys);
 
 int peers_start(struct cell_call *call, struct keys *keys);
 bool peers_is_only_voter(const struct keys *keys);
-/* A former voter that the only voter has yet to read, or NULL. */
+/* A former voter that this node has yet to read, or NULL. */
 struct peer *peers_find_unread(const struct keys *keys);
+void peers_clear_departures(struct keys *keys);
 /* The peer that calls. NULL: it is refused. */
 struct peer *peers_admit(struct cell_call *call, struct keys *keys);
 /* CALL for one request to PEER. */
@@ -114,6 +116,8 @@ int peer_take(struct cell_call *call, struct peer *peer, int err,
 
 /* --- quorum.c: these fail with CELL_UNAVAILABLE without a majority --- */
 
+/* Read each peer that peers_find_unread() finds. */
+int quorum_read_former(struct cell_call *call, struct keys *keys);
 /* Store RECORDS here and on a majority, and merge all that it has of the N NAMES. */
 int quorum_exchange(struct cell_call *call, struct keys *keys, struct cell_bytes records,
 		    const char *const *names, size_t n);
@@ -146,7 +150,8 @@ int introduction_take(struct cell_call *call, void *self, const struct keys_intr
 
 /* --- cursors.c --- */
 
-void cursors_load(struct cell_call *call, struct keys *keys);
+/* Returns whether there was a file that fits the keys. */
+bool cursors_load(struct cell_call *call, struct keys *keys);
 int cursors_save(struct cell_call *call, struct keys *keys);
 
 /* --- hash_key.c --- */

@@ -157,3 +157,51 @@ majority_lose() {
 	mesh_kill 2 3
 	opens "$bob" Bob
 }
+
+@test "so do two of five replicas that become the first servers together" {
+	mesh_start 5 'replicas = *'
+	servers_at 1
+	ada=$(sealer seal shop/customer:7 Ada)
+	for i in 1 2 3 4 5; do
+		until_so 60 copies_are $i 5
+	done
+	for i in 1 2; do mesh_on $i cell -q disable security; done
+	run mesh_on 3 forget shop/customer:7
+	mesh_on 4 is_forgotten "$ada"
+	for i in 3 4 5; do mesh_on $i cell -q disable security; done
+
+	cell -q init --server "${ip[1]}"
+	servers_join 2
+	until_so 30 servers_are 2 2
+	for i in 1 2; do mesh_on $i cell -q enable security; done
+	run -1 sealer open "$ada"
+	[[ $output == *'start or remove'* ]]
+	run -8 cell health security
+	for i in 3 4 5; do mesh_on $i cell -q enable security; done
+	until_so 60 is_forgotten "$ada"
+	until_so 30 is_healthy
+
+	mesh_kill 3 4 5
+	mesh_on 2 is_forgotten "$ada"
+}
+
+@test "so does a first server that has never had a key" {
+	mesh_up 2 'replicas = *'
+	mesh_up 3 'replicas = *'
+	mesh_join 3 2
+	servers_at 2
+	until_so 30 copies_are 2 2
+	ada=$(until_so 30 sealer seal shop/customer:7 Ada)
+	for i in 2 3; do mesh_on $i cell -q disable security; done
+
+	mesh_up 1 'replicas = *'
+	mesh_join 1 2
+	mesh_wait 3
+	servers_at 1
+	cell -q init --server "${ip[1]}"
+	until_so 30 servers_are 1 1
+	run -1 sealer seal shop/customer:7 Ada
+	[[ $output == *'start or remove'* ]]
+	for i in 2 3; do mesh_on $i cell -q enable security; done
+	until_so 60 opens "$ada" Ada
+}
