@@ -1,6 +1,7 @@
 /*
  * What this node's copy does for its follower, which is its only writer. The copy's note
- * "raft" says which log it belongs to, and which entry it has last.
+ * "raft" says which log it belongs to, and which entry it has last. The note "raft hash" has
+ * the hash of that entry, and its index: an older release does not keep it up to date.
  *
  * After a restore, the copy is of a log that is gone. This node then proposes a seed. If that
  * is the new log's first entry, the copy stays, and the other members fetch it.
@@ -19,6 +20,7 @@
 
 #define LOG_NAME   "topics"
 #define STATE_NOTE "raft"
+#define HASH_NOTE  "raft hash"
 #define UPKEEP_MS  1000
 #define STUCK_MS   5000
 /* A call that wakes a member: its time limit, and the first and the longest pause after it.
@@ -35,28 +37,28 @@ static struct raft *raft_of(struct follower *follower)
 	return cell_container_of(follower, struct raft, follower);
 }
 
-static struct topics_change state_note(const struct raft *raft, uint64_t index,
-				       uint8_t value[static 16])
+/* Both notes hold an id and an index. */
+static struct topics_change note_make(const char *name, uint64_t id, uint64_t index,
+				      uint8_t value[static 16])
 {
-	cell_store_u64(value, raft->follower.log.incarnation);
+	cell_store_u64(value, id);
 	cell_store_u64(value + 8, index);
-	return (struct topics_change){ .kind = TOPICS_CHANGE_KIND_NOTE,
-				       .name = STATE_NOTE,
-				       .n_value = 16,
-				       .value = value };
+	return (struct topics_change){
+		.kind = TOPICS_CHANGE_KIND_NOTE, .name = name, .n_value = 16, .value = value
+	};
 }
 
-static int state_read(struct store *store, struct cell_call *call, uint64_t *ret_incarnation,
-		      uint64_t *ret_index)
+static int note_read(struct store *store, struct cell_call *call, const char *name,
+		     uint64_t *ret_id, uint64_t *ret_index)
 {
 	struct cell_bytes value;
-	int r = store_note(store, call, STATE_NOTE, &value);
+	int r = store_note(store, call, name, &value);
 
 	if (r < 0)
 		return r;
-	*ret_incarnation = *ret_index = 0;
+	*ret_id = *ret_index = 0;
 	if (value.len == 16) {
-		*ret_incarnation = cell_load_u64(value.at);
+		*ret_id = cell_load_u64(value.at);
 		*ret_index = cell_load_u64(value.at + 8);
 	}
 	return 0;
@@ -73,7 +75,7 @@ int copy_peek(struct raft *raft, struct cell_call *call)
 static int copy_open(struct raft *raft, struct cell_call *call)
 {
 	struct store *store = &raft->copy.store;
-	uint64_t incarnation, index;
+	uint64_t incarnation, index, hash, hashed_index;
 	int r;
 
 	if (!store->map) {
@@ -82,7 +84,8 @@ static int copy_open(struct raft *raft, struct cell_call *call)
 		if (r < 0)
 			return r;
 	}
-	r = state_read(store, call, &incarnation, &index);
+	r = note_read(store, call, STATE_NOTE, &incarnation, &index)
+		    ?: note_read(store, call, HASH_NOTE, &hash, &hashed_index);
 	if (r < 0)
 		return r;
 	r = catalog_deploy(raft->self, call);
@@ -93,6 +96,7 @@ static int copy_open(struct raft *raft, struct cell_call *call)
 	if (raft->is_foreign)
 		follower_forget(&raft->follower);
 	raft->follower.applied = raft->stored = raft->is_foreign ? 0 : index;
+	raft->follower.last_hash = hashed_index == index ? hash : 0;
 	return 0;
 }
 
@@ -181,7 +185,7 @@ static int fetch_from(struct raft *raft, struct cell_call *call, const char *nod
 		return r;
 	if (end < 0)
 		return end;
-	r = state_read(&store, call, &incarnation, &last);
+	r = note_read(&store, call, STATE_NOTE, &incarnation, &last);
 	if (r < 0)
 		return r;
 	if (last < index) {
@@ -190,7 +194,7 @@ static int fetch_from(struct raft *raft, struct cell_call *call, const char *nod
 			return r;
 		return cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is behind", node);
 	}
-	note = state_note(raft, last, value);
+	note = note_make(STATE_NOTE, raft->follower.log.incarnation, last, value);
 	return store_apply_aside(&store, call, &note, 1, &last);
 }
 
@@ -233,16 +237,43 @@ static int copy_discard(struct follower *follower, struct cell_call *call)
 
 /* ---- applying ---- */
 
-/* The log's first entry decides what becomes of the copy. Returns as follower_fetch(), or 0.
- */
-static int first_take(struct raft *raft, struct cell_call *call,
-		      const struct logs_entry *first, const char *seed)
+/* The entry with which this node would begin a log. */
+static int seed_make(struct raft *raft, struct cell_call *call, struct topics_entry *ret)
 {
-	if (raft->is_foreign && strcmp(seed, raft->self->node) == 0) {
+	*ret = (struct topics_entry){ .seed = raft->self->node };
+	return note_read(&raft->copy.store, call, STATE_NOTE, &ret->seed_incarnation,
+			 &ret->seed_index);
+}
+
+/* A later copy of this node has the log's entries already, and would apply them again. */
+static int own_seed_take(struct raft *raft, struct cell_call *call,
+			 const struct topics_entry *seed)
+{
+	struct topics_entry own;
+	int r = seed_make(raft, call, &own);
+
+	if (r < 0)
+		return r;
+	if (!seed->seed_incarnation || (seed->seed_incarnation == own.seed_incarnation &&
+					seed->seed_index == own.seed_index)) {
 		raft->is_foreign = false;
 		return 0;
 	}
-	if (*seed)
+	(void)cell_refuse(call, CELL_DATA_LOSS,
+			  "the log began with another copy; if no member goes on, run: "
+			  "cell consensus drop %" PRIu64,
+			  raft->follower.log.log);
+	return copy_discard(&raft->follower, call) ?: FOLLOWER_AGAIN;
+}
+
+/* The log's first entry decides what becomes of the copy. Returns as follower_fetch(), or 0.
+ */
+static int first_take(struct raft *raft, struct cell_call *call,
+		      const struct logs_entry *first, const struct topics_entry *entry)
+{
+	if (raft->is_foreign && strcmp(entry->seed, raft->self->node) == 0)
+		return own_seed_take(raft, call, entry);
+	if (*entry->seed)
 		return follower_fetch(&raft->follower, call, first->index);
 	if (!raft->is_foreign)
 		return 0;
@@ -256,9 +287,9 @@ static int entries_apply(struct raft *raft, struct cell_call *call,
 {
 	struct topics_change *changes = NULL, *change = NULL;
 	size_t n = 0, awaited_at = 0, awaited_n = 0;
-	const uint64_t last = batch->entries[batch->n_entries - 1].index;
+	const struct logs_entry *last = &batch->entries[batch->n_entries - 1];
 	uint64_t awaited = 0, *results;
-	uint8_t value[16];
+	uint8_t state[16], hash[16];
 	int r = 0;
 
 	for (const struct logs_entry *raw = batch->entries;
@@ -269,7 +300,7 @@ static int entries_apply(struct raft *raft, struct cell_call *call,
 					     CELL_DECODE_BYTES_STAY, arena,
 					     cell_error_slot(call));
 		if (r == 0 && !raft->stored && raw == batch->entries)
-			r = first_take(raft, call, raw, entry.seed);
+			r = first_take(raft, call, raw, &entry);
 		if (r)
 			return r;
 		if (raw->index == raft->awaited.index) {
@@ -284,15 +315,17 @@ static int entries_apply(struct raft *raft, struct cell_call *call,
 			*change = entry.changes[i];
 		}
 	}
-	change = array_push(arena, changes, n);
+	change = array_push(arena, changes, n) ? array_push(arena, changes, n) : NULL;
 	results = cell_arena_calloc(arena, n + 1, sizeof *results);
 	if (!change || !results)
 		return no_memory(cell_error_slot(call), "%zu changes", n);
-	*change = state_note(raft, last, value);
+	changes[n - 2] =
+		note_make(STATE_NOTE, raft->follower.log.incarnation, last->index, state);
+	changes[n - 1] = note_make(HASH_NOTE, follower_hash(last), last->index, hash);
 	r = store_apply_aside(&raft->copy.store, call, changes, n, results);
 	if (r < 0)
 		return r;
-	raft->stored = last;
+	raft->stored = last->index;
 	if (raft->awaited.results && awaited == raft->awaited.index &&
 	    awaited_n == raft->awaited.n) {
 		memcpy(raft->awaited.results, results + awaited_at,
@@ -402,10 +435,13 @@ static int log_find(struct follower *follower, struct cell_call *call)
 
 static int seed_propose(struct raft *raft, struct cell_call *call)
 {
-	const struct topics_entry seed = { .seed = raft->self->node };
-	const struct cell_bytes entry =
-		message_encode(cell_arena(call), &topics_entry_type, &seed);
+	struct topics_entry seed;
+	struct cell_bytes entry;
+	int r = seed_make(raft, call, &seed);
 
+	if (r < 0)
+		return r;
+	entry = message_encode(cell_arena(call), &topics_entry_type, &seed);
 	if (!entry.at)
 		return no_memory(cell_error_slot(call), "an entry");
 	return raft_propose(raft, call, entry, false, 0, NULL);

@@ -5,6 +5,7 @@
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -80,6 +81,38 @@ static int copy_discard(struct follower *follower, struct cell_call *call)
 	return r < 0 ? r : FOLLOWER_AGAIN;
 }
 
+uint64_t follower_hash(const struct logs_entry *entry)
+{
+	uint8_t key[crypto_shorthash_siphash24_KEYBYTES] = { 0 };
+	uint8_t hash[crypto_shorthash_siphash24_BYTES];
+
+	cell_store_u64(key, entry->term);
+	(void)crypto_shorthash_siphash24(hash, entry->data, entry->n_data, key);
+	return cell_load_u64(hash) | 1;
+}
+
+/* Set `is_ahead` if the log has another entry at INDEX than the copy. A gap proves nothing.
+ */
+static int last_entry_compare(struct follower *follower, struct cell_call *call,
+			      uint64_t index)
+{
+	const struct logs_position from = { .log = follower->log.log, .index = index - 1 };
+	struct logs_follow_cursor cursor = logs_follow(call, &from);
+	const struct logs_batch *batch;
+	int end;
+
+	do
+		batch = logs_follow_next(&cursor);
+	while (batch && !batch->gap && batch->index < index);
+	if (batch && !batch->gap)
+		follower->is_ahead = !batch->n_entries || batch->entries[0].index != index ||
+				     follower_hash(batch->entries) != follower->last_hash;
+	end = logs_follow_end(&cursor);
+	if (batch)
+		return 0;
+	return end ?: cell_refuse(call, CELL_UNAVAILABLE, "consensus has stopped");
+}
+
 /*
  * Consensus may have older files than the cell, as after a restore of only one of them. The
  * copy would skip the entries that replace the lost ones. So it stays unfit when the log has
@@ -98,8 +131,10 @@ static int copy_check_position(struct follower *follower, struct cell_call *call
 		return r;
 	if (committed.index < stored)
 		follower->is_ahead = true;
-	if (!follower->is_ahead)
-		return 0;
+	if (!follower->is_ahead && follower->last_hash)
+		r = last_entry_compare(follower, call, stored);
+	if (r < 0 || !follower->is_ahead)
+		return r;
 	(void)cell_refuse(call, CELL_DATA_LOSS,
 			  "the copy has entries that the log has lost; if no member goes on, "
 			  "run: cell consensus drop %" PRIu64,

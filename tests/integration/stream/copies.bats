@@ -101,6 +101,50 @@ advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus d
 	[ -d "${home[1]}/state/stream/raft.old" ]
 }
 
+@test "so does one that returns when the log has grown past it" {
+	topic_start
+	stop stream 2 3
+	logs_save 1 2 3
+	until_so 60 publish 1 1
+	publish 1 4
+	stop stream 1
+	logs_restore 1 2 3
+	start stream 2 3
+	until_so 60 mesh_on 3 cell -q stream publish orders '{"id": 100}'
+	publish 3 30
+	start stream 1
+	all_have "$(end_on 3)"
+	[ "$(mesh_on 1 cell stream tail orders -n 99 --json | jq .value.id | head -1)" = 100 ]
+	[ -d "${home[1]}/state/stream/raft.old" ]
+}
+
+@test "a log that began with a copy does not take a later copy for it" {
+	topic_start
+	publish 1 2
+	log_drop
+	publish 1 3
+	all_have 5
+	logs_save 1 2 3
+	log_drop
+	all_have 5
+	stop stream 1 2 3
+	logs_restore 1 2 3
+	start stream 1 2 3
+	until_so 60 advice_follow_any "the log began with another copy"
+	# The next log has the number of the lost one, so the copies are ahead of it.
+	until_so 60 advice_follow_any "entries that the log has lost"
+	all_have 5
+}
+log_drop() { until_so 30 cell -q consensus drop "$(until_so 30 consensus_log 1 stream .log)"; }
+advice_follow_any() {
+	for n in 1 2 3; do
+		mesh_on $n health_has "$1" || continue
+		follow_advice $n "$1"
+		return
+	done
+	return 1
+}
+
 @test "copies that are all ahead of their log refuse, and the advice keeps their messages" {
 	topic_start
 	logs_save 1 2 3

@@ -82,6 +82,11 @@ struct follower {
 	bool is_running;   /* the task does */
 	bool is_following; /* the copy belongs to the log, and hears of it */
 	uint64_t applied;  /* the copy shows all entries up to here; `open` may set it */
+	/*
+	 * `open` may set it to follower_hash() of the copy's last entry. That finds a copy
+	 * with another history, if `apply` cannot.
+	 */
+	uint64_t last_hash;
 	/* The node that was asked last, while the copy needs a snapshot; else "". */
 	char source[FOLLOWER_NODE_SIZE];
 
@@ -106,6 +111,8 @@ int follower_locate(struct follower *follower, struct cell_call *call,
 /* Note who leads and, unless N is 0, who holds the log. */
 void follower_note(struct follower *follower, const char *leader, const char *const *nodes,
 		   size_t n);
+/* Never 0. Cells store it, so it must not change. */
+uint64_t follower_hash(const struct logs_entry *entry);
 /* The cell has closed the copy, or found that it is of another log. */
 void follower_forget(struct follower *follower);
 
