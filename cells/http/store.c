@@ -7,6 +7,7 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/state_file.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -14,7 +15,6 @@
 
 /* The file is this line, and then a message Stored. */
 #define HEAD     "cell http routes 1\n"
-#define HEAD_LEN (sizeof HEAD - 1)
 #define FILE_MAX ((size_t)64 << 20)
 
 static const char *path_of(const struct door *door, const char *name, char out[PATH_MAX])
@@ -41,18 +41,15 @@ static void table_take(struct door *door, struct route_table *table, const struc
 static int file_decode(const char *path, struct cell_arena *arena, struct http_stored *stored,
 		       struct cell_error *err)
 {
+	struct cell_bytes body;
 	size_t len;
 	char *bytes;
 	int r = path_read(path, FILE_MAX, arena, &bytes, &len, err);
 
 	if (r < 0)
 		return r;
-	if (len < HEAD_LEN || memcmp(bytes, HEAD, HEAD_LEN) != 0)
-		return cell_fail(err, CELL_DATA_LOSS, "it is damaged, or of a later release");
-	return message_decode(arena, &http_stored_type,
-			      (struct cell_bytes){ len - HEAD_LEN,
-						   (uint8_t *)bytes + HEAD_LEN },
-			      stored, err);
+	return state_file_body(HEAD, bytes, len, &body, err)
+		       ?: message_decode(arena, &http_stored_type, body, stored, err);
 }
 
 int store_load(struct door *door, struct cell_error *err)
@@ -84,19 +81,18 @@ static int file_write(struct door *door, const struct http_stored *stored,
 		      struct cell_arena *arena, struct stat *ret_file, struct cell_error *err)
 {
 	struct cell_bytes body = message_encode(arena, &http_stored_type, stored);
-	uint8_t *file = body.at ? cell_arena_alloc(arena, HEAD_LEN + body.len) : NULL;
+	struct cell_bytes file = state_file_encode(arena, HEAD, body);
 	char path[PATH_MAX];
 	int r;
 
-	if (!file || HEAD_LEN + body.len > FILE_MAX)
+	if (!file.at || file.len > FILE_MAX)
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
 				 "the schemas of all cells with routes may have %zu MiB",
 				 FILE_MAX >> 20);
-	memcpy(mempcpy(file, HEAD, HEAD_LEN), body.at, body.len);
 	/* First, so that no crash leaves routes without it. */
 	r = path_put(path_of(door, CELL_DEPLOYED_FILE, path), "", 0, 0600, PUT_NEW);
 	if (r == 0 || r == -EEXIST)
-		r = path_put(path_of(door, STORE_FILE, path), file, HEAD_LEN + body.len, 0600,
+		r = path_put(path_of(door, STORE_FILE, path), file.at, file.len, 0600,
 			     PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);
 	if (r == 0 && stat(path, ret_file) < 0)
 		r = -errno;

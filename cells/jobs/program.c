@@ -9,6 +9,7 @@
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/state_file.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <cell/internal/zone.h>
@@ -18,7 +19,6 @@
 
 /* The file NAME.jobs is this line, and then a message Stored. */
 #define HEAD     "cell jobs program 1\n"
-#define HEAD_LEN (sizeof HEAD - 1)
 #define SUFFIX   ".jobs"
 #define FILE_MAX ((size_t)32 << 20)
 
@@ -269,11 +269,8 @@ static int file_read(const struct jobs *all, struct program *program, struct cel
 
 	if (r < 0)
 		return r;
-	if (!starts_with(bytes, HEAD))
-		return cell_fail(err, CELL_DATA_LOSS, "it is damaged, or of a later release");
-	body = (struct cell_bytes){ .at = (uint8_t *)bytes + HEAD_LEN,
-				    .len = len - HEAD_LEN };
-	return program_decode(program, body, err);
+	return state_file_body(HEAD, bytes, len, &body, err)
+		       ?: program_decode(program, body, err);
 }
 
 static int program_load(struct jobs *all, struct cell_call *call, const char *name)
@@ -338,18 +335,17 @@ void programs_free(struct jobs *all)
 static int file_write(const struct jobs *all, struct cell_call *call, const char *name,
 		      struct cell_bytes body)
 {
-	uint8_t *file = cell_arena_alloc(cell_arena(call), HEAD_LEN + body.len);
+	const struct cell_bytes file = state_file_encode(cell_arena(call), HEAD, body);
 	char path[PATH_MAX];
 	int r;
 
-	if (!file)
+	if (!file.at)
 		return no_memory(cell_error_slot(call), "the jobs of %s", name);
-	memcpy(mempcpy(file, HEAD, HEAD_LEN), body.at, body.len);
 	/* First, so that no crash leaves jobs that nobody starts the cell for. */
 	r = path_put(path_of(all, CELL_DEPLOYED_FILE, "", path), "", 0, 0600, PUT_NEW);
 	if (r == 0 || r == -EEXIST)
-		r = path_put(path_of(all, name, SUFFIX, path), file, HEAD_LEN + body.len,
-			     0600, PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);
+		r = path_put(path_of(all, name, SUFFIX, path), file.at, file.len, 0600,
+			     PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);
 	if (r < 0)
 		return path_fail(cell_error_slot(call), r, "write", path);
 	return 0;

@@ -7,11 +7,11 @@
 #include <cell/cell.h>
 #include <cell/internal/deployment.h>
 #include <cell/internal/path.h>
+#include <cell/internal/state_file.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 
-#define FOLDER   "state/nucleus/" DEPLOYMENT_FOLDER
-#define HEAD_LEN (sizeof DEPLOYMENT_FILE_HEAD - 1)
+#define FOLDER "state/nucleus/" DEPLOYMENT_FOLDER
 
 static bool uses_cell(struct command *command, const struct deploy_past *past,
 		      const char *cell)
@@ -91,8 +91,7 @@ static int refusal_write(struct command *command, const char *path, struct deplo
 			 struct deploy_deployment deployment)
 {
 	struct cell_arena *arena = cell_arena(command_call(command));
-	struct cell_bytes inner, body;
-	char *file;
+	struct cell_bytes inner, file;
 	int r;
 
 	deployment.has_local_data = true;
@@ -100,12 +99,11 @@ static int refusal_write(struct command *command, const char *path, struct deplo
 	kept.deployment = inner.at;
 	kept.n_deployment = inner.len;
 	kept.lacks_data = true;
-	body = message_encode(arena, &deploy_kept_type, &kept);
-	if (!inner.at || !body.at)
+	file = state_file_encode(arena, DEPLOYMENT_FILE_HEAD,
+				 message_encode(arena, &deploy_kept_type, &kept));
+	if (!inner.at || !file.at)
 		return path_fail(&command->error, -ENOMEM, "write", path);
-	file = command_alloc(command, HEAD_LEN + body.len);
-	memcpy(mempcpy(file, DEPLOYMENT_FILE_HEAD, HEAD_LEN), body.at, body.len);
-	r = path_put(path, file, HEAD_LEN + body.len, 0600, 0);
+	r = path_put(path, file.at, file.len, 0600, 0);
 	return r < 0 ? path_fail(&command->error, r, "write", path) : 0;
 }
 
@@ -115,6 +113,7 @@ static int file_check(struct command *command, const json_t *contents, const cha
 	struct deploy_deployment deployment;
 	struct deploy_kept kept;
 	struct cell_error unread;
+	struct cell_bytes body;
 	const char *node;
 	char *file;
 	size_t len;
@@ -123,10 +122,8 @@ static int file_check(struct command *command, const json_t *contents, const cha
 	if (r < 0)
 		return r;
 	/* The nucleus skips a damaged file, and so does not know the tie. */
-	if (!starts_with(file, DEPLOYMENT_FILE_HEAD) ||
-	    message_decode(arena, &deploy_kept_type,
-			   (struct cell_bytes){ len - HEAD_LEN, (uint8_t *)file + HEAD_LEN },
-			   &kept, &unread) ||
+	if (state_file_body(DEPLOYMENT_FILE_HEAD, file, len, &body, &unread) ||
+	    message_decode(arena, &deploy_kept_type, body, &kept, &unread) ||
 	    deployment_decode(arena,
 			      (struct cell_bytes){ kept.n_deployment, kept.deployment },
 			      &deployment, &unread))

@@ -1,12 +1,10 @@
 #include "holding.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/state_file.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#define HEAD     DEPLOYMENT_FILE_HEAD
-#define HEAD_LEN (sizeof HEAD - 1)
 
 struct holding *holding_find(const struct agent *agent, const char *cell)
 {
@@ -85,7 +83,8 @@ static int parse(struct holding *fresh, struct cell_bytes bytes, struct cell_err
 }
 
 /* Whether the history of FRESH has the newest revision of HELD. */
-static bool is_continued(const struct deploy_deployment *held, const struct deploy_deployment *fresh)
+static bool is_continued(const struct deploy_deployment *held,
+			 const struct deploy_deployment *fresh)
 {
 	for (size_t i = 0; held->n_history && i < fresh->n_history; i++)
 		if (fresh->history[i].at_ms == held->history[0].at_ms)
@@ -135,8 +134,6 @@ struct cell_bytes holding_encode(const struct holding *holding, struct cell_aren
 {
 	struct deploy_loaded loaded[DEPLOYMENT_REVISIONS_MAX];
 	struct deploy_kept kept = holding->kept;
-	struct cell_bytes body;
-	uint8_t *file;
 
 	kept.loaded = loaded;
 	kept.n_loaded = 0;
@@ -146,22 +143,19 @@ struct cell_bytes holding_encode(const struct holding *holding, struct cell_aren
 			loaded[kept.n_loaded++] =
 				(struct deploy_loaded){ slot->number, slot->bundle,
 							slot->manifest };
-	body = message_encode(arena, &deploy_kept_type, &kept);
-	file = body.at ? cell_arena_alloc(arena, HEAD_LEN + body.len) : NULL;
-	if (file)
-		memcpy(mempcpy(file, HEAD, HEAD_LEN), body.at, body.len);
-	return (struct cell_bytes){ HEAD_LEN + body.len, file };
+	return state_file_encode(arena, DEPLOYMENT_FILE_HEAD,
+				 message_encode(arena, &deploy_kept_type, &kept));
 }
 
 int holding_decode(struct agent *agent, struct cell_bytes file, struct holding **ret_holding,
 		   struct cell_error *err)
 {
-	int r;
+	struct cell_bytes body;
+	int r = state_file_body(DEPLOYMENT_FILE_HEAD, file.at, file.len, &body, err);
 
-	if (file.len < HEAD_LEN || memcmp(file.at, HEAD, HEAD_LEN) != 0)
-		return cell_fail(err, CELL_DATA_LOSS, "it is damaged, or of a later release");
-	r = take(agent, (struct cell_bytes){ file.len - HEAD_LEN, file.at + HEAD_LEN },
-		 ret_holding, err);
+	if (r < 0)
+		return r;
+	r = take(agent, body, ret_holding, err);
 	for (size_t i = 0; r == 0 && i < (*ret_holding)->kept.n_loaded; i++) {
 		const struct deploy_loaded *loaded = &(*ret_holding)->kept.loaded[i];
 		struct slot *slot = holding_slot(*ret_holding, loaded->revision);
