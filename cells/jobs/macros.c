@@ -18,7 +18,7 @@
 struct arguments {
 	struct jobs_job mark;
 	struct cell_pattern unique;
-	bool overlap, seal;
+	bool overlap, seal, same_request;
 	const char *undo;
 	/* Set by the checks: */
 	const char *function, *call, *linkage;
@@ -162,11 +162,11 @@ static int schedule_check(struct cell_macro_work *work, const struct macro_attri
 
 static const char later_text[] =
 	"$linkage$int $function$_later(struct cell_call *$call$, $request$const char *cell_delay)\n"
-	"{\n\treturn cell_jobs_add($call$, \"$name$\", false, $in$, cell_delay, NULL,\n\t\t";
+	"{\n\treturn $add$($call$, \"$name$\", false, $in$, cell_delay, NULL,\n\t\t";
 
 static const char start_text[] =
 	"$linkage$int $function$_start(struct cell_call *$call$, $request$const char **cell_id)\n"
-	"{\n\treturn cell_jobs_add($call$, \"$name$\", true, $in$, NULL, cell_id,\n\t\t";
+	"{\n\treturn $add$($call$, \"$name$\", true, $in$, NULL, cell_id,\n\t\t";
 
 static const char workflow_text[] =
 	"$linkage$int $function$_wait(struct cell_call *call, const char *id$reply$)\n"
@@ -226,6 +226,9 @@ static int queue_check(struct cell_macro_work *work, const struct macro_attribut
 	to->mark.workflow = wrapper->order;
 	if (is_prototype(work))
 		return prototype_check(work, mine, wrapper);
+	if (to->same_request && !to->mark.unique)
+		return cell_macro_refuse(work, mine, NULL,
+					 "same_request needs a key; add unique = \"{id}\"");
 	if (!to->mark.workflow)
 		return 0;
 	wrapper->before =
@@ -298,6 +301,7 @@ static int queue_expand(struct cell_macro_work *work, const struct macro_attribu
 		"function", from->function,
 		"call",     from->call,
 		"name",     from->mark.name,
+		"add",      from->same_request ? "cell_jobs_add_same" : "cell_jobs_add",
 		"request",  request,
 		"in",       print("%s, %s", in->type, in->parameter ?: "NULL"),
 		"signal",   signal_call(work, in),
@@ -474,6 +478,8 @@ static int step_expand(struct cell_macro_work *work, const struct macro_attribut
 		INTO(unique),      .min = 1,                                                 \
 		.max = RUN_ID_MAX, .doc = "the run's id; {x} is a member of the request"     \
 	},                                                                                   \
+		{ "same_request", CELL_KIT_FLAG, INTO(same_request),                         \
+		  .doc = "refuse another request under the same unique key" },               \
 		{ "parallel",                                                                \
 		  CELL_KIT_INTEGER,                                                          \
 		  INTO(mark.parallel),                                                       \

@@ -125,7 +125,7 @@ static int confirm(struct cell_call *call, const struct cart *in)
 	return purchase_close(call, in, PAID, &sale.purchase) ?: sale_publish(call, &sale);
 }
 
-[[jobs::workflow(unique = "{customer}-{id}")]]
+[[jobs::workflow(unique = "{customer}-{id}", same_request = true)]]
 static int fulfil(struct cell_call *call, const struct cart *in)
 {
 	struct bill bill;
@@ -142,7 +142,7 @@ static int fulfil(struct cell_call *call, const struct cart *in)
 	return confirm(call, in);
 }
 
-/* Buy a cart. A cart that is sent twice is bought once. */
+/* Buy a cart. A cart that is sent twice is bought once. Another cart with its id is refused. */
 [[cell::handler(idempotent = true), http::post("/checkout"), auth::owner(customer),
   validate::checked]]
 static int checkout(struct cell_call *call, const struct cart *in)

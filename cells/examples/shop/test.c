@@ -45,6 +45,7 @@ static void sells_each_piece_once(struct cell_call *call)
 	assert(buy(call, "A", 3, "pm_card_visa_chargeDeclined") == CELL_FAILED_PRECONDITION);
 	assert(buy(call, "B", 3, "pm_card_visa") == 0);
 	assert(buy(call, "B", 3, "pm_card_visa") == 0);
+	assert(buy(call, "B", 2, "pm_card_visa") == CELL_ALREADY_EXISTS);
 	assert(buy(call, "C", 1, "pm_card_visa") == CELL_FAILED_PRECONDITION);
 
 	assert(test_run_jobs() == 0);

@@ -64,6 +64,11 @@ int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
 		  const struct cell_message_type *type, const void *in, const char *delay,
 		  const char **ret_id, const char *key_format, ...)
 	__attribute__((format(printf, 8, 9)));
+/* The same, but CELL_ALREADY_EXISTS if the run with that id has another request. */
+int cell_jobs_add_same(struct cell_call *call, const char *job, bool is_workflow,
+		       const struct cell_message_type *type, const void *in,
+		       const char *delay, const char **ret_id, const char *key_format, ...)
+	__attribute__((format(printf, 8, 9)));
 int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
 		   const struct cell_message_type *type, void *out);
 int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id);

@@ -116,42 +116,115 @@ static int id_make(struct cell_call *call, struct run *run, const char *format, 
 	return 0;
 }
 
-int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
-		  const struct cell_message_type *type, const void *in, const char *delay,
-		  const char **ret_id, const char *key_format, ...)
+/* A run that a program starts. */
+struct start {
+	const char *job;
+	const struct cell_message_type *type;
+	bool is_workflow, needs_same_request;
+	struct tables tables;
+	struct run run;
+};
+
+/* Sealed bytes differ each time, and an earlier release may have had other members. */
+static int request_normalize(struct cell_call *call, const struct cell_message_type *type,
+			     struct cell_bytes *request)
 {
-	struct run run = { .job = job };
+	void *message = cell_arena_calloc(cell_arena(call), 1, type->size);
+
+	if (!message)
+		return cell_refuse(call, -ENOMEM, "no memory for a %s", type->name);
+	return cell_personal_decode(call, type, *request, message)
+		       ?: cell_jobs_encode(call, cell_arena(call), type, message, request);
+}
+
+static int add_or_compare(struct cell_call *call, void *userdata)
+{
+	struct start *start = userdata;
+	struct cell_bytes ours = run_input(&start->run), theirs;
+	struct run old;
+	int err = cell_jobs_run_add(call, &start->tables, &start->run, !start->is_workflow);
+
+	if (err != CELL_ALREADY_EXISTS)
+		return err;
+	if (!start->needs_same_request || !start->type)
+		return 0;
+	err = cell_jobs_run_get(call, &start->tables, start->run.job, start->run.id, &old);
+	if (err)
+		return err;
+	theirs = run_input(&old);
+	err = request_normalize(call, start->type, &ours)
+		      ?: request_normalize(call, start->type, &theirs);
+	if (err)
+		return err;
+	if (ours.len != theirs.len || memcmp(ours.at, theirs.at, ours.len) != 0)
+		return cell_refuse(call, CELL_ALREADY_EXISTS,
+				   "%s has a run '%s' with another request", start->job,
+				   start->run.id);
+	return 0;
+}
+
+static int run_start(struct cell_call *call, struct start start, const void *in,
+		     const char *delay, const char **ret_id, const char *key_format,
+		     va_list args)
+{
 	struct cell_bytes input = { 0 };
 	struct jobs_names names;
-	struct tables tables;
-	va_list args;
-	int err = cell_jobs_after(call, delay ?: "0", &run.due);
+	int err = cell_jobs_after(call, delay ?: "0", &start.run.due)
+			  ?: cell_jobs_seal(call, cell_arena(call), start.type, in, &input);
 
 	if (err)
 		return err;
-	err = cell_jobs_seal(call, cell_arena(call), type, in, &input);
-	if (err)
-		return err;
-	run.input = input.at;
-	run.n_input = input.len;
+	start.run.job = start.job;
+	start.run.input = input.at;
+	start.run.n_input = input.len;
 	if (key_format) {
-		va_start(args, key_format);
-		err = id_make(call, &run, key_format, args);
-		va_end(args);
+		err = id_make(call, &start.run, key_format, args);
 		if (err)
 			return err;
 	}
 	call = cell_to_default(call);
-	err = cell_jobs_open(call, job, &tables, &names);
+	err = cell_jobs_open(call, start.job, &start.tables, &names);
 	if (err)
 		return err;
-	run.job = name_first(names, NAME_OF_JOB, job);
-	err = cell_jobs_run_add(call, &tables, &run, !is_workflow);
-	if (err && err != CELL_ALREADY_EXISTS)
-		return err;
-	if (ret_id)
-		*ret_id = run.id;
-	return 0;
+	start.run.job = name_first(names, NAME_OF_JOB, start.job);
+	if (start.needs_same_request)
+		err = cell_atomically(call, add_or_compare, &start);
+	else
+		err = add_or_compare(call, &start);
+	if (!err && ret_id)
+		*ret_id = start.run.id;
+	return err;
+}
+
+int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
+		  const struct cell_message_type *type, const void *in, const char *delay,
+		  const char **ret_id, const char *key_format, ...)
+{
+	const struct start start = { .job = job, .type = type, .is_workflow = is_workflow };
+	va_list args;
+	int err;
+
+	va_start(args, key_format);
+	err = run_start(call, start, in, delay, ret_id, key_format, args);
+	va_end(args);
+	return err;
+}
+
+int cell_jobs_add_same(struct cell_call *call, const char *job, bool is_workflow,
+		       const struct cell_message_type *type, const void *in,
+		       const char *delay, const char **ret_id, const char *key_format, ...)
+{
+	const struct start start = { .job = job,
+				     .type = type,
+				     .is_workflow = is_workflow,
+				     .needs_same_request = true };
+	va_list args;
+	int err;
+
+	va_start(args, key_format);
+	err = run_start(call, start, in, delay, ret_id, key_format, args);
+	va_end(args);
+	return err;
 }
 
 int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id)

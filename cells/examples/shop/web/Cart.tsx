@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { Form, euros } from "./parts";
-import { type User, api, hasStatus } from "./server";
+import { type User, api, hasCode, hasStatus } from "./server";
 import type { CartState } from "./useCart";
 
 function Checkout({ cart, user, cents }: { cart: CartState; user: User; cents: number }) {
@@ -19,6 +19,10 @@ function Checkout({ cart, user, cents }: { cart: CartState; user: User; cents: n
     } catch (error) {
       // A refused cart needs a new id. After any other error, it may have been sold.
       if (hasStatus(error, 400)) cart.replace(cart.items);
+      if (hasCode(error, "ALREADY_EXISTS")) {
+        cart.replace(cart.items);
+        throw new Error("You have sent this cart with other details. Check your purchases first.");
+      }
       throw error;
     }
     cart.replace([]);

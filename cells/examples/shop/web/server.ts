@@ -24,6 +24,10 @@ export function hasStatus(error: unknown, status: number): boolean {
   return error instanceof HttpError && error.status === status;
 }
 
+export function hasCode(error: unknown, code: string): boolean {
+  return error instanceof HttpError && error.problem?.code === code;
+}
+
 /** Null without a login. */
 export async function currentUser(): Promise<User | null> {
   try {
