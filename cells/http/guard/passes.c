@@ -105,6 +105,7 @@ static void pass_release(struct pass *pass)
 /* The ticket has ended, or will get no successor. */
 static void pass_void(struct pass *pass)
 {
+	const bool is_revoked = pass->ticket && ticket_is_revoked(pass->ticket);
 	struct pass_stream *stream;
 
 	ticket_drop(pass);
@@ -112,6 +113,7 @@ static void pass_void(struct pass *pass)
 	pass_hold(pass);
 	while ((stream = list_first(&pass->streams, struct pass_stream, node))) {
 		stream->is_cut = true;
+		stream->is_revoked = is_revoked;
 		cell_event_set(&stream->cut);
 		cell_task_cancel(stream->task);
 		pass_stream_close(stream);

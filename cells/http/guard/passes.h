@@ -38,6 +38,7 @@ struct pass_stream {
 	struct credential credential;
 	struct pass *pass;     /* NULL unless it is open */
 	bool is_cut;           /* TASK was cancelled for that reason */
+	bool is_revoked;       /* auth had revoked the ticket; it did not just expire */
 	struct cell_event cut; /* set at that moment */
 };
 

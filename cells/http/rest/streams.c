@@ -341,9 +341,20 @@ static bool is_live_document(const struct serving *s)
 	return strcmp(s->plan->method->in->name, "cell.collab.v1.SocketRequest") == 0;
 }
 
+/* The user's login may go on, so the next credential may be good. */
+static bool needs_renewal(const struct serving *s)
+{
+	return s->problem.code == CELL_UNAUTHENTICATED && s->visitor->ticket &&
+	       !s->visitor->stream.is_revoked;
+}
+
 static void socket_fail(struct serving *s, int r)
 {
 	(void)serving_problem(s, r);
+	if (is_live_document(s) && needs_renewal(s)) {
+		websocket_close(s->exchange, 4503, "the credential has ended; renew it");
+		return;
+	}
 	/* Without a text, neither the guard nor the handler has refused the client. */
 	if (is_live_document(s) && !s->problem.detail && !s->problem.n_faults) {
 		websocket_close(s->exchange, 4503, "");

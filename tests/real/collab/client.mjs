@@ -31,9 +31,22 @@ export async function until(holds, seconds = 60) {
   }
 }
 
+/** @param {string} url @param {Record<string, string>} form */
+export async function logIn(url, form) {
+  const reply = await fetch(`${url}/auth/token`, {
+    method: "POST",
+    body: new URLSearchParams(form),
+  });
+
+  assert.equal(reply.status, 200);
+  const tokens = /** @type {unknown} */ (await reply.json());
+
+  return /** @type {{ access_token: string, refresh_token: string }} */ (tokens);
+}
+
 /** @param {string} url @param {string} id @param {string} [key] */
-export function connect(url, id, key) {
-  return new WebsocketProvider(url.replace("http", "ws"), id, new Y.Doc(), {
+export function connect(url, id, key, doc = new Y.Doc()) {
+  return new WebsocketProvider(url.replace("http", "ws"), id, doc, {
     WebSocketPolyfill,
     protocols: key ? ["bearer", key] : [],
     // Otherwise the clients of one process would agree without a server.

@@ -42,6 +42,8 @@ struct cell_bytes ticket_bytes(const struct cell_ticket *ticket);
 
 /* How long it still holds: 0 if it has expired or was revoked, or its signer is silent. */
 uint64_t ticket_left_ms(const struct cell_ticket *ticket);
+/* Whether its signer has ended it before its time. */
+bool ticket_is_revoked(const struct cell_ticket *ticket);
 
 /*
  * Wait until this thread has taken the revocations that TICKET's signer has sent, if that is

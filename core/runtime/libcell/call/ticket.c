@@ -53,6 +53,11 @@ uint64_t ticket_left_ms(const struct cell_ticket *ticket)
 	return ticket_holds(ticket, now_ns) ? (ticket->expires_ns - now_ns + MS - 1) / MS : 0;
 }
 
+bool ticket_is_revoked(const struct cell_ticket *ticket)
+{
+	return ticket->is_revoked;
+}
+
 void ticket_listen(struct cell_ticket *ticket, struct ticket_listener *listener)
 {
 	list_append(&ticket->listeners, &listener->node);

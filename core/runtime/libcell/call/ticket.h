@@ -53,6 +53,7 @@ struct cell_ticket {
 	struct list listeners;
 	int end_status; /* for its streams, once it has ended */
 	const char *end_text;
+	bool is_revoked;
 	bool has_renewer; /* a task of ticket_hold.c */
 };
 

@@ -116,9 +116,12 @@ static int take_revocation(struct signer *signer, uint64_t serial, uint64_t now_
 	}
 	revocation->until_ns = now_ns + 2 * TICKET_LIFE_MAX_MS * MS;
 	list_append(&signer->revocations, &revocation->node);
-	if (link)
-		ticket_end(list_entry(link, struct cell_ticket, by_serial),
-			   CELL_UNAUTHENTICATED, "the user's ticket was revoked");
+	if (link) {
+		struct cell_ticket *ticket = list_entry(link, struct cell_ticket, by_serial);
+
+		ticket->is_revoked = true;
+		ticket_end(ticket, CELL_UNAUTHENTICATED, "the user's ticket was revoked");
+	}
 	return 0;
 }
 
