@@ -1,11 +1,29 @@
 /* The input as messages of a y-websocket client, each behind its length. */
 #include "collab/yjs/clocks.h"
+#include "collab/yjs/originals.h"
 #include "collab/yjs/presence.h"
+#include "collab/yjs/stand_in.h"
 #include "collab/yjs/wire.h"
 
 #include <cell/cell.h>
+#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+/* Stand-ins leave an update valid, and its originals make it what it was. */
+static void values_try(struct update *update, struct cell_arena *arena)
+{
+	const struct cell_bytes before = update_encode(update, arena);
+	struct originals originals = { 0 };
+	struct cell_bytes after;
+
+	cell_assert(originals_add(&originals, update) && stand_in_update(update, arena));
+	cell_assert(update_decode(update_encode(update, arena), arena, update, NULL) == 0);
+	cell_assert(originals_restore(&originals, update));
+	after = update_encode(update, arena);
+	cell_assert(after.len == before.len && memcmp(after.at, before.at, after.len) == 0);
+	originals_deinit(&originals);
+}
 
 /* A trimmed update needs nothing that is missing, and a repaired one is still valid. */
 static void update_try(struct clocks *clocks, struct cell_bytes body,
@@ -22,6 +40,7 @@ static void update_try(struct clocks *clocks, struct cell_bytes body,
 	(void)clocks_split(clocks, &update);
 	cell_assert(clocks_repair(clocks, &update, arena));
 	cell_assert(update_decode(update_encode(&update, arena), arena, &update, NULL) == 0);
+	values_try(&update, arena);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

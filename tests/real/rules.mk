@@ -261,7 +261,8 @@ check-s3: everything $(TEST_TOOLS) s3-tools
 check-collab: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
 	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh \
-		tests/integration/collab/socket.bats tests/real/collab.bats
+		tests/integration/collab/socket.bats tests/integration/collab/tokens.bats \
+		tests/integration/collab/values.bats tests/real/collab.bats
 
 check-dashboard: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)

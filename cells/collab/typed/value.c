@@ -1,16 +1,18 @@
 #include "value.h"
 
+#include "../yjs/stand_in.h"
+
 #include <cell/internal/strbuf.h>
 #include <errno.h>
 #include <string.h>
 
 json_t *value_parse(const char *text)
 {
-	const size_t flags = JSON_DECODE_ANY | JSON_ALLOW_NUL;
-
-	/* JavaScript writes numbers up to 1e21 as integers. */
-	return json_loads(text, flags, NULL)
-		       ?: json_loads(text, flags | JSON_DECODE_INT_AS_REAL, NULL);
+	if (!text)
+		return NULL;
+	return json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL)
+		       ?: stand_in_parse((struct cell_bytes){ .at = (const uint8_t *)text,
+							      .len = strlen(text) });
 }
 
 static const char *text_of(const json_t *json, struct cell_arena *arena)

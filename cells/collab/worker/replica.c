@@ -1,6 +1,7 @@
 #include "replica.h"
 
 #include "../typed/value.h"
+#include "../yjs/stand_in.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -81,6 +82,7 @@ void replica_deinit(struct replica *replica)
 	txn_end(replica);
 	ydoc_destroy(replica->doc);
 	clocks_deinit(&replica->clocks);
+	originals_deinit(&replica->originals);
 	cell_arena_deinit(&replica->arena);
 }
 
@@ -111,7 +113,8 @@ struct cell_bytes replica_vector(struct replica *replica)
 	return binary_take(replica, binary, len);
 }
 
-struct cell_bytes replica_difference(struct replica *replica, struct cell_bytes vector)
+/* It has the values of yrs, so no client may get it. */
+static struct cell_bytes yrs_difference(struct replica *replica, struct cell_bytes vector)
 {
 	YTransaction *txn = ydoc_read_transaction(replica->doc);
 	uint32_t len = 0;
@@ -128,19 +131,57 @@ static int inconsistent(struct cell_error *err)
 	return cell_fail(err, CELL_INVALID_ARGUMENT, "the change would damage the document");
 }
 
+static struct cell_bytes encoded(struct replica *replica, const struct update *update)
+{
+	const struct cell_bytes bytes = update_encode(update, &replica->arena);
+
+	(void)replica_need(bytes.at);
+	return bytes;
+}
+
+/* Decode BYTES that yrs wrote, with the clients' own values. */
+static int restore(struct replica *replica, struct cell_bytes bytes,
+		   struct update *ret_update, struct cell_error *err)
+{
+	if (update_decode(bytes, &replica->arena, ret_update, err) < 0 ||
+	    !originals_restore(&replica->originals, ret_update))
+		return inconsistent(err);
+	return 0;
+}
+
+int replica_difference(struct replica *replica, struct cell_bytes vector,
+		       struct cell_bytes *ret_update, struct cell_error *err)
+{
+	struct update update;
+	const int r = restore(replica, yrs_difference(replica, vector), &update, err);
+
+	if (r < 0)
+		return r;
+	*ret_update = encoded(replica, &update);
+	return 0;
+}
+
 int replica_snapshot(struct replica *replica, struct cell_bytes *ret_update,
 		     struct cell_error *err)
 {
-	const struct cell_bytes bytes = replica_difference(replica, empty_vector);
+	struct originals kept = { 0 };
+	struct cell_bytes bytes;
 	struct update update;
 	YDoc *copy;
 
-	if (update_decode(bytes, &replica->arena, &update, err) < 0 ||
+	if (restore(replica, yrs_difference(replica, empty_vector), &update, err) < 0 ||
 	    clocks_trim(&(struct clocks){ 0 }, &update) ||
 	    update.n_runs != replica->clocks.clients.n ||
 	    !clocks_match(&replica->clocks, &update))
 		return inconsistent(err);
-	copy = doc_new(bytes);
+	bytes = encoded(replica, &update);
+	if (!originals_add(&kept, &update) || !stand_in_update(&update, &replica->arena)) {
+		originals_deinit(&kept);
+		return no_memory(err, "a snapshot");
+	}
+	copy = doc_new(encoded(replica, &update));
+	originals_deinit(&replica->originals);
+	replica->originals = kept;
 	if (!copy)
 		return inconsistent(err);
 	ydoc_destroy(copy);
@@ -195,7 +236,7 @@ static void roots_show(struct copies copies, const struct update_run *run,
 
 int replica_show(struct replica *replica, struct cell_bytes *ret_json, struct cell_error *err)
 {
-	const struct cell_bytes bytes = replica_difference(replica, empty_vector);
+	const struct cell_bytes bytes = yrs_difference(replica, empty_vector);
 	struct update update;
 	const int r = update_decode(bytes, &replica->arena, &update, err);
 	struct copies copies;
@@ -220,7 +261,7 @@ int replica_show(struct replica *replica, struct cell_bytes *ret_json, struct ce
 
 static bool copy_has_characters(struct replica *replica, const char *name)
 {
-	YDoc *copy = replica_need(doc_new(replica_difference(replica, empty_vector)));
+	YDoc *copy = replica_need(doc_new(yrs_difference(replica, empty_vector)));
 	json_auto_t *text = branch_show(copy, ytext(copy, name));
 
 	ydoc_destroy(copy);
@@ -250,22 +291,13 @@ bool replica_has_characters(struct replica *replica, const char *name)
 static bool run_has_nul(const struct update_run *run)
 {
 	for (size_t i = 0; i < run->n_blocks; i++) {
-		const struct cell_bytes text = run->blocks[i].text;
+		const struct update_block *block = &run->blocks[i];
 
-		if (text.len && memchr(text.at, 0, text.len))
+		if (block->content == CONTENT_TEXT &&
+		    memchr(block->body.at, 0, block->body.len))
 			return true;
 	}
 	return false;
-}
-
-static struct cell_bytes repaired(struct replica *replica, struct update *update)
-{
-	struct cell_bytes bytes = { 0 };
-
-	if (clocks_repair(&replica->clocks, update, &replica->arena))
-		bytes = update_encode(update, &replica->arena);
-	(void)replica_need(bytes.at);
-	return bytes;
 }
 
 /* yrs cannot replace a character in place, so the document is loaded anew. */
@@ -277,13 +309,20 @@ static int doc_repair(struct replica *replica, struct cell_error *err)
 
 	txn_end(replica);
 	mark = cell_arena_mark(&replica->arena);
-	r = update_decode(replica_difference(replica, empty_vector), &replica->arena, &all,
-			  err);
+	r = update_decode(yrs_difference(replica, empty_vector), &replica->arena, &all, err);
 	if (r < 0)
 		return r;
-	doc_replace(replica, repaired(replica, &all));
+	if (!clocks_repair(&replica->clocks, &all, &replica->arena))
+		return no_memory(err, "a document");
+	doc_replace(replica, encoded(replica, &all));
 	cell_arena_rewind(&replica->arena, mark);
 	return 0;
+}
+
+static bool update_note(struct replica *replica, const struct update *update)
+{
+	return clocks_add(&replica->clocks, update) &&
+	       originals_add(&replica->originals, update);
 }
 
 int replica_apply(struct replica *replica, struct cell_bytes bytes, bool may_trim,
@@ -299,15 +338,17 @@ int replica_apply(struct replica *replica, struct cell_bytes bytes, bool may_tri
 	if (is_trimmed && !may_trim)
 		return REPLICA_INCOMPLETE;
 	replica->is_touched = true;
-	if (!clocks_add(&replica->clocks, &update))
+	if (!update_note(replica, &update) || !stand_in_update(&update, &replica->arena))
 		return no_memory(err, "an update");
 	for (size_t i = 0; i < update.n_runs; i++)
 		replica->has_nul |= run_has_nul(&update.runs[i]);
 	has_split = clocks_split(&replica->clocks, &update);
 	if (has_split && doc_repair(replica, err) < 0)
 		return inconsistent(err);
-	if (has_split || is_trimmed)
-		bytes = repaired(replica, &update);
+	if ((has_split || is_trimmed) &&
+	    !clocks_repair(&replica->clocks, &update, &replica->arena))
+		return no_memory(err, "an update");
+	bytes = encoded(replica, &update);
 	if (!replica->txn)
 		replica->txn = ydoc_write_transaction(replica->doc, 0, NULL);
 	code = ytransaction_apply(replica->txn, (const char *)bytes.at, (uint32_t)bytes.len);
@@ -352,11 +393,24 @@ int replica_adopt(struct replica *replica, struct cell_error *err)
 		if (update_decode(replica->changes[i], &replica->arena, &update, err) < 0 ||
 		    clocks_trim(&replica->clocks, &update))
 			return inconsistent(err);
-		if (!clocks_add(&replica->clocks, &update))
+		if (!update_note(replica, &update))
 			return no_memory(err, "an update");
 		if (clocks_split(&replica->clocks, &update))
 			return cell_fail(err, CELL_INVALID_ARGUMENT,
 					 "the edit splits a character");
+	}
+	return 0;
+}
+
+int replica_changes_restore(struct replica *replica, struct cell_error *err)
+{
+	for (size_t i = 0; i < replica->n_changes; i++) {
+		struct update update;
+		const int r = restore(replica, replica->changes[i], &update, err);
+
+		if (r < 0)
+			return r;
+		replica->changes[i] = encoded(replica, &update);
 	}
 	return 0;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../yjs/clocks.h"
+#include "../yjs/originals.h"
 
 #include <libyrs.h>
 
@@ -9,6 +10,7 @@ struct replica {
 	YDoc *doc;
 	YTransaction *txn; /* that of replica_apply(), until replica_commit() */
 	struct clocks clocks;
+	struct originals originals;
 	bool has_nul; /* some text has had one */
 	/* The rest belongs to one request. */
 	struct cell_arena arena;
@@ -36,14 +38,18 @@ int replica_commit(struct replica *replica, struct cell_error *err);
 /* The same after transactions that the caller has made on `doc`. */
 int replica_adopt(struct replica *replica, struct cell_error *err);
 
+/* Put the clients' own values into `changes`, after the last transaction. Errors as above. */
+int replica_changes_restore(struct replica *replica, struct cell_error *err);
+
 /* Whether a client has used the array NAME as a text. */
 bool replica_has_characters(struct replica *replica, const char *name);
 
 /* Results are in the replica's arena. */
 struct cell_bytes replica_vector(struct replica *replica);
 /* All that is not in the valid or empty VECTOR. */
-struct cell_bytes replica_difference(struct replica *replica, struct cell_bytes vector);
-/* The whole document, after a check that it can be loaded. */
+int replica_difference(struct replica *replica, struct cell_bytes vector,
+		       struct cell_bytes *ret_update, struct cell_error *err);
+/* The whole document, after a check that it can be loaded. This frees deleted values. */
 int replica_snapshot(struct replica *replica, struct cell_bytes *ret_update,
 		     struct cell_error *err);
 /* The whole document as JSON. */

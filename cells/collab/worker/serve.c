@@ -80,8 +80,8 @@ static int difference(struct request *request)
 	if (request->input.len && !vector_is_valid(request->input))
 		return cell_fail(&request->error, CELL_INVALID_ARGUMENT,
 				 "the state vector is broken");
-	request->output = replica_difference(request->replica, request->input);
-	return 0;
+	return replica_difference(request->replica, request->input, &request->output,
+				  &request->error);
 }
 
 static int vector(struct request *request)
@@ -150,7 +150,8 @@ static int request_serve(struct replica *replica)
 
 	if (r < 0)
 		return r;
-	result.status = request_run(&request);
+	result.status =
+		request_run(&request) ?: replica_changes_restore(replica, &request.error);
 	if (result.status) {
 		result.error = request.error.text;
 		result.is_tainted = replica->is_touched;

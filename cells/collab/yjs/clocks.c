@@ -68,7 +68,7 @@ static bool run_advance(const struct clocks *clocks, const struct update *update
 	if (run->n_ready == run->n_blocks)
 		return false;
 	if (block->clock + block->len > run->known) {
-		if (block->is_gap || block->clock > run->known)
+		if (block->content == CONTENT_GAP || block->clock > run->known)
 			return false;
 		for (unsigned i = 0; i < block->n_needs; i++) {
 			const struct update_id need = block->needs[i];
@@ -163,8 +163,8 @@ static bool block_add(struct client *client, const struct update_block *block)
 
 	if (clock + block->len <= client->next)
 		return true;
-	for (size_t i = 0; i < block->text.len; i++) {
-		const unsigned n = byte_clocks(block->text.at[i]);
+	for (size_t i = 0; block->content == CONTENT_TEXT && i < block->body.len; i++) {
+		const unsigned n = byte_clocks(block->body.at[i]);
 
 		if (n == 2 && clock >= client->next) {
 			if (!array_reserve(client->pairs, client->room, client->n_pairs + 1))
@@ -278,11 +278,11 @@ bool clocks_split(struct clocks *clocks, const struct update *update)
 static bool block_repair(const struct clocks *clocks, uint64_t client,
 			 struct update_block *block, struct cell_arena *arena)
 {
-	const struct cell_bytes text = block->text;
+	const struct cell_bytes text = block->body;
 	uint32_t clock = block->clock;
 	uint8_t *bytes, *at;
 
-	if (text.len < PAIR_SIZE)
+	if (block->content != CONTENT_TEXT || text.len < PAIR_SIZE)
 		return true;
 	at = bytes = cell_arena_alloc(arena, 2 * text.len);
 	if (!bytes)
@@ -300,7 +300,7 @@ static bool block_repair(const struct clocks *clocks, uint64_t client,
 		}
 		clock += n;
 	}
-	block->text = (struct cell_bytes){ .at = bytes, .len = (size_t)(at - bytes) };
+	block->body = (struct cell_bytes){ .at = bytes, .len = (size_t)(at - bytes) };
 	return true;
 }
 

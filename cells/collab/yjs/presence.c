@@ -1,5 +1,6 @@
 #include "presence.h"
 
+#include "stand_in.h"
 #include "wire.h"
 
 #include <cell/internal/json_depth.h>
@@ -25,13 +26,9 @@ static bool state_is(struct cell_bytes state, const void *text, size_t len)
 /* Every other client would throw an exception for it. */
 static bool state_is_broken(struct cell_bytes state)
 {
-	json_t *json =
-		json_loadb((const char *)state.at, state.len,
-			   JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
-	const bool is_broken = !json;
+	json_auto_t *json = stand_in_parse(state);
 
-	json_decref(json);
-	return is_broken;
+	return !json;
 }
 
 static struct presence_entry *entry_find(struct presence *presence, uint64_t client)

@@ -7,24 +7,11 @@
 
 #define CLOCK_MAX INT32_MAX /* yrs subtracts clocks as signed numbers */
 #define DEPTH_MAX 100
+/* Yjs reads integers of 53 bits, and their first byte has 6. */
+#define INTEGER_REST_BITS 47
 
 /* The first byte of a block. */
 enum { CONTENT_MASK = 0x1f, HAS_KEY = 0x20, HAS_RIGHT = 0x40, HAS_LEFT = 0x80 };
-
-/* These lists leave out what yrs and Yjs 13 do not read alike. */
-enum content {
-	CONTENT_COLLECTED,
-	CONTENT_DELETED,
-	CONTENT_BINARY = 3,
-	CONTENT_TEXT,
-	CONTENT_EMBED,
-	CONTENT_FORMAT,
-	CONTENT_TYPE,
-	CONTENT_VALUES,
-	CONTENT_DOCUMENT,
-	CONTENT_GAP,
-};
-enum { TYPE_XML_ELEMENT = 3, TYPE_XML_FRAGMENT, TYPE_XML_TEXT = 6 };
 
 enum value {
 	VALUE_BYTES = 116,
@@ -82,57 +69,89 @@ static void value_skip(struct cell_reader *reader, unsigned depth)
 	case VALUE_FLOAT: (void)cell_read_u32(reader); break;
 	case VALUE_INTEGER:
 		if (cell_read_u8(reader) & 0x80)
-			(void)wire_read_number(reader);
+			require(reader, wire_read_number(reader) >> INTEGER_REST_BITS == 0);
 		break;
 	default: break;
 	}
 }
 
-static void text_read(struct cell_reader *reader, struct update_block *block)
+/* *ret_units is its length in UTF-16. */
+static struct cell_bytes text_read(struct cell_reader *reader, uint32_t *ret_units)
 {
 	const struct cell_bytes text = wire_read_bytes(reader);
 
-	block->text = text;
-	block->len = 0;
+	*ret_units = 0;
 	for (size_t i = 0, size; i < text.len && !reader->failed; i += size) {
 		size = 1;
 		if (text.at[i] >= 0x80)
 			size = utf8_read((const char *)text.at + i, text.len - i, NULL);
 		require(reader, size > 0);
-		block->len += size == 4 ? 2 : 1;
+		*ret_units += size == 4 ? 2 : 1;
 	}
+	return text;
 }
 
-/* Returns its length in clocks. */
-static uint32_t content_skip(struct cell_reader *reader, unsigned content)
+static struct cell_bytes bytes_since(const struct cell_reader *reader, const uint8_t *start)
 {
-	uint32_t n;
+	return (struct cell_bytes){ .at = start, .len = (size_t)(reader->at - start) };
+}
 
-	switch (content) {
-	case CONTENT_DELETED: return clock_read(reader);
+struct cell_bytes update_value_take(struct cell_bytes *body)
+{
+	struct cell_reader reader = cell_reader(body->at, body->len);
+	struct cell_bytes value;
+
+	value_skip(&reader, 0);
+	value = bytes_since(&reader, body->at);
+	*body = (struct cell_bytes){ .at = reader.at, .len = body->len - value.len };
+	return value;
+}
+
+static void type_skip(struct cell_reader *reader)
+{
+	const uint8_t type = cell_read_u8(reader);
+	uint32_t units;
+
+	require(reader, type <= TYPE_XML_TEXT);
+	if (type == TYPE_XML_ELEMENT || type == TYPE_XML_HOOK)
+		(void)text_read(reader, &units);
+}
+
+/* Yjs throws an exception unless the options are an object. */
+static void document_skip(struct cell_reader *reader)
+{
+	(void)wire_read_bytes(reader);
+	require(reader, reader->at < reader->end && *reader->at == VALUE_OBJECT);
+	value_skip(reader, 0);
+}
+
+static void body_read(struct cell_reader *reader, struct update_block *block)
+{
+	const uint8_t *start = reader->at;
+
+	block->len = 1;
+	switch (block->content) {
+	case CONTENT_TEXT: block->body = text_read(reader, &block->len); return;
+	case CONTENT_COLLECTED:
+	case CONTENT_GAP:
+	case CONTENT_DELETED: block->len = clock_read(reader); break;
 	case CONTENT_FORMAT:
 		(void)wire_read_bytes(reader);
 		(void)wire_read_bytes(reader);
-		return 1;
+		break;
 	case CONTENT_BINARY:
-	case CONTENT_EMBED: (void)wire_read_bytes(reader); return 1;
-	case CONTENT_TYPE:
-		n = cell_read_u8(reader);
-		require(reader, n <= TYPE_XML_FRAGMENT || n == TYPE_XML_TEXT);
-		if (n == TYPE_XML_ELEMENT)
-			(void)wire_read_bytes(reader);
-		return 1;
+	case CONTENT_EMBED: (void)wire_read_bytes(reader); break;
+	case CONTENT_TYPE: type_skip(reader); break;
 	case CONTENT_VALUES:
-		n = clock_read(reader);
-		for (uint32_t i = 0; i < n && !reader->failed; i++)
+		block->len = clock_read(reader);
+		start = reader->at;
+		for (uint32_t i = 0; i < block->len && !reader->failed; i++)
 			value_skip(reader, 0);
-		return n;
-	case CONTENT_DOCUMENT:
-		(void)wire_read_bytes(reader);
-		value_skip(reader, 0);
-		return 1;
-	default: reader->failed = true; return 0;
+		break;
+	case CONTENT_DOCUMENT: document_skip(reader); break;
+	default: reader->failed = true; break;
 	}
+	block->body = bytes_since(reader, start);
 }
 
 static void place_read(struct cell_reader *reader, uint8_t info, struct update_block *block)
@@ -161,20 +180,16 @@ static void block_read(struct cell_reader *reader, struct update_block *block)
 {
 	const uint8_t *start = reader->at;
 	const uint8_t info = cell_read_u8(reader);
-	const bool is_text = (info & CONTENT_MASK) == CONTENT_TEXT;
+	bool is_item;
 
-	if (info == CONTENT_COLLECTED || info == CONTENT_GAP) {
-		block->is_gap = info == CONTENT_GAP;
-		block->len = clock_read(reader);
-		require(reader, block->len > 0);
-	} else {
+	block->content = info & CONTENT_MASK;
+	is_item = block->content != CONTENT_COLLECTED && block->content != CONTENT_GAP;
+	if (is_item)
 		place_read(reader, info, block);
-		if (!is_text)
-			block->len = content_skip(reader, info & CONTENT_MASK);
-	}
-	block->head = (struct cell_bytes){ .at = start, .len = (size_t)(reader->at - start) };
-	if (is_text)
-		text_read(reader, block);
+	block->head = bytes_since(reader, start);
+	body_read(reader, block);
+	if (!is_item)
+		require(reader, info == block->content && block->len > 0);
 }
 
 static void run_read(struct cell_reader *reader, struct cell_arena *arena,
@@ -269,16 +284,23 @@ bool vector_is_valid(struct cell_bytes vector)
 
 /* ---- encoding ---- */
 
+static void block_write(struct cell_writer *writer, const struct update_block *block)
+{
+	cell_write_bytes(writer, block->head.at, block->head.len);
+	if (block->content == CONTENT_TEXT)
+		wire_write_number(writer, block->body.len);
+	if (block->content == CONTENT_VALUES)
+		wire_write_number(writer, block->len);
+	cell_write_bytes(writer, block->body.at, block->body.len);
+}
+
 static void run_write(struct cell_writer *writer, const struct update_run *run)
 {
 	wire_write_number(writer, run->n_blocks);
 	wire_write_number(writer, run->client);
 	wire_write_number(writer, run->blocks[0].clock);
-	for (size_t i = 0; i < run->n_blocks; i++) {
-		cell_write_bytes(writer, run->blocks[i].head.at, run->blocks[i].head.len);
-		if (run->blocks[i].text.at)
-			wire_write_bytes(writer, run->blocks[i].text);
-	}
+	for (size_t i = 0; i < run->n_blocks; i++)
+		block_write(writer, &run->blocks[i]);
 }
 
 /* The index behind the deletions that have the same client as the one at FIRST. */
@@ -320,14 +342,15 @@ struct cell_bytes update_encode(const struct update *update, struct cell_arena *
 	for (size_t i = 0; i < update->n_runs; i++)
 		for (size_t k = 0; k < update->runs[i].n_blocks; k++)
 			size += update->runs[i].blocks[k].head.len + WIRE_NUMBER_SIZE +
-				update->runs[i].blocks[k].text.len;
+				update->runs[i].blocks[k].body.len;
 	bytes = cell_arena_alloc(arena, size);
 	if (!bytes)
 		return (struct cell_bytes){ 0 };
 	writer = cell_writer(bytes, size);
 	wire_write_number(&writer, update->n_runs);
-	for (size_t i = 0; i < update->n_runs; i++)
-		run_write(&writer, &update->runs[i]);
+	/* Yjs writes the highest client first, and merges that order fastest. */
+	for (size_t i = update->n_runs; i > 0; i--)
+		run_write(&writer, &update->runs[i - 1]);
 	deletions_write(&writer, update);
 	return (struct cell_bytes){ .at = bytes, .len = (size_t)(writer.at - bytes) };
 }

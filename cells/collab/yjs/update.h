@@ -14,16 +14,39 @@ struct update_id {
 	uint32_t clock;
 };
 
+/* These lists leave out what Yjs 13 never writes. */
+enum update_content {
+	CONTENT_COLLECTED,
+	CONTENT_DELETED,
+	CONTENT_BINARY = 3,
+	CONTENT_TEXT,
+	CONTENT_EMBED,
+	CONTENT_FORMAT,
+	CONTENT_TYPE,
+	CONTENT_VALUES,
+	CONTENT_DOCUMENT,
+	CONTENT_GAP, /* the update lacks these clocks */
+};
+enum update_type {
+	TYPE_ARRAY,
+	TYPE_MAP,
+	TYPE_TEXT,
+	TYPE_XML_ELEMENT,
+	TYPE_XML_FRAGMENT,
+	TYPE_XML_HOOK,
+	TYPE_XML_TEXT,
+};
+
 struct update_block {
+	enum update_content content;
 	uint32_t clock, len;
 	struct update_id needs[2]; /* its neighbours, or its parent */
 	uint8_t n_needs;
 	bool has_left;          /* the first of these is its left neighbour */
-	bool is_gap;            /* the update lacks these clocks */
 	bool has_key;           /* its parent is a map */
 	struct cell_bytes root; /* the name of its parent, if it states one */
-	struct cell_bytes head; /* its encoding, up to a text */
-	struct cell_bytes text;
+	struct cell_bytes head; /* its encoding, up to the body */
+	struct cell_bytes body; /* its content, without a text's or a list's length */
 };
 
 /* Consecutive blocks of one client. */
@@ -55,6 +78,9 @@ int update_decode(struct cell_bytes bytes, struct cell_arena *arena,
 		  struct update *ret_update, struct cell_error *err);
 /* In ARENA. `at` is NULL without memory. */
 struct cell_bytes update_encode(const struct update *update, struct cell_arena *arena);
+
+/* Cut the first value off the BODY of a block with CONTENT_VALUES. */
+struct cell_bytes update_value_take(struct cell_bytes *body);
 
 /* NULL if UPDATE has no run of CLIENT. */
 struct update_run *update_find(const struct update *update, uint64_t client);

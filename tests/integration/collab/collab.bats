@@ -90,3 +90,24 @@ teardown() { node_stop; }
 	put a "$(typed 1 5 '!')"
 	[ "$(text_of a)" = 'hello!' ]
 }
+
+@test "values that yrs has stored are read" {
+	gunzip <"$CELL_TOP/tests/formats/collab-1-values.gz" >backup
+	cell db -q restore backup
+	[ "$(cell collab show talks/deck/a)" = '{"e":[{"n":0.5}],"l":[{"a":1},null,-7],"m":{"big":1152921504606846977,"bytes":[1,2],"doc":{"guid":"g"},"real":9007199254740992},"t":"hello","x":["<p></p>"]}' ]
+}
+
+@test "stored values that yrs cannot read come back in their own bytes" {
+	gunzip <"$CELL_TOP/tests/formats/collab-1-originals.gz" >backup
+	cell db -q restore backup
+	# Yjs wrote this: formats with half an emoji and 1e19, a hook, and {z: -0, a: 5n}.
+	local update=01070100060101740571756F746508225C756438336422860100016E14313030303030303030
+	update+=30303030303030303030308401010568656C6C6F8601060571756F7465046E756C6C860107016E04
+	update+=6E756C6C2701016D04686F6F6B0501680801016C017602017A7D4001617A000000000000000500
+	[ "$(cell collab export talks/deck/a - | hex)" = "$update" ]
+}
+
+@test "a NUL in a key does not hide the list around it" {
+	put a 010101000801016C0276010100787D0700
+	[ "$(cell collab show talks/deck/a)" = '{"l":[{"'$'\xef\xbf\xbd''":true},7]}' ]
+}

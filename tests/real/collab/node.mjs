@@ -1,8 +1,9 @@
 // node.mjs URL: rights, bad input and the typed functions, on one node.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { after, test } from "node:test";
 import * as Y from "yjs";
-import { cell, close, connect, edit, get, text, until, user } from "./client.mjs";
+import { cell, close, connect, edit, get, logIn, text, until, user } from "./client.mjs";
 
 /** @import { WebsocketProvider } from "y-websocket" */
 
@@ -95,6 +96,20 @@ test("a revocation ends the socket", async () => {
 
   cell("auth", "disable", "joe");
   assert.equal(await closeCode(client), 4401);
+});
+
+test("a logout is final for the tokens of its login", async () => {
+  const password = "correct horse";
+
+  execFileSync("cell", ["-q", "auth", "add", "kim", "presenter"], { input: password });
+  const tokens = await logIn(url, { grant_type: "password", username: "kim", password });
+  const client = await open("/collab/deck", "c", tokens.access_token);
+  const code = closeCode(client);
+  const body = new URLSearchParams({ refresh_token: tokens.refresh_token });
+
+  await fetch(`${url}/auth/logout`, { method: "POST", body });
+  assert.equal(await code, 4401);
+  assert(!client.shouldConnect);
 });
 
 test("the program's function decides, and may change its mind", async () => {
@@ -218,6 +233,17 @@ test("presence that nests deeply does not hide the others", async () => {
   await until(() => text(plain));
   plain.awareness.setLocalStateField("slide", 2);
   assert.deepEqual(await get(`${url}/decks/h/slides/2`), { text: "ada" });
+});
+
+test("presence with half an emoji reaches the others, and C", async () => {
+  const cut = await open("/collab/deck", "cut", ada);
+  const other = await open("/collab/deck", "cut", bob);
+  const state = { name: "😀".slice(0, 1), slide: 3 };
+
+  cut.awareness.setLocalState(state);
+  await until(() => other.awareness.states.get(cut.doc.clientID)?.["slide"], 10);
+  assert.deepEqual(other.awareness.states.get(cut.doc.clientID), state);
+  assert.deepEqual(await get(`${url}/decks/cut/slides/3`), { text: "ada" });
 });
 
 test("with the manual's lines, a client that connects again sees an idle peer", async () => {

@@ -74,6 +74,16 @@ TEST(forgets_a_silent_client)
 	ck_assert_uint_eq(presence.size_bytes + ada.n_clients, 0);
 }
 
+TEST(takes_what_javascript_writes)
+{
+	presence_init(&presence);
+	ck_assert(claim(&ada, 1, 1, "[\"\\ud83d\",\"\\ude00\\\\\"]"));
+	ck_assert(claim(&ada, 1, 2, "{\"\\u0000\":-100000000000000000000}"));
+	ck_assert(!claim(&ada, 1, 3, "\"\\ud83\""));
+	ck_assert(!claim(&ada, 1, 3, "\"\\ud83d"));
+	presence_deinit(&presence);
+}
+
 TEST(ignores_broken_deep_and_surplus_states)
 {
 	char deep[401] = "";

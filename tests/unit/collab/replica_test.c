@@ -92,6 +92,11 @@ TEST(keeps_malformed_updates_from_yrs)
 		BYTES(1, RUN(1, 1, 0), AFTER(1, 0), 1, 'a', 0),
 		BYTES(1, RUN(1, 1, 0), 0, 0xff, 0xff, 0xff, 0xff, 0x0f, 0),
 		BYTES(2, RUN(1, 1, 0), 0, 1, RUN(1, 1, 0), 0, 1, 0),
+		/* Yjs cannot read these: a hook's name, a subdocument's options, and 2^53. */
+		BYTES(1, RUN(1, 1, 0), 7, 1, 1, 't', 5, 1, 0xff, 0),
+		BYTES(1, RUN(1, 1, 0), 9, 1, 1, 't', 1, 'g', 126, 0),
+		BYTES(1, RUN(1, 1, 0), 8, 1, 1, 't', 1, 125, 0x80, 0x80, 0x80, 0x80, 0x80,
+		      0x80, 0x80, 0x20, 0),
 	};
 
 	replica_init(&replica);

@@ -1,0 +1,17 @@
+/*
+ * Stand-ins for what JavaScript writes, but yrs or jansson refuse. No client gets one. Pure.
+ *
+ * In JSON, a NUL and half a surrogate pair become U+FFFD, and an integer of over 64 bits gets
+ * a fraction. Broken JSON stays broken.
+ */
+#pragma once
+
+#include "update.h"
+
+#include <jansson.h>
+
+/* The caller owns the result. NULL if JSON is broken, or without memory. */
+json_t *stand_in_parse(struct cell_bytes json);
+
+/* Replace the values of UPDATE that yrs cannot read. False without memory. */
+bool stand_in_update(struct update *update, struct cell_arena *arena);
