@@ -4,7 +4,9 @@
 #include "cmd_signup.h"
 
 #include <cell/internal/command_audit.h>
+#include <cell/internal/command_arena.h>
 #include <cell/internal/show.h>
+#include <inttypes.h>
 #include <string.h>
 
 #define NO_END UINT64_MAX
@@ -262,32 +264,17 @@ static int signup(struct command *command)
 #define ARGUMENTS(...)                                                                       \
 	.arguments = (const struct opts_argument[])                                          \
 	{                                                                                    \
-		__VA_ARGS__,                                                                 \
-		{                                                                            \
-			0                                                                    \
-		}                                                                            \
+		__VA_ARGS__, { 0 }                                                           \
 	}
 #define OPTIONS(...)                                                                         \
 	.options = (const struct opts_option[])                                              \
 	{                                                                                    \
-		__VA_ARGS__,                                                                 \
-		{                                                                            \
-			0                                                                    \
-		}                                                                            \
+		__VA_ARGS__, { 0 }                                                           \
 	}
-#define USER { "USER", .help = "the user's name or address" }
-#define ROLE                                                                                 \
-	{                                                                                    \
-		"ROLE", .help = "the role's name"                                            \
-	}
-#define ONLY(name)                                                                           \
-	{                                                                                    \
-		name, .help = "show only this one's", .is_optional = true                    \
-	}
-#define GRANTS(...)                                                                          \
-	{                                                                                    \
-		"GRANT", .help = "a role or permission", .repeats = true, __VA_ARGS__        \
-	}
+#define USER        { "USER", .help = "the user's name or address" }
+#define ROLE        { "ROLE", .help = "the role's name" }
+#define ONLY(name)  { name, .help = "show only this one's", .is_optional = true }
+#define GRANTS(...) { "GRANT", .help = "a role or permission", .repeats = true, __VA_ARGS__ }
 
 static const struct verb {
 	struct opts_command table;
@@ -346,8 +333,9 @@ static const struct verb {
 		      .help = "links begin with this (the front door's site)" },
 		    { 0, "link-path", OPTS_TEXT, offsetof(struct options, signup.link_path),
 		      "PATH", .help = "links open this page (/auth/pages/confirm)" },
-		    { 0, "removal", OPTS_TEXT, offsetof(struct options, signup.removal), "STATE",
-		      .help = "users may remove their accounts (off)", .choices = "on|off" },
+		    { 0, "removal", OPTS_TEXT, offsetof(struct options, signup.removal),
+		      "STATE", .help = "users may remove their accounts (off)",
+		      .choices = "on|off" },
 		    { 0, "mails-per-hour", OPTS_NUMBER,
 		      offsetof(struct options, signup.mails_per_hour), "N",
 		      .help = "the limit of each node (1000)" }) },
@@ -364,6 +352,39 @@ static const struct verb {
 };
 
 #define N_VERBS (sizeof verbs / sizeof *verbs)
+
+/*
+ * The audit entry hides an address. This names its user instead, or, if that name is an
+ * address too, gives the time when the user was added. False if there is no such user.
+ */
+static bool audit_user(struct command *command)
+{
+	struct cell_call *call = command_call(command);
+	const struct cell_error before = *cell_error(call);
+	struct auth_list_users_cursor cursor =
+		auth_list_users(call, &(struct auth_name){ subject(command) });
+	const struct auth_user *user = auth_list_users_next(&cursor);
+
+	if (user) {
+		command_audit_set_subject(user->name);
+		command_audit_add("user_created_ms",
+				  command_text(command, "%" PRIu64, user->created_ms));
+	}
+	(void)auth_list_users_end(&cursor);
+	*cell_error_slot(call) = before;
+	return user;
+}
+
+static int verb_run(const struct verb *verb, struct command *command)
+{
+	const bool is_hidden = command_on_end && strchr(subject(command), '@');
+	const bool is_named = is_hidden && audit_user(command);
+	const int err = verb->run(command);
+
+	if (!err && is_hidden && !is_named)
+		(void)audit_user(command);
+	return err;
+}
 
 int main(int argc, char **argv)
 {
@@ -398,5 +419,5 @@ int main(int argc, char **argv)
 	command_audit(&command, "auth.email", NULL);
 	if (command.opts.command != &table)
 		verb = (const struct verb *)command.opts.command;
-	return command_end(&command, verb->run(&command));
+	return command_end(&command, verb_run(verb, &command));
 }

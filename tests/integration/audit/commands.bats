@@ -55,6 +55,22 @@ success() { entries --action "$1" --outcome ok | jq -r "$2"; }
 	[[ $output == *'this is not in the audit trail'* ]]
 }
 
+@test "an entry names a user, and never a mail address" {
+	mesh_up 1
+	cell auth add --no-password bob
+	cell auth email bob marker@example.org
+	cell auth grant marker@example.org admin
+	cell auth key bob --label='for marker@example.org'
+	cell auth remove marker@example.org
+	created=$(cell auth add --json --no-password marker@example.com | jq -r .created_ms)
+	run ! cell auth disable marker@example.net
+	run ! cell registry remove greeter@1.2.0
+	until_so 60 prints 'started failed' outcomes registry.remove
+	[[ $(entries) != *marker* && $(entries) == *greeter@1.2.0* ]]
+	[ "$(success auth.grant .subject) $(success auth.remove .subject)" = 'bob bob' ]
+	[ "$(success auth.add .arguments.user_created_ms | tail -1)" = "$created" ]
+}
+
 @test "a user's cell named audit gets no entry, and the command says so" {
 	mesh_up 1
 	mkdir "${home[1]}/audit"

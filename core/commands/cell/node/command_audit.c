@@ -10,6 +10,7 @@
 #include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trail.h>
+#include <ctype.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -36,7 +37,18 @@ static const char *text_keep(const char *text)
 	return copy ?: "";
 }
 
-/* Nothing can remove a secret from the trail: a login in a URL, or a pasted API key. */
+/* Whether WORD may have a mail address. Neither greeter@node3 nor greeter@1.2.0 has one. */
+static bool has_address(const char *word)
+{
+	const char *at = strchr(word, '@');
+
+	while (at && (at = strchr(at + 1, '.')))
+		if (isalpha((uint8_t)at[1]) || !isascii(at[1]))
+			return true;
+	return false;
+}
+
+/* Nothing can remove these from the trail: a login in a URL, a pasted API key, an address. */
 static const char *word_redact(const char *word)
 {
 	static const char *const prefixes[] = { "cell_key_", "sk_live_", "rk_live_",
@@ -44,7 +56,7 @@ static const char *word_redact(const char *word)
 	const char *url = strstr(word, "://"), *equals = strchr(word, '=');
 	const char *value = *word == '-' && equals ? equals + 1 : word;
 
-	if (url && strpbrk(url, "@?"))
+	if ((url && strpbrk(url, "@?")) || has_address(word))
 		return "(hidden)";
 	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
 		if (starts_with(value, prefixes[i]))
