@@ -185,6 +185,24 @@ static void siblings_check(const struct target *file, const struct facts *facts)
 	}
 }
 
+/* We delete no version: the owner may rely on them, and Object Lock forbids it. */
+static void versions_check(const struct target *file)
+{
+	struct command *command = file->command;
+	bool has_versions;
+
+	if (s3_has_versions(command_call(command), &file->remote->s3, &has_versions) < 0)
+		unchecked_warn(command,
+			       "whether the bucket keeps versions of the key file, which "
+			       "undo a forget (s3:GetBucketVersioning)");
+	else if (has_versions)
+		backup_warn(
+			command,
+			"the bucket keeps older versions of '%s', which undo `cell security forget`; "
+			"give --keys FILE to save the keys elsewhere, and then delete all its versions",
+			base_name(file->path));
+}
+
 static int keys_write(struct saving *saving, const struct facts *facts, const char *lineage,
 		      json_t *entry)
 {
@@ -213,6 +231,8 @@ static int keys_write(struct saving *saving, const struct facts *facts, const ch
 		     "saved " WHAT " in '%s': a restore needs it; keep no older copy",
 		     file.path);
 	siblings_check(&file, facts);
+	if (file.remote)
+		versions_check(&file);
 	return 0;
 }
 

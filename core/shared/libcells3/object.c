@@ -64,6 +64,27 @@ int s3_remove(struct cell_call *call, const struct s3 *s3, const char *name)
 	return err == CELL_NOT_FOUND ? 0 : err;
 }
 
+/* A bucket whose versioning is "Suspended" still has its versions. */
+int s3_has_versions(struct cell_call *call, const struct s3 *s3, bool *ret_has)
+{
+	const struct s3_request request = { .method = "GET",
+					    .query = { { "versioning", "" } } };
+	struct s3_reply reply;
+	const char *status;
+	int err = s3_send(call, s3, &request, "VersioningConfiguration", &reply);
+
+	/* The server has no versioning at all. */
+	if (reply.http.status == 501) {
+		*ret_has = false;
+		return 0;
+	}
+	if (err)
+		return err;
+	status = xml_text(reply.xml, "Status");
+	*ret_has = strcmp(status, "Enabled") == 0 || strcmp(status, "Suspended") == 0;
+	return 0;
+}
+
 struct listing {
 	const char *prefix; /* with the location's path */
 	size_t path_len;

@@ -2,6 +2,7 @@
 
 Objects are files below `bucket`, and open uploads are folders below `uploads`. Each line
 "FAULT PATTERN" of the file `faults` spoils one request. The file `error` refuses all.
+The file `versioning` has the bucket's status.
 """
 
 import hashlib
@@ -52,6 +53,11 @@ class Handler(BaseHTTPRequestHandler):
         self.answer(tag("Error", tag("Code", code)).encode(), status)
 
     def bucket(self, query: dict[str, str]) -> None:
+        if "versioning" in query:
+            status = Path("versioning")
+            texts = [tag("Status", status.read_text().strip())] if status.exists() else []
+            self.xml("VersioningConfiguration", *texts)
+            return
         if "uploads" in query:
             self.xml(
                 "ListMultipartUploadsResult",

@@ -156,6 +156,24 @@ is_whole() {
 	[[ $output == *'no older copy of these keys'* ]]
 }
 
+@test "a backup warns if the bucket keeps versions of the key file" {
+	s3_start
+	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
+	save() { run -0 cell -q backup --keep 1 "$@" "$bucket/saves"; }
+	save
+	[[ $output != *versions* ]]
+	s3_faults '403 versioning'
+	save
+	[[ $output == *'cannot check whether the bucket keeps versions'* ]]
+	for state in Enabled Suspended; do
+		echo $state >"$s3/versioning"
+		save
+		[[ $output == *'older versions of '*personal-*'give --keys FILE'* ]]
+	done
+	save --keys elsewhere.keys
+	[[ $output != *versions* && -s elsewhere.keys ]]
+}
+
 @test "the first formats are read" {
 	formats=$CELL_TOP/tests/formats
 	node_lose

@@ -56,6 +56,9 @@ int s3_read(struct cell_call *call, const struct s3 *s3, const char *name, uint6
 /* The object need not exist. */
 int s3_remove(struct cell_call *call, const struct s3 *s3, const char *name);
 
+/* Whether the bucket may have older versions of its objects. */
+int s3_has_versions(struct cell_call *call, const struct s3 *s3, bool *ret_has);
+
 /* The names that begin with PREFIX, sorted. They live in CALL. */
 int s3_list(struct cell_call *call, const struct s3 *s3, const char *prefix,
 	    const char ***ret_names, size_t *ret_n);
