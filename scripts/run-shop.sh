@@ -38,6 +38,7 @@ npm install --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel er
 cell -q up
 cell build
 url=$(cell http address)
+cell -q auth seal on >/dev/null
 cell -q auth signup on --removal on --url "$url" >/dev/null
 
 if [ ! -e "$CELL_RUNDIR/has-goods" ]; then

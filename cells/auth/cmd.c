@@ -10,6 +10,8 @@
 #include <string.h>
 
 #define NO_END UINT64_MAX
+/* Each account needs a key and a commit. */
+#define SEAL_MS (3600 * 1000)
 
 static struct options {
 	bool no_password;
@@ -259,6 +261,27 @@ static int signup(struct command *command)
 	return signup_run(command, &options.signup);
 }
 
+static int seal(struct command *command)
+{
+	static const struct show how = { 0 };
+	const struct auth_done nothing = { 0 };
+	struct auth_sealing sealing;
+	int err;
+
+	if (!command_arg(command, 0))
+		return show_method(command, &auth_ref, &auth_service, "GetSealing", &nothing,
+				   &how);
+	err = auth_seal(cell_within_ms(command_call(command), SEAL_MS), &nothing, &sealing);
+	if (err)
+		return err;
+	/* Not a note, as -q must not hide it. */
+	out_print(
+		&command->err, OUT_WARN,
+		"warning: backups now need their key file, personal-ID.keys, which `cell backup` writes\n"
+		"  beside them. After a restore without it, nobody can log in.\n");
+	return show_reply(command, &auth_sealing_type, &sealing, &how);
+}
+
 /* ---- the verbs ---- */
 
 #define ARGUMENTS(...)                                                                       \
@@ -340,6 +363,10 @@ static const struct verb {
 		      offsetof(struct options, signup.mails_per_hour), "N",
 		      .help = "the limit of each node (1000)" }) },
 	  signup },
+	{ { "seal", .summary = "show whether accounts are sealed, or seal them for good",
+	    ARGUMENTS({ "STATE", .help = "backups then need the key file", .choices = "on",
+			.is_optional = true }) },
+	  seal },
 	{ { "templates", .summary = "list the pages and mails of sign-up, or print one",
 	    ARGUMENTS({ "NAME", .help = "print this one", .is_optional = true }) },
 	  templates_run },
@@ -414,7 +441,7 @@ int main(int argc, char **argv)
 		      "auth.add auth.remove auth.passwd auth.reset auth.disable "
 		      "auth.enable auth.grant auth.withdraw auth.role "
 		      "auth.remove-role auth.key auth.revoke auth.signup.on "
-		      "auth.signup.closed auth.signup.off",
+		      "auth.signup.closed auth.signup.off auth.seal.on",
 		      argv);
 	command_audit(&command, "auth.email", NULL);
 	if (command.opts.command != &table)

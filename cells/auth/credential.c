@@ -2,6 +2,7 @@
 
 #include "jose/jose.h"
 #include "oidc/oidc.h"
+#include "restored.h"
 #include "token.h"
 #include "users/users.h"
 
@@ -28,8 +29,10 @@ static int jwt_check(struct auth *auth, struct cell_call *call, const char *text
 int credential_check(struct auth *auth, struct cell_call *call, const char *bearer,
 		     const char *cookie, struct identity *ret_who)
 {
-	return strchr(bearer, '.') ? jwt_check(auth, call, bearer, ret_who)
-				   : users_secret_check(call, bearer, cookie, ret_who);
+	if (strchr(bearer, '.'))
+		return jwt_check(auth, call, bearer, ret_who);
+	return restored_apply(auth, call)
+		       ?: users_secret_check(call, bearer, cookie, ret_who);
 }
 
 int credential_assume(struct auth *, struct cell_call *call, const char *user,

@@ -35,7 +35,8 @@ static void text_make_utf8(char *text)
 	}
 }
 
-/* The owner's next edit must begin from TEXT. A link stays, and so does a full disk's file. */
+/* The owner's next edit must begin from TEXT. A link stays, and so does a full disk's file.
+ */
 static bool conf_replace(const char *path, const char *old, const char *text)
 {
 	struct cell_error ignored;
@@ -49,7 +50,8 @@ static bool conf_replace(const char *path, const char *old, const char *text)
 }
 
 /* On a server, the file that the servers share may take the place of OWN, at PATH. */
-static int shared_conf_take(struct conf *conf, struct cell_call *call, const char *path, char *own)
+static int shared_conf_take(struct conf *conf, struct cell_call *call, const char *path,
+			    char *own)
 {
 	struct config_setting setting;
 	int err;
@@ -94,7 +96,7 @@ static void on_health(struct cell_call *call, void *userdata)
 
 	restored_start(auth);
 	trouble = store_trouble(auth) ?: spread_trouble(auth) ?: oidc_trouble(auth);
-	cell_set_health(call, trouble ?: signup_trouble(auth));
+	cell_set_health(call, trouble ?: users_trouble(auth) ?: signup_trouble(auth));
 }
 
 static int auth_open(struct auth *auth, struct cell_call *call)
@@ -125,6 +127,7 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 		return err;
 	health_on_ask(call, on_health, auth);
 	restored_start(auth);
+	users_reseal_resume(auth);
 	return 0;
 }
 

@@ -1,6 +1,7 @@
 #include "restored.h"
 
 #include "store.h"
+#include "users/users.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
@@ -87,7 +88,7 @@ static cell_time time_read(const char *path)
 	return ms > 0 && ms < INT64_MAX / 1000 ? ms * 1000 : 1;
 }
 
-static int apply_locked(struct cell_call *call, const char *path)
+static int apply_locked(struct auth *auth, struct cell_call *call, const char *path)
 {
 	cell_time at = time_read(path);
 	int err = cell_atomically(call, keys_cut, &at);
@@ -95,6 +96,10 @@ static int apply_locked(struct cell_call *call, const char *path)
 	if (err)
 		return cell_wrap(cell_error_slot(call), err,
 				 "ending the tokens that are newer than the restored backup");
+	err = users_erase_forgotten(auth, call);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err,
+				 "removing the forgotten accounts of the restored backup");
 	cell_log(CELL_LOG_INFO, "token", "tokens_ended", "since_ms=%" PRId64, at / 1000);
 	return path_remove(path, cell_error_slot(call));
 }
@@ -110,7 +115,7 @@ int restored_apply(struct auth *auth, struct cell_call *call)
 	if (err)
 		return err;
 	if (path_exists(path))
-		err = apply_locked(call, path);
+		err = apply_locked(auth, call, path);
 	task_lock_release(&auth->restoring);
 	return err;
 }

@@ -7,7 +7,8 @@
 
 #include "auth.h"
 
-/* If this node was restored, give each key of the table its cutoff. Waits. */
+/* If this node was restored, give each key its cutoff, and remove forgotten accounts. Waits.
+ */
 int restored_apply(struct auth *auth, struct cell_call *call);
 
 /* Try that in a task, until it works. Never waits. */

@@ -5,6 +5,7 @@
  *	int err = cell_table_get(call, &user_table, 0, &user, &user);
  *
  * They hold hashes and public keys, never a secret. No text of a row may be NULL.
+ * Personal values may be sealed: see users/sealing.h.
  */
 #pragma once
 
@@ -79,10 +80,13 @@ struct link_row {
 	uint8_t hash[32];
 	const char *next;
 	cell_time created, expires;
+	const char *user; /* no column: the account whose key seals it, or NULL */
 };
 enum { LINK_BY_EMAIL = 1 };
+/* The purpose of a row whose `next` is the name that the address gets at its sign-up. */
+enum { LINK_RESERVATION = 100 };
 
-/* The settings of sign-up. The table has at most one row. */
+/* The settings of sign-up. The rows `removal` and `sealing` have one setting each. */
 struct signup_row {
 	const char *name;
 	uint32_t state; /* enum signup_state */

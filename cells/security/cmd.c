@@ -75,16 +75,24 @@ static int report_show(struct command *command, const struct security_report *re
 		"some places are not cleared yet; the node keeps trying, and `cell health security` fails until then");
 }
 
-static int consent_ask(struct command *command, const char *subject)
+static int forget_check(struct command *command, struct security_forget_request request)
 {
-	const struct security_forget_request request = { .subject = subject,
-							 .only_checks = true };
 	struct security_report report;
-	char answer[16];
-	int err = security_forget(long_call(command), &request, &report);
+	int err;
 
-	if (err)
-		return err;
+	request.only_checks = true;
+	err = security_forget(long_call(command), &request, &report);
+	if (!err && request.with_account && !*report.account)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"the running cell security is too old for --account; run `cell retire security`");
+	return err;
+}
+
+static int consent_ask(struct command *command, const struct security_forget_request *request)
+{
+	char answer[16];
+
 	if (!isatty(STDIN_FILENO))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "there is no terminal to ask; add --yes");
@@ -92,9 +100,9 @@ static int consent_ask(struct command *command, const char *subject)
 	(void)tcflush(STDIN_FILENO, TCIFLUSH);
 	out_print(
 		&command->err, OUT_PLAIN,
-		"This destroys the personal data and the files of %s. No restore brings them back.\n"
+		"This destroys the personal data%s and the files of %s. No restore brings them back.\n"
 		"Forget this subject (yes/no)? ",
-		subject);
+		request->with_account ? ", the account" : "", request->subject);
 	if (fgets(answer, sizeof answer, stdin) && strcasecmp(answer, "yes\n") == 0)
 		return 0;
 	command->exit_on_error = 1;
@@ -104,10 +112,16 @@ static int consent_ask(struct command *command, const char *subject)
 
 static int verb_forget(struct command *command, const struct options *options)
 {
-	const struct security_forget_request request = { .subject = command_arg(command, 0) };
+	const struct security_forget_request request = { .subject = command_arg(command, 0),
+							 .with_account =
+								 options->with_account };
 	struct security_report report;
-	int err = options->is_sure ? 0 : consent_ask(command, request.subject);
+	int err = 0;
 
+	if (!options->is_sure || options->with_account)
+		err = forget_check(command, request);
+	if (!err && !options->is_sure)
+		err = consent_ask(command, &request);
 	if (err)
 		return err;
 	return security_forget(long_call(command), &request, &report)
@@ -153,6 +167,8 @@ static const struct opts_option export_options[] = {
 
 static const struct opts_option forget_options[] = {
 	{ 0, "yes", OPTS_FLAG, AT(is_sure), .help = "do not ask first" },
+	{ 0, "account", OPTS_FLAG, AT(with_account),
+	  .help = "also forget the login whose name is the subject's id" },
 	{ 0 },
 };
 

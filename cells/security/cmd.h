@@ -4,7 +4,7 @@
 #include <cell/internal/command.h>
 
 struct options {
-	bool is_csv, is_partial, is_same_person, is_sure;
+	bool is_csv, is_partial, is_same_person, is_sure, with_account;
 	bool is_forced, is_local, no_keys, only_verifies, only_compares;
 	bool only_lists_held, may_forget, is_same_lineage;
 	const char *folder;

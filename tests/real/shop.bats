@@ -44,7 +44,7 @@ sql() { cell db sql --csv --store shop "$1" | tr -d '\r' | sed 1d | xargs; }
 entries() { cell audit list --action "$1" --outcome ok --json | jq '.entries | length'; }
 events() { cell analytics --json | jq "[.counts[] | select(.event == \"$1\").count] | add"; }
 has_receipt() { [[ $(cell mail show) == *"Hello $NAME,"*€59.40*'2 × Spring sencha'*"$ADDRESS"* ]]; }
-holds_address() { grep -rlF -D skip 'Quince Lane' "$@"; }
+holds_address() { grep -rlF -D skip -e 'Quince Lane' -e ada@example.org "$@"; }
 
 # csv_keeps_text: a field of the input has the address, and no field is a formula
 csv_keeps_text() {
@@ -57,6 +57,7 @@ assert not any(field.startswith(tuple("=+-@")) for field in fields), fields'
 shop_deploy() {
 	env -C "$SHOP_DIR/project" cell deploy "$@"
 	"$SHOP_DIR/project/goods/load.sh"
+	cell auth seal on
 	cell auth signup on --removal on --url "$(cell http address)"
 }
 

@@ -72,14 +72,11 @@ static int account_insert(struct cell_call *call, void *userdata)
 
 	if (err)
 		return err;
-	err = cell_table_insert(call, &user_table, &account.user);
-	if (err)
-		return err;
-	return cell_table_insert(call, &profile_table, &account.profile);
+	return user_insert(call, account.user) ?: profile_put(call, account.profile);
 }
 
 /* Applications keep rows under a user's name. A random one never passes to another person. */
-static const char *name_draw(struct cell_call *call)
+const char *name_draw(struct cell_call *call)
 {
 	uint8_t bytes[NAME_BYTES];
 	char hex[2 * sizeof bytes + 1];
@@ -97,14 +94,15 @@ bool signup_made_name(const char *user)
 	return strspn(user, "0123456789abcdef") == 2 * NAME_BYTES && !user[2 * NAME_BYTES];
 }
 
-static int account_create(struct auth *auth, struct cell_call *call, const char *email,
-			  const struct signup_confirmation *in, struct user_row *ret_user)
+static int account_create(struct auth *auth, struct cell_call *call,
+			  const struct link_row *link, const struct signup_confirmation *in,
+			  struct user_row *ret_user)
 {
-	const char *name = name_draw(call);
+	const char *name = link->user ?: name_draw(call);
 	struct new_account account = {
 		.token = in->token,
 		.user = { .name = name, .created = cell_time_now() },
-		.profile = { .user = name, .email = email, .display_name = in->name },
+		.profile = { .user = name, .email = link->email, .display_name = in->name },
 	};
 	struct cell_error why;
 	int err;
@@ -148,7 +146,7 @@ int link_confirm(const struct visit *visit, struct cell_call *call,
 	int err;
 
 	if (link->action == PURPOSE_SIGNUP)
-		err = account_create(visit->auth, call, link->row.email, in, &user);
+		err = account_create(visit->auth, call, &link->row, in, &user);
 	else if (link->action == PURPOSE_RESET)
 		err = password_reset(visit->auth, call, in, &user);
 	else if (*in->password)

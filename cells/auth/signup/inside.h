@@ -49,6 +49,9 @@ int link_send(const struct visit *visit, struct cell_call *call, enum purpose pu
 
 /* ---- confirm.c ---- */
 
+/* A random name for a new account. NULL without memory. */
+const char *name_draw(struct cell_call *call);
+
 /* A good link, and the effect that its use would have now. */
 struct checked_link {
 	struct link_row row;

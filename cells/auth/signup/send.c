@@ -1,4 +1,4 @@
-/* Mailing a link, within the limits. Nothing here may read an account; see signup.h. */
+/* Mailing a link, within the limits. Nothing here may reveal an account; see signup.h. */
 #include "inside.h"
 
 #include "mail.cell.h"
@@ -18,6 +18,9 @@
 #define CLIENT_COST_S 60
 /* Unused links of one purpose in an hour. If a stranger asks for them, they still work. */
 #define ADDRESS_LINKS_MAX 3
+
+/* A new address needs new keys, and a known one does not. This hides the difference. */
+#define SEALED_MIN_MS 300
 
 #define TIMEOUT_MS 15000
 #define TROUBLE_MS (10 * 60 * 1000)
@@ -105,8 +108,26 @@ struct new_link {
 	const struct visit *visit;
 	struct secret secret;
 	struct link_row row;
-	bool is_charged; /* by an earlier run of the transaction */
+	const char *about; /* the subject of the mail, or "" */
+	bool is_charged;   /* by an earlier run of the transaction */
 };
+
+/* While sealing is on, give LINK the account whose key seals it and its mail. */
+static int account_find(struct cell_call *call, struct new_link *link)
+{
+	enum sealing sealing;
+	const char *new_name;
+	int err = sealing_get(call, &sealing);
+
+	link->about = "";
+	if (err || sealing == SEALING_OFF)
+		return err;
+	new_name = name_draw(call);
+	if (!new_name)
+		return out_of_memory(call);
+	return email_reserve(call, link->row.email, new_name, &link->row.user)
+		       ?: account_about(call, link->row.user, &link->about);
+}
 
 static int link_insert(struct cell_call *call, void *userdata)
 {
@@ -121,11 +142,11 @@ static int link_insert(struct cell_call *call, void *userdata)
 	link->is_charged = !err;
 	if (err)
 		return err;
-	return cell_table_put(call, &link_table, &link->row);
+	return account_find(call, link) ?: link_put(call, link->row);
 }
 
 static int link_mail(const struct visit *visit, struct cell_call *call,
-		     const struct link_row *link, const char *token)
+		     const struct link_row *link, const char *token, const char *about)
 {
 	static const enum template_id mails[] = {
 		[PURPOSE_SIGNUP] = TEMPLATE_SIGNUP_MAIL,
@@ -145,9 +166,11 @@ static int link_mail(const struct visit *visit, struct cell_call *call,
 	const struct mail_address to = { .address = link->email };
 	const struct mail_header no_auto_reply = { .name = "Auto-Submitted",
 						   .value = "auto-generated" };
-	struct mail_message message = {
-		.n_to = 1, .to = &to, .n_headers = 1, .headers = &no_auto_reply
-	};
+	struct mail_message message = { .about = about,
+					.n_to = 1,
+					.to = &to,
+					.n_headers = 1,
+					.headers = &no_auto_reply };
 	struct mail_receipt receipt;
 
 	if (!values[VALUE_LINK] || !values[VALUE_MINUTES] ||
@@ -163,7 +186,7 @@ static int link_deliver(struct cell_call *call, void *userdata)
 {
 	const struct new_link *link = userdata;
 	struct signup *signup = link->visit->auth->signup;
-	int err = link_mail(link->visit, call, &link->row, link->secret.text);
+	int err = link_mail(link->visit, call, &link->row, link->secret.text, link->about);
 
 	if (!err) {
 		signup->trouble.code = 0;
@@ -181,6 +204,8 @@ static int link_issue(const struct visit *visit, struct cell_call *call, struct 
 				 .row = row,
 				 .secret = secret_draw(SECRET_LINK, NULL) };
 	const struct auth *auth = visit->auth;
+	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + SEALED_MIN_MS;
+	uint64_t now_ms;
 	int err;
 
 	link.row.id = link.secret.id;
@@ -191,6 +216,9 @@ static int link_issue(const struct visit *visit, struct cell_call *call, struct 
 	if (!err && cell_call_apart(call, link_deliver, &link) < 0)
 		return cell_refuse_as(call, CELL_ORIGIN_SERVER, CELL_UNAVAILABLE, "%s",
 				      auth->signup->trouble.text);
+	now_ms = clock_ms(CLOCK_MONOTONIC);
+	if (!err && *link.about && now_ms < end_ms)
+		return cell_sleep_ms(call, end_ms - now_ms);
 	return err;
 }
 

@@ -4,6 +4,8 @@
  * A link proves only that its holder can read the mail of an address. Sending one reads no
  * account, so no answer or delay can reveal one. Name and password come with the link's use,
  * so nobody can choose them for another's address.
+ *
+ * A sealed link needs the key of its account, so sending one then takes a fixed least time.
  */
 #pragma once
 

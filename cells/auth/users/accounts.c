@@ -1,6 +1,8 @@
 /* Changes of a user, by the node's owner or by the user. */
 #include "inside.h"
 
+#include "security.cell.h"
+
 #include <string.h>
 
 int new_password_judge(struct cell_call *call, const char *password)
@@ -54,7 +56,7 @@ static int roles_change(struct cell_call *call, struct account_change *change,
 static int profile_change(struct cell_call *call, struct account_change *change,
 			  const char *user, bool ends_links)
 {
-	const char *email = change->is_removal ? "" : change->email;
+	const char *email = change->email;
 	struct profile_row profile;
 	int err = email ? email_set(call, user, email, &change->outcome.changed) : 0;
 
@@ -63,11 +65,27 @@ static int profile_change(struct cell_call *call, struct account_change *change,
 	return profile_get(call, user, &profile) ?: links_delete(call, profile.email);
 }
 
+int account_rows_delete(struct cell_call *call, const char *name, uint32_t *n_ended)
+{
+	struct user_row user = { .name = name };
+	int err = sessions_delete(call, name, SESSION_ALL, NULL, n_ended);
+
+	if (err)
+		return err;
+	err = profile_delete(call, name);
+	if (err)
+		return err;
+	err = cell_table_get(call, &user_table, 0, &user, &user);
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	return cell_table_delete(call, &user_table, &user);
+}
+
 static int change_apply(struct cell_call *call, void *userdata)
 {
 	struct account_change *change = userdata;
 	struct auth_outcome *outcome = &change->outcome;
-	unsigned ended = change->is_removal ? SESSION_ALL : change->ended_kinds;
+	unsigned ended = change->ended_kinds;
 	struct user_row user;
 	int err;
 
@@ -77,6 +95,8 @@ static int change_apply(struct cell_call *call, void *userdata)
 	err = err ?: roles_change(call, change, &user);
 	if (err)
 		return err;
+	if (change->is_removal)
+		return account_rows_delete(call, user.name, &outcome->ended);
 	if (change->is_disabled && *change->is_disabled != user.is_disabled) {
 		user.is_disabled = *change->is_disabled;
 		outcome->changed = true;
@@ -85,8 +105,7 @@ static int change_apply(struct cell_call *call, void *userdata)
 		ended |= SESSION_LOGIN | SESSION_RESET;
 	user.hash = change->hash ?: user.hash;
 	if (outcome->changed)
-		err = (change->is_removal ? cell_table_delete
-					  : cell_table_put)(call, &user_table, &user);
+		err = user_put(call, user);
 	if (!err && ended)
 		err = sessions_delete(call, user.name, ended, change->spared,
 				      &outcome->ended);
@@ -113,11 +132,42 @@ static void account_log(const char *name, const struct account_change *change)
 		change_log(change->is_removal ? "user_removed" : "revoked", name, none);
 }
 
+/* The cell security destroys the key, and then has holder.c delete the rows. */
+static int account_forget(struct cell_call *call, struct account_change *change,
+			  const char *subject)
+{
+	const struct security_forget_request request = {
+		.subject = subject, .user = change->old_hash ? change->name : ""
+	};
+	struct security_report report;
+	struct session_row *sessions;
+	struct user_row user;
+	size_t n;
+	int err =
+		user_get(call, change->name, &user) ?: conditions_check(call, change, &user);
+
+	if (err)
+		return err;
+	err = sessions_list(call, user.name, SESSION_ALL, &sessions, &n);
+	if (err)
+		return err;
+	change->outcome = (struct auth_outcome){ .changed = true, .ended = (uint32_t)n };
+	return security_forget(call, &request, &report);
+}
+
 int account_change(struct auth *auth, struct cell_call *call, struct account_change *change)
 {
-	const char *name = name_normalize(call, change->name);
-	int err = name ? cell_atomically(call, change_apply, change) : out_of_memory(call);
+	const char *name = name_normalize(call, change->name), *subject = "";
+	int err = name ? 0 : out_of_memory(call);
 
+	if (!err && change->is_removal)
+		err = account_about(call, name, &subject);
+	if (err)
+		return err;
+	if (*subject)
+		err = account_forget(call, change, subject);
+	else
+		err = cell_atomically(call, change_apply, change);
 	if (!err && change->outcome.changed)
 		account_log(name, change);
 	/* `cell call --as` has tickets without a session. */

@@ -46,17 +46,26 @@ static struct auth_user user_show(const struct user_row *user)
 }
 
 /* A name wins at a login, so it must not hide another user's address. */
-static int user_insert(struct cell_call *call, void *userdata)
+static int user_create(struct cell_call *call, void *userdata)
 {
-	struct user_row user = *(struct user_row *)userdata;
+	const struct user_row *user = userdata;
 	char email[PROFILE_EMAIL_MAX + 1];
+	enum sealing sealing;
 	const char *owner;
-	int err = CELL_NOT_FOUND;
+	int err;
 
-	if (email_fold(email, user.name))
-		err = email_owner(call, email, &owner);
+	if (!email_fold(email, user->name))
+		return user_insert(call, *user);
+	err = sealing_get(call, &sealing);
+	if (err)
+		return err;
+	if (sealing != SEALING_OFF)
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"no forget erases a user's name, so it may not be an address; choose another, and set the address with `cell auth email`");
+	err = email_owner(call, email, &owner);
 	if (err == CELL_NOT_FOUND)
-		return cell_table_insert(call, &user_table, &user);
+		return user_insert(call, *user);
 	return err ?: CELL_ALREADY_EXISTS;
 }
 
@@ -79,7 +88,7 @@ static int add_user(struct cell_call *call, void *self, const struct auth_new_us
 	if (!err && in->has_password)
 		err = new_password_hash(self, call, in->password, &user.hash);
 	*out = user_show(&user);
-	err = err ?: cell_atomically(call, user_insert, &user);
+	err = err ?: cell_atomically(call, user_create, &user);
 	if (err == CELL_ALREADY_EXISTS)
 		return cell_refuse(call, err, "there is a user '%s' already", user.name);
 	if (!err)
@@ -126,6 +135,26 @@ static int change_user(struct cell_call *call, void *self, const struct auth_use
 	return err ?: account_answer(self, call, change, out);
 }
 
+/* PROFILE may be NULL. It leaves out a forgotten user, whose rows a restore has brought back.
+ */
+static int user_send(struct cell_call *call, struct user_row user,
+		     const struct profile_row *profile, struct auth_user_sink *out)
+{
+	struct profile_row opened = { .email = "", .display_name = "" };
+	struct auth_user shown;
+	int err;
+
+	if (profile)
+		opened = *profile;
+	err = account_open(call, user.hash, &user.hash) ?: profile_open(call, &opened);
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	shown = user_show(&user);
+	shown.email = opened.email;
+	shown.display_name = opened.display_name;
+	return auth_user_send(out, &shown);
+}
+
 /* Both cursors go by the bytes of the user's name, so one pass joins them. */
 static int users_send(struct cell_cursor *users, struct cell_cursor *profiles,
 		      struct auth_user_sink *out)
@@ -135,15 +164,15 @@ static int users_send(struct cell_cursor *users, struct cell_cursor *profiles,
 	int err = 0;
 
 	while (!err && (user = cell_cursor_next(users))) {
-		struct auth_user shown = user_show(user);
+		struct cell_arena_mark mark;
+		bool has_profile;
 
 		while (profile && strcmp(profile->user, user->name) < 0)
 			profile = cell_cursor_next(profiles);
-		if (profile && strcmp(profile->user, user->name) == 0) {
-			shown.email = profile->email;
-			shown.display_name = profile->display_name;
-		}
-		err = auth_user_send(out, &shown);
+		has_profile = profile && strcmp(profile->user, user->name) == 0;
+		mark = cell_mark(users->call);
+		err = user_send(users->call, *user, has_profile ? profile : NULL, out);
+		cell_rewind(users->call, mark);
 	}
 	return err;
 }
@@ -296,7 +325,7 @@ static int secret_insert(struct cell_call *call, void *userdata)
 {
 	struct session_row session = *(struct session_row *)userdata;
 	struct user_row user;
-	int err = user_find(call, session.user, &user);
+	int err = user_get(call, session.user, &user);
 
 	if (err)
 		return err;
@@ -304,18 +333,21 @@ static int secret_insert(struct cell_call *call, void *userdata)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "'%s' is disabled; `cell auth enable %s` undoes that",
 				   user.name, user.name);
-	session.user = user.name;
 	err = session.kind == SESSION_KEY ? key_check(call, &session, &user)
 					  : sessions_delete(call, user.name, SESSION_RESET,
 							    NULL, &(uint32_t){ 0 });
-	return err ?: cell_table_put(call, &session_table, &session);
+	return err ?: session_put(call, session);
 }
 
 static int secret_add(struct cell_call *call, const struct secret *secret,
 		      struct session_row *session, struct auth_secret *out)
 {
-	int err;
+	struct user_row user;
+	int err = user_find(call, session->user, &user);
 
+	if (err)
+		return err;
+	session->user = user.name;
 	*out = (struct auth_secret){ .id = cell_arena_strdup(cell_arena(call), secret->id),
 				     .token = cell_arena_strdup(cell_arena(call),
 								secret->text),
@@ -363,6 +395,25 @@ static int add_reset(struct cell_call *call, void *self, const struct auth_name 
 	return caller_must_be_owner(auth, call) ?: secret_add(call, &secret, &reset, out);
 }
 
+static int session_send(struct cell_call *call, const struct session_row *row,
+			struct auth_session_sink *out)
+{
+	struct auth_session shown = { .id = row->id,
+				      .user = row->user,
+				      .n_grants = row->n_grants,
+				      .grants = row->grants,
+				      .created_ms = (uint64_t)row->created / 1000,
+				      .expires_ms = (uint64_t)row->expires / 1000 };
+	const struct cell_arena_mark mark = cell_mark(call);
+	int err = account_open(call, row->label, &shown.label);
+
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	err = auth_session_send(out, &shown);
+	cell_rewind(call, mark);
+	return err;
+}
+
 static int list_sessions(struct cell_call *call, void *self,
 			 const struct auth_session_filter *in, struct auth_session_sink *out)
 {
@@ -379,15 +430,7 @@ static int list_sessions(struct cell_call *call, void *self,
 			 &(struct session_row){ .user = user.name }, !*in->user);
 	while (!err && (row = cell_cursor_next(&rows)))
 		if (row->kind == (in->keys ? SESSION_KEY : SESSION_LOGIN))
-			err = auth_session_send(
-				out, &(struct auth_session){
-					     .id = row->id,
-					     .user = row->user,
-					     .label = row->label,
-					     .n_grants = row->n_grants,
-					     .grants = row->grants,
-					     .created_ms = (uint64_t)row->created / 1000,
-					     .expires_ms = (uint64_t)row->expires / 1000 });
+			err = session_send(call, row, out);
 	return cell_cursor_end(&rows) ?: err;
 }
 
@@ -441,4 +484,6 @@ const struct auth_handlers admin_handlers = {
 	.add_reset = add_reset,
 	.list_sessions = list_sessions,
 	.revoke = revoke_any,
+	.get_sealing = on_get_sealing,
+	.seal = on_seal,
 };

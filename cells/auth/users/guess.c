@@ -65,7 +65,7 @@ int guess_judge_counted(struct auth *auth, struct cell_call *call,
 		return verdict;
 	err = brake_check(call, &attempt);
 	if (!err && verdict)
-		failure_count(&attempt, counter.name, address, hash);
+		failure_count(&attempt, counter.user, address, hash);
 	else if (!err)
 		attempt_succeed(&attempt);
 	return err ?: verdict;
@@ -74,7 +74,7 @@ int guess_judge_counted(struct auth *auth, struct cell_call *call,
 int guess_judge(struct auth *auth, struct cell_call *call, const char *name,
 		const char *address, const char *password, const char *hash)
 {
-	const struct guess_counter counter = { .name = name, .hash = hash };
+	const struct guess_counter counter = { .name = name, .hash = hash, .user = name };
 
 	return guess_judge_counted(auth, call, counter, address, password, hash);
 }

@@ -3,6 +3,7 @@
 
 #include "../store.h"
 #include "brake.h"
+#include "sealing.h"
 #include "secret.h"
 #include "users.h"
 
@@ -25,6 +26,8 @@ enum session_kind {
 
 struct users {
 	struct brake brake;
+	bool is_resealing; /* these two are reseal.c's */
+	struct cell_error reseal_trouble;
 };
 
 extern const struct auth_handlers admin_handlers;
@@ -44,8 +47,14 @@ const char *name_normalize(struct cell_call *call, const char *name);
 /* Log a change of the user or role NAME. So the node's owner can see who got which rights. */
 void change_log(const char *event, const char *name, struct grants grants);
 
-/* CELL_NOT_FOUND, also for a NAME that breaks the rules. */
+/* CELL_NOT_FOUND, also for a NAME that breaks the rules, or is forgotten. */
 int user_get(struct cell_call *call, const char *name, struct user_row *ret_user);
+
+/* Within a transaction. A forget destroys the key of its hash, and so ends the account. */
+int user_put(struct cell_call *call, struct user_row user);
+
+/* The same for a new one. CELL_ALREADY_EXISTS: the name is taken. */
+int user_insert(struct cell_call *call, struct user_row user);
 
 /* What SESSION may do now. CELL_UNAUTHENTICATED: its user is gone or disabled. */
 int identity_of(struct cell_call *call, const struct session_row *session,
@@ -55,6 +64,15 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 
 /* A user without a row gets empty texts. */
 int profile_get(struct cell_call *call, const char *user, struct profile_row *ret_profile);
+
+/* Open a PROFILE that a cursor has given. CELL_NOT_FOUND: its account is forgotten. */
+int profile_open(struct cell_call *call, struct profile_row *profile);
+
+/* Within a transaction. */
+int profile_put(struct cell_call *call, struct profile_row profile);
+
+/* Within a transaction: delete USER's row, and the links to its address. Opens nothing. */
+int profile_delete(struct cell_call *call, const char *user);
 
 /* Keep the cleaned PROFILE that an issuer gave for SESSION. */
 int session_profile_put(struct cell_call *call, const struct session_row *session,
@@ -67,6 +85,13 @@ int session_profile_get(struct cell_call *call, const struct session_row *sessio
 /* The name of the user who has the folded EMAIL, or CELL_NOT_FOUND. */
 int email_owner(struct cell_call *call, const char *email, const char **ret_user);
 
+/*
+ * Within a transaction, while sealing is on: the owner of EMAIL, or else the name that its
+ * sign-up will get. The first call keeps NEW_NAME for that. So one key seals all its mails.
+ */
+int email_reserve(struct cell_call *call, const char *email, const char *new_name,
+		  const char **ret_user);
+
 /* For the node's owner: the user with the name TEXT, or else with that address. */
 int user_find(struct cell_call *call, const char *text, struct user_row *ret_user);
 
@@ -76,7 +101,10 @@ int email_set(struct cell_call *call, const char *user, const char *text, bool *
 /* The link with this TOKEN, or CELL_UNAUTHENTICATED. */
 int link_find(struct cell_call *call, const char *token, struct link_row *ret_link);
 
-/* The rows of the links that were mailed to EMAIL. */
+/* Within a transaction. LINK needs its `user` while sealing is on. */
+int link_put(struct cell_call *call, struct link_row link);
+
+/* The rows of the links that were mailed to EMAIL, as they are stored. */
 struct cell_cursor links_scan(struct cell_call *call, const char *email);
 
 /* Within a transaction: delete them. */
@@ -87,6 +115,7 @@ int links_delete(struct cell_call *call, const char *email);
 /* Failures count for a name and its present hash. So a new password ends a lockout. */
 struct guess_counter {
 	const char *name, *hash;
+	const char *user; /* for the log, since NAME may be an address */
 };
 
 /* As guess_judge(), for names that share a counter. */
@@ -119,6 +148,9 @@ struct session_row session_row_of(const struct secret *secret, enum session_kind
 /* The session with this ID, if it is of one of the KINDS. Else CELL_UNAUTHENTICATED. */
 int session_get(struct cell_call *call, const char *id, unsigned kinds,
 		struct session_row *ret_session);
+
+/* Within a transaction: store SESSION, whose label is in the clear. */
+int session_put(struct cell_call *call, struct session_row session);
 
 /* The session whose present secret of this KIND is TEXT. Else CELL_UNAUTHENTICATED. */
 int session_find(struct cell_call *call, enum secret_kind kind, const char *text,
@@ -176,5 +208,20 @@ int new_password_judge(struct cell_call *call, const char *password);
 int new_password_hash(struct auth *auth, struct cell_call *call, const char *password,
 		      const char **ret_hash);
 
+/* Within a transaction: delete all rows of the user NAME. Adds sessions to *N_ENDED. */
+int account_rows_delete(struct cell_call *call, const char *name, uint32_t *n_ended);
+
 /* One transaction, and then the revocation if anything has changed. Fills the outcome. */
 int account_change(struct auth *auth, struct cell_call *call, struct account_change *change);
+
+/* ---- reseal.c ---- */
+
+/* The handlers Auth.GetSealing and Auth.Seal. */
+int on_get_sealing(struct cell_call *call, void *self, const struct auth_done *in,
+		   struct auth_sealing *out);
+int on_seal(struct cell_call *call, void *self, const struct auth_done *in,
+	    struct auth_sealing *out);
+
+/* ---- holder.c ---- */
+
+int holder_serve(struct auth *auth, struct cell_call *call);

@@ -64,9 +64,15 @@ static int email_resolve(struct cell_call *call, const char *email, struct user_
 
 	if (!err || err == CELL_NOT_FOUND)
 		err = cell_table_get(call, &user_table, 0, &owner, &owner);
+	if (!err)
+		err = account_open(call, owner.hash, &owner.hash);
+	if (err)
+		owner.hash = "";
 	if (has_owner && !user->name)
 		*user = owner;
-	*counter = (struct guess_counter){ .name = email, .hash = owner.hash };
+	*counter = (struct guess_counter){ .name = email,
+					   .hash = owner.hash,
+					   .user = user->name };
 	return err;
 }
 
@@ -84,7 +90,7 @@ int password_grant(struct auth *auth, struct cell_call *call,
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a login needs a username and a password");
 	err = name ? user_get(call, name, &user) : out_of_memory(call);
-	counter = (struct guess_counter){ .name = name, .hash = user.hash };
+	counter = (struct guess_counter){ .name = name, .hash = user.hash, .user = name };
 	if ((!err || err == CELL_NOT_FOUND) && email_fold(email, name))
 		err = email_resolve(call, email, &user, &counter);
 	if (err && err != CELL_NOT_FOUND)

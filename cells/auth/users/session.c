@@ -49,6 +49,12 @@ int session_get(struct cell_call *call, const char *id, unsigned kinds,
 	return err;
 }
 
+int session_put(struct cell_call *call, struct session_row session)
+{
+	return account_seal(call, session.user, session.label, &session.label)
+		       ?: cell_table_put(call, &session_table, &session);
+}
+
 /* The hash covers the kind's prefix, so a secret of another kind never matches. */
 int session_find(struct cell_call *call, enum secret_kind kind, const char *text,
 		 struct session_row *ret_session)
@@ -173,7 +179,7 @@ static int session_insert(struct cell_call *call, void *userdata)
 		return err;
 	if (user.is_disabled || strcmp(user.hash, beginning->hash ?: "") != 0)
 		return cell_refuse(call, CELL_UNAUTHENTICATED, "wrong user or password");
-	return cell_table_put(call, &session_table, beginning->session);
+	return session_put(call, *beginning->session);
 }
 
 int session_begin(struct auth *auth, struct cell_call *call, struct session_row *session,

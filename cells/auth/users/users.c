@@ -13,6 +13,7 @@ int users_open(struct auth *auth, struct cell_call *call)
 		return out_of_memory(call);
 	randombytes_buf(auth->users->brake.key, sizeof auth->users->brake.key);
 	return cell_serve(call, &auth_service, &admin_handlers, auth)
+		       ?: holder_serve(auth, call)
 		       ?: cell_serve(call, &auth_login_service, &login_handlers, auth);
 }
 
@@ -44,17 +45,40 @@ void change_log(const char *event, const char *name, struct grants grants)
 int user_get(struct cell_call *call, const char *name, struct user_row *ret_user)
 {
 	const struct user_row key = { .name = name_normalize(call, name) };
+	struct user_row user;
 	int err = CELL_NOT_FOUND;
 
 	if (!key.name)
 		return out_of_memory(call);
 	if (user_name_check(key.name, NULL) == 0)
-		err = cell_table_get(call, &user_table, 0, &key, ret_user);
+		err = cell_table_get(call, &user_table, 0, &key, &user);
+	if (!err)
+		err = account_open(call, user.hash, &user.hash);
 	if (err == CELL_NOT_FOUND)
 		return cell_refuse(call, err,
 				   "there is no user '%s'; `cell auth users` lists them",
 				   name);
+	if (!err)
+		*ret_user = user;
 	return err;
+}
+
+int user_put(struct cell_call *call, struct user_row user)
+{
+	return account_seal(call, user.name, user.hash, &user.hash)
+		       ?: cell_table_put(call, &user_table, &user);
+}
+
+int user_insert(struct cell_call *call, struct user_row user)
+{
+	struct user_row other;
+	int err = cell_table_get(call, &user_table, 0, &user, &other);
+
+	if (!err)
+		return cell_refuse(call, CELL_ALREADY_EXISTS, "the name is taken");
+	if (err != CELL_NOT_FOUND)
+		return err;
+	return account_renew(call, user.name) ?: user_put(call, user);
 }
 
 int grants_expand(struct cell_call *call, struct grants *grants)
@@ -103,6 +127,8 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 	if (!err && is_ours && own.n)
 		err = grants_narrow(call, &grants, own);
 	err = err ?: session_profile_get(call, session, &profile);
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse(call, CELL_UNAUTHENTICATED, "the user is forgotten");
 	if (!err)
 		*ret_who = (struct identity){ .user = session->user,
 					      .session = session->id,

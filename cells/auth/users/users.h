@@ -11,6 +11,15 @@
 int users_open(struct auth *auth, struct cell_call *call);
 void users_close(struct auth *auth);
 
+/* In a task, go on with a `cell auth seal on` that has not ended. Never waits. */
+void users_reseal_resume(struct auth *auth);
+
+/* For the health: why that fails, or NULL. Never waits. */
+const char *users_trouble(const struct auth *auth);
+
+/* After a restore: remove the accounts that this node's keys know as forgotten. */
+int users_erase_forgotten(struct auth *auth, struct cell_call *call);
+
 /* Whom the API key BEARER names; if that is "", the COOKIE. Or CELL_UNAUTHENTICATED. */
 int users_secret_check(struct cell_call *call, const char *bearer, const char *cookie,
 		       struct identity *ret_who);

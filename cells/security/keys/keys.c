@@ -167,6 +167,19 @@ int keys_destroy(struct cell_call *call, struct keys *keys, const char *subject)
 		       ?: cell_sleep_ms(call, LEASE_MS + LEASE_MARGIN_MS);
 }
 
+int keys_renew(struct cell_call *call, struct keys *keys, const char *subject)
+{
+	const struct history *history = keys_read_subject(call, keys, subject);
+	struct record key;
+
+	if (!history)
+		return cell_error(call)->code;
+	if (!history_is_forgotten(history))
+		return 0;
+	key = keys_record_new(RECORD_KEY, subject, history_first_live(history));
+	return quorum_write(call, keys, &key);
+}
+
 int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 	       enum subject_state *ret_state)
 {

@@ -17,6 +17,9 @@ void keys_close(struct keys *keys);
  */
 int keys_destroy(struct cell_call *call, struct keys *keys, const char *subject);
 
+/* Give a forgotten SUBJECT a new key. Its next forget then has a tombstone of that time. */
+int keys_renew(struct cell_call *call, struct keys *keys, const char *subject);
+
 enum subject_state {
 	SUBJECT_UNKNOWN, /* it never had a key */
 	SUBJECT_LIVE,

@@ -28,6 +28,15 @@ uint32_t source_bit(const struct facts *facts)
 	return 0;
 }
 
+const char *account_kind(void)
+{
+	const char *kind = NULL;
+
+	for (const struct facts *it = facts_next(NULL); it && !kind; it = facts_next(it))
+		kind = facts_get(it, "personal", "accounts");
+	return kind ?: "";
+}
+
 static int cells_list(struct cell_call *call, struct core_cell_page *all)
 {
 	struct core_list_request request = { .cell = "", .after_name = "" };

@@ -24,6 +24,9 @@ struct sources {
  */
 uint32_t source_bit(const struct facts *facts);
 
+/* The "STORE/KIND" of accounts. Their cell is asked only for such subjects. */
+const char *account_kind(void);
+
 /* Engines come first, so that no cache fills again from a row. Waits. */
 int sources_list(struct cell_call *call, struct sources *ret_sources);
 

@@ -2,6 +2,7 @@
 
 #include "journal.h"
 #include "mesh.h"
+#include "name.h"
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
@@ -51,7 +52,13 @@ static int key_destroy(struct cell_call *call, struct subjects *subjects, struct
 		job->entry.forgotten_us = reused_us;
 		return journal_save(call, subjects);
 	}
-	err = keys_destroy(cell_within_ms(call, STEP_MS), subjects->keys, job->subject);
+	/* A name can get an unsealed account again, which a restore must know as forgotten.
+	 */
+	if (subject_is_of(job->subject, account_kind()))
+		err = keys_renew(cell_within_ms(call, STEP_MS), subjects->keys, job->subject);
+	if (!err)
+		err = keys_destroy(cell_within_ms(call, STEP_MS), subjects->keys,
+				   job->subject);
 	if (err)
 		return err;
 	job->entry.forgotten_us = cell_time_now();
@@ -103,37 +110,58 @@ static int batch_run(struct cell_call *call, struct subjects *subjects,
 	return err;
 }
 
-int forget_run(struct cell_call *call, struct subjects *subjects, const char *subject,
-	       const char *user, struct security_report *report)
+/* Make a job for each of the N subjects in NAMES. The journal gets all of them, or none. */
+static int batch_begin(struct cell_call *call, struct subjects *subjects,
+		       const char *const *names, size_t n, struct batch *batch)
 {
-	const struct security_entry entry = { .subject = subject,
-					      .asked_us = cell_time_now() };
-	int err =
-		report_add(call, report,
-			   (struct security_place){ .place = "key", .outcome = "destroyed" });
-	struct job *job = err ? NULL : job_new(call, subjects, &entry);
+	int err = 0;
 
-	if (!job)
-		return cell_error(call)->code;
-	job->is_taken = true;
-	err = job_log(call, job, user, TRAIL_OUTCOME_STARTED) ?: journal_save(call, subjects);
-	if (err) {
-		job_free(job);
-		/* Another job may have saved it meanwhile. */
-		(void)journal_save(call, subjects);
-		return err;
+	for (size_t i = 0; !err && i < n; i++) {
+		const struct security_entry entry = { .subject = names[i],
+						      .asked_us = cell_time_now() };
+		struct job *job = job_new(call, subjects, &entry);
+
+		if (!job) {
+			err = cell_error(call)->code;
+			break;
+		}
+		job->is_taken = true;
+		batch->jobs[batch->n++] = job;
+		err = job_log(call, job, batch->user, TRAIL_OUTCOME_STARTED);
 	}
-	err = batch_run(call, subjects,
-			&(struct batch){ .jobs = { job }, .n = 1, .user = user }, report);
+	if (!err)
+		err = journal_save(call, subjects);
+	if (!err)
+		return 0;
+	for (size_t i = 0; i < batch->n; i++)
+		job_free(batch->jobs[i]);
+	/* Another job may have saved them meanwhile. */
+	(void)journal_save(call, subjects);
+	return err;
+}
+
+int forget_run(struct cell_call *call, struct subjects *subjects, const char *const *names,
+	       size_t n, const char *user, struct security_report *report)
+{
+	const struct security_place key = { .place = "key", .outcome = "destroyed" };
+	struct batch batch = { .user = user };
+	const struct job *last;
+	int err = report_add(call, report, key)
+			  ?: batch_begin(call, subjects, names, n, &batch);
+
+	if (err)
+		return err;
+	err = batch_run(call, subjects, &batch, report);
 	if (!err)
 		return 0;
 	cell_event_set(&subjects->has_jobs);
-	if (!job->entry.forgotten_us)
+	last = batch.jobs[n - 1];
+	if (!last->entry.forgotten_us)
 		return cell_wrap(cell_error_slot(call), err,
 				 "the key is not destroyed yet, but the node keeps trying");
 	if (report->n_unfinished)
 		return 0;
-	return report_fail(call, report, subjects->node, job->setback.text);
+	return report_fail(call, report, subjects->node, last->setback.text);
 }
 
 static void batch_take(struct subjects *subjects, struct batch *batch)

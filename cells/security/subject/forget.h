@@ -4,9 +4,12 @@
 #include "security.cell.h"
 #include "subjects.h"
 
-/* Returns 0 once the key is destroyed. The task below takes over what has failed. */
-int forget_run(struct cell_call *call, struct subjects *subjects, const char *subject,
-	       const char *user, struct security_report *report);
+/*
+ * Forget the N subjects in NAMES, which are of one person. Returns 0 once their keys are
+ * destroyed. The task below takes over what has failed.
+ */
+int forget_run(struct cell_call *call, struct subjects *subjects, const char *const *names,
+	       size_t n, const char *user, struct security_report *report);
 
 /* A task for a struct subjects. It repeats each unfinished forget until it succeeds. */
 void forgets_resume(struct cell_call *call, void *subjects);

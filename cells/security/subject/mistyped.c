@@ -86,7 +86,7 @@ static int search_run(struct cell_call *call, struct search *search)
 	(void)snprintf(search->own, sizeof search->own, "%s/%s", search->subject->store,
 		       search->subject->kind);
 	for (size_t i = 0; !err && (kind = keys_kind(search->subjects->keys, i)); i++)
-		if (strcmp(kind, search->own) != 0)
+		if (strcmp(kind, search->own) != 0 && strcmp(kind, account_kind()) != 0)
 			err = kind_check(call, search, kind);
 	return err;
 }

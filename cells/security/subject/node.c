@@ -11,6 +11,11 @@
 #define HOLDER_BATCH 256
 #define UNREADABLE   "unreadable without the key"
 
+static bool keeps_accounts(const struct facts *holder)
+{
+	return facts_get(holder, "personal", "accounts");
+}
+
 /* ---- finding ---- */
 
 static int engine_find(struct cell_call *call, const struct facts *engine,
@@ -54,6 +59,9 @@ int node_find(struct cell_call *call, struct findings *findings)
 	for (size_t i = 0; !err && i < sources.n; i++) {
 		const struct source *it = &sources.at[i];
 
+		if (keeps_accounts(it->facts) &&
+		    !subject_is_of(findings->subject.name, account_kind()))
+			continue;
 		if (it->is_engine)
 			err = engine_find(call, it->facts, findings);
 		else
@@ -147,6 +155,8 @@ static int holder_clear(struct cell_call *call, const struct facts *holder,
 
 	if (!facts_get(holder, "personal", "clears"))
 		return report_add(call, report, sealed);
+	if (keeps_accounts(holder))
+		subjects = subjects_of(subjects, account_kind());
 	for (size_t at = 0; !err && at < subjects.n_subjects; at += HOLDER_BATCH) {
 		const struct ops_subject_list batch = {
 			.n_subjects = MIN(subjects.n_subjects - at, HOLDER_BATCH),
@@ -165,6 +175,8 @@ static int holder_clear(struct cell_call *call, const struct facts *holder,
 
 			err = report_add(call, report, place);
 		}
+		for (size_t i = 0; !err && i < list.n_not_covered; i++)
+			err = report_skip(call, report, holder->name, list.not_covered[i]);
 	}
 	return err;
 }

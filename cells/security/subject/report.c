@@ -54,14 +54,18 @@ int report_merge(struct cell_call *call, struct security_report *report, const c
 	return err;
 }
 
-int report_add_limits(struct cell_call *call, struct security_report *report)
+int report_add_limits(struct cell_call *call, struct security_report *report,
+		      bool has_account)
 {
 	int err = 0;
 
-	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it)) {
+		if (has_account && facts_get(it, "personal", "accounts"))
+			continue;
 		for (size_t i = 0; !err && i < it->n_items; i++)
 			if (strcmp(it->items[i].key, "not-covered") == 0)
 				err = cell_append(call, report->n_not_covered,
 						  report->not_covered, it->items[i].value);
+	}
 	return err;
 }

@@ -17,5 +17,7 @@ int report_fail(struct cell_call *call, struct security_report *report, const ch
 /* Add the report of NODE. */
 int report_merge(struct cell_call *call, struct security_report *report, const char *node,
 		 const struct security_report *other);
-/* Add what no forget covers, by the facts of the shipped cells. */
-int report_add_limits(struct cell_call *call, struct security_report *report);
+/* Add what no forget covers, by the facts of the shipped cells. HAS_ACCOUNT: the
+ * person's account is forgotten too. */
+int report_add_limits(struct cell_call *call, struct security_report *report,
+		      bool has_account);

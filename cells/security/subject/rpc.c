@@ -19,6 +19,12 @@
 
 #define PIECE_BYTES (64 << 10)
 
+static bool caller_keeps_accounts(struct cell_call *call, const struct subjects *subjects)
+{
+	return facts_get(facts_of_caller(call), "personal", "accounts") &&
+	       strcmp(cell_call_peer(call)->node, subjects->node) == 0;
+}
+
 static int rights_check(struct cell_call *call, const struct subjects *subjects,
 			const struct ops_subject *subject)
 {
@@ -26,7 +32,9 @@ static int rights_check(struct cell_call *call, const struct subjects *subjects,
 	struct catalog catalog = { 0 };
 	int err;
 
-	/* Shipped cells use this one for keys alone. */
+	if (subject_is_of(subject->name, account_kind()))
+		return caller_keeps_accounts(call, subjects) ? 0 : owner_check(call);
+	/* Other shipped cells use this one for keys alone. */
 	if (!*peer->cell || strcmp(peer->node, subjects->node) != 0 || facts_of_caller(call))
 		return owner_check(call);
 	if (strcmp(peer->cell, subject->store) == 0)
@@ -137,7 +145,9 @@ static int on_export(struct cell_call *call, void *subjects,
 		return err;
 	if (state == SUBJECT_UNKNOWN && !findings.is_partial && findings_are_empty(&findings))
 		return unknown_refuse(call, &findings.subject);
-	err = reuse_check(call, subjects, &findings, state, in->is_same_person);
+	/* An account's rows go with it, so they are never of two people. */
+	if (!subject_is_of(findings.subject.name, account_kind()))
+		err = reuse_check(call, subjects, &findings, state, in->is_same_person);
 	if (err)
 		return err;
 	err = mistyped_list(call, subjects, &findings);
@@ -152,13 +162,13 @@ static int on_export(struct cell_call *call, void *subjects,
 	return document_send(call, findings.document, in->format, out);
 }
 
-static int on_forget(struct cell_call *call, void *self,
-		     const struct security_forget_request *in, struct security_report *out)
+/* Check the caller, and that something is held of the subject TEXT. */
+static int forget_check(struct cell_call *call, struct subjects *subjects, const char *text,
+			struct ops_subject *ret_subject)
 {
 	cell_cleanup(findings_deinit) struct findings findings = { 0 };
-	struct subjects *subjects = self;
 	enum subject_state state = SUBJECT_UNKNOWN;
-	int err = request_begin(call, subjects, in->subject, &findings, &state);
+	int err = request_begin(call, subjects, text, &findings, &state);
 
 	if (err)
 		return err;
@@ -168,17 +178,83 @@ static int on_forget(struct cell_call *call, void *self,
 		if (findings_are_empty(&findings))
 			return err ?: unknown_refuse(call, &findings.subject);
 	}
-	out->subject = findings.subject.name;
-	err = node_check_copy(call, subjects->keys, out->subject);
+	*ret_subject = findings.subject;
+	return node_check_copy(call, subjects->keys, findings.subject.name);
+}
+
+/* Find the account whose name is the id of SUBJECT. */
+static int account_check(struct cell_call *call, struct subjects *subjects,
+			 const struct ops_subject *subject, const char **ret_account)
+{
+	const char *name =
+		cell_arena_printf(cell_arena(call), "%s:%s", account_kind(), subject->id);
+	struct ops_subject account;
+	int err;
+
+	if (!name)
+		return no_memory(cell_error_slot(call), "a name");
+	err = forget_check(call, subjects, name, &account);
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse(
+			call, err,
+			"no account has the name '%s', so nothing has changed; leave out --account, and forget the person's account as %s:NAME",
+			subject->id, account_kind());
+	if (!err)
+		*ret_account = name;
+	return err;
+}
+
+static int on_forget(struct cell_call *call, void *self,
+		     const struct security_forget_request *in, struct security_report *out)
+{
+	struct subjects *subjects = self;
+	struct ops_subject subject = { 0 };
+	const char *names[2];
+	size_t n = 0;
+	bool is_account;
+	int err = forget_check(call, subjects, in->subject, &subject);
+
+	if (err)
+		return err;
+	out->subject = subject.name;
+	is_account = subject_is_of(subject.name, account_kind());
+	if (in->with_account)
+		err = account_check(call, subjects, &subject, &out->account);
 	if (err || in->only_checks)
 		return err;
-	err = mistyped_report(call, subjects, &findings.subject, out)
-		      ?: forget_run(call, subjects, out->subject, user_of(call, in->user),
-				    out);
+	/* The login goes first, so that the person adds nothing meanwhile. */
+	if (in->with_account && !is_account)
+		names[n++] = out->account;
+	names[n++] = subject.name;
+	err = mistyped_report(call, subjects, &subject, out)
+		      ?: forget_run(call, subjects, names, n, user_of(call, in->user), out);
 	/* An engine that does not answer must not delay the report a second time. */
 	if (!err && !out->n_unfinished)
-		err = mistyped_report_tables(call, &findings.subject, out);
-	return err ?: report_add_limits(call, out);
+		err = mistyped_report_tables(call, &subject, out);
+	return err ?: report_add_limits(call, out, in->with_account || is_account);
+}
+
+static int on_forgotten(struct cell_call *call, void *self, struct security_entry_sink *out)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	const struct subjects *subjects = self;
+	uint32_t position = 0;
+	int err = caller_keeps_accounts(call, subjects) ? 0 : owner_check(call);
+
+	while (!err) {
+		struct forgotten next;
+
+		err = keys_next_forgotten(call, subjects->keys, &position, &next);
+		if (err || !next.subject)
+			break;
+		if (subject_is_of(next.subject, account_kind()))
+			err = security_entry_send(
+				out, &(struct security_entry){
+					     .subject = next.subject,
+					     .forgotten_us = (int64_t)next.time_ms * 1000 });
+		cell_rewind(call, mark);
+	}
+	return err;
 }
 
 static int on_unfinished(struct cell_call *call, void *subjects, struct security_journal *out)
@@ -233,7 +309,8 @@ int subjects_start(struct cell_call *root, struct subjects *subjects, struct key
 	static const struct security_handlers handlers = { .export_ = on_export,
 							   .forget = on_forget,
 							   .unfinished = on_unfinished,
-							   .sweep = on_sweep };
+							   .sweep = on_sweep,
+							   .forgotten = on_forgotten };
 	static const struct security_node_handlers node_handlers = { .find = on_find,
 								     .clear = on_clear };
 	struct core_node_status status;

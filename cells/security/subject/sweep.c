@@ -162,9 +162,10 @@ static void on_instance(void *userdata, const struct core_instance_info *info,
 		return;
 	facts = facts_shipped(info->cell);
 	cells = source_bit(facts);
-	/* An engine has the names of the files. */
+	/* An engine has the names of the files, and the accounts. */
 	if (cells)
-		cells |= source_bit(facts_shipped("blob"));
+		cells |=
+			source_bit(facts_shipped("blob")) | source_bit(facts_shipped("auth"));
 	subjects->await_program |= cells;
 	/* The restore of a mesh starts the engines, fills them, and starts the programs. */
 	if (!facts) {

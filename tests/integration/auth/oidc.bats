@@ -296,3 +296,21 @@ email_of() { claim "$(trade "$(mint ed "{\"email\": \"ada@example.org\" $1}")")"
 	[[ $(log_in 404) == 503* ]]
 	health_says "check 'client-id'"
 }
+
+# It comes last, since nothing turns sealing off.
+@test "sealing covers the sessions of an issuer's user, and a forget ends them" {
+	settings
+	tell 'id={"email": "quokka@example.org", "email_verified": true}'
+	address() { http_get /auth/me -b "$1" | jq -r .email; }
+	hop "$(callback)"
+	mv jar before
+	cell -q auth seal on
+	hop "$(callback)"
+	[ "$(address before) $(address jar)" = 'quokka@example.org quokka@example.org' ]
+	[[ $(cell db scan auth/auth_session_profiles --json) != *quokka* ]]
+	[[ $(cell security export auth/user:oidc.company:ada) == *quokka@* ]]
+	cell security forget --yes auth/user:oidc.company:ada
+	[ "$(http_code /auth/me -b before) $(http_code /auth/me -b jar)" = '401 401' ]
+	hop "$(callback)"
+	[ "$(address jar)" = quokka@example.org ]
+}

@@ -59,7 +59,7 @@ print(*(row["value"] for row in csv.DictReader(open("ada.csv", encoding="utf-8-s
 	[[ $output =~ 'table club/member'\ +'1  rows cleared' ]]
 	[[ $output =~ 'table club/visit'\ +'1  rows cleared' ]]
 	[[ $output =~ 'bucket club/faces'\ +'2  files deleted' ]]
-	[[ $output == *'Not covered:'*'cell auth remove'*'key file'* ]]
+	[[ $output == *'Not covered:'*'add --account'*'key file'* ]]
 	[ "$(faces ada) $(variants) $(faces bob)" = '0 0 1' ]
 	run -0 cell security export club/member:7
 	[[ $output == *'is forgotten'* && $output != *ada@* && $output != *Zoë* ]]

@@ -1,0 +1,280 @@
+/*
+ * `cell auth seal on`. Each write reads the setting in its transaction. So once the setting
+ * has changed, one walk finds all rows that are in the clear.
+ */
+#include "inside.h"
+
+#include "../restored.h"
+
+#include "core.cell.h"
+#include "nucleus.cell.h"
+#include "signer.cell.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/ticket.h>
+#include <stdio.h>
+#include <string.h>
+
+#define PAGE_ROWS    256
+#define ASK_MS       30000
+#define RETRY_MIN_MS 1000
+#define RETRY_MAX_MS 30000
+
+/* ---- the rows. Each function is a transaction, and gets the row's key. ---- */
+
+static int user_reseal(struct cell_call *call, void *name)
+{
+	struct user_row user = { .name = name };
+	struct profile_row profile;
+	int err = cell_table_get(call, &user_table, 0, &user, &user);
+
+	if (err)
+		return err;
+	if (!is_sealed(user.hash))
+		err = account_renew(call, name) ?: user_put(call, user);
+	if (err)
+		return err;
+	err = profile_get(call, name, &profile);
+	if (err || !*profile.email)
+		return err;
+	return profile_put(call, profile);
+}
+
+static int session_reseal(struct cell_call *call, void *id)
+{
+	struct session_row session = { .id = id };
+	struct profile profile;
+	int err = cell_table_get(call, &session_table, 0, &session, &session);
+
+	if (err || session.kind == SESSION_SPENT || is_sealed(session.label))
+		return err;
+	if (strchr(session.user, ':'))
+		err = session_profile_get(call, &session, &profile)
+			      ?: session_profile_put(call, &session, profile);
+	return err ?: session_put(call, session);
+}
+
+/* The profile of an issuer's user outlasts a logout, and then names no account. */
+static int session_profile_drop(struct cell_call *call, void *id)
+{
+	struct session_profile_row row = { .session = id };
+	int err = cell_table_get(call, &session_profile_table, 0, &row, &row);
+
+	if (err || is_sealed(row.display_name))
+		return err;
+	return cell_table_delete(call, &session_profile_table, &row);
+}
+
+static int link_drop(struct cell_call *call, void *id)
+{
+	struct link_row link = { .id = id };
+	int err = cell_table_get(call, &link_table, 0, &link, &link);
+
+	if (err || is_sealed(link.next))
+		return err;
+	return cell_table_delete(call, &link_table, &link);
+}
+
+/* ---- the walk ---- */
+
+struct page {
+	char **keys;
+	size_t n;
+	char token[1024]; /* of cell_page(); "" before the first page and after the last */
+};
+
+/* The key is the first member of each row. */
+static int page_read(struct cell_call *call, const struct cell_table *table,
+		     struct page *page)
+{
+	const char *next = "";
+	struct cell_cursor rows =
+		cell_table_scan(cell_page(call, PAGE_ROWS, page->token, &next), table,
+				&(struct cell_scan){ 0 });
+	const char *const *row;
+	int err = 0;
+
+	page->keys = NULL;
+	page->n = 0;
+	while (!err && (row = cell_cursor_next(&rows))) {
+		char *key = cell_arena_strdup(cell_arena(call), *row);
+
+		err = key ? cell_append(call, page->n, page->keys, key) : out_of_memory(call);
+	}
+	err = cell_cursor_end(&rows) ?: err;
+	(void)snprintf(page->token, sizeof page->token, "%s", next);
+	return err;
+}
+
+static int table_walk(struct cell_call *call, const struct cell_table *table,
+		      int (*fn)(struct cell_call *, void *))
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct page page = { 0 };
+	int err;
+
+	do {
+		err = page_read(call, table, &page);
+		for (size_t i = 0; !err && i < page.n; i++) {
+			err = cell_atomically(call, fn, page.keys[i]);
+			/* The row has gone meanwhile, or its account is forgotten. */
+			if (err == CELL_NOT_FOUND)
+				err = 0;
+		}
+		cell_rewind(call, mark);
+	} while (!err && *page.token);
+	return err;
+}
+
+static int rows_reseal(struct auth *auth, struct cell_call *call)
+{
+	static const struct {
+		const struct cell_table *table;
+		int (*fn)(struct cell_call *, void *);
+	} walks[] = {
+		{ &user_table, user_reseal },
+		{ &session_table, session_reseal },
+		{ &session_profile_table, session_profile_drop },
+		{ &link_table, link_drop },
+	};
+	/* A forgotten account that a restore has brought back must not get a new key. */
+	int err = restored_apply(auth, call);
+
+	for (size_t i = 0; !err && i < sizeof walks / sizeof *walks; i++)
+		err = table_walk(call, walks[i].table, walks[i].fn);
+	return err ?: sealing_set(call, SEALING_DONE);
+}
+
+/* ---- after a failure or a crash ---- */
+
+static int resume_try(struct auth *auth, struct cell_call *call)
+{
+	struct cell_error *trouble = &auth->users->reseal_trouble;
+	enum sealing sealing = SEALING_OFF;
+	int err = sealing_get(call, &sealing);
+
+	if (!err && sealing == SEALING_BEGUN)
+		err = rows_reseal(auth, call);
+	trouble->code = 0;
+	/* store.c reports the tables' own trouble. */
+	if (err && sealing != SEALING_OFF)
+		(void)cell_fail(trouble, err, "sealing accounts: %s", cell_error(call)->text);
+	return err;
+}
+
+static void resume_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct auth *auth = userdata;
+	uint64_t pause_ms = 0;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, pause_ms) == 0 && resume_try(auth, call) < 0) {
+		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+	auth->users->is_resealing = false;
+}
+
+void users_reseal_resume(struct auth *auth)
+{
+	if (!auth->users->is_resealing)
+		auth->users->is_resealing =
+			cell_spawn_task(auth->root, resume_task, auth) == 0;
+}
+
+const char *users_trouble(const struct auth *auth)
+{
+	const struct cell_error *trouble = &auth->users->reseal_trouble;
+
+	return trouble->code ? trouble->text : NULL;
+}
+
+/* ---- the handlers ---- */
+
+static int node_check(struct cell_call *call, const char *node)
+{
+	const char *place = cell_arena_printf(cell_arena(call), AUTH_CELL "@%s", node);
+	int err;
+
+	if (!place)
+		return out_of_memory(call);
+	err = signer_peers_check_sealing(cell_within_ms(cell_to(call, place, 0), ASK_MS));
+	if (err == CELL_UNIMPLEMENTED)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%s cannot read sealed accounts; upgrade Cell there",
+				   place);
+	/* That node has no auth. */
+	if (!err || err == CELL_NOT_FOUND)
+		return 0;
+	return cell_wrap(cell_error_slot(call), err, "asking %s whether it can seal", place);
+}
+
+static bool is_listed(const struct nucleus_node_list *mesh, const char *node)
+{
+	for (size_t i = 0; i < mesh->n_nodes; i++)
+		if (strcmp(mesh->nodes[i].name, node) == 0)
+			return true;
+	return false;
+}
+
+/* An earlier release would take an envelope for a name, and a known address for a new one. */
+static int nodes_check(const struct auth *auth, struct cell_call *call)
+{
+	struct nucleus_node_list mesh;
+	struct core_replicas replicas;
+	int err;
+
+	if (!store_is_shared() || !*auth->resolver)
+		return 0;
+	err = nucleus_nodes(cell_to(call, auth->resolver, 0), &mesh);
+	if (err)
+		return err;
+	err = core_get_replicas(call, &replicas);
+	for (size_t i = 0; !err && i < replicas.n_nodes; i++)
+		if (!is_listed(&mesh, replicas.nodes[i]) &&
+		    strcmp(replicas.nodes[i], "*") != 0)
+			err = cell_refuse(
+				call, CELL_UNAVAILABLE,
+				"%s shares the accounts, but is away; start it, or remove it",
+				replicas.nodes[i]);
+	for (size_t i = 0; !err && i < mesh.n_nodes; i++)
+		if (strcmp(mesh.nodes[i].name, auth->node) != 0)
+			err = node_check(call, mesh.nodes[i].name);
+	return err;
+}
+
+int on_get_sealing(struct cell_call *call, void *self, const struct auth_done *,
+		   struct auth_sealing *out)
+{
+	static const char *const states[] = {
+		[SEALING_OFF] = "off", [SEALING_BEGUN] = "begun", [SEALING_DONE] = "on"
+	};
+	enum sealing sealing;
+	int err = caller_must_be_owner(self, call) ?: sealing_get(call, &sealing);
+
+	if (err)
+		return err;
+	out->state = sealing <= SEALING_DONE ? states[sealing] : "on";
+	return 0;
+}
+
+int on_seal(struct cell_call *call, void *self, const struct auth_done *in,
+	    struct auth_sealing *out)
+{
+	enum sealing sealing;
+	int err = caller_must_be_owner(self, call) ?: sealing_get(call, &sealing);
+
+	if (err)
+		return err;
+	if (sealing == SEALING_OFF)
+		err = nodes_check(self, call) ?: sealing_set(call, SEALING_BEGUN);
+	if (!err && sealing != SEALING_DONE)
+		err = rows_reseal(self, call);
+	if (!err)
+		return on_get_sealing(call, self, in, out);
+	users_reseal_resume(self);
+	return err;
+}
