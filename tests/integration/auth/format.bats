@@ -26,3 +26,19 @@ teardown() { node_stop; }
 	[ "$(confirm "$(mailed login)") $(got user)" = '200 ada' ]
 	[[ $(cell mail show) == *'Subject: Welcome back'*https://shop.example.org/welcome* ]]
 }
+
+@test "a sealed account is found by its address, and opens with its key file" {
+	node_start
+	cd "$BATS_TEST_TMPDIR"
+	formats=$CELL_TOP/tests/formats/auth-sealed-1
+	gunzip <"$formats/backup.gz" >backup
+	gunzip <"$formats/keys.gz" >keys
+	cell security restore keys
+	cell db -q restore backup
+	cell -q http add auth
+	# shellcheck disable=SC2034 # for signup.bash
+	url=$(cell http address)
+	[ "$(login ada@example.org)" = 200 ]
+	[ "$(claim "$(trade "$(<"$formats/key")")" email)" = ada@example.org ]
+	[ "$(cell auth keys --json | jq -r '.keys[].label')" = laptop ]
+}
