@@ -83,6 +83,22 @@ const char *row_bucket_name(struct cell_call *call, const struct rows *rows,
 	return bucket_declared_name(&bucket);
 }
 
+struct rows bucket_rows(struct rows rows, const struct blob_bucket *bucket)
+{
+	rows.bucket = bucket->name;
+	rows.sealing = bucket->seals_names ? &cell_blob_sealing : NULL;
+	rows.sealed_kind = bucket->sealed_kind;
+	return rows;
+}
+
+const char *row_object_name(struct cell_call *call, const struct blob_row *row)
+{
+	const char *name = NULL;
+
+	(void)cell_blob_sealed_name(call, row, &name);
+	return name ?: row->name;
+}
+
 int bucket_has_objects(struct cell_call *call, const struct rows *rows,
 		       const char *stored_name, bool *ret_has)
 {
@@ -184,6 +200,62 @@ struct declaring {
 	bool is_news; /* for the health of all servers */
 };
 
+static int salt_find(struct cell_call *call, const struct rows *rows, const char *stored_name,
+		     bool *ret_has)
+{
+	const struct blob_row bound = row_at(rows, ROW_SALT, stored_name, "");
+	const struct cell_scan scan = {
+		.from = &bound, .n_from = 3, .to = &bound, .n_to = 3, .limit = 1
+	};
+	struct cell_cursor cursor = cell_table_scan(call, rows->table, &scan);
+
+	*ret_has = cell_cursor_next(&cursor);
+	return cell_cursor_end(&cursor);
+}
+
+/* A version that stores the names in another way would miss the objects of OLD. */
+static int sealing_change_check(struct cell_call *call, const struct rows *rows,
+				const struct blob_bucket *old,
+				const struct blob_bucket *bucket)
+{
+	bool has_objects = false, has_salt = false;
+	int err = bucket_has_objects(call, rows, old->name, &has_objects);
+
+	/* A cell of an earlier release drops the mark when it writes the row. */
+	if (!err && !old->seals_names)
+		err = salt_find(call, rows, old->name, &has_salt);
+	if (err || has_salt || (!has_objects && !old->is_released))
+		return err;
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"the bucket %s %s, so its %s cannot change; declare a new bucket, and copy the objects",
+		bucket->name, has_objects ? "has objects" : "is deployed",
+		old->seals_names == bucket->seals_names ? "subject" : "seal_names");
+}
+
+/* Give BUCKET its `sealed_kind`. OLD has no name if the bucket is new. */
+static int sealing_choose(struct cell_call *call, const struct rows *rows,
+			  const struct blob_bucket *old, struct blob_bucket *bucket)
+{
+	const char *kind = bucket->subject;
+	int err = 0;
+
+	if (old->seals_names && bucket->seals_names &&
+	    (strcmp(kind, old->subject) == 0 || strcmp(kind, old->sealed_kind) == 0)) {
+		bucket->sealed_kind = old->sealed_kind;
+		return 0;
+	}
+	if (old->name && (old->seals_names || bucket->seals_names))
+		err = sealing_change_check(call, rows, old, bucket);
+	bucket->sealed_kind = "";
+	if (err || !bucket->seals_names)
+		return err;
+	if (!strchr(kind, '/'))
+		kind = cell_arena_printf(cell_arena(call), "%s/%s", bucket->program, kind);
+	bucket->sealed_kind = kind;
+	return kind ? 0 : no_memory(cell_error_slot(call), "a name");
+}
+
 static int bucket_write(struct cell_call *call, void *userdata)
 {
 	struct declaring *it = userdata;
@@ -194,9 +266,10 @@ static int bucket_write(struct cell_call *call, void *userdata)
 
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	if (old.is_released && it->yields_to_release)
-		return 0;
-	it->is_news = err == CELL_NOT_FOUND || old.is_undeclared != bucket.is_undeclared ||
+	err = sealing_choose(call, &it->rows, &old, &bucket);
+	if (err || (old.is_released && it->yields_to_release))
+		return err;
+	it->is_news = !old.name || old.is_undeclared != bucket.is_undeclared ||
 		      old.is_unused != bucket.is_unused;
 	bucket.aliases = old.aliases;
 	bucket.n_aliases = old.n_aliases;
@@ -285,21 +358,21 @@ static int former_remove(struct cell_call *call, struct blob_program former, con
 	return bucket_drop(call, &rows, &bucket);
 }
 
-/* For a new bucket, that is NAME. */
-static int stored_name_find(struct blob *blob, struct cell_call *call,
-			    struct blob_program program, const char *name,
-			    const char **ret_stored_name)
+/* The stored name of a new bucket is NAME. */
+static int attached_read(struct cell_call *call, struct blob_program program,
+			 const char *name, struct blob_attached *ret_attached)
 {
-	struct blob_bucket bucket = { .name = name };
+	struct blob_bucket bucket = { .name = name, .sealed_kind = "" };
 	struct rows rows;
-	int err = renames_apply(blob, call, program) ?: program_rows(call, program, &rows);
+	int err = program_rows(call, program, &rows);
 
 	if (err)
 		return err;
 	err = bucket_read(call, &rows, name, &bucket);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	*ret_stored_name = bucket.name;
+	*ret_attached = (struct blob_attached){ .stored_name = bucket.name,
+						.sealed_kind = bucket.sealed_kind };
 	return 0;
 }
 
@@ -350,7 +423,7 @@ static int owned_declare(struct blob *blob, struct cell_call *call,
 {
 	const struct blob_program program = { .name = bucket->program,
 					      .database = bucket->database };
-	const char *stored_name;
+	struct blob_attached old;
 	int err;
 
 	for (size_t i = 0; i < blob->n_programs; i++) {
@@ -364,17 +437,18 @@ static int owned_declare(struct blob *blob, struct cell_call *call,
 		if (err && err != CELL_NOT_FOUND)
 			return err;
 	}
-	err = stored_name_find(blob, call, program, bucket->name, &stored_name);
+	err = renames_apply(blob, call, program)
+		      ?: attached_read(call, program, bucket->name, &old);
 	if (err)
 		return err;
-	if (ret_attached)
-		ret_attached->stored_name = stored_name;
-	else if (*program.database && strcmp(stored_name, bucket->name) != 0)
+	if (!ret_attached && *program.database && strcmp(old.stored_name, bucket->name) != 0)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"the bucket %s was renamed from %s, and %s is too old for that; build it with this release of Cell",
-			bucket->name, stored_name, program.name);
+			bucket->name, old.stored_name, program.name);
 	err = bucket_store(blob, call, bucket, false);
+	if (!err && ret_attached)
+		err = attached_read(call, program, bucket->name, ret_attached);
 	if (err)
 		return err;
 	return programs_add(blob, call, &program, 1) ?: aliases_add(blob, call, program.name);
@@ -391,6 +465,9 @@ int bucket_declare(struct blob *blob, struct cell_call *call,
 	if (!cell_name_is_valid(bucket->program))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "'%.63s' is no name of a cell", bucket->program);
+	if (bucket->seals_names && !*bucket->subject)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a bucket needs a subject to seal its names");
 	return owner_find(blob, call, &owned)
 		       ?: owned_declare(blob, call, &owned, ret_attached);
 }

@@ -170,6 +170,9 @@ int collect_program(struct blob *blob, struct cell_call *call, struct blob_progr
 
 	if (err)
 		return err;
+	err = names_walk(call, program, ROW_SALT, page_delete, NULL);
+	if (err)
+		return err;
 	err = names_walk(call, program, ROW_PENDING, page_condemn, &it);
 	if (err)
 		return err;

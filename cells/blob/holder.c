@@ -16,6 +16,8 @@ struct walk {
 	struct cell_arena *arena;          /* it outlasts a page */
 	struct ops_held_place *places;
 	size_t n_places;
+	const char **not_covered;
+	size_t n_not_covered;
 	struct cell_error setback; /* an error after which it went on */
 };
 
@@ -142,11 +144,39 @@ static int mistyped_send(struct cell_call *call, struct visit *it, const char *k
 	return ops_held_record_send(it->walk->sink, &record);
 }
 
+/* Say if the forget of its last subject has left the names of BUCKET readable. */
+static int names_report(struct cell_call *call, const struct visit *it,
+			const struct blob_bucket *bucket)
+{
+	const char *remedy = "it lacks seal_names";
+	struct walk *walk = it->walk;
+	const char **line;
+
+	if (!it->place.count)
+		return 0;
+	if (bucket->seals_names) {
+		/* A renamed program has two names for its subjects. */
+		remedy = cell_arena_printf(walk->arena, "forget %s:%s too",
+					   bucket->sealed_kind, it->subject->id);
+		if (is_of_kind(walk->blob, it->subject, "", bucket->sealed_kind))
+			return 0;
+	}
+	line = array_push(walk->arena, walk->not_covered, walk->n_not_covered);
+	if (line && remedy)
+		*line = cell_arena_printf(
+			walk->arena,
+			"the names of the files of %s, in old backups and the database's files: %s",
+			it->place.place, remedy);
+	return line && remedy && *line ? 0 : no_memory(cell_error_slot(call), "a bucket");
+}
+
 static int bucket_visit(struct cell_call *call, struct walk *walk, const struct page *page,
 			const struct blob_bucket *bucket)
 {
+	/* A forget goes by the stored names, since their key is gone. */
+	const struct rows rows = walk->sink ? bucket_rows(page->rows, bucket) : page->rows;
 	struct visit it = { .walk = walk,
-			    .rows = &page->rows,
+			    .rows = &rows,
 			    .bucket = bucket->name,
 			    .place.outcome = "files deleted, with their variants" };
 	struct ops_held_place *place;
@@ -183,7 +213,7 @@ static int bucket_visit(struct cell_call *call, struct walk *walk, const struct 
 	/* A server that is away must not keep the other buckets from being cleared. */
 	if (collect_condemned(walk->blob, call, page->program) < 0)
 		walk->setback = *cell_error(call);
-	return 0;
+	return names_report(call, &it, bucket);
 }
 
 static int page_visit(struct cell_call *call, const struct page *page, void *walk)
@@ -228,7 +258,9 @@ static int on_clear(struct cell_call *call, void *blob, const struct ops_subject
 	if (walk.setback.code)
 		return cell_refuse(call, walk.setback.code, "%s", walk.setback.text);
 	found = (struct ops_held_place_list){ .n_places = walk.n_places,
-					      .places = walk.places };
+					      .places = walk.places,
+					      .n_not_covered = walk.n_not_covered,
+					      .not_covered = walk.not_covered };
 	return message_copy(cell_arena(call), &ops_held_place_list_type, &found, out,
 			    cell_error_slot(call));
 }

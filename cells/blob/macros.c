@@ -12,6 +12,7 @@
 struct arguments {
 	const char *name, *of, *database, *subject;
 	int64_t max;
+	bool seal_names;
 	const char *const *readers, *const *writers;
 };
 
@@ -82,6 +83,10 @@ static int check(struct cell_macro_work *work, const struct macro_attribute *min
 		return CELL_INVALID_ARGUMENT;
 	if (it->subject && macro_need_kind(work, mine, "subject", it->subject) < 0)
 		return CELL_INVALID_ARGUMENT;
+	if (it->seal_names && !it->subject)
+		return cell_macro_refuse(work, mine,
+					 cell_macro_argument(work, mine, "seal_names"),
+					 "seal_names needs a subject, whose key seals them");
 	if (!it->of)
 		return 0;
 	if (it->max || it->readers || it->writers || it->database || it->subject)
@@ -107,6 +112,8 @@ static int plan(struct cell_macro_work *work, const struct macro_attribute *mine
 	if (r < 0 || it->of)
 		return r;
 	r = cell_plan_use(work, mine, BLOB_CELL, "macro");
+	if (r == 0 && it->seal_names)
+		r = cell_plan_use(work, mine, "security", "app");
 	if (r < 0)
 		return r;
 	r = cell_plan_use(work, mine, database, "app");
@@ -120,6 +127,7 @@ static int declare(struct cell_macro_work *work, const struct macro_attribute *m
 {
 	const struct blob_bucket bucket = { .name = it->name,
 					    .subject = it->subject,
+					    .seals_names = it->seal_names,
 					    .max_bytes = (uint64_t)it->max,
 					    .n_readers = names_count(it->readers),
 					    .readers = it->readers,
@@ -148,6 +156,8 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 		       it->name);
 	if (it->subject)
 		cell_kit_put(piece, "\t.subject = $subject$,\n");
+	if (it->seal_names)
+		cell_piece_put(piece, "\t.sealing = &cell_blob_sealing,\n");
 	cell_kit_put(piece, members_text);
 	for (const struct function *at = functions; at->verb; at++)
 		cell_piece_template(piece, function_text,
@@ -180,6 +190,8 @@ static const struct cell_kit_argument bucket_arguments[] = {
 	  .doc = "where the names are; default: with the program's tables, or else raft" },
 	{ "subject", CELL_KIT_TEXT, INTO(subject),
 	  .doc = "a table with security::subject; each name begins with the id of its owner" },
+	{ "seal_names", CELL_KIT_FLAG, INTO(seal_names), .fallback = "false",
+	  .doc = "store each name under the key of its subject" },
 	{ 0 },
 };
 

@@ -171,6 +171,7 @@ int names_serve(struct blob *blob, struct cell_call *call,
 		err = bucket_locate(blob, call, request->key, &rows, &answer->bucket);
 		if (err)
 			return err == CELL_NOT_FOUND ? 0 : err;
+		rows = bucket_rows(rows, &answer->bucket);
 		err = act(call, &rows, request, answer);
 	} while (err == CELL_NOT_FOUND && table_is_missing(call, &rows));
 	*reply = (struct blob_name_reply){ .bucket = &answer->bucket,

@@ -51,6 +51,12 @@ static inline const char *bucket_declared_name(const struct blob_bucket *bucket)
 	return *bucket->declared_name ? bucket->declared_name : bucket->name;
 }
 
+/* ROWS, for the real names of BUCKET's objects. */
+struct rows bucket_rows(struct rows rows, const struct blob_bucket *bucket);
+
+/* The name of the object ROW for the owner: the real one, unless its key is out of reach. */
+const char *row_object_name(struct cell_call *call, const struct blob_row *row);
+
 /* Whether NAME is its stored name, or an alias. */
 bool bucket_has_name(const struct blob_bucket *bucket, const char *name);
 

@@ -78,6 +78,7 @@ static int wanted_for(struct cell_call *call, const struct wanted *wanted,
 	*bucket = (struct blob_bucket){ .name = bucket_declared_name(old),
 					.max_bytes = old->max_bytes,
 					.subject = old->subject,
+					.seals_names = old->seals_names,
 					.is_undeclared = true,
 					.is_unused = is_unused(wanted, old) };
 	for (size_t i = 0; !err && i < wanted->n; i++) {

@@ -81,7 +81,8 @@ static int loss_note(struct repairer *it, struct cell_call *call, const struct p
 	if (err || ++it->report.lost > LOST_NAMES_MAX)
 		return err;
 	name = cell_arena_printf(it->arena, "%s/%s/%s", page->program.name,
-				 row_bucket_name(call, &page->rows, row), row->name);
+				 row_bucket_name(call, &page->rows, row),
+				 row_object_name(call, row));
 	if (!name)
 		return no_memory(cell_error_slot(call), "a name");
 	it->lost_names[it->report.n_lost_names++] = name;

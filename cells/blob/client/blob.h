@@ -77,9 +77,11 @@ struct cell_blob_bucket {
 	uint64_t max_bytes;
 	const char *const *readers, *const *writers; /* ended by NULL; or NULL */
 	const char *subject;                         /* a kind; or NULL */
-	const void *reserved[3];
+	const struct cell_blob_sealing *sealing;     /* &cell_blob_sealing; or NULL */
+	const void *reserved[2];
 };
 
+extern const struct cell_blob_sealing cell_blob_sealing;
 extern const struct cell_own_table cell_blob_table;
 
 /* Declare BUCKET, once. *RET_PROGRAM is the program that owns it; RET_PROGRAM may be NULL. */

@@ -49,22 +49,16 @@ static struct blob_row object_row(const struct rows *rows, const struct blob_key
 
 /* ---- reading ---- */
 
-static struct blob_object object_of(const struct blob_row *row)
-{
-	return (struct blob_object){ .name = row->name,
-				     .size_bytes = row->size,
-				     .sha256 = row->sha256,
-				     .type = row->type,
-				     .stored_us = row->at };
-}
-
 int cell_blob_rows_find(struct cell_call *call, const struct rows *rows,
 			const struct blob_key *key, struct blob_object *ret_object)
 {
 	struct blob_row row = object_row(rows, key);
 	struct blob_content *content;
-	int err = cell_table_get(call, rows->table, 0, &row, &row);
+	int err;
 
+	if (rows->sealing)
+		return rows->sealing->find(call, rows, key, ret_object);
+	err = cell_table_get(call, rows->table, 0, &row, &row);
 	if (err == CELL_NOT_FOUND)
 		return cell_refuse(call, err, "%s has no object '%s'", key->bucket,
 				   key->name);
@@ -74,7 +68,7 @@ int cell_blob_rows_find(struct cell_call *call, const struct rows *rows,
 	if (!content)
 		return no_room(call);
 	*content = row_content(&row);
-	*ret_object = object_of(&row);
+	*ret_object = row_object(&row);
 	ret_object->content = content;
 	return 0;
 }
@@ -99,7 +93,7 @@ static int page_fill(struct cell_cursor *cursor, const struct blob_query *query,
 		err = cell_blob_row_keep(cursor->call, &row);
 		if (!err)
 			err = cell_append(cursor->call, list->n_objects, list->objects,
-					  object_of(&row));
+					  row_object(&row));
 		if (err)
 			return err;
 	}
@@ -112,12 +106,12 @@ int cell_blob_rows_list(struct cell_call *call, const struct rows *rows,
 	struct blob_row first = object_row(rows, query->prefix);
 	struct cell_scan scan = { .from = &first, .n_from = 4, .to = &first, .n_to = 3 };
 	struct blob_object_list list = { .next = "" };
-	size_t limit = PAGE_OBJECTS;
+	const size_t limit = query_limit(query);
 	struct cell_cursor cursor;
 	int err, ended;
 
-	if (query->limit && query->limit < limit)
-		limit = query->limit;
+	if (rows->sealing)
+		return rows->sealing->list(call, rows, query, ret_list);
 	if (strcmp(query->after, first.name) > 0)
 		first.name = query->after;
 	/* It also meets the row `after`, and the first one of the next page. */
@@ -203,5 +197,7 @@ int cell_blob_rows_bind(struct cell_call *call, const struct rows *rows,
 {
 	struct binding binding = { .rows = rows, .key = key, .object = object };
 
+	if (rows->sealing)
+		return rows->sealing->bind(call, rows, key, object);
 	return cell_atomically(call, rebind, &binding);
 }

@@ -25,6 +25,7 @@ enum row_kind {
 	ROW_OBJECT = 2,
 	ROW_PENDING = 3, /* no bucket; its name is its content's id */
 	ROW_DELETED = 4, /* the same */
+	ROW_SALT = 5,    /* of sealed.c; its name is a subject */
 };
 
 struct blob_row {
@@ -45,6 +46,9 @@ struct rows {
 	/* The stored name of the keys' bucket, which may be renamed. NULL = as in each key.
 	 */
 	const char *bucket;
+	/* For the real names of a bucket that seals them; it needs `bucket`. Or NULL. */
+	const struct cell_blob_sealing *sealing;
+	const char *sealed_kind; /* "STORE/KIND" of its subjects */
 };
 
 /* A row with this key, and nothing else. */
@@ -67,6 +71,21 @@ static inline struct blob_content row_content(const struct blob_row *row)
 				      .size_bytes = row->size,
 				      .sha256 = row->sha256,
 				      .store = row->store };
+}
+
+/* It has no content. */
+static inline struct blob_object row_object(const struct blob_row *row)
+{
+	return (struct blob_object){ .name = row->name,
+				     .size_bytes = row->size,
+				     .sha256 = row->sha256,
+				     .type = row->type,
+				     .stored_us = row->at };
+}
+
+static inline size_t query_limit(const struct blob_query *query)
+{
+	return query->limit && query->limit < PAGE_OBJECTS ? query->limit : PAGE_OBJECTS;
 }
 
 /* Of a bucket's readers or writers. */
@@ -122,3 +141,16 @@ int cell_blob_rows_bind(struct cell_call *call, const struct rows *rows,
 
 /* Copy the texts and details of ROW, which a cursor has given, into the call. */
 int cell_blob_row_keep(struct cell_call *call, struct blob_row *row);
+
+/* ---- sealed.c. These wait. ---- */
+
+/* With `sealing`, these do the work of the functions of rows.c. */
+struct cell_blob_sealing {
+	typeof(cell_blob_rows_find) *find;
+	typeof(cell_blob_rows_list) *list;
+	typeof(cell_blob_rows_bind) *bind;
+};
+
+/* The real name of any object's ROW. It is NULL if its subject is forgotten. */
+int cell_blob_sealed_name(struct cell_call *call, const struct blob_row *row,
+			  const char **ret_name);

@@ -2,6 +2,7 @@
 #include "target.h"
 
 #include <cell/extend.h>
+#include <cell/personal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@ struct declared {
 	struct declared *next;
 	const struct cell_blob_bucket *bucket;
 	char stored_name[BUCKET_NAME_MAX + 1];
+	char sealed_kind[CELL_PERSONAL_SUBJECT_MAX + 1];
 };
 
 static void declared_end(void *state)
@@ -76,16 +78,31 @@ static int declare(struct cell_call *call, const struct cell_blob_bucket *bucket
 					     .n_writers = names_count(bucket->writers),
 					     .writers = bucket->writers,
 					     .subject = bucket->subject,
+					     .seals_names = bucket->sealing,
 					     .database = table->ref->cell };
 	int err = blob_attach(call, &request, ret_attached);
 
+	if (bucket->sealing &&
+	    (err == CELL_UNIMPLEMENTED || (!err && !*ret_attached->sealed_kind)))
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the cell blob of this node is too old to seal the names of %s; "
+			"upgrade Cell here",
+			bucket->name);
 	if (err != CELL_UNIMPLEMENTED)
 		return err;
-	ret_attached->stored_name = bucket->name;
+	*ret_attached =
+		(struct blob_attached){ .stored_name = bucket->name, .sealed_kind = "" };
 	return new_name_check(call, rows, bucket->name) ?: blob_declare(call, &request);
 }
 
-/* Set `bucket` of ROWS. */
+static void rows_complete(struct rows *rows, const struct declared *declared)
+{
+	rows->bucket = declared->stored_name;
+	rows->sealing = declared->bucket->sealing;
+	rows->sealed_kind = declared->sealed_kind;
+}
+
 static int declare_once(struct cell_call *call, const struct cell_blob_bucket *bucket,
 			struct rows *rows)
 {
@@ -97,7 +114,7 @@ static int declare_once(struct cell_call *call, const struct cell_blob_bucket *b
 		return -ENOMEM;
 	for (it = *first; it; it = it->next) {
 		if (it->bucket == bucket) {
-			rows->bucket = it->stored_name;
+			rows_complete(rows, it);
 			return 0;
 		}
 	}
@@ -116,8 +133,9 @@ static int declare_once(struct cell_call *call, const struct cell_blob_bucket *b
 		return cell_refuse(call, -ENOMEM, "no memory for a bucket");
 	*it = (struct declared){ .next = *first, .bucket = bucket };
 	(void)snprintf(it->stored_name, sizeof it->stored_name, "%s", attached.stored_name);
+	(void)snprintf(it->sealed_kind, sizeof it->sealed_kind, "%s", attached.sealed_kind);
 	*first = it;
-	rows->bucket = it->stored_name;
+	rows_complete(rows, it);
 	return 0;
 }
 

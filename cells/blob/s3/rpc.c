@@ -36,7 +36,7 @@ static int object_check(const struct change *it, struct cell_call *call,
 			call, CELL_FAILED_PRECONDITION,
 			"%s/%s/%.60s would be lost; move the objects as cell-s3(7) says, or give them up with --force",
 			page->program.name, row_bucket_name(call, &page->rows, row),
-			row->name);
+			row_object_name(call, row));
 	s3_mark_lost(it->blob, content.id, true);
 	return 0;
 }

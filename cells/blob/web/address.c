@@ -11,14 +11,30 @@
 #define KEY_BYTES crypto_auth_hmacsha256_KEYBYTES
 
 #define DEFAULT_EXPIRES_S 3600
+#define EXTENSION_MAX     4
+
+/* With its dot, or "". The door takes the type of an upload from it. */
+static const char *extension_of(const char *name)
+{
+	const char *dot = strrchr(name, '.');
+
+	if (!dot || strlen(dot + 1) > EXTENSION_MAX || strchr(dot, '/'))
+		return "";
+	return dot;
+}
 
 /* All that stands before the token. */
-static struct strbuf start_of(struct cell_arena *arena, const struct blob_key *key)
+static struct strbuf start_of(struct cell_arena *arena, const struct blob_permit *permit)
 {
+	const char *name = permit->key->name;
 	struct strbuf url = strbuf_new(arena);
 
-	strbuf_put(&url, "/.cell/blob/%s/", key->bucket);
-	url_escape(&url, key->name, "/");
+	strbuf_put(&url, "/.cell/blob/%s/", permit->key->bucket);
+	if (permit->hides_name) {
+		strbuf_put(&url, "file");
+		name = extension_of(name);
+	}
+	url_escape(&url, name, "/");
 	strbuf_add(&url, QUERY, strlen(QUERY));
 	return url;
 }
@@ -31,7 +47,7 @@ const char *address_sign(struct cell_arena *arena, const struct blob_permit *per
 		     size = sodium_base64_encoded_len(len, BASE64);
 	uint8_t *bytes = cell_arena_alloc(arena, len);
 	char *token = cell_arena_alloc(arena, size);
-	struct strbuf url = start_of(arena, permit->key);
+	struct strbuf url = start_of(arena, permit);
 
 	if (!encoded.at || !bytes || !token || secret.len != KEY_BYTES)
 		return NULL;
@@ -64,7 +80,7 @@ bool address_parse(struct cell_arena *arena, const char *url, struct address *re
 			   &ignored) < 0 ||
 	    !address.permit.key)
 		return false;
-	start = start_of(arena, address.permit.key);
+	start = start_of(arena, &address.permit);
 	if (start.failed || text_after(url, start.text) != token)
 		return false;
 	*ret_address = address;

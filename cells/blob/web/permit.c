@@ -74,6 +74,7 @@ int permit_sign(struct cell_call *call, void *blob, const struct blob_sign_reque
 	r = form_check(call, &permit) ?: bucket_find(blob, call, &key, &bucket);
 	if (r < 0)
 		return r;
+	permit.hides_name = bucket.seals_names;
 	out->url = address_sign(cell_arena(call), &permit, secret_of(&bucket));
 	if (!out->url)
 		return no_memory(cell_error_slot(call), "an address");

@@ -45,6 +45,27 @@ photos() { bucket photos '[.max_bytes, .readers, .writers]'; }
 	[ "$(photos)" = "$first" ]
 }
 
+@test "a deploy cannot begin to seal the names of a bucket, but can add one that does" {
+	sealed='subject = "shop/customer", seal_names = true'
+	# shellcheck disable=SC2034 # for album_build
+	uses='security = app\n'
+	mesh_up 1
+	album_build
+	cell deploy . --wait 10ms
+	put a mine
+	album_build "s|bucket(\"photos\"|&, $sealed|"
+	refused 'seal_names cannot change' cell deploy . --wait 10ms
+	[ "$(get a)" = mine ]
+	until_so 60 cell health
+
+	album_build "\$a [[blob::bucket(\"papers\", $sealed)]];"
+	cell deploy . --wait 10ms
+	echo text | cell blob put album/papers 7/name
+	cell rollout undo album --accept bucket.papers
+	until_so 60 prints true bucket papers .is_undeclared
+	[ "$(cell blob get album/papers 7/name)" = text ]
+}
+
 @test "buckets stay on servers, and local names on one of them" {
 	servers_start 2
 	mesh_up 3 "deployers = ${name[1]}"
