@@ -96,3 +96,12 @@ names() { cell blob list --json "$@" | jq -r '.objects[].name'; }
 	declare_as scans member true
 	run -2 declare_as other '' true
 }
+
+@test "a stored name is listed and found" {
+	formats=$CELL_TOP/tests/formats/blob-sealed-1
+	gunzip <"$formats/keys.gz" >keys
+	cell security restore keys
+	cell db put club/cell_blobs <"$formats/rows.json"
+	[ "$(names club/papers)" = '7/Ada Lovelace.pdf' ]
+	cell blob show club/papers '7/Ada Lovelace.pdf'
+}
