@@ -28,6 +28,9 @@ SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/
 SMALL_SOURCES += $(wildcard core/shared/libcelldue/*.c) $(patsubst %,cells/market/%.c,admin expiry prune settle sweep sync)
 # Each request waits far longer for a commit, and for Stripe.
 SMALL_SOURCES += $(filter-out cells/payment/cmd%,$(wildcard cells/payment/*.c))
+# These serve the owner, a release or a forget.
+SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored users/admin users/holder users/reseal)
+SMALL_SOURCES += $(patsubst %,cells/blob/%.c,erase holder inventory release rename)
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
