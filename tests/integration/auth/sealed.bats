@@ -109,6 +109,20 @@ node_restore() {
 	[ "$(login "$email") $(login bob@example.org) $(http_code /auth/me -b jar)" = '401 401 401' ]
 }
 
+@test "auth finishes a sealing that was interrupted" {
+	mesh_up 1
+	cell -q auth seal on
+	cell -q auth add --no-password ada
+	cell db put auth/auth_profiles <<<"{\"user\": \"ada\", \"email\": \"$email\", \"display_name\": \"Quokka\"}"
+	cell db scan auth/auth_signup --json | jq -c '.state = 1' | cell db put auth/auth_signup
+	state() { cell auth seal --json | jq -r .state; }
+	[ "$(state) $(cell auth users "$email" --json | jq -r '.users[].name')" = 'begun ada' ]
+	cell -q retire auth
+	until_so 60 prints on state
+	[[ $(cell db scan auth/auth_profiles --json) != *[Qq]uokka* ]]
+	[ "$(cell auth users "$email" --json | jq -r '.users[].display_name')" = Quokka ]
+}
+
 @test "--account forgets a program's subject with its login, and a name can come again" {
 	mesh_up 1
 	door_open

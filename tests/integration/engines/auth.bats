@@ -28,3 +28,16 @@ setup_file() { club_build; }
 	refuses 'was revoked' trade "$token"
 	[ "$database" = celldb ] || [[ $(cell "$database" status --json) == *revoked* ]]
 }
+
+@test "an account is sealed, found by its address, and forgotten" {
+	auth_conf "[auth]\ntables = ${database/celldb/local}"
+	cell -q auth add --no-password ada
+	cell -q auth email ada ada@example.org
+	key=$(cell -q auth key ada)
+	cell -q auth seal on
+	[ "$(cell auth users ada@example.org --json | jq -r '.users[].name')" = ada ]
+	[ "$(claim "$(trade "$key")" email)" = ada@example.org ]
+	[[ $(cell security forget --yes auth/user:ada) =~ 'accounts of auth'\ +'1  removed' ]]
+	refuses UNAUTHENTICATED trade "$key"
+	cell health
+}
