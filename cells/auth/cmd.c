@@ -4,10 +4,14 @@
 #include "cmd_signup.h"
 
 #include <cell/internal/command_audit.h>
+#include <cell/internal/command_arena.h>
 #include <cell/internal/show.h>
+#include <inttypes.h>
 #include <string.h>
 
 #define NO_END UINT64_MAX
+/* Each account needs a key and a commit. */
+#define SEAL_MS (3600 * 1000)
 
 static struct options {
 	bool no_password;
@@ -257,37 +261,43 @@ static int signup(struct command *command)
 	return signup_run(command, &options.signup);
 }
 
+static int seal(struct command *command)
+{
+	static const struct show how = { 0 };
+	const struct auth_done nothing = { 0 };
+	struct auth_sealing sealing;
+	int err;
+
+	if (!command_arg(command, 0))
+		return show_method(command, &auth_ref, &auth_service, "GetSealing", &nothing,
+				   &how);
+	err = auth_seal(cell_within_ms(command_call(command), SEAL_MS), &nothing, &sealing);
+	if (err)
+		return err;
+	/* Not a note, as -q must not hide it. */
+	out_print(
+		&command->err, OUT_WARN,
+		"warning: backups now need their key file, personal-ID.keys, which `cell backup` writes\n"
+		"  beside them. After a restore without it, nobody can log in.\n");
+	return show_reply(command, &auth_sealing_type, &sealing, &how);
+}
+
 /* ---- the verbs ---- */
 
 #define ARGUMENTS(...)                                                                       \
 	.arguments = (const struct opts_argument[])                                          \
 	{                                                                                    \
-		__VA_ARGS__,                                                                 \
-		{                                                                            \
-			0                                                                    \
-		}                                                                            \
+		__VA_ARGS__, { 0 }                                                           \
 	}
 #define OPTIONS(...)                                                                         \
 	.options = (const struct opts_option[])                                              \
 	{                                                                                    \
-		__VA_ARGS__,                                                                 \
-		{                                                                            \
-			0                                                                    \
-		}                                                                            \
+		__VA_ARGS__, { 0 }                                                           \
 	}
-#define USER { "USER", .help = "the user's name or address" }
-#define ROLE                                                                                 \
-	{                                                                                    \
-		"ROLE", .help = "the role's name"                                            \
-	}
-#define ONLY(name)                                                                           \
-	{                                                                                    \
-		name, .help = "show only this one's", .is_optional = true                    \
-	}
-#define GRANTS(...)                                                                          \
-	{                                                                                    \
-		"GRANT", .help = "a role or permission", .repeats = true, __VA_ARGS__        \
-	}
+#define USER        { "USER", .help = "the user's name or address" }
+#define ROLE        { "ROLE", .help = "the role's name" }
+#define ONLY(name)  { name, .help = "show only this one's", .is_optional = true }
+#define GRANTS(...) { "GRANT", .help = "a role or permission", .repeats = true, __VA_ARGS__ }
 
 static const struct verb {
 	struct opts_command table;
@@ -346,12 +356,17 @@ static const struct verb {
 		      .help = "links begin with this (the front door's site)" },
 		    { 0, "link-path", OPTS_TEXT, offsetof(struct options, signup.link_path),
 		      "PATH", .help = "links open this page (/auth/pages/confirm)" },
-		    { 0, "removal", OPTS_TEXT, offsetof(struct options, signup.removal), "STATE",
-		      .help = "users may remove their accounts (off)", .choices = "on|off" },
+		    { 0, "removal", OPTS_TEXT, offsetof(struct options, signup.removal),
+		      "STATE", .help = "users may remove their accounts (off)",
+		      .choices = "on|off" },
 		    { 0, "mails-per-hour", OPTS_NUMBER,
 		      offsetof(struct options, signup.mails_per_hour), "N",
 		      .help = "the limit of each node (1000)" }) },
 	  signup },
+	{ { "seal", .summary = "show whether accounts are sealed, or seal them for good",
+	    ARGUMENTS({ "STATE", .help = "backups then need the key file", .choices = "on",
+			.is_optional = true }) },
+	  seal },
 	{ { "templates", .summary = "list the pages and mails of sign-up, or print one",
 	    ARGUMENTS({ "NAME", .help = "print this one", .is_optional = true }) },
 	  templates_run },
@@ -364,6 +379,39 @@ static const struct verb {
 };
 
 #define N_VERBS (sizeof verbs / sizeof *verbs)
+
+/*
+ * The audit entry hides an address. This names its user instead, or, if that name is an
+ * address too, gives the time when the user was added. False if there is no such user.
+ */
+static bool audit_user(struct command *command)
+{
+	struct cell_call *call = command_call(command);
+	const struct cell_error before = *cell_error(call);
+	struct auth_list_users_cursor cursor =
+		auth_list_users(call, &(struct auth_name){ subject(command) });
+	const struct auth_user *user = auth_list_users_next(&cursor);
+
+	if (user) {
+		command_audit_set_subject(user->name);
+		command_audit_add("user_created_ms",
+				  command_text(command, "%" PRIu64, user->created_ms));
+	}
+	(void)auth_list_users_end(&cursor);
+	*cell_error_slot(call) = before;
+	return user;
+}
+
+static int verb_run(const struct verb *verb, struct command *command)
+{
+	const bool is_hidden = command_on_end && strchr(subject(command), '@');
+	const bool is_named = is_hidden && audit_user(command);
+	const int err = verb->run(command);
+
+	if (!err && is_hidden && !is_named)
+		(void)audit_user(command);
+	return err;
+}
 
 int main(int argc, char **argv)
 {
@@ -393,10 +441,10 @@ int main(int argc, char **argv)
 		      "auth.add auth.remove auth.passwd auth.reset auth.disable "
 		      "auth.enable auth.grant auth.withdraw auth.role "
 		      "auth.remove-role auth.key auth.revoke auth.signup.on "
-		      "auth.signup.closed auth.signup.off",
+		      "auth.signup.closed auth.signup.off auth.seal.on",
 		      argv);
 	command_audit(&command, "auth.email", NULL);
 	if (command.opts.command != &table)
 		verb = (const struct verb *)command.opts.command;
-	return command_end(&command, verb->run(&command));
+	return command_end(&command, verb_run(verb, &command));
 }
