@@ -44,6 +44,7 @@ SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb con
 	$(filter ops_%,$(PROTOS)))
 # Its requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o
+SMALL_OBJECTS += $(O)/obj/gen/node_files.cell.o $(call objects,core/kernel/launch/node_files.c)
 # The program in another language takes far longer than these.
 SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
 

@@ -44,8 +44,8 @@ function define_all() {
 	define("calls", "faults", "some",
 	       "NOT_FOUND PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION UNAUTHENTICATED")
 	define("secrets", "named-in", "one", "settings")
-	define("settings", "kind", "one", "hosts file task")
-	define("settings", "local", "text")
+	define("settings", "kind", "one", "hosts files task")
+	define("settings", "files", "text")
 	define("personal", "holds not-covered", "text")
 	define("personal", "clears", "one", "yes once no")
 	define("health", "checks", "text")

@@ -18,53 +18,9 @@
 #include <cell/internal/health.h>
 #include <cell/internal/mesh_setting.h>
 #include <cell/internal/state.h>
-#include <cell/internal/text.h>
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>
-
-/* A comment may be in Latin-1, but a message takes only UTF-8. */
-static void text_make_utf8(char *text)
-{
-	for (const char *end = text + strlen(text); text < end;) {
-		const size_t n = utf8_read(text, (size_t)(end - text), NULL);
-
-		if (!n)
-			*text = '?';
-		text += n ?: 1;
-	}
-}
-
-/* The owner's next edit must begin from TEXT. A link stays, and so does a full disk's file. */
-static bool conf_replace(const char *path, const char *old, const char *text)
-{
-	struct cell_error ignored;
-	char target[1];
-
-	if (readlink(path, target, sizeof target) >= 0)
-		return false;
-	if (*old && file_replace(cell_state_folder(), CONF_FILE ".old", old, &ignored) < 0)
-		return false;
-	return file_replace(cell_state_folder(), CONF_FILE, text, &ignored) == 0;
-}
-
-/* On a server, the file that the servers share may take the place of OWN, at PATH. */
-static int shared_conf_take(struct conf *conf, struct cell_call *call, const char *path, char *own)
-{
-	struct config_setting setting;
-	int err;
-
-	text_make_utf8(own);
-	err = mesh_setting_get(call, "auth", own, &setting);
-	if (err || strcmp(setting.used, own) == 0)
-		return err;
-	if (conf_replace(path, own, setting.used))
-		err = mesh_setting_get(call, "auth", setting.used, &setting);
-	if (err)
-		return err;
-	return conf_parse(conf, cell_arena(call), "the shared " CONF_FILE, setting.used,
-			  strlen(setting.used), cell_error_slot(call));
-}
 
 static int conf_load(struct conf *conf, struct cell_call *call)
 {
@@ -83,8 +39,7 @@ static int conf_load(struct conf *conf, struct cell_call *call)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s: %s",
 				   path ?: CONF_FILE, strerror((int)-len));
 	text[len] = '\0';
-	return conf_parse(conf, arena, path, text, (size_t)len, cell_error_slot(call))
-		       ?: shared_conf_take(conf, call, path, text);
+	return conf_parse(conf, arena, path, text, (size_t)len, cell_error_slot(call));
 }
 
 static void on_health(struct cell_call *call, void *userdata)
@@ -103,6 +58,7 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	int err =
 		sodium_init() < 0 ? cell_refuse(call, CELL_INTERNAL, "no random numbers") : 0;
 
+	mesh_files_await(call, "auth");
 	err = err ?: conf_load(&auth->conf, call);
 	err = err ?: core_status(call, &status);
 	if (err)

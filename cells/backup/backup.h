@@ -99,8 +99,3 @@ int successor_set(struct cell_call *call, void *self, const struct backup_schedu
 struct core_servers;
 void successor_check(struct backups *self, struct checks *checks,
 		     const struct core_servers *servers);
-
-/* ---- local_files.c ---- */
-
-/* Report the files of `[settings] local` that this server has. */
-int local_files_check(struct checks *checks);

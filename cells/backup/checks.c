@@ -195,5 +195,5 @@ int backups_report(struct cell_call *call, void *self, struct ops_check_report *
 	if (core_get_servers(call, &servers) < 0 || !servers.n_nodes)
 		return checks.err;
 	successor_check(self, &checks, &servers);
-	return local_files_check(&checks) ?: checks.err;
+	return checks.err;
 }

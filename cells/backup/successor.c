@@ -82,7 +82,7 @@ static int review_locked(struct backups *self, struct cell_call *call)
 	err = core_get_servers(call, &servers);
 	if (err || !servers.n_nodes)
 		return err == CELL_UNIMPLEMENTED ? 0 : err;
-	err = mesh_setting_get(call, BACKUP_CELL, "", &shared)
+	err = mesh_setting_get(call, BACKUP_CELL, &shared)
 		      ?: setting_make(self, call, &shared, &own);
 	if (err || shared.is_refused || self->file_error.code)
 		return err;
@@ -158,7 +158,7 @@ void successor_check(struct backups *self, struct checks *checks,
 	struct config_setting shared;
 
 	if (review(self, cell_within_ms(call, REVIEW_MS)) < 0 ||
-	    mesh_setting_get(call, BACKUP_CELL, "", &shared) < 0) {
+	    mesh_setting_get(call, BACKUP_CELL, &shared) < 0) {
 		checks_fail(
 			checks, "settings",
 			checks_text(checks, "its backup schedule is not shared: %s",

@@ -56,7 +56,7 @@ static int shared_hosts_take(struct cell_call *call, const char *cell,
 {
 	struct config_setting setting;
 	char *words, *word;
-	int err = mesh_setting_get(call, cell, "", &setting);
+	int err = mesh_setting_get(call, cell, &setting);
 
 	if (err || !setting.serial)
 		return err;

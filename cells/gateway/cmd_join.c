@@ -1,6 +1,8 @@
 /* cell gateway listen, cell gateway invite, cell join: how two nodes come together. */
 #include "cmd.h"
 
+#include "config.cell.h"
+
 #include <cell/cell.h>
 #include <cell/internal/address.h>
 #include <cell/internal/host.h>
@@ -10,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#define SETTLE_MS 10000
 
 /* Longer than any token: the gateway says what is wrong with it. */
 #define TOKEN_LINE 256
@@ -114,6 +118,26 @@ static void print_address(const char *address)
 	printf(" %s%s%s", quote, address, quote);
 }
 
+/* Servers share a setting by themselves only if all have it. So they must do that now. */
+static void settings_settle(struct command *command)
+{
+	struct cell_call *call = command_call(command);
+	struct config_copy copy;
+
+	(void)config_sync(cell_within_ms(call, SETTLE_MS));
+	if (config_list(cell_within_ms(call, SETTLE_MS), &copy) < 0)
+		return;
+	for (size_t i = 0; i < copy.n_settings; i++) {
+		const struct config_setting *it = &copy.settings[i];
+
+		if (!it->is_refused && (it->is_edited || !it->serial))
+			command_note(
+				command,
+				"the new server will lack this node's setting of %s, until you run: cell nucleus share %s",
+				it->cell, it->cell);
+	}
+}
+
 int cmd_invite(struct command *command, const struct options *options)
 {
 	struct gateway_invite_request in = { .valid_ms = options->valid_ns / 1000000,
@@ -128,6 +152,8 @@ int cmd_invite(struct command *command, const struct options *options)
 	err = gateway_invite(command_call(command), &in, &invitation);
 	if (err)
 		return err;
+	if (in.server)
+		settings_settle(command);
 	if (command->is_json)
 		return command_json(command, show_value(&gateway_invitation_type, &invitation,
 							"token addresses valid_ms"));

@@ -107,15 +107,16 @@ static void print_nodes(const struct command *command, const struct nucleus_node
 
 static int nucleus_main(int argc, char **argv)
 {
+	struct settings_options options = { 0 };
 	struct nucleus_node_list list;
 	struct command command;
 	json_t *nodes;
 	int err;
 
-	if (!command_begin(&command, &table, argc, argv, NULL))
+	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
 	if (command.opts.command != &table)
-		return command_end(&command, settings_run(&command));
+		return command_end(&command, settings_run(&command, &options));
 	err = explain(&command, nucleus_nodes(command_call(&command), &list));
 	if (err)
 		return command_end(&command, err);

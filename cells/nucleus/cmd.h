@@ -12,7 +12,10 @@ int discover_main(int argc, char **argv);
 
 /* The verbs of `cell nucleus` for shared settings. The list ends with NULL. */
 extern const struct opts_command *const settings_verbs[];
-int settings_run(struct command *command);
+struct settings_options {
+	bool forces, is_dry_run;
+};
+int settings_run(struct command *command, const struct settings_options *options);
 
 enum out_style health_style(enum nucleus_health health);
 const char *state_name(enum nucleus_node_state state);

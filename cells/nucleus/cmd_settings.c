@@ -3,11 +3,21 @@
 
 #include "config.cell.h"
 
+#include <stdio.h>
+
 /* A cell may have to drain and start. */
 #define CHANGE_MS 120000
 
 static const struct opts_argument cell_argument[] = {
 	{ "CELL", .help = "the cell whose setting it is", .words = OPTS_CELL },
+	{ 0 },
+};
+
+static const struct opts_option share_options[] = {
+	{ 'n', "dry-run", OPTS_FLAG, offsetof(struct settings_options, is_dry_run),
+	  .help = "only show what would change" },
+	{ 'f', "force", OPTS_FLAG, offsetof(struct settings_options, forces),
+	  .help = "replace the edits of other servers, even if the cell is not healthy" },
 	{ 0 },
 };
 
@@ -19,6 +29,7 @@ static const struct opts_command list_verb = {
 static const struct opts_command changes[] = {
 	[CONFIG_ACTION_SHARE] = { .name = "share",
 				  .summary = "give this node's setting to all servers",
+				  .options = share_options,
 				  .arguments = cell_argument },
 	[CONFIG_ACTION_FOLLOW] = { .name = "follow",
 				   .summary = "use the shared setting on this node",
@@ -44,7 +55,7 @@ static const char *state_of(const struct config_setting *setting)
 {
 	if (setting->is_refused)
 		return "refused";
-	if (setting->is_edited || !setting->serial)
+	if (setting->is_edited || *setting->trouble || !setting->serial)
 		return "local";
 	return setting->is_paused ? "paused" : "shared";
 }
@@ -91,21 +102,65 @@ static int list(struct command *command)
 	return 0;
 }
 
-int settings_run(struct command *command)
+static int outcome_json(struct command *command, const struct config_outcome *outcome)
+{
+	json_t *misses = json_array();
+
+	for (size_t i = 0; i < outcome->n_misses; i++)
+		(void)json_array_append_new(misses,
+					    json_pack("{s:s, s:s}", "node",
+						      outcome->misses[i].node, "reason",
+						      outcome->misses[i].reason));
+	return command_json(command, json_pack("{s:s, s:o}", "changes", outcome->changes,
+					       "misses", misses));
+}
+
+static int misses_fail(struct command *command, const struct config_outcome *outcome)
+{
+	int code = CELL_UNAVAILABLE;
+
+	if (!outcome->n_misses)
+		return 0;
+	(void)fflush(stdout);
+	for (size_t i = 0; i < outcome->n_misses; i++) {
+		const struct config_miss *miss = &outcome->misses[i];
+
+		/* Also with --quiet. */
+		(void)fprintf(stderr, "%s %s\n", miss->node, miss->reason);
+		if (!miss->is_silent)
+			code = CELL_FAILED_PRECONDITION;
+	}
+	return command_fail(command, code,
+			    "the change counts on all other servers, but not there");
+}
+
+static int outcome_show(struct command *command, const struct config_outcome *outcome)
+{
+	if (command->is_json)
+		return outcome_json(command, outcome) ?: misses_fail(command, outcome);
+	if (!*outcome->changes)
+		command_note(command, "the mesh has this setting already");
+	out_print(&command->out, OUT_PLAIN, "%s", outcome->changes);
+	return misses_fail(command, outcome);
+}
+
+int settings_run(struct command *command, const struct settings_options *options)
 {
 	const struct opts_command *verb = command->opts.command;
+	struct config_outcome outcome;
+	struct config_order order;
+	int err;
 
-	if (verb != &list_verb) {
-		const struct config_order order = {
-			.cell = command_arg(command, 0),
-			.action = (enum config_action)(verb - changes),
-		};
-		const int err =
-			config_change(cell_within_ms(command_call(command), CHANGE_MS),
-				      &order);
-
-		if (err)
-			return err;
-	}
-	return list(command);
+	if (verb == &list_verb)
+		return list(command);
+	order = (struct config_order){ .cell = command_arg(command, 0),
+				       .action = (enum config_action)(verb - changes),
+				       .forces = options->forces,
+				       .is_dry_run = options->is_dry_run };
+	err = config_change(cell_within_ms(command_call(command), CHANGE_MS), &order,
+			    &outcome);
+	if (err)
+		return err;
+	return order.action == CONFIG_ACTION_SHARE ? outcome_show(command, &outcome)
+						   : list(command);
 }

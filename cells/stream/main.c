@@ -7,6 +7,7 @@
 #include <cell/internal/deliver.h>
 #include <cell/internal/health.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/mesh_setting.h>
 #include <cell/internal/node.h>
 #include <cell/internal/state.h>
 #include <cell/internal/units.h>
@@ -38,6 +39,7 @@ static int start(struct stream *self, struct cell_call *call)
 	r = core_status(call, &status);
 	if (r < 0)
 		return r;
+	mesh_files_await(call, "stream");
 	self->node = status.node;
 	self->has_mesh_cells = *status.gateway && *status.resolver;
 	self->log = &self->local.log;

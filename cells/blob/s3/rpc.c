@@ -77,7 +77,6 @@ static int on_set(struct cell_call *call, void *self, const struct blob_s3_chang
 	if (!in->setting)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the setting is missing");
 	it.after = *in->setting;
-	it.after.changed_us = cell_time_now();
 	err = change_check(&it, call) ?: s3_setting_write(self, call, &it.after);
 	if (err)
 		return err;

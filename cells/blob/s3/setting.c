@@ -21,6 +21,7 @@ int s3_setting_read(const struct blob *blob, struct cell_call *call,
 {
 	char path[PATH_MAX], *bytes;
 	struct cell_error why;
+	struct stat status;
 	size_t len;
 	int r = path_read(path_of(blob, SETTING_FILE, path), FILE_MAX_BYTES, cell_arena(call),
 			  &bytes, &len, &why);
@@ -39,6 +40,9 @@ int s3_setting_read(const struct blob *blob, struct cell_call *call,
 			call, CELL_FAILED_PRECONDITION,
 			"'%s' is damaged; remove it, and set the URL again with `cell blob s3`",
 			path);
+	if (!ret->changed_us && stat(path, &status) == 0)
+		ret->changed_us =
+			status.st_mtim.tv_sec * 1000000 + status.st_mtim.tv_nsec / 1000;
 	ret->is_restored = !path_exists(path_of(blob, CONFIRMED_FILE, path));
 	return 0;
 }
@@ -46,8 +50,12 @@ int s3_setting_read(const struct blob *blob, struct cell_call *call,
 int s3_setting_write(const struct blob *blob, struct cell_call *call,
 		     const struct blob_s3_setting *setting)
 {
+	/* Servers with the same setting must have the same file, so it has no time. */
+	const struct blob_s3_setting stored = { .url = setting->url,
+						.secret = setting->secret,
+						.off = setting->off };
 	const struct cell_bytes bytes =
-		message_encode(cell_arena(call), &blob_s3_setting_type, setting);
+		message_encode(cell_arena(call), &blob_s3_setting_type, &stored);
 	struct cell_error *err = cell_error_slot(call);
 	char path[PATH_MAX];
 	int r;

@@ -1,9 +1,6 @@
 /* The check "settings": would a new server work as this one does? */
 #include "../nucleus.h"
 
-#include <cell/internal/facts.h>
-#include <string.h>
-
 #define CHECK "settings"
 /* `cell health` waits only a few seconds for all checks. */
 #define SYNC_MS 4000
@@ -12,6 +9,14 @@ static void local_report(struct checks *checks, const struct config_setting *set
 {
 	const char *cell = setting->cell, *remedy;
 
+	if (*setting->trouble) {
+		checks_fail(checks, CHECK,
+			    checks_text(checks, "its setting of %s is not shared: %s", cell,
+					setting->trouble),
+			    checks_text(checks, "mend that, or run: cell nucleus refuse %s",
+					cell));
+		return;
+	}
 	if (!setting->serial) {
 		checks_fail(
 			checks, CHECK,
@@ -38,15 +43,28 @@ static void local_report(struct checks *checks, const struct config_setting *set
 		    remedy);
 }
 
+static void files_report(struct checks *checks, struct nucleus *nucleus,
+			 const struct config_setting *setting)
+{
+	const char *cell = setting->cell;
+
+	if (setting_is_behind(setting) && files_update(nucleus, checks->call, cell) < 0)
+		checks_fail(checks, CHECK,
+			    checks_text(checks, "it lacks the shared setting of %s: %s", cell,
+					cell_error(checks->call)->text),
+			    checks_text(checks, "mend that, or run: cell nucleus refuse %s",
+					cell));
+	else if (setting->must_restart && !setting_is_local(setting))
+		checks_unknown(checks, CHECK,
+			       checks_text(checks, "%s may run with an earlier setting",
+					   cell),
+			       checks_text(checks, "cell nucleus follow %s", cell));
+}
+
 static void setting_report(struct checks *checks, const struct config_setting *setting)
 {
 	const char *cell = setting->cell;
 
-	if (setting_is_kind(cell, "file") &&
-	    strcmp(setting->used, setting_in_force(setting)) != 0)
-		checks_unknown(checks, CHECK,
-			       checks_text(checks, "%s runs with an earlier setting", cell),
-			       checks_text(checks, "cell retire %s", cell));
 	if (setting_is_pending(setting)) {
 		local_report(checks, setting);
 	} else if (setting->is_paused && !setting->is_refused) {
@@ -78,20 +96,24 @@ static void setting_report(struct checks *checks, const struct config_setting *s
 void config_check(struct checks *checks, struct nucleus *nucleus)
 {
 	struct cell_call *call = checks->call;
+	struct sync_result result = { 0 };
 	struct config_copy copy;
+	bool has_value = false;
 
-	/* A cell that has not run since its upgrade has not told what its file says. */
-	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
-		if (setting_is_kind(it->name, "file"))
-			config_ask_cell(call, it->name);
-	copy_note_all_hosts(nucleus, call);
-	if (sync_run(nucleus, cell_within_ms(call, SYNC_MS), &(bool){ false }) < 0)
+	if (sync_run(nucleus, cell_within_ms(call, SYNC_MS), &result) < 0)
 		checks_unknown(checks, CHECK,
 			       checks_text(checks, "its settings may be behind: %s",
 					   cell_error(call)->text),
 			       "see `cell health --mesh`");
 	if (copy_read(call, &copy) < 0)
 		return;
-	for (size_t i = 0; i < copy.n_settings; i++)
+	for (size_t i = 0; i < copy.n_settings; i++) {
+		files_report(checks, nucleus, &copy.settings[i]);
 		setting_report(checks, &copy.settings[i]);
+		has_value |= copy.settings[i].serial != 0;
+	}
+	if (has_value && result.old)
+		checks_fail(checks, CHECK,
+			    checks_text(checks, "%s ignores the shared settings", result.old),
+			    "upgrade and restart that server");
 }

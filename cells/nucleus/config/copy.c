@@ -8,7 +8,7 @@
 #include <cell/internal/state.h>
 #include <string.h>
 
-#define FILE_MAX_BYTES (4 * 1024 * 1024)
+#define FILE_MAX_BYTES (16 * 1024 * 1024)
 
 static const char *path_of(struct cell_call *call)
 {
@@ -121,7 +121,7 @@ int copy_note_hosts(struct nucleus *nucleus, struct cell_call *call, const char 
 	err = copy_get(call, cell, &setting);
 	if (err)
 		return err;
-	setting_note_own(&setting, own);
+	setting_note_own(&setting, &(struct config_setting){ .own = own });
 	return copy_put(nucleus, call, &setting);
 }
 

@@ -8,6 +8,8 @@
 #include <cell/internal/owner.h>
 #include <cell/internal/text.h>
 
+#define RETRY_MS 200
+
 /* ---- for the cells ---- */
 
 static bool is_local_cell(const struct nucleus *nucleus, struct cell_call *call)
@@ -16,22 +18,13 @@ static bool is_local_cell(const struct nucleus *nucleus, struct cell_call *call)
 	       strcmp(cell_call_peer(call)->node, nucleus->node) == 0;
 }
 
-static int file_get(struct nucleus *nucleus, struct cell_call *call,
-		    const struct config_setting *in, struct config_setting *setting)
+/* On a new server, the cell should not start with its defaults. */
+static int files_prepare(struct nucleus *nucleus, struct cell_call *call, const char *cell)
 {
-	/* On a new server, the cell should not start with its defaults. */
-	if (!setting->serial && !*in->own) {
-		int err;
-
+	if (!nucleus->config.has_synced)
 		(void)sync_run(nucleus, cell_within_ms(call, CONFIG_WAKE_MS),
-			       &(bool){ false });
-		err = copy_get(call, in->cell, setting);
-		if (err)
-			return err;
-	}
-	setting_note_own(setting, in->own);
-	setting->used = setting_in_force(setting);
-	return copy_put(nucleus, call, setting);
+			       &(struct sync_result){ 0 });
+	return files_update(nucleus, call, cell) ?: files_note_start(nucleus, call, cell);
 }
 
 static int get(struct cell_call *call, void *self, const struct config_setting *in,
@@ -45,15 +38,13 @@ static int get(struct cell_call *call, void *self, const struct config_setting *
 				   "only a shipped cell of this node may get its setting");
 	if (is_hosts)
 		err = copy_note_hosts(self, call, in->cell);
+	if (setting_is_kind(in->cell, "files"))
+		err = files_prepare(self, call, in->cell);
 	if (!err)
 		err = copy_get(call, in->cell, out);
-	if (err)
-		return err;
-	if (!setting_is_kind(in->cell, "file")) {
+	if (!err)
 		out->used = setting_in_force(out);
-		return 0;
-	}
-	return file_get(self, call, in, out);
+	return err;
 }
 
 static int put(struct cell_call *call, void *self, const struct config_setting *in)
@@ -88,11 +79,13 @@ static int owner_list(struct nucleus *nucleus, struct cell_call *call,
 	int err;
 
 	copy_note_all_hosts(nucleus, call);
+	(void)files_note_all(nucleus, call); /* the check "settings" tells of a failure */
 	err = copy_read(call, &copy);
 	for (size_t i = 0; !err && i < copy.n_settings; i++) {
 		struct config_setting setting = copy.settings[i];
 
 		setting.n_hidden = 0;
+		setting.n_own_hidden = 0;
 		setting.used = setting_in_force(&setting);
 		if (setting.serial || setting_is_local(&setting))
 			err = cell_append(call, out->n_settings, out->settings, setting);
@@ -111,72 +104,68 @@ static int list(struct cell_call *call, void *self, struct config_copy *out)
 	if (err)
 		return err;
 	copy_note_all_hosts(nucleus, call);
-	err = copy_read(call, out);
+	err = files_note_all(nucleus, call) ?: copy_read(call, out);
 	out->is_writing = nucleus->config.is_writing;
+	return err;
+}
+
+/* A first server may not have founded consensus yet. The caller's deadline ends the tries. */
+static int owner_sync(struct nucleus *nucleus, struct cell_call *call)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	int err;
+
+	while ((err = sync_run(nucleus, call, &(struct sync_result){ 0 })) ==
+	       CELL_UNAVAILABLE) {
+		cell_rewind(call, mark);
+		err = cell_sleep_ms(call, RETRY_MS);
+		if (err)
+			break;
+	}
 	return err;
 }
 
 static int sync_now(struct cell_call *call, void *self)
 {
-	return server_check(call) ?: sync_run(self, call, &(bool){ false });
+	if (cell_call_peer(call)->is_owner)
+		return owner_sync(self, call);
+	return server_check(call) ?: sync_run(self, call, &(struct sync_result){ 0 });
+}
+
+/* The caller sees by the serial whether the sync has brought its value. */
+static int apply(struct cell_call *call, void *self, const struct config_order *in,
+		 struct config_setting *out)
+{
+	int err = server_check(call);
+
+	if (err)
+		return err;
+	(void)sync_run(self, call, &(struct sync_result){ 0 });
+	if (setting_is_kind(in->cell, "files"))
+		err = files_apply(self, call, in->cell);
+	return err ?: copy_get(call, in->cell, out);
 }
 
 /* ---- for the owner ---- */
 
-/* Learn what the node's files say now. */
-static int own_refresh(struct nucleus *nucleus, struct cell_call *call, const char *cell)
+static int follow(struct nucleus *nucleus, struct cell_call *call,
+		  struct config_setting setting)
 {
-	if (setting_is_kind(cell, "hosts"))
-		return copy_note_hosts(nucleus, call, cell);
-	if (!setting_is_kind(cell, "file"))
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "%s shares its setting by itself", cell);
-	/* The first call waits for an instance that is starting. */
-	(void)config_wake_cell(call, cell);
-	return config_stop_cell(call, cell) ?: config_wake_cell(call, cell);
-}
+	int err;
 
-/* An edit of an older file would undo later changes, such as a revoked role. */
-static int base_check(struct nucleus *nucleus, struct cell_call *call, const char *cell)
-{
-	struct config_setting setting;
-	const int err =
-		sync_run(nucleus, call, &(bool){ false }) ?: copy_get(call, cell, &setting);
-
-	if (err || !setting_is_stale(&setting))
+	if (*setting.trouble)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s", setting.trouble);
+	setting.is_refused = false;
+	if (setting.serial)
+		setting.is_edited = false;
+	err = copy_put(nucleus, call, &setting);
+	if (err || !setting.serial || !setting_is_kind(setting.cell, "files"))
 		return err;
-	return cell_refuse(
-		call, CELL_FAILED_PRECONDITION,
-		"this node's file may lack a change of the mesh; run `cell nucleus follow %s`, and edit it again",
-		cell);
+	return files_apply(nucleus, call, setting.cell);
 }
 
-static int share(struct nucleus *nucleus, struct cell_call *call,
-		 const struct config_order *in)
-{
-	const bool only_replaces = in->action == CONFIG_ACTION_REPLACE;
-	struct config_setting setting;
-	const int err =
-		own_refresh(nucleus, call, in->cell) ?: copy_get(call, in->cell, &setting);
-
-	if (err || (only_replaces && !setting.serial))
-		return err;
-	if (setting.is_refused)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "this node refuses the shared setting; first run: "
-				   "cell nucleus follow %s",
-				   in->cell);
-	if (!only_replaces && !*setting.own && !setting.is_edited)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "this node has no setting of its own for %s", in->cell);
-	if (setting_is_kind(in->cell, "file") && base_check(nucleus, call, in->cell) < 0)
-		return cell_error(call)->code;
-	return sync_write(nucleus, call,
-			  (struct config_setting){ .cell = in->cell, .value = setting.own },
-			  false);
-}
-
-static int change(struct cell_call *call, void *self, const struct config_order *in)
+static int change(struct cell_call *call, void *self, const struct config_order *in,
+		  struct config_outcome *out)
 {
 	struct config_setting setting;
 	int err = owner_check(call);
@@ -188,20 +177,16 @@ static int change(struct cell_call *call, void *self, const struct config_order 
 		return cell_refuse(call, CELL_NOT_FOUND,
 				   "that cell has no shared setting; see cell-servers(7)");
 	if (in->action == CONFIG_ACTION_SHARE || in->action == CONFIG_ACTION_REPLACE)
-		return share(self, call, in);
+		return share_run(self, call, in, out);
 	copy_note_all_hosts(self, call);
-	err = copy_get(call, in->cell, &setting);
+	err = files_note_all(self, call) ?: copy_get(call, in->cell, &setting);
 	if (err)
 		return err;
 	switch (in->action) {
 	case CONFIG_ACTION_REFUSE:
 		setting.is_refused = true;
 		return copy_put(self, call, &setting);
-	case CONFIG_ACTION_FOLLOW:
-		setting.is_refused = false;
-		if (setting.serial)
-			setting.is_edited = false;
-		return copy_put(self, call, &setting);
+	case CONFIG_ACTION_FOLLOW: return follow(self, call, setting);
 	case CONFIG_ACTION_RESUME:
 		if (!setting.is_paused)
 			return 0;
@@ -216,12 +201,16 @@ static int own_restore(struct nucleus *nucleus, struct cell_call *call,
 		       const struct config_setting *saved)
 {
 	struct config_setting setting;
-	const int err = copy_get(call, saved->cell, &setting);
+	const bool is_files = setting_is_kind(saved->cell, "files");
+	int err = is_files ? files_note(nucleus, call, saved->cell) : 0;
 
+	if (!err)
+		err = copy_get(call, saved->cell, &setting);
 	if (err)
 		return err;
 	setting.is_refused |= saved->is_refused;
-	setting.own = saved->own;
+	if (!is_files)
+		setting.own = saved->own;
 	setting.is_edited = saved->is_edited;
 	return copy_put(nucleus, call, &setting);
 }
@@ -244,7 +233,13 @@ static int restore(struct cell_call *call, void *self, const struct config_saved
 			continue;
 		if (in->is_copy && *it.value && setting_is_kind(it.cell, "hosts"))
 			it.is_paused = true;
-		err = sync_write(self, call, it, false);
+		/* The serials of the saved mesh mean nothing here. */
+		it.shared_by = "";
+		it.shared_serial = 0;
+		if (setting_is_kind(it.cell, "files"))
+			err = files_restored(call, &saved.settings[i], &it);
+		if (!err)
+			err = sync_write(self, call, it, false);
 		if (!err && it.is_paused)
 			err = cell_append(call, out->n_settings, out->settings, it);
 	}
@@ -257,6 +252,7 @@ int config_serve(struct cell_call *call, struct nucleus *nucleus)
 		.get = get,
 		.put = put,
 		.change = change,
+		.apply = apply,
 		.list = list,
 		.sync = sync_now,
 		.restore = restore,

@@ -8,7 +8,6 @@
 #include <sys/param.h>
 
 #define KEY_PREFIX   "cell.settings/"
-#define ASK_MS       3000
 #define CONSENSUS_MS 5000
 #define SYNC_MS      10000
 
@@ -22,7 +21,7 @@ struct survey {
 	const char *old;    /* one with an earlier release; or NULL */
 };
 
-static struct cell_call *server_call(struct cell_call *call, const char *node, uint64_t ms)
+struct cell_call *sync_call(struct cell_call *call, const char *node, uint64_t ms)
 {
 	const char *place = cell_arena_printf(cell_arena(call), "nucleus@%s", node);
 
@@ -42,7 +41,7 @@ static int survey_make(struct nucleus *nucleus, struct cell_call *call, struct s
 
 		if (strcmp(node, nucleus->node) == 0)
 			continue;
-		r = config_list(server_call(call, node, ASK_MS), &copy);
+		r = config_list(sync_call(call, node, CONFIG_ASK_MS), &copy);
 		if (r == CELL_UNIMPLEMENTED)
 			ret->old = node;
 		else if (r < 0 || copy.is_writing)
@@ -70,13 +69,14 @@ static struct config_setting survey_latest(const struct survey *survey,
 /* Whether the files of all servers say the same, so that to share it widens no right. */
 static bool survey_is_unanimous(const struct survey *survey, const struct config_setting *own)
 {
-	if (survey->silent || survey->old || !setting_is_pending(own))
+	if (survey->silent || survey->old || !setting_is_pending(own) || *own->trouble)
 		return false;
 	for (size_t i = 0; i < survey->n_copies; i++) {
 		const struct config_setting theirs =
 			setting_find(&survey->copies[i], own->cell);
 
-		if (!setting_is_pending(&theirs) || strcmp(theirs.own, own->own) != 0)
+		if (!setting_is_pending(&theirs) || *theirs.trouble ||
+		    !setting_own_equals(&theirs, own))
 			return false;
 	}
 	return true;
@@ -95,7 +95,7 @@ int sync_tell(struct nucleus *nucleus, struct cell_call *call, size_t *ret_n_tol
 
 		if (strcmp(servers.nodes[i], nucleus->node) == 0)
 			continue;
-		r = config_sync(server_call(call, servers.nodes[i], SYNC_MS));
+		r = config_sync(sync_call(call, servers.nodes[i], SYNC_MS));
 		if (r == 0)
 			++*ret_n_told;
 		else if (r != CELL_UNIMPLEMENTED)
@@ -155,7 +155,7 @@ static int copy_take(struct nucleus *nucleus, struct cell_call *call,
 
 	if (err)
 		return err;
-	setting_take(&setting, from);
+	setting_take(&setting, from, nucleus->node);
 	return copy_put(nucleus, call, &setting);
 }
 
@@ -198,6 +198,8 @@ static int stored_replace(struct nucleus *nucleus, struct cell_call *call,
 	int err;
 
 	next.serial = public.serial;
+	if (!next.shared_serial && next.shared_by && *next.shared_by)
+		next.shared_serial = next.serial;
 	nucleus->config.is_writing = true;
 	err = key_replace(call, stored,
 			  message_encode(cell_arena(call), &config_setting_type, &public));
@@ -236,6 +238,19 @@ static int stored_follow(struct nucleus *nucleus, struct cell_call *call,
 	return stored_replace(nucleus, call, stored, latest);
 }
 
+/* A copy has only values that consensus has accepted. So this needs no majority. */
+static int latest_take(struct nucleus *nucleus, struct cell_call *call,
+		       const struct survey *survey, const char *cell)
+{
+	struct config_setting own, latest;
+	const int err = copy_get(call, cell, &own);
+
+	if (err)
+		return err;
+	latest = survey_latest(survey, own);
+	return latest.serial > own.serial ? copy_take(nucleus, call, &latest) : 0;
+}
+
 static int setting_sync(struct nucleus *nucleus, struct cell_call *call,
 			const struct survey *survey, const char *cell)
 {
@@ -245,8 +260,7 @@ static int setting_sync(struct nucleus *nucleus, struct cell_call *call,
 
 	if (err)
 		return err;
-	if (!setting_equals(&own, &stored.setting) ||
-	    survey_latest(survey, own).serial > own.serial) {
+	if (!setting_equals(&own, &stored.setting)) {
 		const uint64_t serial = own.serial;
 
 		err = stored_follow(nucleus, call, &stored, &own)
@@ -256,9 +270,7 @@ static int setting_sync(struct nucleus *nucleus, struct cell_call *call,
 	}
 	if (!survey_is_unanimous(survey, &own))
 		return 0;
-	return stored_replace(nucleus, call, &stored,
-			      (struct config_setting){
-				      .cell = cell, .serial = own.serial, .value = own.own });
+	return stored_replace(nucleus, call, &stored, setting_from_own(&own));
 }
 
 /* A node that is no server keeps nothing of the mesh: it may join another one. */
@@ -267,10 +279,11 @@ static int values_forget(struct nucleus *nucleus, struct cell_call *call,
 {
 	int err = 0;
 
-	for (size_t i = 0; !err && i < copy->n_settings; i++)
-		err = copy_take(nucleus, call,
-				&(struct config_setting){ .cell = copy->settings[i].cell,
-							  .value = "" });
+	for (size_t i = 0; !err && i < copy->n_settings; i++) {
+		const struct config_setting none = setting_empty(copy->settings[i].cell);
+
+		err = copy_take(nucleus, call, &none);
+	}
 	return err;
 }
 
@@ -295,52 +308,48 @@ static int names_add(struct names *names, struct cell_call *call,
 	return err;
 }
 
-/* Only the cell itself reads its file, so it must have run here before all can agree. */
-static void file_ask(struct cell_call *call, const struct survey *survey,
-		     const struct config_setting *own)
-{
-	if (setting_is_kind(own->cell, "file") && !setting_is_local(own) &&
-	    !survey_latest(survey, *own).serial)
-		config_ask_cell(call, own->cell);
-}
-
-static int sync_all(struct nucleus *nucleus, struct cell_call *call, bool *ret_is_complete)
+static int sync_all(struct nucleus *nucleus, struct cell_call *call,
+		    struct sync_result *ret_result)
 {
 	struct cell_error failure = { 0 };
 	struct names names = { 0 };
 	struct config_copy copy;
 	struct survey survey;
-	int err = survey_make(nucleus, call, &survey) ?: copy_read(call, &copy);
+	int err;
 
+	copy_note_all_hosts(nucleus, call);
+	err = files_note_all(nucleus, call);
+	if (!err)
+		err = survey_make(nucleus, call, &survey) ?: copy_read(call, &copy);
 	if (err)
 		return err;
-	*ret_is_complete = !survey.silent;
+	*ret_result =
+		(struct sync_result){ .is_complete = !survey.silent, .old = survey.old };
+	nucleus->config.has_synced &= survey.is_server;
 	if (!survey.is_server)
 		return values_forget(nucleus, call, &copy);
 	err = names_add(&names, call, &copy);
 	for (size_t i = 0; !err && i < survey.n_copies; i++)
 		err = names_add(&names, call, &survey.copies[i]);
+	for (size_t i = 0; !err && i < names.n; i++)
+		err = latest_take(nucleus, call, &survey, names.all[i]);
 	if (err)
 		return err;
-	for (size_t i = 0; i < names.n; i++) {
-		const struct config_setting own = setting_find(&copy, names.all[i]);
-
-		if (setting_sync(nucleus, call, &survey, own.cell) < 0)
+	nucleus->config.has_synced |= !survey.silent;
+	for (size_t i = 0; i < names.n; i++)
+		if (setting_sync(nucleus, call, &survey, names.all[i]) < 0)
 			failure = *cell_error(call);
-		else
-			file_ask(call, &survey, &own);
-	}
 	*cell_error_slot(call) = failure;
 	return failure.code;
 }
 
-int sync_run(struct nucleus *nucleus, struct cell_call *call, bool *ret_is_complete)
+int sync_run(struct nucleus *nucleus, struct cell_call *call, struct sync_result *ret_result)
 {
 	int err = task_lock_take(&nucleus->config.lock, call);
 
 	if (err)
 		return err;
-	err = sync_all(nucleus, call, ret_is_complete);
+	err = sync_all(nucleus, call, ret_result);
 	task_lock_release(&nucleus->config.lock);
 	return err;
 }
@@ -351,7 +360,7 @@ int sync_run(struct nucleus *nucleus, struct cell_call *call, bool *ret_is_compl
 static int first_write_check(struct nucleus *nucleus, struct cell_call *call)
 {
 	struct survey survey;
-	const int err = survey_make(nucleus, call, &survey);
+	const int err = files_note_all(nucleus, call) ?: survey_make(nucleus, call, &survey);
 
 	if (err)
 		return err;
@@ -391,16 +400,24 @@ static int write_locked(struct nucleus *nucleus, struct cell_call *call,
 	return stored_replace(nucleus, call, &stored, next);
 }
 
-int sync_write(struct nucleus *nucleus, struct cell_call *call, struct config_setting next,
-	       bool if_latest)
+int sync_commit(struct nucleus *nucleus, struct cell_call *call, struct config_setting next,
+		bool if_latest)
 {
-	size_t n_told = 0;
 	int err = task_lock_take(&nucleus->config.lock, call);
 
 	if (err)
 		return err;
 	err = write_locked(nucleus, call, next, if_latest);
 	task_lock_release(&nucleus->config.lock);
+	return err;
+}
+
+int sync_write(struct nucleus *nucleus, struct cell_call *call, struct config_setting next,
+	       bool if_latest)
+{
+	const int err = sync_commit(nucleus, call, next, if_latest);
+	size_t n_told = 0;
+
 	if (err)
 		return err;
 	if (sync_tell(nucleus, call, &n_told) < 0 && !n_told)

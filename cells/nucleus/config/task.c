@@ -2,35 +2,24 @@
 #include "../nucleus.h"
 
 #include "core.cell.h"
-#include "ops.cell.h"
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
-#include <string.h>
 
 #define PAUSE_MIN_MS 250
 #define PAUSE_MAX_MS 10000
 
-int config_wake_cell(struct cell_call *call, const char *cell)
+int config_wake_cell(struct cell_call *call, const char *cell,
+		     struct ops_health_report *ret_health)
 {
-	struct ops_health_report health;
 	struct core_cell_page page;
 	const int err =
 		core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
 
+	*ret_health = (struct ops_health_report){ .healthy = true };
 	if (err || !page.n_cells || page.cells->of_user || page.cells->disabled)
 		return err == CELL_NOT_FOUND ? 0 : err;
-	return ops_health(cell_to(call, cell, 0), &health);
-}
-
-void config_ask_cell(struct cell_call *call, const char *cell)
-{
-	struct core_cell_page page;
-
-	if (core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page) == 0 &&
-	    page.n_cells && page.cells->has_state &&
-	    page.cells->state != CORE_INSTANCE_STATE_READY)
-		(void)config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS), cell);
+	return ops_health(cell_to(call, cell, 0), ret_health);
 }
 
 int config_stop_cell(struct cell_call *call, const char *cell)
@@ -42,34 +31,12 @@ int config_stop_cell(struct cell_call *call, const char *cell)
 
 	if (err || !page.n_cells || page.cells->of_user)
 		return err == CELL_NOT_FOUND ? 0 : err;
-	if (page.cells->state == CORE_INSTANCE_STATE_STARTING)
-		return cell_refuse(call, CELL_UNAVAILABLE, "%s is starting; try again", cell);
-	if (page.cells->state != CORE_INSTANCE_STATE_READY)
-		return 0;
 	err = core_retire(call, &(struct core_retire_request){ .cell = cell }, &instance);
-	if (err || !page.cells->boot)
+	if (err && err != CELL_NOT_FOUND)
 		return err;
-	return core_spawn(call, &again, &instance);
-}
-
-/* The cell reads its file only when it starts. */
-static int file_apply(struct nucleus *nucleus, struct cell_call *call,
-		      const struct config_setting *before)
-{
-	struct config_setting now;
-	int err;
-
-	if (strcmp(before->used, setting_in_force(before)) == 0)
+	if (!page.cells->boot || page.cells->disabled)
 		return 0;
-	err = config_stop_cell(call, before->cell) ?: copy_get(call, before->cell, &now);
-	if (err || strcmp(now.used, before->used) != 0)
-		return err;
-	now.used = setting_in_force(before);
-	err = copy_put(nucleus, call, &now);
-	/* It then writes the new value into its file, where the owner's next edit begins. */
-	if (!err)
-		config_ask_cell(call, before->cell);
-	return err;
+	return core_spawn(call, &again, &instance);
 }
 
 /* A cell that gets hosts must be ready to take over from a lost server. */
@@ -89,10 +56,11 @@ static int cells_apply(struct nucleus *nucleus, struct cell_call *call)
 		const struct config_setting *it = &copy.settings[i];
 		int r = 0;
 
-		if (setting_is_kind(it->cell, "file"))
-			r = file_apply(nucleus, call, it);
+		if (setting_is_kind(it->cell, "files"))
+			r = it->serial ? files_apply(nucleus, call, it->cell) : 0;
 		else if (has_work(it))
-			r = config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS), it->cell);
+			r = config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS), it->cell,
+					     &(struct ops_health_report){ 0 });
 		if (r < 0)
 			err = r;
 	}
@@ -110,11 +78,9 @@ static bool has_settings(struct cell_call *call)
 static bool review(struct nucleus *nucleus, struct cell_call *call)
 {
 	struct config *config = &nucleus->config;
-	bool is_done = false;
+	struct sync_result result = { 0 };
+	bool is_done = sync_run(nucleus, call, &result) == 0 && result.is_complete;
 
-	copy_note_all_hosts(nucleus, call);
-	if (sync_run(nucleus, call, &is_done) < 0)
-		is_done = false;
 	if (cells_apply(nucleus, call) < 0)
 		is_done = false;
 	if (config->must_tell) {

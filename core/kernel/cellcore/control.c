@@ -12,6 +12,7 @@
 #include <cell/internal/namesake.h>
 #include <core.cell.h>
 #include <errno.h>
+#include <node_files.cell.h>
 #include <outside.cell.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,11 +28,13 @@ static bool is_resolver(const struct process *process)
 
 static const struct cell_method *method_find(uint32_t hash)
 {
-	for (size_t i = 0; i < core_service.n_methods; i++)
-		if (core_service.methods[i].hash == hash)
-			return &core_service.methods[i];
-	if (outside_methods->hash == hash)
-		return outside_methods;
+	const struct cell_service *const services[] = { &core_service, &outside_service,
+							&node_files_service };
+
+	for (size_t i = 0; i < sizeof services / sizeof services[0]; i++)
+		for (size_t k = 0; k < services[i]->n_methods; k++)
+			if (services[i]->methods[k].hash == hash)
+				return &services[i]->methods[k];
 	return test_node_methods->hash == hash ? test_node_methods : NULL;
 }
 

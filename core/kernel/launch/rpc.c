@@ -7,6 +7,7 @@
 #include "catalog.h"
 #include "conf_keep.h"
 #include "marks.h"
+#include "node_files.h"
 #include "origin.h"
 #include "outside.h"
 #include "ports.h"
@@ -618,6 +619,9 @@ const struct order launch_orders[] = {
 	{ "GetReplicas", order_get_replicas, ORDER_WELCOME },
 	{ "GetServers", order_get_servers, ORDER_WELCOME },
 	{ "SetServers", order_set_servers, ORDER_SPAWNED },
+	{ "ListFiles", order_list_files, ORDER_RESOLVER },
+	{ "ReadFile", order_read_file, ORDER_RESOLVER },
+	{ "WriteFile", order_write_file, ORDER_RESOLVER },
 	{ "GetMetrics", order_get_metrics, ORDER_WELCOME },
 	{ "BindPort", order_bind_port, ORDER_SPAWNED },
 	{ "Status", order_status, ORDER_WELCOME },

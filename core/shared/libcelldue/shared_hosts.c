@@ -10,7 +10,7 @@
 static int join_try(struct cell_call *call, struct due_queue *queue)
 {
 	struct config_setting hosts;
-	const int err = mesh_setting_get(call, queue->cell, "", &hosts);
+	const int err = mesh_setting_get(call, queue->cell, &hosts);
 
 	if (err || !hosts.serial || !*hosts.used)
 		return err;

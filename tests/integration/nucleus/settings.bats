@@ -26,6 +26,8 @@ runner_on() {
 	mesh_on "$1" cell nucleus settings --json | jq -r '.settings[] | select(.cell == "backup").value'
 }
 
+conf_of() { echo "${home[$1]}/state/auth/auth.conf"; }
+
 key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 
 @test "roles that differ stay local until they are shared, and a server may refuse them" {
@@ -40,8 +42,9 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	denies 2 admin
 	denies 3 editor
 
-	mesh_on 2 cell nucleus share auth
-	until_so 60 gives 3 editor
+	run ! mesh_on 2 cell nucleus share auth
+	[[ $output == *"${name[1]} has a setting of its own"* ]]
+	gives 3 editor
 	denies 3 admin
 	gives 1 admin
 	check_says 'differs from the shared one'
@@ -67,40 +70,72 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	check_says 'the own setting of auth'
 }
 
-@test "an edit of an older file brings no revoked role back" {
-	local older
-	conf_of() { echo "${home[$1]}/state/auth/auth.conf"; }
-	lacks_admin() { ! grep -q admin "$(conf_of "$1")"; }
+@test "a role that the mesh revokes does not stay on a server with an edit" {
 	servers_new 1 2 3
-	for i in 1 2 3; do
-		roles_write $i 'editor admin'
-	done
+	roles_write 1 'editor admin'
+	cell nucleus share auth
+	echo '# edited' >>"$(conf_of 2)"
 	clubs_run 1 2 3
-	gives 1 admin
-	until_so 60 prints shared state_of 3 auth
+	gives 2 admin
+
+	roles_write 1 editor
+	run ! cell nucleus share auth
+	[[ $output == *"${name[2]} has a setting of its own"* ]]
+	denies 3 admin
+	gives 2 admin
+	cell nucleus share --force auth
+	for i in 1 2 3; do
+		denies $i admin
+	done
+	grep -q edited "$(conf_of 2).old"
+
+	# The edit of a server that was down gives way when it returns.
 	mesh_down 3
 	servers_at 1
-	roles_write 2 editor
-	until_so 60 mesh_on 2 cell nucleus share auth
-	# A server that runs has the change in its file.
-	until_so 30 lacks_admin 1
-	grep -q admin "$(conf_of 1).old"
-
-	older=$(conf_of 3)
-	echo '# edited while it was down' >>"$older"
+	echo '# edited while it was down' >>"$(conf_of 3)"
+	until_so 60 cell consensus put leader found
+	roles_write 1 reader
+	run -4 cell nucleus share --force auth
+	[[ $output == *"${name[3]} does not answer"* ]]
+	denies 2 editor
 	mesh_again 3
 	until_so 60 mesh_on 3 club_run
-	until_so 60 servers_vote 3 3
-	until_so 60 prints local state_of 3 auth
-	run ! mesh_on 3 cell nucleus share auth
-	[[ $output == *'cell nucleus follow auth'* ]]
-	denies 1 admin
-	mesh_on 3 cell nucleus follow auth
-	until_so 30 lacks_admin 3
-	echo '# edited again' >>"$older"
-	until_so 30 mesh_on 3 cell nucleus share auth
-	until_so 30 grep -q 'edited again' "$(conf_of 1)"
-	denies 1 admin
+	until_so 60 gives 3 reader
+	denies 3 editor
+	grep -q 'while it was down' "$(conf_of 3).old"
+}
+
+@test "share shows what it changes, and no password" {
+	servers_new 1 2
+	roles_write 1 editor
+	cell nucleus share auth
+	roles_write 1 'editor admin'
+	run -0 cell nucleus share auth
+	[[ $output == *'- [issue] club = editor'$'\n''+ [issue] club = editor admin'* ]]
+
+	mkdir "${home[1]}/state/postgres"
+	(umask 077 && printf 'host = db1\npassword = sesame\n' >"${home[1]}/state/postgres/postgres.conf")
+	run -0 cell nucleus share --dry-run postgres
+	[[ $output == *'+ host = db1'* ]]
+	[[ $output == *'+ password = (hidden)'* ]]
+	[[ $output != *sesame* ]]
+	[ "$(state_of 1 postgres)" = local ]
+}
+
+@test "a file with a mistake is not shared, and the mended one is" {
+	servers_new 1 2
+	auth_conf '[isue]\nclub = editor'
+	run ! cell nucleus share auth
+	[[ $output == *isue* ]]
+	roles_write 1 editor
+	echo '[isuer]' >"${home[1]}/state/auth/oidc.conf"
+	run ! cell nucleus share auth
+	[[ $output == *'auth is not healthy'*oidc.conf* ]]
+	[ ! -e "$(conf_of 2)" ]
+	rm "${home[1]}/state/auth/oidc.conf"
+	cell nucleus share auth
+	clubs_run 2
+	gives 2 editor
 }
 
 @test "a server starts from its copy, and takes the changes that it has missed" {
@@ -113,7 +148,8 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	until_so 60 prints shared state_of 3 auth
 	mesh_down 3
 	auth_conf '[auth]\ntables = local\n[issue]\nclub = editor'
-	cell nucleus share auth
+	until_so 60 cell consensus put leader found
+	run -4 cell nucleus share auth
 	mesh_down 1
 	mesh_again 3
 	until_so 60 mesh_on 3 club_run
@@ -151,7 +187,7 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	clubs_run 3
 	until_so 60 gives 3 editor
 	denies 3 master
-	key_has auth editor
+	until_so 60 key_has auth auth.conf
 }
 
 @test "a restored copy has the settings, and reaches no outside server until it is told to" {
@@ -202,14 +238,4 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	[[ $output == *"${name[1]} has the mesh's schedule"* ]]
 	mesh_on 1 cell -q backup --every 0
 	until_so 60 prints "${name[2]}" runner_on 1
-}
-
-@test "a settings file that only one server has fails the check" {
-	servers_new 1 2
-	check_says passing
-	mkdir "${home[1]}/state/auth" "${home[2]}/state/auth"
-	touch "${home[1]}/state/auth/oidc.conf"
-	check_says "the file oidc.conf is only on ${name[1]}"
-	cp "${home[1]}/state/auth/oidc.conf" "${home[2]}/state/auth"
-	until_so 60 check_says passing
 }

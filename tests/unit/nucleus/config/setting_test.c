@@ -5,19 +5,27 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
 #include <stdlib.h>
+#include <string.h>
+
+static void edit(struct config_setting *setting, const char *own)
+{
+	setting_note_own(setting, &(struct config_setting){ .own = own });
+}
 
 static struct config_setting fresh(const char *own)
 {
 	struct config_setting setting = setting_find(&(struct config_copy){ 0 }, "auth");
 
-	setting_note_own(&setting, own);
+	edit(&setting, own);
 	return setting;
 }
 
 static void mesh_sets(struct config_setting *setting, const char *value)
 {
-	setting_take(setting, &(struct config_setting){ .serial = setting->serial + 1,
-							.value = value });
+	setting_take(setting,
+		     &(struct config_setting){ .serial = setting->serial + 1,
+					       .value = value },
+		     "one");
 }
 
 TEST(a_node_without_a_file_follows_the_mesh)
@@ -44,9 +52,9 @@ TEST(a_file_that_has_agreed_follows_until_its_next_edit)
 
 	mesh_sets(&setting, "admin");
 	mesh_sets(&setting, "editor");
-	setting_note_own(&setting, "admin");
+	edit(&setting, "admin");
 	ck_assert_str_eq(setting_in_force(&setting), "editor");
-	setting_note_own(&setting, "reader");
+	edit(&setting, "reader");
 	ck_assert_str_eq(setting_in_force(&setting), "reader");
 }
 
@@ -55,7 +63,7 @@ TEST(a_removed_file_takes_its_rights_away)
 	struct config_setting setting = fresh("admin");
 
 	mesh_sets(&setting, "admin");
-	setting_note_own(&setting, "");
+	edit(&setting, "");
 	ck_assert(setting_is_pending(&setting));
 	ck_assert_str_eq(setting_in_force(&setting), "");
 }
@@ -65,9 +73,62 @@ TEST(a_pause_also_holds_where_the_file_has_agreed)
 	struct config_setting setting = fresh("host");
 
 	mesh_sets(&setting, "host");
-	setting_take(&setting, &(struct config_setting){
-				       .serial = 9, .value = "host", .is_paused = true });
+	setting_take(&setting,
+		     &(struct config_setting){
+			     .serial = 9, .value = "host", .is_paused = true },
+		     "one");
 	ck_assert_str_eq(setting_in_force(&setting), "");
+}
+
+TEST(files_of_the_same_name_differ_by_their_text)
+{
+	struct config_setting setting = fresh("");
+	struct config_setting next = { .serial = 1,
+				       .value = "auth.conf",
+				       .hidden = (const uint8_t *)"a",
+				       .n_hidden = 1 };
+
+	setting_take(&setting, &next, "one");
+	setting_note_own(&setting, &(struct config_setting){ .own = "auth.conf",
+							     .own_hidden = next.hidden,
+							     .n_own_hidden = 1 });
+	ck_assert(!setting_is_behind(&setting));
+	next.serial = 2;
+	next.hidden = (const uint8_t *)"b";
+	setting_take(&setting, &next, "one");
+	ck_assert(setting_is_behind(&setting));
+}
+
+TEST(a_forced_share_replaces_an_edit_once_and_only_on_the_servers_of_then)
+{
+	struct config_setting old = fresh("admin"), invited = fresh("admin");
+	struct config_setting next = { .serial = 5,
+				       .value = "editor",
+				       .shared_by = "two",
+				       .shared_serial = 5,
+				       .overruled = (const char *[]){ "one" },
+				       .n_overruled = 1 };
+
+	setting_take(&old, &next, "one");
+	ck_assert_str_eq(setting_in_force(&old), "editor");
+	ck_assert(old.must_restart);
+	setting_take(&invited, &next, "four");
+	ck_assert_str_eq(setting_in_force(&invited), "admin");
+
+	edit(&old, "reader");
+	next.serial = 6;
+	setting_take(&old, &next, "one");
+	ck_assert_str_eq(setting_in_force(&old), "reader");
+}
+
+TEST(half_written_files_are_no_edit)
+{
+	struct config_setting setting = fresh("");
+
+	mesh_sets(&setting, "auth.conf oidc.conf");
+	setting.is_half_written = true;
+	edit(&setting, "auth.conf");
+	ck_assert(setting_is_behind(&setting));
 }
 
 TEST(reads_the_first_format)
@@ -87,8 +148,10 @@ TEST(reads_the_first_format)
 					&copy, NULL),
 			 0);
 	auth = setting_find(&copy, "auth");
-	ck_assert_str_eq(setting_in_force(&auth), "[issue]\nclub = editor\n");
-	ck_assert_str_eq(auth.own, "[issue]\nclub = admin\n");
+	ck_assert_str_eq(setting_in_force(&auth), "auth.conf");
+	ck_assert(setting_is_behind(&auth));
+	ck_assert_ptr_nonnull(memmem(auth.hidden, auth.n_hidden, "editor", 6));
+	ck_assert_ptr_nonnull(memmem(auth.own_hidden, auth.n_own_hidden, "admin", 5));
 	backup = setting_find(&copy, "backup");
 	ck_assert_str_eq(backup.value, "one");
 	ck_assert_uint_gt(backup.n_hidden, 0);
