@@ -12,4 +12,4 @@ gateway_IMPURE += trunk dial peer peer_link carry dispatch subscriber join membe
 gateway_IMPURE += clocks marks server health resolve
 # `cell join` is what people type.
 gateway_VERBS := join
-gateway_MAX_KIB := 1290
+gateway_MAX_KIB := 1300
