@@ -123,3 +123,37 @@ says() { [[ $(mesh_on "$1" "${@:3}" 2>&1) == *"$2"* ]]; }
 	run ! cell nucleus share analytics
 	[[ $output == *"host.conf:4: 'memory' cannot be shared"* ]]
 }
+
+@test "a restored copy has the setting for S3 on all servers, and none may delete there" {
+	s3_start
+	servers_new 1
+	cell -q secret set s3 --cell blob <<<ada:sesame
+	until_so 60 cell blob s3 --secret s3 "$bucket/objects"
+	until_so 60 prints shared state_of 1 blob
+	cell -q backup --mesh mesh.tar
+	servers_lose 1
+
+	servers_new 2 3
+	cell restore mesh.tar
+	for i in 2 3; do
+		until_so 60 prints shared state_of $i blob
+		until_so 60 says $i 'if the original is gone' cell blob s3
+		[ ! -e "${home[i]}/state/blob.shipped/s3-confirmed" ]
+	done
+}
+
+@test "a server that cannot write a file says so, and catches up when it can" {
+	local blocker
+	servers_new 1 2
+	blocker=${home[2]}/state/postgres/postgres.conf.old
+	file_write 1 postgres/postgres.conf 'host = /none/one'
+	cell nucleus share postgres
+	mkdir "$blocker"
+	file_write 1 postgres/postgres.conf 'host = /none/two'
+	run ! cell nucleus share postgres
+	[[ $output == *"${name[2]} has failed"*postgres.conf.old* ]]
+	check_says 'it lacks the shared setting of postgres'
+	rmdir "$blocker"
+	until_so 60 file_follows 2 postgres/postgres.conf
+	until_so 60 check_says passing
+}

@@ -77,8 +77,11 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	echo '# edited' >>"$(conf_of 2)"
 	clubs_run 1 2 3
 	gives 2 admin
+	gives 3 admin
 
 	roles_write 1 editor
+	# The same edit, which the running auth has not read.
+	roles_write 3 editor
 	run ! cell nucleus share auth
 	[[ $output == *"${name[2]} has a setting of its own"* ]]
 	denies 3 admin
