@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/checks.h>
 #include <cell/internal/condition.h>
+#include <cell/internal/due_worker.h>
 #include <sys/types.h>
 
 #define PRINTED_MAX_BYTES 4096
@@ -21,7 +22,7 @@ struct backups {
 	/* schedule.c */
 	struct cell_arena arena; /* has SCHEDULE */
 	struct backup_schedule schedule;
-	struct condition changed;
+	struct cell_event changed;
 	uint64_t n_changes;
 	bool is_running;
 	uint64_t began_ms;            /* of the last backup, since 1970 */
@@ -29,7 +30,11 @@ struct backups {
 
 	/* successor.c */
 	struct task_lock reviewing;
-	bool has_review_task, wants_review;
+	struct cell_event review_wake;
+
+	/* stand_in.c */
+	bool is_standing_in;
+	struct cell_error turn_trouble;
 };
 
 /* ---- program.c ---- */
@@ -74,6 +79,14 @@ int schedule_put(struct backups *self, struct cell_call *call,
 int schedule_set(struct cell_call *call, void *self, const struct backup_schedule *in);
 int schedule_get(struct cell_call *call, void *self, struct backup_schedule *out);
 
+/* From the start of one backup to that of the next. */
+int64_t schedule_pause_us(const struct backup_schedule *schedule, bool has_failed);
+/* When this node's next backup is due, by due_clock_now(). */
+cell_time schedule_due(const struct backups *self);
+/* Make one backup. Returns why it has failed, or "". That and *WARNINGS lie in CALL. */
+const char *schedule_attempt(const struct backups *self, struct cell_call *call,
+			     const struct backup_schedule *schedule, const char **warnings);
+
 /* Why the schedule's last backup cannot be restored, in CALL; or NULL. */
 const char *schedule_failure(const struct backups *self, struct cell_call *call);
 
@@ -90,8 +103,8 @@ int backups_report(struct cell_call *call, void *self, struct ops_check_report *
 
 /* ---- successor.c: the schedule of the mesh outlasts the server that runs it ---- */
 
-/* Share this node's schedule, or take over that of a former server. Never waits. */
-void successor_review_soon(struct backups *self);
+/* Start the task that shares this node's schedule, or follows that of another server. */
+int successor_start(struct backups *self);
 
 /* schedule_set(), and then such a review. */
 int successor_set(struct cell_call *call, void *self, const struct backup_schedule *in);
@@ -99,6 +112,17 @@ int successor_set(struct cell_call *call, void *self, const struct backup_schedu
 struct core_servers;
 void successor_check(struct backups *self, struct checks *checks,
 		     const struct core_servers *servers);
+
+/* ---- stand_in.c: another server makes the backup that is due while that server is down ----
+ */
+
+struct config_setting;
+/*
+ * Tell the other servers when this node's backup is due, or make the one that another server
+ * has missed. SHARED is the mesh's schedule. Lowers *NEXT to the time of the next look.
+ */
+int stand_in_look(struct backups *self, struct cell_call *call,
+		  const struct config_setting *shared, cell_time *next);
 
 /* ---- local_files.c ---- */
 

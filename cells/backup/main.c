@@ -16,12 +16,14 @@ static bool is_restoring(const struct backups *self)
 	return path_exists(path);
 }
 
-static void on_health(struct cell_call *call, void *self)
+static void on_health(struct cell_call *call, void *userdata)
 {
+	struct backups *self = userdata;
 	const struct cell_arena_mark mark = cell_mark(call);
 
 	/* The nucleus asks when the servers or their settings have changed. */
-	successor_review_soon(self);
+	cell_event_set(&self->review_wake);
+	cell_event_set(&self->changed);
 	if (is_restoring(self))
 		cell_set_health(call,
 				"a restore is not finished, so the front door is shut; "
@@ -57,8 +59,7 @@ static int serve(struct backups *self, struct cell_call *call)
 	if (err)
 		return err;
 	health_on_ask(call, on_health, self);
-	successor_review_soon(self);
-	return cell_loop_run(call);
+	return successor_start(self) ?: cell_loop_run(call);
 }
 
 int main(void)

@@ -5,6 +5,8 @@
 
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/due.h>
+#include <cell/internal/due_health.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
@@ -14,6 +16,7 @@
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #define FILE_NAME      SCHEDULE_FILE
@@ -22,9 +25,9 @@
 /* A failed backup is tried again so soon, unless the schedule is quicker. */
 #define RETRY_MS (10 * 60 * 1000)
 /* The wall clock may be set meanwhile, or the machine may sleep. */
-#define SLEEP_MAX_MS (10 * 60 * 1000)
-/* Health shows a backup that takes longer than this, and than its period. */
-#define SLOW_MS (60 * 60 * 1000)
+#define LOOK_US (600 * CELL_TIME_SECOND)
+/* A thousand years. Sums of such times do not overflow. */
+#define TIME_MAX_MS (UINT64_C(365000) * 86400 * 1000)
 /* In a backup's name; see cell-backup(1). */
 #define NAME_TIME "-[0-9]???????[-]??????.???"
 
@@ -97,7 +100,7 @@ int schedule_put(struct backups *self, struct cell_call *call,
 		return err;
 	self->file_error.code = 0;
 	self->n_changes++;
-	condition_wake(&self->changed);
+	cell_event_set(&self->changed);
 	return 0;
 }
 
@@ -182,16 +185,24 @@ int schedule_get(struct cell_call *call, void *userdata, struct backup_schedule 
 
 /* ---- following it ---- */
 
-/* 0 if a backup is due. One that is dated in the future does not count. */
-static uint64_t wait_ms(const struct backup_schedule *schedule, uint64_t now_ms)
+int64_t schedule_pause_us(const struct backup_schedule *schedule, bool has_failed)
 {
-	uint64_t pause_ms = schedule->every_ms;
+	const uint64_t longest_ms = has_failed ? RETRY_MS : TIME_MAX_MS;
 
-	if (*schedule->failure && pause_ms > RETRY_MS)
-		pause_ms = RETRY_MS;
-	if (now_ms < schedule->tried_ms || now_ms - schedule->tried_ms >= pause_ms)
-		return 0;
-	return pause_ms - (now_ms - schedule->tried_ms);
+	return (int64_t)MIN(schedule->every_ms, longest_ms) * 1000;
+}
+
+/* The names of backups have this machine's time, and so has the schedule's file. */
+cell_time schedule_due(const struct backups *self)
+{
+	const bool has_failed = !self->is_running && *self->schedule.failure;
+	const uint64_t began_ms = self->is_running ? self->began_ms : self->schedule.tried_ms;
+	const int64_t age_us = (int64_t)clock_us(CLOCK_REALTIME) -
+			       (int64_t)MIN(began_ms, TIME_MAX_MS) * 1000;
+
+	if (!began_ms)
+		return due_clock_now();
+	return due_clock_now() - age_us + schedule_pause_us(&self->schedule, has_failed);
 }
 
 /* The last line of PRINTED, which is ours, without the command's name. */
@@ -225,15 +236,14 @@ static void printed_log(const char *printed)
 	}
 }
 
-/* Returns why the backup has failed, or "". *WARNINGS lie in CALL. */
-static const char *backup_make(struct backups *self, struct cell_call *call,
-			       const char **warnings)
+const char *schedule_attempt(const struct backups *self, struct cell_call *call,
+			     const struct backup_schedule *schedule, const char **warnings)
 {
 	const char *printed, *failure = "";
 	struct program program;
 	int status = 0;
-	int err = program_start(&program, self, call, self->schedule.words,
-				self->schedule.n_words, -1, -1);
+	int err = program_start(&program, self, call, schedule->words, schedule->n_words, -1,
+				-1);
 
 	if (!err)
 		err = program_wait(&program, call, &status);
@@ -268,12 +278,9 @@ static int result_keep(struct backups *self, struct cell_call *call, const char 
 static void backup_run(struct backups *self, struct cell_call *call)
 {
 	const uint64_t n_changes = self->n_changes;
-	const char *failure, *warnings;
+	const char *warnings;
+	const char *failure = schedule_attempt(self, call, &self->schedule, &warnings);
 
-	self->began_ms = clock_ms(CLOCK_REALTIME);
-	self->is_running = true;
-	failure = backup_make(self, call, &warnings);
-	self->is_running = false;
 	if (cell_call_is_cancelled(call) || self->n_changes != n_changes)
 		return;
 	cell_log(*failure ? CELL_LOG_ERR : CELL_LOG_INFO, "schedule",
@@ -284,25 +291,50 @@ static void backup_run(struct backups *self, struct cell_call *call)
 		self->file_error = *cell_error(call);
 }
 
-static void schedule_task(struct cell_call *call, void *userdata)
+/* A look cannot be cancelled, so a backup has a task of its own. */
+static void backup_task(struct cell_call *call, void *userdata)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
 	struct backups *self = userdata;
 
 	cell_idle_begin(call);
-	while (!cell_call_is_cancelled(call)) {
-		const uint64_t ms = wait_ms(&self->schedule, clock_ms(CLOCK_REALTIME));
-
-		if (!self->schedule.every_ms)
-			(void)condition_wait(&self->changed, call);
-		else if (ms)
-			(void)condition_wait_ms(&self->changed, call,
-						ms < SLEEP_MAX_MS ? ms : SLEEP_MAX_MS);
-		else
-			backup_run(self, call);
-		cell_rewind(call, mark);
-	}
+	if (self->schedule.every_ms)
+		backup_run(self, call);
 	cell_idle_end(call);
+	self->is_running = false;
+	cell_event_set(&self->changed);
+	cell_event_set(&self->review_wake);
+}
+
+static int look(struct cell_call *, void *userdata, cell_time *next)
+{
+	struct backups *self = userdata;
+	const int64_t pause_us = schedule_pause_us(&self->schedule, *self->schedule.failure);
+	const cell_time due = schedule_due(self), now = due_clock_now();
+	int err;
+
+	if (!self->schedule.every_ms || self->is_running)
+		return 0;
+	if (self->schedule.tried_ms && due_is_pending(due, now, pause_us)) {
+		*next = MIN(due, now + LOOK_US);
+		return 0;
+	}
+	self->began_ms = clock_ms(CLOCK_REALTIME);
+	self->is_running = true;
+	cell_event_set(&self->review_wake);
+	err = cell_spawn_task(self->root, backup_task, self);
+	if (err)
+		self->is_running = false;
+	return err;
+}
+
+static void schedule_task(struct cell_call *call, void *userdata)
+{
+	struct backups *self = userdata;
+
+	due_work(call, (struct due_worker){ .look = look,
+					    .userdata = self,
+					    .wake = &self->changed,
+					    .failure = "no backup can begin" });
 }
 
 static int file_load(struct backups *self, struct cell_call *call, const char *path)
@@ -366,17 +398,24 @@ bool schedule_has_file(const struct backups *self, struct cell_call *call, const
 
 const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 {
-	const uint64_t now_ms = clock_ms(CLOCK_REALTIME);
+	static const struct due_words words = { .item = "the next backup",
+						.list = "cell logs backup" };
 	const char *trouble = schedule_failure(self, call);
+	struct cell_error late;
 
 	if (trouble)
 		return trouble;
 	if (!self->schedule.every_ms && self->schedule.n_words)
 		return "a restore has paused the backup schedule; `cell backup --schedule` shows "
 		       "how to resume it, and `cell backup --every 0` drops it";
-	if (self->is_running && now_ms > self->began_ms + SLOW_MS &&
-	    now_ms > self->began_ms + self->schedule.every_ms)
-		return "a backup runs for longer than its period; to begin anew, run: "
-		       "cell retire backup && cell run backup";
-	return self->file_error.code ? self->file_error.text : NULL;
+	if (self->is_running && self->schedule.every_ms &&
+	    due_health_check_age(&words, schedule_due(self), due_clock_now(), &late) < 0)
+		return cell_arena_printf(
+			       cell_arena(call),
+			       "%s; to end the one that runs: cell retire backup && cell run backup",
+			       late.text)
+			       ?: "a backup is late";
+	if (self->file_error.code)
+		return self->file_error.text;
+	return self->turn_trouble.code ? self->turn_trouble.text : NULL;
 }

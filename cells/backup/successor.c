@@ -6,16 +6,13 @@
 #include "backup.h"
 
 #include <cell/extend.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/mesh_setting.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 
-#define BACKUP_CELL  "backup"
-#define PAUSE_MIN_MS 500
-#define PAUSE_MAX_MS 60000
-#define REVIEW_MS    3000
+#define BACKUP_CELL "backup"
+#define REVIEW_MS   3000
 
 /* The setting after SHARED, if this node runs its own schedule. It is empty without one. */
 static int setting_make(const struct backups *self, struct cell_call *call,
@@ -95,7 +92,7 @@ static int review_locked(struct backups *self, struct cell_call *call)
 		return 0;
 	if (*own.value)
 		return config_put(call, &own);
-	if (*shared.value && !self->schedule.n_words)
+	if (*shared.value && !self->schedule.n_words && !self->is_standing_in)
 		return take_over(self, call, path, shared);
 	return 0;
 }
@@ -111,44 +108,42 @@ static int review(struct backups *self, struct cell_call *call)
 	return err;
 }
 
-static void review_task(struct cell_call *call, void *userdata)
+static int look(struct cell_call *call, void *userdata, cell_time *next)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
 	struct backups *self = userdata;
-	uint64_t pause_ms = 0;
+	struct config_setting shared;
+	const int err =
+		review(self, call) ?: mesh_setting_get(call, BACKUP_CELL, "", &shared);
 
-	cell_idle_begin(call);
-	while (self->wants_review && !cell_call_is_cancelled(call)) {
-		self->wants_review = false;
-		if (review(self, call) < 0) {
-			self->wants_review = true;
-			pause_ms = backoff_next(pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
-			(void)cell_sleep_ms(call, pause_ms);
-		}
-		cell_rewind(call, mark);
-	}
-	cell_idle_end(call);
-	self->has_review_task = false;
+	return err ?: stand_in_look(self, call, &shared, next);
 }
 
-void successor_review_soon(struct backups *self)
+static void review_task(struct cell_call *call, void *userdata)
 {
-	self->wants_review = true;
-	if (self->has_review_task)
-		return;
-	self->has_review_task = true;
-	if (cell_spawn_task(self->root, review_task, self) < 0)
-		self->has_review_task = false;
+	struct backups *self = userdata;
+
+	due_work(call, (struct due_worker){ .look = look,
+					    .userdata = self,
+					    .wake = &self->review_wake,
+					    .failure = "its backup schedule is not shared" });
+}
+
+int successor_start(struct backups *self)
+{
+	return cell_spawn_task(self->root, review_task, self);
 }
 
 /* The schedule runs here also if it cannot be shared yet. The check "settings" shows that. */
-int successor_set(struct cell_call *call, void *self, const struct backup_schedule *in)
+int successor_set(struct cell_call *call, void *userdata, const struct backup_schedule *in)
 {
+	struct backups *self = userdata;
 	const int err = schedule_set(call, self, in);
 
-	if (!err && review(self, cell_within_ms(call, REVIEW_MS)) < 0)
-		successor_review_soon(self);
-	return err;
+	if (err)
+		return err;
+	(void)review(self, cell_within_ms(call, REVIEW_MS));
+	cell_event_set(&self->review_wake);
+	return 0;
 }
 
 void successor_check(struct backups *self, struct checks *checks,
