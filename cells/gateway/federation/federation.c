@@ -90,9 +90,23 @@ static void spread(struct federation *federation)
 	federation_wake(federation);
 }
 
-static void on_renewal(struct ev_loop *, ev_periodic *renewal, int)
+/* libev also asks after the clock was set. A certificate that no longer fits is due NOW. */
+static ev_tstamp renewal_time(ev_periodic *renewal, ev_tstamp now)
+{
+	const struct policy *policy = &((struct federation *)renewal->data)->policy;
+	const double valid = (double)policy->valid_ms / 1000;
+	const double issued = (double)policy->certificate.expires_ms / 1000 - valid;
+	const double due = issued + valid / RENEWALS;
+
+	if (due < now || issued > now + valid / RENEWALS)
+		return now;
+	return due;
+}
+
+static void on_renewal(struct ev_loop *loop, ev_periodic *renewal, int)
 {
 	renew(renewal->data);
+	ev_periodic_again(loop, renewal);
 	spread(renewal->data);
 }
 
@@ -105,8 +119,7 @@ static void follow(struct federation *federation)
 		ev_periodic_stop(loop, &federation->renewal);
 	} else if (!ev_is_active(&federation->renewal)) {
 		renew(federation);
-		ev_periodic_set(&federation->renewal, 0.,
-				(double)federation->policy.valid_ms / 1000 / RENEWALS, NULL);
+		ev_periodic_set(&federation->renewal, 0., 0., renewal_time);
 		ev_periodic_start(loop, &federation->renewal);
 	}
 	spread(federation);

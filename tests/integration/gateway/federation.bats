@@ -5,6 +5,7 @@ bats_require_minimum_version 1.5.0
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/clock"
 
 setup() {
 	cells=$(mktemp -d "${TMPDIR:-/tmp}/cell-cells.XXXXXX")
@@ -20,6 +21,7 @@ setup() {
 
 teardown() {
 	mesh_stop
+	clock_stop
 	rm -rf "$cells"
 }
 
@@ -143,4 +145,20 @@ is_past() { [ "$((${EPOCHREALTIME/./} / 1000))" -gt "$1" ]; }
 	until_so 20 says 2 "certificate  expired" mesh
 	until_so 20 says 2 "UNAVAILABLE*certificate: it expired" call tax@mesh:beta greet
 	until_so 20 says 3 "UNAVAILABLE*mesh acme*DHT" call tax@mesh:acme greet
+}
+
+# is_valid_for_a_day I HOURS: by a clock that is so far ahead
+is_valid_for_a_day() {
+	mesh_on "$1" cell mesh --json |
+		jq -e --argjson now $((EPOCHSECONDS + $2 * 3600)) '.expires_ms / 1000 - $now | . > 86000 and . < 86500'
+}
+
+@test "certificates are renewed at once when the clock is set" {
+	clock_start
+	mesh_start 2
+	mesh_on 1 cell mesh create
+	for hours in +24 +0; do
+		for i in 1 2; do mesh_on $i clock_set "${hours}h"; done
+		for i in 1 2; do until_so 20 is_valid_for_a_day $i $hours; done
+	done
 }

@@ -58,11 +58,6 @@ due_destination() { echo "$1" >mode && seller_set "$1"; }
 seller_follow_clock() {
 	local hours=$((($(date +%s) - $(CELL_RUNDIR='' date +%s) + 1800) / 3600))
 	mesh_on 4 clock_set "+${hours}h"
-	((hours >= 24)) && [ ! -e renewed ] || return 0
-	# A day has passed in one step, so the gateways have missed the renewal of their certificates.
-	touch renewed
-	mesh_on 1 node_kill gateway
-	mesh_on 4 node_kill gateway
 }
 
 # A purchase needs a seller that works. The hold keeps the receipt back meanwhile.
