@@ -158,10 +158,14 @@ static int old_debts_check(struct market *market, struct cell_call *call)
 	return err;
 }
 
-static int sweep_once(struct cell_call *call, void *market)
+static int sweep_once(struct cell_call *call, void *userdata)
 {
-	int err = market_open(market, call) ?: unsigned_mend(market, call) ?: budget_holds_mend(market, call);
+	struct market *market = userdata;
+	int err = market_open(market, call) ?: due_queue_invite_soon(&market->queue, call);
 
+	if (err)
+		return err;
+	err = unsigned_mend(market, call) ?: budget_holds_mend(market, call);
 	if (err)
 		return err;
 	err = peers_visit(market, call, peer_check) ?: offers_check(market, call);

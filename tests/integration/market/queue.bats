@@ -33,6 +33,28 @@ sql() { mesh_on "$1" cell db sql --write --csv --store market "$2"; }
 	until_so 60 mesh_on 1 cell health market
 }
 
+@test "servers that have never used the market send the receipt of a lost one" {
+	markets_start 2
+	stall_open 2 5
+	mesh_on 1 cell -q init --server "${ip[1]}"
+	for at in 3 4; do
+		mesh_up $at
+		servers_join $at
+		market_join_dht $at
+	done
+	until_so 60 servers_vote 1 3
+	until_so 60 mesh_on 1 cell market hold
+	until_so 60 buys 1
+	for at in 3 4; do
+		until_so 30 mesh_on $at works_on_the_queue
+	done
+	mesh_kill 1
+	# `cell market release` would use the market there.
+	until_so 60 sql 3 'DELETE FROM cell_market_queue'
+	until_so 90 prints 1 n_sold
+}
+works_on_the_queue() { compgen -G "$CELL_STATEDIR/market*/deployed"; }
+
 # expires_soon TABLE
 expires_soon() {
 	mesh_on 1 cell health market
