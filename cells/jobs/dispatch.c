@@ -277,6 +277,8 @@ int job_dispatch(struct cell_call *call, void *userdata)
 	const struct job_policy policy = job->policy; /* the program may register meanwhile */
 	int err = due_clock_open(job->queue->all->root, call);
 
+	if (!err && job->is_new && policy.kind != KIND_GONE)
+		err = hold_inherit_local(call, job);
 	if (!err && job->needs_hold_read)
 		err = hold_read(call, job);
 	if (!err)

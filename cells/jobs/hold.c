@@ -180,6 +180,23 @@ int hold_inherit(struct cell_call *call, struct job *job)
 	return 0;
 }
 
+int hold_inherit_local(struct cell_call *call, struct job *job)
+{
+	const struct queue *queue = job->queue;
+	bool is_shared = true;
+	int err = 0;
+
+	/* The cell's own queue has the schedules, which ask when they get their alarm. */
+	if (*queue->program && queue->all->has_gateway)
+		err = tables_are_shared(call, queue->database, queue->tables.runs->store,
+					&is_shared);
+	if (!err && !is_shared)
+		err = hold_inherit(call, job);
+	if (!err)
+		job->is_new = false;
+	return err;
+}
+
 /* ---- the service ---- */
 
 static bool is_peer(struct cell_call *call)

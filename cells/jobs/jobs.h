@@ -61,6 +61,7 @@ struct job {
 	struct clock_check clock_check;
 
 	bool is_held, needs_hold_read;
+	bool is_new; /* on this node, and it has not yet asked the servers for their hold */
 	int64_t oldest_due; /* no run that waits is due earlier; or RUN_NEVER */
 	/* When its first run was due, if that has waited too long or is held; or
 	 * CELL_TIME_MAX. */
@@ -115,6 +116,7 @@ struct jobs {
 	struct cell_call *root;
 	const char *state, *node;
 	bool has_gateway, has_cluster, is_draining;
+	bool is_loaded; /* it has read the programs that it knew before its start */
 	struct list programs, queues, stand_ins;
 	struct task_lock registering;
 	struct condition idle; /* a dispatch or a delivery has ended */
@@ -324,6 +326,8 @@ int runs_check_clock(struct cell_call *call, struct job *job);
 int hold_read(struct cell_call *call, struct job *job);
 /* JOB is new on this node. Hold it if another server does. */
 int hold_inherit(struct cell_call *call, struct job *job);
+/* The same for a job with `is_new`, if its table is local. */
+int hold_inherit_local(struct cell_call *call, struct job *job);
 int holds_serve(struct cell_call *call, struct jobs *all);
 
 /* ---- expire.c ---- */

@@ -85,3 +85,18 @@ ticks() { counted tick '.waiting + .running + .done'; }
 	until_so 30 mesh_on 3 health_says 'shop/tick waits because the queue is held'
 	[ "$(mesh_on 3 ticks)" = 0 ]
 }
+
+@test "a server that joins later keeps the hold of a job whose table is local" {
+	servers_start 1
+	shop_run local
+	until_so 60 cell jobs hold shop/mail
+	mesh_up 2
+	servers_join 2
+	until_so 60 servers_vote 2 2
+	shop_run local
+	start mail 1 plain
+	until_so 30 health_says 'shop/mail waits because the queue is held'
+	[ "$(field mail 1 .attempts)" = 0 ]
+	mesh_on 1 cell jobs release shop/mail
+	reaches mail 1 'done'
+}
