@@ -139,7 +139,11 @@ static int64_t watched_us(const struct clock_check *check)
 	return (int64_t)(cell_now_ns() - check->noticed_ns) / 1000;
 }
 
-/* Move the wait of RUN if the clock was watched for long enough. Else plan another pass. */
+/*
+ * A wait that begins in the future comes from a clock that was ahead, or ours is behind. It
+ * is moved only once its whole length has passed, which is right in both cases. Until then,
+ * plan another pass.
+ */
 static int wait_check(struct cell_call *call, struct job *job, const struct run *run)
 {
 	struct clock_check *check = &job->clock_check;
@@ -162,7 +166,7 @@ static int wait_check(struct cell_call *call, struct job *job, const struct run 
 	if (wait.at > check->newest)
 		return 0;
 	noticed = clock_latest() - watched_us(check);
-	patience_us = policy_wait_patience(&wait, noticed);
+	patience_us = wait.until - wait.at;
 	if (check->noticed_ns && watched_us(check) >= patience_us)
 		return mend_commit(call, (struct mend){ .job = job,
 							.id = run->id,
@@ -226,7 +230,7 @@ static void pass_end(struct clock_check *check)
 		return;
 	if (!check->noticed_ns)
 		check->noticed_ns = cell_now_ns();
-	check->again_at = cell_time_now() + MAX(check->patience_us - watched, watched / 2);
+	check->again_at = cell_time_now() + MAX(check->patience_us - watched, watched / 16);
 }
 
 int runs_check_clock(struct cell_call *call, struct job *job)

@@ -191,11 +191,6 @@ bool policy_is_put_off(const struct job_policy *policy, const struct run *run, i
 	return due_step_of(&rules, item, now) == DUE_CLAIM;
 }
 
-int64_t policy_wait_patience(const struct step *wait, int64_t noticed)
-{
-	return MIN(wait->until - wait->at, wait->at - noticed) / 2;
-}
-
 bool policy_is_due(const struct job_policy *policy, const struct run *run, int64_t now)
 {
 	if (run->due <= now)

@@ -70,12 +70,6 @@ bool policy_keeps_alarm(const struct job_policy *policy, const struct run *alarm
 			cron_offset_fn *offset);
 /* Whether the waiting RUN is not due at NOW only because a clock was ahead. */
 bool policy_is_put_off(const struct job_policy *policy, const struct run *run, int64_t now);
-/*
- * WAIT has begun after NOTICED by its own times, so a clock was ahead then, or ours is behind.
- * Returns how long ours must run before the wait may be moved: half of the wait, or of the
- * move. So a clock that is wrong for a moment, as after a boot, shortens no long wait.
- */
-int64_t policy_wait_patience(const struct step *wait, int64_t noticed);
 /* Returns the next step for RUN, which another node runs. NOW is the mesh's time. */
 enum due_step policy_lease_step(const struct run *run, int64_t now);
 int64_t policy_lease_end(int64_t now);

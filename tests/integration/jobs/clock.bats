@@ -110,6 +110,20 @@ jobs_again() {
 	is_due_in fulfil 2 7000 7200
 }
 
+@test "a clock that is far behind for long, and is mended while the cell is down, ends no wait early" {
+	node_start
+	shop_run patient
+	began=$SECONDS
+	post 1 40s
+	jobs_again -240h
+	# This one is the timer of the test.
+	post 2 24s
+	reaches mail mail-2 'done'
+	jobs_again +0
+	reaches mail mail-1 'done'
+	((SECONDS - began >= 39))
+}
+
 @test "health tells of a run that waits too long for its turn" {
 	node_start
 	shop_run patient

@@ -187,15 +187,6 @@ TEST(starts_a_run_that_was_retried_by_hand_while_the_clock_was_ahead)
 	ck_assert(policy_is_due(&task, &run, 0));
 }
 
-TEST(moves_a_wait_after_half_of_its_length_or_of_the_move)
-{
-	const struct step brief = { .at = 800 * SECOND, .until = 810 * SECOND };
-	const struct step lasting = { .at = 800 * SECOND, .until = 90000 * SECOND };
-
-	ck_assert_int_eq(policy_wait_patience(&brief, 0), 5 * SECOND);
-	ck_assert_int_eq(policy_wait_patience(&lasting, 0), 400 * SECOND);
-}
-
 TEST(its_rules_pass_the_scenes_of_due_work)
 {
 	const struct job_policy task = policy_of((struct jobs_job){ 0 });
