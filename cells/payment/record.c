@@ -397,10 +397,18 @@ bool record_mend_times(struct payment_record *record, cell_time now)
 	const bool has_late_lease = record_lease_step(record, now) == DUE_SHORTEN_LEASE;
 	const bool has_late_deadline =
 		state_is_open(record->state) && due_is_too_far(record->created_us, now, 0);
+	/* The clock may have been behind instead. */
+	const bool has_caught_up =
+		record->future_us && !due_is_too_far(record->future_us, now, 0);
 
 	if (has_late_lease)
 		record->lease_end_us = due_lease_end(&payment_rules, now);
-	if (has_late_deadline)
+	if (has_late_deadline) {
+		record->future_us = record->future_us ?: record->created_us;
 		record->created_us = now;
-	return has_late_lease || has_late_deadline;
+	} else if (has_caught_up) {
+		record->created_us = record->future_us;
+		record->future_us = 0;
+	}
+	return has_late_lease || has_late_deadline || has_caught_up;
 }

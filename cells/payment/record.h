@@ -110,6 +110,7 @@ extern const struct due_rules payment_rules;
 enum due_step record_lease_step(const struct payment_record *record, cell_time now);
 /*
  * Mend the times that a clock has set while it was ahead. The true age of the payment is not
- * known, so its deadlines begin NOW. Returns whether RECORD has changed.
+ * known, so its deadlines begin NOW, until the clock reaches their first start. Returns
+ * whether RECORD has changed.
  */
 bool record_mend_times(struct payment_record *record, cell_time now);

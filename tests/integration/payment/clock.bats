@@ -31,6 +31,22 @@ teardown() {
 	until_so 60 prints cancelled payment_of a
 }
 
+# is_kept REFERENCE: the cell looks at the payment, and lets it wait
+is_kept() {
+	charges "$1" "$waits" >/dev/null
+	[ "$(payment_of "$1")" = needs_action ]
+}
+
+@test "a clock that was behind, and is mended, cancels no payment" {
+	waits='method: "pm_card_authenticationRequired", wait: "1h"'
+	cell payment ledger stripe-key
+	is_kept before
+	clock_set -240h
+	is_kept before
+	clock_set +0
+	is_kept before
+}
+
 @test "a refund that was killed under a lease of such a clock ends, and is made once" {
 	charges a
 	touch slow

@@ -80,6 +80,17 @@ TEST(confirms_no_late_payment_after_a_clock_was_ahead)
 	ck_assert_int_eq(meets(INTENT_UNCONFIRMED, 11 * MINUTE), VERB_CANCEL);
 }
 
+TEST(keeps_its_deadline_after_a_clock_was_behind)
+{
+	record.created_us = 480 * MINUTE;
+	ck_assert(record_mend_times(&record, 60 * MINUTE));
+	ck_assert(record_mend_times(&record, 0));
+	ck_assert(!record_mend_times(&record, 5 * MINUTE));
+	ck_assert(record_mend_times(&record, 485 * MINUTE));
+	ck_assert_int_eq(meets(INTENT_UNCONFIRMED, 489 * MINUTE), VERB_CONFIRM);
+	ck_assert_int_eq(meets(INTENT_UNCONFIRMED, 491 * MINUTE), VERB_CANCEL);
+}
+
 TEST(declines_an_action_that_nobody_waits_for)
 {
 	ck_assert_int_eq(meets(INTENT_NEEDS_ACTION, 0), VERB_CANCEL);
