@@ -6,7 +6,9 @@
 #include <cell/internal/foreign.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/owner.h>
+#include <cell/internal/text.h>
 #include <core.cell.h>
+#include <gateway.cell.h>
 
 #define HOLD_KEY        "hold"
 #define ASK_MS          5000
@@ -23,7 +25,7 @@ const struct cell_table_key due_value_keys[] = {
 	CELL_OWN_EXPIRES(1),
 };
 
-/* ---- the other servers ---- */
+/* ---- the other nodes ---- */
 
 struct peer {
 	const char *node;
@@ -35,29 +37,53 @@ struct peers {
 	const struct peer *items;
 };
 
-static int peers_list(const struct due_queue *queue, struct cell_call *call,
-		      struct peers *peers)
+static int peer_add(const struct due_queue *queue, struct cell_call *call, const char *node,
+		    struct peers *peers)
+{
+	const struct peer peer = {
+		.node = node,
+		.cell = cell_arena_printf(cell_arena(call), "%s@%s", queue->cell, node),
+	};
+
+	if (!peer.cell)
+		return no_memory(cell_error_slot(call), "a name");
+	return cell_append(call, peers->n, peers->items, peer);
+}
+
+static int servers_list(const struct due_queue *queue, struct cell_call *call,
+			struct peers *peers)
 {
 	struct core_node_status own;
 	struct core_servers servers;
 	int err = core_status(call, &own) ?: core_get_servers(call, &servers);
 
-	if (err)
-		return err;
-	for (size_t i = 0; i < servers.n_nodes; i++) {
-		struct peer peer = { .node = servers.nodes[i] };
+	for (size_t i = 0; !err && i < servers.n_nodes; i++)
+		if (strcmp(servers.nodes[i], own.node) != 0)
+			err = peer_add(queue, call, servers.nodes[i], peers);
+	return err;
+}
 
-		if (strcmp(peer.node, own.node) == 0)
+/* Those that share the tables: the servers, and the plain members under `replicas`. */
+static int replicas_list(const struct due_queue *queue, struct cell_call *call,
+			 struct peers *peers)
+{
+	struct gateway_member_list list = { 0 };
+	struct core_replicas replicas;
+	struct core_node_status own;
+	int err = core_status(call, &own) ?: core_get_replicas(call, &replicas);
+
+	if (!err && *own.gateway && replicas.n_nodes)
+		err = gateway_list_members(call, &list);
+	for (size_t i = 0; !err && i < list.n_members; i++) {
+		const char *node = list.members[i].node;
+
+		if (list.members[i].removed || strcmp(node, own.node) == 0)
 			continue;
-		peer.cell =
-			cell_arena_printf(cell_arena(call), "%s@%s", queue->cell, peer.node);
-		if (!peer.cell)
-			return no_memory(cell_error_slot(call), "a name");
-		err = cell_append(call, peers->n, peers->items, peer);
-		if (err)
-			return err;
+		if (strings_have(replicas.nodes, replicas.n_nodes, node) ||
+		    strings_have(replicas.nodes, replicas.n_nodes, "*"))
+			err = peer_add(queue, call, node, peers);
 	}
-	return 0;
+	return err;
 }
 
 static struct cell_call *peer_call(struct cell_call *call, const struct peer *peer)
@@ -69,7 +95,7 @@ int due_queue_invite(const struct due_queue *queue, struct cell_call *call)
 {
 	struct peers peers = { 0 };
 	bool has_peer = false;
-	int err = peers_list(queue, call, &peers);
+	int err = servers_list(queue, call, &peers);
 
 	if (err)
 		return err;
@@ -113,12 +139,12 @@ static int peer_ask_hold(const struct due_queue *queue, struct cell_call *peer)
 	return due_control_get_hold(peer, &(struct due_hold){ 0 }, &(struct due_hold){ 0 });
 }
 
-/* A server that does not answer passes: an outage is when the owner needs a hold most. */
+/* A node that does not answer passes: an outage is when the owner needs a hold most. */
 static int peers_check_hold(const struct due_queue *queue, struct cell_call *call,
 			    struct due_hold_report *report)
 {
 	struct peers peers = { 0 };
-	int err = peers_list(queue, call, &peers);
+	int err = replicas_list(queue, call, &peers);
 
 	for (size_t i = 0; !err && i < peers.n; i++) {
 		const char *node = peers.items[i].node;
@@ -134,7 +160,7 @@ static int peers_check_hold(const struct due_queue *queue, struct cell_call *cal
 			return cell_refuse(call, CELL_FAILED_PRECONDITION,
 					   "%s would go on sending; upgrade Cell there first",
 					   node);
-		/* A server without the cell does none of its work. */
+		/* A node without the cell does none of its work. */
 		if (status && status != CELL_NOT_FOUND)
 			err = cell_append(call, report->n_unasked, report->unasked, node);
 	}

@@ -115,6 +115,22 @@ refunds() {
 	mesh_on 2 cell payment release
 }
 
+@test "a hold is refused while a plain member that shares the tables would ignore it" {
+	servers_new 1
+	mesh_up 2
+	mesh_join 2
+	remote_override ''
+	mesh_wait 2
+	servers_at 1
+	until_so 60 cell payment hold
+	cell payment release
+	mesh_replicas 1 2
+	mesh_replicas 2 1
+	until_so 30 hold_is_refused
+	mesh_on 2 remote_override '*/payment'
+	until_so 60 cell payment hold
+}
+
 @test "a node that works for others refuses the ledger, too" {
 	mesh_up 1 'deployers = other'
 	mesh_up 2 'replicas = other'
