@@ -3,6 +3,8 @@
 #include "celldb.cell.h"
 #include "macro.cell.h"
 #include "database.cell.h"
+#include "gateway.cell.h"
+#include "ops_checks.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command_deployed.h>
@@ -17,10 +19,11 @@
 
 /* Entries that one transaction changes. */
 #define CHANGES_MAX 256
+#define ASK_MS      5000
 
 struct options {
 	uint64_t limit;
-	bool is_first, is_all, is_empty;
+	bool is_first, is_all, is_empty, is_forced;
 };
 
 #define AT(member) offsetof(struct options, member)
@@ -59,6 +62,11 @@ static const struct opts_command verbs[] = {
 			.has_json = true },
 	[VERB_HOLD] = { .name = "hold",
 			.summary = "keep the entries, and send none",
+			.options =
+				(const struct opts_option[]){
+					{ 0, "force", OPTS_FLAG, AT(is_forced),
+					  .help = "also if another node may ignore it" },
+					{ 0 } },
 			.arguments = program_argument,
 			.has_json = true },
 	[VERB_RELEASE] = { .name = "release",
@@ -155,6 +163,71 @@ static struct cell_cursor entries_scan(struct cell_call *call,
 /* ---- hold and release ---- */
 
 static const struct outbox_row hold_row = { .state = OUTBOX_HOLD, .has_at = true };
+
+static struct cell_call *node_call(struct command *command, const char *cell,
+				   const char *node)
+{
+	struct cell_call *call = command_call(command);
+	const char *place = cell_arena_printf(cell_arena(call), "%s@%s", cell, node);
+
+	return cell_within_ms(cell_to(call, place ?: "", 0), ASK_MS);
+}
+
+/* Whether NODE has no ENGINE in use, or one that keeps a hold. It starts no unused one. */
+static int node_ask(struct command *command, const char *engine, const char *node,
+		    bool *ret_holds)
+{
+	struct ops_check_report report = { .holds_outboxes = true };
+	struct ops_host_survey survey;
+	int r = ops_host_survey(node_call(command, "nucleus", node), &survey);
+
+	for (size_t i = 0; r == 0 && i < survey.n_reporters; i++)
+		if (strcmp(survey.reporters[i].cell, engine) == 0)
+			r = ops_checks_report(node_call(command, engine, node), &report);
+	if (r == 0)
+		*ret_holds = report.holds_outboxes;
+	return r;
+}
+
+/* A node that does not answer passes: an outage is when the owner needs a hold most. */
+static int node_check(struct command *command, const char *engine, const char *node)
+{
+	bool holds = false;
+	const int r = node_ask(command, engine, node, &holds);
+
+	if (r == CELL_PERMISSION_DENIED)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"%s does not say whether it keeps a hold; if it has this release, or does not use %s, add --force",
+			node, engine);
+	if (r == CELL_UNIMPLEMENTED || (r == 0 && !holds))
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "%s would go on sending; upgrade Cell there first", node);
+	if (r < 0)
+		command_note(command,
+			     "%s does not answer; with an older release it ignores the hold",
+			     node);
+	return 0;
+}
+
+/* The drivers of one outside server know nothing of each other. celldb asks its own peers. */
+static int nodes_check(struct command *command, const struct facts *engine)
+{
+	struct cell_call *call = command_call(command);
+	struct gateway_member_list list = { 0 };
+	struct core_node_status own;
+	int r;
+
+	if (!table_engine_has(engine, ENGINE_SAME_ROWS))
+		return 0;
+	r = core_status(call, &own);
+	if (r == 0 && *own.gateway)
+		r = gateway_list_members(call, &list);
+	for (size_t i = 0; r == 0 && i < list.n_members; i++)
+		if (!list.members[i].removed && strcmp(list.members[i].node, own.node) != 0)
+			r = node_check(command, engine->name, list.members[i].node);
+	return r;
+}
 
 static int hold_set(struct command *command, const struct cell_table *outbox, bool is_held)
 {
@@ -370,6 +443,8 @@ static int run(struct command *command, enum verb verb, const struct options *op
 	r = table_find(command, store, OUTBOX_TABLE, &found)
 		    ?: cell_own_table_of(command_call(command), &outbox_table,
 					 found.engine->name, store, &outbox);
+	if (r == 0 && verb == VERB_HOLD && !options->is_forced)
+		r = nodes_check(command, found.engine);
 	if (r < 0)
 		return r;
 	if (verb == VERB_HOLD || verb == VERB_RELEASE)

@@ -32,6 +32,7 @@ static int on_report(struct cell_call *call, void *self, struct ops_check_report
 
 	if (r)
 		return r;
+	out->holds_outboxes = true;
 	for (size_t i = 0; i < n; i++) {
 		const struct ops_resource table = {
 			.check = "copies",
