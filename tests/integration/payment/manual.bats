@@ -41,6 +41,14 @@ b_has() { cell call payment List '{"reference": "b"}' | jq -e ".payments[] | $1"
 	until_so 30 b_has '.leaseNode == null and .attempts > 0'
 }
 
+@test "a payment of format 3 gets its first start back" {
+	node_start
+	gunzip <"$CELL_TOP/tests/formats/payment-3.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	until_so 30 prints 1691055348104885 first_start
+}
+first_start() { cell call payment List '{}' | jq -r '.payments[].createdUs'; }
+
 # shellcheck disable=SC2086 # lists of words
 @test "a test runs a checkout and its listener, with its own clock" {
 	compile_setup
