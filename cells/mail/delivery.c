@@ -15,10 +15,13 @@
 #include <sys/param.h>
 
 #define RENEW_NS UINT64_C(10000000000)
-#define PAUSE_MS 1000 /* after the tables have failed */
+#define PAUSE_MS 1000 /* after the tables have failed, or the server was busy */
 /* Of one node. An attempt takes several times the memory of its mail. */
 #define DELIVERIES_MAX       16
 #define DELIVERIES_BYTES_MAX (32 << 20)
+/* After a reply 421, the node tries one more connection each time that this has passed. */
+#define WIDEN_NS  UINT64_C(3000000000)
+#define CODE_BUSY 421
 
 struct claim {
 	const struct store *store;
@@ -141,6 +144,30 @@ static int claim_settle(struct cell_call *call, void *userdata)
 
 /* ---- the attempt ---- */
 
+static size_t places_count(const struct mailer *mailer)
+{
+	if (!mailer->busy_at_ns)
+		return DELIVERIES_MAX;
+	return MIN(DELIVERIES_MAX, MAX(mailer->n_admitted, 1) +
+					   (cell_now_ns() - mailer->busy_at_ns) / WIDEN_NS);
+}
+
+/* A server that limits its connections greets further ones with 421. */
+static void connection_run(struct cell_call *call, struct delivery *it,
+			   const struct smtp_request *request)
+{
+	struct mailer *mailer = it->mailer;
+
+	mailer->n_attempts++;
+	mailer->n_connections++;
+	smtp_send(call, request, &it->outcome);
+	mailer->n_connections--;
+	if (it->outcome.failure.code != CODE_BUSY)
+		return;
+	mailer->n_admitted = mailer->n_connections;
+	mailer->busy_at_ns = cell_now_ns();
+}
+
 static void attempt_make(struct cell_call *call, struct delivery *it)
 {
 	struct mail_summary *summary = &it->entry.summary;
@@ -153,8 +180,7 @@ static void attempt_make(struct cell_call *call, struct delivery *it)
 	};
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
-	it->mailer->n_attempts++;
-	smtp_send(call, &request, &it->outcome);
+	connection_run(call, it, &request);
 	/* A server quotes addresses. Its reply goes to the log, and to health. */
 	cell_personal_redact(call, it->outcome.failure.text);
 	for (size_t i = 0; i < it->outcome.n_recipients; i++)
@@ -210,6 +236,10 @@ static void delivery_task(struct cell_call *call, void *userdata)
 		cell_event_set(&mailer->wake);
 		attempt_make(call, it);
 		outcome_store(call, it);
+		it->renew_at_ns = 0;
+		/* Other nodes may have all connections. Then the next mail would fail too. */
+		if (it->outcome.failure.code == CODE_BUSY)
+			(void)cell_sleep_ms(call, PAUSE_MS);
 	}
 	list_unlink(&it->node);
 	free(it);
@@ -252,7 +282,7 @@ bool deliveries_are_full(const struct mailer *mailer)
 		n++;
 		size_bytes += it->size_bytes;
 	}
-	return n >= DELIVERIES_MAX || size_bytes >= DELIVERIES_BYTES_MAX;
+	return n >= places_count(mailer) || size_bytes >= DELIVERIES_BYTES_MAX;
 }
 
 void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *next)

@@ -1,4 +1,5 @@
 #include "mailer.h"
+#include "outcome.h"
 
 #include "core.cell.h"
 #include "secret.cell.h"
@@ -14,7 +15,7 @@
 /* After the end of a watch. So one that always fails causes no busy loop. */
 #define WATCH_PAUSE_MS 500
 
-/* Users mistype their addresses. Only so many refused ones in a row point to the server. */
+/* Users mistype their addresses. Only so many refused ones point to the server. */
 #define REFUSED_ADDRESSES 3
 #define REFUSED_MAILS_MAX 100 /* that one look reads */
 
@@ -28,8 +29,10 @@ struct survey {
 	struct mail_summary newest[MAIL_STATE_FAILED + 1]; /* of each state, or zeros */
 	cell_time oldest_due;
 	bool is_held;
-	const char *refused[REFUSED_ADDRESSES]; /* since the last mail that was sent */
+	const char *refused[REFUSED_ADDRESSES];
 	size_t n_refused;
+	const char *refusal; /* the reply to the first of those */
+	bool has_later_sent; /* than the refused mail that the walk has reached */
 };
 
 struct password_watch {
@@ -99,15 +102,20 @@ static int on_refused(struct cell_call *call, const struct entry *entry, void *u
 	struct survey *survey = userdata;
 
 	if (summary->created_us <= survey->newest[MAIL_STATE_SENT].created_us)
-		return STORE_STOP;
+		survey->has_later_sent = true;
 	for (size_t i = 0; i < summary->n_recipients; i++)
 		if (summary->recipients[i].state == MAIL_STATE_SENT)
-			return STORE_STOP;
+			survey->has_later_sent = true;
+	/* A server that does not relay still takes mail for its own domains. */
+	if (survey->has_later_sent && reply_blames_address(summary->error))
+		return 0;
 	for (size_t i = 0; i < survey->n_refused; i++)
 		if (strcasecmp(survey->refused[i], to) == 0)
 			return 0;
 	to = cell_arena_strdup(cell_arena(call), to);
-	if (!to)
+	if (!survey->refusal)
+		survey->refusal = cell_arena_strdup(cell_arena(call), summary->error);
+	if (!to || !survey->refusal)
 		return no_memory(cell_error_slot(call), "an address");
 	survey->refused[survey->n_refused++] = to;
 	return survey->n_refused == REFUSED_ADDRESSES ? STORE_STOP : 0;
@@ -123,8 +131,7 @@ static int survey_make(const struct store *store, struct cell_call *call,
 		err = store_walk(store, call, state, 1, on_newest, &survey->newest[state]);
 	if (err)
 		return err;
-	if (survey->newest[MAIL_STATE_REFUSED].created_us <=
-	    survey->newest[MAIL_STATE_SENT].created_us)
+	if (!survey->newest[MAIL_STATE_REFUSED].id)
 		return 0;
 	return store_walk(store, call, MAIL_STATE_REFUSED, REFUSED_MAILS_MAX, on_refused,
 			  survey);
@@ -137,7 +144,6 @@ static int trouble_find(const struct survey *survey, const struct mail_server *s
 	const struct mail_summary *newest = survey->newest;
 	const struct mail_summary *stuck = &newest[MAIL_STATE_STUCK];
 	const struct mail_summary *failed = &newest[MAIL_STATE_FAILED];
-	const struct mail_summary *refused = &newest[MAIL_STATE_REFUSED];
 
 	if (due_health_check_hold(&words, survey->is_held, survey->oldest_due, trouble) < 0)
 		return trouble->code;
@@ -156,9 +162,9 @@ static int trouble_find(const struct survey *survey, const struct mail_server *s
 	if (survey->n_refused == REFUSED_ADDRESSES)
 		return cell_fail(
 			trouble, CELL_UNAVAILABLE,
-			"the last %d recipients were refused: %.100s; run `cell mail "
+			"at least %d recipients were refused: %.100s; run `cell mail "
 			"retry --state refused`, or `cell mail drop --state refused`",
-			REFUSED_ADDRESSES, refused->error);
+			REFUSED_ADDRESSES, survey->refusal);
 	if (newest[MAIL_STATE_MAILBOX].id && is_server && !*server->url &&
 	    !server->wants_mailbox)
 		return cell_fail(

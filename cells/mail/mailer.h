@@ -18,6 +18,10 @@ struct mailer {
 	bool is_draining;
 	struct cell_event wake; /* the queue needs a look */
 	struct list deliveries;
+	/* The server last said at this time that it is busy, while it had so many of ours. */
+	uint64_t busy_at_ns;
+	size_t n_admitted;
+	size_t n_connections;
 	struct cell_error claim_trouble; /* why the last attempt could not begin */
 	uint64_t n_attempts;
 	struct list password_watches; /* of health.c */

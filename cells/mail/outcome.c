@@ -69,12 +69,36 @@ void outcome_note_failure(struct outcome *outcome, const char *reason)
 		text_keep(&outcome->failure, reason, strlen(reason));
 }
 
-/* 530 asks for a login, and the enhanced status 5.7 is that of a policy, as against relays.
+/* Whether the reply TEXT has this enhanced status of RFC 3463. "5.7" also matches "5.7.1". */
+static bool has_status(const char *text, const char *status)
+{
+	const size_t len = strlen(status);
+
+	return strlen(text) > 4 && strncmp(text + 4, status, len) == 0 &&
+	       !isdigit((unsigned char)text[4 + len]);
+}
+
+bool reply_blames_address(const char *text)
+{
+	static const char *const statuses[] = { "5.1.1", "5.1.2",  "5.1.3", "5.1.4",
+						"5.1.6", "5.1.10", "5.2" };
+
+	for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++)
+		if (has_status(text, statuses[i]))
+			return true;
+	return false;
+}
+
+/*
+ * 530 asks for a login. 554 and the status 5.7 are those of a policy, as against
+ * relays. 5.1.7 and 5.1.8 are about the sender.
  */
 static bool refuses_account(const struct reply *reply)
 {
-	return reply->code == 530 ||
-	       (reply->code >= 500 && strncmp(reply->text + 4, "5.7.", 4) == 0);
+	if (reply->code < 500 || reply_blames_address(reply->text))
+		return false;
+	return reply->code == 530 || reply->code == 554 || has_status(reply->text, "5.7") ||
+	       has_status(reply->text, "5.1.7") || has_status(reply->text, "5.1.8");
 }
 
 /* Of the replies to the command MAIL, only 552 is about the mail: it is too large. */

@@ -36,6 +36,9 @@ void outcome_note_reply(struct outcome *outcome, const char *line, size_t len);
 /* The attempt has failed for this REASON, unless the server has given one. */
 void outcome_note_failure(struct outcome *outcome, const char *reason);
 
+/* Whether the reply TEXT says by its enhanced status that the recipient is at fault. */
+bool reply_blames_address(const char *text);
+
 static inline bool state_is_queued(enum mail_state state)
 {
 	return state == MAIL_STATE_WAITING || state == MAIL_STATE_STUCK;

@@ -7,6 +7,10 @@ has parsed it. The start of a recipient's address says what the server does:
   unknown  550 to RCPT        busy  450 to RCPT, until the file `open` exists
   spam     554 to the data    grey  451 to the data, once
   slow     no answer to the data until the file `open` exists
+  remote   the reply in the file `relay` to RCPT, while that exists
+
+It adds a line to `connections` for each one. If the file `places` has a number, it greets further
+clients with 421, and each mail takes a while.
 
 While the file `unverified` exists, it answers 550 to MAIL. The file `mode` may have a word for all
 mail: `down` is 421 to the login, `fails` is 450 to RCPT, and `stalls` is no answer to the data.
@@ -72,6 +76,8 @@ class Handler:
         append("offered", address)
         if address.startswith("unknown"):
             return "550-5.1.1 no such user\r\n550 5.1.1 check the address"
+        if address.startswith("remote") and Path("relay").exists():
+            return Path("relay").read_text(encoding="utf-8").strip()
         if address.startswith("quoted"):
             return f"450 4.2.1 <{address}> is busy"
         if is_in_mode("fails") or (address.startswith("busy") and not Path("open").exists()):
@@ -90,8 +96,28 @@ class Handler:
             return "451 4.7.1 try later"
         while is_in_mode("stalls") or (first.startswith("slow") and not Path("open").exists()):
             await asyncio.sleep(0.05)
+        if Path("places").exists():
+            await asyncio.sleep(0.3)
         append("mails", json.dumps(mail | {"envelope": envelope.rcpt_tos}))
         return "250 OK"
+
+
+class Server(SMTP):
+    n_clients = 0
+
+    async def _handle_client(self) -> None:
+        append("connections", "")
+        places = Path("places")
+        if places.exists() and Server.n_clients >= int(places.read_text(encoding="utf-8")):
+            await self.push("421 4.7.0 too many connections")
+            assert self.transport
+            self.transport.close()
+            return
+        Server.n_clients += 1
+        try:
+            await super()._handle_client()
+        finally:
+            Server.n_clients -= 1
 
 
 def log_in(*arguments: object) -> AuthResult:
@@ -107,7 +133,7 @@ async def main() -> None:
     handler = Handler()
     starts_tls = MODE == "starttls"
     server = await asyncio.get_running_loop().create_server(
-        lambda: SMTP(
+        lambda: Server(
             handler,
             hostname="localhost",
             tls_context=context if starts_tls else None,

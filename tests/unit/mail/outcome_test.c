@@ -50,6 +50,8 @@ TEST(waits_for_an_account_that_the_server_refuses)
 		"MAIL |553 |",
 		"MAIL |250 |RCPT |554 5.7.1 no relay|RCPT |554 5.7.1 no relay|",
 		"MAIL |250 |RCPT |530 |RCPT |530 |",
+		"MAIL |250 |RCPT |554 no relay|RCPT |554 no relay|",
+		"MAIL |250 |RCPT |553 5.1.8 no sender|RCPT |550-5.1.7|550 5.1.7|",
 	};
 
 	for (size_t i = 0; i < sizeof dialogues / sizeof *dialogues; i++) {
@@ -58,6 +60,17 @@ TEST(waits_for_an_account_that_the_server_refuses)
 		ck_assert_int_eq(state_after(ATTEMPTS_MAX, dialogues[i], false),
 				 MAIL_STATE_FAILED);
 	}
+}
+
+TEST(gives_up_an_address_that_the_server_blames)
+{
+	ck_assert_int_eq(state_after(1, "MAIL |RCPT |554 5.1.10 no MX|RCPT |250 |", true),
+			 MAIL_STATE_REFUSED);
+	ck_assert(reply_blames_address("550 5.1.1 no such user"));
+	ck_assert(reply_blames_address("552-5.2.2"));
+	ck_assert(!reply_blames_address("550 5.1.11"));
+	ck_assert(!reply_blames_address("550 no such user"));
+	ck_assert(!reply_blames_address("550"));
 }
 
 TEST(waits_while_one_recipient_does)
