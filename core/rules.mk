@@ -100,7 +100,7 @@ $(eval $(call archive,$(FOLLOWER_LIB),$(call objects,$(wildcard core/shared/libc
 
 # ---- libcells3: the client of S3, for the cell blob and for backups; not installed ----
 S3_LIB := $(O)/lib/libcells3.a
-S3_LIBS := $(call pkg_libs,expat)
+S3_LIBS := $(call pkg_libs,expat nettle)
 $(eval $(call archive,$(S3_LIB),$(call objects,$(wildcard core/shared/libcells3/*.c))))
 
 # folder,name: an archive of all but main.c for the tests, and the program

@@ -91,6 +91,7 @@ package libxxhash 0.8 xxhash.h libxxhash-dev
 package libseccomp 2.5 seccomp.h libseccomp-dev
 package libarchive 3 archive.h libarchive-dev
 package expat 2 expat.h libexpat1-dev
+package nettle 3 nettle/md5.h nettle-dev
 package ncursesw 6 curses.h libncurses-dev
 has_header ev.h || lack 'the library libev is missing; Debian calls it libev-dev'
 has_header lmdb.h || lack 'the library lmdb is missing; Debian calls it liblmdb-dev'

@@ -106,7 +106,7 @@ llhttp='libllhttp-dev|node-llhttp'
 
 core="pkgconf chrpath libev-dev libprotobuf-c-dev protobuf-c-compiler protobuf-compiler
 	libprotoc-dev libsodium-dev libjansson-dev libxxhash-dev libseccomp-dev liblmdb-dev
-	libncurses-dev libclang-dev libarchive-dev libexpat1-dev
+	libncurses-dev libclang-dev libarchive-dev libexpat1-dev nettle-dev
 	libgnutls28-dev libnghttp2-dev $llhttp libwslay-dev zlib1g-dev"
 cells='' drivers='' cell_tests=''
 # shellcheck disable=SC2013 # the names are words

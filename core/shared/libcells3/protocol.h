@@ -7,6 +7,7 @@
 
 #define S3_QUERY_MAX 3
 #define S3_HASH_SIZE (2 * crypto_hash_sha256_BYTES + 1)
+#define S3_MD5_SIZE  sodium_base64_ENCODED_LEN(MD5_DIGEST_SIZE, sodium_base64_VARIANT_ORIGINAL)
 /* Of regions and error codes. */
 #define S3_WORD_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
@@ -36,7 +37,11 @@ struct s3_request {
 	uint64_t file_bytes;
 	int file;
 	char file_hash[S3_HASH_SIZE];
+	const char *file_md5; /* or NULL */
 };
+
+/* Write the value of the header Content-MD5, and reset STATE. */
+void s3_md5_finish(struct md5_ctx *state, char out[S3_MD5_SIZE]);
 
 /* Sign REQUEST with Signature Version 4. NOW_S counts from 1970. False without memory. */
 bool s3_sign(struct egress_request *ret, const struct s3 *s3,

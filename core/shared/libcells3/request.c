@@ -89,9 +89,14 @@ static int file_upload(struct cell_call *call, const struct egress_request *head
 	return egress_upload_close(&stream, ret);
 }
 
+static bool completes_upload(const struct s3_request *request)
+{
+	return request->text && strcmp(request->method, "POST") == 0;
+}
+
 static uint64_t limit_ms(const struct s3_request *request)
 {
-	if (request->text && strcmp(request->method, "POST") == 0)
+	if (completes_upload(request))
 		return POST_MS;
 	return REQUEST_MS + request->file_bytes / SLOWEST_BYTES_PER_MS;
 }
@@ -119,6 +124,10 @@ static int send_once(struct cell_call *call, const struct s3 *s3,
 			       cell_arena(call));
 	if (http->status / 100 != 2 || *xml_text(reply->xml, "Code"))
 		return s3_reply_fail(s3, http, reply->xml, cell_error_slot(call));
+	/* The server sends its status first, and may break off while it joins the parts. */
+	if (!reply->xml && completes_upload(request))
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "S3 has sent no result at the end of an upload");
 	if (!reply->xml || strcmp(reply->xml->name, root) != 0)
 		return s3_reply_lacks(call, s3, root);
 	return 0;

@@ -4,15 +4,17 @@
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/text.h>
 #include <cell/internal/url.h>
+#include <nettle/version.h>
 
 #define ALGORITHM   "AWS4-HMAC-SHA256"
-#define HEADERS_MAX 6
+#define HEADERS_MAX 7
 #define MAC_BYTES   crypto_auth_hmacsha256_BYTES
 
 struct signing {
 	struct strbuf path, query, header_names;
-	struct egress_header headers[HEADERS_MAX]; /* sorted; the first is Host */
+	struct egress_header headers[HEADERS_MAX]; /* sorted */
 	size_t n_headers;
+	char md5[S3_MD5_SIZE];
 	char time[TEXT_TIME_SIZE], day[sizeof "20310506"];
 	char body_hash[S3_HASH_SIZE];
 };
@@ -71,6 +73,38 @@ static void hash_write(char out[S3_HASH_SIZE], const char *text)
 
 	(void)crypto_hash_sha256(hash, (const uint8_t *)text, strlen(text));
 	(void)sodium_bin2hex(out, S3_HASH_SIZE, hash, sizeof hash);
+}
+
+void s3_md5_finish(struct md5_ctx *state, char out[S3_MD5_SIZE])
+{
+	uint8_t hash[MD5_DIGEST_SIZE];
+
+#if NETTLE_VERSION_MAJOR >= 4
+	md5_digest(state, hash);
+#else
+	md5_digest(state, sizeof hash, hash);
+#endif
+	(void)sodium_bin2base64(out, S3_MD5_SIZE, hash, sizeof hash,
+				sodium_base64_VARIANT_ORIGINAL);
+}
+
+/*
+ * A bucket with Object Lock takes no PUT without a checksum; the signed hash does not count.
+ * All servers know Content-MD5, and some know no newer header.
+ */
+static const char *md5_of(struct signing *signing, const struct s3_request *request)
+{
+	const char *body = request->text ?: "";
+	struct md5_ctx state;
+
+	if (request->file_bytes)
+		return request->file_md5;
+	if (strcmp(request->method, "PUT") != 0)
+		return NULL;
+	md5_init(&state);
+	md5_update(&state, strlen(body), (const uint8_t *)body);
+	s3_md5_finish(&state, signing->md5);
+	return signing->md5;
 }
 
 static void header_add(struct signing *signing, const char *name, const char *value)
@@ -141,6 +175,7 @@ bool s3_sign(struct egress_request *ret, const struct s3 *s3,
 {
 	struct signing *signing = cell_arena_alloc(arena, sizeof *signing);
 	const char *body = request->text ?: "", *signature;
+	size_t host_at;
 
 	if (!signing)
 		return false;
@@ -154,6 +189,8 @@ bool s3_sign(struct egress_request *ret, const struct s3 *s3,
 		memcpy(signing->body_hash, request->file_hash, S3_HASH_SIZE);
 	else
 		hash_write(signing->body_hash, body);
+	header_add(signing, "content-md5", md5_of(signing, request));
+	host_at = signing->n_headers;
 	header_add(signing, "host", base_name(s3->location.server));
 	header_add(signing, "range", request->range);
 	header_add(signing, "x-amz-content-sha256", signing->body_hash);
@@ -165,7 +202,8 @@ bool s3_sign(struct egress_request *ret, const struct s3 *s3,
 		strbuf_put(&signing->path, "?%s", signing->query.text);
 	if (!signature || signing->path.failed)
 		return false;
-	/* egress sets Host. */
+	/* egress sets Host. So the first header takes its place. */
+	signing->headers[host_at] = signing->headers[0];
 	*ret = (struct egress_request){ .method = request->method,
 					.url = s3->location.server,
 					.path = signing->path.text,

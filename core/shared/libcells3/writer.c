@@ -20,24 +20,28 @@ void s3_writer_open(struct s3_writer *writer, const struct s3 *s3, const char *n
 	*writer = (struct s3_writer){ .s3 = s3, .name = name, .spool = spool };
 	writer->parts.arena = &writer->arena;
 	(void)crypto_hash_sha256_init(&writer->spooled_hash);
+	md5_init(&writer->spooled_md5);
 }
 
 /* NUMBER is that of a part, or NULL for a whole object. */
 static int spool_send(struct s3_writer *writer, struct cell_call *call, const char *number,
 		      struct s3_reply *reply)
 {
+	char md5[S3_MD5_SIZE];
 	struct s3_request request = {
 		.method = "PUT",
 		.name = writer->name,
 		.query = { { "uploadId", writer->upload_id }, { "partNumber", number } },
 		.file = writer->spool,
 		.file_bytes = writer->spooled_bytes,
+		.file_md5 = md5,
 	};
 	uint8_t hash[crypto_hash_sha256_BYTES];
 
 	(void)crypto_hash_sha256_final(&writer->spooled_hash, hash);
 	(void)sodium_bin2hex(request.file_hash, sizeof request.file_hash, hash, sizeof hash);
 	(void)crypto_hash_sha256_init(&writer->spooled_hash);
+	s3_md5_finish(&writer->spooled_md5, md5);
 	writer->spooled_bytes = 0;
 	return s3_send(call, writer->s3, &request, NULL, reply);
 }
@@ -102,6 +106,7 @@ static int spool_add(struct s3_writer *writer, struct cell_call *call, const uin
 				   r == -ENOSPC || r == -EDQUOT ? CELL_RESOURCE_EXHAUSTED : r,
 				   "cannot keep a part for S3 on the disk: %s", strerror(-r));
 	(void)crypto_hash_sha256_update(&writer->spooled_hash, bytes, len);
+	md5_update(&writer->spooled_md5, len, bytes);
 	writer->spooled_bytes += len;
 	writer->size_bytes += len;
 	return 0;

@@ -36,6 +36,18 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	cell -q backup --verify "$s3/bucket/a+b/node.tar"
 }
 
+@test "the end of an upload is repeated after a 200 without a result" {
+	install -D <(head -c 9M /dev/urandom) state/notes/large
+	s3_faults 'stop POST.*uploadId' 'blank POST.*uploadId'
+	cell -q backup --secret s3 "$bucket/node.tar"
+	[ ! -s "$s3/faults" ]
+	cell -q backup --verify "$s3/bucket/node.tar"
+
+	s3_faults 'stop POST.*uploadId'{,,,,}
+	run -4 cell backup --secret s3 "$bucket/other.tar"
+	s3_has_no_uploads
+}
+
 @test "cell spy does not show the bytes of a backup" {
 	cell -q run egress
 	cell spy --json egress >seen 3>&- &

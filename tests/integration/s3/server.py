@@ -2,8 +2,10 @@
 
 Objects are files below `bucket`, and open uploads are folders below `uploads`. Each line
 "FAULT PATTERN" of the file `faults` spoils one request. The file `error` refuses all.
+It needs a checksum with each PUT, as a bucket with Object Lock does.
 """
 
+import base64
 import hashlib
 import re
 import shutil
@@ -29,6 +31,10 @@ def fault_take(request: str) -> str:
     return ""
 
 
+def md5_of(body: bytes) -> str:
+    return base64.b64encode(hashlib.md5(body).digest()).decode()
+
+
 def tag(name: str, *texts: str) -> str:
     return f"<{name}>{''.join(texts)}</{name}>"
 
@@ -39,6 +45,8 @@ class Handler(BaseHTTPRequestHandler):
     def answer(self, body: bytes = b"", status: int = 200, **headers: str) -> None:
         if self.fault == "lose":
             return
+        if self.fault == "blank":
+            body = b"  \n"
         self.send_response(status)
         for name, value in {"Content_Length": str(len(body)), **headers}.items():
             self.send_header(name.replace("_", "-"), value)
@@ -119,6 +127,8 @@ class Handler(BaseHTTPRequestHandler):
         self.fault = fault_take(f"{self.command} {self.path} {self.headers['Range']}")
         if self.fault == "hang":
             self.rfile.read(1)
+        elif self.fault == "stop":
+            self.answer(b'<?xml version="1.0" encoding="UTF-8"?>\n ')
         elif self.fault.isdigit():
             self.refuse(int(self.fault), "InternalError")
         elif Path("error").exists():
@@ -127,6 +137,8 @@ class Handler(BaseHTTPRequestHandler):
             self.refuse(403, "InvalidAccessKeyId")
         elif hashlib.sha256(body).hexdigest() != self.headers["X-Amz-Content-Sha256"]:
             self.refuse(400, "XAmzContentSHA256Mismatch")
+        elif self.command == "PUT" and self.headers["Content-MD5"] != md5_of(body):
+            self.refuse(400, "BadDigest" if self.headers["Content-MD5"] else "InvalidRequest")
         elif file.parts[0] != "bucket":
             self.refuse(404, "NoSuchBucket")
         elif len(file.parts) == 1:

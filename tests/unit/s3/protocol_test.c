@@ -97,7 +97,7 @@ TEST(signatures_are_those_that_botocore_computes)
 
 	ck_assert_str_eq(signature_of(s3_of("http://s3.test:9000/b/p", "ada:s/e+c"), part,
 				      "/b/p/a%20%2B%C3%A9~?partNumber=2&uploadId=x%2Fy%3D"),
-			 "3824136df6a7f405b755ca3b1ec9c5355b2448f3d909dcf8b69169d58baed6e1");
+			 "546d150f2e9772311cdbcb8a9d063f2990c05ff828333413609433224d53f8cb");
 	ck_assert_str_eq(signature_of(s3_of("https://b.s3.eu-west-1.amazonaws.com/p",
 					    "ada:s/e+c:tok"),
 				      list, "/?uploads="),

@@ -13,6 +13,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
+#include <nettle/md5.h>
 #include <sodium.h>
 
 struct s3_location {
@@ -72,6 +73,7 @@ struct s3_writer {
 	unsigned n_parts;
 	uint64_t size_bytes, spooled_bytes;
 	crypto_hash_sha256_state spooled_hash;
+	struct md5_ctx spooled_md5;
 };
 
 /* Each part waits in the file SPOOL. The arguments must outlive the writer. */
