@@ -1,18 +1,27 @@
 #include "convert.h"
 
+#include "jpeg.h"
+
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <dlfcn.h>
+#include <gmodule.h>
 #include <string.h>
+#include <sys/param.h>
 #include <vips/vips.h>
 
 /* vips_thumbnail_buffer() does not pass its own "fail_on" to the loader. */
 #define LOAD_OPTIONS "fail_on=truncated"
+#define HEIF_LOADER  "VipsForeignLoadHeifBuffer"
+/* An SVG names itself within so many bytes. */
+#define SVG_HEAD_BYTES 4096
 
 static const char *const loaders[] = {
 	"VipsForeignLoadJpegBuffer",
 	"VipsForeignLoadPngBuffer",
 	"VipsForeignLoadWebpBuffer",
 	"VipsForeignLoadNsgifBuffer",
+	HEIF_LOADER,
 };
 
 static void image_unrefp(VipsImage **image)
@@ -28,10 +37,34 @@ static int fail(struct cell_error *err, int code, const char *what)
 	return cell_fail(err, code, "%s: %.*s", what, (int)strcspn(reason, "\n"), reason);
 }
 
-static int start(struct cell_error *err)
+/* HEIC and AVIF are of this family. Its first box has the name behind four bytes of length.
+ */
+static bool is_iso_media(const char *bytes, size_t len)
+{
+	return len >= 8 && memcmp(bytes + 4, "ftyp", 4) == 0;
+}
+
+/* The worker hides all modules from libvips. They lie in a folder beside the library. */
+static void heif_module_open(void)
+{
+	g_autofree char *folder = NULL;
+	g_autofree char *path = NULL;
+	Dl_info library;
+
+	if (g_type_from_name(HEIF_LOADER) || !dladdr(vips_version_string(), &library))
+		return;
+	folder = g_path_get_dirname(library.dli_fname);
+	path = g_strdup_printf("%s/vips-modules-%d.%d/vips-heif.so", folder, vips_version(0),
+			       vips_version(1));
+	(void)g_module_open(path, G_MODULE_BIND_LAZY);
+}
+
+static int start(bool needs_heif, struct cell_error *err)
 {
 	if (VIPS_INIT("image"))
 		return fail(err, CELL_INTERNAL, "libvips does not start");
+	if (needs_heif)
+		heif_module_open();
 	vips_concurrency_set(1);
 	vips_operation_block_set("VipsForeignLoad", true);
 	for (size_t i = 0; i < sizeof loaders / sizeof *loaders; i++)
@@ -42,9 +75,19 @@ static int start(struct cell_error *err)
 static bool has_loader(const void *bytes, size_t len)
 {
 	for (size_t i = 0; i < sizeof loaders / sizeof *loaders; i++)
-		if (vips_foreign_is_a_buffer(loaders[i], bytes, len))
+		if (g_type_from_name(loaders[i]) &&
+		    vips_foreign_is_a_buffer(loaders[i], bytes, len))
 			return true;
 	return false;
+}
+
+static const char *format_fault(const void *bytes, size_t len)
+{
+	if (is_iso_media(bytes, len) && !g_type_from_name(HEIF_LOADER))
+		return "this node's libvips has no loader for HEIC and AVIF";
+	if (memmem(bytes, MIN(len, SVG_HEAD_BYTES), "<svg", 4))
+		return "the object is an SVG drawing, which gets no variants";
+	return "the object is not a JPEG, PNG, WebP, GIF, HEIC or AVIF image";
 }
 
 /* Editors leave an RGB profile in an image that they make grey. Browsers ignore it. */
@@ -68,7 +111,7 @@ static int shrink(const struct recipe *recipe, void *bytes, size_t len, VipsImag
 	/* This reads only the header. */
 	cell_cleanup(image_unrefp) VipsImage *header =
 		vips_image_new_from_buffer(bytes, len, LOAD_OPTIONS, NULL);
-	const char *profile = NULL;
+	const char *profile = NULL, *options = LOAD_OPTIONS;
 	int width, height;
 
 	if (!header)
@@ -82,12 +125,13 @@ static int shrink(const struct recipe *recipe, void *bytes, size_t len, VipsImag
 	/* The result has no profile, so its colours must be those of sRGB. */
 	if (has_fitting_profile(header))
 		profile = "srgb";
+	if (jpeg_lacks_only_end(bytes, len))
+		options = "fail_on=none";
 	if (vips_thumbnail_buffer(bytes, len, ret_image, recipe->width, "height",
 				  recipe->height, "size", VIPS_SIZE_DOWN, "crop",
 				  recipe->crops ? VIPS_INTERESTING_CENTRE
 						: VIPS_INTERESTING_NONE,
-				  "export_profile", profile, "option_string", LOAD_OPTIONS,
-				  NULL))
+				  "export_profile", profile, "option_string", options, NULL))
 		return fail(err, CELL_INVALID_ARGUMENT, "the image is damaged");
 	return 0;
 }
@@ -127,17 +171,12 @@ int convert(const struct recipe *recipe, void *bytes, size_t len, int out,
 	    struct cell_error *err)
 {
 	cell_cleanup(image_unrefp) VipsImage *small = NULL;
-	int r = start(err);
+	int r = start(is_iso_media(bytes, len), err);
 
 	if (r < 0)
 		return r;
-	/* Phones write this format. Its first box names it, behind four bytes of length. */
-	if (len >= 11 && memcmp((char *)bytes + 4, "ftyphei", 7) == 0)
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "HEIC is not supported; save the photo as JPEG");
 	if (!has_loader(bytes, len))
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "the object is not a JPEG, PNG, WebP or GIF image");
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s", format_fault(bytes, len));
 	r = shrink(recipe, bytes, len, &small, err);
 	if (r < 0)
 		return r;

@@ -17,6 +17,8 @@
 #define WAITING_MAX       256
 #define CONVERSION_MS     120000
 #define VARIANT_MAX_BYTES (65 << 20) /* a PNG of the largest size that does not compress */
+/* Raise the number when the cell image accepts more, so that it tries old originals again. */
+#define REFUSAL_SUFFIX ".refused-2"
 
 struct conversion {
 	struct list node;
@@ -206,7 +208,8 @@ int variant_find(struct blob *blob, struct cell_call *call, const struct blob_pe
 	conversion.path = variant_path(blob, call, object->content->id, permit->recipe);
 	if (conversion.path)
 		conversion.refusal_path =
-			cell_arena_printf(cell_arena(call), "%s.refused", conversion.path);
+			cell_arena_printf(cell_arena(call), "%s" REFUSAL_SUFFIX,
+					  conversion.path);
 	if (!object->type || !conversion.refusal_path)
 		return no_memory(cell_error_slot(call), "a variant");
 	r = kept_find(call, &conversion, object);

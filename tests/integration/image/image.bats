@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Variants of uploaded images. Pillow writes the originals, and reads the results.
+# Variants of uploaded images. Pillow and libheif write the originals. Pillow reads the results.
 # shellcheck disable=SC2154 # the helpers set $dir and $url
 
 load ../blob/links
@@ -15,6 +15,8 @@ setup_file() {
 	album_run "$BATS_TEST_DIRNAME/album.c"
 	cd "$dir" || return
 	pictures
+	heif-enc -o phone.heic wide.png
+	heif-enc --avif -o phone.avif wide.png
 }
 
 teardown_file() { node_stop; }
@@ -42,7 +44,7 @@ total() { cell image --json | jq "[.variants[].$1] | add"; }
 n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 
 @test "each format gives a variant of the declared size, and none grows" {
-	for file in wide.{jpg,png,webp,gif} cmyk.jpg; do
+	for file in wide.{jpg,png,webp,gif} phone.{heic,avif} open-{plain,progressive}.jpg cmyk.jpg; do
 		put "$file"
 		is thumb "$file" 'WEBP 320x160 f00'
 	done
@@ -84,17 +86,28 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 @test "other formats, damage and too many pixels are refused, each once" {
 	echo '<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>' >drawing.png
 	: >empty
-	printf '\0\0\0\20ftypheic\0\0\0\0' >phone
-	for case in 'wide.tiff not a JPEG' 'drawing.png not a JPEG' 'empty is empty' \
-		'cut.jpg is damaged' 'huge.png 20000 x 20000 pixels' 'phone HEIC'; do
+	printf '\0\0\0\20ftypisom\0\0\0\0' >film
+	for suffix in heic avif; do head -c -100 phone.$suffix >cut.$suffix; done
+	for case in {wide.tiff,film}' not a JPEG' 'drawing.png is an SVG' 'empty is empty' \
+		{cut.{jpg,heic,avif},short-{plain,progressive,of-scan}.jpg}' is damaged' \
+		'huge.png 20000 x 20000 pixels'; do
 		put "${case%% *}"
 		run -0 http_get "$(link thumb "${case%% *}")"
 		echo "$output"
 		[[ $output == *422*"${case#* }"* ]]
 	done
 	[ "$(http_code /thumbs/huge.png)" = 400 ]
-	[ "$(total refused)" = 6 ]
+	[ "$(total refused)" = 11 ]
 	cell health blob
+}
+
+@test "a refusal by an earlier release does not last" {
+	rm -rf "$CELL_STATEDIR/blob.shipped/variants"
+	is thumb phone.heic 'WEBP 320x160 f00'
+	kept=$(echo "$CELL_STATEDIR"/blob.shipped/variants/*/*)
+	rm "$kept"
+	echo 'HEIC is not supported' >"$kept.refused"
+	is thumb phone.heic 'WEBP 320x160 f00'
 }
 
 @test "a variant follows its original, and is collected with it" {

@@ -16,6 +16,16 @@ def write_huge() -> None:
     Path("huge.png").write_bytes(data)
 
 
+def write_unfinished(image: Image.Image) -> None:
+    """JPEGs without their end marker. Those named short lack some of the picture too."""
+    for name, is_progressive in (("plain", False), ("progressive", True)):
+        image.save(f"{name}.jpg", progressive=is_progressive)
+        data = Path(f"{name}.jpg").read_bytes()
+        Path(f"open-{name}.jpg").write_bytes(data[:-2])
+        Path(f"short-{name}.jpg").write_bytes(data[:-8])
+    Path("short-of-scan.jpg").write_bytes(data[: data.rindex(b"\xff\xda")])
+
+
 def write_all() -> None:
     wide = Image.new("RGB", (800, 400), "blue")
     wide.paste("red", (0, 0, 400, 400))
@@ -36,6 +46,7 @@ def write_all() -> None:
     wide.save("swapped.jpg", icc_profile=swapped)
     Path("cut.jpg").write_bytes(Path("wide.jpg").read_bytes()[:2000])
     write_huge()
+    write_unfinished(wide)
 
 
 def describe(path: str) -> None:
