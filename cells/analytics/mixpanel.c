@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <sodium.h>
-#include <stdio.h>
 
 /* A reader with doubles would round a larger one. */
 #define EXACT_MAX (INT64_C(1) << 53)
@@ -26,11 +25,36 @@ static json_t *value_make(const struct analytics_property *property)
 
 static bool is_reserved(const char *name)
 {
-	static const char *const names[] = { "time", "distinct_id", "ip", "token",
-					     "program" };
+	static const char *const names[] = { "time",    "distinct_id", "ip",   "token",
+					     "program", "bucket",      "alias" };
 
 	return strings_have(names, sizeof names / sizeof *names, name) ||
 	       starts_with(name, "mp_");
+}
+
+static bool has_property(const struct analytics_event *event, const char *name)
+{
+	for (size_t i = 0; i < event->n_properties; i++)
+		if (strcmp(event->properties[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* A reserved NAME gets the prefix, until no other member has that name. The caller frees it.
+ */
+static json_t *name_make(const struct analytics_event *event, const char *name)
+{
+	json_t *made;
+
+	if (!is_reserved(name))
+		return json_string(name);
+	made = json_sprintf("member_%s", name);
+	while (made && has_property(event, json_string_value(made))) {
+		json_auto_t *taken = made;
+
+		made = json_sprintf("member_%s", json_string_value(taken));
+	}
+	return made;
 }
 
 static json_t *event_make(const struct analytics_event *event)
@@ -45,11 +69,10 @@ static json_t *event_make(const struct analytics_event *event)
 
 	for (size_t i = 0; i < event->n_properties; i++) {
 		const struct analytics_property *property = &event->properties[i];
-		char name[sizeof "member_" + EVENT_NAME_MAX];
+		json_auto_t *name = name_make(event, property->name);
 
-		(void)snprintf(name, sizeof name, "%s%s",
-			       is_reserved(property->name) ? "member_" : "", property->name);
-		if (json_object_set_new(properties, name, value_make(property)) < 0)
+		if (json_object_set_new(properties, json_string_value(name),
+					value_make(property)) < 0)
 			return NULL;
 	}
 	return json_pack("{ss sO}", "event", event->name, "properties", properties);

@@ -29,6 +29,30 @@ TEST(gives_up_only_the_events_that_the_reply_names)
 	ck_assert_int_eq(refused_by(200, "<html>Log in to this network"), CELL_UNAVAILABLE);
 }
 
+TEST(renames_reserved_properties_and_loses_none)
+{
+	static const struct analytics_property properties[] = {
+		{ .name = "bucket", .has_integer = true, .integer = 1 },
+		{ .name = "alias", .has_integer = true, .integer = 2 },
+		{ .name = "time", .has_integer = true, .integer = 3 },
+		{ .name = "member_time", .has_integer = true, .integer = 4 },
+	};
+	const struct analytics_event event = { .name = "a",
+					       .user = "",
+					       .program = "",
+					       .n_id = EVENT_ID_BYTES,
+					       .id = (const uint8_t[EVENT_ID_BYTES]){ 0 },
+					       .n_properties = 4,
+					       .properties = properties };
+	const struct analytics_batch batch = { .n_events = 1, .events = &event };
+	struct cell_arena arena = { 0 };
+
+	ck_assert_str_eq(strstr(mixpanel_write(&batch, &arena), "\"program\""),
+			 "\"program\":\"\",\"member_bucket\":1,\"member_alias\":2,"
+			 "\"member_member_time\":3,\"member_time\":4}}]");
+	cell_arena_deinit(&arena);
+}
+
 TEST(the_largest_batch_fits_into_a_request)
 {
 	static struct analytics_property properties[EVENT_PROPERTIES_MAX];
