@@ -50,14 +50,15 @@ static const char *digits_of(const json_t *value)
 	return digits;
 }
 
-/* Providers have codes of their own for quotas and outages. So an unknown one rejects
- * nothing. */
+/*
+ * Providers have codes of their own for quotas and outages, and geth has one code for most
+ * errors, also for a time-out. So those reject nothing.
+ */
 static void code_read(struct answer *answer, json_int_t code)
 {
 	switch (code) {
 	case CODE_REVERTED: answer->revert = "0x"; break;
-	case -32000: /* invalid input, by EIP-1474 */
-	case -32003: /* transaction rejected */
+	case -32000: answer->is_general = true; break;
 	case -32015: /* the virtual machine has failed */ answer->is_rejected = true; break;
 	case -32005: /* limit exceeded */
 	case 429: answer->is_throttled = true; break;

@@ -17,7 +17,8 @@ struct answer {
 	json_t *root;
 	const json_t *result; /* NULL: the server has sent an error */
 	const json_t *block;  /* the result of ID_BLOCK; or NULL */
-	bool is_rejected;     /* the error is about the request, and not about the server */
+	bool is_rejected;     /* the call has run, and failed */
+	bool is_general;      /* the error's code says nothing */
 	bool is_throttled;
 	char *message;      /* only for people */
 	const char *revert; /* the contract's error; NULL if it is no revert */

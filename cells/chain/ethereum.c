@@ -303,7 +303,7 @@ int ethereum_find(struct server *server, const char *hash, struct sighting *ret_
 	/* While geth builds its index, an unknown hash is an error. */
 	*ret_seen = (struct sighting){ 0 };
 	if (err)
-		return server->is_rejected ? 0 : err;
+		return server->has_error && answer.is_general ? 0 : err;
 	if (!json_is_null(answer.result))
 		*ret_seen = answer_sighting(&answer, answer.result);
 	return checked(server, &answer);

@@ -7,6 +7,8 @@
 
 #include <cell/internal/encode.h>
 #include <cell/outbox.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <stream.cell.h>
 #include <sys/param.h>
 
@@ -116,15 +118,12 @@ static int range_complete(struct server *server, struct log_range *range)
 }
 
 /* Each server has its own limits on blocks and results. So any failure halves the range. */
-static int range_read(struct round *round, struct log_range *range)
+static int range_read(struct round *round, uint64_t *span, struct log_range *range)
 {
 	const struct block anchor = { .number = round->account.anchor_block,
 				      .hash = round->account.anchor_hash };
-	uint64_t *span = &round->worker->log_span;
 	int err;
 
-	if (!*span)
-		*span = SPAN_MAX;
 	range->last = MIN(round->confirmed, range->first + *span - 1);
 	/* Many servers leave out the blocks that they lack, and report no error. */
 	round->server.required = &anchor;
@@ -140,11 +139,12 @@ static int range_read(struct round *round, struct log_range *range)
 }
 
 /* Only a failed commit is an error, so that one contract does not stop the others. */
-static int contract_follow(struct round *round, struct chain_contract *contract)
+static int contract_follow(struct round *round, struct reader *reader,
+			   struct chain_contract *contract)
 {
 	struct log_range range = { .address = contract->address,
 				   .first = contract->next_block };
-	int err = range_read(round, &range);
+	int err = range_read(round, &reader->span, &range);
 
 	if (err && range.first < range.last)
 		return 0; /* the next round tries fewer blocks */
@@ -162,23 +162,59 @@ static int contract_follow(struct round *round, struct chain_contract *contract)
 	return range_commit(round, contract, &range);
 }
 
-static void lag_check(struct round *round)
+static void lag_check(struct round *round, struct reader *reader,
+		      const struct chain_contract *contract)
 {
-	const struct chain_account *account = &round->account;
-	uint64_t lag = 0;
+	const uint64_t end = round->confirmed + 1;
+	const uint64_t lag = end - MIN(end, contract->next_block);
 
-	for (size_t i = 0; i < account->n_contracts; i++) {
-		const struct chain_contract *contract = &account->contracts[i];
-
-		if (*contract->topic && contract->next_block <= round->confirmed)
-			lag += round->confirmed + 1 - contract->next_block;
-	}
-	if (due_lag_note(&round->worker->lag, lag, due_clock_now()) && !round->trouble.code)
+	if (due_lag_note(&reader->lag, lag, due_clock_now()) && !round->trouble.code)
 		(void)cell_fail(
 			&round->trouble, CELL_UNAVAILABLE,
-			"the events are %" PRIu64
+			"the events of %s are %" PRIu64
 			" blocks behind, and do not catch up; see `cell chain contracts`, and use a faster server",
-			lag);
+			contract->name, lag);
+}
+
+/* NULL without memory. */
+static struct reader *reader_of(struct worker *worker, const char *contract)
+{
+	struct reader *reader;
+
+	list_walk(reader, &worker->readers, struct reader, node)
+		if (strcmp(reader->contract, contract) == 0)
+			return reader;
+	reader = calloc(1, sizeof *reader);
+	if (!reader)
+		return NULL;
+	(void)snprintf(reader->contract, sizeof reader->contract, "%s", contract);
+	reader->span = SPAN_MAX;
+	list_append(&worker->readers, &reader->node);
+	return reader;
+}
+
+void events_forget(struct worker *worker)
+{
+	struct reader *reader;
+
+	list_walk(reader, &worker->readers, struct reader, node) {
+		list_unlink(&reader->node);
+		free(reader);
+	}
+}
+
+static int contract_publish(struct round *round, struct chain_contract *contract)
+{
+	struct reader *reader = reader_of(round->worker, contract->name);
+	int err = 0;
+
+	if (!reader)
+		return no_memory(cell_error_slot(round->call), "the events of a contract");
+	if (contract->next_block <= round->confirmed)
+		err = contract_follow(round, reader, contract);
+	if (!err)
+		lag_check(round, reader, contract);
+	return err;
 }
 
 int events_publish(struct round *round)
@@ -188,9 +224,7 @@ int events_publish(struct round *round)
 	int err = contracts_edit(round->call, account, &contracts);
 
 	for (size_t i = 0; !err && i < account->n_contracts; i++)
-		if (*contracts[i].topic && contracts[i].next_block <= round->confirmed)
-			err = contract_follow(round, &contracts[i]);
-	if (!err)
-		lag_check(round);
+		if (*contracts[i].topic)
+			err = contract_publish(round, &contracts[i]);
 	return err;
 }

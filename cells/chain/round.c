@@ -10,6 +10,8 @@
 #define LEASE_US (15 * CELL_TIME_SECOND)
 /* Health reports a chain that has no new block for so long. */
 #define STILL_NS UINT64_C(600000000000)
+/* An account that only has topics checks its server and its nonces after so many rounds. */
+#define IDLE_ROUNDS 20
 
 int round_commit(struct round *round, struct chain_record *records, size_t n)
 {
@@ -69,8 +71,10 @@ static int chain_look(struct round *round)
 	}
 	round->confirmed = round->head.number -
 			   MIN(round->head.number, round->account.confirmations - 1);
+	if (round->is_idle && round->confirmed == round->account.anchor_block)
+		return 0;
 	err = anchor_move(round);
-	if (err)
+	if (err || round->is_idle)
 		return err;
 	err = ethereum_count_nonces(server, BLOCK_PENDING, &round->n_known)
 		      ?: ethereum_count_nonces(server, round->head.number, &round->n_mined);
@@ -88,6 +92,14 @@ static int spendings_mend(struct round *round)
 	return store_commit(round->store, round->call, &round->account, NULL, 0);
 }
 
+static bool has_transactions(const struct round *round)
+{
+	const struct chain_account *account = &round->account;
+
+	return round->has_queued ||
+	       account->settled_nonce < MAX(account->next_nonce, round->n_known);
+}
+
 static bool has_work(const struct round *round)
 {
 	const struct chain_account *account = &round->account;
@@ -95,8 +107,7 @@ static bool has_work(const struct round *round)
 	for (size_t i = 0; i < account->n_contracts; i++)
 		if (*account->contracts[i].topic)
 			return true;
-	return round->has_queued ||
-	       account->settled_nonce < MAX(account->next_nonce, round->n_known);
+	return has_transactions(round);
 }
 
 static int work_do(struct round *round, const char *node)
@@ -111,10 +122,10 @@ static int work_do(struct round *round, const char *node)
 	if (strcmp(round->account.holder, node) != 0)
 		round->account.lease_end_us = 0;
 	round->account.holder = node;
-	err = round_renew(round) ?: settle_all(round);
-	if (err)
-		return err;
-	if (!round->is_held)
+	err = round_renew(round);
+	if (!err && !round->is_idle)
+		err = settle_all(round);
+	if (!err && !round->is_idle && !round->is_held)
 		err = send_all(round);
 	if (!err)
 		err = events_publish(round);
@@ -143,6 +154,7 @@ int round_run(struct round *round)
 	struct chain_account *account = &round->account;
 	struct worker *worker = round->worker;
 	struct core_node_status own;
+	unsigned n_idle_left;
 	bool stands_by;
 	int err = core_status(round->call, &own);
 
@@ -152,15 +164,21 @@ int round_run(struct round *round)
 	if (stands_by)
 		worker->due = MIN(worker->due, account->lease_end_us);
 	else if (round->has_news || worker->version != account->version)
-		worker->due = 0;
+		worker->due = worker->n_idle_left = 0;
 	if (is_resting(worker, account)) {
 		worker->has_news |= round->has_news;
 		round->trouble = worker->trouble;
 		return 0;
 	}
 
+	round->is_idle = worker->n_idle_left && !stands_by && !has_transactions(round);
+	n_idle_left = round->is_idle ? worker->n_idle_left - 1 : IDLE_ROUNDS;
+	worker->n_idle_left = 0;
+
 	/* A node that fails here takes no lease, so another one can. */
-	err = wallet_identify(round->call, account) ?: ethereum_check_chain(&round->server);
+	if (!round->is_idle)
+		err = wallet_identify(round->call, account)
+			      ?: ethereum_check_chain(&round->server);
 	worker->is_able = !err;
 	worker->due = stands_by ? account->lease_end_us : INT64_MAX;
 	if (err || stands_by)
@@ -170,5 +188,8 @@ int round_run(struct round *round)
 		worker->head_seen_ns = 0;
 		return err;
 	}
-	return work_do(round, own.node);
+	err = work_do(round, own.node);
+	if (!err && !round->trouble.code && !has_transactions(round))
+		worker->n_idle_left = n_idle_left;
+	return err;
 }

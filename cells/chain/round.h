@@ -24,6 +24,7 @@ struct round {
 	uint64_t n_known;   /* those, and the ones that wait in the server's pool */
 	bool has_news;      /* of the worker, from before the first read */
 	bool has_queued;
+	bool is_idle;              /* it looks only for new events */
 	bool is_held;              /* nothing is signed or sent */
 	bool has_more;             /* the next round follows at once */
 	struct cell_error trouble; /* for health; the round goes on */
@@ -44,5 +45,7 @@ int settle_take_revert(struct round *round, struct chain_record *record);
 int send_all(struct round *round);
 /* events.c: publish the logs that are confirmed now. */
 int events_publish(struct round *round);
+/* Free the readers of WORKER. Never waits. */
+void events_forget(struct worker *worker);
 /* Create TOPIC, which only this cell may write. */
 int events_declare(struct cell_call *call, const char *topic);

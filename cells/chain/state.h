@@ -29,6 +29,14 @@ struct chains {
 	uint64_t n_signed, n_raised, n_events;
 };
 
+/* How the reading of one contract's events goes. */
+struct reader {
+	struct list node;
+	char contract[CELL_NAME_MAX + 1];
+	uint64_t span;      /* blocks in one request for logs */
+	struct due_lag lag; /* in blocks */
+};
+
 /* The task that works for one account. */
 struct worker {
 	struct list node;
@@ -41,10 +49,10 @@ struct worker {
 	bool is_able;           /* this node has the key, and reaches the server */
 	struct cell_error trouble, alert;
 	struct cell_error held, overdue; /* of its transactions */
-	struct due_lag lag;              /* of its events, in blocks */
-	uint64_t head;                   /* the newest block, and when it was first seen */
+	struct list readers;
+	uint64_t head; /* the newest block, and when it was first seen */
 	uint64_t head_seen_ns;
-	uint64_t log_span; /* blocks in one request for logs */
+	unsigned n_idle_left; /* so many rounds may look only for new events */
 };
 
 /* A call that waits for a change of one record. */

@@ -101,6 +101,7 @@ static int turn(struct cell_call *call, void *userdata)
 		worker->held = worker->overdue = (struct cell_error){ 0 };
 		worker->due = INT64_MAX;
 		worker->version = 0;
+		events_forget(worker);
 		return 0;
 	}
 	if (err)
@@ -136,6 +137,7 @@ static void worker_task(struct cell_call *call, void *userdata)
 		cell_rewind(call, mark);
 	}
 	cell_idle_end(call);
+	events_forget(worker);
 	list_unlink(&worker->node);
 	free(worker);
 }
@@ -147,6 +149,7 @@ static bool worker_start(struct chains *all, const char *account)
 	if (!worker)
 		return false;
 	worker->all = all;
+	list_init(&worker->readers);
 	(void)snprintf(worker->account, sizeof worker->account, "%s", account);
 	list_append(&all->workers, &worker->node);
 	return cell_spawn_task(all->root, worker_task, worker) == 0;

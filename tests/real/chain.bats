@@ -195,6 +195,47 @@ tables_restore() {
 	[ "$(transfers)" = '1 2' ]
 }
 
+@test "a time-out of the server refuses no transaction" {
+	echo -32000 >"$faults/busy"
+	queue 1
+	for code in -32000 -32003; do
+		echo "$code" >"$faults/busy"
+		until_so 60 has_asked eth_estimateGas $(($(n_asked eth_estimateGas) + 3))
+		[ "$(record_of 1)" = queued ]
+	done
+	until_so 60 health_says 'refuses eth_estimateGas'
+	rm "$faults/busy"
+	mining prints 1 heard
+}
+
+@test "health names a contract whose events stall, while those of another go on" {
+	rpc anvil_setCode "\"$stranger\", \"0x00\""
+	echo "$stranger" >"$faults/lost"
+	cell chain contract treasury other "$stranger" --topic other-events --from-block 1
+	while mine && sleep 0.05; do :; done 3>&- &
+	anvil_pids+=($!)
+	queue 1
+	until_so 60 prints 1 heard
+	until_so 60 health_says 'the events of other wait at block 1'
+	# Each failure halves the range, and no success of the other contract doubles it again.
+	for _ in {1..10}; do
+		until_so 60 has_asked eth_getLogs $(($(n_asked eth_getLogs) + 1))
+		health_says 'the events of other wait'
+	done
+	rm "$faults/lost"
+	until_so 60 cell health chain
+}
+
+@test "an idle topic costs about one request for each look" {
+	mine 8
+	until_so 60 prints $(($(rpc eth_blockNumber) - 2)) next_block
+	: >"$faults/requests"
+	until_so 120 has_asked latest 30
+	[ "$(n_asked eth_)" -le $((2 * $(n_asked latest))) ]
+	queue 1
+	mining prints 1 heard
+}
+
 @test "a held queue signs nothing until it is released" {
 	cell chain hold
 	cell health chain
@@ -318,6 +359,24 @@ catch_up() {
 	run ! purse pay 2 7
 	[[ $output == *'other values'* ]]
 	[ "$(n_nonces pending)" = 6 ]
+}
+
+@test "after a restore nothing is paid twice, even if the server hides a signed transaction" {
+	purse pay first 1
+	mining prints 1 n_confirmed
+	cell db -q backup "$dir/backup"
+	touch "$faults/deaf"
+	queue 2 3
+	until_so 60 grep -q "${payee#0x}$(printf %064x 3)" "$faults/sent"
+	tables_restore
+	until_so 60 prints null record_of 3
+	# The nonce before it is free, so the server does not count it as pending.
+	rpc eth_sendRawTransaction "\"$(grep -m 1 "${payee#0x}$(printf %064x 3)" "$faults/sent")\""
+	rm "$faults/deaf"
+	until_so 60 queue 3 4
+	mining prints confirmed record_of 4
+	[ "$(transfers)" = '1 3 4' ]
+	until_so 60 cell health chain
 }
 
 @test "a reorganisation of confirmed blocks stops the account until it is resumed" {

@@ -51,3 +51,14 @@ hours() { cell call chain ListAccounts '{}' | jq -r '[.accounts[].spendings[].ho
 	until_so 30 is_mended
 	[ "$(cell chain contracts --json | jq -r '.. | .spent? // empty')" = 1 ]
 }
+
+@test "health names a contract whose events fall behind" {
+	touch "$faults/crawling"
+	mine 200
+	until_so 60 has_passed 20
+	mine 600
+	clock_set +1h chain
+	until_so 60 health_says 'the events of token are'
+	rm "$faults/crawling"
+	until_so 120 cell health chain
+}

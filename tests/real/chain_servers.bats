@@ -73,5 +73,6 @@ is_redundant() { [[ $(cell health --mesh --redundancy) != *'chain account'* ]]; 
 	mining prints confirmed record_of 8
 	mining prints 8 n_events
 	[ "$(transfers)" = '1 2 3 4 5 6 7 8' ]
-	[ "$(n_nonces pending)" = 9 ]
+	# The first is the token's creation, and 16 are empty.
+	[ "$(n_nonces pending)" = 25 ]
 }

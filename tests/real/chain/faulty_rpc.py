@@ -10,6 +10,9 @@ split       only ranges of logs do, also within a batch
 addresses-N it refuses queries for logs that name N contracts, and says so in the file
 gaps        it shows no transactions
 quota       it answers estimates with a provider's own code
+busy        it answers estimates with the code in the file
+lost        it has no logs of the address in the file
+crawling    a header takes a twentieth of a second
 throttled   it answers each fifth request with the status 429
 blocked     it answers estimates for the address in the file with such a code
 mode        it has a word of due.bash; the file `sent` lists the signed transactions
@@ -87,6 +90,12 @@ def answer(method: str, params: list[Any]) -> Json:
         return {"error": {"code": -32602}}
     if method == "eth_estimateGas" and Path("quota").exists():
         return {"error": {"code": -32007}}
+    if method == "eth_estimateGas" and (code := text_of("busy")):
+        return {"error": {"code": int(code)}}
+    if method == "eth_getLogs" and [text_of("lost")] == params[0].get("address"):
+        return {"error": {"code": 4444}}
+    if method == "eth_getBlockByNumber" and Path("crawling").exists():
+        time.sleep(0.05)
     if method == "eth_getTransactionByHash" and Path("gaps").exists():
         return {"result": None}
     if method == "eth_getBlockByNumber" and params[1] and Path("gaps").exists():
@@ -105,7 +114,8 @@ def answer_lagging(method: str, params: list[Any]) -> Json:
 class Handler(BaseHTTPRequestHandler):
     def reply_to(self, request: Json, lags: bool) -> Json:
         with open("requests", "a") as requests:
-            print(request["method"], self.path, file=requests)
+            block = "latest" if "latest" in request["params"] else "-"
+            print(request["method"], block, self.path, file=requests)
         reply = (answer_lagging if lags else answer)(request["method"], request["params"])
         if "error" in reply:
             reply["error"]["message"] = f"nein: {self.path}"

@@ -42,6 +42,14 @@ TEST(knows_a_revert_by_its_code_or_data_and_not_by_its_text)
 	ck_assert(!gets_answer("{'error':{'message':'execution reverted'}}")->revert);
 }
 
+TEST(a_general_code_rejects_nothing)
+{
+	ck_assert(!gets_answer("{'error':{'code':-32000}}")->is_rejected);
+	ck_assert(!gets_answer("{'error':{'code':-32003}}")->is_rejected);
+	ck_assert(gets_answer("{'error':{'code':-32000,'data':'0x01'}}")->is_rejected);
+	ck_assert(gets_answer("{'error':{'code':3}}")->is_rejected);
+}
+
 TEST(a_wrong_number_is_not_zero)
 {
 	static const char *const wrong[] = { "<html>",
