@@ -180,6 +180,8 @@ int round_run(struct round *round)
 		err = wallet_identify(round->call, account)
 			      ?: ethereum_check_chain(&round->server);
 	worker->is_able = !err;
+	if (!err && !round->is_idle)
+		err = fence_update(round);
 	worker->due = stands_by ? account->lease_end_us : INT64_MAX;
 	if (err || stands_by)
 		return err;

@@ -12,6 +12,9 @@
 #include "record.h"
 #include "state.h"
 
+/* The pool of geth guarantees so many places to one sender. */
+#define UNMINED_MAX 16
+
 struct round {
 	struct worker *worker;
 	struct cell_call *call;
@@ -19,10 +22,11 @@ struct round {
 	struct chain_account account;
 	struct server server;
 	struct block head;
-	uint64_t confirmed; /* the newest block with enough confirmations */
-	uint64_t n_mined;   /* nonces up to the head */
-	uint64_t n_known;   /* those, and the ones that wait in the server's pool */
-	bool has_news;      /* of the worker, from before the first read */
+	uint64_t confirmed;    /* the newest block with enough confirmations */
+	uint64_t n_mined;      /* nonces up to the head */
+	uint64_t n_known;      /* those, and the ones that wait in the server's pool */
+	uint64_t marked_nonce; /* this node has sent none from here on */
+	bool has_news;         /* of the worker, from before the first read */
 	bool has_queued;
 	bool is_idle;              /* it looks only for new events */
 	bool is_held;              /* nothing is signed or sent */
@@ -43,6 +47,12 @@ int settle_all(struct round *round);
 int settle_take_revert(struct round *round, struct chain_record *record);
 /* send.c: repeat or raise the pending transactions, and sign the queued ones. */
 int send_all(struct round *round);
+/* fence.c: read `marked_nonce`, and raise the account's `fence_nonce` after a restore. */
+int fence_update(struct round *round);
+/* Note the account's nonces on this node's disk. Call it before a send. */
+int fence_note(struct round *round);
+/* Give each free nonce below `fence_nonce` to an empty transaction. */
+int fence_fill(struct round *round);
 /* events.c: publish the logs that are confirmed now. */
 int events_publish(struct round *round);
 /* Free the readers of WORKER. Never waits. */

@@ -6,5 +6,5 @@ chain_MAX_KIB := 1100
 chain_PROTOS += chain_admin
 chain_CMD_SOURCES := cells/chain/amount.c
 chain_CMD_ARCHIVES := $(O)/lib/libcell-chain.a
-chain_IMPURE := account admin ethereum events recover round send settle wallet watch worker eth/key
+chain_IMPURE := account admin ethereum events fence recover round send settle wallet watch worker eth/key
 chain_ARCHIVES := $(O)/lib/libcell-chain.a $(DUE_LIB)

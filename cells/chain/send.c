@@ -10,8 +10,6 @@
 #include <cell/internal/text.h>
 #include <jobs_cancel.cell.h>
 
-/* The pool of geth guarantees so many places to one sender. */
-#define UNMINED_MAX 16
 /* Health reports a transaction that waits for so many times `raise_after_ms`. */
 #define STUCK_PERIODS 5
 /* One round reads so many queued transactions, if the oldest is stuck. */
@@ -254,7 +252,7 @@ static int queued_sign(struct sender *sender, struct chain_record record)
 	record.state = CHAIN_STATE_PENDING;
 	record.nonce = account->next_nonce++;
 	record.pending_us = due_clock_now();
-	err = version_store(round, &record);
+	err = version_store(round, &record) ?: fence_note(round);
 	if (err)
 		return err;
 	round->worker->all->n_signed++;
@@ -313,6 +311,8 @@ static int queue_sign(struct sender *sender)
 				account->next_nonce);
 		return 0;
 	}
+	if (account->settled_nonce < account->fence_nonce)
+		return fence_fill(round);
 	if (has_waited(round, queued.transactions->created_us, STUCK_PERIODS))
 		r = store_get_stage(round->store, round->call, account->name, STAGE_QUEUED,
 				    PROBED_MAX, &queued);
@@ -329,6 +329,9 @@ int send_all(struct round *round)
 		return cell_refuse(
 			round->call, CELL_UNAVAILABLE,
 			"the server lacks confirmed transactions; check that it is in sync");
+	err = fence_note(round);
+	if (err)
+		return err;
 	err = store_get_stage(round->store, round->call, round->account.name, STAGE_PENDING,
 			      0, &pending);
 	for (size_t i = 0; !err && i < pending.n_transactions; i++)

@@ -379,6 +379,16 @@ catch_up() {
 	until_so 60 cell health chain
 }
 
+@test "empty transactions take the nonces that a stored mark has, and the tables lack" {
+	mark=$CELL_STATEDIR/chain.shipped/signed/31337-${me,,}
+	until_so 60 test -e "${mark/signed/known}"
+	cp "$CELL_TOP/tests/formats/chain-signed-1" "$mark"
+	queue 1
+	mining prints confirmed record_of 1
+	[ "$(record_of 1 .nonce) $(transfers)" = '3 1' ]
+	until_so 60 cell health chain
+}
+
 @test "a reorganisation of confirmed blocks stops the account until it is resumed" {
 	wallet_sends "$me" "$stranger"
 	mine 4

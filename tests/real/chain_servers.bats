@@ -34,8 +34,8 @@ is_redundant() { [[ $(cell health --mesh --redundancy) != *'chain account'* ]]; 
 	done
 	until_so 60 servers_vote 1 3
 	servers_at 1
-	until_so 60 cell secret share treasury
 	run ! is_redundant
+	until_so 60 cell secret share treasury
 	mesh_on 2 cell nucleus refuse chain
 	mesh_on 2 sends 1
 	until_so 60 mesh_on 2 health_says 'cell chain allow'
@@ -73,6 +73,6 @@ is_redundant() { [[ $(cell health --mesh --redundancy) != *'chain account'* ]]; 
 	mining prints confirmed record_of 8
 	mining prints 8 n_events
 	[ "$(transfers)" = '1 2 3 4 5 6 7 8' ]
-	# The first is the token's creation, and 16 are empty.
-	[ "$(n_nonces pending)" = 25 ]
+	# The first is the token's creation, and 16 are empty. A server that looks late adds more.
+	[ "$(n_nonces pending)" -ge 25 ]
 }
