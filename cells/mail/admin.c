@@ -284,9 +284,8 @@ static int set_hold(struct cell_call *call, void *self, const struct mail_hold *
 	if (err)
 		return err;
 	err = due_queue_set_hold(&mailer->queue, call, &hold, &(struct due_hold_report){ 0 });
-	/* The owner may ask for the health next. The queue's task reports a failure. */
 	if (!err)
-		(void)health_update(mailer, call);
+		mailer->queue.on_hold(call, mailer);
 	return err;
 }
 

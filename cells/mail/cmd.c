@@ -3,6 +3,7 @@
 #include "state.h"
 
 #include <cell/cell.h>
+#include <cell/internal/hold_command.h>
 #include <cell/internal/show.h>
 
 #define AT(member) offsetof(struct options, member)
@@ -70,14 +71,6 @@ static const struct opts_command drop_verb = {
 	.options = change_options,
 	.arguments = id_argument,
 };
-static const struct opts_command hold_verb = {
-	.name = "hold",
-	.summary = "keep mail in the queue, and send none",
-};
-static const struct opts_command release_verb = {
-	.name = "release",
-	.summary = "end a hold, and send the mail that waits",
-};
 static const struct opts_command server_verb = {
 	.name = "server",
 	.summary = "show or set the SMTP server of the mesh",
@@ -140,25 +133,6 @@ static int change(struct command *command, const struct mail_query *query)
 	return 0;
 }
 
-static int hold_set(struct command *command, bool is_held)
-{
-	const struct mail_hold hold = { .is_held = is_held };
-	const int err =
-		mail_admin_set_hold(cell_within_ms(command_call(command), CHANGE_TIMEOUT_MS),
-				    &hold);
-
-	if (err)
-		return err;
-	if (command->is_json)
-		return command_json(command, show_value(&mail_hold_type, &hold, NULL));
-	if (is_held)
-		command_note(command,
-			     "the queue is held; to send its mail: cell mail release");
-	else
-		command_note(command, "the queue is released");
-	return 0;
-}
-
 static int act(struct command *command, const struct options *options)
 {
 	const struct opts_command *verb = command->opts.command;
@@ -179,7 +153,7 @@ static int act(struct command *command, const struct options *options)
 	if (verb == &retry_verb || verb == &drop_verb)
 		return change(command, &query);
 	if (verb == &hold_verb || verb == &release_verb)
-		return hold_set(command, verb == &hold_verb);
+		return hold_command_run(command, "mail", "", verb == &hold_verb);
 	if (verb == &server_verb)
 		return cmd_server(command, options);
 	if (verb == &test_verb)

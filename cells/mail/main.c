@@ -39,7 +39,7 @@ static int start(struct mailer *mailer, struct cell_call *call)
 	}
 	cell_limit_large(call, 64 << 20);
 	cell_before_drain(call, before_drain, mailer);
-	return cell_provide_kit(call, &mail_kit, NULL) ?: queue_resume(mailer);
+	return due_queue_serve(&mailer->queue) ?: cell_provide_kit(call, &mail_kit, NULL) ?: queue_resume(mailer);
 }
 
 int main(void)

@@ -105,12 +105,26 @@ static int hold_ask(struct cell_call *peer)
 	return mail_admin_get_hold(peer, &(struct mail_hold){ 0 });
 }
 
+static int on_open(struct cell_call *call, void *mailer)
+{
+	return queue_open(mailer, call);
+}
+
+/* The owner may ask for the health next. The queue's task reports a failure. */
+static void on_hold(struct cell_call *call, void *mailer)
+{
+	(void)health_update(mailer, call);
+}
+
 void queue_init(struct mailer *mailer)
 {
 	mailer->queue = (struct due_queue){ .cell = MAIL_CELL,
 					    .root = mailer->root,
 					    .table = &store_settings,
 					    .wake = &mailer->wake,
+					    .open = on_open,
+					    .on_hold = on_hold,
+					    .userdata = mailer,
 					    .ask_hold = hold_ask,
 					    .ask_join = mail_admin_join };
 }

@@ -276,11 +276,14 @@ static int set_hold(struct cell_call *call, void *self, const struct due_hold *i
 		    struct due_hold_report *out)
 {
 	const struct due_queue *queue = self;
-	const int err = owner_check(call) ?: part_check(queue, call, in->part);
+	int err = owner_check(call) ?: part_check(queue, call, in->part);
 
 	if (err)
 		return err;
-	return queue->open(call, queue->userdata) ?: due_queue_set_hold(queue, call, in, out);
+	err = queue->open(call, queue->userdata) ?: due_queue_set_hold(queue, call, in, out);
+	if (!err && queue->on_hold)
+		queue->on_hold(call, queue->userdata);
+	return err;
 }
 
 static int join(struct cell_call *call, void *self)

@@ -96,3 +96,13 @@ n_sent() { cell mail list --state sent --json | jq '.mails | length'; }
 	touch "$smtp/open"
 	until_so 60 smtp_got busy@example.org
 }
+
+@test "a hold names the server that it could not ask" {
+	servers_new 1 2 3
+	cell mail
+	until_so 60 cell health --mesh
+	mesh_kill 3
+	until_so 60 cell mail hold
+	run -0 cell mail hold
+	[[ $output == *"${name[3]} does not answer"* ]]
+}

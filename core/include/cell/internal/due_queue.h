@@ -43,6 +43,8 @@ struct due_queue {
 	bool has_parts;          /* that can be held alone */
 	/* Work on the queue from now on. Only due_queue_serve() needs it. */
 	int (*open)(struct cell_call *call, void *userdata);
+	/* NULL, or it runs after each hold and release of due_queue_serve(). */
+	void (*on_hold)(struct cell_call *call, void *userdata);
 	void *userdata;
 	/* For a cell that has released other methods than those of due.proto; else NULL. */
 	int (*ask_hold)(struct cell_call *peer);
