@@ -1,6 +1,7 @@
 /*
  * The hold of a job, as proto/due.proto. It is a row beside the job's runs, so the nodes that
  * share those share the hold. Each other node gets a row of its own.
+ * A key in consensus keeps it for a server that gets the job while those nodes are down.
  */
 #include "jobs.h"
 
@@ -162,22 +163,46 @@ static int peers_tell(struct cell_call *call, struct peers peers, const struct d
 		missed, hold->is_held ? "hold" : "release", hold->part);
 }
 
+static bool is_server(const struct job *job, const struct core_servers *servers)
+{
+	return strings_have(servers->nodes, servers->n_nodes, job->queue->all->node);
+}
+
+static int hold_publish(struct cell_call *call, const struct job *job, bool is_held)
+{
+	struct core_servers servers;
+	const int err = core_get_servers(call, &servers);
+
+	if (err)
+		return err == CELL_UNIMPLEMENTED ? 0 : err;
+	return is_server(job, &servers) ? mesh_hold_write(call, job, is_held) : 0;
+}
+
 int hold_inherit(struct cell_call *call, struct job *job)
 {
 	const struct due_hold question = { .part = job->name };
 	struct core_servers servers;
-	const int err = core_get_servers(call, &servers);
+	bool has_answer = false, has_silent = false, is_held = false;
+	int err = core_get_servers(call, &servers);
 
 	if (err)
 		return err == CELL_UNIMPLEMENTED ? 0 : err;
 	for (size_t i = 0; i < servers.n_nodes; i++) {
 		struct peer peer = { .node = servers.nodes[i] };
 
-		if (strcmp(peer.node, job->queue->all->node) != 0 &&
-		    peer_ask(call, &peer, &question) == 0 && peer.is_held)
+		if (strcmp(peer.node, job->queue->all->node) == 0 ||
+		    peer_ask(call, &peer, &question) < 0)
+			continue;
+		if (peer.is_held)
 			return hold_write(call, job, true);
+		has_answer |= peer.has_answered;
+		has_silent |= !peer.has_answered;
 	}
-	return 0;
+	if (!has_answer && has_silent && is_server(job, &servers))
+		err = mesh_hold_read(call, job, &is_held);
+	if (err || !is_held)
+		return err;
+	return hold_write(call, job, true);
 }
 
 int hold_inherit_local(struct cell_call *call, struct job *job)
@@ -251,8 +276,10 @@ static int set_hold(struct cell_call *call, void *all, const struct due_hold *in
 	if (err)
 		return err;
 	err = peers_find(call, all, in, &peers) ?: hold_write(call, job, in->is_held);
-	if (!err && !is_shared)
-		return peers_tell(call, peers, in);
+	if (!err && !is_shared) {
+		err = hold_publish(call, job, in->is_held);
+		return peers_tell(call, peers, in) ?: err;
+	}
 	for (size_t i = 0; !err && in->is_held && i < peers.n; i++)
 		if (!peers.items[i].has_answered)
 			err = cell_append(call, out->n_unasked, out->unasked,

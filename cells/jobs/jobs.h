@@ -88,7 +88,7 @@ struct queue {
 	size_t n_jobs;
 	struct cell_call *watcher; /* its task, while the queue is open */
 	struct cell_event wake;
-	ev_io timer; /* a timerfd of the wall clock */
+	ev_io timer;                              /* a timerfd of the wall clock */
 	int64_t dispatched_at, dispatched_latest; /* by cell_time_now() and clock_latest() */
 	bool is_open, is_watched, needs_rescan, is_dispatching;
 	struct cell_error trouble;
@@ -154,7 +154,8 @@ int program_register(struct jobs *all, struct cell_call *call, const char *name,
 		     const struct ops_schema_report *report);
 int program_match(struct jobs *all, struct cell_call *call,
 		  const struct ops_release *release);
-/* Fail as program_match() would for a new release, or for a sleep that goes. Changes nothing. */
+/* Fail as program_match() would for a new release, or for a sleep that goes. Changes nothing.
+ */
 int program_try(struct jobs *all, struct cell_call *call, const struct trial *trial);
 int program_forget(struct jobs *all, struct cell_call *call, const char *name);
 
@@ -202,9 +203,9 @@ static inline struct jobs_names renames_in(const struct jobs_stored *stored)
 /* The renamed jobs and signals of PROGRAM. They last until the next wait. */
 struct jobs_names renames_of(const struct jobs *all, const char *program);
 /*
- * Fill `renamed`, `moved` and `unused` of WANTED, which has its `cells`, from RELEASE and from
- * what OLD remembers. They live in CALL.
- * CELL_FAILED_PRECONDITION if its newest version cannot follow a rename.
+ * Fill `renamed`, `moved` and `unused` of WANTED, which has its `cells`, from RELEASE and
+ * from what OLD remembers. They live in CALL. CELL_FAILED_PRECONDITION if its newest version
+ * cannot follow a rename.
  */
 int renames_take(struct cell_call *call, const struct ops_release *release,
 		 const struct jobs_stored *old, struct jobs_stored *wanted);
@@ -377,7 +378,8 @@ int compat_note_requests(struct cell_call *call, const struct program *old,
 /* CELL_FAILED_PRECONDITION if NOW has another request for unfinished runs of OLD. */
 int compat_check_requests(struct cell_call *call, struct jobs *all, const struct program *old,
 			  const struct declared *now);
-/* Add to OUT the runs of OLD with a value that NOW would drop, as "member shop/mail.coupon". */
+/* Add to OUT the runs of OLD with a value that NOW would drop, as "member shop/mail.coupon".
+ */
 int compat_count_dropped(struct cell_call *call, struct jobs *all, const struct program *old,
 			 const struct declared *now, struct ops_amounts *out);
 /* A rollback is not checked first. Pause the runs whose request NOW does not take. */
@@ -391,6 +393,9 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 
 /* Set `has_cluster`, and `mesh_trouble` if there are other nodes but no cluster. */
 int mesh_refresh(struct jobs *all, struct cell_call *call);
+/* The servers' note of the hold of JOB, whose runs they do not share. */
+int mesh_hold_write(struct cell_call *call, const struct job *job, bool is_held);
+int mesh_hold_read(struct cell_call *call, const struct job *job, bool *ret_is_held);
 /*
  * Let only one node start JOB for the time DUE. If another has, FIRING then starts nothing,
  * and names the first time that is still open. While JOB has a `skew`, DUE stays undecided.

@@ -111,12 +111,14 @@ static bool is_abandoned(struct job *job, int64_t covered, uint64_t revision)
 }
 
 /* That node has started the times that came while it still claimed. Free only later ones. */
-static int claim_shorten(struct cell_call *call, const struct job *job, const char *key, struct firing *firing)
+static int claim_shorten(struct cell_call *call, const struct job *job, const char *key,
+			 struct firing *firing)
 {
 	const int64_t covered = cell_time_now() - skew_age_us(job);
 	char value[128];
 
-	(void)snprintf(value, sizeof value, "%" PRId64 " 0 %s", covered, job->queue->all->node);
+	(void)snprintf(value, sizeof value, "%" PRId64 " 0 %s", covered,
+		       job->queue->all->node);
 	*firing = (struct firing){ .next = policy_next(&job->policy, covered, zone_offset) };
 	return key_swap(call, key, job->skew_revision, value);
 }
@@ -173,5 +175,44 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 	if (is_abandoned(job, covered, reply.pairs->modified))
 		return claim_shorten(call, job, key, firing);
 	skew_note(job, node, covered);
+	return 0;
+}
+
+/* ---- holds ---- */
+
+#define HOLD_KEY_SIZE (sizeof "jobs//hold" + JOB_NAME_SIZE)
+
+static const char *hold_key(const struct job *job, char out[static HOLD_KEY_SIZE])
+{
+	(void)snprintf(out, HOLD_KEY_SIZE, "jobs/%s/hold", job->first_name);
+	return out;
+}
+
+int mesh_hold_write(struct cell_call *call, const struct job *job, bool is_held)
+{
+	char key[HOLD_KEY_SIZE];
+	const struct kv_operation change = { .action = is_held ? KV_ACTION_PUT
+							       : KV_ACTION_DELETE,
+					     .n_key = strlen(hold_key(job, key)),
+					     .key = (const uint8_t *)key };
+	const struct kv_transaction transaction = { .n_then = 1, .then = &change };
+
+	if (kv_key_value_commit(cell_within_ms(call, ASK_MS), &transaction,
+				&(struct kv_outcome){ 0 }) < 0)
+		return cell_wrap(
+			cell_error_slot(call), CELL_UNAVAILABLE,
+			"it is done here, but not for servers that get the job later");
+	return 0;
+}
+
+int mesh_hold_read(struct cell_call *call, const struct job *job, bool *ret_is_held)
+{
+	struct kv_range_reply reply;
+	char key[HOLD_KEY_SIZE];
+
+	if (key_read(call, hold_key(job, key), &reply) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "asking whether it is held");
+	*ret_is_held = reply.n_pairs > 0;
 	return 0;
 }

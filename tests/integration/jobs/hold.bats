@@ -100,3 +100,21 @@ ticks() { counted tick '.waiting + .running + .done'; }
 	mesh_on 1 cell jobs release shop/mail
 	reaches mail 1 'done'
 }
+
+@test "so does one that gets the job while the only server with the hold is down" {
+	servers_start 3
+	servers_at 1
+	shop_run local
+	until_so 60 cell jobs hold shop/mail
+	mesh_kill 1
+	servers_at 2
+	shop_run local
+	start mail 1 plain
+	until_so 60 health_says 'shop/mail waits because the queue is held'
+	[ "$(field mail 1 .attempts)" = 0 ]
+	key=$(<"$CELL_TOP/tests/formats/jobs-hold-key-1")
+	cell consensus get "$key"
+	run -4 cell jobs release shop/mail
+	reaches mail 1 'done'
+	run -3 cell consensus get "$key"
+}
