@@ -41,6 +41,12 @@ static const struct card wrong_currency = {
 	.message = "The test ledger knows no such currency."
 };
 
+static const struct card owner_is_away = {
+	.status = INTENT_FAILED,
+	.code = "authentication_required",
+	.message = "The test card needs its owner's confirmation."
+};
+
 static struct intent intent_after(const struct payment_record *record,
 				  const struct card *card)
 {
@@ -61,6 +67,8 @@ static struct intent intent_of(const struct payment_record *record)
 
 	while (card->method && strcmp(card->method, record->method) != 0)
 		card++;
+	if (record->off_session && card->status == INTENT_NEEDS_ACTION)
+		card = &owner_is_away;
 	if (record->state == PAYMENT_STATE_UNKNOWN && !strstr(currencies, record->currency))
 		card = &wrong_currency;
 	if (state_is_open(record->state))

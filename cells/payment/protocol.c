@@ -33,6 +33,13 @@ const char *protocol_copy(const json_t *object, const char *key, struct cell_are
 	return cell_arena_strdup(arena, text) ?: "";
 }
 
+const char *protocol_error_code(const json_t *error, struct cell_arena *arena)
+{
+	const char *code = protocol_copy(error, "decline_code", arena);
+
+	return *code ? code : protocol_copy(error, "code", arena);
+}
+
 /* Stripe refuses a known key with another form. So each value here is a part of the key. */
 const char *protocol_intent_form(const struct payment_record *record,
 				 struct cell_arena *arena)
@@ -66,7 +73,7 @@ int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 	struct intent intent = {
 		.id = protocol_copy(object, "id", arena),
 		.client_secret = protocol_copy(object, "client_secret", arena),
-		.code = protocol_copy(failure, "decline_code", arena),
+		.code = protocol_error_code(failure, arena),
 		.message = protocol_copy(failure, "message", arena),
 		.received = protocol_number(object, "amount_received"),
 		.is_live = json_is_true(json_object_get(object, "livemode")),
@@ -75,8 +82,6 @@ int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 	if (!cell_payment_is_id(intent.id, "pi_"))
 		return cell_fail(err, CELL_UNAVAILABLE,
 				 "Stripe's answer is no PaymentIntent");
-	if (!*intent.code)
-		intent.code = protocol_copy(failure, "code", arena);
 	for (; intent.status <= INTENT_CANCELLED; intent.status++)
 		if (strcmp(protocol_text(object, "status"), names[intent.status]) == 0) {
 			*ret_intent = intent;

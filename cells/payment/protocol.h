@@ -18,6 +18,8 @@ const char *protocol_text(const json_t *object, const char *key);
 int64_t protocol_number(const json_t *object, const char *key);
 /* The same, as a copy in ARENA. "" also if it is too long, or without memory. */
 const char *protocol_copy(const json_t *object, const char *key, struct cell_arena *arena);
+/* The bank's code of ERROR, or else Stripe's, as such a copy. */
+const char *protocol_error_code(const json_t *error, struct cell_arena *arena);
 
 /* The form that creates RECORD's intent, and does not confirm it. NULL without memory. */
 const char *protocol_intent_form(const struct payment_record *record,

@@ -73,8 +73,33 @@ int record_make(const struct payment_account *account, const struct payment_requ
 		.method = request->method,
 		.customer = request->customer,
 		.hold = request->hold,
+		.off_session = request->off_session,
 	};
 	return message_copy(arena, &payment_record_type, &record, ret_record, err);
+}
+
+/* Stripe's text may be about the merchant. A thief must not learn that a card is known as
+ * stolen. */
+static const char *customer_text(const struct payment_record *record)
+{
+	static const struct {
+		const char *code, *text;
+	} texts[] = {
+		{ "authentication_required", "The card needs its owner's confirmation." },
+		{ "payment_intent_authentication_failure",
+		  "The card's owner has not confirmed the payment." },
+		{ "expired_card", "The card has expired." },
+		{ "incorrect_cvc", "The card's security code is wrong." },
+		{ "incorrect_number", "The card's number is wrong." },
+		{ "insufficient_funds", "The card has too little money." },
+	};
+
+	if (record->in_ledger || !*record->decline_code)
+		return record->message;
+	for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+		if (strcmp(record->decline_code, texts[i].code) == 0)
+			return texts[i].text;
+	return "The payment was declined.";
 }
 
 struct payment_receipt record_receipt(const struct payment_record *record)
@@ -92,7 +117,7 @@ struct payment_receipt record_receipt(const struct payment_record *record)
 		.provider_id = record->provider_id,
 		.client_secret = record->client_secret,
 		.decline_code = record->decline_code,
-		.message = record->message,
+		.message = customer_text(record),
 	};
 }
 

@@ -30,17 +30,6 @@ static int reply_fill(struct cell_call *call, const struct payment_record *recor
 	return 0;
 }
 
-/* *RET_IS_LIVE says that the key of ACCOUNT moves real money: "sk_live_" or "rk_live_". */
-static int key_is_live(struct cell_call *call, const char *account, bool *ret_is_live)
-{
-	const char *key = "";
-	const int err = stripe_secret(call, account, &key);
-
-	if (!err)
-		*ret_is_live = strstr(key, "_live_") != NULL;
-	return err;
-}
-
 /* The ledger must not answer for a payment at Stripe, nor a test payment for a real one. */
 static int provider_check(struct cell_call *call, struct payments *all,
 			  const struct payment_account *account, const char *reference)
@@ -58,7 +47,7 @@ static int provider_check(struct cell_call *call, struct payments *all,
 				   "payment %s is at Stripe, but %s uses the test ledger now",
 				   id, account->name);
 	if (record.is_test)
-		err = key_is_live(call, account->name, &is_live);
+		err = stripe_key_is_live(call, account->name, &is_live);
 	if (err || !is_live)
 		return err;
 	return cell_refuse(
@@ -211,6 +200,7 @@ static int find(struct cell_call *call, void *all, const struct payment_call *in
 	return reply_fill(call, &record, out);
 }
 
+/* A handler may pass these texts on to a customer, so they have none of Stripe's. */
 static int progress_check(struct cell_call *call, const struct payment_call *in,
 			  const struct payment_record *record, enum payment_progress progress)
 {
@@ -219,11 +209,12 @@ static int progress_check(struct cell_call *call, const struct payment_call *in,
 	if (in->when == PAYMENT_WHEN_NEVER && progress == PAYMENT_PROGRESS_WAITING)
 		return 0;
 	if (progress == PAYMENT_PROGRESS_WAITING)
-		return cell_refuse(call, CELL_UNAVAILABLE,
-				   "it is stored, but its outcome is not known yet: %s",
-				   record->error);
-	return cell_refuse(call, CELL_FAILED_PRECONDITION, "payment %s: %s", record->id,
-			   *record->alert ? record->alert : "Stripe has refused that");
+		return cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"payment %s: it is stored, but its outcome is not known yet",
+			record->id);
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "payment %s: Stripe has refused that", record->id);
 }
 
 static int capture_order(struct cell_call *call, struct payment_record *record,
@@ -349,7 +340,7 @@ static int verify(struct cell_call *call, void *self, const struct payment_webho
 		return err;
 	/* The webhook secret may still be that of the test mode. */
 	if (event.is_test)
-		err = key_is_live(call, in->account, &is_live);
+		err = stripe_key_is_live(call, in->account, &is_live);
 	if (err || is_live)
 		return err;
 	event.account = in->account;

@@ -170,6 +170,15 @@ static const char *error_copy(struct cell_call *call)
 	return cell_arena_strndup(cell_arena(call), text, len) ?: "no memory";
 }
 
+static int refusal_take(struct stripe *stripe, struct payment_record *record)
+{
+	const int err = stripe_check_decline(stripe);
+
+	if (!err)
+		record_decline(record, stripe->code, stripe->message);
+	return err;
+}
+
 /*
  * A restore may have lost the record of a payment that was made. Stripe knows its key for a
  * day, and its search finds it after an hour at most. Together they leave no gap.
@@ -185,10 +194,8 @@ static int intent_open(struct stripe *stripe, struct work *work)
 		return err;
 	if (!*record->provider_id)
 		err = stripe_create(stripe, record, &record->provider_id);
-	if (err == STRIPE_REFUSED) {
-		record_decline(record, stripe->code, stripe->message);
-		return 0;
-	}
+	if (err == STRIPE_REFUSED)
+		return refusal_take(stripe, record);
 	return err ?: save(stripe->call, work);
 }
 
@@ -204,10 +211,8 @@ static int verb_send(struct stripe *stripe, struct payment_record *record, enum 
 	err = stripe_get(stripe, record, intent);
 	if (err || intent->status != before)
 		return err;
-	if (verb == VERB_CONFIRM) {
-		record_decline(record, stripe->code, stripe->message);
-		return 0;
-	}
+	if (verb == VERB_CONFIRM)
+		return refusal_take(stripe, record);
 	err = cell_refuse(stripe->call, STRIPE_REFUSED, "Stripe refuses to %s it: %s",
 			  verb == VERB_CANCEL ? "cancel" : "capture", stripe->message);
 	if (verb == VERB_CANCEL)

@@ -42,16 +42,40 @@ int stripe_secret(struct cell_call *call, const char *name, const char **ret_tex
 	return 0;
 }
 
+int stripe_key_is_live(struct cell_call *call, const char *account, bool *ret_is_live)
+{
+	const char *key = "";
+	const int err = stripe_secret(call, account, &key);
+
+	if (!err)
+		*ret_is_live = strstr(key, "_live_") != NULL;
+	return err;
+}
+
 /* Stripe gives these codes the type of a wrong request, but they are about the account. */
-static bool is_error_of_account(const char *code)
+static bool is_error_of_account(const json_t *error)
 {
 	static const char *const codes[] = {
-		"account_invalid",     "api_key_expired",          "balance_insufficient",
-		"lock_timeout",        "platform_api_key_expired", "rate_limit",
-		"secret_key_required", "testmode_charges_only",
+		"account_invalid",          "api_key_expired",
+		"balance_insufficient",     "lock_timeout",
+		"platform_api_key_expired", "rate_limit",
+		"secret_key_required",      "testmode_charges_only",
+		"capability_not_active",    "payment_method_unactivated",
 	};
 
-	return strings_have(codes, sizeof codes / sizeof *codes, code);
+	return strings_have(codes, sizeof codes / sizeof *codes,
+			    protocol_text(error, "code")) ||
+	       starts_with(protocol_text(error, "param"), "payment_method_types");
+}
+
+static bool is_error_of_charge(const json_t *error)
+{
+	static const char *const params[] = { "amount", "currency", "customer",
+					      "payment_method" };
+
+	return strcmp(protocol_text(error, "type"), "card_error") == 0 ||
+	       strings_have(params, sizeof params / sizeof *params,
+			    protocol_text(error, "param"));
 }
 
 static int failure_read(struct stripe *stripe, unsigned status, const json_t *body)
@@ -62,14 +86,20 @@ static int failure_read(struct stripe *stripe, unsigned status, const json_t *bo
 	int code = CELL_UNAVAILABLE;
 
 	/* Its text shows a part of the key. */
-	if (status == 401 || status == 403)
+	if (status == 401)
 		return cell_refuse(call, code,
-				   "Stripe refuses the key with %u; run: cell secret set %s",
-				   status, stripe->account->name);
-	stripe->code = protocol_copy(error, "code", cell_arena(call));
+				   "Stripe refuses the key with 401; run: cell secret set %s",
+				   stripe->account->name);
+	if (status == 403)
+		return cell_refuse(
+			call, code,
+			"Stripe refuses the key with 403; give it the permissions of cell-payment(1), or run: cell secret set %s",
+			stripe->account->name);
+	stripe->blames_charge = is_error_of_charge(error);
+	stripe->code = protocol_error_code(error, cell_arena(call));
 	stripe->message = protocol_copy(error, "message", cell_arena(call));
 	if ((status == 400 || status == 402 || status == 404) &&
-	    !is_error_of_account(stripe->code) &&
+	    !is_error_of_account(error) &&
 	    (strcmp(type, "card_error") == 0 || strcmp(type, "invalid_request_error") == 0))
 		code = STRIPE_REFUSED;
 	return cell_refuse(call, code, "Stripe answers %u: %s", status,
@@ -112,7 +142,7 @@ static int request_send(struct stripe *stripe, struct request request, json_t **
 				  &(struct egress_hidden_request){ .request = &http },
 				  &hidden);
 	if (err)
-		return fetch_fail(call, err, &http, "run `cell payment allow` on each node");
+		return fetch_fail(call, err, &http, "run there: cell payment allow");
 	*body = protocol_parse(
 		(struct cell_bytes){ .at = hidden.reply->body, .len = hidden.reply->n_body });
 	if (hidden.reply->status != 200)
@@ -129,6 +159,29 @@ static int list_get(struct stripe *stripe, const char *path, json_t **list)
 		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 				   "Stripe's answer is no list");
 	return err;
+}
+
+/* A disabled account may be refused without a code. Its test mode works all the same. */
+int stripe_check_decline(struct stripe *stripe)
+{
+	const char *name = stripe->account->name;
+	json_auto_t *account = NULL;
+	bool is_live = false;
+	int err;
+
+	if (stripe->blames_charge)
+		return 0;
+	err = stripe_key_is_live(stripe->call, name, &is_live);
+	if (err || !is_live)
+		return err;
+	if (request_send(stripe, (struct request){ .path = "/v1/account" }, &account) < 0)
+		return cell_wrap(cell_error_slot(stripe->call), CELL_UNAVAILABLE,
+				 "a charge was refused, and the account cannot be read");
+	if (json_is_false(json_object_get(account, "charges_enabled")))
+		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+				   "Stripe has disabled the charges of %s; see its dashboard",
+				   name);
+	return 0;
 }
 
 /* ---- intents ---- */
@@ -240,6 +293,8 @@ int stripe_send(struct stripe *stripe, const struct payment_record *record, enum
 	if (verb == VERB_CAPTURE)
 		(void)snprintf(form, sizeof form, "amount_to_capture=%" PRId64,
 			       record->to_capture);
+	if (verb == VERB_CONFIRM && record->off_session)
+		(void)snprintf(form, sizeof form, "off_session=true");
 	return intent_request(stripe,
 			      (struct request){ .path = path, .form = form, .key = key },
 			      ret_intent);

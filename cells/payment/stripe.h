@@ -16,13 +16,19 @@ struct stripe {
 	struct cell_call *call;
 	const struct payment_account *account;
 	const char *code, *message; /* of the last refusal */
+	bool blames_charge;         /* it names the card, or another value of the program */
 	bool only_reads;            /* other requests fail with STRIPE_NOT_SENT */
 };
 
 /* The value of the secret NAME, without white space around it. */
 int stripe_secret(struct cell_call *call, const char *name, const char **ret_text);
+/* *RET_IS_LIVE says that the key of ACCOUNT moves real money: "sk_live_" or "rk_live_". */
+int stripe_key_is_live(struct cell_call *call, const char *account, bool *ret_is_live);
 /* Try the key, and the search if the account uses it. */
 int stripe_probe(struct stripe *stripe);
+
+/* 0 if the last refusal has declined this one charge. It may be about the whole account. */
+int stripe_check_decline(struct stripe *stripe);
 
 /* *RET_ID is the intent that has the idempotency KEY, or "". */
 int stripe_search(struct stripe *stripe, const char *key, const char **ret_id);

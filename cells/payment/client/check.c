@@ -55,6 +55,9 @@ int cell_payment_check(const struct payment_request *request, int64_t *ret_wait_
 	    !cell_payment_is_id(request->customer, "cus_"))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "customer: give an id that begins with \"cus_\"");
+	if (request->off_session && (!request->customer || !*request->customer))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "off_session: give the customer for whom the card is saved");
 	if (request->wait && *request->wait &&
 	    (cell_duration_parse(request->wait, &wait_ns) < 0 || wait_ns < SECOND_NS ||
 	     wait_ns > WAIT_MAX_NS))

@@ -7,6 +7,9 @@ With the file `slow`, a refund takes a second. Idempotency keys are ignored.
 One request renames the file `hold` to `held`, and waits until that is gone.
 Requests with the key in the file `hung` wait until that file is gone.
 With the file `code`, each POST is refused with that code. So is a refund of 52.
+With the file `error`, each POST gets that JSON as its error. `blocked` disables the account.
+With the file `pending`, a new refund is pending. With `no-events`, a change makes no event.
+POST /set/refunds and /set/disputes add or change an object, as a bank or the dashboard does.
 The file `mode` has a word of due.bash. `offered` and `refunded` list the amounts of refunds.
 """
 
@@ -20,8 +23,10 @@ from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
 intents: dict[str, dict[str, Any]] = {}
-refunds: list[dict[str, Any]] = []
+lists = {"payment_intents": intents, "refunds": {}, "disputes": {}, "events": {}}
 numbers = itertools.count()
+intent_numbers = itertools.count()
+PAGE = 3
 
 
 def text_of(name: str) -> str:
@@ -36,35 +41,66 @@ def note(name: str, line: str) -> None:
         print(line, file=file)
 
 
+def event_add(kind: str, item: dict[str, Any]) -> None:
+    if not Path("no-events").exists():
+        event = {"id": f"evt_a{next(numbers)}", "type": kind, "created": int(time.time())}
+        lists["events"][event["id"]] = event | {"data": {"object": dict(item)}}
+
+
+def page(name: str, query: dict[str, str]) -> dict[str, Any]:
+    items = list(lists[name].values())[::-1]
+    if "payment_intent" in query:
+        items = [it for it in items if it["payment_intent"] == query["payment_intent"]]
+    if "created[gte]" in query:
+        items = [it for it in items if it["created"] >= int(query["created[gte]"])]
+    if "starting_after" in query:
+        items = items[[it["id"] for it in items].index(query["starting_after"]) + 1 :]
+    return {"data": items[:PAGE], "has_more": len(items) > PAGE}
+
+
 def get(path: list[str], query: dict[str, str]) -> dict[str, Any]:
+    if path == ["account"]:
+        return {"charges_enabled": not Path("blocked").exists()}
+    if not path[1:]:
+        return page(path[0], query)
     if path[0] == "events":
         return {"pending_webhooks": int(path[1] == "evt_pending")}
-    if path[0] == "refunds":
-        return {"data": [it for it in refunds if it["intent"] == query["payment_intent"]]}
-    return intents[path[1]] if path[1:] else {"data": []}
+    return intents[path[1]]
+
+
+def item_set(name: str, form: dict[str, Any]) -> dict[str, Any]:
+    item = lists[name].setdefault(form["id"], {})
+    item.update(form)
+    item["amount"] = int(item["amount"])
+    event_add("refund.updated" if name == "refunds" else "charge.dispute.updated", item)
+    return item
 
 
 def post(path: list[str], form: dict[str, str]) -> dict[str, Any]:
+    marks = {key[9:-1]: value for key, value in form.items() if key.startswith("metadata[")}
     if path[0] == "refunds":
         if Path("slow").exists():
             time.sleep(1)
-        marks = {"cell_key": form["metadata[cell_key]"]}
-        refund = {"status": "succeeded", "amount": int(form["amount"]), "metadata": marks}
-        refunds.append(refund | {"intent": form["payment_intent"]})
+        status = "pending" if Path("pending").exists() else "succeeded"
+        refund = {"id": f"re_a{len(lists['refunds'])}", "status": status, "metadata": marks}
+        refund = item_set("refunds", form | refund)
         note("refunded", form["amount"])
         return refund
     if not path[1:]:
-        name = f"pi_a{next(numbers)}"
-        intents[name] = {"id": name, "status": "requires_confirmation"}
-        intents[name]["capture_method"] = form.get("capture_method")
+        name = f"pi_a{next(intent_numbers)}"
+        intents[name] = form | {"id": name, "status": "requires_confirmation", "metadata": marks}
+        intents[name] |= {"amount": int(form["amount"]), "created": int(time.time())}
         return intents[name]
+    intent = intents[path[1]]
     after = {"confirm": "succeeded", "capture": "succeeded", "cancel": "canceled"}
-    if intents[path[1]]["capture_method"] == "manual":
+    if intent["capture_method"] == "manual":
         after["confirm"] = "requires_capture"
-    intents[path[1]]["status"] = after[path[2]]
+    if intent["payment_method"] == "pm_card_authenticationRequired" and "off_session" not in form:
+        after["confirm"] = "requires_action"
+    intent["status"] = after[path[2]]
     if Path("then-down").exists():
         Path("then-down").rename("down")
-    return intents[path[1]]
+    return intent
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -86,6 +122,12 @@ class Handler(BaseHTTPRequestHandler):
         path = url.path.split("/")[2:]
         form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()))
         code = ""
+        if url.path.startswith("/set/"):
+            self.reply(200, item_set(path[0], form))
+            return
+        if self.command == "POST" and text_of("error"):
+            self.reply(400, {"error": json.loads(text_of("error"))})
+            return
         if self.command == "POST":
             note("posts", path[-1])
             code = text_of("code")
@@ -100,7 +142,7 @@ class Handler(BaseHTTPRequestHandler):
         if code:
             self.reply(400, {"error": {"type": "invalid_request_error", "code": code}})
             return
-        if Path("hold").exists():
+        if Path("hold").exists() and path != ["events"]:
             Path("hold").rename("held")
             while Path("held").exists():
                 time.sleep(0.05)
@@ -110,7 +152,7 @@ class Handler(BaseHTTPRequestHandler):
         if body is None or self.is_down():
             self.send_error(503)
             return
-        self.reply(200, body)
+        self.reply(200, body | {"livemode": "_live_" in self.headers.get("Authorization", "")})
 
     do_POST = do_GET
 

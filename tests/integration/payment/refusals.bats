@@ -1,0 +1,45 @@
+#!/usr/bin/env bats
+# What a refusal of Stripe means, and who reads its text. See cell-payment(8).
+
+load stub
+
+setup() { stub_start sk_live_123; }
+teardown() { stub_stop; }
+
+@test "a blocked account declines no card, also if the refusal has no code" {
+	touch blocked
+	echo '{"type": "invalid_request_error", "message": "Words of Stripe."}' >error
+	[ "$(charges a | jq -r .receipt.state)" = STATE_UNKNOWN ]
+	until_so 60 health_says 'Stripe has disabled the charges of stripe-key'
+	rm blocked
+	[ "$(charges b | jq -r .receipt.state)" = STATE_DECLINED ]
+	rm error
+	until_so 60 prints succeeded payment_of a
+}
+
+@test "only the owner reads Stripe's text" {
+	charges paid
+	echo '{"type": "card_error", "code": "card_declined", "decline_code": "insufficient_funds",
+		"message": "Words of Stripe."}' >error
+	[ "$(charges poor | jq -r .receipt.message)" = 'The card has too little money.' ]
+	echo '{"type": "invalid_request_error", "code": "resource_missing", "param": "customer",
+		"message": "Words of Stripe."}' >error
+	[ "$(charges wrong | jq -r .receipt.message)" = 'The payment was declined.' ]
+	[ "$(payment_of wrong .message)" = 'Words of Stripe.' ]
+	run ! asks Refund paid
+	[[ $output == *'Stripe has refused that'* && $output != *Words* ]]
+	until_so 60 health_says 'Words of Stripe.'
+	echo '{"type": "api_error", "message": "Words of Stripe."}' >error
+	run -4 asks Refund paid 'amount: 1, key: "again"'
+	[[ $output != *Words* ]]
+}
+
+@test "a renewal tells Stripe that the customer is away" {
+	local card='method: "pm_card_authenticationRequired"'
+	[ "$(charges first "$card, customer: \"cus_a\"" | jq -r .receipt.state)" = STATE_DECLINED ]
+	[ "$(charges next "$card, customer: \"cus_a\", off_session: true" | jq -r .receipt.state)" = STATE_SUCCEEDED ]
+	run -2 charges unsaved 'off_session: true'
+	cell payment ledger other-key
+	account=other-key charges next "$card, customer: \"cus_a\", off_session: true, wait: \"1h\"" |
+		jq -e '.receipt.declineCode == "authentication_required"'
+}
