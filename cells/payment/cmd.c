@@ -16,7 +16,8 @@ struct options {
 #define ACCOUNT    "ACCOUNT", .help = "the `key` of payment::stripe"
 #define KEYS                                                                                      \
 	"id account program reference state amount currency captured refunded is_test in_ledger " \
-	"provider_id created_us decline_code message refunds error alert is_unclaimed"
+	"provider_id created_us decline_code message refunds error alert is_unclaimed "           \
+	"refund_pending refund_failed dispute charged_back"
 
 static const struct opts_argument id_argument[] = {
 	{ "ID", .help = "of a payment, as `cell payment list` shows it" },
@@ -132,6 +133,12 @@ static void note_put(struct out_table *out, const json_t *row)
 {
 	const char *note = show_text(row, "decline_code");
 
+	if (show_number(row, "refund_pending"))
+		note = "a refund is pending";
+	if (show_number(row, "charged_back"))
+		note = "its dispute is lost";
+	if (strcmp(show_text(row, "dispute"), "open") == 0)
+		note = "it is disputed";
 	if (json_is_true(json_object_get(row, "is_unclaimed")))
 		note = "its caller has not heard of it";
 	if (*show_text(row, "alert"))

@@ -211,9 +211,10 @@ static int on_expand(struct cell_macro_work *work, const struct macro_attribute 
 
 #define INTO(member) CELL_KIT_INTO(struct arguments, member)
 
-static const char *const events[] = { "succeeded",     "declined",  "needs_action",
-				      "authorized",    "cancelled", "refunded",
-				      "refund_failed", "disputed",  NULL };
+static const char *const events[] = {
+	"succeeded", "declined",      "needs_action", "authorized",     "cancelled",
+	"refunded",  "refund_failed", "disputed",     "dispute_closed", NULL
+};
 
 static const struct cell_kit_argument stripe_arguments[] = {
 	{ "key", CELL_KIT_TEXT, INTO(key), .is_required = true,

@@ -1,5 +1,6 @@
 #include "protocol.h"
 
+#include <cell/internal/text.h>
 #include <cell/internal/url.h>
 #include <inttypes.h>
 
@@ -99,10 +100,12 @@ const char *protocol_refund_key(char key[static HASH_LEN + 1],
 			  (const char *const[]){ record->provider_id, refund->key, NULL });
 }
 
-int64_t protocol_read_refund(const json_t *object, struct payment_record *record)
+void protocol_read_refund(const json_t *object, struct payment_record *record,
+			  struct refund_sums *sums)
 {
 	const char *mark = protocol_text(json_object_get(object, "metadata"), STRIPE_MARK);
 	const char *status = protocol_text(object, "status");
+	const int64_t amount = protocol_number(object, "amount");
 	const bool has_failed =
 		strcmp(status, "failed") == 0 || strcmp(status, "canceled") == 0;
 
@@ -113,10 +116,31 @@ int64_t protocol_read_refund(const json_t *object, struct payment_record *record
 		if (strcmp(mark, protocol_refund_key(key, record, &record->refunds[i])) != 0)
 			continue;
 		refund = record_refund(record, record->refunds[i].key);
-		if (has_failed && refund->progress != PAYMENT_PROGRESS_FAILED)
-			record->alert = "a refund has failed at the bank";
 		refund->progress =
 			has_failed ? PAYMENT_PROGRESS_FAILED : PAYMENT_PROGRESS_DONE;
 	}
-	return has_failed ? 0 : protocol_number(object, "amount");
+	if (has_failed) {
+		sums->failed += amount;
+		return;
+	}
+	sums->made += amount;
+	if (strcmp(status, "succeeded") != 0)
+		sums->pending += amount;
+}
+
+/* A status that this version does not know counts as open, so the owner looks at it. */
+void protocol_read_dispute(const json_t *object, struct dispute_sums *sums)
+{
+	static const char *const harmless[] = { "won", "warning_closed", "prevented" };
+	const char *status = protocol_text(object, "status");
+	enum payment_dispute outcome = PAYMENT_DISPUTE_OPEN;
+
+	if (strings_have(harmless, sizeof harmless / sizeof *harmless, status))
+		outcome = PAYMENT_DISPUTE_WON;
+	if (strcmp(status, "lost") == 0) {
+		outcome = PAYMENT_DISPUTE_LOST;
+		sums->lost += protocol_number(object, "amount");
+	}
+	if (outcome > sums->outcome)
+		sums->outcome = outcome;
 }

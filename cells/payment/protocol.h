@@ -32,6 +32,7 @@ int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 const char *protocol_refund_key(char key[static HASH_LEN + 1],
 				const struct payment_record *record,
 				const struct payment_refund_order *refund);
-/* Update the refund of RECORD that OBJECT is, if any. Returns the amount that it gives back.
- */
-int64_t protocol_read_refund(const json_t *object, struct payment_record *record);
+/* Add OBJECT to SUMS, and update the refund of RECORD that it is, if any. */
+void protocol_read_refund(const json_t *object, struct payment_record *record,
+			  struct refund_sums *sums);
+void protocol_read_dispute(const json_t *object, struct dispute_sums *sums);

@@ -12,6 +12,8 @@
 /* Other nodes leave a payment to its caller for so long. */
 #define CALLER_US   (15 * CELL_TIME_SECOND)
 #define REFUNDS_MAX 100
+/* A refund may be pending for days. Its event causes an earlier look. */
+#define PENDING_PAUSE_US (3600 * CELL_TIME_SECOND)
 
 /* Only the owner gives a payment up. */
 const struct due_rules payment_rules = {
@@ -118,6 +120,10 @@ struct payment_receipt record_receipt(const struct payment_record *record)
 		.client_secret = record->client_secret,
 		.decline_code = record->decline_code,
 		.message = customer_text(record),
+		.refund_pending = record->refund_pending,
+		.refund_failed = record->refund_failed,
+		.dispute = record->dispute,
+		.charged_back = record->charged_back,
 	};
 }
 
@@ -179,9 +185,16 @@ int record_order_capture(struct payment_record *record, int64_t amount,
 	return 0;
 }
 
+int64_t record_kept(const struct payment_record *record)
+{
+	const int64_t kept = record->captured - record->refunded - record->charged_back;
+
+	return kept > 0 ? kept : 0;
+}
+
 static int64_t refundable(const struct payment_record *record)
 {
-	int64_t left = record->captured - record->refunded;
+	int64_t left = record_kept(record);
 
 	for (size_t i = 0; i < record->n_refunds; i++)
 		if (record->refunds[i].progress == PAYMENT_PROGRESS_WAITING)
@@ -263,22 +276,42 @@ int record_withdraw(struct payment_record *record, struct cell_arena *arena,
 	return record_order_refund(record, 0, "", arena, err);
 }
 
-void record_set_refunded(struct payment_record *record, int64_t sum)
+static void refunded_set(struct payment_record *record, int64_t sum)
 {
 	record->refunded = sum < record->captured ? sum : record->captured;
 	if (record->captured)
-		record->state = sum < record->captured ? PAYMENT_STATE_SUCCEEDED
-						       : PAYMENT_STATE_REFUNDED;
+		record->state = record_kept(record) ? PAYMENT_STATE_SUCCEEDED
+						    : PAYMENT_STATE_REFUNDED;
 }
 
 void record_refunded(struct payment_record *record, struct payment_refund_order *refund,
 		     int64_t amount)
 {
 	refund->progress = PAYMENT_PROGRESS_DONE;
-	record_set_refunded(record, record->refunded + amount);
+	refunded_set(record, record->refunded + amount);
 }
 
 /* ---- following the provider ---- */
+
+void record_observe_refunds(struct payment_record *record, struct refund_sums sums)
+{
+	refunded_set(record, sums.made);
+	if (sums.failed > record->refund_failed && record_kept(record))
+		record->alert = "a refund has failed at the bank";
+	record->refund_pending = sums.pending;
+	record->refund_failed = sums.failed;
+}
+
+void record_observe_disputes(struct payment_record *record, struct dispute_sums sums)
+{
+	if (sums.lost > record->charged_back)
+		record->alert = "its dispute is lost, and the money is gone";
+	if (sums.outcome == PAYMENT_DISPUTE_OPEN && record->dispute != PAYMENT_DISPUTE_OPEN)
+		record->alert = "it is disputed, and Stripe may need your answer";
+	record->dispute = sums.outcome;
+	record->charged_back = sums.lost;
+	refunded_set(record, record->refunded);
+}
 
 void record_decline(struct payment_record *record, const char *code, const char *message)
 {
@@ -353,7 +386,7 @@ void record_observe(struct payment_record *record, const struct intent *intent)
 			record->alert = "Stripe has a capture of another amount";
 			record->to_capture = 0;
 		}
-		record_set_refunded(record, record->refunded);
+		refunded_set(record, record->refunded);
 		break;
 	case INTENT_FAILED:
 	case INTENT_CANCELLED: unpaid_end(record); break;
@@ -381,6 +414,7 @@ int record_abandon(struct payment_record *record, struct cell_error *err)
 		unpaid_end(record);
 	}
 	record->to_capture = record->captured;
+	record->refund_pending = 0;
 	record->is_stale = false;
 	record->error = "";
 	return 0;
@@ -407,6 +441,8 @@ cell_time record_due(const struct payment_record *record, cell_time now)
 		return now + due_pause_us(&payment_rules, record->attempts);
 	if (record->state == PAYMENT_STATE_NEEDS_ACTION)
 		return record->created_us + record->wait_us;
+	if (record->refund_pending)
+		return now + PENDING_PAUSE_US;
 	return NEVER;
 }
 

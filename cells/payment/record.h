@@ -35,6 +35,17 @@ struct intent {
 	bool is_live;
 };
 
+/* The sums of a payment's refunds at the provider. `made` includes `pending`. */
+struct refund_sums {
+	int64_t made, pending, failed;
+};
+
+/* The same for its disputes. */
+struct dispute_sums {
+	enum payment_dispute outcome;
+	int64_t lost;
+};
+
 enum verb { VERB_NONE, VERB_CONFIRM, VERB_CAPTURE, VERB_CANCEL };
 
 /* "needs_action" */
@@ -86,7 +97,11 @@ struct payment_refund_order *record_next_refund(struct payment_record *record);
 /* REFUND has given AMOUNT back. */
 void record_refunded(struct payment_record *record, struct payment_refund_order *refund,
 		     int64_t amount);
-void record_set_refunded(struct payment_record *record, int64_t sum);
+/* What the merchant still has. */
+int64_t record_kept(const struct payment_record *record);
+/* Take the provider's sums. A new failure, or a new dispute, is an alert. */
+void record_observe_refunds(struct payment_record *record, struct refund_sums sums);
+void record_observe_disputes(struct payment_record *record, struct dispute_sums sums);
 
 /* The next request. If that cancels a payment which has failed, RECORD gets the reason. */
 enum verb record_decide(struct payment_record *record, const struct intent *intent,

@@ -315,7 +315,7 @@ static int event_match(struct cell_call *call, struct payments *all,
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;
 	event->reference = record.reference;
-	if (strcmp(event->type, state_name(record.state)) == 0)
+	if (strcmp(event->type, state_name(record.state)) == 0 && !record.charged_back)
 		return 0;
 	change.id = record.id;
 	return settle(all, call, &change, &record);

@@ -229,7 +229,7 @@ static int refunds_follow(struct stripe *stripe, struct payment_record *record)
 	int err = stripe_list_refunds(stripe, record);
 
 	while (!err && (refund = record_next_refund(record))) {
-		const int64_t amount = refund->amount ?: record->captured - record->refunded;
+		const int64_t amount = refund->amount ?: record_kept(record);
 
 		if (amount)
 			err = stripe_refund(stripe, record, refund, amount);
@@ -274,6 +274,8 @@ static int intent_follow(struct stripe *stripe, struct work *work)
 	if (!record->captured || (n_sent && !record_next_refund(record)))
 		return 0;
 	err = refunds_follow(stripe, record);
+	if (!err && record->is_stale)
+		err = stripe_list_disputes(stripe, record);
 	/* It does not count as paid while it may have been refunded. */
 	if (err && before == PAYMENT_STATE_UNKNOWN)
 		record->state = before;
@@ -307,8 +309,10 @@ static int provider_ask(struct cell_call *call, struct work *work)
 
 static bool needs_stripe(const struct payment_record *record)
 {
-	return !record->in_ledger &&
-	       (record_has_work(record) || state_is_open(record->state));
+	if (record->in_ledger)
+		return false;
+	return record_has_work(record) || state_is_open(record->state) ||
+	       record->refund_pending;
 }
 
 /* A caller must hear of an unknown outcome before its deadline, even if Stripe hangs. */

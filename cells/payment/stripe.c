@@ -161,6 +161,36 @@ static int list_get(struct stripe *stripe, const char *path, json_t **list)
 	return err;
 }
 
+int stripe_page(struct stripe *stripe, const char *path, const char *after,
+		json_t **ret_items, const char **ret_next)
+{
+	struct cell_call *call = stripe->call;
+	json_auto_t *list = NULL;
+	const char *next = "";
+	json_t *items;
+	int err;
+
+	path = cell_arena_printf(cell_arena(call), "%s%climit=100%s%s", path,
+				 strchr(path, '?') ? '&' : '?',
+				 *after ? "&starting_after=" : "", after);
+	if (!path)
+		return no_memory(cell_error_slot(call), "a request to Stripe");
+	err = list_get(stripe, path, &list);
+	if (err)
+		return err;
+	items = json_object_get(list, "data");
+	if (json_is_true(json_object_get(list, "has_more"))) {
+		next = protocol_copy(json_array_get(items, json_array_size(items) - 1), "id",
+				     cell_arena(call));
+		if (!cell_payment_is_id(next, "") || strcmp(next, after) == 0)
+			return cell_refuse(call, CELL_UNAVAILABLE,
+					   "Stripe's list has no end");
+	}
+	*ret_items = json_incref(items);
+	*ret_next = next;
+	return 0;
+}
+
 /* A disabled account may be refused without a code. Its test mode works all the same. */
 int stripe_check_decline(struct stripe *stripe)
 {
@@ -300,44 +330,66 @@ int stripe_send(struct stripe *stripe, const struct payment_record *record, enum
 			      ret_intent);
 }
 
-/* ---- refunds ---- */
+/* ---- refunds and disputes ---- */
 
-int stripe_list_refunds(struct stripe *stripe, struct payment_record *record)
+/* Add all that the list NAME has of RECORD's intent to the array ALL. */
+static int items_collect(struct stripe *stripe, const char *name,
+			 const struct payment_record *record, json_t *all)
 {
 	char path[LINE_BYTES];
-	const int len = snprintf(path, sizeof path, "/v1/refunds?limit=100&payment_intent=%s",
-				 record->provider_id);
-	int64_t sum = 0;
+	const char *after = "";
 
+	(void)snprintf(path, sizeof path, "/v1/%s?payment_intent=%s", name,
+		       record->provider_id);
 	for (int page = 0; page < PAGES_MAX; page++) {
-		json_auto_t *list = NULL;
-		const int err = list_get(stripe, path, &list);
-		const char *last = "";
-		const json_t *item;
-		size_t i;
+		json_auto_t *items = NULL;
+		const int err = stripe_page(stripe, path, after, &items, &after);
 
 		if (err)
 			return err;
-		json_array_foreach(json_object_get(list, "data"), i, item) {
-			sum += protocol_read_refund(item, record);
-			last = protocol_text(item, "id");
-		}
-		if (!json_is_true(json_object_get(list, "has_more"))) {
-			record_set_refunded(record, sum);
+		if (json_array_extend(all, items) < 0)
+			return no_memory(cell_error_slot(stripe->call), "a list of %s", name);
+		if (!*after)
 			return 0;
-		}
-		if (!cell_payment_is_id(last, ""))
-			break;
-		(void)snprintf(path + len, sizeof path - (size_t)len, "&starting_after=%s",
-			       last);
 	}
-	return cell_refuse(stripe->call, CELL_UNAVAILABLE,
-			   "Stripe's list of refunds has no end");
+	return cell_refuse(stripe->call, CELL_UNAVAILABLE, "Stripe's list of %s has no end",
+			   name);
+}
+
+int stripe_list_disputes(struct stripe *stripe, struct payment_record *record)
+{
+	json_auto_t *items = json_array();
+	const int err = items_collect(stripe, "disputes", record, items);
+	struct dispute_sums sums = { 0 };
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < json_array_size(items); i++)
+		protocol_read_dispute(json_array_get(items, i), &sums);
+	record_observe_disputes(record, sums);
+	return 0;
+}
+
+int stripe_list_refunds(struct stripe *stripe, struct payment_record *record)
+{
+	json_auto_t *items = json_array();
+	const int err = items_collect(stripe, "refunds", record, items);
+	struct refund_sums sums = { 0 };
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < json_array_size(items); i++)
+		protocol_read_refund(json_array_get(items, i), record, &sums);
+	record_observe_refunds(record, sums);
+	return 0;
 }
 
 int stripe_refund(struct stripe *stripe, struct payment_record *record,
 		  const struct payment_refund_order *refund, int64_t amount)
 {
+	struct refund_sums sums = { .made = record->refunded,
+				    .pending = record->refund_pending,
+				    .failed = record->refund_failed };
 	char key[HASH_LEN + 1], form[LINE_BYTES];
 	json_auto_t *body = NULL;
 	int err;
@@ -351,11 +403,11 @@ int stripe_refund(struct stripe *stripe, struct payment_record *record,
 			   &body);
 	if (err)
 		return err;
-	amount = protocol_read_refund(body, record);
+	protocol_read_refund(body, record, &sums);
 	if (refund->progress == PAYMENT_PROGRESS_WAITING)
 		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 				   "Stripe's answer is not the refund");
-	record_set_refunded(record, record->refunded + amount);
+	record_observe_refunds(record, sums);
 	return 0;
 }
 

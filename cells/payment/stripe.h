@@ -39,7 +39,16 @@ int stripe_get(struct stripe *stripe, const struct payment_record *record,
 int stripe_send(struct stripe *stripe, const struct payment_record *record, enum verb verb,
 		struct intent *ret_intent);
 
-/* These update RECORD's refunds, and their sum. */
+/*
+ * A page of the list at PATH, the newest first. PATH may have a query. The page begins AFTER
+ * this id, or at the top with "". *RET_NEXT is AFTER for the next page, or "" after the last.
+ * *RET_ITEMS is the caller's.
+ */
+int stripe_page(struct stripe *stripe, const char *path, const char *after,
+		json_t **ret_items, const char **ret_next);
+
+/* These update RECORD's disputes or refunds, and their sums. */
+int stripe_list_disputes(struct stripe *stripe, struct payment_record *record);
 int stripe_list_refunds(struct stripe *stripe, struct payment_record *record);
 int stripe_refund(struct stripe *stripe, struct payment_record *record,
 		  const struct payment_refund_order *refund, int64_t amount);

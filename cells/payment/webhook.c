@@ -22,6 +22,7 @@ static const struct kind {
 	{ "charge.refunded", "refunded", "payment_intent", "amount_refunded", false },
 	{ "refund.failed", "refund_failed", "payment_intent", "amount", true },
 	{ "charge.dispute.created", "disputed", "payment_intent", "amount", true },
+	{ "charge.dispute.closed", "dispute_closed", "payment_intent", "amount", false },
 	{ NULL, NULL, "id", "amount", false },
 };
 

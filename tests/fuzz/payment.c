@@ -13,6 +13,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 					 .n_refunds = 1,
 					 .refunds = &refund };
 	json_auto_t *object = protocol_parse(bytes);
+	struct dispute_sums disputes = { 0 };
+	struct refund_sums refunds = { 0 };
 	struct payment_event event;
 	struct cell_arena arena;
 	struct intent intent;
@@ -25,7 +27,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		cell_assert(*event.id && event.amount >= 0);
 	if (protocol_read_intent(object, &arena, &intent, NULL) == 0)
 		cell_assert(intent.status <= INTENT_CANCELLED);
-	cell_assert(protocol_read_refund(object, &record) >= 0);
+	protocol_read_refund(object, &record, &refunds);
+	cell_assert(refunds.made >= refunds.pending && refunds.failed >= 0);
+	protocol_read_dispute(object, &disputes);
+	cell_assert(disputes.outcome != PAYMENT_DISPUTE_NONE && disputes.lost >= 0);
 	cell_arena_deinit(&arena);
 	return 0;
 }

@@ -121,14 +121,27 @@ TEST(reports_a_hold_that_ends_before_its_capture)
 TEST(reports_a_refund_that_fails_at_the_bank)
 {
 	json_auto_t *object = NULL;
+	struct refund_sums sums = { 0 };
 	char key[HASH_LEN + 1];
 
+	ck_assert_int_eq(meets(INTENT_SUCCEEDED, 0), VERB_NONE);
 	ck_assert_int_eq(refunds(0, ""), 0);
 	object = json_pack("{s:s, s:i, s:{s:s}}", "status", "failed", "amount", 1000,
 			   "metadata", STRIPE_MARK,
 			   protocol_refund_key(key, &record, record.refunds));
-	ck_assert_int_eq(protocol_read_refund(object, &record), 0);
+	protocol_read_refund(object, &record, &sums);
+	record_observe_refunds(&record, sums);
+	ck_assert_int_eq(record.refunded, 0);
 	ck_assert(record_is_in_trouble(&record));
+}
+
+TEST(asks_again_while_a_refund_is_pending)
+{
+	ck_assert_int_eq(meets(INTENT_SUCCEEDED, 0), VERB_NONE);
+	record_observe_refunds(&record, (struct refund_sums){ .made = 300, .pending = 300 });
+	ck_assert_int_eq(record_due(&record, 0), 60 * MINUTE);
+	record_observe_refunds(&record, (struct refund_sums){ .made = 300 });
+	ck_assert_int_eq(record_due(&record, 0), NEVER);
 }
 
 TEST(the_ledger_declines_a_real_card)
