@@ -34,7 +34,7 @@ function define_all() {
 	define("deploy", "buckets", "text")
 	define("deploy", "erases", "one", "yes no")
 	define("verbs", "*", "one", "start look use machines deploy write later keep other")
-	define("backup", "drain mesh", "one", "yes no")
+	define("backup", "drain mesh notice", "one", "yes no")
 	define("backup", "order", "one", "first late last")
 	define("backup", "outside key-file", "text")
 	define("backup-files", "keep never key node node-key replicated immutable outside", "text")

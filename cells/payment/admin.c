@@ -88,12 +88,46 @@ static int grant(struct cell_call *call, void *all, const struct payment_account
 	return owner_check(call) ?: account_grant(all, call, in, out);
 }
 
+/* A reconciliation stands still during a hold, so nobody should wait for one. */
+static int follow_open(struct payments *all, struct cell_call *call)
+{
+	bool is_held = false;
+	int err = owner_check(call) ?: sweep_open_existing(all, call);
+
+	if (!err)
+		err = due_queue_is_held(&all->queue, call, "", &is_held);
+	if (!err && is_held)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "the queue is held; run: cell payment release");
+	return err;
+}
+
+static int reconcile(struct cell_call *call, void *all)
+{
+	const int err = follow_open(all, call);
+
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	return err ?: follow_reconcile(all, call, false);
+}
+
+static int list_positions(struct cell_call *call, void *all, struct payment_positions *out)
+{
+	const int err = follow_open(all, call);
+
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	return err ?: follow_list(all, call, out);
+}
+
 const struct payment_admin_handlers payments_admin = {
 	.list = list,
 	.change = change,
 	.list_accounts = list_accounts,
 	.set_account = set_account,
 	.grant = grant,
+	.reconcile = reconcile,
+	.list_positions = list_positions,
 };
 
 /* ---- cell app remove --data ---- */

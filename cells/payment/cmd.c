@@ -17,7 +17,7 @@ struct options {
 #define KEYS                                                                                      \
 	"id account program reference state amount currency captured refunded is_test in_ledger " \
 	"provider_id created_us decline_code message refunds error alert is_unclaimed "           \
-	"refund_pending refund_failed dispute charged_back"
+	"refund_pending refund_failed dispute charged_back has_no_order"
 
 static const struct opts_argument id_argument[] = {
 	{ "ID", .help = "of a payment, as `cell payment list` shows it" },
@@ -81,6 +81,10 @@ static const struct opts_command list_verb = {
 	.summary = "list payments, the newest first",
 	.options = list_options,
 };
+static const struct opts_command reconcile_verb = {
+	.name = "reconcile",
+	.summary = "compare all payments with Stripe, and correct them",
+};
 static const struct opts_command accounts_verb = {
 	.name = "accounts",
 	.summary = "list the accounts of the mesh",
@@ -122,9 +126,9 @@ static const struct opts_command table = {
 			&list_verb, &actions[PAYMENT_ACTION_CHECK],
 			&actions[PAYMENT_ACTION_REFUND], &actions[PAYMENT_ACTION_DISMISS],
 			&actions[PAYMENT_ACTION_ABANDON], &actions[PAYMENT_ACTION_APPROVE],
-			&actions[PAYMENT_ACTION_DECLINE], &accounts_verb, &stripe_verb,
-			&ledger_verb, &grant_verb, &allow_verb, &hold_verb, &release_verb,
-			NULL },
+			&actions[PAYMENT_ACTION_DECLINE], &reconcile_verb, &accounts_verb,
+			&stripe_verb, &ledger_verb, &grant_verb, &allow_verb, &hold_verb,
+			&release_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -141,6 +145,8 @@ static void note_put(struct out_table *out, const json_t *row)
 		note = "it is disputed";
 	if (json_is_true(json_object_get(row, "is_unclaimed")))
 		note = "its caller has not heard of it";
+	if (json_is_true(json_object_get(row, "has_no_order")))
+		note = "it has no order";
 	if (*show_text(row, "alert"))
 		note = show_text(row, "alert");
 	if (*show_text(row, "error"))
@@ -231,6 +237,8 @@ static int act(struct command *command, const struct options *options)
 			return change(command, action);
 	if (verb == &hold_verb || verb == &release_verb)
 		return hold_command_run(command, "payment", "", verb == &hold_verb);
+	if (verb == &reconcile_verb)
+		return cmd_reconcile(command);
 	if (verb == &accounts_verb)
 		return cmd_accounts(command);
 	if (verb == &stripe_verb)

@@ -11,3 +11,4 @@ int cmd_accounts(struct command *command);
 int cmd_set(struct command *command, struct payment_account account);
 int cmd_grant(struct command *command, const char *name, const char *cell);
 int cmd_allow(struct command *command);
+int cmd_reconcile(struct command *command);

@@ -41,7 +41,9 @@ int main(void)
 	list_init(&all.batches);
 	list_init(&all.busy);
 	list_init(&all.endpoints);
+	list_init(&all.followers);
 	exit_code = cell_exit(call, start(&all, call) ?: cell_loop_run(call));
 	batches_free(&all);
+	follow_free(&all);
 	return exit_code;
 }

@@ -1,5 +1,6 @@
 #include "protocol.h"
 
+#include <cell/internal/encode.h>
 #include <cell/internal/text.h>
 #include <cell/internal/url.h>
 #include <inttypes.h>
@@ -92,15 +93,26 @@ int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 			 intent.id);
 }
 
-const char *protocol_refund_key(char key[static HASH_LEN + 1],
-				const struct payment_record *record,
-				const struct payment_refund_order *refund)
+int protocol_read_lost(const json_t *object, const char *account, struct cell_arena *arena,
+		       struct payment_record *ret_record, struct cell_error *err)
 {
-	return texts_hash(key,
-			  (const char *const[]){ record->provider_id, refund->key, NULL });
+	const json_t *metadata = json_object_get(object, "metadata");
+	const struct payment_record record = {
+		.account = account,
+		.reference = protocol_copy(metadata, "reference", arena),
+		.state = PAYMENT_STATE_UNKNOWN,
+		.amount = protocol_number(object, "amount"),
+		.currency = protocol_copy(object, "currency", arena),
+		.provider_id = protocol_copy(object, "id", arena),
+		.idempotency_key = protocol_copy(metadata, STRIPE_MARK, arena),
+		.created_us = protocol_number(object, "created") * CELL_TIME_SECOND,
+		.has_no_order = true,
+	};
+
+	return message_copy(arena, &payment_record_type, &record, ret_record, err);
 }
 
-void protocol_read_refund(const json_t *object, struct payment_record *record,
+bool protocol_read_refund(const json_t *object, struct payment_record *record,
 			  struct refund_sums *sums)
 {
 	const char *mark = protocol_text(json_object_get(object, "metadata"), STRIPE_MARK);
@@ -109,23 +121,24 @@ void protocol_read_refund(const json_t *object, struct payment_record *record,
 	const bool has_failed =
 		strcmp(status, "failed") == 0 || strcmp(status, "canceled") == 0;
 
+	if (has_failed)
+		sums->failed += amount;
+	else
+		sums->made += amount;
+	if (!has_failed && strcmp(status, "succeeded") != 0)
+		sums->pending += amount;
 	for (size_t i = 0; i < record->n_refunds; i++) {
 		struct payment_refund_order *refund;
 		char key[HASH_LEN + 1];
 
-		if (strcmp(mark, protocol_refund_key(key, record, &record->refunds[i])) != 0)
+		if (strcmp(mark, record_refund_key(key, record, record->refunds[i].key)) != 0)
 			continue;
 		refund = record_refund(record, record->refunds[i].key);
 		refund->progress =
 			has_failed ? PAYMENT_PROGRESS_FAILED : PAYMENT_PROGRESS_DONE;
+		return true;
 	}
-	if (has_failed) {
-		sums->failed += amount;
-		return;
-	}
-	sums->made += amount;
-	if (strcmp(status, "succeeded") != 0)
-		sums->pending += amount;
+	return false;
 }
 
 /* A status that this version does not know counts as open, so the owner looks at it. */

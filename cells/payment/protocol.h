@@ -28,11 +28,11 @@ const char *protocol_intent_form(const struct payment_record *record,
 int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 			 struct intent *ret_intent, struct cell_error *err);
 
-/* The idempotency key of REFUND. */
-const char *protocol_refund_key(char key[static HASH_LEN + 1],
-				const struct payment_record *record,
-				const struct payment_refund_order *refund);
-/* Add OBJECT to SUMS, and update the refund of RECORD that it is, if any. */
-void protocol_read_refund(const json_t *object, struct payment_record *record,
+/* A payment of ACCOUNT for the intent OBJECT, without id and order. Returns 0 or -ENOMEM. */
+int protocol_read_lost(const json_t *object, const char *account, struct cell_arena *arena,
+		       struct payment_record *ret_record, struct cell_error *err);
+
+/* Add OBJECT to SUMS, and update the refund of RECORD that it is. False if none is. */
+bool protocol_read_refund(const json_t *object, struct payment_record *record,
 			  struct refund_sums *sums);
 void protocol_read_dispute(const json_t *object, struct dispute_sums *sums);

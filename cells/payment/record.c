@@ -2,6 +2,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -41,6 +42,18 @@ const char *record_id(char id[static HASH_LEN + 1], bool in_ledger, const char *
 	const char *provider = in_ledger ? "ledger" : "stripe";
 
 	return texts_hash(id, (const char *const[]){ provider, account, reference, NULL });
+}
+
+const char *record_spare_id(char id[static HASH_LEN + 1], const struct payment_record *record)
+{
+	return texts_hash(id, (const char *const[]){ "intent", record->account,
+						     record->provider_id, NULL });
+}
+
+const char *record_refund_key(char key[static HASH_LEN + 1],
+			      const struct payment_record *record, const char *name)
+{
+	return texts_hash(key, (const char *const[]){ record->provider_id, name, NULL });
 }
 
 int record_make(const struct payment_account *account, const struct payment_request *request,
@@ -202,6 +215,15 @@ static int64_t refundable(const struct payment_record *record)
 	return left;
 }
 
+/* A restore has lost its order, but `refunded` counts it. */
+static bool is_lost_refund(const struct payment_record *record, const char *name)
+{
+	char key[HASH_LEN + 1];
+
+	return strings_have(record->lost_refunds, record->n_lost_refunds,
+			    record_refund_key(key, record, name));
+}
+
 int record_order_refund(struct payment_record *record, int64_t amount, const char *key,
 			struct cell_arena *arena, struct cell_error *err)
 {
@@ -216,7 +238,8 @@ int record_order_refund(struct payment_record *record, int64_t amount, const cha
 				 "the refund with this key has another amount");
 	if (earlier)
 		return 0;
-	if (amount < 0 || (amount && amount > refundable(record)))
+	if (amount < 0 ||
+	    (amount && amount > refundable(record) && !is_lost_refund(record, key)))
 		return cell_fail(err, CELL_OUT_OF_RANGE,
 				 "a refund of %" PRId64 ", but payment %s has %" PRId64
 				 " left",
@@ -246,6 +269,17 @@ void record_repeat(struct payment_record *record, const char *step)
 		record->step = step;
 	else if (strcmp(record->step, step) != 0)
 		record->step = ""; /* a second caller relies on the outcome */
+}
+
+void record_adopt(struct payment_record *record, const struct payment_record *fresh)
+{
+	record->program = fresh->program;
+	record->step = fresh->step;
+	record->method = fresh->method;
+	record->customer = fresh->customer;
+	record->hold = fresh->hold;
+	record->off_session = fresh->off_session;
+	record->wait_us = fresh->wait_us;
 }
 
 void record_claim_capture(struct payment_record *record, const char *step)
@@ -321,12 +355,35 @@ void record_decline(struct payment_record *record, const char *code, const char 
 	record->message = *message ? message : "The payment was declined.";
 }
 
+bool record_agrees(const struct payment_record *record, const struct intent *intent)
+{
+	switch (intent->status) {
+	case INTENT_NEEDS_ACTION: return record->state == PAYMENT_STATE_NEEDS_ACTION;
+	case INTENT_HELD: return record->state == PAYMENT_STATE_AUTHORIZED;
+	case INTENT_SUCCEEDED:
+		return record->captured &&
+		       (!intent->received || intent->received == record->captured);
+	case INTENT_FAILED:
+	case INTENT_CANCELLED:
+		return record->state == PAYMENT_STATE_DECLINED ||
+		       record->state == PAYMENT_STATE_CANCELLED;
+	case INTENT_UNCONFIRMED:
+	case INTENT_PROCESSING:
+	default: return record->state == PAYMENT_STATE_UNKNOWN;
+	}
+}
+
 enum verb record_decide(struct payment_record *record, const struct intent *intent,
 			cell_time now)
 {
 	const bool is_unwanted = has_waiting_refund(record);
 	const cell_time age = now - record->created_us;
 
+	if (intent->status == INTENT_FAILED)
+		record_decline(record, intent->code, intent->message);
+	/* This mesh may be a copy, and the payment one of the original. */
+	if (record->has_no_order && !is_unwanted)
+		return VERB_NONE;
 	switch (intent->status) {
 	case INTENT_UNCONFIRMED:
 		if (is_unwanted || *record->decline_code ||
@@ -341,7 +398,6 @@ enum verb record_decide(struct payment_record *record, const struct intent *inte
 			return VERB_CANCEL;
 		return VERB_NONE;
 	case INTENT_FAILED:
-		record_decline(record, intent->code, intent->message);
 		/* With its client secret, the customer could still pay it by another card. */
 		return *record->client_secret ? VERB_CANCEL : VERB_NONE;
 	case INTENT_HELD:
@@ -439,7 +495,7 @@ cell_time record_due(const struct payment_record *record, cell_time now)
 		return now + CALLER_US;
 	if (record_has_work(record))
 		return now + due_pause_us(&payment_rules, record->attempts);
-	if (record->state == PAYMENT_STATE_NEEDS_ACTION)
+	if (record->state == PAYMENT_STATE_NEEDS_ACTION && !record->has_no_order)
 		return record->created_us + record->wait_us;
 	if (record->refund_pending)
 		return now + PENDING_PAUSE_US;

@@ -64,6 +64,13 @@ const char *texts_hash(char hash[static HASH_LEN + 1], const char *const *texts)
 const char *record_id(char id[static HASH_LEN + 1], bool in_ledger, const char *account,
 		      const char *reference);
 
+/* The id of a payment from Stripe, if another one has its reference. */
+const char *record_spare_id(char id[static HASH_LEN + 1],
+			    const struct payment_record *record);
+/* The idempotency key of the refund that the program calls NAME. */
+const char *record_refund_key(char key[static HASH_LEN + 1],
+			      const struct payment_record *record, const char *name);
+
 /* Functions with an error return 0 or its status. Their results live in ARENA. */
 
 int record_make(const struct payment_account *account, const struct payment_request *request,
@@ -79,6 +86,8 @@ int record_order_refund(struct payment_record *record, int64_t amount, const cha
 
 /* STEP repeats the charge; "" is a caller outside of a run. */
 void record_repeat(struct payment_record *record, const char *step);
+/* FRESH repeats the charge of RECORD, which has no order. */
+void record_adopt(struct payment_record *record, const struct payment_record *fresh);
 /* STEP asks for the capture. Call it before record_order_capture(). */
 void record_claim_capture(struct payment_record *record, const char *step);
 /* Whether a capture is ordered, and not known to be made. */
@@ -103,6 +112,8 @@ int64_t record_kept(const struct payment_record *record);
 void record_observe_refunds(struct payment_record *record, struct refund_sums sums);
 void record_observe_disputes(struct payment_record *record, struct dispute_sums sums);
 
+/* Whether RECORD has the state of INTENT, apart from refunds and disputes. */
+bool record_agrees(const struct payment_record *record, const struct intent *intent);
 /* The next request. If that cancels a payment which has failed, RECORD gets the reason. */
 enum verb record_decide(struct payment_record *record, const struct intent *intent,
 			cell_time now);

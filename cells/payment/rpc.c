@@ -68,15 +68,38 @@ static const char *step_of(struct cell_call *call)
 
 /* ---- charges ---- */
 
+struct arrival {
+	const struct store *store;
+	struct payment_record fresh;
+};
+
+/* After a restore, a new order may get the number of a lost one. Both payments stay. */
+static int reference_take(struct cell_call *call, struct payment_record *record,
+			  const struct arrival *arrival)
+{
+	struct payment_record lost = *record;
+	char id[HASH_LEN + 1];
+
+	*record = arrival->fresh;
+	record->version = lost.version;
+	lost.id = record_spare_id(id, &lost);
+	return store_put(arrival->store, call, &lost, record_due(&lost, due_clock_now()));
+}
+
 static int repeat_check(struct cell_call *call, struct payment_record *record,
 			const void *userdata)
 {
-	const struct payment_record *fresh = userdata;
+	const struct arrival *arrival = userdata;
+	const struct payment_record *fresh = &arrival->fresh;
 
 	if (strcmp(record->idempotency_key, fresh->idempotency_key) == 0) {
+		if (record->has_no_order)
+			record_adopt(record, fresh);
 		record_repeat(record, fresh->step);
 		return 0;
 	}
+	if (record->has_no_order)
+		return reference_take(call, record, arrival);
 	return cell_refuse(
 		call, CELL_ALREADY_EXISTS,
 		"payment %s has this reference, with other values; a new charge needs a new reference",
@@ -110,29 +133,31 @@ static int announce(struct cell_call *call, void *all, const struct payment_call
 	return account_need(all, call, in->account, &(struct payment_account){ 0 });
 }
 
-static int charge(struct cell_call *call, void *all, const struct payment_charge_call *in,
+static int charge(struct cell_call *call, void *self, const struct payment_charge_call *in,
 		  struct payment_reply *out)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
-	struct payment_record fresh, record;
-	struct change change = { .fresh = &fresh,
+	struct payments *all = self;
+	struct arrival arrival = { .store = &all->store };
+	struct payment_record *fresh = &arrival.fresh, record;
+	struct change change = { .fresh = fresh,
 				 .edit = repeat_check,
-				 .userdata = &fresh,
+				 .userdata = &arrival,
 				 .tells_program = true };
 	struct payment_account account;
 	int err = account_need(all, call, in->account, &account);
 
 	if (err)
 		return err;
-	err = record_make(&account, in->request, due_clock_now(), cell_arena(call), &fresh,
+	err = record_make(&account, in->request, due_clock_now(), cell_arena(call), fresh,
 			  cell_error_slot(call));
 	if (!err)
-		err = provider_check(call, all, &account, fresh.reference);
+		err = provider_check(call, all, &account, fresh->reference);
 	if (err)
 		return err;
-	fresh.program = peer->cell;
-	fresh.step = step_of(call);
-	change.id = fresh.id;
+	fresh->program = peer->cell;
+	fresh->step = step_of(call);
+	change.id = fresh->id;
 	return settle(all, call, &change, &record) ?: reply_fill(call, &record, out);
 }
 
@@ -300,27 +325,6 @@ static int withdraw(struct cell_call *call, void *all, const struct payment_call
 
 /* ---- webhooks ---- */
 
-/* Events come in any order. So none sets a state; it only causes a look at Stripe. */
-static int event_match(struct cell_call *call, struct payments *all,
-		       struct payment_event *event)
-{
-	struct change change = { .edit = settle_mark_stale, .when = PAYMENT_WHEN_LATER };
-	struct payment_record record;
-	int err;
-
-	if (!cell_payment_is_id(event->provider_id, "pi_"))
-		return 0;
-	err = store_get_by_intent(&all->store, call, event->account, event->provider_id,
-				  &record);
-	if (err)
-		return err == CELL_NOT_FOUND ? 0 : err;
-	event->reference = record.reference;
-	if (strcmp(event->type, state_name(record.state)) == 0 && !record.charged_back)
-		return 0;
-	change.id = record.id;
-	return settle(all, call, &change, &record);
-}
-
 static int verify(struct cell_call *call, void *self, const struct payment_webhook *in,
 		  struct payment_reply *out)
 {
@@ -344,7 +348,7 @@ static int verify(struct cell_call *call, void *self, const struct payment_webho
 	if (err || is_live)
 		return err;
 	event.account = in->account;
-	return event_match(call, all, &event)
+	return compare_event(all, call, &event)
 		       ?: cell_append(call, out->n_events, out->events, event);
 }
 

@@ -82,7 +82,7 @@ static int change_store(struct cell_call *call, void *userdata)
 	if (err || change->when == PAYMENT_WHEN_NEVER)
 		return err;
 	if (change->tells_program)
-		record->is_unclaimed = false;
+		record->is_unclaimed = record->has_no_order = false;
 	if (!is_changed(call, work))
 		return 0;
 	if (change->when == PAYMENT_WHEN_LATER && record_has_work(record))
@@ -159,15 +159,19 @@ static int lease_take(struct stripe *stripe, struct work *work)
 
 /* ---- Stripe ---- */
 
-/* The call's error as UTF-8, which a cut may have broken. */
-static const char *error_copy(struct cell_call *call)
+const char *error_text_copy(struct cell_call *call, const struct cell_error *error)
 {
-	const char *text = cell_error(call)->text;
+	const char *text = error->text;
 	size_t len = 0;
 
 	for (size_t n; text[len] && (n = utf8_read(text + len, strlen(text + len), NULL));)
 		len += n;
 	return cell_arena_strndup(cell_arena(call), text, len) ?: "no memory";
+}
+
+static const char *error_copy(struct cell_call *call)
+{
+	return error_text_copy(call, cell_error(call));
 }
 
 static int refusal_take(struct stripe *stripe, struct payment_record *record)
@@ -363,6 +367,8 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 	if (err || !needs_stripe(record) || is_leased_elsewhere(work))
 		return err;
 	was_unknown = record->state == PAYMENT_STATE_UNKNOWN;
+	if (record->has_no_order && record->state == PAYMENT_STATE_NEEDS_ACTION)
+		was_unknown = true;
 	was_run_capturing = *record->step && record_is_capturing(record);
 	is_unwanted = is_given_up(within_half(call), work);
 	if (is_unwanted && !work->only_reads) {

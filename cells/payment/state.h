@@ -8,6 +8,7 @@
 #include <cell/internal/due_queue.h>
 #include <cell/internal/due_worker.h>
 #include <cell/internal/manifest.h>
+#include <jansson.h>
 #include <ops_erase.cell.h>
 #include <ops_metrics.cell.h>
 
@@ -30,6 +31,7 @@ struct payments {
 		char account[CELL_NAME_MAX + 1], cell[CELL_NAME_MAX + 1];
 		uint64_t at_ns; /* 0: none */
 	} refusal;
+	struct list followers; /* of follow.c */
 	struct list endpoints; /* of endpoint.c */
 	uint64_t n_webhooks, n_webhooks_refused;
 };
@@ -90,6 +92,37 @@ int settle_read(struct payments *all, struct cell_call *call, const char *id,
 /* An edit after which Stripe is asked. */
 int settle_mark_stale(struct cell_call *call, struct payment_record *record,
 		      const void *userdata);
+
+/* The text of ERROR as UTF-8, which a cut may have broken. It lives in the call. */
+const char *error_text_copy(struct cell_call *call, const struct cell_error *error);
+
+/* ---- compare.c ---- */
+
+/* Cause a look at the payment of EVENT, if that may have changed. EVENT gets its reference.
+ */
+int compare_event(struct payments *all, struct cell_call *call, struct payment_event *event);
+/* Bring the table in line with one ITEM of the list at POSITION, and count it there. */
+int compare_item(struct payments *all, struct cell_call *call, const json_t *item,
+		 struct payment_position *position);
+
+/* ---- follow.c ---- */
+
+/* For health. Zeroed at first. */
+struct follow_report {
+	struct cell_error restored, stalled;
+};
+
+/* Begin a task for each account whose lists are due. May lower *NEXT. */
+int follow_look(struct payments *all, struct cell_call *call, struct follow_report *report,
+		cell_time *next);
+/* Ask for a reconciliation of each account at Stripe. */
+int follow_reconcile(struct payments *all, struct cell_call *call, bool is_restored);
+int follow_list(struct payments *all, struct cell_call *call,
+		struct payment_positions *ret_positions);
+/* Whether a restore has left its file, and no look has seen it yet. */
+bool follow_is_restored(void);
+/* After the tasks have ended. */
+void follow_free(struct payments *all);
 
 /* ---- batch.c ---- */
 

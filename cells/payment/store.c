@@ -1,6 +1,7 @@
 #include "store.h"
 
 #include <cell/cell.h>
+#include <cell/internal/due_queue.h>
 #include <cell/internal/encode.h>
 #include <cell/own.h>
 #include <stdio.h>
@@ -58,8 +59,14 @@ static const struct cell_own_table accounts = {
 	CELL_OWN_TABLE("cell_payment_accounts", account_row, account_columns, account_keys),
 };
 
+const struct cell_own_table store_queue_table = { DUE_QUEUE_TABLE("cell_payment_queue") };
+
 int store_open(struct store *store, struct cell_call *call)
 {
+	const int err = cell_own_table(call, &store_queue_table, &store->queue);
+
+	if (err)
+		return err;
 	return cell_own_table(call, &payments, &store->payments)
 		       ?: cell_own_table(call, &accounts, &store->accounts);
 }
@@ -116,6 +123,79 @@ int store_put_account(const struct store *store, struct cell_call *call,
 	return cell_table_put(call, store->accounts, &row);
 }
 
+/* ---- positions ---- */
+
+static const char *position_id(struct cell_call *call, const char *account,
+			       const char *program)
+{
+	return cell_arena_printf(cell_arena(call), "position/%s/%s", account, program);
+}
+
+int store_get_position(const struct store *store, struct cell_call *call, const char *account,
+		       const char *program, struct payment_position *ret_position)
+{
+	struct due_value_row row = { .id = position_id(call, account, program) };
+	int err;
+
+	if (!row.id)
+		return no_memory(cell_error_slot(call), "a position");
+	err = cell_table_get(call, store->queue, 0, &row, &row);
+	if (!err)
+		return payment_position_type.decode(ret_position, row.value, row.n_value, 0,
+						    cell_arena(call), cell_error_slot(call));
+	if (err != CELL_NOT_FOUND)
+		return err;
+	*ret_position = (struct payment_position){ .account = account,
+						   .program = program,
+						   .after = "" };
+	return 0;
+}
+
+struct swap {
+	const struct store *store;
+	struct payment_position next;
+	bool is_overtaken;
+};
+
+static int position_swap(struct cell_call *call, void *userdata)
+{
+	struct swap *swap = userdata;
+	const struct payment_position *next = &swap->next;
+	const struct cell_bytes bytes =
+		message_encode(cell_arena(call), &payment_position_type, next);
+	const struct due_value_row row = { .id = position_id(call, next->account,
+							     next->program),
+					   .expires = CELL_TIME_MAX,
+					   .n_value = bytes.len,
+					   .value = bytes.at };
+	struct payment_position stored = { 0 };
+	int err;
+
+	if (!bytes.at || !row.id)
+		return no_memory(cell_error_slot(call), "a position");
+	err = store_get_position(swap->store, call, next->account, next->program, &stored);
+	swap->is_overtaken = stored.version + 1 != next->version;
+	if (err || swap->is_overtaken)
+		return err;
+	return cell_table_put(call, swap->store->queue, &row);
+}
+
+int store_swap_position(const struct store *store, struct cell_call *call,
+			struct payment_position *position)
+{
+	struct swap swap = { .store = store, .next = *position };
+	int err;
+
+	swap.next.version++;
+	err = cell_atomically(call, position_swap, &swap);
+	if (err)
+		return err;
+	if (swap.is_overtaken)
+		return cell_refuse(call, CELL_ABORTED, "the position has changed meanwhile");
+	position->version++;
+	return 0;
+}
+
 /* ---- one payment ---- */
 
 static int row_decode(struct cell_call *call, const struct row *row,
@@ -145,13 +225,16 @@ int store_get_by_intent(const struct store *store, struct cell_call *call,
 	const struct cell_scan scan = {
 		.key = BY_INTENT, .from = &bound, .n_from = 1, .to = &bound, .n_to = 1
 	};
-	struct cell_cursor cursor = cell_table_scan(call, store->payments, &scan);
+	struct cell_cursor cursor;
 
+	if (!*intent)
+		return CELL_NOT_FOUND;
+	cursor = cell_table_scan(call, store->payments, &scan);
 	/* An account that has got a new name may share an intent with its old one. */
 	for (const struct row *row; (row = cell_cursor_next(&cursor));) {
 		const int err = row_decode(call, row, ret_record);
 
-		if (err || strcmp(ret_record->account, account) == 0)
+		if (err || !account || strcmp(ret_record->account, account) == 0)
 			return scan_end(&cursor, err);
 	}
 	return cell_cursor_end(&cursor) ?: CELL_NOT_FOUND;

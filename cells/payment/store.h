@@ -6,8 +6,11 @@
 #include <cell/table.h>
 
 struct store {
-	const struct cell_table *payments, *accounts;
+	const struct cell_table *payments, *accounts, *queue;
 };
+
+/* It has the hold, and the positions. */
+extern const struct cell_own_table store_queue_table;
 
 /* Create the tables, unless they exist. */
 int store_open(struct store *store, struct cell_call *call);
@@ -19,7 +22,14 @@ int store_get_accounts(const struct store *store, struct cell_call *call,
 int store_put_account(const struct store *store, struct cell_call *call,
 		      const struct payment_account *account);
 
-/* Both may return CELL_NOT_FOUND. */
+/* A position that was never stored has the version 0. */
+int store_get_position(const struct store *store, struct cell_call *call, const char *account,
+		       const char *program, struct payment_position *ret_position);
+/* Write POSITION as its next version. CELL_ABORTED if somebody else has done so. */
+int store_swap_position(const struct store *store, struct cell_call *call,
+			struct payment_position *position);
+
+/* Both may return CELL_NOT_FOUND. An ACCOUNT of NULL means any. */
 int store_get(const struct store *store, struct cell_call *call, const char *id,
 	      struct payment_record *ret_record);
 int store_get_by_intent(const struct store *store, struct cell_call *call,

@@ -1,5 +1,7 @@
 #include "stripe.h"
 
+#include "position.h"
+
 #include <cell/internal/fetch.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
@@ -161,8 +163,10 @@ static int list_get(struct stripe *stripe, const char *path, json_t **list)
 	return err;
 }
 
-int stripe_page(struct stripe *stripe, const char *path, const char *after,
-		json_t **ret_items, const char **ret_next)
+/* As stripe_page_at(). PATH may have a query, and the page begins AFTER this id, or at the
+ * top. */
+static int page_get(struct stripe *stripe, const char *path, const char *after,
+		    json_t **ret_items, const char **ret_next)
 {
 	struct cell_call *call = stripe->call;
 	json_auto_t *list = NULL;
@@ -189,6 +193,22 @@ int stripe_page(struct stripe *stripe, const char *path, const char *after,
 	*ret_items = json_incref(items);
 	*ret_next = next;
 	return 0;
+}
+
+int stripe_page_at(struct stripe *stripe, struct payment_position *position,
+		   json_t **ret_items, const char **ret_next)
+{
+	const char *path = position_path(position, cell_arena(stripe->call));
+	int err;
+
+	if (!path)
+		return no_memory(cell_error_slot(stripe->call), "a request to Stripe");
+	err = page_get(stripe, path, position->after, ret_items, ret_next);
+	if (err != STRIPE_REFUSED || !*position->after)
+		return err;
+	/* That item has expired, or the key is one of another account now. */
+	position->after = "";
+	return page_get(stripe, path, "", ret_items, ret_next);
 }
 
 /* A disabled account may be refused without a code. Its test mode works all the same. */
@@ -343,7 +363,7 @@ static int items_collect(struct stripe *stripe, const char *name,
 		       record->provider_id);
 	for (int page = 0; page < PAGES_MAX; page++) {
 		json_auto_t *items = NULL;
-		const int err = stripe_page(stripe, path, after, &items, &after);
+		const int err = page_get(stripe, path, after, &items, &after);
 
 		if (err)
 			return err;
@@ -373,15 +393,25 @@ int stripe_list_disputes(struct stripe *stripe, struct payment_record *record)
 int stripe_list_refunds(struct stripe *stripe, struct payment_record *record)
 {
 	json_auto_t *items = json_array();
-	const int err = items_collect(stripe, "refunds", record, items);
+	int err = items_collect(stripe, "refunds", record, items);
 	struct refund_sums sums = { 0 };
 
 	if (err)
 		return err;
-	for (size_t i = 0; i < json_array_size(items); i++)
-		protocol_read_refund(json_array_get(items, i), record, &sums);
-	record_observe_refunds(record, sums);
-	return 0;
+	record->lost_refunds = NULL;
+	record->n_lost_refunds = 0;
+	for (size_t i = 0; !err && i < json_array_size(items); i++) {
+		const json_t *item = json_array_get(items, i);
+		const char *key = protocol_copy(json_object_get(item, "metadata"),
+						STRIPE_MARK, cell_arena(stripe->call));
+
+		if (!protocol_read_refund(item, record, &sums) && *key)
+			err = cell_append(stripe->call, record->n_lost_refunds,
+					  record->lost_refunds, key);
+	}
+	if (!err)
+		record_observe_refunds(record, sums);
+	return err;
 }
 
 int stripe_refund(struct stripe *stripe, struct payment_record *record,
@@ -396,14 +426,15 @@ int stripe_refund(struct stripe *stripe, struct payment_record *record,
 
 	(void)snprintf(form, sizeof form,
 		       "payment_intent=%s&amount=%" PRId64 "&metadata[" STRIPE_MARK "]=%s",
-		       record->provider_id, amount, protocol_refund_key(key, record, refund));
+		       record->provider_id, amount,
+		       record_refund_key(key, record, refund->key));
 	err = request_send(stripe,
 			   (struct request){
 				   .path = "/v1/refunds", .form = form, .key = key },
 			   &body);
 	if (err)
 		return err;
-	protocol_read_refund(body, record, &sums);
+	(void)protocol_read_refund(body, record, &sums);
 	if (refund->progress == PAYMENT_PROGRESS_WAITING)
 		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 				   "Stripe's answer is not the refund");

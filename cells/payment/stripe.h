@@ -40,12 +40,12 @@ int stripe_send(struct stripe *stripe, const struct payment_record *record, enum
 		struct intent *ret_intent);
 
 /*
- * A page of the list at PATH, the newest first. PATH may have a query. The page begins AFTER
- * this id, or at the top with "". *RET_NEXT is AFTER for the next page, or "" after the last.
- * *RET_ITEMS is the caller's.
+ * The page at POSITION. *RET_ITEMS is the caller's. *RET_NEXT is `after` for the next page,
+ * or
+ * "" if this is the last.
  */
-int stripe_page(struct stripe *stripe, const char *path, const char *after,
-		json_t **ret_items, const char **ret_next);
+int stripe_page_at(struct stripe *stripe, struct payment_position *position,
+		   json_t **ret_items, const char **ret_next);
 
 /* These update RECORD's disputes or refunds, and their sums. */
 int stripe_list_disputes(struct stripe *stripe, struct payment_record *record);

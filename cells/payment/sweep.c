@@ -15,8 +15,6 @@
 /* While a payment waits, a clock that is set back is noticed within this time. */
 #define LOOK_US (60 * CELL_TIME_SECOND)
 
-static const struct cell_own_table queue_table = { DUE_QUEUE_TABLE("cell_payment_queue") };
-
 static const struct due_words words = { .work = "a payment",
 					.item = "a payment",
 					.release = "cell payment release",
@@ -26,6 +24,7 @@ static const struct due_words words = { .work = "a payment",
 struct survey {
 	bool is_held;
 	cell_time oldest; /* NEVER if no payment is due now */
+	struct follow_report follow;
 };
 
 static void trouble_tell(const struct payment_record *record, struct cell_error *text)
@@ -35,6 +34,12 @@ static void trouble_tell(const struct payment_record *record, struct cell_error 
 			text, CELL_UNAVAILABLE,
 			"a payment has an unknown outcome; see `cell payment list --trouble`: %s",
 			record->error);
+	else if (record->is_unclaimed && record->has_no_order)
+		(void)cell_fail(
+			text, CELL_UNAVAILABLE,
+			"a charge at Stripe has no order; see `cell payment list --trouble`, then run "
+			"`cell payment refund %s`, or `cell payment dismiss %s`",
+			record->id, record->id);
 	else if (record->is_unclaimed)
 		(void)cell_fail(
 			text, CELL_UNAVAILABLE,
@@ -79,11 +84,15 @@ static int health_update(struct payments *all, struct cell_call *call,
 		(void)cell_fail(&trouble, CELL_UNAVAILABLE,
 				"this node cannot finish payments: %s",
 				batches_trouble(all)->text);
+	} else if (survey->follow.restored.code) {
+		trouble = survey->follow.restored;
 	} else if (listing.n_payments) {
 		trouble_tell(listing.payments, &trouble);
 	} else if (is_still_refused(all, call) || endpoints_check(all, call) < 0) {
 		trouble = *cell_error(call);
 		*next = MIN(*next, due_clock_now() + REFUSAL_CHECK_US);
+	} else if (survey->follow.stalled.code) {
+		trouble = survey->follow.stalled;
 	} else {
 		(void)due_health_check_age(&words, survey->oldest, due_clock_now(), &trouble);
 	}
@@ -129,24 +138,24 @@ static int look_once(struct cell_call *call, void *userdata, cell_time *next)
 	int err = store_open(&all->store, call) ?: due_clock_open(all->root, call);
 
 	if (!err)
-		err = store_next_due(&all->store, call, INT64_MIN, &first);
+		err = follow_look(all, call, &survey.follow, next)
+			      ?: store_next_due(&all->store, call, INT64_MIN, &first);
 	if (err)
 		return err;
 	if (first == NEVER)
 		return health_update(all, call, &survey, next);
 
 	now = due_clock_now();
-	*next = first;
 	if (first <= now) {
 		survey.oldest = first;
 		err = due_queue_is_held(&all->queue, call, "", &survey.is_held)
-			      ?: store_next_due(&all->store, call, now + 1, next);
+			      ?: store_next_due(&all->store, call, now + 1, &first);
 		if (!err && !survey.is_held)
 			err = batches_start(all, call, next);
 	}
 	if (err)
 		return err;
-	*next = MIN(*next, now + LOOK_US);
+	*next = MIN(*next, MIN(first, now + LOOK_US));
 	return health_update(all, call, &survey, next) ?: clock_check(all, call, next);
 }
 
@@ -180,6 +189,9 @@ static int tasks_start(struct payments *all)
 	int err;
 
 	all->is_started = true;
+	if (follow_is_restored())
+		cell_set_health(all->root,
+				"the restored payments are not compared with Stripe yet");
 	err = cell_spawn_task(all->root, sweep_task, all)
 		      ?: cell_spawn_task(all->root, watch_task, all);
 	if (!err)
@@ -198,7 +210,7 @@ int sweep_serve(struct payments *all)
 {
 	all->queue = (struct due_queue){ .cell = PAYMENT_CELL,
 					 .root = all->root,
-					 .table = &queue_table,
+					 .table = &store_queue_table,
 					 .wake = &all->wake,
 					 .open = on_open,
 					 .userdata = all };

@@ -23,8 +23,18 @@ static const struct kind {
 	{ "refund.failed", "refund_failed", "payment_intent", "amount", true },
 	{ "charge.dispute.created", "disputed", "payment_intent", "amount", true },
 	{ "charge.dispute.closed", "dispute_closed", "payment_intent", "amount", false },
+	/* No program hears of these. Stripe's filter takes 20 types at most. */
+	{ "charge.dispute.updated", NULL, "payment_intent", "amount", false },
+	{ "charge.refund.updated", NULL, "payment_intent", "amount", false },
+	{ "refund.created", NULL, "payment_intent", "amount", false },
+	{ "refund.updated", NULL, "payment_intent", "amount", false },
 	{ NULL, NULL, "id", "amount", false },
 };
+
+const char *webhook_type(size_t i)
+{
+	return kinds[i].theirs;
+}
 
 /* The value of the next item of a list with commas that begins with NAME; or NULL. */
 static const char *item_find(const char *list, const char *name)
@@ -84,6 +94,13 @@ int webhook_read(struct cell_bytes body, struct cell_arena *arena,
 		 struct payment_event *ret_event, struct cell_error *err)
 {
 	json_auto_t *event = protocol_parse(body);
+
+	return webhook_read_event(event, arena, ret_event, err);
+}
+
+int webhook_read_event(const json_t *event, struct cell_arena *arena,
+		       struct payment_event *ret_event, struct cell_error *err)
+{
 	const json_t *object = json_object_get(json_object_get(event, "data"), "object");
 	const char *id = protocol_copy(event, "id", arena);
 	const struct kind *kind = kinds;

@@ -56,12 +56,16 @@ have_ended() {
 	[ "$(n_ended)" -ge "$1" ]
 }
 
-# acts REFERENCE true|false: charge a card that needs an action, and answer as its owner
+# asking_card: the id of a new card that needs an action, as JSON
+asking_card() {
+	api /v1/payment_methods -d 'type=card&card[number]=4000002760003184&card[cvc]=123' \
+		-d "card[exp_month]=12&card[exp_year]=$(($(date +%Y) + 1))" | jq .id
+}
+
+# acts REFERENCE true|false: charge such a card, and answer as its owner
 acts() {
-	local method secret
-	method=$(api /v1/payment_methods -d 'type=card&card[number]=4000002760003184&card[cvc]=123' \
-		-d "card[exp_month]=12&card[exp_year]=$(($(date +%Y) + 1))" | jq .id)
-	secret=$(till charge "$1" "method: $method, wait: \"1h\"" | jq -r .secret)
+	local secret
+	secret=$(till charge "$1" "method: $(asking_card), wait: \"1h\"" | jq -r .secret)
 	[ "$(payment_of "$1")" = needs_action ]
 	api "/v1/payment_intents/${secret%_secret_*}/_authenticate" -d "client_secret=$secret&success=$2" >/dev/null
 }
@@ -106,14 +110,17 @@ posts() {
 	run ! till charge wrong 'method: "pm_missing"'
 	[ "$(payment_of wrong)" = declined ]
 	[ "$(amounts charges)" = '1000 1000 2000' ]
-	api /v1/customers -d name=Ada | jq '{account: "stripe-key", request: {customer: .id, hold: true,
+	api /v1/customers -d name=Ada | jq '{account: "stripe-key", request: {customer: .id, hold: true, off_session: true,
 		reference: "held", amount: 900, currency: "eur", method: "pm_card_visa"}}' | cell call payment Charge -
 	till refund held
 	[ "$(payment_of held)" = cancelled ]
 	run ! till charge_other a
 	[[ $output == *'other-key is not set up'* ]]
 
+	cell payment reconcile
 	diff <(LC_ALL=C sort -u "$server/requests") - <<-E
+		200 GET /v1/disputes
+		200 GET /v1/events
 		200 GET /v1/payment_intents
 		200 GET /v1/payment_intents/ID
 		200 GET /v1/payment_intents/search
@@ -189,6 +196,8 @@ posts() {
 	echo late >"$server/search"
 	stripe_use
 	cell db -q backup "$dir/backup"
+	# The program is faster than the reconciliation.
+	echo 'GET /v1/payment_intents$' >"$server/down"
 	for round in first within-a-day after-a-day; do
 		if [ $round = after-a-day ]; then
 			rm "$server/keys"
@@ -243,11 +252,16 @@ posts() {
 	cell -q restore mesh.tar
 	: >search
 	for i in 4 5 6; do
-		until_so 60 mesh_on $i cell payment allow
+		until_so 60 mesh_on $i health_says 'cell payment allow'
 	done
 	[ "$(payment_of lost)" = null ]
+	until_so 60 cell payment allow
+	until_so 120 health_says 'has no order'
 	until_so 60 charges lost
 	until_so 60 prints succeeded payment_of lost
+	for i in 4 5 6; do
+		until_so 60 mesh_on $i cell health payment
+	done
 	[ "$(amounts charges)" = '5 5' ]
 }
 

@@ -9,6 +9,11 @@ localstripe ignores idempotency keys, and cannot search. These files change the 
     down     "PATTERN": matching requests get 503
     hold     "PATTERN": replies to matching requests wait, and `held` lists them
     then-down  a dropped reply writes `down`, for all requests
+    lose     "SHARE": this share of the webhooks is never sent
+
+It also lacks disputes, off_session, the events of refunds, and lists that begin with the newest
+item. This file adds them. POST /bank/disputes and /bank/refunds add or change one, as a bank does.
+GET /bank/books has the sums of each paid intent.
 """
 
 import asyncio
@@ -17,11 +22,13 @@ import re
 import socket
 import sys
 from pathlib import Path
+from typing import Any
 
 import aiohttp
 from aiohttp import web
 from aiohttp.typedefs import Handler
-from localstripe.resources import PaymentIntent, Store, store
+from localstripe import webhooks
+from localstripe.resources import Event, PaymentIntent, Refund, Store, StripeObject, store
 from localstripe.server import app
 
 answers: dict[str, tuple[bytes, int, str]] = {}
@@ -61,9 +68,89 @@ def search(query: str) -> web.Response:
     return web.json_response({"data": [] if setting("search") == "late" else found})
 
 
+class Dispute(StripeObject):
+    object = "dispute"
+    _id_prefix = "du_"
+
+
+def all_of(kind: str) -> list[Any]:
+    return [it for it in store.values() if it.object == kind]
+
+
+def page(request: web.Request) -> web.Response:
+    query = request.query
+    items = all_of(request.path.removeprefix("/v1/").removesuffix("s"))[::-1]
+    if "payment_intent" in query:
+        items = [it for it in items if it.payment_intent == query["payment_intent"]]
+    if "types[]" in query:
+        items = [it for it in items if it.type in query.getall("types[]")]
+    items = [it for it in items if it.created >= int(query.get("created[gte]", 0))]
+    if "starting_after" in query:
+        items = items[[it.id for it in items].index(query["starting_after"]) + 1 :]
+    limit = int(query["limit"])
+    data = [it._export() for it in items[:limit]]
+    return web.json_response({"data": data, "has_more": len(items) > limit})
+
+
+async def bank_set(request: web.Request) -> web.Response:
+    form = await request.post()
+    is_dispute = request.match_info["name"] == "disputes"
+    if "id" in form:
+        item = (Dispute if is_dispute else Refund)._api_retrieve(form["id"])
+    elif is_dispute:
+        item = Dispute()
+        item.payment_intent, item.amount = form["payment_intent"], int(str(form["amount"]))
+    else:
+        item = Refund(payment_intent=form["payment_intent"], amount=form["amount"])
+    item.status = form["status"]
+    kind = "refund.failed" if item.status == "failed" else "refund.updated"
+    if is_dispute:
+        kind = "charge.dispute.closed" if "id" in form else "charge.dispute.created"
+    webhooks.schedule_webhook(Event(kind, item))
+    return web.json_response(item._export())
+
+
+async def bank_books(_: web.Request) -> web.Response:
+    books = {
+        it.id: {"reference": it.metadata["reference"], "captured": it.amount}
+        | {"refunded": 0, "refund_pending": 0, "refund_failed": 0, "charged_back": 0}
+        for it in all_of("payment_intent")
+        if it.status == "succeeded"
+    }
+    for it in all_of("refund"):
+        books[it.payment_intent]["refund_failed" if it.status == "failed" else "refunded"] += it.amount
+        if it.status == "pending":
+            books[it.payment_intent]["refund_pending"] += it.amount
+    for it in all_of("dispute"):
+        if it.status == "lost":
+            books[it.payment_intent]["charged_back"] += it.amount
+    return web.json_response(list(books.values()))
+
+
+def refund_create(**data: Any) -> Refund:
+    refund = Refund(**data)
+    webhooks.schedule_webhook(Event("refund.created", refund))
+    return refund
+
+
+async def webhook_send(event: Event, send: Any = webhooks._send_webhook) -> None:
+    if random.random() < float(setting("lose") or 0):
+        append("lost", event.type)
+    else:
+        await send(event)
+
+
+async def confirm(request: web.Request) -> web.Response:
+    return web.json_response(PaymentIntent._api_confirm(request.path.split("/")[3])._export())
+
+
 async def answer(request: web.Request, body: bytes, handler: Handler) -> web.StreamResponse:
     if request.path.endswith("/search") and setting("search") is not None:
         return search(request.query["query"])
+    if request.method == "GET" and re.fullmatch("/v1/(payment_intents|refunds|disputes|events)", request.path):
+        return page(request)
+    if body == b"off_session=true":
+        handler = confirm
     if request.method != "POST" or setting("keys") is None:
         return await handler(request)
     key = request.headers["Idempotency-Key"]
@@ -102,6 +189,10 @@ async def faults(request: web.Request, handler: Handler) -> web.StreamResponse:
 
 # It would write all objects to one fixed file after each change.
 Store.dump_to_disk = lambda self: None
+Refund._api_create = refund_create
+webhooks._send_webhook = webhook_send
+app.router.add_get("/bank/books", bank_books)
+app.router.add_post("/bank/{name}", bank_set)
 app.middlewares.insert(0, faults)
 listener = socket.create_server(("127.0.0.1", 0))
 append("port", str(listener.getsockname()[1]))

@@ -385,6 +385,8 @@ static int step_place(struct restoring *it)
 		if (r == 0)
 			r = folder_place(it, names[i]);
 	}
+	if (r == 0)
+		r = restored_notify(statedir, &it->command->error);
 	/* An issuer that first starts much later would end the tokens of the new mesh. */
 	if (r == 0 && restored_issuer_has(statedir, "."))
 		r = restored_end_tokens(statedir, json_integer_value(time_ms),

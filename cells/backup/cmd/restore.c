@@ -428,7 +428,8 @@ static int stage_fill(struct restoring *restoring)
 	r = tied_hold(restoring->command, restoring->contents);
 	if (r < 0)
 		return r;
-	r = restored_end_tokens("state", time_ms_of(restoring->contents), err);
+	r = restored_end_tokens("state", time_ms_of(restoring->contents), err)
+		    ?: restored_notify("state", err);
 	if (r < 0)
 		return r;
 	r = setup_make(&restoring->setup, NULL, err);

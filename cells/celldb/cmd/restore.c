@@ -336,7 +336,7 @@ static int restore(struct restoring *r, const char *path, const struct options *
 	if (err == 0)
 		err = move(r);
 	if (err == 0 && !options->into)
-		err = tokens_end(r);
+		err = tokens_end(r) ?: restored_notify(r->statedir, &r->command->error);
 	(void)path_remove(r->temporary, NULL);
 	return err;
 }

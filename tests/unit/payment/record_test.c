@@ -127,8 +127,7 @@ TEST(reports_a_refund_that_fails_at_the_bank)
 	ck_assert_int_eq(meets(INTENT_SUCCEEDED, 0), VERB_NONE);
 	ck_assert_int_eq(refunds(0, ""), 0);
 	object = json_pack("{s:s, s:i, s:{s:s}}", "status", "failed", "amount", 1000,
-			   "metadata", STRIPE_MARK,
-			   protocol_refund_key(key, &record, record.refunds));
+			   "metadata", STRIPE_MARK, record_refund_key(key, &record, ""));
 	protocol_read_refund(object, &record, &sums);
 	record_observe_refunds(&record, sums);
 	ck_assert_int_eq(record.refunded, 0);

@@ -46,6 +46,23 @@ int restored_end_tokens(const char *statedir, int64_t since_ms, struct cell_erro
 	return r;
 }
 
+int restored_notify(const char *statedir, struct cell_error *err)
+{
+	char folder[PATH_MAX];
+	int r = 0;
+
+	for (const struct facts *it = facts_next(NULL); r == 0 && it; it = facts_next(it)) {
+		if (!facts_have(it, "backup", "notice", "yes"))
+			continue;
+		(void)snprintf(folder, sizeof folder, "%s/%s%s", statedir, it->name,
+			       facts_state_suffix(it, statedir));
+		/* The cell may have run only on another node. */
+		(void)mkdir(folder, 0700);
+		r = text_put(folder, RESTORED_NOTICE_FILE, "", err);
+	}
+	return r;
+}
+
 bool restored_issuer_has(const char *statedir, const char *name)
 {
 	char path[PATH_MAX];

@@ -1,4 +1,5 @@
-/* The files by which a restore tells a cell of itself. The cell acts, and removes the file. */
+/* The files by which a restore tells a cell of itself. The cell acts, and removes the file.
+ */
 #pragma once
 
 #include <cell/error.h>
@@ -10,6 +11,9 @@
  * The tokens that were issued since then must end. 0 if the time is not known.
  */
 #define RESTORED_TIME_FILE "restored-time"
+
+/* In that of a cell with `[backup] notice`: its tables may be older than what it has done. */
+#define RESTORED_NOTICE_FILE "restored"
 
 /* In that of the cell `backup`, while a mesh is restored. The restore removes it. */
 #define RESTORING_FILE "restoring"
@@ -29,6 +33,9 @@
  * them. An issuer that has run there does so at the node's start, any other at its own.
  */
 int restored_end_tokens(const char *statedir, int64_t since_ms, struct cell_error *err);
+
+/* Leave RESTORED_NOTICE_FILE for each cell of the node in STATEDIR that wants it. */
+int restored_notify(const char *statedir, struct cell_error *err);
 
 /* Whether the folder of an issuer in STATEDIR has the file NAME; "." is the folder itself. */
 bool restored_issuer_has(const char *statedir, const char *name);

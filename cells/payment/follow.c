@@ -1,0 +1,338 @@
+/*
+ * Reads the lists of each account at Stripe, from its stored position. One node at a time
+ * does so, under a lease. Two at once would do no harm: a page may be compared twice.
+ */
+#include "position.h"
+#include "state.h"
+#include "stripe.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/due_health.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <cell/internal/restored.h>
+#include <cell/internal/state.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define RETRY_FIRST_MS 1000
+#define RETRY_MAX_MS   30000
+
+/* It stays when its task ends. */
+struct follower {
+	struct list node;
+	struct payments *all;
+	char account[CELL_NAME_MAX + 1];
+	bool is_running, has_run;
+	bool goes_on;     /* its task has a further page to read */
+	uint64_t version; /* of the position that it has stored */
+	uint64_t retry_ms, retry_at_ns;
+	struct cell_error trouble; /* while it has a `retry_ms` */
+};
+
+/* NULL without memory. */
+static struct follower *follower_of(struct payments *all, const char *account)
+{
+	struct follower *follower;
+
+	list_walk(follower, &all->followers, struct follower, node)
+		if (strcmp(follower->account, account) == 0)
+			return follower;
+	follower = calloc(1, sizeof *follower);
+	if (!follower)
+		return NULL;
+	follower->all = all;
+	(void)snprintf(follower->account, sizeof follower->account, "%s", account);
+	list_append(&all->followers, &follower->node);
+	return follower;
+}
+
+/* If the mesh has payments already, their events may be gone. */
+static int position_open(struct payments *all, struct cell_call *call, const char *account,
+			 struct payment_position *position)
+{
+	struct payment_listing listing;
+	int err = store_get_position(&all->store, call, account, "", position);
+
+	if (err || position->version)
+		return err;
+	err = store_list(&all->store, call, &(struct payment_query){ .limit = 1 }, &listing);
+	if (err)
+		return err;
+	position->read_us = due_clock_now();
+	if (listing.n_payments)
+		position_reconcile(position);
+	return 0;
+}
+
+/* ---- the task of one account ---- */
+
+static int page_compare(struct payments *all, struct cell_call *call,
+			struct payment_position *position, bool *ret_goes_on)
+{
+	const uint64_t n_compared = position->compared;
+	const cell_time now = due_clock_now();
+	struct payment_account account;
+	struct stripe stripe = { .call = call, .account = &account, .only_reads = true };
+	json_auto_t *items = NULL;
+	const char *next = "";
+	int err = account_find(all, call, position->account, "", &account);
+
+	if (err || !*account.url)
+		return err;
+	err = stripe_page_at(&stripe, position, &items, &next);
+	for (size_t i = 0; !err && i < json_array_size(items); i++)
+		err = compare_item(all, call, json_array_get(items, i), position);
+	if (err)
+		position->compared = n_compared; /* the page comes again */
+	else
+		*ret_goes_on = position_advance(position, items, next, now);
+	return err;
+}
+
+static int position_save(struct follower *follower, struct cell_call *call,
+			 struct payment_position *position)
+{
+	const int err = store_swap_position(&follower->all->store, call, position);
+
+	if (!err)
+		follower->version = position->version;
+	return err;
+}
+
+static int lease_take(struct follower *follower, struct cell_call *call,
+		      struct payment_position *position)
+{
+	const cell_time now = due_clock_now();
+
+	if (follower->has_run && !position_is_due(position, now))
+		return CELL_ABORTED;
+	if (position_has_gap(position, now))
+		position_reconcile(position);
+	position->next_us = due_lease_end(&payment_rules, now);
+	return position_save(follower, call, position);
+}
+
+/* CELL_ABORTED if somebody else has the position now. */
+static int page_follow(struct cell_call *call, void *userdata)
+{
+	struct follower *follower = userdata;
+	struct payments *all = follower->all;
+	struct payment_position position;
+	struct cell_error why;
+	bool is_held = false;
+	int err = due_queue_is_held(&all->queue, call, "", &is_held)
+			  ?: position_open(all, call, follower->account, &position);
+
+	follower->goes_on = false;
+	if (err || is_held)
+		return err;
+	if (!follower->version || follower->version != position.version)
+		err = lease_take(follower, call, &position);
+	follower->has_run = true;
+	if (err)
+		return err;
+	err = page_compare(all, call, &position, &follower->goes_on);
+	if (!err && follower->goes_on)
+		position.next_us = due_lease_end(&payment_rules, due_clock_now());
+	if (!err)
+		return position_save(follower, call, &position);
+	/* Another node may reach Stripe. */
+	why = *cell_error(call);
+	position.next_us = 0;
+	(void)position_save(follower, call, &position);
+	return cell_refuse(call, CELL_UNAVAILABLE, "%s", why.text);
+}
+
+static void follow_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct follower *follower = userdata;
+	int err;
+
+	cell_idle_begin(call);
+	follower->version = 0;
+	do {
+		cell_rewind(call, mark);
+		err = cell_call_apart(call, page_follow, follower);
+		if (!err)
+			follower->retry_ms = 0;
+	} while (!err && follower->goes_on);
+	if (err && err != CELL_ABORTED) {
+		follower->trouble = *cell_error(call);
+		follower->retry_ms =
+			backoff_next(follower->retry_ms, RETRY_FIRST_MS, RETRY_MAX_MS);
+		follower->retry_at_ns = cell_now_ns() + follower->retry_ms * 1000000;
+	}
+	cell_idle_end(call);
+	follower->is_running = false;
+	cell_event_set(&follower->all->wake);
+}
+
+static int follower_start(struct follower *follower, struct cell_call *call,
+			  const struct payment_position *position, cell_time *next)
+{
+	const uint64_t now_ns = cell_now_ns();
+	const cell_time now = due_clock_now();
+
+	if (follower->is_running)
+		return 0;
+	if (follower->has_run && !position_is_due(position, now)) {
+		*next = MIN(*next, position->next_us);
+		return 0;
+	}
+	if (now_ns < follower->retry_at_ns) {
+		*next = MIN(*next, now + (cell_time)(follower->retry_at_ns - now_ns) / 1000);
+		return 0;
+	}
+	follower->is_running = true;
+	if (cell_spawn_task(follower->all->root, follow_task, follower) == 0)
+		return 0;
+	follower->is_running = false;
+	return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for another task");
+}
+
+/* ---- reconciliations ---- */
+
+static int reconciliation_begin(struct payments *all, struct cell_call *call,
+				const char *account, bool is_restored)
+{
+	struct follower *follower = follower_of(all, account);
+	struct payment_position position;
+	int err;
+
+	if (!follower)
+		return no_memory(cell_error_slot(call), "an account");
+	do {
+		err = position_open(all, call, account, &position);
+		if (err)
+			return err;
+		position_reconcile(&position);
+		position.recovers = true;
+		position.is_restored |= is_restored;
+		err = store_swap_position(&all->store, call, &position);
+	} while (err == CELL_ABORTED);
+	follower->retry_ms = follower->retry_at_ns = 0;
+	return err;
+}
+
+int follow_reconcile(struct payments *all, struct cell_call *call, bool is_restored)
+{
+	struct payment_accounts known;
+	int err = store_get_accounts(&all->store, call, &known);
+
+	for (size_t i = 0; !err && i < known.n_accounts; i++)
+		if (*known.accounts[i].url)
+			err = reconciliation_begin(all, call, known.accounts[i].name,
+						   is_restored);
+	return err;
+}
+
+static const char *restored_path(char path[static PATH_MAX])
+{
+	(void)snprintf(path, PATH_MAX, "%s/" RESTORED_NOTICE_FILE,
+		       cell_state_folder() ?: ".");
+	return path;
+}
+
+bool follow_is_restored(void)
+{
+	char path[PATH_MAX];
+
+	return path_exists(restored_path(path));
+}
+
+/* The positions keep the news, so that all nodes know it. */
+static int restore_take(struct payments *all, struct cell_call *call)
+{
+	char path[PATH_MAX];
+
+	if (!follow_is_restored())
+		return 0;
+	return follow_reconcile(all, call, true)
+		       ?: path_remove(restored_path(path), cell_error_slot(call));
+}
+
+/* ---- all accounts ---- */
+
+int follow_list(struct payments *all, struct cell_call *call,
+		struct payment_positions *ret_positions)
+{
+	struct payment_accounts known;
+	int err = store_get_accounts(&all->store, call, &known);
+
+	*ret_positions = (struct payment_positions){ 0 };
+	for (size_t i = 0; !err && i < known.n_accounts; i++) {
+		const struct follower *follower;
+		struct payment_position position;
+
+		if (!*known.accounts[i].url)
+			continue;
+		follower = follower_of(all, known.accounts[i].name);
+		if (!follower)
+			return no_memory(cell_error_slot(call), "an account");
+		err = store_get_position(&all->store, call, follower->account, "", &position);
+		if (err)
+			return err;
+		/* One lost reply is no news. */
+		position.error = "";
+		if (follower->retry_ms > RETRY_FIRST_MS)
+			position.error = error_text_copy(call, &follower->trouble);
+		err = cell_append(call, ret_positions->n_accounts, ret_positions->accounts,
+				  position);
+	}
+	return err;
+}
+
+static void report_add(struct follow_report *report, const struct payment_position *position,
+		       bool is_held)
+{
+	const char *reason = *position->error ? position->error : "wait until that has ended";
+
+	if (is_held)
+		reason = "the queue is held; run: cell payment release";
+	if (position->is_restored)
+		(void)cell_fail(
+			&report->restored, CELL_UNAVAILABLE,
+			"the restored payments of %s are not compared with Stripe yet: %s",
+			position->account, reason);
+	if (!is_held && *position->error &&
+	    due_is_overdue(position->read_us + POSITION_PAUSE_US, due_clock_now()))
+		(void)cell_fail(&report->stalled, CELL_UNAVAILABLE,
+				"Stripe's events of %s cannot be read: %s", position->account,
+				reason);
+}
+
+int follow_look(struct payments *all, struct cell_call *call, struct follow_report *report,
+		cell_time *next)
+{
+	struct payment_positions positions;
+	bool is_held = false;
+	int err = restore_take(all, call) ?: follow_list(all, call, &positions);
+
+	if (!err && positions.n_accounts)
+		err = due_queue_is_held(&all->queue, call, "", &is_held);
+	for (size_t i = 0; !err && i < positions.n_accounts; i++) {
+		const struct payment_position *position = &positions.accounts[i];
+
+		report_add(report, position, is_held);
+		if (!is_held)
+			err = follower_start(follower_of(all, position->account), call,
+					     position, next);
+	}
+	return err;
+}
+
+void follow_free(struct payments *all)
+{
+	while (!list_is_empty(&all->followers)) {
+		struct follower *follower =
+			list_entry(all->followers.next, struct follower, node);
+
+		list_unlink(&follower->node);
+		free(follower);
+	}
+}

@@ -1,0 +1,27 @@
+/*
+ * A reader's position in the lists of one account at Stripe. Pure.
+ *
+ * It reads the events again and again. A reconciliation reads the other lists once, in their
+ * order. Each list has the newest item first.
+ */
+#pragma once
+
+#include "protocol.h"
+
+/* Stripe allows each account 10,000 reads a month, and more for each sale. */
+#define POSITION_PAUSE_US (600 * CELL_TIME_SECOND)
+
+/* Begin a reconciliation, or begin it again. */
+void position_reconcile(struct payment_position *position);
+/* Whether Stripe may have dropped events that the reader has not seen. */
+bool position_has_gap(const struct payment_position *position, cell_time now);
+bool position_is_due(const struct payment_position *position, cell_time now);
+
+/* The path of its list, in ARENA. NULL without memory. */
+const char *position_path(const struct payment_position *position, struct cell_arena *arena);
+/*
+ * The page ITEMS is done; it was asked for AT this time. NEXT is as for stripe_page().
+ * Returns whether the reader is to go on at once.
+ */
+bool position_advance(struct payment_position *position, const json_t *items,
+		      const char *next, cell_time at);

@@ -1,0 +1,79 @@
+#!/usr/bin/env bats
+# Stripe knows best: its events, `cell payment reconcile`, and restores. See cell-payment(8).
+# shellcheck disable=SC2154 # the helpers set them
+
+load stub
+
+setup() { stub_start; }
+teardown() { stub_stop; }
+
+restores() {
+	cell -q down
+	wait "$core"
+	rm -rf "$CELL_STATEDIR"
+	cell -q restore node.tar
+	node_run
+}
+troubles() { cell payment list --trouble --json | jq -r '.payments[] | select(.has_no_order).reference' | sort | xargs; }
+reconciles() { cell payment reconcile --json | jq -r '.accounts[] | "\(.compared) \(.corrected) \(.recovered)"'; }
+
+@test "the cell reads the events that it has missed, and needs no webhook" {
+	for n in {1..5}; do charges "$n"; done
+	for n in {1..4}; do stub_set refunds "$n" "id=re_b$n&amount=$n&status=succeeded"; done
+	stub_set disputes 5 'id=du_a&amount=5&status=lost'
+	node_kill payment
+	for n in {1..4}; do until_so 60 prints "$n" payment_of "$n" .refunded; done
+	until_so 60 prints lost payment_of 5 .dispute
+}
+
+@test "reconcile finds changes whose events are gone, and moves no money" {
+	touch no-events
+	for n in {1..5}; do charges "$n"; done
+	charges held 'hold: true'
+	stub_set refunds 1 'id=re_b&amount=5&status=succeeded'
+	stub_set disputes 2 'id=du_a&amount=5&status=won'
+	curl -sSf --noproxy '*' -d '' "http://127.0.0.1:$(<port)/v1/payment_intents/$(payment_of held .provider_id)/cancel"
+	: >posts
+	[ "$(reconciles)" = '6 3 0' ]
+	[ "$(payment_of 1) $(payment_of 2 .dispute) $(payment_of held)" = 'refunded won cancelled' ]
+	[ "$(reconciles)" = '6 0 0' ]
+	[ ! -s posts ]
+	touch down
+	run -4 cell payment reconcile
+	[[ $output == *503* ]]
+	cell payment hold
+	run ! cell payment reconcile
+	[[ $output == *'cell payment release'* ]]
+}
+
+@test "health fails after a restore until all is compared, and lists the charges without an order" {
+	touch no-events
+	charges a
+	charges part
+	cell -q backup node.tar
+	asks Refund a
+	asks Refund part 'amount: 3, key: "cup"'
+	for name in repeated reused unwanted; do charges $name; done
+	charges waiting 'method: "pm_card_authenticationRequired", wait: "1h"'
+	touch down
+	: >posts
+	restores
+	until_so 60 health_says 'the restored payments of stripe-key are not compared'
+	node_kill payment
+	until_so 60 health_says 'the restored payments of stripe-key are not compared'
+	rm down
+	until_so 90 health_says 'has no order'
+	[ "$(payment_of a) $(payment_of part .refunded) $(payment_of waiting)" = 'refunded 3 needs_action' ]
+	[ "$(troubles)" = 'repeated reused unwanted' ]
+
+	asks Refund part 'amount: 3, key: "cup"'
+	[ "$(charges repeated | jq -r .receipt.state)" = STATE_SUCCEEDED ]
+	[ ! -s posts ]
+	# Another order has got the same number.
+	[ "$(charges reused 'amount: 7' | jq -r .receipt.captured)" = 7 ]
+	[ "$(troubles)" = 'reused unwanted' ]
+	cell payment list --trouble --json | jq -r '.payments[].id' | xargs -n 1 cell payment refund
+	[ "$(xargs <refunded)" = '5 3 5 5' ]
+	until_so 60 cell health payment
+	[ "$(reconciles)" = '7 0 0' ]
+}
