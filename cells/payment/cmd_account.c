@@ -78,8 +78,9 @@ static void next_steps_note(struct command *command, const struct payment_accoun
 	}
 	command_note(command, "%s uses %s", account->name, account->url);
 	if (!*account->webhook_secret)
-		command_note(command,
-			     "it has no --webhook-secret, so payment::on gets nothing");
+		command_note(
+			command,
+			"it has no --webhook-secret, so payment::on may wait ten minutes");
 }
 
 static int change_finish(struct command *command, const struct payment_account *account)

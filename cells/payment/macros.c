@@ -242,7 +242,7 @@ static const struct cell_kit_macro macros[] = {
 	  .plan = stripe_plan,
 	  .expand = stripe_expand },
 	{ .name = "on",
-	  .doc = "The function gets each verified webhook of one type, as a task.\n"
+	  .doc = "The function gets each event of one type, as a task.\n"
 		 "With db::atomic, its writes commit once.",
 	  .arguments = on_arguments,
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_ASM), /* the constructor */

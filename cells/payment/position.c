@@ -56,6 +56,13 @@ static int64_t next_from_s(const struct payment_position *position, const json_t
 	return MAX(position->from_s, MIN(newest_s + 1, at / CELL_TIME_SECOND - OVERLAP_S));
 }
 
+void position_begin(struct payment_position *position, const json_t *top_page, cell_time now)
+{
+	position->from_s = next_from_s(position, top_page, now - POSITION_PAUSE_US);
+	position->read_us = now;
+	position->next_us = 0;
+}
+
 bool position_advance(struct payment_position *position, const json_t *items,
 		      const char *next, cell_time at)
 {

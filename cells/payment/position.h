@@ -19,6 +19,8 @@ bool position_is_due(const struct payment_position *position, cell_time now);
 
 /* The path of its list, in ARENA. NULL without memory. */
 const char *position_path(const struct payment_position *position, struct cell_arena *arena);
+/* Skip the events from before a new reader's last pause. TOP_PAGE has the newest ones. */
+void position_begin(struct payment_position *position, const json_t *top_page, cell_time now);
 /*
  * The page ITEMS is done; it was asked for AT this time. NEXT is as for stripe_page().
  * Returns whether the reader is to go on at once.

@@ -361,4 +361,5 @@ const struct payment_api_handlers payments_api = {
 	.announce = announce,
 	.resume = resume,
 	.withdraw = withdraw,
+	.follow = feed_follow,
 };

@@ -124,6 +124,12 @@ bool follow_is_restored(void);
 /* After the tasks have ended. */
 void follow_free(struct payments *all);
 
+/* ---- feed.c ---- */
+
+/* Api.Follow. SELF is the struct payments. */
+int feed_follow(struct cell_call *call, void *self, const struct payment_follow_call *in,
+		struct payment_feed *out);
+
 /* ---- batch.c ---- */
 
 /* Begin a task for each account that has due payments, and no task. May lower *NEXT. */

@@ -8,11 +8,16 @@
 #include <cell/extend.h>
 #include <cell/jobs.h>
 #include <cell/outbox.h>
+#include <cell/test_node.h>
 #include <string.h>
 
 #define METHOD "PaymentWebhook"
 /* The tag of service_guard in proto/auth_marks.proto. */
 #define GUARD_TAG "\212\206\147"
+#define RETRY_MS  10000
+#define FOLLOW_MS 60000
+/* It has two names and an id. */
+#define POSITION_BYTES_MAX 1024
 
 static struct cell_payment_listener *listeners;
 
@@ -57,6 +62,52 @@ static int on_webhook(const void *, struct cell_call *call, void *, const void *
 	return err ?: events_store(call, &reply);
 }
 
+struct reader {
+	struct payment_follow_call next;
+	uint8_t position[POSITION_BYTES_MAX];
+	uint64_t pause_ms;
+};
+
+/* After an error the cell sends the same events again. */
+static int feed_store(struct cell_call *call, void *userdata)
+{
+	struct reader *reader = userdata;
+	struct payment_feed feed;
+	int err = payment_api_follow(cell_within_ms(call, FOLLOW_MS), &reader->next, &feed);
+
+	if (err)
+		return err;
+	if (feed.n_position > sizeof reader->position)
+		return cell_refuse(call, CELL_INTERNAL, "a position of %zu bytes",
+				   feed.n_position);
+	for (size_t i = 0; i < feed.n_events; i++) {
+		err = event_store(call, &feed.events[i]);
+		if (err)
+			return err;
+	}
+	if (feed.n_position)
+		memcpy(reader->position, feed.position, feed.n_position);
+	reader->next = (struct payment_follow_call){ .stored = reader->position,
+						     .n_stored = feed.n_position };
+	reader->pause_ms = feed.pause_ms;
+	return 0;
+}
+
+/* Webhooks only make events faster. A test's node has no Stripe, and its time jumps. */
+static void follow_task(struct cell_call *call, void *)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct reader reader = { .next.is_first = true };
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, reader.pause_ms) == 0 && cell_node_need_test(call) < 0) {
+		if (cell_call_apart(call, feed_store, &reader) < 0)
+			reader.pause_ms = RETRY_MS;
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+}
+
 /* All listeners share one route, so no macro can write it. They fill in the names. */
 static struct cell_linked_method webhook = {
 	.linked = { CELL_LINKED_METHOD, sizeof webhook },
@@ -94,7 +145,7 @@ static int start(struct cell_call *call, void *self)
 				"the guard of the service %s would also cover Stripe's webhooks; "
 				"guard its handlers, or move payment::on to another service",
 				route.service);
-	return cell_jobs_attach(call, self);
+	return cell_jobs_attach(call, self) ?: cell_spawn_task(call, follow_task, NULL);
 }
 
 static const struct cell_linked_hook attach = {

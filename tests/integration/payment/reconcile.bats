@@ -77,3 +77,16 @@ reconciles() { cell payment reconcile --json | jq -r '.accounts[] | "\(.compared
 	until_so 60 cell health payment
 	[ "$(reconciles)" = '7 0 0' ]
 }
+
+@test "a listener gets each event once without webhooks, also those from while it was stopped" {
+	till_build "$dir/project"
+	charges a
+	cell -q run till.cell
+	until_so 60 prints succeeded:a:5 heard
+	cell -q disable till
+	until_so 60 prints '' node_pids till
+	for name in b c d e; do charges $name; done
+	cell -q enable till
+	cell -q run till.cell
+	until_so 60 prints 'succeeded:a:5 succeeded:b:5 succeeded:c:5 succeeded:d:5 succeeded:e:5' heard
+}

@@ -98,6 +98,8 @@ def post(path: list[str], form: dict[str, str]) -> dict[str, Any]:
     if intent["payment_method"] == "pm_card_authenticationRequired" and "off_session" not in form:
         after["confirm"] = "requires_action"
     intent["status"] = after[path[2]]
+    if intent["status"] == "succeeded":
+        event_add("payment_intent.succeeded", intent)
     if Path("then-down").exists():
         Path("then-down").rename("down")
     return intent

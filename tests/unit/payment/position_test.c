@@ -51,6 +51,16 @@ TEST(a_clock_that_was_ahead_skips_no_event_and_delays_no_read)
 	ck_assert(position_is_due(&position, 2000 * SECOND));
 }
 
+TEST(a_new_reader_skips_old_events)
+{
+	json_auto_t *items = json_pack("[{s:i}]", "created", 5000);
+
+	position_begin(&position, items, 5000 * SECOND);
+	ck_assert(position.from_s > 4000 && position.from_s <= 4400);
+	position_begin(&position, items, DAY);
+	ck_assert_int_eq(position.from_s, 5001);
+}
+
 TEST(has_a_gap_before_stripe_drops_events)
 {
 	ck_assert(!reads(0, "", DAY));
