@@ -20,6 +20,7 @@
 
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS   30000
+#define RENEW_US       (5 * CELL_TIME_SECOND)
 
 /* It stays when its task ends. */
 struct follower {
@@ -70,29 +71,6 @@ static int position_open(struct payments *all, struct cell_call *call, const cha
 
 /* ---- the task of one account ---- */
 
-static int page_compare(struct payments *all, struct cell_call *call,
-			struct payment_position *position, bool *ret_goes_on)
-{
-	const uint64_t n_compared = position->compared;
-	const cell_time now = due_clock_now();
-	struct payment_account account;
-	struct stripe stripe = { .call = call, .account = &account, .only_reads = true };
-	json_auto_t *items = NULL;
-	const char *next = "";
-	int err = account_find(all, call, position->account, "", &account);
-
-	if (err || !*account.url)
-		return err;
-	err = stripe_page_at(&stripe, position, &items, &next);
-	for (size_t i = 0; !err && i < json_array_size(items); i++)
-		err = compare_item(all, call, json_array_get(items, i), position);
-	if (err)
-		position->compared = n_compared; /* the page comes again */
-	else
-		*ret_goes_on = position_advance(position, items, next, now);
-	return err;
-}
-
 static int position_save(struct follower *follower, struct cell_call *call,
 			 struct payment_position *position)
 {
@@ -116,6 +94,43 @@ static int lease_take(struct follower *follower, struct cell_call *call,
 	return position_save(follower, call, position);
 }
 
+/* A page may take minutes. Without this, two nodes would take it from each other for ever. */
+static int lease_renew(struct follower *follower, struct cell_call *call,
+		       struct payment_position *position)
+{
+	const cell_time end = due_lease_end(&payment_rules, due_clock_now());
+
+	if (end - position->next_us < RENEW_US)
+		return 0;
+	position->next_us = end;
+	return position_save(follower, call, position);
+}
+
+static int page_compare(struct follower *follower, struct cell_call *call,
+			struct payment_position *position)
+{
+	struct payments *all = follower->all;
+	const uint64_t n_compared = position->compared;
+	const cell_time now = due_clock_now();
+	struct payment_account account;
+	struct stripe stripe = { .call = call, .account = &account, .only_reads = true };
+	json_auto_t *items = NULL;
+	const char *next = "";
+	int err = account_find(all, call, position->account, "", &account);
+
+	if (err || !*account.url)
+		return err;
+	err = stripe_page_at(&stripe, position, &items, &next);
+	for (size_t i = 0; !err && i < json_array_size(items); i++)
+		err = lease_renew(follower, call, position)
+			      ?: compare_item(all, call, json_array_get(items, i), position);
+	if (err)
+		position->compared = n_compared; /* the page comes again */
+	else
+		follower->goes_on = position_advance(position, items, next, now);
+	return err;
+}
+
 /* CELL_ABORTED if somebody else has the position now. */
 static int page_follow(struct cell_call *call, void *userdata)
 {
@@ -135,7 +150,7 @@ static int page_follow(struct cell_call *call, void *userdata)
 	follower->has_run = true;
 	if (err)
 		return err;
-	err = page_compare(all, call, &position, &follower->goes_on);
+	err = page_compare(follower, call, &position);
 	if (!err && follower->goes_on)
 		position.next_us = due_lease_end(&payment_rules, due_clock_now());
 	if (!err)
@@ -143,7 +158,8 @@ static int page_follow(struct cell_call *call, void *userdata)
 	/* Another node may reach Stripe. */
 	why = *cell_error(call);
 	position.next_us = 0;
-	(void)position_save(follower, call, &position);
+	if (position_save(follower, call, &position) == CELL_ABORTED)
+		return CELL_ABORTED;
 	return cell_refuse(call, CELL_UNAVAILABLE, "%s", why.text);
 }
 

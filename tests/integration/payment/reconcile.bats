@@ -46,6 +46,21 @@ reconciles() { cell payment reconcile --json | jq -r '.accounts[] | "\(.compared
 	[[ $output == *'cell payment release'* ]]
 }
 
+lease_of_refunds() { cell call payment ListPositions '{}' | jq -er '.accounts[0] | select(.list == "LIST_REFUNDS").nextUs'; }
+is_renewed() { [ "$(lease_of_refunds)" -gt "$1" ]; }
+
+# Else two servers would take a long page from each other for ever.
+@test "a node renews its lease during a slow page" {
+	touch no-events slow
+	for n in {1..3}; do
+		charges "$n"
+		stub_set refunds "$n" "id=re_b$n&amount=1&status=succeeded"
+	done
+	cell call payment Reconcile '{}'
+	until_so 60 lease_of_refunds
+	until_so 20 is_renewed "$(lease_of_refunds)"
+}
+
 @test "health fails after a restore until all is compared, and lists the charges without an order" {
 	touch no-events
 	charges a

@@ -3,7 +3,8 @@
 It writes the file `port`, and lists each POST in `posts`, also one that fails.
 Requests that match the pattern in the file `down` get 503.
 With the file `then-down`, a change of an intent takes effect, and then all requests get 503.
-With the file `slow`, a refund takes a second. Idempotency keys are ignored.
+With the file `slow`, a refund takes a second, and the disputes of an intent take three.
+Idempotency keys are ignored.
 One request renames the file `hold` to `held`, and waits until that is gone.
 Requests with the key in the file `hung` wait until that file is gone.
 With the file `code`, each POST is refused with that code. So is a refund of 52.
@@ -61,6 +62,8 @@ def page(name: str, query: dict[str, str]) -> dict[str, Any]:
 def get(path: list[str], query: dict[str, str]) -> dict[str, Any]:
     if path == ["account"]:
         return {"charges_enabled": not Path("blocked").exists()}
+    if path == ["disputes"] and "payment_intent" in query and Path("slow").exists():
+        time.sleep(3)
     if not path[1:]:
         return page(path[0], query)
     if path[0] == "events":
