@@ -41,6 +41,22 @@ b_has() { cell call payment List '{"reference": "b"}' | jq -e ".payments[] | $1"
 	until_so 30 b_has '.leaseNode == null and .attempts > 0'
 }
 
+@test "payments of format 3 keep their outcomes, and their account its position" {
+	local outcome='.payments[] | [.reference, .refund_pending, .dispute, .charged_back, .has_no_order] | join(" ")'
+	node_start
+	gunzip <"$CELL_TOP/tests/formats/payment-3.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	diff <(cell payment list --json | jq -r "$outcome" | sort) - <<-E
+		a 2 none 0 false
+		b 0 lost 5 false
+		c 0 none 0 true
+	E
+	# The node lacks the key, so nothing reaches the account's URL.
+	cell payment release
+	until_so 60 health_says 'not compared with Stripe yet: no key'
+	cell call payment ListPositions '{}' | jq -e '.accounts[0] | .isRestored and .fromS > "1"'
+}
+
 # shellcheck disable=SC2086 # lists of words
 @test "a test runs a checkout and its listener, with its own clock" {
 	compile_setup
