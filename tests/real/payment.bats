@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Payments against localstripe and stripe-mock, on loopback: `make check-payment`.
-# STRIPE_TOOLS has stripe-mock, and py/ with localstripe and stripe. CHECKOUTS is a multiple of 20.
+# STRIPE_TOOLS has stripe-mock, and py/ with localstripe and stripe. CHECKOUTS is a multiple of 20, from 100.
 # shellcheck disable=SC2154 # the helpers set them
 
 load "$CELL_TOP/tests/lib/node"
@@ -47,7 +47,7 @@ api() { curl -sSf --noproxy '*' -H 'Authorization: Bearer sk_test_123' "$url$1" 
 # amounts charges|refunds: those that have succeeded at the server, sorted
 amounts() { api "/v1/$1?limit=100000" | jq '.data[] | select(.status == "succeeded").amount' | sort -n | xargs; }
 all_accepted() { [ "$(cut -d ' ' -f 1 "$server/requests" | sort -u)" = 200 ]; }
-n_ended() { cell jobs list till --json | jq '.. | select(.job? == "till/checkout") | .done + .failed'; }
+n_ended() { cell jobs list till --json | jq '.. | select(.job? == "till/checkout") | .done + .failed + .cancelled'; }
 has_confirmed() { [ "$(grep -c confirm "$server/requests")" -ge "$1" ]; }
 
 # have_ended N: a run that has met many kills has a long pause, which this ends
@@ -360,4 +360,117 @@ posts() {
 	grep -q confirm "$server/dropped"
 	all_accepted
 	echo "# $n checkouts, $((n / 20)) kills, $(wc -l <"$server/dropped") of $(wc -l <"$server/requests") replies dropped" >&3
+}
+
+# ---- the books ----
+
+SUMS='{reference, captured, refunded, refund_pending, refund_failed, charged_back}'
+our_books() { cell payment list -n 10000 --json | jq -c ".payments[] | select(.captured > 0) | $SUMS" | sort; }
+their_books() { api /bank/books | jq -c ".[] | $SUMS" | sort; }
+books_agree() { diff <(our_books) <(their_books); }
+# all_heard: the listener has got each charge once. Each order has its own amount.
+all_heard() { [ "$(heard | grep -o 'succeeded:[^ ]*' | cut -d : -f 3 | sort -n | xargs)" = "$(amounts charges)" ]; }
+
+# nudged COMMAND...: end the pauses of runs that have met kills, and then run it
+nudged() {
+	cell -q jobs retry till/checkout --all --state waiting || true
+	"$@"
+}
+
+# The cell cancels no open payment that has no order.
+unfinished() {
+	cell payment list -n 10000 --json | jq -c '.payments[] |
+		select(.error != "" or .state == "unknown" or (.state == "needs_action" and (.has_no_order | not)))'
+}
+is_compared() {
+	[ ! -e "$CELL_STATEDIR/payment.shipped/restored" ] || return
+	cell call payment ListPositions '{}' | jq -e '.accounts[0].isRestored | not' >/dev/null
+}
+webhooks_connect() { api /_config/webhooks/till -d "secret=whsec_story&url=$(cell http address)/webhooks/till/stripe-key"; }
+
+# bank disputes|refunds N AMOUNT STATUS OUTCOME: begin one for order N. bank_decides ends it.
+bank() {
+	local intent id
+	until_so 120 nudged prints succeeded payment_of "order-$2"
+	intent=$(payment_of "order-$2" .provider_id)
+	id=$(api "/bank/$1" -d "payment_intent=$intent&amount=$3&status=$4" | jq -r .id)
+	echo "$1 $id $5" >>"$server/undecided"
+}
+
+bank_decides() {
+	local name id status
+	while read -r name id status; do
+		api "/bank/$name" -d "id=$id&status=$status" >/dev/null
+	done <"$server/undecided"
+	: >"$server/undecided"
+}
+
+# round_play FIRST: 20 checkouts. One more customer leaves while the bank asks her.
+round_play() {
+	local first=$1 disputes=(lost won) refunds=(failed succeeded pending) round=$(($1 / 20))
+	local victims=(payment till egress payment jobs celldb)
+	until_so 120 cell call till order_many "{\"first\": $first, \"last\": $((first + 19))}"
+	cell jobs cancel till/checkout "order-$((first + 18))" || true # it may have ended
+	until_so 120 till order "left-$first" "method: $(asking_card), wait: \"1h\""
+	bank_decides
+	bank disputes $((first + 1)) $((1001 + first)) needs_response "${disputes[round % 2]}"
+	bank refunds $((first + 2)) 333 pending "${refunds[round % 3]}"
+	until_so 120 nudged prints needs_action payment_of "left-$first"
+	until_so 60 cell jobs cancel till/checkout "left-$first"
+	until_so 60 node_kill "${victims[round % 6]}"
+	cell -q run "${victims[round % 6]}" || true # it need not wait for its restart
+}
+
+node_restore() {
+	cell -q down --force --drain 100ms
+	wait "$core" || true
+	rm -r "$CELL_STATEDIR"
+	cell -q restore "$dir/node.tar"
+	rm "$dir"/node.tar*
+	node_run
+	until_so 120 is_compared
+	until_so 60 cell -q run till.cell
+	until_so 60 webhooks_connect
+}
+
+# Each restore loses the orders of a fifth of the rounds.
+@test "after refunds, disputes, cancellations, lost webhooks, kills and two restores, the books agree" {
+	local n=${CHECKOUTS:-500} round lost=()
+	local rounds=$((n / 20))
+	[ "$rounds" -ge 5 ]
+	touch "$server"/{keys,search,undecided}
+	stripe_use
+	webhooks_connect
+	echo '0.05 .' >"$server/drop"
+	echo 0.5 >"$server/lose"
+	for ((round = 0; round < rounds; round++)); do
+		if ((round == rounds / 5 || round == 3 * rounds / 5)); then
+			until_so 120 cell -q backup "$dir/node.tar"
+		fi
+		round_play $((20 * round + 1))
+		if [ -e "$dir/node.tar" ]; then
+			mapfile -t -O ${#lost[@]} lost < <(seq -f order-%g $((20 * round + 1)) $((20 * round + 20)))
+		fi
+		if ((round == 2 * rounds / 5 - 1 || round == 4 * rounds / 5 - 1)); then
+			node_restore
+		fi
+	done
+	rm "$server/drop"
+	echo 1 >"$server/lose"
+	bank_decides
+	until_so 300 have_ended $(((n - ${#lost[@]}) * 21 / 20))
+	until_so 120 prints '' unfinished || { unfinished; false; }
+	until_so 180 books_agree >/dev/null || books_agree
+
+	[ -z "$(their_books | jq -r .reference | uniq -d)" ]
+	their_books | jq -r 'select(.captured > .refunded + .charged_back).reference' |
+		grep -Fxf <(printf '%s\n' "${lost[@]}") | sort >"$dir/orphans"
+	[ -s "$dir/orphans" ]
+	cell payment list --trouble -n 10000 --json |
+		jq -r '.payments[] | select(.has_no_order and .state == "succeeded").reference' | sort | diff - "$dir/orphans"
+	until_so 180 all_heard
+	cell payment reconcile --json | jq -e '.accounts[0] | .corrected == 0 and .recovered == 0'
+	grep -q dispute "$server/lost"
+	all_accepted
+	echo "# $n checkouts, $rounds kills, $(wc -l <"$server/lost") lost webhooks, $(wc -l <"$dir/orphans") charges without an order" >&3
 }
