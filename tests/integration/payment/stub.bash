@@ -3,7 +3,9 @@
 load "$CELL_TOP/tests/lib/node"
 load till
 
-# stub_start [KEY]
+has_read() { cell call payment ListPositions '{}' | jq -e '(.accounts[0].version | tonumber) > 1' >/dev/null; }
+
+# stub_start [KEY]: it waits for the cell's first read of events, which would hide the later ones
 stub_start() {
 	env -C "$BATS_TEST_TMPDIR" python3 -B "$BATS_TEST_DIRNAME/stripe_stub.py" 2>"$BATS_TEST_TMPDIR/log" 3>&- &
 	server_pid=$!
@@ -12,6 +14,7 @@ stub_start() {
 	until_so 60 test -s port
 	cell -q secret set stripe-key --cell payment <<<"${1:-sk_test_123}"
 	cell -q payment stripe stripe-key "http://127.0.0.1:$(<port)" --cell till --no-search
+	until_so 60 has_read
 }
 
 stub_stop() {
