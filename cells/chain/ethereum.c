@@ -50,7 +50,7 @@ static int post(struct server *server, const char *body,
 				    ret_reply);
 
 	return err ? fetch_fail(server->call, err, &http,
-				"run `cell chain allow` on each node")
+				"run there: cell chain allow")
 		   : 0;
 }
 

@@ -1,5 +1,7 @@
 #include "protocol.h"
 
+#include <cell/internal/encode.h>
+#include <cell/internal/text.h>
 #include <cell/internal/url.h>
 #include <inttypes.h>
 
@@ -31,6 +33,13 @@ const char *protocol_copy(const json_t *object, const char *key, struct cell_are
 	if (strlen(text) > TEXT_BYTES_MAX)
 		return "";
 	return cell_arena_strdup(arena, text) ?: "";
+}
+
+const char *protocol_error_code(const json_t *error, struct cell_arena *arena)
+{
+	const char *code = protocol_copy(error, "decline_code", arena);
+
+	return *code ? code : protocol_copy(error, "code", arena);
 }
 
 /* Stripe refuses a known key with another form. So each value here is a part of the key. */
@@ -66,7 +75,7 @@ int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 	struct intent intent = {
 		.id = protocol_copy(object, "id", arena),
 		.client_secret = protocol_copy(object, "client_secret", arena),
-		.code = protocol_copy(failure, "decline_code", arena),
+		.code = protocol_error_code(failure, arena),
 		.message = protocol_copy(failure, "message", arena),
 		.received = protocol_number(object, "amount_received"),
 		.is_live = json_is_true(json_object_get(object, "livemode")),
@@ -75,8 +84,6 @@ int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 	if (!cell_payment_is_id(intent.id, "pi_"))
 		return cell_fail(err, CELL_UNAVAILABLE,
 				 "Stripe's answer is no PaymentIntent");
-	if (!*intent.code)
-		intent.code = protocol_copy(failure, "code", arena);
 	for (; intent.status <= INTENT_CANCELLED; intent.status++)
 		if (strcmp(protocol_text(object, "status"), names[intent.status]) == 0) {
 			*ret_intent = intent;
@@ -86,32 +93,67 @@ int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 			 intent.id);
 }
 
-const char *protocol_refund_key(char key[static HASH_LEN + 1],
-				const struct payment_record *record,
-				const struct payment_refund_order *refund)
+int protocol_read_lost(const json_t *object, const char *account, struct cell_arena *arena,
+		       struct payment_record *ret_record, struct cell_error *err)
 {
-	return texts_hash(key,
-			  (const char *const[]){ record->provider_id, refund->key, NULL });
+	const json_t *metadata = json_object_get(object, "metadata");
+	const struct payment_record record = {
+		.account = account,
+		.reference = protocol_copy(metadata, "reference", arena),
+		.state = PAYMENT_STATE_UNKNOWN,
+		.amount = protocol_number(object, "amount"),
+		.currency = protocol_copy(object, "currency", arena),
+		.provider_id = protocol_copy(object, "id", arena),
+		.idempotency_key = protocol_copy(metadata, STRIPE_MARK, arena),
+		.created_us = protocol_number(object, "created") * CELL_TIME_SECOND,
+		.has_no_order = true,
+	};
+
+	return message_copy(arena, &payment_record_type, &record, ret_record, err);
 }
 
-int64_t protocol_read_refund(const json_t *object, struct payment_record *record)
+bool protocol_read_refund(const json_t *object, struct payment_record *record,
+			  struct refund_sums *sums)
 {
 	const char *mark = protocol_text(json_object_get(object, "metadata"), STRIPE_MARK);
 	const char *status = protocol_text(object, "status");
+	const int64_t amount = protocol_number(object, "amount");
 	const bool has_failed =
 		strcmp(status, "failed") == 0 || strcmp(status, "canceled") == 0;
 
+	if (has_failed)
+		sums->failed += amount;
+	else
+		sums->made += amount;
+	if (!has_failed && strcmp(status, "succeeded") != 0)
+		sums->pending += amount;
 	for (size_t i = 0; i < record->n_refunds; i++) {
 		struct payment_refund_order *refund;
 		char key[HASH_LEN + 1];
 
-		if (strcmp(mark, protocol_refund_key(key, record, &record->refunds[i])) != 0)
+		if (strcmp(mark, record_refund_key(key, record, record->refunds[i].key)) != 0)
 			continue;
 		refund = record_refund(record, record->refunds[i].key);
-		if (has_failed && refund->progress != PAYMENT_PROGRESS_FAILED)
-			record->alert = "a refund has failed at the bank";
 		refund->progress =
 			has_failed ? PAYMENT_PROGRESS_FAILED : PAYMENT_PROGRESS_DONE;
+		return true;
 	}
-	return has_failed ? 0 : protocol_number(object, "amount");
+	return false;
+}
+
+/* A status that this version does not know counts as open, so the owner looks at it. */
+void protocol_read_dispute(const json_t *object, struct dispute_sums *sums)
+{
+	static const char *const harmless[] = { "won", "warning_closed", "prevented" };
+	const char *status = protocol_text(object, "status");
+	enum payment_dispute outcome = PAYMENT_DISPUTE_OPEN;
+
+	if (strings_have(harmless, sizeof harmless / sizeof *harmless, status))
+		outcome = PAYMENT_DISPUTE_WON;
+	if (strcmp(status, "lost") == 0) {
+		outcome = PAYMENT_DISPUTE_LOST;
+		sums->lost += protocol_number(object, "amount");
+	}
+	if (outcome > sums->outcome)
+		sums->outcome = outcome;
 }

@@ -18,6 +18,8 @@ const char *protocol_text(const json_t *object, const char *key);
 int64_t protocol_number(const json_t *object, const char *key);
 /* The same, as a copy in ARENA. "" also if it is too long, or without memory. */
 const char *protocol_copy(const json_t *object, const char *key, struct cell_arena *arena);
+/* The bank's code of ERROR, or else Stripe's, as such a copy. */
+const char *protocol_error_code(const json_t *error, struct cell_arena *arena);
 
 /* The form that creates RECORD's intent, and does not confirm it. NULL without memory. */
 const char *protocol_intent_form(const struct payment_record *record,
@@ -26,10 +28,11 @@ const char *protocol_intent_form(const struct payment_record *record,
 int protocol_read_intent(const json_t *object, struct cell_arena *arena,
 			 struct intent *ret_intent, struct cell_error *err);
 
-/* The idempotency key of REFUND. */
-const char *protocol_refund_key(char key[static HASH_LEN + 1],
-				const struct payment_record *record,
-				const struct payment_refund_order *refund);
-/* Update the refund of RECORD that OBJECT is, if any. Returns the amount that it gives back.
- */
-int64_t protocol_read_refund(const json_t *object, struct payment_record *record);
+/* A payment of ACCOUNT for the intent OBJECT, without id and order. Returns 0 or -ENOMEM. */
+int protocol_read_lost(const json_t *object, const char *account, struct cell_arena *arena,
+		       struct payment_record *ret_record, struct cell_error *err);
+
+/* Add OBJECT to SUMS, and update the refund of RECORD that it is. False if none is. */
+bool protocol_read_refund(const json_t *object, struct payment_record *record,
+			  struct refund_sums *sums);
+void protocol_read_dispute(const json_t *object, struct dispute_sums *sums);

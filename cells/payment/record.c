@@ -2,6 +2,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -12,6 +13,8 @@
 /* Other nodes leave a payment to its caller for so long. */
 #define CALLER_US   (15 * CELL_TIME_SECOND)
 #define REFUNDS_MAX 100
+/* A refund may be pending for days. Its event causes an earlier look. */
+#define PENDING_PAUSE_US (3600 * CELL_TIME_SECOND)
 
 /* Only the owner gives a payment up. */
 const struct due_rules payment_rules = {
@@ -39,6 +42,18 @@ const char *record_id(char id[static HASH_LEN + 1], bool in_ledger, const char *
 	const char *provider = in_ledger ? "ledger" : "stripe";
 
 	return texts_hash(id, (const char *const[]){ provider, account, reference, NULL });
+}
+
+const char *record_spare_id(char id[static HASH_LEN + 1], const struct payment_record *record)
+{
+	return texts_hash(id, (const char *const[]){ "intent", record->account,
+						     record->provider_id, NULL });
+}
+
+const char *record_refund_key(char key[static HASH_LEN + 1],
+			      const struct payment_record *record, const char *name)
+{
+	return texts_hash(key, (const char *const[]){ record->provider_id, name, NULL });
 }
 
 int record_make(const struct payment_account *account, const struct payment_request *request,
@@ -73,8 +88,33 @@ int record_make(const struct payment_account *account, const struct payment_requ
 		.method = request->method,
 		.customer = request->customer,
 		.hold = request->hold,
+		.off_session = request->off_session,
 	};
 	return message_copy(arena, &payment_record_type, &record, ret_record, err);
+}
+
+/* Stripe's text may be about the merchant. A thief must not learn that a card is known as
+ * stolen. */
+static const char *customer_text(const struct payment_record *record)
+{
+	static const struct {
+		const char *code, *text;
+	} texts[] = {
+		{ "authentication_required", "The card needs its owner's confirmation." },
+		{ "payment_intent_authentication_failure",
+		  "The card's owner has not confirmed the payment." },
+		{ "expired_card", "The card has expired." },
+		{ "incorrect_cvc", "The card's security code is wrong." },
+		{ "incorrect_number", "The card's number is wrong." },
+		{ "insufficient_funds", "The card has too little money." },
+	};
+
+	if (record->in_ledger || !*record->decline_code)
+		return record->message;
+	for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+		if (strcmp(record->decline_code, texts[i].code) == 0)
+			return texts[i].text;
+	return "The payment was declined.";
 }
 
 struct payment_receipt record_receipt(const struct payment_record *record)
@@ -92,7 +132,11 @@ struct payment_receipt record_receipt(const struct payment_record *record)
 		.provider_id = record->provider_id,
 		.client_secret = record->client_secret,
 		.decline_code = record->decline_code,
-		.message = record->message,
+		.message = customer_text(record),
+		.refund_pending = record->refund_pending,
+		.refund_failed = record->refund_failed,
+		.dispute = record->dispute,
+		.charged_back = record->charged_back,
 	};
 }
 
@@ -154,14 +198,30 @@ int record_order_capture(struct payment_record *record, int64_t amount,
 	return 0;
 }
 
+int64_t record_kept(const struct payment_record *record)
+{
+	const int64_t kept = record->captured - record->refunded - record->charged_back;
+
+	return kept > 0 ? kept : 0;
+}
+
 static int64_t refundable(const struct payment_record *record)
 {
-	int64_t left = record->captured - record->refunded;
+	int64_t left = record_kept(record);
 
 	for (size_t i = 0; i < record->n_refunds; i++)
 		if (record->refunds[i].progress == PAYMENT_PROGRESS_WAITING)
 			left -= record->refunds[i].amount ?: left;
 	return left;
+}
+
+/* A restore has lost its order, but `refunded` counts it. */
+static bool is_lost_refund(const struct payment_record *record, const char *name)
+{
+	char key[HASH_LEN + 1];
+
+	return strings_have(record->lost_refunds, record->n_lost_refunds,
+			    record_refund_key(key, record, name));
 }
 
 int record_order_refund(struct payment_record *record, int64_t amount, const char *key,
@@ -178,7 +238,8 @@ int record_order_refund(struct payment_record *record, int64_t amount, const cha
 				 "the refund with this key has another amount");
 	if (earlier)
 		return 0;
-	if (amount < 0 || (amount && amount > refundable(record)))
+	if (amount < 0 ||
+	    (amount && amount > refundable(record) && !is_lost_refund(record, key)))
 		return cell_fail(err, CELL_OUT_OF_RANGE,
 				 "a refund of %" PRId64 ", but payment %s has %" PRId64
 				 " left",
@@ -210,6 +271,17 @@ void record_repeat(struct payment_record *record, const char *step)
 		record->step = ""; /* a second caller relies on the outcome */
 }
 
+void record_adopt(struct payment_record *record, const struct payment_record *fresh)
+{
+	record->program = fresh->program;
+	record->step = fresh->step;
+	record->method = fresh->method;
+	record->customer = fresh->customer;
+	record->hold = fresh->hold;
+	record->off_session = fresh->off_session;
+	record->wait_us = fresh->wait_us;
+}
+
 void record_claim_capture(struct payment_record *record, const char *step)
 {
 	/* No run may give up what a handler or a transaction has ordered. */
@@ -238,22 +310,42 @@ int record_withdraw(struct payment_record *record, struct cell_arena *arena,
 	return record_order_refund(record, 0, "", arena, err);
 }
 
-void record_set_refunded(struct payment_record *record, int64_t sum)
+static void refunded_set(struct payment_record *record, int64_t sum)
 {
 	record->refunded = sum < record->captured ? sum : record->captured;
 	if (record->captured)
-		record->state = sum < record->captured ? PAYMENT_STATE_SUCCEEDED
-						       : PAYMENT_STATE_REFUNDED;
+		record->state = record_kept(record) ? PAYMENT_STATE_SUCCEEDED
+						    : PAYMENT_STATE_REFUNDED;
 }
 
 void record_refunded(struct payment_record *record, struct payment_refund_order *refund,
 		     int64_t amount)
 {
 	refund->progress = PAYMENT_PROGRESS_DONE;
-	record_set_refunded(record, record->refunded + amount);
+	refunded_set(record, record->refunded + amount);
 }
 
 /* ---- following the provider ---- */
+
+void record_observe_refunds(struct payment_record *record, struct refund_sums sums)
+{
+	refunded_set(record, sums.made);
+	if (sums.failed > record->refund_failed && record_kept(record))
+		record->alert = "a refund has failed at the bank";
+	record->refund_pending = sums.pending;
+	record->refund_failed = sums.failed;
+}
+
+void record_observe_disputes(struct payment_record *record, struct dispute_sums sums)
+{
+	if (sums.lost > record->charged_back)
+		record->alert = "its dispute is lost, and the money is gone";
+	if (sums.outcome == PAYMENT_DISPUTE_OPEN && record->dispute != PAYMENT_DISPUTE_OPEN)
+		record->alert = "it is disputed, and Stripe may need your answer";
+	record->dispute = sums.outcome;
+	record->charged_back = sums.lost;
+	refunded_set(record, record->refunded);
+}
 
 void record_decline(struct payment_record *record, const char *code, const char *message)
 {
@@ -263,12 +355,35 @@ void record_decline(struct payment_record *record, const char *code, const char 
 	record->message = *message ? message : "The payment was declined.";
 }
 
+bool record_agrees(const struct payment_record *record, const struct intent *intent)
+{
+	switch (intent->status) {
+	case INTENT_NEEDS_ACTION: return record->state == PAYMENT_STATE_NEEDS_ACTION;
+	case INTENT_HELD: return record->state == PAYMENT_STATE_AUTHORIZED;
+	case INTENT_SUCCEEDED:
+		return record->captured &&
+		       (!intent->received || intent->received == record->captured);
+	case INTENT_FAILED:
+	case INTENT_CANCELLED:
+		return record->state == PAYMENT_STATE_DECLINED ||
+		       record->state == PAYMENT_STATE_CANCELLED;
+	case INTENT_UNCONFIRMED:
+	case INTENT_PROCESSING:
+	default: return record->state == PAYMENT_STATE_UNKNOWN;
+	}
+}
+
 enum verb record_decide(struct payment_record *record, const struct intent *intent,
 			cell_time now)
 {
 	const bool is_unwanted = has_waiting_refund(record);
 	const cell_time age = now - record->created_us;
 
+	if (intent->status == INTENT_FAILED)
+		record_decline(record, intent->code, intent->message);
+	/* This mesh may be a copy, and the payment one of the original. */
+	if (record->has_no_order && !is_unwanted)
+		return VERB_NONE;
 	switch (intent->status) {
 	case INTENT_UNCONFIRMED:
 		if (is_unwanted || *record->decline_code ||
@@ -283,7 +398,6 @@ enum verb record_decide(struct payment_record *record, const struct intent *inte
 			return VERB_CANCEL;
 		return VERB_NONE;
 	case INTENT_FAILED:
-		record_decline(record, intent->code, intent->message);
 		/* With its client secret, the customer could still pay it by another card. */
 		return *record->client_secret ? VERB_CANCEL : VERB_NONE;
 	case INTENT_HELD:
@@ -328,7 +442,7 @@ void record_observe(struct payment_record *record, const struct intent *intent)
 			record->alert = "Stripe has a capture of another amount";
 			record->to_capture = 0;
 		}
-		record_set_refunded(record, record->refunded);
+		refunded_set(record, record->refunded);
 		break;
 	case INTENT_FAILED:
 	case INTENT_CANCELLED: unpaid_end(record); break;
@@ -356,6 +470,7 @@ int record_abandon(struct payment_record *record, struct cell_error *err)
 		unpaid_end(record);
 	}
 	record->to_capture = record->captured;
+	record->refund_pending = 0;
 	record->is_stale = false;
 	record->error = "";
 	return 0;
@@ -380,8 +495,10 @@ cell_time record_due(const struct payment_record *record, cell_time now)
 		return now + CALLER_US;
 	if (record_has_work(record))
 		return now + due_pause_us(&payment_rules, record->attempts);
-	if (record->state == PAYMENT_STATE_NEEDS_ACTION)
+	if (record->state == PAYMENT_STATE_NEEDS_ACTION && !record->has_no_order)
 		return record->created_us + record->wait_us;
+	if (record->refund_pending)
+		return now + PENDING_PAUSE_US;
 	return NEVER;
 }
 

@@ -82,7 +82,7 @@ static int change_store(struct cell_call *call, void *userdata)
 	if (err || change->when == PAYMENT_WHEN_NEVER)
 		return err;
 	if (change->tells_program)
-		record->is_unclaimed = false;
+		record->is_unclaimed = record->has_no_order = false;
 	if (!is_changed(call, work))
 		return 0;
 	if (change->when == PAYMENT_WHEN_LATER && record_has_work(record))
@@ -159,15 +159,28 @@ static int lease_take(struct stripe *stripe, struct work *work)
 
 /* ---- Stripe ---- */
 
-/* The call's error as UTF-8, which a cut may have broken. */
-static const char *error_copy(struct cell_call *call)
+const char *error_text_copy(struct cell_call *call, const struct cell_error *error)
 {
-	const char *text = cell_error(call)->text;
+	const char *text = error->text;
 	size_t len = 0;
 
 	for (size_t n; text[len] && (n = utf8_read(text + len, strlen(text + len), NULL));)
 		len += n;
 	return cell_arena_strndup(cell_arena(call), text, len) ?: "no memory";
+}
+
+static const char *error_copy(struct cell_call *call)
+{
+	return error_text_copy(call, cell_error(call));
+}
+
+static int refusal_take(struct stripe *stripe, struct payment_record *record)
+{
+	const int err = stripe_check_decline(stripe);
+
+	if (!err)
+		record_decline(record, stripe->code, stripe->message);
+	return err;
 }
 
 /*
@@ -185,10 +198,8 @@ static int intent_open(struct stripe *stripe, struct work *work)
 		return err;
 	if (!*record->provider_id)
 		err = stripe_create(stripe, record, &record->provider_id);
-	if (err == STRIPE_REFUSED) {
-		record_decline(record, stripe->code, stripe->message);
-		return 0;
-	}
+	if (err == STRIPE_REFUSED)
+		return refusal_take(stripe, record);
 	return err ?: save(stripe->call, work);
 }
 
@@ -204,10 +215,8 @@ static int verb_send(struct stripe *stripe, struct payment_record *record, enum 
 	err = stripe_get(stripe, record, intent);
 	if (err || intent->status != before)
 		return err;
-	if (verb == VERB_CONFIRM) {
-		record_decline(record, stripe->code, stripe->message);
-		return 0;
-	}
+	if (verb == VERB_CONFIRM)
+		return refusal_take(stripe, record);
 	err = cell_refuse(stripe->call, STRIPE_REFUSED, "Stripe refuses to %s it: %s",
 			  verb == VERB_CANCEL ? "cancel" : "capture", stripe->message);
 	if (verb == VERB_CANCEL)
@@ -224,7 +233,7 @@ static int refunds_follow(struct stripe *stripe, struct payment_record *record)
 	int err = stripe_list_refunds(stripe, record);
 
 	while (!err && (refund = record_next_refund(record))) {
-		const int64_t amount = refund->amount ?: record->captured - record->refunded;
+		const int64_t amount = refund->amount ?: record_kept(record);
 
 		if (amount)
 			err = stripe_refund(stripe, record, refund, amount);
@@ -269,6 +278,8 @@ static int intent_follow(struct stripe *stripe, struct work *work)
 	if (!record->captured || (n_sent && !record_next_refund(record)))
 		return 0;
 	err = refunds_follow(stripe, record);
+	if (!err && record->is_stale)
+		err = stripe_list_disputes(stripe, record);
 	/* It does not count as paid while it may have been refunded. */
 	if (err && before == PAYMENT_STATE_UNKNOWN)
 		record->state = before;
@@ -302,8 +313,10 @@ static int provider_ask(struct cell_call *call, struct work *work)
 
 static bool needs_stripe(const struct payment_record *record)
 {
-	return !record->in_ledger &&
-	       (record_has_work(record) || state_is_open(record->state));
+	if (record->in_ledger)
+		return false;
+	return record_has_work(record) || state_is_open(record->state) ||
+	       record->refund_pending;
 }
 
 /* A caller must hear of an unknown outcome before its deadline, even if Stripe hangs. */
@@ -354,6 +367,8 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 	if (err || !needs_stripe(record) || is_leased_elsewhere(work))
 		return err;
 	was_unknown = record->state == PAYMENT_STATE_UNKNOWN;
+	if (record->has_no_order && record->state == PAYMENT_STATE_NEEDS_ACTION)
+		was_unknown = true;
 	was_run_capturing = *record->step && record_is_capturing(record);
 	is_unwanted = is_given_up(within_half(call), work);
 	if (is_unwanted && !work->only_reads) {

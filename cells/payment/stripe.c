@@ -1,5 +1,7 @@
 #include "stripe.h"
 
+#include "position.h"
+
 #include <cell/internal/fetch.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
@@ -42,16 +44,40 @@ int stripe_secret(struct cell_call *call, const char *name, const char **ret_tex
 	return 0;
 }
 
+int stripe_key_is_live(struct cell_call *call, const char *account, bool *ret_is_live)
+{
+	const char *key = "";
+	const int err = stripe_secret(call, account, &key);
+
+	if (!err)
+		*ret_is_live = strstr(key, "_live_") != NULL;
+	return err;
+}
+
 /* Stripe gives these codes the type of a wrong request, but they are about the account. */
-static bool is_error_of_account(const char *code)
+static bool is_error_of_account(const json_t *error)
 {
 	static const char *const codes[] = {
-		"account_invalid",     "api_key_expired",          "balance_insufficient",
-		"lock_timeout",        "platform_api_key_expired", "rate_limit",
-		"secret_key_required", "testmode_charges_only",
+		"account_invalid",          "api_key_expired",
+		"balance_insufficient",     "lock_timeout",
+		"platform_api_key_expired", "rate_limit",
+		"secret_key_required",      "testmode_charges_only",
+		"capability_not_active",    "payment_method_unactivated",
 	};
 
-	return strings_have(codes, sizeof codes / sizeof *codes, code);
+	return strings_have(codes, sizeof codes / sizeof *codes,
+			    protocol_text(error, "code")) ||
+	       starts_with(protocol_text(error, "param"), "payment_method_types");
+}
+
+static bool is_error_of_charge(const json_t *error)
+{
+	static const char *const params[] = { "amount", "currency", "customer",
+					      "payment_method" };
+
+	return strcmp(protocol_text(error, "type"), "card_error") == 0 ||
+	       strings_have(params, sizeof params / sizeof *params,
+			    protocol_text(error, "param"));
 }
 
 static int failure_read(struct stripe *stripe, unsigned status, const json_t *body)
@@ -62,14 +88,20 @@ static int failure_read(struct stripe *stripe, unsigned status, const json_t *bo
 	int code = CELL_UNAVAILABLE;
 
 	/* Its text shows a part of the key. */
-	if (status == 401 || status == 403)
+	if (status == 401)
 		return cell_refuse(call, code,
-				   "Stripe refuses the key with %u; run: cell secret set %s",
-				   status, stripe->account->name);
-	stripe->code = protocol_copy(error, "code", cell_arena(call));
+				   "Stripe refuses the key with 401; run: cell secret set %s",
+				   stripe->account->name);
+	if (status == 403)
+		return cell_refuse(
+			call, code,
+			"Stripe refuses the key with 403; give it the permissions of cell-payment(1), or run: cell secret set %s",
+			stripe->account->name);
+	stripe->blames_charge = is_error_of_charge(error);
+	stripe->code = protocol_error_code(error, cell_arena(call));
 	stripe->message = protocol_copy(error, "message", cell_arena(call));
 	if ((status == 400 || status == 402 || status == 404) &&
-	    !is_error_of_account(stripe->code) &&
+	    !is_error_of_account(error) &&
 	    (strcmp(type, "card_error") == 0 || strcmp(type, "invalid_request_error") == 0))
 		code = STRIPE_REFUSED;
 	return cell_refuse(call, code, "Stripe answers %u: %s", status,
@@ -112,7 +144,7 @@ static int request_send(struct stripe *stripe, struct request request, json_t **
 				  &(struct egress_hidden_request){ .request = &http },
 				  &hidden);
 	if (err)
-		return fetch_fail(call, err, &http, "run `cell payment allow` on each node");
+		return fetch_fail(call, err, &http, "run there: cell payment allow");
 	*body = protocol_parse(
 		(struct cell_bytes){ .at = hidden.reply->body, .len = hidden.reply->n_body });
 	if (hidden.reply->status != 200)
@@ -129,6 +161,77 @@ static int list_get(struct stripe *stripe, const char *path, json_t **list)
 		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 				   "Stripe's answer is no list");
 	return err;
+}
+
+/* As stripe_page_at(). PATH may have a query, and the page begins AFTER this id, or at the
+ * top. */
+static int page_get(struct stripe *stripe, const char *path, const char *after,
+		    json_t **ret_items, const char **ret_next)
+{
+	struct cell_call *call = stripe->call;
+	json_auto_t *list = NULL;
+	const char *next = "";
+	json_t *items;
+	int err;
+
+	path = cell_arena_printf(cell_arena(call), "%s%climit=100%s%s", path,
+				 strchr(path, '?') ? '&' : '?',
+				 *after ? "&starting_after=" : "", after);
+	if (!path)
+		return no_memory(cell_error_slot(call), "a request to Stripe");
+	err = list_get(stripe, path, &list);
+	if (err)
+		return err;
+	items = json_object_get(list, "data");
+	if (json_is_true(json_object_get(list, "has_more"))) {
+		next = protocol_copy(json_array_get(items, json_array_size(items) - 1), "id",
+				     cell_arena(call));
+		if (!cell_payment_is_id(next, "") || strcmp(next, after) == 0)
+			return cell_refuse(call, CELL_UNAVAILABLE,
+					   "Stripe's list has no end");
+	}
+	*ret_items = json_incref(items);
+	*ret_next = next;
+	return 0;
+}
+
+int stripe_page_at(struct stripe *stripe, struct payment_position *position,
+		   json_t **ret_items, const char **ret_next)
+{
+	const char *path = position_path(position, cell_arena(stripe->call));
+	int err;
+
+	if (!path)
+		return no_memory(cell_error_slot(stripe->call), "a request to Stripe");
+	err = page_get(stripe, path, position->after, ret_items, ret_next);
+	if (err != STRIPE_REFUSED || !*position->after)
+		return err;
+	/* That item has expired, or the key is one of another account now. */
+	position->after = "";
+	return page_get(stripe, path, "", ret_items, ret_next);
+}
+
+/* A disabled account may be refused without a code. Its test mode works all the same. */
+int stripe_check_decline(struct stripe *stripe)
+{
+	const char *name = stripe->account->name;
+	json_auto_t *account = NULL;
+	bool is_live = false;
+	int err;
+
+	if (stripe->blames_charge)
+		return 0;
+	err = stripe_key_is_live(stripe->call, name, &is_live);
+	if (err || !is_live)
+		return err;
+	if (request_send(stripe, (struct request){ .path = "/v1/account" }, &account) < 0)
+		return cell_wrap(cell_error_slot(stripe->call), CELL_UNAVAILABLE,
+				 "a charge was refused, and the account cannot be read");
+	if (json_is_false(json_object_get(account, "charges_enabled")))
+		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+				   "Stripe has disabled the charges of %s; see its dashboard",
+				   name);
+	return 0;
 }
 
 /* ---- intents ---- */
@@ -240,67 +343,102 @@ int stripe_send(struct stripe *stripe, const struct payment_record *record, enum
 	if (verb == VERB_CAPTURE)
 		(void)snprintf(form, sizeof form, "amount_to_capture=%" PRId64,
 			       record->to_capture);
+	if (verb == VERB_CONFIRM && record->off_session)
+		(void)snprintf(form, sizeof form, "off_session=true");
 	return intent_request(stripe,
 			      (struct request){ .path = path, .form = form, .key = key },
 			      ret_intent);
 }
 
-/* ---- refunds ---- */
+/* ---- refunds and disputes ---- */
 
-int stripe_list_refunds(struct stripe *stripe, struct payment_record *record)
+/* Add all that the list NAME has of RECORD's intent to the array ALL. */
+static int items_collect(struct stripe *stripe, const char *name,
+			 const struct payment_record *record, json_t *all)
 {
 	char path[LINE_BYTES];
-	const int len = snprintf(path, sizeof path, "/v1/refunds?limit=100&payment_intent=%s",
-				 record->provider_id);
-	int64_t sum = 0;
+	const char *after = "";
 
+	(void)snprintf(path, sizeof path, "/v1/%s?payment_intent=%s", name,
+		       record->provider_id);
 	for (int page = 0; page < PAGES_MAX; page++) {
-		json_auto_t *list = NULL;
-		const int err = list_get(stripe, path, &list);
-		const char *last = "";
-		const json_t *item;
-		size_t i;
+		json_auto_t *items = NULL;
+		const int err = page_get(stripe, path, after, &items, &after);
 
 		if (err)
 			return err;
-		json_array_foreach(json_object_get(list, "data"), i, item) {
-			sum += protocol_read_refund(item, record);
-			last = protocol_text(item, "id");
-		}
-		if (!json_is_true(json_object_get(list, "has_more"))) {
-			record_set_refunded(record, sum);
+		if (json_array_extend(all, items) < 0)
+			return no_memory(cell_error_slot(stripe->call), "a list of %s", name);
+		if (!*after)
 			return 0;
-		}
-		if (!cell_payment_is_id(last, ""))
-			break;
-		(void)snprintf(path + len, sizeof path - (size_t)len, "&starting_after=%s",
-			       last);
 	}
-	return cell_refuse(stripe->call, CELL_UNAVAILABLE,
-			   "Stripe's list of refunds has no end");
+	return cell_refuse(stripe->call, CELL_UNAVAILABLE, "Stripe's list of %s has no end",
+			   name);
+}
+
+int stripe_list_disputes(struct stripe *stripe, struct payment_record *record)
+{
+	json_auto_t *items = json_array();
+	const int err = items_collect(stripe, "disputes", record, items);
+	struct dispute_sums sums = { 0 };
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < json_array_size(items); i++)
+		protocol_read_dispute(json_array_get(items, i), &sums);
+	record_observe_disputes(record, sums);
+	return 0;
+}
+
+int stripe_list_refunds(struct stripe *stripe, struct payment_record *record)
+{
+	json_auto_t *items = json_array();
+	int err = items_collect(stripe, "refunds", record, items);
+	struct refund_sums sums = { 0 };
+
+	if (err)
+		return err;
+	record->lost_refunds = NULL;
+	record->n_lost_refunds = 0;
+	for (size_t i = 0; !err && i < json_array_size(items); i++) {
+		const json_t *item = json_array_get(items, i);
+		const char *key = protocol_copy(json_object_get(item, "metadata"),
+						STRIPE_MARK, cell_arena(stripe->call));
+
+		if (!protocol_read_refund(item, record, &sums) && *key)
+			err = cell_append(stripe->call, record->n_lost_refunds,
+					  record->lost_refunds, key);
+	}
+	if (!err)
+		record_observe_refunds(record, sums);
+	return err;
 }
 
 int stripe_refund(struct stripe *stripe, struct payment_record *record,
 		  const struct payment_refund_order *refund, int64_t amount)
 {
+	struct refund_sums sums = { .made = record->refunded,
+				    .pending = record->refund_pending,
+				    .failed = record->refund_failed };
 	char key[HASH_LEN + 1], form[LINE_BYTES];
 	json_auto_t *body = NULL;
 	int err;
 
 	(void)snprintf(form, sizeof form,
 		       "payment_intent=%s&amount=%" PRId64 "&metadata[" STRIPE_MARK "]=%s",
-		       record->provider_id, amount, protocol_refund_key(key, record, refund));
+		       record->provider_id, amount,
+		       record_refund_key(key, record, refund->key));
 	err = request_send(stripe,
 			   (struct request){
 				   .path = "/v1/refunds", .form = form, .key = key },
 			   &body);
 	if (err)
 		return err;
-	amount = protocol_read_refund(body, record);
+	(void)protocol_read_refund(body, record, &sums);
 	if (refund->progress == PAYMENT_PROGRESS_WAITING)
 		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 				   "Stripe's answer is not the refund");
-	record_set_refunded(record, record->refunded + amount);
+	record_observe_refunds(record, sums);
 	return 0;
 }
 
