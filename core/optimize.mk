@@ -28,6 +28,9 @@ SMALL_SOURCES += $(filter-out cells/autoscaler/cmd%,$(wildcard cells/autoscaler/
 SMALL_SOURCES += $(wildcard core/shared/libcelldue/*.c) $(patsubst %,cells/market/%.c,admin expiry prune settle sweep sync)
 # Each request waits far longer for a commit, and for Stripe.
 SMALL_SOURCES += $(filter-out cells/payment/cmd%,$(wildcard cells/payment/*.c))
+# Each request waits far longer for a password's hash, or for a commit.
+SMALL_SOURCES += $(patsubst %,cells/auth/%.c,factor/enrol factor/factor factor/judge factor/totp users/nodes) \
+	$(wildcard cells/auth/signup/*.c)
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.

@@ -19,6 +19,8 @@ struct auth {
 	bool is_probing;
 	struct task_lock restoring; /* these two are restored.c's */
 	bool has_restore_task;
+	struct cell_error demand_trouble; /* these two are factor/demand.c's */
+	bool is_asking_nodes;
 
 	/* Each part's own state. */
 	struct signer *signer;
@@ -37,6 +39,7 @@ struct identity {
 	const char *const *grants;
 	cell_time ends; /* of the credential; 0 = never. No ticket lasts longer. */
 	struct profile profile;
+	bool needs_factor; /* the grants lack a role that demands one */
 };
 
 /*

@@ -72,6 +72,7 @@ static int users(struct command *command)
 			     { "disabled", "STATE", .words = "disabled|active",
 			       .style_if_set = OUT_WARN },
 			     { "has_password", .title = "PASSWORD" },
+			     { "has_factor", .title = "FACTOR" },
 			     { "created_ms", "CREATED", .as = SHOW_DAY, .leaves = 1 },
 			     { "grants", .may_shrink = true },
 			     { .key = "email" } },
@@ -282,6 +283,50 @@ static int seal(struct command *command)
 	return show_reply(command, &auth_sealing_type, &sealing, &how);
 }
 
+static int factor_change(struct command *command, struct auth_factor_change change)
+{
+	return list(command, "ChangeFactorSettings", &change, &(struct show){ 0 });
+}
+
+static int factor(struct command *command)
+{
+	const struct auth_factor_change change = {
+		.has_enabled = true, .enabled = strcmp(subject(command), "on") == 0
+	};
+
+	if (*subject(command))
+		return factor_change(command, change);
+	return list(command, "GetFactorSettings", &(struct auth_done){ 0 },
+		    &(struct show){ 0 });
+}
+
+static int demand(struct command *command)
+{
+	const char *name = subject(command);
+	int err = factor_change(command, (struct auth_factor_change){ .n_demand = 1,
+								      .demand = &name });
+
+	if (!err)
+		command_note(
+			command,
+			"users without a second factor now lack %s, and so do their API keys",
+			name);
+	return err;
+}
+
+static int waive(struct command *command)
+{
+	const char *name = subject(command);
+
+	return factor_change(command,
+			     (struct auth_factor_change){ .n_waive = 1, .waive = &name });
+}
+
+static int factor_reset(struct command *command)
+{
+	return by_name(command, auth_reset_factor, "has no second factor now");
+}
+
 /* ---- the verbs ---- */
 
 #define ARGUMENTS(...)                                                                       \
@@ -367,6 +412,17 @@ static const struct verb {
 	    ARGUMENTS({ "STATE", .help = "backups then need the key file", .choices = "on",
 			.is_optional = true }) },
 	  seal },
+	{ { "factor", .summary = "show whether users may add a second factor, or let them",
+	    ARGUMENTS({ "STATE", .help = "off keeps the factors that exist",
+			.choices = "on|off", .is_optional = true }) },
+	  factor },
+	{ { "demand", .summary = "give a role only to users with a second factor",
+	    ARGUMENTS(ROLE) },
+	  demand },
+	{ { "waive", .summary = "undo `demand`", ARGUMENTS(ROLE) }, waive },
+	{ { "reset-factor", .summary = "remove a user's lost second factor",
+	    ARGUMENTS(USER) },
+	  factor_reset },
 	{ { "templates", .summary = "list the pages and mails of sign-up, or print one",
 	    ARGUMENTS({ "NAME", .help = "print this one", .is_optional = true }) },
 	  templates_run },
@@ -441,7 +497,8 @@ int main(int argc, char **argv)
 		      "auth.add auth.remove auth.passwd auth.reset auth.disable "
 		      "auth.enable auth.grant auth.withdraw auth.role "
 		      "auth.remove-role auth.key auth.revoke auth.signup.on "
-		      "auth.signup.closed auth.signup.off auth.seal.on",
+		      "auth.signup.closed auth.signup.off auth.seal.on auth.factor.on "
+		      "auth.factor.off auth.demand auth.waive auth.reset-factor",
 		      argv);
 	command_audit(&command, "auth.email", NULL);
 	if (command.opts.command != &table)

@@ -1,5 +1,6 @@
 #include "credential.h"
 
+#include "factor/factor.h"
 #include "jose/jose.h"
 #include "oidc/oidc.h"
 #include "restored.h"
@@ -8,6 +9,24 @@
 
 #include <cell/cell.h>
 #include <string.h>
+
+/* A token without a session is of an application's user, who has given no factor. */
+static int own_token_check(struct auth *auth, struct cell_call *call,
+			   const struct jose_token *token, struct identity *who)
+{
+	struct grants grants;
+	int err = token_check(auth, call, token, who);
+
+	if (err)
+		return err;
+	if (*who->session)
+		return users_session_check(call, who);
+	grants = (struct grants){ who->n_grants, who->grants };
+	err = grants_withhold(call, &grants, &who->needs_factor);
+	who->n_grants = grants.n;
+	who->grants = grants.items;
+	return err;
+}
 
 static int jwt_check(struct auth *auth, struct cell_call *call, const char *text,
 		     struct identity *ret_who)
@@ -18,9 +37,7 @@ static int jwt_check(struct auth *auth, struct cell_call *call, const char *text
 	if (!err && strcmp(token.issuer, auth->conf.issuer) != 0)
 		err = oidc_token_check(auth, call, &token, ret_who);
 	else if (!err)
-		err = token_check(auth, call, &token, ret_who);
-	if (!err && *ret_who->session)
-		err = users_session_check(call, ret_who);
+		err = own_token_check(auth, call, &token, ret_who);
 	if (err == CELL_UNAUTHENTICATED)
 		oidc_refusal_log(auth, call, "token_refused");
 	return err;

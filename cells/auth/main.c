@@ -1,5 +1,6 @@
 /* auth: knows users, and signs the tickets that say for whom a call is made. */
 #include "auth.h"
+#include "factor/factor.h"
 #include "issue.h"
 #include "oidc/oidc.h"
 #include "restored.h"
@@ -96,6 +97,7 @@ static void on_health(struct cell_call *call, void *userdata)
 
 	restored_start(auth);
 	trouble = store_trouble(auth) ?: spread_trouble(auth) ?: oidc_trouble(auth);
+	trouble = trouble ?: demands_trouble(auth);
 	cell_set_health(call, trouble ?: users_trouble(auth) ?: signup_trouble(auth));
 }
 
@@ -120,6 +122,7 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	err = err ?: tokens_open(auth, call);
 	err = err ?: revoke_serve(auth, call);
 	err = err ?: users_open(auth, call);
+	err = err ?: factor_serve(auth, call);
 	err = err ?: signup_open(auth, call);
 	err = err ?: issue_serve(auth, call);
 	err = err ?: oidc_open(auth, call);

@@ -1,5 +1,6 @@
 #include "restored.h"
 
+#include "revoke.h"
 #include "store.h"
 #include "users/users.h"
 
@@ -17,6 +18,8 @@
 
 /* No user's name begins with a colon. */
 #define KEY_PREFIX   ":key:"
+#define LATELY_NAME  ":restored"
+#define LATELY_S     600
 #define RETRY_MIN_MS 100
 #define RETRY_MAX_MS 2000
 
@@ -51,6 +54,21 @@ int restored_cutoff(struct cell_call *call, const char *key_id, cell_time *ret_a
 	return err;
 }
 
+int restored_lately(struct cell_call *call, cell_time *ret_at)
+{
+	return revoke_time(call, LATELY_NAME, ret_at);
+}
+
+static int lately_put(struct cell_call *call)
+{
+	const cell_time now = cell_time_now();
+	const struct revoked_row row = { .user = LATELY_NAME,
+					 .at = now,
+					 .expires = now + LATELY_S * CELL_TIME_SECOND };
+
+	return cell_table_put(call, &revoked_table, &row);
+}
+
 /* Of two restores, the earlier cutoff holds. */
 static int key_cut(struct cell_call *call, const struct key_row *key, cell_time at)
 {
@@ -74,7 +92,7 @@ static int keys_cut(struct cell_call *call, void *userdata)
 	while (!err && (key = cell_cursor_next(&rows)))
 		err = key_cut(call, key, *at);
 	end = cell_cursor_end(&rows);
-	return err ?: end;
+	return err ?: end ?: lately_put(call);
 }
 
 /* A time that cannot be read ends all tokens. */

@@ -14,5 +14,8 @@ int restored_apply(struct auth *auth, struct cell_call *call);
 /* Try that in a task, until it works. Never waits. */
 void restored_start(struct auth *auth);
 
+/* When the tables were restored, if that was in the last minutes; else 0. Waits. */
+int restored_lately(struct cell_call *call, cell_time *ret_at);
+
 /* The time from which on the tokens of the key KEY_ID are void; 0 if none are. Waits. */
 int restored_cutoff(struct cell_call *call, const char *key_id, cell_time *ret_at);

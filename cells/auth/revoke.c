@@ -100,16 +100,18 @@ static int take(struct cell_call *call, void *self, const struct signer_revocati
 	return err;
 }
 
-static int check_sealing(struct cell_call *call, void *)
+static int check_feature(struct cell_call *call, void *)
 {
 	return caller_must_be_peer(call);
 }
 
 int revoke_serve(struct auth *auth, struct cell_call *call)
 {
-	static const struct signer_peers_handlers handlers = { .revoke = take,
-							       .check_sealing =
-								       check_sealing };
+	static const struct signer_peers_handlers handlers = {
+		.revoke = take,
+		.check_sealing = check_feature,
+		.check_factors = check_feature,
+	};
 
 	return cell_serve(call, &signer_peers_service, &handlers, auth);
 }

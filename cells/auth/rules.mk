@@ -3,3 +3,4 @@ auth_IMPURE += auth credential issue password restored revoke signer spread toke
 auth_HEADERS := gnutls/gnutls.h
 auth_DEBS := libgnutls28-dev
 auth_MAX_KIB := 1050
+auth_TEST_DEBS := oathtool

@@ -28,11 +28,13 @@
 #define COUNT(list) (sizeof list / sizeof *list)
 
 #define COLUMN_AT(row, member, column_kind, column_flags, count_at)                          \
-	{                                                                                    \
-		.name = #member, .kind = CELL_COLUMN_##column_kind, .flags = column_flags,   \
-		.offset = offsetof(struct row, member), .has_offset = UINT32_MAX,            \
-		.count_offset = count_at, .size = sizeof((struct row *)0)->member            \
-	}
+	{ .name = #member,                                                                   \
+	  .kind = CELL_COLUMN_##column_kind,                                                 \
+	  .flags = column_flags,                                                             \
+	  .offset = offsetof(struct row, member),                                            \
+	  .has_offset = UINT32_MAX,                                                          \
+	  .count_offset = count_at,                                                          \
+	  .size = sizeof((struct row *)0)->member }
 #define COLUMN(row, member, kind) COLUMN_AT(row, member, kind, 0, UINT32_MAX)
 #define SECRET(row, member, kind) COLUMN_AT(row, member, kind, CELL_COLUMN_SECRET, UINT32_MAX)
 #define TIME(row, member)         COLUMN_AT(row, member, INT64, CELL_COLUMN_TIME, UINT32_MAX)
@@ -40,11 +42,8 @@
 	COLUMN_AT(row, member, TEXT, CELL_COLUMN_REPEATED, offsetof(struct row, n_##member))
 
 /* A key on the column at this place, counted from 0. */
-#define KEY(key_name, place, unique)                                                         \
-	{                                                                                    \
-		key_name, (const uint16_t[]){ place }, 1, unique                             \
-	}
-#define EXPIRES(place) KEY(SCHEMA_EXPIRES, place, false)
+#define KEY(key_name, place, unique) { key_name, (const uint16_t[]){ place }, 1, unique }
+#define EXPIRES(place)               KEY(SCHEMA_EXPIRES, place, false)
 
 /* The first column is the primary key. */
 #define TABLE(noun, table_name, ...)                                                         \
@@ -131,10 +130,22 @@ static const struct cell_column signup_columns[] = {
 };
 TABLE(signup, "auth_signup", KEY("name", 0, true));
 
+static const struct cell_column factor_columns[] = {
+	COLUMN(factor_row, user, TEXT),
+	SECRET(factor_row, key, TEXT),
+	COLUMN(factor_row, last_step, INT64),
+	SECRET(factor_row, recovery, TEXT),
+	COLUMN(factor_row, failures, UINT32),
+	TIME(factor_row, failed),
+	COLUMN(factor_row, pending_session, TEXT),
+	TIME(factor_row, expires),
+};
+TABLE(factor, "auth_factors", KEY("user", 0, true), EXPIRES(7));
+
 static struct cell_table *const tables[] = {
 	&user_table,    &role_table,    &session_table,         &key_table,
 	&revoked_table, &profile_table, &session_profile_table, &link_table,
-	&signup_table
+	&signup_table,  &factor_table
 };
 
 /* libcell sends these when the database says that it does not know a table. */

@@ -4,7 +4,7 @@
  *	struct user_row user = { .name = name };
  *	int err = cell_table_get(call, &user_table, 0, &user, &user);
  *
- * They hold hashes and public keys, never a secret. No text of a row may be NULL.
+ * Their only secrets are the keys of second factors. No text of a row may be NULL.
  * Personal values may be sealed: see users/sealing.h.
  */
 #pragma once
@@ -21,6 +21,7 @@ struct user_row {
 	const char *const *roles;
 	bool is_disabled;
 	cell_time created;
+	bool has_factor; /* no column: see user_put() */
 };
 
 struct role_row {
@@ -86,7 +87,20 @@ enum { LINK_BY_EMAIL = 1 };
 /* The purpose of a row whose `next` is the name that the address gets at its sign-up. */
 enum { LINK_RESERVATION = 100 };
 
-/* The settings of sign-up. The rows `removal` and `sealing` have one setting each. */
+/* A user's second factor. It counts only while the user's row says has_factor. */
+struct factor_row {
+	const char *user;
+	const char *key;      /* base32 */
+	int64_t last_step;    /* of the last accepted code */
+	const char *recovery; /* the hashes of the unused recovery codes */
+	uint32_t failures;    /* in a row */
+	cell_time failed;
+	/* Until the key is confirmed: the login that may do so, and for how long. */
+	const char *pending_session;
+	cell_time expires;
+};
+
+/* The settings of sign-up. The rows `removal`, `sealing` and `factor` have others. */
 struct signup_row {
 	const char *name;
 	uint32_t state; /* enum signup_state */
@@ -98,6 +112,7 @@ struct signup_row {
 
 extern struct cell_table user_table, role_table, session_table, key_table, revoked_table;
 extern struct cell_table profile_table, session_profile_table, link_table, signup_table;
+extern struct cell_table factor_table;
 
 /* Choose the database, and make the tables usable. Waits. */
 int store_open(struct auth *auth, struct cell_call *call);

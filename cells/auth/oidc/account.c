@@ -1,5 +1,6 @@
 #include "account.h"
 
+#include "../factor/factor.h"
 #include "github.h"
 
 #include <cell/cell.h>
@@ -112,6 +113,13 @@ int account_read(struct auth *auth, struct cell_call *call, struct issuer *issue
 	if (err)
 		return err;
 	err = oidc_profile_read(&account->profile, id.claims, cell_arena(call), why);
+	if (err)
+		return err;
+	/* An earlier release would not list a session with this mark. So it waits for the
+	 * setting. */
+	account->has_factor = false;
+	if (oidc_has_factor(id.claims))
+		err = factors_are_enabled(call, &account->has_factor);
 	if (err)
 		return err;
 	/* The login is good without them. */

@@ -8,6 +8,7 @@ struct account {
 	const char *user;
 	struct grants roles;
 	struct profile profile;
+	bool has_factor;
 };
 
 /* NONCE is that of the login. Waits. Returns 0, or an error in CALL. */

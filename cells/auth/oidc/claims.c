@@ -182,3 +182,8 @@ bool oidc_roles_find(struct oidc_roles *ret_roles, const struct oidc_settings *s
 	*ret_roles = roles;
 	return true;
 }
+
+bool oidc_has_factor(const json_t *claims)
+{
+	return jose_has(json_object_get(claims, "amr"), "mfa");
+}

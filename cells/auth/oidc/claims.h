@@ -33,3 +33,6 @@ struct oidc_roles {
 /* The roles that SETTINGS give for CLAIMS. The list is in ARENA. False without memory. */
 bool oidc_roles_find(struct oidc_roles *ret_roles, const struct oidc_settings *settings,
 		     struct oidc_claims claims, struct cell_arena *arena);
+
+/* Whether the issuer says that it has asked for several factors: "mfa" in amr, RFC 8176. */
+bool oidc_has_factor(const json_t *claims);

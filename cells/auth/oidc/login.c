@@ -234,9 +234,9 @@ static int session_make(struct auth *auth, struct cell_call *call, const struct 
 	err = account_read(auth, call, visit->issuer, reply, visit->flow.nonce, &account);
 	if (err)
 		return err;
-	return users_cookie_open(auth, call, account.user, account.roles, account.profile,
-				 visit->settings->session_ns / 1000000, in->address,
-				 in->scheme, ret_cookie);
+	return users_cookie_open(auth, call, account.user, account.roles, account.has_factor,
+				 account.profile, visit->settings->session_ns / 1000000,
+				 in->address, in->scheme, ret_cookie);
 }
 
 static int finish(struct cell_call *call, void *self, const struct oidc_arrival *in,

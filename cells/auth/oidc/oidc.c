@@ -1,5 +1,6 @@
 #include "inside.h"
 
+#include "../factor/factor.h"
 #include "../revoke.h"
 #include "../users/users.h"
 #include "claims.h"
@@ -201,6 +202,7 @@ int oidc_token_check(struct auth *auth, struct cell_call *call,
 	struct issuer *issuer = issuer_find(auth->oidc, token->issuer);
 	struct grants grants = { 0 };
 	const char *user = NULL;
+	bool needs_factor = false;
 	int err;
 
 	if (!issuer)
@@ -220,13 +222,17 @@ int oidc_token_check(struct auth *auth, struct cell_call *call,
 		err = oidc_roles_give(auth->oidc, call, issuer, user,
 				      (struct oidc_claims){ .access = token->claims },
 				      &grants);
-	err = err ?: revocation_check(call, token, user) ?: grants_expand(call, &grants);
+	err = err ?: revocation_check(call, token, user);
+	if (!err)
+		err = grants_in_force(call, &grants, oidc_has_factor(token->claims),
+				      &needs_factor);
 	if (err)
 		return err;
 	*ret_who = (struct identity){ .user = user,
 				      .session = "",
 				      .n_grants = grants.n,
 				      .grants = grants.items,
+				      .needs_factor = needs_factor,
 				      .ends = token->expires_s * CELL_TIME_SECOND };
 	return oidc_profile_read(&ret_who->profile, token->claims, cell_arena(call),
 				 cell_error_slot(call));

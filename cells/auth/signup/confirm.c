@@ -4,6 +4,8 @@
  */
 #include "inside.h"
 
+#include "../factor/factor.h"
+
 #include <sodium.h>
 #include <string.h>
 
@@ -26,23 +28,35 @@ static int newcomer_check(const struct visit *visit, struct cell_call *call,
 			   "password, or ask the site's owner");
 }
 
+/* The owner of the address decides the action. */
+static int action_find(const struct visit *visit, struct cell_call *call,
+		       struct checked_link *link)
+{
+	const char *owner;
+	int err = email_owner(call, link->row.email, &owner);
+
+	if (err == CELL_NOT_FOUND)
+		return newcomer_check(visit, call, link->row.email);
+	if (err)
+		return err;
+	/* Somebody who signs up twice expects the new password to work. */
+	link->action = link->row.purpose == PURPOSE_LOGIN ? PURPOSE_LOGIN : PURPOSE_RESET;
+	return user_get(call, owner, &link->user);
+}
+
 int link_check(const struct visit *visit, struct cell_call *call, const char *token,
 	       struct checked_link *ret_link)
 {
 	struct checked_link link = { .action = PURPOSE_SIGNUP };
-	const char *owner;
 	int err = link_find(call, token, &link.row);
 
 	if (err)
 		return err;
-	err = email_owner(call, link.row.email, &owner);
-	if (err == CELL_NOT_FOUND) {
-		err = newcomer_check(visit, call, link.row.email);
-	} else if (!err) {
-		/* Somebody who signs up twice expects the new password to work. */
-		link.action =
-			link.row.purpose == PURPOSE_LOGIN ? PURPOSE_LOGIN : PURPOSE_RESET;
-		err = user_get(call, owner, &link.user);
+	if (link.row.purpose == PURPOSE_EMAIL) {
+		link.action = PURPOSE_EMAIL;
+		err = address_change_user(call, &link.row, &link.user);
+	} else {
+		err = action_find(visit, call, &link);
 	}
 	if (err)
 		return err;
@@ -126,7 +140,8 @@ static int password_reset(struct auth *auth, struct cell_call *call,
 			  const struct signup_confirmation *in, struct user_row *user)
 {
 	struct account_change change = { .name = user->name, .link = in->token };
-	int err = new_password_hash(auth, call, in->password, &change.hash);
+	int err = new_password_hash(auth, call, in->password, &change.hash)
+			  ?: factor_prove(auth, call, user, in->code);
 
 	if (err)
 		return err;
@@ -145,6 +160,12 @@ int link_confirm(const struct visit *visit, struct cell_call *call,
 	struct auth_tokens tokens;
 	int err;
 
+	if (link->action == PURPOSE_EMAIL) {
+		*out = (struct signup_session){ .cache_control = NO_STORE,
+						.user = user.name,
+						.next = "/" };
+		return address_change_confirm(visit, call, link, in);
+	}
 	if (link->action == PURPOSE_SIGNUP)
 		err = account_create(visit->auth, call, &link->row, in, &user);
 	else if (link->action == PURPOSE_RESET)
@@ -152,7 +173,8 @@ int link_confirm(const struct visit *visit, struct cell_call *call,
 	else if (*in->password)
 		err = cell_refuse(call, CELL_INVALID_ARGUMENT, "this link sets no password");
 	else
-		err = cell_atomically(call, link_spend, (void *)in->token);
+		err = factor_prove(visit->auth, call, &user, in->code)
+			      ?: cell_atomically(call, link_spend, (void *)in->token);
 	if (err)
 		return err;
 	err = session_open(visit->auth, call, &user, &login, &tokens);

@@ -20,6 +20,15 @@
 #define NEW_PASSWORD \
 	"<label>Password, at least 8 characters <input name='password' type='password'\n" \
 	"  minlength='8' autocomplete='new-password' required></label>\n"
+#define PASSWORD \
+	"<label>Password <input name='password' type='password'\n" \
+	"  autocomplete='current-password' required></label>\n"
+#define CODE_FIELD(label, more) \
+	"<label>" label " <input name='code'\n" \
+	"  autocomplete='one-time-code' autocapitalize='none'" more "></label>\n"
+#define CODE CODE_FIELD("Code of your authenticator app, or a recovery code", " required")
+#define STEP(step, text) "<p><button name='step' value='" step "'>" text "</button></p>\n"
+#define NOTICE_END "\nIf you did not ask for this, tell the site's owner at once.\n"
 #define MAIL_END \
 	"\n{{link}}\n\n" \
 	"The link works once, within {{minutes}} minutes. Do not pass it on.\n" \
@@ -71,9 +80,7 @@ const struct template_info templates[TEMPLATES] = {
 			FORM("login")
 			"<label>Email address or user name <input name='email' value='{{email}}'\n"
 			"  autocomplete='username' autocapitalize='none' required autofocus></label>\n"
-			"<label>Password <input name='password' type='password'\n"
-			"  autocomplete='current-password' required></label>\n"
-			BUTTON("Log in")
+			PASSWORD BUTTON("Log in")
 			LINK("reset", "I forgot my password")
 			LINK("link", "Log in with a link")
 			LINK("signup", "Sign up"),
@@ -153,6 +160,105 @@ const struct template_info templates[TEMPLATES] = {
 		.required = HAS(LINK),
 		.text = "Log in at {{host}}\n\n"
 			"Open this link to log in:\n" MAIL_END,
+	},
+	[TEMPLATE_LOGIN_CODE] = {
+		.name = "login-code.html",
+		.optional = IN_PAGE,
+		.text = "Log in\n"
+			FORM("login")
+			"<label>Email address or user name <input name='email' value='{{email}}'\n"
+			"  autocomplete='username' readonly></label>\n"
+			PASSWORD CODE BUTTON("Log in"),
+	},
+	[TEMPLATE_CONFIRM_RESET_CODE] = {
+		.name = "confirm-reset-code.html",
+		.optional = IN_PAGE,
+		.required = HAS(TOKEN),
+		.text = "Choose a new password\n"
+			"<p>A new password logs your other devices out.</p>\n"
+			CONFIRM_FORM NEW_PASSWORD CODE BUTTON("Set the password"),
+	},
+	[TEMPLATE_CONFIRM_LOGIN_CODE] = {
+		.name = "confirm-login-code.html",
+		.optional = IN_PAGE,
+		.required = HAS(TOKEN),
+		.text = "Log in\n" CONFIRM_FORM CODE BUTTON("Log in"),
+	},
+	[TEMPLATE_EMAIL] = {
+		.name = "email.html",
+		.optional = IN_PAGE,
+		.text = "Change your email address\n"
+			"<p>We send a link to the new address.</p>\n"
+			FORM("email") EMAIL PASSWORD
+			CODE_FIELD("Code of your authenticator app, if you have one", "")
+			BUTTON("Send the link"),
+	},
+	[TEMPLATE_CONFIRM_EMAIL] = {
+		.name = "confirm-email.html",
+		.optional = IN_PAGE,
+		.required = HAS(TOKEN),
+		.text = "Confirm your new address\n"
+			CONFIRM_FORM PASSWORD BUTTON("Use this address"),
+	},
+	[TEMPLATE_FACTOR_ADD] = {
+		.name = "factor-add.html",
+		.optional = IN_PAGE,
+		.text = "Add a second factor\n"
+			"<p>Each login then needs a code from an authenticator app.</p>\n"
+			FORM("factor") PASSWORD STEP("begin", "Continue") "</form>\n",
+	},
+	[TEMPLATE_FACTOR_KEY] = {
+		.name = "factor-key.html",
+		.optional = IN_PAGE | HAS(LINK),
+		.required = HAS(KEY),
+		.text = "Set up your app\n"
+			"<p>Enter this key in your app, or <a href='{{link}}'>open the app</a>.</p>\n"
+			"<p><code>{{key}}</code></p>\n"
+			FORM("factor") CODE_FIELD("The code that it shows", " required")
+			STEP("confirm", "Turn it on") "</form>\n",
+	},
+	[TEMPLATE_FACTOR_CODES] = {
+		.name = "factor-codes.html",
+		.optional = IN_PAGE | HAS(NEXT),
+		.required = HAS(CODES),
+		.text = "Save your recovery codes\n"
+			"<p>Each works once, in place of your app. You see them only now.</p>\n"
+			"<pre>{{codes}}</pre>\n"
+			"<p><a href='{{next}}'>I have saved them</a></p>\n",
+	},
+	[TEMPLATE_FACTOR] = {
+		.name = "factor.html",
+		.optional = IN_PAGE | HAS(CODES),
+		.text = "Your second factor\n"
+			"<p>Unused recovery codes: {{codes}}</p>\n"
+			FORM("factor") PASSWORD CODE
+			STEP("recovery", "Get new recovery codes")
+			STEP("remove", "Remove the second factor") "</form>\n",
+	},
+	[TEMPLATE_EMAIL_MAIL] = {
+		.name = "email.txt",
+		.optional = IN_MAIL,
+		.required = HAS(LINK),
+		.text = "Confirm your new address at {{host}}\n\n"
+			"Open this link to use this address for your account:\n" MAIL_END,
+	},
+	[TEMPLATE_EMAIL_NOTICE] = {
+		.name = "email-changed.txt",
+		.optional = HAS(HOST) | HAS(EMAIL),
+		.text = "Your address at {{host}} has changed\n\n"
+			"Your account now has the address {{email}}.\n" NOTICE_END,
+	},
+	[TEMPLATE_FACTOR_ADDED_NOTICE] = {
+		.name = "factor-added.txt",
+		.optional = HAS(HOST) | HAS(EMAIL),
+		.text = "A second factor was added at {{host}}\n\n"
+			"Each login now needs a code from an authenticator app.\n" NOTICE_END,
+	},
+	[TEMPLATE_FACTOR_REMOVED_NOTICE] = {
+		.name = "factor-removed.txt",
+		.optional = HAS(HOST) | HAS(EMAIL),
+		.text = "Your second factor at {{host}} was removed\n\n"
+			"A login no longer needs a code.\n" NOTICE_END,
 	},
 };
 /* clang-format on */

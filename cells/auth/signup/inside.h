@@ -8,7 +8,7 @@
 #include "signup.cell.h"
 
 /* Stored. */
-enum purpose { PURPOSE_SIGNUP, PURPOSE_RESET, PURPOSE_LOGIN, PURPOSES };
+enum purpose { PURPOSE_SIGNUP, PURPOSE_RESET, PURPOSE_LOGIN, PURPOSE_EMAIL };
 
 struct signup {
 	uint64_t client_full_ns[BRAKE_SLOTS], node_full_ns; /* buckets of bucket.h */
@@ -32,6 +32,9 @@ extern const struct signup_pages_handlers pages_handlers;
 /* Check the caller, and read the settings. CELL_NOT_FOUND: sign-up is off. */
 int visit_begin(struct visit *ret_visit, struct auth *auth, struct cell_call *call);
 
+/* The same for any caller. */
+int visit_read(struct visit *ret_visit, struct auth *auth, struct cell_call *call);
+
 /* CELL_PERMISSION_DENIED unless new accounts are allowed. */
 int signup_must_be_open(const struct visit *visit, struct cell_call *call);
 
@@ -47,6 +50,16 @@ int next_check(struct cell_call *call, const char *next);
 int link_send(const struct visit *visit, struct cell_call *call, enum purpose purpose,
 	      const struct signup_link_request *in);
 
+/* Give LINK the address TEXT, and then do the same with it. CLIENT is the visitor's address.
+ */
+int link_send_to(const struct visit *visit, struct cell_call *call, struct link_row link,
+		 const char *text, const char *client);
+
+/* Mail the notice ID to the address TO, or with NULL to USER's. The health shows a failure.
+ */
+void notice_send(struct auth *auth, struct cell_call *call, enum template_id id,
+		 const char *user, const char *to);
+
 /* ---- confirm.c ---- */
 
 /* A random name for a new account. NULL without memory. */
@@ -59,9 +72,44 @@ struct checked_link {
 	struct user_row user; /* zeros if the action is PURPOSE_SIGNUP */
 };
 
+/* A mailbox is one factor. A link for a new address opens no session. */
+static inline bool link_needs_code(const struct checked_link *link)
+{
+	return link->user.has_factor && link->action != PURPOSE_EMAIL;
+}
+
 /* Errors as CheckLink and ConfirmLink. */
 int link_check(const struct visit *visit, struct cell_call *call, const char *token,
 	       struct checked_link *ret_link);
 int link_confirm(const struct visit *visit, struct cell_call *call,
 		 const struct checked_link *link, const struct signup_confirmation *in,
 		 struct signup_session *out);
+
+/* ---- address.c ---- */
+
+/* Errors as ChangeEmail. */
+int address_change_begin(const struct visit *visit, struct cell_call *call,
+			 const struct signup_email_change *in);
+
+/* The user who has asked for the LINK of PURPOSE_EMAIL, or CELL_UNAUTHENTICATED. */
+int address_change_user(struct cell_call *call, const struct link_row *link,
+			struct user_row *ret_user);
+
+int address_change_confirm(const struct visit *visit, struct cell_call *call,
+			   const struct checked_link *link,
+			   const struct signup_confirmation *in);
+
+/* ---- pages.c and account_pages.c ---- */
+
+/* One request for a page. A handler sets the reply's location, or the template to show. */
+struct page {
+	struct visit visit;
+	const struct signup_form *form;
+	bool is_post;
+	enum template_id shown;
+	const char *values[VALUES];
+	struct signup_page *reply;
+};
+
+int email_page(struct page *page, struct cell_call *call);
+int factor_page(struct page *page, struct cell_call *call);

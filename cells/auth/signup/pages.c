@@ -6,16 +6,6 @@
 #include <cell/origin.h>
 #include <string.h>
 
-/* One request for a page. A handler sets the reply's location, or the template to show. */
-struct page {
-	struct visit visit;
-	const struct signup_form *form;
-	bool is_post;
-	enum template_id shown;
-	const char *values[VALUES];
-	struct signup_page *reply;
-};
-
 static int address_page(struct page *page, struct cell_call *call, enum purpose purpose,
 			enum template_id id)
 {
@@ -44,6 +34,7 @@ static int login_page(struct page *page, struct cell_call *call)
 	const struct auth_login_request request = { .grant_type = "",
 						    .username = form->email,
 						    .password = form->password,
+						    .code = form->code,
 						    .address = form->client,
 						    .scheme = form->scheme };
 	struct auth_tokens tokens;
@@ -53,6 +44,9 @@ static int login_page(struct page *page, struct cell_call *call)
 	if (!page->is_post)
 		return 0;
 	err = password_grant(page->visit.auth, call, &request, &tokens);
+	/* With a name and a password, only the code can be missing. */
+	if (*form->code || (err == CELL_INVALID_ARGUMENT && *form->email && *form->password))
+		page->shown = TEMPLATE_LOGIN_CODE;
 	if (err)
 		return err;
 	page->reply->set_cookie = tokens.set_cookie;
@@ -66,11 +60,17 @@ static int confirm_page(struct page *page, struct cell_call *call)
 		[PURPOSE_SIGNUP] = TEMPLATE_CONFIRM_SIGNUP,
 		[PURPOSE_RESET] = TEMPLATE_CONFIRM_RESET,
 		[PURPOSE_LOGIN] = TEMPLATE_CONFIRM_LOGIN,
+		[PURPOSE_EMAIL] = TEMPLATE_CONFIRM_EMAIL,
+	};
+	static const enum template_id code_forms[] = {
+		[PURPOSE_RESET] = TEMPLATE_CONFIRM_RESET_CODE,
+		[PURPOSE_LOGIN] = TEMPLATE_CONFIRM_LOGIN_CODE,
 	};
 	const struct signup_form *form = page->form;
 	const struct signup_confirmation request = { .token = form->token,
 						     .password = form->password,
 						     .name = form->name,
+						     .code = form->code,
 						     .client = form->client,
 						     .scheme = form->scheme };
 	struct signup_session session;
@@ -79,7 +79,7 @@ static int confirm_page(struct page *page, struct cell_call *call)
 
 	if (err)
 		return err;
-	page->shown = forms[link.action];
+	page->shown = link_needs_code(&link) ? code_forms[link.action] : forms[link.action];
 	page->values[VALUE_EMAIL] = link.row.email;
 	page->values[VALUE_TOKEN] = form->token;
 	if (!page->is_post)
@@ -119,6 +119,10 @@ static int page_run(struct page *page, struct cell_call *call)
 		return login_page(page, call);
 	if (strcmp(form->page, "confirm") == 0)
 		return confirm_page(page, call);
+	if (strcmp(form->page, "email") == 0)
+		return email_page(page, call);
+	if (strcmp(form->page, "factor") == 0)
+		return factor_page(page, call);
 	return cell_refuse(call, CELL_NOT_FOUND, "there is no such page");
 }
 
@@ -129,6 +133,7 @@ static uint32_t status_of(int err)
 	case CELL_UNAUTHENTICATED:
 	case CELL_PERMISSION_DENIED: return 403;
 	case CELL_NOT_FOUND: return 404;
+	case CELL_ALREADY_EXISTS: return 409;
 	case CELL_RESOURCE_EXHAUSTED: return 429;
 	default: return 400;
 	}

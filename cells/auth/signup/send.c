@@ -122,6 +122,8 @@ static int account_find(struct cell_call *call, struct new_link *link)
 	link->about = "";
 	if (err || sealing == SEALING_OFF)
 		return err;
+	if (link->row.purpose == PURPOSE_EMAIL)
+		return account_about(call, link->row.user, &link->about);
 	new_name = name_draw(call);
 	if (!new_name)
 		return out_of_memory(call);
@@ -145,6 +147,26 @@ static int link_insert(struct cell_call *call, void *userdata)
 	return account_find(call, link) ?: link_put(call, link->row);
 }
 
+static int template_mail(const struct visit *visit, struct cell_call *call,
+			 enum template_id id, const char *const values[VALUES],
+			 const char *address, const char *about)
+{
+	const struct mail_address to = { .address = address };
+	const struct mail_header no_auto_reply = { .name = "Auto-Submitted",
+						   .value = "auto-generated" };
+	struct mail_message message = { .about = about,
+					.n_to = 1,
+					.to = &to,
+					.n_headers = 1,
+					.headers = &no_auto_reply };
+	struct mail_receipt receipt;
+
+	if (!template_fill_mail(cell_arena(call), template_text(&visit->settings, id), values,
+				&message.subject, &message.text))
+		return out_of_memory(call);
+	return mail_send(cell_within_ms(call, TIMEOUT_MS), &message, &receipt);
+}
+
 static int link_mail(const struct visit *visit, struct cell_call *call,
 		     const struct link_row *link, const char *token, const char *about)
 {
@@ -152,6 +174,7 @@ static int link_mail(const struct visit *visit, struct cell_call *call,
 		[PURPOSE_SIGNUP] = TEMPLATE_SIGNUP_MAIL,
 		[PURPOSE_RESET] = TEMPLATE_RESET_MAIL,
 		[PURPOSE_LOGIN] = TEMPLATE_LINK_MAIL,
+		[PURPOSE_EMAIL] = TEMPLATE_EMAIL_MAIL,
 	};
 	const struct signup_row *settings = &visit->settings;
 	struct cell_arena *arena = cell_arena(call);
@@ -163,21 +186,10 @@ static int link_mail(const struct visit *visit, struct cell_call *call,
 		[VALUE_MINUTES] = cell_arena_printf(arena, "%" PRIu64,
 						    visit->auth->conf.reset_life_ms / 60000),
 	};
-	const struct mail_address to = { .address = link->email };
-	const struct mail_header no_auto_reply = { .name = "Auto-Submitted",
-						   .value = "auto-generated" };
-	struct mail_message message = { .about = about,
-					.n_to = 1,
-					.to = &to,
-					.n_headers = 1,
-					.headers = &no_auto_reply };
-	struct mail_receipt receipt;
 
-	if (!values[VALUE_LINK] || !values[VALUE_MINUTES] ||
-	    !template_fill_mail(arena, template_text(settings, mails[link->purpose]), values,
-				&message.subject, &message.text))
+	if (!values[VALUE_LINK] || !values[VALUE_MINUTES])
 		return out_of_memory(call);
-	return mail_send(cell_within_ms(call, TIMEOUT_MS), &message, &receipt);
+	return template_mail(visit, call, mails[link->purpose], values, link->email, about);
 }
 
 /* This runs apart from the request, so a client that leaves is no failure of the cell mail.
@@ -231,22 +243,86 @@ int next_check(struct cell_call *call, const char *next)
 			   LOCAL_PATH_MAX_BYTES);
 }
 
+int link_send_to(const struct visit *visit, struct cell_call *call, struct link_row link,
+		 const char *text, const char *client)
+{
+	char email[PROFILE_EMAIL_MAX + 1];
+
+	if (!email_fold(email, text))
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"the email address must look like ada@example.org, in ASCII");
+	link.email = email;
+	return client_charge(visit->auth, call, client) ?: link_issue(visit, call, link);
+}
+
 int link_send(const struct visit *visit, struct cell_call *call, enum purpose purpose,
 	      const struct signup_link_request *in)
 {
-	char email[PROFILE_EMAIL_MAX + 1];
-	const struct link_row link = { .email = email,
-				       .purpose = purpose,
+	const struct link_row link = { .purpose = purpose,
 				       .next = *in->next ? in->next : "/" };
 	int err = next_check(call, in->next);
 
 	if (!err && purpose == PURPOSE_SIGNUP)
 		err = signup_must_be_open(visit, call);
-	if (err)
+	return err ?: link_send_to(visit, call, link, in->email, in->client);
+}
+
+/* ---- notices ---- */
+
+struct notice {
+	struct auth *auth;
+	enum template_id id;
+	const char *user;
+	const char *to; /* NULL: the present address */
+};
+
+static int notice_mail(struct cell_call *call, const struct notice *notice)
+{
+	const char *values[VALUES] = { 0 };
+	struct profile_row profile;
+	struct visit visit;
+	const char *about;
+	int err = visit_read(&visit, notice->auth, call)
+			  ?: profile_get(call, notice->user, &profile);
+
+	/* Sign-up is off, or the account has gone. */
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	if (err || !*(notice->to ?: profile.email))
 		return err;
-	if (!email_fold(email, in->email))
-		return cell_refuse(
-			call, CELL_INVALID_ARGUMENT,
-			"the email address must look like ada@example.org, in ASCII");
-	return client_charge(visit->auth, call, in->client) ?: link_issue(visit, call, link);
+	values[VALUE_HOST] = visit.host;
+	values[VALUE_EMAIL] = profile.email;
+	return account_about(call, notice->user, &about)
+		       ?: template_mail(&visit, call, notice->id, values,
+					notice->to ?: profile.email, about);
+}
+
+/* This runs apart from the request, so a client that leaves cannot stop it. */
+static int notice_deliver(struct cell_call *call, void *userdata)
+{
+	const struct notice *notice = userdata;
+
+	if (notice_mail(call, notice) < 0) {
+		trouble_set(notice->auth->signup, cell_error(call)->text);
+		change_log("notice_lost", notice->user, (struct grants){ 0 });
+	}
+	return 0;
+}
+
+void notice_send(struct auth *auth, struct cell_call *call, enum template_id id,
+		 const char *user, const char *to)
+{
+	struct notice notice = { .auth = auth, .id = id, .user = user, .to = to };
+
+	(void)cell_call_apart(call, notice_deliver, &notice);
+}
+
+void signup_notify_factor(struct auth *auth, struct cell_call *call, const char *user,
+			  bool has_factor)
+{
+	notice_send(auth, call,
+		    has_factor ? TEMPLATE_FACTOR_ADDED_NOTICE
+			       : TEMPLATE_FACTOR_REMOVED_NOTICE,
+		    user, NULL);
 }

@@ -26,12 +26,14 @@ static int settings_get(struct cell_call *call, struct signup_row *ret_settings)
 
 int visit_begin(struct visit *ret_visit, struct auth *auth, struct cell_call *call)
 {
-	struct visit visit = { .auth = auth };
-	int err = caller_must_be_door(auth, call);
+	return caller_must_be_door(auth, call) ?: visit_read(ret_visit, auth, call);
+}
 
-	if (err)
-		return err;
-	err = settings_get(call, &visit.settings);
+int visit_read(struct visit *ret_visit, struct auth *auth, struct cell_call *call)
+{
+	struct visit visit = { .auth = auth };
+	int err = settings_get(call, &visit.settings);
+
 	if (err)
 		return store_blame(auth, err);
 	visit.host = url_host(visit.settings.url);

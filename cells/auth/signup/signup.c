@@ -8,6 +8,7 @@ static const char *const purposes[] = {
 	[PURPOSE_SIGNUP] = "signup",
 	[PURPOSE_RESET] = "reset",
 	[PURPOSE_LOGIN] = "login",
+	[PURPOSE_EMAIL] = "email",
 };
 
 static int send_link(struct cell_call *call, void *self, const struct signup_link_request *in)
@@ -17,11 +18,19 @@ static int send_link(struct cell_call *call, void *self, const struct signup_lin
 
 	if (err)
 		return err;
-	for (enum purpose purpose = 0; purpose < PURPOSES; purpose++)
+	for (enum purpose purpose = 0; purpose <= PURPOSE_LOGIN; purpose++)
 		if (strcmp(in->purpose, purposes[purpose]) == 0)
 			return link_send(&visit, call, purpose, in);
 	return cell_refuse(call, CELL_INVALID_ARGUMENT,
 			   "purpose must be signup, reset or login");
+}
+
+static int change_email(struct cell_call *call, void *self,
+			const struct signup_email_change *in)
+{
+	struct visit visit;
+
+	return visit_begin(&visit, self, call) ?: address_change_begin(&visit, call, in);
 }
 
 static int check_link(struct cell_call *call, void *self, const struct signup_token *in,
@@ -38,6 +47,7 @@ static int check_link(struct cell_call *call, void *self, const struct signup_to
 		return err;
 	out->action = purposes[link.action];
 	out->email = link.row.email;
+	out->has_needs_code = out->needs_code = link_needs_code(&link);
 	return 0;
 }
 
@@ -60,6 +70,7 @@ int signup_open(struct auth *auth, struct cell_call *call)
 {
 	static const struct signup_links_handlers links_handlers = {
 		.send_link = send_link,
+		.change_email = change_email,
 		.check_link = check_link,
 		.confirm_link = confirm_link,
 	};

@@ -21,5 +21,9 @@ bool signup_made_name(const char *user);
 /* 0 if the owner lets users remove their own accounts; else an error. Waits. */
 int signup_must_allow_removal(struct cell_call *call);
 
+/* Tell USER by mail that the account now HAS_FACTOR or not, unless sign-up is off. Waits. */
+void signup_notify_factor(struct auth *auth, struct cell_call *call, const char *user,
+			  bool has_factor);
+
 /* For the health: why a recent mail was not sent, or NULL. */
 const char *signup_trouble(const struct auth *auth);

@@ -13,6 +13,8 @@ static const char *const placeholders[] = {
 	[VALUE_EMAIL] = "{{email}}",     [VALUE_NAME] = "{{name}}",
 	[VALUE_QUERY] = "{{query}}",     [VALUE_TOKEN] = "{{token}}",
 	[VALUE_LINK] = "{{link}}",       [VALUE_MINUTES] = "{{minutes}}",
+	[VALUE_KEY] = "{{key}}",         [VALUE_CODES] = "{{codes}}",
+	[VALUE_NEXT] = "{{next}}",
 };
 
 enum template_id template_find(const char *name)

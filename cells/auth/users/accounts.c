@@ -1,6 +1,8 @@
 /* Changes of a user, by the node's owner or by the user. */
 #include "inside.h"
 
+#include "../factor/factor.h"
+
 #include "security.cell.h"
 
 #include <string.h>
@@ -72,7 +74,7 @@ int account_rows_delete(struct cell_call *call, const char *name, uint32_t *n_en
 
 	if (err)
 		return err;
-	err = profile_delete(call, name);
+	err = profile_delete(call, name) ?: factor_delete(call, name);
 	if (err)
 		return err;
 	err = cell_table_get(call, &user_table, 0, &user, &user);
@@ -101,6 +103,14 @@ static int change_apply(struct cell_call *call, void *userdata)
 		user.is_disabled = *change->is_disabled;
 		outcome->changed = true;
 	}
+	if (change->removes_factor && user.has_factor) {
+		err = factor_delete(call, user.name);
+		if (err)
+			return err;
+		user.has_factor = false;
+		outcome->changed = true;
+		ended |= SESSION_LOGIN;
+	}
 	if (change->hash || user.is_disabled)
 		ended |= SESSION_LOGIN | SESSION_RESET;
 	user.hash = change->hash ?: user.hash;
@@ -110,7 +120,7 @@ static int change_apply(struct cell_call *call, void *userdata)
 		err = sessions_delete(call, user.name, ended, change->spared,
 				      &outcome->ended);
 	outcome->changed |= outcome->ended > 0;
-	return err ?: profile_change(call, change, user.name, ended != 0);
+	return err ?: profile_change(call, change, user.name, ended || change->link);
 }
 
 static void account_log(const char *name, const struct account_change *change)
@@ -121,6 +131,8 @@ static void account_log(const char *name, const struct account_change *change)
 		change_log("password_set", name, none);
 	if (change->email)
 		change_log("email_set", name, none);
+	if (change->removes_factor)
+		change_log("factor_removed", name, none);
 	if (change->is_disabled)
 		change_log(*change->is_disabled ? "user_disabled" : "user_enabled", name,
 			   none);

@@ -1,6 +1,7 @@
 /* The service Auth of proto/auth.proto, in its order. */
 #include "inside.h"
 
+#include "../factor/factor.h"
 #include "../revoke.h"
 
 #include <cell/internal/text.h>
@@ -41,6 +42,7 @@ static struct auth_user user_show(const struct user_row *user)
 				   .n_grants = user->n_roles,
 				   .grants = user->roles,
 				   .has_password = *user->hash,
+				   .has_factor = user->has_factor,
 				   .disabled = user->is_disabled,
 				   .created_ms = (uint64_t)user->created / 1000 };
 }
@@ -146,7 +148,7 @@ static int user_send(struct cell_call *call, struct user_row user,
 
 	if (profile)
 		opened = *profile;
-	err = account_open(call, user.hash, &user.hash) ?: profile_open(call, &opened);
+	err = user_open(call, &user) ?: profile_open(call, &opened);
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;
 	shown = user_show(&user);
@@ -429,7 +431,7 @@ static int list_sessions(struct cell_call *call, void *self,
 	rows = rows_open(call, &session_table, SESSION_BY_USER,
 			 &(struct session_row){ .user = user.name }, !*in->user);
 	while (!err && (row = cell_cursor_next(&rows)))
-		if (row->kind == (in->keys ? SESSION_KEY : SESSION_LOGIN))
+		if (row->kind & (in->keys ? SESSION_KEY : SESSION_LOGIN))
 			err = session_send(call, row, out);
 	return cell_cursor_end(&rows) ?: err;
 }
@@ -484,6 +486,9 @@ const struct auth_handlers admin_handlers = {
 	.add_reset = add_reset,
 	.list_sessions = list_sessions,
 	.revoke = revoke_any,
+	.get_factor_settings = on_get_factor_settings,
+	.change_factor_settings = on_change_factor_settings,
+	.reset_factor = on_reset_factor,
 	.get_sealing = on_get_sealing,
 	.seal = on_seal,
 };

@@ -31,6 +31,7 @@ static int account_send(struct cell_call *call, const char *name,
 		held_text("email", profile.email),
 		held_text("name", profile.display_name),
 		held_text("created", time_print(created, user.created)),
+		held_text("second factor", user.has_factor ? "yes" : "no"),
 	};
 
 	for (size_t i = 0; !err && i < COUNT(values); i++)
@@ -57,7 +58,7 @@ static int session_send(struct cell_call *call, const char *id,
 	if (err)
 		return err;
 	const struct ops_held_value values[] = {
-		held_text(session.kind == SESSION_LOGIN ? "from" : "label", session.label),
+		held_text(session.kind & SESSION_LOGIN ? "from" : "label", session.label),
 		held_text("created", time_print(created, session.created)),
 		held_text("email", profile.email),
 		held_text("name", profile.name),

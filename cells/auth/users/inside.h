@@ -1,4 +1,4 @@
-/* For this folder and ../signup. All functions wait, and their results live in the call. */
+/* For this folder, ../signup and ../factor. Functions wait, and results live in the call. */
 #pragma once
 
 #include "../store.h"
@@ -15,6 +15,8 @@
 /* Of each kind, for one user. So one transaction can end them all. */
 #define SESSIONS_MAX 256
 
+#define NO_STORE "no-store"
+
 /* Stored. Each is a bit, so that several make a set. */
 enum session_kind {
 	SESSION_LOGIN = 1,
@@ -22,6 +24,7 @@ enum session_kind {
 	SESSION_RESET = 4,
 	SESSION_ALL = 7,   /* that a user has */
 	SESSION_SPENT = 8, /* notes that a refresh token has just been used; it has no user */
+	SESSION_MFA = 16,  /* with SESSION_LOGIN: an issuer has asked for a second factor */
 };
 
 struct users {
@@ -49,6 +52,9 @@ void change_log(const char *event, const char *name, struct grants grants);
 
 /* CELL_NOT_FOUND, also for a NAME that breaks the rules, or is forgotten. */
 int user_get(struct cell_call *call, const char *name, struct user_row *ret_user);
+
+/* Open a USER that the table has given. CELL_NOT_FOUND: it is forgotten. */
+int user_open(struct cell_call *call, struct user_row *user);
 
 /* Within a transaction. A forget destroys the key of its hash, and so ends the account. */
 int user_put(struct cell_call *call, struct user_row user);
@@ -136,6 +142,15 @@ int session_open(struct auth *auth, struct cell_call *call, const struct user_ro
 int password_grant(struct auth *auth, struct cell_call *call,
 		   const struct auth_login_request *in, struct auth_tokens *out);
 
+/* The user of a request of the front door. CELL_FAILED_PRECONDITION: it is no login of ours.
+ */
+int own_user_find(struct auth *auth, struct cell_call *call, const char *authorization,
+		  const char *cookie, struct identity *ret_who, struct user_row *ret_user);
+
+/* Check the password of a user who is logged in. CELL_PERMISSION_DENIED: it is wrong. */
+int password_confirm(struct auth *auth, struct cell_call *call, const struct user_row *user,
+		     const char *address, const char *password);
+
 /* ---- session.c ---- */
 
 /* A random secret of the same session as SIBLING. NULL begins a new session. */
@@ -172,11 +187,12 @@ int tickets_end(struct auth *auth, struct cell_call *call, int err, const char *
 int session_end(struct auth *auth, struct cell_call *call, const struct session_row *session);
 
 /*
- * Store the login SESSION, and end its user's oldest ones beyond the limit. HASH is the one
- * that the password was checked against, or NULL. CELL_UNAUTHENTICATED: it no longer holds.
+ * Store the login SESSION, and end its user's oldest ones beyond the limit. CHECKED is the
+ * user as the login saw it, or NULL. CELL_UNAUTHENTICATED: its password or factor has
+ * changed.
  */
 int session_begin(struct auth *auth, struct cell_call *call, struct session_row *session,
-		  const char *hash);
+		  const struct user_row *checked);
 
 /* The value of Set-Cookie. NULL without memory. */
 const char *cookie_header(struct cell_call *call, const char *value, uint64_t life_ms,
@@ -196,7 +212,7 @@ struct account_change {
 	const bool *is_disabled;
 	struct grants granted, withdrawn;
 	unsigned ended_kinds; /* end such sessions in any case */
-	bool is_removal;
+	bool is_removal, removes_factor;
 
 	struct auth_outcome outcome;
 };
@@ -213,6 +229,15 @@ int account_rows_delete(struct cell_call *call, const char *name, uint32_t *n_en
 
 /* One transaction, and then the revocation if anything has changed. Fills the outcome. */
 int account_change(struct auth *auth, struct cell_call *call, struct account_change *change);
+
+/* ---- nodes.c ---- */
+
+/*
+ * Whether all nodes that share the tables know FEATURE. ASK is the stub of a method that came
+ * with it. CELL_FAILED_PRECONDITION: a node does not. Other errors: a node does not answer.
+ */
+int nodes_must_know(const struct auth *auth, struct cell_call *call, const char *feature,
+		    int (*ask)(struct cell_call *));
 
 /* ---- reseal.c ---- */
 

@@ -2,13 +2,12 @@
 #include "inside.h"
 
 #include "../credential.h"
+#include "../factor/factor.h"
 #include "../signup/signup.h"
 #include "../token.h"
 
 #include <sodium.h>
 #include <string.h>
-
-#define NO_STORE "no-store"
 
 /* An access token for SESSION, which ends no later than that, and the text of REFRESH. */
 static int tokens_make(struct auth *auth, struct cell_call *call,
@@ -48,7 +47,7 @@ int session_open(struct auth *auth, struct cell_call *call, const struct user_ro
 		out->set_cookie = cookie_header(call, cookie.text, life_ms, in->scheme);
 		err = out->set_cookie ? 0 : out_of_memory(call);
 	}
-	return err ?: session_begin(auth, call, &session, user->hash);
+	return err ?: session_begin(auth, call, &session, user);
 }
 
 /*
@@ -65,7 +64,7 @@ static int email_resolve(struct cell_call *call, const char *email, struct user_
 	if (!err || err == CELL_NOT_FOUND)
 		err = cell_table_get(call, &user_table, 0, &owner, &owner);
 	if (!err)
-		err = account_open(call, owner.hash, &owner.hash);
+		err = user_open(call, &owner);
 	if (err)
 		owner.hash = "";
 	if (has_owner && !user->name)
@@ -97,6 +96,7 @@ int password_grant(struct auth *auth, struct cell_call *call,
 		return store_blame(auth, err);
 	return guess_judge_counted(auth, call, counter, in->address, in->password,
 				   user.is_disabled ? "" : user.hash)
+		       ?: factor_prove(auth, call, &user, in->code)
 		       ?: session_open(auth, call, &user, in, out);
 }
 
@@ -291,14 +291,33 @@ static int me(struct cell_call *call, void *self, const struct auth_me_request *
 				       .email = who.profile.email,
 				       .n_grants = who.n_grants,
 				       .grants = who.grants,
+				       .has_needs_factor = who.needs_factor,
+				       .needs_factor = who.needs_factor,
 				       .cache_control = NO_STORE };
 	return 0;
 }
 
-/* Check the password of a user who is logged in. */
-static int password_confirm(struct auth *auth, struct cell_call *call,
-			    const struct user_row *user, const char *address,
-			    const char *password)
+int own_user_find(struct auth *auth, struct cell_call *call, const char *authorization,
+		  const char *cookie, struct identity *ret_who, struct user_row *ret_user)
+{
+	struct session_row session;
+	int err = caller_must_be_door(auth, call)
+			  ?: caller_find(auth, call, authorization, NULL, cookie, ret_who);
+
+	if (err)
+		return err;
+	if (strchr(ret_who->user, ':'))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "this user's account is kept elsewhere");
+	err = session_get(call, ret_who->session, SESSION_LOGIN, &session);
+	if (err == CELL_UNAUTHENTICATED)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "this credential is not from /auth/login");
+	return err ?: user_get(call, ret_who->user, ret_user);
+}
+
+int password_confirm(struct auth *auth, struct cell_call *call, const struct user_row *user,
+		     const char *address, const char *password)
 {
 	int err = guess_judge(auth, call, user->name, address, password, user->hash);
 

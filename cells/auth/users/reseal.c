@@ -4,20 +4,17 @@
  */
 #include "inside.h"
 
+#include "../factor/factor.h"
 #include "../restored.h"
 
-#include "core.cell.h"
-#include "nucleus.cell.h"
 #include "signer.cell.h"
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
-#include <cell/internal/ticket.h>
 #include <stdio.h>
 #include <string.h>
 
 #define PAGE_ROWS    256
-#define ASK_MS       30000
 #define RETRY_MIN_MS 1000
 #define RETRY_MAX_MS 30000
 
@@ -32,7 +29,10 @@ static int user_reseal(struct cell_call *call, void *name)
 	if (err)
 		return err;
 	if (!is_sealed(user.hash))
-		err = account_renew(call, name) ?: user_put(call, user);
+		err = account_renew(call, name) ?: user_open(call, &user) ?: user_put(call, user);
+	if (err)
+		return err;
+	err = factor_reseal(call, name);
 	if (err)
 		return err;
 	err = profile_get(call, name, &profile);
@@ -194,58 +194,6 @@ const char *users_trouble(const struct auth *auth)
 
 /* ---- the handlers ---- */
 
-static int node_check(struct cell_call *call, const char *node)
-{
-	const char *place = cell_arena_printf(cell_arena(call), AUTH_CELL "@%s", node);
-	int err;
-
-	if (!place)
-		return out_of_memory(call);
-	err = signer_peers_check_sealing(cell_within_ms(cell_to(call, place, 0), ASK_MS));
-	if (err == CELL_UNIMPLEMENTED)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "%s cannot read sealed accounts; upgrade Cell there",
-				   place);
-	/* That node has no auth. */
-	if (!err || err == CELL_NOT_FOUND)
-		return 0;
-	return cell_wrap(cell_error_slot(call), err, "asking %s whether it can seal", place);
-}
-
-static bool is_listed(const struct nucleus_node_list *mesh, const char *node)
-{
-	for (size_t i = 0; i < mesh->n_nodes; i++)
-		if (strcmp(mesh->nodes[i].name, node) == 0)
-			return true;
-	return false;
-}
-
-/* An earlier release would take an envelope for a name, and a known address for a new one. */
-static int nodes_check(const struct auth *auth, struct cell_call *call)
-{
-	struct nucleus_node_list mesh;
-	struct core_replicas replicas;
-	int err;
-
-	if (!store_is_shared() || !*auth->resolver)
-		return 0;
-	err = nucleus_nodes(cell_to(call, auth->resolver, 0), &mesh);
-	if (err)
-		return err;
-	err = core_get_replicas(call, &replicas);
-	for (size_t i = 0; !err && i < replicas.n_nodes; i++)
-		if (!is_listed(&mesh, replicas.nodes[i]) &&
-		    strcmp(replicas.nodes[i], "*") != 0)
-			err = cell_refuse(
-				call, CELL_UNAVAILABLE,
-				"%s shares the accounts, but is away; start it, or remove it",
-				replicas.nodes[i]);
-	for (size_t i = 0; !err && i < mesh.n_nodes; i++)
-		if (strcmp(mesh.nodes[i].name, auth->node) != 0)
-			err = node_check(call, mesh.nodes[i].name);
-	return err;
-}
-
 int on_get_sealing(struct cell_call *call, void *self, const struct auth_done *,
 		   struct auth_sealing *out)
 {
@@ -269,8 +217,12 @@ int on_seal(struct cell_call *call, void *self, const struct auth_done *in,
 
 	if (err)
 		return err;
+	/* An earlier release would take an envelope for a name, and a known address for a new
+	 * one. */
 	if (sealing == SEALING_OFF)
-		err = nodes_check(self, call) ?: sealing_set(call, SEALING_BEGUN);
+		err = nodes_must_know(self, call, "sealed accounts",
+				      signer_peers_check_sealing)
+			      ?: sealing_set(call, SEALING_BEGUN);
 	if (!err && sealing != SEALING_DONE)
 		err = rows_reseal(self, call);
 	if (!err)

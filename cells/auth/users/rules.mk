@@ -2,3 +2,4 @@
 auth_PKGS += gnutls
 auth_IMPURE += users/accounts users/admin users/brake users/guess users/login users/rules
 auth_IMPURE += users/email users/holder users/reseal users/sealing users/session users/users
+auth_IMPURE += users/nodes

@@ -164,30 +164,36 @@ int tickets_end(struct auth *auth, struct cell_call *call, int err, const char *
 
 struct beginning {
 	struct session_row *session;
-	const char *hash;
+	const struct user_row *checked;
 };
 
-/* Hashing takes long. The password may have changed since, and this login would outlast that.
+/* Hashing takes long. This login must not outlast a new password or factor that came since.
  */
 static int session_insert(struct cell_call *call, void *userdata)
 {
 	const struct beginning *beginning = userdata;
-	struct user_row user = { .hash = "" };
-	int err = beginning->hash ? user_get(call, beginning->session->user, &user) : 0;
+	const struct user_row *checked = beginning->checked;
+	struct user_row user;
+	int err;
 
+	if (!checked)
+		return session_put(call, *beginning->session);
+	err = user_get(call, checked->name, &user);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	if (user.is_disabled || strcmp(user.hash, beginning->hash ?: "") != 0)
+	if (err || user.is_disabled || strcmp(user.hash, checked->hash) != 0 ||
+	    user.has_factor != checked->has_factor)
 		return cell_refuse(call, CELL_UNAUTHENTICATED, "wrong user or password");
 	return session_put(call, *beginning->session);
 }
 
 int session_begin(struct auth *auth, struct cell_call *call, struct session_row *session,
-		  const char *hash)
+		  const struct user_row *checked)
 {
 	struct session_row *all = NULL;
 	size_t n = 0;
-	int err = cell_atomically(call, session_insert, &(struct beginning){ session, hash });
+	int err = cell_atomically(call, session_insert,
+				  &(struct beginning){ session, checked });
 
 	/* Outside the transaction, so that a user's logins do not race each other. */
 	err = err ?: sessions_list(call, session->user, SESSION_LOGIN, &all, &n);
@@ -207,8 +213,9 @@ const char *cookie_header(struct cell_call *call, const char *value, uint64_t li
 }
 
 int users_cookie_open(struct auth *auth, struct cell_call *call, const char *user,
-		      struct grants roles, struct profile profile, uint64_t life_ms,
-		      const char *address, const char *scheme, const char **ret_header)
+		      struct grants roles, bool has_factor, struct profile profile,
+		      uint64_t life_ms, const char *address, const char *scheme,
+		      const char **ret_header)
 {
 	const struct secret cookie = secret_draw(SECRET_COOKIE, NULL);
 	struct session_row session = session_row_of(&cookie, SESSION_LOGIN, user, life_ms);
@@ -216,6 +223,8 @@ int users_cookie_open(struct auth *auth, struct cell_call *call, const char *use
 	int err;
 
 	memcpy(session.cookie_hash, cookie.hash, sizeof cookie.hash);
+	if (has_factor)
+		session.kind |= SESSION_MFA;
 	session.label = address;
 	session.n_grants = roles.n;
 	session.grants = roles.items;

@@ -1,10 +1,20 @@
 /* Whom a session, a key or a name stands for. */
 #include "inside.h"
 
+#include "../factor/factor.h"
+
+#include <cell/internal/text.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/*
+ * An earlier release would let a user in without the second factor. So the row of such a user
+ * says "disabled", and one of these words before the hash has the true state.
+ */
+#define WITH_FACTOR          "factor:"
+#define WITH_FACTOR_DISABLED "factor-disabled:"
 
 int users_open(struct auth *auth, struct cell_call *call)
 {
@@ -42,6 +52,23 @@ void change_log(const char *event, const char *name, struct grants grants)
 		 len < sizeof list ? "" : "...");
 }
 
+int user_open(struct cell_call *call, struct user_row *user)
+{
+	const char *hash;
+	int err = account_open(call, user->hash, &user->hash);
+
+	if (err)
+		return err;
+	hash = text_after(user->hash, WITH_FACTOR)
+		       ?: text_after(user->hash, WITH_FACTOR_DISABLED);
+	user->has_factor = hash != NULL;
+	if (!hash)
+		return 0;
+	user->is_disabled = starts_with(user->hash, WITH_FACTOR_DISABLED);
+	user->hash = hash;
+	return 0;
+}
+
 int user_get(struct cell_call *call, const char *name, struct user_row *ret_user)
 {
 	const struct user_row key = { .name = name_normalize(call, name) };
@@ -53,7 +80,7 @@ int user_get(struct cell_call *call, const char *name, struct user_row *ret_user
 	if (user_name_check(key.name, NULL) == 0)
 		err = cell_table_get(call, &user_table, 0, &key, &user);
 	if (!err)
-		err = account_open(call, user.hash, &user.hash);
+		err = user_open(call, &user);
 	if (err == CELL_NOT_FOUND)
 		return cell_refuse(call, err,
 				   "there is no user '%s'; `cell auth users` lists them",
@@ -65,6 +92,15 @@ int user_get(struct cell_call *call, const char *name, struct user_row *ret_user
 
 int user_put(struct cell_call *call, struct user_row user)
 {
+	if (user.has_factor) {
+		user.hash = cell_arena_printf(cell_arena(call), "%s%s",
+					      user.is_disabled ? WITH_FACTOR_DISABLED
+							       : WITH_FACTOR,
+					      user.hash);
+		user.is_disabled = true;
+	}
+	if (!user.hash)
+		return out_of_memory(call);
 	return account_seal(call, user.name, user.hash, &user.hash)
 		       ?: cell_table_put(call, &user_table, &user);
 }
@@ -117,13 +153,17 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 	const struct grants own = { session->n_grants, session->grants };
 	const bool is_ours = !strchr(session->user, ':');
 	struct user_row user = { 0 };
+	bool needs_factor = false;
 	struct profile profile;
 	int err = is_ours ? user_get(call, session->user, &user) : 0;
 	struct grants grants = is_ours ? (struct grants){ user.n_roles, user.roles } : own;
 
 	if (err == CELL_NOT_FOUND || user.is_disabled)
 		return cell_refuse(call, CELL_UNAUTHENTICATED, "the user is disabled");
-	err = err ?: grants_expand(call, &grants);
+	if (!err)
+		err = grants_in_force(call, &grants,
+				      user.has_factor || session->kind & SESSION_MFA,
+				      &needs_factor);
 	if (!err && is_ours && own.n)
 		err = grants_narrow(call, &grants, own);
 	err = err ?: session_profile_get(call, session, &profile);
@@ -135,6 +175,7 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 					      .n_grants = grants.n,
 					      .grants = grants.items,
 					      .profile = profile,
+					      .needs_factor = needs_factor,
 					      .ends = session->expires };
 	return err;
 }

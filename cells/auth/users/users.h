@@ -38,8 +38,9 @@ int grants_expand(struct cell_call *call, struct grants *grants);
  * SCHEME are those of the client. *RET_HEADER is the value of Set-Cookie.
  */
 int users_cookie_open(struct auth *auth, struct cell_call *call, const char *user,
-		      struct grants roles, struct profile profile, uint64_t life_ms,
-		      const char *address, const char *scheme, const char **ret_header);
+		      struct grants roles, bool has_factor, struct profile profile,
+		      uint64_t life_ms, const char *address, const char *scheme,
+		      const char **ret_header);
 
 /*
  * password_verify() behind the brake on guesses for NAME. ADDRESS is NULL if it is unknown.

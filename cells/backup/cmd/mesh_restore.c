@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/restored.h>
 
 #define POLL_MS 100
 /* A step that takes longer says what it waits for. */
@@ -307,6 +308,7 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 			plan_other_region(contents));
 	}
 	if (!mesh.lacks_programs && !mesh.lacks_copies) {
+		command_note(command, RESTORED_LOGINS_NOTE);
 		command_note(command, "restored the mesh as of %s; its doors are open",
 			     show_text(contents, "time"));
 		return 0;

@@ -14,6 +14,7 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/node.h>
 #include <cell/internal/own_folder.h>
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
@@ -566,6 +567,8 @@ static int report(struct restoring *restoring)
 		     restoring->options->same_node ? "with its own key"
 						   : "as a new node, in no mesh");
 	gaps_warn(restoring);
+	if (restored_issuer_has(restoring->setup.statedir, CELL_DEPLOYED_FILE))
+		command_note(command, RESTORED_LOGINS_NOTE);
 	command_note(command, "start it: cell up%s",
 		     restoring->options->statedir ? command_text(command, " --statedir %s",
 								 shell_word(arena, statedir))

@@ -10,6 +10,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
 #include <cell/internal/table/mode.h>
@@ -357,6 +358,8 @@ int db_restore(struct command *command, const struct options *options)
 	if (command->is_json)
 		return command_json(command, json_pack("{s:s, s:I}", "folder", r.folder,
 						       "entries", (json_int_t)r.entries));
+	if (restored_issuer_has(r.statedir, CELL_DEPLOYED_FILE))
+		command_note(command, RESTORED_LOGINS_NOTE);
 	command_note(command, "%" PRIu64 " entries in '%s'; start the cell: cell %s celldb",
 		     r.entries, r.folder,
 		     is_disabled(command_call(command)) ? "enable" : "run");

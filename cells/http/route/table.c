@@ -211,7 +211,9 @@ static int rpc_read(struct reader *reader)
 /* graphs_enter() reads the marks. The method's other routes begin at FIRST. */
 static int resolvers_read(struct reader *reader, size_t first)
 {
-	struct route route = { .kind = ROUTE_RESOLVER, .verb = "GRAPHQL", .path = GRAPHQL_PATH };
+	struct route route = { .kind = ROUTE_RESOLVER,
+			       .verb = "GRAPHQL",
+			       .path = GRAPHQL_PATH };
 	int r = 0;
 
 	for (uint32_t mark = MARK_QUERY; r == 0 && mark <= MARK_FIELD; mark++) {
@@ -420,6 +422,7 @@ static int route_enter(struct route_table *table, struct cell_error *err)
 static bool is_optional(const struct route *route)
 {
 	return route->is_of_auth && (strcmp(route->path, "/auth/remove") == 0 ||
+				     starts_with(route->path, "/auth/factor/") ||
 				     starts_with(route->path, "/auth/links/") ||
 				     starts_with(route->path, "/auth/pages/"));
 }
@@ -488,7 +491,8 @@ static int table_fill(struct route_table *table, struct cell_error *err)
 		r = handlers_compare(table, err);
 	table->routes = reader.routes;
 	for (size_t i = 0; r == 0 && i < reader.n_routes; i++) {
-		if (is_optional(&reader.routes[i]) && is_overridden(&reader, &reader.routes[i]))
+		if (is_optional(&reader.routes[i]) &&
+		    is_overridden(&reader, &reader.routes[i]))
 			continue;
 		table->routes[table->n_routes] = reader.routes[i];
 		r = route_enter(table, err);

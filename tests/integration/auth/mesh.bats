@@ -37,7 +37,7 @@ teardown() { mesh_stop; }
 	refuses 'key is unknown' mesh_on 2 trade "$token"
 	until_so 30 refuses 'other nodes use raft tables' mesh_on 1 cell health auth
 	for t in users roles sessions signing_keys revoked \
-		auth_profiles auth_session_profiles auth_links auth_signup; do
+		auth_profiles auth_session_profiles auth_links auth_signup auth_factors; do
 		db_on 1 -q replicate auth/$t --to raft
 	done
 	until_so 30 refuses 'cell retire auth' mesh_on 1 cell health auth

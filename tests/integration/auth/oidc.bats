@@ -297,6 +297,22 @@ email_of() { claim "$(trade "$(mint ed "{\"email\": \"ada@example.org\" $1}")")"
 	health_says "check 'client-id'"
 }
 
+@test "a role that demands a factor needs the issuer's word for it" {
+	settings
+	cell -q auth factor on
+	cell -q auth demand member
+	[ "$(bearer "$(mint rsa '{"amr": ["pwd"]}')")" = oidc.company:ada ]
+	[ "$(bearer "$(mint rsa '{"amr": ["pwd", "mfa"]}')")" = 'oidc.company:ada member' ]
+	hop "$(callback)"
+	[[ $(me -b jar) != *member* ]]
+	before=$(cell auth sessions --json | jq '.sessions | length')
+	tell 'id={"amr": ["mfa"]}'
+	hop "$(callback)"
+	[[ $(me -b jar) == *member* ]]
+	[ "$(cell auth sessions --json | jq '.sessions | length')" = $((before + 1)) ]
+	cell -q auth waive member
+}
+
 # It comes last, since nothing turns sealing off.
 @test "sealing covers the sessions of an issuer's user, and a forget ends them" {
 	settings

@@ -10,6 +10,7 @@ both_work() {
 	local token
 	token=$(http_get /auth/login -d username=ada -d password=long-enough | jq -er .access_token)
 	[ "$(http_get /auth/remove -X POST -H "Authorization: Bearer $token" | jq -r .text)" = ours ]
+	[ "$(http_get /auth/factor/begin -X POST -H "Authorization: Bearer $token" | jq -r .text)" = ours ]
 }
 
 @test "it keeps POST /auth/remove, and logins work, whichever cell came first" {

@@ -11,3 +11,9 @@ static int leave(struct cell_call *, struct note *out)
 	out->text = "ours";
 	return 0;
 }
+
+[[cell::handler, http::post("/auth/factor/begin"), auth::protected]]
+static int begin(struct cell_call *call, struct note *out)
+{
+	return leave(call, out);
+}

@@ -1,4 +1,5 @@
-/* The files by which a restore tells a cell of itself. The cell acts, and removes the file. */
+/* The files by which a restore tells a cell of itself. The cell acts, and removes the file.
+ */
 #pragma once
 
 #include <cell/error.h>
@@ -23,6 +24,10 @@
 #define RESTORED_TEXT_SIZE 32
 
 /* ---- for the commands; these block ---- */
+
+/* Nothing in a backup says who has added a factor since, so each restore tells the owner. */
+#define RESTORED_LOGINS_NOTE                                                                 \
+	"passwords, addresses and second factors of users are as in the backup; see cell-factor(7)"
 
 /*
  * Make the node in STATEDIR end the tokens that were issued from SINCE_MS on; with 0, all of

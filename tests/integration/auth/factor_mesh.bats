@@ -1,0 +1,69 @@
+#!/usr/bin/env bats
+# The second factor on three servers, and after a restore.
+# shellcheck disable=SC2154 # the libraries set them
+
+load factor
+load "$CELL_TOP/tests/integration/backup/mesh"
+
+setup() { cd "$BATS_TEST_TMPDIR" || return; }
+teardown() { mesh_stop; }
+
+door_open() {
+	cell -q http add auth
+	url=$(cell http address)
+}
+ada_enrol() {
+	cell -q auth add ada <<<"$PASSWORD"
+	[ "$(login_with ada '' -c jar)" = 200 ]
+	enrol
+}
+
+# race CODE...: send the codes at once, to the doors in turn. Prints the statuses, sorted.
+race() {
+	local i pids=()
+	for ((i = 1; i <= $#; i++)); do
+		url=${doors[i % 3]} login_with ada "${!i}" >"status$i" 3>&- &
+		pids+=($!)
+	done
+	wait "${pids[@]}"
+	for ((i = 1; i <= $#; i++)); do echo "$(<"status$i")"; done | sort | xargs
+}
+
+@test "three servers accept a code once, and count wrong ones together" {
+	servers_new 1 2 3
+	doors=()
+	for node in 3 2 1; do
+		servers_at $node
+		door_open
+		doors+=("$url")
+		until_so 90 prints 401 login nobody$node
+	done
+	until_so 90 cell -q auth factor on
+	ada_enrol
+	for code in "$(app_code 30)" "${recovery[0]}"; do
+		[ "$(race "$code" "$code" "$code")" = '200 403 403' ]
+	done
+	[ "$(login_with ada "${recovery[1]}")" = 200 ]
+	wrong=$(app_code 1000)
+	[ "$(race "$wrong" "$wrong" "$wrong")" = '403 403 403' ]
+	[ "$(race "$wrong" "$wrong" "$wrong")" = '403 403 429' ]
+}
+
+@test "a restore keeps the factor, accepts no used code of the app, and says what it undoes" {
+	mesh_up 1
+	door_open
+	cell -q auth factor on
+	cell -q auth seal on
+	ada_enrol
+	cell -q backup node.tar
+	code=$(app_code 30)
+	[ "$(login_with ada "$code")" = 200 ]
+	run -1 grep -rlF -D skip "$secret" "${home[1]}" node.tar
+	mesh_kill 1
+	rm -r "${home[1]}/state"
+	run -0 cell restore --same-node node.tar
+	[[ $output == *'second factors'* ]]
+	mesh_again 1
+	door_open
+	[ "$(login ada) $(login_with ada "$code") $(login_with ada "${recovery[0]}")" = '400 403 200' ]
+}
