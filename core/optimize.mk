@@ -31,6 +31,9 @@ SMALL_SOURCES += $(filter-out cells/payment/cmd%,$(wildcard cells/payment/*.c))
 # Each request waits far longer for a password's hash, or for a commit.
 SMALL_SOURCES += $(patsubst %,cells/auth/%.c,factor/enrol factor/factor factor/judge factor/totp users/nodes) \
 	$(wildcard cells/auth/signup/*.c)
+# These serve the owner, a release or a forget.
+SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored users/admin users/holder users/reseal)
+SMALL_SOURCES += $(patsubst %,cells/blob/%.c,erase holder inventory release rename)
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
