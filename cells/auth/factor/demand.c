@@ -83,18 +83,19 @@ static int nodes_check(const struct auth *auth, struct cell_call *call)
 	return nodes_must_know(auth, call, "second factors", signer_peers_check_factors);
 }
 
-/* Such a node may have joined, or been downgraded, since the demand. */
+/* Such a node may have joined, or been downgraded, since `cell auth factor on`. */
 static void nodes_task(struct cell_call *call, void *userdata)
 {
 	struct auth *auth = userdata;
 	struct signup_row row;
 
 	cell_idle_begin(call);
-	if (settings_get(call, &row) == 0 && row.n_templates &&
+	if (settings_get(call, &row) == 0 && row.state &&
 	    nodes_check(auth, call) == CELL_FAILED_PRECONDITION)
-		(void)cell_fail(&auth->demand_trouble, CELL_FAILED_PRECONDITION,
-				"a node gives roles without the factor that they demand: %s",
-				cell_error(call)->text);
+		(void)cell_fail(
+			&auth->demand_trouble, CELL_FAILED_PRECONDITION,
+			"a node ignores the demands for a factor, and refuses users who have one: %s",
+			cell_error(call)->text);
 	else
 		auth->demand_trouble.code = 0;
 	cell_idle_end(call);

@@ -52,7 +52,7 @@ int grants_withhold(struct cell_call *call, struct grants *grants, bool *needs_f
 int grants_in_force(struct cell_call *call, struct grants *grants, bool has_factor,
 		    bool *needs_factor);
 
-/* For the health: a node that ignores the demands, or NULL. Starts the next check; never
+/* For the health: a node that knows no factors, or NULL. Starts the next check; never
  * waits. */
 const char *demands_trouble(struct auth *auth);
 

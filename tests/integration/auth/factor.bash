@@ -1,7 +1,7 @@
 # Helpers for stories of the second factor. The app is oathtool, of the OATH Toolkit.
 # shellcheck disable=SC2154,SC2034 # the stories and the libraries share variables
 
-load signup
+load "$CELL_TOP/tests/integration/auth/signup"
 
 # app_code [SECONDS]: the code of $secret, so much later
 app_code() { oathtool --totp --base32 --now "@$((EPOCHSECONDS + ${1:-0}))" "$secret"; }

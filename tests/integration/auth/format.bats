@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Tables that earlier versions of the cell auth have stored.
 
-load signup
+load factor
 
 teardown() { node_stop; }
 
@@ -41,4 +41,21 @@ teardown() { node_stop; }
 	[ "$(login ada@example.org)" = 200 ]
 	[ "$(claim "$(trade "$(<"$formats/key")")" email)" = ada@example.org ]
 	[ "$(cell auth keys --json | jq -r '.keys[].label')" = laptop ]
+}
+
+@test "a stored factor, recovery code and demand hold" {
+	node_start
+	cd "$BATS_TEST_TMPDIR"
+	formats=$CELL_TOP/tests/formats/auth-factor-1
+	gunzip <"$formats/backup.gz" >backup
+	cell db -q restore backup
+	cell -q http add auth
+	# shellcheck disable=SC2034 # for factor.bash
+	url=$(cell http address) secret=$(<"$formats/secret")
+	[ "$(login ada) $(login eve)" = '400 401' ]
+	[ "$(login_with ada "$(<"$formats/recovery")" -c jar) $(grants -b jar)" = '200 admin' ]
+	[ "$(login_with bob '' -c jar) $(grants -b jar)" = '200 true' ]
+	# So soon after a restore, a right code counts as used.
+	login_with ada "$(app_code)"
+	[[ $(got detail) == *'it was used'* ]]
 }

@@ -1,7 +1,7 @@
 # Helpers for stories of sign-up. They use the front door at $url, and the address $email.
 # shellcheck disable=SC2154 # the stories set email
 
-load club
+load "$CELL_TOP/tests/integration/auth/club"
 
 PASSWORD='correct horse'
 

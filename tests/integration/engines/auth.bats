@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034,SC2086,SC2154 # variables of the helpers; lists of words
 # bats file_tags=engines
 
-load ../auth/club
+load ../auth/factor
 load "$CELL_TOP/tests/lib/engine"
 
 setup() {
@@ -40,4 +40,17 @@ setup_file() { club_build; }
 	[[ $(cell security forget --yes auth/user:ada) =~ 'accounts of auth'\ +'1  removed' ]]
 	refuses UNAUTHENTICATED trade "$key"
 	cell health
+}
+
+@test "a code of the second factor works once" {
+	auth_conf "[auth]\ntables = ${database/celldb/local}"
+	cd "$BATS_TEST_TMPDIR"
+	cell -q http add auth
+	url=$(cell http address)
+	cell -q auth factor on
+	cell -q auth add ada <<<"$PASSWORD"
+	[ "$(login_with ada '' -c jar)" = 200 ]
+	enrol
+	code=$(app_code 30)
+	[ "$(login ada) $(login_with ada "$code") $(login_with ada "$code")" = '400 200 403' ]
 }
