@@ -16,7 +16,7 @@ enrol() {
 	[ "$(post factor/begin -b jar -d "password=$PASSWORD")" = 200 ]
 	secret=$(got secret)
 	uri=$(got uri)
-	first=$(app_code)
+	first=$(app_code 0)
 	[ "$(post factor/confirm -b jar -c jar -d "code=$first")" = 200 ]
 	mapfile -t recovery < <(got 'recovery_codes[]')
 }
