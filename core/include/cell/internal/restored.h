@@ -28,6 +28,10 @@
 
 /* ---- for the commands; these block ---- */
 
+/* Nothing in a backup says who has added a factor since, so each restore tells the owner. */
+#define RESTORED_LOGINS_NOTE                                                                 \
+	"passwords, addresses and second factors of users are as in the backup; see cell-factor(7)"
+
 /*
  * Make the node in STATEDIR end the tokens that were issued from SINCE_MS on; with 0, all of
  * them. An issuer that has run there does so at the node's start, any other at its own.
