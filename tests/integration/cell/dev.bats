@@ -42,7 +42,7 @@ dev_stop() {
 shows() { grep -q -- "$1" "$dir/shown"; }
 rounds() { grep -c '^cell dev: .*\(is ready\|failed\)' "$dir/shown"; }
 says() { prints "{\"text\":\"$1\"}" curl -s "$url${2:-/word}"; }
-is_unknown() { ! cell ps --all | grep -qw "$1"; }
+is_unknown() { ! cell ps --all | awk '{ print $2 }' | grep -qx "$1"; }
 
 # saved COMMAND...: run it, and wait for the one build that it starts
 saved() {
