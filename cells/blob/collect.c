@@ -8,14 +8,17 @@
 struct collector {
 	struct blob *blob;
 	enum collect_scope scope;
+	cell_time until; /* of collect_condemned() */
 	struct blob_collected *collected;
 	struct cell_error setback; /* an error after which it went on */
 };
 
-static bool is_due(const struct blob_row *row, enum collect_scope scope)
+static bool is_due(const struct blob_row *row, const struct collector *it)
 {
+	const enum collect_scope scope = it->scope;
+
 	if (scope == COLLECT_CONDEMNED)
-		return row->at == 0;
+		return row->at <= it->until;
 	if (scope == COLLECT_UNCOMMITTED ||
 	    (scope == COLLECT_DELETED && row->kind == ROW_DELETED))
 		return true;
@@ -75,7 +78,7 @@ static int page_condemn(struct cell_call *call, const struct page *page, void *u
 	int err = 0;
 
 	for (size_t i = 0; !err && i < page->n; i++)
-		if (is_due(&page->at[i], it->scope))
+		if (is_due(&page->at[i], it))
 			err = row_change(call, page, i, row_condemn);
 	return err;
 }
@@ -88,7 +91,7 @@ static int page_remove(struct cell_call *call, const struct page *page, void *us
 		const struct blob_content content = row_content(&page->at[i]);
 		int err;
 
-		if (!is_due(&page->at[i], it->scope))
+		if (!is_due(&page->at[i], it))
 			continue;
 		err = content_remove(it->blob, call, &content);
 		/* The row stays until each server has removed its copy. */
@@ -148,11 +151,13 @@ int object_condemn(struct cell_call *call, const struct rows *rows,
 	return err == CELL_NOT_FOUND ? 0 : err;
 }
 
-int collect_condemned(struct blob *blob, struct cell_call *call, struct blob_program program)
+int collect_condemned(struct blob *blob, struct cell_call *call, struct blob_program program,
+		      cell_time until)
 {
 	struct blob_collected collected = { 0 };
 	struct collector it = { .blob = blob,
 				.scope = COLLECT_CONDEMNED,
+				.until = until,
 				.collected = &collected };
 
 	return names_walk(call, program, ROW_DELETED, page_remove, &it)

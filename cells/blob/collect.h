@@ -4,7 +4,7 @@
 #include "names.h"
 
 enum collect_scope {
-	COLLECT_CONDEMNED,  /* only those of object_condemn() */
+	COLLECT_CONDEMNED,  /* only those of collect_condemned() */
 	COLLECT_DUE,        /* deleted or pending for an hour */
 	COLLECT_DELETED,    /* also all that are deleted */
 	COLLECT_UNCOMMITTED /* also all that are pending */
@@ -18,8 +18,12 @@ int collect(struct blob *blob, struct cell_call *call, enum collect_scope scope,
 int object_condemn(struct cell_call *call, const struct rows *rows,
 		   const struct blob_key *key, cell_time until);
 
-/* Remove the contents of such objects of PROGRAM. Errors as for collect(). */
-int collect_condemned(struct blob *blob, struct cell_call *call, struct blob_program program);
+/*
+ * Remove the contents of such objects of PROGRAM, and of all that it has deleted or replaced
+ * up to UNTIL: their rows name no subject. Errors as for collect().
+ */
+int collect_condemned(struct blob *blob, struct cell_call *call, struct blob_program program,
+		      cell_time until);
 
 /* Delete all objects and buckets of PROGRAM, and remove their contents. */
 int collect_program(struct blob *blob, struct cell_call *call, struct blob_program program);

@@ -8,6 +8,7 @@
 #include <cell/internal/holder.h>
 #include <cell/internal/rfc3339.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 struct walk {
 	struct blob *blob;
@@ -180,6 +181,7 @@ static int bucket_visit(struct cell_call *call, struct walk *walk, const struct 
 			    .bucket = bucket->name,
 			    .place.outcome = "files deleted, with their variants" };
 	struct ops_held_place *place;
+	cell_time forgotten = 0;
 	int err = 0;
 
 	it.place.place =
@@ -193,6 +195,7 @@ static int bucket_visit(struct cell_call *call, struct walk *walk, const struct 
 				bucket->subject))
 			continue;
 		it.subject = &walk->subjects.subjects[i];
+		forgotten = MAX(forgotten, it.subject->forgotten_us);
 		err = subject_visit(call, &it);
 	}
 	if (err || (walk->sink && it.subject))
@@ -211,7 +214,7 @@ static int bucket_visit(struct cell_call *call, struct walk *walk, const struct 
 		return no_memory(cell_error_slot(call), "a bucket");
 	*place = it.place;
 	/* A server that is away must not keep the other buckets from being cleared. */
-	if (collect_condemned(walk->blob, call, page->program) < 0)
+	if (collect_condemned(walk->blob, call, page->program, forgotten) < 0)
 		walk->setback = *cell_error(call);
 	return names_report(call, &it, bucket);
 }

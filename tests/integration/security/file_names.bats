@@ -58,6 +58,24 @@ names() { cell blob list --json "$@" | jq -r '.objects[].name'; }
 	[ "$(names club/papers)" = 7/other ]
 }
 
+@test "a forget removes the files that were deleted or replaced before, and names what it leaves" {
+	join 7 ada
+	join 8 bob
+	echo newer | cell blob put club/faces 7/face.txt
+	echo 'face of ada, too' | cell blob put club/papers 7/scan
+	cell blob delete club/papers 7/scan
+	[ "$(faces ada)" = 2 ]
+	run -0 cell security forget --yes club/member:7
+	[ "$(faces ada) $(faces bob)" = '0 1' ]
+	for place in 'live documents' 'ledger of bft' 'trained models' 'not committed'; do
+		[[ $output == *'Not covered:'*"$place"* ]]
+	done
+	# A later deletion keeps its hour, for those who still read the file.
+	cell blob delete club/faces 8/face.txt
+	cell security sweep
+	[ "$(faces bob)" = 1 ]
+}
+
 @test "pages of sealed names have the order of the real ones, also after puts at one time" {
 	all=(7 7-a/x 7/{a,b,b/c,ba,c,d,e} 70 70/{a,b} 8/z)
 	puts=()
