@@ -256,6 +256,42 @@ static int sealing_choose(struct cell_call *call, const struct rows *rows,
 	return kind ? 0 : no_memory(cell_error_slot(call), "a name");
 }
 
+/* An earlier release finds no sealed name, and stores new names in the clear. */
+static int peer_sealing_check(struct cell_call *call, const char *node, const char *bucket)
+{
+	const int err = blob_peer_check_sealing(peer_call(call, node, PEER_TIMEOUT_MS));
+
+	if (err == CELL_UNIMPLEMENTED)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"blob@%s cannot seal the names of the bucket %s; upgrade Cell there",
+			node, bucket);
+	/* That node has no blob. */
+	if (!err || err == CELL_NOT_FOUND)
+		return 0;
+	return cell_wrap(cell_error_slot(call), err,
+			 "asking %s whether it can seal the names of the bucket %s", node,
+			 bucket);
+}
+
+/* All servers must answer, but only when BUCKET begins to seal its names. */
+static int sealing_begin_check(struct blob *blob, struct cell_call *call,
+			       const struct rows *rows, const struct blob_bucket *bucket)
+{
+	struct blob_bucket old = { 0 };
+	struct peers peers;
+	int err = bucket_read(call, rows, bucket->name, &old);
+
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	if (old.seals_names)
+		return 0;
+	err = peers_list(blob, call, &peers);
+	for (size_t i = 0; !err && i < peers.n; i++)
+		err = peer_sealing_check(call, peers.at[i].node, bucket->name);
+	return err;
+}
+
 static int bucket_write(struct cell_call *call, void *userdata)
 {
 	struct declaring *it = userdata;
@@ -304,6 +340,8 @@ int bucket_store(struct blob *blob, struct cell_call *call, const struct blob_bu
 	};
 	int err = program_rows(call, program, &declaring.rows);
 
+	if (!err && bucket->seals_names)
+		err = sealing_begin_check(blob, call, &declaring.rows, bucket);
 	if (err)
 		return err;
 	err = cell_atomically(call, bucket_write, &declaring);
@@ -481,8 +519,14 @@ static int bucket_compare(struct cell_call *call, const struct blob_key *key,
 						   .key = key };
 	struct blob_name_reply theirs;
 
-	if (!peer->is_up || blob_peer_names(peer_call(call, peer->node, PEER_TIMEOUT_MS),
-					    &request, &theirs) < 0)
+	if (!peer->is_up)
+		return 0;
+	if (ours->seals_names &&
+	    peer_sealing_check(call, peer->node, bucket_declared_name(ours)) ==
+		    CELL_FAILED_PRECONDITION)
+		return CELL_FAILED_PRECONDITION;
+	if (blob_peer_names(peer_call(call, peer->node, PEER_TIMEOUT_MS), &request, &theirs) <
+	    0)
 		return 0;
 	if (!theirs.bucket || theirs.bucket->n_secret != SECRET_BYTES ||
 	    ours->n_secret != SECRET_BYTES ||

@@ -93,7 +93,8 @@ int bucket_read(struct cell_call *call, const struct rows *rows, const char *nam
 int bucket_declare(struct blob *blob, struct cell_call *call,
 		   const struct blob_bucket *bucket, struct blob_attached *ret_attached);
 
-/* CELL_FAILED_PRECONDITION if one of PEERS has a bucket of this node in another table. */
+/* CELL_FAILED_PRECONDITION if one of PEERS has a bucket of this node in another table, or
+ * cannot seal its names. */
 struct peers;
 int buckets_compare(struct blob *blob, struct cell_call *call, struct peers *peers);
 

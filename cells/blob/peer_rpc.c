@@ -23,6 +23,11 @@ static int on_greet(struct cell_call *call, void *self, const struct blob_greeti
 	return 0;
 }
 
+static int on_check_sealing(struct cell_call *call, void *self)
+{
+	return peer_check(self, call);
+}
+
 static int on_names(struct cell_call *call, void *self, const struct blob_name_request *in,
 		    struct blob_name_reply *out)
 {
@@ -96,6 +101,7 @@ static int on_verify(struct cell_call *call, void *self)
 
 const struct blob_peer_handlers blob_peer_rpc = {
 	.greet = on_greet,
+	.check_sealing = on_check_sealing,
 	.names = on_names,
 	.has = on_has,
 	.has_rows = on_has_rows,
