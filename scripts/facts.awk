@@ -46,7 +46,7 @@ function define_all() {
 	define("secrets", "named-in", "one", "settings")
 	define("settings", "kind", "one", "hosts file task")
 	define("settings", "local", "text")
-	define("personal", "holds accounts not-covered", "text")
+	define("personal", "holds accounts sealed not-covered", "text")
 	define("personal", "clears", "one", "yes once no")
 	define("health", "checks", "text")
 	define("health", "start", "one", "yes no")

@@ -149,6 +149,24 @@ static int verb_unfinished(struct command *command, const struct options *)
 			   &listing);
 }
 
+static int verb_versions(struct command *command, const struct options *options)
+{
+	static const struct show listing = {
+		.rows = "files",
+		.columns = { { .key = "url" } },
+		.none = "no bucket is known to keep versions of the key file",
+	};
+	const struct security_versions_request request = { .add = options->url ?: "",
+							   .are_deleted =
+								   options->are_deleted };
+	struct security_versioned_list list;
+	int err = security_versions(long_call(command), &request, &list);
+
+	if (err || options->url)
+		return err;
+	return show_reply(command, &security_versioned_list_type, &list, &listing);
+}
+
 #define AT(member) offsetof(struct options, member)
 
 static const struct opts_argument subject_argument[] = {
@@ -193,6 +211,8 @@ static const struct opts_option restore_options[] = {
 	  .help = "also forget the subjects that only FILE has forgotten" },
 	{ 0, "same-lineage", OPTS_FLAG, AT(is_same_lineage),
 	  .help = "take the place of the nodes that wrote FILE" },
+	{ 0, "no-sweep", OPTS_FLAG, AT(no_sweep),
+	  .help = "do not wait until its forgotten subjects are cleared" },
 	{ 0, "verify", OPTS_FLAG, AT(only_verifies),
 	  .help = "check FILE, and restore nothing" },
 	{ 0, "compare", OPTS_FLAG, AT(only_compares),
@@ -209,6 +229,14 @@ static const struct opts_option fork_options[] = {
 	{ 0, "into", OPTS_TEXT, AT(folder), .value = "DIR",
 	  .help = "the cell's state folder, on a node that does not run",
 	  .words = OPTS_FOLDER },
+	{ 0 },
+};
+
+static const struct opts_option versions_options[] = {
+	{ 0, "add", OPTS_TEXT, AT(url), .value = "URL",
+	  .help = "add a file, as `cell backup` does" },
+	{ 0, "deleted", OPTS_FLAG, AT(are_deleted),
+	  .help = "confirm that all their versions are deleted" },
 	{ 0 },
 };
 
@@ -235,6 +263,9 @@ static const struct verb {
 	{ verb_restore,
 	  { "restore", "add the keys of such a file", .arguments = file_argument,
 	    .options = restore_options } },
+	{ verb_versions,
+	  { "versions", "list the key files of which a bucket keeps older versions",
+	    .has_json = true, .options = versions_options } },
 	{ verb_fork,
 	  { "fork", "begin a new lineage of keys, on a copy of another node",
 	    .options = fork_options } },

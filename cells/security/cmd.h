@@ -6,8 +6,8 @@
 struct options {
 	bool is_csv, is_partial, is_same_person, is_sure, with_account;
 	bool is_forced, is_local, no_keys, only_verifies, only_compares;
-	bool only_lists_held, may_forget, is_same_lineage;
-	const char *folder;
+	bool only_lists_held, may_forget, is_same_lineage, no_sweep, are_deleted;
+	const char *folder, *url;
 };
 
 /* The command's call, with time for work on all data. */

@@ -4,6 +4,7 @@
 #include "keys/archive.h"
 #include "keys/store.h"
 
+#include "security.cell.h"
 #include "security_keys.cell.h"
 
 #include <cell/cell.h>
@@ -209,6 +210,20 @@ static int forgets_check(struct command *command, const struct archive *archive,
 	return 0;
 }
 
+/* Restored data may have the file's forgotten subjects, whose accounts could log in. */
+static void node_sweep(struct command *command)
+{
+	struct cell_call *call = long_call(command);
+	struct security_report report;
+	const int err = security_sweep(call, &report);
+
+	if (err || report.n_unfinished)
+		out_print(
+			&command->err, OUT_WARN,
+			"%s: warning: forgotten subjects are not cleared yet, and the node keeps trying: %s\n",
+			command->name, err ? cell_error(call)->text : report.unfinished[0]);
+}
+
 static int node_load(struct command *command, struct archive *archive,
 		     const struct options *options)
 {
@@ -229,9 +244,13 @@ static int node_load(struct command *command, struct archive *archive,
 
 		err = keys_admin_load(long_call(command), &request);
 	}
-	if (!err && keys_admin_describe(long_call(command), &status) == 0)
+	if (err)
+		return err;
+	if (!options->no_sweep)
+		node_sweep(command);
+	if (keys_admin_describe(long_call(command), &status) == 0)
 		trouble_warn(command, archive, status.trouble);
-	return err;
+	return 0;
 }
 
 static bool store_lacks_keys(struct store *store)

@@ -11,7 +11,7 @@ static void health_update(struct cell_call *call, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
 	const struct subjects *subjects = userdata;
-	const struct cell_error unfinished = subjects_trouble(subjects);
+	const struct cell_error unfinished = subjects_trouble(call, subjects);
 	const char *trouble = keys_trouble(call, subjects->keys);
 
 	if (unfinished.code && trouble)

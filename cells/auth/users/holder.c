@@ -212,6 +212,9 @@ int holder_serve(struct auth *auth, struct cell_call *call)
 {
 	static const struct ops_holder_handlers handlers = { .find = on_find,
 							     .clear = on_clear };
+	static const struct ops_accounts_handlers accounts = { .check_sealing =
+								       on_check_sealing };
 
-	return cell_serve(call, &ops_holder_service, &handlers, auth);
+	return cell_serve(call, &ops_holder_service, &handlers, auth)
+		       ?: cell_serve(call, &ops_accounts_service, &accounts, auth);
 }

@@ -219,6 +219,8 @@ int account_change(struct auth *auth, struct cell_call *call, struct account_cha
 /* The handlers Auth.GetSealing and Auth.Seal. */
 int on_get_sealing(struct cell_call *call, void *self, const struct auth_done *in,
 		   struct auth_sealing *out);
+struct ops_sealing_check;
+int on_check_sealing(struct cell_call *call, void *self, struct ops_sealing_check *out);
 int on_seal(struct cell_call *call, void *self, const struct auth_done *in,
 	    struct auth_sealing *out);
 

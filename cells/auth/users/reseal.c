@@ -12,6 +12,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/holder.h>
 #include <cell/internal/ticket.h>
 #include <stdio.h>
 #include <string.h>
@@ -194,6 +195,7 @@ const char *users_trouble(const struct auth *auth)
 
 /* ---- the handlers ---- */
 
+/* CELL_UNIMPLEMENTED: its release is too old. */
 static int node_check(struct cell_call *call, const char *node)
 {
 	const char *place = cell_arena_printf(cell_arena(call), AUTH_CELL "@%s", node);
@@ -203,7 +205,7 @@ static int node_check(struct cell_call *call, const char *node)
 		return out_of_memory(call);
 	err = signer_peers_check_sealing(cell_within_ms(cell_to(call, place, 0), ASK_MS));
 	if (err == CELL_UNIMPLEMENTED)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+		return cell_refuse(call, err,
 				   "%s cannot read sealed accounts; upgrade Cell there",
 				   place);
 	/* That node has no auth. */
@@ -243,7 +245,44 @@ static int nodes_check(const struct auth *auth, struct cell_call *call)
 	for (size_t i = 0; !err && i < mesh.n_nodes; i++)
 		if (strcmp(mesh.nodes[i].name, auth->node) != 0)
 			err = node_check(call, mesh.nodes[i].name);
+	if (err == CELL_UNIMPLEMENTED)
+		return cell_wrap(cell_error_slot(call), CELL_FAILED_PRECONDITION,
+				 "nothing is sealed");
 	return err;
+}
+
+/* A server may have joined since. One that is away is asked when it is back. */
+static int servers_check(const struct auth *auth, struct cell_call *call,
+			 const char **ret_trouble)
+{
+	struct core_replicas replicas;
+	int err = core_get_replicas(call, &replicas);
+
+	for (size_t i = 0; !err && i < replicas.n_nodes; i++) {
+		const char *node = replicas.nodes[i];
+
+		if (strcmp(node, auth->node) == 0 || strcmp(node, "*") == 0 ||
+		    node_check(call, node) != CELL_UNIMPLEMENTED)
+			continue;
+		*ret_trouble = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+		return *ret_trouble ? 0 : out_of_memory(call);
+	}
+	return err;
+}
+
+int on_check_sealing(struct cell_call *call, void *self, struct ops_sealing_check *out)
+{
+	enum sealing sealing;
+	int err = holder_check(call) ?: sealing_get(call, &sealing);
+
+	if (err)
+		return err;
+	if (sealing == SEALING_OFF)
+		out->trouble =
+			"accounts were sealed, but sealing is off, as after the restore of an older backup; run `cell auth seal on`";
+	else if (store_is_shared())
+		return servers_check(self, call, &out->trouble);
+	return 0;
 }
 
 int on_get_sealing(struct cell_call *call, void *self, const struct auth_done *,

@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <string.h>
 
-/* The setting has an envelope of this subject, which nobody can forget. */
+/* The setting has an envelope of this subject, which nobody can forget. See auth.facts. */
 #define PROOF_SUBJECT "auth/cell_sealing:1"
 #define HASH_STORE    "auth"
 

@@ -186,21 +186,29 @@ static void siblings_check(const struct target *file, const struct facts *facts)
 }
 
 /* We delete no version: the owner may rely on them, and Object Lock forbids it. */
-static void versions_check(const struct target *file)
+static void versions_check(const struct target *file, const struct facts *facts)
 {
+	const char *const argv[] = { "cell",  facts->name, "versions", "-q",
+				     "--add", file->path,  NULL };
 	struct command *command = file->command;
 	bool has_versions;
 
-	if (s3_has_versions(command_call(command), &file->remote->s3, &has_versions) < 0)
+	if (s3_has_versions(command_call(command), &file->remote->s3, &has_versions) < 0) {
 		unchecked_warn(command,
 			       "whether the bucket keeps versions of the key file, which "
 			       "undo a forget (s3:GetBucketVersioning)");
-	else if (has_versions)
-		backup_warn(
-			command,
-			"the bucket keeps older versions of '%s', which undo `cell security forget`; "
-			"give --keys FILE to save the keys elsewhere, and then delete all its versions",
-			base_name(file->path));
+		return;
+	}
+	if (!has_versions)
+		return;
+	backup_warn(
+		command,
+		"the bucket keeps older versions of '%s', which undo `cell security forget`; "
+		"give --keys FILE to save the keys elsewhere, and then delete all its versions",
+		base_name(file->path));
+	/* Nobody reads the warning of a schedule. */
+	if (backup_run(command, argv, -1) < 0)
+		unchecked_warn(command, "that a later forget tells of those versions");
 }
 
 static int keys_write(struct saving *saving, const struct facts *facts, const char *lineage,
@@ -232,7 +240,7 @@ static int keys_write(struct saving *saving, const struct facts *facts, const ch
 		     file.path);
 	siblings_check(&file, facts);
 	if (file.remote)
-		versions_check(&file);
+		versions_check(&file, facts);
 	return 0;
 }
 
@@ -407,6 +415,25 @@ static bool has_database_server(const json_t *contents)
 	return false;
 }
 
+/* The backup at PATH knows of no key file, so it would undo each forget in one. */
+static void unused_warn(struct command *command, const struct facts *facts, const char *path)
+{
+	const char **names;
+	size_t n = 0;
+
+	if (backup_list(command, sibling_path(command, path, "."), PREFIX "*.keys", &names,
+			&n) < 0)
+		unchecked_warn(command, "the key files");
+	for (size_t i = 0; i < n; i++)
+		backup_warn(
+			command,
+			"the backup is older than the keys beside it, or of other nodes; if they are its own, "
+			"it undoes their forgets and sealing until you run: cell %s restore %s",
+			facts->name,
+			shell_word(cell_arena(command_call(command)),
+				   sibling_path(command, path, names[i])));
+}
+
 int key_file_open(struct key_file *ret, struct command *command,
 		  const struct backup_options *options, const char *path, int fd,
 		  const json_t *contents)
@@ -420,6 +447,8 @@ int key_file_open(struct key_file *ret, struct command *command,
 		return 0;
 	if (!options->keys && (json_is_false(entry) || !row_find(command, contents, facts))) {
 		ret->needs_only_lineage = has_database_server(contents);
+		if (!remote_is_url(path))
+			unused_warn(command, facts, path);
 		return 0;
 	}
 	ret->facts = facts;
@@ -433,12 +462,14 @@ int key_file_open(struct key_file *ret, struct command *command,
 	return beside_open(ret, command, options, path, command_text(command, "%s", name));
 }
 
-/* Run the cell's verb `restore` with OPTION on FD. */
+/* Run the cell's verb `restore` with OPTION on FD. The data is not back yet, so it sweeps
+ * later. */
 static int feed(const struct key_file *file, struct command *command, int fd,
 		const char *option)
 {
-	const char *argv[8] = { "cell", file->facts->name, "restore", option, "-" };
-	size_t n = 5;
+	const char *argv[9] = { "cell", file->facts->name, "restore", "--no-sweep", option,
+				"-" };
+	size_t n = 6;
 	int r;
 
 	if (fd < 0)

@@ -118,8 +118,8 @@ int keys_merge(struct cell_call *call, struct keys *keys, struct cell_bytes reco
 	if (store->n_tombstones > n_tombstones) {
 		/* A damaged slot may hold one of the keys. */
 		(void)store_clear_damage(store, false, &(struct cell_error){ 0 });
-		if (keys->on_forgotten)
-			keys->on_forgotten(keys->userdata);
+		if (keys->on_news)
+			keys->on_news(keys->userdata, KEYS_TOMBSTONE);
 	}
 	return sync_start(call, keys) ?: err;
 }
@@ -210,6 +210,16 @@ int keys_reused_since(struct cell_call *call, struct keys *keys, const char *sub
 	return 0;
 }
 
+int keys_has(struct cell_call *call, struct keys *keys, const char *subject, bool *ret)
+{
+	const struct history *history = keys_find(call, keys, subject);
+
+	if (!history)
+		return cell_error(call)->code;
+	*ret = history->n > 0;
+	return 0;
+}
+
 const char *keys_kind(const struct keys *keys, size_t i)
 {
 	return i < keys->store.n_kinds ? keys->store.kinds[i] : NULL;
@@ -237,9 +247,9 @@ int keys_next_forgotten(struct cell_call *call, struct keys *keys, uint32_t *pos
 	return 0;
 }
 
-void keys_on_forgotten(struct keys *keys, void (*fn)(void *), void *userdata)
+void keys_on_news(struct keys *keys, void (*fn)(void *, enum keys_news), void *userdata)
 {
-	keys->on_forgotten = fn;
+	keys->on_news = fn;
 	keys->userdata = userdata;
 }
 

@@ -35,6 +35,9 @@ int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 int keys_reused_since(struct cell_call *call, struct keys *keys, const char *subject,
 		      int64_t *ret_us);
 
+/* Whether this node's file knows SUBJECT. Never waits. */
+int keys_has(struct cell_call *call, struct keys *keys, const char *subject, bool *ret);
+
 /* Whether this node is a restored copy whose original may still run. Never waits. */
 int keys_is_copy(struct cell_call *call, struct keys *keys, bool *ret);
 
@@ -50,8 +53,13 @@ struct forgotten {
 int keys_next_forgotten(struct cell_call *call, struct keys *keys, uint32_t *position,
 			struct forgotten *ret);
 
-/* FN runs when this node gets a tombstone, in whatever way. It must not wait. */
-void keys_on_forgotten(struct keys *keys, void (*fn)(void *), void *userdata);
+enum keys_news {
+	KEYS_TOMBSTONE, /* this node has got one, in whatever way */
+	KEYS_PEER       /* another node with keys has joined, or is back */
+};
+
+/* FN must not wait. */
+void keys_on_news(struct keys *keys, void (*fn)(void *, enum keys_news), void *userdata);
 
 /* Pass on each event of cell_on_instance(). Never waits. */
 struct core_instance_info;

@@ -49,8 +49,11 @@ static void peer_reset(struct peer *peer, bool votes)
 
 static void on_change(struct member *member, enum member_change change)
 {
+	const struct keys *keys = member->membership->userdata;
 	struct peer *peer = peer_of(member);
 
+	if (keys->on_news && (change == MEMBER_JOINED || change == MEMBER_UP))
+		keys->on_news(keys->userdata, KEYS_PEER);
 	/* It is still there, so drop the guess of cursors_load(). */
 	if (change == MEMBER_JOINED)
 		peer->votes = false;

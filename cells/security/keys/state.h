@@ -41,7 +41,7 @@ struct keys {
 	bool is_syncing, has_marks;
 	struct condition synced;
 	struct cell_error write_error; /* of the last record that was new */
-	void (*on_forgotten)(void *);
+	void (*on_news)(void *, enum keys_news);
 	void *userdata;
 
 	struct membership membership;

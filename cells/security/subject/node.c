@@ -2,6 +2,7 @@
 
 #include "name.h"
 #include "tables.h"
+#include "versions.h"
 
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/personal.h>
@@ -231,5 +232,8 @@ int node_clear(struct cell_call *call, struct keys *keys,
 			err = report_fail(call, report, it->facts->name,
 					  cell_error(call)->text);
 	}
+	if (!err && versions_report(call, report) < 0)
+		err = report_skip(call, report, "versions of the key file",
+				  cell_error(call)->text);
 	return err;
 }

@@ -9,6 +9,7 @@
 #include "render.h"
 #include "reuse.h"
 #include "sweep.h"
+#include "versions.h"
 
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
@@ -272,6 +273,13 @@ static int on_sweep(struct cell_call *call, void *subjects, struct security_repo
 	return owner_check(call) ?: sweep_now(call, subjects, out);
 }
 
+static int on_versions(struct cell_call *call, void *,
+		       const struct security_versions_request *in,
+		       struct security_versioned_list *out)
+{
+	return owner_check(call) ?: versions_change(call, in, out);
+}
+
 /* ---- for other servers ---- */
 
 static int on_find(struct cell_call *call, void *subjects,
@@ -310,7 +318,8 @@ int subjects_start(struct cell_call *root, struct subjects *subjects, struct key
 							   .forget = on_forget,
 							   .unfinished = on_unfinished,
 							   .sweep = on_sweep,
-							   .forgotten = on_forgotten };
+							   .forgotten = on_forgotten,
+							   .versions = on_versions };
 	static const struct security_node_handlers node_handlers = { .find = on_find,
 								     .clear = on_clear };
 	struct core_node_status status;
@@ -341,16 +350,20 @@ void subjects_stop(struct subjects *subjects)
 		job_free(job);
 }
 
-struct cell_error subjects_trouble(const struct subjects *subjects)
+struct cell_error subjects_trouble(struct cell_call *call, const struct subjects *subjects)
 {
 	struct cell_error why = subjects->sweep_trouble;
 	const struct job *job;
 
+	if (!why.code)
+		why = subjects->sealing_trouble;
 	if (!why.code && *subjects->mistyped)
 		(void)cell_fail(
 			&why, CELL_FAILED_PRECONDITION,
 			"a forget has left %s, whose table may be mistyped in a program; forget it too, or, if it is somebody else, run `cell retire security`",
 			subjects->mistyped);
+	if (!why.code && versions_check(call, subjects->keys) < 0)
+		why = *cell_error(call);
 	list_walk(job, &subjects->jobs, struct job, node)
 		if (job->setback.code)
 			(void)cell_fail(&why, CELL_UNAVAILABLE,

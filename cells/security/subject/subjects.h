@@ -24,6 +24,8 @@ struct subjects {
 	bool has_new_tombstones;
 	uint32_t started, await_program; /* sets of source_bit() */
 	struct cell_error sweep_trouble;
+
+	struct cell_error sealing_trouble; /* sealing.c */
 };
 
 /* Serve proto/security.proto, and resume each unfinished forget. SUBJECTS is zeroed. */
@@ -32,4 +34,4 @@ int subjects_start(struct cell_call *root, struct subjects *subjects, struct key
 void subjects_stop(struct subjects *subjects);
 
 /* The reason for `cell health`; its code is 0 if all is well. Never waits. */
-struct cell_error subjects_trouble(const struct subjects *subjects);
+struct cell_error subjects_trouble(struct cell_call *call, const struct subjects *subjects);

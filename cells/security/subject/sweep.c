@@ -4,6 +4,7 @@
 #include "core.cell.h"
 #include "journal.h"
 #include "node.h"
+#include "sealing.h"
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
@@ -87,6 +88,16 @@ static int sweep(struct cell_call *call, struct subjects *subjects, uint32_t *po
 	return r < 0 ? r : 0;
 }
 
+/* It has the same causes as a sweep, and is repeated until all is well. */
+static void sealing_watch(struct cell_call *call, struct subjects *subjects)
+{
+	const struct cell_error before = *cell_error(call);
+
+	if (sealing_check(call, subjects) < 0)
+		cell_event_set(&subjects->must_sweep);
+	*cell_error_slot(call) = before;
+}
+
 int sweep_now(struct cell_call *call, struct subjects *subjects,
 	      struct security_report *report)
 {
@@ -94,6 +105,7 @@ int sweep_now(struct cell_call *call, struct subjects *subjects,
 
 	if (subjects->sweep_trouble.code)
 		subjects->started = UINT32_MAX;
+	sealing_watch(call, subjects);
 	return err;
 }
 
@@ -133,6 +145,7 @@ static void sweeps_run(struct cell_call *call, void *userdata)
 	       cell_sleep_ms(call, pause_ms) == 0) {
 		subjects->must_sweep.has_happened = false;
 		due_sweep(call, subjects, &swept);
+		sealing_watch(call, subjects);
 		cell_rewind(call, mark);
 		if (subjects->sweep_trouble.code)
 			pause_ms = backoff_next(pause_ms, SETTLE_MS, RETRY_MAX_MS);
@@ -142,11 +155,12 @@ static void sweeps_run(struct cell_call *call, void *userdata)
 	cell_idle_end(call);
 }
 
-static void on_forgotten(void *userdata)
+static void on_news(void *userdata, enum keys_news news)
 {
 	struct subjects *subjects = userdata;
 
-	subjects->has_new_tombstones = true;
+	if (news == KEYS_TOMBSTONE)
+		subjects->has_new_tombstones = true;
 	cell_event_set(&subjects->must_sweep);
 }
 
@@ -179,7 +193,7 @@ static void on_instance(void *userdata, const struct core_instance_info *info,
 
 int sweeps_start(struct cell_call *root, struct subjects *subjects)
 {
-	keys_on_forgotten(subjects->keys, on_forgotten, subjects);
+	keys_on_news(subjects->keys, on_news, subjects);
 	cell_on_instance(root, on_instance, subjects);
 	/* The watch begins with the instances that run already. */
 	return core_watch(root, &(struct core_watch_request){ .cell = "" })

@@ -109,6 +109,29 @@ node_restore() {
 	[ "$(login "$email") $(login bob@example.org) $(http_code /auth/me -b jar)" = '401 401 401' ]
 }
 
+@test "a backup from before the sealing gets its keys later: she is out at once, and health fails" {
+	mesh_up 1
+	door_open
+	for user in ada bob; do cell -q auth add $user <<<"$PASSWORD"; done
+	cell -q backup before.tar
+	cell -q auth seal on
+	cell auth remove ada
+	cell -q backup later.tar
+	run -0 cell backup --verify before.tar
+	[[ $output == *'older than the keys'*'cell security restore '*personal-* ]]
+	node_restore before.tar
+	[ "$(login ada)" = 200 ]
+	cell security restore personal-*.keys
+	[ "$(login ada) $(login bob)" = '401 200' ]
+	is_off() { [[ $(cell health 2>&1) == *'sealing is off'*'`cell auth seal on`'* ]]; }
+	is_off
+
+	node_restore --keys personal-*.keys before.tar
+	until_so 30 is_off
+	cell -q auth seal on
+	until_so 30 cell health
+}
+
 @test "auth finishes a sealing that was interrupted" {
 	mesh_up 1
 	cell -q auth seal on

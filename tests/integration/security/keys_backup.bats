@@ -172,6 +172,23 @@ is_whole() {
 	done
 	save --keys elsewhere.keys
 	[[ $output != *versions* && -s elsewhere.keys ]]
+
+	# Nobody reads the warning of a schedule.
+	is_healthy
+	run -0 cell security forget --yes shop/customer:7
+	[[ $output == *"versions of $bucket/saves/personal-"* ]]
+	cell -q retire security
+	[ "$(cell security versions --json | jq '.files | length')" = 1 ]
+	is_reported() { [[ $(cell health 2>&1) == *'cell security versions --deleted'* ]]; }
+	until_so 30 is_reported
+	cell security versions --deleted
+	until_so 30 is_healthy
+	[[ $(cell security forget --yes shop/customer:8) != *"$bucket"* ]]
+}
+
+@test "the list of key files with versions is read" {
+	cp "$CELL_TOP/tests/formats/security-versions-1" "$(dirname "$(find "$CELL_STATEDIR" -name has-keys)")/versions"
+	[ "$(cell security versions --json | jq -r '.files[].url')" = https://s3.example.org/saves/personal-1.keys ]
 }
 
 @test "the first formats are read" {

@@ -1,0 +1,64 @@
+#!/usr/bin/env bats
+# Sealing beside a server whose auth or blob is of an earlier release.
+# shellcheck disable=SC2154 # the libraries set them
+
+load "$CELL_TOP/tests/integration/backup/mesh"
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	servers_new 1 2
+}
+teardown() { mesh_stop; }
+
+# method_hide CELL: its program, with another hash for the method that earlier releases lack
+method_hide() {
+	local -A protos=([auth]=signer [blob]=blob_peer)
+	local bytes
+	bytes=$(sed -n '/full_name = ".*CheckSealing"/ { n; s/.*0x\(..\)\(..\)\(..\)\(..\)u.*/\\x\4\\x\3\\x\2\\x\1/p; }' \
+		"$CELL_BUILD/gen/${protos[$1]}.cell.c")
+	perl -0777 -pe "s/${bytes:?}/none/g" "$CELL_BUILD/cells/$1/$1"
+}
+
+# second_runs CELL old|new: server 2 restarts
+second_runs() {
+	local folder=${home[2]}/run/$1.cell.d
+	mesh_down 2
+	rm -rf "$folder"
+	if [ "$2" = old ]; then
+		mkdir "$folder"
+		method_hide "$1" >"${home[2]}/$1"
+		chmod +x "${home[2]}/$1"
+		printf '[cell]\nexec = %s\n' "${home[2]}/$1" >"$folder/old.conf"
+	fi
+	mesh_again 2
+	servers_at 1
+}
+says_upgrade() { [[ $("$@" 2>&1) == *"@${name[2]} cannot"*'upgrade Cell there'* ]]; }
+
+@test "accounts are not sealed beside an old auth, and health fails if one comes later" {
+	second_runs auth old
+	until_so 60 says_upgrade cell auth seal on
+	[ "$(cell auth seal --json | jq -r .state)" = off ]
+	second_runs auth new
+	until_so 60 cell -q auth seal on
+	second_runs auth old
+	until_so 60 says_upgrade cell health
+	second_runs auth new
+	until_so 60 cell health security
+}
+
+@test "names are not sealed beside an old blob, and health fails if one comes later" {
+	declare_as() {
+		cell call blob Declare "{\"program\": \"club\", \"name\": \"$1\", \"subject\": \"member\", \"seals_names\": $2}"
+	}
+	second_runs blob old
+	until_so 60 declare_as faces false
+	until_so 30 says_upgrade declare_as papers true
+	second_runs blob new
+	until_so 60 declare_as papers true
+	second_runs blob old
+	until_so 60 says_upgrade cell health
+	until_so 60 declare_as papers true
+	second_runs blob new
+	until_so 90 cell health blob
+}
