@@ -6,8 +6,10 @@
 
 #define ASK_MS 60000
 
-/* *RET_CELL stays as it is unless the cell has ever sealed its accounts, and runs. */
-static int sealer_find(struct cell_call *call, struct keys *keys, const char **ret_cell)
+/* *RET_CELL stays as it is unless the cell has ever sealed its accounts, and is to be asked.
+ */
+static int sealer_find(struct cell_call *call, struct keys *keys, bool may_start,
+		       const char **ret_cell)
 {
 	const struct facts *facts = facts_next(NULL);
 	struct sources sources;
@@ -22,9 +24,12 @@ static int sealer_find(struct cell_call *call, struct keys *keys, const char **r
 	if (err || !has_key)
 		return err;
 	err = sources_list(call, &sources);
-	for (size_t i = 0; !err && i < sources.n; i++)
-		if (sources.at[i].facts == facts && sources.at[i].is_running)
+	for (size_t i = 0; !err && i < sources.n; i++) {
+		const struct source *it = &sources.at[i];
+
+		if (it->facts == facts && (it->is_running || (may_start && !it->is_optional)))
 			*ret_cell = facts->name;
+	}
 	return err;
 }
 
@@ -32,8 +37,11 @@ int sealing_check(struct cell_call *call, struct subjects *subjects)
 {
 	struct ops_sealing_check check;
 	const char *cell = NULL;
-	int err = sealer_find(call, subjects->keys, &cell);
+	const bool may_start = subjects->has_new_peer;
+	int err;
 
+	subjects->has_new_peer = false;
+	err = sealer_find(call, subjects->keys, may_start, &cell);
 	if (err)
 		return err;
 	if (!cell) {

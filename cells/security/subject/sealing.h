@@ -4,7 +4,8 @@
 #include "subjects.h"
 
 /*
- * Ask the cell of the accounts, if it runs, and set `sealing_trouble`. Returns an error if
- * there is trouble or no answer. Waits.
+ * Ask the cell of the accounts, and set `sealing_trouble`. Only a new peer, which may be of
+ * an earlier release, makes it start that cell. Returns an error if there is trouble or no
+ * answer. Waits.
  */
 int sealing_check(struct cell_call *call, struct subjects *subjects);

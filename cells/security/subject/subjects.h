@@ -25,7 +25,9 @@ struct subjects {
 	uint32_t started, await_program; /* sets of source_bit() */
 	struct cell_error sweep_trouble;
 
-	struct cell_error sealing_trouble; /* sealing.c */
+	/* sealing.c */
+	bool has_new_peer;
+	struct cell_error sealing_trouble;
 };
 
 /* Serve proto/security.proto, and resume each unfinished forget. SUBJECTS is zeroed. */

@@ -161,6 +161,8 @@ static void on_news(void *userdata, enum keys_news news)
 
 	if (news == KEYS_TOMBSTONE)
 		subjects->has_new_tombstones = true;
+	else
+		subjects->has_new_peer = true;
 	cell_event_set(&subjects->must_sweep);
 }
 

@@ -41,8 +41,10 @@ says_upgrade() { [[ $("$@" 2>&1) == *"@${name[2]} cannot"*'upgrade Cell there'* 
 	[ "$(cell auth seal --json | jq -r .state)" = off ]
 	second_runs auth new
 	until_so 60 cell -q auth seal on
+	# Only the old one may have users.
+	cell -q retire auth
 	second_runs auth old
-	until_so 60 says_upgrade cell health
+	until_so 30 says_upgrade cell health
 	second_runs auth new
 	until_so 60 cell health security
 }
@@ -57,7 +59,7 @@ says_upgrade() { [[ $("$@" 2>&1) == *"@${name[2]} cannot"*'upgrade Cell there'* 
 	second_runs blob new
 	until_so 60 declare_as papers true
 	second_runs blob old
-	until_so 60 says_upgrade cell health
+	until_so 30 says_upgrade cell health
 	until_so 60 declare_as papers true
 	second_runs blob new
 	until_so 90 cell health blob
