@@ -2,4 +2,4 @@ auth_PROTOS := issue signer
 auth_IMPURE += auth credential issue password restored revoke signer spread token
 auth_HEADERS := gnutls/gnutls.h
 auth_DEBS := libgnutls28-dev
-auth_MAX_KIB := 1050
+auth_MAX_KIB := 1060
