@@ -238,12 +238,17 @@ int account_change(struct auth *auth, struct cell_call *call, struct account_cha
  */
 int nodes_must_know(const struct auth *auth, struct cell_call *call, const char *feature,
 		    int (*ask)(struct cell_call *));
+/* Set *RET_TROUBLE if a server that answers does not know it. One may have joined since. */
+int servers_find_older(const struct auth *auth, struct cell_call *call, const char *feature,
+		       int (*ask)(struct cell_call *), const char **ret_trouble);
 
 /* ---- reseal.c ---- */
 
 /* The handlers Auth.GetSealing and Auth.Seal. */
 int on_get_sealing(struct cell_call *call, void *self, const struct auth_done *in,
 		   struct auth_sealing *out);
+struct ops_sealing_check;
+int on_check_sealing(struct cell_call *call, void *self, struct ops_sealing_check *out);
 int on_seal(struct cell_call *call, void *self, const struct auth_done *in,
 	    struct auth_sealing *out);
 

@@ -61,3 +61,23 @@ int nodes_must_know(const struct auth *auth, struct cell_call *call, const char 
 			err = node_check(call, mesh.nodes[i].name, feature, ask);
 	return err;
 }
+
+int servers_find_older(const struct auth *auth, struct cell_call *call, const char *feature,
+		       int (*ask)(struct cell_call *), const char **ret_trouble)
+{
+	struct core_replicas replicas;
+	const int err = core_get_replicas(call, &replicas);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < replicas.n_nodes; i++) {
+		const char *node = replicas.nodes[i];
+
+		if (strcmp(node, auth->node) == 0 || strcmp(node, "*") == 0 ||
+		    node_check(call, node, feature, ask) != CELL_FAILED_PRECONDITION)
+			continue;
+		*ret_trouble = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
+		return *ret_trouble ? 0 : out_of_memory(call);
+	}
+	return 0;
+}

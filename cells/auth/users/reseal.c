@@ -11,6 +11,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/holder.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -193,6 +194,22 @@ const char *users_trouble(const struct auth *auth)
 }
 
 /* ---- the handlers ---- */
+
+int on_check_sealing(struct cell_call *call, void *self, struct ops_sealing_check *out)
+{
+	enum sealing sealing;
+	int err = holder_check(call) ?: sealing_get(call, &sealing);
+
+	if (err)
+		return err;
+	if (sealing == SEALING_OFF)
+		out->trouble =
+			"accounts were sealed, but sealing is off, as after the restore of an older backup; run `cell auth seal on`";
+	else if (store_is_shared())
+		return servers_find_older(self, call, "sealed accounts",
+					  signer_peers_check_sealing, &out->trouble);
+	return 0;
+}
 
 int on_get_sealing(struct cell_call *call, void *self, const struct auth_done *,
 		   struct auth_sealing *out)
