@@ -49,9 +49,7 @@ static int post(struct server *server, const char *body,
 				    &(struct egress_hidden_request){ .request = &http },
 				    ret_reply);
 
-	return err ? fetch_fail(server->call, err, &http,
-				"run there: cell chain allow")
-		   : 0;
+	return err ? fetch_fail(server->call, err, &http, "run there: cell chain allow") : 0;
 }
 
 static int checked(struct server *server, const struct answer *answer)
