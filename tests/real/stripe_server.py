@@ -118,7 +118,9 @@ async def bank_books(_: web.Request) -> web.Response:
         if it.status == "succeeded"
     }
     for it in all_of("refund"):
-        books[it.payment_intent]["refund_failed" if it.status == "failed" else "refunded"] += it.amount
+        books[it.payment_intent]["refund_failed" if it.status == "failed" else "refunded"] += (
+            it.amount
+        )
         if it.status == "pending":
             books[it.payment_intent]["refund_pending"] += it.amount
     for it in all_of("dispute"):
@@ -147,7 +149,9 @@ async def confirm(request: web.Request) -> web.Response:
 async def answer(request: web.Request, body: bytes, handler: Handler) -> web.StreamResponse:
     if request.path.endswith("/search") and setting("search") is not None:
         return search(request.query["query"])
-    if request.method == "GET" and re.fullmatch("/v1/(payment_intents|refunds|disputes|events)", request.path):
+    if request.method == "GET" and re.fullmatch(
+        "/v1/(payment_intents|refunds|disputes|events)", request.path
+    ):
         return page(request)
     if body == b"off_session=true":
         handler = confirm
