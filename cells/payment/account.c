@@ -5,6 +5,11 @@
 #include <cell/internal/text.h>
 #include <cell/test_node.h>
 #include <core.cell.h>
+#include <stdio.h>
+
+/* Anybody can send one wrong id. */
+#define UNKNOWN_CARDS_MIN 3
+#define UPGRADED_NS       UINT64_C(10000000000)
 
 static int name_check(struct cell_call *call, const char *name)
 {
@@ -85,6 +90,46 @@ int account_of_caller(struct payments *all, struct cell_call *call, const char *
 	if (err)
 		return err;
 	return account_find(all, call, name, peer->is_owner ? "" : peer->cell, ret_account);
+}
+
+void cards_note(struct payments *all, const char *name, bool is_known)
+{
+	if (is_known) {
+		if (strcmp(all->unknown_cards.account, name) == 0)
+			all->unknown_cards.n = 0;
+		return;
+	}
+	(void)snprintf(all->unknown_cards.account, sizeof all->unknown_cards.account, "%s",
+		       name);
+	all->unknown_cards.n++;
+	all->unknown_cards.at_ns = cell_now_ns();
+}
+
+int cards_check(const struct payments *all, struct cell_call *call)
+{
+	if (all->unknown_cards.n < UNKNOWN_CARDS_MIN ||
+	    cell_now_ns() - all->unknown_cards.at_ns >= REFUSAL_NS)
+		return 0;
+	return cell_refuse(
+		call, CELL_UNAVAILABLE,
+		"Stripe knows none of the last cards; give your page the publishable key of the account and mode of %s",
+		all->unknown_cards.account);
+}
+
+int off_session_check(struct payments *all, struct cell_call *call)
+{
+	int err;
+
+	if (cell_now_ns() < all->upgraded_until_ns)
+		return 0;
+	err = due_queue_check_release(&all->queue, call, "ignore off_session",
+				      &(struct due_hold_report){ 0 });
+	all->awaits_upgrade = err == CELL_FAILED_PRECONDITION;
+	if (err)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "a renewal must wait");
+	all->upgraded_until_ns = cell_now_ns() + UPGRADED_NS;
+	return 0;
 }
 
 static int cells_check(struct cell_call *call, const struct payment_account *account)

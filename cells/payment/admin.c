@@ -38,7 +38,7 @@ static int order_apply(struct cell_call *call, struct payment_record *record,
 	case PAYMENT_ACTION_REFUND: return rest_refund(call, record);
 	case PAYMENT_ACTION_DISMISS:
 		record->alert = "";
-		record->is_unclaimed = false;
+		record->is_unclaimed = record->is_corrected = false;
 		return 0;
 	case PAYMENT_ACTION_ABANDON: return record_abandon(record, cell_error_slot(call));
 	case PAYMENT_ACTION_APPROVE:
@@ -102,13 +102,21 @@ static int follow_open(struct payments *all, struct cell_call *call)
 	return err;
 }
 
-static int reconcile(struct cell_call *call, void *all)
+static int reconcile(struct cell_call *call, void *all,
+		     const struct payment_reconciliation *in)
 {
 	const int err = follow_open(all, call);
 
 	if (err == CELL_NOT_FOUND)
 		return 0;
-	return err ?: follow_reconcile(all, call, false);
+	return err ?: follow_reconcile(all, call, in->recovers, false);
+}
+
+static int dismiss_gap(struct cell_call *call, void *all, const struct payment_order *in)
+{
+	const int err = owner_check(call) ?: sweep_open_existing(all, call);
+
+	return err ?: follow_dismiss_gap(all, call, in->id);
 }
 
 static int list_positions(struct cell_call *call, void *all, struct payment_positions *out)
@@ -127,6 +135,7 @@ const struct payment_admin_handlers payments_admin = {
 	.set_account = set_account,
 	.grant = grant,
 	.reconcile = reconcile,
+	.dismiss_gap = dismiss_gap,
 	.list_positions = list_positions,
 };
 

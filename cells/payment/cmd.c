@@ -9,7 +9,7 @@ struct options {
 	const char *state, *reference, *webhook_secret;
 	struct opts_list cells;
 	uint64_t limit;
-	bool in_trouble, no_search;
+	bool in_trouble, is_corrected, no_search, recovers;
 };
 
 #define AT(member) offsetof(struct options, member)
@@ -17,7 +17,7 @@ struct options {
 #define KEYS                                                                                      \
 	"id account program reference state amount currency captured refunded is_test in_ledger " \
 	"provider_id created_us decline_code message refunds error alert is_unclaimed "           \
-	"refund_pending refund_failed dispute charged_back has_no_order"
+	"refund_pending refund_failed dispute charged_back has_no_order is_corrected"
 
 static const struct opts_argument id_argument[] = {
 	{ "ID", .help = "of a payment, as `cell payment list` shows it" },
@@ -41,8 +41,15 @@ static const struct opts_option list_options[] = {
 	{ 0, "reference", OPTS_TEXT, AT(reference), .value = "TEXT",
 	  .help = "payments with this reference" },
 	{ 0, "trouble", OPTS_FLAG, AT(in_trouble), .help = "payments that health reports" },
+	{ 0, "corrected", OPTS_FLAG, AT(is_corrected),
+	  .help = "payments that a reconciliation has corrected" },
 	{ 'n', "limit", OPTS_NUMBER, AT(limit), .value = "N", .min = 1, .max = 10000,
 	  .help = "at most so many payments (100)" },
+	{ 0 },
+};
+static const struct opts_option reconcile_options[] = {
+	{ 0, "recover", OPTS_FLAG, AT(recovers),
+	  .help = "add the charges of Cell that only Stripe has" },
 	{ 0 },
 };
 static const struct opts_option stripe_options[] = {
@@ -84,6 +91,7 @@ static const struct opts_command list_verb = {
 static const struct opts_command reconcile_verb = {
 	.name = "reconcile",
 	.summary = "compare all payments with Stripe, and correct them",
+	.options = reconcile_options,
 };
 static const struct opts_command accounts_verb = {
 	.name = "accounts",
@@ -171,6 +179,7 @@ static int list(struct command *command, const struct options *options)
 {
 	struct payment_query query = { .reference = options->reference,
 				       .in_trouble = options->in_trouble,
+				       .is_corrected = options->is_corrected,
 				       .limit = (uint32_t)options->limit };
 	struct payment_listing listing;
 	struct show many = one;
@@ -183,8 +192,12 @@ static int list(struct command *command, const struct options *options)
 	many.rows = "payments";
 	many.keys = "payments(" KEYS ") more";
 	many.none = "there is no such payment";
-	err = payment_admin_list(command_call(command), &query, &listing)
-		      ?: show_reply(command, &payment_listing_type, &listing, &many);
+	err = payment_admin_list(command_call(command), &query, &listing);
+	if (err)
+		return err;
+	if (query.is_corrected && listing.n_payments && !listing.payments->is_corrected)
+		return command_fail(command, CELL_FAILED_PRECONDITION, EARLIER_RELEASE);
+	err = show_reply(command, &payment_listing_type, &listing, &many);
 	if (!err && listing.more && !command->is_json)
 		command_note(command, "there are more; raise --limit");
 	return err;
@@ -198,6 +211,9 @@ static int change(struct command *command, enum payment_action action)
 	const int err = payment_admin_change(cell_within_ms(command_call(command), WAIT_MS),
 					     &order, &record);
 
+	/* The report of missed events has the program's name. */
+	if (err == CELL_NOT_FOUND && action == PAYMENT_ACTION_DISMISS)
+		return payment_admin_dismiss_gap(command_call(command), &order);
 	if (err)
 		return err;
 	if (*record.error)
@@ -238,7 +254,7 @@ static int act(struct command *command, const struct options *options)
 	if (verb == &hold_verb || verb == &release_verb)
 		return hold_command_run(command, "payment", "", verb == &hold_verb);
 	if (verb == &reconcile_verb)
-		return cmd_reconcile(command);
+		return cmd_reconcile(command, options->recovers);
 	if (verb == &accounts_verb)
 		return cmd_accounts(command);
 	if (verb == &stripe_verb)

@@ -42,35 +42,62 @@ static int positions_await(struct cell_call *call, struct payment_positions *pos
 	}
 }
 
-int cmd_reconcile(struct command *command)
+static void next_steps_tell(struct command *command, const struct payment_position *it)
 {
-	struct cell_call *call = command_call(command);
-	struct payment_positions positions;
-	uint64_t n_recovered = 0;
-	int err = payment_admin_reconcile(cell_within_ms(call, WAIT_MS));
+	if (it->corrected)
+		command_note(
+			command,
+			"%s: for the orders to check, see: cell payment list --corrected",
+			it->account);
+	if (it->recovered)
+		command_note(
+			command,
+			"%s: for the charges that have no order, see: cell payment list --trouble",
+			it->account);
+	if (it->foreign)
+		command_note(
+			command,
+			"%s: Stripe has charges of Cell that this mesh lacks; if no other mesh uses the account, run: cell payment reconcile --recover",
+			it->account);
+}
 
-	if (err == CELL_UNIMPLEMENTED)
+static int result_check(struct command *command, const struct payment_position *it)
+{
+	if (it->list != PAYMENT_LIST_EVENTS)
+		return command_fail(command, CELL_UNAVAILABLE,
+				    "%s is not compared yet, and the cell goes on: %s",
+				    it->account, it->error);
+	if (it->has_failed)
+		return command_fail(
+			command, CELL_UNAVAILABLE,
+			"a payment of %s is not compared yet, and the cell goes on; see: cell payment list --trouble",
+			it->account);
+	if (it->missing)
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,
-			"the cell payment is of an earlier release; first run: cell retire payment");
+			"Stripe lacks payments of %s; see: cell payment list --trouble",
+			it->account);
+	return 0;
+}
+
+int cmd_reconcile(struct command *command, bool recovers)
+{
+	const struct payment_reconciliation request = { .recovers = recovers };
+	struct cell_call *call = command_call(command);
+	struct payment_positions positions;
+	int err = payment_admin_reconcile(cell_within_ms(call, WAIT_MS), &request);
+
+	if (err == CELL_UNIMPLEMENTED)
+		return command_fail(command, CELL_FAILED_PRECONDITION, EARLIER_RELEASE);
 	if (!err)
 		err = positions_await(call, &positions);
 	if (err)
 		return err;
-	for (size_t i = 0; i < positions.n_accounts; i++) {
-		const struct payment_position *it = &positions.accounts[i];
-
-		if (it->list != PAYMENT_LIST_EVENTS)
-			return command_fail(
-				command, CELL_UNAVAILABLE,
-				"%s is not compared yet, and the cell goes on: %s",
-				it->account, it->error);
-		n_recovered += it->recovered;
-	}
-	err = show_reply(command, &payment_positions_type, &positions, &listing);
-	if (!err && n_recovered)
-		command_note(
-			command,
-			"for the charges that have no order, see: cell payment list --trouble");
+	for (size_t i = 0; !err && i < positions.n_accounts; i++)
+		err = result_check(command, &positions.accounts[i]);
+	if (!err)
+		err = show_reply(command, &payment_positions_type, &positions, &listing);
+	for (size_t i = 0; i < positions.n_accounts; i++)
+		next_steps_tell(command, &positions.accounts[i]);
 	return err;
 }

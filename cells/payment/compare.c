@@ -3,6 +3,7 @@
  * state; it only causes a look at its payment.
  */
 #include "state.h"
+#include "stripe.h"
 #include "webhook.h"
 
 int compare_event(struct payments *all, struct cell_call *call, struct payment_event *event)
@@ -27,31 +28,50 @@ int compare_event(struct payments *all, struct cell_call *call, struct payment_e
 
 /* ---- payments that the table has ---- */
 
-static bool has_same_outcome(const struct payment_record *a, const struct payment_record *b)
-{
-	return a->state == b->state && a->captured == b->captured &&
-	       a->refunded == b->refunded && a->refund_pending == b->refund_pending &&
-	       a->refund_failed == b->refund_failed && a->dispute == b->dispute &&
-	       a->charged_back == b->charged_back;
-}
-
 /* If Stripe fails, the payment stays marked, and health reports it. */
 static int refresh(struct payments *all, struct cell_call *call,
 		   const struct payment_record *before, struct payment_position *position)
 {
-	const struct change change = { .id = before->id, .edit = settle_mark_stale };
+	const struct change change = { .id = before->id, .edit = settle_mark_doubted };
 	struct payment_record after;
 	const int err = settle(all, call, &change, &after);
 
 	if (err)
 		return err;
-	if (!has_same_outcome(before, &after)) {
+	position->has_failed |= after.is_doubted;
+	if (!record_has_same_outcome(before, &after))
 		position->corrected++;
-		cell_log(CELL_LOG_INFO, "payment", "payment_corrected",
-			 "id=%s was=%s state=%s", after.id, state_name(before->state),
-			 state_name(after.state));
-	}
 	return 0;
+}
+
+/* ---- payments that Stripe lacks ---- */
+
+static int missing_mark(struct cell_call *, struct payment_record *record, const void *)
+{
+	record->is_missing = true;
+	record->alert = "Stripe does not have it; the key may be that of another account";
+	return 0;
+}
+
+int compare_unlisted(struct payments *all, struct stripe *stripe,
+		     const struct payment_record *record, struct payment_position *position)
+{
+	const struct change change = { .id = record->id,
+				       .edit = missing_mark,
+				       .when = PAYMENT_WHEN_LATER };
+	bool is_live = false;
+	int err = 0;
+
+	/* A live key never shows the payments of the test mode. */
+	if (record->is_test)
+		err = stripe_key_is_live(stripe->call, record->account, &is_live);
+	if (err || is_live || (record->is_missing && !*record->alert))
+		return err;
+	err = stripe_get(stripe, record, &(struct intent){ 0 });
+	if (err != STRIPE_REFUSED || strcmp(stripe->code, STRIPE_MISSING) != 0)
+		return err;
+	position->missing++;
+	return settle(all, stripe->call, &change, &(struct payment_record){ 0 });
 }
 
 /* ---- payments that a restore has lost ---- */
@@ -88,6 +108,11 @@ static int recover(struct payments *all, struct cell_call *call, const json_t *i
 	err = store_get_by_intent(&all->store, call, NULL, intent->id, &record);
 	if (err != CELL_NOT_FOUND)
 		return err;
+	/* Without a restore, it is most likely another mesh's. */
+	if (!position->recovers) {
+		position->foreign += intent->status != INTENT_FAILED;
+		return 0;
+	}
 	err = protocol_read_lost(item, position->account, cell_arena(call), &lost,
 				 cell_error_slot(call));
 	if (err)
@@ -115,7 +140,7 @@ static int intent_compare(struct payments *all, struct cell_call *call, const js
 				      protocol_text(item, "id"), &record);
 	const bool is_lost = err == CELL_NOT_FOUND;
 
-	if (is_lost && (!is_ours || !position->recovers))
+	if (is_lost && !is_ours)
 		return 0;
 	if (err && !is_lost)
 		return err;
@@ -125,7 +150,7 @@ static int intent_compare(struct payments *all, struct cell_call *call, const js
 	if (is_lost)
 		return recover(all, call, item, &intent, position);
 	position->compared++;
-	if (record_agrees(&record, &intent))
+	if (record_agrees(&record, &intent) && !record.is_missing)
 		return 0;
 	return refresh(all, call, &record, position);
 }

@@ -82,6 +82,8 @@ static int page_read(struct payments *all, struct stripe *stripe,
 		position_begin(position, items, now);
 		return position_save(all, call, position);
 	}
+	if (position_has_missed(position, now))
+		err = follow_add_gap(all, call, position->account, position->program);
 	for (size_t i = json_array_size(items); !err && i > 0; i--)
 		err = event_add(all, call, position->account, json_array_get(items, i - 1),
 				feed);
@@ -103,8 +105,9 @@ static int account_feed(struct payments *all, struct cell_call *call,
 			struct payment_feed *feed)
 {
 	struct stripe stripe = { .call = call, .account = account, .only_reads = true };
-	struct payment_position own, position;
-	int err = store_get_position(&all->store, call, account->name, "", &own)
+	struct payment_position position;
+	bool is_behind = false;
+	int err = follow_is_behind(all, call, account->name, &is_behind)
 			  ?: store_get_position(&all->store, call, account->name,
 						cell_call_peer(call)->cell, &position);
 
@@ -116,7 +119,7 @@ static int account_feed(struct payments *all, struct cell_call *call,
 		return position_save(all, call, &position);
 	}
 	/* The events of lost payments would have no reference yet. */
-	if (own.is_restored || follow_is_restored()) {
+	if (is_behind) {
 		feed->pause_ms = MIN(feed->pause_ms, BLOCKED_PAUSE_MS);
 		return 0;
 	}

@@ -13,7 +13,9 @@
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
 #include <cell/internal/state.h>
+#include <cell/internal/text.h>
 #include <limits.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -32,6 +34,9 @@ struct follower {
 	uint64_t version; /* of the position that it has stored */
 	uint64_t retry_ms, retry_at_ns;
 	struct cell_error trouble; /* while it has a `retry_ms` */
+	/* The intents that this node has seen in one reconciliation. Each saves a request. */
+	void *listed; /* a tree of tsearch() */
+	uint64_t listed_round;
 };
 
 /* NULL without memory. */
@@ -81,13 +86,35 @@ static int position_save(struct follower *follower, struct cell_call *call,
 	return err;
 }
 
+/* The release before holds drops the dispute of each payment that it writes. */
+static int upgrade_note(struct payments *all, struct cell_call *call,
+			struct payment_position *position)
+{
+	struct due_hold_report report = { 0 };
+	const int err = due_queue_check_release(&all->queue, call, "drop disputes", &report);
+
+	if (err && err != CELL_FAILED_PRECONDITION)
+		return err;
+	if (err || (report.n_unasked && !position->version)) {
+		position->has_old_node = true;
+	} else if (position->has_old_node && !report.n_unasked) {
+		position->has_old_node = false;
+		position_reconcile(position);
+	}
+	return 0;
+}
+
 static int lease_take(struct follower *follower, struct cell_call *call,
 		      struct payment_position *position)
 {
 	const cell_time now = due_clock_now();
+	int err;
 
 	if (follower->has_run && !position_is_due(position, now))
 		return CELL_ABORTED;
+	err = upgrade_note(follower->all, call, position);
+	if (err)
+		return err;
 	if (position_has_gap(position, now))
 		position_reconcile(position);
 	position->next_us = due_lease_end(&payment_rules, now);
@@ -106,28 +133,91 @@ static int lease_renew(struct follower *follower, struct cell_call *call,
 	return position_save(follower, call, position);
 }
 
+static int id_compare(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* Without memory, Stripe is asked once more. */
+static void listed_add(struct follower *follower, const char *id)
+{
+	char *copy = strdup(id);
+	char **found = copy ? tsearch(copy, &follower->listed, id_compare) : NULL;
+
+	if (!found || *found != copy)
+		free(copy);
+}
+
+static int list_compare(struct follower *follower, struct stripe *stripe,
+			struct payment_position *position, json_t **ret_items,
+			const char **ret_next)
+{
+	struct cell_call *call = stripe->call;
+	int err = stripe_page_at(stripe, position, ret_items, ret_next);
+
+	for (size_t i = 0; !err && i < json_array_size(*ret_items); i++) {
+		const json_t *item = json_array_get(*ret_items, i);
+
+		if (position->list == PAYMENT_LIST_INTENTS)
+			listed_add(follower, protocol_text(item, "id"));
+		err = lease_renew(follower, call, position)
+			      ?: compare_item(follower->all, call, item, position);
+	}
+	return err;
+}
+
+static int table_compare(struct follower *follower, struct stripe *stripe,
+			 struct payment_position *position, const char **ret_next)
+{
+	struct payment_listing page;
+	int err =
+		store_list_after(&follower->all->store, stripe->call, position->after, &page);
+
+	for (size_t i = 0; !err && i < page.n_payments; i++) {
+		const struct payment_record *record = &page.payments[i];
+
+		*ret_next = record->id;
+		if (record->in_ledger || !*record->provider_id ||
+		    strcmp(record->account, position->account) != 0 ||
+		    tfind(record->provider_id, &follower->listed, id_compare))
+			continue;
+		err = lease_renew(follower, stripe->call, position)
+			      ?: compare_unlisted(follower->all, stripe, record, position);
+	}
+	return err;
+}
+
 static int page_compare(struct follower *follower, struct cell_call *call,
 			struct payment_position *position)
 {
-	struct payments *all = follower->all;
-	const uint64_t n_compared = position->compared;
+	const struct payment_position before = *position;
 	const cell_time now = due_clock_now();
 	struct payment_account account;
 	struct stripe stripe = { .call = call, .account = &account, .only_reads = true };
 	json_auto_t *items = NULL;
 	const char *next = "";
-	int err = account_find(all, call, position->account, "", &account);
+	int err = account_find(follower->all, call, position->account, "", &account);
 
 	if (err || !*account.url)
 		return err;
-	err = stripe_page_at(&stripe, position, &items, &next);
-	for (size_t i = 0; !err && i < json_array_size(items); i++)
-		err = lease_renew(follower, call, position)
-			      ?: compare_item(all, call, json_array_get(items, i), position);
-	if (err)
-		position->compared = n_compared; /* the page comes again */
+	if (follower->listed_round != position->round ||
+	    position->list == PAYMENT_LIST_EVENTS) {
+		tdestroy(follower->listed, free);
+		follower->listed = NULL;
+		follower->listed_round = position->round;
+	}
+	if (position->list == PAYMENT_LIST_TABLE)
+		err = table_compare(follower, &stripe, position, &next);
 	else
+		err = list_compare(follower, &stripe, position, &items, &next);
+	if (!err) {
 		follower->goes_on = position_advance(position, items, next, now);
+		return 0;
+	}
+	/* The page comes again. */
+	position->compared = before.compared;
+	position->missing = before.missing;
+	position->foreign = before.foreign;
 	return err;
 }
 
@@ -214,7 +304,7 @@ static int follower_start(struct follower *follower, struct cell_call *call,
 /* ---- reconciliations ---- */
 
 static int reconciliation_begin(struct payments *all, struct cell_call *call,
-				const char *account, bool is_restored)
+				const char *account, bool recovers, bool is_restored)
 {
 	struct follower *follower = follower_of(all, account);
 	struct payment_position position;
@@ -227,7 +317,7 @@ static int reconciliation_begin(struct payments *all, struct cell_call *call,
 		if (err)
 			return err;
 		position_reconcile(&position);
-		position.recovers = true;
+		position.recovers |= recovers;
 		position.is_restored |= is_restored;
 		err = store_swap_position(&all->store, call, &position);
 	} while (err == CELL_ABORTED);
@@ -235,7 +325,8 @@ static int reconciliation_begin(struct payments *all, struct cell_call *call,
 	return err;
 }
 
-int follow_reconcile(struct payments *all, struct cell_call *call, bool is_restored)
+int follow_reconcile(struct payments *all, struct cell_call *call, bool recovers,
+		     bool is_restored)
 {
 	struct payment_accounts known;
 	int err = store_get_accounts(&all->store, call, &known);
@@ -243,7 +334,7 @@ int follow_reconcile(struct payments *all, struct cell_call *call, bool is_resto
 	for (size_t i = 0; !err && i < known.n_accounts; i++)
 		if (*known.accounts[i].url)
 			err = reconciliation_begin(all, call, known.accounts[i].name,
-						   is_restored);
+						   recovers, is_restored);
 	return err;
 }
 
@@ -261,6 +352,19 @@ bool follow_is_restored(void)
 	return path_exists(restored_path(path));
 }
 
+/* The file goes after the position has the news, so it is read first. */
+int follow_is_behind(struct payments *all, struct cell_call *call, const char *account,
+		     bool *ret_is_behind)
+{
+	const bool has_file = follow_is_restored();
+	struct payment_position position;
+	const int err = store_get_position(&all->store, call, account, "", &position);
+
+	if (!err)
+		*ret_is_behind = has_file || position.is_restored;
+	return err;
+}
+
 /* The positions keep the news, so that all nodes know it. */
 static int restore_take(struct payments *all, struct cell_call *call)
 {
@@ -268,8 +372,67 @@ static int restore_take(struct payments *all, struct cell_call *call)
 
 	if (!follow_is_restored())
 		return 0;
-	return follow_reconcile(all, call, true)
+	return follow_reconcile(all, call, true, true)
 		       ?: path_remove(restored_path(path), cell_error_slot(call));
+}
+
+/* ---- programs that have missed events ---- */
+
+/* CELL_NOT_FOUND if it is so already. */
+static int gap_set(struct payments *all, struct cell_call *call, const char *account,
+		   const char *program, bool has_gap)
+{
+	struct payment_position position, before;
+	int err;
+
+	do {
+		err = position_open(all, call, account, &before);
+		if (err)
+			return err;
+		if (strings_have(before.gaps, before.n_gaps, program) == has_gap)
+			return CELL_NOT_FOUND;
+		position = before;
+		position.gaps = NULL;
+		position.n_gaps = 0;
+		position.next_us = 0; /* this write ends a lease */
+		for (size_t i = 0; !err && i < before.n_gaps; i++)
+			if (strcmp(before.gaps[i], program) != 0)
+				err = cell_append(call, position.n_gaps, position.gaps,
+						  before.gaps[i]);
+		if (!err && has_gap)
+			err = cell_append(call, position.n_gaps, position.gaps, program);
+		if (!err)
+			err = store_swap_position(&all->store, call, &position);
+	} while (err == CELL_ABORTED);
+	return err;
+}
+
+int follow_add_gap(struct payments *all, struct cell_call *call, const char *account,
+		   const char *program)
+{
+	const int err = gap_set(all, call, account, program, true);
+
+	return err == CELL_NOT_FOUND ? 0 : err;
+}
+
+int follow_dismiss_gap(struct payments *all, struct cell_call *call, const char *program)
+{
+	struct payment_accounts known;
+	bool is_found = false;
+	int err = store_get_accounts(&all->store, call, &known);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < known.n_accounts; i++) {
+		err = gap_set(all, call, known.accounts[i].name, program, false);
+		if (err && err != CELL_NOT_FOUND)
+			return err;
+		is_found |= !err;
+	}
+	if (!is_found)
+		return cell_refuse(call, CELL_NOT_FOUND,
+				   "there is no such payment; see: cell payment list");
+	return 0;
 }
 
 /* ---- all accounts ---- */
@@ -315,6 +478,12 @@ static void report_add(struct follow_report *report, const struct payment_positi
 			&report->restored, CELL_UNAVAILABLE,
 			"the restored payments of %s are not compared with Stripe yet: %s",
 			position->account, reason);
+	if (position->n_gaps)
+		(void)cell_fail(
+			&report->gap, CELL_UNAVAILABLE,
+			"a program has read no events for 30 days, and Stripe has dropped the older ones; "
+			"check its orders against `cell payment list`, then run `cell payment dismiss %s`",
+			*position->gaps);
 	if (!is_held && *position->error &&
 	    due_is_overdue(position->read_us + POSITION_PAUSE_US, due_clock_now()))
 		(void)cell_fail(&report->stalled, CELL_UNAVAILABLE,
@@ -349,6 +518,7 @@ void follow_free(struct payments *all)
 			list_entry(all->followers.next, struct follower, node);
 
 		list_unlink(&follower->node);
+		tdestroy(follower->listed, free);
 		free(follower);
 	}
 }

@@ -10,7 +10,8 @@
 /* An event may appear in the list after a newer one. So younger ones are read again. */
 #define OVERLAP_S 50
 /* Stripe keeps events for 30 days. */
-#define GAP_US (25 * 86400 * CELL_TIME_SECOND)
+#define KEPT_US (30 * 86400 * CELL_TIME_SECOND)
+#define GAP_US  (25 * 86400 * CELL_TIME_SECOND)
 
 void position_reconcile(struct payment_position *position)
 {
@@ -18,11 +19,19 @@ void position_reconcile(struct payment_position *position)
 	position->after = "";
 	position->next_us = 0;
 	position->compared = position->corrected = position->recovered = 0;
+	position->missing = position->foreign = 0;
+	position->has_failed = false;
+	position->round++;
 }
 
 bool position_has_gap(const struct payment_position *position, cell_time now)
 {
 	return position->list == PAYMENT_LIST_EVENTS && now - position->read_us > GAP_US;
+}
+
+bool position_has_missed(const struct payment_position *position, cell_time now)
+{
+	return position->read_us && now - position->read_us > KEPT_US - POSITION_PAUSE_US;
 }
 
 bool position_is_due(const struct payment_position *position, cell_time now)
@@ -38,6 +47,7 @@ const char *position_path(const struct payment_position *position, struct cell_a
 	case PAYMENT_LIST_INTENTS: return "/v1/payment_intents";
 	case PAYMENT_LIST_REFUNDS: return "/v1/refunds";
 	case PAYMENT_LIST_DISPUTES: return "/v1/disputes";
+	case PAYMENT_LIST_TABLE:
 	case PAYMENT_LIST_EVENTS:
 	default: break;
 	}
@@ -81,7 +91,7 @@ bool position_advance(struct payment_position *position, const json_t *items,
 			position->next_us = at + POSITION_PAUSE_US;
 		return false;
 	}
-	if (position->list != PAYMENT_LIST_DISPUTES) {
+	if (position->list != PAYMENT_LIST_TABLE) {
 		position->list++;
 		return true;
 	}

@@ -2,7 +2,7 @@
  * A reader's position in the lists of one account at Stripe. Pure.
  *
  * It reads the events again and again. A reconciliation reads the other lists once, in their
- * order. Each list has the newest item first.
+ * order, and then the cell's own table. Each list of Stripe has the newest item first.
  */
 #pragma once
 
@@ -15,6 +15,8 @@
 void position_reconcile(struct payment_position *position);
 /* Whether Stripe may have dropped events that the reader has not seen. */
 bool position_has_gap(const struct payment_position *position, cell_time now);
+/* The same, without days to spare. */
+bool position_has_missed(const struct payment_position *position, cell_time now);
 bool position_is_due(const struct payment_position *position, cell_time now);
 
 /* The path of its list, in ARENA. NULL without memory. */

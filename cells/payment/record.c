@@ -355,6 +355,14 @@ void record_decline(struct payment_record *record, const char *code, const char 
 	record->message = *message ? message : "The payment was declined.";
 }
 
+bool record_has_same_outcome(const struct payment_record *a, const struct payment_record *b)
+{
+	return a->state == b->state && a->captured == b->captured &&
+	       a->refunded == b->refunded && a->refund_pending == b->refund_pending &&
+	       a->refund_failed == b->refund_failed && a->dispute == b->dispute &&
+	       a->charged_back == b->charged_back;
+}
+
 bool record_agrees(const struct payment_record *record, const struct intent *intent)
 {
 	switch (intent->status) {
@@ -471,7 +479,7 @@ int record_abandon(struct payment_record *record, struct cell_error *err)
 	}
 	record->to_capture = record->captured;
 	record->refund_pending = 0;
-	record->is_stale = false;
+	record->is_stale = record->is_doubted = false;
 	record->error = "";
 	return 0;
 }

@@ -112,6 +112,7 @@ int64_t record_kept(const struct payment_record *record);
 void record_observe_refunds(struct payment_record *record, struct refund_sums sums);
 void record_observe_disputes(struct payment_record *record, struct dispute_sums sums);
 
+bool record_has_same_outcome(const struct payment_record *a, const struct payment_record *b);
 /* Whether RECORD has the state of INTENT, apart from refunds and disputes. */
 bool record_agrees(const struct payment_record *record, const struct intent *intent);
 /* The next request. If that cancels a payment which has failed, RECORD gets the reason. */

@@ -56,6 +56,34 @@ static int provider_check(struct cell_call *call, struct payments *all,
 		id);
 }
 
+/*
+ * After a restore, the table may lack the payment ID, or have an old state of it. A charge
+ * may go on without it, since that asks Stripe.
+ */
+static int restore_check(struct cell_call *call, struct payments *all,
+			 const struct payment_account *account, const char *id,
+			 bool is_charge)
+{
+	struct payment_record record;
+	bool is_behind = false;
+	int err;
+
+	if (!*account->url)
+		return 0;
+	err = follow_is_behind(all, call, account->name, &is_behind)
+		      ?: store_get(&all->store, call, id, &record);
+	if (err == CELL_NOT_FOUND && is_charge)
+		return 0;
+	if (err == CELL_NOT_FOUND && is_behind)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the restored payments are not compared with Stripe yet");
+	if (err || !*record.provider_id || record.state == PAYMENT_STATE_UNKNOWN)
+		return err;
+	if (is_behind || record.is_doubted)
+		return settle_verify(all, call, id);
+	return 0;
+}
+
 /* The owner of the request: a step's key, a run's handle, or "". */
 static const char *step_of(struct cell_call *call)
 {
@@ -153,8 +181,14 @@ static int charge(struct cell_call *call, void *self, const struct payment_charg
 			  cell_error_slot(call));
 	if (!err)
 		err = provider_check(call, all, &account, fresh->reference);
+	if (!err)
+		err = restore_check(call, all, &account, fresh->id, true);
 	if (err)
 		return err;
+	if (fresh->off_session && off_session_check(all, call) < 0) {
+		cell_event_set(&all->wake);
+		return CELL_UNAVAILABLE;
+	}
 	fresh->program = peer->cell;
 	fresh->step = step_of(call);
 	change.id = fresh->id;
@@ -165,7 +199,8 @@ static int charge(struct cell_call *call, void *self, const struct payment_charg
 
 /* Check that the caller may use the payment of IN, and write its ID. */
 static int payment_identify(struct cell_call *call, struct payments *all,
-			    const struct payment_call *in, char id[static HASH_LEN + 1])
+			    const struct payment_call *in, bool needs_state,
+			    char id[static HASH_LEN + 1])
 {
 	struct payment_account account;
 	int err = cell_payment_check_name("reference", in->reference, cell_error_slot(call));
@@ -174,9 +209,20 @@ static int payment_identify(struct cell_call *call, struct payments *all,
 		return err;
 	err = account_of_caller(all, call, in->account, &account)
 		      ?: provider_check(call, all, &account, in->reference);
-	if (!err)
-		(void)record_id(id, !*account.url, account.name, in->reference);
-	return err;
+	if (err)
+		return err;
+	(void)record_id(id, !*account.url, account.name, in->reference);
+	return needs_state ? restore_check(call, all, &account, id, false) : 0;
+}
+
+/* It may be another mesh's, with the same reference. */
+static int order_check(struct cell_call *call, struct payment_record *record, const void *)
+{
+	if (!record->has_no_order)
+		return 0;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "payment %s has no order in this mesh; repeat its charge first",
+			   record->id);
 }
 
 static int change_run(struct cell_call *call, struct payments *all,
@@ -189,7 +235,8 @@ static int change_run(struct cell_call *call, struct payments *all,
 	change.userdata = in;
 	change.when = in->when;
 	change.tells_program = true;
-	return payment_identify(call, all, in, id) ?: settle(all, call, &change, ret_record);
+	return payment_identify(call, all, in, in->when == PAYMENT_WHEN_NOW, id)
+		       ?: settle(all, call, &change, ret_record);
 }
 
 static int resume(struct cell_call *call, void *all, const struct payment_call *in,
@@ -197,7 +244,7 @@ static int resume(struct cell_call *call, void *all, const struct payment_call *
 {
 	struct payment_record record;
 
-	return change_run(call, all, in, (struct change){ 0 }, &record)
+	return change_run(call, all, in, (struct change){ .edit = order_check }, &record)
 		       ?: reply_fill(call, &record, out);
 }
 
@@ -215,8 +262,8 @@ static int find(struct cell_call *call, void *all, const struct payment_call *in
 {
 	struct payment_record record;
 	char id[HASH_LEN + 1];
-	const int err =
-		payment_identify(call, all, in, id) ?: settle_read(all, call, id, &record);
+	const int err = payment_identify(call, all, in, true, id)
+				?: settle_read(all, call, id, &record);
 
 	if (err)
 		return err;
@@ -247,6 +294,8 @@ static int capture_order(struct cell_call *call, struct payment_record *record,
 {
 	const struct payment_call *in = userdata;
 
+	if (order_check(call, record, NULL) < 0)
+		return CELL_FAILED_PRECONDITION;
 	record_claim_capture(record, in->when == PAYMENT_WHEN_NOW ? step_of(call) : "");
 	return record_order_capture(record, in->amount, cell_error_slot(call));
 }
@@ -273,6 +322,8 @@ static int refund_order(struct cell_call *call, struct payment_record *record,
 {
 	const struct payment_call *in = userdata;
 
+	if (order_check(call, record, NULL) < 0)
+		return CELL_FAILED_PRECONDITION;
 	return record_order_refund(record, in->amount, in->key, cell_arena(call),
 				   cell_error_slot(call));
 }
@@ -313,7 +364,7 @@ static int withdraw(struct cell_call *call, void *all, const struct payment_call
 	const struct change change = { .id = id,
 				       .edit = withdrawal_order,
 				       .when = PAYMENT_WHEN_LATER };
-	int err = payment_identify(call, all, in, id);
+	int err = payment_identify(call, all, in, false, id);
 
 	if (!err)
 		err = settle(all, call, &change, &(struct payment_record){ 0 });
@@ -362,4 +413,5 @@ const struct payment_api_handlers payments_api = {
 	.resume = resume,
 	.withdraw = withdraw,
 	.follow = feed_follow,
+	.charge_off_session = charge,
 };

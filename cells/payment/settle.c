@@ -33,6 +33,7 @@ struct work {
 	struct cell_bytes stored; /* the record as it was read */
 	bool is_overtaken;        /* somebody else has written it since */
 	bool only_reads;
+	bool doubts; /* as settle_mark_doubted(), but that is not stored first */
 };
 
 /* ---- the table ---- */
@@ -48,9 +49,12 @@ static int load(struct cell_call *call, struct work *work)
 
 	work->stored = (struct cell_bytes){ 0 };
 	work->is_overtaken = false;
-	if (!err)
-		work->stored = encode(call, work);
-	return err;
+	if (err)
+		return err;
+	work->stored = encode(call, work);
+	if (work->doubts)
+		work->record.is_stale = work->record.is_doubted = true;
+	return 0;
 }
 
 static bool is_changed(struct cell_call *call, const struct work *work)
@@ -196,8 +200,12 @@ static int intent_open(struct stripe *stripe, struct work *work)
 		err = stripe_search(stripe, record->idempotency_key, &record->provider_id);
 	if (err)
 		return err;
-	if (!*record->provider_id)
+	if (!*record->provider_id) {
 		err = stripe_create(stripe, record, &record->provider_id);
+		/* A saved card does not come from the page. */
+		if (!*record->customer && (!err || stripe->lacks_card))
+			cards_note(work->all, record->account, !err);
+	}
 	if (err == STRIPE_REFUSED)
 		return refusal_take(stripe, record);
 	return err ?: save(stripe->call, work);
@@ -361,6 +369,7 @@ static int load_in_turn(struct cell_call *call, struct work *work)
 static int attempt(struct cell_call *call, struct work *work, bool is_last)
 {
 	struct payment_record *record = &work->record;
+	struct payment_record before;
 	bool was_unknown, was_run_capturing, is_unwanted;
 	int err = node_learn(work->all, call) ?: load_in_turn(call, work);
 
@@ -377,9 +386,12 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 		if (err)
 			return err;
 	}
+	before = *record;
 	err = provider_ask(within_half(call), work);
 	if (work->is_overtaken || (err && work->only_reads))
 		return err;
+	if (record->is_doubted && !record_has_same_outcome(&before, record))
+		record->is_corrected = true;
 	if (!work->only_reads) {
 		record->lease_node = "";
 		record->lease_end_us = 0;
@@ -390,7 +402,7 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 	} else {
 		record->error = "";
 		record->attempts = 0;
-		record->is_stale = false;
+		record->is_stale = record->is_doubted = record->is_missing = false;
 	}
 	if (!state_is_paid(record->state))
 		record->is_unclaimed = false;
@@ -494,6 +506,33 @@ int settle_read(struct payments *all, struct cell_call *call, const char *id,
 	if (attempt(call, &work, false) == STRIPE_NOT_SENT && !record_has_work(ret_record))
 		return settle(all, call, &stale, ret_record);
 	return store_get(&all->store, call, id, ret_record);
+}
+
+int settle_verify(struct payments *all, struct cell_call *call, const char *id)
+{
+	const struct change later = { .id = id,
+				      .edit = settle_mark_doubted,
+				      .when = PAYMENT_WHEN_LATER };
+	struct work work = { .all = all,
+			     .change = &(struct change){ .id = id },
+			     .only_reads = true,
+			     .doubts = true };
+	int err = attempt(call, &work, false);
+
+	for (unsigned i = 1; i < ATTEMPTS && work.is_overtaken; i++)
+		err = attempt(call, &work, false);
+	if (!err && !work.record.is_doubted)
+		return 0;
+	if (err == STRIPE_NOT_SENT && settle(all, call, &later, &work.record) < 0)
+		return cell_error(call)->code;
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "payment %s is not compared with Stripe yet", id);
+}
+
+int settle_mark_doubted(struct cell_call *call, struct payment_record *record, const void *)
+{
+	record->is_doubted = true;
+	return settle_mark_stale(call, record, NULL);
 }
 
 int settle_mark_stale(struct cell_call *, struct payment_record *record, const void *)

@@ -15,6 +15,8 @@
 /* Health tells of a refusal for so long, unless its cause ends. */
 #define REFUSAL_NS UINT64_C(3600000000000)
 
+struct stripe;
+
 struct payments {
 	struct cell_call *root;
 	struct store store;
@@ -31,8 +33,15 @@ struct payments {
 		char account[CELL_NAME_MAX + 1], cell[CELL_NAME_MAX + 1];
 		uint64_t at_ns; /* 0: none */
 	} refusal;
-	struct list followers; /* of follow.c */
-	struct list endpoints; /* of endpoint.c */
+	struct { /* the last charges, whose cards Stripe did not know */
+		char account[CELL_NAME_MAX + 1];
+		unsigned n;
+		uint64_t at_ns;
+	} unknown_cards;
+	uint64_t upgraded_until_ns; /* no other node is asked for its release until then */
+	bool awaits_upgrade;        /* a charge was refused for an older node */
+	struct list followers;      /* of follow.c */
+	struct list endpoints;      /* of endpoint.c */
 	uint64_t n_webhooks, n_webhooks_refused;
 };
 
@@ -58,6 +67,13 @@ int account_set(struct payments *all, struct cell_call *call,
 /* Admin.Grant, in one transaction. */
 int account_grant(struct payments *all, struct cell_call *call,
 		  const struct payment_account *change, struct payment_account *ret_account);
+
+/* Note whether the account NAME has known the card of a charge. Never waits. */
+void cards_note(struct payments *all, const char *name, bool is_known);
+/* An error with the remedy, if Stripe has lately known none of them. */
+int cards_check(const struct payments *all, struct cell_call *call);
+/* CELL_UNAVAILABLE if an older node could finish a charge without its `off_session`. */
+int off_session_check(struct payments *all, struct cell_call *call);
 
 /* ---- endpoint.c ---- */
 
@@ -89,6 +105,11 @@ int settle(struct payments *all, struct cell_call *call, const struct change *ch
 /* The payment ID, with the state that Stripe tells. Stripe is asked to do nothing. */
 int settle_read(struct payments *all, struct cell_call *call, const char *id,
 		struct payment_record *ret_record);
+/* Read the payment ID from Stripe, whatever its state. CELL_UNAVAILABLE if that fails. */
+int settle_verify(struct payments *all, struct cell_call *call, const char *id);
+/* As settle_mark_stale(), and no program gets the payment before that. */
+int settle_mark_doubted(struct cell_call *call, struct payment_record *record,
+			const void *userdata);
 /* An edit after which Stripe is asked. */
 int settle_mark_stale(struct cell_call *call, struct payment_record *record,
 		      const void *userdata);
@@ -104,19 +125,30 @@ int compare_event(struct payments *all, struct cell_call *call, struct payment_e
 /* Bring the table in line with one ITEM of the list at POSITION, and count it there. */
 int compare_item(struct payments *all, struct cell_call *call, const json_t *item,
 		 struct payment_position *position);
+/* Ask Stripe whether it has RECORD, which its list has not shown, and count it if not. */
+int compare_unlisted(struct payments *all, struct stripe *stripe,
+		     const struct payment_record *record, struct payment_position *position);
 
 /* ---- follow.c ---- */
 
 /* For health. Zeroed at first. */
 struct follow_report {
-	struct cell_error restored, stalled;
+	struct cell_error restored, stalled, gap;
 };
 
 /* Begin a task for each account whose lists are due. May lower *NEXT. */
 int follow_look(struct payments *all, struct cell_call *call, struct follow_report *report,
 		cell_time *next);
 /* Ask for a reconciliation of each account at Stripe. */
-int follow_reconcile(struct payments *all, struct cell_call *call, bool is_restored);
+int follow_reconcile(struct payments *all, struct cell_call *call, bool recovers,
+		     bool is_restored);
+/* Begin or end the report that PROGRAM has missed events. CELL_NOT_FOUND if none ends. */
+int follow_add_gap(struct payments *all, struct cell_call *call, const char *account,
+		   const char *program);
+int follow_dismiss_gap(struct payments *all, struct cell_call *call, const char *program);
+/* Whether a restore's payments of ACCOUNT are not compared yet. */
+int follow_is_behind(struct payments *all, struct cell_call *call, const char *account,
+		     bool *ret_is_behind);
 int follow_list(struct payments *all, struct cell_call *call,
 		struct payment_positions *ret_positions);
 /* Whether a restore has left its file, and no look has seen it yet. */

@@ -306,14 +306,39 @@ int store_list(const struct store *store, struct cell_call *call,
 		if ((query->state && query->state != row->state) ||
 		    (query->in_trouble && !row->in_trouble))
 			continue;
+		err = row_decode(call, row, &record);
+		if (err || (query->is_corrected && !record.is_corrected))
+			continue;
 		listing.more = listing.n_payments == limit || listing.n_payments == LIST_MAX;
 		if (listing.more)
 			break;
-		err = row_decode(call, row, &record)
-			      ?: cell_append(call, listing.n_payments, listing.payments,
-					     record);
+		err = cell_append(call, listing.n_payments, listing.payments, record);
 	}
 	*ret_listing = listing;
+	return scan_end(&cursor, err);
+}
+
+int store_list_after(const struct store *store, struct cell_call *call, const char *after,
+		     struct payment_listing *ret_listing)
+{
+	const struct row first = { .id = after };
+	const struct cell_scan scan = {
+		.key = BY_ID, .from = &first, .n_from = 1, .limit = LIST_DEFAULT
+	};
+	struct cell_cursor cursor = cell_table_scan(call, store->payments, &scan);
+	const struct row *row;
+	int err = 0;
+
+	*ret_listing = (struct payment_listing){ 0 };
+	while (!err && (row = cell_cursor_next(&cursor))) {
+		struct payment_record record;
+
+		if (strcmp(row->id, after) == 0)
+			continue;
+		err = row_decode(call, row, &record)
+			      ?: cell_append(call, ret_listing->n_payments,
+					     ret_listing->payments, record);
+	}
 	return scan_end(&cursor, err);
 }
 

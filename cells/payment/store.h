@@ -41,6 +41,9 @@ int store_put(const struct store *store, struct cell_call *call,
 
 int store_list(const struct store *store, struct cell_call *call,
 	       const struct payment_query *query, struct payment_listing *ret_listing);
+/* Some payments whose ids follow AFTER, in their order. None at the end. */
+int store_list_after(const struct store *store, struct cell_call *call, const char *after,
+		     struct payment_listing *ret_listing);
 /* QUERY must have only one condition. */
 int store_count(const struct store *store, struct cell_call *call,
 		const struct payment_query *query, uint64_t *ret_n);

@@ -99,6 +99,8 @@ static int failure_read(struct stripe *stripe, unsigned status, const json_t *bo
 			stripe->account->name);
 	stripe->blames_charge = is_error_of_charge(error);
 	stripe->code = protocol_error_code(error, cell_arena(call));
+	stripe->lacks_card = strcmp(stripe->code, STRIPE_MISSING) == 0 &&
+			     strcmp(protocol_text(error, "param"), "payment_method") == 0;
 	stripe->message = protocol_copy(error, "message", cell_arena(call));
 	if ((status == 400 || status == 402 || status == 404) &&
 	    !is_error_of_account(error) &&

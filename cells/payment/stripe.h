@@ -11,12 +11,15 @@
 
 #define STRIPE_REFUSED  CELL_FAILED_PRECONDITION
 #define STRIPE_NOT_SENT (-EROFS)
+/* The code of a refusal for an id that the account does not have. */
+#define STRIPE_MISSING "resource_missing"
 
 struct stripe {
 	struct cell_call *call;
 	const struct payment_account *account;
 	const char *code, *message; /* of the last refusal */
 	bool blames_charge;         /* it names the card, or another value of the program */
+	bool lacks_card;            /* the account has no such card */
 	bool only_reads;            /* other requests fail with STRIPE_NOT_SENT */
 };
 

@@ -38,8 +38,8 @@ static void trouble_tell(const struct payment_record *record, struct cell_error 
 		(void)cell_fail(
 			text, CELL_UNAVAILABLE,
 			"a charge at Stripe has no order; see `cell payment list --trouble`, then run "
-			"`cell payment refund %s`, or `cell payment dismiss %s`",
-			record->id, record->id);
+			"`cell payment dismiss %s`, or refund it if no other mesh has made it",
+			record->id);
 	else if (record->is_unclaimed)
 		(void)cell_fail(
 			text, CELL_UNAVAILABLE,
@@ -88,7 +88,11 @@ static int health_update(struct payments *all, struct cell_call *call,
 		trouble = survey->follow.restored;
 	} else if (listing.n_payments) {
 		trouble_tell(listing.payments, &trouble);
-	} else if (is_still_refused(all, call) || endpoints_check(all, call) < 0) {
+	} else if (survey->follow.gap.code) {
+		trouble = survey->follow.gap;
+	} else if (is_still_refused(all, call) || endpoints_check(all, call) < 0 ||
+		   cards_check(all, call) < 0 ||
+		   (all->awaits_upgrade && off_session_check(all, call) < 0)) {
 		trouble = *cell_error(call);
 		*next = MIN(*next, due_clock_now() + REFUSAL_CHECK_US);
 	} else if (survey->follow.stalled.code) {

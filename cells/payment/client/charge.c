@@ -63,12 +63,19 @@ static int charge_send(struct cell_call *call, const struct payment_charge_call 
 		       struct payment_reply *reply)
 {
 	const char *step = NULL;
-	const int err = withdrawal_add(call, in->account, in->request->reference, &step);
+	int err = withdrawal_add(call, in->account, in->request->reference, &step);
 
 	if (err)
 		return err;
-	return payment_api_charge(cell_with_value(call, CELL_JOBS_VALUE_STEP, step), in,
-				  reply);
+	call = cell_with_value(call, CELL_JOBS_VALUE_STEP, step);
+	if (!in->request->off_session)
+		return payment_api_charge(call, in, reply);
+	err = payment_api_charge_off_session(call, in, reply);
+	if (err == CELL_UNIMPLEMENTED)
+		return cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"the cell payment would ignore off_session; upgrade Cell, and run: cell retire payment");
+	return err;
 }
 
 int cell_payment_charge(struct cell_call *call, const char *account,

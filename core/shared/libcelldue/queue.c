@@ -140,8 +140,8 @@ static int peer_ask_hold(const struct due_queue *queue, struct cell_call *peer)
 }
 
 /* A node that does not answer passes: an outage is when the owner needs a hold most. */
-static int peers_check_hold(const struct due_queue *queue, struct cell_call *call,
-			    struct due_hold_report *report)
+int due_queue_check_release(const struct due_queue *queue, struct cell_call *call,
+			    const char *harm, struct due_hold_report *report)
 {
 	struct peers peers = { 0 };
 	int err = replicas_list(queue, call, &peers);
@@ -154,12 +154,12 @@ static int peers_check_hold(const struct due_queue *queue, struct cell_call *cal
 		if (status == CELL_PERMISSION_DENIED)
 			return cell_refuse(
 				call, CELL_FAILED_PRECONDITION,
-				"%s may go on sending; upgrade Cell there first, or add */%s to its override of `remote`",
-				node, queue->cell);
+				"%s may %s; upgrade Cell there first, or add */%s to its override of `remote`",
+				node, harm, queue->cell);
 		if (status == CELL_UNIMPLEMENTED)
 			return cell_refuse(call, CELL_FAILED_PRECONDITION,
-					   "%s would go on sending; upgrade Cell there first",
-					   node);
+					   "%s would %s; upgrade Cell there first", node,
+					   harm);
 		/* A node without the cell does none of its work. */
 		if (status && status != CELL_NOT_FOUND)
 			err = cell_append(call, report->n_unasked, report->unasked, node);
@@ -216,7 +216,7 @@ int due_queue_set_hold(const struct due_queue *queue, struct cell_call *call,
 		return no_memory(cell_error_slot(call), "a hold");
 	err = row_find(queue, call, hold->part ?: "", &table, &row.id);
 	if (!err && hold->is_held)
-		err = peers_check_hold(queue, call, &report);
+		err = due_queue_check_release(queue, call, "go on sending", &report);
 	if (!err)
 		err = cell_table_put(call, table, &row);
 	if (!err)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Stripe's events as time passes. See cell-payment(8).
+# shellcheck disable=SC2154 # the helpers set them
 
 load "$CELL_TOP/tests/lib/clock"
 load stub
@@ -33,4 +34,20 @@ passes() {
 	stub_set refunds a 'id=re_b&amount=2&status=succeeded'
 	passes $((31 * 24))
 	until_so 60 prints 2 payment_of a .refunded
+}
+
+@test "health tells of a listener that was stopped for longer than Stripe keeps events" {
+	till_build "$dir/project"
+	charges a
+	cell -q run till.cell
+	until_so 60 prints succeeded:a:5 heard
+	cell -q disable till
+	until_so 60 prints '' node_pids till
+	passes $((31 * 24))
+	cell -q enable till
+	cell -q run till.cell
+	until_so 30 health_says 'cell payment dismiss till'
+	cell payment dismiss till
+	until_so 60 cell health payment
+	run ! cell payment dismiss till
 }

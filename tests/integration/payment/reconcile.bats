@@ -15,7 +15,8 @@ restores() {
 	node_run
 }
 troubles() { cell payment list --trouble --json | jq -r '.payments[] | select(.has_no_order).reference' | sort | xargs; }
-reconciles() { cell payment reconcile --json | jq -r '.accounts[] | "\(.compared) \(.corrected) \(.recovered)"'; }
+corrected() { cell payment list --corrected --json | jq -r '.payments[].reference' | sort | xargs; }
+reconciles() { cell payment reconcile "$@" --json | jq -r '.accounts[] | "\(.compared) \(.corrected) \(.recovered)"'; }
 
 @test "the cell reads the events that it has missed, and needs no webhook" {
 	for n in {1..5}; do charges "$n"; done
@@ -37,6 +38,9 @@ reconciles() { cell payment reconcile --json | jq -r '.accounts[] | "\(.compared
 	[ "$(reconciles)" = '6 3 0' ]
 	[ "$(payment_of 1) $(payment_of 2 .dispute) $(payment_of held)" = 'refunded won cancelled' ]
 	[ "$(reconciles)" = '6 0 0' ]
+	[ "$(corrected)" = '1 2 held' ]
+	cell payment dismiss "$(payment_of 2 .id)"
+	[ "$(corrected)" = '1 held' ]
 	[ ! -s posts ]
 	touch down
 	run -4 cell payment reconcile
@@ -44,6 +48,66 @@ reconciles() { cell payment reconcile --json | jq -r '.accounts[] | "\(.compared
 	cell payment hold
 	run ! cell payment reconcile
 	[[ $output == *'cell payment release'* ]]
+}
+
+@test "reconcile fails if it cannot read one payment" {
+	touch no-events
+	charges a
+	stub_set refunds a 'id=re_b&amount=5&status=succeeded'
+	echo 'payment_intents/' >down
+	run -4 cell payment reconcile
+	[[ $output == *'cell payment list --trouble'* ]]
+	run -4 asks Find a
+	rm down
+	until_so 60 prints a corrected
+	cell payment reconcile
+}
+
+@test "reconcile fails for a payment that Stripe lacks, until that is dismissed" {
+	for name in a b; do charges $name; done
+	payment_of a .provider_id >gone
+	run ! cell payment reconcile
+	until_so 60 health_says 'Stripe does not have it'
+	cell payment dismiss "$(payment_of a .id)"
+	cell payment reconcile
+	until_so 60 cell health payment
+}
+
+@test "the charge of another mesh is not recovered unasked, and no program acts on it" {
+	local intents
+	intents=http://127.0.0.1:$(<port)/v1/payment_intents
+	curl -sSf --noproxy '*' "$intents" -d 'amount=5&currency=eur&payment_method=pm_a&capture_method=manual' \
+		-d "metadata[cell_key]=key&metadata[reference]=theirs"
+	curl -sSf --noproxy '*' -d '' "$intents/pi_a0/confirm"
+	: >posts
+	run -0 cell payment reconcile
+	[ "$(payment_of theirs)" = null ]
+	[[ $output == *'cell payment reconcile --recover'* ]]
+	[ "$(reconciles --recover)" = '0 0 1' ]
+	for method in Resume Capture Refund; do
+		run ! asks $method theirs
+		[[ $output == *'has no order'* ]]
+	done
+	[ ! -s posts ]
+}
+
+@test "no program gets the state of a backup" {
+	touch no-events
+	for name in a b; do charges $name; done
+	cell -q backup node.tar
+	for name in a b; do asks Refund $name; done
+	charges lost
+	touch down
+	restores
+	until_so 60 health_says 'are not compared'
+	run -4 asks Find a
+	run -4 charges b
+	# Only the reconciliation fails now.
+	echo 'payment_intents\?' >down
+	[ "$(receipt_of a .state)" = STATE_REFUNDED ]
+	[ "$(charges b | jq -r .receipt.state)" = STATE_REFUNDED ]
+	run -4 asks Find lost
+	[ "$(corrected)" = 'a b' ]
 }
 
 lease_of_refunds() { cell call payment ListPositions '{}' | jq -er '.accounts[0] | select(.list == "LIST_REFUNDS").nextUs'; }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What a refusal of Stripe means, and who reads its text. See cell-payment(8).
+# shellcheck disable=SC2154 # the helpers set them
 
 load stub
 
@@ -38,8 +39,21 @@ teardown() { stub_stop; }
 	local card='method: "pm_card_authenticationRequired"'
 	[ "$(charges first "$card, customer: \"cus_a\"" | jq -r .receipt.state)" = STATE_DECLINED ]
 	[ "$(charges next "$card, customer: \"cus_a\", off_session: true" | jq -r .receipt.state)" = STATE_SUCCEEDED ]
+	(till_build "$dir/project" && cell -q run till.cell)
+	till charge own "$card, off_session: true"
 	run -2 charges unsaved 'off_session: true'
 	cell payment ledger other-key
 	account=other-key charges next "$card, customer: \"cus_a\", off_session: true, wait: \"1h\"" |
 		jq -e '.receipt.declineCode == "authentication_required"'
+}
+
+@test "health tells if Stripe knows none of the cards, until it knows one" {
+	echo '{"type": "invalid_request_error", "code": "resource_missing", "param": "payment_method"}' >error
+	for name in a b; do charges $name; done
+	cell health payment
+	charges c
+	until_so 20 health_says 'publishable key'
+	rm error
+	charges d
+	until_so 20 cell health payment
 }

@@ -115,6 +115,32 @@ refunds() {
 	mesh_on 2 cell payment release
 }
 
+renews() { charges "$1" 'customer: "cus_a", off_session: true'; }
+position_has() { cell call payment ListPositions '{}' | jq -e ".accounts[0] | $1"; }
+
+@test "an older server stops renewals, and all is compared after its upgrade" {
+	local server=$PWD
+	touch no-events
+	python3 -B "$BATS_TEST_DIRNAME/stripe_stub.py" 2>log 3>&- &
+	server_pid=$!
+	servers_new 1 2
+	# Else the second one would see no older node, and end the wait.
+	for i in 1 2; do mesh_on $i remote_override ''; done
+	until_so 60 hold_is_refused
+	cell -q secret set stripe-key --cell payment <<<sk_test_123
+	until_so 60 cell payment stripe stripe-key "http://127.0.0.1:$(<"$server/port")" --cell till --no-search
+	until_so 60 charges a
+	run -4 renews b
+	until_so 60 health_says "upgrade Cell there"
+	until_so 60 position_has .hasOldNode
+	curl -sSf --noproxy '*' "http://127.0.0.1:$(<"$server/port")/set/disputes" \
+		-d "payment_intent=$(payment_of a .provider_id)&id=du_a&amount=5&status=won"
+	for i in 1 2; do mesh_on $i remote_override '*/payment'; done
+	until_so 60 renews b
+	cell retire payment
+	until_so 60 prints won payment_of a .dispute
+}
+
 @test "a hold is refused while a plain member that shares the tables would ignore it" {
 	servers_new 1
 	mesh_up 2

@@ -10,6 +10,7 @@ Requests with the key in the file `hung` wait until that file is gone.
 With the file `code`, each POST is refused with that code. So is a refund of 52.
 With the file `error`, each POST gets that JSON as its error. `blocked` disables the account.
 With the file `pending`, a new refund is pending. With `no-events`, a change makes no event.
+The account lacks the intent whose id is in the file `gone`.
 POST /set/refunds and /set/disputes add or change an object, as a bank or the dashboard does.
 The file `mode` has a word of due.bash. `offered` and `refunded` list the amounts of refunds.
 """
@@ -49,7 +50,7 @@ def event_add(kind: str, item: dict[str, Any]) -> None:
 
 
 def page(name: str, query: dict[str, str]) -> dict[str, Any]:
-    items = list(lists[name].values())[::-1]
+    items = [it for it in lists[name].values() if it["id"] != text_of("gone")][::-1]
     if "payment_intent" in query:
         items = [it for it in items if it["payment_intent"] == query["payment_intent"]]
     if "created[gte]" in query:
@@ -146,6 +147,9 @@ class Handler(BaseHTTPRequestHandler):
             time.sleep(0.05)
         if code:
             self.reply(400, {"error": {"type": "invalid_request_error", "code": code}})
+            return
+        if path == ["payment_intents", text_of("gone")]:
+            self.reply(404, {"error": {"type": "invalid_request_error", "code": "resource_missing"}})
             return
         if Path("hold").exists() and path != ["events"]:
             Path("hold").rename("held")

@@ -10,7 +10,7 @@
 struct [[cell::message]] sale {
 	const char *reference, *method, *wait, *key;
 	int64_t amount;
-	bool hold, fails;
+	bool hold, fails, off_session;
 };
 
 struct [[cell::message]] slip {
@@ -32,6 +32,8 @@ static struct payment_request request_of(const struct sale *in)
 		.method = *in->method ? in->method : "pm_card_visa",
 		.wait = in->wait,
 		.hold = in->hold,
+		.customer = in->off_session ? "cus_a" : NULL,
+		.off_session = in->off_session,
 	};
 }
 

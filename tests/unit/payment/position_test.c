@@ -73,6 +73,7 @@ TEST(a_restore_counts_until_the_last_list_has_ended)
 	position_reconcile(&position);
 	position.is_restored = true;
 	ck_assert(reads(0, "", DAY) && reads(0, "", DAY) && reads(1, "du_a", DAY));
+	ck_assert(reads(0, "", DAY));
 	ck_assert(position.is_restored);
 	ck_assert(reads(0, "", DAY));
 	ck_assert(!position.is_restored && position.list == PAYMENT_LIST_EVENTS);

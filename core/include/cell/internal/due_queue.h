@@ -67,6 +67,13 @@ int due_queue_watch(struct due_queue *queue);
 int due_queue_is_held(const struct due_queue *queue, struct cell_call *call, const char *part,
 		      bool *ret_is_held);
 
+/*
+ * CELL_FAILED_PRECONDITION if a node that shares the tables has a release without holds. The
+ * text says that it would do HARM. The zeroed REPORT gets the nodes that do not answer.
+ */
+int due_queue_check_release(const struct due_queue *queue, struct cell_call *call,
+			    const char *harm, struct due_hold_report *report);
+
 /* Control.SetHold, without the check of the caller. */
 int due_queue_set_hold(const struct due_queue *queue, struct cell_call *call,
 		       const struct due_hold *hold, struct due_hold_report *ret_report);
