@@ -4,13 +4,15 @@
  * nonces that it may have, and nothing else is signed until those are confirmed.
  *
  * Two files of the node show a restore. `signed/KEY` has the first nonce that the node has
- * never sent, and is in no backup. `known/KEY` is empty, and is in each backup.
+ * never sent, and is in no backup. `known/KEY` is empty, and is in each backup. A
+ * restore also leaves its notice, for the nodes whose backup has no such file.
  */
 #include "hex.h"
 #include "round.h"
 
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <cell/internal/restored.h>
 #include <cell/internal/state.h>
 #include <cell/offload.h>
 #include <stdlib.h>
@@ -67,6 +69,26 @@ static int mark_put(struct round *round, uint64_t nonce)
 	return err;
 }
 
+/* Any node may have signed for any account before the restore. */
+static int notice_take(const struct round *round)
+{
+	struct cell_call *call = round->call;
+	const char *path = cell_arena_printf(cell_arena(call), "%s/" RESTORED_NOTICE_FILE,
+					     cell_state_folder() ?: ".");
+	struct chain_accounts known;
+	int err;
+
+	if (!path)
+		return no_memory(cell_error_slot(call), "a path");
+	if (!path_exists(path))
+		return 0;
+	err = store_get_accounts(round->store, call, &known);
+	for (size_t i = 0; !err && i < known.n_accounts; i++)
+		err = file_put(&(struct round){ .call = call, .account = known.accounts[i] },
+			       "known", "");
+	return err ?: path_remove(path, cell_error_slot(call));
+}
+
 static int mark_read(struct round *round)
 {
 	const char *known = path_of(round, "known"), *path = path_of(round, "signed");
@@ -94,7 +116,7 @@ int fence_update(struct round *round)
 {
 	struct chain_account *account = &round->account;
 	uint64_t n_mined = 0, end;
-	int err = mark_read(round);
+	int err = notice_take(round) ?: mark_read(round);
 
 	if (err || round->marked_nonce <= MAX(account->next_nonce, account->fence_nonce))
 		return err;

@@ -379,6 +379,27 @@ catch_up() {
 	until_so 60 cell health chain
 }
 
+@test "a restored node that has never worked for the account pays nothing twice" {
+	purse pay first 1
+	mining prints 1 n_confirmed
+	cell db -q backup "$dir/backup"
+	touch "$faults/deaf"
+	queue 2 3
+	until_so 60 grep -q "${payee#0x}$(printf %064x 3)" "$faults/sent"
+	cell -q disable chain
+	until_so 60 prints '' node_pids chain
+	rm -r "$CELL_STATEDIR"/chain.shipped/{known,signed}
+	tables_restore
+	cell -q enable chain
+	until_so 60 prints null record_of 3
+	rpc eth_sendRawTransaction "\"$(grep -m 1 "${payee#0x}$(printf %064x 3)" "$faults/sent")\""
+	rm "$faults/deaf"
+	until_so 60 queue 3 4
+	mining prints confirmed record_of 4
+	[ "$(transfers)" = '1 3 4' ]
+	[ ! -e "$CELL_STATEDIR/chain.shipped/restored" ]
+}
+
 @test "empty transactions take the nonces that a stored mark has, and the tables lack" {
 	mark=$CELL_STATEDIR/chain.shipped/signed/31337-${me,,}
 	until_so 60 test -e "${mark/signed/known}"
