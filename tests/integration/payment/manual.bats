@@ -65,6 +65,16 @@ first_start() { cell call payment List '{}' | jq -r '.payments[].createdUs'; }
 	cell call payment ListPositions '{}' | jq -e '.accounts[0] | .isRestored and .fromS > "1"'
 }
 
+@test "payments of format 3 keep what a reconciliation has found" {
+	node_start
+	gunzip <"$CELL_TOP/tests/formats/payment-3-compared.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	[ "$(cell payment list --corrected --json | jq -r '.payments[].reference')" = a ]
+	b_has .isMissing
+	cell call payment List '{"reference": "c"}' | jq -e '.payments[].isDoubted'
+	cell payment dismiss till
+}
+
 # shellcheck disable=SC2086 # lists of words
 @test "a test runs a checkout and its listener, with its own clock" {
 	compile_setup
