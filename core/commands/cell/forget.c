@@ -9,6 +9,7 @@
 #include <cell/internal/command_node.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/command_expiry.h>
+#include <cell/internal/text.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
@@ -46,20 +47,42 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
-/* How many instances of CELL the mesh has. */
+/* Only a deployed instance has this label. */
+#define REVISION_KEY "revision"
+
+static bool entry_is_deployed(const struct nucleus_entry *entry)
+{
+	for (size_t i = 0; i < entry->n_labels; i++)
+		if (strcmp(entry->labels[i].key, REVISION_KEY) == 0)
+			return true;
+	return false;
+}
+
+static bool instance_is_deployed(const struct core_instance_info *instance)
+{
+	for (size_t i = 0; i < instance->n_labels; i++)
+		if (starts_with(instance->labels[i], REVISION_KEY "="))
+			return true;
+	return false;
+}
+
+/* How many deployed instances of CELL the mesh has. A shipped cell of that name stays. */
 static int count(struct cell_call *call, const char *cell, size_t *ret_n)
 {
 	struct nucleus_discover_cursor found =
 		nucleus_discover(call, &(struct nucleus_query){ .cell = cell, .node = "" });
 	const struct core_instance_info *instances;
-	size_t n = 0, n_here = 0;
+	const struct nucleus_entry *entry;
+	size_t n = 0, n_instances = 0, n_here = 0;
 	int err;
 
-	while (nucleus_discover_next(&found))
-		n++;
+	while ((entry = nucleus_discover_next(&found)))
+		n += entry_is_deployed(entry);
 	err = nucleus_discover_end(&found);
 	/* The directory leaves out those that drain. */
-	err = err ? err : node_instances(call, cell, &instances, &n_here);
+	err = err ? err : node_instances(call, cell, &instances, &n_instances);
+	for (size_t i = 0; i < n_instances; i++)
+		n_here += instance_is_deployed(&instances[i]);
 	*ret_n = n > n_here ? n : n_here;
 	return err;
 }

@@ -108,7 +108,9 @@ runs_on_all() { [ "$(cell discover mail --json | jq '.instances | length')" -eq 
 	mesh_start 3
 	own_cell mail
 	mesh_on 2 cell -q run "$dir/mail/mail.cell"
-	until_so 10 mesh_on 1 greets mail
+	# An earlier call would start the mail of this release, and that would stay.
+	for i in 1 3; do until_so 10 mesh_finds $i mail 2; done
+	mesh_on 1 greets mail
 	for i in 1 3; do
 		mesh_gets_mail "$i"
 		mesh_on "$i" greets mail
@@ -306,4 +308,14 @@ is_ready() { cell health "$1" >/dev/null; }
 	wait "$caller"
 	kill -CONT "$shipped"
 	wait "$retire"
+}
+
+@test "forgetting a deployed cell does not wait for the shipped one of its name" {
+	node_stop
+	mesh_start 2
+	own_cell cache
+	mesh_on 1 cell -q deploy consensus --instances 1
+	mesh_on 2 cell -q run cache
+	mesh_on 1 cell -q deploy --node "${name[1]}" "$dir/cache"
+	mesh_on 1 timeout 30 cell -q forget cache
 }
