@@ -4,6 +4,7 @@
  * unique slots, keep two nodes from starting one run.
  */
 #include "jobs.h"
+#include "notes.h"
 
 #include <cell/internal/memory.h>
 #include <sodium.h>
@@ -113,7 +114,10 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 		return err;
 	if (job->is_held) {
 		job->failure.code = 0;
-		return 0;
+		if (!policy_is_schedule(policy))
+			return 0;
+		/* It starts nothing, but health needs its alarm. */
+		return schedule_dispatch(call, job, policy, policy->parallel, now);
 	}
 	if (running.n < policy->parallel) {
 		room = policy->parallel - running.n;
@@ -228,7 +232,7 @@ static int last_failure_find(struct cell_call *call, struct job *job)
 	if (!err && failed.n)
 		err = runs_read(call, job, JOBS_STATE_DONE, 1, how, &done);
 	job->last.code = 0;
-	if (err || !failed.n)
+	if (err || !failed.n || failed.items->due == job->made_good_at)
 		return err;
 	if (!done.n || done.items->due < failed.items->due)
 		(void)cell_fail(&job->last,
@@ -277,10 +281,10 @@ int job_dispatch(struct cell_call *call, void *userdata)
 	const struct job_policy policy = job->policy; /* the program may register meanwhile */
 	int err = due_clock_open(job->queue->all->root, call);
 
-	if (!err && job->is_new && policy.kind != KIND_GONE)
-		err = hold_inherit_local(call, job);
 	if (!err && job->needs_hold_read)
 		err = hold_read(call, job);
+	if (!err)
+		err = hold_dispatch(call, job);
 	if (!err)
 		err = start_due(call, job, &policy) ?: renames_mend_waiting(call, job);
 	/* In another cell, its runs would escape the hold. */
@@ -288,6 +292,8 @@ int job_dispatch(struct cell_call *call, void *userdata)
 		err = moves_dispatch(call, job);
 	if (!err)
 		err = runs_check_clock(call, job) ?: progress_check(call, job);
+	if (!err)
+		err = notes_dispatch(call, job, &policy);
 	if (err)
 		return err;
 	return health_update(call, job, &policy) ?: sweep_if_due(call, job);

@@ -1,9 +1,10 @@
 /*
  * The hold of a job, as proto/due.proto. It is a row beside the job's runs, so the nodes that
  * share those share the hold. Each other node gets a row of its own.
- * A key in consensus keeps it for a server that gets the job while those nodes are down.
+ * On servers, that row only follows a key in consensus.
  */
 #include "jobs.h"
+#include "remote.h"
 
 #include "core.cell.h"
 #include "due.cell.h"
@@ -15,8 +16,6 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/owner.h>
 #include <cell/internal/text.h>
-
-#define ASK_MS 5000
 
 /* ---- the row ---- */
 
@@ -82,6 +81,84 @@ static int job_pick(struct cell_call *call, const struct jobs *all, const char *
 	return queue_tables(found->queue, call);
 }
 
+/* ---- the servers' key ---- */
+
+static int servers_get(struct cell_call *call, struct core_servers *ret_servers)
+{
+	const int err = core_get_servers(call, ret_servers);
+
+	if (err != CELL_UNIMPLEMENTED)
+		return err;
+	*ret_servers = (struct core_servers){ 0 };
+	return 0;
+}
+
+static int job_is_shared(struct cell_call *call, const struct job *job, bool *ret_is_shared)
+{
+	const struct queue *queue = job->queue;
+
+	*ret_is_shared = false;
+	if (!*queue->program)
+		return 0;
+	return tables_are_shared(call, queue->database, queue->tables.runs->store,
+				 ret_is_shared);
+}
+
+static int key_follow(struct cell_call *call, struct job *job, bool is_stale)
+{
+	struct core_servers servers;
+	const uint64_t known = job->hold_revision;
+	struct mesh_hold hold;
+	bool is_shared;
+	int err = servers_get(call, &servers);
+
+	if (err || !servers.n_nodes)
+		return err;
+	err = job_is_shared(call, job, &is_shared);
+	if (err || is_shared)
+		return err;
+	if (job->is_held)
+		job_wake(job, cell_time_now() + MESH_POLL_US);
+	err = mesh_hold_read(call, job, is_stale, &hold);
+	if (err)
+		return err == CELL_FAILED_PRECONDITION ? 0 : err;
+	/* Otherwise a lower revision comes from a store that was restored. */
+	if (hold.revision < job->hold_revision && (is_stale || job->hold_revision != known))
+		return 0;
+	job->hold_revision = hold.revision;
+	if (hold.is_held == job->is_held)
+		return 0;
+	if (hold.revision)
+		return hold_write(call, job, hold.is_held);
+	/* It was held before this node became a server. */
+	return is_stale ? key_follow(call, job, false) : mesh_hold_write(call, job, true);
+}
+
+int hold_follow(struct cell_call *call, struct job *job)
+{
+	const int err = job->queue->all->has_gateway ? key_follow(call, job, false) : 0;
+
+	if (!err)
+		job->hold_followed_ns = cell_now_ns();
+	return err;
+}
+
+int hold_dispatch(struct cell_call *call, struct job *job)
+{
+	const bool is_recent = cell_now_ns() - job->hold_followed_ns < MESH_POLL_US * 1000;
+
+	if (!job->queue->all->has_gateway || (job->policy.kind == KIND_GONE && !job->is_held))
+		return 0;
+	if (!job->hold_followed_ns)
+		return hold_follow(call, job);
+	if (is_recent && !job->is_held)
+		return 0;
+	/* If this fails, the row still has the last answer. */
+	(void)key_follow(call, job, true);
+	job->hold_followed_ns = cell_now_ns();
+	return 0;
+}
+
 /* ---- the other nodes ---- */
 
 struct peer {
@@ -105,7 +182,7 @@ static int peer_ask(struct cell_call *call, struct peer *peer, const struct due_
 	if (!cell)
 		return no_memory(cell_error_slot(call), "a name");
 	peer->call = cell_to(call, cell, 0);
-	err = due_control_get_hold(cell_within_ms(peer->call, ASK_MS), hold, &theirs);
+	err = due_control_get_hold(cell_within_ms(peer->call, MESH_ASK_MS), hold, &theirs);
 	peer->has_answered = !err;
 	peer->is_held = theirs.is_held;
 	if (err != CELL_UNIMPLEMENTED && err != CELL_PERMISSION_DENIED)
@@ -139,87 +216,46 @@ static int peers_find(struct cell_call *call, const struct jobs *all,
 	return err;
 }
 
-/* For nodes that have their own runs. One that fails keeps no other from being told. */
-static int peers_tell(struct cell_call *call, struct peers peers, const struct due_hold *hold)
+static bool peer_tell(const struct peer *peer, const struct due_hold *hold)
 {
-	const char *missed = NULL;
+	struct due_hold_report report;
+
+	if (!peer->has_answered)
+		return false;
+	return peer->is_held == hold->is_held ||
+	       due_control_set_hold(cell_within_ms(peer->call, MESH_ASK_MS), hold, &report) ==
+		       0;
+}
+
+/* For nodes that have their own runs. One that fails keeps no other from being told. */
+static int peers_tell(struct cell_call *call, const struct job *job, struct peers peers,
+		      const struct core_servers *servers, const struct due_hold *hold)
+{
+	const char *member = NULL, *server = NULL;
 
 	for (size_t i = 0; i < peers.n; i++) {
-		const struct peer *peer = &peers.items[i];
-		struct due_hold_report report;
+		const char *node = peers.items[i].node;
 
-		if (peer->has_answered && peer->is_held == hold->is_held)
+		if (peer_tell(&peers.items[i], hold))
 			continue;
-		if (!peer->has_answered ||
-		    due_control_set_hold(cell_within_ms(peer->call, ASK_MS), hold, &report) <
-			    0)
-			missed = peer->node;
+		if (strings_have(servers->nodes, servers->n_nodes, node))
+			server = node;
+		else
+			member = node;
 	}
-	if (!missed)
-		return 0;
-	return cell_refuse(
-		call, CELL_UNAVAILABLE,
-		"it is done here, but %s has its own runs; run `cell jobs %s %s` there",
-		missed, hold->is_held ? "hold" : "release", hold->part);
-}
-
-static bool is_server(const struct job *job, const struct core_servers *servers)
-{
-	return strings_have(servers->nodes, servers->n_nodes, job->queue->all->node);
-}
-
-static int hold_publish(struct cell_call *call, const struct job *job, bool is_held)
-{
-	struct core_servers servers;
-	const int err = core_get_servers(call, &servers);
-
-	if (err)
-		return err == CELL_UNIMPLEMENTED ? 0 : err;
-	return is_server(job, &servers) ? mesh_hold_write(call, job, is_held) : 0;
-}
-
-int hold_inherit(struct cell_call *call, struct job *job)
-{
-	const struct due_hold question = { .part = job->name };
-	struct core_servers servers;
-	bool has_answer = false, has_silent = false, is_held = false;
-	int err = core_get_servers(call, &servers);
-
-	if (err)
-		return err == CELL_UNIMPLEMENTED ? 0 : err;
-	for (size_t i = 0; i < servers.n_nodes; i++) {
-		struct peer peer = { .node = servers.nodes[i] };
-
-		if (strcmp(peer.node, job->queue->all->node) == 0 ||
-		    peer_ask(call, &peer, &question) < 0)
-			continue;
-		if (peer.is_held)
-			return hold_write(call, job, true);
-		has_answer |= peer.has_answered;
-		has_silent |= !peer.has_answered;
-	}
-	if (!has_answer && has_silent && is_server(job, &servers))
-		err = mesh_hold_read(call, job, &is_held);
-	if (err || !is_held)
-		return err;
-	return hold_write(call, job, true);
-}
-
-int hold_inherit_local(struct cell_call *call, struct job *job)
-{
-	const struct queue *queue = job->queue;
-	bool is_shared = true;
-	int err = 0;
-
-	/* The cell's own queue has the schedules, which ask when they get their alarm. */
-	if (*queue->program && queue->all->has_gateway)
-		err = tables_are_shared(call, queue->database, queue->tables.runs->store,
-					&is_shared);
-	if (!err && !is_shared)
-		err = hold_inherit(call, job);
-	if (!err)
-		job->is_new = false;
-	return err;
+	if (member)
+		return cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"it is done here, but %s has its own runs; run `cell jobs %s %s` there",
+			member, hold->is_held ? "hold" : "release", hold->part);
+	/* A server that is cut off starts no schedule, but it does start tasks. */
+	if (server && hold->is_held && !policy_is_schedule(&job->policy))
+		return cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"it is held, but %s does not answer; if it is only cut off, "
+			"it starts its own runs until it is back",
+			server);
+	return 0;
 }
 
 /* ---- the service ---- */
@@ -245,23 +281,21 @@ static int get_hold(struct cell_call *call, void *all, const struct due_hold *in
 	return err;
 }
 
-/* Only a server may speak for this node's owner. */
+/* That server has changed the key. */
 static int peer_set_hold(struct cell_call *call, struct jobs *all, const struct due_hold *in)
 {
-	struct core_servers servers;
 	struct job *job = NULL;
-	const int err = core_get_servers(call, &servers);
 
-	if (err)
-		return err;
-	if (!strings_have(servers.nodes, servers.n_nodes, cell_call_peer(call)->node))
-		return owner_check(call);
-	return job_pick(call, all, in->part, &job) ?: hold_write(call, job, in->is_held);
+	if (!caller_is_server(call))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only a server passes a hold on");
+	return job_pick(call, all, in->part, &job) ?: key_follow(call, job, false);
 }
 
 static int set_hold(struct cell_call *call, void *all, const struct due_hold *in,
 		    struct due_hold_report *out)
 {
+	struct core_servers servers;
 	struct peers peers = { 0 };
 	struct job *job = NULL;
 	bool is_shared = false;
@@ -270,16 +304,20 @@ static int set_hold(struct cell_call *call, void *all, const struct due_hold *in
 	if (is_peer(call))
 		return peer_set_hold(call, all, in);
 	err = owner_check(call) ?: job_pick(call, all, in->part, &job);
-	if (!err && *job->queue->program)
-		err = tables_are_shared(call, job->queue->database,
-					job->queue->tables.runs->store, &is_shared);
 	if (err)
 		return err;
-	err = peers_find(call, all, in, &peers) ?: hold_write(call, job, in->is_held);
-	if (!err && !is_shared) {
-		err = hold_publish(call, job, in->is_held);
-		return peers_tell(call, peers, in) ?: err;
-	}
+	err = job_is_shared(call, job, &is_shared) ?: servers_get(call, &servers);
+	if (err)
+		return err;
+	err = peers_find(call, all, in, &peers);
+	if (err)
+		return err;
+	if (servers.n_nodes && !is_shared)
+		err = mesh_hold_write(call, job, in->is_held) ?: key_follow(call, job, false);
+	else
+		err = hold_write(call, job, in->is_held);
+	if (!err && !is_shared)
+		return peers_tell(call, job, peers, &servers, in);
 	for (size_t i = 0; !err && in->is_held && i < peers.n; i++)
 		if (!peers.items[i].has_answered)
 			err = cell_append(call, out->n_unasked, out->unasked,

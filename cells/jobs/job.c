@@ -20,7 +20,6 @@ static struct job *job_new(struct queue *queue, const char *stored)
 	*job = (struct job){ .queue = queue,
 			     .policy = policy_gone,
 			     .needs_hold_read = true,
-			     .is_new = queue->all->is_loaded,
 			     .stalled_at = CELL_TIME_MAX,
 			     .needs_count = true };
 	end = job->first_name;

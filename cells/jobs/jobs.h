@@ -23,6 +23,8 @@
 #define QUEUE_JOBS_MAX (8 * JOBS_MAX)
 #define CELL_NAME_SIZE 64
 #define JOB_NAME_SIZE  (CELL_NAME_SIZE + RUN_NAME_MAX + 1)
+#define MESH_ASK_MS    5000
+#define MESH_POLL_US   (5 * CELL_TIME_SECOND)
 
 /* The search for times from a clock that was ahead; see clock.c. Zeroed, it begins anew. */
 struct clock_check {
@@ -61,16 +63,18 @@ struct job {
 	struct clock_check clock_check;
 
 	bool is_held, needs_hold_read;
-	bool is_new; /* on this node, and it has not yet asked the servers for their hold */
+	/* When it has last followed the servers' hold, by cell_now_ns(); or 0. */
+	uint64_t hold_followed_ns, hold_revision;
 	int64_t oldest_due; /* no run that waits is due earlier; or RUN_NEVER */
 	/* When its first run was due, if that has waited too long or is held; or
 	 * CELL_TIME_MAX. */
 	int64_t stalled_at;
 
 	bool needs_count;
-	bool needs_mend;  /* a run may wait for a signal that it has under another name */
-	bool has_alarm;   /* it is a schedule, or was one a moment ago */
-	uint64_t n_stuck; /* runs that need a person: see job_trouble() */
+	bool needs_mend;      /* a run may wait for a signal that it has under another name */
+	bool has_alarm;       /* it is a schedule, or was one a moment ago */
+	uint64_t n_stuck;     /* runs that need a person: see job_trouble() */
+	int64_t made_good_at; /* the end of a failed run that another node has made good */
 	uint64_t n_attempts, n_failures;
 	struct cell_error trouble; /* of the last dispatch */
 	struct cell_error failure; /* why its program is out of reach */
@@ -116,7 +120,6 @@ struct jobs {
 	struct cell_call *root;
 	const char *state, *node;
 	bool has_gateway, has_cluster, is_draining;
-	bool is_loaded; /* it has read the programs that it knew before its start */
 	struct list programs, queues, stand_ins;
 	struct task_lock registering;
 	struct condition idle; /* a dispatch or a delivery has ended */
@@ -325,10 +328,10 @@ int runs_check_clock(struct cell_call *call, struct job *job);
 
 /* Set JOB's `is_held` from its table. Only for its dispatch. */
 int hold_read(struct cell_call *call, struct job *job);
-/* JOB is new on this node. Hold it if another server does. */
-int hold_inherit(struct cell_call *call, struct job *job);
-/* The same for a job with `is_new`, if its table is local. */
-int hold_inherit_local(struct cell_call *call, struct job *job);
+/* On a server, give JOB the servers' hold, unless its runs are shared. */
+int hold_follow(struct cell_call *call, struct job *job);
+/* The same before JOB's first run. Later, it looks now and then, and needs no majority. */
+int hold_dispatch(struct cell_call *call, struct job *job);
 int holds_serve(struct cell_call *call, struct jobs *all);
 
 /* ---- expire.c ---- */
@@ -393,9 +396,15 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 
 /* Set `has_cluster`, and `mesh_trouble` if there are other nodes but no cluster. */
 int mesh_refresh(struct jobs *all, struct cell_call *call);
-/* The servers' note of the hold of JOB, whose runs they do not share. */
+/* The servers' hold of a job whose runs they do not share. */
+struct mesh_hold {
+	bool is_held;
+	uint64_t revision; /* 0: nobody has held or released it */
+};
 int mesh_hold_write(struct cell_call *call, const struct job *job, bool is_held);
-int mesh_hold_read(struct cell_call *call, const struct job *job, bool *ret_is_held);
+/* CELL_FAILED_PRECONDITION without a cluster. IS_STALE asks only this node's copy. */
+int mesh_hold_read(struct cell_call *call, const struct job *job, bool is_stale,
+		   struct mesh_hold *ret_hold);
 /*
  * Let only one node start JOB for the time DUE. If another has, FIRING then starts nothing,
  * and names the first time that is still open. While JOB has a `skew`, DUE stays undecided.

@@ -85,9 +85,7 @@ static int start(struct jobs *all, struct cell_call *call)
 	err = deliveries_watch(all, call);
 	if (err)
 		return err;
-	err = services_serve(all, call) ?: programs_load(all, call);
-	all->is_loaded = true;
-	return err;
+	return services_serve(all, call) ?: programs_load(all, call);
 }
 
 int main(void)

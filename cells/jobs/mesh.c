@@ -4,6 +4,7 @@
  * claim.
  */
 #include "jobs.h"
+#include "notes.h"
 
 #include "gateway.cell.h"
 #include "kv.cell.h"
@@ -14,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define ASK_MS 5000
 /* A node may need this long to claim a time that has come. */
 #define CLAIM_US (5 * CELL_TIME_SECOND)
 
@@ -40,14 +40,14 @@ static int key_read(struct cell_call *call, const char *key, struct kv_range_rep
 	const struct kv_range_request request = { .n_key = strlen(key),
 						  .key = (const uint8_t *)key };
 
-	return kv_key_value_range(cell_within_ms(call, ASK_MS), &request, ret);
+	return kv_key_value_range(cell_within_ms(call, MESH_ASK_MS), &request, ret);
 }
 
 int mesh_refresh(struct jobs *all, struct cell_call *call)
 {
 	struct kv_range_reply reply;
 	size_t n = 0;
-	int err = others_count(all, cell_within_ms(call, ASK_MS), &n);
+	int err = others_count(all, cell_within_ms(call, MESH_ASK_MS), &n);
 
 	if (!err && n && !all->has_cluster)
 		err = key_read(call, "jobs/", &reply);
@@ -64,8 +64,9 @@ int mesh_refresh(struct jobs *all, struct cell_call *call)
 	return 0;
 }
 
+/* ALSO, which may be NULL, is done in the same commit. */
 static int key_swap(struct cell_call *call, const char *key, uint64_t modified,
-		    const char *value)
+		    const char *value, const struct kv_operation *also)
 {
 	const struct kv_comparison same = { .n_key = strlen(key),
 					    .key = (const uint8_t *)key,
@@ -76,11 +77,12 @@ static int key_swap(struct cell_call *call, const char *key, uint64_t modified,
 					  .key = (const uint8_t *)key,
 					  .n_value = strlen(value),
 					  .value = (const uint8_t *)value };
+	const struct kv_operation both[] = { put, also ? *also : put };
 	const struct kv_transaction swap = {
-		.n_comparisons = 1, .comparisons = &same, .n_then = 1, .then = &put
+		.n_comparisons = 1, .comparisons = &same, .n_then = also ? 2 : 1, .then = both
 	};
 	struct kv_outcome outcome;
-	int err = kv_key_value_commit(cell_within_ms(call, ASK_MS), &swap, &outcome);
+	int err = kv_key_value_commit(cell_within_ms(call, MESH_ASK_MS), &swap, &outcome);
 
 	if (err)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
@@ -120,7 +122,7 @@ static int claim_shorten(struct cell_call *call, const struct job *job, const ch
 	(void)snprintf(value, sizeof value, "%" PRId64 " 0 %s", covered,
 		       job->queue->all->node);
 	*firing = (struct firing){ .next = policy_next(&job->policy, covered, zone_offset) };
-	return key_swap(call, key, job->skew_revision, value);
+	return key_swap(call, key, job->skew_revision, value, NULL);
 }
 
 static void skew_note(struct job *job, const char *node, int64_t covered)
@@ -140,6 +142,12 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 	struct jobs *all = job->queue->all;
 	struct kv_range_reply reply;
 	char node[sizeof stored] = "";
+	char id[TEXT_TIME_SIZE];
+	const struct note note = { .node = all->node,
+				   .id = time_print(id, due),
+				   .state = JOBS_STATE_WAITING,
+				   .error = "" };
+	struct kv_operation noting;
 	int64_t covered, next;
 	int err = mesh_refresh(all, call);
 
@@ -147,6 +155,9 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 		job->skew.code = 0;
 		return err;
 	}
+	err = note_encode(call, job, &note, &noting);
+	if (err)
+		return err;
 	(void)snprintf(key, sizeof key, "jobs/%s", job->first_name);
 	(void)snprintf(mine, sizeof mine, "%" PRId64 " %" PRId64 " %s", firing->covered, due,
 		       all->node);
@@ -163,7 +174,8 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 	/* We may have claimed it before a crash. */
 	if (covered < due || !cell_time_is_valid(covered) ||
 	    strcmp(rest, strchr(mine, ' ')) == 0)
-		return key_swap(call, key, reply.n_pairs ? reply.pairs->modified : 0, mine);
+		return key_swap(call, key, reply.n_pairs ? reply.pairs->modified : 0, mine,
+				&noting);
 	next = policy_next(&job->policy, covered, zone_offset);
 	if (!policy_is_ahead(&job->policy, next, cell_time_now(), zone_offset)) {
 		*firing = (struct firing){ .next = next };
@@ -171,7 +183,7 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 	}
 	(void)sscanf(rest, "%*s %127s", node);
 	if (strcmp(node, all->node) == 0)
-		return key_swap(call, key, reply.pairs->modified, mine);
+		return key_swap(call, key, reply.pairs->modified, mine, &noting);
 	if (is_abandoned(job, covered, reply.pairs->modified))
 		return claim_shorten(call, job, key, firing);
 	skew_note(job, node, covered);
@@ -180,6 +192,8 @@ int mesh_claim(struct cell_call *call, struct job *job, int64_t due, struct firi
 
 /* ---- holds ---- */
 
+/* The value of the key of a hold. It is empty while the job is held. */
+#define RELEASED      "released"
 #define HOLD_KEY_SIZE (sizeof "jobs//hold" + JOB_NAME_SIZE)
 
 static const char *hold_key(const struct job *job, char out[static HOLD_KEY_SIZE])
@@ -191,28 +205,39 @@ static const char *hold_key(const struct job *job, char out[static HOLD_KEY_SIZE
 int mesh_hold_write(struct cell_call *call, const struct job *job, bool is_held)
 {
 	char key[HOLD_KEY_SIZE];
-	const struct kv_operation change = { .action = is_held ? KV_ACTION_PUT
-							       : KV_ACTION_DELETE,
+	const struct kv_operation change = { .action = KV_ACTION_PUT,
 					     .n_key = strlen(hold_key(job, key)),
-					     .key = (const uint8_t *)key };
+					     .key = (const uint8_t *)key,
+					     .n_value = is_held ? 0 : strlen(RELEASED),
+					     .value = (const uint8_t *)RELEASED };
 	const struct kv_transaction transaction = { .n_then = 1, .then = &change };
 
-	if (kv_key_value_commit(cell_within_ms(call, ASK_MS), &transaction,
+	if (kv_key_value_commit(cell_within_ms(call, MESH_ASK_MS), &transaction,
 				&(struct kv_outcome){ 0 }) < 0)
-		return cell_wrap(
-			cell_error_slot(call), CELL_UNAVAILABLE,
-			"it is done here, but not for servers that get the job later");
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "telling the servers");
 	return 0;
 }
 
-int mesh_hold_read(struct cell_call *call, const struct job *job, bool *ret_is_held)
+int mesh_hold_read(struct cell_call *call, const struct job *job, bool is_stale,
+		   struct mesh_hold *ret_hold)
 {
-	struct kv_range_reply reply;
 	char key[HOLD_KEY_SIZE];
+	const struct kv_range_request request = { .n_key = strlen(hold_key(job, key)),
+						  .key = (const uint8_t *)key,
+						  .stale = is_stale };
+	struct kv_range_reply reply;
+	const int err =
+		kv_key_value_range(cell_within_ms(call, MESH_ASK_MS), &request, &reply);
 
-	if (key_read(call, hold_key(job, key), &reply) < 0)
+	if (err == CELL_FAILED_PRECONDITION)
+		return err;
+	if (err)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
-				 "asking whether it is held");
-	*ret_is_held = reply.n_pairs > 0;
+				 "asking the servers whether it is held");
+	*ret_hold = (struct mesh_hold){ 0 };
+	if (reply.n_pairs)
+		*ret_hold = (struct mesh_hold){ .is_held = !reply.pairs->n_value,
+						.revision = reply.pairs->modified };
 	return 0;
 }

@@ -1,6 +1,7 @@
 /* The methods of proto/jobs.proto, proto/deliver.proto and proto/ops_release.proto. */
 #include "input_plan.h"
 #include "jobs.h"
+#include "remote.h"
 #include "stand_in.h"
 
 #include <cell/extend.h>
@@ -37,6 +38,8 @@ static bool may_use(struct cell_call *call, const struct jobs *all, const struct
 
 	if (!job->queue->is_open)
 		return false;
+	if (policy_is_schedule(&job->policy) && caller_is_server(call))
+		return true;
 	return peer->is_owner ||
 	       (is_local_cell(call, all) && programs_are_same(all, peer->cell, job->program));
 }
@@ -297,9 +300,13 @@ static int list_runs(struct cell_call *call, void *self, const struct jobs_query
 
 	if (limit > LIMIT_MAX)
 		limit = LIMIT_MAX;
-	for (size_t i = 0; !err && !out->more && i < sizeof order / sizeof *order; i++)
-		if (!in->state || in->state == order[i])
-			err = runs_list(call, job, order[i], limit, out);
+	for (size_t i = 0; !err && !out->more && i < sizeof order / sizeof *order; i++) {
+		if (in->state && in->state != order[i])
+			continue;
+		err = runs_list(call, job, order[i], limit, out);
+		if (!err && (in->state || order[i] == JOBS_STATE_FAILED))
+			err = remote_list(call, job, order[i], limit, out);
+	}
 	return err;
 }
 
@@ -394,6 +401,8 @@ static int show(struct cell_call *call, void *self, const struct jobs_query *in,
 		return err;
 	if (*in->id) {
 		err = job_run_get(call, job, in->id, &run);
+		if (err == CELL_NOT_FOUND)
+			return remote_show(call, job, in, out);
 		if (err)
 			return err;
 		err = details_fill(call, job, &run, out);
@@ -518,6 +527,7 @@ struct changing {
 	struct job *job;
 	const struct jobs_query *query;
 	int (*change)(struct cell_call *, const struct changing *, const char *id);
+	remote_change_fn *remote;
 	uint64_t n;
 };
 
@@ -569,8 +579,13 @@ static int change(struct cell_call *call, struct changing *changing, uint32_t fi
 	const struct jobs_query *in = changing->query;
 
 	if (*in->id) {
+		const int err = changing->change(call, changing, in->id);
+
+		if (err == CELL_NOT_FOUND)
+			return remote_change_one(call, changing->job, changing->remote, in,
+						 out);
 		out->runs = 1;
-		return changing->change(call, changing, in->id);
+		return err;
 	}
 	if (in->state)
 		first = last = in->state;
@@ -581,7 +596,7 @@ static int change(struct cell_call *call, struct changing *changing, uint32_t fi
 			return err;
 	}
 	out->runs = changing->n;
-	return 0;
+	return remote_change_all(call, changing->job, changing->remote, in, first, last, out);
 }
 
 static int retry_one(struct cell_call *call, const struct changing *changing, const char *id)
@@ -592,7 +607,7 @@ static int retry_one(struct cell_call *call, const struct changing *changing, co
 static int retry(struct cell_call *call, void *self, const struct jobs_query *in,
 		 struct jobs_changed *out)
 {
-	struct changing changing = { .query = in, .change = retry_one };
+	struct changing changing = { .query = in, .change = retry_one, .remote = jobs_retry };
 	int err = job_find_live(call, self, in->job, &changing.job);
 	uint32_t state = JOBS_STATE_FAILED;
 
@@ -616,7 +631,9 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 static int cancel(struct cell_call *call, void *self, const struct jobs_query *in,
 		  struct jobs_changed *out)
 {
-	struct changing changing = { .query = in, .change = cancel_one };
+	struct changing changing = { .query = in,
+				     .change = cancel_one,
+				     .remote = jobs_cancel };
 	int err = job_find(call, self, in->job, !*in->id, &changing.job);
 
 	if (err)

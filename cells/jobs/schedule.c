@@ -116,7 +116,7 @@ int schedule_dispatch(struct cell_call *call, struct job *job,
 	if (err == CELL_NOT_FOUND && !policy_is_schedule(policy))
 		return 0;
 	if (err == CELL_NOT_FOUND)
-		return hold_inherit(call, job) ?: alarm_reset(call, job, policy, now);
+		return alarm_reset(call, job, policy, now);
 	if (err)
 		return err;
 	if (!policy_is_schedule(policy))
@@ -130,5 +130,8 @@ int schedule_dispatch(struct cell_call *call, struct job *job,
 	/* The alarm stays due, so that missed times can become one. */
 	if (n_active >= policy->parallel)
 		return 0;
+	err = hold_follow(call, job);
+	if (err || job->is_held)
+		return err;
 	return alarm_fire(call, job, policy, &alarm, now);
 }

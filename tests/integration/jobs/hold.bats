@@ -52,7 +52,7 @@ ticks() { counted tick '.waiting + .running + .done'; }
 	reaches mail 1 'done'
 }
 
-@test "a hold reaches all servers, and names one that is down and has its own runs" {
+@test "a hold reaches all servers, and one that was down follows it" {
 	servers_start 3
 	for node in 1 2 3; do dir=${home[node]} mesh_on $node shop_run raft; done
 	cell jobs hold shop/mail
@@ -69,9 +69,17 @@ ticks() { counted tick '.waiting + .running + .done'; }
 	mesh_down 3
 	until_so 60 mesh_on 2 cell jobs release shop/mail
 	reaches mail 1 'done'
-	run ! mesh_on 2 cell jobs release shop/tick
-	[[ $output == *"${name[3]} has its own runs"* ]]
+	mesh_on 2 cell jobs release shop/tick
 	for node in 1 2; do until_so 60 mesh_on $node is_healthy; done
+	mesh_again 3
+	until_so 60 shop_run raft
+	until_so 60 prints false counted tick '.is_held // false'
+
+	mesh_down 3
+	until_so 60 mesh_on 2 cell jobs hold shop/tick
+	mesh_again 3
+	until_so 60 shop_run raft
+	until_so 60 health_says 'shop/tick waits because the queue is held'
 }
 
 @test "a server that joins later keeps the hold of a schedule" {
@@ -114,7 +122,18 @@ ticks() { counted tick '.waiting + .running + .done'; }
 	[ "$(field mail 1 .attempts)" = 0 ]
 	key=$(<"$CELL_TOP/tests/formats/jobs-hold-key-1")
 	cell consensus get "$key"
-	run -4 cell jobs release shop/mail
+	cell jobs release shop/mail
 	reaches mail 1 'done'
-	run -3 cell consensus get "$key"
+	[ "$(cell consensus get "$key")" = released ]
+}
+
+@test "a node keeps its hold when it becomes a server" {
+	mesh_up 1
+	shop_run local
+	cell jobs hold shop/mail
+	cell -q init --server "${ip[1]}"
+	cell -q retire jobs
+	start mail 1 plain
+	until_so 60 cell consensus get "$(<"$CELL_TOP/tests/formats/jobs-hold-key-1")"
+	until_so 60 health_says 'shop/mail waits because the queue is held'
 }

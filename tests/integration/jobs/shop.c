@@ -149,6 +149,25 @@ static int bake(struct cell_call *call, const struct order *in)
 }
 #endif
 
+#ifdef NIGHTLY
+static int fail_until_mended(struct cell_call *call)
+{
+	if (!tally_of(call, "mended"))
+		return cell_refuse(call, CELL_INTERNAL, "out of paper");
+	return tally_of(call, "hold") ? gate(call, "open") : 0;
+}
+
+[[jobs::every("8760h")]] static int nightly(struct cell_call *call)
+{
+	return fail_until_mended(call);
+}
+
+[[jobs::every("8760h", missed = "all")]] static int tock(struct cell_call *call)
+{
+	return fail_until_mended(call);
+}
+#endif
+
 /* ---- a workflow ---- */
 
 static int refund(struct cell_call *call, const struct order *in, const struct receipt *receipt)

@@ -1,0 +1,70 @@
+#!/usr/bin/env bats
+# The runs of a schedule that another server has, or had.
+# shellcheck disable=SC2154 # the helpers set them
+
+load shop
+load "$CELL_TOP/tests/lib/replicas"
+load "$CELL_TOP/tests/lib/servers"
+
+setup_file() {
+	node_start
+	shop_build local -DNIGHTLY
+	node_stop
+}
+teardown_file() { node_stop; }
+
+setup() {
+	skip_if_sanitized
+	servers_start 3
+	for node in 1 2 3; do dir=${home[node]} mesh_on $node shop_run local; done
+}
+teardown() { replicas_stop; }
+
+# ids JOB STATE
+ids() { cell jobs list --json --state "$2" "shop/$1" | jq -r '[.runs[]?.id] | sort | join(" ")'; }
+# fails NODE JOB ID
+fails() { ! mesh_on "$1" cell jobs run --wait --id "$3" "shop/$2"; }
+retries() { [ "$(cell jobs retry --json --all "shop/$1" | jq -r .runs)" = "$2" ]; }
+one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
+
+@test "the commands reach the failed runs of another server" {
+	fails 2 tock a
+	fails 2 tock b
+	fails 2 nightly c
+	until_so 20 prints 'a b' ids tock failed
+	[ "$(field tock a .node)" = "${name[2]}" ]
+	cell jobs cancel shop/tock a
+	for node in 1 2; do mesh_on $node switch mended; done
+	retries tock 1
+	mesh_on 2 reaches tock b 'done'
+	until_so 20 mesh_on 2 health_says '`cell jobs run shop/nightly`'
+	cell jobs run shop/nightly
+	until_so 30 mesh_on 2 is_healthy
+}
+
+@test "the unfinished and failed runs of a removed server stay in view" {
+	fails 3 tock failed
+	fails 3 nightly last
+	mesh_on 3 switch mended
+	mesh_on 3 switch hold
+	mesh_on 3 cell jobs run --id running shop/tock
+	mesh_on 3 reaches tock running running
+	until_so 20 cell consensus get "jobs/shop/tock/runs/${name[3]}/running"
+	read -r key value <"$CELL_TOP/tests/formats/jobs-run-note-1"
+	mesh_kill 3
+	until_so 60 cell consensus put "${key/NODE/${name[3]}}" "$value"
+	run -4 cell jobs retry --all shop/tock
+	[[ $output == *"${name[3]}"* ]]
+
+	servers_remove 3 1 2
+	until_so 30 prints 'failed old running' ids tock failed
+	until_so 30 prints last ids nightly failed
+	until_so 30 one_says 'the last run of shop/nightly has failed'
+	for node in 1 2; do mesh_on $node switch mended; done
+	cell jobs run shop/nightly
+	until_so 30 one_says 'shop/tock has '
+	cell jobs cancel shop/tock old
+	retries tock 2
+	for node in 1 2; do until_so 30 mesh_on $node is_healthy; done
+	until_so 30 prints '' ids tock failed
+}
