@@ -1,6 +1,7 @@
 #include "credential.h"
 
 #include "factor/factor.h"
+#include "issue.h"
 #include "jose/jose.h"
 #include "oidc/oidc.h"
 #include "restored.h"
@@ -21,6 +22,9 @@ static int own_token_check(struct auth *auth, struct cell_call *call,
 		return err;
 	if (*who->session)
 		return users_session_check(call, who);
+	err = issue_grants_limit(auth, call, who);
+	if (err)
+		return err;
 	grants = (struct grants){ who->n_grants, who->grants };
 	err = grants_withhold(call, &grants, &who->needs_factor);
 	who->n_grants = grants.n;

@@ -1,5 +1,6 @@
 #include "issue.h"
 
+#include "oidc/oidc.h"
 #include "revoke.h"
 #include "token.h"
 #include "users/users.h"
@@ -79,6 +80,30 @@ static int order_check(const struct auth *auth, struct cell_call *call,
 				"in auth.conf, see cell-auth(8)",
 				cell, cell, order->grants[i]);
 	}
+	return 0;
+}
+
+int issue_grants_limit(struct auth *auth, struct cell_call *call, struct identity *who)
+{
+	struct cell_arena *arena = cell_arena(call);
+	const char *cell = cell_arena_strndup(arena, who->user, strcspn(who->user, ":"));
+	const char **kept = cell_arena_calloc(arena, who->n_grants + 1, sizeof *kept);
+	size_t n = 0;
+
+	if (!cell || !kept)
+		return no_memory(cell_error_slot(call), "grants");
+	for (size_t i = 0; i < who->n_grants; i++) {
+		if (conf_lets_grant(&auth->conf, cell, who->grants[i])) {
+			kept[n++] = who->grants[i];
+			continue;
+		}
+		(void)cell_refuse(call, CELL_PERMISSION_DENIED,
+				  "[issue] in auth.conf does not let %s give '%s'", cell,
+				  who->grants[i]);
+		oidc_refusal_log(auth, call, "grant_withheld");
+	}
+	who->n_grants = n;
+	who->grants = kept;
 	return 0;
 }
 

@@ -82,6 +82,19 @@ verify() { cell call club verify "{\"name\": \"$1\", \"password\": \"$2\", \"has
 	until_so 30 refuses expired trade "$token"
 }
 
+@test "a token loses a grant that its application may no longer give" {
+	auth_conf '[issue]\nclub = editor reader'
+	editor=$(token_of 7 '"grant": "editor"') reader=$(token_of 8 '"grant": "reader"')
+	auth_conf '[issue]\nclub = reader\nshop = editor'
+	cell retire auth
+	until_so 30 refuses 'may not give' token_of 7 '"grant": "editor"'
+	ticket=$(trade "$editor")
+	[ "$(claim "$ticket" user)" = club:7 ]
+	[ -z "$(claim "$ticket" grants)" ]
+	[ "$(claim "$(trade "$reader")" grants)" = reader ]
+	grep -r 'grant_withheld.*club.*editor' "$CELL_RUNDIR/log"
+}
+
 @test "deleting a key's row ends its tokens, and the instance takes a new key" {
 	token=$(token_of 7)
 	key=$(cell call auth Keys.List | jq -r .json | base64 -d | jq -r '.keys[].kid')

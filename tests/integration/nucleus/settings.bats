@@ -125,6 +125,22 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	[ "$(state_of 1 postgres)" = local ]
 }
 
+@test "a role that is taken from an application leaves its old tokens on all servers" {
+	servers_new 1 2
+	roles_write 1 clerk
+	cell nucleus share auth
+	clubs_run 1
+	token=$(token_of ada '"grant": "clerk"')
+	until_so 60 mesh_on 2 trade "$token"
+	[ "$(claim "$(mesh_on 2 trade "$token")" grants)" = clerk ]
+	roles_write 1 other
+	cell nucleus share auth
+	for i in 1 2; do
+		ticket=$(mesh_on $i trade "$token")
+		[ -z "$(claim "$ticket" grants)" ]
+	done
+}
+
 @test "a file with a mistake is not shared, and the mended one is" {
 	servers_new 1 2
 	auth_conf '[isue]\nclub = editor'
