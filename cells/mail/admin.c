@@ -19,6 +19,7 @@ struct search {
 	const char *after;   /* NULL: from the newest */
 	size_t limit;
 	bool opens; /* the personal members */
+	const struct places *places;
 	struct mail_listing found;
 };
 
@@ -42,6 +43,9 @@ static int on_entry(struct cell_call *call, const struct entry *stored, void *us
 		search->found.more = true;
 		return STORE_STOP;
 	}
+	if (!*entry.summary.error && entry_step(&entry) == DUE_CLAIM &&
+	    places_are_stalled(search->places, &entry.summary, cell_now_ns()))
+		entry.summary.error = "it " PLACES_STALLED_TEXT;
 	err = message_copy(cell_arena(call), &mail_summary_type, &entry.summary, &copy,
 			   cell_error_slot(call));
 	if (err)
@@ -55,6 +59,7 @@ static int search_run(struct mailer *mailer, struct cell_call *call, struct sear
 	struct entry entry;
 	int err = queue_open_existing(mailer, call);
 
+	search->places = &mailer->places;
 	if (err == CELL_NOT_FOUND && !*query->id && !search->after)
 		return 0;
 	if (err)

@@ -14,13 +14,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#define RENEW_NS UINT64_C(10000000000)
-#define PAUSE_MS 1000 /* after the tables have failed, or the server was busy */
-/* Of one node. An attempt takes several times the memory of its mail. */
-#define DELIVERIES_MAX       16
-#define DELIVERIES_BYTES_MAX (32 << 20)
-/* After a reply 421, the node tries one more connection each time that this has passed. */
-#define WIDEN_NS  UINT64_C(3000000000)
+#define RENEW_NS  UINT64_C(10000000000)
+#define PAUSE_MS  1000 /* after the tables have failed, or the server was busy */
 #define CODE_BUSY 421
 
 struct claim {
@@ -34,7 +29,7 @@ struct delivery {
 	struct mailer *mailer;
 	struct claim claim;
 	char to[MAIL_ADDRESS_MAX + 1];
-	uint64_t size_bytes;
+	struct place place;
 	uint64_t renew_at_ns; /* a clock that is set back must not delay it; 0: no claim */
 	bool is_claimed;
 	/* These live in the task's call. */
@@ -144,14 +139,6 @@ static int claim_settle(struct cell_call *call, void *userdata)
 
 /* ---- the attempt ---- */
 
-static size_t places_count(const struct mailer *mailer)
-{
-	if (!mailer->busy_at_ns)
-		return DELIVERIES_MAX;
-	return MIN(DELIVERIES_MAX, MAX(mailer->n_admitted, 1) +
-					   (cell_now_ns() - mailer->busy_at_ns) / WIDEN_NS);
-}
-
 /* A server that limits its connections greets further ones with 421. */
 static void connection_run(struct cell_call *call, struct delivery *it,
 			   const struct smtp_request *request)
@@ -160,12 +147,15 @@ static void connection_run(struct cell_call *call, struct delivery *it,
 
 	mailer->n_attempts++;
 	mailer->n_connections++;
+	place_set_domain(&it->place, request->summary);
+	it->place.connected_at_ns = cell_now_ns();
 	smtp_send(call, request, &it->outcome);
+	it->place.connected_at_ns = 0;
 	mailer->n_connections--;
 	if (it->outcome.failure.code != CODE_BUSY)
 		return;
-	mailer->n_admitted = mailer->n_connections;
-	mailer->busy_at_ns = cell_now_ns();
+	mailer->places.n_admitted = mailer->n_connections;
+	mailer->places.busy_at_ns = cell_now_ns();
 }
 
 static void attempt_make(struct cell_call *call, struct delivery *it)
@@ -221,6 +211,13 @@ static int attempt_prepare(struct cell_call *call, struct delivery *it)
 	return cell_atomically(call, claim_take, it);
 }
 
+static void delivery_free(struct delivery *it)
+{
+	list_unlink(&it->place.node);
+	list_unlink(&it->node);
+	free(it);
+}
+
 static void delivery_task(struct cell_call *call, void *userdata)
 {
 	struct delivery *it = userdata;
@@ -241,8 +238,7 @@ static void delivery_task(struct cell_call *call, void *userdata)
 		if (it->outcome.failure.code == CODE_BUSY)
 			(void)cell_sleep_ms(call, PAUSE_MS);
 	}
-	list_unlink(&it->node);
-	free(it);
+	delivery_free(it);
 	cell_event_set(&mailer->wake);
 }
 
@@ -264,36 +260,30 @@ int delivery_start(struct mailer *mailer, struct cell_call *call,
 	(void)snprintf(it->claim.id, sizeof it->claim.id, "%s", summary->id);
 	randombytes_buf(&it->claim.token, sizeof it->claim.token);
 	(void)snprintf(it->to, sizeof it->to, "%s", to);
-	it->size_bytes = summary->size_bytes;
+	it->place.size_bytes = summary->size_bytes;
+	it->place.is_retry = summary->attempts > 0;
+	place_set_domain(&it->place, summary);
+	list_append(&mailer->places.taken, &it->place.node);
 	list_append(&mailer->deliveries, &it->node);
 	if (cell_spawn_task(mailer->root, delivery_task, it) == 0)
 		return 0;
-	list_unlink(&it->node);
-	free(it);
+	delivery_free(it);
 	return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for another task");
-}
-
-bool deliveries_are_full(const struct mailer *mailer)
-{
-	const struct delivery *it;
-	uint64_t n = 0, size_bytes = 0;
-
-	list_walk(it, &mailer->deliveries, struct delivery, node) {
-		n++;
-		size_bytes += it->size_bytes;
-	}
-	return n >= places_count(mailer) || size_bytes >= DELIVERIES_BYTES_MAX;
 }
 
 void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *next)
 {
 	const cell_time now = due_clock_now();
 	const uint64_t now_ns = cell_now_ns();
-	struct claim due[DELIVERIES_MAX]; /* an attempt may end while we wait */
+	struct claim due[PLACES_MAX]; /* an attempt may end while we wait */
 	struct delivery *it;
 	size_t n = 0;
 
 	list_walk(it, &mailer->deliveries, struct delivery, node) {
+		const uint64_t change_ns = place_next_change_ns(&it->place, now_ns);
+
+		if (change_ns)
+			*next = MIN(*next, now + (cell_time)change_ns / 1000 + 1);
 		if (!it->renew_at_ns)
 			continue;
 		if (it->renew_at_ns <= now_ns) {

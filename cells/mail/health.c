@@ -28,7 +28,7 @@ static const struct due_words words = { .work = "mail",
 struct survey {
 	struct mail_summary newest[MAIL_STATE_FAILED + 1]; /* of each state, or zeros */
 	cell_time oldest_due;
-	bool is_held;
+	bool is_held, has_stalled;
 	const char *refused[REFUSED_ADDRESSES];
 	size_t n_refused;
 	const char *refusal; /* the reply to the first of those */
@@ -157,6 +157,9 @@ static int trouble_find(const struct survey *survey, const struct mail_server *s
 			"mail has failed: %.120s; run `cell mail retry --state failed`, "
 			"or `cell mail drop --state failed`",
 			failed->error);
+	if (survey->has_stalled && !survey->is_held)
+		return cell_fail(trouble, CELL_UNAVAILABLE,
+				 "mail " PLACES_STALLED_TEXT "; see `%s`", words.list);
 	if (due_health_check_age(&words, survey->oldest_due, due_clock_now(), trouble) < 0)
 		return trouble->code;
 	if (survey->n_refused == REFUSED_ADDRESSES)
@@ -197,6 +200,7 @@ int health_update(struct mailer *mailer, struct cell_call *call)
 		      ?: survey_make(&mailer->store, call, &survey);
 	if (err)
 		return err;
+	survey.has_stalled = mailer->has_stalled;
 	if (mailer->claim_trouble.code && !list_is_empty(&mailer->deliveries))
 		(void)cell_fail(&trouble, CELL_UNAVAILABLE, "an attempt cannot begin: %s",
 				mailer->claim_trouble.text);

@@ -1,6 +1,7 @@
 /* The state of the cell mail, and its parts. A function with a call may wait. */
 #pragma once
 
+#include "places.h"
 #include "store.h"
 
 #include <cell/internal/due_worker.h>
@@ -18,9 +19,8 @@ struct mailer {
 	bool is_draining;
 	struct cell_event wake; /* the queue needs a look */
 	struct list deliveries;
-	/* The server last said at this time that it is busy, while it had so many of ours. */
-	uint64_t busy_at_ns;
-	size_t n_admitted;
+	struct places places;
+	bool has_stalled; /* at the last look, stalled attempts kept a mail waiting */
 	size_t n_connections;
 	struct cell_error claim_trouble; /* why the last attempt could not begin */
 	uint64_t n_attempts;
@@ -48,11 +48,10 @@ int queue_open_existing(struct mailer *mailer, struct cell_call *call);
 /* The password of SERVER, in CALL; "" if it has none. */
 int delivery_password(struct cell_call *call, const struct mail_server *server,
 		      const char **ret_password);
-bool deliveries_are_full(const struct mailer *mailer);
 /* Begin an attempt in a task, unless one for the same recipient runs. Never waits. */
 int delivery_start(struct mailer *mailer, struct cell_call *call,
 		   const struct mail_summary *summary);
-/* Renew the leases that need it, and lower *NEXT to the time of the next renewal. */
+/* Renew the leases that need it, and lower *NEXT to the next renewal or change of a place. */
 void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *next);
 
 /* ---- health.c ---- */

@@ -50,6 +50,7 @@ int main(void)
 
 	queue_init(&mailer);
 	list_init(&mailer.deliveries);
+	list_init(&mailer.places.taken);
 	list_init(&mailer.password_watches);
 	err = smtp_init(call) ?: start(&mailer, call);
 	return cell_exit(call, err ?: cell_loop_run(call));

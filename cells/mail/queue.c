@@ -12,20 +12,28 @@
 struct look {
 	struct mailer *mailer;
 	cell_time waits_until; /* the first mail that is not due */
+	bool has_stalled;
 };
 
-static int on_queued(struct cell_call *call, const struct entry *entry, void *userdata)
+static int on_queued(struct cell_call *call, const struct entry *stored, void *userdata)
 {
 	struct look *look = userdata;
+	const struct places *places = &look->mailer->places;
+	struct entry entry = *stored;
 
-	if (entry_step(entry) == DUE_WAIT) {
-		look->waits_until = MIN(look->waits_until, entry->due);
+	if (entry_step(&entry) == DUE_WAIT) {
+		look->waits_until = MIN(look->waits_until, entry.due);
 		return STORE_STOP;
 	}
-	/* The end of an attempt causes the next look. */
-	if (deliveries_are_full(look->mailer))
-		return STORE_STOP;
-	return delivery_start(look->mailer, call, &entry->summary);
+	/* The attempt reports a mail that does not open. */
+	if (places_need_domain(places) && entry_open(call, &entry) < 0)
+		entry = *stored;
+	if (places_admit(places, &entry.summary, cell_now_ns()))
+		return delivery_start(look->mailer, call, &entry.summary);
+	if (places_are_stalled(places, &entry.summary, cell_now_ns()))
+		look->has_stalled = true;
+	/* An attempt that ends or turns slow causes the next look. */
+	return places_are_full(places, cell_now_ns()) ? STORE_STOP : 0;
 }
 
 static int deliveries_start(struct mailer *mailer, struct cell_call *call, cell_time *next)
@@ -37,6 +45,7 @@ static int deliveries_start(struct mailer *mailer, struct cell_call *call, cell_
 	if (err || is_held)
 		return err;
 	err = store_walk_queue(&mailer->store, call, 0, 0, on_queued, &look);
+	mailer->has_stalled = look.has_stalled;
 	if (err || look.waits_until == MAIL_NEVER)
 		return err;
 	*next = MIN(*next, look.waits_until);

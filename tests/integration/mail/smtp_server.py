@@ -7,6 +7,7 @@ has parsed it. The start of a recipient's address says what the server does:
   unknown  550 to RCPT        busy  450 to RCPT, until the file `open` exists
   spam     554 to the data    grey  451 to the data, once
   slow     no answer to the data until the file `open` exists
+  hang     no answer to RCPT until the file `open` exists
   remote   the reply in the file `relay` to RCPT, while that exists
 
 It adds a line to `connections` for each one. If the file `places` has a number, it greets further
@@ -74,6 +75,8 @@ class Handler:
         self, _server: SMTP, _session: Session, envelope: Envelope, address: str, _options: object
     ) -> str:
         append("offered", address)
+        while address.startswith("hang") and not Path("open").exists():
+            await asyncio.sleep(0.5)
         if address.startswith("unknown"):
             return "550-5.1.1 no such user\r\n550 5.1.1 check the address"
         if address.startswith("remote") and Path("relay").exists():

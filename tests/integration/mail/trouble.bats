@@ -141,6 +141,30 @@ refused() {
 	[ -z "$(sort "$smtp/ids" | uniq -d)" ]
 }
 
+# hang_to FIRST LAST: mail to so many recipients of one domain, for whom the server stalls
+hang_to() {
+	local i
+	for i in $(seq "$1" "$2"); do
+		mail_to "hang$i@example.org"
+	done
+}
+
+list_says() { [[ $(cell mail list --json | jq -r '.mails[].error') == *"$1"* ]]; }
+
+@test "many slow recipients leave places for others, and a mail that gets none is reported" {
+	smtp_start
+	smtp_use
+	hang_to 1 36
+	cell mail test ada@example.org
+	hang_to 37 70
+	until_so 60 mail_health_says 'mail waits for a connection'
+	until_so 60 list_says 'waits for a connection'
+	cell mail test ada@example.net
+	touch "$smtp/open"
+	until_so 90 has_lines "$smtp/mails" 72
+	until_so 60 cell health mail
+}
+
 @test "an attempt that is killed is repeated under its Message-ID" {
 	smtp_start
 	smtp_use
