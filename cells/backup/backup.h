@@ -108,6 +108,10 @@ int successor_start(struct backups *self);
 
 /* schedule_set(), and then such a review. */
 int successor_set(struct cell_call *call, void *self, const struct backup_schedule *in);
+/* The handler of GetMeshSchedule. */
+int successor_get(struct cell_call *call, void *self, struct backup_mesh_schedule *out);
+/* 0 if the node's owner calls, or else CELL_PERMISSION_DENIED. */
+int schedule_check_owner(struct cell_call *call);
 
 struct core_servers;
 void successor_check(struct backups *self, struct checks *checks,

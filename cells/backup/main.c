@@ -39,6 +39,7 @@ static int serve(struct backups *self, struct cell_call *call)
 		.session = session_serve,
 		.set_schedule = successor_set,
 		.get_schedule = schedule_get,
+		.get_mesh_schedule = successor_get,
 	};
 	static const struct ops_checks_handlers checks = { .report = backups_report };
 	int err;

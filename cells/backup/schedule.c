@@ -64,7 +64,7 @@ static int file_put(const struct backups *self, struct cell_call *call, const ch
 	return r < 0 ? path_fail(cell_error_slot(call), r, "write", path) : 0;
 }
 
-static int owner_check(struct cell_call *call)
+int schedule_check_owner(struct cell_call *call)
 {
 	if (cell_call_peer(call)->is_owner)
 		return 0;
@@ -106,7 +106,7 @@ int schedule_put(struct backups *self, struct cell_call *call,
 
 int schedule_set(struct cell_call *call, void *self, const struct backup_schedule *in)
 {
-	return owner_check(call) ?: schedule_put(self, call, in);
+	return schedule_check_owner(call) ?: schedule_put(self, call, in);
 }
 
 /* The start of the names that the schedule's backups get. */
@@ -171,7 +171,7 @@ int schedule_get(struct cell_call *call, void *userdata, struct backup_schedule 
 {
 	const struct backups *self = userdata;
 	const char *loss;
-	int err = owner_check(call);
+	int err = schedule_check_owner(call);
 
 	if (err)
 		return err;

@@ -145,6 +145,26 @@ int successor_set(struct cell_call *call, void *userdata, const struct backup_sc
 	return 0;
 }
 
+int successor_get(struct cell_call *call, void *userdata, struct backup_mesh_schedule *out)
+{
+	const struct backups *self = userdata;
+	struct backup_schedule *schedule;
+	struct config_setting shared;
+	int err = schedule_check_owner(call) ?: mesh_setting_get(call, BACKUP_CELL, &shared);
+
+	if (err || !*shared.value || strcmp(shared.value, self->node) == 0)
+		return err;
+	schedule = cell_arena_alloc(cell_arena(call), sizeof *schedule);
+	if (!schedule)
+		return no_memory(cell_error_slot(call), "a schedule");
+	out->server = shared.value;
+	out->schedule = schedule;
+	return message_decode(cell_arena(call), &backup_schedule_type,
+			      (struct cell_bytes){ .len = shared.n_hidden,
+						   .at = shared.hidden },
+			      schedule, cell_error_slot(call));
+}
+
 void successor_check(struct backups *self, struct checks *checks,
 		     const struct core_servers *servers)
 {

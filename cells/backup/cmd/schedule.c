@@ -4,7 +4,6 @@
 #include "remote.h"
 
 #include "backup.cell.h"
-#include "config.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -125,26 +124,51 @@ static void replaced_warn(struct command *command, const struct backup_schedule 
 			line, period_of(command, old->every_ms));
 }
 
-/* The servers share only one schedule. The value of its setting names the one that runs it.
- */
+static int mesh_schedule_get(struct command *command, struct backup_mesh_schedule *ret_mesh)
+{
+	const int r = backup_get_mesh_schedule(command_call(command), ret_mesh);
+
+	if (r != CELL_UNIMPLEMENTED)
+		return r;
+	/* The cell is of a release that shares no schedule. */
+	*ret_mesh = (struct backup_mesh_schedule){ .server = "" };
+	return 0;
+}
+
+/* The servers share only one schedule. */
 static void unshared_warn(struct command *command)
 {
-	struct cell_call *call = command_call(command);
-	struct core_node_status node;
-	struct config_copy copy;
+	struct backup_mesh_schedule mesh;
 
-	if (core_status(call, &node) < 0 || config_list(call, &copy) < 0)
-		return;
-	for (size_t i = 0; i < copy.n_settings; i++) {
-		const struct config_setting *it = &copy.settings[i];
+	if (mesh_schedule_get(command, &mesh) == 0 && *mesh.server)
+		backup_warn(
+			command,
+			"%s has the mesh's schedule, so no server takes this one over; to move it here, run `cell backup --every 0` there",
+			mesh.server);
+}
 
-		if (strcmp(it->cell, "backup") == 0 && *it->value &&
-		    strcmp(it->value, node.node) != 0)
-			backup_warn(
-				command,
-				"%s has the mesh's schedule, so no server takes this one over; to move it here, run `cell backup --every 0` there",
-				it->value);
-	}
+/* After --every 0. If the node had no schedule, the owner has meant that of the mesh. */
+static int end_check(struct command *command, const struct backup_schedule *old)
+{
+	struct backup_mesh_schedule mesh;
+	struct backup_schedule own;
+	const char *text;
+	int r = mesh_schedule_get(command, &mesh)
+			?: backup_get_schedule(command_call(command), &own);
+
+	if (r < 0 || (!*mesh.server && !own.every_ms))
+		return r;
+	if (own.every_ms)
+		text = "this node has now taken over the mesh's schedule; to end that too, run this command again";
+	else
+		text = command_text(
+			command,
+			"%s runs the mesh's schedule, which goes on; to end it, run `cell backup --every 0` there",
+			mesh.server);
+	if (!old->n_words)
+		return command_fail(command, CELL_FAILED_PRECONDITION, "%s", text);
+	backup_warn(command, "%s", text);
+	return 0;
 }
 
 int schedule_set(struct command *command, const struct backup_options *options,
@@ -169,6 +193,8 @@ int schedule_set(struct command *command, const struct backup_options *options,
 	}
 	r = backup_get_schedule(command_call(command), &old)
 		    ?: backup_set_schedule(command_call(command), &schedule);
+	if (r == 0 && !options->every_ns)
+		r = end_check(command, &old);
 	if (r < 0)
 		return r;
 	replaced_warn(command, &old, &schedule);
@@ -189,7 +215,7 @@ int schedule_set(struct command *command, const struct backup_options *options,
 			"the first backup begins now; `cell backup --schedule` shows the "
 			"last one, and `cell health` fails if that has failed");
 	else
-		command_note(command, "this node makes no more backups by itself");
+		command_note(command, "this node's own schedule has ended");
 	return 0;
 }
 
@@ -219,13 +245,24 @@ static const char *lacks_of(struct command *command, const struct backup_schedul
 	return lacks;
 }
 
+static json_t *mesh_json(struct command *command, const struct backup_mesh_schedule *mesh)
+{
+	if (!*mesh->server)
+		return json_null();
+	return json_pack("{s:s, s:I, s:s}", "server", mesh->server, "every_ms",
+			 (json_int_t)mesh->schedule->every_ms, "command",
+			 line_of(command, mesh->schedule));
+}
+
 int schedule_show(struct command *command)
 {
+	struct backup_mesh_schedule mesh;
 	struct backup_schedule schedule;
 	char tried[TEXT_TIME_SIZE] = "";
 	const char *line, *lacks;
 	bool is_paused, reads_back;
-	int r = backup_get_schedule(command_call(command), &schedule);
+	int r = backup_get_schedule(command_call(command), &schedule)
+			?: mesh_schedule_get(command, &mesh);
 
 	if (r < 0)
 		return r;
@@ -237,20 +274,28 @@ int schedule_show(struct command *command)
 		(void)text_timestamp_write(tried, (int64_t)(schedule.tried_ms / 1000), 0);
 	if (command->is_json)
 		return command_json(command,
-				    json_pack("{s:I, s:s?, s:s?, s:s?, s:s?, s:b, s:s?}",
+				    json_pack("{s:I, s:s?, s:s?, s:s?, s:s?, s:b, s:s?, s:o}",
 					      "every_ms", (json_int_t)schedule.every_ms,
 					      "command", schedule.every_ms ? line : NULL,
 					      "resume", is_paused ? line : NULL, "last",
 					      *tried ? tried : NULL, "failure",
 					      *schedule.failure ? schedule.failure : NULL,
-					      "read_back", reads_back, "lacks", lacks));
+					      "read_back", reads_back, "lacks", lacks, "mesh",
+					      mesh_json(command, &mesh)));
+	if (*mesh.server)
+		out_print(&command->out, OUT_PLAIN,
+			  "%s runs the mesh's schedule, every %s: %s\n"
+			  "to see its last backup, run `cell backup --schedule` there\n",
+			  mesh.server, period_of(command, mesh.schedule->every_ms),
+			  line_of(command, mesh.schedule));
 	if (is_paused) {
 		out_print(&command->out, OUT_WARN,
 			  "paused by a restore; to resume it, run: %s\n", line);
 		return 0;
 	}
 	if (!schedule.every_ms) {
-		command_note(command, "this node has no schedule; --every sets one");
+		if (!*mesh.server)
+			command_note(command, "this node has no schedule; --every sets one");
 		return 0;
 	}
 	out_print(&command->out, OUT_PLAIN, "every %s: %s\n",

@@ -27,7 +27,7 @@ nodes_of() { cell -q backup --verify --json "$1" | jq -r '[.nodes[].node] | join
 	done
 	# Its connection alone would have started a process without a sandbox.
 	[ -z "$(mesh_on 2 node_pids backup)" ]
-	for call in GetSchedule SetSchedule; do
+	for call in GetSchedule GetMeshSchedule SetSchedule; do
 		run ! mesh_on 2 cell call "backup@${name[1]}" $call '{}'
 		[[ $output == *"only the node's owner"* ]]
 	done

@@ -248,6 +248,29 @@ key_has() { cell consensus get "cell.settings/$1" | grep -aq "$2"; }
 	until_so 60 prints '' runner_on 2
 }
 
+@test "another server shows the mesh's schedule, and says where to end it" {
+	servers_new 1 2
+	cell -q backup --mesh --every 1h backups
+	until_so 60 prints "${name[1]}" runner_on 2
+	run -0 mesh_on 2 cell backup --schedule
+	[[ $output == "${name[1]} runs the mesh's schedule, every 1h: cell backup --mesh"*/backups* ]]
+	[[ $output != *'no schedule'* ]]
+	mesh_on 2 cell backup --schedule --json |
+		jq -e ".every_ms == 0 and .mesh.server == \"${name[1]}\" and .mesh.every_ms == 3600000"
+	run ! mesh_on 2 cell backup --every 0
+	[[ $output == *"${name[1]} runs the mesh's schedule"*'`cell backup --every 0` there'* ]]
+
+	mesh_on 2 cell -q backup --every 6h others
+	run -0 mesh_on 2 cell backup --schedule
+	[[ $output == *"the mesh's schedule, every 1h"*'every 6h: '* ]]
+	run -0 mesh_on 2 cell -q backup --every 0
+	[[ $output == *"${name[1]} runs the mesh's schedule"* ]]
+
+	cell -q backup --every 0
+	until_so 60 prints '' runner_on 2
+	mesh_on 2 cell backup --every 0
+}
+
 @test "a second schedule says that it is not shared, until the first one ends" {
 	servers_new 1 2
 	run -0 mesh_on 1 cell -q backup --mesh --every 1h backups
