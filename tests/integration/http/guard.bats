@@ -192,6 +192,16 @@ streams_open() {
 	grep -qF "$user" <&"$fd"
 }
 
+@test "the door forgets a grant that the application may no longer give" {
+	auth_conf '[issue]\ndesk = files:write'
+	cell -q retire auth
+	as=(-H "Authorization: Bearer $(issue -d grant=files:write)")
+	[[ $(http_code /files -X PUT "${as[@]}") == 20? ]]
+	auth_conf '[issue]\ndesk = other'
+	cell -q retire auth
+	until_so 10 prints 403 http_code /files -X PUT "${as[@]}"
+}
+
 @test "streams outlive their tickets, but not their token" {
 	auth_conf '[auth]\nticket-life = 2s'
 	cell -q retire auth
