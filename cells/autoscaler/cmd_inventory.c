@@ -86,12 +86,15 @@ static void amount_add(struct amount *sum, const struct ops_amount *more)
 		sum->is_local = true;
 		sum->stored += more->stored;
 		sum->waiting += more->waiting;
+		sum->failed += more->failed;
 		return;
 	}
 	if (sum->stored < more->stored)
 		sum->stored = more->stored;
 	if (sum->waiting < more->waiting)
 		sum->waiting = more->waiting;
+	if (sum->failed < more->failed)
+		sum->failed = more->failed;
 }
 
 struct amount inventory_count(void *userdata, const char *keeper, const char *item)

@@ -34,6 +34,9 @@ struct delivery {
 	struct run run;
 	int64_t due;   /* before its claim */
 	bool is_first; /* no attempt has reached the program before */
+	bool is_suspect;
+	bool is_calling; /* the program has the call */
+	bool is_shared;  /* it has lost its connection together with others */
 	uint64_t started_ns;
 	struct cell_event event;
 	bool is_dropped;
@@ -240,6 +243,15 @@ static void answer_wait(struct cell_call *task, struct cell_call *call,
 	}
 }
 
+static void delivery_note_loss(struct delivery *delivery, const void *userdata)
+{
+	struct delivery *lost = *(struct delivery *const *)userdata;
+
+	if (delivery->is_calling && delivery->instance == lost->instance &&
+	    strcmp(delivery->job->program, lost->job->program) == 0)
+		delivery->is_shared = lost->is_shared = true;
+}
+
 /* The connection was lost during the attempt. Find out why, and say it in TASK. */
 static int loss_explain(struct cell_call *task, struct delivery *delivery,
 			struct outcome *outcome)
@@ -248,6 +260,9 @@ static int loss_explain(struct cell_call *task, struct delivery *delivery,
 	const struct cell_error lost = *cell_error(task);
 	const char *program = delivery->job->program;
 
+	deliveries_each(delivery->job->queue->all, delivery_note_loss, &delivery);
+	outcome->has_crashed = true;
+	outcome->is_shared = delivery->is_shared;
 	if (!delivery->instance)
 		return cell_refuse(task, outcome->code,
 				   "%s; it ran on another node, see `cell ps --mesh`",
@@ -279,7 +294,9 @@ static int input_send(struct cell_call *task, struct delivery *delivery, const c
 	struct cell_raw reply = { 0 };
 	bool was_lost;
 
+	delivery->is_calling = true;
 	answer_wait(task, call, delivery, &future);
+	delivery->is_calling = false;
 	was_lost = cell_future_was_lost(&future);
 	outcome->was_interrupted = cell_future_was_cut(&future);
 	outcome->code = cell_future_take(&future, &reply, &outcome->was_sent);
@@ -422,6 +439,8 @@ static void delivery_end(struct delivery *delivery)
 
 	list_unlink(&delivery->node);
 	job->n_deliveries--;
+	if (delivery->is_suspect)
+		suspect_end(job);
 	job_wake(job, 0);
 	condition_wake(&job->queue->all->idle);
 	cell_arena_deinit(&delivery->arena);
@@ -475,7 +494,7 @@ static void outcome_store(struct cell_call *call, struct delivery *delivery,
 static void delivery_task(struct cell_call *call, void *userdata)
 {
 	struct delivery *delivery = userdata;
-	struct outcome outcome = { .due = delivery->due, .is_first = delivery->is_first };
+	struct outcome outcome = { .due = delivery->due, .is_first = delivery->is_first, .was_suspect = delivery->is_suspect };
 	struct cell_lock *lock = NULL;
 	struct cell_error why;
 
@@ -498,6 +517,7 @@ void delivery_start(struct cell_call *call, struct job *job, const struct run *r
 	const struct outcome no_room = {
 		.due = before->due,
 		.is_first = !before->token,
+		.was_suspect = run_has_note(before, RUN_NOTE_SUSPECT),
 		.text = "the cell jobs has no room for another call",
 	};
 	struct delivery *delivery = calloc(1, sizeof *delivery);
@@ -506,6 +526,7 @@ void delivery_start(struct cell_call *call, struct job *job, const struct run *r
 		delivery->job = job;
 		delivery->due = before->due;
 		delivery->is_first = !before->token;
+		delivery->is_suspect = no_room.was_suspect;
 		delivery->started_ns = cell_now_ns();
 		list_append(&job->deliveries, &delivery->node);
 		job->n_deliveries++;
@@ -515,6 +536,8 @@ void delivery_start(struct cell_call *call, struct job *job, const struct run *r
 			return;
 		delivery_end(delivery);
 	}
+	if (no_room.was_suspect)
+		suspect_end(job);
 	reachability_note(job, &no_room);
 	(void)runs_settle(call, job, run->id, run->token, &no_room);
 }

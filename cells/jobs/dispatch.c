@@ -59,6 +59,7 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 	const int64_t now = cell_time_now();
 	size_t n = 0, bytes = 0;
 	struct run *claimed;
+	bool is_suspect;
 	int err;
 
 	if (!all)
@@ -73,7 +74,8 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 	if (running.n)
 		memcpy(all, running.items, running.n * sizeof *all);
 	claimed = all + running.n;
-	for (; n < waiting.n && n < room; n++) {
+	room = suspects_limit(job, waiting.items, MIN(room, waiting.n));
+	for (; n < room; n++) {
 		const struct run *run = &waiting.items[n];
 		uint64_t token;
 
@@ -89,9 +91,14 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 			policy_note_lock_wait(&claimed[n]);
 		bytes += run->n_input;
 	}
+	is_suspect = n && run_has_note(waiting.items, RUN_NOTE_SUSPECT);
+	if (is_suspect)
+		job->suspect_since_ns = cell_now_ns();
 	job->is_claiming = n > 0;
 	err = cell_table_put_all(call, job->queue->tables.runs, claimed, n);
 	job->is_claiming = false;
+	if (err && is_suspect)
+		suspect_end(job);
 	if (err)
 		return err;
 	for (size_t i = 0; i < n; i++)
@@ -199,23 +206,21 @@ static int progress_check(struct cell_call *call, struct job *job)
 	return 0;
 }
 
-/* A workflow that fails has been undone, so only a paused one needs a person. */
-static int stuck_count(struct cell_call *call, struct job *job, enum kind kind)
+static int stuck_count(struct cell_call *call, struct job *job, const struct job_policy *policy)
 {
-	uint64_t n = 0;
-	int err;
+	uint64_t n_left = 0, n_paused = 0;
+	int err = 0;
 
 	job->last.code = 0;
-	if (kind == KIND_GONE && job->has_alarm)
-		err = 0;
-	else if (kind == KIND_GONE)
-		err = runs_count_unfinished(call, job, &n);
-	else if (kind != KIND_WORKFLOW)
-		err = runs_count(call, job, JOBS_STATE_FAILED, &n);
-	else
-		err = runs_count(call, job, JOBS_STATE_PAUSED, &n);
-	job->n_stuck = n;
-	return err;
+	if (policy->kind == KIND_GONE && !job->has_alarm)
+		err = runs_count_unfinished(call, job, &n_left);
+	else if (policy->kind == KIND_WORKFLOW)
+		err = runs_count(call, job, JOBS_STATE_PAUSED, &n_paused);
+	if (err)
+		return err;
+	job->n_left = n_left;
+	job->n_paused = n_paused;
+	return runs_count_given_up(call, job->queue->tables.runs, job->stored, policy, &job->given_up);
 }
 
 /* A later run that succeeds mends a schedule, because it stands for the earlier times. */
@@ -228,6 +233,7 @@ static int last_failure_find(struct cell_call *call, struct job *job)
 	if (!err && failed.n)
 		err = runs_read(call, job, JOBS_STATE_DONE, 1, how, &done);
 	job->last.code = 0;
+	job->given_up.n = job->n_paused = 0;
 	if (err || !failed.n)
 		return err;
 	if (!done.n || done.items->due < failed.items->due)
@@ -245,10 +251,10 @@ static int health_update(struct cell_call *call, struct job *job,
 	if (!job->needs_count && !job->last.code)
 		return 0;
 	job->needs_count = false;
-	if (policy_is_schedule(policy) && policy->missed != MISSED_ALL)
+	if (policy_replaces_runs(policy))
 		err = last_failure_find(call, job);
 	else
-		err = stuck_count(call, job, policy->kind);
+		err = stuck_count(call, job, policy);
 	if (err)
 		job->needs_count = true;
 	return err;
@@ -288,6 +294,9 @@ int job_dispatch(struct cell_call *call, void *userdata)
 		err = moves_dispatch(call, job);
 	if (!err)
 		err = runs_check_clock(call, job) ?: progress_check(call, job);
+	/* Another node was first. It may be so each time, and health must not wait for that. */
+	if (err == CELL_ABORTED || err == CELL_ALREADY_EXISTS)
+		(void)health_update(call, job, &policy);
 	if (err)
 		return err;
 	return health_update(call, job, &policy) ?: sweep_if_due(call, job);

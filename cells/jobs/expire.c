@@ -1,6 +1,8 @@
 /* Deletes the finished runs that are older than their job's `keep`. */
 #include "jobs.h"
 
+#include <cell/internal/memory.h>
+
 #define SWEEP_RUNS     64 /* of each state, in one transaction */
 #define SWEEP_ROWS_MAX 10000
 #define SWEEP_REST_US  CELL_TIME_SECOND /* so that runs expire in batches */
@@ -46,6 +48,37 @@ static int sweep_some(struct cell_call *call, void *userdata)
 	return 0;
 }
 
+/* The oldest runs in STATE that may expire. They have only an id, a state and a time. */
+static int oldest_read(struct cell_call *call, const struct job *job, uint32_t state,
+		       struct runs *ret_runs)
+{
+	const bool may_skip = state == JOBS_STATE_FAILED;
+	struct cell_cursor cursor = runs_scan(call, job, state, may_skip ? 0 : SWEEP_RUNS + 1, READ_HEADS);
+	struct runs runs = { 0 };
+	const struct run *run;
+	int err = 0;
+
+	while (!err && runs.n <= SWEEP_RUNS && (run = cell_cursor_next(&cursor))) {
+		struct run head = { .job = job->stored, .state = state, .due = run->due };
+
+		if (policy_is_given_up(&job->policy, run))
+			continue;
+		head.id = cell_arena_strdup(cell_arena(call), run->id);
+		if (head.id)
+			err = cell_append(call, runs.n, runs.items, head);
+		else
+			err = no_memory(cell_error_slot(call), "%zu runs", runs.n);
+	}
+	*ret_runs = runs;
+	return cell_cursor_end(&cursor) ?: err;
+}
+
+/* Whether no failed run of such a job expires. */
+static bool keeps_failures(const struct job_policy *policy)
+{
+	return policy->kind != KIND_WORKFLOW && !policy_replaces_runs(policy);
+}
+
 /* Sweep the runs in STATE, and lower *NEXT to when the next of them expires. */
 static int state_sweep(struct cell_call *call, const struct job *job, uint32_t state,
 		       int64_t keep_us, int64_t now, int64_t *next)
@@ -54,7 +87,7 @@ static int state_sweep(struct cell_call *call, const struct job *job, uint32_t s
 	struct runs oldest;
 	size_t n = 0;
 	int64_t at;
-	int err = runs_read(call, job, state, SWEEP_RUNS + 1, READ_HEADS, &oldest);
+	int err = oldest_read(call, job, state, &oldest);
 
 	if (err)
 		return err;
@@ -88,7 +121,7 @@ int runs_sweep(struct cell_call *call, const struct job *job, int64_t *ret_next)
 	/* A clock that is ahead must not shorten the time. */
 	keep_us = job->policy.keep_us + (now - earliest);
 	for (uint32_t state = JOBS_STATE_DONE; state <= JOBS_STATE_CANCELLED; state++) {
-		if (!policy_expires(&job->policy, state))
+		if (state == JOBS_STATE_FAILED && keeps_failures(&job->policy))
 			continue;
 		err = state_sweep(call, job, state, keep_us, now, &next);
 		if (err)

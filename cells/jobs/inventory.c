@@ -30,6 +30,7 @@ struct item {
 	const char *database; /* of the program's tables */
 	struct tables own;    /* those tables */
 	bool is_declared, is_schedule;
+	struct job_policy policy;
 };
 
 static const char *kind_of(const char *text)
@@ -76,6 +77,7 @@ static int item_read(struct cell_call *call, const struct jobs *all, const char 
 	if (program)
 		job = declared_named(&program->declared, item.name);
 	item.is_declared = job;
+	item.policy = job ? job->policy : policy_gone;
 	item.is_schedule = job && policy_is_schedule(&job->policy);
 	*ret_item = item;
 	return tables_in(call, item.database, item.program, &ret_item->own);
@@ -147,6 +149,7 @@ static int amount_add(struct cell_call *call, const struct item *item,
 		      const struct rows *rows, struct ops_amount *amount)
 {
 	uint64_t n_stored = 0, n_waiting = 0, n_alarms = 0;
+	struct given_up given_up = { 0 };
 	int err = rows_count(call, rows, JOBS_STATE_WAITING, JOBS_STATE_CANCELLED, &n_stored);
 
 	if (err || !n_stored)
@@ -154,8 +157,12 @@ static int amount_add(struct cell_call *call, const struct item *item,
 	err = rows_count(call, rows, JOBS_STATE_WAITING, JOBS_STATE_PAUSED, &n_waiting)
 		      ?: rows_count(call, rows, RUN_ALARM, RUN_ALARM, &n_alarms);
 	amount->stored += n_stored;
-	if (!n_alarms && !item->is_schedule)
-		amount->waiting += n_waiting;
+	if (err || n_alarms || item->is_schedule)
+		return err;
+	amount->waiting += n_waiting;
+	err = runs_count_given_up(call, rows->tables.runs, rows->job, &item->policy, &given_up);
+	amount->failed += given_up.n;
+	amount->may_be_more |= given_up.may_be_more;
 	return err;
 }
 
@@ -427,7 +434,10 @@ static int repeats_add(struct cell_call *call, struct job *job, struct ops_amoun
 	const uint64_t n_before = deliveries_count_unsure(job);
 	int err = queue_tables(job->queue, call) ?: runs_count_retries(call, job, &n);
 
-	amount->waiting += n_before + n + job->n_stuck;
+	amount->waiting += n_before + n + job->n_paused;
+	/* A failed workflow starts anew, so it needs nothing of this cell. */
+	if (job->policy.kind != KIND_WORKFLOW)
+		amount->waiting += job->given_up.n;
 	return err == CELL_NOT_FOUND ? 0 : err;
 }
 

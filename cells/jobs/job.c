@@ -172,25 +172,47 @@ static void last_run_explain(const struct job *job, struct cell_error *out)
 			job->name, job->name, job->last.text);
 }
 
-static void stuck_explain(const struct job *job, struct cell_error *out)
+static const char *runs_word(uint64_t n)
 {
-	const char *runs = job->n_stuck == 1 ? "run" : "runs";
+	return n == 1 ? "run" : "runs";
+}
 
+static void left_explain(const struct job *job, struct cell_error *out)
+{
+	explain(out,
+		"%s has %" PRIu64 " unfinished %s, but is no job any more; give its "
+		"successor name = \"%s\", or run `cell jobs cancel --all %s`",
+		job->name, job->n_left, runs_word(job->n_left), strchr(job->name, '/') + 1, job->name);
+}
+
+static void paused_explain(const struct job *job, struct cell_error *out)
+{
+	explain(out,
+		"%s has %" PRIu64 " paused %s; see `cell jobs list --state paused "
+		"%s`, then retry or cancel; --force skips an undo that fails",
+		job->name, job->n_paused, runs_word(job->n_paused), job->name);
+}
+
+static void given_up_explain(const struct job *job, struct cell_error *out)
+{
+	const struct given_up *it = &job->given_up;
+	char count[64];
+
+	(void)snprintf(count, sizeof count, "%s%" PRIu64 " failed %s",
+		       it->may_be_more ? "at least " : "", it->n, runs_word(it->n));
 	if (job->policy.kind == KIND_GONE)
 		explain(out,
-			"%s has %" PRIu64 " unfinished %s, but is no job any more; give its "
-			"successor name = \"%s\", or run `cell jobs cancel --all %s`",
-			job->name, job->n_stuck, runs, strchr(job->name, '/') + 1, job->name);
-	else if (job->policy.kind != KIND_WORKFLOW)
+			"%s has %s, but is no job any more; bring the job back and retry, or "
+			"run `cell jobs cancel --all --state failed %s`",
+			job->name, count, job->name);
+	else if (job->policy.kind == KIND_WORKFLOW)
 		explain(out,
-			"%s has %" PRIu64 " failed %s; see `cell jobs list --state failed "
-			"%s`, then retry or cancel",
-			job->name, job->n_stuck, runs, job->name);
+			"%s has %s that ran out of retries, such as '%.40s'; see `cell jobs "
+			"list --state failed %s`, then retry or cancel",
+			job->name, count, it->newest, job->name);
 	else
-		explain(out,
-			"%s has %" PRIu64 " paused %s; see `cell jobs list --state paused "
-			"%s`, then retry or cancel; --force skips an undo that fails",
-			job->name, job->n_stuck, runs, job->name);
+		explain(out, "%s has %s; see `cell jobs list --state failed %s`, then retry or cancel",
+			job->name, count, job->name);
 }
 
 static void stall_explain(const struct job *job, struct cell_error *out)
@@ -235,8 +257,12 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		last_run_explain(job, out);
 	else if (is_left_behind(job))
 		return NULL;
-	else if (job->n_stuck)
-		stuck_explain(job, out);
+	else if (job->n_left)
+		left_explain(job, out);
+	else if (job->n_paused && job->policy.kind == KIND_WORKFLOW)
+		paused_explain(job, out);
+	else if (job->given_up.n)
+		given_up_explain(job, out);
 	else if (job->skew.code)
 		*out = job->skew;
 	else if (policy_is_schedule(&job->policy))

@@ -34,6 +34,13 @@ struct clock_check {
 	int64_t patience_us; /* the least that this pass has found, or RUN_NEVER */
 };
 
+/* The failed runs that need a person. */
+struct given_up {
+	uint64_t n;
+	bool may_be_more;
+	char newest[RUN_ID_MAX + 1]; /* only of a workflow */
+};
+
 struct job {
 	struct list node;
 	struct queue *queue;
@@ -55,6 +62,7 @@ struct job {
 	bool is_claiming;     /* so deliveries are about to start */
 	struct list deliveries, waiters;
 	uint32_t n_deliveries;
+	uint64_t suspect_since_ns; /* a suspect runs, by cell_now_ns(); or 0 */
 	/* The revision of the claim in `skew`, and when we first saw it, by cell_now_ns(). */
 	uint64_t skew_revision, skew_seen_ns;
 
@@ -70,7 +78,10 @@ struct job {
 	bool needs_count;
 	bool needs_mend;  /* a run may wait for a signal that it has under another name */
 	bool has_alarm;   /* it is a schedule, or was one a moment ago */
-	uint64_t n_stuck; /* runs that need a person: see job_trouble() */
+	/* Runs that need a person: see job_trouble(). They keep their value until the next count. */
+	uint64_t n_paused;
+	struct given_up given_up;
+	uint64_t n_left; /* unfinished ones, if the job is gone */
 	uint64_t n_attempts, n_failures;
 	struct cell_error trouble; /* of the last dispatch */
 	struct cell_error failure; /* why its program is out of reach */
@@ -299,6 +310,9 @@ int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uin
 int runs_count(struct cell_call *call, const struct job *job, uint32_t state,
 	       uint64_t *ret_n);
 int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_t *ret_n);
+/* Count those of the job STORED in the table RUNS. It may stop early, unless they are tasks. */
+int runs_count_given_up(struct cell_call *call, const struct cell_table *runs, const char *stored,
+			const struct job_policy *policy, struct given_up *ret);
 /* Those that wait for another attempt. */
 int runs_count_retries(struct cell_call *call, const struct job *job, uint64_t *ret_n);
 /* Record how the attempt TOKEN has ended, unless the run has gone on without it. */
@@ -357,6 +371,13 @@ bool delivery_exists(const struct job *job, uint64_t token);
 void delivery_drop(struct job *job, uint64_t token);
 /* From now on, deliveries hear when their instances, or this one, drain and end. */
 int deliveries_watch(struct jobs *all, struct cell_call *call);
+
+/* ---- suspects.c ---- */
+
+/* How many of the first N WAITING runs may start now. If none, JOB is woken later. */
+size_t suspects_limit(struct job *job, const struct run *waiting, size_t n);
+/* The attempt of JOB's suspect has ended, or has not begun. */
+void suspect_end(struct job *job);
 
 /* ---- compat.c ---- */
 

@@ -1,5 +1,7 @@
 #include "policy.h"
 
+#include "client/stored_error.h"
+
 #include <cell/cell.h>
 #include <cell/internal/backoff.h>
 #include <stdio.h>
@@ -245,6 +247,7 @@ void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t tok
 	run->node = node;
 	run->token = token;
 	run->waits_for = "";
+	run->n_output = 0;
 	run->attempts++;
 	if (!run->status)
 		run->error = "";
@@ -272,6 +275,38 @@ bool policy_is_excused(const struct run *run)
 	return !run->status && *run->error;
 }
 
+bool policy_is_given_up(const struct job_policy *policy, const struct run *run)
+{
+	enum stored_error error;
+
+	if (run->state != JOBS_STATE_FAILED || policy_replaces_runs(policy))
+		return false;
+	if (policy->kind != KIND_WORKFLOW && policy->kind != KIND_GONE)
+		return true;
+	error = stored_error_of(run->error, run->output, run->n_output);
+	if (policy->kind == KIND_WORKFLOW)
+		return error == STORED_ERROR_GIVEN_UP;
+	return error != STORED_ERROR_FINAL && !run_has_note(run, RUN_NOTE_REPLACEABLE);
+}
+
+static void note_set(struct run *run, enum run_note note)
+{
+	static const uint8_t suspect = RUN_NOTE_SUSPECT, replaceable = RUN_NOTE_REPLACEABLE;
+
+	run->output = note == RUN_NOTE_SUSPECT ? &suspect : &replaceable;
+	run->n_output = 1;
+}
+
+/* RUN waits again, as if it had not been claimed. */
+static void attempt_take_back(struct run *run, const struct outcome *outcome)
+{
+	if (run->attempts)
+		run->attempts--;
+	if (!outcome->was_sent && outcome->is_first)
+		run->token = 0;
+	run_move(run, JOBS_STATE_WAITING, outcome->due);
+}
+
 void policy_settle(const struct job_policy *policy, struct run *run,
 		   const struct outcome *outcome, int64_t now)
 {
@@ -284,11 +319,9 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 		return;
 	}
 	if (!outcome->was_sent || outcome->was_interrupted) {
-		if (run->attempts)
-			run->attempts--;
-		if (!outcome->was_sent && outcome->is_first)
-			run->token = 0;
-		run_move(run, JOBS_STATE_WAITING, outcome->due);
+		attempt_take_back(run, outcome);
+		if (outcome->was_suspect)
+			note_set(run, RUN_NOTE_SUSPECT);
 		return;
 	}
 	run_set_error(run, outcome->code, outcome->text);
@@ -296,6 +329,13 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 		run_move(run, JOBS_STATE_DONE, now);
 		run->output = outcome->output;
 		run->n_output = outcome->n_output <= RUN_BODY_MAX ? outcome->n_output : 0;
+		return;
+	}
+	if (outcome->has_crashed)
+		note_set(run, RUN_NOTE_SUSPECT);
+	/* The crash of a suspect always counts, so that a loop of crashes ends. */
+	if (outcome->has_crashed && outcome->is_shared && !outcome->was_suspect) {
+		attempt_take_back(run, outcome);
 		return;
 	}
 	if (outcome->n_steps > run->n_steps || !run->attempts)
@@ -308,4 +348,6 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 		run_move(run, JOBS_STATE_PAUSED, now);
 	else
 		run_move(run, JOBS_STATE_FAILED, now);
+	if (run->state == JOBS_STATE_FAILED && policy_replaces_runs(policy))
+		note_set(run, RUN_NOTE_REPLACEABLE);
 }

@@ -41,14 +41,28 @@ static inline bool policy_is_schedule(const struct job_policy *policy)
 	return policy->kind == KIND_EVERY || policy->kind == KIND_CRON;
 }
 
-/* Whether the runs that have ended in STATE go after `keep`. Those that need a person stay.
+/*
+ * A run without a result may have one of these bytes as its `output`. A failed workflow has
+ * that of client/stored_error.h.
  */
-static inline bool policy_expires(const struct job_policy *policy, uint32_t state)
+enum run_note {
+	RUN_NOTE_SUSPECT = 0xf1,    /* it waits, and its last attempt has ended in a crash */
+	RUN_NOTE_REPLACEABLE = 0xf2 /* it has failed, and its schedule's next run stands for it */
+};
+
+static inline bool run_has_note(const struct run *run, enum run_note note)
 {
-	if (state != JOBS_STATE_FAILED || policy->kind == KIND_WORKFLOW)
-		return true;
+	return run->n_output == 1 && *run->output == note;
+}
+
+/* Whether a later run of the job makes up for one that has failed. */
+static inline bool policy_replaces_runs(const struct job_policy *policy)
+{
 	return policy_is_schedule(policy) && policy->missed != MISSED_ALL;
 }
+
+/* Whether RUN, with its output, has failed and needs a person. It then does not expire. */
+bool policy_is_given_up(const struct job_policy *policy, const struct run *run);
 
 /* Returns 0 or CELL_INVALID_ARGUMENT. It does not check that the zone exists. */
 int policy_read(struct job_policy *ret, const struct jobs_job *mark, struct cell_error *err);
@@ -107,6 +121,9 @@ struct outcome {
 	bool was_interrupted; /* by a drain: the same follows as if it was not sent */
 	bool pauses;          /* the program cannot continue the run, so it was not sent */
 	bool is_permanent;    /* the handler wants no retry */
+	bool has_crashed;     /* the program has ended during the attempt */
+	bool is_shared;       /* other attempts were in that instance, too */
+	bool was_suspect;     /* the run had RUN_NOTE_SUSPECT */
 	int code;
 	const char *text;
 	uint32_t n_steps; /* that a workflow has now */

@@ -108,7 +108,7 @@ static void job_set(struct job *job, const struct declared_job *from)
 	}
 	job_set_name(job, from ? from->name : NULL);
 	job->failure.code = job->last.code = 0;
-	job->n_stuck = job->hold_ms = 0;
+	job->n_left = job->hold_ms = 0;
 	job->needs_count = job->needs_mend = true;
 	job->sweep_at = job->hold_until = 0;
 	job_wake(job, 0);

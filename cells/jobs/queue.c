@@ -22,12 +22,20 @@ static bool is_stuck(const struct run *run)
 	return run && (run->state == JOBS_STATE_FAILED || run->state == JOBS_STATE_PAUSED);
 }
 
+/* Whether a change from or to RUN may change what health says of JOB. */
+static bool is_counted(const struct job *job, const struct run *run)
+{
+	if (run && run->state == JOBS_STATE_FAILED && job->policy.kind == KIND_WORKFLOW)
+		return policy_is_given_up(&job->policy, run);
+	return is_stuck(run);
+}
+
 static void on_ended(struct job *job, const struct run *run)
 {
 	/* A workflow ends its own run, and still has to return. */
 	if (run->state == JOBS_STATE_CANCELLED && job->policy.kind != KIND_WORKFLOW)
 		delivery_drop(job, run->token);
-	if (policy_expires(&job->policy, run->state) &&
+	if (!policy_is_given_up(&job->policy, run) &&
 	    run->due + job->policy.keep_us < job->sweep_at) {
 		job->sweep_at = run->due + job->policy.keep_us;
 		cell_event_set(&job->queue->wake);
@@ -56,7 +64,7 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 
 	if (!job)
 		return;
-	if (is_stuck(before) || is_stuck(run) || job->policy.kind == KIND_GONE)
+	if (is_counted(job, before) || is_counted(job, run) || job->policy.kind == KIND_GONE)
 		job->needs_count = true;
 	if (row->state == RUN_HOLD)
 		job->needs_hold_read = true;

@@ -41,6 +41,11 @@ static bool may_use(struct cell_call *call, const struct jobs *all, const struct
 	       (is_local_cell(call, all) && programs_are_same(all, peer->cell, job->program));
 }
 
+static bool has_stuck_runs(const struct job *job)
+{
+	return job->n_left || job->n_paused || job->given_up.n;
+}
+
 /*
  * A job that has changed its kind has left runs in another queue. Whether JOB fits better
  * than FOUND, which has the same name. WANTS_LEFT prefers the one with such runs.
@@ -48,8 +53,8 @@ static bool may_use(struct cell_call *call, const struct jobs *all, const struct
 static bool fits_better(const struct job *job, const struct job *found, bool wants_left)
 {
 	if (job->policy.kind == KIND_GONE)
-		return wants_left && job->n_stuck;
-	return !wants_left || !found->n_stuck;
+		return wants_left && has_stuck_runs(job);
+	return !wants_left || !has_stuck_runs(found);
 }
 
 static int job_find(struct cell_call *call, struct jobs *all, const char *name,

@@ -4,9 +4,12 @@
 #include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <stdio.h>
 
 /* In one commit, with their requests. */
 #define PAUSE_RUNS 8
+/* During an outage, each failure causes another count. */
+#define GIVEN_UP_MAX 100
 
 struct cell_cursor runs_scan(struct cell_call *call, const struct job *job, uint32_t state,
 			     uint64_t limit, enum reading how)
@@ -90,6 +93,41 @@ int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_
 		err = runs_count(call, job, state, &n);
 		*ret_n += n;
 	}
+	return err;
+}
+
+int runs_count_given_up(struct cell_call *call, const struct cell_table *runs, const char *stored,
+			const struct job_policy *policy, struct given_up *ret)
+{
+	const bool needs_rows = policy->kind == KIND_WORKFLOW || policy->kind == KIND_GONE;
+	const struct run bound = { .job = stored, .state = JOBS_STATE_FAILED };
+	const struct cell_scan scan = {
+		.key = RUN_BY_DUE,
+		.from = &bound,
+		.n_from = 2,
+		.to = &bound,
+		.n_to = 2,
+		.is_backwards = needs_rows,
+		.limit = needs_rows ? 0 : 1,
+	};
+	struct cell_cursor cursor = cell_table_scan(call, runs, &scan);
+	struct given_up found = { 0 };
+	int err;
+
+	if (!needs_rows) {
+		ret->may_be_more = false;
+		return cell_cursor_count(&cursor, &ret->n);
+	}
+	for (const struct run *run; !found.may_be_more && (run = cell_cursor_next(&cursor));) {
+		if (!policy_is_given_up(policy, run))
+			continue;
+		if (!found.n)
+			(void)snprintf(found.newest, sizeof found.newest, "%s", run->id);
+		found.may_be_more = ++found.n == GIVEN_UP_MAX;
+	}
+	err = cell_cursor_end(&cursor);
+	if (!err)
+		*ret = found;
 	return err;
 }
 

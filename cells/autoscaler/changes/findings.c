@@ -22,6 +22,7 @@ struct amount entry_count(struct planner *planner, struct entry *entry)
 
 		sum->stored = MAX(sum->stored, its.stored);
 		sum->waiting = MAX(sum->waiting, its.waiting);
+		sum->failed = MAX(sum->failed, its.failed);
 		sum->may_be_more |= its.may_be_more;
 		sum->is_adopted |= its.is_adopted;
 		sum->is_local |= its.is_local;
@@ -42,11 +43,23 @@ static const char *unit_of(const char *item)
 	return "run";
 }
 
+static const char *failed_text(struct planner *planner, struct amount amount)
+{
+	const char *failed = planner_text(planner, "%s%" PRIu64 " failed run%s", amount.may_be_more ? "at least " : "",
+					  amount.failed, amount.failed == 1 ? "" : "s");
+
+	if (!amount.waiting)
+		return failed;
+	return planner_text(planner, "%" PRIu64 " unfinished and %s", amount.waiting, failed);
+}
+
 const char *amount_text(struct planner *planner, const char *item, struct amount amount)
 {
 	const char *unit = unit_of(item), *state = "";
 	const uint64_t n = amount.waiting ? amount.waiting : amount.stored;
 
+	if (amount.failed)
+		return failed_text(planner, amount);
 	if (!n)
 		return "";
 	if (amount.waiting)

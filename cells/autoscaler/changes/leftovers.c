@@ -162,8 +162,11 @@ static void stranded_report(struct planner *planner, struct entry *entry,
 			    struct amount amount)
 {
 	const char *item = entry->stored.item;
-	const char *lead = "add the option";
+	const char *lead = "add the option", *remedy = "wait until that work is done";
 
+	if (amount.failed)
+		remedy = planner_text(planner, "%sretry what has failed or run `cell jobs cancel --all --state failed %s`",
+				      amount.waiting ? "let the runs end, and " : "", item_path(item));
 	if (planner->file && !entry_has_stale_line(entry))
 		lead = planner_text(planner, "add to %s", planner->file);
 	entry_report(planner, entry,
@@ -173,8 +176,7 @@ static void stranded_report(struct planner *planner, struct entry *entry,
 						  amount_claim(planner, item, amount)),
 			     .advice = { planner_text(
 				     planner,
-				     "wait until that work is done, or to leave it, "
-				     "%s:   %s",
+				     "%s, or to leave it, %s:   %s", remedy,
 				     lead, unused_line(planner, item)) } });
 }
 
@@ -319,7 +321,7 @@ static void accepted_report(struct planner *planner, struct entry *entry,
 	if (!entry->running && !(successor && successor->is_new))
 		return;
 	amount = amount_left(planner, entry, successor);
-	if (!amount.waiting && !(successor && amount.stored))
+	if (!amount.waiting && !amount.failed && !(successor && amount.stored))
 		return;
 	/* The successor of a group also gets what waits. */
 	if (successor && item_is(item, "group") && handled_of(amount).stored)
@@ -387,7 +389,7 @@ static void unused_judge(struct planner *planner, struct entry *entry)
 		has_data |= is_cell_replaced(planner, entry, successor);
 	if (successor && has_data)
 		replaced_report(planner, entry, successor, amount);
-	else if (amount.waiting || (has_data && amount.doubt && is_work(item)))
+	else if (amount.waiting || amount.failed || (has_data && amount.doubt && is_work(item)))
 		stranded_report(planner, entry, amount);
 	else
 		expiry_judge(planner, entry);

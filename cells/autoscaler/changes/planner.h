@@ -14,7 +14,7 @@
 
 /* The amount of data that the mesh holds for an item. */
 struct amount {
-	uint64_t stored, waiting; /* as in cell.ops.v1.Amount */
+	uint64_t stored, waiting, failed; /* as in cell.ops.v1.Amount */
 	bool may_be_more;
 	bool is_adopted;
 	bool is_local;             /* some node has data that the others do not see */

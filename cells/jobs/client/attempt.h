@@ -46,6 +46,7 @@ struct attempt {
 	bool is_wait_new;
 	const struct step *failure; /* stored: the run only has to be undone */
 	int step_error;             /* the last error that a step has given for good */
+	bool has_step_given_up;     /* that error was transient */
 	bool was_refused;           /* a step did not run, because the run is cancelled */
 	struct step_call *current, *to_undo;
 	const struct step *keyed; /* the step or undo that runs now */
@@ -81,6 +82,9 @@ struct attempt *cell_jobs_attempt(const struct cell_call *call);
 /* Halt, unless it has halted before. Returns the error that steps give from now on. */
 int cell_jobs_halt(struct cell_call *call, struct attempt *attempt, enum halt halt,
 		   const char *format, ...) __attribute__((format(printf, 4, 5)));
+
+/* Whether another attempt could mend the error ERR of the running code. */
+bool cell_jobs_may_pass(struct cell_call *call, int err);
 
 /* Whether the error ERR of the running code is worth another attempt. */
 bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, int err);

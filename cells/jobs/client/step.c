@@ -82,9 +82,11 @@ static int outcome_store(struct cell_call *call, struct attempt *attempt, struct
 {
 	if (err) {
 		const struct cell_error error = cell_jobs_error(call, err);
+		/* The timeout of a wait is an answer. */
+		const bool is_given_up = row->kind == STEP_CALL && cell_jobs_may_pass(call, err);
 		const struct cell_bytes origin =
 			cell_jobs_origin_encode(&attempt->arena, cell_error_origin(call, err),
-						error.text);
+						error.text, is_given_up);
 
 		row->text = cell_arena_strdup(&attempt->arena, error.text);
 		row->status = cell_status_to_wire(err);
@@ -102,6 +104,7 @@ static int error_return(struct cell_call *call, struct attempt *attempt,
 			const struct step *row)
 {
 	attempt->step_error = cell_status_from_wire(row->status);
+	attempt->has_step_given_up = stored_error_of(row->text, row->output, row->n_output) == STORED_ERROR_GIVEN_UP;
 	return error_repeat(call, row);
 }
 

@@ -60,6 +60,11 @@ int cell_jobs_halt(struct cell_call *call, struct attempt *attempt, enum halt ha
 			      attempt->why.text);
 }
 
+bool cell_jobs_may_pass(struct cell_call *call, int err)
+{
+	return cell_jobs_is_transient(err) && !cell_error_is_permanent(call, err);
+}
+
 /* The cell `jobs` counts in the same way: a stored step begins the count anew. */
 bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, int err)
 {
@@ -67,9 +72,7 @@ bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, 
 
 	if (cell_call_is_cancelled(call))
 		return true;
-	if (cell_error_is_permanent(call, err))
-		return false;
-	return cell_jobs_is_transient(err) && attempts <= attempt->retries;
+	return cell_jobs_may_pass(call, err) && attempts <= attempt->retries;
 }
 
 /* ---- writing ---- */
@@ -351,10 +354,14 @@ static void ending_find(struct cell_call *call, struct attempt *attempt, const v
 	} else if (attempt->was_refused) {
 		(void)cell_fail(&ending->error, CELL_CANCELLED, "the run was cancelled");
 	} else if (err) {
+		bool is_given_up = cell_jobs_may_pass(call, err);
+
 		ending->error = cell_jobs_error(call, err);
+		if (ending->error.code == attempt->step_error && !attempt->has_step_given_up)
+			is_given_up = false;
 		ending->output =
 			cell_jobs_origin_encode(&attempt->arena, cell_error_origin(call, err),
-						ending->error.text);
+						ending->error.text, is_given_up);
 		if (ending->error.code != attempt->step_error &&
 		    cell_jobs_may_retry(call, attempt, err))
 			(void)cell_jobs_halt(call, attempt, HALT_RETRY, "%s",

@@ -579,6 +579,21 @@ mail_move() {
 	[ "$(kinds) $(site_rows shop/cell_jobs) $(site_rows shop/cell_job_steps)" = "shop/mail:task 0 0" ]
 }
 
+@test "a deploy names the failed runs of a job that it would remove" {
+	shop_write
+	sed -i 's/return note(call, in->id, "mail");/return note(call, in->id, "mail") ?: CELL_INTERNAL;/' shop/shop.c
+	site_build
+	site_deploy
+	shop post 1
+	reaches mail 1 failed
+	shop_edit '/jobs::task/,+1d; s/ ?: mail_later.*/;/'
+	run ! site_deploy
+	[[ $output == *"has 1 failed run"*"cell jobs cancel --all --state failed shop/mail"*"[unused] job = mail"* ]]
+	cell jobs cancel --all --state failed shop/mail
+	site_deploy
+	cell health jobs
+}
+
 @test "a job that returns must take the request of its waiting runs" {
 	shop_deploy
 	shop post 1 1h

@@ -74,5 +74,7 @@ teardown() { node_stop; }
 	cell call shop Drop '{"id": "3"}'
 	reaches fulfil 3 cancelled
 	[ "$(diary 3)" = "charge reserve release refund" ]
-	is_healthy
+	until_so 60 health_says "1 failed run that ran out of retries, such as '2'"
+	cell jobs cancel shop/fulfil 2
+	until_so 60 is_healthy
 }

@@ -5,13 +5,13 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 
 # shop_build NAME [FLAG...]: build that version of shop.c for all tests of the file. It needs a
-# node. $SHOP_EDIT is a script of sed.
+# node. $SHOP_EDIT is a script of sed, and $SHOP_SOURCE another program.
 shop_build() {
 	local flags main libs
 	! has_sanitizer || return 0
 	compile_setup
 	project_enter "$BATS_FILE_TMPDIR/$1" shop
-	sed "${SHOP_EDIT:-}" "$CELL_TOP/tests/integration/jobs/shop.c" >shop.c
+	sed "${SHOP_EDIT:-}" "$CELL_TOP/tests/integration/jobs/${SHOP_SOURCE:-shop.c}" >shop.c
 	# shellcheck disable=SC2086 # lists of words
 	cellc --start $flags -L"$CELL_BUILD/lib" "${@:2}" -o shop shop.c $main $libs
 	printf '[cell]\nexec = shop\n[uses]\ncelldb = app macro\npostgres = app macro\njobs = app\n' >shop.cell

@@ -42,6 +42,23 @@ TEST(doubles_the_pause_and_gives_up)
 	ck_assert_int_eq(run.state, JOBS_STATE_FAILED);
 }
 
+TEST(counts_a_shared_crash_only_for_a_suspect)
+{
+	struct job_policy policy = policy_of((struct jobs_job){ .has_retries = true });
+	struct outcome crash = { true, .has_crashed = true, .is_shared = true,
+				 .code = CELL_UNAVAILABLE, .text = "gone" };
+	struct run run = { 0 };
+
+	attempt(&policy, &run, crash);
+	ck_assert(run.state == JOBS_STATE_WAITING && run.attempts == 0);
+	attempt(&policy, &run, (struct outcome){ .was_suspect = true });
+	ck_assert(run_has_note(&run, RUN_NOTE_SUSPECT));
+	crash.was_suspect = true;
+	attempt(&policy, &run, crash);
+	ck_assert(policy_is_given_up(&policy, &run) &&
+		  policy_is_given_up(&policy_gone, &run));
+}
+
 TEST(counts_no_attempt_that_was_not_sent)
 {
 	struct job_policy policy = policy_of((struct jobs_job){ .has_retries = true });
