@@ -253,7 +253,7 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		unreachable_explain(job, out);
 	else if (job->stalled_at != CELL_TIME_MAX)
 		stall_explain(job, out);
-	else if (job->last.code)
+	else if (job->last.code && policy_replaces_runs(&job->policy))
 		last_run_explain(job, out);
 	else if (is_left_behind(job))
 		return NULL;

@@ -107,7 +107,7 @@ static void job_set(struct job *job, const struct declared_job *from)
 		job->method[0] = '\0';
 	}
 	job_set_name(job, from ? from->name : NULL);
-	job->failure.code = job->last.code = 0;
+	job->failure.code = 0;
 	job->n_left = job->hold_ms = 0;
 	job->needs_count = job->needs_mend = true;
 	job->sweep_at = job->hold_until = 0;

@@ -589,6 +589,10 @@ mail_move() {
 	shop_edit '/jobs::task/,+1d; s/ ?: mail_later.*/;/'
 	run ! site_deploy
 	[[ $output == *"has 1 failed run"*"cell jobs cancel --all --state failed shop/mail"*"[unused] job = mail"* ]]
+	site_deploy --force
+	run ! cell health jobs
+	[[ $output == *"shop/mail has 1 failed run, but is no job any more"* ]]
+	site_undo
 	cell jobs cancel --all --state failed shop/mail
 	site_deploy
 	cell health jobs

@@ -65,6 +65,22 @@ unfinished() { cell jobs list --json | jq '[.jobs[] | .waiting + .running] | add
 	until_so 60 is_healthy
 }
 
+watch_health() {
+	until [ -e restarted ]; do
+		if is_healthy; then touch passed; fi
+	done
+}
+
+@test "health keeps failing while the program starts again" {
+	start ship 1 broken
+	until_so 60 health_says 'shop/ship has 1 failed run'
+	watch_health 3>&- &
+	for i in $(seq 20); do shop_run plain; done
+	touch restarted
+	wait $!
+	[ ! -e passed ]
+}
+
 @test "the notes in stored runs are read" {
 	cell db put shop/cell_jobs <"$CELL_TOP/tests/formats/jobs-4-notes.json"
 	until_so 60 health_says "1 failed run that ran out of retries, such as 'given-up'"
