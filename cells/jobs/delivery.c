@@ -494,7 +494,9 @@ static void outcome_store(struct cell_call *call, struct delivery *delivery,
 static void delivery_task(struct cell_call *call, void *userdata)
 {
 	struct delivery *delivery = userdata;
-	struct outcome outcome = { .due = delivery->due, .is_first = delivery->is_first, .was_suspect = delivery->is_suspect };
+	struct outcome outcome = { .due = delivery->due,
+				   .is_first = delivery->is_first,
+				   .was_suspect = delivery->is_suspect };
 	struct cell_lock *lock = NULL;
 	struct cell_error why;
 

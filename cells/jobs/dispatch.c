@@ -206,7 +206,8 @@ static int progress_check(struct cell_call *call, struct job *job)
 	return 0;
 }
 
-static int stuck_count(struct cell_call *call, struct job *job, const struct job_policy *policy)
+static int stuck_count(struct cell_call *call, struct job *job,
+		       const struct job_policy *policy)
 {
 	uint64_t n_left = 0, n_paused = 0;
 	int err = 0;
@@ -220,7 +221,8 @@ static int stuck_count(struct cell_call *call, struct job *job, const struct job
 		return err;
 	job->n_left = n_left;
 	job->n_paused = n_paused;
-	return runs_count_given_up(call, job->queue->tables.runs, job->stored, policy, &job->given_up);
+	return runs_count_given_up(call, job->queue->tables.runs, job->stored, policy,
+				   &job->given_up);
 }
 
 /* A later run that succeeds mends a schedule, because it stands for the earlier times. */
@@ -294,7 +296,8 @@ int job_dispatch(struct cell_call *call, void *userdata)
 		err = moves_dispatch(call, job);
 	if (!err)
 		err = runs_check_clock(call, job) ?: progress_check(call, job);
-	/* Another node was first. It may be so each time, and health must not wait for that. */
+	/* Another node was first. It may be so each time, and health must not wait for that.
+	 */
 	if (err == CELL_ABORTED || err == CELL_ALREADY_EXISTS)
 		(void)health_update(call, job, &policy);
 	if (err)

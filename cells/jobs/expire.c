@@ -53,7 +53,8 @@ static int oldest_read(struct cell_call *call, const struct job *job, uint32_t s
 		       struct runs *ret_runs)
 {
 	const bool may_skip = state == JOBS_STATE_FAILED;
-	struct cell_cursor cursor = runs_scan(call, job, state, may_skip ? 0 : SWEEP_RUNS + 1, READ_HEADS);
+	struct cell_cursor cursor =
+		runs_scan(call, job, state, may_skip ? 0 : SWEEP_RUNS + 1, READ_HEADS);
 	struct runs runs = { 0 };
 	const struct run *run;
 	int err = 0;

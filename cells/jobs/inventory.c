@@ -160,7 +160,8 @@ static int amount_add(struct cell_call *call, const struct item *item,
 	if (err || n_alarms || item->is_schedule)
 		return err;
 	amount->waiting += n_waiting;
-	err = runs_count_given_up(call, rows->tables.runs, rows->job, &item->policy, &given_up);
+	err = runs_count_given_up(call, rows->tables.runs, rows->job, &item->policy,
+				  &given_up);
 	amount->failed += given_up.n;
 	amount->may_be_more |= given_up.may_be_more;
 	return err;

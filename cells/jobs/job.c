@@ -182,7 +182,8 @@ static void left_explain(const struct job *job, struct cell_error *out)
 	explain(out,
 		"%s has %" PRIu64 " unfinished %s, but is no job any more; give its "
 		"successor name = \"%s\", or run `cell jobs cancel --all %s`",
-		job->name, job->n_left, runs_word(job->n_left), strchr(job->name, '/') + 1, job->name);
+		job->name, job->n_left, runs_word(job->n_left), strchr(job->name, '/') + 1,
+		job->name);
 }
 
 static void paused_explain(const struct job *job, struct cell_error *out)
@@ -211,7 +212,8 @@ static void given_up_explain(const struct job *job, struct cell_error *out)
 			"list --state failed %s`, then retry or cancel",
 			job->name, count, it->newest, job->name);
 	else
-		explain(out, "%s has %s; see `cell jobs list --state failed %s`, then retry or cancel",
+		explain(out,
+			"%s has %s; see `cell jobs list --state failed %s`, then retry or cancel",
 			job->name, count, job->name);
 }
 

@@ -76,9 +76,10 @@ struct job {
 	int64_t stalled_at;
 
 	bool needs_count;
-	bool needs_mend;  /* a run may wait for a signal that it has under another name */
-	bool has_alarm;   /* it is a schedule, or was one a moment ago */
-	/* Runs that need a person: see job_trouble(). They keep their value until the next count. */
+	bool needs_mend; /* a run may wait for a signal that it has under another name */
+	bool has_alarm;  /* it is a schedule, or was one a moment ago */
+	/* Runs that need a person: see job_trouble(). They keep their value until the next
+	 * count. */
 	uint64_t n_paused;
 	struct given_up given_up;
 	uint64_t n_left; /* unfinished ones, if the job is gone */
@@ -310,9 +311,11 @@ int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uin
 int runs_count(struct cell_call *call, const struct job *job, uint32_t state,
 	       uint64_t *ret_n);
 int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_t *ret_n);
-/* Count those of the job STORED in the table RUNS. It may stop early, unless they are tasks. */
-int runs_count_given_up(struct cell_call *call, const struct cell_table *runs, const char *stored,
-			const struct job_policy *policy, struct given_up *ret);
+/* Count those of the job STORED in the table RUNS. It may stop early, unless they are tasks.
+ */
+int runs_count_given_up(struct cell_call *call, const struct cell_table *runs,
+			const char *stored, const struct job_policy *policy,
+			struct given_up *ret);
 /* Those that wait for another attempt. */
 int runs_count_retries(struct cell_call *call, const struct job *job, uint64_t *ret_n);
 /* Record how the attempt TOKEN has ended, unless the run has gone on without it. */

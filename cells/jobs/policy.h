@@ -12,7 +12,7 @@
 #define RETRIES_MAX  1000
 #define EVERY_MIN_MS 1000
 #define SPAN_MAX_MS  (RUN_DELAY_MAX_US / 1000)
-#define RENEW_MS 10000
+#define RENEW_MS     10000
 /* With `missed = "none"`, a run may still start this late. */
 #define GRACE_US (60 * CELL_TIME_SECOND)
 /* A clock that is set back by less than this repeats no due time. */
@@ -46,8 +46,9 @@ static inline bool policy_is_schedule(const struct job_policy *policy)
  * that of client/stored_error.h.
  */
 enum run_note {
-	RUN_NOTE_SUSPECT = 0xf1,    /* it waits, and its last attempt has ended in a crash */
-	RUN_NOTE_REPLACEABLE = 0xf2 /* it has failed, and its schedule's next run stands for it */
+	RUN_NOTE_SUSPECT = 0xf1, /* it waits, and its last attempt has ended in a crash */
+	RUN_NOTE_REPLACEABLE =
+		0xf2 /* it has failed, and its schedule's next run stands for it */
 };
 
 static inline bool run_has_note(const struct run *run, enum run_note note)
@@ -115,9 +116,9 @@ bool policy_is_excused(const struct run *run);
 
 /* How an attempt has ended, if it has left its run RUNNING. */
 struct outcome {
-	bool was_sent; /* else no handler has seen it, and it does not count */
-	int64_t due;   /* that the run then gets back */
-	bool is_first; /* no handler has seen the run before */
+	bool was_sent;        /* else no handler has seen it, and it does not count */
+	int64_t due;          /* that the run then gets back */
+	bool is_first;        /* no handler has seen the run before */
 	bool was_interrupted; /* by a drain: the same follows as if it was not sent */
 	bool pauses;          /* the program cannot continue the run, so it was not sent */
 	bool is_permanent;    /* the handler wants no retry */

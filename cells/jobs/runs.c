@@ -96,8 +96,9 @@ int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_
 	return err;
 }
 
-int runs_count_given_up(struct cell_call *call, const struct cell_table *runs, const char *stored,
-			const struct job_policy *policy, struct given_up *ret)
+int runs_count_given_up(struct cell_call *call, const struct cell_table *runs,
+			const char *stored, const struct job_policy *policy,
+			struct given_up *ret)
 {
 	const bool needs_rows = policy->kind == KIND_WORKFLOW || policy->kind == KIND_GONE;
 	const struct run bound = { .job = stored, .state = JOBS_STATE_FAILED };
@@ -118,7 +119,8 @@ int runs_count_given_up(struct cell_call *call, const struct cell_table *runs, c
 		ret->may_be_more = false;
 		return cell_cursor_count(&cursor, &ret->n);
 	}
-	for (const struct run *run; !found.may_be_more && (run = cell_cursor_next(&cursor));) {
+	for (const struct run *run;
+	     !found.may_be_more && (run = cell_cursor_next(&cursor));) {
 		if (!policy_is_given_up(policy, run))
 			continue;
 		if (!found.n)

@@ -45,7 +45,8 @@ static const char *unit_of(const char *item)
 
 static const char *failed_text(struct planner *planner, struct amount amount)
 {
-	const char *failed = planner_text(planner, "%s%" PRIu64 " failed run%s", amount.may_be_more ? "at least " : "",
+	const char *failed = planner_text(planner, "%s%" PRIu64 " failed run%s",
+					  amount.may_be_more ? "at least " : "",
 					  amount.failed, amount.failed == 1 ? "" : "s");
 
 	if (!amount.waiting)

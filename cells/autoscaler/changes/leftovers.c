@@ -165,8 +165,10 @@ static void stranded_report(struct planner *planner, struct entry *entry,
 	const char *lead = "add the option", *remedy = "wait until that work is done";
 
 	if (amount.failed)
-		remedy = planner_text(planner, "%sretry what has failed or run `cell jobs cancel --all --state failed %s`",
-				      amount.waiting ? "let the runs end, and " : "", item_path(item));
+		remedy = planner_text(
+			planner,
+			"%sretry what has failed or run `cell jobs cancel --all --state failed %s`",
+			amount.waiting ? "let the runs end, and " : "", item_path(item));
 	if (planner->file && !entry_has_stale_line(entry))
 		lead = planner_text(planner, "add to %s", planner->file);
 	entry_report(planner, entry,
@@ -174,10 +176,9 @@ static void stranded_report(struct planner *planner, struct entry *entry,
 			     .refuses = !planner->is_forced,
 			     .text = planner_text(planner, "%s, and this release lacks it",
 						  amount_claim(planner, item, amount)),
-			     .advice = { planner_text(
-				     planner,
-				     "%s, or to leave it, %s:   %s", remedy,
-				     lead, unused_line(planner, item)) } });
+			     .advice = { planner_text(planner, "%s, or to leave it, %s:   %s",
+						      remedy, lead,
+						      unused_line(planner, item)) } });
 }
 
 static void left_report(struct planner *planner, struct entry *entry, struct amount amount)
@@ -389,7 +390,8 @@ static void unused_judge(struct planner *planner, struct entry *entry)
 		has_data |= is_cell_replaced(planner, entry, successor);
 	if (successor && has_data)
 		replaced_report(planner, entry, successor, amount);
-	else if (amount.waiting || amount.failed || (has_data && amount.doubt && is_work(item)))
+	else if (amount.waiting || amount.failed ||
+		 (has_data && amount.doubt && is_work(item)))
 		stranded_report(planner, entry, amount);
 	else
 		expiry_judge(planner, entry);

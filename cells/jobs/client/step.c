@@ -83,7 +83,8 @@ static int outcome_store(struct cell_call *call, struct attempt *attempt, struct
 	if (err) {
 		const struct cell_error error = cell_jobs_error(call, err);
 		/* The timeout of a wait is an answer. */
-		const bool is_given_up = row->kind == STEP_CALL && cell_jobs_may_pass(call, err);
+		const bool is_given_up =
+			row->kind == STEP_CALL && cell_jobs_may_pass(call, err);
 		const struct cell_bytes origin =
 			cell_jobs_origin_encode(&attempt->arena, cell_error_origin(call, err),
 						error.text, is_given_up);
@@ -104,7 +105,8 @@ static int error_return(struct cell_call *call, struct attempt *attempt,
 			const struct step *row)
 {
 	attempt->step_error = cell_status_from_wire(row->status);
-	attempt->has_step_given_up = stored_error_of(row->text, row->output, row->n_output) == STORED_ERROR_GIVEN_UP;
+	attempt->has_step_given_up = stored_error_of(row->text, row->output, row->n_output) ==
+				     STORED_ERROR_GIVEN_UP;
 	return error_repeat(call, row);
 }
 
@@ -333,15 +335,16 @@ static int wait_find(struct cell_call *call, enum step_kind kind, const char *na
 CELL_JOBS_NOTE("checks-waits", "");
 
 /* No deploy can tell that ROW is MISSED under another name: a program may compute names. */
-static int repeat_halt(struct cell_call *call, struct attempt *attempt, const struct step *row,
-		       const struct step *missed)
+static int repeat_halt(struct cell_call *call, struct attempt *attempt,
+		       const struct step *row, const struct step *missed)
 {
 	const char *kind = row->kind == STEP_SLEEP ? "sleep" : "signal";
 
-	(void)cell_jobs_halt(call, attempt, HALT_PAUSE,
-			     "it comes to the %s '%s' in place of '%s'; deploy the old name and "
-			     "retry, or only retry to let it wait again",
-			     kind, row->name, missed->name);
+	(void)cell_jobs_halt(
+		call, attempt, HALT_PAUSE,
+		"it comes to the %s '%s' in place of '%s'; deploy the old name and "
+		"retry, or only retry to let it wait again",
+		kind, row->name, missed->name);
 	attempt->why.code = RUN_WOULD_WAIT_AGAIN;
 	return cell_refuse_as(call, CELL_ORIGIN_OTHER, attempt->why.code, "%s",
 			      attempt->why.text);

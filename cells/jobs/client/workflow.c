@@ -245,7 +245,8 @@ static void withdraw_all(struct cell_call *call, struct attempt *attempt)
 	if (!err)
 		return;
 	(void)cell_jobs_halt(call, attempt,
-			     cell_jobs_may_retry(call, attempt, err) ? HALT_RETRY : HALT_PAUSE,
+			     cell_jobs_may_retry(call, attempt, err) ? HALT_RETRY
+								     : HALT_PAUSE,
 			     "it cannot take back the request of a step: %s",
 			     cell_jobs_error(call, err).text);
 }

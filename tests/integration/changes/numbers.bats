@@ -334,7 +334,7 @@ snake_edit() {
 	cp shop/shop.c with-job
 	edit '/cell::message/,/^}/d'
 	laptop_build
-	site_deploy
+	site_deploy --accept job.bill
 
 	sed 's/ order / purchase /' with-job >shop/shop.c
 	laptop_build

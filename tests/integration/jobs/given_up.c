@@ -23,7 +23,8 @@ static int work(struct cell_call *call, const struct order *in)
 	if (is(in, "broken"))
 		return cell_refuse(call, CELL_INTERNAL, "no printer");
 	if (is(in, "declined"))
-		return cell_permanent(call, cell_refuse(call, CELL_UNAVAILABLE, "it is void"));
+		return cell_permanent(call,
+				      cell_refuse(call, CELL_UNAVAILABLE, "it is void"));
 	if (is(in, "refused"))
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "no such street");
 	if (is(in, "crash") && cell_sleep_ms(call, 300) == 0)
