@@ -68,8 +68,9 @@ setup() {
 @test "a stored schema with a fault stops only GraphQL" {
 	cell http routes >/dev/null
 	LC_ALL=C sed -i s/Debt/Name/ "$(find "$CELL_STATEDIR" -path '*/http/routes')"
-	cell -q restart http
-	url=$(cell http address)
+	# `cell restart` refuses a new instance that has found the fault already.
+	node_kill http
+	url=$(until_so 10 cell http address)
 	[ "$(http_code /graphql)" = 503 ]
 	[ "$(http_code /auth/login -d username=a -d password=b)" = 401 ]
 	run ! cell health http
