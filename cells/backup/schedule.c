@@ -406,7 +406,7 @@ const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 	if (trouble)
 		return trouble;
 	if (!self->schedule.every_ms && self->schedule.n_words)
-		return "a restore has paused the backup schedule; `cell backup --schedule` shows "
+		return "a restore has paused the backup schedule; on its node, `cell backup --schedule` shows "
 		       "how to resume it, and `cell backup --every 0` drops it";
 	if (self->is_running && self->schedule.every_ms &&
 	    due_health_check_age(&words, schedule_due(self), due_clock_now(), &late) < 0)

@@ -214,8 +214,12 @@ int schedule_set(struct command *command, const struct backup_options *options,
 			command,
 			"the first backup begins now; `cell backup --schedule` shows the "
 			"last one, and `cell health` fails if that has failed");
-	else
+	else if (old.n_words)
 		command_note(command, "this node's own schedule has ended");
+	else
+		command_note(
+			command,
+			"this node had no schedule; `cell health --mesh` names a node with a paused one");
 	return 0;
 }
 
