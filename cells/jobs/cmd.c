@@ -25,7 +25,7 @@ struct options {
 #define ID         "ID", .help = "of a run"
 #define STATE                                                                                \
 	's', "state", OPTS_TEXT, AT(state), .value = "STATE", .choices = STATES,             \
-					    .help = "only runs in this state"
+		.help = "only runs in this state"
 #define SECRETS                                                                              \
 	0, "show-secrets", OPTS_FLAG, AT(shows_secrets), .help = "also print secret members"
 
@@ -144,10 +144,7 @@ static const struct opts_command table = {
 
 /* ---- showing ---- */
 
-#define DAY(key, title)                                                                      \
-	{                                                                                    \
-		key, title, SHOW_DAY, .none = "-"                                            \
-	}
+#define DAY(key, title) { key, title, SHOW_DAY, .none = "-" }
 
 static const struct show job_rows = {
 	.rows = "jobs",
@@ -460,6 +457,8 @@ static int change(struct command *command, const struct options *options,
 		return command_json(command, show_value(&jobs_changed_type, &changed, NULL));
 	command_note(command, "%s %" PRIu64 " %s", is_retry ? "retried" : "cancelled",
 		     changed.runs, changed.runs == 1 ? "run" : "runs");
+	if (is_retry && !changed.runs && !query->state)
+		command_note(command, "the failed runs of a workflow need --state failed");
 	return 0;
 }
 

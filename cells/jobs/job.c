@@ -264,6 +264,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		paused_explain(job, out);
 	else if (job->given_up.n)
 		given_up_explain(job, out);
+	else if (job->orphans.code)
+		*out = job->orphans;
 	else if (job->skew.code)
 		*out = job->skew;
 	else if (policy_is_schedule(&job->policy))

@@ -90,6 +90,7 @@ struct job {
 	uint64_t n_attempts, n_failures;
 	struct cell_error trouble; /* of the last dispatch */
 	struct cell_error failure; /* why its program is out of reach */
+	struct cell_error orphans; /* of a schedule: no node was restored with some runs */
 	struct cell_error skew;    /* of a schedule: the claim of another node is far ahead */
 	struct cell_error last;    /* of a schedule: why its last run has failed */
 };

@@ -221,29 +221,41 @@ static int note_retire(struct cell_call *call, struct job *job, const struct not
 		return err;
 	if (!err && !run_has_ended(&run))
 		return 0;
-	if (!err && run.state == JOBS_STATE_FAILED && job->policy.missed == MISSED_ALL)
+	if (!err && run.state == JOBS_STATE_FAILED &&
+	    (job->policy.missed == MISSED_ALL || job->policy.kind == KIND_GONE))
 		return 0;
 	return note_replace(call, job, note, NULL);
 }
 
 /* ---- those of other nodes ---- */
 
-static bool is_removed(const struct gateway_member_list *list, const char *node)
+/* A node that was never a member is of the mesh from which this one was restored. */
+enum standing { NEVER_MEMBER, REMOVED, MEMBER };
+
+static enum standing standing_of(const struct gateway_member_list *list, const char *node)
 {
-	bool was_member = false;
+	enum standing standing = NEVER_MEMBER;
 
 	for (size_t i = 0; i < list->n_members; i++) {
 		if (strcmp(list->members[i].node, node) != 0)
 			continue;
 		if (!list->members[i].removed)
-			return false;
-		was_member = true;
+			return MEMBER;
+		standing = REMOVED;
 	}
-	return was_member;
+	return standing;
+}
+
+static int members_read(struct cell_call *call, struct gateway_member_list *ret_list)
+{
+	if (gateway_list_members(cell_within_ms(call, MESH_ASK_MS), ret_list) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "asking the mesh");
+	return 0;
 }
 
 /* Only one node gets NOTE. Its next dispatch restores the run. */
-static int note_take(struct cell_call *call, struct job *job, const struct note *note)
+static int note_take(struct cell_call *call, struct job *job, const struct note *note,
+		     struct note *ret_taken)
 {
 	struct note taken = *note;
 	struct run twin;
@@ -258,13 +270,39 @@ static int note_take(struct cell_call *call, struct job *job, const struct note 
 	if (!taken.id)
 		return cell_error(call)->code;
 	job_wake(job, 0);
+	*ret_taken = taken;
 	return note_replace(call, job, note, &taken);
 }
 
-static int note_check(struct cell_call *call, struct job *job, const struct note *note,
-		      const struct local *local, const struct gateway_member_list *members)
+/*
+ * NOTE is from before a restore. The node that has got its run has a note of its own now.
+ * CELL_NOT_FOUND: this is not that node.
+ */
+static int note_drop_restored(struct cell_call *call, const struct job *job,
+			      const struct note *note)
 {
+	struct run run;
+	const int err = job_run_get(call, job, note->id, &run);
+
+	if (err)
+		return err;
+	/* A person may have given the same id to runs on two nodes. */
+	if (run.state == JOBS_STATE_FAILED && note->ended && note->ended != run.due)
+		return CELL_NOT_FOUND;
+	return note_replace(call, job, note, NULL);
+}
+
+/*
+ * Sets *ORPHANED_ON to its node if NOTE is from before a restore, and this node lacks its
+ * run. No node takes it by itself, since another one may still be restored with that run.
+ */
+static int note_check(struct cell_call *call, struct job *job, const struct note *note,
+		      const struct local *local, const struct gateway_member_list *members,
+		      const char **orphaned_on)
+{
+	const enum standing standing = standing_of(members, note->node);
 	struct note made_good = *note;
+	int err;
 
 	if (strcmp(note->node, job->queue->all->node) == 0) {
 		if (note_find(local->wanted, note->node, note->id))
@@ -275,11 +313,58 @@ static int note_check(struct cell_call *call, struct job *job, const struct note
 		made_good.state = JOBS_STATE_DONE;
 		return note_replace(call, job, note, &made_good);
 	}
-	if (!is_removed(members, note->node))
+	if (standing == MEMBER)
 		return 0;
 	if (note->state == JOBS_STATE_DONE)
 		return note_replace(call, job, note, NULL);
-	return note_take(call, job, note);
+	if (standing == REMOVED)
+		return note_take(call, job, note, &(struct note){ 0 });
+	err = note_drop_restored(call, job, note);
+	if (err != CELL_NOT_FOUND)
+		return err;
+	*orphaned_on = note->node;
+	return 0;
+}
+
+int notes_adopt(struct cell_call *call, struct job *job)
+{
+	struct gateway_member_list members;
+	struct notes notes = { 0 };
+	int err;
+
+	if (!job->queue->all->has_gateway || !job->orphans.code)
+		return 0;
+	err = members_read(call, &members) ?: notes_read(call, job, false, &notes);
+	for (size_t i = 0; !err && i < notes.n; i++) {
+		const struct note *note = &notes.items[i];
+		struct note taken;
+
+		if (note->state == JOBS_STATE_DONE ||
+		    standing_of(&members, note->node) != NEVER_MEMBER)
+			continue;
+		err = note_drop_restored(call, job, note);
+		if (err == CELL_NOT_FOUND)
+			err = note_take(call, job, note, &taken)
+				      ?: note_retire(call, job, &taken);
+	}
+	return err;
+}
+
+static void orphans_report(struct job *job, const char *node)
+{
+	job->orphans.code = 0;
+	if (node)
+		(void)cell_fail(
+			&job->orphans, CELL_DATA_LOSS,
+			"%s had runs on %s, which is not restored; run `cell jobs retry --all %s`, which may repeat work, or cancel with --all --state failed",
+			job->name, node, job->name);
+}
+
+bool job_has_notes(const struct job *job)
+{
+	/* The cell's own queue has only schedules. */
+	return policy_is_schedule(&job->policy) ||
+	       (job->policy.kind == KIND_GONE && !*job->queue->program);
 }
 
 static bool has_server(const struct gateway_member_list *list)
@@ -295,24 +380,27 @@ int notes_dispatch(struct cell_call *call, struct job *job, const struct job_pol
 	struct jobs *all = job->queue->all;
 	struct gateway_member_list members;
 	struct local local = { 0 };
+	const char *orphaned_on = NULL;
 	struct notes notes;
 	int err;
 
-	if (!all->has_gateway || !policy_is_schedule(policy))
+	if (!all->has_gateway || !job_has_notes(job))
 		return 0;
-	if (gateway_list_members(cell_within_ms(call, MESH_ASK_MS), &members) < 0)
-		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "asking the mesh");
+	err = members_read(call, &members);
+	if (err || (members.n_members <= 1 && !has_server(&members)))
+		return err;
 	/* No event tells of a new or removed node, or of its notes. */
-	if (members.n_members > 1 || has_server(&members))
+	if (policy_is_schedule(policy)) {
 		job_wake(job, cell_time_now() + MESH_POLL_US);
-	if (members.n_members <= 1)
-		return 0;
-	err = local_read(call, job, policy, &local);
+		err = local_read(call, job, policy, &local);
+	}
 	if (err)
 		return err;
 	err = mesh_refresh(all, call) ?: notes_read(call, job, false, &notes);
 	if (err)
 		return err;
+	if (notes.n)
+		job_wake(job, cell_time_now() + MESH_POLL_US);
 	for (size_t i = 0; !err && all->has_cluster && i < local.wanted.n; i++) {
 		const struct note *wanted = &local.wanted.items[i];
 
@@ -321,6 +409,8 @@ int notes_dispatch(struct cell_call *call, struct job *job, const struct job_pol
 					  wanted);
 	}
 	for (size_t i = 0; !err && i < notes.n; i++)
-		err = note_check(call, job, &notes.items[i], &local, &members);
+		err = note_check(call, job, &notes.items[i], &local, &members, &orphaned_on);
+	if (!err)
+		orphans_report(job, orphaned_on);
 	return err;
 }

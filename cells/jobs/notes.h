@@ -34,3 +34,7 @@ int notes_read(struct cell_call *call, const struct job *job, bool may_be_stale,
 	       struct notes *ret_notes);
 /* Bring this node's notes up to date, and take over those of removed nodes. */
 int notes_dispatch(struct cell_call *call, struct job *job, const struct job_policy *policy);
+/* Make the runs that `orphans` reports failed runs of this node. For the owner's commands. */
+int notes_adopt(struct cell_call *call, struct job *job);
+/* Whether JOB is a schedule, or was one. */
+bool job_has_notes(const struct job *job);

@@ -29,8 +29,8 @@ static int others_read(struct cell_call *call, const struct job *job, bool may_b
 	struct notes notes = { 0 };
 	int err = 0;
 
-	if (all->has_cluster && policy_is_schedule(&job->policy) &&
-	    cell_call_peer(call)->is_owner && !facts_caller_is(call, JOBS_CELL))
+	if (all->has_cluster && job_has_notes(job) && cell_call_peer(call)->is_owner &&
+	    !facts_caller_is(call, JOBS_CELL))
 		err = notes_read(call, job, may_be_stale, &notes);
 	for (size_t i = 0; !err && i < notes.n; i++) {
 		struct note note = notes.items[i];

@@ -1,6 +1,7 @@
 /* The methods of proto/jobs.proto, proto/deliver.proto and proto/ops_release.proto. */
 #include "input_plan.h"
 #include "jobs.h"
+#include "notes.h"
 #include "remote.h"
 #include "stand_in.h"
 
@@ -38,7 +39,7 @@ static bool may_use(struct cell_call *call, const struct jobs *all, const struct
 
 	if (!job->queue->is_open)
 		return false;
-	if (policy_is_schedule(&job->policy) && caller_is_server(call))
+	if (job_has_notes(job) && caller_is_server(call))
 		return true;
 	return peer->is_owner ||
 	       (is_local_cell(call, all) && programs_are_same(all, peer->cell, job->program));
@@ -583,6 +584,8 @@ static int change(struct cell_call *call, struct changing *changing, uint32_t fi
 {
 	const struct jobs_query *in = changing->query;
 
+	if (cell_call_peer(call)->is_owner && notes_adopt(call, changing->job) < 0)
+		return cell_error(call)->code;
 	if (*in->id) {
 		const int err = changing->change(call, changing, in->id);
 

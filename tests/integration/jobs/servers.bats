@@ -9,6 +9,7 @@ load "$CELL_TOP/tests/lib/servers"
 setup_file() {
 	node_start
 	shop_build local -DNIGHTLY
+	shop_build without
 	node_stop
 }
 teardown_file() { node_stop; }
@@ -66,5 +67,33 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 	cell jobs cancel shop/tock old
 	retries tock 2
 	for node in 1 2; do until_so 30 mesh_on $node is_healthy; done
+	until_so 30 prints '' ids tock failed
+}
+
+# A restore gives the state of each node to another one, and the notes keep the old names.
+@test "after a restore, each noted run is listed once, and health tells of those that no node has" {
+	fails 2 tock kept
+	until_so 20 cell consensus get "jobs/shop/tock/runs/${name[2]}/kept"
+	cell consensus put jobs/shop/tock/runs/restored/kept "$(cell consensus get "jobs/shop/tock/runs/${name[2]}/kept")"
+	read -r key value <"$CELL_TOP/tests/formats/jobs-run-note-1"
+	cell consensus put "${key/NODE/omitted}" "$value"
+	until_so 30 prints 'kept old' ids tock failed
+	until_so 30 health_says 'shop/tock had runs on omitted'
+	for node in 1 2; do mesh_on $node switch mended; done
+	retries tock 2
+	reaches tock old 'done'
+	mesh_on 2 reaches tock kept 'done'
+	for node in 1 2 3; do until_so 30 mesh_on $node is_healthy; done
+}
+
+@test "any server cancels the failed runs of a schedule that is gone" {
+	fails 2 tock a
+	fails 2 tock b
+	until_so 20 prints 'a b' ids tock failed
+	for node in 1 2 3; do dir=${home[node]} mesh_on $node shop_run without; done
+	until_so 30 mesh_on 2 health_says 'is no job any more'
+	[ "$(ids tock failed)" = 'a b' ]
+	cell jobs cancel --all --state failed shop/tock
+	until_so 30 mesh_on 2 is_healthy
 	until_so 30 prints '' ids tock failed
 }

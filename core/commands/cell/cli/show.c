@@ -60,6 +60,8 @@ static const char *number_text(char out[OUT_NUMBER_SIZE], const struct show_colu
 
 	if (number < 0 || column->as == SHOW_TEXT)
 		return NULL;
+	if (column->as == SHOW_AGE && !number)
+		return "-";
 	if (!unit)
 		return strstr(column->key, "bytes") ? out_bytes(out, (uint64_t)number) : NULL;
 	if (__builtin_mul_overflow(number, unit, &ns))
