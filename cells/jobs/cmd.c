@@ -458,7 +458,8 @@ static int change(struct command *command, const struct options *options,
 	command_note(command, "%s %" PRIu64 " %s", is_retry ? "retried" : "cancelled",
 		     changed.runs, changed.runs == 1 ? "run" : "runs");
 	if (is_retry && !changed.runs && !query->state)
-		command_note(command, "the failed runs of a workflow need --state failed");
+		command_note(command,
+			     "if it is a workflow, its failed runs need --state failed");
 	return 0;
 }
 

@@ -7,9 +7,6 @@
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 
-/* Of one node in each state. One reply must hold the notes of all nodes. */
-#define NOTES_MAX 100
-
 /* ---- keys ---- */
 
 int note_encode(struct cell_call *call, const struct job *job, const struct note *note,
@@ -187,6 +184,16 @@ static int note_update(struct cell_call *call, struct job *job, const struct not
 	return old->state == wanted->state ? 0 : note_replace(call, job, old, wanted);
 }
 
+/* The error of the run of NOTE, once its node is gone. */
+static const char *loss_explain(const struct note *note)
+{
+	if (note->state == JOBS_STATE_WAITING)
+		return "its node is gone; a retry starts it at once, and may repeat what it has done";
+	if (note->state == JOBS_STATE_RUNNING)
+		return "its node is gone, so a retry may repeat what it has done";
+	return note->error;
+}
+
 /* NOTE names this node, which lacks the run. A person decides whether it may run again. */
 static int run_restore(struct cell_call *call, struct job *job, const struct note *note)
 {
@@ -201,11 +208,7 @@ static int run_restore(struct cell_call *call, struct job *job, const struct not
 
 	if (!run.key)
 		return cell_error(call)->code;
-	if (note->state == JOBS_STATE_FAILED)
-		run_set_error(&run, CELL_ABORTED, note->error);
-	else
-		run_set_error(&run, CELL_ABORTED,
-			      "its node is gone, so a retry may repeat what it has done");
+	run_set_error(&run, CELL_ABORTED, loss_explain(note));
 	return cell_table_put(call, job->queue->tables.runs, &run);
 }
 
@@ -326,6 +329,27 @@ static int note_check(struct cell_call *call, struct job *job, const struct note
 	return 0;
 }
 
+int notes_read_others(struct cell_call *call, const struct job *job, bool may_be_stale,
+		      struct notes *out)
+{
+	struct gateway_member_list members;
+	struct notes notes = { 0 };
+	int err = members_read(call, &members) ?: notes_read(call, job, may_be_stale, &notes);
+
+	for (size_t i = 0; !err && i < notes.n; i++) {
+		struct note note = notes.items[i];
+
+		note.is_orphan = standing_of(&members, note.node) == NEVER_MEMBER;
+		if (note.is_orphan)
+			note.error = loss_explain(&note);
+		if (note.is_orphan || note.state == JOBS_STATE_DONE)
+			note.state = JOBS_STATE_FAILED;
+		if (strcmp(note.node, job->queue->all->node) != 0)
+			err = cell_append(call, out->n, out->items, note);
+	}
+	return err;
+}
+
 int notes_adopt(struct cell_call *call, struct job *job)
 {
 	struct gateway_member_list members;
@@ -356,7 +380,7 @@ static void orphans_report(struct job *job, const char *node)
 	if (node)
 		(void)cell_fail(
 			&job->orphans, CELL_DATA_LOSS,
-			"%s had runs on %s, which is not restored; run `cell jobs retry --all %s`, which may repeat work, or cancel with --all --state failed",
+			"%s had runs on %s, which is not restored; see `cell jobs list --state failed %s`, then retry or cancel",
 			job->name, node, job->name);
 }
 

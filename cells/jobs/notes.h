@@ -9,12 +9,16 @@
 
 #include "kv.cell.h"
 
+/* Of one node in each state. One reply must hold the notes of all nodes. */
+#define NOTES_MAX 100
+
 struct note {
 	const char *node, *id;
 	uint32_t state; /* of the run; DONE if it has failed, but a later run has made it good
 			 */
 	int64_t ended;  /* of a failed run; else 0 */
 	const char *error;
+	bool is_orphan;    /* only notes_read_others() sets it; see notes_adopt() */
 	uint64_t revision; /* 0: it is not stored */
 };
 
@@ -32,6 +36,9 @@ int note_encode(struct cell_call *call, const struct job *job, const struct note
  */
 int notes_read(struct cell_call *call, const struct job *job, bool may_be_stale,
 	       struct notes *ret_notes);
+/* The same for the owner: without this node's, and in the states that a command acts on. */
+int notes_read_others(struct cell_call *call, const struct job *job, bool may_be_stale,
+		      struct notes *out);
 /* Bring this node's notes up to date, and take over those of removed nodes. */
 int notes_dispatch(struct cell_call *call, struct job *job, const struct job_policy *policy);
 /* Make the runs that `orphans` reports failed runs of this node. For the owner's commands. */

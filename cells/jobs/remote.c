@@ -25,45 +25,11 @@ bool caller_is_server(struct cell_call *call)
 static int others_read(struct cell_call *call, const struct job *job, bool may_be_stale,
 		       struct notes *out)
 {
-	const struct jobs *all = job->queue->all;
-	struct notes notes = { 0 };
-	int err = 0;
-
-	if (all->has_cluster && job_has_notes(job) && cell_call_peer(call)->is_owner &&
-	    !facts_caller_is(call, JOBS_CELL))
-		err = notes_read(call, job, may_be_stale, &notes);
-	for (size_t i = 0; !err && i < notes.n; i++) {
-		struct note note = notes.items[i];
-
-		if (note.state == JOBS_STATE_DONE)
-			note.state = JOBS_STATE_FAILED;
-		if (strcmp(note.node, all->node) != 0)
-			err = cell_append(call, out->n, out->items, note);
-	}
-	return err;
-}
-
-int remote_list(struct cell_call *call, const struct job *job, uint32_t state, size_t limit,
-		struct jobs_run_list *out)
-{
-	struct notes notes = { 0 };
-	int err = others_read(call, job, true, &notes);
-
-	for (size_t i = 0; !err && !out->more && i < notes.n; i++) {
-		const struct note *note = &notes.items[i];
-		const struct jobs_run run = { .id = note->id,
-					      .state = note->state,
-					      .ended_us = note->ended,
-					      .error = note->error,
-					      .node = note->node };
-
-		if (note->state != state)
-			continue;
-		out->more = out->n_runs == limit;
-		if (!out->more)
-			err = cell_append(call, out->n_runs, out->runs, run);
-	}
-	return err;
+	if (!job->queue->all->has_cluster || !job_has_notes(job))
+		return 0;
+	if (!cell_call_peer(call)->is_owner || facts_caller_is(call, JOBS_CELL))
+		return 0;
+	return notes_read_others(call, job, may_be_stale, out);
 }
 
 /* NULL without memory. */
@@ -75,6 +41,69 @@ static struct cell_call *call_to(struct cell_call *call, const char *node)
 		return cell_to(call, cell, 0);
 	(void)no_memory(cell_error_slot(call), "a name");
 	return NULL;
+}
+
+static int run_add(struct cell_call *call, struct jobs_run run, size_t limit,
+		   struct jobs_run_list *out)
+{
+	out->more |= out->n_runs == limit;
+	return out->more ? 0 : cell_append(call, out->n_runs, out->runs, run);
+}
+
+/* A node with so many notes has more runs. If it does not answer, the list would be short. */
+static int node_list(struct cell_call *call, const struct job *job, const char *node,
+		     uint32_t state, size_t limit, struct jobs_run_list *out)
+{
+	const struct jobs_query query = { .job = job->name,
+					  .state = state,
+					  .limit = (uint32_t)limit };
+	struct cell_call *there = call_to(call, node);
+	struct jobs_run_list list = { 0 };
+	int err = there ? jobs_list_runs(there, &query, &list) : cell_error(call)->code;
+
+	if (err)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "only %s knows all its runs", node);
+	for (size_t i = 0; !err && i < list.n_runs; i++)
+		err = run_add(call, list.runs[i], limit, out);
+	out->more |= list.more;
+	return err;
+}
+
+static size_t notes_count(struct notes notes, const char *node, uint32_t state)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < notes.n; i++)
+		n += notes.items[i].state == state && strcmp(notes.items[i].node, node) == 0;
+	return n;
+}
+
+int remote_list(struct cell_call *call, const struct job *job, uint32_t state, size_t limit,
+		struct jobs_run_list *out)
+{
+	struct notes notes = { 0 };
+	const char *asked = "";
+	int err = others_read(call, job, true, &notes);
+
+	for (size_t i = 0; !err && !out->more && i < notes.n; i++) {
+		const struct note *note = &notes.items[i];
+		const struct jobs_run run = { .id = note->id,
+					      .state = note->state,
+					      .ended_us = note->ended,
+					      .error = note->error,
+					      .node = note->node };
+
+		if (note->state != state || strcmp(note->node, asked) == 0)
+			continue;
+		if (note->is_orphan || notes_count(notes, note->node, state) < NOTES_MAX) {
+			err = run_add(call, run, limit, out);
+			continue;
+		}
+		asked = note->node;
+		err = node_list(call, job, asked, state, limit, out);
+	}
+	return err;
 }
 
 static int refusal_explain(struct cell_call *call, int err, const char *node)
@@ -97,11 +126,19 @@ static int holder_find(struct cell_call *call, const struct job *job, const char
 
 	if (err)
 		return err;
-	for (size_t i = 0; i < notes.n; i++)
-		if (strcmp(notes.items[i].id, id) == 0) {
-			*ret_node = notes.items[i].node;
-			return 0;
-		}
+	for (size_t i = 0; i < notes.n; i++) {
+		const struct note *note = &notes.items[i];
+
+		if (strcmp(note->id, id) != 0)
+			continue;
+		if (note->is_orphan)
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"%s had that run, and is not restored; retry or cancel the run once health reports it",
+				note->node);
+		*ret_node = note->node;
+		return 0;
+	}
 	*cell_error_slot(call) = missing;
 	return CELL_NOT_FOUND;
 }

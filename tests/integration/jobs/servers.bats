@@ -77,8 +77,13 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 	cell consensus put jobs/shop/tock/runs/restored/kept "$(cell consensus get "jobs/shop/tock/runs/${name[2]}/kept")"
 	read -r key value <"$CELL_TOP/tests/formats/jobs-run-note-1"
 	cell consensus put "${key/NODE/omitted}" "$value"
-	until_so 30 prints 'kept old' ids tock failed
+	cell consensus put jobs/shop/tock/runs/omitted/later '1 0 '
 	until_so 30 health_says 'shop/tock had runs on omitted'
+	until_so 30 prints 'kept later old' ids tock failed
+	[[ $(cell jobs list --json --state failed shop/tock) == *'a retry starts it at once'* ]]
+	run ! cell jobs show shop/tock later
+	[[ $output == *'retry or cancel'* ]]
+	cell jobs cancel shop/tock later
 	for node in 1 2; do mesh_on $node switch mended; done
 	retries tock 2
 	reaches tock old 'done'
@@ -97,3 +102,10 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 	until_so 30 mesh_on 2 is_healthy
 	until_so 30 prints '' ids tock failed
 }
+
+@test "a list has all failed runs of another server, also those without a note" {
+	for id in {1..103}; do mesh_on 2 cell -q jobs run --id "$id" shop/tock >/dev/null; done
+	until_so 60 prints 103 mesh_on 2 counted tock .failed
+	until_so 20 prints 103 n_failed
+}
+n_failed() { cell jobs list --json --state failed -n 500 shop/tock | jq '.runs | length'; }
