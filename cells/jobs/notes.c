@@ -132,21 +132,27 @@ struct local {
 	int64_t done_at;
 };
 
+static struct note note_of(const struct job *job, const struct run *run, uint32_t state)
+{
+	const bool has_failed = state == JOBS_STATE_FAILED;
+
+	return (struct note){ .node = job->queue->all->node,
+			      .id = run->id,
+			      .state = state,
+			      .ended = has_failed ? run->due : 0,
+			      .error = has_failed ? run->error : "" };
+}
+
 static int wanted_add(struct cell_call *call, const struct job *job, uint32_t state,
 		      uint64_t limit, enum reading how, struct local *local)
 {
-	const bool has_failed = state == JOBS_STATE_FAILED;
 	struct runs runs = { 0 };
 	int err = runs_read(call, job, state, limit, how, &runs);
 
 	for (size_t i = 0; !err && i < runs.n; i++) {
-		const struct note note = { .node = job->queue->all->node,
-					   .id = runs.items[i].id,
-					   .state = state,
-					   .ended = has_failed ? runs.items[i].due : 0,
-					   .error = has_failed ? runs.items[i].error : "" };
+		const struct note note = note_of(job, &runs.items[i], state);
 
-		if (!has_failed || note.ended > local->done_at)
+		if (state != JOBS_STATE_FAILED || note.ended > local->done_at)
 			err = cell_append(call, local->wanted.n, local->wanted.items, note);
 	}
 	return err;
@@ -212,9 +218,17 @@ static int run_restore(struct cell_call *call, struct job *job, const struct not
 	return cell_table_put(call, job->queue->tables.runs, &run);
 }
 
+static bool run_keeps_note(const struct job *job, const struct run *run)
+{
+	if (run->state != JOBS_STATE_FAILED)
+		return !run_has_ended(run);
+	return job->policy.missed == MISSED_ALL || job->policy.kind == KIND_GONE;
+}
+
 /* NOTE is ours, but was not among the wanted ones. */
 static int note_retire(struct cell_call *call, struct job *job, const struct note *note)
 {
+	struct note current;
 	struct run run;
 	const int err = job_run_get(call, job, note->id, &run);
 
@@ -222,12 +236,10 @@ static int note_retire(struct cell_call *call, struct job *job, const struct not
 		return run_restore(call, job, note);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	if (!err && !run_has_ended(&run))
-		return 0;
-	if (!err && run.state == JOBS_STATE_FAILED &&
-	    (job->policy.missed == MISSED_ALL || job->policy.kind == KIND_GONE))
-		return 0;
-	return note_replace(call, job, note, NULL);
+	if (err || !run_keeps_note(job, &run))
+		return note_replace(call, job, note, NULL);
+	current = note_of(job, &run, run.state);
+	return note_update(call, job, note, &current);
 }
 
 /* ---- those of other nodes ---- */

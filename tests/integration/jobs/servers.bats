@@ -107,5 +107,7 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 	for id in {1..103}; do mesh_on 2 cell -q jobs run --id "$id" shop/tock >/dev/null; done
 	until_so 60 prints 103 mesh_on 2 counted tock .failed
 	until_so 20 prints 103 n_failed
+	until_so 20 prints '' ids tock running
+	until_so 20 prints '' ids tock waiting
 }
 n_failed() { cell jobs list --json --state failed -n 500 shop/tock | jq '.runs | length'; }
