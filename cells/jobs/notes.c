@@ -1,4 +1,7 @@
-/* A note has the key "jobs/PROGRAM/NAME/runs/NODE/ID", and the value "STATE ENDED ERROR". */
+/*
+ * A note has the key "jobs/PROGRAM/NAME/runs/NODE/ID", and the value
+ * "STATE ENDED ATTEMPTS ERROR".
+ */
 #include "notes.h"
 
 #include "gateway.cell.h"
@@ -14,8 +17,9 @@ int note_encode(struct cell_call *call, const struct job *job, const struct note
 {
 	const char *key = cell_arena_printf(cell_arena(call), "jobs/%s/runs/%s/%s",
 					    job->first_name, note->node, note->id);
-	const char *value = cell_arena_printf(cell_arena(call), "%" PRIu32 " %" PRId64 " %s",
-					      note->state, note->ended, note->error);
+	const char *value =
+		cell_arena_printf(cell_arena(call), "%" PRIu32 " %" PRId64 " %" PRIu32 " %s",
+				  note->state, note->ended, note->attempts, note->error);
 
 	if (!key || !value)
 		return no_memory(cell_error_slot(call), "a note");
@@ -42,6 +46,7 @@ static int note_decode(struct cell_call *call, const struct kv_pair *pair, size_
 	note.id = id;
 	note.state = (uint32_t)strtoul(rest, &rest, 10);
 	note.ended = strtoll(rest, &rest, 10);
+	note.attempts = (uint32_t)strtoul(rest, &rest, 10);
 	if (!id || *rest != ' ')
 		return cell_refuse(call, CELL_DATA_LOSS,
 				   "the key %.*s of consensus is damaged; delete it",
@@ -140,6 +145,7 @@ static struct note note_of(const struct job *job, const struct run *run, uint32_
 			      .id = run->id,
 			      .state = state,
 			      .ended = has_failed ? run->due : 0,
+			      .attempts = run->attempts,
 			      .error = has_failed ? run->error : "" };
 }
 
@@ -187,7 +193,9 @@ static int note_update(struct cell_call *call, struct job *job, const struct not
 		job->made_good_at = old->ended;
 		return 0;
 	}
-	return old->state == wanted->state ? 0 : note_replace(call, job, old, wanted);
+	if (old->state == wanted->state && old->attempts == wanted->attempts)
+		return 0;
+	return note_replace(call, job, old, wanted);
 }
 
 /* The error of the run of NOTE, once its node is gone. */
@@ -206,6 +214,7 @@ static int run_restore(struct cell_call *call, struct job *job, const struct not
 	struct run run = { .job = job->stored,
 			   .id = note->id,
 			   .state = JOBS_STATE_FAILED,
+			   .attempts = note->attempts,
 			   .due = cell_time_now(),
 			   .key = cell_jobs_key_new(call),
 			   .node = "",

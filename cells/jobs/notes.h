@@ -17,6 +17,7 @@ struct note {
 	uint32_t state; /* of the run; DONE if it has failed, but a later run has made it good
 			 */
 	int64_t ended;  /* of a failed run; else 0 */
+	uint32_t attempts;
 	const char *error;
 	bool is_orphan;    /* only notes_read_others() sets it; see notes_adopt() */
 	uint64_t revision; /* 0: it is not stored */

@@ -90,6 +90,7 @@ int remote_list(struct cell_call *call, const struct job *job, uint32_t state, s
 		const struct note *note = &notes.items[i];
 		const struct jobs_run run = { .id = note->id,
 					      .state = note->state,
+					      .attempts = note->attempts,
 					      .ended_us = note->ended,
 					      .error = note->error,
 					      .node = note->node };

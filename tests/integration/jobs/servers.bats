@@ -34,6 +34,7 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 	fails 2 nightly c
 	until_so 20 prints 'a b' ids tock failed
 	[ "$(field tock a .node)" = "${name[2]}" ]
+	cell jobs list --json --state failed shop/tock | jq -e 'all(.runs[]; .attempts == 1)'
 	cell jobs cancel shop/tock a
 	for node in 1 2; do mesh_on $node switch mended; done
 	retries tock 1
@@ -59,6 +60,7 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 
 	servers_remove 3 1 2
 	until_so 30 prints 'failed old running' ids tock failed
+	until_so 30 prints 1 field tock failed .attempts
 	until_so 30 prints last ids nightly failed
 	until_so 30 one_says 'the last run of shop/nightly has failed'
 	for node in 1 2; do mesh_on $node switch mended; done
@@ -77,7 +79,7 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 	cell consensus put jobs/shop/tock/runs/restored/kept "$(cell consensus get "jobs/shop/tock/runs/${name[2]}/kept")"
 	read -r key value <"$CELL_TOP/tests/formats/jobs-run-note-1"
 	cell consensus put "${key/NODE/omitted}" "$value"
-	cell consensus put jobs/shop/tock/runs/omitted/later '1 0 '
+	cell consensus put jobs/shop/tock/runs/omitted/later '1 0 0 '
 	until_so 30 health_says 'shop/tock had runs on omitted'
 	until_so 30 prints 'kept later old' ids tock failed
 	[[ $(cell jobs list --json --state failed shop/tock) == *'a retry starts it at once'* ]]
