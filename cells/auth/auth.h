@@ -17,8 +17,7 @@ struct auth {
 	struct hashers hashers;
 	struct cell_error store_trouble; /* of the last probe of the tables */
 	bool is_probing;
-	struct task_lock restoring; /* these two are restored.c's */
-	bool has_restore_task;
+	struct task_lock restoring;       /* restored.c's */
 	struct cell_error demand_trouble; /* these two are factor/demand.c's */
 	bool is_asking_nodes;
 

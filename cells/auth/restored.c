@@ -1,12 +1,12 @@
 #include "restored.h"
 
+#include "retry.h"
 #include "revoke.h"
 #include "store.h"
 #include "users/users.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/file.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
@@ -138,25 +138,13 @@ int restored_apply(struct auth *auth, struct cell_call *call)
 	return err;
 }
 
-static void apply_task(struct cell_call *call, void *userdata)
-{
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct auth *auth = userdata;
-	uint64_t pause_ms = 0;
-
-	cell_idle_begin(call);
-	while (cell_sleep_ms(call, pause_ms) == 0 && restored_apply(auth, call) < 0) {
-		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
-		cell_rewind(call, mark);
-	}
-	cell_idle_end(call);
-	auth->has_restore_task = false;
-}
-
 void restored_start(struct auth *auth)
 {
+	static struct retry applying = { .attempt = restored_apply,
+					 .min_ms = RETRY_MIN_MS,
+					 .max_ms = RETRY_MAX_MS };
 	char path[PATH_MAX];
 
-	if (!auth->has_restore_task && path_exists(file_path(path)))
-		auth->has_restore_task = cell_spawn_task(auth->root, apply_task, auth) == 0;
+	if (path_exists(file_path(path)))
+		retry_start(&applying, auth);
 }

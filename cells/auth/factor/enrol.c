@@ -31,8 +31,11 @@ static int enrolment_begin(struct enrolment *it, struct auth *auth, struct cell_
 static int enrolment_prove(const struct enrolment *it, struct auth *auth,
 			   struct cell_call *call)
 {
-	return password_confirm(auth, call, &it->user, it->in->address, it->in->password)
-		       ?: factor_prove(auth, call, &it->user, it->in->code);
+	int err = password_confirm(auth, call, &it->user, it->in->address, it->in->password);
+
+	if (err)
+		return err;
+	return factor_prove(auth, call, &it->user, it->in->code);
 }
 
 /* Within a transaction. A logout or a new password may have come since the first check. */
@@ -40,9 +43,11 @@ static int enrolment_read(const struct enrolment *it, struct cell_call *call,
 			  struct factor_row *ret_factor)
 {
 	struct session_row session;
+	int err = session_get(call, it->who.session, SESSION_LOGIN, &session);
 
-	return session_get(call, it->who.session, SESSION_LOGIN, &session)
-		       ?: factor_get(call, it->user.name, ret_factor);
+	if (err)
+		return err;
+	return factor_get(call, it->user.name, ret_factor);
 }
 
 static int must_have_factor(const struct enrolment *it, struct cell_call *call)
@@ -74,9 +79,11 @@ static int get_factor(struct cell_call *call, void *self,
 {
 	struct user_row user;
 	struct identity who;
+	int err = own_user_find(self, call, in->authorization, in->cookie, &who, &user);
 
-	return own_user_find(self, call, in->authorization, in->cookie, &who, &user)
-		       ?: factor_status(call, &user, out);
+	if (err)
+		return err;
+	return factor_status(call, &user, out);
 }
 
 /* ---- a new key ---- */
@@ -122,8 +129,14 @@ static int pending_put(struct cell_call *call, void *userdata)
 					   .expires = cell_time_now() +
 						      PENDING_S * CELL_TIME_SECOND };
 	struct user_row user;
+	int err = user_get(call, it->user.name, &user);
 
-	return user_get(call, it->user.name, &user) ?: must_allow_new(&user, call) ?: factor_put(call, factor);
+	if (err)
+		return err;
+	err = must_allow_new(&user, call);
+	if (err)
+		return err;
+	return factor_put(call, factor);
 }
 
 static int pending_get(const struct enrolment *it, struct cell_call *call,
@@ -149,7 +162,10 @@ int factor_pending(struct auth *auth, struct cell_call *call,
 
 	if (err)
 		return err;
-	return pending_get(&it, call, &factor) ?: key_show(&it, call, factor.key, out);
+	err = pending_get(&it, call, &factor);
+	if (err)
+		return err;
+	return key_show(&it, call, factor.key, out);
 }
 
 static int begin_factor(struct cell_call *call, void *self,
@@ -161,12 +177,18 @@ static int begin_factor(struct cell_call *call, void *self,
 
 	if (err)
 		return err;
-	err = must_allow_new(&it.user, call) ?: enrolment_prove(&it, self, call);
+	err = must_allow_new(&it.user, call);
+	if (err)
+		return err;
+	err = enrolment_prove(&it, self, call);
 	if (err)
 		return err;
 	randombytes_buf(random, sizeof random);
 	base32_from_random(it.key, random, sizeof random);
-	return cell_atomically(call, pending_put, &it) ?: key_show(&it, call, it.key, out);
+	err = cell_atomically(call, pending_put, &it);
+	if (err)
+		return err;
+	return key_show(&it, call, it.key, out);
 }
 
 /* ---- its confirmation, and recovery codes ---- */
@@ -190,8 +212,11 @@ static int pending_confirm(struct cell_call *call, void *userdata)
 	struct profile_row profile;
 	struct factor_row factor;
 	struct user_row user;
-	int err = pending_get(it, call, &factor) ?: user_get(call, it->user.name, &user);
+	int err = pending_get(it, call, &factor);
 
+	if (err)
+		return err;
+	err = user_get(call, it->user.name, &user);
 	if (err)
 		return err;
 	if (factor_judge(&factor, it->in->code, cell_time_now(), cell_arena(call)) !=
@@ -202,11 +227,17 @@ static int pending_confirm(struct cell_call *call, void *userdata)
 	factor.pending_session = "";
 	factor.expires = 0;
 	user.has_factor = true;
-	err = codes_put(it, call, &factor) ?: user_put(call, user);
+	err = codes_put(it, call, &factor);
+	if (err)
+		return err;
+	err = user_put(call, user);
 	if (err)
 		return err;
 	/* A link that is being used has not seen the factor. */
-	err = profile_get(call, user.name, &profile) ?: links_delete(call, profile.email);
+	err = profile_get(call, user.name, &profile);
+	if (err)
+		return err;
+	err = links_delete(call, profile.email);
 	if (err)
 		return err;
 	return sessions_delete(call, user.name, SESSION_LOGIN, NULL, &(uint32_t){ 0 });
@@ -249,19 +280,28 @@ static int codes_replace(struct cell_call *call, void *userdata)
 {
 	struct enrolment *it = userdata;
 	struct factor_row factor;
+	int err = enrolment_read(it, call, &factor);
 
-	return enrolment_read(it, call, &factor) ?: codes_put(it, call, &factor);
+	if (err)
+		return err;
+	return codes_put(it, call, &factor);
 }
 
 static int renew_recovery(struct cell_call *call, void *self,
 			  const struct auth_factor_proof *in, struct auth_recovery_codes *out)
 {
 	struct enrolment it;
-	int err = enrolment_begin(&it, self, call, in) ?: must_have_factor(&it, call);
+	int err = enrolment_begin(&it, self, call, in);
 
 	if (err)
 		return err;
-	err = enrolment_prove(&it, self, call) ?: cell_atomically(call, codes_replace, &it);
+	err = must_have_factor(&it, call);
+	if (err)
+		return err;
+	err = enrolment_prove(&it, self, call);
+	if (err)
+		return err;
+	err = cell_atomically(call, codes_replace, &it);
 	if (err)
 		return err;
 	change_log("recovery_renewed", it.user.name, (struct grants){ 0 });
@@ -276,14 +316,20 @@ static int remove_factor(struct cell_call *call, void *self,
 {
 	struct account_change change = { .removes_factor = true };
 	struct enrolment it;
-	int err = enrolment_begin(&it, self, call, in) ?: must_have_factor(&it, call);
+	int err = enrolment_begin(&it, self, call, in);
 
+	if (err)
+		return err;
+	err = must_have_factor(&it, call);
 	if (err)
 		return err;
 	change.name = it.user.name;
 	change.old_hash = it.user.hash;
 	change.spared = it.who.session;
-	err = enrolment_prove(&it, self, call) ?: account_change(self, call, &change);
+	err = enrolment_prove(&it, self, call);
+	if (err)
+		return err;
+	err = account_change(self, call, &change);
 	if (!err)
 		signup_notify_factor(self, call, it.user.name, false);
 	return err;

@@ -80,8 +80,10 @@ int profile_put(struct cell_call *call, struct profile_row profile)
 
 	if (err)
 		return err;
-	return pair_seal(call, profile.user, index, &profile.email, &profile.display_name)
-		       ?: cell_table_put(call, &profile_table, &profile);
+	err = pair_seal(call, profile.user, index, &profile.email, &profile.display_name);
+	if (err)
+		return err;
+	return cell_table_put(call, &profile_table, &profile);
 }
 
 int session_profile_put(struct cell_call *call, const struct session_row *session,
@@ -97,10 +99,12 @@ int session_profile_put(struct cell_call *call, const struct session_row *sessio
 	if (err)
 		return err;
 	/* Also an empty one: the session then ends with the key. */
-	if (sealing != SEALING_OFF)
-		err = account_renew(call, session->user)
-			      ?: pair_seal(call, session->user, NO_INDEX, &row.email,
-					   &row.display_name);
+	if (sealing != SEALING_OFF) {
+		err = account_renew(call, session->user);
+		if (err)
+			return err;
+		err = pair_seal(call, session->user, NO_INDEX, &row.email, &row.display_name);
+	}
 	if (err || (!*row.email && !*row.display_name))
 		return err;
 	return cell_table_put(call, &session_profile_table, &row);
@@ -158,7 +162,10 @@ int email_owner(struct cell_call *call, const char *email, const char **ret_user
 	/* In this order, it also finds a row that is being sealed. */
 	if (err != CELL_NOT_FOUND)
 		return err;
-	return address_index(call, email, &index) ?: index_owner(call, index, ret_user);
+	err = address_index(call, email, &index);
+	if (err)
+		return err;
+	return index_owner(call, index, ret_user);
 }
 
 int user_find(struct cell_call *call, const char *text, struct user_row *ret_user)
@@ -262,8 +269,10 @@ int link_put(struct cell_call *call, struct link_row link)
 
 	if (err)
 		return err;
-	return pair_seal(call, link.user, index, &link.email, &link.next)
-		       ?: cell_table_put(call, &link_table, &link);
+	err = pair_seal(call, link.user, index, &link.email, &link.next);
+	if (err)
+		return err;
+	return cell_table_put(call, &link_table, &link);
 }
 
 /* The row is a link that has no token. So it expires, and ends with the address's links. */
@@ -281,16 +290,19 @@ int email_reserve(struct cell_call *call, const char *email, const char *new_nam
 	row.id = cell_arena_printf(cell_arena(call), RESERVED_PREFIX "%s", row.email);
 	if (!row.id)
 		return out_of_memory(call);
-	err = cell_table_get(call, &link_table, 0, &row, &row)
-		      ?: account_open(call, row.next, ret_user);
+	err = cell_table_get(call, &link_table, 0, &row, &row);
+	if (!err)
+		err = account_open(call, row.next, ret_user);
 	if (err == CELL_NOT_FOUND)
 		*ret_user = new_name;
 	else if (err)
 		return err;
 	row.created = cell_time_now();
 	row.expires = row.created + RESERVED_DAYS * 24 * 3600 * CELL_TIME_SECOND;
-	return account_seal(call, *ret_user, *ret_user, &row.next)
-		       ?: cell_table_put(call, &link_table, &row);
+	err = account_seal(call, *ret_user, *ret_user, &row.next);
+	if (err)
+		return err;
+	return cell_table_put(call, &link_table, &row);
 }
 
 static struct cell_cursor index_scan(struct cell_call *call, const char *index)
@@ -335,6 +347,8 @@ int profile_delete(struct cell_call *call, const char *user)
 
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;
-	return scanned_delete(call, index_scan(call, row.email))
-		       ?: cell_table_delete(call, &profile_table, &row);
+	err = scanned_delete(call, index_scan(call, row.email));
+	if (err)
+		return err;
+	return cell_table_delete(call, &profile_table, &row);
 }

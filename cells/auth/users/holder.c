@@ -20,8 +20,11 @@ static int account_send(struct cell_call *call, const char *name,
 	char created[TEXT_TIME_SIZE];
 	struct profile_row profile;
 	struct user_row user;
-	int err = user_get(call, name, &user) ?: profile_get(call, name, &profile);
+	int err = user_get(call, name, &user);
 
+	if (err)
+		return err;
+	err = profile_get(call, name, &profile);
 	if (err)
 		return err;
 	/* The name has another spelling, which is another subject. */
@@ -39,7 +42,9 @@ static int account_send(struct cell_call *call, const char *name,
 	for (size_t i = 0; !err && i < user.n_roles; i++)
 		err = cell_append(call, record.n_values, record.values,
 				  held_text("grant", user.roles[i]));
-	return err ?: ops_held_record_send(out, &record);
+	if (err)
+		return err;
+	return ops_held_record_send(out, &record);
 }
 
 static int session_send(struct cell_call *call, const char *id,
@@ -53,8 +58,10 @@ static int session_send(struct cell_call *call, const char *id,
 
 	if (err)
 		return err;
-	err = account_open(call, session.label, &session.label)
-		      ?: session_profile_get(call, &session, &profile);
+	err = account_open(call, session.label, &session.label);
+	if (err)
+		return err;
+	err = session_profile_get(call, &session, &profile);
 	if (err)
 		return err;
 	const struct ops_held_value values[] = {
@@ -75,9 +82,11 @@ static int on_find(struct cell_call *call, void *, const struct ops_subject *in,
 {
 	struct session_row *sessions;
 	size_t n;
-	int err =
-		holder_check(call) ?: sessions_list(call, in->id, SESSION_ALL, &sessions, &n);
+	int err = holder_check(call);
 
+	if (err)
+		return err;
+	err = sessions_list(call, in->id, SESSION_ALL, &sessions, &n);
 	if (err)
 		return err;
 	err = account_send(call, in->id, out);
@@ -183,8 +192,10 @@ static int on_clear(struct cell_call *call, void *auth, const struct ops_subject
 				  address_as_name);
 	if (err)
 		return err;
-	return cell_append(call, out->n_places, out->places, accounts)
-		       ?: cell_append(call, out->n_places, out->places, sessions);
+	err = cell_append(call, out->n_places, out->places, accounts);
+	if (err)
+		return err;
+	return cell_append(call, out->n_places, out->places, sessions);
 }
 
 /* The cell security would call Clear too, but only after some seconds. */
@@ -215,7 +226,9 @@ int holder_serve(struct auth *auth, struct cell_call *call)
 							     .clear = on_clear };
 	static const struct ops_accounts_handlers accounts = { .check_sealing =
 								       on_check_sealing };
+	int err = cell_serve(call, &ops_holder_service, &handlers, auth);
 
-	return cell_serve(call, &ops_holder_service, &handlers, auth)
-		       ?: cell_serve(call, &ops_accounts_service, &accounts, auth);
+	if (err)
+		return err;
+	return cell_serve(call, &ops_accounts_service, &accounts, auth);
 }

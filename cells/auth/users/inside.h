@@ -29,7 +29,6 @@ enum session_kind {
 
 struct users {
 	struct brake brake;
-	bool is_resealing; /* these two are reseal.c's */
 	struct cell_error reseal_trouble;
 };
 

@@ -6,20 +6,30 @@
 
 #include "../factor/factor.h"
 #include "../restored.h"
+#include "../retry.h"
+#include "../walk.h"
 
 #include "signer.cell.h"
 
-#include <cell/extend.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/holder.h>
-#include <stdio.h>
 #include <string.h>
 
-#define PAGE_ROWS    256
 #define RETRY_MIN_MS 1000
 #define RETRY_MAX_MS 30000
 
 /* ---- the rows. Each function is a transaction, and gets the row's key. ---- */
+
+static int hash_reseal(struct cell_call *call, struct user_row user)
+{
+	int err = account_renew(call, user.name);
+
+	if (err)
+		return err;
+	err = user_open(call, &user);
+	if (err)
+		return err;
+	return user_put(call, user);
+}
 
 static int user_reseal(struct cell_call *call, void *name)
 {
@@ -30,7 +40,7 @@ static int user_reseal(struct cell_call *call, void *name)
 	if (err)
 		return err;
 	if (!is_sealed(user.hash))
-		err = account_renew(call, name) ?: user_open(call, &user) ?: user_put(call, user);
+		err = hash_reseal(call, user);
 	if (err)
 		return err;
 	err = factor_reseal(call, name);
@@ -50,10 +60,15 @@ static int session_reseal(struct cell_call *call, void *id)
 
 	if (err || session.kind == SESSION_SPENT || is_sealed(session.label))
 		return err;
-	if (strchr(session.user, ':'))
-		err = session_profile_get(call, &session, &profile)
-			      ?: session_profile_put(call, &session, profile);
-	return err ?: session_put(call, session);
+	if (!strchr(session.user, ':'))
+		return session_put(call, session);
+	err = session_profile_get(call, &session, &profile);
+	if (err)
+		return err;
+	err = session_profile_put(call, &session, profile);
+	if (err)
+		return err;
+	return session_put(call, session);
 }
 
 /* The profile of an issuer's user outlasts a logout, and then names no account. */
@@ -79,55 +94,6 @@ static int link_drop(struct cell_call *call, void *id)
 
 /* ---- the walk ---- */
 
-struct page {
-	char **keys;
-	size_t n;
-	char token[1024]; /* of cell_page(); "" before the first page and after the last */
-};
-
-/* The key is the first member of each row. */
-static int page_read(struct cell_call *call, const struct cell_table *table,
-		     struct page *page)
-{
-	const char *next = "";
-	struct cell_cursor rows =
-		cell_table_scan(cell_page(call, PAGE_ROWS, page->token, &next), table,
-				&(struct cell_scan){ 0 });
-	const char *const *row;
-	int err = 0;
-
-	page->keys = NULL;
-	page->n = 0;
-	while (!err && (row = cell_cursor_next(&rows))) {
-		char *key = cell_arena_strdup(cell_arena(call), *row);
-
-		err = key ? cell_append(call, page->n, page->keys, key) : out_of_memory(call);
-	}
-	err = cell_cursor_end(&rows) ?: err;
-	(void)snprintf(page->token, sizeof page->token, "%s", next);
-	return err;
-}
-
-static int table_walk(struct cell_call *call, const struct cell_table *table,
-		      int (*fn)(struct cell_call *, void *))
-{
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct page page = { 0 };
-	int err;
-
-	do {
-		err = page_read(call, table, &page);
-		for (size_t i = 0; !err && i < page.n; i++) {
-			err = cell_atomically(call, fn, page.keys[i]);
-			/* The row has gone meanwhile, or its account is forgotten. */
-			if (err == CELL_NOT_FOUND)
-				err = 0;
-		}
-		cell_rewind(call, mark);
-	} while (!err && *page.token);
-	return err;
-}
-
 static int rows_reseal(struct auth *auth, struct cell_call *call)
 {
 	static const struct {
@@ -144,7 +110,9 @@ static int rows_reseal(struct auth *auth, struct cell_call *call)
 
 	for (size_t i = 0; !err && i < sizeof walks / sizeof *walks; i++)
 		err = table_walk(call, walks[i].table, walks[i].fn);
-	return err ?: sealing_set(call, SEALING_DONE);
+	if (err)
+		return err;
+	return sealing_set(call, SEALING_DONE);
 }
 
 /* ---- after a failure or a crash ---- */
@@ -164,26 +132,13 @@ static int resume_try(struct auth *auth, struct cell_call *call)
 	return err;
 }
 
-static void resume_task(struct cell_call *call, void *userdata)
-{
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct auth *auth = userdata;
-	uint64_t pause_ms = 0;
-
-	cell_idle_begin(call);
-	while (cell_sleep_ms(call, pause_ms) == 0 && resume_try(auth, call) < 0) {
-		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
-		cell_rewind(call, mark);
-	}
-	cell_idle_end(call);
-	auth->users->is_resealing = false;
-}
-
 void users_reseal_resume(struct auth *auth)
 {
-	if (!auth->users->is_resealing)
-		auth->users->is_resealing =
-			cell_spawn_task(auth->root, resume_task, auth) == 0;
+	static struct retry resuming = { .attempt = resume_try,
+					 .min_ms = RETRY_MIN_MS,
+					 .max_ms = RETRY_MAX_MS };
+
+	retry_start(&resuming, auth);
 }
 
 const char *users_trouble(const struct auth *auth)
@@ -198,8 +153,11 @@ const char *users_trouble(const struct auth *auth)
 int on_check_sealing(struct cell_call *call, void *self, struct ops_sealing_check *out)
 {
 	enum sealing sealing;
-	int err = holder_check(call) ?: sealing_get(call, &sealing);
+	int err = holder_check(call);
 
+	if (err)
+		return err;
+	err = sealing_get(call, &sealing);
 	if (err)
 		return err;
 	if (sealing == SEALING_OFF)
@@ -218,28 +176,40 @@ int on_get_sealing(struct cell_call *call, void *self, const struct auth_done *,
 		[SEALING_OFF] = "off", [SEALING_BEGUN] = "begun", [SEALING_DONE] = "on"
 	};
 	enum sealing sealing;
-	int err = caller_must_be_owner(self, call) ?: sealing_get(call, &sealing);
+	int err = caller_must_be_owner(self, call);
 
+	if (err)
+		return err;
+	err = sealing_get(call, &sealing);
 	if (err)
 		return err;
 	out->state = sealing <= SEALING_DONE ? states[sealing] : "on";
 	return 0;
 }
 
+/* An earlier release would take an envelope for a name, and a known address for a new one. */
+static int sealing_begin(const struct auth *auth, struct cell_call *call)
+{
+	int err = nodes_must_know(auth, call, "sealed accounts", signer_peers_check_sealing);
+
+	if (err)
+		return err;
+	return sealing_set(call, SEALING_BEGUN);
+}
+
 int on_seal(struct cell_call *call, void *self, const struct auth_done *in,
 	    struct auth_sealing *out)
 {
 	enum sealing sealing;
-	int err = caller_must_be_owner(self, call) ?: sealing_get(call, &sealing);
+	int err = caller_must_be_owner(self, call);
 
 	if (err)
 		return err;
-	/* An earlier release would take an envelope for a name, and a known address for a new
-	 * one. */
+	err = sealing_get(call, &sealing);
+	if (err)
+		return err;
 	if (sealing == SEALING_OFF)
-		err = nodes_must_know(self, call, "sealed accounts",
-				      signer_peers_check_sealing)
-			      ?: sealing_set(call, SEALING_BEGUN);
+		err = sealing_begin(self, call);
 	if (!err && sealing != SEALING_DONE)
 		err = rows_reseal(self, call);
 	if (!err)

@@ -201,10 +201,13 @@ static int state_list(struct order_call *call, const struct folders *folders,
 	size_t n;
 	int r = folder_list(folders->state, "*", &call->daemon->arena, &found, &n, call->err);
 
-	for (size_t i = 0; r == 0 && i < n; i++)
-		if (patterns_match(folders->patterns, found[i]))
-			r = file_find(folders, found[i], &file, call->err)
-				    ?: name_add(call, names, found[i]);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (!patterns_match(folders->patterns, found[i]))
+			continue;
+		r = file_find(folders, found[i], &file, call->err);
+		if (r == 0)
+			r = name_add(call, names, found[i]);
+	}
 	return r;
 }
 
@@ -229,7 +232,10 @@ static int override_add(struct order_call *call, const struct folders *folders,
 			   &is_shared, call->err);
 	if (r < 0 || !is_shared)
 		return r;
-	return file_find(folders, name, &file, call->err) ?: name_add(call, names, name);
+	r = file_find(folders, name, &file, call->err);
+	if (r < 0)
+		return r;
+	return name_add(call, names, name);
 }
 
 int order_list_files(struct order_call *call)
@@ -246,10 +252,13 @@ int order_list_files(struct order_call *call)
 	if (!names)
 		return no_memory(call->err, "names");
 	out->names = names;
-	r = folders_find(call, in->cell, &folders) ?: state_list(call, &folders, names);
-	if (r == 0)
-		r = folder_list(folders.overrides, "[!.]*.conf", arena, &found, &n,
-				call->err);
+	r = folders_find(call, in->cell, &folders);
+	if (r < 0)
+		return r;
+	r = state_list(call, &folders, names);
+	if (r < 0)
+		return r;
+	r = folder_list(folders.overrides, "[!.]*.conf", arena, &found, &n, call->err);
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = override_add(call, &folders, names, found[i]);
 	return r;
@@ -259,9 +268,11 @@ static int part_find(struct order_call *call, struct file *ret)
 {
 	const struct node_files_part *in = call->in;
 	struct folders folders;
+	const int r = folders_find(call, in->cell, &folders);
 
-	return folders_find(call, in->cell, &folders)
-		       ?: file_find(&folders, in->name, ret, call->err);
+	if (r < 0)
+		return r;
+	return file_find(&folders, in->name, ret, call->err);
 }
 
 int order_read_file(struct order_call *call)
@@ -270,8 +281,11 @@ int order_read_file(struct order_call *call)
 	struct node_files_part *out = call->out;
 	struct cell_bytes bytes = { 0 };
 	struct file file;
-	const int r = part_find(call, &file) ?: file_load(call, file.path, &bytes);
+	int r = part_find(call, &file);
 
+	if (r < 0)
+		return r;
+	r = file_load(call, file.path, &bytes);
 	if (r < 0)
 		return r;
 	if (in->offset > bytes.len)
@@ -321,20 +335,29 @@ static int file_install(struct order_call *call, const struct file *file,
 			struct cell_bytes bytes)
 {
 	bool is_shared = true;
+	int r;
 
 	if (file->is_override && override_check(file->path, bytes, &is_shared, call->err) < 0)
 		return call->err->code;
 	if (!is_shared)
 		return cell_fail(call->err, CELL_INVALID_ARGUMENT, "%s names no server",
 				 file->path);
-	return old_keep(call, file) ?: file_store(file, file->path, bytes, call->err);
+	r = old_keep(call, file);
+	if (r < 0)
+		return r;
+	return file_store(file, file->path, bytes, call->err);
 }
 
 static int file_remove(struct order_call *call, const struct file *file)
 {
-	return old_keep(call, file)
-		       ?: path_remove(file->path, call->err)
-				  ?: folder_sync(file->folder, call->err);
+	int r = old_keep(call, file);
+
+	if (r < 0)
+		return r;
+	r = path_remove(file->path, call->err);
+	if (r < 0)
+		return r;
+	return folder_sync(file->folder, call->err);
 }
 
 int order_write_file(struct order_call *call)
