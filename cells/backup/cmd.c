@@ -101,6 +101,8 @@ static const struct opts_command restore_table = {
 			{ 0, "keys", OPTS_TEXT, AT(keys), .value = "FILE",
 			  .help = "the newest keys of personal data (default: beside the backup)",
 			  .words = OPTS_FILE },
+			{ 0, "no-keys", OPTS_FLAG, AT(no_keys),
+			  .help = "the keys beside a backup that has none are of other nodes" },
 			{ 0, "db-keys", OPTS_TEXT, AT(db_keys), .value = "FILE",
 			  .help = "the keys of encrypted columns, if the backup has none",
 			  .words = OPTS_FILE },

@@ -261,6 +261,7 @@ int key_file_save(struct saving *saving);
 const char *key_file_advice(const json_t *contents);
 
 struct key_file {
+	const char *unused; /* advice, if keys lie beside a backup that knows of none */
 	const struct facts *facts; /* of its cell; NULL: the backup needs none */
 	const char *path;          /* for messages */
 	int fd;                    /* -1: it is missing */

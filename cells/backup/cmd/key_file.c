@@ -415,23 +415,50 @@ static bool has_database_server(const json_t *contents)
 	return false;
 }
 
-/* The backup at PATH knows of no key file, so it would undo each forget in one. */
-static void unused_warn(struct command *command, const struct facts *facts, const char *path)
+/* Add the names of the key files beside the backup at PATH to NAMES. */
+static void beside_list(struct command *command, const struct backup_options *options,
+			const char *path, json_t *names)
 {
-	const char **names;
+	const char **found;
+	struct bar bar;
 	size_t n = 0;
+	int r;
 
-	if (backup_list(command, sibling_path(command, path, "."), PREFIX "*.keys", &names,
-			&n) < 0)
+	bar_init(&bar, command);
+	if (remote_is_url(path))
+		r = remote_download_beside(command, options, path,
+					   &(struct beside){ .prefix = PREFIX,
+							     .listed = names },
+					   &bar);
+	else
+		r = backup_list(command, sibling_path(command, path, "."), PREFIX "*.keys",
+				&found, &n);
+	if (r < 0 && r != CELL_NOT_FOUND)
 		unchecked_warn(command, "the key files");
+	command->error.code = 0;
 	for (size_t i = 0; i < n; i++)
-		backup_warn(
-			command,
-			"the backup is older than the keys beside it, or of other nodes; if they are its own, "
-			"it undoes their forgets and sealing until you run: cell %s restore %s",
-			facts->name,
-			shell_word(cell_arena(command_call(command)),
-				   sibling_path(command, path, names[i])));
+		(void)json_array_append_new(names, json_string(sibling_path(command, path,
+									    found[i])));
+}
+
+/* The backup at PATH knows of no key file, so it would undo each forget in one. */
+static const char *unused_advice(struct command *command,
+				 const struct backup_options *options, const char *path)
+{
+	json_auto_t *names = json_array();
+	const char *last;
+
+	beside_list(command, options, path, names);
+	if (!json_array_size(names))
+		return NULL;
+	last = json_string_value(json_array_get(names, json_array_size(names) - 1));
+	return command_text(
+		command,
+		"the backup is older than the keys beside it, and would undo their forgets; "
+		"if they are of other nodes, restore with " NO_KEYS
+		"; if not, %swith --keys %s",
+		remote_is_url(path) ? "download them, and restore " : "",
+		shell_word(cell_arena(command_call(command)), last));
 }
 
 int key_file_open(struct key_file *ret, struct command *command,
@@ -447,8 +474,8 @@ int key_file_open(struct key_file *ret, struct command *command,
 		return 0;
 	if (!options->keys && (json_is_false(entry) || !row_find(command, contents, facts))) {
 		ret->needs_only_lineage = has_database_server(contents);
-		if (!remote_is_url(path))
-			unused_warn(command, facts, path);
+		if (!options->no_keys)
+			ret->unused = unused_advice(command, options, path);
 		return 0;
 	}
 	ret->facts = facts;
@@ -552,6 +579,8 @@ int key_file_restore(const struct key_file *file, struct command *command,
 
 int key_file_verify(const struct key_file *file, struct command *command)
 {
+	if (file->unused)
+		backup_warn(command, "%s", file->unused);
 	if (!file->facts)
 		return 0;
 	if (file->fd < 0)

@@ -211,6 +211,8 @@ static int beside_find(struct fetching *it, struct cell_call *call, uint64_t *re
 			    cell_error(call)->text);
 	for (size_t i = 0; r == 0 && i < n; i++)
 		(void)json_array_append_new(it->beside->listed, json_string(names[i]));
+	if (!it->beside->name)
+		return cell_refuse(call, CELL_NOT_FOUND, "no file is named");
 	it->remote.name = it->beside->name;
 	return s3_size(call, &it->remote.s3, it->remote.name, ret_size);
 }

@@ -28,7 +28,7 @@ int remote_download(struct command *command, const struct backup_options *option
 		    const char *url, struct bar *bar);
 
 struct beside {
-	const char *name;   /* of the file to fetch */
+	const char *name;   /* of the file to fetch; NULL counts as a missing one */
 	const char *prefix; /* of the files to list */
 	json_t *listed;     /* an array, which gets their names */
 };

@@ -713,6 +713,9 @@ int backup_restore(struct command *command, const struct backup_options *options
 			  restoring.contents);
 	if (r < 0)
 		return r;
+	if (restoring.keys.unused)
+		return command_fail(command, CELL_FAILED_PRECONDITION, "%s",
+				    restoring.keys.unused);
 	if (is_of_mesh(restoring.contents))
 		r = mesh_restore(command, options, restoring.fd, restoring.contents,
 				 &restoring.keys, &restoring.bar);

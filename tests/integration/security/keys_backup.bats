@@ -156,6 +156,19 @@ is_whole() {
 	[[ $output == *'no older copy of these keys'* ]]
 }
 
+@test "a backup on S3 from before the first key is not restored without the keys beside it" {
+	s3_start
+	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
+	cell -q backup --keep 1 "$bucket/saves"
+	node_lose
+	node_run
+	cell -q backup "$bucket/saves/keyless.tar"
+	node_lose
+	run ! cell restore "$bucket/saves/keyless.tar"
+	[[ $output == *'would undo their forgets'*'--keys personal-'* ]]
+	cell restore --no-keys "$bucket/saves/keyless.tar"
+}
+
 @test "a backup warns if the bucket keeps versions of the key file" {
 	s3_start
 	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
