@@ -18,8 +18,8 @@ struct auth {
 	struct cell_error store_trouble; /* of the last probe of the tables */
 	bool is_probing;
 	struct task_lock restoring;       /* restored.c's */
-	struct cell_error demand_trouble; /* these two are factor/demand.c's */
-	bool is_asking_nodes;
+	bool awaits_review;               /* review.c's */
+	struct cell_error demand_trouble; /* factor/demand.c's */
 
 	/* Each part's own state. */
 	struct signer *signer;
@@ -30,6 +30,13 @@ struct auth {
 	struct oidc *oidc;
 };
 
+/* What a user lacks for want of a second factor. */
+struct withheld {
+	bool needs_factor; /* the user was given one of the demands */
+	size_t n_demands;  /* a role of a program may give more of them */
+	const char *const *demands;
+};
+
 /* The user that a good credential names. Its texts live in the call. */
 struct identity {
 	const char *user;
@@ -38,7 +45,7 @@ struct identity {
 	const char *const *grants;
 	cell_time ends; /* of the credential; 0 = never. No ticket lasts longer. */
 	struct profile profile;
-	bool needs_factor; /* the grants lack a role that demands one */
+	struct withheld withheld;
 };
 
 /*

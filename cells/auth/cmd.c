@@ -14,7 +14,7 @@
 #define SEAL_MS (3600 * 1000)
 
 static struct options {
-	bool no_password;
+	bool no_password, keeps_codes;
 	const char *label;
 	uint64_t life_ns;
 	struct signup_options signup;
@@ -327,6 +327,25 @@ static int factor_reset(struct command *command)
 	return by_name(command, auth_reset_factor, "has no second factor now");
 }
 
+static int restore_accept(struct command *command)
+{
+	const struct auth_acceptance in = { .keeps_recovery_codes = options.keeps_codes };
+	struct auth_outcome outcome;
+	int err = auth_accept_restore(cell_within_ms(command_call(command), SEAL_MS), &in,
+				      &outcome);
+
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command, show_value(&auth_outcome_type, &outcome, NULL));
+	if (!outcome.changed)
+		command_note(command, "no restore waits for this; nothing changed");
+	else if (!options.keeps_codes)
+		command_note(command,
+			     "accepted; users with a second factor need new recovery codes");
+	return 0;
+}
+
 /* ---- the verbs ---- */
 
 #define ARGUMENTS(...)                                                                       \
@@ -423,6 +442,11 @@ static const struct verb {
 	{ { "reset-factor", .summary = "remove a user's lost second factor",
 	    ARGUMENTS(USER) },
 	  factor_reset },
+	{ { "accept", .summary = "confirm the accounts that a restore has brought back",
+	    OPTIONS({ 0, "keep-recovery-codes", OPTS_FLAG,
+		      offsetof(struct options, keeps_codes),
+		      .help = "none was used since the backup, so do not delete them" }) },
+	  restore_accept },
 	{ { "templates", .summary = "list the pages and mails of sign-up, or print one",
 	    ARGUMENTS({ "NAME", .help = "print this one", .is_optional = true }) },
 	  templates_run },
@@ -498,7 +522,7 @@ int main(int argc, char **argv)
 		      "auth.enable auth.grant auth.withdraw auth.role "
 		      "auth.remove-role auth.key auth.revoke auth.signup.on "
 		      "auth.signup.closed auth.signup.off auth.seal.on auth.factor.on "
-		      "auth.factor.off auth.demand auth.waive auth.reset-factor",
+		      "auth.factor.off auth.demand auth.waive auth.reset-factor auth.accept",
 		      argv);
 	command_audit(&command, "auth.email", NULL);
 	if (command.opts.command != &table)

@@ -26,7 +26,7 @@ static int own_token_check(struct auth *auth, struct cell_call *call,
 	if (err)
 		return err;
 	grants = (struct grants){ who->n_grants, who->grants };
-	err = grants_withhold(call, &grants, &who->needs_factor);
+	err = grants_withhold(call, &grants, &who->withheld);
 	who->n_grants = grants.n;
 	who->grants = grants.items;
 	return err;

@@ -4,6 +4,7 @@
 #include "issue.h"
 #include "oidc/oidc.h"
 #include "restored.h"
+#include "review.h"
 #include "revoke.h"
 #include "signer.h"
 #include "signup/signup.h"
@@ -43,15 +44,28 @@ static int conf_load(struct conf *conf, struct cell_call *call)
 	return conf_parse(conf, arena, path, text, (size_t)len, cell_error_slot(call));
 }
 
-static void on_health(struct cell_call *call, void *userdata)
+static const char *trouble_find(struct auth *auth)
 {
-	struct auth *auth = userdata;
-	const char *trouble;
+	const char *trouble = store_trouble(auth);
 
+	if (!trouble)
+		trouble = spread_trouble(auth);
+	if (!trouble)
+		trouble = oidc_trouble(auth);
+	if (!trouble)
+		trouble = demands_trouble(auth);
+	if (!trouble)
+		trouble = users_trouble(auth);
+	if (!trouble)
+		trouble = signup_trouble(auth);
+	return trouble ?: review_trouble(auth);
+}
+
+static void on_health(struct cell_call *call, void *auth)
+{
 	restored_start(auth);
-	trouble = store_trouble(auth) ?: spread_trouble(auth) ?: oidc_trouble(auth);
-	trouble = trouble ?: demands_trouble(auth);
-	cell_set_health(call, trouble ?: users_trouble(auth) ?: signup_trouble(auth));
+	demands_watch(auth);
+	cell_set_health(call, trouble_find(auth));
 }
 
 static int auth_open(struct auth *auth, struct cell_call *call)
@@ -83,7 +97,8 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	if (err)
 		return err;
 	health_on_ask(call, on_health, auth);
-	restored_start(auth);
+	restored_open(auth, call);
+	demands_watch(auth);
 	users_reseal_resume(auth);
 	return 0;
 }

@@ -1,6 +1,7 @@
 #include "restored.h"
 
 #include "retry.h"
+#include "review.h"
 #include "revoke.h"
 #include "store.h"
 #include "users/users.h"
@@ -20,6 +21,8 @@
 #define KEY_PREFIX   ":key:"
 #define LATELY_NAME  ":restored"
 #define LATELY_S     600
+#define UNKNOWN_TIME 1
+#define START_MS     5000
 #define RETRY_MIN_MS 100
 #define RETRY_MAX_MS 2000
 
@@ -103,7 +106,12 @@ static cell_time time_read(const char *path)
 
 	if (file_read(path, text, sizeof text) > 0)
 		ms = strtoll(text, NULL, 10);
-	return ms > 0 && ms < INT64_MAX / 1000 ? ms * 1000 : 1;
+	return ms > 0 && ms < INT64_MAX / 1000 ? ms * 1000 : UNKNOWN_TIME;
+}
+
+static int review_of(struct auth *auth, struct cell_call *call, cell_time at)
+{
+	return review_begin(auth, call, at == UNKNOWN_TIME ? 0 : at);
 }
 
 static int apply_locked(struct auth *auth, struct cell_call *call, const char *path)
@@ -114,6 +122,9 @@ static int apply_locked(struct auth *auth, struct cell_call *call, const char *p
 	if (err)
 		return cell_wrap(cell_error_slot(call), err,
 				 "ending the tokens that are newer than the restored backup");
+	err = review_of(auth, call, at);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err, "noting the restore");
 	err = users_erase_forgotten(auth, call);
 	if (err)
 		return cell_wrap(cell_error_slot(call), err,
@@ -147,4 +158,18 @@ void restored_start(struct auth *auth)
 
 	if (path_exists(file_path(path)))
 		retry_start(&applying, auth);
+}
+
+void restored_open(struct auth *auth, struct cell_call *call)
+{
+	char path[PATH_MAX];
+
+	call = cell_within_ms(call, START_MS);
+	/* The first question for the health must find the review. The task repeats a failure.
+	 */
+	if (!auth->store_trouble.code && path_exists(file_path(path)))
+		(void)review_of(auth, call, time_read(path));
+	else if (!auth->store_trouble.code)
+		review_load(auth, call);
+	restored_start(auth);
 }

@@ -14,6 +14,9 @@ int restored_apply(struct auth *auth, struct cell_call *call);
 /* Try that in a task, until it works. Never waits. */
 void restored_start(struct auth *auth);
 
+/* The same at the start of the cell. It waits for a few seconds at most. */
+void restored_open(struct auth *auth, struct cell_call *call);
+
 /* When the tables were restored, if that was in the last minutes; else 0. Waits. */
 int restored_lately(struct cell_call *call, cell_time *ret_at);
 

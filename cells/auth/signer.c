@@ -74,7 +74,9 @@ static int sign(struct auth *auth, struct cell_call *call, const struct identity
 					      .name = who->profile.name,
 					      .email = who->profile.email,
 					      .n_grants = who->n_grants,
-					      .grants = who->grants };
+					      .grants = who->grants,
+					      .n_withheld = who->withheld.n_demands,
+					      .withheld = who->withheld.demands };
 	struct cell_bytes body =
 		message_encode(cell_arena(call), &ticket_claims_type, &claims);
 	const size_t len = TICKET_SIGNATURE_BYTES + body.len;

@@ -100,7 +100,8 @@ struct factor_row {
 	cell_time expires;
 };
 
-/* The settings of sign-up. The rows `removal`, `sealing` and `factor` have others. */
+/* The settings of sign-up. The rows `removal`, `sealing`, `factor` and `restore` have others.
+ */
 struct signup_row {
 	const char *name;
 	uint32_t state; /* enum signup_state */

@@ -2,12 +2,21 @@
  */
 #include "factor.h"
 
+#include "../retry.h"
 #include "../signup/signup.h"
 
 #include "signer.cell.h"
 
-#include <cell/extend.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/state.h>
 #include <cell/internal/text.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+
+#define FEATURE  "second factors"
+#define WATCH_MS 5000
 
 /* The row's `state` is 1 if factors are enabled. Its `templates` are the demanding roles. */
 static int settings_get(struct cell_call *call, struct signup_row *ret_row)
@@ -38,74 +47,108 @@ int factors_are_enabled(struct cell_call *call, bool *ret_is_enabled)
 
 /* ---- grants ---- */
 
-static int demands_apply(struct cell_call *call, struct grants demands, struct grants *grants,
-			 bool *needs_factor)
+static int demands_apply(struct cell_call *call, struct grants *grants,
+			 struct withheld *withheld)
 {
 	const size_t before = grants->n;
 
-	if (!grants_filter(grants, demands.items, demands.n, false, cell_arena(call)))
+	if (!grants_filter(grants, withheld->demands, withheld->n_demands, false,
+			   cell_arena(call)))
 		return out_of_memory(call);
-	*needs_factor |= grants->n < before;
+	withheld->needs_factor |= grants->n < before;
 	return 0;
 }
 
-int grants_withhold(struct cell_call *call, struct grants *grants, bool *needs_factor)
+int grants_withhold(struct cell_call *call, struct grants *grants, struct withheld *withheld)
 {
 	struct signup_row row;
+	int err;
 
 	if (!grants->n)
 		return 0;
-	return settings_get(call, &row)
-		       ?: demands_apply(call, demands_of(&row), grants, needs_factor);
+	err = settings_get(call, &row);
+	if (err)
+		return err;
+	withheld->n_demands = row.n_templates;
+	withheld->demands = row.templates;
+	return demands_apply(call, grants, withheld);
 }
 
 int grants_in_force(struct cell_call *call, struct grants *grants, bool has_factor,
-		    bool *needs_factor)
+		    struct withheld *withheld)
 {
-	struct signup_row row;
 	int err;
 
 	if (has_factor || !grants->n)
 		return grants_expand(call, grants);
 	/* A withheld role gives no permissions. And another role may list it. */
-	err = settings_get(call, &row)
-		      ?: demands_apply(call, demands_of(&row), grants, needs_factor);
+	err = grants_withhold(call, grants, withheld);
 	if (err)
 		return err;
-	return grants_expand(call, grants)
-		       ?: demands_apply(call, demands_of(&row), grants, needs_factor);
+	err = grants_expand(call, grants);
+	if (err)
+		return err;
+	return demands_apply(call, grants, withheld);
 }
 
 /* ---- nodes of an earlier release ---- */
 
 static int nodes_check(const struct auth *auth, struct cell_call *call)
 {
-	return nodes_must_know(auth, call, "second factors", signer_peers_check_factors);
+	return nodes_must_know(auth, call, FEATURE, signer_peers_check_factors);
 }
 
-/* Such a node may have joined, or been downgraded, since `cell auth factor on`. */
-static void nodes_task(struct cell_call *call, void *userdata)
+/* Only an auth that runs can tell of an older node. */
+static int deployed_mark(struct cell_call *call)
 {
-	struct auth *auth = userdata;
-	struct signup_row row;
+	char path[PATH_MAX];
+	int r;
 
-	cell_idle_begin(call);
-	if (settings_get(call, &row) == 0 && row.state &&
-	    nodes_check(auth, call) == CELL_FAILED_PRECONDITION)
-		(void)cell_fail(
+	(void)snprintf(path, sizeof path, "%s/" CELL_DEPLOYED_FILE,
+		       cell_state_folder() ?: ".");
+	if (path_exists(path))
+		return 0;
+	r = path_put(path, "", 0, 0600, PUT_SYNC_NAME);
+	return r < 0 ? path_fail(cell_error_slot(call), r, "write", path) : 0;
+}
+
+/* Such a node may join at any time. So this is repeated while a role demands a factor. */
+static int nodes_watch(struct auth *auth, struct cell_call *call)
+{
+	const char *older = NULL;
+	struct signup_row row;
+	int err = settings_get(call, &row);
+
+	if (err)
+		return err;
+	if (row.state)
+		err = nodes_find_older(auth, call, FEATURE, signer_peers_check_factors,
+				       &older);
+	if (err)
+		return err;
+	auth->demand_trouble.code = 0;
+	if (older)
+		return cell_fail(
 			&auth->demand_trouble, CELL_FAILED_PRECONDITION,
 			"a node ignores the demands for a factor, and refuses users who have one: %s",
-			cell_error(call)->text);
-	else
-		auth->demand_trouble.code = 0;
-	cell_idle_end(call);
-	auth->is_asking_nodes = false;
+			older);
+	if (!row.n_templates)
+		return 0;
+	return deployed_mark(call) ?: -EAGAIN;
 }
 
-const char *demands_trouble(struct auth *auth)
+void demands_watch(struct auth *auth)
 {
-	if (!auth->is_asking_nodes && store_is_shared())
-		auth->is_asking_nodes = cell_spawn_task(auth->root, nodes_task, auth) == 0;
+	static struct retry watching = { .attempt = nodes_watch,
+					 .min_ms = WATCH_MS,
+					 .max_ms = WATCH_MS };
+
+	if (store_is_shared())
+		retry_start(&watching, auth);
+}
+
+const char *demands_trouble(const struct auth *auth)
+{
 	return auth->demand_trouble.code ? auth->demand_trouble.text : NULL;
 }
 
@@ -176,6 +219,7 @@ int on_change_factor_settings(struct cell_call *call, void *self,
 		err = tickets_end(self, call, err, "", "");
 	if (err)
 		return err;
+	demands_watch(self);
 	err = on_get_factor_settings(call, self, NULL, out);
 	if (!err)
 		change_log("factors_set", out->enabled ? "on" : "off",

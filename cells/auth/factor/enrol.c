@@ -1,6 +1,7 @@
 /* The service Factor of proto/auth.proto: users manage their own factors. */
 #include "factor.h"
 
+#include "../review.h"
 #include "../signup/signup.h"
 #include "judge.h"
 #include "totp.h"
@@ -116,7 +117,7 @@ static int must_allow_new(const struct user_row *user, struct cell_call *call)
 	if (user->has_factor)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "this account has a second factor; remove that first");
-	return 0;
+	return review_must_be_done(call);
 }
 
 static int pending_put(struct cell_call *call, void *userdata)
@@ -197,7 +198,11 @@ static int begin_factor(struct cell_call *call, void *self,
 static int codes_put(struct enrolment *it, struct cell_call *call, struct factor_row *factor)
 {
 	uint8_t random[RECOVERY_CODES * RECOVERY_CHARS];
+	/* The end of the review would delete them. */
+	int err = review_must_be_done(call);
 
+	if (err)
+		return err;
 	randombytes_buf(random, sizeof random);
 	it->codes = cell_arena_calloc(cell_arena(call), RECOVERY_CODES, sizeof *it->codes);
 	if (!it->codes || !recovery_make(factor, random, it->codes, cell_arena(call)))

@@ -2,6 +2,8 @@
 #include "factor.h"
 
 #include "../restored.h"
+#include "../review.h"
+#include "../walk.h"
 #include "judge.h"
 
 #include <cell/faults.h>
@@ -47,6 +49,22 @@ int factor_delete(struct cell_call *call, const char *user)
 	return cell_table_delete(call, &factor_table, &factor);
 }
 
+static int recovery_void(struct cell_call *call, void *user)
+{
+	struct factor_row factor = { .user = user };
+	int err = cell_table_get(call, &factor_table, 0, &factor, &factor);
+
+	if (err || !*factor.recovery)
+		return err;
+	factor.recovery = "";
+	return cell_table_put(call, &factor_table, &factor);
+}
+
+int recovery_void_all(struct cell_call *call)
+{
+	return table_walk(call, &factor_table, recovery_void);
+}
+
 struct code_use {
 	const char *user, *code;
 	enum verdict verdict;
@@ -68,6 +86,10 @@ static int code_use(struct cell_call *call, void *userdata)
 		return cell_refuse(
 			call, CELL_FAILED_PRECONDITION,
 			"the second factor of this account is gone; the site's owner can reset it");
+	if (code_is_recovery(use->code))
+		err = review_must_be_done(call);
+	if (err)
+		return err;
 	factor_note_restore(&factor, restored);
 	use->verdict = factor_judge(&factor, use->code, now, cell_arena(call));
 	use->wait_s = factor_wait_s(&factor, now);

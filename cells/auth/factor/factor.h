@@ -27,6 +27,9 @@ int factor_delete(struct cell_call *call, const char *user);
 int factor_prove(struct auth *auth, struct cell_call *call, const struct user_row *user,
 		 const char *code);
 
+/* Delete the recovery codes of all users. */
+int recovery_void_all(struct cell_call *call);
+
 /* ---- enrol.c ---- */
 
 /* The service Factor of proto/auth.proto. */
@@ -45,16 +48,18 @@ int factor_pending(struct auth *auth, struct cell_call *call,
 /* Whether the owner lets users add factors. */
 int factors_are_enabled(struct cell_call *call, bool *ret_is_enabled);
 
-/* Take from GRANTS those that demand a factor. If there is one, set *NEEDS_FACTOR. */
-int grants_withhold(struct cell_call *call, struct grants *grants, bool *needs_factor);
+/* Take from GRANTS those that demand a factor. Note that in *WITHHELD. */
+int grants_withhold(struct cell_call *call, struct grants *grants, struct withheld *withheld);
 
 /* grants_expand(), but unless the user HAS_FACTOR, also grants_withhold(). */
 int grants_in_force(struct cell_call *call, struct grants *grants, bool has_factor,
-		    bool *needs_factor);
+		    struct withheld *withheld);
 
-/* For the health: a node that knows no factors, or NULL. Starts the next check; never
- * waits. */
-const char *demands_trouble(struct auth *auth);
+/* Look for a node that knows no factors, in a task. Never waits. */
+void demands_watch(struct auth *auth);
+
+/* For the health: what that has found, or NULL. */
+const char *demands_trouble(const struct auth *auth);
 
 /* The handlers of the service Auth. */
 int on_get_factor_settings(struct cell_call *call, void *self, const struct auth_done *in,

@@ -29,6 +29,14 @@ static void code_clean(char clean[RECOVERY_CHARS + 1], const char *code)
 	clean[len] = '\0';
 }
 
+bool code_is_recovery(const char *code)
+{
+	char clean[RECOVERY_CHARS + 1];
+
+	code_clean(clean, code);
+	return strlen(clean) == RECOVERY_CHARS;
+}
+
 /* The user's name is the salt. */
 static void recovery_hash(char hex[HASH_CHARS + 1], const char *user, const char *code)
 {

@@ -24,6 +24,9 @@ enum verdict {
 enum verdict factor_judge(struct factor_row *factor, const char *code, cell_time now,
 			  struct cell_arena *arena);
 
+/* Whether CODE has the form of a recovery code. */
+bool code_is_recovery(const char *code);
+
 /* Whole seconds until an app's code is looked at. 0: now. */
 unsigned factor_wait_s(const struct factor_row *factor, cell_time now);
 

@@ -202,7 +202,7 @@ int oidc_token_check(struct auth *auth, struct cell_call *call,
 	struct issuer *issuer = issuer_find(auth->oidc, token->issuer);
 	struct grants grants = { 0 };
 	const char *user = NULL;
-	bool needs_factor = false;
+	struct withheld withheld = { 0 };
 	int err;
 
 	if (!issuer)
@@ -225,14 +225,14 @@ int oidc_token_check(struct auth *auth, struct cell_call *call,
 	err = err ?: revocation_check(call, token, user);
 	if (!err)
 		err = grants_in_force(call, &grants, oidc_has_factor(token->claims),
-				      &needs_factor);
+				      &withheld);
 	if (err)
 		return err;
 	*ret_who = (struct identity){ .user = user,
 				      .session = "",
 				      .n_grants = grants.n,
 				      .grants = grants.items,
-				      .needs_factor = needs_factor,
+				      .withheld = withheld,
 				      .ends = token->expires_s * CELL_TIME_SECOND };
 	return oidc_profile_read(&ret_who->profile, token->claims, cell_arena(call),
 				 cell_error_slot(call));

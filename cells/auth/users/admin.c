@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include "../factor/factor.h"
+#include "../review.h"
 #include "../revoke.h"
 
 #include <cell/internal/text.h>
@@ -489,6 +490,7 @@ const struct auth_handlers admin_handlers = {
 	.get_factor_settings = on_get_factor_settings,
 	.change_factor_settings = on_change_factor_settings,
 	.reset_factor = on_reset_factor,
+	.accept_restore = on_accept_restore,
 	.get_sealing = on_get_sealing,
 	.seal = on_seal,
 };

@@ -237,9 +237,9 @@ int account_change(struct auth *auth, struct cell_call *call, struct account_cha
  */
 int nodes_must_know(const struct auth *auth, struct cell_call *call, const char *feature,
 		    int (*ask)(struct cell_call *));
-/* Set *RET_TROUBLE if a server that answers does not know it. One may have joined since. */
-int servers_find_older(const struct auth *auth, struct cell_call *call, const char *feature,
-		       int (*ask)(struct cell_call *), const char **ret_trouble);
+/* Set *RET_TROUBLE if a node that answers does not know it. One may have joined since. */
+int nodes_find_older(const struct auth *auth, struct cell_call *call, const char *feature,
+		     int (*ask)(struct cell_call *), const char **ret_trouble);
 
 /* ---- reseal.c ---- */
 

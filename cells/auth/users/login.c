@@ -291,8 +291,8 @@ static int me(struct cell_call *call, void *self, const struct auth_me_request *
 				       .email = who.profile.email,
 				       .n_grants = who.n_grants,
 				       .grants = who.grants,
-				       .has_needs_factor = who.needs_factor,
-				       .needs_factor = who.needs_factor,
+				       .has_needs_factor = who.withheld.needs_factor,
+				       .needs_factor = who.withheld.needs_factor,
 				       .cache_control = NO_STORE };
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include "core.cell.h"
 #include "nucleus.cell.h"
 
+#include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
 #include <string.h>
 
@@ -62,16 +63,33 @@ int nodes_must_know(const struct auth *auth, struct cell_call *call, const char 
 	return err;
 }
 
-int servers_find_older(const struct auth *auth, struct cell_call *call, const char *feature,
-		       int (*ask)(struct cell_call *), const char **ret_trouble)
+/* The servers, and the other nodes that the resolver sees. */
+static int nodes_list(const struct auth *auth, struct cell_call *call,
+		      struct core_replicas *ret_all)
 {
-	struct core_replicas replicas;
-	const int err = core_get_replicas(call, &replicas);
+	struct nucleus_node_list mesh;
+	int err = core_get_replicas(call, ret_all);
+
+	if (err || !*auth->resolver)
+		return err;
+	err = nucleus_nodes(cell_to(call, auth->resolver, 0), &mesh);
+	for (size_t i = 0; !err && i < mesh.n_nodes; i++)
+		if (!strings_have(ret_all->nodes, ret_all->n_nodes, mesh.nodes[i].name))
+			err = cell_append(call, ret_all->n_nodes, ret_all->nodes,
+					  mesh.nodes[i].name);
+	return err;
+}
+
+int nodes_find_older(const struct auth *auth, struct cell_call *call, const char *feature,
+		     int (*ask)(struct cell_call *), const char **ret_trouble)
+{
+	struct core_replicas all;
+	const int err = nodes_list(auth, call, &all);
 
 	if (err)
 		return err;
-	for (size_t i = 0; i < replicas.n_nodes; i++) {
-		const char *node = replicas.nodes[i];
+	for (size_t i = 0; i < all.n_nodes; i++) {
+		const char *node = all.nodes[i];
 
 		if (strcmp(node, auth->node) == 0 || strcmp(node, "*") == 0 ||
 		    node_check(call, node, feature, ask) != CELL_FAILED_PRECONDITION)

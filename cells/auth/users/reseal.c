@@ -164,8 +164,8 @@ int on_check_sealing(struct cell_call *call, void *self, struct ops_sealing_chec
 		out->trouble =
 			"accounts were sealed, but sealing is off, as after the restore of an older backup; run `cell auth seal on`";
 	else if (store_is_shared())
-		return servers_find_older(self, call, "sealed accounts",
-					  signer_peers_check_sealing, &out->trouble);
+		return nodes_find_older(self, call, "sealed accounts",
+					signer_peers_check_sealing, &out->trouble);
 	return 0;
 }
 

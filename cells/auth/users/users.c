@@ -153,7 +153,7 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 	const struct grants own = { session->n_grants, session->grants };
 	const bool is_ours = !strchr(session->user, ':');
 	struct user_row user = { 0 };
-	bool needs_factor = false;
+	struct withheld withheld = { 0 };
 	struct profile profile;
 	int err = is_ours ? user_get(call, session->user, &user) : 0;
 	struct grants grants = is_ours ? (struct grants){ user.n_roles, user.roles } : own;
@@ -163,7 +163,7 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 	if (!err)
 		err = grants_in_force(call, &grants,
 				      user.has_factor || session->kind & SESSION_MFA,
-				      &needs_factor);
+				      &withheld);
 	if (!err && is_ours && own.n)
 		err = grants_narrow(call, &grants, own);
 	err = err ?: session_profile_get(call, session, &profile);
@@ -175,7 +175,7 @@ int identity_of(struct cell_call *call, const struct session_row *session,
 					      .n_grants = grants.n,
 					      .grants = grants.items,
 					      .profile = profile,
-					      .needs_factor = needs_factor,
+					      .withheld = withheld,
 					      .ends = session->expires };
 	return err;
 }

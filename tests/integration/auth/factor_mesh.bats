@@ -49,7 +49,15 @@ race() {
 	[ "$(race "$wrong" "$wrong" "$wrong")" = '403 403 429' ]
 }
 
-@test "a restore keeps the factor, accepts no used code of the app, and says what it undoes" {
+@test "a restore keeps the factor, accepts no used code, and fails the health until the owner accepts it" {
+	restore() {
+		mesh_kill 1
+		rm -r "${home[1]}/state"
+		run -0 cell restore --same-node node.tar
+		[[ $output == *'second factors'* ]]
+		mesh_again 1
+		door_open
+	}
 	mesh_up 1
 	door_open
 	cell -q auth factor on
@@ -57,13 +65,20 @@ race() {
 	ada_enrol
 	cell -q backup node.tar
 	code=$(app_code 30)
-	[ "$(login_with ada "$code")" = 200 ]
+	[ "$(login_with ada "$code") $(login_with ada "${recovery[0]}")" = '200 200' ]
 	run -1 grep -rlF -D skip "$secret" "${home[1]}" node.tar
-	mesh_kill 1
-	rm -r "${home[1]}/state"
-	run -0 cell restore --same-node node.tar
-	[[ $output == *'second factors'* ]]
-	mesh_again 1
-	door_open
-	[ "$(login ada) $(login_with ada "$code") $(login_with ada "${recovery[0]}")" = '400 403 200' ]
+	restore
+	[ "$(login ada) $(login_with ada "$code") $(login_with ada "${recovery[0]}")" = '400 403 403' ]
+	cell -q retire auth
+	[ "$(login ada)" = 400 ]
+	run -8 cell health auth
+	[[ $output == *'`cell auth accept`'* ]]
+	cell auth accept
+	cell health auth
+	[ "$(login_with ada "${recovery[0]}")" = 403 ]
+
+	restore
+	cell auth accept --keep-recovery-codes
+	[ "$(cell auth accept --json | jq .changed)" != true ]
+	[ "$(login_with ada "${recovery[1]}")" = 200 ]
 }

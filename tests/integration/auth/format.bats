@@ -43,6 +43,16 @@ teardown() { node_stop; }
 	[ "$(cell auth keys --json | jq -r '.keys[].label')" = laptop ]
 }
 
+@test "a stored restore still waits for the owner" {
+	node_start
+	cell -q auth add --no-password ada
+	cell db put auth/auth_signup <"$CELL_TOP/tests/formats/erasure-auth-restore-1"
+	is_reported() { [[ $(cell health auth 2>&1) == *'cell auth accept'* ]]; }
+	until_so 30 is_reported
+	cell auth accept
+	cell health auth
+}
+
 @test "a stored factor, recovery code and demand hold" {
 	node_start
 	cd "$BATS_TEST_TMPDIR"
@@ -53,6 +63,7 @@ teardown() { node_stop; }
 	# shellcheck disable=SC2034 # for factor.bash
 	url=$(cell http address) secret=$(<"$formats/secret")
 	[ "$(login ada) $(login eve)" = '400 401' ]
+	cell auth accept --keep-recovery-codes
 	[ "$(login_with ada "$(<"$formats/recovery")" -c jar) $(grants -b jar)" = '200 admin' ]
 	[ "$(login_with bob '' -c jar) $(grants -b jar)" = '200 true' ]
 	# So soon after a restore, a right code counts as used.

@@ -39,7 +39,19 @@ other_build() {
 	cell health http
 }
 
-@test "so it does with gRPC, and OpenAPI lists the credentials" {
+@test "a demand for a factor holds for a handler's users, and against a program's role" {
+	edit() { http_code /feeds/edit -X POST -H 'X-Auth-Token: key-ada'; }
+	cell -q auth factor on
+	for grant in editor items:edit; do
+		[[ $(edit) == 20? ]]
+		cell -q auth demand $grant
+		code=$(edit)
+		cell -q auth waive $grant
+		[ "$code" = 403 ]
+	done
+}
+
+@test "a key also works with gRPC, and OpenAPI lists the credentials" {
 	grpc() {
 		printf '\0\0\0\0\0' | http_get /cell.feeds.v1.Feeds/Me -i --http2-prior-knowledge \
 			-H 'Content-Type: application/grpc' -H "x-auth-token: $1" --data-binary @- | tr -d '\0'

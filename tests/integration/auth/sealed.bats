@@ -72,6 +72,7 @@ node_restore() {
 	cell -q backup later.tar
 	node_restore node.tar
 	is_out
+	cell auth accept
 	until_so 60 cell health
 
 	old=$user
@@ -118,8 +119,14 @@ node_restore() {
 	cell auth remove ada
 	cell -q backup later.tar
 	run -0 cell backup --verify before.tar
-	[[ $output == *'older than the keys'*'cell security restore '*personal-* ]]
-	node_restore before.tar
+	[[ $output == *'older than the keys'*'--keys '*personal-* ]]
+	refuses 'would undo their forgets' cell restore --rundir other --statedir other-state before.tar
+	mkdir moved
+	cp before.tar moved
+	node_restore moved/before.tar
+	run -8 cell health auth
+	[[ $output == *'undone later forgets'* ]]
+	node_restore --no-keys before.tar
 	[ "$(login ada)" = 200 ]
 	cell security restore personal-*.keys
 	[ "$(login ada) $(login bob)" = '401 200' ]
@@ -129,6 +136,7 @@ node_restore() {
 	node_restore --keys personal-*.keys before.tar
 	until_so 30 is_off
 	cell -q auth seal on
+	cell auth accept
 	until_so 30 cell health
 }
 
@@ -183,6 +191,7 @@ node_restore() {
 	until_so 60 is_reported
 	cell security restore saved
 	until_so 60 prints 200 login "$email"
+	cell auth accept
 	until_so 90 cell health
 }
 

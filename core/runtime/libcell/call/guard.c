@@ -22,6 +22,14 @@ static bool has_grant(const struct cell_ticket *ticket, const char *name)
 	return false;
 }
 
+static bool is_withheld(const struct cell_ticket *ticket, const char *name)
+{
+	for (const char *const *grant = ticket->grants; *grant; grant++)
+		if (**grant == TICKET_WITHHELD && strcmp(*grant + 1, name) == 0)
+			return true;
+	return false;
+}
+
 /* Whether TICKET has the role or permission NAME, itself or through a role of GUARDS. */
 static bool may(const struct guards *guards, const struct cell_ticket *ticket,
 		const char *name)
@@ -31,9 +39,17 @@ static bool may(const struct guards *guards, const struct cell_ticket *ticket,
 
 		if (strings_have(role->may.items, role->may.n, name) &&
 		    has_grant(ticket, role->name))
-			return true;
+			return !is_withheld(ticket, name);
 	}
 	return has_grant(ticket, name);
+}
+
+static int lack_refuse(struct call_root *root, const char *name)
+{
+	if (is_withheld(root->ticket, name))
+		return cell_refuse(&root->call, CELL_PERMISSION_DENIED,
+				   "'%s' needs a second factor", name);
+	return cell_refuse(&root->call, CELL_PERMISSION_DENIED, "the user lacks '%s'", name);
 }
 
 static int check_grants(struct call_root *root, const struct guard *guard)
@@ -42,8 +58,7 @@ static int check_grants(struct call_root *root, const struct guard *guard)
 
 	for (size_t i = 0; i < guard->require.n; i++)
 		if (!may(root->rt->guards, ticket, guard->require.items[i]))
-			return cell_refuse(&root->call, CELL_PERMISSION_DENIED,
-					   "the user lacks '%s'", guard->require.items[i]);
+			return lack_refuse(root, guard->require.items[i]);
 	if (guard->number < TICKET_GUARDS_KEPT)
 		ticket->passed[guard->number / 64] |= UINT64_C(1) << guard->number % 64;
 	return 0;
@@ -244,7 +259,8 @@ const char *const *call_grants(struct cell_call *call)
 	struct names grants = { 0 };
 
 	for (size_t i = 0; ticket && ticket->grants[i]; i++)
-		grants_add(call, &grants, ticket->grants[i]);
+		if (*ticket->grants[i] != TICKET_WITHHELD)
+			grants_add(call, &grants, ticket->grants[i]);
 	for (size_t i = 0; guards && i < guards->n_roles; i++) {
 		const struct role *role = &guards->roles[i];
 
@@ -252,7 +268,8 @@ const char *const *call_grants(struct cell_call *call)
 			continue;
 		grants_add(call, &grants, role->name);
 		for (size_t j = 0; j < role->may.n; j++)
-			grants_add(call, &grants, role->may.items[j]);
+			if (!ticket || !is_withheld(ticket, role->may.items[j]))
+				grants_add(call, &grants, role->may.items[j]);
 	}
 	grants_add(call, &grants, NULL);
 	return grants.n && !grants.items[grants.n - 1] ? grants.items : none;

@@ -107,7 +107,7 @@ static void evict(struct tickets *all)
 static struct cell_ticket *ticket_new(struct cell_bytes bytes,
 				      const struct ticket_claims *claims)
 {
-	const size_t list_size = (claims->n_grants + 1) * sizeof(char *);
+	const size_t list_size = (claims->n_grants + claims->n_withheld + 1) * sizeof(char *);
 	struct cell_ticket *ticket = calloc(1, sizeof *ticket + list_size + 2 * bytes.len);
 	const char **grants;
 	char *at;
@@ -125,6 +125,11 @@ static struct cell_ticket *ticket_new(struct cell_bytes bytes,
 	for (size_t i = 0; i < claims->n_grants; i++) {
 		grants[i] = at;
 		at = stpcpy(at, claims->grants[i]) + 1;
+	}
+	for (size_t i = 0; i < claims->n_withheld; i++) {
+		grants[claims->n_grants + i] = at;
+		*at++ = TICKET_WITHHELD;
+		at = stpcpy(at, claims->withheld[i]) + 1;
 	}
 	list_init(&ticket->listeners);
 	ticket->expiry.on_due = on_expiry;
@@ -166,7 +171,8 @@ static int verify(struct cell_call *call, struct signer *signer, struct cell_byt
 
 	if (!ticket && !signer->is_test &&
 	    crypto_sign_verify_detached(bytes.at, bytes.at + crypto_sign_BYTES,
-					bytes.len - crypto_sign_BYTES, signer->public_key) != 0)
+					bytes.len - crypto_sign_BYTES,
+					signer->public_key) != 0)
 		return refuse(call, "has a wrong signature");
 	if (hash_first(&signer->revoked, claims->serial))
 		return refuse(call, "was revoked");

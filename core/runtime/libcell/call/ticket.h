@@ -13,6 +13,11 @@
 #define TICKET_KEY_BYTES 32
 /* A ticket remembers so many guards that it has passed. Others compare names in each call. */
 #define TICKET_GUARDS_KEPT 512
+/*
+ * A withheld grant is among a ticket's grants, with this before its name. So the key of a
+ * cached result has it too.
+ */
+#define TICKET_WITHHELD '!'
 
 /* One key of one instance of `auth`. A task listens to its news while somebody uses it. */
 struct signer {
@@ -23,8 +28,8 @@ struct signer {
 	uint8_t public_key[TICKET_KEY_BYTES];
 	unsigned n_users; /* tickets, and calls that verify one */
 	bool has_task;
-	bool is_test;             /* it has no node and no key, and vouches for every ticket */
-	struct cell_call *task;   /* NULL: it has not begun */
+	bool is_test;           /* it has no node and no key, and vouches for every ticket */
+	struct cell_call *task; /* NULL: it has not begun */
 	struct cell_stream *news; /* of a signer on this node, from its first item on */
 	uint64_t doubted_ns;      /* NEWS broke; calls wait for the next until then */
 	struct cell_error end;    /* code 0: it has not ended */
@@ -43,7 +48,7 @@ struct cell_ticket {
 	struct cell_bytes bytes;
 	struct signer *signer; /* NULL: it has ended */
 	uint64_t expires_ns;
-	unsigned refs; /* one is the runtime's, until it ends */
+	unsigned refs;    /* one is the runtime's, until it ends */
 	const char *user; /* the name and the address follow it: see user_name() */
 	uint64_t passed[TICKET_GUARDS_KEPT / 64];
 	const char *const *grants;

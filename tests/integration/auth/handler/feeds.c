@@ -6,7 +6,7 @@
 #include <string.h>
 
 [[cell::service("feeds")]];
-[[auth::role("editor")]];
+[[auth::role("editor", may = ["items:edit"])]];
 
 struct [[cell::message]] answer {
 	const char *text;
@@ -74,7 +74,7 @@ static int me(struct cell_call *call, struct answer *out)
 	return 0;
 }
 
-[[cell::handler, auth::require("editor"), http::post("/feeds/edit")]]
+[[cell::handler, auth::require("items:edit"), http::post("/feeds/edit")]]
 static int edit(struct cell_call *)
 {
 	return 0;
