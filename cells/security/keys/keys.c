@@ -210,6 +210,11 @@ int keys_reused_since(struct cell_call *call, struct keys *keys, const char *sub
 	return 0;
 }
 
+int keys_catch_up(struct cell_call *call, struct keys *keys)
+{
+	return quorum_pull(call, keys);
+}
+
 int keys_has(struct cell_call *call, struct keys *keys, const char *subject, bool *ret)
 {
 	const struct history *history = keys_find(call, keys, subject);

@@ -35,6 +35,9 @@ int keys_state(struct cell_call *call, struct keys *keys, const char *subject,
 int keys_reused_since(struct cell_call *call, struct keys *keys, const char *subject,
 		      int64_t *ret_us);
 
+/* Get all that a majority has. Waits. */
+int keys_catch_up(struct cell_call *call, struct keys *keys);
+
 /* Whether this node's file knows SUBJECT. Never waits. */
 int keys_has(struct cell_call *call, struct keys *keys, const char *subject, bool *ret);
 

@@ -1,5 +1,7 @@
 #include "mesh.h"
 
+#include "versions.h"
+
 #include "core.cell.h"
 #include "gateway.cell.h"
 #include "ops.cell.h"
@@ -158,4 +160,74 @@ int mesh_clear(struct cell_call *call, const struct subjects *subjects,
 			err = report_merge(call, report, node, &theirs);
 	}
 	return err;
+}
+
+int mesh_sweep(struct cell_call *call, const struct subjects *subjects,
+	       struct security_report *report)
+{
+	struct others others = { 0 };
+	int err = others_list(call, subjects, &others);
+
+	for (size_t i = 0; !err && i < others.n; i++) {
+		const char *node = others.at[i].node;
+		struct security_report theirs;
+		struct cell_call *there = NULL;
+
+		/* A server that is away sweeps by itself, once it has got the tombstones. */
+		if (!others.at[i].is_server)
+			err = report_skip(call, report, node, NOT_ASKED);
+		else if (other_greet(call, node, &there) < 0 ||
+			 security_node_sweep(there, &theirs) < 0)
+			err = report_skip(call, report, node, cell_error(call)->text);
+		else
+			err = report_merge(call, report, node, &theirs);
+	}
+	return err;
+}
+
+static int other_versions(struct cell_call *call, const char *node,
+			  const struct security_versions_request *request,
+			  struct security_versioned_list *list)
+{
+	struct security_versioned_list theirs;
+	struct cell_call *there = NULL;
+	int err = other_greet(call, node, &there);
+
+	if (err)
+		return err;
+	err = security_node_versions(there, request, &theirs);
+	if (err == CELL_UNIMPLEMENTED)
+		return cell_refuse(call, err, "upgrade Cell there");
+	for (size_t i = 0; !err && i < theirs.n_files; i++)
+		if (!versions_have(list, theirs.files[i].url))
+			err = cell_append(call, list->n_files, list->files, theirs.files[i]);
+	return err;
+}
+
+int mesh_versions(struct cell_call *call, const struct subjects *subjects,
+		  const struct security_versions_request *request,
+		  struct security_versioned_list *ret_list)
+{
+	struct cell_error failure = { 0 };
+	struct others others = { 0 };
+	int err = versions_change(call, request, ret_list);
+
+	if (err)
+		return err;
+	err = others_list(call, subjects, &others);
+	if (err)
+		return err;
+	for (size_t i = 0; i < others.n; i++) {
+		const char *node = others.at[i].node;
+
+		if (others.at[i].is_server &&
+		    other_versions(call, node, request, ret_list) < 0)
+			(void)cell_fail(&failure, CELL_UNAVAILABLE,
+					"the list of %s is out of reach: %s", node,
+					cell_error(call)->text);
+	}
+	/* Each backup adds its file again, so a server that is away gets it later. */
+	if (!failure.code || *request->add)
+		return 0;
+	return cell_refuse(call, failure.code, "%s", failure.text);
 }

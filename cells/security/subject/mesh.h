@@ -13,3 +13,12 @@ int mesh_find(struct cell_call *call, const struct subjects *subjects,
 /* As node_clear(). */
 int mesh_clear(struct cell_call *call, const struct subjects *subjects,
 	       const struct security_journal *forgotten, struct security_report *report);
+
+/* Have the other servers sweep, and add what they say to REPORT. */
+int mesh_sweep(struct cell_call *call, const struct subjects *subjects,
+	       struct security_report *report);
+
+/* As versions_change(). The list has the files of all servers. */
+int mesh_versions(struct cell_call *call, const struct subjects *subjects,
+		  const struct security_versions_request *request,
+		  struct security_versioned_list *ret_list);

@@ -270,14 +270,21 @@ static int on_unfinished(struct cell_call *call, void *subjects, struct security
 
 static int on_sweep(struct cell_call *call, void *subjects, struct security_report *out)
 {
-	return owner_check(call) ?: sweep_now(call, subjects, out);
+	int err = owner_check(call);
+
+	if (err)
+		return err;
+	err = sweep_now(call, subjects, out);
+	if (err)
+		return err;
+	return mesh_sweep(call, subjects, out);
 }
 
-static int on_versions(struct cell_call *call, void *,
+static int on_versions(struct cell_call *call, void *subjects,
 		       const struct security_versions_request *in,
 		       struct security_versioned_list *out)
 {
-	return owner_check(call) ?: versions_change(call, in, out);
+	return owner_check(call) ?: mesh_versions(call, subjects, in, out);
 }
 
 /* ---- for other servers ---- */
@@ -310,6 +317,26 @@ static int on_clear(struct cell_call *call, void *self, const struct security_jo
 		       ?: node_clear(call, subjects->keys, in, CLEAR_ALL, out);
 }
 
+static int on_node_sweep(struct cell_call *call, void *self, struct security_report *out)
+{
+	struct subjects *subjects = self;
+	int err = mesh_check_caller(call);
+
+	if (err)
+		return err;
+	err = keys_catch_up(call, subjects->keys);
+	if (err)
+		return err;
+	return sweep_now(call, subjects, out);
+}
+
+static int on_node_versions(struct cell_call *call, void *,
+			    const struct security_versions_request *in,
+			    struct security_versioned_list *out)
+{
+	return mesh_check_caller(call) ?: versions_change(call, in, out);
+}
+
 /* ---- start and stop ---- */
 
 int subjects_start(struct cell_call *root, struct subjects *subjects, struct keys *keys)
@@ -321,7 +348,10 @@ int subjects_start(struct cell_call *root, struct subjects *subjects, struct key
 							   .forgotten = on_forgotten,
 							   .versions = on_versions };
 	static const struct security_node_handlers node_handlers = { .find = on_find,
-								     .clear = on_clear };
+								     .clear = on_clear,
+								     .versions =
+									     on_node_versions,
+								     .sweep = on_node_sweep };
 	struct core_node_status status;
 	int err = core_status(root, &status);
 

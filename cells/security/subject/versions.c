@@ -40,6 +40,14 @@ static int list_read(struct cell_call *call, struct security_versioned_list *ret
 	return 0;
 }
 
+bool versions_have(const struct security_versioned_list *list, const char *url)
+{
+	for (size_t i = 0; i < list->n_files; i++)
+		if (strcmp(list->files[i].url, url) == 0)
+			return true;
+	return false;
+}
+
 static int list_add(struct cell_call *call, struct security_versioned_list *list,
 		    const char *url)
 {
@@ -47,9 +55,8 @@ static int list_add(struct cell_call *call, struct security_versioned_list *list
 	char path[PATH_MAX];
 	int r;
 
-	for (size_t i = 0; i < list->n_files; i++)
-		if (strcmp(list->files[i].url, url) == 0)
-			return 0;
+	if (versions_have(list, url))
+		return 0;
 	r = cell_append(call, list->n_files, list->files,
 			(struct security_versioned){ .url = url });
 	if (r < 0)

@@ -8,6 +8,8 @@
 int versions_change(struct cell_call *call, const struct security_versions_request *request,
 		    struct security_versioned_list *ret_list);
 
+bool versions_have(const struct security_versioned_list *list, const char *url);
+
 /* Add each to what REPORT has not covered. */
 int versions_report(struct cell_call *call, struct security_report *report);
 
