@@ -2,6 +2,7 @@
 #include "document.h"
 #include "name.h"
 #include "route.h"
+#include "subject.h"
 
 #include <cell/internal/erase.h>
 #include <cell/internal/owner.h>
@@ -114,6 +115,8 @@ static int program_erase(struct collab *collab, struct cell_call *call, const ch
 		if (err)
 			return err;
 	}
+	if (!only_lists && kinds_delete(call, prefix) < 0)
+		return cell_error(call)->code;
 	return names.n ? erased_add(call, out, item, NULL) : 0;
 }
 

@@ -4,8 +4,10 @@
 /* A whole document must fit into one message, and into one commit. */
 #define DOCUMENT_BYTES_MAX (8u << 20)
 #define MESSAGE_BYTES_MAX  (DOCUMENT_BYTES_MAX + 1024)
-#define KIND_MAX           64
-#define ID_MAX             200
+/* An envelope is a third larger than its content. */
+#define SEALED_BYTES_MAX (5u << 20)
+#define KIND_MAX         64
+#define ID_MAX           200
 
 /* Each loaded document is a process, and each open one a task. */
 #define WORKERS_MAX   512

@@ -1,12 +1,14 @@
 #include "content.h"
 
 #include "bounds.h"
+#include "subject.h"
 #include "worker/process.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/fd.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* A snapshot replaces a log that is larger than it by so much, or has so many records, or is
@@ -17,6 +19,9 @@
 
 /* Each start of a worker takes a thread. */
 #define STARTING_MAX 32
+
+/* A new version of a program may give a loaded document its subject. */
+#define SUBJECT_CHECK_MS 5000
 
 #define EDIT_IDS_BYTES ((size_t)EDIT_IDS_MAX * EDIT_ID_SIZE)
 
@@ -47,6 +52,24 @@ static int edits_note(struct document *document, struct cell_call *call,
 	document->edit_ids = ids;
 	document->edit_ids_len = len;
 	return 0;
+}
+
+static int subject_find(struct document *document, struct cell_call *call)
+{
+	const char *subject;
+	const int err = subject_of(call, document->name, &subject);
+
+	if (err)
+		return err;
+	(void)snprintf(document->subject, sizeof document->subject, "%s", subject);
+	document->subject_ms = clock_ms(CLOCK_MONOTONIC);
+	return 0;
+}
+
+/* The client's own fault, which says nothing about our health. */
+static bool is_refusal(int err)
+{
+	return err == CELL_NOT_FOUND || err == CELL_INVALID_ARGUMENT;
 }
 
 /* ---- the worker ---- */
@@ -114,15 +137,41 @@ static int worker_add(struct document *document, struct cell_call *call)
 	return err;
 }
 
+static int log_read(struct document *document, struct cell_call *call,
+		    struct collab_record *ret_all)
+{
+	struct log log;
+	int err = subject_find(document, call);
+
+	if (err)
+		return err;
+	err = store_read(call, &document->head, &log);
+	if (err)
+		return err;
+	document->has_unsealed = log.has_unsealed;
+	*ret_all = log.all;
+	/* A restore may have brought back the unsealed records of a forgotten subject. */
+	if (*document->subject && log.has_unsealed)
+		return record_seal(call, document->subject,
+				   &(struct cell_bytes){ .at = (const uint8_t *)"" });
+	return 0;
+}
+
 static int load(struct document *document, struct cell_call *call)
 {
 	struct collab_work work = { .action = COLLAB_ACTION_LOAD };
 	struct collab_result result;
-	struct collab_record all;
+	struct collab_record all = { 0 };
 	int err;
 
 	document->edit_ids_len = 0;
-	err = store_read(call, &document->head, &all) ?: edits_note(document, call, &all) ?: worker_add(document, call);
+	err = log_read(document, call, &all);
+	if (err)
+		return err;
+	err = edits_note(document, call, &all);
+	if (err)
+		return err;
+	err = worker_add(document, call);
 	if (err)
 		return err;
 
@@ -149,7 +198,7 @@ int content_load(struct document *document, struct cell_call *call)
 		/* The worker may have been killed, or a new owner has compacted the log. */
 		if (err == CELL_DATA_LOSS)
 			err = document_check(document, call) ?: load(document, call);
-		if (!err || document->end.code)
+		if (!err || document->end.code || is_refusal(err))
 			return err;
 		if (err != CELL_DATA_LOSS)
 			return health_complain(document->collab, call);
@@ -170,9 +219,32 @@ static int record_add(struct cell_call *call, const struct collab_record *record
 	return commit->record.at ? 0 : no_memory(cell_error_slot(call), "a record");
 }
 
+/* The head counts the records without their envelopes. */
+static int record_protect(struct document *document, struct cell_call *call,
+			  struct commit *commit)
+{
+	int err;
+
+	if (!*document->subject) {
+		document->has_unsealed = true;
+		return 0;
+	}
+	err = record_seal(call, document->subject, &commit->record);
+	if (err && !is_refusal(err))
+		return health_complain(document->collab, call);
+	return err;
+}
+
+static unsigned size_limit(const struct document *document)
+{
+	return *document->subject ? SEALED_BYTES_MAX : DOCUMENT_BYTES_MAX;
+}
+
 static bool needs_compaction(const struct document *document, const struct head *head)
 {
-	return head->size_bytes > DOCUMENT_BYTES_MAX ||
+	if (*document->subject && document->has_unsealed)
+		return true;
+	return head->size_bytes > size_limit(document) ||
 	       head->size_bytes > 2 * document->snapshot_bytes + LOG_SLACK_BYTES ||
 	       head->next - head->first > LOG_RECORDS_MAX ||
 	       document->replay_ms > LOG_REPLAY_MS;
@@ -193,17 +265,31 @@ static int compact(struct document *document, struct cell_call *call, struct com
 
 	if (err)
 		return err;
-	if (result.n_output > DOCUMENT_BYTES_MAX)
+	if (result.n_output > size_limit(document))
 		return cell_refuse(call, CELL_OUT_OF_RANGE,
 				   "the document would have %zu bytes, limit %u",
-				   result.n_output, DOCUMENT_BYTES_MAX);
+				   result.n_output, size_limit(document));
 	snapshot = (struct cell_bytes){ .at = result.output, .len = result.n_output };
 	commit->after.first = commit->before.next;
 	commit->after.size_bytes = 0;
 	document->snapshot_bytes = snapshot.len;
 	document->replay_ms = 0;
+	document->has_unsealed = false;
 	document->collab->counts.compactions++;
 	return record_add(call, &record, commit);
+}
+
+static int subject_renew(struct document *document, struct cell_call *call)
+{
+	int err;
+
+	if (*document->subject ||
+	    clock_ms(CLOCK_MONOTONIC) < document->subject_ms + SUBJECT_CHECK_MS)
+		return 0;
+	err = subject_find(document, call);
+	if (err && !is_refusal(err))
+		return health_complain(document->collab, call);
+	return err;
 }
 
 static int changes_store(struct document *document, struct cell_call *call,
@@ -219,9 +305,19 @@ static int changes_store(struct document *document, struct cell_call *call,
 	commit.after.next++;
 	commit.after.changed = (int64_t)clock_us(CLOCK_REALTIME);
 	document->replay_ms += result->elapsed_ms;
-	if (!err && needs_compaction(document, &commit.after))
+	if (err)
+		return err;
+	err = subject_renew(document, call);
+	if (err)
+		return err;
+	if (needs_compaction(document, &commit.after))
 		err = compact(document, call, &commit);
-	return err ?: document_commit(document, call, &commit);
+	if (err)
+		return err;
+	err = record_protect(document, call, &commit);
+	if (err)
+		return err;
+	return document_commit(document, call, &commit);
 }
 
 int content_run(struct document *document, struct cell_call *call,

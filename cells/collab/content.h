@@ -3,7 +3,8 @@
 
 #include "document.h"
 
-/* Start its worker, unless it has one. CELL_DATA_LOSS if it is damaged. */
+/* Start its worker, unless it has one. CELL_DATA_LOSS if it is damaged, and CELL_NOT_FOUND
+ * if its subject is forgotten. */
 int content_load(struct document *document, struct cell_call *call);
 void content_unload(struct document *document);
 

@@ -8,6 +8,8 @@
 #include "yjs/presence.h"
 #include "yjs/wire.h"
 
+#include <cell/personal.h>
+
 /* A message of a client, or a request. */
 struct job {
 	struct list node;
@@ -53,6 +55,9 @@ struct document {
 	uint64_t snapshot_bytes, replay_ms;
 	uint8_t *edit_ids;
 	size_t edit_ids_len;
+	char subject[CELL_PERSONAL_SUBJECT_MAX + 1]; /* whose key seals it, or "" */
+	uint64_t subject_ms;                         /* when that was looked up */
+	bool has_unsealed;                           /* among its records */
 
 	char name[];
 };

@@ -194,7 +194,7 @@ static void job_fail(struct document *document, struct job *job, size_t n, int e
 {
 	struct collab *collab = document->collab;
 
-	if (err == CELL_UNAVAILABLE || document->worker >= 0) {
+	if (err == CELL_UNAVAILABLE || err == CELL_NOT_FOUND || document->worker >= 0) {
 		job_end(document, job, err, text);
 	} else if (!job->is_suspect && (n > 1 || err == CELL_ABORTED)) {
 		document->n_urgent += !job_is_urgent(job);

@@ -40,6 +40,8 @@ static int serve(struct collab *collab, struct cell_call *call)
 	if (!err)
 		err = cell_serve(call, &ops_eraser_service, &eraser_handlers, collab);
 	if (!err)
+		err = cell_serve(call, &ops_holder_service, &holder_handlers, collab);
+	if (!err)
 		err = cell_serve(call, &ops_metrics_service, &metrics_handlers, collab);
 	return err;
 }
@@ -53,7 +55,9 @@ static int start(struct collab *collab, struct cell_call *call)
 		return err;
 	if (sodium_init() < 0)
 		return cell_refuse(call, CELL_INTERNAL, "libsodium cannot start");
+	collab->root = call;
 	collab->node = status.node;
+	collab->resolver = status.resolver;
 	randombytes_buf(&collab->seed, sizeof collab->seed);
 	list_init(&collab->loaded);
 	health_on_ask(call, health_update, collab);

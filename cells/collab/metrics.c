@@ -1,5 +1,6 @@
 /* The cell's health and figures. */
 #include "document.h"
+#include "older.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -30,7 +31,7 @@ int health_complain(struct collab *collab, struct cell_call *call)
 
 void health_update(struct cell_call *call, void *userdata)
 {
-	const struct collab *collab = userdata;
+	struct collab *collab = userdata;
 	struct hash_link *link = NULL;
 	char text[2 * CELL_ERROR_TEXT_MAX] = "";
 
@@ -43,6 +44,9 @@ void health_update(struct cell_call *call, void *userdata)
 				       "%s; see DIAGNOSTICS in cell-collab(8)",
 				       document->damage.text);
 	}
+	older_nodes_find(collab);
+	if (!*text && collab->older.code)
+		(void)snprintf(text, sizeof text, "%s", collab->older.text);
 	cell_set_health(call, has_trouble(collab) ? collab->trouble.text : text);
 }
 

@@ -3,6 +3,7 @@
 #include "bounds.h"
 #include "job.h"
 #include "name.h"
+#include "older.h"
 #include "session.h"
 
 #include <cell/cell.h>
@@ -25,8 +26,8 @@ static bool is_forwarded(const struct cell_call *call)
 	return facts_caller_is(call, COLLAB_CELL);
 }
 
-static int name_authorize(struct cell_call *call, const struct collab_name *given,
-			  struct collab_name *ret_name)
+int name_authorize(struct cell_call *call, const struct collab_name *given,
+		   struct collab_name *ret_name)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 
@@ -73,8 +74,12 @@ static int owner_ask(struct collab *collab, struct cell_call *call,
 	is_takeover = *head.owner && strcmp(head.owner, collab->node) != 0;
 	if (is_takeover) {
 		err = route_probe(call, head.owner, name, &owner->remote);
-		if (!err || cell_call_is_cancelled(call))
+		if (cell_call_is_cancelled(call))
 			return err;
+		/* An older owner is replaced, and then forwards its clients to us. */
+		if (!err && !node_is_older(collab, call, head.owner))
+			return 0;
+		owner->remote = NULL;
 		is_takeover = !document_is_here(collab, text);
 	}
 	err = document_get(collab, call, text, &head, &owner->document);
@@ -93,6 +98,10 @@ static int owner_find(struct collab *collab, struct cell_call *call,
 		return err;
 	if (is_forwarded(call))
 		return cell_refuse(call, CELL_UNAVAILABLE, "the document has moved");
+	if (!collab->has_opened) {
+		collab->has_opened = true;
+		older_nodes_find(collab);
+	}
 	for (int i = 0; i < CLAIMS_MAX; i++) {
 		err = owner_ask(collab, call, name, text, owner);
 		if (err || owner->document || owner->remote)
@@ -164,7 +173,14 @@ static int peer_run(struct cell_call *call, void *collab, const struct collab_re
 	return peer_check(call) ?: route_run(collab, call, in, out);
 }
 
-const struct collab_peer_handlers peer_handlers = { .probe = peer_probe, .run = peer_run };
+static int peer_check_sealing(struct cell_call *call, void *)
+{
+	return peer_check(call);
+}
+
+const struct collab_peer_handlers peer_handlers = { .probe = peer_probe,
+						    .run = peer_run,
+						    .check_sealing = peer_check_sealing };
 
 /* ---- clients ---- */
 

@@ -19,3 +19,7 @@ int route_run_trusted(struct collab *collab, struct cell_call *call,
 /* 0 if the other NODE has NAME open. *RET_REMOTE, unless NULL, then calls that node. */
 int route_probe(struct cell_call *call, const char *node, const struct collab_name *name,
 		struct cell_call **ret_remote);
+
+/* GIVEN, with the program that the caller may name. */
+int name_authorize(struct cell_call *call, const struct collab_name *given,
+		   struct collab_name *ret_name);

@@ -7,11 +7,14 @@
 #include <cell/internal/hash.h>
 #include <ops_erase.cell.h>
 #include <ops_metrics.cell.h>
+#include <ops_subject.cell.h>
 
 #define REFUSED_MAX 1024
 
 struct collab {
+	struct cell_call *root;
 	const char *node;
+	const char *resolver;  /* "" if the node has none */
 	struct hash documents; /* those that this node owns, by name */
 	struct list loaded;    /* those with a worker, the least recently used first */
 	size_t n_loaded, n_sessions, backlog_bytes;
@@ -26,6 +29,10 @@ struct collab {
 	bool has_refused;
 	struct cell_error trouble; /* the last failure that was no client's fault */
 	uint64_t trouble_ms;
+	struct cell_error older; /* what older.c has found */
+	bool is_asking_nodes;
+	bool has_opened; /* any document; a forget also starts the cell where nobody uses it
+			  */
 	struct {
 		uint64_t updates, broken, incomplete, read_only, crashes, slow, compactions,
 			takeovers;
@@ -34,6 +41,7 @@ struct collab {
 
 extern const struct collab_admin_handlers admin_handlers;
 extern const struct ops_eraser_handlers eraser_handlers;
+extern const struct ops_holder_handlers holder_handlers;
 extern const struct ops_metrics_handlers metrics_handlers;
 
 /* Log CALL's error, and keep it for `cell health`. Returns CELL_UNAVAILABLE. */

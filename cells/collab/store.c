@@ -1,5 +1,7 @@
 #include "store.h"
 
+#include "subject.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/own.h>
@@ -113,15 +115,17 @@ int store_commit(struct cell_call *call, const struct commit *commits, size_t n)
 	return err;
 }
 
-static int record_join(struct cell_call *call, const struct row *row,
-		       struct collab_record *all)
+static int record_join(struct cell_call *call, const struct row *row, struct log *log)
 {
+	struct collab_record *all = &log->all;
 	const struct cell_bytes bytes = { .at = row->record, .len = row->n_record };
 	struct collab_record record;
 	int err = message_decode(cell_arena(call), &collab_record_type, bytes, &record, NULL);
 
 	if (err)
 		return cell_refuse(call, CELL_DATA_LOSS, "a record is damaged");
+	log->has_unsealed |= !record.n_sealed;
+	err = record_open(call, &record);
 	for (size_t i = 0; !err && i < record.n_updates; i++)
 		err = cell_append(call, all->n_updates, all->updates, record.updates[i]);
 	if (err || !record.n_edit_ids)
@@ -132,7 +136,7 @@ static int record_join(struct cell_call *call, const struct row *row,
 	return all->edit_ids ? 0 : no_memory(cell_error_slot(call), "a record");
 }
 
-int store_read(struct cell_call *call, const struct head *head, struct collab_record *ret_all)
+int store_read(struct cell_call *call, const struct head *head, struct log *ret_log)
 {
 	const struct row from = { .name = head->name, .number = head->first };
 	const struct row to = { .name = head->name, .number = head->next - 1 };
@@ -142,14 +146,14 @@ int store_read(struct cell_call *call, const struct head *head, struct collab_re
 	const struct row *row;
 	int ended, err = cell_own_table(call, &records, &table);
 
-	*ret_all = (struct collab_record){ 0 };
+	*ret_log = (struct log){ 0 };
 	if (err || !n_missing)
 		return err;
 	cursor = cell_table_scan(call, table,
 				 &(struct cell_scan){
 					 .from = &from, .n_from = 2, .to = &to, .n_to = 2 });
 	for (; !err && (row = cell_cursor_next(&cursor)); n_missing--)
-		err = record_join(call, row, ret_all);
+		err = record_join(call, row, ret_log);
 	ended = cell_cursor_end(&cursor);
 	if (!err && !ended && n_missing)
 		return cell_refuse(call, CELL_DATA_LOSS, "a record is missing");

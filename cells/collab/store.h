@@ -34,9 +34,16 @@ int store_get(struct cell_call *call, const char *name, struct head *ret_head);
 /* All N COMMITS or none. CELL_ABORTED if the head of one has changed. */
 int store_commit(struct cell_call *call, const struct commit *commits, size_t n);
 
-/* All records of HEAD as one, in CALL. CELL_DATA_LOSS if any is missing or damaged. */
-int store_read(struct cell_call *call, const struct head *head,
-	       struct collab_record *ret_all);
+struct log {
+	struct collab_record all; /* its records, as one */
+	bool has_unsealed;
+};
+
+/*
+ * The log of HEAD, in CALL. CELL_DATA_LOSS: a record is missing or damaged. CELL_NOT_FOUND:
+ * its subject is forgotten.
+ */
+int store_read(struct cell_call *call, const struct head *head, struct log *ret_log);
 
 /* Call FN for each document whose name has the PREFIX, by name, until it fails. */
 int store_each(struct cell_call *call, const char *prefix,

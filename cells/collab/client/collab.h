@@ -69,6 +69,10 @@ extern const struct cell_message_type cell_collab_request_type __asm__(
 extern const struct cell_message_type cell_collab_reply_type __asm__(
 	"libcell_collab_socket_reply_type");
 
+/* At the start of the program: the documents of KIND belong to SUBJECT. */
+int cell_collab_declare(struct cell_call *call, const struct cell_collab_kind *kind,
+			const char *subject);
+
 /* The handler of a WebSocket. */
 int cell_collab_relay(struct cell_call *call, const struct cell_collab_route *route,
 		      struct cell_stream *socket);

@@ -78,7 +78,7 @@ static const char *member_fault(struct cell_macro_work *work, const char *kind,
 	const bool is_text = has_mark(member, "text");
 
 	if (macro_is_secret(member->at))
-		return "is secret or personal, but documents are not sealed; keep it in a table";
+		return "is secret or personal, but a document seals no single member; give collab::live a `subject`, or keep it in a table";
 	if (member->kind > CELL_MEMBER_TEXT || member->length)
 		return "must be a bool, a number, an enum, a const char *, or a list of these";
 	if (member->kind != CELL_MEMBER_TEXT && value->size != types[member->kind].size)

@@ -29,6 +29,15 @@ static const char method_text[] =
 	"\t.doc = \"Opens a live document, by the protocol of y-websocket.\",\n};\n"
 	"CELL_LINK(cell_live_link_$tag$, cell_live_method_$tag$);\n";
 
+static const char start_text[] =
+	"static int cell_live_start_$NOUN$(struct cell_call *cell_call, void *cell_self)\n"
+	"{\n\t(void)cell_self;\n"
+	"\treturn cell_collab_declare(cell_call, &cell_live_kind_$NOUN$, $subject$);\n}\n\n"
+	"static const struct cell_linked_hook cell_live_hook_$NOUN$ = {\n"
+	"\t{ CELL_LINKED_START, sizeof(struct cell_linked_hook) },\n"
+	"\t\"\", \"documents \" $name$, cell_live_start_$NOUN$\n};\n"
+	"CELL_LINK(cell_live_start_link_$NOUN$, cell_live_hook_$NOUN$);\n\n";
+
 /* A struct in a header does not see the service of the file that includes it. */
 static const char *service_of(const struct cell_macro_work *work)
 {
@@ -96,6 +105,8 @@ int handler_expand(struct cell_macro_work *work, const struct macro_attribute *m
 	if (!method || !full)
 		return -ENOMEM;
 	route_put(piece, live);
+	if (live->subject)
+		cell_kit_put(piece, start_text);
 	/* clang-format off */
 	cell_piece_template(piece, method_text, (const char *const[]){
 		"tag",     cell_macro_declaration(work)->name,

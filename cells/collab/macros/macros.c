@@ -1,6 +1,7 @@
 #include "macros.h"
 
 #include <cell/internal/macro_roles.h>
+#include <cell/internal/personal_marks.h>
 #include <ctype.h>
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
@@ -68,6 +69,8 @@ static int live_check(struct cell_macro_work *work, const struct macro_attribute
 	if (!live->access && cell_macro_argument(work, mine, "recheck"))
 		return cell_macro_refuse(work, mine, NULL,
 					 "`recheck` needs a function in `access`");
+	if (live->subject && macro_need_kind(work, mine, "subject", live->subject) < 0)
+		return CELL_INVALID_ARGUMENT;
 	return role_check(work, mine, "write") ?: role_check(work, mine, "read");
 }
 
@@ -125,6 +128,8 @@ static const struct cell_kit_argument live_arguments[] = {
 	  .max = 86400000, .doc = "how long that function's answer holds" },
 	{ "path", CELL_KIT_TEXT, INTO(path),
 	  .doc = "of the WebSocket, before the document's id (\"/collab/NAME\")" },
+	{ "subject", CELL_KIT_TEXT, INTO(subject),
+	  .doc = "a table with security::subject; each id begins with the id of its owner" },
 	{ 0 },
 };
 

@@ -6,7 +6,7 @@
 extern const struct cell_kit collab_kit;
 
 struct live_arguments {
-	const char *name, *write, *read, *access, *path;
+	const char *name, *write, *read, *access, *path, *subject;
 	int64_t recheck_ms;
 	bool is_public;
 };

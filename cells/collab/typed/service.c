@@ -1,6 +1,7 @@
 #include "service.h"
 
 #include "../route.h"
+#include "../subject.h"
 #include "value.h"
 
 #include <cell/bytes.h>
@@ -109,5 +110,19 @@ static int on_change(struct cell_call *call, void *self, const struct collab_edi
 	return route_run(self, call, &request, &(struct collab_reply){ 0 });
 }
 
+static int on_declare(struct cell_call *call, void *, const struct collab_kind *in)
+{
+	struct collab_kind kind = *in;
+	struct collab_name name;
+	const int err =
+		name_authorize(call, &(struct collab_name){ .program = in->program }, &name);
+
+	if (err)
+		return err;
+	kind.program = name.program;
+	return kind_declare(call, &kind);
+}
+
 const struct collab_members_handlers members_handlers = { .read = on_read,
-							  .change = on_change };
+							  .change = on_change,
+							  .declare = on_declare };

@@ -1,11 +1,13 @@
 #include "replica.h"
 
 #include "../typed/value.h"
+#include "../yjs/exact.h"
 #include "../yjs/stand_in.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <jansson.h>
+#include <sodium.h>
 #include <string.h>
 
 static const struct cell_bytes empty_vector;
@@ -234,26 +236,39 @@ static void roots_show(struct copies copies, const struct update_run *run,
 	}
 }
 
+static void prefix_draw(char prefix[static EXACT_PREFIX_SIZE])
+{
+	uint8_t random[EXACT_PREFIX_SIZE / 2];
+
+	randombytes_buf(random, sizeof random);
+	sodium_bin2hex(prefix, EXACT_PREFIX_SIZE, random, sizeof random);
+}
+
 int replica_show(struct replica *replica, struct cell_bytes *ret_json, struct cell_error *err)
 {
-	const struct cell_bytes bytes = yrs_difference(replica, empty_vector);
+	json_auto_t *roots = json_object(), *values = json_array(), *filled = NULL;
+	struct exact exact = { .values = values };
+	struct cell_bytes bytes;
 	struct update update;
-	const int r = update_decode(bytes, &replica->arena, &update, err);
+	const int r = restore(replica, yrs_difference(replica, empty_vector), &update, err);
 	struct copies copies;
-	json_t *roots;
 	char *text;
 
 	if (r < 0)
 		return r;
+	prefix_draw(exact.prefix);
+	if (!exact_take(&exact, &update, &replica->arena) ||
+	    !stand_in_update(&update, &replica->arena))
+		return no_memory(err, "the values of a document");
+	bytes = encoded(replica, &update);
 	copies.texts = replica_need(doc_new(bytes));
 	copies.others = replica_need(doc_new(bytes));
-	roots = json_object();
 	for (size_t i = 0; i < update.n_runs; i++)
 		roots_show(copies, &update.runs[i], &replica->arena, roots);
-	text = replica_need(json_dumps(roots, JSON_COMPACT | JSON_SORT_KEYS));
+	filled = exact_fill(&exact, roots, &replica->arena);
+	text = replica_need(json_dumps(filled, JSON_COMPACT));
 	*ret_json = bytes_copy(replica, text, strlen(text));
 	free(text);
-	json_decref(roots);
 	ydoc_destroy(copies.texts);
 	ydoc_destroy(copies.others);
 	return 0;

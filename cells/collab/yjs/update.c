@@ -13,21 +13,6 @@
 /* The first byte of a block. */
 enum { CONTENT_MASK = 0x1f, HAS_KEY = 0x20, HAS_RIGHT = 0x40, HAS_LEFT = 0x80 };
 
-enum value {
-	VALUE_BYTES = 116,
-	VALUE_ARRAY,
-	VALUE_OBJECT,
-	VALUE_STRING,
-	VALUE_TRUE,
-	VALUE_FALSE,
-	VALUE_BIGINT,
-	VALUE_DOUBLE,
-	VALUE_FLOAT,
-	VALUE_INTEGER,
-	VALUE_NULL,
-	VALUE_UNDEFINED,
-};
-
 static void require(struct cell_reader *reader, bool is_so)
 {
 	reader->failed |= !is_so;
@@ -265,6 +250,20 @@ int update_decode(struct cell_bytes bytes, struct cell_arena *arena,
 					 "the update lists a client twice");
 	*ret_update = update;
 	return 0;
+}
+
+bool update_block_retype(struct update_block *block, enum update_content content,
+			 struct cell_arena *arena)
+{
+	uint8_t *head = cell_arena_alloc(arena, block->head.len);
+
+	if (!head)
+		return false;
+	memcpy(head, block->head.at, block->head.len);
+	head[0] = (uint8_t)((head[0] & ~CONTENT_MASK) | content);
+	block->head.at = head;
+	block->content = content;
+	return true;
 }
 
 struct update_run *update_find(const struct update *update, uint64_t client)

@@ -37,6 +37,22 @@ enum update_type {
 	TYPE_XML_TEXT,
 };
 
+/* The first byte of a value. */
+enum value {
+	VALUE_BYTES = 116,
+	VALUE_ARRAY,
+	VALUE_OBJECT,
+	VALUE_STRING,
+	VALUE_TRUE,
+	VALUE_FALSE,
+	VALUE_BIGINT,
+	VALUE_DOUBLE,
+	VALUE_FLOAT,
+	VALUE_INTEGER,
+	VALUE_NULL,
+	VALUE_UNDEFINED,
+};
+
 struct update_block {
 	enum update_content content;
 	uint32_t clock, len;
@@ -81,6 +97,10 @@ struct cell_bytes update_encode(const struct update *update, struct cell_arena *
 
 /* Cut the first value off the BODY of a block with CONTENT_VALUES. */
 struct cell_bytes update_value_take(struct cell_bytes *body);
+
+/* Give the item BLOCK another kind of CONTENT. False without memory. */
+bool update_block_retype(struct update_block *block, enum update_content content,
+			 struct cell_arena *arena);
 
 /* NULL if UPDATE has no run of CLIENT. */
 struct update_run *update_find(const struct update *update, uint64_t client);

@@ -94,7 +94,7 @@ teardown() { node_stop; }
 @test "values that yrs has stored are read" {
 	gunzip <"$CELL_TOP/tests/formats/collab-1-values.gz" >backup
 	cell db -q restore backup
-	[ "$(cell collab show talks/deck/a)" = '{"e":[{"n":0.5}],"l":[{"a":1},null,-7],"m":{"big":1152921504606846977,"bytes":[1,2],"doc":{"guid":"g"},"real":9007199254740992},"t":"hello","x":["<p></p>"]}' ]
+	[ "$(cell collab show talks/deck/a)" = '{"e":[{"n":0.5}],"l":[{"a":1},null,-7],"m":{"big":1152921504606846977,"bytes":[1,2],"doc":{"guid":"g","shouldLoad":true,"encoding":1,"gc":true,"autoLoad":true},"real":9007199254740992},"t":"hello","x":["<p></p>"]}' ]
 }
 
 @test "stored values that yrs cannot read come back in their own bytes" {
@@ -109,5 +109,15 @@ teardown() { node_stop; }
 
 @test "a NUL in a key does not hide the list around it" {
 	put a 010101000801016C0276010100787D0700
-	[ "$(cell collab show talks/deck/a)" = '{"l":[{"'$'\xef\xbf\xbd''":true},7]}' ]
+	[ "$(cell collab show talks/deck/a)" = '{"l":[{"$yjs":"hex 7601010078"},7]}' ]
+}
+
+@test "show prints the clients' values, and marks those that JSON cannot say" {
+	# undefined, NaN, -0, 1e19, -70, {z: 1, a: 2}, and then a subdocument with options
+	local values=7F7C7FC000007D407B43E158E460913D007DC6017602017A7D0101617D02
+	put a "010201000801016C06${values}89010501677601046D6574617D0700"
+	[ "$(cell collab show talks/deck/a)" = '{"l":[{"$yjs":"undefined"},{"$yjs":"NaN"},-0.0,1e+19,-70,{"z":1,"a":2},{"guid":"g","meta":7}]}' ]
+	# <p n="1e19">
+	put b 010201000701017803017028000100016E017B43E158E460913D0000
+	[ "$(cell collab show talks/deck/b | jq -r '.x[0]')" = '<p n="1e19"></p>' ]
 }

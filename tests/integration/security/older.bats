@@ -12,9 +12,9 @@ teardown() { mesh_stop; }
 
 # method_hide CELL: its program, with another hash for the method that earlier releases lack
 method_hide() {
-	local -A protos=([auth]=signer [blob]=blob_peer)
+	local -A protos=([auth]=signer [blob]=blob_peer [collab]=collab)
 	local bytes
-	bytes=$(sed -n '/full_name = ".*CheckSealing"/ { n; s/.*0x\(..\)\(..\)\(..\)\(..\)u.*/\\x\4\\x\3\\x\2\\x\1/p; }' \
+	bytes=$(sed -n '/full_name = ".*'"${method:-CheckSealing}"'"/ { n; s/.*0x\(..\)\(..\)\(..\)\(..\)u.*/\\x\4\\x\3\\x\2\\x\1/p; }' \
 		"$CELL_BUILD/gen/${protos[$1]}.cell.c")
 	perl -0777 -pe "s/${bytes:?}/none/g" "$CELL_BUILD/cells/$1/$1"
 }
@@ -33,7 +33,10 @@ second_runs() {
 	mesh_again 2
 	servers_at 1
 }
-says_upgrade() { [[ $("$@" 2>&1) == *"@${name[2]} cannot"*'upgrade Cell there'* ]]; }
+says_upgrade() {
+	local said
+	! said=$("$@" 2>&1) && [[ $said == *"@${name[2]} cannot"*'upgrade Cell there'* ]]
+}
 
 @test "accounts are not sealed beside an old auth, and health fails if one comes later" {
 	second_runs auth old
@@ -47,6 +50,30 @@ says_upgrade() { [[ $("$@" 2>&1) == *"@${name[2]} cannot"*'upgrade Cell there'* 
 	until_so 30 says_upgrade cell health
 	second_runs auth new
 	until_so 60 cell health security
+}
+
+@test "health fails if an auth that ignores the demands for a factor comes later" {
+	method=CheckFactors
+	until_so 60 cell -q auth factor on
+	cell -q auth demand admin
+	# Only the old one may have users.
+	mesh_down 1
+	mesh_again 1
+	second_runs auth old
+	until_so 30 says_upgrade cell health
+	second_runs auth new
+	until_so 60 cell health auth
+}
+
+@test "a document is taken from an old collab, and health fails" {
+	load "$CELL_TOP/tests/integration/collab/clients"
+	second_runs collab old
+	until_so 60 mesh_on 2 put a "$(typed 1 0 a)"
+	[ "$(listed a owner)" = "${name[2]}" ]
+	[ "$(text_of a) $(listed a owner)" = "a ${name[1]}" ]
+	says_upgrade cell health
+	second_runs collab new
+	until_so 60 cell health collab
 }
 
 @test "names are not sealed beside an old blob, and health fails if one comes later" {
