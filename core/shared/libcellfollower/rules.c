@@ -60,6 +60,11 @@ bool follower_room_must_report(bool is_full, int status)
 	return is_full || (status < 0 && status != CELL_UNIMPLEMENTED);
 }
 
+bool follower_gap_needs_snapshot(uint64_t gap, uint64_t stored, bool needs_last_entry)
+{
+	return stored < gap || (stored == gap && needs_last_entry);
+}
+
 const char *follower_next_source(const struct follower_place *place, const char *self,
 				 const char *last)
 {

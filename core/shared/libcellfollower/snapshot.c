@@ -93,7 +93,9 @@ int follower_fetch(struct follower *follower, struct cell_call *call, uint64_t i
 
 int follower_cross_gap(struct follower *follower, struct cell_call *call, uint64_t index)
 {
-	if (follower->ops->stored(follower) < index)
+	const uint64_t stored = follower->ops->stored(follower);
+
+	if (follower_gap_needs_snapshot(index, stored, follower->last_hash != 0))
 		return follower_fetch(follower, call, index);
 	/* The copy has come further than consensus has heard. */
 	follower_stop(follower);

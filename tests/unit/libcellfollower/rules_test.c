@@ -132,3 +132,11 @@ TEST(a_node_never_asks_itself)
 	ck_assert_ptr_null(follower_next_source(&(struct follower_place){ 0 }, "a", ""));
 	ck_assert_str_eq(follower_next_source(&two, "a", "b"), "b");
 }
+
+TEST(a_gap_replaces_a_copy_whose_last_entry_cannot_be_compared)
+{
+	ck_assert(follower_gap_needs_snapshot(100, 99, false));
+	ck_assert(!follower_gap_needs_snapshot(100, 100, false));
+	ck_assert(follower_gap_needs_snapshot(100, 100, true));
+	ck_assert(!follower_gap_needs_snapshot(100, 101, true));
+}

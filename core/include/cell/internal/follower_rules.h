@@ -64,6 +64,12 @@ struct follower_place {
 };
 
 /*
+ * Whether a copy with the entries up to STORED must be replaced, if the log begins after GAP.
+ * NEEDS_LAST_ENTRY: only the log's entry at STORED can show that both have one history.
+ */
+bool follower_gap_needs_snapshot(uint64_t gap, uint64_t stored, bool needs_last_entry);
+
+/*
  * The node that SELF asks for a snapshot after LAST has failed. If LAST is "", the leader
  * comes first. The result points into PLACE. NULL: there is no other holder.
  */
