@@ -1,5 +1,6 @@
 #include "policy.h"
 
+#include "client/history.h"
 #include "client/stored_error.h"
 
 #include <cell/cell.h>
@@ -275,6 +276,13 @@ bool policy_is_excused(const struct run *run)
 	return !run->status && *run->error;
 }
 
+/* A program of an early 0.1.0 does not store that it has given up. */
+static bool has_used_retries(const struct job_policy *policy, const struct run *run)
+{
+	return policy->retries && run->attempts > policy->retries &&
+	       cell_jobs_is_transient(cell_status_from_wire(run->status));
+}
+
 bool policy_is_given_up(const struct job_policy *policy, const struct run *run)
 {
 	enum stored_error error;
@@ -285,7 +293,7 @@ bool policy_is_given_up(const struct job_policy *policy, const struct run *run)
 		return true;
 	error = stored_error_of(run->error, run->output, run->n_output);
 	if (policy->kind == KIND_WORKFLOW)
-		return error == STORED_ERROR_GIVEN_UP;
+		return error == STORED_ERROR_GIVEN_UP || has_used_retries(policy, run);
 	return error != STORED_ERROR_FINAL && !run_has_note(run, RUN_NOTE_REPLACEABLE);
 }
 

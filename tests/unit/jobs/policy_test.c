@@ -221,3 +221,23 @@ TEST(forgets_a_drain_with_the_next_attempt)
 	policy_claim(&run, 0, "node", 1, 0);
 	ck_assert(!policy_is_excused(&run));
 }
+
+/* Such a program stores the error's origin and text, but not that it has given up. */
+TEST(sees_that_a_workflow_of_an_early_program_ran_out_of_retries)
+{
+	const struct job_policy policy = policy_of(
+		(struct jobs_job){ .workflow = true, .has_retries = true, .retries = 2 });
+	struct run run = { .state = JOBS_STATE_FAILED,
+			   .attempts = 3,
+			   .status = cell_status_to_wire(CELL_UNAVAILABLE),
+			   .error = "down",
+			   .n_output = 5,
+			   .output = (const uint8_t *)"\0down" };
+
+	ck_assert(policy_is_given_up(&policy, &run));
+	run.attempts = 2;
+	ck_assert(!policy_is_given_up(&policy, &run));
+	run.attempts = 3;
+	run.status = cell_status_to_wire(CELL_FAILED_PRECONDITION);
+	ck_assert(!policy_is_given_up(&policy, &run));
+}
