@@ -125,8 +125,12 @@ static void delivery_note_instance(struct delivery *delivery, const void *userda
 	cell_event_set(&delivery->event);
 }
 
-static void on_instance(void *all, const struct core_instance_info *info, const char *)
+static void on_instance(void *userdata, const struct core_instance_info *info,
+			const char *cell)
 {
+	struct jobs *all = userdata;
+
+	membership_on_instance(&all->membership, info, cell);
 	if (info)
 		deliveries_each(all, delivery_note_instance, info);
 }

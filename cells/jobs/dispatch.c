@@ -176,10 +176,14 @@ static int held_check(struct cell_call *call, struct job *job)
 	if (err)
 		return err;
 	job->stalled_at = CELL_TIME_MAX;
-	if (due <= cell_time_now())
-		job->stalled_at = due;
-	else
+	if (due > cell_time_now()) {
 		job_wake(job, due);
+		return 0;
+	}
+	job->stalled_at = due;
+	/* The server that releases it may fail to tell this one. */
+	if (job->queue->all->membership.is_server)
+		job_wake(job, cell_time_now() + MESH_POLL_US);
 	return 0;
 }
 

@@ -81,7 +81,8 @@ static int erase(struct cell_call *call, void *all, const struct ops_erasure *in
 				 program ? program_first_name(program) : in->programs[i],
 				 out);
 		if (!err && !in->only_lists)
-			err = program_erase(all, call, in->programs[i]);
+			err = mesh_erase(call, all, it.prefix)
+				      ?: program_erase(all, call, in->programs[i]);
 	}
 	return err;
 }

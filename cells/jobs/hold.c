@@ -117,8 +117,6 @@ static int key_follow(struct cell_call *call, struct job *job, bool is_stale)
 	err = job_is_shared(call, job, &is_shared);
 	if (err || is_shared)
 		return err;
-	if (job->is_held)
-		job_wake(job, cell_time_now() + MESH_POLL_US);
 	err = mesh_hold_read(call, job, is_stale, &hold);
 	if (err)
 		return err == CELL_FAILED_PRECONDITION ? 0 : err;

@@ -15,6 +15,7 @@
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/due_worker.h>
+#include <cell/internal/membership.h>
 #include <cell/internal/release.h>
 #include <cell/kit.h>
 #include <ev.h>
@@ -137,6 +138,7 @@ struct jobs {
 	struct task_lock registering;
 	struct condition idle; /* a dispatch or a delivery has ended */
 	uint64_t n_started;
+	struct membership membership;
 	struct cell_error mesh_trouble;
 };
 
@@ -419,6 +421,10 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 
 /* ---- mesh.c ---- */
 
+/* From now on, a change of the members has the jobs dispatched that it may concern. */
+int mesh_watch(struct jobs *all);
+/* Delete the claims, holds and notes of the jobs whose names begin with PREFIX. */
+int mesh_erase(struct cell_call *call, struct jobs *all, const char *prefix);
 /* Set `has_cluster`, and `mesh_trouble` if there are other nodes but no cluster. */
 int mesh_refresh(struct jobs *all, struct cell_call *call);
 /* The servers' hold of a job whose runs they do not share. */

@@ -82,7 +82,7 @@ static int start(struct jobs *all, struct cell_call *call)
 	all->has_gateway = *status.gateway;
 	health_on_ask(call, health_check, all);
 	cell_on_advance(call, jobs_settle, all);
-	err = deliveries_watch(all, call);
+	err = mesh_watch(all) ?: deliveries_watch(all, call);
 	if (err)
 		return err;
 	return services_serve(all, call) ?: programs_load(all, call);
@@ -104,6 +104,7 @@ int main(void)
 	list_walk(queue, &all.queues, struct queue, node)
 		queue_close(queue);
 	exit_code = cell_exit(call, err);
+	membership_stop(&all.membership);
 	programs_free(&all);
 	return exit_code;
 }

@@ -64,6 +64,61 @@ int mesh_refresh(struct jobs *all, struct cell_call *call)
 	return 0;
 }
 
+static void jobs_wake(struct jobs *all)
+{
+	struct queue *queue;
+	struct job *job;
+
+	list_walk(queue, &all->queues, struct queue, node)
+		list_walk(job, &queue->jobs, struct job, node)
+			if (job_has_notes(job) || job->is_held)
+				job_wake(job, 0);
+}
+
+static int on_list(struct cell_call *, struct membership *membership)
+{
+	jobs_wake(membership->userdata);
+	return 0;
+}
+
+/* This node may have missed a release while the link was down. */
+static int catch_up(struct cell_call *call, struct member *member)
+{
+	return on_list(call, member->membership);
+}
+
+int mesh_watch(struct jobs *all)
+{
+	static const struct membership_rules rules = { .cell = JOBS_CELL,
+						       .member_size = sizeof(struct member),
+						       .catch_up = catch_up,
+						       .on_list = on_list };
+
+	return membership_init(&all->membership, all->root, &rules, all)
+		       ?: membership_start(&all->membership);
+}
+
+int mesh_erase(struct cell_call *call, struct jobs *all, const char *prefix)
+{
+	char key[sizeof "jobs/" + JOB_NAME_SIZE];
+	struct kv_operation erase = { .action = KV_ACTION_DELETE,
+				      .key = (const uint8_t *)key,
+				      .prefix = true };
+	const struct kv_transaction transaction = { .n_then = 1, .then = &erase };
+	int err = mesh_refresh(all, call);
+
+	if (err || (!all->has_cluster && !all->membership.is_server))
+		return err;
+	(void)snprintf(key, sizeof key, "jobs/%s", prefix);
+	erase.n_key = strlen(key);
+	err = kv_key_value_commit(cell_within_ms(call, MESH_ASK_MS), &transaction,
+				  &(struct kv_outcome){ 0 });
+	if (err && err != CELL_FAILED_PRECONDITION)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "deleting the keys %s", key);
+	return 0;
+}
+
 /* ALSO, which may be NULL, is done in the same commit. */
 static int key_swap(struct cell_call *call, const char *key, uint64_t modified,
 		    const char *value, const struct kv_operation *also)

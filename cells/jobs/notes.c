@@ -198,6 +198,26 @@ static int note_update(struct cell_call *call, struct job *job, const struct not
 	return note_replace(call, job, old, wanted);
 }
 
+int note_announce(struct cell_call *call, struct job *job, const struct run *run)
+{
+	const struct note note = note_of(job, run, JOBS_STATE_WAITING);
+	uint64_t n_waiting = 0;
+	int err;
+
+	if (!job->queue->all->has_cluster || !policy_is_schedule(&job->policy))
+		return 0;
+	err = runs_count(call, job, JOBS_STATE_WAITING, &n_waiting);
+	if (!err && n_waiting <= NOTES_MAX)
+		err = note_replace(call, job, NULL, &note);
+	/* The run may have ended meanwhile. */
+	job_wake(job, 0);
+	if (!err || err == CELL_ABORTED)
+		return 0;
+	return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+			 "run '%s' is stored and will start, but only this node knows of it",
+			 run->id);
+}
+
 /* The error of the run of NOTE, once its node is gone. */
 static const char *loss_explain(const struct note *note)
 {
@@ -434,17 +454,15 @@ int notes_dispatch(struct cell_call *call, struct job *job, const struct job_pol
 	err = members_read(call, &members);
 	if (err || (members.n_members <= 1 && !has_server(&members)))
 		return err;
-	/* No event tells of a new or removed node, or of its notes. */
-	if (policy_is_schedule(policy)) {
-		job_wake(job, cell_time_now() + MESH_POLL_US);
+	if (policy_is_schedule(policy))
 		err = local_read(call, job, policy, &local);
-	}
 	if (err)
 		return err;
 	err = mesh_refresh(all, call) ?: notes_read(call, job, false, &notes);
 	if (err)
 		return err;
-	if (notes.n)
+	/* No event tells that a note has changed, or that a cluster is founded. */
+	if (notes.n || all->mesh_trouble.code)
 		job_wake(job, cell_time_now() + MESH_POLL_US);
 	for (size_t i = 0; !err && all->has_cluster && i < local.wanted.n; i++) {
 		const struct note *wanted = &local.wanted.items[i];

@@ -40,6 +40,8 @@ int notes_read(struct cell_call *call, const struct job *job, bool may_be_stale,
 /* The same for the owner: without this node's, and in the states that a command acts on. */
 int notes_read_others(struct cell_call *call, const struct job *job, bool may_be_stale,
 		      struct notes *out);
+/* Note the new RUN of a schedule now, so that it outlasts this node. */
+int note_announce(struct cell_call *call, struct job *job, const struct run *run);
 /* Bring this node's notes up to date, and take over those of removed nodes. */
 int notes_dispatch(struct cell_call *call, struct job *job, const struct job_policy *policy);
 /* Make the runs that `orphans` reports failed runs of this node. For the owner's commands. */

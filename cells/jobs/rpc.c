@@ -525,6 +525,8 @@ static int start(struct cell_call *call, void *self, const struct jobs_order *in
 	err = cell_jobs_run_add(call, &tables, &run,
 				job->policy.kind == KIND_TASK || job_heir(job));
 	if (!err)
+		err = note_announce(call, job, &run);
+	if (!err)
 		*out = run_describe(call, job, &run);
 	return err;
 }

@@ -76,8 +76,10 @@ all_list() { lists 1 && lists 2 && lists 3; }
 	mesh_wait 3
 	[ "$(bills)" = 2 ]
 
+	cell consensus put jobs/store/tidy/hold released
 	run -0 cell app remove shop --data
 	[[ $output == *'deleted the table store/bill'*'deleted the topic orders'* ]]
+	run -3 cell consensus get jobs/store/tidy/hold
 	until_so 60 prints '' all_list || { all_list; false; }
 	until_so 60 cell health --mesh
 

@@ -39,18 +39,6 @@ feed() { cell call --timeout 10m load Feed "{\"kind\": \"$1\", \"from\": $2, \"n
 	((kills < 50)) || [ "$(jq -r .replays <<<"$output")" -gt $((kills / 4)) ]
 }
 
-wakeups() {
-	local pid
-	for pid in "${pids[@]}"; do cat "/proc/$pid"/task/*/status; done | awk '/^voluntary_ctxt/ { n += $2 } END { print n }'
-}
-
-stays_asleep() {
-	local before
-	before=$(wakeups)
-	sleep "${QUIET:-2}"
-	[ "$(wakeups)" = "$before" ]
-}
-
 all_sleep() { [ "$(cell db count load/cell_job_steps)" = "$1" ] && prints 0 counted sleeper .running; }
 
 @test "sleeping workflows wake neither jobs, celldb nor the program, until one is due" {

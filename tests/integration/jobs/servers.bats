@@ -80,6 +80,7 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 	read -r key value <"$CELL_TOP/tests/formats/jobs-run-note-1"
 	cell consensus put "${key/NODE/omitted}" "$value"
 	cell consensus put jobs/shop/tock/runs/omitted/later '1 0 0 '
+	kill "$(node_pids jobs)"
 	until_so 30 health_says 'shop/tock had runs on omitted'
 	until_so 30 prints 'kept later old' ids tock failed
 	[[ $(cell jobs list --json --state failed shop/tock) == *'a retry starts it at once'* ]]
@@ -113,3 +114,19 @@ one_says() { mesh_on 1 health_says "$1" || mesh_on 2 health_says "$1"; }
 	until_so 20 prints '' ids tock waiting
 }
 n_failed() { cell jobs list --json --state failed -n 500 shop/tock | jq '.runs | length'; }
+
+@test "a run that is started by hand has its note at once, or the command says so" {
+	cell jobs hold shop/tock
+	cell jobs run --id first shop/tock
+	cell consensus get "jobs/shop/tock/runs/${name[1]}/first"
+	mesh_kill 2 3
+	run -4 cell jobs run --id second shop/tock
+	[[ $output == *"run 'second' is stored"*"only this node"* ]]
+}
+
+@test "a schedule that waits and a held job that is empty do not wake" {
+	# shellcheck disable=SC2034 # stays_asleep reads it
+	local pids=("$(node_pids jobs)")
+	cell jobs hold shop/mail
+	QUIET=6 until_so 60 stays_asleep
+}

@@ -64,3 +64,16 @@ advice() {
 	[ -n "$command" ] || return 1
 	$command
 }
+
+wakeups() {
+	local pid
+	for pid in "${pids[@]}"; do cat "/proc/$pid"/task/*/status; done | awk '/^voluntary_ctxt/ { n += $2 } END { print n }'
+}
+
+# The processes of ${pids[@]} do not wake for $QUIET seconds.
+stays_asleep() {
+	local before
+	before=$(wakeups)
+	sleep "${QUIET:-2}"
+	[ "$(wakeups)" = "$before" ]
+}
