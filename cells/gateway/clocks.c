@@ -62,6 +62,19 @@ static void fault_report(struct gateway *gateway, const struct cell_error *fault
 	gateway_tell_health(gateway);
 }
 
+/*
+ * A machine that was paused sees a jump, too. So a node that has lost its links begins anew,
+ * and a lone node counts only if it is a server.
+ */
+static void jump_find(struct gateway *gateway, const struct skew_clock *all, size_t n,
+		      int64_t median_us)
+{
+	if (n == 1 && (has_other_members(gateway->roster) || !gateway_is_server(gateway)))
+		clock_jump_note(gateway, 0);
+	else if (2 * skew_count_agreeing(all, n, median_us) > n)
+		clock_jump_note(gateway, median_us);
+}
+
 void clocks_review(struct gateway *gateway)
 {
 	static struct skew_clock all[ROSTER_MAX];
@@ -85,6 +98,7 @@ void clocks_review(struct gateway *gateway)
 	else
 		time_publish(&gateway->clocks,
 			     has_mute || !has_other_members(gateway->roster), 0);
+	jump_find(gateway, all, n, median_us);
 	fault_report(gateway, &fault);
 }
 

@@ -1,6 +1,8 @@
 /* Reads the clocks of linked members, for health and for proto/clocks.proto. */
 #pragma once
 
+#include "clock_jump.h"
+
 #include <cell/error.h>
 #include <cell/internal/condition.h>
 
@@ -25,6 +27,7 @@ struct clocks {
 	uint64_t revision;
 	struct condition changed;
 	struct cell_error fault; /* a clock disagrees */
+	struct clock_jump jump;
 };
 
 /* Ask the member at the end of TRUNK for its time. */

@@ -80,8 +80,8 @@ static const struct opts_command discover_table = {
 };
 
 static const struct opts_argument dismiss_arguments[] = {
-	{ "ALARM", .help = "older-state or other-key, as `cell health` says",
-	  .choices = "older-state|other-key" },
+	{ "ALARM", .help = "older-state, other-key or clock-jump, as `cell health` says",
+	  .choices = "older-state|other-key|clock-jump" },
 	{ 0 },
 };
 static const struct opts_command dismiss_table = {

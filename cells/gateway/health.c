@@ -103,7 +103,7 @@ static int check_second_mesh(const struct gateway *gateway, struct cell_error *e
 void gateway_tell_health(struct gateway *gateway)
 {
 	const struct cell_error *fault = &gateway->cloned;
-	struct cell_error older = { 0 };
+	struct cell_error older = { 0 }, jump;
 
 	if (!fault->code && gateway->history.lost_mark) {
 		/* Other nodes show 159 bytes of it. */
@@ -124,6 +124,8 @@ void gateway_tell_health(struct gateway *gateway)
 		fault = &gateway->server.fault;
 	if (!fault->code)
 		fault = &gateway->misplaced;
+	if (!fault->code && clock_jump_check(gateway, &jump) < 0)
+		fault = &jump;
 	cell_set_health(gateway->call, fault->text);
 }
 
@@ -131,6 +133,7 @@ static void on_ask(struct cell_call *, void *userdata)
 {
 	struct gateway *gateway = userdata;
 
+	clocks_review(gateway);
 	gateway->misplaced = (struct cell_error){ 0 };
 	if (check_second_mesh(gateway, &gateway->misplaced) == 0 &&
 	    check_server_key(gateway, &gateway->misplaced) == 0)
@@ -207,14 +210,17 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 	struct gateway *gateway = self;
 	const bool is_older = strcmp(in->name, "older-state") == 0;
 	const bool is_other = strcmp(in->name, "other-key") == 0;
+	const bool is_jump = strcmp(in->name, "clock-jump") == 0;
 	int err = 0;
 
 	if (!cell_call_peer(call)->is_owner)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "dismissing an alarm is for the node's owner");
-	if (!is_older && !is_other)
+	if (!is_older && !is_other && !is_jump)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "there is no alarm '%.40s'",
 				   in->name);
+	if (is_jump && gateway->clocks.jump.step_us)
+		return clock_jump_dismiss(gateway, cell_error_slot(call));
 	if (is_older && gateway->history.lost_mark)
 		err = older_accept(gateway, call);
 	else if (is_other && has_wrong_key(gateway))

@@ -9,7 +9,7 @@ gateway_IMPURE += link/quic link/quic_new link/quic_port link/quic_reset link/qu
 gateway_IMPURE += discovery/multicast discovery/reach
 # The running daemon: its loop, timers and tasks.
 gateway_IMPURE += trunk dial peer peer_link carry dispatch subscriber join membership listen nearby
-gateway_IMPURE += clocks marks server health resolve
+gateway_IMPURE += clocks clock_jump marks server health resolve
 # `cell join` is what people type.
 gateway_VERBS := join
 gateway_MAX_KIB := 1300

@@ -25,35 +25,45 @@ static int64_t distance_us(const struct skew_clock *a, const struct skew_clock *
 	return llabs(a->offset_us - b->offset_us);
 }
 
-static void span_print(char *text, size_t size, int64_t span_us)
+const char *skew_span_print(char text[static SKEW_SPAN_SIZE], int64_t span_us)
 {
 	const long long seconds = (span_us + CELL_TIME_SECOND / 2) / CELL_TIME_SECOND;
 	const long long minutes = (seconds + 30) / 60;
 
 	if (minutes < 10)
-		(void)snprintf(text, size, "%llds", seconds);
+		(void)snprintf(text, SKEW_SPAN_SIZE, "%llds", seconds);
 	else
-		(void)snprintf(text, size, "%lldh %lldm", minutes / 60, minutes % 60);
+		(void)snprintf(text, SKEW_SPAN_SIZE, "%lldh %lldm", minutes / 60,
+			       minutes % 60);
+	return text;
+}
+
+size_t skew_count_agreeing(const struct skew_clock *clocks, size_t n, int64_t offset_us)
+{
+	size_t n_agreeing = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (llabs(clocks[i].offset_us - offset_us) <= MESH_CLOCK_TOLERANCE_US)
+			n_agreeing++;
+	return n_agreeing;
 }
 
 int64_t skew_judge(struct skew_clock *clocks, size_t n, struct cell_error *ret_fault)
 {
 	const struct skew_clock *median = &clocks[(n - 1) / 2], *worst = median;
-	size_t n_agreeing = 0;
+	char span[SKEW_SPAN_SIZE];
+	size_t n_agreeing;
 	const char *side;
-	char span[48];
 
 	qsort(clocks, n, sizeof *clocks, offset_order);
-	for (size_t i = 0; i < n; i++) {
-		if (distance_us(&clocks[i], median) <= MESH_CLOCK_TOLERANCE_US)
-			n_agreeing++;
+	n_agreeing = skew_count_agreeing(clocks, n, median->offset_us);
+	for (size_t i = 0; i < n; i++)
 		if (distance_us(&clocks[i], median) > distance_us(worst, median))
 			worst = &clocks[i];
-	}
 	*ret_fault = (struct cell_error){ 0 };
 	if (n_agreeing == n)
 		return median->offset_us;
-	span_print(span, sizeof span, distance_us(worst, median));
+	(void)skew_span_print(span, distance_us(worst, median));
 	side = worst > median ? "ahead of" : "behind";
 	if (2 * n_agreeing > n)
 		(void)cell_fail(

@@ -34,6 +34,9 @@ clock_set() {
 	done
 }
 
+# clock_jump_dismiss: fails until the gateway of the current node has seen the time jump
+clock_jump_dismiss() { cell gateway dismiss clock-jump >/dev/null 2>&1; }
+
 # clock_stop: after the nodes have ended
 clock_stop() {
 	[ -n "${TEST_CLOCK:-}" ] || return 0

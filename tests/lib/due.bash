@@ -143,6 +143,12 @@ due_clocks_set() {
 	done
 }
 
+# The mesh's time has jumped, and the gateways of ${due_nodes[@]} tell of it.
+due_dismiss_jump() {
+	local node
+	for node in "${due_nodes[@]}"; do due_until mesh_on "$node" clock_jump_dismiss; done
+}
+
 # due_without NODE: commands go to the other two, once those have a leader
 due_without() {
 	mapfile -t due_nodes < <(seq 3 | grep -vx "$1")
@@ -240,6 +246,7 @@ due_clock_ahead() {
 	due_finish 11 12
 
 	due_clocks_set 8
+	due_dismiss_jump
 	due_until due_is_healthy gateway
 	due_destination fails
 	due_add 13
@@ -248,6 +255,7 @@ due_clock_ahead() {
 	due_add 14
 	due_destination works
 	due_finish 13 14
+	due_dismiss_jump
 	due_settle
 	due_had_effects 1 1 11 12 13 14
 }
@@ -305,6 +313,7 @@ due_down_for_a_day() {
 	due_hours=$((due_hours + 24))
 	due_clocks_set 0
 	due_add 44
+	due_dismiss_jump
 	due_until due_health_says "$due_cell" "$due_down_says"
 	due_until due_mesh_misses 3
 	due_had_effects 0 0 42 43 44
