@@ -7,7 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <jansson.h>
-#include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 static const struct cell_bytes empty_vector;
@@ -236,12 +236,13 @@ static void roots_show(struct copies copies, const struct update_run *run,
 	}
 }
 
+/* yrs gives each new document a random UUID. */
 static void prefix_draw(char prefix[static EXACT_PREFIX_SIZE])
 {
-	uint8_t random[EXACT_PREFIX_SIZE / 2];
+	const YOptions defaults = yoptions();
 
-	randombytes_buf(random, sizeof random);
-	sodium_bin2hex(prefix, EXACT_PREFIX_SIZE, random, sizeof random);
+	(void)snprintf(prefix, EXACT_PREFIX_SIZE, "%s", defaults.guid);
+	ystring_destroy((char *)defaults.guid);
 }
 
 int replica_show(struct replica *replica, struct cell_bytes *ret_json, struct cell_error *err)

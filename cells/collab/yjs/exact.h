@@ -10,7 +10,7 @@
 
 #include <jansson.h>
 
-#define EXACT_PREFIX_SIZE 33
+#define EXACT_PREFIX_SIZE 37
 
 struct exact {
 	char prefix[EXACT_PREFIX_SIZE]; /* of each placeholder: random, so no text has it */
