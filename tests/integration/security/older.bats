@@ -35,7 +35,8 @@ second_runs() {
 }
 says_upgrade() {
 	local said
-	! said=$("$@" 2>&1) && [[ $said == *"@${name[2]} cannot"*'upgrade Cell there'* ]]
+	! said=$("$@" 2>&1) || return
+	[[ $said == *"@${name[2]} cannot"*'upgrade Cell there'* ]]
 }
 
 @test "accounts are not sealed beside an old auth, and health fails if one comes later" {
