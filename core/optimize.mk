@@ -32,7 +32,7 @@ SMALL_SOURCES += $(filter-out cells/payment/cmd%,$(wildcard cells/payment/*.c))
 SMALL_SOURCES += $(patsubst %,cells/auth/%.c,factor/enrol factor/factor factor/judge factor/totp users/nodes) \
 	$(wildcard cells/auth/signup/*.c)
 # These serve the owner, a release or a forget.
-SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored retry review walk factor/demand users/accounts users/admin users/holder users/reseal)
+SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored retry review walk factor/demand conf oidc/settings store users/accounts users/admin users/holder users/reseal)
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,erase holder inventory release rename)
 SMALL_SOURCES += $(patsubst %,cells/collab/%.c,admin holder older subject yjs/exact)
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair upkeep)
