@@ -22,12 +22,15 @@ static int row_get(struct cell_call *call, struct signup_row *ret_row)
 	return 0;
 }
 
-static int users_exist(struct cell_call *call, bool *ret_exist)
+static int factors_exist(struct cell_call *call, bool *ret_exist)
 {
 	struct cell_cursor rows =
-		cell_table_scan(call, &user_table, &(struct cell_scan){ .limit = 1 });
+		cell_table_scan(call, &factor_table, &(struct cell_scan){ 0 });
+	const struct factor_row *factor;
 
-	*ret_exist = cell_cursor_next(&rows) != NULL;
+	*ret_exist = false;
+	while (!*ret_exist && (factor = cell_cursor_next(&rows)))
+		*ret_exist = !*factor->pending_session;
 	return cell_cursor_end(&rows);
 }
 
@@ -74,13 +77,13 @@ int review_begin(struct auth *auth, struct cell_call *call, cell_time at)
 {
 	const char *time = cell_arena_printf(cell_arena(call), "%" PRId64, at);
 	struct signup_row row;
-	bool has_users;
+	bool has_factors;
 	int err;
 
 	if (!time)
 		return out_of_memory(call);
-	err = users_exist(call, &has_users);
-	if (err || !has_users)
+	err = factors_exist(call, &has_factors);
+	if (err || !has_factors)
 		return err;
 	err = row_get(call, &row);
 	if (err)
@@ -102,7 +105,7 @@ const char *review_trouble(struct auth *auth)
 	review_watch(auth);
 	if (!auth->awaits_review)
 		return NULL;
-	return "a restore has undone later forgets, passwords and second factors; "
+	return "a restore may have brought back used recovery codes and removed factors; "
 	       "see After a restore in cell-auth(8), and then run `cell auth accept`";
 }
 

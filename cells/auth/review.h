@@ -1,8 +1,7 @@
 /*
- * A restore brings back accounts that were forgotten, factors that were removed, and recovery
- * codes that were used. Nothing in the backup says which. So the health fails, and no
- * recovery code works, until the owner has run `cell auth accept`. A row says so for all
- * nodes.
+ * A restore brings back factors that were removed, and recovery codes that were used. Nothing
+ * in the backup says which. So if it has a factor, the health fails, and no recovery code
+ * works, until the owner has run `cell auth accept`. A row says so for all nodes.
  */
 #pragma once
 

@@ -556,6 +556,12 @@ int key_file_restore(const struct key_file *file, struct command *command,
 	const char *into;
 	int r = 0;
 
+	if (file->fd < 0 && keeper_find())
+		command_note(
+			command,
+			"without a key file, people who were forgotten after the backup come back; "
+			"if there are any, give the node their newest key file: cell %s restore FILE",
+			keeper_find()->name);
 	if (file->needs_only_lineage)
 		return keyless_restore(command, statedir);
 	if (!file->facts)

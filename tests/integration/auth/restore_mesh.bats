@@ -42,7 +42,6 @@ has_tables() { [[ $(mesh_on "$1" cell logs auth) == *event=tables_back* ]]; }
 		until_so 30 has_tables $i
 		run mesh_on $i cell health auth
 		[[ $output != *'its tables'* ]]
-		mesh_on $i cell auth accept
 		until_so 60 mesh_on $i cell health auth
 	done
 }

@@ -72,7 +72,6 @@ node_restore() {
 	cell -q backup later.tar
 	node_restore node.tar
 	is_out
-	cell auth accept
 	until_so 60 cell health
 
 	old=$user
@@ -123,9 +122,10 @@ node_restore() {
 	refuses 'would undo their forgets' cell restore --rundir other --statedir other-state before.tar
 	mkdir moved
 	cp before.tar moved
-	node_restore moved/before.tar
-	run -8 cell health auth
-	[[ $output == *'undone later forgets'* ]]
+	node_restore moved/before.tar 2>said
+	[[ $(<said) == *'forgotten after the backup'*'cell security restore FILE'* ]]
+	[ "$(login ada)" = 200 ]
+	cell health auth
 	node_restore --no-keys before.tar
 	[ "$(login ada)" = 200 ]
 	cell security restore personal-*.keys
@@ -136,7 +136,6 @@ node_restore() {
 	node_restore --keys personal-*.keys before.tar
 	until_so 30 is_off
 	cell -q auth seal on
-	cell auth accept
 	until_so 30 cell health
 }
 
@@ -191,7 +190,6 @@ node_restore() {
 	until_so 60 is_reported
 	cell security restore saved
 	until_so 60 prints 200 login "$email"
-	cell auth accept
 	until_so 90 cell health
 }
 

@@ -30,7 +30,7 @@
 
 /* Nothing in a backup says who has added a factor since, so each restore tells the owner. */
 #define RESTORED_LOGINS_NOTE                                                                 \
-	"passwords, addresses and second factors of users are as in the backup; check them, and run: cell auth accept"
+	"passwords, addresses and second factors of users are as in the backup; see cell-factor(7)"
 
 /*
  * Make the node in STATEDIR end the tokens that were issued from SINCE_MS on; with 0, all of
