@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
 #include <cell/internal/show.h>
+#include <cell/internal/strbuf.h>
 #include <string.h>
 #include <termios.h>
 #include <unistd.h>
@@ -110,6 +111,19 @@ static int consent_ask(struct command *command, const struct security_forget_req
 			    "the answer was not 'yes', so nothing has changed");
 }
 
+static void not_asked_warn(struct command *command, const struct security_report *report)
+{
+	const char *subject = shell_word(cell_arena(command_call(command)), report->subject);
+
+	for (size_t i = 0; i < report->n_not_asked; i++)
+		out_print(
+			&command->err, OUT_WARN,
+			"%s: warning: %s was not asked, and keeps its local accounts, rows and files; "
+			"run there: cell security forget %s%s\n",
+			command->name, report->not_asked[i],
+			*report->account ? "--account " : "", subject);
+}
+
 static int verb_forget(struct command *command, const struct options *options)
 {
 	const struct security_forget_request request = { .subject = command_arg(command, 0),
@@ -124,8 +138,12 @@ static int verb_forget(struct command *command, const struct options *options)
 		err = consent_ask(command, &request);
 	if (err)
 		return err;
-	return security_forget(long_call(command), &request, &report)
-		       ?: report_show(command, &report);
+	err = security_forget(long_call(command), &request, &report);
+	if (err)
+		return err;
+	err = report_show(command, &report);
+	not_asked_warn(command, &report);
+	return err;
 }
 
 static int verb_sweep(struct command *command, const struct options *)

@@ -139,6 +139,14 @@ int mesh_find(struct cell_call *call, const struct subjects *subjects,
 	return err;
 }
 
+static int member_skip(struct cell_call *call, struct security_report *report,
+		       const char *node)
+{
+	const int err = report_skip(call, report, node, NOT_ASKED);
+
+	return err ?: cell_append(call, report->n_not_asked, report->not_asked, node);
+}
+
 int mesh_clear(struct cell_call *call, const struct subjects *subjects,
 	       const struct security_journal *forgotten, struct security_report *report)
 {
@@ -152,7 +160,7 @@ int mesh_clear(struct cell_call *call, const struct subjects *subjects,
 		struct cell_call *there = NULL;
 
 		if (!others.at[i].is_server)
-			err = report_skip(call, report, node, NOT_ASKED);
+			err = member_skip(call, report, node);
 		else if (other_greet(call, node, &there) < 0 ||
 			 security_node_clear(there, forgotten, &theirs) < 0)
 			err = report_fail(call, report, node, cell_error(call)->text);

@@ -32,6 +32,23 @@ users() { cell auth users --json | jq -r '.users[].name' | xargs; }
 	[ "$(mesh_on 2 users)" = cy ]
 }
 
+@test "a forget warns of a member that is no server, and its advice works there" {
+	mesh_up 1
+	cell -q init --server "${ip[1]}"
+	mesh_up 2
+	cell -q auth add --no-password ada
+	mesh_join 2
+	until_so 30 mesh_sees 1 2
+	servers_at 1
+	until_so 60 cell -q auth add --no-password ada
+	cell -q security forget --yes --json auth/user:ada >report 2>said
+	[ "$(jq -r '.not_asked[]' report)" = "${name[2]}" ]
+	[[ $(<said) == *"warning: ${name[2]}"*'cell security forget auth/user:ada' ]]
+	[ "$(mesh_on 2 users)" = ada ]
+	mesh_on 2 cell security forget --yes auth/user:ada
+	[ -z "$(mesh_on 2 users)" ]
+}
+
 @test "all servers share the list of key files with versions" {
 	listed() { cell security versions --json | jq -r '.files[].url'; }
 	servers_new 1 2
