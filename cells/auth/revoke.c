@@ -111,6 +111,7 @@ int revoke_serve(struct auth *auth, struct cell_call *call)
 		.revoke = take,
 		.check_sealing = check_feature,
 		.check_factors = check_feature,
+		.check_withheld = check_feature,
 	};
 
 	return cell_serve(call, &signer_peers_service, &handlers, auth);

@@ -7,13 +7,9 @@
 
 #include "signer.cell.h"
 
-#include <cell/internal/node.h>
-#include <cell/internal/path.h>
-#include <cell/internal/state.h>
+#include <cell/internal/deployed_mark.h>
 #include <cell/internal/text.h>
 #include <errno.h>
-#include <limits.h>
-#include <stdio.h>
 
 #define FEATURE  "second factors"
 #define WATCH_MS 5000
@@ -98,43 +94,49 @@ static int nodes_check(const struct auth *auth, struct cell_call *call)
 	return nodes_must_know(auth, call, FEATURE, signer_peers_check_factors);
 }
 
-/* Only an auth that runs can tell of an older node. */
-static int deployed_mark(struct cell_call *call)
+/* The code of *RET_TROUBLE stays 0 unless a node falls short of the settings in ROW. */
+static int older_find(const struct auth *auth, struct cell_call *call,
+		      const struct signup_row *row, struct cell_error *ret_trouble)
 {
-	char path[PATH_MAX];
-	int r;
+	const char *harm = "ignores the demands for a factor, and refuses users who have one";
+	const char *older = NULL;
+	int err = nodes_find_older(auth, call, FEATURE, signer_peers_check_factors, &older);
 
-	(void)snprintf(path, sizeof path, "%s/" CELL_DEPLOYED_FILE,
-		       cell_state_folder() ?: ".");
-	if (path_exists(path))
+	/* Only the programs know which names their roles give. So each demand counts. */
+	if (!err && !older && row->n_templates) {
+		harm = "lets a program's role give a permission that demands a factor";
+		err = nodes_find_older(auth, call, "such demands",
+				       signer_peers_check_withheld, &older);
+	}
+	if (!err && older)
+		(void)cell_fail(ret_trouble, CELL_FAILED_PRECONDITION, "a node %s: %s", harm,
+				older);
+	return err;
+}
+
+/* Only an auth that runs can tell of an older node. */
+static int start_with_node(struct cell_call *call)
+{
+	if (!store_is_shared() || deployed_mark_exists())
 		return 0;
-	r = path_put(path, "", 0, 0600, PUT_SYNC_NAME);
-	return r < 0 ? path_fail(cell_error_slot(call), r, "write", path) : 0;
+	return deployed_mark_put(cell_error_slot(call));
 }
 
 /* Such a node may join at any time. So this is repeated while a role demands a factor. */
 static int nodes_watch(struct auth *auth, struct cell_call *call)
 {
-	const char *older = NULL;
+	struct cell_error trouble = { 0 };
 	struct signup_row row;
 	int err = settings_get(call, &row);
 
+	if (!err && row.state)
+		err = older_find(auth, call, &row, &trouble);
 	if (err)
 		return err;
-	if (row.state)
-		err = nodes_find_older(auth, call, FEATURE, signer_peers_check_factors,
-				       &older);
-	if (err)
-		return err;
-	auth->demand_trouble.code = 0;
-	if (older)
-		return cell_fail(
-			&auth->demand_trouble, CELL_FAILED_PRECONDITION,
-			"a node ignores the demands for a factor, and refuses users who have one: %s",
-			older);
+	auth->demand_trouble = trouble;
 	if (!row.n_templates)
-		return 0;
-	return deployed_mark(call) ?: -EAGAIN;
+		return trouble.code;
+	return start_with_node(call) ?: -EAGAIN;
 }
 
 void demands_watch(struct auth *auth)
@@ -212,6 +214,8 @@ int on_change_factor_settings(struct cell_call *call, void *self,
 
 	if (!err && (in->enabled || in->n_demand))
 		err = nodes_check(self, call);
+	if (!err && in->n_demand)
+		err = start_with_node(call);
 	if (err)
 		return err;
 	err = cell_atomically(call, settings_change, (void *)in);
