@@ -1,6 +1,7 @@
 /* collab: keeps Yjs documents, and serves them by the y-websocket protocol. */
 #include "document.h"
 #include "macros/macros.h"
+#include "older.h"
 #include "route.h"
 #include "typed/service.h"
 #include "worker/process.h"
@@ -61,6 +62,7 @@ static int start(struct collab *collab, struct cell_call *call)
 	randombytes_buf(&collab->seed, sizeof collab->seed);
 	list_init(&collab->loaded);
 	health_on_ask(call, health_update, collab);
+	older_nodes_find(collab);
 	return serve(collab, call) ?: cell_spawn_task(call, drain, collab);
 }
 

@@ -1,6 +1,7 @@
 #include "subject.h"
 
 #include "name.h"
+#include "older.h"
 #include "store.h"
 
 #include <cell/internal/encode.h>
@@ -17,6 +18,31 @@ static const struct cell_table_key kind_keys[] = { CELL_OWN_KEY("name", true, 0)
 static const struct cell_own_table kinds = {
 	CELL_OWN_TABLE("cell_collab_kinds", kind, kind_columns, kind_keys),
 };
+
+/* ---- ids ---- */
+
+static bool is_number(const char *id)
+{
+	return !id[strspn(id, "0123456789")] && (*id != '0' || !id[1]);
+}
+
+static bool is_uuid(const char *id)
+{
+	static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+
+	if (strlen(id) != strlen(form))
+		return false;
+	for (size_t i = 0; id[i]; i++)
+		if (!strchr(form[i] == 'x' ? "0123456789abcdef" : "-", id[i]))
+			return false;
+	return true;
+}
+
+/* "7-notes" would be of the subject "7-notes", and a forget of 7 would miss it. */
+static bool id_shows_subject(const char *id)
+{
+	return strchr(id, '/') || is_number(id) || is_uuid(id);
+}
 
 /* ---- kinds ---- */
 
@@ -40,29 +66,37 @@ static int kind_get(struct cell_call *call, const struct collab_name *name,
 	return err == CELL_NOT_FOUND ? 0 : err;
 }
 
-static int head_refuse(struct cell_call *call, const struct head *head, void *userdata)
+static int head_check(struct cell_call *call, const struct head *head, void *userdata)
 {
 	const struct kind *kind = userdata;
 
 	if (!head->size_bytes)
 		return 0;
+	if (*kind->subject)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the documents of %s belong to %s; declare a new kind, and copy them",
+			kind->name, kind->subject);
+	if (id_shows_subject(head->name + strlen(kind->name) + 1))
+		return 0;
 	return cell_refuse(
 		call, CELL_FAILED_PRECONDITION,
-		"the documents of %s belong to %s; declare a new kind, and copy them",
-		kind->name, kind->subject);
+		"%s shows no subject; copy it to an id such as 7/notes, and remove it",
+		head->name);
 }
 
-/* A forget of the former subject would miss the documents. */
+/* A forget must not miss the documents that exist. */
 static int change_check(struct cell_call *call, struct kind *kind)
 {
 	const char *prefix = cell_arena_printf(cell_arena(call), "%s/", kind->name);
 
 	if (!prefix)
 		return no_memory(cell_error_slot(call), "a name");
-	return store_each(call, prefix, head_refuse, kind);
+	return store_each(call, prefix, head_check, kind);
 }
 
-int kind_declare(struct cell_call *call, const struct collab_kind *declared)
+int kind_declare(struct collab *collab, struct cell_call *call,
+		 const struct collab_kind *declared)
 {
 	const struct collab_name name = { .program = declared->program,
 					  .kind = declared->name,
@@ -86,8 +120,7 @@ int kind_declare(struct cell_call *call, const struct collab_kind *declared)
 	err = kind_get(call, &name, &kind);
 	if (err || strcmp(kind.subject, subject) == 0)
 		return err;
-	if (*kind.subject)
-		err = change_check(call, &kind);
+	err = change_check(call, &kind) ?: older_nodes_refuse(collab, call);
 	if (err)
 		return err;
 	kind.subject = subject;
@@ -158,10 +191,11 @@ int subject_of(struct cell_call *call, const char *text, const char **ret_subjec
 				    (int)strcspn(name.id, "/"), name.id);
 	if (!subject)
 		return no_memory(cell_error_slot(call), "a subject");
-	if (!cell_personal_is_subject(subject))
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "the document's id must begin with the id of its %s",
-				   kind.subject);
+	if (!id_shows_subject(name.id) || !cell_personal_is_subject(subject))
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"the document's id must be the id of its %s, a slash and a name, such as 7/notes",
+			kind.subject);
 	*ret_subject = subject;
 	return 0;
 }

@@ -7,6 +7,8 @@
 
 #include <collab.cell.h>
 
+struct collab;
+
 struct kind {
 	const char *name;    /* "PROGRAM/KIND" */
 	const char *subject; /* "STORE/TABLE" */
@@ -18,7 +20,8 @@ struct kinds {
 };
 
 /* As Members.Declare. */
-int kind_declare(struct cell_call *call, const struct collab_kind *declared);
+int kind_declare(struct collab *collab, struct cell_call *call,
+		 const struct collab_kind *declared);
 
 /* Those whose names have the PREFIX. */
 int kinds_list(struct cell_call *call, const char *prefix, struct kinds *ret_kinds);

@@ -110,7 +110,7 @@ static int on_change(struct cell_call *call, void *self, const struct collab_edi
 	return route_run(self, call, &request, &(struct collab_reply){ 0 });
 }
 
-static int on_declare(struct cell_call *call, void *, const struct collab_kind *in)
+static int on_declare(struct cell_call *call, void *self, const struct collab_kind *in)
 {
 	struct collab_kind kind = *in;
 	struct collab_name name;
@@ -120,7 +120,7 @@ static int on_declare(struct cell_call *call, void *, const struct collab_kind *
 	if (err)
 		return err;
 	kind.program = name.program;
-	return kind_declare(call, &kind);
+	return kind_declare(self, call, &kind);
 }
 
 const struct collab_members_handlers members_handlers = { .read = on_read,

@@ -47,6 +47,22 @@ marked() { grep -rlF -D skip quokka "$@"; }
 	[ "$(text_of 70)" = other ]
 }
 
+@test "an id must show where its subject ends" {
+	mesh_up 1
+	put 7-notes "$(typed 1 0 early)"
+	refuses talks/deck/7-notes declare_as customer
+	cell collab remove talks/deck/7-notes
+	declare_as customer
+	for id in 7-notes 007 ada; do
+		refuses 'such as 7/notes' visit $id "$(update "$(typed 1 0 a)")"
+	done
+	for id in 0 0198c0de-7a11-7000-8000-00000000002a ada/notes; do
+		put $id "$(typed 1 0 a)"
+	done
+	[ "$(names | wc -w)" = 3 ]
+	cell health
+}
+
 @test "a sealed document has a lower limit" {
 	large() {
 		{ unhex <<<"010101002301016D016B$(number "$2")" && head -c $(($2 + 1)) /dev/zero; } |

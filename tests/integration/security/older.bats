@@ -66,6 +66,27 @@ says_upgrade() {
 	until_so 60 cell health auth
 }
 
+@test "health fails beside an auth that lets a program's role give a demanded permission" {
+	method=CheckWithheld
+	second_runs auth old
+	until_so 60 cell -q auth factor on
+	cell health auth
+	cell -q auth demand items:edit
+	until_so 30 says_upgrade cell health
+	cell -q auth waive items:edit
+	until_so 60 cell health auth
+}
+
+@test "an old collab prevents a subject, and fails the health of one that has opened nothing" {
+	load "$CELL_TOP/tests/integration/collab/clients"
+	second_runs collab old
+	until_so 60 says_upgrade cell call collab Declare '{"program": "talks", "name": "deck", "subject": "customer"}'
+	cell -q retire collab
+	until_so 60 mesh_on 2 put a "$(typed 1 0 a)"
+	cell -q run collab
+	until_so 30 says_upgrade cell health
+}
+
 @test "a document is taken from an old collab, and health fails" {
 	load "$CELL_TOP/tests/integration/collab/clients"
 	second_runs collab old
