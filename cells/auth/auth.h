@@ -18,6 +18,7 @@ struct auth {
 	struct cell_error store_trouble; /* of the last probe of the tables */
 	bool is_probing;
 	struct task_lock restoring;       /* restored.c's */
+	cell_time up_since;               /* the start, or the last restore */
 	bool awaits_review;               /* review.c's */
 	struct cell_error demand_trouble; /* factor/demand.c's */
 

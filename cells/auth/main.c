@@ -79,6 +79,7 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	err = err ?: core_status(call, &status);
 	if (err)
 		return err;
+	auth->up_since = cell_time_now();
 	auth->node = status.node;
 	auth->resolver = status.resolver;
 	hashers_init(&auth->hashers, auth->conf.hashers, auth->conf.hash_queue);

@@ -117,8 +117,10 @@ static int review_of(struct auth *auth, struct cell_call *call, cell_time at)
 static int apply_locked(struct auth *auth, struct cell_call *call, const char *path)
 {
 	cell_time at = time_read(path);
-	int err = cell_atomically(call, keys_cut, &at);
+	int err;
 
+	auth->up_since = cell_time_now();
+	err = cell_atomically(call, keys_cut, &at);
 	if (err)
 		return cell_wrap(cell_error_slot(call), err,
 				 "ending the tokens that are newer than the restored backup");
@@ -158,6 +160,13 @@ void restored_start(struct auth *auth)
 
 	if (path_exists(file_path(path)))
 		retry_start(&applying, auth);
+}
+
+cell_time restored_up_since(const struct auth *auth)
+{
+	char path[PATH_MAX];
+
+	return path_exists(file_path(path)) ? cell_time_now() : auth->up_since;
 }
 
 void restored_open(struct auth *auth, struct cell_call *call)

@@ -17,6 +17,9 @@ void restored_start(struct auth *auth);
 /* The same at the start of the cell. It waits for a few seconds at most. */
 void restored_open(struct auth *auth, struct cell_call *call);
 
+/* Since when this instance has run without a restore of its node. */
+cell_time restored_up_since(const struct auth *auth);
+
 /* When the tables were restored, if that was in the last minutes; else 0. Waits. */
 int restored_lately(struct cell_call *call, cell_time *ret_at);
 

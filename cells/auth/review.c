@@ -4,9 +4,14 @@
 #include "restored.h"
 #include "retry.h"
 
+#include "core.cell.h"
+#include "signer.cell.h"
+
+#include <cell/internal/ticket.h>
 #include <inttypes.h>
 #include <string.h>
 
+#define ASK_MS       1500
 #define WATCH_MIN_MS 1000
 #define WATCH_MAX_MS 3000
 
@@ -73,6 +78,44 @@ void review_load(struct auth *auth, struct cell_call *call)
 		review_watch(auth);
 }
 
+static bool has_run_since(struct cell_call *call, const char *node, cell_time at)
+{
+	const char *peer = cell_arena_printf(cell_arena(call), AUTH_CELL "@%s", node);
+	struct signer_uptime uptime;
+
+	if (!peer)
+		return false;
+	call = cell_within_ms(cell_to(call, peer, 0), ASK_MS);
+	return signer_peers_get_uptime(call, &uptime) == 0 && uptime.since_us < at;
+}
+
+/* Most servers have run since before the backup, so the shared tables did not go back. */
+static bool mesh_has_lived(const struct auth *auth, struct cell_call *call, cell_time at)
+{
+	struct core_replicas servers;
+	size_t n = 0;
+
+	if (!at || !store_is_shared() || core_get_replicas(call, &servers) < 0)
+		return false;
+	for (size_t i = 0; i < servers.n_nodes; i++)
+		if (strcmp(servers.nodes[i], auth->node) != 0 &&
+		    has_run_since(call, servers.nodes[i], at))
+			n++;
+	return 2 * n > servers.n_nodes;
+}
+
+static int review_open(struct cell_call *call, const char *time, bool is_needed)
+{
+	struct signup_row row;
+	const int err = row_get(call, &row);
+
+	if (err)
+		return err;
+	row.state |= is_needed;
+	row.url = time;
+	return cell_table_put(call, &signup_table, &row);
+}
+
 int review_begin(struct auth *auth, struct cell_call *call, cell_time at)
 {
 	const char *time = cell_arena_printf(cell_arena(call), "%" PRId64, at);
@@ -90,11 +133,8 @@ int review_begin(struct auth *auth, struct cell_call *call, cell_time at)
 		return err;
 	/* Unless another node has told of this restore. The owner may have accepted it since.
 	 */
-	if (!at || strcmp(row.url, time) != 0) {
-		row.state = 1;
-		row.url = time;
-		err = cell_table_put(call, &signup_table, &row);
-	}
+	if (!at || strcmp(row.url, time) != 0)
+		err = review_open(call, time, !mesh_has_lived(auth, call, at));
 	if (!err)
 		review_load(auth, call);
 	return err;

@@ -5,6 +5,7 @@
  */
 #include "revoke.h"
 
+#include "restored.h"
 #include "signer.h"
 #include "spread.h"
 #include "store.h"
@@ -105,6 +106,12 @@ static int check_feature(struct cell_call *call, void *)
 	return caller_must_be_peer(call);
 }
 
+static int get_uptime(struct cell_call *call, void *auth, struct signer_uptime *out)
+{
+	out->since_us = restored_up_since(auth);
+	return caller_must_be_peer(call);
+}
+
 int revoke_serve(struct auth *auth, struct cell_call *call)
 {
 	static const struct signer_peers_handlers handlers = {
@@ -112,6 +119,7 @@ int revoke_serve(struct auth *auth, struct cell_call *call)
 		.check_sealing = check_feature,
 		.check_factors = check_feature,
 		.check_withheld = check_feature,
+		.get_uptime = get_uptime,
 	};
 
 	return cell_serve(call, &signer_peers_service, &handlers, auth);

@@ -49,6 +49,25 @@ race() {
 	[ "$(race "$wrong" "$wrong" "$wrong")" = '403 403 429' ]
 }
 
+@test "one server of three is restored: its tables follow the others, and nothing is blocked" {
+	servers_new 1 2 3
+	for node in 3 2 1; do
+		servers_at $node
+		door_open
+		until_so 90 prints 401 login nobody$node
+	done
+	until_so 90 cell -q auth factor on
+	ada_enrol
+	mesh_on 3 cell -q backup node.tar
+	mesh_kill 3
+	rm -r "${home[3]}/state"
+	mesh_on 3 cell -q restore --same-node node.tar
+	mesh_again 3
+	until_so 90 test ! -e "${home[3]}/state/auth/restored-time"
+	[ "$(login_with ada "${recovery[0]}")" = 200 ]
+	until_so 30 mesh_on 3 cell health auth
+}
+
 @test "a restore keeps the factor, accepts no used code, and fails the health until the owner accepts it" {
 	restore() {
 		mesh_kill 1
