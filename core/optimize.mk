@@ -12,14 +12,14 @@ SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed mai
 SMALL_SOURCES += $(patsubst %,cells/stream/%.c,inventory leftovers renames survey trial)
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c)
 SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks store store_text \
-	clocks dial listen membership nearby rpc server twin discovery/announce discovery/multicast \
+	clock_jump clocks dial listen membership nearby rpc server twin discovery/announce discovery/multicast \
 	discovery/reach federation/listing nat/rpc nat/settings \
 	roster/exchange roster/record roster/servers roster/token roster/vote)
 # Of the nucleus, only these choose the node and the instance for a call.
 NUCLEUS_FAST := $(patsubst %,cells/nucleus/%.c,resolve agent/pick agent/route directory/find directory/order)
 SMALL_SOURCES += $(filter-out $(NUCLEUS_FAST) cells/nucleus/cmd%,$(wildcard cells/nucleus/*.c cells/nucleus/*/*.c))
 SMALL_SOURCES += $(patsubst %,cells/jobs/%.c,aliases clock compat declared erase hold inventory main moves \
-	program renames request stand_in)
+	notes program remote renames request stand_in)
 # These start an engine, or look after its outboxes.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,outbox driver/driver driver/entries)
 # No request waits for these, and -Os makes them smaller than -Og.

@@ -5,21 +5,21 @@
 #pragma once
 
 #include <cell/error.h>
-#include <ev.h>
+#include <stdbool.h>
 #include <stdint.h>
-
-struct gateway;
 
 struct clock_jump {
 	int64_t offset_us; /* of the last time that most clocks agreed on; 0 = none */
 	int64_t step_us;   /* of the last jump; 0 = there is no alarm */
-	ev_io clock_set;   /* a gateway without links has no tick */
 };
 
-/* Read the alarm of an earlier start, and watch this machine's clock from now on. */
-int clock_jump_start(struct gateway *gateway, struct cell_error *err);
-/* Most clocks have OFFSET_US now, as in skew.h. 0: this node hears no other. */
-void clock_jump_note(struct gateway *gateway, int64_t offset_us);
-/* Returns 0 without an alarm. Else ERR has its text. */
-int clock_jump_check(const struct gateway *gateway, struct cell_error *err);
-int clock_jump_dismiss(struct gateway *gateway, struct cell_error *err);
+/* Read the alarm of an earlier start. */
+void clock_jump_load(struct clock_jump *jump);
+/*
+ * Most clocks have OFFSET_US now, as in skew.h. With 0, the next time is no jump. Returns
+ * whether it has raised the alarm.
+ */
+bool clock_jump_note(struct clock_jump *jump, int64_t offset_us);
+/* Returns 0 without an alarm. Else ERR has its text, for this NODE. */
+int clock_jump_check(const struct clock_jump *jump, const char *node, struct cell_error *err);
+int clock_jump_dismiss(struct clock_jump *jump, struct cell_error *err);

@@ -8,7 +8,11 @@
 #include <cell/bytes.h>
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
+#include <errno.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
 
 #define ASK_INTERVAL_US (10 * CELL_TIME_SECOND)
 /* Watchers do not hear of smaller changes. */
@@ -69,10 +73,12 @@ static void fault_report(struct gateway *gateway, const struct cell_error *fault
 static void jump_find(struct gateway *gateway, const struct skew_clock *all, size_t n,
 		      int64_t median_us)
 {
+	if (2 * skew_count_agreeing(all, n, median_us) <= n)
+		return;
 	if (n == 1 && (has_other_members(gateway->roster) || !gateway_is_server(gateway)))
-		clock_jump_note(gateway, 0);
-	else if (2 * skew_count_agreeing(all, n, median_us) > n)
-		clock_jump_note(gateway, median_us);
+		median_us = 0;
+	if (clock_jump_note(&gateway->clocks.jump, median_us))
+		gateway_tell_health(gateway);
 }
 
 void clocks_review(struct gateway *gateway)
@@ -100,6 +106,43 @@ void clocks_review(struct gateway *gateway)
 			     has_mute || !has_other_members(gateway->roster), 0);
 	jump_find(gateway, all, n, median_us);
 	fault_report(gateway, &fault);
+}
+
+/* ---- this machine's clock ---- */
+
+/* The timer ends in the year 2255. It becomes readable when the clock is set. */
+static int timer_arm(int fd)
+{
+	const struct itimerspec never = { .it_value.tv_sec = INT64_C(9000000000) };
+
+	return timerfd_settime(fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &never, NULL);
+}
+
+static void on_clock_set(struct ev_loop *, ev_io *watcher, int)
+{
+	uint64_t count;
+
+	(void)!read(watcher->fd, &count, sizeof count);
+	(void)timer_arm(watcher->fd);
+	clocks_review(watcher->data);
+}
+
+int clocks_start(struct gateway *gateway, struct cell_error *err)
+{
+	struct clocks *clocks = &gateway->clocks;
+	/* It stays open until the process ends. */
+	const int fd = timerfd_create(CLOCK_REALTIME, TFD_CLOEXEC | TFD_NONBLOCK);
+
+	if (fd < 0 || timer_arm(fd) < 0)
+		return cell_fail(err, -errno, "watching the clock: %s", strerror(errno));
+	ev_io_init(&clocks->clock_set, on_clock_set, fd, EV_READ);
+	clocks->clock_set.data = gateway;
+	ev_io_start(gateway->loop, &clocks->clock_set);
+	clock_jump_load(&clocks->jump);
+	if (clocks->jump.step_us)
+		gateway_tell_health(gateway);
+	clocks_review(gateway);
+	return 0;
 }
 
 /* ---- other nodes ---- */

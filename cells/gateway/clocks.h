@@ -5,6 +5,7 @@
 
 #include <cell/error.h>
 #include <cell/internal/condition.h>
+#include <ev.h>
 
 /* The topic of these parcels. No cell can have this name. */
 #define CLOCKS_TOPIC ":clock"
@@ -28,8 +29,11 @@ struct clocks {
 	struct condition changed;
 	struct cell_error fault; /* a clock disagrees */
 	struct clock_jump jump;
+	ev_io clock_set; /* a gateway without links has no tick */
 };
 
+/* Compare now, and each time that this machine's clock is set. */
+int clocks_start(struct gateway *gateway, struct cell_error *err);
 /* Ask the member at the end of TRUNK for its time. */
 void clocks_ask(struct trunk *trunk);
 /* A parcel of CLOCKS_TOPIC came over TRUNK, a member's. */

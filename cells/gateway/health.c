@@ -124,7 +124,7 @@ void gateway_tell_health(struct gateway *gateway)
 		fault = &gateway->server.fault;
 	if (!fault->code)
 		fault = &gateway->misplaced;
-	if (!fault->code && clock_jump_check(gateway, &jump) < 0)
+	if (!fault->code && clock_jump_check(&gateway->clocks.jump, gateway->node, &jump) < 0)
 		fault = &jump;
 	cell_set_health(gateway->call, fault->text);
 }
@@ -133,7 +133,6 @@ static void on_ask(struct cell_call *, void *userdata)
 {
 	struct gateway *gateway = userdata;
 
-	clocks_review(gateway);
 	gateway->misplaced = (struct cell_error){ 0 };
 	if (check_second_mesh(gateway, &gateway->misplaced) == 0 &&
 	    check_server_key(gateway, &gateway->misplaced) == 0)
@@ -220,8 +219,8 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "there is no alarm '%.40s'",
 				   in->name);
 	if (is_jump && gateway->clocks.jump.step_us)
-		return clock_jump_dismiss(gateway, cell_error_slot(call));
-	if (is_older && gateway->history.lost_mark)
+		err = clock_jump_dismiss(&gateway->clocks.jump, cell_error_slot(call));
+	else if (is_older && gateway->history.lost_mark)
 		err = older_accept(gateway, call);
 	else if (is_other && has_wrong_key(gateway))
 		gateway->history.dismissed_ns = clock_ns(CLOCK_REALTIME);

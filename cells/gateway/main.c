@@ -118,7 +118,7 @@ static int start(struct gateway *gateway)
 	if (r == 0)
 		r = server_start(gateway);
 	if (r == 0)
-		r = clock_jump_start(gateway, err);
+		r = clocks_start(gateway, err);
 	if (r == 0)
 		r = listen_start(gateway, err);
 	if (r == 0)

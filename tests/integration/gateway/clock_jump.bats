@@ -32,6 +32,8 @@ says() { [[ $(cell health gateway 2>&1) == *"$1"* ]]; }
 @test "a lone server tells of a jump, also from a file of format 1" {
 	servers_start 1
 	clock_set +3h
+	# The kernel tells only of a real change. This makes the gateway look.
+	run cell health --mesh --redundancy
 	until_so 60 says "jumped 3h 0m ahead"
 	cp "$CELL_TOP/tests/formats/gateway-clock-jump-1" "${home[1]}/state/gateway/clock-jump"
 	kill "$(node_pids gateway)"
