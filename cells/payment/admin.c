@@ -1,4 +1,5 @@
 /* The service Admin, and the end of a removed program's test payments. */
+#include "alert.h"
 #include "ledger.h"
 #include "state.h"
 
@@ -24,7 +25,7 @@ static int rest_refund(struct cell_call *call, struct payment_record *record)
 
 	if (!key)
 		return no_memory(cell_error_slot(call), "a refund");
-	record->alert = "";
+	alert_end_other(record);
 	return record_order_refund(record, 0, key, cell_arena(call), cell_error_slot(call));
 }
 
@@ -36,10 +37,7 @@ static int order_apply(struct cell_call *call, struct payment_record *record,
 	switch (in->action) {
 	case PAYMENT_ACTION_CHECK: return settle_mark_stale(call, record, NULL);
 	case PAYMENT_ACTION_REFUND: return rest_refund(call, record);
-	case PAYMENT_ACTION_DISMISS:
-		record->alert = "";
-		record->is_unclaimed = record->is_corrected = false;
-		return 0;
+	case PAYMENT_ACTION_DISMISS: alert_dismiss(record); return 0;
 	case PAYMENT_ACTION_ABANDON: return record_abandon(record, cell_error_slot(call));
 	case PAYMENT_ACTION_APPROVE:
 	case PAYMENT_ACTION_DECLINE:

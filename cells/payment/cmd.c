@@ -17,7 +17,8 @@ struct options {
 #define KEYS                                                                                      \
 	"id account program reference state amount currency captured refunded is_test in_ledger " \
 	"provider_id created_us decline_code message refunds error alert is_unclaimed "           \
-	"refund_pending refund_failed dispute charged_back has_no_order is_corrected"
+	"refund_pending refund_failed dispute charged_back has_no_order is_corrected "            \
+	"has_new_dispute has_new_loss"
 
 static const struct opts_argument id_argument[] = {
 	{ "ID", .help = "of a payment, as `cell payment list` shows it" },
@@ -203,6 +204,13 @@ static int list(struct command *command, const struct options *options)
 	return err;
 }
 
+/* The owner's refund is the last one. */
+static bool has_failed_refund(const struct payment_record *record)
+{
+	return record->n_refunds &&
+	       record->refunds[record->n_refunds - 1].progress == PAYMENT_PROGRESS_FAILED;
+}
+
 static int change(struct command *command, enum payment_action action)
 {
 	const struct payment_order order = { .id = command_arg(command, 0),
@@ -219,7 +227,7 @@ static int change(struct command *command, enum payment_action action)
 	if (*record.error)
 		return command_fail(command, CELL_UNAVAILABLE,
 				    "the outcome is not known yet: %s", record.error);
-	if (action == PAYMENT_ACTION_REFUND && *record.alert)
+	if (action == PAYMENT_ACTION_REFUND && *record.alert && has_failed_refund(&record))
 		return command_fail(command, CELL_FAILED_PRECONDITION, "%s", record.alert);
 	return show_reply(command, &payment_record_type, &record, &one);
 }

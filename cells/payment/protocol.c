@@ -142,7 +142,7 @@ bool protocol_read_refund(const json_t *object, struct payment_record *record,
 }
 
 /* A status that this version does not know counts as open, so the owner looks at it. */
-void protocol_read_dispute(const json_t *object, struct dispute_sums *sums)
+bool protocol_read_dispute(const json_t *object, struct dispute_sums *sums)
 {
 	static const char *const harmless[] = { "won", "warning_closed", "prevented" };
 	const char *status = protocol_text(object, "status");
@@ -156,4 +156,5 @@ void protocol_read_dispute(const json_t *object, struct dispute_sums *sums)
 	}
 	if (outcome > sums->outcome)
 		sums->outcome = outcome;
+	return outcome == PAYMENT_DISPUTE_OPEN;
 }

@@ -35,4 +35,5 @@ int protocol_read_lost(const json_t *object, const char *account, struct cell_ar
 /* Add OBJECT to SUMS, and update the refund of RECORD that it is. False if none is. */
 bool protocol_read_refund(const json_t *object, struct payment_record *record,
 			  struct refund_sums *sums);
-void protocol_read_dispute(const json_t *object, struct dispute_sums *sums);
+/* Returns whether the dispute is open. */
+bool protocol_read_dispute(const json_t *object, struct dispute_sums *sums);

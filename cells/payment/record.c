@@ -1,5 +1,7 @@
 #include "record.h"
 
+#include "alert.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
@@ -7,12 +9,15 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 /* Nobody expects a charge after this time. A step's default retries last longer. */
 #define CONFIRM_WITHIN_US (600 * CELL_TIME_SECOND)
 /* Other nodes leave a payment to its caller for so long. */
 #define CALLER_US   (15 * CELL_TIME_SECOND)
 #define REFUNDS_MAX 100
+/* It begins the name of a later refund without a key. No program's key can have it. */
+#define REST_MARK '\t'
 /* A refund may be pending for days. Its event causes an earlier look. */
 #define PENDING_PAUSE_US (3600 * CELL_TIME_SECOND)
 
@@ -164,6 +169,14 @@ struct payment_refund_order *record_refund(struct payment_record *record, const 
 	return NULL;
 }
 
+struct payment_refund_order *record_rest_refund(struct payment_record *record)
+{
+	for (size_t i = 0; i < record->n_refunds; i++)
+		if (*record->refunds[i].key == REST_MARK)
+			return refund_at(record, i);
+	return record_refund(record, "");
+}
+
 struct payment_refund_order *record_next_refund(struct payment_record *record)
 {
 	for (size_t i = 0; i < record->n_refunds; i++)
@@ -224,14 +237,65 @@ static bool is_lost_refund(const struct payment_record *record, const char *name
 			    record_refund_key(key, record, name));
 }
 
+static int refund_add(struct payment_record *record, struct payment_refund_order order,
+		      struct cell_arena *arena, struct cell_error *err)
+{
+	const struct payment_refund_order *refunds =
+		arena_extend(arena, record->refunds, record->n_refunds * sizeof order, &order,
+			     sizeof order);
+
+	if (!refunds)
+		return no_memory(err, "a refund");
+	record->refunds = refunds;
+	record->n_refunds++;
+	return 0;
+}
+
+static int limit_refuse(struct cell_error *err)
+{
+	return cell_fail(err, CELL_OUT_OF_RANGE, "a payment may have %d refunds",
+			 REFUNDS_MAX);
+}
+
+/*
+ * Stripe repeats its answer for a key, so each round needs a new one. It cannot refund twice:
+ * its amount is what Stripe's list leaves. The first round stays, for earlier releases.
+ */
+static int rest_order(struct payment_record *record, struct cell_arena *arena,
+		      struct cell_error *err)
+{
+	struct payment_refund_order *last = record_rest_refund(record);
+	struct payment_refund_order order = { .key = "" };
+	uint64_t round;
+
+	if (!last)
+		return refund_add(record, order, arena, err);
+	if (last->progress == PAYMENT_PROGRESS_WAITING)
+		return 0;
+	/* A listener may answer each failed refund with a new one. */
+	if (record->n_lost_refunds >= REFUNDS_MAX && record_kept(record))
+		return limit_refuse(err);
+	round = *last->key ? strtoull(last->key + 1, NULL, 10) : 1;
+	do {
+		order.key = cell_arena_printf(arena, "%c%" PRIu64, REST_MARK, ++round);
+		if (!order.key)
+			return no_memory(err, "a refund");
+	} while (is_lost_refund(record, order.key));
+	if (!*last->key)
+		return refund_add(record, order, arena, err);
+	*last = order;
+	return 0;
+}
+
 int record_order_refund(struct payment_record *record, int64_t amount, const char *key,
 			struct cell_arena *arena, struct cell_error *err)
 {
 	const struct payment_refund_order *earlier = record_refund(record, key);
 	const struct payment_refund_order order = { .key = key, .amount = amount };
-	const struct payment_refund_order *refunds;
 
-	if ((amount || *key) && cell_payment_check_name("the key of a refund", key, err) < 0)
+	if (!amount && !*key)
+		return rest_order(record, arena, err);
+	if (cell_payment_check_name("the key of a refund", key, err) < 0)
 		return CELL_INVALID_ARGUMENT;
 	if (earlier && earlier->amount != amount)
 		return cell_fail(err, CELL_ALREADY_EXISTS,
@@ -244,16 +308,9 @@ int record_order_refund(struct payment_record *record, int64_t amount, const cha
 				 "a refund of %" PRId64 ", but payment %s has %" PRId64
 				 " left",
 				 amount, record->id, refundable(record));
-	if (*key && record->n_refunds >= REFUNDS_MAX)
-		return cell_fail(err, CELL_OUT_OF_RANGE, "a payment may have %d refunds",
-				 REFUNDS_MAX);
-	refunds = arena_extend(arena, record->refunds, record->n_refunds * sizeof order,
-			       &order, sizeof order);
-	if (!refunds)
-		return no_memory(err, "a refund");
-	record->refunds = refunds;
-	record->n_refunds++;
-	return 0;
+	if (record->n_refunds >= REFUNDS_MAX)
+		return limit_refuse(err);
+	return refund_add(record, order, arena, err);
 }
 
 bool record_is_capturing(const struct payment_record *record)
@@ -338,10 +395,7 @@ void record_observe_refunds(struct payment_record *record, struct refund_sums su
 
 void record_observe_disputes(struct payment_record *record, struct dispute_sums sums)
 {
-	if (sums.lost > record->charged_back)
-		record->alert = "its dispute is lost, and the money is gone";
-	if (sums.outcome == PAYMENT_DISPUTE_OPEN && record->dispute != PAYMENT_DISPUTE_OPEN)
-		record->alert = "it is disputed, and Stripe may need your answer";
+	alert_observe_disputes(record, sums);
 	record->dispute = sums.outcome;
 	record->charged_back = sums.lost;
 	refunded_set(record, record->refunded);

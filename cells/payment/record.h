@@ -44,6 +44,8 @@ struct refund_sums {
 struct dispute_sums {
 	enum payment_dispute outcome;
 	int64_t lost;
+	const struct payment_open_dispute *open;
+	size_t n_open;
 };
 
 enum verb { VERB_NONE, VERB_CONFIRM, VERB_CAPTURE, VERB_CANCEL };
@@ -78,7 +80,8 @@ int record_make(const struct payment_account *account, const struct payment_requ
 		struct cell_error *err);
 struct payment_receipt record_receipt(const struct payment_record *record);
 
-/* These note what the program wants. A repeat changes nothing. */
+/* These note what the program wants. A repeat changes nothing, unless it is a refund without
+ * a key: once that has ended, a repeat asks again for all that is left. */
 int record_order_capture(struct payment_record *record, int64_t amount,
 			 struct cell_error *err);
 int record_order_refund(struct payment_record *record, int64_t amount, const char *key,
@@ -101,6 +104,8 @@ int record_withdraw(struct payment_record *record, struct cell_arena *arena,
 
 /* The refund with KEY, or NULL. */
 struct payment_refund_order *record_refund(struct payment_record *record, const char *key);
+/* The latest refund without a key, or NULL. */
+struct payment_refund_order *record_rest_refund(struct payment_record *record);
 /* The first refund that waits, or NULL. */
 struct payment_refund_order *record_next_refund(struct payment_record *record);
 /* REFUND has given AMOUNT back. */

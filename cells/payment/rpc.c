@@ -338,7 +338,7 @@ static int refund(struct cell_call *call, void *all, const struct payment_call *
 
 	if (err)
 		return err;
-	order = record_refund(&record, in->key);
+	order = *in->key ? record_refund(&record, in->key) : record_rest_refund(&record);
 	if (!order)
 		return cell_refuse(call, CELL_ABORTED,
 				   "the payments were restored meanwhile");

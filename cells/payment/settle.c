@@ -6,6 +6,7 @@
  * Only the last moves money, and only the stored intent is ever confirmed. So a lost reply
  * cannot cause a second charge, even after Stripe has forgotten the key.
  */
+#include "alert.h"
 #include "ledger.h"
 #include "state.h"
 #include "stripe.h"
@@ -235,10 +236,24 @@ static int verb_send(struct stripe *stripe, struct payment_record *record, enum 
 }
 
 /* The list, unlike the search, has each refund at once. */
+static int refunds_read(struct stripe *stripe, struct payment_record *record)
+{
+	const struct payment_refund_order *rest = record_rest_refund(record);
+	const bool wants_rest = rest && rest->progress == PAYMENT_PROGRESS_WAITING;
+	const int err = stripe_list_refunds(stripe, record);
+
+	if (err || !wants_rest || rest->progress != PAYMENT_PROGRESS_DONE ||
+	    !record_kept(record))
+		return err;
+	/* Stripe has that refund, maybe from before a restore, but more is left by now. */
+	return record_order_refund(record, 0, "", cell_arena(stripe->call),
+				   cell_error_slot(stripe->call));
+}
+
 static int refunds_follow(struct stripe *stripe, struct payment_record *record)
 {
 	struct payment_refund_order *refund;
-	int err = stripe_list_refunds(stripe, record);
+	int err = refunds_read(stripe, record);
 
 	while (!err && (refund = record_next_refund(record))) {
 		const int64_t amount = refund->amount ?: record_kept(record);
@@ -247,11 +262,14 @@ static int refunds_follow(struct stripe *stripe, struct payment_record *record)
 			err = stripe_refund(stripe, record, refund, amount);
 		else
 			record_refunded(record, refund, 0);
+		if (!err && amount && !record_kept(record))
+			alert_end_other(record);
 		if (err == STRIPE_REFUSED) {
 			(void)cell_wrap(cell_error_slot(stripe->call), err,
 					"a refund has failed");
 			record->alert = error_copy(stripe->call);
 			refund->progress = PAYMENT_PROGRESS_FAILED;
+			record->is_stale = true; /* a dispute may be the reason */
 			err = 0;
 		}
 	}

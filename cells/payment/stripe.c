@@ -381,15 +381,23 @@ static int items_collect(struct stripe *stripe, const char *name,
 int stripe_list_disputes(struct stripe *stripe, struct payment_record *record)
 {
 	json_auto_t *items = json_array();
-	const int err = items_collect(stripe, "disputes", record, items);
+	struct cell_arena *arena = cell_arena(stripe->call);
+	int err = items_collect(stripe, "disputes", record, items);
 	struct dispute_sums sums = { 0 };
 
-	if (err)
-		return err;
-	for (size_t i = 0; i < json_array_size(items); i++)
-		protocol_read_dispute(json_array_get(items, i), &sums);
-	record_observe_disputes(record, sums);
-	return 0;
+	for (size_t i = 0; !err && i < json_array_size(items); i++) {
+		const json_t *item = json_array_get(items, i);
+		const struct payment_open_dispute dispute = {
+			.id = protocol_copy(item, "id", arena),
+			.status = protocol_copy(item, "status", arena),
+		};
+
+		if (protocol_read_dispute(item, &sums))
+			err = cell_append(stripe->call, sums.n_open, sums.open, dispute);
+	}
+	if (!err)
+		record_observe_disputes(record, sums);
+	return err;
 }
 
 int stripe_list_refunds(struct stripe *stripe, struct payment_record *record)

@@ -1,4 +1,5 @@
 /* Finishes the payments that their callers have left, and sets the cell's health. */
+#include "alert.h"
 #include "state.h"
 
 #include <cell/extend.h>
@@ -47,6 +48,11 @@ static void trouble_tell(const struct payment_record *record, struct cell_error 
 			"again (see `cell jobs`), run `cell payment "
 			"refund %s`, or `cell payment dismiss %s`",
 			record->id, record->id);
+	else if (record->has_new_dispute && alert_is_of_other(record))
+		(void)cell_fail(
+			text, CELL_UNAVAILABLE,
+			"look at a payment in Stripe, then run `cell payment dismiss %s` twice: it is disputed, and %s",
+			record->id, record->alert);
 	else
 		(void)cell_fail(
 			text, CELL_UNAVAILABLE,

@@ -23,13 +23,42 @@ static const struct kind {
 	{ "refund.failed", "refund_failed", "payment_intent", "amount", true },
 	{ "charge.dispute.created", "disputed", "payment_intent", "amount", true },
 	{ "charge.dispute.closed", "dispute_closed", "payment_intent", "amount", false },
-	/* No program hears of these. Stripe's filter takes 20 types at most. */
+	/* No program hears of these, apart from `changes`. Stripe's filter takes 20 types. */
+	{ "charge.dispute.funds_withdrawn", NULL, "payment_intent", "amount", false },
+	{ "charge.dispute.funds_reinstated", NULL, "payment_intent", "amount", false },
 	{ "charge.dispute.updated", NULL, "payment_intent", "amount", false },
 	{ "charge.refund.updated", NULL, "payment_intent", "amount", false },
 	{ "refund.created", NULL, "payment_intent", "amount", false },
 	{ "refund.updated", NULL, "payment_intent", "amount", false },
 	{ NULL, NULL, "id", "amount", false },
 };
+
+/* Stripe has no event of their own for these. Each happens once to an object. */
+static const struct change {
+	const char *theirs, *status, *ours;
+	const char *suffix; /* of the event's id */
+} changes[] = {
+	{ "refund.updated", "canceled", "refund_failed", "refund_failed" },
+	{ "charge.refund.updated", "canceled", "refund_failed", "refund_failed" },
+	/* An inquiry has become a chargeback. */
+	{ "charge.dispute.updated", "needs_response", "disputed", "escalated" },
+};
+
+/* The change that EVENT tells of, or NULL. */
+static const struct change *change_of(const json_t *event)
+{
+	const json_t *data = json_object_get(event, "data");
+	const json_t *before = json_object_get(data, "previous_attributes");
+	const char *status = protocol_text(json_object_get(data, "object"), "status");
+
+	if (json_is_object(before) && !json_object_get(before, "status"))
+		return NULL;
+	for (size_t i = 0; i < sizeof changes / sizeof *changes; i++)
+		if (strcmp(changes[i].theirs, protocol_text(event, "type")) == 0 &&
+		    strcmp(changes[i].status, status) == 0)
+			return &changes[i];
+	return NULL;
+}
 
 const char *webhook_type(size_t i)
 {
@@ -103,6 +132,7 @@ int webhook_read_event(const json_t *event, struct cell_arena *arena,
 {
 	const json_t *object = json_object_get(json_object_get(event, "data"), "object");
 	const char *id = protocol_copy(event, "id", arena);
+	const struct change *change = change_of(event);
 	const struct kind *kind = kinds;
 
 	while (kind->theirs && strcmp(kind->theirs, protocol_text(event, "type")) != 0)
@@ -111,14 +141,15 @@ int webhook_read_event(const json_t *event, struct cell_arena *arena,
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "the body is no event of Stripe");
 	/* Stripe may send one change as two events, with different ids. */
-	if (kind->happens_once && cell_payment_is_id(protocol_text(object, "id"), ""))
+	if ((change || kind->happens_once) &&
+	    cell_payment_is_id(protocol_text(object, "id"), ""))
 		id = cell_arena_printf(arena, "%s_%s", protocol_text(object, "id"),
-				       kind->ours);
+				       change ? change->suffix : kind->ours);
 	if (!id)
 		return no_memory(err, "an event");
 	*ret_event = (struct payment_event){
 		.id = id,
-		.type = kind->ours,
+		.type = change ? change->ours : kind->ours,
 		.provider_id = protocol_copy(object, kind->intent, arena),
 		.amount = protocol_number(object, kind->amount)
 				  ?: protocol_number(object, "amount"),

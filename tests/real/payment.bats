@@ -167,9 +167,9 @@ posts() {
 	stripe_use --no-search
 	till charge a
 	echo refunds >"$server/down"
-	run -4 till refund a
+	run -4 till refund a 'key: "cup"'
 	cell payment abandon "$(payment_of a .id)"
-	run ! till refund_atomic a
+	run ! till refund_atomic a 'key: "cup"'
 	[[ $output == *'Stripe has refused that'* ]]
 	cell payment ledger stripe-key
 	run -4 till charge a

@@ -24,7 +24,6 @@ dispute_of() { receipt_of "$1" '"\(.state) \(.dispute) \(.chargedBack // 0)"'; }
 	[ "$(refunds_of a)" = 'STATE_SUCCEEDED 0 0 5' ]
 	[ "$(refunds_of b)" = 'STATE_REFUNDED 5 0 0' ]
 	until_so 60 health_says 'a refund has failed'
-	run ! asks Refund a
 	rm pending
 	cell payment refund "$(payment_of a .id)"
 	[ "$(refunds_of a)" = 'STATE_REFUNDED 5 0 5' ]
@@ -62,4 +61,68 @@ dispute_of() { receipt_of "$1" '"\(.state) \(.dispute) \(.chargedBack // 0)"'; }
 	asks Refund lost
 	asks Refund part
 	[ "$(cat offered)" = 3 ]
+}
+
+@test "all that is left is what Stripe has now, and a repeat sends nothing" {
+	touch no-events
+	for name in part dashboard refused; do charges $name; done
+	asks Refund part 'amount: 2, key: "cup"'
+	asks Refund part
+	asks Refund part
+	stub_set refunds part 'id=re_a0&status=failed'
+	asks Refund part
+	asks Refund part
+	[ "$(xargs <refunded)" = '2 3 2' ]
+	stub_set refunds part 'id=re_a2&status=failed'
+	asks Refund part
+	[ "$(xargs <refunded), $(refunds_of part)" = '2 3 2 2, STATE_REFUNDED 5 0 4' ]
+
+	rm refunded
+	stub_set refunds dashboard 'id=re_own&amount=5&status=pending'
+	asks Refund dashboard
+	stub_set refunds dashboard 'id=re_own&status=failed'
+	asks Refund dashboard 'when: "WHEN_NEVER"'
+	asks Refund dashboard 'when: "WHEN_LATER"'
+	until_so 60 prints 5 cat refunded
+
+	echo charge_disputed >code
+	run ! asks Refund refused
+	run ! asks Refund refused
+	rm code
+	asks Refund refused
+	asks Refund refused
+	[ "$(xargs <refunded)" = '5 5' ]
+	# Stripe would repeat its answer for a key.
+	[ -z "$(sort keys | uniq -d)" ]
+	until_so 60 cell health payment
+}
+
+@test "each dispute that needs an answer is reported, until it is dismissed or has ended" {
+	becomes() { stub_set disputes a "id=$1&amount=2&status=$2" && checks a; }
+	alert() { payment_of a .alert; }
+	touch no-events
+	charges a
+	becomes du_a warning_needs_response
+	dismisses a
+	becomes du_a warning_under_review
+	[ -z "$(alert)" ]
+	becomes du_a needs_response
+	until_so 60 health_says 'it is disputed'
+	dismisses a
+	becomes du_b needs_response
+	until_so 60 health_says 'it is disputed'
+
+	echo charge_disputed >code
+	run ! asks Refund a
+	run ! cell payment refund "$(payment_of a .id)"
+	until_so 60 health_says 'a refund has failed'
+	health_says 'it is disputed'
+	cell payment dismiss "$(payment_of a .id)"
+	[[ $(alert) == 'it is disputed'* ]]
+	becomes du_a lost
+	[[ $(alert) == *lost*'your answer' ]]
+	becomes du_b warning_closed
+	[[ $(alert) == 'its dispute is lost'* ]]
+	becomes du_a won
+	until_so 60 cell health payment
 }

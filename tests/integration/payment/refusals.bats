@@ -18,6 +18,13 @@ teardown() { stub_stop; }
 	until_so 60 prints succeeded payment_of a
 }
 
+@test "test mode needs no enabled account, so a refusal there is a decline" {
+	cell -q secret set stripe-key --cell payment <<<sk_test_123
+	touch blocked
+	echo '{"type": "invalid_request_error", "message": "Words of Stripe."}' >error
+	[ "$(charges a | jq -r .receipt.state)" = STATE_DECLINED ]
+}
+
 @test "only the owner reads Stripe's text" {
 	charges paid
 	echo '{"type": "card_error", "code": "card_declined", "decline_code": "insufficient_funds",

@@ -4,7 +4,7 @@ It writes the file `port`, and lists each POST in `posts`, also one that fails.
 Requests that match the pattern in the file `down` get 503.
 With the file `then-down`, a change of an intent takes effect, and then all requests get 503.
 With the file `slow`, a refund takes a second, and the disputes of an intent take three.
-Idempotency keys are ignored.
+Idempotency keys are ignored, but `keys` lists those of refunds.
 One request renames the file `hold` to `held`, and waits until that is gone.
 Requests with the key in the file `hung` wait until that file is gone.
 With the file `code`, each POST is refused with that code. So is a refund of 52.
@@ -139,6 +139,7 @@ class Handler(BaseHTTPRequestHandler):
             code = text_of("code")
         if self.command == "POST" and path == ["refunds"]:
             note("offered", form["amount"])
+            note("keys", self.headers["Idempotency-Key"])
             if form["amount"] == "52":
                 code = "charge_disputed"
             while text_of("mode") == "stalls":

@@ -30,3 +30,43 @@ TEST(refuses_a_changed_or_old_webhook)
 	ck_assert(!accepts("t=1000,v1=", "{}", 1000));
 	ck_assert(!accepts(GOOD, "{}", 0));
 }
+
+/* The id of the event that a program gets, or "none". */
+static const char *heard(const char *type, const char *status, const char *before)
+{
+	static struct cell_arena arena;
+	const char *body = cell_arena_printf(
+		&arena,
+		"{\"id\": \"evt_a\", \"type\": \"%s\", \"data\": {\"previous_attributes\": {%s},"
+		"\"object\": {\"id\": \"x_a\", \"status\": \"%s\"}}}",
+		type, before, status);
+	const struct cell_bytes bytes = { .at = (const uint8_t *)body, .len = strlen(body) };
+	struct payment_event event;
+
+	ck_assert_int_eq(webhook_read(bytes, &arena, &event, NULL), 0);
+	return event.type ? cell_arena_printf(&arena, "%s %s", event.type, event.id) : "none";
+}
+
+TEST(a_cancelled_refund_has_failed_once)
+{
+	const char *failed = heard("refund.failed", "failed", "");
+	const char *pending = "\"status\": \"pending\"";
+
+	ck_assert_str_eq(heard("refund.updated", "canceled", pending), failed);
+	ck_assert_str_eq(heard("charge.refund.updated", "canceled", pending), failed);
+	ck_assert_str_eq(heard("refund.updated", "succeeded", pending), "none");
+	ck_assert_str_eq(heard("refund.updated", "canceled", "\"metadata\": {}"), "none");
+}
+
+TEST(an_inquiry_that_becomes_a_chargeback_is_disputed_again)
+{
+	const char *inquiry = "\"status\": \"warning_under_review\"";
+
+	ck_assert_str_eq(heard("charge.dispute.created", "warning_needs_response", ""),
+			 "disputed x_a_disputed");
+	ck_assert_str_eq(heard("charge.dispute.updated", "needs_response", inquiry),
+			 "disputed x_a_escalated");
+	ck_assert_str_eq(heard("charge.dispute.updated", "needs_response",
+			       "\"evidence\": {}"),
+			 "none");
+}
