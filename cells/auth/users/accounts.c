@@ -174,6 +174,8 @@ int account_change(struct auth *auth, struct cell_call *call, struct account_cha
 
 	if (!err && change->is_removal)
 		err = account_about(call, name, &subject);
+	if (!err && change->email)
+		err = email_forget_reserved(call, name, change->email);
 	if (err)
 		return err;
 	if (*subject)

@@ -6,12 +6,16 @@
  */
 #include "inside.h"
 
+#include "security.cell.h"
+
 #include <cell/personal.h>
 #include <string.h>
 
 /* A reserved name outlasts the mails to its address. */
 #define RESERVED_PREFIX "reserved:"
 #define RESERVED_DAYS   30
+/* No sign-up gets such a name. Its row stays, so a forget that fails can be repeated. */
+#define RETIRED_PREFIX "retired:"
 /* Nobody searches an issuer's addresses. */
 #define NO_INDEX "sealed"
 
@@ -326,6 +330,87 @@ static int scanned_delete(struct cell_call *call, struct cell_cursor rows)
 int links_delete(struct cell_call *call, const char *email)
 {
 	return scanned_delete(call, links_scan(call, email));
+}
+
+struct retirement {
+	const char *email;
+	const char *taker; /* the subject of the account */
+	const char **subjects;
+	size_t n;
+};
+
+/* End LINK, unless it is the taker's. A reservation adds its subject to IT. */
+static int link_retire(struct cell_call *call, struct retirement *it, struct link_row link)
+{
+	const struct cell_bytes sealed = { .at = (const uint8_t *)link.next,
+					   .len = strlen(link.next) };
+	struct cell_personal_label label;
+	const char *subject;
+	int err;
+
+	if (!cell_personal_peek(sealed, &label) || strcmp(label.subject, it->taker) == 0)
+		return 0;
+	err = cell_table_delete(call, &link_table, &link);
+	if (err || link.purpose != LINK_RESERVATION)
+		return err;
+	subject = cell_arena_strdup(cell_arena(call), label.subject);
+	link.id = cell_arena_printf(cell_arena(call), RETIRED_PREFIX "%s", label.subject);
+	if (!subject || !link.id)
+		return out_of_memory(call);
+	err = cell_table_put(call, &link_table, &link);
+	if (err)
+		return err;
+	return cell_append(call, it->n, it->subjects, subject);
+}
+
+static int links_retire(struct cell_call *call, void *userdata)
+{
+	struct retirement *it = userdata;
+	struct link_row *links = NULL;
+	const struct link_row *link;
+	struct cell_cursor rows;
+	const char *owner;
+	size_t n = 0;
+	int err = email_owner(call, it->email, &owner);
+
+	*it = (struct retirement){ .email = it->email, .taker = it->taker };
+	if (err != CELL_NOT_FOUND)
+		return err;
+	err = 0;
+	rows = links_scan(call, it->email);
+	while (!err && (link = cell_cursor_next(&rows))) {
+		struct link_row copy = *link;
+
+		copy.id = cell_arena_strdup(cell_arena(call), link->id);
+		copy.email = cell_arena_strdup(cell_arena(call), link->email);
+		copy.next = cell_arena_strdup(cell_arena(call), link->next);
+		if (copy.id && copy.email && copy.next)
+			err = cell_append(call, n, links, copy);
+		else
+			err = out_of_memory(call);
+	}
+	err = cell_cursor_end(&rows) ?: err;
+	for (size_t i = 0; !err && i < n; i++)
+		err = link_retire(call, it, links[i]);
+	return err;
+}
+
+int email_forget_reserved(struct cell_call *call, const char *user, const char *text)
+{
+	char email[PROFILE_EMAIL_MAX + 1];
+	struct retirement it = { .email = email };
+	int err = account_about(call, user, &it.taker);
+
+	if (err || !*it.taker || !email_fold(email, text))
+		return err;
+	err = user_get(call, user, &(struct user_row){ 0 })
+		      ?: cell_atomically(call, links_retire, &it);
+	for (size_t i = 0; !err && i < it.n; i++) {
+		const struct security_forget_request request = { .subject = it.subjects[i] };
+
+		err = security_forget(call, &request, &(struct security_report){ 0 });
+	}
+	return err;
 }
 
 int profile_delete(struct cell_call *call, const char *user)

@@ -98,6 +98,12 @@ int email_owner(struct cell_call *call, const char *email, const char **ret_user
 int email_reserve(struct cell_call *call, const char *email, const char *new_name,
 		  const char **ret_user);
 
+/*
+ * Before USER takes the free address TEXT: forget the names that are reserved for it. Their
+ * keys seal mails to it, which a forget of USER would not reach.
+ */
+int email_forget_reserved(struct cell_call *call, const char *user, const char *text);
+
 /* For the node's owner: the user with the name TEXT, or else with that address. */
 int user_find(struct cell_call *call, const char *text, struct user_row *ret_user);
 
