@@ -205,6 +205,23 @@ static int account_check(struct cell_call *call, struct subjects *subjects,
 	return err;
 }
 
+/* Nothing is held of TEXT. Its table may be mistyped, so the login does not go unasked. */
+static int account_suggest(struct cell_call *call, struct subjects *subjects,
+			   const char *text)
+{
+	const struct cell_error why = *cell_error(call);
+	struct ops_subject subject;
+	const char *account = "";
+
+	if (subject_parse(cell_arena(call), text, cell_call_peer(call)->cell, &subject,
+			  cell_error_slot(call)) < 0 ||
+	    account_check(call, subjects, &subject, &account) < 0)
+		return cell_refuse(call, why.code, "%s", why.text);
+	return cell_refuse(call, why.code,
+			   "to remove only the login, run `cell security forget %s`; %s",
+			   account, why.text);
+}
+
 static int on_forget(struct cell_call *call, void *self,
 		     const struct security_forget_request *in, struct security_report *out)
 {
@@ -215,6 +232,8 @@ static int on_forget(struct cell_call *call, void *self,
 	bool is_account;
 	int err = forget_check(call, subjects, in->subject, &subject);
 
+	if (err == CELL_NOT_FOUND && in->with_account)
+		return account_suggest(call, subjects, in->subject);
 	if (err)
 		return err;
 	out->subject = subject.name;

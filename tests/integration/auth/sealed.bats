@@ -80,6 +80,23 @@ node_restore() {
 	run -1 marked "${home[1]}"
 }
 
+@test "a forget leaves no mail of a sign-up whose address the account has taken since" {
+	mesh_up 1
+	site_open
+	cell -q auth seal on
+	join
+	for email in quokka.{second,third}@example.org; do
+		mailed signup
+		cell -q auth email "$user" "$email"
+	done
+	email=bob@example.org
+	link=$(mailed signup)
+	forget "auth/user:$user"
+	[[ $(cell mail list --json) != *quokka* ]]
+	[ "$(check "$link")" = 200 ]
+	until_so 60 cell health
+}
+
 @test "an upgrade seals nothing, and turning it on seals the accounts that exist" {
 	mesh_up 1
 	site_open
@@ -153,6 +170,8 @@ node_restore() {
 	ada=$(sealer seal shop/customer:ada street)
 	bob=$(sealer seal shop/customer:bob street)
 	run -3 forget --account shop/customer:bob
+	run -3 forget --account shop/guest:ada
+	[[ $output == *'`cell security forget auth/user:ada`'* ]]
 	[ "$(sealer open "$bob")" = street ]
 	[[ $(forget shop/customer:bob) == *'add --account'* ]]
 
