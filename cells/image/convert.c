@@ -112,6 +112,7 @@ static int shrink(const struct recipe *recipe, void *bytes, size_t len, VipsImag
 	cell_cleanup(image_unrefp) VipsImage *header =
 		vips_image_new_from_buffer(bytes, len, LOAD_OPTIONS, NULL);
 	const char *profile = NULL, *options = LOAD_OPTIONS;
+	enum jpeg_state jpeg;
 	int width, height;
 
 	if (!header)
@@ -125,7 +126,11 @@ static int shrink(const struct recipe *recipe, void *bytes, size_t len, VipsImag
 	/* The result has no profile, so its colours must be those of sRGB. */
 	if (has_fitting_profile(header))
 		profile = "srgb";
-	if (jpeg_lacks_only_end(bytes, len))
+	jpeg = jpeg_check(bytes, len);
+	if (jpeg == JPEG_LACKS_DATA)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the image is damaged: a part of its picture is missing");
+	if (jpeg == JPEG_LACKS_ONLY_END)
 		options = "fail_on=none";
 	if (vips_thumbnail_buffer(bytes, len, ret_image, recipe->width, "height",
 				  recipe->height, "size", VIPS_SIZE_DOWN, "crop",

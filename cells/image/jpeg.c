@@ -3,16 +3,22 @@
 #include <setjmp.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* These two need <stdio.h>. */
 #include <jerror.h>
 #include <jpeglib.h>
 
+/* The last bytes of a picture's own data may be zeros. */
+#define OWN_ZEROS 2
+
 struct reading {
 	struct jpeg_decompress_struct decoder;
 	struct jpeg_error_mgr errors;
 	jmp_buf failure;
-	bool lacks_end;
+	bool lacks_end, lacks_data;
+	size_t excess_end; /* unused bytes lie before this offset; or 0 */
+	size_t len;
 };
 
 static void on_error(j_common_ptr decoder)
@@ -22,33 +28,46 @@ static void on_error(j_common_ptr decoder)
 	longjmp(reading->failure, 1);
 }
 
-/* libjpeg invents the marker at the end of the file, and warns again if it needs more data.
- */
-static void on_message(j_common_ptr decoder, int level)
+/* libjpeg invents the marker at the end of the file, and grey for the data that it lacks. */
+static void on_message(j_common_ptr decoder, int)
 {
 	struct reading *reading = decoder->client_data;
-	const bool is_warning = level < 0;
 
-	if (is_warning && reading->lacks_end)
+	switch (decoder->err->msg_code) {
+	case JWRN_JPEG_EOF: reading->lacks_end = true; break;
+	case JWRN_EXTRANEOUS_DATA:
+		reading->excess_end = reading->len;
+		if (!reading->lacks_end)
+			reading->excess_end -= reading->decoder.src->bytes_in_buffer;
+		break;
+	case JWRN_HIT_MARKER:
+	case JWRN_MUST_RESYNC:
+	case JWRN_HUFF_BAD_CODE:
+		reading->lacks_data = true;
 		on_error(decoder);
-	if (decoder->err->msg_code == JWRN_JPEG_EOF)
-		reading->lacks_end = true;
+		break;
+	default: break;
+	}
 }
 
-/* A file that ends between two scans causes no warning. */
-static bool has_all_scans(const struct jpeg_decompress_struct *decoder)
+/* A file that ends between two scans causes no warning. One with its marker may omit the
+ * fine ones. */
+static bool has_all_scans(const struct reading *reading)
 {
+	const struct jpeg_decompress_struct *decoder = &reading->decoder;
+
 	for (int i = 0; i < decoder->num_components; i++) {
 		if (!decoder->comp_info[i].quant_table)
 			return false;
 		for (int k = 0; decoder->coef_bits && k < DCTSIZE2; k++)
-			if (decoder->coef_bits[i][k] != 0)
+			if (decoder->coef_bits[i][k] != 0 && reading->lacks_end)
 				return false;
 	}
 	return true;
 }
 
-static bool is_whole(struct reading *reading, const void *bytes, size_t len)
+/* False if libjpeg gives up, or cannot tell. */
+static bool decode(struct reading *reading, const void *bytes)
 {
 	struct jpeg_decompress_struct *decoder = &reading->decoder;
 	JSAMPARRAY row;
@@ -56,10 +75,11 @@ static bool is_whole(struct reading *reading, const void *bytes, size_t len)
 	if (setjmp(reading->failure))
 		return false;
 	jpeg_create_decompress(decoder);
-	jpeg_mem_src(decoder, bytes, len);
+	jpeg_mem_src(decoder, bytes, reading->len);
 	(void)jpeg_read_header(decoder, TRUE);
 	if (decoder->arith_code) /* that decoder does not warn of missing data */
 		return false;
+	reading->excess_end = 0;
 	decoder->scale_denom = DCTSIZE; /* the least work */
 	(void)jpeg_start_decompress(decoder);
 	row = decoder->mem->alloc_sarray((j_common_ptr)decoder, JPOOL_IMAGE,
@@ -68,21 +88,50 @@ static bool is_whole(struct reading *reading, const void *bytes, size_t len)
 					 1);
 	while (decoder->output_scanline < decoder->output_height)
 		(void)jpeg_read_scanlines(decoder, row, 1);
-	return has_all_scans(decoder) && jpeg_finish_decompress(decoder);
+	reading->lacks_data = !has_all_scans(reading);
+	return jpeg_finish_decompress(decoder);
 }
 
-bool jpeg_lacks_only_end(const void *bytes, size_t len)
+static enum jpeg_state state_of(const void *bytes, size_t len, size_t *ret_excess_end)
 {
-	struct reading reading = { .decoder.client_data = &reading };
-	bool has_picture;
+	struct reading reading = { .decoder.client_data = &reading, .len = len };
+	bool is_decoded;
 
-	if (len < 2 || memcmp(bytes, "\xff\xd8", 2) != 0 ||
-	    memcmp((const char *)bytes + len - 2, "\xff\xd9", 2) == 0)
-		return false;
 	reading.decoder.err = jpeg_std_error(&reading.errors);
 	reading.errors.error_exit = on_error;
 	reading.errors.emit_message = on_message;
-	has_picture = is_whole(&reading, bytes, len);
+	is_decoded = decode(&reading, bytes);
 	jpeg_destroy_decompress(&reading.decoder);
-	return has_picture && reading.lacks_end;
+	*ret_excess_end = reading.excess_end;
+	if (reading.lacks_data)
+		return JPEG_LACKS_DATA;
+	return is_decoded && reading.lacks_end ? JPEG_LACKS_ONLY_END : JPEG_OTHER;
+}
+
+/* Zeros are valid codes. So if some are left over, the picture must do without all of them.
+ */
+enum jpeg_state jpeg_check(const void *bytes, size_t len)
+{
+	const unsigned char *at = bytes;
+	enum jpeg_state state;
+	size_t end, n_zeros = 0;
+
+	if (len < 2 || memcmp(bytes, "\xff\xd8", 2) != 0)
+		return JPEG_OTHER;
+	state = state_of(bytes, len, &end);
+	if (state == JPEG_LACKS_DATA || !end)
+		return state;
+	/* libjpeg may have taken the marker that follows them. */
+	if (end >= 2 && at[end - 2] == 0xff && at[end - 1] == JPEG_EOI)
+		end -= 2;
+	else if (at[end - 1] == 0xff)
+		end--;
+	while (n_zeros < end && !at[end - 1 - n_zeros])
+		n_zeros++;
+	if (n_zeros <= OWN_ZEROS ||
+	    (end < len && memcmp(at + end, "\xff\xd9", MIN(len - end, 2)) != 0))
+		return state;
+	if (state_of(bytes, end - n_zeros + OWN_ZEROS, &end) == JPEG_LACKS_DATA)
+		return JPEG_LACKS_DATA;
+	return state;
 }

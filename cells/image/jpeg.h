@@ -1,9 +1,17 @@
-/* Some phones write a JPEG without its end marker. Only jpeg.c sees libjpeg. */
+/*
+ * Some phones write a JPEG without its end marker. And libvips draws one that has the marker,
+ * but not its data. Only jpeg.c sees libjpeg.
+ */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Whether the LEN BYTES are such a JPEG, with all of its picture. It decodes them, and
- * blocks. */
-bool jpeg_lacks_only_end(const void *bytes, size_t len);
+enum jpeg_state {
+	JPEG_OTHER, /* libvips can judge it */
+	JPEG_LACKS_ONLY_END,
+	JPEG_LACKS_DATA,
+};
+
+/* It decodes the LEN BYTES if they are a JPEG, and blocks. */
+enum jpeg_state jpeg_check(const void *bytes, size_t len);

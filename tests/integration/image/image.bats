@@ -101,6 +101,17 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 	cell health blob
 }
 
+@test "an end marker or zeros do not hide that half of a JPEG is missing" {
+	for name in half-{plain,progressive}-{ended,zeros,both}.jpg; do
+		put "$name"
+		[[ $(http_get "$(link thumb "$name")") == *422*'is damaged'* ]]
+	done
+	for name in whole-{padded,open-padded,with-film,flat,open-flat}.jpg; do
+		put "$name"
+		is thumb "$name" 'WEBP 320x160 f00'
+	done
+}
+
 @test "a refusal by an earlier release does not last" {
 	rm -rf "$CELL_STATEDIR/blob.shipped/variants"
 	is thumb phone.heic 'WEBP 320x160 f00'

@@ -26,6 +26,25 @@ def write_unfinished(image: Image.Image) -> None:
     Path("short-of-scan.jpg").write_bytes(data[: data.rindex(b"\xff\xda")])
 
 
+def write_padded() -> None:
+    """JPEGs with an end that is not their own. Those named half lack half of their data."""
+    noise = Image.effect_noise((400, 400), 60).convert("RGB")
+    for name, is_progressive in (("plain", False), ("progressive", True)):
+        noise.save("noise.jpg", progressive=is_progressive)
+        data = Path("noise.jpg").read_bytes()
+        half = data[: len(data) // 2]
+        Path(f"half-{name}-ended.jpg").write_bytes(half + b"\xff\xd9")
+        Path(f"half-{name}-zeros.jpg").write_bytes(half + bytes(len(data)))
+        Path(f"half-{name}-both.jpg").write_bytes(half + bytes(len(data)) + b"\xff\xd9")
+    data = Path("plain.jpg").read_bytes()
+    Path("whole-padded.jpg").write_bytes(data + bytes(999))
+    Path("whole-open-padded.jpg").write_bytes(data[:-2] + bytes(999))
+    Path("whole-with-film.jpg").write_bytes(data + b"a film")
+    # The shortest codes of one colour are zeros.
+    Image.new("RGB", (800, 400), "red").save("whole-flat.jpg", optimize=True)
+    Path("whole-open-flat.jpg").write_bytes(Path("whole-flat.jpg").read_bytes()[:-2])
+
+
 def write_all() -> None:
     wide = Image.new("RGB", (800, 400), "blue")
     wide.paste("red", (0, 0, 400, 400))
@@ -47,6 +66,7 @@ def write_all() -> None:
     Path("cut.jpg").write_bytes(Path("wide.jpg").read_bytes()[:2000])
     write_huge()
     write_unfinished(wide)
+    write_padded()
 
 
 def describe(path: str) -> None:
