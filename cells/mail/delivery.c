@@ -158,6 +158,14 @@ static void connection_run(struct cell_call *call, struct delivery *it,
 	mailer->places.busy_at_ns = cell_now_ns();
 }
 
+static void reply_redact(struct cell_call *call, const struct mail_summary *summary,
+			 struct reply *reply)
+{
+	cell_personal_redact(call, reply->text);
+	for (size_t i = 0; *summary->about && i < summary->n_recipients; i++)
+		reply_hide_address(reply, summary->recipients[i].address);
+}
+
 static void attempt_make(struct cell_call *call, struct delivery *it)
 {
 	struct mail_summary *summary = &it->entry.summary;
@@ -172,9 +180,9 @@ static void attempt_make(struct cell_call *call, struct delivery *it)
 
 	connection_run(call, it, &request);
 	/* A server quotes addresses. Its reply goes to the log, and to health. */
-	cell_personal_redact(call, it->outcome.failure.text);
+	reply_redact(call, summary, &it->outcome.failure);
 	for (size_t i = 0; i < it->outcome.n_recipients; i++)
-		cell_personal_redact(call, it->outcome.recipients[i].text);
+		reply_redact(call, summary, &it->outcome.recipients[i]);
 	outcome_apply(&it->outcome, summary, it->entry.recipients);
 	it->entry.token = 0;
 	it->entry.due = due_clock_now() + due_pause_us(&mail_rules, summary->attempts);

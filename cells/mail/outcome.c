@@ -2,6 +2,9 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <sys/param.h>
+
+#define WORD_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
 const struct due_rules mail_rules = {
 	.lease_us = 30 * CELL_TIME_SECOND,
@@ -67,6 +70,41 @@ void outcome_note_failure(struct outcome *outcome, const char *reason)
 {
 	if (!outcome->failure.code)
 		text_keep(&outcome->failure, reason, strlen(reason));
+}
+
+/* Whether the LEN bytes at WORD are a word of the local part of ADDRESS. */
+static bool is_word_of(const char *address, const char *word, size_t len)
+{
+	while (*address && *address != '@') {
+		const size_t own = strspn(address, WORD_BYTES);
+
+		if (own == len && strncasecmp(address, word, len) == 0)
+			return true;
+		address += own ?: 1;
+	}
+	return false;
+}
+
+void reply_hide_address(struct reply *reply, const char *address)
+{
+	const char *domain = strrchr(address, '@');
+	char *text = reply->text;
+
+	if (!reply->code)
+		return;
+	/* The code and the status decide what becomes of the mail. */
+	text += MIN(strlen(text), 4);
+	if (isdigit((unsigned char)text[0]) && text[1] == '.')
+		text += strspn(text, "0123456789.");
+	for (char *at = text; domain && domain[1] && (at = strcasestr(at, domain + 1));)
+		memset(at++, '*', strlen(domain + 1));
+	while (*text) {
+		const size_t len = strspn(text, WORD_BYTES);
+
+		if (len && is_word_of(address, text, len))
+			memset(text, '*', len);
+		text += len ?: 1;
+	}
 }
 
 /* Whether the reply TEXT has this enhanced status of RFC 3463. "5.7" also matches "5.7.1". */

@@ -53,3 +53,6 @@ static inline bool state_has_content(enum mail_state state)
  */
 void outcome_apply(const struct outcome *outcome, struct mail_summary *summary,
 		   struct mail_recipient *recipients);
+
+/* Put stars over the domain of ADDRESS in a server's REPLY, and over each word before it. */
+void reply_hide_address(struct reply *reply, const char *address);

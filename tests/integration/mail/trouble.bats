@@ -216,3 +216,15 @@ attach() {
 	cell mail release
 	until_so 60 smtp_got ada@example.org
 }
+
+@test "no part of a subject's address stays in a server's reply" {
+	smtp_start
+	smtp_use
+	echo '550 5.2.1 The mailbox of REMOTE.Quokka, or quokka at wombat.test, is disabled' >"$smtp/relay"
+	cell call mail Send '{"to": [{"address": "remote.quokka+5@wombat.test"}], "subject": "Hello", "text": "Hello",
+		"about": "club/member:7"}'
+	until_so 60 mail_is remote.quokka+5@wombat.test refused
+	cell security forget --yes club/member:7
+	[[ $(cell mail list --json | jq -r '.mails[].error') == '550 5.2.1 The mailbox of '*' is disabled' ]]
+	run -1 grep -rliE -D skip 'quokka|wombat' "$dir"
+}
