@@ -37,8 +37,12 @@ static void line_add(struct reader *reader, const char *text, const char *shown)
 static bool may_have_password(const char *key, const char *value)
 {
 	static const char *const words[] = { "pas", "pw", "secret", "token", "key", "cred" };
+	static const char *const harmless[] = { "token-life", "max-tokens", "key-file",
+						"client-secret-name" };
+	const bool is_harmless =
+		strings_have(harmless, sizeof harmless / sizeof *harmless, key);
 
-	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+	for (size_t i = 0; !is_harmless && i < sizeof words / sizeof *words; i++)
 		if (strcasestr(key, words[i]))
 			return true;
 	return strpbrk(value, "@?") || strcasestr(value, "password");

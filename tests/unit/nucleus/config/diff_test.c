@@ -30,6 +30,12 @@ TEST(shows_lines_with_their_section)
 	diff_check("a.conf", "x = 1", NULL, "a.conf is removed\n- x = 1\n");
 }
 
+TEST(shows_how_long_a_token_lives)
+{
+	diff_check("a.conf", NULL, "token-life = 5m\ntoken = 5m",
+		   "a.conf is new\n+ token-life = 5m\n+ token = (hidden)\n");
+}
+
 TEST(shows_that_a_password_changes_but_not_how)
 {
 	diff_check("a.conf", "password = one", "password = two",
