@@ -102,6 +102,7 @@ static int on_verify(struct cell_call *call, void *self)
 const struct blob_peer_handlers blob_peer_rpc = {
 	.greet = on_greet,
 	.check_sealing = on_check_sealing,
+	.check_sealed_permits = on_check_sealing,
 	.names = on_names,
 	.has = on_has,
 	.has_rows = on_has_rows,

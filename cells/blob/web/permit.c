@@ -3,12 +3,17 @@
 #include "../layout.h"
 #include "../names.h"
 #include "../object.h"
+#include "../peers.h"
 #include "address.h"
 #include "variant_file.h"
 
+#include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 #include <sys/param.h>
+
+#define PEER_CHECK_MS 1000
+#define PEER_PAUSE_NS UINT64_C(10000000000)
 
 static int64_t now_s(void)
 {
@@ -54,6 +59,25 @@ static int form_check(struct cell_call *call, const struct blob_permit *permit)
 	return cell_blob_key_check(permit->key, cell_error_slot(call));
 }
 
+/* An address may reach any server, and an earlier release refuses a sealed permit. */
+static bool may_seal(struct blob *blob, struct cell_call *call)
+{
+	bool has_old_peer = false;
+	struct peers peers;
+
+	if (cell_now_ns() < blob->web.next_check_at_ns || peers_list(blob, call, &peers) < 0)
+		return !blob->web.has_old_peer;
+	for (size_t i = 0; !has_old_peer && i < peers.n; i++)
+		if (peers.at[i].is_up)
+			has_old_peer =
+				blob_peer_check_sealed_permits(
+					peer_call(call, peers.at[i].node, PEER_CHECK_MS)) ==
+				CELL_UNIMPLEMENTED;
+	blob->web.has_old_peer = has_old_peer;
+	blob->web.next_check_at_ns = cell_now_ns() + PEER_PAUSE_NS;
+	return !has_old_peer;
+}
+
 int permit_sign(struct cell_call *call, void *blob, const struct blob_sign_request *in,
 		struct blob_address *out)
 {
@@ -75,7 +99,11 @@ int permit_sign(struct cell_call *call, void *blob, const struct blob_sign_reque
 	if (r < 0)
 		return r;
 	permit.hides_name = bucket.seals_names;
-	out->url = address_sign(cell_arena(call), &permit, secret_of(&bucket));
+	permit.n_sealed = 0;
+	if (permit.hides_name && may_seal(blob, call))
+		out->url = address_seal(cell_arena(call), &permit, secret_of(&bucket));
+	else
+		out->url = address_sign(cell_arena(call), &permit, secret_of(&bucket));
 	if (!out->url)
 		return no_memory(cell_error_slot(call), "an address");
 	return 0;
@@ -114,12 +142,29 @@ static int signature_check(struct blob *blob, struct cell_call *call,
 	return 0;
 }
 
+/* As address_take(), and ADDRESS has its real permit. */
+static int address_open(struct blob *blob, struct cell_call *call, const char *url,
+			bool is_upload, struct address *address)
+{
+	struct blob_bucket bucket;
+	int r = address_take(call, url, is_upload, address);
+
+	if (r || !address->is_sealed)
+		return r;
+	r = signature_check(blob, call, address, &bucket);
+	if (r)
+		return r;
+	if (!address_unseal(cell_arena(call), address, secret_of(&bucket)))
+		return invalid(call);
+	return 0;
+}
+
 int permit_for_upload(struct blob *blob, struct cell_call *call, const char *url,
 		      struct blob_permit *ret_permit)
 {
 	struct blob_bucket bucket;
 	struct address address;
-	int r = address_take(call, url, true, &address);
+	int r = address_open(blob, call, url, true, &address);
 
 	if (r < 0)
 		return r;
@@ -139,7 +184,7 @@ int permit_for_download(struct blob *blob, struct cell_call *call, const char *u
 	struct blob_name_reply found;
 	struct blob_bucket bucket;
 	struct address address;
-	int r = address_take(call, url, false, &address);
+	int r = address_open(blob, call, url, false, &address);
 
 	if (r)
 		return r;

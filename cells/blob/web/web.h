@@ -6,6 +6,8 @@
 struct web {
 	unsigned n_reads;
 	struct variants variants;
+	bool has_old_peer;         /* a server cannot read sealed permits */
+	uint64_t next_check_at_ns; /* of that */
 };
 
 int web_serve(struct blob *blob, struct cell_call *call);

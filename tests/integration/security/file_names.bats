@@ -31,6 +31,8 @@ names() { cell blob list --json "$@" | jq -r '.objects[].name'; }
 	echo newer | cell blob put club/papers 7/quokka.txt
 	[ "$(says ReadPaper 7/quokka.txt)" = '7/quokka.txt: newer' ]
 	[ "$(http_get "$(says LinkPaper 7/quokka.txt)")" = newer ]
+	link=$(says LinkPaper 7/quokka.txt)
+	python3 -c 'import base64, sys; assert b"quokka" not in base64.urlsafe_b64decode(sys.argv[1] + "==")' "${link#*=}"
 	echo scan >scan
 	[ "$(http_code "$(says AskPaper 7/quokka.pdf)" -T scan)" = 201 ]
 	[ "$(cell blob show --json club/papers 7/quokka.pdf | jq -r .type)" = application/pdf ]

@@ -36,6 +36,28 @@ TEST(an_address_keeps_its_format)
 	ck_assert_str_eq(address_sign(&arena, &permit, secret), url);
 }
 
+TEST(a_sealed_address_keeps_its_format)
+{
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/money-blob-address-2",
+					     getenv("CELL_TOP") ?: ".");
+	const struct cell_bytes other = { .at = secret.at + 1, .len = 32 };
+	struct blob_permit hidden = permit;
+	struct address address;
+	char *url;
+	size_t len;
+
+	hidden.hides_name = true;
+	ck_assert(is_valid(address_sign(&arena, &hidden, secret), secret));
+	ck_assert_int_eq(path_read(path, 1000, &arena, &url, &len, NULL), 0);
+	ck_assert_str_eq(address_seal(&arena, &hidden, secret), url);
+	ck_assert(address_parse(&arena, url, &address));
+	ck_assert_str_eq(address.permit.key->name, "file.jpg");
+	ck_assert(!address_unseal(&arena, &address, other));
+	ck_assert(address_unseal(&arena, &address, secret));
+	ck_assert_str_eq(address.permit.key->name, permit.key->name);
+	ck_assert(address_is_signed(&address, secret));
+}
+
 TEST(no_byte_of_an_address_can_change)
 {
 	char *url = cell_arena_strdup(&arena, address_sign(&arena, &permit, secret));
