@@ -75,6 +75,15 @@ first_start() { cell call payment List '{}' | jq -r '.payments[].createdUs'; }
 	cell payment dismiss till
 }
 
+@test "a payment of format 4 keeps its covered dispute, and its second refund" {
+	node_start
+	gunzip <"$CELL_TOP/tests/formats/money-payment-4.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	cell call payment List '{}' | jq -e '.payments[] | .openDisputes[0].id == "du_a" and .refunds[1].key == "\t2"'
+	cell payment dismiss "$(payment_of a .id)"
+	[[ $(payment_of a .alert) == 'it is disputed'* ]]
+}
+
 # shellcheck disable=SC2086 # lists of words
 @test "a test runs a checkout and its listener, with its own clock" {
 	compile_setup

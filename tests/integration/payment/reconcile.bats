@@ -27,6 +27,21 @@ reconciles() { cell payment reconcile "$@" --json | jq -r '.accounts[] | "\(.com
 	until_so 60 prints lost payment_of 5 .dispute
 }
 
+@test "after a restore, all that is left is not the refund that the backup lacks" {
+	charges a
+	cell -q backup node.tar
+	asks Refund a 'amount: 2, key: "cup"'
+	asks Refund a
+	stub_set refunds a 'id=re_a0&status=failed'
+	asks Refund a
+	stub_set refunds a 'id=re_a2&status=failed'
+	restores
+	until_so 60 prints 4 payment_of a .refund_failed
+	until_so 60 asks Refund a
+	[ "$(xargs <refunded), $(payment_of a)" = '2 3 2 2, refunded' ]
+	[ -z "$(sort keys | uniq -d)" ]
+}
+
 @test "reconcile finds changes whose events are gone, and moves no money" {
 	touch no-events
 	for n in {1..5}; do charges "$n"; done

@@ -14,7 +14,7 @@ teardown() { mesh_stop; }
 method_hide() {
 	local -A protos=([auth]=signer [blob]=blob_peer)
 	local bytes
-	bytes=$(sed -n '/full_name = ".*CheckSealing"/ { n; s/.*0x\(..\)\(..\)\(..\)\(..\)u.*/\\x\4\\x\3\\x\2\\x\1/p; }' \
+	bytes=$(sed -n '/full_name = ".*'"${method:-CheckSealing}"'"/ { n; s/.*0x\(..\)\(..\)\(..\)\(..\)u.*/\\x\4\\x\3\\x\2\\x\1/p; }' \
 		"$CELL_BUILD/gen/${protos[$1]}.cell.c")
 	perl -0777 -pe "s/${bytes:?}/none/g" "$CELL_BUILD/cells/$1/$1"
 }
@@ -63,4 +63,18 @@ says_upgrade() { [[ $("$@" 2>&1) == *"@${name[2]} cannot"*'upgrade Cell there'* 
 	until_so 60 declare_as papers true
 	second_runs blob new
 	until_so 90 cell health blob
+}
+
+@test "an address has a sealed permit only when each server can read that" {
+	local key='"key": {"program": "club", "bucket": "papers", "name": "7/quokka"}' method=CheckSealedPermits
+	shows_name() {
+		local url
+		url=$(cell call blob cell.blob.v1.Web/Sign "{\"permit\": {$key}}" | jq -er .url) || return
+		python3 -c 'import base64, sys; print(b"quokka" in base64.urlsafe_b64decode(sys.argv[1] + "=="))' "${url#*=}"
+	}
+	second_runs blob old
+	until_so 60 cell call blob Declare '{"program": "club", "name": "papers", "subject": "member", "seals_names": true}'
+	until_so 30 prints True shows_name
+	second_runs blob new
+	until_so 30 prints False shows_name
 }
