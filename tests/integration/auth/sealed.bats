@@ -85,10 +85,13 @@ node_restore() {
 	site_open
 	cell -q auth seal on
 	join
-	for email in quokka.{second,third}@example.org; do
-		mailed signup
-		cell -q auth email "$user" "$email"
-	done
+	email=quokka.second@example.org
+	mailed signup
+	[ "$(post links/change-email -b jar -d "email=$email" -d "password=$PASSWORD")" = 204 ]
+	[ "$(confirm "$(last_link | grep -o 'cell_link_.*')" -d "password=$PASSWORD")" = 200 ]
+	email=quokka.third@example.org
+	mailed signup
+	cell -q auth email "$user" "$email"
 	email=bob@example.org
 	link=$(mailed signup)
 	forget "auth/user:$user"
