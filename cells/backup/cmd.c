@@ -1,4 +1,5 @@
 /* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
+#include "cmd/copy.h"
 #include "cmd/record.h"
 #include "cmd/remote.h"
 
@@ -81,10 +82,18 @@ static const struct opts_command restore_table = {
 			{ "cell restore --same-node node.tar",
 			  "in place of a node that is lost" },
 			{ "cell restore mesh.tar", "on one of the new servers, for all" },
+			{ "cell restore --copy mesh.tar", "a copy, which sends nothing" },
+			{ "cell restore --release mail", "let that copy send its mail" },
 			{ 0 },
 		},
 	.options =
 		(const struct opts_option[]){
+			{ 0, "copy", OPTS_FLAG, AT(copy),
+			  .help = "make a copy, which sends nothing; so does another --env" },
+			{ 0, "with-secrets", OPTS_FLAG, AT(with_secrets),
+			  .help = "give the copy the original's secrets, too" },
+			{ 0, "release", OPTS_LIST, AT(release), .value = "PART",
+			  .help = "only end this hold of a copy, or all; may be repeated" },
 			{ 0, "same-node", OPTS_FLAG, AT(same_node),
 			  .help = "also restore the node's key, and its place in the mesh" },
 			{ 0, "same-mesh", OPTS_FLAG, AT(same_mesh),
@@ -111,7 +120,7 @@ static const struct opts_command restore_table = {
 	.arguments =
 		(const struct opts_argument[]){
 			{ "FILE", .help = "a file of cell backup, or a URL of S3",
-			  .words = OPTS_FILE },
+			  .words = OPTS_FILE, .is_optional = true },
 			{ 0 },
 		},
 	.has_json = true,
@@ -128,7 +137,22 @@ static bool has_saving_option(const struct backup_options *options)
 static bool has_restoring_option(const struct backup_options *options)
 {
 	return options->same_node || options->same_mesh || options->statedir ||
-	       options->db_keys || options->keys || options->without.n;
+	       options->db_keys || options->keys || options->without.n || options->copy ||
+	       options->with_secrets;
+}
+
+/* What is wrong with the options of a restore that concern copies, or NULL. */
+static const char *copy_mistake_find(const struct backup_options *options, const char *path)
+{
+	if (options->release.n && (path || has_restoring_option(options) ||
+				   options->objects || options->mesh_key || options->secret))
+		return "--release restores nothing: leave out the rest";
+	if (!options->release.n && !path)
+		return "FILE is missing";
+	if ((options->copy || options->with_secrets) &&
+	    (options->same_node || options->same_mesh))
+		return "--same-node and --same-mesh make no copy: leave out one of the options";
+	return NULL;
 }
 
 /* What is wrong with the options, or NULL. */
@@ -211,7 +235,12 @@ int main(int argc, char **argv)
 	if (options.mesh_key && has_restoring_option(&options))
 		return command_usage(
 			&command, "--mesh-key goes only with --secret: leave out the rest");
+	mistake = restores ? copy_mistake_find(&options, path) : NULL;
+	if (mistake)
+		return command_usage(&command, "%s", mistake);
 	command_audit(&command, "restore", argv);
+	if (options.release.n)
+		return command_end(&command, copy_release(&command, &options.release));
 	if (restores)
 		return command_end(&command, backup_restore(&command, &options, path));
 	mistake = mistake_find(&options, path);

@@ -128,6 +128,9 @@ static const char *data_find(struct command *command, const char *folder)
 	for (size_t i = 0; i < list.n_tables; i++) {
 		const struct celldb_table_info *table = &list.tables[i];
 
+		/* The restore keeps these. */
+		if (facts_have(facts_shipped(table->store), "copy", "rows", table->name))
+			continue;
 		if (table->rows && !is_of_trail(table))
 			return command_text(command, "rows in %s/%s", table->store,
 					    table->name);

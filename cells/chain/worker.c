@@ -77,7 +77,8 @@ static int progress_read(struct round *round)
 	/* A pending transaction waits too, if it must be sent again. */
 	if (account->settled_nonce < account->next_nonce)
 		oldest = due_clock_now();
-	(void)due_health_check_hold(&words, round->is_held, oldest, &worker->held);
+	(void)due_health_check_hold(due_copy_words(&words), round->is_held, oldest,
+				    &worker->held);
 	return 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/held.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/mesh_setting.h>
@@ -67,6 +68,16 @@ static int shared_hosts_take(struct cell_call *call, const char *cell,
 	while (!err && (word = strtok_r(words, " ", &words)))
 		err = cell_append(call, hosts->n_hosts, hosts->hosts, word);
 	return err;
+}
+
+/* A copy sends only for its owner, and for the cells whose servers are its own. */
+static int copy_check(struct cell_call *call)
+{
+	const char *part = facts_get(facts_of_caller(call), "copy", "part");
+
+	if (cell_call_peer(call)->is_outside)
+		return 0;
+	return held_check(call, part ?: HELD_EGRESS);
 }
 
 /* cellcore is asked each time, so a changed manifest counts at once. */
@@ -151,7 +162,7 @@ static int job_run(struct egress *egress, struct job *job)
 	err = request_check(request, cell_error_slot(call));
 	if (err)
 		return err;
-	err = rules_ask(call, &exchange->rules);
+	err = rules_ask(call, &exchange->rules) ?: copy_check(call);
 	if (err)
 		return err;
 	return proxy_read(call, &exchange->proxy) ?: web_run(egress->web, exchange);

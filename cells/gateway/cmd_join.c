@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/address.h>
+#include <cell/internal/held.h>
 #include <cell/internal/host.h>
 #include <inttypes.h>
 #include <netdb.h>
@@ -138,6 +139,19 @@ static void settings_settle(struct command *command)
 	}
 }
 
+/* Only servers get the mark of a copy. */
+static int copy_check(struct command *command)
+{
+	struct held_mark mark;
+	const int err = held_read(command_call(command), &mark);
+
+	if (err || !strchr(mark.text, ' '))
+		return err;
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"this is a copy, and only servers hold its work back: add --server");
+}
+
 int cmd_invite(struct command *command, const struct options *options)
 {
 	struct gateway_invite_request in = { .valid_ms = options->valid_ns / 1000000,
@@ -149,7 +163,9 @@ int cmd_invite(struct command *command, const struct options *options)
 	if (!in.valid_ms)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--valid: the time is too short");
-	err = gateway_invite(command_call(command), &in, &invitation);
+	err = in.server ? 0 : copy_check(command);
+	if (!err)
+		err = gateway_invite(command_call(command), &in, &invitation);
 	if (err)
 		return err;
 	if (in.server)

@@ -4,6 +4,7 @@
  */
 #include "jobs.h"
 
+#include <cell/internal/held.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/zone.h>
 
@@ -109,6 +110,7 @@ int schedule_dispatch(struct cell_call *call, struct job *job,
 {
 	struct run alarm = { .job = job->stored, .id = "" };
 	int err = cell_table_get(call, job->queue->tables.runs, RUN_BY_ID, &alarm, &alarm);
+	bool is_held = false;
 
 	job->has_alarm = !err;
 	if (err || alarm.due > now)
@@ -132,6 +134,11 @@ int schedule_dispatch(struct cell_call *call, struct job *job,
 		return 0;
 	err = hold_follow(call, job);
 	if (err || job->is_held)
+		return err;
+	err = held_ask(call, HELD_SCHEDULES, &is_held);
+	if (!err && is_held)
+		job_wake(job, now + HELD_POLL_MS * INT64_C(1000));
+	if (err || is_held)
 		return err;
 	return alarm_fire(call, job, policy, &alarm, now);
 }

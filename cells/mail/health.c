@@ -145,7 +145,8 @@ static int trouble_find(const struct survey *survey, const struct mail_server *s
 	const struct mail_summary *stuck = &newest[MAIL_STATE_STUCK];
 	const struct mail_summary *failed = &newest[MAIL_STATE_FAILED];
 
-	if (due_health_check_hold(&words, survey->is_held, survey->oldest_due, trouble) < 0)
+	if (due_health_check_hold(due_copy_words(&words), survey->is_held, survey->oldest_due,
+				  trouble) < 0)
 		return trouble->code;
 	if (stuck->id)
 		return cell_fail(trouble, CELL_UNAVAILABLE,

@@ -25,7 +25,7 @@ int main(void)
 {
 	struct cell_call *call = cell_open("secret");
 	struct secrets secrets = { .root = call };
-	int err = store_open(&secrets, call) ?: serve(&secrets, call);
+	int err = store_open(&secrets, call) ?: former_take(&secrets, call) ?: serve(&secrets, call);
 	int exit_code = cell_exit(call, err);
 
 	membership_stop(&secrets.membership);

@@ -72,6 +72,9 @@ extern const struct cell_macro_provider secret_provider;
 /* --- store.c: changes are on the disk when they return, and wake the watchers --- */
 
 int store_open(struct secrets *secrets, struct cell_call *call);
+/* The first and the last step of that, for another FOLDER. */
+void store_init(struct secrets *secrets, const char *folder);
+int store_load(struct secrets *secrets, struct cell_call *call);
 void store_close(struct secrets *secrets);
 /* Returns the fault of the master key's file, in ARENA; or NULL. */
 const char *store_key_trouble(const struct secrets *secrets, struct cell_arena *arena);
@@ -162,3 +165,8 @@ const char *health_of(const struct secrets *secrets, const struct entry *entry,
 int health_list(struct cell_call *call, const struct secrets *secrets,
 		struct secret_listing *out);
 void health_update(struct cell_call *call, void *self);
+
+/* ---- former.c ---- */
+
+/* Take the secrets that the node had before a restore. Call it after store_open(). */
+int former_take(struct secrets *secrets, struct cell_call *call);

@@ -435,25 +435,21 @@ static int file_load(struct secrets *secrets, struct cell_call *call, const char
 			 path_of(secrets, call, file, ""));
 }
 
-int store_open(struct secrets *secrets, struct cell_call *call)
+void store_init(struct secrets *secrets, const char *folder)
 {
-	const char **files;
-	size_t n = 0;
-	int r;
-
 	list_init(&secrets->entries);
 	list_init(&secrets->watches);
 	cell_arena_init(&secrets->settings_arena, 0);
-	secrets->folder = cell_state_folder();
-	if (!secrets->folder)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "no state folder: CELL_STATEDIR is not set");
-	if (sodium_init() < 0)
-		return cell_refuse(call, CELL_INTERNAL, "libsodium does not start");
-	r = credentials_open(call, &secrets->credentials);
-	r = r
-		    ?: folder_list(secrets->folder, "*" SUFFIX, cell_arena(call), &files, &n,
-				   cell_error_slot(call));
+	secrets->folder = folder;
+}
+
+int store_load(struct secrets *secrets, struct cell_call *call)
+{
+	const char **files;
+	size_t n = 0;
+	int r = folder_list(secrets->folder, "*" SUFFIX, cell_arena(call), &files, &n,
+			    cell_error_slot(call));
+
 	r = r ?: keys_load(secrets, call, n > 0);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		struct cell_arena_mark mark = cell_mark(call);
@@ -462,6 +458,17 @@ int store_open(struct secrets *secrets, struct cell_call *call)
 		cell_rewind(call, mark);
 	}
 	return r ?: key_judge(secrets, call, n);
+}
+
+int store_open(struct secrets *secrets, struct cell_call *call)
+{
+	store_init(secrets, cell_state_folder());
+	if (!secrets->folder)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "no state folder: CELL_STATEDIR is not set");
+	if (sodium_init() < 0)
+		return cell_refuse(call, CELL_INTERNAL, "libsodium does not start");
+	return credentials_open(call, &secrets->credentials) ?: store_load(secrets, call);
 }
 
 void store_close(struct secrets *secrets)

@@ -24,6 +24,9 @@
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
 	bool same_mesh, mesh_key;
+	bool copy, with_secrets;
+	struct opts_list release;
+	struct copy_plan *plan; /* of a restore; no option sets it */
 	struct opts_list without;
 	const char *statedir, *db_keys, *keys, *pipe, *read_back, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
@@ -306,7 +309,8 @@ int backup_verify(struct command *command, const struct backup_options *options,
 int backup_restore(struct command *command, const struct backup_options *options,
 		   const char *path);
 /* Unpack the backup FD into the current folder, and give the running NODE its settings. */
-int restore_stage(struct command *command, const struct core_node_status *node, int fd);
+int restore_stage(struct command *command, const struct core_node_status *node, int fd,
+		  json_t *own);
 /* Unpack only its immutable files. */
 int restore_immutable(struct command *command, int fd);
 /* Whether CONTENTS list NAME as left out. */

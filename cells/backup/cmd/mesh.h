@@ -96,5 +96,6 @@ int cluster_drop_logs(struct command *command);
  */
 int cluster_adopt_deployments(struct command *command, const char *node, const json_t *step);
 
-/* A text that says which deployment lacks instances; or NULL. */
-const char *cluster_find_unready(struct command *command);
+/* A text that says which deployment lacks instances, apart from the keys of SKIPPED; or NULL.
+ */
+const char *cluster_find_unready(struct command *command, const json_t *skipped);

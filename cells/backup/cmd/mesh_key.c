@@ -2,13 +2,12 @@
  * Other meshes know a mesh by its key, and find it in the DHT. A copy with both would take
  * the original's calls and make debts in its name. So they come back only on request.
  */
+#include "members.h"
 #include "mesh.h"
 
 #include "dht.cell.h"
 #include "mesh.cell.h"
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <cell/cell.h>
 #include <cell/internal/text.h>
 
@@ -44,8 +43,9 @@ static void seeds_add(json_t *seeds, char *text)
 	}
 }
 
-static int member_read(struct saved *saved, struct archive *archive, const char *name)
+static int member_read(void *userdata, struct archive *archive, const char *name, size_t)
 {
+	struct saved *saved = userdata;
 	const bool is_key = strcmp(name, KEY_MEMBER) == 0;
 	char text[TEXT_SIZE];
 	ssize_t len;
@@ -66,41 +66,14 @@ static int member_read(struct saved *saved, struct archive *archive, const char 
 	return ARCHIVE_OK;
 }
 
-/* A node's backup begins AT. tar_read() would put the key on a disk. */
-static int node_read(struct saved *saved, struct command *command, int fd, off_t at)
-{
-	struct archive *archive = archive_read_new();
-	struct archive_entry *entry;
-	int r = ARCHIVE_FATAL;
-
-	if (archive && lseek(fd, at, SEEK_SET) == at)
-		r = archive_read_support_format_tar(archive)
-			    ?: archive_read_open_fd(archive, fd, BUFSIZ);
-	while (r == ARCHIVE_OK) {
-		r = archive_read_next_header(archive, &entry);
-		if (r == ARCHIVE_OK || r == ARCHIVE_WARN)
-			r = member_read(saved, archive, archive_entry_pathname(entry) ?: "");
-	}
-	(void)archive_read_free(archive);
-	if (r == ARCHIVE_EOF)
-		return 0;
-	return command_fail(command, CELL_DATA_LOSS,
-			    "cannot search the backup for a mesh key");
-}
-
 static int saved_read(struct saved *saved, struct command *command, int fd,
 		      const json_t *contents)
 {
-	const json_t *nodes = json_object_get(contents, "nodes");
-	int r = 0;
-
 	saved->seeds = json_object();
-	if (!nodes)
-		return node_read(saved, command, fd, 0);
-	for (size_t i = 0; r == 0 && i < json_array_size(nodes); i++)
-		r = node_read(saved, command, fd,
-			      (off_t)show_number(json_array_get(nodes, i), "offset"));
-	return r;
+	if (members_visit(fd, contents, member_read, saved))
+		return 0;
+	return command_fail(command, CELL_DATA_LOSS,
+			    "cannot search the backup for a mesh key");
 }
 
 int mesh_key_join(struct command *command, json_t *seeds)

@@ -3,7 +3,7 @@
  * part_restore.c. Until the data is whole, a second run begins anew. Afterwards programs may
  * have changed it, so a second run only starts what is left.
  */
-#include "mesh.h"
+#include "copy.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -27,8 +27,10 @@ struct mesh_restoring {
 	const struct backup_options *options;
 	const json_t *contents;
 	const struct key_file *keys;
-	const char *id; /* of the backup */
-	json_t *names;  /* of each saved node: the server that gets its state */
+	const char *id;  /* of the backup */
+	json_t *names;   /* of each saved node: the server that gets its state */
+	json_t *waiting; /* its keys are the cells that a copy does not start */
+	bool keeps_own;  /* the servers know the step "keep" */
 	struct server *main;
 	struct bar *bar;
 	int fd;
@@ -57,16 +59,46 @@ static int nodes_assign(struct mesh_restoring *mesh)
 
 static json_t *step_new(const struct mesh_restoring *mesh, const char *name)
 {
-	return json_pack("{s:s, s:s, s:s, s:O, s:O*, s:O*, s:b}", "step", name, "id",
-			 mesh->id, "main", mesh->main->name, "names", mesh->names, "time_ms",
-			 json_object_get(mesh->contents, "time_ms"), "left_out",
-			 json_object_get(mesh->contents, "left_out"), "is_copy",
-			 !mesh->options->same_mesh);
+	const struct copy_plan *plan = mesh->options->plan;
+
+	return json_pack("{s:s, s:s, s:s, s:O, s:O*, s:O*, s:b, s:b, s:s, s:O, s:O, s:O}",
+			 "step", name, "id", mesh->id, "main", mesh->main->name, "names",
+			 mesh->names, "time_ms", json_object_get(mesh->contents, "time_ms"),
+			 "left_out", json_object_get(mesh->contents, "left_out"), "is_copy",
+			 !mesh->options->same_mesh, "makes_copy", plan->makes_copy, "held",
+			 plan->held, "own", plan->own, "digests", plan->digests, "waiting",
+			 mesh->waiting);
 }
 
 static int step_take(struct mesh_restoring *mesh, const char *name)
 {
 	return servers_ask(&mesh->servers, step_new(mesh, name));
+}
+
+/* Add the keys of the object KEY in each server's last answer to SET. Counts those objects.
+ */
+static size_t answers_join(struct mesh_restoring *mesh, const char *key, json_t *set)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < mesh->servers.n; i++)
+		n += json_object_update(set, json_object_get(mesh->servers.all[i].answer,
+							     key)) == 0;
+	return n;
+}
+
+/* A server of an earlier release refuses the step. Without need, it is not asked. */
+static int own_keep(struct mesh_restoring *mesh)
+{
+	const struct copy_plan *plan = mesh->options->plan;
+	int r = *plan->held ? copy_check_members(mesh->command) : 0;
+
+	if (r < 0)
+		return r;
+	mesh->keeps_own = answers_join(mesh, "own", plan->own) == mesh->servers.n ||
+			  json_object_size(plan->own) || *plan->held;
+	copy_plan_announce(plan, mesh->command);
+	return mesh->keeps_own ? step_take(mesh, "keep") : 0;
 }
 
 static const char *waiting_find(const struct mesh_restoring *mesh)
@@ -87,6 +119,7 @@ static int step_await(struct mesh_restoring *mesh, const char *name, uint64_t li
 	while ((r = step_take(mesh, name)) == 0 && waiting_find(mesh)) {
 		const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 
+		(void)answers_join(mesh, "waiting", mesh->waiting);
 		if (limit_ms && now_ms - began_ms >= limit_ms)
 			return STEP_IS_LATE;
 		if (now_ms - noted_ms >= NOTE_MS) {
@@ -156,7 +189,10 @@ static int data_restore(struct mesh_restoring *mesh)
 		r = step_take(mesh, steps[i]);
 	if (r < 0)
 		return r;
-	return step_await(mesh, "tables", 0);
+	r = step_await(mesh, "tables", 0);
+	if (r < 0 || !mesh->keeps_own)
+		return r;
+	return servers_ask_in_turn(&mesh->servers, step_new(mesh, "rows"));
 }
 
 /* STEP_IS_LATE: a program lacks instances. */
@@ -240,6 +276,7 @@ static int restore(struct mesh_restoring *mesh)
 	struct command *command = mesh->command;
 	int r = servers_open(&mesh->servers, command, &(struct opts_list){ 0 },
 			     json_pack("{s:s}", "step", "look"));
+	bool is_data_whole;
 
 	if (r < 0)
 		return r;
@@ -252,7 +289,11 @@ static int restore(struct mesh_restoring *mesh)
 				    "the servers are not new; " ADD_REGION_ADVICE);
 	if (r < 0)
 		return r;
-	r = steps_take(mesh, r == PLAN_DATA_IS_WHOLE);
+	is_data_whole = r == PLAN_DATA_IS_WHOLE;
+	r = own_keep(mesh);
+	if (r < 0)
+		return r;
+	r = steps_take(mesh, is_data_whole);
 	if (r < 0)
 		command_note(
 			command,
@@ -293,7 +334,9 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 	if (r < 0)
 		return r;
 	mesh.names = json_object();
+	mesh.waiting = json_object();
 	r = restore(&mesh);
+	json_decref(mesh.waiting);
 	servers_close(&mesh.servers);
 	(void)json_object_set_new(contents, "names", mesh.names);
 	if (r < 0)

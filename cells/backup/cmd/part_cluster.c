@@ -208,7 +208,7 @@ int cluster_adopt_deployments(struct command *command, const char *node, const j
 	}
 }
 
-const char *cluster_find_unready(struct command *command)
+const char *cluster_find_unready(struct command *command, const json_t *skipped)
 {
 	struct autoscaler_list_cursor all = autoscaler_list(command_call(command));
 	const struct autoscaler_status *status;
@@ -217,7 +217,7 @@ const char *cluster_find_unready(struct command *command)
 	while ((status = autoscaler_list_next(&all))) {
 		const struct deploy_deployment *wanted = status->deployment;
 
-		if (status->ready < wanted->count)
+		if (status->ready < wanted->count && !json_object_get(skipped, wanted->cell))
 			(void)snprintf(text, sizeof text,
 				       "%s has %" PRIu32 " of %" PRIu32
 				       " instances; see `cell rollout status %s`",

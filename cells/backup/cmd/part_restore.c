@@ -6,10 +6,13 @@
  *
  *	id         names the backup
  *	disabled   the cells that the restore has disabled, and will enable
+ *	own        the cells that had a setting before the first run
+ *	makes_copy the run has brought none of the original's outside servers
  *	is_whole   all data of all nodes is in place
  */
+#include "copy.h"
 #include "maker.h"
-#include "mesh.h"
+#include "own.h"
 #include "record.h"
 
 #include "../last.h"
@@ -44,6 +47,12 @@ struct restoring {
 static bool is_main(const struct restoring *it)
 {
 	return strcmp(show_text(it->part->step, "main"), it->part->node.node) == 0;
+}
+
+/* The cells that keep the settings of this mesh. An earlier leader names none. */
+static json_t *own_of(const struct restoring *it)
+{
+	return json_object_get(it->part->step, "own");
 }
 
 static const char *stage_path(const struct restoring *it, const char *name)
@@ -156,7 +165,7 @@ static bool folder_is_replaced(const char *name, const struct facts **ret_facts)
 }
 
 /* What the first run has found stays in REPLACED. What a later one finds is of the backup. */
-static int folder_clear(struct restoring *it, const char *name)
+static int folder_clear(struct restoring *it, const char *name, const struct facts *facts)
 {
 	struct cell_error *err = &it->command->error;
 	const char *path = part_path(it->part, name);
@@ -165,6 +174,8 @@ static int folder_clear(struct restoring *it, const char *name)
 
 	if (!path_exists(path))
 		return 0;
+	if (facts && json_object_get(own_of(it), facts->name))
+		return own_clear_folder(it->part, facts, name, aside);
 	if (path_exists(aside))
 		return path_remove(path, err);
 	if (mkdir(part_path(it->part, REPLACED), 0700) < 0 && errno != EEXIST)
@@ -200,6 +211,8 @@ static const char *data_find(struct restoring *it)
 
 static int step_look(struct restoring *it)
 {
+	json_t *own;
+
 	(void)answer_set(it, "region",
 			 region_among(it->part->node.labels,
 				      cell_arena(command_call(it->command))));
@@ -207,7 +220,33 @@ static int step_look(struct restoring *it)
 		(void)json_object_update(it->answer, it->mark);
 		return 0;
 	}
-	return answer_set(it, "has", deployment_find(it) ?: data_find(it));
+	own = json_object();
+	(void)json_object_set_new(it->mark, "own", own);
+	(void)json_object_set(it->answer, "own", own);
+	return own_list(it->part, own)
+		       ?: answer_set(it, "has", deployment_find(it) ?: data_find(it));
+}
+
+/* ---- keep: the mark of a copy, and the settings of this mesh, before anything else ---- */
+
+static int step_keep(struct restoring *it)
+{
+	const json_t *step = it->part->step;
+	const bool has_begun = json_object_get(it->mark, "id") != NULL;
+	const bool makes_copy = json_flag(step, "makes_copy");
+	int r = 0;
+
+	if (makes_copy && has_begun && !json_flag(it->mark, "makes_copy"))
+		return command_fail(
+			it->command, CELL_FAILED_PRECONDITION,
+			"a restore that makes no copy has begun here; a copy needs new servers");
+	if (makes_copy)
+		r = own_check_servers(it->part, json_object_get(step, "digests"));
+	if (r == 0 && *show_text(step, "held"))
+		r = copy_hold(it->command, show_text(step, "held"), is_main(it));
+	if (r < 0 || has_begun)
+		return r;
+	return own_save(it->part);
 }
 
 /* ---- the data ---- */
@@ -228,6 +267,8 @@ static int cells_disable(struct restoring *it)
 		    (cells[i].of_user || !treatment_stays(facts_shipped(cells[i].name))))
 			(void)json_object_set_new(disabled, cells[i].name, json_true());
 	(void)json_object_set(it->mark, "id", json_object_get(it->part->step, "id"));
+	(void)json_object_set_new(it->mark, "makes_copy",
+				  json_boolean(json_flag(it->part->step, "makes_copy")));
 	r = mark_write(it);
 	if (r < 0)
 		return r;
@@ -252,7 +293,7 @@ static int step_shut(struct restoring *it)
 	r = backup_list(it->command, it->part->node.statedir, "*", &names, &n);
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (folder_is_replaced(names[i], &facts) && facts)
-			r = folder_clear(it, names[i]);
+			r = folder_clear(it, names[i], facts);
 	return r;
 }
 
@@ -276,7 +317,8 @@ static int step_unpack(struct restoring *it)
 		return path_fail(&it->command->error, -errno, "make", stage);
 	if (lseek(it->part->file, 0, SEEK_END) == 0)
 		return 0;
-	return restore_stage(it->command, &it->part->node, it->part->file) ?: file_empty(it);
+	return restore_stage(it->command, &it->part->node, it->part->file, own_of(it))
+		       ?: file_empty(it);
 }
 
 static int step_objects(struct restoring *it)
@@ -381,10 +423,12 @@ static int step_place(struct restoring *it)
 			continue;
 		/* The step "shut" has cleared the folders of shipped cells. */
 		if (!facts)
-			r = folder_clear(it, names[i]);
+			r = folder_clear(it, names[i], facts);
 		if (r == 0)
 			r = folder_place(it, names[i]);
 	}
+	if (r == 0)
+		r = own_place_folders(it->part, own_of(it));
 	if (r == 0)
 		r = restored_notify(statedir, &it->command->error);
 	/* An issuer that first starts much later would end the tokens of the new mesh. */
@@ -418,6 +462,11 @@ static int step_tables(struct restoring *it)
 	return 0;
 }
 
+static int step_rows(struct restoring *it)
+{
+	return own_put_rows(it->part);
+}
+
 /* ---- the programs ---- */
 
 static int saved_take(struct restoring *it, const char *file)
@@ -445,17 +494,26 @@ static int settings_restore(struct restoring *it)
 	struct config_saved saved = { .is_main = is_main(it),
 				      .is_copy = json_flag(it->part->step, "is_copy") };
 	struct config_copy paused;
+	struct cell_bytes file;
 	char *bytes;
 	int r;
 
 	if (!path_exists(path))
 		return 0;
-	r = path_read(path, SETTINGS_MAX_BYTES, cell_arena(call), &bytes, &saved.n_file,
+	r = path_read(path, SETTINGS_MAX_BYTES, cell_arena(call), &bytes, &file.len,
 		      &it->command->error);
 	if (r < 0)
 		return r;
-	saved.file = (const uint8_t *)bytes;
+	file.at = (const uint8_t *)bytes;
+	r = own_filter_settings(it->command, own_of(it), &file);
+	if (r < 0)
+		return r;
+	saved.file = file.at;
+	saved.n_file = file.len;
 	r = config_restore(call, &saved, &paused);
+	/* The release of a copy's part resumes them. */
+	if (json_flag(it->part->step, "makes_copy"))
+		return r;
 	for (size_t i = 0; r == 0 && i < paused.n_settings; i++)
 		backup_warn(
 			it->command,
@@ -520,9 +578,14 @@ static int step_tokens(struct restoring *it)
 
 static int step_programs(struct restoring *it)
 {
-	if (!is_main(it))
-		return 0;
-	return answer_set(it, "waits", cluster_find_unready(it->command));
+	const json_t *skipped = json_object_get(it->part->step, "waiting");
+	json_t *waiting = json_object();
+	const int r = copy_list_waiting(it->command, waiting);
+
+	(void)json_object_set_new(it->answer, "waiting", waiting);
+	if (r < 0 || !is_main(it))
+		return r;
+	return answer_set(it, "waits", cluster_find_unready(it->command, skipped));
 }
 
 /* A door that has not run on the saved node learns the deployments' routes once it runs. */
@@ -567,7 +630,7 @@ static int step_end(struct restoring *it)
 
 	record_sent(it->command, it->part->node.statedir, LAST_OF_NODE, "");
 	schedule_place(it);
-	r = path_remove(mark_path(it, RESTORING_FILE), err);
+	r = own_forget(it->part) ?: path_remove(mark_path(it, RESTORING_FILE), err);
 	if (r < 0 || !path_exists(stage))
 		return r;
 	r = path_remove(stage_path(it, "state"), err);
@@ -608,6 +671,7 @@ static const struct step {
 	{ "tokens", step_tokens },       { "programs", step_programs },
 	{ "open", step_open },           { "end", step_end },
 	{ "copies", step_copies },       { "dht", step_dht },
+	{ "keep", step_keep },           { "rows", step_rows },
 };
 
 static int step_take(struct restoring *it)

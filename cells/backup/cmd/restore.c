@@ -3,7 +3,9 @@
  * then moves the cells' folders up. What is left in it, the owner may still need: it becomes
  * RESTORE_KEPT.
  */
+#include "copy.h"
 #include "maker.h"
+#include "own.h"
 #include "record.h"
 
 #include "../last.h"
@@ -13,6 +15,7 @@
 #include <cell/internal/command_setup.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/file.h>
+#include <cell/internal/held.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>
 #include <cell/internal/own_folder.h>
@@ -250,12 +253,23 @@ static unsigned flags_of(const json_t *contents, const char *member)
 	return treatment_of_file(owner_facts(contents, &folder), path).flags;
 }
 
+static bool is_replaced_by_own(const struct restoring *restoring, const char *member)
+{
+	const char *path = text_after(member, "state/");
+	const struct facts *facts = own_cell_of(member);
+	struct folder_name folder;
+
+	if (path && folder_name_parse(&folder, path))
+		facts = owner_facts(restoring->contents, &folder);
+	return own_replaces(restoring->options->plan->own, facts, member);
+}
+
 static bool is_wanted(void *userdata, const char *member)
 {
 	const struct restoring *restoring = userdata;
 	const unsigned flags = flags_of(restoring->contents, member);
 
-	if (flags & TREAT_NEVER)
+	if ((flags & TREAT_NEVER) || is_replaced_by_own(restoring, member))
 		return false;
 	/* These stay in the stage, where later steps read them. */
 	if (restoring->is_part &&
@@ -340,6 +354,10 @@ static int conf_place(void *userdata, const char *path, const struct stat *statu
 				     server);
 		len = strlen(saved);
 	}
+	if (to == conf && restoring->options->plan->makes_copy) {
+		saved = copy_conf_unname(command, saved);
+		len = strlen(saved);
+	}
 	r = folder_create_above(command_text(command, "%s", to), 0755);
 	if (r == 0)
 		r = path_put(to, saved, len, status->st_mode & 0644,
@@ -413,6 +431,8 @@ static int stage_fill(struct restoring *restoring)
 	struct cell_error *err = &restoring->command->error;
 	int r = stage_unpack(restoring);
 
+	if (r == 0 && restoring->options->plan->makes_copy)
+		r = copy_hold_stage(restoring->command);
 	if (r < 0)
 		return r;
 	if (restoring->options->same_node)
@@ -526,21 +546,24 @@ static void gaps_warn(struct restoring *restoring)
 				table_engine_title(engine));
 }
 
-/* A copy has the original's settings, so it connects to the same servers. */
-static void servers_warn(struct command *command, const json_t *contents)
+/* With the original's settings, it connects to the same servers. Those of OWN are others. */
+static void servers_warn(struct command *command, const json_t *contents, const json_t *own)
 {
 	const json_t *row;
 	size_t i;
 
 	table_engine_each(engine)
-		if (restore_lacks(contents, table_engine_title(engine)))
+		if (restore_lacks(contents, table_engine_title(engine)) &&
+		    !json_object_get(own, engine->name))
 			backup_warn(
 				command,
 				"this copy uses the original's %s server, and its programs write there; "
 				"only if the original is gone, allow forgets on the running copy: cell security take-over",
 				table_engine_title(engine));
 	json_array_foreach(json_object_get(contents, "left_out"), i, row)
-		if (flags_of(contents, show_text(row, "name")) & TREAT_OUTSIDE)
+		if ((flags_of(contents, show_text(row, "name")) & TREAT_OUTSIDE) &&
+		    !own_replaces(own, own_cell_of(show_text(row, "name")),
+				  show_text(row, "name")))
 			backup_warn(
 				command,
 				"this copy uses the original's S3 bucket, but deletes nothing there; see cell-s3(7)");
@@ -600,6 +623,7 @@ static int restore(struct restoring *restoring)
 
 	if (statedir < 0)
 		return statedir;
+	copy_plan_announce(restoring->options->plan, command);
 	if (mkdir(stage, 0700) < 0 || chdir(stage) < 0)
 		return path_fail(&command->error, -errno, "make", stage);
 	r = stage_fill(restoring);
@@ -614,10 +638,12 @@ static int restore(struct restoring *restoring)
 	return report(restoring);
 }
 
-int restore_stage(struct command *command, const struct core_node_status *node, int fd)
+int restore_stage(struct command *command, const struct core_node_status *node, int fd,
+		  json_t *own)
 {
+	const struct backup_options options = { .plan = &(struct copy_plan){ .own = own } };
 	struct restoring restoring = { .command = command,
-				       .options = &(struct backup_options){ 0 },
+				       .options = &options,
 				       .path = "this node's backup",
 				       .setup.is_made = true,
 				       .fd = fd,
@@ -683,9 +709,11 @@ static int options_check(const struct restoring *restoring)
 	return 0;
 }
 
-int backup_restore(struct command *command, const struct backup_options *options,
+int backup_restore(struct command *command, const struct backup_options *given,
 		   const char *path)
 {
+	cell_cleanup(copy_plan_deinit) struct copy_plan plan = { 0 };
+	struct backup_options planned = *given, *options = &planned;
 	cell_cleanup(restoring_deinit) struct restoring restoring = {
 		.command = command, .options = options, .path = path, .fd = -1
 	};
@@ -706,6 +734,10 @@ int backup_restore(struct command *command, const struct backup_options *options
 	if (options->mesh_key)
 		return mesh_key_restore(command, options, restoring.fd, restoring.contents,
 					NULL);
+	options->plan = &plan;
+	r = copy_plan_make(&plan, command, options, restoring.fd, restoring.contents);
+	if (r < 0)
+		return r;
 	lacks = contents_lacks(command, restoring.contents);
 	if (lacks)
 		backup_warn(command, "the backup is partial: it lacks %s", lacks);
@@ -718,9 +750,14 @@ int backup_restore(struct command *command, const struct backup_options *options
 				 &restoring.keys, &restoring.bar);
 	else
 		r = options_check(&restoring) ?: restore(&restoring);
-	if ((r == 0 || command->exit_on_error == EXIT_UNHEALTHY) && !options->same_node &&
-	    !options->same_mesh) {
-		servers_warn(command, restoring.contents);
+	if (r < 0 && command->exit_on_error != EXIT_UNHEALTHY)
+		return r;
+	if (plan.makes_copy) {
+		command_note(command,
+			     "the copy holds " HELD_PARTS "; to end that, run `" HELD_RELEASE
+			     "all`, or name a part");
+	} else if (!options->same_node && !options->same_mesh) {
+		servers_warn(command, restoring.contents, plan.own);
 		mesh_key_warn(command, path, restoring.fd, restoring.contents);
 	}
 	return r;

@@ -8,6 +8,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/held.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <fcntl.h>
@@ -62,9 +63,9 @@ static int record_write(struct cell_call *call, const char *name,
 		if (!bytes.at)
 			return no_memory(cell_error_slot(call), "the secret %s", name);
 	}
-	err = secret_keep(call,
-			  &(struct secret_kept){
-				  .name = name, .n_value = bytes.len, .value = bytes.at });
+	err = secret_keep(call, &(struct secret_kept){ .name = name,
+						       .n_value = bytes.len,
+						       .value = bytes.at });
 	if (err)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "storing a secret");
 	return 0;
@@ -134,7 +135,8 @@ static int attempt_fail(struct cell_call *call, struct attempt *attempt,
 	record.reason = problem->reason;
 	record.is_limited = problem->kind == PROBLEM_LIMIT;
 	record.retry_ms = clock_ms(CLOCK_REALTIME) + pause_ms;
-	err = record_write(cell_within_ms(call, WRITE_MS), attempt->name, &http_attempt_type, &record);
+	err = record_write(cell_within_ms(call, WRITE_MS), attempt->name, &http_attempt_type,
+			   &record);
 	if (err)
 		return err;
 	return cell_refuse(call, CELL_ABORTED, "%s", problem->reason);
@@ -165,7 +167,8 @@ static int attempt_run(struct cell_call *call, struct attempt *attempt)
 				   .userdata = attempt };
 	char name[ORDER_NAME_SIZE];
 	struct cell_error why;
-	/* A write that timed out may still be stored, and would pause all doors for minutes. */
+	/* A write that timed out may still be stored, and would pause all doors for minutes.
+	 */
 	struct cell_call *ordering = cell_within_ms(call, ORDER_MS);
 	/* Write the record first: then a crash also pauses, and the secrets work. */
 	int err = record_write(ordering, attempt->name, &http_attempt_type, &attempt->record);
@@ -264,7 +267,10 @@ int order_run(struct cell_call *call, const struct order *order)
 {
 	const char *folder = cell_arena_printf(cell_arena(call), "%s/acme", order->state);
 	cell_cleanup(fd_close) int lock = -1;
+	const int err = held_check(call, HELD_CERTIFICATES);
 
+	if (err)
+		return err;
 	if (!folder)
 		return no_memory(cell_error_slot(call), "a path");
 	if (mkdir(folder, 0700) < 0 && errno != EEXIST)

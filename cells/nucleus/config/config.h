@@ -102,6 +102,14 @@ int files_apply(struct nucleus *nucleus, struct cell_call *call, const char *cel
 int share_run(struct nucleus *nucleus, struct cell_call *call, const struct config_order *in,
 	      struct config_outcome *out);
 
+/* ---- held.c: the mark of a copy. The first two wait. ---- */
+
+/* If SETTING is that mark, give it to cellcore. */
+int held_setting_obey(struct cell_call *call, const struct config_setting *setting);
+/* Share the node's mark, if it is the only server. */
+int held_setting_found(struct nucleus *nucleus, struct cell_call *call);
+int held_setting_serve(struct cell_call *call, struct nucleus *nucleus);
+
 /* ---- task.c ---- */
 
 /* The copy or the servers may have changed. Never waits. */

@@ -258,5 +258,6 @@ int config_serve(struct cell_call *call, struct nucleus *nucleus)
 		.restore = restore,
 	};
 
-	return cell_serve(call, &config_service, &handlers, nucleus);
+	return cell_serve(call, &config_service, &handlers, nucleus)
+		       ?: held_setting_serve(call, nucleus);
 }

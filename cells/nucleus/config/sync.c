@@ -151,7 +151,7 @@ static int copy_take(struct nucleus *nucleus, struct cell_call *call,
 		     const struct config_setting *from)
 {
 	struct config_setting setting;
-	const int err = copy_get(call, from->cell, &setting);
+	const int err = held_setting_obey(call, from) ?: copy_get(call, from->cell, &setting);
 
 	if (err)
 		return err;

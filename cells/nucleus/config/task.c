@@ -5,6 +5,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/held.h>
 
 #define PAUSE_MIN_MS 250
 #define PAUSE_MAX_MS 10000
@@ -42,7 +43,7 @@ int config_stop_cell(struct cell_call *call, const char *cell)
 /* A cell that gets hosts must be ready to take over from a lost server. */
 static bool has_work(const struct config_setting *setting)
 {
-	if (!setting->serial)
+	if (!setting->serial || strcmp(setting->cell, HELD_SETTING) == 0)
 		return false;
 	return setting_is_kind(setting->cell, "task") || *setting_in_force(setting);
 }
@@ -81,6 +82,8 @@ static bool review(struct nucleus *nucleus, struct cell_call *call)
 	struct sync_result result = { 0 };
 	bool is_done = sync_run(nucleus, call, &result) == 0 && result.is_complete;
 
+	if (held_setting_found(nucleus, call) < 0)
+		is_done = false;
 	if (cells_apply(nucleus, call) < 0)
 		is_done = false;
 	if (config->must_tell) {

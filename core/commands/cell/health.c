@@ -15,6 +15,7 @@
 #include <cell/internal/command_arena.h>
 #include <cell/internal/command_deployed.h>
 #include <cell/internal/command_node.h>
+#include <cell/internal/held.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
 #include <cell/internal/table/engine.h>
@@ -469,6 +470,17 @@ static int health(struct command *command, const struct options *o, const char *
 	return err;
 }
 
+static void copy_note(struct command *command)
+{
+	struct held_mark mark;
+
+	if (held_read(command_call(command), &mark) == 0 && strchr(mark.text, ' '))
+		command_note(command,
+			     "this is a copy, which holds%s; to end that, run `" HELD_RELEASE
+			     "all`, or name a part",
+			     strchr(mark.text, ' '));
+}
+
 static void development_note(struct command *command)
 {
 	struct core_node_status status;
@@ -507,6 +519,8 @@ int main(int argc, char **argv)
 		mesh_note(&command);
 		development_note(&command);
 	}
+	if (!err && !command_arg(&command, 0))
+		copy_note(&command);
 	exit_code = command_end(&command, err);
 	return exit_code == 0 && !is_healthy ? EXIT_UNHEALTHY : exit_code;
 }

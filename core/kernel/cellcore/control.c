@@ -12,6 +12,7 @@
 #include <cell/internal/namesake.h>
 #include <core.cell.h>
 #include <errno.h>
+#include <held.cell.h>
 #include <node_files.cell.h>
 #include <outside.cell.h>
 #include <stdio.h>
@@ -29,7 +30,7 @@ static bool is_resolver(const struct process *process)
 static const struct cell_method *method_find(uint32_t hash)
 {
 	const struct cell_service *const services[] = { &core_service, &outside_service,
-							&node_files_service };
+							&node_files_service, &held_service };
 
 	for (size_t i = 0; i < sizeof services / sizeof services[0]; i++)
 		for (size_t k = 0; k < services[i]->n_methods; k++)

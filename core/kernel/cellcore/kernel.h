@@ -82,6 +82,10 @@ struct kernel_origin {
 	bool runs_as_owner;   /* without a sandbox, as cellcore's own user */
 };
 
+#define KERNEL_HELD_REASON                                                                   \
+	"has a network, so it waits in this copy; to end that, run: "                        \
+	"cell restore --release network"
+
 struct kernel_cell {
 	char name[CELL_NAME_MAX + 1];
 	const struct cell_manifest *manifest; /* the last valid one, or NULL */
@@ -98,6 +102,7 @@ struct kernel_cell {
 	bool was_booted;
 	bool is_gone;     /* the file is gone; MANIFEST stays for the instances that run */
 	bool is_disabled; /* starts for nobody */
+	bool is_held;     /* only because the node is a copy */
 	bool is_deployed; /* it has `start = deployed`, and was deployed here */
 	/* The resolver has deployed it. MANIFEST and PATH are the newest revision's. */
 	bool has_deployment;

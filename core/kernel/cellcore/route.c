@@ -92,6 +92,10 @@ static void connect_start(struct kernel *kernel, struct kernel_request *request,
 void route_refuse_disabled(struct kernel *kernel, struct kernel_request *request,
 			   const struct kernel_cell *cell, int code)
 {
+	if (cell->is_held) {
+		request_refuse(kernel, request, code, "%s " KERNEL_HELD_REASON, cell->name);
+		return;
+	}
 	request_refuse(kernel, request, code,
 		       "%s is disabled on %s; `cell enable %s` lets it run again", cell->name,
 		       kernel->conf->node, cell->name);

@@ -4,6 +4,7 @@
 #include "../cellcore/watch.h"
 #include "activate.h"
 #include "conf_keep.h"
+#include "held.h"
 #include "marks.h"
 #include "origin.h"
 #include "revisions.h"
@@ -252,13 +253,13 @@ static void known_take(struct launch *launch, struct kernel_cell *cell, struct k
 	bool is_new = !known->manifest;
 
 	cell->is_gone = false;
-	cell->is_disabled = disabled_has(launch, cell->name);
 	cell->is_deployed =
 		manifest->start == CELL_START_DEPLOYED && deployed_has(launch, cell);
 	cell->broken.code = 0;
 	cell->manifest = manifest;
 	cell_manifest_free(known->manifest);
 	known->manifest = manifest;
+	held_review(launch, cell);
 	/* The change may have fixed what made the cell fail. */
 	if (!is_new && kernel_cell_in_state(cell, KERNEL_FAILED))
 		kernel_cell_reset(&launch->daemon.kernel, cell);
@@ -655,7 +656,7 @@ void catalog_deployed(struct launch *launch, struct kernel_cell *cell)
 		   &(struct kernel_origin){ .is_user = true, .roles = declared.roles });
 	cell->broken.code = 0;
 	cell->is_gone = cell->is_deployed = false;
-	cell->is_disabled = disabled_has(launch, cell->name);
+	held_review(launch, cell);
 	watch_reloaded(&launch->daemon);
 	if (!cell->has_deployment)
 		catalog_lookup(&launch->daemon, cell->name);

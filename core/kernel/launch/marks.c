@@ -1,5 +1,7 @@
 #include "marks.h"
 
+#include "held.h"
+
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
@@ -63,7 +65,7 @@ int disabled_set(struct launch *launch, struct kernel_cell *cell, bool is_disabl
 		r = unmark(folder, path);
 	if (r < 0)
 		return cell_fail(err, r, "%s: %s", path, strerror(-r));
-	cell->is_disabled = is_disabled;
+	held_review(launch, cell);
 	/* The cell may have marked itself since its manifest was read. */
 	cell->is_deployed = cell->manifest && cell->manifest->start == CELL_START_DEPLOYED &&
 			    deployed_has(launch, cell);

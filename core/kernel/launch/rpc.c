@@ -6,6 +6,7 @@
 #include "../cellcore/watch.h"
 #include "catalog.h"
 #include "conf_keep.h"
+#include "held.h"
 #include "marks.h"
 #include "node_files.h"
 #include "origin.h"
@@ -104,7 +105,9 @@ static void cell_info(struct daemon *daemon, const struct kernel_cell *cell,
 	info->has_files =
 		cell->origin.is_user && !state_folder_is_empty(launch_of(daemon), cell);
 	info->of_user = cell->origin.is_user;
-	info->disabled = cell->is_disabled;
+	info->disabled = cell->is_disabled && !cell->is_held;
+	if (cell->is_held)
+		info->reason = "it " KERNEL_HELD_REASON;
 	info->passive = kernel_cell_is_passive(&daemon->kernel, cell);
 	if (cell->manifest)
 		cell_info_of_manifest(&daemon->arena, cell->manifest, info);
@@ -423,7 +426,7 @@ static int order_disable(struct order_call *call)
 		r = disabled_set(launch_of(daemon), cell, !disable->enable, call->err);
 	if (r < 0)
 		return r;
-	if (disable->enable && !daemon->kernel.is_stopping &&
+	if (!cell->is_disabled && !daemon->kernel.is_stopping &&
 	    kernel_cell_starts_with_node(cell))
 		kernel_cell_boot(&daemon->kernel, cell, clock_ns(CLOCK_MONOTONIC));
 	watch_reloaded(daemon);
@@ -622,6 +625,8 @@ const struct order launch_orders[] = {
 	{ "ListFiles", order_list_files, ORDER_RESOLVER },
 	{ "ReadFile", order_read_file, ORDER_RESOLVER },
 	{ "WriteFile", order_write_file, ORDER_RESOLVER },
+	{ "GetHeld", order_get_held, ORDER_WELCOME },
+	{ "SetHeld", order_set_held, ORDER_OWNER_OR_RESOLVER },
 	{ "GetMetrics", order_get_metrics, ORDER_WELCOME },
 	{ "BindPort", order_bind_port, ORDER_SPAWNED },
 	{ "Status", order_status, ORDER_WELCOME },

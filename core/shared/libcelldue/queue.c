@@ -186,8 +186,11 @@ int due_queue_is_held(const struct due_queue *queue, struct cell_call *call, con
 	const struct cell_table *table = NULL;
 	struct due_value_row row = { 0 };
 	struct due_hold hold = { 0 };
+	bool is_copy = false;
 	int err = row_find(queue, call, part, &table, &row.id);
 
+	if (!err)
+		err = due_copy_is_held(queue, call, &is_copy);
 	if (err)
 		return err;
 	err = cell_table_get(call, table, 0, &row, &row);
@@ -196,7 +199,7 @@ int due_queue_is_held(const struct due_queue *queue, struct cell_call *call, con
 					   cell_error_slot(call));
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	*ret_is_held = hold.is_held;
+	*ret_is_held = hold.is_held || is_copy;
 	return 0;
 }
 
@@ -217,6 +220,8 @@ int due_queue_set_hold(const struct due_queue *queue, struct cell_call *call,
 	err = row_find(queue, call, hold->part ?: "", &table, &row.id);
 	if (!err && hold->is_held)
 		err = due_queue_check_release(queue, call, "go on sending", &report);
+	if (!err && !hold->is_held)
+		err = due_copy_check(queue, call);
 	if (!err)
 		err = cell_table_put(call, table, &row);
 	if (!err)

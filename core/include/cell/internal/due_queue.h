@@ -94,3 +94,14 @@ int due_queue_invite_soon(struct due_queue *queue, struct cell_call *call);
  * those hosts. The nucleus asks for the cell's health when they arrive. Never waits.
  */
 void due_queue_join_if_shared(struct due_queue *queue);
+
+/* ---- a copy holds the queue of a cell with `[copy] part`; see cell-facts(5) ---- */
+
+/* due_queue_is_held() asks this, too. `wake` is set when that hold ends. */
+int due_copy_is_held(const struct due_queue *queue, struct cell_call *call, bool *ret_is_held);
+/* CELL_FAILED_PRECONDITION with advice, if it does. */
+int due_copy_check(const struct due_queue *queue, struct cell_call *call);
+
+struct due_words;
+/* WORDS with the command that ends that hold, if the last look has found one. Never waits. */
+const struct due_words *due_copy_words(const struct due_words *words);

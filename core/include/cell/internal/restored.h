@@ -15,6 +15,9 @@
 /* In that of a cell with `[backup] notice`: its tables may be older than what it has done. */
 #define RESTORED_NOTICE_FILE "restored"
 
+/* In that of a cell with `[copy] own = state`: its folder from before the restore. */
+#define RESTORED_FORMER "former"
+
 /* In that of the cell `backup`, while a mesh is restored. The restore removes it. */
 #define RESTORING_FILE "restoring"
 
