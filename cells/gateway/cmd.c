@@ -155,6 +155,8 @@ static const struct opts_example examples[] = {
 static const struct opts_option join_options[] = {
 	{ 0, "server", OPTS_FLAG, offsetof(struct options, is_server),
 	  .help = "become a server, with a token of `cell gateway invite --server`" },
+	{ 0, "copy", OPTS_FLAG, offsetof(struct options, is_copy),
+	  .help = "the mesh is a restored copy: hold all back from the start" },
 	{ 0 },
 };
 static const struct opts_argument join_arguments[] = {

@@ -14,6 +14,7 @@ struct options {
 	bool shows_removed;
 	bool is_forced;
 	bool is_server;
+	bool is_copy;
 	uint64_t keep_alive_ns;
 	const char *introduce, *relay;
 	uint64_t relay_rate, relay_circuits;

@@ -139,33 +139,28 @@ static void settings_settle(struct command *command)
 	}
 }
 
-/* Only servers get the mark of a copy. */
-static int copy_check(struct command *command)
-{
-	struct held_mark mark;
-	const int err = held_read(command_call(command), &mark);
-
-	if (err || !strchr(mark.text, ' '))
-		return err;
-	return command_fail(
-		command, CELL_FAILED_PRECONDITION,
-		"this is a copy, and only servers hold its work back: add --server");
-}
-
 int cmd_invite(struct command *command, const struct options *options)
 {
 	struct gateway_invite_request in = { .valid_ms = options->valid_ns / 1000000,
 					     .server = options->is_server };
 	struct gateway_invitation invitation;
 	char valid[OUT_NUMBER_SIZE];
+	struct held_mark mark;
+	bool holds;
 	int err;
 
 	if (!in.valid_ms)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--valid: the time is too short");
-	err = in.server ? 0 : copy_check(command);
-	if (!err)
-		err = gateway_invite(command_call(command), &in, &invitation);
+	err = held_read(command_call(command), &mark);
+	if (err)
+		return err;
+	holds = strchr(mark.text, ' ') != NULL;
+	if (holds && !in.server)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"this is a copy, and only servers hold its work back: add --server");
+	err = gateway_invite(command_call(command), &in, &invitation);
 	if (err)
 		return err;
 	if (in.server)
@@ -179,6 +174,8 @@ int cmd_invite(struct command *command, const struct options *options)
 			"no other node can connect to this one: `cell gateway` shows why");
 	/* Nothing else on stdout: the line is for a shell. */
 	printf("%s", in.server ? "cell up -q && cell join --server" : "cell join");
+	if (holds)
+		printf(" --copy");
 	for (size_t i = 0; i < invitation.n_addresses; i++) {
 		print_address(invitation.addresses[i]);
 		if (i == 0)
@@ -283,6 +280,9 @@ int cmd_join(struct command *command, const struct options *options)
 		err = read_token(command, line);
 		in.token = line;
 	}
+	/* The servers' own mark comes a moment later, and a program may be quicker. */
+	if (!err && options->is_copy)
+		err = held_write(command_call(command), HELD_ALL);
 	err = err ? err : gateway_join(command_call(command), &in, &joined);
 	err = err ? err : leave_loopback(command, in.address, in.server);
 	if (err)

@@ -40,6 +40,8 @@ original_saves() {
 	servers_lose 1
 }
 
+has_setting() { cell nucleus settings | grep -q "$1"; }
+
 s3_use() {
 	cell -q secret set s3 --cell blob <<<ada:sesame
 	cell -q blob s3 --secret s3 "$bucket/$1"
@@ -59,6 +61,7 @@ radio_runs() { cell ps --json | jq -e '.. | select(.cell? == "radio" and .state 
 	[[ $output == *'cell restore --release mail'* ]]
 	until_so 60 mail_health_says 'cell restore --release mail'
 	run ! cell gateway invite
+	[[ $(cell gateway invite --server) == *' --copy '* ]]
 
 	mesh_down 2
 	mesh_again 2
@@ -102,6 +105,13 @@ radio_runs() { cell ps --json | jq -e '.. | select(.cell? == "radio" and .state 
 	cp "$CELL_TOP/tests/formats/copy-held-1" "$CELL_STATEDIR/backup.shipped/held"
 	mesh_again 2
 	[ "$(holds 2)" = 'mail network' ]
+	cell -q init --server "${ip[2]}"
+	until_so 60 servers_vote 2 1
+	until_so 60 has_setting 'copy mail network'
+	mesh_up 3
+	servers_join 3 2
+	until_so 60 prints 'mail network' holds 3
+	servers_at 2
 	mesh_down 2
 	truncate -s 6 "$CELL_STATEDIR/backup.shipped/held"
 	mesh_again 2
@@ -113,11 +123,13 @@ radio_runs() { cell ps --json | jq -e '.. | select(.cell? == "radio" and .state 
 	servers_new 2
 	cell -q mail server --mailbox
 	cell -q secret set motto <<<staging
+	cell -q payment ledger stripe-key
 	run -0 cell restore saved.tar
 	[[ $output == *'will go out'*'mail, also that which waited'* ]]
 	[[ $output == *'all that radio sends with its own network'* ]]
 	[ "$(holds 2)" = '' ]
 	[ "$(secret_of motto) $(secret_of smtp-key)" = 'staging sesame' ]
+	cell payment accounts | grep stripe-key
 	cell mail release
 	until_so 60 mail_is ada@example.org mailbox
 	run ! smtp_got ada@example.org

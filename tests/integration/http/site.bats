@@ -55,6 +55,16 @@ balance() {
 	[ "$(pebble_orders)" = 2 ]
 }
 
+@test "a copy orders no certificate until that is released" {
+	cell call nucleus ShareHeld '{"text": "copy certificates"}'
+	page_deploy shop "host = $host"$'\n'"$(pebble_lines)" --instances 3
+	run ! cell http renew $host
+	[[ $output == *'cell restore --release certificates'* ]]
+	[ "$(pebble_orders)" = 0 ]
+	cell restore --release certificates
+	until_so 90 site_shows 1 $host shop
+}
+
 @test "a plain member gets no key, and opens no port" {
 	mesh_up 4
 	mesh_join 4
