@@ -149,6 +149,9 @@ static int intent_compare(struct payments *all, struct cell_call *call, const js
 		return err;
 	if (is_lost)
 		return recover(all, call, item, &intent, position);
+	err = twin_check_known(call, position);
+	if (err)
+		return err;
 	position->compared++;
 	if (record_agrees(&record, &intent) && !record.is_missing)
 		return 0;
@@ -180,5 +183,9 @@ int compare_item(struct payments *all, struct cell_call *call, const json_t *ite
 		return part_compare(all, call, item, position);
 	err = webhook_read_event(item, cell_arena(call), &event, cell_error_slot(call));
 	event.account = position->account;
+	if (!err)
+		err = twin_note(all, call,
+				json_object_get(json_object_get(item, "data"), "object"),
+				position);
 	return err ?: compare_event(all, call, &event);
 }

@@ -319,6 +319,7 @@ static int reconciliation_begin(struct payments *all, struct cell_call *call,
 		position_reconcile(&position);
 		position.recovers |= recovers;
 		position.is_restored |= is_restored;
+		position.may_have_twin |= is_restored;
 		err = store_swap_position(&all->store, call, &position);
 	} while (err == CELL_ABORTED);
 	follower->retry_ms = follower->retry_at_ns = 0;
@@ -429,10 +430,11 @@ int follow_dismiss_gap(struct payments *all, struct cell_call *call, const char 
 			return err;
 		is_found |= !err;
 	}
-	if (!is_found)
-		return cell_refuse(call, CELL_NOT_FOUND,
-				   "there is no such payment; see: cell payment list");
-	return 0;
+	err = is_found ? 0 : twin_dismiss(all, call, program);
+	if (err != CELL_NOT_FOUND)
+		return err;
+	return cell_refuse(call, CELL_NOT_FOUND,
+			   "there is no such payment; see: cell payment list");
 }
 
 /* ---- all accounts ---- */
@@ -470,9 +472,19 @@ static void report_add(struct follow_report *report, const struct payment_positi
 		       bool is_held)
 {
 	const char *reason = *position->error ? position->error : "wait until that has ended";
+	static const struct due_words words = { .release = "cell payment release" };
+	struct cell_error held;
 
+	(void)cell_fail(&held, CELL_UNAVAILABLE, "the queue is held; run: %s",
+			due_copy_words(&words)->release);
 	if (is_held)
-		reason = "the queue is held; run: cell payment release";
+		reason = held.text;
+	if (position->has_twin)
+		(void)cell_fail(
+			&report->twin, CELL_UNAVAILABLE,
+			"another mesh charges with %s; if that is the original, run `cell payment hold`, "
+			"and set the key of another account; if not, run `cell payment dismiss %s`",
+			position->account, position->account);
 	if (position->is_restored)
 		(void)cell_fail(
 			&report->restored, CELL_UNAVAILABLE,

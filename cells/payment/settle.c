@@ -309,7 +309,9 @@ static int provider_ask(struct cell_call *call, struct work *work)
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "it is at Stripe, but %s uses the test ledger now",
 				   account.name);
-	if (!*record->provider_id && !*record->decline_code)
+	if (!work->only_reads)
+		err = twin_check_sending(work->all, call, account.name);
+	if (!err && !*record->provider_id && !*record->decline_code)
 		err = intent_open(&stripe, work);
 	if (err)
 		return err;

@@ -133,7 +133,7 @@ int compare_unlisted(struct payments *all, struct stripe *stripe,
 
 /* For health. Zeroed at first. */
 struct follow_report {
-	struct cell_error restored, stalled, gap;
+	struct cell_error restored, twin, stalled, gap;
 };
 
 /* Begin a task for each account whose lists are due. May lower *NEXT. */
@@ -155,6 +155,19 @@ int follow_list(struct payments *all, struct cell_call *call,
 bool follow_is_restored(void);
 /* After the tasks have ended. */
 void follow_free(struct payments *all);
+
+/* ---- twin.c ---- */
+
+/* Stripe has a payment of the table. CELL_UNAVAILABLE in a copy, whose comparison then stops.
+ */
+int twin_check_known(struct cell_call *call, const struct payment_position *position);
+/* CELL_UNAVAILABLE in a copy, until that comparison has ended for ACCOUNT. */
+int twin_check_sending(struct payments *all, struct cell_call *call, const char *account);
+/* Note in POSITION if another mesh has made the OBJECT of an event. */
+int twin_note(struct payments *all, struct cell_call *call, const json_t *object,
+	      struct payment_position *position);
+/* The owner accepts the ACCOUNT as it is. CELL_NOT_FOUND if nothing doubts it. */
+int twin_dismiss(struct payments *all, struct cell_call *call, const char *account);
 
 /* ---- feed.c ---- */
 

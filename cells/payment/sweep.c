@@ -73,7 +73,8 @@ static int health_update(struct payments *all, struct cell_call *call,
 	struct payment_listing listing;
 	int err;
 
-	if (due_health_check_hold(&words, survey->is_held, survey->oldest, &trouble) < 0) {
+	if (due_health_check_hold(due_copy_words(&words), survey->is_held, survey->oldest,
+				  &trouble) < 0) {
 		cell_set_health(call, trouble.text);
 		return 0;
 	}
@@ -86,6 +87,8 @@ static int health_update(struct payments *all, struct cell_call *call,
 				batches_trouble(all)->text);
 	} else if (survey->follow.restored.code) {
 		trouble = survey->follow.restored;
+	} else if (survey->follow.twin.code) {
+		trouble = survey->follow.twin;
 	} else if (listing.n_payments) {
 		trouble_tell(listing.payments, &trouble);
 	} else if (survey->follow.gap.code) {

@@ -111,7 +111,7 @@ posts() {
 	[ "$(payment_of wrong)" = declined ]
 	[ "$(amounts charges)" = '1000 1000 2000' ]
 	api /v1/customers -d name=Ada | jq '{account: "stripe-key", request: {customer: .id, hold: true, off_session: true,
-		reference: "held", amount: 900, currency: "eur", method: "pm_card_visa"}}' | cell call payment Charge -
+		reference: "held", amount: 900, currency: "eur", method: "pm_card_visa"}}' | cell call payment ChargeOffSession -
 	till refund held
 	[ "$(payment_of held)" = cancelled ]
 	run ! till charge_other a

@@ -11,7 +11,7 @@ restores() {
 	cell -q down
 	wait "$core"
 	rm -rf "$CELL_STATEDIR"
-	cell -q restore node.tar
+	cell -q restore "$@" node.tar
 	node_run
 }
 troubles() { cell payment list --trouble --json | jq -r '.payments[] | select(.has_no_order).reference' | sort | xargs; }
@@ -168,4 +168,45 @@ is_renewed() { [ "$(lease_of_refunds)" -gt "$1" ]; }
 	cell -q enable till
 	cell -q run till.cell
 	until_so 60 prints 'succeeded:a:5 succeeded:b:5 succeeded:c:5 succeeded:d:5 succeeded:e:5' heard
+}
+
+# other_mesh_charges REFERENCE: as a mesh with the same key does
+other_mesh_charges() {
+	local api=(curl -sSf --noproxy '*') id
+	id=$("${api[@]}" -H "Idempotency-Key: $1" "http://127.0.0.1:$(<port)/v1/payment_intents" \
+		-d "amount=5&currency=eur&capture_method=automatic&payment_method=pm_card_visa&metadata[cell_key]=$1&metadata[reference]=$1" | jq -r .id)
+	"${api[@]}" -d '' "http://127.0.0.1:$(<port)/v1/payment_intents/$id/confirm"
+}
+
+@test "health of a restored node fails when its original goes on charging" {
+	charges a
+	cell -q backup node.tar
+	charges lost
+	restores
+	until_so 60 health_says 'has no order'
+	cell payment dismiss "$(payment_of lost .id)"
+	charges own
+	node_kill payment
+	until_so 60 has_read
+	reconciles
+	until_so 60 cell health payment
+	other_mesh_charges theirs
+	node_kill payment
+	until_so 60 health_says 'another mesh charges with stripe-key'
+	cell payment dismiss stripe-key
+	until_so 60 cell health payment
+}
+
+@test "a released copy with the original's key changes nothing at Stripe" {
+	charges held 'hold: true'
+	cell -q backup node.tar
+	restores --copy --with-secrets
+	: >posts
+	cell restore --release all
+	run asks Capture held
+	[ "$(charges new | jq -r .receipt.state)" = STATE_UNKNOWN ]
+	until_so 60 health_says 'a copy needs the key of another account'
+	[ ! -s posts ]
+	cell payment dismiss stripe-key
+	until_so 60 prints succeeded payment_of new
 }

@@ -115,7 +115,7 @@ refunds() {
 	mesh_on 2 cell payment release
 }
 
-renews() { charges "$1" 'customer: "cus_a", off_session: true'; }
+renews() { method=ChargeOffSession charges "$1" 'customer: "cus_a", off_session: true'; }
 position_has() { cell call payment ListPositions '{}' | jq -e ".accounts[0] | $1"; }
 
 @test "an older server stops renewals, and all is compared after its upgrade" {

@@ -19,11 +19,11 @@ till_build() {
 # till METHOD REFERENCE [MEMBERS]: the members are in jq's syntax
 till() { jq -n --arg reference "$2" "{\$reference${3:+, $3}}" | cell call till "$1" -; }
 
-# charges REFERENCE [MEMBERS]: as the node's owner, on the account $account
+# charges REFERENCE [MEMBERS]: as the node's owner, on the account $account, by the $method
 charges() {
 	jq -n --arg reference "$1" --arg account "${account:-stripe-key}" '{$account,
 		request: ({$reference, amount: 5, currency: "eur", method: "pm_card_visa"} + {'"${2:-}"'})}' |
-		cell call payment Charge -
+		cell call payment "${method:-Charge}" -
 }
 
 # refund_later REFERENCE AMOUNT: the cell sends it without a caller
