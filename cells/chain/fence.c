@@ -125,6 +125,7 @@ int fence_update(struct round *round)
 		return err;
 	end = MIN(round->marked_nonce, n_mined + UNMINED_MAX);
 	account->fence_nonce = MAX(account->fence_nonce, end);
+	account->watched_nonce = 0;
 	return store_commit(round->store, round->call, account, NULL, 0)
 		       ?: mark_put(round, end);
 }

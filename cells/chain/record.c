@@ -164,6 +164,13 @@ static void call_take(const struct chain_account *account, struct chain_record *
 	}
 }
 
+/* Only Cell makes a tag, and no restore can have lost a transaction with this nonce. */
+static bool is_of_other_mesh(const struct chain_account *account, const struct settlement *it)
+{
+	return it->seen.tag && it->is_owner_new && account->watched_nonce &&
+	       it->nonce >= MAX(account->watched_nonce - 1, account->fence_nonce);
+}
+
 void record_settle(const struct chain_account *account, struct settlement *settlement,
 		   cell_time now)
 {
@@ -206,6 +213,11 @@ void record_settle(const struct chain_account *account, struct settlement *settl
 	if (!record->is_cancelling && (is_repeat || owner->state == CHAIN_STATE_CANCELLED)) {
 		record->reason = is_repeat ? "this reference was mined twice"
 					   : "it was mined before it was cancelled";
+		record->has_alert = true;
+	}
+	if (is_of_other_mesh(account, settlement)) {
+		record->reason =
+			"another mesh signs with this key, and may pay twice; run `cell chain hold` in one of them";
 		record->has_alert = true;
 	}
 	/* A claim must not end an alert that has another reason. */

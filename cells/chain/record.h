@@ -41,6 +41,7 @@ struct settlement {
 	struct sighting seen;
 	struct outcome outcome;
 	struct chain_record owner; /* the record that SEEN belongs to; it may be new */
+	bool is_owner_new;
 	const struct chain_record *holder; /* the pending record with this nonce; or NULL */
 
 	struct chain_record changes[3]; /* the first is that of SEEN */

@@ -92,6 +92,15 @@ static int spendings_mend(struct round *round)
 	return store_commit(round->store, round->call, &round->account, NULL, 0);
 }
 
+/* From now on, the tables have each transaction of this mesh before the chain has it. */
+static int watch_begin(struct round *round)
+{
+	if (round->is_idle || round->account.watched_nonce)
+		return 0;
+	round->account.watched_nonce = round->n_known + 1;
+	return store_commit(round->store, round->call, &round->account, NULL, 0);
+}
+
 static bool has_transactions(const struct round *round)
 {
 	const struct chain_account *account = &round->account;
@@ -185,7 +194,7 @@ int round_run(struct round *round)
 	worker->due = stands_by ? account->lease_end_us : INT64_MAX;
 	if (err || stands_by)
 		return err;
-	err = chain_look(round) ?: spendings_mend(round);
+	err = chain_look(round) ?: spendings_mend(round) ?: watch_begin(round);
 	if (err || !has_work(round)) {
 		worker->head_seen_ns = 0;
 		return err;

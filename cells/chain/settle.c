@@ -170,6 +170,7 @@ static int settlement_store(struct round *round, struct settlement *it, cell_tim
 	err = store_get(round->store, call, account->name, it->owner.id, &it->owner);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
+	it->is_owner_new = err == CELL_NOT_FOUND;
 	record_settle(account, it, mined_at);
 	if (it->seen.tag) {
 		err = revert_explain(round, it->changes)

@@ -361,6 +361,42 @@ catch_up() {
 	[ "$(n_nonces pending)" = 6 ]
 }
 
+@test "a copy asks the server nothing until chain is released" {
+	local before
+	cell -q backup "$BATS_TEST_TMPDIR/node.tar"
+	cell -q down
+	wait "$core"
+	rm -r "$CELL_STATEDIR"
+	cell -q restore --copy --with-secrets "$BATS_TEST_TMPDIR/node.tar"
+	before=$(n_asked eth_)
+	node_run
+	until_so 60 queue 1
+	until_so 60 sh -c 'cell health chain | grep -q "restore --release chain"'
+	[ "$(n_asked eth_)" = "$before" ]
+	cell restore --release chain
+	mining prints confirmed record_of 1
+}
+
+@test "health fails when another mesh signs with the same key" {
+	purse pay first 1
+	mining prints 1 n_confirmed
+	(
+		NODE_NAME=twin$$ node_start
+		trap node_stop EXIT
+		cell -q run purse.cell
+		account_set
+		purse pay theirs 2
+		mining prints confirmed record_of theirs
+		until_so 60 cell health chain
+	)
+	purse pay third 3
+	mining prints confirmed record_of third
+	run -8 cell health chain
+	[[ $output == *'another mesh signs with this key'* ]]
+	cell chain dismiss treasury
+	until_so 60 cell health chain
+}
+
 @test "after a restore nothing is paid twice, even if the server hides a signed transaction" {
 	purse pay first 1
 	mining prints 1 n_confirmed

@@ -33,6 +33,26 @@ static struct settlement mined(struct chain_record owner, const struct chain_rec
 	};
 }
 
+static bool alerts_of_new_tag(uint64_t watched_nonce, uint64_t fence_nonce)
+{
+	struct chain_account watched = account;
+	struct settlement it = mined(record_new(&account, "a", 0), NULL);
+
+	watched.watched_nonce = watched_nonce;
+	watched.fence_nonce = fence_nonce;
+	it.is_owner_new = true;
+	record_settle(&watched, &it, 0);
+	return it.changes[0].has_alert;
+}
+
+TEST(reports_another_mesh_but_not_what_a_restore_has_lost)
+{
+	ck_assert(alerts_of_new_tag(6, 5));
+	ck_assert(!alerts_of_new_tag(7, 0));
+	ck_assert(!alerts_of_new_tag(1, 6));
+	ck_assert(!alerts_of_new_tag(0, 0));
+}
+
 TEST(takes_a_version_that_a_restore_has_lost)
 {
 	const struct chain_record holder = pending("a", 5);
