@@ -57,11 +57,27 @@ static bool has_network(const struct kernel_cell *cell)
 	return cell->manifest && cell->manifest->network == CELL_NETWORK_HOST;
 }
 
+/* Without its file, a driver takes the server from the environment, as the original may. */
+static bool lacks_own_server(const struct launch *launch, const struct kernel_cell *cell,
+			     const struct facts *facts)
+{
+	const char *files = facts_get(facts, "settings", "files");
+	char path[2 * RUNDIR_PATH_MAX];
+
+	if (!files || !facts_have(facts, "copy", "own", "settings"))
+		return false;
+	(void)snprintf(path, sizeof path, "%s/%s%s/%.*s", launch->rundir.state, cell->name,
+		       kernel_cell_state_suffix(cell), (int)strcspn(files, " "), files);
+	return !path_exists(path);
+}
+
 static bool must_wait(const struct launch *launch, const struct kernel_cell *cell)
 {
+	const struct facts *facts = cell->origin.is_user ? NULL : facts_shipped(cell->name);
+
 	if (!held_has(mark_get(launch), HELD_NETWORK) || !has_network(cell))
 		return false;
-	return cell->origin.is_user || !facts_get(facts_shipped(cell->name), "copy", "part");
+	return !facts_get(facts, "copy", "part") || lacks_own_server(launch, cell, facts);
 }
 
 void held_review(struct launch *launch, struct kernel_cell *cell)

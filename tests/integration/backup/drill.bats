@@ -87,6 +87,20 @@ production_start() {
 	[ "$(sort -u connections | xargs)" = 'partner pg s3 smtp stripe' ]
 }
 
+@test "the copy of a node takes no server from the environment" {
+	servers_new 1
+	cell -q backup node.tar
+	mesh_down 1
+	rm -r "$CELL_STATEDIR"
+	cell -q restore --copy node.tar
+	PGHOST=127.0.0.1 PGPORT=$(<pg.port) PGUSER=owner PGDATABASE=postgres mesh_again 1
+	run ! cell postgres status
+	[[ $output == *'waits in this copy'* ]]
+	[ ! -e connections ]
+	postgres_use "$pg_ip:5432" staging
+	cell postgres status
+}
+
 @test "a copy reaches no server of the original, and works on its own" {
 	production_start
 	cell -q backup --mesh mesh.tar
