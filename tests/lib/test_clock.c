@@ -3,6 +3,7 @@
  *
  *	test_clock init SPEED           create the file `state` in the folder $TEST_CLOCK
  *	test_clock run                  move the clocks ahead, until the parent ends
+ *	test_clock skip SECONDS         move them ahead at once, also on a busy machine
  *	test_clock shift HOURS [CELL]   the wall clock of the node $CELL_RUNDIR, or of its
  *cell
  */
@@ -90,9 +91,11 @@ int main(int argc, char **argv)
 		state_open()->speed = atoi(argv[2]);
 	else if (argc == 2 && strcmp(argv[1], "run") == 0)
 		run(state_open());
+	else if (argc == 3 && strcmp(argv[1], "skip") == 0)
+		state_open()->gained_ns += atoi(argv[2]) * INT64_C(1000000000);
 	else if (argc >= 3 && strcmp(argv[1], "shift") == 0)
 		shift(state_open(), atoi(argv[2]), argv[3] ?: "");
 	else
-		errx(2, "usage: test_clock init SPEED | run | shift HOURS [CELL]");
+		errx(2, "usage: test_clock init SPEED | run | skip SECONDS | shift HOURS [CELL]");
 	return 0;
 }

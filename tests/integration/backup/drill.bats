@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # An application on SMTP, Stripe, S3 and PostgreSQL is restored as a copy, which reaches none of them.
-# COPY_MINUTES of the fast clock pass meanwhile.
 # shellcheck disable=SC2154 # the libraries set them
 
 load mesh
@@ -107,7 +106,7 @@ production_start() {
 	mesh_down 1
 	: >connections
 
-	clock_start 100
+	clock_start 5
 	servers_new 2
 	postgres_use "$pg_ip:5432" staging
 	cell -q secret set s3 --cell blob <<<ada:sesame
@@ -122,15 +121,20 @@ production_start() {
 	run ! club charge bob
 	run ! club tell
 	[[ $output == *'cell restore --release egress'* ]]
-	sleep $((${COPY_MINUTES:-60} * 60))
+	# The copy works in each minute of an hour.
+	for _ in {1..60}; do
+		test_clock skip 60
+		until_so 120 club enrol bob
+	done
 	[ "$(<connections)" = '' ]
 	[ "$(members postgres), $(members staging)" = 'ada, bob' ]
-	[ "$(s3_count production) $(s3_count staging)" = '1 1' ]
+	[ "$(s3_count production)" = 1 ]
+	[ "$(s3_count staging)" -gt 0 ]
 	# The backup may have one run that waits, and one mail in its outbox.
 	run ! has_more_mails reminded@example.org $((reminders + 2))
 
 	cell restore --release schedules --release egress
-	until_so 600 has_more_mails reminded@example.org $((reminders + 2))
+	until_so 120 has_more_mails reminded@example.org $((reminders + 2))
 	club tell
 	[ "$(sort -u connections)" = partner ]
 	mesh_down 2
