@@ -96,6 +96,7 @@ int main(int argc, char **argv)
 	else if (argc >= 3 && strcmp(argv[1], "shift") == 0)
 		shift(state_open(), atoi(argv[2]), argv[3] ?: "");
 	else
-		errx(2, "usage: test_clock init SPEED | run | skip SECONDS | shift HOURS [CELL]");
+		errx(2,
+		     "usage: test_clock init SPEED | run | skip SECONDS | shift HOURS [CELL]");
 	return 0;
 }

@@ -98,7 +98,8 @@ void due_queue_join_if_shared(struct due_queue *queue);
 /* ---- a copy holds the queue of a cell with `[copy] part`; see cell-facts(5) ---- */
 
 /* due_queue_is_held() asks this, too. `wake` is set when that hold ends. */
-int due_copy_is_held(const struct due_queue *queue, struct cell_call *call, bool *ret_is_held);
+int due_copy_is_held(const struct due_queue *queue, struct cell_call *call,
+		     bool *ret_is_held);
 /* CELL_FAILED_PRECONDITION with advice, if it does. */
 int due_copy_check(const struct due_queue *queue, struct cell_call *call);
 
