@@ -311,6 +311,7 @@ const struct mail_admin_handlers mailer_admin = {
 	.get_hold = get_hold,
 	.set_hold = set_hold,
 	.join = join,
+	.send_now = urgent_send,
 };
 
 /* ---- cell app remove --data ---- */

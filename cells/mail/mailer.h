@@ -54,6 +54,11 @@ int delivery_start(struct mailer *mailer, struct cell_call *call,
 /* Renew the leases that need it, and lower *NEXT to the next renewal or change of a place. */
 void deliveries_renew(struct mailer *mailer, struct cell_call *call, cell_time *next);
 
+/* ---- urgent.c ---- */
+
+/* The handler of SendNow. */
+int urgent_send(struct cell_call *call, void *mailer, const struct mail_urgent *in);
+
 /* ---- health.c ---- */
 
 /* Set the cell's health by the mails and the settings. */

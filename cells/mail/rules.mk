@@ -7,5 +7,5 @@ mail_DEBS := libcurl3t64-gnutls,libcurl4-openssl-dev|libcurl4-gnutls-dev
 mail_ARCHIVES := $(O)/lib/libcell-mail.a $(DUE_LIB)
 mail_CMD_ARCHIVES := $(O)/lib/libcell-mail.a
 # mime.c only formats a date, by <time.h>.
-mail_IMPURE := admin checks delivery health mime queue smtp
+mail_IMPURE := admin checks delivery health mime queue smtp urgent
 mail_MAX_KIB := 720
