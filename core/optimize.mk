@@ -46,7 +46,7 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 	driver/provi* driver/sweep driver/times))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
-SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb config database deploy due gateway \
+SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy due gateway \
 	gateway_alarms locator majority mesh payment payment_admin postgres record registry secret telemetry vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
 # Its requests wait far longer for the network.

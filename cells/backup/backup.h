@@ -1,6 +1,8 @@
 /* What the files of the cell `backup` share. Functions with a call may wait. */
 #pragma once
 
+#include "watcher.h"
+
 #include "backup.cell.h"
 
 #include <cell/cell.h>
@@ -35,6 +37,8 @@ struct backups {
 	/* stand_in.c */
 	bool is_standing_in;
 	struct cell_error turn_trouble;
+
+	struct watcher watcher;
 };
 
 /* ---- program.c ---- */
@@ -53,6 +57,10 @@ int program_find(struct backups *self, struct cell_call *call);
 int program_start(struct program *ret, const struct backups *self, struct cell_call *call,
 		  const char *const *words, size_t n_words, int in, int out);
 
+/* The same for `cell alert -q OPTION`, with no input and no output. */
+int program_start_alert(struct program *ret, const struct backups *self,
+			struct cell_call *call, const char *option);
+
 /* Wait for its end. *RET_STATUS is that of waitpid(2). */
 int program_wait(struct program *program, struct cell_call *call, int *ret_status);
 
@@ -66,6 +74,9 @@ const char *program_printed(struct program *program, struct cell_call *call);
 void program_end(struct program *program, struct cell_call *call);
 
 /* ---- session.c ---- */
+
+/* 0 if the owner of this node or of another server calls, or else CELL_PERMISSION_DENIED. */
+int session_check_caller(struct cell_call *call);
 
 int session_serve(struct cell_call *call, void *userdata, struct backup_step_source *in,
 		  struct backup_answer_sink *out);

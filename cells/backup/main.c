@@ -24,12 +24,14 @@ static void on_health(struct cell_call *call, void *userdata)
 	/* The nucleus asks when the servers or their settings have changed. */
 	cell_event_set(&self->review_wake);
 	cell_event_set(&self->changed);
+	cell_event_set(&self->watcher.wake);
 	if (is_restoring(self))
 		cell_set_health(call,
 				"a restore is not finished, so the front door is shut; "
 				"if none runs, run `cell restore` with the same file again");
 	else
-		cell_set_health(call, schedule_trouble(self, call));
+		cell_set_health(call,
+				watcher_health(self, call, schedule_trouble(self, call)));
 	cell_rewind(call, mark);
 }
 
@@ -59,6 +61,9 @@ static int serve(struct backups *self, struct cell_call *call)
 	err = cell_serve(call, &ops_checks_service, &checks, self);
 	if (err)
 		return err;
+	err = watcher_start(self, call);
+	if (err)
+		return err;
 	health_on_ask(call, on_health, self);
 	return successor_start(self) ?: cell_loop_run(call);
 }
@@ -70,5 +75,6 @@ int main(void)
 	int exit_code = cell_exit(call, serve(&self, call));
 
 	cell_arena_deinit(&self.arena);
+	watcher_deinit(&self.watcher);
 	return exit_code;
 }

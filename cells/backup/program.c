@@ -10,6 +10,7 @@
 #include <cell/internal/pidfd.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
 #include <fcntl.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -116,6 +117,25 @@ int program_start(struct program *ret, const struct backups *self, struct cell_c
 	if (r < 0)
 		return cell_refuse(call, r, "cannot run '%s': %s", self->program,
 				   strerror(-r));
+	return 0;
+}
+
+int program_start_alert(struct program *ret, const struct backups *self,
+			struct cell_call *call, const char *option)
+{
+	const char *const argv[] = { "cell-alert", "-q", option, NULL };
+	const char *beside = self->program ?: "";
+	const char *path =
+		cell_arena_printf(cell_arena(call), "%.*s%s",
+				  (int)(base_name(beside) - beside), beside, argv[0]);
+	int r;
+
+	*ret = (struct program){ .ended = -1, .printed = -1 };
+	if (!path)
+		return no_memory(cell_error_slot(call), "a command");
+	r = child_start(ret, path, argv, -1, -1);
+	if (r < 0)
+		return cell_refuse(call, r, "cannot run '%s': %s", path, strerror(-r));
 	return 0;
 }
 

@@ -26,7 +26,7 @@ struct session {
 };
 
 /* Of the callers from other nodes, only owners can be observers. */
-static int caller_check(struct cell_call *call)
+int session_check_caller(struct cell_call *call)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 	struct core_servers servers;
@@ -171,7 +171,7 @@ int session_serve(struct cell_call *call, void *userdata, struct backup_step_sou
 				   .socket = -1,
 				   .file = -1,
 				   .folder = getenv("TMPDIR") ?: "/var/tmp" };
-	int err = caller_check(call);
+	int err = session_check_caller(call);
 
 	if (err)
 		return err;

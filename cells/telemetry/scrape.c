@@ -23,6 +23,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <core.cell.h>
+#include <ops.cell.h>
 #include <stdio.h>
 
 #define PATIENCE_MS 250
@@ -72,6 +73,10 @@ static const struct family silent = { "cell_instances_silent",
 				      TELEMETRY_KIND_GAUGE,
 				      "Ready instances that do not answer.",
 				      { "cell", "version" } };
+static const struct family unhealthy = { "cell_instances_unhealthy",
+					 TELEMETRY_KIND_GAUGE,
+					 "Ready instances that say that they are unhealthy.",
+					 { "cell", "version" } };
 static const struct family memory = { "cell_memory_bytes",
 				      TELEMETRY_KIND_GAUGE,
 				      "Memory of all instances.",
@@ -248,6 +253,7 @@ static void ask_task(struct cell_call *call, void *userdata)
 	struct cell_call *to =
 		cell_within_ms(cell_to(call, watched->counted.cell, watched->id), ASK_MS);
 	struct sheet gauges = { .max = INSTANCE_SERIES_MAX };
+	struct ops_health_report health;
 	struct figures_stats stats;
 
 	cell_idle_begin(call);
@@ -257,6 +263,10 @@ static void ask_task(struct cell_call *call, void *userdata)
 		calls_take(&watched->scraper->total, &gauges, &watched->counted, &stats);
 		sources_ask(to, watched->counted.cell, &stats, &watched->scraper->families,
 			    &gauges);
+		if (ops_health(to, &health) == 0)
+			sheet_add(&gauges, &unhealthy,
+				  LABELS(watched->counted.cell, watched->counted.version),
+				  !health.healthy && !health.draining);
 	}
 	cell_idle_end(call);
 	sheet_clear(&watched->gauges);
@@ -419,6 +429,7 @@ int scrape_take(struct cell_call *call, struct telemetry *telemetry,
 		return no_memory(cell_error_slot(call), "all metrics");
 	sheet_sweep(&scraper->total);
 	qsort((void *)out->metrics, out->n_metrics, sizeof *out->metrics, by_name);
+	sources_start_checks(call, out);
 	return 0;
 }
 

@@ -2,11 +2,16 @@
 
 #include "figures.cell.h"
 #include "ops_metrics.cell.h"
+#include "telemetry.cell.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/internal/alert.h>
 #include <cell/internal/facts.h>
 #include <core.cell.h>
 #include <string.h>
+
+#define START_MS 10000
 
 /* Add VALUE to the metric cell_NAME. What follows LABELS are the labels' names. */
 #define PUT(kind, name, help, value, labels, ...)                                            \
@@ -42,6 +47,28 @@ int sources_ask_node(struct cell_call *call, struct sheet *sheet, const char **r
 		disk.disk_bytes);
 	PUT_ONE(GAUGE, "node_disk_free_bytes", "What is free of that.", disk.disk_free_bytes);
 	return 0;
+}
+
+static void checks_start_task(struct cell_call *call, void *)
+{
+	struct ops_sample_list list;
+
+	cell_idle_begin(call);
+	(void)ops_metrics_collect(cell_within_ms(cell_to(call, ALERT_KEEPER, 0), START_MS),
+				  &list);
+	cell_idle_end(call);
+}
+
+void sources_start_checks(struct cell_call *call,
+			  const struct telemetry_snapshot_report *report)
+{
+	struct core_servers servers;
+
+	for (size_t i = 0; i < report->n_metrics; i++)
+		if (strcmp(report->metrics[i].name, "cell_health_age_seconds") == 0)
+			return;
+	if (core_get_servers(call, &servers) == 0 && servers.n_nodes)
+		(void)cell_spawn_task(call, checks_start_task, NULL);
 }
 
 static bool serves_metrics(const struct figures_stats *stats)

@@ -15,3 +15,11 @@ int sources_ask_node(struct cell_call *call, struct sheet *sheet, const char **r
  */
 void sources_ask(struct cell_call *call, const char *cell, const struct figures_stats *stats,
 		 struct families *families, struct sheet *sheet);
+
+/*
+ * On a server, start the cell that has the metrics of `cell health --mesh`, if REPORT lacks
+ * them. It does not wait for that cell.
+ */
+struct telemetry_snapshot_report;
+void sources_start_checks(struct cell_call *call,
+			  const struct telemetry_snapshot_report *report);

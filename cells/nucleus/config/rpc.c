@@ -18,6 +18,11 @@ static bool is_local_cell(const struct nucleus *nucleus, struct cell_call *call)
 	       strcmp(cell_call_peer(call)->node, nucleus->node) == 0;
 }
 
+static bool is_for_owner(struct cell_call *call, const char *setting)
+{
+	return setting_is_alert(setting) && cell_call_peer(call)->is_owner;
+}
+
 /* On a new server, the cell should not start with its defaults. */
 static int files_prepare(struct nucleus *nucleus, struct cell_call *call, const char *cell)
 {
@@ -31,9 +36,11 @@ static int get(struct cell_call *call, void *self, const struct config_setting *
 	       struct config_setting *out)
 {
 	const bool is_hosts = setting_is_kind(in->cell, "hosts");
+	const bool may_get = is_local_cell(self, call) &&
+			     (is_hosts || facts_caller_is(call, setting_reader(in->cell)));
 	int err = 0;
 
-	if (!is_local_cell(self, call) || (!is_hosts && !facts_caller_is(call, in->cell)))
+	if (!may_get && !is_for_owner(call, in->cell))
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only a shipped cell of this node may get its setting");
 	if (is_hosts)
@@ -49,8 +56,10 @@ static int get(struct cell_call *call, void *self, const struct config_setting *
 
 static int put(struct cell_call *call, void *self, const struct config_setting *in)
 {
-	if (!is_local_cell(self, call) || !facts_caller_is(call, in->cell) ||
-	    !setting_is_kind(in->cell, "task"))
+	const bool may_put = is_local_cell(self, call) && facts_caller_is(call, in->cell) &&
+			     setting_is_kind(in->cell, "task");
+
+	if (!may_put && !is_for_owner(call, in->cell))
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only the node's owner may change that setting");
 	return sync_write(self, call, *in, true);
@@ -172,8 +181,12 @@ static int change(struct cell_call *call, void *self, const struct config_order 
 
 	if (err)
 		return err;
-	if (!cell_name_is_valid(in->cell) ||
-	    !facts_get(facts_shipped(in->cell), "settings", "kind"))
+	if (setting_is_alert(in->cell) && in->action != CONFIG_ACTION_RESUME)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "all servers share the alerts; see: cell alert --help");
+	if (!setting_is_alert(in->cell) &&
+	    (!cell_name_is_valid(in->cell) ||
+	     !facts_get(facts_shipped(in->cell), "settings", "kind")))
 		return cell_refuse(call, CELL_NOT_FOUND,
 				   "that cell has no shared setting; see cell-servers(7)");
 	if (in->action == CONFIG_ACTION_SHARE || in->action == CONFIG_ACTION_REPLACE)
@@ -215,6 +228,25 @@ static int own_restore(struct nucleus *nucleus, struct cell_call *call,
 	return copy_put(nucleus, call, &setting);
 }
 
+/* The mesh keeps its own receivers. A copy must not alert those of the original. */
+static int alert_restore(struct nucleus *nucleus, struct cell_call *call,
+			 struct config_setting saved, bool is_copy,
+			 struct config_copy *paused)
+{
+	struct config_setting own;
+	const int err = copy_get(call, saved.cell, &own);
+
+	if (err || *setting_in_force(&own) || !*saved.value)
+		return err;
+	saved.is_paused |= is_copy;
+	if (sync_write(nucleus, call, saved, false) < 0)
+		return cell_error(call)->code;
+	if (!saved.is_paused)
+		return 0;
+	saved.n_hidden = 0;
+	return cell_append(call, paused->n_settings, paused->settings, saved);
+}
+
 /* A copy of the mesh reaches no outside server. A task comes back through its own cell. */
 static int restore(struct cell_call *call, void *self, const struct config_saved *in,
 		   struct config_copy *out)
@@ -231,6 +263,10 @@ static int restore(struct cell_call *call, void *self, const struct config_saved
 		err = own_restore(self, call, &it);
 		if (err || !in->is_main || !it.serial || setting_is_kind(it.cell, "task"))
 			continue;
+		if (setting_is_alert(it.cell)) {
+			err = alert_restore(self, call, it, in->is_copy, out);
+			continue;
+		}
 		if (in->is_copy && *it.value && setting_is_kind(it.cell, "hosts"))
 			it.is_paused = true;
 		/* The serials of the saved mesh mean nothing here. */

@@ -1,11 +1,22 @@
 #include "setting.h"
 
+#include <cell/internal/alert.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/text.h>
 
 bool setting_is_kind(const char *cell, const char *kind)
 {
 	return facts_have(facts_shipped(cell), "settings", "kind", kind);
+}
+
+bool setting_is_alert(const char *name)
+{
+	return strcmp(name, ALERT_SETTING) == 0;
+}
+
+const char *setting_reader(const char *name)
+{
+	return setting_is_alert(name) ? ALERT_KEEPER : name;
 }
 
 struct config_setting setting_empty(const char *cell)

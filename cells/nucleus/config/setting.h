@@ -6,6 +6,12 @@
 /* Whether `[settings] kind` of the shipped CELL is KIND. */
 bool setting_is_kind(const char *cell, const char *kind);
 
+/* Whether NAME is that of the receivers of alerts, which belong to no cell. */
+bool setting_is_alert(const char *name);
+
+/* The cell that follows the setting NAME. */
+const char *setting_reader(const char *name);
+
 /* One of CELL that has no value. */
 struct config_setting setting_empty(const char *cell);
 

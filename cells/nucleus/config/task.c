@@ -59,7 +59,8 @@ static int cells_apply(struct nucleus *nucleus, struct cell_call *call)
 		if (setting_is_kind(it->cell, "files"))
 			r = it->serial ? files_apply(nucleus, call, it->cell) : 0;
 		else if (has_work(it))
-			r = config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS), it->cell,
+			r = config_wake_cell(cell_within_ms(call, CONFIG_WAKE_MS),
+					     setting_reader(it->cell),
 					     &(struct ops_health_report){ 0 });
 		if (r < 0)
 			err = r;

@@ -1,0 +1,1 @@
+alert_MAX_KIB := 300

@@ -1,0 +1,129 @@
+/* Keeps the ledgers of `cell alert`. They count also if the disk is full: that needs an
+ * alert. */
+#include "backup.h"
+
+#include <cell/internal/alert.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/owner.h>
+#include <cell/internal/path.h>
+
+#define FILE_MAX_BYTES (16 * 1024 * 1024)
+
+static const char *path_of(const struct backups *self, struct cell_call *call)
+{
+	return cell_arena_printf(cell_arena(call), "%s/alerts", self->folder) ?: "";
+}
+
+static int ledger_keep(struct kept_ledger *kept, struct cell_call *call,
+		       const struct alert_ledger *ledger)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct cell_arena old = kept->arena;
+	const struct alert_ledger *copy = message_clone(&arena, &alert_ledger_type, ledger);
+
+	if (!copy)
+		return no_memory(cell_error_slot(call), "the alerts");
+	*kept = (struct kept_ledger){ .arena = arena, .ledger = copy };
+	arena = old;
+	return 0;
+}
+
+static int file_read(struct watcher *watcher, struct cell_call *call, const char *path)
+{
+	struct alert_state state;
+	char *bytes;
+	size_t len;
+	int err = path_read(path, FILE_MAX_BYTES, cell_arena(call), &bytes, &len,
+			    cell_error_slot(call));
+
+	if (err)
+		return err;
+	err = message_decode(cell_arena(call), &alert_state_type,
+			     (struct cell_bytes){ .at = (uint8_t *)bytes, .len = len },
+			     &state, cell_error_slot(call));
+	if (!err && state.mesh)
+		err = ledger_keep(&watcher->mesh, call, state.mesh);
+	if (!err && state.own)
+		err = ledger_keep(&watcher->own, call, state.own);
+	return err;
+}
+
+void ledgers_load(struct backups *self, struct cell_call *call)
+{
+	const char *path = path_of(self, call);
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	if (path_exists(path) && file_read(&self->watcher, call, path) < 0)
+		cell_log(CELL_LOG_WARN, "alert", "ledger_lost", "reason=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
+}
+
+static void file_write(struct backups *self, struct cell_call *call)
+{
+	struct watcher *watcher = &self->watcher;
+	const struct alert_state state = { .mesh = watcher->mesh.ledger,
+					   .own = watcher->own.ledger };
+	const struct cell_bytes bytes =
+		message_encode(cell_arena(call), &alert_state_type, &state);
+	const bool has_failed =
+		!bytes.at || path_put(path_of(self, call), bytes.at, bytes.len, 0600,
+				      PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER) < 0;
+
+	if (has_failed && !watcher->is_unsaved)
+		cell_log(CELL_LOG_WARN, "alert", "ledger_unsaved", NULL);
+	watcher->is_unsaved = has_failed;
+}
+
+static int ledger_replace(struct backups *self, struct cell_call *call,
+			  struct kept_ledger *kept, const struct alert_ledger *next)
+{
+	const bool is_new = !kept->ledger || kept->ledger->term != next->term ||
+			    kept->ledger->version != next->version;
+	const int err = ledger_keep(kept, call, next);
+
+	if (!err && (is_new || self->watcher.is_unsaved))
+		file_write(self, call);
+	return err;
+}
+
+int ledgers_get(struct cell_call *call, void *userdata, struct alert_state *out)
+{
+	const struct backups *self = userdata;
+	const struct watcher *watcher = &self->watcher;
+	const int err = session_check_caller(call);
+
+	if (err)
+		return err;
+	return message_copy(cell_arena(call), &alert_state_type,
+			    &(struct alert_state){
+				    .mesh = watcher->mesh.ledger,
+				    .own = watcher->own.ledger,
+				    .age_ms = clock_ms(CLOCK_MONOTONIC) - watcher->put_ms,
+				    .is_in_round = watcher->is_in_round,
+				    .is_saving = self->is_running || self->n_sessions,
+			    },
+			    out, cell_error_slot(call));
+}
+
+int ledger_put(struct cell_call *call, void *userdata, const struct alert_ledger *in)
+{
+	struct backups *self = userdata;
+	const struct alert_ledger *old;
+	const int err = session_check_caller(call);
+
+	if (err)
+		return err;
+	old = self->watcher.mesh.ledger;
+	if (old && !alert_ledger_is_later(in, old))
+		return cell_refuse(call, CELL_ABORTED, "another server sends the alerts");
+	self->watcher.put_ms = clock_ms(CLOCK_MONOTONIC);
+	return ledger_replace(self, call, &self->watcher.mesh, in);
+}
+
+int ledger_put_own(struct cell_call *call, void *userdata, const struct alert_ledger *in)
+{
+	struct backups *self = userdata;
+
+	return owner_check(call) ?: ledger_replace(self, call, &self->watcher.own, in);
+}
