@@ -100,6 +100,13 @@ has_with_work() { work && has "$1"; }
 	until_so 90 is_calm || { query ALERTS; false; }
 }
 
+@test "promtool tests each rule" {
+	promtool check rules --lint-fatal "$share/alerts.yml"
+	promtool test rules "$CELL_TOP/tests/real/alerts_test.yml"
+	[ "$(sed -n 's/.*- alert: //p' "$share/alerts.yml" | sort)" = \
+		"$(sed -n 's/.*alertname: \([A-Za-z]*\).*/\1/p' "$CELL_TOP/tests/real/alerts_test.yml" | sort -u)" ]
+}
+
 sum() {
 	cell telemetry metrics | awk -v name="$1{" -v labels="$2" \
 		'index($0, name) == 1 && $0 ~ labels { sum += $NF } END { print sum + 0 }'

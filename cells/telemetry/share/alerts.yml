@@ -59,3 +59,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Over 5 % of the calls to {{ $labels.cell }} on {{ $labels.node }} fail."
+      - alert: CellUnhealthy
+        expr: >-
+          max by (node, cell) (
+            cell_instances_unhealthy > 0
+            or label_replace(max by (peer, cell) (cell_health_faults), "node", "$1", "peer", "(.*)"))
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.cell }} is unhealthy{{ with $labels.node }} on {{ . }}{{ end }}. Look with: cell health --mesh"
+      - alert: CellCheckFails
+        expr: max by (check) (cell_health_check{result="failed"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The check {{ $labels.check }} fails. Look with: cell health --mesh --redundancy"
+      - alert: CellCheckUnknown
+        expr: min by (check) (cell_health_check{result="unknown"}) == 1
+        for: 60m
+        labels: {severity: warning}
+        annotations:
+          summary: "The check {{ $labels.check }} has no result. Look with: cell health --mesh --redundancy"
+      - alert: CellChecksStale
+        expr: cell_health_age_seconds > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} does not check the mesh. Look there with: cell logs backup"
