@@ -13,6 +13,8 @@
 /* The sender keeps its job for so many pauses; while it is in a round, for so long. */
 #define SENDER_PAUSES 3
 #define SENDER_MAX_MS 600000
+/* It may lack a network, a cell or a password that another server has. */
+#define MUTE_ROUNDS_MAX 3
 
 struct round {
 	struct command *command;
@@ -99,8 +101,10 @@ static int notices_send(struct round *round, bool beats)
 	if (beats && *heartbeat && !is_mute(round) &&
 	    heartbeat_send(round->command, heartbeat) < 0)
 		trouble_note(round, &trouble, "the heartbeat", heartbeat);
-	if (strcmp(trouble, round->ledger.trouble) == 0)
+	if (!is_mute(round) && !round->ledger.mute_rounds &&
+	    strcmp(trouble, round->ledger.trouble) == 0)
 		return 0;
+	round->ledger.mute_rounds = is_mute(round) ? round->ledger.mute_rounds + 1 : 0;
 	round->ledger.trouble = trouble;
 	return ledger_store(round);
 }
@@ -120,24 +124,34 @@ static int round_finish(struct round *round, const struct observation *seen, boo
 
 /* ---- with a majority ---- */
 
-static bool is_sender_gone(const struct round *round)
+static bool is_sender_in_round(const struct keepers *keepers)
 {
-	const struct keepers *keepers = &round->keepers;
-	uint64_t limit_ms = SENDER_PAUSES * alert_pause_ms(round->settings.after_ms);
+	for (const struct keeper *it = keepers->all; it < keepers->all + keepers->n; it++)
+		if (it->has_answered && strcmp(it->node, keepers->latest.sender) == 0)
+			return it->state.is_in_round;
+	return false;
+}
+
+static uint64_t ledger_age_ms(const struct keepers *keepers)
+{
 	uint64_t age_ms = UINT64_MAX;
 
-	if (!*keepers->latest.sender)
-		return true;
-	for (const struct keeper *it = keepers->all; it < keepers->all + keepers->n; it++) {
-		if (!it->has_answered)
-			continue;
-		if (it->state.mesh &&
+	for (const struct keeper *it = keepers->all; it < keepers->all + keepers->n; it++)
+		if (it->has_answered && it->state.mesh &&
 		    !alert_ledger_is_later(&keepers->latest, it->state.mesh))
 			age_ms = MIN(age_ms, it->state.age_ms);
-		if (it->state.is_in_round && strcmp(it->node, keepers->latest.sender) == 0)
-			limit_ms += SENDER_MAX_MS;
-	}
-	return age_ms > limit_ms;
+	return age_ms;
+}
+
+static bool may_take_over(const struct round *round)
+{
+	const struct keepers *keepers = &round->keepers;
+
+	if (is_sender_in_round(keepers))
+		return ledger_age_ms(keepers) > SENDER_MAX_MS;
+	return keepers->latest.mute_rounds >= MUTE_ROUNDS_MAX ||
+	       ledger_age_ms(keepers) >
+		       SENDER_PAUSES * alert_pause_ms(round->settings.after_ms);
 }
 
 /* That nothing can be checked is a fault, too. */
@@ -199,7 +213,7 @@ static int mesh_round(struct round *round)
 	round->is_own = false;
 	round->ledger = round->keepers.latest;
 	if (strcmp(round->ledger.sender, node) != 0) {
-		if (!is_sender_gone(round))
+		if (!may_take_over(round))
 			return 0;
 		if (ledger_take_over(&round->ledger, node, cell_arena(round->call)) < 0)
 			return no_room(round);

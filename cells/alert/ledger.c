@@ -17,6 +17,10 @@ int ledger_take_over(struct alert_ledger *ledger, const char *sender,
 
 	ledger->sender = sender;
 	ledger->term++;
+	ledger->mute_rounds = 0;
+	/* That sender has missed no round. */
+	if (old.mute_rounds)
+		return 0;
 	ledger->faults = NULL;
 	ledger->n_faults = 0;
 	for (size_t i = 0; i < old.n_faults; i++)

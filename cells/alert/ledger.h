@@ -25,7 +25,7 @@ struct step {
 /* LEDGER, or an empty one for NULL. */
 struct alert_ledger ledger_or_empty(const struct alert_ledger *ledger);
 
-/* SENDER takes over. Faults that are not firing must last anew. Returns 0 or -ENOMEM. */
+/* SENDER takes over. After a gap, pending faults must last anew. Returns 0 or -ENOMEM. */
 int ledger_take_over(struct alert_ledger *ledger, const char *sender,
 		     struct cell_arena *arena);
 

@@ -1,6 +1,8 @@
 /* The check "settings": would a new server work as this one does? */
 #include "../nucleus.h"
 
+#include "core.cell.h"
+
 #define CHECK "settings"
 /* `cell health` waits only a few seconds for all checks. */
 #define SYNC_MS 4000
@@ -61,6 +63,30 @@ static void files_report(struct checks *checks, struct nucleus *nucleus,
 			       checks_text(checks, "cell nucleus follow %s", cell));
 }
 
+/* The cell that starts the rounds cannot tell that it never runs. */
+static void alert_report(struct checks *checks, const struct config_setting *setting)
+{
+	const char *cell = setting_reader(setting->cell);
+	struct core_cell_page page;
+
+	if (!setting_is_alert(setting->cell) || !*setting_in_force(setting) ||
+	    core_list_cells(checks->call, &(struct core_list_request){ .cell = cell },
+			    &page) < 0 ||
+	    !page.n_cells)
+		return;
+	if (page.cells->of_user)
+		checks_fail(checks, CHECK,
+			    checks_text(checks,
+					"it sends no alerts, as your cell has the name %s",
+					cell),
+			    "rename your cell");
+	else if (page.cells->disabled)
+		checks_fail(checks, CHECK,
+			    checks_text(checks, "it sends no alerts, as %s is disabled",
+					cell),
+			    checks_text(checks, "cell enable %s && cell run %s", cell, cell));
+}
+
 static void setting_report(struct checks *checks, const struct config_setting *setting)
 {
 	const char *cell = setting->cell;
@@ -110,6 +136,7 @@ void config_check(struct checks *checks, struct nucleus *nucleus)
 	for (size_t i = 0; i < copy.n_settings; i++) {
 		files_report(checks, nucleus, &copy.settings[i]);
 		setting_report(checks, &copy.settings[i]);
+		alert_report(checks, &copy.settings[i]);
 		has_value |= copy.settings[i].serial != 0;
 	}
 	if (has_value && result.old)

@@ -49,6 +49,12 @@ has_lines() { [ -e "$hooks/$1" ] && (($(lines "$1") >= $2)); }
 	[ "$(cell alert --json | jq -c .receivers)" = '[]' ]
 }
 
+@test "a user's program keeps the verb" {
+	printf '#!/bin/sh\necho mine\n' >cell-alert
+	chmod +x cell-alert
+	[ "$(PATH=$PATH:$PWD cell alert)" = mine ]
+}
+
 @test "a fault gives one mail and one webhook, also across a restart, and its text stays text" {
 	local fault words='"},<!channel> Bcc: eve@example.org \u0041'
 	servers_start 1

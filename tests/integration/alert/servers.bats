@@ -60,6 +60,28 @@ sender_find() {
 	[ "$(smtp_got ops@example.org)" = "$(jq -r .text "$hooks/ops")" ]
 }
 
+@test "another server sends what the sender cannot, and one that never can is a fault" {
+	local first second
+	servers_start 3
+	cell alert after 2s
+	cell alert heartbeat "$hook_url/beats"
+	rounds_pass 1
+	first=$(sender_find)
+	second=$((first % 3 + 1))
+	mesh_on "$first" cell -q disable egress
+	servers_at "$second"
+	cell alert add "$hook_url/ops"
+	until_so 90 prints firing told "check/backup@${name[1]}"
+	[ "$(sender_find)" != "$first" ]
+
+	mesh_on "$first" cell -q disable backup
+	until_so 90 prints firing told check/settings
+	run -8 cell health --mesh --redundancy
+	[[ $output == *'it sends no alerts'*'cell enable backup && cell run backup'* ]]
+	mesh_on "$first" sh -c 'cell enable backup && cell run backup'
+	until_so 90 prints 'firing resolved' told check/settings
+}
+
 @test "a restored mesh does not alert the receivers of the original, and keeps its own" {
 	servers_new 1
 	cell alert add "$hook_url/ops"

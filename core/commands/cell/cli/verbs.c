@@ -105,7 +105,7 @@ char *program_path(const char *name)
  */
 static bool gives_way(const char *name)
 {
-	static const char *const younger[] = { "app", "debug", "dev" };
+	static const char *const younger[] = { "alert", "app", "debug", "dev" };
 
 	if (strings_have(younger, sizeof younger / sizeof *younger, name))
 		return true;
