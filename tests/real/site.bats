@@ -7,6 +7,7 @@ load "$CELL_TOP/tests/integration/site/steps"
 
 speed=${SPEED:-10}
 mesh_apart=unrecorded
+alerts_after=${ALERTS_AFTER:-12s}
 all_kinds='deploy rollback scale drain kill sqlite replace fill restore'
 all_kinds+=' deaf mute freeze crash clock power blackout snapshot'
 

@@ -5,9 +5,11 @@
 # The longest leases, those of jobs, mail and payments, last 30 s.
 lease_s=30
 
-# fault_lasts: health must tell, and orders must pass. One fault in four outlasts all leases.
+# fault_lasts [NAME]: health and an alert must tell, and orders must pass. NAME is that of the
+# fault, unless the victim is lost. One fault in four outlasts all leases.
 fault_lasts() {
 	settles 60 is_red
+	alert_await "${1:-node/${name[victim]}}"
 	orders_pass
 	((RANDOM % 4 == 0)) || return 0
 	orders_slow
@@ -56,7 +58,7 @@ step_crash() {
 
 step_clock() {
 	mesh_on "$victim" clock_set +8h
-	fault_lasts
+	fault_lasts check/clocks
 	mesh_on "$victim" clock_set +0
 }
 

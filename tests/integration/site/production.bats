@@ -84,5 +84,12 @@ sign_up() { token=$(site_get 1 https://shop.example.org/users --json '{"text": "
 	typed 'EVERY DAY' 4
 	all_say '1 50 tea'
 	until_so 30 typed 'EVERY DAY' '5,$'
+
+	run ! typed ALERTS 1
+	[[ $output == *'set one: cell mail server'* ]]
+	# No alert is due before the story ends.
+	mesh_on 1 cell mail server smtp://127.0.0.1:25 --from shop@example.org --no-tls
+	typed ALERTS 1
+	[ "$(mesh_on 3 cell alert --json | jq -r '.receivers[].url')" = mailto:ops@example.org ]
 	[ ! -e "$work/none" ]
 }

@@ -4,6 +4,7 @@
 load "$CELL_TOP/tests/integration/site/shop"
 load "$CELL_TOP/tests/integration/site/machines"
 load "$CELL_TOP/tests/integration/site/bad_days"
+load "$CELL_TOP/tests/integration/site/alerts"
 load "$CELL_TOP/tests/lib/clock"
 
 # site_new: three empty machines become the servers
@@ -31,6 +32,7 @@ site_open() {
 	[ -z "$has_sales" ] || sales_open
 	shop_change 1 deploy
 	receipts_after=0
+	alerts_open
 	visitors_begin
 }
 
@@ -51,6 +53,7 @@ site_close() {
 	orders_end
 	[ -n "${BATS_TEST_COMPLETED:-}${BATS_TEST_SKIPPED:-}" ] || site_keep
 	smtp_stop
+	webhook_stop
 	mesh_stop
 	clock_stop
 	machines_unmount
@@ -110,6 +113,7 @@ step_drain() {
 step_kill() {
 	mesh_kill "$victim"
 	settles 60 is_red
+	alert_await "node/${name[victim]}"
 	orders_pass
 	mesh_again "$victim"
 	servers_at "${others[0]}"
@@ -119,6 +123,7 @@ step_replace() {
 	machine_discard "$victim"
 	live=("${others[@]}")
 	settles 60 is_red
+	alert_await "node/${name[victim]}"
 	doors_list
 	orders_pass
 	servers_remove "$victim" "${others[@]}"
@@ -135,6 +140,7 @@ step_replace() {
 step_fill() {
 	machine_fill "$victim"
 	settles 60 is_red
+	alert_await "check/disks@${name[victim]}"
 	orders_pass
 	rm "$work/$victim/filler"
 }
@@ -155,6 +161,7 @@ step_restore() {
 	settles 60 is_green
 	cell restore "$work/backup.tar"
 	rm -f "$work/backup.tar" "$work"/*.keys
+	alerts_resume
 	history_recheck
 	doors_list
 	orders_begin
@@ -196,8 +203,10 @@ step_sqlite() {
 step_take() {
 	victim_choose "${2:-}"
 	echo "step $((++n_steps)) at $SECONDS s: $1, with server $victim of ${live[*]}"
+	alerts_mark
 	"step_$1"
 	shop_check
+	alerts_check "$1"
 }
 
 shop_remove() {
