@@ -35,7 +35,7 @@ SMALL_SOURCES += $(patsubst %,cells/auth/%.c,factor/enrol factor/factor factor/j
 SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored users/admin users/holder users/reseal)
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,erase holder inventory release rename)
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair upkeep)
-SMALL_SOURCES += $(patsubst %,cells/mail/%.c,admin urgent)
+SMALL_SOURCES += $(patsubst %,cells/mail/%.c,admin compile health main template urgent)
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
