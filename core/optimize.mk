@@ -34,7 +34,8 @@ SMALL_SOURCES += $(patsubst %,cells/auth/%.c,factor/enrol factor/factor factor/j
 # These serve the owner, a release or a forget.
 SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored users/admin users/holder users/reseal)
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,erase holder inventory release rename)
-SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair upkeep)
+SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair rotate upkeep)
+SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/roster/succession.c cells/secret/rotate.c
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 # These expand the macros of tables, and check and plan migrations.
@@ -47,7 +48,7 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb config database deploy due gateway \
-	gateway_alarms locator majority mesh payment payment_admin postgres record registry secret telemetry vivaldi witness \
+	gateway_alarms gateway_keys locator majority mesh payment payment_admin postgres record registry secret telemetry vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
 # Its requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o

@@ -94,9 +94,14 @@ static const struct opts_command delete_table = {
 	.options = delete_options,
 };
 
+static const struct opts_command rotate_table = {
+	.name = "rotate-key",
+	.summary = "replace this mesh's key, and print the new one",
+};
+
 static const struct opts_command *const commands[] = {
-	&create_table, &key_table,     &accept_table, &list_table, &rename_table,
-	&revoke_table, &publish_table, &delete_table, NULL,
+	&create_table, &key_table,     &accept_table, &list_table,   &rename_table,
+	&revoke_table, &publish_table, &delete_table, &rotate_table, NULL,
 };
 
 static const struct opts_example examples[] = {
@@ -231,6 +236,22 @@ static int create(struct command *command, const struct options *options)
 	return err ? err : print_key(command, &state);
 }
 
+static int rotate_key(struct command *command)
+{
+	struct mesh_state state;
+	int err = mesh_rotate_key(command_call(command), &state);
+
+	if (err)
+		return err;
+	for (size_t i = 0; i < state.n_partners; i++)
+		command_note(
+			command,
+			"%s still accepts the old key, and not the new one; its owner must "
+			"run `cell mesh revoke NAME` and `cell mesh accept KEY as NAME`",
+			state.partners[i].name);
+	return print_key(command, &state);
+}
+
 static int accept_mesh(struct command *command)
 {
 	const struct mesh_accepted request = { .key = command_arg(command, 0),
@@ -339,6 +360,8 @@ static int run(struct command *command, const struct options *options)
 
 	if (chosen == &create_table)
 		return create(command, options);
+	if (chosen == &rotate_table)
+		return rotate_key(command);
 	if (chosen == &key_table)
 		return show_key(command);
 	if (chosen == &accept_table)
@@ -363,7 +386,7 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	command_audit(&command,
 		      "mesh.create mesh.accept mesh.rename mesh.revoke mesh.publish "
-		      "mesh.delete",
+		      "mesh.delete mesh.rotate-key",
 		      argv);
 	return command_end(&command, run(&command, &options));
 }

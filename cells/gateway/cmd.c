@@ -90,6 +90,11 @@ static const struct opts_command dismiss_table = {
 	.arguments = dismiss_arguments,
 };
 
+static const struct opts_command rotate_table = {
+	.name = "rotate-key",
+	.summary = "give this node a new key, and end the old one",
+};
+
 static const struct opts_option leave_options[] = {
 	OPTION_FORCE,
 	{ 0 },
@@ -138,8 +143,8 @@ static const struct opts_command nat_table = {
 };
 
 static const struct opts_command *const commands[] = {
-	&trust_table,      &listen_table, &invite_table,  &leave_table, &discover_table,
-	&rendezvous_table, &nat_table,    &dismiss_table, NULL,
+	&trust_table,      &listen_table, &invite_table,  &leave_table,  &discover_table,
+	&rendezvous_table, &nat_table,    &dismiss_table, &rotate_table, NULL,
 };
 
 static const struct opts_example examples[] = {
@@ -362,7 +367,8 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	command_audit(&command,
 		      "gateway.dismiss gateway.invite gateway.leave gateway.trust.add "
-		      "gateway.trust.remove gateway.trust.block gateway.trust.keep",
+		      "gateway.trust.remove gateway.trust.block gateway.trust.keep "
+		      "gateway.rotate-key",
 		      argv);
 	command_audit(&command, "join", NULL);
 	if (command.opts.command == &join_table)
@@ -379,6 +385,8 @@ int main(int argc, char **argv)
 		return command_end(&command, cmd_rendezvous(&command));
 	if (command.opts.command == &dismiss_table)
 		return command_end(&command, dismiss(&command));
+	if (command.opts.command == &rotate_table)
+		return command_end(&command, cmd_rotate_key(&command));
 	if (command.opts.command == &nat_table)
 		return command_end(&command, cmd_nat(&command, &options));
 	if (command.opts.command == &invite_table)

@@ -26,6 +26,7 @@ int cmd_invite(struct command *command, const struct options *options);
 int cmd_join(struct command *command, const struct options *options);
 int cmd_leave(struct command *command, const struct options *options);
 int cmd_nat(struct command *command, const struct options *options);
+int cmd_rotate_key(struct command *command);
 int cmd_rendezvous(struct command *command);
 
 /*
@@ -34,6 +35,9 @@ int cmd_rendezvous(struct command *command);
  */
 int cmd_check_voters(struct command *command, const struct options *options,
 		     const char *node);
+
+/* 0 if all voters of the consensus cluster answer their leader, or if there is no cluster. */
+int cmd_check_cluster(struct command *command);
 
 /* Parts of `cell gateway`. NAT is NULL if the gateway has no NAT traversal. */
 void cmd_nat_summary(struct command *command, const struct gateway_nat_status *nat);

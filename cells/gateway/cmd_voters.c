@@ -163,3 +163,24 @@ int cmd_check_voters(struct command *command, const struct options *options, con
 			     node ? node : own.node, node ? node : own.node);
 	return 0;
 }
+
+int cmd_check_cluster(struct command *command)
+{
+	struct cell_call *call = command_call(command);
+	struct kv_cluster_status status;
+	int err;
+
+	if (!has_consensus(cell_within_ms(call, ASK_MS)))
+		return 0;
+	err = status_read(call, &status);
+	if (err)
+		return err == CELL_NOT_FOUND ? 0 : err;
+	for (size_t i = 0; i < status.n_members; i++)
+		if (!is_from_leader(&status) ||
+		    (status.members[i].votes && !status.members[i].answers))
+			return cell_refuse(
+				call, CELL_UNAVAILABLE,
+				"the key is rotated, but a voter does not answer yet; see: "
+				"cell consensus status");
+	return 0;
+}

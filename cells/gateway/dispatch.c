@@ -5,6 +5,7 @@
 #include "federation/federation.h"
 #include "health.h"
 #include "join.h"
+#include "keys.h"
 #include "peer_link.h"
 #include "subscriber.h"
 #include "trunk.h"
@@ -110,6 +111,7 @@ static void take_roster(struct trunk *trunk, const uint8_t *bytes, size_t len)
 	struct gateway *gateway = trunk->gateway;
 	struct cell_error err = { 0 };
 
+	trunk->takes_successions |= roster_digest_takes_successions(bytes, len);
 	if (roster_take(gateway->roster, bytes, len, clock_ms(CLOCK_REALTIME), trunk_tell,
 			trunk, &err) < 0)
 		link_close(trunk->link, err.text);
@@ -179,14 +181,17 @@ static bool on_key(void *userdata, struct link *link, const uint8_t key[IDENTITY
 
 	if (peer && peer->knows_twin)
 		return false;
+	keys_follow(gateway, link, key);
 	if (link_is_outgoing(link))
 		return memcmp(trunk->key, key, IDENTITY_KEY_SIZE) == 0;
 	memcpy(trunk->key, key, IDENTITY_KEY_SIZE);
 	if (roster_trusts(gateway->roster, key))
 		return true;
-	/* A stranger must get in to show its token or certificate. */
+	/* A stranger must get in to show its token or certificate, or to hear that it is
+	 * lost. */
 	trunk->may_join = tokens_count(&gateway->tokens, clock_ms(CLOCK_MONOTONIC)) > 0;
-	trunk->is_guest = trunk->may_join || federation_admits(gateway, key);
+	trunk->is_guest = trunk->may_join || federation_admits(gateway, key) ||
+			  roster_is_given_up(roster_find(gateway->roster, key));
 	if (trunk->is_guest) {
 		link_set_guest(link, true);
 		return true;
@@ -220,6 +225,8 @@ static void on_up(void *userdata, struct link *link)
 		dial_won(dial, trunk);
 	if (!trunk->is_guest && !trunk->join && !is_foreign(trunk))
 		join_link_member(trunk);
+	if (trunk->is_guest)
+		keys_tell_lost(trunk);
 }
 
 /* Charge the time since BEGAN_NS: it went into records that carried no session's bytes. */

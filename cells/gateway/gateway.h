@@ -8,7 +8,7 @@
 #include "link/link.h"
 #include "marks.h"
 #include "discovery/reach.h"
-#include "roster/roster.h"
+#include "roster/succession.h"
 #include "store.h"
 #include "roster/token.h"
 
@@ -46,6 +46,10 @@ struct gateway {
 	typeof(cell_connect_as) *connect_as;
 	char node[ROSTER_NAME_SIZE];
 	struct identity identity;
+	struct succession proof; /* of its last rotation */
+	bool has_proof;
+	uint8_t next_key[IDENTITY_KEY_SIZE]; /* stored for the next start */
+	bool has_next_key;
 	struct roster *roster;
 	void (*on_roster_change)(struct gateway *gateway); /* membership.c sets it */
 	struct store *store;

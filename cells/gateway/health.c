@@ -102,9 +102,16 @@ static int check_second_mesh(const struct gateway *gateway, struct cell_error *e
 
 void gateway_tell_health(struct gateway *gateway)
 {
+	static const struct cell_error given_up = {
+		.code = CELL_FAILED_PRECONDITION,
+		.text = "`cell recover` has given this server up. Stop it, move its state "
+			"directory away, start it, and invite it again",
+	};
 	const struct cell_error *fault = &gateway->cloned;
 	struct cell_error older = { 0 };
 
+	if (roster_is_given_up(roster_self(gateway->roster)))
+		fault = &given_up;
 	if (!fault->code && gateway->history.lost_mark) {
 		/* Other nodes show 159 bytes of it. */
 		(void)cell_fail(
@@ -141,7 +148,8 @@ static void on_ask(struct cell_call *, void *userdata)
 void health_start(struct gateway *gateway)
 {
 	health_on_ask(gateway->call, on_ask, gateway);
-	if (gateway->history.lost_mark || has_wrong_key(gateway))
+	if (gateway->history.lost_mark || has_wrong_key(gateway) ||
+	    roster_is_given_up(roster_self(gateway->roster)))
 		on_ask(gateway->call, gateway);
 }
 

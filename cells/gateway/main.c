@@ -9,6 +9,7 @@
 #include "gateway.cell.h"
 #include "gateway_alarms.cell.h"
 #include "health.h"
+#include "keys.h"
 #include "listen.h"
 #include "membership.h"
 #include "mesh.cell.h"
@@ -62,6 +63,8 @@ static int open_state(struct gateway *gateway, struct cell_error *err)
 		r = roster_new(&gateway->roster, &gateway->identity, gateway->node,
 			       clock_ms(CLOCK_REALTIME), membership_on_member, gateway, err);
 	if (r == 0)
+		keys_load_proof(gateway, folder);
+	if (r == 0)
 		r = store_open(&gateway->store, folder, err);
 	if (r == 0)
 		r = store_read_roster(gateway->store, gateway->roster, err);
@@ -71,6 +74,8 @@ static int open_state(struct gateway *gateway, struct cell_error *err)
 		r = store_read_history(gateway->store, &gateway->history, err);
 	gateway->marks.is_on = r == 0;
 	gateway->stored_revision = gateway->roster ? roster_revision(gateway->roster) : 0;
+	if (r == 0)
+		keys_take_over(gateway);
 	return r;
 }
 
@@ -100,6 +105,8 @@ static int start(struct gateway *gateway)
 		r = cell_serve(call, &gateway_alarms_service, &health_alarms_handlers,
 			       gateway);
 	if (r == 0)
+		r = cell_serve(call, &gateway_keys_service, &keys_handlers, gateway);
+	if (r == 0)
 		r = gateway_metrics_serve(call, gateway);
 	if (r == 0)
 		r = gateway_checks_serve(call, gateway);
@@ -124,7 +131,14 @@ static int start(struct gateway *gateway)
 	if (r == 0)
 		r = cell_serve(call, &mesh_service, &federation_handlers,
 			       gateway->federation);
-	return r ? r : listen_remember(gateway);
+	if (r < 0)
+		return r;
+	/* Each member must see the new key, and so drop the old one. */
+	if (gateway->has_proof) {
+		gateway_roster_changed(gateway);
+		peers_reach(gateway);
+	}
+	return listen_remember(gateway);
 }
 
 int main(void)

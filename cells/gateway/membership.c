@@ -22,7 +22,10 @@ void membership_on_member(void *userdata, enum roster_change change,
 	bool is_self = memcmp(member->key, gateway->identity.key, IDENTITY_KEY_SIZE) == 0;
 	struct peer *peer = peer_find(gateway, member->key);
 
-	if (is_self && change == ROSTER_REMOVED)
+	if (is_self && roster_is_given_up(member))
+		cell_log(CELL_LOG_ERR, "roster", "given_up", "reason=\"%s\"",
+			 "the mesh was recovered without this node; see cell-recover(1)");
+	else if (is_self && change == ROSTER_REMOVED)
 		cell_log(
 			CELL_LOG_ERR, "roster", "removed_from_mesh", "reason=\"%s\"",
 			"a majority of the members removed this node; `cell gateway invite` on "

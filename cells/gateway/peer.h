@@ -61,6 +61,7 @@ struct peer {
 	struct trunk *best; /* where new sessions go; NULL: none is up */
 	struct dial *dial;
 	struct roster_addresses resolved; /* what its DNS name stood for last */
+	struct roster_addresses given;    /* by the owner; dialled first until a link is up */
 	bool is_looked_up;       /* a task asks for that again */
 	bool is_joining;         /* by a link that it has made, and that is up for it soon */
 	bool knows_twin;         /* it has refused this node as a clone: twin.h */

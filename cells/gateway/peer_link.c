@@ -115,15 +115,23 @@ static void on_dialled(void *userdata, struct trunk *trunk, const struct cell_er
 	waiting_go(peer, NULL, &peer->why);
 }
 
-/* Where to dial MEMBER: first where its DNS name has led, then where it was heard of. */
+/* Where to dial MEMBER: where the owner says, where its DNS name has led, then where it was
+ * heard of. */
 static struct roster_addresses addresses_of(const struct peer *peer,
 					    const struct roster_member *member)
 {
-	struct roster_addresses addresses = peer->resolved, known;
+	struct roster_addresses addresses = { 0 }, known;
 
+	(void)resolve_merge(&addresses, &peer->given);
+	(void)resolve_merge(&addresses, &peer->resolved);
 	(void)heard_addresses(peer->gateway->heard, member, &known);
 	(void)resolve_merge(&addresses, &known);
 	return addresses;
+}
+
+static const char *name_of(const struct peer *peer, const struct roster_member *member)
+{
+	return resolve_find_name(&peer->given) ?: resolve_find_name(&member->card.addresses);
 }
 
 /* The dial does not wait for this, so a dead name server costs no link. */
@@ -138,7 +146,7 @@ static void lookup_task(struct cell_call *call, void *userdata)
 		return;
 	member = roster_find(peer->gateway->roster, peer->key);
 	if (member) {
-		name = resolve_find_name(&member->card.addresses);
+		name = name_of(peer, member);
 		dialled = addresses_of(peer, member);
 	}
 	cell_idle_begin(call);
@@ -161,8 +169,7 @@ static void lookup_start(struct peer *peer, const struct roster_member *member)
 {
 	struct gateway *gateway = peer->gateway;
 
-	if (peer->is_looked_up || gateway->n_lookups == LOOKUPS_MAX ||
-	    !resolve_find_name(&member->card.addresses))
+	if (peer->is_looked_up || gateway->n_lookups == LOOKUPS_MAX || !name_of(peer, member))
 		return;
 	peer->is_looked_up = true;
 	gateway->n_lookups++;
@@ -294,6 +301,7 @@ void peer_up(struct peer *peer, struct trunk *trunk)
 		peer->best = trunk;
 	peer->retry_ns = peer->retry_at_ns = 0;
 	peer->is_silent = false;
+	peer->given.n = 0;
 	peer->why = (struct cell_error){ 0 };
 	if (!was_up) {
 		cell_log(CELL_LOG_INFO, "peer", "up", "node=%s address=%s transport=%s",

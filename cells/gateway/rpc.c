@@ -409,6 +409,7 @@ static int add_member(struct cell_call *call, void *self, const struct gateway_m
 	struct gateway *gateway = self;
 	const struct roster_member *member;
 	struct roster_addresses addresses = { 0 };
+	struct peer *peer;
 	int err = owner_only(call, "trusting a node");
 
 	if (!err &&
@@ -425,7 +426,15 @@ static int add_member(struct cell_call *call, void *self, const struct gateway_m
 	if (!err)
 		err = roster_add(gateway->roster, in->key, in->node, &addresses,
 				 clock_ms(CLOCK_REALTIME), &member, cell_error_slot(call));
-	return err ? err : member_changed(call, gateway, member, out);
+	if (err)
+		return err;
+	/* Other members may tell the old addresses again, before this one links. */
+	peer = peer_find(gateway, member->key);
+	if (peer && addresses.n) {
+		peer->given = addresses;
+		peer_look_again(peer);
+	}
+	return member_changed(call, gateway, member, out);
 }
 
 static int remove_member(struct cell_call *call, void *self,

@@ -1,4 +1,4 @@
-gateway_PROTOS := clocks gateway_alarms mesh
+gateway_PROTOS := clocks gateway_alarms gateway_keys mesh
 gateway_PKGS := gnutls libngtcp2 libngtcp2_crypto_gnutls libsodium
 gateway_HEADERS := ngtcp2/ngtcp2.h ngtcp2/ngtcp2_crypto_gnutls.h
 gateway_LEAST := libngtcp2 >= 0.12
@@ -9,7 +9,7 @@ gateway_IMPURE += link/quic link/quic_new link/quic_port link/quic_reset link/qu
 gateway_IMPURE += discovery/multicast discovery/reach
 # The running daemon: its loop, timers and tasks.
 gateway_IMPURE += trunk dial peer peer_link carry dispatch subscriber join membership listen nearby
-gateway_IMPURE += clocks marks server health resolve
+gateway_IMPURE += clocks marks server health keys resolve
 # `cell join` is what people type.
 gateway_VERBS := join
 gateway_MAX_KIB := 1300

@@ -37,6 +37,7 @@ struct trunk {
 	struct join *join;              /* it is how we join; NULL: we do not */
 	uint8_t key[IDENTITY_KEY_SIZE]; /* of the other end; before that is known, who it must
 					   be */
+	bool takes_successions;         /* its digest has said so */
 	bool is_guest;                  /* incoming, and no member */
 	bool may_join;                  /* a guest that came while an invitation was open */
 	bool is_surplus;                /* its node made more: it is being closed */

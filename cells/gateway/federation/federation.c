@@ -155,6 +155,14 @@ void federation_roster_changed(struct federation *federation)
 	publisher_wake(federation);
 }
 
+void federation_key_follow(struct federation *federation,
+			   const uint8_t former[IDENTITY_KEY_SIZE],
+			   const uint8_t key[IDENTITY_KEY_SIZE])
+{
+	if (federation && policy_follow(&federation->policy, former, key))
+		federation_changed(federation);
+}
+
 /* ---- start and end --------------------------------------------------------- */
 
 int federation_start(struct gateway *gateway, const char *folder, struct cell_error *err)
@@ -173,8 +181,18 @@ int federation_start(struct gateway *gateway, const char *folder, struct cell_er
 	federation->renewal.data = federation;
 	grants_init(federation);
 	r = policy_load(&federation->policy, folder, gateway->identity.key, err);
+	/* The certificate is for the node's former key. The holder sends a new one. */
+	if (r < 0 && gateway->has_proof &&
+	    policy_load(&federation->policy, folder, gateway->proof.former, NULL) == 0) {
+		policy_wipe(&federation->policy);
+		store_soon(federation);
+		r = 0;
+	}
 	if (r < 0)
 		return r;
+	if (gateway->has_proof)
+		federation_key_follow(federation, gateway->proof.former,
+				      gateway->identity.key);
 	follow(federation);
 	federation_roster_changed(federation);
 	return 0;

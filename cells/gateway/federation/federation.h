@@ -18,6 +18,10 @@ void federation_free(struct federation *federation);
 
 /* Members or their addresses have changed. Accepts NULL. */
 void federation_roster_changed(struct federation *federation);
+/* A member has rotated its key from FORMER to KEY. Accepts NULL. */
+void federation_key_follow(struct federation *federation,
+			   const uint8_t former[IDENTITY_KEY_SIZE],
+			   const uint8_t key[IDENTITY_KEY_SIZE]);
 
 /* The methods of proto/mesh.proto. */
 extern const struct mesh_handlers federation_handlers;

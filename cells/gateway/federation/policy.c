@@ -38,6 +38,22 @@ void policy_renew(struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE],
 			  now_ms + policy->valid_ms);
 }
 
+bool policy_follow(struct policy *policy, const uint8_t former[IDENTITY_KEY_SIZE],
+		   const uint8_t key[IDENTITY_KEY_SIZE])
+{
+	if (policy->role == POLICY_MEMBER && keys_are_equal(policy->holder, former)) {
+		memcpy(policy->holder, key, IDENTITY_KEY_SIZE);
+		return true;
+	}
+	for (size_t i = 0; i < policy->n_published; i++) {
+		if (!keys_are_equal(policy->published[i], former))
+			continue;
+		memcpy(policy->published[i], key, IDENTITY_KEY_SIZE);
+		return true;
+	}
+	return false;
+}
+
 bool policy_publishes(const struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE])
 {
 	for (size_t i = 0; i < policy->n_published; i++)

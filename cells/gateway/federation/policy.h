@@ -53,6 +53,9 @@ void policy_renew(struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE],
 /* One more NODE for the listing. 0, or CELL_INVALID_ARGUMENT: too many. */
 int policy_publish(struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE],
 		   struct cell_error *err);
+/* Name a node by KEY in place of FORMER. Returns whether anything has changed. */
+bool policy_follow(struct policy *policy, const uint8_t former[IDENTITY_KEY_SIZE],
+		   const uint8_t key[IDENTITY_KEY_SIZE]);
 /* Whether the listing may have NODE. */
 bool policy_publishes(const struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE]);
 

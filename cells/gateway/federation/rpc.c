@@ -7,6 +7,7 @@
 #include "sign.h"
 #include "state.h"
 
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <sodium.h>
 
@@ -305,6 +306,22 @@ static int restore_key(struct cell_call *call, void *self, const struct mesh_sav
 	return commit(call, federation, 0, out);
 }
 
+static int rotate_key(struct cell_call *call, void *self, struct mesh_state *out)
+{
+	struct federation *federation = self;
+	struct policy *policy = &federation->policy;
+	uint8_t seed[IDENTITY_KEY_SIZE];
+	int r = holder_only(call, federation);
+
+	if (r < 0)
+		return r;
+	randombytes_buf(seed, sizeof seed);
+	r = policy_hold(policy, seed, policy->valid_ms, cell_error_slot(call));
+	sodium_memzero(seed, sizeof seed);
+	policy_renew(policy, federation->gateway->identity.key, clock_ms(CLOCK_REALTIME));
+	return commit(call, federation, r, out);
+}
+
 const struct mesh_handlers federation_handlers = {
 	.show = show,
 	.create_key = create_key,
@@ -317,4 +334,5 @@ const struct mesh_handlers federation_handlers = {
 	.sign = federation_sign,
 	.verify = federation_verify,
 	.restore_key = restore_key,
+	.rotate_key = rotate_key,
 };

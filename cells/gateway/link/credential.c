@@ -20,6 +20,21 @@ struct credential {
 	uint8_t secret[CREDENTIAL_SECRET_SIZE];
 };
 
+/* It goes into the certificate as the id of the authority's key. */
+static struct succession own_succession;
+static bool has_own_succession;
+
+void link_show_succession(const struct succession *succession)
+{
+	own_succession = *succession;
+	has_own_succession = true;
+}
+
+const struct succession *link_succession(const struct link *link)
+{
+	return link->has_succession ? &link->succession : NULL;
+}
+
 /* ---- making it --------------------------------------------------------------------- */
 
 static int key_import(gnutls_x509_privkey_t key, const struct identity *identity)
@@ -44,6 +59,9 @@ static int certificate_sign(gnutls_x509_crt_t certificate, gnutls_x509_privkey_t
 		  : gnutls_x509_crt_set_expiration_time(
 			    certificate, GNUTLS_X509_NO_WELL_DEFINED_EXPIRATION);
 	r = r < 0 ? r : gnutls_x509_crt_set_key(certificate, key);
+	if (r >= 0 && has_own_succession)
+		r = gnutls_x509_crt_set_authority_key_id(certificate, &own_succession,
+							 sizeof own_succession);
 	return r < 0 ? r
 		     : gnutls_x509_crt_sign2(certificate, certificate, key, GNUTLS_DIG_SHA512,
 					     0);
@@ -125,8 +143,19 @@ int credential_use(struct credential *credential, gnutls_session_t session)
 	return r;
 }
 
-/* The raw key in the certificate that the other end showed. */
-static int certificate_key(gnutls_session_t session, uint8_t ret_key[IDENTITY_KEY_SIZE])
+static void succession_read(gnutls_x509_crt_t certificate, struct link *link)
+{
+	size_t size = sizeof link->succession;
+
+	link->has_succession =
+		gnutls_x509_crt_get_authority_key_id(certificate, &link->succession, &size,
+						     NULL) == 0 &&
+		size == sizeof link->succession;
+}
+
+/* The raw key in the certificate that the other end of LINK showed. */
+static int certificate_key(gnutls_session_t session, struct link *link,
+			   uint8_t ret_key[IDENTITY_KEY_SIZE])
 {
 	unsigned n_certificates = 0;
 	const gnutls_datum_t *shown = gnutls_certificate_get_peers(session, &n_certificates);
@@ -141,6 +170,7 @@ static int certificate_key(gnutls_session_t session, uint8_t ret_key[IDENTITY_KE
 	    gnutls_x509_crt_get_pk_ecc_raw(certificate, &curve, &x, NULL) == 0 &&
 	    curve == GNUTLS_ECC_CURVE_ED25519 && x.size == IDENTITY_KEY_SIZE) {
 		memcpy(ret_key, x.data, IDENTITY_KEY_SIZE);
+		succession_read(certificate, link);
 		r = 0;
 	}
 	gnutls_free(x.data);
@@ -155,7 +185,7 @@ int credential_judge(gnutls_session_t session, struct link *link)
 
 	if (link_has_ended(link))
 		return GNUTLS_E_CERTIFICATE_ERROR;
-	if (certificate_key(session, key) < 0) {
+	if (certificate_key(session, link, key) < 0) {
 		link_end(link, CELL_UNAUTHENTICATED, "refused: it shows no Ed25519 key");
 		return GNUTLS_E_CERTIFICATE_ERROR;
 	}

@@ -8,6 +8,7 @@
  */
 #pragma once
 
+#include "../roster/succession.h"
 #include "lane.h"
 #include "link.h"
 #include "quic_port.h"
@@ -57,6 +58,8 @@ struct link {
 	bool by_us;   /* link_close(): CLOSE_TEXT goes to the other end */
 	bool is_cut;  /* no good-bye: its place is needed */
 	bool is_guest;
+	bool has_succession;
+	struct succession succession;
 	struct cell_error why;
 	char close_text[CELL_ERROR_TEXT_MAX];
 	char address[ADDRESS_TEXT_SIZE];

@@ -137,6 +137,12 @@ void link_pause(struct link *link, uint64_t pause_ns);
  */
 void link_set_guest(struct link *link, bool is_guest);
 
+/* Show a copy of SUCCESSION in all certificates that this process makes from now on. */
+struct succession;
+void link_show_succession(const struct succession *succession);
+/* What the other end has shown, not verified; or NULL. Known from on_key on. */
+const struct succession *link_succession(const struct link *link);
+
 /*
  * Tell the other end why, and end it; on_down follows from the loop with the same text. What
  * was sent before still arrives, if the loop runs on for a moment (at most 1 s).

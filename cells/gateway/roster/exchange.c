@@ -1,5 +1,6 @@
 /* Records between two members: digests, answers, welcomes. */
 #include "inside.h"
+#include "succession.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -14,6 +15,8 @@ enum record { RECORD_DIGEST = 1, RECORD_ANSWER = 2, RECORD_WELCOME = 3 };
 /* Its sender takes votes, or appointments; older gateways do not. */
 #define FLAG_TAKES_VOTES        4
 #define FLAG_TAKES_APPOINTMENTS 16
+/* It follows a member to a new key. */
+#define FLAG_TAKES_SUCCESSIONS 32
 /* It has pending votes or appointments. A digest does not show these, so it wants one back.
  */
 #define FLAG_HAS_MORE 8
@@ -64,7 +67,7 @@ static size_t digest_write(const struct roster *roster, uint8_t flags,
 {
 	struct cell_writer writer = cell_writer(out, ROSTER_RECORD_MAX);
 
-	flags |= FLAG_TAKES_VOTES | FLAG_TAKES_APPOINTMENTS;
+	flags |= FLAG_TAKES_VOTES | FLAG_TAKES_APPOINTMENTS | FLAG_TAKES_SUCCESSIONS;
 	if (roster->n_appointments)
 		flags |= FLAG_HAS_MORE;
 	for (size_t i = 0; i < roster->n; i++)
@@ -88,6 +91,12 @@ static size_t digest_write(const struct roster *roster, uint8_t flags,
 size_t roster_digest(const struct roster *roster, uint8_t out[ROSTER_RECORD_MAX])
 {
 	return digest_write(roster, 0, out);
+}
+
+bool roster_digest_takes_successions(const uint8_t *bytes, size_t len)
+{
+	return len >= HEAD_SIZE && bytes[0] == RECORD_DIGEST &&
+	       bytes[1] & FLAG_TAKES_SUCCESSIONS;
 }
 
 /* ---- answering ------------------------------------------------------------------ */
@@ -509,19 +518,24 @@ int roster_join_as_server(struct roster *roster, const uint8_t inviter[IDENTITY_
 	return r;
 }
 
-size_t roster_leave(struct roster *roster, uint64_t now_ms, uint8_t out[ROSTER_RECORD_MAX])
+size_t statement_record(const struct roster_member *said, uint8_t out[ROSTER_RECORD_MAX])
 {
 	struct cell_writer writer = cell_writer(out, ROSTER_RECORD_MAX);
-	struct roster_member *self = roster_entry(roster, roster->identity->key),
-			     said = vote_sign(roster, self, now_ms);
 
 	cell_write_u8(&writer, RECORD_ANSWER);
 	cell_write_u8(&writer, 0);
-	item_write(&writer, ITEM_STATEMENT, &said);
+	item_write(&writer, ITEM_STATEMENT, said);
+	return (size_t)(writer.at - out);
+}
+
+size_t roster_leave(struct roster *roster, uint64_t now_ms, uint8_t out[ROSTER_RECORD_MAX])
+{
+	struct roster_member *self = roster_entry(roster, roster->identity->key),
+			     said = vote_sign(roster, self, now_ms);
 
 	roster_forget_others(roster);
 	roster->is_joining = false;
 	/* Newer than what was just said, which may reach somebody who joins us meanwhile. */
 	roster_state(roster, self, version_next(&said), false, now_ms);
-	return (size_t)(writer.at - out);
+	return statement_record(&said, out);
 }

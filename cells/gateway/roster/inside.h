@@ -22,6 +22,7 @@ struct roster {
 	bool is_joining;
 	bool has_stored_self; /* by roster_restore() */
 	char old_name[ROSTER_NAME_SIZE]; /* what was stored of ourselves says it; "": no other */
+	uint8_t former[IDENTITY_KEY_SIZE]; /* this node's key before its last rotation */
 	roster_change_fn *on_change;
 	void *userdata;
 	uint8_t record[ROSTER_RECORD_MAX]; /* the answer that is being written */
@@ -84,12 +85,22 @@ struct roster_vote *vote_put(struct roster *roster, struct roster_member *member
 			     const struct roster_member *said);
 /* MEMBER has a new version, but has not joined anew: our owner's vote on it still holds. */
 void vote_renew(struct roster *roster, struct roster_member *member);
+/* The member NAME, if that is not this node. Errors as roster_remove(). */
+int roster_find_other(struct roster *roster, const char *name,
+		      struct roster_member **ret_member, struct cell_error *err);
+/* The signature of REMOVED counts no more, so we sign for the nodes that it let in. */
+void roster_vouch_instead(struct roster *roster, const struct roster_member *removed);
 /* See roster_keep(). */
 int vote_withdraw(struct roster *roster, struct roster_member *member,
 		  struct cell_error *err);
 /* Remove the members that have enough votes. Returns whether there were any. */
 bool votes_count(struct roster *roster);
 void votes_free(struct roster *roster, struct roster_member *member);
+
+/* ---- exchange.c ------------------------------------------------------------ */
+
+/* A record with only the statement of SAID. Returns its bytes. */
+size_t statement_record(const struct roster_member *said, uint8_t out[ROSTER_RECORD_MAX]);
 
 /* ---- merge.c --------------------------------------------------------------- */
 

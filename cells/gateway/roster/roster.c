@@ -202,7 +202,8 @@ bool roster_trusts(const struct roster *roster, const uint8_t key[IDENTITY_KEY_S
 	const struct roster_member *member = roster_entry(roster, key);
 
 	return member_is_active(member) && !member->is_blocked &&
-	       !keys_are_equal(key, roster->identity->key);
+	       !keys_are_equal(key, roster->identity->key) &&
+	       !roster_is_given_up(roster_self(roster));
 }
 
 size_t roster_others(const struct roster *roster)
@@ -220,6 +221,16 @@ uint64_t roster_revision(const struct roster *roster)
 }
 
 /* ---- the owner's word ----------------------------------------------------------- */
+
+static bool addresses_are_equal(const struct roster_addresses *a,
+				const struct roster_addresses *b)
+{
+	bool are_equal = a->n == b->n;
+
+	for (size_t i = 0; are_equal && i < a->n; i++)
+		are_equal = strcmp(a->at[i], b->at[i]) == 0;
+	return are_equal;
+}
 
 static int check_added(const struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE],
 		       const char *name, const struct roster_addresses *addresses,
@@ -265,14 +276,15 @@ int roster_add(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE], cons
 	if (!member_is_active(member) && member->statement.version == ROSTER_VERSION_MAX)
 		return cell_fail(
 			err, CELL_RESOURCE_EXHAUSTED,
-			"%s was added and removed too often; run `cell gateway leave` on "
-			"one node, and let the others join its new mesh",
+			"the key of %s was removed for good; stop that node, move its state "
+			"directory away, and invite it again",
 			name);
 	r = vote_withdraw(roster, member, err);
 	if (r < 0)
 		return r;
-	if (!member->card.version && addresses->n) {
-		member->card.addresses = *addresses;
+	if (addresses->n && member != roster_self(roster) &&
+	    !addresses_are_equal(&member->card.addresses, addresses)) {
+		member->card = (struct roster_card){ .addresses = *addresses };
 		roster->revision++;
 	}
 	if (!member_is_active(member)) {
@@ -282,16 +294,6 @@ int roster_add(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE], cons
 	if (ret_member)
 		*ret_member = member;
 	return 0;
-}
-
-static bool addresses_are_equal(const struct roster_addresses *a,
-				const struct roster_addresses *b)
-{
-	bool are_equal = a->n == b->n;
-
-	for (size_t i = 0; are_equal && i < a->n; i++)
-		are_equal = strcmp(a->at[i], b->at[i]) == 0;
-	return are_equal;
 }
 
 int roster_move(struct roster *roster, const struct roster_addresses *addresses,
@@ -394,6 +396,8 @@ static int check_renamed(const struct roster *roster, struct cell_error *err)
 /* What is stored of ourselves may come later, and say that our name is free. */
 static bool name_is_stored(const struct roster *roster, const struct roster_member *member)
 {
+	if (keys_are_equal(member->key, roster->former))
+		return false;
 	for (size_t i = 0; i < roster->n; i++) {
 		const struct roster_member *other = roster->members[i];
 

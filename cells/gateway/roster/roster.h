@@ -121,7 +121,8 @@ size_t roster_others(const struct roster *roster);
 const struct roster_member *roster_find(const struct roster *roster,
 					const uint8_t key[IDENTITY_KEY_SIZE]);
 const struct roster_member *roster_find_name(const struct roster *roster, const char *name);
-/* Whether a link with KEY is welcome: it is another member, and not blocked. */
+/* Whether a link with KEY is welcome: it is another member, and not blocked. A node that
+ * was given up welcomes nobody. */
 bool roster_trusts(const struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE]);
 
 /* How many signatures a removal needs, and how many are pending for MEMBER's. */
@@ -139,8 +140,9 @@ uint64_t roster_revision(const struct roster *roster);
 /* ---- changing: the owner's word ------------------------------------------------- */
 
 /*
- * KEY belongs to the mesh. ADDRESSES are used until it tells its own. *ret_member may be
- * NULL. CELL_ALREADY_EXISTS: another member has NAME, or this key another name (a member that
+ * KEY belongs to the mesh. ADDRESSES replace those that are known, until it tells its own.
+ * *ret_member may be NULL.
+ * CELL_ALREADY_EXISTS: another member has NAME, or this key another name (a member that
  * is added again is kept: roster_keep()); CELL_INVALID_ARGUMENT; CELL_RESOURCE_EXHAUSTED.
  */
 int roster_add(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE], const char *name,
@@ -153,6 +155,18 @@ int roster_add(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE], cons
  */
 int roster_remove(struct roster *roster, const char *name, uint64_t now_ms,
 		  const struct roster_member **ret_member, struct cell_error *err);
+
+/*
+ * Remove NAME for good, without a majority (lost.c). Errors as above; FAILED_PRECONDITION
+ * also if this node is no server.
+ */
+int roster_give_up(struct roster *roster, const char *name, uint64_t now_ms,
+		   struct cell_error *err);
+/* MEMBER may be NULL, or this node. */
+bool roster_is_given_up(const struct roster_member *member);
+/* The record that tells such a MEMBER so. Returns its bytes. */
+size_t roster_dismissal(const struct roster *roster, const struct roster_member *member,
+			uint64_t now_ms, uint8_t out[ROSTER_RECORD_MAX]);
 
 /* Refuse NAME's links, and nodes that it admits later. Local only. Errors as above. */
 int roster_block(struct roster *roster, const char *name,

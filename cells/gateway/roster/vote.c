@@ -197,6 +197,11 @@ static const struct roster_vote *deciding_vote(const struct roster *roster,
 
 	if (last)
 		return last; /* it leaves */
+	/* A server has given it up: lost.c. */
+	for (const struct roster_vote *vote = member->votes; vote; vote = vote->next)
+		if (!vote->is_proof && vote->statement.version == ROSTER_VERSION_MAX &&
+		    roster_is_server(roster, vote->statement.by))
+			return vote;
 	/* In a mesh of two, our owner decides for the only node that is left. */
 	if (n_members == 2)
 		return pending_by(member, roster->identity->key);
@@ -272,7 +277,7 @@ bool votes_count(struct roster *roster)
 
 /* ---- the owner's decisions ------------------------------------------------------ */
 
-static int find_other(struct roster *roster, const char *name,
+int roster_find_other(struct roster *roster, const char *name,
 		      struct roster_member **ret_member, struct cell_error *err)
 {
 	*ret_member = roster_named(roster, name);
@@ -287,8 +292,7 @@ static int find_other(struct roster *roster, const char *name,
 	return 0;
 }
 
-/* Its signature counts no more, so we sign for the nodes that it let in. */
-static void vouch_instead(struct roster *roster, const struct roster_member *removed)
+void roster_vouch_instead(struct roster *roster, const struct roster_member *removed)
 {
 	for (size_t i = 0; i < roster->n; i++) {
 		struct roster_member *member = roster->members[i];
@@ -305,7 +309,7 @@ int roster_remove(struct roster *roster, const char *name, uint64_t now_ms,
 		  const struct roster_member **ret_member, struct cell_error *err)
 {
 	struct roster_member *member, said;
-	int r = find_other(roster, name, &member, err);
+	int r = roster_find_other(roster, name, &member, err);
 
 	if (r < 0)
 		return r;
@@ -315,7 +319,7 @@ int roster_remove(struct roster *roster, const char *name, uint64_t now_ms,
 	member->is_blocked = true;
 	(void)votes_count(roster);
 	if (!member_is_active(member))
-		vouch_instead(roster, member);
+		roster_vouch_instead(roster, member);
 	if (ret_member)
 		*ret_member = member;
 	return 0;
@@ -325,7 +329,7 @@ int roster_block(struct roster *roster, const char *name,
 		 const struct roster_member **ret_member, struct cell_error *err)
 {
 	struct roster_member *member;
-	int r = find_other(roster, name, &member, err);
+	int r = roster_find_other(roster, name, &member, err);
 
 	if (r < 0)
 		return r;
@@ -362,7 +366,7 @@ int roster_keep(struct roster *roster, const char *name,
 		const struct roster_member **ret_member, struct cell_error *err)
 {
 	struct roster_member *member;
-	int r = find_other(roster, name, &member, err);
+	int r = roster_find_other(roster, name, &member, err);
 
 	r = r ? r : vote_withdraw(roster, member, err);
 	if (r == 0 && ret_member)

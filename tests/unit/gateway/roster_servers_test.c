@@ -1,4 +1,5 @@
 #include "gateway/roster/inside.h"
+#include "gateway/roster/succession.h"
 #include "gateway/store_text.h"
 
 #include <errno.h>
@@ -292,4 +293,56 @@ TEST(the_file_keeps_servers_and_refuses_a_changed_line)
 		ck_assert_str_eq(servers(0), "01");
 	}
 	free(text);
+}
+
+TEST(only_a_server_gives_up_a_member)
+{
+	size_t len;
+
+	three_servers();
+	join(0, 3, false);
+	meet(0, 3);
+	ck_assert_int_eq(roster_give_up(roster[3], "n1", now_ms, &err),
+			 CELL_FAILED_PRECONDITION);
+	len = roster_dismissal(roster[3], roster_find_name(roster[3], "n1"), now_ms, bytes);
+	on_send((int[]){ 3, 0 }, bytes, len);
+	ck_assert(roster_trusts(roster[0], identity[1].key));
+
+	ck_assert_ok(roster_give_up(roster[0], "n1", now_ms, &err), &err);
+	meet(0, 3);
+	ck_assert(roster_is_given_up(roster_find(roster[3], identity[1].key)));
+	ck_assert_int_lt(roster_add(roster[0], identity[1].key, "n1",
+				    &(struct roster_addresses){ 0 }, now_ms, NULL, &err),
+			 0);
+}
+
+TEST(a_node_that_is_given_up_trusts_nobody)
+{
+	size_t len;
+
+	three_servers();
+	ck_assert_ok(roster_give_up(roster[0], "n1", now_ms, &err), &err);
+	ck_assert(roster_trusts(roster[1], identity[2].key));
+	len = roster_dismissal(roster[0], roster_find(roster[0], identity[1].key), now_ms,
+			       bytes);
+	on_send((int[]){ 0, 1 }, bytes, len);
+	ck_assert(!roster_trusts(roster[1], identity[2].key));
+}
+
+TEST(a_key_names_one_successor_which_keeps_its_role_and_block)
+{
+	const struct succession proof = succession_sign(&identity[1], identity[3].key);
+
+	ck_assert(succession_verify(&proof, identity[3].key));
+	ck_assert(!succession_verify(&proof, identity[4].key));
+	three_servers();
+	ck_assert(!roster_succeed(roster[0], identity[1].key, identity[2].key, now_ms));
+	ck_assert(!roster_succeed(roster[0], identity[0].key, identity[3].key, now_ms));
+	ck_assert_ok(roster_block(roster[0], "n1", NULL, &err), &err);
+	ck_assert(roster_succeed(roster[0], identity[1].key, identity[3].key, now_ms));
+	ck_assert(!roster_succeed(roster[0], identity[1].key, identity[4].key, now_ms));
+	ck_assert(!roster_trusts(roster[0], identity[3].key));
+	ck_assert_ok(roster_keep(roster[0], "n1", NULL, &err), &err);
+	ck_assert(roster_is_server(roster[0], identity[3].key));
+	ck_assert(!roster_trusts(roster[0], identity[1].key));
 }
