@@ -48,6 +48,7 @@ function define_all() {
 	define("settings", "files", "text")
 	define("personal", "holds accounts sealed not-covered", "text")
 	define("personal", "clears", "one", "yes once no")
+	define("recover", "loses", "text")
 	define("health", "checks", "text")
 	define("health", "start", "one", "yes no")
 }

@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/internal/command_audit.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 #define AT(member) offsetof(struct options, member)
@@ -315,6 +316,8 @@ int main(int argc, char **argv)
 	struct command command;
 	int exit_code;
 
+	if (strcmp(base_name(argv[0]), "cell-recover") == 0)
+		return recover_main(argc, argv);
 	for (size_t i = 0; i < N_VERBS; i++)
 		commands[i] = &verbs[i].table;
 	if (!command_begin(&command, &table, argc, argv, &options))

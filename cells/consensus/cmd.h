@@ -39,6 +39,7 @@ struct options {
 	bool force;
 	bool replace;
 	bool all;
+	bool yes;
 };
 
 /* A command returns 0, or an error for command_end(). */
@@ -59,6 +60,20 @@ int fence_parse(struct command *command, const char *text,
 
 /* As cmd_status(), but trouble is no error. */
 cmd_fn status_show;
+
+/* ---- cmd_repair.c ---- */
+
+/* Make a new cluster of this member's files, or of those in the folder FROM. */
+int cluster_recover(struct command *command, const struct options *options, const char *from);
+/* Set this member's files aside, so that it joins as a new one. */
+cmd_fn cluster_rejoin;
+/* Wait until the cluster answers a read. */
+cmd_fn cluster_await;
+
+/* ---- cmd_recover.c ---- */
+
+/* The main() of `cell recover`. */
+int recover_main(int argc, char **argv);
 
 /* ---- cmd_copy.c ---- */
 

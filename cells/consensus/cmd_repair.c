@@ -181,6 +181,13 @@ static int reset_check(const struct repair *repair)
 		n_staying, n_voters);
 }
 
+int cluster_rejoin(struct command *command, const struct options *options)
+{
+	struct repair repair = { command, options, .order.kind = ORDER_RESET };
+
+	return repair_begin(&repair) ?: order_give(&repair, NULL);
+}
+
 int cmd_reset(struct command *command, const struct options *options)
 {
 	struct repair repair = { command, options, .order.kind = ORDER_RESET };
@@ -322,29 +329,8 @@ static int recover_check(const struct repair *repair, const char *from)
 	return files_check(repair, from);
 }
 
-static int recover_report(struct repair *repair)
+int cluster_recover(struct command *command, const struct options *options, const char *from)
 {
-	struct command *command = repair->command;
-	struct tries tries = tries_of_read(command, repair->options);
-	struct kv_range_reply reply;
-	int err;
-
-	while (tries_next(&tries))
-		tries.err = kv_key_value_range(tries.call, &any, &reply);
-	err = tries_end(&tries);
-	if (err)
-		return err;
-	command_note(
-		command,
-		"%s is the only member of a new cluster; to add one, run: cell consensus add "
-		"NODE",
-		repair->node.node);
-	return status_show(command, repair->options);
-}
-
-int cmd_recover(struct command *command, const struct options *options)
-{
-	const char *from = command_arg(command, 0);
 	struct repair repair = { command, options,
 				 .order.kind = from ? ORDER_ADOPT : ORDER_RECOVER };
 	int err = repair_begin(&repair);
@@ -360,6 +346,33 @@ int cmd_recover(struct command *command, const struct options *options)
 			": run this on a member's node, or name a copy of its folder");
 	if (!err && !options->force)
 		err = recover_check(&repair, from);
-	err = err ? err : order_give(&repair, from);
-	return err ? err : recover_report(&repair);
+	return err ? err : order_give(&repair, from);
+}
+
+int cluster_await(struct command *command, const struct options *options)
+{
+	struct tries tries = tries_of_read(command, options);
+	struct kv_range_reply reply;
+
+	while (tries_next(&tries))
+		tries.err = kv_key_value_range(tries.call, &any, &reply);
+	return tries_end(&tries);
+}
+
+int cmd_recover(struct command *command, const struct options *options)
+{
+	struct core_node_status own;
+	int err = cluster_recover(command, options, command_arg(command, 0));
+
+	err = err ? err : cluster_await(command, options);
+	err = err ? err : core_status(command_call(command), &own);
+	if (err)
+		return err;
+	command_note(
+		command,
+		"%s is the only member of a new cluster; to add one, run: cell consensus add "
+		"NODE",
+		own.node);
+	command_note(command, "if servers are lost, remove them with: cell recover");
+	return status_show(command, options);
 }

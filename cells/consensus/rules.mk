@@ -1,4 +1,5 @@
 consensus_PROTOS := kv logs
+consensus_VERBS := recover
 # The log and the store on disk: their files, and the threads that write them.
 consensus_IMPURE := wal/wal wal/files wal/tail wal/replay kv/kv kv/map kv/folder
 # The settings file.

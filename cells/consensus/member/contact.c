@@ -104,13 +104,13 @@ static const char *advice(const struct members *members)
 {
 	if (members_is_active(members))
 		return "no majority of the members answers: start them, or repair the network; "
-		       "if they are lost for good, run: cell consensus recover";
+		       "if they are lost for good, run: cell recover";
 	if (found_lacks_vote(&members->found.record))
 		return "no majority of the members answers, and this one was removed or has "
 		       "no vote yet: start them, or recover on one of them; if all of their "
 		       "files are lost, run here: cell consensus reset";
 	return "no majority of the members answers: start them, or repair the network; "
-	       "if they are lost for good, run on a member's node: cell consensus recover";
+	       "if they are lost for good, run on a member's node: cell recover";
 }
 
 static void report(const struct members *members, struct cell_call *call)

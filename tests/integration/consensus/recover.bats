@@ -41,7 +41,7 @@ ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
 
 	pid=$(mesh_on 1 node_pids consensus)
 	mesh_on 1 cell gateway trust block --force "${name[2]}"
-	until_so 20 says 1 "no majority*cell consensus recover" health consensus
+	until_so 20 says 1 "no majority*cell recover" health consensus
 	mesh_on 1 consensus_says '.trouble | test("no majority")'
 	run -8 mesh_on 1 cell health --mesh --json consensus
 	[ "$(jq --arg node "${name[1]}" '.nodes[] | select(.node == $node) | .critical' <<<"$output")" = 1 ]

@@ -112,18 +112,14 @@ majority_lose() {
 	until_so 30 is_healthy
 }
 
-@test "the last server serves its keys again when new ones have removed the lost ones" {
+@test "the last server serves its keys again after a recovery" {
 	majority_lose
-	until_so 60 cell -q consensus recover --force
+	cell -q recover --yes
+	until_so 30 opens "$ada" Ada
 	for i in 4 5; do
 		mesh_up $i
 		servers_join $i
 	done
-	for i in 4 5; do
-		until_so 30 servers_are $i 5
-	done
-	servers_remove 2 1 4 5
-	servers_remove 3 1 4 5
 	until_so 60 copies_are 4 3
 	mesh_on 5 opens "$ada" Ada
 	until_so 30 mesh_on 1 is_healthy
