@@ -93,6 +93,8 @@ static const struct opts_command restore_table = {
 			  .help = "only give the running node the mesh's key, and join the DHT" },
 			{ 0, "objects", OPTS_FLAG, AT(objects),
 			  .help = "only give the running node its lost objects" },
+			{ 0, "region", OPTS_FLAG, AT(region),
+			  .help = "only give the running mesh the rows of the backup's region" },
 			{ 's', "statedir", OPTS_TEXT, AT(statedir), .value = "DIR",
 			  .help = "the folder for the state (as for cell up)",
 			  .words = OPTS_FOLDER },
@@ -129,6 +131,12 @@ static bool has_restoring_option(const struct backup_options *options)
 {
 	return options->same_node || options->same_mesh || options->statedir ||
 	       options->db_keys || options->keys || options->without.n;
+}
+
+static bool has_more_than_region(struct backup_options options)
+{
+	options.db_keys = NULL;
+	return options.objects || options.mesh_key || has_restoring_option(&options);
 }
 
 /* What is wrong with the options, or NULL. */
@@ -211,6 +219,10 @@ int main(int argc, char **argv)
 	if (options.mesh_key && has_restoring_option(&options))
 		return command_usage(
 			&command, "--mesh-key goes only with --secret: leave out the rest");
+	if (options.region && has_more_than_region(options))
+		return command_usage(
+			&command,
+			"--region goes only with --secret and --db-keys: leave out the rest");
 	command_audit(&command, "restore", argv);
 	if (restores)
 		return command_end(&command, backup_restore(&command, &options, path));

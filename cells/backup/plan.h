@@ -51,7 +51,7 @@ const char *plan_other_region(const json_t *contents);
 /* Whether the backup has the rows of one region out of several. */
 bool plan_is_of_one_region(const json_t *contents);
 #define ADD_REGION_ADVICE                                                                    \
-	"to add the rows of this file's region to a running mesh, see \"Backup and restore\" in db-home(7)"
+	"to add the rows of this file's region to a running mesh, run on a node of that region: cell restore --region FILE; see db-home(7)"
 
 /*
  * A string with a letter for each hash of OFFER: 'n' if the object OFFERED has it, or else

@@ -172,6 +172,8 @@ static const struct opts_option restore_options[] = {
 	  .help = "the keys of encrypted columns, from backup --keys", .words = OPTS_FILE },
 	{ 0, "only", OPTS_LIST, offsetof(struct options, only), .value = "MODE",
 	  .help = "only local, raft, sharded or gossip tables; may be repeated" },
+	{ 0, "region", OPTS_TEXT, offsetof(struct options, region), .value = "REGION",
+	  .help = "give the running cluster the rows of a region that it waits for" },
 	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
 	  .help = "even without the keys of encrypted columns" },
 	{ 0 },

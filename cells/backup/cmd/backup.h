@@ -23,7 +23,7 @@
 
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
-	bool same_mesh, mesh_key;
+	bool same_mesh, mesh_key, region;
 	struct opts_list without;
 	const char *statedir, *db_keys, *keys, *pipe, *read_back, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
@@ -252,6 +252,18 @@ void missing_note(struct saving *saving, const struct facts *facts);
 int missing_replicate(struct command *command, const char *statedir);
 /* Give the running node its lost objects from the checked backup FD. */
 int missing_restore(struct command *command, int fd, const json_t *contents);
+
+/* Copy the part of NODE, a row in the list of the mesh's backup FD, to a file. Returns that.
+ */
+int part_spool(struct command *command, int fd, const json_t *node);
+/* Go into a new folder at PATH. The caller removes *RET_FOLDER, also after an error. */
+int scratch_enter(struct command *command, char *path, const char **ret_folder);
+
+/* ---- region_restore.c ---- */
+
+/* Give the running mesh the rows of the region in the checked backup FD. */
+int region_restore(struct command *command, const struct backup_options *options, int fd,
+		   const json_t *contents);
 
 /* ---- key_file.c ---- */
 

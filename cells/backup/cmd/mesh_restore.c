@@ -304,7 +304,7 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 		command->exit_on_error = EXIT_UNHEALTHY;
 		return command_fail(
 			command, CELL_DATA_LOSS,
-			"the doors are open, but the rows of the region '%s' are missing: restore the backup of each other region, as db-home(7) says",
+			"the doors are open, but the rows of the region '%s' are missing: in each other region, run `cell restore --region FILE` with its backup",
 			plan_other_region(contents));
 	}
 	if (!mesh.lacks_programs && !mesh.lacks_copies) {

@@ -180,21 +180,30 @@ static int node_search(struct recovery *it, int fd)
 	return r;
 }
 
-/* NODE is a row in the list of FD, the backup of a mesh. */
-static int part_search(struct recovery *it, int fd, const json_t *node)
+int part_spool(struct command *command, int fd, const json_t *node)
 {
-	cell_cleanup(fd_close) int part = spool_open(it->command, ".");
+	const int part = spool_open(command, ".");
 	off_t at = (off_t)show_number(node, "offset");
 	size_t left_bytes = (size_t)show_number(node, "bytes");
 	ssize_t n;
+	int r;
 
 	if (part < 0)
 		return part;
 	while ((n = sendfile(part, fd, &at, left_bytes)) > 0)
 		left_bytes -= (size_t)n;
-	if (n < 0)
-		return path_fail(&it->command->error, -errno, "write in", spool_folder());
-	return node_search(it, part);
+	if (n == 0)
+		return part;
+	r = path_fail(&command->error, -errno, "write in", spool_folder());
+	(void)close(part);
+	return r;
+}
+
+static int part_search(struct recovery *it, int fd, const json_t *node)
+{
+	cell_cleanup(fd_close) int part = part_spool(it->command, fd, node);
+
+	return part < 0 ? part : node_search(it, part);
 }
 
 static int backup_search(struct recovery *it, int fd, const json_t *nodes)
@@ -234,9 +243,19 @@ static int recovery_report(const struct recovery *it)
 		n_missing, first);
 }
 
-int missing_restore(struct command *command, int fd, const json_t *contents)
+int scratch_enter(struct command *command, char *path, const char **ret_folder)
 {
 	char *pattern = command_text(command, "%s/cell-restore-XXXXXX", spool_folder());
+
+	if (mkdtemp(pattern))
+		*ret_folder = realpath(pattern, path);
+	if (!*ret_folder || chdir(*ret_folder) < 0)
+		return path_fail(&command->error, -errno, "write in", spool_folder());
+	return 0;
+}
+
+int missing_restore(struct command *command, int fd, const json_t *contents)
+{
 	json_auto_t *missing = json_object(), *unpacked = json_array();
 	struct recovery it = { .command = command, .missing = missing, .unpacked = unpacked };
 	char path[PATH_MAX];
@@ -245,12 +264,8 @@ int missing_restore(struct command *command, int fd, const json_t *contents)
 	/* Connect first: the run directory may be a relative path. */
 	int r = core_status(command_call(command), &node);
 
-	if (r < 0)
-		return r;
-	if (mkdtemp(pattern))
-		folder = realpath(pattern, path);
-	if (!folder || chdir(folder) < 0)
-		return path_fail(&command->error, -errno, "write in", spool_folder());
+	if (r == 0)
+		r = scratch_enter(command, path, &folder);
 	for (it.facts = facts_next(NULL); r == 0 && it.facts; it.facts = facts_next(it.facts))
 		if (facts_get(it.facts, "backup-files", "immutable"))
 			r = backup_search(&it, fd, json_object_get(contents, "nodes"));

@@ -703,6 +703,8 @@ int backup_restore(struct command *command, const struct backup_options *options
 		return r;
 	if (options->objects)
 		return missing_restore(command, restoring.fd, restoring.contents);
+	if (options->region)
+		return region_restore(command, options, restoring.fd, restoring.contents);
 	if (options->mesh_key)
 		return mesh_key_restore(command, options, restoring.fd, restoring.contents,
 					NULL);

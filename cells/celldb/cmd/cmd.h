@@ -33,7 +33,7 @@ struct options {
 	uint64_t stale_ns;
 	bool force;
 	bool drops_rules;
-	const char *shard_key, *regions, *home, *forget;
+	const char *shard_key, *regions, *region, *home, *forget;
 	struct opts_list merges;
 	bool shows, adds, drops;
 	const char *into;

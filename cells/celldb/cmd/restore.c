@@ -342,17 +342,30 @@ static int restore(struct restoring *r, const char *path, const struct options *
 	return err;
 }
 
+static int restore_all(struct restoring *r)
+{
+	int err = modes_read(r, &r->options->only);
+
+	if (err == 0)
+		err = folder_find(r, r->options->into);
+	if (err == 0)
+		err = folder_check(r);
+	return err ?: restore(r, command_arg(r->command, 0), r->options);
+}
+
+int restore_quietly(struct command *command, const struct options *options)
+{
+	return restore_all(&(struct restoring){ .command = command, .options = options });
+}
+
 int db_restore(struct command *command, const struct options *options)
 {
 	struct restoring r = { .command = command, .options = options };
-	int err = modes_read(&r, &options->only);
+	int err;
 
-	if (err == 0)
-		err = folder_find(&r, options->into);
-	if (err == 0)
-		err = folder_check(&r);
-	if (err == 0)
-		err = restore(&r, command_arg(command, 0), options);
+	if (options->region)
+		return restore_region(command, options);
+	err = restore_all(&r);
 	if (err < 0)
 		return err;
 	if (command->is_json)

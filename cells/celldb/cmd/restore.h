@@ -28,3 +28,8 @@ const char *restore_path(const struct restoring *r, const char *folder, const ch
  * keys comes first.
  */
 int restore_unpack(struct restoring *r, int fd, bool is_keys);
+
+/* db_restore() without its output. */
+int restore_quietly(struct command *command, const struct options *options);
+/* db_restore() with --region. */
+int restore_region(struct command *command, const struct options *options);

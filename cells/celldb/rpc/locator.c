@@ -157,7 +157,7 @@ static int list_homes(struct cell_call *call, void *self,
 		homes[i] = (struct locator_home){ .region = map->homes[i], .is_here = r > 0 };
 	}
 	*out = (struct locator_homes){ .homes = homes, .n_homes = map->n_homes };
-	return r < 0 ? r : 0;
+	return r < 0 ? r : home_backups_list_missing(shards, call, out);
 }
 
 static int change_finish(struct cell_call *call, struct celldb *celldb,

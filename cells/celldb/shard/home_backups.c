@@ -4,6 +4,8 @@
 #include "homes.h"
 #include "inside.h"
 
+#include "locator.cell.h"
+
 #include <cell/internal/checks.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/text.h>
@@ -18,7 +20,7 @@
 	"run `cell backup --every 1d backups` on a node in that region; on a server, add --mesh"
 
 #define NOT_RESTORED                                                                         \
-	"the rows of the region '%s' are not restored yet (see: man db-home); to go on without the missing ones: cell db shards --forget %s"
+	"the rows of the region '%s' are not restored yet (there, run: cell restore --region FILE); to go on without the missing ones: cell db shards --forget %s"
 
 static int state_read(struct shards *shards, struct cell_call *call, struct shard_state *ret)
 {
@@ -130,6 +132,25 @@ int home_backups_admit(struct shards *shards, struct cell_call *call,
 	if (!missing)
 		return 0;
 	return cell_refuse(call, CELL_UNAVAILABLE, NOT_RESTORED, missing, missing);
+}
+
+int home_backups_list_missing(struct shards *shards, struct cell_call *call,
+			      struct locator_homes *homes)
+{
+	struct shard_state state;
+	int r = state_read(shards, call, &state);
+
+	for (size_t i = 0; r >= 0 && i < state.n_backups; i++) {
+		struct locator_home home = { .region = state.backups[i].region };
+
+		if (!state.backups[i].is_missing)
+			continue;
+		r = homes_is_here(shards, call, home.region);
+		home.is_here = r > 0;
+		if (r >= 0)
+			r = cell_append(call, homes->n_missing, homes->missing, home);
+	}
+	return r;
 }
 
 int home_backups_await(struct shards *shards, struct cell_call *call, const char *region)

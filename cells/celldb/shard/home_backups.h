@@ -7,6 +7,7 @@
 #include "shards.h"
 
 struct checks;
+struct locator_homes;
 struct shard_state;
 
 /* Locator.NoteBackup. */
@@ -22,6 +23,9 @@ const char *home_backups_missing(const struct shard_state *state, const struct v
 /* CELL_UNAVAILABLE if that finds one. The caller has just got the map. */
 int home_backups_admit(struct shards *shards, struct cell_call *call,
 		       const struct value *home);
+/* Add all such regions to HOMES. */
+int home_backups_list_missing(struct shards *shards, struct cell_call *call,
+			      struct locator_homes *homes);
 /* The rows of REGION are missing from now on. */
 int home_backups_await(struct shards *shards, struct cell_call *call, const char *region);
 /* Stop waiting for a restore of REGION. CELL_NOT_FOUND: its rows are not missing. */

@@ -90,16 +90,12 @@ schedule_works() {
 	run ! cell restore us.tar
 	[[ $output == *"db-home(7)"* ]]
 	until_so 60 complains 6 "region 'us' are not restored" celldb
-	tar -xOf us.tar "nodes/${name[2]}.tar" | tar -x online
-	mesh_on 4 cell -q disable celldb
-	db_on 4 -q restore online/celldb --keys online/celldb.keys --only sharded
-	mesh_on 4 cell -q enable celldb
-	until_so 60 db_on 4 tables
-	folder=$(db_on 4 replicate | grep -om1 'aside/sharded[.0-9]*')
-	until_so 60 lacks_us cell db get customer us 1
-	until_so 60 db_on 4 replicate customer --from "$folder" --add
+	run -1 mesh_on 6 cell restore --region us.tar
+	[[ $output == *"label region=us"* ]]
+	mesh_on 4 cell restore --region us.tar
 	[ "$(cell db count customer)" = 14 ]
-	db_on 4 -q replicate --from "$folder" --drop || [ ! -e "${home[4]}/state/celldb/$folder" ]
+	[ "$(db_on 4 replicate --json | jq '.tables | length')" = 0 ]
+	run -7 mesh_on 4 cell restore --region us.tar
 	until_so 60 mesh_on 6 cell health celldb
 	run ! grep -rqs -D skip MARK-EU "${home[4]}" "${home[5]}"
 	run ! grep -rqs -D skip MARK-US "${home[6]}"
