@@ -327,6 +327,20 @@ static int factor_reset(struct command *command)
 	return by_name(command, auth_reset_factor, "has no second factor now");
 }
 
+static int key_rotate(struct command *command)
+{
+	struct auth_outcome outcome;
+	const int err =
+		auth_rotate_key(command_call(command), &(struct auth_done){ 0 }, &outcome);
+
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command, show_value(&auth_outcome_type, &outcome, NULL));
+	command_note(command, "all access tokens have ended; sessions and API keys stay");
+	return 0;
+}
+
 /* ---- the verbs ---- */
 
 #define ARGUMENTS(...)                                                                       \
@@ -394,6 +408,8 @@ static const struct verb {
 	{ { "revoke", .summary = "end one session or key, or all of a user",
 	    ARGUMENTS({ "USER|ID", .help = "a user, or an id from `sessions` or `keys`" }) },
 	  revoke_any },
+	{ { "rotate-key", .summary = "end all access tokens, and sign with new keys" },
+	  key_rotate },
 	{ { "signup", .summary = "show sign-up by mail, or turn it on or off",
 	    ARGUMENTS({ "STATE", .help = "closed allows only resets and logins",
 			.choices = "on|closed|off", .is_optional = true }),
@@ -493,13 +509,14 @@ int main(int argc, char **argv)
 		commands[i] = &verbs[i].table;
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
-	command_audit(&command,
-		      "auth.add auth.remove auth.passwd auth.reset auth.disable "
-		      "auth.enable auth.grant auth.withdraw auth.role "
-		      "auth.remove-role auth.key auth.revoke auth.signup.on "
-		      "auth.signup.closed auth.signup.off auth.seal.on auth.factor.on "
-		      "auth.factor.off auth.demand auth.waive auth.reset-factor",
-		      argv);
+	command_audit(
+		&command,
+		"auth.add auth.remove auth.passwd auth.reset auth.disable "
+		"auth.enable auth.grant auth.withdraw auth.role "
+		"auth.remove-role auth.key auth.revoke auth.signup.on "
+		"auth.signup.closed auth.signup.off auth.seal.on auth.factor.on "
+		"auth.factor.off auth.demand auth.waive auth.reset-factor auth.rotate-key",
+		argv);
 	command_audit(&command, "auth.email", NULL);
 	if (command.opts.command != &table)
 		verb = (const struct verb *)command.opts.command;

@@ -53,16 +53,23 @@ static int key_publish(struct auth *auth, struct cell_call *call, int64_t until_
 	return err;
 }
 
-/* A restore on another node may have given our key a cutoff. */
+/* Another node may have given our key a cutoff in a restore, or have deleted it. */
 static int key_renew(struct auth *auth, struct cell_call *call)
 {
 	struct tokens *tokens = auth->tokens;
 	const struct jose_key key = tokens->key;
+	const bool was_published = tokens->published_s;
+	struct key_row row = { .id = key.id };
 	cell_time cutoff;
 	int err = restored_cutoff(call, key.id, &cutoff);
 
-	if (err || !cutoff)
+	if (err)
 		return err;
+	if (!cutoff) {
+		err = was_published ? cell_table_get(call, &key_table, 0, &row, &row) : 0;
+		if (err != CELL_NOT_FOUND)
+			return err;
+	}
 	err = task_lock_take(&tokens->publishing, call);
 	if (err)
 		return err;
@@ -215,6 +222,32 @@ int token_check(struct auth *auth, struct cell_call *call, const struct jose_tok
 	if (!err && json_integer_value(json_object_get(token->claims, "rev")) < revoked)
 		return cell_refuse(call, CELL_UNAUTHENTICATED, "the token was revoked");
 	return err ?: identity_read(call, token, ret_who);
+}
+
+static int keys_delete(struct cell_call *call, void *userdata)
+{
+	struct cell_cursor rows = cell_table_scan(call, &key_table, &(struct cell_scan){ 0 });
+	uint32_t *n_keys = userdata;
+	const struct key_row *row;
+	int err = 0, end;
+
+	*n_keys = 0;
+	while (!err && (row = cell_cursor_next(&rows))) {
+		err = cell_table_delete(call, &key_table, row);
+		++*n_keys;
+	}
+	end = cell_cursor_end(&rows);
+	return err ?: end;
+}
+
+int tokens_end_all(struct auth *auth, struct cell_call *call, uint32_t *ret_n_keys)
+{
+	const int err = cell_atomically(call, keys_delete, ret_n_keys);
+
+	if (err)
+		return store_blame(auth, err);
+	revoke_session(auth, call, "", "");
+	return 0;
 }
 
 static int keys_list(struct cell_call *call, void *, struct signer_key_set *out)

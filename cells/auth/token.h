@@ -25,3 +25,7 @@ int token_sign(struct auth *auth, struct cell_call *call, const struct identity 
 /* Whom TOKEN names, if it is ours, and not revoked. Else CELL_UNAUTHENTICATED. Waits. */
 int token_check(struct auth *auth, struct cell_call *call, const struct jose_token *token,
 		struct identity *ret_who);
+
+/* Delete the keys of all instances, and count them. Each makes a new one when it next signs.
+ */
+int tokens_end_all(struct auth *auth, struct cell_call *call, uint32_t *ret_n_keys);

@@ -11,8 +11,6 @@
 #include <cell/internal/text.h>
 #include <sodium.h>
 
-#define SECRET_BYTES 32
-
 int bucket_decode(struct cell_arena *arena, const struct blob_row *row,
 		  struct blob_bucket *ret_bucket, struct cell_error *err)
 {
@@ -296,7 +294,7 @@ static int bucket_write(struct cell_call *call, void *userdata)
 {
 	struct declaring *it = userdata;
 	struct blob_bucket bucket = *it->bucket, old = { 0 };
-	uint8_t secret[SECRET_BYTES];
+	uint8_t secret[BUCKET_SECRET_BYTES];
 	struct cell_bytes now, before;
 	int err = bucket_read(call, &it->rows, bucket.name, &old);
 
@@ -315,8 +313,8 @@ static int bucket_write(struct cell_call *call, void *userdata)
 		bucket.name = old.name;
 	}
 	randombytes_buf(secret, sizeof secret);
-	bucket.secret = old.n_secret == SECRET_BYTES ? old.secret : secret;
-	bucket.n_secret = SECRET_BYTES;
+	bucket.secret = old.n_secret == BUCKET_SECRET_BYTES ? old.secret : secret;
+	bucket.n_secret = BUCKET_SECRET_BYTES;
 	bucket.objects = bucket.size_bytes = 0;
 	now = message_encode(cell_arena(call), &blob_bucket_type, &bucket);
 	before = message_encode(cell_arena(call), &blob_bucket_type, &old);
@@ -528,9 +526,9 @@ static int bucket_compare(struct cell_call *call, const struct blob_key *key,
 	if (blob_peer_names(peer_call(call, peer->node, PEER_TIMEOUT_MS), &request, &theirs) <
 	    0)
 		return 0;
-	if (!theirs.bucket || theirs.bucket->n_secret != SECRET_BYTES ||
-	    ours->n_secret != SECRET_BYTES ||
-	    sodium_memcmp(theirs.bucket->secret, ours->secret, SECRET_BYTES) == 0)
+	if (!theirs.bucket || theirs.bucket->n_secret != BUCKET_SECRET_BYTES ||
+	    ours->n_secret != BUCKET_SECRET_BYTES ||
+	    sodium_memcmp(theirs.bucket->secret, ours->secret, BUCKET_SECRET_BYTES) == 0)
 		return 0;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION,
 			   "%s has a second bucket %s, with other objects; see cell-blob(8)",

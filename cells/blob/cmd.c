@@ -3,6 +3,8 @@
 
 #include "state.h"
 
+#include <cell/internal/command_audit.h>
+
 static struct cell_call *patient_call(struct command *command)
 {
 	return cell_within_ms(command_call(command), WALK_TIMEOUT_MS);
@@ -96,6 +98,16 @@ static int verb_forget(struct command *command, const struct options *)
 	return blob_forget(command_call(command), &key);
 }
 
+static int verb_rotate_key(struct command *command, const struct options *)
+{
+	const int err = blob_rotate_key(patient_call(command));
+
+	if (!err)
+		command_note(command,
+			     "the signed addresses of this node's buckets have ended");
+	return err;
+}
+
 #define AT(member) offsetof(struct options, member)
 /* clang-format off */
 #define OPTIONS(...)   .options = (const struct opts_option[]){ __VA_ARGS__, { 0 } }
@@ -144,6 +156,8 @@ static const struct verb {
 	{ verb_forget,
 	  { "forget", "stop reading a program's names, until it starts again",
 	    ARGUMENTS({ "PROGRAM", .help = "whose database is gone, or has changed" }) } },
+	{ verb_rotate_key,
+	  { "rotate-key", .summary = "end all signed addresses, and sign with new keys" } },
 	{ verb_orphans,
 	  { "orphans", "count this node's files that no table knows", .has_json = true,
 	    OPTIONS({ 0, "delete", OPTS_FLAG, AT(deletes),
@@ -193,6 +207,7 @@ int main(int argc, char **argv)
 		tables[i] = &verbs[i].table;
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command, "blob.rotate-key", argv);
 	if (command.opts.command != &table)
 		verb = cell_container_of(command.opts.command, const struct verb, table);
 	return command_end(&command, verb->run(&command, &options));

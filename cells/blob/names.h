@@ -40,7 +40,14 @@ int names_walk(struct cell_call *call, struct blob_program program, enum row_kin
 int names_walk_all(struct blob *blob, struct cell_call *call, enum row_kind kind, page_fn *fn,
 		   void *userdata);
 
+/* ---- rotate.c ---- */
+
+/* Give each bucket a new secret, which ends its signed addresses. */
+int buckets_rotate(struct blob *blob, struct cell_call *call);
+
 /* ---- bucket.c ---- */
+
+#define BUCKET_SECRET_BYTES 32
 
 int bucket_decode(struct cell_arena *arena, const struct blob_row *row,
 		  struct blob_bucket *ret_bucket, struct cell_error *err);

@@ -225,6 +225,11 @@ static int on_orphans(struct cell_call *call, void *self,
 	return owner_check(call) ?: orphans_find(self, call, in->deletes, out);
 }
 
+static int on_rotate_key(struct cell_call *call, void *self)
+{
+	return owner_check(call) ?: buckets_rotate(self, call);
+}
+
 const struct blob_handlers blob_rpc = {
 	.declare = on_declare,
 	.attach = on_attach,
@@ -238,4 +243,5 @@ const struct blob_handlers blob_rpc = {
 	.collect = on_collect,
 	.orphans = on_orphans,
 	.forget = on_forget,
+	.rotate_key = on_rotate_key,
 };

@@ -111,6 +111,11 @@ static const struct opts_command vault_table = {
 			{ 0 } },
 };
 
+static const struct opts_command rotate_table = {
+	.name = "rotate-key",
+	.summary = "seal this node's secrets under a new master key",
+};
+
 static const struct opts_command table = {
 	.name = "cell secret",
 	.summary = "set passwords and keys, and grant them to cells",
@@ -122,10 +127,10 @@ static const struct opts_command table = {
 			{ "cell secret grant stripe-key --node node2",
 			  "copy it to another node" },
 			{ 0 } },
-	.commands = (const struct opts_command *const[]){ &list_table, &set_table,
-							  &grant_table, &revoke_table,
-							  &share_table, &remove_table,
-							  &accept_table, &vault_table, NULL },
+	.commands =
+		(const struct opts_command *const[]){
+			&list_table, &set_table, &grant_table, &revoke_table, &share_table,
+			&remove_table, &accept_table, &vault_table, &rotate_table, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -141,6 +146,20 @@ static const struct show listing = {
 		     { .key = "shared" } },
 	.none = "there is no secret; `cell secret set NAME` stores one",
 };
+
+static int key_rotate(struct command *command)
+{
+	/* A thousand files take as many syncs. */
+	const int err = secret_rotate_key(cell_within_ms(command_call(command), 600000));
+
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command, json_object());
+	command_note(command, "this node has a new master key; the values are the same, and "
+			      "earlier backups need the old key");
+	return 0;
+}
 
 static int list(struct command *command)
 {
@@ -368,11 +387,13 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	command_audit(&command,
 		      "secret.set secret.grant secret.revoke secret.share "
-		      "secret.remove secret.accept secret.vault",
+		      "secret.remove secret.accept secret.vault secret.rotate-key",
 		      argv);
 	verb = command.opts.command;
 	if (verb == &table || verb == &list_table)
 		return command_end(&command, list(&command));
+	if (verb == &rotate_table)
+		return command_end(&command, key_rotate(&command));
 	if (verb == &vault_table)
 		return command_end(&command, vault_choose(&command, &options));
 	if (verb == &accept_table)

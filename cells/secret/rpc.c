@@ -311,6 +311,11 @@ static int sender_accept(struct cell_call *call, void *self, const struct secret
 	return store_put_settings(secrets, call, &settings);
 }
 
+static int rotate_key(struct cell_call *call, void *self)
+{
+	return owner_check(call) ?: rotation_run(self, call);
+}
+
 const struct secret_handlers secret_handlers = {
 	.get = access_get,
 	.watch = access_watch,
@@ -324,4 +329,5 @@ const struct secret_handlers secret_handlers = {
 	.resend = copies_resend,
 	.share = shared_put,
 	.keep = keep,
+	.rotate_key = rotate_key,
 };

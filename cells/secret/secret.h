@@ -87,6 +87,14 @@ bool store_hold(struct secrets *secrets, struct entry *entry, struct cell_bytes 
 int store_put_settings(struct secrets *secrets, struct cell_call *call,
 		       const struct secret_settings *settings);
 
+/* --- rotate.c: none of these waits, so no call sees half of the work --- */
+
+/* Seal all files under a new master key. */
+int rotation_run(struct secrets *secrets, struct cell_call *call);
+bool rotation_is_begun(const struct secrets *secrets, struct cell_arena *arena);
+/* Finish a rotation that has begun, if there is one. */
+int rotation_finish(struct secrets *secrets, struct cell_call *call);
+
 /* --- credentials.c --- */
 
 /* Take what cell-sandbox has passed on. The text lives in CALL, and is "" without systemd. */

@@ -1,5 +1,5 @@
 /* The master key, the sealed files, and their entries in memory. */
-#include "secret.h"
+#include "files.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -11,25 +11,22 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define KEY_FILE       "master.key"
 #define KEY_CREDENTIAL "cell-secret-key"
 #define NOT_OPENED     "the master key does not open"
-#define SUFFIX         ".sealed"
 /* No secret has such a name. */
 #define SETTINGS       "_settings"
-#define FILE_MAX_BYTES (2 * VALUE_MAX_BYTES)
 #define DURABLY        (PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER | PUT_SECRET)
 
 /* ---- files ---- */
 
-static const char *path_of(const struct secrets *secrets, struct cell_call *call,
-			   const char *name, const char *suffix)
+const char *store_path(const struct secrets *secrets, struct cell_call *call,
+		       const char *name, const char *suffix)
 {
 	return cell_arena_printf(cell_arena(call), "%s/%s%s", secrets->folder, name, suffix)
 		       ?: "";
 }
 
-static int file_put(struct cell_call *call, const char *path, struct cell_bytes bytes)
+int store_write_file(struct cell_call *call, const char *path, struct cell_bytes bytes)
 {
 	int r = bytes.at ? path_put(path, bytes.at, bytes.len, 0600, DURABLY) : -ENOMEM;
 
@@ -51,7 +48,7 @@ static int sealed_write(const struct secrets *secrets, struct cell_call *call,
 			call, CELL_RESOURCE_EXHAUSTED,
 			"%s and its grants need over %d KiB; remove it, and set it again",
 			name, FILE_MAX_BYTES >> 10);
-	return file_put(call, path_of(secrets, call, name, SUFFIX), sealed);
+	return store_write_file(call, store_path(secrets, call, name, SUFFIX), sealed);
 }
 
 static int sealed_read(const struct secrets *secrets, struct cell_call *call,
@@ -62,7 +59,7 @@ static int sealed_read(const struct secrets *secrets, struct cell_call *call,
 	struct cell_bytes plain;
 	char *bytes;
 	size_t len;
-	int r = path_read(path_of(secrets, call, name, SUFFIX), FILE_MAX_BYTES,
+	int r = path_read(store_path(secrets, call, name, SUFFIX), FILE_MAX_BYTES,
 			  cell_arena(call), &bytes, &len, err);
 
 	if (r < 0)
@@ -80,11 +77,12 @@ static int sealed_read(const struct secrets *secrets, struct cell_call *call,
 /* Vault and other nodes need us although no cell calls. */
 static int boot_mark(const struct secrets *secrets, struct cell_call *call)
 {
-	const char *path = path_of(secrets, call, CELL_DEPLOYED_FILE, "");
+	const char *path = store_path(secrets, call, CELL_DEPLOYED_FILE, "");
 
-	return path_exists(path) ? 0
-				 : file_put(call, path,
-					    (struct cell_bytes){ .at = (const uint8_t *)"" });
+	return path_exists(path)
+		       ? 0
+		       : store_write_file(call, path,
+					  (struct cell_bytes){ .at = (const uint8_t *)"" });
 }
 
 /* ---- entries ---- */
@@ -223,7 +221,7 @@ static void entry_inherit(struct entry *entry, struct entry *old)
 
 static int entry_delete(struct secrets *secrets, struct cell_call *call, struct entry *entry)
 {
-	const char *path = path_of(secrets, call, entry->record.name, SUFFIX);
+	const char *path = store_path(secrets, call, entry->record.name, SUFFIX);
 	int r = unlink(path) < 0 && errno != ENOENT ? -errno : folder_flush(secrets->folder);
 
 	if (r < 0)
@@ -301,17 +299,17 @@ int store_put_settings(struct secrets *secrets, struct cell_call *call,
 
 /* ---- starting ---- */
 
-static int key_create(struct cell_call *call, const char *path, struct cell_bytes *ret_key)
+int store_create_key(struct cell_call *call, const char *path, struct cell_bytes *ret_key)
 {
 	uint8_t *key = cell_arena_alloc(cell_arena(call), SEAL_KEY_BYTES);
 
 	if (key)
 		randombytes_buf(key, SEAL_KEY_BYTES);
 	*ret_key = (struct cell_bytes){ .at = key, .len = key ? SEAL_KEY_BYTES : 0 };
-	return file_put(call, path, *ret_key);
+	return store_write_file(call, path, *ret_key);
 }
 
-static int key_read(struct cell_call *call, const char *path, struct cell_bytes *ret_key)
+int store_read_key(struct cell_call *call, const char *path, struct cell_bytes *ret_key)
 {
 	struct stat st;
 	char *bytes = NULL;
@@ -332,19 +330,19 @@ static int keys_load(struct secrets *secrets, struct cell_call *call, bool has_f
 	struct cell_bytes key =
 		credentials_find(secrets->credentials, KEY_CREDENTIAL, cell_arena(call));
 	const char *path = key.at ? "the credential " KEY_CREDENTIAL
-				  : path_of(secrets, call, KEY_FILE, "");
+				  : store_path(secrets, call, KEY_FILE, "");
 	int r = 0;
 
 	secrets->has_key_file = !key.at;
 	if (!key.at && path_exists(path))
-		r = key_read(call, path, &key);
+		r = store_read_key(call, path, &key);
 	else if (!key.at && has_files)
 		r = cell_refuse(call, CELL_FAILED_PRECONDITION,
 				"%s is missing; restore it, or delete the *" SUFFIX
 				" files beside it and set each secret again",
 				path);
 	else if (!key.at)
-		r = key_create(call, path, &key);
+		r = store_create_key(call, path, &key);
 	if (r < 0)
 		return r;
 	if (key.len != SEAL_KEY_BYTES)
@@ -366,6 +364,8 @@ const char *store_key_trouble(const struct secrets *secrets, struct cell_arena *
 
 	if (!secrets->has_key_file || !path)
 		return NULL;
+	if (rotation_is_begun(secrets, arena))
+		return "the new master key has not sealed all files; run: cell secret rotate-key";
 	if (path_read(path, FILE_MAX_BYTES, arena, &bytes, &len, &why) == 0 &&
 	    len == SEAL_KEY_BYTES)
 		keys_derive(&keys, (const uint8_t *)bytes);
@@ -432,7 +432,7 @@ static int file_load(struct secrets *secrets, struct cell_call *call, const char
 	if (sealed_read(secrets, call, name, &secret_settings_type, &settings) == 0)
 		return settings_hold(secrets, call, &settings);
 	return cell_wrap(cell_error_slot(call), CELL_DATA_LOSS, "restore or delete %s",
-			 path_of(secrets, call, file, ""));
+			 store_path(secrets, call, file, ""));
 }
 
 int store_open(struct secrets *secrets, struct cell_call *call)
@@ -455,6 +455,7 @@ int store_open(struct secrets *secrets, struct cell_call *call)
 		    ?: folder_list(secrets->folder, "*" SUFFIX, cell_arena(call), &files, &n,
 				   cell_error_slot(call));
 	r = r ?: keys_load(secrets, call, n > 0);
+	r = r ?: rotation_finish(secrets, call);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		struct cell_arena_mark mark = cell_mark(call);
 

@@ -1,6 +1,8 @@
 /* The service Auth of proto/auth.proto, in its order. */
 #include "inside.h"
 
+#include "../token.h"
+
 #include "../factor/factor.h"
 #include "../revoke.h"
 
@@ -474,6 +476,13 @@ static int revoke_any(struct cell_call *call, void *self, const struct auth_name
 	return err;
 }
 
+static int rotate_key(struct cell_call *call, void *self, const struct auth_done *,
+		      struct auth_outcome *out)
+{
+	out->changed = true;
+	return caller_must_be_owner(self, call) ?: tokens_end_all(self, call, &out->ended);
+}
+
 const struct auth_handlers admin_handlers = {
 	.add_user = add_user,
 	.remove_user = remove_user,
@@ -491,4 +500,5 @@ const struct auth_handlers admin_handlers = {
 	.reset_factor = on_reset_factor,
 	.get_sealing = on_get_sealing,
 	.seal = on_seal,
+	.rotate_key = rotate_key,
 };
