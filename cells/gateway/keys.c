@@ -49,9 +49,9 @@ static int give_up(struct cell_call *call, void *self, const struct gateway_keys
 
 	for (size_t i = 0; !err && i < in->n_nodes; i++)
 		err = lost_check(call, gateway, in->nodes[i]);
-	for (size_t i = 0; !err && i < in->n_nodes; i++)
-		err = roster_give_up(gateway->roster, in->nodes[i], clock_ms(CLOCK_REALTIME),
-				     cell_error_slot(call));
+	if (!err)
+		err = roster_give_up(gateway->roster, in->nodes, in->n_nodes,
+				     clock_ms(CLOCK_REALTIME), cell_error_slot(call));
 	gateway_roster_changed(gateway);
 	if (err)
 		return err;

@@ -25,23 +25,29 @@ static struct roster_member last_vote(const struct roster *roster,
 	return vote_sign(roster, &said, now_ms);
 }
 
-int roster_give_up(struct roster *roster, const char *name, uint64_t now_ms,
+/* Votes are counted last: in a mesh of two, an earlier and weaker one would decide. */
+int roster_give_up(struct roster *roster, const char *const *names, size_t n, uint64_t now_ms,
 		   struct cell_error *err)
 {
 	struct roster_member *member, said;
-	int r = roster_find_other(roster, name, &member, err);
+	int r = 0;
 
-	if (r < 0)
-		return r;
 	if (!roster_is_server(roster, roster->identity->key))
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "only a server may give up a member");
-	said = last_vote(roster, member, now_ms);
-	if (!vote_put(roster, member, &said))
-		return no_memory(err, "a signature");
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		r = roster_find_other(roster, names[i], &member, err);
+		if (r < 0)
+			break;
+		said = last_vote(roster, member, now_ms);
+		if (!vote_put(roster, member, &said))
+			r = no_memory(err, "a signature");
+	}
 	(void)votes_count(roster);
-	roster_vouch_instead(roster, member);
-	return 0;
+	for (size_t i = 0; i < roster->n; i++)
+		if (roster_is_given_up(roster->members[i]))
+			roster_vouch_instead(roster, roster->members[i]);
+	return r;
 }
 
 size_t roster_dismissal(const struct roster *roster, const struct roster_member *member,

@@ -157,10 +157,10 @@ int roster_remove(struct roster *roster, const char *name, uint64_t now_ms,
 		  const struct roster_member **ret_member, struct cell_error *err);
 
 /*
- * Remove NAME for good, without a majority (lost.c). Errors as above; FAILED_PRECONDITION
- * also if this node is no server.
+ * Remove the N NAMES for good, without a majority (lost.c). Errors as above;
+ * FAILED_PRECONDITION also if this node is no server.
  */
-int roster_give_up(struct roster *roster, const char *name, uint64_t now_ms,
+int roster_give_up(struct roster *roster, const char *const *names, size_t n, uint64_t now_ms,
 		   struct cell_error *err);
 /* MEMBER may be NULL, or this node. */
 bool roster_is_given_up(const struct roster_member *member);

@@ -302,13 +302,13 @@ TEST(only_a_server_gives_up_a_member)
 	three_servers();
 	join(0, 3, false);
 	meet(0, 3);
-	ck_assert_int_eq(roster_give_up(roster[3], "n1", now_ms, &err),
+	ck_assert_int_eq(roster_give_up(roster[3], names + 1, 1, now_ms, &err),
 			 CELL_FAILED_PRECONDITION);
 	len = roster_dismissal(roster[3], roster_find_name(roster[3], "n1"), now_ms, bytes);
 	on_send((int[]){ 3, 0 }, bytes, len);
 	ck_assert(roster_trusts(roster[0], identity[1].key));
 
-	ck_assert_ok(roster_give_up(roster[0], "n1", now_ms, &err), &err);
+	ck_assert_ok(roster_give_up(roster[0], names + 1, 1, now_ms, &err), &err);
 	meet(0, 3);
 	ck_assert(roster_is_given_up(roster_find(roster[3], identity[1].key)));
 	ck_assert_int_lt(roster_add(roster[0], identity[1].key, "n1",
@@ -321,7 +321,7 @@ TEST(a_node_that_is_given_up_trusts_nobody)
 	size_t len;
 
 	three_servers();
-	ck_assert_ok(roster_give_up(roster[0], "n1", now_ms, &err), &err);
+	ck_assert_ok(roster_give_up(roster[0], names + 1, 1, now_ms, &err), &err);
 	ck_assert(roster_trusts(roster[1], identity[2].key));
 	len = roster_dismissal(roster[0], roster_find(roster[0], identity[1].key), now_ms,
 			       bytes);
@@ -345,4 +345,12 @@ TEST(a_key_names_one_successor_which_keeps_its_role_and_block)
 	ck_assert_ok(roster_keep(roster[0], "n1", NULL, &err), &err);
 	ck_assert(roster_is_server(roster[0], identity[3].key));
 	ck_assert(!roster_trusts(roster[0], identity[1].key));
+}
+
+TEST(members_with_a_pending_removal_are_given_up_too)
+{
+	three_servers();
+	ck_assert_ok(roster_remove(roster[0], "n2", now_ms, NULL, &err), &err);
+	ck_assert_ok(roster_give_up(roster[0], names + 1, 2, now_ms, &err), &err);
+	ck_assert(roster_is_given_up(roster_find(roster[0], identity[2].key)));
 }
