@@ -102,6 +102,8 @@ static const struct opts_command restore_table = {
 			  .help = "only give the running node the mesh's key, and join the DHT" },
 			{ 0, "objects", OPTS_FLAG, AT(objects),
 			  .help = "only give the running node its lost objects" },
+			{ 0, "region", OPTS_FLAG, AT(region),
+			  .help = "only give the running mesh the rows of the backup's region" },
 			{ 's', "statedir", OPTS_TEXT, AT(statedir), .value = "DIR",
 			  .help = "the folder for the state (as for cell up)",
 			  .words = OPTS_FOLDER },
@@ -155,6 +157,12 @@ static const char *copy_mistake_find(const struct backup_options *options, const
 	    (options->same_node || options->same_mesh))
 		return "--same-node and --same-mesh make no copy: leave out one of the options";
 	return NULL;
+}
+
+static bool has_more_than_region(struct backup_options options)
+{
+	options.db_keys = NULL;
+	return options.objects || options.mesh_key || has_restoring_option(&options);
 }
 
 /* What is wrong with the options, or NULL. */
@@ -240,6 +248,10 @@ int main(int argc, char **argv)
 	mistake = restores ? copy_mistake_find(&options, path) : NULL;
 	if (mistake)
 		return command_usage(&command, "%s", mistake);
+	if (options.region && has_more_than_region(options))
+		return command_usage(
+			&command,
+			"--region goes only with --secret and --db-keys: leave out the rest");
 	command_audit(&command, "restore", argv);
 	if (options.release.n)
 		return command_end(&command, copy_release(&command, &options.release));
