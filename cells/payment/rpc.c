@@ -195,16 +195,6 @@ static int charge(struct cell_call *call, void *self, const struct payment_charg
 	return settle(all, call, &change, &record) ?: reply_fill(call, &record, out);
 }
 
-/* An earlier release ignores that member here. A caller must not come to rely on it. */
-static int charge_plain(struct cell_call *call, void *self,
-			const struct payment_charge_call *in, struct payment_reply *out)
-{
-	if (in->request && in->request->off_session)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "send a request with off_session to ChargeOffSession");
-	return charge(call, self, in, out);
-}
-
 /* ---- payments that exist ---- */
 
 /* Check that the caller may use the payment of IN, and write its ID. */
@@ -414,7 +404,7 @@ static int verify(struct cell_call *call, void *self, const struct payment_webho
 }
 
 const struct payment_api_handlers payments_api = {
-	.charge = charge_plain,
+	.charge = charge,
 	.find = find,
 	.capture = capture,
 	.refund = refund,

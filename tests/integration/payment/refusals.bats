@@ -45,9 +45,6 @@ teardown() { stub_stop; }
 @test "a renewal tells Stripe that the customer is away" {
 	local card='method: "pm_card_authenticationRequired"'
 	[ "$(charges first "$card, customer: \"cus_a\"" | jq -r .receipt.state)" = STATE_DECLINED ]
-	run -2 charges next "$card, customer: \"cus_a\", off_session: true"
-	[[ $output == *ChargeOffSession* ]]
-	local method=ChargeOffSession
 	[ "$(charges next "$card, customer: \"cus_a\", off_session: true" | jq -r .receipt.state)" = STATE_SUCCEEDED ]
 	(till_build "$dir/project" && cell -q run till.cell)
 	till charge own "$card, off_session: true"
