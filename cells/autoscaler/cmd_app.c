@@ -1,5 +1,6 @@
 /* cell app: list, show and remove applications. */
 #include "cmd_app.h"
+#include "cmd_owners.h"
 
 #include <cell/internal/show.h>
 #include <cell/internal/table/command_expiry.h>
@@ -21,6 +22,10 @@ static const struct opts_command detail_table = {
 	.name = "show",
 	.summary = "show an application's cells, settings and declarations",
 	.arguments = app_argument,
+};
+static const struct opts_command owners_table = {
+	.name = "owners",
+	.summary = "list who owns each topic, role, secret and shared table",
 };
 static const struct opts_command remove_table = {
 	.name = "remove",
@@ -58,7 +63,7 @@ static const struct opts_command table = {
 			{ "cell app remove shop", "end it, and keep its data" },
 			{ 0 } },
 	.commands = (const struct opts_command *const[]){ &list_table, &detail_table,
-							  &remove_table, &delete_table,
+							  &owners_table, &remove_table, &delete_table,
 							  NULL },
 	.stands_alone = true,
 	.has_json = true,
@@ -395,6 +400,8 @@ static int run(struct command *command, const struct options *o)
 
 	if (verb == &table || verb == &list_table)
 		return list(command);
+	if (verb == &owners_table)
+		return owners_list(command);
 	if (!name)
 		err = name_choose(command, &name);
 	if (!err && verb != &detail_table && cell_name_is_valid(name))

@@ -190,6 +190,11 @@ static void variables_put(struct strbuf *lines, const struct packing *packing,
 	strbuf_put(lines, "env = " APP_NAME_VARIABLE "=%s\n", packing->file->name);
 	if (packing->env->n_hosts)
 		strbuf_put(lines, "env = " APP_HOST_VARIABLE "=%s\n", packing->env->hosts[0]);
+	if (packing->file->is_private)
+		strbuf_put(lines, "env = " APP_PRIVATE_VARIABLE "=yes\n");
+	for (size_t i = 0; i < packing->file->n_shares; i++)
+		strbuf_put(lines, "env = " APP_SHARES_PREFIX "%zu=%s\n", i,
+			   packing->file->shares[i]);
 	for (size_t i = 0; i < source->n_settings; i++) {
 		const struct app_setting *setting = &source->settings[i];
 		const char *variable = app_setting_variable(setting->name, packing->arena);

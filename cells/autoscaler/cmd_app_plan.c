@@ -2,6 +2,7 @@
 #include "cmd_app.h"
 #include "cmd_changes.h"
 #include "cmd_check.h"
+#include "cmd_owners.h"
 
 #include <cell/internal/show.h>
 #include <cell/internal/strbuf.h>
@@ -129,6 +130,18 @@ static void application_add(struct plan *plan, const struct step *step)
 				 setting_find(now, now->settings[i]), NULL);
 }
 
+static void sharing_add(struct plan *plan, const struct step *step)
+{
+	const struct ownership *ownership = step->o.changes->ownership;
+	const struct record_usage *now = ownership_usage_now(ownership, step->cell);
+	const struct record_usage *next = ownership_usage_next(ownership, step->cell);
+
+	plan_add(plan, "private", now->is_private ? "yes" : NULL,
+		 next->is_private ? "yes" : NULL);
+	plan_add(plan, "shares", list_text(plan, now->shares, now->n_shares),
+		 list_text(plan, next->shares, next->n_shares));
+}
+
 /* A first deploy has nothing to compare its rights with. */
 static void rights_add(struct plan *plan, const struct step *step)
 {
@@ -240,6 +253,7 @@ static void step_add(struct plan *plan, const struct step *step)
 	placement_add(plan, step);
 	goals_add(plan, step);
 	application_add(plan, step);
+	sharing_add(plan, step);
 	declarations_add(plan, step);
 	if (step->order.release)
 		tables_add(plan, step);

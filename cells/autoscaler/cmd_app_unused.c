@@ -1,6 +1,7 @@
 /* The data that an application has left behind: listing it, and `cell app delete`. */
 #include "cmd_app.h"
 #include "cmd_changes.h"
+#include "cmd_owners.h"
 
 #include <cell/internal/guess.h>
 #include <cell/internal/text.h>
@@ -119,6 +120,8 @@ int unused_delete(struct command *command, const struct app *app, const char *ki
 	if (!err)
 		err = entry_choose(changes, command_text(command, "%s %s", kind, name),
 				   &entry);
+	if (!err)
+		err = ownership_check_delete(changes, entry->stored.item);
 	if (err)
 		return err;
 	item = entry->stored.item;

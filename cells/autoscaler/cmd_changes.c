@@ -3,6 +3,7 @@
 #include "cmd_app.h"
 #include "cmd_check.h"
 #include "cmd_numbers.h"
+#include "cmd_owners.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/deliver.h>
@@ -262,6 +263,7 @@ static int mesh_read(struct changes *changes, const struct changed_cell *cells, 
 
 	if (err)
 		return err;
+	changes->deployments = all;
 	reading.copies = command_alloc(command, all.n_deployments * sizeof *reading.copies);
 	for (size_t i = 0; !err && i < all.n_deployments; i++)
 		err = deployment_read(&reading, &all.deployments[i]);
@@ -424,7 +426,7 @@ int changes_prepare(struct command *command, const struct options *o,
 	if (planner_refuses(planner))
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "nothing was changed; see cell-changes(7)");
-	err = check_numbers(changes, o, cells, n);
+	err = ownership_check(changes, o, cells, n) ?: check_numbers(changes, o, cells, n);
 	if (err)
 		return err;
 	*ret_changes = changes;
@@ -478,10 +480,13 @@ int changes_add(struct changes *changes, struct deploy_grant *grant,
 		struct deploy_allowed *bundles)
 {
 	struct command *command = changes->command;
-	const struct cell_bytes bytes =
-		message_encode(changes->planner.arena, &record_record_type, &changes->record);
-	int err = 0;
+	struct record_record record = changes->record;
+	struct cell_bytes bytes;
+	int err = ownership_record(changes->ownership, grant, &record);
 
+	if (err)
+		return err;
+	bytes = message_encode(changes->planner.arena, &record_record_type, &record);
 	if (!bytes.at)
 		return no_memory(&command->error, "the record of the application");
 	if (bytes.len > RECORD_MAX_BYTES)
@@ -505,7 +510,7 @@ bool changes_concern(const struct changes *changes, const char *cell)
 		if (entry->needs_release && strcmp(entry->stored.cell, cell) == 0)
 			return true;
 	}
-	return false;
+	return ownership_lacks_record(changes->ownership, cell);
 }
 
 bool changes_had_right(struct changes *changes, const char *const *rights, size_t n,
@@ -532,4 +537,5 @@ void changes_recheck(struct changes *changes)
 		return;
 	planner_judge_again(&changes->planner);
 	findings_print(changes);
+	ownership_recheck(changes->ownership);
 }

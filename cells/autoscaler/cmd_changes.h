@@ -12,7 +12,9 @@ struct changes {
 	const char *const *members; /* the application's cells in the mesh, also ended ones */
 	size_t n_members;
 	struct items unrecorded; /* that changes_read() has learnt only from their keepers */
-	bool is_judged;          /* false for a restart, or a new count */
+	struct deploy_copies deployments; /* of the whole mesh */
+	struct ownership *ownership;      /* changes_prepare() sets it */
+	bool is_judged;                   /* false for a restart, or a new count */
 };
 
 /* A cell that the command changes. */

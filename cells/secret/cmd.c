@@ -298,6 +298,8 @@ static int change(struct command *command, const struct options *options)
 				    "name a cell, or a node with --node");
 	for (size_t i = 0; !err && !edit.revokes && i < edit.n_nodes; i++)
 		err = member_check(command, edit.nodes[i]);
+	if (!err)
+		err = owner_check(command, &edit);
 	if (!err && sets)
 		err = value_choose(command, options, &edit);
 	if (!err && edit.removes)

@@ -19,5 +19,8 @@ struct options {
 int input_read(struct command *command, const char *what, bool is_raw,
 	       struct cell_bytes *ret_value);
 
+/* Refuse EDIT, or warn, if it is for one application and the secret is another's. */
+int owner_check(struct command *command, const struct secret_edit *edit);
+
 /* `cell secret vault` */
 int vault_choose(struct command *command, const struct options *options);

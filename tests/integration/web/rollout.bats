@@ -25,9 +25,9 @@ has_both() { [ "$(http_get /_assets/old.js) $(http_get /_assets/new.js)" = 'old 
 	printf '[serves]\nremote = */*\n' >>site.cell
 	cell build program
 	version old
-	cell deploy . --instances 3
+	cell deploy site.cell --instances 3
 	version new
-	cell deploy . --strategy canary --steps 30,100 --wait 10m --detach
+	cell deploy site.cell --strategy canary --steps 30,100 --wait 10m --detach
 	for i in 1 2 3; do
 		url=$(mesh_on "$i" cell http address)
 		until_so 60 has_both

@@ -70,6 +70,18 @@ TEST(advice_may_be_appended_as_it_is_printed)
 	ck_assert_str_eq(file.unused[1].name, "job y");
 }
 
+TEST(reads_private_and_shares)
+{
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/apps-private-1.app",
+					     getenv("CELL_TOP") ?: ".");
+	struct app_file file;
+
+	ck_assert_int_eq(app_file_read(path, &arena, &file, &err), 0);
+	ck_assert(file.is_private);
+	ck_assert_uint_eq(file.n_shares, 3);
+	ck_assert_str_eq(file.shares[2], "reports");
+}
+
 TEST(reads_version_1)
 {
 	const char *path = cell_arena_printf(&arena, "%s/tests/formats/app-1.app",
@@ -91,6 +103,8 @@ TEST(a_mistake_has_its_line_and_a_guess)
 		{ CELLS "[env]\n", ":3:1: an environment needs a name" },
 		{ CELLS "[env test]\n", ":3:1: [env test] needs a line such as `servers" },
 		{ CELLS "servers = ssh://one\n", ":3:1: 'servers' belongs to section [env]" },
+		{ CELLS "private = maybe\n", "'maybe' is neither yes nor no" },
+		{ CELLS "shares = Bikes\n", "'Bikes' is not the name of an application" },
 		{ CELLS "confg.a = 1\n",
 		  ":3:1: unknown key 'confg.a'; did you mean 'config.a'?" },
 		{ CELLS "config.a = 1\nconfig.a = 2\n",

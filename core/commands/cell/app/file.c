@@ -54,6 +54,31 @@ static int add_cell(struct setting_reader *reader, char *word)
 	return reader->file.failed;
 }
 
+static int set_private(struct setting_reader *reader, char *value)
+{
+	struct app_file *file = reader->userdata;
+
+	file->is_private = strcmp(value, "yes") == 0;
+	if (!file->is_private && strcmp(value, "no") != 0)
+		return setting_fail(reader, "'%s' is neither yes nor no",
+				    inifile_show(value).text);
+	return 0;
+}
+
+static int add_share(struct setting_reader *reader, char *word)
+{
+	struct app_file *file = reader->userdata;
+	const char **slot;
+
+	if (!cell_name_is_valid(word))
+		return setting_fail(reader, "'%s' is not the name of an application",
+				    inifile_show(word).text);
+	slot = setting_push(reader, &file->shares, &file->n_shares, sizeof *slot);
+	if (slot)
+		*slot = setting_keep(reader, word);
+	return reader->file.failed;
+}
+
 /* Cut ADDRESS, which follows "ssh://", into its parts. False if ssh could misread one. */
 static bool address_split(char *address, struct app_server *server)
 {
@@ -282,6 +307,8 @@ static int add_unused(struct setting_reader *reader, char *word)
 
 static const struct setting rows[] = {
 	{ "app", "cells", .take = add_cell, .list = SETTING_COMMAS },
+	{ "app", "private", .take = set_private },
+	{ "app", "shares", .take = add_share, .list = SETTING_COMMAS },
 	SHARED_ROWS("app"),
 	{ "env", "servers", .take = add_server, .list = SETTING_COMMAS },
 	SHARED_ROWS("env"),
@@ -510,6 +537,7 @@ int app_file_env(const struct app_file *file, const char *name, struct cell_aren
 	    !values_extend(arena, &env.settings, &env.n_settings, base->settings,
 			   base->n_settings))
 		return no_memory(err, "'%s'", file->path);
+	env.app = file->name;
 	if (name) {
 		env.known = cell_arena_printf(arena, "%s/%s.%s.known", file->folder,
 					      file->name, name);

@@ -71,11 +71,15 @@ static const char *line_make(struct session *session, const char *mode, char *co
 {
 	struct strbuf line = strbuf_new(&session->arena);
 	const char *sender = sender_word(&session->arena), *env = session->env->name;
+	const char *app = cell_arena_printf(&session->arena, REMOTE_APP_PREFIX "%s",
+					    session->env->app ?: "");
 
-	if (!sender)
+	if (app)
+		app = remote_word_encode(&session->arena, app);
+	if (!sender || !app)
 		return NULL;
-	strbuf_put(&line, "cell " REMOTE_OPTION " %s :%s %s :--env :%s", mode, env, sender,
-		   env);
+	strbuf_put(&line, "cell " REMOTE_OPTION " %s :%s %s %s :--env :%s", mode, env, sender,
+		   app, env);
 	for (; *words; words++) {
 		const char *word = remote_word_encode(&session->arena, *words);
 

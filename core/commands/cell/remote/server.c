@@ -90,14 +90,17 @@ int remote_serve(char **args)
 	static char name[] = "cell";
 	char path[PATH_MAX + sizeof name];
 	struct subprocess program = SUBPROCESS(path, (const char *const *)args + 1);
-	const char *sender;
+	const char *sender, *app = NULL;
 
 	if (!args_decode(args)) {
 		fputs("cell: " REMOTE_OPTION " is only for `cell --env`\n", stderr);
 		return 2;
 	}
 	sender = text_after(args[2] ?: "", REMOTE_SENDER_PREFIX);
+	if (sender)
+		app = text_after(args[3] ?: "", REMOTE_APP_PREFIX);
 	if (setenv(REMOTE_VARIABLE, args[1], 1) < 0 ||
+	    (app && setenv(REMOTE_APP_VARIABLE, app, 1) < 0) ||
 	    (sender && setenv(REMOTE_SENDER_VARIABLE, sender, 1) < 0))
 		return fail("set a variable", errno);
 	args[1] = name;

@@ -37,6 +37,7 @@ struct app_env {
 	unsigned line;
 	struct app_server *servers;
 	size_t n_servers;
+	const char *app;    /* the application's name, from app_file_env(); or NULL */
 	const char *known;  /* the path of APP.ENV.known, from app_file_env(); or NULL */
 	const char **hosts; /* in lower case */
 	size_t n_hosts;
@@ -55,6 +56,9 @@ struct app_file {
 	size_t n_envs;
 	struct app_value *renamed, *unused;
 	size_t n_renamed, n_unused;
+	bool is_private;
+	const char **shares; /* the applications that may use its names */
+	size_t n_shares;
 	struct inifile_warning warning;
 };
 

@@ -19,11 +19,14 @@
 #define REMOTE_VARIABLE "CELL_REMOTE_ENV"
 
 /*
- * The first argument of `cell` is this and USER@HOST, and the second is the real --env. So an
+ * The first argument of `cell` is this and USER@HOST, and a later one is the real --env. So an
  * older server ignores the sender. A newer one puts it into the variable.
  */
 #define REMOTE_SENDER_PREFIX   "--env=sender:"
 #define REMOTE_SENDER_VARIABLE "CELL_REMOTE_SENDER"
+/* The application whose file has named the environment follows the sender, in the same way. */
+#define REMOTE_APP_PREFIX   "--env=app:"
+#define REMOTE_APP_VARIABLE "CELL_REMOTE_APP"
 
 /* Whether COMMAND has --env, and has not reached a server of that environment yet. */
 bool remote_is_wanted(const struct command *command);

@@ -1,0 +1,5 @@
+[app]
+cells = front
+private = yes
+shares = bikes, billing
+shares = reports
