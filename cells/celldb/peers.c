@@ -215,6 +215,9 @@ static int consensus_ask(struct cell_call *call)
 		return PEERS_ALONE;
 	if (!err || err == CELL_ABORTED)
 		return 0;
+	/* The caller has given up, as after a scan that it has not read. That is no fault. */
+	if (err == CELL_CANCELLED && cell_call_is_cancelled(call))
+		return err;
 	return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 			 "asking whether there is a consensus cluster");
 }

@@ -56,7 +56,7 @@ int peers_count_members(struct peers *peers, struct cell_call *call, size_t *ret
 /*
  * 0: there is a consensus cluster. This node need not be a member, nor reach a majority now.
  * PEERS_ALONE. CELL_FAILED_PRECONDITION, with the way out: a mesh without a cluster, or etcd.
- * CELL_UNAVAILABLE: consensus or the gateway does not say.
+ * CELL_UNAVAILABLE: consensus or the gateway does not say. CELL_CANCELLED: CALL has ended.
  */
 int peers_cluster(struct peers *peers, struct cell_call *call);
 
