@@ -131,7 +131,7 @@ static const struct opts_command table = {
 
 static const struct show topics = {
 	.rows = "topics",
-	.keys = "topics(name log partitions messages end retention_ms groups trouble)",
+	.keys = "topics(name log partitions messages end retention_ms groups trouble program)",
 	.columns = { { "name", "TOPIC", .may_shrink = true },
 		     { .key = "log" },
 		     { .key = "messages" },

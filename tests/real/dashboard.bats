@@ -11,13 +11,35 @@ setup_file() {
 	npm install --silent --ignore-scripts --prefix "$judges" axe-core@4.14.1 playwright-core@1.66.1
 	cp "$BATS_TEST_DIRNAME"/dashboard/*.mjs "$judges"
 }
-teardown() { site_close; }
+teardown() {
+	[ -z "${dashboard:-}" ] || kill "$dashboard"
+	[ -z "${SHOP_DIR:-}" ] || { run_shop down && rm -rf "$SHOP_DIR"; }
+	site_close
+}
+
+run_shop() { O=$CELL_BUILD DISPLAY='' WAYLAND_DISPLAY='' sh "$CELL_TOP/scripts/run-shop.sh" "$@" 3>&-; }
 
 # browse SCRIPT: against a dashboard on node 1
 browse() {
 	mesh_begin 1 cell -q dashboard --write --link >"$BATS_TEST_TMPDIR/link"
 	until_so 30 test -s "$BATS_TEST_TMPDIR/link"
 	mesh_on 1 node "$judges/$1" "$(command -v chromium)" "$(<"$BATS_TEST_TMPDIR/link")" "$judges" >&3
+}
+
+@test "under make run-shop it opens on the shop, which is healthy" {
+	compile_by_make
+	SHOP_DIR=$(folder_new shop)
+	export SHOP_DIR CELL_RUNDIR=$SHOP_DIR/node
+	unset CELL_STATEDIR
+	run_shop
+	mkdir -p "$judges/buyer"
+	cp "$BATS_TEST_DIRNAME"/react/*.mjs "$judges/buyer"
+	NAME=Ada ADDRESS='12 Garden Row' CHROMIUM=$(command -v chromium) SHOTS=$judges/buyer \
+		node "$judges/buyer/shop.mjs" "$(cell http address)" buy
+	cell -q dashboard --link >"$BATS_TEST_TMPDIR/link" 3>&- &
+	dashboard=$!
+	until_so 30 test -s "$BATS_TEST_TMPDIR/link"
+	node "$judges/shop.mjs" "$(command -v chromium)" "$(<"$BATS_TEST_TMPDIR/link")" "$judges"
 }
 
 @test "it opens on the application" {

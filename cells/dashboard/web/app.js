@@ -12,8 +12,8 @@ import { current, loadsOf, requests, total } from "./mesh.js";
 const WIDTH = 1196;
 /** @type {Record<"routes" | "cells" | "topics", Column>} */
 const COLUMNS = {
-  routes: { x: 1, width: 330 },
-  cells: { x: 430, width: 400 },
+  routes: { x: 1, width: 350 },
+  cells: { x: 450, width: 400 },
   topics: { x: 1015, width: 180 },
 };
 const [ROW, HEAD, PAD, GAP, LETTER] = [26, 58, 14, 22, 6.6];
@@ -50,7 +50,7 @@ function routesDraw(cell, routes, top) {
     const y = top + 23 + i * ROW;
     return [
       h("text.verb", { x: column.x + PAD, y }, verb),
-      h("text", { x: column.x + 68, y }, cut(path, 28)),
+      h("text", { x: column.x + 76, y }, cut(path, 30)),
       h(errors ? "text.end.bad" : "text.end.dim", { x: right(column) - PAD, y }, rate(calls)),
     ];
   });
@@ -69,7 +69,7 @@ function routesDraw(cell, routes, top) {
   return { top, bottom, parts };
 }
 
-/** Tables, indexes and jobs, in rows within their cell. A table is a link to its rows.
+/** Tables, indexes, buckets and jobs, in rows within their cell. A table is a link to its rows.
  * @param {Declaration[]} items @param {number} top @returns {Block} */
 function chipsDraw(items, top) {
   const column = COLUMNS.cells;
@@ -199,7 +199,11 @@ export function picture({ app, deployments, declarations }) {
   let top = 1;
   const bands = ordered.map((deployment) => {
     const { cell } = deployment;
-    const box = cellDraw(deployment, [...of(cell, "table"), ...of(cell, "index", "job")], top);
+    const box = cellDraw(
+      deployment,
+      [...of(cell, "table"), ...of(cell, "index", "bucket", "job")],
+      top,
+    );
     const routes = of(cell, "route").length > 0 && routesDraw(cell, of(cell, "route"), top);
     placed.set(cell, { box, used: 0 });
     top = Math.max(box.bottom, routes ? routes.bottom : 0) + GAP;

@@ -68,14 +68,34 @@ export const time = (/** @type {number} */ s) => scaled(s * 1e6, 1000, [" µs", 
 export const size = (/** @type {number} */ n) => scaled(n, 1024, [" B", " KiB", " MiB", " GiB"]);
 export const percent = (/** @type {number} */ n) => scaled(n * 100, 1, [" %"]);
 
+// Amounts are in Stripe's minor units. These currencies have other than two decimals there.
+const NO_DECIMALS = /^(bif|clp|djf|gnf|jpy|kmf|krw|mga|pyg|rwf|vnd|vuv|xaf|xof|xpf)$/i;
+const THREE_DECIMALS = /^(bhd|jod|kwd|omr|tnd)$/i;
+
+/** "59.40 EUR" for 5940 and "eur". @param {unknown} amount @param {string} currency */
+export function money(amount, currency) {
+  const decimals = NO_DECIMALS.test(currency) ? 0 : THREE_DECIMALS.test(currency) ? 3 : 2;
+  const [, sign, digits = ""] = /^(-?)(.*)$/.exec(text(amount)) ?? [];
+  const all = digits.padStart(decimals + 1, "0");
+  const number = decimals ? `${all.slice(0, -decimals)}.${all.slice(-decimals)}` : all;
+  return `${sign}${number} ${currency.toUpperCase()}`;
+}
+
+/** "2027-01-04 12:19:37", in the browser's time zone. @param {Date} at */
+export function dated(at) {
+  const local = new Date(at.getTime() - at.getTimezoneOffset() * 60_000);
+  return Number.isNaN(local.getTime()) ? "" : local.toISOString().slice(0, 19).replace("T", " ");
+}
+
 /** The address of a page. @param {string[]} parts */
 export const to = (...parts) => `#/${parts.map(encodeURIComponent).join("/")}`;
 
 /** @param {string} state */
 export function badge(state) {
-  const isGood = /^(ok|[123]\d\d|ready|alive|leader|follower|done|sent|as wanted|info)$/i.test(
-    state,
-  );
+  const isGood =
+    /^(ok|[123]\d\d|ready|running|active|alive|leader|follower|done|sent|mailbox|succeeded|as wanted|info)$/i.test(
+      state,
+    );
   return h(
     `span.badge.${isGood ? "good" : /^(bad|fail|dead|err)/.test(state) ? "bad" : "warn"}`,
     {},

@@ -1,6 +1,7 @@
 // Pictures: the graph of nodes and cells, and the plots.
 import { h, percent, rate, scroller, size, time, to } from "./dom.js";
-import { HISTORY_MS, UNKNOWN, history, nodes, total } from "./mesh.js";
+import { HISTORY_MS, UNKNOWN, history, total } from "./mesh.js";
+import { nodes } from "./nodes.js";
 
 /** @import { Part } from "./dom.js" */
 /** @import { Flow, Load, MeshNode } from "./mesh.js" */
@@ -16,7 +17,8 @@ const [WIDTH, PITCH, LEFT, PORT] = [148, 292, 20, 22];
 export const age = (node) =>
   node.at ? `old: ${Math.round((Date.now() - node.at) / 1000)} s` : "no figures";
 
-function boxesFind() {
+/** @param {string[] | undefined} own */
+function boxesFind(own) {
   /** @type {Map<string, Box>} */
   const boxes = new Map();
   const boxOf = (/** @type {string} */ cell, /** @type {MeshNode} */ node) => {
@@ -33,6 +35,7 @@ function boxesFind() {
         const isWeb = cell === "http" && caller === "unknown";
         const [from = "", at = node.node] = isWeb ? ["the web"] : caller.split("@");
         if (PLUMBING.has(cell) || PLUMBING.has(from) || from === cell) continue;
+        if (own && !isWeb && !flow.errors && !own.includes(cell) && !own.includes(from)) continue;
         boxOf(cell, node).ins.push([boxOf(from, nodes.get(at) ?? node), flow]);
       }
   // A box stands right of its callers. The bound on rounds ends cycles.
@@ -88,9 +91,10 @@ function boxDraw(box) {
   );
 }
 
-/** One lane for each node. Cells with calls are boxes, and the others are named below them. */
-export function graph() {
-  const boxes = boxesFind();
+/** One lane for each node. Cells with calls are boxes, and the others are named below them.
+ * @param {string[] | undefined} only the calls of these cells and of the web, and those that fail */
+export function graph(only) {
+  const boxes = boxesFind(only);
   const width = Math.max(1196, ...boxes.map((box) => left(box) + WIDTH + LEFT));
   /** @type {Part[]} */
   const labels = [];

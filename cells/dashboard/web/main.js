@@ -1,15 +1,21 @@
 // The pages. Each is a function of the address and of the last answers, and is drawn anew often.
 import { picture } from "./app.js";
-import { badge, card, h, patch, percent, rate, size, table, text, time, to } from "./dom.js";
+import { badge, card, dated, h, money, patch, percent } from "./dom.js";
+import { rate, size, table, text, time, to } from "./dom.js";
 import { ask, poll, run } from "./feed.js";
 import { age, graph, plots, series } from "./graph.js";
-import { UNKNOWN, applications, nodes, runs, update } from "./mesh.js";
+import { UNKNOWN, update } from "./mesh.js";
+import { nodes, runs } from "./nodes.js";
+import { programs, releaseOfCell } from "./programs.js";
+import { absentOf, pages } from "./tabs.js";
+import { waitsAdd } from "./waits.js";
 
 /** @import { Kid } from "./dom.js" */
 /** @import { Release } from "./app.js" */
 /** @import { Answer, Values } from "./feed.js" */
+/** @import { Program } from "./programs.js" */
+/** @import { View } from "./tabs.js" */
 /** @typedef {Record<string, unknown>} Row */
-/** @typedef {{ page?: string, title: string, rows: string, columns: string, plots?: string, needs?: string, anywhere?: boolean, every?: number }} View */
 /** @typedef {{ name: string, comment: string, request: string }} Method */
 /** @typedef {{ name: string, type: string, label: string, comment: string }} Field */
 /** @typedef {{ services: { name: string, methods: Method[] }[], messages: { name: string, fields: Field[] }[] }} Schema */
@@ -74,6 +80,8 @@ function member(row, key) {
   if (key === "preview") return h("code", {}, text(value));
   if (/^(state|verdict|outcome|level)$/.test(key)) return badge(text(value));
   if (/^(at|start)_ns$/.test(key)) return clock(value);
+  if (key === "created_us") return dated(new Date(Number(value) / 1e3));
+  if (/^(date|time)$/.test(key)) return dated(new Date(text(value))) || text(value);
   if (key.endsWith("bytes")) return size(Number(value));
   const unit = { _ns: 1e9, _us: 1e6, _ms: 1e3 }[key.slice(-3)];
   return unit
@@ -85,14 +93,17 @@ function member(row, key) {
       : text(value);
 }
 
-const titleOf = (/** @type {string} */ key) => key.replace(/.*\.|_(.s|bytes)$/g, "");
+const titleOf = (/** @type {string} */ key) =>
+  key.replace(/.*\.|^is_|_(.s|bytes)$/g, "").replaceAll("_", " ");
 
-/** @param {unknown} rows @param {string} columns */
-function list(rows, columns) {
+/** @param {unknown} rows @param {string} columns @param {string} amounts those that are money */
+function list(rows, columns, amounts = "") {
   const keys = columns.split(" ");
+  const show = (/** @type {Row} */ row, /** @type {string} */ key) =>
+    amounts.split(" ").includes(key) ? money(row[key], text(row["currency"])) : member(row, key);
   return table(
     keys.map(titleOf),
-    /** @type {Row[]} */ (rows ?? []).map((row) => keys.map((key) => member(row, key))),
+    /** @type {Row[]} */ (rows ?? []).map((row) => keys.map((key) => show(row, key))),
   );
 }
 
@@ -113,9 +124,10 @@ function declared(page, cell) {
   return Object.entries(views)
     .filter(([, view]) => view.page === page)
     .map(([name, view]) => {
-      const absent = view.needs?.split(" ").find((it) => !runs(it, view.anywhere));
-      if (absent)
-        return !cell && card(view.title, h("p.dim", {}, `The cell ${absent} does not run here.`));
+      const absent = absentOf(view);
+      // Most programs use only one engine for their tables.
+      if (absent && (cell || page === "tables")) return false;
+      if (absent) return card(view.title, h("p.dim", {}, `The cell ${absent} does not run here.`));
       const { docs, error } = ask(name, { cell }, view.every ?? 0.7);
       const rows = /** @type {Record<string, Row[]> | undefined} */ (docs[0])?.[view.rows];
       const isOld = error && rows;
@@ -125,7 +137,7 @@ function declared(page, cell) {
           `${view.title}${isOld ? " (old)" : ""}`,
           trouble(error),
           rows?.map((row) => rowPlots(view, row)),
-          list(rows, view.columns),
+          list(rows, view.columns, view.money),
         )
       );
     });
@@ -160,28 +172,40 @@ function cellTable(isWanted) {
   ];
 }
 
-/** @param {string} app */
-function appPage(app) {
-  const { docs, error } = runs("autoscaler", true)
-    ? ask("app", { app }, 2)
-    : { docs: [], error: "No autoscaler runs." };
-  const [release] = /** @type {(Release & Row)[]} */ (docs);
+/** @param {Program} program @returns {{ release?: Release | undefined, error: string }} */
+function releaseOf({ app, isAlone }) {
+  if (isAlone) return { release: releaseOfCell(app), error: "" };
+  if (!runs("autoscaler", true)) return { error: "No autoscaler runs." };
+  const { docs, error } = ask("app", { app }, 2);
+  return { release: /** @type {Release[]} */ (docs)[0], error };
+}
+
+/** @param {Program | undefined} program */
+function appPage(program) {
+  if (!program) return h("p.dim", {}, "The mesh has no such program.");
+  const { release, error } = releaseOf(program);
   if (!release) return trouble(error);
   const place = [release.env && ` in ${release.env}`, release.host && ` at ${release.host}`];
+  const hasRoutes = release.declarations.some(({ kind }) => kind === "route");
+  const door = hasRoutes && !release.host && runs("http") ? ask("address", {}, 30).docs[0] : {};
+  const [url] = /** @type {{ urls?: string[] } | undefined} */ (door)?.urls ?? [];
   return [
-    plots(`app/${app}`, "Requests"),
+    h("div", {}, url && h("p.dim.address", {}, "It serves at ", h("code", {}, url))),
+    hasRoutes ? plots(`app/${program.app}`, "Requests") : plots(`calls/${program.app}`),
     card(
-      `Release ${release.release}${place.join("")}`,
+      program.isAlone ? "Routes, data and topics" : `Release ${release.release}${place.join("")}`,
       h("span.corner", {}, badge(release.state)),
       trouble(error),
       // A phone has no room for the picture.
       innerWidth < 700 ? list(release.declarations, "cell kind name") : picture(release),
     ),
     release.settings.length > 0 && card("Settings", list(release.settings, "cell setting value")),
+    program.isAlone && [crashes(program.app), logs({ cell: program.app })],
   ];
 }
 
-function meshPage() {
+/** @param {string[]} own the cells of the user */
+function meshPage(own) {
   const all = [...nodes.values()];
   const isLarge = all.length > 8 || all.flatMap((node) => Object.keys(node.cells)).length > 100;
   const shape = typed["shape"] ?? (isLarge || innerWidth < 700 ? "table" : "graph");
@@ -190,13 +214,26 @@ function meshPage() {
     typed["shape"] = other;
     draw();
   };
+  const showsAll = !own.length || !!typed["all"];
+  const widen = () => {
+    typed["all"] = showsAll ? "" : "yes";
+    draw();
+  };
   return [
     plots(""),
     card(
       "Nodes and cells",
-      h("button.corner", { onclick: flip }, `Show as ${other}`),
+      h(
+        "div.corner",
+        {},
+        shape === "graph" &&
+          own.length > 0 &&
+          h("button", { onclick: widen }, showsAll ? "Show only my calls" : "Show all calls"),
+        " ",
+        h("button", { onclick: flip }, `Show as ${other}`),
+      ),
       shape === "graph"
-        ? graph()
+        ? graph(showsAll ? undefined : own)
         : [
             input("filter", "Filter", "cell or node"),
             cellTable((cell, node) => `${cell}@${node}`.includes(typed["filter"] ?? "")),
@@ -370,22 +407,30 @@ function tracePage(trace) {
   ];
 }
 
-/** @param {string} [store] @param {string} [name] */
-function tablePage(store, name) {
+/** @param {string[]} own the cells of the user @param {string} [store] @param {string} [name] */
+function tablePage(own, store, name) {
   if (!runs("celldb")) return h("p.dim", {}, "The cell celldb does not run on this node.");
   if (!store || !name) {
     const { docs, error } = ask("tables", {}, 3);
-    const rows = /** @type {Row[]} */ (docs[0] ?? []).map((row) => [
-      link(text(row["name"]), "tables", text(row["store"]), text(row["name"])),
-      text(row["store"]),
-      text(row["mode"]),
-      text(row["rows"]),
-    ]);
-    return card(
-      "Tables of this node",
-      trouble(error),
-      table(["table", "store", "mode", "rows"], rows),
-    );
+    const all = /** @type {Row[]} */ (docs[0] ?? []);
+    const isOwn = (/** @type {Row} */ row) =>
+      !text(row["name"]).startsWith("cell_") &&
+      (!!row["shared"] || own.includes(text(row["store"])));
+    const tableOf = (/** @type {Row[]} */ rows) =>
+      table(
+        ["table", "store", "mode", "rows"],
+        rows.map((row) => [
+          link(text(row["name"]), "tables", text(row["store"]), text(row["name"])),
+          text(row["store"]),
+          text(row["mode"]),
+          text(row["rows"]),
+        ]),
+      );
+    const others = all.filter((row) => !isOwn(row));
+    return [
+      card("Your tables on this node", trouble(error), tableOf(all.filter(isOwn))),
+      others.length > 0 && card("Other tables", tableOf(others)),
+    ];
   }
   const { docs, error } = replies.get("sql") ?? ask("rows", { table: `${store}/${name}` }, 3);
   const rows = /** @type {Row[]} */ (docs.slice(0, ROWS_MAX));
@@ -416,33 +461,30 @@ function decoded(part) {
 
 function draw() {
   const error = setup.error || update();
-  const apps = applications().map(({ app }) => app);
-  const home = apps[0] ? to("app", apps[0]) : to("mesh");
-  const address = location.hash.length > "#/".length ? location.hash : home;
+  const known = programs();
+  const apps = known ?? [];
+  const cells = apps.flatMap((it) => it.cells);
+  const home = apps[0] ? to("app", apps[0].app) : to("mesh");
+  const isHome = location.hash.length <= "#/".length;
+  const address = isHome ? home : location.hash;
   const [page = "", ...args] = address.slice("#/".length).split("/").map(decoded);
-  const extra = new Set(
-    Object.values(views).flatMap(({ page: its }) =>
-      its && its !== "cell" && its !== "tables" ? [its] : [],
-    ),
-  );
+  // The first answers say which page this is.
+  const isLoading = !known && (isHome || page === "app");
   const own = new Map(
     Object.entries({
-      app: () => appPage(args[0] ?? ""),
-      mesh: meshPage,
+      app: () => appPage(apps.find(({ app }) => app === args[0])),
+      mesh: () => meshPage(cells),
       cell: () => cellPage(args[0] ?? ""),
       traces: () => tracePage(args[0]),
       logs: () => logs({}),
-      tables: () => [tablePage(args[0], args[1]), !args[1] && declared("tables")].flat(),
+      tables: () => [tablePage(cells, args[0], args[1]), !args[1] && declared("tables")].flat(),
     }),
   );
-  const pages = [
-    ["mesh", "Mesh"],
-    ["traces", "Traces"],
-    ["logs", "Logs"],
-    ["tables", "Tables"],
-    ...[...extra].sort().map((name) => [name, name]),
-  ];
-  const title = args.join(" / ") || (pages.find(([name]) => name === page)?.[1] ?? "No such page");
+  const all = pages(views);
+  const tabs = all.filter(({ name, isUsed }) => isUsed || name === page);
+  const label =
+    args.join(" / ") || (all.find(({ name }) => name === page)?.label ?? "No such page");
+  const title = isLoading ? "Loading" : label;
   document.title = `${title} · Cell`;
   patch(document.body, [
     h(
@@ -452,15 +494,15 @@ function draw() {
       h(
         "nav",
         {},
-        apps.map((app) =>
+        apps.map(({ app }) =>
           h(
-            "a",
+            "a.program",
             { href: to("app", app), "aria-current": address === to("app", app) && "page" },
             app,
           ),
         ),
-        pages.map(([name = "", label]) =>
-          h("a", { href: to(name), "aria-current": name === page && "page" }, label),
+        tabs.map(({ name, label }) =>
+          h("a", { href: to(name), "aria-current": !isLoading && name === page && "page" }, label),
         ),
       ),
       h("span.dim", {}, write ? "may write" : "read-only"),
@@ -470,7 +512,7 @@ function draw() {
       { id: address, tabindex: -1 },
       h("h1", {}, title),
       h("div", {}, trouble(error)),
-      !setup.error && (own.get(page)?.() ?? declared(page)),
+      !setup.error && !isLoading && (own.get(page)?.() ?? declared(page)),
     ),
   ]);
   poll(drawSoon);
@@ -497,6 +539,7 @@ const setup = await run("", {});
 const { write, views } = /** @type {{ write: boolean, views: Record<string, View> }} */ (
   setup.error ? { write: false, views: {} } : setup.docs[0]
 );
+waitsAdd(Object.values(views).flatMap((view) => view.waits?.split(" ") ?? []));
 addEventListener("hashchange", () => {
   if (keyTake()) location.reload();
   typed = {};

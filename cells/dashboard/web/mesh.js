@@ -1,5 +1,8 @@
 // Turns the topology and each node's counters into rates. The history lives in this tab only.
 import { ask } from "./feed.js";
+import { nodes, runs } from "./nodes.js";
+import { programs } from "./programs.js";
+import { routeWaits, routes, streamsLearn, waits } from "./waits.js";
 
 /** @typedef {{ labels: Record<string, string | undefined>, value: number, buckets?: number[] }} Point */
 /** @typedef {{ time_ns: string, metrics: { name: string, bounds?: number[], points: Point[] }[] }} Snapshot */
@@ -8,7 +11,8 @@ import { ask } from "./feed.js";
 /** @typedef {Figures & { callers: Map<string, Flow>, buckets: number[], version: string }} Load */
 /** @typedef {{ node: string, state: string, here: boolean, cells: Record<string, number> }} Member */
 /** @typedef {{ name: string, labels: Point["labels"], value: number, rise: number, buckets: number[] }} Change */
-/** @typedef {{ app: string, cells: string[] }} App */
+/** @import { Program } from "./programs.js" */
+/** @import { Route } from "./waits.js" */
 /** @typedef {Member & { loads: Map<string, Load>, routes: Map<string, Load>, changes: Change[], past: Snapshot[], at: number, old: string }} MeshNode */
 
 export const HISTORY_MS = 300_000;
@@ -16,15 +20,17 @@ export const HISTORY_MS = 300_000;
 const WINDOW = 5;
 /** @type {Figures} */
 export const UNKNOWN = { calls: NaN, errors: NaN, p99: NaN, cpu: NaN, memory: NaN };
-/** @type {Map<string, MeshNode>} */
-export const nodes = new Map();
-/** @type {Map<string, (Figures & { at: number })[]>} By cell or "app/NAME"; "" is the whole mesh. */
+// The other statuses are answers, such as that there is no such row.
+const FAULTS = new Set(
+  "UNKNOWN INTERNAL DATA_LOSS UNAVAILABLE DEADLINE_EXCEEDED UNIMPLEMENTED RESOURCE_EXHAUSTED".split(
+    " ",
+  ),
+);
+/** @type {Map<string, (Figures & { at: number })[]>} By cell, "app/NAME" or "calls/NAME"; "" is the whole mesh. */
 export const history = new Map();
 /** @type {number[]} */
 let bounds = [];
 let recordedAt = 0;
-/** @type {App[]} */
-let knownApps = [];
 
 /** @param {number[]} buckets */
 function p99(buckets) {
@@ -82,24 +88,28 @@ function bucketsAdd(load, buckets) {
   load.p99 = p99(load.buckets);
 }
 
-/** By cell. @param {Change[]} changes */
-function cellLoads(changes) {
+/** By cell. @param {Change[]} changes @param {Set<string>} described cells whose streams are known */
+function cellLoads(changes, described) {
   /** @type {Map<string, Load>} */
   const loads = new Map();
+  // The front door's time is that of its routes.
+  const isTimed = (/** @type {string} */ cell, /** @type {string} */ method) =>
+    cell !== "http" && described.has(cell) && !waits(method);
   for (const { name, labels, value, rise, buckets } of changes) {
-    const { cell, caller = "", status, version, route } = labels;
+    const { cell, caller = "", method = "", status = "", version, route } = labels;
     if (!cell || route) continue;
     const load = loadOf(loads, cell);
     if (name === "cell_cpu_seconds_total") load.cpu += rise;
     if (name === "cell_memory_bytes") load.memory += value;
     if (name === "cell_instances" && value && version) load.version = version;
-    if (name === "cell_call_duration_seconds") bucketsAdd(load, buckets);
+    if (name === "cell_call_duration_seconds" && isTimed(cell, method)) bucketsAdd(load, buckets);
     if (name === "cell_calls_total" && rise) {
       const flow = load.callers.get(caller) ?? { calls: 0, errors: 0 };
+      const hasWaited = status === "DEADLINE_EXCEEDED" && waits(method);
       load.callers.set(caller, flow);
       for (const sum of [flow, load]) {
         sum.calls += rise;
-        if (status !== "OK") sum.errors += rise;
+        if (FAULTS.has(status) && !hasWaited) sum.errors += rise;
       }
     }
   }
@@ -107,15 +117,16 @@ function cellLoads(changes) {
 }
 
 /** The requests at a node's front door, by "CELL ROUTE". Only a 5xx is an error.
- * @param {Change[]} changes */
-function routeLoads(changes) {
+ * @param {Change[]} changes @param {Route[]} known */
+function routeLoads(changes, known) {
   /** @type {Map<string, Load>} */
   const loads = new Map();
   for (const { name, labels, rise, buckets } of changes) {
     const { cell, route, status } = labels;
     if (!cell || !route) continue;
     const load = loadOf(loads, `${cell} ${route}`);
-    if (name === "cell_http_request_duration_seconds") bucketsAdd(load, buckets);
+    if (name === "cell_http_request_duration_seconds" && !routeWaits(known, cell, route))
+      bucketsAdd(load, buckets);
     if (name === "cell_http_requests_total") {
       load.calls += rise;
       if (status === "5xx") load.errors += rise;
@@ -165,7 +176,7 @@ function historyAdd(name, figures) {
   history.set(name, [...kept, { ...figures, at: recordedAt }]);
 }
 
-/** @param {App[]} apps */
+/** @param {Program[]} apps */
 function record(apps) {
   recordedAt = Date.now();
   /** @type {Map<string, Load[]>} */
@@ -179,22 +190,33 @@ function record(apps) {
           ?.push(load);
   for (const [cell, loads] of byCell) historyAdd(cell, total(loads));
   for (const { app, cells } of apps) {
-    const { cpu, memory } = total(loadsOf(cells));
+    const calls = total(loadsOf(cells));
+    const { cpu, memory } = calls;
     historyAdd(`app/${app}`, { ...requests((cell) => cells.includes(cell)), cpu, memory });
+    historyAdd(`calls/${app}`, calls);
   }
 }
 
-// A command would start the cell that it asks, so the page asks only cells that run.
-export const runs = (/** @type {string} */ cell, anywhere = false) =>
-  [...nodes.values()].some((node) => (anywhere || node.here) && node.cells[cell]);
-
-/** The applications of the mesh. They stay while an autoscaler starts anew. @returns {App[]} */
-export function applications() {
-  if (runs("autoscaler", true)) {
-    const [answer] = /** @type {{ apps: App[] }[]} */ (ask("apps", {}, 5).docs);
-    knownApps = answer?.apps ?? knownApps;
+/** The cells of NODE whose streams are known. It asks those that have had a call.
+ * @param {MeshNode} node */
+function describedFind(node) {
+  /** @type {Set<string>} */
+  const described = new Set();
+  for (const { name, labels } of node.changes) {
+    const { cell = "", version = "" } = labels;
+    if (name !== "cell_call_duration_seconds" || !node.cells[cell]) continue;
+    if (streamsLearn(node.here ? cell : `${cell}@${node.node}`, version)) described.add(cell);
   }
-  return knownApps;
+  return described;
+}
+
+/** @param {MeshNode} node @param {Route[]} known */
+function loadsMake(node, known) {
+  node.loads = cellLoads(node.changes, describedFind(node));
+  node.routes = routeLoads(node.changes, known);
+  const door = node.loads.get("http");
+  for (const { buckets } of node.routes.values())
+    if (door && buckets.length) bucketsAdd(door, buckets);
 }
 
 /** Take in what has arrived. Returns why the topology is old, or "". */
@@ -221,14 +243,16 @@ export function update() {
     const { docs, error, at } = ask("metrics", { node: member.here ? "" : member.node }, every);
     const now = /** @type {Snapshot | undefined} */ (docs[0]);
     node.old = error || (at && Date.now() - at > 4000 * every ? `${member.node} is late.` : "");
+    // A question that nobody repeats is forgotten.
+    const known = runs("http") ? routes(30) : [];
+    describedFind(node);
     if (!now || at === node.at) continue;
     if (node.past[0]) {
       node.changes = changesBetween(node.past[0], now);
-      node.loads = cellLoads(node.changes);
-      node.routes = routeLoads(node.changes);
+      loadsMake(node, known);
     }
     Object.assign(node, { at, past: [...node.past.slice(1 - WINDOW), now] });
   }
-  if (Date.now() - recordedAt >= 1000) record(applications());
+  if (Date.now() - recordedAt >= 1000) record(programs() ?? []);
   return topology.error;
 }

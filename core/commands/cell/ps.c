@@ -145,11 +145,11 @@ static int idle_cells(struct command *command, const struct options *o, const ch
 
 static json_t *cell_json(const struct core_cell_info *c)
 {
-	return json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:s, s:b, s:b}", "cell", c->name,
+	return json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:s, s:b, s:b, s:b}", "cell", c->name,
 			 "summary", c->summary, "manifest", c->manifest, "state",
 			 node_state_name(c->state), "instances", (json_int_t)c->instances,
 			 "restarts", (json_int_t)c->restarts, "reason", c->reason, "boot",
-			 c->boot, "disabled", c->disabled);
+			 c->boot, "disabled", c->disabled, "of_user", c->of_user);
 }
 
 /* What is to be printed. */

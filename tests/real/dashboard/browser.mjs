@@ -6,6 +6,9 @@ import { browser, folder, go, judge, link, page } from "./page.mjs";
 const html = "<img src=x><b>bold</b>";
 
 await page.goto(link);
+await judge("program", "main:has(h1:text-is('bank')) .chip:has-text('table account')");
+await go("Mesh");
+await page.click("text=Show all calls");
 await judge("mesh", ".arrow");
 assert.doesNotMatch(page.url(), /key/);
 
@@ -59,11 +62,13 @@ for (const name of ["Logs", "Doctor"]) {
   await go(name);
   await judge(name, `main:has(h1:text-is('${name}')) td`);
 }
-await go("Deployments");
+assert.equal(await page.locator("nav >> text=Deployments").count(), 0);
+await page.evaluate("location.hash = '#/Deployments'");
 await judge("Deployments", "text=autoscaler does not run");
-await go("Replicas");
+await page.evaluate("location.hash = '#/Replicas'");
 await judge("Replicas", "text=Copies of tables");
 await go("Mesh");
+await page.click("text=Show all calls");
 // The arrows of the page's own calls fade, and those of the load stay.
 await page.waitForSelector(".graph g > .arrow:nth-child(5):last-child");
 await page.screenshot({ path: `${folder}/mesh.png`, fullPage: true });
