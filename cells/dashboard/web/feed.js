@@ -5,11 +5,13 @@
 /** @typedef {Answer & { at: number }} Latest */
 /** @typedef {Latest & { name: string, values: Values, due: number, every: number, wanted: boolean }} Query */
 
-// A browser has six connections. Polls of nodes leave some free for what the user clicks.
-const POLLS_MAX = 3;
+// A browser has six connections. The views that run for each node or cell leave some free.
+/** @type {Record<string, number | undefined>} */
+const POLLS_MAX = { metrics: 3, describe: 1 };
 /** @type {Map<string, Query>} */
 const queries = new Map();
-let polls = 0;
+/** @type {Set<Query>} */
+const running = new Set();
 
 /** Run a view once. @param {string} name @param {Values} values @returns {Promise<Answer>} */
 export async function run(name, values) {
@@ -60,13 +62,14 @@ export function ask(name, values = {}, every = 1) {
 /** Forget what the last drawing did not ask for, and start what is due. @param {() => void} onAnswer */
 export function poll(onAnswer) {
   for (const [id, query] of [...queries].sort((a, b) => a[1].due - b[1].due)) {
-    const weight = query.name === "metrics" ? 1 : 0;
+    const isRunning = (/** @type {Query} */ it) => it.name === query.name;
+    const hasRoom = [...running].filter(isRunning).length < (POLLS_MAX[query.name] ?? Infinity);
     if (!query.wanted) queries.delete(id);
-    else if (query.due <= Date.now() && polls + weight <= POLLS_MAX) {
-      polls += weight;
+    else if (query.due <= Date.now() && hasRoom) {
+      running.add(query);
       query.due = Infinity;
       void run(query.name, query.values).then(({ docs, error }) => {
-        polls -= weight;
+        running.delete(query);
         if (docs.length || !error) Object.assign(query, { docs, at: Date.now() });
         Object.assign(query, { error, due: Date.now() + query.every * 1000 });
         onAnswer();
