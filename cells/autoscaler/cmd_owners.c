@@ -159,7 +159,7 @@ static void party_make(struct owners *owners, struct claimant *first)
 	*party = (struct party){ .name = release ? release->name : first->deployment->cell,
 				 .is_application = release != NULL,
 				 .is_deployed = !newest->deployment->ended,
-				 .is_private = newest->usage.is_private,
+				 .is_private = release && newest->usage.is_private,
 				 .shares = newest->usage.shares,
 				 .n_shares = newest->usage.n_shares };
 }

@@ -104,6 +104,11 @@ static void leftover_advise(struct ownership *ownership, const struct claim *own
 			ownership,
 			"%s no longer uses it; to free the name:   cell secret remove %s%s",
 			owner->party->name, path, ownership->env);
+	else if (item_is(owner->name, "table"))
+		advice_print(
+			ownership,
+			"%s no longer uses it; to delete its data:   cell db drop --force %s%s",
+			owner->party->name, path, ownership->env);
 	else if (owner->party->is_application)
 		advice_print(
 			ownership,
@@ -398,10 +403,10 @@ int ownership_record(const struct ownership *ownership, const struct deploy_gran
 
 bool ownership_lacks_record(const struct ownership *ownership, const char *cell)
 {
-	const struct record_usage *now = ownership_usage_now(ownership, cell);
+	const struct claimant *last = claimant_find(ownership->owners, cell);
 	const struct record_usage *next = ownership_usage_next(ownership, cell);
 
-	return now->is_private != next->is_private || now->n_shares != next->n_shares;
+	return last && !last->record.n_usages && (next->is_private || next->n_shares);
 }
 
 /* ---- afterwards ---- */

@@ -165,8 +165,13 @@ int usage_of_allowed(struct command *command, const char *cell,
 	const struct ops_declarations *declared = allowed->declarations;
 	struct naming naming = { .command = command, .usage.bundle = allowed->bundle };
 	struct items items = { .arena = cell_arena(command_call(command)) };
+	const struct registry_bundle_name name = { allowed->bundle };
+	struct registry_bundle bundle;
 	int err = items_read(&items, cell, declared, &command->error);
 
+	/* A restart by an earlier release drops the usage of a private application. */
+	if (!err && registry_get_bundle(command_call(command), &name, &bundle) == 0)
+		err = sharing_read(&naming, &bundle);
 	if (err)
 		return err;
 	items_take(&naming, &items, cell);

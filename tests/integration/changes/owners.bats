@@ -161,14 +161,15 @@ all_of_books='api-key=books global.config/rate=books keeper=books orders=books'
 	echo key | cell -q secret set api-key --cell books
 	site_deploy --accept callers
 	cell call books buy '{"id": 1}'
+	cell db put global.config/rate id=1
 	cell rollout undo books --grant --accept callers
-	[ "$(owners)" = 'api-key=books orders=books' ]
+	[ "$(owners)" = 'api-key=books global.config/rate=books orders=books' ]
 
 	app bikes bikes 'private = yes'
 	run ! site_deploy
 	[[ $output == *'the topic orders belongs to the application books'* ]]
 	[[ $output == *'warning: the application books has had the role keeper'* ]]
-	(cd .. && $(advice 'app delete') && $(advice 'secret remove'))
+	(cd .. && $(advice 'app delete') && $(advice 'db drop') && $(advice 'secret remove'))
 	echo key | cell secret set api-key --cell bikes
 	site_deploy
 	cell call bikes buy '{"id": 2}'
