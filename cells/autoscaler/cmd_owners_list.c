@@ -56,7 +56,7 @@ int owners_list(struct command *command)
 			     { .key = "used" },
 			     { .key = "private" },
 			     { .key = "shares" },
-			     { "guests", "ALSO USED BY" } },
+			     { "guests", .title = "ALSO USED BY" } },
 		.none = "no deployed cell has a topic, a role, a secret or a shared table",
 	};
 	struct deploy_copies all;

@@ -169,7 +169,7 @@ all_of_books='api-key=books global.config/rate=books keeper=books orders=books'
 	run ! site_deploy
 	[[ $output == *'the topic orders belongs to the application books'* ]]
 	[[ $output == *'warning: the application books has had the role keeper'* ]]
-	(cd .. && $(advice 'app delete') && $(advice 'db drop') && $(advice 'secret remove'))
+	(cd .. && eval "$(advice 'app delete') && $(advice 'db drop') && $(advice 'secret remove')")
 	echo key | cell secret set api-key --cell bikes
 	site_deploy
 	cell call bikes buy '{"id": 2}'
