@@ -31,6 +31,9 @@ SMALL_SOURCES += $(filter-out cells/payment/cmd%,$(wildcard cells/payment/*.c))
 # Each request waits far longer for a password's hash, or for a commit.
 SMALL_SOURCES += $(patsubst %,cells/auth/%.c,factor/enrol factor/factor factor/judge factor/totp users/nodes) \
 	$(wildcard cells/auth/signup/*.c)
+# These serve the owner, or wait for the disk and for other servers.
+SMALL_SOURCES += $(patsubst %,cells/secret/%.c,copies grants health record rpc store vault) \
+	$(wildcard core/commands/cell/app/*.c)
 # These serve the owner, a release or a forget.
 SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored users/admin users/holder users/reseal)
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,erase holder inventory release rename)
@@ -60,7 +63,7 @@ SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) 
 QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c \
 	$(patsubst %,cells/%/*.c,chaos codegen codegen/* dashboard http/openapi) \
 	$(patsubst %,cells/registry/%/*.c,build git index package release resolve serve trust) \
-	$(patsubst %,core/commands/%/*.c,project cell/app cell/remote cell/scaffold) \
+	$(patsubst %,core/commands/%/*.c,project cell/remote cell/scaffold) \
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
 QUICK_PROTOS := %_admin %_marks ops auth bft clocks codegen consensus \
