@@ -154,12 +154,41 @@ static int on_note(struct cell_call *call, void *keys, const struct personal_not
 	return err ?: notes_write(call, keys, in);
 }
 
+static int on_find_forgotten(struct cell_call *call, void *keys,
+			     const struct personal_subjects *in, struct personal_fates *out)
+{
+	int err = 0;
+
+	if (!in->n_subjects || in->n_subjects > PAGE_RECORDS)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "name 1 to %d subjects",
+				   PAGE_RECORDS);
+	for (size_t i = 0; !err && i < in->n_subjects; i++)
+		err = subject_check(call, keys, in->subjects[i]);
+	if (!err)
+		err = quorum_renew(call, keys);
+	for (size_t i = 0; !err && i < in->n_subjects; i++) {
+		const struct history *history = keys_find(call, keys, in->subjects[i]);
+		struct personal_fate fate = { 0 };
+		const struct record *tombstone;
+
+		if (!history)
+			return cell_error(call)->code;
+		fate.is_forgotten = history_is_forgotten(history);
+		tombstone = history_latest(history, RECORD_TOMBSTONE);
+		if (tombstone)
+			fate.forgotten_us = (int64_t)tombstone->time_ms * 1000;
+		err = cell_append(call, out->n_fates, out->fates, fate);
+	}
+	return err;
+}
+
 int ids_serve(struct cell_call *root, struct keys *keys)
 {
 	static const struct personal_ids_handlers handlers = {
 		.probe = on_probe,
 		.find_rival = on_find_rival,
 		.note = on_note,
+		.find_forgotten = on_find_forgotten,
 	};
 
 	return cell_serve(root, &personal_ids_service, &handlers, keys);
