@@ -175,7 +175,8 @@ static const char *mistake_find(const struct backup_options *options, const char
 	return NULL;
 }
 
-static int backup(struct command *command, struct backup_options *options, const char *path)
+static int backup(struct command *command, struct backup_options *options, const char *path,
+		  char **argv)
 {
 	const bool has_every = options->every_ns != UNSET;
 
@@ -189,6 +190,8 @@ static int backup(struct command *command, struct backup_options *options, const
 		return backup_verify(command, options, path);
 	if (options->schedule)
 		return schedule_show(command);
+	/* The command of --pipe may have a password. */
+	command_audit(command, "backup", options->pipe ? NULL : argv);
 	if (has_every)
 		return schedule_set(command, options, path);
 	return backup_save(command, options, path);
@@ -217,5 +220,5 @@ int main(int argc, char **argv)
 	mistake = mistake_find(&options, path);
 	if (mistake)
 		return command_usage(&command, "%s", mistake);
-	return command_end(&command, backup(&command, &options, path));
+	return command_end(&command, backup(&command, &options, path, argv));
 }

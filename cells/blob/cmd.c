@@ -3,6 +3,8 @@
 
 #include "state.h"
 
+#include <cell/internal/command_audit.h>
+
 static struct cell_call *patient_call(struct command *command)
 {
 	return cell_within_ms(command_call(command), WALK_TIMEOUT_MS);
@@ -193,6 +195,8 @@ int main(int argc, char **argv)
 		tables[i] = &verbs[i].table;
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	/* The name of an object may be personal. */
+	command_audit(&command, "blob.put blob.delete", NULL);
 	if (command.opts.command != &table)
 		verb = cell_container_of(command.opts.command, const struct verb, table);
 	return command_end(&command, verb->run(&command, &options));

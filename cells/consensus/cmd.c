@@ -323,6 +323,9 @@ int main(int argc, char **argv)
 		      "consensus.add consensus.remove consensus.restore "
 		      "consensus.recover",
 		      argv);
+	/* `cell backup` passes its file as "-", and has an entry of its own. */
+	if (strcmp(command_arg(&command, 0) ?: "", "-") != 0)
+		command_audit(&command, "consensus.backup", argv);
 	if (command.opts.parent)
 		verb = (const struct verb *)command.opts.command;
 	if (!options.timeout_ns)

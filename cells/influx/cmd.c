@@ -1,6 +1,8 @@
 /* cell influx: time series, and their server. See cell-influx(1). */
 #include "cmd.h"
 
+#include <cell/internal/command_audit.h>
+
 #define AT(member)  offsetof(struct options, member)
 #define MEASUREMENT "MEASUREMENT", .help = "as `cell influx list` shows it"
 
@@ -166,5 +168,6 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
+	command_audit(&command, "influx.drop", argv);
 	return command_end(&command, act(&command, &options));
 }

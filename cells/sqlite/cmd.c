@@ -222,6 +222,6 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
-	command_audit(&command, "sqlite.adopt", argv);
+	command_audit(&command, "sqlite.adopt sqlite.drop sqlite.rotate-key", argv);
 	return command_end(&command, act(&command, &options));
 }

@@ -132,16 +132,24 @@ static bool is_among(const char *action, const char *actions)
 	return false;
 }
 
+/* NULL without memory. */
+static const char *action_name(const struct command *command)
+{
+	char *name = cell_arena_strdup(&audit.arena, command->name + strlen("cell "));
+
+	for (char *blank; name && (blank = strchr(name, ' '));)
+		*blank = '.';
+	return name;
+}
+
 /* NULL if COMMAND is none of ACTIONS. */
 static const char *action_find(const struct command *command, const char *actions,
 			       const char **ret_subject)
 {
-	char *name = cell_arena_strdup(&audit.arena, command->name + strlen("cell "));
+	const char *name = action_name(command);
 
 	if (!name)
 		return NULL;
-	for (char *blank; (blank = strchr(name, ' '));)
-		*blank = '.';
 	*ret_subject = command_arg(command, 0) ?: "";
 	if (is_among(name, actions))
 		return name;
@@ -184,9 +192,9 @@ static void auditor_check(struct command *command, struct cell_call *call)
 			name);
 }
 
-void command_audit(struct command *command, const char *actions, char **argv)
+static void entry_begin(struct command *command, const char *action, const char *subject,
+			char **argv)
 {
-	const char *subject = "", *action = action_find(command, actions, &subject);
 	const char *ssh = getenv("SSH_CONNECTION");
 	struct cell_error before;
 	struct cell_call *call;
@@ -210,4 +218,16 @@ void command_audit(struct command *command, const char *actions, char **argv)
 	if (trail_log_command(call, &audit.entry) == 0)
 		auditor_check(command, call);
 	*cell_error_slot(call) = before;
+}
+
+void command_audit(struct command *command, const char *actions, char **argv)
+{
+	const char *subject = "", *action = action_find(command, actions, &subject);
+
+	entry_begin(command, action, subject, argv);
+}
+
+void command_audit_about(struct command *command, const char *subject)
+{
+	entry_begin(command, action_name(command), subject, NULL);
 }

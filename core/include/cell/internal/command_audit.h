@@ -14,6 +14,8 @@
  * NULL if the line may have a secret or personal data. Blocks.
  */
 void command_audit(struct command *command, const char *actions, char **argv);
+/* Audit COMMAND with this SUBJECT, and with none of its arguments. Blocks. */
+void command_audit_about(struct command *command, const char *subject);
 
 /* These complete the outcome's entry, and copy their texts. Without one they do nothing. */
 void command_audit_set_subject(const char *subject);
