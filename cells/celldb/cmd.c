@@ -4,7 +4,6 @@
 #include "core.cell.h"
 
 #include <cell/cell.h>
-#include <cell/internal/command_audit.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -157,6 +156,27 @@ static const struct opts_option watch_options[] = {
 	  .help = "stop after N changes" },
 	{ 0 },
 };
+static const struct opts_option commits_options[] = {
+	{ 0, "since", OPTS_TEXT, offsetof(struct options, since), .value = "TIME",
+	  .help = "only later ones: '10 minutes ago'" },
+	{ 0, "min-rows", OPTS_NUMBER, offsetof(struct options, min_rows), .value = "N",
+	  .help = "only those that changed at least N rows" },
+	{ 'n', "limit", OPTS_NUMBER, offsetof(struct options, limit), .value = "N",
+	  .help = "the newest N (20)" },
+	{ 0 },
+};
+static const struct opts_option rewind_options[] = {
+	{ 0, "to", OPTS_TEXT, offsetof(struct options, to), .value = "TIME",
+	  .help = "all changes since: '10 minutes ago', '2031-05-06 07:08 +02:00'" },
+	{ 0, "commit", OPTS_TEXT, offsetof(struct options, commits), .value = "N[,N-N]",
+	  .help = "the changes of these commits (see: cell db commits)" },
+	{ 0, "dry-run", OPTS_FLAG, offsetof(struct options, is_dry),
+	  .help = "list every row, and change nothing" },
+	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
+	  .help = "also the rows that were changed again" },
+	{ 'y', "yes", OPTS_FLAG, offsetof(struct options, is_sure), .help = "do not ask" },
+	{ 0 },
+};
 static const struct opts_option backup_options[] = {
 	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
 	  .help = "replace FILE if it exists" },
@@ -228,6 +248,10 @@ static const struct opts_argument copy_arguments[] = {
 	  .words = OPTS_OWN, .repeats = true },
 	{ 0 },
 };
+static const struct opts_argument rewind_arguments[] = {
+	{ "TABLE", .help = "NAME or STORE/NAME", .words = OPTS_OWN, .repeats = true },
+	{ 0 },
+};
 static const struct opts_option shards_options[] = {
 	{ 0, "forget", OPTS_TEXT, offsetof(struct options, forget), .value = "REGION",
 	  .help = "give up a region that is empty or lost" },
@@ -289,6 +313,12 @@ static const struct verb verbs[] = {
 	{ { "watch", "show changes as they are committed", .options = watch_options,
 	    .arguments = table_argument },
 	  db_watch },
+	{ { "commits", "list the recent commits of a table", .options = commits_options,
+	    .arguments = table_argument },
+	  db_commits },
+	{ { "rewind", "take back recent changes", .options = rewind_options,
+	    .arguments = rewind_arguments },
+	  db_rewind },
 	{ { "drop", "delete a table and its rows", .options = drop_options,
 	    .arguments = table_argument },
 	  db_drop },
@@ -333,6 +363,7 @@ static const struct opts_example examples[] = {
 	{ "cell db scan account --csv >a.csv", "for a spreadsheet" },
 	{ "cell db sql 'SELECT count(*) FROM account'", "any question" },
 	{ "cell db watch account --json", "every change, for a program" },
+	{ "cell db rewind account --to '10 minutes ago'", "take back a mistake" },
 	{ "cell db backup today.mdb", "copy the database while it is in use" },
 	{ 0 },
 };
@@ -408,10 +439,7 @@ int main(int argc, char **argv)
 		commands[i] = &verbs[i].command;
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
-	if (!options.into)
-		command_audit(&command, "db.restore", argv);
-	if (options.forget)
-		command_audit(&command, "db.shards", argv);
+	db_audit(&command, &options, argv);
 	if (!options.limit)
 		err = command_fail(&command, CELL_INVALID_ARGUMENT,
 				   "--limit must be at least 1; leave it out for no limit");

@@ -30,11 +30,13 @@ enum op {
 	OP_LIST,
 	OP_DESCRIBE,
 	OP_DROP,
-	OP_FIND,  /* table.TableRef to replica.Found, whoever asks */
-	OP_PAST,  /* the same to replica.Past */
-	OP_ALTER, /* macro.ProvisionRequest, parents first, to replica.Altered */
+	OP_FIND,     /* table.TableRef to replica.Found, whoever asks */
+	OP_PAST,     /* the same to replica.Past */
+	OP_ALTER,    /* macro.ProvisionRequest, parents first, to replica.Altered */
 	OP_BACKFILL, /* celldb.BackfillRequest to celldb.BackfillReply */
-	OP_HEAD,  /* replica.Head to the same */
+	OP_HISTORY,  /* celldb.HistoryRequest to a stream of celldb.HistoryItem */
+	OP_COMMIT_RESTRICTED,
+	OP_HEAD, /* replica.Head to the same */
 	/* Of shards, with the types of proto/shard.proto: */
 	OP_SHARD_DECLARATION,
 	OP_SHARD_STATE,

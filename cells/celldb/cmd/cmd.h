@@ -39,6 +39,9 @@ struct options {
 	const char *into;
 	const char *keys;
 	struct opts_list only;
+	const char *commits, *since;
+	uint64_t min_rows;
+	bool is_sure, is_dry;
 };
 
 /* The database cell, whatever a generated stub would call. Without the default deadline of
@@ -85,7 +88,10 @@ bool db_engine_lists(struct cell_call *call, const struct facts *engine,
 		     struct database_status_report *ret);
 /* Find the table that the first argument names, as its program sees it. */
 int db_table_find(struct db_table *ret, struct command *command);
-/* The same for a command that only reads, and has --stale. */
+/* The table that the user has TYPED, as it is stored. */
+int db_table_find_stored(struct db_table *ret, struct command *command, const char *typed,
+			 const struct options *options);
+/* As db_table_find(), for a command that only reads, and has --stale. */
 int db_table_find_stale(struct db_table *ret, struct command *command,
 			const struct options *options);
 /* The table NAME of STORE, or of any store if that is "". */
@@ -112,6 +118,15 @@ int db_key_find(const struct db_table *table, const char *index, unsigned *ret_k
 int db_list(struct command *command, const struct options *options);
 int db_describe(struct command *command, const struct options *options);
 int db_drop(struct command *command, const struct options *options);
+
+/* ---- audit.c ---- */
+
+/* Audit COMMAND if it changes or copies tables, and its line has no values of rows. */
+void db_audit(struct command *command, const struct options *options, char **argv);
+/* The others name only their table: values, keys and conditions may be personal. */
+void db_audit_write(struct command *command, const char *store, const char *name);
+/* Add a number to the entry of the outcome. The first of a NAME counts. */
+void db_audit_count(const char *name, uint64_t n);
 
 /* ---- elsewhere.c ---- */
 
@@ -280,6 +295,11 @@ int db_apply_rules(struct command *command, const struct options *options);
 int db_copy(struct command *command, const struct options *options);
 int db_rename(struct command *command, const struct options *options);
 int db_replicate(struct command *command, const struct options *options);
+
+/* ---- commits.c, rewind.c ---- */
+
+int db_commits(struct command *command, const struct options *options);
+int db_rewind(struct command *command, const struct options *options);
 
 /* ---- shell.c ---- */
 

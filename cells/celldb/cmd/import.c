@@ -408,6 +408,7 @@ int db_import(const struct db_table *table, const struct options *options)
 		return r;
 	}
 	r = rows_write(&import);
+	db_audit_count("rows", import.n_written);
 	if (r < 0) {
 		command_note(command, "%" PRIu64 " row%s written before", import.n_written,
 			     import.n_written == 1 ? " was" : "s were");

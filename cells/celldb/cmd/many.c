@@ -124,6 +124,7 @@ int db_many(const struct db_table *table, const struct options *options,
 		r = carry_out(&many, &done);
 	if (r < 0)
 		return r;
+	db_audit_count("rows", many.n);
 	return say(&many, &done);
 }
 
@@ -135,6 +136,7 @@ int db_update(struct command *command, const struct options *options)
 
 	if (r < 0)
 		return r;
+	db_audit_write(command, table.ref.store, table.ref.name);
 	r = db_deployed_read(command, table.schema->told, &table.deployed)
 		    ?: db_given_read(&table, &given);
 	for (size_t i = 0; r == 0 && i < table.schema->n_columns; i++)

@@ -217,6 +217,8 @@ static int commit_send(const struct db_table *table, const struct table_commit_r
 	if (r < 0)
 		return r;
 	r = table_tables_commit(table->call, in, ret);
+	if (r == 0 && !table->engine)
+		db_audit_count("commit", ret->version);
 	return table_births_end(table->call, &births, r);
 }
 
@@ -263,6 +265,7 @@ int db_delete(struct command *command, const struct options *options)
 
 	if (r < 0)
 		return r;
+	db_audit_write(command, table.ref.store, table.ref.name);
 	if (!db_has_condition(options) && !options->index)
 		r = delete_row(&table);
 	else if (command->opts.n_args > 1)
@@ -470,6 +473,7 @@ int db_put(struct command *command, const struct options *options)
 	r = db_table_find(&table, command);
 	if (r < 0)
 		return r;
+	db_audit_write(command, table.ref.store, table.ref.name);
 	r = db_deployed_read(command, table.schema->told, &table.deployed);
 	if (r == 0 && command->opts.n_args > 1)
 		r = put_row(&table);

@@ -148,6 +148,7 @@ static int report(struct command *command, const struct sql_exec *exec, uint64_t
 {
 	const char *verb = "updated";
 
+	db_audit_count("rows", n);
 	if (command->is_json)
 		return command_json(command, json_pack("{sI}", "changed", (json_int_t)n));
 	if (exec->kind == TABLE_WRITE_KIND_INSERT)
@@ -204,6 +205,7 @@ int db_sql_write(struct command *command, const struct sql_personal *personal,
 	}
 	for (size_t i = 0; i < exec->n_results; i++)
 		numbers[i] = exec->results[i].column->number;
+	db_audit_write(command, target.store, target.name);
 	r = cell_statement_write(call, &statement, members, &target, (int)exec->kind, numbers,
 				 exec->n_results, &n);
 	return r < 0 ? r : report(command, exec, n);

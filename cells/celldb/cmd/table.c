@@ -182,11 +182,11 @@ static const struct facts *engine_take(const char **typed)
 	return NULL;
 }
 
-static int stored_find(struct db_table *ret, struct command *command,
-		       const struct options *options)
+int db_table_find_stored(struct db_table *ret, struct command *command, const char *typed,
+			 const struct options *options)
 {
 	uint64_t ms = options->stale_ns / 1000000;
-	const char *store, *name, *typed = command_arg(command, 0);
+	const char *store, *name;
 	const struct facts *engine = engine_take(&typed);
 	int r = db_name_parse(command, typed, &store, &name);
 
@@ -208,7 +208,8 @@ static int stored_find(struct db_table *ret, struct command *command,
 int db_table_find_stale(struct db_table *ret, struct command *command,
 			const struct options *options)
 {
-	return stored_find(ret, command, options) ?: db_personal_reveal(ret);
+	return db_table_find_stored(ret, command, command_arg(command, 0), options)
+		       ?: db_personal_reveal(ret);
 }
 
 int db_table_find(struct db_table *ret, struct command *command)

@@ -57,6 +57,7 @@ struct draft {
 	size_t n_buckets, n_rows, n_changed;
 	bool is_rebased; /* a row will have changes that its writer has not seen */
 	bool has_hashes; /* it has stored an index entry with a hash */
+	bool restricts;  /* every reference does, so nothing cascades */
 	bool takes_locks;            /* it will be prepared, not committed */
 	struct draft_locks locks;
 	struct record_range *ranges; /* that were read; if it takes locks */

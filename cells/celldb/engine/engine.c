@@ -3,6 +3,7 @@
 #include "backfill.h"
 #include "reply.h"
 #include "../storage/entries.h"
+#include "../storage/horizon.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -331,6 +332,7 @@ int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err
 	uint64_t until = (uint64_t)engine->expiry_us - age_us;
 	struct cell_store_bytes key, value;
 	struct cell_store_cursor cursor;
+	uint64_t deleted_us = 0, kept_us = UINT64_MAX;
 	int r;
 
 	engine->has_old = !log_keeps(engine, engine->log_oldest_us, until);
@@ -346,7 +348,7 @@ int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err
 		return r;
 	r = cell_store_seek(&cursor, layout_bytes(&engine->log_begin), false, &key, &value,
 			    err);
-	for (uint64_t i = 0; r == 0 && i < most; i++) {
+	for (uint64_t i = 0; r == 0; i++) {
 		struct record_change change;
 		struct layout_key place = { .len = 0 };
 		uint64_t version;
@@ -359,8 +361,13 @@ int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err
 			engine->has_old = false;
 			engine->log_oldest_us = change.at_us;
 		}
-		if (r < 0 || !engine->has_old)
+		if (r < 0)
 			break;
+		if (!engine->has_old || i == most) {
+			kept_us = change.at_us;
+			break;
+		}
+		deleted_us = change.at_us;
 		(void)layout_append(&place, key.at, key.len);
 		r = cell_store_delete(&engine->txn, layout_bytes(&place), err);
 		if (r < 0)
@@ -372,6 +379,8 @@ int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err
 		r = cell_store_next(&cursor, false, &key, &value, err);
 	}
 	cell_store_cursor_close(&cursor);
+	if (r >= 0 && deleted_us && kept_us > deleted_us + HORIZON_GAP_US)
+		return horizon_write(&engine->txn, engine->meta.log_from, deleted_us, err);
 	return r < 0 ? r : 0;
 }
 

@@ -116,6 +116,9 @@ void engine_abort(struct engine *engine);
 bool engine_give_way(struct engine *engine);
 /* Delete at MOST so many of the changes that are too many or too old. */
 int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err);
+/* The changes of TABLE so far can no longer be watched or taken back. Call engine_alter(). */
+int engine_forget_log(struct engine *engine, const struct catalog_table *table,
+		      struct cell_arena *arena, struct cell_error *err);
 /* Whether the transaction is lost, with all that was in it. */
 bool engine_is_broken(const struct engine *engine);
 /* Half of something is written: the transaction is lost. Returns STATUS, the error. */

@@ -216,7 +216,7 @@ static int child_check(struct draft *draft, struct draft_row *row,
 	 */
 	if (is_there && child->is_changed)
 		return 0;
-	if ((row->after && !row->has_expired) ||
+	if ((row->after && !row->has_expired) || draft->restricts ||
 	    reference->on_delete == TABLE_ON_DELETE_RESTRICT)
 		return refuse(draft, row, child, reference, err);
 	if (reference->on_delete == TABLE_ON_DELETE_SET_NULL)

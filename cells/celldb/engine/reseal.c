@@ -50,8 +50,7 @@ static int table_reseal(struct engine *engine, const struct catalog_table *table
 	return r;
 }
 
-/* What the log has of TABLE is sealed with keys that will be forgotten. */
-static int log_forget(struct engine *engine, const struct catalog_table *table,
+int engine_forget_log(struct engine *engine, const struct catalog_table *table,
 		      struct cell_arena *arena, struct cell_error *err)
 {
 	struct record_table record;
@@ -112,8 +111,9 @@ int engine_reseal(struct engine *engine, uint64_t *ret_rows, struct cell_error *
 			r = backfill_give_up(engine, tables[i]->id, &arena, err);
 		if (r == 0)
 			r = table_reseal(engine, tables[i], ret_rows, &arena, err);
+		/* What the log has is sealed with keys that will be forgotten. */
 		if (r == 0)
-			r = log_forget(engine, tables[i], &arena, err);
+			r = engine_forget_log(engine, tables[i], &arena, err);
 		cell_arena_reset(&arena);
 	}
 	cell_arena_deinit(&arena);

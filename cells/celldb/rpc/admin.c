@@ -306,6 +306,67 @@ static int choose_shards(struct cell_call *call, void *self,
 	return shards_choose(celldb->modes.shards, call, in->count, out);
 }
 
+/* ---- the change log ---- */
+
+/* Each shard has its own commits, and each node of a gossip table its own log. */
+static int logged_mode_find(struct celldb *celldb, struct cell_call *call,
+			    const struct table_table_ref *tables, size_t n,
+			    enum table_mode *ret)
+{
+	int r = only_owner(call);
+
+	if (r == 0 && n == 0)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "of which table?");
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		enum table_mode mode;
+
+		r = directory_find(celldb, call, &tables[i], &mode);
+		if (r < 0)
+			return r;
+		if (mode != TABLE_LOCAL && mode != TABLE_RAFT)
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"%s is a %s table; only local and raft tables have "
+				"one change log",
+				tables[i].name, table_mode_name(mode));
+		if (i > 0 && mode != *ret)
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"%s and %s have different change logs; name one at "
+				"a time",
+				tables[0].name, tables[i].name);
+		*ret = mode;
+	}
+	return r;
+}
+
+static int history(struct cell_call *call, void *self,
+		   const struct celldb_history_request *in,
+		   struct celldb_history_item_sink *out)
+{
+	struct stream_sink sink = { { stream_sink_send }, (void *)out };
+	const struct request request = {
+		.op = OP_HISTORY, .peer = request_peer(call), .in = in, .sink = &sink.sink
+	};
+	enum table_mode mode = TABLE_LOCAL;
+
+	return logged_mode_find(self, call, in->tables, in->n_tables, &mode)
+		       ?: celldb_serve(self, mode, call, &request);
+}
+
+static int commit_restricted(struct cell_call *call, void *self,
+			     const struct table_commit_request *in,
+			     struct table_committed *out)
+{
+	const struct request request = {
+		.op = OP_COMMIT_RESTRICTED, .peer = request_peer(call), .in = in, .out = out
+	};
+	enum table_mode mode = TABLE_LOCAL;
+
+	return logged_mode_find(self, call, in->tables, in->n_tables, &mode)
+		       ?: celldb_serve(self, mode, call, &request);
+}
+
 const struct celldb_admin_handlers celldb_admin_handlers = {
 	.list_tables = list_tables,
 	.describe_table = describe_table,
@@ -320,4 +381,6 @@ const struct celldb_admin_handlers celldb_admin_handlers = {
 	.compact = compact,
 	.rotate_key = rotate_key,
 	.choose_shards = choose_shards,
+	.history = history,
+	.commit_restricted = commit_restricted,
 };

@@ -112,6 +112,12 @@ static int mark_write(struct engine *engine, const struct move_mark *mark, bool 
 	engine->is_dirty = true;
 	if (table)
 		engine_alter(engine, table->id);
+	/* The log has the rows of the move as inserts. A rewind would delete them all. */
+	if (table && !clears && mark->state == MOVE_MARK_STATE_ARRIVED) {
+		r = engine_forget_log(engine, table, arena, err);
+		if (r < 0)
+			return r;
+	}
 	layout_move(&key, mark->store, mark->name);
 	if (clears)
 		return cell_store_delete(&engine->txn, layout_bytes(&key), err);

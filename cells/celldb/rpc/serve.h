@@ -25,6 +25,8 @@ serve_fn serve_query;                                           /* ../query/loca
 serve_fn serve_watch;                                           /* watch.c */
 serve_fn serve_commit, serve_prepare, serve_decide, serve_next; /* write.c */
 serve_fn serve_part, serve_fence;                               /* write.c */
+serve_fn serve_history;                                         /* history.c */
+serve_fn serve_commit_restricted;                               /* restricted.c */
 serve_fn serve_turn;                                            /* write.c */
 serve_fn serve_past;                                            /* tables.c */
 serve_fn serve_alter;                                           /* alter.c */

@@ -60,6 +60,12 @@ void layout_audit(struct layout_key *key)
 	put(key, 'A', 1);
 }
 
+void layout_horizon(struct layout_key *key)
+{
+	begin(key, 'C');
+	put(key, 'H', 1);
+}
+
 bool layout_is_of_log(struct cell_store_bytes key)
 {
 	const char *at = key.at;

@@ -9,6 +9,7 @@
  *	C K                          the name of its key (engine/shared_key.h)
  *	C A                          its last audit (raft/audit.c)
  *	C B                          the stamp of the backfills: engine/backfill.h
+ *	C H                          how far the log of changes reaches: horizon.h
  *	B table index                an index that is not in use: struct record_backfill
  *	W table                      the same, for rows that are written anew in slices
  *	R table KEY                  version, row
@@ -51,6 +52,7 @@ void layout_shared_key(struct layout_key *key);
 void layout_audit(struct layout_key *key);
 /* Whether KEY is one of these three, which mean nothing without the database's log. */
 bool layout_is_of_log(struct cell_store_bytes key);
+void layout_horizon(struct layout_key *key);
 /* Whether the catalog is read from KEY: a table, a past declaration or a mark. */
 bool layout_is_of_catalog(struct cell_store_bytes key);
 /* Without ID: the beginning of all of them. */

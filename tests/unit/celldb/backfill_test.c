@@ -700,35 +700,12 @@ TEST(a_dropped_column_goes_in_slices)
 
 /* ---- stored forms ---- */
 
-/* Each line of the file has a key and its value, in hex. */
-static void format_put(const char *name)
-{
-	FILE *file = fopen(cell_arena_printf(&base.arena, "%s/tests/formats/%s",
-					     getenv("CELL_TOP") ?: ".", name),
-			   "r");
-	char hex[2][256];
-
-	ck_assert_ptr_nonnull(file);
-	while (fscanf(file, "%255s %255s", hex[0], hex[1]) == 2) {
-		struct layout_key parts[2];
-
-		for (size_t i = 0; i < 2; i++)
-			ck_assert_int_eq(sodium_hex2bin(parts[i].bytes, sizeof parts[i].bytes,
-							hex[i], strlen(hex[i]), NULL,
-							&parts[i].len, NULL),
-					 0);
-		BASE_OK(&base, cell_store_put(&base.engine->txn, layout_bytes(&parts[0]),
-					      layout_bytes(&parts[1]), &base.err));
-	}
-	(void)fclose(file);
-}
-
 TEST(a_stored_backfill_keeps_its_meaning)
 {
 	struct backfills all;
 
 	base_begin(&base);
-	format_put("db-backfill-1");
+	base_format_put(&base, "db-backfill-1");
 	base.engine->backfills = ENGINE_BACKFILLS_STALE;
 	base.engine->durable.version = 7;
 	base.engine->durable.generation = 3;
@@ -757,7 +734,7 @@ TEST(a_stored_backfill_of_rows_keeps_its_meaning)
 	next.columns[3].fallback = "\"none\"";
 	ck_assert_int_eq(migrate(), CELL_ABORTED);
 	base_begin(&base);
-	format_put("db-row-backfill-1");
+	base_format_put(&base, "db-row-backfill-1");
 	base.engine->backfills = ENGINE_BACKFILLS_STALE;
 	base.engine->durable.version = 7;
 	base.engine->durable.generation = 3;

@@ -11,6 +11,7 @@
 #include <check.h>
 #include <sodium.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -89,6 +90,29 @@ __attribute__((unused)) static void base_begin(struct base *base)
 __attribute__((unused)) static void base_end(struct base *base)
 {
 	BASE_OK(base, engine_end(base->engine, &base->err));
+}
+
+/* Put a file of tests/formats into the store. Each line has a key and its value, in hex. */
+__attribute__((unused)) static void base_format_put(struct base *base, const char *name)
+{
+	FILE *file = fopen(cell_arena_printf(&base->arena, "%s/tests/formats/%s",
+					     getenv("CELL_TOP") ?: ".", name),
+			   "r");
+	char hex[2][256];
+
+	ck_assert_ptr_nonnull(file);
+	while (fscanf(file, "%255s %255s", hex[0], hex[1]) == 2) {
+		struct layout_key parts[2];
+
+		for (size_t i = 0; i < 2; i++)
+			ck_assert_int_eq(sodium_hex2bin(parts[i].bytes, sizeof parts[i].bytes,
+							hex[i], strlen(hex[i]), NULL,
+							&parts[i].len, NULL),
+					 0);
+		BASE_OK(base, cell_store_put(&base->engine->txn, layout_bytes(&parts[0]),
+					     layout_bytes(&parts[1]), &base->err));
+	}
+	(void)fclose(file);
 }
 
 /* ---- tables ----------------------------------------------------------------------------- */

@@ -2,6 +2,7 @@
 #include "base.h"
 
 #include "accounts.h"
+#include "celldb/storage/horizon.h"
 #include "test.h"
 
 static struct base base;
@@ -278,6 +279,50 @@ TEST(the_log_keeps_to_its_limit)
 	/* The next one need not pass what is gone. */
 	ck_assert(layout_read_change(layout_bytes(&base.engine->log_begin), &version, &n));
 	ck_assert_uint_eq(version, base.engine->durable.log_from);
+}
+
+static uint64_t horizon(void)
+{
+	uint64_t at_us = 0;
+
+	base_begin(&base);
+	BASE_OK(&base, horizon_read(&base.engine->txn, &base.engine->meta, UINT64_MAX, &at_us,
+				    &base.err));
+	engine_abort(base.engine);
+	return at_us;
+}
+
+/* Else the first mistake after a quiet hour could not be taken back by its time. */
+TEST(the_log_reaches_back_over_a_pause)
+{
+	uint64_t last_old_us;
+
+	/* One transaction trims so many, and no more. */
+	BASE_OK(&base, write_many(TABLE_WRITE_KIND_PUT, 1, 10));
+	last_old_us = (uint64_t)base.now_us;
+	ck_assert_uint_eq(horizon(), 0);
+	base.now_us += 2 * 3600 * 1000000ll;
+	BASE_OK(&base, BASE_COMMIT(&base, DELETE("1")));
+	ck_assert_uint_eq(base.engine->durable.log_entries, 1);
+	ck_assert_uint_eq(horizon(), last_old_us);
+}
+
+/* An older release trims without a note, as a busy database does. */
+TEST(a_stored_horizon_counts_only_for_its_version)
+{
+	const uint64_t noted_us = 1600000000000000;
+	uint64_t first_us;
+
+	BASE_OK(&base, BASE_COMMIT(&base, PUT("1", "\"Ada\"", "5")));
+	first_us = (uint64_t)base.now_us;
+	base_begin(&base);
+	base_format_put(&base, "rewind-horizon-1");
+	base.engine->is_dirty = true;
+	base.engine->meta.log_from = 7;
+	base_end(&base);
+	ck_assert_uint_eq(horizon(), noted_us);
+	base.engine->meta.log_from = 8;
+	ck_assert_uint_eq(horizon(), first_us);
 }
 
 /* The commit that fills the store trims the log first, and is then undone. */
