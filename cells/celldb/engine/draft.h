@@ -62,6 +62,7 @@ struct draft {
 	struct draft_locks locks;
 	struct record_range *ranges; /* that were read; if it takes locks */
 	size_t n_ranges;
+	struct offers *offers; /* see offers.h */
 };
 
 /* Returns 0 or -ENOMEM. */

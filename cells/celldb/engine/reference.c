@@ -1,5 +1,6 @@
 #include "reference.h"
 
+#include "offers.h"
 #include "violation.h"
 
 #include "../storage/entries.h"
@@ -29,16 +30,6 @@ static int broken(struct draft *draft, const struct catalog_reference *reference
 
 /* ---- what a row refers to --------------------------------------------------------------- */
 
-static bool draft_has_value(const struct draft *draft, const struct catalog_table *table,
-			    uint16_t column, const struct value *value)
-{
-	for (const struct draft_row *row = draft->first; row; row = row->next)
-		if (row->table == table && row->is_changed && row->after &&
-		    value_equal(&row->after[column], value))
-			return true;
-	return false;
-}
-
 /* Whether a row of the parent has VALUE once DRAFT is done: *ret. What it rests on is held. */
 static int parent_is_there(struct draft *draft, const struct catalog_reference *reference,
 			   const struct value *value, bool *ret, struct cell_error *err)
@@ -64,10 +55,8 @@ static int parent_is_there(struct draft *draft, const struct catalog_reference *
 			r = cell_store_get(draft->view->txn, layout_bytes(&place), &key, err);
 		if (r < 0)
 			return r;
-		if (r == CELL_STORE_ABSENT) {
-			*ret = draft_has_value(draft, parent, reference->parent_column, value);
-			return 0;
-		}
+		if (r == CELL_STORE_ABSENT)
+			return offers_find(draft, reference, value, ret, err);
 	}
 	held = layout_bytes(&place);
 	r = draft_row(draft, parent, key, &row, err);
@@ -75,7 +64,9 @@ static int parent_is_there(struct draft *draft, const struct catalog_reference *
 		return r;
 	*ret = row->after && value_equal(&row->after[reference->parent_column], value);
 	if (!*ret && reference->parent_index)
-		*ret = draft_has_value(draft, parent, reference->parent_column, value);
+		r = offers_find(draft, reference, value, ret, err);
+	if (r < 0)
+		return r;
 	if (*ret && !row->is_changed)
 		return draft_hold(draft, held, false, parent, values, err);
 	return 0;
@@ -192,6 +183,9 @@ static int set_null(struct draft *draft, struct draft_row *child,
 		return no_memory(err, "references");
 	memcpy(values, child->after, child->table->schema->n_columns * sizeof *values);
 	values[reference->column] = (struct value){ .kind = VALUE_NULL };
+	/* A computed column may get a new value. */
+	if (child->table->schema->has_computed && child->table->n_referrers)
+		draft->offers = NULL;
 	r = draft_finish(draft, child->table, values, false, moment, err);
 	if (r == 0)
 		draft_change(draft, child, values);
