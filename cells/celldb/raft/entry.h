@@ -24,8 +24,8 @@
 #define ENTRY_FORMAT_HASHES 2
 #define ENTRY_HEAD_BYTES 18
 /*
- * A stream carries 256 KiB a round trip. A larger part takes several round trips, and the
- * entries of all other logs wait behind it.
+ * A stream carries 256 KiB a round trip. A larger entry takes several round trips, and those
+ * of all other logs wait behind it. So a larger transaction is cut into parts: see burst.h.
  */
 #define ENTRY_PART_BYTES  ((size_t)128 << 10)
 #define CHANGE_HEAD_BYTES 6

@@ -117,6 +117,7 @@ struct replica {
 		lead; /* the one that holds now; 0 = none. Either thread may end it */
 	uint64_t lead_term;
 	uint64_t sent;      /* the last entry that this lead has sent */
+	bool has_lost_burst; /* so the next large transaction has only the smallest bursts */
 	uint64_t n_appends; /* transactions sent, ever */
 	uint64_t confirmed; /* the number of the last one that was committed */
 

@@ -6,11 +6,15 @@
 #include "inside.h"
 
 #include "../engine/shared_key.h"
+#include "burst.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/frame.h>
 #include <cell/internal/memory.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Between two tries to take the lead. */
 #define AGAIN_MS 20
@@ -19,6 +23,11 @@
 #define ROOM_BYTES  ((uint64_t)1 << 20)
 /* The disk is asked for its room once for so many bytes of changes. */
 #define ROOM_ASK_BYTES ((size_t)128 << 10)
+/* A transaction of so many parts gets a line in the log, since other writers notice it. */
+#define LARGE_PARTS 256
+
+static_assert(BURST_PART_BYTES + 1024 <= FRAME_BODY_MAX,
+	      "a part and its heads fit one frame");
 
 static struct replica *replica_of(struct engine_log *log)
 {
@@ -35,54 +44,124 @@ static void lead_lose(struct replica *replica)
 
 /* ---- on the loop: a transaction becomes entries ---- */
 
-static int part_send(struct replica *replica, struct cell_call *call,
-		     const struct entry *entry)
+/* An entry with LEN bytes of the changes from OFFSET on, behind PREVIOUS. It lives in CALL.
+ */
+static int proposal_make(struct replica *replica, struct cell_call *call, size_t offset,
+			 size_t len, uint64_t previous, struct logs_proposal *ret)
 {
-	struct writer *writer = &replica->writer;
-	size_t len = ENTRY_HEAD_BYTES + entry->part.len;
-	uint8_t *data = cell_arena_alloc(cell_arena(call), len);
-	const struct logs_proposal proposal = { replica->follower.log.log, replica->lead_term,
-						writer->last, len, data };
-	struct logs_position position;
-	int r;
+	const struct writer *writer = &replica->writer;
+	struct entry entry = { .after = { writer->origin, writer->position.index },
+			       .has_hashes = writer->has_hashes };
+	uint8_t *data;
 
+	if (atomic_load(&replica->lead) != writer->lead)
+		return cell_refuse(call, CELL_ABORTED, "this node leads no more");
+	data = cell_arena_alloc(cell_arena(call), ENTRY_HEAD_BYTES + len);
 	if (!data)
 		return no_memory(cell_error_slot(call), "an entry");
-	entry_head_encode(entry, data);
-	memcpy(data + ENTRY_HEAD_BYTES, entry->part.at, entry->part.len);
-	replica->sent = writer->last + 1;
-	r = logs_append(call, &proposal, &position);
+	if (offset == 0)
+		entry.flags |= ENTRY_FIRST;
+	if (offset + len == writer->changes.len)
+		entry.flags |= ENTRY_LAST;
+	entry_head_encode(&entry, data);
+	memcpy(data + ENTRY_HEAD_BYTES, writer->changes.at + offset, len);
+	*ret = (struct logs_proposal){ replica->follower.log.log, replica->lead_term,
+				       previous, ENTRY_HEAD_BYTES + len, data };
+	replica->sent = previous + 1;
+	return 0;
+}
+
+static int whole_send(struct replica *replica, struct cell_call *call)
+{
+	struct logs_proposal proposal;
+	struct logs_position position;
+	int r = proposal_make(replica, call, 0, replica->writer.changes.len,
+			      replica->writer.last, &proposal);
+
 	if (r == 0)
-		writer->last = position.index;
+		r = logs_append(call, &proposal, &position);
+	if (r == 0)
+		replica->writer.last = position.index;
 	return r;
+}
+
+/* Each part names the one before it. So the log takes none behind one that it lacks. */
+static int burst_send(struct replica *replica, struct cell_call *call, size_t first, size_t n)
+{
+	struct logs_append_future futures[BURST_PARTS_MAX];
+	struct writer *writer = &replica->writer;
+	struct cell_error failure = { .code = 0 };
+	size_t n_started = 0;
+
+	while (!failure.code && n_started < n) {
+		const size_t offset = (first + n_started) * BURST_PART_BYTES;
+		const size_t len = MIN(writer->changes.len - offset, BURST_PART_BYTES);
+		struct logs_proposal proposal;
+
+		if (proposal_make(replica, call, offset, len, writer->last + n_started,
+				  &proposal) < 0)
+			failure = *cell_error(call);
+		else
+			futures[n_started++] = logs_append_start(call, &proposal);
+	}
+	/* Wait for all of them, since the caller frees their memory. */
+	for (size_t i = 0; i < n_started; i++) {
+		struct logs_position position;
+		const int r = logs_append_wait(&futures[i], &position);
+
+		if (r == 0)
+			writer->last = position.index;
+		else if (!failure.code)
+			(void)cell_fail(&failure, r, "%s", cell_error(call)->text);
+	}
+	if (failure.code)
+		*cell_error_slot(call) = failure;
+	return failure.code;
+}
+
+static int parts_send(struct replica *replica, struct cell_call *call)
+{
+	const size_t n_parts = howmany(replica->writer.changes.len, BURST_PART_BYTES);
+	const struct cell_arena_mark mark = cell_mark(call);
+	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
+	unsigned burst = BURST_PARTS_MIN, n_bursts = 0;
+
+	for (size_t i = 0; i < n_parts; n_bursts++) {
+		const uint64_t sent_ms = clock_ms(CLOCK_MONOTONIC);
+		const size_t n = MIN(burst, n_parts - i);
+		const int r = burst_send(replica, call, i, n);
+
+		cell_rewind(call, mark);
+		if (r < 0) {
+			replica->has_lost_burst = true;
+			return r;
+		}
+		i += n;
+		if (!replica->has_lost_burst)
+			burst = burst_next(burst, clock_ms(CLOCK_MONOTONIC) - sent_ms);
+	}
+	replica->has_lost_burst = false;
+	if (n_parts >= LARGE_PARTS)
+		cell_log(CELL_LOG_INFO, "raft", "large_commit",
+			 "database=%s parts=%zu round_trips=%u took_ms=%" PRIu64,
+			 replica->name, n_parts, n_bursts,
+			 clock_ms(CLOCK_MONOTONIC) - began_ms);
+	return 0;
 }
 
 /* The writer waits meanwhile. After an error the log may have the transaction or not. */
 static int transaction_send(struct cell_call *call, void *userdata)
 {
 	struct replica *replica = userdata;
-	struct writer *writer = &replica->writer;
-	struct entry entry = { ENTRY_FIRST,
-			       { writer->origin, writer->position.index },
-			       writer->changes,
-			       writer->has_hashes };
-	size_t left = writer->changes.len;
-	uint64_t number = ++replica->n_appends;
-	struct cell_arena_mark mark = cell_mark(call);
-	int r = 0;
+	const uint64_t number = ++replica->n_appends;
+	const struct cell_arena_mark mark = cell_mark(call);
+	int r;
 
-	while (r == 0 && left) {
-		entry.part.len = left < ENTRY_PART_BYTES ? left : ENTRY_PART_BYTES;
-		left -= entry.part.len;
-		entry.flags |= left ? 0 : ENTRY_LAST;
-		if (atomic_load(&replica->lead) == writer->lead)
-			r = part_send(replica, call, &entry);
-		else
-			r = cell_refuse(call, CELL_ABORTED, "this node leads no more");
-		cell_rewind(call, mark);
-		entry.part.at += entry.part.len;
-		entry.flags = 0;
-	}
+	if (replica->writer.changes.len > ENTRY_PART_BYTES)
+		r = parts_send(replica, call);
+	else
+		r = whole_send(replica, call);
+	cell_rewind(call, mark);
 	if (r == 0) {
 		replica->confirmed = number;
 		return 0;

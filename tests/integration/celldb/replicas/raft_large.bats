@@ -75,6 +75,15 @@ next_step() { step=$((step + ${STRIDE:-3 * step})); }
 	[ "$(teller_on "$follower" rounds)" = "1 10000" ]
 }
 
+@test "other writers do not wait a round trip for each part of a large commit" {
+	teller_start 3
+	teller_on "$leader" fill 0 50000 1
+	line=$(until_so 60 mesh_on "$leader" eval 'cell logs celldb | grep large_commit')
+	[[ $line =~ parts=([0-9]+)\ round_trips=([0-9]+) ]]
+	# The smallest burst has four parts. A burst that fails is sent again with that size.
+	((BASH_REMATCH[2] < BASH_REMATCH[1] / 4))
+}
+
 indexes() {
 	until_so 60 db_on "$1" describe item --json | jq '[.. | objects | .indexes // empty | .[]] | length'
 }
