@@ -3,12 +3,14 @@
 # shellcheck disable=SC2154 # the helpers set them
 
 load "$CELL_TOP/tests/lib/replicas"
+load "$CELL_TOP/tests/lib/sshd"
 
 export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 3))}
 rows=${REWIND_ROWS:-100000}
 
 teardown() {
 	touch "$BATS_TEST_TMPDIR/stop"
+	sshd_stop
 	replicas_stop
 }
 
@@ -52,4 +54,25 @@ has_begun() { (($(old_rows) > 0)); }
 	# No commit of the rewind keeps other writers waiting for long.
 	[ "$(db_on 1 commits purchase --min-rows 1001 --limit 1000 --json | jq '.[-1].commit')" = "$mistake" ]
 	until_so 60 db_on 1 verify
+}
+
+@test "with --env, it asks on the user's terminal, and its advice names the environment" {
+	replicas_start 0 1
+	replicas_build "$CELL_TOP/tests/integration/celldb/rewind/buyer.c"
+	mesh_on 1 ./buyer >bought 3>&- &
+	buyer=$!
+	until_so 60 db_on 1 get purchase 1000000
+	touch stop
+	wait "$buyer"
+	sshd_start 1
+	printf '[app]\ncells = buyer\n[env production]\nservers = %s\n' "${sshd_url[1]}" >shop.app
+	: >said
+	{
+		until_so 60 grep -q 'yes/no' said >&2
+		echo yes
+	} | CELL_RUNDIR=$PWD/none script -qefc "cell db rewind buyer/purchase --to '10 minutes ago' --env production" said
+	[ "$(db_on 1 count purchase)" = 0 ]
+	undo=$(sed -n 's/.*to undo that: //p' said | tr -d '\r')
+	CELL_RUNDIR=$PWD/none $undo --yes
+	[ "$(db_on 1 count purchase)" = "$(<bought)" ]
 }
