@@ -116,10 +116,10 @@ struct replica {
 	_Atomic uint64_t
 		lead; /* the one that holds now; 0 = none. Either thread may end it */
 	uint64_t lead_term;
-	uint64_t sent;      /* the last entry that this lead has sent */
+	uint64_t sent;       /* the last entry that this lead has sent */
 	bool has_lost_burst; /* so the next large transaction has only the smallest bursts */
-	uint64_t n_appends; /* transactions sent, ever */
-	uint64_t confirmed; /* the number of the last one that was committed */
+	uint64_t n_appends;  /* transactions sent, ever */
+	uint64_t confirmed;  /* the number of the last one that was committed */
 
 	struct keys keys;
 	struct audit audit;
