@@ -208,6 +208,8 @@ int main(int argc, char **argv)
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
 	command_audit(&command, "blob.rotate-key", argv);
+	/* The name of an object may be personal. */
+	command_audit(&command, "blob.put blob.delete", NULL);
 	if (command.opts.command != &table)
 		verb = cell_container_of(command.opts.command, const struct verb, table);
 	return command_end(&command, verb->run(&command, &options));
