@@ -38,6 +38,9 @@ function define_all() {
 	define("backup", "order", "one", "first late last")
 	define("backup", "outside key-file", "text")
 	define("backup-files", "keep never key node node-key replicated immutable outside", "text")
+	define("copy", "part", "one", "mail payments chain none")
+	define("copy", "own", "one", "settings state")
+	define("copy", "override rows sends", "text")
 	define("calls", "record slow-start", "one", "yes no")
 	define("calls", "cpu-metric", "text")
 	define("calls", "repeat", "one", "always never http")
@@ -48,6 +51,7 @@ function define_all() {
 	define("settings", "files", "text")
 	define("personal", "holds accounts sealed not-covered", "text")
 	define("personal", "clears", "one", "yes once no")
+	define("recover", "loses", "text")
 	define("health", "checks", "text")
 	define("health", "start", "one", "yes no")
 }

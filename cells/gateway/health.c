@@ -102,9 +102,16 @@ static int check_second_mesh(const struct gateway *gateway, struct cell_error *e
 
 void gateway_tell_health(struct gateway *gateway)
 {
+	static const struct cell_error given_up = {
+		.code = CELL_FAILED_PRECONDITION,
+		.text = "`cell recover` has given this server up. Stop it, move its state "
+			"directory away, start it, and invite it again",
+	};
 	const struct cell_error *fault = &gateway->cloned;
 	struct cell_error older = { 0 }, jump;
 
+	if (roster_is_given_up(roster_self(gateway->roster)))
+		fault = &given_up;
 	if (!fault->code && gateway->history.lost_mark) {
 		/* Other nodes show 159 bytes of it. */
 		(void)cell_fail(
@@ -124,7 +131,7 @@ void gateway_tell_health(struct gateway *gateway)
 		fault = &gateway->server.fault;
 	if (!fault->code)
 		fault = &gateway->misplaced;
-	if (!fault->code && clock_jump_check(gateway, &jump) < 0)
+	if (!fault->code && clock_jump_check(&gateway->clocks.jump, gateway->node, &jump) < 0)
 		fault = &jump;
 	cell_set_health(gateway->call, fault->text);
 }
@@ -133,7 +140,6 @@ static void on_ask(struct cell_call *, void *userdata)
 {
 	struct gateway *gateway = userdata;
 
-	clocks_review(gateway);
 	gateway->misplaced = (struct cell_error){ 0 };
 	if (check_second_mesh(gateway, &gateway->misplaced) == 0 &&
 	    check_server_key(gateway, &gateway->misplaced) == 0)
@@ -144,7 +150,8 @@ static void on_ask(struct cell_call *, void *userdata)
 void health_start(struct gateway *gateway)
 {
 	health_on_ask(gateway->call, on_ask, gateway);
-	if (gateway->history.lost_mark || has_wrong_key(gateway))
+	if (gateway->history.lost_mark || has_wrong_key(gateway) ||
+	    roster_is_given_up(roster_self(gateway->roster)))
 		on_ask(gateway->call, gateway);
 }
 
@@ -220,8 +227,8 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "there is no alarm '%.40s'",
 				   in->name);
 	if (is_jump && gateway->clocks.jump.step_us)
-		return clock_jump_dismiss(gateway, cell_error_slot(call));
-	if (is_older && gateway->history.lost_mark)
+		err = clock_jump_dismiss(&gateway->clocks.jump, cell_error_slot(call));
+	else if (is_older && gateway->history.lost_mark)
 		err = older_accept(gateway, call);
 	else if (is_other && has_wrong_key(gateway))
 		gateway->history.dismissed_ns = clock_ns(CLOCK_REALTIME);

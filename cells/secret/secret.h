@@ -72,6 +72,9 @@ extern const struct cell_macro_provider secret_provider;
 /* --- store.c: changes are on the disk when they return, and wake the watchers --- */
 
 int store_open(struct secrets *secrets, struct cell_call *call);
+/* The first and the last step of that, for another FOLDER. */
+void store_init(struct secrets *secrets, const char *folder);
+int store_load(struct secrets *secrets, struct cell_call *call);
 void store_close(struct secrets *secrets);
 /* Returns the fault of the master key's file, in ARENA; or NULL. */
 const char *store_key_trouble(const struct secrets *secrets, struct cell_arena *arena);
@@ -86,6 +89,14 @@ int store_put(struct secrets *secrets, struct cell_call *call,
 bool store_hold(struct secrets *secrets, struct entry *entry, struct cell_bytes value);
 int store_put_settings(struct secrets *secrets, struct cell_call *call,
 		       const struct secret_settings *settings);
+
+/* --- rotate.c: none of these waits, so no call sees half of the work --- */
+
+/* Seal all files under a new master key. */
+int rotation_run(struct secrets *secrets, struct cell_call *call);
+bool rotation_is_begun(const struct secrets *secrets, struct cell_arena *arena);
+/* Finish a rotation that has begun, if there is one. */
+int rotation_finish(struct secrets *secrets, struct cell_call *call);
 
 /* --- credentials.c --- */
 
@@ -162,3 +173,8 @@ const char *health_of(const struct secrets *secrets, const struct entry *entry,
 int health_list(struct cell_call *call, const struct secrets *secrets,
 		struct secret_listing *out);
 void health_update(struct cell_call *call, void *self);
+
+/* ---- former.c ---- */
+
+/* Take the secrets that the node had before a restore. Call it after store_open(). */
+int former_take(struct secrets *secrets, struct cell_call *call);

@@ -111,7 +111,7 @@ posts() {
 	[ "$(payment_of wrong)" = declined ]
 	[ "$(amounts charges)" = '1000 1000 2000' ]
 	api /v1/customers -d name=Ada | jq '{account: "stripe-key", request: {customer: .id, hold: true, off_session: true,
-		reference: "held", amount: 900, currency: "eur", method: "pm_card_visa"}}' | cell call payment Charge -
+		reference: "held", amount: 900, currency: "eur", method: "pm_card_visa"}}' | cell call payment ChargeOffSession -
 	till refund held
 	[ "$(payment_of held)" = cancelled ]
 	run ! till charge_other a
@@ -167,9 +167,9 @@ posts() {
 	stripe_use --no-search
 	till charge a
 	echo refunds >"$server/down"
-	run -4 till refund a
+	run -4 till refund a 'key: "cup"'
 	cell payment abandon "$(payment_of a .id)"
-	run ! till refund_atomic a
+	run ! till refund_atomic a 'key: "cup"'
 	[[ $output == *'Stripe has refused that'* ]]
 	cell payment ledger stripe-key
 	run -4 till charge a

@@ -23,7 +23,10 @@
 
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
-	bool same_mesh, mesh_key;
+	bool same_mesh, mesh_key, region;
+	bool copy, with_secrets;
+	struct opts_list release;
+	struct copy_plan *plan; /* of a restore; no option sets it */
 	struct opts_list without;
 	const char *statedir, *db_keys, *keys, *pipe, *read_back, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
@@ -253,6 +256,18 @@ int missing_replicate(struct command *command, const char *statedir);
 /* Give the running node its lost objects from the checked backup FD. */
 int missing_restore(struct command *command, int fd, const json_t *contents);
 
+/* Copy the part of NODE, a row in the list of the mesh's backup FD, to a file. Returns that.
+ */
+int part_spool(struct command *command, int fd, const json_t *node);
+/* Go into a new folder at PATH. The caller removes *RET_FOLDER, also after an error. */
+int scratch_enter(struct command *command, char *path, const char **ret_folder);
+
+/* ---- region_restore.c ---- */
+
+/* Give the running mesh the rows of the region in the checked backup FD. */
+int region_restore(struct command *command, const struct backup_options *options, int fd,
+		   const json_t *contents);
+
 /* ---- key_file.c ---- */
 
 /* Write the key file, if there are such keys. Call it after all data, before tar_finish(). */
@@ -307,7 +322,8 @@ int backup_verify(struct command *command, const struct backup_options *options,
 int backup_restore(struct command *command, const struct backup_options *options,
 		   const char *path);
 /* Unpack the backup FD into the current folder, and give the running NODE its settings. */
-int restore_stage(struct command *command, const struct core_node_status *node, int fd);
+int restore_stage(struct command *command, const struct core_node_status *node, int fd,
+		  json_t *own);
 /* Unpack only its immutable files. */
 int restore_immutable(struct command *command, int fd);
 /* Whether CONTENTS list NAME as left out. */

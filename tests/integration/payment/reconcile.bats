@@ -11,7 +11,7 @@ restores() {
 	cell -q down
 	wait "$core"
 	rm -rf "$CELL_STATEDIR"
-	cell -q restore node.tar
+	cell -q restore "$@" node.tar
 	node_run
 }
 troubles() { cell payment list --trouble --json | jq -r '.payments[] | select(.has_no_order).reference' | sort | xargs; }
@@ -25,6 +25,21 @@ reconciles() { cell payment reconcile "$@" --json | jq -r '.accounts[] | "\(.com
 	node_kill payment
 	for n in {1..4}; do until_so 60 prints "$n" payment_of "$n" .refunded; done
 	until_so 60 prints lost payment_of 5 .dispute
+}
+
+@test "after a restore, all that is left is not the refund that the backup lacks" {
+	charges a
+	cell -q backup node.tar
+	asks Refund a 'amount: 2, key: "cup"'
+	asks Refund a
+	stub_set refunds a 'id=re_a0&status=failed'
+	asks Refund a
+	stub_set refunds a 'id=re_a2&status=failed'
+	restores
+	until_so 60 prints 4 payment_of a .refund_failed
+	until_so 60 asks Refund a
+	[ "$(xargs <refunded), $(payment_of a)" = '2 3 2 2, refunded' ]
+	[ -z "$(sort keys | uniq -d)" ]
 }
 
 @test "reconcile finds changes whose events are gone, and moves no money" {
@@ -168,4 +183,45 @@ is_renewed() { [ "$(lease_of_refunds)" -gt "$1" ]; }
 	cell -q enable till
 	cell -q run till.cell
 	until_so 60 prints 'succeeded:a:5 succeeded:b:5 succeeded:c:5 succeeded:d:5 succeeded:e:5' heard
+}
+
+# other_mesh_charges REFERENCE: as a mesh with the same key does
+other_mesh_charges() {
+	local api=(curl -sSf --noproxy '*') id
+	id=$("${api[@]}" -H "Idempotency-Key: $1" "http://127.0.0.1:$(<port)/v1/payment_intents" \
+		-d "amount=5&currency=eur&capture_method=automatic&payment_method=pm_card_visa&metadata[cell_key]=$1&metadata[reference]=$1" | jq -r .id)
+	"${api[@]}" -d '' "http://127.0.0.1:$(<port)/v1/payment_intents/$id/confirm"
+}
+
+@test "health of a restored node fails when its original goes on charging" {
+	charges a
+	cell -q backup node.tar
+	charges lost
+	restores
+	until_so 60 health_says 'has no order'
+	cell payment dismiss "$(payment_of lost .id)"
+	charges own
+	node_kill payment
+	until_so 60 has_read
+	reconciles
+	until_so 60 cell health payment
+	other_mesh_charges theirs
+	node_kill payment
+	until_so 60 health_says 'another mesh charges with stripe-key'
+	cell payment dismiss stripe-key
+	until_so 60 cell health payment
+}
+
+@test "a released copy with the original's key changes nothing at Stripe" {
+	charges held 'hold: true'
+	cell -q backup node.tar
+	restores --copy --with-secrets
+	: >posts
+	cell restore --release all
+	run asks Capture held
+	[ "$(charges new | jq -r .receipt.state)" = STATE_UNKNOWN ]
+	until_so 60 health_says 'a copy needs the key of another account'
+	[ ! -s posts ]
+	cell payment dismiss stripe-key
+	until_so 60 prints succeeded payment_of new
 }

@@ -113,3 +113,17 @@ says_upgrade() {
 	second_runs blob new
 	until_so 90 cell health blob
 }
+
+@test "an address has a sealed permit only when each server can read that" {
+	local key='"key": {"program": "club", "bucket": "papers", "name": "7/quokka"}' method=CheckSealedPermits
+	shows_name() {
+		local url
+		url=$(cell call blob cell.blob.v1.Web/Sign "{\"permit\": {$key}}" | jq -er .url) || return
+		python3 -c 'import base64, sys; print(b"quokka" in base64.urlsafe_b64decode(sys.argv[1] + "=="))' "${url#*=}"
+	}
+	second_runs blob old
+	until_so 60 cell call blob Declare '{"program": "club", "name": "papers", "subject": "member", "seals_names": true}'
+	until_so 30 prints True shows_name
+	second_runs blob new
+	until_so 30 prints False shows_name
+}
