@@ -371,15 +371,14 @@ static int take_out(struct command *command, const struct options *options)
 		return err ? err : command_json(command, member_json(&out));
 	if (out.removed) {
 		command_note(command, "%s is cut off, and removed from the mesh", out.node);
-		command_note(
-			command,
-			"what only %s has goes with it: its local tables with their tasks, "
-			"and with an early 0.1.0 its runs of schedules",
-			out.node);
 		note_guests(command, &before, &out);
 	} else {
 		note_missing(command, &before, &out);
 	}
+	command_note(command,
+		     "what only %s has goes with it: its local tables with their tasks, and "
+		     "runs of schedules that it has not reported",
+		     out.node);
 	note_tied_cells(command, out.node);
 	if (is_holder)
 		command_note(command,

@@ -21,15 +21,32 @@ bool caller_is_server(struct cell_call *call)
 	       strings_have(servers.nodes, servers.n_nodes, node);
 }
 
-/* The notes of the other nodes, by node. A call that one of them has passed on gets none. */
+/* A server without a note has no run that matters to health, so nobody waits long for it. */
+#define UNNOTED_ASK_MS 2000
+
+struct others {
+	struct notes notes; /* by node */
+	size_t n_servers;
+	const char *const *servers;
+};
+
+/* A call that another node has passed on finds nothing. */
 static int others_read(struct cell_call *call, const struct job *job, bool may_be_stale,
-		       struct notes *out)
+		       struct others *out)
 {
-	if (!job->queue->all->has_cluster || !job_has_notes(job))
+	const struct jobs *all = job->queue->all;
+	const struct member *member;
+	int err = 0;
+
+	if (!all->has_cluster || !job_has_notes(job))
 		return 0;
 	if (!cell_call_peer(call)->is_owner || facts_caller_is(call, JOBS_CELL))
 		return 0;
-	return notes_read_others(call, job, may_be_stale, out);
+	list_walk(member, &all->membership.members, struct member, node)
+		if (!err && member->is_listed)
+			err = cell_append(call, out->n_servers, out->servers,
+					  (const char *)member->name);
+	return err ?: notes_read_others(call, job, may_be_stale, &out->notes);
 }
 
 /* NULL without memory. */
@@ -50,7 +67,6 @@ static int run_add(struct cell_call *call, struct jobs_run run, size_t limit,
 	return out->more ? 0 : cell_append(call, out->n_runs, out->runs, run);
 }
 
-/* A node with so many notes has more runs. If it does not answer, the list would be short. */
 static int node_list(struct cell_call *call, const struct job *job, const char *node,
 		     uint32_t state, size_t limit, struct jobs_run_list *out)
 {
@@ -64,8 +80,12 @@ static int node_list(struct cell_call *call, const struct job *job, const char *
 	if (err)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
 				 "only %s knows all its runs", node);
-	for (size_t i = 0; !err && i < list.n_runs; i++)
-		err = run_add(call, list.runs[i], limit, out);
+	for (size_t i = 0; !err && i < list.n_runs; i++) {
+		struct jobs_run run = list.runs[i];
+
+		run.node = node;
+		err = run_add(call, run, limit, out);
+	}
 	out->more |= list.more;
 	return err;
 }
@@ -82,12 +102,20 @@ static size_t notes_count(struct notes notes, const char *node, uint32_t state)
 int remote_list(struct cell_call *call, const struct job *job, uint32_t state, size_t limit,
 		struct jobs_run_list *out)
 {
-	struct notes notes = { 0 };
-	const char *asked = "";
-	int err = others_read(call, job, true, &notes);
+	struct others others = { 0 };
+	const char *const *listed = NULL;
+	size_t n_listed = 0;
+	int err;
 
-	for (size_t i = 0; !err && !out->more && i < notes.n; i++) {
-		const struct note *note = &notes.items[i];
+	if (state == JOBS_STATE_DONE || state == JOBS_STATE_CANCELLED)
+		return 0;
+	err = others_read(call, job, true, &others);
+	for (size_t i = 0; !err && i < others.n_servers; i++)
+		if (node_list(cell_within_ms(call, UNNOTED_ASK_MS), job, others.servers[i],
+			      state, limit, out) == 0)
+			err = cell_append(call, n_listed, listed, others.servers[i]);
+	for (size_t i = 0; !err && !out->more && i < others.notes.n; i++) {
+		const struct note *note = &others.notes.items[i];
 		const struct jobs_run run = { .id = note->id,
 					      .state = note->state,
 					      .attempts = note->attempts,
@@ -95,14 +123,17 @@ int remote_list(struct cell_call *call, const struct job *job, uint32_t state, s
 					      .error = note->error,
 					      .node = note->node };
 
-		if (note->state != state || strcmp(note->node, asked) == 0)
+		if (note->state != state || strings_have(listed, n_listed, note->node))
 			continue;
-		if (note->is_orphan || notes_count(notes, note->node, state) < NOTES_MAX) {
+		if (note->is_orphan ||
+		    notes_count(others.notes, note->node, state) < NOTES_MAX) {
 			err = run_add(call, run, limit, out);
 			continue;
 		}
-		asked = note->node;
-		err = node_list(call, job, asked, state, limit, out);
+		/* A node with so many notes has more runs. Without it, the list is short. */
+		err = node_list(call, job, note->node, state, limit, out);
+		if (!err)
+			err = cell_append(call, n_listed, listed, note->node);
 	}
 	return err;
 }
@@ -118,27 +149,42 @@ static int refusal_explain(struct cell_call *call, int err, const char *node)
 		node);
 }
 
+static bool server_has_run(struct cell_call *call, const struct job *job, const char *node,
+			   const char *id)
+{
+	const struct jobs_query query = { .job = job->name, .id = id };
+	struct cell_call *there = call_to(cell_within_ms(call, UNNOTED_ASK_MS), node);
+
+	return there && jobs_show(there, &query, &(struct jobs_details){ 0 }) == 0;
+}
+
 static int holder_find(struct cell_call *call, const struct job *job, const char *id,
 		       const char **ret_node)
 {
 	const struct cell_error missing = *cell_error(call);
-	struct notes notes = { 0 };
-	const int err = others_read(call, job, false, &notes);
+	struct others others = { 0 };
+	const int err = others_read(call, job, false, &others);
 
 	if (err)
 		return err;
-	for (size_t i = 0; i < notes.n; i++) {
-		const struct note *note = &notes.items[i];
+	for (size_t i = 0; i < others.notes.n; i++) {
+		const struct note *note = &others.notes.items[i];
 
 		if (strcmp(note->id, id) != 0)
 			continue;
 		if (note->is_orphan)
 			return cell_refuse(
 				call, CELL_FAILED_PRECONDITION,
-				"%s had that run, and is not restored; retry or cancel the run once health reports it",
+				"%s had that run, and is not restored; you can only retry or cancel it, while health reports it",
 				note->node);
 		*ret_node = note->node;
 		return 0;
+	}
+	for (size_t i = 0; i < others.n_servers; i++) {
+		if (server_has_run(call, job, others.servers[i], id)) {
+			*ret_node = others.servers[i];
+			return 0;
+		}
 	}
 	*cell_error_slot(call) = missing;
 	return CELL_NOT_FOUND;
@@ -185,21 +231,26 @@ int remote_change_all(struct cell_call *call, const struct job *job, remote_chan
 		      struct jobs_changed *out)
 {
 	struct cell_error failure = { 0 };
-	struct notes notes = { 0 };
-	const char *asked = "";
+	struct others others = { 0 };
+	const char *const *asked = NULL;
+	size_t n_asked = 0;
 
-	if (others_read(call, job, false, &notes) < 0)
+	if (others_read(call, job, false, &others) < 0)
 		failure = *cell_error(call);
-	for (size_t i = 0; i < notes.n; i++) {
-		const struct note *note = &notes.items[i];
+	for (size_t i = 0; i < others.notes.n; i++) {
+		const struct note *note = &others.notes.items[i];
 
 		if (note->state < first || note->state > last ||
-		    strcmp(note->node, asked) == 0)
+		    strings_have(asked, n_asked, note->node))
 			continue;
-		asked = note->node;
-		if (node_change(call, asked, change, in, out) < 0)
+		if (cell_append(call, n_asked, asked, note->node) < 0 ||
+		    node_change(call, note->node, change, in, out) < 0)
 			failure = *cell_error(call);
 	}
+	for (size_t i = 0; i < others.n_servers; i++)
+		if (!strings_have(asked, n_asked, others.servers[i]))
+			(void)node_change(cell_within_ms(call, UNNOTED_ASK_MS),
+					  others.servers[i], change, in, out);
 	if (!failure.code)
 		return 0;
 	return cell_refuse(call, failure.code, "%" PRIu64 " done, but %s", out->runs,

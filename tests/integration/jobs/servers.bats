@@ -130,3 +130,17 @@ n_failed() { cell jobs list --json --state failed -n 500 shop/tock | jq '.runs |
 	cell jobs hold shop/mail
 	QUIET=6 until_so 60 stays_asleep
 }
+
+@test "the commands reach the failed runs that a later one has replaced" {
+	for id in a b c; do fails 2 nightly $id; done
+	until_so 20 prints 'a b c' ids nightly failed
+	[ "$(field nightly a .state)" = failed ]
+	cell jobs cancel shop/nightly a
+	mesh_on 2 switch mended
+	cell jobs retry shop/nightly b
+	mesh_on 2 reaches nightly b 'done'
+	until_so 30 mesh_on 2 is_healthy
+	[ "$(ids nightly failed)" = c ]
+	retries nightly 1
+	run -3 cell jobs show shop/nightly none
+}
