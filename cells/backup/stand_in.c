@@ -14,8 +14,8 @@
 #include <cell/internal/due_health.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/text.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define TURN_KEY "cell.backup/turn"
@@ -113,30 +113,6 @@ static void claim_free(struct claim *claim)
 	free(claim);
 }
 
-/*
- * Leave HOLDER out, unless the backup goes to a command. That may overwrite the last backup
- * that has the holder's data.
- */
-static int words_adapt(struct claim *claim, struct cell_call *call, const char *holder)
-{
-	struct backup_schedule *schedule = &claim->schedule;
-	const char *without = cell_arena_printf(&claim->arena, "--without=@%s", holder);
-	const char **words =
-		cell_arena_calloc(&claim->arena, schedule->n_words + 1, sizeof *words);
-
-	if (!without || !words)
-		return no_memory(cell_error_slot(call), "a command");
-	words[0] = without;
-	for (size_t i = 0; i < schedule->n_words; i++) {
-		if (starts_with(schedule->words[i], "--pipe="))
-			return 0;
-		words[i + 1] = schedule->words[i];
-	}
-	schedule->words = words;
-	schedule->n_words++;
-	return 0;
-}
-
 /* If this fails, the claim stays, and the next backup comes after a whole period. */
 static int result_note(const struct claim *claim, struct cell_call *call, bool has_failed)
 {
@@ -170,7 +146,7 @@ static void claim_task(struct cell_call *call, void *userdata)
 	cell_event_set(&self->review_wake);
 }
 
-static int claim_start(struct claim *claim, struct cell_call *call, const char *holder,
+static int claim_start(struct claim *claim, struct cell_call *call,
 		       const struct stored *stored)
 {
 	struct backups *self = claim->self;
@@ -179,7 +155,7 @@ static int claim_start(struct claim *claim, struct cell_call *call, const char *
 
 	claim->next_due = claim->began + schedule_pause_us(&claim->schedule, false);
 	turn.due_us = claim->next_due;
-	err = words_adapt(claim, call, holder) ?: turn_replace(call, stored, turn);
+	err = turn_replace(call, stored, turn);
 	if (err)
 		return err;
 	self->is_standing_in = true;
@@ -190,7 +166,7 @@ static int claim_start(struct claim *claim, struct cell_call *call, const char *
 }
 
 static int turn_claim(struct backups *self, struct cell_call *call,
-		      const struct backup_schedule *schedule, const char *holder,
+		      const struct backup_schedule *schedule,
 		      const struct stored *stored)
 {
 	struct claim *claim = calloc(1, sizeof *claim);
@@ -202,7 +178,7 @@ static int turn_claim(struct backups *self, struct cell_call *call,
 	claim->began = due_clock_now();
 	err = message_copy(&claim->arena, &backup_schedule_type, schedule, &claim->schedule,
 			   cell_error_slot(call))
-		      ?: claim_start(claim, call, holder, stored);
+		      ?: claim_start(claim, call, stored);
 	if (err)
 		claim_free(claim);
 	return err;
@@ -261,7 +237,7 @@ static int turn_follow(struct backups *self, struct cell_call *call,
 	err = nucleus_nodes(call, &mesh);
 	if (err || is_alive(&mesh, shared->value))
 		return err;
-	return turn_claim(self, call, &schedule, shared->value, stored);
+	return turn_claim(self, call, &schedule, stored);
 }
 
 static int turn_look(struct backups *self, struct cell_call *call,

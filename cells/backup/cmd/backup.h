@@ -53,6 +53,8 @@ int contents_check(struct command *command, const json_t *contents, const char *
 
 /* In the text of a row of "left_out" that --without has caused. Stored backups have it. */
 #define WITHOUT_SAID ", as --without said"
+/* The same for a server that did not answer. */
+#define WAS_DOWN ", since it was down"
 #define NO_KEYS      "--no-keys"
 
 /* LACKS, which may be NULL, with the words for LEFT_OUT: a value of --without, or NO_KEYS. */

@@ -18,6 +18,7 @@ struct servers {
 	size_t n;
 	const char *lost; /* whose session has broken, or NULL */
 	json_t *offered;  /* for plan_wanted() */
+	json_t *down;     /* the names of those that servers_open_living() has left out */
 };
 
 /*
@@ -26,6 +27,9 @@ struct servers {
  */
 int servers_open(struct servers *ret, struct command *command,
 		 const struct opts_list *without, json_t *step);
+/* The same, but it also leaves out the servers that are down. */
+int servers_open_living(struct servers *ret, struct command *command,
+			const struct opts_list *without, json_t *step);
 void servers_close(struct servers *servers);
 
 /* Send STEP, which it takes, to all servers, and wait for the answers. Errors name the

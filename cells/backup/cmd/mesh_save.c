@@ -13,7 +13,8 @@
 struct mesh_saving {
 	struct servers servers;
 	struct server *main;
-	struct saving *saving; /* of the mesh's file */
+	struct saving *saving;         /* of the mesh's file */
+	struct backup_options options; /* with the servers that are down */
 };
 
 /* The nodes that --without names, or else the cells. */
@@ -64,7 +65,8 @@ static int absent_note(struct mesh_saving *mesh)
 		const char *node = list.members[i].node;
 		const char *name = command_text(command, "@%s", node);
 
-		if (list.members[i].removed || has_session(&mesh->servers, node))
+		if (list.members[i].removed || has_session(&mesh->servers, node) ||
+		    restore_lacks(mesh->saving->contents, name))
 			continue;
 		if (without_has_node(&mesh->saving->options->without, node)) {
 			save_leave_out(mesh->saving, name, "its local state" WITHOUT_SAID);
@@ -203,12 +205,38 @@ static int file_write(struct mesh_saving *mesh, int fd)
 	return r;
 }
 
+/* From here on, a server that is down counts as one that --without names. */
+static void down_note(struct mesh_saving *mesh)
+{
+	struct saving *saving = mesh->saving;
+	struct opts_list *without = &mesh->options.without;
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(mesh->servers.down, i, node) {
+		const char *name = command_text(saving->command, "@%s", json_string_value(node));
+
+		if (without->n < OPTS_LIST_MAX)
+			without->items[without->n++] = name;
+		(void)json_array_append_new(saving->left_out,
+					    json_pack("{s:s, s:s}", "name", name, "what",
+						      "its local state" WAS_DOWN));
+	}
+}
+
 static int sessions_open(struct mesh_saving *mesh)
 {
 	struct command *command = mesh->saving->command;
 	const struct backup_options *options = mesh->saving->options;
-	int r = servers_open(&mesh->servers, command, &options->without, first_step(options));
+	json_t *step = first_step(options);
+	int r;
 
+	/* These two may overwrite the only backup of the server that is down. */
+	if (options->pipe || options->force)
+		r = servers_open(&mesh->servers, command, &options->without, step);
+	else
+		r = servers_open_living(&mesh->servers, command, &options->without, step);
+	down_note(mesh);
 	if (mesh->servers.lost)
 		return command_fail(command, r, "%s (`--without @%s` saves the rest)",
 				    command_text(command, "%s", command->error.text),
@@ -266,9 +294,11 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 
 int mesh_save(struct saving *saving, struct target *target)
 {
-	struct mesh_saving mesh = { .saving = saving };
+	const struct backup_options *given = saving->options;
+	struct mesh_saving mesh = { .saving = saving, .options = *given };
 	int r;
 
+	saving->options = target->options = &mesh.options;
 	(void)json_object_set_new(saving->contents, "nodes", json_array());
 	r = servers_save(&mesh, target);
 	/* The backup is stored, also if a node does not learn that. */
@@ -277,5 +307,6 @@ int mesh_save(struct saving *saving, struct target *target)
 		saving->command->error.code = 0;
 	}
 	servers_close(&mesh.servers);
+	saving->options = target->options = given;
 	return r;
 }

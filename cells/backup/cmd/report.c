@@ -131,7 +131,8 @@ const char *contents_lacks(struct command *command, const json_t *contents)
 	size_t i;
 
 	json_array_foreach(json_object_get(contents, "left_out"), i, row)
-		if (len_before(show_text(row, "what"), WITHOUT_SAID))
+		if (len_before(show_text(row, "what"), WITHOUT_SAID) ||
+		    len_before(show_text(row, "what"), WAS_DOWN))
 			lacks = lacks_add(command, lacks, base_name(show_text(row, "name")));
 	if (json_is_false(json_object_get(contents, "keys")))
 		lacks = lacks_add(command, lacks, NO_KEYS);

@@ -1,11 +1,13 @@
 #include "mesh.h"
 
 #include "backup.cell.h"
+#include "gateway.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <cell/internal/text.h>
 
 static int names_get(struct command *command, struct core_servers *ret)
 {
@@ -130,11 +132,6 @@ int servers_ask_in_turn(struct servers *servers, json_t *step)
 	return r;
 }
 
-static int name_compare(const void *a, const void *b)
-{
-	return strcmp(((const struct server *)a)->name, ((const struct server *)b)->name);
-}
-
 static int server_open(struct servers *servers, struct server *server, json_t *step)
 {
 	struct command *command = servers->command;
@@ -145,25 +142,66 @@ static int server_open(struct servers *servers, struct server *server, json_t *s
 	return server_ask(servers, server, step);
 }
 
-int servers_open(struct servers *ret, struct command *command,
-		 const struct opts_list *without, json_t *step)
+/* A server that has a link and refuses its part is not down. */
+static bool is_down(struct command *command, const char *node)
+{
+	struct gateway_member_list list;
+
+	if (gateway_list_members(command_call(command), &list) < 0)
+		return false;
+	for (size_t i = 0; i < list.n_members; i++)
+		if (!list.members[i].removed && strcmp(list.members[i].node, node) == 0)
+			return !list.members[i].linked;
+	return false;
+}
+
+static int sessions_open(struct servers *ret, struct command *command,
+			 const struct opts_list *without, json_t *step, bool skips_down)
 {
 	json_auto_t *first = step;
+	struct core_node_status own;
 	struct core_servers names;
-	int r = names_get(command, &names);
+	const char **sorted;
+	int r = names_get(command, &names) ?: core_status(command_call(command), &own);
 
-	*ret = (struct servers){ .command = command, .offered = json_object() };
+	*ret = (struct servers){ .command = command,
+				 .offered = json_object(),
+				 .down = json_array() };
 	if (r < 0)
 		return r;
 	ret->all = command_alloc(command, names.n_nodes * sizeof *ret->all);
-	for (size_t i = 0; i < names.n_nodes; i++)
-		if (!without_has_node(without, names.nodes[i]))
-			ret->all[ret->n++].name = names.nodes[i];
+	sorted = command_alloc(command, names.n_nodes * sizeof *sorted);
+	memcpy(sorted, names.nodes, names.n_nodes * sizeof *sorted);
 	/* Each part locks its node. In this order, two leaders never wait for each other. */
-	qsort(ret->all, ret->n, sizeof *ret->all, name_compare);
-	for (size_t i = 0; r == 0 && i < ret->n; i++)
-		r = server_open(ret, &ret->all[i], first);
-	return r;
+	strings_sort(sorted, names.n_nodes);
+	for (size_t i = 0; i < names.n_nodes; i++) {
+		if (without_has_node(without, sorted[i]))
+			continue;
+		ret->all[ret->n].name = sorted[i];
+		r = server_open(ret, &ret->all[ret->n++], first);
+		if (r == 0)
+			continue;
+		if (!skips_down || !ret->lost || strcmp(sorted[i], own.node) == 0 ||
+		    !is_down(command, sorted[i]))
+			return r;
+		(void)json_array_append_new(ret->down, json_string(sorted[i]));
+		command->error.code = 0;
+		ret->lost = NULL;
+		ret->n--;
+	}
+	return 0;
+}
+
+int servers_open(struct servers *ret, struct command *command,
+		 const struct opts_list *without, json_t *step)
+{
+	return sessions_open(ret, command, without, step, false);
+}
+
+int servers_open_living(struct servers *ret, struct command *command,
+			const struct opts_list *without, json_t *step)
+{
+	return sessions_open(ret, command, without, step, true);
 }
 
 void servers_close(struct servers *servers)
@@ -177,6 +215,7 @@ void servers_close(struct servers *servers)
 		json_decref(servers->all[i].answer);
 	}
 	json_decref(servers->offered);
+	json_decref(servers->down);
 	*cell_error_slot(call) = before;
 }
 
