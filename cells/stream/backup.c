@@ -5,6 +5,7 @@
  */
 #include "backup.h"
 
+#include "backup_store.h"
 #include "raft.h"
 #include "stream.h"
 
@@ -45,9 +46,9 @@ static bool is_settled(struct stream *self)
 	return true;
 }
 
-static int deliveries_settle(struct stream *self, struct cell_call *call)
+static int deliveries_settle(struct stream *self, struct cell_call *call, uint32_t settle_ms)
 {
-	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + SETTLE_MS;
+	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + settle_ms;
 	int r = 0;
 
 	while (r == 0 && !is_settled(self) && clock_ms(CLOCK_MONOTONIC) < end_ms)
@@ -82,7 +83,7 @@ static int on_hold(struct cell_call *call, void *userdata,
 			self->holds_publishers = true;
 		} else {
 			self->holds_deliveries = true;
-			r = deliveries_settle(self, call);
+			r = deliveries_settle(self, call, holding->settle_ms ?: SETTLE_MS);
 		}
 		if (r == 0)
 			r = common_empty_send(out, &(struct common_empty){ 0 });
@@ -123,6 +124,27 @@ static int on_save(struct cell_call *call, void *userdata, struct topics_entry_s
 		return r;
 	raft->n_senders++;
 	r = store_send(&raft->copy.store, call, out);
+	raft->n_senders--;
+	condition_wake(&raft->copy.changed);
+	return r;
+}
+
+static int on_save_store(struct cell_call *call, void *userdata,
+			 const struct topics_backup_store *in,
+			 struct topics_backup_bytes_sink *out)
+{
+	const struct stream *self = userdata;
+	struct raft *raft = self->raft;
+	int r = owner_check(call);
+
+	if (r < 0 || !*in->name)
+		return r;
+	if (strcmp(in->name, "local") == 0)
+		return backup_store_send(self->local.store.map, call, out);
+	if (strcmp(in->name, "raft") != 0 || !raft->copy.store.map)
+		return cell_refuse(call, CELL_NOT_FOUND, "no such store is open");
+	raft->n_senders++;
+	r = backup_store_send(raft->copy.store.map, call, out);
 	raft->n_senders--;
 	condition_wake(&raft->copy.changed);
 	return r;
@@ -180,6 +202,7 @@ int backup_serve(struct stream *self, struct cell_call *call)
 	static const struct topics_backup_handlers handlers = {
 		.hold = on_hold,
 		.save = on_save,
+		.save_store = on_save_store,
 		.load = on_load,
 	};
 

@@ -50,15 +50,29 @@ static struct cell_stream *hold_open(struct cell_call *call)
 	return topics_backup_hold_open(call).stream;
 }
 
-static int hold_send(struct cell_stream *stream, enum backup_hold what)
+static int hold_send(struct cell_stream *stream, enum backup_hold what, uint32_t settle_ms)
 {
 	struct topics_backup_holding holding = {
-		.what = TOPICS_BACKUP_HOLDING_WHAT_DELIVERIES
+		.what = TOPICS_BACKUP_HOLDING_WHAT_DELIVERIES,
+		.settle_ms = settle_ms,
 	};
 
 	if (what == BACKUP_HOLD_PUBLISHERS)
 		holding.what = TOPICS_BACKUP_HOLDING_WHAT_PUBLISHERS;
 	return cell_stream_send(stream, &holding);
+}
+
+static struct cell_stream *store_open(struct cell_call *call, const char *name)
+{
+	return topics_backup_save_store(call, &(struct topics_backup_store){ .name = name })
+		.stream;
+}
+
+static struct cell_bytes store_bytes(const void *item)
+{
+	const struct topics_backup_bytes *bytes = item;
+
+	return (struct cell_bytes){ .len = bytes->n_data, .at = bytes->data };
 }
 
 /* ---- restoring ---- */
@@ -125,6 +139,9 @@ const struct backup_hooks stream_backup_hooks = {
 	.snapshot_encode = snapshot_encode,
 	.hold_open = hold_open,
 	.hold_send = hold_send,
+	.stores = (const char *const[]){ "local", "raft", NULL },
+	.store_open = store_open,
+	.store_bytes = store_bytes,
 	.data_find = data_find,
 	.load = load,
 };

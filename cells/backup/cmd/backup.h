@@ -24,6 +24,9 @@
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
 	bool same_mesh, mesh_key;
+	bool continuous, changes, drill;
+	const char *to;
+	const struct replay *replay; /* the changes that --to has chosen, or NULL */
 	struct opts_list without;
 	const char *statedir, *db_keys, *keys, *pipe, *read_back, *secret;
 	uint64_t keep;     /* backups in a folder; 0: the path names a file */
@@ -153,6 +156,13 @@ const char *spool_folder(void);
 
 /* ---- save.c, save_folder.c ---- */
 
+/* The file of one of the `stores` of a cell's hooks. */
+struct store_copy {
+	const char *member; /* its folder; NULL: the cell does not send it */
+	struct cell_stream *stream;
+	const void *item; /* the next one */
+};
+
 /* Of one cell that has hooks. */
 struct snapshot {
 	const struct backup_hooks *hooks;
@@ -160,6 +170,8 @@ struct snapshot {
 	struct cell_stream *stream; /* NULL before it has begun, and after its last item */
 	const void *item;           /* the next one */
 	struct cell_stream *hold;   /* NULL unless the cell is held */
+	struct store_copy *stores;  /* NULL: the cell is drained, if it has files */
+	size_t n_stores;
 };
 
 struct saving {
@@ -176,6 +188,10 @@ struct saving {
 	json_t *awaited; /* for pause_await() */
 	struct snapshot *snapshots;
 	size_t n_snapshots;
+	int *pauses; /* of outboxes.c */
+	size_t n_pauses;
+	bool tells_cursor;   /* of a part: it is of a continuous backup */
+	const json_t *after; /* the cursor, if only the changes since then are saved */
 };
 
 /* Write a backup of the running node, or of its mesh. PATH is NULL with --pipe. */
@@ -215,6 +231,7 @@ struct state_folder {
 	struct folder_name owner;
 	const struct facts *facts; /* NULL, unless a shipped cell owns it */
 	bool is_unused;            /* the node's cell of that name has another folder */
+	struct snapshot *online; /* if its cell sends its stores; else NULL */
 	/* Of the shipped cell, if an older cellcore may have given it this folder. */
 	const struct facts *former_facts;
 };
@@ -233,6 +250,26 @@ bool snapshot_is_due(struct saving *saving, const struct snapshot *snapshot);
 int snapshot_begin(struct saving *saving, struct snapshot *snapshot);
 /* Add its members to the file, and their size to *BYTES. It begins, unless it has begun. */
 int snapshot_save(struct saving *saving, struct snapshot *snapshot, uint64_t *bytes);
+
+/* ---- save_stores.c ---- */
+
+/* The snapshot of FOLDER's cell, if that runs and sends its stores; else NULL. */
+struct snapshot *stores_offer(struct saving *saving, const struct state_folder *folder);
+/* Make the cell copy them now, if it has offered them. */
+int stores_begin(struct saving *saving, struct snapshot *snapshot);
+/* Whether MEMBER is the folder of one. SNAPSHOT may be NULL. */
+bool stores_have(const struct snapshot *snapshot, const char *member);
+/* Add them to the file, and their size to *BYTES. */
+int stores_save(struct saving *saving, struct snapshot *snapshot, uint64_t *bytes);
+
+/* ---- outboxes.c ---- */
+
+/*
+ * No outbox of this node sends or deletes an entry until the second call. So a receiver that
+ * is saved in between neither misses an entry nor has one too many.
+ */
+int outboxes_pause(struct saving *saving);
+void outboxes_resume(struct saving *saving);
 
 /* ---- save_immutable.c: these do nothing for a cell that has no such folder ---- */
 
@@ -259,6 +296,8 @@ int missing_restore(struct command *command, int fd, const json_t *contents);
 
 /* Write the key file, if there are such keys. Call it after all data, before tar_finish(). */
 int key_file_save(struct saving *saving);
+/* For a part that saves no folders: note in its list that the node has such keys. */
+void key_file_note(struct saving *saving);
 /* How to mend the first gap of CONTENTS, if that is the key file; else NULL. */
 const char *key_file_advice(const json_t *contents);
 

@@ -71,14 +71,14 @@ const char *part_path(const struct part *part, const char *name);
 
 int part_save(struct part *part);
 
-/* Without a part, the next three do nothing. */
+/* Without a part, the next two do nothing. */
 
-/* Wait for this node's turn to save the cells of ORDER, which it may have to drain. */
-int part_turn_begin(struct saving *saving, enum treatment_order order);
+/* Wait for this node's turn to save some cells, which it may have to drain. */
+int part_turn_begin(struct saving *saving, unsigned turn);
 /* Wait until the drained cells run again, and then until all nodes have had their turn. */
 int part_turn_end(struct saving *saving);
 
-/* Begin to read the topics and the tables of all nodes, as of one moment. */
+/* Begin to read the topics and the tables. Those of a mesh are as of one moment. */
 int part_snapshots_take(struct saving *saving);
 
 /* ---- part_restore.c ---- */

@@ -2,12 +2,12 @@
  * A server's part in the backup of a mesh. It saves its node as `cell backup` does, but all
  * parts keep that order together:
  *
- *	1. All outboxes are paused, until every cell of every node is saved.
- *	2. The nodes save their own topics, in turn. So no position is ahead of a table.
- *	3. Deliveries stop, and then publishers wait.
- *	4. The main part takes a snapshot of the replicated topics.
- *	5. Each part takes one of its tables, the main part also of the replicated ones.
- *	6. Deliveries and publishers go on. The nodes save the rest, in turn.
+ *	1. All outboxes are paused. The cells with `order = first` are saved, in turn.
+ *	2. Deliveries stop, and then publishers wait.
+ *	3. Each part takes a snapshot of its topics, the main part also of the replicated ones.
+ *	4. The same for the tables. Then deliveries and publishers go on.
+ *	5. The nodes save the files of programs and of drained databases, in turn.
+ *	6. The outboxes go on. The nodes read the snapshots and save the rest, in turn.
  */
 #include "keep.h"
 #include "mesh.h"
@@ -21,8 +21,10 @@
 #include <cell/internal/restored.h>
 #include <cell/internal/text.h>
 
-/* The hold of steps 3 to 5 ends by itself after this time, and the backup fails. */
+/* The hold of steps 2 to 4 ends by itself after this time, and the backup fails. */
 #define HOLD_MS 20000
+/* A handler that takes longer gets its message again after a restore. */
+#define SETTLE_MS 3000
 /* A cell may have to open large stores. */
 #define START_MS (5 * 60 * 1000)
 
@@ -46,9 +48,9 @@ static int cell_start(struct saving *saving, const char *cell)
 
 /* ---- turns: while a cell is drained here, it serves on the other nodes ---- */
 
-int part_turn_begin(struct saving *saving, enum treatment_order order)
+int part_turn_begin(struct saving *saving, unsigned turn)
 {
-	const char *point = command_text(saving->command, "order %d", order);
+	const char *point = command_text(saving->command, "order %u", turn);
 
 	if (!saving->part)
 		return 0;
@@ -114,7 +116,7 @@ static int hold(struct saving *saving, enum backup_hold what)
 
 		if (!snapshot->hold)
 			continue;
-		if (snapshot->hooks->hold_send(snapshot->hold, what) == 0 &&
+		if (snapshot->hooks->hold_send(snapshot->hold, what, SETTLE_MS) == 0 &&
 		    cell_stream_recv(snapshot->hold))
 			continue;
 		r = cell_stream_end(cell_steal(&snapshot->hold), NULL);
@@ -129,9 +131,11 @@ static int snapshots_begin(struct saving *saving, enum backup_kind kind)
 		struct snapshot *snapshot = &saving->snapshots[i];
 		int r;
 
-		if (snapshot->hooks->kind != kind || !snapshot_is_due(saving, snapshot))
+		if (snapshot->hooks->kind != kind)
 			continue;
-		r = snapshot_begin(saving, snapshot);
+		r = stores_begin(saving, snapshot);
+		if (r == 0 && snapshot_is_due(saving, snapshot))
+			r = snapshot_begin(saving, snapshot);
 		if (r < 0)
 			return save_blame(saving, r, snapshot->hooks->cell);
 	}
@@ -192,8 +196,10 @@ int part_snapshots_take(struct saving *saving)
 	json_t *value;
 	int r;
 
+	/* In this order, no position is ahead of a table. */
 	if (!saving->part)
-		return 0;
+		return snapshots_begin(saving, BACKUP_TOPICS)
+			       ?: snapshots_begin(saving, BACKUP_TABLES);
 	r = movables_list(saving, before) ?: snapshots_take_held(saving);
 	if (r < 0)
 		return r;

@@ -12,11 +12,8 @@
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/rfc3339.h>
-#include <cell/internal/table/outbox.h>
 #include <cell/internal/text.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <sys/file.h>
 
 /* In the state directory: the nucleus notes there which mesh key is saved. */
 #define NOTED_FILE "nucleus/last-backup"
@@ -342,9 +339,11 @@ static int cell_save(struct saving *saving, const struct state_folder *folder)
 		r = consensus_save(saving, &bytes);
 	if (r < 0)
 		return save_blame(saving, r, name);
-	if (bytes)
+	if (bytes || folder->online)
 		how = "online";
 	r = save_folder(saving, folder, &how, &bytes);
+	if (r == 0 && folder->online)
+		r = stores_save(saving, folder->online, &bytes);
 	if (r < 0)
 		return save_blame(saving, r, name);
 	if (how && cell_name_is_valid(name))
@@ -370,15 +369,39 @@ static int master_key_note(struct saving *saving)
 	return r;
 }
 
-/* Those of the N FOLDERS that have this ORDER. */
-static int order_save(struct saving *saving, const struct state_folder *folders, size_t n,
-		      enum treatment_order order)
-{
-	int r = part_turn_begin(saving, order);
+/*
+ * The outboxes are paused for the first two turns, and the snapshots lie between them. A
+ * drained database or program may keep an outbox, or what one has sent. So those come next.
+ */
+enum turn { TURN_FIRST, TURN_PAUSED, TURN_NORMAL, TURN_LAST };
 
-	for (size_t i = 0; r == 0 && i < n; i++)
-		if (treatment_order(folders[i].facts) == order)
-			r = cell_save(saving, &folders[i]);
+static enum turn turn_of(const struct state_folder *folder)
+{
+	const enum treatment_order order = treatment_order(folder->facts);
+
+	if (folder->online)
+		return TURN_NORMAL;
+	if (order == TREAT_FIRST)
+		return TURN_FIRST;
+	if (order != TREAT_NORMAL)
+		return TURN_LAST;
+	if (!folder->facts || (facts_have_role(folder->facts, ROLE_TABLE_KEEPER) &&
+			       treatment_drains(folder->facts)))
+		return TURN_PAUSED;
+	return TURN_NORMAL;
+}
+
+/* Save those of the N FOLDERS that have this TURN. */
+static int turn_take(struct saving *saving, const struct state_folder *folders, size_t n,
+		     enum turn turn)
+{
+	int r = part_turn_begin(saving, turn);
+
+	for (enum treatment_order order = TREAT_FIRST; order <= TREAT_LAST; order++)
+		for (size_t i = 0; r == 0 && i < n; i++)
+			if (turn_of(&folders[i]) == turn &&
+			    treatment_order(folders[i].facts) == order)
+				r = cell_save(saving, &folders[i]);
 	if (r < 0)
 		return r;
 	return part_turn_end(saving);
@@ -404,20 +427,27 @@ static int without_check(struct saving *saving, const char *const *folders, size
 	return 0;
 }
 
-static int folders_save(struct saving *saving, const struct state_folder *folders, size_t n)
+static int paused_save(struct saving *saving, const struct state_folder *folders, size_t n)
 {
-	int r = order_save(saving, folders, n, TREAT_FIRST);
+	int r = outboxes_pause(saving) ?: turn_take(saving, folders, n, TURN_FIRST);
 
-	if (r < 0)
-		return r;
-	r = part_snapshots_take(saving);
-	if (r < 0)
-		return r;
-	r = topics_save(saving);
-	for (enum treatment_order order = TREAT_NORMAL; r == 0 && order <= TREAT_LAST;
-	     order++)
-		r = order_save(saving, folders, n, order);
+	if (r == 0)
+		r = part_snapshots_take(saving) ?: turn_take(saving, folders, n, TURN_PAUSED);
+	outboxes_resume(saving);
 	return r;
+}
+
+static int folders_save(struct saving *saving, struct state_folder *folders, size_t n)
+{
+	int r;
+
+	for (size_t i = 0; i < n; i++)
+		folders[i].online = stores_offer(saving, &folders[i]);
+	r = paused_save(saving, folders, n) ?: topics_save(saving);
+	if (r < 0)
+		return r;
+	return turn_take(saving, folders, n, TURN_NORMAL)
+		       ?: turn_take(saving, folders, n, TURN_LAST);
 }
 
 static int cells_save(struct saving *saving)
@@ -439,44 +469,6 @@ static int cells_save(struct saving *saving)
 	return folders_save(saving, folders, n_folders) ?: master_key_note(saving);
 }
 
-/*
- * Until *FD is closed, the database DATABASE lets no outbox send or delete an entry. So a
- * receiver that is saved at another moment neither misses an entry nor has one too many.
- */
-static int outboxes_pause(struct saving *saving, const char *database, int *fd)
-{
-	const char *path = command_text(saving->command, "%s/%s/" OUTBOX_PAUSE_FILE,
-					saving->node.statedir, database);
-
-	if (!state_has(saving, database))
-		return 0;
-	*fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
-	if (*fd < 0 || TEMP_FAILURE_RETRY(flock(*fd, LOCK_EX)) < 0)
-		return path_fail(&saving->command->error, -errno, "lock", path);
-	/* Root may back up a user's node, whose database must open the file. */
-	(void)fchmod(*fd, 0644);
-	return 0;
-}
-
-/* Save all cells, while the outboxes are paused in each database from FACTS on. */
-static int state_save(struct saving *saving, const struct facts *facts)
-{
-	cell_cleanup(fd_close) int fd = -1;
-	const char *folder;
-	int r;
-
-	while (facts && !facts_have_role(facts, ROLE_TABLE_KEEPER))
-		facts = facts_next(facts);
-	if (!facts)
-		return cells_save(saving);
-	folder = command_text(saving->command, "%s%s", facts->name,
-			      facts_state_suffix(facts, saving->node.statedir));
-	r = outboxes_pause(saving, folder, &fd);
-	if (r < 0)
-		return r;
-	return state_save(saving, facts_next(facts));
-}
-
 /* Save all state, while the immutable folders of the cells from FACTS on are locked. */
 static int locked_save(struct saving *saving, const struct facts *facts)
 {
@@ -484,7 +476,7 @@ static int locked_save(struct saving *saving, const struct facts *facts)
 	int r;
 
 	if (!facts)
-		return state_save(saving, facts_next(NULL));
+		return cells_save(saving);
 	r = immutable_lock(saving, facts, &fd);
 	if (r < 0)
 		return r;

@@ -59,7 +59,7 @@ static bool is_left_out(struct walk *walk, const struct stat *status)
 
 	if (file.flags & TREAT_REPLICATED && walk->saving->part)
 		return true;
-	if (file.flags & TREAT_IMMUTABLE)
+	if (file.flags & TREAT_IMMUTABLE || stores_have(walk->folder->online, walk->name))
 		return true;
 	if (file.flags & TREAT_OUTSIDE && file.what && walk->copies)
 		save_leave_out(walk->saving, walk->name, file.what);
@@ -221,7 +221,7 @@ int save_folder(struct saving *saving, const struct state_folder *folder, const 
 		uint64_t *bytes)
 {
 	const char *name = folder->owner.cell;
-	const bool must_rest = treatment_drains(folder->facts);
+	const bool must_rest = treatment_drains(folder->facts) && !folder->online;
 	struct survey survey;
 	struct pause pause;
 	int r = walk_run(saving, folder, false, &survey);

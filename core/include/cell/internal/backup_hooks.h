@@ -38,7 +38,16 @@ struct backup_scope {
 /* The next bytes of `member` and of `keys_member`. */
 struct backup_piece {
 	struct cell_bytes data, keys;
+	/* Only from `changes_encode`: */
+	struct cell_bytes cursor; /* where the next changes begin */
+	bool is_anew;             /* for `load`: the data replaces all that came before */
 };
+
+/*
+ * A restore gives the changes to `restore_verb` as one file. It begins so. Then each round
+ * follows, after its length in 8 bytes, little-endian.
+ */
+#define BACKUP_CHANGES_MAGIC "cell-changes 1\n"
 
 /* A region that keeps rows of its own. */
 struct backup_home {
@@ -72,11 +81,32 @@ struct backup_hooks {
 	 * the stream ends. Such a cell runs on all servers during the backup of a mesh.
 	 */
 	struct cell_stream *(*hold_open)(struct cell_call *call);
-	int (*hold_send)(struct cell_stream *stream, enum backup_hold what);
+	/* Running deliveries get SETTLE_MS to end. */
+	int (*hold_send)(struct cell_stream *stream, enum backup_hold what,
+			 uint32_t settle_ms);
 
 	/*
-	 * Optional. Add a key to the object SET for each thing that could move between this
-	 * node and the cluster. The backup of a mesh fails if one is gone after the
+	 * Optional, all three. STORES names folders in FOLDER, and ends with NULL. The running
+	 * cell sends the file data.mdb of each, so it is not drained. The name "" only asks
+	 * whether it can. CELL_NOT_FOUND: it does not use that folder now.
+	 */
+	const char *const *stores;
+	struct cell_stream *(*store_open)(struct cell_call *call, const char *name);
+	struct cell_bytes (*store_bytes)(const void *item);
+
+	/*
+	 * A continuous backup uses these two for what is replicated. Without CURSOR, they give
+	 * the same as a snapshot, and a cursor. Else they give what has changed since. CURSOR
+	 * may be empty. For a cell with `load`, changes are more bytes of `member`.
+	 */
+	struct cell_stream *(*changes_open)(struct cell_call *call,
+					    const struct cell_bytes *cursor);
+	int (*changes_encode)(const void *item, struct cell_arena *arena,
+			      struct backup_piece *ret, struct cell_error *err);
+
+	/*
+	 * Optional. Add a key "PLACE THING" to the object SET for each thing that could move
+	 * between this node and the cluster. The backup of a mesh fails if one is gone after the
 	 * snapshots.
 	 */
 	int (*movables_list)(struct command *command, struct cell_call *call, json_t *set);
