@@ -35,6 +35,12 @@ struct backups {
 	/* stand_in.c */
 	bool is_standing_in;
 	struct cell_error turn_trouble;
+
+	/* shipping.c */
+	struct cell_event shipping_wake;
+	uint64_t shipped_ms; /* monotonic: when the last good round began; 0 = none is due */
+	uint64_t based_ms;   /* the same for the last full backup that a round has needed */
+	struct cell_error shipping_error; /* of the last round */
 };
 
 /* ---- program.c ---- */
@@ -83,6 +89,8 @@ int schedule_get(struct cell_call *call, void *self, struct backup_schedule *out
 int64_t schedule_pause_us(const struct backup_schedule *schedule, bool has_failed);
 /* When this node's next backup is due, by due_clock_now(). */
 cell_time schedule_due(const struct backups *self);
+/* The last line of PRINTED, by a command that has ended with STATUS; or NULL. In CALL. */
+const char *schedule_failure_of(struct cell_call *call, const char *printed, int status);
 /* Make one backup. Returns why it has failed, or "". That and *WARNINGS lie in CALL. */
 const char *schedule_attempt(const struct backups *self, struct cell_call *call,
 			     const struct backup_schedule *schedule, const char **warnings);
@@ -95,6 +103,12 @@ bool schedule_has_file(const struct backups *self, struct cell_call *call, const
 
 /* What the health is to say, in CALL; or NULL. Never waits. */
 const char *schedule_trouble(const struct backups *self, struct cell_call *call);
+
+/* ---- shipping.c: the rounds of --continuous ---- */
+
+int shipping_start(struct backups *self);
+/* What the health is to say, in CALL; or NULL. Never waits. */
+const char *shipping_trouble(const struct backups *self, struct cell_call *call);
 
 /* ---- checks.c ---- */
 

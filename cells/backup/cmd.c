@@ -1,6 +1,9 @@
 /* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
+#include "cmd/chain.h"
 #include "cmd/record.h"
-#include "cmd/remote.h"
+#include "cmd/replay.h"
+
+#include "last.h"
 
 #include <cell/internal/command_audit.h>
 #include <cell/internal/text.h>
@@ -22,6 +25,8 @@ static const struct opts_command backup_table = {
 			{ "cell backup --mesh mesh.tar", "save all servers" },
 			{ "cell backup --mesh --every 1d /mnt/backups",
 			  "each day, and keep seven" },
+			{ "cell backup --mesh --every 1d --continuous /mnt/backups",
+			  "and lose at most a minute" },
 			{ "cell backup --secret s3 https://HOST/BUCKET/node.tar",
 			  "save it on S3" },
 			{ "cell backup --pipe 'restic backup --stdin'",
@@ -54,6 +59,10 @@ static const struct opts_command backup_table = {
 			  .help = "the secret with the key for S3" },
 			{ 0, "every", OPTS_DURATION, AT(every_ns), .value = "DURATION",
 			  .help = "let the node make such a backup so often; 0 ends that" },
+			{ 0, "continuous", OPTS_FLAG, AT(continuous),
+			  .help = "with --mesh and --every, also save the changes in between" },
+			{ 0, "changes", OPTS_FLAG, AT(changes),
+			  .help = "for the cell backup" },
 			{ 0, "schedule", OPTS_FLAG, AT(schedule),
 			  .help = "show the schedule, and how its last backup went" },
 			{ 0, "part", OPTS_FLAG, AT(part), .help = "for the cell backup" },
@@ -89,6 +98,8 @@ static const struct opts_command restore_table = {
 			  .help = "also restore the node's key, and its place in the mesh" },
 			{ 0, "same-mesh", OPTS_FLAG, AT(same_mesh),
 			  .help = "also restore the mesh's key, and its place in the DHT" },
+			{ 0, "to", OPTS_TEXT, AT(to), .value = "TIME",
+			  .help = "FILE is a folder of --continuous: restore it up to TIME, or `now`" },
 			{ 0, "mesh-key", OPTS_FLAG, AT(mesh_key),
 			  .help = "only give the running node the mesh's key, and join the DHT" },
 			{ 0, "objects", OPTS_FLAG, AT(objects),
@@ -121,14 +132,14 @@ static const struct opts_command restore_table = {
 static bool has_saving_option(const struct backup_options *options)
 {
 	return options->force || options->no_keys || options->without.n || options->mesh ||
-	       options->pipe || options->keep != UNSET;
+	       options->pipe || options->keep != UNSET || options->continuous;
 }
 
 /* Whether an option is given that only a whole restore takes. */
 static bool has_restoring_option(const struct backup_options *options)
 {
 	return options->same_node || options->same_mesh || options->statedir ||
-	       options->db_keys || options->keys || options->without.n;
+	       options->db_keys || options->keys || options->without.n || options->to;
 }
 
 /* What is wrong with the options, or NULL. */
@@ -154,6 +165,12 @@ static const char *mistake_find(const struct backup_options *options, const char
 		return "--pipe writes no file: leave out FILE, --keep and --force";
 	if (options->pipe && !options->pipe[strspn(options->pipe, " \t")])
 		return "--pipe needs a command";
+	if (options->changes && !options->continuous)
+		return "--changes is for the cell backup; give --continuous";
+	if (options->continuous && (!options->mesh || options->pipe))
+		return "--continuous follows a mesh into a folder or S3: give --mesh, and no --pipe";
+	if (options->continuous && !has_every && !getenv(SCHEDULED_VARIABLE))
+		return "--continuous needs a schedule for the full backups: add --every 1d";
 	if (options->mesh && options->no_keys)
 		return "the restore of a mesh needs its keys; to encrypt the file, use --pipe";
 	if (options->keys && options->no_keys)
@@ -191,6 +208,8 @@ static int backup(struct command *command, struct backup_options *options, const
 		return schedule_show(command);
 	if (has_every)
 		return schedule_set(command, options, path);
+	if (options->changes)
+		return changes_ship(command, options, path);
 	return backup_save(command, options, path);
 }
 
@@ -212,6 +231,8 @@ int main(int argc, char **argv)
 		return command_usage(
 			&command, "--mesh-key goes only with --secret: leave out the rest");
 	command_audit(&command, "restore", argv);
+	if (options.to)
+		return command_end(&command, replay_restore(&command, &options, path));
 	if (restores)
 		return command_end(&command, backup_restore(&command, &options, path));
 	mistake = mistake_find(&options, path);

@@ -29,7 +29,7 @@ static void on_health(struct cell_call *call, void *userdata)
 				"a restore is not finished, so the front door is shut; "
 				"if none runs, run `cell restore` with the same file again");
 	else
-		cell_set_health(call, schedule_trouble(self, call));
+		cell_set_health(call, schedule_trouble(self, call) ?: shipping_trouble(self, call));
 	cell_rewind(call, mark);
 }
 
@@ -60,7 +60,8 @@ static int serve(struct backups *self, struct cell_call *call)
 	if (err)
 		return err;
 	health_on_ask(call, on_health, self);
-	return successor_start(self) ?: cell_loop_run(call);
+	err = successor_start(self) ?: shipping_start(self);
+	return err ?: cell_loop_run(call);
 }
 
 int main(void)

@@ -140,7 +140,72 @@ json_t *plan_wanted(json_t *offered, const json_t *offer)
 	return wanted;
 }
 
+const char *plan_moved(json_t *before, json_t *after)
+{
+	const char *old, *now;
+	json_t *value;
+
+	json_object_foreach(before, old, value) {
+		if (json_object_get(after, old))
+			continue;
+		json_object_foreach(after, now, value)
+			if (strcmp(strchrnul(old, ' '), strchrnul(now, ' ')) == 0)
+				return old;
+	}
+	return NULL;
+}
+
+bool plan_share_a_server(json_t *a, json_t *b)
+{
+	const char *node;
+	json_t *key;
+
+	json_object_foreach(a, node, key)
+		if (json_equal(key, json_object_get(b, node)))
+			return true;
+	return false;
+}
+
 /* ---- restoring ---- */
+
+/* Until its first round, a new chain has only its base. The old one goes on meanwhile. */
+static uint64_t chain_reach_ms(const json_t *head, uint64_t to_ms)
+{
+	const uint64_t last_ms = show_number(head, "last_ms");
+
+	if (to_ms < show_number(head, "base_ms"))
+		return 0;
+	if (to_ms < show_number(head, "first_ms"))
+		return show_number(head, "base_ms");
+	return last_ms < to_ms ? last_ms : to_ms;
+}
+
+json_t *plan_chain(const json_t *heads, uint64_t to_ms, json_t **ret_rival)
+{
+	json_t *head, *best = NULL;
+	uint64_t best_ms = 0;
+	size_t i;
+
+	json_array_foreach(heads, i, head) {
+		const uint64_t reach_ms = chain_reach_ms(head, to_ms);
+
+		if (!reach_ms || reach_ms < best_ms)
+			continue;
+		if (reach_ms == best_ms &&
+		    show_number(head, "base_ms") < show_number(best, "base_ms"))
+			continue;
+		best = head;
+		best_ms = reach_ms;
+	}
+	*ret_rival = NULL;
+	json_array_foreach(heads, i, head)
+		if (best && head != best &&
+		    chain_reach_ms(head, to_ms) >= show_number(best, "base_ms") &&
+		    !plan_share_a_server(json_object_get(head, "servers"),
+					 json_object_get(best, "servers")))
+			*ret_rival = head;
+	return best;
+}
 
 /* WORD is a value of --without. */
 static int without_check(const json_t *nodes, const char *word, struct cell_error *err)

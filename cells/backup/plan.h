@@ -59,7 +59,19 @@ bool plan_is_of_one_region(const json_t *contents);
  */
 json_t *plan_wanted(json_t *offered, const json_t *offer);
 
+/* The first thing of the sets of movables_list() that has changed its place; or NULL. */
+const char *plan_moved(json_t *before, json_t *after);
+
+/* Whether two objects with the keys of servers have one in common. */
+bool plan_share_a_server(json_t *a, json_t *b);
+
 /* ---- restoring ---- */
+
+/*
+ * The one of HEADS (see cmd/chain.h) that comes closest to TO_MS and not past it; or NULL.
+ * *RET_RIVAL is a chain of another mesh that ran at the same time, or NULL.
+ */
+json_t *plan_chain(const json_t *heads, uint64_t to_ms, json_t **ret_rival);
 
 /*
  * Give each row of NODES, unless WITHOUT names it, to one of the N SERVERS: to that of its

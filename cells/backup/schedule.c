@@ -205,8 +205,7 @@ cell_time schedule_due(const struct backups *self)
 	return due_clock_now() - age_us + schedule_pause_us(&self->schedule, has_failed);
 }
 
-/* The last line of PRINTED, which is ours, without the command's name. */
-static const char *failure_of(struct cell_call *call, const char *printed, int status)
+const char *schedule_failure_of(struct cell_call *call, const char *printed, int status)
 {
 	size_t len = strlen(printed);
 	const char *line;
@@ -253,7 +252,7 @@ const char *schedule_attempt(const struct backups *self, struct cell_call *call,
 	if (err)
 		failure = cell_arena_strdup(cell_arena(call), cell_error(call)->text);
 	else if (status)
-		failure = failure_of(call, printed, status);
+		failure = schedule_failure_of(call, printed, status);
 	program_end(&program, call);
 	return failure ?: "no memory";
 }
@@ -303,6 +302,7 @@ static void backup_task(struct cell_call *call, void *userdata)
 	self->is_running = false;
 	cell_event_set(&self->changed);
 	cell_event_set(&self->review_wake);
+	cell_event_set(&self->shipping_wake);
 }
 
 static int look(struct cell_call *, void *userdata, cell_time *next)

@@ -166,8 +166,7 @@ static int claim_start(struct claim *claim, struct cell_call *call,
 }
 
 static int turn_claim(struct backups *self, struct cell_call *call,
-		      const struct backup_schedule *schedule,
-		      const struct stored *stored)
+		      const struct backup_schedule *schedule, const struct stored *stored)
 {
 	struct claim *claim = calloc(1, sizeof *claim);
 	int err;

@@ -114,6 +114,7 @@ static int look(struct cell_call *call, void *userdata, cell_time *next)
 	struct config_setting shared;
 	const int err = review(self, call) ?: mesh_setting_get(call, BACKUP_CELL, &shared);
 
+	cell_event_set(&self->shipping_wake);
 	return err ?: stand_in_look(self, call, &shared, next);
 }
 

@@ -1,7 +1,7 @@
 /*
  * The file of a node's backup: a GNU tar file with these members, in this order.
  *
- *	format          TAR_FORMAT, or TAR_FORMAT_MESH
+ *	format          TAR_FORMAT, TAR_FORMAT_MESH or TAR_FORMAT_CHANGES
  *	conf/, manifests/, online/, state/CELL/        see cell-backup(1)
  *	nodes/NODE.tar  instead of these, for a mesh: such a file for each node
  *	contents.json   what is saved, and what is left out
@@ -19,12 +19,13 @@
 #include <sodium.h>
 #include <sys/stat.h>
 
-#define TAR_FORMAT_NAME "cell node backup "
-#define TAR_FORMAT      TAR_FORMAT_NAME "1\n"
-#define TAR_FORMAT_MESH TAR_FORMAT_NAME "1 of a mesh\n"
-#define TAR_CONTENTS    "contents.json"
-#define TAR_SUMS        "B2SUMS"
-#define TAR_SEAL        "seal"
+#define TAR_FORMAT_NAME    "cell node backup "
+#define TAR_FORMAT         TAR_FORMAT_NAME "1\n"
+#define TAR_FORMAT_MESH    TAR_FORMAT_NAME "1 of a mesh\n"
+#define TAR_FORMAT_CHANGES TAR_FORMAT_NAME "1 of changes\n"
+#define TAR_CONTENTS       "contents.json"
+#define TAR_SUMS           "B2SUMS"
+#define TAR_SEAL           "seal"
 
 #define TAR_SUM_BYTES  32
 #define TAR_SUM_DIGITS (2 * TAR_SUM_BYTES)

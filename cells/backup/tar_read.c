@@ -162,7 +162,8 @@ static int format_check(struct reader *reader, const char *text)
 	reader->has_format = starts_with(text, TAR_FORMAT_NAME);
 	if (!reader->has_format)
 		return damaged(reader, NULL);
-	return strcmp(text, TAR_FORMAT) == 0 || strcmp(text, TAR_FORMAT_MESH) == 0
+	return strcmp(text, TAR_FORMAT) == 0 || strcmp(text, TAR_FORMAT_MESH) == 0 ||
+			       strcmp(text, TAR_FORMAT_CHANGES) == 0
 		       ? 0
 		       : cell_fail(
 				 reader->err, CELL_FAILED_PRECONDITION,

@@ -7,6 +7,7 @@
 #include "celldb.cell.h"
 #include "locator.cell.h"
 #include "ops.cell.h"
+#include "tables_backup.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command_arena.h>
@@ -53,6 +54,30 @@ static int snapshot_encode(const void *item, struct cell_arena *, struct backup_
 
 	*ret = (struct backup_piece){ .data = { .at = chunk->data, .len = chunk->n_data },
 				      .keys = { .at = chunk->keys, .len = chunk->n_keys } };
+	return 0;
+}
+
+static struct cell_stream *changes_open(struct cell_call *call,
+					const struct cell_bytes *cursor)
+{
+	struct tables_backup_request request = { 0 };
+
+	if (cursor)
+		request = (struct tables_backup_request){ .n_cursor = cursor->len,
+							  .cursor = cursor->at,
+							  .only_changes = true };
+	return tables_backup_save(to_celldb(call), &request).stream;
+}
+
+static int changes_encode(const void *item, struct cell_arena *, struct backup_piece *ret,
+			  struct cell_error *)
+{
+	const struct tables_backup_piece *piece = item;
+
+	*ret = (struct backup_piece){ .data = { .at = piece->data, .len = piece->n_data },
+				      .keys = { .at = piece->keys, .len = piece->n_keys },
+				      .cursor = { .at = piece->cursor,
+						  .len = piece->n_cursor } };
 	return 0;
 }
 
@@ -200,6 +225,8 @@ const struct backup_hooks celldb_backup_hooks = {
 	.has_database = has_database,
 	.snapshot_open = snapshot_open,
 	.snapshot_encode = snapshot_encode,
+	.changes_open = changes_open,
+	.changes_encode = changes_encode,
 	.movables_list = movables_list,
 	.homes_list = homes_list,
 	.homes_record = homes_record,

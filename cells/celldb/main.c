@@ -102,6 +102,8 @@ int main(void)
 	if (!err)
 		err = celldb_erase_serve(call, db);
 	if (!err)
+		err = export_serve(db, call);
+	if (!err)
 		err = celldb_metrics_serve(call, db);
 	if (!err)
 		err = celldb_checks_serve(call, db);

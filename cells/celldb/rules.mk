@@ -1,4 +1,4 @@
-celldb_PROTOS := locator move replica spread upkeep
+celldb_PROTOS := locator move replica spread tables_backup upkeep
 # `cell db` is what people type; restoring looks at a store while no cell has it.
 celldb_VERBS := db
 celldb_ARCHIVES := $(FOLLOWER_LIB)
@@ -10,7 +10,7 @@ celldb_DEBS := libsqlite3-dev
 celldb_IMPURE := rpc/admin engine/group_commit celldb rpc/tools rpc/in_doubt
 celldb_IMPURE += peers
 celldb_IMPURE += database rpc/backup raft/copy raft/follow raft/forward raft/keeper raft/lead
-celldb_IMPURE += raft/replica raft/route raft/snapshot raft/spool
+celldb_IMPURE += raft/history raft/replica raft/route raft/snapshot raft/spool
 celldb_IMPURE += shard/follow shard/home_backups shard/migrate shard/shards split/fence
 celldb_IMPURE += rpc/turns rpc/look
 celldb_IMPURE += move/location move/mover move/rows move/transfer

@@ -5,6 +5,7 @@
  */
 #include "backup.h"
 
+#include "backup_changes.h"
 #include "backup_store.h"
 #include "raft.h"
 #include "stream.h"
@@ -104,10 +105,11 @@ int backup_await_release(struct stream *self, struct cell_call *call)
 
 /* ---- saving and loading ---- */
 
-static int on_save(struct cell_call *call, void *userdata, struct topics_entry_sink *out)
+enum { NO_LOG = 1 };
+
+/* Bring the copy up to date. After 0, it stays open until sending_end(). */
+static int sending_begin(struct raft *raft, struct cell_call *call)
 {
-	const struct stream *self = userdata;
-	struct raft *raft = self->raft;
 	struct logs_location where;
 	int r = owner_check(call);
 
@@ -116,17 +118,49 @@ static int on_save(struct cell_call *call, void *userdata, struct topics_entry_s
 	/* A mesh without replicated topics must not get their log. etcd has no logs. */
 	r = logs_find(call, &raft->follower.name, &where);
 	if (r == CELL_NOT_FOUND || r == CELL_UNIMPLEMENTED)
-		return 0;
+		return NO_LOG;
 	if (r < 0)
 		return r;
 	r = raft->copy.catch_up(&raft->copy, call);
 	if (r < 0)
 		return r;
 	raft->n_senders++;
-	r = store_send(&raft->copy.store, call, out);
+	return 0;
+}
+
+/* Returns STATUS. */
+static int sending_end(struct raft *raft, int status)
+{
 	raft->n_senders--;
 	condition_wake(&raft->copy.changed);
-	return r;
+	return status;
+}
+
+static int on_save(struct cell_call *call, void *userdata, struct topics_entry_sink *out)
+{
+	const struct stream *self = userdata;
+	const int r = sending_begin(self->raft, call);
+
+	if (r == NO_LOG)
+		return 0;
+	if (r < 0)
+		return r;
+	return sending_end(self->raft, store_send(&self->raft->copy.store, call, out));
+}
+
+static int on_save_changes(struct cell_call *call, void *userdata,
+			   const struct topics_backup_place *in,
+			   struct topics_backup_changes_sink *out)
+{
+	const struct stream *self = userdata;
+	const int r = sending_begin(self->raft, call);
+
+	if (r == NO_LOG)
+		return topics_backup_changes_send(out,
+						  &(struct topics_backup_changes){ .is_anew = true });
+	if (r < 0)
+		return r;
+	return sending_end(self->raft, backup_changes_send(self->raft, call, in, out));
 }
 
 static int on_save_store(struct cell_call *call, void *userdata,
@@ -144,10 +178,7 @@ static int on_save_store(struct cell_call *call, void *userdata,
 	if (strcmp(in->name, "raft") != 0 || !raft->copy.store.map)
 		return cell_refuse(call, CELL_NOT_FOUND, "no such store is open");
 	raft->n_senders++;
-	r = backup_store_send(raft->copy.store.map, call, out);
-	raft->n_senders--;
-	condition_wake(&raft->copy.changed);
-	return r;
+	return sending_end(raft, backup_store_send(raft->copy.store.map, call, out));
 }
 
 static int changes_append(struct raft *raft, struct cell_call *call,
@@ -202,6 +233,7 @@ int backup_serve(struct stream *self, struct cell_call *call)
 	static const struct topics_backup_handlers handlers = {
 		.hold = on_hold,
 		.save = on_save,
+		.save_changes = on_save_changes,
 		.save_store = on_save_store,
 		.load = on_load,
 	};

@@ -18,7 +18,9 @@
 #include <cell/internal/path.h>
 #include <string.h>
 
-#define HEAD_BYTES      4
+#define HEAD_BYTES 4
+/* The index and the hash of a Place. */
+#define CURSOR_BYTES    16
 #define ENTRY_MAX_BYTES ((size_t)64 << 20)
 
 enum { FILE_HAS_ENDED = 1 };
@@ -42,6 +44,42 @@ static int snapshot_encode(const void *item, struct cell_arena *arena,
 	memcpy(bytes + HEAD_BYTES, entry.at, entry.len);
 	*ret = (struct backup_piece){ .data = { .at = bytes,
 						.len = HEAD_BYTES + entry.len } };
+	return 0;
+}
+
+static struct cell_stream *changes_open(struct cell_call *call,
+					const struct cell_bytes *cursor)
+{
+	struct topics_backup_place after = { 0 };
+
+	if (cursor && cursor->len == CURSOR_BYTES) {
+		after.index = cell_load_u64(cursor->at);
+		after.hash = cell_load_u64(cursor->at + 8);
+	}
+	return topics_backup_save_changes(call, &after).stream;
+}
+
+static int changes_encode(const void *item, struct cell_arena *arena,
+			  struct backup_piece *ret, struct cell_error *err)
+{
+	const struct topics_backup_changes *changes = item;
+	struct backup_piece piece = { 0 };
+	const int r =
+		changes->entry ? snapshot_encode(changes->entry, arena, &piece, err) : 0;
+
+	if (r < 0)
+		return r;
+	if (changes->place) {
+		uint8_t *cursor = cell_arena_alloc(arena, CURSOR_BYTES);
+
+		if (!cursor)
+			return no_memory(err, "topics");
+		cell_store_u64(cursor, changes->place->index);
+		cell_store_u64(cursor + 8, changes->place->hash);
+		piece.cursor = (struct cell_bytes){ .len = CURSOR_BYTES, .at = cursor };
+	}
+	piece.is_anew = changes->is_anew;
+	*ret = piece;
 	return 0;
 }
 
@@ -142,6 +180,8 @@ const struct backup_hooks stream_backup_hooks = {
 	.stores = (const char *const[]){ "local", "raft", NULL },
 	.store_open = store_open,
 	.store_bytes = store_bytes,
+	.changes_open = changes_open,
+	.changes_encode = changes_encode,
 	.data_find = data_find,
 	.load = load,
 };

@@ -49,7 +49,8 @@ static int pipe_send(struct cell_call *call, int fd, struct topics_backup_bytes_
 			return r;
 		n = TEMP_FAILURE_RETRY(read(fd, chunk, CHUNK_BYTES));
 		if (n < 0)
-			return cell_refuse(call, -errno, "reading a copy: %s", strerror(errno));
+			return cell_refuse(call, -errno, "reading a copy: %s",
+					   strerror(errno));
 		if (n == 0)
 			return 0;
 		bytes.n_data = (size_t)n;

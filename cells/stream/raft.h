@@ -8,6 +8,9 @@
 
 #include <cell/internal/follower.h>
 
+/* The copy's note with its log and the index of its last entry, in 8 bytes each. */
+#define STATE_NOTE "raft"
+
 struct stream;
 
 struct raft {

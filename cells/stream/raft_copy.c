@@ -18,11 +18,10 @@
 #include <cell/internal/text.h>
 #include <stdio.h>
 
-#define LOG_NAME   "topics"
-#define STATE_NOTE "raft"
-#define HASH_NOTE  "raft hash"
-#define UPKEEP_MS  1000
-#define STUCK_MS   5000
+#define LOG_NAME  "topics"
+#define HASH_NOTE "raft hash"
+#define UPKEEP_MS 1000
+#define STUCK_MS  5000
 /* A call that wakes a member: its time limit, and the first and the longest pause after it.
  */
 #define WAKE_MS           10000

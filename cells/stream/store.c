@@ -402,7 +402,8 @@ struct listing {
 	struct cell_call *call;
 	const char *prefix;
 	struct topics_entry entry;
-	struct topics_entry_sink *sink;
+	store_pairs_fn *fn;
+	void *userdata;
 	struct store *store;
 	struct cell_arena_mark mark;
 	size_t bytes;
@@ -444,7 +445,7 @@ int store_notes(struct store *store, struct cell_call *call, const char *prefix,
 
 static int pairs_flush(struct listing *it)
 {
-	int r = topics_entry_send(it->sink, &it->entry);
+	int r = it->fn(it->userdata, &it->entry);
 
 	touch(it->store, it->bytes);
 	it->entry = (struct topics_entry){ 0 };
@@ -469,10 +470,10 @@ static int on_pair(void *userdata, struct cell_store_bytes key, struct cell_stor
 	return pairs_flush(it);
 }
 
-int store_send(struct store *store, struct cell_call *call, struct topics_entry_sink *sink)
+int store_each(struct store *store, struct cell_call *call, store_pairs_fn *fn, void *userdata)
 {
 	struct listing listing = {
-		.call = call, .sink = sink, .store = store, .mark = cell_mark(call)
+		.call = call, .fn = fn, .userdata = userdata, .store = store, .mark = cell_mark(call)
 	};
 	READING txn = { 0 };
 	int r = read_begin(store, call, &txn);
@@ -483,4 +484,21 @@ int store_send(struct store *store, struct cell_call *call, struct topics_entry_
 	if (r < 0)
 		return r;
 	return pairs_flush(&listing);
+}
+
+bool store_pair_is_note(const struct topics_change *pair, const char *name)
+{
+	const struct key key = key_of('n', NULL, name, strlen(name));
+
+	return pair->n_expected == key.len && memcmp(pair->expected, key.at, key.len) == 0;
+}
+
+static int on_pairs(void *sink, const struct topics_entry *pairs)
+{
+	return topics_entry_send(sink, pairs);
+}
+
+int store_send(struct store *store, struct cell_call *call, struct topics_entry_sink *sink)
+{
+	return store_each(store, call, on_pairs, sink);
 }

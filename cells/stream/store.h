@@ -52,5 +52,11 @@ int store_note(struct store *store, struct cell_call *call, const char *name,
 /* All notes whose names begin with PREFIX, as changes in CALL. */
 int store_notes(struct store *store, struct cell_call *call, const char *prefix,
 		struct topics_entry *ret_notes);
+/* It may wait. PAIRS has changes of the kind RAW. */
+typedef int store_pairs_fn(void *userdata, const struct topics_entry *pairs);
+/* Call FN with all keys and values, as of one moment before its first call. */
+int store_each(struct store *store, struct cell_call *call, store_pairs_fn *fn, void *userdata);
+/* Whether PAIR, from there, is the note NAME. */
+bool store_pair_is_note(const struct topics_change *pair, const char *name);
 /* Send all keys and values to SINK, as of one moment. Waits for SINK. */
 int store_send(struct store *store, struct cell_call *call, struct topics_entry_sink *sink);

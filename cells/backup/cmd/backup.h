@@ -58,7 +58,7 @@ int contents_check(struct command *command, const json_t *contents, const char *
 #define WITHOUT_SAID ", as --without said"
 /* The same for a server that did not answer. */
 #define WAS_DOWN ", since it was down"
-#define NO_KEYS      "--no-keys"
+#define NO_KEYS  "--no-keys"
 
 /* LACKS, which may be NULL, with the words for LEFT_OUT: a value of --without, or NO_KEYS. */
 const char *lacks_add(struct command *command, const char *lacks, const char *left_out);
@@ -190,8 +190,8 @@ struct saving {
 	size_t n_snapshots;
 	int *pauses; /* of outboxes.c */
 	size_t n_pauses;
-	bool tells_cursor;   /* of a part: it is of a continuous backup */
-	const json_t *after; /* the cursor, if only the changes since then are saved */
+	bool tells_cursor; /* of a part: it is of a continuous backup */
+	json_t *after;     /* the cursor, if only the changes since then are saved */
 };
 
 /* Write a backup of the running node, or of its mesh. PATH is NULL with --pipe. */
@@ -231,7 +231,7 @@ struct state_folder {
 	struct folder_name owner;
 	const struct facts *facts; /* NULL, unless a shipped cell owns it */
 	bool is_unused;            /* the node's cell of that name has another folder */
-	struct snapshot *online; /* if its cell sends its stores; else NULL */
+	struct snapshot *online;   /* if its cell sends its stores; else NULL */
 	/* Of the shipped cell, if an older cellcore may have given it this folder. */
 	const struct facts *former_facts;
 };

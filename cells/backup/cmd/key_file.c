@@ -300,6 +300,15 @@ int key_file_save(struct saving *saving)
 	return both_save(saving, facts, row);
 }
 
+void key_file_note(struct saving *saving)
+{
+	const struct facts *facts = keeper_find();
+	struct command *command = saving->command;
+
+	if (facts && path_exists(folder_of(command, saving->node.statedir, facts)))
+		save_leave_out(saving, folder_of(command, "state", facts), WHAT);
+}
+
 const char *key_file_advice(const json_t *contents)
 {
 	const json_t *row;

@@ -10,6 +10,9 @@
 /* A member of the mesh's file for each server: NAME.tar, which is a backup of that node. */
 #define MESH_NODES "nodes/"
 
+/* In a round of changes, the member of a cell's hooks has this ending. */
+#define CHANGES_MEMBER_END ".changes"
+
 /* ---- servers.c: the leader's side of the sessions ---- */
 
 struct servers {
@@ -46,6 +49,24 @@ int server_download(struct servers *servers, struct server *server, int fd, stru
 int server_upload(struct servers *servers, struct server *server, int fd, off_t at,
 		  uint64_t bytes, struct bar *bar);
 
+/* ---- mesh_save.c: the leader of a backup, or of a round of changes ---- */
+
+#define STEP_CHANGES "save changes"
+
+struct mesh_saving {
+	struct servers servers;
+	struct server *main;
+	struct saving *saving;         /* of the mesh's file; it has OPTIONS */
+	struct backup_options options; /* with the servers that are down */
+};
+
+/* Open the sessions, and choose the main part. Call servers_close(), also after an error. */
+int mesh_open(struct mesh_saving *mesh);
+/* Lead the parts until each has its file. */
+int mesh_lead(struct mesh_saving *mesh);
+/* Put these into the empty file FD, which gets this FORMAT. Replace the key file. */
+int mesh_write(struct mesh_saving *mesh, const char *format, int fd);
+
 /* ---- part.c: the other side ---- */
 
 struct part {
@@ -57,6 +78,7 @@ struct part {
 	json_t *step; /* the last one */
 
 	/* part_save.c */
+	bool is_round;  /* it saves only changes */
 	bool is_main;   /* it also saves what is replicated */
 	bool may_offer; /* the leader says which immutable files it wants */
 };
@@ -80,6 +102,22 @@ int part_turn_end(struct saving *saving);
 
 /* Begin to read the topics and the tables. Those of a mesh are as of one moment. */
 int part_snapshots_take(struct saving *saving);
+
+/* For a round of changes: take the snapshots, and add them to the file. */
+int part_changes_save(struct saving *saving);
+
+/* ---- part_cursor.c: where the next round of changes begins ---- */
+
+/* Give the part's list a cursor. A round takes the last one from the session's file. */
+int cursor_begin(struct saving *saving);
+/* Set KEY of that cursor to VALUE, which it takes. Without a cursor, it only frees VALUE. */
+void cursor_set(struct saving *saving, const char *key, json_t *value);
+/* The cursor of CELL from the last round, in the command's memory. */
+struct cell_bytes cursor_of_cell(struct saving *saving, const char *cell);
+/* Note what PIECE of CELL's changes says. */
+void cursor_note(struct saving *saving, const char *cell, const struct backup_piece *piece);
+/* The files that this node has made before then are saved already. 0: none are. */
+int64_t cursor_since_ms(const struct saving *saving);
 
 /* ---- part_restore.c ---- */
 

@@ -4,6 +4,7 @@
  * have changed it, so a second run only starts what is left.
  */
 #include "mesh.h"
+#include "replay.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -152,6 +153,8 @@ static int data_restore(struct mesh_restoring *mesh)
 	if (r < 0)
 		return r;
 	r = step_take(mesh, "unpack") ?: objects_move(mesh);
+	if (r == 0)
+		r = replay_send(mesh->options->replay, &mesh->servers, mesh->main, mesh->bar);
 	for (size_t i = 0; r == 0 && i < sizeof steps / sizeof *steps; i++)
 		r = step_take(mesh, steps[i]);
 	if (r < 0)
@@ -284,7 +287,8 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 		.contents = contents,
 		.keys = keys,
 		.id = command_text(command, "the backup that %s made at %s",
-				   show_text(contents, "node"), show_text(contents, "time")),
+				   show_text(contents, "node"),
+				   replay_time(command, options->replay, contents)),
 		.bar = bar,
 		.fd = fd,
 	};
@@ -310,7 +314,7 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 	if (!mesh.lacks_programs && !mesh.lacks_copies) {
 		command_note(command, RESTORED_LOGINS_NOTE);
 		command_note(command, "restored the mesh as of %s; its doors are open",
-			     show_text(contents, "time"));
+			     replay_time(command, options->replay, contents));
 		return 0;
 	}
 	command->exit_on_error = EXIT_UNHEALTHY;

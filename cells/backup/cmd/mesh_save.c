@@ -1,6 +1,6 @@
 /* cell backup --mesh: it leads the parts of all servers, and puts their files into one. */
+#include "chain.h"
 #include "keep.h"
-#include "mesh.h"
 #include "record.h"
 
 #include "gateway.cell.h"
@@ -9,13 +9,6 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
-
-struct mesh_saving {
-	struct servers servers;
-	struct server *main;
-	struct saving *saving;         /* of the mesh's file */
-	struct backup_options options; /* with the servers that are down */
-};
 
 /* The nodes that --without names, or else the cells. */
 static json_t *without_list(const struct backup_options *options, bool of_nodes)
@@ -31,8 +24,10 @@ static json_t *without_list(const struct backup_options *options, bool of_nodes)
 
 static json_t *first_step(const struct backup_options *options)
 {
-	return json_pack("{s:s, s:o, s:b}", "step", "save", "without",
-			 without_list(options, false), "may_offer", true);
+	return json_pack("{s:s, s:o, s:b, s:b}", "step",
+			 options->changes ? STEP_CHANGES : "save", "without",
+			 without_list(options, false), "may_offer", true, "tells_cursor",
+			 options->continuous);
 }
 
 static json_t *last_step(const struct saving *saving)
@@ -84,7 +79,7 @@ static int homes_check(const struct mesh_saving *mesh)
 {
 	struct saving *saving = mesh->saving;
 
-	if (strcmp(mesh->main->name, saving->node.node) == 0)
+	if (strcmp(mesh->main->name, saving->node.node) == 0 && !mesh->options.changes)
 		return 0;
 	hooks_each(hooks) {
 		const struct backup_home *homes;
@@ -96,6 +91,10 @@ static int homes_check(const struct mesh_saving *mesh)
 		r = hooks->homes_list(saving->command, &homes, &n);
 		if (r < 0)
 			return r;
+		if (n && mesh->options.changes)
+			return command_fail(
+				saving->command, CELL_FAILED_PRECONDITION,
+				"--continuous cannot follow rows with a home: set the schedule without it");
 		if (n)
 			return command_fail(
 				saving->command, CELL_FAILED_PRECONDITION,
@@ -143,7 +142,7 @@ static int parts_advance(struct mesh_saving *mesh)
 }
 
 /* Each part stops at the same points, and goes on when all are there. */
-static int parts_lead(struct mesh_saving *mesh)
+int mesh_lead(struct mesh_saving *mesh)
 {
 	struct servers *servers = &mesh->servers;
 	const char *point = "";
@@ -187,11 +186,11 @@ static int part_add(struct mesh_saving *mesh, struct server *server)
 	return 0;
 }
 
-static int file_write(struct mesh_saving *mesh, int fd)
+int mesh_write(struct mesh_saving *mesh, const char *format, int fd)
 {
 	struct saving *saving = mesh->saving;
 	struct command *command = saving->command;
-	int r = tar_writer_init(&saving->tar, TAR_FORMAT_MESH, fd, &saving->bar.watcher,
+	int r = tar_writer_init(&saving->tar, format, fd, &saving->bar.watcher,
 				cell_arena(command_call(command)), &command->error);
 
 	for (size_t i = 0; r == 0 && i < mesh->servers.n; i++)
@@ -214,7 +213,8 @@ static void down_note(struct mesh_saving *mesh)
 	size_t i;
 
 	json_array_foreach(mesh->servers.down, i, node) {
-		const char *name = command_text(saving->command, "@%s", json_string_value(node));
+		const char *name =
+			command_text(saving->command, "@%s", json_string_value(node));
 
 		if (without->n < OPTS_LIST_MAX)
 			without->items[without->n++] = name;
@@ -257,10 +257,11 @@ static int overwrite_announce(struct mesh_saving *mesh)
 	return r;
 }
 
-static int servers_save(struct mesh_saving *mesh, struct target *target)
+int mesh_open(struct mesh_saving *mesh)
 {
 	int r = sessions_open(mesh);
 
+	(void)json_object_set_new(mesh->saving->contents, "nodes", json_array());
 	if (r < 0)
 		return r;
 	r = absent_note(mesh);
@@ -274,13 +275,19 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 		return command_fail(
 			mesh->saving->command, CELL_FAILED_PRECONDITION,
 			"none of these servers is a member of a consensus cluster; see `cell consensus status`");
-	r = homes_check(mesh) ?: parts_lead(mesh);
+	return homes_check(mesh);
+}
+
+static int servers_save(struct mesh_saving *mesh, struct target *target)
+{
+	int r = mesh_open(mesh) ?: mesh_lead(mesh);
+
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < mesh->servers.n; i++)
 		if (json_flag(mesh->servers.all[i].answer, "is_older"))
 			target->older = mesh->servers.all[i].name;
-	r = file_write(mesh, target->fd);
+	r = mesh_write(mesh, TAR_FORMAT_MESH, target->fd);
 	if (r == 0 && target->options->pipe)
 		r = overwrite_announce(mesh);
 	if (r < 0)
@@ -288,8 +295,11 @@ static int servers_save(struct mesh_saving *mesh, struct target *target)
 	/* This stores the marks that the parts have told. */
 	keep_mark(mesh->saving->command);
 	target->counts = save_counts(mesh->saving);
-	return target_finish(target, mesh->saving->contents)
-		       ?: record_make(target, mesh->saving->contents);
+	r = target_finish(target, mesh->saving->contents)
+		    ?: record_make(target, mesh->saving->contents);
+	if (r < 0 || !target->options->continuous)
+		return r;
+	return chain_begin(target, &mesh->servers, mesh->main);
 }
 
 int mesh_save(struct saving *saving, struct target *target)
@@ -299,7 +309,6 @@ int mesh_save(struct saving *saving, struct target *target)
 	int r;
 
 	saving->options = target->options = &mesh.options;
-	(void)json_object_set_new(saving->contents, "nodes", json_array());
 	r = servers_save(&mesh, target);
 	/* The backup is stored, also if a node does not learn that. */
 	if (r == 0 && servers_ask(&mesh.servers, last_step(saving)) < 0) {

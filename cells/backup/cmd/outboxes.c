@@ -5,7 +5,24 @@
 #include <cell/internal/path.h>
 #include <cell/internal/table/outbox.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
+
+#define ROUND_TRIES 100
+#define LOOK_MS     5
+
+/* A backup and a round of changes may each have paused some nodes. The round gives way. */
+static int lock_take(const struct saving *saving, int fd)
+{
+	if (!saving->after)
+		return TEMP_FAILURE_RETRY(flock(fd, LOCK_EX));
+	for (int i = 1; i < ROUND_TRIES; i++) {
+		if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+			return 0;
+		(void)poll(NULL, 0, LOOK_MS);
+	}
+	return flock(fd, LOCK_EX | LOCK_NB);
+}
 
 static int database_pause(struct saving *saving, const struct facts *facts)
 {
@@ -20,7 +37,7 @@ static int database_pause(struct saving *saving, const struct facts *facts)
 		return 0;
 	fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
 	saving->pauses[saving->n_pauses++] = fd;
-	if (fd < 0 || TEMP_FAILURE_RETRY(flock(fd, LOCK_EX)) < 0)
+	if (fd < 0 || lock_take(saving, fd) < 0)
 		return path_fail(&command->error, -errno, "lock", path);
 	/* Root may back up a user's node, whose database must open the file. */
 	(void)fchmod(fd, 0644);

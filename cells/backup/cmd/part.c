@@ -66,11 +66,13 @@ static int files_take(struct part *part)
 	return 0;
 }
 
-/* Returns the folder of the cell `backup`, open and locked. */
-static int node_lock(struct part *part)
+/* Returns a locked file. Rounds of changes have their own: they go on during a backup. */
+static int node_lock(struct part *part, bool is_round)
 {
 	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + LOCK_MS;
-	int fd = open(part->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const char *own = command_text(part->command, "%s/changes.lock", part->folder);
+	int fd = is_round ? open(own, O_RDONLY | O_CREAT | O_CLOEXEC, 0600)
+			  : open(part->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (fd < 0)
 		return path_fail(&part->command->error, -errno, "lock", part->folder);
@@ -93,10 +95,11 @@ static int part_run(struct part *part)
 	if (r < 0)
 		return r;
 	part->folder = part_path(part, "backup" SHIPPED_STATE_SUFFIX);
-	lock = node_lock(part);
+	part->is_round = strcmp(show_text(part->step, "step"), STEP_CHANGES) == 0;
+	lock = node_lock(part, part->is_round);
 	if (lock < 0)
 		return lock;
-	if (strcmp(show_text(part->step, "step"), "save") == 0)
+	if (part->is_round || strcmp(show_text(part->step, "step"), "save") == 0)
 		return part_save(part);
 	return part_restore(part);
 }

@@ -11,6 +11,7 @@
 #include "maker.h"
 #include "mesh.h"
 #include "record.h"
+#include "replay.h"
 
 #include "../last.h"
 
@@ -282,6 +283,16 @@ static int step_unpack(struct restoring *it)
 static int step_objects(struct restoring *it)
 {
 	return restore_immutable(it->command, it->part->file) ?: file_empty(it);
+}
+
+static int step_round(struct restoring *it)
+{
+	return part_replay_take(it->part) ?: file_empty(it);
+}
+
+static int step_replay(struct restoring *it)
+{
+	return part_replay_apply(it->part);
 }
 
 static int step_cluster(struct restoring *it)
@@ -601,6 +612,7 @@ static const struct step {
 } steps[] = {
 	{ "look", step_look },           { "shut", step_shut },
 	{ "unpack", step_unpack },       { "objects", step_objects },
+	{ "round", step_round },         { "replay", step_replay },
 	{ "cluster", step_cluster },     { STEP_LOADERS, step_loaders },
 	{ "topics", step_load },         { "place", step_place },
 	{ "databases", step_databases }, { "tables", step_tables },

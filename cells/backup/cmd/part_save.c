@@ -4,7 +4,8 @@
  *
  *	1. All outboxes are paused. The cells with `order = first` are saved, in turn.
  *	2. Deliveries stop, and then publishers wait.
- *	3. Each part takes a snapshot of its topics, the main part also of the replicated ones.
+ *	3. Each part takes a snapshot of its topics, the main part also of the replicated
+ *ones.
  *	4. The same for the tables. Then deliveries and publishers go on.
  *	5. The nodes save the files of programs and of drained databases, in turn.
  *	6. The outboxes go on. The nodes read the snapshots and save the rest, in turn.
@@ -16,6 +17,7 @@
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
@@ -25,6 +27,8 @@
 #define HOLD_MS 20000
 /* A handler that takes longer gets its message again after a restore. */
 #define SETTLE_MS 3000
+/* The same for a round of changes, which comes often. */
+#define ROUND_SETTLE_MS 300
 /* A cell may have to open large stores. */
 #define START_MS (5 * 60 * 1000)
 
@@ -110,13 +114,15 @@ static void holds_close(struct saving *saving)
 /* Hold WHAT on this node. */
 static int hold(struct saving *saving, enum backup_hold what)
 {
+	const uint32_t settle_ms = saving->after ? ROUND_SETTLE_MS : SETTLE_MS;
+
 	for (size_t i = 0; i < saving->n_snapshots; i++) {
 		struct snapshot *snapshot = &saving->snapshots[i];
 		int r;
 
 		if (!snapshot->hold)
 			continue;
-		if (snapshot->hooks->hold_send(snapshot->hold, what, SETTLE_MS) == 0 &&
+		if (snapshot->hooks->hold_send(snapshot->hold, what, settle_ms) == 0 &&
 		    cell_stream_recv(snapshot->hold))
 			continue;
 		r = cell_stream_end(cell_steal(&snapshot->hold), NULL);
@@ -157,6 +163,7 @@ static int snapshots_take(struct saving *saving)
 	r = snapshots_begin(saving, BACKUP_TABLES) ?: barrier_wait(saving, "tables");
 	if (r < 0)
 		return r;
+	cursor_set(saving, "time_ms", json_integer((json_int_t)clock_ms(CLOCK_REALTIME)));
 	/* Its answer shows that the hold has lasted. */
 	return hold(saving, BACKUP_HOLD_PUBLISHERS);
 }
@@ -211,7 +218,22 @@ int part_snapshots_take(struct saving *saving)
 			return command_fail(
 				saving->command, CELL_ABORTED,
 				"the %s was moved or dropped meanwhile; try again", table);
+	cursor_set(saving, "tables", json_incref(after));
 	return 0;
+}
+
+int part_changes_save(struct saving *saving)
+{
+	int r = barrier_wait(saving, "ready") ?: outboxes_pause(saving);
+
+	if (r == 0)
+		r = barrier_wait(saving, "outboxes") ?: part_snapshots_take(saving);
+	outboxes_resume(saving);
+	for (size_t i = 0; r == 0 && i < saving->n_snapshots; i++)
+		if (saving->snapshots[i].has_begun)
+			r = snapshot_save(saving, &saving->snapshots[i], &(uint64_t){ 0 });
+	key_file_note(saving);
+	return r;
 }
 
 /* ---- the steps ---- */
@@ -264,7 +286,7 @@ static int node_write(struct saving *saving)
 		if (r < 0)
 			return r;
 	}
-	return save_node(saving, part->file);
+	return cursor_begin(saving) ?: save_node(saving, part->file);
 }
 
 /* The leader has stored the backup, and its last step says how. */
@@ -298,10 +320,15 @@ int part_save(struct part *part)
 	saving.part = part;
 	saving.folder = spool_folder();
 	(void)json_object_set_new(saving.contents, "is_part", json_true());
-	save_verify(&saving);
+	saving.tells_cursor = json_flag(part->step, "tells_cursor");
+	if (!part->is_round)
+		save_verify(&saving);
 	r = node_write(&saving);
 	if (r < 0)
 		return r;
+	if (part->is_round)
+		return part_answer(part, json_pack("{s:s, s:O}", "point", "done", "contents",
+						   saving.contents));
 	keep_mark(part->command);
 	r = part_answer(part, json_pack("{s:s, s:b, s:O, s:b}", "point", "done",
 					"hears_of_overwrite", true, "contents",

@@ -1,5 +1,6 @@
 #include "remote.h"
 
+#include "chain.h"
 #include "keep.h"
 
 #include <cell/internal/fd.h>
@@ -30,8 +31,8 @@ static int key_find(struct s3_key *ret, struct command *command, const char *sec
 	return 0;
 }
 
-static int remote_init(struct remote *ret, struct command *command, const char *secret,
-		       const char *url)
+int remote_init(struct remote *ret, struct command *command, const char *secret,
+		const char *url)
 {
 	int r = s3_location_parse(&ret->s3.location, url, cell_arena(command_call(command)),
 				  &command->error);
@@ -143,6 +144,7 @@ int remote_finish(const struct target *target)
 	if (r < 0)
 		return r;
 	keep_find_expired(target, names, &n);
+	r = chains_expire(target, names, &n);
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = s3_remove(call, &remote->s3, names[i]);
 	return r;

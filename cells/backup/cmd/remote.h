@@ -15,6 +15,10 @@ struct remote {
 /* Whether PATH is meant as a URL. */
 bool remote_is_url(const char *path);
 
+/* Read the URL of a folder, and get the key: from SECRET, or with NULL from variables. */
+int remote_init(struct remote *ret, struct command *command, const char *secret,
+		const char *url);
+
 /* Check that a backup can go to URL. With --keep that is a folder; the caller sets the name.
  */
 int remote_open(struct remote *ret, struct command *command,

@@ -5,6 +5,7 @@
  */
 #include "maker.h"
 #include "record.h"
+#include "replay.h"
 
 #include "../last.h"
 
@@ -70,7 +71,14 @@ static int file_check(struct restoring *restoring)
 					  &restoring->command->error);
 	if (restoring->fd < 0)
 		return restoring->fd;
-	return backup_file_read(restoring, "checking", NULL);
+	if (backup_file_read(restoring, "checking", NULL) < 0)
+		return restoring->command->error.code;
+	if (json_object_get(restoring->contents, "round"))
+		return command_fail(
+			restoring->command, CELL_INVALID_ARGUMENT,
+			"'%s' has only changes: give the folder of the backups to `cell restore --to`",
+			restoring->path);
+	return 0;
 }
 
 static void restoring_deinit(struct restoring *restoring)
@@ -709,8 +717,14 @@ int backup_restore(struct command *command, const struct backup_options *options
 	lacks = contents_lacks(command, restoring.contents);
 	if (lacks)
 		backup_warn(command, "the backup is partial: it lacks %s", lacks);
-	r = key_file_open(&restoring.keys, command, options, path, restoring.fd,
-			  restoring.contents);
+	if (!options->replay)
+		replay_warn_unused(command, path);
+	if (options->replay && options->replay->newest)
+		r = key_file_open(&restoring.keys, command, options, path,
+				  options->replay->newest_fd, options->replay->newest);
+	else
+		r = key_file_open(&restoring.keys, command, options, path, restoring.fd,
+				  restoring.contents);
 	if (r < 0)
 		return r;
 	if (is_of_mesh(restoring.contents))

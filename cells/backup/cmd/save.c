@@ -476,7 +476,7 @@ static int locked_save(struct saving *saving, const struct facts *facts)
 	int r;
 
 	if (!facts)
-		return cells_save(saving);
+		return saving->after ? part_changes_save(saving) : cells_save(saving);
 	r = immutable_lock(saving, facts, &fd);
 	if (r < 0)
 		return r;
@@ -485,11 +485,10 @@ static int locked_save(struct saving *saving, const struct facts *facts)
 
 static int members_write(struct saving *saving)
 {
-	int r = conf_save(saving);
+	int r = 0;
 
-	if (r < 0)
-		return r;
-	r = manifests_save(saving);
+	if (!saving->after)
+		r = conf_save(saving) ?: manifests_save(saving);
 	if (r < 0)
 		return r;
 	r = locked_save(saving, facts_next(NULL)) ?: key_file_save(saving);
@@ -502,8 +501,9 @@ static int members_write(struct saving *saving)
 int save_node(struct saving *saving, int fd)
 {
 	struct command *command = saving->command;
-	int r = tar_writer_init(&saving->tar, TAR_FORMAT, fd, &saving->bar.watcher,
-				cell_arena(command_call(command)), &command->error);
+	int r = tar_writer_init(&saving->tar, saving->after ? TAR_FORMAT_CHANGES : TAR_FORMAT,
+				fd, &saving->bar.watcher, cell_arena(command_call(command)),
+				&command->error);
 
 	if (r == 0)
 		r = members_write(saving);
@@ -601,6 +601,7 @@ void saving_deinit(struct saving *saving)
 {
 	json_decref(saving->contents);
 	json_decref(saving->awaited);
+	json_decref(saving->after);
 }
 
 static int node_save(struct saving *saving, struct target *target)

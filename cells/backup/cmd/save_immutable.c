@@ -26,6 +26,7 @@ struct folder {
 	int fd;
 	unsigned depth;
 	uint64_t *saved_bytes;
+	int64_t since_ms; /* older files are saved already */
 };
 
 const char *immutable_folder(struct saving *saving, const struct facts *facts)
@@ -145,6 +146,23 @@ static int entries_save(const struct folder *folder, const char **names, size_t 
 	return r;
 }
 
+/* Drop from the N NAMES the files that have not changed lately. Returns how many stay. */
+static size_t entries_choose(const struct folder *folder, const char **names, size_t n)
+{
+	size_t n_chosen = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		struct stat status;
+
+		if (!folder->since_ms ||
+		    fstatat(folder->fd, names[i], &status, AT_SYMLINK_NOFOLLOW) < 0 ||
+		    S_ISDIR(status.st_mode) ||
+		    (status.st_ctim.tv_sec + 1) * 1000 > folder->since_ms)
+			names[n_chosen++] = names[i];
+	}
+	return n_chosen;
+}
+
 static int folder_save(const struct folder *folder)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
@@ -157,7 +175,10 @@ static int folder_save(const struct folder *folder)
 
 	if (r < 0)
 		return path_fail(&command->error, r, "read", folder->member);
-	r = tar_add(&folder->saving->tar, folder->member, &status, -1, NULL, &command->error);
+	n = entries_choose(folder, names, n);
+	if (n || !folder->since_ms)
+		r = tar_add(&folder->saving->tar, folder->member, &status, -1, NULL,
+			    &command->error);
 	for (size_t i = 0; r == 0 && i < n; i += OFFER_MAX)
 		r = entries_save(folder, names + i, n - i < OFFER_MAX ? n - i : OFFER_MAX);
 	return r;
@@ -173,6 +194,7 @@ int immutable_save(struct saving *saving, const struct facts *facts, int *fd)
 	if (r < 0 || *fd < 0)
 		return r;
 	folder.fd = *fd;
+	folder.since_ms = cursor_since_ms(saving);
 	folder.member =
 		command_text(saving->command, "state/%s", immutable_folder(saving, facts));
 	bar_step(&saving->bar, "saving", folder.member, 0);

@@ -32,10 +32,11 @@ struct snapshot *stores_offer(struct saving *saving, const struct state_folder *
 	if (cell_stream_end(stream, NULL) < 0)
 		return NULL;
 	snapshot->n_stores = strings_count(snapshot->hooks->stores);
-	snapshot->stores = command_alloc(command, snapshot->n_stores * sizeof *snapshot->stores);
+	snapshot->stores =
+		command_alloc(command, snapshot->n_stores * sizeof *snapshot->stores);
 	for (size_t i = 0; i < snapshot->n_stores; i++) {
-		const char *path =
-			command_text(command, "%s/%s", folder->name, snapshot->hooks->stores[i]);
+		const char *path = command_text(command, "%s/%s", folder->name,
+						snapshot->hooks->stores[i]);
 
 		if (!saving->part ||
 		    !(treatment_of_file(folder->facts, path).flags & TREAT_REPLICATED))
@@ -46,7 +47,8 @@ struct snapshot *stores_offer(struct saving *saving, const struct state_folder *
 
 int stores_begin(struct saving *saving, struct snapshot *snapshot)
 {
-	struct cell_call *call = cell_within_ms(command_call(saving->command), BACKUP_LONG_MS);
+	struct cell_call *call =
+		cell_within_ms(command_call(saving->command), BACKUP_LONG_MS);
 
 	for (size_t i = 0; i < snapshot->n_stores; i++) {
 		struct store_copy *store = &snapshot->stores[i];
@@ -69,7 +71,8 @@ int stores_begin(struct saving *saving, struct snapshot *snapshot)
 bool stores_have(const struct snapshot *snapshot, const char *member)
 {
 	for (size_t i = 0; snapshot && i < snapshot->n_stores; i++)
-		if (snapshot->stores[i].member && strcmp(snapshot->stores[i].member, member) == 0)
+		if (snapshot->stores[i].member &&
+		    strcmp(snapshot->stores[i].member, member) == 0)
 			return true;
 	return false;
 }
@@ -104,10 +107,12 @@ static int store_save(struct saving *saving, const struct backup_hooks *hooks,
 		return fd;
 	bar_step(&saving->bar, "reading", store->member, 0);
 	r = store_receive(saving, hooks, store, fd)
-		    ?: tar_add(&saving->tar, store->member, &folder, -1, NULL, &command->error);
+		    ?: tar_add(&saving->tar, store->member, &folder, -1, NULL,
+			       &command->error);
 	if (r < 0)
 		return r;
-	return save_fd(saving, command_text(command, "%s/data.mdb", store->member), fd, bytes);
+	return save_fd(saving, command_text(command, "%s/data.mdb", store->member), fd,
+		       bytes);
 }
 
 int stores_save(struct saving *saving, struct snapshot *snapshot, uint64_t *bytes)

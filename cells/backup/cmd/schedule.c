@@ -1,4 +1,5 @@
 /* cell backup --every and --schedule. The cell `backup` keeps and runs the schedule. */
+#include "../continuous.h"
 #include "../last.h"
 #include "record.h"
 #include "remote.h"
@@ -15,7 +16,7 @@
 #include <sys/vfs.h>
 
 /* The options that are flags or have one value, and a word for the folder. */
-#define WORDS_MAX      (8 + OPTS_LIST_MAX)
+#define WORDS_MAX      (9 + OPTS_LIST_MAX)
 #define FILE_MAX_BYTES (1024 * 1024)
 
 static size_t words_make(struct command *command, const struct backup_options *options,
@@ -25,6 +26,8 @@ static size_t words_make(struct command *command, const struct backup_options *o
 
 	if (options->mesh)
 		words[n++] = "--mesh";
+	if (options->continuous)
+		words[n++] = CONTINUOUS_WORD;
 	if (options->no_keys)
 		words[n++] = "--no-keys";
 	for (size_t i = 0; i < options->without.n; i++)

@@ -24,12 +24,28 @@ bool snapshot_is_due(struct saving *saving, const struct snapshot *snapshot)
 
 	if (save_is_without(saving, hooks->cell))
 		return false;
+	if (saving->after && !saving->part->is_main)
+		return false;
 	if (hooks->kind == BACKUP_TOPICS && !(saving->part && saving->part->is_main))
 		return false;
 	if (!hooks->has_database)
 		return true;
 	return hooks->has_database(command,
 				   hooks_folder(hooks, command, saving->node.statedir));
+}
+
+static bool has_cursor(const struct saving *saving)
+{
+	return saving->tells_cursor && saving->part->is_main;
+}
+
+static struct cell_stream *changes_open(struct saving *saving,
+					const struct backup_hooks *hooks,
+					struct cell_call *call)
+{
+	const struct cell_bytes cursor = cursor_of_cell(saving, hooks->cell);
+
+	return hooks->changes_open(call, saving->after ? &cursor : NULL);
 }
 
 int snapshot_begin(struct saving *saving, struct snapshot *snapshot)
@@ -40,7 +56,10 @@ int snapshot_begin(struct saving *saving, struct snapshot *snapshot)
 					    .has_keys = !saving->options->no_keys };
 
 	snapshot->has_begun = true;
-	snapshot->stream = snapshot->hooks->snapshot_open(call, scope);
+	if (has_cursor(saving))
+		snapshot->stream = changes_open(saving, snapshot->hooks, call);
+	else
+		snapshot->stream = snapshot->hooks->snapshot_open(call, scope);
 	snapshot->item = cell_stream_recv(snapshot->stream);
 	if (snapshot->item)
 		return 0;
@@ -54,10 +73,15 @@ static int item_write(struct saving *saving, const struct snapshot *snapshot, in
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	struct cell_error *err = &saving->command->error;
 	struct backup_piece piece;
-	int r = snapshot->hooks->snapshot_encode(snapshot->item, &arena, &piece, err);
+	int r;
 
+	if (has_cursor(saving))
+		r = snapshot->hooks->changes_encode(snapshot->item, &arena, &piece, err);
+	else
+		r = snapshot->hooks->snapshot_encode(snapshot->item, &arena, &piece, err);
 	if (r < 0)
 		return r;
+	cursor_note(saving, snapshot->hooks->cell, &piece);
 	r = fd_write_all(data, piece.data.at, piece.data.len);
 	if (r == 0 && keys >= 0)
 		r = fd_write_all(keys, piece.keys.at, piece.keys.len);
@@ -128,7 +152,10 @@ int snapshot_save(struct saving *saving, struct snapshot *snapshot, uint64_t *by
 		r = homes_note(saving, hooks);
 	if (r < 0)
 		return r;
-	r = save_fd(saving, hooks->member, data, bytes);
+	r = save_fd(saving,
+		    command_text(saving->command, "%s%s", hooks->member,
+				 saving->after ? CHANGES_MEMBER_END : ""),
+		    data, bytes);
 	if (r < 0 || keys < 0)
 		return r;
 	return save_fd(saving, hooks->keys_member, keys, bytes);

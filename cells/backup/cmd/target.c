@@ -1,4 +1,5 @@
 /* Where a backup goes: a file, a folder that keeps the last few, S3, or a command. */
+#include "chain.h"
 #include "keep.h"
 #include "made.h"
 #include "record.h"
@@ -281,6 +282,9 @@ static int expired_remove(const struct target *target)
 	if (r < 0)
 		return r;
 	keep_find_expired(target, names, &n);
+	r = chains_expire(target, names, &n);
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < n; i++) {
 		const char *path = command_text(command, "%s/%s", target->folder, names[i]);
 

@@ -342,6 +342,19 @@ static int restore(struct restoring *r, const char *path, const struct options *
 	return err;
 }
 
+/* Only `cell restore` has such a file. Its folder is not in use yet, so we write there. */
+static int changes_take(struct restoring *r, const char *path)
+{
+	int err;
+
+	r->modes = 1u << TABLE_RAFT | 1u << TABLE_SHARDED;
+	(void)snprintf(r->temporary, sizeof r->temporary, "%s", r->folder);
+	err = restore_changes(r, path);
+	if (err < 0 || !r->options->keys)
+		return err;
+	return file_take(r, r->options->keys, true);
+}
+
 int db_restore(struct command *command, const struct options *options)
 {
 	struct restoring r = { .command = command, .options = options };
@@ -349,6 +362,8 @@ int db_restore(struct command *command, const struct options *options)
 
 	if (err == 0)
 		err = folder_find(&r, options->into);
+	if (err == 0 && options->into && restore_is_of_changes(command_arg(command, 0)))
+		return changes_take(&r, command_arg(command, 0));
 	if (err == 0)
 		err = folder_check(&r);
 	if (err == 0)

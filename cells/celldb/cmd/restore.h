@@ -28,3 +28,9 @@ const char *restore_path(const struct restoring *r, const char *folder, const ch
  * keys comes first.
  */
 int restore_unpack(struct restoring *r, int fd, bool is_keys);
+
+/* Whether the file at PATH has the changes of a continuous backup. */
+bool restore_is_of_changes(const char *path);
+/* Carry them out on the replicated databases that an earlier restore has put into the folder.
+ */
+int restore_changes(struct restoring *r, const char *path);

@@ -130,6 +130,9 @@ static int record_take(struct unpacking *u, const struct archive_record *record,
 		return database_begin(u, is_keys);
 	if (record->kind == ARCHIVE_END)
 		return store_end(u);
+	if (record->kind == ARCHIVE_DELETED || record->kind == ARCHIVE_ANEW)
+		return cell_fail(u->err, CELL_INVALID_ARGUMENT,
+				 "it has only changes: use `cell restore --to`");
 	if (is_keys != (record->kind == ARCHIVE_KEYS))
 		return cell_fail(
 			u->err, CELL_INVALID_ARGUMENT, "%s",

@@ -131,6 +131,7 @@ int archive_next(struct archive_reader *reader, struct archive_record *ret,
 	switch (ret->kind) {
 	case ARCHIVE_DATABASE: return name_take(reader, ret->key, err);
 	case ARCHIVE_ENTRY:
+	case ARCHIVE_DELETED:
 		if (!*reader->name || !ret->key.len || ret->key.len > CELL_STORE_KEY_MAX)
 			return damaged(err);
 		return 0;
@@ -139,6 +140,7 @@ int archive_next(struct archive_reader *reader, struct archive_record *ret,
 			return damaged(err);
 		return 0;
 	case ARCHIVE_KEYS:
+	case ARCHIVE_ANEW:
 		if (!*reader->name)
 			return damaged(err);
 		return 0;

@@ -9,6 +9,11 @@
  *	S       key       it has encrypted columns: their key's number (4 bytes) and print
  *	K       text      its key file; only in the file of keys
  *	Z       sum       the end: BLAKE2b of all bytes before this record
+ *
+ * The changes of a continuous backup name each replicated database. They also have these:
+ *
+ *	X key             the entry is deleted
+ *	N                 the database begins anew, without entries
  */
 #pragma once
 
@@ -30,6 +35,8 @@ enum archive_kind {
 	ARCHIVE_SEALED = 'S',
 	ARCHIVE_KEYS = 'K',
 	ARCHIVE_END = 'Z',
+	ARCHIVE_DELETED = 'X',
+	ARCHIVE_ANEW = 'N',
 };
 
 struct archive_record {

@@ -1,5 +1,6 @@
 /* What one database does for a backup: export.c says in which order. */
 #include "../engine/shared_key.h"
+#include "../raft/history.h"
 #include "../rpc/serve.h"
 #include "../storage/entries.h"
 #include "archive.h"
@@ -7,6 +8,7 @@
 #include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <upkeep.cell.h>
@@ -149,6 +151,58 @@ static int entries_send(struct dump *dump, struct cell_store_txn *txn)
 	return flush(dump);
 }
 
+/* ---- for a continuous backup ---- */
+
+static int on_change(void *userdata, const struct entry_change *change)
+{
+	const struct archive_record record = {
+		.kind = change->value.at ? ARCHIVE_ENTRY : ARCHIVE_DELETED,
+		.key = change->key,
+		.value = change->value,
+	};
+	struct dump *dump = userdata;
+	const int r = layout_is_of_log(change->key) ? 0 : record_add(dump, &record);
+
+	if (r < 0 || dump->buffer.len < CHUNK_BYTES)
+		return r;
+	return flush(dump);
+}
+
+static int changes_send(struct dump *dump, struct database *db, struct cell_store_txn *txn,
+			const struct upkeep_place *after, const struct upkeep_place *now)
+{
+	const int r = history_reaches(db, dump->call, after, now);
+
+	if (r < 0)
+		return r;
+	if (r)
+		return history_read(db, dump->call, after, now, on_change, dump) ?: flush(dump);
+	return record_add(dump, &(struct archive_record){ .kind = ARCHIVE_ANEW })
+		       ?: entries_send(dump, txn);
+}
+
+/* AFTER is NULL for the backup from which the changes begin. */
+static int placed_send(struct dump *dump, struct database *db, struct cell_store_txn *txn,
+		       const struct upkeep_place *after)
+{
+	struct upkeep_place now;
+	struct cell_bytes bytes;
+	int r = history_place(db, dump->call, txn, &now);
+
+	if (r < 0)
+		return r;
+	r = after ? changes_send(dump, db, txn, after, &now) : entries_send(dump, txn);
+	if (r < 0)
+		return r;
+	/* With a name, it is never empty. */
+	now.database = "-";
+	bytes = message_encode(cell_arena(dump->call), &upkeep_place_type, &now);
+	if (!bytes.at)
+		return no_memory(cell_error_slot(dump->call), "a backup");
+	return dump->sink->send(dump->sink,
+				&(struct celldb_chunk){ .n_keys = bytes.len, .keys = bytes.at });
+}
+
 int serve_dump(struct database *db, struct cell_call *call, const struct request *request)
 {
 	const struct upkeep_dump_request *in = request->in;
@@ -159,7 +213,9 @@ int serve_dump(struct database *db, struct cell_call *call, const struct request
 	if (r < 0)
 		return r;
 	r = head_send(&dump, db, &snapshot.view, in->keys);
-	if (r == 0 && !in->only_head)
+	if (r == 0 && in->tells_place)
+		r = placed_send(&dump, db, &snapshot.txn, in->after);
+	else if (r == 0 && !in->only_head)
 		r = entries_send(&dump, &snapshot.txn);
 	snapshot_close(&snapshot);
 	archive_buffer_deinit(&dump.buffer);

@@ -27,6 +27,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <shard.cell.h>
+#include <tables_backup.cell.h>
 
 /* Databases prepare again after this time, if this process has died. */
 #define HOLD_MS 10000
@@ -41,6 +42,11 @@ struct export
 	struct celldb *celldb;
 	struct cell_call *call;
 	struct celldb_chunk_sink *out;
+	/* Of a continuous backup: */
+	struct tables_backup_piece_sink *pieces; /* in the place of OUT */
+	const struct upkeep_cursor *after;       /* NULL unless it sends only changes */
+	struct upkeep_place *places;             /* of each site */
+
 	struct inventory inventory; /* from before step 1 */
 	struct site *sites;
 	size_t n_sites;
@@ -60,7 +66,14 @@ static int bytes_send(struct export *export, bool is_keys, const void *bytes, si
 
 	if (is_keys)
 		chunk = (struct celldb_chunk){ .n_keys = len, .keys = bytes };
-	return celldb_chunk_send(export->out, &chunk);
+	if (!export->pieces)
+		return celldb_chunk_send(export->out, &chunk);
+	return tables_backup_piece_send(export->pieces, &(struct tables_backup_piece){
+								.n_data = chunk.n_data,
+								.data = chunk.data,
+								.n_keys = chunk.n_keys,
+								.keys = chunk.keys,
+							});
 }
 
 static int record_send(struct export *export, bool is_keys,
@@ -201,6 +214,39 @@ struct part {
 
 static int parts_send(struct export *export, size_t n);
 
+static int place_take(struct part *part, const struct celldb_chunk *chunk)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct export *export = part->export;
+	struct upkeep_place place;
+	const int r = message_decode(&arena, &upkeep_place_type,
+				     (struct cell_bytes){ chunk->n_keys, chunk->keys },
+				     &place, cell_error_slot(export->call));
+
+	if (r < 0)
+		return r;
+	place.database = export->sites[part->site].name;
+	export->places[part->site] = place;
+	return 0;
+}
+
+/* What the database of PART is to send. */
+static struct upkeep_dump_request request_of(const struct part *part)
+{
+	static const struct upkeep_place unknown = { .database = "" };
+	const struct export *export = part->export;
+	struct upkeep_dump_request request = export->request;
+
+	if (!export->after)
+		return request;
+	request.after = &unknown;
+	for (size_t i = 0; i < export->after->n_places; i++)
+		if (strcmp(export->after->places[i].database,
+			   export->sites[part->site].name) == 0)
+			request.after = &export->after->places[i];
+	return request;
+}
+
 static int part_take(struct sink *sink, const void *item)
 {
 	struct part *part = cell_container_of(sink, struct part, sink);
@@ -208,6 +254,8 @@ static int part_take(struct sink *sink, const void *item)
 	const char *name = export->sites[part->site].name;
 	const struct celldb_chunk *chunk = item;
 
+	if (part->has_head && chunk->n_keys && export->places)
+		return place_take(part, chunk);
 	if (part->has_head) {
 		archive_sum_add(&export->sum, chunk->data, chunk->n_data);
 		return bytes_send(export, false, chunk->data, chunk->n_data);
@@ -280,7 +328,9 @@ static int parts_send(struct export *export, size_t n)
 	int r;
 
 	if (n) {
-		r = site_ask(&export->sites[n - 1], export->call, OP_DUMP, &export->request,
+		const struct upkeep_dump_request request = request_of(&part);
+
+		r = site_ask(&export->sites[n - 1], export->call, OP_DUMP, &request,
 			     &part.sink);
 		if (r == 0 && strcmp(export->sites[n - 1].name, "shard-0") == 0)
 			r = state_send(export);
@@ -290,6 +340,26 @@ static int parts_send(struct export *export, size_t n)
 	if (r)
 		return r;
 	return file_begin(export, false) ?: file_begin(export, true);
+}
+
+static int cursor_send(struct export *export)
+{
+	const struct upkeep_cursor cursor = { .n_places = export->n_sites,
+					      .places = export->places };
+	struct cell_bytes bytes;
+
+	for (size_t i = 0; i < export->n_sites; i++)
+		if (!export->places[i].database)
+			return cell_refuse(
+				export->call, CELL_FAILED_PRECONDITION,
+				"a copy of '%s' cannot tell its changes: upgrade all servers",
+				export->sites[i].name);
+	bytes = message_encode(cell_arena(export->call), &upkeep_cursor_type, &cursor);
+	if (!bytes.at)
+		return no_memory(cell_error_slot(export->call), "a backup");
+	return tables_backup_piece_send(export->pieces,
+					&(struct tables_backup_piece){ .n_cursor = bytes.len,
+								       .cursor = bytes.at });
 }
 
 static int archive_send(struct export *export)
@@ -358,6 +428,8 @@ static int sites_choose(struct export *export, enum export_kind kind)
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		r = is_saved(export->celldb, call, kind, &sites[i]);
+		if (r > 0 && export->after && !sites[i].replica)
+			r = 0;
 		if (r > 0)
 			r = cell_append(call, export->n_sites, export->sites, sites[i]);
 	}
@@ -373,21 +445,26 @@ static int export_try(struct export *export, enum export_kind kind)
 	if (r)
 		return r;
 	randombytes_buf(&export->id, sizeof export->id);
-	r = export->n_sites == 1 ? store_send(export) : archive_send(export);
-	return r ?: file_end(export, true);
+	if (export->n_sites == 1 && !export->after)
+		return store_send(export) ?: file_end(export, true);
+	if (!export->pieces)
+		return archive_send(export) ?: file_end(export, true);
+	export->request.tells_place = true;
+	export->places = cell_arena_calloc(cell_arena(export->call), export->n_sites + 1,
+					   sizeof *export->places);
+	if (!export->places)
+		return no_memory(cell_error_slot(export->call), "a backup");
+	return archive_send(export) ?: file_end(export, true) ?: cursor_send(export);
 }
 
-int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
-	       struct celldb_chunk_sink *out)
+/* Each try begins as a copy of FIRST. */
+static int export_run(const struct export *first, enum export_kind kind)
 {
 	/* Another server's backup holds the shared databases for so long at most. */
 	const uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + 2 * HOLD_MS;
 
 	for (int n_aborted = 0;;) {
-		struct export export = { .celldb = celldb,
-					 .call = call,
-					 .out = out,
-					 .request.keys = kind != EXPORT_TABLES };
+		struct export export = *first;
 		const int r = export_try(&export, kind);
 		bool may_retry = r == CELL_ABORTED && ++n_aborted < TRIES;
 
@@ -395,7 +472,48 @@ int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind k
 			may_retry = clock_ms(CLOCK_MONOTONIC) < until_ms;
 		if (!may_retry || export.has_begun)
 			return r;
-		if (cell_sleep_ms(call, RETRY_MS) < 0)
+		if (cell_sleep_ms(first->call, RETRY_MS) < 0)
 			return r;
 	}
+}
+
+int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
+	       struct celldb_chunk_sink *out)
+{
+	const struct export first = { .celldb = celldb,
+				      .call = call,
+				      .out = out,
+				      .request.keys = kind != EXPORT_TABLES };
+
+	return export_run(&first, kind);
+}
+
+static int on_save(struct cell_call *call, void *celldb,
+		   const struct tables_backup_request *in,
+		   struct tables_backup_piece_sink *out)
+{
+	struct export first = {
+		.celldb = celldb, .call = call, .pieces = out, .request.keys = true
+	};
+	struct upkeep_cursor after;
+	int r;
+
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's owner may back up the tables");
+	r = message_decode(cell_arena(call), &upkeep_cursor_type,
+			   (struct cell_bytes){ in->n_cursor, in->cursor }, &after,
+			   cell_error_slot(call));
+	if (r < 0)
+		return r;
+	if (in->only_changes)
+		first.after = &after;
+	return export_run(&first, EXPORT_WITH_KEYS);
+}
+
+int export_serve(struct celldb *celldb, struct cell_call *call)
+{
+	static const struct tables_backup_handlers handlers = { .save = on_save };
+
+	return cell_serve(call, &tables_backup_service, &handlers, celldb);
 }

@@ -37,6 +37,9 @@ enum export_kind { EXPORT_TABLES, EXPORT_WITH_KEYS, EXPORT_OWN };
 int export_all(struct celldb *celldb, struct cell_call *call, enum export_kind kind,
 	       struct celldb_chunk_sink *out);
 
+/* Serve TablesBackup. */
+int export_serve(struct celldb *celldb, struct cell_call *call);
+
 /* ---- survey.c ---- */
 
 /* Admin.Replicas. */

@@ -31,7 +31,7 @@ servers_lose() {
 	done
 }
 
-# shop_build: the cell shop, once for all tests of a file. For setup_file.
+# shop_build [FILE]: the cell shop with the code of FILE, once for all tests of a file. For setup_file.
 shop_build() {
 	! has_sanitizer || return 0
 	(
@@ -40,7 +40,9 @@ shop_build() {
 		MANIFEST='[sandbox]\nsecrets = shop-key\n[serves]\nremote = */*\n[uses]\ncelldb = app macro'
 		MANIFEST+='\nstream = app macro\nevents = macro\nsecret = app macro\nauth = issue'
 		cell -q secret set shop-key --cell shop <<<sesame
-		http_build shop "$CELL_TOP/tests/integration/backup/shop.c" \
+		[ $# = 0 ] || MANIFEST+='\nblob = app macro\nsecurity = app'
+		cat "$CELL_TOP/tests/integration/backup/shop.c" "$@" >"$dir/shop.c"
+		http_build shop "$dir/shop.c" \
 			-Wl,-u,cell_issue_token,-u,cell_issue_subject -lcell-issue
 		cp -r "$dir/shop" "$BATS_FILE_TMPDIR"
 	)

@@ -86,18 +86,18 @@ struct backup_hooks {
 			 uint32_t settle_ms);
 
 	/*
-	 * Optional, all three. STORES names folders in FOLDER, and ends with NULL. The running
-	 * cell sends the file data.mdb of each, so it is not drained. The name "" only asks
-	 * whether it can. CELL_NOT_FOUND: it does not use that folder now.
+	 * Optional, all three. STORES names folders in FOLDER, and ends with NULL. The
+	 * running cell sends the file data.mdb of each, so it is not drained. The name ""
+	 * only asks whether it can. CELL_NOT_FOUND: it does not use that folder now.
 	 */
 	const char *const *stores;
 	struct cell_stream *(*store_open)(struct cell_call *call, const char *name);
 	struct cell_bytes (*store_bytes)(const void *item);
 
 	/*
-	 * A continuous backup uses these two for what is replicated. Without CURSOR, they give
-	 * the same as a snapshot, and a cursor. Else they give what has changed since. CURSOR
-	 * may be empty. For a cell with `load`, changes are more bytes of `member`.
+	 * A continuous backup uses these two for what is replicated. Without CURSOR, they
+	 * give the same as a snapshot, and a cursor. Else they give what has changed since.
+	 * CURSOR may be empty. For a cell with `load`, changes are more bytes of `member`.
 	 */
 	struct cell_stream *(*changes_open)(struct cell_call *call,
 					    const struct cell_bytes *cursor);
@@ -106,8 +106,8 @@ struct backup_hooks {
 
 	/*
 	 * Optional. Add a key "PLACE THING" to the object SET for each thing that could move
-	 * between this node and the cluster. The backup of a mesh fails if one is gone after the
-	 * snapshots.
+	 * between this node and the cluster. The backup of a mesh fails if one is gone after
+	 * the snapshots.
 	 */
 	int (*movables_list)(struct command *command, struct cell_call *call, json_t *set);
 

@@ -1,0 +1,37 @@
+/* cell restore --to: the base of a chain, and then its rounds up to a time. All block. */
+#pragma once
+
+#include "mesh.h"
+
+struct replay {
+	json_t *rounds; /* the `nodes` of each, with their offsets in FD */
+	int fd;         /* has the files of those rounds, one after the other */
+	uint64_t time_ms;
+	/* The newest round that was read. It names the key file, and the forgotten subjects.
+	 */
+	json_t *newest;
+	int newest_fd;
+};
+
+/* PATH is a folder of --continuous, or one of its full backups. */
+int replay_restore(struct command *command, const struct backup_options *options,
+		   const char *path);
+
+/* Warn if the backup at PATH has changes beside it, which a restore without --to leaves out.
+ */
+void replay_warn_unused(struct command *command, const char *path);
+
+/* The time of the data that is restored: by REPLAY, or if that is NULL by CONTENTS. */
+const char *replay_time(struct command *command, const struct replay *replay,
+			const json_t *contents);
+
+/* Give the rounds to MAIN, whose stage has the base. REPLAY may be NULL. */
+int replay_send(const struct replay *replay, struct servers *servers, struct server *main,
+		struct bar *bar);
+
+/* ---- part_replay.c: the two steps of that, with the stage as the current folder ---- */
+
+/* Unpack one part of a round from the session's file, and collect its changes. */
+int part_replay_take(struct part *part);
+/* Carry out the collected changes. */
+int part_replay_apply(struct part *part);

@@ -1,0 +1,92 @@
+#!/usr/bin/env bats
+# The changes of a continuous backup: a time in the past, a gap, --keep, and S3.
+# shellcheck disable=SC2154 # the libraries set them
+
+export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 2))}
+
+load mesh
+load ../s3/server
+
+setup_file() { shop_build; }
+setup() {
+	skip_if_sanitized
+	cd "$BATS_TEST_TMPDIR"
+	servers_new 1
+}
+teardown() {
+	[ -z "${s3:-}" ] || s3_stop
+	mesh_stop
+}
+
+shop_start() {
+	cell -q secret set shop-key --cell shop <<<sesame
+	cp -r "$BATS_FILE_TMPDIR/shop" "${home[1]}"
+	cell -q db shards 2
+	cell -q deploy "${home[1]}/shop"
+	until_so 60 web 1 /key
+}
+order() { web 1 /orders --json "{\"id\": $1}"; }
+shipped_since() { [ "$(jq -s 'map(.last_ms) | max // 0' "$saves"/continuous-*.json 2>/dev/null)" -gt $(($1 + 1000)) ]; }
+shipped_now() { until_so 120 shipped_since "$(date +%s%3N)"; }
+health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
+has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; }
+
+@test "a gap fails the health, and a restore says where it can stop" {
+	saves=saves
+	shop_start
+	order 1
+	cell -q backup --mesh --every 1d --continuous saves
+	shipped_now
+	order 2
+	cell -q db delete shop/parcel 1
+	until_so 60 prints "$(seq 2)" column bill purchase
+	shipped_now
+	order 3
+	shipped_now
+	rounds=(saves/changes-*/*.tar)
+	run ! cell -q restore "${rounds[0]}"
+	[[ $output == *"has only changes"* ]]
+	rm "${rounds[-1]}"
+	until_so 60 health_says 'the continuous backup has a gap'
+	cp -r saves broken
+	cell -q backup --mesh --every 1d --continuous saves
+	until_so 120 has_chains 2
+	until_so 60 cell health
+	servers_lose 1
+
+	servers_new 2
+	run ! cell -q restore --to 2020-01-01T00:00:00Z broken
+	[[ $output == *"no full backup with changes is as old"* ]]
+	run ! cell -q restore --to now broken
+	[[ $output == *"have a gap after"*"is missing; to stop there, give --to "* ]]
+	cell -q restore --to "${output##* }" broken
+	[ "$(column purchase id)" = "$(seq 2)" ]
+	[ "$(column parcel id)" = 2 ]
+	web 2 /orders --json '{"id": 4}'
+	until_so 60 prints $'1\n2\n4' column bill purchase
+}
+
+@test "changes go to S3, and --keep removes them with their backup" {
+	s3_start
+	saves=$s3/bucket/saves
+	cell -q secret set s3 --cell blob <<<ada:sesame
+	schedule=(cell -q backup --mesh --every 1d --keep 1 --continuous --secret s3 "$bucket/saves")
+	"${schedule[@]}"
+	shipped_now
+	first=$(basename "$saves"/*.tar .tar)
+	shop_start
+	"${schedule[@]}"
+	until_so 120 has_chains 2
+	"${schedule[@]}"
+	until_so 120 test ! -e "$saves/$first.tar"
+	[ -z "$(find "$saves" -path "*$first*" -type f)" ]
+	until_so 120 has_chains 2
+	order 1
+	shipped_now
+	servers_lose 1
+
+	servers_new 2
+	AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame cell -q restore --to now "$bucket/saves"
+	[ "$(column purchase id)" = 1 ]
+	until_so 60 books_agree
+}
