@@ -1,6 +1,7 @@
 /* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
 #include "cmd/chain.h"
 #include "cmd/copy.h"
+#include "cmd/drill_nodes.h"
 #include "cmd/record.h"
 #include "cmd/replay.h"
 
@@ -67,6 +68,8 @@ static const struct opts_command backup_table = {
 			{ 0, "schedule", OPTS_FLAG, AT(schedule),
 			  .help = "show the schedule, and how its last backup went" },
 			{ 0, "part", OPTS_FLAG, AT(part), .help = "for the cell backup" },
+			{ 0, "drill", OPTS_FLAG, AT(drill),
+			  .help = "restore FILE into a scratch copy without a network, and check it" },
 			{ 0, "verify", OPTS_FLAG, AT(verify),
 			  .help = "check FILE, and save nothing" },
 			{ 0 },
@@ -171,6 +174,9 @@ static const char *mistake_find(const struct backup_options *options, const char
 {
 	const bool has_every = options->every_ns != UNSET;
 
+	if (options->drill && (has_saving_option(options) || has_every || options->schedule ||
+			       options->verify || options->read_back || options->part))
+		return "--drill goes only with --keys and --secret: leave out the rest";
 	if (options->read_back && !options->pipe) {
 		if (has_saving_option(options) || has_every || path || options->verify ||
 		    options->schedule || options->keys || options->secret)
@@ -226,6 +232,8 @@ static int backup(struct command *command, struct backup_options *options, const
 		return backup_part(command);
 	if (options->read_back && !options->pipe)
 		return record_confirm(command, options->read_back);
+	if (options->drill)
+		return backup_drill(command, options, path);
 	if (options->verify)
 		return backup_verify(command, options, path);
 	if (options->schedule)

@@ -213,7 +213,7 @@ const char *shipping_trouble(const struct backups *self, struct cell_call *call)
 	if (error->code == CELL_DATA_LOSS)
 		return cell_arena_printf(
 			       cell_arena(call),
-			       "the continuous backup has a gap; set its schedule again (see `cell backup --schedule`): %s",
+			       "the continuous backup has a gap (`cell backup --schedule` shows how to begin a new one): %s",
 			       error->text)
 			       ?: "the continuous backup has a gap";
 	if (!self->shipped_ms || now_ms() - self->shipped_ms <= CONTINUOUS_LOSS_MS)

@@ -6,6 +6,7 @@
  * The file's first line ends with its lineage: ORIGIN, or ORIGIN-ID after a restore. Related
  * files have one origin, and a later lineage sorts later. Each lineage has its own file.
  */
+#include "record.h"
 #include "remote.h"
 
 #include <cell/cell.h>
@@ -13,7 +14,9 @@
 #include <cell/internal/path.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <sys/file.h>
 #include <sys/sendfile.h>
 
 #define WHAT       "the keys of personal data"
@@ -211,14 +214,32 @@ static void versions_check(const struct target *file, const struct facts *facts)
 		unchecked_warn(command, "that a later forget tells of those versions");
 }
 
+/* A backup must not replace the newer keys that a round of changes has just written. */
+static int writer_lock(struct saving *saving, int *fd)
+{
+	struct command *command = saving->command;
+	const char *path = command_text(command, "%s/keys.lock",
+					record_folder(command, saving->node.statedir));
+
+	if (!saving->options->continuous)
+		return 0;
+	*fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (*fd < 0 || TEMP_FAILURE_RETRY(flock(*fd, LOCK_EX)) < 0)
+		return path_fail(&command->error, -errno, "lock", path);
+	return 0;
+}
+
 static int keys_write(struct saving *saving, const struct facts *facts, const char *lineage,
 		      json_t *entry)
 {
 	const char *const argv[] = { "cell", facts->name, "backup", "-q", "-", NULL };
 	cell_cleanup(target_close) struct target file = { .fd = -1 };
+	cell_cleanup(fd_close) int lock = -1;
 	struct command *command = saving->command;
-	int r;
+	int r = writer_lock(saving, &lock);
 
+	if (r < 0)
+		return r;
 	if (saving->options->keys)
 		r = given_open(&file, saving);
 	else if (saving->options->pipe)

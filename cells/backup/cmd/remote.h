@@ -46,6 +46,9 @@ int remote_download_sibling(const struct target *target, const char *name);
 
 /* ---- scratch_node.c ---- */
 
+/* Start cellcore in the run directory FOLDER. As fork(2). It ends with this process. */
+pid_t scratch_node_start(const char *folder, const char *state);
+
 /* Run FN with a call to a new, empty node, which has the cell egress. Then remove the node.
  */
 int scratch_node_run(struct command *command, int (*fn)(struct cell_call *, void *),

@@ -323,6 +323,10 @@ int schedule_show(struct command *command)
 		out_print(&command->out, OUT_WARN,
 			  "the backup of %s is partial: it lacks %s\n%s", tried, lacks,
 			  schedule.warnings);
+	if (has_option(&schedule, CONTINUOUS_WORD) && !*schedule.failure)
+		out_print(&command->out, OUT_PLAIN,
+			  "to begin a new full backup, run: %s --every=%s\n", line,
+			  period_of(command, schedule.every_ms));
 	return 0;
 }
 

@@ -42,10 +42,8 @@ static int settings_write(struct command *command, const char *folder)
 	return file_put(command, folder, "state/egress/authorities/bundle.pem", text);
 }
 
-/* As fork(2). The node ends with this process, also if that is killed. */
-static pid_t node_start(struct command *command, const char *folder)
+pid_t scratch_node_start(const char *folder, const char *state)
 {
-	const char *state = command_text(command, "%s/state", folder);
 	const pid_t pid = fork();
 	int null;
 
@@ -96,7 +94,7 @@ int scratch_node_run(struct command *command, int (*fn)(struct cell_call *, void
 	r = settings_write(command, folder);
 	if (r < 0)
 		return r;
-	pid = node_start(command, folder);
+	pid = scratch_node_start(folder, command_text(command, "%s/state", folder));
 	if (pid < 0)
 		return path_fail(&command->error, -errno, "start", "cellcore");
 	(void)setenv("CELL_RUNDIR", folder, 1);

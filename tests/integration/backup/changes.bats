@@ -6,6 +6,7 @@ export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:+$((BATS_TEST_TIMEOUT * 2))}
 
 load mesh
 load ../s3/server
+load "$CELL_TOP/tests/lib/replicas"
 
 setup_file() { shop_build; }
 setup() {
@@ -49,7 +50,7 @@ has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; 
 	rm "${rounds[-1]}"
 	until_so 60 health_says 'the continuous backup has a gap'
 	cp -r saves broken
-	cell -q backup --mesh --every 1d --continuous saves
+	sh -c "$(cell backup --schedule | sed -n 's/^to begin a new full backup, run: //p')"
 	until_so 120 has_chains 2
 	until_so 60 cell health
 	servers_lose 1
@@ -89,4 +90,39 @@ has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; 
 	AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame cell -q restore --to now "$bucket/saves"
 	[ "$(column purchase id)" = 1 ]
 	until_so 60 books_agree
+}
+
+@test "tables and topics that are newer than the full backup come back, also encrypted columns" {
+	saves=saves
+	compile_setup
+	replicas_build "$CELL_TOP/tests/integration/celldb/replicas/vault.c" vault -DALL
+	cell -q backup --mesh --every 1d --continuous saves
+	until_so 120 has_chains 1
+	shop_start
+	./vault 2>/dev/null
+	db_on 1 -q put card id=1 pin=first
+	order 1
+	shipped_now
+	cell -q db rotate-key
+	db_on 1 -q put card id=2 pin=second
+	order 2
+	shipped_now
+	servers_lose 1
+
+	servers_new 2
+	run -0 cell -q restore --to now saves
+	[[ $output == *"shop was deployed after the full backup"* ]]
+	[ "$(db_on 2 scan card --json | jq -r .pin)" = $'first\nsecond' ]
+	cell -q secret set shop-key --cell shop <<<sesame
+	cp -r "$BATS_FILE_TMPDIR/shop" "${home[2]}"
+	cell -q deploy "${home[2]}/shop"
+	until_so 60 web 2 /orders --json '{"id": 3}'
+	[ "$(column purchase id)" = "$(seq 3)" ]
+	until_so 60 books_agree
+}
+
+@test "changes of format 1 are restored" {
+	tar -xzf "$CELL_TOP/tests/formats/backups-changes-1.tar.gz"
+	cell -q restore --to now saves
+	[ "$(cell db scan vault/card --json | jq -r .pin)" = $'first\nsecond' ]
 }

@@ -3,7 +3,10 @@
 
 load mesh
 
-teardown() { mesh_stop; }
+teardown() {
+	[ -z "${frozen:-}" ] || mesh_kill 3
+	mesh_stop
+}
 
 schedule_lacks() { [[ $(cell backup --schedule --json | jq -r .lacks) == *"$1"* ]]; }
 
@@ -29,4 +32,12 @@ schedule_lacks() { [[ $(cell backup --schedule --json | jq -r .lacks) == *"$1"* 
 	cell -q backup --mesh --every 1d --keep 1 saves
 	until_so 60 schedule_lacks "@${name[2]}"
 	[ -e "$whole" ]
+}
+
+@test "a server that hangs is left out too" {
+	cd "$BATS_TEST_TMPDIR"
+	servers_new 1 2 3
+	frozen=$(mesh_freeze 3)
+	run -0 timeout 45 cell -q backup --mesh mesh.tar
+	[[ $output == *"the backup lacks the data of @${name[3]}"* ]]
 }

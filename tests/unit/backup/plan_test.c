@@ -244,3 +244,45 @@ TEST(whole_data_is_never_restored_again)
 	ck_assert_int_eq(progress("{'id': 'two', 'is_whole': true}", "{}"),
 			 CELL_FAILED_PRECONDITION);
 }
+
+static const char *chain_at(const json_t *heads, uint64_t to_ms, bool has_rival)
+{
+	json_t *rival;
+	const json_t *head = plan_chain(heads, to_ms, &rival);
+
+	ck_assert_int_eq(rival != NULL, has_rival);
+	return show_text(head, "base");
+}
+
+TEST(an_old_chain_serves_until_the_new_one_has_a_round)
+{
+	const json_t *heads = json(
+		"[{'base': 'old', 'servers': {'a': '1'}, 'base_ms': 10, 'first_ms': 12, 'last_ms': 58},"
+		" {'base': 'new', 'servers': {'a': '1'}, 'base_ms': 50, 'first_ms': 60, 'last_ms': 90}]");
+
+	ck_assert_str_eq(chain_at(heads, 9, false), "");
+	ck_assert_str_eq(chain_at(heads, 30, false), "old");
+	ck_assert_str_eq(chain_at(heads, 59, false), "old");
+	ck_assert_str_eq(chain_at(heads, 60, false), "new");
+	ck_assert_str_eq(chain_at(heads, UINT64_MAX, false), "new");
+}
+
+TEST(another_mesh_is_a_rival_only_if_it_ran_at_the_same_time)
+{
+	const json_t *heads = json(
+		"[{'base': 'lost', 'servers': {'a': '1'}, 'base_ms': 10, 'first_ms': 12, 'last_ms': 40},"
+		" {'base': 'restored', 'servers': {'a': '2'}, 'base_ms': 50, 'first_ms': 52, 'last_ms': 90},"
+		" {'base': 'drill', 'servers': {'a': '3'}, 'base_ms': 70, 'first_ms': 72, 'last_ms': 75}]");
+
+	ck_assert_str_eq(chain_at(heads, 60, false), "restored");
+	ck_assert_str_eq(chain_at(heads, 80, true), "restored");
+}
+
+TEST(a_table_has_moved_if_it_is_in_another_place)
+{
+	json_t *before = json("{'raft table a/b': true, 'local table a/c': true}");
+
+	ck_assert_ptr_null(plan_moved(before, json("{'raft table a/b': true}")));
+	ck_assert_str_eq(plan_moved(before, json("{'local table a/b': true}")),
+			 "raft table a/b");
+}
