@@ -45,11 +45,11 @@ nodes_of() { cell -q backup --verify --json "$1" | jq -r '[.nodes[].node] | join
 	[ "$(stat -c %a mesh.tar)" = 600 ]
 }
 
-@test "a server that is down fails the backup, and too few new ones fail the restore" {
+@test "a server that is down fails a backup with --force, and too few new ones fail the restore" {
 	servers_new 1 2 3
 	cell -q consensus put color blue
 	mesh_down 3
-	run ! cell backup --mesh mesh.tar
+	run ! cell backup --mesh --force mesh.tar
 	[[ $output == *"\`--without @${name[3]}\` saves the rest"* ]]
 	[ ! -e mesh.tar ]
 	run -3 cell backup --mesh --without "@${name[3]}" --without cach mesh.tar
