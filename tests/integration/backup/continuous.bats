@@ -42,7 +42,8 @@ sell_more() { until_so 120 has_sales $(($(wc -l <sold) + $1)); }
 billed_once() {
 	local purchases
 	purchases=$(column purchase id)
-	[ "$(column parcel id)" = "$purchases" ] && [ "$(column bill purchase)" = "$purchases" ]
+	[ "$(column parcel id)" = "$purchases" ] || return
+	[ "$(column bill purchase)" = "$purchases" ]
 }
 is_forgotten() { [[ $(cell db get shop/customer "$1" --json 2>&1) != *"$1@example.org"* ]]; }
 
