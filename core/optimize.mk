@@ -37,6 +37,7 @@ SMALL_SOURCES += $(patsubst %,cells/blob/%.c,erase holder inventory release rena
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair upkeep)
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
+SMALL_SOURCES += $(wildcard cells/stream/backup*.c) $(patsubst %,cells/celldb/%.c,raft/history upkeep/export)
 # These expand the macros of tables, and check and plan migrations.
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/postgres/%.c,macros sql/ddl* sql/retype pg/connect) \
@@ -47,7 +48,7 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb config database deploy due gateway \
-	gateway_alarms locator majority mesh payment payment_admin postgres record registry secret telemetry vivaldi witness \
+	gateway_alarms locator majority mesh payment payment_admin postgres record registry secret tables_backup telemetry topics_backup vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
 # Its requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o

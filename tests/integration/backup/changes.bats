@@ -12,6 +12,7 @@ setup_file() { shop_build; }
 setup() {
 	skip_if_sanitized
 	cd "$BATS_TEST_TMPDIR"
+	[[ $BATS_TEST_DESCRIPTION != *trimmed* ]] || export CELL_CELLDB_BEHIND=1K
 	servers_new 1
 }
 teardown() {
@@ -27,7 +28,7 @@ shop_start() {
 	until_so 60 web 1 /key
 }
 order() { web 1 /orders --json "{\"id\": $1}"; }
-shipped_since() { [ "$(jq -s 'map(.last_ms) | max // 0' "$saves"/continuous-*.json 2>/dev/null)" -gt $(($1 + 1000)) ]; }
+shipped_since() { [ "$(cat "$saves"/continuous-*.json 2>/dev/null | jq -s 'map(.last_ms) | max // 0')" -gt $(($1 + 1000)) ]; }
 shipped_now() { until_so 120 shipped_since "$(date +%s%3N)"; }
 health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; }
@@ -65,6 +66,32 @@ has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; 
 	[ "$(column parcel id)" = 2 ]
 	web 2 /orders --json '{"id": 4}'
 	until_so 60 prints $'1\n2\n4' column bill purchase
+}
+
+@test "health fails while no round succeeds, and the changes catch up with a trimmed log" {
+	saves=saves
+	shop_start
+	order 1
+	cell -q backup --mesh --every 1d --continuous saves
+	shipped_now
+	exec {lock}>>"${home[1]}/state/backup.shipped/changes.lock"
+	flock $lock
+	cell -q db delete shop/purchase 1
+	for id in {2..40}; do
+		order "$id"
+	done
+	until_so 120 health_says 'the continuous backup is over a minute behind'
+	exec {lock}>&-
+	shipped_now
+	until_so 60 cell health
+	# The database raft begins anew.
+	grep -aq raftN saves/changes-*/*.tar
+	servers_lose 1
+
+	servers_new 2
+	cell -q restore --to now saves
+	[ "$(column purchase id)" = "$(seq 2 40)" ]
+	until_so 60 prints "$(seq 40)" column bill purchase
 }
 
 @test "changes go to S3, and --keep removes them with their backup" {

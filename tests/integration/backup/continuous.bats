@@ -34,7 +34,7 @@ sell() {
 }
 
 # shipped_since MS: a round of changes has all that was acknowledged by then
-shipped_since() { [ "$(jq -s 'map(.last_ms) | max // 0' saves/continuous-*.json 2>/dev/null)" -gt $(($1 + 1000)) ]; }
+shipped_since() { [ "$(cat saves/continuous-*.json 2>/dev/null | jq -s 'map(.last_ms) | max // 0')" -gt $(($1 + 1000)) ]; }
 shipped_now() { until_so 120 shipped_since "$(date +%s%3N)"; }
 has_sales() { [ "$(wc -l <sold)" -ge "$1" ]; }
 sell_more() { until_so 120 has_sales $(($(wc -l <sold) + $1)); }
