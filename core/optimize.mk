@@ -12,14 +12,14 @@ SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed mai
 SMALL_SOURCES += $(patsubst %,cells/stream/%.c,inventory leftovers renames survey trial)
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c)
 SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks store store_text \
-	clocks dial listen membership nearby rpc server twin discovery/announce discovery/multicast \
+	clock_jump clocks dial listen membership nearby rpc server twin discovery/announce discovery/multicast \
 	discovery/reach federation/listing nat/rpc nat/settings \
 	roster/exchange roster/record roster/servers roster/token roster/vote)
 # Of the nucleus, only these choose the node and the instance for a call.
 NUCLEUS_FAST := $(patsubst %,cells/nucleus/%.c,resolve agent/pick agent/route directory/find directory/order)
 SMALL_SOURCES += $(filter-out $(NUCLEUS_FAST) cells/nucleus/cmd%,$(wildcard cells/nucleus/*.c cells/nucleus/*/*.c))
 SMALL_SOURCES += $(patsubst %,cells/jobs/%.c,aliases clock compat declared erase hold inventory main moves \
-	program renames request stand_in)
+	notes program remote renames request stand_in)
 # These start an engine, or look after its outboxes.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,outbox driver/driver driver/entries)
 # No request waits for these, and -Os makes them smaller than -Og.
@@ -31,10 +31,16 @@ SMALL_SOURCES += $(filter-out cells/payment/cmd%,$(wildcard cells/payment/*.c))
 # Each request waits far longer for a password's hash, or for a commit.
 SMALL_SOURCES += $(patsubst %,cells/auth/%.c,factor/enrol factor/factor factor/judge factor/totp users/nodes) \
 	$(wildcard cells/auth/signup/*.c)
+# These serve the owner, or wait for the disk and for other servers.
+SMALL_SOURCES += $(patsubst %,cells/secret/%.c,copies grants health record rpc store vault) \
+	$(wildcard core/commands/cell/app/*.c)
 # These serve the owner, a release or a forget.
-SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored users/admin users/holder users/reseal)
+SMALL_SOURCES += $(patsubst %,cells/auth/%.c,restored retry review walk factor/demand conf oidc/settings store users/accounts users/admin users/holder users/reseal)
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,erase holder inventory release rename)
-SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair upkeep)
+SMALL_SOURCES += $(patsubst %,cells/collab/%.c,admin holder older subject yjs/exact)
+SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair rotate upkeep)
+SMALL_SOURCES += $(patsubst %,cells/mail/%.c,admin compile health main template urgent)
+SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/roster/succession.c cells/secret/rotate.c
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 SMALL_SOURCES += $(wildcard cells/stream/backup*.c) $(patsubst %,cells/celldb/%.c,raft/history upkeep/export)
@@ -47,8 +53,8 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 	driver/provi* driver/sweep driver/times))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
-SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,autoscaler backup celldb config database deploy due gateway \
-	gateway_alarms locator majority mesh payment payment_admin postgres record registry secret tables_backup telemetry topics_backup vivaldi witness \
+SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy due gateway \
+	gateway_alarms gateway_keys locator majority mesh payment payment_admin postgres record registry secret tables_backup telemetry topics_backup vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
 # Its requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o
@@ -62,7 +68,7 @@ SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) 
 QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c \
 	$(patsubst %,cells/%/*.c,chaos codegen codegen/* dashboard http/openapi) \
 	$(patsubst %,cells/registry/%/*.c,build git index package release resolve serve trust) \
-	$(patsubst %,core/commands/%/*.c,project cell/app cell/remote cell/scaffold) \
+	$(patsubst %,core/commands/%/*.c,project cell/remote cell/scaffold) \
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
 QUICK_PROTOS := %_admin %_marks ops auth bft clocks codegen consensus \

@@ -1,12 +1,13 @@
 #include "restored.h"
 
+#include "retry.h"
+#include "review.h"
 #include "revoke.h"
 #include "store.h"
 #include "users/users.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
-#include <cell/internal/backoff.h>
 #include <cell/internal/file.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
@@ -20,6 +21,8 @@
 #define KEY_PREFIX   ":key:"
 #define LATELY_NAME  ":restored"
 #define LATELY_S     600
+#define UNKNOWN_TIME 1
+#define START_MS     5000
 #define RETRY_MIN_MS 100
 #define RETRY_MAX_MS 2000
 
@@ -103,7 +106,12 @@ static cell_time time_read(const char *path)
 
 	if (file_read(path, text, sizeof text) > 0)
 		ms = strtoll(text, NULL, 10);
-	return ms > 0 && ms < INT64_MAX / 1000 ? ms * 1000 : 1;
+	return ms > 0 && ms < INT64_MAX / 1000 ? ms * 1000 : UNKNOWN_TIME;
+}
+
+static int review_of(struct auth *auth, struct cell_call *call, cell_time at)
+{
+	return review_begin(auth, call, at == UNKNOWN_TIME ? 0 : at);
 }
 
 static int apply_locked(struct auth *auth, struct cell_call *call, const char *path)
@@ -114,6 +122,9 @@ static int apply_locked(struct auth *auth, struct cell_call *call, const char *p
 	if (err)
 		return cell_wrap(cell_error_slot(call), err,
 				 "ending the tokens that are newer than the restored backup");
+	err = review_of(auth, call, at);
+	if (err)
+		return cell_wrap(cell_error_slot(call), err, "noting the restore");
 	err = users_erase_forgotten(auth, call);
 	if (err)
 		return cell_wrap(cell_error_slot(call), err,
@@ -138,25 +149,27 @@ int restored_apply(struct auth *auth, struct cell_call *call)
 	return err;
 }
 
-static void apply_task(struct cell_call *call, void *userdata)
+void restored_start(struct auth *auth)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct auth *auth = userdata;
-	uint64_t pause_ms = 0;
+	static struct retry applying = { .attempt = restored_apply,
+					 .min_ms = RETRY_MIN_MS,
+					 .max_ms = RETRY_MAX_MS };
+	char path[PATH_MAX];
 
-	cell_idle_begin(call);
-	while (cell_sleep_ms(call, pause_ms) == 0 && restored_apply(auth, call) < 0) {
-		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
-		cell_rewind(call, mark);
-	}
-	cell_idle_end(call);
-	auth->has_restore_task = false;
+	if (path_exists(file_path(path)))
+		retry_start(&applying, auth);
 }
 
-void restored_start(struct auth *auth)
+void restored_open(struct auth *auth, struct cell_call *call)
 {
 	char path[PATH_MAX];
 
-	if (!auth->has_restore_task && path_exists(file_path(path)))
-		auth->has_restore_task = cell_spawn_task(auth->root, apply_task, auth) == 0;
+	call = cell_within_ms(call, START_MS);
+	/* The first question for the health must find the review. The task repeats a failure.
+	 */
+	if (!auth->store_trouble.code && path_exists(file_path(path)))
+		(void)review_of(auth, call, time_read(path));
+	else if (!auth->store_trouble.code)
+		review_load(auth, call);
+	restored_start(auth);
 }

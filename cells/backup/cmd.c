@@ -116,6 +116,8 @@ static const struct opts_command restore_table = {
 			  .help = "only give the running node the mesh's key, and join the DHT" },
 			{ 0, "objects", OPTS_FLAG, AT(objects),
 			  .help = "only give the running node its lost objects" },
+			{ 0, "region", OPTS_FLAG, AT(region),
+			  .help = "only give the running mesh the rows of the backup's region" },
 			{ 's', "statedir", OPTS_TEXT, AT(statedir), .value = "DIR",
 			  .help = "the folder for the state (as for cell up)",
 			  .words = OPTS_FOLDER },
@@ -124,6 +126,8 @@ static const struct opts_command restore_table = {
 			{ 0, "keys", OPTS_TEXT, AT(keys), .value = "FILE",
 			  .help = "the newest keys of personal data (default: beside the backup)",
 			  .words = OPTS_FILE },
+			{ 0, "no-keys", OPTS_FLAG, AT(no_keys),
+			  .help = "the keys beside a backup that has none are of other nodes" },
 			{ 0, "db-keys", OPTS_TEXT, AT(db_keys), .value = "FILE",
 			  .help = "the keys of encrypted columns, if the backup has none",
 			  .words = OPTS_FILE },
@@ -167,6 +171,12 @@ static const char *copy_mistake_find(const struct backup_options *options, const
 	    (options->same_node || options->same_mesh))
 		return "--same-node and --same-mesh make no copy: leave out one of the options";
 	return NULL;
+}
+
+static bool has_more_than_region(struct backup_options options)
+{
+	options.db_keys = NULL;
+	return options.objects || options.mesh_key || has_restoring_option(&options);
 }
 
 /* What is wrong with the options, or NULL. */
@@ -222,7 +232,8 @@ static const char *mistake_find(const struct backup_options *options, const char
 	return NULL;
 }
 
-static int backup(struct command *command, struct backup_options *options, const char *path)
+static int backup(struct command *command, struct backup_options *options, const char *path,
+		  char **argv)
 {
 	const bool has_every = options->every_ns != UNSET;
 
@@ -238,10 +249,13 @@ static int backup(struct command *command, struct backup_options *options, const
 		return backup_verify(command, options, path);
 	if (options->schedule)
 		return schedule_show(command);
-	if (has_every)
-		return schedule_set(command, options, path);
+	/* Rounds come too often for the audit trail, which has their schedule. */
 	if (options->changes)
 		return changes_ship(command, options, path);
+	/* The command of --pipe may have a password. */
+	command_audit(command, "backup", options->pipe ? NULL : argv);
+	if (has_every)
+		return schedule_set(command, options, path);
 	return backup_save(command, options, path);
 }
 
@@ -265,6 +279,10 @@ int main(int argc, char **argv)
 	mistake = restores ? copy_mistake_find(&options, path) : NULL;
 	if (mistake)
 		return command_usage(&command, "%s", mistake);
+	if (options.region && has_more_than_region(options))
+		return command_usage(
+			&command,
+			"--region goes only with --secret and --db-keys: leave out the rest");
 	command_audit(&command, "restore", argv);
 	if (options.to)
 		return command_end(&command, replay_restore(&command, &options, path));
@@ -275,5 +293,5 @@ int main(int argc, char **argv)
 	mistake = mistake_find(&options, path);
 	if (mistake)
 		return command_usage(&command, "%s", mistake);
-	return command_end(&command, backup(&command, &options, path));
+	return command_end(&command, backup(&command, &options, path, argv));
 }

@@ -14,6 +14,7 @@ struct options {
 	bool shows_removed;
 	bool is_forced;
 	bool is_server;
+	bool is_copy;
 	uint64_t keep_alive_ns;
 	const char *introduce, *relay;
 	uint64_t relay_rate, relay_circuits;
@@ -26,6 +27,7 @@ int cmd_invite(struct command *command, const struct options *options);
 int cmd_join(struct command *command, const struct options *options);
 int cmd_leave(struct command *command, const struct options *options);
 int cmd_nat(struct command *command, const struct options *options);
+int cmd_rotate_key(struct command *command);
 int cmd_rendezvous(struct command *command);
 
 /*
@@ -34,6 +36,9 @@ int cmd_rendezvous(struct command *command);
  */
 int cmd_check_voters(struct command *command, const struct options *options,
 		     const char *node);
+
+/* 0 if all voters of the consensus cluster answer their leader, or if there is no cluster. */
+int cmd_check_cluster(struct command *command);
 
 /* Parts of `cell gateway`. NAT is NULL if the gateway has no NAT traversal. */
 void cmd_nat_summary(struct command *command, const struct gateway_nat_status *nat);

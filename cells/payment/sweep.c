@@ -1,4 +1,5 @@
 /* Finishes the payments that their callers have left, and sets the cell's health. */
+#include "alert.h"
 #include "state.h"
 
 #include <cell/extend.h>
@@ -47,6 +48,11 @@ static void trouble_tell(const struct payment_record *record, struct cell_error 
 			"again (see `cell jobs`), run `cell payment "
 			"refund %s`, or `cell payment dismiss %s`",
 			record->id, record->id);
+	else if (record->has_new_dispute && alert_is_of_other(record))
+		(void)cell_fail(
+			text, CELL_UNAVAILABLE,
+			"look at a payment in Stripe, then run `cell payment dismiss %s` twice: it is disputed, and %s",
+			record->id, record->alert);
 	else
 		(void)cell_fail(
 			text, CELL_UNAVAILABLE,
@@ -73,7 +79,8 @@ static int health_update(struct payments *all, struct cell_call *call,
 	struct payment_listing listing;
 	int err;
 
-	if (due_health_check_hold(&words, survey->is_held, survey->oldest, &trouble) < 0) {
+	if (due_health_check_hold(due_copy_words(&words), survey->is_held, survey->oldest,
+				  &trouble) < 0) {
 		cell_set_health(call, trouble.text);
 		return 0;
 	}
@@ -86,6 +93,8 @@ static int health_update(struct payments *all, struct cell_call *call,
 				batches_trouble(all)->text);
 	} else if (survey->follow.restored.code) {
 		trouble = survey->follow.restored;
+	} else if (survey->follow.twin.code) {
+		trouble = survey->follow.twin;
 	} else if (listing.n_payments) {
 		trouble_tell(listing.payments, &trouble);
 	} else if (survey->follow.gap.code) {

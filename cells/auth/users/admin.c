@@ -1,7 +1,10 @@
 /* The service Auth of proto/auth.proto, in its order. */
 #include "inside.h"
 
+#include "../token.h"
+
 #include "../factor/factor.h"
+#include "../review.h"
 #include "../revoke.h"
 
 #include <cell/internal/text.h>
@@ -474,6 +477,13 @@ static int revoke_any(struct cell_call *call, void *self, const struct auth_name
 	return err;
 }
 
+static int rotate_key(struct cell_call *call, void *self, const struct auth_done *,
+		      struct auth_outcome *out)
+{
+	out->changed = true;
+	return caller_must_be_owner(self, call) ?: tokens_end_all(self, call, &out->ended);
+}
+
 const struct auth_handlers admin_handlers = {
 	.add_user = add_user,
 	.remove_user = remove_user,
@@ -489,6 +499,8 @@ const struct auth_handlers admin_handlers = {
 	.get_factor_settings = on_get_factor_settings,
 	.change_factor_settings = on_change_factor_settings,
 	.reset_factor = on_reset_factor,
+	.accept_restore = on_accept_restore,
 	.get_sealing = on_get_sealing,
 	.seal = on_seal,
+	.rotate_key = rotate_key,
 };

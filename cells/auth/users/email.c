@@ -6,12 +6,16 @@
  */
 #include "inside.h"
 
+#include "security.cell.h"
+
 #include <cell/personal.h>
 #include <string.h>
 
 /* A reserved name outlasts the mails to its address. */
 #define RESERVED_PREFIX "reserved:"
 #define RESERVED_DAYS   30
+/* No sign-up gets such a name. Its row stays, so a forget that fails can be repeated. */
+#define RETIRED_PREFIX "retired:"
 /* Nobody searches an issuer's addresses. */
 #define NO_INDEX "sealed"
 
@@ -80,8 +84,10 @@ int profile_put(struct cell_call *call, struct profile_row profile)
 
 	if (err)
 		return err;
-	return pair_seal(call, profile.user, index, &profile.email, &profile.display_name)
-		       ?: cell_table_put(call, &profile_table, &profile);
+	err = pair_seal(call, profile.user, index, &profile.email, &profile.display_name);
+	if (err)
+		return err;
+	return cell_table_put(call, &profile_table, &profile);
 }
 
 int session_profile_put(struct cell_call *call, const struct session_row *session,
@@ -97,10 +103,12 @@ int session_profile_put(struct cell_call *call, const struct session_row *sessio
 	if (err)
 		return err;
 	/* Also an empty one: the session then ends with the key. */
-	if (sealing != SEALING_OFF)
-		err = account_renew(call, session->user)
-			      ?: pair_seal(call, session->user, NO_INDEX, &row.email,
-					   &row.display_name);
+	if (sealing != SEALING_OFF) {
+		err = account_renew(call, session->user);
+		if (err)
+			return err;
+		err = pair_seal(call, session->user, NO_INDEX, &row.email, &row.display_name);
+	}
 	if (err || (!*row.email && !*row.display_name))
 		return err;
 	return cell_table_put(call, &session_profile_table, &row);
@@ -158,7 +166,10 @@ int email_owner(struct cell_call *call, const char *email, const char **ret_user
 	/* In this order, it also finds a row that is being sealed. */
 	if (err != CELL_NOT_FOUND)
 		return err;
-	return address_index(call, email, &index) ?: index_owner(call, index, ret_user);
+	err = address_index(call, email, &index);
+	if (err)
+		return err;
+	return index_owner(call, index, ret_user);
 }
 
 int user_find(struct cell_call *call, const char *text, struct user_row *ret_user)
@@ -262,8 +273,10 @@ int link_put(struct cell_call *call, struct link_row link)
 
 	if (err)
 		return err;
-	return pair_seal(call, link.user, index, &link.email, &link.next)
-		       ?: cell_table_put(call, &link_table, &link);
+	err = pair_seal(call, link.user, index, &link.email, &link.next);
+	if (err)
+		return err;
+	return cell_table_put(call, &link_table, &link);
 }
 
 /* The row is a link that has no token. So it expires, and ends with the address's links. */
@@ -281,16 +294,19 @@ int email_reserve(struct cell_call *call, const char *email, const char *new_nam
 	row.id = cell_arena_printf(cell_arena(call), RESERVED_PREFIX "%s", row.email);
 	if (!row.id)
 		return out_of_memory(call);
-	err = cell_table_get(call, &link_table, 0, &row, &row)
-		      ?: account_open(call, row.next, ret_user);
+	err = cell_table_get(call, &link_table, 0, &row, &row);
+	if (!err)
+		err = account_open(call, row.next, ret_user);
 	if (err == CELL_NOT_FOUND)
 		*ret_user = new_name;
 	else if (err)
 		return err;
 	row.created = cell_time_now();
 	row.expires = row.created + RESERVED_DAYS * 24 * 3600 * CELL_TIME_SECOND;
-	return account_seal(call, *ret_user, *ret_user, &row.next)
-		       ?: cell_table_put(call, &link_table, &row);
+	err = account_seal(call, *ret_user, *ret_user, &row.next);
+	if (err)
+		return err;
+	return cell_table_put(call, &link_table, &row);
 }
 
 static struct cell_cursor index_scan(struct cell_call *call, const char *index)
@@ -328,6 +344,87 @@ int links_delete(struct cell_call *call, const char *email)
 	return scanned_delete(call, links_scan(call, email));
 }
 
+struct retirement {
+	const char *email;
+	const char *taker; /* the subject of the account */
+	const char **subjects;
+	size_t n;
+};
+
+/* End LINK, unless it is the taker's. A reservation adds its subject to IT. */
+static int link_retire(struct cell_call *call, struct retirement *it, struct link_row link)
+{
+	const struct cell_bytes sealed = { .at = (const uint8_t *)link.next,
+					   .len = strlen(link.next) };
+	struct cell_personal_label label;
+	const char *subject;
+	int err;
+
+	if (!cell_personal_peek(sealed, &label) || strcmp(label.subject, it->taker) == 0)
+		return 0;
+	err = cell_table_delete(call, &link_table, &link);
+	if (err || link.purpose != LINK_RESERVATION)
+		return err;
+	subject = cell_arena_strdup(cell_arena(call), label.subject);
+	link.id = cell_arena_printf(cell_arena(call), RETIRED_PREFIX "%s", label.subject);
+	if (!subject || !link.id)
+		return out_of_memory(call);
+	err = cell_table_put(call, &link_table, &link);
+	if (err)
+		return err;
+	return cell_append(call, it->n, it->subjects, subject);
+}
+
+static int links_retire(struct cell_call *call, void *userdata)
+{
+	struct retirement *it = userdata;
+	struct link_row *links = NULL;
+	const struct link_row *link;
+	struct cell_cursor rows;
+	const char *owner;
+	size_t n = 0;
+	int err = email_owner(call, it->email, &owner);
+
+	*it = (struct retirement){ .email = it->email, .taker = it->taker };
+	if (err != CELL_NOT_FOUND)
+		return err;
+	err = 0;
+	rows = links_scan(call, it->email);
+	while (!err && (link = cell_cursor_next(&rows))) {
+		struct link_row copy = *link;
+
+		copy.id = cell_arena_strdup(cell_arena(call), link->id);
+		copy.email = cell_arena_strdup(cell_arena(call), link->email);
+		copy.next = cell_arena_strdup(cell_arena(call), link->next);
+		if (copy.id && copy.email && copy.next)
+			err = cell_append(call, n, links, copy);
+		else
+			err = out_of_memory(call);
+	}
+	err = cell_cursor_end(&rows) ?: err;
+	for (size_t i = 0; !err && i < n; i++)
+		err = link_retire(call, it, links[i]);
+	return err;
+}
+
+int email_forget_reserved(struct cell_call *call, const char *user, const char *text)
+{
+	char email[PROFILE_EMAIL_MAX + 1];
+	struct retirement it = { .email = email };
+	int err = account_about(call, user, &it.taker);
+
+	if (err || !*it.taker || !email_fold(email, text))
+		return err;
+	err = user_get(call, user, &(struct user_row){ 0 })
+		      ?: cell_atomically(call, links_retire, &it);
+	for (size_t i = 0; !err && i < it.n; i++) {
+		const struct security_forget_request request = { .subject = it.subjects[i] };
+
+		err = security_forget(call, &request, &(struct security_report){ 0 });
+	}
+	return err;
+}
+
 int profile_delete(struct cell_call *call, const char *user)
 {
 	struct profile_row row = { .user = user };
@@ -335,6 +432,8 @@ int profile_delete(struct cell_call *call, const char *user)
 
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;
-	return scanned_delete(call, index_scan(call, row.email))
-		       ?: cell_table_delete(call, &profile_table, &row);
+	err = scanned_delete(call, index_scan(call, row.email));
+	if (err)
+		return err;
+	return cell_table_delete(call, &profile_table, &row);
 }

@@ -29,7 +29,6 @@ enum session_kind {
 
 struct users {
 	struct brake brake;
-	bool is_resealing; /* these two are reseal.c's */
 	struct cell_error reseal_trouble;
 };
 
@@ -97,6 +96,12 @@ int email_owner(struct cell_call *call, const char *email, const char **ret_user
  */
 int email_reserve(struct cell_call *call, const char *email, const char *new_name,
 		  const char **ret_user);
+
+/*
+ * Before USER takes the free address TEXT: forget the names that are reserved for it. Their
+ * keys seal mails to it, which a forget of USER would not reach.
+ */
+int email_forget_reserved(struct cell_call *call, const char *user, const char *text);
 
 /* For the node's owner: the user with the name TEXT, or else with that address. */
 int user_find(struct cell_call *call, const char *text, struct user_row *ret_user);
@@ -238,9 +243,9 @@ int account_change(struct auth *auth, struct cell_call *call, struct account_cha
  */
 int nodes_must_know(const struct auth *auth, struct cell_call *call, const char *feature,
 		    int (*ask)(struct cell_call *));
-/* Set *RET_TROUBLE if a server that answers does not know it. One may have joined since. */
-int servers_find_older(const struct auth *auth, struct cell_call *call, const char *feature,
-		       int (*ask)(struct cell_call *), const char **ret_trouble);
+/* Set *RET_TROUBLE if a node that answers does not know it. One may have joined since. */
+int nodes_find_older(const struct auth *auth, struct cell_call *call, const char *feature,
+		     int (*ask)(struct cell_call *), const char **ret_trouble);
 
 /* ---- reseal.c ---- */
 

@@ -23,7 +23,7 @@
 
 struct backup_options {
 	bool verify, force, no_keys, same_node, mesh, schedule, part, objects;
-	bool same_mesh, mesh_key;
+	bool same_mesh, mesh_key, region;
 	bool continuous, changes, drill;
 	const char *to;
 	const struct replay *replay; /* the changes that --to has chosen, or NULL */
@@ -295,6 +295,18 @@ int missing_replicate(struct command *command, const char *statedir);
 /* Give the running node its lost objects from the checked backup FD. */
 int missing_restore(struct command *command, int fd, const json_t *contents);
 
+/* Copy the part of NODE, a row in the list of the mesh's backup FD, to a file. Returns that.
+ */
+int part_spool(struct command *command, int fd, const json_t *node);
+/* Go into a new folder at PATH. The caller removes *RET_FOLDER, also after an error. */
+int scratch_enter(struct command *command, char *path, const char **ret_folder);
+
+/* ---- region_restore.c ---- */
+
+/* Give the running mesh the rows of the region in the checked backup FD. */
+int region_restore(struct command *command, const struct backup_options *options, int fd,
+		   const json_t *contents);
+
 /* ---- key_file.c ---- */
 
 /* Write the key file, if there are such keys. Call it after all data, before tar_finish(). */
@@ -305,6 +317,7 @@ void key_file_note(struct saving *saving);
 const char *key_file_advice(const json_t *contents);
 
 struct key_file {
+	const char *unused; /* advice, if keys lie beside a backup that knows of none */
 	const struct facts *facts; /* of its cell; NULL: the backup needs none */
 	const char *path;          /* for messages */
 	int fd;                    /* -1: it is missing */

@@ -739,6 +739,8 @@ int backup_restore(struct command *command, const struct backup_options *given,
 		return r;
 	if (options->objects)
 		return missing_restore(command, restoring.fd, restoring.contents);
+	if (options->region)
+		return region_restore(command, options, restoring.fd, restoring.contents);
 	if (options->mesh_key)
 		return mesh_key_restore(command, options, restoring.fd, restoring.contents,
 					NULL);
@@ -759,6 +761,9 @@ int backup_restore(struct command *command, const struct backup_options *given,
 				  restoring.contents);
 	if (r < 0)
 		return r;
+	if (restoring.keys.unused)
+		return command_fail(command, CELL_FAILED_PRECONDITION, "%s",
+				    restoring.keys.unused);
 	if (is_of_mesh(restoring.contents))
 		r = mesh_restore(command, options, restoring.fd, restoring.contents,
 				 &restoring.keys, &restoring.bar);

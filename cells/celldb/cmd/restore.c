@@ -355,19 +355,33 @@ static int changes_take(struct restoring *r, const char *path)
 	return file_take(r, r->options->keys, true);
 }
 
+static int restore_all(struct restoring *r)
+{
+	int err = modes_read(r, &r->options->only);
+
+	if (err == 0)
+		err = folder_find(r, r->options->into);
+	if (err == 0)
+		err = folder_check(r);
+	return err ?: restore(r, command_arg(r->command, 0), r->options);
+}
+
+int restore_quietly(struct command *command, const struct options *options)
+{
+	return restore_all(&(struct restoring){ .command = command, .options = options });
+}
+
 int db_restore(struct command *command, const struct options *options)
 {
 	struct restoring r = { .command = command, .options = options };
-	int err = modes_read(&r, &options->only);
+	int err;
 
-	if (err == 0)
-		err = folder_find(&r, options->into);
-	if (err == 0 && options->into && restore_is_of_changes(command_arg(command, 0)))
-		return changes_take(&r, command_arg(command, 0));
-	if (err == 0)
-		err = folder_check(&r);
-	if (err == 0)
-		err = restore(&r, command_arg(command, 0), options);
+	if (options->into && restore_is_of_changes(command_arg(command, 0)))
+		return folder_find(&r, options->into)
+			       ?: changes_take(&r, command_arg(command, 0));
+	if (options->region)
+		return restore_region(command, options);
+	err = restore_all(&r);
 	if (err < 0)
 		return err;
 	if (command->is_json)

@@ -34,3 +34,7 @@ bool restore_is_of_changes(const char *path);
 /* Carry them out on the replicated databases that an earlier restore has put into the folder.
  */
 int restore_changes(struct restoring *r, const char *path);
+/* db_restore() without its output. */
+int restore_quietly(struct command *command, const struct options *options);
+/* db_restore() with --region. */
+int restore_region(struct command *command, const struct options *options);

@@ -72,12 +72,33 @@ node_restore() {
 	cell -q backup later.tar
 	node_restore node.tar
 	is_out
+	cell auth accept
 	until_so 60 cell health
 
 	old=$user
 	join
 	[ "$user" != "$old" ]
 	run -1 marked "${home[1]}"
+}
+
+@test "a forget leaves no mail of a sign-up whose address the account has taken since" {
+	mesh_up 1
+	site_open
+	cell -q auth seal on
+	join
+	email=quokka.second@example.org
+	mailed signup
+	[ "$(post links/change-email -b jar -d "email=$email" -d "password=$PASSWORD")" = 204 ]
+	[ "$(confirm "$(last_link | grep -o 'cell_link_.*')" -d "password=$PASSWORD")" = 200 ]
+	email=quokka.third@example.org
+	mailed signup
+	cell -q auth email "$user" "$email"
+	email=bob@example.org
+	link=$(mailed signup)
+	forget "auth/user:$user"
+	[[ $(cell mail list --json) != *quokka* ]]
+	[ "$(check "$link")" = 200 ]
+	until_so 60 cell health
 }
 
 @test "an upgrade seals nothing, and turning it on seals the accounts that exist" {
@@ -118,8 +139,14 @@ node_restore() {
 	cell auth remove ada
 	cell -q backup later.tar
 	run -0 cell backup --verify before.tar
-	[[ $output == *'older than the keys'*'cell security restore '*personal-* ]]
-	node_restore before.tar
+	[[ $output == *'older than the keys'*'--keys '*personal-* ]]
+	refuses 'would undo their forgets' cell restore --rundir other --statedir other-state before.tar
+	mkdir moved
+	cp before.tar moved
+	node_restore moved/before.tar
+	run -8 cell health auth
+	[[ $output == *'undone later forgets'* ]]
+	node_restore --no-keys before.tar
 	[ "$(login ada)" = 200 ]
 	cell security restore personal-*.keys
 	[ "$(login ada) $(login bob)" = '401 200' ]
@@ -129,6 +156,7 @@ node_restore() {
 	node_restore --keys personal-*.keys before.tar
 	until_so 30 is_off
 	cell -q auth seal on
+	cell auth accept
 	until_so 30 cell health
 }
 
@@ -153,6 +181,8 @@ node_restore() {
 	ada=$(sealer seal shop/customer:ada street)
 	bob=$(sealer seal shop/customer:bob street)
 	run -3 forget --account shop/customer:bob
+	run -3 forget --account shop/guest:ada
+	[[ $output == *'`cell security forget auth/user:ada`'* ]]
 	[ "$(sealer open "$bob")" = street ]
 	[[ $(forget shop/customer:bob) == *'add --account'* ]]
 
@@ -183,6 +213,7 @@ node_restore() {
 	until_so 60 is_reported
 	cell security restore saved
 	until_so 60 prints 200 login "$email"
+	cell auth accept
 	until_so 90 cell health
 }
 
