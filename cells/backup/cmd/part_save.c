@@ -2,12 +2,13 @@
  * A server's part in the backup of a mesh. It saves its node as `cell backup` does, but all
  * parts keep that order together:
  *
- *	1. All outboxes are paused, until every cell of every node is saved.
- *	2. The nodes save their own topics, in turn. So no position is ahead of a table.
- *	3. Deliveries stop, and then publishers wait.
- *	4. The main part takes a snapshot of the replicated topics.
- *	5. Each part takes one of its tables, the main part also of the replicated ones.
- *	6. Deliveries and publishers go on. The nodes save the rest, in turn.
+ *	1. All outboxes are paused. The cells with `order = first` are saved, in turn.
+ *	2. Deliveries stop, and then publishers wait.
+ *	3. Each part takes a snapshot of its topics, the main part also of the replicated
+ *ones.
+ *	4. The same for the tables. Then deliveries and publishers go on.
+ *	5. The nodes save the files of programs and of drained databases, in turn.
+ *	6. The outboxes go on. The nodes read the snapshots and save the rest, in turn.
  */
 #include "keep.h"
 #include "mesh.h"
@@ -16,13 +17,18 @@
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/restored.h>
 #include <cell/internal/text.h>
 
-/* The hold of steps 3 to 5 ends by itself after this time, and the backup fails. */
+/* The hold of steps 2 to 4 ends by itself after this time, and the backup fails. */
 #define HOLD_MS 20000
+/* A handler that takes longer gets its message again after a restore. */
+#define SETTLE_MS 3000
+/* The same for a round of changes, which comes often. */
+#define ROUND_SETTLE_MS 300
 /* A cell may have to open large stores. */
 #define START_MS (5 * 60 * 1000)
 
@@ -46,9 +52,9 @@ static int cell_start(struct saving *saving, const char *cell)
 
 /* ---- turns: while a cell is drained here, it serves on the other nodes ---- */
 
-int part_turn_begin(struct saving *saving, enum treatment_order order)
+int part_turn_begin(struct saving *saving, unsigned turn)
 {
-	const char *point = command_text(saving->command, "order %d", order);
+	const char *point = command_text(saving->command, "order %u", turn);
 
 	if (!saving->part)
 		return 0;
@@ -108,13 +114,15 @@ static void holds_close(struct saving *saving)
 /* Hold WHAT on this node. */
 static int hold(struct saving *saving, enum backup_hold what)
 {
+	const uint32_t settle_ms = saving->after ? ROUND_SETTLE_MS : SETTLE_MS;
+
 	for (size_t i = 0; i < saving->n_snapshots; i++) {
 		struct snapshot *snapshot = &saving->snapshots[i];
 		int r;
 
 		if (!snapshot->hold)
 			continue;
-		if (snapshot->hooks->hold_send(snapshot->hold, what) == 0 &&
+		if (snapshot->hooks->hold_send(snapshot->hold, what, settle_ms) == 0 &&
 		    cell_stream_recv(snapshot->hold))
 			continue;
 		r = cell_stream_end(cell_steal(&snapshot->hold), NULL);
@@ -129,9 +137,11 @@ static int snapshots_begin(struct saving *saving, enum backup_kind kind)
 		struct snapshot *snapshot = &saving->snapshots[i];
 		int r;
 
-		if (snapshot->hooks->kind != kind || !snapshot_is_due(saving, snapshot))
+		if (snapshot->hooks->kind != kind)
 			continue;
-		r = snapshot_begin(saving, snapshot);
+		r = stores_begin(saving, snapshot);
+		if (r == 0 && snapshot_is_due(saving, snapshot))
+			r = snapshot_begin(saving, snapshot);
 		if (r < 0)
 			return save_blame(saving, r, snapshot->hooks->cell);
 	}
@@ -153,6 +163,7 @@ static int snapshots_take(struct saving *saving)
 	r = snapshots_begin(saving, BACKUP_TABLES) ?: barrier_wait(saving, "tables");
 	if (r < 0)
 		return r;
+	cursor_set(saving, "time_ms", json_integer((json_int_t)clock_ms(CLOCK_REALTIME)));
 	/* Its answer shows that the hold has lasted. */
 	return hold(saving, BACKUP_HOLD_PUBLISHERS);
 }
@@ -192,8 +203,10 @@ int part_snapshots_take(struct saving *saving)
 	json_t *value;
 	int r;
 
+	/* In this order, no position is ahead of a table. */
 	if (!saving->part)
-		return 0;
+		return snapshots_begin(saving, BACKUP_TOPICS)
+			       ?: snapshots_begin(saving, BACKUP_TABLES);
 	r = movables_list(saving, before) ?: snapshots_take_held(saving);
 	if (r < 0)
 		return r;
@@ -205,7 +218,22 @@ int part_snapshots_take(struct saving *saving)
 			return command_fail(
 				saving->command, CELL_ABORTED,
 				"the %s was moved or dropped meanwhile; try again", table);
+	cursor_set(saving, "tables", json_incref(after));
 	return 0;
+}
+
+int part_changes_save(struct saving *saving)
+{
+	int r = barrier_wait(saving, "ready") ?: outboxes_pause(saving);
+
+	if (r == 0)
+		r = barrier_wait(saving, "outboxes") ?: part_snapshots_take(saving);
+	outboxes_resume(saving);
+	for (size_t i = 0; r == 0 && i < saving->n_snapshots; i++)
+		if (saving->snapshots[i].has_begun)
+			r = snapshot_save(saving, &saving->snapshots[i], &(uint64_t){ 0 });
+	key_file_note(saving);
+	return r;
 }
 
 /* ---- the steps ---- */
@@ -258,7 +286,7 @@ static int node_write(struct saving *saving)
 		if (r < 0)
 			return r;
 	}
-	return save_node(saving, part->file);
+	return cursor_begin(saving) ?: save_node(saving, part->file);
 }
 
 /* The leader has stored the backup, and its last step says how. */
@@ -292,10 +320,15 @@ int part_save(struct part *part)
 	saving.part = part;
 	saving.folder = spool_folder();
 	(void)json_object_set_new(saving.contents, "is_part", json_true());
-	save_verify(&saving);
+	saving.tells_cursor = json_flag(part->step, "tells_cursor");
+	if (!part->is_round)
+		save_verify(&saving);
 	r = node_write(&saving);
 	if (r < 0)
 		return r;
+	if (part->is_round)
+		return part_answer(part, json_pack("{s:s, s:O}", "point", "done", "contents",
+						   saving.contents));
 	keep_mark(part->command);
 	r = part_answer(part, json_pack("{s:s, s:b, s:O, s:b}", "point", "done",
 					"hears_of_overwrite", true, "contents",
