@@ -89,6 +89,16 @@ teardown() { node_stop; }
 	run -2 cell audit export --user ada
 }
 
+# unseen WORD...: a write by hand that cannot add its own entry
+unseen() {
+	local state=$CELL_STATEDIR/audit.shipped
+	mv "$state" "$state.aside"
+	touch "$state"
+	cell -q "$@" 2>/dev/null
+	rm "$state"
+	mv "$state.aside" "$state"
+}
+
 @test "verify names the entry that was changed, removed or moved in the table" {
 	local table=audit/cell_audit_blocks
 	blocks_add() {
@@ -102,23 +112,23 @@ teardown() { node_stop; }
 	blocks_add 3 4
 	cell audit verify --save kept
 	cell db scan $table --json >rows
-	edit() { jq -c "$1" rows | cell -q db put $table; }
+	edit() { jq -c "$1" rows | unseen db put $table; }
 
 	/usr/bin/python3 -c 'import base64, json, sys
 row = json.loads(sys.stdin.readlines()[2])
 row["block"] = base64.b64encode(base64.b64decode(row["block"]).replace(b"rented", b"Rented")).decode()
-print(json.dumps(row))' <rows | cell -q db put $table
+print(json.dumps(row))' <rows | unseen db put $table
 	run -8 cell audit verify
 	[[ $output == *'entry 3 was changed'* ]]
 	edit '.first |= [0, 1, 3, 2, 4][tonumber]'
 	[ "$(verdict)" = 'moved 2' ]
 	edit .
 	[ "$(verdict --checkpoint kept)" = intact ]
-	cell -q db delete $table 3
+	unseen db delete $table 3
 	[ "$(verdict)" = 'removed 3' ]
 
-	cell -q db delete $table 4
-	cell -q db put audit/cell_audit_head <short
+	unseen db delete $table 4
+	unseen db put audit/cell_audit_head <short
 	[ "$(verdict)" = intact ]
 	[ "$(verdict --checkpoint kept)" = 'removed 3' ]
 	blocks_add 5 6

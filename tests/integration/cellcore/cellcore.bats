@@ -581,7 +581,8 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 
 @test "nothing wakes a node that has nothing to do" {
 	# Without -q it waits for the log, the resolver and the gateway.
-	cell up
+	# cellcore follows the machine's mounts, which other stories change if they are root's.
+	if unshare --mount true 2>/dev/null; then unshare --mount cell up; else cell up; fi
 	cell greeter Ada
 	processes=$(pgrep -f -- "--rundir $dir/run"; cell ps --json | field '.instances[] | select(.pid > 0).pid')
 	[ "$(wc -l <<<"$processes")" -ge 5 ]

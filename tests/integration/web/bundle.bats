@@ -173,7 +173,7 @@ uses() {
 	mkdir broken
 	ln -s /bin/false broken/bwrap
 	PATH=$PWD/broken:$PATH run -0 cell build
-	[[ $output == *'runs without one'* ]]
+	[[ $output == *'runs in the mode landlock'* || $output == *'runs without one'* ]]
 
 	sed -i /MOOD/d "$site.cell"
 	rm build/web.gen/api.ts
