@@ -62,13 +62,23 @@ int restored_lately(struct cell_call *call, cell_time *ret_at)
 	return revoke_time(call, LATELY_NAME, ret_at);
 }
 
+/*
+ * Without users, the restored tables may have yet to arrive from another node. One row would
+ * make celldb set them aside. That node stores the time itself.
+ */
 static int lately_put(struct cell_call *call)
 {
+	struct cell_cursor users =
+		cell_table_scan(call, &user_table, &(struct cell_scan){ .limit = 1 });
 	const cell_time now = cell_time_now();
 	const struct revoked_row row = { .user = LATELY_NAME,
 					 .at = now,
 					 .expires = now + LATELY_S * CELL_TIME_SECOND };
+	const bool has_users = cell_cursor_next(&users);
+	const int err = cell_cursor_end(&users);
 
+	if (err || !has_users)
+		return err;
 	return cell_table_put(call, &revoked_table, &row);
 }
 
