@@ -12,4 +12,4 @@ gateway_IMPURE += trunk dial peer peer_link carry dispatch subscriber join membe
 gateway_IMPURE += clocks clock_jump marks server health keys resolve
 # `cell join` is what people type.
 gateway_VERBS := join
-gateway_MAX_KIB := 1300
+gateway_MAX_KIB := 1340

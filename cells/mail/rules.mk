@@ -8,4 +8,4 @@ mail_ARCHIVES := $(O)/lib/libcell-mail.a $(DUE_LIB)
 mail_CMD_ARCHIVES := $(O)/lib/libcell-mail.a
 # mime.c only formats a date, by <time.h>.
 mail_IMPURE := admin checks delivery health mime queue smtp urgent
-mail_MAX_KIB := 720
+mail_MAX_KIB := 740

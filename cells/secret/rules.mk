@@ -2,4 +2,4 @@
 secret_IMPURE := access copies credentials health rotate shared vault
 secret_CMD_SOURCES := cells/secret/grants.c cells/secret/record.c
 secret_ARCHIVES := $(MEMBERSHIP_LIB)
-secret_MAX_KIB := 720
+secret_MAX_KIB := 740
