@@ -4,6 +4,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/kv_swap.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -137,22 +138,13 @@ static int commit(struct store *store, struct cell_call *call, const char *cell,
 		  struct cell_bytes bytes, uint64_t *modified)
 {
 	const char *key = cell_arena_printf(cell_arena(call), DEPLOYMENT_PREFIX "%s", cell);
-	struct kv_comparison unchanged = { .key = (const uint8_t *)key,
-					   .field = KV_FIELD_MODIFIED,
-					   .number = *modified };
-	struct kv_operation put = { .action = KV_ACTION_PUT,
-				    .key = (const uint8_t *)key,
-				    .n_value = bytes.len,
-				    .value = bytes.at };
-	const struct kv_transaction transaction = {
-		.n_comparisons = 1, .comparisons = &unchanged, .n_then = 1, .then = &put
-	};
+	struct kv_swap swap = { .value = bytes, .modified = *modified };
 	struct kv_outcome outcome;
 
 	if (!key)
 		return no_memory(cell_error_slot(call), "a key");
-	unchanged.n_key = put.n_key = strlen(key);
-	if (kv_key_value_commit(cell_within_ms(call, TIMEOUT_MS), &transaction, &outcome))
+	swap.key = (struct cell_bytes){ .at = (const uint8_t *)key, .len = strlen(key) };
+	if (kv_swap_commit(cell_within_ms(call, TIMEOUT_MS), swap, &outcome))
 		return cluster_failed(store, call);
 	store->is_loaded = outcome.held;
 	*modified = outcome.revision;

@@ -14,6 +14,7 @@
 #include <cell/internal/due_health.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/kv_swap.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -62,24 +63,16 @@ static int turn_replace(struct cell_call *call, const struct stored *stored,
 {
 	const struct cell_bytes value =
 		message_encode(cell_arena(call), &backup_turn_type, &turn);
-	const struct kv_comparison unchanged = { .key = (const uint8_t *)TURN_KEY,
-						 .n_key = strlen(TURN_KEY),
-						 .field = KV_FIELD_MODIFIED,
-						 .number = stored->modified };
-	const struct kv_operation put = { .action = KV_ACTION_PUT,
-					  .key = unchanged.key,
-					  .n_key = unchanged.n_key,
-					  .value = value.at,
-					  .n_value = value.len };
-	const struct kv_transaction change = {
-		.comparisons = &unchanged, .n_comparisons = 1, .then = &put, .n_then = 1
-	};
+	const struct kv_swap swap = { .key = { .at = (const uint8_t *)TURN_KEY,
+					       .len = strlen(TURN_KEY) },
+				      .value = value,
+				      .modified = stored->modified };
 	struct kv_outcome outcome;
 	int err;
 
 	if (!value.at)
 		return no_memory(cell_error_slot(call), "a turn");
-	err = kv_key_value_commit(cell_within_ms(call, ASK_MS), &change, &outcome);
+	err = kv_swap_commit(cell_within_ms(call, ASK_MS), swap, &outcome);
 	if (!err && !outcome.held)
 		return cell_refuse(call, CELL_ABORTED, "another server has taken the turn");
 	return err;

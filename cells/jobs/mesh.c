@@ -12,6 +12,7 @@
 #include <cell/extend.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/zone.h>
+#include <cell/internal/kv_swap.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -123,21 +124,14 @@ int mesh_erase(struct cell_call *call, struct jobs *all, const char *prefix)
 static int key_swap(struct cell_call *call, const char *key, uint64_t modified,
 		    const char *value, const struct kv_operation *also)
 {
-	const struct kv_comparison same = { .n_key = strlen(key),
-					    .key = (const uint8_t *)key,
-					    .field = KV_FIELD_MODIFIED,
-					    .number = modified };
-	const struct kv_operation put = { .action = KV_ACTION_PUT,
-					  .n_key = strlen(key),
-					  .key = (const uint8_t *)key,
-					  .n_value = strlen(value),
-					  .value = (const uint8_t *)value };
-	const struct kv_operation both[] = { put, also ? *also : put };
-	const struct kv_transaction swap = {
-		.n_comparisons = 1, .comparisons = &same, .n_then = also ? 2 : 1, .then = both
+	const struct kv_swap swap = {
+		.key = { .at = (const uint8_t *)key, .len = strlen(key) },
+		.value = { .at = (const uint8_t *)value, .len = strlen(value) },
+		.modified = modified,
+		.also = also,
 	};
 	struct kv_outcome outcome;
-	int err = kv_key_value_commit(cell_within_ms(call, MESH_ASK_MS), &swap, &outcome);
+	int err = kv_swap_commit(cell_within_ms(call, MESH_ASK_MS), swap, &outcome);
 
 	if (err)
 		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,

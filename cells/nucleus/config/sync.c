@@ -5,6 +5,7 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/text.h>
+#include <cell/internal/kv_swap.h>
 #include <sys/param.h>
 
 #define KEY_PREFIX   "cell.settings/"
@@ -162,24 +163,15 @@ static int copy_take(struct nucleus *nucleus, struct cell_call *call,
 static int key_replace(struct cell_call *call, const struct stored *stored,
 		       struct cell_bytes value)
 {
-	const struct kv_comparison unchanged = { .key = stored->key.at,
-						 .n_key = stored->key.len,
-						 .field = KV_FIELD_MODIFIED,
-						 .number = stored->modified };
-	const struct kv_operation put = { .action = KV_ACTION_PUT,
-					  .key = stored->key.at,
-					  .n_key = stored->key.len,
-					  .value = value.at,
-					  .n_value = value.len };
-	const struct kv_transaction change = {
-		.comparisons = &unchanged, .n_comparisons = 1, .then = &put, .n_then = 1
-	};
+	const struct kv_swap swap = { .key = stored->key,
+				      .value = value,
+				      .modified = stored->modified };
 	struct kv_outcome outcome;
 	int err;
 
 	if (!value.at)
 		return no_memory(cell_error_slot(call), "a setting");
-	err = kv_key_value_commit(cell_within_ms(call, CONSENSUS_MS), &change, &outcome);
+	err = kv_swap_commit(cell_within_ms(call, CONSENSUS_MS), swap, &outcome);
 	if (!err && !outcome.held)
 		return cell_refuse(call, CELL_ABORTED,
 				   "another server has just changed the setting; try again");
