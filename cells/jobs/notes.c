@@ -181,7 +181,7 @@ static int local_read(struct cell_call *call, const struct job *job,
 		return err;
 	if (done.n)
 		local->done_at = done.items->due;
-	return wanted_add(call, job, JOBS_STATE_FAILED, 1, last, local);
+	return wanted_add(call, job, JOBS_STATE_FAILED, NOTES_MAX, last, local);
 }
 
 static int note_update(struct cell_call *call, struct job *job, const struct note *old,
@@ -464,8 +464,9 @@ int notes_dispatch(struct cell_call *call, struct job *job, const struct job_pol
 	/* No event tells that a note has changed, or that a cluster is founded. */
 	if (notes.n || all->mesh_trouble.code)
 		job_wake(job, cell_time_now() + MESH_POLL_US);
-	for (size_t i = 0; !err && all->has_cluster && i < local.wanted.n; i++) {
-		const struct note *wanted = &local.wanted.items[i];
+	/* The newest failed run comes last, so `made_good_at` is about that one. */
+	for (size_t i = local.wanted.n; !err && all->has_cluster && i > 0; i--) {
+		const struct note *wanted = &local.wanted.items[i - 1];
 
 		if (note_find(local.wanted, all->node, wanted->id) == wanted)
 			err = note_update(call, job, note_find(notes, all->node, wanted->id),

@@ -149,13 +149,31 @@ static int refusal_explain(struct cell_call *call, int err, const char *node)
 		node);
 }
 
-static bool server_has_run(struct cell_call *call, const struct job *job, const char *node,
-			   const char *id)
+/* For a run without a note. MISSING is the error if no server has it. */
+static int server_find(struct cell_call *call, const struct job *job, struct others others,
+		       const char *id, struct cell_error missing, const char **ret_node)
 {
 	const struct jobs_query query = { .job = job->name, .id = id };
-	struct cell_call *there = call_to(cell_within_ms(call, UNNOTED_ASK_MS), node);
 
-	return there && jobs_show(there, &query, &(struct jobs_details){ 0 }) == 0;
+	for (size_t i = 0; i < others.n_servers; i++) {
+		const char *node = others.servers[i];
+		struct cell_call *there = call_to(cell_within_ms(call, UNNOTED_ASK_MS), node);
+		int err;
+
+		if (!there)
+			return cell_error(call)->code;
+		err = jobs_show(there, &query, &(struct jobs_details){ 0 });
+		if (!err) {
+			*ret_node = node;
+			return 0;
+		}
+		if (err == CELL_UNAVAILABLE || err == CELL_DEADLINE_EXCEEDED)
+			(void)cell_fail(&missing, CELL_UNAVAILABLE,
+					"%s may have the run '%s', but does not answer", node,
+					id);
+	}
+	*cell_error_slot(call) = missing;
+	return missing.code;
 }
 
 static int holder_find(struct cell_call *call, const struct job *job, const char *id,
@@ -180,14 +198,7 @@ static int holder_find(struct cell_call *call, const struct job *job, const char
 		*ret_node = note->node;
 		return 0;
 	}
-	for (size_t i = 0; i < others.n_servers; i++) {
-		if (server_has_run(call, job, others.servers[i], id)) {
-			*ret_node = others.servers[i];
-			return 0;
-		}
-	}
-	*cell_error_slot(call) = missing;
-	return CELL_NOT_FOUND;
+	return server_find(call, job, others, id, missing, ret_node);
 }
 
 int remote_show(struct cell_call *call, const struct job *job, const struct jobs_query *in,

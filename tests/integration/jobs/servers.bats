@@ -144,3 +144,16 @@ n_failed() { cell jobs list --json --state failed -n 500 shop/tock | jq '.runs |
 	retries nightly 1
 	run -3 cell jobs show shop/nightly none
 }
+
+@test "each failed run that no later one has made good outlasts its server" {
+	for id in a b c; do fails 3 nightly $id; done
+	until_so 20 cell consensus get "jobs/shop/nightly/runs/${name[3]}/c"
+	mesh_kill 3
+	until_so 60 prints 'a b c' ids nightly failed
+	run -4 cell jobs show shop/nightly none
+	[[ $output == *"${name[3]}"* ]]
+	servers_remove 3 1 2
+	for id in b c; do until_so 30 cell jobs cancel shop/nightly $id; done
+	until_so 30 prints a ids nightly failed
+	until_so 30 one_says 'the last run of shop/nightly has failed'
+}
