@@ -433,6 +433,24 @@ static bool selection_is_valid(const struct options *options, const struct jobs_
 	return query->id && *query->id && !query->state;
 }
 
+/* A running step finishes, and the last one may end the run. */
+static int cancel_check(struct command *command, const struct jobs_query *query)
+{
+	struct jobs_details details;
+
+	if (jobs_show(command_call(command), query, &details) < 0 || !details.run)
+		return 0;
+	if (details.run->state == JOBS_STATE_DONE)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "the run is done: its last step had begun");
+	if (details.run->state == JOBS_STATE_RUNNING)
+		command_note(
+			command,
+			"warning: if the run is in its last step, it may still end as done; "
+			"`cell jobs show` tells");
+	return 0;
+}
+
 static int change(struct command *command, const struct options *options,
 		  const struct jobs_query *query)
 {
@@ -451,6 +469,8 @@ static int change(struct command *command, const struct options *options,
 		err = jobs_retry(call, query, &changed);
 	else
 		err = jobs_cancel(call, query, &changed);
+	if (!err && !is_retry && !options->all)
+		err = cancel_check(command, query);
 	if (err)
 		return err;
 	if (command->is_json)

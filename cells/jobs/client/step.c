@@ -126,6 +126,9 @@ static int result_return(struct cell_call *call, struct attempt *attempt,
 		return cell_jobs_halt(call, attempt, halt_for(cell_error(call)->code),
 				      "the result of step '%s': %s", row->name,
 				      cell_error(call)->text);
+	/* The steps of Cell's own libraries only ask how a request stands. */
+	if (strncmp(row->name, "cell_", strlen("cell_")) != 0)
+		attempt->is_irreversible = !step->undo;
 	if (step->undo) {
 		step->next = attempt->to_undo;
 		attempt->to_undo = step;

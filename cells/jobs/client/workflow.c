@@ -286,6 +286,7 @@ static void undo_all(struct cell_call *call, struct attempt *attempt,
 struct ending {
 	struct cell_error error;
 	struct cell_bytes output; /* the result, or the error's origin */
+	bool meets_cancel;        /* so nothing is stored */
 };
 
 static int wait_begin(struct cell_call *call, struct attempt *attempt, struct run *run)
@@ -319,13 +320,18 @@ static enum jobs_state final_state(const struct run *run, int code)
 static int ending_store(struct cell_call *call, void *userdata)
 {
 	struct attempt *attempt = cell_jobs_attempt(call);
-	const struct ending *ending = userdata;
+	struct ending *ending = userdata;
 	const int code = ending->error.code;
 	struct run run;
 	int err = run_fetch(call, attempt, &run);
 
 	if (err)
 		return err;
+	/* To undo the others after a last step such as shipping would give the goods away. */
+	ending->meets_cancel =
+		run.is_cancelled && !code && !attempt->halt && !attempt->is_irreversible;
+	if (ending->meets_cancel)
+		return 0;
 	if (attempt->halt == HALT_WAIT) {
 		err = wait_begin(call, attempt, &run);
 		if (err)
@@ -375,20 +381,32 @@ static void ending_find(struct cell_call *call, struct attempt *attempt, const v
 	}
 }
 
+/* Undo the steps if ERR calls for that, and store the end. */
+static int ending_make(struct cell_call *call, struct attempt *attempt, const void *out,
+		       int err, struct ending *ending)
+{
+	*ending = (struct ending){ 0 };
+	if (!attempt->halt)
+		ending_find(call, attempt, out, err, ending);
+	if (!attempt->halt && ending->error.code)
+		undo_all(call, attempt, &ending->error, ending->output);
+	if (attempt->halt == HALT_RETRY)
+		return 0;
+	return cell_atomically(call, ending_store, ending);
+}
+
 int cell_jobs_workflow_end(struct cell_call *call, void *out, int err)
 {
 	struct attempt *attempt = cell_jobs_attempt(call);
-	struct ending ending = { 0 };
+	struct ending ending;
 
-	if (!attempt->halt)
-		ending_find(call, attempt, out, err, &ending);
-	if (!attempt->halt && ending.error.code)
-		undo_all(call, attempt, &ending.error, ending.output);
-	if (attempt->halt != HALT_RETRY) {
-		err = cell_atomically(call, ending_store, &ending);
-		if (err)
-			return err;
+	err = ending_make(call, attempt, out, err, &ending);
+	if (!err && ending.meets_cancel) {
+		attempt->was_refused = true;
+		err = ending_make(call, attempt, out, 0, &ending);
 	}
+	if (err)
+		return err;
 	/* To the wrappers further out, a wait is a success. */
 	if (attempt->halt == HALT_WAIT) {
 		if (out)
