@@ -206,7 +206,8 @@ static int held_put(struct cell_call *call, json_t *values, const char *subject,
 			return 0;
 		return envelope_put(call, values, held->name, FIELD_STRING, bytes);
 	case OPS_HELD_VALUE_FORM_JSON:
-		value = json_loadb((const char *)bytes.at, bytes.len, JSON_DECODE_ANY, NULL);
+		value = json_loadb((const char *)bytes.at, bytes.len,
+				   JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
 		break;
 	case OPS_HELD_VALUE_FORM_TEXT: value = member_to_json(FIELD_STRING, bytes); break;
 	default: break;

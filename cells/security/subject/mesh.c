@@ -116,7 +116,7 @@ static int other_find(struct cell_call *call, const char *node, struct findings 
 	if (err)
 		return err;
 	if (!text.failed)
-		document = json_loadb(text.text, text.len, 0, NULL);
+		document = json_loadb(text.text, text.len, JSON_ALLOW_NUL, NULL);
 	if (!document)
 		return cell_refuse(call, CELL_INTERNAL, "its records cannot be read");
 	return findings_merge(call, findings, document);

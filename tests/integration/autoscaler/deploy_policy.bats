@@ -32,7 +32,7 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	sed -i 's/max = 5/calls = 7/' shop.cell
 	cell deploy .
 	[ "$(instances)" = 2 ]
-	[ "$(cell call nucleus list | jq -c '.deployments[0] | [.scaling.max, .scaling.calls,
+	[ "$(cell call nucleus cell.deploy.v1.Agent/List | jq -c '.deployments[0] | [.scaling.max, .scaling.calls,
 		.revisions[0].policy.pace.strategy]')" = '[3,7,"BLUE_GREEN"]' ]
 	[[ $(cell ps shop) == *'revision 1'* ]]
 

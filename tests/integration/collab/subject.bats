@@ -103,3 +103,10 @@ marked() { grep -rlF -D skip quokka "$@"; }
 	cell security forget --yes talks/customer:7
 	[ -z "$(names)" ]
 }
+
+@test "an export has a text with a NUL" {
+	mesh_up 1
+	declare_as customer
+	put 7 01010100040101740378007900
+	[ "$(cell security export --json talks/customer:7 | jq -c '.records[].values.content // empty')" = '{"t":"x\u0000y"}' ]
+}
