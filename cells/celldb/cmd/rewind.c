@@ -10,6 +10,7 @@
 #include <cell/internal/remote.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/buckets.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
 #include <stdlib.h>
@@ -163,6 +164,48 @@ static const char *undo_print(const struct rewind *rewind)
 
 /* ---- the steps ---- */
 
+static bool brings_back(const struct rewind *rewind, size_t table)
+{
+	for (size_t i = 0; i < rewind->n_rows; i++) {
+		const struct rewind_row *row = rewind->rows[i];
+
+		if (row->table == table && row->state == REWIND_DUE && row->target.at)
+			return true;
+	}
+	return false;
+}
+
+static bool has_files(struct command *command, const char *store)
+{
+	struct db_table names;
+
+	if (db_table_open(&names, command, store, BUCKETS_TABLE) < 0)
+		return cell_error(command_call(command))->code != CELL_NOT_FOUND;
+	db_table_done(&names);
+	return true;
+}
+
+/* Nothing ties a file to its row, and any later commit may have deleted it. */
+static void files_warn(const struct rewind *rewind)
+{
+	struct command *command = rewind->command;
+	const char *last = "";
+
+	for (size_t i = 0; i < rewind->n_tables; i++) {
+		const char *store = rewind->tables[i].ref.store;
+
+		if (strcmp(store, last) == 0 || !brings_back(rewind, i))
+			continue;
+		last = store;
+		if (has_files(command, store))
+			out_print(
+				&command->err, OUT_PLAIN,
+				"%s: %s has files; those that were deleted or replaced do not "
+				"come back with their rows, but only from a backup\n",
+				command->name, store);
+	}
+}
+
 static int consent_ask(const struct rewind *rewind, size_t n)
 {
 	struct command *command = rewind->command;
@@ -244,6 +287,7 @@ static int run(struct rewind *rewind)
 		rewind_show(rewind, &command->out);
 	else if (!options->is_sure && !options->is_dry)
 		rewind_show(rewind, &command->err);
+	files_warn(rewind);
 	if (n == 0)
 		command_note(command, "there is nothing to take back");
 	if (n && !options->is_dry && !options->is_sure)

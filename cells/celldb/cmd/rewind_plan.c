@@ -5,6 +5,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/part.h>
+#include <cell/internal/rfc3339.h>
 #include <cell/internal/table/row.h>
 #include <stdlib.h>
 
@@ -341,6 +342,21 @@ static int reach_check(const struct rewind *rewind, size_t n)
 	return 0;
 }
 
+static int beginning_check(const struct rewind *rewind, const struct rewind_table *table)
+{
+	char at[TEXT_TIME_SIZE];
+
+	if (rewind->n_ranges || rewind->to >= table->logged.began_us)
+		return 0;
+	return command_fail(
+		rewind->command, CELL_OUT_OF_RANGE,
+		"%s/%s was made or moved since, so its change log reaches back "
+		"only to %s; to take back its first rows, use --commit (see: cell "
+		"db commits %s/%s)",
+		table->ref.store, table->ref.name, time_print(at, table->logged.began_us),
+		table->ref.store, table->ref.name);
+}
+
 static int tables_keep(struct planner *planner, const struct celldb_history_item *item)
 {
 	struct rewind *rewind = planner->rewind;
@@ -354,8 +370,8 @@ static int tables_keep(struct planner *planner, const struct celldb_history_item
 			rewind_push(rewind, rewind->tables, rewind->n_tables);
 		struct cell_bytes body = message_encode(&rewind->arena, &table_table_type,
 							item->tables[i].table);
-		const int r = schema_new(&table->schema, body.at, body.len,
-					 &rewind->command->error);
+		int r = schema_new(&table->schema, body.at, body.len,
+				   &rewind->command->error);
 
 		if (r < 0)
 			return r;
@@ -363,6 +379,10 @@ static int tables_keep(struct planner *planner, const struct celldb_history_item
 		table->logged.table = table->schema->told;
 		table->ref = (struct table_table_ref){ .store = table->schema->told->store,
 						       .name = table->schema->told->name };
+		if (i < rewind->n_named)
+			r = beginning_check(rewind, table);
+		if (r < 0)
+			return r;
 	}
 	return reach_check(rewind, rewind->n_named);
 }

@@ -1,4 +1,5 @@
 /* Admin.History: the log of changes of some tables, as one snapshot has it. */
+#include "../storage/beginning.h"
 #include "../storage/horizon.h"
 #include "../storage/rows.h"
 #include "serve.h"
@@ -13,6 +14,8 @@
 #define CHANGES_PER_TURN 2048
 /* The other tables of one commit that are named. */
 #define OTHERS_MAX 64
+/* Between two commits of a move. */
+#define BATCH_PAUSE_MAX_US (60 * CELL_TIME_SECOND)
 
 struct history {
 	struct cell_call *call;
@@ -21,6 +24,7 @@ struct history {
 	struct snapshot snapshot;
 	const struct catalog_table **tables;
 	struct celldb_logged_table *logged; /* for each of them */
+	struct beginning *beginnings;       /* too */
 	struct celldb_logged_reference *references;
 	size_t n_tables, n_references;
 	bool has_begun;
@@ -158,6 +162,50 @@ static int on_old_change(struct history *history, uint64_t commit,
 	return 0;
 }
 
+static int on_early_change(struct history *history, uint64_t commit,
+			   const struct record_change *change)
+{
+	const size_t i = table_place(history, change->table);
+
+	if (i < history->n_tables)
+		beginning_step(&history->beginnings[i], commit, change);
+	return 0;
+}
+
+/* A move of more rows than the log keeps has pushed the table's making out of it. */
+static bool is_young(const struct history *history, size_t i, const struct record_meta *head)
+{
+	const struct celldb_logged_table *logged = &history->logged[i];
+	const struct beginning *beginning = &history->beginnings[i];
+
+	if (logged->was_rewritten)
+		return false;
+	if (history->tables[i]->log_from >= head->log_from)
+		return true;
+	return beginning->earlier_us &&
+	       (int64_t)beginning->first_us < logged->kept_after_us + BATCH_PAUSE_MAX_US;
+}
+
+static int beginnings_find(struct history *history, const struct record_meta *head)
+{
+	int r;
+
+	history->beginnings = cell_arena_calloc(cell_arena(history->call), history->n_tables,
+						sizeof *history->beginnings);
+	if (!history->beginnings)
+		return no_memory(cell_error_slot(history->call), "a history");
+	r = log_walk(history, head->log_from + 1, head->version, on_early_change);
+	for (size_t i = 0; r == 0 && i < history->n_tables; i++) {
+		const struct beginning *beginning = &history->beginnings[i];
+
+		if (is_young(history, i, head))
+			history->logged[i].began_us = beginning->first_us
+							      ? (int64_t)beginning->at_us
+							      : cell_time_now();
+	}
+	return r;
+}
+
 static int tables_send(struct history *history, const struct record_meta *head)
 {
 	struct cell_error *err = cell_error_slot(history->call);
@@ -181,6 +229,8 @@ static int tables_send(struct history *history, const struct record_meta *head)
 			last_old = history->tables[i]->log_from;
 	}
 	r = log_walk(history, head->log_from + 1, last_old, on_old_change);
+	if (r == 0 && history->in->after_us && !history->in->without_rows)
+		r = beginnings_find(history, head);
 	if (r < 0)
 		return r;
 	return history->out->send(history->out, &(struct celldb_history_item){

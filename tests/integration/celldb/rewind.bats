@@ -71,8 +71,45 @@ answer() {
 	run -2 cell db rewind owner --commit 3-2 --yes
 	TZ=WEST+8 cell db rewind owner --to "$east" --yes
 	[ "$(rows owner)" = '1,Ada 2,Bob 3,Cy' ]
-	cell db rewind pets/owner --to '10 minutes ago' --yes
-	[ -z "$(rows owner)" ]
+	run -0 cell db rewind pets/owner --to '0 seconds ago' --yes
+	[[ $output == *'nothing to take back'* ]]
+}
+
+@test "it does not pass the making of a table, nor a move without rows" {
+	cat='struct [[db::table]] cat { [[db::key]] uint64_t id; };'
+	declare_tables <<<"$cat"
+	put cat id=1
+	before=$(now)
+	cell db drop --force cat
+	declare_tables <<<"$cat"
+	run ! cell db rewind cat --to "$before" --yes
+	[[ $output == *'was made or moved'* ]]
+	put cat id=2
+	put cat id=3
+	run ! cell db rewind cat --to '10 minutes ago' --yes
+	[[ $output =~ 'reaches back only to '([^ ;]+) ]]
+	[ "$(rows cat)" = '2 3' ]
+	cell db rewind cat --to "${BASH_REMATCH[1]}" --yes
+	[ "$(rows cat)" = 2 ]
+
+	before=$(now)
+	cell db delete cat 2
+	cell db replicate cat --to raft
+	run ! cell db rewind cat --to "$before" --yes
+	[[ $output == *'was made or moved'* ]]
+}
+
+# An earlier release leaves just these commits when it moves a table.
+@test "it takes no first, large inserts for changes" {
+	declare_tables <<<'struct [[db::table]] cat { [[db::key]] uint64_t id; };'
+	write "INSERT INTO cat VALUES $(seq -s, -f '(%g)' 4096)"
+	during=$(now)
+	put cat id=5000
+	after=$(now)
+	put cat id=5001
+	run ! cell db rewind cat --to "$during" --yes
+	cell db rewind cat --to "$after" --yes
+	[ "$(cell db count cat)" = 4097 ]
 }
 
 @test "a commit is found, and comes back with its cascades" {
@@ -96,6 +133,8 @@ answer() {
 
 @test "it breaks no rule, and cascades to no row" {
 	owners
+	put pet id=9 owner=3
+	cell db delete pet 9
 	before=$(now)
 	put owner id=4 name=Di
 	put pet id=1 owner=4

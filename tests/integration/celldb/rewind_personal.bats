@@ -83,6 +83,9 @@ successes() { entries | jq -r 'select(.outcome == "ok") | .action' | uniq | xarg
 	./pets
 	run -0 cell -q db rewind pet --commit "$(last_commit pet)" --yes
 	[[ $output == *'deleted files, which a rewind does not take back'* ]]
+	cell db delete pet 1
+	run -0 cell -q db rewind pet --commit "$(last_commit pet)" --yes
+	[[ $output == *'pets has files'*'do not come back'* ]]
 	run ! cell db rewind pets/cell_blobs --to '1 minute ago' --yes
 	[[ $output == *"Cell's own tables"* ]]
 	until_so 60 cell audit list
