@@ -4,6 +4,7 @@
 #include "http.cell.h"
 
 #include <cell/internal/command_audit.h>
+#include <cell/internal/held.h>
 #include <cell/internal/remote.h>
 #include <cell/internal/text.h>
 
@@ -98,6 +99,13 @@ static int change_run(struct command *command, const struct options *o, struct c
 	return result_show(command, change);
 }
 
+static bool is_copy(struct command *command)
+{
+	bool is_held = false;
+
+	return held_ask(command_call(command), HELD_COPY, &is_held) == 0 && is_held;
+}
+
 /* A deploy without its --env would take the host and the settings away. */
 static int env_check(struct command *command, const struct options *o, const struct app *app,
 		     const struct app_env *env)
@@ -105,6 +113,12 @@ static int env_check(struct command *command, const struct options *o, const str
 	if (!app->current || !app->current->env[0] || o->force ||
 	    options_accept(o, "other-env") || strcmp(app->current->env, env->name) == 0)
 		return 0;
+	/* A copy has got that name from its original. */
+	if (*env->name && is_copy(command)) {
+		command_note(command, "in this copy, %s goes from the environment %s to %s",
+			     app->name, app->current->env, env->name);
+		return 0;
+	}
 	return command_fail(
 		command, CELL_FAILED_PRECONDITION,
 		"this mesh is the environment %s of %s, so nothing was changed; use "

@@ -3,6 +3,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/held_server.h>
 #include <cell/internal/path.h>
 #include <cell/internal/state.h>
 #include <cell/internal/text.h>
@@ -89,7 +90,10 @@ static void backup_tell(bool has_server)
 
 int store_get_server(struct cell_call *call, struct influx_server *ret_server)
 {
-	const int err = row_get(call, &settings, "server", &influx_server_type, ret_server);
+	const char *key = NULL;
+	const int err =
+		held_server_key(call, &key)
+			?: row_get(call, &settings, key, &influx_server_type, ret_server);
 
 	if (err == CELL_NOT_FOUND)
 		*ret_server = (struct influx_server){ .url = "" };
@@ -101,7 +105,10 @@ int store_get_server(struct cell_call *call, struct influx_server *ret_server)
 
 int store_put_server(struct cell_call *call, const struct influx_server *server)
 {
-	return row_put(call, &settings, "server", &influx_server_type, server);
+	const char *key = NULL;
+
+	return held_server_key(call, &key)
+		       ?: row_put(call, &settings, key, &influx_server_type, server);
 }
 
 static int lease_get(struct cell_call *call, const char *name, struct influx_writer *lease)

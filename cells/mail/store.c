@@ -7,12 +7,12 @@
 #include <cell/internal/array.h>
 #include <cell/internal/due_worker.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/held_server.h>
 #include <cell/own.h>
 #include <cell/personal_message.h>
 #include <cell/test_node.h>
 
-#define KEEP_US    (7 * 86400 * CELL_TIME_SECOND)
-#define SERVER_KEY "server"
+#define KEEP_US (7 * 86400 * CELL_TIME_SECOND)
 
 /* A lone node keeps raft tables on its disk, and celldb moves them when a cluster comes. */
 CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
@@ -104,11 +104,13 @@ static int value_put(struct cell_call *call, const struct cell_table *table, con
 int store_get_server(const struct store *store, struct cell_call *call,
 		     struct mail_server *ret_server)
 {
+	const char *key = NULL;
 	int err = CELL_NOT_FOUND;
 
 	if (cell_node_need_test(call) < 0)
-		err = value_get(call, store->settings, SERVER_KEY, &mail_server_type,
-				ret_server);
+		err = held_server_key(call, &key)
+			      ?: value_get(call, store->settings, key, &mail_server_type,
+					   ret_server);
 	if (err != CELL_NOT_FOUND)
 		return err;
 	*ret_server = (struct mail_server){ .url = "", .password_secret = "" };
@@ -118,7 +120,12 @@ int store_get_server(const struct store *store, struct cell_call *call,
 int store_put_server(const struct store *store, struct cell_call *call,
 		     const struct mail_server *server)
 {
-	return value_put(call, store->settings, SERVER_KEY,
+	const char *key = NULL;
+	const int err = held_server_key(call, &key);
+
+	if (err)
+		return err;
+	return value_put(call, store->settings, key,
 			 message_encode(cell_arena(call), &mail_server_type, server),
 			 MAIL_NEVER);
 }

@@ -3,6 +3,7 @@
 #include "own.h"
 
 #include <cell/cell.h>
+#include <cell/internal/alert.h>
 #include <cell/internal/deployment.h>
 #include <cell/internal/held.h>
 #include <cell/internal/node.h>
@@ -141,7 +142,12 @@ int copy_plan_make(struct copy_plan *ret, struct command *command,
 				    "--with-secrets is for a copy: add --copy");
 	if (!ret->makes_copy)
 		return 0;
+	if (*ret->held)
+		backup_warn(
+			command,
+			"this is the backup of a copy, so the new one gets its servers for mail, InfluxDB and Mixpanel; set others before you release those");
 	ret->held = HELD_ALL;
+	key_add(ret->own, ALERT_SETTING);
 	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
 		if (facts_have(it, "copy", "own", "settings") ||
 		    (facts_have(it, "copy", "own", "state") && !options->with_secrets))

@@ -351,7 +351,7 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 			plan_other_region(contents));
 	}
 	if (!mesh.lacks_programs && !mesh.lacks_copies) {
-		command_note(command, RESTORED_LOGINS_NOTE);
+		command_note(command, RESTORED_LOGINS_NOTE "%s", restore_env_option(command));
 		command_note(command, "restored the mesh as of %s; its doors are open",
 			     show_text(contents, "time"));
 		return 0;

@@ -2,6 +2,7 @@
 
 #include "config.cell.h"
 #include "due.cell.h"
+#include "mail.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -195,6 +196,24 @@ static int table_find(struct part *part, const char *cell, const char *table,
 		    strcmp(show_text(json_array_get(rows, i), "name"), table) == 0)
 			*ret_is_there = true;
 	return 0;
+}
+
+int own_read_mail_server(struct part *part, const struct mail_server **ret)
+{
+	const struct facts *facts = facts_shipped("mail");
+	struct mail_server *server = command_alloc(part->command, sizeof *server);
+	bool is_there = false;
+	int r = 0;
+
+	if (facts && path_exists(folder_of(part, facts)))
+		r = table_find(part, facts->name, facts_get(facts, "copy", "rows"),
+			       &is_there);
+	if (r < 0 || !is_there)
+		return r;
+	r = mail_admin_get_server(command_call(part->command), server);
+	if (r == 0 && (*server->url || server->wants_mailbox))
+		*ret = server;
+	return r;
 }
 
 typedef int table_fn(struct part *part, const char *cell, const char *table);

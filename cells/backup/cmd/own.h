@@ -6,6 +6,8 @@
 
 #include "mesh.h"
 
+struct mail_server;
+
 /* ---- the members of a backup; pure ---- */
 
 /* The shipped cell whose state or overrides have MEMBER, or NULL. */
@@ -28,6 +30,12 @@ int own_list(struct part *part, json_t *own);
 
 /* CELL_FAILED_PRECONDITION if a setting here has one of the DIGESTS. */
 int own_check_servers(struct part *part, const json_t *digests);
+
+/*
+ * The mail server that the target has chosen; NULL stays in *RET if there is none. A copy
+ * reads another row, so set it again once the node is marked: <cell/internal/held_server.h>.
+ */
+int own_read_mail_server(struct part *part, const struct mail_server **ret);
 
 /* Keep the rows and the folders that must be merged with the saved ones. */
 int own_save(struct part *part);

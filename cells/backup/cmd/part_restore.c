@@ -19,6 +19,7 @@
 
 #include "config.cell.h"
 #include "deploy.cell.h"
+#include "mail.cell.h"
 #include "ops.cell.h"
 #include "secret.cell.h"
 
@@ -234,6 +235,7 @@ static int step_keep(struct restoring *it)
 	const json_t *step = it->part->step;
 	const bool has_begun = json_object_get(it->mark, "id") != NULL;
 	const bool makes_copy = json_flag(step, "makes_copy");
+	const struct mail_server *mail = NULL;
 	int r = 0;
 
 	if (makes_copy && has_begun && !json_flag(it->mark, "makes_copy"))
@@ -242,8 +244,12 @@ static int step_keep(struct restoring *it)
 			"a restore that makes no copy has begun here; a copy needs new servers");
 	if (makes_copy)
 		r = own_check_servers(it->part, json_object_get(step, "digests"));
+	if (r == 0 && is_main(it) && !has_begun && *show_text(step, "held"))
+		r = own_read_mail_server(it->part, &mail);
 	if (r == 0 && *show_text(step, "held"))
 		r = copy_hold(it->command, show_text(step, "held"), is_main(it));
+	if (r == 0 && mail)
+		r = mail_admin_set_server(command_call(it->command), mail);
 	if (r < 0 || has_begun)
 		return r;
 	return own_save(it->part);

@@ -709,6 +709,22 @@ static int options_check(const struct restoring *restoring)
 	return 0;
 }
 
+/* Nothing in a backup says whether its keys were replaced later. */
+static void keys_note(struct command *command, const json_t *contents)
+{
+	command_note(
+		command,
+		"the keys are those of the backup, also where the target had newer ones; if you have replaced keys since %s, do that again: see cell-rotation(7)",
+		show_text(contents, "time"));
+}
+
+const char *restore_env_option(struct command *command)
+{
+	const char *env = command->opts.common.env;
+
+	return env ? command_text(command, " --env %s", env) : "";
+}
+
 int backup_restore(struct command *command, const struct backup_options *given,
 		   const char *path)
 {
@@ -733,9 +749,13 @@ int backup_restore(struct command *command, const struct backup_options *given,
 		return missing_restore(command, restoring.fd, restoring.contents);
 	if (options->region)
 		return region_restore(command, options, restoring.fd, restoring.contents);
-	if (options->mesh_key)
-		return mesh_key_restore(command, options, restoring.fd, restoring.contents,
-					NULL);
+	if (options->mesh_key) {
+		r = mesh_key_restore(command, options, restoring.fd, restoring.contents,
+				     NULL);
+		if (r == 0)
+			keys_note(command, restoring.contents);
+		return r;
+	}
 	options->plan = &plan;
 	r = copy_plan_make(&plan, command, options, restoring.fd, restoring.contents);
 	if (r < 0)
@@ -757,10 +777,12 @@ int backup_restore(struct command *command, const struct backup_options *given,
 		r = options_check(&restoring) ?: restore(&restoring);
 	if (r < 0 && command->exit_on_error != EXIT_UNHEALTHY)
 		return r;
+	keys_note(command, restoring.contents);
 	if (plan.makes_copy) {
 		command_note(command,
 			     "the copy holds " HELD_PARTS "; to end that, run `" HELD_RELEASE
-			     "all`, or name a part");
+			     "all%s`, or name a part",
+			     restore_env_option(command));
 	} else if (!options->same_node && !options->same_mesh) {
 		servers_warn(command, restoring.contents, plan.own);
 		mesh_key_warn(command, path, restoring.fd, restoring.contents);

@@ -15,6 +15,8 @@
 #include <string.h>
 
 #define PREFIX "state/"
+/* It is there while the master key is replaced. */
+#define NEXT_MASTER_KEY PREFIX "secret/master.key.next"
 /* Copies of a folder that keeps changing. */
 #define TRIES 10
 
@@ -88,6 +90,20 @@ static void stamp_add(struct walk *walk, const struct stat *status)
 	walk->bytes += (uint64_t)status->st_size;
 }
 
+/* The saved files must fit one key, also if the backup leaves that out. */
+static int key_note(struct walk *walk, const struct stat *status)
+{
+	if (!(treatment_of(walk).flags & TREAT_KEY))
+		return 0;
+	if (walk->copies && strcmp(walk->name, NEXT_MASTER_KEY) == 0)
+		return command_fail(
+			walk->saving->command, CELL_ABORTED,
+			"its files have two master keys; run `cell secret rotate-key`, and back up again");
+	(void)crypto_generichash_update(&walk->stamp, (const uint8_t *)&status->st_ino,
+					sizeof status->st_ino);
+	return 0;
+}
+
 static int entry_walk(struct walk *walk, int parent, const char *name, bool follows);
 
 static int names_compare(const struct dirent **a, const struct dirent **b)
@@ -148,7 +164,7 @@ static int entry_walk(struct walk *walk, int parent, const char *name, bool foll
 	if (fstatat(parent, name, &status, follows ? 0 : AT_SYMLINK_NOFOLLOW) < 0)
 		return walk_fail(walk);
 	if (is_left_out(walk, &status))
-		return 0;
+		return key_note(walk, &status);
 	stamp_add(walk, &status);
 	if (!walk->copies && !S_ISDIR(status.st_mode))
 		return 0;
