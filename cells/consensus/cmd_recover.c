@@ -231,6 +231,13 @@ static int report(struct command *command, const struct losses *losses)
 	if (has_removed)
 		command_note(command, "removed from the mesh: %s",
 			     lost_names(command, losses));
+	/* -q does not hide a warning. */
+	if (losses->lost.n_nodes)
+		out_print(
+			&command->err, OUT_WARN,
+			"%s: warning: keep %s off: machines that return may serve old data. "
+			"Before you start one, move its state directory away\n",
+			command->name, lost_names(command, losses));
 	for (size_t i = 0; !has_majority(losses->voters) && i < losses->mesh.n_members; i++) {
 		const struct gateway_member *member = &losses->mesh.members[i];
 

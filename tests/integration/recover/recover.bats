@@ -127,6 +127,21 @@ answer() {
 	until_so 30 mesh_on 2 cell health
 }
 
+@test "lost servers that reach no survivor fail the mesh's health" {
+	servers_new 1 2 3
+	mesh_kill 2 3
+	run -0 cell -q recover --yes
+	[[ $output == *'keep '*"${name[2]}, ${name[3]} off"*'move its state directory away'* ]]
+	mesh_down 1
+	mesh_again 2
+	mesh_again 3
+	until_so 60 mesh_on 2 cell consensus put mode stale
+	for i in 2 3; do
+		run -8 mesh_on $i cell health --mesh
+		[[ $output == *"${name[1]}"* ]]
+	done
+}
+
 @test "a recovery that is killed is finished by the next" {
 	servers_new 1 2 3
 	cell consensus put mode old
