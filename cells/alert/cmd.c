@@ -1,6 +1,8 @@
 /* cell alert: tells people of faults that last. See cell-alert(1). */
 #include "cmd.h"
 
+#include <cell/internal/command_audit.h>
+
 struct options {
 	bool is_round, measures, is_off;
 };
@@ -111,6 +113,8 @@ static int act(struct command *command, const struct options *options)
 		return cmd_list(command);
 	if (verb == &test_verb)
 		return cmd_test(command);
+	/* The path of a URL may be its password. */
+	command_audit_about(command, url_text(command, command_arg(command, 0) ?: ""));
 	err = change(command);
 	if (err || !command->is_json)
 		return err;

@@ -137,6 +137,18 @@ static int receivers_follow(struct alert_ledger *ledger, const struct step *step
 
 /* ---- faults ---- */
 
+/* A crash loop looks healthy in some rounds. False: FAULT has stayed away, and is forgotten.
+ */
+static bool pending_count(struct alert_fault *fault, bool is_seen)
+{
+	if (!is_seen)
+		return ++fault->pause < ROUNDS_TO_FORGET;
+	fault->has_paused |= fault->pause > 0;
+	fault->pause = 0;
+	fault->rounds++;
+	return true;
+}
+
 static int faults_count(struct alert_ledger *ledger, const struct step *step)
 {
 	const struct observation *seen = step->seen;
@@ -149,7 +161,7 @@ static int faults_count(struct alert_ledger *ledger, const struct step *step)
 		const struct alert_fault *now =
 			faults_find(seen->faults, seen->n_faults, fault.name);
 
-		if (!now && !fault.is_firing)
+		if (!fault.is_firing && !pending_count(&fault, now != NULL))
 			continue;
 		if (now) {
 			fault.reason = now->reason;
@@ -157,7 +169,7 @@ static int faults_count(struct alert_ledger *ledger, const struct step *step)
 		}
 		if (fault.is_firing && (now || observation_hides(seen, &fault)))
 			fault.rounds = 0;
-		else
+		else if (fault.is_firing)
 			fault.rounds++;
 		if (!APPEND(step->arena, ledger->n_faults, ledger->faults, fault))
 			return -ENOMEM;
@@ -185,7 +197,7 @@ static struct span rounds_span(const struct alert_ledger *ledger, bool is_firing
 	for (size_t i = 0; i < ledger->n_faults; i++) {
 		const struct alert_fault *fault = &ledger->faults[i];
 
-		if (fault->is_firing != is_firing || !fault->rounds)
+		if (fault->is_firing != is_firing || !fault->rounds || fault->pause)
 			continue;
 		span.least = MIN(span.least, fault->rounds);
 		span.most = MAX(span.most, fault->rounds);
@@ -211,13 +223,16 @@ static int faults_announce(struct alert_ledger *ledger, const struct step *step)
 	ledger->n_faults = 0;
 	for (size_t i = 0; i < old.n_faults; i++) {
 		struct alert_fault fault = old.faults[i];
+		const uint32_t needed =
+			fault.has_paused ? ROUNDS_TO_FORGET : ROUNDS_TO_RESOLVE;
 
-		if (fault.is_firing && may_resolve && fault.rounds >= ROUNDS_TO_RESOLVE) {
+		if (fault.is_firing && may_resolve && fault.rounds >= needed) {
 			if (!APPEND(step->arena, clear.n_faults, clear.faults, fault))
 				return -ENOMEM;
 			continue;
 		}
-		if (!fault.is_firing && may_fire && fault.rounds >= ROUNDS_TO_FIRE) {
+		if (!fault.is_firing && may_fire && !fault.pause &&
+		    fault.rounds >= ROUNDS_TO_FIRE) {
 			fault.is_firing = true;
 			fault.rounds = 0;
 			if (!APPEND(step->arena, alert.n_faults, alert.faults, fault))

@@ -5,8 +5,11 @@
 
 #include <cell/internal/alert.h>
 
-/* A fault lasts once it is seen in so many rounds in a row. */
+/* A fault lasts once it is seen in so many rounds. */
 #define ROUNDS_TO_FIRE (ALERT_PAUSES + 1)
+/* The count begins anew once it is missing in so many in a row. One that has paused ends so.
+ */
+#define ROUNDS_TO_FORGET ROUNDS_TO_FIRE
 /* It waits for younger faults until then, so that one cause gives one alert. */
 #define ROUNDS_TO_FIRE_MAX (2 * ALERT_PAUSES + 1)
 /* It has ended once it is missing in so many. */

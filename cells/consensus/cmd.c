@@ -326,6 +326,10 @@ int main(int argc, char **argv)
 		      "consensus.add consensus.remove consensus.restore "
 		      "consensus.recover",
 		      argv);
+	/* Values may be secrets, so these entries have only the key. */
+	command_audit(&command, "consensus.put consensus.delete consensus.cas", NULL);
+	if (strcmp(command.name, "cell consensus txn") == 0)
+		command_audit_about(&command, "");
 	/* `cell backup` passes its file as "-", and has an entry of its own. */
 	if (strcmp(command_arg(&command, 0) ?: "", "-") != 0)
 		command_audit(&command, "consensus.backup", argv);

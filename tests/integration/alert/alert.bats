@@ -27,6 +27,25 @@ has_metric() { cell telemetry metrics | grep -E "$1"; }
 lines() { wc -l <"$hooks/$1"; }
 has_lines() { [ -e "$hooks/$1" ] && (($(lines "$1") >= $2)); }
 
+entries() { cell -q audit list --limit 0 --json | jq -r '.entries[] | "\(.action) \(.subject)"' | sort -u; }
+
+@test "changes of receivers and of consensus keys are audit entries, without their secrets" {
+	mesh_up 1
+	cell -q init --server "${ip[1]}"
+	until_so 30 servers_vote 1 1
+	cell alert add "$hook_url/sesame"
+	cell alert remove "$hook_url/sesame"
+	cell alert heartbeat "$hook_url/sesame"
+	cell alert after 1m
+	cell consensus put mode sesame
+	cell consensus txn put mode sesame
+	cell consensus delete mode
+	for entry in "alert."{add,remove,heartbeat}" $hook_url/..." 'alert.after 1m' consensus.txn "consensus."{put,delete}" mode"; do
+		until_so 30 eval 'entries | grep -F "$entry"'
+	done
+	[[ $(cell audit list --limit 0 --json) != *sesame* ]]
+}
+
 @test "it refuses a receiver that would get nothing" {
 	mesh_up 1
 	run ! cell alert add "$hook_url/ops"

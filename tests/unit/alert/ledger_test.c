@@ -95,11 +95,29 @@ TEST(a_fault_that_lasts_is_told_once_and_so_is_its_end)
 	ck_assert_str_eq(got("ops"), "[all-clear: cell/front@a]");
 }
 
+TEST(a_fault_that_keeps_returning_is_told)
+{
+	for (int i = 0; i < ROUNDS_TO_FIRE - 1; i++) {
+		rounds(1, NODE("a", "alive", FAULT("front")), "");
+		rounds(ROUNDS_TO_FIRE - 1, WELL, "");
+	}
+	ck_assert_str_eq(got("ops"), "");
+	rounds(1, NODE("a", "alive", FAULT("front")), "");
+	ck_assert_str_eq(got("ops"), "[alert: cell/front@a]");
+	for (int i = 0; i < 20; i++) {
+		rounds(ROUNDS_TO_FIRE - 1, WELL, "");
+		rounds(1, NODE("a", "alive", FAULT("front")), "");
+	}
+	ck_assert_str_eq(got("ops"), "");
+	rounds(ROUNDS_TO_FIRE, WELL, "");
+	ck_assert_str_eq(got("ops"), "[all-clear: cell/front@a]");
+}
+
 TEST(short_faults_do_not_add_up)
 {
 	for (int i = 0; i < 5; i++) {
 		rounds(ROUNDS_TO_FIRE - 1, NODE("a", "alive", FAULT("front")), "");
-		rounds(1, WELL, "");
+		rounds(ROUNDS_TO_FIRE, WELL, "");
 	}
 	rounds(ROUNDS_TO_FIRE - 1, NODE("a", "alive", FAULT("front")), "");
 	ck_assert_int_eq(ledger_take_over(&ledger, "b", &arena), 0);
@@ -121,9 +139,7 @@ TEST(faults_of_one_cause_share_their_notices)
 TEST(other_faults_that_come_and_go_hold_up_no_alert)
 {
 	for (int i = 0; i < ROUNDS_TO_FIRE_MAX; i++)
-		rounds(1,
-		       i % 2 ? NODE("a", "alive", FAULT("x"))
-			     : NODE("a", "alive", FAULT("y")),
+		rounds(1, cell_arena_printf(&arena, NODE("a", "alive", FAULT("x%d")), i),
 		       CHECK("disks", "a", "failed"));
 	ck_assert_str_eq(got("ops"), "[alert: check/disks@a]");
 }
