@@ -74,11 +74,21 @@ static bool claim_has_data(void *userdata, const struct claim *claim)
 
 /* ---- one deployment ---- */
 
-int claimant_usage(struct command *command, const struct claimant *claimant,
-		   const char *bundle, struct record_usage *ret_usage)
+/* The version that WANTED is to run, or that it ran last. NULL if it has none. */
+static const struct deploy_revision *revision_last(const struct deploy_deployment *wanted)
+{
+	if (!wanted->ended && revision_wanted(wanted))
+		return revision_wanted(wanted);
+	return wanted->n_history ? wanted->history[0].revision : NULL;
+}
+
+/* *IS_KNOWN becomes false if the version may be private. */
+static int usage_read(struct command *command, const struct claimant *claimant,
+		      const char *bundle, struct record_usage *ret_usage, bool *is_known)
 {
 	const struct deploy_allowed *allowed = deployment_allowed(&claimant->grant, bundle);
 	const struct record_record *record = &claimant->record;
+	int err;
 
 	*ret_usage = (struct record_usage){ .bundle = bundle };
 	for (size_t i = 0; i < record->n_usages; i++) {
@@ -89,15 +99,17 @@ int claimant_usage(struct command *command, const struct claimant *claimant,
 	}
 	if (!allowed)
 		return 0;
-	return usage_of_allowed(command, claimant->deployment->cell, allowed, ret_usage);
+	err = usage_of_allowed(command, claimant->deployment->cell, allowed, ret_usage);
+	if (err || !application_in(revision_last(claimant->deployment)))
+		return err;
+	/* A restart or an undo by an earlier release drops the usages of an application. */
+	return usage_read_sharing(command, ret_usage, is_known);
 }
 
-/* The version that WANTED is to run, or that it ran last. NULL if it has none. */
-static const struct deploy_revision *revision_last(const struct deploy_deployment *wanted)
+int claimant_usage(struct command *command, const struct claimant *claimant,
+		   const char *bundle, struct record_usage *ret_usage)
 {
-	if (!wanted->ended && revision_wanted(wanted))
-		return revision_wanted(wanted);
-	return wanted->n_history ? wanted->history[0].revision : NULL;
+	return usage_read(command, claimant, bundle, ret_usage, &(bool){ true });
 }
 
 static int claimant_read(struct command *command, const struct deploy_deployment *wanted,
@@ -106,6 +118,7 @@ static int claimant_read(struct command *command, const struct deploy_deployment
 	struct cell_arena *arena = cell_arena(command_call(command));
 	const struct deploy_revision *last = revision_last(wanted);
 	struct deploy_grant *grant = &claimant->grant;
+	bool is_known = true;
 	int err = deployment_grant(wanted->release, arena, grant, &command->error);
 
 	claimant->deployment = wanted;
@@ -116,7 +129,11 @@ static int claimant_read(struct command *command, const struct deploy_deployment
 				     &claimant->record, &command->error);
 	if (err)
 		return err;
-	return claimant_usage(command, claimant, last ? last->bundle : "", &claimant->usage);
+	err = usage_read(command, claimant, last ? last->bundle : "", &claimant->usage,
+			 &is_known);
+	/* No node need keep the bundles of a cell that has ended. */
+	claimant->may_be_private = !is_known && !wanted->ended;
+	return err;
 }
 
 /* ---- parties ---- */
@@ -160,6 +177,7 @@ static void party_make(struct owners *owners, struct claimant *first)
 				 .is_application = release != NULL,
 				 .is_deployed = !newest->deployment->ended,
 				 .is_private = release && newest->usage.is_private,
+				 .may_be_private = newest->may_be_private,
 				 .shares = newest->usage.shares,
 				 .n_shares = newest->usage.n_shares };
 }

@@ -17,6 +17,10 @@ int usage_of_version(struct command *command, const struct planner *planner,
 int usage_of_allowed(struct command *command, const char *cell,
 		     const struct deploy_allowed *allowed, struct record_usage *ret_usage);
 
+/* Add `private` and `shares` to that, if a node that answers has the bundle. Blocks. */
+int usage_read_sharing(struct command *command, struct record_usage *usage,
+		       bool *ret_is_known);
+
 /* ---- cmd_owners.c: what the mesh has ---- */
 
 /* A deployment, which may have ended. */
@@ -26,6 +30,7 @@ struct claimant {
 	struct deploy_grant grant;
 	struct record_record record;
 	struct record_usage usage; /* of the version that it is to run, or ran last */
+	bool may_be_private;       /* neither its release nor a bundle tells */
 };
 
 struct owners {

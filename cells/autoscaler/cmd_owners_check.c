@@ -140,7 +140,14 @@ static void guest_judge(struct ownership *ownership, const struct claim *owner, 
 			command_note(command, "%s, and %s shares it", whose, own->name);
 		return;
 	}
-	if (sharing == SHARING_OWNER_REFUSES)
+	if (sharing == SHARING_OWNER_REFUSES && owner->party->may_be_private)
+		finding_print(
+			ownership, true,
+			command_text(command,
+				     "%s, which may be private: start a node that has its "
+				     "bundle, or deploy it again",
+				     whose));
+	else if (sharing == SHARING_OWNER_REFUSES)
 		finding_print(ownership, is_new || !ownership->is_undo,
 			      command_text(command, "%s, which is private", whose));
 	else if (sharing == SHARING_GUEST_REFUSES)

@@ -41,7 +41,7 @@ static json_t *row_json(const struct owners *owners, const struct claim *owner)
 			 (size_t)item_kind_len(owner->name), "name", item_path(owner->name),
 			 "owner", party->name, "used",
 			 party_uses(&owners->claims, party, owner->name), "private",
-			 party->is_private, "shares",
+			 party->is_private || party->may_be_private, "shares",
 			 texts_json(party->shares, party->n_shares), "guests",
 			 texts_json(guests, n));
 }

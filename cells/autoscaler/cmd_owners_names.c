@@ -3,12 +3,15 @@
 #include "cmd_owners.h"
 
 #include "auth_marks.cell.h"
+#include "nucleus.cell.h"
 #include "table.cell.h"
 
 #include <cell/internal/application.h>
 #include <cell/internal/json/schema.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
+
+#define ASK_MS 3000
 
 struct naming {
 	struct command *command;
@@ -159,19 +162,51 @@ int usage_of_version(struct command *command, const struct planner *planner,
 	return naming.err;
 }
 
+/* Ask this node, and then the others. False if none that answers has it. */
+static bool bundle_find(struct command *command, const char *hash,
+			struct registry_bundle *ret)
+{
+	const struct registry_bundle_name name = { hash };
+	struct cell_call *call = command_call(command);
+	struct nucleus_node_list mesh = { 0 };
+
+	if (registry_get_bundle(call, &name, ret) == 0)
+		return true;
+	(void)nucleus_nodes(call, &mesh);
+	for (size_t i = 1; i < mesh.n_nodes; i++) {
+		const char *place = command_text(command, "registry@%s", mesh.nodes[i].name);
+
+		if (mesh.nodes[i].state == NUCLEUS_NODE_STATE_ALIVE &&
+		    registry_get_bundle(cell_within_ms(cell_to(call, place, 0), ASK_MS),
+					&name, ret) == 0)
+			return true;
+	}
+	return false;
+}
+
+int usage_read_sharing(struct command *command, struct record_usage *usage,
+		       bool *ret_is_known)
+{
+	struct naming naming = { .command = command, .usage = *usage };
+	struct registry_bundle bundle;
+	const bool is_known = bundle_find(command, usage->bundle, &bundle);
+	const int err = is_known ? sharing_read(&naming, &bundle) : 0;
+
+	if (err)
+		return err;
+	*usage = naming.usage;
+	*ret_is_known = is_known;
+	return 0;
+}
+
 int usage_of_allowed(struct command *command, const char *cell,
 		     const struct deploy_allowed *allowed, struct record_usage *ret_usage)
 {
 	const struct ops_declarations *declared = allowed->declarations;
 	struct naming naming = { .command = command, .usage.bundle = allowed->bundle };
 	struct items items = { .arena = cell_arena(command_call(command)) };
-	const struct registry_bundle_name name = { allowed->bundle };
-	struct registry_bundle bundle;
 	int err = items_read(&items, cell, declared, &command->error);
 
-	/* A restart by an earlier release drops the usage of a private application. */
-	if (!err && registry_get_bundle(command_call(command), &name, &bundle) == 0)
-		err = sharing_read(&naming, &bundle);
 	if (err)
 		return err;
 	items_take(&naming, &items, cell);

@@ -96,7 +96,7 @@ enum sharing sharing_judge(const struct party *owner, const struct party *guest,
 		return SHARING_AGREED;
 	if (party_shares_with(owner, guest))
 		return SHARING_AGREED;
-	if (owner->is_private)
+	if (owner->is_private || (owner->may_be_private && is_new))
 		return SHARING_OWNER_REFUSES;
 	if (party_shares_with(guest, owner))
 		return SHARING_AGREED;

@@ -16,6 +16,7 @@ struct party {
 	bool is_application;
 	bool is_deployed; /* some cell of it has not ended */
 	bool is_private;
+	bool may_be_private; /* that cannot be learned now */
 	const char *const *shares;
 	size_t n_shares;
 };

@@ -98,6 +98,17 @@ TEST(a_guest_cannot_admit_itself_to_a_private_owner)
 	ck_assert_int_eq(sharing_judge(&owner, &other, true), SHARING_OWNER_REFUSES);
 }
 
+TEST(an_owner_that_may_be_private_takes_no_new_guest)
+{
+	const struct party owner = { .name = "books",
+				     .is_application = true,
+				     .may_be_private = true };
+	const struct party guest = { .name = "bikes", .is_application = true };
+
+	ck_assert_int_eq(sharing_judge(&owner, &guest, true), SHARING_OWNER_REFUSES);
+	ck_assert_int_eq(sharing_judge(&owner, &guest, false), SHARING_UNAGREED);
+}
+
 TEST(reads_version_1_of_the_claims)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
