@@ -62,13 +62,23 @@ int restored_lately(struct cell_call *call, cell_time *ret_at)
 	return revoke_time(call, LATELY_NAME, ret_at);
 }
 
+/*
+ * Without users, the restored tables may have yet to arrive from another node. One row would
+ * make celldb set them aside. That node stores the time itself.
+ */
 static int lately_put(struct cell_call *call)
 {
+	struct cell_cursor users =
+		cell_table_scan(call, &user_table, &(struct cell_scan){ .limit = 1 });
 	const cell_time now = cell_time_now();
 	const struct revoked_row row = { .user = LATELY_NAME,
 					 .at = now,
 					 .expires = now + LATELY_S * CELL_TIME_SECOND };
+	const bool has_users = cell_cursor_next(&users);
+	const int err = cell_cursor_end(&users);
 
+	if (err || !has_users)
+		return err;
 	return cell_table_put(call, &revoked_table, &row);
 }
 
@@ -117,8 +127,10 @@ static int review_of(struct auth *auth, struct cell_call *call, cell_time at)
 static int apply_locked(struct auth *auth, struct cell_call *call, const char *path)
 {
 	cell_time at = time_read(path);
-	int err = cell_atomically(call, keys_cut, &at);
+	int err;
 
+	auth->up_since = cell_time_now();
+	err = cell_atomically(call, keys_cut, &at);
 	if (err)
 		return cell_wrap(cell_error_slot(call), err,
 				 "ending the tokens that are newer than the restored backup");
@@ -158,6 +170,13 @@ void restored_start(struct auth *auth)
 
 	if (path_exists(file_path(path)))
 		retry_start(&applying, auth);
+}
+
+cell_time restored_up_since(const struct auth *auth)
+{
+	char path[PATH_MAX];
+
+	return path_exists(file_path(path)) ? cell_time_now() : auth->up_since;
 }
 
 void restored_open(struct auth *auth, struct cell_call *call)

@@ -4,9 +4,14 @@
 #include "restored.h"
 #include "retry.h"
 
+#include "core.cell.h"
+#include "signer.cell.h"
+
+#include <cell/internal/ticket.h>
 #include <inttypes.h>
 #include <string.h>
 
+#define ASK_MS       1500
 #define WATCH_MIN_MS 1000
 #define WATCH_MAX_MS 3000
 
@@ -22,12 +27,15 @@ static int row_get(struct cell_call *call, struct signup_row *ret_row)
 	return 0;
 }
 
-static int users_exist(struct cell_call *call, bool *ret_exist)
+static int factors_exist(struct cell_call *call, bool *ret_exist)
 {
 	struct cell_cursor rows =
-		cell_table_scan(call, &user_table, &(struct cell_scan){ .limit = 1 });
+		cell_table_scan(call, &factor_table, &(struct cell_scan){ 0 });
+	const struct factor_row *factor;
 
-	*ret_exist = cell_cursor_next(&rows) != NULL;
+	*ret_exist = false;
+	while (!*ret_exist && (factor = cell_cursor_next(&rows)))
+		*ret_exist = !*factor->pending_session;
 	return cell_cursor_end(&rows);
 }
 
@@ -70,28 +78,63 @@ void review_load(struct auth *auth, struct cell_call *call)
 		review_watch(auth);
 }
 
+static bool has_run_since(struct cell_call *call, const char *node, cell_time at)
+{
+	const char *peer = cell_arena_printf(cell_arena(call), AUTH_CELL "@%s", node);
+	struct signer_uptime uptime;
+
+	if (!peer)
+		return false;
+	call = cell_within_ms(cell_to(call, peer, 0), ASK_MS);
+	return signer_peers_get_uptime(call, &uptime) == 0 && uptime.since_us < at;
+}
+
+/* Most servers have run since before the backup, so the shared tables did not go back. */
+static bool mesh_has_lived(const struct auth *auth, struct cell_call *call, cell_time at)
+{
+	struct core_replicas servers;
+	size_t n = 0;
+
+	if (!at || !store_is_shared() || core_get_replicas(call, &servers) < 0)
+		return false;
+	for (size_t i = 0; i < servers.n_nodes; i++)
+		if (strcmp(servers.nodes[i], auth->node) != 0 &&
+		    has_run_since(call, servers.nodes[i], at))
+			n++;
+	return 2 * n > servers.n_nodes;
+}
+
+static int review_open(struct cell_call *call, const char *time, bool is_needed)
+{
+	struct signup_row row;
+	const int err = row_get(call, &row);
+
+	if (err)
+		return err;
+	row.state |= is_needed;
+	row.url = time;
+	return cell_table_put(call, &signup_table, &row);
+}
+
 int review_begin(struct auth *auth, struct cell_call *call, cell_time at)
 {
 	const char *time = cell_arena_printf(cell_arena(call), "%" PRId64, at);
 	struct signup_row row;
-	bool has_users;
+	bool has_factors;
 	int err;
 
 	if (!time)
 		return out_of_memory(call);
-	err = users_exist(call, &has_users);
-	if (err || !has_users)
+	err = factors_exist(call, &has_factors);
+	if (err || !has_factors)
 		return err;
 	err = row_get(call, &row);
 	if (err)
 		return err;
 	/* Unless another node has told of this restore. The owner may have accepted it since.
 	 */
-	if (!at || strcmp(row.url, time) != 0) {
-		row.state = 1;
-		row.url = time;
-		err = cell_table_put(call, &signup_table, &row);
-	}
+	if (!at || strcmp(row.url, time) != 0)
+		err = review_open(call, time, !mesh_has_lived(auth, call, at));
 	if (!err)
 		review_load(auth, call);
 	return err;
@@ -102,7 +145,7 @@ const char *review_trouble(struct auth *auth)
 	review_watch(auth);
 	if (!auth->awaits_review)
 		return NULL;
-	return "a restore has undone later forgets, passwords and second factors; "
+	return "a restore may have brought back used recovery codes and removed factors; "
 	       "see After a restore in cell-auth(8), and then run `cell auth accept`";
 }
 

@@ -1,7 +1,11 @@
 /* cell backup and cell restore, in one program: a node or a mesh as one tar file. */
+#include "cmd/chain.h"
 #include "cmd/copy.h"
+#include "cmd/drill_nodes.h"
 #include "cmd/record.h"
-#include "cmd/remote.h"
+#include "cmd/replay.h"
+
+#include "last.h"
 
 #include <cell/internal/command_audit.h>
 #include <cell/internal/text.h>
@@ -23,6 +27,8 @@ static const struct opts_command backup_table = {
 			{ "cell backup --mesh mesh.tar", "save all servers" },
 			{ "cell backup --mesh --every 1d /mnt/backups",
 			  "each day, and keep seven" },
+			{ "cell backup --mesh --every 1d --continuous /mnt/backups",
+			  "and lose at most a minute" },
 			{ "cell backup --secret s3 https://HOST/BUCKET/node.tar",
 			  "save it on S3" },
 			{ "cell backup --pipe 'restic backup --stdin'",
@@ -55,9 +61,15 @@ static const struct opts_command backup_table = {
 			  .help = "the secret with the key for S3" },
 			{ 0, "every", OPTS_DURATION, AT(every_ns), .value = "DURATION",
 			  .help = "let the node make such a backup so often; 0 ends that" },
+			{ 0, "continuous", OPTS_FLAG, AT(continuous),
+			  .help = "with --mesh and --every, also save the changes in between" },
+			{ 0, "changes", OPTS_FLAG, AT(changes),
+			  .help = "for the cell backup" },
 			{ 0, "schedule", OPTS_FLAG, AT(schedule),
 			  .help = "show the schedule, and how its last backup went" },
 			{ 0, "part", OPTS_FLAG, AT(part), .help = "for the cell backup" },
+			{ 0, "drill", OPTS_FLAG, AT(drill),
+			  .help = "restore FILE into a scratch copy without a network, and check it" },
 			{ 0, "verify", OPTS_FLAG, AT(verify),
 			  .help = "check FILE, and save nothing" },
 			{ 0 },
@@ -98,6 +110,8 @@ static const struct opts_command restore_table = {
 			  .help = "also restore the node's key, and its place in the mesh" },
 			{ 0, "same-mesh", OPTS_FLAG, AT(same_mesh),
 			  .help = "also restore the mesh's key, and its place in the DHT" },
+			{ 0, "to", OPTS_TEXT, AT(to), .value = "TIME",
+			  .help = "FILE is a folder of --continuous: restore it up to TIME, or `now`" },
 			{ 0, "mesh-key", OPTS_FLAG, AT(mesh_key),
 			  .help = "only give the running node the mesh's key, and join the DHT" },
 			{ 0, "objects", OPTS_FLAG, AT(objects),
@@ -134,7 +148,7 @@ static const struct opts_command restore_table = {
 static bool has_saving_option(const struct backup_options *options)
 {
 	return options->force || options->no_keys || options->without.n || options->mesh ||
-	       options->pipe || options->keep != UNSET;
+	       options->pipe || options->keep != UNSET || options->continuous;
 }
 
 /* Whether an option is given that only a whole restore takes. */
@@ -142,7 +156,7 @@ static bool has_restoring_option(const struct backup_options *options)
 {
 	return options->same_node || options->same_mesh || options->statedir ||
 	       options->db_keys || options->keys || options->without.n || options->copy ||
-	       options->with_secrets;
+	       options->with_secrets || options->to;
 }
 
 /* What is wrong with the options of a restore that concern copies, or NULL. */
@@ -170,6 +184,9 @@ static const char *mistake_find(const struct backup_options *options, const char
 {
 	const bool has_every = options->every_ns != UNSET;
 
+	if (options->drill && (has_saving_option(options) || has_every || options->schedule ||
+			       options->verify || options->read_back || options->part))
+		return "--drill goes only with --keys and --secret: leave out the rest";
 	if (options->read_back && !options->pipe) {
 		if (has_saving_option(options) || has_every || path || options->verify ||
 		    options->schedule || options->keys || options->secret)
@@ -188,6 +205,12 @@ static const char *mistake_find(const struct backup_options *options, const char
 		return "--pipe writes no file: leave out FILE, --keep and --force";
 	if (options->pipe && !options->pipe[strspn(options->pipe, " \t")])
 		return "--pipe needs a command";
+	if (options->changes && !options->continuous)
+		return "--changes is for the cell backup; give --continuous";
+	if (options->continuous && (!options->mesh || options->pipe))
+		return "--continuous follows a mesh into a folder or S3: give --mesh, and no --pipe";
+	if (options->continuous && !has_every && !getenv(SCHEDULED_VARIABLE))
+		return "--continuous needs a schedule for the full backups: add --every 1d";
 	if (options->mesh && options->no_keys)
 		return "the restore of a mesh needs its keys; to encrypt the file, use --pipe";
 	if (options->keys && options->no_keys)
@@ -220,10 +243,15 @@ static int backup(struct command *command, struct backup_options *options, const
 		return backup_part(command);
 	if (options->read_back && !options->pipe)
 		return record_confirm(command, options->read_back);
+	if (options->drill)
+		return backup_drill(command, options, path);
 	if (options->verify)
 		return backup_verify(command, options, path);
 	if (options->schedule)
 		return schedule_show(command);
+	/* Rounds come too often for the audit trail, which has their schedule. */
+	if (options->changes)
+		return changes_ship(command, options, path);
 	/* The command of --pipe may have a password. */
 	command_audit(command, "backup", options->pipe ? NULL : argv);
 	if (has_every)
@@ -256,6 +284,8 @@ int main(int argc, char **argv)
 			&command,
 			"--region goes only with --secret and --db-keys: leave out the rest");
 	command_audit(&command, "restore", argv);
+	if (options.to)
+		return command_end(&command, replay_restore(&command, &options, path));
 	if (options.release.n)
 		return command_end(&command, copy_release(&command, &options.release));
 	if (restores)

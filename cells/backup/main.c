@@ -31,7 +31,9 @@ static void on_health(struct cell_call *call, void *userdata)
 				"if none runs, run `cell restore` with the same file again");
 	else
 		cell_set_health(call,
-				watcher_health(self, call, schedule_trouble(self, call)));
+				watcher_health(self, call,
+					       schedule_trouble(self, call)
+						       ?: shipping_trouble(self, call)));
 	cell_rewind(call, mark);
 }
 
@@ -65,7 +67,8 @@ static int serve(struct backups *self, struct cell_call *call)
 	if (err)
 		return err;
 	health_on_ask(call, on_health, self);
-	return successor_start(self) ?: cell_loop_run(call);
+	err = successor_start(self) ?: shipping_start(self);
+	return err ?: cell_loop_run(call);
 }
 
 int main(void)

@@ -14,8 +14,9 @@
 #include <cell/internal/due_health.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/text.h>
+#include <cell/internal/kv_swap.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define TURN_KEY "cell.backup/turn"
@@ -62,24 +63,16 @@ static int turn_replace(struct cell_call *call, const struct stored *stored,
 {
 	const struct cell_bytes value =
 		message_encode(cell_arena(call), &backup_turn_type, &turn);
-	const struct kv_comparison unchanged = { .key = (const uint8_t *)TURN_KEY,
-						 .n_key = strlen(TURN_KEY),
-						 .field = KV_FIELD_MODIFIED,
-						 .number = stored->modified };
-	const struct kv_operation put = { .action = KV_ACTION_PUT,
-					  .key = unchanged.key,
-					  .n_key = unchanged.n_key,
-					  .value = value.at,
-					  .n_value = value.len };
-	const struct kv_transaction change = {
-		.comparisons = &unchanged, .n_comparisons = 1, .then = &put, .n_then = 1
-	};
+	const struct kv_swap swap = { .key = { .at = (const uint8_t *)TURN_KEY,
+					       .len = strlen(TURN_KEY) },
+				      .value = value,
+				      .modified = stored->modified };
 	struct kv_outcome outcome;
 	int err;
 
 	if (!value.at)
 		return no_memory(cell_error_slot(call), "a turn");
-	err = kv_key_value_commit(cell_within_ms(call, ASK_MS), &change, &outcome);
+	err = kv_swap_commit(cell_within_ms(call, ASK_MS), swap, &outcome);
 	if (!err && !outcome.held)
 		return cell_refuse(call, CELL_ABORTED, "another server has taken the turn");
 	return err;
@@ -111,30 +104,6 @@ static void claim_free(struct claim *claim)
 {
 	cell_arena_deinit(&claim->arena);
 	free(claim);
-}
-
-/*
- * Leave HOLDER out, unless the backup goes to a command. That may overwrite the last backup
- * that has the holder's data.
- */
-static int words_adapt(struct claim *claim, struct cell_call *call, const char *holder)
-{
-	struct backup_schedule *schedule = &claim->schedule;
-	const char *without = cell_arena_printf(&claim->arena, "--without=@%s", holder);
-	const char **words =
-		cell_arena_calloc(&claim->arena, schedule->n_words + 1, sizeof *words);
-
-	if (!without || !words)
-		return no_memory(cell_error_slot(call), "a command");
-	words[0] = without;
-	for (size_t i = 0; i < schedule->n_words; i++) {
-		if (starts_with(schedule->words[i], "--pipe="))
-			return 0;
-		words[i + 1] = schedule->words[i];
-	}
-	schedule->words = words;
-	schedule->n_words++;
-	return 0;
 }
 
 /* If this fails, the claim stays, and the next backup comes after a whole period. */
@@ -170,7 +139,7 @@ static void claim_task(struct cell_call *call, void *userdata)
 	cell_event_set(&self->review_wake);
 }
 
-static int claim_start(struct claim *claim, struct cell_call *call, const char *holder,
+static int claim_start(struct claim *claim, struct cell_call *call,
 		       const struct stored *stored)
 {
 	struct backups *self = claim->self;
@@ -179,7 +148,7 @@ static int claim_start(struct claim *claim, struct cell_call *call, const char *
 
 	claim->next_due = claim->began + schedule_pause_us(&claim->schedule, false);
 	turn.due_us = claim->next_due;
-	err = words_adapt(claim, call, holder) ?: turn_replace(call, stored, turn);
+	err = turn_replace(call, stored, turn);
 	if (err)
 		return err;
 	self->is_standing_in = true;
@@ -190,8 +159,7 @@ static int claim_start(struct claim *claim, struct cell_call *call, const char *
 }
 
 static int turn_claim(struct backups *self, struct cell_call *call,
-		      const struct backup_schedule *schedule, const char *holder,
-		      const struct stored *stored)
+		      const struct backup_schedule *schedule, const struct stored *stored)
 {
 	struct claim *claim = calloc(1, sizeof *claim);
 	int err;
@@ -202,7 +170,7 @@ static int turn_claim(struct backups *self, struct cell_call *call,
 	claim->began = due_clock_now();
 	err = message_copy(&claim->arena, &backup_schedule_type, schedule, &claim->schedule,
 			   cell_error_slot(call))
-		      ?: claim_start(claim, call, holder, stored);
+		      ?: claim_start(claim, call, stored);
 	if (err)
 		claim_free(claim);
 	return err;
@@ -261,7 +229,7 @@ static int turn_follow(struct backups *self, struct cell_call *call,
 	err = nucleus_nodes(call, &mesh);
 	if (err || is_alive(&mesh, shared->value))
 		return err;
-	return turn_claim(self, call, &schedule, shared->value, stored);
+	return turn_claim(self, call, &schedule, stored);
 }
 
 static int turn_look(struct backups *self, struct cell_call *call,

@@ -5,6 +5,8 @@
  */
 #include "backup.h"
 
+#include "backup_changes.h"
+#include "backup_store.h"
 #include "raft.h"
 #include "stream.h"
 
@@ -45,9 +47,9 @@ static bool is_settled(struct stream *self)
 	return true;
 }
 
-static int deliveries_settle(struct stream *self, struct cell_call *call)
+static int deliveries_settle(struct stream *self, struct cell_call *call, uint32_t settle_ms)
 {
-	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + SETTLE_MS;
+	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + settle_ms;
 	int r = 0;
 
 	while (r == 0 && !is_settled(self) && clock_ms(CLOCK_MONOTONIC) < end_ms)
@@ -82,7 +84,7 @@ static int on_hold(struct cell_call *call, void *userdata,
 			self->holds_publishers = true;
 		} else {
 			self->holds_deliveries = true;
-			r = deliveries_settle(self, call);
+			r = deliveries_settle(self, call, holding->settle_ms ?: SETTLE_MS);
 		}
 		if (r == 0)
 			r = common_empty_send(out, &(struct common_empty){ 0 });
@@ -103,10 +105,11 @@ int backup_await_release(struct stream *self, struct cell_call *call)
 
 /* ---- saving and loading ---- */
 
-static int on_save(struct cell_call *call, void *userdata, struct topics_entry_sink *out)
+enum { NO_LOG = 1 };
+
+/* Bring the copy up to date. After 0, it stays open until sending_end(). */
+static int sending_begin(struct raft *raft, struct cell_call *call)
 {
-	const struct stream *self = userdata;
-	struct raft *raft = self->raft;
 	struct logs_location where;
 	int r = owner_check(call);
 
@@ -115,17 +118,67 @@ static int on_save(struct cell_call *call, void *userdata, struct topics_entry_s
 	/* A mesh without replicated topics must not get their log. etcd has no logs. */
 	r = logs_find(call, &raft->follower.name, &where);
 	if (r == CELL_NOT_FOUND || r == CELL_UNIMPLEMENTED)
-		return 0;
+		return NO_LOG;
 	if (r < 0)
 		return r;
 	r = raft->copy.catch_up(&raft->copy, call);
 	if (r < 0)
 		return r;
 	raft->n_senders++;
-	r = store_send(&raft->copy.store, call, out);
+	return 0;
+}
+
+/* Returns STATUS. */
+static int sending_end(struct raft *raft, int status)
+{
 	raft->n_senders--;
 	condition_wake(&raft->copy.changed);
-	return r;
+	return status;
+}
+
+static int on_save(struct cell_call *call, void *userdata, struct topics_entry_sink *out)
+{
+	const struct stream *self = userdata;
+	const int r = sending_begin(self->raft, call);
+
+	if (r == NO_LOG)
+		return 0;
+	if (r < 0)
+		return r;
+	return sending_end(self->raft, store_send(&self->raft->copy.store, call, out));
+}
+
+static int on_save_changes(struct cell_call *call, void *userdata,
+			   const struct topics_backup_place *in,
+			   struct topics_backup_changes_sink *out)
+{
+	const struct stream *self = userdata;
+	const int r = sending_begin(self->raft, call);
+
+	if (r == NO_LOG)
+		return topics_backup_changes_send(out,
+						  &(struct topics_backup_changes){ .is_anew = true });
+	if (r < 0)
+		return r;
+	return sending_end(self->raft, backup_changes_send(self->raft, call, in, out));
+}
+
+static int on_save_store(struct cell_call *call, void *userdata,
+			 const struct topics_backup_store *in,
+			 struct topics_backup_bytes_sink *out)
+{
+	const struct stream *self = userdata;
+	struct raft *raft = self->raft;
+	int r = owner_check(call);
+
+	if (r < 0 || !*in->name)
+		return r;
+	if (strcmp(in->name, "local") == 0)
+		return backup_store_send(self->local.store.map, call, out);
+	if (strcmp(in->name, "raft") != 0 || !raft->copy.store.map)
+		return cell_refuse(call, CELL_NOT_FOUND, "no such store is open");
+	raft->n_senders++;
+	return sending_end(raft, backup_store_send(raft->copy.store.map, call, out));
 }
 
 static int changes_append(struct raft *raft, struct cell_call *call,
@@ -180,6 +233,8 @@ int backup_serve(struct stream *self, struct cell_call *call)
 	static const struct topics_backup_handlers handlers = {
 		.hold = on_hold,
 		.save = on_save,
+		.save_changes = on_save_changes,
+		.save_store = on_save_store,
 		.load = on_load,
 	};
 

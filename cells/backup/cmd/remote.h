@@ -15,6 +15,10 @@ struct remote {
 /* Whether PATH is meant as a URL. */
 bool remote_is_url(const char *path);
 
+/* Read the URL of a folder, and get the key: from SECRET, or with NULL from variables. */
+int remote_init(struct remote *ret, struct command *command, const char *secret,
+		const char *url);
+
 /* Check that a backup can go to URL. With --keep that is a folder; the caller sets the name.
  */
 int remote_open(struct remote *ret, struct command *command,
@@ -41,6 +45,9 @@ int remote_download_beside(struct command *command, const struct backup_options 
 int remote_download_sibling(const struct target *target, const char *name);
 
 /* ---- scratch_node.c ---- */
+
+/* Start cellcore in the run directory FOLDER. As fork(2). It ends with this process. */
+pid_t scratch_node_start(const char *folder, const char *state);
 
 /* Run FN with a call to a new, empty node, which has the cell egress. Then remove the node.
  */

@@ -29,6 +29,11 @@ const char *restore_path(const struct restoring *r, const char *folder, const ch
  */
 int restore_unpack(struct restoring *r, int fd, bool is_keys);
 
+/* Whether the file at PATH has the changes of a continuous backup. */
+bool restore_is_of_changes(const char *path);
+/* Carry them out on the replicated databases that an earlier restore has put into the folder.
+ */
+int restore_changes(struct restoring *r, const char *path);
 /* db_restore() without its output. */
 int restore_quietly(struct command *command, const struct options *options);
 /* db_restore() with --region. */
