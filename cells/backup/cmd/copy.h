@@ -13,11 +13,6 @@ struct copy_plan {
 	json_t *senders;  /* its keys say what the restored node or mesh will send */
 };
 
-/* ---- restore.c ---- */
-
-/* " --env NAME" or "", for a command that the owner is to type. */
-const char *restore_env_option(struct command *command);
-
 /* ---- copy_plan.c ---- */
 
 /* FD is a checked backup. *RET is for copy_plan_deinit(), also after an error. */

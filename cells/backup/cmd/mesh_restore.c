@@ -355,7 +355,7 @@ int mesh_restore(struct command *command, const struct backup_options *options, 
 			plan_other_region(contents));
 	}
 	if (!mesh.lacks_programs && !mesh.lacks_copies) {
-		command_note(command, RESTORED_LOGINS_NOTE "%s", restore_env_option(command));
+		command_note(command, RESTORED_LOGINS_NOTE);
 		command_note(command, "restored the mesh as of %s; its doors are open",
 			     replay_time(command, options->replay, contents));
 		return 0;

@@ -726,7 +726,7 @@ static void keys_note(struct command *command, const json_t *contents)
 		show_text(contents, "time"));
 }
 
-const char *restore_env_option(struct command *command)
+static const char *env_option(struct command *command)
 {
 	const char *env = command->opts.common.env;
 
@@ -793,10 +793,13 @@ int backup_restore(struct command *command, const struct backup_options *given,
 		return r;
 	keys_note(command, restoring.contents);
 	if (plan.makes_copy) {
+		command_note(
+			command,
+			"the copy has no InfluxDB server and no Mixpanel project until you set them");
 		command_note(command,
 			     "the copy holds " HELD_PARTS "; to end that, run `" HELD_RELEASE
 			     "all%s`, or name a part",
-			     restore_env_option(command));
+			     env_option(command));
 	} else if (!options->same_node && !options->same_mesh) {
 		servers_warn(command, restoring.contents, plan.own);
 		mesh_key_warn(command, path, restoring.fd, restoring.contents);

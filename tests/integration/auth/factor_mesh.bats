@@ -29,6 +29,21 @@ race() {
 	for ((i = 1; i <= $#; i++)); do echo "$(<"status$i")"; done | sort | xargs
 }
 
+@test "in a copy, which has no secrets, the advice of health works" {
+	servers_new 1
+	door_open
+	until_so 90 cell -q auth factor on
+	ada_enrol
+	cell -q backup --mesh mesh.tar
+	servers_lose 1
+	servers_new 2
+	cell -q restore --copy mesh.tar
+	run -8 cell health auth
+	[[ $output == *'`cell auth accept`'* ]]
+	cell auth accept
+	cell health auth
+}
+
 @test "three servers accept a code once, and count wrong ones together" {
 	servers_new 1 2 3
 	doors=()

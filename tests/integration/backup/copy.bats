@@ -85,7 +85,8 @@ radio_runs() { cell ps --json | jq -e '.. | select(.cell? == "radio" and .state 
 	run ! smtp_got ada@example.org
 	cell restore --release all
 	cell mail release
-	until_so 60 smtp_got ada@example.org
+	until_so 60 mail_is ada@example.org mailbox
+	run ! smtp_got ada@example.org
 	[ "$(holds 5)" = '' ]
 }
 

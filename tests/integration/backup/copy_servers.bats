@@ -48,20 +48,16 @@ original_start() {
 
 @test "the copy of a mesh reaches only its own, and its advice works" {
 	original_start
-	cell -q auth add ada --no-password
 	cell -q backup --mesh saved.tar
 	servers_lose 1
 	servers_new 2
 	run -0 env CELL_REMOTE_ENV=staging cell restore --with-secrets saved.tar --env staging
 	said=$output
 	[ "$(urls)" = '' ]
-	[[ $said == *'cell auth accept --env staging'*'cell restore --release all --env staging'* ]]
+	[[ $said == *'cell restore --release all --env staging'* ]]
 	[[ $said == *'the keys are those of the backup'*'cell-rotation(7)'* ]]
 	run ! cell alert add mailto:dev@example.org
 	[[ $output == *'no SMTP server'* ]]
-	until_so 60 eval '[[ $(cell health auth) == *"cell auth accept"* ]]'
-	CELL_REMOTE_ENV=staging cell auth accept --env staging
-	until_so 60 cell health auth
 
 	CELL_REMOTE_ENV=staging cell restore --release all --env staging
 	cell mail release

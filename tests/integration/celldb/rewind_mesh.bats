@@ -64,15 +64,17 @@ has_begun() { (($(old_rows) > 0)); }
 	until_so 60 db_on 1 get purchase 1000000
 	touch stop
 	wait "$buyer"
+	before=$(date -u +%FT%T.%6NZ)
+	db_on 1 delete purchase --where 'id > 0'
 	sshd_start 1
 	printf '[app]\ncells = buyer\n[env production]\nservers = %s\n' "${sshd_url[1]}" >shop.app
 	: >said
 	{
 		until_so 60 grep -q 'yes/no' said >&2
 		echo yes
-	} | CELL_RUNDIR=$PWD/none script -qefc "cell db rewind buyer/purchase --to '10 minutes ago' --env production" said
-	[ "$(db_on 1 count purchase)" = 0 ]
+	} | CELL_RUNDIR=$PWD/none script -qefc "cell db rewind buyer/purchase --to $before --env production" said
+	[ "$(db_on 1 count purchase)" = "$(<bought)" ]
 	undo=$(sed -n 's/.*to undo that: //p' said | tr -d '\r')
 	CELL_RUNDIR=$PWD/none $undo --yes
-	[ "$(db_on 1 count purchase)" = "$(<bought)" ]
+	[ "$(db_on 1 count purchase)" = 0 ]
 }
