@@ -5,6 +5,7 @@
  */
 #include "jobs.h"
 #include "notes.h"
+#include "replayed.h"
 
 #include <cell/internal/memory.h>
 #include <sodium.h>
@@ -111,10 +112,12 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 {
 	const int64_t now = cell_time_now();
 	struct runs running, waiting = { 0 };
+	bool has_changed = false;
 	size_t room = 0;
-	int err = runs_read(call, job, JOBS_STATE_RUNNING, 0, READ_HEADS, &running);
+	int err = runs_read(call, job, JOBS_STATE_RUNNING, 0, READ_HEADS, &running)
+			  ?: replayed_fail_runs(call, job, running, &has_changed);
 
-	if (err)
+	if (err || has_changed)
 		return err;
 	err = orphans_settle(call, job, running, now);
 	if (err)
@@ -128,8 +131,9 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 	}
 	if (running.n < policy->parallel) {
 		room = policy->parallel - running.n;
-		err = runs_read(call, job, JOBS_STATE_WAITING, room, READ_BODIES, &waiting);
-		if (err)
+		err = runs_read(call, job, JOBS_STATE_WAITING, room, READ_BODIES, &waiting)
+			      ?: replayed_fail_runs(call, job, waiting, &has_changed);
+		if (err || has_changed)
 			return err;
 		job->oldest_due = waiting.n ? waiting.items->due : RUN_NEVER;
 	}

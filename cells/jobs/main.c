@@ -3,6 +3,7 @@
 #include "handle.h"
 #include "jobs.h"
 #include "metrics.h"
+#include "replayed.h"
 
 #include "core.cell.h"
 
@@ -98,7 +99,9 @@ int main(void)
 	list_init(&all.programs);
 	list_init(&all.queues);
 	list_init(&all.stand_ins);
-	err = start(&all, call) ?: cell_loop_run(call);
+	err = replayed_load(all.state, cell_error_slot(call));
+	if (!err)
+		err = start(&all, call) ?: cell_loop_run(call);
 	health_on_ask(call, NULL, NULL);
 	all.is_draining = true;
 	list_walk(queue, &all.queues, struct queue, node)

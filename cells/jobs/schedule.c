@@ -3,10 +3,12 @@
  * row has the next due time.
  */
 #include "jobs.h"
+#include "replayed.h"
 
 #include <cell/internal/held.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/zone.h>
+#include <sys/param.h>
 
 #define SKEW_RETRY_US CELL_TIME_SECOND
 
@@ -71,6 +73,10 @@ static int alarm_fire(struct cell_call *call, struct job *job,
 	const int64_t due = alarm->due;
 	struct firing firing = policy_fire(policy, due, now, zone_offset);
 
+	if (due <= replayed_skipped())
+		firing = (struct firing){
+			.next = policy_next(policy, MIN(now, replayed_skipped()), zone_offset)
+		};
 	if (firing.starts) {
 		int err = mesh_claim(call, job, due, &firing);
 

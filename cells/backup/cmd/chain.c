@@ -9,7 +9,6 @@
 #include <cell/internal/text.h>
 
 #define FORMAT        1
-#define HEAD_PREFIX   "continuous-"
 #define HEAD_END      ".json"
 #define ROUNDS_PREFIX "changes-"
 
@@ -21,7 +20,7 @@ static const char *stem_of(struct command *command, const char *base)
 
 const char *chain_head_name(struct command *command, const char *base)
 {
-	return command_text(command, HEAD_PREFIX "%s" HEAD_END, stem_of(command, base));
+	return command_text(command, CHAIN_HEAD_PREFIX "%s" HEAD_END, stem_of(command, base));
 }
 
 static const char *rounds_name(struct command *command, const char *base)
@@ -72,7 +71,7 @@ int chains_read(const struct shelf *shelf, json_t **ret_heads)
 	json_auto_t *heads = json_array();
 	const char **names;
 	size_t n = 0;
-	int r = shelf_list(shelf, HEAD_PREFIX, &names, &n);
+	int r = shelf_list(shelf, CHAIN_HEAD_PREFIX, &names, &n);
 
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (len_before(names[i], HEAD_END))
@@ -255,7 +254,7 @@ int chains_expire(const struct target *target, const char **names, size_t *n)
 
 	if (!target->options->mesh || !*n)
 		return 0;
-	r = shelf_list(&shelf, HEAD_PREFIX, &head_names, &n_heads);
+	r = shelf_list(&shelf, CHAIN_HEAD_PREFIX, &head_names, &n_heads);
 	if (r == 0 && target->options->continuous)
 		r = chains_read(&shelf, &heads)
 			    ?: chains_find_own(target->command, heads, &used);

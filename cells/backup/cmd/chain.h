@@ -27,6 +27,8 @@
 #include "mesh.h"
 #include "shelf.h"
 
+#define CHAIN_HEAD_PREFIX "continuous-"
+
 /* The name of the head for the backup BASE. */
 const char *chain_head_name(struct command *command, const char *base);
 

@@ -135,11 +135,12 @@ static int round_write(struct round *it, struct target *file, json_int_t number)
 		return r;
 	told = json_object_get(json_object_get(it->mesh.main->answer, "contents"), "cursor");
 	(void)json_object_set_new(saving->contents, "round",
-				  json_pack("{s:O, s:I, s:I, s:O, s:O}", "base",
+				  json_pack("{s:O, s:I, s:I, s:O, s:O, s:O*}", "base",
 					    json_object_get(it->head, "base"), "number",
 					    number, "after_ms", after_ms, "time_ms",
 					    json_object_get(told, "time_ms"), "releases",
-					    json_object_get(told, "releases")));
+					    json_object_get(told, "releases"), "schedules",
+					    json_object_get(told, "schedules")));
 	r = mesh_write(&it->mesh, TAR_FORMAT_CHANGES, file->fd)
 		    ?: contents_check(it->command, saving->contents,
 				      key_file_advice(saving->contents)

@@ -61,14 +61,17 @@ static int nodes_assign(struct mesh_restoring *mesh)
 static json_t *step_new(const struct mesh_restoring *mesh, const char *name)
 {
 	const struct copy_plan *plan = mesh->options->plan;
+	json_t *step =
+		json_pack("{s:s, s:s, s:s, s:O, s:O*, s:O*, s:b, s:b, s:s, s:O, s:O, s:O}",
+			  "step", name, "id", mesh->id, "main", mesh->main->name, "names",
+			  mesh->names, "time_ms", json_object_get(mesh->contents, "time_ms"),
+			  "left_out", json_object_get(mesh->contents, "left_out"), "is_copy",
+			  !mesh->options->same_mesh, "makes_copy", plan->makes_copy, "held",
+			  plan->held, "own", plan->own, "digests", plan->digests, "waiting",
+			  mesh->waiting);
 
-	return json_pack("{s:s, s:s, s:s, s:O, s:O*, s:O*, s:b, s:b, s:s, s:O, s:O, s:O}",
-			 "step", name, "id", mesh->id, "main", mesh->main->name, "names",
-			 mesh->names, "time_ms", json_object_get(mesh->contents, "time_ms"),
-			 "left_out", json_object_get(mesh->contents, "left_out"), "is_copy",
-			 !mesh->options->same_mesh, "makes_copy", plan->makes_copy, "held",
-			 plan->held, "own", plan->own, "digests", plan->digests, "waiting",
-			 mesh->waiting);
+	replay_describe(mesh->options->replay, mesh->servers.n, step);
+	return step;
 }
 
 static int step_take(struct mesh_restoring *mesh, const char *name)
@@ -270,6 +273,7 @@ static int steps_take(struct mesh_restoring *mesh, bool is_data_whole)
 	if (r < 0)
 		return r;
 	schedules_warn(mesh);
+	replay_warn_schedules(mesh->command, mesh->options->replay, mesh->servers.n);
 	copies_await(mesh);
 	return 0;
 }

@@ -1,5 +1,7 @@
 /* The main part of a restore adds the rounds of a continuous backup to its stage. */
 #include "replay.h"
+#include "signers.h"
+#include "schedules.h"
 
 #include <cell/bytes.h>
 #include <cell/cell.h>
@@ -76,7 +78,11 @@ int part_replay_take(struct part *part)
 			r = changes_collect(command, hooks, path,
 					    json_flag(anew, hooks->cell));
 	}
-	return r;
+	if (r == 0 && path_exists(SCHEDULES_MEMBER))
+		r = path_rename(SCHEDULES_MEMBER, SCHEDULES_NEWEST, &command->error);
+	if (r < 0)
+		return r;
+	return signers_restore(command, json_object_get(contents, "cursor"));
 }
 
 static int collected_apply(struct command *command, const struct backup_hooks *hooks,

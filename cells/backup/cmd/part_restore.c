@@ -15,6 +15,7 @@
 #include "own.h"
 #include "record.h"
 #include "replay.h"
+#include "schedules.h"
 
 #include "../last.h"
 
@@ -356,6 +357,8 @@ static int step_cluster(struct restoring *it)
 	if (r < 0 || !path_exists(keys))
 		return r;
 	r = backup_run(it->command, argv, -1);
+	if (r == 0 && json_flag(it->part->step, "has_schedules"))
+		r = schedules_restore_keys(it->command, stage_path(it, SCHEDULES_NEWEST));
 	if (r < 0)
 		return r;
 	return cluster_adopt_deployments(it->command, it->part->node.node, it->part->step);
@@ -448,6 +451,10 @@ static int step_place(struct restoring *it)
 		r = own_place_folders(it->part, own_of(it));
 	if (r == 0)
 		r = restored_notify(statedir, &it->command->error);
+	if (r == 0)
+		r = schedules_tell(it->command, statedir,
+				   show_number(it->part->step, "replayed_ms"),
+				   show_number(it->part->step, "skipped_ms"));
 	/* An issuer that first starts much later would end the tokens of the new mesh. */
 	if (r == 0 && restored_issuer_has(statedir, "."))
 		r = restored_end_tokens(statedir, json_integer_value(time_ms),
@@ -626,7 +633,8 @@ static void schedule_place(struct restoring *it)
 {
 	const char *path = stage_path(it, SCHEDULE_MEMBER), *line;
 
-	if (!path_exists(path))
+	/* It names the original's folder. */
+	if (!path_exists(path) || json_flag(it->part->step, "makes_copy"))
 		return;
 	if (schedule_restore(it->command, path, &line) < 0) {
 		backup_warn(it->command, "the backup schedule is lost, so set it again: %s",

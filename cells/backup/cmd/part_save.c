@@ -13,6 +13,8 @@
 #include "keep.h"
 #include "mesh.h"
 #include "record.h"
+#include "schedules.h"
+#include "signers.h"
 
 #include "ops.cell.h"
 
@@ -224,11 +226,16 @@ int part_snapshots_take(struct saving *saving)
 
 int part_changes_save(struct saving *saving)
 {
+	json_auto_t *keys = NULL;
 	int r = barrier_wait(saving, "ready") ?: outboxes_pause(saving);
 
 	if (r == 0)
-		r = barrier_wait(saving, "outboxes") ?: part_snapshots_take(saving);
+		r = barrier_wait(saving, "outboxes") ?: schedules_begin(saving, &keys);
+	if (r == 0)
+		r = part_snapshots_take(saving);
 	outboxes_resume(saving);
+	if (r == 0)
+		r = schedules_save(saving, keys) ?: signers_note(saving);
 	for (size_t i = 0; r == 0 && i < saving->n_snapshots; i++)
 		if (saving->snapshots[i].has_begun)
 			r = snapshot_save(saving, &saving->snapshots[i], &(uint64_t){ 0 });

@@ -19,6 +19,7 @@ struct choosing {
 	uint64_t to_ms;
 	struct replay replay;
 	json_t *releases; /* of the last chosen round, or NULL */
+	bool was_lone;    /* the mesh had one server then */
 };
 
 static const char *time_text(struct command *command, uint64_t ms)
@@ -125,6 +126,11 @@ static int round_keep(struct choosing *it, int fd, json_t *contents)
 			json_integer(start + (json_int_t)show_number(node, "offset")));
 	(void)json_array_append(it->replay.rounds, nodes);
 	it->replay.time_ms = show_number(round, "time_ms");
+	if (it->was_lone || !json_object_get(round, "schedules"))
+		it->replay.unnoted_ms = it->replay.time_ms;
+	it->was_lone = !json_object_get(round, "schedules");
+	json_decref(it->replay.schedules);
+	it->replay.schedules = json_incref(json_object_get(round, "schedules"));
 	json_decref(it->releases);
 	it->releases = json_incref(json_object_get(round, "releases"));
 	return 0;
@@ -158,7 +164,8 @@ static int rounds_choose(struct choosing *it)
 {
 	const uint64_t n_rounds = show_number(it->head, "rounds");
 
-	it->replay.time_ms = show_number(it->head, "base_ms");
+	it->replay.base_ms = it->replay.time_ms = show_number(it->head, "base_ms");
+	it->was_lone = json_object_size(json_object_get(it->head, "servers")) < 2;
 	for (uint64_t i = 1; i <= n_rounds && it->replay.time_ms < it->to_ms; i++) {
 		const json_t *round;
 		int r = round_read(it, i);
@@ -219,10 +226,56 @@ static void ages_warn(const struct choosing *it)
 		command,
 		"raft and sharded tables, raft topics and objects are as of %s; "
 		"only as new as the full backup of %s are: local and gossip tables, local topics, "
-		"deployments, secrets, settings, the keys of consensus, and the files of cells",
+		"deployments, secrets, settings, most keys of consensus, and the files of cells",
 		time_text(command, time_ms),
 		time_text(command, show_number(it->head, "base_ms")));
+	if (json_array_size(it->replay.rounds))
+		backup_warn(
+			command,
+			"work that waited in that older state is done again, also if the newer tables have its result: "
+			"tasks and workflows of programs with local tables, tasks of other languages than C, "
+			"the outboxes of local tables, and messages of local topics");
 	deployments_warn(it);
+}
+
+/* A lone server does not look at the keys. */
+static uint64_t skipped_ms_of(const struct replay *replay, size_t n_servers)
+{
+	return n_servers > 1 ? replay->unnoted_ms : replay->time_ms;
+}
+
+void replay_describe(const struct replay *replay, size_t n_servers, json_t *step)
+{
+	if (!replay || !json_array_size(replay->rounds))
+		return;
+	(void)json_object_set_new(step, "replayed_ms",
+				  json_integer((json_int_t)replay->time_ms));
+	(void)json_object_set_new(step, "has_schedules", json_boolean(replay->schedules));
+	(void)json_object_set_new(step, "skipped_ms",
+				  json_integer((json_int_t)skipped_ms_of(replay, n_servers)));
+}
+
+void replay_warn_schedules(struct command *command, const struct replay *replay,
+			   size_t n_servers)
+{
+	char plain[CELL_ERROR_TEXT_MAX];
+	const json_t *name;
+	size_t i;
+
+	if (!replay || !json_array_size(replay->rounds))
+		return;
+	if (skipped_ms_of(replay, n_servers))
+		backup_warn(
+			command,
+			"schedules skip their times from %s to %s; a run that had failed or not ended by then is missing, and `cell jobs list` may not show it; look at their holds, too",
+			time_text(command, replay->base_ms),
+			time_text(command, skipped_ms_of(replay, n_servers)));
+	json_array_foreach(replay->schedules, i, name)
+		backup_warn(
+			command,
+			"the schedule %s was busy during the snapshots of %s, so the runs that it began just then may lack their results",
+			out_plain(plain, sizeof plain, json_string_value(name) ?: ""),
+			time_text(command, replay->time_ms));
 }
 
 static int chosen_restore(struct choosing *it, const struct backup_options *given,
@@ -261,18 +314,31 @@ int replay_restore(struct command *command, const struct backup_options *options
 	fd_close(&it.replay.newest_fd);
 	json_decref(it.replay.rounds);
 	json_decref(it.replay.newest);
+	json_decref(it.replay.schedules);
 	json_decref(it.releases);
 	return r;
 }
 
-void replay_warn_unused(struct command *command, const char *path)
+void replay_warn_unused(struct command *command, const char *secret, const char *path)
 {
-	const char *name, *folder = folder_of(command, path, &name);
+	const char *name, *folder = folder_of(command, path, &name), **names;
+	struct shelf shelf;
+	size_t n = 0;
 
-	if (name && path_exists(path_in(command, folder, chain_head_name(command, name))))
+	/* The URL of a folder stands for its newest backup. */
+	if (!name && !remote_is_url(path))
+		return;
+	if (shelf_open(&shelf, command, secret, folder) < 0 ||
+	    shelf_list(&shelf, name ? chain_head_name(command, name) : CHAIN_HEAD_PREFIX,
+		       &names, &n) < 0) {
+		backup_warn(command, "cannot look for newer changes: %s",
+			    backup_error(command)->text);
+		command->error.code = 0;
+	} else if (n) {
 		backup_warn(
 			command,
 			"newer changes lie beside this backup; only `--to now` restores them too");
+	}
 }
 
 /* ---- sending ---- */

@@ -6,7 +6,9 @@
 struct replay {
 	json_t *rounds; /* the `nodes` of each, with their offsets in FD */
 	int fd;         /* has the files of those rounds, one after the other */
-	uint64_t time_ms;
+	uint64_t base_ms, time_ms;
+	uint64_t unnoted_ms; /* up to then, a lone server may have run schedules; or 0 */
+	json_t *schedules;   /* of the last of those rounds, or NULL; see schedules.h */
 	/* The newest round that was read. It names the key file, and the forgotten subjects.
 	 */
 	json_t *newest;
@@ -19,7 +21,14 @@ int replay_restore(struct command *command, const struct backup_options *options
 
 /* Warn if the backup at PATH has changes beside it, which a restore without --to leaves out.
  */
-void replay_warn_unused(struct command *command, const char *path);
+void replay_warn_unused(struct command *command, const char *secret, const char *path);
+
+/* Add to STEP what N_SERVERS must know of schedules. REPLAY may be NULL, also for the next.
+ */
+void replay_describe(const struct replay *replay, size_t n_servers, json_t *step);
+/* Say which times of schedules may lack their run. */
+void replay_warn_schedules(struct command *command, const struct replay *replay,
+			   size_t n_servers);
 
 /* The time of the data that is restored: by REPLAY, or if that is NULL by CONTENTS. */
 const char *replay_time(struct command *command, const struct replay *replay,

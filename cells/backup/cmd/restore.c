@@ -771,8 +771,8 @@ int backup_restore(struct command *command, const struct backup_options *given,
 	lacks = contents_lacks(command, restoring.contents);
 	if (lacks)
 		backup_warn(command, "the backup is partial: it lacks %s", lacks);
-	if (!options->replay)
-		replay_warn_unused(command, path);
+	if (!options->replay && is_of_mesh(restoring.contents))
+		replay_warn_unused(command, options->secret, path);
 	if (options->replay && options->replay->newest)
 		r = key_file_open(&restoring.keys, command, options, path,
 				  options->replay->newest_fd, options->replay->newest);

@@ -1,6 +1,7 @@
 /* cell backup --every and --schedule. The cell `backup` keeps and runs the schedule. */
 #include "../continuous.h"
 #include "../last.h"
+#include "copy_shelf.h"
 #include "record.h"
 #include "remote.h"
 
@@ -180,6 +181,7 @@ int schedule_set(struct command *command, const struct backup_options *options,
 	const char *words[WORDS_MAX];
 	struct backup_schedule schedule = { .words = words }, old;
 	char folder[PATH_MAX];
+	struct shelf shelf;
 	int r = options->mesh ? servers_check(command) : 0;
 
 	if (r == 0 && remote_is_url(path)) {
@@ -188,6 +190,9 @@ int schedule_set(struct command *command, const struct backup_options *options,
 		r = folder_prepare(command, path, folder);
 		path = folder;
 	}
+	if (r == 0 && path)
+		r = shelf_open(&shelf, command, options->secret, path)
+			    ?: copy_shelf_claim(&shelf, true);
 	if (r < 0)
 		return r;
 	if (options->every_ns) {

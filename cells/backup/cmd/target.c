@@ -1,5 +1,6 @@
 /* Where a backup goes: a file, a folder that keeps the last few, S3, or a command. */
 #include "chain.h"
+#include "copy_shelf.h"
 #include "keep.h"
 #include "made.h"
 #include "record.h"
@@ -180,6 +181,13 @@ static int url_open(struct target *target, const char *url)
 	return remote_open(target->remote, command, target->options, url);
 }
 
+static int shelf_claim(const struct target *target)
+{
+	const struct shelf shelf = shelf_of_target(target);
+
+	return copy_shelf_claim(&shelf, target->options->keep);
+}
+
 int target_open(struct target *ret, struct command *command,
 		const struct backup_options *options, const struct core_node_status *node,
 		const char *path)
@@ -214,6 +222,8 @@ int target_open(struct target *ret, struct command *command,
 	}
 	if (ret->path && target_check_place(command, ret->folder, node->statedir) < 0)
 		return command->error.code;
+	if (ret->path && shelf_claim(ret) < 0)
+		return backup_error(command)->code;
 	if (options->keep && ret->path) {
 		made_add(ret);
 		maker_prepare(ret);

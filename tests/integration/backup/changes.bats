@@ -114,6 +114,11 @@ has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; 
 	servers_lose 1
 
 	servers_new 2
+	# A mistake in the options ends it after the warning.
+	for url in "$bucket/saves" "$bucket/saves/$(basename "$(find "$saves" -maxdepth 1 -name '*.tar' | sort | tail -1)")"; do
+		AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame run ! cell -q restore --same-node "$url"
+		[[ $output == *"newer changes lie beside this backup"* ]]
+	done
 	AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame cell -q restore --to now "$bucket/saves"
 	[ "$(column purchase id)" = 1 ]
 	until_so 60 books_agree
@@ -152,4 +157,11 @@ has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; 
 	tar -xzf "$CELL_TOP/tests/formats/backups-changes-1.tar.gz"
 	cell -q restore --to now saves
 	[ "$(cell db scan vault/card --json | jq -r .pin)" = $'first\nsecond' ]
+}
+
+@test "changes with the keys of schedules and of signers are restored" {
+	tar -xzf "$CELL_TOP/tests/formats/backups-changes-2.tar.gz"
+	cell -q restore --to now --without "@$(jq -r '.servers | keys[1]' saves/continuous-*.json)" saves
+	[ "$(cell consensus get jobs/shop/bill)" = '1799000000000000 1799000000000000 old' ]
+	[ -e "${home[1]}/state/audit.shipped/signer-$(printf '%064d' 1)" ]
 }

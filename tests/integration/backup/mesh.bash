@@ -32,6 +32,7 @@ servers_lose() {
 }
 
 # shop_build [FILE]: the cell shop with the code of FILE, once for all tests of a file. For setup_file.
+# SHOP_USES is one more line for its [uses].
 shop_build() {
 	! has_sanitizer || return 0
 	(
@@ -41,6 +42,7 @@ shop_build() {
 		MANIFEST+='\nstream = app macro\nevents = macro\nsecret = app macro\nauth = issue'
 		cell -q secret set shop-key --cell shop <<<sesame
 		[ $# = 0 ] || MANIFEST+='\nblob = app macro\nsecurity = app'
+		MANIFEST+="\n${SHOP_USES:-}"
 		cat "$CELL_TOP/tests/integration/backup/shop.c" "$@" >"$dir/shop.c"
 		http_build shop "$dir/shop.c" \
 			-Wl,-u,cell_issue_token,-u,cell_issue_subject -lcell-issue
