@@ -165,3 +165,18 @@ has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; 
 	[ "$(cell consensus get jobs/shop/bill)" = '1799000000000000 1799000000000000 old' ]
 	[ -e "${home[1]}/state/audit.shipped/signer-$(printf '%064d' 1)" ]
 }
+
+@test "a copy does not write into the original's folder on S3" {
+	s3_start
+	export AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=sesame
+	cell -q backup --mesh --keep 2 "$bucket/saves"
+	servers_lose 1
+
+	servers_new 2
+	cell -q restore --copy "$bucket/saves"
+	cell -q restore --release egress
+	run ! cell backup --mesh --keep 2 "$bucket/saves"
+	[[ $output == *"may be a backup of its original"* ]]
+	cell -q backup --mesh --keep 2 "$bucket/own"
+	cell -q backup --mesh --keep 2 "$bucket/own"
+}
