@@ -106,3 +106,23 @@ n_sent() { cell mail list --state sent --json | jq '.mails | length'; }
 	run -0 cell mail hold
 	[[ $output == *"${name[3]} does not answer"* ]]
 }
+
+all_are_sent() {
+	for node in 1 2 3; do
+		if mesh_on $node mail_health_says 'cannot begin'; then touch complained; fi
+	done
+	prints 30 n_sent
+}
+
+@test "servers that race for a mail stay healthy" {
+	servers_new 1 2 3
+	cell mail
+	until_so 60 cell health --mesh
+	smtp_start
+	smtp_use
+	cell mail hold
+	for n in {1..30}; do mesh_on $((n % 3 + 1)) mail_to "user$n@example.org"; done
+	cell mail release
+	until_so 60 all_are_sent
+	[ ! -e complained ]
+}
