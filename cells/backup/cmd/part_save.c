@@ -86,7 +86,8 @@ static void holds_open(struct saving *saving)
 	for (size_t i = 0; i < saving->n_snapshots; i++) {
 		struct snapshot *snapshot = &saving->snapshots[i];
 
-		if (snapshot->hooks->hold_open &&
+		/* In the backup of one node, a cell that is drained needs no hold. */
+		if (snapshot->hooks->hold_open && (saving->part || snapshot->stores) &&
 		    !save_is_without(saving, snapshot->hooks->cell))
 			snapshot->hold = snapshot->hooks->hold_open(call);
 	}
@@ -178,6 +179,20 @@ static int snapshots_take_held(struct saving *saving)
 	return r;
 }
 
+/* In this order, no position is ahead of a table. The hold keeps them from lagging. */
+static int node_snapshots_take(struct saving *saving)
+{
+	int r;
+
+	holds_open(saving);
+	r = hold(saving, BACKUP_HOLD_DELIVERIES);
+	if (r == 0)
+		r = snapshots_begin(saving, BACKUP_TOPICS)
+			    ?: snapshots_begin(saving, BACKUP_TABLES);
+	holds_close(saving);
+	return r;
+}
+
 static int movables_list(struct saving *saving, json_t *set)
 {
 	struct cell_call *call = cell_within_ms(command_call(saving->command), START_MS);
@@ -203,10 +218,8 @@ int part_snapshots_take(struct saving *saving)
 	json_t *value;
 	int r;
 
-	/* In this order, no position is ahead of a table. */
 	if (!saving->part)
-		return snapshots_begin(saving, BACKUP_TOPICS)
-			       ?: snapshots_begin(saving, BACKUP_TABLES);
+		return node_snapshots_take(saving);
 	r = movables_list(saving, before) ?: snapshots_take_held(saving);
 	if (r < 0)
 		return r;

@@ -193,6 +193,22 @@ on_copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$new "$@"; }
 	until_so 60 prints "1 2 3" on_copy handled
 }
 
+@test "a backup of a lone node waits for a handler, and has its position" {
+	launch billing
+	cell stream publish orders '{"id": 1, "mood": "HANGS"}'
+	until_so 60 prints 1 attempts 1
+	cell -q backup "$dir/node.tar" --without billing 3>&- &
+	# The backup must find the handler at work, and gives it three seconds.
+	sleep 1
+	touch "$CELL_STATEDIR/billing/released"
+	wait $!
+	new=$dir/new/state
+	on_copy cell -q restore "$dir/node.tar"
+	on_copy cell -q init --name "copy$$"
+	on_copy cell -q up
+	[ "$(on_copy cell stream lag --json | jq '[.groups[].lag // 0 | tonumber] | add')" = 0 ]
+}
+
 @test "a busy key with a long backlog holds back no other" {
 	launch billing "" 'timeout = "10m"'
 	printf '{"id": %d, "customer": 1, "mood": "HANGS"}\n' $(seq 3000) | cell stream publish -k 1 orders
