@@ -63,8 +63,21 @@ static void escape_pass(struct rewrite *it)
 		it->at += it->end - it->at > 1 ? 2 : 1;
 }
 
+/* Whether the string at AT is the key of an object. */
+static bool is_key(const char *at, const char *end)
+{
+	for (at++; at < end && *at != '"'; at++)
+		if (*at == '\\' && end - at > 1)
+			at++;
+	return end - at > 1 && at[1] == ':';
+}
+
+/* Two keys that became equal would lose one value. */
 static void string_pass(struct rewrite *it)
 {
+	const bool keeps_digits = it->keeps_digits;
+
+	it->keeps_digits |= is_key(it->at, it->end);
 	it->at++;
 	while (it->at < it->end && *it->at != '"') {
 		if (*it->at == '\\')
@@ -74,6 +87,7 @@ static void string_pass(struct rewrite *it)
 	}
 	if (it->at < it->end)
 		it->at++;
+	it->keeps_digits = keeps_digits;
 }
 
 static bool exceeds_int64(const char *digits, size_t len)

@@ -2,7 +2,7 @@
  * Stand-ins for what JavaScript writes, but yrs or jansson refuse. No client gets one. Pure.
  *
  * In JSON, a NUL and half a surrogate pair become U+FFFD, and an integer of over 64 bits gets
- * a fraction. Broken JSON stays broken.
+ * a fraction. In a key, the escape's digits follow. Broken JSON stays broken.
  */
 #pragma once
 

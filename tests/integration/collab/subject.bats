@@ -110,3 +110,10 @@ marked() { grep -rlF -D skip quokka "$@"; }
 	put 7 01010100040101740378007900
 	[ "$(cell security export --json talks/customer:7 | jq -c '.records[].values.content // empty')" = '{"t":"x\u0000y"}' ]
 }
+
+@test "an export keeps two keys apart that differ only in a NUL" {
+	mesh_up 1
+	declare_as customer
+	put 7 010201002801016D026B00017D012801016D046BEFBFBD017D0200
+	[ "$(cell security export --json talks/customer:7 | jq -c '.records[].values.content.m // empty | [.[]] | sort')" = '[1,2]' ]
+}
