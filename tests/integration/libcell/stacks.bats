@@ -101,3 +101,13 @@ hiding='-std=c++17 -s -static-libstdc++ -Wl,--exclude-libs,ALL'
 	[[ $output == *'libthrowing.so hides its own libstdc++'* ]]
 	cell call hiding greet '{"name": "beside"}'
 }
+
+@test "a long reason of health is cut between two characters" {
+	gcc $flags -o wordy "$sources/wordy.c" "$CELL_BUILD/gen/greeter.cell.c" $libs
+	printf '[cell]\nexec = wordy\n' >wordy.cell
+	node_start
+	cell run ./wordy.cell
+	cell call wordy greet "{\"name\": \"$(printf 'é%.0s' {1..300})\"}"
+	run -8 cell health wordy --json
+	[[ $output == *ééé* ]]
+}

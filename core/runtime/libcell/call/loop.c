@@ -99,8 +99,9 @@ static int say_ready(struct runtime *rt, struct cell_call *call)
 {
 	uint64_t deadline_ns = clock_coarse_ns() + CELL_CONNECT_TIMEOUT_MS * 1000000ull;
 	const char *names[sizeof rt->services / sizeof *rt->services];
-	struct core_ready_note note = { .schema = rt->schema, .services = names, .streams = true,
-					.pulse = true };
+	struct core_ready_note note = {
+		.schema = rt->schema, .services = names, .streams = true, .pulse = true
+	};
 	struct connection *control;
 	bool has_routes = false;
 	int r;
@@ -173,7 +174,8 @@ int cell_loop_run(struct cell_call *call)
 	cell_sigsys_install(rt->program);
 	cell_crash_watch(rt);
 	pid_1_duties(rt);
-	/* Before others hear of us: process 1 of a sandbox loses signals that it does not watch. */
+	/* Before others hear of us: process 1 of a sandbox loses signals that it does not
+	 * watch. */
 	r = signals_watch(rt, &root->error);
 	r = r < 0 ? r : say_ready(rt, call);
 	if (r < 0) {
@@ -205,7 +207,8 @@ struct ev_loop *cell_loop_ev(struct cell_call *call)
 	return rt->ev;
 }
 
-int cell_spawn_task(struct cell_call *call, void (*fn)(struct cell_call *, void *), void *userdata)
+int cell_spawn_task(struct cell_call *call, void (*fn)(struct cell_call *, void *),
+		    void *userdata)
 {
 	struct runtime *rt = call->root->rt;
 	struct spawned *spawned;
@@ -232,6 +235,7 @@ int cell_spawn_task(struct cell_call *call, void (*fn)(struct cell_call *, void 
 void cell_set_health(struct cell_call *call, const char *reason)
 {
 	struct runtime *rt = call->root->rt;
+	size_t len;
 
 	if (!rt)
 		return;
@@ -239,9 +243,13 @@ void cell_set_health(struct cell_call *call, const char *reason)
 		reason = "";
 	if (strcmp(rt->health, reason) == 0)
 		return;
+	/* A text that ends inside a character could not be sent. */
+	len = strnlen(reason, sizeof rt->health - 1);
+	while (len > 1 && ((unsigned char)reason[len] & 0xc0) == 0x80)
+		len--;
 	if ((rt->health[0] == '\0') != (*reason == '\0'))
 		rt->health_since_ns = clock_now_ns();
-	(void)snprintf(rt->health, sizeof rt->health, "%s", reason);
+	(void)snprintf(rt->health, sizeof rt->health, "%.*s", (int)len, reason);
 	condition_wake(&rt->health_changed);
 }
 
