@@ -144,9 +144,8 @@ static int refusal_explain(struct cell_call *call, int err, const char *node)
 		return err;
 	return cell_wrap(
 		cell_error_slot(call), CELL_UNAVAILABLE,
-		"%s has runs of it; run the command there, or remove that node if it "
-		"is gone",
-		node);
+		"%s has runs of it, and may still obey; check there, or if it is gone, run: cell gateway trust remove %s",
+		node, node);
 }
 
 /* For a run without a note. MISSING is the error if no server has it. */
