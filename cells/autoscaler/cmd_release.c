@@ -177,6 +177,26 @@ static int sign(struct command *command, const struct deploy_grant *grant,
 	return err;
 }
 
+/* Whether a node refuses the deployment of STATUS, and the key that signed it has ended. */
+static bool needs_signature(struct command *command, const struct autoscaler_status *status)
+{
+	const struct deploy_release *release = status->deployment->release;
+	const struct gateway_signed in = { .purpose = DEPLOYMENT_PURPOSE,
+					   .n_data = release->n_grant,
+					   .data = release->grant,
+					   .n_key = release->n_key,
+					   .key = release->key,
+					   .n_signature = release->n_signature,
+					   .signature = release->signature };
+	struct gateway_member_name signer;
+
+	for (size_t i = 0; i < status->n_seats; i++)
+		if (status->seats[i].refused)
+			return gateway_verify(command_call(command), &in, &signer) ==
+			       CELL_UNAUTHENTICATED;
+	return false;
+}
+
 /* Add a release of VERSION to ORDER. LAST is the cell's deployment, ended or not; or NULL. */
 static int release_add(struct command *command, const struct options *o,
 		       const struct deploy_deployment *last, const struct version *version,
@@ -330,6 +350,7 @@ int release_prepare(struct command *command, const struct options *o,
 	if (libcell_age_of_bundle(command, &version->bundle) == LIBCELL_OLD)
 		warn_always(command, "%s " OLD_LIBCELL_ADVICE, order.cell);
 	is_again |= changes_concern(o->changes, order.cell);
+	is_again |= wanted && needs_signature(command, last);
 	goals_set_count(wanted, version, &order);
 	if (wanted && o->predecessor)
 		count_inherit(command, wanted, version, &order);

@@ -181,7 +181,8 @@ void servers_vouch_instead(struct roster *roster, const struct roster_member *re
 	for (size_t i = 0; we_are_server(roster) && i < roster->n_appointments; i++) {
 		struct roster_appointment *held = &roster->appointments[i];
 
-		if (roster_is_server(roster, held->key) &&
+		/* An end, too: a later server needs it to take that key's releases. */
+		if ((held->has_ended || roster_is_server(roster, held->key)) &&
 		    keys_are_equal(held->by, removed->key))
 			appointment_sign(held, roster->identity);
 	}

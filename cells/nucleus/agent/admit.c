@@ -76,8 +76,9 @@ static int check_signer(const struct holding *holding, struct cell_call *call,
 	int r = gateway_verify(cell_within_ms(call, ASK_MS), &in, &signer);
 
 	if (r)
-		return cell_fail(err, r, "the release is not verified: %s",
-				 cell_error(call)->text);
+		return cell_fail(err, r, "the release is not verified: %s%s",
+				 cell_error(call)->text,
+				 r == CELL_UNAUTHENTICATED ? "; deploy it again" : "");
 	if (strcmp(signer.node, holding->nucleus->node) == 0)
 		return 0;
 	for (size_t i = 0; i < deployers->n_nodes; i++)
