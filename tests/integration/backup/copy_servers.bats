@@ -122,3 +122,22 @@ original_start() {
 	run ! cell deploy
 	[[ $output == *'the environment staging'*'--accept other-env'* ]]
 }
+
+# copy_start: node 1 is a lone copy that holds all
+copy_start() {
+	mesh_up 1
+	servers_at 1
+	cell -q backup saved.tar
+	mesh_down 1
+	rm -r "$CELL_STATEDIR"
+	cell -q restore --copy saved.tar
+	mesh_again 1
+}
+
+@test "a copy's servers of format 1 are read" {
+	copy_start
+	gunzip <"$CELL_TOP/tests/formats/copy-servers-1.gz" >backup
+	cell db -q restore backup
+	[[ $(urls) == smtp://127.0.0.1:*' 'http://127.0.0.1:*' 'http://127.0.0.1:* ]]
+	[ "$(cell influx server --json | jq -r .database)" = staging ]
+}
