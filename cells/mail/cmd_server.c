@@ -3,6 +3,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
+#include <cell/internal/held.h>
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
 
@@ -118,8 +119,11 @@ static int attempt_wait(struct cell_call *call, const struct mail_query *query,
 static int hold_check(struct command *command)
 {
 	struct mail_hold hold;
-	const int err = mail_admin_get_hold(command_call(command), &hold);
+	int err = held_check(command_call(command), "mail");
 
+	if (err)
+		return err;
+	err = mail_admin_get_hold(command_call(command), &hold);
 	if (err == CELL_UNIMPLEMENTED) /* a cell of an earlier release */
 		return 0;
 	if (err || !hold.is_held)

@@ -7,7 +7,8 @@
 
 #include <cell/internal/held.h>
 
-#define COPY_ADVICE "a copy needs the key of another account; or run: cell payment dismiss %s"
+#define COPY_ADVICE                                                                          \
+	"a copy needs the key of another account; to let it charge with this one, run: cell payment dismiss %s"
 
 /* The comparison after a restore shows whether the account is the original's. */
 static bool is_unproven(const struct payment_position *position)
@@ -22,8 +23,8 @@ int twin_check_known(struct cell_call *call, const struct payment_position *posi
 
 	if (err || !is_copy)
 		return err;
-	return cell_refuse(call, CELL_UNAVAILABLE, "it has the original's; " COPY_ADVICE,
-			   position->account);
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "it has the original's account; " COPY_ADVICE, position->account);
 }
 
 int twin_check_sending(struct payments *all, struct cell_call *call, const char *account)

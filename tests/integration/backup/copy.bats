@@ -59,6 +59,8 @@ radio_runs() { cell ps --json | jq -e '.. | select(.cell? == "radio" and .state 
 	run ! radio_runs
 	run ! cell mail release
 	[[ $output == *'cell restore --release mail'* ]]
+	run ! cell mail test bob@example.org
+	[[ $output == *'cell restore --release mail'* ]]
 	until_so 60 mail_health_says 'cell restore --release mail'
 	run ! cell gateway invite
 	[[ $(cell gateway invite --server) == *' --copy '* ]]

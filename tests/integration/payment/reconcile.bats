@@ -220,7 +220,7 @@ other_mesh_charges() {
 	cell restore --release all
 	run asks Capture held
 	[ "$(charges new | jq -r .receipt.state)" = STATE_UNKNOWN ]
-	until_so 60 health_says 'a copy needs the key of another account'
+	until_so 60 health_says 'another account; to let it charge with this one, run: cell payment dismiss stripe-key'
 	[ ! -s posts ]
 	cell payment dismiss stripe-key
 	until_so 60 prints succeeded payment_of new
