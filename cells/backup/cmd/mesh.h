@@ -138,6 +138,9 @@ int cluster_drop_logs(struct command *command);
  */
 int cluster_adopt_deployments(struct command *command, const char *node, const json_t *step);
 
-/* A text that says which deployment lacks instances, apart from the keys of SKIPPED; or NULL.
+/*
+ * A text that says which deployment lacks instances, apart from the keys of SKIPPED; or NULL.
+ * *ret_is_stuck: waiting does not help, since all of them need a secret that this copy lacks.
  */
-const char *cluster_find_unready(struct command *command, const json_t *skipped);
+const char *cluster_find_unready(struct command *command, const json_t *skipped, bool is_copy,
+				 bool *ret_is_stuck);

@@ -19,7 +19,7 @@
 /* No later try at the second copies begins. One try may take much longer. */
 #define COPIES_MS 30000
 
-/* A step still waits for something at the end of its time. */
+/* A step still waits for something at the end of its time, or would wait in vain. */
 enum { STEP_IS_LATE = 1 };
 
 struct mesh_restoring {
@@ -122,6 +122,8 @@ static int step_await(struct mesh_restoring *mesh, const char *name, uint64_t li
 
 		(void)answers_join(mesh, "waiting", mesh->waiting);
 		if (limit_ms && now_ms - began_ms >= limit_ms)
+			return STEP_IS_LATE;
+		if (json_is_true(json_object_get(mesh->main->answer, "is_stuck")))
 			return STEP_IS_LATE;
 		if (now_ms - noted_ms >= NOTE_MS) {
 			command_note(mesh->command, "waiting: %s", waiting_find(mesh));

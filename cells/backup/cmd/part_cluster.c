@@ -5,11 +5,13 @@
 #include "gateway.cell.h"
 #include "kv.cell.h"
 #include "logs.cell.h"
+#include "secret.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/deployment.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 
 int cluster_drop_logs(struct command *command)
 {
@@ -208,16 +210,69 @@ int cluster_adopt_deployments(struct command *command, const char *node, const j
 	}
 }
 
-const char *cluster_find_unready(struct command *command, const json_t *skipped)
+/* A secret that the program of WANTED needs for its start, and this node lacks; or NULL. */
+static const char *missing_secret_find(struct cell_call *call,
+				       const struct deploy_deployment *wanted)
 {
-	struct autoscaler_list_cursor all = autoscaler_list(command_call(command));
-	const struct autoscaler_status *status;
-	char text[CELL_ERROR_TEXT_MAX] = "";
+	const struct deploy_revision *stable = deployment_revision(wanted, wanted->stable);
+	const struct deploy_allowed *allowed;
+	struct secret_listing listing;
+	struct deploy_grant grant;
 
+	if (!stable || deployment_grant(wanted->release, cell_arena(call), &grant,
+					&(struct cell_error){ 0 }))
+		return NULL;
+	allowed = deployment_allowed(&grant, stable->bundle);
+	if (!allowed || !allowed->declarations ||
+	    secret_list(cell_to(call, "secret", 0), &listing) < 0)
+		return NULL;
+	for (size_t i = 0; i < allowed->declarations->n_items; i++) {
+		const struct ops_declaration *item = &allowed->declarations->items[i];
+		const char *name = text_after(item->name, "secret ");
+		bool is_known = false;
+
+		if (!name || strcmp(item->cell, "secret") != 0)
+			continue;
+		for (size_t k = 0; k < listing.n_secrets; k++)
+			is_known |= strcmp(listing.secrets[k].name, name) == 0;
+		if (!is_known)
+			return name;
+	}
+	return NULL;
+}
+
+/* Whether each node with a share has a complaint. A node may have secrets of its own. */
+static bool fails_everywhere(const struct autoscaler_status *status)
+{
+	for (size_t i = 0; i < status->n_seats; i++)
+		if (status->seats[i].count && !status->seats[i].note[0])
+			return false;
+	return status->ready == 0;
+}
+
+const char *cluster_find_unready(struct command *command, const json_t *skipped, bool is_copy,
+				 bool *ret_is_stuck)
+{
+	struct cell_call *call = command_call(command);
+	struct autoscaler_list_cursor all = autoscaler_list(call);
+	const struct autoscaler_status *status;
+	char text[CELL_ERROR_TEXT_MAX] = "", stuck[CELL_ERROR_TEXT_MAX] = "";
+
+	*ret_is_stuck = false;
 	while ((status = autoscaler_list_next(&all))) {
 		const struct deploy_deployment *wanted = status->deployment;
+		const char *secret = NULL;
 
-		if (status->ready < wanted->count && !json_object_get(skipped, wanted->cell))
+		if (status->ready >= wanted->count || json_object_get(skipped, wanted->cell))
+			continue;
+		if (is_copy && fails_everywhere(status))
+			secret = missing_secret_find(call, wanted);
+		if (secret)
+			(void)snprintf(stuck, sizeof stuck,
+				       "%s cannot start without the secret %s; on the copy, "
+				       "run: cell secret set %s --cell %s",
+				       wanted->cell, secret, secret, wanted->cell);
+		else
 			(void)snprintf(text, sizeof text,
 				       "%s has %" PRIu32 " of %" PRIu32
 				       " instances; see `cell rollout status %s`",
@@ -225,7 +280,9 @@ const char *cluster_find_unready(struct command *command, const json_t *skipped)
 				       wanted->cell);
 	}
 	if (autoscaler_list_end(&all) < 0)
-		return command_text(command, "the autoscaler: %s",
-				    cell_error(command_call(command))->text);
-	return *text ? command_text(command, "%s", text) : NULL;
+		return command_text(command, "the autoscaler: %s", cell_error(call)->text);
+	if (*text)
+		return command_text(command, "%s", text);
+	*ret_is_stuck = *stuck;
+	return *stuck ? command_text(command, "%s", stuck) : NULL;
 }

@@ -598,11 +598,16 @@ static int step_programs(struct restoring *it)
 	const json_t *skipped = json_object_get(it->part->step, "waiting");
 	json_t *waiting = json_object();
 	const int r = copy_list_waiting(it->command, waiting);
+	const bool is_copy = json_is_true(json_object_get(it->part->step, "makes_copy"));
+	const char *unready;
+	bool is_stuck;
 
 	(void)json_object_set_new(it->answer, "waiting", waiting);
 	if (r < 0 || !is_main(it))
 		return r;
-	return answer_set(it, "waits", cluster_find_unready(it->command, skipped));
+	unready = cluster_find_unready(it->command, skipped, is_copy, &is_stuck);
+	(void)json_object_set_new(it->answer, "is_stuck", json_boolean(is_stuck));
+	return answer_set(it, "waits", unready);
 }
 
 /* A door that has not run on the saved node learns the deployments' routes once it runs. */
