@@ -1,6 +1,5 @@
 #include "older.h"
 
-#include "store.h"
 #include "subject.h"
 
 #include <cell/cell.h>
@@ -8,20 +7,16 @@
 #include <nucleus.cell.h>
 #include <string.h>
 
-#define ASK_MS     3000
-#define HEAD_FOUND 1
+#define ASK_MS 3000
 
-bool node_is_older(struct collab *collab, struct cell_call *call, const char *node)
+bool node_is_older(struct cell_call *call, const char *node)
 {
 	const char *peer = cell_arena_printf(cell_arena(call), COLLAB_CELL "@%s", node);
 
 	if (!peer || collab_peer_check_sealing(cell_within_ms(cell_to(call, peer, 0),
 							      ASK_MS)) != CELL_UNIMPLEMENTED)
 		return false;
-	(void)cell_fail(
-		&collab->older, CELL_FAILED_PRECONDITION,
-		"%s cannot seal documents, and may change their values; upgrade Cell there, and run `cell retire collab`",
-		peer);
+	cell_log(CELL_LOG_WARN, "route", "older_node", "node=%s", node);
 	return true;
 }
 
@@ -31,11 +26,13 @@ static int mesh_check(struct collab *collab, struct cell_call *call,
 	for (size_t i = 0; i < mesh->n_nodes; i++) {
 		const char *node = mesh->nodes[i].name;
 
-		if (strcmp(node, collab->node) != 0 && node_is_older(collab, call, node))
-			return cell_refuse(call, collab->older.code, "%s",
-					   collab->older.text);
+		if (strcmp(node, collab->node) != 0 && node_is_older(call, node))
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				COLLAB_CELL
+				"@%s cannot seal documents; upgrade Cell there, and run `cell retire collab`",
+				node);
 	}
-	collab->older.code = 0;
 	return 0;
 }
 
@@ -50,30 +47,28 @@ int older_nodes_refuse(struct collab *collab, struct cell_call *call)
 	return err ?: mesh_check(collab, call, &mesh);
 }
 
-static int head_found(struct cell_call *, const struct head *, void *)
+/* A question starts the cell on each node. So none is asked in a mesh without subjects. */
+static void trouble_update(struct collab *collab, struct cell_call *call)
 {
-	return HEAD_FOUND;
-}
+	struct nucleus_node_list mesh;
+	struct kinds kinds = { 0 };
 
-/* A question starts the cell on each node. So none is asked in a mesh without documents. */
-static bool is_used(struct collab *collab, struct cell_call *call)
-{
-	struct kinds kinds;
-
-	if (collab->has_opened || store_each(call, "", head_found, NULL) == HEAD_FOUND)
-		return true;
-	return kinds_list(call, "", &kinds) == 0 && kinds.n > 0;
+	if (nucleus_nodes(cell_to(call, collab->resolver, 0), &mesh) < 0)
+		return;
+	if (mesh.n_nodes > 1 && kinds_list(call, "", &kinds) < 0)
+		return;
+	if (kinds.n && mesh_check(collab, call, &mesh) < 0)
+		collab->older = *cell_error(call);
+	else
+		collab->older.code = 0;
 }
 
 static void nodes_ask(struct cell_call *call, void *userdata)
 {
 	struct collab *collab = userdata;
-	struct nucleus_node_list mesh;
 
 	cell_idle_begin(call);
-	if (nucleus_nodes(cell_to(call, collab->resolver, 0), &mesh) == 0 &&
-	    (collab->older.code || (mesh.n_nodes > 1 && is_used(collab, call))))
-		(void)mesh_check(collab, call, &mesh);
+	trouble_update(collab, call);
 	cell_idle_end(call);
 	collab->is_asking_nodes = false;
 }

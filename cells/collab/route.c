@@ -77,7 +77,7 @@ static int owner_ask(struct collab *collab, struct cell_call *call,
 		if (cell_call_is_cancelled(call))
 			return err;
 		/* An older owner is replaced, and then forwards its clients to us. */
-		if (!err && !node_is_older(collab, call, head.owner))
+		if (!err && !node_is_older(call, head.owner))
 			return 0;
 		owner->remote = NULL;
 		is_takeover = !document_is_here(collab, text);
@@ -98,10 +98,6 @@ static int owner_find(struct collab *collab, struct cell_call *call,
 		return err;
 	if (is_forwarded(call))
 		return cell_refuse(call, CELL_UNAVAILABLE, "the document has moved");
-	if (!collab->has_opened) {
-		collab->has_opened = true;
-		older_nodes_find(collab);
-	}
 	for (int i = 0; i < CLAIMS_MAX; i++) {
 		err = owner_ask(collab, call, name, text, owner);
 		if (err || owner->document || owner->remote)

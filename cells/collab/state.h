@@ -31,8 +31,6 @@ struct collab {
 	uint64_t trouble_ms;
 	struct cell_error older; /* what older.c has found */
 	bool is_asking_nodes;
-	bool has_opened; /* any document; a forget also starts the cell where nobody uses it
-			  */
 	struct {
 		uint64_t updates, broken, incomplete, read_only, crashes, slow, compactions,
 			takeovers;

@@ -80,22 +80,26 @@ says_upgrade() {
 @test "an old collab prevents a subject, and fails the health of one that has opened nothing" {
 	load "$CELL_TOP/tests/integration/collab/clients"
 	second_runs collab old
-	until_so 60 says_upgrade cell call collab Declare '{"program": "talks", "name": "deck", "subject": "customer"}'
+	local kind='{"program": "talks", "name": "deck", "subject": "customer"}'
+	until_so 60 says_upgrade cell call collab Declare "$kind"
+	second_runs collab new
+	until_so 60 cell call collab Declare "$kind"
+	second_runs collab old
 	cell -q retire collab
-	until_so 60 mesh_on 2 put a "$(typed 1 0 a)"
 	cell -q run collab
 	until_so 30 says_upgrade cell health
+	second_runs collab new
+	until_so 60 cell health collab
 }
 
-@test "a document is taken from an old collab, and health fails" {
+@test "a document is taken from an old collab, and the upgrade goes on in good health" {
 	load "$CELL_TOP/tests/integration/collab/clients"
 	second_runs collab old
 	until_so 60 mesh_on 2 put a "$(typed 1 0 a)"
 	[ "$(listed a owner)" = "${name[2]}" ]
 	[ "$(text_of a) $(listed a owner)" = "a ${name[1]}" ]
-	says_upgrade cell health
-	second_runs collab new
-	until_so 60 cell health collab
+	cell logs collab | grep "event=older_node node=${name[2]}"
+	cell health collab
 }
 
 @test "names are not sealed beside an old blob, and health fails if one comes later" {
