@@ -30,6 +30,8 @@ shift $((OPTIND - 1))
 [ $# -gt 0 ] || set -- celldb postgres sqlite mongo
 
 CELL_TOP=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck disable=SC2034 # has_postgres reads it
+CELL_BUILD=$(cd "$CELL_TOP" && realpath "${O:-build}")
 O=$(cd "$CELL_TOP" && realpath "${O:-build}")
 PATH=$O/tests/bench:$PATH:$O/mongodb/bin
 # shellcheck disable=SC1090 # what bats has

@@ -24,6 +24,8 @@ while getopts hq option; do
 done
 
 CELL_TOP=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck disable=SC2034 # has_postgres reads it
+CELL_BUILD=$(cd "$CELL_TOP" && realpath "${O:-build}")
 O=$(cd "$CELL_TOP" && realpath "${O:-build}")
 PATH=$O/bin:$PATH
 # shellcheck disable=SC1090 # what bats has

@@ -44,6 +44,8 @@ done
 wanted() { [[ " ${peers[*]} " == *" $1 "* ]]; }
 
 CELL_TOP=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck disable=SC2034 # has_postgres reads it
+CELL_BUILD=$(cd "$CELL_TOP" && realpath "${O:-build}")
 O=$(cd "$CELL_TOP" && realpath "${O:-build}")
 PATH=$O/bin:$O/tests/bench:$PATH
 [ -x "$O/tests/bench/kv_load" ] || die "no $O/tests/bench/kv_load: run make bench-replicas"
