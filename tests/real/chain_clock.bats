@@ -57,6 +57,8 @@ hours() { cell call chain ListAccounts '{}' | jq -r '[.accounts[].spendings[].ho
 	mine 200
 	until_so 60 has_passed 20
 	mine 600
+	# A round that began before those blocks still counts as progress.
+	until_so 60 has_passed $(($(next_block) + 32))
 	clock_set +1h chain
 	until_so 60 health_says 'the events of token are'
 	rm "$faults/crawling"
