@@ -1,6 +1,7 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macro_exact.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -152,15 +153,43 @@ static struct gen_message time_message = { .full_name = ".google.protobuf.Timest
 					   .is_hidden = true,
 					   .is_time = true };
 
-static bool time_field(struct reading *reading, struct gen_field *field)
+static struct gen_message decimal_message = { .full_name = ".cell_decimal",
+					      .tag = "wire_decimal",
+					      .type = "cell_decimal",
+					      .is_hidden = true,
+					      .is_text = true };
+static struct gen_message date_message = { .full_name = ".cell_date",
+					   .tag = "wire_date",
+					   .type = "cell_date",
+					   .is_hidden = true,
+					   .is_text = true };
+
+/* The codec that libcell has for the type INDEX, or NULL. */
+static struct gen_message *library_message(const struct reading *reading, uint32_t index)
 {
+	if (macro_is_decimal(reading->work, index))
+		return &decimal_message;
+	if (macro_is_date(reading->work, index))
+		return &date_message;
+	return cell_macro_is_time(reading->work, index) ? &time_message : NULL;
+}
+
+static bool library_field(struct reading *reading, const struct cell_macro_member *m,
+			  struct gen_field *field)
+{
+	if (m->kind == CELL_MEMBER_POINTER) {
+		(void)wrong(reading, field->name, "a pointer to one decimal has no form on the wire");
+		return note(reading, gen_printf("use \"bool has_%s; cell_decimal %s;\"",
+						field->name, field->name));
+	}
 	field->kind = GEN_MESSAGE;
-	field->message = &time_message;
+	field->message = library_message(reading, m->value);
 	field->is_packed = false;
 	field->is_inside = !field->is_repeated;
 	if (!field->length)
 		return true;
-	(void)wrong(reading, field->name, "an array of times has no form on the wire");
+	(void)wrong(reading, field->name, "an array of %ss has no form on the wire",
+		    field->message->type + strlen("cell_"));
 	return note(reading, gen_printf("use \"size_t n_%s;\" and a pointer", field->name));
 }
 
@@ -182,10 +211,12 @@ static bool field_read(struct reading *reading, const struct cell_macro_member *
 	};
 	if (m->kind == CELL_MEMBER_ENUM)
 		field->enumeration = enum_read(reading, m);
-	if (field->kind == GEN_MESSAGE && !message_field(reading, name, m->value, field))
+	if (library_message(reading, m->value)) {
+		if (!library_field(reading, m, field))
+			return false;
+	} else if (field->kind == GEN_MESSAGE && !message_field(reading, name, m->value, field)) {
 		return false;
-	if (cell_macro_is_time(reading->work, m->value) && !time_field(reading, field))
-		return false;
+	}
 	return map_check(reading, m, field);
 }
 

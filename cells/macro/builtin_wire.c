@@ -66,6 +66,8 @@ static const char *type_text(const struct gen_field *field)
 		[GEN_BYTES] = "bytes",
 	};
 
+	if (field->kind == GEN_MESSAGE && field->message->is_text)
+		return gen_printf("%s%s", field->is_repeated ? LIST : "", names[GEN_STRING]);
 	return gen_printf("%s%s", field->is_repeated ? LIST : "",
 			  field->kind == GEN_MESSAGE ? field->message->type
 						     : names[field->kind]);

@@ -106,19 +106,26 @@ int catalog_confirm(struct cell_call *call, struct pg_session *session)
 
 /*
  * The type behind domains; for an array also what it is of. An enum is known by what kind of
- * type it is.
+ * type it is, and citext by its name.
  */
 static const char facts_text[] =
 	"SELECT a.attname::text, "
-	"CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.oid END, "
+	"t.oid, "
 	"format_type(a.atttypid, a.atttypmod), NOT a.attnotnull, "
 	"a.atthasdef OR a.attidentity <> '' OR a.attgenerated <> '', "
 	"a.attgenerated <> '', "
 	"a.attcollation = 0 OR c.collname IN ('C', 'POSIX'), "
-	"t.typtype = 'e', e.oid, t.typarray, a.attidentity = 'a' "
+	"t.typtype = 'e' OR t.typname = 'citext', e.oid, t.typarray, a.attidentity = 'a', "
+	"format_type(b.oid, b.typmod), coalesce(e.typtype, t.typtype) = 'b' "
 	"FROM pg_catalog.pg_attribute a "
-	"JOIN pg_catalog.pg_type t ON t.oid = a.atttypid "
-	"LEFT JOIN pg_catalog.pg_type e ON e.typarray = t.oid AND e.typtype = 'e' "
+	"CROSS JOIN LATERAL (WITH RECURSIVE d (oid, typmod, depth) AS ("
+	"SELECT a.atttypid, a.atttypmod, 0 UNION ALL "
+	"SELECT p.typbasetype, p.typtypmod, depth + 1 FROM d "
+	"JOIN pg_catalog.pg_type p ON p.oid = d.oid AND p.typtype = 'd') "
+	"SELECT * FROM d ORDER BY depth DESC LIMIT 1) b "
+	"JOIN pg_catalog.pg_type t ON t.oid = b.oid "
+	"LEFT JOIN pg_catalog.pg_type e ON e.oid = t.typelem AND e.typarray = t.oid "
+	"AND (e.typtype = 'e' OR e.typname = 'citext') "
 	"LEFT JOIN pg_catalog.pg_collation c ON c.oid = a.attcollation "
 	"JOIN pg_catalog.pg_class r ON r.oid = a.attrelid AND r.relkind IN ('r', 'p', 'v', 'm', 'f') "
 	"JOIN pg_catalog.pg_namespace n ON n.oid = r.relnamespace "
@@ -138,6 +145,8 @@ static void fact_type(struct type *type, const struct pg_result *result, size_t 
 				       .is_array = true, .codec = TYPE_LABEL };
 	else if (!type_by_oid(oid, type))
 		*type = (struct type){ .oid = oid };
+	if (type->codec == TYPE_LABEL && pg_integer(result, row, 12))
+		type->codec = TYPE_TEXT;
 }
 
 int catalog_facts(struct cell_call *call, struct pg_session *session, const char *schema,
@@ -159,12 +168,13 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 		fact_type(&fact->type, result, i);
 		fact->name = cell_arena_strdup(cell_arena(call), pg_text(result, i, 0));
 		fact->type.name = cell_arena_strdup(cell_arena(call), pg_text(result, i, 2));
+		fact->type.base = cell_arena_strdup(cell_arena(call), pg_text(result, i, 11));
 		fact->is_nullable = pg_integer(result, i, 3);
 		fact->has_default = pg_integer(result, i, 4);
 		fact->is_generated = pg_integer(result, i, 5);
 		fact->sorts_by_bytes = pg_integer(result, i, 6);
 		fact->is_identity = pg_integer(result, i, 10);
-		if (!fact->name || !fact->type.name)
+		if (!fact->name || !fact->type.name || !fact->type.base)
 			return cell_refuse(call, -ENOMEM, "table %s", name);
 	}
 	*ret_facts = facts;

@@ -41,6 +41,23 @@ static const struct cell_macro_argument numeric_arguments[] = {
 	{ 0 },
 };
 
+static const struct cell_macro_argument timestamp_arguments[] = {
+	{ .name = "precision",
+	  .kind = MACRO_VALUE_KIND_INTEGER,
+	  .is_positional = true,
+	  .doc = "The digits of a second that are kept, 0 to 6. Default: 6." },
+	{ 0 },
+};
+
+static const struct cell_macro_argument type_arguments[] = {
+	{ .name = "name",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .is_positional = true,
+	  .is_required = true,
+	  .doc = "The name of the PostgreSQL type, such as \"interval\"." },
+	{ 0 },
+};
+
 static const struct cell_macro_argument enum_arguments[] = {
 	{ .name = "name",
 	  .kind = MACRO_VALUE_KIND_STRING,
@@ -66,14 +83,16 @@ const struct cell_macro postgres_macros[] = {
 	{ .name = "numeric",
 	  .places = ON_MEMBER,
 	  .arguments = numeric_arguments,
-	  .doc = "A decimal number of any size, as text." },
+	  .doc = "A decimal number, as a cell_decimal or as text." },
 	{ .name = "smallint", .places = ON_MEMBER, .doc = "A 16-bit integer." },
 	{ .name = "date", .places = ON_MEMBER, .doc = "Days since 1970-01-01." },
 	{ .name = "timestamp",
 	  .places = ON_MEMBER,
+	  .arguments = timestamp_arguments,
 	  .doc = "Microseconds since 1970-01-01, without a time zone." },
 	{ .name = "timestamptz",
 	  .places = ON_MEMBER,
+	  .arguments = timestamp_arguments,
 	  .doc = "Microseconds since 1970-01-01 UTC." },
 	{ .name = "uuid", .places = ON_MEMBER, .doc = "A UUID, as 16 bytes." },
 	{ .name = "json", .places = ON_MEMBER, .doc = "JSON, stored as text." },
@@ -82,6 +101,10 @@ const struct cell_macro postgres_macros[] = {
 	  .places = ON_MEMBER,
 	  .arguments = enum_arguments,
 	  .doc = "A PostgreSQL enum type, which is created if it is missing." },
+	{ .name = "type",
+	  .places = ON_MEMBER,
+	  .arguments = type_arguments,
+	  .doc = "Any other PostgreSQL type, read and written as text." },
 	{ .name = "outside_writes",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT),
 	  .doc = "Watches and readers of the table also see the writes of SQL and of other programs." },

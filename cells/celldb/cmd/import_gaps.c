@@ -2,6 +2,7 @@
 #include "import.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/value_decimal.h>
 #include <inttypes.h>
 
 static bool is_gap(const struct db_gaps *gaps, size_t i)
@@ -58,7 +59,7 @@ static bool is_default(const struct schema_column *column, const struct value *v
 	if (column->told->nullable || value->kind == VALUE_NULL)
 		return value->kind == VALUE_NULL;
 	if (column->fallback == SCHEMA_FALLBACK_VALUE)
-		return value_equal(value, &column->value);
+		return value_is_same(value, &column->value);
 	return value->kind == VALUE_LIST && !value->len;
 }
 

@@ -6,6 +6,7 @@
 #include <cell/internal/table/buckets.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/value_decimal.h>
 #include <cell/internal/text.h>
 
 /* Rows that are shown of each table and action, without --dry-run. */
@@ -102,7 +103,7 @@ static const char *difference_print(const struct rewind *rewind, const struct re
 	for (size_t i = 0; i < schema->n_columns; i++) {
 		const struct table_column *column = schema->columns[i].told;
 
-		if (value_equal(&now[i], &then[i]) || personal_is_hidden(schema->told, i))
+		if (value_is_same(&now[i], &then[i]) || personal_is_hidden(schema->told, i))
 			continue;
 		strbuf_put(&text, "%s%s", text.len ? ", " : "", column->name);
 		if (!column->secret && !column->encrypted &&

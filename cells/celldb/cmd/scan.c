@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/value_decimal.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -220,7 +221,8 @@ static void change_column(const struct watching *w, const struct table_change *c
 {
 	const struct schema_column *column = &w->table->schema->columns[i];
 	const struct value *now = change->n_row ? &w->row[i] : &w->before[i];
-	bool is_other = change->n_before && change->n_row && !value_equal(&w->before[i], now);
+	bool is_other =
+		change->n_before && change->n_row && !value_is_same(&w->before[i], now);
 	struct cell_arena *arena = cell_arena(w->table->call);
 	char plain[600];
 

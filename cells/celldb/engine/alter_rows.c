@@ -67,7 +67,7 @@ static int row_convert(struct work *work, bool *unfit, struct cell_error *err)
 					&work->is[i]);
 		else if (work->was[was].kind != VALUE_NULL)
 			unfit[i] = !migration_convert(before->columns[was].told, is,
-						      &work->was[was], &work->is[i]);
+						      &work->was[was], &work->is[i], alter->arena);
 	}
 	if (alter->after.has_uuid)
 		moment.fill_random(finish.random);
@@ -159,7 +159,7 @@ static int step_count(struct work *work, struct migration_step *step, struct cel
 	case MIGRATION_COUNT_NULLS: counts = was && was->kind == VALUE_NULL; break;
 	case MIGRATION_COUNT_UNFIT:
 		counts = step->lasting ? was && !migration_convert(step->lasting,
-								   step->lasting, was, &same)
+								   step->lasting, was, &same, work->alter->arena)
 				       : work->unfit[step->after];
 		break;
 	case MIGRATION_COUNT_VIOLATIONS: counts = violates(work, step->check); break;

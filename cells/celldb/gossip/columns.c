@@ -4,6 +4,7 @@
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/value_decimal.h>
 #include <errno.h>
 #include <string.h>
 
@@ -45,26 +46,30 @@ static struct spread_stamp stamp_of(const struct table_column *column,
 
 /* False if COLUMN cannot hold it. */
 static bool value_of(const struct table_column *column, const struct spread_stamp *stamp,
-		     struct value *ret)
+		     struct value *ret, struct cell_arena *arena)
 {
 	const struct table_column declaration = { .type = stamp->type,
 						  .repeated = stamp->is_list };
 	struct value value = { .kind = VALUE_NULL };
 
-	if (stamp->type < 0 || stamp->type > TABLE_COLUMN_TYPE_TIME)
+	if (stamp->type < 0 || stamp->type > TABLE_COLUMN_TYPE_DATE)
 		return false;
 	if (stamp->type)
 		value.kind = stamp->is_list ? VALUE_LIST : value_kind_of(stamp->type);
-	if (value.kind >= VALUE_TEXT)
+	if (value.kind == VALUE_DECIMAL) {
+		if (value_decimal_read(&value, stamp->data, stamp->n_data, arena) < 0)
+			return false;
+	} else if (value.kind >= VALUE_TEXT) {
 		/* Text counts as bytes, so that the conversion checks it. */
 		value = (struct value){ .kind = stamp->is_list ? VALUE_LIST : VALUE_BYTES,
 					.bytes = stamp->data,
 					.len = stamp->n_data };
-	else if (value.kind == VALUE_BOOL)
+	} else if (value.kind == VALUE_BOOL) {
 		value.boolean = stamp->low != 0;
-	else
+	} else {
 		value.integer = value.kind == VALUE_REAL ? real_turn(stamp->low) : stamp->low;
-	return migration_convert(&declaration, column, &value, ret);
+	}
+	return migration_convert(&declaration, column, &value, ret, arena);
 }
 
 /* Another node may know more members. They stay in the stamp. */
@@ -110,6 +115,8 @@ static bool blank(const struct schema_column *column, struct cell_arena *arena,
 		ret->kind = VALUE_NULL;
 	} else if (ret->kind == VALUE_INT && declaration->n_values) {
 		ret->integer = declaration->values[0].number;
+	} else if (ret->kind == VALUE_DECIMAL) {
+		return value_decimal_make(ret, (cell_decimal){ 0 }, arena);
 	} else if (ret->kind >= VALUE_TEXT) {
 		ret->len = declaration->fixed && !declaration->repeated ? declaration->length
 									: 0;
@@ -177,7 +184,7 @@ int columns_stamp(const struct schema *schema, struct spread_row *row, const str
 			continue;
 		if (has_start && !blank(column, arena, &before))
 			return -ENOMEM;
-		if ((put->before || has_start) && value_equal(&before, &put->after[i]) &&
+		if ((put->before || has_start) && value_is_same(&before, &put->after[i]) &&
 		    number_of(&before) == stamp_number(&stamp)) {
 			if (has_start)
 				stamps[n++] = stamp;
@@ -266,7 +273,7 @@ int columns_show(const struct schema *schema, const struct spread_row *row,
 				return r;
 			fits = r == 0;
 		} else if (run.first < run.end) {
-			fits = value_of(column->told, &row->stamps[run.first], value);
+			fits = value_of(column->told, &row->stamps[run.first], value, arena);
 		}
 		is_unfit |= !fits;
 		if ((!fits || (value->kind == VALUE_NULL && !column->told->nullable)) &&

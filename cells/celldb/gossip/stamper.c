@@ -8,6 +8,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/value_decimal.h>
 
 /* Rows that a migration has in memory at a time. */
 #define ROWS_PER_STEP 1024
@@ -255,7 +256,7 @@ static bool shows_the_same(const struct draft_row *row, const struct value *valu
 	bool is_same = !row->after == !values;
 
 	for (size_t i = 0; is_same && values && i < row->table->schema->n_columns; i++)
-		is_same = value_equal(&row->after[i], &values[i]) &&
+		is_same = value_is_same(&row->after[i], &values[i]) &&
 			  (values[i].kind != VALUE_REAL ||
 			   values[i].natural == row->after[i].natural);
 	return is_same;

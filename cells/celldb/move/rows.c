@@ -7,6 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/value_decimal.h>
 #include <sodium.h>
 
 /* Rows that are collected before they are written, and bytes. */
@@ -244,7 +245,7 @@ static int row_find(struct row_copier *copier, const struct batch_row *row,
 		int k = schema_column_by_name(copier->ours, name);
 
 		if (k < 0 || copier->ours->columns[k].computed ||
-		    value_equal(&stored[i], &values[i]))
+		    value_is_same(&stored[i], &values[i]))
 			continue;
 		(void)cell_refuse(call, CELL_ALREADY_EXISTS, "%s%s has another %s",
 				  schema->keys[0].n ? "" : "it",

@@ -3,6 +3,7 @@
 #include "nested.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/value_decimal.h>
 #include <math.h>
 
 int layout_init(struct layout *ret, const struct schema *schema, const char *collection,
@@ -141,7 +142,7 @@ int document_write(bson_t *doc, const struct layout *layout, const struct value 
 static bool is_stored(const struct schema_column *column, const struct value *before,
 		      const struct value *value)
 {
-	if (!value_equal(before, value))
+	if (!value_is_same(before, value))
 		return false;
 	if (value->kind == VALUE_REAL && signbit(value->real) != signbit(before->real))
 		return false;

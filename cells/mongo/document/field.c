@@ -154,6 +154,7 @@ static bool value_append(bson_t *doc, const char *key, const struct field *field
 	case VALUE_INT: return integer_append(doc, key, field, value->integer);
 	case VALUE_UINT: return natural_append(doc, key, value->natural);
 	case VALUE_REAL: return BSON_APPEND_DOUBLE(doc, key, value->real);
+	case VALUE_DECIMAL: return false;
 	case VALUE_LIST: return list_append_items(doc, key, field, *value);
 	case VALUE_TEXT:
 	case VALUE_BYTES: break;

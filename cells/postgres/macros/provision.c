@@ -2,18 +2,11 @@
 #include "provision.h"
 
 #include "../macros.h"
+#include "../sql/type_name.h"
 #include "labels.h"
 
 #include <cell/cell.h>
 #include <sodium.h>
-
-/* It becomes a part of statements: nothing but a type's name may be in it. */
-static bool native_is_valid(const char *native)
-{
-	return strlen(native) < 64 &&
-	       strspn(native, "abcdefghijklmnopqrstuvwxyz0123456789_ (),[]") == strlen(native) &&
-	       strcspn(native, "(") >= 1 && *native >= 'a' && *native <= 'z';
-}
 
 static int prepare(struct driver_provision *p)
 {
@@ -25,7 +18,7 @@ static int prepare(struct driver_provision *p)
 
 	for (size_t i = 0; i < declared->n_columns; i++)
 		if (*declared->columns[i].native &&
-		    !native_is_valid(declared->columns[i].native))
+		    !type_name_is_valid(declared->columns[i].native))
 			return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
 					   "'%s' is not a type of PostgreSQL",
 					   declared->columns[i].native);

@@ -94,7 +94,8 @@ int query_type(struct cell_call *call, struct pg_session *session, uint32_t oid,
 		return 0;
 	r = pg_do(call, session,
 		  "SELECT format_type(t.oid, NULL), t.typtype = 'e', coalesce(e.oid, 0), t.typarray, "
-		  "CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE 0 END "
+		  "CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE 0 END, "
+		  "t.typname = 'citext' "
 		  "FROM pg_type t LEFT JOIN pg_type e ON e.typarray = t.oid AND e.typtype = 'e' "
 		  "WHERE t.oid = $1",
 		  &value, 1, &result);
@@ -110,6 +111,8 @@ int query_type(struct cell_call *call, struct pg_session *session, uint32_t oid,
 	} else if (pg_integer(result, 0, 2)) {
 		*ret = (struct type){ .oid = (uint32_t)pg_integer(result, 0, 2), .array = oid,
 				      .is_array = true, .codec = TYPE_LABEL, .name = ret->name };
+	} else if (pg_integer(result, 0, 5)) {
+		ret->codec = TYPE_TEXT;
 	} else if (pg_integer(result, 0, 4)) {
 		(void)type_by_oid((uint32_t)pg_integer(result, 0, 4), ret);
 	}

@@ -26,6 +26,8 @@ int rows_check(struct cell_call *call, const struct driver_view *view,
 		const struct type *type = view_type(view, i);
 		uint32_t oid = type->is_array ? type->array : type->oid;
 
+		if (type->codec == TYPE_AS_TEXT)
+			oid = TEXT_OID;
 		if (pg_column_oid(result, first + i) != oid)
 			return cell_refuse(
 				call, CELL_ABORTED,
@@ -71,8 +73,11 @@ int rows_parameters(struct cell_call *call, const struct driver_view *view,
 		return cell_refuse(call, -ENOMEM, "a row of %s", view->name);
 	for (size_t i = 0; !r && i < n_columns; i++) {
 		bool is_used = !view->columns[i].is_generated || view->schema->columns[i].is_key;
+		const struct value *value = is_used ? &values[i] : &unused;
 
-		r = rows_parameter(call, view, i, is_used ? &values[i] : &unused, &out[i]);
+		r = type_check_stored(view_type(view, i), view->columns[i].stored, value,
+				      cell_error_slot(call))
+			    ?: rows_parameter(call, view, i, value, &out[i]);
 	}
 	*ret = out;
 	return r;

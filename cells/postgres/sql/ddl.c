@@ -139,6 +139,7 @@ static void put_value(struct strbuf *sql, const struct table_column *column,
 	case VALUE_INT: put_integer(sql, column, value->integer); break;
 	case VALUE_UINT: strbuf_put(sql, "'%" PRIu64 "'", value->natural); break;
 	case VALUE_REAL: strbuf_put(sql, "'%.17g'", value->real); break;
+	case VALUE_DECIMAL:
 	case VALUE_TEXT:
 		text = cell_arena_strndup(sql->arena, (const char *)value->bytes, value->len);
 		text = text ? sql_literal(text, sql->arena) : NULL;
@@ -183,9 +184,8 @@ void ddl_put_default(struct strbuf *sql, const struct schema_column *column)
 static bool is_textual(const struct table_column *column)
 {
 	return column->type == TABLE_COLUMN_TYPE_TEXT && !column->encrypted &&
-	       !starts_with(column->native, "json") &&
-	       !starts_with(column->native, "numeric") &&
-	       !starts_with(column->native, "decimal");
+	       (!*column->native || starts_with(column->native, "varchar(") ||
+		starts_with(column->native, "char(") || strcmp(column->native, "text") == 0);
 }
 
 /* The type, and for text the order of its bytes. */

@@ -1,5 +1,9 @@
 #include "retype.h"
 
+#include "retype_exact.h"
+#include "type_name.h"
+
+#include <cell/internal/table/schema.h>
 #include <cell/internal/text.h>
 #include <cell/time.h>
 #include <inttypes.h>
@@ -44,7 +48,7 @@ static enum retype text_to_text(const char *before, const char *after)
 	return !*after ? RETYPE_LENGTH : RETYPE_NEVER;
 }
 
-static bool is_integer(const struct table_column *column)
+bool retype_is_integer(const struct table_column *column)
 {
 	switch (column->type) {
 	case TABLE_COLUMN_TYPE_INT32:
@@ -56,25 +60,36 @@ static bool is_integer(const struct table_column *column)
 	}
 }
 
+/* timestamp(3) in timestamp(6), both with a zone or both without. */
+static bool timestamp_holds(const char *before, const char *after)
+{
+	return starts_with(before, "timestamp") && strcspn(before, "(") == strcspn(after, "(") &&
+	       type_name_precision(before) <= type_name_precision(after);
+}
+
 static enum retype by_type(const struct table_column *before, const struct table_column *after)
 {
 	bool are_plain = !*before->native && !*after->native;
 
+	if (column_is_exact(before) || column_is_exact(after))
+		return retype_exact_of(before, after);
 	if (before->type == TABLE_COLUMN_TYPE_TEXT && after->type == TABLE_COLUMN_TYPE_TEXT)
 		return text_to_text(before->native, after->native);
-	if (is_integer(before) && is_integer(after))
+	if (retype_is_integer(before) && retype_is_integer(after))
 		return RETYPE_RANGE;
 	if (before->type == after->type && strcmp(before->native, after->native) == 0)
 		return RETYPE_LENGTH;
+	if (before->type == after->type && timestamp_holds(before->native, after->native))
+		return RETYPE_ALWAYS;
 	if (before->type == TABLE_COLUMN_TYPE_INT64 && after->type == TABLE_COLUMN_TYPE_TIME)
 		return !*before->native || strcmp(before->native, after->native) == 0
 			       ? RETYPE_TIME
 			       : RETYPE_NEVER;
 	if (!are_plain)
 		return RETYPE_NEVER;
-	if (before->type == TABLE_COLUMN_TYPE_ENUM && is_integer(after))
+	if (before->type == TABLE_COLUMN_TYPE_ENUM && retype_is_integer(after))
 		return RETYPE_RANGE;
-	if (is_integer(before) && after->type == TABLE_COLUMN_TYPE_ENUM)
+	if (retype_is_integer(before) && after->type == TABLE_COLUMN_TYPE_ENUM)
 		return RETYPE_VALUES;
 	if (after->type == TABLE_COLUMN_TYPE_DOUBLE &&
 	    (before->type == TABLE_COLUMN_TYPE_FLOAT || before->type == TABLE_COLUMN_TYPE_INT32 ||
@@ -97,7 +112,7 @@ enum retype retype_of(const struct table_column *before, const struct table_colu
 	return by_type(before, after);
 }
 
-static void put_range(struct strbuf *sql, const struct table_column *after, const char *name)
+void retype_put_range(struct strbuf *sql, const struct table_column *after, const char *name)
 {
 	const char *from = "0", *to = "18446744073709551615";
 
@@ -135,8 +150,9 @@ void retype_put_unfit(struct strbuf *sql, const struct table_column *before,
 {
 	switch (retype_of(before, after)) {
 	case RETYPE_ALWAYS: strbuf_put(sql, "false"); break;
+	case RETYPE_EXACT: retype_exact_put_unfit(sql, before, after, name); break;
 	case RETYPE_LENGTH: put_length(sql, after, name); break;
-	case RETYPE_RANGE: put_range(sql, after, name); break;
+	case RETYPE_RANGE: retype_put_range(sql, after, name); break;
 	case RETYPE_TIME:
 		if (*before->native)
 			strbuf_put(
@@ -172,6 +188,7 @@ void retype_put_value(struct strbuf *sql, const struct table_column *before,
 	sql->failed |= !type;
 	switch (retype_of(before, after)) {
 	case RETYPE_NEVER: strbuf_put(sql, "NULL"); break;
+	case RETYPE_EXACT: retype_exact_put_value(sql, before, after, name); break;
 	case RETYPE_BYTES: strbuf_put(sql, "convert_to(%s, 'UTF8')", name); break;
 	case RETYPE_TIME:
 		/* In two parts, since an interval is multiplied by a double. */

@@ -9,6 +9,7 @@ enum retype {
 	RETYPE_RANGE,  /* the same, if the number is not too large */
 	RETYPE_VALUES, /* the same, if it is a value of the enum */
 	RETYPE_BYTES,  /* text as its bytes, if they are not too many */
+	RETYPE_EXACT,  /* to or from a decimal or a date, if nothing is lost */
 	RETYPE_TIME,   /* microseconds as a time, if it is within the years 1 to 9999 */
 	RETYPE_NEVER   /* only where there is no value */
 };

@@ -1,5 +1,7 @@
 #include "types.h"
 
+#include "type_name.h"
+
 #include <string.h>
 
 struct known {
@@ -63,6 +65,8 @@ static const char *scalar_declared(const struct table_column *column, struct cel
 	case TABLE_COLUMN_TYPE_UINT32:
 	case TABLE_COLUMN_TYPE_INT64: return "bigint";
 	case TABLE_COLUMN_TYPE_TIME: return "timestamptz";
+	case TABLE_COLUMN_TYPE_DECIMAL: return "numeric";
+	case TABLE_COLUMN_TYPE_DATE: return "date";
 	case TABLE_COLUMN_TYPE_UINT64: return "numeric(20,0)";
 	case TABLE_COLUMN_TYPE_FLOAT: return "real";
 	case TABLE_COLUMN_TYPE_DOUBLE: return "double precision";
@@ -96,6 +100,8 @@ static const char *member_of(const struct table_column *column)
 	case TABLE_COLUMN_TYPE_UINT32: return "uint32_t";
 	case TABLE_COLUMN_TYPE_INT64: return "int64_t";
 	case TABLE_COLUMN_TYPE_TIME: return "cell_time";
+	case TABLE_COLUMN_TYPE_DECIMAL: return "cell_decimal";
+	case TABLE_COLUMN_TYPE_DATE: return "cell_date";
 	case TABLE_COLUMN_TYPE_UINT64: return "uint64_t";
 	case TABLE_COLUMN_TYPE_FLOAT: return "float";
 	case TABLE_COLUMN_TYPE_DOUBLE: return "double";
@@ -129,6 +135,8 @@ static unsigned plain_codecs(const struct table_column *column)
 	case TABLE_COLUMN_TYPE_UINT32:
 	case TABLE_COLUMN_TYPE_INT64: return BIT(TYPE_INT8);
 	case TABLE_COLUMN_TYPE_TIME: return BIT(TYPE_TIMESTAMP);
+	case TABLE_COLUMN_TYPE_DATE: return BIT(TYPE_DATE);
+	case TABLE_COLUMN_TYPE_DECIMAL:
 	case TABLE_COLUMN_TYPE_UINT64: return BIT(TYPE_NUMERIC);
 	case TABLE_COLUMN_TYPE_FLOAT: return BIT(TYPE_FLOAT4);
 	case TABLE_COLUMN_TYPE_DOUBLE: return BIT(TYPE_FLOAT8);
@@ -180,6 +188,8 @@ static unsigned held_codecs(const struct table_column *column)
 	case TABLE_COLUMN_TYPE_UINT64:
 		return BIT(TYPE_INT2) | BIT(TYPE_INT4) | BIT(TYPE_INT8) | BIT(TYPE_OID) |
 		       BIT(TYPE_NUMERIC);
+	case TABLE_COLUMN_TYPE_DECIMAL:
+		return BIT(TYPE_INT2) | BIT(TYPE_INT4) | BIT(TYPE_INT8) | BIT(TYPE_NUMERIC);
 	case TABLE_COLUMN_TYPE_DOUBLE:
 		return BIT(TYPE_FLOAT4) | BIT(TYPE_FLOAT8) | BIT(TYPE_INT2) | BIT(TYPE_INT4);
 	default: return holding_codecs(column);
@@ -191,41 +201,33 @@ static bool shape_fits(const struct table_column *column, const struct type *typ
 	return column->repeated == type->is_array;
 }
 
-/* "varchar ( 40 )" and "character varying(40)" are one type; our spelling as PostgreSQL's. */
-static bool name_is(const char *native, const char *name)
+bool type_as_text(const struct table_column *column, const struct type *type, struct type *ret)
 {
-	static const char *const aliases[][2] = {
-		{ "varchar", "character varying" }, { "char", "character" },
-		{ "bpchar", "character" },	    { "decimal", "numeric" },
-		{ "timestamptz", "timestamp with time zone" },
-		{ "timestamp", "timestamp without time zone" },
-		{ "int2", "smallint" },		    { "int4", "integer" },
-		{ "int8", "bigint" },		    { "float4", "real" },
-		{ "float8", "double precision" },   { "bool", "boolean" },
-	};
-	size_t n = strcspn(native, "([");
-	const char *tail = native + n;
-
-	for (size_t i = 0; i < sizeof aliases / sizeof *aliases; i++) {
-		size_t len = strlen(aliases[i][1]);
-
-		if (strlen(aliases[i][0]) == n && memcmp(native, aliases[i][0], n) == 0 &&
-		    strncmp(name, aliases[i][1], len) == 0 && strcmp(name + len, tail) == 0)
-			return true;
-	}
-	return strcmp(native, name) == 0;
+	if (column->type != TABLE_COLUMN_TYPE_TEXT || column->repeated || column->encrypted ||
+	    type_can_read(column, type) || !*column->native ||
+	    !type_name_is(column->native, type))
+		return false;
+	*ret = (struct type){ .oid = type->is_array ? type->array : type->oid,
+			      .codec = TYPE_AS_TEXT,
+			      .name = type->name };
+	return true;
 }
 
 bool type_is(const struct table_column *column, const struct type *type)
 {
 	if (column->encrypted)
 		return type->codec == TYPE_BYTEA && !type->is_array;
+	if (type_as_text(column, type, &(struct type){ 0 }))
+		return true;
 	if (!shape_fits(column, type))
 		return false;
 	if (*column->native)
-		return name_is(column->native, type->name) && (held_codecs(column) & BIT(type->codec));
+		return type_name_is(column->native, type) && (held_codecs(column) & BIT(type->codec));
 	/* json is text on the wire, and yet takes not every text. */
-	if (type->oid == 114 || type->oid == 142)
+	if (type->oid == JSON_TYPE_OID || type->oid == XML_TYPE_OID)
+		return false;
+	/* citext compares in another way, so its member must say so. */
+	if (type->codec == TYPE_TEXT && !type_by_oid(type->oid, &(struct type){ 0 }))
 		return false;
 	return plain_codecs(column) & BIT(type->codec);
 }
@@ -245,5 +247,8 @@ bool type_is_wider(const struct table_column *column, const struct type *type)
 
 bool type_can_write(const struct table_column *column, const struct type *type)
 {
+	/* The server reads any type from text. */
+	if (type->codec == TYPE_UNKNOWN)
+		return column->type == TABLE_COLUMN_TYPE_TEXT && !column->repeated;
 	return shape_fits(column, type) && (holding_codecs(column) & BIT(type->codec));
 }

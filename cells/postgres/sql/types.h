@@ -8,6 +8,9 @@
  *	uint32_t        bigint          float           real
  *	uint64_t        numeric(20,0)   double          double precision
  *	an enum         integer, or a type made by CREATE TYPE … AS ENUM
+ *	cell_decimal    numeric         cell_date       date
+ *
+ * Text with postgres::type is any other type, in PostgreSQL's text format.
  *
  * Dates are days, timestamps microseconds since 1970-01-01 UTC; infinity is the largest number,
  * -infinity the smallest. An unsigned 64-bit number is a numeric(20,0): bigint ends half-way.
@@ -36,6 +39,7 @@ enum type_codec {
 	TYPE_UUID,
 	TYPE_LABEL, /* of an enum */
 	TYPE_OID,
+	TYPE_AS_TEXT, /* any type, which is selected and sent as text */
 	TYPE_VOID
 };
 
@@ -45,7 +49,11 @@ struct type {
 	bool is_array;
 	enum type_codec codec;
 	const char *name; /* as PostgreSQL says it: "character varying(40)", "integer[]" */
+	const char *base; /* the same behind domains; NULL = NAME */
 };
+
+#define JSON_TYPE_OID 114
+#define XML_TYPE_OID  142
 
 /* The built-in type with this OID, its array included. False if it is none that we know. */
 bool type_by_oid(uint32_t oid, struct type *ret);
@@ -57,6 +65,8 @@ const char *type_declared(const struct table_column *column, struct cell_arena *
 bool type_is(const struct table_column *column, const struct type *type);
 bool type_can_read(const struct table_column *column, const struct type *type);
 bool type_can_write(const struct table_column *column, const struct type *type);
+/* Whether COLUMN has TYPE only in its text format. Then *RET is the type for such values. */
+bool type_as_text(const struct table_column *column, const struct type *type, struct type *ret);
 /* Whether a widening of the 32-bit COLUMN gives TYPE. type_decode() refuses a larger value. */
 bool type_is_wider(const struct table_column *column, const struct type *type);
 
@@ -69,6 +79,10 @@ const char *type_member(const struct table_column *column, struct cell_arena *ar
  */
 int type_encode(struct pg_value *ret, const struct type *type, const struct table_column *column,
 		const struct value *value, struct cell_arena *arena, struct cell_error *err);
+
+/* CELL_OUT_OF_RANGE if a column of TYPE would round the decimal VALUE, or cannot hold it. */
+int type_check_stored(const struct type *type, const struct table_column *column,
+		      const struct value *value, struct cell_error *err);
 
 /*
  * LEN BYTES in the binary format of TYPE (NULL: NULL) as a value of COLUMN; text and bytes

@@ -1,7 +1,10 @@
 /* The binary formats: src/backend/utils/adt of PostgreSQL, the functions …_send and …_recv. */
 #include "numeric.h"
+#include "type_name.h"
 #include "types.h"
 
+#include <cell/internal/strbuf.h>
+#include <cell/internal/table/value_decimal.h>
 #include <cell/time.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -159,6 +162,12 @@ static int put_text(struct pg_value *ret, const struct encoding *e, const uint8_
 
 	if (e->type->codec == TYPE_NUMERIC)
 		return put_numeric(ret, e, (const char *)text, len);
+	if (e->type->codec == TYPE_AS_TEXT || e->type->codec == TYPE_UNKNOWN) {
+		const char *copy = cell_arena_strndup(e->arena, len ? (const char *)text : "", len);
+
+		ret->is_text = true;
+		return copy ? put_bytes(ret, e, copy, len) : cell_fail(e->err, -ENOMEM, "a parameter");
+	}
 	if (e->type->codec != TYPE_JSONB)
 		return put_bytes(ret, e, text, len);
 	bytes = cell_arena_alloc(e->arena, len + 1);
@@ -169,6 +178,50 @@ static int put_text(struct pg_value *ret, const struct encoding *e, const uint8_
 	return put_bytes(ret, e, bytes, len + 1);
 }
 
+/* The digits of NUMBER without an exponent. NULL without memory. */
+static const char *plain_text(const cell_decimal *number, struct cell_arena *arena)
+{
+	const int highest = decimal_digit_count(number) - 1 - number->scale;
+	struct strbuf text = strbuf_new(arena);
+
+	strbuf_put(&text, "%s", number->is_negative ? "-" : "");
+	for (int place = highest > 0 ? highest : 0; place >= 0 || place >= -number->scale; place--) {
+		const char digit = (char)('0' + decimal_digit_at(number, place + number->scale));
+
+		if (place == -1)
+			strbuf_add(&text, ".", 1);
+		strbuf_add(&text, &digit, 1);
+	}
+	return strbuf_text(&text);
+}
+
+static int put_decimal(struct pg_value *ret, const struct encoding *e, const struct value *value)
+{
+	const cell_decimal number = value_decimal_of(value);
+	const char *text = plain_text(&number, e->arena);
+
+	return text ? put_numeric(ret, e, text, strlen(text))
+		    : cell_fail(e->err, -ENOMEM, "a parameter");
+}
+
+int type_check_stored(const struct type *type, const struct table_column *column,
+		      const struct value *value, struct cell_error *err)
+{
+	cell_decimal number;
+	int precision, scale;
+
+	if (value->kind != VALUE_DECIMAL || !type_name_digits(type_base(type), &precision, &scale))
+		return 0;
+	number = decimal_reduced(value_decimal_of(value));
+	if (!decimal_digit_count(&number) ||
+	    (number.scale <= scale &&
+	     decimal_digit_count(&number) - number.scale <= precision - scale))
+		return 0;
+	return cell_fail(err, CELL_OUT_OF_RANGE, "%.60s: the number does not fit %.60s%s",
+			 column->name, type_base(type),
+			 number.scale > scale ? "; round it first" : "");
+}
+
 static int put_scalar(struct pg_value *ret, const struct encoding *e, const struct value *value)
 {
 	switch (value->kind) {
@@ -176,6 +229,7 @@ static int put_scalar(struct pg_value *ret, const struct encoding *e, const stru
 	case VALUE_INT: return put_integer(ret, e, value->integer);
 	case VALUE_UINT: return put_natural(ret, e, value->natural);
 	case VALUE_REAL: return put_real(ret, e, value->real);
+	case VALUE_DECIMAL: return put_decimal(ret, e, value);
 	case VALUE_TEXT: return put_text(ret, e, value->bytes, value->len);
 	case VALUE_BYTES:
 		if (e->type->codec == TYPE_UUID && value->len != 16)
@@ -267,6 +321,15 @@ static int take_number(struct value *ret, const struct encoding *e, int64_t n)
 		return cell_time_is_valid(n)
 			       ? 0
 			       : does_not_fit(e, "a time outside the years 1 to 9999");
+	case TABLE_COLUMN_TYPE_DATE:
+		*ret = (struct value){ .kind = VALUE_INT, .integer = n };
+		return cell_date_is_valid(n)
+			       ? 0
+			       : does_not_fit(e, "a date outside the years 1 to 9999");
+	case TABLE_COLUMN_TYPE_DECIMAL:
+		return value_decimal_make(ret, cell_decimal_from_units(n, 0), e->arena)
+			       ? 0
+			       : cell_fail(e->err, -ENOMEM, "a number");
 	case TABLE_COLUMN_TYPE_UINT32:
 		*ret = (struct value){ .kind = VALUE_UINT, .natural = (uint64_t)n };
 		return n == (uint32_t)n ? 0 : does_not_fit(e, text);
@@ -289,6 +352,13 @@ static int take_decimal(struct value *ret, const struct encoding *e, const uint8
 		return makes_no_sense(e, len);
 	if (!text)
 		return cell_fail(e->err, -ENOMEM, "a number");
+	if (e->column->type == TABLE_COLUMN_TYPE_DECIMAL) {
+		int r = value_decimal_read(ret, text, strlen(text), e->arena);
+
+		if (r == -ENOMEM)
+			return cell_fail(e->err, r, "a number");
+		return r ? does_not_fit(e, text) : 0;
+	}
 	if (e->column->type == TABLE_COLUMN_TYPE_TEXT) {
 		*ret = (struct value){ .kind = VALUE_TEXT, { .bytes = (const uint8_t *)text,
 							     .len = strlen(text) } };
@@ -382,6 +452,7 @@ static int take_scalar(struct value *ret, const struct encoding *e, const uint8_
 	case TYPE_UUID:
 		*ret = (struct value){ .kind = VALUE_BYTES, { .bytes = bytes, .len = len } };
 		return 0;
+	case TYPE_AS_TEXT:
 	case TYPE_TEXT: break;
 	case TYPE_VOID:
 	case TYPE_UNKNOWN: return makes_no_sense(e, len);

@@ -1,12 +1,14 @@
 #include "view.h"
 
 #include "sql.h"
+#include "type_name.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/personal.h>
 #include <stdlib.h>
 #include <string.h>
 
+#define INET_OID        869
 #define TIMESTAMP_OID   1114
 #define TIMESTAMPTZ_OID 1184
 
@@ -42,6 +44,28 @@ static int clear_fill(struct driver_view *view, size_t i, const struct fact *fac
 	return column->quoted ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
+/* The alias keeps an ORDER BY on the column itself. abbrev() leaves out the mask of a host. */
+static int text_fill(struct driver_view *view, size_t i, const struct type *type,
+		     struct cell_error *err)
+{
+	struct driver_column *column = &view->columns[i];
+
+	column->selected = cell_arena_printf(&view->arena, "%s(%s)::text AS cell__text",
+					     type->oid == INET_OID ? "abbrev" : "", column->quoted);
+	return column->selected ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
+}
+
+/* A list cannot say NULL, or that its first index is not 1. An equal list keeps both. */
+static int array_fill(struct driver_view *view, size_t i, struct cell_error *err)
+{
+	struct driver_column *column = &view->columns[i];
+
+	column->unchanged =
+		cell_arena_printf(&view->arena, "coalesce(%s.%s[:]::text, '{}') = $%zu::text",
+				  view->relation, column->quoted, i + 1);
+	return column->unchanged ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
+}
+
 static int column_fill(struct driver_view *view, size_t i, const struct fact *facts,
 		       size_t n_facts, struct cell_error *err)
 {
@@ -67,8 +91,14 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 	view->columns[i].is_date = fact->type.codec == TYPE_TIMESTAMP;
 	view->columns[i].sorts_by_bytes = fact->sorts_by_bytes;
 	types[i] = fact->type;
+	(void)type_as_text(declared, &fact->type, &types[i]);
 	types[i].name = cell_arena_strdup(&view->arena, fact->type.name);
-	return types[i].name ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
+	types[i].base = cell_arena_strdup(&view->arena, type_base(&fact->type));
+	if (!types[i].name || !types[i].base)
+		return cell_fail(err, -ENOMEM, "table %s", view->relation);
+	if (types[i].codec == TYPE_AS_TEXT)
+		return text_fill(view, i, &types[i], err);
+	return types[i].is_array ? array_fill(view, i, err) : 0;
 }
 
 /* Rows expire as the table says now, also for a program that was built before. */

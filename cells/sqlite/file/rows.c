@@ -6,6 +6,7 @@
 #include <cell/internal/driver/sql.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/value_decimal.h>
 
 #define BATCH_BYTES (256u << 10)
 
@@ -250,7 +251,7 @@ static int update_prepare(struct db *db, const struct driver_view *view,
 
 		if (r)
 			return r;
-		if (column->told->encrypted || !value_equal(&before[i], &value))
+		if (column->told->encrypted || !value_is_same(&before[i], &value))
 			strbuf_put(&sql, "%s%s = ?%zu", n++ ? ", " : "",
 				   view->columns[i].quoted, i + 1);
 	}

@@ -83,6 +83,7 @@ int types_write(struct query_value *ret, const struct table_column *column,
 		*ret = (struct query_value){ .kind = QUERY_VALUE_KIND_REAL,
 					     .real = value->real };
 		return 0;
+	case VALUE_DECIMAL:
 	case VALUE_TEXT:
 		return bytes_write(ret, QUERY_VALUE_KIND_TEXT, value->bytes, value->len);
 	case VALUE_BYTES:

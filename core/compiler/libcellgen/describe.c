@@ -40,7 +40,9 @@ static field_proto *field_new(const struct gen_field *field)
 	proto->label = field->is_repeated ? PROTO_LABEL(REPEATED) : PROTO_LABEL(OPTIONAL);
 	proto->has_type = 1;
 	proto->type = proto_types[field->kind];
-	if (field->kind == GEN_MESSAGE) /* a time is of another package: its dot stays */
+	if (field->kind == GEN_MESSAGE && field->message->is_text)
+		proto->type = PROTO_TYPE(STRING);
+	else if (field->kind == GEN_MESSAGE) /* a time is of another package: its dot stays */
 		proto->type_name =
 			(char *)field->message->full_name + !field->message->is_time;
 	if (field->kind == GEN_ENUM)

@@ -243,6 +243,8 @@ static void put_repeated(struct gen_text *out, const struct gen_field *field)
 /* When a field is written; NULL: always. Entries of maps write both of theirs. */
 static const char *written_when(const struct gen_message *m, const struct gen_field *field)
 {
+	if (field->is_inside && field->message->is_text)
+		return field->has_presence ? gen_printf("m->has_%s", field->name) : NULL;
 	if (field->is_inside && !field->message->is_time)
 		return NULL;
 	if (field->kind == GEN_MESSAGE && !field->is_inside)

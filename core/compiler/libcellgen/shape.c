@@ -19,26 +19,37 @@ static bool is_map(const struct gen_field *field)
 	       (field->is_map || field->message->is_entry);
 }
 
+/* A decimal or a date is a message only in C. */
+static const struct gen_message *message_of(const struct gen_field *field)
+{
+	return field->message && field->message->is_text ? NULL : field->message;
+}
+
+static const char *kind_of(const struct gen_field *field)
+{
+	return kinds[field->message && field->message->is_text ? GEN_STRING : field->kind];
+}
+
 static void put_field(struct gen_text *out, const struct gen_field *field, bool is_first)
 {
-	const char *kind = kinds[field->kind];
+	const char *kind = kind_of(field);
 
 	gen_put(out, "%s%u ", is_first ? "" : "; ", field->number);
 	if (is_map(field))
 		gen_put(out, "map<%s, %s>", kinds[field->message->by_number[0]->kind],
-			kinds[field->message->by_number[1]->kind]);
+			kind_of(field->message->by_number[1]));
 	else if (field->is_repeated && (!field->length || field->kind < GEN_STRING))
 		gen_put(out, "repeated %s", kind);
 	else
 		gen_put(out, "%s%s",
-			field->has_presence && !field->message ? "optional " : "", kind);
+			field->has_presence && !message_of(field) ? "optional " : "", kind);
 	gen_put(out, " %s", field->name);
 }
 
 /* The message whose fields follow where the shape says "message". */
 static const struct gen_message *part_of(const struct gen_field *field)
 {
-	return is_map(field) ? field->message->by_number[1]->message : field->message;
+	return message_of(is_map(field) ? field->message->by_number[1] : field);
 }
 
 const char *gen_emit_shape(struct gen_text *out, const struct gen_message *m)

@@ -6,6 +6,7 @@
 #include <cell/macro.h>
 
 #include <cell/cell.h>
+#include <cell/internal/macro_exact.h>
 #include <string.h>
 
 struct reader {
@@ -147,6 +148,11 @@ static int scalar_read(struct reader *r, uint32_t index)
 	const struct macro_type *type = cell_macro_plain_type(r->work, index);
 
 	r->m->value = index;
+	/* A date is text on the wire. A macro that does not know it must not see a number. */
+	if (macro_is_date(r->work, index)) {
+		r->m->kind = CELL_MEMBER_STRUCT;
+		return 0;
+	}
 	switch (type->kind) {
 	case MACRO_TYPE_KIND_BOOL: r->m->kind = CELL_MEMBER_BOOL; return 0;
 	case MACRO_TYPE_KIND_SIGNED:
@@ -346,7 +352,9 @@ static int type_read(struct reader *r)
 		r->m->kind = CELL_MEMBER_STRUCT;
 		r->m->value = r->m->at->type;
 		err = no_count(r, "use a pointer");
-		return err ? err : no_presence(r, "use a pointer: NULL means absent");
+		if (err || macro_type_is_decimal(r->type))
+			return err;
+		return no_presence(r, "use a pointer: NULL means absent");
 	case MACRO_TYPE_KIND_UNION:
 		(void)WRONG(r, "a union does not record which member is set");
 		return note(r, "use a pointer for each member, and set only one");

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cell/codec.h>
+#include <cell/internal/decimal_text.h>
 #include <cell/nested.h>
 #include <string.h>
 
@@ -40,6 +41,17 @@ static inline void *column_member_of(const struct cell_column *column, void *row
 static inline const struct cell_nested *column_shape(const struct cell_column *column)
 {
 	return (const void *)column->message;
+}
+
+/* A decimal is a MESSAGE, and a date an INT32. Their `message` tells them from others. */
+static inline bool column_is_decimal(const struct cell_column *column)
+{
+	return column->message == &cell_wire_decimal_type;
+}
+
+static inline bool column_is_date(const struct cell_column *column)
+{
+	return column->message == &cell_wire_date_type;
 }
 
 static inline bool column_is_null(const struct cell_column *column, const void *row)

@@ -111,6 +111,7 @@ static int row_name(struct exec *exec, struct cell_bytes row, struct txn_named *
 {
 	const struct cell_table *table = exec->table;
 	struct strbuf key = strbuf_new(&exec->scratch);
+	int r;
 
 	for (size_t i = 0; i < table->keys[0].n; i++) {
 		const uint32_t number = table->columns[table->keys[0].columns[i]].number;
@@ -120,6 +121,10 @@ static int row_name(struct exec *exec, struct cell_bytes row, struct txn_named *
 	if (key.failed)
 		return no_memory(cell_error_slot(exec->call), "a key");
 	*ret = (struct txn_named){ .key = (const uint8_t *)key.text, .len = key.len };
+	r = table_key_reduce(table, &ret->key, &ret->len, &exec->scratch,
+			     cell_error_slot(exec->call));
+	if (r < 0)
+		return r;
 	ret->hash = table_key_hash(exec->call, table, ret->key, ret->len);
 	ret->row = table_txn_find(call_txn(exec->call), table, ret->hash, ret->key, ret->len);
 	return table_txn_add(exec->call, table, ret);

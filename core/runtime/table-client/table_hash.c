@@ -60,6 +60,14 @@ static uint64_t real_bits(double real)
 	return real == 0 ? 0 : cell_double_bits(real);
 }
 
+static __attribute__((noinline)) uint64_t hash_decimal(uint64_t hash,
+						       const cell_decimal *number)
+{
+	const cell_decimal reduced = decimal_reduced(*number);
+
+	return hash_bytes(hash, (const uint8_t *)&reduced, sizeof reduced);
+}
+
 static inline __attribute__((always_inline)) uint64_t hash_column(
 	uint64_t hash, const struct cell_column *column, const void *row)
 {
@@ -77,6 +85,7 @@ static inline __attribute__((always_inline)) uint64_t hash_column(
 	case CELL_COLUMN_UINT64: return mix(hash ^ *(const uint64_t *)at, K1);
 	case CELL_COLUMN_FLOAT: return mix(hash ^ real_bits(*(const float *)at), K1);
 	case CELL_COLUMN_DOUBLE: return mix(hash ^ real_bits(*(const double *)at), K1);
+	case CELL_COLUMN_MESSAGE: return hash_decimal(hash, at); /* no other is in a key */
 	default: at = column_bytes(column, row, &len); return hash_bytes(hash, at, len);
 	}
 }

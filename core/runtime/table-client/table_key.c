@@ -2,6 +2,7 @@
 
 #include "table_column.h"
 
+#include <cell/internal/memory.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/table/personal_names.h>
 #include <inttypes.h>
@@ -46,6 +47,17 @@ static bool is_real_zero(const struct cell_column *column, const void *row)
 	       *(const double *)column_member(column, row) == 0;
 }
 
+/* 1.50 is 1.5 where it is a key. */
+static uint8_t *decimal_encode(const struct cell_column *column, const void *row,
+			       uint8_t *out)
+{
+	const cell_decimal *number = column_member(column, row);
+	char text[CELL_DECIMAL_TEXT_SIZE];
+
+	out = cell_encode_varint(out, column->number << 3 | WIRE_BYTES);
+	return cell_encode_string(out, cell_decimal_format(decimal_reduced(*number), text));
+}
+
 uint8_t *table_key_encode(const struct cell_table *table, unsigned key, unsigned n,
 			  const void *row, uint8_t *out)
 {
@@ -54,10 +66,46 @@ uint8_t *table_key_encode(const struct cell_table *table, unsigned key, unsigned
 
 		if (CELL_UNLIKELY(is_real_zero(column, row) && !column_is_null(column, row)))
 			out = zero_encode(column, out);
+		else if (CELL_UNLIKELY(column_is_decimal(column) && !column_is_null(column, row)))
+			out = decimal_encode(column, row, out);
 		else
 			out = table_column_encode(column, row, out);
 	}
 	return out;
+}
+
+static bool has_decimal_key(const struct cell_table *table)
+{
+	for (unsigned i = 0; i < table->keys[0].n; i++)
+		if (column_is_decimal(key_column(table, 0, i)))
+			return true;
+	return false;
+}
+
+int table_key_reduce(const struct cell_table *table, const uint8_t **key, size_t *len,
+		     struct cell_arena *arena, struct cell_error *err)
+{
+	const struct table_row_type type = { table->name, table->columns, table->n_columns,
+					     table->row_size };
+	const unsigned n = table->keys[0].n;
+	uint8_t *bytes;
+	void *row;
+	int r;
+
+	if (!has_decimal_key(table))
+		return 0;
+	row = cell_arena_alloc(arena, table->row_size);
+	if (!row)
+		return no_memory(err, "a key");
+	r = table_row_decode(&type, row, *key, *len, 0, arena, err);
+	if (r < 0)
+		return r;
+	bytes = cell_arena_alloc(arena, table_key_bound(table, 0, n, row));
+	if (!bytes)
+		return no_memory(err, "a key");
+	*len = (size_t)(table_key_encode(table, 0, n, row, bytes) - bytes);
+	*key = bytes;
+	return 0;
 }
 
 /* --- order ---------------------------------------------------------------------------------
@@ -91,6 +139,8 @@ static int column_compare(const struct cell_column *column, const void *a, const
 
 	if (a_is_null || b_is_null)
 		return b_is_null - a_is_null;
+	if (column_is_decimal(column))
+		return cell_decimal_compare(*(const cell_decimal *)x, *(const cell_decimal *)y);
 	switch ((enum cell_column_kind)column->kind) {
 	case CELL_COLUMN_BOOL: return COMPARE(bool, x, y);
 	case CELL_COLUMN_INT32:
@@ -187,6 +237,14 @@ static int column_print(const struct cell_column *column, const void *row, char 
 		return snprintf(out, size, "%s",
 				time_print((char[TEXT_TIME_SIZE]){ 0 },
 					   *(const cell_time *)at));
+	if (column_is_decimal(column))
+		return snprintf(out, size, "%s",
+				cell_decimal_format(*(const cell_decimal *)at,
+						    (char[CELL_DECIMAL_TEXT_SIZE]){ 0 }));
+	if (column_is_date(column))
+		return snprintf(out, size, "%s",
+				cell_date_format(*(const cell_date *)at,
+						 (char[CELL_DATE_TEXT_SIZE]){ 0 }));
 	switch ((enum cell_column_kind)column->kind) {
 	case CELL_COLUMN_BOOL:
 		return snprintf(out, size, "%s", *(const bool *)at ? "true" : "false");

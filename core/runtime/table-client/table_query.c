@@ -1,3 +1,4 @@
+#include "table_column.h"
 #include "table_fence.h"
 #include "tables.h"
 #include "txn_query.h"
@@ -47,6 +48,10 @@ static enum table_column_type type_of(const struct cell_column *column)
 
 	if (column->flags & CELL_COLUMN_TIME)
 		return TABLE_COLUMN_TYPE_TIME;
+	if (column_is_decimal(column))
+		return TABLE_COLUMN_TYPE_DECIMAL;
+	if (column_is_date(column))
+		return TABLE_COLUMN_TYPE_DATE;
 	return (enum table_column_type)types[column->kind];
 }
 

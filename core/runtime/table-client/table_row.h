@@ -33,6 +33,9 @@ size_t table_key_bound(const struct cell_table *table, unsigned key, unsigned n,
 		       const void *row);
 uint8_t *table_key_encode(const struct cell_table *table, unsigned key, unsigned n,
 			  const void *row, uint8_t *out);
+/* Spell the decimals of a primary KEY that the database gave as table_key_encode() does. */
+int table_key_reduce(const struct cell_table *table, const uint8_t **key, size_t *len,
+		     struct cell_arena *arena, struct cell_error *err);
 
 /*
  * Fill ROW from BYTES: what is not there is NULL, or zero where NULL cannot be; columns that

@@ -80,12 +80,16 @@ int txn_query_writes(struct cell_call *call, const struct cell_statement *statem
 static int row_note(struct cell_call *call, const struct cell_table *table,
 		    const struct table_row_read *read)
 {
-	uint64_t hash = table_key_hash(call, table, read->key, read->n_key);
-	struct txn_named named = { table_txn_find(call_txn(call), table, hash, read->key,
-						  read->n_key),
-				   read->key, read->n_key, hash };
-	int r = table_txn_add(call, table, &named);
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	struct txn_named named = { .key = read->key, .len = read->n_key };
+	int r = table_key_reduce(table, &named.key, &named.len, &scratch,
+				 cell_error_slot(call));
 
+	if (r < 0)
+		return r;
+	named.hash = table_key_hash(call, table, named.key, named.len);
+	named.row = table_txn_find(call_txn(call), table, named.hash, named.key, named.len);
+	r = table_txn_add(call, table, &named);
 	if (r < 0)
 		return r;
 	if (named.row->was_read && named.row->version != read->version)

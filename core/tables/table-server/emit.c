@@ -1,7 +1,10 @@
 /* Layout and descriptor. */
 #include "emit.h"
 
+#include "types.h"
+
 #include <cell/cell.h>
+#include <cell/internal/table/value_decimal.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -98,6 +101,16 @@ static void put_integer(struct text *out, const char *type, const struct value *
 		text_put(out, "&(const %s){ %" PRId64 " }", type, value->integer);
 }
 
+static void put_decimal(struct text *out, const struct value *value)
+{
+	const cell_decimal number = value_decimal_of(value);
+
+	text_add(out, "&(const struct cell__decimal){ {");
+	for (size_t i = 0; i < sizeof number.limbs / sizeof *number.limbs; i++)
+		text_put(out, " %" PRIu32 ",", number.limbs[i]);
+	text_put(out, " }, %d, %d }", number.scale, number.is_negative);
+}
+
 static void put_fallback(struct text *out, const struct read_column *c)
 {
 	const struct value *value = &c->fallback;
@@ -130,8 +143,8 @@ static void put_fallback(struct text *out, const struct read_column *c)
 			text_put(out, "%s%d", i ? ", " : "", value->bytes[i]);
 		text_add(out, " }");
 		break;
+	case CELL_MEMBER_STRUCT: put_decimal(out, value); break;
 	case CELL_MEMBER_BYTES:
-	case CELL_MEMBER_STRUCT:
 	case CELL_MEMBER_POINTER:
 	default: text_add(out, "0"); /* refused when it was read */
 	}
@@ -187,6 +200,9 @@ void emit_column(struct text *out, const struct read *read, const struct read_co
 	put_offset(out, read, "count_offset", c->member.count);
 	if (c->message)
 		text_put(out, "\n\t  .message = &cell_%s_type,", c->message);
+	if (column_is_exact(&c->column))
+		text_put(out, "\n\t  .message = &cell_wire_%s_type,",
+			 type_of(c->column.type)->name);
 	if (c->shape)
 		text_put(out, "\n\t  .message = (const struct cell_message_type *)%s_%u,",
 			 name, c->column.number);

@@ -8,6 +8,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/text.h>
 
 struct sql_copy {
 	size_t from, to, len;
@@ -62,6 +63,18 @@ static void name_put(struct sql_exec *exec, const char *before,
 	strbuf_put(&exec->select, "%s\"%s.%s\"", before, exec->table->name, column->name);
 }
 
+/* Text with postgres::type. The server would send that type in its own binary format. */
+static bool needs_text_cast(const struct sql_exec *exec, const struct table_column *column)
+{
+	if (exec->syntax == SQL_SYNTAX_SQLITE || column->type != TABLE_COLUMN_TYPE_TEXT ||
+	    column->repeated || column->encrypted || !*column->native)
+		return false;
+	return strchr(column->native, '[') || !(starts_with(column->native, "varchar") ||
+						starts_with(column->native, "char") ||
+						starts_with(column->native, "numeric") ||
+						starts_with(column->native, "json"));
+}
+
 /* The SELECT up to the table that is written. */
 static void head_put(struct sql_exec *exec)
 {
@@ -83,6 +96,8 @@ static void head_put(struct sql_exec *exec)
 		} else {
 			neighbour_put(exec, "", result->column);
 		}
+		if (needs_text_cast(exec, result->column))
+			strbuf_put(&exec->select, "::text");
 		name_put(exec, " AS ", result->column);
 	}
 	strbuf_put(&exec->select, " FROM ");
@@ -107,7 +122,7 @@ static void guard_put(struct sql_exec *exec, const struct sql_result *result)
 	if (sql_phrase_is_empty(value) || result->parameter)
 		return;
 	if (column->type == TABLE_COLUMN_TYPE_ENUM ||
-	    column->type == TABLE_COLUMN_TYPE_TIME) {
+	    column->type == TABLE_COLUMN_TYPE_TIME || column_is_exact(column)) {
 		column_put(exec, " AND (1 = 1 OR ", column);
 		phrase_put(exec, " = (", value, "))");
 	} else if (sql_token_find(value.first, value.end, "(") != value.end) {

@@ -67,6 +67,10 @@ static void put_literal(struct strbuf *sql, const struct expression *e)
 	case VALUE_BOOL: put_word(sql, e->value.boolean ? "true" : "false"); return;
 	case VALUE_TEXT: put_text(sql, &e->value); return;
 	case VALUE_BYTES: put_bytes(sql, &e->value); return;
+	case VALUE_DECIMAL:
+		put_text(sql, &e->value);
+		put_word(sql, "::numeric");
+		return;
 	case VALUE_INT:
 		(void)snprintf(number, sizeof number, e->value.integer < 0 ? "(%" PRId64 ")"
 									      : "%" PRId64,
@@ -145,6 +149,8 @@ static void put_column(struct strbuf *sql, const struct table_column *column)
 		put_around(sql, "(", column, " - '1970-01-01'::date)");
 	else if (strcmp(native, "uuid") == 0)
 		put_around(sql, "uuid_send(", column, ")");
+	else if (strcmp(native, "inet") == 0)
+		put_around(sql, "abbrev(", column, ")");
 	else if (has_labels(column))
 		put_labels(sql, column);
 	else if (column->type == TABLE_COLUMN_TYPE_TEXT && !is_text)

@@ -2,6 +2,10 @@
 #include <cell/internal/table/schema.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/table/mode.h>
+#include <cell/internal/table/value_decimal.h>
+#include <errno.h>
 #include <string.h>
 
 #include "expression_tree.h"
@@ -21,6 +25,7 @@ static const char *what(const struct expression *e)
 	case VALUE_INT:
 	case VALUE_UINT:
 	case VALUE_REAL: return "a number";
+	case VALUE_DECIMAL: return "a decimal";
 	case VALUE_TEXT: return "text";
 	case VALUE_BYTES: return "bytes";
 	case VALUE_LIST: break;
@@ -101,6 +106,60 @@ static bool as_time(struct parsing *p, struct expression *e, const struct expres
 			    e->text);
 }
 
+static bool is_date(const struct expression *e)
+{
+	return e->operation == OPERATION_COLUMN && e->column->type == TABLE_COLUMN_TYPE_DATE;
+}
+
+/* A text that is compared with a date is one. A time counts in another unit. */
+static bool as_date(struct parsing *p, struct expression *e, const struct expression *other)
+{
+	cell_date date;
+
+	if (!is_date(other))
+		return true;
+	if (is_time(e))
+		return is_not(p, e, "a date") != NULL;
+	if (e->operation != OPERATION_LITERAL || e->kind != VALUE_TEXT)
+		return true;
+	if (date_text_read(e->value.bytes, e->value.len, &date) < 0)
+		return parsing_fail(p, e->text, "%.*s is not " DATE_EXAMPLE, (int)e->text_len,
+				    e->text) != NULL;
+	e->kind = VALUE_INT;
+	e->value = (struct value){ .kind = VALUE_INT, .integer = date };
+	return true;
+}
+
+/* The literal 0.1 counts as it is written, not as the nearest double. */
+static int real_as_decimal(struct parsing *p, struct expression *e)
+{
+	struct strbuf text = strbuf_new(p->arena);
+
+	for (size_t i = 0; i < e->text_len; i++)
+		if (!strchr(" ()", e->text[i]))
+			strbuf_add(&text, &e->text[i], 1);
+	return text.failed ? -ENOMEM : value_decimal_read(&e->value, text.text, text.len, p->arena);
+}
+
+/* Beside a decimal may stand a whole number, or a literal that spells a decimal. */
+static bool as_decimal(struct parsing *p, struct expression *e)
+{
+	int r = CELL_INVALID_ARGUMENT;
+
+	if (e->kind == VALUE_DECIMAL || e->kind == VALUE_INT || e->kind == VALUE_UINT)
+		return true;
+	if (e->operation == OPERATION_LITERAL && e->kind == VALUE_REAL)
+		r = real_as_decimal(p, e);
+	else if (e->operation == OPERATION_LITERAL && e->kind == VALUE_TEXT)
+		r = value_decimal_read(&e->value, e->value.bytes, e->value.len, p->arena);
+	if (r == -ENOMEM)
+		return parsing_no_memory(p) != NULL;
+	if (r < 0)
+		return is_not(p, e, "an exact decimal") != NULL;
+	e->kind = VALUE_DECIMAL;
+	return true;
+}
+
 /* --- what two operands become ------------------------------------------------------------------ */
 
 /* An INT literal where the other one is an UINT. */
@@ -146,6 +205,10 @@ static bool common(struct parsing *p, struct expression *a, struct expression *b
 	*ret = a->kind == VALUE_NULL ? b->kind : a->kind;
 	if (a->kind == VALUE_NULL || b->kind == VALUE_NULL)
 		return true;
+	if (a->kind == VALUE_DECIMAL || b->kind == VALUE_DECIMAL) {
+		*ret = VALUE_DECIMAL;
+		return as_decimal(p, a) && as_decimal(p, b);
+	}
 	if (is_number(a) && is_number(b)) {
 		*ret = numbers(p, a, b);
 		return *ret != VALUE_NULL;
@@ -186,7 +249,8 @@ static enum value_kind negative_kind(struct expression *e)
 static bool type_arithmetic(struct parsing *p, struct expression *e)
 {
 	for (size_t i = 0; i < e->n; i++)
-		if (!is_number(e->of[i]) && e->of[i]->kind != VALUE_NULL)
+		if (!is_number(e->of[i]) && e->of[i]->kind != VALUE_NULL &&
+		    e->of[i]->kind != VALUE_DECIMAL)
 			return is_not(p, e->of[i], "a number") != NULL;
 	if (e->n == 1)
 		e->kind = negative_kind(e->of[0]);
@@ -196,6 +260,9 @@ static bool type_arithmetic(struct parsing *p, struct expression *e)
 	if (e->operation == OPERATION_NEGATE && e->kind == VALUE_UINT)
 		return parsing_fail(p, e->text, "'%.*s' is unsigned, and cannot be negated",
 				    (int)e->of[0]->text_len, e->of[0]->text) != NULL;
+	if (e->kind == VALUE_DECIMAL &&
+	    (e->operation == OPERATION_DIVIDE || e->operation == OPERATION_REMAINDER))
+		return parsing_fail(p, e->text, "a division of decimals is not exact") != NULL;
 	if (e->operation == OPERATION_REMAINDER && e->kind == VALUE_REAL)
 		return parsing_fail(p, e->text, "'%%' needs whole numbers") != NULL;
 	e->is_either = e->kind == VALUE_INT && e->of[0]->is_either &&
@@ -221,7 +288,7 @@ static bool type_comparison(struct parsing *p, struct expression *e)
 					    (int)e->of[i]->text_len, e->of[i]->text) != NULL;
 		if (is_enum(e->of[i]) && !expression_settle(p, e->of[1 - i], e->of[i]->column))
 			return false;
-		if (!as_time(p, e->of[i], other))
+		if (!as_time(p, e->of[i], other) || !as_date(p, e->of[i], other))
 			return false;
 	}
 	return common(p, a, b, "compared with", &e->operands);
@@ -357,7 +424,10 @@ bool expression_fits(const struct expression *e, const struct table_column *colu
 	enum value_kind kind = value_kind_of(column->type);
 
 	if (column->repeated || column->type == TABLE_COLUMN_TYPE_MESSAGE ||
-	    column->type == TABLE_COLUMN_TYPE_TIME)
+	    column->type == TABLE_COLUMN_TYPE_TIME || column->type == TABLE_COLUMN_TYPE_DATE)
+		return false;
+	/* PostgreSQL would round the result to the scale of a numeric(p,s). */
+	if (kind == VALUE_DECIMAL && strchr(table_native_type(column), '('))
 		return false;
 	if (e->kind == VALUE_NULL)
 		return column->nullable;

@@ -1,6 +1,7 @@
 /* What an expression is for one row. */
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/value_decimal.h>
 
 #include <math.h>
 #include <string.h>
@@ -32,12 +33,40 @@ static int by_zero(const struct reckoning *r)
 
 /* --- numbers ----------------------------------------------------------------------------------- */
 
+static int decimal_give(const struct reckoning *r, cell_decimal number, struct value *ret)
+{
+	return value_decimal_make(ret, number, r->arena) ? 0 : no_memory(r->err, "a decimal");
+}
+
+static int decimal_value(const struct reckoning *r, const struct expression *e, cell_decimal a,
+			 cell_decimal b, struct value *ret)
+{
+	cell_decimal result;
+	int code;
+
+	if (e->operation == OPERATION_ADD)
+		code = cell_decimal_add(a, b, &result);
+	else if (e->operation == OPERATION_MULTIPLY)
+		code = cell_decimal_multiply(a, b, &result);
+	else
+		code = cell_decimal_subtract(a, b, &result);
+	return code < 0 ? fail(r, e, " overflows") : decimal_give(r, result, ret);
+}
+
+/* Whether operands of another kind become this one. */
+static bool takes_others(enum value_kind kind)
+{
+	return kind == VALUE_UINT || kind == VALUE_REAL || kind == VALUE_DECIMAL;
+}
+
 /* VALUE, a number, as KIND; what is an INT and becomes an UINT is a literal or a size. */
 static int convert(const struct reckoning *r, const struct expression *e, enum value_kind kind,
 		   struct value *value)
 {
 	if (value->kind == VALUE_NULL || value->kind == kind)
 		return 0;
+	if (kind == VALUE_DECIMAL)
+		return decimal_give(r, value_decimal_of(value), value);
 	if (kind == VALUE_REAL && value->kind == VALUE_INT)
 		value->real = (double)value->integer;
 	else if (kind == VALUE_REAL && value->kind == VALUE_UINT)
@@ -112,7 +141,7 @@ static int operands(const struct reckoning *r, const struct expression *e, struc
 
 	if (err == 0)
 		err = value_of(r, e->of[1], b);
-	if (err == 0 && (e->operands == VALUE_UINT || e->operands == VALUE_REAL)) {
+	if (err == 0 && takes_others(e->operands)) {
 		err = convert(r, e->of[0], e->operands, a);
 		if (err == 0)
 			err = convert(r, e->of[1], e->operands, b);
@@ -132,6 +161,8 @@ static int arithmetic(const struct reckoning *r, const struct expression *e, str
 	switch (e->operands) {
 	case VALUE_INT: return int_value(r, e, a.integer, b.integer, &ret->integer);
 	case VALUE_UINT: return uint_value(r, e, a.natural, b.natural, &ret->natural);
+	case VALUE_DECIMAL:
+		return decimal_value(r, e, value_decimal_of(&a), value_decimal_of(&b), ret);
 	default: return real_value(r, e, a.real, b.real, &ret->real);
 	}
 }
@@ -142,6 +173,8 @@ static int negate(const struct reckoning *r, const struct expression *e, struct 
 
 	if (err < 0 || ret->kind == VALUE_NULL)
 		return err;
+	if (ret->kind == VALUE_DECIMAL)
+		return decimal_value(r, e, (cell_decimal){ 0 }, value_decimal_of(ret), ret);
 	if (ret->kind == VALUE_REAL)
 		ret->real = -ret->real;
 	else if (ret->integer != INT64_MIN)
@@ -211,7 +244,7 @@ static int choose(const struct reckoning *r, const struct expression *e, struct 
 		return err;
 	chosen = e->of[ret->boolean ? 1 : 2];
 	err = value_of(r, chosen, ret);
-	if (err == 0 && (e->kind == VALUE_UINT || e->kind == VALUE_REAL))
+	if (err == 0 && takes_others(e->kind))
 		err = convert(r, chosen, e->kind, ret);
 	return err;
 }
@@ -223,7 +256,7 @@ static int coalesce(const struct reckoning *r, const struct expression *e, struc
 	*ret = (struct value){ .kind = VALUE_NULL };
 	for (size_t i = 0; err == 0 && i < e->n && ret->kind == VALUE_NULL; i++) {
 		err = value_of(r, e->of[i], ret);
-		if (err == 0 && (e->kind == VALUE_UINT || e->kind == VALUE_REAL))
+		if (err == 0 && takes_others(e->kind))
 			err = convert(r, e->of[i], e->kind, ret);
 	}
 	return err;

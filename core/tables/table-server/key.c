@@ -9,6 +9,7 @@
 #include <cell/codec.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/value_decimal.h>
 
 /*
  * A column begins with one of these. Whole numbers take 8 bytes whatever their type, and reals
@@ -83,12 +84,26 @@ static uint8_t *put_text(uint8_t *out, const uint8_t *stop, const uint8_t *bytes
 	return out;
 }
 
+static __attribute__((noinline)) uint8_t *put_decimal(uint8_t *out, const uint8_t *stop,
+						      const struct value *value)
+{
+	uint8_t key[VALUE_DECIMAL_KEY_MAX];
+	const size_t len = value_decimal_key(value, key);
+
+	if ((size_t)(stop - out) < 1 + len)
+		return NULL;
+	*out++ = MARK_VALUE;
+	return mempcpy(out, key, len);
+}
+
 /* One column; NULL if it does not fit. */
 static uint8_t *put_value(uint8_t *out, const uint8_t *stop, const struct value *value,
 			  bool has_end)
 {
 	uint64_t order;
 
+	if (CELL_UNLIKELY(value->kind == VALUE_DECIMAL))
+		return put_decimal(out, stop, value);
 	if (CELL_UNLIKELY(stop - out < 1 + (ptrdiff_t)sizeof order)) {
 		/* Rare enough to have a way of its own: what is short may fit still. */
 		size_t need = value->kind == VALUE_NULL   ? 1
@@ -133,6 +148,8 @@ static size_t value_size(const struct value *value, bool has_end)
 	case VALUE_INT:
 	case VALUE_UINT:
 	case VALUE_REAL: return 1 + 8;
+	case VALUE_DECIMAL:
+		return 1 + value_decimal_key(value, (uint8_t[VALUE_DECIMAL_KEY_MAX]){ 0 });
 	default: break;
 	}
 	for (size_t i = 0; i < value->len; i++)

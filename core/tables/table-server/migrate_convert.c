@@ -6,6 +6,7 @@
 #include <cell/internal/table/nested.h>
 #include <cell/time.h>
 
+#include "migrate_exact.h"
 #include "types.h"
 
 /* Reals from here on have values that no 64-bit number has; both are powers of two. */
@@ -35,6 +36,8 @@ bool convert_may_fit(const struct table_column *before, const struct table_colum
 		return true;
 	if (before->repeated)
 		return false;
+	if (column_is_exact(before) || column_is_exact(after))
+		return exact_may_fit(before, after);
 	/* Other numbers are hardly microseconds. */
 	if (before->type == TABLE_COLUMN_TYPE_TIME || after->type == TABLE_COLUMN_TYPE_TIME)
 		return before->type == TABLE_COLUMN_TYPE_INT64 ||
@@ -155,13 +158,13 @@ static bool as_list(const struct table_column *before, const struct table_column
 	from.repeated = to.repeated = false;
 	*ret = *value;
 	while (value_next(&list, after->type, &item))
-		if (!migration_convert(&from, &to, &item, &converted))
+		if (!migration_convert(&from, &to, &item, &converted, NULL))
 			return false;
 	return true;
 }
 
 bool migration_convert(const struct table_column *before, const struct table_column *after,
-		       const struct value *value, struct value *ret)
+		       const struct value *value, struct value *ret, struct cell_arena *arena)
 {
 	if (value->kind == VALUE_NULL) {
 		*ret = *value;
@@ -171,6 +174,8 @@ bool migration_convert(const struct table_column *before, const struct table_col
 		return false;
 	if (after->repeated)
 		return as_list(before, after, value, ret);
+	if (column_is_exact(before) || column_is_exact(after))
+		return exact_convert(before, after, value, ret, arena);
 	switch (value_kind_of(after->type)) {
 	case VALUE_INT: return as_int(after, value, ret);
 	case VALUE_UINT: return as_uint(after, value, ret);

@@ -58,6 +58,8 @@ static void example(const struct table_column *column, char *text, size_t size)
 		literal = "false";
 	else if (column->type == TABLE_COLUMN_TYPE_TIME)
 		literal = "now()";
+	else if (column->type == TABLE_COLUMN_TYPE_DATE)
+		literal = "\"1970-01-01\"";
 	else if (column->type == TABLE_COLUMN_TYPE_TEXT)
 		literal = strncmp(column->native, "json", 4) == 0      ? "\"{}\""
 			  : strncmp(column->native, "numeric", 7) == 0 ? "\"0\""

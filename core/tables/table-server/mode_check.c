@@ -100,10 +100,13 @@ static const char *merge_obstacle(const struct schema_column *column, enum table
 		return "is a list";
 	if (merge == MERGE_SUM &&
 	    ((kind != VALUE_INT && kind != VALUE_UINT) ||
-	     told->type == TABLE_COLUMN_TYPE_ENUM || told->type == TABLE_COLUMN_TYPE_TIME))
+	     told->type == TABLE_COLUMN_TYPE_ENUM || told->type == TABLE_COLUMN_TYPE_TIME ||
+	     told->type == TABLE_COLUMN_TYPE_DATE))
 		return "is not an integer";
 	if (kind == VALUE_TEXT || kind == VALUE_BYTES)
 		return "is not a number";
+	if (kind == VALUE_DECIMAL)
+		return "is a decimal";
 	if (told->nullable)
 		return "may be absent";
 	if (told->encrypted)

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/macro_exact.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
 #include <string.h>
@@ -139,6 +140,16 @@ static const enum table_column_type types[] = {
 	[CELL_MEMBER_POINTER] = TABLE_COLUMN_TYPE_MESSAGE,
 };
 
+static enum table_column_type type_of_member(const struct read *read,
+					     const struct cell_macro_member *m)
+{
+	if (macro_is_decimal(read->work, m->value))
+		return TABLE_COLUMN_TYPE_DECIMAL;
+	if (macro_is_date(read->work, m->value))
+		return TABLE_COLUMN_TYPE_DATE;
+	return cell_macro_is_time(read->work, m->value) ? TABLE_COLUMN_TYPE_TIME : types[m->kind];
+}
+
 static int refuse_form(struct read *read, const struct cell_macro_member *m, const char *what,
 		       const char *instead)
 {
@@ -164,6 +175,10 @@ static int check_form(struct read *read, const struct cell_macro_member *m)
 		return refuse_form(
 			read, m, "a list of bytes",
 			"make it a table of its own, whose rows refer to this one");
+	if (macro_exact_name(read->work, m->value) &&
+	    (m->is_repeated || m->kind == CELL_MEMBER_POINTER))
+		return refuse_form(read, m, "a list of decimals or dates, or a pointer to one",
+				   "use one value, with 'has_x' before it if it may be NULL");
 	if (m->is_repeated && m->length)
 		return refuse_form(read, m, "an array of numbers",
 				   cell_macro_printf(read->work, "write \"size_t n_%s; const %s *%s;\"",
@@ -228,9 +243,7 @@ static int read_column(struct read *read, const struct cell_macro_member *m,
 	*c = (struct read_column){
 		.member = *m,
 		.column = { .name = m->at->name,
-			    .type = cell_macro_is_time(read->work, m->value)
-					    ? TABLE_COLUMN_TYPE_TIME
-					    : types[m->kind],
+			    .type = type_of_member(read, m),
 			    .nullable = m->has != NULL,
 			    .repeated = m->is_repeated,
 			    .length = (uint32_t)m->length,
@@ -242,6 +255,10 @@ static int read_column(struct read *read, const struct cell_macro_member *m,
 	};
 	if (check_form(read, m) < 0)
 		return CELL_INVALID_ARGUMENT;
+	if (column_is_exact(&c->column) && strcmp(read->provider->ns, "postgres") != 0)
+		return refuse_form(read, m, "a decimal or a date", "use postgres::");
+	if (c->column.type == TABLE_COLUMN_TYPE_DATE)
+		c->member.kind = CELL_MEMBER_INT32;
 	if (c->column.type == TABLE_COLUMN_TYPE_MESSAGE && read_struct(read, c, nested) < 0)
 		return CELL_INVALID_ARGUMENT;
 	if (nested && !c->shape)

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/macro_exact.h>
 #include <cell/internal/table/nested.h>
 #include <string.h>
 
@@ -216,6 +217,10 @@ static int add_member(struct nesting *n, const struct parent *parent,
 	size_t i = c->n_shape;
 	int r;
 
+	if (macro_exact_name(work, m->value))
+		return refuse(
+			n, self.path,
+			"is a cell_decimal or cell_date, which must be a column of its own");
 	if (is_encrypted(m->at) && !is_encrypted(c->member.at))
 		return refuse(n, self.path, "is encrypted, so its whole column must be");
 	if (parent->path)

@@ -211,6 +211,7 @@ static const char *kind_name(enum value_kind kind)
 	case VALUE_INT: return "an integer";
 	case VALUE_UINT: return "an unsigned integer";
 	case VALUE_REAL: return "a number";
+	case VALUE_DECIMAL: return "a decimal";
 	case VALUE_TEXT: return "text";
 	case VALUE_BYTES: return "bytes";
 	case VALUE_LIST: return "a list";

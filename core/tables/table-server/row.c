@@ -258,6 +258,7 @@ static uint8_t *write_value(uint8_t *out, const struct table_column *column,
 		}
 		out = write_tag(out, column, WIRE_FIXED64);
 		return cell_encode_double(out, value->real);
+	case VALUE_DECIMAL:
 	case VALUE_TEXT:
 	case VALUE_BYTES:
 		out = write_tag(out, column, WIRE_LENGTH);

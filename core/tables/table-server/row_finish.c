@@ -4,6 +4,7 @@
 
 #include "mode_check.h"
 
+#include <cell/date.h>
 #include <cell/time.h>
 #include <math.h>
 #include <sodium.h>
@@ -207,6 +208,11 @@ static int check_item(struct finishing *f, const struct table_column *column,
 		    !cell_time_is_valid(value->integer))
 			return cell_fail(f->err, CELL_OUT_OF_RANGE,
 					 "%s.%s: not a time within the years 1 to 9999",
+					 f->schema->told->name, column->name);
+		if (column->type == TABLE_COLUMN_TYPE_DATE &&
+		    !cell_date_is_valid(value->integer))
+			return cell_fail(f->err, CELL_OUT_OF_RANGE,
+					 "%s.%s: not a date within the years 1 to 9999",
 					 f->schema->told->name, column->name);
 		if (column->type != TABLE_COLUMN_TYPE_ENUM)
 			return 0;

@@ -93,7 +93,8 @@ static int check_serial(const struct table_table *table, const struct table_colu
 	enum value_kind kind = value_kind_of(column->type);
 	bool is_number = (kind == VALUE_INT || kind == VALUE_UINT) &&
 			 column->type != TABLE_COLUMN_TYPE_ENUM &&
-			 column->type != TABLE_COLUMN_TYPE_TIME;
+			 column->type != TABLE_COLUMN_TYPE_TIME &&
+			 column->type != TABLE_COLUMN_TYPE_DATE;
 
 	if (!column->serial)
 		return 0;
@@ -121,6 +122,9 @@ static int check_column(const struct table_table *table, const struct table_colu
 	if (!type_of(column->type)->name)
 		return REFUSE("%s.%s: type %d is not known", table->name, column->name,
 			      (int)column->type);
+	if (column->repeated && column_is_exact(column))
+		return REFUSE("%s.%s: a column cannot be a list of %ss", table->name, column->name,
+			      type_of(column->type)->name);
 	r = check_values(table, column, err);
 	if (r == 0)
 		r = check_size(table, column, err);

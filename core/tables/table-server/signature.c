@@ -6,6 +6,7 @@
 #include "types.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macro_exact.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/text.h>
 #include <sodium.h>
@@ -122,7 +123,7 @@ static int read_results(struct signature *q)
 			return wrong_shape(q);
 		q->n--;
 		q->shape = SIGNATURE_ALL;
-	} else if (to->kind == MACRO_TYPE_KIND_STRUCT) {
+	} else if (to->kind == MACRO_TYPE_KIND_STRUCT && !macro_type_is_decimal(to)) {
 		q->row = to;
 		q->shape = SIGNATURE_ONE;
 	} else {

@@ -103,8 +103,11 @@ static int parameter_check(struct signature *q, const struct sql_result *result)
 	if (result->parameter < 1 || result->parameter > q->n_in)
 		return 0;
 	in = &q->in[result->parameter - 1];
-	if (value_kind_of(in->type) == value_kind_of(column->type) ||
-	    (is_number(in) && is_number(column)))
+	if (in->type == column->type)
+		return 0;
+	if (!column_is_exact(in) && !column_is_exact(column) &&
+	    (value_kind_of(in->type) == value_kind_of(column->type) ||
+	     (is_number(in) && is_number(column))))
 		return 0;
 	return cell_macro_refuse_member(q->work, in->name, "'%s' is %s, and %s.%s is %s",
 					in->name, signature_type(q, in), q->exec->table.name,

@@ -19,7 +19,7 @@ struct type {
 	uint8_t wire;     /* enum wire of one value */
 };
 
-#define TYPES_N (TABLE_COLUMN_TYPE_TIME + 1)
+#define TYPES_N (TABLE_COLUMN_TYPE_DATE + 1)
 extern const struct type column_types[TYPES_N];
 
 /* Never NULL: what is no type has no name. */

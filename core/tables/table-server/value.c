@@ -1,6 +1,7 @@
 #include <cell/internal/table/value.h>
 
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/table/value_decimal.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -30,6 +31,8 @@ const struct type column_types[TYPES_N] = {
 	[TABLE_COLUMN_TYPE_ENUM] = { "enum", VALUE_INT, WIRE_VARINT },
 	[TABLE_COLUMN_TYPE_MESSAGE] = { "message", VALUE_BYTES, WIRE_LENGTH },
 	[TABLE_COLUMN_TYPE_TIME] = { "time", VALUE_INT, WIRE_VARINT },
+	[TABLE_COLUMN_TYPE_DECIMAL] = { "decimal", VALUE_DECIMAL, WIRE_LENGTH },
+	[TABLE_COLUMN_TYPE_DATE] = { "date", VALUE_INT, WIRE_VARINT },
 };
 
 enum value_kind value_kind_of(enum table_column_type type)
@@ -69,6 +72,19 @@ static const uint8_t *read_varint(enum table_column_type type, const uint8_t *at
 	}
 }
 
+static __attribute__((noinline)) const uint8_t *decimal_check(struct value *value,
+							      const char **ret_why)
+{
+	cell_decimal number;
+
+	value->kind = VALUE_DECIMAL;
+	*ret_why = "not " DECIMAL_EXAMPLE;
+	if (value->len >= CELL_DECIMAL_TEXT_SIZE ||
+	    decimal_text_read(value->bytes, value->len, &number) < 0)
+		return NULL;
+	return value->bytes + value->len;
+}
+
 static const uint8_t *read_length(enum table_column_type type, const uint8_t *at,
 				  const uint8_t *end, struct value *ret, const char **ret_why)
 {
@@ -80,6 +96,8 @@ static const uint8_t *read_length(enum table_column_type type, const uint8_t *at
 	ret->bytes = v.at;
 	ret->len = v.value;
 	ret->kind = VALUE_BYTES;
+	if (CELL_UNLIKELY(type == TABLE_COLUMN_TYPE_DECIMAL))
+		return decimal_check(ret, ret_why);
 	if (type != TABLE_COLUMN_TYPE_TEXT)
 		return v.at + v.value;
 	ret->kind = VALUE_TEXT;
@@ -148,6 +166,7 @@ int value_compare(const struct value *a, const struct value *b)
 		if (isnan(a->real) || isnan(b->real))
 			return !!isnan(a->real) - !!isnan(b->real);
 		return ORDER(a->real, b->real);
+	case VALUE_DECIMAL: return cell_decimal_compare(value_decimal_of(a), value_decimal_of(b));
 	case VALUE_TEXT:
 	case VALUE_BYTES:
 	case VALUE_LIST: break;
@@ -243,6 +262,10 @@ const char *value_print(const struct value *value, const struct table_column *co
 				cell_arena_strdup(arena,
 						  time_print((char[TEXT_TIME_SIZE]){ 0 },
 							     value->integer)));
+		if (column->type == TABLE_COLUMN_TYPE_DATE)
+			return or_dots(cell_arena_strdup(
+				arena, cell_date_format((cell_date)value->integer,
+							(char[CELL_DATE_TEXT_SIZE]){ 0 })));
 		for (size_t i = 0; i < column->n_values; i++)
 			if (column->values[i].number == value->integer)
 				return column->values[i].name;
@@ -250,6 +273,8 @@ const char *value_print(const struct value *value, const struct table_column *co
 	case VALUE_UINT: return or_dots(cell_arena_printf(arena, "%" PRIu64, value->natural));
 	case VALUE_REAL:
 		return print_real(value->real, column->type == TABLE_COLUMN_TYPE_FLOAT, arena);
+	case VALUE_DECIMAL:
+		return or_dots(cell_arena_strndup(arena, (const char *)value->bytes, value->len));
 	case VALUE_TEXT: return print_text(value, arena);
 	case VALUE_BYTES: return print_bytes(value, arena);
 	case VALUE_LIST: break;

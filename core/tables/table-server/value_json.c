@@ -1,5 +1,6 @@
 #include <cell/internal/table/value_json.h>
 
+#include <cell/date.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/table/schema.h>
 #include <inttypes.h>
@@ -99,12 +100,17 @@ json_t *value_to_json(const struct table_column *column, const struct value *val
 		if (column->type == TABLE_COLUMN_TYPE_TIME)
 			return json_string(
 				time_print((char[TEXT_TIME_SIZE]){ 0 }, value->integer));
+		if (column->type == TABLE_COLUMN_TYPE_DATE)
+			return json_string(
+				cell_date_format((cell_date)value->integer,
+						 (char[CELL_DATE_TEXT_SIZE]){ 0 }));
 		return column->type == TABLE_COLUMN_TYPE_ENUM
 			       ? enum_json(column, value->integer)
 			       : integer_json(value->integer);
 	case VALUE_UINT: return natural_json(value->natural);
 	case VALUE_REAL:
 		return real_json(value->real, column->type == TABLE_COLUMN_TYPE_FLOAT);
+	case VALUE_DECIMAL: return json_stringn((const char *)value->bytes, value->len);
 	case VALUE_TEXT: return text_json(column, value);
 	case VALUE_BYTES: return bytes_json(value);
 	case VALUE_LIST: return list_json(column, *value);

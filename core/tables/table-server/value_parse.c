@@ -1,7 +1,7 @@
 /* Literals as values of a column. */
 #include <cell/internal/memory.h>
 #include <cell/internal/rfc3339.h>
-#include <cell/internal/table/value.h>
+#include <cell/internal/table/value_decimal.h>
 
 #include <math.h>
 #include <string.h>
@@ -182,13 +182,41 @@ static int parse_text(const struct reading *r, struct value *ret)
 	return check_length(r, ret);
 }
 
-/* RFC 3339, with quotes or without. */
-static int parse_time(const struct reading *r, struct value *ret)
+/* Times, dates and decimals may stand in quotes. NULL without memory. */
+static const char *unquoted(const struct reading *r)
 {
 	size_t len = strlen(r->text);
 	bool is_quoted = len > 1 && r->text[0] == '"' && r->text[len - 1] == '"';
-	const char *text =
-		is_quoted ? cell_arena_strndup(r->arena, r->text + 1, len - 2) : r->text;
+
+	return is_quoted ? cell_arena_strndup(r->arena, r->text + 1, len - 2) : r->text;
+}
+
+static int parse_decimal(const struct reading *r, struct value *ret)
+{
+	const char *text = unquoted(r);
+	int code = text ? value_decimal_read(ret, text, strlen(text), r->arena) : -ENOMEM;
+
+	if (code == -ENOMEM)
+		return no_memory(r->err, "a decimal");
+	return code ? no(r, "is not " DECIMAL_EXAMPLE) : 0;
+}
+
+static int parse_date(const struct reading *r, struct value *ret)
+{
+	const char *text = unquoted(r);
+	cell_date date;
+
+	if (!text)
+		return no_memory(r->err, "a date");
+	if (cell_date_parse(text, &date) < 0)
+		return no(r, "is not " DATE_EXAMPLE);
+	*ret = (struct value){ .kind = VALUE_INT, .integer = date };
+	return 0;
+}
+
+static int parse_time(const struct reading *r, struct value *ret)
+{
+	const char *text = unquoted(r);
 
 	ret->kind = VALUE_INT;
 	if (!text)
@@ -208,6 +236,8 @@ static int parse_one(const struct reading *r, struct value *ret)
 	case TABLE_COLUMN_TYPE_DOUBLE: return parse_real(r, ret);
 	case TABLE_COLUMN_TYPE_ENUM: return parse_enum(r, ret);
 	case TABLE_COLUMN_TYPE_TIME: return parse_time(r, ret);
+	case TABLE_COLUMN_TYPE_DECIMAL: return parse_decimal(r, ret);
+	case TABLE_COLUMN_TYPE_DATE: return parse_date(r, ret);
 	case TABLE_COLUMN_TYPE_TEXT: return parse_text(r, ret);
 	case TABLE_COLUMN_TYPE_BYTES:
 		return strncmp(r->text, "0x", 2) == 0 ? parse_hex(r, ret) : parse_text(r, ret);

@@ -1,5 +1,6 @@
 #include "postgres/sql/numeric.h"
 #include "postgres/sql/retype.h"
+#include "postgres/sql/type_viewer.h"
 #include "postgres/sql/types.h"
 
 #include <string.h>
@@ -199,5 +200,33 @@ TEST(values_change_their_type_only_if_none_is_lost)
 		struct table_column after = column_of(all[i].after_type, all[i].after);
 
 		ck_assert_msg(retype_of(&before, &after) == all[i].says, "%zu", i);
+	}
+}
+
+TEST(each_column_has_a_member_that_views_it)
+{
+	static const struct {
+		uint32_t oid;
+		const char *name, *type, *attribute;
+	} all[] = {
+		{ 1700, "numeric(10,2)", "cell_decimal", "postgres::numeric(10, 2)" },
+		{ 1700, "numeric(200,2)", "const char *", "postgres::type(\"numeric(200,2)\")" },
+		{ 1114, "timestamp(3) without time zone", "cell_time", "postgres::timestamp(3)" },
+		{ 1184, "timestamp(6) with time zone", "cell_time", "" },
+		{ 1015, "character varying(9)[]", "const char *const *", "postgres::varchar(9)" },
+		{ 1005, "smallint[]", "const int32_t *", "postgres::smallint" },
+		{ 1182, "date[]", "const char *", "postgres::type(\"date[]\")" },
+		{ 99999, "app.\"Shape\"", "const char *", "postgres::type(\"app.\\\"Shape\\\"\")" },
+	};
+
+	for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+		struct type type = { .oid = all[i].oid };
+		struct type_viewer viewer;
+
+		(void)type_by_oid(all[i].oid, &type);
+		type.name = all[i].name;
+		ck_assert_int_eq(type_viewer_of(&type, &viewer, &arena), 0);
+		ck_assert_str_eq(viewer.type, all[i].type);
+		ck_assert_str_eq(viewer.attribute, all[i].attribute);
 	}
 }

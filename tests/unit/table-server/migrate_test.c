@@ -579,7 +579,7 @@ TEST(a_value_fits_another_type_or_not, .times = (int)COUNT(values))
 	const struct table_column *after = columns_told(&values[_i].after, 1);
 	struct value ret;
 
-	ck_assert_int_eq(migration_convert(before, after, &values[_i].value, &ret),
+	ck_assert_int_eq(migration_convert(before, after, &values[_i].value, &ret, &test_arena),
 			 values[_i].becomes != NULL);
 	if (values[_i].becomes)
 		ck_assert_str_eq(value_print(&ret, after, &test_arena), values[_i].becomes);

@@ -206,6 +206,7 @@ struct gen_message {
 	const struct gen_message *outer;
 	bool is_entry;            /* of a map */
 	bool is_time;             /* a cell_time: libcell has its codec, and 0 is left out */
+	bool is_text;             /* a cell_decimal or cell_date: a string with libcell's codec */
 	struct gen_field *fields; /* as the file has them */
 	size_t n_fields;
 	const struct gen_field **by_number;

@@ -2,6 +2,7 @@
 #include <cell/time.h>
 
 #include "ahead.h"
+#include "time_bound.h"
 
 #include <cell/codec.h>
 #include <cell/error.h>
@@ -47,12 +48,15 @@ int cell_time_from(int64_t seconds, int32_t nanos, cell_time *ret_time)
 /* bound() has no way to say why it fails. */
 static _Thread_local bool has_met_bad_time;
 
-size_t cell_wire_time_bound(const void *message)
+size_t time_bound_fail(void)
 {
-	if (cell_time_is_valid(*(const cell_time *)message))
-		return BYTES_MAX;
 	has_met_bad_time = true;
 	return SIZE_MAX;
+}
+
+size_t cell_wire_time_bound(const void *message)
+{
+	return cell_time_is_valid(*(const cell_time *)message) ? BYTES_MAX : time_bound_fail();
 }
 
 int message_check_times(const struct cell_message_type *type, const void *message,

@@ -61,7 +61,7 @@ int driver_convert_plain(const struct driver_env *env, const struct driver_view 
 		    (values[was].kind == VALUE_LIST && !values[was].len))
 			continue;
 		if (!migration_convert(from->columns[was].told, told, &values[was],
-				       &(*ret)[i]))
+				       &(*ret)[i], env->arena))
 			return cell_fail(env->err, CELL_FAILED_PRECONDITION,
 					 "%s.%s: a value does not fit the new type", to->name,
 					 told->name);

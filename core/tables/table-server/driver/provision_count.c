@@ -62,10 +62,12 @@ static bool is_unfit(const struct counting *c, const struct value *value)
 {
 	const struct table_column *before = c->p->before->columns[c->step->before].told;
 	const struct table_column *after = c->p->after->columns[c->step->after].told;
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	struct value result;
 
 	return value->kind != VALUE_NULL &&
-	       !migration_convert(before, c->step->lasting ?: after, value, &result);
+	       !migration_convert(before, c->step->lasting ?: after, value, &result,
+				  &scratch);
 }
 
 static int on_value(struct reading *reading, const struct driver_row *row)

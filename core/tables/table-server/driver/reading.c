@@ -6,6 +6,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/value_decimal.h>
 
 bool reading_is_expired(const struct schema *schema, const struct value *values,
 			int64_t now_us)
@@ -60,6 +61,11 @@ static void hash_key(crypto_generichash_state *state, const struct schema_key *k
 		if (value->kind == VALUE_TEXT || value->kind == VALUE_BYTES) {
 			hash_number(state, value->len);
 			(void)crypto_generichash_update(state, value->bytes, value->len);
+		} else if (value->kind == VALUE_DECIMAL) {
+			uint8_t bytes[VALUE_DECIMAL_KEY_MAX];
+
+			(void)crypto_generichash_update(state, bytes,
+							value_decimal_key(value, bytes));
 		} else if (value->kind == VALUE_BOOL) {
 			hash_number(state, value->boolean);
 		} else {

@@ -36,10 +36,15 @@ static char sign(const struct driver_view *view)
 	return view->dialect->parameter;
 }
 
+static void put_selected(struct strbuf *sql, const struct driver_column *column)
+{
+	strbuf_put(sql, ", %s", column->selected ? column->selected : column->quoted);
+}
+
 void sql_put_columns(struct strbuf *sql, const struct driver_view *view)
 {
 	for (size_t i = 0; i < view->schema->n_columns; i++)
-		strbuf_put(sql, ", %s", view->columns[i].quoted);
+		put_selected(sql, &view->columns[i]);
 }
 
 static const struct driver_column *key_column(const struct driver_view *view,
@@ -227,7 +232,9 @@ static void put_step(struct strbuf *sql, const struct driver_view *view,
 	strbuf_put(sql, "%s%s(SELECT %s", *any ? " UNION ALL " : "", view->dialect->subquery,
 		   view->dialect->version);
 	*any = true;
-	sql_put_columns(sql, view);
+	/* As they are stored: the outer SELECT orders and reads them. */
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		strbuf_put(sql, ", %s", view->columns[i].quoted);
 	put_rows(sql, view, scan);
 	for (size_t i = 0; i <= n; i++) {
 		int column = driver_order_column(view->schema, scan->key, i);
@@ -296,7 +303,7 @@ const char *sql_scan(const struct driver_scan *scan, struct cell_arena *arena)
 	if (!scan->only_keys)
 		sql_put_columns(&sql, view);
 	for (size_t i = 0; scan->only_keys && i < primary->n; i++)
-		strbuf_put(&sql, ", %s", key_column(view, primary, i)->quoted);
+		put_selected(&sql, key_column(view, primary, i));
 	put_source(&sql, scan);
 	put_order(&sql, view, scan);
 	return strbuf_text(&sql);
@@ -392,8 +399,14 @@ static bool is_settable(const struct driver_column *column)
 static void put_assignment(struct strbuf *sql, const struct driver_view *view, size_t column,
 			   bool is_first)
 {
-	strbuf_put(sql, "%s%s = %c%zu", is_first ? " SET " : ", ",
-		   view->columns[column].quoted, sign(view), column + 1);
+	const struct driver_column *it = &view->columns[column];
+
+	strbuf_put(sql, "%s%s = ", is_first ? " SET " : ", ", it->quoted);
+	if (it->unchanged)
+		strbuf_put(sql, "CASE WHEN %s THEN %s.%s ELSE %c%zu END", it->unchanged,
+			   view->relation, it->quoted, sign(view), column + 1);
+	else
+		strbuf_put(sql, "%c%zu", sign(view), column + 1);
 }
 
 void sql_put_set(struct strbuf *sql, const struct driver_view *view)

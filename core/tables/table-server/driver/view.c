@@ -130,8 +130,7 @@ int driver_row_copy(const struct driver_env *env, const struct driver_view *view
 	if (!copy)
 		return no_memory(env->err, "a row of %s", view->name);
 	for (struct value *it = copy; it < copy + n; it++) {
-		if (it->kind != VALUE_TEXT && it->kind != VALUE_BYTES &&
-		    it->kind != VALUE_LIST)
+		if (it->kind < VALUE_TEXT)
 			continue;
 		it->bytes = arena_copy(env->arena, it->bytes, it->len);
 		if (!it->bytes)

@@ -19,10 +19,12 @@ struct driver_column {
 	const struct table_column *stored; /* TOLD, or plain bytes if that is encrypted */
 	const char *name;                  /* that it has now */
 	const char *quoted;                /* the same as SQL */
-	bool is_generated;                 /* the engine computes it: it is never written */
-	bool is_identity;                  /* only an insert may set it */
-	bool is_date;                      /* the engine's type for times, not a number */
-	bool sorts_by_bytes;               /* true unless the engine says otherwise */
+	const char *selected;              /* NULL, or the expression that reads it */
+	const char *unchanged; /* NULL, or the condition on which a write keeps it */
+	bool is_generated;     /* the engine computes it: it is never written */
+	bool is_identity;      /* only an insert may set it */
+	bool is_date;          /* the engine's type for times, not a number */
+	bool sorts_by_bytes;   /* true unless the engine says otherwise */
 };
 
 struct driver_view {

@@ -158,11 +158,12 @@ const char *migration_print(const struct migration *migration, const struct migr
 			    struct cell_arena *arena);
 
 /*
- * VALUE of the column BEFORE as one of AFTER, which it becomes. *ret points where VALUE does.
+ * VALUE of the column BEFORE as one of AFTER, which it becomes. *ret points where VALUE does,
+ * or into ARENA. Only decimals and dates need that, and without memory they do not fit.
  * False: it does not fit: out of range, too long, no value of the enum, a fraction, no UTF-8.
  */
 bool migration_convert(const struct table_column *before, const struct table_column *after,
-		       const struct value *value, struct value *ret);
+		       const struct value *value, struct value *ret, struct cell_arena *arena);
 
 /*
  * Whether a program that was built with OLD can go on beside a table that is NOW: it reads

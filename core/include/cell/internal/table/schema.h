@@ -67,6 +67,12 @@ static inline bool column_is_nested(const struct table_column *column)
 	return column->type == TABLE_COLUMN_TYPE_TEXT && column->n_values;
 }
 
+/* Whether COLUMN is a cell_decimal or a cell_date. */
+static inline bool column_is_exact(const struct table_column *column)
+{
+	return column->type == TABLE_COLUMN_TYPE_DECIMAL || column->type == TABLE_COLUMN_TYPE_DATE;
+}
+
 struct schema {
 	struct cell_arena arena;
 	const struct table_table *told;

@@ -14,12 +14,14 @@
 enum value_kind {
 	VALUE_NULL,
 	VALUE_BOOL,
-	VALUE_INT,   /* INT32, INT64, ENUM, TIME */
+	VALUE_INT,   /* INT32, INT64, ENUM, TIME, DATE */
 	VALUE_UINT,  /* UINT32, UINT64 */
 	VALUE_REAL,  /* FLOAT, DOUBLE */
 	VALUE_TEXT,  /* UTF-8, not terminated */
 	VALUE_BYTES, /* BYTES, MESSAGE */
-	VALUE_LIST   /* of a repeated column: see value_next() */
+	VALUE_LIST,  /* of a repeated column: see value_next() */
+	/* Sealed values store these numbers, so a new one goes last. */
+	VALUE_DECIMAL /* its text, not terminated: see value_decimal.h */
 };
 
 struct value {

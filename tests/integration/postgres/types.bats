@@ -1,0 +1,77 @@
+#!/usr/bin/env bats
+# The column types of tables that others have made.
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/postgres"
+
+setup() {
+	compile_setup
+	node_start
+	postgres_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	postgres_stop
+	node_stop
+}
+
+# build MEMBERS [STATEMENTS [DECLARATIONS]]: the program ./shop, with the table bill
+build() {
+	cat >shop.c <<-C
+		#include <cell/cell.h>
+		#include <cell/date.h>
+		#include <cell/decimal.h>
+		#include <stdio.h>
+		enum role { USER, ADMIN };
+		struct [[postgres::table]] bill { [[postgres::key]] int64_t id; $1 };
+		${3:-}
+		int main(void) { struct cell_call *call = cell_open("shop"); struct bill b = { 0 }; int err = 0; (void)b; ${2:-} return cell_exit(call, err); }
+	C
+	cellc --start $flags -o shop shop.c $libs
+}
+
+rows() { sql 'SELECT * FROM bill ORDER BY id'; }
+
+@test "a row of any types is read, and written back unchanged" {
+	sql "CREATE EXTENSION citext; CREATE TYPE \"Role\" AS ENUM ('USER', 'ADMIN'); CREATE DOMAIN cents AS numeric(10,2);
+		CREATE TABLE bill (id bigint PRIMARY KEY, total numeric NOT NULL, tax cents, due date NOT NULL,
+			\"paidAt\" timestamp(3) NOT NULL, seen timestamptz(0) NOT NULL, opens time NOT NULL, span interval NOT NULL,
+			ip inet NOT NULL, mail citext NOT NULL UNIQUE, role \"Role\" NOT NULL, words tsvector NOT NULL,
+			rates numeric[] NOT NULL, tags text[]);
+		INSERT INTO bill VALUES
+		(1, 1.500, NULL, '2031-05-06', '2031-05-06 07:08:09.123', '2031-05-06 07:08:09Z', '13:45', '1 month 2 hours',
+			'10.0.0.1', 'Ada@x.org', 'ADMIN', 'a b', '{1.0,NULL}', NULL),
+		(2, 1e100, 7, '0001-01-01', 'epoch', 'epoch', '00:00', '-1 day', '::1/64', 'bo@x.org', 'USER', '', '{}', '[0:1]={a,b}')"
+	before=$(rows)
+	build 'cell_decimal total; bool has_tax; cell_decimal tax; cell_date due;
+		[[postgres::timestamp(3)]] cell_time paidAt; [[postgres::timestamptz(0)]] cell_time seen;
+		[[postgres::type("time")]] const char *opens; [[postgres::type("interval")]] const char *span;
+		[[postgres::type("inet")]] const char *ip; [[postgres::type("citext"), postgres::unique]] const char *mail;
+		[[postgres::enum("Role")]] enum role role; [[postgres::type("tsvector")]] const char *words;
+		[[postgres::type("numeric[]")]] const char *rates; size_t n_tags; const char *const *tags;' '
+		char total[CELL_DECIMAL_TEXT_SIZE], due[CELL_DATE_TEXT_SIZE];
+		err = bill_get(call, 2, &b) ?: bill_put(call, &b) ?: bill_by_mail(call, "ada@X.org", &b) ?: bill_update(call, &b)
+			?: wait(call, "1 month 02:00:00", 1);
+		if (!err) printf("%s %s %s %s %s %s", cell_decimal_format(b.total, total), cell_date_format(b.due, due), b.opens, b.span, b.ip, b.rates);' \
+		'[[postgres::exec("UPDATE bill SET span = $1 WHERE id = $2")]] int wait(struct cell_call *call, const char *span, int64_t id);'
+	run -0 ./shop
+	[ "$output" = '1.500 2031-05-06 13:45:00 1 mon 02:00:00 10.0.0.1 {1.0,NULL}' ]
+	[ "$(rows)" = "$before" ]
+}
+
+@test "a decimal is never rounded, and what no member holds is refused" {
+	sql "CREATE TABLE bill (id bigint PRIMARY KEY, total numeric(10,2) NOT NULL, due date NOT NULL);
+		INSERT INTO bill VALUES (1, 'NaN', '2031-05-06'), (2, 1, 'infinity')"
+	build 'cell_decimal total; cell_date due;' '
+		for (int id = 1; id <= 2; id++)
+			if (bill_get(call, id, &b)) puts(cell_error(call)->text);
+		err = bill_put(call, &(struct bill){ .id = 3, .total = cell_decimal_from_units(1500, 3) })
+			?: bill_put(call, &(struct bill){ .id = 4, .total = cell_decimal_from_units(1005, 3) });'
+	run ! ./shop
+	[[ $output == *"NaN of PostgreSQL does not fit cell_decimal"* ]]
+	[[ $output == *"a date outside the years 1 to 9999"* ]]
+	[[ $output == *"does not fit numeric(10,2); round it first"* ]]
+	[ "$(sql 'SELECT total FROM bill WHERE id > 2')" = 1.50 ]
+}
