@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/external_macro.h>
 #include <cell/row.h>
 
 /* The layout is struct cell_cache_table. */
@@ -44,6 +45,8 @@ int table_check(struct cell_macro_work *work, const struct macro_attribute *mine
 		cell_macro_note(work, "write: struct [[db::table, cache::table]] %s {", tag);
 		return CELL_INVALID_ARGUMENT;
 	}
+	if (external_refuse_watcher(work, mine) < 0)
+		return CELL_INVALID_ARGUMENT;
 	if (table_engine_has(engine, ENGINE_SEES_ALL_WRITES) ||
 	    cell_macro_has(work, ns, "outside_writes"))
 		return 0;

@@ -2,8 +2,13 @@
 #include "mongo.h"
 
 static const struct cell_macro_argument table_arguments[] = {
-	TABLE_NAME_ARGUMENT,  TABLE_SHARED_ARGUMENT,     TABLE_PREFIX_ARGUMENT,
-	TABLE_MODE_ARGUMENTS, TABLE_PARTITIONS_ARGUMENT, { 0 },
+	TABLE_NAME_ARGUMENT,
+	TABLE_SHARED_ARGUMENT,
+	TABLE_PREFIX_ARGUMENT,
+	TABLE_MODE_ARGUMENTS,
+	TABLE_PARTITIONS_ARGUMENT,
+	TABLE_EXTERNAL_ARGUMENT,
+	{ 0 },
 };
 
 static const struct cell_macro_argument field_arguments[] = {

@@ -16,6 +16,7 @@ static const struct cell_macro_argument table_arguments[] = {
 	TABLE_PREFIX_ARGUMENT,
 	TABLE_MODE_ARGUMENTS,
 	TABLE_SERVER_ARGUMENTS,
+	TABLE_EXTERNAL_ARGUMENT,
 	{ 0 },
 };
 

@@ -7,6 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/external_macro.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/noun.h>
 #include <reader.cell.h>
@@ -91,6 +92,8 @@ static int index_plan(struct cell_macro_work *work, const struct macro_attribute
 		return cell_macro_refuse(work, mine, NULL,
 					 "'%s' is not a table: add db::table",
 					 cell_macro_declaration(work)->name);
+	if (external_refuse_watcher(work, mine) < 0)
+		return CELL_INVALID_ARGUMENT;
 	return language_check(work, mine)
 		?: cell_plan_wants(work, mine, database_of(work), "table", false)
 		?: cell_plan_use(work, mine, "search", "app")

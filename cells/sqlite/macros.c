@@ -12,6 +12,7 @@ static const struct cell_macro_argument table_arguments[] = {
 	TABLE_PREFIX_ARGUMENT,
 	TABLE_MODE_ARGUMENTS,
 	TABLE_PARTITIONS_ARGUMENT,
+	TABLE_EXTERNAL_ARGUMENT,
 	{ 0 },
 };
 

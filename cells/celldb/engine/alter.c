@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/rules.h>
@@ -596,6 +597,10 @@ static int alter_run(struct alter *alter, const struct catalog_peer *peer,
 	int r = schema_new(&schema, alter->body, alter->body_len, err);
 
 	*alter->report = (struct alter_report){ 0 };
+	if (r == 0 && table_is_external(schema->told)) {
+		schema_free(schema);
+		r = cell_fail(err, CELL_INVALID_ARGUMENT, "celldb has no external tables");
+	}
 	if (r == 0) {
 		after->schema = schema;
 		after->name = schema->told->name;

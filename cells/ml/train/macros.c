@@ -2,6 +2,7 @@
 
 #include "declaration.h"
 
+#include <cell/internal/table/external_macro.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/table/noun.h>
@@ -62,6 +63,8 @@ int train_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		return cell_macro_refuse(work, mine, NULL,
 					 "'%s' is not a table: add db::table",
 					 cell_macro_declaration(work)->name);
+	if (external_refuse_watcher(work, mine) < 0)
+		return CELL_INVALID_ARGUMENT;
 	err = cell_plan_wants(work, mine, table->ns, "table", false)
 		      ?: cell_plan_use(work, mine, "ml", "macro");
 	if (err)

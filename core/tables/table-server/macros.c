@@ -12,8 +12,16 @@
 #define ON_STRUCT BIT(MACRO_PLACE_STRUCT)
 
 static const struct cell_macro_argument table_arguments[] = {
-	TABLE_NAME_ARGUMENT,  TABLE_SHARED_ARGUMENT,  TABLE_PREFIX_ARGUMENT,
-	TABLE_MODE_ARGUMENTS, TABLE_SERVER_ARGUMENTS, { 0 }
+	TABLE_NAME_ARGUMENT,    TABLE_SHARED_ARGUMENT,   TABLE_PREFIX_ARGUMENT, TABLE_MODE_ARGUMENTS,
+	TABLE_SERVER_ARGUMENTS, TABLE_EXTERNAL_ARGUMENT, { 0 }
+};
+static const struct cell_macro_argument column_arguments[] = {
+	{ .name = "name",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .is_positional = true,
+	  .is_required = true,
+	  .doc = "The column's name in the database." },
+	{ 0 }
 };
 static const struct cell_macro_argument ref_arguments[] = {
 	{ .name = "table",
@@ -162,6 +170,11 @@ static const struct cell_macro macros[] = {
 	  .arguments = foreign_arguments,
 	  .plan = macro_part_plan,
 	  .doc = "The same as ref." },
+	{ .name = "column",
+	  .places = ON_MEMBER,
+	  .arguments = column_arguments,
+	  .plan = macro_part_plan,
+	  .doc = "The member stands for a column of another name, in an external table." },
 	{ .name = "serial",
 	  .places = ON_MEMBER,
 	  .plan = macro_part_plan,

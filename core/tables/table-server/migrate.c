@@ -1,4 +1,5 @@
 /* What would have to be done. */
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
@@ -548,7 +549,7 @@ int migration_plan(struct migration *ret, const struct schema *before,
 		return -ENOMEM;
 	if (!before) {
 		(void)add(&p, MIGRATION_CREATE, MIGRATION_COUNT_NOTHING, -1, -1);
-	} else {
+	} else if (!table_is_external(before->told) && !table_is_external(after->told)) {
 		match_columns(&p);
 		match_former(&p);
 		plan_numbers(&p);

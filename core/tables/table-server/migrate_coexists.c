@@ -1,4 +1,5 @@
 /* Whether a program of an older version may go on. */
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/migrate.h>
 
 #include <cell/internal/table/mode.h>
@@ -202,6 +203,9 @@ static int check_all(const struct schema *old, const struct schema *now,
 int migration_harms(const struct schema *old, const struct schema *now,
 		    struct cell_error *err)
 {
+	/* A declaration of an external table changes nothing. */
+	if (table_is_external(now->told))
+		return 0;
 	return check_all(old, now, &(const char *){ NULL }, err);
 }
 

@@ -411,10 +411,10 @@ static int read_head(struct read *read)
 		read->kind == READ_PERSISTED &&
 		!read_find(read, read->type->attributes, read->type->n_attributes, "persist");
 	read->store = shared ? shared : program && *program ? program : "default";
-	r = check_name(read, "name", read->name);
+	r = read_external_head(read) ?: check_name(read, "name", read->name);
 	if (r == 0)
 		r = read_former_name(read);
-	if (r == 0 && *read->schema)
+	if (r == 0 && *read->schema && !read->external)
 		r = check_name(read, "schema", read->schema);
 	if (r == 0 && file && !(read->schema = cell_macro_printf(read->work, "file=%s", file)))
 		r = -ENOMEM;
@@ -464,6 +464,8 @@ int read_declaration(struct read *ret, struct cell_macro_work *work,
 		read_partitions(ret);
 	if (!ret->is_wrong)
 		read_personal(ret);
+	if (!ret->is_wrong)
+		read_external(ret);
 	return finish(ret);
 }
 

@@ -66,6 +66,7 @@ struct read {
 	const char *tag;  /* of the struct */
 	const char *noun; /* what names begin with */
 	const char *name; /* of the table */
+	const char *external; /* its name in the engine, if it is external; or NULL */
 	const char *renamed_from; /* its former name, or STORE/NAME; "" */
 	const char *store;
 	const char *schema; /* of the database, as it was named; "" */
@@ -153,6 +154,9 @@ void read_rules(struct read *read);
 void read_mode(struct read *read);
 /* read_personal.c: the subject and the personal members. It adds their hidden columns. */
 void read_personal(struct read *read);
+/* read_external.c: the argument `external`, and then the rest. The first returns as above. */
+int read_external_head(struct read *read);
+void read_external(struct read *read);
 /* read_partition.c: partitions. */
 void read_partitions(struct read *read);
 /* A mode_fault_fn that refuses the fault where it stands. USERDATA is the struct read. */

@@ -4,7 +4,7 @@
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/table/engine.h>
-#include <cell/internal/table/former.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/migrate.h>
@@ -144,7 +144,7 @@ int rules_unmigrated_find(struct cell_call *call, const struct schema *next,
 
 	if (r == 0 && !ret->n && *former_name(table))
 		r = rules_table_read(call, mode, table->store, former_name(table), ret);
-	if (r < 0 || rules_history_find(ret, next->version))
+	if (r < 0 || table_is_external(table) || rules_history_find(ret, next->version))
 		ret->n = 0;
 	return r;
 }

@@ -69,3 +69,26 @@ int driver_command_rotate_key(struct command *command, const char *cell, bool ot
 			cell, cell);
 	return 0;
 }
+
+int driver_command_pull(struct command *command, const char *cell)
+{
+	struct cell_call *call = command_call(command);
+	struct database_pull_request request = { 0 };
+	struct database_pulled pulled;
+	int err = 0;
+
+	for (size_t i = 1; !err && command_arg(command, i); i++)
+		err = cell_append(call, request.n_tables, request.tables,
+				  command_arg(command, i));
+	if (!err)
+		err = database_pull(cell_to(call, cell, 0), &request, &pulled);
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command,
+				    show_value(&database_pulled_type, &pulled, NULL));
+	for (size_t i = 0; i < pulled.n_skipped; i++)
+		command_note(command, "left out: %s", pulled.skipped[i]);
+	out_print(&command->out, OUT_PLAIN, "%s", pulled.header);
+	return 0;
+}

@@ -141,14 +141,14 @@ int driver_name_now(struct driver_session *s, const struct table_table_ref *ref,
 
 /* ---- the cache ---- */
 
-/* VERSION 0: the newest. */
+/* VERSION 0: the newest. The versions of an external table know nothing of each other. */
 static struct driver_view *cached_find(const struct driver *driver, const char *store,
 				       const char *name, uint64_t version)
 {
 	for (const struct driver_cached *it = driver->cached; it; it = it->next) {
 		struct driver_view *view = it->view;
-		bool is_version =
-			version ? view->schema->version == version : view->now == view;
+		bool is_newest = view->now == view && !view->is_external;
+		bool is_version = version ? view->schema->version == version : is_newest;
 
 		if (is_version && strcmp(view->name, name) == 0 &&
 		    strcmp(view->store, store) == 0)
@@ -334,8 +334,10 @@ static int ref_load(struct driver_session *s, const struct table_table_ref *ref,
 		    struct driver_view **ret)
 {
 	const struct driver_record *record;
-	int r;
+	int r = driver_external_view(s, ref, ret);
 
+	if (r != DRIVER_NOT_EXTERNAL)
+		return r;
 	if (!ref->version)
 		return newest_load(s, ref->store, ref->name, ret);
 	r = version_find(s, ref, &record);
@@ -358,6 +360,8 @@ static bool needs_refresh(const struct driver_session *s, const struct table_tab
 	const bool is_command = !ref->version && (peer->is_outside || !*peer->cell) &&
 				peer != cell_call_peer(s->driver->call);
 
+	if (cached->is_external)
+		return false;
 	return s->driver->ops->has_filters && (cached->schema->has_nested || is_command);
 }
 
@@ -400,7 +404,8 @@ int driver_view_load(struct driver_session *s, const struct table_table_ref *ref
 	if (n_forgets == driver->n_forgets) {
 		/* Another node may have migrated the table. */
 		cached = cached_find(driver, view->store, view->name, 0);
-		if (cached && cached->schema->version != view->now->schema->version)
+		if (cached && !view->is_external &&
+		    cached->schema->version != view->now->schema->version)
 			driver_forget(driver, view->store, view->name);
 		cached_add(driver, view->now);
 		cached_add(driver, view);
@@ -412,8 +417,11 @@ int driver_view_load(struct driver_session *s, const struct table_table_ref *ref
 int driver_check_current(struct driver_session *s, const struct driver_view *view)
 {
 	struct driver_record record;
-	int r = driver_current(s, view->store, view->name, &record);
+	int r;
 
+	if (view->is_external)
+		return 0;
+	r = driver_current(s, view->store, view->name, &record);
 	if (r || record.version == view->schema->version)
 		return r;
 	driver_forget(s->driver, view->store, view->name);
@@ -465,7 +473,10 @@ int driver_view_find(struct driver_session *s, const struct table_table_ref *ref
 			ref->store, cell_call_peer(s->call)->cell);
 	if (view->now->expiry_waits && view->schema->expires && is_program(s, ref, view))
 		view->now->has_program = true;
-	rules_note_use(s->call, ref, TABLE_LOCAL);
+	if (view->is_external)
+		driver_external_note_use(s, ref);
+	else
+		rules_note_use(s->call, ref, TABLE_LOCAL);
 	*ret = cell_steal(&view);
 	return 0;
 }
@@ -476,7 +487,7 @@ struct driver_view *driver_view_cached(struct driver_session *s,
 	struct driver_view *view =
 		ref ? cached_find(s->driver, ref->store, ref->name, ref->version) : NULL;
 
-	if (!view || caller_grant(s, view) == GRANT_NONE)
+	if (!view || view->is_external || caller_grant(s, view) == GRANT_NONE)
 		return NULL;
 	rules_note_use(s->call, ref, TABLE_LOCAL);
 	return driver_view_ref(view);

@@ -2,6 +2,8 @@
 #include "inside.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/seal.h>
 #include <database.cell.h>
 
@@ -58,18 +60,28 @@ static int on_describe(struct cell_call *call, void *self, const struct table_ta
 	DRIVER_SESSION s = { .call = call, .driver = self };
 	DRIVER_VIEW *view = NULL;
 	struct driver_record record;
-	int r = driver_open(&s) ?: driver_view_find(&s, in, &view) ?: driver_current(&s, view->store, view->name, &record);
+	int r = driver_open(&s) ?: driver_view_find(&s, in, &view);
 
-	if (!r)
-		*out = *record.table;
-	return r;
+	if (r)
+		return r;
+	if (view->is_external)
+		record.table = message_clone(cell_arena(call), &table_table_type,
+					     view->schema->told);
+	else
+		r = driver_current(&s, view->store, view->name, &record);
+	if (r)
+		return r;
+	if (!record.table)
+		return no_memory(cell_error_slot(call), "a table");
+	*out = *record.table;
+	return 0;
 }
 
 const char *driver_place(struct cell_call *call, const struct driver *driver,
 			 const struct table_table *table)
 {
 	if (!driver->ops->place)
-		return table->name;
+		return external_table_name(table);
 	return driver->ops->place(driver, table, cell_arena(call)) ?: table->name;
 }
 
@@ -114,7 +126,8 @@ static int on_status(struct cell_call *call, void *self,
 	else if (driver->ops->trouble)
 		trouble = driver->ops->trouble(call, driver);
 	if (!trouble)
-		trouble = driver_keys_trouble(call, driver);
+		trouble = driver_keys_trouble(call, driver)
+				  ?: driver_external_trouble(call, driver);
 	out->trouble = cell_arena_strdup(cell_arena(call), trouble ?: "");
 	if (!out->trouble)
 		return no_memory(cell_error_slot(call), "the status");
@@ -129,4 +142,5 @@ const struct database_handlers driver_database = {
 	.rotate_key = driver_on_rotate_key,
 	.describe = on_describe,
 	.raise_serial = on_raise_serial,
+	.pull = driver_on_pull,
 };

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/facts.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/mark.h>
 #include <core.cell.h>
 #include <gateway.cell.h>
@@ -106,7 +107,7 @@ void driver_deployed_mark(struct cell_macro_work *work)
 
 		r = table_table_type.decode(&table, all[i]->body, all[i]->n_body, 0,
 					    cell_arena(s.call), cell_error_slot(s.call));
-		if (r || strcmp(table.store, last) == 0)
+		if (r || table_is_external(&table) || strcmp(table.store, last) == 0)
 			continue;
 		last = table.store;
 		r = store_mark(&s, table.store, &mesh);

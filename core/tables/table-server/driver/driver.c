@@ -63,6 +63,8 @@ static void health_report(struct cell_call *call, struct driver *driver)
 		of_engine = driver_keys_trouble(call, driver);
 	if (!of_engine && driver->expiry_trouble.code)
 		of_engine = driver->expiry_trouble.text;
+	if (!of_engine)
+		of_engine = driver_external_trouble(call, driver);
 	/* The alarm must return after a restart of the node. */
 	if (driver->expiry_trouble.code && !deployed_mark_exists())
 		(void)deployed_mark_put(NULL);
@@ -228,5 +230,6 @@ void driver_deinit(struct driver *driver)
 	}
 	driver_forget(driver, NULL, NULL);
 	driver_plans_forget(driver, NULL, NULL);
+	driver_external_deinit(driver);
 	seal_close(driver->seal);
 }

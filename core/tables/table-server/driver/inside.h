@@ -110,6 +110,35 @@ int driver_on_next(struct cell_call *call, void *self, const struct table_next_r
 const char *driver_place(struct cell_call *call, const struct driver *driver,
 			 const struct table_table *table);
 
+/* ---- external*.c ---- */
+
+/* Check the external declaration AFTER against its live table, and keep it. */
+int driver_external_provision(struct driver_provision *p);
+/* The bound view of REF, or DRIVER_NOT_EXTERNAL. *RET may be set after a failure, too. */
+#define DRIVER_NOT_EXTERNAL 1
+int driver_external_view(struct driver_session *s, const struct table_table_ref *ref,
+			 struct driver_view **ret);
+/* The caller uses the external table REF. Never waits. */
+void driver_external_note_use(struct driver_session *s, const struct table_table_ref *ref);
+/* A table that no longer fits a program that runs, for `cell health`; or NULL. */
+const char *driver_external_trouble(struct cell_call *call, struct driver *driver);
+void driver_external_deinit(struct driver *driver);
+
+/* Whether this node has ever had an external table. */
+bool driver_external_exists(struct cell_call *call);
+int driver_external_save(struct cell_call *call, const struct schema *declared,
+			 struct cell_bytes body);
+/* The external declaration of REF, for schema_free(); or NULL. */
+struct schema *driver_external_load(struct cell_call *call,
+				    const struct table_table_ref *ref);
+/* Whether driver_external_note_insert() has ever been called for DECLARED. */
+bool driver_external_inserts(struct cell_call *call, const struct schema *declared);
+
+struct database_pull_request;
+struct database_pulled;
+int driver_on_pull(struct cell_call *call, void *self, const struct database_pull_request *in,
+		   struct database_pulled *out);
+
 /* ---- provider.c ---- */
 
 int driver_provide(struct driver *driver);

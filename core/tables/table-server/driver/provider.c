@@ -3,7 +3,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
-#include <cell/internal/table/former.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/rules.h>
 
 #define PLANS_MAX 512
@@ -50,6 +50,12 @@ static void on_declared(struct cell_macro_work *work, const char *store, const c
 	memcpy(plan->body, body, len);
 	plan->len = len;
 	driver_plans_forget(driver, store, name);
+	/* Queries find an external table as it is. */
+	if (table_is_external(plan->schema->told)) {
+		schema_free(plan->schema);
+		free(plan);
+		return;
+	}
 	plan->next = driver->plans;
 	driver->plans = plan;
 	driver->n_planned++;
@@ -240,6 +246,7 @@ int driver_provide(struct driver *driver)
 					     .check_mesh = driver_deployed_check_mesh };
 
 	namespaces[0] = driver->provider.ns;
+	driver->provider.has_external = driver->ops->external != NULL;
 	driver->provider.live = on_live;
 	driver->provider.past = on_past;
 	driver->provider.declared = on_declared;

@@ -2,7 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/array.h>
-#include <cell/internal/table/former.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/rules.h>
 #include <stdarg.h>
@@ -322,8 +322,11 @@ static int provision_one(struct driver_provision *p)
 {
 	cell_cleanup(schema_freep) struct schema *declared = NULL;
 	bool is_known = false, is_change = true;
-	int r = driver_provision_find(p, &is_known);
+	int r;
 
+	if (table_is_external(p->after->told))
+		return driver_external_provision(p);
+	r = driver_provision_find(p, &is_known);
 	if (r == DRIVER_ELSEWHERE)
 		return 0;
 	if (!r && p->before && ops_of(p)->check)
@@ -375,7 +378,9 @@ static int prepare(struct driver_provision *p)
 			p->call, CELL_PERMISSION_DENIED,
 			"store '%s' is private to its program; cell '%s' may not change it",
 			declared->store, peer->cell);
-	return ops_of(p)->prepare ? ops_of(p)->prepare(p) : 0;
+	if (table_is_external(declared) || !ops_of(p)->prepare)
+		return 0;
+	return ops_of(p)->prepare(p);
 }
 
 static int transact(struct driver_provision *all, size_t n, bool commits)

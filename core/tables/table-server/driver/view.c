@@ -3,6 +3,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/driver/sql.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/seal.h>
 
@@ -32,6 +33,7 @@ static bool columns_fill(struct driver_view *view)
 		int at = schema_column_by_number(now, told->number);
 		const char *name = at < 0 ? told->name : now->columns[at].told->name;
 
+		name = external_column_name(now->told, name);
 		view->has_encrypted |= told->encrypted;
 		view->columns[i] = (struct driver_column){
 			.told = told,
@@ -61,7 +63,8 @@ int driver_view_new(struct driver_view **ret, struct schema *schema, struct driv
 	view->now = now ? driver_view_ref(now) : view;
 	view->store = view->now->schema->told->store;
 	view->name = view->now->schema->told->name;
-	view->relation = sql_name(view->name, &view->arena);
+	view->is_external = table_is_external(schema->told);
+	view->relation = sql_name(external_table_name(view->now->schema->told), &view->arena);
 	view->alive = "true";
 	if (!view->relation || !columns_fill(view)) {
 		driver_view_unref(view);

@@ -201,6 +201,16 @@ static int changes_await(struct watching *w, struct watcher *watcher)
 	return r == CELL_DEADLINE_EXCEEDED && cell_call_left_ns(w->call) > 0 ? 0 : r;
 }
 
+static int log_require(struct driver_session *s, const struct driver_view *view)
+{
+	if (!view->is_external)
+		return 0;
+	return cell_refuse(
+		s->call, CELL_FAILED_PRECONDITION,
+		"table '%s' is external, so it has no triggers that tell of changes",
+		view->name);
+}
+
 static int watch_begin(struct watching *w, const struct table_watch_request *in)
 {
 	DRIVER_SESSION s = { .call = w->call, .driver = w->driver };
@@ -209,7 +219,7 @@ static int watch_begin(struct watching *w, const struct table_watch_request *in)
 	int r;
 
 	w->n_forgets = w->driver->n_forgets;
-	r = driver_open(&s) ?: driver_view_find(&s, in->table, &known);
+	r = driver_open(&s) ?: driver_view_find(&s, in->table, &known) ?: log_require(&s, known);
 	if (r)
 		return r;
 	w->view = driver_view_ref(known->now);
@@ -271,8 +281,10 @@ static int look_once(struct cell_call *call, struct driver *driver,
 	DRIVER_SESSION s = { .call = call, .driver = driver };
 	uint64_t after = in->has_after ? in->after : INT64_MAX;
 	DRIVER_VIEW *view = NULL;
-	int r = driver_open(&s) ?: driver_view_find(&s, in->table, &view) ?: driver_check_current(&s, view->now);
+	int r = driver_open(&s) ?: driver_view_find(&s, in->table, &view) ?: log_require(&s, view);
 
+	if (!r)
+		r = driver_check_current(&s, view->now);
 	if (r)
 		return r;
 	r = driver->ops->log_bounds(&s, view->now, &out->now, &out->pruned)

@@ -1,4 +1,4 @@
-/* The actions that the commands of all driver cells have. Both know --json. */
+/* The actions that the commands of all driver cells have. All know --json. */
 #pragma once
 
 #include <cell/internal/opts.h>
@@ -13,3 +13,5 @@ extern const struct opts_option driver_command_options[];
 
 int driver_command_status(struct command *command, const char *cell);
 int driver_command_rotate_key(struct command *command, const char *cell, bool others_stopped);
+/* The tables are the arguments after the action. */
+int driver_command_pull(struct command *command, const char *cell);

@@ -14,6 +14,7 @@
 #include <cell/internal/watchers.h>
 
 struct database_status_report;
+struct driver_external_ops;
 struct driver_provision_ops;
 struct query_item_sink;
 struct reader_looked;
@@ -26,7 +27,8 @@ struct reader_looked;
 
 /* The first member of the cell's own struct, so each handler's SELF points to both. */
 struct driver {
-	/* The cell sets these three; of PROVIDER, all but `live`, `past` and `declared`. */
+	/* The cell sets these three; of PROVIDER, all but `live`, `past`, `declared`
+	 * and `has_external`. */
 	struct table_provider provider;
 	const struct driver_ops *ops;
 	struct cell_call *call; /* the root */
@@ -55,6 +57,11 @@ struct driver {
 	unsigned n_failed_passes;         /* in a row */
 	int64_t entered_us;    /* the clock's time at the last commit of an outbox's entry */
 	uint64_t n_calm_looks; /* in a row, that found no entry from a clock that was ahead */
+	struct {
+		struct driver_outside_use *uses;
+		struct cell_error trouble; /* of the last look at them */
+		uint64_t due_ms;           /* of the next */
+	} external;
 };
 
 /* One handler's use of the engine. */
@@ -210,9 +217,10 @@ struct driver_ops {
 	int (*schema_digest)(struct driver_session *s, uint8_t ret[static TABLE_DIGEST_SIZE]);
 
 	const struct driver_provision_ops *provision;
-	const struct driver_marks *marks; /* NULL: the engine has no server */
-	const struct cell_macro *macros;  /* for table_macros() */
-	const struct driver_job *jobs;    /* up to one without `run`; or NULL */
+	const struct driver_external_ops *external; /* NULL: it has no such tables */
+	const struct driver_marks *marks;           /* NULL: the engine has no server */
+	const struct cell_macro *macros;            /* for table_macros() */
+	const struct driver_job *jobs;              /* up to one without `run`; or NULL */
 	/* The engine's `prepare`, `decide` and `query`, if it has them. */
 	struct table_tables_handlers tables;
 };

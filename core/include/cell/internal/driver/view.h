@@ -32,15 +32,17 @@ struct driver_view {
 	struct driver_view *now;  /* the newest version; may be this one */
 	const char *store, *name; /* that the table has now */
 	bool is_adopted;
+	bool is_external; /* see external.h */
 	bool has_encrypted;
 	uint64_t bound_us;             /* of CLOCK_MONOTONIC */
 	struct driver_column *columns; /* as in the schema */
 
 	_Atomic bool has_unopened; /* of NOW: a value has not opened with this node's keys */
 
-	/* Only the loop uses these three, and it may change them. */
+	/* Only the loop uses these four, and it may change them. */
 	bool keys_fit;     /* its rows need no further look: see driver_keys_check() */
 	bool expiry_waits; /* as in its record */
+	bool has_inserted; /* see driver_external_note_insert() */
 	bool has_program;  /* a program that knows of the expiry has used the table */
 
 	/* The engine's `bind` sets the rest, in ARENA. */

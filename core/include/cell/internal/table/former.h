@@ -20,6 +20,9 @@
  */
 #define FORMER_GUARD FORMER_PREFIX "(replicated tables need a newer celldb)"
 
+/* The guard of an external table: see external.h. An older cell would migrate it. */
+#define FORMER_EXTERNAL FORMER_PREFIX "(external tables need a newer release)"
+
 /* The guard of a partitioned table, with the number of the column. */
 #define FORMER_MONTH        FORMER_PREFIX "(by_month "
 #define FORMER_MONTH_FORMAT FORMER_MONTH "%u needs a newer postgres)"
@@ -93,6 +96,7 @@ static inline size_t former_n_unguarded(const struct table_table *table)
 	size_t n = table->n_dropped;
 
 	return n - (n && (strcmp(table->dropped[n - 1], FORMER_GUARD) == 0 ||
+			  strcmp(table->dropped[n - 1], FORMER_EXTERNAL) == 0 ||
 			  table_month_column(table) || table_partitions_of(table).hash));
 }
 

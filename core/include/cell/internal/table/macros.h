@@ -22,6 +22,7 @@ struct table_provider {
 	const char *no_modes;
 	bool has_partitions;
 	bool has_replicas;
+	bool has_external;
 	/*
 	 * The table as it is now: *ret lives in CALL; NULL if there is none. For column numbers.
 	 * Returns 0 or why it cannot be said.
@@ -82,6 +83,10 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 		.name = "prefix", .kind = MACRO_VALUE_KIND_STRING,                           \
 		.doc = "The prefix of generated names. Default: the struct's tag."           \
 	}
+#define TABLE_EXTERNAL_ARGUMENT                                                              \
+	{ .name = "external",                                                                \
+	  .kind = MACRO_VALUE_KIND_BOOL,                                                     \
+	  .doc = "Another application owns the table. Cell checks it, and never alters it." }
 #define TABLE_REPLICATE_ARGUMENT                                                                             \
 	{                                                                                                    \
 		.name = "replicate", .kind = MACRO_VALUE_KIND_ANY,                                           \

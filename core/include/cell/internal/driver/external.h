@@ -1,0 +1,78 @@
+/*
+ * External tables, for an engine. The engine describes a table from its live catalog. The
+ * shared code compares declarations with that, reports to `cell health`, and writes the
+ * structs of `pull`.
+ *
+ * The engine's own catalog of Cell has no record of them: the shared code keeps their
+ * declarations in the state folder. Each view of one is its own `now`, and has `is_external`.
+ * Its columns have the engine's names, and external_table_name() gives the table's.
+ */
+#pragma once
+
+#include <cell/internal/driver/driver.h>
+#include <cell/internal/table/external.h>
+
+struct external_column {
+	const char *name;
+	const char *type; /* in the engine's words, for people */
+	bool is_nullable;
+	bool has_default; /* of any kind: an insert may leave it out */
+	bool is_serial;   /* `next` of struct driver_ops can number it */
+	/* The next three are for `pull`, and may be NULL. */
+	const char *fallback; /* "now()" or "uuid()", if its default means that */
+	const char *native;   /* the attribute that its member needs: "object_id" */
+	const void *own;      /* the engine's, for `fit` */
+};
+
+/* Only an index that has all rows, and that finds them by these columns. */
+struct external_index {
+	size_t n;
+	const char *const *columns;
+	bool is_unique, is_primary;
+};
+
+/* Only a foreign key of one column that the engine enforces, within one schema. */
+struct external_reference {
+	const char *column, *table, *ref_column;
+	bool is_to_key; /* REF_COLUMN is that table's primary key */
+	enum table_on_delete on_delete;
+};
+
+struct external_table {
+	const char *schema, *name; /* the caller sets these; SCHEMA as in a declaration */
+	const char *obstacle;      /* why no struct can view it: "is a view"; or NULL */
+	size_t n_columns;          /* 0: there is no such table */
+	const struct external_column *columns;
+	size_t n_indexes;
+	const struct external_index *indexes;
+	size_t n_references;
+	const struct external_reference *references;
+};
+
+/* How a member suits a column. */
+enum external_fit {
+	EXTERNAL_UNFIT,
+	EXTERNAL_CONVERTS, /* it reads each value, and writes it back */
+	EXTERNAL_EXACT     /* it is the member for that type */
+};
+
+/* They return as those of struct driver_ops. None may change the database. */
+struct driver_external_ops {
+	/* The `schema` and `name` of each table that `pull` takes if it is given none. */
+	int (*list)(struct driver_session *s, struct external_table **ret, size_t *ret_n);
+	/* May be NULL. Set both from a WORD of the command, such as "sales.order". */
+	int (*parse)(struct driver_session *s, const char *word, struct external_table *ret);
+	/* Fill in the rest of TABLE. */
+	int (*describe)(struct driver_session *s, struct external_table *table);
+	/* Pure. */
+	enum external_fit (*fit)(const struct table_column *member,
+				 const struct external_column *column);
+	/* May be NULL. Refuse a declaration for a reason of the engine's own. */
+	int (*check)(struct driver_session *s, const struct table_table *declared);
+};
+
+/*
+ * The external VIEW is about to insert a row. From now on `cell health` fails if the table
+ * requires a column that its struct lacks. Never waits.
+ */
+void driver_external_note_insert(struct driver_session *s, const struct driver_view *view);

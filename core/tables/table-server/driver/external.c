@@ -1,0 +1,236 @@
+/* Checks external tables against their live catalog: when they are declared, and for health.
+ */
+#include "inside.h"
+
+#include "../external/check.h"
+#include "../rules_inside.h"
+
+#include <cell/internal/clock.h>
+
+/* Nothing tells when a program outside the node ends. It counts so long after a request. */
+#define OUTSIDE_MS (10 * 60 * 1000)
+/* The looks for health take one part in so many of the time, at most. */
+#define LOOK_SHARE 50
+
+static int live_check(struct driver_session *s, const struct schema *declared,
+		      struct external_report *ret)
+{
+	const struct table_table *table = declared->told;
+	struct external_table live = { .schema = table->schema,
+				       .name = external_table_name(table) };
+	int r = s->driver->ops->external->describe(s, &live);
+
+	if (r)
+		return r;
+	r = external_check(s->driver, declared, &live,
+			   driver_place(s->call, s->driver, table), cell_arena(s->call), ret);
+	return r ? no_memory(cell_error_slot(s->call), "table %s", table->name) : 0;
+}
+
+/* ---- a build, a deploy or a start ---- */
+
+/* Cell may still act on a table that the program has declared in another way. */
+static int former_check(struct driver_provision *p)
+{
+	const struct table_table *table = p->after->told;
+	struct driver_record former;
+	int r = driver_current(p->session, table->store, table->name, &former);
+	bool expires = false;
+
+	if (r)
+		return r == CELL_NOT_FOUND ? 0 : r;
+	if (!former.is_adopted)
+		return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
+				   "Cell has made table %s for this program: remove external",
+				   driver_place(p->call, p->session->driver, former.table));
+	for (size_t i = 0; i < former.table->n_indexes; i++)
+		expires |= strcmp(former.table->indexes[i].name, SCHEMA_EXPIRES) == 0;
+	if (!expires && !table_has_outside_writes(former.table))
+		return 0;
+	return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
+			   "table %s still has %s::%s: remove that in a version before it "
+			   "becomes external",
+			   table->name, p->declared->ns,
+			   expires ? "expires" : "outside_writes");
+}
+
+static int declaration_check(struct driver_provision *p)
+{
+	const struct driver *driver = p->session->driver;
+	const struct driver_external_ops *ops = driver->ops->external;
+
+	if (!ops)
+		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
+				   "%s has no external tables", driver->provider.cell);
+	if (!p->after->keys[0].n || p->after->expires)
+		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
+				   "an external table has a key, and its rows do not expire");
+	return former_check(p) ?: ops->check ? ops->check(p->session, p->after->told) : 0;
+}
+
+int driver_external_provision(struct driver_provision *p)
+{
+	const struct macro_attribute at = { .id = p->declared->attribute,
+					    .ns = p->declared->ns };
+	struct external_report report = { 0 };
+	int r = declaration_check(p) ?: live_check(p->session, p->after, &report);
+
+	if (r)
+		return r;
+	for (size_t i = 0; i < report.n; i++) {
+		const struct external_fault *it = &report.faults[i];
+
+		if (!it->only_inserts)
+			r = driver_provision_refuse(p, it->member, it->macro, "%s", it->text);
+		else if (!r)
+			cell_macro_warn(p->work, &at, "%s", it->text);
+	}
+	if (r || p->only_check || p->is_dry)
+		return r;
+	return driver_external_save(p->call, p->after, p->body);
+}
+
+/* ---- views ---- */
+
+int driver_external_view(struct driver_session *s, const struct table_table_ref *ref,
+			 struct driver_view **ret)
+{
+	struct schema *schema =
+		s->driver->ops->external ? driver_external_load(s->call, ref) : NULL;
+	int r;
+
+	if (!schema)
+		return DRIVER_NOT_EXTERNAL;
+	r = driver_view_new(ret, schema, NULL, cell_error_slot(s->call));
+	if (r)
+		return r;
+	(*ret)->is_adopted = true;
+	return driver_bind(s, *ret);
+}
+
+/* ---- health ---- */
+
+/* The last version of a table that a program outside the node has used. */
+struct driver_outside_use {
+	struct driver_outside_use *next;
+	char store[SCHEMA_NAME_MAX + 1], name[SCHEMA_NAME_MAX + 1];
+	uint64_t version, at_ms;
+};
+
+void driver_external_note_use(struct driver_session *s, const struct table_table_ref *ref)
+{
+	struct driver_outside_use *it = s->driver->external.uses;
+
+	if (!ref->version || !cell_call_peer(s->call)->is_outside)
+		return;
+	while (it && (strcmp(it->name, ref->name) != 0 || strcmp(it->store, ref->store) != 0))
+		it = it->next;
+	if (!it) {
+		it = calloc(1, sizeof *it);
+		if (!it)
+			return;
+		(void)snprintf(it->store, sizeof it->store, "%s", ref->store);
+		(void)snprintf(it->name, sizeof it->name, "%s", ref->name);
+		it->next = s->driver->external.uses;
+		s->driver->external.uses = it;
+	}
+	it->version = ref->version;
+	it->at_ms = clock_ms(CLOCK_MONOTONIC_COARSE);
+}
+
+void driver_external_deinit(struct driver *driver)
+{
+	for (struct driver_outside_use *it; (it = driver->external.uses);) {
+		driver->external.uses = it->next;
+		free(it);
+	}
+}
+
+/* Set TROUBLE, unless it has one, if DECLARED no longer fits. WHO uses it. */
+static int use_look(struct driver_session *s, const struct schema *declared, const char *who,
+		    struct cell_error *trouble)
+{
+	struct external_report report = { 0 };
+	int r = live_check(s, declared, &report);
+
+	for (size_t i = 0; !trouble->code && i < report.n; i++)
+		if (!report.faults[i].only_inserts ||
+		    driver_external_inserts(s->call, declared))
+			(void)cell_fail(trouble, CELL_FAILED_PRECONDITION, "%s: %s", who,
+					report.faults[i].text);
+	return r;
+}
+
+static bool is_repeated(const struct running_tables *all, const struct running_table *use)
+{
+	for (const struct running_table *it = all->tables; it < use; it++)
+		if (it->n_body == use->n_body && memcmp(it->body, use->body, it->n_body) == 0)
+			return true;
+	return false;
+}
+
+static int instances_look(struct driver_session *s, const struct running_tables *all,
+			  struct cell_error *trouble)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < all->n_tables; i++) {
+		const struct running_table *use = &all->tables[i];
+		cell_cleanup(schema_freep) struct schema *declared = NULL;
+
+		if (is_repeated(all, use) ||
+		    !memmem(use->body, use->n_body, FORMER_EXTERNAL, strlen(FORMER_EXTERNAL)))
+			continue;
+		r = schema_new(&declared, use->body, use->n_body, cell_error_slot(s->call));
+		if (!r && table_is_external(declared->told))
+			r = use_look(s, declared, use->program, trouble);
+	}
+	return r;
+}
+
+static int outside_look(struct driver_session *s, struct cell_error *trouble)
+{
+	int r = 0;
+
+	for (const struct driver_outside_use *it = s->driver->external.uses; !r && it;
+	     it = it->next) {
+		const struct table_table_ref ref = { .store = it->store,
+						     .name = it->name,
+						     .version = it->version };
+		cell_cleanup(schema_freep) struct schema *declared = NULL;
+
+		if (clock_ms(CLOCK_MONOTONIC_COARSE) - it->at_ms < OUTSIDE_MS)
+			declared = driver_external_load(s->call, &ref);
+		if (declared)
+			r = use_look(s, declared, it->store, trouble);
+	}
+	return r;
+}
+
+static int all_look(struct cell_call *call, struct driver *driver, struct cell_error *trouble)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver, .is_passive = true };
+	struct running_tables all;
+	int r = rules_uses_read(call, &all) ?: driver_open(&s);
+
+	if (r)
+		return r;
+	return instances_look(&s, &all, trouble) ?: outside_look(&s, trouble);
+}
+
+/* If the engine does not answer, the last verdict stays. */
+const char *driver_external_trouble(struct cell_call *call, struct driver *driver)
+{
+	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
+	struct cell_error trouble = { .code = 0 };
+
+	if (driver->ops->external && began_ms >= driver->external.due_ms &&
+	    driver_external_exists(call) && all_look(call, driver, &trouble) == 0) {
+		const uint64_t took_ms = clock_ms(CLOCK_MONOTONIC) - began_ms;
+
+		driver->external.trouble = trouble;
+		driver->external.due_ms =
+			began_ms + (took_ms < 600 ? took_ms : 600) * LOOK_SHARE;
+	}
+	return driver->external.trouble.code ? driver->external.trouble.text : NULL;
+}
