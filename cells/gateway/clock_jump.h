@@ -10,15 +10,13 @@
 
 struct clock_jump {
 	int64_t offset_us; /* of the last time that most clocks agreed on; 0 = none */
+	int64_t stored_us; /* the offset in the file */
 	int64_t step_us;   /* of the last jump; 0 = there is no alarm */
 };
 
-/* Read the alarm of an earlier start. */
+/* Read the alarm of an earlier start, and its offset if the machine has not booted since. */
 void clock_jump_load(struct clock_jump *jump);
-/*
- * Most clocks have OFFSET_US now, as in skew.h. With 0, the next time is no jump. Returns
- * whether it has raised the alarm.
- */
+/* Most clocks have OFFSET_US now, as in skew.h. Returns whether it has raised the alarm. */
 bool clock_jump_note(struct clock_jump *jump, int64_t offset_us);
 /* Returns 0 without an alarm. Else ERR has its text, for this NODE. */
 int clock_jump_check(const struct clock_jump *jump, const char *node, struct cell_error *err);

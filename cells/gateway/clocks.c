@@ -66,17 +66,15 @@ static void fault_report(struct gateway *gateway, const struct cell_error *fault
 	gateway_tell_health(gateway);
 }
 
-/*
- * A machine that was paused sees a jump, too. So a node that has lost its links begins anew,
- * and a lone node counts only if it is a server.
+/* A member that hears no other does not know the mesh's time. It compares when it hears one.
  */
 static void jump_find(struct gateway *gateway, const struct skew_clock *all, size_t n,
 		      int64_t median_us)
 {
 	if (2 * skew_count_agreeing(all, n, median_us) <= n)
 		return;
-	if (n == 1 && (has_other_members(gateway->roster) || !gateway_is_server(gateway)))
-		median_us = 0;
+	if (n == 1 && has_other_members(gateway->roster))
+		return;
 	if (clock_jump_note(&gateway->clocks.jump, median_us))
 		gateway_tell_health(gateway);
 }

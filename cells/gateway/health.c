@@ -140,6 +140,7 @@ static void on_ask(struct cell_call *, void *userdata)
 {
 	struct gateway *gateway = userdata;
 
+	clocks_review(gateway);
 	gateway->misplaced = (struct cell_error){ 0 };
 	if (check_second_mesh(gateway, &gateway->misplaced) == 0 &&
 	    check_server_key(gateway, &gateway->misplaced) == 0)

@@ -120,12 +120,13 @@ static int start(struct gateway *gateway)
 	if (!gateway->nearby)
 		return cell_fail(err, -ENOMEM, "the nodes nearby");
 	cell_on_carry(call, dispatch_client, gateway);
+	r = clocks_start(gateway, err);
+	if (r < 0)
+		return r;
 	health_start(gateway);
 	r = choose_transport(gateway, err);
 	if (r == 0)
 		r = server_start(gateway);
-	if (r == 0)
-		r = clocks_start(gateway, err);
 	if (r == 0)
 		r = listen_start(gateway, err);
 	if (r == 0)

@@ -12,6 +12,7 @@ setup() { clock_start; }
 teardown() { mesh_stop && clock_stop; }
 
 says() { [[ $(cell health gateway 2>&1) == *"$1"* ]]; }
+linked() { cell gateway --json | jq -r ".links[].address"; }
 
 @test "a jump of the mesh's time stays in health until it is dismissed" {
 	servers_start 3
@@ -32,10 +33,37 @@ says() { [[ $(cell health gateway 2>&1) == *"$1"* ]]; }
 @test "a lone server tells of a jump, also from a file of format 1" {
 	servers_start 1
 	clock_set +3h
-	# The kernel tells only of a real change. This makes the gateway look.
-	run cell health --mesh --redundancy
 	until_so 60 says "jumped 3h 0m ahead"
 	cp "$CELL_TOP/tests/formats/gateway-clock-jump-1" "${home[1]}/state/gateway/clock-jump"
 	kill "$(node_pids gateway)"
 	until_so 60 says "jumped 90s back"
+}
+
+@test "a lone node that is no server tells of a jump" {
+	mesh_up 1
+	until_so 60 cell health gateway
+	clock_set +3h
+	until_so 60 says "jumped 3h 0m ahead"
+}
+
+@test "nodes find a jump that came while they were stopped, but not after a boot" {
+	servers_start 3
+	for node in 1 2 3; do until_so 60 test -e "${home[node]}/state/gateway/clock-offset"; done
+	for node in 1 2 3; do mesh_down $node; done
+	for node in 1 2 3; do mesh_on $node clock_set +5h; done
+	cp "$CELL_TOP/tests/formats/gateway-clock-offset-1" "${home[3]}/state/gateway/clock-offset"
+	for node in 1 2 3; do mesh_again $node; done
+	for node in 1 2; do until_so 60 mesh_on $node says "jumped 5h 0m ahead"; done
+	until_so 60 grep -q "$(</proc/sys/kernel/random/boot_id)" "${home[3]}/state/gateway/clock-offset"
+	until_so 60 mesh_on 3 cell health gateway
+}
+
+@test "a node finds a jump that came while it was cut off" {
+	servers_start 3
+	until_so 60 test -e "${home[1]}/state/gateway/clock-offset"
+	for node in 2 3; do mesh_down $node; done
+	until_so 60 prints "" linked
+	for node in 1 2 3; do mesh_on $node clock_set -2h; done
+	mesh_again 2
+	until_so 60 says "jumped 2h 0m back"
 }
