@@ -290,6 +290,8 @@ static void run_print(const struct command *command, const json_t *run)
 
 	for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
 		member_print(command, keys[i], json_object_get(run, keys[i]));
+	if (json_is_true(json_object_get(run, "is_cancel_late")))
+		out_print(&command->out, OUT_PLAIN, "%-10s%s\n", "cancel", "came too late");
 	if (!json_array_size(json_object_get(run, "steps")))
 		return;
 	out_print(&command->out, OUT_PLAIN, "\n");
@@ -440,14 +442,39 @@ static int cancel_check(struct command *command, const struct jobs_query *query)
 
 	if (jobs_show(command_call(command), query, &details) < 0 || !details.run)
 		return 0;
-	if (details.run->state == JOBS_STATE_DONE)
+	if (details.run->state == JOBS_STATE_DONE) {
+		/* The caller is told here, so health need not tell. */
+		(void)jobs_cancel(command_call(command), query, &(struct jobs_changed){ 0 });
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "the run is done: its last step had begun");
+	}
 	if (details.run->state == JOBS_STATE_RUNNING)
 		command_note(
 			command,
 			"warning: if the run is in its last step, it may still end as done; "
-			"`cell jobs show` tells");
+			"`cell health` then says so");
+	return 0;
+}
+
+static bool is_cancel_late(struct cell_call *call, const struct jobs_query *query)
+{
+	struct jobs_details details;
+
+	return jobs_show(call, query, &details) == 0 && details.run &&
+	       details.run->is_cancel_late;
+}
+
+/* A second cancel is refused, and takes the run out of health. */
+static int late_cancel_dismiss(struct command *command, const struct jobs_query *query)
+{
+	struct jobs_changed changed = { 0 };
+	const int err = jobs_cancel(command_call(command), query, &changed);
+
+	if (err != CELL_FAILED_PRECONDITION)
+		return err;
+	if (command->is_json)
+		return command_json(command, show_value(&jobs_changed_type, &changed, NULL));
+	command_note(command, "the run stays done, and leaves `cell health`");
 	return 0;
 }
 
@@ -463,6 +490,8 @@ static int change(struct command *command, const struct options *options,
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "give either an ID, or --all and perhaps --state");
 	call = command_call(command);
+	if (!is_retry && !options->all && is_cancel_late(call, query))
+		return late_cancel_dismiss(command, query);
 	if (options->all)
 		call = cell_within_ms(call, ALL_TIMEOUT_MS);
 	if (is_retry)

@@ -229,6 +229,8 @@ static int stuck_count(struct cell_call *call, struct job *job,
 		err = runs_count_unfinished(call, job, &n_left);
 	else if (policy->kind == KIND_WORKFLOW)
 		err = runs_count(call, job, JOBS_STATE_PAUSED, &n_paused);
+	if (!err && (policy->kind == KIND_WORKFLOW || policy->kind == KIND_GONE))
+		err = runs_find_late_cancel(call, job, job->late_cancel);
 	if (err)
 		return err;
 	job->n_left = n_left;

@@ -3,6 +3,7 @@
 
 #include <cell/internal/due_health.h>
 #include <cell/internal/text.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -216,6 +217,20 @@ static void given_up_explain(const struct job *job, struct cell_error *out)
 			job->name, count, job->name);
 }
 
+static void late_cancel_explain(const struct job *job, struct cell_error *out)
+{
+	const char *id = job->late_cancel;
+	bool is_word = isalnum((unsigned char)*id);
+
+	/* The advice is typed into a shell, and a customer may have chosen the id. */
+	for (const char *at = id; *at; at++)
+		is_word &= isalnum((unsigned char)*at) || strchr("-_.:/@", *at);
+	explain(out,
+		"run '%.64s' of %s is done, because its cancel came too late; tell who asked "
+		"for that, then run `cell jobs cancel %s %s`",
+		id, job->name, job->name, is_word ? id : "ID");
+}
+
 static void stall_explain(const struct job *job, struct cell_error *out)
 {
 	char item[JOB_NAME_SIZE + 16], release[JOB_NAME_SIZE + 32], list[JOB_NAME_SIZE + 32];
@@ -264,6 +279,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		paused_explain(job, out);
 	else if (job->given_up.n)
 		given_up_explain(job, out);
+	else if (*job->late_cancel)
+		late_cancel_explain(job, out);
 	else if (job->orphans.code)
 		*out = job->orphans;
 	else if (job->skew.code)

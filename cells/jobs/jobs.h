@@ -86,7 +86,8 @@ struct job {
 	 * count. */
 	uint64_t n_paused;
 	struct given_up given_up;
-	uint64_t n_left;      /* unfinished ones, if the job is gone */
+	char late_cancel[RUN_ID_MAX + 1]; /* a run that is done in spite of a cancel, or "" */
+	uint64_t n_left;                  /* unfinished ones, if the job is gone */
 	int64_t made_good_at; /* the end of a failed run that another node has made good */
 	uint64_t n_attempts, n_failures;
 	struct cell_error trouble; /* of the last dispatch */
@@ -327,6 +328,12 @@ int runs_count_retries(struct cell_call *call, const struct job *job, uint64_t *
 /* Record how the attempt TOKEN has ended, unless the run has gone on without it. */
 int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_t token,
 		const struct outcome *outcome);
+/* Of a workflow: store what an older program has left out of the attempt that has ended. */
+int ending_complete(struct cell_call *call, const struct job *job, struct run *run,
+		    const struct outcome *outcome);
+/* The newest run that is done in spite of a cancel, or "". */
+int runs_find_late_cancel(struct cell_call *call, const struct job *job,
+			  char ret_id[static RUN_ID_MAX + 1]);
 int runs_retry(struct cell_call *call, struct job *job, const char *id);
 /* Pause all that wait, with the error WHY. Unless KIND is a workflow, they fail instead. */
 int runs_pause(struct cell_call *call, struct job *job, enum kind kind,

@@ -181,13 +181,16 @@ static int settle(struct cell_call *call, void *userdata)
 		return 0;
 	if (err)
 		return err;
-	if (run.state != JOBS_STATE_RUNNING || run.token != change->token)
+	if (run.token != change->token)
 		return 0;
 	if (job->policy.kind == KIND_WORKFLOW) {
-		err = steps_count(call, tables, run.key, &change->outcome.n_steps);
-		if (err)
-			return err;
+		if (run.state == JOBS_STATE_RUNNING)
+			err = steps_count(call, tables, run.key, &change->outcome.n_steps);
+		if (!err)
+			err = ending_complete(call, job, &run, &change->outcome);
 	}
+	if (err || run.state != JOBS_STATE_RUNNING)
+		return err;
 	change->is_made = true;
 	policy_settle(&job->policy, &run, &change->outcome, cell_time_now());
 	return cell_table_put(call, tables->runs, &run);

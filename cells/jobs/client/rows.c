@@ -125,6 +125,7 @@ struct change {
 	const struct cell_personal_plan *plan;
 	const struct run *run;
 	bool may_replace, has_undo;
+	bool is_done; /* so a cancel is refused */
 };
 
 static int add(struct cell_call *call, void *userdata)
@@ -167,15 +168,20 @@ int cell_jobs_run_add(struct cell_call *call, const struct tables *tables, struc
 
 static int cancel(struct cell_call *call, void *userdata)
 {
-	const struct change *change = userdata;
+	struct change *change = userdata;
 	struct run run;
 	int err = cell_jobs_run_get(call, change->tables, change->job, change->id, &run);
 
-	if (err || run.state == JOBS_STATE_CANCELLED)
+	if (err)
 		return err;
-	if (run.state == JOBS_STATE_DONE)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION, "run '%s' of %s is done",
-				   run.id, change->tables->job_name ?: run.job);
+	change->is_done = run.state == JOBS_STATE_DONE;
+	if (change->is_done && run.is_cancelled) {
+		run.due = run_ended_at(&run);
+		run.is_cancelled = false;
+		return cell_table_put(call, change->tables->runs, &run);
+	}
+	if (change->is_done || run.state == JOBS_STATE_CANCELLED)
+		return 0;
 	if (!change->has_undo || run.state == JOBS_STATE_FAILED) {
 		run_move(&run, JOBS_STATE_CANCELLED, cell_time_now());
 	} else if (run.state != JOBS_STATE_RUNNING) {
@@ -192,8 +198,12 @@ int cell_jobs_run_cancel(struct cell_call *call, const struct tables *tables, co
 	struct change change = {
 		.tables = tables, .job = job, .id = id, .has_undo = has_undo
 	};
+	const int err = cell_atomically(call, cancel, &change);
 
-	return cell_atomically(call, cancel, &change);
+	if (err || !change.is_done)
+		return err;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION, "run '%s' of %s is done", id,
+			   tables->job_name ?: job);
 }
 
 static int signal_add(struct cell_call *call, void *userdata)

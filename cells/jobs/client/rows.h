@@ -22,6 +22,12 @@
 #define RUN_SIGNALS_MAX  10000
 #define RUN_DELAY_MAX_US (INT64_C(36500) * 86400 * CELL_TIME_SECOND)
 
+/*
+ * A workflow that is done in spite of a cancel has so much more in `due`. It then comes last
+ * in the index, and does not expire.
+ */
+#define RUN_LATE_CANCEL_US (10 * RUN_DELAY_MAX_US)
+
 /* How `waits_for` begins, before the name. */
 #define RUN_SLEEPS "sleep "
 #define RUN_AWAITS "signal "
@@ -47,7 +53,8 @@ struct run {
 	bool has_slot;
 	uint32_t slot;
 	const char *key; /* random, and new when the run starts anew; its steps have it */
-	/* Random for each attempt; only that attempt may write. 0: no handler has seen the run. */
+	/* Random for each attempt; only that attempt may write. 0: no handler has seen the
+	 * run. */
 	uint64_t token;
 	const char *node;
 	uint32_t attempts;
@@ -87,7 +94,8 @@ struct step {
 	int64_t at;
 	/* The end of a sleep or an await; 0 once an await has its result. See step_fits(). */
 	int64_t until;
-	const char *shape; /* of a wait: the name of one that the run was let to miss; or "" */
+	const char
+		*shape; /* of a wait: the name of one that the run was let to miss; or "" */
 	uint64_t input_hash;
 	bool has_undo;
 	uint32_t status;
@@ -107,6 +115,27 @@ struct tables {
 static inline bool run_has_ended(const struct run *run)
 {
 	return run->state >= JOBS_STATE_DONE && run->state <= JOBS_STATE_CANCELLED;
+}
+
+static inline bool run_is_cancel_late(const struct run *run)
+{
+	return run->state == JOBS_STATE_DONE && run->due >= RUN_LATE_CANCEL_US;
+}
+
+/* Of a run that has ended. */
+static inline int64_t run_ended_at(const struct run *run)
+{
+	return run_is_cancel_late(run) ? run->due - RUN_LATE_CANCEL_US : run->due;
+}
+
+/* Keep a workflow's run in view if it is done in spite of a cancel. Returns whether it
+ * changed. */
+static inline bool run_note_late_cancel(struct run *run)
+{
+	if (run->state != JOBS_STATE_DONE || !run->is_cancelled || run_is_cancel_late(run))
+		return false;
+	run->due += RUN_LATE_CANCEL_US;
+	return true;
 }
 
 /*
@@ -163,7 +192,8 @@ int cell_jobs_run_add(struct cell_call *call, const struct tables *tables, struc
 
 /*
  * A run that HAS_UNDO is woken to undo its steps. Another ends at once.
- * CELL_FAILED_PRECONDITION if it is done.
+ * CELL_FAILED_PRECONDITION if it is done. That tells of an earlier cancel that came too late,
+ * so such a run then leaves health.
  */
 int cell_jobs_run_cancel(struct cell_call *call, const struct tables *tables, const char *job,
 			 const char *id, bool has_undo);

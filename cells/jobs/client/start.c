@@ -227,6 +227,9 @@ int cell_jobs_add_same(struct cell_call *call, const char *job, bool is_workflow
 	return err;
 }
 
+/* A call has it once it has cancelled a run. */
+static const struct cell_slot cancel_slot = { .size = 1 };
+
 int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id)
 {
 	struct jobs_names names;
@@ -237,6 +240,8 @@ int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id)
 	err = cell_jobs_open(call, job, &tables, &names);
 	if (err)
 		return err;
+	if (!cell_slot_get(call, &cancel_slot))
+		return cell_error(call)->code;
 	return cell_jobs_run_cancel(call, &tables, name_first(names, NAME_OF_JOB, job), id,
 				    true);
 }
@@ -312,6 +317,9 @@ int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
 	if (details.run->state == JOBS_STATE_FAILED)
 		return cell_jobs_error_repeat(call, details.status, details.run->error,
 					      details.output, details.n_output);
+	/* This call now learns that its cancel came too late, so health need not tell. */
+	if (details.run->is_cancel_late && cell_slot_find(call, &cancel_slot))
+		(void)cell_jobs_cancel(call, job, id);
 	if (!type || !out)
 		return 0;
 	return cell_personal_decode(call, type,

@@ -344,6 +344,7 @@ static int ending_store(struct cell_call *call, void *userdata)
 		run_set_error(&run, code, ending->error.text);
 		run.output = ending->output.at;
 		run.n_output = ending->output.len;
+		(void)run_note_late_cancel(&run);
 	}
 	return cell_table_put(call, attempt->tables.runs, &run);
 }
@@ -417,6 +418,7 @@ int cell_jobs_workflow_end(struct cell_call *call, void *out, int err)
 		ending.error = attempt->why;
 	if (!ending.error.code)
 		return 0;
-	return cell_refuse_as(call, CELL_ORIGIN_OTHER, ending.error.code, "%s",
-			      ending.error.text);
+	err = cell_refuse_as(call, CELL_ORIGIN_OTHER, ending.error.code, "%s",
+			     ending.error.text);
+	return attempt->halt ? err : cell_permanent(call, err);
 }

@@ -31,9 +31,38 @@ cancel_in() {
 	[ "$(tally refunded)" = 1 ]
 }
 
-@test "it comes too late if that step has none, and the command warns of that" {
+@test "it comes too late if that step has none, and health says so until it is repeated" {
 	cancel_in ship
 	[[ $output == *'may still end as done'* ]]
 	reaches fulfil 1 'done'
 	run -3 cell db get shop/tally refunded
+	until_so 60 health_says "run '1' of shop/fulfil is done, because its cancel came too late"
+	ended=$(field fulfil 1 .ended_us)
+	((ended / 1000000 <= $(date +%s)))
+	cell -q retire jobs
+	[[ $(cell jobs show shop/fulfil 1) == *'came too late'* ]]
+	until_so 60 health_says 'came too late'
+	advice 'cell jobs cancel'
+	until_so 60 is_healthy
+	[ "$(field fulfil 1 '"\(.state) \(.ended_us)"')" = "done $ended" ]
+	run -1 cell jobs cancel shop/fulfil 1
+}
+
+@test "a program that waits after its cancel has been told" {
+	start fulfil 1 ship
+	until_so 60 prints 1 tally begun
+	cell call shop withdraw '{}' 3>&- &
+	until_so 60 prints 1 tally cancelled
+	switch open
+	wait $!
+	[ "$(field fulfil 1 '"\(.state) \(.is_cancel_late)"')" = "done false" ]
+	until_so 60 is_healthy
+}
+
+@test "a late cancel of format 5 is in health, and its id stays out of the advice" {
+	cell db put shop/cell_jobs <"$CELL_TOP/tests/formats/jobs-5-late-cancel.json"
+	until_so 60 health_says 'cell jobs cancel shop/fulfil ID'
+	[ "$(field fulfil 'a;b' .ended_us)" = 1700000000000000 ]
+	cell jobs cancel shop/fulfil 'a;b'
+	until_so 60 is_healthy
 }

@@ -56,3 +56,8 @@ static int refund(struct cell_call *call, const struct order *)
 		return err;
 	return ship(call, in);
 }
+
+[[cell::handler]] static int withdraw(struct cell_call *call, const struct order *)
+{
+	return fulfil_cancel(call, "1") ?: mark(call, "cancelled") ?: fulfil_wait(call, "1");
+}

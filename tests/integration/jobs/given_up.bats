@@ -8,6 +8,7 @@ setup_file() {
 	node_start
 	SHOP_SOURCE=given_up.c shop_build plain
 	SHOP_SOURCE=given_up.c shop_build fewer -DWITHOUT_JOBS
+	SHOP_SOURCE=failing.c shop_build failing
 }
 teardown_file() { node_stop; }
 
@@ -87,4 +88,13 @@ watch_health() {
 	reaches ship suspect 'done'
 	cell jobs cancel shop/fulfil given-up
 	until_so 60 is_healthy
+}
+
+@test "a workflow without retries is given up, but not for a permanent error" {
+	shop_run failing
+	start once 1 permanent
+	start once 2 timeout
+	for i in 1 2; do reaches once $i failed; done
+	start once 3 plain
+	until_so 60 health_says "shop/once has 1 failed run that ran out of retries, such as '3'"
 }
