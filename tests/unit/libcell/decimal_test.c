@@ -1,6 +1,7 @@
 #include <cell/date.h>
 #include <cell/decimal.h>
 #include <cell/error.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
