@@ -323,6 +323,8 @@ due_down_for_a_day() {
 	due_until due_work_is_healthy
 	mesh_again 3
 	due_with_all
+	# Its machine has not booted, so it finds the jump by which this story skips the day.
+	due_until mesh_on 3 clock_jump_dismiss
 	mesh_on 3 due_add 45
 	due_finish 45
 	due_settle
