@@ -27,6 +27,18 @@ void alert_end_other(struct payment_record *record)
 		record->alert = alert_of_disputes(record);
 }
 
+void alert_end_outdated(struct payment_record *record, const struct payment_record *before)
+{
+	/* The dashboard may have made the last refund, or its reply was lost. */
+	const bool is_refunded = record->refunded > before->refunded && !record_kept(record);
+
+	if (strcmp(record->alert, before->alert) != 0)
+		return;
+	if (is_refunded || strcmp(record->alert, ALERT_MISSING) == 0 ||
+	    (record->captured && starts_with(record->alert, ALERT_CAPTURE)))
+		alert_end_other(record);
+}
+
 void alert_dismiss(struct payment_record *record)
 {
 	if (!alert_is_of_other(record) && !record->is_unclaimed) {

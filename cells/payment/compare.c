@@ -2,6 +2,7 @@
  * One item of Stripe's lists, against the table. An item may be old by now. So none sets a
  * state; it only causes a look at its payment.
  */
+#include "alert.h"
 #include "state.h"
 #include "stripe.h"
 #include "webhook.h"
@@ -49,7 +50,7 @@ static int refresh(struct payments *all, struct cell_call *call,
 static int missing_mark(struct cell_call *, struct payment_record *record, const void *)
 {
 	record->is_missing = true;
-	record->alert = "Stripe does not have it; the key may be that of another account";
+	record->alert = ALERT_MISSING;
 	return 0;
 }
 

@@ -482,7 +482,7 @@ static void report_add(struct follow_report *report, const struct payment_positi
 	if (position->has_twin)
 		(void)cell_fail(
 			&report->twin, CELL_UNAVAILABLE,
-			"another mesh charges with %s; if that is the original, run `cell payment hold`, "
+			"another mesh charges with %s, so new charges wait; if that is the original, run `cell payment hold`, "
 			"and set the key of another account; if not, run `cell payment dismiss %s`",
 			position->account, position->account);
 	if (position->is_restored)

@@ -199,6 +199,8 @@ static int intent_open(struct stripe *stripe, struct work *work)
 
 	if (!stripe->account->no_search)
 		err = stripe_search(stripe, record->idempotency_key, &record->provider_id);
+	if (!err && !*record->provider_id)
+		err = twin_check_creating(work->all, stripe);
 	if (err)
 		return err;
 	if (!*record->provider_id) {
@@ -226,8 +228,9 @@ static int verb_send(struct stripe *stripe, struct payment_record *record, enum 
 		return err;
 	if (verb == VERB_CONFIRM)
 		return refusal_take(stripe, record);
-	err = cell_refuse(stripe->call, STRIPE_REFUSED, "Stripe refuses to %s it: %s",
-			  verb == VERB_CANCEL ? "cancel" : "capture", stripe->message);
+	err = cell_refuse(stripe->call, STRIPE_REFUSED, "%s: %s",
+			  verb == VERB_CANCEL ? "Stripe refuses to cancel it" : ALERT_CAPTURE,
+			  stripe->message);
 	if (verb == VERB_CANCEL)
 		return err;
 	record->alert = error_copy(stripe->call);
@@ -423,6 +426,7 @@ static int attempt(struct cell_call *call, struct work *work, bool is_last)
 		record->error = "";
 		record->attempts = 0;
 		record->is_stale = record->is_doubted = record->is_missing = false;
+		alert_end_outdated(record, &before);
 	}
 	if (!state_is_paid(record->state))
 		record->is_unclaimed = false;

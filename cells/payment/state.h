@@ -166,6 +166,8 @@ int twin_check_sending(struct payments *all, struct cell_call *call, const char 
 /* Note in POSITION if another mesh has made the OBJECT of an event. */
 int twin_note(struct payments *all, struct cell_call *call, const json_t *object,
 	      struct payment_position *position);
+/* Before a new intent. CELL_UNAVAILABLE if a restored mesh may charge an order again. */
+int twin_check_creating(struct payments *all, struct stripe *stripe);
 /* The owner accepts the ACCOUNT as it is. CELL_NOT_FOUND if nothing doubts it. */
 int twin_dismiss(struct payments *all, struct cell_call *call, const char *account);
 

@@ -213,6 +213,16 @@ int stripe_page_at(struct stripe *stripe, struct payment_position *position,
 	return page_get(stripe, path, "", ret_items, ret_next);
 }
 
+int stripe_list_newest(struct stripe *stripe, json_t **ret_items)
+{
+	json_auto_t *list = NULL;
+	const int err = list_get(stripe, INTENTS "?limit=10", &list);
+
+	if (!err)
+		*ret_items = json_incref(json_object_get(list, "data"));
+	return err;
+}
+
 /* A disabled account may be refused without a code. Its test mode works all the same. */
 int stripe_check_decline(struct stripe *stripe)
 {

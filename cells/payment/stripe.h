@@ -50,6 +50,9 @@ int stripe_send(struct stripe *stripe, const struct payment_record *record, enum
 int stripe_page_at(struct stripe *stripe, struct payment_position *position,
 		   json_t **ret_items, const char **ret_next);
 
+/* The account's last few intents, the newest first. *RET_ITEMS is the caller's. */
+int stripe_list_newest(struct stripe *stripe, json_t **ret_items);
+
 /* These update RECORD's disputes or refunds, and their sums. */
 int stripe_list_disputes(struct stripe *stripe, struct payment_record *record);
 int stripe_list_refunds(struct stripe *stripe, struct payment_record *record);

@@ -73,6 +73,66 @@ int twin_note(struct payments *all, struct cell_call *call, const json_t *object
 	return 0;
 }
 
+/* The list has the newest intents first. Stripe's search finds those of the later pages. */
+static bool has_recovered(const struct payment_position *position,
+			  const struct payment_account *account)
+{
+	if (!position->is_restored || position->list != PAYMENT_LIST_INTENTS)
+		return true;
+	return *position->after && !account->no_search;
+}
+
+static int twin_store(struct payments *all, struct cell_call *call, const char *account)
+{
+	struct payment_position position;
+	int err;
+
+	do {
+		err = store_get_position(&all->store, call, account, "", &position);
+		if (err || !position.may_have_twin)
+			return err;
+		position.has_twin = true;
+		position.next_us = 0; /* this write ends a lease */
+		err = store_swap_position(&all->store, call, &position);
+	} while (err == CELL_ABORTED);
+	cell_event_set(&all->wake);
+	return err;
+}
+
+/* The events would tell too, but up to ten minutes later. */
+static int twin_find(struct payments *all, struct stripe *stripe,
+		     struct payment_position *position)
+{
+	json_auto_t *items = NULL;
+	int err = stripe_list_newest(stripe, &items);
+
+	for (size_t i = 0; !err && i < json_array_size(items); i++)
+		err = twin_note(all, stripe->call, json_array_get(items, i), position);
+	if (err || !position->has_twin)
+		return err;
+	return twin_store(all, stripe->call, position->account);
+}
+
+int twin_check_creating(struct payments *all, struct stripe *stripe)
+{
+	const bool has_file = follow_is_restored();
+	const char *account = stripe->account->name;
+	struct payment_position position;
+	int err = store_get_position(&all->store, stripe->call, account, "", &position);
+
+	if (err || (!has_file && !position.may_have_twin))
+		return err;
+	if (has_file || !has_recovered(&position, stripe->account))
+		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+				   "the restored payments are not compared with Stripe yet");
+	if (!position.has_twin)
+		err = twin_find(all, stripe, &position);
+	if (err || !position.has_twin)
+		return err;
+	return cell_refuse(stripe->call, CELL_UNAVAILABLE,
+			   "another mesh charges with %s; see: cell health payment", account);
+}
+
 int twin_dismiss(struct payments *all, struct cell_call *call, const char *account)
 {
 	struct payment_position position;

@@ -126,3 +126,21 @@ dispute_of() { receipt_of "$1" '"\(.state) \(.dispute) \(.chargedBack // 0)"'; }
 	becomes du_a won
 	until_so 60 cell health payment
 }
+
+@test "a note ends when its cause has" {
+	touch no-events
+	for name in refunded found; do charges $name; done
+	charges held 'hold: true'
+	echo refused >code
+	run ! asks Refund refunded
+	run ! asks Capture held
+	rm code
+	payment_of found .provider_id >gone
+	run ! cell payment reconcile
+	rm gone
+	[ "$(cell payment list --trouble --json | jq '.payments | length')" = 3 ]
+	stub_set refunds refunded 'id=re_own&amount=5&status=succeeded'
+	asks Capture held
+	cell payment reconcile
+	[ "$(cell payment list --trouble --json | jq '.payments | length')" = 0 ]
+}

@@ -225,3 +225,31 @@ other_mesh_charges() {
 	cell payment dismiss stripe-key
 	until_so 60 prints succeeded payment_of new
 }
+
+@test "a restored node charges nothing before it knows the lost payments" {
+	cell -q backup node.tar
+	charges lost
+	echo 'payment_intents\?' >down
+	restores
+	: >posts
+	[ "$(charges lost | jq -r .receipt.state)" = STATE_UNKNOWN ]
+	rm down
+	until_so 90 prints succeeded payment_of lost
+	[ ! -s posts ]
+}
+
+@test "a restored node charges nothing after its original has" {
+	touch no-events
+	charges a
+	cell -q backup node.tar
+	restores
+	until_so 60 reconciles
+	[ "$(charges own | jq -r .receipt.state)" = STATE_SUCCEEDED ]
+	other_mesh_charges renewal
+	: >posts
+	[ "$(charges renewal | jq -r .receipt.state)" = STATE_UNKNOWN ]
+	until_so 60 health_says 'another mesh charges with stripe-key'
+	[ ! -s posts ]
+	cell payment dismiss stripe-key
+	until_so 60 prints succeeded payment_of renewal
+}
