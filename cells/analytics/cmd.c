@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command_arena.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/override.h>
 #include <cell/internal/show.h>
 #include <cell/internal/text.h>
@@ -112,9 +113,9 @@ static int mixpanel_set(struct command *command, struct analytics_mixpanel setti
 	err = analytics_admin_set_mixpanel(cell_within_ms(command_call(command), WAIT_MS),
 					   &settings);
 	if (!err && plain && !server_is_local(plain))
-		command_note(
+		command_warn_always(
 			command,
-			"warning: with http://, events and the secret cross the network in the clear");
+			"with http://, events and the secret cross the network in the clear");
 	return err;
 }
 

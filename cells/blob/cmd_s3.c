@@ -6,6 +6,7 @@
 #include "blob_s3.cell.h"
 
 #include <cell/internal/command_arena.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
 #include <cell/internal/s3.h>
@@ -50,8 +51,8 @@ static int change_make(struct command *command, const char *old_url,
 		return err;
 	plain = text_after(after, "http://");
 	if (plain && !server_is_local(plain))
-		command_note(command,
-			     "warning: with http://, objects cross the network in the clear");
+		command_warn_always(command,
+				    "with http://, objects cross the network in the clear");
 	/* Reads go on at the old server while the cell tries the new one. */
 	err = override_find(call, BLOB_CELL ".cell.d/s3.conf", &path);
 	if (!err)

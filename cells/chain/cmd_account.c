@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command_arena.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/host_rule.h>
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
@@ -63,7 +64,7 @@ int cmd_set(struct command *command, const struct chain_account *account)
 	override_share(command, "chain", *account->url);
 	err = cmd_accounts(command);
 	if (plain && !server_is_local(plain))
-		command_note(
+		command_warn_always(
 			command,
 			"with http://, anybody on the network can forge the server's answers");
 	return err;

@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/internal/command_arena.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/host_rule.h>
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
@@ -60,9 +61,9 @@ static void next_steps_note(struct command *command, const char *url)
 	command_note(command, "points go to %s; those that are stored elsewhere do not move",
 		     *url ? url : "the table");
 	if (plain && !server_is_local(plain))
-		command_note(
+		command_warn_always(
 			command,
-			"warning: with http://, points and the password cross the network in the clear");
+			"with http://, points and the password cross the network in the clear");
 }
 
 /* Points go to the old server while the cell tries the new one. */

@@ -6,6 +6,7 @@
 
 #include <cell/internal/command_arena.h>
 #include <cell/internal/command_audit.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/host_rule.h>
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
@@ -73,9 +74,9 @@ static int server_override(struct command *command, const char *url, const char 
 	if (token_secret)
 		token = command_text(command, "env = " ENV_TOKEN "=%s\n", token_secret);
 	if (starts_with(url, "http://") && !server_is_local(host))
-		command_note(
+		command_warn_always(
 			command,
-			"warning: with http://, inputs and the token cross the network in the clear");
+			"with http://, inputs and the token cross the network in the clear");
 	*ret_text =
 		command_text(command,
 			     OVERRIDE_HEAD "hosts = %s\n" OVERRIDE_PRIVATE_HOSTS

@@ -587,7 +587,7 @@ int key_file_restore(const struct key_file *file, struct command *command,
 	int r = 0;
 
 	if (file->fd < 0 && keeper_find())
-		command_note(
+		backup_warn(
 			command,
 			"without a key file, people who were forgotten after the backup come back; "
 			"if there are any, give the node their newest key file: cell %s restore FILE",

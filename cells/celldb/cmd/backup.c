@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/internal/backup_file.h>
 #include <cell/internal/command_arena.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
@@ -42,8 +43,9 @@ static void note_key(struct command *command)
 	for (size_t i = 0; i < list.n_tables; i++)
 		has_any = has_any || list.tables[i].encrypted;
 	if (has_any)
-		command_note(command, "encrypted columns need the cell's key file, too: "
-				      "it is not in the copy; --keys FILE saves it");
+		command_warn_always(command,
+				    "encrypted columns need the cell's key file, too: "
+				    "it is not in the copy; --keys FILE saves it");
 }
 
 /* Their keys are in another cell, which marks its folder once it has one. */
@@ -56,9 +58,9 @@ static void note_personal(struct command *command)
 				     "%s/security" SHIPPED_STATE_SUFFIX
 				     "/" CELL_DEPLOYED_FILE,
 				     node.statedir)))
-		command_note(command,
-			     "personal data needs its keys, too: they are not in the "
-			     "copy; `cell security backup FILE` saves them");
+		command_warn_always(command,
+				    "personal data needs its keys, too: they are not in the "
+				    "copy; `cell security backup FILE` saves them");
 }
 
 static void note_homes(struct command *command)
@@ -68,15 +70,15 @@ static void note_homes(struct command *command)
 				    &(struct locator_homes_request){ 0 }, &all);
 
 	if (r < 0 && r != CELL_UNIMPLEMENTED)
-		command_note(command, "warning: the copy may lack rows of other regions: %s",
-			     cell_error(command_call(command))->text);
+		command_warn_always(command, "the copy may lack rows of other regions: %s",
+				    cell_error(command_call(command))->text);
 	if (r < 0)
 		return;
 	for (size_t i = 0; i < all.n_homes; i++)
 		if (!all.homes[i].is_here)
-			command_note(
+			command_warn_always(
 				command,
-				"warning: the rows whose home is '%s' are not in the copy; run this on a node there, too",
+				"the rows whose home is '%s' are not in the copy; run this on a node there, too",
 				all.homes[i].region);
 }
 

@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/command_deployed.h>
 #include <cell/internal/command_node.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/show.h>
 #include <cell/internal/table/engine.h>
@@ -204,9 +205,10 @@ static int node_check(struct command *command, const char *engine, const char *n
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "%s would go on sending; upgrade Cell there first", node);
 	if (r < 0)
-		command_note(command,
-			     "%s does not answer; with an older release it ignores the hold",
-			     node);
+		command_warn_always(
+			command,
+			"%s does not answer; with an older release it ignores the hold",
+			node);
 	return 0;
 }
 

@@ -197,6 +197,7 @@ backup_under_load() {
 	run -1 copy cell restore --same-node bare.tar
 	run -0 copy cell -q restore bare.tar
 	[[ $output == *"put '$new/secret/master.key' back"*--db-keys* && $output != *gateway* ]]
+	[[ $output == *'without a key file, people who were forgotten'* ]]
 	[ -e "$new/secret/word.sealed" ]
 
 	rm "$CELL_STATEDIR/secret/master.key"

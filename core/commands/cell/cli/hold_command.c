@@ -1,3 +1,4 @@
+#include <cell/internal/command_warning.h>
 #include <cell/internal/hold_command.h>
 
 #include <cell/internal/show.h>
@@ -28,9 +29,10 @@ int hold_command_run(struct command *command, const char *cell, const char *part
 	if (err)
 		return err;
 	for (size_t i = 0; i < report.n_unasked; i++)
-		command_note(command,
-			     "%s does not answer; with an older release it ignores the hold",
-			     report.unasked[i]);
+		command_warn_always(
+			command,
+			"%s does not answer; with an older release it ignores the hold",
+			report.unasked[i]);
 	if (command->is_json) {
 		value = show_value(&due_hold_report_type, &report, NULL);
 		(void)json_object_set_new(value, "is_held", json_boolean(is_held));

@@ -1,3 +1,4 @@
+#include <cell/internal/command_warning.h>
 #include <cell/internal/table/command_expiry.h>
 
 #include <cell/internal/deployment.h>
@@ -29,8 +30,8 @@ static int table_check(struct command *command, const char *cell,
 			"the expiry of %s/%s would go on deleting rows, so nothing was changed; "
 			"first deploy %s without that table, or to let those rows go, add --accept expiry",
 			table.store, table.name, cell);
-	command_note(command, "warning: the expiry of %s/%s goes on deleting rows without %s",
-		     table.store, table.name, cell);
+	command_warn_always(command, "the expiry of %s/%s goes on deleting rows without %s",
+			    table.store, table.name, cell);
 	return 0;
 }
 
