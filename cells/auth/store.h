@@ -86,6 +86,8 @@ struct link_row {
 enum { LINK_BY_EMAIL = 1 };
 /* The purpose of a row whose `next` is the name that the address gets at its sign-up. */
 enum { LINK_RESERVATION = 100 };
+/* That of a row which notes an address that an account has left. */
+enum { LINK_FORMER = 101 };
 
 /* A user's second factor. It counts only while the user's row says has_factor. */
 struct factor_row {

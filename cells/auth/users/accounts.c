@@ -74,7 +74,7 @@ int account_rows_delete(struct cell_call *call, const char *name, uint32_t *n_en
 
 	if (err)
 		return err;
-	err = profile_delete(call, name) ?: factor_delete(call, name);
+	err = profile_delete(call, name) ?: formers_delete(call, name) ?: factor_delete(call, name);
 	if (err)
 		return err;
 	err = cell_table_get(call, &user_table, 0, &user, &user);

@@ -210,7 +210,7 @@ int email_set(struct cell_call *call, const char *user, const char *text, bool *
 	if (err || strcmp(profile.email, email) == 0)
 		return err;
 	*is_changed = true;
-	err = links_delete(call, profile.email);
+	err = links_delete(call, profile.email) ?: former_add(call, user, profile.email);
 	if (err)
 		return err;
 	if (!*email)
@@ -309,7 +309,7 @@ int email_reserve(struct cell_call *call, const char *email, const char *new_nam
 	return cell_table_put(call, &link_table, &row);
 }
 
-static struct cell_cursor index_scan(struct cell_call *call, const char *index)
+struct cell_cursor index_scan(struct cell_call *call, const char *index)
 {
 	const struct link_row key = { .email = index };
 	const struct cell_scan scan = {
@@ -329,7 +329,7 @@ struct cell_cursor links_scan(struct cell_call *call, const char *email)
 	return index_scan(call, index);
 }
 
-static int scanned_delete(struct cell_call *call, struct cell_cursor rows)
+int scanned_delete(struct cell_call *call, struct cell_cursor rows)
 {
 	const struct link_row *link;
 	int err = 0;
@@ -345,7 +345,7 @@ int links_delete(struct cell_call *call, const char *email)
 }
 
 struct retirement {
-	const char *email;
+	const char *index; /* of the address */
 	const char *taker; /* the subject of the account */
 	const char **subjects;
 	size_t n;
@@ -383,13 +383,13 @@ static int links_retire(struct cell_call *call, void *userdata)
 	struct cell_cursor rows;
 	const char *owner;
 	size_t n = 0;
-	int err = email_owner(call, it->email, &owner);
+	int err = index_owner(call, it->index, &owner);
 
-	*it = (struct retirement){ .email = it->email, .taker = it->taker };
+	*it = (struct retirement){ .index = it->index, .taker = it->taker };
 	if (err != CELL_NOT_FOUND)
 		return err;
 	err = 0;
-	rows = links_scan(call, it->email);
+	rows = index_scan(call, it->index);
 	while (!err && (link = cell_cursor_next(&rows))) {
 		struct link_row copy = *link;
 
@@ -407,22 +407,42 @@ static int links_retire(struct cell_call *call, void *userdata)
 	return err;
 }
 
-int email_forget_reserved(struct cell_call *call, const char *user, const char *text)
+int index_forget_reserved(struct cell_call *call, const char *index, const char *taker)
 {
-	char email[PROFILE_EMAIL_MAX + 1];
-	struct retirement it = { .email = email };
-	int err = account_about(call, user, &it.taker);
+	struct retirement it = { .index = index, .taker = taker };
+	int err = cell_atomically(call, links_retire, &it);
 
-	if (err || !*it.taker || !email_fold(email, text))
-		return err;
-	err = user_get(call, user, &(struct user_row){ 0 })
-		      ?: cell_atomically(call, links_retire, &it);
 	for (size_t i = 0; !err && i < it.n; i++) {
 		const struct security_forget_request request = { .subject = it.subjects[i] };
 
 		err = security_forget(call, &request, &(struct security_report){ 0 });
 	}
 	return err;
+}
+
+int email_forget_reserved(struct cell_call *call, const char *user, const char *text)
+{
+	char email[PROFILE_EMAIL_MAX + 1];
+	const char *taker, *index;
+	int err = account_about(call, user, &taker);
+
+	if (err || !*taker || !email_fold(email, text))
+		return err;
+	err = user_get(call, user, &(struct user_row){ 0 })
+		      ?: address_index(call, email, &index);
+	if (err)
+		return err;
+	return index_forget_reserved(call, index, taker);
+}
+
+int reservations_exist(struct cell_call *call, bool *ret_exist)
+{
+	const struct link_row from = { .id = RESERVED_PREFIX };
+	const struct cell_scan scan = { .from = &from, .n_from = 1, .is_prefix = true };
+	struct cell_cursor rows = cell_table_scan(call, &link_table, &scan);
+
+	*ret_exist = cell_cursor_next(&rows) != NULL;
+	return cell_cursor_end(&rows);
 }
 
 int profile_delete(struct cell_call *call, const char *user)

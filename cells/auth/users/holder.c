@@ -170,7 +170,9 @@ static int on_clear(struct cell_call *call, void *auth, const struct ops_subject
 		"the account's name and address in old backups and in the files of its database, since `cell auth seal` was off";
 	static const char *const address_as_name =
 		"the account's user name, which looks like an address: the key file and the audit trail keep it";
-	bool was_clear = false, has_address = false;
+	static const char *const other_mails =
+		"mails with links to other addresses of this person that have no account; `cell mail list --json --to ADDRESS` has the subject to forget, as `about`";
+	bool was_clear = false, has_address = false, has_reserved = false;
 	struct ops_held_place accounts = { .place = PLACE_ACCOUNTS, .outcome = "removed" };
 	struct ops_held_place sessions = { .place = PLACE_SESSIONS, .outcome = "ended" };
 	int err = holder_check(call);
@@ -179,12 +181,17 @@ static int on_clear(struct cell_call *call, void *auth, const struct ops_subject
 		struct erasure it = { .name = in->subjects[i].id,
 				      .forgotten = in->subjects[i].forgotten_us };
 
-		err = account_erase(auth, call, &it);
+		err = formers_forget(call, it.name, it.forgotten)
+			      ?: account_erase(auth, call, &it);
 		accounts.count += it.n_accounts;
 		sessions.count += it.n_sessions;
 		was_clear |= it.was_clear;
 		has_address |= strchr(it.name, '@') != NULL;
 	}
+	if (!err && accounts.count)
+		err = reservations_exist(call, &has_reserved);
+	if (!err && has_reserved)
+		err = cell_append(call, out->n_not_covered, out->not_covered, other_mails);
 	if (!err && was_clear)
 		err = cell_append(call, out->n_not_covered, out->not_covered, unsealed);
 	if (!err && has_address)

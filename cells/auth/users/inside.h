@@ -121,6 +121,26 @@ struct cell_cursor links_scan(struct cell_call *call, const char *email);
 /* Within a transaction: delete them. */
 int links_delete(struct cell_call *call, const char *email);
 
+/* The rows that have INDEX in place of an address, and deleting such ROWS. */
+struct cell_cursor index_scan(struct cell_call *call, const char *index);
+int scanned_delete(struct cell_call *call, struct cell_cursor rows);
+
+/* As email_forget_reserved(), for the address with INDEX. The subject TAKER keeps its links.
+ */
+int index_forget_reserved(struct cell_call *call, const char *index, const char *taker);
+
+/* Whether any address has got a link, and has no account. */
+int reservations_exist(struct cell_call *call, bool *ret_exist);
+
+/* ---- former.c ---- */
+
+/* Within a transaction: note that USER leaves the address EMAIL, or delete all such notes. */
+int former_add(struct cell_call *call, const char *user, const char *email);
+int formers_delete(struct cell_call *call, const char *user);
+
+/* Forget the names that are reserved for the addresses which USER has left UNTIL then. */
+int formers_forget(struct cell_call *call, const char *user, cell_time until);
+
 /* ---- guess.c ---- */
 
 /* Failures count for a name and its present hash. So a new password ends a lockout. */

@@ -41,6 +41,14 @@ teardown() { node_stop; }
 	[ "$(login ada@example.org)" = 200 ]
 	[ "$(claim "$(trade "$(<"$formats/key")")" email)" = ada@example.org ]
 	[ "$(cell auth keys --json | jq -r '.keys[].label')" = laptop ]
+
+	cell -q auth email ada@example.org new@example.org
+	cell db scan auth/auth_links --json | jq -r .id | grep -Fx "$(jq -r .id "$formats/../auth-former-1")"
+	cell db put auth/auth_links <"$formats/../auth-former-1"
+	cell -q mail server --mailbox
+	email=ada@example.org mailed signup
+	cell -q auth remove new@example.org
+	[[ $(cell mail list --json) != *ada@* ]]
 }
 
 @test "a stored restore still waits for the owner" {

@@ -100,6 +100,23 @@ node_restore() {
 	until_so 60 cell health
 }
 
+@test "a forget leaves no mail to an address that the account has left" {
+	mesh_up 1
+	site_open
+	cell -q auth seal on
+	join
+	cell -q auth email "$user" new@example.org
+	mailed signup
+	email=bob@example.org
+	link=$(mailed signup)
+	run -0 forget "auth/user:$user"
+	[[ $(cell mail list --json) != *quokka* ]]
+	[[ $output == *'other addresses of this person'* ]]
+	[[ $(cell db scan auth/auth_links --json) != *former* ]]
+	[ "$(check "$link")" = 200 ]
+	until_so 60 cell health
+}
+
 @test "an upgrade seals nothing, and turning it on seals the accounts that exist" {
 	mesh_up 1
 	site_open
