@@ -1,6 +1,7 @@
 /* http: passes requests from the web to the methods that are marked for it. */
 #include "checks.h"
 #include "door.h"
+#include "roles.h"
 #include "macros.h"
 #include "route/dispatch.h"
 #include <cell/internal/http/server.h>
@@ -44,6 +45,7 @@ int main(void)
 	err = err ?: cell_serve(call, &http_service, &door_handlers, &door);
 	if (!err) /* of the first method, Request */
 		door.figures = figures_of(call, http_methods);
+	err = err ?: roles_serve(&door, call);
 	err = err ?: cell_provide_kit(call, &door_kit, NULL);
 	err = err ?: follow_start(&door, call);
 	if (!err)

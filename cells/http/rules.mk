@@ -5,6 +5,6 @@ http_LIBS := $(HTTP_LIBS)
 http_HEADERS := $(HTTP_HEADERS)
 http_IMPURE += follow route/dispatch route/failure
 http_MAX_KIB := 1684
-http_IMPURE += checks feed gzip
+http_IMPURE += checks feed gzip roles
 http_IMPURE += graphql/calls graphql/change graphql/executor graphql/graphql graphql/operation
 http_IMPURE += graphql/run graphql/socket

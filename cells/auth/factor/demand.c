@@ -5,6 +5,7 @@
 #include "../retry.h"
 #include "../signup/signup.h"
 
+#include "http_roles.cell.h"
 #include "signer.cell.h"
 
 #include <cell/internal/deployed_mark.h>
@@ -85,6 +86,31 @@ int grants_in_force(struct cell_call *call, struct grants *grants, bool has_fact
 	if (err)
 		return err;
 	return demands_apply(call, grants, withheld);
+}
+
+int program_roles_check(struct cell_call *call, struct identity *who)
+{
+	struct withheld *withheld = &who->withheld;
+	struct http_role_list list;
+	int err;
+
+	if (withheld->needs_factor || !withheld->n_demands)
+		return 0;
+	err = http_roles_list(cell_to(call, "http", 0), &list);
+	/* During an upgrade, the door may be the older one. */
+	if (err)
+		return err == CELL_UNIMPLEMENTED ? 0 : err;
+	for (size_t i = 0; i < list.n_roles; i++) {
+		const struct auth_role *role = &list.roles[i];
+
+		if (!strings_have(who->grants, who->n_grants, role->name))
+			continue;
+		for (size_t k = 0; k < role->n_may; k++)
+			if (strings_have(withheld->demands, withheld->n_demands,
+					 role->may[k]))
+				withheld->needs_factor = true;
+	}
+	return 0;
 }
 
 /* ---- nodes of an earlier release ---- */

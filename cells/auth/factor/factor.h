@@ -55,6 +55,9 @@ int grants_withhold(struct cell_call *call, struct grants *grants, struct withhe
 int grants_in_force(struct cell_call *call, struct grants *grants, bool has_factor,
 		    struct withheld *withheld);
 
+/* Also set `needs_factor` of WHO if a role of a program would give one of the demands. */
+int program_roles_check(struct cell_call *call, struct identity *who);
+
 /* Look for a node that knows no factors, in a task. Never waits. */
 void demands_watch(struct auth *auth);
 

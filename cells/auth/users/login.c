@@ -280,6 +280,8 @@ static int me(struct cell_call *call, void *self, const struct auth_me_request *
 			  ?: caller_find(self, call, in->authorization, in->api_key,
 					 in->cookie, &who);
 
+	if (!err)
+		err = program_roles_check(call, &who);
 	if (err)
 		return err;
 	if (!profile_clean(&who.profile, cell_arena(call)))

@@ -51,6 +51,19 @@ other_build() {
 	done
 }
 
+@test "a user learns that a permission of a program's role needs a factor" {
+	needs() { http_get /auth/me -H "X-API-Key: $(cell -q auth key "$1")" | jq -r .needs_factor; }
+	cell -q auth factor on
+	for role in editor reader; do
+		cell -q auth add --no-password $role
+		cell -q auth grant $role $role
+	done
+	cell -q auth demand items:edit
+	answers="$(needs editor) $(needs reader)"
+	cell -q auth waive items:edit
+	[ "$answers $(needs editor)" = 'true null null' ]
+}
+
 @test "a key also works with gRPC, and OpenAPI lists the credentials" {
 	grpc() {
 		printf '\0\0\0\0\0' | http_get /cell.feeds.v1.Feeds/Me -i --http2-prior-knowledge \
