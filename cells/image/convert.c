@@ -130,6 +130,10 @@ static int shrink(const struct recipe *recipe, void *bytes, size_t len, VipsImag
 	if (jpeg == JPEG_LACKS_DATA)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "the image is damaged: a part of its picture is missing");
+	if (jpeg == JPEG_ARITHMETIC)
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"the JPEG has arithmetic coding, which hides missing parts; save it with Huffman coding");
 	if (jpeg == JPEG_LACKS_ONLY_END)
 		options = "fail_on=none";
 	if (vips_thumbnail_buffer(bytes, len, ret_image, recipe->width, "height",

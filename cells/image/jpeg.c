@@ -16,7 +16,7 @@ struct reading {
 	struct jpeg_decompress_struct decoder;
 	struct jpeg_error_mgr errors;
 	jmp_buf failure;
-	bool lacks_end, lacks_data;
+	bool lacks_end, lacks_data, is_arithmetic;
 	size_t excess_end; /* unused bytes lie before this offset; or 0 */
 	size_t len;
 };
@@ -77,7 +77,8 @@ static bool decode(struct reading *reading, const void *bytes)
 	jpeg_create_decompress(decoder);
 	jpeg_mem_src(decoder, bytes, reading->len);
 	(void)jpeg_read_header(decoder, TRUE);
-	if (decoder->arith_code) /* that decoder does not warn of missing data */
+	reading->is_arithmetic = decoder->arith_code;
+	if (reading->is_arithmetic)
 		return false;
 	reading->excess_end = 0;
 	decoder->scale_denom = DCTSIZE; /* the least work */
@@ -103,6 +104,8 @@ static enum jpeg_state state_of(const void *bytes, size_t len, size_t *ret_exces
 	is_decoded = decode(&reading, bytes);
 	jpeg_destroy_decompress(&reading.decoder);
 	*ret_excess_end = reading.excess_end;
+	if (reading.is_arithmetic)
+		return JPEG_ARITHMETIC;
 	if (reading.lacks_data)
 		return JPEG_LACKS_DATA;
 	return is_decoded && reading.lacks_end ? JPEG_LACKS_ONLY_END : JPEG_OTHER;
@@ -119,7 +122,7 @@ enum jpeg_state jpeg_check(const void *bytes, size_t len)
 	if (len < 2 || memcmp(bytes, "\xff\xd8", 2) != 0)
 		return JPEG_OTHER;
 	state = state_of(bytes, len, &end);
-	if (state == JPEG_LACKS_DATA || !end)
+	if (state == JPEG_LACKS_DATA || state == JPEG_ARITHMETIC || !end)
 		return state;
 	/* libjpeg may have taken the marker that follows them. */
 	if (end >= 2 && at[end - 2] == 0xff && at[end - 1] == JPEG_EOI)

@@ -11,6 +11,7 @@ enum jpeg_state {
 	JPEG_OTHER, /* libvips can judge it */
 	JPEG_LACKS_ONLY_END,
 	JPEG_LACKS_DATA,
+	JPEG_ARITHMETIC, /* its data may end anywhere, so a cut does not show */
 };
 
 /* It decodes the LEN BYTES if they are a JPEG, and blocks. */

@@ -17,6 +17,8 @@
 #define DAY_S       (24 * 60 * 60)
 #define UNUSED_S    (30 * DAY_S)
 #define PIECE_BYTES (32 << 10)
+/* Raise the number when the cell image refuses more. The sweep removes the older files. */
+#define FILE_SUFFIX ".2"
 
 bool variant_recipe_is_valid(const char *recipe)
 {
@@ -29,8 +31,8 @@ bool variant_recipe_is_valid(const char *recipe)
 const char *variant_path(const struct blob *blob, struct cell_call *call, const char *id,
 			 const char *recipe)
 {
-	return cell_arena_printf(cell_arena(call), "%s/variants/%s/%s", blob->state, id,
-				 recipe);
+	return cell_arena_printf(cell_arena(call), "%s/variants/%s/%s%s", blob->state, id,
+				 recipe, *recipe ? FILE_SUFFIX : "");
 }
 
 static bool size_read(int fd, struct stat *status, uint64_t *ret_size_bytes)

@@ -1,5 +1,5 @@
 /*
- * This node's cache of variants: STATE/variants/ID/RECIPE, where ID is the original's
+ * This node's cache of variants: STATE/variants/ID/RECIPE.2, where ID is the original's
  * content. A file has the form of layout.h. Its bytes are the image, and then its SHA-256 as
  * text. Nothing else depends on these files.
  */
@@ -13,7 +13,7 @@ struct strbuf;
 /* Whether RECIPE is fit to be the name of such a file. */
 bool variant_recipe_is_valid(const char *recipe);
 
-/* NULL without memory. */
+/* That of the folder, if RECIPE is "". NULL without memory. */
 const char *variant_path(const struct blob *blob, struct cell_call *call, const char *id,
 			 const char *recipe);
 

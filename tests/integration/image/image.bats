@@ -112,6 +112,25 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 	done
 }
 
+@test "a cut JPEG with arithmetic coding is refused" {
+	put arithmetic.jpg
+	[[ $(http_get "$(link thumb arithmetic.jpg)") == *422*'arithmetic coding'* ]]
+}
+
+@test "a variant of an earlier release is made again" {
+	rm -rf "$CELL_STATEDIR/blob.shipped/variants"
+	put wide.jpg earlier
+	is thumb earlier 'WEBP 320x160 f00'
+	kept=$(echo "$CELL_STATEDIR"/blob.shipped/variants/*/*)
+	[[ $kept == *.webp ]] || mv "$kept" "${kept%.*}"
+	before=$(total made)
+	is thumb earlier 'WEBP 320x160 f00'
+	[ "$(total made)" = $((before + 1)) ]
+	cell blob delete album/photos earlier
+	cell blob collect
+	[ "$(n_kept)" = 0 ]
+}
+
 @test "a refusal by an earlier release does not last" {
 	rm -rf "$CELL_STATEDIR/blob.shipped/variants"
 	is thumb phone.heic 'WEBP 320x160 f00'

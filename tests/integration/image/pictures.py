@@ -37,6 +37,9 @@ def write_padded() -> None:
         Path(f"half-{name}-zeros.jpg").write_bytes(half + bytes(len(data)))
         Path(f"half-{name}-both.jpg").write_bytes(half + bytes(len(data)) + b"\xff\xd9")
     data = Path("plain.jpg").read_bytes()
+    # Pillow cannot write that coding. But it has no invalid codes, so any data will do.
+    head = data[: data.index(b"\xff\xda") + 16].replace(b"\xff\xc0", b"\xff\xc9", 1)
+    Path("arithmetic.jpg").write_bytes(head + b"\xff\xd9")
     Path("whole-padded.jpg").write_bytes(data + bytes(999))
     Path("whole-open-padded.jpg").write_bytes(data[:-2] + bytes(999))
     Path("whole-with-film.jpg").write_bytes(data + b"a film")
