@@ -7,13 +7,20 @@
 
 #include <cell/internal/holder.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
+#include <ctype.h>
+#include <sys/param.h>
+
+#define SIMILAR_MAX 10
 
 /* The documents of one subject in one kind. */
 struct owned {
 	const char *prefix;
 	struct head *heads;
 	size_t n;
+	const char **similar; /* names such as "7-notes/x", which have other subjects */
+	size_t n_similar;
 };
 
 static int head_collect(struct cell_call *call, const struct head *head, void *userdata)
@@ -22,12 +29,14 @@ static int head_collect(struct cell_call *call, const struct head *head, void *u
 	const char *rest = text_after(head->name, owned->prefix);
 	struct head copy = *head;
 
-	if (!head->size_bytes || !rest || (*rest && *rest != '/'))
+	if (!head->size_bytes || !rest || isdigit((unsigned char)*rest))
 		return 0;
 	copy.name = cell_arena_strdup(cell_arena(call), head->name);
 	copy.owner = "";
 	if (!copy.name)
 		return no_memory(cell_error_slot(call), "a name");
+	if (*rest && *rest != '/')
+		return cell_append(call, owned->n_similar, owned->similar, copy.name);
 	return cell_append(call, owned->n, owned->heads, copy);
 }
 
@@ -138,6 +147,37 @@ static int document_erase(struct collab *collab, struct cell_call *call,
 			&(struct collab_reply){ 0 });
 }
 
+/* Only the owner knows whether "7-notes" is another person. */
+static int similar_report(struct cell_call *call, const struct kind *kind,
+			  const struct ops_subject *subject, struct ops_held_place_list *out)
+{
+	static const char *const more = "more such documents; see: cell collab list";
+	struct owned owned;
+	int err = owned_list(call, kind, subject, &owned);
+
+	for (size_t i = 0; !err && i < MIN(owned.n_similar, SIMILAR_MAX); i++) {
+		const char *id = owned.similar[i] + strlen(kind->name) + 1;
+		const char *other =
+			cell_arena_printf(cell_arena(call), "%s:%.*s", kind->subject,
+					  (int)strcspn(id, "/"), id);
+		const char *line = NULL;
+
+		if (other)
+			other = shell_word(cell_arena(call), other);
+		if (other)
+			line = cell_arena_printf(
+				cell_arena(call),
+				"the document %s, whose id only begins like this one; if it is of the same person, run: cell security forget %s",
+				owned.similar[i], other);
+		if (!line)
+			return no_memory(cell_error_slot(call), "a report");
+		err = cell_append(call, out->n_not_covered, out->not_covered, line);
+	}
+	if (err || owned.n_similar <= SIMILAR_MAX)
+		return err;
+	return cell_append(call, out->n_not_covered, out->not_covered, more);
+}
+
 static int subject_clear(struct collab *collab, struct cell_call *call,
 			 const struct kind *kind, const struct ops_subject *subject,
 			 struct ops_held_place *place)
@@ -164,6 +204,9 @@ static int kind_clear(struct collab *collab, struct cell_call *call, const struc
 	for (size_t i = 0; !err && i < in->n_subjects; i++) {
 		is_concerned |= is_of_kind(&in->subjects[i], kind);
 		err = subject_clear(collab, call, kind, &in->subjects[i], &place);
+		/* A sweep has many subjects, and nobody reads its report. */
+		if (!err && in->n_subjects <= SIMILAR_MAX)
+			err = similar_report(call, kind, &in->subjects[i], out);
 	}
 	if (err || !is_concerned)
 		return err;

@@ -12,6 +12,7 @@
 #include <cell/internal/text.h>
 
 #define GREETING_MS 5000
+#define ASK_MS      1000
 #define NOT_ASKED   "only servers ask each other; run the command there, too"
 
 struct other {
@@ -168,6 +169,37 @@ int mesh_clear(struct cell_call *call, const struct subjects *subjects,
 			err = report_merge(call, report, node, &theirs);
 	}
 	return err;
+}
+
+static bool other_is_forgetting(struct cell_call *call, const char *node,
+				const struct security_journal *forgotten)
+{
+	const char *name = cell_arena_printf(cell_arena(call), "security@%s", node);
+	struct security_journal running;
+
+	if (!name || security_node_running(cell_to(cell_within_ms(call, ASK_MS), name, 0),
+					   &running) < 0)
+		return false;
+	for (size_t i = 0; i < running.n_entries; i++)
+		for (size_t k = 0; k < forgotten->n_entries; k++)
+			if (strcmp(running.entries[i].subject,
+				   forgotten->entries[k].subject) == 0)
+				return true;
+	return false;
+}
+
+bool mesh_is_forgetting(struct cell_call *call, const struct subjects *subjects,
+			const struct security_journal *forgotten)
+{
+	struct others others = { 0 };
+
+	if (others_list(call, subjects, &others) < 0)
+		return false;
+	for (size_t i = 0; i < others.n; i++)
+		if (others.at[i].is_server &&
+		    other_is_forgetting(call, others.at[i].node, forgotten))
+			return true;
+	return false;
 }
 
 int mesh_sweep(struct cell_call *call, const struct subjects *subjects,

@@ -14,6 +14,10 @@ int mesh_find(struct cell_call *call, const struct subjects *subjects,
 int mesh_clear(struct cell_call *call, const struct subjects *subjects,
 	       const struct security_journal *forgotten, struct security_report *report);
 
+/* Whether another server answers that it is forgetting one of these subjects for a caller. */
+bool mesh_is_forgetting(struct cell_call *call, const struct subjects *subjects,
+			const struct security_journal *forgotten);
+
 /* Have the other servers sweep, and add what they say to REPORT. */
 int mesh_sweep(struct cell_call *call, const struct subjects *subjects,
 	       struct security_report *report);

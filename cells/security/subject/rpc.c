@@ -349,6 +349,18 @@ static int on_node_sweep(struct cell_call *call, void *self, struct security_rep
 	return sweep_now(call, subjects, out);
 }
 
+static int on_node_running(struct cell_call *call, void *self, struct security_journal *out)
+{
+	const struct subjects *subjects = self;
+	const struct job *job;
+	int err = mesh_check_caller(call);
+
+	list_walk(job, &subjects->jobs, struct job, node)
+		if (!err && !job->setback.code)
+			err = cell_append(call, out->n_entries, out->entries, job->entry);
+	return err;
+}
+
 static int on_node_versions(struct cell_call *call, void *,
 			    const struct security_versions_request *in,
 			    struct security_versioned_list *out)
@@ -370,6 +382,8 @@ int subjects_start(struct cell_call *root, struct subjects *subjects, struct key
 								     .clear = on_clear,
 								     .versions =
 									     on_node_versions,
+								     .running =
+									     on_node_running,
 								     .sweep = on_node_sweep };
 	struct core_node_status status;
 	int err = core_status(root, &status);

@@ -3,6 +3,7 @@
 #include "catalog.h"
 #include "core.cell.h"
 #include "journal.h"
+#include "mesh.h"
 #include "node.h"
 #include "sealing.h"
 
@@ -14,6 +15,7 @@
 /* Cells start in bursts. And the forget of another node should come first. */
 #define SETTLE_MS    3000
 #define RETRY_MAX_MS 60000
+#define POLL_MS      500
 #define BATCH_MAX    16384
 
 enum { SWEEP_DONE = 1 };
@@ -26,6 +28,22 @@ static bool is_in_first_attempt(const struct subjects *subjects, const char *sub
 		if (!job->setback.code && strcmp(job->subject, subject) == 0)
 			return true;
 	return false;
+}
+
+/* The forget of another server would not count what we clear before it. */
+static int forgets_await(struct cell_call *call, const struct subjects *subjects,
+			 const struct security_journal *forgotten)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	int err = 0;
+
+	for (unsigned ms = 0; !err && ms < CLEAR_MS; ms += POLL_MS) {
+		if (!mesh_is_forgetting(call, subjects, forgotten))
+			break;
+		cell_rewind(call, mark);
+		err = cell_sleep_ms(call, POLL_MS);
+	}
+	return err;
 }
 
 static int batch_sweep(struct cell_call *call, struct subjects *subjects, uint32_t *position,
@@ -53,6 +71,8 @@ static int batch_sweep(struct cell_call *call, struct subjects *subjects, uint32
 	}
 	if (!forgotten.n_entries)
 		return SWEEP_DONE;
+	if (!scope.starts_cells && forgets_await(call, subjects, &forgotten) < 0)
+		return CELL_CANCELLED;
 	return node_clear(call, subjects->keys, &forgotten, scope, report);
 }
 

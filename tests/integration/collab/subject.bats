@@ -63,6 +63,32 @@ marked() { grep -rlF -D skip quokka "$@"; }
 	cell health
 }
 
+@test "a forget names the documents whose ids only begin like its own" {
+	mesh_up 1
+	declare_as customer
+	for id in 7/x 7-notes/x 70/x; do put $id "$(typed 1 0 a)"; done
+	run -0 cell security forget --yes talks/customer:7
+	advice=$(sed -n 's|.*talks/deck/7-notes/x.*run: ||p' <<<"$output")
+	[[ $output != *70/x* ]]
+	eval "${advice:?} --yes"
+	[ "$(names)" = talks/deck/70/x ]
+}
+
+@test "the sweep of another server does not take a document from a slow forget's count" {
+	servers_new 1 2
+	until_so 60 declare_as customer
+	until_so 60 mesh_on 2 put 7 "$(typed 1 0 a)"
+	mesh_on 2 cell -q run security
+	slow=$(cell ps | awk '$2 == "collab" { print $4 }')
+	kill -STOP "$slow"
+	cell call security Forget '{"subject": "talks/customer:7"}' >report 3>&- &
+	# Longer than a sweep's pause. No event tells that it holds back.
+	sleep 5
+	kill -CONT "$slow"
+	wait $!
+	[ "$(jq -r '.places[] | select(.place == "documents talks/deck").count' report)" = 1 ]
+}
+
 @test "a sealed document has a lower limit" {
 	large() {
 		{ unhex <<<"010101002301016D016B$(number "$2")" && head -c $(($2 + 1)) /dev/zero; } |
