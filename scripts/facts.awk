@@ -52,7 +52,7 @@ function define_all() {
 	define("personal", "holds accounts sealed not-covered", "text")
 	define("personal", "clears", "one", "yes once no")
 	define("recover", "loses", "text")
-	define("health", "checks", "text")
+	define("health", "checks needs without", "text")
 	define("health", "start", "one", "yes no")
 }
 

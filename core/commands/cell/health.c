@@ -1,5 +1,6 @@
 /* cell health: asks every instance whether it can do its work. */
 #include "node/mesh.h"
+#include "node/old_cells.h"
 #include "node/old_programs.h"
 #include "node/part.h"
 #include "node/redundancy.h"
@@ -411,6 +412,7 @@ static int health(struct command *command, const struct options *o, const char *
 	struct verdict *verdicts;
 	struct out_table *rows;
 	json_auto_t *unchecked = json_array();
+	json_auto_t *warnings = json_array();
 	json_t *list;
 	size_t n;
 	int err = instances_await(call, only ? only : "", o->timeout_ns, &instances, &n);
@@ -438,6 +440,7 @@ static int health(struct command *command, const struct options *o, const char *
 		remote_engines_note(command, &place, instances, n, unchecked);
 	else if (!*place.cell)
 		local_engines_note(command, instances, n, unchecked);
+	old_cells_warn(command, place.node, place.cell, unchecked, warnings);
 	rows = out_table_new(columns);
 	list = json_array();
 	*ret_is_healthy = n || !only;
@@ -459,8 +462,9 @@ static int health(struct command *command, const struct options *o, const char *
 	}
 	if (command->is_json)
 		err = command_json(command,
-				   json_pack("{s:b, s:O, s:O}", "healthy", *ret_is_healthy,
-					     "instances", list, "unchecked", unchecked));
+				   json_pack("{s:b, s:O, s:O, s:O}", "healthy",
+					     *ret_is_healthy, "instances", list, "unchecked",
+					     unchecked, "warnings", warnings));
 	else
 		out_table_print(rows, &command->out);
 	if (n == 0)

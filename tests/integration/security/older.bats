@@ -12,11 +12,11 @@ teardown() { mesh_stop; }
 
 # method_hide CELL: its program, with another hash for the method that earlier releases lack
 method_hide() {
-	local -A protos=([auth]=signer [blob]=blob_peer [collab]=collab)
+	local -A protos=([auth]=signer [blob]=blob_peer [collab]=collab [payment]=payment)
 	local bytes
 	bytes=$(sed -n '/full_name = ".*'"${method:-CheckSealing}"'"/ { n; s/.*0x\(..\)\(..\)\(..\)\(..\)u.*/\\x\4\\x\3\\x\2\\x\1/p; }' \
 		"$CELL_BUILD/gen/${protos[$1]}.cell.c")
-	perl -0777 -pe "s/${bytes:?}/none/g" "$CELL_BUILD/cells/$1/$1"
+	perl -0777 -pe "s/${bytes:?}/none/g${unlisted:+; s/\\n(.)$unlisted/\\n\$1\\U$unlisted/gs}" "$CELL_BUILD/cells/$1/$1"
 }
 
 # second_runs CELL old|new: server 2 restarts
@@ -100,6 +100,20 @@ says_upgrade() {
 	[ "$(text_of a) $(listed a owner)" = "a ${name[1]}" ]
 	cell logs collab | grep "event=older_node node=${name[2]}"
 	cell health collab
+}
+
+@test "health warns of an old collab or payment, and passes" {
+	warned() { cell health --mesh --json | jq -er 'select(.healthy).warnings | map("\(.cell)@\(.node)") | join(" ")'; }
+	for pair in collab:CheckSealing payment:ChargeOffSession; do
+		old=${pair%:*} method=${pair#*:} unlisted=${pair#*:}
+		second_runs "$old" old
+		mesh_on 2 cell -q run "$old"
+		until_so 30 prints "$old@${name[2]}" warned
+		mesh_on 2 cell -q health "$old" 2>&1 | grep "warning: .*cell retire $old"
+		second_runs "$old" new
+		mesh_on 2 cell -q run "$old"
+		until_so 30 prints '' warned
+	done
 }
 
 @test "names are not sealed beside an old blob, and health fails if one comes later" {

@@ -1,5 +1,6 @@
 #include "mesh.h"
 
+#include "old_cells.h"
 #include "old_programs.h"
 #include "ties.h"
 #include "unchecked.h"
@@ -133,13 +134,14 @@ struct entries {
 static bool entries_have(const struct entries *entries, const char *cell, const char *node)
 {
 	for (size_t i = 0; i < entries->n; i++)
-		if (strcmp(entries->items[i].cell, cell) == 0 && strcmp(entries->items[i].node, node) == 0)
+		if (strcmp(entries->items[i].cell, cell) == 0 &&
+		    strcmp(entries->items[i].node, node) == 0)
 			return true;
 	return false;
 }
 
-static int host_ask(struct cell_call *call, struct mesh_node *node, const struct entries *entries, const char *cell,
-		    uint64_t timeout_ns)
+static int host_ask(struct cell_call *call, struct mesh_node *node,
+		    const struct entries *entries, const char *cell, uint64_t timeout_ns)
 {
 	const char *name = cell_arena_printf(cell_arena(call), "nucleus@%s", node->name);
 	struct ops_host_survey survey;
@@ -162,8 +164,10 @@ static int host_ask(struct cell_call *call, struct mesh_node *node, const struct
 	for (size_t i = 0; !err && i < survey.n_with_state; i++) {
 		const char *it = survey.with_state[i];
 
-		if (table_engine_of_cell(it) && (!cell || strcmp(cell, it) == 0) && !entries_have(entries, it, node->name))
-			err = cell_append(call, node->n_stopped_engines, node->stopped_engines, it);
+		if (table_engine_of_cell(it) && (!cell || strcmp(cell, it) == 0) &&
+		    !entries_have(entries, it, node->name))
+			err = cell_append(call, node->n_stopped_engines,
+					  node->stopped_engines, it);
 	}
 	for (size_t i = 0; !err && i < survey.n_faults; i++)
 		if (!cell || strcmp(cell, survey.faults[i].cell) == 0)
@@ -205,7 +209,8 @@ static int entries_await(struct cell_call *call, const struct nucleus_query *que
 	const uint64_t began_ns = cell_now_ns();
 	int err = entries_list(call, query, entries);
 
-	while (!err && entries_have_starting(entries) && cell_now_ns() - began_ns < timeout_ns) {
+	while (!err && entries_have_starting(entries) &&
+	       cell_now_ns() - began_ns < timeout_ns) {
 		cell_rewind(call, mark);
 		*entries = (struct entries){ 0 };
 		err = cell_sleep_ms(call, POLL_MS) ?: entries_list(call, query, entries);
@@ -232,7 +237,8 @@ static int node_survey(struct cell_call *call, struct mesh_node *node,
 	}
 	if (err || !asks)
 		return err;
-	return questions_end(call, &questions) ?: host_ask(call, node, entries, cell, timeout_ns);
+	return questions_end(call, &questions)
+		       ?: host_ask(call, node, entries, cell, timeout_ns);
 }
 
 int mesh_survey(struct cell_call *call, const char *cell, uint64_t timeout_ns,
@@ -242,7 +248,8 @@ int mesh_survey(struct cell_call *call, const char *cell, uint64_t timeout_ns,
 	struct entries entries = { 0 };
 	struct nucleus_node_list list;
 	struct mesh_node *nodes;
-	int err = entries_await(call, &query, timeout_ns, &entries) ?: nucleus_nodes(call, &list);
+	int err = entries_await(call, &query, timeout_ns, &entries)
+			  ?: nucleus_nodes(call, &list);
 
 	if (err)
 		return err;
@@ -403,17 +410,20 @@ static void silent_engines_note(struct command *command, const struct mesh_node 
 		return;
 	for (size_t i = 0; i < found.n_uses; i++)
 		if (!*found.uses[i].table)
-			command_note(command,
+			command_note(
+				command,
 				"the rules of some tables are not checked: %s@%s gave no answer",
 				found.uses[i].program, node->name);
 }
 
-static void stopped_engines_note(struct command *command, const struct mesh_node *node, json_t *unchecked)
+static void stopped_engines_note(struct command *command, const struct mesh_node *node,
+				 json_t *unchecked)
 {
 	if (node->is_surveyed && !node->names_state)
 		unchecked_add_node(command, unchecked, node->name);
 	for (size_t i = 0; i < node->n_stopped_engines; i++)
-		unchecked_add_engine(command, unchecked, node->stopped_engines[i], node->name);
+		unchecked_add_engine(command, unchecked, node->stopped_engines[i],
+				     node->name);
 }
 
 /* They are no faults here: an upgrade waits for a healthy mesh after each node. */
@@ -423,14 +433,9 @@ static void old_programs_warn(struct command *command, const char *node, const c
 	const struct ops_fault *old;
 	const size_t n = old_programs_find(command, node, cell ?: "", unchecked, &old);
 
-	for (size_t i = 0; i < n; i++) {
-		if (command->is_json) {
-			(void)json_array_append_new(warnings, json_pack("{s:s, s:s, s:s}", "node", node, "cell", old[i].cell, "reason", old[i].reason));
-			continue;
-		}
-		out_print(&command->err, OUT_PLAIN, "%s: warning: %s@%s: %s", command->name, old[i].cell, node, old[i].reason);
-		(void)fputc('\n', command->err.file);
-	}
+	for (size_t i = 0; i < n; i++)
+		old_cell_warn(command, node, old[i].cell, old[i].reason, warnings);
+	old_cells_warn(command, node, cell ?: "", unchecked, warnings);
 }
 
 int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
@@ -473,10 +478,10 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 		(void)json_array_append_new(nodes, node_json(it));
 	}
 	if (command->is_json)
-		err = command_json(command,
-				   json_pack("{s:b, s:O, s:O, s:O, s:O}", "healthy", *ret_is_healthy,
-					     "nodes", nodes, "troubles", troubled,
-					     "unchecked", unchecked, "warnings", warnings));
+		err = command_json(command, json_pack("{s:b, s:O, s:O, s:O, s:O}", "healthy",
+						      *ret_is_healthy, "nodes", nodes,
+						      "troubles", troubled, "unchecked",
+						      unchecked, "warnings", warnings));
 	else
 		print(command, all, n);
 	if (n_troubles && !command->is_json)

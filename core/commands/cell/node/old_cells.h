@@ -1,0 +1,12 @@
+/* The shipped cells that run in a release which does harm; see `needs` in cell-facts(5). */
+#pragma once
+
+#include <cell/internal/command.h>
+
+/* Print that CELL on NODE is old, or with --json add it to the array WARNINGS. */
+void old_cell_warn(struct command *command, const char *node, const char *cell,
+		   const char *reason, json_t *warnings);
+
+/* The same for each such cell of NODE; NULL is this one. CELL is one name, or "". */
+void old_cells_warn(struct command *command, const char *node, const char *cell,
+		    json_t *unchecked, json_t *warnings);
