@@ -73,13 +73,9 @@ int twin_note(struct payments *all, struct cell_call *call, const json_t *object
 	return 0;
 }
 
-/* The list has the newest intents first. Stripe's search finds those of the later pages. */
-static bool has_recovered(const struct payment_position *position,
-			  const struct payment_account *account)
+static bool is_recovering(const struct payment_position *position)
 {
-	if (!position->is_restored || position->list != PAYMENT_LIST_INTENTS)
-		return true;
-	return *position->after && !account->no_search;
+	return position->is_restored && position->list == PAYMENT_LIST_INTENTS;
 }
 
 static int twin_store(struct payments *all, struct cell_call *call, const char *account)
@@ -122,9 +118,13 @@ int twin_check_creating(struct payments *all, struct stripe *stripe)
 
 	if (err || (!has_file && !position.may_have_twin))
 		return err;
-	if (has_file || !has_recovered(&position, stripe->account))
+	/* Without the search, only the recovery finds a payment whose key has expired. */
+	if (stripe->account->no_search && (has_file || is_recovering(&position)))
 		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 				   "the restored payments are not compared with Stripe yet");
+	/* Before the first page is recovered, a lost payment would look like the other's. */
+	if (has_file || (is_recovering(&position) && !*position.after))
+		return 0;
 	if (!position.has_twin)
 		err = twin_find(all, stripe, &position);
 	if (err || !position.has_twin)
