@@ -80,6 +80,8 @@ static const struct opts_command retry_table = {
 			{ 'a', "all", OPTS_FLAG, AT(all),
 			  .help = "all failed tasks or paused workflows" },
 			{ STATE },
+			{ 'f', "force", OPTS_FLAG, AT(force),
+			  .help = "also if a restore has brought it back" },
 			{ 0 } },
 	.arguments = job_or_all,
 };

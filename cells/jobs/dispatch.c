@@ -112,12 +112,10 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 {
 	const int64_t now = cell_time_now();
 	struct runs running, waiting = { 0 };
-	bool has_changed = false;
 	size_t room = 0;
-	int err = runs_read(call, job, JOBS_STATE_RUNNING, 0, READ_HEADS, &running)
-			  ?: replayed_fail_runs(call, job, running, &has_changed);
+	int err = runs_read(call, job, JOBS_STATE_RUNNING, 0, READ_HEADS, &running);
 
-	if (err || has_changed)
+	if (err)
 		return err;
 	err = orphans_settle(call, job, running, now);
 	if (err)
@@ -131,9 +129,8 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 	}
 	if (running.n < policy->parallel) {
 		room = policy->parallel - running.n;
-		err = runs_read(call, job, JOBS_STATE_WAITING, room, READ_BODIES, &waiting)
-			      ?: replayed_fail_runs(call, job, waiting, &has_changed);
-		if (err || has_changed)
+		err = runs_read(call, job, JOBS_STATE_WAITING, room, READ_BODIES, &waiting);
+		if (err)
 			return err;
 		job->oldest_due = waiting.n ? waiting.items->due : RUN_NEVER;
 	}
@@ -229,6 +226,8 @@ static int stuck_count(struct cell_call *call, struct job *job,
 		err = runs_count_unfinished(call, job, &n_left);
 	else if (policy->kind == KIND_WORKFLOW)
 		err = runs_count(call, job, JOBS_STATE_PAUSED, &n_paused);
+	if (!err)
+		err = replayed_find(call, job, policy_stuck_state(policy), &job->has_doubts);
 	if (err)
 		return err;
 	job->n_left = n_left;
@@ -248,6 +247,7 @@ static int last_failure_find(struct cell_call *call, struct job *job)
 		err = runs_read(call, job, JOBS_STATE_DONE, 1, how, &done);
 	job->last.code = 0;
 	job->given_up.n = job->n_paused = 0;
+	job->has_doubts = false;
 	if (err || !failed.n || failed.items->due == job->made_good_at)
 		return err;
 	if (!done.n || done.items->due < failed.items->due)
@@ -297,6 +297,8 @@ int job_dispatch(struct cell_call *call, void *userdata)
 	const struct job_policy policy = job->policy; /* the program may register meanwhile */
 	int err = due_clock_open(job->queue->all->root, call);
 
+	if (!err)
+		err = replayed_review(call, job);
 	if (!err && job->needs_hold_read)
 		err = hold_read(call, job);
 	if (!err)

@@ -93,7 +93,7 @@ static int servers_get(struct cell_call *call, struct core_servers *ret_servers)
 	return 0;
 }
 
-static int job_is_shared(struct cell_call *call, const struct job *job, bool *ret_is_shared)
+int job_is_shared(struct cell_call *call, const struct job *job, bool *ret_is_shared)
 {
 	const struct queue *queue = job->queue;
 

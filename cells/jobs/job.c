@@ -216,6 +216,15 @@ static void given_up_explain(const struct job *job, struct cell_error *out)
 			job->name, count, job->name);
 }
 
+static void doubts_explain(const struct job *job, struct cell_error *out)
+{
+	explain(out,
+		"%s has runs from the full backup that may be done already; repeat them: `cell jobs "
+		"retry --all --force %s`, or drop them: `cell jobs cancel --all --force --state %s %s`",
+		job->name, job->name, job->policy.kind == KIND_WORKFLOW ? "paused" : "failed",
+		job->name);
+}
+
 static void stall_explain(const struct job *job, struct cell_error *out)
 {
 	char item[JOB_NAME_SIZE + 16], release[JOB_NAME_SIZE + 32], list[JOB_NAME_SIZE + 32];
@@ -260,6 +269,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		return NULL;
 	else if (job->n_left)
 		left_explain(job, out);
+	else if (job->has_doubts)
+		doubts_explain(job, out);
 	else if (job->n_paused && job->policy.kind == KIND_WORKFLOW)
 		paused_explain(job, out);
 	else if (job->given_up.n)

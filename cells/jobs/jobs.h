@@ -79,6 +79,11 @@ struct job {
 	 * CELL_TIME_MAX. */
 	int64_t stalled_at;
 
+	/* replayed.c */
+	bool is_reviewed;
+	bool is_outdated; /* a restore has given it runs that are older than other tables */
+	bool has_doubts;  /* some of them wait for a person */
+
 	bool needs_count;
 	bool needs_mend; /* a run may wait for a signal that it has under another name */
 	bool has_alarm;  /* it is a schedule, or was one a moment ago */
@@ -348,6 +353,8 @@ int runs_check_clock(struct cell_call *call, struct job *job);
 
 /* Set JOB's `is_held` from its table. Only for its dispatch. */
 int hold_read(struct cell_call *call, struct job *job);
+/* Whether other nodes have the same runs of JOB. */
+int job_is_shared(struct cell_call *call, const struct job *job, bool *ret_is_shared);
 /* On a server, give JOB the servers' hold, unless its runs are shared. */
 int hold_follow(struct cell_call *call, struct job *job);
 /* The same before JOB's first run. Later, it looks now and then, and needs no majority. */

@@ -56,6 +56,12 @@ static inline bool run_has_note(const struct run *run, enum run_note note)
 	return run->n_output == 1 && *run->output == note;
 }
 
+/* The state of the runs that wait for a person. */
+static inline enum jobs_state policy_stuck_state(const struct job_policy *policy)
+{
+	return policy->kind == KIND_WORKFLOW ? JOBS_STATE_PAUSED : JOBS_STATE_FAILED;
+}
+
 /* Whether a later run of the job makes up for one that has failed. */
 static inline bool policy_replaces_runs(const struct job_policy *policy)
 {

@@ -1,6 +1,7 @@
 /*
- * After `cell restore --to`, the rows of schedules are as old as the full backup. The tables
- * of their programs may have the results of later runs.
+ * After `cell restore --to`, local runs are as old as the full backup. Replicated tables and
+ * the outside world may have what those runs have done since. Such a run is *in doubt*. It
+ * has failed or is paused, with a time up to the restored moment, until the owner decides.
  */
 #pragma once
 
@@ -12,9 +13,12 @@ int replayed_load(const char *folder, struct cell_error *err);
 /* No time up to this one begins a run. */
 int64_t replayed_skipped(void);
 
-/*
- * Fail those of a schedule's RUNS that may have ended before the restored moment. If there
- * was one, it sets *RET_HAS_CHANGED, and JOB gets another dispatch.
- */
-int replayed_fail_runs(struct cell_call *call, struct job *job, struct runs runs,
-		       bool *ret_has_changed);
+/* Put in doubt the runs of JOB that may have gone on. It does that once for each restore. */
+int replayed_review(struct cell_call *call, struct job *job);
+
+/* Whether JOB has a run in STATE that is in doubt. */
+int replayed_find(struct cell_call *call, const struct job *job, uint32_t state,
+		  bool *ret_has);
+
+/* CELL_FAILED_PRECONDITION if the run ID is in doubt; or with "", any run in STATE. */
+int replayed_check(struct cell_call *call, struct job *job, const char *id, uint32_t state);

@@ -3,6 +3,7 @@
 #include "jobs.h"
 #include "notes.h"
 #include "remote.h"
+#include "replayed.h"
 #include "stand_in.h"
 
 #include <cell/extend.h>
@@ -619,12 +620,13 @@ static int retry(struct cell_call *call, void *self, const struct jobs_query *in
 {
 	struct changing changing = { .query = in, .change = retry_one, .remote = jobs_retry };
 	int err = job_find_live(call, self, in->job, &changing.job);
-	uint32_t state = JOBS_STATE_FAILED;
+	uint32_t state;
 
 	if (err)
 		return err;
-	if (changing.job->policy.kind == KIND_WORKFLOW)
-		state = JOBS_STATE_PAUSED;
+	state = in->state ?: policy_stuck_state(&changing.job->policy);
+	if (!in->force && replayed_check(call, changing.job, in->id, state) < 0)
+		return cell_error(call)->code;
 	return change(call, &changing, state, state, out);
 }
 
@@ -646,6 +648,12 @@ static int cancel(struct cell_call *call, void *self, const struct jobs_query *i
 				     .remote = jobs_cancel };
 	int err = job_find(call, self, in->job, !*in->id, &changing.job);
 
+	if (err)
+		return err;
+	/* Its undos may take back a workflow that was done. */
+	if (!in->force && changing.job->policy.kind == KIND_WORKFLOW)
+		err = replayed_check(call, changing.job, in->id,
+				     in->state ?: JOBS_STATE_PAUSED);
 	if (err)
 		return err;
 	return change(call, &changing, JOBS_STATE_WAITING, JOBS_STATE_PAUSED, out);

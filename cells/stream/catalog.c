@@ -142,6 +142,8 @@ static struct group *group_new(struct stream *self, struct topic *topic,
 	group->has_begun = declared->has_begun;
 	group->lost = declared->lost;
 	group->may_have_lost = declared->may_have_lost;
+	group->outdated_ms = declared->outdated_ms;
+	group->is_held = declared->is_held;
 	(void)snprintf(group->name, sizeof group->name, "%s", declared->settings->group);
 	(void)snprintf(group->dead_topic, sizeof group->dead_topic, "%s.%.*s.dead",
 		       topic->name, GROUP_NAME_MAX, declared->settings->group);
@@ -319,6 +321,8 @@ int group_store(struct stream *self, struct cell_call *call,
 	stamped.has_begun = group && group->has_begun;
 	stamped.lost = group ? group->lost : 0;
 	stamped.may_have_lost = group && group->may_have_lost;
+	stamped.outdated_ms = group ? group->outdated_ms : 0;
+	stamped.is_held = group && group->is_held;
 	storing.bytes = message_encode(arena, &topics_group_type, &stamped);
 	return cell_call_apart(call, store_and_take, &storing);
 }

@@ -34,7 +34,7 @@ struct options {
 	0, "show-secrets", OPTS_FLAG, AT(shows_secrets), .help = "also print secret members"
 #define REPEATS                                                                              \
 	0, "accept-repeats", OPTS_FLAG, AT(accepts_repeats),                                 \
-		.help = "also deliver what the group's former cell has handled"
+		.help = "also deliver what may have been handled already"
 
 static const struct opts_argument any_topic[] = { { TOPIC, .is_optional = true }, { 0 } };
 static const struct opts_argument one_topic[] = { { TOPIC }, { 0 } };
@@ -684,7 +684,8 @@ static int run(struct command *command, enum verb verb, const struct options *op
 			       (struct stream_redriving){ .topic = name.topic,
 							  .group = name.group,
 							  .discards = options->discards,
-							  .accepts_repeats = to.accepts_repeats });
+							  .accepts_repeats =
+								  to.accepts_repeats });
 	case SEEK:
 		r = where_read(command, command_arg(command, 2), &to);
 		if (r == 0)

@@ -259,8 +259,8 @@ int dead_add(struct lane *lane, struct cell_call *call, const struct stream_reco
 	}
 	cell_log(CELL_LOG_WARN, "deliver", "dead_letter",
 		 "topic=%s group=%s offset=%" PRIu64 " attempts=%u status=%s",
-		 group->topic->present_name, group->present_name, record->offset, last->number,
-		 cell_status_name(why.code));
+		 group->topic->present_name, group->present_name, record->offset,
+		 last->number, cell_status_name(why.code));
 	return 0;
 }
 
@@ -289,10 +289,18 @@ static int letter_redrive(const struct redriving *it, struct cell_call *call,
 		return cell_error(call)->code;
 	if (*record_text(letter, HEADER_DOUBT, text) && !it->in->accepts_repeats &&
 	    !is_own_cell(&group->declared, text))
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "%s may have handled message %" PRIu64
-				   " before the group moved; to deliver it, add --accept-repeats",
-				   text, record.offset);
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"%s may have handled message %" PRIu64
+			" before the group moved; to deliver it, add --accept-repeats",
+			text, record.offset);
+	if (group->outdated_ms && letter->time_ms <= group->outdated_ms &&
+	    !it->in->accepts_repeats)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"message %" PRIu64
+			" may have been redriven since the full backup; to deliver it, add --accept-repeats",
+			record.offset);
 	cell_call_set_trace(call, NULL);
 	outcome = deliver_once(group, call, &record, &attempt);
 	why = *cell_error(call);

@@ -1,5 +1,6 @@
 /* Each delivery is a task that makes one attempt, and then tells the schedule. */
 #include "client/resume.h"
+#include "outdated.h"
 #include "replay.h"
 #include "sealing.h"
 #include "stand_in.h"
@@ -612,6 +613,8 @@ static bool may_start(const struct group *group, uint64_t now_ms)
 	if (now_ms < group->paused_until_ms || group->self->holds_deliveries)
 		return false;
 	if (group->is_stopping || group->is_exclusive || group->is_redriving)
+		return false;
+	if (group->is_held && outdated_holds(group))
 		return false;
 	return group->n_running < group->declared.settings->parallel;
 }

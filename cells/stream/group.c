@@ -201,7 +201,7 @@ static int dropped_store(struct group *group, struct cell_call *call, bool is_dr
 	next.is_dropped = is_dropped;
 	next.is_unheard = false;
 	group->lost = 0;
-	group->may_have_lost = false;
+	group->may_have_lost = group->is_held = false;
 	r = group_store(group->self, call, &next);
 	task_lock_release(&group->self->catalog);
 	return r;
@@ -429,6 +429,7 @@ int group_seek(struct group *group, struct cell_call *call, const struct stream_
 	if (r == 0) {
 		r = seek_steered(group, call, in);
 		task_lock_release(&group->steering);
+		deliver_due(group);
 	}
 	group_start(group);
 	task_lock_release(&group->control);

@@ -1,6 +1,7 @@
 /* stream: keeps topics, and delivers their messages to the methods that subscribe to them. */
 #include "broker.h"
 #include "core.cell.h"
+#include "outdated.h"
 #include "raft.h"
 #include "stream.h"
 
@@ -57,6 +58,9 @@ static int start(struct stream *self, struct cell_call *call)
 		return r;
 	mode_start(self, call);
 	r = leftovers_start(self, call);
+	if (r < 0)
+		return r;
+	r = outdated_load(self, call);
 	if (r < 0)
 		return r;
 	survey_ask(self, SURVEY_NOW);

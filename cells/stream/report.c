@@ -1,4 +1,5 @@
 /* The lists of topics and groups, and the health. */
+#include "outdated.h"
 #include "raft.h"
 #include "stream.h"
 
@@ -51,6 +52,8 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 			group->declared.cell, topic, name);
 	if (group->declared.is_dropped)
 		return 0;
+	if (outdated_holds(group))
+		return outdated_explain(group, out);
 	if (group->lost)
 		return cell_fail(out, CELL_DATA_LOSS,
 				 "retention has dropped %" PRIu64

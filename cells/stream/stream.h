@@ -113,9 +113,11 @@ struct group {
 	struct topics_group declared;
 	struct schema *schema;
 	const struct schema_message *type; /* NULL until its cell has run */
-	bool has_begun; /* these three are newer than those in `declared` */
+	bool has_begun;                    /* these five are newer than those in `declared` */
 	uint64_t lost;
 	bool may_have_lost;
+	int64_t outdated_ms;
+	bool is_held;
 
 	/* group.c and lane.c */
 	struct task_lock control;  /* held to start, stop, seek and redrive */

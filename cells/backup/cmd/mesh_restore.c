@@ -198,6 +198,8 @@ static int data_restore(struct mesh_restoring *mesh)
 	if (r < 0)
 		return r;
 	r = step_await(mesh, "tables", 0);
+	if (r == 0 && replay_has_rounds(mesh->options->replay))
+		r = step_take(mesh, "outboxes");
 	if (r < 0 || !mesh->keeps_own)
 		return r;
 	return servers_ask_in_turn(&mesh->servers, step_new(mesh, "rows"));

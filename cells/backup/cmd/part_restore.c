@@ -12,6 +12,7 @@
  */
 #include "copy.h"
 #include "maker.h"
+#include "outdated.h"
 #include "own.h"
 #include "record.h"
 #include "replay.h"
@@ -452,9 +453,9 @@ static int step_place(struct restoring *it)
 	if (r == 0)
 		r = restored_notify(statedir, &it->command->error);
 	if (r == 0)
-		r = schedules_tell(it->command, statedir,
-				   show_number(it->part->step, "replayed_ms"),
-				   show_number(it->part->step, "skipped_ms"));
+		r = outdated_tell(it->command, statedir,
+				  show_number(it->part->step, "replayed_ms"),
+				  show_number(it->part->step, "skipped_ms"));
 	/* An issuer that first starts much later would end the tokens of the new mesh. */
 	if (r == 0 && restored_issuer_has(statedir, "."))
 		r = restored_end_tokens(statedir, json_integer_value(time_ms),
@@ -489,6 +490,11 @@ static int step_tables(struct restoring *it)
 static int step_rows(struct restoring *it)
 {
 	return own_put_rows(it->part);
+}
+
+static int step_outboxes(struct restoring *it)
+{
+	return outdated_fail_entries(it->command, it->part->node.statedir);
 }
 
 /* ---- the programs ---- */
@@ -703,6 +709,7 @@ static const struct step {
 	{ "open", step_open },           { "end", step_end },
 	{ "copies", step_copies },       { "dht", step_dht },
 	{ "keep", step_keep },           { "rows", step_rows },
+	{ "outboxes", step_outboxes },
 };
 
 static int step_take(struct restoring *it)

@@ -35,6 +35,11 @@ const char *replay_time(struct command *command, const struct replay *replay,
 	return replay ? time_text(command, replay->time_ms) : show_text(contents, "time");
 }
 
+bool replay_has_rounds(const struct replay *replay)
+{
+	return replay && json_array_size(replay->rounds);
+}
+
 static int time_read(struct choosing *it, const char *text)
 {
 	cell_time time;
@@ -232,9 +237,8 @@ static void ages_warn(const struct choosing *it)
 	if (json_array_size(it->replay.rounds))
 		backup_warn(
 			command,
-			"work that waited in that older state is done again, also if the newer tables have its result: "
-			"tasks and workflows of programs with local tables, tasks of other languages than C, "
-			"the outboxes of local tables, and messages of local topics");
+			"work that waited or had failed in that older state may have been done since, so it is held; "
+			"`cell health --mesh` names it, and says how to repeat or drop it");
 	deployments_warn(it);
 }
 
@@ -246,7 +250,7 @@ static uint64_t skipped_ms_of(const struct replay *replay, size_t n_servers)
 
 void replay_describe(const struct replay *replay, size_t n_servers, json_t *step)
 {
-	if (!replay || !json_array_size(replay->rounds))
+	if (!replay_has_rounds(replay))
 		return;
 	(void)json_object_set_new(step, "replayed_ms",
 				  json_integer((json_int_t)replay->time_ms));
@@ -262,7 +266,7 @@ void replay_warn_schedules(struct command *command, const struct replay *replay,
 	const json_t *name;
 	size_t i;
 
-	if (!replay || !json_array_size(replay->rounds))
+	if (!replay_has_rounds(replay))
 		return;
 	if (skipped_ms_of(replay, n_servers))
 		backup_warn(

@@ -23,6 +23,9 @@ int replay_restore(struct command *command, const struct backup_options *options
  */
 void replay_warn_unused(struct command *command, const char *secret, const char *path);
 
+/* Whether the restored data is newer than the full backup. REPLAY may be NULL. */
+bool replay_has_rounds(const struct replay *replay);
+
 /* Add to STEP what N_SERVERS must know of schedules. REPLAY may be NULL, also for the next.
  */
 void replay_describe(const struct replay *replay, size_t n_servers, json_t *step);

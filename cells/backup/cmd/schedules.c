@@ -142,22 +142,3 @@ int schedules_restore_keys(struct command *command, const char *path)
 			r = key_write(command, key, json_string_value(value));
 	return r;
 }
-
-int schedules_tell(struct command *command, const char *statedir, uint64_t moment_ms,
-		   uint64_t skipped_ms)
-{
-	const struct facts *facts = facts_shipped(REPLAYED_CELL);
-	const char *text = command_text(command, "%" PRIu64 " %" PRIu64 "\n",
-					moment_ms * 1000, skipped_ms * 1000);
-	const char *folder;
-
-	if (!facts || !moment_ms)
-		return 0;
-	folder = command_text(command, "%s/" REPLAYED_CELL "%s", statedir,
-			      facts_state_suffix(facts, statedir));
-	/* Then the node has no row of a schedule. */
-	if (!path_exists(folder))
-		return 0;
-	return path_write(command_text(command, "%s/" REPLAYED_FILE, folder), text,
-			  strlen(text), &command->error);
-}

@@ -21,6 +21,3 @@ int schedules_save(struct saving *saving, json_t *keys);
 
 /* Give consensus the keys of the last round, which are in the file PATH. */
 int schedules_restore_keys(struct command *command, const char *path);
-/* Tell the node in STATEDIR of the restored moment; see <cell/internal/replayed.h>. */
-int schedules_tell(struct command *command, const char *statedir, uint64_t moment_ms,
-		   uint64_t skipped_ms);

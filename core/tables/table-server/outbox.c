@@ -225,10 +225,11 @@ const char *outbox_look(struct cell_call *call, const struct outbox_reader *read
 			"entries wait in an outbox (see `cell outbox list %s`): %s", store,
 			why);
 	n = entries_count(&look, OUTBOX_FAILED, 0, 0, COUNT_MAX);
-	return n ? cell_arena_printf(cell_arena(call),
-				     "%" PRIu64
-				     " %s of an outbox failed; see `cell outbox list %s`",
-				     n, n == 1 ? "entry" : "entries", store)
+	return n ? cell_arena_printf(
+			   cell_arena(call),
+			   "%" PRIu64
+			   " %s of an outbox failed; see `cell outbox list %s`, then retry or drop",
+			   n, n == 1 ? "entry" : "entries", store)
 		 : NULL;
 }
 

@@ -86,3 +86,12 @@ none_ran_twice() {
 	kill -9 "$(cell ps --json | jq '.. | objects | select(.cell == "jobs").pid')"
 	until_so 60 has_runs failed 'the full backup'
 }
+
+@test "jobs reads the mark of a review in format 1" {
+	cp "$CELL_TOP/tests/formats/backups-replayed-1" "${home[1]}/state/jobs/replayed"
+	install -D /dev/null "${home[1]}/state/jobs/$(<"$CELL_TOP/tests/formats/backup-reviewed-1")"
+	kill -9 "$(cell ps --json | jq '.. | objects | select(.cell == "jobs").pid')"
+	web 1 /orders --json '{"id": 1}'
+	until_so 60 has_effect settle
+	run ! has_runs failed 'the full backup'
+}

@@ -172,6 +172,13 @@ replay() { cell stream seek orders billing start; }
 	until_so 30 health_has "perhaps unread ones; to accept that, run: cell stream seek orders.placed billing here"
 }
 
+# A restore with --to has brought back two unread messages.
+@test "a stored catalog keeps the hold of a restore" {
+	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/backup-held-group-1.tar.gz"
+	run cell run stream
+	until_so 30 health_has "repeat them: \`cell stream seek slips filing here\`"
+}
+
 # The member b was secret in the first version of the topic notes.
 @test "a stored catalog keeps its former secrets" {
 	tar -C "$CELL_STATEDIR" -xzf "$CELL_TOP/tests/formats/stream-1-former-secrets.tar.gz"

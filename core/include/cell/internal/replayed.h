@@ -1,13 +1,12 @@
-/* What `cell restore --to` tells the keeper of schedules. Its own table is older than others.
- */
+/* `cell restore --to` tells the deliverers that their local work is older than the rest. */
 #pragma once
 
-#define REPLAYED_CELL "jobs"
-/* Its keys of consensus begin so. A schedule's position is PROGRAM/NAME behind that. */
-#define REPLAYED_KEYS REPLAYED_CELL "/"
+/* The keys of schedules in consensus begin so. A schedule's position is PROGRAM/NAME behind
+ * that. */
+#define REPLAYED_KEYS "jobs/"
 
 /*
- * In its state folder, for good: "MOMENT SKIPPED", each in microseconds since 1970.
+ * In the state folder of each deliverer: "MOMENT SKIPPED", each in microseconds since 1970.
  * Replicated tables are as of MOMENT. No time up to SKIPPED begins a run. The keys tell which
  * later ones are taken.
  */
