@@ -43,6 +43,10 @@ struct backups {
 	uint64_t shipped_ms; /* monotonic: when the last good round began; 0 = none is due */
 	uint64_t based_ms;   /* the same for the last full backup that a round has needed */
 	struct cell_error shipping_error; /* of the last round */
+	cell_time shipped_at; /* when the last good round began, by the wall clock; or 0 */
+	uint64_t n_rounds, ended_round, good_round; /* they count from 1 */
+	bool wants_round;                           /* somebody waits for the next one */
+	struct condition round_ended;
 
 	struct watcher watcher;
 };
@@ -118,6 +122,8 @@ const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 /* ---- shipping.c: the rounds of --continuous ---- */
 
 int shipping_start(struct backups *self);
+/* The handler of AwaitRound. */
+int shipping_await(struct cell_call *call, void *self, const struct backup_forget *in);
 /* What the health is to say, in CALL; or NULL. Never waits. */
 const char *shipping_trouble(const struct backups *self, struct cell_call *call);
 

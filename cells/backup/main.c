@@ -44,6 +44,7 @@ static int serve(struct backups *self, struct cell_call *call)
 		.set_schedule = successor_set,
 		.get_schedule = schedule_get,
 		.get_mesh_schedule = successor_get,
+		.await_round = shipping_await,
 	};
 	static const struct ops_checks_handlers checks = { .report = backups_report };
 	int err;

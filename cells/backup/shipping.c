@@ -12,6 +12,7 @@
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/mesh_setting.h>
 #include <cell/internal/subprocess.h>
@@ -24,6 +25,10 @@
 #define RETRY_MS 3000
 /* A full backup that has not helped is not repeated sooner. */
 #define BASE_MS (10 * 60 * 1000)
+/* A forget waits so long for its round. That is within the usual timeout of its caller. */
+#define AWAIT_MS 20000
+/* The clocks of two servers differ by less. */
+#define SKEW_US (60 * CELL_TIME_SECOND)
 
 struct shipping {
 	struct backups *self;
@@ -130,7 +135,8 @@ static const char *base_make(struct backups *self, struct cell_call *call,
 	return schedule_attempt(self, call, schedule, &warnings);
 }
 
-static void round_take(struct shipping *it, struct cell_call *call,
+/* Returns whether it has succeeded. */
+static bool round_take(struct shipping *it, struct cell_call *call,
 		       const struct backup_schedule *schedule)
 {
 	struct backups *self = it->self;
@@ -145,7 +151,7 @@ static void round_take(struct shipping *it, struct cell_call *call,
 		self->based_ms = 0;
 		self->shipping_error.code = 0;
 		it->due_ms = began_ms + ROUND_MS;
-		return;
+		return true;
 	}
 	/* Until the first backup of a schedule is stored, there is nothing to follow. */
 	if (code == CHANGES_EXIT_NO_BASE && was_saving && !self->schedule.tried_ms)
@@ -162,6 +168,23 @@ static void round_take(struct shipping *it, struct cell_call *call,
 		(void)cell_fail(&self->shipping_error,
 				code == CHANGES_EXIT_GAP ? CELL_DATA_LOSS : CELL_UNAVAILABLE,
 				"%s", failure);
+	return false;
+}
+
+static void round_take_counted(struct shipping *it, struct cell_call *call,
+			       const struct backup_schedule *schedule)
+{
+	struct backups *self = it->self;
+	const cell_time began = cell_time_now();
+
+	self->wants_round = false;
+	self->n_rounds++;
+	if (round_take(it, call, schedule)) {
+		self->good_round = self->n_rounds;
+		self->shipped_at = began;
+	}
+	self->ended_round = self->n_rounds;
+	condition_wake(&self->round_ended);
 }
 
 /* Returns whether the node or its mesh may have such a schedule. */
@@ -180,8 +203,8 @@ static bool look(struct shipping *it, struct cell_call *call)
 	}
 	if (!self->shipped_ms)
 		self->shipped_ms = now_ms();
-	if (now_ms() >= it->due_ms)
-		round_take(it, call, &schedule);
+	if (now_ms() >= it->due_ms || self->wants_round)
+		round_take_counted(it, call, &schedule);
 	return true;
 }
 
@@ -193,7 +216,8 @@ static void shipping_task(struct cell_call *call, void *userdata)
 	cell_idle_begin(call);
 	while (!cell_call_is_cancelled(call)) {
 		if (look(&it, call))
-			(void)cell_sleep_ms(call, LOOK_MS);
+			(void)cell_event_wait(cell_within_ms(call, LOOK_MS),
+					      &it.self->shipping_wake);
 		else
 			(void)cell_event_wait(call, &it.self->shipping_wake);
 		cell_rewind(call, mark);
@@ -204,6 +228,37 @@ static void shipping_task(struct cell_call *call, void *userdata)
 int shipping_start(struct backups *self)
 {
 	return cell_spawn_task(self->root, shipping_task, self);
+}
+
+int shipping_await(struct cell_call *call, void *userdata, const struct backup_forget *in)
+{
+	struct backups *self = userdata;
+	const struct facts *caller = facts_shipped(cell_call_peer(call)->cell);
+	/* A round that runs now may have read the keys already. */
+	const uint64_t round = self->n_rounds + 1;
+	struct cell_call *limited = cell_within_ms(call, AWAIT_MS);
+
+	if (!caller || !facts_get(caller, "backup", "key-file") ||
+	    !facts_caller_is(call, caller->name))
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"only the cell with the keys of personal data may call this");
+	if (!is_continuous(&self->schedule) && !self->shipped_ms)
+		return 0;
+	/* So a repeated call succeeds, also if each round is slow. */
+	if (self->shipped_at && self->shipped_at - SKEW_US > in->forgotten_us)
+		return 0;
+	self->wants_round = true;
+	cell_event_set(&self->shipping_wake);
+	while (self->ended_round < round)
+		if (condition_wait(&self->round_ended, limited) < 0)
+			return cell_refuse(call, CELL_UNAVAILABLE, "its round is slow");
+	if (self->good_round >= round)
+		return 0;
+	if (!self->shipping_error.code)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "it has only just made a full backup");
+	return cell_refuse(call, CELL_UNAVAILABLE, "%s", self->shipping_error.text);
 }
 
 const char *shipping_trouble(const struct backups *self, struct cell_call *call)

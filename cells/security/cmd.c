@@ -153,6 +153,34 @@ static int verb_sweep(struct command *command, const struct options *)
 	return security_sweep(long_call(command), &report) ?: report_show(command, &report);
 }
 
+static int verb_verify(struct command *command, const struct options *)
+{
+	static const struct show listing = {
+		.rows = "places",
+		.columns = { { .key = "place" }, { .key = "count" }, { .key = "outcome" } },
+		.none = "no value was opened",
+	};
+	struct security_report report;
+	const int err =
+		security_verify(long_call(command), &report)
+			?: show_reply(command, &security_report_type, &report, &listing);
+
+	if (err)
+		return err;
+	if (!command->is_json) {
+		lines_print(&command->out, "Not checked:", report.not_covered,
+			    report.n_not_covered);
+		lines_print(&command->out, "Not readable:", report.unfinished,
+			    report.n_unfinished);
+	}
+	if (!report.n_unfinished)
+		return 0;
+	command->exit_on_error = EXIT_UNHEALTHY;
+	return command_fail(
+		command, CELL_DATA_LOSS,
+		"some personal data cannot be read; if a newer key file exists, run: cell security restore FILE");
+}
+
 static int verb_unfinished(struct command *command, const struct options *)
 {
 	static const struct show listing = {
@@ -274,6 +302,8 @@ static const struct verb {
 	{ verb_sweep,
 	  { "sweep", "clear the hashes and files of forgotten subjects again",
 	    .has_json = true } },
+	{ verb_verify,
+	  { "verify", "check that the keys open each personal value", .has_json = true } },
 	{ verb_keys, { "keys", "count the keys, and show their copies", .has_json = true } },
 	{ verb_backup,
 	  { "backup", "save the keys, and the list of forgotten subjects",

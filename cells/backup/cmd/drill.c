@@ -175,6 +175,9 @@ static int cell_check(struct drill *it, const char *statedir, const struct facts
 
 	if (!path_exists(command_text(it->command, "%s/%s", statedir, folder)))
 		return 0;
+	if (facts_get(facts, "backup", "key-file"))
+		return check(it, "the personal data",
+			     (const char *[]){ "cell", facts->name, "verify", NULL });
 	if (hooks && hooks->restore_verb)
 		return check(it, "the tables",
 			     (const char *[]){ "cell", hooks->restore_verb, "verify", NULL });

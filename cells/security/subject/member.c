@@ -14,7 +14,7 @@ bool member_next(struct member_search *search, struct cell_personal_member *ret_
 		while (search->members.len &&
 		       cell_personal_members_next(&search->members, ret_member))
 			if (cell_personal_peek(ret_member->envelope, &label) &&
-			    strcmp(label.subject, search->subject) == 0)
+			    (!search->subject || strcmp(label.subject, search->subject) == 0))
 				return true;
 		if (!search->rest.len)
 			return false;

@@ -6,7 +6,7 @@
 
 /* Set `rest` to the bytes. A message may lie anywhere in them. */
 struct member_search {
-	const char *subject;
+	const char *subject; /* NULL: any */
 	struct cell_bytes rest, members;
 };
 

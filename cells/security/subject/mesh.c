@@ -1,5 +1,6 @@
 #include "mesh.h"
 
+#include "saved_keys.h"
 #include "versions.h"
 
 #include "core.cell.h"
@@ -154,6 +155,8 @@ int mesh_clear(struct cell_call *call, const struct subjects *subjects,
 	int err = node_clear(call, subjects->keys, forgotten, CLEAR_ALL, report)
 			  ?: others_list(call, subjects, &others);
 
+	if (!err)
+		err = saved_keys_await(call, forgotten, report);
 	for (size_t i = 0; !err && i < others.n; i++) {
 		const char *node = others.at[i].node;
 		struct security_report theirs;

@@ -8,7 +8,9 @@
 #include "name.h"
 #include "render.h"
 #include "reuse.h"
+#include "saved_keys.h"
 #include "sweep.h"
+#include "verify.h"
 #include "versions.h"
 
 #include <cell/internal/encode.h>
@@ -287,6 +289,13 @@ static int on_unfinished(struct cell_call *call, void *subjects, struct security
 				       out, cell_error_slot(call));
 }
 
+static int on_verify(struct cell_call *call, void *self, struct security_report *out)
+{
+	const struct subjects *subjects = self;
+
+	return owner_check(call) ?: verify_node(call, subjects->keys, out);
+}
+
 static int on_sweep(struct cell_call *call, void *subjects, struct security_report *out)
 {
 	int err = owner_check(call);
@@ -331,9 +340,12 @@ static int on_clear(struct cell_call *call, void *self, const struct security_jo
 		    struct security_report *out)
 {
 	const struct subjects *subjects = self;
+	const int err = mesh_check_caller(call);
 
-	return mesh_check_caller(call)
-		       ?: node_clear(call, subjects->keys, in, CLEAR_ALL, out);
+	if (err)
+		return err;
+	return node_clear(call, subjects->keys, in, CLEAR_ALL, out)
+		       ?: saved_keys_await(call, in, out);
 }
 
 static int on_node_sweep(struct cell_call *call, void *self, struct security_report *out)
@@ -364,6 +376,7 @@ int subjects_start(struct cell_call *root, struct subjects *subjects, struct key
 							   .forget = on_forget,
 							   .unfinished = on_unfinished,
 							   .sweep = on_sweep,
+							   .verify = on_verify,
 							   .forgotten = on_forgotten,
 							   .versions = on_versions };
 	static const struct security_node_handlers node_handlers = { .find = on_find,

@@ -1,6 +1,7 @@
 #include "tables.h"
 
 #include "name.h"
+#include "verify.h"
 
 #include <cell/internal/encode.h>
 #include <cell/internal/strbuf.h>
@@ -8,6 +9,7 @@
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/value_json.h>
+#include <cell/internal/text.h>
 #include <cell/personal.h>
 #include <sodium.h>
 
@@ -23,10 +25,11 @@ struct row {
 struct scan {
 	const struct held_table *table;
 	struct ops_subject_list subjects;
+	bool reads_all; /* whatever their subject is */
 	/* The call is rewound after it. */
 	int (*on_row)(struct cell_call *call, struct scan *scan, const struct row *row);
 	struct findings *findings;
-	uint64_t *n_cleared;
+	uint64_t *n_cleared, *n_opened;
 
 	struct table_table_ref ref;
 	const struct schema *schema;
@@ -75,7 +78,7 @@ static int row_visit(struct cell_call *call, struct scan *scan, struct cell_byte
 			 cell_error_slot(call));
 	if (err)
 		return err;
-	if (scan->id_column >= 0) {
+	if (scan->id_column >= 0 && !scan->reads_all) {
 		const struct value *id = &row.values[scan->id_column];
 
 		if (id->kind == VALUE_NULL || (id->kind == VALUE_TEXT && !id->len))
@@ -161,7 +164,7 @@ static int scan_run(struct cell_call *call, struct scan *scan)
 		(struct table_table_ref){ .store = declared->store, .name = declared->name };
 	scan->id_column = personal_subject_of(declared);
 	index = index_find(scan);
-	if (index < 0)
+	if (index < 0 || scan->reads_all)
 		return range_visit(call, scan,
 				   &(struct table_scan_request){ .table = &scan->ref });
 	for (size_t i = 0; !err && i < scan->subjects.n_subjects; i++) {
@@ -232,6 +235,35 @@ int table_find(struct cell_call *call, const struct held_table *table,
 
 	if (table->kind && !subject_is_of(findings->subject.name, table->kind))
 		return 0;
+	return scan_run(call, &scan);
+}
+
+/* ---- verifying ---- */
+
+static int row_verify(struct cell_call *call, struct scan *scan, const struct row *row)
+{
+	const struct table_table *table = scan->table->declared;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < table->n_columns; i++) {
+		const struct value *value = &row->values[i];
+
+		if (value->kind != VALUE_BYTES && value->kind != VALUE_TEXT)
+			continue;
+		if (!scan->table->kind)
+			err = verify_message(call, bytes_of(value), scan->n_opened);
+		else if (len_before(table->columns[i].name, PERSONAL_SEALED))
+			err = verify_envelope(call, bytes_of(value), scan->n_opened);
+	}
+	return err;
+}
+
+int table_verify(struct cell_call *call, const struct held_table *table, uint64_t *n_values)
+{
+	struct scan scan = {
+		.table = table, .reads_all = true, .on_row = row_verify, .n_opened = n_values
+	};
+
 	return scan_run(call, &scan);
 }
 

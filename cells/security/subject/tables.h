@@ -7,6 +7,9 @@
 int table_find(struct cell_call *call, const struct held_table *table,
 	       struct findings *findings);
 
+/* Open each sealed value, up to the first that fails. Adds to *N_VALUES. */
+int table_verify(struct cell_call *call, const struct held_table *table, uint64_t *n_values);
+
 /* Remove envelopes and hashes. SUBJECTS are sorted, and of the table's kind. Adds to *N_ROWS.
  */
 int table_clear(struct cell_call *call, const struct held_table *table,

@@ -64,3 +64,21 @@ scratch_pid() { pgrep -f "cellcore .*--statedir $PWD/scratch/" | grep -m1 .; }
 	run ! drill saves
 	[[ $output == *"have a gap"* ]]
 }
+
+@test "the drill fails when the key file does not open a personal value" {
+	servers_new 1
+	cell -q secret set shop-key --cell shop <<<sesame
+	cell -q db shards 1
+	cp -r "$BATS_FILE_TMPDIR/shop" "${home[1]}"
+	cell -q deploy "${home[1]}/shop"
+	until_so 60 web 1 /sales --json '{"id": 1}'
+	cell -q security backup old.keys
+	web 1 /sales --json '{"id": 2}'
+	web 1 /sales --json '{"id": 3}'
+	cell -q security forget --yes shop/customer:3
+	cell -q backup node.tar
+	run -8 drill --keys old.keys node.tar
+	[[ $output == *"shop/customer:2"*"the drill has failed at the personal data"* ]]
+	run -0 drill node.tar
+	[[ $output == *"table shop/customer"*2*"values opened"* ]]
+}
