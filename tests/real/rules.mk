@@ -10,7 +10,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
-HEAVY_CHECKS += check-year check-containers check-distros check-oci
+HEAVY_CHECKS += check-year check-containers check-distros check-oci check-backup-load
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -67,6 +67,12 @@ check-workflows: everything $(TEST_TOOLS)
 # MESSAGES and BYTES make it smaller. In full it needs 20 GB of disk.
 check-stream-backlog: everything $(TEST_TOOLS)
 	@O=$(O) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/stream_backlog.bats
+
+# MB is the data of the first backup; the second has ten times as much.
+check-backup-load: everything $(TEST_TOOLS)
+	@O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=1800 \
+		RESULTS=$(abspath $(O))/check-backup-load.txt sh -c ': >"$$RESULTS"; sh tests/run.sh "$$@"; \
+		status=$$?; cat "$$RESULTS"; exit $$status' sh tests/real/backup_load.bats
 
 check-market: everything $(TEST_TOOLS)
 	@O=$(O) TASKS=$(or $(TASKS),1000) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=900 \
