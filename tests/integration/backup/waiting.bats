@@ -13,7 +13,9 @@ setup_file() {
 		trap node_stop EXIT
 		MANIFEST='[uses]\ncelldb = app macro\nstream = app macro\njobs = app macro' \
 			http_build desk "$BATS_TEST_DIRNAME/desk.c"
-		cp -r "$dir/desk" "$BATS_FILE_TMPDIR"
+		MANIFEST='[uses]\ncelldb = app macro\nsqlite = app macro\nstream = app macro' \
+			http_build till "$BATS_TEST_DIRNAME/till.c"
+		cp -r "$dir/desk" "$dir/till" "$BATS_FILE_TMPDIR"
 	)
 }
 setup() {
@@ -121,4 +123,26 @@ lose_and_restore() {
 	until_so 60 prints 'bad new three' effects
 	until_so 60 cell health stream
 	until_so 60 cell health celldb
+}
+
+entries() { cell outbox list till -n 1000 --json | jq -c '[.entries[].state] | [length] + unique'; }
+coins() { cell stream topics --json | jq '.. | objects | select(.name == "coins").messages'; }
+
+@test "all entries of a long outbox in SQLite wait for the owner" {
+	cp -r "$BATS_FILE_TMPDIR/till" "${home[1]}"
+	cell -q deploy "${home[1]}/till"
+	until_so 60 cell call till pay '{"n": 1}'
+	until_so 60 prints '[0]' entries
+	cell -q outbox hold till
+	cell call till pay '{"n": 300}'
+	back_up
+	lose_and_restore
+
+	[ "$(entries)" = '[300,"failed"]' ]
+	cell -q outbox release till
+	cell call till pay '{"n": 1}'
+	until_so 60 prints 2 coins
+	until_so 60 health_says sqlite 'then retry or drop'
+	cell outbox drop till
+	until_so 60 cell health sqlite
 }
