@@ -356,7 +356,7 @@ void mesh_key_warn(struct command *command, const char *path, int fd, const json
 /* Join a DHT, unless the node is in one. The keys of SEEDS are addresses. */
 int mesh_key_join(struct command *command, json_t *seeds);
 
-/* ---- restore.c ---- */
+/* ---- the files of restoring.h ---- */
 
 int backup_verify(struct command *command, const struct backup_options *options,
 		  const char *path);
