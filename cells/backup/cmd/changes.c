@@ -25,9 +25,11 @@ struct round {
 
 static int head_find(struct round *it, json_t **ret_heads)
 {
-	const int r = chains_read(&it->shelf, ret_heads)
-			      ?: chains_find_own(it->command, *ret_heads, &it->head);
+	int r = chains_read(&it->shelf, ret_heads);
 
+	if (r < 0)
+		return r;
+	r = chains_find_own(it->command, *ret_heads, &it->head);
 	if (r < 0 || it->head)
 		return r;
 	it->command->exit_on_error = CHANGES_EXIT_NO_BASE;
@@ -81,8 +83,10 @@ static int rounds_check(struct round *it)
 
 static int chain_check(struct round *it)
 {
-	const int r = base_check(it) ?: rounds_check(it);
+	int r = base_check(it);
 
+	if (r == 0)
+		r = rounds_check(it);
 	if (r == CELL_DATA_LOSS)
 		it->command->exit_on_error = CHANGES_EXIT_GAP;
 	return r;
@@ -129,8 +133,14 @@ static int round_write(struct round *it, struct target *file, json_int_t number)
 	struct saving *saving = it->mesh.saving;
 	const json_int_t after_ms = (json_int_t)show_number(it->head, "last_ms");
 	const json_t *told;
-	int r = cursor_send(it) ?: mesh_lead(&it->mesh) ?: head_advance(it);
+	int r = cursor_send(it);
 
+	if (r < 0)
+		return r;
+	r = mesh_lead(&it->mesh);
+	if (r < 0)
+		return r;
+	r = head_advance(it);
 	if (r < 0)
 		return r;
 	told = json_object_get(json_object_get(it->mesh.main->answer, "contents"), "cursor");
@@ -141,10 +151,11 @@ static int round_write(struct round *it, struct target *file, json_int_t number)
 					    json_object_get(told, "time_ms"), "releases",
 					    json_object_get(told, "releases"), "schedules",
 					    json_object_get(told, "schedules")));
-	r = mesh_write(&it->mesh, TAR_FORMAT_CHANGES, file->fd)
-		    ?: contents_check(it->command, saving->contents,
-				      key_file_advice(saving->contents)
-					      ?: "see `cell logs backup`");
+	r = mesh_write(&it->mesh, TAR_FORMAT_CHANGES, file->fd);
+	if (r < 0)
+		return r;
+	r = contents_check(it->command, saving->contents,
+			   key_file_advice(saving->contents) ?: "see `cell logs backup`");
 	if (r < 0)
 		return r;
 	return target_finish(file, NULL);
@@ -157,11 +168,11 @@ static int round_add(struct round *it)
 	const struct shelf rounds = chain_shelf(&it->shelf, it->head);
 	struct saving *saving = it->mesh.saving;
 	/* The key file lies beside the base. KEYS only shows that place, and gets no name. */
-	int r = shelf_begin(&it->shelf, show_text(it->head, "base"), &keys)
-			?: shelf_begin(&rounds,
-				       chain_round_name(it->command, (uint64_t)number),
-				       &file);
+	int r = shelf_begin(&it->shelf, show_text(it->head, "base"), &keys);
 
+	if (r < 0)
+		return r;
+	r = shelf_begin(&rounds, chain_round_name(it->command, (uint64_t)number), &file);
 	if (r < 0)
 		return r;
 	saving->folder = file.folder;
@@ -181,11 +192,17 @@ static int round_add(struct round *it)
 static int round_run(struct round *it)
 {
 	json_auto_t *heads = NULL;
-	const int r = mesh_open(&it->mesh) ?: head_find(it, &heads);
+	int r = mesh_open(&it->mesh);
 
 	if (r < 0)
 		return r;
-	return chain_check(it) ?: round_add(it);
+	r = head_find(it, &heads);
+	if (r < 0)
+		return r;
+	r = chain_check(it);
+	if (r < 0)
+		return r;
+	return round_add(it);
 }
 
 int changes_ship(struct command *command, const struct backup_options *options,
@@ -194,9 +211,11 @@ int changes_ship(struct command *command, const struct backup_options *options,
 	cell_cleanup(saving_deinit) struct saving saving = { 0 };
 	struct round it = { .command = command,
 			    .mesh = { .saving = &saving, .options = *options } };
-	int r = saving_init(&saving, command, &it.mesh.options)
-			?: shelf_open(&it.shelf, command, options->secret, path);
+	int r = saving_init(&saving, command, &it.mesh.options);
 
+	if (r < 0)
+		return r;
+	r = shelf_open(&it.shelf, command, options->secret, path);
 	if (r < 0)
 		return r;
 	r = round_run(&it);

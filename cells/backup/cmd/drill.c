@@ -118,23 +118,47 @@ static int copy_restore(struct drill *it)
 	return 0;
 }
 
+/* The restore of one node needs it stopped. */
+static int node_restore(struct drill *it)
+{
+	const int r = copy_restore(it);
+
+	if (r < 0)
+		return r;
+	return drill_nodes_start(&it->nodes, 0);
+}
+
+static int servers_restore(struct drill *it)
+{
+	int r;
+
+	for (size_t i = 0; i < it->nodes.n; i++) {
+		r = drill_nodes_start(&it->nodes, i);
+		if (r < 0)
+			return r;
+	}
+	r = drill_nodes_join(&it->nodes);
+	if (r < 0)
+		return r;
+	return copy_restore(it);
+}
+
 static int nodes_restore(struct drill *it)
 {
 	const json_t *saved = json_object_get(it->contents, "nodes");
 	int r = drill_nodes_open(&it->nodes, it->command, json_array_size(saved) ?: 1);
 
-	for (size_t i = 0; r == 0 && i < it->nodes.n; i++)
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < it->nodes.n; i++) {
 		r = drill_nodes_configure(&it->nodes, i,
 					  show_text(json_array_get(saved, i), "home"));
-	if (r < 0)
-		return r;
+		if (r < 0)
+			return r;
+	}
 	if (!saved)
-		return copy_restore(it) ?: drill_nodes_start(&it->nodes, 0);
-	for (size_t i = 0; r == 0 && i < it->nodes.n; i++)
-		r = drill_nodes_start(&it->nodes, i);
-	if (r < 0)
-		return r;
-	return drill_nodes_join(&it->nodes) ?: copy_restore(it);
+		return node_restore(it);
+	return servers_restore(it);
 }
 
 /* ---- the checks ---- */
@@ -228,16 +252,29 @@ static int verdict_print(struct drill *it, const char *path)
 	return command->is_json ? contents_print(command, it->contents) : 0;
 }
 
+static int drill_run(struct drill *it, const char *path)
+{
+	int r = file_open(it);
+
+	if (r < 0)
+		return r;
+	r = nodes_restore(it);
+	if (r < 0)
+		return r;
+	r = nodes_check(it);
+	if (r < 0)
+		return r;
+	return verdict_print(it, path);
+}
+
 int backup_drill(struct command *command, const struct backup_options *options,
 		 const char *path)
 {
 	struct drill it = {
 		.command = command, .options = options, .path = path, .fd = -1, .round_fd = -1
 	};
-	int r = file_open(&it) ?: nodes_restore(&it);
+	const int r = drill_run(&it, path);
 
-	if (r == 0)
-		r = nodes_check(&it) ?: verdict_print(&it, path);
 	drill_nodes_close(&it.nodes);
 	key_file_close(&it.keys);
 	json_decref(it.contents);
