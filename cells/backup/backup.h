@@ -51,6 +51,18 @@ struct backups {
 	struct watcher watcher;
 };
 
+/* ---- state.c: these never wait ---- */
+
+/* The path of the cell's file NAME, in CALL. */
+const char *state_path(const struct backups *self, struct cell_call *call, const char *name);
+/* Read the message of TYPE that is the file PATH. It lives in CALL. */
+int state_read(struct cell_call *call, const char *path, size_t max_bytes,
+	       const struct cell_message_type *type, void *ret_message);
+/* Replace all in ARENA by a copy of MESSAGE. NULL: ARENA is as before, and CALL has the
+ * error. */
+const void *state_keep(struct cell_call *call, struct cell_arena *arena,
+		       const struct cell_message_type *type, const void *message);
+
 /* ---- program.c ---- */
 
 struct program {

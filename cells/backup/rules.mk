@@ -5,7 +5,7 @@ backup_ARCHIVES := $(DUE_LIB)
 # Every build has the commands, so scripts/check-deps.sh requires their libraries.
 backup_CMD_ARCHIVES := $(S3_LIB)
 backup_CMD_LIBS := $(call pkg_libs,libarchive) $(S3_LIBS)
-backup_IMPURE := checks last program schedule session shipping stand_in successor tar_read tar_write watcher watcher_ledger watcher_metrics
+backup_IMPURE := checks last program schedule session shipping stand_in state successor tar_read tar_write watcher watcher_ledger watcher_metrics
 backup_MAX_KIB := 1500
 
 # The command has the hooks of all cells, also of those that are left out.

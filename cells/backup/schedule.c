@@ -31,34 +31,23 @@
 /* In a backup's name; see cell-backup(1). */
 #define NAME_TIME "-[0-9]???????[-]??????.???"
 
-static const char *path_of(const struct backups *self, struct cell_call *call,
-			   const char *name)
-{
-	return cell_arena_printf(cell_arena(call), "%s/%s", self->folder, name) ?: "";
-}
-
-/* Make BYTES the schedule in memory. */
+/* Make a copy of SCHEDULE the one in memory. */
 static int schedule_take(struct backups *self, struct cell_call *call,
-			 struct cell_bytes bytes)
+			 const struct backup_schedule *schedule)
 {
-	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
-	const struct cell_arena old = self->arena;
-	struct backup_schedule schedule;
-	int err = message_decode(&arena, &backup_schedule_type, bytes, &schedule,
-				 cell_error_slot(call));
+	const struct backup_schedule *copy =
+		state_keep(call, &self->arena, &backup_schedule_type, schedule);
 
-	if (err)
-		return err;
-	self->schedule = schedule;
-	self->arena = arena;
-	arena = old;
+	if (!copy)
+		return cell_error(call)->code;
+	self->schedule = *copy;
 	return 0;
 }
 
 static int file_put(const struct backups *self, struct cell_call *call, const char *name,
 		    struct cell_bytes bytes)
 {
-	const char *path = path_of(self, call, name);
+	const char *path = state_path(self, call, name);
 	int r = path_put(path, bytes.at, bytes.len, 0600, PUT_SYNC | PUT_SYNC_NAME);
 
 	return r < 0 ? path_fail(cell_error_slot(call), r, "write", path) : 0;
@@ -95,7 +84,7 @@ int schedule_put(struct backups *self, struct cell_call *call,
 	err = file_put(self, call, FILE_NAME, bytes);
 	if (err)
 		return err;
-	err = schedule_take(self, call, bytes);
+	err = schedule_take(self, call, &schedule);
 	if (err)
 		return err;
 	self->file_error.code = 0;
@@ -117,7 +106,7 @@ static const char *stem_of(const struct backups *self, struct cell_call *call)
 	char *copy = NULL;
 	size_t len;
 
-	(void)path_read(path_of(self, call, COPY_NAME), COPY_DIGITS + 1, cell_arena(call),
+	(void)path_read(state_path(self, call, COPY_NAME), COPY_DIGITS + 1, cell_arena(call),
 			&copy, &len, NULL);
 	return cell_arena_printf(cell_arena(call), "%s%s%.*s%s", self->node, copy ? "." : "",
 				 COPY_DIGITS, copy ?: "", is_mesh ? MESH_MARK : "")
@@ -271,7 +260,7 @@ static int result_keep(struct backups *self, struct cell_call *call, const char 
 	self->schedule.tried_ms = self->began_ms;
 	if (!bytes.at)
 		return no_memory(cell_error_slot(call), "a schedule");
-	return schedule_take(self, call, bytes) ?: file_put(self, call, FILE_NAME, bytes);
+	return schedule_take(self, call, &schedule) ?: file_put(self, call, FILE_NAME, bytes);
 }
 
 static void backup_run(struct backups *self, struct cell_call *call)
@@ -339,19 +328,15 @@ static void schedule_task(struct cell_call *call, void *userdata)
 
 static int file_load(struct backups *self, struct cell_call *call, const char *path)
 {
-	char *bytes;
-	size_t len;
-	int err = path_read(path, FILE_MAX_BYTES, cell_arena(call), &bytes, &len,
-			    cell_error_slot(call));
+	struct backup_schedule schedule;
 
-	if (err)
-		return err;
-	return schedule_take(self, call, (struct cell_bytes){ len, (uint8_t *)bytes });
+	return state_read(call, path, FILE_MAX_BYTES, &backup_schedule_type, &schedule)
+		       ?: schedule_take(self, call, &schedule);
 }
 
 int schedule_start(struct backups *self, struct cell_call *call)
 {
-	const char *path = path_of(self, call, FILE_NAME);
+	const char *path = state_path(self, call, FILE_NAME);
 
 	self->schedule.failure = self->schedule.warnings = "";
 	if (path_exists(path) && file_load(self, call, path) < 0)

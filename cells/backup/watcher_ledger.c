@@ -8,40 +8,26 @@
 #include <cell/internal/owner.h>
 #include <cell/internal/path.h>
 
+#define FILE_NAME      "alerts"
 #define FILE_MAX_BYTES (16 * 1024 * 1024)
-
-static const char *path_of(const struct backups *self, struct cell_call *call)
-{
-	return cell_arena_printf(cell_arena(call), "%s/alerts", self->folder) ?: "";
-}
 
 static int ledger_keep(struct kept_ledger *kept, struct cell_call *call,
 		       const struct alert_ledger *ledger)
 {
-	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
-	const struct cell_arena old = kept->arena;
-	const struct alert_ledger *copy = message_clone(&arena, &alert_ledger_type, ledger);
+	const struct alert_ledger *copy =
+		state_keep(call, &kept->arena, &alert_ledger_type, ledger);
 
 	if (!copy)
-		return no_memory(cell_error_slot(call), "the alerts");
-	*kept = (struct kept_ledger){ .arena = arena, .ledger = copy };
-	arena = old;
+		return cell_error(call)->code;
+	kept->ledger = copy;
 	return 0;
 }
 
 static int file_read(struct watcher *watcher, struct cell_call *call, const char *path)
 {
 	struct alert_state state;
-	char *bytes;
-	size_t len;
-	int err = path_read(path, FILE_MAX_BYTES, cell_arena(call), &bytes, &len,
-			    cell_error_slot(call));
+	int err = state_read(call, path, FILE_MAX_BYTES, &alert_state_type, &state);
 
-	if (err)
-		return err;
-	err = message_decode(cell_arena(call), &alert_state_type,
-			     (struct cell_bytes){ .at = (uint8_t *)bytes, .len = len },
-			     &state, cell_error_slot(call));
 	if (!err && state.mesh)
 		err = ledger_keep(&watcher->mesh, call, state.mesh);
 	if (!err && state.own)
@@ -51,7 +37,7 @@ static int file_read(struct watcher *watcher, struct cell_call *call, const char
 
 void ledgers_load(struct backups *self, struct cell_call *call)
 {
-	const char *path = path_of(self, call);
+	const char *path = state_path(self, call, FILE_NAME);
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
 	if (path_exists(path) && file_read(&self->watcher, call, path) < 0)
@@ -67,8 +53,8 @@ static void file_write(struct backups *self, struct cell_call *call)
 	const struct cell_bytes bytes =
 		message_encode(cell_arena(call), &alert_state_type, &state);
 	const bool has_failed =
-		!bytes.at || path_put(path_of(self, call), bytes.at, bytes.len, 0600,
-				      PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER) < 0;
+		!bytes.at || path_put(state_path(self, call, FILE_NAME), bytes.at, bytes.len,
+				      0600, PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER) < 0;
 
 	if (has_failed && !watcher->is_unsaved)
 		cell_log(CELL_LOG_WARN, "alert", "ledger_unsaved", NULL);
