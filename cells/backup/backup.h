@@ -43,9 +43,25 @@ struct backups {
 	uint64_t shipped_ms; /* monotonic: when the last good round began; 0 = none is due */
 	uint64_t based_ms;   /* the same for the last full backup that a round has needed */
 	struct cell_error shipping_error; /* of the last round */
+	cell_time shipped_at; /* when the last good round began, by the wall clock; or 0 */
+	uint64_t n_rounds, ended_round, good_round; /* they count from 1 */
+	bool wants_round;                           /* somebody waits for the next one */
+	struct condition round_ended;
 
 	struct watcher watcher;
 };
+
+/* ---- state.c: these never wait ---- */
+
+/* The path of the cell's file NAME, in CALL. */
+const char *state_path(const struct backups *self, struct cell_call *call, const char *name);
+/* Read the message of TYPE that is the file PATH. It lives in CALL. */
+int state_read(struct cell_call *call, const char *path, size_t max_bytes,
+	       const struct cell_message_type *type, void *ret_message);
+/* Replace all in ARENA by a copy of MESSAGE. NULL: ARENA is as before, and CALL has the
+ * error. */
+const void *state_keep(struct cell_call *call, struct cell_arena *arena,
+		       const struct cell_message_type *type, const void *message);
 
 /* ---- program.c ---- */
 
@@ -118,6 +134,8 @@ const char *schedule_trouble(const struct backups *self, struct cell_call *call)
 /* ---- shipping.c: the rounds of --continuous ---- */
 
 int shipping_start(struct backups *self);
+/* The handler of AwaitRound. */
+int shipping_await(struct cell_call *call, void *self, const struct backup_forget *in);
 /* What the health is to say, in CALL; or NULL. Never waits. */
 const char *shipping_trouble(const struct backups *self, struct cell_call *call);
 
