@@ -84,6 +84,10 @@ int keepers_ask(struct command *command, struct keepers *ret)
 		if (it->state.mesh && alert_ledger_is_later(it->state.mesh, &ret->latest))
 			ret->latest = *it->state.mesh;
 	}
+	/* The keeper of an earlier release drops the fields that it does not know. */
+	if (ret->own->has_answered && ret->own->state.mesh &&
+	    !alert_ledger_is_later(&ret->latest, ret->own->state.mesh))
+		ret->latest = *ret->own->state.mesh;
 	if (ret->own->has_answered)
 		return 0;
 	return cell_refuse(call, ret->own->failure.code,

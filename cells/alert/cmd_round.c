@@ -168,6 +168,17 @@ static int blindness_note(const struct round *round, struct observation *ret_see
 	return observation_add(ret_seen, fault, cell_arena(round->call));
 }
 
+static int crashes_note(struct round *round, const json_t *mesh, struct observation *seen)
+{
+	const struct restarts *restarts;
+	size_t n;
+	const int err = restarts_read(round->command, mesh, &restarts, &n);
+
+	return err
+		       ?: crashes_step(&round->ledger, restarts, n, seen,
+				       cell_arena(round->call));
+}
+
 static int mesh_check(struct round *round)
 {
 	json_auto_t *mesh = NULL;
@@ -190,6 +201,8 @@ static int mesh_check(struct round *round)
 					       .n_servers = round->keepers.n,
 					       .is_saving = round->keepers.is_saving },
 				       cell_arena(round->call));
+	if (!err && mesh)
+		err = crashes_note(round, mesh, &seen);
 	return err ? no_room(round) : round_finish(round, &seen, true);
 }
 

@@ -137,8 +137,7 @@ static int receivers_follow(struct alert_ledger *ledger, const struct step *step
 
 /* ---- faults ---- */
 
-/* A crash loop looks healthy in some rounds. False: FAULT has stayed away, and is forgotten.
- */
+/* A fault may come and go. False: FAULT has stayed away, and is forgotten. */
 static bool pending_count(struct alert_fault *fault, bool is_seen)
 {
 	if (!is_seen)

@@ -107,6 +107,24 @@ entries() { cell -q audit list --limit 0 --json | jq -r '.entries[] | "\(.action
 	[ "$(smtp_got ops@example.org)" = "$(jq -r .text "$hooks/ops")" ]
 }
 
+@test "a cell that keeps crashing gives one alert, though it is healthy in between" {
+	local fault
+	servers_start 1
+	fault=cell/greeter@${name[1]}
+	cell -q run greeter
+	cell alert after 1s
+	cell alert add "$hook_url/ops"
+	for _ in 1 2 3 4; do
+		node_kill greeter
+		until_so 30 cell -q health greeter
+		rounds_pass 6
+	done
+	[ "$(told "$fault")" = firing ]
+	run -0 jq -r --arg name "$fault" '.faults[] | select(.name == $name).remedy' "$hooks/ops"
+	eval "${output#look at: }"
+	until_so 90 prints 'firing resolved' told "$fault"
+}
+
 @test "a failed delivery is repeated, shows in health, and stops the heartbeat" {
 	local beats
 	servers_start 1

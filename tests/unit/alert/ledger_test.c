@@ -1,3 +1,4 @@
+#include "alert/crashes.h"
 #include "alert/ledger.h"
 #include "alert/notice.h"
 
@@ -21,6 +22,7 @@ static struct cell_arena arena;
 static struct alert_settings settings;
 static struct alert_ledger ledger;
 static bool is_saving;
+static struct restarts front;
 
 static void setup(void)
 {
@@ -28,6 +30,7 @@ static void setup(void)
 	settings = (struct alert_settings){ .receivers = receivers, .n_receivers = 1 };
 	ledger = ledger_or_empty(NULL);
 	is_saving = false;
+	front = (struct restarts){ .cell = "front", .node = "a" };
 }
 
 static void teardown(void)
@@ -64,9 +67,11 @@ static void rounds(unsigned n, const char *nodes, const char *checks)
 		.settings = &settings, .seen = &seen, .id = "id", .arena = &arena
 	};
 
-	ck_assert_int_eq(observation_make(&seen, &reports, &arena), 0);
-	for (unsigned i = 0; i < n; i++)
+	for (unsigned i = 0; i < n; i++) {
+		ck_assert_int_eq(observation_make(&seen, &reports, &arena), 0);
+		ck_assert_int_eq(crashes_step(&ledger, &front, 1, &seen, &arena), 0);
 		ck_assert_int_eq(ledger_step(&ledger, &step), 0);
+	}
 	ledger = *(struct alert_ledger *)message_clone(&arena, &alert_ledger_type, &ledger);
 }
 
@@ -111,6 +116,45 @@ TEST(a_fault_that_keeps_returning_is_told)
 	ck_assert_str_eq(got("ops"), "");
 	rounds(ROUNDS_TO_FIRE, WELL, "");
 	ck_assert_str_eq(got("ops"), "[all-clear: cell/front@a]");
+}
+
+/* The cell front crashes N times, and health finds nothing in the GAP rounds after each. */
+static void crashes(unsigned n, unsigned gap)
+{
+	for (unsigned i = 0; i < n; i++) {
+		front.count++;
+		rounds(gap, WELL, "");
+	}
+}
+
+TEST(a_crash_loop_is_told_once_however_healthy_it_looks)
+{
+	crashes(CRASHES_TO_LOOP, ROUNDS_TO_CALM);
+	ck_assert_str_eq(got("ops"), "[alert: cell/front@a]");
+	crashes(10, 1);
+	rounds(10, NODE("a", "alive", FAULT("front")), "");
+	/* A new version crashes, too. */
+	front.count = 0;
+	crashes(10, ROUNDS_TO_CALM);
+	ck_assert_str_eq(got("ops"), "");
+	rounds(ROUNDS_TO_RESOLVE, WELL, "");
+	ck_assert_str_eq(got("ops"), "[all-clear: cell/front@a]");
+	rounds(100, WELL, "");
+	ck_assert_str_eq(got("ops"), "");
+}
+
+TEST(rare_crashes_and_a_short_burst_are_no_loop)
+{
+	crashes(10, ROUNDS_TO_CALM + 1);
+	crashes(CRASHES_TO_LOOP - 1, ROUNDS_TO_CALM);
+	rounds(1, WELL, "");
+	front.count += 50;
+	crashes(ALERT_PAUSES, 1);
+	rounds(100, WELL, "");
+	ck_assert_str_eq(got("ops"), "");
+	front.count = 0;
+	rounds(1, WELL, "");
+	ck_assert_uint_eq(ledger.n_crashes, 0);
 }
 
 TEST(short_faults_do_not_add_up)
@@ -226,20 +270,37 @@ TEST(the_words_of_users_stay_one_line_of_text)
 	ck_assert_uint_eq(strlen(line_make(wide, &arena)), 603);
 }
 
-TEST(stored_settings_are_read)
+static void stored_read(const char *name, const struct cell_message_type *type, void *ret)
 {
-	const char *path = cell_arena_printf(&arena, "%s/tests/formats/alert-settings-1",
-					     getenv("CELL_TOP"));
-	struct alert_settings stored;
+	const char *path =
+		cell_arena_printf(&arena, "%s/tests/formats/%s", getenv("CELL_TOP"), name);
 	char *bytes;
 	size_t len;
 
 	ck_assert_int_eq(path_read(path, 1000, &arena, &bytes, &len, NULL), 0);
-	ck_assert_int_eq(message_decode(&arena, &alert_settings_type,
+	ck_assert_int_eq(message_decode(&arena, type,
 					(struct cell_bytes){ .at = (uint8_t *)bytes,
 							     .len = len },
-					&stored, NULL),
+					ret, NULL),
 			 0);
+}
+
+TEST(stored_crashes_go_on_counting)
+{
+	struct alert_state stored;
+
+	stored_read("alert-crashes-1", &alert_state_type, &stored);
+	ledger = *stored.mesh;
+	front.count = 2;
+	crashes(1, ROUNDS_TO_FIRE);
+	ck_assert_str_eq(got("ops"), "[alert: cell/front@a]");
+}
+
+TEST(stored_settings_are_read)
+{
+	struct alert_settings stored;
+
+	stored_read("alert-settings-1", &alert_settings_type, &stored);
 	ck_assert_str_eq(stored.receivers->id, "0123456789abcdef");
 	ck_assert_str_eq(stored.receivers->url, "mailto:ops@example.org");
 	ck_assert_str_eq(url_shown(stored.heartbeat, &arena), "https://example.org/...");
