@@ -61,10 +61,13 @@ struct cell_call *keeper_call(struct command *command);
 
 /* Run `cell health --mesh`, perhaps with --redundancy. *RET_REPORT is the caller's. */
 int health_run(struct command *command, bool is_redundancy, json_t **ret_report);
+int cmd_measure(struct command *command);
+
+/* ---- cmd_restarts.c ---- */
+
 /* Ask the nodes that are alive in the report MESH. One that does not tell is left out. */
 int restarts_read(struct command *command, const json_t *mesh,
 		  const struct restarts **ret_restarts, size_t *ret_n);
-int cmd_measure(struct command *command);
 
 /* ---- cmd_send.c ---- */
 

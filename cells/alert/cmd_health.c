@@ -1,9 +1,6 @@
 /* Alerts and metrics come from `cell health` itself, so they cannot disagree with it. */
 #include "cmd.h"
 
-#include "core.cell.h"
-
-#include <cell/internal/command_node.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/program.h>
 #include <cell/internal/samples.h>
@@ -11,8 +8,6 @@
 #include <errno.h>
 #include <sys/mman.h>
 #include <unistd.h>
-
-#define ASK_MS 2000
 
 static int health_fail(struct command *command, int printed, int status)
 {
@@ -49,38 +44,6 @@ int health_run(struct command *command, bool is_redundancy, json_t **ret_report)
 	if (!report)
 		return health_fail(command, printed, status);
 	*ret_report = report;
-	return 0;
-}
-
-int restarts_read(struct command *command, const json_t *mesh,
-		  const struct restarts **ret_restarts, size_t *ret_n)
-{
-	struct cell_call *call = command_call(command);
-	const struct restarts *all = NULL;
-	const json_t *item;
-	size_t i, n_all = 0;
-
-	json_array_foreach(json_object_get(mesh, "nodes"), i, item) {
-		const char *node = json_text(item, "node");
-		const struct core_instance_info *instances;
-		size_t n;
-
-		if (strcmp(json_text(item, "state"), "alive") != 0 ||
-		    node_instances(cell_within_ms(call, ASK_MS),
-				   command_text(command, "@%s", node), &instances, &n) < 0)
-			continue;
-		for (size_t k = 0; k < n; k++) {
-			const struct restarts one = { .cell = instances[k].cell,
-						      .node = node,
-						      .count = instances[k].restarts };
-			const int err = cell_append(call, n_all, all, one);
-
-			if (err)
-				return err;
-		}
-	}
-	*ret_restarts = all;
-	*ret_n = n_all;
 	return 0;
 }
 

@@ -5,7 +5,8 @@
 static bool is_about(const struct alert_crashes *crashes, const struct restarts *restarts)
 {
 	return strcmp(crashes->cell, restarts->cell) == 0 &&
-	       strcmp(crashes->node, restarts->node) == 0;
+	       strcmp(crashes->node, restarts->node) == 0 &&
+	       crashes->is_deployed == restarts->is_deployed;
 }
 
 /* The instances of two versions have a count each. */
@@ -50,7 +51,7 @@ static bool is_loop(const struct alert_crashes *crashes)
 static int loop_note(const struct alert_crashes *crashes, struct observation *seen,
 		     struct cell_arena *arena)
 {
-	const struct alert_fault fault = {
+	struct alert_fault fault = {
 		.name = cell_arena_printf(arena, "cell/%s@%s", crashes->cell, crashes->node),
 		.node = crashes->node,
 		.reason = cell_arena_printf(arena, "it keeps crashing; restarts: %u",
@@ -59,6 +60,11 @@ static int loop_note(const struct alert_crashes *crashes, struct observation *se
 					    crashes->node),
 	};
 
+	/* Health has this name for a fast loop of a deployment. */
+	if (crashes->is_deployed) {
+		fault.name = cell_arena_printf(arena, "cell/%s", crashes->cell);
+		fault.node = "";
+	}
 	return observation_add(seen, fault, arena);
 }
 
@@ -83,7 +89,8 @@ int crashes_step(struct alert_ledger *ledger, const struct restarts *restarts, s
 	}
 	for (size_t i = 0; i < n; i++) {
 		struct alert_crashes first = { .cell = restarts[i].cell,
-					       .node = restarts[i].node };
+					       .node = restarts[i].node,
+					       .is_deployed = restarts[i].is_deployed };
 
 		if (!restarts[i].count || is_known(ledger, &restarts[i]))
 			continue;

@@ -14,6 +14,7 @@
 struct restarts {
 	const char *cell, *node;
 	uint32_t count;
+	bool is_deployed;
 };
 
 /*

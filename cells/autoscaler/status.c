@@ -21,6 +21,7 @@ static bool seat_make(const struct record *record, const struct deploy_revision 
 	if (!report)
 		return seat->count > 0;
 	seat->has_files = cell->has_files;
+	seat->failures = report->failures;
 	seat->ready = report->ready;
 	seat->instances = report->instances;
 	seat->refused = report->refusal[0];

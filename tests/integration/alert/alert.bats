@@ -107,22 +107,44 @@ entries() { cell -q audit list --limit 0 --json | jq -r '.entries[] | "\(.action
 	[ "$(smtp_got ops@example.org)" = "$(jq -r .text "$hooks/ops")" ]
 }
 
+# crash_loop CELL FAULT: the cell is healthy for six rounds after each crash
+crash_loop() {
+	cell alert after 1s
+	cell alert add "$hook_url/ops"
+	for _ in 1 2 3 4; do
+		node_kill "$1"
+		until_so 30 cell call "$1" greet '{"name": "Ada"}'
+		rounds_pass 6
+	done
+	[ "$(told "$2")" = firing ]
+}
+
 @test "a cell that keeps crashing gives one alert, though it is healthy in between" {
 	local fault
 	servers_start 1
 	fault=cell/greeter@${name[1]}
 	cell -q run greeter
-	cell alert after 1s
-	cell alert add "$hook_url/ops"
-	for _ in 1 2 3 4; do
-		node_kill greeter
-		until_so 30 cell -q health greeter
-		rounds_pass 6
-	done
-	[ "$(told "$fault")" = firing ]
+	crash_loop greeter "$fault"
 	run -0 jq -r --arg name "$fault" '.faults[] | select(.name == $name).remedy' "$hooks/ops"
 	eval "${output#look at: }"
 	until_so 90 prints 'firing resolved' told "$fault"
+}
+
+@test "so does a deployed one, also after health has forgotten its crashes" {
+	servers_start 1
+	mkdir hello
+	cp "$CELL_BUILD/cells/greeter/greeter" hello/hello
+	printf '[cell]\nname = hello\n[deploy]\nwait = 10ms\n' >hello/hello.cell
+	cell -q deploy ./hello
+	crash_loop hello cell/hello
+	node_kill hello
+	# An order clears the trouble of a deployment.
+	cell -q scale hello 2
+	until_so 30 cell health --mesh
+	rounds_pass 5
+	[ "$(told cell/hello)" = firing ]
+	until_so 90 prints 'firing resolved' told cell/hello
+	[ -z "$(told "cell/hello@${name[1]}")" ]
 }
 
 @test "a failed delivery is repeated, shows in health, and stops the heartbeat" {
