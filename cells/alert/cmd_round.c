@@ -8,6 +8,7 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/unheard.h>
 #include <sys/param.h>
 
 /* The sender keeps its job for so many pauses; while it is in a round, for so long. */
@@ -168,6 +169,19 @@ static int blindness_note(const struct round *round, struct observation *ret_see
 	return observation_add(ret_seen, fault, cell_arena(round->call));
 }
 
+static int reports_read(const struct round *round, const json_t *mesh,
+			const json_t *redundancy, struct observation *ret_seen)
+{
+	struct health_reports reports = { .mesh = mesh,
+					  .redundancy = redundancy,
+					  .servers = round->keepers.servers,
+					  .n_servers = round->keepers.n,
+					  .is_saving = round->keepers.is_saving };
+
+	reports.n_unheard = unheard_servers(round->call, &reports.unheard);
+	return observation_make(ret_seen, &reports, cell_arena(round->call));
+}
+
 static int crashes_note(struct round *round, const json_t *mesh, struct observation *seen)
 {
 	const struct restarts *restarts;
@@ -193,14 +207,7 @@ static int mesh_check(struct round *round)
 	    health_run(round->command, true, &redundancy) < 0)
 		err = blindness_note(round, &seen);
 	else
-		err = observation_make(&seen,
-				       &(struct health_reports){
-					       .mesh = mesh,
-					       .redundancy = redundancy,
-					       .servers = round->keepers.servers,
-					       .n_servers = round->keepers.n,
-					       .is_saving = round->keepers.is_saving },
-				       cell_arena(round->call));
+		err = reports_read(round, mesh, redundancy, &seen);
 	if (!err && mesh)
 		err = crashes_note(round, mesh, &seen);
 	return err ? no_room(round) : round_finish(round, &seen, true);

@@ -5,6 +5,7 @@
 #include <cell/internal/facts.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
+#include <cell/internal/unheard.h>
 
 #define LINE_BYTES_MAX  600
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./@"
@@ -174,6 +175,10 @@ static void node_read(struct reader *reader, const json_t *node)
 			"start it; if it is lost, run on another node: cell gateway trust remove %s",
 			name);
 	}
+	if (is_down &&
+	    strings_have(reader->reports->unheard, reader->reports->n_unheard, name))
+		fault.remedy = cell_arena_printf(reader->arena, UNHEARD_TEXT ". Else %s",
+						 name, fault.remedy ?: "");
 	/* Other nodes need not tell the servers anything. */
 	if (is_down || is_server(reader, name))
 		add(reader, "node", "", fault);

@@ -23,6 +23,8 @@ struct health_reports {
 	const json_t *redundancy; /* with --redundancy */
 	const char *const *servers;
 	size_t n_servers;
+	const char *const *unheard; /* of those; see cell/internal/unheard.h */
+	size_t n_unheard;
 	bool is_saving; /* a backup runs */
 };
 

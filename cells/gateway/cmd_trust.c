@@ -5,6 +5,7 @@
 #include <cell/internal/deployment.h>
 #include <cell/internal/identity.h>
 #include <cell/internal/text.h>
+#include <cell/internal/unheard.h>
 #include <core.cell.h>
 #include <inttypes.h>
 #include <mesh.cell.h>
@@ -353,6 +354,17 @@ static void note_tied_cells(struct command *command, const char *node)
 	}
 }
 
+/* Without NODE, nobody could tell this server that it was given up. */
+static void warn_if_unheard(struct command *command, const char *node)
+{
+	const char *const *names;
+	const size_t n = unheard_servers(command_call(command), &names);
+
+	if (strings_have(names, n, node))
+		out_print(&command->err, OUT_WARN, "%s: warning: " UNHEARD_TEXT "\n",
+			  command->name, node);
+}
+
 static int take_out(struct command *command, const struct options *options)
 {
 	struct gateway_member_name in;
@@ -364,8 +376,10 @@ static int take_out(struct command *command, const struct options *options)
 	err = err ? err : cmd_check_voters(command, options, in.node);
 	/* Afterwards they are members on this node's word. */
 	err = err ? err : gateway_list_members(command_call(command), &before);
-	if (!err)
+	if (!err) {
 		warn_of_files(command, in.node);
+		warn_if_unheard(command, in.node);
+	}
 	err = err ? err : gateway_remove_member(command_call(command), &in, &out);
 	if (err || command->is_json)
 		return err ? err : command_json(command, member_json(&out));

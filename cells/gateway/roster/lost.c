@@ -53,7 +53,10 @@ int roster_give_up(struct roster *roster, const char *const *names, size_t n, ui
 size_t roster_dismissal(const struct roster *roster, const struct roster_member *member,
 			uint64_t now_ms, uint8_t out[ROSTER_RECORD_MAX])
 {
-	const struct roster_member said = last_vote(roster, member, now_ms);
+	struct roster_member said = *member;
 
+	/* Only a server's word counts. So another member passes on the one that it has. */
+	if (!roster_is_given_up(member) || roster_is_server(roster, roster->identity->key))
+		said = last_vote(roster, member, now_ms);
 	return statement_record(&said, out);
 }

@@ -438,6 +438,8 @@ static int health(struct command *command, const struct options *o, const char *
 		remote_engines_note(command, &place, instances, n, unchecked);
 	else if (!*place.cell)
 		local_engines_note(command, instances, n, unchecked);
+	if (!only)
+		unchecked_add_unheard(command, unchecked);
 	rows = out_table_new(columns);
 	list = json_array();
 	*ret_is_healthy = n || !only;

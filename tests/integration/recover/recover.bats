@@ -3,11 +3,15 @@
 # shellcheck disable=SC2154 # the libraries set them
 
 load store
+load ../alert/webhook
 load ../security/keys
 
 setup_file() { store_build; }
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
-teardown() { mesh_stop; }
+teardown() {
+	webhook_stop
+	mesh_stop
+}
 
 states() { mesh_on "$1" cell gateway trust --all --json | jq -r '[.[].state] | join(" ")'; }
 is_given_up() { [[ $(mesh_on "$1" cell health) == *'has given this server up'*'invite it again'* ]]; }
@@ -127,8 +131,13 @@ answer() {
 	until_so 30 mesh_on 2 cell health
 }
 
-@test "lost servers that reach no survivor fail the mesh's health" {
+@test "lost servers that reach no survivor say so, alert, and stop when it answers" {
+	local doubt
 	servers_new 1 2 3
+	doubt="${name[1]} has not answered since this server started. If \`cell recover\` ran there"
+	webhook_start
+	cell alert after 2s
+	cell alert add "$hook_url/ops"
 	mesh_kill 2 3
 	run -0 cell -q recover --yes
 	[[ $output == *'keep '*"${name[2]}, ${name[3]} off"*'move its state directory away'* ]]
@@ -137,9 +146,52 @@ answer() {
 	mesh_again 3
 	until_so 60 mesh_on 2 cell consensus put mode stale
 	for i in 2 3; do
+		[[ $(mesh_on $i cell health 2>&1) == *"$doubt"* ]]
+		[[ $(mesh_on $i cell health --json | jq -r '.unchecked[]') == *"$doubt"* ]]
 		run -8 mesh_on $i cell health --mesh
-		[[ $output == *"${name[1]}"* ]]
+		[[ $output == *"$doubt"* ]]
+		run -8 mesh_on $i cell health --mesh --redundancy
 	done
+	until_so 120 prints firing told "node/${name[1]}"
+	jq -r '.faults[].remedy' "$hooks/ops" | grep -F "$doubt"
+
+	mesh_again 1
+	for i in 2 3; do
+		until_so 60 is_given_up $i
+	done
+}
+
+@test "a member that is no server tells lost servers, too" {
+	servers_new 1 2 3
+	mesh_up 4
+	mesh_join 4
+	mesh_wait 4
+	servers_at 1
+	mesh_kill 2 3
+	cell -q recover --yes
+	until_so 30 prints 'linked removed removed member' states 4
+	mesh_down 1
+	mesh_again 2
+	mesh_again 3
+	for i in 2 3; do
+		until_so 30 is_given_up $i
+		run ! mesh_on $i cell consensus put mode stale
+	done
+}
+
+@test "a dead server is doubted only after a start, and that fails no health" {
+	servers_new 1 2 3
+	mesh_kill 3
+	until_so 30 eval "cell health 2>&1 | grep -q 'not healthy'"
+	[[ $(cell health 2>&1) != *'has not answered since'* ]]
+	mesh_kill 1 2
+	mesh_again 2
+	mesh_again 1
+	until_so 60 cell consensus put mode on
+	run cell health --json
+	jq -e '.healthy == all(.instances[]; .healthy) and any(.unchecked[]; test("cell recover"))' <<<"$output"
+	run -0 cell gateway trust remove --force "${name[3]}"
+	[[ $output == *"warning: ${name[3]} has not answered since this server started"* ]]
 }
 
 @test "a recovery that is killed is finished by the next" {

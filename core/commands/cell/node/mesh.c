@@ -452,6 +452,8 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 	if (!cell || table_engine_of_cell(cell))
 		for (size_t i = 0; i < n; i++)
 			stopped_engines_note(command, &all[i], unchecked);
+	if (!cell)
+		unchecked_add_unheard(command, unchecked);
 	n_troubles = deployed_troubles(command_call(command), NULL, cell, &troubles);
 	err = ties_check(command_call(command), all, n, cell, &troubles, &n_troubles);
 	for (size_t i = 0; !err && i < n; i++)

@@ -1,6 +1,7 @@
 #include "unchecked.h"
 
 #include <cell/internal/command_arena.h>
+#include <cell/internal/unheard.h>
 
 void unchecked_add(struct command *command, json_t *unchecked, const char *text)
 {
@@ -26,4 +27,14 @@ void unchecked_add_node(struct command *command, json_t *unchecked, const char *
 		      command_text(command,
 				   "%s does not say whether a stopped engine has tables",
 				   node));
+}
+
+void unchecked_add_unheard(struct command *command, json_t *unchecked)
+{
+	const char *const *names;
+	const size_t n = unheard_servers(command_call(command), &names);
+
+	for (size_t i = 0; i < n; i++)
+		unchecked_add(command, unchecked,
+			      command_text(command, UNHEARD_TEXT, names[i]));
 }

@@ -12,3 +12,6 @@ void unchecked_add_engine(struct command *command, json_t *unchecked, const char
 
 /* NODE has not named its cells with state. */
 void unchecked_add_node(struct command *command, json_t *unchecked, const char *node);
+
+/* Each server of cell/internal/unheard.h. A server that is only down must not fail health. */
+void unchecked_add_unheard(struct command *command, json_t *unchecked);
