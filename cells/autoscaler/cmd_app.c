@@ -27,6 +27,17 @@ static const struct opts_command owners_table = {
 	.name = "owners",
 	.summary = "list who owns each topic, role, secret and shared table",
 };
+static const struct opts_command check_table = {
+	.name = "check",
+	.summary = "check that a program uses no name of a private application",
+	.arguments =
+		(const struct opts_argument[]){
+			{ "PATH", .help = "its manifest or folder" },
+			{ "CELL", .help = "its name, if it is not built yet", .is_optional = true },
+			{ "NAME", .help = "then each of its names, such as 'topic orders'",
+			  .is_optional = true, .repeats = true },
+			{ 0 } },
+};
 static const struct opts_command remove_table = {
 	.name = "remove",
 	.summary = "end all cells of an application",
@@ -63,8 +74,8 @@ static const struct opts_command table = {
 			{ "cell app remove shop", "end it, and keep its data" },
 			{ 0 } },
 	.commands = (const struct opts_command *const[]){ &list_table, &detail_table,
-							  &owners_table, &remove_table, &delete_table,
-							  NULL },
+							  &owners_table, &check_table,
+							  &remove_table, &delete_table, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -402,6 +413,8 @@ static int run(struct command *command, const struct options *o)
 		return list(command);
 	if (verb == &owners_table)
 		return owners_list(command);
+	if (verb == &check_table)
+		return owners_check_local(command);
 	if (!name)
 		err = name_choose(command, &name);
 	if (!err && verb != &detail_table && cell_name_is_valid(name))

@@ -60,6 +60,11 @@ bool claimant_has_data(struct owners *owners, const struct claimant *claimant);
 /* cell app owners. It starts no autoscaler. */
 int owners_list(struct command *command);
 
+/* ---- cmd_owners_local.c ---- */
+
+/* cell app check. It starts no autoscaler. */
+int owners_check_local(struct command *command);
+
 /* ---- cmd_owners_check.c: a deploy ---- */
 
 struct ownership;
@@ -67,6 +72,10 @@ struct ownership;
 /* Refuse the N CELLS, or warn, if they share a name unagreed. It sets CHANGES' ownership. */
 int ownership_check(struct changes *changes, const struct options *o,
 		    const struct changed_cell *cells, size_t n);
+
+/* The same for CELL, which is not deployed. FILE has no name if it is of no application. */
+int ownership_check_local(struct owners *owners, const struct app_file *file,
+			  const char *cell, const struct record_usage *usage);
 
 /* Give RECORD the usages and the claims of the cell of GRANT. */
 int ownership_record(const struct ownership *ownership, const struct deploy_grant *grant,

@@ -21,6 +21,7 @@ struct ownership {
 	const char *env;  /* as in the planner */
 	bool is_undo;     /* or a rollback */
 	bool is_rollback; /* it is never refused */
+	bool is_local;    /* a build or a run, and no deploy */
 	bool is_refused;
 };
 
@@ -221,9 +222,9 @@ static void name_judge(struct ownership *ownership, const char *name)
 
 	if (owner && owner->party != &ownership->own)
 		guest_judge(ownership, owner, !party_uses(claims, &ownership->own, name));
-	else if (owner)
+	else if (owner && !ownership->is_local)
 		guests_judge(ownership, name);
-	else if (item_is(name, "role"))
+	else if (!owner && item_is(name, "role"))
 		former_role_warn(ownership, name);
 }
 
@@ -241,7 +242,8 @@ static void ended_cell_judge(struct ownership *ownership, const struct claimant 
 			     "the application %s has left data under the cell %s, and a "
 			     "cell of that name gets it",
 			     owner->name, cell));
-	advice_print(ownership, "to take the data over:   %s", "--accept other-app");
+	advice_print(ownership, "to take the data over:   %s--accept other-app",
+		     ownership->is_local ? "cell deploy " : "");
 	advice_print(ownership, "to delete it:   cell app delete %s cell %s%s", owner->name,
 		     cell, ownership->env);
 }
@@ -334,6 +336,25 @@ static int claims_make(struct ownership *ownership, const struct record_usage *u
 	return err;
 }
 
+static int all_judge(struct ownership *ownership)
+{
+	for (size_t i = 0; i < ownership->n_next; i++) {
+		const struct claimant *last =
+			claimant_find(ownership->owners, ownership->next[i].cell);
+
+		if (last && last->party != &ownership->own)
+			ended_cell_judge(ownership, last);
+	}
+	for (size_t i = 0; i < ownership->n_claims; i++)
+		name_judge(ownership, ownership->claims[i].name);
+	if (!ownership->is_refused)
+		return 0;
+	return command_fail(ownership->command, CELL_PERMISSION_DENIED,
+			    "%s; see Several applications in cell-app(5)",
+			    ownership->is_local ? "it may not run on this node"
+						: "nothing was changed");
+}
+
 int ownership_check(struct changes *changes, const struct options *o,
 		    const struct changed_cell *cells, size_t n)
 {
@@ -355,19 +376,38 @@ int ownership_check(struct changes *changes, const struct options *o,
 		err = claims_make(ownership, &ownership->next[i].usage);
 	if (err || !changes->is_judged)
 		return err;
-	for (size_t i = 0; i < ownership->n_next; i++) {
-		const struct claimant *last =
-			claimant_find(ownership->owners, ownership->next[i].cell);
+	return all_judge(ownership);
+}
 
-		if (last && last->party != &ownership->own)
-			ended_cell_judge(ownership, last);
+int ownership_check_local(struct owners *owners, const struct app_file *file,
+			  const char *cell, const struct record_usage *usage)
+{
+	struct ownership ownership = {
+		.command = owners->command,
+		.owners = owners,
+		.own = { .name = file->name ?: cell,
+			 .is_application = file->name != NULL,
+			 .is_deployed = true,
+			 .is_private = file->is_private,
+			 .shares = file->shares,
+			 .n_shares = file->n_shares },
+		.next = command_alloc(owners->command,
+				      (file->n_cells + 1) * sizeof *ownership.next),
+		.env = "",
+		.is_local = true,
+	};
+
+	ownership.next[ownership.n_next++] = (struct next_usage){ cell, *usage };
+	/* Its other cells may have been deployed alone. */
+	for (size_t i = 0; i < file->n_cells; i++) {
+		const struct claimant *other =
+			claimant_find(owners, base_name(file->cells[i]));
+
+		if (other && !other->party->is_application)
+			ownership.next[ownership.n_next++].cell = other->deployment->cell;
 	}
-	for (size_t i = 0; i < ownership->n_claims; i++)
-		name_judge(ownership, ownership->claims[i].name);
-	if (!ownership->is_refused)
-		return 0;
-	return command_fail(command, CELL_PERMISSION_DENIED,
-			    "nothing was changed; see Several applications in cell-app(5)");
+	cells_gather(&ownership, &(struct options){ 0 });
+	return claims_make(&ownership, usage) ?: all_judge(&ownership);
 }
 
 /* ---- the release ---- */

@@ -162,8 +162,11 @@ int program_read(struct command *command, const struct registry_bundle *bundle,
 
 	if (err)
 		return err;
-	program.manifest =
-		command_text(command, "%s/%s", program.node.statedir, bundle->manifest);
+	program.manifest = bundle->manifest;
+	/* Only `cell app check` reads a program outside the registry. */
+	if (*bundle->manifest != '/')
+		program.manifest =
+			command_text(command, "%s/%s", program.node.statedir, bundle->manifest);
 	err = cell_manifest_parse(&manifest, bundle->manifest_text,
 				  strlen(bundle->manifest_text), program.manifest,
 				  &command->error);

@@ -12,8 +12,10 @@
 #include <cell/internal/facts.h>
 #include <cell/internal/last_words.h>
 #include <cell/internal/manifest_path.h>
+#include <cell/internal/program.h>
 #include <cell/internal/replace.h>
 #include <cell/internal/routes.h>
+#include <cell/internal/subprocess.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -305,6 +307,35 @@ static int instances_renew(struct command *command, const struct options *o, con
 	return err;
 }
 
+/* Refuse the manifest PATH if it uses a name of a private application. */
+static int owners_check(struct command *command, const char *path)
+{
+	const char *const argv[] = { "cell-app", "-q", "check", path, NULL };
+	char *program = program_beside(argv[0]);
+	const struct subprocess child = SUBPROCESS(program, argv);
+	int status = 0, r = program ? subprocess_run(&child, &status) : 0;
+
+	free(program);
+	if (r < 0)
+		return command_fail(command, r, "cannot run cell-app: %s", strerror(-r));
+	if (status == 0)
+		return 0;
+	command->exit_on_error = subprocess_code(status);
+	return command_fail(command, CELL_PERMISSION_DENIED, "nothing was started");
+}
+
+/* A cell that runs already may go on, as one that is deployed may. */
+static int known_check(struct command *command, const char *cell)
+{
+	const struct core_list_request in = { .cell = cell, .after_name = "" };
+	struct core_cell_page page;
+
+	if (core_list_cells(command_call(command), &in, &page) < 0 || !page.n_cells ||
+	    !page.cells->of_user || page.cells->instances || access(page.cells->manifest, R_OK) < 0)
+		return 0;
+	return owners_check(command, page.cells->manifest);
+}
+
 static int load(struct command *command, const char *path, const char **ret_cell)
 {
 	const struct core_load_request in = { .path = path };
@@ -343,7 +374,7 @@ static int run(struct command *command, const struct options *o, const char *wha
 	if (by_path) {
 		err = manifest_path_find(command, what, path);
 		if (err == 0)
-			err = load(command, path, &what);
+			err = owners_check(command, path) ?: load(command, path, &what);
 		if (err == CELL_ALREADY_EXISTS && is_left_alone(path)) {
 			*ret_is_healthy = true;
 			return 0;
@@ -356,6 +387,8 @@ static int run(struct command *command, const struct options *o, const char *wha
 	} else if (o->only_load) {
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--load needs the path of a manifest, not a name");
+	} else {
+		err = known_check(command, what);
 	}
 	if (err)
 		return err;

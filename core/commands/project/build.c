@@ -203,6 +203,17 @@ static int ask(struct command *command, const char *folder)
 	return 0;
 }
 
+/* The node may know the program already, and start it on demand. */
+static int owners_check(struct command *command, const struct project *project, int *ret_status)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const char *const check[] = { "cell", "-q", "app", "check", ".", NULL };
+
+	if (project->offline || !is_whole(command) || !*steps_program(".", &arena))
+		return 0;
+	return step_run(check, ret_status, &command->error);
+}
+
 /* A cell registers its routes when it starts, and not every Makefile starts it. */
 static int routes(struct command *command, const struct project *project, int *ret_status)
 {
@@ -245,6 +256,8 @@ static int build(struct command *command, const struct project *project, int *re
 
 	if (r == 0 && *ret_status == 0)
 		r = make(command, project, ret_status);
+	if (r == 0 && *ret_status == 0)
+		r = owners_check(command, project, ret_status);
 	if (r == 0 && *ret_status == 0)
 		r = routes(command, project, ret_status);
 	return r == 0 ? ide(command, project, *ret_status) : r;

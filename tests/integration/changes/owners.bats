@@ -142,6 +142,49 @@ all_of_books='api-key=books global.config/rate=books keeper=books orders=books'
 	[ "$(cell app owners --json | jq -c '[.names[].guests] | unique')" = '[["bikes"]]' ]
 }
 
+@test "a private application refuses a build and a run of others, unless shares lists them" {
+	mesh_up 1
+	books_open 'private = yes'
+	app bikes bikes
+	for command in 'run ./bikes' 'run --load ./bikes' 'build -C bikes'; do
+		# shellcheck disable=SC2086 # words
+		run ! cell $command
+		for whole in 'topic orders' 'table global.config/rate'; do
+			[[ $output == *"the $whole belongs to the application books, which is private"* ]]
+		done
+	done
+	run ! cell run ./bikes
+	[[ $output == *'the role keeper belongs'* && $output == *'the secret api-key belongs'* ]]
+	shares=$(advice shares)
+	run -3 cell run bikes
+
+	# A build would change the table of books.
+	sed -i 's/int64_t id; };$/int64_t id; int64_t spokes; };/' bikes/bikes.c
+	run ! cell build -C bikes
+	[[ $output == *'none was provisioned'* ]]
+	[[ $(cell db tables --json) != *spokes* ]]
+
+	# Only the built program shows a role. The node knows it from the time before.
+	plain wheels
+	cell -q build -C wheels --fix -- -s
+	cell -q run --load ./wheels
+	sed -i 's/^\[\[cell::handler/[[auth::role("keeper")]];\n&, auth::require(role = "keeper")/' wheels/wheels.c
+	run ! cell build -C wheels --fix
+	[[ $output == *'the role keeper belongs'* ]]
+	cell -q retire wheels
+	run ! cell run wheels
+	[[ $output == *'the role keeper belongs'* ]]
+
+	# The owner's own cells pass.
+	cp -a wheels ../books
+	cell app check ../books/wheels
+	cd ../books
+	echo "$shares" >>books.app
+	site_deploy
+	cd ../bikes
+	cell -q run wheels
+}
+
 @test "a private application does not slip into the names of another" {
 	mesh_up 1
 	books_open

@@ -1,5 +1,6 @@
 #include "expand_internal.h"
 
+#include "owners.h"
 #include "references.h"
 #include "session.h"
 
@@ -213,6 +214,8 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 	session_begin_file(session);
 	if (!session_catalogs(session) || must_wait(e, session_catalogs(session), diag))
 		return 0;
+	if (!owners_allow(e, session_program(session), diag))
+		return -EINVAL;
 	/* Ids are unique in a declaration only; here they count through. */
 	declared = must(calloc(e->n_declared, sizeof *declared));
 	for (size_t i = 0; i < e->n_declared; i++) {
