@@ -7,6 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/command_arena.h>
 #include <cell/internal/command_node.h>
 #include <cell/internal/descriptor.h>
 #include <cell/internal/json/json.h>
@@ -498,6 +499,29 @@ static int run(struct job *job)
 	return err;
 }
 
+/* Later releases gave these services' cells more methods of the same names. */
+static const char *const first_services[] = { "cell.deploy.v1.Agent",
+					      "cell.witness.v1.Witness", "cell.blob.v1.Blob",
+					      "cell.security.v1.Security" };
+
+static int method_find(struct command *command, const struct schema *schema,
+		       const struct schema_method **ret_method)
+{
+	const char *text = command_arg(command, 1);
+	const int err = schema_find_method(schema, text, ret_method,
+					   cell_error_slot(command_call(command)));
+
+	if (err != CELL_INVALID_ARGUMENT)
+		return err;
+	for (size_t i = 0; i < sizeof first_services / sizeof *first_services; i++)
+		if (schema_find_method(schema,
+				       command_text(command, "%s/%s", first_services[i],
+						    text),
+				       ret_method, &(struct cell_error){ 0 }) == 0)
+			return 0;
+	return err;
+}
+
 static int call(struct command *command, const struct options *o)
 {
 	struct cell_call *root = command_call(command);
@@ -513,8 +537,7 @@ static int call(struct command *command, const struct options *o)
 	job.ref = (struct cell_ref)CELL_REF(job.cell);
 	err = node_schema(limited, job.cell, o->instance, &schema);
 	if (err == 0)
-		err = schema_find_method(schema, command_arg(command, 1), &job.method,
-					 cell_error_slot(root));
+		err = method_find(command, schema, &job.method);
 	if (err == 0)
 		err = add_context(&job);
 	if (err == 0) {

@@ -63,6 +63,12 @@ greeting:short" ]
 	[ "$(cell discover greeter --json | jq '.instances | length')" = 1 ]
 }
 
+@test "a method keeps its short name when another service gets one like it" {
+	cell call nucleus list
+	run ! cell call nucleus sync '{"nosuch": 1}'
+	[[ $output == *SyncRequest* ]]
+}
+
 @test "a node without nucleus says what it lacks" {
 	node_stop
 	rm "$cells"/nucleus*
