@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# `make check-site`: the long story of tests/integration/site, with STEPS steps that SEED draws
-# from KINDS. SPEED is that of the clock.
+# `make check-site`: the long story of tests/integration/site, with each of KINDS once, and then
+# those that SEED draws, up to STEPS. SPEED is that of the clock.
 # shellcheck disable=SC2034 # for the helpers
 
 load "$CELL_TOP/tests/integration/site/steps"
@@ -9,7 +9,7 @@ speed=${SPEED:-10}
 mesh_apart=unrecorded
 alerts_after=${ALERTS_AFTER:-12s}
 all_kinds='deploy rollback scale drain kill sqlite replace fill restore'
-all_kinds+=' deaf mute freeze crash clock power blackout snapshot'
+all_kinds+=' deaf mute freeze crash crashloop clock power blackout snapshot'
 
 # Under SAN=, the shop gets the same sanitizers.
 skip_if_sanitized() { :; }

@@ -56,6 +56,21 @@ step_crash() {
 	frozen=
 }
 
+# billing crashes again and again on one server, and is healthy for six rounds in between.
+step_crashloop() {
+	local i
+	for i in "${live[@]}"; do
+		[ -z "$(mesh_on "$i" node_pids billing)" ] || victim=$i
+	done
+	orders_slow
+	for _ in 1 2 3; do
+		until_so 60 mesh_on "$victim" node_kill billing
+		rounds_pass 6
+	done
+	orders_rush
+	alert_await cell/billing
+}
+
 step_clock() {
 	mesh_on "$victim" clock_set +8h
 	fault_lasts check/clocks

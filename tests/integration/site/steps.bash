@@ -203,7 +203,7 @@ step_sqlite() {
 step_take() {
 	victim_choose "${2:-}"
 	echo "step $((++n_steps)) at $SECONDS s: $1, with server $victim of ${live[*]}"
-	alerts_mark
+	alerts_begin "$1"
 	"step_$1"
 	shop_check
 	alerts_check "$1"
@@ -232,5 +232,6 @@ story_tell() {
 	for ((n = ${#kinds[@]}; n < $1; n++)); do
 		step_take "${kinds[RANDOM % ${#kinds[@]}]}"
 	done
+	alerts_end "${kinds[@]}"
 	shop_remove
 }
