@@ -311,10 +311,18 @@ static int instances_renew(struct command *command, const struct options *o, con
 static int owners_check(struct command *command, const char *path)
 {
 	const char *const argv[] = { "cell-app", "-q", "check", path, NULL };
-	char *program = program_beside(argv[0]);
-	const struct subprocess child = SUBPROCESS(program, argv);
-	int status = 0, r = program ? subprocess_run(&child, &status) : 0;
+	const struct core_list_request nucleus = { .cell = "nucleus", .after_name = "" };
+	struct subprocess child = SUBPROCESS(NULL, argv);
+	struct core_cell_page page;
+	char *program;
+	int status = 0, r = core_list_cells(command_call(command), &nucleus, &page);
 
+	/* Without a nucleus, nothing is deployed. The next call reports an error. */
+	if (r < 0 || !page.n_cells || page.cells->state == CORE_INSTANCE_STATE_GONE)
+		return 0;
+	child.path = program = program_beside(argv[0]);
+	if (program)
+		r = subprocess_run(&child, &status);
 	free(program);
 	if (r < 0)
 		return command_fail(command, r, "cannot run cell-app: %s", strerror(-r));
