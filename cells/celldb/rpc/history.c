@@ -172,18 +172,23 @@ static int on_early_change(struct history *history, uint64_t commit,
 	return 0;
 }
 
+/* The log may begin in the middle of a move, and may have no more than its last batch. */
+static bool may_begin_in_move(const struct history *history, size_t i)
+{
+	const struct celldb_logged_table *logged = &history->logged[i];
+
+	return !logged->was_rewritten && (int64_t)history->beginnings[i].first_us <
+						 logged->kept_after_us + BATCH_PAUSE_MAX_US;
+}
+
 /* A move of more rows than the log keeps has pushed the table's making out of it. */
 static bool is_young(const struct history *history, size_t i, const struct record_meta *head)
 {
-	const struct celldb_logged_table *logged = &history->logged[i];
-	const struct beginning *beginning = &history->beginnings[i];
-
-	if (logged->was_rewritten)
+	if (history->logged[i].was_rewritten)
 		return false;
 	if (history->tables[i]->log_from >= head->log_from)
 		return true;
-	return beginning->earlier_us &&
-	       (int64_t)beginning->first_us < logged->kept_after_us + BATCH_PAUSE_MAX_US;
+	return history->beginnings[i].earlier_us && may_begin_in_move(history, i);
 }
 
 static int beginnings_find(struct history *history, const struct record_meta *head)
@@ -197,11 +202,13 @@ static int beginnings_find(struct history *history, const struct record_meta *he
 	r = log_walk(history, head->log_from + 1, head->version, on_early_change);
 	for (size_t i = 0; r == 0 && i < history->n_tables; i++) {
 		const struct beginning *beginning = &history->beginnings[i];
+		const int64_t at_us = (int64_t)beginning->at_us;
+		struct celldb_logged_table *logged = &history->logged[i];
 
 		if (is_young(history, i, head))
-			history->logged[i].began_us = beginning->first_us
-							      ? (int64_t)beginning->at_us
-							      : cell_time_now();
+			logged->began_us = beginning->first_us ? at_us : cell_time_now();
+		else if (may_begin_in_move(history, i) && at_us > logged->kept_after_us)
+			logged->kept_after_us = at_us;
 	}
 	return r;
 }

@@ -205,6 +205,20 @@ answer() {
 	(($(cell db count owner) <= 6))
 }
 
+# An earlier release leaves just these commits when it moves a table.
+@test "a trimmed log does not reach back to the last batch of a move" {
+	node_stop
+	CELL_CELLDB_LOG=4 pets_start
+	declare_tables <<<'struct [[db::table]] cat { [[db::key]] uint64_t id; };'
+	write "INSERT INTO cat VALUES $(seq -s, -f '(%g)' 4096)"
+	write 'INSERT INTO cat VALUES (5000), (5001)'
+	put cat id=6000
+	run ! cell db rewind cat --to '10 minutes ago' --yes
+	[[ $output =~ 'reaches back only to '([^ ]+) ]]
+	cell db rewind cat --to "${BASH_REMATCH[1]}" --yes
+	[ "$(cell db count cat)" = 4098 ]
+}
+
 @test "expired rows stay away, and tables without one change log are refused" {
 	cell -q db shards 1
 	declare_tables <<-'C'
