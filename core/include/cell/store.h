@@ -153,6 +153,27 @@ void cell_store_make_room(struct cell_store_txn *txn);
  * invalid. Waits for the disk. Fails as a commit does, and then TXN is inert.
  */
 int cell_store_make_direct(struct cell_store_txn *txn, struct cell_error *err);
+/*
+ * Begin a branch of a logged STORE: a write transaction that keeps no other writer waiting.
+ * It sees what was committed before, and keeps its changes in memory. FN, unless it is NULL,
+ * hears of them as in cell_store_on_change(). One thread at a time may use it. End it with
+ * cell_store_merge() or cell_store_abort(). Waits for the disk.
+ *
+ * CELL_FAILED_PRECONDITION: STORE is not logged. CELL_RESOURCE_EXHAUSTED: readers still keep
+ * much memory of earlier branches.
+ */
+int cell_store_branch(struct cell_store *store, cell_store_change_fn *fn, void *userdata,
+		      struct cell_store_txn *ret_branch, struct cell_error *err);
+/*
+ * Commit BRANCH and the write transaction TXN as one, and end both. The time does not depend
+ * on the size of BRANCH. Nothing checks for conflicts: where a commit since
+ * cell_store_branch() has changed a key of BRANCH, either value may stay. TXN's own changes
+ * win.
+ *
+ * Fails as a commit does. CELL_RESOURCE_EXHAUSTED also if TXN is direct.
+ */
+int cell_store_merge(struct cell_store_txn *txn, struct cell_store_txn *branch,
+		     struct cell_error *err);
 /* Forget it. Harmless after a commit and for a zeroed one. */
 void cell_store_abort(struct cell_store_txn *txn);
 /* A read transaction let go, keeping its slot, and begun anew: cheaper than both. */

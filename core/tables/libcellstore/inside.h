@@ -62,6 +62,8 @@ struct cell_store {
 	struct journal journal;
 	size_t journal_bytes;     /* that were asked for */
 	uint64_t journal_try_ns;  /* when it is tried again */
+	struct cell_store *trunk; /* of which this is a branch (branch.c); else NULL */
+	atomic_size_t branch_memory; /* that the tables of branches take */
 	bool holds_over;          /* files of before are still needed */
 	pthread_t thread;
 	pthread_mutex_t writer;   /* the write transaction under way has it */
@@ -69,6 +71,7 @@ struct cell_store {
 	/* All below: `lock`. */
 	struct recent *active;
 	struct recent *frozen;    /* NULL = none */
+	bool is_frozen_large;     /* it was a branch, so the map takes long for it */
 	uint64_t commit;          /* the last one that readers see */
 	uint64_t active_since_ns; /* its first commit; 0 = it has none */
 	atomic_size_t memory;     /* what the tables take, with those that readers still have */

@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/log.h>
 
+#include "branch.h"
 #include "journal.h"
 #include "recent.h"
 #include "room.h"
@@ -121,7 +122,7 @@ static int table_settle(struct cell_store *store, const struct recent *recent, u
  */
 static int frozen_settle(struct cell_store *store, struct cell_error *err)
 {
-	struct recent *frozen;
+	struct recent *frozen, *unused = NULL;
 	int dead, rc, r;
 
 	pthread_mutex_lock(&store->lock);
@@ -139,12 +140,18 @@ static int frozen_settle(struct cell_store *store, struct cell_error *err)
 	pthread_mutex_lock(&store->lock);
 	if (rc == 0) {
 		store->frozen = NULL;
-		recent_unref(frozen);
+		store->is_frozen_large = false;
+		/* A large table takes long to free, so that is done without the lock. */
+		if (recent_is_shared(frozen))
+			recent_unref(frozen);
+		else
+			unused = frozen;
 		atomic_fetch_add_explicit(&store->settles, 1, memory_order_release);
 	}
 	store->stalled = rc;
 	pthread_cond_broadcast(&store->settled);
 	pthread_mutex_unlock(&store->lock);
+	recent_unref(unused);
 	return r;
 }
 
@@ -317,6 +324,28 @@ bool settle_stop(struct cell_store *store)
 	return is_settled && journal_remove(&store->folder, NULL) == 0;
 }
 
+/* Take `writer`. A large frozen table goes to the map before, while others may write. */
+static int writer_lock(struct cell_store *store, struct cell_error *err)
+{
+	for (;;) {
+		bool is_large;
+		int r;
+
+		pthread_mutex_lock(&store->writer);
+		pthread_mutex_lock(&store->lock);
+		is_large = store->is_frozen_large;
+		pthread_mutex_unlock(&store->lock);
+		if (!is_large)
+			return 0;
+		pthread_mutex_unlock(&store->writer);
+		pthread_mutex_lock(&store->settling);
+		r = frozen_settle(store, err);
+		pthread_mutex_unlock(&store->settling);
+		if (r < 0)
+			return r;
+	}
+}
+
 int settle_all(struct cell_store *store, struct cell_error *err)
 {
 	struct recent *next = recent_new(&store->memory);
@@ -324,7 +353,11 @@ int settle_all(struct cell_store *store, struct cell_error *err)
 
 	if (!next)
 		return cell_fail(err, -ENOMEM, "writing to '%s'", store->folder.data_path);
-	pthread_mutex_lock(&store->writer);
+	r = writer_lock(store, err);
+	if (r < 0) {
+		recent_unref(next);
+		return r;
+	}
 	pthread_mutex_lock(&store->settling);
 	r = frozen_settle(store, err);
 	pthread_mutex_lock(&store->lock);
@@ -490,6 +523,10 @@ void settle_abort(struct cell_store_txn *txn)
 	}
 	if (!txn->is_write) {
 		view_drop(txn);
+		return;
+	}
+	if (txn->store->trunk) {
+		branch_end(txn);
 		return;
 	}
 	forget(txn);
@@ -659,6 +696,35 @@ static bool goes_to_journal(struct cell_store_txn *txn)
 	return !is_stalled && !is_tight(store, n_frozen);
 }
 
+int settle_replace(struct cell_store_txn *txn, struct recent *table, struct cell_error *err)
+{
+	struct cell_store *store = txn->store;
+	struct recent *next = recent_new(&store->memory);
+	int stalled;
+
+	if (!next)
+		return cell_fail(err, -ENOMEM, "writing to '%s'", store->folder.data_path);
+	pthread_mutex_lock(&store->lock);
+	frozen_await(store);
+	stalled = store->stalled;
+	if (!stalled) {
+		recent_unref(store->active);
+		store->active = table;
+		commit_show(txn);
+		freeze(store, next);
+		store->is_frozen_large = true;
+	}
+	pthread_mutex_unlock(&store->lock);
+	if (stalled) {
+		recent_unref(next);
+		return store_fail(err, store, stalled, "committing to");
+	}
+	/* Later commits get all the room, so they need not wait for the map. */
+	(void)journal_turn(&store->journal);
+	write_end(txn);
+	return 0;
+}
+
 int settle_commit(struct cell_store_txn *txn, struct cell_error *err)
 {
 	struct cell_store *store = txn->store;
@@ -667,6 +733,11 @@ int settle_commit(struct cell_store_txn *txn, struct cell_error *err)
 
 	if (txn_is_direct(txn))
 		return direct_commit(txn, err);
+	if (store->trunk) {
+		branch_end(txn);
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "a branch is committed by cell_store_merge()");
+	}
 	if (!txn->last) {
 		write_end(txn);
 		return 0;

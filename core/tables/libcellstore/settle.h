@@ -46,6 +46,11 @@ int settle_write(struct cell_store *store, struct cell_store_txn *ret_txn,
 int settle_make_direct(struct cell_store_txn *txn, struct cell_error *err);
 int settle_commit(struct cell_store_txn *txn, struct cell_error *err);
 void settle_abort(struct cell_store_txn *txn);
+/*
+ * Commit TXN by making TABLE the frozen one. TABLE has all that the active one has, and the
+ * caller's reference goes with it. After an error TXN and TABLE are as before.
+ */
+int settle_replace(struct cell_store_txn *txn, struct recent *table, struct cell_error *err);
 
 /* The newest change of KEY that TXN sees in memory; NULL: see the map. */
 const struct change *settle_find(const struct cell_store_txn *txn,

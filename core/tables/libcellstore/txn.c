@@ -198,7 +198,7 @@ int cell_store_make_direct(struct cell_store_txn *txn, struct cell_error *err)
 	struct cell_error text;
 	int r = txn_begin_failed(txn, err);
 
-	if (r < 0 || txn_is_direct(txn))
+	if (r < 0 || txn_is_direct(txn) || txn->store->trunk)
 		return r;
 	if (!txn->is_write)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,

@@ -100,3 +100,68 @@ TEST(a_crash_leaves_all_commits_up_to_one_and_at_least_the_settled_ones)
 	ck_ok(cell_store_stat(s.store, &stat, &s.err));
 	ck_assert_uint_eq(stat.entries, (unsigned)last + 1);
 }
+
+static void branch_begin(struct cell_store_txn *branch, char *heard)
+{
+	ck_ok(cell_store_branch(s.store, on_change, heard, branch, &s.err));
+	ck_ok(cell_store_put(branch, stored_text("a"), stored_text("2"), &s.err));
+	ck_ok(cell_store_delete(branch, stored_text("b"), &s.err));
+}
+
+static void one_commit(const char *key, const char *value)
+{
+	struct cell_store_txn txn;
+
+	ck_ok(cell_store_write(s.store, &txn, &s.err));
+	ck_ok(cell_store_put(&txn, stored_text(key), stored_text(value), &s.err));
+	ck_ok(cell_store_commit(&txn, &s.err));
+}
+
+TEST(a_branch_is_seen_only_after_its_merge_and_others_write_meanwhile)
+{
+	struct cell_store_txn branch, txn, before;
+	struct cell_store_bytes value;
+	char heard[64] = "";
+
+	ck_ok(cell_store_open_logged(&s.store, s.dir, &options, &s.err));
+	one_commit("b", "1");
+	branch_begin(&branch, heard);
+	one_commit("c", "3");
+	ck_assert_str_eq(heard, "a=2 b=- ");
+	ck_assert_ptr_null(stored_get(&s, "a"));
+	ck_ok(cell_store_read(s.store, &before, &s.err));
+
+	ck_ok(cell_store_write(s.store, &txn, &s.err));
+	ck_ok(cell_store_put(&txn, stored_text("d"), stored_text("4"), &s.err));
+	ck_ok(cell_store_merge(&txn, &branch, &s.err));
+	one_commit("e", "5");
+	ck_assert_int_eq(cell_store_get(&before, stored_text("a"), &value, &s.err),
+			 CELL_STORE_ABSENT);
+	cell_store_abort(&before);
+	for (int i = 0; i < 2; i++) {
+		ck_assert_str_eq(stored_get(&s, "a"), "2");
+		ck_assert_ptr_null(stored_get(&s, "b"));
+		ck_assert_str_eq(stored_get(&s, "c"), "3");
+		ck_assert_str_eq(stored_get(&s, "d"), "4");
+		ck_assert_str_eq(stored_get(&s, "e"), "5");
+		ck_ok(cell_store_settle(s.store, &s.err));
+	}
+}
+
+TEST(a_branch_that_is_not_merged_leaves_nothing)
+{
+	struct cell_store_txn branch, txn;
+	char heard[64] = "";
+
+	ck_ok(cell_store_open_logged(&s.store, s.dir, &options, &s.err));
+	one_commit("b", "1");
+	branch_begin(&branch, heard);
+	ck_assert_int_eq(cell_store_commit(&branch, &s.err), CELL_INVALID_ARGUMENT);
+	branch_begin(&branch, heard);
+	ck_ok(cell_store_write(s.store, &txn, &s.err));
+	ck_ok(cell_store_make_direct(&txn, &s.err));
+	ck_assert_int_eq(cell_store_merge(&txn, &branch, &s.err), CELL_RESOURCE_EXHAUSTED);
+	one_commit("c", "3");
+	ck_assert_ptr_null(stored_get(&s, "a"));
+	ck_assert_str_eq(stored_get(&s, "b"), "1");
+}
