@@ -44,6 +44,7 @@ SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 SMALL_SOURCES += $(wildcard cells/stream/backup*.c) $(patsubst %,cells/celldb/%.c,raft/history upkeep/export)
+SMALL_SOURCES += $(patsubst %,cells/celldb/%.c,raft/stage rpc/table_lock engine/branch storage/pieces)
 # These expand the macros of tables, and check and plan migrations.
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/postgres/%.c,macros sql/ddl* sql/retype pg/connect) \

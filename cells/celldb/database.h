@@ -10,6 +10,7 @@
 #include "context.h"
 #include "request.h"
 #include "rpc/pace.h"
+#include "rpc/table_lock.h"
 #include "rpc/turns.h"
 
 #include <cell/internal/watchers.h>
@@ -52,6 +53,10 @@ struct database {
 	void (*on_change)(void *userdata); /* after each transaction, at once; may be NULL */
 	void *userdata;
 	struct turns turns;     /* at rows that several race for */
+	struct table_lock table_lock;
+	/* Commits many rows while other writers go on; NULL = none. See raft/stage.c. */
+	int (*commit_large)(struct database *db, struct cell_call *call,
+			    const struct request *request);
 	struct condition *news; /* is woken after each transaction; NULL = none */
 	struct trouble trouble; /* of writing */
 	uint64_t paused_until_ms; /* prepares wait so long, since a backup is starting */

@@ -17,6 +17,7 @@ int draft_init(struct draft *draft, const struct view *view,
 	       struct cell_error *err)
 {
 	*draft = (struct draft){ .view = view, .participants = participants, .arena = arena };
+	draft->rows_max = DRAFT_ROWS_MAX;
 	draft->last = &draft->first;
 	draft->queue_last = &draft->queue;
 	draft->n_buckets = BUCKETS_MIN;
@@ -103,6 +104,14 @@ static int load(struct draft *draft, struct draft_row *row, struct cell_error *e
 	return r;
 }
 
+static int rows_refuse(const struct draft *draft, struct cell_error *err)
+{
+	return cell_fail(err,
+			 draft->rows_max < DRAFT_ROWS_MAX ? DRAFT_OUTGROWN
+							  : CELL_RESOURCE_EXHAUSTED,
+			 "more than %zu rows in one commit", draft->rows_max);
+}
+
 int draft_row(struct draft *draft, const struct catalog_table *table,
 	      struct cell_store_bytes key, struct draft_row **ret, struct cell_error *err)
 {
@@ -114,9 +123,8 @@ int draft_row(struct draft *draft, const struct catalog_table *table,
 		*ret = row;
 		return 0;
 	}
-	if (draft->n_rows >= DRAFT_ROWS_MAX)
-		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
-				 "more than %d rows in one commit", DRAFT_ROWS_MAX);
+	if (draft->n_rows >= draft->rows_max)
+		return rows_refuse(draft, err);
 	if (draft->n_rows >= 2 * draft->n_buckets && (r = grow(draft, err)) < 0)
 		return r;
 	row = cell_arena_calloc(draft->arena, 1, sizeof *row);

@@ -11,8 +11,12 @@
 #include "../storage/range.h"
 #include "../storage/rows.h"
 
+#include <errno.h>
+
 /* Rows in one commit, those that cascades reach included: it must fit into memory. */
 #define DRAFT_ROWS_MAX 200000
+/* A draft has outgrown a lower `rows_max`. No client gets this. */
+#define DRAFT_OUTGROWN (-E2BIG)
 
 struct draft_row {
 	struct draft_row *bucket_next, *next, *queue_next;
@@ -55,6 +59,7 @@ struct draft {
 	struct draft_row *queue, **queue_last; /* changed rows that others may refer to */
 	struct draft_row **buckets;
 	size_t n_buckets, n_rows, n_changed;
+	size_t rows_max;
 	bool is_rebased; /* a row will have changes that its writer has not seen */
 	bool has_hashes; /* it has stored an index entry with a hash */
 	bool restricts;  /* every reference does, so nothing cascades */

@@ -4,6 +4,7 @@
 #include "reply.h"
 #include "../storage/entries.h"
 #include "../storage/horizon.h"
+#include "../storage/pieces.h"
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
@@ -129,6 +130,7 @@ static int memory_read(struct engine *engine, struct cell_error *err)
 	int r = cell_store_read(engine->store, &engine->txn, err);
 
 	engine->backfills = ENGINE_BACKFILLS_STALE; /* until a transaction has looked */
+	engine->may_have_pieces = engine->options.log != NULL;
 	if (r == 0)
 		r = meta_read(engine, err);
 	if (r == CELL_STORE_ABSENT) {
@@ -158,6 +160,7 @@ int engine_open(struct engine **ret, struct cell_store *store, struct seal *seal
 	engine->seal = seal;
 	engine->pulse = pulse;
 	engine->options = *options;
+	engine->rows_max = DRAFT_ROWS_MAX;
 	if (!engine->options.log_max)
 		engine->options.log_max = LOG_MAX;
 	if (!engine->options.log_age_us)
@@ -226,6 +229,7 @@ static void transaction_end(struct engine *engine, bool is_committed)
 	if (engine->quota.bytes > LARGE_BYTES)
 		(void)malloc_trim(0);
 	quota_release(&engine->quota);
+	engine->branch = NULL;
 	if (engine->options.log)
 		engine->options.log->end(engine->options.log, engine, is_committed);
 }
@@ -290,6 +294,7 @@ static void undo(struct engine *engine)
 	struct cell_error err;
 
 	engine->meta = engine->durable;
+	engine->may_have_pieces = engine->options.log != NULL;
 	engine->log_begin.len = 0;
 	engine->log_oldest_us = 0;
 	answers_undo(engine->answers, engine->durable.version);
@@ -367,7 +372,7 @@ int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err
 			kept_us = change.at_us;
 			break;
 		}
-		deleted_us = change.at_us;
+		deleted_us = horizon_advance(deleted_us, change.at_us);
 		(void)layout_append(&place, key.at, key.len);
 		r = cell_store_delete(&engine->txn, layout_bytes(&place), err);
 		if (r < 0)
@@ -379,7 +384,7 @@ int engine_trim_log(struct engine *engine, uint64_t most, struct cell_error *err
 		r = cell_store_next(&cursor, false, &key, &value, err);
 	}
 	cell_store_cursor_close(&cursor);
-	if (r >= 0 && deleted_us && kept_us > deleted_us + HORIZON_GAP_US)
+	if (r >= 0 && deleted_us && horizon_needs_note(deleted_us, kept_us))
 		return horizon_write(&engine->txn, engine->meta.log_from, deleted_us, err);
 	return r < 0 ? r : 0;
 }
@@ -401,6 +406,15 @@ static int answers_trim(struct engine *engine, struct cell_error *err)
 			engine->meta.answers_from = version;
 	}
 	return r < 0 ? r : 0;
+}
+
+/* A leader was lost, or a client gave up, before the commit of these pieces. */
+static int pieces_trim(struct engine *engine, struct cell_error *err)
+{
+	if (atomic_load(&engine->keeps_pieces))
+		return 0;
+	engine->may_have_pieces = false;
+	return pieces_delete(&engine->txn, err);
 }
 
 static int rider_follow(struct engine *engine, struct cell_error *err)
@@ -442,6 +456,8 @@ int engine_end(struct engine *engine, struct cell_error *err)
 		r = engine_trim_log(engine, engine->added * TRIM_TIMES + more, err);
 	if (r == 0)
 		r = answers_trim(engine, err);
+	if (r == 0 && engine->may_have_pieces)
+		r = pieces_trim(engine, err);
 	if (r == 0)
 		r = backfill_stamp_write(engine, err);
 	if (r == 0)
@@ -459,7 +475,10 @@ int engine_end(struct engine *engine, struct cell_error *err)
 	if (has_altered)
 		atomic_fetch_add(&engine->pulse->catalog, 1);
 	/* Also when it is inert: the store knows why. */
-	r = cell_store_commit(&engine->txn, err);
+	if (engine->branch)
+		r = cell_store_merge(&engine->txn, engine->branch, err);
+	else
+		r = cell_store_commit(&engine->txn, err);
 	if (r == 0) {
 		engine->durable = engine->meta;
 		engine->gives_way = engine->gives_way && (engine->has_old || !engine->grows);
@@ -581,12 +600,15 @@ int engine_commit(struct engine *engine, const struct catalog_peer *peer,
 		return answered_before(engine, in->id, version, out, arena, err);
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
 	commit.draft.quota = &engine->quota;
+	commit.draft.rows_max = engine->rows_max;
 	commit.draft.rider = engine->rider;
 	commit.draft.violation = &engine->violation;
 	if (r == 0)
 		r = commit_check(&commit, in, peer, engine->meta.log_from, &moment, err);
 	if (r < 0)
 		return r;
+	if (engine->bytes_max && commit.draft.size_bytes > engine->bytes_max)
+		return cell_fail(err, DRAFT_OUTGROWN, "the commit needs too much memory");
 	if (engine->rider)
 		r = engine->rider->stamp(engine->rider, engine, &commit.draft, err);
 	if (r == 0)

@@ -74,6 +74,11 @@ struct engine {
 	struct engine_hold hold;
 	enum engine_backfills backfills; /* in the transaction that is under way */
 	struct backfill_run *run;        /* of the index that is being filled; or NULL */
+	size_t rows_max;                 /* of the drafts of engine_commit() */
+	size_t bytes_max; /* of their memory; 0 = any. A larger one is DRAFT_OUTGROWN, too */
+	struct cell_store_txn *branch; /* is committed with this transaction; or NULL */
+	atomic_bool keeps_pieces;      /* their commit is on its way; the loop sets it */
+	bool may_have_pieces;          /* the store: see storage/pieces.h */
 	bool is_dirty;              /* something was written */
 	bool grows;                 /* and more than deletions, and what was promised */
 	bool gives_way;             /* there is no room: the log keeps what is new alone */

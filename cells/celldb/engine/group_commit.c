@@ -60,6 +60,8 @@ struct group {
 	unsigned n_outstanding;
 	bool is_watched, is_stopped;
 	struct lone_writer lone;
+	group_gate_fn *gate;
+	void *gate_userdata;
 };
 
 /* Groups whose threads are woken when the loop has read all requests. */
@@ -169,6 +171,8 @@ static int try_batch(struct group *group, struct job *jobs, bool may_grow,
 /* What keeps others from being written, too: not what one request has asked for. */
 static bool is_trouble(int status)
 {
+	if (status == DRAFT_OUTGROWN)
+		return false;
 	return status > -1000 || status == CELL_RESOURCE_EXHAUSTED ||
 	       status == CELL_DATA_LOSS;
 }
@@ -486,6 +490,7 @@ int job_new(struct job **ret, struct cell_call *call, job_fn *run,
 		return r;
 	}
 	job->in = copy;
+	job->in_type = in_type;
 	job->out_size = out_size;
 	job->size_bytes = size;
 	job->run = run;
@@ -626,11 +631,22 @@ static int write_to_journal(struct job **in, struct group *group, struct cell_ca
 	return r;
 }
 
+void group_set_gate(struct group *group, group_gate_fn *fn, void *userdata)
+{
+	group->gate = fn;
+	group->gate_userdata = userdata;
+}
+
 int job_wait(struct job **in, struct group *group, struct cell_call *call)
 {
 	struct job *job = *in;
 	int r;
 
+	if (group->gate && !job->passes_gate) {
+		r = group->gate(group->gate_userdata, call, job);
+		if (r < 0)
+			return r;
+	}
 	if (group->engine->options.log)
 		r = write_to_log(in, group, call);
 	else
@@ -648,6 +664,8 @@ void job_free(struct job *job)
 {
 	if (!job)
 		return;
+	if (job->owned_free)
+		job->owned_free(job->owned);
 	cell_arena_deinit(&job->arena);
 	free(job);
 }

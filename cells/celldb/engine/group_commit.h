@@ -34,6 +34,10 @@ struct job {
 	struct cell_arena arena;
 	struct cell_arena *scratch; /* only while the function runs; it stays in the cache */
 	struct cell_error err;
+	void *owned; /* for the function, if the job's maker may leave before it has run */
+	void (*owned_free)(void *owned); /* job_free() calls it; may be NULL */
+	const struct cell_message_type *in_type;
+	bool passes_gate; /* it uses no table */
 	/* group_commit.c's */
 	job_fn *run;
 	bool is_solo;            /* a transaction of its own, which the function may leave undone */
@@ -71,6 +75,11 @@ int group_start(struct group **ret, struct cell_call *call, struct engine *engin
 		void (*on_batch)(void *userdata), void *userdata, struct cell_error *err);
 /* Finish what waits, and end the thread. */
 void group_stop(struct group *group);
+
+/* It waits until JOB may be handed over. Returns 0, or why CALL cannot wait. */
+typedef int group_gate_fn(void *userdata, struct cell_call *call, const struct job *job);
+/* From now on job_wait() calls FN first, on the loop. NULL ends that. */
+void group_set_gate(struct group *group, group_gate_fn *fn, void *userdata);
 
 /*
  * A job of CALL's: RUN with a copy of IN (of type IN_TYPE; NULL: none) and OUT_SIZE bytes for

@@ -23,7 +23,9 @@ static int transaction_apply(struct applying *applying, const struct entry *entr
 	if (entry->after.index != at->index ||
 	    (at->index && entry->after.origin != at->origin))
 		return FOLLOWER_FOREIGN;
-	if (writer->has_parts)
+	if (entry->has_pieces)
+		r = changes_apply_pieces(txn, writer->spool.dir, err);
+	if (r == 0 && writer->has_parts)
 		r = spool_read(&writer->spool, &changes, err);
 	if (r == 0 && changes.len > SPOOL_MEMORY_BYTES)
 		r = cell_store_make_direct(txn, err);
@@ -125,7 +127,7 @@ static bool has_parts(const struct logs_batch *batch)
 	for (size_t i = 0; i < batch->n_entries; i++)
 		if (entry_decode(&entry, batch->entries[i].data, batch->entries[i].n_data,
 				 NULL) == 0 &&
-		    entry.flags != (ENTRY_FIRST | ENTRY_LAST))
+		    (entry.flags != (ENTRY_FIRST | ENTRY_LAST) || entry.has_pieces))
 			return true;
 	return false;
 }

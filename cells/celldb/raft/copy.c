@@ -102,6 +102,8 @@ static int store_open(struct replica *replica, struct cell_call *call)
 				  cell_error_slot(call));
 	if (r < 0)
 		return r;
+	if (!replica_is_shard(replica))
+		db->commit_large = stage_commit;
 	replica->follower.applied = replica->writer.position.index;
 	atomic_store(&replica->stored, replica->follower.applied);
 	replica->copy = cell_steal(&db);

@@ -1,6 +1,6 @@
 #include "entry.h"
 
-#include "../storage/layout.h"
+#include "../storage/entries.h"
 #include "spool.h"
 
 #include <cell/cell.h>
@@ -10,6 +10,8 @@
 void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_BYTES])
 {
 	out[0] = entry->has_hashes ? ENTRY_FORMAT_HASHES : ENTRY_FORMAT;
+	if (entry->has_pieces)
+		out[0] = ENTRY_FORMAT_PIECES;
 	out[1] = (uint8_t)entry->flags;
 	cell_store_u64(out + 2, entry->after.origin);
 	cell_store_u64(out + 10, entry->after.index);
@@ -17,16 +19,17 @@ void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_
 
 int entry_decode(struct entry *ret, const uint8_t *bytes, size_t len, struct cell_error *err)
 {
-	if (len && bytes[0] != ENTRY_FORMAT && bytes[0] != ENTRY_FORMAT_HASHES)
+	if (len && (bytes[0] < ENTRY_FORMAT || bytes[0] > ENTRY_FORMAT_PIECES))
 		return cell_fail(
 			err, CELL_DATA_LOSS,
 			"an entry has format %u, and this celldb knows %d: upgrade this node",
-			bytes[0], ENTRY_FORMAT_HASHES);
+			bytes[0], ENTRY_FORMAT_PIECES);
 	if (len < ENTRY_HEAD_BYTES)
 		return cell_fail(err, CELL_DATA_LOSS, "an entry has only %zu bytes", len);
 	*ret = (struct entry){
 		.flags = bytes[1],
 		.has_hashes = bytes[0] == ENTRY_FORMAT_HASHES,
+		.has_pieces = bytes[0] == ENTRY_FORMAT_PIECES,
 		.after = { cell_load_u64(bytes + 2), cell_load_u64(bytes + 10) },
 		.part = { .at = bytes + ENTRY_HEAD_BYTES, .len = len - ENTRY_HEAD_BYTES },
 	};
@@ -79,6 +82,30 @@ int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *a
 			r = cell_store_delete(txn, change.key, err);
 	}
 	return r < 0 ? r : 0;
+}
+
+int changes_apply_pieces(struct cell_store_txn *txn, const char *dir, struct cell_error *err)
+{
+	struct layout_key begin;
+	struct entries all = { .txn = txn, .begin = &begin };
+	struct cell_bytes changes = { 0 };
+	struct spool spool;
+	int r = 0;
+
+	layout_pieces(&begin);
+	spool_init(&spool, dir);
+	while (entries_step(&all, &r, err))
+		spool_add(&spool, all.value.at, all.value.len);
+	if (r == 0)
+		r = spool_read(&spool, &changes, err);
+	if (r == 0 && !changes.len)
+		r = cell_fail(err, CELL_DATA_LOSS,
+			      "the pieces of a large commit are missing");
+	if (r == 0)
+		r = cell_store_make_direct(txn, err)
+			    ?: changes_apply(txn, changes, &(bool){ false }, err);
+	spool_deinit(&spool);
+	return r;
 }
 
 bool changes_are_audit(struct cell_bytes changes)

@@ -22,6 +22,8 @@
 #define ENTRY_FORMAT     1
 /* The same, for a store of RECORD_FORMAT_HASHES. An older copy stops before it. */
 #define ENTRY_FORMAT_HASHES 2
+/* The transaction begins with the changes in the store's pieces: see stage.c. */
+#define ENTRY_FORMAT_PIECES 3
 #define ENTRY_HEAD_BYTES 18
 /*
  * A stream carries 256 KiB a round trip. A larger entry takes several round trips, and those
@@ -44,6 +46,7 @@ struct entry {
 	struct position after; /* the transaction follows this one; its origin is never 0 */
 	struct cell_bytes part;
 	bool has_hashes;
+	bool has_pieces;
 };
 
 void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_BYTES]);
@@ -63,6 +66,9 @@ int change_read(struct cell_reader *reader, struct entry_change *ret, struct cel
  * short. */
 int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *alters,
 		  struct cell_error *err);
+
+/* Carry out the changes in the store's pieces. They are collected in the folder DIR. */
+int changes_apply_pieces(struct cell_store_txn *txn, const char *dir, struct cell_error *err);
 
 /* Whether a transaction is an audit, by its first CHANGES. */
 bool changes_are_audit(struct cell_bytes changes);

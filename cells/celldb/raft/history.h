@@ -16,7 +16,11 @@ int history_reaches(struct database *db, struct cell_call *call,
 
 typedef int history_fn(void *userdata, const struct entry_change *change);
 
-/* Call FN for each change on that way, in order. FN may wait. */
+/* The log has lost entries that are needed. FN may have got some changes. */
+#define HISTORY_TRIMMED 1
+
+/* Call FN for each change on that way, in order. FN may wait. Also returns HISTORY_TRIMMED.
+ */
 int history_read(struct database *db, struct cell_call *call,
 		 const struct upkeep_place *after, const struct upkeep_place *now,
 		 history_fn *fn, void *userdata);

@@ -50,6 +50,7 @@ struct writer {
 	uint64_t last;             /* the log's last entry */
 	struct cell_bytes changes; /* that are being appended */
 	bool has_hashes;           /* the store has, with these changes */
+	bool has_pieces;           /* those of the store come before these changes */
 	uint64_t origin;
 	bool is_recording, has_appended; /* in this transaction */
 	size_t unchecked_bytes;          /* since the store last had room */
@@ -120,6 +121,9 @@ struct replica {
 	bool has_lost_burst; /* so the next large transaction has only the smallest bursts */
 	uint64_t n_appends;  /* transactions sent, ever */
 	uint64_t confirmed;  /* the number of the last one that was committed */
+
+	/* For each place of a holder: its name, if it last said that it knows pieces. */
+	char upgraded[FOLLOWER_HOLDERS_MAX][FOLLOWER_NODE_SIZE];
 
 	struct keys keys;
 	struct audit audit;
@@ -192,6 +196,14 @@ void follow_start(struct replica *replica);
 
 void keeper_round(struct follower *follower, struct cell_call *call);
 bool keeper_check_room(struct follower *follower);
+
+/* For the leader: whether all holders apply ENTRY_FORMAT_PIECES. It may ask them. */
+bool keeper_all_know_pieces(struct replica *replica, struct cell_call *call);
+
+/* ---- stage.c ---- */
+
+/* As `commit_large` of struct database. Also returns BRANCH_DECLINED. */
+int stage_commit(struct database *db, struct cell_call *call, const struct request *request);
 
 /* ---- lead.c ---- */
 

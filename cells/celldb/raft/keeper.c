@@ -8,24 +8,47 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <string.h>
 
 #define ASK_MS 500
+
+/* A holder that does not answer counts as what it last said. */
+static void holder_wake(struct replica *replica, struct cell_call *call, size_t i)
+{
+	char node[FOLLOWER_NODE_SIZE];
+	struct replica_awake awake;
+	struct cell_call *to;
+
+	memcpy(node, replica->follower.place.holders[i], sizeof node);
+	if (replica_is_self(replica, node) ||
+	    peers_to(replica->context->peers, call, node, &to) < 0 ||
+	    replica_wake(cell_within_ms(to, ASK_MS),
+			 &(struct replica_database){ replica->name }, &awake) < 0)
+		return;
+	if (!awake.knows_pieces)
+		*node = '\0';
+	memcpy(replica->upgraded[i], node, sizeof node);
+}
 
 /* A celldb starts when somebody calls it. */
 static void holders_wake(struct replica *replica, struct cell_call *call)
 {
 	for (size_t i = 0; replica_leads(replica) && i < replica->follower.place.n_holders;
-	     i++) {
-		struct replica_awake awake;
-		struct cell_call *to;
+	     i++)
+		holder_wake(replica, call, i);
+}
 
-		if (!replica_is_self(replica, replica->follower.place.holders[i]) &&
-		    peers_to(replica->context->peers, call,
-			     replica->follower.place.holders[i], &to) == 0)
-			(void)replica_wake(cell_within_ms(to, ASK_MS),
-					   &(struct replica_database){ replica->name },
-					   &awake);
+bool keeper_all_know_pieces(struct replica *replica, struct cell_call *call)
+{
+	holders_wake(replica, call);
+	for (size_t i = 0; i < replica->follower.place.n_holders; i++) {
+		const char *node = replica->follower.place.holders[i];
+
+		if (!replica_is_self(replica, node) &&
+		    strcmp(replica->upgraded[i], node) != 0)
+			return false;
 	}
+	return true;
 }
 
 void keeper_round(struct follower *follower, struct cell_call *call)

@@ -51,7 +51,8 @@ static int proposal_make(struct replica *replica, struct cell_call *call, size_t
 {
 	const struct writer *writer = &replica->writer;
 	struct entry entry = { .after = { writer->origin, writer->position.index },
-			       .has_hashes = writer->has_hashes };
+			       .has_hashes = writer->has_hashes,
+			       .has_pieces = writer->has_pieces };
 	uint8_t *data;
 
 	if (atomic_load(&replica->lead) != writer->lead)
@@ -284,6 +285,7 @@ static int on_append(struct engine_log *log, struct engine *engine, struct cell_
 
 	cell_store_on_change(engine->store, NULL, NULL);
 	writer->has_hashes = engine->meta.has_hashes;
+	writer->has_pieces = engine->branch != NULL;
 	if (r == 0)
 		r = room_check(replica, engine, err);
 	for (writer->origin = writer->position.origin; !writer->origin;) {

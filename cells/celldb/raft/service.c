@@ -141,10 +141,11 @@ static int stream_copy(struct cell_call *call, void *self, const struct replica_
 }
 
 static int wake(struct cell_call *call, void *self, const struct replica_database *in,
-		struct replica_awake *)
+		struct replica_awake *out)
 {
 	struct replica *replica;
 
+	out->knows_pieces = true;
 	return replica_of(self, call, in->name, &replica);
 }
 

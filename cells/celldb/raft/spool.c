@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 
 /* A reset keeps a buffer up to this size. */
@@ -40,8 +41,9 @@ static int file_open(struct spool *spool)
 {
 	char path[PATH_MAX];
 
-	(void)snprintf(path, sizeof path, "%s/spool", spool->dir);
-	spool->fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	/* Several threads may have a spool in one folder. */
+	(void)snprintf(path, sizeof path, "%s/spool.XXXXXX", spool->dir);
+	spool->fd = mkostemp(path, O_CLOEXEC);
 	return spool->fd < 0 || unlink(path) < 0 ? -errno : 0;
 }
 

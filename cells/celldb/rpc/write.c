@@ -1,4 +1,5 @@
 /* Commits, their parts, decisions and serial numbers: jobs for the writing thread. */
+#include "../engine/branch.h"
 #include "../engine/part.h"
 #include "../storage/numbers.h"
 #include "sequence_cache.h"
@@ -14,10 +15,11 @@
  * Numbers that are taken from the store at once, so that one insert in so many waits for it.
  */
 #define NUMBERS_PER_BLOCK 100
+/* A commit of more rows is a large one. */
+#define LARGE_ROWS 10000
 
-/* Replace the N ROWS by copies in ARENA, before the memory that holds them goes. */
-static int rows_keep(struct cell_arena *arena, const struct cell_bytes **rows, size_t n,
-		     struct cell_error *err)
+int serve_keep_rows(struct cell_arena *arena, const struct cell_bytes **rows, size_t n,
+		    struct cell_error *err)
 {
 	struct cell_bytes *copy = cell_arena_calloc(arena, n, sizeof *copy);
 
@@ -52,28 +54,63 @@ static int run_commit(struct engine *engine, struct job *job)
 
 	if (r < 0)
 		return r;
-	return rows_keep(&job->arena, &out->rows, out->n_rows, &job->err);
+	return serve_keep_rows(&job->arena, &out->rows, out->n_rows, &job->err);
+}
+
+/* A short request may cascade to many rows. */
+static int run_small_commit(struct engine *engine, struct job *job)
+{
+	int r;
+
+	engine->rows_max = LARGE_ROWS;
+	r = run_commit(engine, job);
+	engine->rows_max = DRAFT_ROWS_MAX;
+	return r;
+}
+
+static int commit_by(struct database *db, struct cell_call *call,
+		     const struct request *request, job_fn *run)
+{
+	struct table_committed *out = request->out;
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r = serve_job(&job, call, run, request, sizeof *out);
+
+	if (r == 0)
+		r = job_wait(&job, db->group, call);
+	if (r < 0)
+		return r;
+	*out = *(const struct table_committed *)job->out;
+	return serve_keep_rows(cell_arena(call), &out->rows, out->n_rows,
+			       cell_error_slot(call));
+}
+
+static int commit_by_size(struct database *db, struct cell_call *call,
+			  const struct request *request)
+{
+	const struct table_commit_request *in = request->in;
+	int r;
+
+	if (!db->commit_large)
+		return commit_by(db, call, request, run_commit);
+	if (in->n_writes <= LARGE_ROWS) {
+		r = commit_by(db, call, request, run_small_commit);
+		if (r != DRAFT_OUTGROWN)
+			return r;
+	}
+	r = db->commit_large(db, call, request);
+	if (r != BRANCH_DECLINED)
+		return r;
+	return commit_by(db, call, request, run_commit);
 }
 
 int serve_commit(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct table_committed *out = request->out;
-	cell_cleanup(job_freep) struct job *job = NULL;
-	const struct table_committed *done;
 	int r = turns_before_commit(&db->turns, call, request->in);
 
 	if (r == 0)
-		r = serve_job(&job, call, run_commit, request, sizeof *out);
-	if (r == 0)
-		r = job_wait(&job, db->group, call);
+		r = commit_by_size(db, call, request);
 	turns_after_commit(&db->turns, request->in, r);
-	if (r < 0)
-		return r;
-	done = job->out;
-	out->version = done->version;
-	out->n_rows = done->n_rows;
-	out->rows = done->rows;
-	return rows_keep(cell_arena(call), &out->rows, out->n_rows, cell_error_slot(call));
+	return r;
 }
 
 static int run_nothing(struct engine *, struct job *)
@@ -141,7 +178,8 @@ int serve_prepare(struct database *db, struct cell_call *call, const struct requ
 	done = job->out;
 	out->n_rows = done->n_rows;
 	out->rows = done->rows;
-	return rows_keep(cell_arena(call), &out->rows, out->n_rows, cell_error_slot(call));
+	return serve_keep_rows(cell_arena(call), &out->rows, out->n_rows,
+			       cell_error_slot(call));
 }
 
 static int run_decide(struct engine *engine, struct job *job)
@@ -207,6 +245,7 @@ int serve_fence(struct database *db, struct cell_call *call, const struct reques
 
 	if (r < 0)
 		return r;
+	job->passes_gate = true;
 	return job_wait(&job, db->group, call);
 }
 

@@ -4,15 +4,41 @@
 
 #define NOTE_BYTES 16
 
+/* Zeros if the store has none. */
+struct note {
+	uint64_t version, at_us;
+};
+
+static int note_read(struct cell_store_txn *txn, struct note *ret, struct cell_error *err)
+{
+	struct cell_store_bytes bytes;
+	struct layout_key key;
+	int r;
+
+	layout_horizon(&key);
+	r = cell_store_get(txn, layout_bytes(&key), &bytes, err);
+	if (r < 0)
+		return r;
+	*ret = (struct note){ 0 };
+	if (r == 0 && bytes.len == NOTE_BYTES)
+		*ret = (struct note){ cell_load_u64(bytes.at),
+				      cell_load_u64((const uint8_t *)bytes.at + 8) };
+	return 0;
+}
+
 int horizon_write(struct cell_store_txn *txn, uint64_t version, uint64_t at_us,
 		  struct cell_error *err)
 {
 	uint8_t note[NOTE_BYTES];
 	struct layout_key key;
+	struct note last;
+	const int r = note_read(txn, &last, err);
 
+	if (r < 0)
+		return r;
 	layout_horizon(&key);
 	cell_store_u64(note, version);
-	cell_store_u64(note + 8, at_us);
+	cell_store_u64(note + 8, horizon_advance(last.at_us, at_us));
 	return cell_store_put(txn, layout_bytes(&key),
 			      (struct cell_store_bytes){ note, sizeof note }, err);
 }
@@ -44,24 +70,23 @@ int horizon_read(struct cell_store_txn *txn, const struct record_meta *meta, uin
 		 uint64_t *ret_us, struct cell_error *err)
 {
 	struct record_change first = { .at_us = now_us };
-	struct cell_store_bytes note;
-	struct layout_key key;
+	struct note note;
 	int r;
 
 	if (meta->log_from == 0) {
 		*ret_us = 0;
 		return 0;
 	}
-	layout_horizon(&key);
-	r = cell_store_get(txn, layout_bytes(&key), &note, err);
-	if (r == 0 && note.len == NOTE_BYTES && cell_load_u64(note.at) == meta->log_from) {
-		*ret_us = cell_load_u64((const uint8_t *)note.at + 8);
-		return 0;
-	}
-	if (r >= 0)
-		r = first_change_read(txn, &first, err);
+	r = note_read(txn, &note, err);
 	if (r < 0)
 		return r;
-	*ret_us = first.at_us;
+	if (note.version == meta->log_from) {
+		*ret_us = note.at_us;
+		return 0;
+	}
+	r = first_change_read(txn, &first, err);
+	if (r < 0)
+		return r;
+	*ret_us = horizon_advance(note.at_us, first.at_us);
 	return 0;
 }

@@ -66,10 +66,34 @@ void layout_horizon(struct layout_key *key)
 	put(key, 'H', 1);
 }
 
+void layout_pieces(struct layout_key *key)
+{
+	begin(key, 'Q');
+}
+
+void layout_piece(struct layout_key *key, uint64_t index, uint32_t n)
+{
+	layout_pieces(key);
+	put(key, index, 8);
+	put(key, n, 4);
+}
+
+bool layout_read_piece(struct cell_store_bytes key, uint64_t *ret_index)
+{
+	const uint8_t *at = key.at;
+
+	if (key.len != 1 + 8 + 4 || at[0] != 'Q')
+		return false;
+	*ret_index = get(at + 1, 8);
+	return true;
+}
+
 bool layout_is_of_log(struct cell_store_bytes key)
 {
 	const char *at = key.at;
 
+	if (key.len && at[0] == 'Q')
+		return true;
 	return key.len == 2 && at[0] == 'C' && memchr("XKA", at[1], 3);
 }
 

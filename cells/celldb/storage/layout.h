@@ -21,6 +21,7 @@
  *	A version                    what a commit was answered, to answer it again
  *	H store 0 name               a table that moves to another database: mark.h
  *	P txn                        a transaction that is prepared
+ *	Q index n                    a piece of a large commit on its way: pieces.h
  *	F hash                       the newest token of a lock: split/fence.h
  *	Z S                          a shard's State of proto/shard.proto
  *	Z H STORE                    a migration of all shards holds that store
@@ -50,7 +51,9 @@ void layout_meta(struct layout_key *key);
 void layout_position(struct layout_key *key);
 void layout_shared_key(struct layout_key *key);
 void layout_audit(struct layout_key *key);
-/* Whether KEY is one of these three, which mean nothing without the database's log. */
+void layout_pieces(struct layout_key *key);
+void layout_piece(struct layout_key *key, uint64_t index, uint32_t n);
+/* Whether KEY is one of these, which mean nothing without the database's log. */
 bool layout_is_of_log(struct cell_store_bytes key);
 void layout_horizon(struct layout_key *key);
 /* Whether the catalog is read from KEY: a table, a past declaration or a mark. */
@@ -100,6 +103,7 @@ bool layout_read_version(struct cell_store_bytes key, uint32_t *ret_table,
 bool layout_read_change(struct cell_store_bytes key, uint64_t *ret_version, uint32_t *ret_n);
 bool layout_read_answer(struct cell_store_bytes key, uint64_t *ret_version);
 bool layout_read_prepared(struct cell_store_bytes key, const uint8_t **ret_txn);
+bool layout_read_piece(struct cell_store_bytes key, uint64_t *ret_index);
 bool layout_read_cut(struct cell_store_bytes key, uint32_t table, uint64_t *ret_point);
 
 /* Bytes of a key before its row's own, to say how long that may be. */

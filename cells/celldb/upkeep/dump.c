@@ -47,6 +47,7 @@ int serve_hold(struct database *db, struct cell_call *call, const struct request
 
 	if (r < 0)
 		return r;
+	job->passes_gate = true;
 	/* Before the job: a prepare comes either ahead of it, or waits. */
 	if (in->ms)
 		db->paused_until_ms = clock_ms(CLOCK_MONOTONIC) + PAUSE_MS;
@@ -171,12 +172,15 @@ static int on_change(void *userdata, const struct entry_change *change)
 static int changes_send(struct dump *dump, struct database *db, struct cell_store_txn *txn,
 			const struct upkeep_place *after, const struct upkeep_place *now)
 {
-	const int r = history_reaches(db, dump->call, after, now);
+	int r = history_reaches(db, dump->call, after, now);
 
 	if (r < 0)
 		return r;
-	if (r)
-		return history_read(db, dump->call, after, now, on_change, dump) ?: flush(dump);
+	if (r) {
+		r = history_read(db, dump->call, after, now, on_change, dump);
+		if (r != HISTORY_TRIMMED)
+			return r ?: flush(dump);
+	}
 	return record_add(dump, &(struct archive_record){ .kind = ARCHIVE_ANEW })
 		       ?: entries_send(dump, txn);
 }

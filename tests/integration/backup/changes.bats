@@ -68,6 +68,24 @@ has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; 
 	until_so 60 prints $'1\n2\n4' column bill purchase
 }
 
+@test "the changes have a large commit that came in pieces" {
+	saves=saves
+	shop_start
+	compile_setup
+	replicas_build "$CELL_TOP/tests/integration/celldb/replicas/teller.c"
+	./teller put
+	cell -q backup --mesh --every 1d --continuous saves
+	shipped_now
+	./teller fill 0 20000 1
+	shipped_now
+	run ! grep -aq raftN saves/changes-*/*.tar
+	servers_lose 1
+
+	servers_new 2
+	cell -q restore --to now saves
+	[ "$(./teller rounds)" = '1 20000' ]
+}
+
 @test "health fails while no round succeeds, and the changes catch up with a trimmed log" {
 	saves=saves
 	shop_start

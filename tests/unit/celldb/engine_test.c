@@ -307,6 +307,27 @@ TEST(the_log_reaches_back_over_a_pause)
 	ck_assert_uint_eq(horizon(), last_old_us);
 }
 
+/* A large commit has the time of its start, and others have overtaken it. */
+TEST(the_horizon_does_not_go_back_with_a_large_commit)
+{
+	uint64_t overtaker_us;
+
+	base.now_us += 5000000;
+	BASE_OK(&base, BASE_COMMIT(&base, PUT("100", "\"Ada\"", "5")));
+	overtaker_us = (uint64_t)base.now_us;
+	base.engine->now_us = base.now_us -= 2000000;
+	BASE_OK(&base, write_many(TABLE_WRITE_KIND_PUT, 1, 10));
+	/* The overtaker goes, then a part of the large commit, then the rest. */
+	for (int kept = 10; kept >= 0; kept -= 5) {
+		base.engine->options.log_max = (uint64_t)kept;
+		base_begin(&base);
+		BASE_OK(&base, engine_trim_log(base.engine, 100, &base.err));
+		base_end(&base);
+		ck_assert_uint_eq(base.engine->durable.log_entries, kept);
+		ck_assert_uint_eq(horizon(), overtaker_us);
+	}
+}
+
 /* An older release trims without a note, as a busy database does. */
 TEST(a_stored_horizon_counts_only_for_its_version)
 {

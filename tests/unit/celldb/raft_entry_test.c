@@ -5,7 +5,9 @@
 #include "stored_fixture.h"
 
 #include <cell/cell.h>
+#include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 static struct spool spool;
 
@@ -111,7 +113,7 @@ TEST(a_spool_without_its_folder_says_so_and_works_after_a_reset)
 TEST(an_entry_of_a_newer_format_names_the_way_out)
 {
 	uint8_t bytes[ENTRY_HEAD_BYTES + 1] = { 0 };
-	struct entry entry = { ENTRY_LAST, { 5, 6 }, { 0 }, true };
+	struct entry entry = { .flags = ENTRY_LAST, .after = { 5, 6 }, .has_hashes = true };
 
 	entry_head_encode(&entry, bytes);
 	ck_ok(entry_decode(&entry, bytes, sizeof bytes, &s.err));
@@ -120,7 +122,50 @@ TEST(an_entry_of_a_newer_format_names_the_way_out)
 	ck_assert_uint_eq(entry.part.len, 1);
 	ck_assert_int_eq(entry_decode(&entry, bytes, ENTRY_HEAD_BYTES - 1, &s.err),
 			 CELL_DATA_LOSS);
-	bytes[0]++;
+	bytes[0] = ENTRY_FORMAT_PIECES + 1;
 	ck_assert_int_eq(entry_decode(&entry, bytes, sizeof bytes, &s.err), CELL_DATA_LOSS);
 	ck_assert_has(s.err.text, "upgrade this node");
+}
+
+/* Apply the next entry of FILE, which has one a line, in hex. */
+static void stored_entry_apply(FILE *file)
+{
+	struct cell_store_txn txn;
+	struct entry entry;
+	uint8_t bytes[128];
+	char hex[256];
+	size_t len;
+
+	ck_assert_int_eq(fscanf(file, "%255s", hex), 1);
+	ck_assert_int_eq(sodium_hex2bin(bytes, sizeof bytes, hex, strlen(hex), NULL, &len,
+					NULL),
+			 0);
+	ck_ok(entry_decode(&entry, bytes, len, &s.err));
+	ck_ok(cell_store_write(s.store, &txn, &s.err));
+	if (entry.has_pieces)
+		ck_ok(changes_apply_pieces(&txn, s.dir, &s.err));
+	ck_ok(changes_apply(&txn, entry.part, &(bool){ false }, &s.err));
+	ck_ok(cell_store_commit(&txn, &s.err));
+}
+
+TEST(stored_pieces_count_from_the_entry_that_ends_them)
+{
+	struct cell_store_txn txn;
+	char path[4096];
+	FILE *file;
+
+	(void)snprintf(path, sizeof path, "%s/tests/formats/raft-pieces-3",
+		       getenv("CELL_TOP") ?: ".");
+	file = fopen(path, "r");
+	ck_assert_ptr_nonnull(file);
+	stored_entry_apply(file);
+	ck_assert_ptr_null(stored_get(&s, "a"));
+	stored_entry_apply(file);
+	(void)fclose(file);
+	ck_assert_str_eq(stored_get(&s, "a"), "1");
+	ck_assert_str_eq(stored_get(&s, "b"), "3");
+	ck_assert_ptr_null(stored_get(&s, "old"));
+	ck_ok(cell_store_write(s.store, &txn, &s.err));
+	ck_assert_int_eq(changes_apply_pieces(&txn, s.dir, &s.err), CELL_DATA_LOSS);
+	cell_store_abort(&txn);
 }

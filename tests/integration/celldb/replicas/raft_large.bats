@@ -10,20 +10,6 @@ load "$CELL_TOP/tests/integration/celldb/replicas/teller"
 
 teardown() { replicas_stop; }
 
-# log_of I FIELD
-log_of() {
-	until_so 60 consensus_on "$1" logs --json | jq ".logs[] | select(.name == \"raft\") | .$2"
-}
-
-# has_reached I INDEX PID: the log of node I has, or the process has ended
-has_reached() { [ "$(log_of "$1" committed)" -ge "$2" ] || ! kill -0 "$3" 2>/dev/null; }
-
-# links_delay TIME: slow links leave the time to kill between two parts
-links_delay() {
-	mesh_around 1 delay "$1"
-	mesh_between 2 3 delay "$1"
-}
-
 # interrupt STEP COMMAND...: run it on the leader's node. When the log has STEP more entries,
 # kill it, together with the leader's celldb or node, and with a follower's celldb.
 interrupt() {
@@ -77,7 +63,8 @@ next_step() { step=$((step + ${STRIDE:-3 * step})); }
 
 @test "other writers do not wait a round trip for each part of a large commit" {
 	teller_start 3
-	teller_on "$leader" fill 0 50000 1
+	# A commit of few rows takes the writer for all its parts.
+	teller_on "$leader" wide 10
 	line=$(until_so 60 mesh_on "$leader" eval 'cell logs celldb | grep large_commit')
 	[[ $line =~ parts=([0-9]+)\ round_trips=([0-9]+) ]]
 	# The smallest burst has four parts. A burst that fails is sent again with that size.

@@ -86,5 +86,19 @@ copies_agree() {
 }
 is_healthy() { mesh_on "$1" cell -q health celldb >/dev/null 2>&1; }
 
+# log_of I FIELD
+log_of() {
+	until_so 60 consensus_on "$1" logs --json | jq ".logs[] | select(.name == \"raft\") | .$2"
+}
+
+# has_reached I INDEX PID: the log of node I has, or the process has ended
+has_reached() { [ "$(log_of "$1" committed)" -ge "$2" ] || ! kill -0 "$3" 2>/dev/null; }
+
+# links_delay TIME: slow links leave the time to kill between two parts
+links_delay() {
+	mesh_around 1 delay "$1"
+	mesh_between 2 3 delay "$1"
+}
+
 # figure TEXT: a measurement, for whoever reads the run's output
 figure() { echo "# $*" >&3; }

@@ -197,6 +197,20 @@ static int bulk(struct cell_call *call)
 	return err;
 }
 
+/* Put N items of 1 MiB in one commit. */
+static int wide(struct cell_call *call)
+{
+	static char text[(1 << 20) + 1];
+	struct item *items = cell_arena_calloc(cell_arena(call), numbers[0], sizeof *items);
+
+	if (!items)
+		abort();
+	memset(text, 'a', sizeof text - 1);
+	for (uint64_t i = 0; i < numbers[0]; i++)
+		items[i] = (struct item){ .id = i, .label = text };
+	return item_put_all(cell_within_ms(call, LARGE_MS), items, numbers[0]);
+}
+
 static int rounds(struct cell_call *call)
 {
 	struct item_cursor all = item_each(cell_within_ms(call, LARGE_MS));
@@ -263,7 +277,7 @@ int main(int argc, char **argv)
 		{ "open", open_accounts }, { "deposit", deposit },   { "watch", watch },
 		{ "deposits", deposits },  { "balances", balances }, { "fill", fill },
 		{ "rounds", rounds },      { "put", put },           { "get", get },
-		{ "stale", stale },        { "bulk", bulk },
+		{ "stale", stale },        { "bulk", bulk },         { "wide", wide },
 #ifdef INDEXED
 		{ "shelf", shelf },
 #endif
