@@ -120,21 +120,29 @@ static int run_apply(struct engine *engine, struct job *job)
 	return r < 0 ? r : 0;
 }
 
-static bool has_parts(const struct logs_batch *batch)
+struct contents {
+	bool has_parts, has_pieces;
+};
+
+static struct contents contents_of(const struct logs_batch *batch)
 {
+	struct contents contents = { 0 };
 	struct entry entry;
 
-	for (size_t i = 0; i < batch->n_entries; i++)
+	for (size_t i = 0; i < batch->n_entries; i++) {
 		if (entry_decode(&entry, batch->entries[i].data, batch->entries[i].n_data,
-				 NULL) == 0 &&
-		    (entry.flags != (ENTRY_FIRST | ENTRY_LAST) || entry.has_pieces))
-			return true;
-	return false;
+				 NULL) < 0)
+			continue;
+		contents.has_parts |= entry.flags != (ENTRY_FIRST | ENTRY_LAST);
+		contents.has_pieces |= entry.has_pieces;
+	}
+	return contents;
 }
 
 int apply_batch(struct replica *replica, struct cell_call *call,
 		const struct logs_batch *batch)
 {
+	const struct contents contents = contents_of(batch);
 	cell_cleanup(job_freep) struct job *job = NULL;
 	int r = job_new(&job, call, run_apply, &logs_batch_type, batch, sizeof(int));
 
@@ -142,7 +150,11 @@ int apply_batch(struct replica *replica, struct cell_call *call,
 		return r;
 	job->is_raw = true;
 	/* A small last part may bring much work. */
-	job->is_solo = has_parts(batch);
+	job->is_solo = contents.has_parts || contents.has_pieces;
+	replica->is_applying_pieces = contents.has_pieces;
+	if (contents.has_pieces)
+		condition_wake(&replica->news);
 	r = job_wait(&job, replica->copy->group, call);
+	replica->is_applying_pieces = false;
 	return r < 0 ? r : *(const int *)job->out;
 }

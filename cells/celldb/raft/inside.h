@@ -107,6 +107,7 @@ struct replica {
 	_Atomic uint64_t stored; /* writer.position.index, once readers see it */
 	uint64_t fresh_ns;       /* COPY has all that was committed before then; 0 = never */
 	uint64_t lagged_ns;      /* when a barrier last found it behind */
+	bool is_applying_pieces; /* that takes long, so no read waits for it */
 	bool has_barrier;        /* one is under way */
 	struct trouble trouble, room_trouble;
 

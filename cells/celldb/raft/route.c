@@ -40,7 +40,7 @@ static int barrier(struct replica *replica, struct cell_call *call)
 	if (r < 0)
 		return REPLICA_ELSEWHERE;
 	until_ms = clock_ms(CLOCK_MONOTONIC) + CATCH_UP_MS;
-	while (r == 0 && replica->follower.is_following &&
+	while (r == 0 && replica->follower.is_following && !replica->is_applying_pieces &&
 	       replica->follower.applied < position.index &&
 	       clock_ms(CLOCK_MONOTONIC) < until_ms)
 		r = condition_wait_ms(&replica->news, call, CATCH_UP_MS);

@@ -16,6 +16,8 @@
 
 /* Changes of one item: a commit with more of them takes several. */
 #define CHANGES_PER_ITEM 256
+/* Changes that are read before other calls get a turn. Those of other tables count, too. */
+#define CHANGES_PER_TURN 2048
 
 struct watch {
 	struct database *db;
@@ -116,6 +118,7 @@ static int walk(struct watch *watch)
 	struct record_change change;
 	struct layout_key from;
 	uint64_t version;
+	size_t n_read = 0;
 	uint32_t n;
 	int r = cell_store_cursor_open(&watch->snapshot.txn, &cursor, err);
 
@@ -128,6 +131,8 @@ static int walk(struct watch *watch)
 		r = record_change_decode(&change, value, err);
 		if (r == 0 && change.table == watch->table_id)
 			r = add(watch, version, &change);
+		if (r == 0 && ++n_read % CHANGES_PER_TURN == 0)
+			r = cell_sleep_ms(watch->call, 0);
 		if (r < 0)
 			break;
 	}
