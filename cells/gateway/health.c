@@ -6,7 +6,6 @@
 #include <cell/internal/address.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/file.h>
-#include <cell/internal/health.h>
 #include <cell/internal/state.h>
 #include <limits.h>
 #include <stdio.h>
@@ -136,11 +135,8 @@ void gateway_tell_health(struct gateway *gateway)
 	cell_set_health(gateway->call, fault->text);
 }
 
-static void on_ask(struct cell_call *, void *userdata)
+void health_review(struct gateway *gateway)
 {
-	struct gateway *gateway = userdata;
-
-	clocks_review(gateway);
 	gateway->misplaced = (struct cell_error){ 0 };
 	if (check_second_mesh(gateway, &gateway->misplaced) == 0 &&
 	    check_server_key(gateway, &gateway->misplaced) == 0)
@@ -150,10 +146,9 @@ static void on_ask(struct cell_call *, void *userdata)
 
 void health_start(struct gateway *gateway)
 {
-	health_on_ask(gateway->call, on_ask, gateway);
 	if (gateway->history.lost_mark || has_wrong_key(gateway) ||
 	    roster_is_given_up(roster_self(gateway->roster)))
-		on_ask(gateway->call, gateway);
+		health_review(gateway);
 }
 
 static void store_task(struct cell_call *call, void *userdata)
@@ -186,7 +181,7 @@ void health_note_refusal(struct gateway *gateway, const struct cell_error *why)
 	history->dialled_ns = now_ns;
 	history_store(gateway);
 	cell_log(CELL_LOG_ERR, "health", "other_key_expected", "reason=\"%s\"", why->text);
-	on_ask(gateway->call, gateway);
+	health_review(gateway);
 }
 
 void health_note_founding(struct gateway *gateway)
@@ -240,7 +235,7 @@ static int dismiss(struct cell_call *call, void *self, const struct gateway_alar
 			gateway->node, in->name);
 	if (err)
 		return err;
-	on_ask(call, gateway);
+	health_review(gateway);
 	err = store_write_history(gateway->store, call, &gateway->history,
 				  cell_error_slot(call));
 	if (err)

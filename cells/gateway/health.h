@@ -6,6 +6,7 @@
 struct gateway_alarms_handlers;
 
 void health_start(struct gateway *gateway);
+void health_review(struct gateway *gateway);
 
 /* A node has dialled this one, and has refused its key. WHY names that node's address. */
 void health_note_refusal(struct gateway *gateway, const struct cell_error *why);

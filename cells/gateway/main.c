@@ -21,6 +21,7 @@
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/health.h>
 #include <cell/internal/state.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -91,6 +92,12 @@ static int choose_transport(struct gateway *gateway, struct cell_error *err)
 	return 0;
 }
 
+static void on_health_ask(struct cell_call *, void *gateway)
+{
+	clocks_review(gateway);
+	health_review(gateway);
+}
+
 static int start(struct gateway *gateway)
 {
 	struct cell_call *call = gateway->call;
@@ -123,6 +130,7 @@ static int start(struct gateway *gateway)
 	r = clocks_start(gateway, err);
 	if (r < 0)
 		return r;
+	health_on_ask(call, on_health_ask, gateway);
 	health_start(gateway);
 	r = choose_transport(gateway, err);
 	if (r == 0)
