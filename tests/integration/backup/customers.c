@@ -22,3 +22,9 @@ static int sell(struct cell_call *call, const struct ordered *in)
 	err = err ?: parcel_insert(call, &(struct parcel){ in->id });
 	return err ?: placed_publish(call, &(struct placed){ in->id });
 }
+
+[[cell::handler]]
+static int leave(struct cell_call *call, const struct ordered *in)
+{
+	return cell_security_forget(call, cell_arena_printf(cell_arena(call), "shop/customer:%" PRId64, in->id));
+}

@@ -23,7 +23,7 @@ has_round() { [ "$(jq .rounds saves/continuous-*.json)" -gt 0 ]; }
 	cell -q db shards 1
 	cp -r "$BATS_FILE_TMPDIR/shop" "${home[1]}"
 	cell -q deploy "${home[1]}/shop"
-	for id in 7 8 9; do
+	for id in 7 8 9 10; do
 		until_so 60 web 1 /sales --json "{\"id\": $id}"
 	done
 	cell -q backup --mesh --every 1d --continuous saves
@@ -41,5 +41,15 @@ has_round() { [ "$(jq .rounds saves/continuous-*.json)" -gt 0 ]; }
 	run ! cell health security
 	rmdir "${keys[0]}"
 	until_so 120 cell health security
+	[ "$(still_held)" = '' ]
+
+	# A program gets 0, because the key is destroyed. So health must tell.
+	mv "${keys[0]}" aside
+	mkdir "${keys[0]}"
+	cell call -t 60s shop leave '{"id": 10}'
+	run -8 cell health --mesh
+	[[ $output == *security*forget* ]]
+	rmdir "${keys[0]}"
+	until_so 120 cell health --mesh security
 	[ "$(still_held)" = '' ]
 }
