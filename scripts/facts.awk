@@ -36,7 +36,7 @@ function define_all() {
 	define("verbs", "*", "one", "start look use machines deploy write later keep other")
 	define("backup", "drain mesh notice", "one", "yes no")
 	define("backup", "order", "one", "first late last")
-	define("backup", "outside key-file", "text")
+	define("backup", "outside key-file topic", "text")
 	define("backup-files", "keep never key node node-key replicated immutable outside", "text")
 	define("copy", "part", "one", "mail payments chain none")
 	define("copy", "own", "one", "settings state")

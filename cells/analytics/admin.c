@@ -28,13 +28,22 @@ static int trouble_add(struct analytics *analytics, struct cell_call *call, cons
 	return cell_append(call, out->n_troubles, out->troubles, trouble);
 }
 
+static bool has_topic(struct cell_call *call)
+{
+	return stream_topics(call, &(struct stream_name){ .topic = TOPIC },
+			     &(struct stream_topic_list){ 0 }) == 0;
+}
+
 static int list_counts(struct cell_call *call, void *self, const struct analytics_query *in,
 		       struct analytics_counts *out)
 {
 	const int err = owner_check(call) ?: counts_list(call, in, out);
 
-	if (err)
-		return err == CELL_NOT_FOUND ? 0 : err;
+	/* Events may wait before the first one is counted. */
+	if (err == CELL_NOT_FOUND && !has_topic(call))
+		return 0;
+	if (err && err != CELL_NOT_FOUND)
+		return err;
 	return trouble_add(self, call, GROUP_COUNTS, out)
 		       ?: trouble_add(self, call, GROUP_MIXPANEL, out);
 }

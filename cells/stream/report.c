@@ -267,6 +267,21 @@ static struct stream_topic_info topic_describe(struct stream *self, struct cell_
 	return info;
 }
 
+/* After a restore with --to, the replicated log may have a topic that our catalog lacks. */
+static int topic_recall(struct stream *self, struct cell_call *call, const char *name)
+{
+	const char *key = cell_arena_printf(cell_arena(call), "topic %s", name);
+	struct store *copy = &self->raft->copy.store;
+	struct cell_bytes note;
+
+	if (!key || topic_named(self, name) || copy_peek(self->raft, call) < 0 || !copy->map)
+		return 0;
+	if (store_note(copy, call, key, &note) < 0 || !note.len)
+		return 0;
+	raft_sync(self->raft);
+	return raft_sync_await(self->raft, call);
+}
+
 int report_topics(struct cell_call *call, void *self, const struct stream_name *in,
 		  struct stream_topic_list *out)
 {
@@ -274,7 +289,8 @@ int report_topics(struct cell_call *call, void *self, const struct stream_name *
 	int r = 0;
 
 	if (*in->topic)
-		r = rpc_topic(self, call, in->topic, &named);
+		r = topic_recall(self, call, in->topic)
+			    ?: rpc_topic(self, call, in->topic, &named);
 	call = cell_within_ms(call, ASK_MS);
 	out->can_move = true;
 	topics_walk(topic, (struct stream *)self) {

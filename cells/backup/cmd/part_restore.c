@@ -14,6 +14,7 @@
 #include "maker.h"
 #include "outdated.h"
 #include "own.h"
+#include "readers.h"
 #include "record.h"
 #include "replay.h"
 #include "schedules.h"
@@ -630,6 +631,8 @@ static int step_open(struct restoring *it)
 	struct ops_health_report health;
 	int r = cells_enable(it, ROLE_FRONT_DOOR);
 
+	if (r == 0 && is_main(it) && path_exists(part_path(it->part, "stream/raft")))
+		readers_resume(it->command);
 	if (r < 0 || !deployment_find(it))
 		return r;
 	/* It may be disabled, or not installed. Health shows one that fails. */

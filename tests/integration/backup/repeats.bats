@@ -46,8 +46,25 @@ shipped_since() { [ "$(jq .last_ms saves/continuous-*.json)" -gt $(($1 + 1000)) 
 
 	server_new 2
 	cell -q restore --same-mesh --to now saves
-	cell analytics flush
-	[ "$(got length)" = 2 ]
+	# The first event came after the full backup. Nothing calls analytics here.
+	until_so 60 prints 2 got length
 	[ "$(got 'unique | length')" = 1 ]
 	until_so 60 prints 1 count_of paid
+}
+
+waiting() { cell stream lag "$1" --json | jq '[.groups[].lag] | add'; }
+
+@test "a restore resumes influx, and starts no cell whose topic is unused" {
+	server_new 1
+	cell -q backup --mesh --every 1d --continuous saves
+	until_so 120 compgen -G 'saves/continuous-*.json'
+	jq -n --arg time "$(date +%s%N)" '{measurement: "heat", points: [{time_ns: $time, fields: [{name: "c", number: 20}]}]}' |
+		cell call influx write -
+	until_so 120 shipped_since "$(date +%s%3N)"
+	servers_lose 1
+
+	server_new 2
+	cell -q restore --same-mesh --to now saves
+	until_so 30 prints 0 waiting cell-influx
+	[ "$(cell stream topics --json | jq -r '.topics[].name')" = cell-influx ]
 }
