@@ -332,12 +332,13 @@ static int reach_check(const struct rewind *rewind, size_t n)
 		for (size_t k = 0; k < rewind->n_ranges; k++)
 			reaches =
 				reaches && rewind->ranges[k].first > table->kept_after_commit;
-		if (!reaches)
-			return command_fail(rewind->command, CELL_OUT_OF_RANGE, "%s%s",
-					    i < rewind->n_named
-						    ? ""
-						    : "deletions may have cascaded, but ",
-					    db_history_reach(rewind->command, table));
+		if (reaches)
+			continue;
+		return command_fail(
+			rewind->command, CELL_OUT_OF_RANGE, "%s%s%s",
+			i < rewind->n_named ? "" : "deletions may have cascaded, but ",
+			db_history_reach(rewind->command, table),
+			rewind->n_ranges ? "" : "; --commit takes back any later commit");
 	}
 	return 0;
 }

@@ -14,8 +14,6 @@
 #define CHANGES_PER_TURN 2048
 /* The other tables of one commit that are named. */
 #define OTHERS_MAX 64
-/* Between two commits of a move. */
-#define BATCH_PAUSE_MAX_US (60 * CELL_TIME_SECOND)
 
 struct history {
 	struct cell_call *call;
@@ -172,15 +170,6 @@ static int on_early_change(struct history *history, uint64_t commit,
 	return 0;
 }
 
-/* The log may begin in the middle of a move, and may have no more than its last batch. */
-static bool may_begin_in_move(const struct history *history, size_t i)
-{
-	const struct celldb_logged_table *logged = &history->logged[i];
-
-	return !logged->was_rewritten && (int64_t)history->beginnings[i].first_us <
-						 logged->kept_after_us + BATCH_PAUSE_MAX_US;
-}
-
 /* A move of more rows than the log keeps has pushed the table's making out of it. */
 static bool is_young(const struct history *history, size_t i, const struct record_meta *head)
 {
@@ -188,7 +177,7 @@ static bool is_young(const struct history *history, size_t i, const struct recor
 		return false;
 	if (history->tables[i]->log_from >= head->log_from)
 		return true;
-	return history->beginnings[i].earlier_us && may_begin_in_move(history, i);
+	return history->beginnings[i].earlier_us != 0;
 }
 
 static int beginnings_find(struct history *history, const struct record_meta *head)
@@ -205,9 +194,10 @@ static int beginnings_find(struct history *history, const struct record_meta *he
 		const int64_t at_us = (int64_t)beginning->at_us;
 		struct celldb_logged_table *logged = &history->logged[i];
 
+		/* The log may have only the last batch of a move, after any pause. */
 		if (is_young(history, i, head))
 			logged->began_us = beginning->first_us ? at_us : cell_time_now();
-		else if (may_begin_in_move(history, i) && at_us > logged->kept_after_us)
+		else if (!logged->was_rewritten && at_us > logged->kept_after_us)
 			logged->kept_after_us = at_us;
 	}
 	return r;

@@ -3,9 +3,13 @@
 # shellcheck disable=SC2154 # the helpers set them
 
 load rewind/pets
+load "$CELL_TOP/tests/lib/clock"
 
 setup() { pets_start; }
-teardown() { node_stop; }
+teardown() {
+	node_stop
+	clock_stop
+}
 
 owners() {
 	declare_tables <<-'C'
@@ -216,6 +220,25 @@ answer() {
 	run ! cell db rewind cat --to '10 minutes ago' --yes
 	[[ $output =~ 'reaches back only to '([^ ]+) ]]
 	cell db rewind cat --to "${BASH_REMATCH[1]}" --yes
+	[ "$(cell db count cat)" = 4098 ]
+}
+
+@test "nor if the move has paused for an hour before that batch" {
+	node_stop
+	clock_start
+	CELL_CELLDB_LOG=4 pets_start
+	declare_tables <<<'struct [[db::table]] cat { [[db::key]] uint64_t id; };'
+	write "INSERT INTO cat VALUES $(seq -s, -f '(%g)' 4096)"
+	before=$(date -u -d '30 minutes' +%FT%TZ)
+	clock_set +1h
+	write 'INSERT INTO cat VALUES (5000), (5001)'
+	batch=$(last_commit cat)
+	put cat id=6000
+	put cat id=6001
+	run ! cell db rewind cat --to "$before" --yes
+	[[ $output == *'reaches back only to'*--commit* ]]
+	[ "$(cell db count cat)" = 4100 ]
+	cell db rewind cat --commit "$batch" --yes
 	[ "$(cell db count cat)" = 4098 ]
 }
 
