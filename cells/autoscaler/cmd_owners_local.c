@@ -5,6 +5,7 @@
 
 #include "core.cell.h"
 
+#include <cell/internal/command_node.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/manifest_path.h>
 #include <cell/internal/path.h>
@@ -57,6 +58,26 @@ static bool bundle_imitate(struct command *command, const char *path,
 	return true;
 }
 
+/* Some programs tell their schema only beside their node. This starts none. */
+static int schema_read(struct command *command, const struct registry_bundle *bundle,
+		       struct ops_schema_report *ret_schema)
+{
+	struct cell_call *call = command_call(command);
+	struct program program;
+	struct cell_error why;
+
+	if (program_read(command, bundle, &program) == 0 &&
+	    program_describe(command, &program, ret_schema, &why) == 0)
+		return 0;
+	if (!node_runs(call, bundle->cell))
+		return CELL_UNAVAILABLE;
+	warn_always(command,
+		    "the roles of %s are those of its running instance; to end that, run: "
+		    "cell retire %s",
+		    bundle->cell, bundle->cell);
+	return ops_schema(cell_within_ms(cell_to(call, bundle->cell, 0), ASK_MS), ret_schema);
+}
+
 static int usage_of_folder(struct command *command, const struct version *version,
 			   struct record_usage *ret_usage)
 {
@@ -68,7 +89,6 @@ static int usage_of_folder(struct command *command, const struct version *versio
 						.n_rights = bundle->n_rights,
 						.declarations = &all };
 	struct ops_schema_report schema;
-	struct program program;
 	struct cell_error why;
 
 	if (declarations_read(command, version, &declared, &why) == 0)
@@ -77,9 +97,13 @@ static int usage_of_folder(struct command *command, const struct version *versio
 		warn_always(command, "the topics and tables of %s are not checked: %s",
 			    bundle->cell, why.text);
 	/* Declarations lack a schema that has only guards. */
-	if (program_read(command, bundle, &program) == 0 &&
-	    program_describe(command, &program, &schema, &why) == 0)
+	if (schema_read(command, bundle, &schema) == 0)
 		all.schema = &schema;
+	else
+		warn_always(command,
+			    "the roles of %s are not checked until it runs; then "
+			    "`cell health` does that",
+			    bundle->cell);
 	return usage_of_allowed(command, bundle->cell, &allowed, ret_usage);
 }
 

@@ -1,4 +1,5 @@
 /* cell health: asks every instance whether it can do its work. */
+#include "node/guests.h"
 #include "node/mesh.h"
 #include "node/old_cells.h"
 #include "node/old_programs.h"
@@ -339,6 +340,20 @@ static int old_programs_add(struct command *command, const struct place *place,
 	return err;
 }
 
+/* So does a cell that has a name of a private application. */
+static int guests_list(struct command *command, const char *only, json_t *unchecked,
+		       const struct core_instance_info **instances, size_t *n)
+{
+	const struct deploy_trouble *guests = NULL;
+	size_t n_guests = 0;
+	int err = guests_add(command, only, unchecked, &guests, &n_guests);
+
+	for (size_t i = 0; !err && i < n_guests; i++)
+		err = cell_append(command_call(command), *n, *instances,
+				  absent(guests[i].cell, guests[i].text));
+	return err;
+}
+
 /* INSTANCES were asked. An engine that has started since then is not checked either. */
 static void local_engines_note(struct command *command,
 			       const struct core_instance_info *instances, size_t n,
@@ -423,6 +438,8 @@ static int health(struct command *command, const struct options *o, const char *
 		err = rules_add(command, &place, unchecked, &instances, &n);
 	if (!err)
 		err = old_programs_add(command, &place, unchecked, &instances, &n);
+	if (!err && !place.node)
+		err = guests_list(command, only, unchecked, &instances, &n);
 	if (!err && !only)
 		err = parts_add(call, &instances, &n);
 	else if (!err && n == 0)

@@ -174,6 +174,16 @@ all_of_books='api-key=books global.config/rate=books keeper=books orders=books'
 	cell -q retire wheels
 	run ! cell run wheels
 	[[ $output == *'the role keeper belongs'* ]]
+	# A call would still start it.
+	run -8 cell health --mesh
+	[[ $output == *'cell disable wheels'* ]]
+	run -8 cell health
+	[[ $output =~ \`(cell\ app\ check\ [^\`]*)\`.*'cell disable wheels' ]]
+	run ! eval "${BASH_REMATCH[1]}"
+	[[ $output == *'the role keeper belongs'* ]]
+	cell -q disable wheels
+	cell health
+	cell -q enable wheels
 
 	# The owner's own cells pass.
 	cp -a wheels ../books
@@ -183,6 +193,7 @@ all_of_books='api-key=books global.config/rate=books keeper=books orders=books'
 	site_deploy
 	cd ../bikes
 	cell -q run wheels
+	cell health wheels
 }
 
 @test "a private application does not slip into the names of another" {

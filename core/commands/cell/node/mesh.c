@@ -1,5 +1,6 @@
 #include "mesh.h"
 
+#include "guests.h"
 #include "old_cells.h"
 #include "old_programs.h"
 #include "ties.h"
@@ -464,6 +465,8 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 	for (size_t i = 0; !err && i < n; i++)
 		for (size_t k = 0; !err && k < n_troubles; k++)
 			err = trouble_drop(command_call(command), &all[i], &troubles[k]);
+	if (!err)
+		err = guests_add(command, cell, unchecked, &troubles, &n_troubles);
 	if (err)
 		return err;
 	*ret_is_healthy = n_troubles == 0;
