@@ -41,6 +41,8 @@ SMALL_SOURCES += $(patsubst %,cells/collab/%.c,admin holder older subject yjs/ex
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair rotate upkeep)
 SMALL_SOURCES += $(patsubst %,cells/mail/%.c,admin compile health main template urgent)
 SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/roster/succession.c cells/secret/rotate.c
+# It waits for the network, and libraries do its hashing and parsing.
+SMALL_SOURCES += $(wildcard core/shared/libcells3/*.c)
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 SMALL_SOURCES += $(wildcard cells/stream/backup*.c) $(patsubst %,cells/celldb/%.c,raft/history upkeep/export)
