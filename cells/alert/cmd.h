@@ -59,6 +59,8 @@ struct cell_call *keeper_call(struct command *command);
 
 /* ---- cmd_health.c ---- */
 
+/* Run the command ARGV of our folder, and read its JSON. *RET_REPORT is the caller's. */
+int report_run(struct command *command, const char *const *argv, json_t **ret_report);
 /* Run `cell health --mesh`, perhaps with --redundancy. *RET_REPORT is the caller's. */
 int health_run(struct command *command, bool is_redundancy, json_t **ret_report);
 int cmd_measure(struct command *command);

@@ -9,21 +9,20 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-static int health_fail(struct command *command, int printed, int status)
+static int report_fail(struct command *command, const char *program, int printed, int status)
 {
 	char text[CELL_ERROR_TEXT_MAX] = "";
 
 	if (pread(printed, text, sizeof text - 1, 0) <= 0)
 		return cell_refuse(command_call(command), CELL_UNAVAILABLE,
-				   "cell health has ended with status %d",
+				   "%s has ended with status %d", program,
 				   subprocess_code(status));
 	return cell_refuse(command_call(command), CELL_UNAVAILABLE, "%.*s",
 			   (int)strcspn(text, "\n"), text);
 }
 
-int health_run(struct command *command, bool is_redundancy, json_t **ret_report)
+int report_run(struct command *command, const char *const *argv, json_t **ret_report)
 {
-	const char *argv[] = { "cell-health", "-q", "--json", "--mesh", NULL, NULL };
 	const char *path = command_text(command, "%s/%s", program_folder(), argv[0]);
 	cell_cleanup(fd_close) int out = memfd_create("report", MFD_CLOEXEC);
 	cell_cleanup(fd_close) int printed = memfd_create("printed", MFD_CLOEXEC);
@@ -31,8 +30,6 @@ int health_run(struct command *command, bool is_redundancy, json_t **ret_report)
 	json_t *report = NULL;
 	int status = 0, r;
 
-	if (is_redundancy)
-		argv[4] = "--redundancy";
 	child.out = out;
 	child.err = printed;
 	r = out < 0 || printed < 0 ? -errno : subprocess_run(&child, &status);
@@ -42,9 +39,18 @@ int health_run(struct command *command, bool is_redundancy, json_t **ret_report)
 	if (lseek(out, 0, SEEK_SET) == 0)
 		report = json_loadfd(out, 0, NULL);
 	if (!report)
-		return health_fail(command, printed, status);
+		return report_fail(command, argv[0], printed, status);
 	*ret_report = report;
 	return 0;
+}
+
+int health_run(struct command *command, bool is_redundancy, json_t **ret_report)
+{
+	const char *argv[] = { "cell-health", "-q", "--json", "--mesh", NULL, NULL };
+
+	if (is_redundancy)
+		argv[4] = "--redundancy";
+	return report_run(command, argv, ret_report);
 }
 
 /* ---- metrics ---- */

@@ -1,7 +1,6 @@
 /* Asks how often the cells have been restarted. */
 #include "cmd.h"
 
-#include "autoscaler.cell.h"
 #include "core.cell.h"
 
 #include <cell/internal/command_node.h>
@@ -40,16 +39,19 @@ static int node_ask(struct survey *survey, const char *node)
 	return err;
 }
 
-static int seats_add(struct survey *survey, const struct autoscaler_status *status)
+static int seats_add(struct survey *survey, const json_t *deployment)
 {
 	struct command *command = survey->command;
+	const json_t *seats = json_object_get(deployment, "seats");
 	int err = 0;
 
-	for (size_t i = 0; !err && i < status->n_seats; i++) {
+	for (size_t i = 0; !err && i < json_array_size(seats); i++) {
+		const json_t *seat = json_array_get(seats, i);
 		const struct restarts one = {
-			.cell = command_text(command, "%s", status->deployment->cell),
-			.node = command_text(command, "%s", status->seats[i].node),
-			.count = status->seats[i].failures,
+			.cell = command_text(command, "%s", json_text(deployment, "cell")),
+			.node = command_text(command, "%s", json_text(seat, "node")),
+			.count = (uint32_t)json_integer_value(
+				json_object_get(seat, "failures")),
 			.is_deployed = true,
 		};
 
@@ -58,17 +60,22 @@ static int seats_add(struct survey *survey, const struct autoscaler_status *stat
 	return err;
 }
 
-/* The nucleus replaces a deployed instance before cellcore restarts it, and counts that. */
+/*
+ * The nucleus replaces a deployed instance before cellcore restarts it, and counts that.
+ * A command asks for us, since the autoscaler's stubs would add 100 KiB to this one.
+ */
 static int autoscaler_ask(struct survey *survey)
 {
-	struct autoscaler_list_cursor cursor =
-		autoscaler_list(cell_within_ms(command_call(survey->command), ASK_MS));
-	const struct autoscaler_status *status;
+	static const char *const argv[] = { "cell-autoscaler", "-q", "--json", NULL };
+	json_auto_t *report = NULL;
+	const json_t *deployments;
 	int err = 0;
 
-	while (!err && (status = autoscaler_list_next(&cursor)))
-		err = seats_add(survey, status);
-	(void)autoscaler_list_end(&cursor);
+	if (report_run(survey->command, argv, &report) < 0)
+		return 0;
+	deployments = json_object_get(report, "deployments");
+	for (size_t i = 0; !err && i < json_array_size(deployments); i++)
+		err = seats_add(survey, json_array_get(deployments, i));
 	return err;
 }
 
