@@ -29,7 +29,7 @@ static int node_ask(struct survey *survey, const char *node)
 	     it++) {
 		const struct restarts one = { .cell = it->cell,
 					      .node = node,
-					      .count = it->restarts };
+					      .count = it->restarts - it->clean_restarts };
 
 		if (it->n_labels && starts_with(it->labels[0], "revision="))
 			survey->has_deployed = true;

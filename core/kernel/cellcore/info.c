@@ -91,6 +91,8 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 					  : 0,
 		.connections = instance->n_links,
 		.restarts = revision ? revision->restarts : instance->cell->restarts,
+		.clean_restarts =
+			revision ? revision->clean_restarts : instance->cell->clean_restarts,
 		.reason = kernel_instance_reason(instance),
 		.sandbox = sandbox_name(daemon, instance, usage && !used.controllers),
 		.memory_bytes = used.memory_bytes,

@@ -344,6 +344,7 @@ void kernel_instance_ended(struct kernel *kernel, struct kernel_instance *instan
 
 	instance->has_process = false;
 	instance->has_crashed = !end->is_clean && !instance->was_forced;
+	instance->has_finished = end->is_clean && instance->ready_ns;
 	instance->permit.due_ns = 0;
 	instance->ending = KERNEL_NOT_ENDING;
 	kernel_instance_deadline(kernel, instance, 0);
@@ -386,8 +387,11 @@ static bool instance_restart(struct kernel *kernel, struct kernel_instance *inst
 		return false;
 	}
 	cell->restarts++;
-	if (instance->revision)
+	cell->clean_restarts += instance->has_finished;
+	if (instance->revision) {
 		instance->revision->restarts++;
+		instance->revision->clean_restarts += instance->has_finished;
+	}
 	kernel_instance_set(kernel, instance, KERNEL_GONE);
 	return false;
 }

@@ -67,7 +67,7 @@ struct kernel_revision {
 	const char *path;
 	const char **labels; /* its number, and those of the manifest */
 	size_t n_labels;
-	uint32_t restarts;
+	uint32_t restarts, clean_restarts; /* as in a cell */
 	bool is_listed; /* else no instance of it starts */
 };
 
@@ -99,6 +99,7 @@ struct kernel_cell {
 	uint64_t ended_ns;                /* and when */
 	bool was_retired;                 /* it ended because somebody asked for that */
 	uint32_t restarts;
+	uint32_t clean_restarts; /* those of them that followed a clean exit */
 	bool was_booted;
 	bool is_gone;     /* the file is gone; MANIFEST stays for the instances that run */
 	bool is_disabled; /* starts for nobody */
@@ -137,6 +138,7 @@ struct kernel_instance {
 	bool was_forced;      /* after that, it got TERM or KILL */
 	bool is_late;         /* it was stopped at its ready-timeout */
 	bool has_crashed;     /* it has ended badly, and was not forced */
+	bool has_finished;    /* it was ready, and has exited with 0 */
 	bool is_replaced;     /* a caller had its successor started before it was gone */
 	bool is_retried; /* its start failed during an upgrade: callers wait for the next */
 	uint64_t changed;     /* number of its last change */

@@ -147,6 +147,25 @@ crash_loop() {
 	[ -z "$(told "cell/hello@${name[1]}")" ]
 }
 
+restarts_of() { cell ps "$1" --json | jq '[.. | .restarts? | numbers] | max'; }
+
+@test "clean exits under restart = always are no crashes" {
+	servers_start 1
+	mkdir hello
+	cp "$CELL_BUILD/cells/greeter/greeter" hello/hello
+	printf '[cell]\nname = hello\nrestart = always\n' >hello/hello.cell
+	cell -q run ./hello
+	cell alert after 1s
+	cell alert add "$hook_url/ops"
+	for i in 1 2 3 4; do
+		kill "$(node_pids hello)"
+		until_so 30 prints "$i" restarts_of hello
+		until_so 30 cell -q health hello
+		rounds_pass 6
+	done
+	[ -z "$(told "cell/hello@${name[1]}")" ]
+}
+
 @test "a failed delivery is repeated, shows in health, and stops the heartbeat" {
 	local beats
 	servers_start 1
