@@ -196,6 +196,27 @@ all_of_books='api-key=books global.config/rate=books keeper=books orders=books'
 	cell health wheels
 }
 
+@test "health finds the role of a program that tells no schema without its node" {
+	mesh_up 1
+	books_open 'private = yes'
+	cd "$BATS_TEST_TMPDIR"
+	site_program late <<-C
+		[[auth::role("keeper")]];
+		struct [[db::table]] note { [[db::key]] int64_t id; };
+		[[cell::handler, auth::require(role = "keeper")]] static int ping(struct cell_call *) { return 0; }
+		int main(void)
+		{
+			struct cell_call *call = cell_open("late");
+			return cell_exit(call, cell_serve_linked(call) ?: note_put(call, &(struct note){ 1 }) ?: cell_loop_run(call));
+		}
+	C
+	# The build runs it, and asks again.
+	run ! cell build -C late --fix
+	[[ $output == *'the roles of late are not checked until it runs'*'the role keeper belongs'* ]]
+	run -8 cell health late
+	[[ $output == *'cell disable late'* ]]
+}
+
 @test "a private application does not slip into the names of another" {
 	mesh_up 1
 	books_open
