@@ -11,6 +11,7 @@
 
 #include <cell/bytes.h>
 #include <cell/cell.h>
+#include <cell/internal/command_arena.h>
 #include <cell/internal/command_node.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/fd.h>
@@ -169,6 +170,17 @@ static int load(struct command *command, const char *path)
 	return r < 0 ? r : end;
 }
 
+static int restored_topic_find(struct command *command, const char *folder, const char *topic)
+{
+	struct stream_topic_list list;
+
+	/* A call would start the cell. */
+	if (!path_exists(command_text(command, "%s/raft", folder)))
+		return CELL_NOT_FOUND;
+	return stream_topics(command_call(command), &(struct stream_name){ .topic = topic },
+			     &list);
+}
+
 const struct backup_hooks stream_backup_hooks = {
 	.cell = "stream",
 	.kind = BACKUP_TOPICS,
@@ -184,4 +196,5 @@ const struct backup_hooks stream_backup_hooks = {
 	.changes_encode = changes_encode,
 	.data_find = data_find,
 	.load = load,
+	.topic_find = restored_topic_find,
 };

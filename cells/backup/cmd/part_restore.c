@@ -631,8 +631,8 @@ static int step_open(struct restoring *it)
 	struct ops_health_report health;
 	int r = cells_enable(it, ROLE_FRONT_DOOR);
 
-	if (r == 0 && is_main(it) && path_exists(part_path(it->part, "stream/raft")))
-		readers_resume(it->command);
+	if (r == 0 && is_main(it))
+		readers_resume(it->command, it->part->node.statedir);
 	if (r < 0 || !deployment_find(it))
 		return r;
 	/* It may be disabled, or not installed. Health shows one that fails. */

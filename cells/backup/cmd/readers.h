@@ -4,4 +4,4 @@
 #include "backup.h"
 
 /* Let each one subscribe whose topic the running node has. It warns of a failure. Blocks. */
-void readers_resume(struct command *command);
+void readers_resume(struct command *command, const char *statedir);

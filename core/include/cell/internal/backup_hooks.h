@@ -136,4 +136,7 @@ struct backup_hooks {
 	 * data is in place. Else it says what is left to do, and the hook is called again.
 	 */
 	int (*mesh_poll)(struct command *command, const char *folder, const char **ret_waits);
+
+	/* Optional. After the restore of a mesh: 0 if it has TOPIC, or CELL_NOT_FOUND. */
+	int (*topic_find)(struct command *command, const char *folder, const char *topic);
 };
