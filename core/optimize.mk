@@ -41,6 +41,8 @@ SMALL_SOURCES += $(patsubst %,cells/collab/%.c,admin holder older subject yjs/ex
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair rotate upkeep)
 SMALL_SOURCES += $(patsubst %,cells/mail/%.c,admin compile health main template urgent)
 SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/roster/succession.c cells/secret/rotate.c
+# These run once in a round of alerts.
+SMALL_SOURCES += $(filter-out cells/alert/cmd%,$(wildcard cells/alert/*.c))
 # It waits for the network, and libraries do its hashing and parsing.
 SMALL_SOURCES += $(wildcard core/shared/libcells3/*.c)
 # These wait for the disk, and libraries do their hashing and packing.
@@ -59,8 +61,8 @@ SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy due gateway \
 	gateway_alarms gateway_keys locator majority mesh payment payment_admin postgres record registry secret tables_backup telemetry topics_backup vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
-# Its requests wait far longer for the network.
-SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o
+# Their requests wait far longer for the network.
+SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o $(O)/obj/gen/mail.cell.o
 SMALL_OBJECTS += $(O)/obj/gen/node_files.cell.o $(call objects,core/kernel/launch/node_files.c)
 SMALL_OBJECTS += $(O)/obj/gen/held.cell.o $(call objects,core/kernel/launch/held.c)
 # The program in another language takes far longer than these.
@@ -75,7 +77,7 @@ QUICK_SOURCES := $(wildcard cells/*/macros.c cells/*/macros/*.c cells/*/checks.c
 	core/kernel/launch/*.c core/compiler/protoc-gen-cell/*.c)
 # A codec then compiles in a third of the time, and is a third smaller.
 QUICK_PROTOS := %_admin %_marks ops auth bft clocks codegen consensus \
-	figures http issue logs macro mail ml move oidc \
+	figures http issue logs macro ml move oidc \
 	security security_keys shard signup split sqlite upkeep
 QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES))) \
 	$(patsubst %,$(O)/obj/gen/%.cell.o,$(filter $(QUICK_PROTOS),$(PROTOS)))
