@@ -2,6 +2,7 @@
 
 #include "../typed/value.h"
 #include "../yjs/exact.h"
+#include "../yjs/roots.h"
 #include "../yjs/stand_in.h"
 
 #include <cell/internal/array.h>
@@ -251,10 +252,13 @@ int replica_show(struct replica *replica, struct cell_bytes *ret_json, struct ce
 	struct exact exact = { .values = values };
 	struct cell_bytes bytes;
 	struct update update;
-	const int r = restore(replica, yrs_difference(replica, empty_vector), &update, err);
+	int r = restore(replica, yrs_difference(replica, empty_vector), &update, err);
 	struct copies copies;
 	char *text;
 
+	if (r < 0)
+		return r;
+	r = roots_rename(&update, &replica->arena, err);
 	if (r < 0)
 		return r;
 	prefix_draw(exact.prefix);

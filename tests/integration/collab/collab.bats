@@ -112,6 +112,16 @@ teardown() { node_stop; }
 	[ "$(cell collab show talks/deck/a)" = '{"l":[{"$yjs":"hex 7601010078"},7]}' ]
 }
 
+@test "show has the roots whose names hold a NUL" {
+	# The map "m\0x" has k = 7, and the text "t\0" is "hi".
+	put a 010201002801036D0078016B017D07040102740002686900
+	cell collab show talks/deck/a | jq -e '. == {"m\ufffd0000x": {"k": 7}, "t\ufffd0000": "hi"}'
+	# Another text has the name that stands for "t\0".
+	put a 0101020004010874EFBFBD30303030016F00
+	run ! cell collab show talks/deck/a
+	[[ $output == *'cell collab export'* ]]
+}
+
 @test "show prints the clients' values, and marks those that JSON cannot say" {
 	# undefined, NaN, -0, 1e19, -70, {z: 1, a: 2}, and then a subdocument with options
 	local values=7F7C7FC000007D407B43E158E460913D007DC6017602017A7D0101617D02
