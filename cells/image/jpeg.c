@@ -50,8 +50,19 @@ static void on_message(j_common_ptr decoder, int)
 	}
 }
 
-/* A file that ends between two scans causes no warning. One with its marker may omit the
- * fine ones. */
+/*
+ * A file that ends between two scans causes no warning. The standard lets an encoder omit
+ * scans. So a file with its marker may lack the last bits, and the details of its colours.
+ */
+static bool has_coefficient(const struct reading *reading, int component, int k)
+{
+	const int n_missing_bits = reading->decoder.coef_bits[component][k]; /* -1: all */
+
+	if (reading->lacks_end)
+		return n_missing_bits == 0;
+	return n_missing_bits >= 0 || (component > 0 && k > 0);
+}
+
 static bool has_all_scans(const struct reading *reading)
 {
 	const struct jpeg_decompress_struct *decoder = &reading->decoder;
@@ -60,7 +71,7 @@ static bool has_all_scans(const struct reading *reading)
 		if (!decoder->comp_info[i].quant_table)
 			return false;
 		for (int k = 0; decoder->coef_bits && k < DCTSIZE2; k++)
-			if (decoder->coef_bits[i][k] != 0 && reading->lacks_end)
+			if (!has_coefficient(reading, i, k))
 				return false;
 	}
 	return true;

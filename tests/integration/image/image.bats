@@ -102,11 +102,11 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 }
 
 @test "an end marker or zeros do not hide that half of a JPEG is missing" {
-	for name in half-{plain,progressive}-{ended,zeros,both}.jpg; do
+	for name in half-{plain,progressive}-{ended,zeros,both}.jpg scans-{1,4}.jpg; do
 		put "$name"
 		[[ $(http_get "$(link thumb "$name")") == *422*'is damaged'* ]]
 	done
-	for name in whole-{padded,open-padded,with-film,flat,open-flat}.jpg; do
+	for name in whole-{padded,open-padded,with-film,flat,open-flat,rough}.jpg progressive.jpg; do
 		put "$name"
 		is thumb "$name" 'WEBP 320x160 f00'
 	done

@@ -36,6 +36,12 @@ def write_padded() -> None:
         Path(f"half-{name}-ended.jpg").write_bytes(half + b"\xff\xd9")
         Path(f"half-{name}-zeros.jpg").write_bytes(half + bytes(len(data)))
         Path(f"half-{name}-both.jpg").write_bytes(half + bytes(len(data)) + b"\xff\xd9")
+    # The fifth scan has the last band of the brightness. The later ones only add precision.
+    scans = data.split(b"\xff\xda")
+    for n in (1, 4):
+        Path(f"scans-{n}.jpg").write_bytes(b"\xff\xda".join(scans[: n + 1]) + b"\xff\xd9")
+    data = Path("progressive.jpg").read_bytes()
+    Path("whole-rough.jpg").write_bytes(data[: data.rindex(b"\xff\xda")] + b"\xff\xd9")
     data = Path("plain.jpg").read_bytes()
     # Pillow cannot write that coding. But it has no invalid codes, so any data will do.
     head = data[: data.index(b"\xff\xda") + 16].replace(b"\xff\xc0", b"\xff\xc9", 1)
