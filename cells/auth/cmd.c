@@ -6,6 +6,7 @@
 #include <cell/internal/command_audit.h>
 #include <cell/internal/command_arena.h>
 #include <cell/internal/show.h>
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -300,18 +301,47 @@ static int factor(struct command *command)
 		    &(struct show){ 0 });
 }
 
+/* The roles of programs are not known here. But such a role counts only if a user has it. */
+static bool grant_is_known(struct cell_call *call, const char *name)
+{
+	const struct auth_name all = { "" };
+	struct auth_list_roles_cursor role_rows = auth_list_roles(call, &all);
+	struct auth_list_users_cursor user_rows;
+	const struct auth_role_grants *role;
+	const struct auth_user *user;
+	bool is_known = false;
+
+	while (!is_known && (role = auth_list_roles_next(&role_rows)))
+		is_known = strcmp(role->name, name) == 0 ||
+			   strings_have(role->may, role->n_may, name);
+	(void)auth_list_roles_end(&role_rows);
+	if (is_known)
+		return true;
+	user_rows = auth_list_users(call, &all);
+	while (!is_known && (user = auth_list_users_next(&user_rows)))
+		is_known = strings_have(user->grants, user->n_grants, name);
+	(void)auth_list_users_end(&user_rows);
+	return is_known;
+}
+
 static int demand(struct command *command)
 {
 	const char *name = subject(command);
 	int err = factor_change(command, (struct auth_factor_change){ .n_demand = 1,
 								      .demand = &name });
 
-	if (!err)
-		command_note(
-			command,
-			"users without a second factor now lack %s, and so do their API keys",
-			name);
-	return err;
+	if (err)
+		return err;
+	command_note(command,
+		     "users without a second factor now lack %s, and so do their API keys",
+		     name);
+	if (!grant_is_known(command_call(command), name))
+		out_print(
+			&command->err, OUT_WARN,
+			"warning: %s is in neither `cell auth roles` nor `cell auth users`;\n"
+			"  if no program gives it either, run `cell auth waive %s`\n",
+			name, name);
+	return 0;
 }
 
 static int waive(struct command *command)

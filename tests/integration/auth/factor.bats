@@ -123,7 +123,10 @@ link_to() { cell mail show --to "$1" | grep -o 'cell_link_.*'; }
 	cell -q auth factor off
 	refuses 'cell auth factor on' cell auth demand editor
 	cell -q auth factor on
-	cell auth demand editor
+	[[ $(cell -q auth demand edtor 2>&1) == *"warning: "*"cell auth waive edtor"* ]]
+	cell -q auth waive edtor
+	run -0 cell auth demand editor
+	[[ $output != *warning* ]]
 	refuses 'cell auth waive editor' cell auth factor off
 	[ "$(cell auth factor --json | jq -c .demanded_by)" = '["editor"]' ]
 	[ "$(grants -b jar) $(grants -H "X-API-Key: $key")" = 'chief true chief true' ]
