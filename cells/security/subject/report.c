@@ -40,6 +40,36 @@ int report_fail(struct cell_call *call, struct security_report *report, const ch
 	return line_add(call, &report->n_unfinished, &report->unfinished, place, reason);
 }
 
+/* Servers share most data, so they repeat each other's lines. One line names them all. */
+static int skip_merge(struct cell_call *call, struct security_report *report,
+		      const char *node, const char *line)
+{
+	struct cell_arena *arena = cell_arena(call);
+	const char *ending = cell_arena_printf(arena, ": %s", line);
+
+	if (!ending)
+		return no_memory(cell_error_slot(call), "a report");
+	for (size_t i = 0; i < report->n_not_covered; i++) {
+		const char **known =
+			(const char **)&report->not_covered[i]; /* in the arena */
+		const int nodes_len = (int)len_before(*known, ending);
+		const char *merged;
+
+		if (nodes_len)
+			merged = cell_arena_printf(arena, "%.*s, %s%s", nodes_len, *known,
+						   node, ending);
+		else if (strcmp(*known, line) == 0)
+			merged = cell_arena_printf(arena, "this node, %s%s", node, ending);
+		else
+			continue;
+		if (!merged)
+			return no_memory(cell_error_slot(call), "a report");
+		*known = merged;
+		return 0;
+	}
+	return report_skip(call, report, node, line);
+}
+
 int report_merge(struct cell_call *call, struct security_report *report, const char *node,
 		 const struct security_report *other)
 {
@@ -50,7 +80,7 @@ int report_merge(struct cell_call *call, struct security_report *report, const c
 	for (size_t i = 0; !err && i < other->n_unfinished; i++)
 		err = report_fail(call, report, node, other->unfinished[i]);
 	for (size_t i = 0; !err && i < other->n_not_covered; i++)
-		err = report_skip(call, report, node, other->not_covered[i]);
+		err = skip_merge(call, report, node, other->not_covered[i]);
 	return err;
 }
 

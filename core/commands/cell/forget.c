@@ -40,7 +40,7 @@ static const struct opts_example examples[] = {
 static const struct opts_command table = {
 	.name = "cell forget",
 	.summary = "stop a cell that was deployed or run by its path, and forget it",
-	.text = "Its folder, log and state are not deleted.",
+	.text = "Its folder, log and state are not deleted. To erase a person's data or account, run `cell security forget`.",
 	.examples = examples,
 	.options = options,
 	.arguments = arguments,
@@ -120,7 +120,8 @@ static int expiry_check(struct command *command, const char *cell, bool is_accep
 
 	for (size_t i = 0; !err && i < copies.n_deployments; i++)
 		if (strcmp(copies.deployments[i].cell, cell) == 0)
-			err = command_expiry_check(command, &copies.deployments[i], is_accepted);
+			err = command_expiry_check(command, &copies.deployments[i],
+						   is_accepted);
 	return err;
 }
 

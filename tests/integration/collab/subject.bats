@@ -74,6 +74,14 @@ marked() { grep -rlF -D skip quokka "$@"; }
 	[ "$(names)" = talks/deck/70/x ]
 }
 
+@test "a forget names such a document once, also with two servers" {
+	servers_new 1 2
+	until_so 60 declare_as customer
+	for id in 7/x 7-notes/x; do until_so 60 mesh_on 2 put $id "$(typed 1 0 a)"; done
+	run -0 cell security forget --yes talks/customer:7
+	[ "$(grep -c 'talks/deck/7-notes/x' <<<"$output")" = 1 ]
+}
+
 @test "the sweep of another server does not take a document from a slow forget's count" {
 	servers_new 1 2
 	until_so 60 declare_as customer
