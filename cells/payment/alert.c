@@ -3,9 +3,10 @@
 #include <cell/internal/text.h>
 
 /* The tables hold these texts. An earlier release stores the first two without the flags. */
-#define OPEN_TEXT "it is disputed, and Stripe may need your answer"
-#define LOST_TEXT "its dispute is lost, and the money is gone"
-#define BOTH_TEXT "one dispute is lost, and another may need your answer"
+#define OPEN_TEXT   "it is disputed, and Stripe may need your answer"
+#define LOST_TEXT   "its dispute is lost, and the money is gone"
+#define BOTH_TEXT   "one dispute is lost, and another may need your answer"
+#define REFUND_TEXT "a refund has failed at the bank"
 
 const char *alert_of_disputes(const struct payment_record *record)
 {
@@ -47,6 +48,25 @@ void alert_dismiss(struct payment_record *record)
 	}
 	alert_end_other(record);
 	record->is_unclaimed = record->is_corrected = false;
+}
+
+/* If the alert has no sum, only the owner or a whole refund ends it. */
+void alert_note_failed_refund(struct payment_record *record, int64_t amount)
+{
+	if (strcmp(record->alert, REFUND_TEXT) != 0)
+		record->refund_owed = amount;
+	else if (record->refund_owed)
+		record->refund_owed += amount;
+	record->alert = REFUND_TEXT;
+}
+
+void alert_note_refund(struct payment_record *record, int64_t amount)
+{
+	if (amount <= 0)
+		return;
+	if (amount == record->refund_owed && strcmp(record->alert, REFUND_TEXT) == 0)
+		alert_end_other(record);
+	record->refund_owed = amount < record->refund_owed ? record->refund_owed - amount : 0;
 }
 
 /* The owner's own answer puts a dispute under review, so that is no news. */

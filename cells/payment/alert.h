@@ -22,5 +22,10 @@ void alert_end_outdated(struct payment_record *record, const struct payment_reco
 /* End what health tells first. */
 void alert_dismiss(struct payment_record *record);
 
+/* A refund of AMOUNT has failed at the bank. */
+void alert_note_failed_refund(struct payment_record *record, int64_t amount);
+/* Stripe has new refunds of AMOUNT. That report ends if they make up the exact sum. */
+void alert_note_refund(struct payment_record *record, int64_t amount);
+
 /* Begin or end the report of the disputes. Call it before RECORD takes the new SUMS. */
 void alert_observe_disputes(struct payment_record *record, struct dispute_sums sums);

@@ -100,6 +100,7 @@ static int recover(struct payments *all, struct cell_call *call, const json_t *i
 	const struct change change = {
 		.id = id, .fresh = &lost, .edit = intent_attach, .userdata = &lost
 	};
+	bool is_twins = false;
 	int err;
 
 	/* Nobody can pay these. */
@@ -109,8 +110,12 @@ static int recover(struct payments *all, struct cell_call *call, const json_t *i
 	err = store_get_by_intent(&all->store, call, NULL, intent->id, &record);
 	if (err != CELL_NOT_FOUND)
 		return err;
+	err = position->is_restored ? twin_has_made(all, call, item, position, &is_twins) : 0;
+	if (err)
+		return err;
+	position->has_twin |= is_twins;
 	/* Without a restore, it is most likely another mesh's. */
-	if (!position->recovers) {
+	if (is_twins || !position->recovers) {
 		position->foreign += intent->status != INTENT_FAILED;
 		return 0;
 	}

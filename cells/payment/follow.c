@@ -19,10 +19,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS   30000
-#define RENEW_US       (5 * CELL_TIME_SECOND)
+/* A restored node may reach Stripe only after its owner's command, and nothing tells of that.
+ */
+#define RETRY_DENIED_MS 2000
+#define RENEW_US        (5 * CELL_TIME_SECOND)
 
 /* It stays when its task ends. */
 struct follower {
@@ -30,8 +34,9 @@ struct follower {
 	struct payments *all;
 	char account[CELL_NAME_MAX + 1];
 	bool is_running, has_run;
-	bool goes_on;     /* its task has a further page to read */
-	uint64_t version; /* of the position that it has stored */
+	bool goes_on;      /* its task has a further page to read */
+	bool awaits_owner; /* after a restore, this node may not reach Stripe yet */
+	uint64_t version;  /* of the position that it has stored */
 	uint64_t retry_ms, retry_at_ns;
 	struct cell_error trouble; /* while it has a `retry_ms` */
 	/* The intents that this node has seen in one reconciliation. Each saves a request. */
@@ -210,6 +215,7 @@ static int page_compare(struct follower *follower, struct cell_call *call,
 		err = table_compare(follower, &stripe, position, &next);
 	else
 		err = list_compare(follower, &stripe, position, &items, &next);
+	follower->awaits_owner = stripe.is_denied && position->is_restored;
 	if (!err) {
 		follower->goes_on = position_advance(position, items, next, now);
 		return 0;
@@ -232,7 +238,7 @@ static int page_follow(struct cell_call *call, void *userdata)
 	int err = due_queue_is_held(&all->queue, call, "", &is_held)
 			  ?: position_open(all, call, follower->account, &position);
 
-	follower->goes_on = false;
+	follower->goes_on = follower->awaits_owner = false;
 	if (err || is_held)
 		return err;
 	if (!follower->version || follower->version != position.version)
@@ -271,6 +277,8 @@ static void follow_task(struct cell_call *call, void *userdata)
 		follower->trouble = *cell_error(call);
 		follower->retry_ms =
 			backoff_next(follower->retry_ms, RETRY_FIRST_MS, RETRY_MAX_MS);
+		if (follower->awaits_owner)
+			follower->retry_ms = MIN(follower->retry_ms, RETRY_DENIED_MS);
 		follower->retry_at_ns = cell_now_ns() + follower->retry_ms * 1000000;
 	}
 	cell_idle_end(call);
@@ -318,8 +326,8 @@ static int reconciliation_begin(struct payments *all, struct cell_call *call,
 			return err;
 		position_reconcile(&position);
 		position.recovers |= recovers;
-		position.is_restored |= is_restored;
-		position.may_have_twin |= is_restored;
+		if (is_restored)
+			position_restore(&position, follow_restored_at());
 		err = store_swap_position(&all->store, call, &position);
 	} while (err == CELL_ABORTED);
 	follower->retry_ms = follower->retry_at_ns = 0;
@@ -351,6 +359,14 @@ bool follow_is_restored(void)
 	char path[PATH_MAX];
 
 	return path_exists(restored_path(path));
+}
+
+int64_t follow_restored_at(void)
+{
+	char path[PATH_MAX];
+	struct stat status;
+
+	return stat(restored_path(path), &status) == 0 ? status.st_mtime : 0;
 }
 
 /* The file goes after the position has the news, so it is read first. */

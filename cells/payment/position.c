@@ -24,6 +24,12 @@ void position_reconcile(struct payment_position *position)
 	position->round++;
 }
 
+void position_restore(struct payment_position *position, int64_t at_s)
+{
+	position->is_restored = position->may_have_twin = true;
+	position->restored_s = MAX(position->restored_s, at_s);
+}
+
 bool position_has_gap(const struct payment_position *position, cell_time now)
 {
 	return position->list == PAYMENT_LIST_EVENTS && now - position->read_us > GAP_US;

@@ -13,6 +13,8 @@
 
 /* Begin a reconciliation, or begin it again. */
 void position_reconcile(struct payment_position *position);
+/* The mesh was restored at AT_S. Its original may still run. */
+void position_restore(struct payment_position *position, int64_t at_s);
 /* Whether Stripe may have dropped events that the reader has not seen. */
 bool position_has_gap(const struct payment_position *position, cell_time now);
 /* The same, without days to spare. */

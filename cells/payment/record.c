@@ -386,9 +386,13 @@ void record_refunded(struct payment_record *record, struct payment_refund_order 
 
 void record_observe_refunds(struct payment_record *record, struct refund_sums sums)
 {
+	const int64_t added =
+		sums.made + sums.failed - record->refunded - record->refund_failed;
+
+	alert_note_refund(record, added);
 	refunded_set(record, sums.made);
 	if (sums.failed > record->refund_failed && record_kept(record))
-		record->alert = "a refund has failed at the bank";
+		alert_note_failed_refund(record, sums.failed - record->refund_failed);
 	record->refund_pending = sums.pending;
 	record->refund_failed = sums.failed;
 }

@@ -153,6 +153,8 @@ int follow_list(struct payments *all, struct cell_call *call,
 		struct payment_positions *ret_positions);
 /* Whether a restore has left its file, and no look has seen it yet. */
 bool follow_is_restored(void);
+/* When that file was written, in seconds since 1970; 0 without it. */
+int64_t follow_restored_at(void);
 /* After the tasks have ended. */
 void follow_free(struct payments *all);
 
@@ -163,6 +165,9 @@ void follow_free(struct payments *all);
 int twin_check_known(struct cell_call *call, const struct payment_position *position);
 /* CELL_UNAVAILABLE in a copy, until that comparison has ended for ACCOUNT. */
 int twin_check_sending(struct payments *all, struct cell_call *call, const char *account);
+/* Whether another mesh has made OBJECT, an intent, since the restore. */
+int twin_has_made(struct payments *all, struct cell_call *call, const json_t *object,
+		  const struct payment_position *position, bool *ret_has_made);
 /* Note in POSITION if another mesh has made the OBJECT of an event. */
 int twin_note(struct payments *all, struct cell_call *call, const json_t *object,
 	      struct payment_position *position);

@@ -145,6 +145,7 @@ static int request_send(struct stripe *stripe, struct request request, json_t **
 	err = egress_fetch_hidden(cell_within_ms(call, REQUEST_MS),
 				  &(struct egress_hidden_request){ .request = &http },
 				  &hidden);
+	stripe->is_denied = err == CELL_PERMISSION_DENIED;
 	if (err)
 		return fetch_fail(call, err, &http, "run there: cell payment allow");
 	*body = protocol_parse(

@@ -20,6 +20,7 @@ struct stripe {
 	const char *code, *message; /* of the last refusal */
 	bool blames_charge;         /* it names the card, or another value of the program */
 	bool lacks_card;            /* the account has no such card */
+	bool is_denied;             /* this node may not reach Stripe's host */
 	bool only_reads;            /* other requests fail with STRIPE_NOT_SENT */
 };
 

@@ -2,6 +2,7 @@
  * After a restore, two meshes may have one account at Stripe. Then both would capture, cancel
  * and refund the same payments, and charge for the same orders.
  */
+#include "position.h"
 #include "state.h"
 #include "stripe.h"
 
@@ -43,15 +44,31 @@ int twin_check_sending(struct payments *all, struct cell_call *call, const char 
 			   "the account may be the original's; " COPY_ADVICE, account);
 }
 
-int twin_note(struct payments *all, struct cell_call *call, const json_t *object,
-	      struct payment_position *position)
+static bool is_recovering(const struct payment_position *position)
+{
+	return position->is_restored && position->list == PAYMENT_LIST_INTENTS;
+}
+
+/* Until the recovery has ended, the table also lacks the payments that the restore has lost.
+ */
+static bool may_be_lost(const struct payment_position *position, const json_t *object)
+{
+	if (!is_recovering(position))
+		return false;
+	return !position->restored_s ||
+	       protocol_number(object, "created") <= position->restored_s;
+}
+
+int twin_has_made(struct payments *all, struct cell_call *call, const json_t *object,
+		  const struct payment_position *position, bool *ret_has_made)
 {
 	struct payment_record seen, record;
 	struct intent intent;
 	char id[HASH_LEN + 1];
 	int err;
 
-	if (!position->may_have_twin || position->has_twin ||
+	*ret_has_made = false;
+	if (!position->may_have_twin || may_be_lost(position, object) ||
 	    !cell_payment_is_id(protocol_text(object, "id"), "pi_") ||
 	    !*protocol_text(json_object_get(object, "metadata"), STRIPE_MARK))
 		return 0;
@@ -69,13 +86,16 @@ int twin_note(struct payments *all, struct cell_call *call, const json_t *object
 			&record);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	position->has_twin = err || strcmp(record.idempotency_key, seen.idempotency_key) != 0;
+	*ret_has_made = err || strcmp(record.idempotency_key, seen.idempotency_key) != 0;
 	return 0;
 }
 
-static bool is_recovering(const struct payment_position *position)
+int twin_note(struct payments *all, struct cell_call *call, const json_t *object,
+	      struct payment_position *position)
 {
-	return position->is_restored && position->list == PAYMENT_LIST_INTENTS;
+	if (position->has_twin)
+		return 0;
+	return twin_has_made(all, call, object, position, &position->has_twin);
 }
 
 static int twin_store(struct payments *all, struct cell_call *call, const char *account)
@@ -111,20 +131,24 @@ static int twin_find(struct payments *all, struct stripe *stripe,
 
 int twin_check_creating(struct payments *all, struct stripe *stripe)
 {
-	const bool has_file = follow_is_restored();
+	const int64_t restored_s = follow_restored_at();
 	const char *account = stripe->account->name;
 	struct payment_position position;
 	int err = store_get_position(&all->store, stripe->call, account, "", &position);
 
-	if (err || (!has_file && !position.may_have_twin))
+	if (err)
 		return err;
+	/* The stored position may not have the news yet. */
+	if (restored_s) {
+		position_reconcile(&position);
+		position_restore(&position, restored_s);
+	}
+	if (!position.may_have_twin)
+		return 0;
 	/* Without the search, only the recovery finds a payment whose key has expired. */
-	if (stripe->account->no_search && (has_file || is_recovering(&position)))
+	if (stripe->account->no_search && is_recovering(&position))
 		return cell_refuse(stripe->call, CELL_UNAVAILABLE,
 				   "the restored payments are not compared with Stripe yet");
-	/* Before the first page is recovered, a lost payment would look like the other's. */
-	if (has_file || (is_recovering(&position) && !*position.after))
-		return 0;
 	if (!position.has_twin)
 		err = twin_find(all, stripe, &position);
 	if (err || !position.has_twin)

@@ -117,3 +117,11 @@ first_start() { cell call payment List '{}' | jq -r '.payments[].createdUs'; }
 	cell run desk.cell
 	[ "$(cell db tables desk --json | jq -r '[.[].mode] | unique[]')" = raft ]
 }
+
+@test "format 5 keeps the sum of failed refunds, and the time of a restore" {
+	node_start
+	gunzip <"$CELL_TOP/tests/formats/payment-5.gz" >"$dir/backup"
+	cell db -q restore "$dir/backup"
+	cell call payment List '{}' | jq -e '.payments[].refundOwed == "3"'
+	cell call payment ListPositions '{}' | jq -e '.accounts[0].restoredS'
+}

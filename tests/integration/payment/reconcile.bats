@@ -253,3 +253,71 @@ other_mesh_charges() {
 	cell payment dismiss stripe-key
 	until_so 60 prints succeeded payment_of renewal
 }
+
+# Stripe's times are whole seconds.
+is_after() { [ "$(date +%s)" -gt "$1" ]; }
+
+@test "a restored node sees its original before the comparison has begun" {
+	touch no-events
+	cell -q payment stripe stripe-key "http://127.0.0.1:$(<port)" --cell till
+	cell -q backup node.tar
+	charges lost
+	# Only the comparison fails.
+	echo 'payment_intents\?(?!limit=10 )' >down
+	restores
+	restored=$(date +%s)
+	[ "$(charges own | jq -r .receipt.state)" = STATE_SUCCEEDED ]
+	until_so 5 is_after "$restored"
+	other_mesh_charges theirs
+	: >posts
+	[ "$(charges new | jq -r .receipt.state)" = STATE_UNKNOWN ]
+	rm down
+	until_so 60 health_says 'another mesh charges with stripe-key'
+	[ "$(troubles) $(payment_of theirs)" = 'lost null' ]
+	[ ! -s posts ]
+}
+
+@test "the comparison does not recover a charge from after the restore" {
+	touch no-events
+	cell -q backup node.tar
+	charges lost
+	echo 'payment_intents\?' >down
+	restores
+	until_so 5 is_after "$(date +%s)"
+	other_mesh_charges theirs
+	rm down
+	until_so 60 prints lost troubles
+	until_so 30 health_says 'another mesh charges with stripe-key'
+	[ "$(payment_of theirs)" = null ]
+	[ "$(reconciles --recover)" = '1 0 1' ]
+}
+
+position_version() { cell call payment ListPositions '{}' | jq -r '.accounts[0].version'; }
+has_version() { [ "$(position_version)" -ge "$1" ]; }
+
+@test "a restored node that may not reach Stripe yet keeps its pauses short" {
+	find "$dir" -name stripe.conf -delete
+	cell -q backup node.tar
+	restores
+	until_so 60 health_says 'cell payment allow'
+	# Each attempt writes twice. With doubled pauses, five take a minute.
+	until_so 25 has_version $(($(position_version) + 10))
+	cell payment allow
+	until_so 60 cell health payment
+}
+
+@test "the note of a failed refund ends when new refunds make it up" {
+	charges a
+	asks Refund a 'amount: 3, key: "cup"'
+	stub_set refunds a 'id=re_a0&status=failed'
+	reconciles
+	asks Refund a 'amount: 1, key: "first"'
+	[[ $(payment_of a .alert) == *'failed at the bank' ]]
+	asks Refund a 'amount: 2, key: "second"'
+	until_so 20 cell health payment
+	stub_set refunds a 'id=re_a1&status=failed'
+	reconciles
+	# Another amount is for something else.
+	asks Refund a 'amount: 2, key: "plate"'
+	[[ $(payment_of a .alert) == *'failed at the bank' ]]
+}

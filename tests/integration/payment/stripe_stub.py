@@ -61,6 +61,8 @@ def page(name: str, query: dict[str, str]) -> dict[str, Any]:
 
 
 def get(path: list[str], query: dict[str, str]) -> dict[str, Any]:
+    if path == ["payment_intents", "search"]:  # Stripe's can be an hour behind
+        return {"object": "search_result", "data": [], "has_more": False}
     if path == ["account"]:
         return {"charges_enabled": not Path("blocked").exists()}
     if path == ["disputes"] and "payment_intent" in query and Path("slow").exists():
