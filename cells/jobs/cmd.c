@@ -4,6 +4,7 @@
 #include "jobs.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_warning.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/hold_command.h>
 #include <cell/internal/personal_message.h>
@@ -502,6 +503,10 @@ static int change(struct command *command, const struct options *options,
 		err = jobs_cancel(call, query, &changed);
 	if (!err && !is_retry && !options->all)
 		err = cancel_check(command, query);
+	if (!err && !is_retry && query->force)
+		command_warn_always(command,
+				    "a step that is running may still have its effect, and "
+				    "`cell jobs show` will not list it");
 	if (err)
 		return err;
 	if (command->is_json)

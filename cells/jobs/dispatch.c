@@ -23,6 +23,7 @@ static int orphans_settle(struct cell_call *call, struct job *job, struct runs r
 		const bool is_ours = strcmp(run->node, job->queue->all->node) == 0;
 		const struct outcome lost = {
 			.was_sent = true,
+			.is_lost = true,
 			.due = now,
 			.was_interrupted = policy_is_excused(run),
 			.code = CELL_UNAVAILABLE,

@@ -248,7 +248,8 @@ void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t tok
 	run->node = node;
 	run->token = token;
 	run->waits_for = "";
-	run->n_output = 0;
+	if (!run_has_note(run, RUN_NOTE_IN_STEP))
+		run->n_output = 0;
 	run->attempts++;
 	if (!run->status)
 		run->error = "";
@@ -297,14 +298,6 @@ bool policy_is_given_up(const struct job_policy *policy, const struct run *run)
 	return error != STORED_ERROR_FINAL && !run_has_note(run, RUN_NOTE_REPLACEABLE);
 }
 
-static void note_set(struct run *run, enum run_note note)
-{
-	static const uint8_t suspect = RUN_NOTE_SUSPECT, replaceable = RUN_NOTE_REPLACEABLE;
-
-	run->output = note == RUN_NOTE_SUSPECT ? &suspect : &replaceable;
-	run->n_output = 1;
-}
-
 /* RUN waits again, as if it had not been claimed. */
 static void attempt_take_back(struct run *run, const struct outcome *outcome)
 {
@@ -328,8 +321,8 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 	}
 	if (!outcome->was_sent || outcome->was_interrupted) {
 		attempt_take_back(run, outcome);
-		if (outcome->was_suspect)
-			note_set(run, RUN_NOTE_SUSPECT);
+		if (outcome->was_suspect && !run_has_note(run, RUN_NOTE_IN_STEP))
+			run_set_note(run, RUN_NOTE_SUSPECT);
 		return;
 	}
 	run_set_error(run, outcome->code, outcome->text);
@@ -339,10 +332,14 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 		run->n_output = outcome->n_output <= RUN_BODY_MAX ? outcome->n_output : 0;
 		return;
 	}
-	if (outcome->has_crashed)
-		note_set(run, RUN_NOTE_SUSPECT);
+	/* A step that has returned an error gets no other attempt after a cancel. */
+	if (!outcome->has_crashed && !outcome->is_lost)
+		run->n_output = 0;
+	if (outcome->has_crashed && !run_has_note(run, RUN_NOTE_IN_STEP))
+		run_set_note(run, RUN_NOTE_SUSPECT);
 	/* The crash of a suspect always counts, so that a loop of crashes ends. */
-	if (outcome->has_crashed && outcome->is_shared && !outcome->was_suspect) {
+	if (run_has_note(run, RUN_NOTE_SUSPECT) && outcome->is_shared &&
+	    !outcome->was_suspect) {
 		attempt_take_back(run, outcome);
 		return;
 	}
@@ -357,5 +354,5 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 	else
 		run_move(run, JOBS_STATE_FAILED, now);
 	if (run->state == JOBS_STATE_FAILED && policy_replaces_runs(policy))
-		note_set(run, RUN_NOTE_REPLACEABLE);
+		run_set_note(run, RUN_NOTE_REPLACEABLE);
 }

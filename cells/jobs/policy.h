@@ -41,21 +41,6 @@ static inline bool policy_is_schedule(const struct job_policy *policy)
 	return policy->kind == KIND_EVERY || policy->kind == KIND_CRON;
 }
 
-/*
- * A run without a result may have one of these bytes as its `output`. A failed workflow has
- * that of client/stored_error.h.
- */
-enum run_note {
-	RUN_NOTE_SUSPECT = 0xf1, /* it waits, and its last attempt has ended in a crash */
-	RUN_NOTE_REPLACEABLE =
-		0xf2 /* it has failed, and its schedule's next run stands for it */
-};
-
-static inline bool run_has_note(const struct run *run, enum run_note note)
-{
-	return run->n_output == 1 && *run->output == note;
-}
-
 /* The state of the runs that wait for a person. */
 static inline enum jobs_state policy_stuck_state(const struct job_policy *policy)
 {
@@ -129,6 +114,7 @@ struct outcome {
 	bool pauses;          /* the program cannot continue the run, so it was not sent */
 	bool is_permanent;    /* the handler wants no retry */
 	bool has_crashed;     /* the program has ended during the attempt */
+	bool is_lost;         /* nobody knows how it has ended */
 	bool is_shared;       /* other attempts were in that instance, too */
 	bool was_suspect;     /* the run had RUN_NOTE_SUSPECT */
 	int code;

@@ -635,10 +635,13 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 {
 	const struct job *job = changing->job;
 	const struct tables tables = job_tables(job);
+	const bool has_undo = job->policy.kind == KIND_WORKFLOW && !changing->query->force;
+	int err = 0;
 
-	return cell_jobs_run_cancel(call, &tables, job->stored, id,
-				    job->policy.kind == KIND_WORKFLOW &&
-					    !changing->query->force);
+	/* A run that is done refuses the cancel, and so tells the caller who has named it. */
+	if (*changing->query->id)
+		err = cell_jobs_run_dismiss(call, &tables, job->stored, id);
+	return err ?: cell_jobs_run_cancel(call, &tables, job->stored, id, has_undo);
 }
 
 static int cancel(struct cell_call *call, void *self, const struct jobs_query *in,

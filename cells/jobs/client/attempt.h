@@ -48,6 +48,7 @@ struct attempt {
 	int step_error;             /* the last error that a step has given for good */
 	bool has_step_given_up;     /* that error was transient */
 	bool was_refused;           /* a step did not run, because the run is cancelled */
+	bool may_finish_step;       /* see RUN_NOTE_IN_STEP */
 	bool is_irreversible;       /* the last step that has done something has no undo */
 	struct step_call *current, *to_undo;
 	const struct step *keyed; /* the step or undo that runs now */

@@ -125,7 +125,6 @@ struct change {
 	const struct cell_personal_plan *plan;
 	const struct run *run;
 	bool may_replace, has_undo;
-	bool is_done; /* so a cancel is refused */
 };
 
 static int add(struct cell_call *call, void *userdata)
@@ -168,25 +167,25 @@ int cell_jobs_run_add(struct cell_call *call, const struct tables *tables, struc
 
 static int cancel(struct cell_call *call, void *userdata)
 {
-	struct change *change = userdata;
+	const struct change *change = userdata;
 	struct run run;
 	int err = cell_jobs_run_get(call, change->tables, change->job, change->id, &run);
 
-	if (err)
+	if (err || run.state == JOBS_STATE_CANCELLED)
 		return err;
-	change->is_done = run.state == JOBS_STATE_DONE;
-	if (change->is_done && run.is_cancelled) {
-		run.due = run_ended_at(&run);
-		run.is_cancelled = false;
-		return cell_table_put(call, change->tables->runs, &run);
-	}
-	if (change->is_done || run.state == JOBS_STATE_CANCELLED)
-		return 0;
+	if (run.state == JOBS_STATE_DONE)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "run '%s' of %s is done",
+				   run.id, change->tables->job_name ?: run.job);
+	/* A step that crashes each time is paused at last. A cancel then does without it. */
+	if (run.state == JOBS_STATE_PAUSED)
+		run.n_output = 0;
 	if (!change->has_undo || run.state == JOBS_STATE_FAILED) {
 		run_move(&run, JOBS_STATE_CANCELLED, cell_time_now());
 	} else if (run.state != JOBS_STATE_RUNNING) {
 		run_move(&run, JOBS_STATE_WAITING, cell_time_now());
 		run.attempts = 0;
+	} else if (!run.is_cancelled) {
+		run_set_note(&run, RUN_NOTE_IN_STEP);
 	}
 	run.is_cancelled = true;
 	return cell_table_put(call, change->tables->runs, &run);
@@ -198,12 +197,30 @@ int cell_jobs_run_cancel(struct cell_call *call, const struct tables *tables, co
 	struct change change = {
 		.tables = tables, .job = job, .id = id, .has_undo = has_undo
 	};
-	const int err = cell_atomically(call, cancel, &change);
 
-	if (err || !change.is_done)
+	return cell_atomically(call, cancel, &change);
+}
+
+static int dismiss(struct cell_call *call, void *userdata)
+{
+	const struct change *change = userdata;
+	struct run run;
+	const int err =
+		cell_jobs_run_get(call, change->tables, change->job, change->id, &run);
+
+	if (err || run.state != JOBS_STATE_DONE || !run.is_cancelled)
 		return err;
-	return cell_refuse(call, CELL_FAILED_PRECONDITION, "run '%s' of %s is done", id,
-			   tables->job_name ?: job);
+	run.due = run_ended_at(&run);
+	run.is_cancelled = false;
+	return cell_table_put(call, change->tables->runs, &run);
+}
+
+int cell_jobs_run_dismiss(struct cell_call *call, const struct tables *tables,
+			  const char *job, const char *id)
+{
+	struct change change = { .tables = tables, .job = job, .id = id };
+
+	return cell_atomically(call, dismiss, &change);
 }
 
 static int signal_add(struct cell_call *call, void *userdata)

@@ -122,6 +122,34 @@ static inline bool run_is_cancel_late(const struct run *run)
 	return run->state == JOBS_STATE_DONE && run->due >= RUN_LATE_CANCEL_US;
 }
 
+/*
+ * A run without a result may have one of these bytes as its `output`. A failed workflow has
+ * that of stored_error.h.
+ */
+enum run_note {
+	/* It waits, and its last attempt has ended in a crash. */
+	RUN_NOTE_SUSPECT = 0xf1,
+	/* It has failed, and its schedule's next run stands for it. */
+	RUN_NOTE_REPLACEABLE,
+	/* It was cancelled in a step. If that attempt is lost, the next one finishes the
+	   step. */
+	RUN_NOTE_IN_STEP
+};
+
+static inline bool run_has_note(const struct run *run, enum run_note note)
+{
+	return run->n_output == 1 && *run->output == note;
+}
+
+static inline void run_set_note(struct run *run, enum run_note note)
+{
+	static const uint8_t notes[] = { RUN_NOTE_SUSPECT, RUN_NOTE_REPLACEABLE,
+					 RUN_NOTE_IN_STEP };
+
+	run->output = &notes[note - RUN_NOTE_SUSPECT];
+	run->n_output = 1;
+}
+
 /* Of a run that has ended. */
 static inline int64_t run_ended_at(const struct run *run)
 {
@@ -192,11 +220,14 @@ int cell_jobs_run_add(struct cell_call *call, const struct tables *tables, struc
 
 /*
  * A run that HAS_UNDO is woken to undo its steps. Another ends at once.
- * CELL_FAILED_PRECONDITION if it is done. That tells of an earlier cancel that came too late,
- * so such a run then leaves health.
+ * CELL_FAILED_PRECONDITION if it is done.
  */
 int cell_jobs_run_cancel(struct cell_call *call, const struct tables *tables, const char *job,
 			 const char *id, bool has_undo);
+
+/* Somebody has learnt that the run's cancel came too late, so it leaves health. */
+int cell_jobs_run_dismiss(struct cell_call *call, const struct tables *tables,
+			  const char *job, const char *id);
 
 /* CELL_FAILED_PRECONDITION if the run has ended. PLAN is that of its input. */
 int cell_jobs_run_signal(struct cell_call *call, const struct tables *tables, const char *job,

@@ -290,6 +290,17 @@ static int wait_ended(struct cell_call *call, const struct jobs_query *query,
 	}
 }
 
+static int late_cancel_dismiss(struct cell_call *call, const char *job, const char *id)
+{
+	struct jobs_names names;
+	struct tables tables;
+	const int err = cell_jobs_open(call, job, &tables, &names);
+
+	if (err)
+		return err;
+	return cell_jobs_run_dismiss(call, &tables, name_first(names, NAME_OF_JOB, job), id);
+}
+
 int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
 		   const struct cell_message_type *type, void *out)
 {
@@ -319,7 +330,7 @@ int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
 					      details.output, details.n_output);
 	/* This call now learns that its cancel came too late, so health need not tell. */
 	if (details.run->is_cancel_late && cell_slot_find(call, &cancel_slot))
-		(void)cell_jobs_cancel(call, job, id);
+		(void)late_cancel_dismiss(call, job, id);
 	if (!type || !out)
 		return 0;
 	return cell_personal_decode(call, type,

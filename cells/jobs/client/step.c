@@ -59,11 +59,15 @@ static int error_repeat(struct cell_call *call, const struct step *row)
 }
 
 /* Whether the run may do something that it has not done before. */
-static int progress_check(struct cell_call *call, struct attempt *attempt)
+static int progress_check(struct cell_call *call, struct attempt *attempt,
+			  enum step_kind kind)
 {
+	const bool may_finish = attempt->may_finish_step && kind == STEP_CALL;
+
 	if (attempt->failure)
 		return error_repeat(call, attempt->failure);
-	attempt->was_refused = attempt->run.is_cancelled;
+	attempt->may_finish_step = false;
+	attempt->was_refused = attempt->run.is_cancelled && !may_finish;
 	if (attempt->was_refused)
 		return cell_refuse(call, CELL_CANCELLED, "the run was cancelled");
 	if (attempt->history.n_steps - attempt->run.n_signals + attempt->n_stored >=
@@ -236,7 +240,7 @@ int(cell_jobs_step_begin)(struct cell_call *call, bool *ret_is_done, const char 
 	*ret_is_done = stored;
 	if (stored)
 		return replay(call, attempt, step, stored);
-	err = progress_check(call, attempt);
+	err = progress_check(call, attempt, STEP_CALL);
 	if (err)
 		return err;
 	if (out_type && out != in)
@@ -376,7 +380,7 @@ int(jobs_sleep)(struct cell_call *call, const char *name, const char *duration)
 
 	if (err || (!attempt->is_wait_new && row.until <= cell_time_now()))
 		return err;
-	return progress_check(call, attempt) ?: wait_halt(call, attempt, &row);
+	return progress_check(call, attempt, STEP_SLEEP) ?: wait_halt(call, attempt, &row);
 }
 
 /* Give an open await its result, or halt. */
@@ -422,7 +426,7 @@ int cell_jobs_await(struct cell_call *call, const char *name, const char *timeou
 	if (err)
 		return err;
 	if (row.until) {
-		err = progress_check(call, attempt);
+		err = progress_check(call, attempt, STEP_AWAIT);
 		if (err)
 			return err;
 	}

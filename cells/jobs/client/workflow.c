@@ -164,6 +164,7 @@ int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t r
 	if (!cell_jobs_history_init(&attempt->history, &attempt->arena, steps, n))
 		return cell_refuse(call, -ENOMEM, "no memory for %zu steps", n);
 	attempt->run = run;
+	attempt->may_finish_step = run_has_note(&run, RUN_NOTE_IN_STEP);
 	attempt->failure = cell_jobs_history_find(&attempt->history, STEP_FAILURE, "", 1);
 	for (size_t i = 0; i < n; i++)
 		if (steps[i].kind == STEP_PENDING)
@@ -298,6 +299,7 @@ static int wait_begin(struct cell_call *call, struct attempt *attempt, struct ru
 	run_move(run, JOBS_STATE_WAITING, has_news ? cell_time_now() : attempt->wait.until);
 	run_set_error(run, 0, NULL);
 	run->attempts = 0;
+	run->n_output = 0;
 	run->waits_for =
 		cell_arena_printf(cell_arena(call), "%s%s",
 				  is_await ? RUN_AWAITS : RUN_SLEEPS, attempt->wait.name);

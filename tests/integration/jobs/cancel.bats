@@ -41,6 +41,8 @@ cancel_in() {
 	((ended / 1000000 <= $(date +%s)))
 	cell -q retire jobs
 	[[ $(cell jobs show shop/fulfil 1) == *'came too late'* ]]
+	run -1 cell call shop withdraw '{}'
+	cell jobs cancel --all --state 'done' shop/fulfil
 	until_so 60 health_says 'came too late'
 	advice 'cell jobs cancel'
 	until_so 60 is_healthy
@@ -59,10 +61,43 @@ cancel_in() {
 	until_so 60 is_healthy
 }
 
-@test "a late cancel of format 5 is in health, and its id stays out of the advice" {
+@test "the cancels of format 5 are read, and an odd id stays out of the advice" {
 	cell db put shop/cell_jobs <"$CELL_TOP/tests/formats/jobs-5-late-cancel.json"
 	until_so 60 health_says 'cell jobs cancel shop/fulfil ID'
 	[ "$(field fulfil 'a;b' .ended_us)" = 1700000000000000 ]
 	cell jobs cancel shop/fulfil 'a;b'
+	reaches fulfil cut cancelled
+	[ "$(tally refunded)" = 1 ]
 	until_so 60 is_healthy
+}
+
+# crash_in STEP: the program is killed in it, after a cancel
+crash_in() {
+	start fulfil 1 "$1"
+	until_so 60 prints 1 tally begun
+	cell jobs cancel shop/fulfil 1
+	cell -q db delete shop/tally begun
+	kill -9 "$(node_pids shop)"
+	shop_run plain
+	until_so 60 prints 1 tally begun
+	switch open
+}
+
+@test "a step that a crash cuts after the cancel is finished, and undone" {
+	crash_in charge
+	reaches fulfil 1 cancelled
+	[ "$(tally refunded)" = 1 ]
+}
+
+@test "without an undo, such a step ends the run as done, and health says so" {
+	crash_in ship
+	until_so 60 health_says 'came too late'
+	run -3 cell db get shop/tally refunded
+}
+
+@test "a forced cancel warns of the running step" {
+	start fulfil 1 ship
+	until_so 60 prints 1 tally begun
+	run -0 cell jobs cancel -q --force shop/fulfil 1
+	[[ $output == *'may still have its effect'* ]]
 }
