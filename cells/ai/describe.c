@@ -1,5 +1,6 @@
 #include "describe.h"
 
+#include <cell/internal/macro_exact.h>
 #include <cell/internal/text.h>
 
 /* Deeper pointers are NULL, so a type may contain itself. */
@@ -305,6 +306,8 @@ static json_t *describe(struct describer *d, uint32_t index)
 
 	if (++d->n_types > TYPES_MAX || !type->size || (is_scalar && type->size > 8))
 		return refuse(d, type);
+	if (macro_exact_name(d->work, index))
+		return refuse(d, cell_macro_type(d->work, index));
 	switch (type->kind) {
 	case MACRO_TYPE_KIND_BOOL: return node_new("bool", type->size);
 	case MACRO_TYPE_KIND_CHAR:

@@ -4,6 +4,8 @@
  */
 #include "macros.h"
 
+#include <cell/decimal.h>
+#include <cell/internal/macro_exact.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/personal_marks.h>
 #include <cell/internal/table/own_macro.h>
@@ -158,12 +160,18 @@ static int item_put(struct value value, const struct cell_macro_member *member)
 {
 	const struct macro_attribute *pii = macro_pii(value.work, member->at);
 	const struct macro_type *type = cell_macro_plain_type(value.work, member->value);
+	const char *exact = macro_exact_name(value.work, member->value);
 
 	if (pii) {
 		name_put(&value);
 		subject_put(&value, "cell_audit_owner");
 		put(&value, "cell_audit_personal(cell_run, %s, %d);\n", value.code,
 		    macro_pii_is_audited(pii) ? CELL_PERSONAL_AUDITED : 0);
+	} else if (exact && member->kind == CELL_MEMBER_STRUCT) {
+		name_put(&value);
+		put(&value,
+		    "cell_audit_format(cell_run, \"%%s\", %s_format(%s, (char[%d]){ 0 }));\n",
+		    exact, value.code, CELL_DECIMAL_TEXT_SIZE);
 	} else if (member->kind != CELL_MEMBER_STRUCT &&
 		   member->kind != CELL_MEMBER_POINTER) {
 		scalar_put(&value, member);

@@ -13,6 +13,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/macro_exact.h>
 #include <cell/internal/table/engine.h>
 
 struct input {
@@ -129,7 +130,7 @@ static enum cell_column_kind parameter_kind(const struct cell_macro_work *work,
 		return CELL_COLUMN_TEXT;
 	if (type->kind == MACRO_TYPE_KIND_BOOL)
 		return CELL_COLUMN_BOOL;
-	if (type->size < 4 || cell_macro_is_time(work, index))
+	if (type->size < 4 || cell_macro_is_time(work, index) || macro_is_date(work, index))
 		return 0;
 	if (type->kind == MACRO_TYPE_KIND_SIGNED)
 		return type->size == 4 ? CELL_COLUMN_INT32 : CELL_COLUMN_INT64;

@@ -90,7 +90,12 @@ static int key_check(struct cell_macro_work *work, const struct table_table *tab
 {
 	const struct table_column *column;
 
-	for (size_t i = 0; (column = memo_key_column(table, i)); i++)
+	for (size_t i = 0; (column = memo_key_column(table, i)); i++) {
+		if (column->type == TABLE_COLUMN_TYPE_DECIMAL)
+			return cell_macro_refuse_member(
+				work, column->name,
+				"'%s' is a cell_decimal, so it cannot be the key of a cached table",
+				column->name);
 		if (column->type == TABLE_COLUMN_TYPE_FLOAT ||
 		    column->type == TABLE_COLUMN_TYPE_DOUBLE)
 			return cell_macro_refuse_member(
@@ -98,6 +103,7 @@ static int key_check(struct cell_macro_work *work, const struct table_table *tab
 				"'%s' is a floating-point number, so it cannot be the key of "
 				"a cached table",
 				column->name);
+	}
 	return 0;
 }
 

@@ -113,6 +113,7 @@ static bool part_fits(const char *part, size_t len, const struct table_column *c
 	case TABLE_COLUMN_TYPE_BYTES: return len && *part == '%' && part[len - 1] == 'x';
 	case TABLE_COLUMN_TYPE_FLOAT:
 	case TABLE_COLUMN_TYPE_DOUBLE:
+	case TABLE_COLUMN_TYPE_DECIMAL:
 	case TABLE_COLUMN_TYPE_MESSAGE: return false;
 	default: break;
 	}

@@ -1,7 +1,9 @@
 /* From a template to C. The code reads `cell_values`, and writes to `cell_draft`. */
 #include "macros.h"
 
+#include <cell/decimal.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/macro_exact.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -150,8 +152,15 @@ static int print_compile(struct compiler *c, const char *name, const struct valu
 	};
 	const enum cell_member_kind kind = value->member.kind;
 	const int part = c->source->part;
-	const char *code = value->code;
+	const char *code = value->code,
+		   *exact = macro_exact_name(c->work, value->member.value);
 
+	if (exact && !value->member.is_repeated && kind == CELL_MEMBER_STRUCT) {
+		put(c,
+		    "cell_mail_put_text(cell_draft, %d, %s_format(%s, (char[%d]){ 0 }), (size_t)-1);\n",
+		    part, exact, code, CELL_DECIMAL_TEXT_SIZE);
+		return 0;
+	}
 	if (value->member.is_repeated || kind == CELL_MEMBER_BOOL ||
 	    kind == CELL_MEMBER_STRUCT || kind == CELL_MEMBER_POINTER)
 		return refuse(c, "'%s' needs a section: {{#%s}}...{{/%s}}", name, name, name);

@@ -1,6 +1,8 @@
 /* The attributes that mongo:: has besides those of every table. */
 #include "mongo.h"
 
+#include <cell/internal/table/time_form.h>
+
 static const struct cell_macro_argument table_arguments[] = {
 	TABLE_NAME_ARGUMENT,
 	TABLE_SHARED_ARGUMENT,
@@ -39,6 +41,10 @@ const struct cell_macro mongo_macros[] = {
 	{ .name = "date",
 	  .places = ON_MEMBER,
 	  .doc = "A BSON date, which has whole milliseconds." },
+	{ .name = "time",
+	  .places = ON_MEMBER,
+	  .arguments = time_form_arguments,
+	  .doc = "Stores a cell_time in another unit than microseconds, or as text." },
 	{ 0 },
 };
 
@@ -81,6 +87,8 @@ int macros_native(struct cell_macro_work *work, const struct macro_member *membe
 						 member->name, forms[i].member);
 		column->native = forms[i].macro;
 	}
+	if (time_form_read(work, member, "mongo", column) < 0)
+		return CELL_INVALID_ARGUMENT;
 	at = attribute_of(member, "field");
 	if (!at)
 		return 0;

@@ -18,6 +18,8 @@ const char *column_obstacle(const struct table_column *column, bool is_text)
 		return "is secret, and an index would keep it in plain text";
 	if (is_text)
 		return column->type == TABLE_COLUMN_TYPE_TEXT ? NULL : "is not text";
+	if (column_is_exact(column))
+		return "is a cell_decimal or a cell_date, which a filter cannot have";
 	return value_kind_of(column->type) == VALUE_BYTES
 		       ? "is not a number, a bool, an enum, a time or text"
 		       : NULL;

@@ -8,6 +8,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/table/sqlite_decimal.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sqlite.cell.h>
@@ -109,7 +110,8 @@ static int database_copy(struct command *command, const char *from, const char *
 	int r = 0;
 
 	if (!sql || sqlite3_open_v2(from, &db, SQLITE_OPEN_READONLY, NULL) ||
-	    sqlite3_busy_timeout(db, LOCK_WAIT_MS) || sqlite3_exec(db, sql, NULL, NULL, NULL))
+	    sqlite_decimal_add_collation(db) || sqlite3_busy_timeout(db, LOCK_WAIT_MS) ||
+	    sqlite3_exec(db, sql, NULL, NULL, NULL))
 		r = command_fail(command, CELL_FAILED_PRECONDITION, "cannot copy '%s': %s",
 				 from, sqlite3_errmsg(db));
 	(void)sqlite3_close(db);

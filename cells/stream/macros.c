@@ -4,6 +4,7 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/macro_exact.h>
 #include <cell/internal/personal_marks.h>
 #include <cell/internal/text.h>
 #include <cell/internal/units.h>
@@ -67,6 +68,8 @@ static const char *kind_of(struct cell_macro_work *work,
 		[CELL_MEMBER_STRUCT] = "message", [CELL_MEMBER_POINTER] = "message",
 	};
 
+	if (macro_exact_name(work, member->value))
+		return "string";
 	return cell_macro_is_time(work, member->value) ? "time" : kinds[member->kind];
 }
 

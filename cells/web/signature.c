@@ -1,6 +1,7 @@
 #include "signature.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macro_exact.h>
 #include <cell/kit.h>
 #include <string.h>
 
@@ -49,6 +50,12 @@ static int member_add(struct reader *reader, json_t *members,
 	const char *kind = kind_names[member->kind];
 	json_t *added;
 
+	if (macro_exact_name(reader->work, member->value))
+		return cell_macro_refuse(
+			reader->work, reader->mine, NULL,
+			"'%s' is a %s, which cannot pass to a browser's function; "
+			"use const char *",
+			member->at->name, macro_exact_name(reader->work, member->value));
 	if (member->kind == CELL_MEMBER_INT64 &&
 	    cell_macro_is_time(reader->work, member->value))
 		kind = "time";

@@ -202,7 +202,9 @@ static bool is_number(const struct table_column *column)
 
 	return !column->repeated && column->type != TABLE_COLUMN_TYPE_ENUM &&
 	       column->type != TABLE_COLUMN_TYPE_TIME &&
-	       (kind == VALUE_INT || kind == VALUE_UINT || kind == VALUE_REAL);
+	       column->type != TABLE_COLUMN_TYPE_DATE &&
+	       (kind == VALUE_INT || kind == VALUE_UINT || kind == VALUE_REAL ||
+		kind == VALUE_DECIMAL);
 }
 
 /*
@@ -261,6 +263,7 @@ static int number_read(struct db_sheet *sheet, const struct table_column *column
 		       const char *text, struct value *ret)
 {
 	bool is_real = value_kind_of(column->type) == VALUE_REAL;
+	bool has_fraction = is_real || column->type == TABLE_COLUMN_TYPE_DECIMAL;
 	char *plain = cell_arena_alloc(cell_arena(sheet->table->call), strlen(text) + 2);
 	char shown = csv_number_mark(text);
 
@@ -274,9 +277,9 @@ static int number_read(struct db_sheet *sheet, const struct table_column *column
 	 * Between commas, 1.299 is what `scan --csv` and most programs write for a fraction.
 	 */
 	if (shown == '?' && !sheet->mark &&
-	    !(sheet->csv.separator == ',' && is_real && strchr(text, '.')))
+	    !(sheet->csv.separator == ',' && has_fraction && strchr(text, '.')))
 		return ambiguous(sheet, column, text);
-	if (!csv_number(plain, text, sheet->mark ? sheet->mark : '.', !is_real))
+	if (!csv_number(plain, text, sheet->mark ? sheet->mark : '.', !has_fraction))
 		return shown ? contradicts(sheet, column, text)
 			     : db_value_parse(sheet->table, column, text, ret);
 	if (shown == '?' && sheet->mark_line && !sheet->doubt_line &&

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/codec.h>
+#include <cell/internal/decimal_text.h>
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/value_json.h>
@@ -49,11 +50,14 @@ static const char *wanted(const struct table_column *column)
 	case VALUE_INT:
 		if (column->type == TABLE_COLUMN_TYPE_TIME)
 			return "expected " TIME_EXAMPLE;
+		if (column->type == TABLE_COLUMN_TYPE_DATE)
+			return "expected " DATE_EXAMPLE;
 		return column->type == TABLE_COLUMN_TYPE_ENUM
 			       ? "expected the name of an enum value"
 			       : "expected a whole number";
 	case VALUE_UINT: return "expected a whole number";
 	case VALUE_REAL: return "expected a number";
+	case VALUE_DECIMAL: return "expected a decimal in quotes, such as \"12.50\"";
 	case VALUE_TEXT: return "expected a string";
 	default: return "expected a base64 string";
 	}
@@ -144,6 +148,8 @@ static bool type_fits(const struct table_column *column, const json_t *json)
 {
 	switch (value_kind_of(column->type)) {
 	case VALUE_BOOL: return json_is_boolean(json);
+	/* The parser has made a double of a fraction without quotes. */
+	case VALUE_DECIMAL: return json_is_string(json) || json_is_integer(json);
 	case VALUE_TEXT:
 	case VALUE_BYTES: return json_is_string(json);
 	default: return json_is_number(json) || json_is_string(json);

@@ -39,7 +39,7 @@ void db_rows_begin(struct db_rows *rows, const struct db_table *table, bool is_c
 				    declaration->type != TABLE_COLUMN_TYPE_ENUM &&
 				    declaration->type != TABLE_COLUMN_TYPE_TIME &&
 				    (kind == VALUE_INT || kind == VALUE_UINT ||
-				     kind == VALUE_REAL),
+				     kind == VALUE_REAL || kind == VALUE_DECIMAL),
 			.may_shrink = declaration->repeated || kind == VALUE_TEXT ||
 				      kind == VALUE_BYTES,
 		};

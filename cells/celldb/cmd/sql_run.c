@@ -33,6 +33,10 @@ static int parameter_parse(const struct db_table *table, const char *text,
 	bool is_whole = *digits && !digits[strspn(digits, "0123456789")];
 	struct cell_error err;
 
+	if (compared && column_is_exact(compared)) {
+		column->type = compared->type;
+		return db_value_parse(table, column, text, ret);
+	}
 	if (compared && !compared->repeated && !is_whole &&
 	    (compared->type == TABLE_COLUMN_TYPE_TIME ||
 	     compared->type == TABLE_COLUMN_TYPE_ENUM)) {

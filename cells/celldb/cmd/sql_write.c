@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/exec.h>
 #include <cell/internal/table/births.h>
+#include <cell/internal/table/value_decimal.h>
 #include <string.h>
 
 static struct cell_ref celldb = { .cell = "celldb" };
@@ -16,6 +17,7 @@ struct member {
 		double real;
 		const void *bytes;
 		uint8_t uuid[16];
+		cell_decimal decimal;
 	};
 	size_t n;
 	bool has;
@@ -37,6 +39,8 @@ static struct cell_column column_describe(const struct table_column *told, size_
 		[TABLE_COLUMN_TYPE_ENUM] = CELL_COLUMN_ENUM,
 		[TABLE_COLUMN_TYPE_MESSAGE] = CELL_COLUMN_MESSAGE,
 		[TABLE_COLUMN_TYPE_TIME] = CELL_COLUMN_INT64,
+		[TABLE_COLUMN_TYPE_DECIMAL] = CELL_COLUMN_MESSAGE,
+		[TABLE_COLUMN_TYPE_DATE] = CELL_COLUMN_INT32,
 	};
 	const uint32_t offset = (uint32_t)(i * sizeof(struct member));
 	struct cell_column column = {
@@ -54,6 +58,12 @@ static struct cell_column column_describe(const struct table_column *told, size_
 		column.size = sizeof(int32_t);
 	if (told->type == TABLE_COLUMN_TYPE_TIME)
 		column.flags |= CELL_COLUMN_TIME;
+	if (told->type == TABLE_COLUMN_TYPE_DATE)
+		column.message = &cell_wire_date_type;
+	if (told->type == TABLE_COLUMN_TYPE_DECIMAL) {
+		column.message = &cell_wire_decimal_type;
+		column.size = sizeof(cell_decimal);
+	}
 	if (told->repeated)
 		column.flags |= CELL_COLUMN_REPEATED;
 	if (told->serial)
@@ -99,7 +109,9 @@ static struct member member_of(struct cell_call *call, const struct value *value
 {
 	struct member member = { .has = value->kind != VALUE_NULL };
 
-	if (value->kind >= VALUE_TEXT) {
+	if (value->kind == VALUE_DECIMAL) {
+		member.decimal = value_decimal_of(value);
+	} else if (value->kind >= VALUE_TEXT) {
 		member.n = value->len;
 		member.bytes = memcpy(db_take(call, value->len, 1),
 				      (const void *)value->bytes ?: "", value->len);

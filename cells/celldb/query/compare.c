@@ -476,9 +476,13 @@ void term_compare(struct typing *typing, const struct term *a, const struct term
 
 		left.relation = a->relation;
 		right.relation = b->relation;
+		if (exact_compare(typing, &left, &right))
+			continue;
 		mix_compare(typing, &left, &right);
 		mix_compare(typing, &right, &left);
 	}
+	if (exact_compare(typing, a, b))
+		return;
 	mix_compare(typing, a, b);
 	mix_compare(typing, b, a);
 }

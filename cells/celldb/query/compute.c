@@ -200,6 +200,7 @@ struct term term_compute(struct typing *typing, const struct term *a,
 {
 	enum term_type scaled = scaled_type(a, *sign->text, b->number);
 
+	exact_compute_check(typing, a, sign, b);
 	if (sql_token_is(sign, "||"))
 		return concat_compute(typing, a, sign, b);
 	if (sql_token_is(sign, "-> ->>"))
@@ -253,6 +254,8 @@ struct term term_cast(struct typing *typing, const struct term *value,
 				    .last = value->first[-1].next - 1 };
 	struct term result = { .is_numeric = true };
 
+	if (value->type == TERM_EXACT)
+		return exact_cast(typing, type);
 	if (strcasestr(type->text, "char") || sql_token_is(type, "TEXT CLOB"))
 		return text_of(value);
 	if (sql_token_is(type, "BLOB"))
@@ -457,6 +460,10 @@ static struct term choice_call(struct typing *typing, const struct sql_token *na
 struct term term_call(struct typing *typing, const struct sql_token *name,
 		      const struct term *arguments, size_t n)
 {
+	struct term decimal;
+
+	if (exact_call(typing, name, arguments, n, &decimal))
+		return decimal;
 	if (n && sql_token_is(name, "date datetime time unixepoch julianday"))
 		time_argument_check(typing, arguments, n - 1);
 	if (sql_token_is(name,

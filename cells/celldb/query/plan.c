@@ -11,6 +11,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/sql_value.h>
 #include <math.h>
 #include <string.h>
 
@@ -36,9 +37,13 @@ static int live_of(const struct vtab *table, int column)
 }
 
 /* 0 if no index can serve constraint I. */
-static char letter_of(sqlite3_index_info *info, int i)
+static char letter_of(const struct vtab *table, sqlite3_index_info *info, int i)
 {
-	if (sqlite3_stricmp(sqlite3_vtab_collation(info, i), "BINARY") != 0)
+	const size_t column = (size_t)info->aConstraint[i].iColumn;
+	const bool is_decimal =
+		column < table->n_columns && table->columns[column].kind == VALUE_DECIMAL;
+
+	if (sqlite3_stricmp(sqlite3_vtab_collation(info, i), is_decimal ? "decimal" : "BINARY"))
 		return 0;
 	switch (info->aConstraint[i].op) {
 	case SQLITE_INDEX_CONSTRAINT_EQ: return '=';
@@ -57,7 +62,7 @@ static char take(struct plan *plan, const struct vtab *table, sqlite3_index_info
 		 int column, const char *letters)
 {
 	for (int i = 0; i < info->nConstraint; i++) {
-		char letter = letter_of(info, i);
+		char letter = letter_of(table, info, i);
 
 		if (letter && strchr(letters, letter) && info->aConstraint[i].usable &&
 		    live_of(table, info->aConstraint[i].iColumn) == column &&
@@ -78,7 +83,7 @@ static char take(struct plan *plan, const struct vtab *table, sqlite3_index_info
 static bool is_exact(const struct table_column *column)
 {
 	return value_kind_of(column->type) < VALUE_REAL &&
-	       column->type != TABLE_COLUMN_TYPE_UINT64;
+	       column->type != TABLE_COLUMN_TYPE_UINT64 && column->type != TABLE_COLUMN_TYPE_DATE;
 }
 
 static bool is_among(const struct schema_key *key, size_t n, int column)
@@ -239,10 +244,10 @@ static double conditions_note(struct vtab *table, sqlite3_index_info *info, doub
 		bool leads = false;
 
 		if (live >= 0 && table->statement->compared &&
-		    (letter_of(info, i) ||
+		    (letter_of(table, info, i) ||
 		     info->aConstraint[i].op == SQLITE_INDEX_CONSTRAINT_NE))
 			parameter_note(table, info, i);
-		if (live < 0 || !letter_of(info, i))
+		if (live < 0 || !letter_of(table, info, i))
 			continue;
 		table->columns[column].is_compared = true;
 		for (size_t j = 0; j < table->source->n_indexes; j++) {
@@ -251,7 +256,7 @@ static double conditions_note(struct vtab *table, sqlite3_index_info *info, doub
 			leads |= is_among(key, key->n > 0, live);
 		}
 		if (!leads && rows > TABLE_ROWS / 1000)
-			rows /= letter_of(info, i) == '=' ? 100 : 4;
+			rows /= letter_of(table, info, i) == '=' ? 100 : 4;
 	}
 	order_note(table, info);
 	return rows;
@@ -274,7 +279,7 @@ static void shard_take(struct plan *plan, const struct vtab *table, sqlite3_inde
 	for (int i = 0; column >= 0 && i < info->nConstraint && i < 32; i++)
 		if (info->aConstraint[i].usable && !info->aConstraintUsage[i].argvIndex &&
 		    live_of(table, info->aConstraint[i].iColumn) == column &&
-		    letter_of(info, i) == '=' && !sqlite3_vtab_in(info, i, -1)) {
+		    letter_of(table, info, i) == '=' && !sqlite3_vtab_in(info, i, -1)) {
 			info->aConstraintUsage[i].argvIndex = (int)plan->n + 1;
 			plan->number |= PLAN_SHARD;
 			return;
@@ -397,6 +402,21 @@ static enum bound whole_bound(struct value *ret, const struct table_column *colu
 	return BOUND_SET;
 }
 
+/* Only the text of a decimal or a date bounds such a column. */
+static enum bound exact_bound(struct value *ret, const struct table_column *column,
+			      sqlite3_value *argument, struct plan_range *range)
+{
+	struct query_value text = { .kind = QUERY_VALUE_KIND_TEXT };
+
+	if (sqlite3_value_type(argument) != SQLITE_TEXT)
+		return BOUND_NONE;
+	text.bytes = sqlite3_value_text(argument);
+	text.n_bytes = (size_t)sqlite3_value_bytes(argument);
+	if (!text.bytes || sql_value_take(ret, &text, column, &range->long_texts) < 0)
+		return BOUND_NONE;
+	return BOUND_SET;
+}
+
 /*
  * ARGUMENT as a value of COLUMN. It may bound nothing: SQLite can compare different types in
  * ways that the index does not follow. Text is copied to *TEXTS.
@@ -413,6 +433,8 @@ static enum bound bound(struct value *ret, const struct table_column *column,
 		ret->kind = VALUE_NULL;
 		return letter == 'i' ? BOUND_SET : BOUND_EMPTY;
 	}
+	if (column_is_exact(column))
+		return exact_bound(ret, column, argument, range);
 	ret->kind = kind;
 	/* A column of numbers gives its affinity to the other side, whatever that has. */
 	if (kind < VALUE_TEXT && type == SQLITE_TEXT)

@@ -26,6 +26,7 @@ struct run {
 	struct statement *statement;
 	struct schema parameters, columns;
 	struct value *values; /* room for either */
+	char date[CELL_DATE_TEXT_SIZE]; /* the parameter that is being bound */
 	bool has_begun;
 	bool blames_server; /* the parameters were good, so an error is not the request's */
 	uint64_t n_rows;
@@ -100,12 +101,32 @@ void query_close(struct context *context)
 
 /* ---- parameters ---- */
 
+/* Decimals and dates become text. */
+static int parameter_spell(struct run *run, const struct table_column *declaration,
+			   struct value *value, struct cell_error *err)
+{
+	const struct column_ref *compared = &run->statement->encoded[declaration->number - 1];
+
+	if (compared->table && compared->table->columns[compared->column].kind == VALUE_DECIMAL &&
+	    value->kind != VALUE_NULL && value->kind != VALUE_DECIMAL)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "$%u stands for a decimal: pass a cell_decimal",
+				 declaration->number);
+	if (sql_value_spell(value, declaration, run->date) < 0)
+		return cell_fail(err, CELL_OUT_OF_RANGE,
+				 "$%u is not a date within the years 1 to 9999",
+				 declaration->number);
+	return 0;
+}
+
 static int parameter_bind(struct run *run, const struct table_column *declaration,
-			  const struct value *value, struct cell_error *err)
+			  struct value *value, struct cell_error *err)
 {
 	sqlite3_stmt *stmt = run->statement->stmt;
 	int slot = run->statement->slots[declaration->number - 1], code = SQLITE_OK;
 
+	if (parameter_spell(run, declaration, value, err) < 0)
+		return err->code;
 	if (!sql_can_hold(value))
 		return cell_fail(err, CELL_OUT_OF_RANGE, "$%u is %s, which SQL cannot hold",
 				 declaration->number,
@@ -122,7 +143,8 @@ static int parameter_bind(struct run *run, const struct table_column *declaratio
 	case VALUE_REAL: code = sqlite3_bind_double(stmt, slot, value->real); break;
 	case VALUE_TEXT:
 		code = sqlite3_bind_text(stmt, slot, (const char *)value->bytes,
-					 (int)value->len, NULL);
+					 (int)value->len,
+					 column_is_exact(declaration) ? SQLITE_TRANSIENT : NULL);
 		break;
 	default: code = sqlite3_bind_blob(stmt, slot, value->bytes, (int)value->len, NULL);
 	}
@@ -208,7 +230,7 @@ static int row_add(struct run *run, struct cell_error *err)
 
 		if (!result_read(run->statement, (int)declaration->number - 1, &in))
 			return statement_fail(run->statement, SQLITE_NOMEM, err);
-		r = sql_value_take(&run->values[i], &in, declaration);
+		r = sql_value_take(&run->values[i], &in, declaration, &run->arena);
 		if (r < 0)
 			return cell_fail(err, r, "column '%s' is %s, which does not fit %s",
 					 sqlite3_column_name(stmt,

@@ -4,6 +4,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/sqlite_decimal.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
 #include <stdlib.h>
@@ -29,7 +30,7 @@ int statement_fail(struct statement *statement, int code, struct cell_error *err
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "LIMIT and OFFSET take a whole number");
 	return cell_fail(err,
-			 library_says_overflow(text) ? CELL_OUT_OF_RANGE
+			 code == SQLITE_RANGE || library_says_overflow(text) ? CELL_OUT_OF_RANGE
 						     : CELL_INVALID_ARGUMENT,
 			 "%s", text);
 }
@@ -131,6 +132,8 @@ static int db_open(struct statement *statement, struct source *const *sources, s
 		code = sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
 	if (code == 0)
 		code = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
+	if (code == 0)
+		code = sqlite_decimal_install(db);
 	if (code == 0)
 		code = sqlite3_set_authorizer(db, on_authorize, statement);
 	for (size_t i = 0; !code && i < n; i++) {

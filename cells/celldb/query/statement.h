@@ -17,6 +17,7 @@
 
 /* A column in SQL. */
 struct vtab_column {
+	enum table_column_type exact; /* DECIMAL or DATE, which SQL has as text; else 0 */
 	int live; /* of the table as it is now; -1 = it is dropped */
 	uint32_t number;
 	enum value_kind kind;

@@ -33,6 +33,8 @@ static enum term_type column_type(const struct schema *schema, size_t column)
 	case TABLE_COLUMN_TYPE_TEXT: return TERM_TEXT;
 	case TABLE_COLUMN_TYPE_ENUM: return TERM_ENUM;
 	case TABLE_COLUMN_TYPE_TIME: return TERM_TIME;
+	case TABLE_COLUMN_TYPE_DECIMAL: return TERM_EXACT;
+	case TABLE_COLUMN_TYPE_DATE: return TERM_DATE_TEXT;
 	case TABLE_COLUMN_TYPE_FLOAT:
 	case TABLE_COLUMN_TYPE_DOUBLE: return TERM_NUMBER;
 	case TABLE_COLUMN_TYPE_BYTES:
@@ -55,6 +57,11 @@ struct term term_of_column(struct vtab *table, size_t column)
 		return term;
 	term.is_numeric = value_kind_of(declaration->type) < VALUE_TEXT;
 	term.type = column_type(table->source->declared, column);
+	term.is_stored = term.is_in_value_order = term.type == TERM_EXACT;
+	if (term.type == TERM_DATE_TEXT) {
+		term.is_numeric = false;
+		term.width = term.precision = DAY_WIDTH;
+	}
 	return term;
 }
 
@@ -271,6 +278,8 @@ struct term term_merge(struct typing *typing, struct term a, struct term b)
 		return b;
 	if (b.type == TERM_NULL)
 		return a;
+	if (exact_merge(typing, &a, &b, &mix))
+		return mix;
 	if (a.type == b.type || typed == &b || is_dominant(&a, &b)) {
 		mix.type = typed->type;
 		mix.table = typed->table;

@@ -19,6 +19,7 @@ enum term_type {
 	TERM_INTEGER,
 	TERM_DECIMAL, /* an integer, cast to DECIMAL: SQLite leaves it an integer */
 	TERM_NUMBER,
+	TERM_EXACT, /* a cell_decimal, as text */
 	TERM_ENUM,
 	TERM_DIGITS, /* an enum or a time, cast to text */
 	TERM_UUID,
@@ -75,6 +76,9 @@ struct term {
 	struct column_ref edited; /* the text column that it is made of */
 	const struct term *inner; /* the x of '%' || x || '%'; or NULL */
 	bool has_collation;
+	bool is_in_value_order; /* of a decimal: it has the collation `decimal` */
+	bool is_stored;         /* a decimal column, which has the affinity TEXT */
+	bool is_computed;       /* a decimal without any collation, not even BINARY */
 	bool may_be_collated; /* a part of it has another collation than BINARY */
 	bool is_json_item;    /* of the array that `parameter` gives */
 	bool is_for_all_rows; /* a branch of a CASE that a parameter picks */
@@ -183,6 +187,27 @@ void term_match(struct typing *typing, const struct term *value, const struct sq
 /* OTHER is added to TIME, is subtracted from it, or divides it. It needs the same unit. */
 void term_offset_check(struct typing *typing, const struct term *time,
 		       const struct term *other);
+
+/* ---- exact.c: each accepts any terms, and acts on decimals ---- */
+
+/* TERM is sorted or grouped. */
+void exact_order_check(struct typing *typing, const struct term *term);
+/* ITEM is in the list of "LEFT IN (...)". */
+void exact_item_check(struct typing *typing, const struct term *left, const struct term *item);
+void exact_compute_check(struct typing *typing, const struct term *a,
+			 const struct sql_token *sign, const struct term *b);
+void exact_sign_check(struct typing *typing, const struct sql_token *sign,
+		      const struct term *value);
+/* TERM as the result of a function, a CASE or a subquery. */
+struct term exact_computed(struct term term);
+/* A decimal is cast to TYPE. */
+struct term exact_cast(struct typing *typing, const struct sql_token *type);
+/* These return whether they have dealt with the operation. */
+bool exact_compare(struct typing *typing, const struct term *a, const struct term *b);
+bool exact_merge(struct typing *typing, const struct term *a, const struct term *b,
+		 struct term *mix);
+bool exact_call(struct typing *typing, const struct sql_token *name,
+		const struct term *arguments, size_t n, struct term *ret);
 
 /* ---- date_text.c ---- */
 

@@ -39,6 +39,7 @@ struct terms {
 struct scope {
 	const struct scope *outer;
 	struct terms columns;
+	const struct terms *results; /* while its clauses are read */
 };
 
 /* A table of a WITH. */
@@ -99,14 +100,35 @@ static bool is_from(const struct term *column, const char *source)
 
 /* ---- expressions ---- */
 
+/* TERM follows a BY or a DISTINCT. A number stands for that result. */
+static void sorted_check(struct parser *p, const struct term *term)
+{
+	const struct terms *results = p->scope ? p->scope->results : NULL;
+
+	if (results && term_is_single(term, SQL_CONSTANT) && term->number >= 1 &&
+	    term->number <= (double)results->n)
+		term = &results->at[(size_t)term->number - 1];
+	exact_order_check(&p->typing, term);
+}
+
 /* The expressions up to END, without the keywords between them. */
 static struct terms list_read(struct parser *p, const struct sql_token *end)
 {
 	struct terms list = { 0 };
+	bool is_sorted = false;
 
-	while (p->at < end)
-		if (!skip(p, ", ) BY DISTINCT ALL " CLAUSE_WORDS))
-			add(p, &list, expression(p, NO_OPERATOR));
+	while (p->at < end) {
+		struct term term;
+
+		if (sql_token_is(p->at, "BY DISTINCT " CLAUSE_WORDS))
+			is_sorted = sql_token_is(p->at, "BY DISTINCT");
+		if (skip(p, ", ) BY DISTINCT ALL " CLAUSE_WORDS))
+			continue;
+		term = expression(p, NO_OPERATOR);
+		if (is_sorted)
+			sorted_check(p, &term);
+		add(p, &list, term);
+	}
 	return list;
 }
 
@@ -152,8 +174,11 @@ static struct term column_read(struct parser *p, const char *name)
 
 			if (is_same(column->name, name) &&
 			    (!qualifier || is_from(column, qualifier))) {
+				struct term found = *column;
+
 				p->n_collations += column->may_be_collated;
-				return *column;
+				found.is_computed = false;
+				return found;
 			}
 		}
 		if (scope->columns.is_partial)
@@ -191,7 +216,7 @@ static struct term case_read(struct parser *p)
 	skip(p, "END");
 	result.name = NULL;
 	result.is_numeric = false;
-	return result;
+	return exact_computed(result);
 }
 
 static struct term call_read(struct parser *p, const struct sql_token *name)
@@ -212,13 +237,15 @@ static struct term call_read(struct parser *p, const struct sql_token *name)
 	while (skip(p, "FILTER OVER"))
 		group_read(p);
 	result.name = NULL;
-	return result;
+	return exact_computed(result);
 }
 
 static struct term operand_read(struct parser *p)
 {
 	const struct sql_token *token;
 
+	if (sql_token_is(p->at, "(") && sql_token_is(p->at + 1, SELECT_WORDS))
+		return exact_computed(row_of(group_read(p)));
 	if (sql_token_is(p->at, "("))
 		return row_of(group_read(p));
 	token = take(p);
@@ -231,11 +258,14 @@ static struct term operand_read(struct parser *p)
 	if (sql_token_is(token, "+")) {
 		struct term term = expression(p, COLLATE);
 
+		exact_sign_check(&p->typing, token, &term);
 		term.is_numeric = false;
 		return term;
 	}
 	if (sql_token_is(token, "NOT - ~")) {
-		expression(p, token->kind == SQL_WORD ? AND : COLLATE);
+		const struct term term = expression(p, token->kind == SQL_WORD ? AND : COLLATE);
+
+		exact_sign_check(&p->typing, token, &term);
 		return (struct term){ 0 };
 	}
 	if (token->kind != SQL_WORD && token->kind != SQL_QUOTED_NAME)
@@ -302,8 +332,10 @@ static void in_read(struct parser *p, const struct term *left)
 		collation_check(p, left, &row);
 		return;
 	}
-	for (size_t i = 0; i < items.n; i++)
+	for (size_t i = 0; i < items.n; i++) {
+		exact_item_check(&p->typing, left, &items.at[i]);
 		term_compare(&p->typing, left, &items.at[i]);
+	}
 }
 
 static enum relation relation_of(const struct sql_token *sign)
@@ -365,6 +397,8 @@ static struct term operation_read(struct parser *p, const struct term *left,
 	if (level == COLLATE) {
 		struct term result = *left;
 
+		result.is_in_value_order = is_same(p->at->text, "decimal");
+		result.is_computed = false;
 		if (!is_same(take(p)->text, "BINARY"))
 			p->n_collations++;
 		result.has_collation = true;
@@ -618,7 +652,10 @@ static struct terms core_read(struct parser *p, const struct sql_token *end)
 		add(p, &scope.columns, results.at[i]);
 	p->at = from;
 	conditions_read(p, clauses);
+	for (size_t i = 0; sql_token_is(first, "DISTINCT") && i < results.n; i++)
+		exact_order_check(&p->typing, &results.at[i]);
 	p->at = clauses;
+	scope.results = &results;
 	list_read(p, end);
 	p->scope = scope.outer;
 	return results;
@@ -668,8 +705,14 @@ static void compound_add(struct parser *p, struct terms *all, struct terms part)
 		const char *name = all->at[i].name;
 		bool may_be_collated =
 			all->at[i].may_be_collated || part.at[i].may_be_collated;
+		const bool is_exact = all->at[i].type == TERM_EXACT;
 
+		/* The first part gives the collation, by which rows are sorted and merged. */
+		exact_order_check(&p->typing, &all->at[i]);
+		exact_order_check(&p->typing, &part.at[i]);
 		all->at[i] = term_merge(&p->typing, all->at[i], part.at[i]);
+		all->at[i].is_in_value_order = is_exact;
+		all->at[i].is_stored = false;
 		all->at[i].name = name;
 		all->at[i].may_be_collated = may_be_collated;
 	}

@@ -6,6 +6,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/part.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/sql_value.h>
 #include <endian.h>
 #include <math.h>
 #include <strings.h>
@@ -21,8 +22,12 @@ struct vtab_cursor {
 	struct plan_range range;
 };
 
-static const char *sql_type_of(enum value_kind kind)
+static const char *sql_type_of(const struct table_column *column, enum value_kind kind)
 {
+	if (kind == VALUE_DECIMAL)
+		return "TEXT COLLATE decimal";
+	if (column->type == TABLE_COLUMN_TYPE_DATE)
+		return "TEXT";
 	if (kind < VALUE_REAL)
 		return "INTEGER";
 	if (kind == VALUE_REAL)
@@ -52,8 +57,9 @@ static int columns_declare(struct vtab *table, sqlite3 *db)
 			(struct vtab_column){ .live = live,
 					      .number = declaration->number,
 					      .kind = kind,
+					      .exact = column_is_exact(now) ? now->type : 0,
 					      .is_plain = !now->repeated && !now->encrypted };
-		strbuf_put(&sql, "\"%s\" %s, ", declaration->name, sql_type_of(kind));
+		strbuf_put(&sql, "\"%s\" %s, ", declaration->name, sql_type_of(now, kind));
 	}
 	strbuf_put(&sql, "\"row key\" BLOB HIDDEN PRIMARY KEY) WITHOUT ROWID");
 	table->n_columns = declared->n_columns;
@@ -208,7 +214,7 @@ static bool from_key(const struct schema *schema, const struct schema_key *key,
 			stop = at + strnlen((const char *)at, (size_t)(end - at)) + 2;
 		else
 			stop = at + 8;
-		if (ret->kind == VALUE_BYTES || stop > end)
+		if (ret->kind == VALUE_BYTES || ret->kind == VALUE_DECIMAL || stop > end)
 			return false;
 		if (i < place)
 			continue;
@@ -270,6 +276,20 @@ static int give_unfit(sqlite3_context *out, const struct vtab *table, int i,
 	return 0;
 }
 
+/* A decimal or a date, as text. */
+static __attribute__((noinline)) int give_exact(sqlite3_context *out,
+						enum table_column_type type, struct value value)
+{
+	char room[CELL_DATE_TEXT_SIZE];
+
+	/* A stored date is valid. */
+	(void)sql_value_spell(&value, &(struct table_column){ .type = type }, room);
+	if (value.kind == VALUE_TEXT)
+		sqlite3_result_text(out, (const char *)value.bytes, (int)value.len,
+				    SQLITE_TRANSIENT);
+	return 0;
+}
+
 static int give(sqlite3_context *out, const struct vtab *table, int i,
 		const struct value *value, bool is_lasting)
 {
@@ -277,6 +297,8 @@ static int give(sqlite3_context *out, const struct vtab *table, int i,
 
 	if (CELL_UNLIKELY(!sql_can_hold(value)))
 		return give_unfit(out, table, i, value);
+	if (CELL_UNLIKELY((size_t)i < table->n_columns && table->columns[i].exact))
+		return give_exact(out, table->columns[i].exact, *value);
 	if (CELL_UNLIKELY((size_t)i < table->n_columns && table->columns[i].uses) &&
 	    late_check_column(table, (size_t)i, value, &table->statement->error) < 0)
 		return table->statement->error.code;

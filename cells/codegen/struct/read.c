@@ -5,6 +5,7 @@
 #include "../model/comment.h"
 
 #include <cell/codec.h>
+#include <cell/internal/macro_exact.h>
 
 /* Type names that Python or the generated modules need for themselves. */
 #define RESERVED                                                                             \
@@ -102,8 +103,12 @@ static int field_read(struct reader *reader, const struct cell_macro_member *mem
 		.is_repeated = member->is_repeated,
 		.has_presence = member->has || member->kind == CELL_MEMBER_POINTER,
 	};
-	const char *why;
+	const char *why, *exact = macro_exact_name(reader->work, member->value);
 
+	if (exact)
+		return cell_macro_refuse(reader->work, reader->mine, NULL,
+					 "%s.%s: a model cannot check a %s; use const char *",
+					 m->name, at->name, exact);
 	if (name_check(reader, at->name) < 0 ||
 	    (field.kind == GEN_ENUM && enum_read(reader, member, &field) < 0))
 		return CELL_INVALID_ARGUMENT;

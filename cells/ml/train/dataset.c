@@ -118,7 +118,7 @@ static uint64_t key_hash(const struct schema_key *key, const struct value *value
 	for (size_t i = 0; i < key->n; i++) {
 		const struct value *value = &values[key->columns[i]];
 
-		if (value->kind == VALUE_TEXT || value->kind == VALUE_BYTES)
+		if (value->kind >= VALUE_TEXT)
 			hash = fnv64(hash, value->bytes, value->len);
 		else if (value->kind == VALUE_BOOL)
 			hash = fnv64(hash, &value->boolean, 1);

@@ -44,6 +44,8 @@ static const char *obstacle_of(const struct table_table *table,
 	    column->type == TABLE_COLUMN_TYPE_BYTES ||
 	    column->type == TABLE_COLUMN_TYPE_MESSAGE)
 		return "no single value";
+	if (column->type == TABLE_COLUMN_TYPE_DECIMAL)
+		return "a cell_decimal";
 	return NULL;
 }
 

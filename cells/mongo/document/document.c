@@ -174,8 +174,12 @@ int document_update(bson_t *update, const bson_t *stored, const struct layout *f
 
 		if (after[i].kind == VALUE_NULL)
 			continue;
+		/* MongoDB lets no _id change, not even its scale. */
+		if (old >= 0 && after[i].kind == VALUE_DECIMAL && !is_moved &&
+		    strcmp(field->name, FIELD_ID) == 0)
+			continue;
 		if (old < 0 || before[old].kind == VALUE_NULL ||
-		    from->fields[old].form != field->form) {
+		    !field_has_form_of(field, &from->fields[old])) {
 			r = field_store(set, field, &after[i], err);
 		} else if (field->form == FORM_NESTED) {
 			const struct nested_change change = { .stored = stored,

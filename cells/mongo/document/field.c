@@ -1,9 +1,11 @@
 #include "field.h"
 
+#include "field_exact.h"
 #include "nested.h"
 #include "path.h"
 
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/time_form.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -51,8 +53,17 @@ struct field field_of(const struct schema *schema, size_t i)
 	return field;
 }
 
+bool field_has_form_of(const struct field *field, const struct field *other)
+{
+	return field->form == other->form &&
+	       column_is_exact(field->column) == column_is_exact(other->column) &&
+	       time_form_of(field->column) == time_form_of(other->column);
+}
+
 const char *field_type(const struct field *field)
 {
+	if (field_is_exact(field))
+		return field_exact_type(field);
 	switch (field->form) {
 	case FORM_OBJECT_ID: return "objectId";
 	case FORM_DATE: return "date";
@@ -148,14 +159,16 @@ static bool list_append_items(bson_t *doc, const char *key, const struct field *
 static bool value_append(bson_t *doc, const char *key, const struct field *field,
 			 const struct value *value)
 {
+	if (value->kind != VALUE_NULL && field_is_exact(field))
+		return field_exact_append(doc, key, field, value);
 	switch (value->kind) {
 	case VALUE_NULL: return BSON_APPEND_NULL(doc, key);
 	case VALUE_BOOL: return BSON_APPEND_BOOL(doc, key, value->boolean);
 	case VALUE_INT: return integer_append(doc, key, field, value->integer);
 	case VALUE_UINT: return natural_append(doc, key, value->natural);
 	case VALUE_REAL: return BSON_APPEND_DOUBLE(doc, key, value->real);
-	case VALUE_DECIMAL: return false;
 	case VALUE_LIST: return list_append_items(doc, key, field, *value);
+	case VALUE_DECIMAL:
 	case VALUE_TEXT:
 	case VALUE_BYTES: break;
 	}
@@ -171,6 +184,11 @@ int field_append(bson_t *doc, const char *key, const struct field *field,
 {
 	if (value_append(doc, key, field, value))
 		return 0;
+	if (value->kind == VALUE_DECIMAL)
+		return cell_fail(
+			err, CELL_OUT_OF_RANGE,
+			"%s: the number does not fit a Decimal128, which has 34 digits",
+			field->column->name);
 	if (field->form == FORM_OBJECT_ID)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "%s: an ObjectId is 24 hexadecimal digits in lower case",

@@ -39,6 +39,9 @@ int field_append(bson_t *doc, const char *key, const struct field *field,
 int field_read(const bson_iter_t *at, const struct field *field, struct value *ret,
 	       struct cell_arena *arena, struct cell_error *err);
 
+/* Whether both store an equal value in the same way. */
+bool field_has_form_of(const struct field *field, const struct field *other);
+
 /* MongoDB's name for the field's type, as $type takes it. */
 const char *field_type(const struct field *field);
 

@@ -1,6 +1,7 @@
 /* Fields as values. Other programs write them, too, so no type is taken for granted. */
 #include "field.h"
 
+#include "field_exact.h"
 #include "nested.h"
 
 #include <cell/codec.h>
@@ -37,14 +38,19 @@ static int unfit(const bson_iter_t *at, const struct field *field, struct cell_a
 	struct table_column plain = *field->column;
 	const char *wanted = field_type(field);
 
-	plain.native = "";
+	if (!field_is_exact(field))
+		plain.native = "";
 	if (field->form == FORM_PLAIN)
 		wanted = schema_type_print(&plain, arena);
 	if (field->form == FORM_HEX)
 		wanted = "indexed bytes, which are hexadecimal text";
 	return cell_fail(err, CELL_FAILED_PRECONDITION,
-			 "field '%s' has %s that does not fit %s", field->name,
-			 type_print(bson_iter_type(at)), wanted);
+			 "field '%s' has %s that does not fit %s%s", field->name,
+			 type_print(bson_iter_type(at)), wanted,
+			 BSON_ITER_HOLDS_DECIMAL128(at) &&
+					 value_kind_of(plain.type) == VALUE_REAL
+				 ? "; make its member a cell_decimal"
+				 : "");
 }
 
 /* ---- numbers ---- */
@@ -120,6 +126,8 @@ static bool real_read(const bson_iter_t *at, enum table_column_type type, struct
 	else if (decimal_print(at, text))
 		ret->real = strtod(text, NULL);
 	else
+		return false;
+	if (BSON_ITER_HOLDS_DECIMAL128(at) && !field_decimal_is_real(text, ret->real))
 		return false;
 	if (type == TABLE_COLUMN_TYPE_DOUBLE)
 		return true;
@@ -272,6 +280,16 @@ static int list_read(const bson_iter_t *at, const struct field *field, struct va
 	return 0;
 }
 
+static int exact_read(const bson_iter_t *at, const struct field *field, struct value *ret,
+		      struct cell_arena *arena, struct cell_error *err)
+{
+	int r = field_exact_read(at, field, ret, arena);
+
+	if (r == -ENOMEM)
+		return no_memory(err, "field '%s'", field->name);
+	return r ? unfit(at, field, arena, err) : 0;
+}
+
 int field_read(const bson_iter_t *at, const struct field *field, struct value *ret,
 	       struct cell_arena *arena, struct cell_error *err)
 {
@@ -280,6 +298,8 @@ int field_read(const bson_iter_t *at, const struct field *field, struct value *r
 		return 0;
 	if (field->form == FORM_SEALED)
 		return binary_read(at, field, ret) ? 0 : unfit(at, field, arena, err);
+	if (field_is_exact(field))
+		return exact_read(at, field, ret, arena, err);
 	if (field->form == FORM_NESTED)
 		return nested_field_read(at, field, ret, arena, err);
 	if (field->column->repeated)

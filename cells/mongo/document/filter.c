@@ -4,6 +4,8 @@
  */
 #include "document.h"
 
+#include <cell/internal/table/time_form.h>
+#include <cell/internal/table/value_decimal.h>
 #include <cell/internal/text.h>
 
 struct builder {
@@ -28,8 +30,15 @@ int filter_key(bson_t *filter, const struct layout *layout, const struct schema_
 	for (size_t i = 0; !r && i < key->n; i++) {
 		const struct field *field = &layout->fields[key->columns[i]];
 		struct value value = row[key->columns[i]];
+		char text[CELL_DECIMAL_TEXT_SIZE];
 
-		/* Equal keys get equal filters, and -0.0 equals 0.0. */
+		/* Equal keys get equal filters: -0.0 equals 0.0, and 1.50 equals 1.5. */
+		if (value.kind == VALUE_DECIMAL) {
+			(void)cell_decimal_format(decimal_reduced(value_decimal_of(&value)),
+						  text);
+			value.bytes = (const uint8_t *)text;
+			value.len = strlen(text);
+		}
 		if (value.kind == VALUE_REAL && value.real == 0)
 			value.real = 0;
 		r = field_append(filter, field->name, field, &value, err);
@@ -47,9 +56,17 @@ static bson_t *compare(struct builder *b, bson_t *term, size_t i, const char *op
 		       const struct value *value)
 {
 	const struct field *field = &b->layout->fields[column_at(b, i)];
+	const struct time_form *form = time_form_of(field->column);
 	bson_t test;
 
 	(void)BSON_APPEND_DOCUMENT_BEGIN(term, field->name, &test);
+	/* A time between two that its form holds is sent as the earlier, and equals none. */
+	if (form && value->kind == VALUE_INT &&
+	    time_form_floor(form, value->integer) != value->integer) {
+		if (strcmp(op, "$eq") == 0 && !b->error)
+			b->error = field_append(&test, "$lt", field, value, b->err);
+		op = strncmp(op, "$lt", 3) == 0 ? "$lte" : "$gt";
+	}
 	if (!b->error)
 		b->error = field_append(&test, op, field, value, b->err);
 	(void)bson_append_document_end(term, &test);

@@ -3,6 +3,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/hash.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/sqlite_decimal.h>
 #include <cell/internal/table/token.h>
 #include <cell/internal/workers.h>
 
@@ -97,6 +98,8 @@ int db_open(struct db *db)
 		code = sqlite3_db_config(db->handle, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
 	if (!code)
 		code = sqlite3_db_config(db->handle, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+	if (!code)
+		code = sqlite_decimal_install(db->handle);
 	if (!code)
 		code = sqlite3_exec(db->handle,
 				    "PRAGMA synchronous = FULL; PRAGMA foreign_keys = OFF; "

@@ -6,6 +6,7 @@
 #include <cell/internal/driver/sql.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
 
 #define BATCH_BYTES (256u << 10)
@@ -39,20 +40,43 @@ static const char *text_of(void (*put)(struct strbuf *, const struct driver_view
 	return strbuf_text(&sql);
 }
 
+/* Plain text would sort 10 before 9. A column of numbers needs no collation. */
+static int decimal_check(struct db *db, const struct driver_view *view, size_t column,
+			 const char *declared, const char *collation)
+{
+	const struct schema *schema = view->schema;
+
+	if (strcasecmp(collation, "decimal") == 0 || types_is_numeric(declared))
+		return 0;
+	for (const struct schema_key *key = schema->keys; key < schema->keys + schema->n_keys;
+	     key++)
+		for (size_t i = 0; i < key->n; i++)
+			if (key->columns[i] == column)
+				return cell_fail(
+					db->env.err, CELL_FAILED_PRECONDITION,
+					"%s.%s sorts as text, so as a decimal it cannot be in "
+					"a key or an index",
+					view->name, view->columns[column].name);
+	return 0;
+}
+
 static int collations_read(struct db *db, struct driver_view *view)
 {
 	/* Only a statement that runs notices a changed schema. */
 	int r = db_exec(db, "SELECT 1 FROM sqlite_schema LIMIT 1");
 
 	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
-		const char *collation;
+		const char *collation, *declared;
 		int code =
 			sqlite3_table_column_metadata(db->handle, "main", LAYOUT_NAME(view),
-						      view->columns[i].name, NULL, &collation,
-						      NULL, NULL, NULL);
+						      view->columns[i].name, &declared,
+						      &collation, NULL, NULL, NULL);
 
 		/* A missing column fails each statement, but a migration may drop it. */
-		if (code == SQLITE_OK)
+		if (code == SQLITE_OK &&
+		    view->columns[i].stored->type == TABLE_COLUMN_TYPE_DECIMAL)
+			r = decimal_check(db, view, i, declared, collation);
+		else if (code == SQLITE_OK)
 			view->columns[i].sorts_by_bytes =
 				strcasecmp(collation, dialect.by_bytes) == 0;
 		else if (code != SQLITE_ERROR)
@@ -153,6 +177,16 @@ int rows_value(struct db *db, sqlite3_value *in, const struct table_column *colu
 			 schema_type_print(column, db->env.arena));
 }
 
+int rows_stored(struct db *db, sqlite3_value *in, const struct table_column *column,
+		struct value *ret)
+{
+	if (column->type == TABLE_COLUMN_TYPE_DECIMAL &&
+	    sqlite3_value_type(in) == SQLITE_FLOAT &&
+	    types_read_real_decimal(ret, sqlite3_value_double(in), db->env.arena) == 0)
+		return 0;
+	return rows_value(db, in, column, ret);
+}
+
 /* The statement selects a version first. All columns are read, so that an error has the key.
  */
 static int row_read(struct db_statement *statement, const struct driver_view *view,
@@ -164,8 +198,8 @@ static int row_read(struct db_statement *statement, const struct driver_view *vi
 	if (r)
 		return r;
 	for (size_t i = 0; i < view->schema->n_columns; i++)
-		r = rows_value(db, sqlite3_column_value(statement->handle, (int)i + 1),
-			       view->columns[i].stored, &ret->values[i])
+		r = rows_stored(db, sqlite3_column_value(statement->handle, (int)i + 1),
+				view->columns[i].stored, &ret->values[i])
 			    ?: r;
 	if (!r || r == -ENOMEM)
 		return r;
@@ -190,8 +224,14 @@ int rows_get(struct db *db, const struct driver_view *view, const struct schema_
 static int check_readable(struct db *db, const struct driver_view *view,
 			  const struct value *row)
 {
-	int r = rows_get(db, view, view->schema->keys, row, &(struct driver_row){ 0 });
+	struct driver_row stored = { 0 };
+	int r = rows_get(db, view, view->schema->keys, row, &stored);
 
+	for (size_t i = 0; !r && stored.values && i < view->schema->n_columns; i++)
+		if (row[i].kind == VALUE_DECIMAL && !value_equal(&row[i], &stored.values[i]))
+			return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
+					 "%s.%s stores doubles, and would round the decimal",
+					 view->name, view->columns[i].name);
 	if (r == CELL_DATA_LOSS && !db->fault.code)
 		return cell_wrap(db->env.err, CELL_INVALID_ARGUMENT,
 				 "SQLite would change a value");
@@ -218,13 +258,35 @@ static int members_keep(struct db *db, const struct cell_nested *shape,
 	return 0;
 }
 
+/* A time loses what its form cannot hold. In a key, that would make it another row. */
+static int time_floor(struct db *db, const struct schema_column *column, struct value *value)
+{
+	const struct time_form *form = time_form_of(column->told);
+	int64_t number;
+
+	if (!form || value->kind != VALUE_INT)
+		return 0;
+	if ((column->is_key && time_form_floor(form, value->integer) != value->integer) ||
+	    !time_form_number(form, value->integer, &number))
+		return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
+				 "%s: the time does not fit %s", column->told->name,
+				 form->name);
+	value->integer = time_form_floor(form, value->integer);
+	return 0;
+}
+
 static int row_bind(struct db_statement *statement, const struct driver_view *view,
 		    const struct value *row)
 {
 	int r = 0;
 
-	for (size_t i = 0; !r && i < view->schema->n_columns; i++)
-		r = rows_parameter(statement, (int)i + 1, view->columns[i].stored, &row[i]);
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		struct value value = row[i];
+
+		r = time_floor(statement->db, &view->schema->columns[i], &value)
+			    ?: rows_parameter(statement, (int)i + 1, view->columns[i].stored,
+					      &value);
+	}
 	return r;
 }
 

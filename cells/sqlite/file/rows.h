@@ -30,6 +30,9 @@ int rows_parameter(struct db_statement *statement, int parameter,
 		   const struct table_column *column, const struct value *value);
 int rows_value(struct db *db, sqlite3_value *in, const struct table_column *column,
 	       struct value *ret);
+/* The same for a value that a table stores. */
+int rows_stored(struct db *db, sqlite3_value *in, const struct table_column *column,
+		struct value *ret);
 
 int rows_get(struct db *db, const struct driver_view *view, const struct schema_key *key,
 	     const struct value *values, struct driver_row *ret);

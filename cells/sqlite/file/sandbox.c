@@ -41,6 +41,7 @@ static int unseal(struct db *db, size_t n, sqlite3_value **arguments, struct que
 {
 	const struct driver_view *view = NULL;
 	const struct schema_key *key;
+	struct table_column plain;
 	struct value *row;
 	size_t column = 0;
 	int r;
@@ -57,12 +58,14 @@ static int unseal(struct db *db, size_t n, sqlite3_value **arguments, struct que
 		    ?: rows_value(db, arguments[2], view->columns[column].stored,
 				  &row[column]);
 	for (size_t i = 0; !r && i < key->n; i++)
-		r = rows_value(db, arguments[3 + i], view->columns[key->columns[i]].stored,
-			       &row[key->columns[i]]);
-	if (!r)
+		r = rows_stored(db, arguments[3 + i], view->columns[key->columns[i]].stored,
+				&row[key->columns[i]]);
+	if (!r && view->columns[column].told->encrypted)
 		r = driver_row_unseal(&db->env, view, row, &row);
-	if (!r &&
-	    types_write(ret, view->columns[column].told, &row[column], db->env.arena) < 0)
+	/* A query sees every time as microseconds. */
+	plain = *view->columns[column].told;
+	plain.length = 0;
+	if (!r && types_write(ret, &plain, &row[column], db->env.arena) < 0)
 		return db_no_memory(db);
 	return r;
 }

@@ -5,6 +5,7 @@
 #include "types.h"
 
 #include <cell/internal/driver/sql.h>
+#include <cell/internal/table/time_form.h>
 #include <inttypes.h>
 #include <math.h>
 #include <string.h>
@@ -59,7 +60,8 @@ static void default_put(struct strbuf *sql, const struct schema_column *column)
 			strbuf_put(sql, " DEFAULT '[]'");
 		break;
 	case SCHEMA_FALLBACK_NOW:
-		strbuf_put(sql, " DEFAULT (strftime('%%s', 'now') * 1000000)");
+		if (!time_form_of(column->told))
+			strbuf_put(sql, " DEFAULT (strftime('%%s', 'now') * 1000000)");
 		break;
 	case SCHEMA_FALLBACK_UUID: strbuf_put(sql, " DEFAULT (randomblob(16))"); break;
 	case SCHEMA_FALLBACK_VALUE:
@@ -80,6 +82,8 @@ static void column_put(struct strbuf *sql, const struct schema *schema, size_t i
 	if (column->is_key && !key_is_rowid(schema) && strcmp(type, "INTEGER") == 0)
 		type = "INT";
 	strbuf_put(sql, "\"%s\" %s", column->told->name, type);
+	if (column->told->type == TABLE_COLUMN_TYPE_DECIMAL && !column->told->encrypted)
+		strbuf_put(sql, " COLLATE decimal");
 	if (!column->told->nullable)
 		strbuf_put(sql, " NOT NULL");
 	if (column->is_key && key_is_rowid(schema))

@@ -109,7 +109,7 @@ static int item_read(struct value *ret, enum table_column_type type, const json_
 					       .real = json_real_value(json) };
 	else
 		return CELL_FAILED_PRECONDITION;
-	return sql_value_take(ret, &number, &column);
+	return sql_value_take(ret, &number, &column, NULL);
 }
 
 /* In the form that value_next() reads. */

@@ -1,21 +1,23 @@
 #include "shadow.h"
 
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/time_form.h>
 #include <cell/internal/table/token.h>
 #include <string.h>
 
 /* The digits of 2^63. SQLite reads a larger constant as a real. */
 #define LARGE_DIGITS 19
 
-static void column_put(struct strbuf *sql, const struct driver_view *now, size_t view,
-		       uint32_t number)
+static void value_put(struct strbuf *sql, const struct driver_view *now, size_t view,
+		      uint32_t number)
 {
 	const struct schema_key *key = &now->schema->keys[0];
 	int column = schema_column_by_number(now->schema, number);
 
 	if (column < 0) {
 		strbuf_put(sql, "NULL");
-	} else if (now->columns[column].told->encrypted) {
+	} else if (now->columns[column].told->encrypted ||
+		   time_form_of(now->columns[column].told)) {
 		strbuf_put(sql, SHADOW_UNSEAL "(%zu, %d, %s", view, column,
 			   now->columns[column].quoted);
 		for (size_t i = 0; i < key->n; i++)
@@ -24,6 +26,22 @@ static void column_put(struct strbuf *sql, const struct driver_view *now, size_t
 	} else {
 		strbuf_put(sql, "%s", now->columns[column].quoted);
 	}
+}
+
+/* Only a plain column of our own is a decimal's text with its collation. */
+static void column_put(struct strbuf *sql, const struct driver_view *now, size_t view,
+		       uint32_t number)
+{
+	const int i = schema_column_by_number(now->schema, number);
+	const struct table_column *column = i < 0 ? NULL : now->columns[i].told;
+	const bool needs_cast = column && column->type == TABLE_COLUMN_TYPE_DECIMAL &&
+				(now->is_adopted || column->encrypted);
+
+	if (needs_cast)
+		strbuf_put(sql, "CAST(decimal(");
+	value_put(sql, now, view, number);
+	if (needs_cast)
+		strbuf_put(sql, ") AS TEXT) COLLATE decimal");
 }
 
 bool shadow_computes(const struct sql_token *at)

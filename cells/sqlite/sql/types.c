@@ -1,9 +1,12 @@
 #include "types.h"
 
 #include "list.h"
+#include "types_time.h"
 
 #include <cell/codec.h>
 #include <cell/internal/array.h>
+#include <cell/internal/decimal_real.h>
+#include <cell/internal/table/value_decimal.h>
 #include <endian.h>
 #include <errno.h>
 #include <math.h>
@@ -13,9 +16,11 @@
 
 const char *types_name(const struct table_column *column)
 {
+	const struct time_form *form = time_form_of(column);
+
 	if (column->encrypted)
 		return "BLOB";
-	if (column->repeated)
+	if (column->repeated || column_is_exact(column) || (form && !form->per_unit))
 		return "TEXT";
 	switch (value_kind_of(column->type)) {
 	case VALUE_REAL: return "REAL";
@@ -41,6 +46,13 @@ static const char *affinity_of(const char *declared)
 	return NULL;
 }
 
+bool types_is_numeric(const char *declared)
+{
+	const char *affinity = declared && *declared ? affinity_of(declared) : "BLOB";
+
+	return !affinity || strcmp(affinity, "INTEGER") == 0 || strcmp(affinity, "REAL") == 0;
+}
+
 bool types_fit(const struct table_column *column, const char *declared)
 {
 	const char *affinity = affinity_of(declared);
@@ -57,12 +69,28 @@ static int bytes_write(struct query_value *ret, enum query_value_kind kind, cons
 	return ret->bytes ? 0 : -ENOMEM;
 }
 
+/* A day that is out of range may still bound a scan. */
+static int date_write(struct query_value *ret, int64_t days, struct cell_arena *arena)
+{
+	char room[CELL_DATE_TEXT_SIZE];
+	const char *text = days < 0 ? "" : "~";
+
+	if (cell_date_is_valid(days))
+		text = cell_arena_strdup(arena, cell_date_format((cell_date)days, room));
+	return text ? bytes_write(ret, QUERY_VALUE_KIND_TEXT, text, strlen(text)) : -ENOMEM;
+}
+
 int types_write(struct query_value *ret, const struct table_column *column,
 		const struct value *value, struct cell_arena *arena)
 {
+	const struct time_form *form = time_form_of(column);
 	const char *json;
 	uint64_t big;
 
+	if (value->kind == VALUE_INT && form)
+		return types_time_write(ret, form, value->integer, arena);
+	if (value->kind == VALUE_INT && column->type == TABLE_COLUMN_TYPE_DATE)
+		return date_write(ret, value->integer, arena);
 	*ret = (struct query_value){ .kind = QUERY_VALUE_KIND_INTEGER };
 	switch (value->kind) {
 	case VALUE_NULL: ret->kind = QUERY_VALUE_KIND_NONE; return 0;
@@ -118,18 +146,30 @@ static int list_read(struct value *ret, const struct table_column *column,
 	return r;
 }
 
+int types_read_real_decimal(struct value *ret, double real, struct cell_arena *arena)
+{
+	cell_decimal number;
+
+	if (decimal_from_real(real, &number) < 0)
+		return CELL_OUT_OF_RANGE;
+	return value_decimal_make(ret, number, arena) ? 0 : -ENOMEM;
+}
+
 int types_read(struct value *ret, const struct table_column *column,
 	       const struct query_value *in, struct cell_arena *arena)
 {
+	const struct time_form *form = time_form_of(column);
 	int r;
 
+	if (form && in->kind != QUERY_VALUE_KIND_NONE)
+		return types_time_read(ret, form, in);
 	if (column->repeated)
 		return list_read(ret, column, in, arena);
 	if (value_kind_of(column->type) == VALUE_REAL && is_nan(in)) {
 		*ret = (struct value){ .kind = VALUE_REAL, .real = NAN };
 		return 0;
 	}
-	r = sql_value_take(ret, in, column);
+	r = sql_value_take(ret, in, column, arena);
 	if (r)
 		return r;
 	if (ret->kind == VALUE_TEXT && !cell_text_is_valid(ret->bytes, ret->len))

@@ -188,10 +188,10 @@ static size_t put_uses(struct gen_text *out, const struct gen_message *m)
 	for (size_t i = 0; i < m->n_fields; i++) {
 		const struct gen_message *used = m->fields[i].message;
 
-		if (!is_first(m, i, used))
+		if (!is_first(m, i, used) || used->is_text)
 			continue;
 		for (size_t j = 0; m->fields[i].is_map && j < used->n_fields; j++) {
-			if (!used->fields[j].message)
+			if (!used->fields[j].message || used->fields[j].message->is_text)
 				continue;
 			gen_put(&list, "\t&%s_type,\n",
 				gen_message_own(used->fields[j].message));

@@ -2,6 +2,8 @@
  * db::query: SQLite says what a statement takes, gives and reads. cellc sends the tables of
  * the source as kept values: each one's prefix, and its declaration in hexadecimal.
  */
+#include "signature_exact.h"
+
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/engine.h>
@@ -104,6 +106,12 @@ static bool can_take(const struct table_column *member, const struct table_colum
 {
 	if (member->repeated || column->repeated)
 		return member->repeated == column->repeated && member->type == column->type;
+	if (member->type == TABLE_COLUMN_TYPE_DECIMAL &&
+	    column->type >= TABLE_COLUMN_TYPE_INT32 &&
+	    column->type <= TABLE_COLUMN_TYPE_UINT64)
+		return true;
+	if (column_is_exact(member) || column_is_exact(column))
+		return member->type == column->type;
 	if (is_narrow(member) && !is_narrow(column))
 		return false;
 	return value_kind_of(member->type) == value_kind_of(column->type) ||
@@ -115,8 +123,11 @@ static int check_parameter(struct signature *q, const struct query_result *compa
 {
 	const struct table_column *in = &q->in[i], *column = compared->origin;
 
-	if (!column || value_kind_of(in->type) == value_kind_of(column->type) ||
-	    (is_number(in) && is_number(column)))
+	if (!column || in->type == column->type)
+		return signature_exact_check(q, i, column);
+	if (!column_is_exact(in) && !column_is_exact(column) &&
+	    (value_kind_of(in->type) == value_kind_of(column->type) ||
+	     (is_number(in) && is_number(column))))
 		return 0;
 	return cell_macro_refuse_member(
 		q->work, in->name, "'%s' is %s, and $%zu is compared with %s.%s, which is %s",

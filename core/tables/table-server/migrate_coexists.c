@@ -5,6 +5,7 @@
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/time_form.h>
 #include <string.h>
 
 #include "types.h"
@@ -59,6 +60,8 @@ static int check_type(const char *table, const struct table_column *old,
 	if (old->repeated != now->repeated)
 		return REFUSE("%s.%s, which %s a list now", table, old->name,
 			      now->repeated ? "is" : "is not");
+	if (time_form_of(old) != time_form_of(now))
+		return REFUSE("%s.%s, which is stored in another form now", table, old->name);
 	if (is_shorter)
 		return REFUSE("%s.%s, which has at most %u bytes now", table, old->name,
 			      now->length);

@@ -4,6 +4,7 @@
 
 #include <cell/codec.h>
 #include <cell/internal/table/nested.h>
+#include <cell/internal/table/time_form.h>
 #include <cell/time.h>
 
 #include "migrate_exact.h"
@@ -69,6 +70,8 @@ bool convert_always_fits(const struct table_column *before, const struct table_c
 		return false;
 	if (before->type != after->type && (before->repeated || !is_wider(before->type, after->type)))
 		return false;
+	if (time_form_of(after))
+		return time_form_of(before) == time_form_of(after);
 	if (after->fixed)
 		return before->fixed && before->length == after->length;
 	return !after->length || (before->length && before->length <= after->length);
@@ -110,6 +113,8 @@ static bool as_int(const struct table_column *after, const struct value *value, 
 	if (after->type == TABLE_COLUMN_TYPE_TIME
 		    ? !cell_time_is_valid(integer)
 		    : after->type != TABLE_COLUMN_TYPE_INT64 && integer != (int32_t)integer)
+		return false;
+	if (time_form_of(after) && time_form_floor(time_form_of(after), integer) != integer)
 		return false;
 	*ret = (struct value){ .kind = VALUE_INT, .integer = integer };
 	for (size_t i = 0; i < after->n_values; i++)

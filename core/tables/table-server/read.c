@@ -255,8 +255,6 @@ static int read_column(struct read *read, const struct cell_macro_member *m,
 	};
 	if (check_form(read, m) < 0)
 		return CELL_INVALID_ARGUMENT;
-	if (column_is_exact(&c->column) && strcmp(read->provider->ns, "postgres") != 0)
-		return refuse_form(read, m, "a decimal or a date", "use postgres::");
 	if (c->column.type == TABLE_COLUMN_TYPE_DATE)
 		c->member.kind = CELL_MEMBER_INT32;
 	if (c->column.type == TABLE_COLUMN_TYPE_MESSAGE && read_struct(read, c, nested) < 0)

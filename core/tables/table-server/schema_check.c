@@ -1,6 +1,7 @@
 #include "schema_check.h"
 
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/time_form.h>
 #include <string.h>
 
 #include "types.h"
@@ -78,7 +79,8 @@ static int check_size(const struct table_table *table, const struct table_column
 {
 	bool is_bytes = column->type == TABLE_COLUMN_TYPE_BYTES;
 
-	if (column->length && !is_bytes && column->type != TABLE_COLUMN_TYPE_TEXT)
+	if (column->length && !is_bytes && column->type != TABLE_COLUMN_TYPE_TEXT &&
+	    !time_form_of(column))
 		return REFUSE("%s.%s: has a length, and is %s", table->name, column->name,
 			      type_of(column->type)->name);
 	if (column->fixed && (!is_bytes || !column->length))

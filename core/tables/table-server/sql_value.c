@@ -2,8 +2,10 @@
 
 #include <cell/bytes.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/value_decimal.h>
 #include <cell/time.h>
 #include <math.h>
+#include <string.h>
 
 #define EXACT_REAL_MAX 0x1p53
 
@@ -56,8 +58,34 @@ static bool is_large_number(const struct query_value *in)
 	       in->bytes[0] >= 0x80;
 }
 
+/* A real is no decimal: it may have lost digits. */
+static int decimal_take(struct value *ret, const struct query_value *in,
+			struct cell_arena *arena)
+{
+	int r = CELL_INVALID_ARGUMENT;
+
+	if (in->kind == QUERY_VALUE_KIND_TEXT)
+		r = value_decimal_read(ret, in->bytes, in->n_bytes, arena);
+	else if (in->kind == QUERY_VALUE_KIND_INTEGER)
+		r = value_decimal_make(ret, cell_decimal_from_units(in->integer, 0), arena)
+			    ? 0
+			    : -ENOMEM;
+	return r == CELL_INVALID_ARGUMENT ? CELL_FAILED_PRECONDITION : r;
+}
+
+static int date_take(struct value *ret, const struct query_value *in)
+{
+	cell_date date;
+
+	if (in->kind != QUERY_VALUE_KIND_TEXT ||
+	    date_text_read(in->bytes, in->n_bytes, &date) < 0)
+		return CELL_FAILED_PRECONDITION;
+	*ret = (struct value){ .kind = VALUE_INT, .integer = date };
+	return 0;
+}
+
 int sql_value_take(struct value *ret, const struct query_value *in,
-		   const struct table_column *declaration)
+		   const struct table_column *declaration, struct cell_arena *arena)
 {
 	bool is_real = in->kind == QUERY_VALUE_KIND_REAL;
 	struct value rest, item;
@@ -68,6 +96,10 @@ int sql_value_take(struct value *ret, const struct query_value *in,
 			return CELL_FAILED_PRECONDITION;
 		return 0;
 	}
+	if (declaration->type == TABLE_COLUMN_TYPE_DECIMAL && !declaration->repeated)
+		return decimal_take(ret, in, arena);
+	if (declaration->type == TABLE_COLUMN_TYPE_DATE && !declaration->repeated)
+		return date_take(ret, in);
 	ret->kind = declaration->repeated ? VALUE_LIST : value_kind_of(declaration->type);
 	if (ret->kind >= VALUE_TEXT) {
 		if (in->kind !=
@@ -102,6 +134,22 @@ int sql_value_take(struct value *ret, const struct query_value *in,
 		return CELL_OUT_OF_RANGE;
 	if (ret->kind == VALUE_BOOL)
 		ret->boolean = ret->integer;
+	return 0;
+}
+
+int sql_value_spell(struct value *value, const struct table_column *column,
+		    char room[static CELL_DATE_TEXT_SIZE])
+{
+	if (value->kind == VALUE_DECIMAL)
+		value->kind = VALUE_TEXT;
+	if (value->kind != VALUE_INT || column->type != TABLE_COLUMN_TYPE_DATE)
+		return 0;
+	if (!cell_date_is_valid(value->integer))
+		return CELL_OUT_OF_RANGE;
+	(void)cell_date_format((cell_date)value->integer, room);
+	*value = (struct value){ .kind = VALUE_TEXT,
+				 .bytes = (const uint8_t *)room,
+				 .len = strlen(room) };
 	return 0;
 }
 

@@ -125,6 +125,10 @@ int layout_init(struct layout *layout, const char *name, const struct table_colu
 	if (!columns)
 		return no_memory(err, "the columns of %s", name);
 	for (size_t i = 0; i < n; i++) {
+		if ((size_t)told[i].type >= sizeof members / sizeof *members)
+			return cell_fail(err, CELL_UNIMPLEMENTED,
+					 "%s.%s is a cell_decimal or cell_date, which only C programs can use",
+					 name, told[i].name);
 		columns[n + i] = columns[i] = column_at(&told[i], size);
 		if (told[i].type == TABLE_COLUMN_TYPE_TIME) {
 			columns[n + i].kind = CELL_COLUMN_MESSAGE;

@@ -1,0 +1,136 @@
+#!/usr/bin/env bats
+# cell_decimal and cell_date in tables, and times in other forms.
+# bats file_tags=engines
+
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	engine_start
+	project_enter "$dir/shop" shop
+	table=$database:shop
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# build MEMBERS [STATEMENTS [DECLARATIONS]]: the program ./shop, with the table bill
+build() {
+	sed "$to_engine" >shop.c <<-C
+		#include <cell/cell.h>
+		#include <cell/date.h>
+		#include <cell/decimal.h>
+		#include <stdio.h>
+		struct [[db::table]] bill { [[db::key]] int64_t id; $1 };
+		${3:-}
+		int main(void) { struct cell_call *call = cell_open("shop"); int err = 0; ${2:-} return cell_exit(call, err); }
+	C
+	cellc $flags -o shop shop.c $libs
+}
+
+rows() { cell db scan "$table/bill" --csv | tail -n +2 | xargs; }
+
+@test "decimals and dates are exact in rows, keys, indexes, rules and statements" {
+	local queries='' plain=''
+	! engine_has_queries || queries=-DQUERIES
+	[ "$database" != postgres ] || plain='s/decimal_sum/sum/; s/decimal_sub(total, $1)/total - $1/'
+	sed "$plain; $to_engine" "$BATS_TEST_DIRNAME/types/invoice.c" >shop.c
+	cellc $flags $queries -o shop shop.c $libs
+	./shop
+}
+
+@test "commands keep every digit, and a migration loses none" {
+	build 'const char *total; const char *due; int64_t fee;'
+	cell db put "$table/bill" id=1 total=12345678901234567890.10 due=2031-05-06 fee=7
+	cell db put "$table/bill" id=2 total=much due=2031-02-30 fee=7
+	run ! build 'cell_decimal total; cell_date due; cell_decimal fee;'
+	[[ $output == *total* && $output == *due* ]]
+	cell db delete "$table/bill" 2
+	build 'cell_decimal total; cell_date due; cell_decimal fee;'
+	printf '%s\n' id,total,due,fee 2,0.10,0001-01-01,-1.5 >more.csv
+	cell db put "$table/bill" --csv <more.csv
+	[ "$(rows)" = '1,12345678901234567890.10,2031-05-06,7 2,0.10,0001-01-01,-1.5' ]
+	[ "$(cell db get "$table/bill" 2 --json | jq -c '[.total, .due]')" = '["0.10","0001-01-01"]' ]
+	echo '{"id": 3, "total": 0.1, "due": "2031-05-06", "fee": 1}' >more.json
+	run ! cell db put "$table/bill" <more.json
+	[[ $output == *"a decimal in quotes"* ]]
+	run ! build 'cell_decimal total; cell_date due; int64_t fee;'
+	run ! build 'double total; cell_date due; cell_decimal fee;'
+	build 'const char *total; const char *due; cell_decimal fee;'
+	[ "$(rows)" = '1,12345678901234567890.10,2031-05-06,7 2,0.10,0001-01-01,-1.5' ]
+}
+
+# refused SELECTION ADVICE
+refused() {
+	run ! build 'cell_decimal total; int64_t n;' '' \
+		"[[db::query(\"SELECT $1\")]] int ask(struct cell_call *call, ${3:-}cell_decimal *ret);"
+	[[ $output == *"$2"* ]]
+}
+
+@test "a statement that would not be exact is refused" {
+	[[ $database == @(celldb|sqlite) ]] || skip 'only SQLite lacks decimals'
+	refused 'sum(total) FROM bill' 'write decimal_sum in place of sum'
+	refused 'total * n FROM bill' 'write decimal_mul(total, n)'
+	refused 'total FROM bill WHERE total > 0.1' "write '0.1'"
+	refused 'total FROM bill WHERE total > n' 'write decimal(n)'
+	refused 'decimal_sum(total) FROM bill GROUP BY n ORDER BY 1' 'decimal_sum(total) COLLATE decimal'
+	refused 'n * $1 FROM bill' 'use decimal_add()' 'cell_decimal by, '
+	refused 'total FROM bill WHERE total > $1' "'least' is double" 'double least, '
+	[ "$database" = celldb ] || return 0
+	build 'cell_decimal total; int64_t n;'
+	cell db sql --write "INSERT INTO bill VALUES (1, '9', 1), (2, '10.0', 2), (3, \$1, 2)" '"0.25"'
+	run -0 cell db sql --csv \
+		'SELECT decimal_sum(total) COLLATE decimal AS s FROM bill GROUP BY n HAVING s > $1 ORDER BY s' 8
+	[ "$(xargs <<<"$output")" = 's 9 10.25' ]
+}
+
+@test "a time is stored in another unit, or as text" {
+	[[ $database == @(sqlite|mongo) ]] || skip 'this engine has one form for times'
+	build '[[db::time(seconds), db::index]] cell_time a; [[db::time(text)]] cell_time b; [[db::time(iso)]] cell_time c;' '
+		err = bill_put(call, &(struct bill){ 1, 1500001, 1500001, 1500001 }) ?: bill_put(call, &(struct bill){ 2, 2000000, 0, 0 });
+		struct bill_cursor cursor = bill_by_a_from(call, 1000001);
+		for (struct bill *it; (it = bill_next(&cursor));) printf("%d", (int)it->id);
+		err = err ?: bill_end(&cursor);'
+	[ "$(./shop)" = 2 ]
+	[[ $(rows) == '1,1970-01-01T00:00:01Z,1970-01-01T00:00:01.500001Z,1970-01-01T00:00:01.500Z '* ]]
+	if [ "$database" = sqlite ]; then
+		run -0 sqlite3 "$(cell sqlite path shop)" 'SELECT a, b, c FROM bill WHERE id = 1'
+	else
+		run -0 mongo_py 'print("%(a)d|%(b)s|%(c)s" % db.bill.find_one())'
+	fi
+	[ "$output" = '1|1970-01-01 00:00:01.500001|1970-01-01T00:00:01.500Z' ]
+	before=$(rows)
+	run ! build '[[db::index]] cell_time a; [[db::time(seconds)]] cell_time b; cell_time c;'
+	build '[[db::time(milliseconds), db::index]] cell_time a; cell_time b; [[db::time(text)]] cell_time c;'
+	[ "$(rows)" = "$before" ]
+}
+
+@test "a table of Django's keeps its values, and its doubles round no decimal" {
+	[ "$database" = sqlite ] || skip 'it adopts a file'
+	sqlite3 dev.db "CREATE TABLE bill (id integer PRIMARY KEY, total decimal NOT NULL, due date NOT NULL, made datetime NOT NULL);
+		INSERT INTO bill VALUES (1, '0.10', '2031-05-06', '2031-05-06 07:08:09.5'), (2, '0.2', '2031-05-07', '2031-05-06 07:08:09')"
+	cell sqlite adopt shop dev.db
+	build 'cell_decimal total; cell_date due; [[db::time(text)]] cell_time made;' '
+		struct bill b; cell_decimal sum;
+		err = bill_get(call, 1, &b) ?: bill_put(call, &b) ?: ask(call, b.made, &sum);
+		if (!err) puts(cell_decimal_format(sum, (char[CELL_DECIMAL_TEXT_SIZE]){ 0 }));
+		err = err ?: cell_decimal_parse("0.12345678901234567891", &b.total) ?: bill_put(call, &b);' \
+		'[[db::query("SELECT decimal_sum(total) FROM bill WHERE made <= $1", full_scan = true)]]
+		int ask(struct cell_call *call, cell_time made, cell_decimal *ret);'
+	run ! ./shop
+	[[ $output == *"would round the decimal"* ]]
+	grep -x 0.3 <<<"$output"
+	[ "$(sqlite3 "$(cell sqlite path shop)" 'SELECT * FROM bill WHERE id = 1')" = '1|0.1|2031-05-06|2031-05-06 07:08:09.5' ]
+}
+
+@test "a Decimal128 loses no digit in a double" {
+	[ "$database" = mongo ] || skip 'only MongoDB has it'
+	build 'double total;'
+	mongo_py 'db.bill.insert_many([{"_id": i, "total": Decimal128(t)} for i, t in [(1, "0.10"), (2, "0.12345678901234567891")]])'
+	cell db get "$table/bill" 1
+	run ! cell db get "$table/bill" 2
+	[[ $output == *"make its member a cell_decimal"* ]]
+}
