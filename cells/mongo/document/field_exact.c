@@ -1,6 +1,7 @@
 #include "field_exact.h"
 
 #include <cell/internal/decimal_real.h>
+#include <cell/internal/table/nested_json.h>
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
 #include <errno.h>
@@ -125,4 +126,30 @@ bool field_decimal_is_real(const char *text, double real)
 		return true;
 	return decimal_from_real(real, &shown) == 0 &&
 	       cell_decimal_compare(stored, shown) == 0;
+}
+
+bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *member)
+{
+	char text[BSON_DECIMAL128_STRING];
+	bson_decimal128_t decimal;
+	bson_iter_t inner;
+
+	if (bson_iter_decimal128(at, &decimal)) {
+		bson_decimal128_to_string(&decimal, text);
+		return (member->kind == CELL_COLUMN_DOUBLE ||
+			member->kind == CELL_COLUMN_FLOAT) &&
+		       !field_decimal_is_real(text, strtod(text, NULL));
+	}
+	if (!bson_iter_recurse(at, &inner))
+		return false;
+	while (bson_iter_next(&inner)) {
+		const char *name =
+			member->form == CELL_NESTED_MAP ? "value" : bson_iter_key(&inner);
+		const struct cell_nested *below =
+			BSON_ITER_HOLDS_ARRAY(at) ? member : nested_find(member, name);
+
+		if (below && field_nested_loses_digits(&inner, below))
+			return true;
+	}
+	return false;
 }

@@ -17,3 +17,5 @@ int field_exact_read(const bson_iter_t *at, const struct field *field, struct va
 
 /* Whether the Decimal128 TEXT has no digit that its nearest double REAL lacks. */
 bool field_decimal_is_real(const char *text, double real);
+/* Whether AT has a Decimal128 that would lose digits in a double of the nested MEMBER. */
+bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *member);

@@ -300,6 +300,11 @@ int field_read(const bson_iter_t *at, const struct field *field, struct value *r
 		return binary_read(at, field, ret) ? 0 : unfit(at, field, arena, err);
 	if (field_is_exact(field))
 		return exact_read(at, field, ret, arena, err);
+	if (field->form == FORM_NESTED && field_nested_loses_digits(at, field->shape))
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "field '%s' has a decimal that does not fit a double; "
+				 "make that member a const char *",
+				 field->name);
 	if (field->form == FORM_NESTED)
 		return nested_field_read(at, field, ret, arena, err);
 	if (field->column->repeated)

@@ -35,7 +35,7 @@ teardown() { node_stop; }
 	C
 	http_app till "$dir/till.c"
 	run -0 cell call till Renew '{"total": "12345678901234567890.10", "tip": "0.2", "due": "2031-05-06", "days": ["1970-01-01"]}'
-	[ "$(jq -cS . <<<"$output")" = '{"days":["1970-01-01"],"due":"2031-06-05","tip":"0.2","total":"12345678901234567890.30"}' ]
+	[ "$(jq -c . <<<"$output")" = '{"days":["1970-01-01"],"due":"2031-06-05","tip":"0.2","total":"12345678901234567890.30"}' ]
 	run -0 cell call till Renew '{}'
 	[ "$(jq -c '[.total, .due, .tip]' <<<"$output")" = '["0","1970-01-31",null]' ]
 	[ "$(http_get '/bills/2031-05-06?total=1.50' | jq -c '[.total, .due]')" = '["1.50","2031-06-05"]' ]

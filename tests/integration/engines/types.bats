@@ -128,9 +128,12 @@ refused() {
 
 @test "a Decimal128 loses no digit in a double" {
 	[ "$database" = mongo ] || skip 'only MongoDB has it'
-	build 'double total;'
-	mongo_py 'db.bill.insert_many([{"_id": i, "total": Decimal128(t)} for i, t in [(1, "0.10"), (2, "0.12345678901234567891")]])'
+	build 'double total; size_t n_lines; const struct line { double price; } *lines;'
+	mongo_py 'db.bill.insert_many([{"_id": i, "lines": [], "total": Decimal128(t)} for i, t in [(1, "0.10"), (2, "0.12345678901234567891")]])'
 	cell db get "$table/bill" 1
 	run ! cell db get "$table/bill" 2
 	[[ $output == *"make its member a cell_decimal"* ]]
+	mongo_py 'db.bill.update_one({"_id": 1}, {"$set": {"lines": [{"price": Decimal128("0.12345678901234567891")}]}})'
+	run ! cell db get "$table/bill" 1
+	[[ $output == *"'lines' has a decimal"* ]]
 }
