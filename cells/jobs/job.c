@@ -217,6 +217,15 @@ static void given_up_explain(const struct job *job, struct cell_error *out)
 			job->name, count, job->name);
 }
 
+static void doubts_explain(const struct job *job, struct cell_error *out)
+{
+	explain(out,
+		"%s has runs from the full backup that may be done already; repeat them: `cell jobs "
+		"retry --all --force %s`, or drop them: `cell jobs cancel --all --force --state %s %s`",
+		job->name, job->name, job->policy.kind == KIND_WORKFLOW ? "paused" : "failed",
+		job->name);
+}
+
 static void late_cancel_explain(const struct job *job, struct cell_error *out)
 {
 	const char *id = job->late_cancel;
@@ -275,6 +284,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		return NULL;
 	else if (job->n_left)
 		left_explain(job, out);
+	else if (job->has_doubts)
+		doubts_explain(job, out);
 	else if (job->n_paused && job->policy.kind == KIND_WORKFLOW)
 		paused_explain(job, out);
 	else if (job->given_up.n)
