@@ -1,5 +1,6 @@
 #include "table_fence.h"
 #include "table_page.h"
+#include "txn_foreign.h"
 
 #include <cell/internal/memory.h>
 #include <cell/stream.h>
@@ -110,6 +111,16 @@ static unsigned fixed_columns(const struct cell_table *table, const struct cell_
 	return n;
 }
 
+static bool has_foreign_order(const struct cell_table *table, const struct cell_scan *range)
+{
+	const struct cell_table_key *key = &table->keys[range->key];
+
+	if (txn_key_is_foreign(table, range->key, fixed_columns(table, range)))
+		return true;
+	/* The primary key orders the rows that have one value. */
+	return range->key && !key->is_unique && txn_key_is_foreign(table, 0, 0);
+}
+
 static int own_collect(struct scan *scan, const struct cell_scan *range, struct txn *txn)
 {
 	struct cell_call *call = &scan->cursor.call;
@@ -129,6 +140,8 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 			    range->from, &scan->arena, &matches);
 	if (r < 0)
 		return r;
+	if (matches.n && has_foreign_order(scan->table, range))
+		return txn_foreign_refuse(call, scan->table);
 	scan->hides = true;
 	scan->own = cell_arena_calloc(&scan->arena, matches.n, sizeof *scan->own);
 	if (!scan->own)

@@ -1,4 +1,5 @@
 #include "table_page.h"
+#include "txn_foreign.h"
 
 #include <cell/cell.h>
 #include <errno.h>
@@ -55,6 +56,14 @@ int table_txn_note_read(struct cell_call *call, const struct cell_table *table,
 	return 0;
 }
 
+/* Whether the server has FOUND a row for another spelling of its key, as citext does. */
+static bool is_spelled_otherwise(const struct cell_table *table, unsigned key,
+				 const void *asked, const void *found)
+{
+	return table_key_compare(table, key, table->keys[key].n, asked, found) != 0 &&
+	       txn_key_is_foreign(table, key, 0);
+}
+
 static int get_primary(struct cell_call *call, const struct cell_table *table,
 		       const void *row, void *ret_row)
 {
@@ -83,6 +92,8 @@ static int get_primary(struct cell_call *call, const struct cell_table *table,
 		return r;
 	if (!fetched.found)
 		return table_not_found(call, table, 0, row);
+	if (named.row->table->n_writes && is_spelled_otherwise(table, 0, row, fetched.row))
+		return txn_foreign_refuse(call, table);
 	memcpy(ret_row, fetched.row, table->row_size);
 	return 0;
 }
@@ -167,6 +178,8 @@ static int get_unique(struct cell_call *call, const struct cell_table *table, un
 		r = table_txn_note_read(call, table, &named, fetched.row, fetched.version);
 	if (r < 0)
 		return r;
+	if (named.row->write && is_spelled_otherwise(table, key, row, fetched.row))
+		return txn_foreign_refuse(call, table);
 	/* This one has another value by now, or is gone. */
 	if (named.row->write)
 		return table_not_found(call, table, key, row);

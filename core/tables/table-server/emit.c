@@ -227,6 +227,16 @@ void emit_columns(struct text *out, const struct read *read, const char *name)
 
 /* --- the whole ----------------------------------------------------------------------- */
 
+/* For txn_key_is_foreign(). */
+static const char *key_mark(const struct read *read, const struct read_column *c)
+{
+	const struct macro_member *member = c->member.at;
+
+	if (member && read_find(read, member->attributes, member->n_attributes, "type"))
+		return "::type";
+	return "";
+}
+
 static void put_keys(struct text *out, const struct read *read)
 {
 	for (size_t i = 0; i < read->n_keys; i++) {
@@ -249,9 +259,10 @@ static void put_keys(struct text *out, const struct read *read)
 
 		text_add(out, "\t{ .name = \"");
 		for (size_t k = 0; k < key->n; k++)
-			text_put(out, "%s%s%s", k ? ", " : "",
+			text_put(out, "%s%s%s%s", k ? ", " : "",
 				 key->descending >> k & 1 ? "-" : "",
-				 read->columns[key->columns[k]].column.name);
+				 read->columns[key->columns[k]].column.name,
+				 key_mark(read, &read->columns[key->columns[k]]));
 		text_add(out, "\", ");
 		if (key->n)
 			text_put(out, ".columns = cell_%s_key_%zu, .n = %u, ", read->noun, i,

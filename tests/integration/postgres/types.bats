@@ -75,3 +75,21 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 	[[ $output == *"does not fit numeric(10,2); round it first"* ]]
 	[ "$(sql 'SELECT total FROM bill WHERE id > 2')" = 1.50 ]
 }
+
+@test "a transaction does not guess how another type compares" {
+	sql "CREATE EXTENSION citext; CREATE TABLE bill (id bigint PRIMARY KEY, span interval NOT NULL, mail citext NOT NULL UNIQUE);
+		INSERT INTO bill VALUES (1, '9 hours', 'Ada'), (2, '2 days', 'Bo')"
+	build '[[postgres::type("interval"), postgres::index]] const char *span; [[postgres::type("citext"), postgres::unique]] const char *mail;' \
+		'err = change(call);' '
+		[[postgres::atomic]] static int change(struct cell_call *call) {
+			struct bill b; struct bill_cursor all;
+			int err = bill_by_mail(call, "ADA", &b) ?: bill_update(call, &b) ?: bill_by_mail(call, "Ada", &b);
+			if (!err && bill_by_mail(call, "ADA", &b)) puts(cell_error(call)->text);
+			all = bill_by_span_from(call, "1 hour");
+			while (bill_next(&all)) continue;
+			if (bill_end(&all)) puts(cell_error(call)->text);
+			return err;
+		}'
+	run -0 ./shop
+	[ "$(grep -c 'only PostgreSQL can compare' <<<"$output")" = 2 ]
+}
