@@ -52,6 +52,10 @@ SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c 
 	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate migrate_interim migrate_judge \
 	expression_type migrate_coexists migrate_print mode_check read read_* rename* schema_check signature* \
 	driver/external* external/* driver/provi* driver/sweep driver/times))
+# These name types, read literals, and convert the values of a migration.
+SMALL_SOURCES += $(patsubst %,cells/postgres/sql/%.c,retype_exact type_name type_viewer types) \
+	$(patsubst %,core/tables/table-server/%.c,migrate_convert migrate_exact time_form value_json value_parse) \
+	cells/celldb/query/exact.c
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy due gateway \

@@ -1,6 +1,6 @@
 /*
- * Keys with a column of postgres::type. Only the server knows its order and its equal
- * spellings, so a transaction cannot always place its own rows among the server's.
+ * Keys with a column of the database's own type. Only the server knows its order and its
+ * equal spellings, so a transaction cannot always place its own rows among the server's.
  */
 #pragma once
 

@@ -233,7 +233,7 @@ static const char *key_mark(const struct read *read, const struct read_column *c
 	const struct macro_member *member = c->member.at;
 
 	if (member && read_find(read, member->attributes, member->n_attributes, "type"))
-		return "::type";
+		return "~";
 	return "";
 }
 

@@ -91,5 +91,5 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 			return err;
 		}'
 	run -0 ./shop
-	[ "$(grep -c 'only PostgreSQL can compare' <<<"$output")" = 2 ]
+	[ "$(grep -c 'only the database can compare' <<<"$output")" = 2 ]
 }

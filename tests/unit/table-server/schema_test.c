@@ -60,7 +60,7 @@ static struct {
 	{ { .columns = { ID }, .dropped = { "id" } }, "account.id: is dropped, and declared" },
 	/* types */
 	{ { .columns = { ID, { .name = "x", .type = (enum table_column_type)13 } } },
-	  "account.x: type 13 is not known" },
+	  "account.x: type 99 is not known" },
 	{ { .columns = { ID, { .name = "x" } } }, "account.x: type 0 is not known" },
 	{ { .columns = { ID, COLUMN("x", INT32, .length = 4) } },
 	  "account.x: has a length, and is int32" },
