@@ -112,7 +112,7 @@ TEST(each_rounding_has_its_rule)
 		{ "9.999", "10.00", "10.00", "9.99", "10.00" },
 		{ "-1e-200", "0.00", "0.00", "0.00", "-0.01" },
 		{ "7", "7.00", "7.00", "7.00", "7.00" },
-		{ NINES_81, NULL, NULL, NULL, NULL },
+		{ "1e80", NULL, NULL, NULL, NULL },
 	};
 	cell_decimal result;
 

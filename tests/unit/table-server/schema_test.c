@@ -59,7 +59,7 @@ static struct {
 	{ { .columns = { ID }, .dropped = { "nick" } }, "" },
 	{ { .columns = { ID }, .dropped = { "id" } }, "account.id: is dropped, and declared" },
 	/* types */
-	{ { .columns = { ID, { .name = "x", .type = (enum table_column_type)13 } } },
+	{ { .columns = { ID, { .name = "x", .type = (enum table_column_type)99 } } },
 	  "account.x: type 99 is not known" },
 	{ { .columns = { ID, { .name = "x" } } }, "account.x: type 0 is not known" },
 	{ { .columns = { ID, COLUMN("x", INT32, .length = 4) } },
