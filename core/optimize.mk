@@ -7,7 +7,7 @@
 SMALL_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
-SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed main partition pg/conf restored upgrade \
+SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed external main partition pg/conf restored upgrade \
 	rpc/query_declared rpc/reseal rpc/triggers rpc/twophase rpc/violation sql/view))
 SMALL_SOURCES += $(patsubst %,cells/stream/%.c,inventory leftovers renames survey trial)
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c)

@@ -6,7 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/engine.h>
-#include <cell/internal/table/external_macro.h>
+#include <cell/internal/table/external.h>
 #include <cell/row.h>
 
 /* The layout is struct cell_cache_table. */
@@ -45,8 +45,6 @@ int table_check(struct cell_macro_work *work, const struct macro_attribute *mine
 		cell_macro_note(work, "write: struct [[db::table, cache::table]] %s {", tag);
 		return CELL_INVALID_ARGUMENT;
 	}
-	if (external_refuse_watcher(work, mine) < 0)
-		return CELL_INVALID_ARGUMENT;
 	if (table_engine_has(engine, ENGINE_SEES_ALL_WRITES) ||
 	    cell_macro_has(work, ns, "outside_writes"))
 		return 0;
@@ -60,7 +58,7 @@ int table_check(struct cell_macro_work *work, const struct macro_attribute *mine
 				"encrypted columns cannot have that",
 				ns);
 	else
-		cell_macro_note(work, "add %s::outside_writes beside %s::table", ns, ns);
+		cell_macro_note(work, "add %s::outside_writes beside %s::table, unless that is external", ns, ns);
 	return CELL_INVALID_ARGUMENT;
 }
 
@@ -82,6 +80,9 @@ int table_facts(struct cell_macro_work *work, const struct macro_attribute *mine
 	if (r < 0 || !ret_facts->table)
 		return cell_macro_refuse(work, mine, NULL, "%s:: has not described the table",
 					 database_of(work));
+	if (table_is_external(ret_facts->table))
+		return cell_macro_refuse(work, mine, NULL, EXTERNAL_UNWATCHED_TEXT,
+					 ret_facts->table->name);
 	return 0;
 }
 

@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/external.h>
 #include <ctype.h>
 
 /* A table's name brings a second one: see memo_watch(). Half are left for inherited ones. */
@@ -127,6 +128,8 @@ static int key_check(struct cell_macro_work *work, const struct macro_attribute 
 {
 	const char *part = strchr(row, ':');
 
+	if (table_is_external(table))
+		return refuse(EXTERNAL_UNWATCHED_TEXT, table->name);
 	for (size_t i = 0; part; i++, part = strchr(part, ':')) {
 		const struct table_column *column = memo_key_column(table, i);
 

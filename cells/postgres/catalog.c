@@ -1,18 +1,24 @@
 #include "catalog.h"
 
+#include "external.h"
 #include "postgres.h"
 #include "sql/sql.h"
 #include "upgrade.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/clock.h>
+
+/* After a refusal, reads ask for the schema `cell` only so often. */
+#define RETRY_MS 60000
 
 /* ---- the schema `cell` ---------------------------------------------------------------------- */
 
 /* The number is "cell" in ASCII: whoever makes or changes tables holds this lock. */
 static const char *const making[] = {
 	"SELECT pg_advisory_xact_lock(1667591276)",
-	"CREATE SCHEMA IF NOT EXISTS cell",
+	/* IF NOT EXISTS would need the right to create a schema. */
+	"DO $$ BEGIN IF to_regnamespace('cell') IS NULL THEN CREATE SCHEMA cell; END IF; END $$",
 	"CREATE TABLE IF NOT EXISTS cell.tables (store text COLLATE \"C\", name text COLLATE \"C\", "
 	"schema text NOT NULL, is_adopted boolean NOT NULL, is_shared boolean NOT NULL, "
 	"digest bytea NOT NULL, PRIMARY KEY (store, name))",
@@ -48,6 +54,20 @@ static int make(struct cell_call *call, struct pg_session *session)
 	return r ? cell_wrap(cell_error_slot(call), r, "making the schema 'cell'") : 0;
 }
 
+/* Keep the error R, if it only says that this user may not have the schema. */
+static int refusal_keep(struct cell_call *call, struct catalog *catalog,
+			struct pg_session *session, int r)
+{
+	if (r != CELL_PERMISSION_DENIED && !pg_fault_is(session, "25006"))
+		return r;
+	(void)cell_fail(&catalog->refusal, r,
+			"%.100s: the cell's user must own the schema 'cell' and the tables, "
+			"or have all privileges on them",
+			cell_error(call)->text);
+	catalog->retry_ms = clock_ms(CLOCK_MONOTONIC) + RETRY_MS;
+	return pg_do(call, session, "ROLLBACK", NULL, 0, NULL);
+}
+
 int catalog_make(struct cell_call *call, struct postgres *postgres,
 		 struct pg_session *session)
 {
@@ -58,25 +78,40 @@ int catalog_make(struct cell_call *call, struct postgres *postgres,
 	if (catalog->place != place) {
 		driver_forget(&postgres->driver, NULL, NULL);
 		catalog->is_made = false;
+		catalog->retry_ms = 0;
 	}
-	if (catalog->is_made)
+	if (catalog->is_made || (catalog->retry_ms && clock_ms(CLOCK_MONOTONIC) < catalog->retry_ms))
 		return 0;
 	r = make(call, session);
 	r = r ? r : restored_find(call, session, &catalog->restored);
-	if (!r && catalog->place != place)
-		upgrade_tables(call, session);
-	if (!r) {
-		catalog->place = place;
-		catalog->looks++;
+	if (r) {
+		r = refusal_keep(call, catalog, session, r);
+		if (!r)
+			catalog->place = place;
+		return r;
 	}
-	if (r == CELL_PERMISSION_DENIED)
-		(void)cell_refuse(
-			call, r,
-			"%.100s: the cell's user must own the schema 'cell' and the tables, "
-			"or have all privileges on them",
-			cell_error(call)->text);
-	catalog->is_made = !r && catalog->restored.is_known;
-	return r;
+	if (catalog->place != place || catalog->refusal.code)
+		upgrade_tables(call, session);
+	catalog->place = place;
+	catalog->looks++;
+	catalog->refusal.code = 0;
+	catalog->retry_ms = 0;
+	catalog->is_made = catalog->restored.is_known;
+	return 0;
+}
+
+int catalog_require(struct driver_session *s)
+{
+	struct catalog *catalog = &postgres_of(s)->catalog;
+	int r;
+
+	if (!catalog->refusal.code)
+		return 0;
+	catalog->retry_ms = 0;
+	r = catalog_make(s->call, postgres_of(s), s->connection);
+	if (r || !catalog->refusal.code)
+		return r;
+	return cell_refuse(s->call, catalog->refusal.code, "%s", catalog->refusal.text);
 }
 
 /* A database that only gets queries has no catalog, and need not be allowed to make one. */
@@ -84,8 +119,9 @@ static int catalog_exists(struct driver_session *s, bool *ret)
 {
 	const struct pg_result *result;
 	int r = pg_do(s->call, s->connection,
-		      "SELECT 1 FROM information_schema.tables "
-		      "WHERE table_schema = 'cell' AND table_name IN ('tables', 'versions')",
+		      "SELECT 1 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace "
+		      "WHERE nspname = 'cell' AND relname IN ('tables', 'versions') AND "
+		      "has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')",
 		      NULL, 0, &result);
 
 	*ret = !r && pg_rows(result) == 2;
@@ -175,16 +211,20 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 int postgres_bind(struct driver_session *s, struct driver_view *view)
 {
 	const char *schema = sql_schema_of(view->now->schema->told);
+	const char *name = external_table_name(view->now->schema->told);
 	struct fact *facts;
 	size_t n;
-	int r = catalog_facts(s->call, s->connection, schema, view->name, &facts, &n);
+	int r = catalog_facts(s->call, s->connection, schema, name, &facts, &n);
 
 	if (r)
 		return r;
 	if (!n)
 		return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
-				   "table %s.%s is gone from PostgreSQL", schema, view->name);
-	return view_bind(view, facts, n, cell_error_slot(s->call));
+				   "table %s.%s is gone from PostgreSQL", schema, name);
+	r = view_bind(view, facts, n, cell_error_slot(s->call));
+	if (r || !view->is_external)
+		return r;
+	return external_bind(s, view);
 }
 
 /* ---- declarations ---- */
@@ -227,12 +267,13 @@ static int records_select(struct driver_session *s, const struct driver_filter *
 int postgres_list(struct driver_session *s, const struct driver_filter *filter,
 		  struct driver_record **ret, size_t *ret_n)
 {
+	const struct catalog *catalog = &postgres_of(s)->catalog;
 	struct cell_arena *arena = cell_arena(s->call);
 	const struct pg_result *result;
 	int r;
 
 	*ret_n = 0;
-	if (s->is_passive && !postgres_of(s)->catalog.is_made) {
+	if ((s->is_passive && !catalog->is_made) || catalog->refusal.code) {
 		bool exists;
 
 		r = catalog_exists(s, &exists);

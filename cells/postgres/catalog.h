@@ -25,13 +25,19 @@ struct catalog {
 	uint64_t place; /* pg_place() then */
 	uint64_t looks; /* how often that was found out */
 	struct restored restored;
+	struct cell_error refusal; /* why the cell's user cannot have the schema, if so */
+	uint64_t retry_ms;         /* of CLOCK_MONOTONIC */
 };
 
 /*
  * Make the schema `cell` and its tables, if they are not there. After the server was another
- * one all that was known of it is found out anew.
+ * one all that was known of it is found out anew. A user who may not have that schema can still
+ * read external tables. So that only sets `refusal`, and the catalog then counts as empty.
  */
 int catalog_make(struct cell_call *call, struct postgres *postgres, struct pg_session *session);
+
+/* Call it before a transaction that writes: try again after a refusal, and return that. */
+int catalog_require(struct driver_session *s);
 
 /*
  * Wait until the synchronous standby, if there is one, has all that is committed. The server

@@ -7,14 +7,17 @@
 #include <string.h>
 
 static const struct opts_argument arguments[] = {
-	{ "ACTION", .choices = "status|rotate-key", .is_optional = true,
-	  .help = "status (if left out), or rotate-key: a new key for encrypted columns" },
+	{ "ACTION", .choices = "status|pull|rotate-key", .is_optional = true,
+	  .help = "status (if left out); pull: structs for existing tables; rotate-key: a new key for encrypted columns" },
+	{ "TABLE", .is_optional = true, .repeats = true,
+	  .help = "for pull: NAME or SCHEMA.NAME; all tables if left out" },
 	{ 0 },
 };
 
 static const struct opts_example examples[] = {
 	{ "cell postgres", "show the server's state and tables" },
 	{ "cell postgres --json status", "the same for programs" },
+	{ "cell postgres pull invoice", "write a struct that views the table invoice" },
 	{ "cell postgres rotate-key", "seal all encrypted columns with a new key" },
 	{ 0 },
 };
@@ -102,7 +105,11 @@ int main(int argc, char **argv)
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
 	action = command_arg(&command, 0);
-	if (action && strcmp(action, "rotate-key") == 0)
+	if (action && strcmp(action, "pull") == 0)
+		err = driver_command_pull(&command, "postgres");
+	else if (command_arg(&command, 1))
+		err = command_usage(&command, "only pull takes tables");
+	else if (action && strcmp(action, "rotate-key") == 0)
 		err = driver_command_rotate_key(&command, "postgres", options.others_stopped);
 	else
 		err = status(&command);

@@ -4,6 +4,7 @@
  */
 #include "postgres.h"
 
+#include "external.h"
 #include "macros.h"
 #include "replica.h"
 #include "rpc/twophase.h"
@@ -57,7 +58,7 @@ static void postgres_close(struct driver_session *s)
 static const char *postgres_place(const struct driver *, const struct table_table *table,
 				  struct cell_arena *arena)
 {
-	return cell_arena_printf(arena, "%s.%s", sql_schema_of(table), table->name);
+	return cell_arena_printf(arena, "%s.%s", sql_schema_of(table), external_table_name(table));
 }
 
 static const char *postgres_trouble(struct cell_call *call, struct driver *driver)
@@ -109,6 +110,7 @@ static const struct driver_ops ops = {
 	.schema_digest = postgres_schema_digest,
 	.macros = postgres_macros,
 	.provision = &postgres_provision,
+	.external = &postgres_external,
 	.marks = &postgres_marks,
 	.jobs = jobs,
 	.tables = { .prepare = tables_prepare,

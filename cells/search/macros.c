@@ -7,7 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/table/engine.h>
-#include <cell/internal/table/external_macro.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/noun.h>
 #include <reader.cell.h>
@@ -92,8 +92,6 @@ static int index_plan(struct cell_macro_work *work, const struct macro_attribute
 		return cell_macro_refuse(work, mine, NULL,
 					 "'%s' is not a table: add db::table",
 					 cell_macro_declaration(work)->name);
-	if (external_refuse_watcher(work, mine) < 0)
-		return CELL_INVALID_ARGUMENT;
 	return language_check(work, mine)
 		?: cell_plan_wants(work, mine, database_of(work), "table", false)
 		?: cell_plan_use(work, mine, "search", "app")
@@ -208,6 +206,9 @@ static int index_expand(struct cell_macro_work *work, const struct macro_attribu
 	if (r < 0 || !facts.table)
 		return cell_macro_refuse(work, mine, NULL, "%s:: has not described the table",
 					 database_of(work));
+	if (table_is_external(facts.table))
+		return cell_macro_refuse(work, mine, NULL, EXTERNAL_UNWATCHED_TEXT,
+					 facts.table->name);
 	r = index_declare_for(work, mine, &facts);
 	if (r < 0)
 		return r;

@@ -2,7 +2,7 @@
 
 #include "declaration.h"
 
-#include <cell/internal/table/external_macro.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/table/noun.h>
@@ -63,8 +63,6 @@ int train_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		return cell_macro_refuse(work, mine, NULL,
 					 "'%s' is not a table: add db::table",
 					 cell_macro_declaration(work)->name);
-	if (external_refuse_watcher(work, mine) < 0)
-		return CELL_INVALID_ARGUMENT;
 	err = cell_plan_wants(work, mine, table->ns, "table", false)
 		      ?: cell_plan_use(work, mine, "ml", "macro");
 	if (err)
@@ -261,6 +259,9 @@ int train_expand(struct cell_macro_work *work, const struct macro_attribute *min
 	    !facts.table)
 		return cell_macro_refuse(work, mine, NULL, "%s:: has not described the table",
 					 ns);
+	if (table_is_external(facts.table))
+		return cell_macro_refuse(work, mine, NULL, EXTERNAL_UNWATCHED_TEXT,
+					 facts.table->name);
 	return target_check(work, mine, facts.table, from->target)
 		       ?: table_expand(work, mine, from, &facts);
 }

@@ -43,7 +43,7 @@ static int prepare(struct driver_provision *p)
 		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
 				   "schema '%s' is not for tables", declared->schema);
 	/* Labels are added before the transaction: see labels.h. */
-	return labels_add(p->session, &place, p->after, p->only_check ? &trial : NULL);
+	return catalog_require(p->session) ?: labels_add(p->session, &place, p->after, p->only_check ? &trial : NULL);
 }
 
 int provision_lock(struct driver_session *s)

@@ -3,6 +3,7 @@
 #include "../partition.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/external.h>
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/fnv.h>
@@ -246,6 +247,21 @@ static int row_make(struct committing *c, const struct driver_write *write,
 	return r ?: driver_row_seal(env, write->view, values, ret);
 }
 
+/* An upsert needs each required column, and fires the owner's triggers for an insert. */
+static enum table_write_kind kind_choose(struct committing *c,
+					 const struct driver_write *write,
+					 const struct pg_result *found)
+{
+	const enum table_write_kind kind = write->told->kind;
+
+	if (!write->view->is_external || kind > TABLE_WRITE_KIND_INSERT)
+		return kind;
+	if (kind == TABLE_WRITE_KIND_PUT && found && pg_rows(found))
+		return TABLE_WRITE_KIND_UPDATE;
+	driver_external_note_insert(c->s, write->view);
+	return kind;
+}
+
 static int add_write(struct committing *c, struct trip *trip, size_t index,
 		     const struct pg_result *found)
 {
@@ -255,6 +271,7 @@ static int add_write(struct committing *c, struct trip *trip, size_t index,
 	struct value *values = write->values;
 	size_t n = view->schema->n_columns;
 	struct pg_value *parameters;
+	enum table_write_kind kind;
 	const char *text;
 	int r;
 
@@ -267,7 +284,8 @@ static int add_write(struct committing *c, struct trip *trip, size_t index,
 	}
 	if (r)
 		return r;
-	text = write_text(view, view->now, write->told->kind, values, cell_arena(c->call));
+	kind = kind_choose(c, write, found);
+	text = write_text(view, view->now, kind, values, cell_arena(c->call));
 	if (!text)
 		return no_memory(slot(c), "a statement");
 	trip_add(c, trip, STEP_WRITE, index, text, parameters, n);
@@ -282,6 +300,8 @@ static bool needs_row(const struct committing *c, size_t index)
 	if (index >= c->in->n_writes)
 		return false;
 	view = c->commit->writes[index].view;
+	if (view->is_external && c->in->writes[index].kind == TABLE_WRITE_KIND_PUT)
+		return !row_key_has_null(view->schema->keys, c->commit->writes[index].values);
 	for (size_t i = 0; view->schema->has_nested && i < view->schema->n_columns; i++)
 		if (view->is_adopted ||
 		    (view != view->now &&
@@ -432,7 +452,7 @@ static int take_write(struct committing *c, size_t index, const struct pg_result
 	if (!r)
 		r = driver_commit_record(c->commit, write, now, before, after);
 	/* With outside writes, a trigger has added the change. */
-	if (!r && !table_has_outside_writes(now->schema->told))
+	if (!r && !now->is_external && !table_has_outside_writes(now->schema->told))
 		add_change(c, c->commit->n_changes - 1);
 	return r;
 }
@@ -703,7 +723,7 @@ static void add_nested_checks(struct committing *c)
 			  .oid = BYTEA_OID },
 		};
 
-		if (now->schema->has_nested)
+		if (now->schema->has_nested && !now->is_external)
 			pg_add(c->session,
 			       "SELECT 1 / count(*) FROM (SELECT FROM cell.tables WHERE store = $1 "
 			       "AND name = $2 AND digest = $3 FOR SHARE) AS same",
@@ -781,6 +801,8 @@ int attempt_commit(struct committing *c)
 	}
 	if (!r)
 		r = run_writes(c, &trip);
+	if (!r && (c->in->n_writes || c->end))
+		r = attempt_lock_reads(c);
 	if (r)
 		return r;
 	if (c->in->n_writes)

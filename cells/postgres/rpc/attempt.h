@@ -53,3 +53,6 @@ int attempt_query(struct committing *c, const struct query_request *query,
 
 /* Make the partitions that the writes to table T need, all at once. Waits. */
 int attempt_make_months(struct committing *c, size_t t);
+
+/* locks.c: after the writes, lock the rows that were read of external tables. */
+int attempt_lock_reads(struct committing *c);

@@ -51,11 +51,13 @@ static bool may_run_again(struct committing *c, int r)
 
 int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 {
+	int r = commit->in->n_writes ? catalog_require(s) : 0;
 	struct committing c = committing_of(s, commit);
 	struct atomic_session *atomic = s->own;
 	struct commit_plan *plan;
-	int r;
 
+	if (r)
+		return r;
 	if (!commit->own)
 		commit->own = cell_arena_calloc(cell_arena(s->call), 1, sizeof *plan);
 	plan = commit->own;
@@ -90,6 +92,8 @@ int postgres_replied(struct driver_session *s, const struct driver_commit *commi
 	const uint8_t *bytes;
 	int r;
 
+	if (postgres_of(s)->catalog.refusal.code)
+		return 0;
 	pg_add(s->connection, "BEGIN ISOLATION LEVEL READ COMMITTED", NULL, 0);
 	pg_add(s->connection, "SELECT pg_advisory_xact_lock($1)", &lock, 1);
 	pg_add(s->connection, "SELECT reply, version FROM cell.commits WHERE id = $1", &id,

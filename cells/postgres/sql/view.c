@@ -3,6 +3,7 @@
 #include "sql.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/personal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,13 +52,13 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 
 	if (!fact)
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "table %s has no column '%s'",
-				 view->relation, declared->name);
+				 view->relation, view->columns[i].name);
 	if (!type_is(declared, &fact->type) && !type_can_read(declared, &fact->type) &&
 	    (view == view->now || !type_is_wider(declared, &fact->type)))
 		return cell_fail(
 			err, CELL_FAILED_PRECONDITION,
 			"column '%s' of table %s is %s in PostgreSQL, and %s in the struct",
-			declared->name, view->relation, fact->type.name,
+			view->columns[i].name, view->relation, fact->type.name,
 			type_member(declared, &view->arena));
 	/* A program relies on its keys and serial numbers, so an insert must store those. */
 	if (declared->serial || view->schema->columns[i].is_key)
@@ -105,7 +106,7 @@ int view_bind(struct driver_view *view, const struct fact *facts, size_t n_facts
 	int r = 0;
 
 	view->dialect = &postgres_dialect;
-	view->relation = sql_relation(sql_schema_of(now->told), view->name, &view->arena);
+	view->relation = sql_relation(sql_schema_of(now->told), external_table_name(now->told), &view->arena);
 	view->own = cell_arena_calloc(&view->arena, n + 1, sizeof(struct type));
 	if (!view->relation || !view->own)
 		return cell_fail(err, -ENOMEM, "table %s", view->name);

@@ -42,6 +42,7 @@ use_compiles() {
 
 @test "the manual lists an attribute or an argument exactly if it compiles" {
 	local names code known n=0
+	[ "$ns" != postgres ] || sql 'CREATE TABLE "their rows" ("Id" bigint PRIMARY KEY)'
 	described | sort >"$dir/described"
 	while IFS='|' read -r -u 4 names code; do
 		known=$(tr ' ' '\n' <<<"$names" | grep -xFf "$dir/described") || continue

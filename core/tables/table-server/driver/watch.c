@@ -3,6 +3,7 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/node.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/grant.h>
 #include <cell/memoized.h>
 #include <inttypes.h>
@@ -205,10 +206,8 @@ static int log_require(struct driver_session *s, const struct driver_view *view)
 {
 	if (!view->is_external)
 		return 0;
-	return cell_refuse(
-		s->call, CELL_FAILED_PRECONDITION,
-		"table '%s' is external, so it has no triggers that tell of changes",
-		view->name);
+	return cell_refuse(s->call, CELL_FAILED_PRECONDITION, EXTERNAL_UNWATCHED_TEXT,
+			   view->name);
 }
 
 static int watch_begin(struct watching *w, const struct table_watch_request *in)

@@ -14,6 +14,10 @@
 /* Bytes of such a name. */
 #define EXTERNAL_NAME_MAX 255
 
+/* The refusal of all that must hear of each change, with the table's name. */
+#define EXTERNAL_UNWATCHED_TEXT                                                              \
+	"table '%s' is external, so it has no triggers that tell of its owner's writes"
+
 static inline bool table_is_external(const struct table_table *table)
 {
 	return table->n_dropped &&

@@ -1,0 +1,322 @@
+#include "external.h"
+
+#include "postgres.h"
+#include "sql/sql.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+
+/* The pg_class `t` that has the schema $1 and the name $2. It needs no privilege. */
+#define TABLE_SQL                                                                              \
+	"WITH t AS (SELECT c.* FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace " \
+	"WHERE n.nspname = $1 AND c.relname = $2) "
+
+static const char *schema_of(const struct external_table *table)
+{
+	return *table->schema ? table->schema : SQL_SCHEMA_DEFAULT;
+}
+
+static int table_ask(struct driver_session *s, const struct external_table *table,
+		     const char *text, const struct pg_result **ret)
+{
+	const struct pg_value values[] = { pg_text_value(schema_of(table)),
+					   pg_text_value(table->name) };
+
+	return pg_do(s->call, s->connection, text, values, 2, ret);
+}
+
+/* The next statement frees RESULT. NULL without memory. */
+static const char *text_keep(struct driver_session *s, const struct pg_result *result,
+			     size_t row, size_t column)
+{
+	return cell_arena_strdup(cell_arena(s->call), pg_text(result, row, column));
+}
+
+static int memory_refuse(struct driver_session *s, const struct external_table *table)
+{
+	return no_memory(cell_error_slot(s->call), "table %s", table->name);
+}
+
+/* ---- one table ---- */
+
+/* A row's version is its xmin, which a view lacks, and which needs SELECT on the table. */
+static const char obstacle_sql[] = TABLE_SQL
+	"SELECT CASE WHEN relkind NOT IN ('r', 'p') THEN "
+	"'is not a table; a postgres::query can read a view' "
+	"WHEN relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = t.oid) THEN "
+	"'has tables that inherit from it, so its key is not unique' "
+	"WHEN NOT has_schema_privilege(relnamespace, 'USAGE') THEN "
+	"format('may not be read; run `GRANT USAGE ON SCHEMA %I TO %I`', $1, current_user) "
+	"WHEN NOT has_table_privilege(oid, 'SELECT') THEN "
+	"format('may not be read; run `GRANT SELECT ON %I.%I TO %I`', $1, $2, current_user) "
+	"END FROM t";
+
+/* A program takes several consecutive numbers at a time. */
+static const char defaults_sql[] = TABLE_SQL
+	"SELECT a.attname::text, EXISTS (SELECT FROM pg_sequence WHERE seqincrement = 1 AND "
+	"seqrelid = CASE a.attidentity WHEN '' THEN " DEFAULT_SEQUENCE_SQL
+	" ELSE " OWNED_SEQUENCE_SQL " END), CASE "
+	"WHEN e ~ '^(now[(][)]|CURRENT_TIMESTAMP([(][0-6][)])?|(clock|statement|transaction)_timestamp[(][)])$' "
+	"THEN 'now()' WHEN e ~ '^([a-z_]+[.])?(gen_random_uuid|uuid_generate_v4|uuidv4)[(][)]$' "
+	"THEN 'uuid()' END FROM t JOIN pg_attribute a ON a.attrelid = t.oid "
+	"LEFT JOIN pg_attrdef d ON (d.adrelid, d.adnum) = (a.attrelid, a.attnum), "
+	"pg_get_expr(d.adbin, d.adrelid) e WHERE a.attnum > 0 AND NOT a.attisdropped";
+
+/* A row for each column of each index. */
+static const char indexes_sql[] = TABLE_SQL
+	"SELECT k.place, a.attname::text, i.indisunique, i.indisprimary FROM t "
+	"JOIN pg_index i ON i.indrelid = t.oid JOIN pg_class x ON x.oid = i.indexrelid "
+	"JOIN pg_am m ON m.oid = x.relam AND m.amname = 'btree' "
+	"CROSS JOIN unnest((i.indkey::int2[])[0:i.indnkeyatts - 1]) WITH ORDINALITY k (number, place) "
+	"JOIN pg_attribute a ON (a.attrelid, a.attnum) = (t.oid, k.number) "
+	"WHERE i.indisvalid AND i.indpred IS NULL AND i.indexprs IS NULL "
+	"ORDER BY x.relname, k.place";
+
+static const char references_sql[] = TABLE_SQL
+	"SELECT a.attname::text, r.relname::text, b.attname::text, "
+	"EXISTS (SELECT FROM pg_constraint p WHERE (p.conrelid, p.contype, p.conkey) = "
+	"(r.oid, 'p', k.confkey)), k.confdeltype::text FROM t "
+	"JOIN pg_constraint k ON k.conrelid = t.oid AND k.contype = 'f' "
+	"JOIN pg_class r ON r.oid = k.confrelid AND r.relnamespace = t.relnamespace "
+	"JOIN pg_attribute a ON a.attrelid = t.oid AND k.conkey = ARRAY[a.attnum] "
+	"JOIN pg_attribute b ON b.attrelid = r.oid AND k.confkey = ARRAY[b.attnum] "
+	"WHERE k.confdeltype <> 'd'";
+
+static int defaults_read(struct driver_session *s, const struct external_table *table,
+			 struct external_column *columns)
+{
+	const struct pg_result *result;
+	int r = table_ask(s, table, defaults_sql, &result);
+
+	for (size_t row = 0; !r && row < pg_rows(result); row++) {
+		for (size_t i = 0; i < table->n_columns; i++) {
+			if (strcmp(columns[i].name, pg_text(result, row, 0)) != 0)
+				continue;
+			columns[i].is_serial = pg_integer(result, row, 1);
+			if (*pg_text(result, row, 2))
+				columns[i].fallback = text_keep(s, result, row, 2);
+		}
+	}
+	return r;
+}
+
+static int columns_read(struct driver_session *s, struct external_table *table)
+{
+	struct external_column *columns;
+	struct fact *facts;
+	size_t n;
+	int r = catalog_facts(s->call, s->connection, schema_of(table), table->name, &facts,
+			      &n);
+
+	if (r)
+		return r;
+	columns = cell_arena_calloc(cell_arena(s->call), n + 1, sizeof *columns);
+	if (!columns)
+		return memory_refuse(s, table);
+	for (size_t i = 0; i < n; i++)
+		columns[i] = (struct external_column){ .name = facts[i].name,
+						       .type = facts[i].type.name,
+						       .is_nullable = facts[i].is_nullable,
+						       .has_default = facts[i].has_default,
+						       .own = &facts[i] };
+	table->columns = columns;
+	table->n_columns = n;
+	return defaults_read(s, table, columns);
+}
+
+static int indexes_read(struct driver_session *s, struct external_table *table)
+{
+	struct external_index *indexes = NULL, *index = NULL;
+	const struct pg_result *result;
+	int r = table_ask(s, table, indexes_sql, &result);
+
+	for (size_t row = 0; !r && row < pg_rows(result); row++) {
+		const char *column = text_keep(s, result, row, 1);
+
+		if (pg_integer(result, row, 0) == 1) {
+			index = array_push(cell_arena(s->call), indexes, table->n_indexes);
+			if (index)
+				*index = (struct external_index){
+					.is_unique = pg_integer(result, row, 2),
+					.is_primary = pg_integer(result, row, 3)
+				};
+		}
+		if (!index || !column)
+			return memory_refuse(s, table);
+		r = cell_append(s->call, index->n, index->columns, column);
+	}
+	table->indexes = indexes;
+	return r;
+}
+
+static enum table_on_delete action_of(const char *letter)
+{
+	switch (*letter) {
+	case 'c': return TABLE_ON_DELETE_CASCADE;
+	case 'n': return TABLE_ON_DELETE_SET_NULL;
+	default: return TABLE_ON_DELETE_RESTRICT;
+	}
+}
+
+static int references_read(struct driver_session *s, struct external_table *table)
+{
+	const struct pg_result *result;
+	int r = table_ask(s, table, references_sql, &result);
+
+	for (size_t row = 0; !r && row < pg_rows(result); row++) {
+		const struct external_reference it = {
+			.column = text_keep(s, result, row, 0),
+			.table = text_keep(s, result, row, 1),
+			.ref_column = text_keep(s, result, row, 2),
+			.is_to_key = pg_integer(result, row, 3),
+			.on_delete = action_of(pg_text(result, row, 4)),
+		};
+
+		if (!it.column || !it.table || !it.ref_column)
+			return memory_refuse(s, table);
+		r = cell_append(s->call, table->n_references, table->references, it);
+	}
+	return r;
+}
+
+static int describe(struct driver_session *s, struct external_table *table)
+{
+	const struct pg_result *result;
+	int r = table_ask(s, table, obstacle_sql, &result);
+
+	if (r || !pg_rows(result))
+		return r;
+	if (!*pg_text(result, 0, 0))
+		return columns_read(s, table) ?: indexes_read(s, table) ?: references_read(s, table);
+	table->obstacle = text_keep(s, result, 0, 0);
+	return table->obstacle ? 0 : memory_refuse(s, table);
+}
+
+static enum external_fit fit(const struct table_column *member,
+			     const struct external_column *column)
+{
+	const struct fact *fact = column->own;
+	const enum type_codec codec = fact->type.codec;
+	const bool is_real = member->type == TABLE_COLUMN_TYPE_DOUBLE ||
+			     member->type == TABLE_COLUMN_TYPE_FLOAT;
+
+	if (type_is(member, &fact->type))
+		return EXTERNAL_EXACT;
+	if (*member->native && member->type != TABLE_COLUMN_TYPE_TIME &&
+	    !column_is_nested(member))
+		return EXTERNAL_UNFIT;
+	if (!type_can_read(member, &fact->type))
+		return EXTERNAL_UNFIT;
+	/* A whole number that is too large for its column fails when it is written. */
+	if (!is_real && (codec == TYPE_INT2 || codec == TYPE_INT4 || codec == TYPE_OID))
+		return EXTERNAL_CONVERTS;
+	return type_can_write(member, &fact->type) ? EXTERNAL_CONVERTS : EXTERNAL_UNFIT;
+}
+
+/* A row lock needs the right to update, and hides the rows that a policy protects. */
+int external_bind(struct driver_session *s, struct driver_view *view)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	int r = pg_do(
+		s->call, s->connection,
+		"SELECT has_any_column_privilege($1, 'UPDATE') AND NOT row_security_active($1)",
+		&relation, 1, &result);
+
+	view->locks_reads = !r && pg_integer(result, 0, 0);
+	return r;
+}
+
+/* ---- which tables are external ---- */
+
+/* The one of the N RECORDS for which Cell has made TABLE, or NULL. */
+static const struct driver_record *maker_find(const struct driver_record *records, size_t n,
+					      const struct external_table *table)
+{
+	for (size_t i = 0; i < n; i++)
+		if (!records[i].is_adopted && strcmp(records[i].name, table->name) == 0 &&
+		    strcmp(sql_schema_of(records[i].table), schema_of(table)) == 0)
+			return &records[i];
+	return NULL;
+}
+
+static int check(struct driver_session *s, const struct table_table *declared)
+{
+	const struct external_table table = { .schema = declared->schema,
+					      .name = external_table_name(declared) };
+	const struct driver_filter filter = { .name = table.name, .only_current = true };
+	const struct driver_record *maker;
+	struct driver_record *records = NULL;
+	size_t n = 0;
+	int r;
+
+	if (strcmp(table.schema, "cell") == 0 || starts_with(table.schema, "pg_"))
+		return cell_refuse(s->call, CELL_INVALID_ARGUMENT,
+				   "schema '%s' is not for tables", table.schema);
+	r = driver_list(s, &filter, &records, &n);
+	maker = maker_find(records, n, &table);
+	if (r || !maker)
+		return r;
+	return cell_refuse(
+		s->call, CELL_FAILED_PRECONDITION,
+		"table %s.%s belongs to program '%s', so it is not external; write "
+		"shared = \"…\" in both programs",
+		schema_of(&table), table.name, maker->store);
+}
+
+/* A partition counts only if it has a primary key of its own. */
+static const char list_sql[] =
+	"SELECT nullif(n.nspname::text, '" SQL_SCHEMA_DEFAULT
+	"'), c.relname::text FROM pg_class c "
+	"JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p') "
+	"AND n.nspname NOT IN ('cell', 'information_schema') AND NOT starts_with(n.nspname, 'pg_') "
+	"AND (NOT c.relispartition OR EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid "
+	"AND contype = 'p' AND conparentid = 0)) AND NOT EXISTS (SELECT FROM pg_depend "
+	"WHERE (classid, objid, deptype) = (c.tableoid, c.oid, 'e')) ORDER BY 1 NULLS FIRST, 2";
+
+static int list(struct driver_session *s, struct external_table **ret, size_t *ret_n)
+{
+	const struct driver_filter filter = { .only_current = true };
+	struct driver_record *records = NULL;
+	const struct pg_result *result;
+	size_t n = 0;
+	int r = driver_list(s, &filter, &records, &n)
+			?: pg_do(s->call, s->connection, list_sql, NULL, 0, &result);
+
+	for (size_t row = 0; !r && row < pg_rows(result); row++) {
+		const struct external_table it = { .schema = text_keep(s, result, row, 0),
+						   .name = text_keep(s, result, row, 1) };
+
+		if (!it.schema || !it.name)
+			return no_memory(cell_error_slot(s->call), "the tables");
+		if (!maker_find(records, n, &it))
+			r = cell_append(s->call, *ret_n, *ret, it);
+	}
+	return r;
+}
+
+/* NAME or SCHEMA.NAME, with the capitals that they have. A name with a dot needs its schema.
+ */
+static int parse(struct driver_session *s, const char *word, struct external_table *ret)
+{
+	const char *dot = strchr(word, '.');
+
+	if (!dot)
+		return 0;
+	ret->name = dot + 1;
+	ret->schema = cell_arena_strndup(cell_arena(s->call), word, (size_t)(dot - word));
+	if (!ret->schema)
+		return memory_refuse(s, ret);
+	if (strcmp(ret->schema, SQL_SCHEMA_DEFAULT) == 0)
+		ret->schema = "";
+	return 0;
+}
+
+const struct driver_external_ops postgres_external = {
+	.list = list,
+	.parse = parse,
+	.describe = describe,
+	.fit = fit,
+	.check = check,
+};

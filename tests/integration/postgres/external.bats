@@ -1,0 +1,149 @@
+#!/usr/bin/env bats
+# An external table is only viewed, and checked against the live catalog.
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/postgres"
+load "$CELL_TOP/tests/lib/until"
+
+setup() {
+	compile_setup
+	node_start
+	postgres_start
+	project_enter "$dir/shop" shop
+	sql 'CREATE SCHEMA "Sales"; CREATE SEQUENCE numbers START 10;
+		CREATE TABLE "Sales"."Open Bill" (id int PRIMARY KEY DEFAULT nextval('\''numbers'\''),
+			"default" boolean NOT NULL, cents int NOT NULL, note text DEFAULT '\''none'\'',
+			twice int NOT NULL GENERATED ALWAYS AS (2 * cents) STORED);
+		INSERT INTO "Sales"."Open Bill" VALUES (1, true, 5, '\''first'\''), (2, false, 7, NULL)'
+}
+
+teardown() {
+	[ -z "${locker:-}" ] || wait "$locker" || true
+	postgres_stop
+	node_stop
+}
+
+bill='"Sales"."Open Bill"'
+key='[[postgres::key, postgres::serial]] int64_t id;'
+all="$key"' [[postgres::column("default")]] bool is_default; int32_t cents; int32_t twice;'
+
+# build MEMBERS [BODY [ATTRIBUTES]]: BODY has call, row and err
+build() {
+	cat >shop.c <<-C
+		#include <cell/cell.h>
+		#include <stdio.h>
+		#include <stdlib.h>
+		struct [[postgres::table(name = "Open Bill", schema = "Sales", external = true) ${3:-}]] bill { $1 };
+		${functions:-}
+		int main(void)
+		{
+			struct cell_call *call = cell_open("shop");
+			struct bill row = { 0 };
+			int err = bill_get(call, 1, &row);
+
+			${2:-}
+			return cell_exit(call, err);
+		}
+	C
+	cellc --start $flags -o shop shop.c $libs
+}
+
+rows() { sql "SELECT * FROM $bill ORDER BY id" | xargs; }
+schema() { "$PG_BIN/pg_dump" -s -N cell | grep -v '^\\'; }
+health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
+
+@test "a struct with some of the columns reads and writes, and leaves no trace" {
+	before=$(schema)
+	build "$all" 'row.cents++;
+		err = err ?: bill_update(call, &row);
+		row.id = 0;
+		err = err ?: bill_insert(call, &row) ?: bill_get(call, row.id, &row);
+		printf("%d %d\n", (int)row.id, row.twice);
+		row.id = 2;
+		err = err ?: bill_put(call, &row);'
+	[ "$(./shop)" = '10 12' ]
+	[ "$(rows)" = '1|t|6|first|12 2|t|6||12 10|t|6|none|12' ]
+
+	# Without the required column, all but an insert works.
+	run -0 build "$key int32_t cents;" 'row.cents = 9; err = err ?: bill_put(call, &row);'
+	[[ $output == *"inserts into table Sales.Open Bill fail: its column 'default'"* ]]
+	./shop
+	[ "$(rows)" = '1|t|9|first|18 2|t|6||12 10|t|6|none|12' ]
+	cell health
+	[ "$(schema)" = "$before" ]
+	[ "$(sql 'SELECT (SELECT count(*) FROM cell.tables), count(*) FROM cell.changes')" = '0|0' ]
+}
+
+@test "the build refuses what the table lacks, and what would alter it" {
+	before=$(schema)
+	run ! build "$key int32_t gone; const char *note; bool cents;"
+	[[ $output == *"has no column 'gone'"*"'note' of table Sales.Open Bill may be NULL"*"'cents' of table Sales.Open Bill is integer"* ]]
+	run ! build "$key [[postgres::index]] int32_t cents; [[postgres::unique, postgres::ref(\"bill\")]] int64_t twice;"
+	[[ $output == *'no index on (cents)'*'no unique index on (twice)'*'no foreign key to bill'* ]]
+	run ! build "$key [[postgres::serial]] int32_t cents;"
+	[[ $output == *"does not number its column 'cents'"* ]]
+	run ! build "$key [[postgres::expires]] int64_t cents;" '' ', postgres::outside_writes'
+	[[ $output == *'that needs triggers'*'only its owner decides when rows go'* ]]
+	run ! build "$key [[search::text]] const char *note;" '' ', search::index'
+	[[ $output == *"'bill' is external, so it has no triggers"* ]]
+	build "$all" 'struct bill_change_cursor changes = bill_watch(call, UINT64_MAX);
+		err = bill_change_next(&changes) ? 0 : bill_change_end(&changes);'
+	run ! ./shop
+	[[ $output == *"'bill' is external, so it has no triggers"* ]]
+	[ "$(schema)" = "$before" ]
+}
+
+@test "a program that was started by hand gets no NULL as a zero, and health says why" {
+	build "$all" 'err = err ?: system("$PSQL -X -f change.sql") ?: bill_get(call, 2, &row);'
+	echo "ALTER TABLE $bill ALTER \"default\" DROP NOT NULL; UPDATE $bill SET \"default\" = NULL" >change.sql
+	PSQL=$PG_BIN/psql run ! ./shop
+	[[ $output == *'"default"'*'is NULL'* ]]
+	until_so 60 health_says "column 'default' of table Sales.Open Bill may be NULL"
+	run ! ./shop
+	[[ $output == *'provisioning'*"column 'default' of table Sales.Open Bill may be NULL"* ]]
+}
+
+@test "a user who may only read can pull, build and read" {
+	sql "CREATE ROLE guest LOGIN; GRANT USAGE ON SCHEMA \"Sales\" TO guest; GRANT SELECT ON $bill TO guest"
+	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
+	run -0 cell postgres pull
+	[[ $output == *'postgres::column("default")]] bool default_;'* ]]
+	functions='[[postgres::query("SELECT sum(cents) FROM \"Sales\".\"Open Bill\"")]] int total(struct cell_call *call, int64_t *ret);
+		[[postgres::atomic]] static int both(struct cell_call *call, struct bill *row) { return bill_get(call, 1, row) ?: bill_get(call, 2, row); }'
+	build "$all" 'int64_t sum = 0;
+		err = err ?: both(call, &row) ?: total(call, &sum);
+		printf("%d %d %s\n", row.cents, (int)sum, cell_status_name(bill_update(call, &row)));'
+	[ "$(./shop)" = '7 12 PERMISSION_DENIED' ]
+	cell health
+	[ "$(sql "SELECT to_regnamespace('cell') IS NULL")" = t ]
+
+	# The owner of a schema that is ready for it need not create one.
+	sql "CREATE SCHEMA cell AUTHORIZATION guest; GRANT UPDATE ON $bill TO guest"
+	[ "$(./shop)" = '7 12 OK' ]
+}
+
+is_locked() { ! sql "SELECT FROM $bill WHERE id = 2 FOR UPDATE NOWAIT" 2>/dev/null; }
+has_waiter() { [ "$(sql 'SELECT count(*) FROM pg_locks WHERE NOT granted')" = 1 ]; }
+
+# Each side empties its own row only if the other one has something.
+@test "a transaction does not miss a writer that is not serializable" {
+	functions='[[postgres::atomic]] static int empty(struct cell_call *call)
+	{
+		struct bill other, own;
+		int err = bill_get(call, 1, &other) ?: bill_get(call, 2, &own);
+
+		own.cents = 0;
+		return err || !other.cents ? err : bill_update(call, &own);
+	}'
+	build "$all" 'err = empty(call);'
+	{
+		echo "BEGIN; SELECT cents FROM $bill WHERE id = 2 FOR UPDATE;"
+		until_so 60 has_waiter
+		echo "UPDATE $bill SET cents = 0 WHERE id = 1; COMMIT;"
+	} 3>&- | "$PG_BIN/psql" -X -q 3>&- &
+	locker=$!
+	until_so 60 is_locked
+	./shop
+	[ "$(sql "SELECT cents FROM $bill ORDER BY id" | xargs)" = '0 7' ]
+}
