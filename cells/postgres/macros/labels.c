@@ -19,28 +19,41 @@ static bool is_value(const struct table_column *column, const char *label)
 	return false;
 }
 
-/* The labels of the column's type in order, and whether the column has that type already. */
+/* The columns of read_labels(). OTHERS_USE_IT: a table that Cell did not make has the type. */
+enum { LABEL, COLUMN_HAS_IT, TABLE_EXISTS, IS_NEW_TO_STORE, OTHERS_USE_IT };
+
+#define RECORD_SQL                                                                           \
+	"SELECT FROM cell.tables r JOIN pg_namespace n ON n.nspname = r.schema "           \
+	"JOIN pg_class k ON (k.relnamespace, k.relname) = (n.oid, r.name) WHERE k.oid"
+
+/* The labels of the column's type, in order. */
 static int read_labels(struct cell_call *call, struct pg_session *session,
-		       const struct ddl_place *place, const struct table_column *column,
+		       const struct ddl_place *place, const char *store,
+		       const struct table_column *column,
 		       const struct pg_result **ret)
 {
 	const char *relation = sql_relation(place->schema, place->name, cell_arena(call));
 	const char *type = ddl_enum_name(column, cell_arena(call));
-	struct pg_value values[3];
+	struct pg_value values[4];
 
 	if (!relation || !type)
 		return cell_refuse(call, -ENOMEM, "a statement");
 	values[0] = pg_text_value(type);
 	values[1] = pg_text_value(relation);
 	values[2] = pg_text_value(column->name);
+	values[3] = pg_text_value(store);
 	return pg_do(
 		call, session,
 		"SELECT e.enumlabel::text, EXISTS (SELECT 1 FROM pg_attribute a "
 		"WHERE a.attrelid = to_regclass($2) AND a.attname = $3 AND NOT a.attisdropped "
-		"AND a.atttypid IN (t.oid, t.typarray)) "
+		"AND a.atttypid IN (t.oid, t.typarray)), to_regclass($2) IS NOT NULL, "
+		"NOT EXISTS (" RECORD_SQL " = to_regclass($2) AND (r.store = $4 OR NOT r.is_adopted)), "
+		"EXISTS (SELECT FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid "
+		"WHERE a.atttypid IN (t.oid, t.typarray) AND c.relkind IN ('r', 'p') "
+		"AND NOT c.relispartition AND NOT EXISTS (" RECORD_SQL " = c.oid AND NOT r.is_adopted)) "
 		"FROM pg_type t JOIN pg_enum e ON e.enumtypid = t.oid "
 		"WHERE t.oid = to_regtype($1) ORDER BY e.enumsortorder",
-		values, 3, ret);
+		values, 4, ret);
 }
 
 static const char *said(struct cell_call *call, const struct pg_result *result)
@@ -96,7 +109,7 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 	const struct table_column *column = schema->columns[i].told;
 	const struct pg_result *result;
 	bool has_others = false;
-	int r = read_labels(call, session, place, column, &result);
+	int r = read_labels(call, session, place, schema->told->store, column, &result);
 
 	*ret = (struct labels){ .there = "" };
 	if (r)
@@ -108,22 +121,20 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 		ret->are_lacking |= !is_there(result, column->values[k].name);
 	for (size_t k = 0; k < pg_rows(result); k++)
 		has_others |= !is_value(column, pg_text(result, k, 0));
-	/* The enum of a column that is there may change; else one is the other, and some
-	 * more. */
-	ret->are_others = ret->are_lacking && has_others && !pg_integer(result, 0, 1);
+	/* The enum of a declared column may change; else one is the other, and some more. */
+	ret->are_others = ret->are_lacking && has_others &&
+			  (!pg_integer(result, 0, COLUMN_HAS_IT) || pg_integer(result, 0, IS_NEW_TO_STORE));
 	ret->there = said(call, result);
 	return ret->there ? 0 : cell_refuse(call, -ENOMEM, "type %s", column->native);
 }
 
 /* A new label cannot be taken back, and every table with a column of that type gets it. */
-static int users_check(struct driver_session *s, const struct table_column *column,
-		       bool *ret_is_deployed)
+static int users_check(struct driver_session *s, const struct table_column *column)
 {
 	const char *type = ddl_enum_name(column, cell_arena(s->call));
 	const struct pg_result *result;
 	struct pg_value value;
 	const char **stores = NULL;
-	const char *mark = NULL;
 	size_t n = 0;
 	int r;
 
@@ -147,9 +158,7 @@ static int users_check(struct driver_session *s, const struct table_column *colu
 		r = cell_append(s->call, n, stores, store);
 	}
 	for (size_t i = 0; !r && i < n; i++)
-		r = driver_deployed_check(s, stores[i])
-			    ?: s->driver->ops->marks->get(s, stores[i], &mark);
-	*ret_is_deployed = mark != NULL;
+		r = driver_deployed_check(s, stores[i]);
 	return r;
 }
 
@@ -168,13 +177,13 @@ static bool is_in_expression(const struct schema *schema, const struct table_col
 }
 
 /* THERE has the labels that the type has. In doubt the answer is yes. */
-static bool trial_needs(const struct labels_trial *trial, const struct schema *schema,
+static bool is_needed(const char *statement, const struct schema *schema,
 			const struct table_column *column, const struct pg_result *there)
 {
 	for (size_t i = 0; i < column->n_values; i++) {
 		const char *label = column->values[i].name;
 
-		if (!is_there(there, label) && strstr(trial->statement, label))
+		if (!is_there(there, label) && strstr(statement, label))
 			return true;
 	}
 	if (*column->fallback && !is_there(there, column->fallback))
@@ -182,18 +191,40 @@ static bool trial_needs(const struct labels_trial *trial, const struct schema *s
 	return is_in_expression(schema, column);
 }
 
-/* *RET_IS_NEEDED says whether TRIAL must add the labels of COLUMN. If so, this warns. */
-static int trial_judge(struct driver_session *s, const struct ddl_place *place,
-		       const struct schema *schema, const struct table_column *column,
-		       const struct labels_trial *trial, bool *ret_is_needed)
+/* The first label of COLUMN that THERE lacks, by its index. There must be one. */
+static size_t first_lacking(const struct table_column *column, const struct pg_result *there)
+{
+	size_t i = 0;
+
+	while (i + 1 < column->n_values && is_there(there, column->values[i].name))
+		i++;
+	return i;
+}
+
+/* *RET says whether the labels of COLUMN are needed before the transaction. If so, this warns.
+ */
+static int need_judge(struct driver_session *s, const struct ddl_place *place,
+		      const struct schema *schema, const struct table_column *column,
+		      const struct labels_trial *trial, bool *ret)
 {
 	const struct pg_result *there;
-	int r = read_labels(s->call, s->connection, place, column, &there);
+	int r = read_labels(s->call, s->connection, place, schema->told->store, column, &there);
 
 	if (r)
 		return r;
-	*ret_is_needed = trial_needs(trial, schema, column, there);
-	for (size_t i = 0; *ret_is_needed && i < column->n_values; i++)
+	*ret = is_needed(trial ? trial->statement : "", schema, column, there);
+	/* A column that gets this type may get values of it. */
+	if (!trial && pg_integer(there, 0, TABLE_EXISTS) && !pg_integer(there, 0, COLUMN_HAS_IT))
+		*ret = true;
+	if (*ret && pg_integer(there, 0, OTHERS_USE_IT))
+		return cell_refuse(
+			s->call, CELL_FAILED_PRECONDITION,
+			"Cell did not make the type %s, and no failed build could take a label "
+			"back; first run `%s`",
+			column->native,
+			ddl_enum_add(column, first_lacking(column, there), cell_arena(s->call))
+				?: "ALTER TYPE");
+	for (size_t i = 0; *ret && trial && i < column->n_values; i++)
 		if (!is_there(there, column->values[i].name))
 			cell_macro_warn(trial->work, trial->at,
 					"added the label %s to the type %s, because the server "
@@ -202,21 +233,10 @@ static int trial_judge(struct driver_session *s, const struct ddl_place *place,
 	return 0;
 }
 
-static int column_add(struct driver_session *s, const struct ddl_place *place,
-		      const struct schema *schema, size_t i, const struct labels_trial *trial)
+static int column_add(struct driver_session *s, const struct table_column *column)
 {
-	const struct table_column *column = schema->columns[i].told;
-	struct labels labels;
-	bool is_deployed = false, is_needed = true;
-	int r = labels_look(s->call, s->connection, place, schema, i, &labels);
+	int r = 0;
 
-	if (r || !labels.are_lacking || labels.are_others)
-		return r;
-	r = users_check(s, column, &is_deployed);
-	if (!r && trial && is_deployed)
-		r = trial_judge(s, place, schema, column, trial, &is_needed);
-	if (r || !is_needed)
-		return r;
 	for (size_t k = 0; !r && k < column->n_values; k++) {
 		const char *text = ddl_enum_add(column, k, cell_arena(s->call));
 
@@ -226,13 +246,52 @@ static int column_add(struct driver_session *s, const struct ddl_place *place,
 	return r;
 }
 
-int labels_add(struct driver_session *s, const struct ddl_place *place,
-	       const struct schema *schema, const struct labels_trial *trial)
+/* *RET says whether column I has labels to add. This fails if they may not be added. */
+static int lack_find(struct driver_session *s, const struct ddl_place *place,
+		     const struct schema *schema, size_t i, bool *ret)
 {
-	int r = 0;
+	struct labels labels;
+	int r;
 
-	for (size_t i = 0; !r && i < schema->n_columns; i++)
-		if (ddl_is_enum(schema->columns[i].told))
-			r = column_add(s, place, schema, i, trial);
-	return r;
+	*ret = false;
+	if (!ddl_is_enum(schema->columns[i].told))
+		return 0;
+	r = labels_look(s->call, s->connection, place, schema, i, &labels);
+	if (r || !labels.are_lacking || labels.are_others)
+		return r;
+	*ret = true;
+	return users_check(s, schema->columns[i].told);
+}
+
+int labels_add_needed(struct driver_session *s, const struct ddl_place *place,
+		      const struct schema *schema, const struct labels_trial *trial)
+{
+	for (size_t i = 0; i < schema->n_columns; i++) {
+		const struct table_column *column = schema->columns[i].told;
+		bool adds;
+		int r = lack_find(s, place, schema, i, &adds);
+
+		if (!r && adds)
+			r = need_judge(s, place, schema, column, trial, &adds);
+		if (!r && adds)
+			r = column_add(s, column);
+		if (r)
+			return r;
+	}
+	return 0;
+}
+
+int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
+		    const struct schema *schema)
+{
+	for (size_t i = 0; i < schema->n_columns; i++) {
+		bool adds;
+		int r = lack_find(s, place, schema, i, &adds);
+
+		if (!r && adds)
+			r = column_add(s, schema->columns[i].told);
+		if (r)
+			return r;
+	}
+	return 0;
 }

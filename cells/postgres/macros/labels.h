@@ -3,7 +3,7 @@
  * several tables may have columns of it, so one that is there has to be the same enum.
  *
  * PostgreSQL lets a new label be used by later transactions alone: not as a default, nor in a
- * query, where it was added. So labels are added before the transaction that wants them.
+ * query, where it was added. So only those that it wants are added before it.
  */
 #pragma once
 
@@ -33,8 +33,12 @@ struct labels_trial {
 };
 
 /*
- * Add what SCHEMA's columns lack. The session is in no transaction. TRIAL may be NULL.
- * No rollback removes a label, so a trial adds labels to the type of a deployed table only if it needs one, and then warns.
+ * Add the labels that a default, an expression or a statement of SCHEMA needs. The session is in
+ * no transaction, so they stay: TRIAL warns of that, and may be NULL. A type that another's
+ * table has is refused instead.
  */
-int labels_add(struct driver_session *s, const struct ddl_place *place,
-	       const struct schema *schema, const struct labels_trial *trial);
+int labels_add_needed(struct driver_session *s, const struct ddl_place *place,
+		      const struct schema *schema, const struct labels_trial *trial);
+/* Add all others, after the table's migration and in its transaction. */
+int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
+		    const struct schema *schema);

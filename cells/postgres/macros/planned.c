@@ -102,7 +102,7 @@ static int labels_prepare(struct driver_session *s, const struct driver_record *
 	cell_cleanup(schema_freep) struct schema *schema = NULL;
 
 	return schema_new(&schema, table->body.at, table->body.len, cell_error_slot(s->call))
-		       ?: labels_add(s, &place, schema, trial);
+		       ?: labels_add_needed(s, &place, schema, trial);
 }
 
 /* Try the tables that are not DONE, the oldest first. */

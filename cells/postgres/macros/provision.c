@@ -35,8 +35,7 @@ static int prepare(struct driver_provision *p)
 	    strncmp(declared->schema, "pg_", 3) == 0)
 		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
 				   "schema '%s' is not for tables", declared->schema);
-	/* Labels are added before the transaction: see labels.h. */
-	return catalog_require(p->session) ?: labels_add(p->session, &place, p->after, p->only_check ? &trial : NULL);
+	return catalog_require(p->session) ?: labels_add_needed(p->session, &place, p->after, p->only_check ? &trial : NULL);
 }
 
 int provision_lock(struct driver_session *s)
@@ -94,7 +93,8 @@ int provision_check_labels(struct driver_provision *p)
 			p, declared->name, "enum",
 			"type %s belongs to another enum, with the labels %s",
 			declared->native, labels.there);
-		cell_macro_note(p->work, "give the type of '%s' another name",
+		cell_macro_note(p->work, "give the type of '%s' another name, or use its labels; a const char * "
+				"member of an external table reads any label",
 				declared->name);
 	}
 	if (r)
@@ -144,7 +144,7 @@ static int remember(struct driver_provision *p, const struct driver_record *reco
 
 	if (r || !record->is_current)
 		return r;
-	r = provision_name_clear(p->session, declared, true) ?: provision_triggers(p);
+	r = provision_name_clear(p->session, declared, true) ?: provision_triggers(p) ?: labels_add_rest(p->session, &place, p->after);
 	if (r)
 		return r;
 	pg_add(p->session->connection,

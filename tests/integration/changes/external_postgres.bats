@@ -16,6 +16,16 @@ shop_build() {
 health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 add() { cell call shop Add; }
 
+@test "health fails while an adopted table lacks a foreign key of its struct" {
+	sql 'CREATE TABLE item (id bigint PRIMARY KEY, part bigint NOT NULL REFERENCES item)'
+	shop_deploy '[[db::ref("item")]] int64_t part;'
+	sql 'ALTER TABLE item DROP CONSTRAINT item_part_fkey'
+	cell -q restart postgres
+	until_so 60 health_says "column 'part' of table public.item has no foreign key"
+	sql 'ALTER TABLE item ADD FOREIGN KEY (part) REFERENCES item'
+	until_so 60 cell health
+}
+
 @test "health names what the owner has changed, and a deploy mends it" {
 	sql 'CREATE TABLE item (id bigserial PRIMARY KEY, cents int NOT NULL, size int NOT NULL DEFAULT 4)'
 	laptop_start

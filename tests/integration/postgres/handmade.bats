@@ -131,7 +131,7 @@ key='[[postgres::key]] int32_t id;'
 	sql 'CREATE TABLE city (id int PRIMARY KEY);
 		CREATE TABLE bill (id int PRIMARY KEY, a int NOT NULL REFERENCES city ON UPDATE CASCADE DEFERRABLE,
 			b int NOT NULL UNIQUE, c int NOT NULL, d int NOT NULL);
-		CREATE INDEX ON bill (c) WHERE c > 0'
+		CREATE INDEX ON bill (c) WHERE c > 0; CREATE INDEX whole ON bill (c)'
 	before=$(rules)
 	ref='[[postgres::ref("city")]]'
 	rest='[[postgres::unique]] int32_t b; [[postgres::index]] int32_t c;'

@@ -9,8 +9,9 @@
 
 /* Nothing tells when a program outside the node ends. It counts so long after a request. */
 #define OUTSIDE_MS (10 * 60 * 1000)
-/* The looks for health take one part in so many of the time, at most. */
-#define LOOK_SHARE 50
+/* The looks for health take one part in so many of the time, unless they are slow. */
+#define LOOK_SHARE   50
+#define PAUSE_MAX_MS 15000
 
 static int live_check(struct driver_session *s, const struct schema *declared,
 		      struct external_report *ret)
@@ -90,6 +91,43 @@ int driver_external_provision(struct driver_provision *p)
 	return driver_external_save(p->call, p->after, p->body);
 }
 
+/* ---- adopted tables ---- */
+
+static bool is_rule(const struct external_fault *fault)
+{
+	static const char *const macros[] = { "index", "ref", "serial" };
+
+	return strings_have(macros, sizeof macros / sizeof *macros, fault->macro);
+}
+
+/* A program of an earlier release may have run without the rule, and must still start. */
+int driver_adopted_check(struct driver_provision *p)
+{
+	const struct macro_attribute at = { .id = p->declared->attribute,
+					    .ns = p->declared->ns };
+	const struct driver_ops *ops = p->session->driver->ops;
+	struct external_report report = { 0 };
+	int r;
+
+	/* In other engines, the cell itself enforces these rules. */
+	if (!p->is_adopted || !ops->external || !ops->has_references)
+		return 0;
+	r = live_check(p->session, p->after, &report);
+	for (size_t i = 0; i < report.n; i++) {
+		const struct external_fault *it = &report.faults[i];
+		const bool is_reference = strcmp(it->macro, "ref") == 0;
+
+		if (!is_rule(it))
+			continue;
+		p->session->driver->external.lacks_reference |= is_reference;
+		if (driver_provision_is_compiling(p) || (is_reference && !p->before))
+			r = driver_provision_refuse(p, it->member, it->macro, "%s", it->text);
+		else
+			cell_macro_warn(p->work, &at, "%s", it->text);
+	}
+	return r;
+}
+
 /* ---- views ---- */
 
 int driver_external_view(struct driver_session *s, const struct table_table_ref *ref,
@@ -164,9 +202,35 @@ static int use_look(struct driver_session *s, const struct schema *declared, con
 static bool is_repeated(const struct running_tables *all, const struct running_table *use)
 {
 	for (const struct running_table *it = all->tables; it < use; it++)
-		if (it->n_body == use->n_body && memcmp(it->body, use->body, it->n_body) == 0)
+		if (it->instance && it->n_body == use->n_body &&
+		    memcmp(it->body, use->body, it->n_body) == 0)
 			return true;
 	return false;
+}
+
+/* An earlier release has adopted tables that lack a foreign key of their struct. */
+static int adopted_look(struct driver_session *s, const struct schema *declared,
+			const char *who, struct cell_error *trouble)
+{
+	const struct table_table *table = declared->told;
+	struct external_report report = { 0 };
+	struct driver_record record;
+	int r;
+
+	if (!s->driver->ops->has_references || !table->n_references)
+		return 0;
+	r = driver_current(s, table->store, table->name, &record);
+	if (r || !record.is_adopted || record.version != declared->version)
+		return r == CELL_NOT_FOUND ? 0 : r;
+	r = live_check(s, declared, &report);
+	for (size_t i = 0; !trouble->code && i < report.n; i++) {
+		if (strcmp(report.faults[i].macro, "ref") != 0)
+			continue;
+		s->driver->external.lacks_reference = true;
+		(void)cell_fail(trouble, CELL_FAILED_PRECONDITION, "%s: %s", who,
+				report.faults[i].text);
+	}
+	return r;
 }
 
 static int instances_look(struct driver_session *s, const struct running_tables *all,
@@ -177,13 +241,15 @@ static int instances_look(struct driver_session *s, const struct running_tables 
 	for (size_t i = 0; !r && i < all->n_tables; i++) {
 		const struct running_table *use = &all->tables[i];
 		cell_cleanup(schema_freep) struct schema *declared = NULL;
+		struct cell_error ignored;
 
-		if (is_repeated(all, use) ||
-		    !memmem(use->body, use->n_body, FORMER_EXTERNAL, strlen(FORMER_EXTERNAL)))
+		if (!use->instance || is_repeated(all, use) ||
+		    schema_new(&declared, use->body, use->n_body, &ignored) < 0)
 			continue;
-		r = schema_new(&declared, use->body, use->n_body, cell_error_slot(s->call));
-		if (!r && table_is_external(declared->told))
+		if (table_is_external(declared->told))
 			r = use_look(s, declared, use->program, trouble);
+		else
+			r = adopted_look(s, declared, use->program, trouble);
 	}
 	return r;
 }
@@ -218,19 +284,27 @@ static int all_look(struct cell_call *call, struct driver *driver, struct cell_e
 	return instances_look(&s, &all, trouble) ?: outside_look(&s, trouble);
 }
 
+static bool look_is_due(struct cell_call *call, const struct driver *driver, uint64_t now_ms)
+{
+	if (!driver->ops->external || now_ms < driver->external.due_ms)
+		return false;
+	/* The first look is for adopted tables. */
+	return !driver->external.due_ms || driver->external.lacks_reference ||
+	       driver_external_exists(call);
+}
+
 /* If the engine does not answer, the last verdict stays. */
 const char *driver_external_trouble(struct cell_call *call, struct driver *driver)
 {
 	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
 	struct cell_error trouble = { .code = 0 };
 
-	if (driver->ops->external && began_ms >= driver->external.due_ms &&
-	    driver_external_exists(call) && all_look(call, driver, &trouble) == 0) {
-		const uint64_t took_ms = clock_ms(CLOCK_MONOTONIC) - began_ms;
+	if (look_is_due(call, driver, began_ms) && all_look(call, driver, &trouble) == 0) {
+		const uint64_t pause_ms = (clock_ms(CLOCK_MONOTONIC) - began_ms) * LOOK_SHARE;
 
 		driver->external.trouble = trouble;
 		driver->external.due_ms =
-			began_ms + (took_ms < 600 ? took_ms : 600) * LOOK_SHARE;
+			began_ms + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
 	}
 	return driver->external.trouble.code ? driver->external.trouble.text : NULL;
 }

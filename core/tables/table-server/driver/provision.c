@@ -334,7 +334,8 @@ static int provision_one(struct driver_provision *p)
 	if (r)
 		return r;
 	if (p->before && is_known && !driver_provision_is_compiling(p))
-		return coexist(p);
+		return p->before->version == p->after->version ? driver_adopted_check(p)
+							       : coexist(p);
 	if (p->before)
 		r = driver_lineage(p->session, p->stored->store, p->stored->name, &p->lineage) ?: stored_bind(p) ?: before_rename(p);
 	if (!r && p->before && is_known)
@@ -342,14 +343,14 @@ static int provision_one(struct driver_provision *p)
 	else if (!r && p->before && interim_is_due(p->before, p->after))
 		r = interim_begin(p, &declared);
 	if (r || !is_change)
-		return r;
+		return r ?: driver_adopted_check(p);
 	r = deployed_check(p, p->after->told);
 	if (!r)
 		r = driver_provision_check_references(p);
 	if (!r)
 		r = p->before ? migrate(p) : create(p);
 	if (!r && !p->is_refused)
-		r = driver_provision_times(p);
+		r = driver_adopted_check(p) ?: driver_provision_times(p);
 	if (r || p->is_refused || p->is_dry)
 		return r;
 	return remember(p, declared);

@@ -1,0 +1,71 @@
+#!/usr/bin/env bats
+# An adopted table has the rules that its struct declares, and a failed build leaves no trace.
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/postgres"
+
+setup() {
+	compile_setup
+	node_start
+	postgres_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	postgres_stop
+	node_stop
+}
+
+# build MEMBERS [STATEMENT]: a program with the table chore, and with $before and $after
+build() {
+	cat >shop.c <<-C
+		#include <cell/cell.h>
+		${before:-}
+		struct [[postgres::table]] chore { $1 };
+		${after:-}
+		int main(void) { struct cell_call *call = cell_open("shop"); return cell_exit(call, ${2:-0}); }
+	C
+	cellc --start $flags -o shop shop.c $libs
+}
+
+labels() { sql 'SELECT enum_range(NULL::phase)'; }
+
+key='[[postgres::key]] int32_t id;'
+phase='[[postgres::enum("phase")]] enum phase phase;'
+
+@test "a failed build adds no label to the owner's enum" {
+	sql "CREATE TYPE phase AS ENUM ('todo', 'doing'); CREATE TABLE chore (id int PRIMARY KEY, phase phase NOT NULL)"
+	before='enum phase { todo, dong };' run ! build "$key $phase"
+	[[ $output == *'with the labels todo, doing'* ]]
+
+	before='enum phase { todo, doing, ended };'
+	run ! build "$key $phase int32_t missing;"
+	after='[[postgres::query("SELECT nothing FROM chore")]] int ask(struct cell_call *call, int32_t *ret);' \
+		run ! build "$key $phase"
+	run ! build "$key [[postgres::default(ended)]] $phase"
+	[[ $output == *'first run `ALTER TYPE'*ended* ]]
+	[ "$(labels)" = '{todo,doing}' ]
+
+	build "$key $phase" 'chore_put(call, &(struct chore){ .phase = ended })'
+	./shop
+	[ "$(labels)" = '{todo,doing,ended}' ]
+}
+
+@test "an index, a reference and a serial that the table lacks are refused" {
+	sql 'CREATE TABLE boss (id int PRIMARY KEY); CREATE TABLE chore (id int PRIMARY KEY, boss int NOT NULL)'
+	members='[[postgres::key, postgres::serial]] int32_t id; [[postgres::index, postgres::ref("boss")]] int32_t boss;'
+	run ! build "$members"
+	[[ $output == *"does not number its column 'id'"*'no index on (boss)'*'no foreign key to boss'* ]]
+
+	# The sequence does not belong to the column.
+	sql "CREATE SEQUENCE numbers START 7; ALTER TABLE chore ALTER id SET DEFAULT nextval('numbers'),
+		ADD FOREIGN KEY (boss) REFERENCES boss; CREATE INDEX ON chore (boss, id); INSERT INTO boss VALUES (0)"
+	build "$members" 'chore_insert(call, &(struct chore){ 0 })'
+	./shop
+	[ "$(sql 'SELECT id FROM chore')" = 7 ]
+
+	sql 'ALTER TABLE chore DROP CONSTRAINT chore_boss_fkey'
+	run ! build "$members"
+	[[ $output == *'no foreign key to boss'* ]]
+}
