@@ -119,6 +119,7 @@ static int columns_read(struct driver_session *s, struct external_table *table)
 						       .type = facts[i].type.name,
 						       .is_nullable = facts[i].is_nullable,
 						       .has_default = facts[i].has_default,
+						       .text_type = facts[i].type.name,
 						       .own = &facts[i] };
 	table->columns = columns;
 	table->n_columns = n;
@@ -193,25 +194,36 @@ static int describe(struct driver_session *s, struct external_table *table)
 	return table->obstacle ? 0 : memory_refuse(s, table);
 }
 
+static bool is_whole(const struct table_column *member, const struct type *type)
+{
+	const enum value_kind kind = value_kind_of(member->type);
+
+	return (kind == VALUE_INT || kind == VALUE_UINT) &&
+	       (type->codec == TYPE_INT2 || type->codec == TYPE_INT4 ||
+		type->codec == TYPE_OID);
+}
+
 static enum external_fit fit(const struct table_column *member,
 			     const struct external_column *column)
 {
-	const struct fact *fact = column->own;
-	const enum type_codec codec = fact->type.codec;
-	const bool is_real = member->type == TABLE_COLUMN_TYPE_DOUBLE ||
-			     member->type == TABLE_COLUMN_TYPE_FLOAT;
+	const struct type *type = &((const struct fact *)column->own)->type;
 
-	if (type_is(member, &fact->type))
+	if (type_is(member, type))
 		return EXTERNAL_EXACT;
+	/* The member names another type. A time and a nested one do that by default. */
 	if (*member->native && member->type != TABLE_COLUMN_TYPE_TIME &&
 	    !column_is_nested(member))
 		return EXTERNAL_UNFIT;
-	if (!type_can_read(member, &fact->type))
+	/* citext compares in another way, so its member must name it. */
+	if (type->codec == TYPE_TEXT && !type_by_oid(type->oid, &(struct type){ 0 }))
+		return EXTERNAL_UNFIT;
+	/* No list takes its items from numerics. */
+	if (!type_can_read(member, type) || (type->is_array && type->codec == TYPE_NUMERIC))
 		return EXTERNAL_UNFIT;
 	/* A whole number that is too large for its column fails when it is written. */
-	if (!is_real && (codec == TYPE_INT2 || codec == TYPE_INT4 || codec == TYPE_OID))
+	if (type_can_write(member, type) || is_whole(member, type))
 		return EXTERNAL_CONVERTS;
-	return type_can_write(member, &fact->type) ? EXTERNAL_CONVERTS : EXTERNAL_UNFIT;
+	return EXTERNAL_UNFIT;
 }
 
 /* A row lock needs the right to update, and hides the rows that a policy protects. */

@@ -50,7 +50,8 @@ int rows_values(struct cell_call *call, const struct driver_view *view,
 
 		r = type_decode(&(*ret)[i], view_type(view, i), view->columns[i].stored,
 				bytes, len, env.arena, env.err);
-		if (!bytes && view->is_external && !view->columns[i].told->nullable)
+		if (!bytes && view->is_external && !view->columns[i].told->nullable &&
+		    !view->columns[i].told->repeated)
 			return cell_refuse(call, CELL_FAILED_PRECONDITION,
 					   "column %s of %s is NULL; put \"bool has_%s;\" before its member",
 					   view->columns[i].quoted, view->relation,

@@ -21,7 +21,9 @@ struct external_column {
 	/* The next three are for `pull`, and may be NULL. */
 	const char *fallback; /* "now()" or "uuid()", if its default means that */
 	const char *native;   /* the attribute that its member needs: "object_id" */
-	const void *own;      /* the engine's, for `fit` */
+	const char
+		*text_type; /* for type("…"), by which text views it if nothing else does */
+	const void *own;    /* the engine's, for `fit` */
 };
 
 /* Only an index that has all rows, and that finds them by these columns. */
