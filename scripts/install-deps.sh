@@ -33,6 +33,7 @@ Installs the missing Debian packages of a set, and says which:
   check-oidc  test, and what `make check-oidc` uses
   check-prometheus  test, and what `make check-prometheus` uses
   check-stream    test, and what `make check-stream` uses
+  check-django    test, and what `make check-django` uses
   check-avro      test, and what `make check-avro` uses
   check-ai        test, and what `make check-ai` uses
   check-payment   test, and what `make check-payment` uses
@@ -187,6 +188,7 @@ check-oidc) wanted="$everything $test chromium$(toolchain mvn maven)$(toolchain 
 check-stream) wanted="$everything $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchain node nodejs)$(toolchain npm npm)
 	$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
+check-django) wanted="$everything $test python3-venv" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-ml) wanted="$everything $test $onnx python3-venv wrk" ;;
 check-bft) wanted="$everything $test$(toolchain go golang-go)" ;;

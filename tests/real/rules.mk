@@ -10,7 +10,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
-HEAVY_CHECKS += check-year check-containers check-distros check-oci
+HEAVY_CHECKS += check-year check-containers check-distros check-oci check-django
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -184,6 +184,10 @@ $(AI_TOOLS)/model.gguf:
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-ai)
 	@python3 -m venv $(@D)/py && $(@D)/py/bin/pip -q install gguf huggingface_hub numpy
 	@HF_HUB_DISABLE_TELEMETRY=1 $(@D)/py/bin/python tests/real/ai/convert.py $(@D)
+
+check-django: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/django.bats
 
 check-avro: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
