@@ -290,6 +290,10 @@ int postgres_list(struct driver_session *s, const struct driver_filter *filter,
 		if (!exists)
 			return r;
 	}
+	/* A program uses a table of the catalog, and the user has got some rights meanwhile. */
+	r = filter->version && !s->is_passive ? catalog_require(s) : 0;
+	if (r)
+		return r;
 	r = records_select(s, filter, &result);
 	for (size_t i = 0; !r && i < pg_rows(result); i++) {
 		struct driver_record *it = array_push(arena, *ret, *ret_n);

@@ -129,12 +129,14 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 }
 
 /* A new label cannot be taken back, and every table with a column of that type gets it. */
-static int users_check(struct driver_session *s, const struct table_column *column)
+static int users_check(struct driver_session *s, const struct table_column *column,
+ bool *ret_is_deployed)
 {
 	const char *type = ddl_enum_name(column, cell_arena(s->call));
 	const struct pg_result *result;
 	struct pg_value value;
 	const char **stores = NULL;
+	const char *mark = NULL;
 	size_t n = 0;
 	int r;
 
@@ -158,7 +160,9 @@ static int users_check(struct driver_session *s, const struct table_column *colu
 		r = cell_append(s->call, n, stores, store);
 	}
 	for (size_t i = 0; !r && i < n; i++)
-		r = driver_deployed_check(s, stores[i]);
+		r = driver_deployed_check(s, stores[i])
+ ?: s->driver->ops->marks->get(s, stores[i], &mark);
+	*ret_is_deployed = mark != NULL;
 	return r;
 }
 
@@ -208,7 +212,8 @@ static int need_judge(struct driver_session *s, const struct ddl_place *place,
 		      const struct labels_trial *trial, bool *ret)
 {
 	const struct pg_result *there;
-	int r = read_labels(s->call, s->connection, place, schema->told->store, column, &there);
+	bool is_deployed = false;
+	int r = users_check(s, column, &is_deployed) ?: read_labels(s->call, s->connection, place, schema->told->store, column, &there);
 
 	if (r)
 		return r;
@@ -224,7 +229,7 @@ static int need_judge(struct driver_session *s, const struct ddl_place *place,
 			column->native,
 			ddl_enum_add(column, first_lacking(column, there), cell_arena(s->call))
 				?: "ALTER TYPE");
-	for (size_t i = 0; *ret && trial && i < column->n_values; i++)
+	for (size_t i = 0; *ret && trial && is_deployed && i < column->n_values; i++)
 		if (!is_there(there, column->values[i].name))
 			cell_macro_warn(trial->work, trial->at,
 					"added the label %s to the type %s, because the server "
@@ -246,7 +251,7 @@ static int column_add(struct driver_session *s, const struct table_column *colum
 	return r;
 }
 
-/* *RET says whether column I has labels to add. This fails if they may not be added. */
+/* *RET says whether column I has labels to add. */
 static int lack_find(struct driver_session *s, const struct ddl_place *place,
 		     const struct schema *schema, size_t i, bool *ret)
 {
@@ -260,7 +265,7 @@ static int lack_find(struct driver_session *s, const struct ddl_place *place,
 	if (r || !labels.are_lacking || labels.are_others)
 		return r;
 	*ret = true;
-	return users_check(s, schema->columns[i].told);
+	return 0;
 }
 
 int labels_add_needed(struct driver_session *s, const struct ddl_place *place,
@@ -289,7 +294,7 @@ int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
 		int r = lack_find(s, place, schema, i, &adds);
 
 		if (!r && adds)
-			r = column_add(s, schema->columns[i].told);
+			r = users_check(s, schema->columns[i].told, &(bool){ false }) ?: column_add(s, schema->columns[i].told);
 		if (r)
 			return r;
 	}

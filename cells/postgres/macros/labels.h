@@ -34,7 +34,7 @@ struct labels_trial {
 
 /*
  * Add the labels that a default, an expression or a statement of SCHEMA needs. The session is in
- * no transaction, so they stay: TRIAL warns of that, and may be NULL. A type that another's
+ * no transaction, so they stay: TRIAL warns of that for a deployed table, and may be NULL. A type that another's
  * table has is refused instead.
  */
 int labels_add_needed(struct driver_session *s, const struct ddl_place *place,

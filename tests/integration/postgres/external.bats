@@ -87,6 +87,8 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	[[ $output == *'that needs triggers'*'only its owner decides when rows go'* ]]
 	run ! build "$key [[search::text]] const char *note;" '' ', search::index'
 	[[ $output == *"'bill' is external, so it has no triggers"* ]]
+	functions='[[postgres::exec("DELETE FROM bill")]] int wipe(struct cell_call *call);' run ! build "$key"
+	[[ $output == *"'bill' is external, and has other names"* ]]
 	build "$all" 'struct bill_change_cursor changes = bill_watch(call, UINT64_MAX);
 		err = bill_change_next(&changes) ? 0 : bill_change_end(&changes);'
 	run ! ./shop
@@ -98,10 +100,25 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	build "$all" 'err = err ?: system("$PSQL -X -f change.sql") ?: bill_get(call, 2, &row);'
 	echo "ALTER TABLE $bill ALTER \"default\" DROP NOT NULL; UPDATE $bill SET \"default\" = NULL" >change.sql
 	PSQL=$PG_BIN/psql run ! ./shop
-	[[ $output == *'"default"'*'is NULL'* ]]
+	[[ $output == *"'default'"*NULL* ]]
 	until_so 60 health_says "column 'default' of table Sales.Open Bill may be NULL"
 	run ! ./shop
 	[[ $output == *'provisioning'*"column 'default' of table Sales.Open Bill may be NULL"* ]]
+}
+
+@test "an exec writes an external table, and the table of another program is not external" {
+	sql 'CREATE TABLE item (id bigint PRIMARY KEY, size int NOT NULL, price numeric(4,2) NOT NULL); INSERT INTO item VALUES (1, 2, 3)'
+	functions='struct [[postgres::table(external = true)]] item { [[postgres::key]] int64_t id; int32_t size; };
+		struct [[postgres::table]] own { [[postgres::key]] int64_t id; };
+		[[postgres::exec("UPDATE item SET size = size + 1 WHERE id = 1")]] int grow(struct cell_call *call);'
+	build "$all" 'err = err ?: grow(call);'
+	./shop
+	[ "$(sql 'TABLE item')" = '1|3|3.00' ]
+
+	project_enter "$dir/other" other
+	functions='struct [[postgres::table(external = true)]] own { [[postgres::key]] int64_t id; };'
+	run ! build "$all"
+	[[ $output == *"table public.own belongs to program 'shop'"* ]]
 }
 
 @test "a user who may only read can pull, build and read" {

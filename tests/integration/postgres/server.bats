@@ -142,7 +142,7 @@ fails() {
 	sql "CREATE DATABASE shop"
 	PGDATABASE=shop "$PG_BIN/psql" -X -q -v ON_ERROR_STOP=1 -f dump.sql >/dev/null
 	settings 'dbname = shop' 'user = app'
-	fails 5 "must own the schema 'cell' and the tables, or have all privileges on them" ./ledger get
+	fails 1 "must own the schema 'cell' and the tables, or have all privileges on them" ./ledger get
 	PGDATABASE=shop sql "GRANT ALL ON SCHEMA cell TO app; GRANT ALL ON ALL TABLES IN SCHEMA cell, public TO app"
 	[ "$(./ledger get)" -eq 2 ]
 	./ledger sum 1

@@ -184,18 +184,25 @@ void driver_external_deinit(struct driver *driver)
 	}
 }
 
-/* Set TROUBLE, unless it has one, if DECLARED no longer fits. WHO uses it. */
+/* What one look at all tables finds. */
+struct look {
+	struct cell_error trouble; /* the first */
+	uint64_t digest;           /* of their types */
+};
+
+/* WHO uses DECLARED. */
 static int use_look(struct driver_session *s, const struct schema *declared, const char *who,
-		    struct cell_error *trouble)
+		    struct look *look)
 {
 	struct external_report report = { 0 };
 	int r = live_check(s, declared, &report);
 
-	for (size_t i = 0; !trouble->code && i < report.n; i++)
+	look->digest += report.digest;
+	for (size_t i = 0; !look->trouble.code && i < report.n; i++)
 		if (!report.faults[i].only_inserts ||
 		    driver_external_inserts(s->call, declared))
-			(void)cell_fail(trouble, CELL_FAILED_PRECONDITION, "%s: %s", who,
-					report.faults[i].text);
+			(void)cell_fail(&look->trouble, CELL_FAILED_PRECONDITION, "%s: %s",
+					who, report.faults[i].text);
 	return r;
 }
 
@@ -210,7 +217,7 @@ static bool is_repeated(const struct running_tables *all, const struct running_t
 
 /* An earlier release has adopted tables that lack a foreign key of their struct. */
 static int adopted_look(struct driver_session *s, const struct schema *declared,
-			const char *who, struct cell_error *trouble)
+			const char *who, struct look *look)
 {
 	const struct table_table *table = declared->told;
 	struct external_report report = { 0 };
@@ -223,18 +230,18 @@ static int adopted_look(struct driver_session *s, const struct schema *declared,
 	if (r || !record.is_adopted || record.version != declared->version)
 		return r == CELL_NOT_FOUND ? 0 : r;
 	r = live_check(s, declared, &report);
-	for (size_t i = 0; !trouble->code && i < report.n; i++) {
+	for (size_t i = 0; !look->trouble.code && i < report.n; i++) {
 		if (strcmp(report.faults[i].macro, "ref") != 0)
 			continue;
 		s->driver->external.lacks_reference = true;
-		(void)cell_fail(trouble, CELL_FAILED_PRECONDITION, "%s: %s", who,
+		(void)cell_fail(&look->trouble, CELL_FAILED_PRECONDITION, "%s: %s", who,
 				report.faults[i].text);
 	}
 	return r;
 }
 
 static int instances_look(struct driver_session *s, const struct running_tables *all,
-			  struct cell_error *trouble)
+			  struct look *look)
 {
 	int r = 0;
 
@@ -247,14 +254,14 @@ static int instances_look(struct driver_session *s, const struct running_tables 
 		    schema_new(&declared, use->body, use->n_body, &ignored) < 0)
 			continue;
 		if (table_is_external(declared->told))
-			r = use_look(s, declared, use->program, trouble);
+			r = use_look(s, declared, use->program, look);
 		else
-			r = adopted_look(s, declared, use->program, trouble);
+			r = adopted_look(s, declared, use->program, look);
 	}
 	return r;
 }
 
-static int outside_look(struct driver_session *s, struct cell_error *trouble)
+static int outside_look(struct driver_session *s, struct look *look)
 {
 	int r = 0;
 
@@ -268,12 +275,12 @@ static int outside_look(struct driver_session *s, struct cell_error *trouble)
 		if (clock_ms(CLOCK_MONOTONIC_COARSE) - it->at_ms < OUTSIDE_MS)
 			declared = driver_external_load(s->call, &ref);
 		if (declared)
-			r = use_look(s, declared, it->store, trouble);
+			r = use_look(s, declared, it->store, look);
 	}
 	return r;
 }
 
-static int all_look(struct cell_call *call, struct driver *driver, struct cell_error *trouble)
+static int all_look(struct cell_call *call, struct driver *driver, struct look *look)
 {
 	DRIVER_SESSION s = { .call = call, .driver = driver, .is_passive = true };
 	struct running_tables all;
@@ -281,7 +288,7 @@ static int all_look(struct cell_call *call, struct driver *driver, struct cell_e
 
 	if (r)
 		return r;
-	return instances_look(&s, &all, trouble) ?: outside_look(&s, trouble);
+	return instances_look(&s, &all, look) ?: outside_look(&s, look);
 }
 
 static bool look_is_due(struct cell_call *call, const struct driver *driver, uint64_t now_ms)
@@ -297,12 +304,17 @@ static bool look_is_due(struct cell_call *call, const struct driver *driver, uin
 const char *driver_external_trouble(struct cell_call *call, struct driver *driver)
 {
 	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
-	struct cell_error trouble = { .code = 0 };
+	struct look look = { 0 };
 
-	if (look_is_due(call, driver, began_ms) && all_look(call, driver, &trouble) == 0) {
+	if (look_is_due(call, driver, began_ms) && all_look(call, driver, &look) == 0) {
 		const uint64_t pause_ms = (clock_ms(CLOCK_MONOTONIC) - began_ms) * LOOK_SHARE;
 
-		driver->external.trouble = trouble;
+		/* No statement fails after a change of scale or length, so a view would stay.
+		 */
+		if (look.digest != driver->external.digest)
+			driver_forget(driver, NULL, NULL);
+		driver->external.digest = look.digest;
+		driver->external.trouble = look.trouble;
 		driver->external.due_ms =
 			began_ms + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
 	}

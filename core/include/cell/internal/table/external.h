@@ -43,3 +43,11 @@ static inline const char *external_column_name(const struct table_table *table,
 	}
 	return member;
 }
+
+/* Whether SQL would not find TABLE, or one of its columns, by the name in its declaration. */
+static inline bool external_has_other_names(const struct table_table *table)
+{
+	return table_is_external(table) &&
+	       (*former_entry(table, EXTERNAL_COLUMN) ||
+		strcmp(external_table_name(table), table->name) != 0);
+}
