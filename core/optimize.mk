@@ -9,7 +9,7 @@ SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
 SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed external main partition pg/conf restored upgrade \
 	rpc/query_declared rpc/reseal rpc/triggers rpc/twophase rpc/violation sql/view))
-SMALL_SOURCES += $(patsubst %,cells/stream/%.c,inventory leftovers renames survey trial)
+SMALL_SOURCES += $(patsubst %,cells/stream/%.c,inventory leftovers outdated renames survey trial)
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c)
 SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks store store_text \
 	clock_jump clocks dial listen membership nearby rpc server twin discovery/announce discovery/multicast \
@@ -44,6 +44,7 @@ SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/
 # These wait for the disk, and libraries do their hashing and packing.
 SMALL_SOURCES += $(filter-out cells/backup/cmd%,$(wildcard cells/backup/*.c))
 SMALL_SOURCES += $(wildcard cells/stream/backup*.c) $(patsubst %,cells/celldb/%.c,raft/history upkeep/export)
+SMALL_SOURCES += $(patsubst %,cells/celldb/%.c,raft/stage rpc/table_lock engine/branch storage/pieces)
 # These expand the macros of tables, and check and plan migrations.
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/postgres/%.c,macros sql/ddl* sql/retype pg/connect) \
