@@ -20,8 +20,7 @@ add() { cell call shop Add; }
 	sql 'CREATE TABLE item (id bigint PRIMARY KEY, part bigint NOT NULL REFERENCES item)'
 	shop_deploy '[[db::ref("item")]] int64_t part;'
 	sql 'ALTER TABLE item DROP CONSTRAINT item_part_fkey'
-	cell -q stop postgres
-	cell -q run postgres
+	node_kill postgres
 	until_so 60 health_says "column 'part' of table public.item has no foreign key"
 	sql 'ALTER TABLE item ADD FOREIGN KEY (part) REFERENCES item'
 	until_so 60 cell health

@@ -36,7 +36,7 @@ release() {
 		INSERT INTO visit VALUES (1, 1)'
 	keys() { sql "SELECT oid FROM pg_constraint WHERE conrelid = 'visit'::regclass ORDER BY 1"; }
 	before=$(keys)
-	release '' 'struct [[db::table]] visit { [[db::key]] int64_t id; [[db::ref("item")]] int64_t item; };'
+	release '' 'struct [[db::table]] visit { [[db::key]] int64_t id; [[db::ref("item", on_delete = cascade)]] int64_t item; };'
 	site_deploy
 	release ''
 	run -0 site_deploy
