@@ -16,6 +16,7 @@ struct postgres {
 	struct replica *replicas;
 	struct catalog catalog;
 	bool has_changed; /* and other instances have not been told */
+	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
 };
 
 static inline struct postgres *postgres_of(const struct driver_session *s)

@@ -2,9 +2,6 @@
 
 #include <cell/cell.h>
 
-#define OUR_TABLES                                                                           \
-	"cell.tables t JOIN pg_namespace n ON n.nspname = t.schema AND NOT t.is_adopted "    \
-	"JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = t.name "
 #define MAY_WRITE "NOT current_setting('transaction_read_only')::boolean"
 
 static const struct upgrade {
@@ -17,7 +14,7 @@ static const struct upgrade {
 	  .query =
 		  "SELECT format('ALTER TABLE %I.%I ALTER COLUMN %I SET DEFAULT "
 		  "(clock_timestamp() AT TIME ZONE ''UTC'')', t.schema, t.name, a.attname) "
-		  "FROM " OUR_TABLES
+		  "FROM " UPGRADE_OUR_TABLES
 		  "JOIN pg_attribute a ON a.attrelid = c.oid AND a.atttypid = 'timestamp'::regtype "
 		  "JOIN pg_attrdef d ON d.adrelid = c.oid AND d.adnum = a.attnum "
 		  "WHERE pg_get_expr(d.adbin, d.adrelid) = 'clock_timestamp()' AND " MAY_WRITE },
@@ -26,12 +23,19 @@ static const struct upgrade {
 	  .query =
 		  "SELECT 'ALTER TABLE cell.pruned REPLICA IDENTITY FULL' FROM pg_class "
 		  "WHERE oid = to_regclass('cell.pruned') AND relreplident = 'd' AND " MAY_WRITE },
+	/* A commit may defer them; see rpc/reorder.h. */
+	{ .event = "reference_not_deferrable",
+	  .query =
+		  "SELECT format('ALTER TABLE %s ALTER CONSTRAINT %I DEFERRABLE', c.oid::regclass, "
+		  "k.conname) FROM " UPGRADE_OUR_TABLES
+		  "JOIN pg_constraint k ON k.conrelid = c.oid "
+		  "WHERE " UPGRADE_OUR_REFERENCE " AND NOT k.condeferrable AND " MAY_WRITE },
 	/* A partition has its table's row-level security; see partition.c. */
 	{ .event = "partition_without_security",
 	  .query =
 		  "SELECT format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY%s', p.oid::regclass, "
 		  "CASE WHEN c.relforcerowsecurity THEN ', FORCE ROW LEVEL SECURITY' END) "
-		  "FROM " OUR_TABLES
+		  "FROM " UPGRADE_OUR_TABLES
 		  "CROSS JOIN pg_partition_tree(c.oid) i JOIN pg_class p ON p.oid = i.relid "
 		  "WHERE p.relispartition AND c.relrowsecurity AND (NOT p.relrowsecurity OR "
 		  "c.relforcerowsecurity AND NOT p.relforcerowsecurity) AND " MAY_WRITE },

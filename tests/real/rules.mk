@@ -10,7 +10,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 	check-upgrade check-conduit check-react check-shop check-collab
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
-HEAVY_CHECKS += check-year check-containers check-distros check-oci
+HEAVY_CHECKS += check-commits check-year check-containers check-distros check-oci
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -93,6 +93,10 @@ check-serializable: everything $(TEST_TOOLS)
 	@O=$(O) RESULTS=$(abspath $(O))/$@ TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 \
 		sh tests/run.sh tests/real/serializable$(if $(ENGINE),_engine.bats@$(ENGINE),.bats); \
 		status=$$?; cat $(O)/$@/report; exit $$status
+
+check-commits: everything $(TEST_TOOLS)
+	@O=$(O) TRANSACTIONS=5000 TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
+		sh tests/run.sh $(addprefix tests/integration/engines/commits.bats,@celldb @sqlite @postgres)
 
 check-serializable-sqlite:
 	@$(MAKE) --no-print-directory check-serializable ENGINE=sqlite
@@ -242,7 +246,7 @@ check-mongo: everything $(TEST_TOOLS)
 		micromamba create -qy -p $(abspath $(O))/mongodb -c conda-forge mongodb || \
 		{ echo 'check-mongo needs mongod or micromamba in PATH' >&2; exit 1; }
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/mongodb/bin" TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
-		sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo) \
+		TRANSACTIONS=5000 sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo) \
 		tests/integration/changes/keys.bats@mongo \
 		tests/integration/changes/outsiders.bats@mongo
 	@PATH="$$PATH:$(abspath $(O))/mongodb/bin" $(MAKE) --no-print-directory check-serializable ENGINE=mongo

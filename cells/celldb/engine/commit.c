@@ -373,9 +373,11 @@ int commit_check(struct commit *commit, const struct table_commit_request *in,
 		r = write_one(commit, i, moment, err);
 	/* A move brings rows in any order. Their references held in the source. */
 	if (r == 0 && !is_mover)
-		r = reference_check(&commit->draft, moment, err);
+		r = reference_cascade(&commit->draft, moment, err);
 	if (r == 0)
 		r = unique_check(&commit->draft, err);
+	if (r == 0 && !is_mover)
+		r = reference_check(&commit->draft, moment, err);
 	if (r == 0 && costly_checks_run())
 		locks_assert(&commit->draft);
 	return r;

@@ -28,6 +28,7 @@ struct draft_row {
 	bool was_deleted;            /* even if it is inserted again */
 	bool has_expired;            /* `before` has: the draft deletes it */
 	bool is_queued;              /* who refers to it is still to be looked after */
+	bool has_referrers_left;     /* the cascades have left rows that may refer to it */
 };
 
 /* What defaults are made of. */
@@ -58,6 +59,7 @@ struct draft {
 	bool is_rebased; /* a row will have changes that its writer has not seen */
 	bool has_hashes; /* it has stored an index entry with a hash */
 	bool restricts;  /* every reference does, so nothing cascades */
+	bool is_cascaded;            /* so a row that still refers to nothing is refused */
 	bool takes_locks;            /* it will be prepared, not committed */
 	struct draft_locks locks;
 	struct record_range *ranges; /* that were read; if it takes locks */

@@ -210,9 +210,14 @@ static int child_check(struct draft *draft, struct draft_row *row,
 	 */
 	if (is_there && child->is_changed)
 		return 0;
-	if ((row->after && !row->has_expired) || draft->restricts ||
-	    reference->on_delete == TABLE_ON_DELETE_RESTRICT)
+	if (draft->is_cascaded)
 		return refuse(draft, row, child, reference, err);
+	/* Another cascade may still take the child away. */
+	if ((row->after && !row->has_expired) || draft->restricts ||
+	    reference->on_delete == TABLE_ON_DELETE_RESTRICT) {
+		row->has_referrers_left = true;
+		return 0;
+	}
 	if (reference->on_delete == TABLE_ON_DELETE_SET_NULL)
 		return set_null(draft, child, reference, moment, err);
 	draft_change(draft, child, NULL);
@@ -235,6 +240,8 @@ static int referrers_check(struct draft *draft, struct draft_row *row,
 			continue;
 		/* Another row may have taken it over. */
 		r = parent_is_there(draft, reference, value, &is_there, err);
+		if (r == 0 && is_there)
+			row->has_referrers_left = true;
 		if (r == 0 && (!is_there || row->has_expired))
 			r = children(draft, reference, value, &keys, err);
 		for (size_t j = 0; r == 0 && j < keys.n; j++)
@@ -246,14 +253,39 @@ static int referrers_check(struct draft *draft, struct draft_row *row,
 	return 0;
 }
 
-int reference_check(struct draft *draft, const struct draft_moment *moment, struct cell_error *err)
+static int referrers_check_again(struct draft *draft, const struct draft_moment *moment,
+				 struct cell_error *err)
 {
-	struct draft_row *row;
 	int r = 0;
 
-	while (r == 0 && (row = draft_next_changed(draft)))
-		r = referrers_check(draft, row, moment, err);
-	for (row = draft->first; r == 0 && row; row = row->next)
+	for (struct draft_row *row = draft->first; r == 0 && row; row = row->next)
+		if (row->has_referrers_left)
+			r = referrers_check(draft, row, moment, err);
+	return r;
+}
+
+int reference_cascade(struct draft *draft, const struct draft_moment *moment,
+		      struct cell_error *err)
+{
+	int r = 0;
+
+	while (r == 0 && draft->queue) {
+		for (struct draft_row *row; r == 0 && (row = draft_next_changed(draft));)
+			r = referrers_check(draft, row, moment, err);
+		/* A cascade may have deleted the very row that has taken over a value. */
+		if (r == 0)
+			r = referrers_check_again(draft, moment, err);
+	}
+	return r;
+}
+
+int reference_check(struct draft *draft, const struct draft_moment *moment, struct cell_error *err)
+{
+	int r;
+
+	draft->is_cascaded = true;
+	r = referrers_check_again(draft, moment, err);
+	for (struct draft_row *row = draft->first; r == 0 && row; row = row->next)
 		if (row->is_changed && row->after)
 			r = parents_check(draft, row, err);
 	return r;

@@ -6,8 +6,10 @@
 #include "draft.h"
 
 /*
- * Look after who refers to rows that DRAFT takes away: refuse, take them away too, or set
- * them to NULL; then see that what changed rows refer to is there. Returns 0, or
- * CELL_FAILED_PRECONDITION naming both rows, CELL_ABORTED for what is not decided.
+ * Delete or clear the rows that refer to rows which DRAFT takes away. Both functions return 0,
+ * CELL_FAILED_PRECONDITION, or CELL_ABORTED for what is not decided.
  */
+int reference_cascade(struct draft *draft, const struct draft_moment *moment,
+		      struct cell_error *err);
+/* After that: each reference must have its target. The error names both rows. */
 int reference_check(struct draft *draft, const struct draft_moment *moment, struct cell_error *err);

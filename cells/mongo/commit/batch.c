@@ -163,6 +163,9 @@ static int commit_apply(struct batch *batch, struct driver_commit *commit, uint6
 
 	batch->txn.commit = commit;
 	*ret_result = r = driver_apply(&batch->txn);
+	/* A broken unique rule counts before a reference, and only the server finds it. */
+	if (r == CELL_FAILED_PRECONDITION && commit->violation.table && !batch->is_careful)
+		(void)outcome(batch, buffer_send(&batch->buffer));
 	if (batch->error.code)
 		return cell_fail(err, batch->error.code, "%s", batch->error.text);
 	if (r && !buffer_undo(&batch->buffer, n_before))

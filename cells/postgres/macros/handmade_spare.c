@@ -23,7 +23,7 @@ static const char index_sql[] =
 static const char reference_sql[] =
 	"SELECT 'foreign key ' || conname, format('ALTER TABLE %s DROP CONSTRAINT %I', "
 	"conrelid::regclass, conname), CASE $3 WHEN '' THEN obj_description(oid, 'pg_constraint') = " DDL_MARK
-	" ELSE confupdtype = 'a' AND convalidated AND NOT condeferrable END own, "
+	" ELSE confupdtype = 'a' AND convalidated AND NOT condeferred END own, "
 	"$4 = '' OR (strpos(split_part($4, ' ', 1), confdeltype::text) > 0 AND "
 	"confrelid = to_regclass(split_part($4, ' ', 2))) serves "
 	"FROM pg_constraint WHERE conrelid = $1::text::regclass AND contype = 'f' AND conparentid = 0 "

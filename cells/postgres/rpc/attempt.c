@@ -1,6 +1,7 @@
 #include "attempt.h"
 
 #include "../partition.h"
+#include "reorder.h"
 
 #include <cell/cell.h>
 #include <cell/internal/driver/unit.h>
@@ -70,6 +71,9 @@ static int hash_compare(const void *a, const void *b)
 
 static int written_collect(struct committing *c)
 {
+	/* Writes that cancel each other take no lock. */
+	const bool is_reordered = reorder_is_needed(c);
+
 	c->written = cell_arena_calloc(cell_arena(c->call), c->in->n_writes + 1,
 				       sizeof *c->written);
 	if (!c->written)
@@ -78,7 +82,7 @@ static int written_collect(struct committing *c)
 		const struct driver_write *write = &c->commit->writes[i];
 
 		/* Deleting a row that is not there takes no lock. A bad row fails later. */
-		if (write->told->kind != TABLE_WRITE_KIND_DELETE)
+		if (write->told->kind != TABLE_WRITE_KIND_DELETE && !is_reordered)
 			(void)key_hash(c, write->told->table, write->view, write->values,
 				       &c->written[i]);
 	}
@@ -232,6 +236,8 @@ static int row_make(struct committing *c, const struct driver_write *write,
 	bool increments = write->told->kind == TABLE_WRITE_KIND_INCREMENT;
 	int r = 0;
 
+	if (c->steps)
+		return driver_row_seal(env, write->view, values, ret);
 	if (increments && !pg_rows(found))
 		return refuse_missing(c, write);
 	if (increments)
@@ -279,7 +285,7 @@ static bool needs_row(const struct committing *c, size_t index)
 {
 	const struct driver_view *view;
 
-	if (index >= c->in->n_writes)
+	if (index >= c->in->n_writes || c->steps)
 		return false;
 	view = c->commit->writes[index].view;
 	for (size_t i = 0; view->schema->has_nested && i < view->schema->n_columns; i++)
@@ -419,7 +425,10 @@ static int take_write(struct committing *c, size_t index, const struct pg_result
 		return refuse_missing(c, write);
 	if (!pg_rows(result))
 		return 0;
-	if (had)
+	/* The log must not show that a row was parked. */
+	if (c->steps && c->steps[index].before != c->steps[index].stored)
+		before = c->steps[index].before;
+	else if (had)
 		r = row_read(c, now, result, 1, &before);
 	/* A read takes such a row for missing, as expiry's does. Only a blind delete may go
 	 * on. */
@@ -575,18 +584,12 @@ static void rows_forget(struct committing *c, size_t first, size_t end,
  * The writes, with what is in TRIP already. The changes that the last ones made are added to
  * the trip that ends the transaction; those of earlier ones are sent before.
  */
-static int run_writes(struct committing *c, struct trip *trip)
+static int send_writes(struct committing *c, struct trip *trip)
 {
-	const struct pg_value lock = lock_value(c);
 	const struct pg_result *const *results;
 	size_t at = 0;
 	int r = 0;
 
-	if (c->in->n_writes || c->end)
-		trip_add(c, trip, STEP_ID, 0,
-			 "SELECT pg_current_xact_id()::text::bigint, "
-			 "pg_advisory_xact_lock_shared($1)",
-			 &lock, 1);
 	for (;;) {
 		const struct cell_arena_mark mark = cell_mark(c->call);
 		const size_t first = at;
@@ -610,6 +613,32 @@ static int run_writes(struct committing *c, struct trip *trip)
 	}
 }
 
+int attempt_send(struct committing *c)
+{
+	struct trip trip = { .n = 0 };
+
+	return send_writes(c, &trip) ?: pg_run(c->call, c->session, NULL);
+}
+
+static int run_writes(struct committing *c, struct trip *trip)
+{
+	const struct pg_value lock = lock_value(c);
+	const struct pg_result *const *results;
+	int r;
+
+	if (c->in->n_writes || c->end)
+		trip_add(c, trip, STEP_ID, 0,
+			 "SELECT pg_current_xact_id()::text::bigint, "
+			 "pg_advisory_xact_lock_shared($1)",
+			 &lock, 1);
+	if (reorder_is_needed(c))
+		r = trip_run(c, trip, &results) ?: take_writes(c, trip, results) ?: reorder_run(c);
+	else
+		r = send_writes(c, trip);
+	c->wants_strict = r && reorder_may_help(c, r);
+	return r;
+}
+
 /* ---- queries that join ---- */
 
 /* Write, ask, and take the writes back. What the server has read still counts for
@@ -629,6 +658,8 @@ static int query_after_writes(struct committing *c, const struct query_request *
 	trip_add(c, &trip, STEP_OTHER, 0, "SAVEPOINT cell_query", NULL, 0);
 	r = run_writes(&inner, &trip);
 	c->commit->is_stale = trial.is_stale;
+	c->commit->violation = trial.violation;
+	c->wants_strict = inner.wants_strict;
 	if (!r)
 		r = pg_run(c->call, c->session, NULL);
 	if (!r)

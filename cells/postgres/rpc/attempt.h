@@ -19,6 +19,7 @@ struct commit_plan {
 	const struct query_request *query; /* of commit_try(), with its rows */
 	struct query_held *held;
 	struct pg_fault fault; /* of the last attempt */
+	bool is_strict;        /* the server has refused the writes: see reorder.h */
 };
 
 struct committing {
@@ -33,6 +34,11 @@ struct committing {
 	size_t n_forgotten; /* changes that are sent, and no longer among those of `commit` */
 	struct doubts doubts;
 	uint64_t *written; /* with doubts: the key_hash() of each write, sorted */
+	/* From reorder.h: */
+	const char *deferral;         /* the statement that defers references; or NULL */
+	const struct net_step *steps; /* that the writes stand for; or NULL */
+	bool is_strict;
+	bool wants_strict; /* the next attempt must be */
 };
 
 static inline struct cell_error *slot(const struct committing *c)
@@ -50,6 +56,9 @@ int attempt_commit(struct committing *c);
 /* The same for QUERY: write, ask, and take the writes back. */
 int attempt_query(struct committing *c, const struct query_request *query,
 		  struct query_held *held);
+
+/* Make the writes in their order, and log their changes. No statement may be pending. */
+int attempt_send(struct committing *c);
 
 /* Make the partitions that the writes to table T need, all at once. Waits. */
 int attempt_make_months(struct committing *c, size_t t);

@@ -1,6 +1,7 @@
 /* Runs one attempt of attempt.h for the driver, and says why it has failed. */
 #include "attempt.h"
 
+#include "reorder.h"
 #include "violation.h"
 
 #include <cell/cell.h>
@@ -66,10 +67,14 @@ int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 		atomic->is_committing = true;
 		c.doubts = atomic->doubts;
 	}
-	r = plan->query ? attempt_query(&c, plan->query, plan->held) : attempt_commit(&c);
+	c.is_strict = plan->is_strict;
+	r = reorder_prepare(&c);
+	if (!r)
+		r = plan->query ? attempt_query(&c, plan->query, plan->held) : attempt_commit(&c);
 	if (r) {
 		plan->fault = *pg_fault(c.session);
-		commit->may_retry = may_run_again(&c, r);
+		plan->is_strict |= c.wants_strict;
+		commit->may_retry = may_run_again(&c, r) || c.wants_strict;
 	} else if (commit->in->n_writes && !plan->query && !plan->end) {
 		postgres_of(s)->has_changed = true;
 	}

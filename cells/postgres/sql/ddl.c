@@ -352,6 +352,9 @@ void ddl_put_reference(struct strbuf *sql, const struct schema *schema, size_t i
 		strbuf_put(sql, ")");
 	}
 	strbuf_put(sql, " ON DELETE %s", actions[reference->on_delete]);
+	/* Only a commit that needs it defers the check: see rpc/reorder.h. */
+	if (!place->is_adopted)
+		strbuf_put(sql, " DEFERRABLE");
 }
 
 bool ddl_has_sequence(const struct table_column *column)

@@ -1,37 +1,133 @@
-/* Shared by apply.c and reference.c. Pure. Their rows are not sealed. */
+/* Shared by the files behind net.h. Pure. Their rows are not sealed. */
 #pragma once
 
 #include "reading.h"
 
-#include <cell/internal/driver/commit.h>
+#include <cell/internal/driver/net.h>
+
+/* A row that the commit has met. Each of its sides is NULL if the row is not there. */
+struct net_row {
+	const struct driver_view *view;
+	const struct value *key;
+	struct value *before;             /* the commit */
+	struct value *stored;             /* in the engine, at present */
+	struct value *after;              /* the writes so far */
+	const struct driver_write *write; /* its last one, or NULL */
+	enum { NET_STORED, NET_CHANGED, NET_WAITING } state;
+	bool was_deleted;
+	bool has_expired;
+	bool is_cascaded;
+};
+
+struct net_rows {
+	struct net_row **all;
+	size_t n;
+};
 
 struct applying {
+	struct net_engine *engine;
 	struct driver_txn *txn;
 	struct driver_commit *commit;
 	const struct driver_env *env;
-	struct applied {
-		const struct driver_view *view;
-		struct value *before, *after;
-	} *applied; /* each row that was written, in order */
-	size_t n_applied;
-	size_t n_cascaded; /* of those, the first so many have had their cascades */
+	struct net_row **written; /* for each write; NULL if it has no row here */
+	struct net_rows changed, deleted;
+	size_t n_writes_stored, n_changed_stored, n_cascaded; /* how far each list is done */
+	bool has_spared; /* a deleted row's children have found another parent */
+	bool *is_needed; /* with is_quick, for each view: it, or a table below it, is written
+			  */
+	struct net_entry **buckets;
+	size_t n_buckets, n_entries;
+	unsigned last_candidate; /* that has served for parking */
 };
 
-/* As the transaction's `get`, but an expired row is missing. */
-int apply_read(struct applying *a, const struct driver_view *view,
-	       const struct schema_key *key, const struct value *values,
-	       struct driver_row *ret);
-/* The same for the scan of READING. */
-int apply_scan(struct applying *a, struct reading *reading);
-/* Write a row, and record the change. WRITE is NULL for a cascade. */
-int apply_store(struct applying *a, const struct driver_write *write, struct applied row);
-/* Note that the rule on the columns KEY of VIEW is broken. */
-void apply_violate(struct applying *a, enum table_violation_kind kind,
-		   const struct driver_view *view, const struct schema_key *key);
+static inline bool apply_has_server(const struct applying *a)
+{
+	return a->engine->pass != NULL;
+}
 
+/* ---- apply.c ---- */
+
+/* Run the scan of READING, without the rows that have expired. */
+int apply_scan(struct driver_txn *txn, struct reading *reading);
+/* Note that the rule on the columns KEY of VIEW is broken. */
+void apply_violate(struct driver_commit *commit, enum table_violation_kind kind,
+		   const struct driver_view *view, const struct schema_key *key);
+/* CELL_ALREADY_EXISTS: another row has the KEY of ROW. */
+int apply_refuse_taken(struct driver_commit *commit, const struct driver_view *view,
+		       const struct value *row, const struct schema_key *key);
+
+/* ---- net_rows.c: finds rows by their keys, unique values and references ---- */
+
+/* The rows of VIEW that have had VALUES in the columns of KEY, on any side. */
+struct net_search {
+	const struct driver_view *view;
+	const struct schema_key *key;
+	const struct value *values;
+	struct net_entry *at; /* NULL at first */
+};
+
+/* The next one, or NULL. A row may come twice. No row may change meanwhile. */
+struct net_row *net_next(const struct applying *a, struct net_search *search);
+/* Whether SIDE of such a row, which may be NULL, has those values. */
+bool net_matches(const struct net_search *search, const struct value *side);
+/* The row with the primary key of VALUES, or NULL. */
+struct net_row *net_find(const struct applying *a, const struct driver_view *view,
+			 const struct value *values);
+/* Add the row with KEY, which the engine has as STORED. Both must last. */
+int net_add(struct applying *a, const struct driver_view *view, const struct value *key,
+	    struct value *stored, struct net_row **ret);
+/* ROW will be AFTER. That of an adopted table, and one that has expired, is stored at once.
+ */
+int net_change(struct applying *a, struct net_row *row, struct value *after);
+/* CELL_RESOURCE_EXHAUSTED if the commit holds too much. */
+int net_check_memory(const struct applying *a);
+/* Searches find none of the rows so far. */
+void net_forget(struct applying *a);
+
+/* ---- net_order.c ---- */
+
+/* Store ROW, whatever other rows need. */
+int net_store(struct applying *a, struct net_row *row);
+/* Store all changed rows. N_WRITES writes have been made so far. */
+int net_store_all(struct applying *a, size_t n_writes);
+
+/* ---- net_park.c ---- */
+
+/* Store ROW with other values in its unique KEY. No row has those, or waits for them. */
+int net_park(struct applying *a, struct net_row *row, const struct schema_key *key);
+
+/* ---- reference.c ---- */
+
+/* A reference from COLUMN of CHILD to KEY of PARENT. */
+struct link {
+	const struct driver_view *child, *parent;
+	uint16_t column;
+	const struct schema_key *key;
+	enum table_on_delete on_delete;
+};
+
+typedef int link_fn(struct applying *a, const struct link *link, void *userdata);
+
+/* Call FN for each reference to VIEW, or from it, until it returns something else than 0. */
+int links_to(struct applying *a, const struct driver_view *view, link_fn *fn, void *userdata);
+int links_from(struct applying *a, const struct driver_view *view, link_fn *fn,
+	       void *userdata);
+/* Begin a search for the parents or children with VALUE. LINK must outlast it. */
+int link_parents(struct applying *a, const struct link *link, const struct value *value,
+		 struct net_search *ret);
+int link_children(struct applying *a, const struct link *link, const struct value *value,
+		  struct net_search *ret);
+/* Whether the server, if it deletes ROW, would refuse or delete children that must stay. */
+int link_is_in_the_way(struct applying *a, const struct link *link, const struct net_row *row,
+		       bool *ret);
+
+/* For is_quick: set `is_needed`. */
+int reference_find_needed(struct applying *a);
 /* Delete or clear the rows that refer to deleted ones. */
 int reference_cascade(struct applying *a);
-/* After the last write: CELL_FAILED_PRECONDITION if a reference has no target. */
+/* The same for one deleted ROW that is stored, and for those that this deletes. */
+int reference_cascade_now(struct applying *a, struct net_row *row);
+/* When all rows are stored: CELL_FAILED_PRECONDITION if a reference has no target. */
 int reference_check(struct applying *a);
 /* The unique key of TARGET that REFERENCE names, or NULL. */
 const struct schema_key *reference_key(const struct table_reference *reference,

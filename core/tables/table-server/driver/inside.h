@@ -4,6 +4,7 @@
 #include "reading.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/net.h>
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/driver/provision.h>
 #include <cell/internal/memory.h>
@@ -52,8 +53,6 @@ static inline struct driver_view *driver_view_used(const struct driver *driver,
 
 /* Add VIEW to the commit, which takes a reference of its own. */
 int driver_commit_add(struct driver_commit *commit, struct driver_view *view);
-/* Add the tables that references join to those of the commit. */
-int driver_links_add(struct driver_session *s, struct driver_commit *commit);
 void driver_links_forget(struct driver *driver);
 
 /* ---- scan.c ---- */

@@ -1,5 +1,4 @@
-/* References for an engine that has none. As in celldb, they must hold when a commit ends.
- * Pure. */
+/* References. As in celldb, they must hold when a commit ends. Pure. */
 #include "apply.h"
 
 #include <cell/internal/array.h>
@@ -7,16 +6,6 @@
 
 /* Of the rows that the cascade of one row reaches directly. */
 #define CHILDREN_BYTES_MAX (64u << 20)
-
-/* A reference from COLUMN of CHILD to KEY of PARENT. */
-struct link {
-	const struct driver_view *child, *parent;
-	uint16_t column;
-	const struct schema_key *key;
-	enum table_on_delete on_delete;
-};
-
-typedef int link_fn(struct applying *a, const struct link *link, const struct applied *row);
 
 const struct schema_key *reference_key(const struct table_reference *reference,
 				       const struct schema *target)
@@ -58,8 +47,20 @@ static int link_read(struct applying *a, const struct driver_view *child,
 			 child->columns[ret->column].name, reference->table);
 }
 
-/* Call FN for each reference to the table of ROW. */
-static int links_to(struct applying *a, const struct applied *row, link_fn *fn)
+bool net_is_referred(const struct driver_commit *commit, const struct driver_view *view)
+{
+	for (size_t i = 0; i < commit->n_views; i++) {
+		const struct driver_view *child = commit->views[i]->now;
+		const struct table_table *told = child->schema->told;
+
+		for (size_t k = 0; k < told->n_references; k++)
+			if (is_table(view, child->store, told->references[k].table))
+				return true;
+	}
+	return false;
+}
+
+int links_to(struct applying *a, const struct driver_view *view, link_fn *fn, void *userdata)
 {
 	for (size_t i = 0; i < a->commit->n_views; i++) {
 		const struct driver_view *child = a->commit->views[i];
@@ -69,10 +70,10 @@ static int links_to(struct applying *a, const struct applied *row, link_fn *fn)
 			struct link link;
 			int r;
 
-			if (!is_table(row->view, child->store, told->references[k].table))
+			if (!is_table(view, child->store, told->references[k].table))
 				continue;
 			r = link_read(a, child, &told->references[k], &link)
-				    ?: fn(a, &link, row);
+				    ?: fn(a, &link, userdata);
 			if (r)
 				return r;
 		}
@@ -80,82 +81,257 @@ static int links_to(struct applying *a, const struct applied *row, link_fn *fn)
 	return 0;
 }
 
-/* Give READING up to LIMIT rows that refer to VALUE. */
-static int children_scan(struct applying *a, const struct link *link,
-			 const struct value *value, uint64_t limit, struct reading *reading)
+static bool has_parent(const struct applying *a, const struct driver_view *child,
+		       const struct table_reference *reference)
 {
-	const struct schema_key key = { .name = link->child->columns[link->column].name,
-					.n = 1,
-					.columns = &link->column };
-	struct driver_scan scan = { .view = link->child,
-				    .key = &key,
-				    .n_from = 1,
-				    .n_to = 1,
-				    .n_fixed = 1,
-				    .limit = limit };
-	struct value *bound;
-	int r = driver_row_new(a->env, link->child, &bound);
+	for (size_t i = 0; i < a->commit->n_views; i++)
+		if (is_table(a->commit->views[i], child->store, reference->table))
+			return true;
+	return false;
+}
+
+int links_from(struct applying *a, const struct driver_view *view, link_fn *fn,
+	       void *userdata)
+{
+	const struct table_table *told = view->schema->told;
+	int r = 0;
+
+	for (size_t i = 0; !r && i < told->n_references; i++) {
+		struct link link;
+
+		/* A server also keeps references to tables that this store does not declare.
+		 */
+		if (apply_has_server(a) && !has_parent(a, view, &told->references[i]))
+			continue;
+		r = link_read(a, view, &told->references[i], &link) ?: fn(a, &link, userdata);
+	}
+	return r;
+}
+
+static int search_begin(struct applying *a, const struct driver_view *view,
+			const struct schema_key *key, const struct value *value,
+			struct net_search *ret)
+{
+	struct value *values;
+	int r = driver_row_new(a->env, view, &values);
 
 	if (r)
 		return r;
-	bound[link->column] = *value;
-	scan.from = scan.to = bound;
+	values[key->columns[0]] = *value;
+	*ret = (struct net_search){ .view = view, .key = key, .values = values };
+	return 0;
+}
+
+int link_parents(struct applying *a, const struct link *link, const struct value *value,
+		 struct net_search *ret)
+{
+	return search_begin(a, link->parent, link->key, value, ret);
+}
+
+int link_children(struct applying *a, const struct link *link, const struct value *value,
+		  struct net_search *ret)
+{
+	struct schema_key *key = cell_arena_alloc(a->env->arena, sizeof *key);
+
+	if (!key)
+		return no_memory(a->env->err, "a reference of %s", link->child->name);
+	*key = (struct schema_key){ .name = link->child->columns[link->column].name,
+				    .n = 1,
+				    .columns = &link->column };
+	return search_begin(a, link->child, key, value, ret);
+}
+
+/* Give READING up to LIMIT stored rows that refer to VALUE. */
+static int children_scan(struct applying *a, const struct link *link,
+			 const struct value *value, uint64_t limit, struct reading *reading)
+{
+	struct driver_scan scan = { .n_from = 1, .n_to = 1, .n_fixed = 1, .limit = limit };
+	struct net_search search;
+	int r = link_children(a, link, value, &search);
+
+	if (r)
+		return r;
+	scan.view = link->child;
+	scan.key = search.key;
+	scan.from = scan.to = search.values;
 	reading->scan = &scan;
-	r = apply_scan(a, reading);
+	r = apply_scan(a->txn, reading);
 	reading->scan = NULL;
 	return r;
 }
 
 /* ---- cascades ---- */
 
-static int child_change(struct applying *a, const struct link *link,
-			const struct value *values)
+static size_t place_of(const struct applying *a, const struct driver_view *view)
 {
-	const struct schema *schema = link->child->schema;
-	struct applied row = { .view = link->child };
-	int r = driver_row_copy(a->env, row.view, values, &row.before);
+	size_t i = 0;
 
-	if (r)
-		return r;
-	if (link->on_delete == TABLE_ON_DELETE_CASCADE)
-		return apply_store(a, NULL, row);
-	row.after = arena_copy(a->env->arena, row.before, schema->n_columns * sizeof *values);
-	if (!row.after)
-		return no_memory(a->env->err, "a row of %s", row.view->name);
-	row.after[link->column] = (struct value){ .kind = VALUE_NULL };
-	return row_finish(schema, row.after, false, &a->commit->moment, a->env->arena,
-			  a->env->err)
-		       ?: apply_store(a, NULL, row);
+	while (a->commit->views[i] != view)
+		i++;
+	return i;
 }
 
-static int link_cascade(struct applying *a, const struct link *link,
-			const struct applied *row)
+static int parent_need(struct applying *a, const struct link *link, void *userdata)
 {
-	const struct value *value = &row->before[link->key->columns[0]];
-	struct reading_page page = { .reading.on_row = reading_keep };
+	bool *is_needed = &a->is_needed[place_of(a, link->parent)], *has_grown = userdata;
+
+	*has_grown |= !*is_needed;
+	*is_needed = true;
+	return 0;
+}
+
+int reference_find_needed(struct applying *a)
+{
+	const struct driver_commit *commit = a->commit;
+	bool has_grown = true;
+	int r = 0;
+
+	a->is_needed = cell_arena_calloc(a->env->arena, commit->n_views, sizeof(bool));
+	if (!a->is_needed)
+		return no_memory(a->env->err, "the tables of a commit");
+	for (size_t i = 0; i < commit->in->n_writes; i++)
+		a->is_needed[place_of(a, commit->writes[i].view)] = true;
+	while (!r && has_grown) {
+		has_grown = false;
+		for (size_t i = 0; !r && i < commit->n_views; i++)
+			if (a->is_needed[i])
+				r = links_from(a, commit->views[i], parent_need, &has_grown);
+	}
+	return r;
+}
+
+/* A server's own cascade is faster, and has no limit. */
+static bool is_left_to_server(const struct applying *a, const struct link *link)
+{
+	if (apply_has_server(a) && link->child->is_adopted)
+		return true;
+	return a->is_needed && !a->is_needed[place_of(a, link->child)];
+}
+
+/* Whether another row has taken over the VALUE of a deleted parent. */
+static int is_taken_over(struct applying *a, const struct link *link,
+			 const struct value *value, bool *ret)
+{
+	struct net_search search;
+	int r = link_parents(a, link, value, &search);
+
+	*ret = false;
+	for (const struct net_row *row; !r && !*ret && (row = net_next(a, &search));)
+		*ret = net_matches(&search, row->after);
+	return r;
+}
+
+int link_is_in_the_way(struct applying *a, const struct link *link, const struct net_row *row,
+		       bool *ret)
+{
+	const struct value *value = &row->stored[link->key->columns[0]];
+	struct reading children = { 0 };
 	int r;
 
-	if (link->on_delete == TABLE_ON_DELETE_RESTRICT || value->kind == VALUE_NULL)
+	*ret = false;
+	if (value->kind == VALUE_NULL)
 		return 0;
+	if (is_left_to_server(a, link)) {
+		r = is_taken_over(a, link, value, ret);
+		if (r || !*ret)
+			return r;
+	}
+	r = children_scan(a, link, value, 1, &children);
+	*ret = children.n > 0;
+	return r;
+}
+
+/* The engine has a child as FOUND, with VALUE. The commit may have changed it since. */
+static int child_change(struct applying *a, const struct link *link,
+			const struct value *value, const struct value *found)
+{
+	const struct schema *schema = link->child->schema;
+	struct net_row *row = net_find(a, link->child, found);
+	struct value *values;
+	int r = 0;
+
+	if (!row)
+		r = driver_row_copy(a->env, link->child, found, &values)
+			    ?: net_add(a, link->child, values, values, &row);
+	if (r || !row->after)
+		return r;
+	if (row->write && !value_equal(&row->after[link->column], value))
+		return 0;
+	if (link->on_delete == TABLE_ON_DELETE_CASCADE)
+		return net_change(a, row, NULL);
+	values = arena_copy(a->env->arena, row->after, schema->n_columns * sizeof *values);
+	if (!values)
+		return no_memory(a->env->err, "a row of %s", row->view->name);
+	values[link->column] = (struct value){ .kind = VALUE_NULL };
+	return row_finish(schema, values, false, &a->commit->moment, a->env->arena,
+			  a->env->err)
+		       ?: net_change(a, row, values);
+}
+
+static int link_cascade(struct applying *a, const struct link *link, void *userdata)
+{
+	struct net_row *row = userdata;
+	const struct value *value = &row->before[link->key->columns[0]];
+	struct reading_page page = { .reading.on_row = reading_keep };
+	bool is_spared = false;
+	int r = 0;
+
+	if (link->on_delete == TABLE_ON_DELETE_RESTRICT || value->kind == VALUE_NULL ||
+	    is_left_to_server(a, link))
+		return 0;
+	if (!row->has_expired)
+		r = is_taken_over(a, link, value, &is_spared);
+	if (r || is_spared) {
+		row->is_cascaded = false;
+		a->has_spared = true;
+		return r;
+	}
 	cell_arena_init(&page.arena, CHILDREN_BYTES_MAX);
 	r = children_scan(a, link, value, 0, &page.reading);
 	for (size_t i = 0; !r && i < page.n; i++)
-		r = child_change(a, link, page.rows[i].values);
+		r = child_change(a, link, value, page.rows[i].values);
 	cell_arena_deinit(&page.arena);
 	return r;
 }
 
+static int row_cascade(struct applying *a, struct net_row *row)
+{
+	if (row->after || !row->before || row->is_cascaded)
+		return 0;
+	row->is_cascaded = true;
+	return links_to(a, row->view, link_cascade, row);
+}
+
 /* The list grows meanwhile, so a long chain needs no deep stack. */
+static int cascade_from(struct applying *a, size_t first)
+{
+	int r = 0;
+
+	for (size_t i = first; !r && i < a->deleted.n; i++)
+		r = row_cascade(a, a->deleted.all[i]);
+	return r;
+}
+
 int reference_cascade(struct applying *a)
 {
-	while (a->n_cascaded < a->n_applied) {
-		const struct applied row = a->applied[a->n_cascaded++];
-		int r = row.after ? 0 : links_to(a, &row, link_cascade);
+	size_t n;
+	int r;
 
-		if (r)
-			return r;
-	}
-	return 0;
+	/* A cascade may delete the very row that has taken over a value. */
+	do {
+		n = a->deleted.n;
+		a->has_spared = false;
+		r = cascade_from(a, a->n_cascaded);
+	} while (!r && a->has_spared && a->deleted.n > n);
+	a->n_cascaded = a->deleted.n;
+	return r;
+}
+
+int reference_cascade_now(struct applying *a, struct net_row *row)
+{
+	const size_t first = a->deleted.n;
+
+	return row_cascade(a, row) ?: cascade_from(a, first);
 }
 
 /* ---- checks ---- */
@@ -180,7 +356,7 @@ static int value_check(struct applying *a, const struct link *link, const struct
 	r = children_scan(a, link, value, 1, &children);
 	if (r || !children.n)
 		return r;
-	apply_violate(a, TABLE_VIOLATION_KIND_REFERENCE, link->child, &column);
+	apply_violate(a->commit, TABLE_VIOLATION_KIND_REFERENCE, link->child, &column);
 	return cell_fail(a->env->err, CELL_FAILED_PRECONDITION,
 			 "%s.%s refers to the %s with %s, so that row must exist",
 			 link->child->name, told->name, link->parent->name,
@@ -199,41 +375,34 @@ static int change_check(struct applying *a, const struct link *link, size_t colu
 	return value_check(a, link, &row[column]);
 }
 
-static int parent_check(struct applying *a, const struct link *link,
-			const struct applied *row)
+static int parent_check(struct applying *a, const struct link *link, void *userdata)
 {
-	/* Its cascade has left no child. A later one has a check of its own. */
-	if (!row->after && link->on_delete != TABLE_ON_DELETE_RESTRICT)
+	const struct net_row *row = userdata;
+
+	/* Its cascade has left no child. A new one has a check of its own. */
+	if (!row->after && row->is_cascaded && link->on_delete != TABLE_ON_DELETE_RESTRICT)
 		return 0;
 	return change_check(a, link, link->key->columns[0], row->before, row->after);
 }
 
-static int child_check(struct applying *a, const struct applied *row)
+static int child_check(struct applying *a, const struct link *link, void *userdata)
 {
-	const struct table_table *told = row->view->schema->told;
+	const struct net_row *row = userdata;
 
-	for (size_t i = 0; i < told->n_references; i++) {
-		struct link link;
-		int r = link_read(a, row->view, &told->references[i], &link)
-				?: change_check(a, &link, link.column, row->after,
-						row->before);
-
-		if (r)
-			return r;
-	}
-	return 0;
+	return change_check(a, link, link->column, row->after, row->before);
 }
 
 int reference_check(struct applying *a)
 {
-	for (size_t i = 0; i < a->n_applied; i++) {
-		const struct applied *row = &a->applied[i];
-		int r = row->before ? links_to(a, row, parent_check) : 0;
+	int r = 0;
 
+	for (size_t i = 0; !r && i < a->changed.n; i++) {
+		struct net_row *row = a->changed.all[i];
+
+		if (row->before)
+			r = links_to(a, row->view, parent_check, row);
 		if (!r && row->after)
-			r = child_check(a, row);
-		if (r)
-			return r;
+			r = links_from(a, row->view, child_check, row);
 	}
-	return 0;
+	return r;
 }

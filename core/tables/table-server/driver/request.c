@@ -1,6 +1,7 @@
 #include "request.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/driver/net.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/increment.h>
@@ -293,4 +294,16 @@ int driver_commit_of_query(const struct driver_commit *commit,
 	ret->is_trial = true;
 	ret->n_changes = 0;
 	return request_check_commit(in, ret->env.err) ?: request_commit(ret);
+}
+
+int driver_commit_newest(const struct driver_commit *commit, struct driver_commit *ret)
+{
+	*ret = *commit;
+	ret->views = cell_arena_calloc(commit->env.arena, commit->n_views + 1,
+				       sizeof(struct driver_view *));
+	if (!ret->views)
+		return no_memory(commit->env.err, "the tables of a commit");
+	for (size_t i = 0; i < commit->n_views; i++)
+		ret->views[i] = commit->views[i]->now;
+	return request_commit(ret);
 }

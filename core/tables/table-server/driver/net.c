@@ -1,0 +1,290 @@
+/* The writes of a commit change rows in memory. Pure. */
+#include "apply.h"
+
+#include <cell/internal/driver/unit.h>
+#include <cell/internal/table/nested.h>
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+
+/* ---- the row of a write ---- */
+
+static bool key_needs_finish(const struct schema *schema, const struct value *values)
+{
+	const struct schema_key *key = &schema->keys[0];
+
+	for (size_t i = 0; i < key->n; i++)
+		if (schema->columns[key->columns[i]].computed)
+			return true;
+	return row_key_has_null(key, values);
+}
+
+/* A key may be computed, or be left to its default. */
+static int key_make(struct applying *a, const struct driver_write *write, struct value **ret)
+{
+	const struct schema *schema = write->view->schema;
+
+	*ret = write->values;
+	if (driver_write_deletes(write) || write->told->kind == TABLE_WRITE_KIND_INCREMENT ||
+	    !key_needs_finish(schema, write->values))
+		return 0;
+	*ret = arena_copy(a->env->arena, write->values, schema->n_columns * sizeof **ret);
+	if (!*ret)
+		return no_memory(a->env->err, "a row of %s", write->view->name);
+	return driver_write_finish(a->commit, write, *ret);
+}
+
+static int expired_delete(struct applying *a, const struct driver_view *view,
+			  struct value *stored)
+{
+	struct net_row *row = cell_arena_alloc(a->env->arena, sizeof *row);
+
+	if (!row)
+		return no_memory(a->env->err, "a row of %s", view->name);
+	*row = (struct net_row){
+		.view = view, .before = stored, .stored = stored, .has_expired = true
+	};
+	return net_change(a, row, NULL) ?: reference_cascade_now(a, row);
+}
+
+/* The engine's row with KEY, or NULL. An expired one is deleted first. */
+static int stored_read(struct applying *a, const struct driver_write *write,
+		       const struct value *key, struct value **ret)
+{
+	const struct driver_view *view = write->view;
+	struct driver_row row = { 0 };
+	int r;
+
+	*ret = NULL;
+	if (view->is_adopted && write->told->kind == TABLE_WRITE_KIND_INSERT &&
+	    !view->schema->expires)
+		return 0;
+	a->engine->reading = write;
+	r = a->txn->get(a->txn, view, &view->schema->keys[0], key, &row);
+	a->engine->reading = NULL;
+	if (r || !row.values)
+		return r;
+	r = driver_row_unseal(a->env, view, row.values, &row.values);
+	if (r)
+		return r;
+	if (unit_is_coarse(view, row.values))
+		return unit_fail(a->env->err, view, UNIT_COARSE);
+	/* A server goes by its own clock, and has left out such a row. */
+	if (!apply_has_server(a) &&
+	    reading_is_expired(view->schema, row.values, a->commit->moment.now_us))
+		return expired_delete(a, view, row.values);
+	*ret = row.values;
+	return 0;
+}
+
+static int row_of(struct applying *a, const struct driver_write *write, struct net_row **ret)
+{
+	struct value *key, *stored;
+	int r = key_make(a, write, &key);
+
+	if (r)
+		return r;
+	*ret = net_find(a, write->view, key);
+	if (*ret)
+		return 0;
+	r = stored_read(a, write, key, &stored);
+	if (r)
+		return r;
+	/* A column's type may give one key several spellings. */
+	if (stored)
+		*ret = net_find(a, write->view, stored);
+	return *ret ? 0 : net_add(a, write->view, stored ?: key, stored, ret);
+}
+
+/* ---- its new values ---- */
+
+/* Columns that the writer does not know keep their values, or get their defaults. */
+static int unknown_keep(const struct schema *known, const struct net_row *row,
+			struct value *values, struct cell_error *err)
+{
+	const struct schema *now = row->view->schema;
+
+	for (size_t i = 0; known != now && i < now->n_columns; i++) {
+		if (schema_column_by_number(known, now->columns[i].told->number) >= 0)
+			continue;
+		if (row->after)
+			values[i] = row->after[i];
+		else if (now->columns[i].fallback == SCHEMA_FALLBACK_VALUE)
+			values[i] = now->columns[i].value;
+	}
+	if (known == now || !row->after)
+		return 0;
+	return nested_keep(known, now, row->after, values, err);
+}
+
+/* Unchanged JSON may have members that another program has stored. The engine keeps them. */
+static int foreign_members_skip(const struct driver_env *env, const struct net_row *row,
+				struct value *values)
+{
+	const struct schema *schema = row->view->schema;
+	int r = 0;
+
+	for (size_t i = 0; !r && row->after && i < schema->n_columns; i++)
+		if (schema->columns[i].nested && values[i].kind == VALUE_TEXT &&
+		    value_equal(&row->after[i], &values[i]))
+			r = nested_finish(schema->columns[i].nested, &values[i], NESTED_SKIP,
+					  env->arena, env->err);
+	return r;
+}
+
+static int values_make(struct applying *a, const struct driver_write *write,
+		       const struct net_row *row, struct value **ret)
+{
+	const struct schema *schema = row->view->schema;
+	bool is_increment = write->told->kind == TABLE_WRITE_KIND_INCREMENT;
+	struct value *values =
+		arena_copy(a->env->arena, is_increment ? row->after : write->values,
+			   schema->n_columns * sizeof *values);
+	int r;
+
+	if (!values)
+		return no_memory(a->env->err, "a row of %s", row->view->name);
+	if (is_increment)
+		r = row_increment(schema, write->told, values, a->env->arena, a->env->err);
+	else
+		r = unknown_keep(a->commit->known[write->told->table]->schema, row, values,
+				 a->env->err);
+	if (r)
+		return r;
+	*ret = values;
+	return foreign_members_skip(a->env, row, values)
+		       ?: driver_write_finish(a->commit, write, values);
+}
+
+static int write_make(struct applying *a, size_t index)
+{
+	const struct driver_write *write = &a->commit->writes[index];
+	const struct schema *schema = write->view->schema;
+	enum table_write_kind kind = write->told->kind;
+	struct value *values = NULL;
+	struct net_row *row;
+	int r = row_of(a, write, &row);
+
+	if (r)
+		return r;
+	/* The server may have a row that has expired. */
+	if (!row->after && kind == TABLE_WRITE_KIND_DELETE) {
+		if (apply_has_server(a) && schema->expires && !row->stored)
+			return a->engine->pass(a->engine, write);
+		return 0;
+	}
+	if (!row->after && kind != TABLE_WRITE_KIND_PUT && kind != TABLE_WRITE_KIND_INSERT)
+		return cell_fail(a->env->err, CELL_NOT_FOUND, "no %s with %s",
+				 row->view->name, driver_write_print(a->commit, write));
+	if (row->after && kind == TABLE_WRITE_KIND_INSERT)
+		return apply_refuse_taken(a->commit, row->view, row->after, &schema->keys[0]);
+	if (!driver_write_deletes(write))
+		r = values_make(a, write, row, &values);
+	if (r)
+		return r;
+	a->written[index] = row;
+	row->write = write;
+	return net_change(a, row, values);
+}
+
+/* ---- adopted tables ---- */
+
+enum { FOUND = 1 };
+
+/* A write may give up a unique value that a child has only just left. */
+static int on_referrer(struct applying *, const struct link *link, void *)
+{
+	return link->key == &link->parent->schema->keys[0] ? 0 : FOUND;
+}
+
+static int on_parent(struct applying *a, const struct link *link, void *userdata)
+{
+	const struct driver_write *write = userdata;
+	struct net_search search;
+	int r = link_parents(a, link, &write->values[link->column], &search);
+
+	for (const struct net_row *row; !r && (row = net_next(a, &search));)
+		if (net_matches(&search, row->after) && !net_matches(&search, row->stored))
+			return FOUND;
+	return r;
+}
+
+/* FOUND if the rules of WRITE's table must see the writes before it. */
+static int needs_earlier(struct applying *a, struct driver_write *write)
+{
+	if (driver_write_deletes(write))
+		return net_is_referred(a->commit, write->view) ? FOUND : 0;
+	if (!apply_has_server(a))
+		return 0;
+	return links_to(a, write->view, on_referrer, NULL)
+		       ?: links_from(a, write->view, on_parent, write);
+}
+
+/* Store the effect of the first N_WRITES writes. */
+static int settle(struct applying *a, size_t n_writes)
+{
+	int r = a->commit->is_trial ? 0 : reference_cascade(a);
+
+	if (!r)
+		r = net_store_all(a, n_writes);
+	net_forget(a);
+	return r;
+}
+
+static int write_adopted(struct applying *a, size_t index)
+{
+	struct driver_write *write = &a->commit->writes[index];
+	int r = needs_earlier(a, write);
+
+	if (r == FOUND)
+		r = settle(a, index);
+	if (r)
+		return r;
+	if (apply_has_server(a))
+		return a->engine->pass(a->engine, write);
+	r = write_make(a, index);
+	if (r || !a->written[index] || a->written[index]->after)
+		return r;
+	return reference_cascade_now(a, a->written[index]);
+}
+
+/* ---- the whole ---- */
+
+/* Each write gets its row as the commit leaves it. */
+static void replies_share(const struct applying *a)
+{
+	struct driver_commit *commit = a->commit;
+
+	for (size_t i = 0; i < commit->in->n_writes; i++)
+		if (a->written[i])
+			commit->rows[i] = commit->rows[a->written[i]->write - commit->writes];
+}
+
+int net_apply(struct net_engine *engine)
+{
+	struct driver_commit *commit = engine->txn->commit;
+	const size_t n = commit->in->n_writes;
+	struct applying a = {
+		.engine = engine,
+		.txn = engine->txn,
+		.commit = commit,
+		.env = &commit->env,
+		.written =
+			cell_arena_calloc(commit->env.arena, n + 1, sizeof(struct net_row *)),
+	};
+	int r = engine->is_quick ? reference_find_needed(&a) : 0;
+
+	if (!a.written)
+		return no_memory(a.env->err, "a commit of %zu writes", n);
+	for (size_t i = 0; !r && i < n; i++)
+		r = commit->writes[i].view->is_adopted ? write_adopted(&a, i)
+						       : write_make(&a, i);
+	if (!r)
+		r = settle(&a, n);
+	if (!r && engine->send)
+		r = engine->send(engine);
+	if (r)
+		return r;
+	replies_share(&a);
+	/* The transaction of a trial goes on, and may still write the targets. */
+	return commit->is_trial || engine->is_quick ? 0 : reference_check(&a);
+}

@@ -1,0 +1,187 @@
+/*
+ * Stores the changed rows in an order in which each statement keeps the rules. They stay in
+ * the order of their writes where they can: tables may have rules that we do not know. Pure.
+ */
+#include "apply.h"
+
+#include <cell/internal/memory.h>
+
+/* The rows that wait. A chain of them may be too long for the C stack. */
+struct waiting {
+	struct waiting *below;
+	struct net_row *row;
+};
+
+struct ordering {
+	struct waiting *top;
+	struct net_row *row; /* whose needs are looked for */
+};
+
+int net_store(struct applying *a, struct net_row *row)
+{
+	const struct net_step step = {
+		.view = row->view,
+		.write = row->write,
+		.before = row->before,
+		.stored = row->stored,
+		.after = row->after,
+		.is_replaced = row->was_deleted && row->stored && row->after,
+	};
+
+	row->state = NET_STORED;
+	row->stored = row->after;
+	if (!step.stored && !step.after)
+		return 0;
+	return a->engine->step(a->engine, &step) ?: net_check_memory(a);
+}
+
+/* The row that must give up the unique KEY before ROW is stored, or NULL. */
+static struct net_row *holder_find(const struct applying *a, const struct net_row *row,
+				   const struct schema_key *key)
+{
+	struct net_search search = { .view = row->view, .key = key, .values = row->after };
+	struct net_row *other;
+
+	if (!key->is_unique || !row->after || row_key_has_null(key, row->after) ||
+	    net_matches(&search, row->stored))
+		return NULL;
+	while ((other = net_next(a, &search)))
+		if (net_matches(&search, other->stored) &&
+		    !net_matches(&search, other->after))
+			return other;
+	return NULL;
+}
+
+/* ---- who comes first ---- */
+
+static int push(struct applying *a, struct ordering *o, struct net_row *row)
+{
+	struct waiting *it;
+
+	if (!row || row->state != NET_CHANGED)
+		return 0;
+	it = cell_arena_alloc(a->env->arena, sizeof *it);
+	if (!it)
+		return no_memory(a->env->err, "the rows of a commit");
+	*it = (struct waiting){ .below = o->top, .row = row };
+	o->top = it;
+	return 0;
+}
+
+/* A new parent comes before its child. */
+static int parents_push(struct applying *a, const struct link *link, void *userdata)
+{
+	struct ordering *o = userdata;
+	struct net_search search;
+	int r = link_parents(a, link, &o->row->after[link->column], &search);
+
+	for (struct net_row *parent; !r && (parent = net_next(a, &search));)
+		if (net_matches(&search, parent->after) &&
+		    !net_matches(&search, parent->stored))
+			r = push(a, o, parent);
+	return r;
+}
+
+/* Children leave before their parent gives up its value. */
+static int children_push(struct applying *a, const struct link *link, void *userdata)
+{
+	struct ordering *o = userdata;
+	const struct net_row *row = o->row;
+	struct net_search search;
+	int r;
+
+	if (row->after && driver_key_compare(link->key, row->stored, row->after) == 0)
+		return 0;
+	r = link_children(a, link, &row->stored[link->key->columns[0]], &search);
+	for (struct net_row *child; !r && (child = net_next(a, &search));)
+		if (net_matches(&search, child->stored) &&
+		    !net_matches(&search, child->after))
+			r = push(a, o, child);
+	return r;
+}
+
+static int needs_push(struct applying *a, struct ordering *o, struct net_row *row)
+{
+	const struct schema *schema = row->view->schema;
+	int r = 0;
+
+	row->state = NET_WAITING;
+	for (size_t i = 1; !r && i < schema->n_keys; i++)
+		r = push(a, o, holder_find(a, row, &schema->keys[i]));
+	if (!apply_has_server(a))
+		return r;
+	o->row = row;
+	if (!r && row->after)
+		r = links_from(a, row->view, parents_push, o);
+	if (!r && row->stored)
+		r = links_to(a, row->view, children_push, o);
+	return r;
+}
+
+/* ---- what no order can do ---- */
+
+/* A server's cascade cannot be deferred. But it does not follow a key that has changed. */
+static int children_detach(struct applying *a, const struct link *link, void *userdata)
+{
+	struct net_row *row = userdata;
+	bool is_in_the_way = false;
+	int r = 0;
+
+	if (driver_key_compare(link->key, row->before, row->stored) == 0)
+		r = link_is_in_the_way(a, link, row, &is_in_the_way);
+	return r || !is_in_the_way ? r : net_park(a, row, link->key);
+}
+
+/* A row that still holds a value waits for ROW in turn. */
+static int room_make(struct applying *a, struct net_row *row)
+{
+	const struct schema *schema = row->view->schema;
+	int r = 0;
+
+	for (size_t i = 1; !r && i < schema->n_keys; i++) {
+		struct net_row *holder = holder_find(a, row, &schema->keys[i]);
+
+		if (holder)
+			r = net_park(a, holder, &schema->keys[i]);
+	}
+	if (r || row->after || !row->stored || !apply_has_server(a))
+		return r;
+	return links_to(a, row->view, children_detach, row);
+}
+
+static int row_place(struct applying *a, struct net_row *first)
+{
+	struct ordering o = { 0 };
+	int r = push(a, &o, first);
+
+	while (!r && o.top) {
+		struct net_row *row = o.top->row;
+
+		if (row->state == NET_CHANGED) {
+			r = needs_push(a, &o, row);
+			continue;
+		}
+		o.top = o.top->below;
+		if (row->state == NET_WAITING)
+			r = room_make(a, row) ?: net_store(a, row);
+	}
+	return r;
+}
+
+/* A new row stands at its first write, another at its last. Those of cascades follow. */
+int net_store_all(struct applying *a, size_t n_writes)
+{
+	int r = 0;
+
+	for (size_t i = a->n_writes_stored; !r && i < n_writes; i++) {
+		struct net_row *row = a->written[i];
+
+		if (row && (!row->before || row->write == &a->commit->writes[i]))
+			r = row_place(a, row);
+	}
+	for (size_t i = a->n_changed_stored; !r && i < a->changed.n; i++)
+		r = row_place(a, a->changed.all[i]);
+	a->n_writes_stored = n_writes;
+	a->n_changed_stored = a->changed.n;
+	return r;
+}

@@ -1,0 +1,151 @@
+/* The meaning of a commit, on rows of small numbers. 0 is NULL, and no row has the id 0. */
+#pragma once
+
+#include <cell/cell.h>
+#include <string.h>
+
+#define IDS     4
+#define COLUMNS 5
+
+enum table { LIST, CARD, PIN, TABLES };
+enum kind { PUT, INSERT, UPDATE, DELETE };
+enum action { RESTRICT, CASCADE, SET_NULL };
+
+struct row {
+	int at[COLUMNS]; /* the id comes first */
+};
+
+struct state {
+	struct row rows[TABLES][IDS + 1];
+};
+
+struct write {
+	enum kind kind;
+	enum table table;
+	struct row row;
+};
+
+static const struct unique {
+	enum table table;
+	int one, other;
+	const char *columns;
+} uniques[] = {
+	{ LIST, 1, 1, "place" },
+	{ LIST, 2, 2, "code" },
+	{ CARD, 1, 2, "list, rank" },
+};
+
+static const struct reference {
+	enum table child, parent;
+	int column, key;
+	enum action action;
+	const char *name;
+} references[] = {
+	{ CARD, LIST, 1, 0, CASCADE, "list" },  { CARD, LIST, 3, 2, SET_NULL, "label" },
+	{ CARD, CARD, 4, 0, CASCADE, "above" }, { PIN, CARD, 1, 0, RESTRICT, "card" },
+	{ PIN, LIST, 2, 0, CASCADE, "list" },   { PIN, PIN, 3, 0, RESTRICT, "next" },
+};
+
+static const char *const table_names[] = { "list", "card", "pin" };
+
+#define EACH(it, all) for (typeof(&*all) it = all; it < all + sizeof all / sizeof *all; it++)
+
+static bool breaks_check(const struct write *write)
+{
+	return write->kind != DELETE && write->table == LIST && write->row.at[1] > 6;
+}
+
+static int model_write(struct state *state, const struct write *write)
+{
+	struct row *row = &state->rows[write->table][write->row.at[0]];
+
+	if (write->kind == INSERT && row->at[0])
+		return CELL_ALREADY_EXISTS;
+	if (write->kind >= UPDATE && !row->at[0])
+		return CELL_NOT_FOUND;
+	if (breaks_check(write))
+		return CELL_FAILED_PRECONDITION;
+	*row = write->kind == DELETE ? (struct row){ 0 } : write->row;
+	return 0;
+}
+
+/* The id of the parent that has VALUE, or 0. */
+static int parent_find(const struct state *state, const struct reference *it, int value)
+{
+	for (int id = 1; value && id <= IDS; id++)
+		if (state->rows[it->parent][id].at[it->key] == value)
+			return id;
+	return 0;
+}
+
+static bool is_orphan(const struct state *state, const struct reference *it, int id)
+{
+	const int value = state->rows[it->child][id].at[it->column];
+
+	return value && !parent_find(state, it, value);
+}
+
+/* A cascade reaches the rows that referred to a deleted row before the commit, and still do.
+ */
+static bool cascade_once(const struct state *before, struct state *state)
+{
+	EACH(it, references)
+	{
+		for (int id = 1; it->action != RESTRICT && id <= IDS; id++) {
+			struct row *row = &state->rows[it->child][id];
+			const int value = before->rows[it->child][id].at[it->column];
+
+			if (!is_orphan(state, it, id) || row->at[it->column] != value ||
+			    state->rows[it->parent][parent_find(before, it, value)].at[0])
+				continue;
+			if (it->action == CASCADE)
+				*row = (struct row){ 0 };
+			else
+				row->at[it->column] = 0;
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool breaks_unique(const struct state *state, const struct unique *it)
+{
+	const struct row *rows = state->rows[it->table];
+
+	for (int a = 1; a <= IDS; a++)
+		for (int b = 1; b < a; b++)
+			if (rows[a].at[it->one] &&
+			    rows[a].at[it->one] == rows[b].at[it->one] &&
+			    rows[a].at[it->other] == rows[b].at[it->other])
+				return true;
+	return false;
+}
+
+static bool has_duplicate(const struct state *state)
+{
+	EACH(it, uniques)
+	if (breaks_unique(state, it))
+		return true;
+	return false;
+}
+
+static bool breaks_reference(const struct state *state, const struct reference *it)
+{
+	for (int id = 1; id <= IDS; id++)
+		if (is_orphan(state, it, id))
+			return true;
+	return false;
+}
+
+/* STATE has all writes. Returns the result of the commit. */
+static int model_end(const struct state *before, struct state *state)
+{
+	while (cascade_once(before, state))
+		;
+	if (has_duplicate(state))
+		return CELL_ALREADY_EXISTS;
+	EACH(it, references)
+	if (breaks_reference(state, it))
+		return CELL_FAILED_PRECONDITION;
+	return 0;
+}
