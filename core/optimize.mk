@@ -48,7 +48,7 @@ SMALL_SOURCES += $(wildcard cells/stream/backup*.c) $(patsubst %,cells/celldb/%.
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/postgres/%.c,macros sql/ddl* sql/retype pg/connect) \
 	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
-	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate migrate_interim migrate_judge \
+	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* exec* sql_enum macro* migrate migrate_interim migrate_judge \
 	expression_type migrate_coexists migrate_print mode_check read read_* rename* schema_check signature* \
 	driver/net_park driver/provi* driver/sweep driver/times))
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))

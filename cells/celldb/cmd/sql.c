@@ -7,6 +7,7 @@
 #include <cell/internal/table/engine.h>
 #include <cell/codec.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/sql_enum.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -212,6 +213,7 @@ static int fail_at(const struct sql *sql, const char *typed, size_t offset, cons
 	const char *line = typed;
 	size_t number = 1, width;
 
+	offset = strnlen(typed, offset);
 	for (size_t i = 0; i < offset; i++)
 		if (typed[i] == '\n') {
 			line = typed + i + 1;
@@ -285,12 +287,23 @@ static int fail_personal(const struct sql *sql, const char *typed)
 static int personal_read(struct sql *sql, const char *typed)
 {
 	struct cell_arena *arena = cell_arena(sql->call);
-
-	sql->personal = (struct sql_personal){
+	struct sql_enums enums = {
 		.text = sql->text,
 		.syntax = SQL_SYNTAX_SQLITE,
 		.is_exec = sql_exec_read(&sql->exec, SQL_SYNTAX_SQLITE, sql->text, arena) !=
 			   SQL_EXEC_OTHER,
+		.tables = sql->declarations,
+		.n_tables = sql->n_tables,
+		.arena = arena,
+	};
+
+	if (sql_enums_rewrite(&enums) < 0)
+		return fail_at(sql, typed, (size_t)(sql->text - typed) + enums.error_offset,
+			       enums.error.text);
+	sql->personal = (struct sql_personal){
+		.text = enums.rewritten,
+		.syntax = SQL_SYNTAX_SQLITE,
+		.is_exec = enums.is_exec,
 		.tables = sql->declarations,
 		.n_tables = sql->n_tables,
 		.arena = arena,
@@ -345,6 +358,10 @@ static int write_read(struct sql *sql, const char *typed)
 				    "this statement changes rows: add --write");
 	if (r < 0)
 		return fail_rewritten(sql, typed, exec->error_offset, exec->error.text);
+	if (!sql_phrase_is_empty(exec->returning))
+		return fail_rewritten(
+			sql, typed, (size_t)(exec->returning.first[-1].start - exec->text),
+			"RETURNING works only in a program: read the rows with a query");
 	while (i < sql->n_tables && strcasecmp(sql->tables[i].name, exec->name->text) != 0)
 		i++;
 	if (i == sql->n_tables && sql->unlisted.code)

@@ -152,7 +152,9 @@ static int report(struct command *command, const struct sql_exec *exec, uint64_t
 	if (command->is_json)
 		return command_json(command, json_pack("{sI}", "changed", (json_int_t)n));
 	if (exec->kind == TABLE_WRITE_KIND_INSERT)
-		verb = "inserted";
+		verb = exec->n_arbiters && exec->n_results > exec->n_inserted
+			       ? "inserted or updated"
+			       : "inserted";
 	if (exec->kind == TABLE_WRITE_KIND_DELETE)
 		verb = "deleted";
 	printf("%s %" PRIu64 " row%s\n", verb, n, n == 1 ? "" : "s");
@@ -183,7 +185,8 @@ int db_sql_write(struct command *command, const struct sql_personal *personal,
 	struct cell_table *others = db_take(call, request->n_tables, sizeof *others);
 	const struct cell_table **tables = db_take(call, request->n_tables, sizeof(void *));
 	struct member *members = db_take(call, description->parameters, sizeof *members);
-	uint32_t *numbers = db_take(call, exec->n_results, sizeof *numbers);
+	size_t n_numbers = 0;
+	const uint32_t *numbers = sql_exec_numbers(exec, &n_numbers);
 	struct cell_query query = { .ref = &celldb, .text = request->text };
 	const struct cell_statement statement = { .query = &query,
 						  .tables = tables,
@@ -203,10 +206,10 @@ int db_sql_write(struct command *command, const struct sql_personal *personal,
 						 .name = request->tables[i].name };
 		tables[i] = strcmp(others[i].name, target.name) == 0 ? &target : &others[i];
 	}
-	for (size_t i = 0; i < exec->n_results; i++)
-		numbers[i] = exec->results[i].column->number;
+	if (!numbers)
+		return -ENOMEM;
 	db_audit_write(command, target.store, target.name);
 	r = cell_statement_write(call, &statement, members, &target, (int)exec->kind, numbers,
-				 exec->n_results, &n);
+				 n_numbers, &n);
 	return r < 0 ? r : report(command, exec, n);
 }

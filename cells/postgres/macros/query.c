@@ -264,7 +264,7 @@ static int check_in(struct signature *q, struct pg_session *session)
 
 	/* "x IN ($1)" stays as it is written if x is an array; see rpc/query.c. */
 	if (r && pg_fault_is(session, "42704") && !q->orders && !q->exec) {
-		q->text = q->value->text;
+		q->text = q->statement;
 		r = pg_do(call, session, "ROLLBACK", NULL, 0, NULL);
 		r = r ?: describe(q, session, &described);
 	}

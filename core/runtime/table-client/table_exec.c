@@ -4,11 +4,13 @@
  */
 #include "../libcell/base/clock.h"
 #include "table_column.h"
+#include "table_conflict.h"
 #include "tables.h"
 
 #include <cell/cell.h>
 #include <cell/exec.h>
 #include <cell/internal/memory.h>
+#include <cell/nested.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/increment.h>
 
@@ -18,15 +20,23 @@
 /* The tags and lengths around a write in that message. */
 #define WRITE_HEAD_BYTES 12
 
+/* The write that a row of the query becomes. */
+struct action {
+	enum table_write_kind kind;
+	uint32_t *results; /* for each column of the table: the number of its result, or 0 */
+};
+
 struct exec {
 	struct cell_call *call;
 	struct cell_query query;
 	struct cell_statement statement;
 	const void *parameters;
 	const struct cell_table *table;
-	enum table_write_kind kind;
 	const struct table_write_hook *hook; /* or NULL */
-	uint32_t *results; /* for each column of the table: the number of its result, or 0 */
+	struct action action;
+	struct action update; /* of DO UPDATE */
+	uint32_t found;       /* the result that a row has if it gets that; or 0 */
+	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
 	size_t size_bytes;
@@ -92,17 +102,24 @@ static int default_put(struct exec *exec, const struct cell_column *column,
 }
 
 /* Add the column I of the table to a write, as RESULT has it. */
-static int column_put(struct exec *exec, size_t i, struct cell_bytes result,
-		      struct strbuf *out)
+static int column_put(struct exec *exec, const struct action *action, size_t i,
+		      struct cell_bytes result, struct strbuf *out)
 {
 	const struct cell_column *column = &exec->table->columns[i];
 
-	if (exec->results[i] && fields_copy(out, result, exec->results[i], column->number))
+	if (action->results[i] &&
+	    fields_copy(out, result, action->results[i], column->number))
 		return 0;
-	if (exec->kind == TABLE_WRITE_KIND_INSERT)
+	if (action->kind == TABLE_WRITE_KIND_INSERT)
 		return has_default(column) ? default_put(exec, column, out) : 0;
-	if (exec->results[i])
-		table_patch_put_null(out, column->number);
+	if (!action->results[i])
+		return 0;
+	/* The query refuses that for an UPDATE. But these results are NULL for new rows. */
+	if (action == &exec->update && column->has_offset == UINT32_MAX &&
+	    !(column->flags & CELL_COLUMN_REPEATED) && column->kind != CELL_COLUMN_NESTED)
+		return call_refuse(exec->call, CELL_FAILED_PRECONDITION,
+				   "%s.%s may not be NULL", exec->table->name, column->name);
+	table_patch_put_null(out, column->number);
 	return 0;
 }
 
@@ -143,9 +160,8 @@ static int limits_check(struct exec *exec, size_t len)
 	return 0;
 }
 
-static int on_result(void *userdata, struct cell_bytes result)
+static int write_add(struct exec *exec, const struct action *action, struct cell_bytes result)
 {
-	struct exec *exec = userdata;
 	struct txn_named named = { 0 };
 	struct cell_bytes row;
 	struct strbuf out;
@@ -154,12 +170,12 @@ static int on_result(void *userdata, struct cell_bytes result)
 	cell_arena_reset(&exec->scratch);
 	out = strbuf_new(&exec->scratch);
 	for (size_t i = 0; r == 0 && i < exec->table->n_columns; i++)
-		r = column_put(exec, i, result, &out);
-	if (r == 0 && exec->hook && !out.failed)
+		r = column_put(exec, action, i, result, &out);
+	if (r == 0 && exec->hook && action != &exec->update && !out.failed)
 		r = exec->hook->run(exec->call, exec->hook->userdata, &out);
 	if (r < 0)
 		return r;
-	if (exec->kind == TABLE_WRITE_KIND_DELETE)
+	if (action->kind == TABLE_WRITE_KIND_DELETE)
 		table_patch_put_null(&out, 0); /* for write_is_of_sql() */
 	if (out.failed)
 		return no_memory(cell_error_slot(exec->call), "a row");
@@ -168,11 +184,40 @@ static int on_result(void *userdata, struct cell_bytes result)
 	if (r < 0)
 		return r;
 	/* A join may give a row several times. The first counts. */
-	if (exec->kind != TABLE_WRITE_KIND_INSERT && named.row->write &&
+	if (action->kind != TABLE_WRITE_KIND_INSERT && named.row->write &&
 	    named.row->write->number > exec->n_before)
 		return 0;
 	return limits_check(exec, row.len)
-		       ?: table_txn_write_bytes(exec->call, named.row, exec->kind, row);
+		       ?: table_txn_write_bytes(exec->call, named.row, action->kind, row);
+}
+
+static bool has_result(struct cell_bytes result, uint32_t number)
+{
+	struct part field;
+
+	for (const uint8_t *at = result.at; part_next(&at, result.at + result.len, &field);)
+		if (field.field == number)
+			return true;
+	return false;
+}
+
+static int on_result(void *userdata, struct cell_bytes result)
+{
+	struct exec *exec = userdata;
+	bool is_taken = false;
+
+	if (exec->conflicts.n_results &&
+	    conflicts_add(&exec->conflicts, result, &is_taken) < 0)
+		return no_memory(cell_error_slot(exec->call), "the keys of a statement");
+	if (is_taken && exec->found)
+		return call_refuse(exec->call, CELL_INVALID_ARGUMENT,
+				   "ON CONFLICT DO UPDATE would write one row of %s twice",
+				   exec->table->name);
+	if (is_taken)
+		return 0;
+	if (exec->found && has_result(result, exec->found))
+		return write_add(exec, &exec->update, result);
+	return write_add(exec, &exec->action, result);
 }
 
 static int run(struct cell_call *call, void *userdata)
@@ -185,40 +230,86 @@ static int run(struct cell_call *call, void *userdata)
 	exec->call = call;
 	exec->n_before = txn->n_writes;
 	exec->n_rows = exec->size_bytes = 0;
+	conflicts_clear(&exec->conflicts);
 	/* A query runs to its end, also after our refusal. This limit makes sure that it has
 	 * one. */
 	return table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
 				    on_result, exec);
 }
 
-/* The query gives the N columns of the table that have these NUMBERS. */
+static int column_find(const struct exec *exec, uint32_t number, size_t *ret)
+{
+	for (*ret = 0; *ret < exec->table->n_columns; ++*ret)
+		if (exec->table->columns[*ret].number == number)
+			return 0;
+	return call_refuse(exec->call, CELL_FAILED_PRECONDITION,
+			   "%s has no column %u: build the program again", exec->table->name,
+			   number);
+}
+
+/* The next RESULTS of the query are the columns from *AT on, up to a 0 or END. */
+static int action_describe(struct exec *exec, struct action *action,
+			   struct cell_column *results, const uint32_t **at,
+			   const uint32_t *end)
+{
+	action->results = cell_arena_calloc(cell_arena(exec->call), exec->table->n_columns,
+					    sizeof *action->results);
+	if (!action->results)
+		return no_memory(cell_error_slot(exec->call), "a statement");
+	for (; *at < end && **at; ++*at) {
+		struct cell_column *result = &results[exec->query.n_columns++];
+		size_t i;
+		int r = column_find(exec, **at, &i);
+
+		if (r < 0)
+			return r;
+		*result = exec->table->columns[i];
+		result->number = action->results[i] = (uint32_t)exec->query.n_columns;
+		/* It may be NULL. No struct is filled, so any offset will do. */
+		if (action == &exec->update ||
+		    (action->kind == TABLE_WRITE_KIND_INSERT && has_default(result)))
+			result->has_offset = 0;
+	}
+	return 0;
+}
+
+static int conflicts_describe(struct exec *exec, const uint32_t *numbers, size_t n)
+{
+	uint32_t *results = cell_arena_calloc(cell_arena(exec->call), n + 1, sizeof *results);
+
+	if (!results)
+		return no_memory(cell_error_slot(exec->call), "a statement");
+	for (size_t k = 0, i; k < n; k++) {
+		if (!numbers[k])
+			continue;
+		if (column_find(exec, numbers[k], &i) < 0)
+			return CELL_FAILED_PRECONDITION;
+		results[k] = exec->action.results[i];
+	}
+	exec->conflicts.results = results;
+	exec->conflicts.n_results = n;
+	return 0;
+}
+
+/* NUMBERS are the columns of cell_statement_write(). */
 static int results_describe(struct exec *exec, const uint32_t *numbers, size_t n)
 {
-	const struct cell_table *table = exec->table;
-	struct cell_arena *arena = cell_arena(exec->call);
-	struct cell_column *results = cell_arena_calloc(arena, n, sizeof *results);
+	struct cell_column *results =
+		cell_arena_calloc(cell_arena(exec->call), n, sizeof *results);
+	const uint32_t *at = numbers, *end = numbers + n;
+	int r;
 
-	exec->results = cell_arena_calloc(arena, table->n_columns, sizeof *exec->results);
-	if (!results || !exec->results)
+	if (!results)
 		return no_memory(cell_error_slot(exec->call), "a statement");
-	for (uint32_t k = 0; k < n; k++) {
-		size_t i = 0;
-
-		while (i < table->n_columns && table->columns[i].number != numbers[k])
-			i++;
-		if (i == table->n_columns)
-			return call_refuse(exec->call, CELL_FAILED_PRECONDITION,
-					   "%s has no column %u: build the program again",
-					   table->name, numbers[k]);
-		results[k] = table->columns[i];
-		results[k].number = exec->results[i] = k + 1;
-		/* It may be NULL. No struct is filled, so any offset will do. */
-		if (exec->kind == TABLE_WRITE_KIND_INSERT && has_default(&results[k]))
-			results[k].has_offset = 0;
-	}
 	exec->query.columns = results;
-	exec->query.n_columns = n;
-	return 0;
+	exec->query.n_columns = 0;
+	r = action_describe(exec, &exec->action, results, &at, end);
+	if (r < 0 || at == end)
+		return r;
+	if (++at < end && *at)
+		exec->found = (uint32_t)exec->query.n_columns + 1;
+	return action_describe(exec, &exec->update, results, &at, end)
+		       ?: conflicts_describe(exec, at, (size_t)(end - at));
 }
 
 int table_statement_write(struct cell_call *call, const struct cell_statement *statement,
@@ -232,7 +323,8 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 			     .parameters = parameters,
 			     .table = table,
 			     .hook = hook,
-			     .kind = (enum table_write_kind)kind };
+			     .action.kind = (enum table_write_kind)kind,
+			     .update.kind = TABLE_WRITE_KIND_INCREMENT };
 	int r;
 
 	if (table_meant(call, table) != table)
@@ -247,6 +339,7 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	cell_arena_init(&exec.scratch, 0);
 	r = cell_atomically(call, run, &exec);
 	cell_arena_deinit(&exec.scratch);
+	conflicts_clear(&exec.conflicts);
 	if (r == 0 && ret_n)
 		*ret_n = exec.n_rows;
 	return r;

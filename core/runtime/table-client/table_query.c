@@ -4,10 +4,13 @@
 
 #include <cell/nested.h>
 #include <cell/internal/error_mark.h>
+#include <cell/internal/fnv.h>
 #include <cell/internal/table/engine.h>
+#include <cell/log.h>
 #include <cell/stream.h>
 #include <errno.h>
 #include <query.cell.h>
+#include <stdatomic.h>
 #include <string.h>
 
 /* The rows that a statement gives, one after the other. */
@@ -269,6 +272,23 @@ static int query_stop(struct cursor *cursor, bool counts)
 	return r < 0 ? r : 0;
 }
 
+/* Nothing keeps its rows true until the commit. A program says so once for each query. */
+static void outside_warn(const struct cell_query *told)
+{
+	static _Atomic uint32_t warned[64];
+	const uint32_t hash = fnv32_text(told->text);
+	char text[81];
+	size_t n = 0;
+
+	if (atomic_exchange(&warned[hash % 64], hash) == hash)
+		return;
+	for (; told->text[n] && n < sizeof text - 1; n++)
+		text[n] = strchr("\"\\\t\r\n", told->text[n]) ? ' ' : told->text[n];
+	text[n] = '\0';
+	cell_log(CELL_LOG_WARN, "query", "outside_transaction",
+		 "statement=\"%s\" advice=\"add atomic = true, or write with exec\"", text);
+}
+
 static struct cell_cursor query_begin(struct cell_call *call, const struct cell_query *told,
 				      const struct cell_statement *statement,
 				      const void *parameters, uint64_t limit)
@@ -298,6 +318,8 @@ static struct cell_cursor query_begin(struct cell_call *call, const struct cell_
 	cursor->stop = query_stop;
 	if (statement)
 		return table_cursor_begun(cursor);
+	if (cursor->is_of_txn)
+		outside_warn(told);
 	cursor->is_of_txn = false;
 	query->stream = cell_stream_open(call, told->ref, &table_tables_methods[TABLES_QUERY],
 					 &request);

@@ -1,18 +1,12 @@
 /* The frame of a statement that writes. exec_select.c makes the SELECT of it. */
-#include <cell/internal/table/exec.h>
+#include "exec_inside.h"
 
 #include <cell/internal/memory.h>
 #include <cell/internal/table/personal.h>
 #include <stdlib.h>
 #include <strings.h>
 
-#define refuse(exec, token, ...)                                                             \
-	((exec)->error_offset = (size_t)((token)->start - (exec)->text),                     \
-	 cell_fail(&(exec)->error, CELL_INVALID_ARGUMENT, __VA_ARGS__))
-
-#define UPSERT_ADVICE "add WHERE NOT EXISTS (…) to the SELECT, or use the table's put"
-
-static int expected(struct sql_exec *exec, const struct sql_token *at, const char *what)
+int sql_exec_expected(struct sql_exec *exec, const struct sql_token *at, const char *what)
 {
 	if (at->kind == SQL_END)
 		return refuse(exec, at, "expected %s at the end", what);
@@ -30,13 +24,6 @@ static int frame_check(struct sql_exec *exec)
 
 		if (gap[strspn(gap, " \t\r\n")] == ';' && at->next->kind != SQL_END)
 			return refuse(exec, at->next, "a second statement is not allowed");
-		if (sql_token_is(at, "RETURNING"))
-			return refuse(
-				exec, at,
-				"RETURNING is not supported: read the rows with a query");
-		if (sql_token_is(at, "ON") && sql_token_is(at->next, "CONFLICT"))
-			return refuse(exec, at,
-				      "ON CONFLICT is not supported: " UPSERT_ADVICE);
 		if (sql_token_is(at, ")") ||
 		    (exec->kind != TABLE_WRITE_KIND_INSERT &&
 		     sql_token_is(at, "GROUP HAVING UNION INTERSECT EXCEPT")))
@@ -48,20 +35,40 @@ static int frame_check(struct sql_exec *exec)
 	return 0;
 }
 
+/* Take RETURNING and ON CONFLICT off the end of the rest. */
+static int tail_read(struct sql_exec *exec)
+{
+	const struct sql_token *end = exec->rest.end;
+	const struct sql_token *word = sql_token_find(exec->rest.first, end, "RETURNING");
+	const struct sql_token *on = sql_token_find(exec->rest.first, word, "ON");
+
+	if (word + 1 == end)
+		return sql_exec_expected(exec, end, "a column");
+	if (word != end)
+		exec->returning = (struct sql_phrase){ word + 1, end };
+	while (on != word && !sql_token_is(on + 1, "CONFLICT"))
+		on = sql_token_find(on + 1, word, "ON");
+	if (on != word && exec->kind != TABLE_WRITE_KIND_INSERT)
+		return refuse(exec, on, "only an INSERT takes ON CONFLICT");
+	exec->conflict = (struct sql_phrase){ on, word };
+	exec->rest.end = on;
+	return 0;
+}
+
 static int target_read(struct sql_exec *exec, const struct sql_token *at)
 {
 	exec->target.first = at;
 	if (sql_token_is_name(at) && sql_token_is(at->next, "."))
 		at += 2;
 	if (!sql_token_is_name(at))
-		return expected(exec, at, "the name of a table");
+		return sql_exec_expected(exec, at, "the name of a table");
 	exec->name = exec->alias = at++;
 	if (sql_token_is(at, "AS") && sql_token_is_name(at->next)) {
 		exec->alias = at + 1;
 		at += 2;
 	}
 	exec->target.end = exec->rest.first = at;
-	return frame_check(exec);
+	return frame_check(exec) ?: tail_read(exec);
 }
 
 int sql_exec_read(struct sql_exec *exec, enum sql_syntax syntax, const char *text,
@@ -85,7 +92,7 @@ int sql_exec_read(struct sql_exec *exec, enum sql_syntax syntax, const char *tex
 		return SQL_EXEC_OTHER;
 	if (sql_token_is(verb, "REPLACE") || sql_token_is(verb + 1, "OR"))
 		return refuse(exec, verb,
-			      "a conflict always fails the statement: " UPSERT_ADVICE);
+			      "write INSERT … ON CONFLICT, or use the table's put");
 	exec->with = (struct sql_phrase){ first, verb };
 	exec->rest.end = end;
 	if (sql_token_is(verb, "UPDATE")) {
@@ -97,7 +104,7 @@ int sql_exec_read(struct sql_exec *exec, enum sql_syntax syntax, const char *tex
 		word = "FROM";
 	}
 	if (!sql_token_is(verb + 1, word))
-		return expected(exec, verb + 1, word);
+		return sql_exec_expected(exec, verb + 1, word);
 	return target_read(exec, verb + 2);
 }
 
@@ -126,7 +133,7 @@ static int column_read(struct sql_exec *exec, const struct sql_token *name)
 	const struct table_column *column = NULL;
 
 	if (!sql_token_is_name(name))
-		return expected(exec, name, "the name of a column");
+		return sql_exec_expected(exec, name, "the name of a column");
 	for (size_t i = 0; i < table->n_columns; i++)
 		if (strcasecmp(table->columns[i].name, name->text) == 0)
 			column = &table->columns[i];
@@ -159,7 +166,7 @@ static int phrase_read(struct sql_exec *exec, const struct sql_token **at, const
 	while (sql_token_is(*at, "FROM") && sql_token_is(*at - 1, "DISTINCT"))
 		*at = sql_token_find(*at + 1, exec->rest.end, stops);
 	*ret = (struct sql_phrase){ first, *at };
-	return first == *at ? expected(exec, first, "an expression") : 0;
+	return first == *at ? sql_exec_expected(exec, first, "an expression") : 0;
 }
 
 /* The end of an UPDATE or a DELETE. The keyword JOIN brings in other tables. */
@@ -172,7 +179,7 @@ static int clauses_read(struct sql_exec *exec, const struct sql_token *at, const
 	if (r == 0 && sql_token_is(at, "WHERE"))
 		r = phrase_read(exec, &at, "ORDER LIMIT", &exec->condition);
 	if (r == 0 && at != exec->rest.end && !sql_token_is(at, "ORDER LIMIT"))
-		return expected(exec, at, "WHERE");
+		return sql_exec_expected(exec, at, "WHERE");
 	exec->order = (struct sql_phrase){ at, exec->rest.end };
 	return r;
 }
@@ -182,7 +189,7 @@ static int update_read(struct sql_exec *exec)
 	const struct sql_token *at = exec->rest.first;
 
 	if (!sql_token_is(at, "SET"))
-		return expected(exec, at, "SET");
+		return sql_exec_expected(exec, at, "SET");
 	do {
 		struct sql_result *result = &exec->results[exec->n_results];
 		int r = column_read(exec, at + 1);
@@ -191,7 +198,7 @@ static int update_read(struct sql_exec *exec)
 			return r;
 		at += 2;
 		if (!sql_token_is(at, "="))
-			return expected(exec, at, "=");
+			return sql_exec_expected(exec, at, "=");
 		r = phrase_read(exec, &at, ", FROM WHERE ORDER LIMIT", &result->value);
 		if (r < 0)
 			return r;
@@ -211,7 +218,7 @@ static int names_read(struct sql_exec *exec, const struct sql_token *at)
 			return r;
 		at += 2;
 	} while (sql_token_is(at, ","));
-	return sql_token_is(at, ")") ? 0 : expected(exec, at, ")");
+	return sql_token_is(at, ")") ? 0 : sql_exec_expected(exec, at, ")");
 }
 
 /* Note the parameters that stand alone in the first row of an INSERT. */
@@ -262,10 +269,10 @@ static int insert_read(struct sql_exec *exec)
 				      table->name, column->name);
 	}
 	if (!sql_token_is(at, "SELECT VALUES WITH"))
-		return expected(exec, at, "SELECT or VALUES");
+		return sql_exec_expected(exec, at, "SELECT or VALUES");
 	exec->source = (struct sql_phrase){ at, exec->rest.end };
 	parameters_find(exec);
-	return 0;
+	return sql_phrase_is_empty(exec->conflict) ? 0 : sql_exec_plan_conflict(exec);
 }
 
 int sql_exec_plan(struct sql_exec *exec, const struct table_table *table)
@@ -280,7 +287,7 @@ int sql_exec_plan(struct sql_exec *exec, const struct table_table *table)
 		return refuse(exec, first, "table %s is declared in the schema %s",
 			      table->name, exec->schema);
 	exec->results =
-		cell_arena_calloc(exec->arena, table->n_columns, sizeof *exec->results);
+		cell_arena_calloc(exec->arena, 2 * table->n_columns, sizeof *exec->results);
 	if (!exec->results)
 		return no_memory(&exec->error, "a statement");
 	for (size_t i = 0; i < table->n_columns; i++) {

@@ -3,7 +3,7 @@
  * from what stands beside it. So there each value gets its column as a neighbour, in a branch
  * that never runs. An encrypted column has another type on the server, and is left out.
  */
-#include <cell/internal/table/exec.h>
+#include "exec_inside.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -13,7 +13,7 @@ struct sql_copy {
 	size_t from, to, len;
 };
 
-static void phrase_put(struct sql_exec *exec, const char *before, struct sql_phrase phrase,
+static void tokens_put(struct sql_exec *exec, const char *before, struct sql_phrase phrase,
 		       const char *after)
 {
 	struct sql_copy *copy;
@@ -31,6 +31,33 @@ static void phrase_put(struct sql_exec *exec, const char *before, struct sql_phr
 				   .len = (size_t)(phrase.end[-1].end -
 						   phrase.first->start) };
 	strbuf_put(&exec->select, "%.*s%s", (int)copy->len, phrase.first->start, after);
+}
+
+/* Errors show the name of a result. With its dot it hides no column from an ORDER BY. */
+static void name_put(struct sql_exec *exec, const char *before,
+		     const struct table_column *column)
+{
+	strbuf_put(&exec->select, "%s\"%s.%s\"", before, exec->table->name, column->name);
+}
+
+/* The columns of `excluded` have the names of results. So a bare name means the stored row.
+ */
+static void phrase_put(struct sql_exec *exec, const char *before, struct sql_phrase phrase,
+		       const char *after)
+{
+	for (const struct sql_token *at = phrase.first; at != phrase.end; at++) {
+		const struct table_column *column = sql_exec_excluded(exec, at);
+
+		if (!column || at + 3 > phrase.end)
+			continue;
+		tokens_put(exec, before, (struct sql_phrase){ phrase.first, at + 2 }, "");
+		name_put(exec, "", column);
+		phrase.first = at + 3;
+		before = " ";
+		if (sql_phrase_is_empty(phrase))
+			strbuf_put(&exec->select, "%s", after);
+	}
+	tokens_put(exec, before, phrase, after);
 }
 
 static void column_put(struct sql_exec *exec, const char *before,
@@ -55,18 +82,18 @@ static void neighbour_put(struct sql_exec *exec, const char *before,
 			   column->repeated ? "[]" : "");
 }
 
-/* Errors show the name of a result. With its dot it hides no column from an ORDER BY. */
-static void name_put(struct sql_exec *exec, const char *before,
-		     const struct table_column *column)
+/* The search path may lead to another table of that name. */
+static void target_put(struct sql_exec *exec)
 {
-	strbuf_put(&exec->select, "%s\"%s.%s\"", before, exec->table->name, column->name);
+	if (exec->syntax != SQL_SYNTAX_SQLITE && exec->target.first == exec->name)
+		strbuf_put(&exec->select, "\"%s\".", exec->schema);
+	phrase_put(exec, "", exec->target, "");
 }
 
-/* The SELECT up to the table that is written. */
-static void head_put(struct sql_exec *exec)
+/* The SELECT of the first N results, up to the table that is written. */
+static void head_put(struct sql_exec *exec, size_t n)
 {
-	phrase_put(exec, "", exec->with, " ");
-	for (size_t i = 0; i < exec->n_results; i++) {
+	for (size_t i = 0; i < n; i++) {
 		const struct sql_result *result = &exec->results[i];
 		const bool has_value = !sql_phrase_is_empty(result->value);
 
@@ -89,10 +116,7 @@ static void head_put(struct sql_exec *exec)
 	/* In SQLite, a join among them would take in any table before them. */
 	if (exec->kind != TABLE_WRITE_KIND_INSERT)
 		phrase_put(exec, "", exec->source, ", ");
-	/* The search path may lead to another table of that name. */
-	if (exec->syntax != SQL_SYNTAX_SQLITE && exec->target.first == exec->name)
-		strbuf_put(&exec->select, "\"%s\".", exec->schema);
-	phrase_put(exec, "", exec->target, "");
+	target_put(exec);
 }
 
 /*
@@ -117,7 +141,8 @@ static void guard_put(struct sql_exec *exec, const struct sql_result *result)
 
 static void change_put(struct sql_exec *exec)
 {
-	head_put(exec);
+	phrase_put(exec, "", exec->with, " ");
+	head_put(exec, exec->n_results);
 	phrase_put(exec, " WHERE (", exec->condition, ")");
 	if (sql_phrase_is_empty(exec->condition))
 		strbuf_put(&exec->select, " WHERE 1 = 1");
@@ -126,22 +151,22 @@ static void change_put(struct sql_exec *exec)
 	phrase_put(exec, " ", exec->order, "");
 }
 
-static void sqlite_insert_put(struct sql_exec *exec)
+static void sqlite_rows_put(struct sql_exec *exec, size_t n)
 {
 	phrase_put(exec, "", exec->with, ", ");
 	if (sql_phrase_is_empty(exec->with))
 		strbuf_put(&exec->select, "WITH ");
-	for (size_t i = 0; i < exec->n_results; i++)
+	for (size_t i = 0; i < n; i++)
 		name_put(exec, i ? ", " : "\"of new rows\"(", exec->results[i].column);
-	phrase_put(exec, ") AS (", exec->source, ") SELECT * FROM \"of new rows\"");
+	phrase_put(exec, ") AS (", exec->source, ") ");
 }
 
 /* VALUES would fix its types by itself, so each of its rows becomes a SELECT. */
-static void postgres_insert_put(struct sql_exec *exec)
+static void postgres_rows_put(struct sql_exec *exec, size_t n)
 {
 	const struct sql_token *at = exec->source.first;
 
-	head_put(exec);
+	head_put(exec, n);
 	strbuf_put(&exec->select, " WHERE false");
 	for (;
 	     sql_token_is(at, "VALUES ,") && sql_token_is(at + 1, "(") && at + 2 < at[1].next;
@@ -151,16 +176,109 @@ static void postgres_insert_put(struct sql_exec *exec)
 	phrase_put(exec, " UNION ALL (", (struct sql_phrase){ at, exec->source.end }, ")");
 }
 
+static void insert_put(struct sql_exec *exec)
+{
+	if (exec->syntax == SQL_SYNTAX_SQLITE) {
+		sqlite_rows_put(exec, exec->n_results);
+		strbuf_put(&exec->select, "SELECT * FROM \"of new rows\"");
+		return;
+	}
+	phrase_put(exec, "", exec->with, " ");
+	postgres_rows_put(exec, exec->n_results);
+}
+
+/* ---- ON CONFLICT ---- */
+
+static void match_put(struct sql_exec *exec, const char *before,
+		      const struct table_index *key)
+{
+	for (size_t i = 0; i < key->n_columns; i++) {
+		const struct table_column *column = sql_exec_column(exec, key->columns[i]);
+
+		column_put(exec, i ? " AND " : before, column);
+		name_put(exec, " = excluded.", column);
+	}
+}
+
+/* A result of DO UPDATE. The first is of the key, and so NULL for a new row. */
+static void update_put(struct sql_exec *exec, const struct sql_result *result)
+{
+	if (sql_phrase_is_empty(result->value)) {
+		column_put(exec, ", ", result->column);
+		return;
+	}
+	column_put(exec, ", CASE WHEN ", exec->results[exec->n_inserted].column);
+	phrase_put(exec, " IS NOT NULL THEN (", result->value, ")");
+	if (exec->syntax != SQL_SYNTAX_SQLITE && !result->column->encrypted)
+		column_put(exec, " ELSE ", result->column);
+	strbuf_put(&exec->select, " END");
+}
+
+/* The SELECT up to the new rows. */
+static void excluded_put(struct sql_exec *exec)
+{
+	if (exec->syntax == SQL_SYNTAX_SQLITE)
+		sqlite_rows_put(exec, exec->n_inserted);
+	else
+		phrase_put(exec, "", exec->with, " ");
+	for (size_t i = 0; i < exec->n_results; i++) {
+		if (i < exec->n_inserted)
+			name_put(exec, i ? ", excluded." : "SELECT excluded.",
+				 exec->results[i].column);
+		else
+			update_put(exec, &exec->results[i]);
+		name_put(exec, " AS ", exec->results[i].column);
+	}
+	if (exec->syntax == SQL_SYNTAX_SQLITE) {
+		strbuf_put(&exec->select, " FROM \"of new rows\" AS excluded");
+		return;
+	}
+	strbuf_put(&exec->select, " FROM (");
+	postgres_rows_put(exec, exec->n_inserted);
+	strbuf_put(&exec->select, ") AS excluded");
+}
+
+static void do_nothing_put(struct sql_exec *exec)
+{
+	excluded_put(exec);
+	for (size_t i = 0; i < exec->n_arbiters; i++) {
+		strbuf_put(&exec->select, " %s NOT EXISTS (SELECT 1 FROM ",
+			   i ? "AND" : "WHERE");
+		target_put(exec);
+		match_put(exec, " WHERE ", &exec->arbiters[i]);
+		strbuf_put(&exec->select, ")");
+	}
+}
+
+static void do_update_put(struct sql_exec *exec)
+{
+	excluded_put(exec);
+	strbuf_put(&exec->select, " LEFT JOIN ");
+	target_put(exec);
+	match_put(exec, " ON ", exec->arbiters);
+	strbuf_put(&exec->select, " WHERE 1 = 1");
+	if (!sql_phrase_is_empty(exec->condition))
+		column_put(exec, " AND (", exec->results[exec->n_inserted].column);
+	phrase_put(exec, " IS NULL OR (", exec->condition, "))");
+	for (size_t i = exec->n_inserted;
+	     exec->syntax == SQL_SYNTAX_SQLITE && i < exec->n_results; i++)
+		guard_put(exec, &exec->results[i]);
+}
+
+/* ---- the whole ---- */
+
 int sql_exec_select(struct sql_exec *exec)
 {
 	exec->select = strbuf_new(exec->arena);
 	exec->n_copies = 0;
 	if (exec->kind != TABLE_WRITE_KIND_INSERT)
 		change_put(exec);
-	else if (exec->syntax == SQL_SYNTAX_SQLITE)
-		sqlite_insert_put(exec);
+	else if (!exec->n_arbiters)
+		insert_put(exec);
+	else if (exec->n_results == exec->n_inserted)
+		do_nothing_put(exec);
 	else
-		postgres_insert_put(exec);
+		do_update_put(exec);
 	return exec->select.failed ? no_memory(&exec->error, "a statement") : 0;
 }
 

@@ -484,10 +484,29 @@ static void put_call(struct signature *q, struct cell_piece *piece)
 	}
 }
 
+/* The query of RETURNING has the same names, in a block of its own. */
+static void put_back(struct signature *back, struct cell_piece *piece,
+		     const char *const *nouns, size_t n)
+{
+	cell_piece_put(piece, "{\n\tconst struct cell_statement *cell_back;\n");
+	if (back->shape == SIGNATURE_ALL)
+		cell_piece_put(piece, "\tsize_t cell_n = 0;\n");
+	cell_piece_put(piece, "{\n");
+	put_descriptor(back, piece);
+	put_statement(piece, nouns, n);
+	if (back->shape == SIGNATURE_SCALAR)
+		cell_piece_put(piece, "\t(void)cell_row;\n");
+	cell_piece_put(piece, "\tcell_back = &cell_statement;\n}\n");
+}
+
 static void put_block(struct signature *q, struct cell_piece *piece, const char *const *nouns,
 		      size_t n)
 {
 	cell_piece_put(piece, "{\n");
+	/* cellc expands a text again when a table changes that it names in this form. */
+	for (size_t i = 0; i < q->n_enum_nouns; i++)
+		cell_piece_put(piece, "\t/* &cell_%s_table, for its enums */\n",
+			       q->enum_nouns[i]);
 	put_descriptor(q, piece);
 	if (q->joins)
 		put_statement(piece, nouns, n);
@@ -523,6 +542,12 @@ void signature_put(struct signature *q, const char *const *nouns, size_t n)
 		cell_piece(q->work, q->mine, MACRO_ANCHOR_BODY, MACRO_PIECE_KIND_INLINE);
 
 	cell_piece_from_value(piece, q->mine, q->value);
+	if (q->exec && q->exec->back) {
+		put_back(q->exec->back, piece, nouns, n);
+		put_block(q, piece, nouns, n);
+		cell_piece_put(piece, "}\n");
+		return;
+	}
 	if (!q->orders) {
 		put_block(q, piece, nouns, n);
 		return;

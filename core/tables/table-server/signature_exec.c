@@ -34,13 +34,19 @@ int signature_exec_read(struct signature *q)
 {
 	const struct macro_parameter *last =
 		&q->function->parameters[q->function->n_parameters - 1];
+	int r;
 
 	q->exec = cell_arena_calloc(cell_arena(cell_macro_call(q->work)), 1, sizeof *q->exec);
 	if (!q->exec)
 		return -ENOMEM;
 	q->joins = true;
+	r = signature_returning_read(q);
+	if (r < 0)
+		return r;
 	q->row = NULL;
 	q->shape = SIGNATURE_RUN;
+	if (q->exec->back)
+		q->ret = NULL;
 	if (q->first == 1 && (!q->ret || macro_points_to_uint64(q->work, last->type)))
 		return 0;
 	return signature_exec_refuse(q);
@@ -54,7 +60,8 @@ int signature_exec_refuse(struct signature *q)
 		q->function->name);
 }
 
-static int refuse_token(struct signature *q, const struct sql_token *at, const char *why)
+int signature_exec_refuse_token(struct signature *q, const struct sql_token *at,
+				const char *why)
 {
 	return signature_refuse_statement(q, (size_t)(at->start - q->statement),
 					  cell_macro_printf(q->work, "'%s' %s", at->text, why)
@@ -80,13 +87,14 @@ static int table_find(struct signature *q)
 		if (strcasecmp(tables[i].table.name, exec->sql.name->text) != 0)
 			continue;
 		if (exec->noun)
-			return refuse_token(q, exec->sql.name, "is the name of two tables");
+			return signature_exec_refuse_token(q, exec->sql.name,
+							   "is the name of two tables");
 		exec->table = tables[i].table;
 		exec->noun = tables[i].noun;
 	}
 	if (!exec->noun)
-		return refuse_token(q, exec->sql.name,
-				    "is no table that this file declares or includes");
+		return signature_exec_refuse_token(
+			q, exec->sql.name, "is no table that this file declares or includes");
 	return 0;
 }
 
@@ -129,7 +137,7 @@ static int repeat_check(struct signature *q, struct sql_phrase values)
 {
 	for (const struct sql_token *at = values.first; at != values.end; at++)
 		if (is_volatile(at))
-			return refuse_token(
+			return signature_exec_refuse_token(
 				q, at,
 				"has another value when the commit checks the statement: "
 				"pass it as a parameter, or use the column's default");
@@ -158,6 +166,8 @@ static int results_take(struct signature *q, bool is_repeated)
 							 sql_token_find(sql->source.first,
 									sql->source.end,
 									"WHERE") });
+	if (r == 0 && is_repeated)
+		r = repeat_check(q, sql->returning);
 	q->out = out;
 	q->n_out = sql->n_results;
 	q->exec->row.tag = q->exec->noun;
@@ -196,7 +206,19 @@ int signature_exec_plan(struct signature *q, enum sql_syntax syntax)
 void signature_exec_put(struct signature *q, struct cell_piece *piece, const char *in)
 {
 	const char *noun = q->personal ? "cell_sealed_query" : "cell_statement";
+	size_t n = 0;
+	const uint32_t *numbers = sql_exec_numbers(&q->exec->sql, &n);
+	const char *write = cell_macro_printf(
+		q->work,
+		"%s_write(%s, &%s, %s, &cell_%s_table, %d,\n\t\tcell_numbers, %zu, %s)", noun,
+		q->function->parameters[0].name, noun, in, q->exec->noun,
+		(int)q->exec->sql.kind, n, q->ret ?: "0");
 
+	if (!numbers || !write) {
+		(void)cell_macro_refuse(q->work, q->mine, NULL,
+					"no memory for the statement");
+		return;
+	}
 	cell_piece_put(
 		piece,
 		"\textern const struct cell_table cell_%s_table;\n"
@@ -204,11 +226,11 @@ void signature_exec_put(struct signature *q, struct cell_piece *piece, const cha
 		"\t\tconst void *, const struct cell_table *, int, const uint32_t *, size_t, uint64_t *);\n"
 		"\tstatic const uint32_t cell_numbers[] = {",
 		q->exec->noun);
-	for (size_t i = 0; i < q->n_out; i++)
-		cell_piece_put(piece, " %u,", q->out[i].number);
-	cell_piece_put(piece,
-		       " };\n\n\treturn %s_write(%s, &%s, %s, &cell_%s_table, %d,\n"
-		       "\t\tcell_numbers, %zu, %s);\n",
-		       noun, q->function->parameters[0].name, noun, in, q->exec->noun,
-		       (int)q->exec->sql.kind, q->n_out, q->ret ?: "0");
+	for (size_t i = 0; i < n; i++)
+		cell_piece_put(piece, " %u,", numbers[i]);
+	cell_piece_put(piece, " };\n");
+	if (q->exec->back)
+		signature_returning_put(q, piece, write);
+	else
+		cell_piece_put(piece, "\n\treturn %s;\n", write);
 }

@@ -9,6 +9,7 @@ struct signature_exec {
 	struct table_table table; /* that it writes */
 	const char *noun;         /* the prefix of that table */
 	struct macro_type row;    /* only its tag, for messages */
+	struct signature *back;   /* the query of RETURNING; or NULL */
 };
 
 /* The macro `exec` of a database that has the macro QUERY. */
@@ -22,3 +23,15 @@ int signature_exec_read(struct signature *q);
 int signature_exec_plan(struct signature *q, enum sql_syntax syntax);
 /* The end of the body. IN is the text for its parameters. */
 void signature_exec_put(struct signature *q, struct cell_piece *piece, const char *in);
+/* An error: "'AT' WHY". */
+int signature_exec_refuse_token(struct signature *q, const struct sql_token *at,
+				const char *why);
+
+/* ---- signature_returning.c ---- */
+
+/* If the statement has RETURNING: set `back`, with the function's results. */
+int signature_returning_read(struct signature *q);
+int signature_returning_check(struct signature *q, signature_check_fn *check, void *userdata);
+/* The end of the body. WRITE is the call that makes the writes; `cell_back` is the query. */
+void signature_returning_put(struct signature *q, struct cell_piece *piece,
+			     const char *write);

@@ -94,6 +94,7 @@ int signature_refuse_at(struct signature *q, size_t offset, const char *message)
 {
 	if (q->exec)
 		offset = sql_exec_offset(&q->exec->sql, offset);
+	offset += (size_t)q->shift;
 	for (const struct sql_token *at = q->tokens; (at = place_find(q, at)); at++) {
 		const size_t start = (size_t)(at->start - q->statement),
 			     len = strlen(q->order->text);
@@ -148,8 +149,8 @@ static int text_make(struct signature *q, enum sql_syntax syntax)
 	return 0;
 }
 
-int signature_check(struct signature *q, enum sql_syntax syntax,
-		    int (*check)(struct signature *q, void *userdata), void *userdata)
+int signature_check(struct signature *q, enum sql_syntax syntax, signature_check_fn *check,
+		    void *userdata)
 {
 	int r = signature_personal_read(q, syntax);
 
@@ -159,6 +160,8 @@ int signature_check(struct signature *q, enum sql_syntax syntax,
 		r = signature_personal_finish(q, NULL);
 	if (r < 0)
 		return r;
+	if (q->exec && q->exec->back)
+		return text_make(q, syntax) ?: check(q, userdata) ?: signature_returning_check(q, check, userdata);
 	if (!q->orders)
 		return text_make(q, syntax) ?: check(q, userdata);
 	r = places_read(q, syntax);

@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/sql_enum.h>
 #include <strings.h>
 
 struct signature_personal {
@@ -25,7 +26,8 @@ int signature_refuse_statement(struct signature *q, size_t offset, const char *m
 
 static int refuse_sql(struct signature *q, const struct sql_personal *sql)
 {
-	return cell_macro_refuse_at(q->work, q->mine, q->value, sql->error_offset, "%s",
+	return cell_macro_refuse_at(q->work, q->mine, q->value,
+				    strnlen(q->value->text, sql->error_offset), "%s",
 				    sql->error.text);
 }
 
@@ -54,6 +56,30 @@ static int orders_check(struct signature *q, const struct sql_personal *whole)
 	return 0;
 }
 
+static int enums_rewrite(struct signature *q, enum sql_syntax syntax,
+			 const struct signature_table *named,
+			 const struct table_table *tables, size_t n)
+{
+	struct cell_call *call = cell_macro_call(q->work);
+	struct sql_enums sql = { .text = q->value->text,
+				 .syntax = syntax,
+				 .is_exec = q->exec,
+				 .tables = tables,
+				 .n_tables = n,
+				 .arena = cell_arena(call) };
+	int r = 0;
+
+	if (sql_enums_rewrite(&sql) < 0)
+		return signature_refuse_statement(q, sql.error_offset, sql.error.text);
+	q->statement = sql.rewritten;
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (sql.is_used[i])
+			r = cell_append(call, q->n_enum_nouns, q->enum_nouns, named[i].noun);
+	if (q->n_enum_nouns)
+		strings_sort(q->enum_nouns, q->n_enum_nouns);
+	return r;
+}
+
 int signature_personal_read(struct signature *q, enum sql_syntax syntax)
 {
 	struct cell_arena *arena = cell_arena(cell_macro_call(q->work));
@@ -70,7 +96,10 @@ int signature_personal_read(struct signature *q, enum sql_syntax syntax)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
 		tables[i] = it->tables[i].table;
-	it->sql = (struct sql_personal){ .text = q->value->text,
+	r = enums_rewrite(q, syntax, it->tables, tables, n);
+	if (r < 0)
+		return r;
+	it->sql = (struct sql_personal){ .text = q->statement,
 					 .syntax = syntax,
 					 .is_exec = q->exec,
 					 .tables = tables,

@@ -26,16 +26,25 @@ static const struct macro_attribute *attribute_of(const struct item *item, const
 	return NULL;
 }
 
+/* A text in quotes may name an enumerator, and only the tables know its number. */
+static bool has_quotes(const struct macro_attribute *query)
+{
+	for (size_t i = 0; i < query->n_values; i++)
+		if (strchr(query->values[i].text, '\''))
+			return true;
+	return false;
+}
+
 /* The namespace whose tables ITEM's statement needs, or NULL. */
 static const char *namespace_of(const struct item *item)
 {
 	table_engine_each(engine) {
 		const char *ns = table_engine_namespace(engine);
+		const struct macro_attribute *query = attribute_of(item, ns, "query");
 
 		if (attribute_of(item, ns, "exec") ||
-		    (attribute_of(item, ns, "query") &&
-		     (item->is_beside_pii ||
-		      table_engine_has(engine, ENGINE_SOURCE_QUERIES))))
+		    (query && (item->is_beside_pii || has_quotes(query) ||
+			       table_engine_has(engine, ENGINE_SOURCE_QUERIES))))
 			return ns;
 	}
 	return NULL;

@@ -6,6 +6,7 @@
  *	DELETE FROM t WHERE b = $1             SELECT t.id FROM t WHERE (b = $1)
  *	INSERT INTO t (a) SELECT b FROM u      SELECT b FROM u
  *
+ * With ON CONFLICT, the SELECT joins the new rows to the table. RETURNING is a second query.
  * Only the frame of the statement is parsed here. The database checks the rest.
  */
 #pragma once
@@ -37,6 +38,8 @@ struct sql_exec {
 	const struct sql_token *name;  /* of the table */
 	const struct sql_token *alias; /* or its name */
 	struct sql_phrase with, target, rest;
+	struct sql_phrase conflict;  /* from its ON */
+	struct sql_phrase returning; /* behind that word */
 	/* From sql_exec_plan(): */
 	const struct table_table *table;
 	const char *schema; /* of the table, in SQL */
@@ -44,6 +47,10 @@ struct sql_exec {
 	size_t n_results;
 	struct sql_phrase source; /* of an INSERT, or behind FROM or USING */
 	struct sql_phrase condition, order;
+	/* With ON CONFLICT. The results of a DO UPDATE follow those of the INSERT. */
+	size_t n_inserted;
+	struct table_index *arbiters; /* the keys that may conflict */
+	size_t n_arbiters;
 	/* From sql_exec_select(): */
 	struct strbuf select;
 	struct sql_copy *copies; /* where it has parts of the text */
@@ -61,6 +68,9 @@ int sql_exec_read(struct sql_exec *exec, enum sql_syntax syntax, const char *tex
 /* TABLE is the one with `name`. */
 int sql_exec_plan(struct sql_exec *exec, const struct table_table *table);
 int sql_exec_select(struct sql_exec *exec);
+
+/* The columns for cell_statement_write(), in ARENA. NULL without memory. */
+uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n);
 
 /* The place in the text that OFFSET in the SELECT comes from. */
 size_t sql_exec_offset(const struct sql_exec *exec, size_t offset);

@@ -47,6 +47,10 @@ struct signature {
 	const char *order_parameter;
 	const struct sql_token *tokens; /* of `statement` */
 	struct signature_exec *exec;    /* NULL for a query */
+	const char **enum_nouns; /* the tables whose enums `statement` has numbers of */
+	size_t n_enum_nouns;
+	ptrdiff_t shift; /* of a RETURNING: from an offset in its query to one in the
+			    statement */
 };
 
 /* A table that the function's file declares or includes. */
@@ -61,9 +65,10 @@ extern const struct cell_macro_argument signature_arguments[];
 
 int signature_read(struct signature *q, struct cell_macro_work *work,
 		   const struct macro_attribute *mine);
+typedef int signature_check_fn(struct signature *q, void *userdata);
 /* Set `text` and call CHECK, once for each order. CHECK uses the functions below. */
-int signature_check(struct signature *q, enum sql_syntax syntax,
-		    int (*check)(struct signature *q, void *userdata), void *userdata);
+int signature_check(struct signature *q, enum sql_syntax syntax, signature_check_fn *check,
+		    void *userdata);
 /* The tables that cellc has sent, in the work's memory. */
 int signature_tables(struct signature *q, struct signature_table **ret, size_t *ret_n);
 /* The table NAME has personal data. A statement that uses it must see its declaration. */

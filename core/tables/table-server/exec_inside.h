@@ -1,0 +1,19 @@
+/* Shared by the files behind table/exec.h. */
+#pragma once
+
+#include <cell/internal/table/exec.h>
+
+#define refuse(exec, token, ...)                                                             \
+	((exec)->error_offset = (size_t)((token)->start - (exec)->text),                     \
+	 cell_fail(&(exec)->error, CELL_INVALID_ARGUMENT, __VA_ARGS__))
+
+/* Refuse AT, where WHAT must stand. */
+int sql_exec_expected(struct sql_exec *exec, const struct sql_token *at, const char *what);
+
+/* Plan `conflict`, behind the rest of an INSERT. */
+int sql_exec_plan_conflict(struct sql_exec *exec);
+/* The column with NUMBER. */
+const struct table_column *sql_exec_column(const struct sql_exec *exec, uint32_t number);
+/* If AT begins "excluded.NAME": the inserted column of that name; else NULL. */
+const struct table_column *sql_exec_excluded(const struct sql_exec *exec,
+					     const struct sql_token *at);
