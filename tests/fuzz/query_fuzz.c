@@ -7,6 +7,7 @@
 #include "celldb/query/statement.h"
 #include <cell/internal/table/exec.h>
 #include <cell/internal/table/personal_sql.h>
+#include <cell/internal/table/sql_enum.h>
 #include <cell/internal/table/specialize.h>
 
 #include <stdlib.h>
@@ -89,11 +90,27 @@ static void statement_check(const char *text, const struct value *parameter,
 	statement_free(statement);
 }
 
+static void enums_check(enum sql_syntax syntax, const char *text, const struct schema *schema,
+			struct cell_arena *arena)
+{
+	struct sql_enums sql = { .text = text,
+				 .syntax = syntax,
+				 .is_exec = true,
+				 .tables = schema->told,
+				 .n_tables = 1,
+				 .arena = arena };
+
+	if (sql_enums_rewrite(&sql) == 0)
+		require(strlen(sql.rewritten) >= strlen(text));
+	require(sql.error_offset <= strlen(text));
+}
+
 static void exec_check(enum sql_syntax syntax, const char *text, const struct schema *schema,
 		       struct cell_arena *arena)
 {
 	struct sql_exec exec;
 
+	enums_check(syntax, text, schema, arena);
 	if (sql_exec_read(&exec, syntax, text, arena) == 0 &&
 	    sql_exec_plan(&exec, schema->told) == 0) {
 		require(sql_exec_select(&exec) == 0);

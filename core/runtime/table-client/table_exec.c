@@ -269,6 +269,13 @@ static int action_describe(struct exec *exec, struct action *action,
 		if (action == &exec->update ||
 		    (action->kind == TABLE_WRITE_KIND_INSERT && has_default(result)))
 			result->has_offset = 0;
+		/* The INSERT may have a result of the same name. */
+		if (action == &exec->update)
+			result->name =
+				cell_arena_printf(cell_arena(exec->call), "cell_set%zu_%.40s",
+						  i, result->name);
+		if (!result->name)
+			return no_memory(cell_error_slot(exec->call), "a statement");
 	}
 	return 0;
 }

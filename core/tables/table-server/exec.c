@@ -132,7 +132,7 @@ static int column_read(struct sql_exec *exec, const struct sql_token *name)
 	const struct table_table *table = exec->table;
 	const struct table_column *column = NULL;
 
-	if (!sql_token_is_name(name))
+	if (!sql_token_is_name(name) || name >= exec->rest.end)
 		return sql_exec_expected(exec, name, "the name of a column");
 	for (size_t i = 0; i < table->n_columns; i++)
 		if (strcasecmp(table->columns[i].name, name->text) == 0)

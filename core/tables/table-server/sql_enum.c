@@ -84,6 +84,14 @@ static bool may_be_of(const struct naming *n, const struct sql_source *source,
 	return sql_place_of(outline, source->name)->verb == verb;
 }
 
+static bool is_assigned(const struct naming *n, const struct sql_token *at)
+{
+	const struct sql_place *place = sql_place_of(&n->outline, at);
+
+	return place->is_direct && sql_token_is(place->clause, "SET") &&
+	       sql_follows(&n->outline, at, "SET ,");
+}
+
 static const struct table_column *enum_find(const struct naming *n,
 					    const struct sql_token *at)
 {
@@ -94,9 +102,7 @@ static const struct table_column *enum_find(const struct naming *n,
 		const struct table_column *column = enum_named(n, source->table, at->text);
 
 		/* Only the table behind UPDATE gets values. */
-		if (sql_follows(&n->outline, at, "SET ,") &&
-		    sql_token_is(sql_place_of(&n->outline, at)->clause, "SET") &&
-		    sql_place_of(&n->outline, at)->is_direct &&
+		if (is_assigned(n, at) &&
 		    !sql_token_is(sql_place_of(&n->outline, source->name)->clause,
 				  "UPDATE INTO"))
 			continue;
@@ -182,8 +188,10 @@ static void use_mark(struct naming *n, const struct sql_token *at,
 		n->columns[start - 2 - n->outline.tokens] = column;
 	if (!is_open_left(n, start))
 		return;
-	if (sql_token_is(word, COMPARISONS)) {
+	if (sql_token_is(word, "=") && is_assigned(n, at)) {
 		value_mark(n, word + 1, column);
+	} else if (sql_token_is(word, COMPARISONS)) {
+		string_mark(n, word + 1, column);
 	} else if (sql_token_is(word, "IS")) {
 		string_mark(n, skip(skip(skip(word + 1, "NOT"), "DISTINCT"), "FROM"), column);
 	} else if (sql_token_is(word, "IN") && sql_token_is(word + 1, "(")) {

@@ -219,7 +219,8 @@ said() {
 	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE colour = $1' GREEN)" = '{"weight":3}' ]
 	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE colour != $1' RED)" = '{"weight":3}' ]
 	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE colour IN ($1, 99)' GREEN)" = '{"weight":3}' ]
-	said 2 "in place of 'GREEN'" sql "SELECT weight FROM thing WHERE colour IN ('GREEN', 99)"
+	[ "$(cell db sql --json "SELECT weight FROM thing WHERE colour IN ('GREEN', 99)")" = '{"weight":3}' ]
+	said 2 "no value 'PINK'" sql "SELECT weight FROM thing WHERE colour = 'PINK'"
 	said 2 PINK sql 'SELECT weight FROM thing WHERE colour = $1' PINK
 }
 
@@ -232,7 +233,7 @@ said() {
 	said 2 nothing sql 'SELECT * FROM nothing'
 	said 2 "takes 1 parameter, and got 0" sql 'SELECT $1'
 	said 2 'has $2, but no $1' sql 'SELECT $2' a b
-	said 2 "thing.colour is an enum's number" sql "SELECT id FROM thing WHERE colour = 'RED'"
+	said 2 "thing.colour is an enum's number" sql "SELECT id FROM thing WHERE +colour = 'RED'"
 	said 2 'LIMIT and OFFSET take a whole number' sql 'SELECT 1 LIMIT $1' ten
 	said 2 "in quotes" sql SELECT id FROM thing
 	said 2 "no statement" sql </dev/null

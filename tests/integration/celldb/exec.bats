@@ -102,7 +102,7 @@ wins_against_a_busy_writer() {
 	refused 'in the key' 'UPDATE note SET id = 7'
 	refused 'is computed' 'UPDATE note SET score = 7'
 	refused aggregate 'UPDATE note SET stars = max(stars)'
-	refused "column 25: note.state is an enum's number" "UPDATE note SET state = 'DRAFT'"
+	refused "column 25: the enum of 'state' has no value 'DRAUGHT'" "UPDATE note SET state = 'DRAUGHT'"
 	refused "'note.stars' is NULL" 'UPDATE note SET stars = NULL'
 	refused "'note.stars' is a real" 'UPDATE note SET stars = 1.5'
 	refused 'note.title has no default' 'INSERT INTO note (feed) VALUES (1)'

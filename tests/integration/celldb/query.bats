@@ -196,7 +196,7 @@ tables() {
 		#include <cell/cell.h>
 		enum status { OPEN, PAID };
 		struct [[db::table]] invoice { [[db::key]] uint64_t id; [[db::index]] enum status status; };
-		[[db::query("SELECT count(*) FROM invoice WHERE status IN ('PAID')")]]
+		[[db::query("SELECT count(*) FROM invoice WHERE +status IN('PAID')")]]
 		int paid(struct cell_call *call, int64_t *ret_n);
 	C
 	run -1 cellc $flags -c blog.c
