@@ -200,6 +200,7 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 				 moment, err);
 	if (r < 0)
 		return r;
+	row->turn = (uint32_t)(write - commit->in->writes) + 1;
 	draft_change(draft, row, values);
 	*ret_row = row;
 	return table->schema->expires ? unique_meet_holders(draft, row, err) : 0;
@@ -250,10 +251,15 @@ static int write_by_key(struct commit *commit, const struct catalog_version *ver
 		return 0;
 	if (write->kind != TABLE_WRITE_KIND_DELETE && !row->after)
 		return absent(draft, version->table, values, err);
+	if (!row->after)
+		return 0;
+	row->turn = (uint32_t)(write - commit->in->writes) + 1;
 	if (write->kind == TABLE_WRITE_KIND_INCREMENT)
 		return increment_row(draft, row, write, values, moment, err);
-	if (row->after)
-		draft_change(draft, row, NULL);
+	row->last = row->after;
+	if (!draft->first_deletion)
+		draft->first_deletion = row->turn;
+	draft_change(draft, row, NULL);
 	return 0;
 }
 

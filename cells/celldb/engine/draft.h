@@ -24,6 +24,8 @@ struct draft_row {
 	struct value *after;         /* NULL = it will not be */
 	const struct value
 		*read; /* as the client read it, if a rider forgave that; else NULL */
+	const struct value *last; /* before a write or a cascade deleted it */
+	uint32_t turn;            /* of its last write, from 1; 0 = none */
 	bool is_changed;
 	bool was_deleted;            /* even if it is inserted again */
 	bool has_expired;            /* `before` has: the draft deletes it */
@@ -56,6 +58,7 @@ struct draft {
 	struct draft_row *queue, **queue_last; /* changed rows that others may refer to */
 	struct draft_row **buckets;
 	size_t n_buckets, n_rows, n_changed;
+	uint32_t first_deletion; /* the turn of that write; 0 = there is none */
 	bool is_rebased; /* a row will have changes that its writer has not seen */
 	bool has_hashes; /* it has stored an index entry with a hash */
 	bool restricts;  /* every reference does, so nothing cascades */

@@ -192,6 +192,19 @@ static int set_null(struct draft *draft, struct draft_row *child,
 	return r;
 }
 
+/* The parent of CHILD is gone. */
+static int child_follow(struct draft *draft, struct draft_row *child,
+			const struct catalog_reference *reference,
+			const struct draft_moment *moment, struct cell_error *err)
+{
+	if (reference->on_delete == TABLE_ON_DELETE_SET_NULL)
+		return set_null(draft, child, reference, moment, err);
+	child->last = child->after;
+	child->turn = draft->first_deletion;
+	draft_change(draft, child, NULL);
+	return 0;
+}
+
 /* ROW has given up the value that REFERENCE is about. */
 static int child_check(struct draft *draft, struct draft_row *row,
 		       const struct catalog_reference *reference, struct cell_store_bytes key,
@@ -218,10 +231,7 @@ static int child_check(struct draft *draft, struct draft_row *row,
 		row->has_referrers_left = true;
 		return 0;
 	}
-	if (reference->on_delete == TABLE_ON_DELETE_SET_NULL)
-		return set_null(draft, child, reference, moment, err);
-	draft_change(draft, child, NULL);
-	return 0;
+	return child_follow(draft, child, reference, moment, err);
 }
 
 static int referrers_check(struct draft *draft, struct draft_row *row,
@@ -264,6 +274,80 @@ static int referrers_check_again(struct draft *draft, const struct draft_moment 
 	return r;
 }
 
+/* ---- children that the commit has made ---- */
+
+static bool is_deleted_later(const struct draft_row *parent, const struct draft_row *child,
+			     const struct catalog_reference *reference)
+{
+	return parent && parent->table == reference->parent && !parent->after && parent->last &&
+	       parent->turn > child->turn &&
+	       value_equal(&parent->last[reference->parent_column],
+			   &child->after[reference->column]);
+}
+
+/* Whether CHILD was written before its parent was deleted, and has no other one now. */
+static int has_lost_parent(struct draft *draft, const struct draft_row *child,
+			   const struct catalog_reference *reference, bool *ret,
+			   struct cell_error *err)
+{
+	const struct value *value = &child->after[reference->column];
+	struct cell_store_bytes key;
+	struct value *values;
+	bool is_there;
+	int r;
+
+	*ret = false;
+	if (reference->parent_index) {
+		r = parent_is_there(draft, reference, value, &is_there, err);
+		for (const struct draft_row *row = draft->first; r == 0 && !is_there && row && !*ret;
+		     row = row->next)
+			*ret = is_deleted_later(row, child, reference);
+		return r;
+	}
+	values = probe(draft, reference->parent, reference->parent_column, value);
+	if (!values)
+		return no_memory(err, "references");
+	r = rows_key(reference->parent, values, draft->arena, &key, err);
+	if (r == 0)
+		*ret = is_deleted_later(draft_peek(draft, reference->parent, key), child, reference);
+	return r;
+}
+
+static int new_child_cascade(struct draft *draft, struct draft_row *row,
+			     const struct draft_moment *moment, struct cell_error *err)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && row->after && i < row->table->n_references; i++) {
+		const struct catalog_reference *reference = &row->table->references[i];
+		const struct value *value = &row->after[reference->column];
+		bool has_lost;
+
+		if (reference->on_delete == TABLE_ON_DELETE_RESTRICT || value->kind == VALUE_NULL ||
+		    (row->before && value_equal(&row->before[reference->column], value)))
+			continue;
+		r = has_lost_parent(draft, row, reference, &has_lost, err);
+		if (r == 0 && has_lost)
+			r = child_follow(draft, row, reference, moment, err);
+	}
+	return r;
+}
+
+static int new_children_cascade(struct draft *draft, const struct draft_moment *moment,
+				struct cell_error *err)
+{
+	int r = 0;
+
+	if (!draft->first_deletion || draft->restricts)
+		return 0;
+	for (struct draft_row *row = draft->first; r == 0 && row; row = row->next)
+		if (row->turn)
+			r = new_child_cascade(draft, row, moment, err);
+	return r;
+}
+
+/* ---- all of it ---- */
+
 int reference_cascade(struct draft *draft, const struct draft_moment *moment,
 		      struct cell_error *err)
 {
@@ -275,6 +359,8 @@ int reference_cascade(struct draft *draft, const struct draft_moment *moment,
 		/* A cascade may have deleted the very row that has taken over a value. */
 		if (r == 0)
 			r = referrers_check_again(draft, moment, err);
+		if (r == 0)
+			r = new_children_cascade(draft, moment, err);
 	}
 	return r;
 }

@@ -168,7 +168,7 @@ TEST(each_kind_of_write_says_whether_its_row_must_exist)
 	WRITE(INSERT, 1);
 	WRITE(PUT, 1);
 	ck_assert_int_eq(run(), 0);
-	ck_assert_uint_eq(commit.n_changes, 2);
+	ck_assert_uint_eq(commit.n_changes, 1);
 	WRITE(INSERT, 1);
 	ck_assert_int_eq(run(), CELL_ALREADY_EXISTS);
 	WRITE(DELETE, 0);

@@ -13,6 +13,8 @@ struct net_row {
 	struct value *stored;             /* in the engine, at present */
 	struct value *after;              /* the writes so far */
 	const struct driver_write *write; /* its last one, or NULL */
+	const struct value *last;         /* AFTER, before it was deleted */
+	size_t turn; /* of WRITE, from 1. If a cascade has deleted it: `first_deletion` */
 	enum { NET_STORED, NET_CHANGED, NET_WAITING } state;
 	bool was_deleted;
 	bool has_expired;
@@ -32,7 +34,7 @@ struct applying {
 	struct net_row **written; /* for each write; NULL if it has no row here */
 	struct net_rows changed, deleted;
 	size_t n_writes_stored, n_changed_stored, n_cascaded; /* how far each list is done */
-	bool has_spared; /* a deleted row's children have found another parent */
+	size_t first_deletion; /* the turn of that write; 0 = there is none */
 	bool *is_needed; /* with is_quick, for each view: it, or a table below it, is written
 			  */
 	struct net_entry **buckets;

@@ -183,6 +183,9 @@ static int write_make(struct applying *a, size_t index)
 		return r;
 	a->written[index] = row;
 	row->write = write;
+	row->turn = index + 1;
+	if (!values && !a->first_deletion)
+		a->first_deletion = row->turn;
 	return net_change(a, row, values);
 }
 

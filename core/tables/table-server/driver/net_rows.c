@@ -208,6 +208,7 @@ int net_change(struct applying *a, struct net_row *row, struct value *after)
 	if (r)
 		return r;
 	row->state = NET_CHANGED;
+	row->last = known;
 	row->after = after;
 	row->was_deleted |= !after;
 	row->is_cascaded = false;

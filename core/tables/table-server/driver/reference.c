@@ -241,11 +241,29 @@ int link_is_in_the_way(struct applying *a, const struct link *link, const struct
 	return r;
 }
 
+/* The parent of ROW is gone. */
+static int child_follow(struct applying *a, const struct link *link, struct net_row *row)
+{
+	const struct schema *schema = link->child->schema;
+	struct value *values;
+
+	if (link->on_delete == TABLE_ON_DELETE_CASCADE) {
+		row->turn = a->first_deletion;
+		return net_change(a, row, NULL);
+	}
+	values = arena_copy(a->env->arena, row->after, schema->n_columns * sizeof *values);
+	if (!values)
+		return no_memory(a->env->err, "a row of %s", row->view->name);
+	values[link->column] = (struct value){ .kind = VALUE_NULL };
+	return row_finish(schema, values, false, &a->commit->moment, a->env->arena,
+			  a->env->err)
+		       ?: net_change(a, row, values);
+}
+
 /* The engine has a child as FOUND, with VALUE. The commit may have changed it since. */
 static int child_change(struct applying *a, const struct link *link,
 			const struct value *value, const struct value *found)
 {
-	const struct schema *schema = link->child->schema;
 	struct net_row *row = net_find(a, link->child, found);
 	struct value *values;
 	int r = 0;
@@ -257,15 +275,7 @@ static int child_change(struct applying *a, const struct link *link,
 		return r;
 	if (row->write && !value_equal(&row->after[link->column], value))
 		return 0;
-	if (link->on_delete == TABLE_ON_DELETE_CASCADE)
-		return net_change(a, row, NULL);
-	values = arena_copy(a->env->arena, row->after, schema->n_columns * sizeof *values);
-	if (!values)
-		return no_memory(a->env->err, "a row of %s", row->view->name);
-	values[link->column] = (struct value){ .kind = VALUE_NULL };
-	return row_finish(schema, values, false, &a->commit->moment, a->env->arena,
-			  a->env->err)
-		       ?: net_change(a, row, values);
+	return child_follow(a, link, row);
 }
 
 static int link_cascade(struct applying *a, const struct link *link, void *userdata)
@@ -283,7 +293,6 @@ static int link_cascade(struct applying *a, const struct link *link, void *userd
 		r = is_taken_over(a, link, value, &is_spared);
 	if (r || is_spared) {
 		row->is_cascaded = false;
-		a->has_spared = true;
 		return r;
 	}
 	cell_arena_init(&page.arena, CHILDREN_BYTES_MAX);
@@ -312,6 +321,51 @@ static int cascade_from(struct applying *a, size_t first)
 	return r;
 }
 
+/* A child that the commit has made follows a parent that a later write deletes. */
+static int new_child_cascade(struct applying *a, const struct link *link, void *userdata)
+{
+	struct net_row *child = userdata;
+	struct driver_row stored = { 0 };
+	struct net_search search;
+	bool is_deleted_later = false;
+	int r;
+
+	if (link->on_delete == TABLE_ON_DELETE_RESTRICT || !child->after ||
+	    child->after[link->column].kind == VALUE_NULL ||
+	    (child->before &&
+	     value_equal(&child->before[link->column], &child->after[link->column])))
+		return 0;
+	r = link_parents(a, link, &child->after[link->column], &search);
+	for (const struct net_row *row; !r && (row = net_next(a, &search));) {
+		if (net_matches(&search, row->after))
+			return 0;
+		is_deleted_later |= !row->after && row->turn > child->turn &&
+				    net_matches(&search, row->last);
+	}
+	if (r || !is_deleted_later)
+		return r;
+	/* A row that the commit has not met may have that unique value. */
+	if (link->key != &link->parent->schema->keys[0])
+		r = a->txn->get(a->txn, link->parent, link->key, search.values, &stored);
+	if (r || (stored.values && !net_find(a, link->parent, stored.values)))
+		return r;
+	return child_follow(a, link, child);
+}
+
+static int new_children_cascade(struct applying *a)
+{
+	int r = 0;
+
+	for (size_t i = a->n_changed_stored; !r && a->first_deletion && i < a->changed.n;
+	     i++) {
+		struct net_row *row = a->changed.all[i];
+
+		if (row->write && row->after && !row->view->is_adopted)
+			r = links_from(a, row->view, new_child_cascade, row);
+	}
+	return r;
+}
+
 int reference_cascade(struct applying *a)
 {
 	size_t n;
@@ -320,9 +374,8 @@ int reference_cascade(struct applying *a)
 	/* A cascade may delete the very row that has taken over a value. */
 	do {
 		n = a->deleted.n;
-		a->has_spared = false;
-		r = cascade_from(a, a->n_cascaded);
-	} while (!r && a->has_spared && a->deleted.n > n);
+		r = cascade_from(a, a->n_cascaded) ?: new_children_cascade(a);
+	} while (!r && a->deleted.n > n);
 	a->n_cascaded = a->deleted.n;
 	return r;
 }

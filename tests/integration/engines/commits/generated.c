@@ -46,6 +46,7 @@ struct plan {
 	int result;
 	bool breaks_rule; /* at the end, and not in a write */
 	struct state after;
+	struct history history;
 };
 
 /* ---- between the model and the tables ---- */
@@ -196,12 +197,14 @@ static int64_t sizes_of(const struct state *state)
 static void write_add(struct plan *plan, const struct write *write)
 {
 	struct state state = plan->after;
-	const int r = model_write(&state, write);
+	struct history history = plan->history;
+	const int r = model_write(&state, &history, write);
 
 	if (is_written(plan, write) && (r || plan->result))
 		return;
 	plan->writes[plan->n++] = *write;
 	plan->after = state;
+	plan->history = history;
 	if (!plan->result)
 		plan->result = r;
 	if (!plan->result && !has_duplicate(&state) && pick(12) == 1) {
@@ -222,7 +225,7 @@ static void plan_make(const struct state *before, struct plan *plan)
 	}
 	if (plan->result)
 		return;
-	plan->result = model_end(before, &plan->after);
+	plan->result = model_end(before, &plan->after, &plan->history);
 	plan->breaks_rule = plan->result;
 }
 

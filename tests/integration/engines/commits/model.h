@@ -19,6 +19,13 @@ struct state {
 	struct row rows[TABLES][IDS + 1];
 };
 
+/* What the writes of a commit have done to each row. A turn is the number of a write. */
+struct history {
+	struct state last; /* before the row was deleted */
+	int turns[TABLES][IDS + 1];
+	int turn, first_deletion;
+};
+
 struct write {
 	enum kind kind;
 	enum table table;
@@ -55,7 +62,8 @@ static bool breaks_check(const struct write *write)
 	return write->kind != DELETE && write->table == LIST && write->row.at[1] > 6;
 }
 
-static int model_write(struct state *state, const struct write *write)
+static int model_write(struct state *state, struct history *history,
+		       const struct write *write)
 {
 	struct row *row = &state->rows[write->table][write->row.at[0]];
 
@@ -65,6 +73,10 @@ static int model_write(struct state *state, const struct write *write)
 		return CELL_NOT_FOUND;
 	if (breaks_check(write))
 		return CELL_FAILED_PRECONDITION;
+	history->last.rows[write->table][write->row.at[0]] = *row;
+	history->turns[write->table][write->row.at[0]] = ++history->turn;
+	if (write->kind == DELETE && !history->first_deletion)
+		history->first_deletion = history->turn;
 	*row = write->kind == DELETE ? (struct row){ 0 } : write->row;
 	return 0;
 }
@@ -85,23 +97,40 @@ static bool is_orphan(const struct state *state, const struct reference *it, int
 	return value && !parent_find(state, it, value);
 }
 
-/* A cascade reaches the rows that referred to a deleted row before the commit, and still do.
- */
-static bool cascade_once(const struct state *before, struct state *state)
+/* Whether the orphan ID had its parent before the commit, or before a write deleted that. */
+static bool has_lost_parent(const struct state *before, const struct state *state,
+			    const struct history *history, const struct reference *it, int id)
+{
+	const int value = state->rows[it->child][id].at[it->column];
+
+	if (before->rows[it->child][id].at[it->column] == value)
+		return !state->rows[it->parent][parent_find(before, it, value)].at[0];
+	for (int parent = 1; parent <= IDS; parent++)
+		if (!state->rows[it->parent][parent].at[0] &&
+		    history->last.rows[it->parent][parent].at[it->key] == value &&
+		    history->turns[it->parent][parent] > history->turns[it->child][id])
+			return true;
+	return false;
+}
+
+static bool cascade_once(const struct state *before, struct state *state,
+			 struct history *history)
 {
 	EACH(it, references)
 	{
 		for (int id = 1; it->action != RESTRICT && id <= IDS; id++) {
 			struct row *row = &state->rows[it->child][id];
-			const int value = before->rows[it->child][id].at[it->column];
 
-			if (!is_orphan(state, it, id) || row->at[it->column] != value ||
-			    state->rows[it->parent][parent_find(before, it, value)].at[0])
+			if (!is_orphan(state, it, id) ||
+			    !has_lost_parent(before, state, history, it, id))
 				continue;
-			if (it->action == CASCADE)
-				*row = (struct row){ 0 };
-			else
+			if (it->action == SET_NULL) {
 				row->at[it->column] = 0;
+				return true;
+			}
+			history->last.rows[it->child][id] = *row;
+			history->turns[it->child][id] = history->first_deletion;
+			*row = (struct row){ 0 };
 			return true;
 		}
 	}
@@ -138,9 +167,9 @@ static bool breaks_reference(const struct state *state, const struct reference *
 }
 
 /* STATE has all writes. Returns the result of the commit. */
-static int model_end(const struct state *before, struct state *state)
+static int model_end(const struct state *before, struct state *state, struct history *history)
 {
-	while (cascade_once(before, state))
+	while (cascade_once(before, state, history))
 		;
 	if (has_duplicate(state))
 		return CELL_ALREADY_EXISTS;
