@@ -27,17 +27,17 @@ static inline int cell_migrate(struct cell_call *call)
  * KIND, a Write.Kind of table.proto. All are one transaction, or part of CALL's. RET_N may be
  * NULL.
  *
- * With ON CONFLICT, the inserted columns are followed by 0 and those of DO UPDATE, which begin
- * with the key. Then each key that may conflict follows, behind a 0.
+ * With ON CONFLICT, the inserted columns are followed by 0 and those of DO UPDATE, which
+ * begin with the key. Then each key that may conflict follows, behind a 0.
  */
 int cell_statement_write(struct cell_call *call, const struct cell_statement *statement,
 			 const void *parameters, const struct cell_table *table, int kind,
 			 const uint32_t *columns, size_t n_columns, uint64_t *ret_n);
 
 /*
- * RETURNING. End the level of the transaction in which a statement has written TABLE, with the
- * result ERR. Then run STATEMENT for those rows. Its parameters are a list of their keys, or
- * else the columns of one key. Without RET_N, there must be one row.
+ * RETURNING. End the level of the transaction in which a statement has written TABLE, with
+ * the result ERR. Then run STATEMENT for those rows. Its parameters are a list of their keys,
+ * or else the columns of one key. Without RET_N, there must be one row.
  */
 int cell_statement_returning(struct cell_call *call, int err,
 			     const struct cell_statement *statement,

@@ -46,6 +46,21 @@ build() {
 	[ "$(sql 'SELECT count(*) FROM card WHERE id = 7')" = 0 ]
 }
 
+@test "many rows change places, and an adopted table keeps its owner's rules" {
+	local table='CREATE TABLE owner (id bigint PRIMARY KEY, badge bigint NOT NULL UNIQUE)'
+	case $database in
+	postgres) sql "$table" ;;
+	sqlite)
+		sqlite3 "$dir/owner.db" "$table"
+		cell sqlite adopt edges "$dir/owner.db"
+		;;
+	*) skip "it needs SQL and adopted tables" ;;
+	esac
+	build edges
+	run -0 ./edges
+	[[ $output == *'none is free: let the column be NULL'* ]]
+}
+
 @test "exec takes ON CONFLICT and RETURNING, and SQL knows the names of enums" {
 	engine_has_queries || skip "$database has no SQL"
 	build statements
