@@ -801,7 +801,7 @@ int attempt_commit(struct committing *c)
 	if (!r && c->in->n_ranges) {
 		r = trip_run(c, &trip, NULL);
 		trip.n = 0;
-		for (size_t i = 0; !r && i < c->in->n_ranges; i++) {
+		for (size_t i = c->in->n_ranges; !r && i-- > 0;) {
 			const struct driver_range *range = &c->commit->ranges[i];
 
 			if (range->query)

@@ -151,7 +151,7 @@ int driver_apply(struct driver_txn *txn)
 	commit->violation = (struct table_violation){ 0 };
 	for (size_t i = 0; !r && i < commit->in->n_reads; i++)
 		r = check_read(txn, &commit->reads[i]);
-	for (size_t i = 0; !r && i < commit->in->n_ranges; i++)
+	for (size_t i = commit->in->n_ranges; !r && i-- > 0;)
 		r = check_range(txn, &commit->ranges[i]);
 	if (r)
 		return r;
