@@ -8,6 +8,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/text.h>
 
 struct sql_copy {
 	size_t from, to, len;
@@ -90,6 +91,18 @@ static void target_put(struct sql_exec *exec)
 	phrase_put(exec, "", exec->target, "");
 }
 
+/* Text with postgres::type. The server would send that type in its own binary format. */
+static bool needs_text_cast(const struct sql_exec *exec, const struct table_column *column)
+{
+	if (exec->syntax == SQL_SYNTAX_SQLITE || column->type != TABLE_COLUMN_TYPE_TEXT ||
+	    column->repeated || column->encrypted || !*column->native)
+		return false;
+	return strchr(column->native, '[') || !(starts_with(column->native, "varchar") ||
+						starts_with(column->native, "char") ||
+						starts_with(column->native, "numeric") ||
+						starts_with(column->native, "json"));
+}
+
 /* The SELECT of the first N results, up to the table that is written. */
 static void head_put(struct sql_exec *exec, size_t n)
 {
@@ -110,6 +123,8 @@ static void head_put(struct sql_exec *exec, size_t n)
 		} else {
 			neighbour_put(exec, "", result->column);
 		}
+		if (!exec->n_arbiters && needs_text_cast(exec, result->column))
+			strbuf_put(&exec->select, "::text");
 		name_put(exec, " AS ", result->column);
 	}
 	strbuf_put(&exec->select, " FROM ");
@@ -131,7 +146,7 @@ static void guard_put(struct sql_exec *exec, const struct sql_result *result)
 	if (sql_phrase_is_empty(value) || result->parameter)
 		return;
 	if (column->type == TABLE_COLUMN_TYPE_ENUM ||
-	    column->type == TABLE_COLUMN_TYPE_TIME) {
+	    column->type == TABLE_COLUMN_TYPE_TIME || column_is_exact(column)) {
 		column_put(exec, " AND (1 = 1 OR ", column);
 		phrase_put(exec, " = (", value, "))");
 	} else if (sql_token_find(value.first, value.end, "(") != value.end) {
@@ -227,6 +242,8 @@ static void excluded_put(struct sql_exec *exec)
 				 exec->results[i].column);
 		else
 			update_put(exec, &exec->results[i]);
+		if (needs_text_cast(exec, exec->results[i].column))
+			strbuf_put(&exec->select, "::text");
 		name_put(exec, " AS ", exec->results[i].column);
 	}
 	if (exec->syntax == SQL_SYNTAX_SQLITE) {

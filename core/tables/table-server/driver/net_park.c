@@ -38,6 +38,8 @@ static bool text_vary(struct value *value, uint64_t number, struct cell_arena *a
 	kept = value->len > n ? value->len - n : 0;
 	while (value->kind == VALUE_TEXT && kept && (value->bytes[kept] & 0xc0) == 0x80)
 		kept--;
+	if (value->kind == VALUE_DECIMAL && !memchr(value->bytes, '.', kept))
+		kept = 0;
 	bytes = cell_arena_alloc(arena, kept + n);
 	if (!bytes)
 		return false;
@@ -76,6 +78,7 @@ static bool value_vary(struct value *value, const struct table_column *column,
 		       (column->type == TABLE_COLUMN_TYPE_UINT64 ||
 			value->natural <= UINT32_MAX);
 	case VALUE_REAL: value->real = (float)(value->real + (double)by); return true;
+	case VALUE_DECIMAL:
 	case VALUE_TEXT:
 	case VALUE_BYTES: return by > 0 && text_vary(value, (uint64_t)by, arena);
 	default: return false;

@@ -5,6 +5,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/value_decimal.h>
 
 #define BUCKETS_MIN 16
 /* A commit holds each changed row about three times, however short its request is. */
@@ -18,6 +19,8 @@ struct net_entry {
 
 static uint64_t value_hash(uint64_t hash, const struct value *value)
 {
+	uint8_t digits[VALUE_DECIMAL_KEY_MAX];
+
 	switch (value->kind) {
 	case VALUE_NULL: return hash;
 	case VALUE_BOOL: return fnv64(hash, &value->boolean, sizeof value->boolean);
@@ -28,6 +31,7 @@ static uint64_t value_hash(uint64_t hash, const struct value *value)
 		if (value->real > 0 || value->real < 0)
 			return fnv64(hash, &value->real, sizeof value->real);
 		return hash;
+	case VALUE_DECIMAL: return fnv64(hash, digits, value_decimal_key(value, digits));
 	default: return fnv64(hash, value->bytes, value->len);
 	}
 }
