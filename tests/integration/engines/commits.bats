@@ -68,11 +68,11 @@ build() {
 
 	# Each of four callers gets a number of its own, also for a new row.
 	for caller in 1 2 3 4; do
-		./statements 5 >"hits$caller" &
+		./statements 15 >"hits$caller" &
 		pids+=($!)
 	done
 	for pid in "${pids[@]}"; do wait "$pid" || { cat hits?; false; }; done
-	[ "$(sort -u hits? | wc -l)" = 20 ]
+	[ "$(sort -u hits? | wc -l)" = 60 ]
 
 	cat >>statements.c <<-EOF
 		[[$ns::query("SELECT id FROM bill WHERE status = 'PAYD'")]] int a(struct cell_call *call, uint64_t *ret);
