@@ -56,7 +56,8 @@ struct driver_commit {
 	size_t n_views;
 	struct driver_view **known; /* those of IN, in the caller's versions */
 	struct driver_read *reads;  /* these three: as many as IN has */
-	/* The newest comes first. Check it last: its query's writes rest on the older ones. */
+	/* The newest comes first. Check it last: its query's writes rest on the older ones.
+	 */
 	struct driver_range *ranges;
 	struct driver_write *writes;
 
