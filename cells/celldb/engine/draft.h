@@ -28,10 +28,13 @@ struct draft_row {
 	struct value *after;         /* NULL = it will not be */
 	const struct value
 		*read; /* as the client read it, if a rider forgave that; else NULL */
+	const struct value *last; /* before a write or a cascade deleted it */
+	uint32_t turn;            /* of its last write, from 1; 0 = none */
 	bool is_changed;
 	bool was_deleted;            /* even if it is inserted again */
 	bool has_expired;            /* `before` has: the draft deletes it */
 	bool is_queued;              /* who refers to it is still to be looked after */
+	bool has_referrers_left;     /* the cascades have left rows that may refer to it */
 };
 
 /* What defaults are made of. */
@@ -60,9 +63,11 @@ struct draft {
 	struct draft_row **buckets;
 	size_t n_buckets, n_rows, n_changed;
 	size_t rows_max;
+	uint32_t first_deletion; /* the turn of that write; 0 = there is none */
 	bool is_rebased; /* a row will have changes that its writer has not seen */
 	bool has_hashes; /* it has stored an index entry with a hash */
 	bool restricts;  /* every reference does, so nothing cascades */
+	bool is_cascaded;            /* so a row that still refers to nothing is refused */
 	bool takes_locks;            /* it will be prepared, not committed */
 	struct draft_locks locks;
 	struct record_range *ranges; /* that were read; if it takes locks */
