@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/exec.h>
 #include <cell/internal/table/births.h>
+#include <cell/internal/table/value_decimal.h>
 #include <string.h>
 
 static struct cell_ref celldb = { .cell = "celldb" };
@@ -16,6 +17,7 @@ struct member {
 		double real;
 		const void *bytes;
 		uint8_t uuid[16];
+		cell_decimal decimal;
 	};
 	size_t n;
 	bool has;
@@ -37,6 +39,8 @@ static struct cell_column column_describe(const struct table_column *told, size_
 		[TABLE_COLUMN_TYPE_ENUM] = CELL_COLUMN_ENUM,
 		[TABLE_COLUMN_TYPE_MESSAGE] = CELL_COLUMN_MESSAGE,
 		[TABLE_COLUMN_TYPE_TIME] = CELL_COLUMN_INT64,
+		[TABLE_COLUMN_TYPE_DECIMAL] = CELL_COLUMN_MESSAGE,
+		[TABLE_COLUMN_TYPE_DATE] = CELL_COLUMN_INT32,
 	};
 	const uint32_t offset = (uint32_t)(i * sizeof(struct member));
 	struct cell_column column = {
@@ -54,6 +58,12 @@ static struct cell_column column_describe(const struct table_column *told, size_
 		column.size = sizeof(int32_t);
 	if (told->type == TABLE_COLUMN_TYPE_TIME)
 		column.flags |= CELL_COLUMN_TIME;
+	if (told->type == TABLE_COLUMN_TYPE_DATE)
+		column.message = &cell_wire_date_type;
+	if (told->type == TABLE_COLUMN_TYPE_DECIMAL) {
+		column.message = &cell_wire_decimal_type;
+		column.size = sizeof(cell_decimal);
+	}
 	if (told->repeated)
 		column.flags |= CELL_COLUMN_REPEATED;
 	if (told->serial)
@@ -99,7 +109,9 @@ static struct member member_of(struct cell_call *call, const struct value *value
 {
 	struct member member = { .has = value->kind != VALUE_NULL };
 
-	if (value->kind >= VALUE_TEXT) {
+	if (value->kind == VALUE_DECIMAL) {
+		member.decimal = value_decimal_of(value);
+	} else if (value->kind >= VALUE_TEXT) {
 		member.n = value->len;
 		member.bytes = memcpy(db_take(call, value->len, 1),
 				      (const void *)value->bytes ?: "", value->len);
@@ -152,7 +164,9 @@ static int report(struct command *command, const struct sql_exec *exec, uint64_t
 	if (command->is_json)
 		return command_json(command, json_pack("{sI}", "changed", (json_int_t)n));
 	if (exec->kind == TABLE_WRITE_KIND_INSERT)
-		verb = "inserted";
+		verb = exec->n_arbiters && exec->n_results > exec->n_inserted
+			       ? "inserted or updated"
+			       : "inserted";
 	if (exec->kind == TABLE_WRITE_KIND_DELETE)
 		verb = "deleted";
 	printf("%s %" PRIu64 " row%s\n", verb, n, n == 1 ? "" : "s");
@@ -183,7 +197,8 @@ int db_sql_write(struct command *command, const struct sql_personal *personal,
 	struct cell_table *others = db_take(call, request->n_tables, sizeof *others);
 	const struct cell_table **tables = db_take(call, request->n_tables, sizeof(void *));
 	struct member *members = db_take(call, description->parameters, sizeof *members);
-	uint32_t *numbers = db_take(call, exec->n_results, sizeof *numbers);
+	size_t n_numbers = 0;
+	const uint32_t *numbers = sql_exec_numbers(exec, &n_numbers);
 	struct cell_query query = { .ref = &celldb, .text = request->text };
 	const struct cell_statement statement = { .query = &query,
 						  .tables = tables,
@@ -203,10 +218,10 @@ int db_sql_write(struct command *command, const struct sql_personal *personal,
 						 .name = request->tables[i].name };
 		tables[i] = strcmp(others[i].name, target.name) == 0 ? &target : &others[i];
 	}
-	for (size_t i = 0; i < exec->n_results; i++)
-		numbers[i] = exec->results[i].column->number;
+	if (!numbers)
+		return -ENOMEM;
 	db_audit_write(command, target.store, target.name);
 	r = cell_statement_write(call, &statement, members, &target, (int)exec->kind, numbers,
-				 exec->n_results, &n);
+				 n_numbers, &n);
 	return r < 0 ? r : report(command, exec, n);
 }

@@ -1,6 +1,7 @@
 /* Runs one attempt of attempt.h for the driver, and says why it has failed. */
 #include "attempt.h"
 
+#include "reorder.h"
 #include "violation.h"
 
 #include <cell/cell.h>
@@ -51,11 +52,13 @@ static bool may_run_again(struct committing *c, int r)
 
 int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 {
+	int r = commit->in->n_writes ? catalog_require(s) : 0;
 	struct committing c = committing_of(s, commit);
 	struct atomic_session *atomic = s->own;
 	struct commit_plan *plan;
-	int r;
 
+	if (r)
+		return r;
 	if (!commit->own)
 		commit->own = cell_arena_calloc(cell_arena(s->call), 1, sizeof *plan);
 	plan = commit->own;
@@ -66,10 +69,14 @@ int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 		atomic->is_committing = true;
 		c.doubts = atomic->doubts;
 	}
-	r = plan->query ? attempt_query(&c, plan->query, plan->held) : attempt_commit(&c);
+	c.is_strict = plan->is_strict;
+	r = reorder_prepare(&c);
+	if (!r)
+		r = plan->query ? attempt_query(&c, plan->query, plan->held) : attempt_commit(&c);
 	if (r) {
 		plan->fault = *pg_fault(c.session);
-		commit->may_retry = may_run_again(&c, r);
+		plan->is_strict |= c.wants_strict;
+		commit->may_retry = may_run_again(&c, r) || c.wants_strict;
 	} else if (commit->in->n_writes && !plan->query && !plan->end) {
 		postgres_of(s)->has_changed = true;
 	}
@@ -90,6 +97,8 @@ int postgres_replied(struct driver_session *s, const struct driver_commit *commi
 	const uint8_t *bytes;
 	int r;
 
+	if (postgres_of(s)->catalog.refusal.code)
+		return 0;
 	pg_add(s->connection, "BEGIN ISOLATION LEVEL READ COMMITTED", NULL, 0);
 	pg_add(s->connection, "SELECT pg_advisory_xact_lock($1)", &lock, 1);
 	pg_add(s->connection, "SELECT reply, version FROM cell.commits WHERE id = $1", &id,

@@ -4,6 +4,7 @@
 #include "reading.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/net.h>
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/driver/provision.h>
 #include <cell/internal/memory.h>
@@ -52,8 +53,6 @@ static inline struct driver_view *driver_view_used(const struct driver *driver,
 
 /* Add VIEW to the commit, which takes a reference of its own. */
 int driver_commit_add(struct driver_commit *commit, struct driver_view *view);
-/* Add the tables that references join to those of the commit. */
-int driver_links_add(struct driver_session *s, struct driver_commit *commit);
 void driver_links_forget(struct driver *driver);
 
 /* ---- scan.c ---- */
@@ -114,6 +113,9 @@ const char *driver_place(struct cell_call *call, const struct driver *driver,
 
 /* Check the external declaration AFTER against its live table, and keep it. */
 int driver_external_provision(struct driver_provision *p);
+/* Refuse, or warn of, each index, reference and serial of AFTER that its adopted table lacks.
+ */
+int driver_adopted_check(struct driver_provision *p);
 /* The bound view of REF, or DRIVER_NOT_EXTERNAL. *RET may be set after a failure, too. */
 #define DRIVER_NOT_EXTERNAL 1
 int driver_external_view(struct driver_session *s, const struct table_table_ref *ref,

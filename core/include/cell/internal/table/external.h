@@ -14,6 +14,10 @@
 /* Bytes of such a name. */
 #define EXTERNAL_NAME_MAX 255
 
+/* The refusal of all that must hear of each change, with the table's name. */
+#define EXTERNAL_UNWATCHED_TEXT                                                              \
+	"table '%s' is external, so it has no triggers that tell of its owner's writes"
+
 static inline bool table_is_external(const struct table_table *table)
 {
 	return table->n_dropped &&
@@ -38,4 +42,12 @@ static inline const char *external_column_name(const struct table_table *table,
 			return rest + 1;
 	}
 	return member;
+}
+
+/* Whether SQL would not find TABLE, or one of its columns, by the name in its declaration. */
+static inline bool external_has_other_names(const struct table_table *table)
+{
+	return table_is_external(table) &&
+	       (*former_entry(table, EXTERNAL_COLUMN) ||
+		strcmp(external_table_name(table), table->name) != 0);
 }
