@@ -79,6 +79,9 @@ int serial_next(struct driver_session *s, const struct driver_view *view, size_t
 	int64_t last = 0;
 	int r = session_link(s, &link);
 
+	/* Other programs number their documents without the counter. */
+	if (!r && view->is_adopted)
+		r = serial_raise(s, view, column, 1);
 	while (!r && !last) {
 		r = counter_update(link, view->own, column, "$inc", n, &last);
 		if (!r && !last)

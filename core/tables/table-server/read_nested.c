@@ -195,6 +195,18 @@ static bool is_encrypted(const struct macro_member *member)
 	return find(member->attributes, member->n_attributes, "encrypted") != NULL;
 }
 
+/* The attribute that gives MEMBER a name or form in the engine, or NULL. */
+static const struct macro_attribute *form_find(const struct read *read,
+					       const struct macro_member *member)
+{
+	static const char *const macros[] = { "field", "object_id", "uuid", "date", "time" };
+	const struct macro_attribute *at = NULL;
+
+	for (size_t i = 0; !at && i < sizeof macros / sizeof *macros; i++)
+		at = read_find(read, member->attributes, member->n_attributes, macros[i]);
+	return at;
+}
+
 static int add_member(struct nesting *n, const struct parent *parent,
 		      const struct cell_macro_member *m)
 {
@@ -214,9 +226,16 @@ static int add_member(struct nesting *n, const struct parent *parent,
 				 ?: "",
 		.depth = parent->depth + 1,
 	};
+	const struct macro_attribute *form = parent->path ? form_find(n->read, m->at) : NULL;
 	size_t i = c->n_shape;
 	int r;
 
+	if (form)
+		return READ_REFUSE_MEMBER(
+			n->read, c->column.name,
+			"'%s%s' has %s::%s, which works only on a member of the "
+			"table itself; remove it, or move the member there",
+			c->column.name, self.path + 1, form->ns, form->name);
 	if (macro_exact_name(work, m->value))
 		return refuse(
 			n, self.path,
