@@ -106,7 +106,7 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	action = command_arg(&command, 0);
 	if (action && strcmp(action, "pull") == 0)
-		err = driver_command_pull(&command, "postgres");
+		err = driver_command_pull(&command, "postgres", 1);
 	else if (command_arg(&command, 1))
 		err = command_usage(&command, "only pull takes tables");
 	else if (action && strcmp(action, "rotate-key") == 0)

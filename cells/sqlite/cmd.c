@@ -45,6 +45,16 @@ static const struct opts_command adopt_verb = {
 			{ 0 },
 		},
 };
+static const struct opts_command pull_verb = {
+	.name = "pull",
+	.summary = "write structs that view the tables of another application",
+	.arguments =
+		(const struct opts_argument[]){
+			{ "TABLE", .help = "NAME or STORE/NAME; all tables if left out",
+			  .is_optional = true, .repeats = true },
+			{ 0 },
+		},
+};
 static const struct opts_command drop_verb = {
 	.name = "drop",
 	.summary = "delete the file of a store",
@@ -73,9 +83,9 @@ static const struct opts_command table = {
 			  "let shop begin with a copy of old.db" },
 			{ 0 },
 		},
-	.commands =
-		(const struct opts_command *const[]){ &status_verb, &path_verb, &adopt_verb,
-						      &drop_verb, &rotate_verb, NULL },
+	.commands = (const struct opts_command *const[]){ &status_verb, &path_verb,
+							  &adopt_verb, &pull_verb, &drop_verb,
+							  &rotate_verb, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -195,6 +205,8 @@ static int act(struct command *command, const struct options *options)
 
 	if (verb == &table || verb == &status_verb)
 		return driver_command_status(command, "sqlite");
+	if (verb == &pull_verb)
+		return driver_command_pull(command, "sqlite", 0);
 	if (verb == &rotate_verb)
 		return driver_command_rotate_key(command, "sqlite", false);
 	r = sqlite_files(command_call(command), &list);

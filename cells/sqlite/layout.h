@@ -10,6 +10,11 @@
 #define LAYOUT_STORES "stores"
 #define LAYOUT_MARKER ".file"
 #define LAYOUT_HEIR   ".heir" /* beside it: the store to which the tables are moving */
+/* Beside another application's file: one of the two words, and the replies to commits. */
+#define LAYOUT_EXTERNAL ".external"
+#define LAYOUT_PRIVATE  "private"
+#define LAYOUT_SHARED   "shared"
+#define LAYOUT_REPLIES  ".replies"
 #define LAYOUT_FILE_RULE                                                                     \
 	"use letters, digits, '_', '-' and '.', with no '.' first, and no -wal, -shm or -journal last"
 

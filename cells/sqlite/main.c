@@ -41,6 +41,7 @@ static const struct driver_ops ops = {
 	.trouble = trouble,
 	.status = status,
 	.provision = &sqlite_provision,
+	.external = &sqlite_external,
 	.macros = sqlite_macros,
 };
 

@@ -83,6 +83,8 @@ static int store_erase(struct driver_session *s, struct store *store, bool only_
 	for (size_t i = 0; i < n; i++)
 		if (tables[i].table->shared)
 			reason = "all programs share a table in it";
+	if (store->claim)
+		reason = "another application owns its tables";
 	if (*store->heir)
 		reason = "its tables are moving to another store";
 	r = erased_add(s->call, out,

@@ -25,7 +25,12 @@ extern const struct cell_macro sqlite_macros[];
 extern const struct driver_provision_ops sqlite_provision;
 int sqlite_expiry_start(struct driver_session *s, const struct driver_view *view);
 
+/* external.c */
+extern const struct driver_external_ops sqlite_external;
+
 /* rpc/read.c */
+/* Load the file of STORE, if it has one. Waits for another program's lock. */
+int sqlite_load(struct driver_session *s, struct store *store);
 int sqlite_list(struct driver_session *s, const struct driver_filter *filter,
 		struct driver_record **ret, size_t *ret_n);
 int sqlite_bind(struct driver_session *s, struct driver_view *view);

@@ -89,15 +89,25 @@ static int history_restart(struct db *db, int64_t identity)
 		       ?: db_exec(db, "DELETE FROM _cell_changes");
 }
 
-static int state_prepare(struct db *db, int64_t identity)
+static int state_find(struct db *db, bool *ret)
 {
 	struct db_result found;
 	int r = db_run(db, "SELECT 1 FROM sqlite_schema WHERE name = '_cell_state'",
 		       DB_NO_ARGS, &found);
 
+	*ret = !r && found.n;
+	return r;
+}
+
+static int state_prepare(struct db *db, int64_t identity)
+{
+	struct db_result found;
+	bool exists;
+	int r = state_find(db, &exists);
+
 	if (r)
 		return r;
-	if (!found.n)
+	if (!exists)
 		return tables_create(db, identity) ?: history_restart(db, identity);
 	r = db_run(db, "SELECT format, identity FROM _cell_state", DB_NO_ARGS, &found);
 	if (r)
@@ -124,21 +134,29 @@ static int pragma_expect(struct db *db, const char *sql, const char *wanted,
 	return cell_fail(db->env.err, CELL_FAILED_PRECONDITION, "%s %s", db->path, otherwise);
 }
 
-int catalog_prepare(struct db *db)
+int catalog_inspect(struct db *db, bool *ret_exists)
+{
+	return state_find(db, ret_exists)
+		       ?: pragma_expect(
+				  db, "PRAGMA encoding", "UTF-8",
+				  "has its text in UTF-16; convert it: sqlite3 OLD .dump | sqlite3 NEW");
+}
+
+int catalog_create(struct db *db)
 {
 	int64_t identity = 0;
-	int r = identity_read(db, &identity);
 
-	if (!r)
-		r = pragma_expect(
-			db, "PRAGMA encoding", "UTF-8",
-			"has its text in UTF-16; convert it: sqlite3 OLD .dump | sqlite3 NEW");
-	if (!r)
-		r = pragma_expect(db, "PRAGMA journal_mode = WAL", "wal",
-				  "cannot have a write-ahead log");
+	return identity_read(db, &identity) ?: state_prepare(db, identity);
+}
+
+int catalog_prepare(struct db *db)
+{
+	int r = pragma_expect(db, "PRAGMA journal_mode = WAL", "wal",
+			      "cannot have a write-ahead log");
+
 	if (r)
 		return r;
-	r = db_exec(db, "BEGIN") ?: state_prepare(db, identity) ?: db_exec(db, "COMMIT");
+	r = db_exec(db, "BEGIN") ?: catalog_create(db) ?: db_exec(db, "COMMIT");
 	db_undo(db, "ROLLBACK");
 	return r;
 }

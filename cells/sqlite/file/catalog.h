@@ -18,6 +18,10 @@ bool catalog_equal(const struct catalog *a, const struct catalog *b);
 /* Whether VIEW was made for the present declaration of its table. */
 bool catalog_is_current(const struct catalog *catalog, const struct driver_view *view);
 
+/* Whether the file has these tables. Fails if no table can be used in it. */
+int catalog_inspect(struct db *db, bool *ret_exists);
+/* In a transaction: add them, unless it has them. */
+int catalog_create(struct db *db);
 /* Make the file ready for use. It needs the write lock only if the file is new, or a copy. */
 int catalog_prepare(struct db *db);
 /* Replace CATALOG by the records of STORE and of HEIR, which may be "". */

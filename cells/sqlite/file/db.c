@@ -53,6 +53,9 @@ int db_fail(struct db *db, int code)
 	 */
 	if (code == SQLITE_IOERR_SHMSIZE)
 		return file_fail(db, CELL_UNAVAILABLE, DISK_FULL);
+	if (code == SQLITE_READONLY && db->is_guest)
+		return cell_fail(err, CELL_PERMISSION_DENIED, "%s may only be read",
+				 db->path);
 	switch (code & 0xff) {
 	case SQLITE_RANGE: return cell_fail(err, CELL_OUT_OF_RANGE, "%s", text);
 	case SQLITE_BUSY:

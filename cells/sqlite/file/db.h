@@ -27,7 +27,8 @@ struct db {
 	bool must_finish;                 /* nothing interrupts the statement */
 	const struct query_tables *query; /* while a program's query runs */
 	bool has_sandbox;
-	struct cell_error fault;         /* the last one of the file or its disk */
+	bool is_guest;           /* it writes external tables: a read-only file is no fault */
+	struct cell_error fault; /* the last one of the file or its disk */
 	sqlite3_stmt *cached[DB_CACHED]; /* by the hash of their text */
 	struct list link;                /* while it is idle */
 };

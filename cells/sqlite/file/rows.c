@@ -9,6 +9,7 @@
 #include <cell/internal/table/value_decimal.h>
 
 #define BATCH_BYTES (256u << 10)
+#define AHEAD_BYTES (16u << 20)
 
 /* No UTF-8 has the byte 0xff. Bytes have no such upper bound. */
 static void prefix_put(struct strbuf *sql, const struct driver_column *column,
@@ -46,10 +47,9 @@ static int collations_read(struct db *db, struct driver_view *view)
 
 	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
 		const char *collation;
-		int code =
-			sqlite3_table_column_metadata(db->handle, "main", LAYOUT_NAME(view),
-						      view->columns[i].name, NULL, &collation,
-						      NULL, NULL, NULL);
+		int code = sqlite3_table_column_metadata(db->handle, "main", ROWS_TABLE(view),
+							 view->columns[i].name, NULL,
+							 &collation, NULL, NULL, NULL);
 
 		/* A missing column fails each statement, but a migration may drop it. */
 		if (code == SQLITE_OK)
@@ -71,7 +71,7 @@ static int replacing_forbid(struct db *db, struct driver_view *view, struct bind
 	int r = db_run(db,
 		       "SELECT 1 FROM sqlite_schema WHERE name = ?1 COLLATE NOCASE "
 		       "AND sql LIKE '%ON%CONFLICT%REPLACE%'",
-		       DB_ARGS(db_text(LAYOUT_NAME(view))), &found);
+		       DB_ARGS(db_text(ROWS_TABLE(view))), &found);
 
 	if (r || !found.n)
 		return r;
@@ -83,7 +83,7 @@ static int replacing_forbid(struct db *db, struct driver_view *view, struct bind
 
 int rows_name(struct driver_view *view, struct cell_error *err)
 {
-	view->relation = sql_name(LAYOUT_NAME(view), &view->arena);
+	view->relation = sql_name(ROWS_TABLE(view), &view->arena);
 	return view->relation ? 0 : no_memory(err, "a name");
 }
 
@@ -271,7 +271,7 @@ int rows_note_serial(struct db *db, const struct driver_view *view, size_t colum
 		view->columns[column].quoted, view->relation);
 
 	return db_run(db, sql,
-		      DB_ARGS(db_text(LAYOUT_NAME(view)),
+		      DB_ARGS(db_text(ROWS_TABLE(view)),
 			      db_int(view->columns[column].told->number)),
 		      NULL);
 }
@@ -284,7 +284,8 @@ static int delete_prepare(struct db *db, const struct driver_view *view,
 	const struct binding *own = view->own;
 	int r = 0;
 
-	if (view->is_adopted && key->n == 1 && view->columns[key->columns[0]].told->serial)
+	if (view->is_adopted && !view->is_external && key->n == 1 &&
+	    view->columns[key->columns[0]].told->serial)
 		r = rows_note_serial(db, view, key->columns[0]);
 	return r ?: db_prepare(db, own->delete, ret);
 }
@@ -352,6 +353,13 @@ static size_t row_size(const struct driver_view *view, const struct value *value
 	return bytes;
 }
 
+static bool batch_has_room(const struct rows_cursor *cursor, size_t bytes)
+{
+	if (cursor->reads_ahead)
+		return cursor->arena.held_bytes < AHEAD_BYTES;
+	return cursor->n < DRIVER_SCAN_SHORT && bytes < BATCH_BYTES;
+}
+
 static int batch_read(struct db *db, struct rows_cursor *cursor)
 {
 	struct cell_arena *arena = db->env.arena;
@@ -360,7 +368,7 @@ static int batch_read(struct db *db, struct rows_cursor *cursor)
 
 	cell_arena_reset(arena);
 	cursor->n = 0;
-	while (!r && cursor->n < DRIVER_SCAN_SHORT && bytes < BATCH_BYTES) {
+	while (!r && (!cursor->n || batch_has_room(cursor, bytes))) {
 		struct driver_row *row;
 
 		r = db_step(&cursor->statement);

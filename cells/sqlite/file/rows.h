@@ -5,6 +5,7 @@
 #include "db.h"
 
 #include <cell/internal/driver/scan.h>
+#include <cell/internal/table/external.h>
 
 struct store;
 
@@ -19,6 +20,10 @@ static inline struct store *rows_store(const struct driver_view *view)
 {
 	return ((const struct binding *)view->now->own)->store;
 }
+
+/* The name of its table in SQLite, until the end of the block. */
+#define ROWS_TABLE(view)                                                                     \
+	((view)->is_external ? external_table_name((view)->schema->told) : LAYOUT_NAME(view))
 
 /* Set its `relation`; any thread may. Returns 0 or -ENOMEM. */
 int rows_name(struct driver_view *view, struct cell_error *err);
@@ -47,6 +52,7 @@ struct rows_cursor {
 	struct driver_row *rows;
 	size_t n;
 	bool is_done;
+	bool reads_ahead; /* its batches are large, so that it soon holds no lock */
 };
 
 int rows_fetch(struct db *db, struct rows_cursor *cursor);

@@ -9,7 +9,7 @@
 static bool may_read(struct db *db, const char *table, const char *column)
 {
 	for (size_t i = 0; i < db->query->n; i++)
-		if (strcasecmp(LAYOUT_NAME(db->query->views[i]), table) == 0)
+		if (strcasecmp(ROWS_TABLE(db->query->views[i]), table) == 0)
 			return true;
 	if (strncasecmp(table, "pragma_", strlen("pragma_")) == 0)
 		return false;

@@ -43,7 +43,7 @@ struct store *store_find(struct stores *stores, const char *name)
 	return NULL;
 }
 
-static void path_of(char ret[static PATH_MAX], const struct store *store, const char *file)
+void store_path(char ret[static PATH_MAX], const struct store *store, const char *file)
 {
 	(void)snprintf(ret, PATH_MAX, "%s/%s/%s", store->stores->folder, store->name, file);
 }
@@ -57,7 +57,7 @@ static int line_read(const struct store *store, struct cell_call *call, const ch
 	int r;
 
 	*ret = "";
-	path_of(path, store, file);
+	store_path(path, store, file);
 	if (!path_exists(path))
 		return 0;
 	r = path_read_text(path, NAME_MAX, cell_arena(call), &text, &len,
@@ -77,7 +77,7 @@ static int marker_read(struct store *store, struct cell_call *call)
 
 	if (r || !*file)
 		return r;
-	path_of(store->path, store, file);
+	store_path(store->path, store, file);
 	(void)snprintf(store->heir, sizeof store->heir, "%s", heir);
 	return 0;
 }
@@ -159,7 +159,10 @@ static void store_close(struct store *store)
 		db_free(db);
 	}
 	db_free(cell_steal(&store->writer));
+	db_free(cell_steal(&store->replies));
 	catalog_deinit(&store->catalog);
+	store->is_foreign = false;
+	store->claim = STORE_UNCLAIMED;
 	store->inode = 0;
 	store->fault.code = 0;
 }
@@ -202,17 +205,37 @@ struct loading {
 	struct store *store;
 	struct catalog catalog;
 	struct stat status;
+	bool is_foreign;
 };
 
 static int load(struct db *db, void *userdata)
 {
 	struct loading *loading = userdata;
+	const struct store *store = loading->store;
+	bool exists = false;
+	int r;
 
 	if (stat(db->path, &loading->status) < 0)
 		return path_fail(db->env.err, -errno, "read", db->path);
+	r = catalog_inspect(db, &exists);
+	loading->is_foreign =
+		store->claim || (!exists && !(store->is_new && store->is_created));
+	if (r || loading->is_foreign)
+		return r;
 	return catalog_prepare(db)
 		       ?: catalog_read(db, loading->store->name, loading->store->heir,
 				       &loading->catalog);
+}
+
+static int claim_read(struct store *store, struct cell_call *call)
+{
+	const char *word;
+	int r = line_read(store, call, LAYOUT_EXTERNAL, &word);
+
+	if (!r && *word)
+		store->claim =
+			strcmp(word, LAYOUT_SHARED) == 0 ? STORE_SHARED : STORE_PRIVATE;
+	return r;
 }
 
 int store_load(struct store *store, struct cell_call *call)
@@ -222,7 +245,7 @@ int store_load(struct store *store, struct cell_call *call)
 
 	if (store->inode || !*store->path)
 		return 0;
-	r = store_check_file(store, cell_error_slot(call))
+	r = store_check_file(store, cell_error_slot(call)) ?: claim_read(store, call)
 		    ?: store_try_write(store, call, load, &loading);
 	if (r) {
 		catalog_deinit(&loading.catalog);
@@ -232,9 +255,16 @@ int store_load(struct store *store, struct cell_call *call)
 		return r;
 	}
 	store->catalog = loading.catalog;
+	store->is_foreign = loading.is_foreign;
 	store->inode = loading.status.st_ino;
 	store->fault.code = 0;
 	return 0;
+}
+
+void store_reload(struct store *store, struct cell_call *call)
+{
+	store_close(store);
+	(void)store_load(store, call);
 }
 
 int store_create(struct store *store, struct cell_call *call, const char *file)
@@ -242,7 +272,7 @@ int store_create(struct store *store, struct cell_call *call, const char *file)
 	char path[PATH_MAX];
 	int r;
 
-	path_of(path, store, file);
+	store_path(path, store, file);
 	r = folder_create_above(path, 0755) ?: path_put(path, "", 0, 0644, PUT_NEW);
 	if (r && r != -EEXIST)
 		return path_fail(cell_error_slot(call), r, "create", path);
@@ -260,7 +290,7 @@ int store_confirm(struct store *store, struct db *db)
 
 	if (!store->is_new)
 		return 0;
-	path_of(marker, store, LAYOUT_MARKER);
+	store_path(marker, store, LAYOUT_MARKER);
 	r = path_write(marker, file, strlen(file), db->env.err);
 	if (r)
 		return r;
@@ -306,8 +336,8 @@ int store_rename(struct store *store, struct cell_call *call, const char *file)
 
 	if (r)
 		return r;
-	path_of(to, store, file);
-	path_of(marker, store, LAYOUT_MARKER);
+	store_path(to, store, file);
+	store_path(marker, store, LAYOUT_MARKER);
 	(void)snprintf(log, sizeof log, "%s-wal", store->path);
 	store_close(store);
 	if (path_exists(log))
@@ -329,7 +359,7 @@ int store_set_heir(struct store *store, struct cell_call *call, const char *heir
 	char path[PATH_MAX];
 	int r;
 
-	path_of(path, store, LAYOUT_HEIR);
+	store_path(path, store, LAYOUT_HEIR);
 	r = path_write(path, heir, strlen(heir), cell_error_slot(call));
 	if (!r)
 		(void)snprintf(store->heir, sizeof store->heir, "%s", heir);
@@ -360,7 +390,7 @@ static int folder_rename(struct store *store, struct cell_call *call)
 	if (rename(from, to) < 0)
 		return path_fail(cell_error_slot(call), -errno, "create", to);
 	names_exchange(store);
-	path_of(store->path, store, file);
+	store_path(store->path, store, file);
 	return folder_sync(store->stores->folder, cell_error_slot(call));
 }
 
@@ -379,7 +409,7 @@ void store_settle(struct store *store, struct cell_call *call)
 			 store->heir, cell_error(call)->text);
 		return;
 	}
-	path_of(path, store, LAYOUT_HEIR);
+	store_path(path, store, LAYOUT_HEIR);
 	(void)unlink(path);
 	*store->heir = '\0';
 }

@@ -11,6 +11,9 @@
 #include <limits.h>
 #include <sys/types.h>
 
+/* Whether external tables have claimed the file, and for which programs. */
+enum store_claim { STORE_UNCLAIMED, STORE_PRIVATE, STORE_SHARED };
+
 struct store {
 	struct list link;
 	struct stores *stores;
@@ -36,6 +39,13 @@ struct store {
 	struct catalog staged;
 	bool is_new; /* the marker does not name the file yet */
 	bool is_created;
+	enum store_claim staged_claim; /* its declarations are external: it writes nothing */
+
+	/* The file is claimed, or lacks Cell's tables. It keeps its journal mode. */
+	bool is_foreign;
+	enum store_claim claim;
+	struct db *replies; /* these two are replies.c's */
+	int64_t unconfirmed;
 
 	struct cell_error fault; /* of the file or its disk, until a write succeeds */
 	uint64_t locked_from_ms, locked_until_ms;
@@ -63,6 +73,8 @@ const char *stores_trouble(struct stores *stores, struct cell_call *call);
 
 /* Whether its file is that of the store NAME: see layout_suffix(). */
 bool store_keeps(const struct store *store, const char *name);
+/* The path of FILE in its folder. */
+void store_path(char ret[static PATH_MAX], const struct store *store, const char *file);
 /* NULL if it is not known. */
 struct store *store_find(struct stores *stores, const char *name);
 /* Find or add it. It need not have a file. */
@@ -76,6 +88,8 @@ int store_set_heir(struct store *store, struct cell_call *call, const char *heir
 
 /* Open its file and read the catalog, unless that is done. -EBUSY if the file is locked. */
 int store_load(struct store *store, struct cell_call *call);
+/* Load it anew, once its file has got Cell's tables. If that fails, the next use does it. */
+void store_reload(struct store *store, struct cell_call *call);
 /* Give a store without a file the one called FILE, which may exist. */
 int store_create(struct store *store, struct cell_call *call, const char *file);
 /* Make that durable; this one runs on a worker. Or take it back. */

@@ -1,5 +1,7 @@
 #include "writer.h"
 
+#include "replies.h"
+
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/thread.h>
@@ -31,17 +33,24 @@ static int begin(struct db *db, void *userdata)
 {
 	struct store *store = userdata;
 	struct db_result state;
-	int r = store_check_file(store, db->env.err) ?: db_exec(db, "BEGIN IMMEDIATE");
+	int r;
 
-	if (!r)
-		r = db_run(db, "SELECT max(last) FROM _cell_state", DB_NO_ARGS, &state);
+	/* The owner of external tables relies on its foreign keys. */
+	db->is_guest = store->is_foreign && !store->provisioner;
+	(void)sqlite3_db_config(db->handle, SQLITE_DBCONFIG_ENABLE_FKEY, db->is_guest, NULL);
+	r = store_check_file(store, db->env.err) ?: db_exec(db, "BEGIN IMMEDIATE");
+	if (r || store->is_foreign)
+		return r;
+	r = db_run(db, "SELECT max(last) FROM _cell_state", DB_NO_ARGS, &state);
 	if (!r)
 		store->last_commit = state.rows[0][0].integer;
 	return r;
 }
 
-static int commit(struct db *db, const struct store *store)
+static int commit(struct db *db, struct store *store)
 {
+	if (store->is_foreign)
+		return replies_commit(store, db);
 	return db_run(db, "UPDATE _cell_state SET last = ?1 WHERE last <> ?1",
 		      DB_ARGS(db_int(store->last_commit)), NULL)
 		       ?: db_exec(db, "COMMIT");
@@ -238,7 +247,7 @@ int writer_run_locked(struct driver_session *s, struct store *store,
 		const int64_t last = store->last_commit;
 
 		r = store_try_write(store, s->call, lone_job_run, &job);
-		if (!r && store->last_commit != last)
+		if (!r && (store->last_commit != last || store->is_foreign))
 			fault_clear(store);
 	}
 	while (n_held)

@@ -5,6 +5,7 @@
 #include "../file/writer.h"
 #include "../layout.h"
 #include "../sql/ddl.h"
+#include "claim.h"
 #include "move.h"
 #include "table.h"
 
@@ -17,7 +18,6 @@ static int prepare(struct driver_provision *p)
 {
 	const struct table_table *table = p->after->told;
 	const char *file = layout_file_of(table);
-	struct store *store;
 
 	if (file && !layout_file_is_valid(file))
 		return driver_provision_refuse(
@@ -28,7 +28,7 @@ static int prepare(struct driver_provision *p)
 		return driver_provision_refuse(p, "", "table",
 					       "names that begin with " DDL_OWN
 					       " or sqlite_ are reserved");
-	return store_add(stores_of(p->session->driver), p->call, table->store, &store);
+	return 0;
 }
 
 /* The file that N declarations name for STORE, or "". NULL if none of them is of STORE. */
@@ -69,24 +69,40 @@ static int restage(struct db *db, void *userdata)
 		       ?: catalog_read(db, store->name, store->heir, &store->staged);
 }
 
+/* In the transaction, so that a failed build leaves another application's file as it was. */
+static int file_adopt(struct db *db, void *store)
+{
+	return catalog_create(db) ?: restage(db, store);
+}
+
+static int store_take(struct driver_session *s, struct store *store)
+{
+	int r = task_lock_take(&store->lock, s->call);
+
+	if (r)
+		return r;
+	store->provisioner = s;
+	while (!r && (r = store_load(store, s->call)) == -EBUSY)
+		r = store_pause(store, s->call);
+	return r;
+}
+
 /* A table without `file` may come first. So the default name gives way to another. */
 static int store_begin(struct driver_session *s, struct store *store, const char *file)
 {
 	const char *plain = cell_arena_printf(cell_arena(s->call), "%s.db", store->name);
-	int r;
+	int r = 0;
 
 	if (!plain)
 		return no_memory(cell_error_slot(s->call), "a name");
-	r = task_lock_take(&store->lock, s->call);
-	if (r)
-		return r;
-	store->provisioner = s;
 	if (!*store->path)
 		r = store_create(store, s->call, *file ? file : plain);
 	else if (*file && strcmp(file, plain) != 0 &&
 		 strcmp(basename(store->path), plain) == 0)
-		r = store_load(store, s->call) ?: store_rename(store, s->call, file);
-	return r ?: writer_begin(store, s->call) ?: session_run(s, store, restage, store);
+		r = store_rename(store, s->call, file);
+	if (!r)
+		r = writer_begin(store, s->call);
+	return r ?: session_run(s, store, store->is_foreign ? file_adopt : restage, store);
 }
 
 struct ending {
@@ -112,8 +128,11 @@ static int end(struct driver_session *s, bool commits)
 
 		if (store->provisioner != s)
 			continue;
-		if (commits && !r)
+		if (commits && !r && store->staged_claim)
+			r = claim_store(store, s->call, store->staged_claim == STORE_SHARED);
+		else if (commits && !r)
 			r = session_run(s, store, commit, &ending);
+		store->staged_claim = STORE_UNCLAIMED;
 		if (ending.has_committed && !catalog_equal(&store->catalog, &store->staged)) {
 			catalog_deinit(&store->catalog);
 			store->catalog = store->staged;
@@ -126,20 +145,48 @@ static int end(struct driver_session *s, bool commits)
 		store_abandon(store);
 		if (ending.has_committed)
 			store_settle(store, s->call);
+		if (ending.has_committed && store->is_foreign)
+			store_reload(store, s->call);
 		writer_end(store, s->call);
 	}
 	return r;
 }
 
+/* External tables need no transaction. */
+static int store_open(struct store *store, const char *file, struct driver_provision *all,
+		      size_t n)
+{
+	int r = store_take(all->session, store);
+
+	for (size_t i = 0; !r && i < n; i++) {
+		const struct table_table *table = all[i].after->told;
+
+		if (store_of(&all[i]) != store)
+			continue;
+		r = claim_check(&all[i], all, n);
+		if (table_is_external(table) && store->staged_claim != STORE_PRIVATE)
+			store->staged_claim = table->shared ? STORE_SHARED : STORE_PRIVATE;
+	}
+	if (r || store->staged_claim)
+		return r;
+	return store_begin(all->session, store, file);
+}
+
 static int begin(struct driver_provision *all, size_t n)
 {
-	int r = move_begin(all, n);
+	struct store *added;
+	int r = 0;
 
+	for (size_t i = 0; !r && i < n; i++)
+		r = store_add(stores_of(all->session->driver), all->call,
+			      all[i].after->told->store, &added);
+	if (!r)
+		r = move_begin(all, n);
 	stores_each(store, stores_of(all->session->driver)) {
 		const char *file = file_wanted(store, all, n);
 
 		if (file && !r)
-			r = store_begin(all->session, store, file);
+			r = store_open(store, file, all, n);
 	}
 	for (size_t i = 0; !r && i < n; i++)
 		r = check_file(&all[i]);
@@ -229,7 +276,7 @@ static int drop(struct driver_session *s, const struct driver_record *record, bo
 	struct store *store = store_find(stores_of(s->driver), record->store);
 	struct table_dropping dropping = { .name = LAYOUT_NAME(record),
 					   .only_empty = only_empty };
-	int ended, r = store_begin(s, store, "") ?: driver_drop_check(s, record);
+	int ended, r = store_take(s, store) ?: store_begin(s, store, "") ?: driver_drop_check(s, record);
 
 	if (!r)
 		r = session_run(s, store, table_drop, &dropping)

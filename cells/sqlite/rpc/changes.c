@@ -1,6 +1,7 @@
 /* Reads and prunes the change log, which commit.c writes. */
 #include "../sqlite.h"
 
+#include "../file/replies.h"
 #include "../file/rows.h"
 #include "../file/writer.h"
 
@@ -32,11 +33,17 @@ int sqlite_log_bounds(struct driver_session *s, const struct driver_view *view,
 }
 
 /* The table may be renamed while it is watched. */
-int sqlite_log_read(struct driver_session *s, const struct driver_view *view, uint64_t after,
-		    size_t limit, struct driver_logged **ret, size_t *ret_n)
+static int log_select(struct driver_session *s, const struct driver_view *view,
+		      uint64_t after, size_t limit, struct db_result *ret)
 {
-	struct db_result log;
-	int r = session_select(
+	if (view->is_external)
+		return replies_select(
+			rows_store(view), s->call,
+			"SELECT at, NULL, new, '' FROM written WHERE version = ?1 AND at > ?2 ORDER BY at, n LIMIT ?3",
+			DB_ARGS(db_int((int64_t)view->schema->version), point(after),
+				point(limit)),
+			ret);
+	return session_select(
 		s, rows_store(view),
 		"SELECT at, old, new, replace(coalesce(former_name, name), '" OUTBOX_OUTSIDE
 		"', '') FROM _cell_changes "
@@ -44,7 +51,14 @@ int sqlite_log_read(struct driver_session *s, const struct driver_view *view, ui
 		"AND at > ?3 ORDER BY at, id LIMIT ?4",
 		DB_ARGS(db_int((int64_t)view->schema->version), db_text(LAYOUT_NAME(view)),
 			point(after), point(limit)),
-		&log);
+		ret);
+}
+
+int sqlite_log_read(struct driver_session *s, const struct driver_view *view, uint64_t after,
+		    size_t limit, struct driver_logged **ret, size_t *ret_n)
+{
+	struct db_result log;
+	int r = log_select(s, view, after, limit, &log);
 
 	if (r)
 		return r;

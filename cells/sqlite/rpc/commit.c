@@ -4,17 +4,20 @@
  */
 #include "../sqlite.h"
 
+#include "../file/replies.h"
 #include "../file/rows.h"
 #include "../file/writer.h"
 #include "query.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/driver/external.h>
 
 struct attempt {
 	struct driver_txn txn;
 	struct store *store;   /* that it writes */
 	struct store **stores; /* all that it uses */
 	size_t n_stores;
+	const struct driver_view *inserted; /* the external table of its last insert */
 	uint64_t n_migrations; /* of STORE, before the wait: a new table may refer to its rows
 				*/
 };
@@ -46,7 +49,12 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 		     const struct value *before, const struct value *after,
 		     const struct schema_key **)
 {
-	return rows_write(db_of(txn, view), view, before, after);
+	struct attempt *attempt = cell_container_of(txn, struct attempt, txn);
+	int r = rows_write(db_of(txn, view), view, before, after);
+
+	if (view->is_external && !before)
+		attempt->inserted = view;
+	return r;
 }
 
 /* Make the writes of TRIAL, run the query of HELD, and take the writes back. */
@@ -122,6 +130,14 @@ static int record(struct db *db, struct store *store, struct driver_commit *comm
 	return r;
 }
 
+static bool is_current(const struct driver_view *view)
+{
+	const struct store *store = rows_store(view);
+
+	return view->is_external ? store->is_foreign
+				 : catalog_is_current(&store->catalog, view);
+}
+
 static int attempt_run(struct db *db, void *userdata)
 {
 	struct attempt *attempt = userdata;
@@ -130,9 +146,7 @@ static int attempt_run(struct db *db, void *userdata)
 
 	commit->env = db->env;
 	for (size_t i = 0; i < commit->n_views; i++)
-		commit->is_stale |=
-			!catalog_is_current(&rows_store(commit->views[i])->catalog,
-					    commit->views[i]);
+		commit->is_stale |= !is_current(commit->views[i]);
 	if (commit->is_stale || attempt->store->n_migrations != attempt->n_migrations) {
 		commit->is_stale = true;
 		return cell_fail(db->env.err, CELL_ABORTED, "a table has changed meanwhile");
@@ -143,6 +157,8 @@ static int attempt_run(struct db *db, void *userdata)
 	if (r || !commit->in->n_writes)
 		return r;
 	db->env = commit->env;
+	if (attempt->store->is_foreign)
+		return replies_add(attempt->store, db, commit);
 	return record(db, attempt->store, commit);
 }
 
@@ -180,6 +196,21 @@ static int stores_find(struct driver_session *s, struct attempt *attempt)
 	return 0;
 }
 
+/* A commit has its reply stored at once, so it shares no transaction. Readers may delay it.
+ */
+static int foreign_run(struct driver_session *s, struct attempt *attempt)
+{
+	int r = 0;
+
+	while (!r &&
+	       (r = writer_run_locked(s, attempt->store, attempt->stores, attempt->n_stores,
+				      attempt_run, attempt)) == -EBUSY)
+		r = store_pause(attempt->store, s->call);
+	if (attempt->inserted)
+		driver_external_note_insert(s, attempt->inserted);
+	return r;
+}
+
 int sqlite_commit(struct driver_session *s, struct driver_commit *commit)
 {
 	const struct driver_env env = commit->env;
@@ -197,7 +228,9 @@ int sqlite_commit(struct driver_session *s, struct driver_commit *commit)
 	r = stores_find(s, &attempt);
 	if (r)
 		return r;
-	if (attempt.n_stores == 1)
+	if (attempt.store->is_foreign)
+		r = foreign_run(s, &attempt);
+	else if (attempt.n_stores == 1)
 		r = writer_run(s, attempt.store, attempt_run, &attempt);
 	else
 		r = writer_run_locked(s, attempt.store, attempt.stores, attempt.n_stores,
@@ -210,12 +243,15 @@ int sqlite_replied(struct driver_session *s, const struct driver_commit *commit,
 		   struct cell_bytes *ret_reply, uint64_t *ret_version)
 {
 	struct db_result found;
+	struct store *store;
 	int r;
 
 	if (!commit->in->n_writes)
 		return 0;
-	r = session_select(s, rows_store(commit->views[commit->in->writes[0].table]),
-			   "SELECT reply, at FROM _cell_replies WHERE id = ?1",
+	store = rows_store(commit->views[commit->in->writes[0].table]);
+	if (store->is_foreign)
+		return replies_find(store, s->call, commit->in->id, ret_reply, ret_version);
+	r = session_select(s, store, "SELECT reply, at FROM _cell_replies WHERE id = ?1",
 			   DB_ARGS(db_blob(commit->in->id, DRIVER_ID_SIZE)), &found);
 	if (r || !found.n)
 		return r;

@@ -104,7 +104,7 @@ static int names_check(struct db *db, const char *text, const struct query_table
 		    at[2].kind == SQL_END)
 			continue;
 		for (size_t i = 0; i < tables->n; i++)
-			if (strcasecmp(at[2].text, LAYOUT_NAME(tables->views[i])) == 0)
+			if (strcasecmp(at[2].text, ROWS_TABLE(tables->views[i])) == 0)
 				return cell_fail(db->env.err, CELL_PERMISSION_DENIED,
 						 "name the table '%s' without 'main.'",
 						 at[2].text);

@@ -20,6 +20,15 @@ static int load_once(struct store *store, struct cell_call *call)
 	return r;
 }
 
+int sqlite_load(struct driver_session *s, struct store *store)
+{
+	int r = 0;
+
+	while (!r && (r = load_once(store, s->call)) == -EBUSY)
+		r = store_pause(store, s->call);
+	return r;
+}
+
 static bool matches(const struct driver_record *record, const struct driver_filter *filter)
 {
 	return (record->is_current || !filter->only_current) &&
@@ -56,12 +65,11 @@ int sqlite_list(struct driver_session *s, const struct driver_filter *filter,
 	*ret = NULL;
 	*ret_n = 0;
 	stores_each(store, stores_of(s->driver)) {
-		int r = 0;
+		int r;
 
 		if (filter->store && !store_keeps(store, filter->store))
 			continue;
-		while (!r && (r = load_once(store, s->call)) == -EBUSY && filter->store)
-			r = store_pause(store, s->call);
+		r = filter->store ? sqlite_load(s, store) : load_once(store, s->call);
 		/* One bad file must not stop other stores. Health reports it. */
 		if (r && !filter->store && !cell_call_is_cancelled(s->call))
 			continue;
@@ -89,9 +97,17 @@ static int view_bind(struct db *db, void *userdata)
 int sqlite_bind(struct driver_session *s, struct driver_view *view)
 {
 	struct binder binder = { .view = view };
+	int r = store_add(stores_of(s->driver), s->call, view->store, &binder.store);
 
-	return store_add(stores_of(s->driver), s->call, view->store, &binder.store)
-		       ?: session_run(s, binder.store, view_bind, &binder);
+	if (!r && view->is_external)
+		r = sqlite_load(s, binder.store);
+	if (r)
+		return r;
+	if (view->is_external && !binder.store->is_foreign)
+		return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
+				   "store '%s' has no file with external tables",
+				   view->store);
+	return session_run(s, binder.store, view_bind, &binder);
 }
 
 struct getter {
@@ -122,17 +138,33 @@ static int fetch(struct db *db, void *cursor)
 	return rows_fetch(db, cursor);
 }
 
+static int batch_give(const struct rows_cursor *cursor, struct driver_sink *sink)
+{
+	size_t at = 0;
+	int r;
+
+	do {
+		const size_t left = cursor->n - at;
+		const size_t n = left < DRIVER_SCAN_SHORT ? left : DRIVER_SCAN_SHORT;
+
+		r = sink->take(sink, n ? cursor->rows + at : NULL, n);
+		at += n;
+	} while (!r && at < cursor->n);
+	return r;
+}
+
 /* The open statement keeps its snapshot. A slow client holds a connection, but no thread. */
 int sqlite_scan(struct driver_session *s, const struct driver_scan *scan,
 		struct driver_sink *sink)
 {
 	cell_cleanup(lease_give) struct lease lease = { 0 };
-	struct rows_cursor cursor = { .scan = scan };
+	/* Another application's file may lack a write-ahead log. Then it holds up writers. */
+	struct rows_cursor cursor = { .scan = scan,
+				      .reads_ahead = s->is_long && scan->view->is_external };
 	int r = lease_take(&lease, s, rows_store(scan->view));
 
 	while (!r && !cursor.is_done)
-		r = lease_run(&lease, fetch, &cursor)
-			    ?: sink->take(sink, cursor.rows, cursor.n);
+		r = lease_run(&lease, fetch, &cursor) ?: batch_give(&cursor, sink);
 	rows_close(&cursor);
 	return r;
 }

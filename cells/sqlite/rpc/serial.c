@@ -26,8 +26,7 @@ static int skip(struct db *db, struct taking *t, const char *sql)
 {
 	const uint32_t number = t->view->columns[t->column].told->number;
 	struct db_result used;
-	int r = db_run(db, sql, DB_ARGS(db_text(LAYOUT_NAME(t->view)), db_int(number)),
-		       &used);
+	int r = db_run(db, sql, DB_ARGS(db_text(ROWS_TABLE(t->view)), db_int(number)), &used);
 
 	if (!r && used.n && used.rows[0][0].integer >= t->first &&
 	    __builtin_add_overflow(used.rows[0][0].integer, 1, &t->first))
@@ -37,15 +36,19 @@ static int skip(struct db *db, struct taking *t, const char *sql)
 
 static int first_find(struct db *db, struct taking *t)
 {
-	int r;
+	int r = 0;
 
 	t->first = t->floor;
-	r = skip(db, t, "SELECT next - 1 FROM _cell_serials WHERE name = ?1 AND number = ?2");
+	if (!t->view->is_external)
+		r = skip(
+			db, t,
+			"SELECT next - 1 FROM _cell_serials WHERE name = ?1 AND number = ?2");
 	if (!r && is_the_key(t))
 		r = skip(db, t,
 			 "SELECT seq FROM sqlite_sequence WHERE name = ?1 COLLATE NOCASE");
-	/* Another column may lack an index, so its rows are read only once. */
-	if (r || (!is_the_key(t) && t->n && t->first > 1))
+	/* Another column may lack an index. Its rows are read again only if others add some.
+	 */
+	if (r || (!is_the_key(t) && !t->view->is_adopted && t->n && t->first > 1))
 		return r;
 	return skip(db, t,
 		    cell_arena_printf(db->env.arena, "SELECT max(%s) FROM %s",
@@ -54,11 +57,13 @@ static int first_find(struct db *db, struct taking *t)
 
 static int next_store(struct db *db, const struct taking *t)
 {
-	const struct db_args args = DB_ARGS(db_text(LAYOUT_NAME(t->view)),
+	const struct db_args args = DB_ARGS(db_text(ROWS_TABLE(t->view)),
 					    db_int(t->view->columns[t->column].told->number),
 					    db_int(t->first + t->n));
-	int r = db_run(db, "REPLACE INTO _cell_serials VALUES (?1, ?2, ?3)", args, NULL);
+	int r = 0;
 
+	if (!t->view->is_external)
+		r = db_run(db, "REPLACE INTO _cell_serials VALUES (?1, ?2, ?3)", args, NULL);
 	if (r || !is_the_key(t))
 		return r;
 	return db_run(db, "DELETE FROM sqlite_sequence WHERE name = ?1 COLLATE NOCASE", args,

@@ -70,14 +70,14 @@ int driver_command_rotate_key(struct command *command, const char *cell, bool ot
 	return 0;
 }
 
-int driver_command_pull(struct command *command, const char *cell)
+int driver_command_pull(struct command *command, const char *cell, size_t first)
 {
 	struct cell_call *call = command_call(command);
 	struct database_pull_request request = { 0 };
 	struct database_pulled pulled;
 	int err = 0;
 
-	for (size_t i = 1; !err && command_arg(command, i); i++)
+	for (size_t i = first; !err && command_arg(command, i); i++)
 		err = cell_append(call, request.n_tables, request.tables,
 				  command_arg(command, i));
 	if (!err)

@@ -17,7 +17,9 @@ static int live_check(struct driver_session *s, const struct schema *declared,
 		      struct external_report *ret)
 {
 	const struct table_table *table = declared->told;
-	struct external_table live = { .schema = table->schema,
+	struct external_table live = { .store = table->store,
+				       .declared = table,
+				       .schema = table->schema,
 				       .name = external_table_name(table) };
 	int r = s->driver->ops->external->describe(s, &live);
 

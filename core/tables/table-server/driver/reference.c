@@ -69,7 +69,8 @@ static int links_to(struct applying *a, const struct applied *row, link_fn *fn)
 			struct link link;
 			int r;
 
-			if (!is_table(row->view, child->store, told->references[k].table))
+			if (child->is_external ||
+			    !is_table(row->view, child->store, told->references[k].table))
 				continue;
 			r = link_read(a, child, &told->references[k], &link)
 				    ?: fn(a, &link, row);
@@ -230,7 +231,8 @@ int reference_check(struct applying *a)
 		const struct applied *row = &a->applied[i];
 		int r = row->before ? links_to(a, row, parent_check) : 0;
 
-		if (!r && row->after)
+		/* The engine enforces the foreign keys of an external table. */
+		if (!r && row->after && !row->view->is_external)
 			r = child_check(a, row);
 		if (r)
 			return r;

@@ -43,7 +43,10 @@ struct external_reference {
 struct external_table {
 	const char *schema, *name; /* the caller sets these; SCHEMA as in a declaration */
 	const char *obstacle;      /* why no struct can view it: "is a view"; or NULL */
-	size_t n_columns;          /* 0: there is no such table */
+	const char *store;         /* of the declaration; for `pull`, the engine may set it */
+	const struct table_table *declared; /* the one that is checked; NULL for `pull` */
+	const char *source; /* may be NULL: how its columns were found, for `pull` */
+	size_t n_columns;   /* 0: there is no such table */
 	const struct external_column *columns;
 	size_t n_indexes;
 	const struct external_index *indexes;

@@ -1,0 +1,169 @@
+#!/usr/bin/env bats
+# An external table is only viewed: its owner's file gets nothing but rows.
+# shellcheck disable=SC2086,SC2154 # lists of words; variables of the helpers
+
+load shop
+
+setup() {
+	shop_setup
+	sqlite3 owner.db 'CREATE TABLE client (id integer NOT NULL PRIMARY KEY AUTOINCREMENT,
+		name varchar(40) NOT NULL UNIQUE, joined datetime, photo BLOB);
+	CREATE TABLE "Open Bill" (id integer PRIMARY KEY AUTOINCREMENT, "default" bool NOT NULL,
+		cents int NOT NULL, note text DEFAULT '\''none'\'', twice int AS (2 * cents),
+		client bigint REFERENCES client DEFERRABLE INITIALLY DEFERRED);
+	CREATE INDEX by_client ON "Open Bill" (client); CREATE TABLE keyless (x);
+	INSERT INTO client VALUES (1, '\''ada'\'', '\''2031-05-06 07:08:09'\'', NULL);
+	INSERT INTO "Open Bill" VALUES (1, 1, 5, '\''first'\'', 1), (2, 0, 7, NULL, NULL)'
+	cell -q sqlite adopt shop owner.db
+	before=$(schema)
+}
+
+key='[[sqlite::key, sqlite::serial]] int64_t id;'
+all="$key"' [[sqlite::column("default")]] bool is_default; int32_t cents;
+	bool has_client; [[sqlite::ref("client")]] int64_t client;'
+
+# view MEMBERS [BODY]: BODY has call, row and err
+view() {
+	cat >shop.c <<-C
+		#include <cell/cell.h>
+		#include <stdio.h>
+		struct [[sqlite::table(external = true)]] client { $key const char *name; };
+		struct [[sqlite::table(name = "Open Bill", external = true)]] bill { $1 };
+		${more:-}
+		int main(void)
+		{
+			struct cell_call *call = cell_open("shop");
+			struct bill row = { 0 };
+			int err = bill_get(call, 1, &row);
+
+			${2:-}
+			return cell_exit(call, err);
+		}
+	C
+	cellc $flags -o shop shop.c $libs
+}
+
+rows() { sql 'SELECT * FROM "Open Bill"' | xargs; }
+schema() { sql .schema 'PRAGMA journal_mode' 'PRAGMA schema_version'; }
+
+@test "a struct with some of the columns reads and writes, and leaves no trace" {
+	more='[[sqlite::query("SELECT sum(cents) FROM bill WHERE is_default")]] int total(struct cell_call *call, int64_t *ret);'
+	view "$all" 'int64_t sum = 0;
+		row.cents = 8;
+		err = err ?: bill_update(call, &row);
+		row.cents = 6;
+		err = err ?: bill_update(call, &row);
+		row.id = 0;
+		err = err ?: bill_insert(call, &row) ?: total(call, &sum);
+		row.client = 9;
+		printf("%d %d %s", (int)row.id, (int)sum, cell_status_name(bill_update(call, &row)));
+		printf(" %s\n", cell_status_name(client_delete(call, 1)));'
+	[ "$(./shop)" = '3 12 FAILED_PRECONDITION FAILED_PRECONDITION' ]
+	[ "$(rows)" = '1|1|6|first|12|1 2|0|7||14| 3|1|6|none|12|1' ]
+	cell health
+	[ "$(schema)" = "$before" ]
+}
+
+@test "the build refuses what the table lacks, and tables of Cell beside it" {
+	run ! view "$key int32_t gone; const char *note; const char *cents;"
+	[[ $output == *"has no column 'gone'"*"'note' of table Open Bill may be NULL"*"'cents' of table Open Bill is INT"* ]]
+	run ! view "$key [[sqlite::index, sqlite::ref(\"client\")]] int64_t cents;"
+	[[ $output == *'no index on (cents)'*'no foreign key to client'* ]]
+	own='struct [[sqlite::table]] own { [[sqlite::key]] int64_t id; };'
+	more=$own run ! view "$all"
+	[[ $output == *'Cell adds nothing to their file'* ]]
+	view "$all"
+	cell -q retire sqlite
+	cell -q run sqlite
+	echo "#include <cell/cell.h>
+		$own" >own.c
+	run ! cellc $flags -c own.c
+	[[ $output == *'Cell adds nothing to their file'* ]]
+	[ "$(schema)" = "$before" ]
+}
+
+@test "a failed adoption leaves no trace, and a good one numbers past other writers" {
+	echo '#include <cell/cell.h>
+		struct [[sqlite::table]] client { [[sqlite::key]] int64_t id; int32_t gone; };' >own.c
+	run ! cellc $flags -c own.c
+	[[ $output == *"has no column 'gone'"* ]]
+	[ "$(schema)" = "$before" ]
+
+	sql 'CREATE TABLE ticket (name TEXT PRIMARY KEY, number INTEGER)'
+	echo '#include <cell/cell.h>
+		struct [[sqlite::table]] ticket { [[sqlite::key]] const char *name; [[sqlite::serial]] int64_t number; };
+		int main(int, char **argv) { struct cell_call *call = cell_open("shop");
+			return cell_exit(call, ticket_insert(call, &(struct ticket){ .name = argv[1] })); }' >own.c
+	cellc $flags -o own own.c $libs
+	[ "$(sql 'PRAGMA journal_mode')" = wal ]
+	./own a
+	sql "INSERT INTO ticket VALUES ('b', 2)"
+	./own c
+	[ "$(sql 'SELECT count(DISTINCT number) FROM ticket')" = 3 ]
+}
+
+@test "health names the column that the owner has changed" {
+	view "$all"
+	./shop
+	sql 'ALTER TABLE "Open Bill" RENAME cents TO amount'
+	until_so 60 health_says "table Open Bill has no column 'cents'"
+	run ! ./shop
+	sql 'ALTER TABLE "Open Bill" RENAME amount TO cents'
+	./shop
+	until_so 60 cell -q health
+}
+
+@test "a read-only file is pulled and read" {
+	cell -q retire sqlite
+	chmod 444 "$(cell sqlite path shop)"
+	cell -q retire sqlite
+	cell -q run sqlite
+	cell sqlite pull >tables.h 2>notes
+	grep -q 'keyless has no primary key' notes
+	cell sqlite pull shop/client | grep -q 'sqlite::unique(name)'
+	echo '#include "tables.h"
+		#include <stdio.h>
+		[[sqlite::atomic]] static int both(struct cell_call *call, struct open_bill *bill, struct client *client)
+		{ return open_bill_get(call, 1, bill) ?: client_get(call, bill->client, client); }
+		int main(void) { struct cell_call *call = cell_open("shop"); struct open_bill bill; struct client client;
+			int err = both(call, &bill, &client);
+			if (!err) printf("%s %s", client.name, cell_status_name(open_bill_delete(call, 2)));
+			return cell_exit(call, err); }' >shop.c
+	cellc $flags -o shop shop.c $libs
+	[ "$(./shop)" = 'ada PERMISSION_DENIED' ]
+	cell health
+}
+
+@test "a cursor does not hold up its own program's writes" {
+	sql 'WITH n (i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM n WHERE i < 30000)
+		INSERT INTO "Open Bill" SELECT i, 0, 1, hex(zeroblob(100)), NULL FROM n'
+	view "$all bool has_note; const char *note;" 'struct bill_cursor all = bill_each(call);
+		row.cents = 99;
+		if (!err && bill_next(&all))
+			err = bill_update(call, &row);
+		while (bill_next(&all));
+		err = bill_end(&all) ?: err;'
+	./shop
+	[ "$(sql 'SELECT cents FROM "Open Bill" WHERE id = 1')" = 99 ]
+}
+
+remove() {
+	cell call --timeout 60s sqlite Tables.Commit '{"id": "AAECAwQFBgcICQoLDA0ODw==",
+		"tables": [{"store": "shop", "name": "bill"}], "writes": [{"kind": "DELETE", "row": "CAI="}]}'
+}
+
+@test "a commit that is sent again takes effect once" {
+	view "$all"
+	remove
+	[ "$(rows)" = '1|1|5|first|10|1' ]
+	sql 'INSERT INTO "Open Bill" VALUES (2, 0, 7, NULL, NULL)'
+	cell -q retire sqlite
+	remove
+
+	cell -q retire sqlite
+	replies=$(dirname "$(cell sqlite path shop)")/.replies
+	sqlite3 "$replies" 'DROP TABLE written; DROP TABLE replies' ".read $CELL_TOP/tests/formats/viewed-replies-1.sql"
+	run ! remove
+	[[ $output == *'may or may not have it'* ]]
+	[ "$(sql 'SELECT count(*) FROM "Open Bill"')" = 2 ]
+}
