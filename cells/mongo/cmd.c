@@ -4,13 +4,16 @@
 #include <string.h>
 
 static const struct opts_argument arguments[] = {
-	{ "ACTION", .choices = "status|rotate-key", .is_optional = true,
-	  .help = "status (if left out), or rotate-key: a new key for encrypted columns" },
+	{ "ACTION", .choices = "status|pull|rotate-key", .is_optional = true,
+	  .help = "status (if left out); pull: structs for existing collections; rotate-key: a new key for encrypted columns" },
+	{ "COLLECTION", .is_optional = true, .repeats = true,
+	  .help = "for pull; all collections if left out" },
 	{ 0 },
 };
 
 static const struct opts_example examples[] = {
 	{ "cell mongo", "show the server and the collections" },
+	{ "cell mongo pull users", "write a struct that views the collection users" },
 	{ "cell mongo rotate-key", "seal all encrypted columns with a new key" },
 	{ 0 },
 };
@@ -35,6 +38,11 @@ int main(int argc, char **argv)
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
 	action = command_arg(&command, 0);
+	if (action && strcmp(action, "pull") == 0)
+		return command_end(&command, driver_command_pull(&command, "mongo", 1));
+	if (command_arg(&command, 1))
+		return command_end(&command,
+				   command_usage(&command, "only pull takes collections"));
 	if (action && strcmp(action, "rotate-key") == 0)
 		return command_end(&command,
 				   driver_command_rotate_key(&command, "mongo",

@@ -60,6 +60,8 @@ static const char *place(const struct driver *driver, const struct table_table *
 {
 	const struct mongo *mongo = (const struct mongo *)driver;
 
+	if (table_is_external(table))
+		return external_table_name(table);
 	return catalog_collection(&mongo->catalog, table->store, table->name, arena);
 }
 
@@ -84,6 +86,7 @@ static const struct driver_ops ops = {
 	.status = status,
 	.place = place,
 	.provision = &mongo_provision,
+	.external = &mongo_external,
 	.marks = &mongo_marks,
 	.macros = mongo_macros,
 };

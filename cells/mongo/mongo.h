@@ -7,6 +7,7 @@
 #include "server/server.h"
 
 #include <cell/internal/batcher.h>
+#include <cell/internal/driver/external.h>
 
 /* Reads trust the copy of the catalog for so long. A migration waits that out. */
 #define CATALOG_LEASE_MS 1000
@@ -92,6 +93,10 @@ int serial_next(struct driver_session *s, const struct driver_view *view, size_t
 int serial_adopt(struct link *link, const struct layout *layout);
 int serial_raise(struct driver_session *s, const struct driver_view *view, size_t column,
 		 int64_t first);
+
+/* ---- external/describe.c ---- */
+
+extern const struct driver_external_ops mongo_external;
 
 /* ---- deployed.c ---- */
 

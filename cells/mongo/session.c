@@ -76,6 +76,8 @@ int catalog_check(const struct catalog *catalog, const struct driver_view *view,
 	const struct catalog_table *table = catalog_find(catalog, view->store, view->name);
 	const struct layout *layout = view->now->own;
 
+	if (view->is_external)
+		return 0;
 	if (table && table->id == layout->table && table->version == layout->schema->version)
 		return 0;
 	return cell_fail(err, CELL_ABORTED, "table %s has changed", view->name);
@@ -100,7 +102,7 @@ int session_check(struct driver_session *s, const struct driver_view *view)
 {
 	int r = 0;
 
-	if (s->own)
+	if (s->own || view->is_external)
 		return 0;
 	if (clock_ms(CLOCK_BOOTTIME) >= mongo_of(s)->lease_ends_ms)
 		r = lease_renew(s);
@@ -127,12 +129,29 @@ int session_list(struct driver_session *s, const struct driver_filter *filter,
 	return 0;
 }
 
+/* It has no entry in the catalog, so its version numbers it. */
+static int external_bind(struct driver_session *s, struct driver_view *view,
+			 struct layout *layout)
+{
+	layout->table = (int64_t)view->schema->version;
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (layout->fields[i].form == FORM_HEX)
+			return cell_refuse(
+				s->call, CELL_FAILED_PRECONDITION,
+				"MongoDB sorts the bytes of '%s' by their length; give the "
+				"member a fixed length, or remove its index",
+				layout->fields[i].column->name);
+	return 0;
+}
+
 int session_bind(struct driver_session *s, struct driver_view *view)
 {
 	const struct catalog *catalog = catalog_of(s);
 	const struct catalog_table *table = catalog_find(catalog, view->store, view->name);
 	const char *collection =
-		catalog_collection(catalog, view->store, view->name, &view->arena);
+		view->is_external
+			? external_table_name(view->schema->told)
+			: catalog_collection(catalog, view->store, view->name, &view->arena);
 	struct layout *layout = cell_arena_alloc(&view->arena, sizeof *layout);
 	int r;
 
@@ -144,5 +163,7 @@ int session_bind(struct driver_session *s, struct driver_view *view)
 	view->own = layout;
 	for (size_t i = 0; !r && i < view->schema->n_columns; i++)
 		view->columns[i].is_date = layout->fields[i].form == FORM_DATE;
-	return r;
+	if (r || !view->is_external)
+		return r;
+	return external_bind(s, view, layout);
 }

@@ -107,8 +107,12 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 	struct batch *batch = batch_of(txn);
 	struct buffer *buffer = &batch->buffer;
 	size_t n_keys = batch->is_careful ? view->schema->n_keys : 1;
+	struct driver_session session = { .call = buffer->link->call,
+					  .driver = &batch->mongo->driver };
 	int r = 0;
 
+	if (view->is_external && !before)
+		driver_external_note_insert(&session, view);
 	for (size_t i = 0; !r && i < n_keys; i++) {
 		const struct schema_key *key = &view->schema->keys[i];
 		struct value *other = NULL;
@@ -174,12 +178,81 @@ static int commit_apply(struct batch *batch, struct driver_commit *commit, uint6
 	return 0;
 }
 
+/* Their user may have no right to write, and they need only a snapshot. */
+static bool only_read_external(struct driver_commit *const *commits, size_t n)
+{
+	for (size_t c = 0; c < n; c++) {
+		if (commits[c]->in->n_writes || !commits[c]->n_views)
+			return false;
+		for (size_t i = 0; i < commits[c]->n_views; i++)
+			if (!commits[c]->views[i]->is_external)
+				return false;
+	}
+	return true;
+}
+
+static const struct driver_view *twin_find(const struct driver_view *view,
+					   struct driver_commit *const *commits, size_t n)
+{
+	const struct layout *own = view->own;
+
+	for (size_t c = 0; c < n; c++)
+		for (size_t i = 0; i < commits[c]->n_views; i++) {
+			const struct layout *other = commits[c]->views[i]->own;
+
+			if (other->table != own->table &&
+			    strcmp(other->collection, own->collection) == 0)
+				return commits[c]->views[i];
+		}
+	return NULL;
+}
+
+/* The buffer would keep one document twice. The refusal splits a batch. */
+static int externals_check(struct link *link, struct driver_commit *const *commits, size_t n,
+			   bool *ret_has_any)
+{
+	for (size_t c = 0; c < n; c++)
+		for (size_t i = 0; i < commits[c]->n_views; i++) {
+			const struct driver_view *view = commits[c]->views[i];
+
+			*ret_has_any |= view->is_external;
+			if (view->is_external && twin_find(view, commits, n))
+				return cell_refuse(
+					link->call, CELL_FAILED_PRECONDITION,
+					"one transaction cannot use two structs for the collection %s",
+					external_table_name(view->schema->told));
+		}
+	return 0;
+}
+
+static int batch_begin(struct batch *batch, struct driver_commit *const *commits, size_t n,
+		       struct head *ret)
+{
+	struct link *link = batch->buffer.link;
+	bool has_external = false;
+	int r = externals_check(link, commits, n, &has_external);
+
+	if (r)
+		return r;
+	if (only_read_external(commits, n)) {
+		link_begin(link);
+		return 0;
+	}
+	r = head_lock(link, n, ret);
+	/* No build has made the head for external tables. */
+	if (!r && !ret->generation && has_external) {
+		link_abort(link);
+		r = head_create(link) ?: head_lock(link, n, ret);
+	}
+	return r ?: catalog_follow(link, ret, batch->mongo);
+}
+
 static int batch_apply(struct batch *batch, struct driver_commit *const *commits,
 		       int *results, size_t n)
 {
 	struct link *link = batch->buffer.link;
-	struct head head;
-	int r = head_lock(link, n, &head) ?: catalog_follow(link, &head, batch->mongo);
+	struct head head = { 0 };
+	int r = batch_begin(batch, commits, n, &head);
 
 	if (r)
 		return r;
@@ -241,6 +314,8 @@ void batch_run(struct mongo *mongo, struct link *link, struct driver_commit *con
 		return;
 	}
 	commits[0]->may_retry = link->fault.is_transient;
+	if (only_read_external(commits, n))
+		return;
 	/* An empty transaction waits until a majority has what the failed one saw. */
 	r = head_lock(link, 1, &head) ?: link_commit(link);
 	if (r)

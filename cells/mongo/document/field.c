@@ -3,6 +3,7 @@
 #include "nested.h"
 #include "path.h"
 
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
@@ -44,7 +45,9 @@ struct field field_of(const struct schema *schema, size_t i)
 			       .is_indexed = is_indexed(schema, i) };
 
 	field.form = form_of(column, field.is_indexed);
-	if (named)
+	if (table_is_external(schema->told))
+		field.name = external_column_name(schema->told, column->name);
+	else if (named)
 		field.name = named + strlen(TABLE_NATIVE_FIELD);
 	else if (schema->columns[i].is_key && schema->keys[0].n == 1)
 		field.name = FIELD_ID;

@@ -5,8 +5,15 @@
 /* Adoption checks so many documents. A later one that does not fit fails when it is read. */
 #define SAMPLE_DOCS 1000
 
-/* Why a collection with this entry of listCollections cannot be a table; or NULL. */
-static const char *kind_fault(const bson_t *reply)
+int collection_find(struct link *link, const char *collection, bson_t **ret_reply)
+{
+	return link_run(link, LINK_PLAIN,
+			BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name",
+				 BCON_UTF8(collection), "}"),
+			ret_reply);
+}
+
+const char *collection_fault(const bson_t *reply)
 {
 	if (strcmp(doc_text(reply, FIRST_DOC ".type"), "collection") != 0)
 		return "is a view or a time series";
@@ -33,20 +40,17 @@ int collection_inspect(struct link *link, const struct layout *layout,
 {
 	cell_cleanup(doc_freep) bson_t *reply = NULL;
 	struct sample sample = { .sink.take = sample_take };
-	int r = link_run(link, LINK_PLAIN,
-			 BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name",
-				  BCON_UTF8(layout->collection), "}"),
-			 &reply);
+	int r = collection_find(link, layout->collection, &reply);
 
 	*ret_has_documents = false;
 	if (r || !bson_has_field(reply, FIRST_DOC))
 		return r;
-	if (kind_fault(reply))
+	if (collection_fault(reply))
 		return cell_refuse(
 			link->call, CELL_FAILED_PRECONDITION,
 			"%s %s: copy its documents to a plain collection, or give the "
 			"table another name",
-			layout->collection, kind_fault(reply));
+			layout->collection, collection_fault(reply));
 	r = rows_find(link, layout,
 		      BCON_NEW("find", BCON_UTF8(layout->collection), "limit",
 			       BCON_INT32(SAMPLE_DOCS)),

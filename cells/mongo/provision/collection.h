@@ -28,3 +28,8 @@ bool rewrite_moves_fields(const struct layout *from, const struct layout *to);
 /* Convert each document from one bound view to the other, in the open transaction. */
 int rewrite_documents(struct driver_session *s, const struct driver_view *from,
 		      const struct driver_view *to);
+
+/* Its entry of listCollections is the FIRST_DOC of the reply, if it exists. */
+int collection_find(struct link *link, const char *collection, bson_t **ret_reply);
+/* Why the collection of that REPLY cannot be a table; or NULL. */
+const char *collection_fault(const bson_t *reply);

@@ -328,7 +328,8 @@ static int end(struct driver_session *s, bool commits)
 
 	if (state->all->is_dry) {
 		for (size_t i = 0; !r && i < state->n; i++)
-			r = plan_make(state, &state->all[i], &state->plans[i]);
+			if (!table_is_external(state->all[i].after->told))
+				r = plan_make(state, &state->all[i], &state->plans[i]);
 		return r;
 	}
 	if (!state->has_changes)

@@ -37,12 +37,19 @@ use_compiles() {
 	project_enter "$dir/$1" "$1"
 	printf '#include <cell/cell.h>\n%s\n' "$2" |
 		sed "s/\\<ID\\>/[[NS::key]] int64_t id/; s/NS::/$ns::/g; s/ITEM/$1/g; s/DATE/$date/" >use.c
+	if [[ $ns == sqlite && $2 == *external* ]]; then
+		sqlite3 their.db 'CREATE TABLE "their rows" ("Id" bigint PRIMARY KEY)'
+		cell -q sqlite adopt "$1" their.db
+	fi
 	cellc $flags -c use.c
 }
 
 @test "the manual lists an attribute or an argument exactly if it compiles" {
 	local names code known n=0
 	[ "$ns" != postgres ] || sql 'CREATE TABLE "their rows" ("Id" bigint PRIMARY KEY)'
+	if [ "$ns" = mongo ]; then
+		mongo_py "db['their rows'].create_index('Id', unique=True)"
+	fi
 	described | sort >"$dir/described"
 	while IFS='|' read -r -u 4 names code; do
 		known=$(tr ' ' '\n' <<<"$names" | grep -xFf "$dir/described") || continue

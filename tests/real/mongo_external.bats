@@ -1,0 +1,117 @@
+#!/usr/bin/env bats
+# An external collection is only viewed, beside pymongo.
+# shellcheck disable=SC2086,SC2154 # lists of words; variables of the helpers
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mongo"
+load "$CELL_TOP/tests/lib/until"
+
+setup_file() { mongo_start "$BATS_FILE_TMPDIR/mongo"; }
+teardown_file() { mongo_stop; }
+
+setup() {
+	compile_setup
+	node_start
+	mongo_use "test$BATS_TEST_NUMBER"
+	mongo_connect
+	project_enter "$dir/shop" shop
+	mongo_py "import datetime
+db.Users.create_index('email', unique=True)
+db.Users.insert_many([{'_id': ObjectId('ab' * 12), 'email': 'a@example.org', 'visits': 1, 'tags': ['x'],
+    'createdAt': datetime.datetime(1970, 1, 1, 0, 0, 1), 'address': {'city': 'Rome'}, 'mixed': 1,
+    'token': Binary(bytes(16), 4), 'photo': b'1', 'score': 1.5, 'big': Int64(1), 'none': None},
+    {'email': 'b@example.org', 'visits': 2, 'createdAt': datetime.datetime(2030, 1, 1), 'mixed': 'a'}])
+db.create_collection('bills', validator={'\$jsonSchema': {'required': ['cents'], 'properties': {
+    'cents': {'bsonType': 'long'}, 'note': {'bsonType': ['string', 'null']}}}})"
+}
+
+teardown() { node_stop; }
+
+ada='"abababababababababababab"'
+key='[[mongo::key, mongo::object_id, mongo::column("_id")]] const char *id;'
+
+# build DECLARATIONS [STATEMENTS]
+build() {
+	cat >shop.c <<-C
+		#include <cell/cell.h>
+		#include <stdio.h>
+		$1
+		int main(void) { struct cell_call *call = cell_open("shop"); int err = 0; ${2:-} return cell_exit(call, err); }
+	C
+	cellc --start $flags -o shop shop.c $libs
+}
+
+user() { echo "struct [[mongo::table(name = \"Users\", external = true)]] user { $key $1 };"; }
+collections() { mongo_py "print(*sorted(db.list_collection_names()))"; }
+dump() { mongo_py "print([sorted(d.items()) for d in db.Users.find()], db.Users.index_information())"; }
+health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
+
+@test "pulled structs compile, and write back what they read" {
+	before=$(dump)
+	cell mongo pull >tables.h
+	[[ $(<tables.h) == *'From the first'*'unique(email)'*'From the validator'*'int64_t cents;'*'bool has_note;'* ]]
+	build '#include "tables.h"' 'struct users_cursor all = users_each(call);
+		for (struct users *it; !err && (it = users_next(&all));) {
+			it->visits++;
+			err = users_update(call, it);
+			it->visits--;
+			err = err ?: users_put(call, it);
+		}
+		err = users_end(&all) ?: err;
+		err = err ?: bills_insert(call, &(struct bills){ .id = '"$ada"', .cents = 5 });'
+	[ "$(collections)" = 'Users bills' ]
+	./shop
+	[ "$(dump)" = "$before" ]
+	[ "$(mongo_py "print(db.bills.find_one()['cents'])")" = 5 ]
+	cell health
+}
+
+@test "the build refuses what the collection lacks" {
+	run ! build "$(user 'int32_t email; double score; [[mongo::index]] int32_t visits;')"
+	[[ $output == *"'email' of table Users is string"*"'score' of table Users may be NULL"*'no index on (visits)'* ]]
+	run ! build "$(user '[[mongo::serial]] int32_t visits;')"
+	[[ $output == *"does not number its column 'visits'"* ]]
+	run ! build "$(user '[[mongo::field("visits")]] int32_t n;')"
+	[[ $output == *'write mongo::column'* ]]
+	[ "$(collections)" = 'Users bills' ]
+}
+
+@test "a transaction that only reads writes nothing, and health names a changed field" {
+	build "$(user 'int32_t visits;')
+		[[mongo::atomic]] static int twice(struct cell_call *call, struct user *u)
+		{ return user_get(call, \"cdcdcdcdcdcdcdcdcdcdcdcd\", u) == CELL_NOT_FOUND ? user_get(call, $ada, u) : CELL_INTERNAL; }" \
+		'struct user u; err = twice(call, &u); if (!err) printf("%d", u.visits);'
+	mongo_py "client.admin.command('configureFailPoint', 'failCommand', mode='alwaysOn', data={'errorCode': 13,
+	    'failCommands': ['findAndModify', 'insert', 'update', 'create', 'createIndexes']})"
+	run ./shop
+	mongo_py "client.admin.command('configureFailPoint', 'failCommand', mode='off')"
+	[ "$output" = 1 ]
+	mongo_py "db.Users.update_many({}, {'\$rename': {'visits': 'calls'}})"
+	until_so 60 health_says "column 'visits' of table Users"
+}
+
+@test "a transaction does not use two structs for one collection" {
+	mongo_py "db['a b'].insert_one({'_id': ObjectId('ab' * 12), 'n': 1})"
+	build "struct [[mongo::table(name = \"a b\", external = true)]] one { $key int32_t n; };
+		struct [[mongo::table(name = \"a b\", external = true)]] two { $key };
+		[[mongo::atomic]] static int both(struct cell_call *call)
+		{ return one_delete(call, $ada) ?: two_delete(call, $ada); }" 'err = both(call);'
+	run ! ./shop
+	[[ $output == *'two structs for the collection a b'* ]]
+}
+
+@test "a nested member has no form of its own" {
+	run ! build 'struct item { [[mongo::object_id]] const char *product; };
+		struct [[mongo::table]] cart { [[mongo::key]] int64_t id; struct item item; };'
+	[[ $output == *"'item.product' has mongo::object_id"* ]]
+}
+
+@test "an adopted collection numbers past other writers" {
+	mongo_py "db.ticket.insert_one({'_id': 'a', 'number': 1})"
+	build 'struct [[mongo::table]] ticket { [[mongo::key]] const char *name; [[mongo::serial]] int64_t number; };' \
+		'err = ticket_insert(call, &(struct ticket){ .name = "c" });'
+	mongo_py "db.ticket.insert_one({'_id': 'b', 'number': 2})"
+	./shop
+	[ "$(mongo_py "print(db.ticket.find_one('c')['number'])")" = 3 ]
+}
