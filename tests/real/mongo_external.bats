@@ -20,7 +20,8 @@ setup() {
 db.Users.create_index('email', unique=True)
 db.Users.insert_many([{'_id': ObjectId('ab' * 12), 'email': 'a@example.org', 'visits': 1, 'tags': ['x'],
     'createdAt': datetime.datetime(1970, 1, 1, 0, 0, 1), 'address': {'city': 'Rome'}, 'mixed': 1,
-    'token': Binary(bytes(16), 4), 'photo': b'1', 'score': 1.5, 'big': Int64(1), 'none': None},
+    'token': Binary(bytes(16), 4), 'photo': b'1', 'score': 1.5, 'big': Int64(1), 'none': None,
+    'price': Decimal128('1.10')},
     {'email': 'b@example.org', 'visits': 2, 'createdAt': datetime.datetime(2030, 1, 1), 'mixed': 'a'}])
 db.create_collection('bills', validator={'\$jsonSchema': {'required': ['cents'], 'properties': {
     'cents': {'bsonType': 'long'}, 'note': {'bsonType': ['string', 'null']}}}})"

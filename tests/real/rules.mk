@@ -193,7 +193,7 @@ $(AI_TOOLS)/model.gguf:
 
 check-django: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
-	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/django.bats
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh $(wildcard tests/real/django*.bats)
 
 check-avro: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
