@@ -12,14 +12,18 @@ static enum table_column_type type_by_values(const struct external_column *colum
 {
 	const struct column_facts *facts = column->own;
 
+	if (strcasecmp(column->type, "DATE") == 0 &&
+	    (!*facts->kind || strcmp(facts->kind, "text") == 0))
+		return TABLE_COLUMN_TYPE_DATE;
 	if (strcmp(facts->kind, "text") == 0)
 		return TABLE_COLUMN_TYPE_TEXT;
 	if (strcmp(facts->kind, "blob") == 0)
 		return TABLE_COLUMN_TYPE_BYTES;
 	if (strcasestr(column->type, "BOOL"))
 		return TABLE_COLUMN_TYPE_BOOL;
-	if (strcasestr(column->type, "DEC") || strcasestr(column->type, "NUM") ||
-	    strcmp(facts->kind, "real") == 0)
+	if (strcasestr(column->type, "DEC"))
+		return TABLE_COLUMN_TYPE_DECIMAL;
+	if (strcasestr(column->type, "NUM") || strcmp(facts->kind, "real") == 0)
 		return TABLE_COLUMN_TYPE_DOUBLE;
 	if (strcmp(facts->kind, "integer") == 0)
 		return TABLE_COLUMN_TYPE_INT64;

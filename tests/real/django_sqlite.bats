@@ -62,6 +62,7 @@ compile() {
 @test "each table is pulled, and its rows are written back as they were" {
 	local tags
 	before=$(sql .dump 'PRAGMA journal_mode')
+	[[ $(<tables.h) == *'cell_decimal price;'*'cell_date due;'* ]]
 	tags=$(sed -n 's/.*\]\] \([a-z_]*\) {$/\1/p' tables.h)
 	[ "$(wc -l <<<"$tags")" = "$(sql .tables | wc -w)" ]
 	compile '' "$(for tag in $tags; do

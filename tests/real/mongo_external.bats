@@ -51,7 +51,7 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 @test "pulled structs compile, and write back what they read" {
 	before=$(dump)
 	cell mongo pull >tables.h
-	[[ $(<tables.h) == *'From the first'*'unique(email)'*'From the validator'*'int64_t cents;'*'bool has_note;'* ]]
+	[[ $(<tables.h) == *'From the first'*'unique(email)'*'cell_decimal price;'*'From the validator'*'int64_t cents;'*'bool has_note;'* ]]
 	build '#include "tables.h"' 'struct users_cursor all = users_each(call);
 		for (struct users *it; !err && (it = users_next(&all));) {
 			it->visits++;
