@@ -70,7 +70,8 @@ int links_to(struct applying *a, const struct driver_view *view, link_fn *fn, vo
 			struct link link;
 			int r;
 
-			if (!is_table(view, child->store, told->references[k].table))
+			if (child->is_external ||
+			    !is_table(view, child->store, told->references[k].table))
 				continue;
 			r = link_read(a, child, &told->references[k], &link)
 				    ?: fn(a, &link, userdata);
@@ -454,7 +455,8 @@ int reference_check(struct applying *a)
 
 		if (row->before)
 			r = links_to(a, row->view, parent_check, row);
-		if (!r && row->after)
+		/* The engine enforces the foreign keys of an external table. */
+		if (!r && row->after && !row->view->is_external)
 			r = links_from(a, row->view, child_check, row);
 	}
 	return r;
