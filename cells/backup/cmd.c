@@ -115,7 +115,7 @@ static const struct opts_command restore_table = {
 			{ 0, "mesh-key", OPTS_FLAG, AT(mesh_key),
 			  .help = "only give the running node the mesh's key, and join the DHT" },
 			{ 0, "objects", OPTS_FLAG, AT(objects),
-			  .help = "only give the running node its lost objects" },
+			  .help = "only give the running node its lost objects; FILE may be a folder" },
 			{ 0, "region", OPTS_FLAG, AT(region),
 			  .help = "only give the running mesh the rows of the backup's region" },
 			{ 's', "statedir", OPTS_TEXT, AT(statedir), .value = "DIR",

@@ -1,5 +1,6 @@
 /* Objects whose files are missing: a backup lists them, and a restore puts them back. */
 #include "mesh.h"
+#include "shelf_walk.h"
 
 #include "ops_immutable.cell.h"
 
@@ -107,6 +108,10 @@ int missing_replicate(struct command *command, const char *statedir)
 
 struct recovery {
 	struct command *command;
+	/* Where to search: a folder of backups, or else one checked backup. */
+	const struct shelf *shelf;
+	int fd;
+	const json_t *contents;
 	const struct facts *facts;
 	json_t *missing;  /* the names of objects, by the paths of their files */
 	json_t *unpacked; /* members that lie in the current folder */
@@ -206,16 +211,38 @@ static int part_search(struct recovery *it, int fd, const json_t *node)
 	return part < 0 ? part : node_search(it, part);
 }
 
-static int backup_search(struct recovery *it, int fd, const json_t *nodes)
+static int backup_search(struct recovery *it, int fd, const json_t *contents)
 {
-	int r = missing_list(it);
+	const json_t *nodes = json_object_get(contents, "nodes");
+	int r = 0;
 
-	if (r == 0 && !nodes)
+	if (!nodes)
 		return node_search(it, fd);
 	for (size_t i = 0;
 	     r == 0 && json_object_size(it->missing) && i < json_array_size(nodes); i++)
 		r = part_search(it, fd, json_array_get(nodes, i));
 	return r;
+}
+
+static int on_file(void *recovery, int fd, const json_t *contents)
+{
+	struct recovery *it = recovery;
+	const int r = backup_search(it, fd, contents);
+
+	if (r < 0 || json_object_size(it->missing))
+		return r;
+	return SHELF_WALK_DONE;
+}
+
+static int objects_search(struct recovery *it)
+{
+	const int r = missing_list(it);
+
+	if (r < 0 || !json_object_size(it->missing))
+		return r;
+	if (it->shelf)
+		return shelf_walk(it->shelf, on_file, it);
+	return backup_search(it, it->fd, it->contents);
 }
 
 static int recovery_report(const struct recovery *it)
@@ -237,9 +264,14 @@ static int recovery_report(const struct recovery *it)
 	if (!n_missing)
 		return 0;
 	command->exit_on_error = EXIT_UNHEALTHY;
+	if (it->shelf)
+		return command_fail(
+			command, CELL_DATA_LOSS,
+			"the backups of that folder lack %zu of the lost objects, such as %s",
+			n_missing, first);
 	return command_fail(
 		command, CELL_DATA_LOSS,
-		"try another backup: this one lacks %zu of the lost objects, such as %s",
+		"try another backup: this one lacks %zu of the lost objects, such as %s; for a continuous backup, give its folder",
 		n_missing, first);
 }
 
@@ -254,21 +286,23 @@ int scratch_enter(struct command *command, char *path, const char **ret_folder)
 	return 0;
 }
 
-int missing_restore(struct command *command, int fd, const json_t *contents)
+static int recovery_run(struct recovery it)
 {
 	json_auto_t *missing = json_object(), *unpacked = json_array();
-	struct recovery it = { .command = command, .missing = missing, .unpacked = unpacked };
+	struct command *command = it.command;
 	char path[PATH_MAX];
 	cell_cleanup(path_removep) const char *folder = NULL;
 	struct core_node_status node;
 	/* Connect first: the run directory may be a relative path. */
 	int r = core_status(command_call(command), &node);
 
+	it.missing = missing;
+	it.unpacked = unpacked;
 	if (r == 0)
 		r = scratch_enter(command, path, &folder);
 	for (it.facts = facts_next(NULL); r == 0 && it.facts; it.facts = facts_next(it.facts))
 		if (facts_get(it.facts, "backup-files", "immutable"))
-			r = backup_search(&it, fd, json_object_get(contents, "nodes"));
+			r = objects_search(&it);
 	if (r < 0)
 		return r;
 	if (!it.n_restored || missing_replicate(command, node.statedir) == 0)
@@ -277,4 +311,15 @@ int missing_restore(struct command *command, int fd, const json_t *contents)
 	command->exit_on_error = EXIT_UNHEALTHY;
 	return recovery_report(&it)
 		       ?: command_fail(command, CELL_UNAVAILABLE, REPLICATE_ADVICE);
+}
+
+int missing_restore(struct command *command, int fd, const json_t *contents)
+{
+	return recovery_run(
+		(struct recovery){ .command = command, .fd = fd, .contents = contents });
+}
+
+int missing_restore_shelf(const struct shelf *shelf)
+{
+	return recovery_run((struct recovery){ .command = shelf->command, .shelf = shelf });
 }

@@ -7,6 +7,7 @@
 
 #include "copy.h"
 #include "replay.h"
+#include "shelf_walk.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
@@ -74,6 +75,22 @@ static const char *env_option(struct command *command)
 	return env ? command_text(command, " --env %s", env) : "";
 }
 
+static int objects_restore(struct restoring *restoring)
+{
+	struct command *command = restoring->command;
+	struct shelf shelf;
+	bool is_folder;
+	const int r = shelf_walk_open(&shelf, command, restoring->options->secret,
+				      restoring->path, &is_folder);
+
+	if (r < 0)
+		return r;
+	if (is_folder)
+		return missing_restore_shelf(&shelf);
+	return restoring_open(restoring)
+		       ?: missing_restore(command, restoring->fd, restoring->contents);
+}
+
 int backup_restore(struct command *command, const struct backup_options *given,
 		   const char *path)
 {
@@ -91,11 +108,11 @@ int backup_restore(struct command *command, const struct backup_options *given,
 	r = setup_find(&restoring.setup, options->statedir, &command->error);
 	if (r < 0)
 		return r;
+	if (options->objects)
+		return objects_restore(&restoring);
 	r = restoring_open(&restoring);
 	if (r < 0)
 		return r;
-	if (options->objects)
-		return missing_restore(command, restoring.fd, restoring.contents);
 	if (options->region)
 		return region_restore(command, options, restoring.fd, restoring.contents);
 	if (options->mesh_key) {

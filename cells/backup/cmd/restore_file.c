@@ -46,8 +46,8 @@ int restoring_open(struct restoring *restoring)
 	if (json_object_get(restoring->contents, "round"))
 		return command_fail(
 			restoring->command, CELL_INVALID_ARGUMENT,
-			"'%s' has only changes: give the folder of the backups to `cell restore --to`",
-			restoring->path);
+			"'%s' has only changes: give the folder of the backups to `cell restore %s`",
+			restoring->path, restoring->options->objects ? "--objects" : "--to");
 	return 0;
 }
 
