@@ -104,7 +104,8 @@ const char *db_history_reach(struct command *command, const struct celldb_logged
 		       time_print(at, table->kept_after_us),
 		       out_duration(age, age_us > 0 ? (uint64_t)age_us * 1000 : 0),
 		       table->kept_after_commit,
-		       table->was_rewritten ? "a migration, a move or a new key came since"
-					    : "older changes are deleted")
+		       table->was_rewritten
+			       ? "a migration, a move, a new key or a restore came since"
+			       : "older changes are deleted")
 		       ?: "the change log does not reach back so far";
 }

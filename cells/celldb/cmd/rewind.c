@@ -244,6 +244,22 @@ static int refusals_report(const struct rewind *rewind)
 	return 0;
 }
 
+/* A rewind keeps no state, so it cannot tell the commits of an earlier run from others. */
+static void undo_warn(const struct rewind *rewind)
+{
+	const struct table_table_ref *ref = &rewind->tables->ref;
+	struct strbuf line = strbuf_new(cell_arena(command_call(rewind->command)));
+
+	if (!rewind_count(rewind, REWIND_SAME))
+		return;
+	strbuf_put(&line, "cell db commits %s/%s", ref->store, ref->name);
+	command_note(
+		rewind->command,
+		"that command undoes only this run; if an earlier run took back other rows, "
+		"add its commits (see: %s)",
+		line_end(&line));
+}
+
 static int carry_out(struct rewind *rewind)
 {
 	struct command *command = rewind->command;
@@ -256,9 +272,11 @@ static int carry_out(struct rewind *rewind)
 	n = rewind_count(rewind, REWIND_DONE);
 	db_audit_count("rows", n);
 	command_audit_add("commits", rewind_print_made(rewind));
-	if (n)
-		command_note(command, "%zu row%s taken back; to undo that: %s", n,
-			     n == 1 ? "" : "s", undo_print(rewind));
+	if (n == 0)
+		return r;
+	command_note(command, "%zu row%s taken back; to undo that: %s", n, n == 1 ? "" : "s",
+		     undo_print(rewind));
+	undo_warn(rewind);
 	return r;
 }
 

@@ -64,6 +64,8 @@ has_chains() { [ "$(find "$saves" -name 'continuous-*.json' | wc -l)" = "$1" ]; 
 	cell -q restore --to "${output##* }" broken
 	[ "$(column purchase id)" = "$(seq 2)" ]
 	[ "$(column parcel id)" = 2 ]
+	run ! cell db rewind shop/purchase --to '1 hour ago' --yes
+	[[ $output == *'reaches back only to'* && $output == *restore* ]]
 	web 2 /orders --json '{"id": 4}'
 	until_so 60 prints $'1\n2\n4' column bill purchase
 }

@@ -131,6 +131,22 @@ answer() {
 	run -3 cell db rewind owner --commit 99999 --yes
 }
 
+@test "a second run says that its undo leaves out the first" {
+	owners
+	write 'DELETE FROM owner'
+	deletion=$(last_commit owner)
+	put owner id=5 name=Ada
+	run ! cell db rewind owner --commit "$deletion" --yes
+	[[ $output == *'2 rows taken back'* && $output != *'earlier run'* ]]
+	first=$(last_commit owner)
+	cell db delete owner 5
+	run -0 cell db rewind owner --commit "$deletion" --yes
+	[[ $output =~ 'undoes only this run'.*'earlier run'.*'(see: '([^\)]+) ]]
+	${BASH_REMATCH[1]} --json | jq -e "any(.commit == $first)"
+	advice 'to undo that'
+	[ "$(rows owner)" = '2,Bob 3,Cy' ]
+}
+
 @test "it breaks no rule, and cascades to no row" {
 	owners
 	put pet id=9 owner=3
