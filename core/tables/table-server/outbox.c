@@ -228,7 +228,8 @@ const char *outbox_look(struct cell_call *call, const struct outbox_reader *read
 	return n ? cell_arena_printf(
 			   cell_arena(call),
 			   "%" PRIu64
-			   " %s of an outbox failed; see `cell outbox list %s`, then retry or drop",
+			   " %s of an outbox failed; see `cell outbox list %s`, then retry or drop; "
+			   "after a restore, a call may have been sent already",
 			   n, n == 1 ? "entry" : "entries", store)
 		 : NULL;
 }

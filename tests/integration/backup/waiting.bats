@@ -118,6 +118,7 @@ lose_and_restore() {
 	cell stream redrive --accept-repeats slips filing
 
 	until_so 60 health_says celldb 'then retry or drop'
+	health_says celldb 'after a restore, a call may have been sent'
 	[[ $(cell outbox list desk --json) == *"may have been sent since"* ]]
 	cell outbox retry desk
 	until_so 60 prints 'bad new three' effects
