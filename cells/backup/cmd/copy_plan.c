@@ -175,7 +175,7 @@ void copy_plan_announce(const struct copy_plan *plan, struct command *command)
 			"this makes a copy: it sends nothing, and gets none of the original's outside servers");
 		return;
 	}
-	if (*plan->held) {
+	if (*plan->held && strcmp(plan->held, HELD_COPY) != 0) {
 		command_note(command, "this is the backup of a copy, whose holds stay");
 		return;
 	}

@@ -92,6 +92,20 @@ radio_runs() { cell ps --json | jq -e '.. | select(.cell? == "radio" and .state 
 	[ "$(holds 5)" = '' ]
 }
 
+@test "the backup of a copy that holds nothing lists what will go out" {
+	original_saves --mesh
+	servers_new 2
+	cell -q restore --copy saved.tar
+	cell -q restore --release all
+	until_so 60 cell -q backup --mesh copy.tar
+	servers_lose 2
+
+	servers_new 3
+	run -0 cell restore copy.tar
+	[[ $output != *'holds stay'* ]]
+	[[ $output == *'this will go out'*'radio sends'* ]]
+}
+
 @test "the copy of a node has neither its name nor its secrets, and a damaged mark holds all" {
 	original_saves
 	mesh_up 2
