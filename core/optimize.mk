@@ -7,8 +7,8 @@
 SMALL_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c core/commands/cell/node/*.c cells/*/cmd*.c cells/*/cmd/*.c)
 SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
-SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed main partition pg/conf restored upgrade \
-	rpc/query_declared rpc/reseal rpc/triggers rpc/twophase rpc/violation sql/view))
+SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed external main partition pg/conf restored upgrade \
+	rpc/query_declared rpc/reorder* rpc/reseal rpc/triggers rpc/twophase rpc/violation sql/view))
 SMALL_SOURCES += $(patsubst %,cells/stream/%.c,inventory leftovers outdated renames survey trial)
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c)
 SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks store store_text \
@@ -49,9 +49,13 @@ SMALL_SOURCES += $(patsubst %,cells/celldb/%.c,raft/stage rpc/table_lock engine/
 SMALL_SOURCES += $(wildcard cells/mongo/provision/*.c cells/postgres/macros/*.c cells/sqlite/macros/*.c \
 	$(patsubst %,cells/postgres/%.c,macros sql/ddl* sql/retype pg/connect) \
 	$(patsubst %,cells/celldb/%.c,macros rpc/alter rpc/provision* engine/alter engine/alter_rename) \
-	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* macro* migrate migrate_interim migrate_judge \
+	$(patsubst %,core/tables/table-server/%.c,crud* declare emit* exec* sql_enum macro* migrate migrate_interim migrate_judge \
 	expression_type migrate_coexists migrate_print mode_check read read_* rename* schema_check signature* \
-	driver/external* external/* driver/provi* driver/sweep driver/times))
+	driver/external* external/* driver/net_park driver/provi* driver/sweep driver/times))
+# These name types, read literals, and convert the values of a migration.
+SMALL_SOURCES += $(patsubst %,cells/postgres/sql/%.c,retype_exact type_name type_viewer types) \
+	$(patsubst %,core/tables/table-server/%.c,migrate_convert migrate_exact time_form value_json value_parse) \
+	cells/celldb/query/exact.c
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy due gateway \

@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/external.h>
 #include <ctype.h>
 
 /* A table's name brings a second one: see memo_watch(). Half are left for inherited ones. */
@@ -113,6 +114,7 @@ static bool part_fits(const char *part, size_t len, const struct table_column *c
 	case TABLE_COLUMN_TYPE_BYTES: return len && *part == '%' && part[len - 1] == 'x';
 	case TABLE_COLUMN_TYPE_FLOAT:
 	case TABLE_COLUMN_TYPE_DOUBLE:
+	case TABLE_COLUMN_TYPE_DECIMAL:
 	case TABLE_COLUMN_TYPE_MESSAGE: return false;
 	default: break;
 	}
@@ -127,6 +129,8 @@ static int key_check(struct cell_macro_work *work, const struct macro_attribute 
 {
 	const char *part = strchr(row, ':');
 
+	if (table_is_external(table))
+		return refuse(EXTERNAL_UNWATCHED_TEXT, table->name);
 	for (size_t i = 0; part; i++, part = strchr(part, ':')) {
 		const struct table_column *column = memo_key_column(table, i);
 

@@ -11,6 +11,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
 HEAVY_CHECKS += check-year check-containers check-distros check-oci check-backup-load
+HEAVY_CHECKS += check-commits check-django
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -99,6 +100,10 @@ check-serializable: everything $(TEST_TOOLS)
 	@O=$(O) RESULTS=$(abspath $(O))/$@ TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 \
 		sh tests/run.sh tests/real/serializable$(if $(ENGINE),_engine.bats@$(ENGINE),.bats); \
 		status=$$?; cat $(O)/$@/report; exit $$status
+
+check-commits: everything $(TEST_TOOLS)
+	@O=$(O) TRANSACTIONS=5000 TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
+		sh tests/run.sh $(addprefix tests/integration/engines/commits.bats,@celldb @sqlite @postgres)
 
 check-serializable-sqlite:
 	@$(MAKE) --no-print-directory check-serializable ENGINE=sqlite
@@ -191,6 +196,10 @@ $(AI_TOOLS)/model.gguf:
 	@python3 -m venv $(@D)/py && $(@D)/py/bin/pip -q install gguf huggingface_hub numpy
 	@HF_HUB_DISABLE_TELEMETRY=1 $(@D)/py/bin/python tests/real/ai/convert.py $(@D)
 
+check-django: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/django.bats
+
 check-avro: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/avro.bats
@@ -249,7 +258,7 @@ check-mongo: everything $(TEST_TOOLS)
 		micromamba create -qy -p $(abspath $(O))/mongodb -c conda-forge mongodb || \
 		{ echo 'check-mongo needs mongod or micromamba in PATH' >&2; exit 1; }
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/mongodb/bin" TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=1800 \
-		sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo) \
+		TRANSACTIONS=5000 sh tests/run.sh $(wildcard tests/real/mongo*.bats) $(call variants,engines,mongo) \
 		tests/integration/changes/keys.bats@mongo \
 		tests/integration/changes/outsiders.bats@mongo
 	@PATH="$$PATH:$(abspath $(O))/mongodb/bin" $(MAKE) --no-print-directory check-serializable ENGINE=mongo
