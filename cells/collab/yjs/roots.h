@@ -6,7 +6,6 @@
 
 /*
  * Replace each NUL in the names of UPDATE's roots by U+FFFD and "0000", as in keys. The new
- * bytes are in ARENA. Returns 0, -ENOMEM, or CELL_FAILED_PRECONDITION if such a name is
- * taken.
+ * bytes are in ARENA. Returns 0 or -ENOMEM.
  */
 int roots_rename(struct update *update, struct cell_arena *arena, struct cell_error *err);

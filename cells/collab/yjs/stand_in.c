@@ -72,16 +72,30 @@ static bool is_key(const char *at, const char *end)
 	return end - at > 1 && at[1] == ':';
 }
 
+bool stand_in_looks_replaced(const char *at, const char *end)
+{
+	const size_t len = strlen(STAND_IN_MARK);
+
+	if ((size_t)(end - at) < len + 4 || memcmp(at, STAND_IN_MARK, len) != 0)
+		return false;
+	for (size_t i = len; i < len + 4; i++)
+		if (!isxdigit((unsigned char)at[i]))
+			return false;
+	return true;
+}
+
 /* Two keys that became equal would lose one value. */
 static void string_pass(struct rewrite *it)
 {
-	const bool keeps_digits = it->keeps_digits;
+	const bool keeps_digits = it->keeps_digits, is_a_key = is_key(it->at, it->end);
 
-	it->keeps_digits |= is_key(it->at, it->end);
+	it->keeps_digits |= is_a_key;
 	it->at++;
 	while (it->at < it->end && *it->at != '"') {
 		if (*it->at == '\\')
 			escape_pass(it);
+		else if (is_a_key && stand_in_looks_replaced(it->at, it->end))
+			replace(it, strlen(STAND_IN_MARK), STAND_IN_MARK "fffd");
 		else
 			it->at++;
 	}

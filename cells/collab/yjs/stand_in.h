@@ -15,3 +15,9 @@ json_t *stand_in_parse(struct cell_bytes json);
 
 /* Replace the values of UPDATE that yrs cannot read. False without memory. */
 bool stand_in_update(struct update *update, struct cell_arena *arena);
+
+/* In a key, the four hex digits of the replaced code unit follow it. */
+#define STAND_IN_MARK "\uFFFD"
+
+/* Whether the text at AT has that form by itself. Its U+FFFD must then be replaced, too. */
+bool stand_in_looks_replaced(const char *at, const char *end);

@@ -118,8 +118,10 @@ teardown() { node_stop; }
 	cell collab show talks/deck/a | jq -e '. == {"m\ufffd0000x": {"k": 7}, "t\ufffd0000": "hi"}'
 	# Another text has the name that stands for "t\0".
 	put a 0101020004010874EFBFBD30303030016F00
-	run ! cell collab show talks/deck/a
-	[[ $output == *'cell collab export'* ]]
+	cell collab show talks/deck/a | jq -e '."t\ufffd0000" == "hi" and ."t\ufffdfffd0000" == "o"'
+	# The same for two keys of the map "m".
+	put b 010201002801016D026300017D012801016D0863EFBFBD30303030017D0200
+	cell collab show talks/deck/b | jq -e '.m == {"c\ufffd0000": 1, "c\ufffdfffd0000": 2}'
 }
 
 @test "show prints the clients' values, and marks those that JSON cannot say" {
