@@ -50,6 +50,9 @@ static void on_message(j_common_ptr decoder, int)
 	}
 }
 
+/* The first scans of common encoders leave out at most so many. */
+#define MISSING_BITS_MAX 3
+
 /*
  * A file that ends between two scans causes no warning. The standard lets an encoder omit
  * scans. So a file with its marker may lack the last bits, and the details of its colours.
@@ -60,6 +63,8 @@ static bool has_coefficient(const struct reading *reading, int component, int k)
 
 	if (reading->lacks_end)
 		return n_missing_bits == 0;
+	if (n_missing_bits > MISSING_BITS_MAX)
+		return false;
 	return n_missing_bits >= 0 || (component > 0 && k > 0);
 }
 

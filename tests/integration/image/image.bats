@@ -102,7 +102,7 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 }
 
 @test "an end marker or zeros do not hide that half of a JPEG is missing" {
-	for name in half-{plain,progressive}-{ended,zeros,both}.jpg scans-{1,4}.jpg; do
+	for name in half-{plain,progressive}-{ended,zeros,both}.jpg scans-{1,4,coarse}.jpg; do
 		put "$name"
 		[[ $(http_get "$(link thumb "$name")") == *422*'is damaged'* ]]
 	done

@@ -40,6 +40,11 @@ def write_padded() -> None:
     scans = data.split(b"\xff\xda")
     for n in (1, 4):
         Path(f"scans-{n}.jpg").write_bytes(b"\xff\xda".join(scans[: n + 1]) + b"\xff\xd9")
+    # The first scan says that it leaves out seven bits of its values.
+    first = scans[1][:11] + b"\x07" + scans[1][12:]
+    Path("scans-coarse.jpg").write_bytes(
+        b"\xff\xda".join([scans[0], first, *scans[2:6]]) + b"\xff\xd9"
+    )
     data = Path("progressive.jpg").read_bytes()
     Path("whole-rough.jpg").write_bytes(data[: data.rindex(b"\xff\xda")] + b"\xff\xd9")
     data = Path("plain.jpg").read_bytes()
