@@ -459,12 +459,13 @@ static int cancel_check(struct command *command, const struct jobs_query *query)
 	return 0;
 }
 
-static bool is_cancel_late(struct cell_call *call, const struct jobs_query *query)
+/* The run that a cancel names, as it is before; or NULL. */
+static const struct jobs_run *run_before(struct cell_call *call,
+					 const struct jobs_query *query)
 {
 	struct jobs_details details;
 
-	return jobs_show(call, query, &details) == 0 && details.run &&
-	       details.run->is_cancel_late;
+	return jobs_show(call, query, &details) == 0 ? details.run : NULL;
 }
 
 /* A second cancel is refused, and takes the run out of health. */
@@ -485,6 +486,7 @@ static int change(struct command *command, const struct options *options,
 		  const struct jobs_query *query)
 {
 	const bool is_retry = command->opts.command == &retry_table;
+	const struct jobs_run *before = NULL;
 	struct cell_call *call;
 	struct jobs_changed changed;
 	int err;
@@ -493,7 +495,9 @@ static int change(struct command *command, const struct options *options,
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "give either an ID, or --all and perhaps --state");
 	call = command_call(command);
-	if (!is_retry && !options->all && is_cancel_late(call, query))
+	if (!is_retry && !options->all)
+		before = run_before(call, query);
+	if (before && before->is_cancel_late)
 		return late_cancel_dismiss(command, query);
 	if (options->all)
 		call = cell_within_ms(call, ALL_TIMEOUT_MS);
@@ -503,7 +507,10 @@ static int change(struct command *command, const struct options *options,
 		err = jobs_cancel(call, query, &changed);
 	if (!err && !is_retry && !options->all)
 		err = cancel_check(command, query);
-	if (!err && !is_retry && query->force)
+	if (!err && before && before->state == JOBS_STATE_PAUSED)
+		command_warn_always(command, "a step that did not finish gets no undo: %s",
+				    before->error);
+	if (!err && !is_retry && query->force && changed.runs)
 		command_warn_always(command,
 				    "a step that is running may still have its effect, and "
 				    "`cell jobs show` will not list it");

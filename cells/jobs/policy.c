@@ -248,7 +248,7 @@ void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t tok
 	run->node = node;
 	run->token = token;
 	run->waits_for = "";
-	if (!run_has_note(run, RUN_NOTE_IN_STEP))
+	if (!run->is_cancelled || !run_has_note(run, RUN_NOTE_IN_STEP))
 		run->n_output = 0;
 	run->attempts++;
 	if (!run->status)
@@ -314,6 +314,10 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 	const struct due_rules rules = policy_rules(policy);
 	uint64_t pause_us;
 
+	/* A crash leaves RUN_NOTE_SUSPECT, which a cancel turns into this. */
+	if (policy->kind == KIND_WORKFLOW && !run->is_cancelled && outcome->was_sent &&
+	    (outcome->is_lost || outcome->was_interrupted) && !outcome->was_suspect)
+		run_set_note(run, RUN_NOTE_IN_STEP);
 	if (outcome->pauses) {
 		run_move(run, JOBS_STATE_PAUSED, now);
 		run_set_error(run, outcome->code, outcome->text);

@@ -184,9 +184,10 @@ static int cancel(struct cell_call *call, void *userdata)
 	} else if (run.state != JOBS_STATE_RUNNING) {
 		run_move(&run, JOBS_STATE_WAITING, cell_time_now());
 		run.attempts = 0;
-	} else if (!run.is_cancelled) {
-		run_set_note(&run, RUN_NOTE_IN_STEP);
 	}
+	if (!run.is_cancelled && !run_has_ended(&run) &&
+	    (run.state == JOBS_STATE_RUNNING || run_has_note(&run, RUN_NOTE_SUSPECT)))
+		run_set_note(&run, RUN_NOTE_IN_STEP);
 	run.is_cancelled = true;
 	return cell_table_put(call, change->tables->runs, &run);
 }

@@ -131,8 +131,7 @@ enum run_note {
 	RUN_NOTE_SUSPECT = 0xf1,
 	/* It has failed, and its schedule's next run stands for it. */
 	RUN_NOTE_REPLACEABLE,
-	/* It was cancelled in a step. If that attempt is lost, the next one finishes the
-	   step. */
+	/* A workflow may be in a step. Its next attempt finishes that despite a cancel. */
 	RUN_NOTE_IN_STEP
 };
 

@@ -101,3 +101,17 @@ crash_in() {
 	run -0 cell jobs cancel -q --force shop/fulfil 1
 	[[ $output == *'may still have its effect'* ]]
 }
+
+@test "a step that a crash has cut before the cancel is finished, too" {
+	start fulfil 1 charge
+	until_so 60 prints 1 tally begun
+	cell jobs hold shop/fulfil
+	kill -9 "$(node_pids shop)"
+	reaches fulfil 1 waiting
+	cell jobs cancel shop/fulfil 1
+	switch open
+	shop_run plain
+	cell jobs release shop/fulfil
+	reaches fulfil 1 cancelled
+	[ "$(tally refunded)" = 1 ]
+}
