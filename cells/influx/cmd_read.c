@@ -141,6 +141,7 @@ int cmd_read(struct command *command, const struct options *options)
 		.newest_first = true,
 		.every_us = (int64_t)(options->every_ns / NS_PER_US),
 	};
+	const cell_time now_us = cell_time_now();
 	struct influx_windows windows;
 	struct influx_points points;
 	int err = time_read(command, options->from, &query.from_us)
@@ -150,6 +151,8 @@ int cmd_read(struct command *command, const struct options *options)
 		err = tag_add(command, &query, command_arg(command, i));
 	if (err)
 		return err;
+	if (options->from && !options->to && query.from_us < now_us)
+		query.to_us = now_us + 1;
 	if (query.every_us)
 		return influx_summarize(call, &query, &windows)
 			       ?: windows_show(command, &windows);

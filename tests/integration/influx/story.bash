@@ -19,6 +19,11 @@ suite_run() {
 	[ "$(cell influx read all.kinds 'name=a,b=c' --json | jq -r '.points[].text')" = 'a,b=c' ]
 	[ "$(cell influx read load host=given --every 1h --from 2d --json | jq -c '.windows[0] | [.count, .max]')" = '[3,7]' ]
 
+	point_put ahead 1
+	AHEAD_S=600 point_put ahead 2
+	[ "$(values_of ahead --from 1h)" = 1 ]
+	[ "$(values_of ahead)" = '2 1' ]
+
 	./suite too_old
 	health_says 'dead letter'
 	cell stream dead cell-influx influx 2>&1 | grep -o '1 of 50 points were refused.*retention'
@@ -31,11 +36,11 @@ health_says() { [[ $(cell health --json 2>&1) == *"$1"* ]]; }
 
 # point_put MEASUREMENT VALUE [RETENTION-SECONDS]: as another language does
 point_put() {
-	jq -n --arg name "$1" --arg now "$(date +%s%N)" \
+	jq -n --arg name "$1" --arg now "$(date -d "${AHEAD_S:-0} seconds" +%s%N)" \
 		"{measurement: \$name, retention_s: ${3:-0}, points: [{time_ns: \$now, fields: [{name: \"value\", number: $2}]}]}" |
 		cell call influx write - >/dev/null
 }
-values_of() { cell influx read "$1" --json | jq '.points[].value' | xargs; }
+values_of() { cell influx read "$@" --json | jq '.points[].value' | xargs; }
 
 # influxd_start: sets $influx_url; server_stop kills it. INFLUXD names another build.
 influxd_start() {
