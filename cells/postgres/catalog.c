@@ -12,7 +12,9 @@
 /* The number is "cell" in ASCII: whoever makes or changes tables holds this lock. */
 static const char *const making[] = {
 	"SELECT pg_advisory_xact_lock(1667591276)",
-	"CREATE SCHEMA IF NOT EXISTS cell",
+	/* Even IF NOT EXISTS needs the right to create schemas. */
+	"DO $$ BEGIN IF to_regnamespace('cell') IS NULL THEN CREATE SCHEMA IF NOT EXISTS cell; "
+	"END IF; END $$",
 	"CREATE TABLE IF NOT EXISTS cell.tables (store text COLLATE \"C\", name text COLLATE \"C\", "
 	"schema text NOT NULL, is_adopted boolean NOT NULL, is_shared boolean NOT NULL, "
 	"digest bytea NOT NULL, PRIMARY KEY (store, name))",

@@ -150,6 +150,18 @@ fails() {
 	[ "$(sql "SELECT amount FROM ledger")" -eq 2 ]
 }
 
+@test "the owner of a ready-made schema needs no right to create one" {
+	node_start
+	postgres_start
+	sql 'CREATE ROLE app LOGIN; CREATE SCHEMA cell AUTHORIZATION app; GRANT ALL ON SCHEMA public TO app'
+	sed -i 's/^user = .*/user = app/' "$PG_STATE/postgres.conf"
+	cell -q run postgres
+	project_enter "$dir/project" bank
+	echo 'struct [[postgres::table]] note { [[postgres::key]] int id; };' >note.c
+	cellc $flags -include cell/cell.h -c note.c
+	cell db put note id=1
+}
+
 @test "a reader may pause, and hears when it was too long" {
 	ledger_start
 	./ledger fill 300
