@@ -107,6 +107,17 @@ static const struct opts_option put_options[] = {
 	  .help = "stored rows keep the columns that stdin leaves out" },
 	{ 0, "skip", OPTS_LIST, offsetof(struct options, skip), .value = "NAME",
 	  .help = "leave out this column of stdin; may be repeated" },
+	{ 0, "zone", OPTS_TEXT, offsetof(struct options, zone), .value = "ZONE",
+	  .help = "of the CSV's times that name none: UTC, Europe/Rome" },
+	{ 0 },
+};
+static const struct opts_option export_options[] = {
+	{ 0, "sqlite", OPTS_TEXT, offsetof(struct options, sqlite), .value = "FILE",
+	  .help = "the SQLite database to write", .words = OPTS_FILE },
+	{ 0, "store", OPTS_TEXT, offsetof(struct options, store), .value = "STORE",
+	  .help = "only the tables of this program or shared store" },
+	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
+	  .help = "replace FILE if it exists" },
 	{ 0 },
 };
 static const struct opts_option drop_options[] = {
@@ -254,6 +265,11 @@ static const struct opts_argument rewind_arguments[] = {
 	{ "TABLE", .help = "NAME or STORE/NAME", .words = OPTS_OWN, .repeats = true },
 	{ 0 },
 };
+static const struct opts_argument export_arguments[] = {
+	{ "TABLE", .help = "NAME or STORE/NAME (all tables of programs)", .words = OPTS_OWN,
+	  .is_optional = true, .repeats = true },
+	{ 0 },
+};
 static const struct opts_option shards_options[] = {
 	{ 0, "forget", OPTS_TEXT, offsetof(struct options, forget), .value = "REGION",
 	  .help = "give up a region that is empty or lost" },
@@ -336,6 +352,9 @@ static const struct verb verbs[] = {
 	{ { "copy", "copy rows from one engine to another", .options = copy_options,
 	    .arguments = copy_arguments },
 	  db_copy },
+	{ { "export", "write tables of one moment to an SQLite file",
+	    .options = export_options, .arguments = export_arguments },
+	  db_export },
 	{ { "backup", "write a copy of all tables to a file", .options = backup_options,
 	    .arguments = backup_argument },
 	  db_backup },

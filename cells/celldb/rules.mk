@@ -2,6 +2,7 @@ celldb_PROTOS := locator move replica spread tables_backup upkeep
 # `cell db` is what people type; restoring looks at a store while no cell has it.
 celldb_VERBS := db
 celldb_ARCHIVES := $(FOLLOWER_LIB)
+celldb_CMD_PKGS := sqlite3
 celldb_CMD_LIBS := $(STORE_LIBS)
 celldb_CMD_SOURCES := cells/celldb/upkeep/archive.c cells/celldb/move/plan.c
 celldb_HEADERS := sqlite3ext.h

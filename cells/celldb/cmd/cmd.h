@@ -26,6 +26,8 @@ struct options {
 	bool writes;
 	const char *decimal;
 	const char *encoding;
+	const char *zone;
+	const char *sqlite;
 	struct opts_list skip;
 	bool keeps;
 	bool reverse;
@@ -288,6 +290,10 @@ int db_sql(struct command *command, const struct options *options);
 
 /* Check all rows of stdin, and then write them. */
 int db_import(const struct db_table *table, const struct options *options);
+
+/* ---- export.c ---- */
+
+int db_export(struct command *command, const struct options *options);
 
 /* ---- copy.c, rename.c, replicate.c, rules.c ---- */
 

@@ -52,6 +52,13 @@ struct db_documents {
 int db_documents_read(struct db_documents *documents, struct value *values,
 		      uint64_t *ret_line);
 
+/*
+ * import_time.c: as db_value_parse() for a time, but TEXT may lack its zone. ZONE is from
+ * --zone. If that is NULL, only a plain date may, and is in UTC.
+ */
+int db_time_parse(const struct db_table *table, const struct table_column *column,
+		  const char *text, const char *zone, struct value *ret);
+
 /* import_csv.c */
 struct db_sheet;
 

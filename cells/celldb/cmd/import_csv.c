@@ -22,6 +22,7 @@ enum { NO_COLUMN = -1, SKIPPED = -2 };
 struct db_sheet {
 	const struct db_table *table;
 	const struct opts_list *skip;
+	const char *zone; /* of times that name none; or NULL */
 	struct csv csv;
 	struct csv_header header;
 	int *columns;             /* of each field of the header; NO_COLUMN: it has no name */
@@ -290,15 +291,21 @@ static int number_read(struct db_sheet *sheet, const struct table_column *column
 
 /* ---- rows ---- */
 
+/* In any case. psql writes only the first letter. */
+static bool is_word(const char *text, const char *word)
+{
+	return strcasecmp(text, word) == 0 || (folded(*text) == *word && !text[1]);
+}
+
 /* The word of COLUMN that TEXT is in another case, if there is just one. Else TEXT. */
 static const char *word_of(const struct table_column *column, const char *text)
 {
 	const char *found = text;
 	size_t n = 0;
 
-	if (column->type == TABLE_COLUMN_TYPE_BOOL && strcasecmp(text, "true") == 0)
+	if (column->type == TABLE_COLUMN_TYPE_BOOL && is_word(text, "true"))
 		return "true";
-	if (column->type == TABLE_COLUMN_TYPE_BOOL && strcasecmp(text, "false") == 0)
+	if (column->type == TABLE_COLUMN_TYPE_BOOL && is_word(text, "false"))
 		return "false";
 	for (size_t i = 0; i < column->n_values; i++)
 		if (strcasecmp(text, column->values[i].name) == 0) {
@@ -330,6 +337,8 @@ static int field_read(struct db_sheet *sheet, const struct schema_column *column
 				     ret);
 	if (is_number(declaration))
 		return number_read(sheet, declaration, text, ret);
+	if (declaration->type == TABLE_COLUMN_TYPE_TIME && !declaration->repeated)
+		return db_time_parse(sheet->table, declaration, text, sheet->zone, ret);
 	return db_value_parse(sheet->table, declaration, word_of(declaration, text), ret);
 }
 
@@ -412,6 +421,7 @@ int db_sheet_open(struct db_sheet **ret, const struct db_table *table, FILE *fil
 		return command_fail(table->command, -ENOMEM, "no memory for a row");
 	sheet->table = table;
 	sheet->skip = &options->skip;
+	sheet->zone = options->zone;
 	if (options->decimal)
 		sheet->mark = db_decimal_mark(options->decimal);
 	sheet->header =

@@ -6,6 +6,7 @@
 #include <cell/internal/table/births.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/zone.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -466,6 +467,10 @@ int db_put(struct command *command, const struct options *options)
 				    "--encoding and --skip are for rows from stdin");
 	if (options->decimal && !options->csv)
 		return command_fail(command, CELL_INVALID_ARGUMENT, "--decimal needs --csv");
+	if (options->zone && !options->csv)
+		return command_fail(command, CELL_INVALID_ARGUMENT, "--zone needs --csv");
+	if (options->zone && zone_check(options->zone, &command->error) < 0)
+		return CELL_INVALID_ARGUMENT;
 	if (options->decimal && !db_decimal_mark(options->decimal))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--decimal is point or comma, not '%.60s'",

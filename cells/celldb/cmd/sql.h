@@ -29,6 +29,9 @@ int db_sql_parameter(const struct db_table *table, const struct sql_personal *pe
 		     const struct table_column *assigned, struct table_column *ret_type,
 		     struct value *ret);
 
+/* A result that was read from COLUMN. It points into VALUE. */
+struct value db_sql_value(const struct query_value *value, const struct table_column *column);
+
 /* Run REQUEST with the command's arguments behind the first as parameters; print the rows. */
 int db_sql_run(struct command *command, const struct sql_personal *personal,
 	       struct query_request *request, const struct query_description *description,

@@ -191,8 +191,7 @@ static void schema_make(struct db_table *table, const struct sql_personal *perso
 	table->schema->columns = columns;
 }
 
-static struct value value_of(const struct query_value *value,
-			     const struct table_column *column)
+struct value db_sql_value(const struct query_value *value, const struct table_column *column)
 {
 	struct value bytes = { .kind = VALUE_BYTES,
 			       .bytes = value->bytes ?: (const uint8_t *)"",
@@ -231,7 +230,7 @@ static int item_print(struct db_rows *rows, const struct sql_personal *personal,
 		for (size_t i = 0; r == 0 && i < n; i++) {
 			const struct table_column *column = table->schema->columns[i].told;
 
-			values[i] = value_of(&item->values[at + i], column);
+			values[i] = db_sql_value(&item->values[at + i], column);
 			if (sealed_origin(personal, i))
 				r = personal_value_open(table->call, column, &values[i],
 							&values[i]);

@@ -12,7 +12,9 @@ setup_file() {
 	project_enter "$dir/stock" stock
 	cat >stock.c <<-'C'
 		#include <cell/cell.h>
+		#include <cell/time.h>
 		struct [[db::table]] item { [[db::key]] uint64_t id; const char *name; double unit_price; };
+		struct [[db::table]] visit { [[db::key]] uint64_t id; bool paid; cell_time at; };
 		struct [[db::table]] tag { [[db::key]] const char *name; };
 		struct [[db::table]] part {
 			[[db::key, db::serial]]                uint64_t id;
@@ -196,4 +198,16 @@ cell db put: 2 rows have the key of an earlier one; the last row with a key wins
 	run bash -c 'ulimit -d 20000 && cat many.csv | cell db put part --csv'
 	[[ $output == *'line 400002: code code-3 is also in line 4'* ]]
 	[ "$(cell db count part)" -eq 0 ]
+}
+
+@test "CSV from psql has t and f, dates, and times without a zone" {
+	put visit 'id,paid,at\n1,t,2031-05-06\n2,f,2031-05-06 07:08:09.5+02\n' --csv
+	[ "$(rows visit)" = '1,true,2031-05-06T00:00:00Z 2,false,2031-05-06T05:08:09.500Z' ]
+	put visit 'id,paid,at\n1,F,2031-01-06\n2,T,2031-05-06 07:08:09\n' --csv --zone Europe/Rome
+	[ "$(rows visit)" = '1,false,2031-01-05T23:00:00Z 2,true,2031-05-06T05:08:09Z' ]
+	refused 2 --zone visit 'id,paid,at\n1,t,2031-05-06 07:08:09\n' --csv
+	refused 2 skip visit 'id,paid,at\n1,t,2031-03-30 02:30\n' --csv --zone Europe/Rome
+	refused 2 repeat visit 'id,paid,at\n1,t,2031-10-26 02:30\n' --csv --zone Europe/Rome
+	refused 2 Mars visit 'id,paid,at\n1,t,2031-05-06\n' --csv --zone Mars/Olympus
+	refused 2 paid visit 'id,paid,at\n1,tr,2031-05-06\n' --csv
 }
