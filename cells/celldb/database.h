@@ -10,8 +10,8 @@
 #include "context.h"
 #include "request.h"
 #include "rpc/pace.h"
-#include "rpc/turns.h"
 
+#include <cell/internal/table/turns.h>
 #include <cell/internal/watchers.h>
 #include <cell/store.h>
 #include <ev.h>

@@ -1,6 +1,6 @@
 /*
- * Turns at the leader of a replicated table. A far node needs longer from a read to its
- * commit than a near one, so it would lose every race. Who has lost one queues up for the row
+ * Turns at a database. A far node needs longer from a read to its commit than a near one,
+ * so it would lose every race. Who has lost one queues up for the row
  * with a ticket; see Replicated.TakeTurn in table.proto. A turn is a courtesy: errors are
  * dropped, and the commit finds out.
  */
@@ -47,6 +47,12 @@ static int by_row(const void *left, const void *right)
 	return r ? r : memcmp(a->key, b->key, a->len);
 }
 
+/* A commit of another engine takes so long that a loser would mostly lose again. */
+static bool queues_at_once(const struct cell_table *table)
+{
+	return table_has_leader(table) || !table_database_is_default(table->ref);
+}
+
 /* The rows with turns that were read, and if IS_WRITTEN also written. False: too many. */
 static bool rows_find(const struct txn *txn, bool is_written, bool is_starving,
 		      struct ticket *ticket)
@@ -54,7 +60,7 @@ static bool rows_find(const struct txn *txn, bool is_written, bool is_starving,
 	for (const struct txn_row *row = txn->rows; row; row = row->next) {
 		if (!row->was_read || (is_written && !row->write) ||
 		    row->table->party->to_cell ||
-		    (!is_starving && !table_has_leader(row->table->table)))
+		    (!is_starving && !queues_at_once(row->table->table)))
 			continue;
 		if (ticket->n == TICKET_ROWS_MAX)
 			return false;
@@ -103,19 +109,31 @@ static bool is_read_widely(const struct txn *txn, const struct txn_table *table)
 	return table->n_writes > TICKET_ROWS_MAX;
 }
 
+/* Other engines do not say what a query has read. So the written tables stand for that. */
+static bool needs_table(const struct txn *txn, const struct txn_table *table)
+{
+	if (table->party->to_cell)
+		return false;
+	if (!table_database_is_default(table->party->ref))
+		return table->n_writes > 0;
+	return txn->exec_began_ns && is_read_widely(txn, table);
+}
+
 struct ticket *table_ticket_make_wide(struct cell_call *call, bool is_starving)
 {
 	const struct txn *txn = call_txn(call);
-	const uint64_t run_ms = (clock_now_ns() - txn->exec_began_ns) / 1000000;
 	uint8_t key[TABLE_TURN_KEY_BYTES];
 	struct ticket ticket = { 0 };
+	uint64_t run_ms = 0;
 
-	if (!txn->exec_began_ns || (!is_starving && run_ms < SLOW_MS))
+	if (txn->exec_began_ns)
+		run_ms = (clock_now_ns() - txn->exec_began_ns) / 1000000;
+	if (!is_starving && run_ms < SLOW_MS)
 		return NULL;
 	turn_key_encode((uint32_t)(WIDE_TIMES * run_ms + WIDE_MORE_MS), key);
 	for (const struct txn_table *at = txn->tables; at && ticket.n < TICKET_ROWS_MAX;
 	     at = at->next)
-		if (!at->party->to_cell && is_read_widely(txn, at))
+		if (needs_table(txn, at))
 			ticket.rows[ticket.n++] = (struct ticket_row){ .table = at->table,
 								       .key = key,
 								       .len = sizeof key };

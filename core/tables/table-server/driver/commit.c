@@ -14,6 +14,8 @@
  * about a second, which outlasts a prepared transaction that is in the way.
  */
 #define ATTEMPTS_MAX 12
+/* A commit takes turns at so many of its rows. */
+#define LOCKS_MAX 8
 
 static void views_release(struct driver_commit *c)
 {
@@ -179,18 +181,62 @@ static int attempts_run(struct driver_session *s, struct driver_commit *c,
 }
 
 /* Increments of one row would make each other's transactions fail. So they take turns. */
-static struct task_lock *turn_of(struct driver *driver, const struct driver_commit *c)
-{
-	if (driver->ops->has_one_writer || c->is_trial)
-		return NULL;
-	for (size_t i = 0; i < c->in->n_writes; i++) {
-		struct cell_bytes key = write_key(&c->in->writes[i]);
+struct row_locks {
+	struct task_lock *all[LOCKS_MAX]; /* in one order, so nobody waits in a circle */
+	size_t n, n_held;
+};
 
-		if (c->in->writes[i].kind == TABLE_WRITE_KIND_INCREMENT)
-			return &driver->turns[fnv32(FNV32_BASIS, key.at, key.len) %
-					      DRIVER_TURNS];
+/* A patch has new values too, and only its view knows which columns are its key. */
+static struct task_lock *lock_of(struct driver_session *s,
+				 const struct table_commit_request *in,
+				 const struct table_write *write)
+{
+	const struct table_table_ref *table = &in->tables[write->table];
+	DRIVER_VIEW *view = driver_view_cached(s, table);
+	const struct cell_bytes row = write_key(write);
+	uint32_t hash = fnv32_text(table->name);
+	struct part field;
+
+	for (const uint8_t *at = row.at; view && part_next(&at, row.at + row.len, &field);) {
+		const int i = schema_column_by_number(view->schema, field.field);
+
+		if (i >= 0 && view->schema->columns[i].is_key)
+			hash += fnv32(FNV32_BASIS, field.start,
+				      (size_t)(field.end - field.start));
 	}
-	return NULL;
+	return &s->driver->row_locks[hash % DRIVER_ROW_LOCKS];
+}
+
+static void lock_add(struct row_locks *locks, struct task_lock *lock)
+{
+	size_t at = 0;
+
+	while (at < locks->n && locks->all[at] < lock)
+		at++;
+	if (at < locks->n && locks->all[at] == lock)
+		return;
+	for (size_t i = locks->n++; i > at; i--)
+		locks->all[i] = locks->all[i - 1];
+	locks->all[at] = lock;
+}
+
+static int locks_take(struct driver_session *s, const struct driver_commit *c,
+		      struct row_locks *locks)
+{
+	const struct table_commit_request *in = c->in;
+
+	if (s->driver->ops->has_one_writer || c->is_trial)
+		return 0;
+	for (size_t i = 0; i < in->n_writes && locks->n < LOCKS_MAX; i++)
+		if (in->writes[i].kind == TABLE_WRITE_KIND_INCREMENT)
+			lock_add(locks, lock_of(s, in, &in->writes[i]));
+	for (; locks->n_held < locks->n; locks->n_held++) {
+		const int r = task_lock_take(locks->all[locks->n_held], s->call);
+
+		if (r)
+			return r;
+	}
+	return 0;
 }
 
 static int run_in_turn(struct cell_call *call, struct driver *driver, struct driver_commit *c,
@@ -202,15 +248,14 @@ static int run_in_turn(struct cell_call *call, struct driver *driver, struct dri
 				    .is_passive = c->is_trial && !c->in->n_tables,
 				    .is_atomic = c->is_trial || c->in->n_reads ||
 						 c->in->n_ranges };
-	struct task_lock *turn = turn_of(driver, c);
-	int r = turn ? task_lock_take(turn, call) : 0;
+	struct row_locks locks = { 0 };
+	int r = locks_take(&s, c, &locks);
 
-	if (r)
-		return r;
-	r = driver_open(&s) ?: attempts_run(&s, c, out);
+	if (!r)
+		r = driver_open(&s) ?: attempts_run(&s, c, out);
 	driver_close(&s);
-	if (turn)
-		task_lock_release(turn);
+	while (locks.n_held)
+		task_lock_release(locks.all[--locks.n_held]);
 	return r;
 }
 
@@ -242,12 +287,4 @@ int driver_commit_run(struct cell_call *call, struct driver *driver,
 	if (commit->in->n_writes)
 		watchers_wake(&driver->watchers);
 	return 0;
-}
-
-int driver_on_commit(struct cell_call *call, void *self,
-		     const struct table_commit_request *in, struct table_committed *out)
-{
-	struct driver_commit commit = { .in = in };
-
-	return driver_commit_run(call, self, &commit, out);
 }

@@ -175,6 +175,7 @@ static int on_commit(struct cell_call *call, void *self,
 static int serve(struct driver *driver)
 {
 	struct table_tables_handlers *tables = &driver->tables;
+	int r;
 
 	*tables = driver->ops->tables;
 	tables->get = driver_on_get;
@@ -183,13 +184,9 @@ static int serve(struct driver *driver)
 	tables->commit = on_commit;
 	tables->next = driver_on_next;
 	tables->watch = driver_on_watch;
-	if (driver->provider.has_replicas) {
-		const int r = cell_serve(driver->call, &table_replicated_service,
-					 &driver_stale_reads, driver);
-
-		if (r)
-			return r;
-	}
+	r = cell_serve(driver->call, &table_replicated_service, &driver_replicated, driver);
+	if (r)
+		return r;
 	cell_guard_taps(driver->call, driver_guard_tap, driver);
 	return cell_serve(driver->call, &table_tables_service, tables, driver) ?: cell_serve(driver->call, &reader_readers_service, &driver_readers, driver) ?: cell_serve(driver->call, &database_service, &driver_database, driver);
 }
@@ -228,5 +225,6 @@ void driver_deinit(struct driver *driver)
 	}
 	driver_forget(driver, NULL, NULL);
 	driver_plans_forget(driver, NULL, NULL);
+	turns_deinit(&driver->turns);
 	seal_close(driver->seal);
 }

@@ -67,18 +67,22 @@ int driver_on_scan(struct cell_call *call, void *self, const struct table_scan_r
 		   struct table_rows_sink *out);
 int driver_on_count(struct cell_call *call, void *self, const struct table_scan_request *in,
 		    struct table_counted *out);
-/* The same three, from a replica if the table has one that can answer. */
-extern const struct table_replicated_handlers driver_stale_reads;
+/* The same three, from a replica if the table has one that can answer; and turns. */
+extern const struct table_replicated_handlers driver_replicated;
 
 /* ---- entries.c ---- */
 
 /* Set the commit's `entries_us`, so that its entries follow all that wait in their outbox. */
 int driver_entries_order(struct driver_session *s, struct driver_commit *commit);
 
-/* ---- commit.c and written.c ---- */
+/* ---- turn.c and written.c ---- */
 
 int driver_on_commit(struct cell_call *call, void *self,
 		     const struct table_commit_request *in, struct table_committed *out);
+int driver_on_take_turn(struct cell_call *call, void *self, const struct table_turn *in,
+			struct table_turned *out);
+int driver_on_leave_turn(struct cell_call *call, void *self, const struct table_turn *in,
+			 struct table_turned *out);
 /* Where a read has the version of a commit, put the digest of the row that this wrote. */
 int driver_written_translate(struct driver_session *s, struct driver_commit *commit);
 

@@ -334,8 +334,10 @@ static int on_stale_count(struct cell_call *call, void *self,
 	return driver_on_count(call, self, in->scan, out);
 }
 
-const struct table_replicated_handlers driver_stale_reads = {
+const struct table_replicated_handlers driver_replicated = {
 	.get = on_stale_get,
 	.scan = on_stale_scan,
 	.count = on_stale_count,
+	.take_turn = driver_on_take_turn,
+	.leave_turn = driver_on_leave_turn,
 };

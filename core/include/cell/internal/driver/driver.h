@@ -11,6 +11,7 @@
 #include <cell/internal/condition.h>
 #include <cell/internal/driver/commit.h>
 #include <cell/internal/table/macros.h>
+#include <cell/internal/table/turns.h>
 #include <cell/internal/watchers.h>
 
 struct database_status_report;
@@ -22,7 +23,7 @@ struct reader_looked;
 #define DRIVER_REPLIES_KEPT_S 3600
 #define DRIVER_CHANGES_KEPT_S 86400
 /* Increments of one row take turns. So many locks tell the rows apart. */
-#define DRIVER_TURNS 61
+#define DRIVER_ROW_LOCKS 509
 
 /* The first member of the cell's own struct, so each handler's SELF points to both. */
 struct driver {
@@ -44,7 +45,11 @@ struct driver {
 	struct driver_plan *plans;
 	struct driver_timer *timers;
 	struct table_tables_handlers tables;
-	struct task_lock turns[DRIVER_TURNS];
+	struct task_lock row_locks[DRIVER_ROW_LOCKS];
+	struct turns turns;
+	struct list passed; /* the commits that run, the oldest first */
+	uint64_t n_passed;
+	struct condition commit_ended;
 	uint64_t n_forgets;
 	uint64_t swept;      /* 1 + n_forgets, when all expiring tables were last seen */
 	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
@@ -70,6 +75,7 @@ struct driver_session {
 	/* A stale read names a replica. That must have all commits from before SINCE_US. */
 	const char *replica;
 	uint64_t since_us;      /* of CLOCK_MONOTONIC */
+	uint64_t log_now;       /* the engine's: the highest "now" of its `log_bounds` */
 	void *connection, *own; /* the engine's */
 };
 

@@ -1,4 +1,4 @@
-#include "turns.h"
+#include <cell/internal/table/turns.h>
 
 #include <cell/bytes.h>
 #include <cell/cell.h>

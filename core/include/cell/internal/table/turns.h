@@ -1,6 +1,6 @@
 /*
  * Who may change a row that several race for: see Replicated.TakeTurn in table.proto. The
- * turns are in the memory of a database's leader, and end with it. A zeroed struct is ready
+ * turns are in the memory of the cell that commits, and end with it. A zeroed struct is ready
  * for use.
  */
 #pragma once
