@@ -2,14 +2,15 @@
  * Changes: cell.changes has a line for each row that was written through the cell, under the
  * number of its transaction.
  *
- * Numbers are given at the first write and not in the order of commits, so a watcher only reads
- * those below the oldest transaction that is still under way: all of them are decided, and none
- * will come in between. A transaction that stays open for long holds watchers back, and loses
- * them nothing.
+ * Numbers are given at the first write and not in the order of commits, so a watcher only
+ * reads those below the oldest transaction that is still under way: all of them are decided,
+ * and none will come in between. A transaction that stays open for long holds watchers back,
+ * and loses them nothing. One in another database of the server does not count: it cannot
+ * write here.
  *
- * Commits say nothing to PostgreSQL (NOTIFY makes all that commit wait for each other, and may
- * not be in a prepared one): the cell sends one NOTIFY for all that it has committed since the
- * last, for the watchers of other instances.
+ * Commits say nothing to PostgreSQL (NOTIFY makes all that commit wait for each other, and
+ * may not be in a prepared one): the cell sends one NOTIFY for all that it has committed
+ * since the last, for the watchers of other instances.
  */
 #include "watch.h"
 
@@ -98,20 +99,37 @@ int postgres_prune(struct driver_session *s)
 	return pg_run(s->call, s->connection, NULL);
 }
 
-/* "Now" is the newest transaction up to which all are decided. */
+#define BOUNDS(oldest)                                                                       \
+	"SELECT " oldest "::text::bigint - 1, (SELECT last FROM cell.pruned) "               \
+	"FROM pg_current_snapshot() AS now"
+#define OLDEST_OF_ALL "pg_snapshot_xmin(now)"
+/* The snapshots of a standby list no transactions. */
+#define OLDEST_HERE                                                                          \
+	"CASE WHEN pg_is_in_recovery() THEN " OLDEST_OF_ALL " ELSE coalesce(("               \
+	"SELECT id FROM pg_snapshot_xip(now) AS id WHERE id::xid NOT IN ("                   \
+	"SELECT backend_xid FROM pg_stat_activity WHERE backend_xid IS NOT NULL "            \
+	"AND datname <> current_database() UNION ALL "                                       \
+	"SELECT transaction FROM pg_prepared_xacts WHERE database <> current_database()) "   \
+	"ORDER BY id LIMIT 1), pg_snapshot_xmax(now)) END"
+
+/*
+ * "Now" is the newest transaction up to which all of this database are decided. A later look
+ * may find less, if another database's transaction ends during it. So the session keeps it.
+ */
 int postgres_log_bounds(struct driver_session *s, const struct driver_view *,
 			uint64_t *ret_now, uint64_t *ret_pruned)
 {
 	const struct pg_result *result;
-	int r = pg_do(s->call, s->connection,
-		      "SELECT pg_snapshot_xmin(pg_current_snapshot())::text::bigint - 1, "
-		      "(SELECT last FROM cell.pruned)",
-		      NULL, 0, &result);
+	int r = pg_do(s->call, s->connection, BOUNDS(OLDEST_HERE), NULL, 0, &result);
 
+	if (r == CELL_PERMISSION_DENIED)
+		r = pg_do(s->call, s->connection, BOUNDS(OLDEST_OF_ALL), NULL, 0, &result);
 	if (r)
 		return r;
 	*ret_now = postgres_of(s)->catalog.restored.base + (uint64_t)pg_integer(result, 0, 0);
 	*ret_pruned = (uint64_t)pg_integer(result, 0, 1);
+	if (*ret_now > s->log_now)
+		s->log_now = *ret_now;
 	return 0;
 }
 
@@ -204,14 +222,13 @@ static const char changes_text[] =
 	"SELECT at, before, after, name, n < 0, store FROM cell.changes "
 	"WHERE (store, name) = (SELECT store, name FROM cell.versions WHERE version = $3 "
 	"ORDER BY store = $1 DESC, name = $2 DESC LIMIT 1) "
-	"AND at > $4 AND at < pg_snapshot_xmin(pg_current_snapshot())::text::bigint + $6 "
-	"ORDER BY at, n LIMIT $5";
+	"AND at > $4 AND at <= $6 ORDER BY at, n LIMIT $5";
 
 int postgres_log_read(struct driver_session *s, const struct driver_view *view,
 		      uint64_t after, size_t limit, struct driver_logged **ret, size_t *ret_n)
 {
 	const uint64_t from = __builtin_bswap64(after), most = __builtin_bswap64(limit);
-	const uint64_t base = __builtin_bswap64(postgres_of(s)->catalog.restored.base);
+	const uint64_t now = __builtin_bswap64(s->log_now);
 	const uint64_t version = __builtin_bswap64(view->schema->version);
 	const struct pg_value values[] = {
 		pg_text_value(view->store),
@@ -219,7 +236,7 @@ int postgres_log_read(struct driver_session *s, const struct driver_view *view,
 		{ .bytes = &version, .len = 8, .oid = INT8_OID },
 		{ .bytes = &from, .len = 8, .oid = INT8_OID },
 		{ .bytes = &most, .len = 8, .oid = INT8_OID },
-		{ .bytes = &base, .len = 8, .oid = INT8_OID },
+		{ .bytes = &now, .len = 8, .oid = INT8_OID },
 	};
 	struct cell_arena *arena = cell_arena(s->call);
 	const struct pg_result *result;
