@@ -106,6 +106,13 @@ int catalog_confirm(struct cell_call *call, struct pg_session *session)
 
 /* ---- what PostgreSQL knows of a table --------------------------------------------------------- */
 
+/* Of the collation `c`. Only newer servers have a database's provider; 'i' is ICU. */
+#define SORTS_BY_BYTES                                                                       \
+	"CASE c.collprovider WHEN 'c' THEN c.collcollate::text WHEN 'b' THEN 'C' "           \
+	"WHEN 'd' THEN (SELECT CASE to_jsonb(d) ->> 'datlocprovider' WHEN 'i' THEN NULL "    \
+	"WHEN 'b' THEN 'C' ELSE datcollate::text END FROM pg_catalog.pg_database d "         \
+	"WHERE datname = current_database()) END IN ('C', 'POSIX', 'C.UTF-8', 'C.utf8')"
+
 /*
  * The type behind domains; for an array also what it is of. An enum is known by what kind of
  * type it is.
@@ -116,7 +123,7 @@ static const char facts_text[] =
 	"format_type(a.atttypid, a.atttypmod), NOT a.attnotnull, "
 	"a.atthasdef OR a.attidentity <> '' OR a.attgenerated <> '', "
 	"a.attgenerated <> '', "
-	"a.attcollation = 0 OR c.collname IN ('C', 'POSIX'), "
+	"a.attcollation = 0 OR " SORTS_BY_BYTES ", "
 	"t.typtype = 'e', e.oid, t.typarray, a.attidentity = 'a' "
 	"FROM pg_catalog.pg_attribute a "
 	"JOIN pg_catalog.pg_type t ON t.oid = a.atttypid "

@@ -1,6 +1,7 @@
 /* Reading: one row, ranges, counts. */
 #include "../postgres.h"
 #include "../sql/sql.h"
+#include "order.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -143,7 +144,7 @@ int postgres_scan(struct driver_session *s, const struct driver_scan *scan,
 			       .text = sql_scan(scan, cell_arena(s->call)) };
 	const struct atomic_session *atomic = s->own;
 	const struct pg_result *result;
-	int r = parameters_make(&it);
+	int r = parameters_make(&it) ?: order_advise(s, scan);
 
 	if (!r && atomic)
 		r = doubts_check(s->call, &atomic->doubts, scan->view->relation);

@@ -165,6 +165,11 @@ static void put_range(struct strbuf *sql, const struct driver_view *view,
 		put_prefix(sql, view, scan);
 		return;
 	}
+	/* An index with another collation can find equal values, but not their order. */
+	for (size_t i = 0; i < scan->n_fixed; i++)
+		if (!key_column(view, scan->key, i)->sorts_by_bytes)
+			strbuf_put(sql, " AND %s = %c%zu",
+				   key_column(view, scan->key, i)->quoted, sign(view), i + 1);
 	/* What follows implies these. With them the engine finds both ends in the index. */
 	for (size_t i = 0; i <= scan->n_fixed && i < scan->n_from && i < scan->n_to; i++) {
 		strbuf_put(sql, " AND ");
