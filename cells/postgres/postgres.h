@@ -4,6 +4,7 @@
 
 #include "catalog.h"
 #include "pg/pg.h"
+#include "rpc/group.h"
 #include "rpc/prepared.h"
 
 #include <cell/internal/driver/driver.h>
@@ -15,6 +16,7 @@ struct postgres {
 	struct pg *pg;
 	struct replica *replicas;
 	struct catalog catalog;
+	struct groups groups;
 	bool has_changed; /* and other instances have not been told */
 };
 

@@ -56,6 +56,10 @@ bool pg_has_server(const struct pg *pg);
 #define INT4_OID  23
 #define TEXT_OID  25
 #define XID_OID   28
+#define BYTEA_ARRAY_OID 1001
+#define INT4_ARRAY_OID  1007
+#define TEXT_ARRAY_OID  1009
+#define INT8_ARRAY_OID  1016
 
 /* One parameter of a statement. */
 struct pg_value {
@@ -69,6 +73,16 @@ static inline struct pg_value pg_text_value(const char *text)
 {
 	return (struct pg_value){ .bytes = text, .len = strlen(text), .oid = TEXT_OID };
 }
+
+static inline struct pg_value pg_bytes_value(const void *bytes, size_t len)
+{
+	return (struct pg_value){ .bytes = bytes, .len = len, .oid = BYTEA_OID };
+}
+
+/* An array of the type OID with N binary ITEMS, at least one, in ARENA. False without memory.
+ */
+bool pg_array(struct pg_value *ret, uint32_t oid, const struct pg_value *items, size_t n,
+	      struct cell_arena *arena);
 
 /*
  * A connection of one's own until pg_give(). IS_LONG: it will be held for as long as the client

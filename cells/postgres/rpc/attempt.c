@@ -1,6 +1,8 @@
 #include "attempt.h"
 
 #include "../partition.h"
+#include "by_key.h"
+#include "log.h"
 
 #include <cell/cell.h>
 #include <cell/internal/driver/unit.h>
@@ -8,6 +10,7 @@
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/increment.h>
 #include <cell/internal/table/row.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -19,7 +22,7 @@
 #define TRIP_MAX (PG_BATCH_MAX - 6)
 
 /* What the statements of one trip are for, to explain the one that fails. */
-enum step_kind { STEP_OTHER, STEP_READ, STEP_WRITE, STEP_ID };
+enum step_kind { STEP_OTHER, STEP_READ, STEP_ROW, STEP_WRITE, STEP_ID };
 struct trip {
 	size_t n;
 	struct step {
@@ -49,14 +52,14 @@ static const char *read_source(const struct committing *c, const struct driver_v
 	return view->relation;
 }
 
-static int key_hash(struct committing *c, uint32_t table, const struct driver_view *view,
-		    const struct value *values, uint64_t *ret)
+int attempt_key_hash(uint32_t table, const struct driver_view *view,
+		     const struct value *values, uint64_t *ret, struct cell_error *err)
 {
 	const struct schema_key *key = &view->schema->keys[0];
 	uint8_t bytes[KEY_BYTES_MAX];
 	size_t len = 0;
 	int r = row_key(view->schema, key, values, key->n, false, bytes, sizeof bytes, &len,
-			slot(c));
+			err);
 
 	if (!r)
 		*ret = fnv64(fnv64(FNV64_BASIS, &table, sizeof table), bytes, len);
@@ -79,8 +82,8 @@ static int written_collect(struct committing *c)
 
 		/* Deleting a row that is not there takes no lock. A bad row fails later. */
 		if (write->told->kind != TABLE_WRITE_KIND_DELETE)
-			(void)key_hash(c, write->told->table, write->view, write->values,
-				       &c->written[i]);
+			(void)attempt_key_hash(write->told->table, write->view, write->values,
+					       &c->written[i], slot(c));
 	}
 	qsort(c->written, c->in->n_writes, sizeof *c->written, hash_compare);
 	return 0;
@@ -97,7 +100,8 @@ static bool is_in_doubt(struct committing *c, size_t index)
 	if (!doubts_find(&c->doubts, view->relation) ||
 	    sql_is_fence_table(view->schema->told))
 		return false;
-	return key_hash(c, c->in->reads[index].table, view, read->key, &hash) < 0 ||
+	return attempt_key_hash(c->in->reads[index].table, view, read->key, &hash, slot(c)) <
+		       0 ||
 	       !bsearch(&hash, c->written, c->in->n_writes, sizeof hash, hash_compare);
 }
 
@@ -160,7 +164,9 @@ static const char *write_text(const struct driver_view *view, const struct drive
 
 static int refuse_missing(struct committing *c, const struct driver_write *write)
 {
-	return cell_refuse(c->call, CELL_NOT_FOUND, "no %s with %s", write->view->name,
+	const int code = write_is_presumed(write->told) ? CELL_ABORTED : CELL_NOT_FOUND;
+
+	return cell_refuse(c->call, code, "no %s with %s", write->view->name,
 			   driver_write_print(c->commit, write));
 }
 
@@ -236,8 +242,7 @@ static int row_make(struct committing *c, const struct driver_write *write,
 		return refuse_missing(c, write);
 	if (increments)
 		r = row_read(c, write->view, found, 1, &values)
-			    ?: row_increment(write->view->schema, write->told, values,
-					     env->arena, env->err);
+			    ?: by_key_increment(env, write, values);
 	if (r)
 		return r;
 	r = driver_write_finish(c->commit, write, values);
@@ -314,61 +319,32 @@ static bool is_independent(const struct committing *c, size_t first, size_t inde
 	return !view->is_adopted;
 }
 
-/* Add such writes from *AT on to the empty TRIP. A trip of its own reads their rows. */
-static int add_with_rows(struct committing *c, struct trip *trip, size_t *at)
+/* Ask for the rows of such writes from *AT on. The next trip writes them. */
+static int add_rows(struct committing *c, struct trip *trip, size_t *at)
 {
 	const struct driver_view *view = c->commit->writes[*at].view;
 	const struct schema_key *key = &view->schema->keys[0];
 	const char *text = sql_get(view, key, cell_arena(c->call));
-	const struct pg_result *const *found;
-	size_t n = 0;
-	int r;
+	const size_t first = *at;
 
 	if (!text)
 		return no_memory(slot(c), "a statement");
 	do {
 		struct pg_value *parameters;
+		const int r = rows_key(c->call, view, key, c->commit->writes[*at].values,
+				       &parameters);
 
-		r = rows_key(c->call, view, key, c->commit->writes[*at + n++].values,
-			     &parameters);
 		if (r)
 			return r;
-		pg_add(c->session, text, parameters, key->n);
-	} while (n < TRIP_MAX / 2 && needs_row(c, *at + n) &&
-		 is_independent(c, *at, *at + n));
-	r = pg_run(c->call, c->session, &found);
-	for (size_t i = 0; !r && i < n; i++)
-		r = add_write(c, trip, (*at)++, found[i]);
-	return r;
+		trip_add(c, trip, STEP_ROW, (*at)++, text, parameters, key->n);
+	} while (trip->n < TRIP_MAX / 2 && needs_row(c, *at) &&
+		 is_independent(c, first, *at));
+	return 0;
 }
 
 static struct pg_value base_value(const struct committing *c)
 {
 	return (struct pg_value){ .bytes = &c->big_base, .len = 8, .oid = INT8_OID };
-}
-
-static struct pg_value bytes_value(struct cell_bytes bytes)
-{
-	return (struct pg_value){ .bytes = bytes.at, .len = bytes.len, .oid = BYTEA_OID };
-}
-
-static void add_change(struct committing *c, size_t index)
-{
-	const struct driver_change *change = &c->commit->changes[index];
-	const uint32_t n = __builtin_bswap32((uint32_t)(c->n_forgotten + index));
-	const struct pg_value values[] = {
-		{ .bytes = &n, .len = 4, .oid = INT4_OID },
-		pg_text_value(change->view->store),
-		pg_text_value(change->view->name),
-		bytes_value(change->before),
-		bytes_value(change->after),
-		base_value(c),
-	};
-
-	pg_add(c->session,
-	       "INSERT INTO cell.changes (at, n, store, name, before, after) VALUES "
-	       "(pg_current_xact_id()::text::bigint + $6, $1, $2, $3, $4, $5)",
-	       values, 6);
 }
 
 /* If the server generates another key, a put has reached another row, and an update has moved
@@ -398,8 +374,7 @@ static int check_generated_key(struct committing *c, const struct driver_write *
 	return 0;
 }
 
-/* Record what the write at INDEX did, as RESULT says. Its change is added to the next trip.
- */
+/* Record what the write at INDEX did, as RESULT says. */
 static int take_write(struct committing *c, size_t index, const struct pg_result *result)
 {
 	const struct driver_write *write = &c->commit->writes[index];
@@ -431,9 +406,6 @@ static int take_write(struct committing *c, size_t index, const struct pg_result
 		r = check_generated_key(c, write, after);
 	if (!r)
 		r = driver_commit_record(c->commit, write, now, before, after);
-	/* With outside writes, a trigger has added the change. */
-	if (!r && !table_has_outside_writes(now->schema->told))
-		add_change(c, c->commit->n_changes - 1);
 	return r;
 }
 
@@ -534,28 +506,50 @@ static int add_reads(struct committing *c, struct trip *trip)
 	return r;
 }
 
-static int take_writes(struct committing *c, const struct trip *trip,
-		       const struct pg_result *const *results)
+/* TRIP has run. Begin the next one with the writes whose rows it has read. */
+static int take_trip(struct committing *c, struct trip *trip,
+		     const struct pg_result *const *results)
 {
-	/* The answers live until the next trip, and adding to it does not touch them. */
-	for (size_t i = 0; i < trip->n; i++) {
-		const struct step *step = &trip->steps[i];
-		int r = step->kind == STEP_WRITE ? take_write(c, step->index, results[i]) : 0;
+	const struct trip done = *trip;
+	int r = 0;
 
-		if (r)
-			return r;
+	trip->n = 0;
+	/* The answers live until the next trip, and adding to it does not touch them. */
+	for (size_t i = 0; !r && i < done.n; i++) {
+		const struct step *step = &done.steps[i];
+
+		if (step->kind == STEP_WRITE)
+			r = take_write(c, step->index, results[i]);
+		if (step->kind == STEP_ROW)
+			r = add_write(c, trip, step->index, results[i]);
 		if (step->kind == STEP_ID) {
 			c->commit->version = (uint64_t)pg_integer(results[i], 0, 0);
 			pg_saw_transaction(postgres_of(c->s)->pg, c->commit->version);
 			c->commit->version += __builtin_bswap64(c->big_base);
 		}
 	}
-	return 0;
+	return r;
+}
+
+/* Add the changes that are not yet logged. A trial is taken back, so it logs none. */
+static int add_changes(struct committing *c, struct trip *trip)
+{
+	const struct driver_commit *commit = c->commit;
+	const size_t first = c->n_logged - c->n_forgotten;
+	int r = 0;
+
+	if (!commit->is_trial && first < commit->n_changes)
+		r = log_add(c->call, c->session, commit->version, c->n_logged,
+			    commit->changes + first, commit->n_changes - first);
+	if (r > 0)
+		trip->steps[trip->n++] = (struct step){ .kind = STEP_OTHER };
+	c->n_logged = c->n_forgotten + commit->n_changes;
+	return r < 0 ? r : 0;
 }
 
 /*
- * The writes from FIRST up to END and their changes are sent. Free the rows that they have
- * read since MARK: those of a short request may be many and long. A whole row keeps its
+ * The writes from FIRST up to END, and all changes so far, are added. Free the rows that they
+ * have read since MARK: those of a short request may be many and long. A whole row keeps its
  * values there.
  */
 static void rows_forget(struct committing *c, size_t first, size_t end,
@@ -571,41 +565,55 @@ static void rows_forget(struct committing *c, size_t first, size_t end,
 	cell_rewind(c->call, mark);
 }
 
+/* Fill TRIP with writes from *AT on. One that needs its row ends it. */
+static int add_writes(struct committing *c, struct trip *trip, size_t *at)
+{
+	while (*at < c->in->n_writes && trip->n < TRIP_MAX / 2) {
+		int r;
+
+		if (needs_row(c, *at))
+			return add_rows(c, trip, at);
+		r = add_write(c, trip, (*at)++, NULL);
+		if (r)
+			return r;
+	}
+	return 0;
+}
+
 /*
- * The writes, with what is in TRIP already. The changes that the last ones made are added to
- * the trip that ends the transaction; those of earlier ones are sent before.
+ * The writes, with what is in TRIP already. The last changes are added to the trip that ends
+ * the transaction. A large commit sends the others earlier, and frees them.
  */
 static int run_writes(struct committing *c, struct trip *trip)
 {
 	const struct pg_value lock = lock_value(c);
-	const struct pg_result *const *results;
 	size_t at = 0;
-	int r = 0;
 
-	if (c->in->n_writes || c->end)
+	if ((c->in->n_writes && !c->commit->is_trial) || c->end)
 		trip_add(c, trip, STEP_ID, 0,
 			 "SELECT pg_current_xact_id()::text::bigint, "
 			 "pg_advisory_xact_lock_shared($1)",
 			 &lock, 1);
 	for (;;) {
 		const struct cell_arena_mark mark = cell_mark(c->call);
+		const struct pg_result *const *results;
 		const size_t first = at;
+		int r = add_writes(c, trip, &at);
 
-		/* An increment reads its row first, so it begins a trip. */
-		if (!r && !trip->n && needs_row(c, at))
-			r = add_with_rows(c, trip, &at);
-		while (!r && at < c->in->n_writes && trip->n < TRIP_MAX / 2 &&
-		       !needs_row(c, at))
-			r = add_write(c, trip, at++, NULL);
 		if (!r)
 			r = trip_run(c, trip, &results);
 		if (!r)
-			r = take_writes(c, trip, results);
-		if (r || at == c->in->n_writes)
+			r = take_trip(c, trip, results);
+		if (r)
 			return r;
-		trip->n = 0;
-		r = pg_run(c->call, c->session, NULL);
-		if (!r && !c->in->want_rows)
+		if (at == c->in->n_writes && !trip->n)
+			return add_changes(c, trip);
+		if (c->in->n_writes <= TRIP_MAX / 2)
+			continue;
+		r = add_changes(c, trip);
+		if (r)
+			return r;
+		if (!c->in->want_rows)
 			rows_forget(c, first, at, mark);
 	}
 }
@@ -626,11 +634,10 @@ static int query_after_writes(struct committing *c, const struct query_request *
 		return r;
 	inner.commit = &trial;
 	inner.in = trial.in;
+	inner.end = NULL;
 	trip_add(c, &trip, STEP_OTHER, 0, "SAVEPOINT cell_query", NULL, 0);
 	r = run_writes(&inner, &trip);
 	c->commit->is_stale = trial.is_stale;
-	if (!r)
-		r = pg_run(c->call, c->session, NULL);
 	if (!r)
 		r = query_hold(c->call, postgres_of(c->s), c->session, query, held);
 	if (!r)
@@ -674,7 +681,7 @@ static int reply_keep(struct committing *c)
 	int r = driver_commit_reply(c->commit, &reply);
 	const struct pg_value values[] = {
 		{ .bytes = c->in->id, .len = DRIVER_ID_SIZE, .oid = BYTEA_OID },
-		bytes_value(reply),
+		pg_bytes_value(reply.at, reply.len),
 		base_value(c)
 	};
 

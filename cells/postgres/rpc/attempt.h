@@ -13,6 +13,8 @@
 #include "../sql/sql.h"
 #include "prepared.h"
 
+#include <cell/internal/fnv.h>
+
 /* A commit's `own`. It lasts over all attempts. */
 struct commit_plan {
 	const char *end;                   /* NULL: COMMIT */
@@ -30,9 +32,11 @@ struct committing {
 	const char *end;
 	uint64_t big_base;  /* restored.h adds it to numbers; big-endian */
 	uint64_t lock;      /* the advisory lock that each try of this id holds */
-	size_t n_forgotten; /* changes that are sent, and no longer among those of `commit` */
+	size_t n_logged;    /* changes that are sent */
+	size_t n_forgotten; /* of those, the ones that are no longer among those of `commit`
+			     */
 	struct doubts doubts;
-	uint64_t *written; /* with doubts: the key_hash() of each write, sorted */
+	uint64_t *written; /* with doubts: the hash of each written key, sorted */
 };
 
 static inline struct cell_error *slot(const struct committing *c)
@@ -40,10 +44,19 @@ static inline struct cell_error *slot(const struct committing *c)
 	return cell_error_slot(c->call);
 }
 
+static inline uint64_t attempt_lock_of(const struct driver_commit *commit)
+{
+	return fnv64(FNV64_BASIS, commit->in->id, DRIVER_ID_SIZE);
+}
+
 static inline struct pg_value lock_value(const struct committing *c)
 {
 	return (struct pg_value){ .bytes = &c->lock, .len = 8, .oid = INT8_OID };
 }
+
+/* A hash of the number TABLE, and of the primary key in VALUES. */
+int attempt_key_hash(uint32_t table, const struct driver_view *view,
+		     const struct value *values, uint64_t *ret, struct cell_error *err);
 
 /* Run the transaction once. After an error, the caller rolls it back. Waits. */
 int attempt_commit(struct committing *c);

@@ -1,18 +1,13 @@
 /* Runs one attempt of attempt.h for the driver, and says why it has failed. */
 #include "attempt.h"
 
+#include "batch.h"
 #include "violation.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
-#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
-
-static uint64_t lock_of(const struct driver_commit *commit)
-{
-	return fnv64(FNV64_BASIS, commit->in->id, DRIVER_ID_SIZE);
-}
 
 static struct committing committing_of(struct driver_session *s, struct driver_commit *commit)
 {
@@ -23,7 +18,7 @@ static struct committing committing_of(struct driver_session *s, struct driver_c
 		.commit = commit,
 		.in = commit->in,
 		.big_base = __builtin_bswap64(postgres_of(s)->catalog.restored.base),
-		.lock = lock_of(commit),
+		.lock = attempt_lock_of(commit),
 	};
 }
 
@@ -49,18 +44,13 @@ static bool may_run_again(struct committing *c, int r)
 	return true;
 }
 
-int postgres_commit(struct driver_session *s, struct driver_commit *commit)
+static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 {
 	struct committing c = committing_of(s, commit);
 	struct atomic_session *atomic = s->own;
-	struct commit_plan *plan;
+	struct commit_plan *plan = commit->own;
 	int r;
 
-	if (!commit->own)
-		commit->own = cell_arena_calloc(cell_arena(s->call), 1, sizeof *plan);
-	plan = commit->own;
-	if (!plan)
-		return no_memory(slot(&c), "a commit");
 	c.end = plan->end;
 	if (atomic) {
 		atomic->is_committing = true;
@@ -70,9 +60,30 @@ int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 	if (r) {
 		plan->fault = *pg_fault(c.session);
 		commit->may_retry = may_run_again(&c, r);
-	} else if (commit->in->n_writes && !plan->query && !plan->end) {
-		postgres_of(s)->has_changed = true;
 	}
+	return r;
+}
+
+int postgres_commit(struct driver_session *s, struct driver_commit *commit)
+{
+	struct group_member member = { 0 };
+	struct commit_plan *plan;
+	bool is_final;
+	int r;
+
+	if (!commit->own)
+		commit->own = cell_arena_calloc(cell_arena(s->call), 1, sizeof *plan);
+	plan = commit->own;
+	if (!plan)
+		return no_memory(cell_error_slot(s->call), "a commit");
+	is_final = commit->in->n_writes && !plan->query && !plan->end;
+	plan->fault = (struct pg_fault){ 0 };
+	r = is_final ? group_join(&member, s, commit) : BATCH_ALONE;
+	if (r == BATCH_ALONE)
+		r = attempt_alone(s, commit);
+	group_leave(&member);
+	if (!r && is_final)
+		postgres_of(s)->has_changed = true;
 	return r;
 }
 
@@ -81,7 +92,7 @@ int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 int postgres_replied(struct driver_session *s, const struct driver_commit *commit,
 		     struct cell_bytes *ret_reply, uint64_t *ret_version)
 {
-	const uint64_t number = lock_of(commit);
+	const uint64_t number = attempt_lock_of(commit);
 	const struct pg_value lock = { .bytes = &number, .len = 8, .oid = INT8_OID };
 	const struct pg_value id = { .bytes = commit->in->id,
 				     .len = DRIVER_ID_SIZE,

@@ -3,6 +3,7 @@
  * of the rows that come back are numbered from 1.
  */
 #include "query.h"
+#include "by_key.h"
 #include "query_declared.h"
 #include "violation.h"
 
@@ -610,7 +611,10 @@ static int queries_run(struct cell_call *call, void *self, const struct query_re
 		       struct query_item_sink *out)
 {
 	struct query_held held = { .keeps_rows = true };
+	const int r = by_key_run(call, self, in, out);
 
+	if (r != BY_KEY_OTHER)
+		return r;
 	return commit_try(call, self, in, &held)
 		       ?: driver_query_send(out, held.mark, held.rows, held.n_rows);
 }

@@ -141,8 +141,10 @@ static int turns_take(struct cell_call *call, const struct hot *hot)
 static void run_begin(struct cell_atomic *atomic)
 {
 	atomic->err = cell_txn_begin(atomic->call);
-	if (!atomic->err && atomic->is_outermost)
-		call_txn(atomic->call)->trusts_lone_read = false;
+	if (atomic->err || !atomic->is_outermost)
+		return;
+	call_txn(atomic->call)->trusts_lone_read = false;
+	call_txn(atomic->call)->runs = atomic->runs;
 }
 
 struct cell_atomic cell_atomic_begin(struct cell_call *call)

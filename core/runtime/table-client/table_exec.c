@@ -175,10 +175,24 @@ static int on_result(void *userdata, struct cell_bytes result)
 		       ?: table_txn_write_bytes(exec->call, named.row, exec->kind, row);
 }
 
+static int on_patch(void *userdata, struct cell_bytes patch, uint64_t version)
+{
+	struct exec *exec = userdata;
+	struct txn_named named = { 0 };
+
+	cell_arena_reset(&exec->scratch);
+	return limits_check(exec, patch.len) ?: row_name(exec, patch, &named) ?: table_txn_presume(exec->call, named.row, patch, version);
+}
+
 static int run(struct cell_call *call, void *userdata)
 {
 	struct exec *exec = userdata;
 	struct txn *txn = call_txn(call);
+	const struct table_updating updating = { .table = table_ref_of(exec->table),
+						 .on_patch = on_patch,
+						 .userdata = exec };
+	const bool takes_patch = exec->kind == TABLE_WRITE_KIND_INCREMENT && !exec->hook &&
+				 table_txn_may_presume(call, exec->table);
 
 	if (!txn->exec_began_ns)
 		txn->exec_began_ns = clock_now_ns();
@@ -188,7 +202,7 @@ static int run(struct cell_call *call, void *userdata)
 	/* A query runs to its end, also after our refusal. This limit makes sure that it has
 	 * one. */
 	return table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
-				    on_result, exec);
+				    takes_patch ? &updating : NULL, on_result, exec);
 }
 
 /* The query gives the N columns of the table that have these NUMBERS. */

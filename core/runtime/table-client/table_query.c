@@ -16,6 +16,7 @@ struct query {
 	const struct cell_query *told;
 	const struct cell_statement *statement; /* NULL: it stands alone */
 	struct query_request request;           /* of a statement */
+	const struct table_updating *updating;  /* or NULL */
 	bool may_provision;                     /* and ask again: no item has come */
 	bool owes_reads; /* it has given rows, and the transaction lacks its reads */
 	struct cell_stream *stream;
@@ -147,6 +148,7 @@ static int statement_open(struct query *query, const struct table_query_request 
 		.n_column_types = plain->n_column_types,
 		.column_types = plain->column_types,
 		.limit = plain->limit,
+		.updated = query->updating ? &query->updating->table : NULL,
 	};
 	if (is_replayed(query))
 		r = table_replay_join(&query->cursor.call, statement, &query->arena,
@@ -170,6 +172,12 @@ static int statement_take(struct query *query, const struct query_item *item)
 	query->item = (struct table_query_rows){ .n_rows = item->n_rows,
 						 .rows = item->rows,
 						 .done = item->done };
+	if (query->updating && item->n_patch)
+		return query->updating->on_patch(query->updating->userdata,
+						 (struct cell_bytes){ .at = item->patch,
+								      .len = item->n_patch },
+						 item->patched_version)
+			       ?: 1;
 	if (is_replayed(query) && item->n_ranges)
 		return table_replay_note(&query->cursor.call, query->told->ref,
 					 &query->request, item->ranges)
@@ -269,9 +277,11 @@ static int query_stop(struct cursor *cursor, bool counts)
 	return r < 0 ? r : 0;
 }
 
-static struct cell_cursor query_begin(struct cell_call *call, const struct cell_query *told,
-				      const struct cell_statement *statement,
-				      const void *parameters, uint64_t limit)
+static struct cell_cursor query_begin_as(struct cell_call *call,
+					 const struct cell_query *told,
+					 const struct cell_statement *statement,
+					 const void *parameters, uint64_t limit,
+					 const struct table_updating *updating)
 {
 	struct cursor *cursor = table_cursor_new(call, sizeof(struct query));
 	struct table_query_request request;
@@ -283,6 +293,7 @@ static struct cell_cursor query_begin(struct cell_call *call, const struct cell_
 	query = cell_container_of(cursor, struct query, cursor);
 	query->told = told;
 	query->statement = statement;
+	query->updating = updating;
 	cell_arena_init(&query->arena, 0);
 	cell_arena_init(&query->row_arena, 0);
 	r = request_make(query, parameters, limit, &request);
@@ -302,6 +313,13 @@ static struct cell_cursor query_begin(struct cell_call *call, const struct cell_
 	query->stream = cell_stream_open(call, told->ref, &table_tables_methods[TABLES_QUERY],
 					 &request);
 	return table_cursor_begun(cursor);
+}
+
+static struct cell_cursor query_begin(struct cell_call *call, const struct cell_query *told,
+				      const struct cell_statement *statement,
+				      const void *parameters, uint64_t limit)
+{
+	return query_begin_as(call, told, statement, parameters, limit, NULL);
 }
 
 struct cell_cursor table_query_open(struct cell_call *call, const struct cell_query *query,
@@ -476,10 +494,11 @@ int cell_statement_all(struct cell_call *call, const struct cell_statement *stat
 
 int table_statement_each(struct cell_call *call, const struct cell_statement *statement,
 			 const void *parameters, uint64_t limit,
+			 const struct table_updating *updating,
 			 int (*fn)(void *userdata, struct cell_bytes row), void *userdata)
 {
-	struct cell_cursor cursor =
-		query_begin(call, statement->query, statement, parameters, limit);
+	struct cell_cursor cursor = query_begin_as(call, statement->query, statement,
+						   parameters, limit, updating);
 	const struct cell_bytes *row = NULL;
 	int r = 0;
 

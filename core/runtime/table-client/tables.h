@@ -95,6 +95,7 @@ struct txn_row {
 	uint64_t hash;
 	uint64_t version; /* that was read; 0 = it was not there */
 	bool was_read;
+	bool is_presumed; /* VERSION is set, but does not count yet: see txn_presume.c */
 	size_t key_len;
 	uint8_t key[];
 };
@@ -149,6 +150,7 @@ struct txn {
 	uint64_t n_writes;
 	uint64_t frozen; /* writes up to this number were shown by a cursor, or saved */
 	uint64_t exec_began_ns; /* when its first SQL that writes began; 0 = it has none */
+	unsigned runs;          /* of its atomic function, with this one; 0 = it has none */
 	bool is_repeatable;
 	bool trusts_lone_read; /* the end does not check a single read of one database */
 	bool has_lost; /* something read twice was another the second time */
@@ -403,6 +405,9 @@ int table_txn_increment(struct cell_call *call, const struct cell_table *table,
 /* BYTES are those of a Write, and are copied. An INCREMENT is a patch, without its head. */
 int table_txn_write_bytes(struct cell_call *call, struct txn_row *row,
 			  enum table_write_kind kind, struct cell_bytes bytes);
+/* Add an increment of ROW: HEAD, and the LEN bytes of REST. */
+int table_txn_increment_add(struct cell_call *call, struct txn_row *row, const uint8_t *head,
+			    const uint8_t *rest, size_t len);
 /* WRITE as a request has it, for the table with this NUMBER. */
 static inline struct table_write txn_write_sent(const struct txn_write *write,
 						uint32_t number)
@@ -484,6 +489,14 @@ int table_txn_add_range(struct cell_call *call, const struct cell_table *table,
 int table_txn_settle_row(struct cell_call *call, struct txn_row *row);
 int table_txn_settle(struct cell_call *call, const struct cell_table *table);
 
+/* txn_presume.c */
+bool table_txn_may_presume(struct cell_call *call, const struct cell_table *table);
+/* Write PATCH, which was computed from VERSION of ROW. */
+int table_txn_presume(struct cell_call *call, struct txn_row *row, struct cell_bytes patch,
+		      uint64_t version);
+/* If ROW is presumed, it now counts as read. */
+void table_txn_row_confirm(struct txn_row *row);
+
 /* txn_commit.c */
 /* An id that no other commit has. */
 int table_id_make(struct cell_call *call, uint8_t id[static TABLE_ID_BYTES]);
@@ -528,7 +541,7 @@ void table_turns_leave(struct call_root *root);
 /* For the rows that CALL's transaction may have lost on, in CALL's arena; NULL if it has
  * none. IS_STARVING: rows of all tables count, as their database may give turns. */
 struct ticket *table_ticket_make(struct cell_call *call, bool is_starving);
-/* The same for whole tables, if it has SQL that writes and IS_STARVING or slow. */
+/* The same for whole tables, if turns at rows do not help. */
 struct ticket *table_ticket_make_wide(struct cell_call *call, bool is_starving);
 /* Wait for the turns, which CALL then has until table_ticket_leave(). */
 void table_ticket_take(struct cell_call *call, struct ticket *ticket);
@@ -573,9 +586,19 @@ int table_complete(const struct cell_table *table, void *row, struct cell_error 
 int table_column_default(struct cell_call *call, const struct cell_table *table,
 			 const struct cell_column *column, void *row, uint64_t n_more);
 
-/* table_query.c: give FN each encoded row, until it fails. More than LIMIT are an error. */
+/* For the statement of an UPDATE of TABLE: ON_PATCH may run in place of any row. */
+struct table_updating {
+	struct table_table_ref table;
+	int (*on_patch)(void *userdata, struct cell_bytes patch, uint64_t version);
+	void *userdata;
+};
+/*
+ * table_query.c: give FN each encoded row, until it fails. More than LIMIT are an error.
+ * UPDATING may be NULL.
+ */
 int table_statement_each(struct cell_call *call, const struct cell_statement *statement,
 			 const void *parameters, uint64_t limit,
+			 const struct table_updating *updating,
 			 int (*fn)(void *userdata, struct cell_bytes row), void *userdata);
 /* A cursor over the rows of QUERY. STATEMENT is NULL if it stands alone. */
 struct cell_cursor table_query_open(struct cell_call *call, const struct cell_query *query,

@@ -309,8 +309,8 @@ static int write_begin(struct cell_call *call, const struct cell_table *table,
 	return r < 0 ? r : table_txn_add(call, table, ret);
 }
 
-static int increment_add(struct cell_call *call, struct txn_row *row, const uint8_t *head,
-			 const uint8_t *rest, size_t len)
+int table_txn_increment_add(struct cell_call *call, struct txn_row *row, const uint8_t *head,
+			    const uint8_t *rest, size_t len)
 {
 	uint8_t *bytes =
 		cell_arena_alloc(&call->root->tables->arena, TABLE_INCREMENT_HEAD + len);
@@ -336,7 +336,9 @@ int table_txn_increment(struct cell_call *call, const struct cell_table *table,
 	struct txn_named named = { 0 };
 	int r = write_begin(call, table, TABLE_WRITE_KIND_INCREMENT, row, &named);
 
-	return r < 0 ? r : increment_add(call, named.row, head, named.row->key, named.len);
+	if (r < 0)
+		return r;
+	return table_txn_increment_add(call, named.row, head, named.row->key, named.len);
 }
 
 int table_txn_write_bytes(struct cell_call *call, struct txn_row *row,
@@ -346,7 +348,7 @@ int table_txn_write_bytes(struct cell_call *call, struct txn_row *row,
 	const uint8_t *copy;
 
 	if (kind == TABLE_WRITE_KIND_INCREMENT)
-		return increment_add(call, row, patch_head, bytes.at, bytes.len);
+		return table_txn_increment_add(call, row, patch_head, bytes.at, bytes.len);
 	copy = arena_copy(&call->root->tables->arena, bytes.at, bytes.len);
 	return copy ? write_add(call, row, kind, copy, bytes.len) : table_txn_too_large(call);
 }
@@ -383,6 +385,7 @@ static void take_back(struct txn *txn, struct txn_write *last)
 
 		while (row->write && row->write->number > kept)
 			row->write = row->write->previous;
+		table_txn_row_confirm(row);
 		row->table->n_writes--;
 		row->table->party->n_writes--;
 	}

@@ -187,6 +187,8 @@ int table_txn_check_refusal(struct cell_call *call, int err)
 
 	if (table_status_is_transient(err))
 		return err;
+	for (struct txn_row *row = call_txn(call)->rows; row; row = row->next)
+		table_txn_row_confirm(row);
 	r = table_cursors_stop(call, true);
 	if (!table_status_is_transient(r))
 		r = table_txn_check(call);

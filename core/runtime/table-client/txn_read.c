@@ -47,6 +47,7 @@ int table_txn_note_read(struct cell_call *call, const struct cell_table *table,
 
 	if (r < 0)
 		return r;
+	table_txn_row_confirm(named->row);
 	if (named->row->was_read)
 		return named->row->version == version ? 0 : lost(call, table, 0, row);
 	named->row->was_read = true;

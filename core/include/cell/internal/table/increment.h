@@ -12,6 +12,9 @@
 /* The field of a patch that has the number of a column which becomes NULL, or an empty list.
  */
 #define TABLE_PATCH_NULL 0x1fffffffu
+/* The column of a patch that presumes its row, and the field that has one of its sums. */
+#define TABLE_PRESUMED_COLUMN UINT32_MAX
+#define TABLE_PATCH_SUM       0x1ffffffeu
 
 struct increment {
 	uint32_t column; /* its number */
@@ -43,11 +46,22 @@ static inline struct cell_bytes write_key(const struct table_write *write)
 	return (struct cell_bytes){ .at = write->row + head, .len = write->n_row - head };
 }
 
-static inline bool write_is_patch(const struct table_write *write)
+static inline bool write_increments(const struct table_write *write, uint32_t column)
 {
 	return write->kind == TABLE_WRITE_KIND_INCREMENT &&
 	       write->n_row >= TABLE_INCREMENT_HEAD &&
-	       increment_decode(write->row).column == 0;
+	       increment_decode(write->row).column == column;
+}
+
+/* See Item.patch in query.proto. */
+static inline bool write_is_presumed(const struct table_write *write)
+{
+	return write_increments(write, TABLE_PRESUMED_COLUMN);
+}
+
+static inline bool write_is_patch(const struct table_write *write)
+{
+	return write_increments(write, 0) || write_is_presumed(write);
 }
 
 /* Whether WRITE has the column with this NUMBER. */
