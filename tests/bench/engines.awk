@@ -11,7 +11,7 @@ END {
 	}
 	for (k = 1; k <= n_engines; k++) {
 		e = engines[k]
-		target(e " over its library", e " cell", e " library", e " library", ">=", 0.7)
+		target(e " over its library", e " cell", e " library", e " library", ">=", e == "postgres" ? 0.9 : 0.7)
 		target(e " over the other build", e " cell", e " other", e " other", ">=", 1)
 	}
 }

@@ -79,26 +79,13 @@ measure() (
 	[ "$1" = other ] || library_record
 )
 
-is_there() {
-	if [ ! -x "$O/cells/$1/$1" ]; then
-		echo "$1: this build lacks that cell"
-	elif [ "$1" = postgres ] && ! has_postgres; then
-		echo "$1: install postgresql"
-	elif [ "$1" = mongo ] && ! command -v mongod >/dev/null; then
-		echo "$1: no mongod in PATH; make check-mongo gets one"
-	else
-		return 0
-	fi
-	return 1
-}
-
 TEST_SHARED=$(mktemp -d)
 trap 'rm -rf "$TEST_SHARED"' EXIT
 : >"$TEST_SHARED/results"
 echo "engines: writes a second on $(df --output=fstype "$TEST_SHARED" | tail -n 1);" \
 	"$(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 for name; do
-	is_there "$name" || continue
+	engine_is_there "$name" || continue
 	engine_choose "$name"
 	for ((round = 1; round <= rounds; round++)); do
 		measure cell "$O"

@@ -213,6 +213,10 @@ bench bench-check bench-engines: all $(BENCH_OUT)/engines_library $(BENCH_OUT)/k
 bench-engines:
 	O=$(O) tests/bench/engines.sh $(if $(OTHER),-b '$(OTHER)') $(PARTS)
 
+.PHONY: bench-tpcb
+bench-tpcb: all
+	O=$(O) tests/bench/tpcb.sh $(PARTS)
+
 BENCH_COLLAB := $(BENCH_OUT)/collab/package.json
 $(BENCH_COLLAB): tests/bench/collab/package.json
 	$(ts_install)
@@ -329,6 +333,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/backfill.sh $(if $(ROWS),-n $(ROWS)))
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/queries.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/engines.sh)
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/tpcb.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_STREAMS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
@@ -440,6 +445,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/queries.sh -q
 	O=$(O) tests/bench/personal.sh -q
 	O=$(O) tests/bench/engines.sh -n 1 -t 100
+	O=$(O) tests/bench/tpcb.sh -n 1 -c 320 -a 100
 	O=$(O) tests/bench/streams.sh -n 1 -t 50 embedded nats
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check

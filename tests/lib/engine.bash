@@ -27,6 +27,20 @@ engine_choose() {
 engine=${TEST_VARIANT:-celldb}
 engine_choose "$engine"
 
+# engine_is_there NAME: whether a benchmark can run it; if not, it says why
+engine_is_there() {
+	if [ ! -x "$CELL_BUILD/cells/$1/$1" ]; then
+		echo "$1: this build lacks that cell"
+	elif [ "$1" = postgres ] && ! has_postgres; then
+		echo "$1: install postgresql"
+	elif [ "$1" = mongo ] && ! command -v mongod >/dev/null; then
+		echo "$1: no mongod in PATH; make check-mongo gets one"
+	else
+		return 0
+	fi
+	return 1
+}
+
 # engine_start: its server, and its cell. $MEMBERS is the size of a replica set.
 engine_start() {
 	case $database in
