@@ -32,7 +32,10 @@ passes() {
 	passes functions 16 $((128 * 5))
 	case $database in
 	# Only callers with the same account are in each other's way.
-	postgres) passes query 1 160 && passes exec 1 160 ;;
+	postgres)
+		passes query 1 160
+		passes exec 1 160
+		;;
 	mongo) ;;
 	*) passes exec 1 $((128 * 5)) ;;
 	esac
