@@ -87,8 +87,9 @@ bool batch_may_take(const struct driver_commit *commit)
 	    in->writes->n_row > ROW_BYTES_MAX)
 		return false;
 	view = commit->writes->view;
-	return view == view->now && view->schema->keys[0].n && !view->schema->has_nested &&
-	       batch_capacity(view) >= SLOTS_MIN && is_plain(view, batch_kind(commit)) &&
+	return view == view->now && !view->is_external && view->schema->keys[0].n &&
+	       !view->schema->has_nested && batch_capacity(view) >= SLOTS_MIN &&
+	       is_plain(view, batch_kind(commit)) &&
 	       !row_key_has_null(view->schema->keys, commit->writes->values);
 }
 

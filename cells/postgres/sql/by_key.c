@@ -2,6 +2,7 @@
 
 #include "sql.h"
 
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/token.h>
 #include <ctype.h>
 #include <stdlib.h>
@@ -128,7 +129,8 @@ static bool result_take(struct reading *it)
 static bool table_take(struct reading *it)
 {
 	if (!name_take(it, sql_schema_of(it->view->now->schema->told)) ||
-	    !word_take(it, ".") || !name_take(it, it->view->name))
+	    !word_take(it, ".") ||
+	    !name_take(it, external_table_name(it->view->now->schema->told)))
 		return false;
 	return !word_take(it, "AS") || sql_token_is_name(it->at++);
 }
