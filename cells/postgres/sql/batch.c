@@ -59,18 +59,42 @@ static void put_insert(struct strbuf *sql, const struct driver_view *view, size_
 	put_sent(sql, n_slots, n);
 }
 
+static void put_new(struct strbuf *sql, const struct driver_view *view, size_t i,
+		    bool is_upsert)
+{
+	if (is_upsert)
+		strbuf_put(sql, "EXCLUDED.%s", view->columns[i].quoted);
+	else
+		strbuf_put(sql, "cell__%zu", i);
+}
+
+/* As `unchanged` of the column I says it for one row: an equal list keeps the stored array.
+ */
+static void put_new_array(struct strbuf *sql, const struct driver_view *view, size_t i,
+			  bool is_upsert)
+{
+	const char *quoted = view->columns[i].quoted;
+
+	strbuf_put(sql, "CASE WHEN coalesce(%s.%s[:]::text, '{}') = ", view->relation,
+		   quoted);
+	put_new(sql, view, i, is_upsert);
+	strbuf_put(sql, "::text THEN %s.%s ELSE ", view->relation, quoted);
+	put_new(sql, view, i, is_upsert);
+	strbuf_put(sql, " END");
+}
+
 static void put_set(struct strbuf *sql, const struct driver_view *view, bool is_upsert)
 {
 	for (size_t i = 0, listed = 0; i < view->schema->n_columns; i++) {
-		const char *quoted = view->columns[i].quoted;
+		const struct driver_column *column = &view->columns[i];
 
-		if (view->columns[i].is_generated || view->schema->columns[i].is_key)
+		if (column->is_generated || view->schema->columns[i].is_key)
 			continue;
-		strbuf_put(sql, "%s%s = ", listed++ ? ", " : " SET ", quoted);
-		if (is_upsert)
-			strbuf_put(sql, "EXCLUDED.%s", quoted);
+		strbuf_put(sql, "%s%s = ", listed++ ? ", " : " SET ", column->quoted);
+		if (column->unchanged)
+			put_new_array(sql, view, i, is_upsert);
 		else
-			strbuf_put(sql, "cell__%zu", i);
+			put_new(sql, view, i, is_upsert);
 	}
 }
 

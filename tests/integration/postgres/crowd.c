@@ -11,6 +11,9 @@ struct [[postgres::table]] item {
 	[[postgres::counter, postgres::check(n != 13)]] int64_t n;
 	[[postgres::computed(n * 2)]] int64_t twice;
 	[[postgres::encrypted]] const char *note;
+	[[postgres::type("inet")]] const char *host;
+	size_t n_marks;
+	const int32_t *marks;
 };
 
 struct [[postgres::table]] node {
@@ -41,7 +44,9 @@ static int put_twice(struct cell_call *call, struct item *item)
 
 static int write_once(struct cell_call *call, int64_t id)
 {
-	struct item item = { .id = id, .code = id, .n = id, .note = "hush" };
+	struct item item = {
+		.id = id, .code = id, .n = id, .note = "hush", .host = "192.0.2.1"
+	};
 	int r;
 
 	if (is("ring"))

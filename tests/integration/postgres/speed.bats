@@ -59,7 +59,9 @@ hold() {
 	gives hush sh -c 'cell db get item 55 --json | jq -r .note'
 
 	point=$(sql 'SELECT max(at) FROM cell.changes')
+	sql 'ALTER TABLE item ALTER marks DROP NOT NULL; UPDATE item SET marks = NULL'
 	gives '40 OK' statuses update 20 40
+	gives '0|192.0.2.1' sql 'SELECT count(marks), max(host) FROM item'
 	cell db watch item --after "$point" -n 40 --json >changes
 	gives 40 jq -s 'map(select(.before.id == .row.id and .row.n == -.row.id) | .row.id) | unique | length' changes
 	gives 20 jq -s 'map(select(.before.n == .row.id)) | length' changes
