@@ -136,8 +136,11 @@ static int value_bind(sqlite3_stmt *insert, int at, const struct table_column *c
 	case SQLITE_BLOB:
 		return sqlite3_bind_blob64(insert, at, value->len ? value->bytes : (void *)"",
 					   value->len, SQLITE_STATIC);
-	default: return json_bind(insert, at, column, value);
+	default: break;
 	}
+	if (!column->repeated && value->kind != value_kind_of(column->type))
+		return SQLITE_MISMATCH;
+	return json_bind(insert, at, column, value);
 }
 
 int db_export_add(struct db_export_file *file, size_t table, const struct value *values)

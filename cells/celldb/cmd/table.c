@@ -76,13 +76,16 @@ static int other_open(struct db_table *ret, struct command *command,
 				  .engine = engine };
 	struct celldb_table_info *info =
 		cell_arena_alloc(cell_arena(table.call), sizeof *info);
-	const struct table_scan_request all = { .table = &table.ref, .where = "" };
+	/* A full count would read the table. Commands only ask whether it is empty. */
+	const struct table_scan_request first = { .table = &table.ref,
+						  .where = "",
+						  .limit = 1 };
 	struct table_counted counted;
 	struct table_table declaration;
 	int r = info ? database_describe(table.call, &table.ref, &declaration) : -ENOMEM;
 
 	if (r == 0)
-		r = table_tables_count(table.call, &all, &counted);
+		r = table_tables_count(table.call, &first, &counted);
 	if (r < 0)
 		return r;
 	*info = (struct celldb_table_info){ .store = store, .name = name, .rows = counted.n };

@@ -214,6 +214,12 @@ static void put_order_by(struct strbuf *sql, const struct driver_view *view, uin
 		strbuf_put(sql, backwards ? " DESC" : "");
 }
 
+static void put_limit(struct strbuf *sql, const struct driver_scan *scan)
+{
+	if (scan->limit && scan->limit <= INT64_MAX)
+		strbuf_put(sql, " LIMIT %" PRIu64, scan->limit);
+}
+
 static void put_order(struct strbuf *sql, const struct driver_view *view,
 		      const struct driver_scan *scan)
 {
@@ -224,8 +230,7 @@ static void put_order(struct strbuf *sql, const struct driver_view *view,
 	     i++)
 		put_order_by(sql, view, (uint16_t)column,
 			     scan->is_backwards != schema_key_descends(scan->key, i), &any);
-	if (scan->limit && scan->limit <= INT64_MAX)
-		strbuf_put(sql, " LIMIT %" PRIu64, scan->limit);
+	put_limit(sql, scan);
 }
 
 /* The rows that equal the position in N columns, and then meet LAST in the next. */
@@ -320,8 +325,7 @@ const char *sql_count(const struct driver_scan *scan, struct cell_arena *arena)
 
 	strbuf_put(&sql, "SELECT count(*) FROM (SELECT 1");
 	put_source(&sql, scan);
-	if (scan->limit)
-		put_order(&sql, scan->view, scan);
+	put_limit(&sql, scan);
 	strbuf_put(&sql, ") AS counted");
 	return strbuf_text(&sql);
 }
