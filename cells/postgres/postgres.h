@@ -6,6 +6,7 @@
 #include "pg/pg.h"
 #include "rpc/group.h"
 #include "rpc/prepared.h"
+#include "rpc/skew.h"
 
 #include <cell/internal/driver/driver.h>
 #include <errno.h>
@@ -17,6 +18,7 @@ struct postgres {
 	struct replica *replicas;
 	struct catalog catalog;
 	struct groups groups;
+	struct skews skews;
 	bool has_changed; /* and other instances have not been told */
 };
 

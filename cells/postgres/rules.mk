@@ -4,6 +4,6 @@ postgres_HEADERS := libpq-fe.h
 postgres_DEBS := libpq-dev
 postgres_DRIVER := yes
 postgres_IMPURE := pg/pg pg/connect pg/error pg/statement catalog rpc/commit rpc/twophase
-postgres_IMPURE += replica rpc/attempt rpc/group
+postgres_IMPURE += replica rpc/attempt rpc/group rpc/skew
 postgres_MAX_KIB := 1370
 postgres_TEST_DEBS := postgresql

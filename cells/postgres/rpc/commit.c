@@ -49,6 +49,7 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 	struct committing c = committing_of(s, commit);
 	struct atomic_session *atomic = s->own;
 	struct commit_plan *plan = commit->own;
+	struct skew skew = { 0 };
 	int r;
 
 	c.end = plan->end;
@@ -56,7 +57,9 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 		atomic->is_committing = true;
 		c.doubts = atomic->doubts;
 	}
+	skew_begin(&postgres_of(s)->skews, &skew, commit);
 	r = plan->query ? attempt_query(&c, plan->query, plan->held) : attempt_commit(&c);
+	skew_end(&postgres_of(s)->skews, &skew);
 	if (r) {
 		plan->fault = *pg_fault(c.session);
 		commit->may_retry = may_run_again(&c, r);

@@ -114,6 +114,13 @@ sells() {
 	done
 }
 
+@test "a lone scan sees a slow commit that is ordered before a finished one" {
+	build skew
+	sql "CREATE FUNCTION nap() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.3); RETURN NEW; END';
+		CREATE TRIGGER nap BEFORE INSERT ON y FOR EACH ROW EXECUTE FUNCTION nap()"
+	gives 'x=0 y=1' ./skew
+}
+
 @test "a transaction in another database holds back no watch" {
 	build crowd
 	./crowd put 1 1

@@ -245,6 +245,7 @@ static int run_in_turn(struct cell_call *call, struct driver *driver, struct dri
 	struct driver_session s = { .call = call,
 				    .driver = driver,
 				    .is_long = c->is_trial,
+				    .is_commit = !c->is_trial,
 				    .is_passive = c->is_trial && !c->in->n_tables,
 				    .is_atomic = c->is_trial || c->in->n_reads ||
 						 c->in->n_ranges };

@@ -75,6 +75,7 @@ struct driver_session {
 	struct driver *driver;
 	bool is_long;         /* a client may hold it for as long as it likes */
 	bool is_atomic;       /* a commit relies on its reads */
+	bool is_commit;       /* and this is that commit */
 	bool is_passive;      /* it uses no table: the engine need not create its catalog */
 	bool is_provisioning; /* its scans belong to the transaction of a migration */
 	bool is_command;      /* it serves a check or a drop, and not a program */
