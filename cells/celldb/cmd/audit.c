@@ -6,9 +6,10 @@
 
 void db_audit(struct command *command, const struct options *options, char **argv)
 {
-	command_audit(command,
-		      "db.drop db.copy db.rename db.apply-rules db.rotate-key db.backup db.export",
-		      argv);
+	command_audit(
+		command,
+		"db.drop db.copy db.rename db.apply-rules db.rotate-key db.backup db.export",
+		argv);
 	if (!options->into)
 		command_audit(command, "db.restore", argv);
 	if (options->forget)

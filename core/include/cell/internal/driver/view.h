@@ -42,11 +42,11 @@ struct driver_view {
 	_Atomic bool has_unopened; /* of NOW: a value has not opened with this node's keys */
 
 	/* Only the loop uses these five, and it may change them. */
-	bool keys_fit;     /* its rows need no further look: see driver_keys_check() */
-	bool expiry_waits; /* as in its record */
+	bool keys_fit;          /* its rows need no further look: see driver_keys_check() */
+	bool expiry_waits;      /* as in its record */
 	bool has_checked_order; /* the engine has looked for an index that scans need */
 	bool has_inserted;      /* see driver_external_note_insert() */
-	bool has_program;  /* a program that knows of the expiry has used the table */
+	bool has_program;       /* a program that knows of the expiry has used the table */
 
 	/* The engine's `bind` sets the rest, in ARENA. */
 	void *own;
