@@ -3,6 +3,7 @@
 #include "jobs.h"
 #include "notes.h"
 #include "remote.h"
+#include "replayed.h"
 #include "stand_in.h"
 
 #include <cell/extend.h>
@@ -620,12 +621,13 @@ static int retry(struct cell_call *call, void *self, const struct jobs_query *in
 {
 	struct changing changing = { .query = in, .change = retry_one, .remote = jobs_retry };
 	int err = job_find_live(call, self, in->job, &changing.job);
-	uint32_t state = JOBS_STATE_FAILED;
+	uint32_t state;
 
 	if (err)
 		return err;
-	if (changing.job->policy.kind == KIND_WORKFLOW)
-		state = JOBS_STATE_PAUSED;
+	state = in->state ?: policy_stuck_state(&changing.job->policy);
+	if (!in->force && replayed_check(call, changing.job, in->id, state) < 0)
+		return cell_error(call)->code;
 	return change(call, &changing, state, state, out);
 }
 
@@ -633,10 +635,13 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 {
 	const struct job *job = changing->job;
 	const struct tables tables = job_tables(job);
+	const bool has_undo = job->policy.kind == KIND_WORKFLOW && !changing->query->force;
+	int err = 0;
 
-	return cell_jobs_run_cancel(call, &tables, job->stored, id,
-				    job->policy.kind == KIND_WORKFLOW &&
-					    !changing->query->force);
+	/* A run that is done refuses the cancel, and so tells the caller who has named it. */
+	if (*changing->query->id)
+		err = cell_jobs_run_dismiss(call, &tables, job->stored, id);
+	return err ?: cell_jobs_run_cancel(call, &tables, job->stored, id, has_undo);
 }
 
 static int cancel(struct cell_call *call, void *self, const struct jobs_query *in,
@@ -647,6 +652,12 @@ static int cancel(struct cell_call *call, void *self, const struct jobs_query *i
 				     .remote = jobs_cancel };
 	int err = job_find(call, self, in->job, !*in->id, &changing.job);
 
+	if (err)
+		return err;
+	/* Its undos may take back a workflow that was done. */
+	if (!in->force && changing.job->policy.kind == KIND_WORKFLOW)
+		err = replayed_check(call, changing.job, in->id,
+				     in->state ?: JOBS_STATE_PAUSED);
 	if (err)
 		return err;
 	return change(call, &changing, JOBS_STATE_WAITING, JOBS_STATE_PAUSED, out);
