@@ -19,7 +19,10 @@ teardown() {
 	node_stop
 }
 
-build() { cellc $flags -o "$1" "$BATS_TEST_DIRNAME/$1.c" $libs; }
+build() {
+	cp "$BATS_TEST_DIRNAME/$1.c" .
+	cellc $flags -o "$1" "$1.c" $libs
+}
 
 # gives TEXT COMMAND...
 gives() {
