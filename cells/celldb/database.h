@@ -11,8 +11,8 @@
 #include "request.h"
 #include "rpc/pace.h"
 #include "rpc/table_lock.h"
-#include "rpc/turns.h"
 
+#include <cell/internal/table/turns.h>
 #include <cell/internal/watchers.h>
 #include <cell/store.h>
 #include <ev.h>

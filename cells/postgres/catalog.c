@@ -17,8 +17,9 @@
 /* The number is "cell" in ASCII: whoever makes or changes tables holds this lock. */
 static const char *const making[] = {
 	"SELECT pg_advisory_xact_lock(1667591276)",
-	/* IF NOT EXISTS would need the right to create a schema. */
-	"DO $$ BEGIN IF to_regnamespace('cell') IS NULL THEN CREATE SCHEMA cell; END IF; END $$",
+	/* Even IF NOT EXISTS needs the right to create schemas. */
+	"DO $$ BEGIN IF to_regnamespace('cell') IS NULL THEN CREATE SCHEMA IF NOT EXISTS cell; "
+	"END IF; END $$",
 	"CREATE TABLE IF NOT EXISTS cell.tables (store text COLLATE \"C\", name text COLLATE \"C\", "
 	"schema text NOT NULL, is_adopted boolean NOT NULL, is_shared boolean NOT NULL, "
 	"digest bytea NOT NULL, PRIMARY KEY (store, name))",
@@ -140,6 +141,13 @@ int catalog_confirm(struct cell_call *call, struct pg_session *session)
 
 /* ---- what PostgreSQL knows of a table --------------------------------------------------------- */
 
+/* Of the collation `c`. Only newer servers have a database's provider; 'i' is ICU. */
+#define SORTS_BY_BYTES                                                                       \
+	"CASE c.collprovider WHEN 'c' THEN c.collcollate::text WHEN 'b' THEN 'C' "           \
+	"WHEN 'd' THEN (SELECT CASE to_jsonb(d) ->> 'datlocprovider' WHEN 'i' THEN NULL "    \
+	"WHEN 'b' THEN 'C' ELSE datcollate::text END FROM pg_catalog.pg_database d "         \
+	"WHERE datname = current_database()) END IN ('C', 'POSIX', 'C.UTF-8', 'C.utf8')"
+
 /*
  * The type behind domains; for an array also what it is of. An enum is known by what kind of
  * type it is, and citext by its name.
@@ -150,7 +158,7 @@ static const char facts_text[] =
 	"format_type(a.atttypid, a.atttypmod), NOT a.attnotnull, "
 	"a.atthasdef OR a.attidentity <> '' OR a.attgenerated <> '', "
 	"a.attgenerated <> '', "
-	"a.attcollation = 0 OR c.collname IN ('C', 'POSIX'), "
+	"a.attcollation = 0 OR " SORTS_BY_BYTES ", "
 	"t.typtype = 'e' OR t.typname = 'citext', e.oid, t.typarray, a.attidentity = 'a', "
 	"format_type(b.oid, b.typmod), coalesce(e.typtype, t.typtype) = 'b' "
 	"FROM pg_catalog.pg_attribute a "
@@ -283,6 +291,10 @@ int postgres_list(struct driver_session *s, const struct driver_filter *filter,
 	int r;
 
 	*ret_n = 0;
+	/* A program uses a table of the catalog, or an external one that is not provisioned. */
+	r = filter->version && !s->is_passive ? catalog_require(s) : 0;
+	if (r)
+		return r;
 	if ((s->is_passive && !catalog->is_made) || catalog->refusal.code) {
 		bool exists;
 
@@ -290,10 +302,6 @@ int postgres_list(struct driver_session *s, const struct driver_filter *filter,
 		if (!exists)
 			return r;
 	}
-	/* A program uses a table of the catalog, and the user has got some rights meanwhile. */
-	r = filter->version && !s->is_passive ? catalog_require(s) : 0;
-	if (r)
-		return r;
 	r = records_select(s, filter, &result);
 	for (size_t i = 0; !r && i < pg_rows(result); i++) {
 		struct driver_record *it = array_push(arena, *ret, *ret_n);

@@ -1,6 +1,8 @@
 /* PostgreSQL as an engine of driver/net.h. Its steps become ordinary writes, in batches. */
 #include "reorder.h"
 
+#include "by_key.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
@@ -54,7 +56,7 @@ static int batch_send(struct committing *c, struct driver_commit *batch,
 	inner.commit = batch;
 	inner.steps = steps;
 	r = attempt_send(&inner);
-	c->n_forgotten = inner.n_forgotten + batch->n_changes;
+	c->n_logged = c->n_forgotten = inner.n_logged;
 	c->commit->is_stale |= batch->is_stale;
 	batch->in = NULL;
 	return r;
@@ -274,6 +276,7 @@ int reorder_run(struct committing *c)
 					  .step = step_add,
 					  .send = steps_send,
 					  .pass = write_pass,
+					  .increment = by_key_increment,
 					  .is_quick = !reorder_is_strict(c) };
 	r = driver_commit_newest(c->commit, &it->newest);
 	if (!r && !it->engine.is_quick && c->deferral && *c->deferral)

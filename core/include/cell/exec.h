@@ -28,7 +28,8 @@ static inline int cell_migrate(struct cell_call *call)
  * NULL.
  *
  * With ON CONFLICT, the inserted columns are followed by 0 and those of DO UPDATE, which
- * begin with the key. Then each key that may conflict follows, behind a 0.
+ * begin with the key. Then each key that may conflict follows, behind a 0. The columns of an
+ * UPDATE with RETURNING are followed by a lone 0.
  */
 int cell_statement_write(struct cell_call *call, const struct cell_statement *statement,
 			 const void *parameters, const struct cell_table *table, int kind,

@@ -135,6 +135,12 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	cell health
 	[ "$(sql "SELECT to_regnamespace('cell') IS NULL")" = t ]
 
+	# As on a node where the program was not built.
+	cell -q retire postgres
+	rm -r "$PG_STATE/external"
+	cell -q run postgres
+	[ "$(./shop)" = '7 12 PERMISSION_DENIED' ]
+
 	# The owner of a schema that is ready for it need not create one.
 	sql "CREATE SCHEMA cell AUTHORIZATION guest; GRANT UPDATE ON $bill TO guest"
 	[ "$(./shop)" = '7 12 OK' ]

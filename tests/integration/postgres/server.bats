@@ -142,12 +142,24 @@ fails() {
 	sql "CREATE DATABASE shop"
 	PGDATABASE=shop "$PG_BIN/psql" -X -q -v ON_ERROR_STOP=1 -f dump.sql >/dev/null
 	settings 'dbname = shop' 'user = app'
-	fails 1 "must own the schema 'cell' and the tables, or have all privileges on them" ./ledger get
+	fails 5 "must own the schema 'cell' and the tables, or have all privileges on them" ./ledger get
 	PGDATABASE=shop sql "GRANT ALL ON SCHEMA cell TO app; GRANT ALL ON ALL TABLES IN SCHEMA cell, public TO app"
 	[ "$(./ledger get)" -eq 2 ]
 	./ledger sum 1
 	[ "$(./ledger get)" -eq 3 ]
 	[ "$(sql "SELECT amount FROM ledger")" -eq 2 ]
+}
+
+@test "the owner of a ready-made schema needs no right to create one" {
+	node_start
+	postgres_start
+	sql 'CREATE ROLE app LOGIN; CREATE SCHEMA cell AUTHORIZATION app; GRANT ALL ON SCHEMA public TO app'
+	sed -i 's/^user = .*/user = app/' "$PG_STATE/postgres.conf"
+	cell -q run postgres
+	project_enter "$dir/project" bank
+	echo 'struct [[postgres::table]] note { [[postgres::key]] int id; };' >note.c
+	cellc $flags -include cell/cell.h -c note.c
+	cell db put note id=1
 }
 
 @test "a reader may pause, and hears when it was too long" {
