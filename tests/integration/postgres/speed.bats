@@ -50,7 +50,9 @@ hold() {
 		sql 'TRUNCATE cell.changes, cell.commits'
 		gives '100 OK' statuses "$verb" 100 100
 		gives '100|100' sql 'SELECT count(*), (SELECT count(*) FROM cell.commits) FROM cell.changes'
-		(($(sql 'SELECT count(DISTINCT at) FROM cell.changes') <= 40))
+		n=$(sql 'SELECT count(DISTINCT at) FROM cell.changes')
+		echo "$verb: $n transactions"
+		((n <= 40))
 		[ "$verb" != increment ] || gives 0 sql 'SELECT count(*) FROM item WHERE n <> 1000 - id'
 	done
 	gives 0 sql 'SELECT count(*) FROM item'
@@ -135,7 +137,7 @@ sells() {
 	[ "$(./sums returning | sort -n | xargs)" = "$(seq 129 160 | xargs)" ]
 	gives '32 OK' sums upsert
 	gives '32 OK' sums enum
-	gives '224|DONE' sql 'SELECT n, state FROM tally'
+	gives '224|7' sql 'SELECT n, state FROM tally'
 
 	gives '32 OUT_OF_RANGE' sums round_put
 	gives '32 OUT_OF_RANGE' sums round_update
