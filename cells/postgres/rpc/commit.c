@@ -1,19 +1,14 @@
 /* Runs one attempt of attempt.h for the driver, and says why it has failed. */
 #include "attempt.h"
 
+#include "batch.h"
 #include "reorder.h"
 #include "violation.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
-#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
-
-static uint64_t lock_of(const struct driver_commit *commit)
-{
-	return fnv64(FNV64_BASIS, commit->in->id, DRIVER_ID_SIZE);
-}
 
 static struct committing committing_of(struct driver_session *s, struct driver_commit *commit)
 {
@@ -24,7 +19,7 @@ static struct committing committing_of(struct driver_session *s, struct driver_c
 		.commit = commit,
 		.in = commit->in,
 		.big_base = __builtin_bswap64(postgres_of(s)->catalog.restored.base),
-		.lock = lock_of(commit),
+		.lock = attempt_lock_of(commit),
 	};
 }
 
@@ -50,12 +45,41 @@ static bool may_run_again(struct committing *c, int r)
 	return true;
 }
 
-int postgres_commit(struct driver_session *s, struct driver_commit *commit)
+static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 {
-	int r = commit->in->n_writes ? catalog_require(s) : 0;
 	struct committing c = committing_of(s, commit);
 	struct atomic_session *atomic = s->own;
+	struct commit_plan *plan = commit->own;
+	struct skew skew = { 0 };
+	int r;
+
+	c.end = plan->end;
+	if (atomic) {
+		atomic->is_committing = true;
+		c.doubts = atomic->doubts;
+	}
+	skew_begin(&postgres_of(s)->skews, &skew, commit);
+	c.is_strict = plan->is_strict;
+	r = reorder_prepare(&c);
+	if (!r && plan->query)
+		r = attempt_query(&c, plan->query, plan->held);
+	else if (!r)
+		r = attempt_commit(&c);
+	skew_end(&postgres_of(s)->skews, &skew);
+	if (r) {
+		plan->fault = *pg_fault(c.session);
+		plan->is_strict |= c.wants_strict;
+		commit->may_retry = may_run_again(&c, r) || c.wants_strict;
+	}
+	return r;
+}
+
+int postgres_commit(struct driver_session *s, struct driver_commit *commit)
+{
+	struct group_member member = { 0 };
 	struct commit_plan *plan;
+	bool is_final;
+	int r = commit->in->n_writes ? catalog_require(s) : 0;
 
 	if (r)
 		return r;
@@ -63,23 +87,15 @@ int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 		commit->own = cell_arena_calloc(cell_arena(s->call), 1, sizeof *plan);
 	plan = commit->own;
 	if (!plan)
-		return no_memory(slot(&c), "a commit");
-	c.end = plan->end;
-	if (atomic) {
-		atomic->is_committing = true;
-		c.doubts = atomic->doubts;
-	}
-	c.is_strict = plan->is_strict;
-	r = reorder_prepare(&c);
-	if (!r)
-		r = plan->query ? attempt_query(&c, plan->query, plan->held) : attempt_commit(&c);
-	if (r) {
-		plan->fault = *pg_fault(c.session);
-		plan->is_strict |= c.wants_strict;
-		commit->may_retry = may_run_again(&c, r) || c.wants_strict;
-	} else if (commit->in->n_writes && !plan->query && !plan->end) {
+		return no_memory(cell_error_slot(s->call), "a commit");
+	is_final = commit->in->n_writes && !plan->query && !plan->end;
+	plan->fault = (struct pg_fault){ 0 };
+	r = is_final ? group_join(&member, s, commit) : BATCH_ALONE;
+	if (r == BATCH_ALONE)
+		r = attempt_alone(s, commit);
+	group_leave(&member);
+	if (!r && is_final)
 		postgres_of(s)->has_changed = true;
-	}
 	return r;
 }
 
@@ -88,7 +104,7 @@ int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 int postgres_replied(struct driver_session *s, const struct driver_commit *commit,
 		     struct cell_bytes *ret_reply, uint64_t *ret_version)
 {
-	const uint64_t number = lock_of(commit);
+	const uint64_t number = attempt_lock_of(commit);
 	const struct pg_value lock = { .bytes = &number, .len = 8, .oid = INT8_OID };
 	const struct pg_value id = { .bytes = commit->in->id,
 				     .len = DRIVER_ID_SIZE,

@@ -3,6 +3,7 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/error_mark.h>
 #include <cell/internal/table/births.h>
 #include <errno.h>
@@ -16,11 +17,32 @@ bool table_database_is_default(const struct cell_ref *ref)
 	return strcmp(ref->cell, "celldb") == 0;
 }
 
+static bool declares_external(const struct cell_ref *ref)
+{
+	for (const struct cell_linked *const *at = ref->linked; at != ref->linked_end; at++) {
+		const struct cell_provision *record = (const void *)*at;
+
+		if ((*at)->kind == CELL_LINKED_PROVISION &&
+		    memmem(record->body, record->body_len, FORMER_EXTERNAL,
+			   strlen(FORMER_EXTERNAL)))
+			return true;
+	}
+	return false;
+}
+
+/* A cell that may not read its catalog denies each table that it does not know as external. */
+static bool asks_for_provision(const struct cell_ref *ref, int status)
+{
+	if (status == CELL_PERMISSION_DENIED)
+		return declares_external(ref);
+	return status == CELL_FAILED_PRECONDITION;
+}
+
 bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *status)
 {
 	int r;
 
-	if (*status != CELL_FAILED_PRECONDITION)
+	if (!asks_for_provision(ref, *status))
 		return false;
 	r = provision_again(call, ref);
 	if (r == CELL_UNAVAILABLE || r == CELL_DEADLINE_EXCEEDED || r == CELL_CANCELLED)
@@ -37,7 +59,7 @@ int tables_invoke(struct cell_call *call, struct cell_ref *ref,
 {
 	int r = cell_invoke(call, ref, method, in, out);
 
-	if (CELL_UNLIKELY(r == CELL_FAILED_PRECONDITION) && tables_provisioned(call, ref, &r))
+	if (CELL_UNLIKELY(r < 0) && tables_provisioned(call, ref, &r))
 		r = cell_invoke(call, ref, method, in, out);
 	/* These calls write no row, so they break no rule. */
 	return r == CELL_FAILED_PRECONDITION ? error_blame_server(call, r) : r;
