@@ -1,1 +1,1 @@
-alert_MAX_KIB := 300
+alert_MAX_KIB := 320

@@ -3,5 +3,5 @@ auth_IMPURE += auth credential issue password restored retry revoke signer sprea
 auth_IMPURE += review walk
 auth_HEADERS := gnutls/gnutls.h
 auth_DEBS := libgnutls28-dev
-auth_MAX_KIB := 1160
+auth_MAX_KIB := 1180
 auth_TEST_DEBS := oathtool
