@@ -7,6 +7,8 @@
 #include <cell/internal/decimal_text.h>
 
 #define INEXACT "SQLite would compute with a double, which is not exact"
+#define DECIMAL_FUNCTIONS                                                                    \
+	"decimal decimal_add decimal_sub decimal_mul decimal_round decimal_sum"
 /* These pass a value on, or only show it. */
 #define PASSING_FUNCTIONS                                                                    \
 	"count min max coalesce ifnull nullif iif if lag lead first_value last_value "       \
@@ -178,9 +180,7 @@ bool exact_call(struct typing *typing, const struct sql_token *name,
 {
 	const struct term function = { .first = name, .last = name };
 
-	if (sql_token_is(
-		    name,
-		    "decimal decimal_add decimal_sub decimal_mul decimal_round decimal_sum")) {
+	if (sql_token_is(name, DECIMAL_FUNCTIONS)) {
 		*ret = decimal_call(typing, name, arguments, n);
 		return true;
 	}
@@ -198,4 +198,37 @@ bool exact_call(struct typing *typing, const struct sql_token *name,
 				      "CAST(%.*s AS REAL), or AS TEXT,", SPELLING(it));
 	}
 	return false;
+}
+
+void exact_types_lost(struct typing *typing, const struct sql_token *at, const char *advice)
+{
+	if (typing->lost)
+		return;
+	typing->lost = at;
+	typing->lost_advice = advice;
+}
+
+static bool has_decimals(const struct statement *statement, const struct sql_token *first)
+{
+	for (size_t i = 0; i < statement->n_tables; i++) {
+		struct vtab *table = &statement->tables[i];
+
+		for (size_t k = 0; table->is_used && k < table->n_columns; k++)
+			if (term_of_column(table, k).type == TERM_EXACT)
+				return true;
+	}
+	/* DECIMAL(10, 2) behind AS is the type of a cast. */
+	for (const struct sql_token *at = first + 1; at->kind != SQL_END; at++)
+		if (sql_token_is(at, DECIMAL_FUNCTIONS) && sql_token_is(at + 1, "(") &&
+		    !sql_token_is(at - 1, "AS"))
+			return true;
+	return false;
+}
+
+void exact_finish(struct typing *typing, const struct sql_token *first)
+{
+	if (typing->lost && has_decimals(typing->statement, first))
+		typing_refuse(typing, "the decimals of this statement cannot be checked",
+			      &(struct term){ .first = typing->lost, .last = typing->lost },
+			      "%s", typing->lost_advice);
 }

@@ -79,11 +79,11 @@ struct term {
 	bool is_in_value_order; /* of a decimal: it has the collation `decimal` */
 	bool is_stored;         /* a decimal column, which has the affinity TEXT */
 	bool is_computed;       /* a decimal without any collation, not even BINARY */
-	bool may_be_collated; /* a part of it has another collation than BINARY */
-	bool is_json_item;    /* of the array that `parameter` gives */
-	bool is_for_all_rows; /* a branch of a CASE that a parameter picks */
-	bool may_be_duration; /* a time, less a number that may be another time */
-	struct vtab *table;   /* with `column`: where its value comes from; or NULL */
+	bool may_be_collated;   /* a part of it has another collation than BINARY */
+	bool is_json_item;      /* of the array that `parameter` gives */
+	bool is_for_all_rows;   /* a branch of a CASE that a parameter picks */
+	bool may_be_duration;   /* a time, less a number that may be another time */
+	struct vtab *table;     /* with `column`: where its value comes from; or NULL */
 	size_t column;
 	const struct cell_nested *member; /* of a nested column, or all of it; or NULL */
 	bool is_numeric; /* its affinity: text that it is compared with becomes a number */
@@ -103,6 +103,8 @@ struct typing {
 	unsigned n_uses;   /* that late.c has noted */
 	unsigned n_guards; /* each THEN, ELSE or iif around this term: it sees only some rows
 			    */
+	const struct sql_token *lost; /* the first place behind which types are not known */
+	const char *lost_advice;
 };
 
 /* ---- term.c ---- */
@@ -190,10 +192,15 @@ void term_offset_check(struct typing *typing, const struct term *time,
 
 /* ---- exact.c: each accepts any terms, and acts on decimals ---- */
 
+/* Types are not known behind AT. ADVICE names what to write in its place. */
+void exact_types_lost(struct typing *typing, const struct sql_token *at, const char *advice);
+/* Refuse the statement at FIRST if it has decimals, and types were lost. */
+void exact_finish(struct typing *typing, const struct sql_token *first);
 /* TERM is sorted or grouped. */
 void exact_order_check(struct typing *typing, const struct term *term);
 /* ITEM is in the list of "LEFT IN (...)". */
-void exact_item_check(struct typing *typing, const struct term *left, const struct term *item);
+void exact_item_check(struct typing *typing, const struct term *left,
+		      const struct term *item);
 void exact_compute_check(struct typing *typing, const struct term *a,
 			 const struct sql_token *sign, const struct term *b);
 void exact_sign_check(struct typing *typing, const struct sql_token *sign,

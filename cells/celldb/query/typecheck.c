@@ -88,6 +88,13 @@ static void add(struct parser *p, struct terms *terms, struct term term)
 		(void)no_memory(&p->typing.statement->error, "a query");
 }
 
+static bool is_too_deep(struct parser *p, const struct sql_token *at)
+{
+	if (p->depth >= DEPTH_MAX)
+		exact_types_lost(&p->typing, at, "fewer nested parentheses");
+	return p->depth >= DEPTH_MAX;
+}
+
 static bool is_same(const char *name, const char *wanted)
 {
 	return name && strcasecmp(name, wanted) == 0;
@@ -138,7 +145,7 @@ static struct terms group_read(struct parser *p)
 	const struct sql_token *open = take(p);
 	struct terms terms = { .is_partial = true };
 
-	if (!sql_token_is(open, "(") || p->depth >= DEPTH_MAX)
+	if (!sql_token_is(open, "(") || is_too_deep(p, open))
 		return terms;
 	p->depth++;
 	p->at = open + 1;
@@ -163,6 +170,7 @@ static struct term row_of(struct terms terms)
 static struct term column_read(struct parser *p, const char *name)
 {
 	const char *qualifier = NULL;
+	bool may_be_hidden = false;
 
 	while (skip(p, ".")) {
 		qualifier = name;
@@ -172,6 +180,8 @@ static struct term column_read(struct parser *p, const char *name)
 		for (size_t i = 0; i < scope->columns.n; i++) {
 			const struct term *column = &scope->columns.at[i];
 
+			if (may_be_hidden && column->type != TERM_EXACT)
+				continue;
 			if (is_same(column->name, name) &&
 			    (!qualifier || is_from(column, qualifier))) {
 				struct term found = *column;
@@ -181,8 +191,8 @@ static struct term column_read(struct parser *p, const char *name)
 				return found;
 			}
 		}
-		if (scope->columns.is_partial)
-			break;
+		/* An unknown column may have the name. A decimal is checked all the same. */
+		may_be_hidden |= scope->columns.is_partial;
 	}
 	return (struct term){ .name = name };
 }
@@ -263,7 +273,8 @@ static struct term operand_read(struct parser *p)
 		return term;
 	}
 	if (sql_token_is(token, "NOT - ~")) {
-		const struct term term = expression(p, token->kind == SQL_WORD ? AND : COLLATE);
+		const struct term term =
+			expression(p, token->kind == SQL_WORD ? AND : COLLATE);
 
 		exact_sign_check(&p->typing, token, &term);
 		return (struct term){ 0 };
@@ -415,7 +426,7 @@ static struct term expression(struct parser *p, enum precedence above)
 	const unsigned n_collations = p->n_collations;
 	struct term term;
 
-	if (p->depth >= DEPTH_MAX)
+	if (is_too_deep(p, first))
 		return (struct term){ .first = first, .last = take(p) };
 	p->depth++;
 	term = operand_read(p);
@@ -476,7 +487,7 @@ static struct terms join_group_read(struct parser *p)
 	const struct sql_token *open = p->at;
 	struct terms columns = { .is_partial = true };
 
-	if (p->depth < DEPTH_MAX) {
+	if (!is_too_deep(p, open)) {
 		p->depth++;
 		columns = sources_read(p, open->next - 1);
 		p->depth--;
@@ -488,7 +499,7 @@ static struct terms join_group_read(struct parser *p)
 /* A join compares the column NAME of its two sides. A refusal points at the token AT. */
 static void shared_compare(struct parser *p, const struct terms *left,
 			   const struct terms *right, const char *name,
-			   const struct sql_token *at)
+			   const struct sql_token *at, bool is_full)
 {
 	const struct terms *sides[] = { left, right };
 	struct term columns[2] = { 0 };
@@ -500,6 +511,9 @@ static void shared_compare(struct parser *p, const struct terms *left,
 		if (!columns[side].first)
 			columns[side].first = columns[side].last = at;
 	}
+	if (is_full && (columns[0].type == TERM_EXACT || columns[1].type == TERM_EXACT))
+		typing_refuse(&p->typing, "a full join makes text of a shared decimal",
+			      &(struct term){ .first = at, .last = at }, "a join with ON");
 	term_compare(&p->typing, &columns[0], &columns[1]);
 }
 
@@ -508,16 +522,17 @@ static void shared_read(struct parser *p, const struct sql_token *first,
 			const struct terms *left, const struct terms *right)
 {
 	const struct sql_token *before = first - 1, *open;
+	bool is_full = false;
 
-	while (sql_token_is(before, "JOIN LEFT RIGHT FULL INNER OUTER CROSS"))
-		before--;
+	for (; sql_token_is(before, "JOIN LEFT RIGHT FULL INNER OUTER CROSS"); before--)
+		is_full |= sql_token_is(before, "FULL");
 	for (size_t i = 0; sql_token_is(before, "NATURAL") && i < right->n; i++)
-		shared_compare(p, left, right, right->at[i].name, before);
+		shared_compare(p, left, right, right->at[i].name, before, is_full);
 	if (!skip(p, "USING"))
 		return;
 	open = take(p);
 	for (const struct sql_token *name = open + 1; name < open->next; name += 2)
-		shared_compare(p, left, right, name->text, name);
+		shared_compare(p, left, right, name->text, name, is_full);
 }
 
 /* Add the columns of one table, subquery or join of a FROM to ALL. */
@@ -535,6 +550,9 @@ static void source_read(struct parser *p, const struct sql_token *end, struct te
 		columns = table_columns(p, name);
 		if (sql_token_is(p->at, "("))
 			add(p, &columns, json_value_of(p, take(p)));
+		else if (columns.is_partial)
+			exact_types_lost(&p->typing, first,
+					 "a table, or an earlier one of the WITH,");
 	} else if (is_group) {
 		columns = join_group_read(p);
 		name = NULL;
@@ -645,11 +663,14 @@ static struct terms core_read(struct parser *p, const struct sql_token *end)
 		 */
 		if (sql_token_is(comma - 1, "*") && has_shared_columns(from, clauses))
 			results.is_partial = true;
+		if (sql_token_is(comma - 1, "*") && results.is_partial)
+			exact_types_lost(&p->typing, comma - 1, "the names of the columns");
 		p->at = comma->next;
 	}
 	/* The clauses see the results' names, unless a table has such a column. */
-	for (size_t i = 0; i < results.n && !scope.columns.is_partial; i++)
-		add(p, &scope.columns, results.at[i]);
+	for (size_t i = 0; i < results.n; i++)
+		if (!scope.columns.is_partial || results.at[i].type == TERM_EXACT)
+			add(p, &scope.columns, results.at[i]);
 	p->at = from;
 	conditions_read(p, clauses);
 	for (size_t i = 0; sql_token_is(first, "DISTINCT") && i < results.n; i++)
@@ -773,6 +794,7 @@ static void statement_read(struct parser *p)
 	for (; end->kind != SQL_END; end++)
 		p->has_or |= sql_token_is(end, "OR");
 	select_read(p, end);
+	exact_finish(&p->typing, first);
 	late_finish(&p->typing, first);
 }
 
