@@ -259,6 +259,13 @@ static void check_sharded(struct checking *c)
 		      number);
 		return;
 	}
+	if (column_at(c, (size_t)column)->type == TABLE_COLUMN_TYPE_DECIMAL) {
+		fault(c, "", "", 0,
+		      "the shard key '%s' is a decimal: 1.5 and 1.50 would be in two shards\n"
+		      "shard by a member of another type",
+		      key);
+		return;
+	}
 	if (!schema->columns[column].is_key) {
 		fault(c, "", "", 0,
 		      "the shard key '%s' is not in the primary key: two shards could hold the "
