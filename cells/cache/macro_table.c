@@ -8,6 +8,7 @@
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/external.h>
 #include <cell/row.h>
+#include <string.h>
 
 /* The layout is struct cell_cache_table. */
 static const char record[] =
@@ -58,7 +59,10 @@ int table_check(struct cell_macro_work *work, const struct macro_attribute *mine
 				"encrypted columns cannot have that",
 				ns);
 	else
-		cell_macro_note(work, "add %s::outside_writes beside %s::table, unless that is external", ns, ns);
+		cell_macro_note(
+			work,
+			"add %s::outside_writes beside %s::table, unless that is external",
+			ns, ns);
 	return CELL_INVALID_ARGUMENT;
 }
 
@@ -86,12 +90,33 @@ int table_facts(struct cell_macro_work *work, const struct macro_attribute *mine
 	return 0;
 }
 
+/* Whether the member NAME has a type that only its database can compare. */
+static bool is_foreign(struct cell_macro_work *work, const char *name)
+{
+	const struct macro_type *table =
+		cell_macro_type(work, cell_macro_declaration(work)->type);
+
+	for (size_t i = 0; i < table->n_members; i++) {
+		const struct macro_member *member = &table->members[i];
+
+		if (strcmp(member->name, name) == 0)
+			return cell_macro_find(member->attributes, member->n_attributes,
+					       database_of(work), "type");
+	}
+	return false;
+}
+
 /* Equal keys must have equal names, and 0.0 equals -0.0. */
 static int key_check(struct cell_macro_work *work, const struct table_table *table)
 {
 	const struct table_column *column;
 
 	for (size_t i = 0; (column = memo_key_column(table, i)); i++) {
+		if (is_foreign(work, column->name))
+			return cell_macro_refuse_member(
+				work, column->name,
+				"'%s' may have several spellings, so it cannot be the key of a cached table",
+				column->name);
 		if (column->type == TABLE_COLUMN_TYPE_DECIMAL)
 			return cell_macro_refuse_member(
 				work, column->name,

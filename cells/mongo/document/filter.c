@@ -30,8 +30,15 @@ int filter_key(bson_t *filter, const struct layout *layout, const struct schema_
 	for (size_t i = 0; !r && i < key->n; i++) {
 		const struct field *field = &layout->fields[key->columns[i]];
 		struct value value = row[key->columns[i]];
+		const struct time_form *form = time_form_of(field->column);
 		char text[CELL_DECIMAL_TEXT_SIZE];
 
+		/* It would be sent rounded, and find another row. */
+		if (form && value.kind == VALUE_INT &&
+		    time_form_floor(form, value.integer) != value.integer)
+			return cell_fail(err, CELL_OUT_OF_RANGE,
+					 "%s: the time does not fit %s", field->column->name,
+					 form->name);
 		/* Equal keys get equal filters: -0.0 equals 0.0, and 1.50 equals 1.5. */
 		if (value.kind == VALUE_DECIMAL) {
 			(void)cell_decimal_format(decimal_reduced(value_decimal_of(&value)),

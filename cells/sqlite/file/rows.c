@@ -258,21 +258,16 @@ static int members_keep(struct db *db, const struct cell_nested *shape,
 	return 0;
 }
 
-/* A time loses what its form cannot hold. In a key, that would make it another row. */
-static int time_floor(struct db *db, const struct schema_column *column, struct value *value)
+static int time_check(struct db *db, const struct table_column *column,
+		      const struct value *value)
 {
-	const struct time_form *form = time_form_of(column->told);
-	int64_t number;
+	const struct time_form *form = time_form_of(column);
 
-	if (!form || value->kind != VALUE_INT)
+	if (!form || value->kind != VALUE_INT ||
+	    time_form_number(form, value->integer, &(int64_t){ 0 }))
 		return 0;
-	if ((column->is_key && time_form_floor(form, value->integer) != value->integer) ||
-	    !time_form_number(form, value->integer, &number))
-		return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
-				 "%s: the time does not fit %s", column->told->name,
-				 form->name);
-	value->integer = time_form_floor(form, value->integer);
-	return 0;
+	return cell_fail(db->env.err, CELL_OUT_OF_RANGE, "%s: the time does not fit %s",
+			 column->name, form->name);
 }
 
 static int row_bind(struct db_statement *statement, const struct driver_view *view,
@@ -280,13 +275,10 @@ static int row_bind(struct db_statement *statement, const struct driver_view *vi
 {
 	int r = 0;
 
-	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
-		struct value value = row[i];
-
-		r = time_floor(statement->db, &view->schema->columns[i], &value)
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++)
+		r = time_check(statement->db, view->schema->columns[i].told, &row[i])
 			    ?: rows_parameter(statement, (int)i + 1, view->columns[i].stored,
-					      &value);
-	}
+					      &row[i]);
 	return r;
 }
 

@@ -1,6 +1,7 @@
 #include "sealed_ids.h"
 #include "table_column.h"
 #include "table_violation.h"
+#include "table_time.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -57,6 +58,7 @@ static int column_complete(const struct cell_column *column, void *row,
 		memcpy(to, column->fallback, column->size);
 	} else if (column->flags & CELL_COLUMN_NOW) {
 		*(int64_t *)to = cell_time_now();
+		table_time_round(column, row);
 	} else if (column->flags & CELL_COLUMN_UUID && column->size == 16) {
 		r = uuid_make(to, err);
 	} else {

@@ -1,5 +1,6 @@
 #include "table_fence.h"
 #include "table_page.h"
+#include "table_time.h"
 #include "txn_foreign.h"
 
 #include <cell/internal/memory.h>
@@ -92,6 +93,8 @@ static int own_add(struct scan *scan, const struct cell_scan *range,
 	if (!row)
 		return cell_fail(err, -ENOMEM, "a row of %s", type.name);
 	r = table_row_decode(&type, row, write->bytes, write->len, 0, &scan->arena, err);
+	if (r == 0)
+		table_times_round(scan->table, row);
 	if (r == 0 && is_within(scan->table, range, row) &&
 	    (!scan->after || rows_compare(&scan->order, row, scan->after) > 0))
 		scan->own[scan->n_own++] = row;
@@ -111,16 +114,6 @@ static unsigned fixed_columns(const struct cell_table *table, const struct cell_
 	return n;
 }
 
-static bool has_foreign_order(const struct cell_table *table, const struct cell_scan *range)
-{
-	const struct cell_table_key *key = &table->keys[range->key];
-
-	if (txn_key_is_foreign(table, range->key, fixed_columns(table, range)))
-		return true;
-	/* The primary key orders the rows that have one value. */
-	return range->key && !key->is_unique && txn_key_is_foreign(table, 0, 0);
-}
-
 static int own_collect(struct scan *scan, const struct cell_scan *range, struct txn *txn)
 {
 	struct cell_call *call = &scan->cursor.call;
@@ -133,6 +126,8 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 	txn->frozen = scan->number = txn->n_writes;
 	if (!where->n_writes)
 		return 0;
+	if (txn_key_is_foreign(scan->table, 0) || txn_key_is_foreign(scan->table, range->key))
+		return txn_foreign_refuse(call, scan->table);
 	r = table_txn_settle(call, scan->table);
 	if (r < 0)
 		return r;
@@ -140,8 +135,6 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 			    range->from, &scan->arena, &matches);
 	if (r < 0)
 		return r;
-	if (matches.n && has_foreign_order(scan->table, range))
-		return txn_foreign_refuse(call, scan->table);
 	scan->hides = true;
 	scan->own = cell_arena_calloc(&scan->arena, matches.n, sizeof *scan->own);
 	if (!scan->own)

@@ -1,4 +1,5 @@
 #include "tables.h"
+#include "txn_foreign.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -242,7 +243,7 @@ static int check_presence(struct cell_call *call, const struct cell_table *table
 {
 	bool is_there;
 
-	if (!known || (!known->write && !known->was_read))
+	if (!known || (!known->write && !known->was_read) || txn_row_may_have_alias(known))
 		return 0;
 	is_there = known->write ? !txn_write_deletes(known->write) : known->version != 0;
 	if (kind == TABLE_WRITE_KIND_INSERT && is_there)

@@ -3,6 +3,7 @@
  * and each look-up adds the writes since the last one. No entry is removed: a write counts
  * while it is the last one of its row.
  */
+#include "table_time.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -81,9 +82,11 @@ static int entry_hash(struct cell_call *call, const struct txn_index *index,
 		return table_txn_too_large(call);
 	r = table_row_decode(&type, row, entry->write->bytes, entry->write->len, 0, arena,
 			     &call->root->error);
-	if (r == 0)
+	if (r == 0) {
+		table_times_round(table, row);
 		entry->hash =
 			table_columns_hash(call, table, index->key, index->n_columns, row);
+	}
 	cell_arena_rewind(arena, mark);
 	return r;
 }

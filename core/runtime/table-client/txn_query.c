@@ -1,5 +1,7 @@
 #include "txn_query.h"
 
+#include "txn_foreign.h"
+
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/table/increment.h>
@@ -31,6 +33,8 @@ static int row_join(struct cell_call *call, struct txn_row *row, uint32_t table,
 	struct table_write *write = NULL;
 	int r;
 
+	if (txn_row_may_have_alias(row))
+		return txn_foreign_refuse(call, row->table->table);
 	for (size_t i = 0; i < (n_patches ?: 1); i++)
 		if (!(write = array_push(joining->arena, joining->writes, joining->n)))
 			return call_refuse(call, -ENOMEM, "the writes for a query");

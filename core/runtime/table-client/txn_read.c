@@ -1,4 +1,5 @@
 #include "table_page.h"
+#include "table_time.h"
 #include "txn_foreign.h"
 
 #include <cell/cell.h>
@@ -24,9 +25,11 @@ static int give_own(struct cell_call *call, const struct cell_table *table,
 		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
 	r = table_row_decode(&type, copy, write->bytes, write->len, 0, &call->root->arena,
 			     &call->root->error);
-	if (r == 0)
-		memcpy(ret_row, copy, table->row_size);
-	return r;
+	if (r < 0)
+		return r;
+	table_times_round(table, copy);
+	memcpy(ret_row, copy, table->row_size);
+	return 0;
 }
 
 /* It was read before, as another: then the transaction cannot succeed, and had better know.
@@ -56,14 +59,6 @@ int table_txn_note_read(struct cell_call *call, const struct cell_table *table,
 	return 0;
 }
 
-/* Whether the server has FOUND a row for another spelling of its key, as citext does. */
-static bool is_spelled_otherwise(const struct cell_table *table, unsigned key,
-				 const void *asked, const void *found)
-{
-	return table_key_compare(table, key, table->keys[key].n, asked, found) != 0 &&
-	       txn_key_is_foreign(table, key, 0);
-}
-
 static int get_primary(struct cell_call *call, const struct cell_table *table,
 		       const void *row, void *ret_row)
 {
@@ -72,6 +67,8 @@ static int get_primary(struct cell_call *call, const struct cell_table *table,
 	bool is_new;
 	int r = table_txn_name(call, table, row, &named);
 
+	if (r == 0 && named.row && txn_row_may_have_alias(named.row))
+		return txn_foreign_refuse(call, table);
 	if (r == 0 && !named.row)
 		r = table_turn_take(call, named.hash);
 	else if (r == 0)
@@ -90,10 +87,10 @@ static int get_primary(struct cell_call *call, const struct cell_table *table,
 		r = table_txn_check_first(call, named.row, row, &fetched);
 	if (r < 0)
 		return r;
+	if (txn_row_may_have_alias(named.row))
+		return txn_foreign_refuse(call, table);
 	if (!fetched.found)
 		return table_not_found(call, table, 0, row);
-	if (named.row->table->n_writes && is_spelled_otherwise(table, 0, row, fetched.row))
-		return txn_foreign_refuse(call, table);
 	memcpy(ret_row, fetched.row, table->row_size);
 	return 0;
 }
@@ -113,6 +110,8 @@ static int find_own(struct cell_call *call, const struct cell_table *table, unsi
 		return CELL_RESOURCE_EXHAUSTED;
 	if (!where->n_writes)
 		return CELL_NOT_FOUND;
+	if (txn_key_is_foreign(table, 0))
+		return txn_foreign_refuse(call, table);
 	r = table_txn_match(call, where, key, table->keys[key].n, row, arena, &matches);
 	if (r < 0)
 		return r;
@@ -132,6 +131,8 @@ static int find_own(struct cell_call *call, const struct cell_table *table, unsi
 		cell_arena_rewind(arena, before);
 	}
 	cell_arena_rewind(arena, mark);
+	if (txn_key_is_foreign(table, key))
+		return txn_foreign_refuse(call, table);
 	return CELL_NOT_FOUND;
 }
 
@@ -178,8 +179,6 @@ static int get_unique(struct cell_call *call, const struct cell_table *table, un
 		r = table_txn_note_read(call, table, &named, fetched.row, fetched.version);
 	if (r < 0)
 		return r;
-	if (named.row->write && is_spelled_otherwise(table, key, row, fetched.row))
-		return txn_foreign_refuse(call, table);
 	/* This one has another value by now, or is gone. */
 	if (named.row->write)
 		return table_not_found(call, table, key, row);

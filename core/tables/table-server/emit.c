@@ -4,6 +4,7 @@
 #include "types.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
 #include <inttypes.h>
 #include <string.h>
@@ -203,6 +204,12 @@ void emit_column(struct text *out, const struct read *read, const struct read_co
 	if (column_is_exact(&c->column))
 		text_put(out, "\n\t  .message = &cell_wire_%s_type,",
 			 type_of(c->column.type)->name);
+	/* For table_time_round(). */
+	if (time_unit_of(&c->column) > 1 && !c->column.repeated)
+		text_put(out,
+			 "\n\t  .message = (const struct cell_message_type *)"
+			 "&(const int64_t){ %" PRId64 " },",
+			 time_unit_of(&c->column));
 	if (c->shape)
 		text_put(out, "\n\t  .message = (const struct cell_message_type *)%s_%u,",
 			 name, c->column.number);

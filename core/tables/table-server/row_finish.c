@@ -14,8 +14,11 @@
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/nested.h>
+#include <cell/internal/table/time_form.h>
+#include <cell/internal/table/time_unit.h>
 
 #include "mode_check.h"
+#include "row_time.h"
 #include "types.h"
 
 struct finishing {
@@ -59,6 +62,7 @@ static int give_fallback(struct finishing *f, const struct schema_column *column
 	case SCHEMA_FALLBACK_VALUE: *value = column->value; return 0;
 	case SCHEMA_FALLBACK_NOW:
 		*value = (struct value){ .kind = VALUE_INT, .integer = f->moment->now_us };
+		value->integer = time_unit_floor(time_unit_of(column->told), value->integer);
 		return 0;
 	case SCHEMA_FALLBACK_UUID: return give_uuid(f, value);
 	case SCHEMA_FALLBACK_NONE: break;
@@ -309,6 +313,13 @@ int row_finish(const struct schema *schema, struct value *values, bool fresh,
 		if (r < 0)
 			return r;
 	}
+	for (size_t i = 0; i < schema->n_columns; i++) {
+		if (schema->columns[i].computed)
+			continue;
+		r = row_time_round(schema, i, &values[i], err);
+		if (r < 0)
+			return r;
+	}
 	for (size_t i = 0; schema->has_nested && i < schema->n_columns; i++) {
 		if (!schema->columns[i].nested || values[i].kind != VALUE_TEXT)
 			continue;
@@ -320,7 +331,8 @@ int row_finish(const struct schema *schema, struct value *values, bool fresh,
 	for (size_t i = 0; i < schema->n_columns && schema->has_computed; i++) {
 		if (!schema->columns[i].computed)
 			continue;
-		r = compute(&f, &schema->columns[i], &values[i]);
+		r = compute(&f, &schema->columns[i], &values[i])
+			    ?: row_time_round(schema, i, &values[i], err);
 		if (r < 0)
 			return r;
 	}

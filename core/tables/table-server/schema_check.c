@@ -238,6 +238,8 @@ static int check_part(const struct table_table *table, const struct table_index 
 		why = "is a message";
 	else if (column_is_nested(column))
 		why = "is nested";
+	else if (time_form_of(column) && time_form_of(column)->per_unit != 1)
+		why = "may be stored in several ways that are the same time";
 	else if (is_primary && column->nullable)
 		why = "may be NULL";
 	else if (is_primary && column->computed[0])

@@ -1,6 +1,7 @@
 #include <cell/internal/table/time_form.h>
 
 #include <cell/cell.h>
+#include <cell/internal/table/time_unit.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
 #include <string.h>
@@ -68,11 +69,30 @@ const struct time_form *time_form_of(const struct table_column *column)
 	return NULL;
 }
 
+int64_t time_unit_of(const struct table_column *column)
+{
+	static const int64_t units_us[] = { 1000000, 100000, 10000, 1000, 100, 10 };
+	const struct time_form *form;
+	const char *digits;
+
+	if (!column->native || !*column->native ||
+	    (column->type != TABLE_COLUMN_TYPE_TIME &&
+	     column->type != TABLE_COLUMN_TYPE_INT64))
+		return 1;
+	form = time_form_of(column);
+	if (form)
+		return form->unit_us;
+	digits = text_after(column->native, "timestamp(");
+	if (!digits)
+		digits = text_after(column->native, "timestamptz(");
+	return digits && *digits >= '0' && *digits < '6' ? units_us[*digits - '0'] : 1;
+}
+
 cell_time time_form_floor(const struct time_form *form, cell_time at)
 {
 	if (!cell_time_is_valid(at))
 		return at;
-	return at - (at % form->unit_us + form->unit_us) % form->unit_us;
+	return time_unit_floor(form->unit_us, at);
 }
 
 bool time_form_number(const struct time_form *form, cell_time at, int64_t *ret)

@@ -24,7 +24,7 @@ teardown() { node_stop; }
 			bool has_tip; cell_decimal tip;
 			size_t n_days; const cell_date *days;
 		};
-		[[cell::handler, http::get("/bills/{due}", public = true)]]
+		[[cell::handler, http::get("/bills/{due}", public = true), graphql::query(public = true)]]
 		int renew(struct cell_call *call, const struct bill *in, struct bill *out)
 		{
 			(void)call;
@@ -41,6 +41,10 @@ teardown() { node_stop; }
 	[ "$(http_get '/bills/2031-05-06?total=1.50' | jq -c '[.total, .due]')" = '["1.50","2031-06-05"]' ]
 	[ "$(http_code /bills/2031-02-30)" = 400 ]
 	[ "$(cell http openapi till | jq -r '[.. | .total?.type? // empty] | unique[]')" = string ]
+	run -0 http_get /graphql --json '{"query": "{ renew(total: \"12345678901234567890.10\", due: \"2031-05-06\") { total due } }"}'
+	[ "$(jq -c '.data.renew | [.total, .due]' <<<"$output")" = '["12345678901234567890.10","2031-06-05"]' ]
+	http_get /graphql --json '{"query": "{ renew(total: 0.1) { total } }"}' | jq -e '.errors and .data.renew == null'
+	http_get /graphql --json '{"query": "{ renew(due: \"2031-02-30\") { due } }"}' | jq -e '.errors and .data.renew == null'
 	run ! cell call till Renew '{"total": 0.1}'
 	run ! cell call till Renew '{"total": "much"}'
 	[[ $output == *total*"not a decimal number"* ]]

@@ -87,6 +87,76 @@ refused() {
 	[ "$(xargs <<<"$output")" = 's 9 10.25' ]
 }
 
+@test "no decimal gets past the check of types" {
+	[[ $database == @(celldb|sqlite) ]] || skip 'only SQLite lacks decimals'
+	local both='bill JOIN (SELECT 1 AS id) USING (id)'
+	refused "decimal(c * 2) FROM (WITH t(a, c, d) AS (SELECT * FROM $both) SELECT c FROM t)" 'in place of *'
+	refused "decimal(total * 2) FROM (SELECT * FROM $both UNION ALL SELECT * FROM bill)" 'in place of *'
+	refused "total FROM bill WHERE EXISTS (SELECT 1 FROM json_each('[1]') WHERE bill.total * 2 > 1)" decimal_mul
+	refused "decimal_sum(total) AS s FROM bill, json_each('[1]') GROUP BY n HAVING s * 2 > 1" decimal_mul
+	refused 'decimal(x) FROM (WITH a AS (SELECT total * 2 AS x FROM b), b AS (SELECT total FROM bill) SELECT x FROM a)' 'WITH'
+	refused 'total FROM bill FULL JOIN (SELECT total FROM bill) USING (total) ORDER BY total' 'ON in place of'
+	build 'int64_t n;' '' \
+		"[[db::query(\"SELECT n * 2 FROM (SELECT * FROM $both)\")]] int ask(struct cell_call *call, int64_t *ret);"
+}
+
+@test "a sharded table has decimals and dates, but no decimal picks a shard" {
+	[ "$database" = celldb ] || skip 'only celldb has shards'
+	cell -q run consensus
+	cell db -q shards 4
+	run ! build '' '' 'struct [[db::table(replicate = "sharded")]] price { [[db::key]] cell_decimal amount; };'
+	[[ $output == *"the shard key 'amount' is a decimal"* ]]
+	build 'int64_t n;' '
+		char text[CELL_DECIMAL_TEXT_SIZE]; cell_decimal sum; struct price p;
+		for (int i = 1; !err && i <= 12; i++)
+			err = price_put(call, &(struct price){ cell_decimal_from_units(i * 10, 2), i })
+				?: price_get(call, cell_decimal_from_units(i, 1), i, &p) ?: day_put(call, &(struct day){ i, p.amount });
+		struct price_cursor all = price_each(call);
+		for (struct price *it; (it = price_next(&all));) printf("%d ", it->due);
+		err = price_end(&all) ?: err ?: ask(call, 3, &sum);
+		if (!err) puts(cell_decimal_format(sum, text));' '
+		struct [[db::table(replicate = "sharded", key = due)]] price { [[db::key]] cell_decimal amount; [[db::key]] cell_date due; };
+		struct [[db::table(replicate = "sharded")]] day { [[db::key]] cell_date due; cell_decimal total; };
+		[[db::query("SELECT decimal_sum(total) FROM day WHERE due >= $1")]] int ask(struct cell_call *call, cell_date from, cell_decimal *ret);'
+	run -0 ./shop
+	[[ $output == *'1 2 3 4 5 6 7 8 9 10 11 12 7.50' ]]
+	run -0 cell db sql --csv "SELECT due FROM price WHERE amount = '0.300' UNION ALL SELECT due FROM day WHERE due = '1970-01-06'"
+	[ "$(xargs <<<"$output")" = 'due 1970-01-04 1970-01-06' ]
+}
+
+@test "a time that has several spellings is in no key or index" {
+	[[ $database == @(sqlite|mongo) ]] || skip 'this engine has one form for times'
+	for form in 'text), db::key' 'iso), db::index' 'nanoseconds), db::unique'; do
+		run ! build "[[db::time($form]] cell_time a;"
+		[[ $output == *"'a' may be stored in several ways"* ]]
+	done
+}
+
+@test "a finer time is rounded alike in a transaction, and refused in a key" {
+	[ "$database" != celldb ] || skip 'celldb keeps each microsecond'
+	local form='db::time(seconds)'
+	[ "$database" != postgres ] || form='db::timestamptz(0)'
+	build "[[$form, db::index]] cell_time a; [[$form, db::unique]] cell_time u;" '
+		struct bill b; struct tick t = { 0 };
+		err = change(call) ?: bill_get(call, 1, &b) ?: tick_insert(call, &t) ?: tick_get(call, t.at, &t) ?: tick_put(call, &(struct tick){ 1000000 });
+		if (err) return cell_exit(call, err);
+		printf("%d", (int)b.a);
+		printf(" %d", bill_put(call, &(struct bill){ 2, 0, 2700000 }) == CELL_OUT_OF_RANGE);
+		printf(" %d", tick_put(call, &(struct tick){ 2700000 }) == CELL_OUT_OF_RANGE);
+		printf(" %d", tick_get(call, 1200000, &t) < 0);' "
+		struct [[db::table]] tick { [[db::key, $form, db::default(now())]] cell_time at; };"'
+		[[db::atomic]] static int change(struct cell_call *call) {
+			struct bill b = { 1, 1700000, 0 };
+			int err = bill_put(call, &b) ?: tick_put(call, &(struct tick){ 5000000 }) ?: bill_get(call, 1, &b);
+			struct bill_cursor same = bill_by_a(call, 1000000);
+			printf("%d ", (int)b.a);
+			while (bill_next(&same)) printf("found ");
+			return bill_end(&same) ?: err;
+		}'
+	run -0 ./shop
+	[ "$output" = '1000000 found 1000000 1 1 1' ]
+}
+
 @test "a time is stored in another unit, or as text" {
 	[[ $database == @(sqlite|mongo) ]] || skip 'this engine has one form for times'
 	build '[[db::time(seconds), db::index]] cell_time a; [[db::time(text)]] cell_time b; [[db::time(iso)]] cell_time c;' '

@@ -93,3 +93,50 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 	run -0 ./shop
 	[ "$(grep -c 'only the database can compare' <<<"$output")" = 2 ]
 }
+
+@test "a transaction does not miss its own write under another spelling" {
+	sql "CREATE EXTENSION citext; CREATE TABLE person (name citext PRIMARY KEY, n bigint NOT NULL); INSERT INTO person VALUES ('Ada', 1)"
+	build '[[postgres::type("citext"), postgres::unique]] const char *mail;' '
+		for (int i = 0; i < 8; i++) printf("%s ", cell_status_name(change(call, i)));' '
+		struct [[postgres::table]] person { [[postgres::key, postgres::type("citext")]] const char *name; int64_t n; };
+		#define PERSON(name) &(struct person){ name, 2 }
+		static int first(struct person_cursor all) { person_next(&all); return person_end(&all); }
+		[[postgres::atomic]] static int change(struct cell_call *call, int i) {
+			struct person p; struct bill b = { 1, "Bo" };
+			switch (i) {
+			case 0: return person_put(call, PERSON("Bo")) ?: person_get(call, "BO", &p);
+			case 1: return person_put(call, PERSON("ADA")) ?: person_get(call, "Ada", &p);
+			case 2: return person_put(call, PERSON("Cy")) ?: person_put(call, PERSON("CY")) ?: person_get(call, "Cy", &p);
+			case 3: return person_delete(call, "ADA") ?: first(person_each(call));
+			case 4: return bill_put(call, &b) ?: bill_by_mail(call, "BO", &b);
+			case 5: return person_put(call, PERSON("Di")) ?: person_get(call, "Di", &p);
+			case 6: return person_put(call, PERSON("Ed")) ?: person_delete(call, "ED") ?: person_insert(call, PERSON("Ed"));
+			default: return person_get(call, "ADA", &p) ?: person_update(call, PERSON(p.name));
+			}
+		}'
+	run -0 ./shop
+	[ "$output" = "$(printf 'UNIMPLEMENTED %.0s' {0..4})OK OK OK " ]
+	[ "$(sql 'SELECT * FROM person ORDER BY name' | xargs)" = 'Ada|2 Di|2 Ed|2' ]
+}
+
+@test "a table with a key of another type is not cached" {
+	run ! build '' '' 'struct [[postgres::table, postgres::outside_writes, cache::table]] slot {
+		[[postgres::key, postgres::type("interval")]] const char *span; };'
+	[[ $output == *"cannot be the key of a cached table"* ]]
+}
+
+@test "a statement rounds no decimal" {
+	build '[[postgres::numeric(10, 2)]] cell_decimal total;' '
+		cell_decimal fine = cell_decimal_from_units(1005, 3);
+		err = add(call, 1, cell_decimal_from_units(101, 2));
+		printf("%s ", cell_status_name(set(call, fine, 1)));
+		printf("%s ", cell_status_name(scale(call, fine, 1)));
+		printf("%s ", cell_status_name(add(call, 2, fine)));
+		printf("%s", cell_status_name(set(call, cell_decimal_from_units(2500, 3), 1)));' '
+		[[postgres::exec("UPDATE bill SET total = $1 WHERE id = $2")]] int set(struct cell_call *call, cell_decimal total, int64_t id);
+		[[postgres::exec("UPDATE bill SET total = total + $1 WHERE id = $2")]] int scale(struct cell_call *call, cell_decimal by, int64_t id);
+		[[postgres::exec("INSERT INTO bill (id, total) VALUES ($1, $2)")]] int add(struct cell_call *call, int64_t id, cell_decimal total);'
+	run -0 ./shop
+	[ "$output" = 'OUT_OF_RANGE OUT_OF_RANGE OUT_OF_RANGE OK' ]
+	[ "$(rows)" = '1|2.50' ]
+}

@@ -24,6 +24,9 @@ int time_form_read(struct cell_macro_work *work, const struct macro_member *memb
 /* NULL if COLUMN has none. */
 const struct time_form *time_form_of(const struct table_column *column);
 
+/* The finest time that COLUMN keeps, by its form or as a timestamp(3). 1 for all others. */
+int64_t time_unit_of(const struct table_column *column);
+
 /* The latest time that FORM holds, and that is not after AT. */
 cell_time time_form_floor(const struct time_form *form, cell_time at);
 /* Each is false if the result is out of range. The first two round down. */
