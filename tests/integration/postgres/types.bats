@@ -78,7 +78,7 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 
 @test "a transaction does not guess how another type compares" {
 	sql "CREATE EXTENSION citext; CREATE TABLE bill (id bigint PRIMARY KEY, span interval NOT NULL, mail citext NOT NULL UNIQUE);
-		INSERT INTO bill VALUES (1, '9 hours', 'Ada'), (2, '2 days', 'Bo')"
+		CREATE INDEX ON bill (span); INSERT INTO bill VALUES (1, '9 hours', 'Ada'), (2, '2 days', 'Bo')"
 	build '[[postgres::type("interval"), postgres::index]] const char *span; [[postgres::type("citext"), postgres::unique]] const char *mail;' \
 		'err = change(call);' '
 		[[postgres::atomic]] static int change(struct cell_call *call) {
