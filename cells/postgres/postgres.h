@@ -4,7 +4,9 @@
 
 #include "catalog.h"
 #include "pg/pg.h"
+#include "rpc/group.h"
 #include "rpc/prepared.h"
+#include "rpc/skew.h"
 
 #include <cell/internal/driver/driver.h>
 #include <errno.h>
@@ -15,6 +17,8 @@ struct postgres {
 	struct pg *pg;
 	struct replica *replicas;
 	struct catalog catalog;
+	struct groups groups;
+	struct skews skews;
 	bool has_changed; /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
 };

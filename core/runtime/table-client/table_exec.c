@@ -36,6 +36,7 @@ struct exec {
 	struct action action;
 	struct action update; /* of DO UPDATE */
 	uint32_t found;       /* the result that a row has if it gets that; or 0 */
+	bool has_clause;      /* ON CONFLICT, or the RETURNING of an UPDATE */
 	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
@@ -225,10 +226,25 @@ static int on_result(void *userdata, struct cell_bytes result)
 	return write_add(exec, &exec->action, result);
 }
 
+static int on_patch(void *userdata, struct cell_bytes patch, uint64_t version)
+{
+	struct exec *exec = userdata;
+	struct txn_named named = { 0 };
+
+	cell_arena_reset(&exec->scratch);
+	return limits_check(exec, patch.len) ?: row_name(exec, patch, &named) ?: table_txn_presume(exec->call, named.row, patch, version);
+}
+
 static int run(struct cell_call *call, void *userdata)
 {
 	struct exec *exec = userdata;
 	struct txn *txn = call_txn(call);
+	const struct table_updating updating = { .table = table_ref_of(exec->table),
+						 .on_patch = on_patch,
+						 .userdata = exec };
+	const bool takes_patch = exec->action.kind == TABLE_WRITE_KIND_INCREMENT &&
+				 !exec->has_clause && !exec->hook &&
+				 table_txn_may_presume(call, exec->table);
 
 	if (!txn->exec_began_ns)
 		txn->exec_began_ns = clock_now_ns();
@@ -239,7 +255,7 @@ static int run(struct cell_call *call, void *userdata)
 	/* A query runs to its end, also after our refusal. This limit makes sure that it has
 	 * one. */
 	return table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
-				    on_result, exec);
+				    takes_patch ? &updating : NULL, on_result, exec);
 }
 
 static int column_find(const struct exec *exec, uint32_t number, size_t *ret)
@@ -318,6 +334,7 @@ static int results_describe(struct exec *exec, const uint32_t *numbers, size_t n
 	r = action_describe(exec, &exec->action, results, &at, end);
 	if (r < 0 || at == end)
 		return r;
+	exec->has_clause = true;
 	if (++at < end && *at)
 		exec->found = (uint32_t)exec->query.n_columns + 1;
 	return action_describe(exec, &exec->update, results, &at, end)

@@ -2,6 +2,7 @@
 #include "apply.h"
 
 #include <cell/internal/driver/unit.h>
+#include <cell/internal/table/increment.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -143,7 +144,9 @@ static int values_make(struct applying *a, const struct driver_write *write,
 
 	if (!values)
 		return no_memory(a->env->err, "a row of %s", row->view->name);
-	if (is_increment)
+	if (is_increment && a->engine->increment)
+		r = a->engine->increment(a->env, write, values);
+	else if (is_increment)
 		r = row_increment(schema, write->told, values, a->env->arena, a->env->err);
 	else
 		r = unknown_keep(a->commit->known[write->told->table]->schema, row, values,
@@ -173,8 +176,11 @@ static int write_make(struct applying *a, size_t index)
 		return 0;
 	}
 	if (!row->after && kind != TABLE_WRITE_KIND_PUT && kind != TABLE_WRITE_KIND_INSERT)
-		return cell_fail(a->env->err, CELL_NOT_FOUND, "no %s with %s",
-				 row->view->name, driver_write_print(a->commit, write));
+		return cell_fail(a->env->err,
+				 write_is_presumed(write->told) ? CELL_ABORTED
+								: CELL_NOT_FOUND,
+				 "no %s with %s", row->view->name,
+				 driver_write_print(a->commit, write));
 	if (row->after && kind == TABLE_WRITE_KIND_INSERT)
 		return apply_refuse_taken(a->commit, row->view, row->after, &schema->keys[0]);
 	if (!driver_write_deletes(write))
