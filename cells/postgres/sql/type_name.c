@@ -57,6 +57,34 @@ bool type_name_digits(const char *name, int *ret_precision, int *ret_scale)
 	return sscanf(name, "numeric(%d,%d)", ret_precision, ret_scale) == 2;
 }
 
+/* The digits behind the point that NAME keeps; negative if it names no such limit. */
+static int fraction_digits(const char *name)
+{
+	int precision, digits = -1;
+
+	if (starts_with(name, "time") || starts_with(name, "interval"))
+		(void)sscanf(name, "%*[a-z ](%d)", &digits);
+	else
+		(void)type_name_digits(name, &precision, &digits);
+	return digits;
+}
+
+bool type_name_rounds(const char *name, const uint8_t *text, size_t len)
+{
+	const int kept = fraction_digits(name);
+	int place = -1; /* behind a point */
+
+	for (size_t i = 0; kept >= 0 && i < len; i++) {
+		if (text[i] == '.')
+			place = 0;
+		else if (text[i] < '0' || text[i] > '9')
+			place = -1;
+		else if (place >= 0 && ++place > kept && text[i] != '0')
+			return true;
+	}
+	return false;
+}
+
 /* The server also puts quotes around a name that is a keyword. */
 static bool are_equal_without_quotes(const char *a, const char *b)
 {

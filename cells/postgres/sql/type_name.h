@@ -19,5 +19,7 @@ static inline const char *type_base(const struct type *type)
 
 /* The digits of a second that a "timestamp(3)" keeps. */
 int type_name_precision(const char *name);
+/* Whether the time, interval or numeric type NAME would round a fraction in TEXT. */
+bool type_name_rounds(const char *name, const uint8_t *text, size_t len);
 /* False if NAME is no "numeric(10,2)". */
 bool type_name_digits(const char *name, int *ret_precision, int *ret_scale);

@@ -210,6 +210,11 @@ int type_check_stored(const struct type *type, const struct table_column *column
 	cell_decimal number;
 	int precision, scale;
 
+	if (value->kind == VALUE_TEXT && type->codec == TYPE_AS_TEXT &&
+	    type_name_rounds(type_base(type), value->bytes, value->len))
+		return cell_fail(err, CELL_OUT_OF_RANGE,
+				 "%.60s: a fraction does not fit %.60s; round it first",
+				 column->name, type_base(type));
 	if (value->kind != VALUE_DECIMAL || !type_name_digits(type_base(type), &precision, &scale))
 		return 0;
 	number = decimal_reduced(value_decimal_of(value));

@@ -140,3 +140,14 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 	[ "$output" = 'OUT_OF_RANGE OUT_OF_RANGE OUT_OF_RANGE OK' ]
 	[ "$(rows)" = '1|2.50' ]
 }
+
+@test "the server rounds no fraction in the text of another type" {
+	sql 'CREATE TABLE bill (id bigint PRIMARY KEY, opens time(1) NOT NULL, rates numeric(4,2)[] NOT NULL)'
+	build '[[postgres::type("time(1) without time zone")]] const char *opens; [[postgres::type("numeric(4,2)[]")]] const char *rates;' '
+		printf("%s ", cell_status_name(bill_put(call, &(struct bill){ 1, "13:45:00.25", "{}" })));
+		printf("%s ", cell_status_name(bill_put(call, &(struct bill){ 2, "13:45", "{1.5,1.005}" })));
+		err = bill_put(call, &(struct bill){ 3, "13:45:00.500", "{1.25}" });'
+	run -0 ./shop
+	[ "$output" = 'OUT_OF_RANGE OUT_OF_RANGE ' ]
+	[ "$(rows)" = '3|13:45:00.5|{1.25}' ]
+}
