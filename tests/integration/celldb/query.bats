@@ -78,7 +78,7 @@ limit_holds() {
 	run -0 ./blog ask
 	[ "$output" = "7 5 4 0:1 1:1 2:2 OK" ]
 	run -0 ./blog join
-	[ "$output" = 0 ]
+	[[ ${lines[0]} == *outside_transaction* && ${lines[1]} = 0 ]]
 	limit_holds sql "DELETE FROM article WHERE author = 60"
 	./blog append "./blog append"
 	[ "$(sql "SELECT count(*) FROM article WHERE author = 80")" = 2 ]
