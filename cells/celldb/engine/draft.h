@@ -31,6 +31,7 @@ struct draft_row {
 	const struct value *last; /* before a write or a cascade deleted it */
 	uint32_t turn;            /* of its last write, from 1; 0 = none */
 	bool is_changed;
+	bool has_followed;           /* a cascade has deleted it */
 	bool was_deleted;            /* even if it is inserted again */
 	bool has_expired;            /* `before` has: the draft deletes it */
 	bool is_queued;              /* who refers to it is still to be looked after */
@@ -64,6 +65,7 @@ struct draft {
 	size_t n_buckets, n_rows, n_changed;
 	size_t rows_max;
 	uint32_t first_deletion; /* the turn of that write; 0 = there is none */
+	bool needs_turns; /* a new child seems to come behind the deletion of its parent */
 	bool is_rebased; /* a row will have changes that its writer has not seen */
 	bool has_hashes; /* it has stored an index entry with a hash */
 	bool restricts;  /* every reference does, so nothing cascades */

@@ -201,6 +201,7 @@ static int child_follow(struct draft *draft, struct draft_row *child,
 		return set_null(draft, child, reference, moment, err);
 	child->last = child->after;
 	child->turn = draft->first_deletion;
+	child->has_followed = true;
 	draft_change(draft, child, NULL);
 	return 0;
 }
@@ -276,13 +277,37 @@ static int referrers_check_again(struct draft *draft, const struct draft_moment 
 
 /* ---- children that the commit has made ---- */
 
-static bool is_deleted_later(const struct draft_row *parent, const struct draft_row *child,
-			     const struct catalog_reference *reference)
+/* Raise *TURN to that of PARENT, if that had VALUE when it was deleted. It may be NULL. */
+static void turn_raise(const struct draft_row *parent,
+		       const struct catalog_reference *reference, const struct value *value,
+		       uint32_t *turn)
 {
-	return parent && parent->table == reference->parent && !parent->after && parent->last &&
-	       parent->turn > child->turn &&
-	       value_equal(&parent->last[reference->parent_column],
-			   &child->after[reference->column]);
+	if (parent && parent->table == reference->parent && !parent->after && parent->last &&
+	    parent->turn > *turn && value_equal(&parent->last[reference->parent_column], value))
+		*turn = parent->turn;
+}
+
+/* When the last parent with VALUE was deleted, or 0. */
+static int deletion_turn(struct draft *draft, const struct catalog_reference *reference,
+			 const struct value *value, uint32_t *ret, struct cell_error *err)
+{
+	struct cell_store_bytes key;
+	struct value *values;
+	int r;
+
+	*ret = 0;
+	if (reference->parent_index) {
+		for (const struct draft_row *row = draft->first; row; row = row->next)
+			turn_raise(row, reference, value, ret);
+		return 0;
+	}
+	values = probe(draft, reference->parent, reference->parent_column, value);
+	if (!values)
+		return no_memory(err, "references");
+	r = rows_key(reference->parent, values, draft->arena, &key, err);
+	if (r == 0)
+		turn_raise(draft_peek(draft, reference->parent, key), reference, value, ret);
+	return r;
 }
 
 /* Whether CHILD was written before its parent was deleted, and has no other one now. */
@@ -291,25 +316,50 @@ static int has_lost_parent(struct draft *draft, const struct draft_row *child,
 			   struct cell_error *err)
 {
 	const struct value *value = &child->after[reference->column];
-	struct cell_store_bytes key;
-	struct value *values;
-	bool is_there;
-	int r;
+	bool is_there = false;
+	uint32_t turn = 0;
+	int r = 0;
 
-	*ret = false;
-	if (reference->parent_index) {
+	if (reference->parent_index)
 		r = parent_is_there(draft, reference, value, &is_there, err);
-		for (const struct draft_row *row = draft->first; r == 0 && !is_there && row && !*ret;
-		     row = row->next)
-			*ret = is_deleted_later(row, child, reference);
-		return r;
+	if (r == 0 && !is_there)
+		r = deletion_turn(draft, reference, value, &turn, err);
+	*ret = turn > child->turn;
+	draft->needs_turns |= turn && !*ret;
+	return r;
+}
+
+/* A cascade deletes a row at the turn of the last delete that reaches it. */
+static int turn_inherit(struct draft *draft, struct draft_row *row, bool *has_raised,
+			struct cell_error *err)
+{
+	for (size_t i = 0; i < row->table->n_references; i++) {
+		const struct catalog_reference *reference = &row->table->references[i];
+		const struct value *value = &row->last[reference->column];
+		uint32_t turn;
+		int r;
+
+		if (reference->on_delete != TABLE_ON_DELETE_CASCADE || value->kind == VALUE_NULL)
+			continue;
+		r = deletion_turn(draft, reference, value, &turn, err);
+		if (r < 0)
+			return r;
+		if (turn > row->turn) {
+			row->turn = turn;
+			*has_raised = true;
+		}
 	}
-	values = probe(draft, reference->parent, reference->parent_column, value);
-	if (!values)
-		return no_memory(err, "references");
-	r = rows_key(reference->parent, values, draft->arena, &key, err);
-	if (r == 0)
-		*ret = is_deleted_later(draft_peek(draft, reference->parent, key), child, reference);
+	return 0;
+}
+
+static int turns_inherit(struct draft *draft, bool *ret_has_raised, struct cell_error *err)
+{
+	int r = 0;
+
+	*ret_has_raised = false;
+	for (struct draft_row *row = draft->first; r == 0 && row; row = row->next)
+		if (row->has_followed && !row->after)
+			r = turn_inherit(draft, row, ret_has_raised, err);
 	return r;
 }
 
@@ -351,9 +401,10 @@ static int new_children_cascade(struct draft *draft, const struct draft_moment *
 int reference_cascade(struct draft *draft, const struct draft_moment *moment,
 		      struct cell_error *err)
 {
+	bool has_raised = false;
 	int r = 0;
 
-	while (r == 0 && draft->queue) {
+	while (r == 0 && (draft->queue || has_raised)) {
 		for (struct draft_row *row; r == 0 && (row = draft_next_changed(draft));)
 			r = referrers_check(draft, row, moment, err);
 		/* A cascade may have deleted the very row that has taken over a value. */
@@ -361,6 +412,8 @@ int reference_cascade(struct draft *draft, const struct draft_moment *moment,
 			r = referrers_check_again(draft, moment, err);
 		if (r == 0)
 			r = new_children_cascade(draft, moment, err);
+		if (r == 0 && draft->needs_turns)
+			r = turns_inherit(draft, &has_raised, err);
 	}
 	return r;
 }

@@ -14,11 +14,12 @@ struct net_row {
 	struct value *after;              /* the writes so far */
 	const struct driver_write *write; /* its last one, or NULL */
 	const struct value *last;         /* AFTER, before it was deleted */
-	size_t turn; /* of WRITE, from 1. If a cascade has deleted it: `first_deletion` */
+	size_t turn; /* of WRITE, from 1. With has_followed: see turn_inherit() */
 	enum { NET_STORED, NET_CHANGED, NET_WAITING } state;
 	bool was_deleted;
 	bool has_expired;
 	bool is_cascaded;
+	bool has_followed; /* a cascade has deleted it */
 };
 
 struct net_rows {
@@ -35,6 +36,8 @@ struct applying {
 	struct net_rows changed, deleted;
 	size_t n_writes_stored, n_changed_stored, n_cascaded; /* how far each list is done */
 	size_t first_deletion; /* the turn of that write; 0 = there is none */
+	bool needs_turns; /* a new child seems to come behind the deletion of its parent */
+	bool has_raised_turn;
 	bool *is_needed; /* with is_quick, for each view: it, or a table below it, is written
 			  */
 	struct net_entry **buckets;

@@ -249,6 +249,7 @@ static int child_follow(struct applying *a, const struct link *link, struct net_
 
 	if (link->on_delete == TABLE_ON_DELETE_CASCADE) {
 		row->turn = a->first_deletion;
+		row->has_followed = true;
 		return net_change(a, row, NULL);
 	}
 	values = arena_copy(a->env->arena, row->after, schema->n_columns * sizeof *values);
@@ -339,8 +340,12 @@ static int new_child_cascade(struct applying *a, const struct link *link, void *
 	for (const struct net_row *row; !r && (row = net_next(a, &search));) {
 		if (net_matches(&search, row->after))
 			return 0;
-		is_deleted_later |= !row->after && row->turn > child->turn &&
-				    net_matches(&search, row->last);
+		if (row->after || !net_matches(&search, row->last))
+			continue;
+		if (row->turn > child->turn)
+			is_deleted_later = true;
+		else
+			a->needs_turns = true;
 	}
 	if (r || !is_deleted_later)
 		return r;
@@ -366,6 +371,41 @@ static int new_children_cascade(struct applying *a)
 	return r;
 }
 
+/* A cascade deletes a row at the turn of the last delete that reaches it. */
+static int turn_inherit(struct applying *a, const struct link *link, void *userdata)
+{
+	struct net_row *row = userdata;
+	struct net_search search;
+	int r;
+
+	if (link->on_delete != TABLE_ON_DELETE_CASCADE ||
+	    row->last[link->column].kind == VALUE_NULL)
+		return 0;
+	r = link_parents(a, link, &row->last[link->column], &search);
+	for (const struct net_row *parent; !r && (parent = net_next(a, &search));) {
+		if (parent->after || parent->turn <= row->turn ||
+		    !net_matches(&search, parent->last))
+			continue;
+		row->turn = parent->turn;
+		a->has_raised_turn = true;
+	}
+	return r;
+}
+
+static int turns_inherit(struct applying *a)
+{
+	int r = 0;
+
+	a->has_raised_turn = false;
+	for (size_t i = a->n_cascaded; !r && a->needs_turns && i < a->deleted.n; i++) {
+		struct net_row *row = a->deleted.all[i];
+
+		if (row->has_followed)
+			r = links_from(a, row->view, turn_inherit, row);
+	}
+	return r;
+}
+
 int reference_cascade(struct applying *a)
 {
 	size_t n;
@@ -374,8 +414,8 @@ int reference_cascade(struct applying *a)
 	/* A cascade may delete the very row that has taken over a value. */
 	do {
 		n = a->deleted.n;
-		r = cascade_from(a, a->n_cascaded) ?: new_children_cascade(a);
-	} while (!r && a->deleted.n > n);
+		r = cascade_from(a, a->n_cascaded) ?: new_children_cascade(a) ?: turns_inherit(a);
+	} while (!r && (a->deleted.n > n || a->has_raised_turn));
 	a->n_cascaded = a->deleted.n;
 	return r;
 }

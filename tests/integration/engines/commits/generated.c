@@ -147,7 +147,10 @@ static struct row row_make(enum table table, int id)
 	return row;
 }
 
-/* One write, or two that exchange a value or replace a row. Returns their number. */
+/*
+ * One write, or two that exchange a value, replace a row, or add a child and delete its
+ * grandparent. Returns their number.
+ */
 static int writes_make(const struct state *state, struct write ret[static 2])
 {
 	const enum table table = (enum table)(pick(TABLES) - 1);
@@ -169,6 +172,12 @@ static int writes_make(const struct state *state, struct write ret[static 2])
 		ret[1] = (struct write){ INSERT, table, one };
 		if (pick(2) == 1)
 			ret[1].row.at[0] = pick(IDS);
+		return 2;
+	}
+	if (shape == 3 && table == CARD && one.at[0]) {
+		ret[0].kind = PUT;
+		ret[0].row.at[4] = one.at[0];
+		ret[1] = (struct write){ DELETE, LIST, { { one.at[1] } } };
 		return 2;
 	}
 	return 1;

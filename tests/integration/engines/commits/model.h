@@ -23,7 +23,8 @@ struct state {
 struct history {
 	struct state last; /* before the row was deleted */
 	int turns[TABLES][IDS + 1];
-	int turn, first_deletion;
+	bool has_followed[TABLES][IDS + 1]; /* a cascade has deleted it */
+	int turn;
 };
 
 struct write {
@@ -75,8 +76,6 @@ static int model_write(struct state *state, struct history *history,
 		return CELL_FAILED_PRECONDITION;
 	history->last.rows[write->table][write->row.at[0]] = *row;
 	history->turns[write->table][write->row.at[0]] = ++history->turn;
-	if (write->kind == DELETE && !history->first_deletion)
-		history->first_deletion = history->turn;
 	*row = write->kind == DELETE ? (struct row){ 0 } : write->row;
 	return 0;
 }
@@ -97,6 +96,20 @@ static bool is_orphan(const struct state *state, const struct reference *it, int
 	return value && !parent_find(state, it, value);
 }
 
+/* When the last parent with VALUE was deleted, or 0. */
+static int deletion_turn(const struct state *state, const struct history *history,
+			 const struct reference *it, int value)
+{
+	int turn = 0;
+
+	for (int parent = 1; value && parent <= IDS; parent++)
+		if (!state->rows[it->parent][parent].at[0] &&
+		    history->last.rows[it->parent][parent].at[it->key] == value &&
+		    history->turns[it->parent][parent] > turn)
+			turn = history->turns[it->parent][parent];
+	return turn;
+}
+
 /* Whether the orphan ID had its parent before the commit, or before a write deleted that. */
 static bool has_lost_parent(const struct state *before, const struct state *state,
 			    const struct history *history, const struct reference *it, int id)
@@ -105,11 +118,25 @@ static bool has_lost_parent(const struct state *before, const struct state *stat
 
 	if (before->rows[it->child][id].at[it->column] == value)
 		return !state->rows[it->parent][parent_find(before, it, value)].at[0];
-	for (int parent = 1; parent <= IDS; parent++)
-		if (!state->rows[it->parent][parent].at[0] &&
-		    history->last.rows[it->parent][parent].at[it->key] == value &&
-		    history->turns[it->parent][parent] > history->turns[it->child][id])
-			return true;
+	return deletion_turn(state, history, it, value) > history->turns[it->child][id];
+}
+
+/* A cascade deletes a row at the turn of the last delete that reaches it. */
+static bool inherit_once(const struct state *state, struct history *history)
+{
+	EACH(it, references)
+	{
+		for (int id = 1; it->action == CASCADE && id <= IDS; id++) {
+			const int value = history->last.rows[it->child][id].at[it->column];
+			const int turn = deletion_turn(state, history, it, value);
+
+			if (history->has_followed[it->child][id] &&
+			    turn > history->turns[it->child][id]) {
+				history->turns[it->child][id] = turn;
+				return true;
+			}
+		}
+	}
 	return false;
 }
 
@@ -129,7 +156,8 @@ static bool cascade_once(const struct state *before, struct state *state,
 				return true;
 			}
 			history->last.rows[it->child][id] = *row;
-			history->turns[it->child][id] = history->first_deletion;
+			history->turns[it->child][id] = 0;
+			history->has_followed[it->child][id] = true;
 			*row = (struct row){ 0 };
 			return true;
 		}
@@ -169,7 +197,7 @@ static bool breaks_reference(const struct state *state, const struct reference *
 /* STATE has all writes. Returns the result of the commit. */
 static int model_end(const struct state *before, struct state *state, struct history *history)
 {
-	while (cascade_once(before, state, history))
+	while (cascade_once(before, state, history) || inherit_once(state, history))
 		;
 	if (has_duplicate(state))
 		return CELL_ALREADY_EXISTS;
