@@ -28,7 +28,7 @@ static int file_run(const struct db_export_file *file, const char *text)
 	return sqlite3_exec(file->db, text, NULL, NULL, NULL) ? file_fail(file) : 0;
 }
 
-/* SQLite's type for COLUMN. Times, enumerators and lists are text, as in JSON. */
+/* SQLite's type for COLUMN. What it has no exact type for is text, as in JSON. */
 static int type_of(const struct table_column *column)
 {
 	if (column->repeated)
@@ -121,6 +121,11 @@ static int json_bind(sqlite3_stmt *insert, int at, const struct table_column *co
 	return text ? sqlite3_bind_text(insert, at, text, -1, free) : SQLITE_NOMEM;
 }
 
+static enum value_kind kind_in_query(const struct table_column *column)
+{
+	return column_is_exact(column) ? VALUE_TEXT : value_kind_of(column->type);
+}
+
 static int value_bind(sqlite3_stmt *insert, int at, const struct table_column *column,
 		      const struct value *value)
 {
@@ -138,7 +143,7 @@ static int value_bind(sqlite3_stmt *insert, int at, const struct table_column *c
 					   value->len, SQLITE_STATIC);
 	default: break;
 	}
-	if (!column->repeated && value->kind != value_kind_of(column->type))
+	if (!column->repeated && value->kind != kind_in_query(column))
 		return SQLITE_MISMATCH;
 	return json_bind(insert, at, column, value);
 }

@@ -51,6 +51,20 @@ ask() {
 	[ "$(cell db export --sqlite big.db client --json | jq -c '[.tables, .rows]')" = '[1,1]' ]
 }
 
+@test "a decimal keeps its digits, and a date is text" {
+	cat >bank.c <<-'C'
+		#include <cell/cell.h>
+		#include <cell/date.h>
+		#include <cell/decimal.h>
+		struct [[db::table]] bill { [[db::key]] uint64_t id; cell_decimal total; cell_date due; };
+	C
+	cellc --start $flags -c bank.c
+	cell db put bill id=1 total=-12345678901234567890.10 due=2031-05-06
+	cell db export --sqlite out.db
+	run -0 ask out.db "SELECT total, date(due, '+1 day') FROM bill"
+	[ "$output" = "('-12345678901234567890.10', '2031-05-07')" ]
+}
+
 # bank_start MODE: a program that adds to two tables in each commit; MODE is that of the second
 bank_start() {
 	cat >bank.c <<-C
