@@ -110,11 +110,12 @@ sells() {
 	gives 'OK runs=1 rows=1 seen=7 7|1|sold' sells get ''
 	gives 'OK runs=1 rows=1 seen=17 17|1|sold' sells query 'UPDATE stock SET n = 20'
 	gives 'OK runs=1 rows=1 seen=0 14|2|again' sells again 'UPDATE stock SET n = 20'
+	gives 'OK runs=1 rows=1 seen=0 17|1|sold' sells reorder 'UPDATE stock SET n = 20'
 
 	gives 'OK runs=2 rows=1 seen=17 17|1|sold' sells get 'UPDATE stock SET n = 20'
 	gives 'OK runs=2 rows=1 seen=0 |1|sold' sells commit 'UPDATE stock SET n = NULL'
 	gives 'OUT_OF_RANGE runs=2 rows=1 seen=0 -2147483647|0|' sells commit 'UPDATE stock SET n = -2147483647'
-	for what in commit get refuse undo; do
+	for what in commit get refuse undo reorder; do
 		gives 'OK runs=2 rows=0 seen=0 ' sells "$what" 'DELETE FROM stock'
 	done
 }
