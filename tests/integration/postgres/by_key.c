@@ -59,7 +59,8 @@ static int meddle(void)
 	if (strcmp(what, "again") == 0)
 		return sell(call, 3, "again", "Rome", &n_rows);
 	if (strcmp(what, "reorder") == 0)
-		return stock_delete(call, "Oslo", 1);
+		return stock_put(call, &(struct stock){ .shop = "Oslo", .note = "" })
+			       ?: stock_delete(call, "Oslo", 0);
 	if (strcmp(what, "query") == 0)
 		return left(call, &seen);
 	if (strcmp(what, "refuse") == 0)
