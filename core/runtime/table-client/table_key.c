@@ -87,13 +87,15 @@ int table_key_reduce(const struct cell_table *table, const uint8_t **key, size_t
 {
 	const struct table_row_type type = { table->name, table->columns, table->n_columns,
 					     table->row_size };
-	const unsigned n = table->keys[0].n;
 	uint8_t *bytes;
 	void *row;
+	unsigned n;
 	int r;
 
-	if (!has_decimal_key(table))
+	/* `cell db sql` has only the names of the tables that it reads. */
+	if (!table->n_keys || !has_decimal_key(table))
 		return 0;
+	n = table->keys[0].n;
 	row = cell_arena_alloc(arena, table->row_size);
 	if (!row)
 		return no_memory(err, "a key");
