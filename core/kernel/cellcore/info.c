@@ -20,14 +20,17 @@ static_assert((int)KERNEL_STARTING == (int)CORE_INSTANCE_STATE_STARTING &&
 	      "kernel.h and core.proto number the states alike");
 
 /* The figures of its cgroup. Those that are missing come from the processes themselves. */
-static struct cell_cgroup_usage usage_read(struct spawn *spawn, uint64_t now_ns)
+static struct cell_cgroup_usage usage_read(struct spawn *spawn, uint64_t now_ns,
+					   bool is_starting)
 {
 	struct cell_cgroup_usage *usage = &spawn->usage;
 	uint64_t memory_bytes, cpu_ns;
 
 	if (now_ns - spawn->usage_ns < USAGE_AGE_NS)
 		return *usage;
-	spawn->usage_ns = now_ns;
+	/* The figures of a start are of its sandbox alone, so they are not kept. */
+	if (!is_starting)
+		spawn->usage_ns = now_ns;
 	*usage = (struct cell_cgroup_usage){ 0 };
 	if (spawn->cgroup.path[0])
 		(void)cell_cgroup_usage(&spawn->cgroup, usage);
@@ -79,7 +82,8 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 	struct cell_cgroup_usage used = { .controllers = daemon->cgroups.controllers };
 
 	if (usage && instance->userdata)
-		used = usage_read(instance->userdata, now_ns);
+		used = usage_read(instance->userdata, now_ns,
+				  instance->state == KERNEL_STARTING);
 	*ret = (struct core_instance_info){
 		.instance = instance->id,
 		.cell = instance->cell->name,
