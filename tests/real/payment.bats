@@ -197,7 +197,7 @@ posts() {
 	stripe_use
 	cell db -q backup "$dir/backup"
 	# The program is faster than the reconciliation.
-	echo 'GET /v1/payment_intents$' >"$server/down"
+	echo 'GET /v1/payment_intents\?limit=100' >"$server/down"
 	for round in first within-a-day after-a-day; do
 		if [ $round = after-a-day ]; then
 			rm "$server/keys"

@@ -175,7 +175,7 @@ async def faults(request: web.Request, handler: Handler) -> web.StreamResponse:
         return await handler(request)
     line = f"{request.method} {request.path}"
     body = await request.read()
-    if re.search(setting("down") or "^$", line):
+    if re.search(setting("down") or "^$", f"{request.method} {request.path_qs}"):
         return web.Response(status=503)
     reply = await answer(request, body, handler)
     await asyncio.shield(judge(request, body))

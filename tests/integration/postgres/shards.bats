@@ -84,7 +84,8 @@ filled() { sql "SELECT DISTINCT tableoid::regclass::text FROM event ORDER BY 1" 
 	sql 'CREATE TABLE event (id bigserial, at bigint, size bigint NOT NULL, PRIMARY KEY (id, at))
 		PARTITION BY HASH (id);
 		CREATE TABLE a PARTITION OF event FOR VALUES WITH (MODULUS 2, REMAINDER 0);
-		CREATE TABLE b PARTITION OF event FOR VALUES WITH (MODULUS 2, REMAINDER 1)'
+		CREATE TABLE b PARTITION OF event FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+		CREATE INDEX ON event (size)'
 	refuses 'shard_by = "at", shards = 2' 'lacks these partitions'
 	refuses 'shard_by = "id"' 'lacks these partitions'
 	build 'shard_by = "id", shards = 2'
