@@ -11,12 +11,15 @@
 #define ESCAPE_SIZE    6 /* \uXXXX */
 #define INT64_MAX_TEXT "9223372036854775807"
 
+enum reader { READER_JANSSON, READER_YRS, READER_YRS_FORMAT };
+
 /* A walk through JSON, which copies it if it must change something. */
 struct rewrite {
 	const char *at, *end;
 	const char *copied; /* OUT has all before this */
 	struct strbuf out;
 	bool keeps_digits; /* those of a replaced escape follow its U+FFFD */
+	bool keeps_nul;    /* in values */
 };
 
 /* Replace the next LEN bytes by TEXT. */
@@ -51,13 +54,13 @@ static bool is_low(long unit)
 	return unit >= 0xdc00 && unit < 0xe000;
 }
 
-static void escape_pass(struct rewrite *it)
+static void escape_pass(struct rewrite *it, bool keeps_nul)
 {
 	const long unit = unit_read(it->at, it->end);
 
 	if (is_high(unit) && is_low(unit_read(it->at + ESCAPE_SIZE, it->end)))
 		it->at += ESCAPE_SIZE + ESCAPE_SIZE;
-	else if (unit == 0 || is_high(unit) || is_low(unit))
+	else if ((unit == 0 && !keeps_nul) || is_high(unit) || is_low(unit))
 		replace(it, it->keeps_digits ? strlen("\\u") : ESCAPE_SIZE, "\\ufffd");
 	else
 		it->at += it->end - it->at > 1 ? 2 : 1;
@@ -93,7 +96,7 @@ static void string_pass(struct rewrite *it)
 	it->at++;
 	while (it->at < it->end && *it->at != '"') {
 		if (*it->at == '\\')
-			escape_pass(it);
+			escape_pass(it, it->keeps_nul && !is_a_key);
 		else if (is_a_key && stand_in_looks_replaced(it->at, it->end))
 			replace(it, strlen(STAND_IN_MARK), STAND_IN_MARK "fffd");
 		else
@@ -124,7 +127,7 @@ static void number_pass(struct rewrite *it)
 }
 
 /* JSON itself, or a copy in ARENA. `at` is NULL without memory. */
-static struct cell_bytes json_rewrite(struct cell_bytes json, bool keeps_digits,
+static struct cell_bytes json_rewrite(struct cell_bytes json, enum reader reader,
 				      struct cell_arena *arena)
 {
 	const char *start = (const char *)json.at;
@@ -132,7 +135,8 @@ static struct cell_bytes json_rewrite(struct cell_bytes json, bool keeps_digits,
 			      .end = start + json.len,
 			      .copied = start,
 			      .out.arena = arena,
-			      .keeps_digits = keeps_digits };
+			      .keeps_digits = reader == READER_YRS_FORMAT,
+			      .keeps_nul = reader == READER_JANSSON };
 
 	while (it.at < it.end) {
 		if (*it.at == '"')
@@ -153,8 +157,9 @@ json_t *stand_in_parse(struct cell_bytes json)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 
-	json = json_rewrite(json, false, &arena);
-	return json_loadb((const char *)json.at, json.len, JSON_DECODE_ANY, NULL);
+	json = json_rewrite(json, READER_JANSSON, &arena);
+	return json_loadb((const char *)json.at, json.len, JSON_DECODE_ANY | JSON_ALLOW_NUL,
+			  NULL);
 }
 
 /* A program's edit joins equal formats, so different ones must stay different. */
@@ -171,7 +176,7 @@ static bool json_replace(struct update_block *block, struct cell_arena *arena)
 		(void)wire_read_bytes(&reader);
 	key_size = (size_t)(reader.at - block->body.at);
 	original = wire_read_bytes(&reader);
-	json = json_rewrite(original, is_format, arena);
+	json = json_rewrite(original, is_format ? READER_YRS_FORMAT : READER_YRS, arena);
 	if (json.at == original.at)
 		return true;
 	size = key_size + WIRE_NUMBER_SIZE + json.len;

@@ -10,7 +10,8 @@
 
 #include <jansson.h>
 
-/* The caller owns the result. NULL if JSON is broken, or without memory. */
+/* A value keeps its NUL. The caller owns the result. NULL if JSON is broken, or without
+ * memory. */
 json_t *stand_in_parse(struct cell_bytes json);
 
 /* Replace the values of UPDATE that yrs cannot read. False without memory. */

@@ -122,6 +122,9 @@ teardown() { node_stop; }
 	# The same for two keys of the map "m".
 	put b 010201002801016D026300017D012801016D0863EFBFBD30303030017D0200
 	cell collab show talks/deck/b | jq -e '.m == {"c\ufffd0000": 1, "c\ufffdfffd0000": 2}'
+	# Beside such a key, a text keeps its NUL.
+	put c 010301002801016D026300017D012701016D016B02040001010361006200
+	cell collab show talks/deck/c | jq -e '.m.k == "a\u0000b"'
 }
 
 @test "show prints the clients' values, and marks those that JSON cannot say" {
