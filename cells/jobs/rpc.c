@@ -638,7 +638,7 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 	const bool has_undo = job->policy.kind == KIND_WORKFLOW && !changing->query->force;
 	int err = 0;
 
-	/* A run that is done refuses the cancel, and so tells the caller who has named it. */
+	/* The command tells the caller who has named the run. */
 	if (*changing->query->id)
 		err = cell_jobs_run_dismiss(call, &tables, job->stored, id);
 	return err ?: cell_jobs_run_cancel(call, &tables, job->stored, id, has_undo);

@@ -165,6 +165,12 @@ int cell_jobs_run_add(struct cell_call *call, const struct tables *tables, struc
 	return cell_table_put(call, tables->runs, run);
 }
 
+static bool is_paused_in_step(const struct run *run)
+{
+	return run->state == JOBS_STATE_PAUSED &&
+	       (run_has_note(run, RUN_NOTE_SUSPECT) || run_has_note(run, RUN_NOTE_IN_STEP));
+}
+
 static int cancel(struct cell_call *call, void *userdata)
 {
 	const struct change *change = userdata;
@@ -176,9 +182,12 @@ static int cancel(struct cell_call *call, void *userdata)
 	if (run.state == JOBS_STATE_DONE)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "run '%s' of %s is done",
 				   run.id, change->tables->job_name ?: run.job);
-	/* A step that crashes each time is paused at last. A cancel then does without it. */
-	if (run.state == JOBS_STATE_PAUSED)
-		run.n_output = 0;
+	if (change->has_undo && run.is_cancelled && is_paused_in_step(&run))
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"run '%s' of %s cannot finish its step; `cell jobs cancel` with "
+			"its id does without that step",
+			run.id, change->tables->job_name ?: run.job);
 	if (!change->has_undo || run.state == JOBS_STATE_FAILED) {
 		run_move(&run, JOBS_STATE_CANCELLED, cell_time_now());
 	} else if (run.state != JOBS_STATE_RUNNING) {
@@ -209,10 +218,16 @@ static int dismiss(struct cell_call *call, void *userdata)
 	const int err =
 		cell_jobs_run_get(call, change->tables, change->job, change->id, &run);
 
-	if (err || run.state != JOBS_STATE_DONE || !run.is_cancelled)
+	if (err)
 		return err;
-	run.due = run_ended_at(&run);
-	run.is_cancelled = false;
+	if (is_paused_in_step(&run)) {
+		run.n_output = 0;
+	} else if (run.state == JOBS_STATE_DONE && run.is_cancelled) {
+		run.due = run_ended_at(&run);
+		run.is_cancelled = false;
+	} else {
+		return 0;
+	}
 	return cell_table_put(call, change->tables->runs, &run);
 }
 

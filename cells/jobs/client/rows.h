@@ -224,7 +224,10 @@ int cell_jobs_run_add(struct cell_call *call, const struct tables *tables, struc
 int cell_jobs_run_cancel(struct cell_call *call, const struct tables *tables, const char *job,
 			 const char *id, bool has_undo);
 
-/* Somebody has learnt that the run's cancel came too late, so it leaves health. */
+/*
+ * Somebody has learnt what a cancel of the run cannot undo. One that is done leaves health.
+ * One that is paused in a step can be cancelled without that step.
+ */
 int cell_jobs_run_dismiss(struct cell_call *call, const struct tables *tables,
 			  const char *job, const char *id);
 

@@ -341,6 +341,7 @@ static int ending_store(struct cell_call *call, void *userdata)
 	} else if (attempt->halt == HALT_PAUSE) {
 		run_move(&run, JOBS_STATE_PAUSED, cell_time_now());
 		run_set_error(&run, attempt->why.code, cell_jobs_error_text(&attempt->why));
+		run.n_output = 0;
 	} else {
 		run_move(&run, final_state(&run, code), cell_time_now());
 		run_set_error(&run, code, ending->error.text);

@@ -115,3 +115,27 @@ crash_in() {
 	reaches fulfil 1 cancelled
 	[ "$(tally refunded)" = 1 ]
 }
+
+# cut_twice: two crashes in the step use up the retries
+cut_twice() {
+	for _ in 1 2; do
+		until_so 60 prints 1 tally begun
+		cell -q db delete shop/tally begun
+		kill -9 "$(node_pids shop)"
+		shop_run plain
+	done
+	reaches fulfil 1 paused
+}
+
+@test "only a cancel that names a paused run does without its step, and it warns" {
+	start fulfil 1 ship
+	cut_twice
+	cell jobs cancel --all shop/fulfil
+	cut_twice
+	cell jobs cancel --all shop/fulfil
+	run -1 cell call shop withdraw '{}'
+	[ "$(field fulfil 1 .state)" = paused ]
+	run -0 cell jobs cancel shop/fulfil 1
+	[[ $output == *'gets no undo'* ]]
+	reaches fulfil 1 cancelled
+}

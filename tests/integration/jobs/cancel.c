@@ -48,7 +48,8 @@ static int refund(struct cell_call *call, const struct order *)
 	return linger(call);
 }
 
-[[jobs::workflow]] static int fulfil(struct cell_call *call, const struct order *in)
+[[jobs::workflow(retries = 1)]] static int fulfil(struct cell_call *call,
+						  const struct order *in)
 {
 	const int err = charge(call, in);
 
