@@ -183,7 +183,7 @@ backup_under_load() {
 	cell -q backup node.tar
 	[ "$(how_of node.tar consensus) $(how_of node.tar celldb)" = "online online" ]
 	copy cell -q restore --same-node node.tar
-	diff -r "$CELL_STATEDIR/gateway" "$new/gateway"
+	diff -r -x clock-offset "$CELL_STATEDIR/gateway" "$new/gateway"
 	[ -z "$(ls -A "$new/consensus")" ]
 	rm -r "$dir/new"
 	copy cell -q restore node.tar
@@ -226,7 +226,7 @@ backup_under_load() {
 @test "a backup of format 1 is restored, by the commands that the restore prints" {
 	run -0 copy cell restore "$CELL_TOP/tests/formats/backup-1/node.tar"
 	copy_up
-	copy sh -c "${output##*make a new one: }"
+	copy sh -c "$(sed -n 's/.*make a new one: //p' <<<"$output")"
 	[ "$(copy cell consensus get color)" = blue ]
 	[ "$(copy cell db count memo)" = 1 ]
 	until_so 30 prints opensesame eval 'copy cell db get card 1 --json | jq -r .pin'

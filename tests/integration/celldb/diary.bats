@@ -58,7 +58,7 @@ rows_postgres() {
 	[[ $output == *'is not a time with a zone, such as'* ]]
 	[[ $(http_get '/entries?from=1960-01-01T00:00:00') == *'time with a zone'* ]]
 	run ! cell db put entry --csv <<<$'at,nick\n2000-01-01 10:00,bob'
-	[[ $output == *'time with a zone'* ]]
+	[[ $output == *'has no zone; name one'* ]]
 	sql_advises 'for its date' "datetime(at / 1000000, 'unixepoch') < \$1" 2027-01-01T00:00:00Z
 	sql_advises 'AS INTEGER' "strftime('%Y', at / 1000000, 'unixepoch') = \$1" 2026
 	sql_advises 'pass 03' "strftime('%m', at / 1000000, 'unixepoch') = \$1" '"3"'

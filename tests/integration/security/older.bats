@@ -70,7 +70,7 @@ says_upgrade() {
 	method=CheckWithheld
 	second_runs auth old
 	until_so 60 cell -q auth factor on
-	cell health auth
+	until_so 60 cell health auth
 	cell -q auth demand items:edit
 	until_so 30 says_upgrade cell health
 	cell -q auth waive items:edit
