@@ -12,7 +12,7 @@
 #include <cell/internal/table/personal_names.h>
 #include <cell/internal/text.h>
 
-#define TABLE_STATE OWN_STATE "table "
+#define TABLE_STATE    OWN_STATE "table "
 #define PERSONAL_STATE OWN_STATE "personal"
 
 static const struct macro_attribute *attribute_of(const struct item *item, const char *ns,
@@ -26,12 +26,14 @@ static const struct macro_attribute *attribute_of(const struct item *item, const
 	return NULL;
 }
 
-/* A text in quotes may name an enumerator, and only the tables know its number. */
+/* A text in quotes, unless empty, may name an enumerator, and only the tables know its
+ * number. */
 static bool has_quotes(const struct macro_attribute *query)
 {
 	for (size_t i = 0; i < query->n_values; i++)
-		if (strchr(query->values[i].text, '\''))
-			return true;
+		for (const char *at = query->values[i].text; (at = strchr(at, '\'')); at++)
+			if (at[1] != '\'' && (at == query->values[i].text || at[-1] != '\''))
+				return true;
 	return false;
 }
 
@@ -122,7 +124,8 @@ void queries_start_checker(const struct work *w, const struct item *item)
 {
 	const struct facts *engine = table_engine_of_namespace(namespace_of(item));
 
-	if (engine != table_engine_default() && table_engine_has(engine, ENGINE_SOURCE_QUERIES))
+	if (engine != table_engine_default() &&
+	    table_engine_has(engine, ENGINE_SOURCE_QUERIES))
 		(void)session_start(w->session, table_engine_default()->name);
 }
 
