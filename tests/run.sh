@@ -13,6 +13,7 @@ Then lists again what failed, for a log that is cut in the middle. Ends with
   *.bats             run with bats; each test in it counts
   *.bats@etcd        its tests with the tag "etcd"
   *.bats@LANGUAGE    its tests with the tag "languages"
+  *.bats@ENGINE      its tests with the tag "engines", but not those with "not-ENGINE"
   */conformance@NAME the conformance cases of a language, or "pairs"; each case counts
   *.sh               each line that starts with "ok" or "not ok" counts
   */tests/fuzz/NAME  replays tests/fuzz/corpus/NAME/; each input counts as part of one test
@@ -236,9 +237,10 @@ run() {
 	*) unset TEST_VARIANT ;;
 	esac
 	case $2 in
+	*/engines/*.bats) run_bats "$2" --filter-tags '!not-celldb' ;;
 	*.bats) run_bats "$2" ;;
 	*.bats@etcd) run_bats "$2" --filter-tags etcd ;;
-	*.bats@*) run_bats "$2" --filter-tags languages --filter-tags engines ;;
+	*.bats@*) run_bats "$2" --filter-tags languages --filter-tags "engines,!not-$TEST_VARIANT" ;;
 	*/conformance@*) run_tap "$2" /usr/bin/python3 -B "${2%@*}" ;;
 	*.sh) run_tap "$2" "$2" ;;
 	*/tests/fuzz/*) run_program "$2" "tests/fuzz/corpus/${2##*/}" ;;

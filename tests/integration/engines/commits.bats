@@ -31,8 +31,8 @@ build() {
 	./generated "${SEED:-1}" "${TRANSACTIONS:-200}"
 }
 
+# bats test_tags=not-celldb,not-sqlite,not-mongo
 @test "references of the last release are deferred, and triggers log no parked row" {
-	[ "$database" = postgres ] || skip "only PostgreSQL has references and triggers of its own"
 	build generated 's/db::table]] list/db::table, db::outside_writes]] list/'
 	sql "SELECT format('ALTER TABLE %s ALTER CONSTRAINT %I NOT DEFERRABLE;', conrelid::regclass, conname)
 		FROM pg_constraint WHERE contype = 'f'" >older.sql
@@ -46,6 +46,7 @@ build() {
 	[ "$(sql 'SELECT count(*) FROM card WHERE id = 7')" = 0 ]
 }
 
+# bats test_tags=not-celldb,not-mongo
 @test "many rows change places, and an adopted table keeps its owner's rules" {
 	local table='CREATE TABLE owner (id bigint PRIMARY KEY, badge bigint NOT NULL UNIQUE)'
 	case $database in
@@ -54,7 +55,6 @@ build() {
 		sqlite3 "$dir/owner.db" "$table"
 		cell sqlite adopt edges "$dir/owner.db"
 		;;
-	*) skip "it needs SQL and adopted tables" ;;
 	esac
 	build edges
 	run -0 ./edges
@@ -119,8 +119,8 @@ build() {
 	[ "$(./people)" = 'Ada 2' ]
 }
 
+# bats test_tags=not-celldb,not-sqlite,not-mongo
 @test "a query that stays outside its transaction warns once" {
-	[ "$database" = postgres ] || skip "each query of $database joins the transaction"
 	build seats
 	[ -z "$(./seats 2>&1)" ]
 	run -0 ./seats outside

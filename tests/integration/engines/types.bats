@@ -70,8 +70,8 @@ refused() {
 	[[ $output == *"$2"* ]]
 }
 
+# bats test_tags=not-postgres,not-mongo
 @test "a statement that would not be exact is refused" {
-	[[ $database == @(celldb|sqlite) ]] || skip 'only SQLite lacks decimals'
 	refused 'sum(total) FROM bill' 'write decimal_sum in place of sum'
 	refused 'total * n FROM bill' 'write decimal_mul(total, n)'
 	refused 'total FROM bill WHERE total > 0.1' "write '0.1'"
@@ -87,8 +87,8 @@ refused() {
 	[ "$(xargs <<<"$output")" = 's 9 10.25' ]
 }
 
+# bats test_tags=not-postgres,not-mongo
 @test "no decimal gets past the check of types" {
-	[[ $database == @(celldb|sqlite) ]] || skip 'only SQLite lacks decimals'
 	local both='bill JOIN (SELECT 1 AS id) USING (id)'
 	refused "decimal(c * 2) FROM (WITH t(a, c, d) AS (SELECT * FROM $both) SELECT c FROM t)" 'in place of *'
 	refused "decimal(total * 2) FROM (SELECT * FROM $both UNION ALL SELECT * FROM bill)" 'in place of *'
@@ -100,8 +100,8 @@ refused() {
 		"[[db::query(\"SELECT n * 2 FROM (SELECT * FROM $both)\")]] int ask(struct cell_call *call, int64_t *ret);"
 }
 
+# bats test_tags=not-postgres,not-sqlite,not-mongo
 @test "a sharded table has decimals and dates, but no decimal picks a shard" {
-	[ "$database" = celldb ] || skip 'only celldb has shards'
 	cell -q run consensus
 	cell db -q shards 4
 	run ! build '' '' 'struct [[db::table(replicate = "sharded")]] price { [[db::key]] cell_decimal amount; };'
@@ -124,16 +124,16 @@ refused() {
 	[ "$(xargs <<<"$output")" = 'due 1970-01-04 1970-01-06' ]
 }
 
+# bats test_tags=not-celldb,not-postgres
 @test "a time that has several spellings is in no key or index" {
-	[[ $database == @(sqlite|mongo) ]] || skip 'this engine has one form for times'
 	for form in 'text), db::key' 'iso), db::index' 'nanoseconds), db::unique'; do
 		run ! build "[[db::time($form]] cell_time a;"
 		[[ $output == *"'a' may be stored in several ways"* ]]
 	done
 }
 
+# bats test_tags=not-celldb
 @test "a finer time is rounded alike in a transaction, and refused in a key" {
-	[ "$database" != celldb ] || skip 'celldb keeps each microsecond'
 	local form='db::time(seconds)'
 	[ "$database" != postgres ] || form='db::timestamptz(0)'
 	build "[[$form, db::index]] cell_time a; [[$form, db::unique]] cell_time u;" '
@@ -157,8 +157,8 @@ refused() {
 	[ "$output" = '1000000 found 1000000 1 1 1' ]
 }
 
+# bats test_tags=not-celldb,not-postgres
 @test "a time is stored in another unit, or as text" {
-	[[ $database == @(sqlite|mongo) ]] || skip 'this engine has one form for times'
 	build '[[db::time(seconds), db::index]] cell_time a; [[db::time(text)]] cell_time b; [[db::time(iso)]] cell_time c;' '
 		err = bill_put(call, &(struct bill){ 1, 1500001, 1500001, 1500001 }) ?: bill_put(call, &(struct bill){ 2, 2000000, 0, 0 });
 		struct bill_cursor cursor = bill_by_a_from(call, 1000001);
@@ -178,8 +178,8 @@ refused() {
 	[ "$(rows)" = "$before" ]
 }
 
+# bats test_tags=not-celldb,not-postgres,not-mongo
 @test "a table of Django's keeps its values, and its doubles round no decimal" {
-	[ "$database" = sqlite ] || skip 'it adopts a file'
 	sqlite3 dev.db "CREATE TABLE bill (id integer PRIMARY KEY, total decimal NOT NULL, due date NOT NULL, made datetime NOT NULL);
 		INSERT INTO bill VALUES (1, '0.10', '2031-05-06', '2031-05-06 07:08:09.5'), (2, '0.2', '2031-05-07', '2031-05-06 07:08:09')"
 	cell sqlite adopt shop dev.db
@@ -196,8 +196,8 @@ refused() {
 	[ "$(sqlite3 "$(cell sqlite path shop)" 'SELECT * FROM bill WHERE id = 1')" = '1|0.1|2031-05-06|2031-05-06 07:08:09.5' ]
 }
 
+# bats test_tags=not-celldb,not-postgres,not-sqlite
 @test "a Decimal128 loses no digit in a double" {
-	[ "$database" = mongo ] || skip 'only MongoDB has it'
 	build 'double total; size_t n_lines; const struct line { double price; } *lines;'
 	mongo_py 'db.bill.insert_many([{"_id": i, "lines": [], "total": Decimal128(t)} for i, t in [(1, "0.10"), (2, "0.12345678901234567891")]])'
 	cell db get "$table/bill" 1
