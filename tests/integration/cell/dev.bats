@@ -230,7 +230,8 @@ word_start() {
 	[[ $output == *'another `cell dev` runs word already'* ]]
 	says one
 	dev_stop HUP
-	is_unknown word
+	# The node lists it until each watcher has seen its instance end.
+	until_so 10 is_unknown word
 
 	# It is killed in a build that would never end.
 	dev_start
