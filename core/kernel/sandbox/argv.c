@@ -165,6 +165,8 @@ static void add_system(struct words *words, const struct sandbox_plan *plan)
 		file_add(words, plan->group_fd, "0444", "/etc/group");
 	if (plan->nsswitch_fd >= 0)
 		file_add(words, plan->nsswitch_fd, "0444", "/etc/nsswitch.conf");
+	if (plan->has_loopback)
+		file_add(words, plan->hosts_fd, "0444", "/etc/hosts");
 	if (plan->manifest->network != CELL_NETWORK_HOST)
 		return;
 	for (size_t i = 0; i < sizeof network / sizeof network[0]; i++)

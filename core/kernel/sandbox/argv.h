@@ -56,6 +56,7 @@ struct sandbox_plan {
 	uid_t uid;
 	gid_t gid;
 	unsigned cpus; /* of the machine */
+	bool has_loopback; /* the manifest asks for one, and the cell has a namespace */
 	bool is_build; /* see build.h; `state` is the build's folder */
 
 	const char *program; /* a path that bwrap can reach, or NULL: copy PROGRAM_FD */
@@ -82,6 +83,7 @@ struct sandbox_plan {
 	int passwd_fd;
 	int group_fd;
 	int nsswitch_fd;
+	int hosts_fd; /* counts only with has_loopback */
 	int status_fd;
 
 	/* What this bwrap knows. */

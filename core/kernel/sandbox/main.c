@@ -32,6 +32,7 @@
 #include "guard.h"
 #include "landlock.h"
 #include "limits.h"
+#include "loopback.h"
 #include "options.h"
 #include "sanitizer.h"
 #include "scratch.h"
@@ -128,6 +129,8 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 		r = user_find(&sandbox->user, user_named(sandbox), options->checked_user, err);
 	if (r == 0 && uses_bwrap(sandbox))
 		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
+	if (r == 0 && options->describe_fd < 0)
+		r = loopback_check(manifest, options->mode, err);
 	if (r == 0)
 		r = files_open(&sandbox->files, manifest, options->program,
 			       manifest->state ? options->state : NULL, &sandbox->arena, err);
@@ -206,7 +209,9 @@ static int plan_text(struct sandbox *sandbox, int *ret_fd, const char *name, con
 static struct seccomp_options filter_options(const struct sandbox *sandbox)
 {
 	return (struct seccomp_options){
-		.network = sandbox->manifest->network == CELL_NETWORK_HOST,
+		/* Only the network namespace keeps a cell on its loopback. */
+		.network = sandbox->manifest->network == CELL_NETWORK_HOST ||
+			   (sandbox->manifest->has_loopback && uses_bwrap(sandbox)),
 		.unix_sockets = cell_manifest_is_hosted(sandbox->manifest),
 		.report = sandbox->manifest->report_denied && cell_sigsys_is_supported(),
 		.leaks = reports_folder() || sandbox->sanitizer.is_allowed,
@@ -289,6 +294,8 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 		.reports = reports_folder(),
 		.asan_options = sandbox->sanitizer.options,
 		.seccomp_fd = -1,
+		.hosts_fd = -1,
+		.has_loopback = sandbox->manifest->has_loopback && uses_bwrap(sandbox),
 		.status_fd = options->status_fd,
 		.has_disable_userns = sandbox->bwrap.has_disable_userns,
 		.has_size = sandbox->bwrap.has_size,
@@ -315,6 +322,9 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 	if (r == 0)
 		r = plan_text(sandbox, &plan->nsswitch_fd, "nsswitch", sandbox_nsswitch(plan),
 			      err);
+	if (r == 0 && plan->manifest->has_loopback)
+		r = plan_text(sandbox, &plan->hosts_fd, "hosts",
+			      loopback_hosts(plan->manifest, &sandbox->arena), err);
 	if (r == 0 && !plan->is_build)
 		r = plan_filter(sandbox, &plan->seccomp_fd, err);
 	if (r == 0)

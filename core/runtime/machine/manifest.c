@@ -148,6 +148,16 @@ static int finish_hosted(struct parser *parser)
 	return 0;
 }
 
+/* With the machine's network, a cell has no loopback of its own. */
+static void finish_loopback(struct cell_manifest *manifest)
+{
+	manifest->has_loopback = manifest->port != CELL_PORT_NONE;
+	for (size_t i = 0; i < manifest->n_uses; i++)
+		manifest->has_loopback |= manifest->uses[i].tcp_port != 0;
+	if (manifest->network == CELL_NETWORK_HOST)
+		manifest->has_loopback = false;
+}
+
 static int finish_instances(struct parser *parser)
 {
 	struct cell_manifest *manifest = parser->manifest;
@@ -205,6 +215,7 @@ static int finish(struct parser *parser)
 		r = manifest_deploy_finish(parser);
 	if (r < 0)
 		return r;
+	finish_loopback(manifest);
 	for (size_t i = 0; i < manifest->n_uses; i++)
 		if (facts_have(facts_shipped(manifest->uses[i].cell), "calls", "slow-start",
 			       "yes") &&

@@ -102,11 +102,15 @@ enum cell_language {
 	CELL_LANGUAGE_JAVA
 };
 
+/* The protocol that a program speaks on $PORT. */
+enum cell_port { CELL_PORT_NONE, CELL_PORT_HTTP, CELL_PORT_H2C, CELL_PORT_TCP };
+
 /* One line of [uses]: CELL may be called on CHANNELS. */
 struct cell_manifest_use {
 	const char *cell;
 	struct cell_channels channels;
-	unsigned line; /* where it was first said */
+	unsigned line;     /* where it was first said */
+	uint16_t tcp_port; /* of `tcp:PORT`: the program connects to CELL:PORT; or 0 */
 };
 
 /* One word of `[serves] remote =`; "*" stands for any. */
@@ -134,6 +138,8 @@ struct cell_manifest {
 	const char **exec;   /* argument vector; exec[0] as written */
 	size_t n_exec;
 	enum cell_language language;
+	enum cell_port port;
+	const char *health; /* the path that tells whether the port is ready; or NULL */
 	enum cell_start start;
 	enum cell_restart restart;
 	uint32_t instances;     /* kept running: from boot, or once started on demand */
@@ -164,6 +170,10 @@ struct cell_manifest {
 	const struct cell_manifest_remote *serves_remotes;
 	size_t n_serves_remotes;
 	bool speaks_for_remote; /* its frames may carry a principal: the gateway */
+	const char *const *prefixes; /* the paths that the front door passes to the port */
+	size_t n_prefixes;
+	const char *const *guards; /* "PREFIX" or "PREFIX=ROLE" */
+	size_t n_guards;
 
 	/* [limits]; 0 = none, where cell-manifest(5) allows `none` */
 	uint64_t memory_bytes;
@@ -177,6 +187,7 @@ struct cell_manifest {
 
 	/* [sandbox] */
 	enum cell_network network;
+	bool has_loopback;            /* may open sockets in its own network namespace */
 	bool state;                   /* has a state directory */
 	bool report_denied;           /* refused system calls are logged by libcell */
 	const char *const *read_only; /* absolute paths, mounted at the same place */
@@ -236,7 +247,7 @@ uint64_t cell_manifest_overrides_stamp(const char *overrides, const char *name);
 /* Whether its program runs under cell-host. */
 static inline bool cell_manifest_is_hosted(const struct cell_manifest *manifest)
 {
-	return manifest->language != CELL_LANGUAGE_C;
+	return manifest->language != CELL_LANGUAGE_C || manifest->port != CELL_PORT_NONE;
 }
 
 /* Accepts NULL. */

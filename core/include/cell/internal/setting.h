@@ -18,7 +18,7 @@
 #include <cell/internal/inifile.h>
 #include <stdint.h>
 
-#define SETTING_ROWS_MAX 64
+#define SETTING_ROWS_MAX 96
 
 #define SETTING_NO_BREAK_SPACE "\xc2\xa0"
 

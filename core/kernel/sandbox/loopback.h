@@ -1,0 +1,17 @@
+/*
+ * The private loopback of a cell: who gets one, and the names of its addresses. Pure.
+ */
+#pragma once
+
+#include "../../runtime/machine/sandbox_mode.h"
+
+#include <cell/arena.h>
+
+struct cell_manifest;
+
+/* Refuse a cell that needs a network namespace, if MODE has none. Returns 0 or a status. */
+int loopback_check(const struct cell_manifest *manifest, enum sandbox_mode mode,
+		   struct cell_error *err);
+
+/* The text of /etc/hosts. Each cell behind `tcp:` has an address there. NULL: no memory. */
+const char *loopback_hosts(const struct cell_manifest *manifest, struct cell_arena *arena);
