@@ -114,6 +114,7 @@ static int variant_make(struct cell_call *call, const struct image_original *hea
 static int convert(struct cell_call *call, void *self, struct image_original_source *in,
 		   struct image_piece_sink *out)
 {
+	static const struct image_piece mark = { .revision = IMAGE_REVISION_WHOLE_JPEGS };
 	struct converter *converter = self;
 	const struct image_original *first;
 	struct image_original head;
@@ -127,6 +128,8 @@ static int convert(struct cell_call *call, void *self, struct image_original_sou
 		return cell_refuse(call, CELL_CANCELLED, "the image did not arrive");
 	r = message_copy(cell_arena(call), &image_original_type, first, &head,
 			 cell_error_slot(call));
+	if (r == 0)
+		r = image_piece_send(out, &mark);
 	while (r == 0 && converter->n_workers == WORKERS_MAX)
 		r = condition_wait(&converter->worker_ended, call);
 	if (r < 0)

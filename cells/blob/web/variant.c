@@ -17,8 +17,9 @@
 #define WAITING_MAX       256
 #define CONVERSION_MS     120000
 #define VARIANT_MAX_BYTES (65 << 20) /* a PNG of the largest size that does not compress */
-/* Raise the number when the cell image accepts more, so that it tries old originals again. */
-#define REFUSAL_SUFFIX ".refused-2"
+#define REFUSAL_SUFFIX    ".refusal"
+/* Before the recipe of an older cell's result. No later request looks for that file. */
+#define OUTDATED_PREFIX "outdated-"
 
 struct conversion {
 	struct list node;
@@ -27,9 +28,11 @@ struct conversion {
 	const struct blob_content *original;
 	const char *path;
 	const char *refusal_path; /* says why there is no image, so it is tried once */
+	const char *outdated_recipe, *outdated_path;
 	struct image_convert_stream stream;
 	int send_error;
-	bool is_orphan; /* the original was removed meanwhile */
+	bool is_current; /* the cell image has the revision that the cache needs */
+	bool is_orphan;  /* the original was removed meanwhile */
 };
 
 static int piece_send(void *userdata, struct cell_bytes bytes)
@@ -85,11 +88,15 @@ static int result_keep(struct cell_call *call, struct conversion *conversion)
 	while ((piece = image_convert_recv(&conversion->stream))) {
 		if (file.len > VARIANT_MAX_BYTES)
 			return cell_refuse(call, CELL_INTERNAL, "the variant is too large");
+		if (piece->revision >= IMAGE_REVISION_WHOLE_JPEGS)
+			conversion->is_current = true;
+		if (!piece->n_content)
+			continue;
 		strbuf_add(&file, (const char *)piece->content, piece->n_content);
 		sha256_update(&hash, piece->n_content, piece->content);
 	}
 	r = image_convert_close(&conversion->stream);
-	if (r == CELL_INVALID_ARGUMENT) {
+	if (r == CELL_INVALID_ARGUMENT && conversion->is_current) {
 		strbuf_put(&file, "%s", cell_error(call)->text);
 		return text_put(call, conversion->refusal_path, &file);
 	}
@@ -98,6 +105,8 @@ static int result_keep(struct cell_call *call, struct conversion *conversion)
 	digest_finish(&hash, hex);
 	strbuf_add(&file, hex, SHA256_LEN);
 	variant_file_finish(&file, conversion->original->id);
+	if (!conversion->is_current)
+		return text_put(call, conversion->outdated_path, &file);
 	return text_put(call, conversion->path, &file);
 }
 
@@ -115,8 +124,13 @@ static int convert(struct cell_call *call, void *userdata)
 		return r;
 	r = result_keep(call, conversion);
 	*trouble = (struct cell_error){ 0 };
-	if (r == 0)
-		return 0;
+	if (r == 0 && !conversion->is_current)
+		(void)cell_fail(trouble, CELL_FAILED_PRECONDITION,
+				"the cell image is of an earlier release and may draw a cut "
+				"JPEG, so no variant is kept; upgrade it, run `cell retire "
+				"image`, and ask for a variant");
+	if (r == 0 || r == CELL_INVALID_ARGUMENT)
+		return r;
 	if (r == CELL_NOT_FOUND)
 		(void)cell_fail(trouble, r, "the variant %.40s needs the cell image; %s",
 				name, optional_advice_for_cell("image"));
@@ -194,8 +208,35 @@ static int kept_find(struct cell_call *call, const struct conversion *conversion
 	return VARIANT_ABSENT;
 }
 
+static int made_find(struct cell_call *call, const struct conversion *conversion,
+		     struct blob_object *object, const char **ret_recipe)
+{
+	if (conversion->is_current)
+		return kept_find(call, conversion, object);
+	if (!variant_file_describe(call, conversion->outdated_path, object))
+		return VARIANT_ABSENT;
+	*ret_recipe = conversion->outdated_recipe;
+	return 0;
+}
+
+static bool paths_make(struct cell_call *call, struct conversion *conversion)
+{
+	struct cell_arena *arena = cell_arena(call);
+	const char *id = conversion->original->id, *recipe = conversion->permit->recipe;
+
+	conversion->path = variant_path(conversion->blob, call, id, recipe);
+	conversion->outdated_recipe = cell_arena_printf(arena, OUTDATED_PREFIX "%s", recipe);
+	if (!conversion->path || !conversion->outdated_recipe)
+		return false;
+	conversion->refusal_path =
+		cell_arena_printf(arena, "%s" REFUSAL_SUFFIX, conversion->path);
+	conversion->outdated_path =
+		variant_path(conversion->blob, call, id, conversion->outdated_recipe);
+	return conversion->refusal_path && conversion->outdated_path;
+}
+
 int variant_find(struct blob *blob, struct cell_call *call, const struct blob_permit *permit,
-		 struct blob_object *object)
+		 struct blob_object *object, const char **ret_recipe)
 {
 	struct conversion conversion = { .blob = blob,
 					 .permit = permit,
@@ -205,18 +246,15 @@ int variant_find(struct blob *blob, struct cell_call *call, const struct blob_pe
 
 	object->type = cell_arena_printf(cell_arena(call), "image/%s",
 					 strchr(permit->recipe, '.') + 1);
-	conversion.path = variant_path(blob, call, object->content->id, permit->recipe);
-	if (conversion.path)
-		conversion.refusal_path =
-			cell_arena_printf(cell_arena(call), "%s" REFUSAL_SUFFIX,
-					  conversion.path);
-	if (!object->type || !conversion.refusal_path)
+	if (!object->type || !paths_make(call, &conversion))
 		return no_memory(cell_error_slot(call), "a variant");
+	*ret_recipe = permit->recipe;
 	r = kept_find(call, &conversion, object);
 	while (r == VARIANT_ABSENT && must_wait(variants, conversion.path))
 		r = conversion_await(variants, call) ?: kept_find(call, &conversion, object);
 	if (r == VARIANT_ABSENT)
-		r = conversion_run(call, &conversion) ?: kept_find(call, &conversion, object);
+		r = conversion_run(call, &conversion)
+			    ?: made_find(call, &conversion, object, ret_recipe);
 	if (r == VARIANT_ABSENT)
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "cannot read the file of the variant %.40s",

@@ -17,11 +17,11 @@ struct variants {
 
 /*
  * Turn OBJECT, the original, into its variant by PERMIT. The content stays that of the
- * original. Waits. Returns 0, CELL_INVALID_ARGUMENT if the
+ * original, and *RET_RECIPE names the file. Waits. Returns 0, CELL_INVALID_ARGUMENT if the
  * object gives no image, or another error.
  */
 int variant_find(struct blob *blob, struct cell_call *call, const struct blob_permit *permit,
-		 struct blob_object *object);
+		 struct blob_object *object, const char **ret_recipe);
 
 /* Remove all variants of the content ID, also those that are being made. */
 void variants_remove(struct blob *blob, struct cell_call *call, const char *id);

@@ -17,8 +17,8 @@
 #define DAY_S       (24 * 60 * 60)
 #define UNUSED_S    (30 * DAY_S)
 #define PIECE_BYTES (32 << 10)
-/* Raise the number when the cell image refuses more. The sweep removes the older files. */
-#define FILE_SUFFIX ".2"
+/* Raise it with each Revision of proto/image.proto. The sweep removes the older files. */
+#define FILE_SUFFIX ".3"
 
 bool variant_recipe_is_valid(const char *recipe)
 {

@@ -1,5 +1,5 @@
 /*
- * This node's cache of variants: STATE/variants/ID/RECIPE.2, where ID is the original's
+ * This node's cache of variants: STATE/variants/ID/RECIPE.3, where ID is the original's
  * content. A file has the form of layout.h. Its bytes are the image, and then its SHA-256 as
  * text. Nothing else depends on these files.
  */

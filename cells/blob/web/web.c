@@ -34,10 +34,11 @@ static int find(struct blob *blob, struct cell_call *call, const char *url,
 
 	if (r < 0)
 		return r;
+	found->file =
+		(struct blob_local_file){ .content = found->object.content, .recipe = "" };
 	if (*found->permit.recipe)
-		r = variant_find(blob, call, &found->permit, &found->object);
-	found->file = (struct blob_local_file){ .content = found->object.content,
-						.recipe = found->permit.recipe };
+		r = variant_find(blob, call, &found->permit, &found->object,
+				 &found->file.recipe);
 	found->file.is_checked =
 		*found->file.recipe || found->object.size_bytes <= BLOCK_BYTES;
 	found->object.content = NULL;

@@ -122,7 +122,8 @@ n_kept() { find "$CELL_STATEDIR/blob.shipped/variants" -type f | wc -l; }
 	put wide.jpg earlier
 	is thumb earlier 'WEBP 320x160 f00'
 	kept=$(echo "$CELL_STATEDIR"/blob.shipped/variants/*/*)
-	[[ $kept == *.webp ]] || mv "$kept" "${kept%.*}"
+	cp "$kept" "${kept%.*}"
+	mv "$kept" "${kept%.*}.2"
 	before=$(total made)
 	is thumb earlier 'WEBP 320x160 f00'
 	[ "$(total made)" = $((before + 1)) ]
