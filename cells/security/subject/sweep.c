@@ -40,6 +40,9 @@ static int forgets_await(struct cell_call *call, const struct subjects *subjects
 	for (unsigned ms = 0; !err && ms < CLEAR_MS; ms += POLL_MS) {
 		if (!mesh_is_forgetting(call, subjects, forgotten))
 			break;
+		if (!ms)
+			cell_log(CELL_LOG_INFO, "sweep", "sweep_waits",
+				 "reason=\"another server runs a forget\"");
 		cell_rewind(call, mark);
 		err = cell_sleep_ms(call, POLL_MS);
 	}

@@ -90,8 +90,8 @@ marked() { grep -rlF -D skip quokka "$@"; }
 	slow=$(cell ps | awk '$2 == "collab" { print $4 }')
 	kill -STOP "$slow"
 	cell call security Forget '{"subject": "talks/customer:7"}' >report 3>&- &
-	# Longer than a sweep's pause. No event tells that it holds back.
-	sleep 5
+	sweep_waits() { [[ $(mesh_on 2 cell logs security) == *sweep_waits* ]]; }
+	until_so 60 sweep_waits || { kill -CONT "$slow"; false; }
 	kill -CONT "$slow"
 	wait $!
 	[ "$(jq -r '.places[] | select(.place == "documents talks/deck").count' report)" = 1 ]
