@@ -209,6 +209,10 @@ static int list_runs(struct command *command, const struct jobs_query *query)
 	if (err)
 		return err;
 	err = show_reply(command, &jobs_run_list_type, &runs, &run_rows);
+	for (size_t i = 0; !err && i < runs.n_runs; i++)
+		if (runs.runs[i].is_cancel_pending)
+			command_note(command, "the cancel of run '%s' is pending",
+				     runs.runs[i].id);
 	if (!err && runs.more)
 		command_note(command, "there are more; use --state or --limit");
 	return err;
@@ -295,6 +299,8 @@ static void run_print(const struct command *command, const json_t *run)
 		member_print(command, keys[i], json_object_get(run, keys[i]));
 	if (json_is_true(json_object_get(run, "is_cancel_late")))
 		out_print(&command->out, OUT_PLAIN, "%-10s%s\n", "cancel", "came too late");
+	if (json_is_true(json_object_get(run, "is_cancel_pending")))
+		out_print(&command->out, OUT_PLAIN, "%-10s%s\n", "cancel", "pending");
 	if (!json_array_size(json_object_get(run, "steps")))
 		return;
 	out_print(&command->out, OUT_PLAIN, "\n");
@@ -482,6 +488,24 @@ static int late_cancel_dismiss(struct command *command, const struct jobs_query 
 	return 0;
 }
 
+/* A cancel of all runs leaves those paused that cannot finish their step. */
+static void stuck_warn(struct command *command, const struct jobs_query *query)
+{
+	const struct jobs_query paused = { .job = query->job, .state = JOBS_STATE_PAUSED };
+	struct jobs_run_list list;
+
+	if ((query->state && query->state != JOBS_STATE_PAUSED) ||
+	    jobs_list_runs(command_call(command), &paused, &list) < 0)
+		return;
+	for (size_t i = 0; i < list.n_runs; i++)
+		if (list.runs[i].is_cancel_pending)
+			command_warn_always(
+				command,
+				"run '%s' stays paused; if it cannot finish its step, "
+				"`cell jobs cancel` with its id does without that step: %s",
+				list.runs[i].id, list.runs[i].error);
+}
+
 static int change(struct command *command, const struct options *options,
 		  const struct jobs_query *query)
 {
@@ -507,6 +531,11 @@ static int change(struct command *command, const struct options *options,
 		err = jobs_cancel(call, query, &changed);
 	if (!err && !is_retry && !options->all)
 		err = cancel_check(command, query);
+	if (!err && !is_retry && options->all)
+		stuck_warn(command, query);
+	if (!err && before && before->has_dropped_step)
+		command_warn_always(command, "the run leaves `cell health`: %s",
+				    before->error);
 	if (!err && before && before->state == JOBS_STATE_PAUSED)
 		command_warn_always(command, "a step that did not finish gets no undo: %s",
 				    before->error);

@@ -34,7 +34,8 @@ struct delivery {
 	struct run run;
 	int64_t due;   /* before its claim */
 	bool is_first; /* no attempt has reached the program before */
-	bool is_suspect;
+	/* The notes before its claim. */
+	bool is_suspect, is_in_step;
 	bool is_calling; /* the program has the call */
 	bool is_shared;  /* it has lost its connection together with others */
 	uint64_t started_ns;
@@ -309,9 +310,11 @@ static int input_send(struct cell_call *task, struct delivery *delivery, const c
 	outcome->n_output = reply.len;
 	if (future.err)
 		return cell_refuse(call, future.err, "%s", at_start.text);
-	if (outcome->code && !cell_call_left_ns(call))
+	if (outcome->code && !cell_call_left_ns(call)) {
+		outcome->is_lost = true;
 		return cell_refuse(call, CELL_DEADLINE_EXCEEDED,
 				   "the attempt took longer than its `timeout`");
+	}
 	if (outcome->code == CELL_UNIMPLEMENTED &&
 	    (delivery->job->is_renamed || delivery->job->is_partial ||
 	     job_heir(delivery->job)))
@@ -468,6 +471,11 @@ static int attempt_run(struct cell_call *call, struct delivery *delivery,
 	outcome->pauses = delivery->is_incompatible;
 	if (err)
 		return err;
+	if (job->policy.kind == KIND_WORKFLOW &&
+	    (delivery->is_suspect || delivery->is_in_step))
+		err = cut_store(call, job, &delivery->run);
+	if (err)
+		return err;
 	if (job->policy.kind == KIND_GONE)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s has just gone", job->name);
 	test = stand_in_find(job->queue->all, job->program);
@@ -500,7 +508,8 @@ static void delivery_task(struct cell_call *call, void *userdata)
 	struct delivery *delivery = userdata;
 	struct outcome outcome = { .due = delivery->due,
 				   .is_first = delivery->is_first,
-				   .was_suspect = delivery->is_suspect };
+				   .was_suspect = delivery->is_suspect,
+				   .was_in_step = delivery->is_in_step };
 	struct cell_lock *lock = NULL;
 	struct cell_error why;
 
@@ -524,6 +533,7 @@ void delivery_start(struct cell_call *call, struct job *job, const struct run *r
 		.due = before->due,
 		.is_first = !before->token,
 		.was_suspect = run_has_note(before, RUN_NOTE_SUSPECT),
+		.was_in_step = run_has_note(before, RUN_NOTE_IN_STEP),
 		.text = "the cell jobs has no room for another call",
 	};
 	struct delivery *delivery = calloc(1, sizeof *delivery);
@@ -533,6 +543,7 @@ void delivery_start(struct cell_call *call, struct job *job, const struct run *r
 		delivery->due = before->due;
 		delivery->is_first = !before->token;
 		delivery->is_suspect = no_room.was_suspect;
+		delivery->is_in_step = no_room.was_in_step;
 		delivery->started_ns = cell_now_ns();
 		list_append(&job->deliveries, &delivery->node);
 		job->n_deliveries++;

@@ -190,7 +190,8 @@ static void paused_explain(const struct job *job, struct cell_error *out)
 {
 	explain(out,
 		"%s has %" PRIu64 " paused %s; see `cell jobs list --state paused "
-		"%s`, then retry or cancel; --force skips an undo that fails",
+		"%s`, then retry or cancel; a step that cannot finish needs a cancel with the "
+		"run's id, and --force skips an undo that fails",
 		job->name, job->n_paused, runs_word(job->n_paused), job->name);
 }
 
@@ -226,18 +227,33 @@ static void doubts_explain(const struct job *job, struct cell_error *out)
 		job->name);
 }
 
+/* The advice is typed into a shell, and a customer may have chosen the id. */
+static const char *id_for_advice(const char *id)
+{
+	bool is_word = isalnum((unsigned char)*id);
+
+	for (const char *at = id; *at; at++)
+		is_word &= isalnum((unsigned char)*at) || strchr("-_.:/@", *at);
+	return is_word ? id : "ID";
+}
+
 static void late_cancel_explain(const struct job *job, struct cell_error *out)
 {
 	const char *id = job->late_cancel;
-	bool is_word = isalnum((unsigned char)*id);
 
-	/* The advice is typed into a shell, and a customer may have chosen the id. */
-	for (const char *at = id; *at; at++)
-		is_word &= isalnum((unsigned char)*at) || strchr("-_.:/@", *at);
 	explain(out,
 		"run '%.64s' of %s is done, because its cancel came too late; tell who asked "
 		"for that, then run `cell jobs cancel %s %s`",
-		id, job->name, job->name, is_word ? id : "ID");
+		id, job->name, job->name, id_for_advice(id));
+}
+
+static void dropped_explain(const struct job *job, struct cell_error *out)
+{
+	const struct dropped_step *it = &job->dropped;
+
+	explain(out,
+		"run '%.40s' of %s: %s; undo it by hand, then run `cell jobs cancel %s %s`",
+		it->id, job->name, it->text, job->name, id_for_advice(it->id));
 }
 
 static void stall_explain(const struct job *job, struct cell_error *out)
@@ -290,6 +306,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		paused_explain(job, out);
 	else if (job->given_up.n)
 		given_up_explain(job, out);
+	else if (*job->dropped.id)
+		dropped_explain(job, out);
 	else if (*job->late_cancel)
 		late_cancel_explain(job, out);
 	else if (job->orphans.code)

@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "cut.h"
 #include "declared.h"
 
 #include "deliver.cell.h"
@@ -92,7 +93,8 @@ struct job {
 	uint64_t n_paused;
 	struct given_up given_up;
 	char late_cancel[RUN_ID_MAX + 1]; /* a run that is done in spite of a cancel, or "" */
-	uint64_t n_left;                  /* unfinished ones, if the job is gone */
+	struct dropped_step dropped;
+	uint64_t n_left;      /* unfinished ones, if the job is gone */
 	int64_t made_good_at; /* the end of a failed run that another node has made good */
 	uint64_t n_attempts, n_failures;
 	struct cell_error trouble; /* of the last dispatch */

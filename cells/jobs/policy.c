@@ -308,16 +308,35 @@ static void attempt_take_back(struct run *run, const struct outcome *outcome)
 	run_move(run, JOBS_STATE_WAITING, outcome->due);
 }
 
+/* Keep in view that a workflow may be in a step. */
+static void cut_note(struct run *run, const struct outcome *outcome)
+{
+	/* The claim has taken the note, and no handler has seen the run since. */
+	if (!outcome->was_sent) {
+		if (outcome->was_in_step || (outcome->pauses && outcome->was_suspect))
+			run_set_note(run, RUN_NOTE_IN_STEP);
+		return;
+	}
+	if (!outcome->is_lost && !outcome->was_interrupted)
+		return;
+	/*
+	 * A crash leaves RUN_NOTE_SUSPECT, which a cancel turns into RUN_NOTE_IN_STEP. The
+	 * cancel of an older program leaves no note, and may have come before this attempt.
+	 */
+	if (!run->is_cancelled && (outcome->is_lost || !outcome->was_suspect))
+		run_set_note(run, RUN_NOTE_IN_STEP);
+	else if (!run_has_note(run, RUN_NOTE_IN_STEP))
+		run_set_note(run, RUN_NOTE_SUSPECT);
+}
+
 void policy_settle(const struct job_policy *policy, struct run *run,
 		   const struct outcome *outcome, int64_t now)
 {
 	const struct due_rules rules = policy_rules(policy);
 	uint64_t pause_us;
 
-	/* A crash leaves RUN_NOTE_SUSPECT, which a cancel turns into this. */
-	if (policy->kind == KIND_WORKFLOW && !run->is_cancelled && outcome->was_sent &&
-	    (outcome->is_lost || outcome->was_interrupted) && !outcome->was_suspect)
-		run_set_note(run, RUN_NOTE_IN_STEP);
+	if (policy->kind == KIND_WORKFLOW)
+		cut_note(run, outcome);
 	if (outcome->pauses) {
 		run_move(run, JOBS_STATE_PAUSED, now);
 		run_set_error(run, outcome->code, outcome->text);

@@ -117,6 +117,7 @@ struct outcome {
 	bool is_lost;         /* nobody knows how it has ended */
 	bool is_shared;       /* other attempts were in that instance, too */
 	bool was_suspect;     /* the run had RUN_NOTE_SUSPECT */
+	bool was_in_step;     /* it had RUN_NOTE_IN_STEP */
 	int code;
 	const char *text;
 	uint32_t n_steps; /* that a workflow has now */

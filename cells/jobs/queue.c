@@ -27,7 +27,8 @@ static bool is_counted(const struct job *job, const struct run *run)
 {
 	if (run && run->state == JOBS_STATE_FAILED && job->policy.kind == KIND_WORKFLOW)
 		return policy_is_given_up(&job->policy, run);
-	return is_stuck(run) || (run && run_is_cancel_late(run));
+	return is_stuck(run) ||
+	       (run && (run_is_cancel_late(run) || run_has_dropped_step(run)));
 }
 
 static void on_ended(struct job *job, const struct run *run)

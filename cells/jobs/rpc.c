@@ -265,6 +265,8 @@ static struct jobs_run run_describe(struct cell_call *call, const struct job *jo
 		.due_us = waits && run->due != RUN_NEVER ? run->due : 0,
 		.ended_us = run_has_ended(run) ? run_ended_at(run) : 0,
 		.is_cancel_late = run_is_cancel_late(run),
+		.has_dropped_step = run_has_dropped_step(run),
+		.is_cancel_pending = run->is_cancelled && !run_has_ended(run),
 		.attempts = run->attempts,
 		.waits_for = waits ? wait_describe(call, job, run) : "",
 		.status = status_name(run->status),
@@ -640,7 +642,8 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 
 	/* The command tells the caller who has named the run. */
 	if (*changing->query->id)
-		err = cell_jobs_run_dismiss(call, &tables, job->stored, id);
+		err = cut_dismiss(call, job, id)
+			      ?: cell_jobs_run_dismiss(call, &tables, job->stored, id);
 	return err ?: cell_jobs_run_cancel(call, &tables, job->stored, id, has_undo);
 }
 

@@ -187,7 +187,8 @@ static int settle(struct cell_call *call, void *userdata)
 		if (run.state == JOBS_STATE_RUNNING)
 			err = steps_count(call, tables, run.key, &change->outcome.n_steps);
 		if (!err)
-			err = ending_complete(call, job, &run, &change->outcome);
+			err = ending_complete(call, job, &run, &change->outcome)
+				      ?: cut_settle(call, job, &run, &change->outcome);
 	}
 	if (err || run.state != JOBS_STATE_RUNNING)
 		return err;

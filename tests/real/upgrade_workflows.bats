@@ -9,6 +9,9 @@ setup_file() {
 	node_start
 	SHOP_SOURCE=failing.c shop_build failing
 	SHOP_SOURCE=cancel.c shop_build cancel
+	SHOP_SOURCE=cancel.c SHOP_EDIT='s/retries = 1/retries = 0/' shop_build once
+	SHOP_SOURCE=cancel.c SHOP_EDIT='s/return mark(call, "refunded")/return linger(call)/
+		s/return ship(call, in)/return jobs_sleep(call, "rest", "1h")/' shop_build undoing
 	node_stop
 }
 
@@ -36,4 +39,88 @@ teardown() { node_stop; }
 	cell jobs cancel shop/fulfil 1
 	switch open
 	until_so 60 health_says 'came too late'
+}
+
+# begin_in STEP
+begin_in() {
+	shop_run cancel
+	start fulfil 1 "$1"
+	until_so 60 prints 1 tally begun
+}
+
+crash() {
+	cell -q db delete shop/tally begun
+	kill -9 "$(node_pids shop)"
+	shop_run cancel
+}
+
+# is_told STEP: health names it until its advice is followed
+is_told() {
+	reaches fulfil 1 cancelled
+	until_so 30 health_says "run '1' of shop/fulfil: $1 was cut, and got no undo"
+	cell -q retire jobs
+	[[ $(cell jobs show shop/fulfil 1) == *'got no undo'* ]]
+	until_so 60 health_says 'got no undo'
+	[[ $(advice 'cell jobs cancel' 2>&1) == *'got no undo'* ]]
+	until_so 60 is_healthy
+}
+
+@test "it is in health when a crash cuts its first step after a cancel" {
+	begin_in charge
+	cell jobs cancel shop/fulfil 1
+	crash
+	is_told 'its first step'
+}
+
+@test "it is in health when a crash has cut a later step before a cancel of all" {
+	begin_in ship
+	cell jobs hold shop/fulfil
+	crash
+	reaches fulfil 1 waiting
+	cell jobs cancel --all shop/fulfil
+	cell jobs release shop/fulfil
+	is_told "the step after 'charge'"
+	[ "$(tally refunded)" = 1 ]
+}
+
+@test "it is in health when a crash cuts a step after the program's own cancel" {
+	begin_in ship
+	cell call shop withdraw '{}' 3>&- &
+	until_so 60 prints 1 tally cancelled
+	crash
+	is_told "the step after 'charge'"
+}
+
+@test "it is in health when its cut step had no retry, and all are cancelled" {
+	shop_run once
+	start fulfil 1 charge
+	until_so 60 prints 1 tally begun
+	kill -9 "$(node_pids shop)"
+	reaches fulfil 1 paused
+	shop_run once
+	cell jobs cancel --all shop/fulfil
+	is_told 'its first step'
+}
+
+@test "it is not in health when its cut step has run again" {
+	begin_in charge
+	crash
+	until_so 60 prints 1 tally begun
+	switch open
+	reaches fulfil 1 'done'
+	until_so 60 prints 1 cell db count shop/cell_job_steps
+	is_healthy
+}
+
+@test "it is not in health when a crash cuts only an undo" {
+	shop_run undoing
+	start fulfil 1 ship
+	waits 1 'sleep rest'
+	cell jobs cancel shop/fulfil 1
+	until_so 60 prints failure field fulfil 1 '.steps[-1].kind'
+	kill -9 "$(node_pids shop)"
+	switch open
+	shop_run undoing
+	reaches fulfil 1 cancelled
+	[ "$(field fulfil 1 '"\(.has_dropped_step) \(.steps[-1].kind)"')" = 'false undo' ]
 }

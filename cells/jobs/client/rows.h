@@ -23,8 +23,8 @@
 #define RUN_DELAY_MAX_US (INT64_C(36500) * 86400 * CELL_TIME_SECOND)
 
 /*
- * A workflow that is done in spite of a cancel has so much more in `due`. It then comes last
- * in the index, and does not expire.
+ * A workflow that is done in spite of a cancel has so much more in `due`, and so has one that
+ * is cancelled without its cut step. It then comes last in the index, and does not expire.
  */
 #define RUN_LATE_CANCEL_US (10 * RUN_DELAY_MAX_US)
 
@@ -83,7 +83,8 @@ enum step_kind {
 	STEP_SIGNAL,  /* its count is among all signals of the run */
 	STEP_FAILURE, /* the workflow has failed, and is being undone */
 	STEP_UNDO,    /* of the call with this name and count */
-	STEP_PENDING  /* see pending.c */
+	STEP_PENDING, /* see pending.c */
+	STEP_CUT      /* see ../cut.c; no program reads it */
 };
 
 struct step {
@@ -122,6 +123,11 @@ static inline bool run_is_cancel_late(const struct run *run)
 	return run->state == JOBS_STATE_DONE && run->due >= RUN_LATE_CANCEL_US;
 }
 
+static inline bool run_has_dropped_step(const struct run *run)
+{
+	return run->state == JOBS_STATE_CANCELLED && run->due >= RUN_LATE_CANCEL_US;
+}
+
 /*
  * A run without a result may have one of these bytes as its `output`. A failed workflow has
  * that of stored_error.h.
@@ -152,7 +158,9 @@ static inline void run_set_note(struct run *run, enum run_note note)
 /* Of a run that has ended. */
 static inline int64_t run_ended_at(const struct run *run)
 {
-	return run_is_cancel_late(run) ? run->due - RUN_LATE_CANCEL_US : run->due;
+	if (run_is_cancel_late(run) || run_has_dropped_step(run))
+		return run->due - RUN_LATE_CANCEL_US;
+	return run->due;
 }
 
 /* Keep a workflow's run in view if it is done in spite of a cancel. Returns whether it

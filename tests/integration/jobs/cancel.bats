@@ -7,6 +7,7 @@ load shop
 setup_file() {
 	node_start
 	SHOP_SOURCE=cancel.c shop_build plain
+	SHOP_SOURCE=cancel.c SHOP_EDIT='s/retries = 1/retries = 0, timeout = "3s"/' shop_build hasty
 }
 teardown_file() { node_stop; }
 
@@ -132,10 +133,38 @@ cut_twice() {
 	cut_twice
 	cell jobs cancel --all shop/fulfil
 	cut_twice
-	cell jobs cancel --all shop/fulfil
+	run -0 cell jobs cancel -q --all shop/fulfil
+	[[ $output == *"run '1' stays paused"*'with its id'* ]]
+	until_so 60 health_says "a cancel with the run's id"
+	[[ $(cell jobs show shop/fulfil 1) == *'cancel    pending'* ]]
+	[[ $(cell jobs list shop/fulfil 2>&1) == *"cancel of run '1' is pending"* ]]
 	run -1 cell call shop withdraw '{}'
 	[ "$(field fulfil 1 .state)" = paused ]
 	run -0 cell jobs cancel shop/fulfil 1
 	[[ $output == *'gets no undo'* ]]
 	reaches fulfil 1 cancelled
+}
+
+@test "a step that the timeout has cut is finished after a cancel, and undone" {
+	shop_run hasty
+	start fulfil 1 charge
+	reaches fulfil 1 paused
+	switch open
+	cell jobs cancel --all shop/fulfil
+	reaches fulfil 1 cancelled
+	[ "$(tally refunded)" = 1 ]
+	until_so 60 is_healthy
+}
+
+@test "the cuts of format 6 are read" {
+	cell db put shop/cell_jobs <"$CELL_TOP/tests/formats/jobs-6/runs.json"
+	cell db put shop/cell_job_steps <"$CELL_TOP/tests/formats/jobs-6/steps.json"
+	cell -q retire jobs
+	reaches fulfil settled cancelled
+	for id in unsettled settled; do
+		until_so 60 health_says "run '$id' of shop/fulfil: its first step was cut"
+		advice 'cell jobs cancel'
+	done
+	until_so 60 is_healthy
+	[ "$(cell db count shop/cell_job_steps)" = 0 ]
 }

@@ -241,3 +241,13 @@ TEST(sees_that_a_workflow_of_an_early_program_ran_out_of_retries)
 	run.status = cell_status_to_wire(CELL_FAILED_PRECONDITION);
 	ck_assert(!policy_is_given_up(&policy, &run));
 }
+
+TEST(remembers_a_cut_step_while_the_program_is_out_of_reach)
+{
+	const struct job_policy policy = policy_of((struct jobs_job){ .workflow = true });
+	struct run run = { 0 };
+
+	run_set_note(&run, RUN_NOTE_IN_STEP);
+	attempt(&policy, &run, (struct outcome){ .was_in_step = true });
+	ck_assert(run_has_note(&run, RUN_NOTE_IN_STEP));
+}
