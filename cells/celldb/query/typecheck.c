@@ -3,448 +3,11 @@
  * SQLite shows no syntax tree. It has accepted the statement, so this parser checks no
  * syntax.
  */
-#include "term.h"
+#include "parser.h"
 
-#include <cell/internal/array.h>
-#include <cell/internal/memory.h>
-#include <strings.h>
+#define JOIN_WORDS "JOIN NATURAL LEFT RIGHT FULL INNER CROSS ON USING NOT INDEXED"
 
-/* Deeper expressions, and columns beyond this number, have no known type. */
-#define DEPTH_MAX   100
-#define COLUMNS_MAX 2000
-
-#define SELECT_WORDS "SELECT WITH VALUES"
-#define CLAUSE_WORDS "WHERE GROUP HAVING ORDER LIMIT"
-#define JOIN_WORDS   "JOIN NATURAL LEFT RIGHT FULL INNER CROSS ON USING NOT INDEXED"
-
-enum precedence {
-	NO_OPERATOR,
-	OR,
-	AND,
-	EQUALITY,
-	ORDERING,
-	BITS,
-	SUM,
-	PRODUCT,
-	CONCAT,
-	COLLATE
-};
-
-struct terms {
-	struct term *at;
-	size_t n;
-	bool is_partial; /* there are more, with unknown names */
-};
-
-struct scope {
-	const struct scope *outer;
-	struct terms columns;
-	const struct terms *results; /* while its clauses are read */
-};
-
-/* A table of a WITH. */
-struct common_table {
-	const struct common_table *outer;
-	const char *name;
-	const struct sql_token *body; /* the first token of its query */
-	struct terms names, columns;
-};
-
-struct parser {
-	struct typing typing;
-	const struct sql_token *at;
-	const struct scope *scope;
-	struct common_table *common;
-	unsigned depth;
-	unsigned n_collations; /* read so far, also as part of a subquery's column */
-	bool has_or;
-};
-
-static struct term expression(struct parser *p, enum precedence above);
-static struct terms select_read(struct parser *p, const struct sql_token *end);
 static struct terms sources_read(struct parser *p, const struct sql_token *end);
-
-/* Go past a token, or past all that is in parentheses. */
-static const struct sql_token *take(struct parser *p)
-{
-	const struct sql_token *token = p->at;
-
-	p->at = token->next;
-	return token;
-}
-
-static bool skip(struct parser *p, const char *words)
-{
-	return sql_token_is(p->at, words) && take(p);
-}
-
-static void add(struct parser *p, struct terms *terms, struct term term)
-{
-	if (terms->n == COLUMNS_MAX)
-		terms->is_partial = true;
-	else if (array_push(&p->typing.arena, terms->at, terms->n))
-		terms->at[terms->n - 1] = term;
-	else
-		(void)no_memory(&p->typing.statement->error, "a query");
-}
-
-static bool is_too_deep(struct parser *p, const struct sql_token *at)
-{
-	if (p->depth >= DEPTH_MAX)
-		exact_types_lost(&p->typing, at, "fewer nested parentheses");
-	return p->depth >= DEPTH_MAX;
-}
-
-static bool is_same(const char *name, const char *wanted)
-{
-	return name && strcasecmp(name, wanted) == 0;
-}
-
-static bool is_from(const struct term *column, const char *source)
-{
-	return is_same(column->qualifier, source) || is_same(column->group, source);
-}
-
-/* ---- expressions ---- */
-
-/* TERM follows a BY or a DISTINCT. A number stands for that result. */
-static void sorted_check(struct parser *p, const struct term *term)
-{
-	const struct terms *results = p->scope ? p->scope->results : NULL;
-
-	if (results && term_is_single(term, SQL_CONSTANT) && term->number >= 1 &&
-	    term->number <= (double)results->n)
-		term = &results->at[(size_t)term->number - 1];
-	exact_order_check(&p->typing, term);
-}
-
-/* The expressions up to END, without the keywords between them. */
-static struct terms list_read(struct parser *p, const struct sql_token *end)
-{
-	struct terms list = { 0 };
-	bool is_sorted = false;
-
-	while (p->at < end) {
-		struct term term;
-
-		if (sql_token_is(p->at, "BY DISTINCT " CLAUSE_WORDS))
-			is_sorted = sql_token_is(p->at, "BY DISTINCT");
-		if (skip(p, ", ) BY DISTINCT ALL " CLAUSE_WORDS))
-			continue;
-		term = expression(p, NO_OPERATOR);
-		if (is_sorted)
-			sorted_check(p, &term);
-		add(p, &list, term);
-	}
-	return list;
-}
-
-/* At "(": the items of a list, or the columns of a subquery. */
-static struct terms group_read(struct parser *p)
-{
-	const struct sql_token *open = take(p);
-	struct terms terms = { .is_partial = true };
-
-	if (!sql_token_is(open, "(") || is_too_deep(p, open))
-		return terms;
-	p->depth++;
-	p->at = open + 1;
-	if (sql_token_is(p->at, SELECT_WORDS))
-		terms = select_read(p, open->next - 1);
-	else
-		terms = list_read(p, open->next - 1);
-	p->at = open->next;
-	p->depth--;
-	return terms;
-}
-
-static struct term row_of(struct terms terms)
-{
-	if (terms.is_partial)
-		return (struct term){ 0 };
-	if (terms.n == 1)
-		return terms.at[0];
-	return (struct term){ .items = terms.at, .n_items = terms.n };
-}
-
-static struct term column_read(struct parser *p, const char *name)
-{
-	const char *qualifier = NULL;
-	bool may_be_hidden = false;
-
-	while (skip(p, ".")) {
-		qualifier = name;
-		name = take(p)->text;
-	}
-	for (const struct scope *scope = p->scope; scope; scope = scope->outer) {
-		for (size_t i = 0; i < scope->columns.n; i++) {
-			const struct term *column = &scope->columns.at[i];
-
-			if (may_be_hidden && column->type != TERM_EXACT)
-				continue;
-			if (is_same(column->name, name) &&
-			    (!qualifier || is_from(column, qualifier))) {
-				struct term found = *column;
-
-				p->n_collations += column->may_be_collated;
-				found.is_computed = false;
-				return found;
-			}
-		}
-		/* An unknown column may have the name. A decimal is checked all the same. */
-		may_be_hidden |= scope->columns.is_partial;
-	}
-	return (struct term){ .name = name };
-}
-
-static struct term case_read(struct parser *p)
-{
-	struct term subject = { 0 }, result = { .type = TERM_NULL };
-
-	if (!sql_token_is(p->at, "WHEN"))
-		subject = expression(p, NO_OPERATOR);
-	while (skip(p, "WHEN")) {
-		struct term when = expression(p, NO_OPERATOR);
-
-		if (subject.first)
-			term_compare(&p->typing, &subject, &when);
-		while (sql_token_is(p->at, "THEN ELSE")) {
-			bool is_then = sql_token_is(take(p), "THEN");
-			struct term branch;
-
-			p->typing.n_guards++;
-			branch = expression(p, NO_OPERATOR);
-			p->typing.n_guards--;
-			branch.is_for_all_rows =
-				subject.parameter ||
-				(!subject.first && when.first->kind == SQL_PARAMETER);
-			if (is_then)
-				branch.when = when.last;
-			result = term_merge(&p->typing, result, branch);
-		}
-	}
-	skip(p, "END");
-	result.name = NULL;
-	result.is_numeric = false;
-	return exact_computed(result);
-}
-
-static struct term call_read(struct parser *p, const struct sql_token *name)
-{
-	const struct sql_token *open = p->at;
-	bool is_guard = sql_token_is(name, "iif if");
-	struct terms arguments;
-	struct term result;
-
-	p->typing.n_guards += is_guard;
-	arguments = group_read(p);
-	p->typing.n_guards -= is_guard;
-	if (sql_token_is(name, "CAST") && arguments.n && arguments.at->first == open + 1)
-		result = term_cast(&p->typing, arguments.at,
-				   sql_token_find(open + 1, p->at, "AS")->next);
-	else
-		result = term_call(&p->typing, name, arguments.at, arguments.n);
-	while (skip(p, "FILTER OVER"))
-		group_read(p);
-	result.name = NULL;
-	return exact_computed(result);
-}
-
-static struct term operand_read(struct parser *p)
-{
-	const struct sql_token *token;
-
-	if (sql_token_is(p->at, "(") && sql_token_is(p->at + 1, SELECT_WORDS))
-		return exact_computed(row_of(group_read(p)));
-	if (sql_token_is(p->at, "("))
-		return row_of(group_read(p));
-	token = take(p);
-	if (token->kind == SQL_STRING)
-		return (struct term){ .type = TERM_TEXT, .literal = token->text };
-	if (token->kind == SQL_CONSTANT)
-		return term_of_constant(token);
-	if (token->kind == SQL_PARAMETER)
-		return (struct term){ .parameter = typing_parameter(&p->typing, token) };
-	if (sql_token_is(token, "+")) {
-		struct term term = expression(p, COLLATE);
-
-		exact_sign_check(&p->typing, token, &term);
-		term.is_numeric = false;
-		return term;
-	}
-	if (sql_token_is(token, "NOT - ~")) {
-		const struct term term =
-			expression(p, token->kind == SQL_WORD ? AND : COLLATE);
-
-		exact_sign_check(&p->typing, token, &term);
-		return (struct term){ 0 };
-	}
-	if (token->kind != SQL_WORD && token->kind != SQL_QUOTED_NAME)
-		return (struct term){ 0 };
-	if (sql_token_is(token, "NULL"))
-		return (struct term){ .type = TERM_NULL };
-	if (sql_token_is(token, "CURRENT_DATE CURRENT_TIME CURRENT_TIMESTAMP"))
-		return term_call(&p->typing, token, NULL, 0);
-	if (sql_token_is(token, "CASE"))
-		return case_read(p);
-	if (sql_token_is(p->at, "("))
-		return call_read(p, token);
-	return column_read(p, token->text);
-}
-
-static enum precedence precedence_of(const struct sql_token *token)
-{
-	static const char *const operators[] = {
-		[OR] = "OR",
-		[AND] = "AND",
-		[EQUALITY] = "= == != <> IS NOT IN BETWEEN LIKE GLOB ISNULL NOTNULL ESCAPE",
-		[ORDERING] = "< <= > >=",
-		[BITS] = "& | << >>",
-		[SUM] = "+ -",
-		[PRODUCT] = "* / %",
-		[CONCAT] = "|| -> ->>",
-		[COLLATE] = "COLLATE",
-	};
-
-	for (enum precedence i = OR; i <= COLLATE; i++)
-		if (sql_token_is(token, operators[i]))
-			return i;
-	return NO_OPERATOR;
-}
-
-/*
- * SQLite tells the planner that an IN has the collation of its left side. That is wrong if a
- * subquery on the right has another, or if SQLite has made the IN of `a = x COLLATE NOCASE OR
- * a = y`. An index would then miss rows, so the text COLUMN does without one.
- */
-static void collation_check(struct parser *p, const struct term *column,
-			    const struct term *other)
-{
-	for (size_t i = 0; i < column->n_items && i < other->n_items; i++)
-		collation_check(p, &column->items[i], &other->items[i]);
-	if (column->type != TERM_TEXT || !column->table)
-		return;
-	if (column->may_be_collated || other->may_be_collated) {
-		column->table->columns[column->column].avoids_index = true;
-		p->typing.statement->needs_new_plan = true;
-	}
-}
-
-static void in_read(struct parser *p, const struct term *left)
-{
-	bool is_subquery = sql_token_is(p->at, "(") && sql_token_is(p->at + 1, SELECT_WORDS);
-	struct terms items = group_read(p);
-	struct term row = row_of(items);
-
-	if (is_subquery) {
-		if (!row.first)
-			row.first = row.last = p->at - 1;
-		term_compare(&p->typing, left, &row);
-		collation_check(p, left, &row);
-		return;
-	}
-	for (size_t i = 0; i < items.n; i++) {
-		exact_item_check(&p->typing, left, &items.at[i]);
-		term_compare(&p->typing, left, &items.at[i]);
-	}
-}
-
-static enum relation relation_of(const struct sql_token *sign)
-{
-	if (sql_token_is(sign, "< >= BETWEEN"))
-		return RELATION_LESS;
-	return sql_token_is(sign, "> <=") ? RELATION_GREATER : RELATION_EQUAL;
-}
-
-static void sides_compare(struct parser *p, struct term left, enum relation relation,
-			  struct term right)
-{
-	left.relation = relation;
-	right.relation = relation_mirror(relation);
-	term_compare(&p->typing, &left, &right);
-}
-
-static void comparison_read(struct parser *p, const struct term *left, enum precedence level)
-{
-	const struct sql_token *sign;
-	struct term right;
-
-	skip(p, "NOT");
-	sign = take(p);
-	if (sql_token_is(sign, "NULL ISNULL NOTNULL"))
-		return;
-	if (sql_token_is(sign, "IN")) {
-		in_read(p, left);
-		return;
-	}
-	while (sql_token_is(sign, "IS") && sql_token_is(p->at, "NOT DISTINCT FROM"))
-		take(p);
-	right = expression(p, level);
-	if (p->has_or && sql_token_is(sign, "= ==")) {
-		collation_check(p, left, &right);
-		collation_check(p, &right, left);
-	}
-	if (sql_token_is(sign, "LIKE GLOB"))
-		term_match(&p->typing, left, sign, &right);
-	else
-		sides_compare(p, *left, relation_of(sign), right);
-	if (sql_token_is(sign, "BETWEEN") && skip(p, "AND")) {
-		right = expression(p, level);
-		sides_compare(p, *left, RELATION_GREATER, right);
-	}
-}
-
-static struct term operation_read(struct parser *p, const struct term *left,
-				  enum precedence level)
-{
-	const struct sql_token *sign;
-	struct term right;
-
-	if (level == EQUALITY || level == ORDERING) {
-		comparison_read(p, left, level);
-		return (struct term){ .type = TERM_INTEGER };
-	}
-	sign = take(p);
-	if (level == COLLATE) {
-		struct term result = *left;
-
-		result.is_in_value_order = is_same(p->at->text, "decimal");
-		result.is_computed = false;
-		if (!is_same(take(p)->text, "BINARY"))
-			p->n_collations++;
-		result.has_collation = true;
-		return result;
-	}
-	right = expression(p, level);
-	return term_compute(&p->typing, left, sign, &right);
-}
-
-/* It ends at an operator that binds no tighter than ABOVE. */
-static struct term expression(struct parser *p, enum precedence above)
-{
-	const struct sql_token *first = p->at;
-	const unsigned n_collations = p->n_collations;
-	struct term term;
-
-	if (is_too_deep(p, first))
-		return (struct term){ .first = first, .last = take(p) };
-	p->depth++;
-	term = operand_read(p);
-	for (;;) {
-		enum precedence level = precedence_of(p->at);
-
-		term.first = first;
-		term.last = p->at - 1;
-		term.may_be_collated = p->n_collations != n_collations;
-		if (level <= above)
-			break;
-		term = operation_read(p, &term, level);
-	}
-	p->depth--;
-	return term;
-}
-
-/* ---- SELECT ---- */
 
 static struct terms table_columns(struct parser *p, const char *name)
 {
@@ -557,7 +120,7 @@ static void source_read(struct parser *p, const struct sql_token *end, struct te
 		columns = join_group_read(p);
 		name = NULL;
 	} else {
-		columns = group_read(p);
+		columns = parser_group(p);
 	}
 	skip(p, "AS");
 	if (p->at < end && !sql_token_is(p->at, ", " JOIN_WORDS))
@@ -594,7 +157,7 @@ static void conditions_read(struct parser *p, const struct sql_token *end)
 		if (is_join_group(p->at))
 			p->at++;
 		else if (sql_token_is(take(p), "ON"))
-			expression(p, NO_OPERATOR);
+			parser_expression(p, NO_OPERATOR);
 	}
 }
 
@@ -625,7 +188,7 @@ static void result_read(struct parser *p, const struct sql_token *end, struct te
 		}
 		return;
 	}
-	result = expression(p, NO_OPERATOR);
+	result = parser_expression(p, NO_OPERATOR);
 	if (p->at < end)
 		result.name = end[-1].text;
 	result.qualifier = result.group = NULL;
@@ -677,7 +240,7 @@ static struct terms core_read(struct parser *p, const struct sql_token *end)
 		exact_order_check(&p->typing, &results.at[i]);
 	p->at = clauses;
 	scope.results = &results;
-	list_read(p, end);
+	parser_list(p, end);
 	p->scope = scope.outer;
 	return results;
 }
@@ -706,11 +269,11 @@ static void common_table_read(struct parser *p)
 					.columns.is_partial = true };
 	p->common = table;
 	if (sql_token_is(p->at, "("))
-		table->names = group_read(p);
+		table->names = parser_group(p);
 	while (sql_token_is(p->at, "AS NOT MATERIALIZED"))
 		take(p);
 	table->body = p->at + 1;
-	group_read(p);
+	parser_group(p);
 }
 
 /* ALL gets the rows of one more PART of a compound query. */
@@ -742,7 +305,7 @@ static void compound_add(struct parser *p, struct terms *all, struct terms part)
 /* One row of a VALUES. */
 static struct terms values_read(struct parser *p)
 {
-	struct terms row = group_read(p);
+	struct terms row = parser_group(p);
 
 	for (size_t i = 0; i < row.n; i++)
 		row.at[i].name = cell_arena_printf(&p->typing.arena, "column%zu", i + 1);
@@ -758,7 +321,7 @@ static void date_forms_forget(struct terms results)
 	}
 }
 
-static struct terms select_read(struct parser *p, const struct sql_token *end)
+struct terms parser_select(struct parser *p, const struct sql_token *end)
 {
 	struct common_table *outer = p->common;
 	bool is_body = outer && outer->body == p->at;
@@ -793,7 +356,7 @@ static void statement_read(struct parser *p)
 
 	for (; end->kind != SQL_END; end++)
 		p->has_or |= sql_token_is(end, "OR");
-	select_read(p, end);
+	parser_select(p, end);
 	exact_finish(&p->typing, first);
 	late_finish(&p->typing, first);
 }
