@@ -198,10 +198,10 @@ refused() {
 		[[postgres::query("SELECT a FROM plain WHERE a = $1")]]
 		static int wide(struct cell_call *call, int64_t a, struct row *ret);
 
-		[[postgres::query("SELECT a, chr(120) AS b FROM plain")]]
+		[[postgres::query("SELECT a, 'x' AS b FROM plain")]]
 		static int more(struct cell_call *call, struct row *ret);
 
-		[[postgres::query("SELECT chr(120) AS a")]]
+		[[postgres::query("SELECT 'x' AS a")]]
 		static int other(struct cell_call *call, struct row *ret);
 
 		[[postgres::query("SELECT a FROM plain")]]

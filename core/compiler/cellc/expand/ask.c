@@ -393,7 +393,7 @@ static void ask_texts(struct work *w, struct asked *asked, bool is_last)
 	asked->n = left;
 }
 
-static void ask_some(struct work *w, bool is_query)
+static void ask_some(struct work *w, bool is_late, bool any_waits)
 {
 	struct asked asked = {
 		.items = must_new(w->arena, struct item *, w->n_items),
@@ -405,9 +405,10 @@ static void ask_some(struct work *w, bool is_query)
 
 	for (size_t i = 0; i < w->n_items; i++) {
 		struct item *item = &w->items[i];
+		const bool is_query = queries_has(item);
 		const struct attribute *a;
 
-		if (item->is_there || queries_has(item) != is_query)
+		if (item->is_there || queries_waits(item, any_waits) != is_late)
 			continue;
 		/* Its tables may have come since, and be those that .cell knows. */
 		if (is_query) {
@@ -440,7 +441,11 @@ static void ask_some(struct work *w, bool is_query)
 
 void ask_missing(struct work *w)
 {
-	ask_some(w, false);
+	bool any_waits = false;
+
+	for (size_t i = 0; i < w->n_items; i++)
+		any_waits |= !w->items[i].is_there && queries_has(&w->items[i]);
+	ask_some(w, false, any_waits);
 	if (w->err == 0)
-		ask_some(w, true);
+		ask_some(w, true, any_waits);
 }

@@ -208,6 +208,8 @@ bool queries_outdate(const struct work *w, const struct item *item,
 		     const struct lock_use *use);
 /* Whether ITEM has a db::query. Look it up, and ask for it, after all other items. */
 bool queries_has(const struct item *item);
+/* Whether ITEM is asked for after the tables. If ANY_WAITS, all queries are, to fail together. */
+bool queries_waits(const struct item *item, bool any_waits);
 /* Whether a database server checks ITEM's statement against the tables of NS. */
 bool queries_need_server(const struct item *item, const char *ns);
 /* The prefix of the names of ITEM's table, and its declaration. NULL if it has none. */

@@ -68,6 +68,15 @@ bool queries_has(const struct item *item)
 	return namespace_of(item) != NULL;
 }
 
+bool queries_waits(const struct item *item, bool any_waits)
+{
+	table_engine_each(engine) {
+		if (any_waits && attribute_of(item, table_engine_namespace(engine), "query"))
+			return true;
+	}
+	return queries_has(item);
+}
+
 bool queries_need_server(const struct item *item, const char *ns)
 {
 	if (!attribute_of(item, ns, "query") && !attribute_of(item, ns, "exec"))
