@@ -1,11 +1,11 @@
 #include "attempt.h"
 
 #include "../partition.h"
-#include "by_key.h"
 #include "log.h"
 #include "reorder.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/by_key.h>
 #include <cell/internal/driver/external.h>
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/table/nested.h>

@@ -2,10 +2,10 @@
 
 #include "../sql/batch.h"
 #include "attempt.h"
-#include "by_key.h"
 #include "log.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/by_key.h>
 #include <endian.h>
 
 /* A larger row gains little from a batch. */

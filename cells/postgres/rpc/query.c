@@ -3,7 +3,6 @@
  * of the rows that come back are numbered from 1.
  */
 #include "query.h"
-#include "by_key.h"
 #include "query_declared.h"
 #include "violation.h"
 
@@ -12,6 +11,7 @@
 #include "../sql/statement.h"
 
 #include <cell/origin.h>
+#include <cell/internal/driver/by_key.h>
 #include <cell/internal/error_mark.h>
 #include <cell/cell.h>
 #include <cell/codec.h>
@@ -614,7 +614,7 @@ static int queries_run(struct cell_call *call, void *self, const struct query_re
 		       struct query_item_sink *out)
 {
 	struct query_held held = { .keeps_rows = true };
-	const int r = by_key_run(call, self, in, out);
+	const int r = by_key_run(call, self, SQL_SYNTAX_POSTGRES, in, out);
 
 	if (r != BY_KEY_OTHER)
 		return r;

@@ -1,8 +1,6 @@
 /* PostgreSQL as an engine of driver/net.h. Its steps become ordinary writes, in batches. */
 #include "reorder.h"
 
-#include "by_key.h"
-
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
@@ -276,7 +274,6 @@ int reorder_run(struct committing *c)
 					  .step = step_add,
 					  .send = steps_send,
 					  .pass = write_pass,
-					  .increment = by_key_increment,
 					  .is_quick = !reorder_is_strict(c) };
 	r = driver_commit_newest(c->commit, &it->newest);
 	if (!r && !it->engine.is_quick && c->deferral && *c->deferral)

@@ -7,6 +7,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/driver/by_key.h>
 #include <cell/internal/error_mark.h>
 #include <cell/internal/table/specialize.h>
 #include <cell/internal/table/sql_value.h>
@@ -355,8 +356,8 @@ static int answer(struct answering *a)
 					    a->held.rows->n);
 }
 
-static int on_run(struct cell_call *call, void *self, const struct query_request *in,
-		  struct query_item_sink *out)
+static int select_run(struct cell_call *call, void *self, const struct query_request *in,
+		      struct query_item_sink *out)
 {
 	struct driver_view *views[TABLES_MAX];
 	struct query_batch batch = { 0 };
@@ -376,6 +377,14 @@ static int on_run(struct cell_call *call, void *self, const struct query_request
 	if (batch.has_bad_row)
 		return error_blame_server(call, r);
 	return r;
+}
+
+static int on_run(struct cell_call *call, void *self, const struct query_request *in,
+		  struct query_item_sink *out)
+{
+	const int r = by_key_run(call, self, SQL_SYNTAX_SQLITE, in, out);
+
+	return r == BY_KEY_OTHER ? select_run(call, self, in, out) : r;
 }
 
 const struct query_queries_handlers sqlite_queries = { .run = on_run };

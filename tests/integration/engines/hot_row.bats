@@ -32,7 +32,7 @@ passes() {
 	passes functions 16 $((128 * 5))
 	case $database in
 	# Only callers with the same account are in each other's way.
-	postgres)
+	postgres | sqlite)
 		passes query 1 160
 		passes exec 1 160
 		;;

@@ -1,6 +1,7 @@
 /* The writes of a commit change rows in memory. Pure. */
 #include "apply.h"
 
+#include <cell/internal/driver/by_key.h>
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/nested.h>
@@ -144,10 +145,8 @@ static int values_make(struct applying *a, const struct driver_write *write,
 
 	if (!values)
 		return no_memory(a->env->err, "a row of %s", row->view->name);
-	if (is_increment && a->engine->increment)
-		r = a->engine->increment(a->env, write, values);
-	else if (is_increment)
-		r = row_increment(schema, write->told, values, a->env->arena, a->env->err);
+	if (is_increment)
+		r = by_key_increment(a->env, write, values);
 	else
 		r = unknown_keep(a->commit->known[write->told->table]->schema, row, values,
 				 a->env->err);

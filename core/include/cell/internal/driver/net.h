@@ -36,9 +36,6 @@ struct net_engine {
 	 * Such a server must defer its references, unless is_quick.
 	 */
 	int (*pass)(struct net_engine *engine, const struct driver_write *write);
-	/* In place of row_increment(), for an engine that gives out presumed patches. */
-	int (*increment)(const struct driver_env *env, const struct driver_write *write,
-			 struct value *values);
 	/* The server keeps all rules that it can. After a refusal, try again without this. */
 	bool is_quick;
 	/* While `get` is asked for the row of a write: that write. */

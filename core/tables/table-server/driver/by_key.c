@@ -1,6 +1,7 @@
-#include "by_key.h"
+#include <cell/internal/driver/by_key.h>
 
-#include "../sql/by_key.h"
+#include "by_key_read.h"
+#include "inside.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -11,57 +12,13 @@
 #define WIRE_VARINT 0
 #define WIRE_BYTES  2
 
-/* ---- sums ---- */
-
-/* HEAD is that of an increment. In SQL, a sum with NULL is NULL; an increment has 0 for it.
- */
-static bool sum_add(const struct driver_env *env, const struct schema *schema,
-		    const uint8_t *head, const struct value *stored, struct value *values)
-{
-	const struct table_write increment = { .kind = TABLE_WRITE_KIND_INCREMENT,
-					       .row = head,
-					       .n_row = TABLE_INCREMENT_HEAD };
-	const int i = schema_column_by_number(schema, increment_decode(head).column);
-
-	if (i < 0 || stored[i].kind == VALUE_NULL)
-		return false;
-	values[i] = stored[i];
-	return row_increment(schema, &increment, values, env->arena, env->err) == 0;
-}
-
-int by_key_increment(const struct driver_env *env, const struct driver_write *write,
-		     struct value *values)
-{
-	const struct schema *schema = write->view->schema;
-	const struct cell_bytes patch = write_key(write->told);
-	const struct value *stored;
-	struct part field;
-	int r;
-
-	if (!write_is_presumed(write->told))
-		return row_increment(schema, write->told, values, env->arena, env->err);
-	stored = arena_copy(env->arena, values, schema->n_columns * sizeof *values);
-	if (!stored)
-		return no_memory(env->err, "a row of %s", write->view->name);
-	r = row_increment(schema, write->told, values, env->arena, env->err);
-	for (const uint8_t *at = patch.at;
-	     !r && part_next(&at, patch.at + patch.len, &field);)
-		if (field.field == TABLE_PATCH_SUM &&
-		    (part_len(&field) != TABLE_INCREMENT_HEAD ||
-		     !sum_add(env, schema, field.at, stored, values)))
-			return cell_fail(
-				env->err, CELL_ABORTED,
-				"%s: a row has changed, so that a sum is NULL or does not fit",
-				write->view->name);
-	return r;
-}
-
 /* ---- the statement. These return false if it must run as a query. ---- */
 
 struct updating {
 	struct driver_session s;
 	struct driver_env env;
 	const struct query_request *in;
+	enum sql_syntax syntax;
 	struct driver_view *view;
 	const struct by_key_term *terms;
 	struct value *patch; /* the key, and the new values */
@@ -198,13 +155,30 @@ static bool sums_make(struct updating *u, const struct value *stored)
 		    __builtin_mul_overflow(it.by, u->terms[i].sign, &it.by))
 			return false;
 		increment_encode(it, head);
-		if (!sum_add(&u->env, schema, head, stored, u->patch))
+		if (!by_key_add(&u->env, schema, head, stored, u->patch))
 			return false;
 		varint_put(&u->sums, TABLE_PATCH_SUM << 3 | WIRE_BYTES);
 		varint_put(&u->sums, sizeof head);
 		strbuf_add(&u->sums, (const char *)head, sizeof head);
 	}
 	return !u->sums.failed;
+}
+
+/* With the version that a get would give the client. */
+static bool stored_get(struct updating *u, struct driver_row *ret)
+{
+	const struct driver_ops *ops = u->s.driver->ops;
+	const struct schema *schema = u->view->schema;
+
+	if (!ops->has_filters && driver_view_used(u->s.driver, u->view) != u->view)
+		return false;
+	if (ops->get(&u->s, u->view, schema->keys, u->patch, ret) || !ret->values)
+		return false;
+	if (ops->has_filters)
+		return true;
+	return !reading_is_expired(schema, ret->values, driver_moment().now_us) &&
+	       driver_row_unseal(&u->env, u->view, ret->values, &ret->values) == 0 &&
+	       reading_version(&u->env, u->view, ret) == 0;
 }
 
 static bool patch_make(struct updating *u, struct query_item *ret)
@@ -216,11 +190,10 @@ static bool patch_make(struct updating *u, struct query_item *ret)
 	if (driver_open(&u->s) || driver_view_find(&u->s, u->in->updated, &u->view))
 		return false;
 	key = u->view->schema->keys;
-	u->terms = sql_by_key_read(u->view, u->in->text, u->env.arena);
+	u->terms = by_key_read(u->view, u->syntax, u->in->text, u->env.arena);
 	if (!u->terms || !values_read(u) || !is_untouched(u))
 		return false;
-	if (postgres_get(&u->s, u->view, key, u->patch, &stored) || !stored.values ||
-	    driver_key_compare(key, stored.values, u->patch) != 0)
+	if (!stored_get(u, &stored) || driver_key_compare(key, stored.values, u->patch) != 0)
 		return false;
 	if (!sums_make(u, stored.values) ||
 	    driver_row_encode(&u->env, u->view, u->patch, &row))
@@ -233,12 +206,13 @@ static bool patch_make(struct updating *u, struct query_item *ret)
 	return !u->sums.failed;
 }
 
-int by_key_run(struct cell_call *call, struct postgres *postgres,
+int by_key_run(struct cell_call *call, struct driver *driver, enum sql_syntax syntax,
 	       const struct query_request *in, struct query_item_sink *out)
 {
-	struct updating u = { .s = { .call = call, .driver = &postgres->driver },
-			      .env = driver_env_of(call, &postgres->driver),
+	struct updating u = { .s = { .call = call, .driver = driver },
+			      .env = driver_env_of(call, driver),
 			      .in = in,
+			      .syntax = syntax,
 			      .sums = strbuf_new(cell_arena(call)) };
 	struct query_item item;
 	const bool has_patch = in->updated && patch_make(&u, &item);

@@ -1,6 +1,4 @@
-#include "by_key.h"
-
-#include "sql.h"
+#include "by_key_read.h"
 
 #include <cell/internal/table/external.h>
 #include <cell/internal/table/token.h>
@@ -20,6 +18,7 @@
 
 struct reading {
 	const struct driver_view *view;
+	enum sql_syntax syntax;
 	const struct sql_token *at;
 	struct by_key_term *terms;
 };
@@ -55,13 +54,21 @@ static bool name_take(struct reading *it, const char *name)
 	return true;
 }
 
+/* A statement of SQLite has the names of the struct. */
+static const char *column_name(const struct reading *it, size_t i)
+{
+	const struct driver_column *column = &it->view->columns[i];
+
+	return it->syntax == SQL_SYNTAX_SQLITE ? column->told->name : column->name;
+}
+
 /* The statement has one table, and the build has checked it. So a prefix is that table's. */
 static bool column_take(struct reading *it, size_t *ret)
 {
 	if (sql_token_is_name(it->at) && sql_token_is(it->at + 1, "."))
 		it->at += 2;
 	for (*ret = 0; *ret < it->view->schema->n_columns; ++*ret)
-		if (name_take(it, it->view->columns[*ret].name))
+		if (name_take(it, column_name(it, *ret)))
 			return true;
 	return false;
 }
@@ -95,19 +102,42 @@ static bool sign_take(struct reading *it, struct by_key_term *term)
 	return term->sign != 0;
 }
 
-/* Behind CASE: WHEN true THEN (value) ELSE column END. */
+/* The name of a result is "table.column". It stays for the caller to take. */
+static bool alias_find(const struct reading *it, size_t *ret)
+{
+	const char *dot;
+
+	if (!sql_token_is(it->at, "AS") || it->at[1].kind != SQL_QUOTED_NAME)
+		return false;
+	dot = strchr(it->at[1].text, '.');
+	for (*ret = 0; dot && *ret < it->view->schema->n_columns; ++*ret)
+		if (strcmp(dot + 1, column_name(it, *ret)) == 0)
+			return true;
+	return false;
+}
+
+static bool target_take(struct reading *it, size_t *ret)
+{
+	if (it->syntax == SQL_SYNTAX_SQLITE)
+		return alias_find(it, ret);
+	return word_take(it, "ELSE") && column_take(it, ret) && word_take(it, "END");
+}
+
+/* In SQLite: (value). In PostgreSQL: CASE WHEN true THEN (value) ELSE column END. */
 static bool assignment_take(struct reading *it)
 {
 	struct by_key_term term = { 0 };
 	size_t summed = 0, column;
 
-	if (!word_take(it, "WHEN") || !word_take(it, "TRUE") || !word_take(it, "THEN") ||
-	    !word_take(it, "("))
+	if (it->syntax != SQL_SYNTAX_SQLITE &&
+	    (!word_take(it, "CASE") || !word_take(it, "WHEN") || !word_take(it, "TRUE") ||
+	     !word_take(it, "THEN")))
+		return false;
+	if (!word_take(it, "("))
 		return false;
 	if (sql_token_is_name(it->at) && (!column_take(it, &summed) || !sign_take(it, &term)))
 		return false;
-	if (!operand_take(it, &term) || !word_take(it, ")") || !word_take(it, "ELSE") ||
-	    !column_take(it, &column) || !word_take(it, "END"))
+	if (!operand_take(it, &term) || !word_take(it, ")") || !target_take(it, &column))
 		return false;
 	it->terms[column] = term;
 	return !it->view->schema->columns[column].is_key && (!term.sign || summed == column);
@@ -117,7 +147,7 @@ static bool result_take(struct reading *it)
 {
 	size_t column;
 
-	if (word_take(it, "CASE")) {
+	if (sql_token_is(it->at, "CASE (")) {
 		if (!assignment_take(it))
 			return false;
 	} else if (!column_take(it, &column) || !it->view->schema->columns[column].is_key) {
@@ -128,10 +158,16 @@ static bool result_take(struct reading *it)
 
 static bool table_take(struct reading *it)
 {
-	if (!name_take(it, sql_schema_of(it->view->now->schema->told)) ||
-	    !word_take(it, ".") ||
-	    !name_take(it, external_table_name(it->view->now->schema->told)))
+	const struct table_table *table = it->view->now->schema->told;
+
+	if (it->syntax == SQL_SYNTAX_SQLITE) {
+		if (!sql_token_is_name(it->at) || strcasecmp(it->at->text, table->name) != 0)
+			return false;
+		it->at++;
+	} else if (!name_take(it, *table->schema ? table->schema : "public") ||
+		   !word_take(it, ".") || !name_take(it, external_table_name(table))) {
 		return false;
+	}
 	return !word_take(it, "AS") || sql_token_is_name(it->at++);
 }
 
@@ -150,12 +186,13 @@ static bool condition_take(struct reading *it)
 	return n == schema->keys[0].n;
 }
 
-const struct by_key_term *sql_by_key_read(const struct driver_view *view, const char *text,
-					  struct cell_arena *arena)
+const struct by_key_term *by_key_read(const struct driver_view *view, enum sql_syntax syntax,
+				      const char *text, struct cell_arena *arena)
 {
 	struct reading it = {
 		.view = view,
-		.at = sql_tokens_in(SQL_SYNTAX_POSTGRES, text, arena),
+		.syntax = syntax,
+		.at = sql_tokens_in(syntax, text, arena),
 		.terms = cell_arena_calloc(arena, view->schema->n_columns, sizeof *it.terms),
 	};
 
