@@ -4,7 +4,7 @@ mongo_HEADERS := mongoc/mongoc.h
 mongo_DEBS := libmongoc-dev
 mongo_DRIVER := yes
 mongo_IMPURE := server/link server/server head session log commit/queue
-mongo_IMPURE += provision/claim provision/provision provision/rewrite
+mongo_IMPURE += provision/claim provision/provision provision/rewrite external/history_file
 mongo_MAX_KIB := 1220
 
 # Its tests include the library's headers.

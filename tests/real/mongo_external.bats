@@ -116,3 +116,90 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	./shop
 	[ "$(mongo_py "print(db.ticket.find_one('c')['number'])")" = 3 ]
 }
+
+@test "health names an optional field that the owner has renamed" {
+	mongo_py "db.Users.update_many({}, {'\$set': {'items': []}})
+db.Users.update_one({'visits': 1}, {'\$set': {'lock': 'x', 'items': [{'size': 1}]}})"
+	members='bool has_score; double score; bool has_never; int32_t never; bool has_lock; const char *lock;
+		const struct address *address; size_t n_items; const struct item *items;'
+	structs='struct address { const char *city; }; struct item { int32_t size; };'
+	view() { build "$structs $(user "$members")" "struct user u; err = user_get(call, $ada, &u);"; }
+	rename() { mongo_py "db.Users.update_many({}, {'\$rename': {'$1': '$2'}})"; }
+	history=$CELL_STATEDIR/mongo.shipped/fields/shop:Users
+	view
+	./shop
+
+	# A new field, and later one that comes and goes, are no rename.
+	mongo_py "db.Users.update_many({}, {'\$set': {'level': 3}})"
+	until_so 60 grep -q level "$history"
+	mongo_py "db.Users.update_many({}, {'\$unset': {'lock': 1}})"
+	run -0 view
+	[[ $output != *'is gone'* ]]
+
+	# These documents push the only one with a score out of the sample.
+	members=${members/bool has_lock; const char \*lock;/}
+	view
+	./shop
+	mongo_py "db.Users.insert_many([{'_id': ObjectId('%s%022x' % (end, i)), 'email': end + str(i), 'items': []}
+	    for end in ('00', 'ff') for i in range(500)])"
+	rename score rating
+	until_so 60 health_says "field 'score' of table Users is gone, and 'rating' is new"
+	cell -q retire mongo
+	cell -q run mongo
+	mongo_connect
+	members=${members/bool has_never; int32_t never;/}
+	run -0 view
+	[[ $output == *"warning"*"'score' of table Users is gone"* ]]
+	members=${members/double score/[[mongo::column(\"rating\")]] double score}
+	mongo_py "db.Users.delete_many({'visits': None})"
+	view
+	./shop
+	until_so 60 cell -q health
+
+	rename address.city address.town
+	until_so 60 health_says "field 'address.city' of table Users is gone, and 'address.town' is new"
+	rename address.town address.city
+	mongo_py "db.Users.update_one({'visits': 1}, {'\$set': {'items': [{'width': 1}]}})"
+	until_so 60 health_says "field 'items.size' of table Users is gone, and 'items.width' is new"
+	rm "$history"
+	until_so 60 cell -q health
+
+	/usr/bin/python3 -c 'import bson, json, sys
+sys.stdout.buffer.write(bson.encode(dict(json.load(sys.stdin), collection=sys.argv[1])))' \
+		"$mongo_database.Users" <"$CELL_TOP/tests/formats/mongo-fields-1.json" >"$dir/old"
+	cell -q retire mongo
+	mv "$dir/old" "$history"
+	mongo_connect
+	./shop
+	until_so 60 health_says "field 'items.size' of table Users is gone"
+}
+
+@test "an index that a search cannot use does not count" {
+	mongo_py "db.odd.insert_one(dict.fromkeys('abcdef', 'x'))
+db.odd.create_index('a', unique=True, hidden=True)
+db.odd.create_index('b', unique=True, sparse=True)
+db.odd.create_index('c', unique=True, collation={'locale': 'en', 'strength': 2})
+db.odd.create_index('d', unique=True, partialFilterExpression={'a': 'x'})
+db.odd.create_index('e', hidden=True)
+db.odd.create_index('f', unique=True)"
+	odd() { build "struct [[mongo::table(external = true)]] odd { $key $1 };" "${2:-}"; }
+	run ! odd '[[mongo::unique]] const char *a; [[mongo::index]] const char *b; [[mongo::unique]] const char *c;
+		[[mongo::unique]] const char *d; [[mongo::index]] const char *e;'
+	for text in '(a) is hidden' '(b) is sparse' 'no unique index on (c)' 'no unique index on (d)' 'no index on (e)'; do
+		[[ $output == *"$text"* ]]
+	done
+	[ "$(cell mongo pull odd | grep -o 'unique(.)' | xargs)" = 'unique(b) unique(f)' ]
+
+	odd '[[mongo::unique]] const char *b; [[mongo::unique]] const char *f;' 'struct odd it; err = odd_by_f(call, "x", &it);'
+	./shop
+	mongo_py "db.command('collMod', 'odd', index={'name': 'f_1', 'hidden': True})"
+	until_so 60 health_says '(f) is hidden'
+	./shop
+}
+
+@test "an adopted collection does not rely on a hidden index" {
+	mongo_py "db.visit.insert_one({'_id': 1, 'page': 'a'})
+db.visit.create_index([('page', 1), ('_id', 1)], name='theirs', hidden=True)"
+	build 'struct [[mongo::table]] visit { [[mongo::key]] int64_t id; [[mongo::index]] const char *page; };'
+	mongo_py "assert 'IXSCAN' in str(db.visit.find({'page': 'a'}).explain()['queryPlanner']['winningPlan'])"
+}

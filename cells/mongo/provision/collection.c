@@ -71,14 +71,74 @@ static int indexes_create(struct link *link, const char *collection, const bson_
 			NULL);
 }
 
+/* Another program may have written 1.0 for 1. */
+static bool keys_are_same(const bson_t *a, const bson_t *b)
+{
+	bson_iter_t left, right;
+
+	if (!bson_iter_init(&left, a) || !bson_iter_init(&right, b))
+		return false;
+	while (bson_iter_next(&left))
+		if (!bson_iter_next(&right) ||
+		    strcmp(bson_iter_key(&left), bson_iter_key(&right)) != 0 ||
+		    bson_iter_as_int64(&left) != bson_iter_as_int64(&right))
+			return false;
+	return !bson_iter_next(&right);
+}
+
+struct twin {
+	bson_t key;
+	bool is_hidden;
+};
+
+static int twin_take(void *userdata, const bson_t *indexes, size_t n)
+{
+	struct twin *twin = userdata;
+	bson_iter_t at;
+	bson_t key;
+
+	for (size_t i = 0; i < n; i++)
+		if (doc_integer(&indexes[i], "hidden") && doc_find(&indexes[i], "key", &at) &&
+		    doc_open(&at, &key))
+			twin->is_hidden |= keys_are_same(&key, &twin->key);
+	return 0;
+}
+
+/*
+ * The collection has INDEX under another name, and the server takes no second one. If the
+ * owner has hidden it, ours gets one more field, which no document has.
+ */
+static int index_double(struct link *link, const char *collection, const bson_t *index)
+{
+	cell_cleanup(doc_freep) bson_t *key = NULL, *list = NULL;
+	struct twin twin = { .is_hidden =
+				     link->fault.code == FAULT_INDEX_KEY_SPECS_CONFLICT };
+	bson_iter_t at;
+	int r;
+
+	if (!doc_find(index, "key", &at) || !doc_open(&at, &twin.key))
+		return -EPROTO;
+	r = link_each(link, LINK_PLAIN, BCON_NEW("listIndexes", BCON_UTF8(collection)),
+		      twin_take, &twin);
+	if (r || !twin.is_hidden)
+		return r;
+	key = bson_copy(&twin.key);
+	(void)BSON_APPEND_INT32(key, INDEX_PREFIX, 1);
+	list = BCON_NEW("0", "{", "key", BCON_DOCUMENT(key), "name",
+			BCON_UTF8(doc_text(index, "name")), "}");
+	return indexes_create(link, collection, list);
+}
+
 static int index_build(struct link *link, const char *collection, const bson_t *index)
 {
 	cell_cleanup(doc_freep) bson_t *list = BCON_NEW("0", BCON_DOCUMENT(index));
 	int r = indexes_create(link, collection, list);
 
-	/* The collection has it under another name. */
-	if (!r || (link->fault.code == FAULT_INDEX_OPTIONS_CONFLICT &&
-		   !bson_has_field(index, "unique")))
+	if (r && !bson_has_field(index, "unique") &&
+	    (link->fault.code == FAULT_INDEX_OPTIONS_CONFLICT ||
+	     link->fault.code == FAULT_INDEX_KEY_SPECS_CONFLICT))
+		r = index_double(link, collection, index);
+	if (!r)
 		return 0;
 	return cell_wrap(cell_error_slot(link->call), r, "index %s of %s",
 			 doc_text(index, "name"), collection);

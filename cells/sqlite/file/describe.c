@@ -86,13 +86,70 @@ static int columns_read(struct db *db, struct external_table *table)
 
 /* ---- indexes and references ---- */
 
+struct collations {
+	bool differ;
+	bool lose_rule; /* values that the column takes for equal may differ in the index */
+};
+
+static int collations_compare(struct db *db, const char *table, const char *index,
+			      struct collations *ret)
+{
+	struct db_result found;
+	int r = db_run(db,
+		       "SELECT name, coll FROM pragma_index_xinfo(?1) WHERE key AND cid >= 0",
+		       DB_ARGS(db_text(index)), &found);
+
+	*ret = (struct collations){ 0 };
+	for (size_t i = 0; !r && i < found.n; i++) {
+		const char *own;
+		const int code = sqlite3_table_column_metadata(db->handle, "main", table,
+							       db_text_of(found.rows[i][0]),
+							       NULL, &own, NULL, NULL, NULL);
+
+		if (code)
+			return db_fail(db, code);
+		if (strcasecmp(own, db_text_of(found.rows[i][1])) == 0)
+			continue;
+		ret->differ = true;
+		ret->lose_rule |= strcasecmp(own, "BINARY") != 0;
+	}
+	return r;
+}
+
+int describe_collation_differs(struct db *db, const char *table, const char *index, bool *ret)
+{
+	struct collations collations;
+	const int r = collations_compare(db, table, index, &collations);
+
+	*ret = collations.differ;
+	return r;
+}
+
+/* A lookup compares as the column does. So it could find two rows of a looser unique index.
+ */
+static int index_judge(struct db *db, const char *table, const char *name,
+		       struct external_index *index)
+{
+	struct collations collations;
+	const int r = collations_compare(db, table, name, &collations);
+
+	if (collations.differ)
+		index->flaw = "has another collation than its column";
+	if (collations.lose_rule)
+		index->is_unique = index->is_primary = false;
+	/* Without its key, a table could not be used at all. */
+	index->serves_unique = index->is_primary;
+	return r;
+}
+
 /* A row for each column of each index. The primary key comes from the table itself. */
 static const char indexes_sql[] =
-	"SELECT pk - 1, name, 1, 1, '' FROM pragma_table_info(?1) WHERE pk UNION ALL "
+	"SELECT pk - 1, name, 1, 1, coalesce((SELECT name FROM pragma_index_list(?1) "
+	"WHERE origin = 'pk'), '') FROM pragma_table_info(?1) WHERE pk UNION ALL "
 	"SELECT part.seqno, part.name, list.\"unique\", 0, list.name "
 	"FROM pragma_index_list(?1) AS list, pragma_index_info(list.name) AS part "
 	"WHERE NOT partial AND origin <> 'pk' AND "
-	"NOT EXISTS (SELECT 1 FROM pragma_index_info(list.name) WHERE cid < 0) ORDER BY 5, 1";
+	"NOT EXISTS (SELECT 1 FROM pragma_index_info(list.name) WHERE cid < 0) ORDER BY 4 DESC, 5, 1";
 
 static int indexes_read(struct db *db, struct external_table *table)
 {
@@ -108,20 +165,22 @@ static int indexes_read(struct db *db, struct external_table *table)
 	names = cell_arena_calloc(db->env.arena, found.n + 1, sizeof *names);
 	if (!indexes || !names)
 		return db_no_memory(db);
-	for (size_t i = 0; i < found.n; i++) {
+	for (size_t i = 0; !r && i < found.n; i++) {
 		const struct query_value *row = found.rows[i];
 
-		if (!n || row[0].integer == 0)
+		if (!n || row[0].integer == 0) {
 			indexes[n++] =
 				(struct external_index){ .columns = &names[i],
 							 .is_unique = row[2].integer,
 							 .is_primary = row[3].integer };
+			r = index_judge(db, table->name, db_text_of(row[4]), &indexes[n - 1]);
+		}
 		names[i] = db_text_of(row[1]);
 		indexes[n - 1].n++;
 	}
 	table->indexes = indexes;
 	table->n_indexes = n;
-	return 0;
+	return r;
 }
 
 /* A foreign key that names no column refers to the primary key. */

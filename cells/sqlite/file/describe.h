@@ -11,5 +11,9 @@ struct column_facts {
 	bool is_generated;
 };
 
+/* Whether INDEX compares a column of TABLE by another collation than the column's own. */
+int describe_collation_differs(struct db *db, const char *table, const char *index,
+			       bool *ret);
+
 /* Fill in TABLE, which has its name. */
 int describe_table(struct db *db, struct external_table *table);

@@ -8,6 +8,7 @@
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
+#include <math.h>
 
 #define BATCH_BYTES (256u << 10)
 #define AHEAD_BYTES (16u << 20)
@@ -61,6 +62,13 @@ static int decimal_check(struct db *db, const struct driver_view *view, size_t c
 	return 0;
 }
 
+/* The owner may change a collation at any time, and no statement fails then. */
+static bool may_get_collation(const struct driver_view *view, size_t column)
+{
+	return view->is_external &&
+	       view->columns[column].stored->type == TABLE_COLUMN_TYPE_TEXT;
+}
+
 static int collations_read(struct db *db, struct driver_view *view)
 {
 	/* Only a statement that runs notices a changed schema. */
@@ -78,7 +86,8 @@ static int collations_read(struct db *db, struct driver_view *view)
 			r = decimal_check(db, view, i, declared, collation);
 		else if (code == SQLITE_OK)
 			view->columns[i].sorts_by_bytes =
-				strcasecmp(collation, dialect.by_bytes) == 0;
+				strcasecmp(collation, dialect.by_bytes) == 0 &&
+				!may_get_collation(view, i);
 		else if (code != SQLITE_ERROR)
 			r = db_fail(db, code);
 	}
@@ -220,6 +229,16 @@ int rows_get(struct db *db, const struct driver_view *view, const struct schema_
 	return r == DB_ROW ? row_read(&statement, view, ret) : r;
 }
 
+/* No read takes a real above 2^53 for a whole number. A trigger may change any number. */
+static bool is_rounded(const struct value *written, const struct value *stored)
+{
+	if (written->kind != VALUE_INT && written->kind != VALUE_UINT)
+		return false;
+	return stored->kind == written->kind && stored->integer != written->integer &&
+	       (double)stored->integer == (double)written->integer &&
+	       fabs((double)stored->integer) == 0x1p53;
+}
+
 /* A column such as DATETIME turns the text "7" into a number, which no read would take. */
 static int check_readable(struct db *db, const struct driver_view *view,
 			  const struct value *row)
@@ -231,6 +250,11 @@ static int check_readable(struct db *db, const struct driver_view *view,
 		if (row[i].kind == VALUE_DECIMAL && !value_equal(&row[i], &stored.values[i]))
 			return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
 					 "%s.%s stores doubles, and would round the decimal",
+					 view->name, view->columns[i].name);
+	for (size_t i = 0; !r && stored.values && i < view->schema->n_columns; i++)
+		if (is_rounded(&row[i], &stored.values[i]))
+			return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
+					 "%s.%s stores doubles, and would round the number",
 					 view->name, view->columns[i].name);
 	if (r == CELL_DATA_LOSS && !db->fault.code)
 		return cell_wrap(db->env.err, CELL_INVALID_ARGUMENT,

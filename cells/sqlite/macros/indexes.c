@@ -1,5 +1,6 @@
 #include "indexes.h"
 
+#include "../file/describe.h"
 #include "../sql/ddl.h"
 
 int indexes_drop_unused(struct db *db, const struct schema *schema)
@@ -31,9 +32,11 @@ int indexes_drop_unused(struct db *db, const struct schema *schema)
 static const char present_sql[] =
 	"SELECT (SELECT sql FROM sqlite_schema WHERE name = list.name), \"unique\", "
 	"(SELECT group_concat(coalesce(name, '?') || iif(\"desc\", ' DESC,', ','), '') "
-	"FROM pragma_index_xinfo(list.name) WHERE key) "
+	"FROM pragma_index_xinfo(list.name) WHERE key), list.name "
 	"FROM pragma_index_list(?1) AS list WHERE NOT partial "
-	"UNION ALL SELECT '', 1, iif(count(*) = 1, name || ',', '') FROM pragma_table_info(?1) WHERE pk";
+	"UNION ALL SELECT '', 1, iif(count(*) = 1, name || ',', ''), "
+	"coalesce((SELECT name FROM pragma_index_list(?1) WHERE origin = 'pk'), '') "
+	"FROM pragma_table_info(?1) WHERE pk";
 
 static int index_create(struct db *db, const char *table, const struct ddl_index *wanted)
 {
@@ -46,9 +49,16 @@ static int index_create(struct db *db, const char *table, const struct ddl_index
 		const struct ddl_index there = { .sql = db_text_of(present.rows[i][0]),
 						 .is_unique = present.rows[i][1].integer,
 						 .columns = db_text_of(present.rows[i][2]) };
+		bool differs;
 
-		if (strcmp(there.sql, wanted->sql) == 0 || ddl_index_serves(&there, wanted))
+		if (strcmp(there.sql, wanted->sql) == 0)
 			return 0;
+		if (!ddl_index_serves(&there, wanted))
+			continue;
+		r = describe_collation_differs(db, table, db_text_of(present.rows[i][3]),
+					       &differs);
+		if (r || !differs)
+			return r;
 	}
 	return db_run(db, wanted->sql, DB_NO_ARGS, NULL);
 }

@@ -167,3 +167,51 @@ remove() {
 	[[ $output == *'may or may not have it'* ]]
 	[ "$(sql 'SELECT count(*) FROM "Open Bill"')" = 2 ]
 }
+
+@test "an index with another collation does not count" {
+	sql 'CREATE TABLE odd (id INTEGER PRIMARY KEY, a TEXT NOT NULL COLLATE NOCASE, b TEXT NOT NULL,
+		c TEXT NOT NULL, d TEXT NOT NULL, e TEXT NOT NULL COLLATE NOCASE UNIQUE);
+		CREATE UNIQUE INDEX a ON odd (a COLLATE BINARY); CREATE INDEX b ON odd (b COLLATE NOCASE);
+		CREATE UNIQUE INDEX c ON odd (c) WHERE id > 5; CREATE UNIQUE INDEX d ON odd (lower(d))'
+	more='struct [[sqlite::table(external = true)]] odd { [[sqlite::key]] int64_t id; [[sqlite::unique]] const char *a;
+		[[sqlite::index]] const char *b; [[sqlite::unique]] const char *c; [[sqlite::unique]] const char *d; };'
+	run ! view "$key"
+	for text in 'no unique index on (a)' '(b) has another collation' 'no unique index on (c)' 'no unique index on (d)'; do
+		[[ $output == *"$text"* ]]
+	done
+	[ "$(cell sqlite pull odd | grep -oE '(unique|index)\(.\)')" = 'unique(e)' ]
+
+	# An adopted table gets an index of its own, which these rows do not allow.
+	sql "INSERT INTO odd VALUES (1, 'x', '', '', '1', '1'), (2, 'X', '', '', '2', '2')"
+	cp "$(cell sqlite path shop)" copy.db
+	cell -q sqlite adopt other copy.db
+	project_enter "$dir/other" other
+	echo '#include <cell/cell.h>
+		struct [[sqlite::table]] odd { [[sqlite::key]] int64_t id; [[sqlite::unique]] const char *a;
+			const char *b, *c, *d, *e; };' >own.c
+	run ! cellc $flags -c own.c
+	[[ $output == *'odd.a'* ]]
+}
+
+@test "the owner's new types and collations change no value and no range" {
+	# word COLLATION TYPE: the statements that make the table
+	word() {
+		echo "DROP TABLE IF EXISTS word; CREATE TABLE word (a TEXT NOT NULL $1, b TEXT NOT NULL,
+			n $2 NOT NULL, PRIMARY KEY (a, b));
+			INSERT INTO word VALUES ('a', 'x1', 1), ('B', 'x2', 1), ('A', 'x3', 1);"
+	}
+	sql "$(word '' INT)"
+	word 'COLLATE NOCASE' REAL >change.sql
+	more='#include <stdlib.h>
+		struct [[sqlite::table(external = true)]] word { [[sqlite::key]] const char *a; [[sqlite::key]] const char *b; int64_t n; };
+		static void show(struct word_cursor all) { for (struct word *it; (it = word_next(&all));) printf("%s", it->a);
+			printf("%s", word_end(&all) ? "!" : " "); }'
+	view "$all" 'show(word_each(call));
+		if (system(getenv("CHANGE")))
+			return 1;
+		show(word_each(call));
+		show(word_each_with_prefix(call, "a", "x"));
+		printf("%s", cell_status_name(word_put(call, &(struct word){ "z", "z", (1LL << 53) + 1 })));'
+	CHANGE="sqlite3 -cmd '.timeout 60000' $(cell sqlite path shop) <change.sql" run -0 ./shop
+	[ "$output" = 'ABa ABa a OUT_OF_RANGE' ]
+}

@@ -18,7 +18,7 @@ static int live_check(struct driver_session *s, const struct schema *declared,
 {
 	const struct table_table *table = declared->told;
 	struct external_table live = { .store = table->store,
-				       .declared = table,
+				       .declared = declared,
 				       .schema = table->schema,
 				       .name = external_table_name(table) };
 	int r = s->driver->ops->external->describe(s, &live);
@@ -71,6 +71,14 @@ static int declaration_check(struct driver_provision *p)
 	return former_check(p) ?: ops->check ? ops->check(p->session, p->after->told) : 0;
 }
 
+static bool fault_refuses(const struct driver_provision *p,
+			  const struct external_fault *fault)
+{
+	if (fault->only_inserts || fault->is_doubt)
+		return false;
+	return !fault->only_slows || driver_provision_is_compiling(p);
+}
+
 int driver_external_provision(struct driver_provision *p)
 {
 	const struct macro_attribute at = { .id = p->declared->attribute,
@@ -83,7 +91,7 @@ int driver_external_provision(struct driver_provision *p)
 	for (size_t i = 0; i < report.n; i++) {
 		const struct external_fault *it = &report.faults[i];
 
-		if (!it->only_inserts)
+		if (fault_refuses(p, it))
 			r = driver_provision_refuse(p, it->member, it->macro, "%s", it->text);
 		else if (!r)
 			cell_macro_warn(p->work, &at, "%s", it->text);

@@ -139,8 +139,9 @@ static void put_bound(struct strbuf *sql, const struct driver_view *view,
 	strbuf_put(sql, "(");
 	for (size_t i = 0; i + 1 < n; i++) {
 		put_side(sql, view, key, i, is_end, "", first);
-		strbuf_put(sql, " OR (%s = %c%zu AND (", key_column(view, key, i)->quoted,
-			   sign(view), first + i);
+		strbuf_put(sql, " OR (");
+		put_sortable(sql, view, key_column(view, key, i));
+		strbuf_put(sql, " = %c%zu AND (", sign(view), first + i);
 	}
 	put_side(sql, view, key, n - 1, is_end, "=", first);
 	for (size_t i = 0; i + 1 < n; i++)
@@ -154,9 +155,15 @@ static void put_prefix(struct strbuf *sql, const struct driver_view *view,
 	size_t last = scan->n_from - 1;
 	const struct driver_column *column = key_column(view, scan->key, last);
 
-	for (size_t i = 0; i < last; i++)
-		strbuf_put(sql, " AND %s = %c%zu", key_column(view, scan->key, i)->quoted,
-			   sign(view), i + 1);
+	for (size_t i = 0; i < last; i++) {
+		const struct driver_column *fixed = key_column(view, scan->key, i);
+
+		strbuf_put(sql, " AND %s = %c%zu", fixed->quoted, sign(view), i + 1);
+		/* Its own collation may take other values for equal. */
+		if (!fixed->sorts_by_bytes)
+			strbuf_put(sql, " AND %s COLLATE %s = %c%zu", fixed->quoted,
+				   view->dialect->by_bytes, sign(view), i + 1);
+	}
 	strbuf_put(sql, " AND ");
 	put_sortable(sql, view, column);
 	strbuf_put(sql, " >= %c%zu AND ", sign(view), last + 1);

@@ -31,6 +31,8 @@ struct external_index {
 	size_t n;
 	const char *const *columns;
 	bool is_unique, is_primary;
+	const char *flaw;   /* NULL, or why a search cannot use it after all: "is hidden" */
+	bool serves_unique; /* a key or a unique rule does not mind that */
 };
 
 /* Only a foreign key of one column that the engine enforces, within one schema. */
@@ -44,8 +46,9 @@ struct external_table {
 	const char *schema, *name; /* the caller sets these; SCHEMA as in a declaration */
 	const char *obstacle;      /* why no struct can view it: "is a view"; or NULL */
 	const char *store;         /* of the declaration; for `pull`, the engine may set it */
-	const struct table_table *declared; /* the one that is checked; NULL for `pull` */
+	const struct schema *declared; /* the one that is checked; NULL for `pull` */
 	const char *source; /* may be NULL: how its columns were found, for `pull` */
+	const char *doubt;  /* may be NULL: a likely fault; health fails, and a build warns */
 	size_t n_columns;   /* 0: there is no such table */
 	const struct external_column *columns;
 	size_t n_indexes;
