@@ -318,6 +318,7 @@ BENCH_SCALE := $(BENCH_OUT)/scale $(BENCH_OUT)/bench_cell $(BENCH_NODE) $(BENCH_
 
 include tests/bench/clients/rules.mk
 include tests/bench/app/rules.mk
+include tests/bench/shop/rules.mk
 
 # Not among bench-programs: cargo fetches its crates, and compiles for minutes.
 .PHONY: bench-rust-peers
