@@ -18,6 +18,11 @@
 
 /* How long a commit is in memory alone, so that later readers find little there. */
 #define SETTLE_AFTER_NS UINT64_C(500000000)
+/*
+ * The same in a logged store. Each flush copies whole pages and their paths, which is many
+ * times what the log has written. A longer time lets more commits share those pages.
+ */
+#define SETTLE_LOGGED_AFTER_NS UINT64_C(5000000000)
 /* Between two tries while the map cannot take it. */
 #define RETRY_NS UINT64_C(1000000000)
 /* While a writer has the lock that freezing wants. */
@@ -222,6 +227,7 @@ static void frozen_take(struct cell_store *store)
 static void *settle_run(void *userdata)
 {
 	struct cell_store *store = userdata;
+	const uint64_t after_ns = store->is_logged ? SETTLE_LOGGED_AFTER_NS : SETTLE_AFTER_NS;
 
 	pthread_mutex_lock(&store->lock);
 	while (!store->stops) {
@@ -232,9 +238,8 @@ static void *settle_run(void *userdata)
 			frozen_take(store);
 		} else if (!store->active_since_ns) {
 			(void)pthread_cond_wait(&store->work, &store->lock);
-		} else if (clock_ns(CLOCK_MONOTONIC) <
-			   store->active_since_ns + SETTLE_AFTER_NS) {
-			work_await(store, store->active_since_ns + SETTLE_AFTER_NS);
+		} else if (clock_ns(CLOCK_MONOTONIC) < store->active_since_ns + after_ns) {
+			work_await(store, store->active_since_ns + after_ns);
 		} else {
 			active_freeze(store);
 		}
