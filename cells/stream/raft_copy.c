@@ -3,6 +3,9 @@
  * "raft" says which log it belongs to, and which entry it has last. The note "raft hash" has
  * the hash of that entry, and its index: an older release does not keep it up to date.
  *
+ * The copy's commits do not wait for the disk. After a crash, the log has what the file
+ * lacks.
+ *
  * After a restore, the copy is of a log that is gone. This node then proposes a seed. If that
  * is the new log's first entry, the copy stays, and the other members fetch it.
  */
@@ -67,8 +70,8 @@ int copy_peek(struct raft *raft, struct cell_call *call)
 {
 	if (raft->copy.store.map || !path_exists(raft->folder))
 		return 0;
-	return store_open(&raft->copy.store, raft->folder, raft->self->max_bytes,
-			  cell_error_slot(call));
+	return store_open_logged(&raft->copy.store, raft->folder, raft->self->max_bytes,
+				 cell_error_slot(call));
 }
 
 static int copy_open(struct raft *raft, struct cell_call *call)
@@ -78,8 +81,8 @@ static int copy_open(struct raft *raft, struct cell_call *call)
 	int r;
 
 	if (!store->map) {
-		r = store_open(store, raft->folder, raft->self->max_bytes,
-			       cell_error_slot(call));
+		r = store_open_logged(store, raft->folder, raft->self->max_bytes,
+				      cell_error_slot(call));
 		if (r < 0)
 			return r;
 	}
@@ -436,7 +439,8 @@ static int seed_propose(struct raft *raft, struct cell_call *call)
 {
 	struct topics_entry seed;
 	struct cell_bytes entry;
-	int r = seed_make(raft, call, &seed);
+	/* No log has the copy's entries any more, and a crash must not change the seed. */
+	int r = store_flush(&raft->copy.store, call) ?: seed_make(raft, call, &seed);
 
 	if (r < 0)
 		return r;
@@ -462,6 +466,24 @@ static int own_open(struct follower *follower, struct cell_call *call)
 static uint64_t stored_index(struct follower *follower)
 {
 	return raft_of(follower)->stored;
+}
+
+/* The file may still have the index of an earlier log. */
+static uint64_t durable_index(struct follower *follower)
+{
+	struct store *store = &raft_of(follower)->copy.store;
+	uint8_t note[16];
+
+	if (!store->map || !store_note_on_disk(store, STATE_NOTE, note, sizeof note) ||
+	    cell_load_u64(note) != follower->log.incarnation)
+		return 0;
+	return cell_load_u64(note + 8);
+}
+
+/* After a failure, durable_index() stays behind. */
+static void copy_flush(struct follower *follower, struct cell_call *call)
+{
+	(void)store_flush(&raft_of(follower)->copy.store, call);
 }
 
 static bool check_room(struct follower *follower)
@@ -508,6 +530,8 @@ void copy_init(struct raft *raft)
 		.discard = copy_discard,
 		.apply = batch_take,
 		.stored = stored_index,
+		.durable = durable_index,
+		.flush = copy_flush,
 		.fetch = snapshot_fetch,
 		.install = snapshot_install,
 		.check_room = check_room,

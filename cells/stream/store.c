@@ -6,6 +6,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
+#include <cell/internal/thread.h>
 #include <endian.h>
 
 /* Both numbers bound the resident memory, whatever the size of the store. */
@@ -76,15 +77,29 @@ static int number_put(struct cell_store_txn *txn, const struct key *key, uint64_
 	return cell_store_put(txn, BYTES(*key), value, err);
 }
 
+static struct cell_store_options options_of(uint64_t max_bytes)
+{
+	return (struct cell_store_options){ .max_bytes = max_bytes,
+					    .readers = 64,
+					    .journal_bytes = JOURNAL_BYTES };
+}
+
 int store_open(struct store *store, const char *folder, uint64_t max_bytes,
 	       struct cell_error *err)
 {
-	const struct cell_store_options options = { .max_bytes = max_bytes,
-						    .readers = 64,
-						    .journal_bytes = JOURNAL_BYTES };
+	const struct cell_store_options options = options_of(max_bytes);
 
 	return folder_create(folder, err)
 		       ?: cell_store_open(&store->map, folder, &options, err);
+}
+
+int store_open_logged(struct store *store, const char *folder, uint64_t max_bytes,
+		      struct cell_error *err)
+{
+	const struct cell_store_options options = options_of(max_bytes);
+
+	return folder_create(folder, err)
+		       ?: cell_store_open_logged(&store->map, folder, &options, err);
 }
 
 void store_close(struct store *store)
@@ -395,6 +410,34 @@ int store_note(struct store *store, struct cell_call *call, const char *name,
 	if (!copy)
 		return no_memory(cell_error_slot(call), "the note %s", name);
 	*ret_value = (struct cell_bytes){ .len = value.len, .at = copy };
+	return 0;
+}
+
+bool store_note_on_disk(struct store *store, const char *name, uint8_t *out, size_t len)
+{
+	const struct key key = key_of('n', NULL, name, strlen(name));
+	struct cell_store_bytes value = { 0 };
+	READING txn = { 0 };
+
+	if (cell_store_read_settled(store->map, &txn, NULL) < 0 ||
+	    cell_store_get(&txn, BYTES(key), &value, NULL) != 0 || value.len != len)
+		return false;
+	memcpy(out, value.at, len);
+	return true;
+}
+
+static int flush_run(void *map)
+{
+	return cell_store_settle(map, NULL);
+}
+
+int store_flush(struct store *store, struct cell_call *call)
+{
+	const int r = thread_run(call, flush_run, store->map);
+
+	if (r < 0)
+		return cell_refuse(call, r, "writing the topics to their file: %s",
+				   cell_status_name(r));
 	return 0;
 }
 

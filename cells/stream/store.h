@@ -31,6 +31,13 @@ struct store {
 /* Creates FOLDER. MAX_BYTES 0: no limit. */
 int store_open(struct store *store, const char *folder, uint64_t max_bytes,
 	       struct cell_error *err);
+/* The same for the copy of a log. Its commits do not wait for the disk. */
+int store_open_logged(struct store *store, const char *folder, uint64_t max_bytes,
+		      struct cell_error *err);
+/* Write all commits of such a store to its file. */
+int store_flush(struct store *store, struct cell_call *call);
+/* Copy the note as that file has it to OUT. False unless it is there, and has LEN bytes. */
+bool store_note_on_disk(struct store *store, const char *name, uint8_t *out, size_t len);
 void store_close(struct store *store);
 
 /* Make all N CHANGES or none, durably, and write a number of RESULTS for each. */
