@@ -75,6 +75,7 @@ struct request {
 	enum op op;
 	struct catalog_peer peer; /* in whose name */
 	uint32_t max_age_ms;      /* a read may show a state so old; 0 = it is linearizable */
+	bool is_causal;           /* see <cell/internal/table/hints.h> */
 	const void *in;
 	void *out;         /* zeroed; what it points to afterwards lives in the call */
 	struct sink *sink; /* instead, for a stream */

@@ -6,6 +6,7 @@
 #include "upkeep/upkeep.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/hints.h>
 #include <cell/internal/table/outbox.h>
 
 /* OUT is the handler's: a reply, or the sink of a stream. */
@@ -14,9 +15,14 @@ static int serve_aged(struct celldb *celldb, struct cell_call *call, enum op op,
 		      void *out)
 {
 	struct stream_sink sink = { { stream_sink_send }, out };
+	const bool is_read = op == OP_GET || op == OP_SCAN || op == OP_COUNT;
+	const bool is_causal =
+		is_read && ref &&
+		hint_is_given(call, HINT_CAUSAL, cell_call_peer(call)->cell, ref->name);
 	const struct request request = { .op = op,
 					 .peer = request_peer(call),
 					 .max_age_ms = max_age_ms,
+					 .is_causal = is_causal,
 					 .in = in,
 					 .out = out,
 					 .sink = &sink.sink };

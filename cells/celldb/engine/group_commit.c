@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/condition.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/mesh_clock.h>
@@ -31,6 +32,10 @@
  * With a log, the thread waits for more jobs half as long as its last batch took, or so long.
  */
 #define LINGER_MAX_NS UINT64_C(2000000)
+/* An unhurried job waits so long for another, if the last one came within twice that time. */
+#define UNHURRIED_MS 50
+/* So many of them are worth an entry of their own. */
+#define UNHURRIED_MAX 8
 /* Asking a coordinator is harmless, and one that lives has told by then. */
 #define PATIENCE_US 900000
 
@@ -60,6 +65,9 @@ struct group {
 	unsigned n_outstanding;
 	bool is_watched, is_stopped;
 	struct lone_writer lone;
+	unsigned n_unhurried; /* jobs that wait for `company` */
+	struct condition company;
+	uint64_t hurried_ms; /* when the last other job came */
 	group_gate_fn *gate;
 	void *gate_userdata;
 };
@@ -278,7 +286,7 @@ static void linger_plan(struct group *group, const struct job *jobs, uint64_t be
 	(void)pthread_mutex_lock(&group->writer.lock);
 	group->n_expected = jobs->is_raw ? 0 : group->n_queued;
 	for (; jobs && !jobs->is_raw; jobs = jobs->next)
-		group->n_expected++;
+		group->n_expected += !jobs->is_unhurried;
 	group->linger_until_ns = now_ns + (wait_ns < LINGER_MAX_NS ? wait_ns : LINGER_MAX_NS);
 	(void)pthread_mutex_unlock(&group->writer.lock);
 }
@@ -600,10 +608,28 @@ static void engine_lend(struct group *group, struct cell_call *call)
 	(void)pthread_mutex_unlock(&group->writer.lock);
 }
 
+/* An entry of the log costs each copy a sync, however little it holds. */
+static int company_await(struct group *group, struct cell_call *call)
+{
+	int r;
+
+	if (group->n_unhurried + 1 >= UNHURRIED_MAX ||
+	    clock_ms(CLOCK_MONOTONIC) >= group->hurried_ms + 2 * UNHURRIED_MS)
+		return 0;
+	group->n_unhurried++;
+	r = condition_wait_ms(&group->company, call, UNHURRIED_MS);
+	group->n_unhurried--;
+	return r;
+}
+
 static int write_to_log(struct job **in, struct group *group, struct cell_call *call)
 {
+	/* They reach the queue before the thread is woken. */
+	condition_wake(&group->company);
+	if (!(*in)->is_unhurried)
+		group->hurried_ms = clock_ms(CLOCK_MONOTONIC);
 	if (group->n_outstanding || group->is_lent || group->n_expected > 1 ||
-	    (*in)->is_solo || (*in)->size_bytes > LONE_BYTES)
+	    group->n_unhurried || (*in)->is_solo || (*in)->size_bytes > LONE_BYTES)
 		return write_on_thread(in, group, call);
 	engine_lend(group, call);
 	write_on_loop(*in, group);
@@ -642,6 +668,11 @@ int job_wait(struct job **in, struct group *group, struct cell_call *call)
 	struct job *job = *in;
 	int r;
 
+	if (job->is_unhurried && group->engine->options.log) {
+		r = company_await(group, call);
+		if (r < 0)
+			return r;
+	}
 	if (group->gate && !job->passes_gate) {
 		r = group->gate(group->gate_userdata, call, job);
 		if (r < 0)

@@ -38,6 +38,7 @@ struct job {
 	void (*owned_free)(void *owned); /* job_free() calls it; may be NULL */
 	const struct cell_message_type *in_type;
 	bool passes_gate; /* it uses no table */
+	bool is_unhurried; /* with a log, it may wait to share the entry of another job */
 	/* group_commit.c's */
 	job_fn *run;
 	bool is_solo;            /* a transaction of its own, which the function may leave undone */

@@ -107,9 +107,9 @@ static int unary(struct forward *forward, const struct operation *operation, voi
 	return waited < 0 ? waited : lost(forward, r);
 }
 
-static int stream(struct forward *forward, const struct operation *operation,
-		  struct sink *sink)
+static int stream(struct forward *forward, const struct request *request)
 {
+	const struct operation *operation = &operations[request->op];
 	struct replica_stream_cursor cursor = replica_stream(forward->to, &forward->message);
 	const struct replica_answer *answer;
 	struct cell_error why;
@@ -125,14 +125,16 @@ static int stream(struct forward *forward, const struct operation *operation,
 			r = answer_read(forward->call, answer, operation->out, &arena, item);
 		else
 			r = no_memory(cell_error_slot(forward->call), "an item");
+		route_note_relayed(forward->replica, request, r);
 		if (r == 0)
-			r = sink->send(sink, item);
+			r = request->sink->send(request->sink, item);
 		has_begun = true;
 		cell_arena_reset(&arena);
 	}
 	cell_arena_deinit(&arena);
 	why = *cell_error(forward->call);
 	end = replica_stream_end(&cursor);
+	route_note_relayed(forward->replica, request, end);
 	if (r < 0)
 		*cell_error_slot(forward->call) = why;
 	if (r < 0 || end == 0)
@@ -178,14 +180,17 @@ int forward_to(struct replica *replica, struct cell_call *call, const char *node
 		r = peers_to(replica->context->peers, call, forward.node, &forward.to);
 	if (r < 0)
 		return r;
-	if (!operation->is_stream)
-		return unary(&forward, operation, request->out);
+	if (!operation->is_stream) {
+		r = unary(&forward, operation, request->out);
+		route_note_relayed(replica, request, r);
+		return r;
+	}
 	r = probe(&forward);
 	if (r)
 		return r;
 	if (request->op != OP_WATCH)
-		return stream(&forward, operation, request->sink);
+		return stream(&forward, request);
 	forward.to = cell_within_ms(forward.to, WATCH_MS);
-	r = stream(&forward, operation, request->sink);
+	r = stream(&forward, request);
 	return r == REPLICA_ELSEWHERE && cell_call_is_cancelled(forward.to) ? REPLICA_CUT : r;
 }

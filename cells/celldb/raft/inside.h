@@ -82,6 +82,13 @@ struct audit {
 	struct trouble trouble;
 };
 
+/* Answers of other copies that this node has passed on. A causal read must show them. */
+struct relayed {
+	uint64_t version;    /* the highest of the commits, ... */
+	uint64_t version_ns; /* ... and when the last of those was answered */
+	uint64_t other_ns;   /* when anything else was, which names no version */
+};
+
 struct replica {
 	struct replicas *all;
 	struct context *context;
@@ -109,6 +116,7 @@ struct replica {
 	uint64_t lagged_ns;      /* when a barrier last found it behind */
 	bool is_applying_pieces; /* that takes long, so no read waits for it */
 	bool has_barrier;        /* one is under way */
+	struct relayed relayed;
 	struct trouble trouble, room_trouble;
 
 	/* Leading. */
@@ -169,6 +177,8 @@ int route_here(struct replica *replica, struct cell_call *call,
 	       const struct request *request);
 /* Wait until the copy has all that was committed before SINCE_NS. Or REPLICA_ELSEWHERE. */
 int route_catch_up(struct replica *replica, struct cell_call *call, uint64_t since_ns);
+/* Another copy has answered REQUEST with STATUS, or has sent an item of its stream. */
+void route_note_relayed(struct replica *replica, const struct request *request, int status);
 
 /* ---- watch.c ---- */
 

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include "../peers.h"
+#include "../rpc/serve.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -9,6 +10,7 @@
 #include <cell/internal/path.h>
 #include <split.cell.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* While a majority is in reach, a request waits so long for a copy that answers. */
 #define PATIENCE_MS 15000
@@ -17,6 +19,10 @@
 #define AGAIN_MAX_MS 32
 /* A read waits so long for this node's copy, and then goes to the leader. */
 #define CATCH_UP_MS 250
+/* A causal read shows no older state. So a node that is cut off fails after this time. */
+#define CAUSAL_AGE_MS 4000
+/* The entry of a relayed commit is on its way. A causal read waits so long for it. */
+#define RELAYED_MS 5
 /* A lone node has many small databases. */
 #define SHARD_JOURNAL_BYTES ((size_t)1 << 20)
 
@@ -74,14 +80,65 @@ int route_catch_up(struct replica *replica, struct cell_call *call, uint64_t sin
 	return r == 0 && !replica->follower.is_following ? REPLICA_ELSEWHERE : r;
 }
 
+void route_note_relayed(struct replica *replica, const struct request *request, int status)
+{
+	struct relayed *relayed = &replica->relayed;
+	const struct table_committed *committed = request->out;
+
+	if (request->op != OP_COMMIT || status != 0) {
+		relayed->other_ns = age_clock_ns();
+		return;
+	}
+	/* The copy has the earlier ones. After a restore, their versions would be too high.
+	 */
+	if (replica->fresh_ns > relayed->version_ns)
+		relayed->version = 0;
+	relayed->version = MAX(relayed->version, committed->version);
+	relayed->version_ns = age_clock_ns();
+}
+
+static bool has_version(struct replica *replica, uint64_t version)
+{
+	struct cell_error ignored;
+	const struct view *view;
+	struct record_meta head;
+
+	return replica->copy && reader_view(replica->copy->reader, &view, &ignored) == 0 &&
+	       serve_head(view, &head, &ignored) == 0 && head.version >= version;
+}
+
+static uint64_t ns_before(uint64_t age_ms)
+{
+	const uint64_t now_ns = age_clock_ns(), age_ns = age_ms * 1000000;
+
+	return now_ns > age_ns ? now_ns - age_ns : 1;
+}
+
+/* For a causal read, the copy must have all that was committed before this time. May wait. */
+static uint64_t causal_since_ns(struct replica *replica, struct cell_call *call)
+{
+	const struct relayed relayed = replica->relayed;
+	const uint64_t since_ns = MAX(ns_before(CAUSAL_AGE_MS), relayed.other_ns + 1);
+	const uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + RELAYED_MS;
+
+	while (replica->fresh_ns <= relayed.version_ns &&
+	       !has_version(replica, relayed.version)) {
+		if (replica->fresh_ns < since_ns || clock_ms(CLOCK_MONOTONIC) >= until_ms ||
+		    condition_wait_ms(&replica->news, call, RELAYED_MS) < 0)
+			return age_clock_ns();
+	}
+	return since_ns;
+}
+
 static int read_here(struct replica *replica, struct cell_call *call,
 		     const struct request *request)
 {
-	uint64_t now_ns = age_clock_ns(), age_ns = request->max_age_ms * UINT64_C(1000000);
-	uint64_t since_ns = now_ns > age_ns ? now_ns - age_ns : 1;
+	uint64_t since_ns = ns_before(request->max_age_ms);
 	cell_cleanup(database_unrefp) struct database *db = NULL;
 	int r = 0;
 
+	if (request->is_causal)
+		since_ns = MIN(since_ns, causal_since_ns(replica, call));
 	if (!replica->copy || replica->fresh_ns < since_ns)
 		r = route_catch_up(replica, call, since_ns);
 	if (r == 0)

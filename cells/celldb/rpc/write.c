@@ -9,6 +9,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/hints.h>
 #include <cell/internal/table/turn.h>
 
 /*
@@ -68,6 +69,17 @@ static int run_small_commit(struct engine *engine, struct job *job)
 	return r;
 }
 
+static bool is_unhurried(const struct cell_call *call, const struct request *request)
+{
+	const struct table_commit_request *in = request->in;
+
+	for (size_t i = 0; i < in->n_tables; i++)
+		if (!hint_is_given(call, HINT_UNHURRIED, request->peer.cell,
+				   in->tables[i].name))
+			return false;
+	return in->n_writes > 0;
+}
+
 static int commit_by(struct database *db, struct cell_call *call,
 		     const struct request *request, job_fn *run)
 {
@@ -75,8 +87,10 @@ static int commit_by(struct database *db, struct cell_call *call,
 	cell_cleanup(job_freep) struct job *job = NULL;
 	int r = serve_job(&job, call, run, request, sizeof *out);
 
-	if (r == 0)
-		r = job_wait(&job, db->group, call);
+	if (r < 0)
+		return r;
+	job->is_unhurried = is_unhurried(call, request);
+	r = job_wait(&job, db->group, call);
 	if (r < 0)
 		return r;
 	*out = *(const struct table_committed *)job->out;
