@@ -5,6 +5,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/hints.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
 
@@ -215,7 +216,9 @@ int compat_check_run(struct cell_call *call, const struct job *job, const struct
 		return 0;
 	if (stand_in_find(job->queue->all, job->program))
 		return 0;
-	err = cell_jobs_steps_load(call, &job->queue->tables, run->key, &steps, &n);
+	/* This node has claimed the run, and its steps are older than that. */
+	err = cell_jobs_steps_load(causal_call(call), &job->queue->tables, run->key, &steps,
+				   &n);
 	for (size_t i = 0; !err && i < n; i++) {
 		if (steps[i].kind != STEP_CALL ||
 		    cell_has_step(job->queue->all, job->program, &steps[i]))

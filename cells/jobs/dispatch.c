@@ -8,6 +8,7 @@
 #include "replayed.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/hints.h>
 #include <sodium.h>
 #include <sys/param.h>
 
@@ -51,6 +52,19 @@ static int orphans_settle(struct cell_call *call, struct job *job, struct runs r
 	return 0;
 }
 
+/* The watch tells of each later change. But a lease that seems over may just be renewed. */
+static int running_read(struct cell_call *call, struct job *job, struct runs *ret_runs)
+{
+	const int err = runs_read(causal_call(call), job, JOBS_STATE_RUNNING, 0, READ_HEADS,
+				  ret_runs);
+
+	for (size_t i = 0; !err && i < ret_runs->n; i++)
+		if (policy_lease_step(&ret_runs->items[i], due_clock_now()) != DUE_WAIT)
+			return runs_read(call, job, JOBS_STATE_RUNNING, 0, READ_HEADS,
+					 ret_runs);
+	return err;
+}
+
 /* ---- starting ---- */
 
 /* Claim at most ROOM of the WAITING runs that are due, in the slots that RUNNING leaves. */
@@ -86,6 +100,10 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 			job_wake(job, run->due);
 			break;
 		}
+		if (job->yields && run->due <= now && now < run->due + JOB_YIELD_US) {
+			job_wake(job, run->due + JOB_YIELD_US);
+			break;
+		}
 		randombytes_buf(&token, sizeof token);
 		claimed[n] = *run;
 		policy_claim(&claimed[n], policy_free_slot(all, running.n + n),
@@ -100,6 +118,8 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 	job->is_claiming = n > 0;
 	err = cell_table_put_all(call, job->queue->tables.runs, claimed, n);
 	job->is_claiming = false;
+	if (n && job->queue->all->membership.is_server)
+		job->yields = err == CELL_ABORTED || err == CELL_ALREADY_EXISTS;
 	if (err && is_suspect)
 		suspect_end(job);
 	if (err)
@@ -114,7 +134,7 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 	const int64_t now = cell_time_now();
 	struct runs running, waiting = { 0 };
 	size_t room = 0;
-	int err = runs_read(call, job, JOBS_STATE_RUNNING, 0, READ_HEADS, &running);
+	int err = running_read(call, job, &running);
 
 	if (err)
 		return err;
@@ -130,7 +150,8 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 	}
 	if (running.n < policy->parallel) {
 		room = policy->parallel - running.n;
-		err = runs_read(call, job, JOBS_STATE_WAITING, room, READ_BODIES, &waiting);
+		err = runs_read(causal_call(call), job, JOBS_STATE_WAITING, room, READ_BODIES,
+				&waiting);
 		if (err)
 			return err;
 		job->oldest_due = waiting.n ? waiting.items->due : RUN_NEVER;

@@ -45,6 +45,12 @@ struct given_up {
 	char newest[RUN_ID_MAX + 1]; /* only of a workflow */
 };
 
+/*
+ * All servers hear of a due run, and all but one would claim it in vain. So one that has lost
+ * a claim leaves each run to the others for this time, until it wins again.
+ */
+#define JOB_YIELD_US (CELL_TIME_SECOND / 10)
+
 struct job {
 	struct list node;
 	struct queue *queue;
@@ -63,6 +69,7 @@ struct job {
 	int64_t hold_until; /* its program was out of reach; nothing starts before */
 	uint64_t hold_ms, retry_ms;
 	int64_t closed_until; /* its program is about to end; nothing starts before */
+	bool yields;          /* another node has won its last claim; see JOB_YIELD_US */
 	bool is_claiming;     /* so deliveries are about to start */
 	struct list deliveries, waiters;
 	uint32_t n_deliveries;

@@ -62,16 +62,20 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 {
 	const struct run *row = run ?: before;
 	struct job *job = row ? job_get(queue, row->job) : NULL;
+	int64_t yield_us;
 
 	if (!job)
 		return;
+	yield_us = job->yields ? JOB_YIELD_US : 0;
 	if (is_counted(job, before) || is_counted(job, run) || job->policy.kind == KIND_GONE)
 		job->needs_count = true;
 	if (row->state == RUN_HOLD)
 		job->needs_hold_read = true;
 	if (job->needs_count || job->needs_hold_read || job->stalled_at != CELL_TIME_MAX ||
-	    policy_is_schedule(&job->policy) || (before && runs_elsewhere(queue, before)))
+	    policy_is_schedule(&job->policy))
 		job_wake(job, 0);
+	if (before && runs_elsewhere(queue, before))
+		job_wake(job, cell_time_now() + yield_us);
 	if (!run)
 		return;
 	if (run->state >= JOBS_STATE_PAUSED)
@@ -88,7 +92,7 @@ static void on_change(struct queue *queue, const struct run *before, const struc
 	if (job->n_deliveries >= job->policy.parallel || is_stuck(run))
 		return;
 	if (!run->has_slot)
-		job_wake(job, run->due);
+		job_wake(job, MIN(run->due, RUN_NEVER - yield_us) + yield_us);
 	else if (runs_elsewhere(queue, run))
 		job_wake_for_lease(job, run);
 }

@@ -11,6 +11,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/personal_message.h>
+#include <cell/internal/table/hints.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/text.h>
 #include <cell/personal.h>
@@ -430,8 +431,9 @@ static int show(struct cell_call *call, void *self, const struct jobs_query *in,
 static int run_await(struct cell_call *call, const struct job *job, struct waiter *waiter,
 		     uint32_t state, struct run *ret_run)
 {
-	for (;;) {
-		int err = job_run_get(call, job, waiter->id, ret_run);
+	/* Only the watch causes a later read. */
+	for (struct cell_call *reading = call;; reading = causal_call(call)) {
+		int err = job_run_get(reading, job, waiter->id, ret_run);
 
 		if (err)
 			return err;

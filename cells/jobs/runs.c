@@ -4,6 +4,7 @@
 #include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/hints.h>
 #include <stdio.h>
 
 /* In one commit, with their requests. */
@@ -197,13 +198,27 @@ static int settle(struct cell_call *call, void *userdata)
 	return cell_table_put(call, tables->runs, &run);
 }
 
+/* A workflow stores its own end, and a run that is done stays so. */
+static bool is_done(struct cell_call *call, const struct job *job, const char *id,
+		    uint64_t token)
+{
+	struct run run;
+
+	return job->policy.kind == KIND_WORKFLOW &&
+	       job_run_get(causal_call(call), job, id, &run) == 0 && run.token == token &&
+	       run.state == JOBS_STATE_DONE && !run.is_cancelled;
+}
+
 int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_t token,
 		const struct outcome *outcome)
 {
 	struct change change = { .job = job, .id = id, .token = token, .outcome = *outcome };
-	int err = cell_atomically(call, settle, &change);
 	char quoted[2][2 * CELL_ERROR_TEXT_MAX];
+	int err;
 
+	if (is_done(call, job, id, token))
+		return 0;
+	err = cell_atomically(causal_call(call), settle, &change);
 	if (err || !change.is_made || !outcome->was_sent || !outcome->code)
 		return err;
 	if (outcome->was_interrupted) {
