@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/hints.h>
 #include <cell/personal_message.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -32,6 +33,7 @@ struct delivery {
 	struct place place;
 	uint64_t renew_at_ns; /* a clock that is set back must not delay it; 0: no claim */
 	bool is_claimed;
+	bool is_lost; /* another node was first */
 	/* These live in the task's call. */
 	struct mail_server server;
 	struct entry entry;
@@ -61,6 +63,12 @@ int delivery_password(struct cell_call *call, const struct mail_server *server,
 
 /* ---- the transactions ---- */
 
+/* No caller waits for them. */
+static struct cell_call *background_call(struct cell_call *call)
+{
+	return unhurried_call(causal_call(call));
+}
+
 static int claim_take(struct cell_call *call, void *userdata)
 {
 	struct delivery *it = userdata;
@@ -76,7 +84,8 @@ static int claim_take(struct cell_call *call, void *userdata)
 	if (err)
 		return err;
 	step = entry_step(entry);
-	if (step == DUE_WAIT) /* another node was first */
+	it->is_lost = step == DUE_WAIT;
+	if (it->is_lost)
 		return 0;
 	err = due_queue_is_held(&it->mailer->queue, call, "", &is_held);
 	if (err || is_held)
@@ -198,7 +207,7 @@ static void outcome_store(struct cell_call *call, struct delivery *it)
 	const struct cell_arena_mark mark = cell_mark(call);
 
 	do {
-		const int err = cell_atomically(call, claim_settle, it);
+		const int err = cell_atomically(background_call(call), claim_settle, it);
 
 		if (!err || err == CELL_NOT_FOUND)
 			return;
@@ -230,8 +239,10 @@ static void delivery_task(struct cell_call *call, void *userdata)
 {
 	struct delivery *it = userdata;
 	struct mailer *mailer = it->mailer;
-	const int err = attempt_prepare(call, it);
+	const int err = attempt_prepare(background_call(call), it);
 
+	if (!err)
+		mailer->yields = it->is_lost;
 	mailer->claim_trouble.code = 0;
 	if (err) {
 		mailer->claim_trouble = *cell_error(call);

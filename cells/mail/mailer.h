@@ -21,6 +21,8 @@ struct mailer {
 	struct list deliveries;
 	struct places places;
 	bool has_stalled; /* at the last look, stalled attempts kept a mail waiting */
+	bool yields;      /* another node has won the last claim; see YIELD_MS in queue.c */
+	uint64_t health_at_ns; /* no look updates the health before */
 	size_t n_connections;
 	struct cell_error claim_trouble; /* why the last attempt could not begin */
 	uint64_t n_attempts;

@@ -5,15 +5,30 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/deployed_mark.h>
+#include <cell/internal/table/hints.h>
 #include <sys/param.h>
 
 #define GATHER_MS 20
+/*
+ * All servers hear of a due mail, and all but one would claim it in vain. So one that has
+ * lost a claim leaves each mail to the others for this time, until it wins again.
+ */
+#define YIELD_MS 500
+/* The health takes more reads than a mail does, so not each look updates it. */
+#define HEALTH_NS UINT64_C(500000000)
 
 struct look {
 	struct mailer *mailer;
 	cell_time waits_until; /* the first mail that is not due */
 	bool has_stalled;
 };
+
+static bool is_left_to_others(const struct mailer *mailer, const struct entry *entry)
+{
+	const cell_time now = due_clock_now();
+
+	return mailer->yields && entry->due <= now && now < entry->due + YIELD_MS * 1000;
+}
 
 static int on_queued(struct cell_call *call, const struct entry *stored, void *userdata)
 {
@@ -23,6 +38,10 @@ static int on_queued(struct cell_call *call, const struct entry *stored, void *u
 
 	if (entry_step(&entry) == DUE_WAIT) {
 		look->waits_until = MIN(look->waits_until, entry.due);
+		return STORE_STOP;
+	}
+	if (is_left_to_others(look->mailer, &entry)) {
+		look->waits_until = MIN(look->waits_until, entry.due + YIELD_MS * 1000);
 		return STORE_STOP;
 	}
 	/* The attempt reports a mail that does not open. */
@@ -54,6 +73,24 @@ static int deliveries_start(struct mailer *mailer, struct cell_call *call, cell_
 				&look);
 }
 
+static int health_update_if_due(struct mailer *mailer, struct cell_call *call,
+				cell_time *next)
+{
+	const uint64_t now_ns = cell_now_ns();
+	int err;
+
+	if (now_ns < mailer->health_at_ns) {
+		*next = MIN(*next, due_clock_now() +
+					   (cell_time)(mailer->health_at_ns - now_ns) / 1000);
+		return 0;
+	}
+	err = due_queue_invite_soon(&mailer->queue, call) ?: health_update(mailer, call);
+	if (!err)
+		mailer->health_at_ns = now_ns + HEALTH_NS;
+	return err;
+}
+
+/* The watches tell of each later change, so its reads are causal. */
 static int queue_look(struct cell_call *call, void *userdata, cell_time *next)
 {
 	struct mailer *mailer = userdata;
@@ -62,12 +99,14 @@ static int queue_look(struct cell_call *call, void *userdata, cell_time *next)
 	if (err)
 		return err;
 	deliveries_renew(mailer, call, next);
+	/* The mails of this time share one look. */
+	if (mailer->yields && list_is_empty(&mailer->deliveries))
+		(void)cell_sleep_ms(call, YIELD_MS / 2);
 	if (mailer->is_draining)
 		return 0;
-	err = deliveries_start(mailer, call, next);
-	if (err)
-		return err;
-	return due_queue_invite_soon(&mailer->queue, call) ?: health_update(mailer, call);
+	call = causal_call(call);
+	return deliveries_start(mailer, call, next)
+		       ?: health_update_if_due(mailer, call, next);
 }
 
 static void queue_task(struct cell_call *call, void *userdata)

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/hints.h>
 #include <sodium.h>
 
 #define PREVIEW_BYTES 1000
@@ -13,6 +14,7 @@ struct submission {
 	const struct store *store;
 	struct entry entry;
 	struct cell_bytes message;
+	cell_time created; /* before any wait, so mails of one caller keep their order */
 	bool is_forgotten;
 };
 
@@ -68,7 +70,7 @@ static int submission_make(struct submission *it, struct cell_call *call,
 				  sizeof *entry->recipients);
 	entry->summary = (struct mail_summary){
 		.id = id_make(call, it->message),
-		.created_us = cell_time_now(),
+		.created_us = it->created,
 		.program = cell_call_peer(call)->cell,
 		.subject = in->subject,
 		.recipients = entry->recipients,
@@ -127,7 +129,7 @@ static int submit(struct cell_call *call, void *self, const struct mail_message 
 		  struct mail_receipt *out)
 {
 	struct mailer *mailer = self;
-	struct submission it = { .store = &mailer->store };
+	struct submission it = { .store = &mailer->store, .created = cell_time_now() };
 	struct mail_server server;
 	struct mail_message message = *in;
 	int err = receive(call, &message, &it.is_forgotten) ?: queue_open(mailer, call);
@@ -141,7 +143,7 @@ static int submit(struct cell_call *call, void *self, const struct mail_message 
 	if (err)
 		return err;
 	out->id = it.entry.summary.id;
-	return cell_atomically(call, submission_store, &it);
+	return cell_atomically(causal_call(call), submission_store, &it);
 }
 
 const struct mail_handlers mailer_rpc = { .send = submit, .check = check };
