@@ -5,6 +5,7 @@
 #include "state.h"
 
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/table/hints.h>
 #include <cell/own.h>
 
 /* An id outlasts its event in the topic. */
@@ -118,7 +119,8 @@ int counts_write(struct analytics *analytics, struct cell_call *call,
 			  ?: cell_own_table(call, &seen_table, &counting.seen);
 
 	if (!err)
-		err = cell_atomically(call, batch_count, &counting);
+		err = cell_atomically(unhurried_call(causal_call(call)), batch_count,
+				      &counting);
 	if (!err)
 		analytics->n_counted += counting.n_new;
 	return err;

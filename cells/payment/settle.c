@@ -12,6 +12,7 @@
 #include "stripe.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/table/hints.h>
 #include <cell/internal/text.h>
 #include <core.cell.h>
 #include <jobs_cancel.cell.h>
@@ -111,7 +112,7 @@ static int compare_and_put(struct cell_call *call, void *userdata)
 
 static int save(struct cell_call *call, struct work *work)
 {
-	const int err = cell_atomically(call, compare_and_put, work);
+	const int err = cell_atomically(causal_call(call), compare_and_put, work);
 
 	if (err)
 		return err;
@@ -501,7 +502,7 @@ int settle(struct payments *all, struct cell_call *call, const struct change *ch
 	   struct payment_record *ret_record)
 {
 	struct work work = { .all = all, .change = change };
-	int err = cell_atomically(call, change_store, &work);
+	int err = cell_atomically(causal_call(call), change_store, &work);
 
 	if (!err && change->when == PAYMENT_WHEN_NOW && needs_stripe(&work.record))
 		err = attempts_run_unless_held(call, &work);

@@ -8,6 +8,8 @@
 #include <sys/param.h>
 
 #define GATHER_MS 50
+/* Each charge asks for a look on every server, and seldom leaves work for it. */
+#define REST_MS 500
 
 #define REFUSAL_CHECK_US (2 * CELL_TIME_SECOND)
 /* The search reads all payments that wait for a customer, so not each look makes one. */
@@ -180,6 +182,7 @@ static void sweep_task(struct cell_call *call, void *userdata)
 					    .userdata = all,
 					    .wake = &all->wake,
 					    .gather_ms = GATHER_MS,
+					    .rest_ms = REST_MS,
 					    .failure = "this node cannot finish payments" });
 }
 

@@ -1,6 +1,7 @@
 #include <cell/internal/due_worker.h>
 
 #include <cell/internal/backoff.h>
+#include <sys/param.h>
 
 /* After a look or a watch has failed. */
 #define PAUSE_FIRST_MS 100
@@ -16,6 +17,15 @@ static int look_run(struct cell_call *call, void *userdata)
 	struct look *look = userdata;
 
 	return look->worker->look(call, look->worker->userdata, &look->next);
+}
+
+/* It ends early if work is due at NEXT. */
+static void rest(struct cell_call *call, uint64_t ms, cell_time next)
+{
+	const cell_time now = due_clock_now();
+
+	if (ms && next > now)
+		(void)cell_sleep_ms(call, MIN(ms, (uint64_t)(next - now) / 1000));
 }
 
 void due_work(struct cell_call *call, struct due_worker worker)
@@ -35,6 +45,7 @@ void due_work(struct cell_call *call, struct due_worker worker)
 			pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS);
 		} else {
 			pause_ms = 0;
+			rest(call, worker.rest_ms, look.next);
 			due_wait(call, worker.wake, began, look.next);
 		}
 		cell_rewind(call, mark);

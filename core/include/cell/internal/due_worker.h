@@ -34,6 +34,7 @@ struct due_worker {
 	void *userdata;
 	struct cell_event *wake; /* it asks for a look */
 	uint64_t gather_ms;      /* changes within this time share one look */
+	uint64_t rest_ms;        /* WAKE starts no look so soon after the last */
 	const char *failure;     /* health puts this before the error of a look */
 };
 
