@@ -65,6 +65,7 @@ struct outbox {
 	struct outbox_trouble trouble; /* with the database; only the timer starts it then */
 	uint64_t read_at_ns;           /* the earliest time to read past entries again */
 	uint64_t renew_at_ns; /* 0: it has no lease */
+	uint64_t write_ns;    /* how long the last commit of the lease took */
 	size_t n_sent;        /* and not yet deleted */
 	struct outbox_id sent[OUTBOX_BATCH];
 };

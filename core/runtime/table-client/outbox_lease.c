@@ -10,6 +10,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/due.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/hints.h>
 #include <stdio.h>
 
 /* After a crash, entries wait so long. */
@@ -24,7 +25,7 @@ static int lease_write(struct cell_call *call, const struct cell_table *table,
 		       const struct outbox_row *mine, uint64_t *ret_ms)
 {
 	struct outbox_row found;
-	int r = cell_table_get(call, table, 0, &lease_key, &found);
+	int r = cell_table_get(causal_call(call), table, 0, &lease_key, &found);
 	const cell_time now = (cell_time)clock_us(CLOCK_REALTIME);
 
 	if (r == 0 && !found.joins && strcmp(found.cell, mine->cell) != 0 &&
@@ -72,6 +73,7 @@ int outbox_lease(struct cell_call *call, struct outbox *outbox,
 	const uint64_t began_ns = cell_now_ns();
 	int r = lease_commit(call, outbox, table, ms, false, ret_ms);
 
+	outbox->write_ns = cell_now_ns() - began_ns;
 	/* A full database takes no lease. Only sending makes room in it. */
 	if (r == CELL_RESOURCE_EXHAUSTED)
 		r = 0;

@@ -1,4 +1,4 @@
-/* Sends the entries of one receiver, one call after the other. */
+/* Sends the entries of one receiver, one call after the other. Only mails overlap. */
 #include "outbox.h"
 
 #include "../libcell/wire/entries.h"
@@ -19,6 +19,8 @@
 
 #define JOINED_BYTES   ((size_t)1 << 20)
 #define BACKOFF_MAX_MS 2000
+/* Mails that are handed over at once. */
+#define MAILS_MAX 32
 /* An entry waits so long for an instance that may send it. */
 #define DENIED_MAX_NS (UINT64_C(30) * 1000000000)
 /* So long an entry that fails keeps the later ones from being tried. */
@@ -133,9 +135,16 @@ static int context_restore(struct cell_call **call, const struct outbox_row *row
 	return 0;
 }
 
-/* Call the method of ROW with REQUEST. Returns its status, or NO_GRANT. */
-static int invoke(struct cell_call *task, const struct outbox_row *row,
-		  const struct cell_raw *request)
+/* A call that is under way. It must stay in its place. */
+struct sending {
+	struct cell_method method;
+	struct cell_raw request;
+	struct cell_future future;
+};
+
+/* Begin to call the method of ROW with IT's request. Returns 0, an error, or NO_GRANT. */
+static int sending_start(struct cell_call *task, const struct outbox_row *row,
+			 struct sending *it)
 {
 	static struct cell_ref none = { .cell = "" };
 	struct runtime *rt = task->root->rt;
@@ -149,7 +158,6 @@ static int invoke(struct cell_call *task, const struct outbox_row *row,
 					    .in = &cell_raw_type,
 					    .out = &cell_raw_type };
 	struct connection *conn = NULL;
-	struct cell_future future;
 	int r = outbox_may_be_mocked(rt) ? 0
 					 : call_connect_unhooked(call, &none, &method,
 								 call->deadline_ns, &conn);
@@ -165,9 +173,20 @@ static int invoke(struct cell_call *task, const struct outbox_row *row,
 		r = context_restore(&call, row);
 	if (r < 0)
 		return r;
-	future = cell_invoke_start(call, &none, &method, request);
-	r = future.err ?: cell_invoke_wait(&future, &(struct cell_raw){ 0 });
-	call->root->has_trace = false;
+	it->method = method;
+	it->future = cell_invoke_start(call, &none, &it->method, &it->request);
+	return it->future.err;
+}
+
+/* Call the method of ROW with REQUEST. Returns its status, or NO_GRANT. */
+static int invoke(struct cell_call *task, const struct outbox_row *row,
+		  const struct cell_raw *request)
+{
+	struct sending it = { .request = *request };
+	const int r = sending_start(task, row, &it)
+			      ?: cell_invoke_wait(&it.future, &(struct cell_raw){ 0 });
+
+	task->root->has_trace = false;
 	return r;
 }
 
@@ -182,7 +201,8 @@ static bool can_join(const struct outbox_row *row)
 }
 
 /* The receiver gets an ordinary call. An entry waits for a key that is out of reach. */
-static int row_send(struct cell_call *task, const struct outbox_row *row)
+static int request_open(struct cell_call *task, const struct outbox_row *row,
+			struct cell_raw *ret_request)
 {
 	struct cell_bytes request = request_of(row);
 	const int r = cell_personal_open_message(task, &request);
@@ -191,8 +211,63 @@ static int row_send(struct cell_call *task, const struct outbox_row *row)
 		return NO_GRANT;
 	if (r < 0)
 		return r;
-	return invoke(task, row,
-		      &(struct cell_raw){ .bytes = request.at, .len = request.len });
+	*ret_request = (struct cell_raw){ .bytes = request.at, .len = request.len };
+	return 0;
+}
+
+static int row_send(struct cell_call *task, const struct outbox_row *row)
+{
+	struct cell_raw request = { 0 };
+
+	return request_open(task, row, &request) ?: invoke(task, row, &request);
+}
+
+/* How many of the first MAX ROWS are mails that may go at once. */
+static size_t mails_count(const struct outbox_row *rows, size_t max)
+{
+	size_t n = 0, bytes = 0;
+
+	for (; n < max && n < MAILS_MAX; n++) {
+		bytes += rows[n].n_request;
+		if (bytes > JOINED_BYTES || strcmp(rows[n].cell, "mail") != 0 ||
+		    strcmp(rows[n].method, "cell.mail.v1.Mail/Send") != 0)
+			break;
+	}
+	return n;
+}
+
+/*
+ * Mails have no order, and each call waits for a commit. So N of them go at once, and share
+ * it. Those behind one that fails are sent again, and the cell mail knows them by their keys.
+ * Returns the status of the first. *ret_n of them have that status.
+ */
+static int mails_send(struct cell_call *task, const struct outbox_row *rows, size_t n,
+		      size_t *ret_n)
+{
+	struct sending *all = cell_arena_calloc(cell_arena(task), n, sizeof *all);
+	size_t n_started = 0, n_sent;
+	int r = 0;
+
+	*ret_n = 1;
+	if (!all)
+		return no_memory(cell_error_slot(task), "the outbox");
+	for (; n_started < n; n_started++) {
+		r = request_open(task, &rows[n_started], &all[n_started].request)
+			    ?: sending_start(task, &rows[n_started], &all[n_started]);
+		task->root->has_trace = false;
+		if (r != 0)
+			break;
+	}
+	/* Backwards, so the error that stays in TASK is that of the first. */
+	n_sent = n_started;
+	for (size_t i = n_started; i-- > 0;) {
+		r = cell_invoke_wait(&all[i].future, &(struct cell_raw){ 0 });
+		if (r < 0)
+			n_sent = i;
+	}
+	if (n_sent)
+		*ret_n = n_sent;
+	return r;
 }
 
 /* Send ROWS[0], and as many of the next MAX - 1 as can join it. *ret_n is always set. */
@@ -322,11 +397,16 @@ static int batch_send(struct cell_call *call, struct outbox_receiver *receiver)
 	while (receiver->n_done < receiver->n_rows && outbox->renew_at_ns) {
 		struct outbox_row *row = &receiver->rows[receiver->n_done];
 		const size_t left = receiver->n_rows - receiver->n_done;
+		const size_t n_mails = mails_count(row, left);
 		bool is_denied;
 		int r;
 
 		cell_rewind(call, mark);
-		r = rows_send(call, row, max < left ? max : left, &n);
+		if (n_mails > 1 && !receiver->trouble.backoff_ms &&
+		    !outbox_may_be_mocked(call->root->rt))
+			r = mails_send(call, row, n_mails, &n);
+		else
+			r = rows_send(call, row, max < left ? max : left, &n);
 		is_denied = r == NO_GRANT;
 		if (!is_denied)
 			receiver->denied_at_ns = 0;

@@ -11,6 +11,8 @@
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/hints.h>
+#include <sys/param.h>
 
 #define MS UINT64_C(1000000)
 
@@ -64,11 +66,15 @@ static size_t busy_count(const struct outbox *outbox)
 
 /* --- reading --------------------------------------------------------------------------- */
 
+/*
+ * A causal read has this instance's own entries. After a commit of the lease, it also has all
+ * that other instances have left to this one.
+ */
 static struct cell_cursor waiting_scan(const struct round *round, uint64_t limit)
 {
 	static const struct outbox_row waiting = { .state = OUTBOX_WAITING };
 
-	return cell_table_scan(round->call, round->table,
+	return cell_table_scan(causal_call(round->call), round->table,
 			       &(struct cell_scan){ .from = &waiting,
 						    .n_from = 1,
 						    .to = &waiting,
@@ -189,14 +195,18 @@ static void receiver_collect(struct outbox *outbox, struct outbox_receiver *rece
 static int sent_delete(const struct round *round, bool may_end)
 {
 	struct outbox *outbox = round->outbox;
+	struct cell_call *call = round->call;
 	struct outbox_receiver *receiver;
 
 	outbox_receivers_walk(receiver,
 			      outbox) if (receiver->n_rows && !receiver->is_sending &&
 					  outbox->n_sent + receiver->n_done <= OUTBOX_BATCH)
 		receiver_collect(outbox, receiver);
-	return outbox_delete_sent(round->call, outbox, round->table,
-				  may_end && list_is_empty(&outbox->receivers));
+	may_end = may_end && list_is_empty(&outbox->receivers);
+	/* The commit of the next entry ends that wait, so it delays none. */
+	if (may_end && !outbox->has_news && !is_leaving(outbox))
+		call = unhurried_call(call);
+	return outbox_delete_sent(call, outbox, round->table, may_end);
 }
 
 /* No entry waits, so no receiver needs another try. */
@@ -212,7 +222,7 @@ static int round_end_empty(const struct round *round)
 
 static int round_send(struct round *round)
 {
-	uint64_t began_ns;
+	uint64_t began_ns, write_ns;
 	int r = receivers_start(round);
 
 	if (r < 0)
@@ -220,8 +230,9 @@ static int round_send(struct round *round)
 	receivers_await(round);
 	began_ns = cell_now_ns();
 	r = sent_delete(round, !round->is_full);
-	round->wait_ms =
-		round->is_full ? 0 : 1 + PAUSE_WRITES * (cell_now_ns() - began_ns) / MS;
+	/* An unhurried commit says nothing about the disk. */
+	write_ns = MIN(cell_now_ns() - began_ns, round->outbox->write_ns);
+	round->wait_ms = round->is_full ? 0 : 1 + PAUSE_WRITES * write_ns / MS;
 	if (round->wait_ms > PAUSE_MAX_MS)
 		round->wait_ms = PAUSE_MAX_MS;
 	return r;
