@@ -11,7 +11,7 @@ struct [[cell::message, mail::template("receipt.txt"),
 	struct purchase purchase;
 };
 
-[[stream::subscribe("shop-sales", group = "shop-receipts"), db::atomic]]
+[[stream::subscribe("shop-sales", group = "shop-receipts", parallel = 32), db::atomic]]
 static int mail_receipt(struct cell_call *call, const struct sale *in)
 {
 	char euros[32];
