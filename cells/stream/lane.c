@@ -94,7 +94,8 @@ static int position_store(struct lane *lane, struct cell_call *call)
 
 static int commit_step(struct lane *lane, struct cell_call *call)
 {
-	int r = cell_sleep_ms(call, COMMIT_MS);
+	/* All lanes wake at the same moments, so their positions share a write. */
+	int r = cell_sleep_ms(call, COMMIT_MS - clock_ms(CLOCK_MONOTONIC) % COMMIT_MS);
 
 	if (r < 0)
 		return r;
