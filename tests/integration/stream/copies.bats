@@ -83,6 +83,17 @@ advice_on() { mesh_on "$1" cell health stream 2>&1 | grep -om1 'cell consensus d
 	until_so 30 mesh_on 1 is_healthy
 }
 
+@test "copies that are all killed before they write their files get each message from the log" {
+	topic_start
+	publish 1 5
+	mesh_kill 1 2 3
+	for n in 1 2 3; do mesh_again $n; done
+	start consensus 1 2 3
+	start stream 1 2 3
+	all_have 5
+	[ "$(cell stream tail orders -n 99 --json | jq .value.id | xargs)" = '1 2 3 4 5' ]
+}
+
 @test "a copy that is ahead of its log skips no message when the cluster goes on" {
 	topic_start
 	stop stream 3
