@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include <cell/cell.h>
@@ -19,8 +20,9 @@
 /* How long a commit is in memory alone, so that later readers find little there. */
 #define SETTLE_AFTER_NS UINT64_C(500000000)
 /*
- * The same in a logged store. Each flush copies whole pages and their paths, which is many
- * times what the log has written. A longer time lets more commits share those pages.
+ * The same in a logged store that gets commits without such a pause. Each flush copies whole
+ * pages and their paths, which is many times what the log has written. A longer time lets more
+ * commits share those pages.
  */
 #define SETTLE_LOGGED_AFTER_NS UINT64_C(5000000000)
 /* Between two tries while the map cannot take it. */
@@ -224,10 +226,18 @@ static void frozen_take(struct cell_store *store)
 	pthread_mutex_lock(&store->lock);
 }
 
+/* With `lock`. */
+static uint64_t active_due_ns(const struct cell_store *store)
+{
+	if (!store->is_logged)
+		return store->active_since_ns + SETTLE_AFTER_NS;
+	return MIN(store->committed_ns + SETTLE_AFTER_NS,
+		   store->active_since_ns + SETTLE_LOGGED_AFTER_NS);
+}
+
 static void *settle_run(void *userdata)
 {
 	struct cell_store *store = userdata;
-	const uint64_t after_ns = store->is_logged ? SETTLE_LOGGED_AFTER_NS : SETTLE_AFTER_NS;
 
 	pthread_mutex_lock(&store->lock);
 	while (!store->stops) {
@@ -238,8 +248,8 @@ static void *settle_run(void *userdata)
 			frozen_take(store);
 		} else if (!store->active_since_ns) {
 			(void)pthread_cond_wait(&store->work, &store->lock);
-		} else if (clock_ns(CLOCK_MONOTONIC) < store->active_since_ns + after_ns) {
-			work_await(store, store->active_since_ns + after_ns);
+		} else if (clock_ns(CLOCK_MONOTONIC) < active_due_ns(store)) {
+			work_await(store, active_due_ns(store));
 		} else {
 			active_freeze(store);
 		}
@@ -660,8 +670,9 @@ static void publish(struct cell_store_txn *txn, struct recent *next)
 
 	pthread_mutex_lock(&store->lock);
 	commit_show(txn);
+	store->committed_ns = clock_ns(CLOCK_MONOTONIC);
 	if (!store->active_since_ns) {
-		store->active_since_ns = clock_ns(CLOCK_MONOTONIC);
+		store->active_since_ns = store->committed_ns;
 		if (!next)
 			pthread_cond_signal(&store->work);
 	}
