@@ -21,7 +21,7 @@
 
 struct options {
 	const char *op, *etcd, *table, *engine, *dqlite, *postgres, *prefix, *until;
-	uint64_t clients, keys, value_bytes, count, time_ns, timeout_ns;
+	uint64_t clients, keys, value_bytes, count, time_ns, timeout_ns, pause_ns;
 };
 
 #define AT(member) offsetof(struct options, member)
@@ -40,6 +40,7 @@ static const struct opts_option option_table[] = {
 	{ 0, "value", OPTS_SIZE, AT(value_bytes), "SIZE", .help = "of a value (256)",
 	  .min = 1, .max = LOAD_VALUE_MAX },
 	{ 0, "timeout", OPTS_DURATION, AT(timeout_ns), "TIME", .help = "of a call (5s)" },
+	{ 0, "pause", OPTS_DURATION, AT(pause_ns), "TIME", .help = "after each good call" },
 	{ 0, "until", OPTS_TEXT, AT(until), "WHAT",
 	  .help = "end when a call after SIGUSR1 is done or refused",
 	  .choices = "done|refused" },
@@ -202,6 +203,8 @@ static void client_run(struct cell_call *call, void *userdata)
 		if (err) {
 			load->last_error = *cell_error(call);
 			(void)cell_sleep_ms(call, PAUSE_MS);
+		} else if (options->pause_ns) {
+			(void)cell_sleep_ms(call, options->pause_ns / 1000000);
 		}
 		cell_rewind(call, mark);
 	}

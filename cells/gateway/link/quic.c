@@ -3,12 +3,18 @@
  *
  * The other end is answered at the end of the loop's turn, when the link is flushed: nothing
  * may call into ngtcp2 from a callback of its own.
+ *
+ * Late acknowledgements save wake-ups, but the sender notices the loss of its last packet as
+ * late. So a link that has waited in vain counts as lossy for a while. It then follows its
+ * last packet with a probe, and the other end answers a packet without new bytes at once.
  */
 #include "quic_inside.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/timer.h>
 #include <string.h>
+#include <sys/param.h>
 
 /*
  * UDP says nothing when a program at the other end dies, but to who sends: so the other end
@@ -21,6 +27,13 @@
 #define REFUSALS_MAX 3
 /* With less between the ends packets are not paced: the loop cannot wait less than 1 ms. */
 #define PACED_RTT_NS (5 * QUIC_MS)
+/* On a lossy link, an answer waits only so long for a packet that can carry it. */
+#define QUICK_ANSWER_NS (2 * QUIC_MS)
+/* A probe leaves when a quick answer is overdue, by timers that are right to a millisecond. */
+#define PROBE_NS (5 * QUIC_MS)
+#define LOSSY_NS (10000 * QUIC_MS)
+/* So many bytes may fill the smallest congestion window, and are acknowledged at once. */
+#define UNANSWERED_BYTES (2 * NGTCP2_MAX_UDP_PAYLOAD_SIZE)
 
 static struct quic *quic_of(struct link *link)
 {
@@ -85,33 +98,58 @@ static void failed(struct quic *quic, int error)
 
 /* ---- time -------------------------------------------------------------------------- */
 
-static void expiry_set(struct quic *quic, uint64_t now)
+static ngtcp2_conn_info info_of(const struct quic *quic)
 {
-	uint64_t at = ngtcp2_conn_get_expiry(quic->conn);
+	ngtcp2_conn_info info;
 
-	if (at < quic->answer_at)
-		at = quic->answer_at;
-	/* A timer that runs out early costs less than one that is set for every packet. */
-	if (ev_is_active(&quic->expiry) && at >= quic->expires_at)
-		return;
-	quic->expires_at = at;
-	ev_timer_stop(quic->link.loop, &quic->expiry);
-	if (at == UINT64_MAX)
-		return;
-	ev_timer_set(&quic->expiry, at > now ? (double)(at - now) / 1e9 : 0, 0);
-	ev_timer_start(quic->link.loop, &quic->expiry);
+	ngtcp2_conn_get_conn_info(quic->conn, &info);
+	return info;
 }
 
-/* How often the other end is asked whether it is there. */
+/* A timer that ran out early would wake this process, so it moves with each packet. */
+static void expiry_set(struct quic *quic)
+{
+	uint64_t at = MAX(ngtcp2_conn_get_expiry(quic->conn), quic->answer_at);
+
+	if (ev_is_active(&quic->expiry) && at == quic->expires_at)
+		return;
+	quic->expires_at = at;
+	timer_start_at(quic->link.loop, &quic->expiry, at);
+}
+
+static void loss_note(struct quic *quic, uint64_t now)
+{
+	quic->lossy_until = now + LOSSY_NS;
+}
+
+static void loss_look(struct quic *quic, const ngtcp2_conn_info *info, uint64_t now)
+{
+	if (!quic->link.n_held)
+		quic->waiting_since = 0;
+	else if (!quic->waiting_since)
+		quic->waiting_since = now;
+	else if (now - quic->waiting_since > info->smoothed_rtt + QUIC_ANSWER_MAX_NS)
+		loss_note(quic, now);
+}
+
+/* How long a quick answer may take. The smoothed round trip can include late answers. */
+static uint64_t probe_ns(const ngtcp2_conn_info *info)
+{
+	return 2 * MIN(info->min_rtt, info->smoothed_rtt) + PROBE_NS;
+}
+
+/* Set the silence after which the other end is asked whether it is there. */
 static void keep_alive(struct quic *quic, uint64_t now)
 {
-	bool is_idle = now - quic->active_at > IDLE_AFTER_NS;
+	const ngtcp2_conn_info info = info_of(quic);
+	uint64_t timeout_ns = KEEP_ALIVE_NS;
 
-	if (is_idle == quic->is_idle)
-		return;
-	quic->is_idle = is_idle;
-	ngtcp2_conn_set_keep_alive_timeout(quic->conn,
-					   is_idle ? KEEP_ALIVE_IDLE_NS : KEEP_ALIVE_NS);
+	loss_look(quic, &info, now);
+	if (now - quic->active_at > IDLE_AFTER_NS)
+		timeout_ns = KEEP_ALIVE_IDLE_NS;
+	if (now < quic->lossy_until && info.bytes_in_flight)
+		timeout_ns = MIN(timeout_ns, probe_ns(&info) << MIN(quic->n_timeouts, 10));
+	ngtcp2_conn_set_keep_alive_timeout(quic->conn, timeout_ns);
 }
 
 void quic_on_expiry(struct ev_loop *, ev_timer *timer, int)
@@ -119,6 +157,7 @@ void quic_on_expiry(struct ev_loop *, ev_timer *timer, int)
 	struct quic *quic = cell_container_of(timer, struct quic, expiry);
 	int r = ngtcp2_conn_handle_expiry(quic->conn, clock_ns(CLOCK_MONOTONIC));
 
+	quic->n_timeouts++;
 	if (r != 0)
 		failed(quic, r);
 	link_wake(&quic->link);
@@ -157,14 +196,6 @@ static ngtcp2_ssize packet_write(struct quic *quic, ngtcp2_path *path, uint8_t *
 		else if (n != NGTCP2_ERR_WRITE_MORE)
 			return n;
 	}
-}
-
-static ngtcp2_conn_info info_of(const struct quic *quic)
-{
-	ngtcp2_conn_info info;
-
-	ngtcp2_conn_get_conn_info(quic->conn, &info);
-	return info;
 }
 
 static bool has_unsent(const struct link *link)
@@ -212,10 +243,11 @@ static bool packets_write(struct quic *quic, uint64_t now)
 	return quic_port_flush(quic->port);
 }
 
-/* We have nothing to say but that something came: of two packets the other end must hear. */
+/* We have nothing to say but that a little has come. */
 static bool may_answer_later(const struct quic *quic, uint64_t now)
 {
-	if (quic->link.state != LINK_UP || now >= quic->answer_at || quic->n_unanswered > 1)
+	if (quic->link.state != LINK_UP || now >= quic->answer_at ||
+	    quic->unanswered_bytes >= UNANSWERED_BYTES)
 		return false;
 	return !has_unsent(&quic->link);
 }
@@ -226,13 +258,20 @@ static void quic_flush(struct link *link)
 	uint64_t now = clock_ns(CLOCK_MONOTONIC);
 
 	if (!may_answer_later(quic, now)) {
-		quic->n_unanswered = 0;
+		quic->unanswered_bytes = 0;
 		quic->answer_at = 0;
 		if (!packets_write(quic, now) || link->state == LINK_ENDED)
 			return;
 	}
 	keep_alive(quic, now);
-	expiry_set(quic, now);
+	expiry_set(quic);
+}
+
+/* The other end may wait for the credit of the bytes that were taken meanwhile. */
+static void quic_go_on(struct link *link)
+{
+	quic_of(link)->answer_at = 0;
+	link_wake(link);
 }
 
 /* ---- receiving --------------------------------------------------------------------- */
@@ -249,12 +288,18 @@ static void say_again(struct quic *quic, const struct quic_path *path)
 	quic_port_add(quic->port, path, quic->closing_len);
 }
 
-static void received(struct quic *quic, uint64_t now)
+static void received(struct quic *quic, size_t len, uint64_t now)
 {
-	quic->n_refusals = 0;
-	quic->n_unanswered += quic->active_at == now;
-	if (quic->answer_at == 0)
+	/* Without new bytes for a lane, it may be a probe, or may follow a lost packet. */
+	if (!quic->has_new_bytes)
+		quic->answer_at = now;
+	else if (!quic->answer_at && now < quic->lossy_until)
+		quic->answer_at = now + QUICK_ANSWER_NS;
+	else if (!quic->answer_at)
 		quic->answer_at = now + QUIC_ANSWER_NS;
+	quic->unanswered_bytes += len;
+	quic->n_refusals = 0;
+	quic->n_timeouts = 0;
 }
 
 void quic_receive(struct quic *quic, const struct quic_path *path, const uint8_t *bytes,
@@ -271,9 +316,10 @@ void quic_receive(struct quic *quic, const struct quic_path *path, const uint8_t
 	}
 	if (quic->link.state == LINK_ENDED || quic->is_lost)
 		return;
+	quic->has_new_bytes = false;
 	r = ngtcp2_conn_read_pkt(quic->conn, &view, NULL, bytes, len, now);
 	if (r == 0)
-		received(quic, now);
+		received(quic, len, now);
 	else
 		failed(quic, r);
 	link_wake(&quic->link);
@@ -281,10 +327,14 @@ void quic_receive(struct quic *quic, const struct quic_path *path, const uint8_t
 
 void quic_refused(struct quic *quic)
 {
-	if (quic->link.state == LINK_UP && ++quic->n_refusals < REFUSALS_MAX)
-		return;
-	quic->is_lost = true;
-	link_end(&quic->link, CELL_UNAVAILABLE, "%s", strerror(ECONNREFUSED));
+	if (quic->link.state == LINK_UP && ++quic->n_refusals < REFUSALS_MAX) {
+		/* Probes bring the next refusals soon. */
+		loss_note(quic, clock_ns(CLOCK_MONOTONIC));
+		quic->answer_at = 0;
+	} else {
+		quic->is_lost = true;
+		link_end(&quic->link, CELL_UNAVAILABLE, "%s", strerror(ECONNREFUSED));
+	}
 	link_wake(&quic->link);
 }
 
@@ -326,7 +376,8 @@ static void closing_write(struct quic *quic, uint64_t now)
 /* How long the other end may still send what it sent before it heard of the end. */
 static unsigned closing_ms(const struct quic *quic)
 {
-	uint64_t time_ms = 3 * ngtcp2_conn_get_pto(quic->conn) / QUIC_MS;
+	const ngtcp2_conn_info info = info_of(quic);
+	uint64_t time_ms = 3 * probe_ns(&info) / QUIC_MS;
 
 	return time_ms < LINK_PARTING_MS ? (unsigned)time_ms : LINK_PARTING_MS;
 }
@@ -340,8 +391,13 @@ static void quic_part(struct link *link)
 	if (quic->closing_len > 0)
 		return;
 	if (!quic->is_lost && link->by_us && quic->is_agreed && link->n_held > 0) {
-		if (packets_write(quic, now))
-			expiry_set(quic, now);
+		/* A probe asks for the last acknowledgement. */
+		loss_note(quic, now);
+		quic->answer_at = 0;
+		if (packets_write(quic, now)) {
+			keep_alive(quic, now);
+			expiry_set(quic);
+		}
 	} else if (!quic->is_lost) {
 		ev_timer_stop(link->loop, &quic->expiry);
 		closing_write(quic, now);
@@ -388,5 +444,5 @@ const struct link_carrier quic_carrier = {
 	.deinit = quic_deinit,
 	.rtt_us = quic_rtt_us,
 	.taken = quic_taken,
-	.go_on = link_wake,
+	.go_on = quic_go_on,
 };

@@ -20,14 +20,12 @@
 /* Who says nothing for so long, not even that it is there, is gone. */
 #define QUIC_SILENCE_NS (15000 * QUIC_MS)
 /*
- * What came alone is acknowledged by what is sent next, if that is within so long: most
- * packets are requests, and a reply is on its way. ngtcp2 would wait for an eighth of the
- * round trip.
+ * A packet that only acknowledges wakes both gateways. So a few small packets are acknowledged
+ * by whatever is sent next, within so long: a reply, or Raft's next heartbeat.
  */
-#define QUIC_ANSWER_NS (2 * QUIC_MS)
-/* What the other end is promised, and so waits beyond a round trip before it sends again: the
- * above, with timers that are right to a millisecond. */
-#define QUIC_ANSWER_MAX_NS (5 * QUIC_MS)
+#define QUIC_ANSWER_NS (60 * QUIC_MS)
+/* The other end is promised this, and waits so long beyond a round trip before it resends. */
+#define QUIC_ANSWER_MAX_NS (70 * QUIC_MS)
 
 struct quic;
 
@@ -71,12 +69,15 @@ struct quic {
 	ev_timer expiry;
 	uint64_t expires_at;
 	uint64_t received_at;
-	/* Since we last sent any: packets with bytes of a lane; and until when the first packet
-	 * of any kind may wait for an answer, 0 = none came. */
-	unsigned n_unanswered;
+	bool has_new_bytes; /* for a lane, in the packet that came then */
+	/* Since we last sent a packet: the bytes that came, and until when they may wait for an
+	 * answer; 0 = none came. */
+	size_t unanswered_bytes;
 	uint64_t answer_at;
+	uint64_t waiting_since; /* for the next acknowledgement of a lane's bytes; or 0 */
+	uint64_t lossy_until;   /* until then, it answers and probes quickly */
+	unsigned n_timeouts;    /* since the last packet came */
 	uint64_t active_at; /* when bytes of a lane were last sent or received */
-	bool is_idle;
 
 	size_t closing_len; /* the packet that says good-bye, for those that come late */
 	unsigned n_late;

@@ -61,6 +61,7 @@ static int on_stream_data(ngtcp2_conn *, uint32_t, int64_t stream, uint64_t,
 	if (r != 0)
 		return r;
 	quic->active_at = quic->received_at;
+	quic->has_new_bytes = true;
 	/* Ids of streams count in steps of four: who opened it, and which way it goes. */
 	link_take(&quic->link, (unsigned)(stream >> 2), bytes, len);
 	return 0;
@@ -71,6 +72,7 @@ static int on_acked(ngtcp2_conn *, int64_t stream, uint64_t, uint64_t len, void 
 {
 	struct quic *quic = userdata;
 
+	quic->waiting_since = 0;
 	link_lane_done(&quic->link, (unsigned)(stream >> 2), len);
 	return 0;
 }
@@ -163,6 +165,8 @@ static void settings_make(ngtcp2_settings *ret_settings, const struct quic_path 
 {
 	ngtcp2_settings_default(ret_settings);
 	ret_settings->initial_ts = now;
+	/* Each packet of ours acknowledges all that has come. quic.c decides when one leaves. */
+	ret_settings->ack_thresh = 1;
 	if (path->circuit) {
 		/* With the relay's header, the smallest size still fits every IPv6 path. */
 		ret_settings->max_tx_udp_payload_size = NGTCP2_MAX_UDP_PAYLOAD_SIZE;
@@ -195,7 +199,6 @@ static int quic_new(struct quic **ret_quic, struct quic_port *port, bool is_serv
 		return no_memory(err, "a link");
 	quic->link.carrier = &quic_carrier;
 	quic->circuit = path->circuit;
-	quic->is_idle = true; /* and will not be, as soon as it is looked at */
 	quic->active_at = clock_ns(CLOCK_MONOTONIC);
 	ev_timer_init(&quic->expiry, quic_on_expiry, 0, 0);
 	link_init(&quic->link, port->loop, port->credential, &path->remote);

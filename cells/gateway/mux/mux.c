@@ -277,9 +277,17 @@ static void start_over(struct mux *mux)
 	send_ping(mux);
 }
 
+static uint64_t ping_interval_ns(const struct mux *mux)
+{
+	const bool is_heard = mux->now_ns - mux->heard_at_ns < MUX_TICK_NS;
+
+	if (mux->expects || (mux->stats.sessions > 0 && !is_heard))
+		return MUX_PING_BUSY_NS;
+	return MUX_PING_IDLE_NS;
+}
+
 int mux_tick(struct mux *mux, uint64_t now_ns, struct cell_error *err)
 {
-	bool is_busy = mux->stats.sessions > 0 || mux->expects;
 	uint64_t gap_ns;
 
 	if (mux->is_broken)
@@ -295,7 +303,7 @@ int mux_tick(struct mux *mux, uint64_t now_ns, struct cell_error *err)
 	    now_ns - mux->heard_at_ns >= MUX_SILENCE_NS)
 		return cell_fail(err, CELL_UNAVAILABLE, "no sign of life for %llu ms",
 				 (unsigned long long)(now_ns - mux->heard_at_ns) / 1000000);
-	if (now_ns - mux->pinged_at_ns >= (is_busy ? MUX_PING_BUSY_NS : MUX_PING_IDLE_NS))
+	if (now_ns - mux->pinged_at_ns >= ping_interval_ns(mux))
 		send_ping(mux);
 	if (now_ns - mux->swept_at_ns >= MUX_PING_BUSY_NS)
 		sweep(mux);

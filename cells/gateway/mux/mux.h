@@ -42,7 +42,7 @@
 
 /* How often mux_tick() wants to be called. */
 #define MUX_TICK_NS 250000000ull
-/* Pings, while sessions are open or something was sent that deserves an answer; else. */
+/* Pings, while open sessions are silent or something was sent that deserves an answer; else. */
 #define MUX_PING_BUSY_NS 500000000ull
 #define MUX_PING_IDLE_NS 5000000000ull
 /*

@@ -26,6 +26,7 @@ static struct relay {
 	ev_io accepting, from_near, from_far;
 	struct sockaddr_in client;
 	unsigned n_passed, n_lost, lose_every;
+	unsigned n_answers; /* from the server */
 	/* What the client said. */
 	uint8_t *heard[HEARD_MAX];
 	size_t heard_len[HEARD_MAX];
@@ -71,6 +72,7 @@ static void relay_pass(int from, int to, bool to_client)
 
 	if (n <= 0)
 		return;
+	relay.n_answers += to_client;
 	if (!to_client) {
 		relay.client = sender;
 		hear(bytes, (size_t)n);
@@ -181,6 +183,73 @@ TEST(what_the_network_loses_is_sent_again)
 	dial_to(address);
 	exchange(6 << 20);
 	ck_assert_uint_ge(relay.n_lost, 10);
+	link_close(client.link, "done");
+	run_until(client.is_down && server.is_down);
+	relay_stop();
+}
+
+static void on_waited(struct ev_loop *, ev_timer *, int)
+{
+}
+
+static void run_for(double seconds)
+{
+	ev_timer timer;
+
+	ev_timer_init(&timer, on_waited, seconds, 0);
+	ev_now_update(loop);
+	ev_timer_start(loop, &timer);
+	run_until(!ev_is_active(&timer));
+}
+
+/* Whether the server is silent while it gets four small messages, 4 ms apart. */
+static bool takes_in_silence(void)
+{
+	unsigned before = relay.n_answers;
+
+	for (int i = 0; i < 4; i++) {
+		send_bytes(&client, 1, 100);
+		run_until(server.n_received[1] == client.n_sent[1]);
+		run_for(0.004);
+	}
+	return relay.n_answers == before;
+}
+
+/* A busy machine can spoil a try, and can make the link count as lossy for 10 s. */
+TEST(small_messages_get_no_packet_that_only_acknowledges)
+{
+	char address[64];
+	int n_tries = 0;
+
+	transport = LINK_QUIC;
+	relay_start(address, transport, 0);
+	dial_to(address);
+	while (!takes_in_silence()) {
+		ck_assert_int_lt(++n_tries, 400);
+		run_for(0.1);
+	}
+	link_close(client.link, "done");
+	run_until(client.is_down && server.is_down);
+	relay_stop();
+}
+
+TEST(a_lost_last_packet_is_sent_again, .from = 2, .to = 6)
+{
+	char address[64];
+
+	transport = LINK_QUIC;
+	relay_start(address, transport, 0);
+	dial_to(address);
+	relay.lose_every = (unsigned)_i + 1;
+	for (size_t len = 100; len <= 2000; len += 100) {
+		send_bytes(&client, 1, 100);
+		run_until(server.n_received[1] == len);
+		send_bytes(&server, 2, 100);
+		run_until(client.n_received[2] == len);
+	}
+	ck_assert(!client.is_garbled && !server.is_garbled);
+	ck_assert_uint_ge(relay.n_lost, 5);
+	relay.lose_every = 0;
 	link_close(client.link, "done");
 	run_until(client.is_down && server.is_down);
 	relay_stop();
