@@ -28,6 +28,8 @@ struct consensus {
 	struct audit audit;
 	char spared[FOUND_NODE_MAX]; /* see staffing_spare() */
 	uint64_t spared_until_ms;
+	bool hears_gateway; /* its notices set mesh_changed */
+	struct cell_event mesh_changed;
 };
 
 /* Serve until the cell is told to stop. CALL and CONF are set, and the rest is zero. */

@@ -203,6 +203,37 @@ static void report(struct consensus *consensus, struct voters_change change, con
 			    why);
 }
 
+/* The notices end with the gateway. The next look then starts this task again. */
+static void attend_task(struct cell_call *call, void *userdata)
+{
+	struct gateway_attend_cursor notices = gateway_attend(call);
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct consensus *consensus = userdata;
+
+	cell_idle_begin(call);
+	while (gateway_attend_next(&notices)) {
+		cell_event_set(&consensus->mesh_changed);
+		cell_rewind(call, mark);
+	}
+	(void)gateway_attend_end(&notices);
+	cell_idle_end(call);
+	consensus->hears_gateway = false;
+}
+
+/* Each server votes and answers. The gateway will tell of a change. */
+static bool is_settled(const struct consensus *consensus,
+		       const struct gateway_member_list *mesh)
+{
+	const struct consensus_members all = group_status(consensus->store.group).members;
+
+	if (!has_server(mesh, NULL))
+		return true;
+	for (size_t i = 0; i < all.n_members; i++)
+		if (!all.members[i].votes || !groups_hear(consensus->groups, all.members[i].id))
+			return false;
+	return consensus->hears_gateway && all.n_members == servers_count(mesh);
+}
+
 /* Returns the pause before the next look. *N_FAILED counts the failures in a row. */
 static uint64_t look(struct consensus *consensus, struct cell_call *call, unsigned *n_failed)
 {
@@ -212,6 +243,9 @@ static uint64_t look(struct consensus *consensus, struct cell_call *call, unsign
 
 	if (err)
 		return LOOK_MS;
+	if (has_server(&mesh, NULL) && !consensus->hears_gateway)
+		consensus->hears_gateway =
+			cell_spawn_task(consensus->call, attend_task, consensus) == 0;
 	/* The next server of that name is another machine. */
 	if (!has_server(&mesh, consensus->spared))
 		consensus->spared_until_ms = 0;
@@ -221,11 +255,22 @@ static uint64_t look(struct consensus *consensus, struct cell_call *call, unsign
 	if (!err || change.is_check) {
 		*n_failed = 0;
 		trouble_clear(&consensus->trouble, TROUBLE_VOTERS);
-		return has_server(&mesh, NULL) ? LOOK_MS : LOOK_IDLE_MS;
+		return is_settled(consensus, &mesh) ? LOOK_IDLE_MS : LOOK_MS;
 	}
 	if (++*n_failed > 1)
 		report(consensus, change, cell_error(call)->text);
 	return LOOK_MS;
+}
+
+/* Wait PAUSE_MS, or until the mesh changes. Looks are at least LOOK_MS apart. */
+static int pause_take(struct consensus *consensus, struct cell_call *call, uint64_t pause_ms)
+{
+	const int err = cell_sleep_ms(call, LOOK_MS);
+
+	if (!err && pause_ms > LOOK_MS)
+		(void)cell_event_wait(cell_within_ms(call, pause_ms - LOOK_MS),
+				      &consensus->mesh_changed);
+	return err;
 }
 
 static void staffing_task(struct cell_call *call, void *userdata)
@@ -238,7 +283,7 @@ static void staffing_task(struct cell_call *call, void *userdata)
 	cell_idle_begin(call);
 	while (!err) {
 		if (group_leads(consensus->store.group)) {
-			err = cell_sleep_ms(call, look(consensus, call, &n_failed));
+			err = pause_take(consensus, call, look(consensus, call, &n_failed));
 		} else {
 			n_failed = 0;
 			trouble_clear(&consensus->trouble, TROUBLE_VOTERS);

@@ -6,6 +6,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
@@ -636,6 +637,19 @@ static int on_copy(struct cell_call *call, void *userdata, struct topics_entry_s
 	return r;
 }
 
+/* All standbys of all groups share a recent good answer. */
+static bool is_stuck(struct raft *raft, struct cell_call *call)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
+	if (now_ms < raft->unstuck_ms + LOOK_MS / 2)
+		return false;
+	if (copy_is_stuck(raft, call))
+		return true;
+	raft->unstuck_ms = now_ms;
+	return false;
+}
+
 /*
  * A standby must take over if this node cannot deliver: its copy is stuck, as on a full disk,
  * or the subscriber has moved away.
@@ -653,7 +667,7 @@ static int steering_await(struct raft *raft, struct cell_call *call, struct grou
 				   raft->self->node, group->declared.cell);
 	}
 	if (r == CELL_DEADLINE_EXCEEDED) {
-		if (!raft->is_guest && copy_is_stuck(raft, call))
+		if (!raft->is_guest && is_stuck(raft, call))
 			return cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is stuck",
 					   raft->self->node);
 		r = 0;

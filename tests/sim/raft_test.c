@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define STEPS         5000
 #define SPARE_MEMBERS 2
@@ -20,6 +21,7 @@
 
 static struct {
 	uint64_t committed, leaders, reads, snapshots, changes, joint_changes, torn_writes;
+	uint64_t passed_reads;
 } total;
 
 static struct member *any_member(void)
@@ -180,8 +182,38 @@ static void inject(const struct plan *plan, struct member *member)
 		faults[i](member);
 }
 
+/* Reads that members have passed on. Each may reach any member, at any later time. */
+static struct passed_read {
+	uint64_t member, term;
+	uint64_t committed; /* when it began */
+} passed_reads[16];
+
+static void pass_read_on(void)
+{
+	const struct member *sender = any_member();
+
+	if (is_running(sender))
+		passed_reads[draw(16)] = (struct passed_read){
+			.member = sender->id,
+			.term = sender->status.hard.term,
+			.committed = claims_committed(),
+		};
+	cluster_each(member) {
+		for (size_t i = 0; i < 16 && is_running(member); i++) {
+			const struct passed_read *read = &passed_reads[i];
+
+			if (!raft_confirms_read(member->raft, read->member, read->term))
+				continue;
+			claim(member->status.commit >= read->committed,
+			      "a read that was passed on sees all that was committed before it");
+			total.passed_reads++;
+		}
+	}
+}
+
 static void request(const struct plan *plan, struct member *member)
 {
+	pass_read_on();
 	if (!is_running(member))
 		return;
 	if (draw(100) < plan->compact_percent)
@@ -225,6 +257,7 @@ static void draw_world(void)
 {
 	bool is_skewed = draw_percent(50);
 
+	memset(passed_reads, 0, sizeof passed_reads);
 	sim.weather.loss_percent = (double)one_of(0, 3, 20);
 	sim.weather.repeat_percent = (double)one_of(0, 3, 15);
 	sim.weather.straggle_percent = (double)one_of(0, 1, 10);
@@ -357,7 +390,7 @@ int main(void)
 		       total.snapshots, total.changes, total.joint_changes,
 		       total.torn_writes);
 	claim(total.leaders > 3 * seeds && total.committed > 30 * seeds && total.reads &&
-		      total.snapshots && total.joint_changes && total.torn_writes,
+		      total.passed_reads && total.snapshots && total.joint_changes && total.torn_writes,
 	      "the runs reach what they are meant to test");
 	return 0;
 }

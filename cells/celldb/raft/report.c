@@ -109,8 +109,8 @@ static void holders_learn(struct replicas *all, struct cell_call *call)
 	struct replica *replica;
 	uint64_t until_ms;
 
-	if (logs_list(cell_within_ms(call, ASK_MS), &(struct logs_list_request){ 0 }, &list) <
-	    0)
+	if (logs_list(cell_within_ms(call, ASK_MS),
+		      &(struct logs_list_request){ .stale = true }, &list) < 0)
 		return;
 	for (size_t i = 0; i < list.n_logs; i++)
 		if (replicas_get(all, call, list.logs[i].name, &replica) == 0 &&

@@ -165,6 +165,11 @@ int group_propose(struct group *group, struct cell_call *call, const void *data,
 int group_post(struct group *group, const void *data, size_t len);
 /* Wait until a read of the owner's state is linearizable. */
 int group_read(struct group *group, struct cell_call *call);
+/*
+ * For a read that MEMBER has passed on in its TERM: the index that makes it linearizable. 0 if
+ * those two are no majority; group_read() must then ask the others.
+ */
+uint64_t group_read_for(struct group *group, uint64_t member, uint64_t term);
 /* Wait until MEMBERS are the group's. */
 int group_change(struct group *group, struct cell_call *call,
 		 const struct consensus_members *members);

@@ -64,7 +64,8 @@ struct groups {
 	unsigned pace;    /* named logs take so many times as long for all time-outs */
 	uint32_t n_leads; /* of named logs whose owner follows here */
 	bool must_list_peers;
-	bool has_beaten; /* in this turn */
+	bool has_beaten;  /* in this turn */
+	bool has_written; /* since the last heartbeat */
 
 	struct list touched; /* groups with work for the end of this turn */
 	struct held *held;   /* in the order of their writes */

@@ -121,6 +121,15 @@ int group_read(struct group *group, struct cell_call *call)
 	return err == CELL_ABORTED ? refuse_step(call, err) : err;
 }
 
+uint64_t group_read_for(struct group *group, uint64_t member, uint64_t term)
+{
+	if (!group->leads || !raft_confirms_read(group->raft, member, term))
+		return 0;
+	/* The reader waits until its member knows of that commit. */
+	(void)turn_step(group, &(struct raft_event){ RAFT_ANNOUNCE, .member = member });
+	return group_status(group).commit;
+}
+
 /* ---- members and leaders ---- */
 
 int group_change(struct group *group, struct cell_call *call,

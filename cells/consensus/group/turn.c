@@ -140,6 +140,8 @@ static void carry_out(struct group *group, uint64_t now_ns)
 	}
 	if (out->has_hard)
 		wal_set_hard(group->wal, &out->hard);
+	if (out->has_entries)
+		history_save(group);
 	if (out->has_hard || out->has_entries)
 		hold(groups,
 		     &(struct held){ .group = group, .is_mark = true, .mark = out->mark });
@@ -173,6 +175,21 @@ static void take_output(struct group *group)
 	beat_wake_at(groups, beat_due_ns(group));
 }
 
+/*
+ * A write looks at all groups. Changes that nothing waits for go with the next write. They get
+ * their own after a whole heartbeat without one.
+ */
+static bool must_write(struct groups *groups, bool is_awaited, bool has_beaten)
+{
+	const bool is_due = has_beaten && !groups->has_written;
+
+	if (has_beaten)
+		groups->has_written = false;
+	else
+		groups->has_written |= is_awaited;
+	return is_awaited || is_due;
+}
+
 bool groups_end_turn(struct groups *groups)
 {
 	size_t n_held = groups->n_held;
@@ -193,8 +210,7 @@ bool groups_end_turn(struct groups *groups)
 		carry_out(group, now_ns);
 		take_output(group);
 	}
-	/* A write looks at all groups. What nothing waits for can wait for the heartbeat. */
-	if (groups->n_held > n_held || has_beaten)
+	if (must_write(groups, groups->n_held > n_held, has_beaten))
 		write = wal_write(groups->config.wal);
 	for (size_t i = n_held; i < groups->n_held; i++)
 		groups->held[i].write = write;

@@ -11,8 +11,9 @@
 
 #include "upkeep.h"
 
-/* The thread's pause when it is idle or the disk is full, and between steps of upkeep. */
-#define IDLE_NS UINT64_C(250000000)
+/* The thread's pause when it is idle, when the disk is full, and between steps of upkeep. */
+#define IDLE_NS UINT64_C(1000000000)
+#define FULL_NS UINT64_C(250000000)
 #define STEP_NS UINT64_C(20000000)
 /* The pause between two scrubs; it grows by SCRUB_STEP_NS with each step of the last one. */
 #define SCRUB_NS      UINT64_C(20000000000)
@@ -153,7 +154,9 @@ static uint64_t turn(struct kv_map *map)
 	pthread_cond_broadcast(&map->worker.wake);
 	if (r == 0 && map->n_written < map->n_frozen)
 		return 0;
-	return has_more && r == 0 ? STEP_NS : IDLE_NS;
+	if (has_more && r == 0)
+		return STEP_NS;
+	return status.is_disk_full ? FULL_NS : IDLE_NS;
 }
 
 static void *run(void *userdata)

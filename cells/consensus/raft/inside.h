@@ -36,6 +36,7 @@ struct raft_replica {
 	uint64_t sent_ns; /* when it was last sent the end of the log */
 	bool is_spare;    /* the last commit did without it */
 	bool is_quick;    /* it was in the majority that confirmed the last read round */
+	bool is_witness;  /* of the read that raft_confirms_read() judges */
 	bool needs_heartbeat;
 	bool needs_commit;
 	struct raft_window window;

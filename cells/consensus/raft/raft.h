@@ -210,6 +210,12 @@ void raft_flush(struct raft *raft, uint64_t now_ns, struct raft_output *out);
  */
 bool raft_needs_snapshot(const struct raft *raft, uint64_t index, uint64_t term);
 
+/*
+ * Whether this leader may answer a read with its commit index at once. MEMBER was in TERM at
+ * some moment after the read began.
+ */
+bool raft_confirms_read(struct raft *raft, uint64_t member, uint64_t term);
+
 /* Other times than those of its config, from now on. */
 void raft_set_times(struct raft *raft, uint64_t heartbeat_ns, uint64_t election_ns);
 

@@ -5,6 +5,9 @@
  * One round is under way at a time, and the reads that arrive meanwhile share the next. A
  * round goes only to the majority that answered the last one first. The regular heartbeat
  * completes a round that is stuck, and lets all voters compete again.
+ *
+ * A member that passes a read on says its term. That counts as its answer to a round, so in a
+ * group of three such a read needs no round.
  */
 #include "inside.h"
 
@@ -56,6 +59,20 @@ void raft_reads_confirm(struct raft *raft)
 	raft->out->read_index = raft->commit;
 	raft_each_peer(peer, raft)
 		peer->replica.is_quick = peer->replica.round >= round;
+}
+
+static uint64_t measure_witness(const struct raft *raft, const struct raft_peer *peer)
+{
+	return raft_is_self(raft, peer) || peer->replica.is_witness;
+}
+
+bool raft_confirms_read(struct raft *raft, uint64_t member, uint64_t term)
+{
+	if (!raft_is_ready(raft) || term != raft->hard.term)
+		return false;
+	raft_each_peer(peer, raft)
+		peer->replica.is_witness = peer->id == member;
+	return raft_quorum(raft, measure_witness);
 }
 
 void raft_reads_fail(struct raft *raft)

@@ -190,14 +190,25 @@ static struct logs_log_status status_of(const struct named_log *log)
 	return status;
 }
 
-int rpc_list(struct cell_call *call, void *self, const struct logs_list_request *,
+/* This member has all of the catalog that its leader has told it of. */
+static bool follows_catalog(const struct catalog *catalog)
+{
+	return catalog->settled && group_status(catalog->group).leader &&
+	       catalog_is_settled(catalog);
+}
+
+int rpc_list(struct cell_call *call, void *self, const struct logs_list_request *in,
 	     struct logs_log_list *out)
 {
 	const struct catalog *catalog = &((struct consensus *)self)->catalog;
 	const struct named_log *log;
 	struct logs_log_status *logs;
-	int err = rpc_update_catalog(self, call, NULL);
+	int err;
 
+	if (in->stale && follows_catalog(catalog))
+		err = check_member(self, call);
+	else
+		err = rpc_update_catalog(self, call, NULL);
 	if (err && (err != CELL_ABORTED || !catalog->settled))
 		return err;
 	logs = cell_arena_calloc(cell_arena(call), catalog->by_number.n + 1, sizeof *logs);

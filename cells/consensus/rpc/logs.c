@@ -2,6 +2,8 @@
 #include "route.h"
 #include "rpc.h"
 
+#include <string.h>
+
 #define ENTRY_MAX ((size_t)2 << 20)
 
 /* ---- leading ---- */
@@ -146,19 +148,46 @@ static int append(struct cell_call *call, void *self, const struct logs_proposal
 static int lead_barrier(struct consensus *consensus, struct cell_call *call, const void *in,
 			void *out)
 {
-	uint64_t number = ((const struct logs_log *)in)->log;
-	struct group *group = groups_find(consensus->groups, number);
-	int err = group_read(group, call);
+	const struct logs_log *request = in;
+	struct group *group = groups_find(consensus->groups, request->log);
+	struct logs_position *position = out;
+	int err;
 
-	*(struct logs_position *)out =
-		(struct logs_position){ .log = number, .index = group_applied(group) };
+	*position = (struct logs_position){
+		.log = request->log,
+		.index = group_read_for(group, request->member, request->term),
+	};
+	if (position->index)
+		return 0;
+	err = group_read(group, call);
+	position->index = group_applied(group);
 	return err;
+}
+
+/* Only a member speaks for itself. What other callers say of a term is dropped. */
+static struct logs_log barrier_request(const struct consensus *consensus,
+				       const struct cell_call *call,
+				       const struct group *group, const struct logs_log *in)
+{
+	const struct consensus_member *sender = group_find_member(group, in->member);
+	const struct raft_status status = group_status(group);
+	struct logs_log request = { .log = in->log, .incarnation = in->incarnation };
+
+	if (members_is_fellow(call)) {
+		if (sender && strcmp(sender->node, cell_call_peer(call)->node) == 0)
+			return *in;
+	} else if (status.role == RAFT_FOLLOWER && status.leader) {
+		request.member = consensus->record->member;
+		request.term = status.hard.term;
+	}
+	return request;
 }
 
 static int barrier(struct cell_call *call, void *self, const struct logs_log *in,
 		   struct logs_position *out)
 {
 	struct route route = { &logs_service, "Barrier", .run = lead_barrier };
+	struct logs_log request;
 	struct named_log *log;
 	uint64_t seen;
 	int err = rpc_find_log(self, call, in->log, members_is_fellow(call), &log);
@@ -167,7 +196,8 @@ static int barrier(struct cell_call *call, void *self, const struct logs_log *in
 		return err;
 	route.group = log->group;
 	seen = group_seen_committed(log->group);
-	err = route_call(self, call, &route, in, out);
+	request = barrier_request(self, call, log->group, in);
+	err = route_call(self, call, &route, &request, out);
 	/* An owner would take its own state for wrong, and drop the only copy of those
 	 * entries. */
 	if (!err && out->index < seen)
