@@ -8,6 +8,7 @@
 #include "last.h"
 
 #include <cell/internal/command_audit.h>
+#include <cell/internal/command_node.h>
 #include <cell/internal/text.h>
 
 #define AT(member) offsetof(struct backup_options, member)
@@ -236,6 +237,8 @@ static int backup(struct command *command, struct backup_options *options, const
 		  char **argv)
 {
 	const bool has_every = options->every_ns != UNSET;
+	bool had_consensus;
+	int r;
 
 	if (options->keep == UNSET)
 		options->keep = has_every ? KEEP_DEFAULT : 0;
@@ -256,7 +259,11 @@ static int backup(struct command *command, struct backup_options *options, const
 	command_audit(command, "backup", options->pipe ? NULL : argv);
 	if (has_every)
 		return schedule_set(command, options, path);
-	return backup_save(command, options, path);
+	had_consensus = node_runs(command_call(command), "consensus");
+	r = backup_save(command, options, path);
+	if (!had_consensus)
+		consensus_dismiss(command);
+	return r;
 }
 
 int main(int argc, char **argv)

@@ -103,6 +103,8 @@ int pause_begin(struct pause *pause, struct command *command, const char *cell,
 void pause_end(struct pause *pause, struct command *command);
 /* Wait until each of CELLS, an array of names, has a ready instance. Warns if one has not. */
 void pause_await(struct command *command, const json_t *cells);
+/* A question of celldb starts consensus. Stop that again, unless it has found a cluster. */
+void consensus_dismiss(struct command *command);
 
 /* ---- target.c ---- */
 

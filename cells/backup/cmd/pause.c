@@ -11,6 +11,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/pause.h>
 #include <fcntl.h>
+#include <kv.cell.h>
 #include <sys/file.h>
 
 /* The resolver holds back a cell that ends again and again, for up to 30 s. */
@@ -139,4 +140,21 @@ void pause_await(struct command *command, const json_t *cells)
 		}
 	}
 	*cell_error_slot(call) = before;
+}
+
+void consensus_dismiss(struct command *command)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), KNOWN_STOP_MS);
+	const struct core_list_request request = { .cell = "consensus" };
+	const struct cell_error before = *cell_error(call), reported = command->error;
+	struct kv_cluster_status status;
+	struct core_cell_page page;
+
+	if (node_runs(call, request.cell) &&
+	    kv_cluster_status(call, &(struct kv_status_request){ 0 }, &status) == 0 &&
+	    !status.n_cluster && !deployed_has(call, request.cell) &&
+	    core_list_cells(call, &request, &page) == 0 && page.n_cells && !page.cells->boot)
+		(void)known_stop(command, request.cell);
+	*cell_error_slot(call) = before;
+	command->error = reported;
 }

@@ -154,3 +154,13 @@ is_unhealthy() { [[ $(cell health) == *"$1"* ]]; }
 	rm -r "$memory"
 	[[ $status == 0 && $output == *"warning: '$memory' is in memory"* ]]
 }
+
+@test "a backup leaves consensus as it was on a lone node" {
+	cell -q run celldb
+	cell -q backup first.tar
+	[ -z "$(node_pids consensus)" ]
+	cell -q run consensus
+	pid=$(node_pids consensus)
+	cell -q backup second.tar
+	[ "$(node_pids consensus)" = "$pid" ]
+}
