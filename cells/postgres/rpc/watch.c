@@ -68,6 +68,9 @@ void watch_listen(struct cell_call *call, void *self)
 		struct pg_session *session;
 
 		/* Only when somebody watches is a connection spent on it. */
+		if (!postgres->driver.watchers.n &&
+		    cell_event_wait(call, &postgres->driver.watched))
+			break;
 		if (postgres->driver.watchers.n &&
 		    pg_take(call, postgres->pg, true, &session) == 0) {
 			(void)listen_on(call, postgres, session);

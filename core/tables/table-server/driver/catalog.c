@@ -38,6 +38,10 @@ void driver_close(struct driver_session *s)
 		s->driver->ops->close(s);
 	if (s->is_open && !s->is_passive)
 		driver_wake(s->driver);
+	/* The cell's own jobs and the looks of watchers are no use of it. */
+	if (s->is_open && !s->is_passive && !s->is_long &&
+	    cell_call_peer(s->call) != cell_call_peer(s->driver->call))
+		driver_hurry(s->driver);
 	s->is_open = false;
 }
 

@@ -12,6 +12,9 @@
 #include <reader.cell.h>
 #include <stdlib.h>
 
+/* After so many looks without a caller or due work, the timers slow down. */
+#define QUIET_LOOKS 10
+
 /* A job skips its turn while the last one still runs. */
 struct driver_timer {
 	struct driver_timer *next;
@@ -39,7 +42,8 @@ static int outboxes_look(struct cell_call *call, struct driver *driver,
 	int r = driver_open(&s) ?: driver_list(&s, &filter, &records, &n);
 
 	driver_close(&s);
-	if (!r)
+	/* Slow looks would miss the entries of another node's clock. */
+	if (!r && !driver->is_slow)
 		driver->n_calm_looks++;
 	for (size_t i = 0; i < n; i++) {
 		const char *trouble = outbox_look(call, &reader, records[i].store);
@@ -48,8 +52,56 @@ static int outboxes_look(struct cell_call *call, struct driver *driver,
 			*ret_trouble = trouble;
 		if (outbox_is_ahead(call, &reader, records[i].store))
 			driver->n_calm_looks = 0;
+		if (driver->n_quiet_looks &&
+		    outbox_has_waiting(call, &reader, records[i].store))
+			driver_hurry(driver);
 	}
 	return r;
+}
+
+static void on_health_asked(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct driver *driver = userdata;
+	const char *trouble = driver->ops->trouble(call, driver);
+
+	if (trouble) {
+		cell_set_health(call, trouble);
+		driver_hurry(driver);
+	}
+	cell_rewind(call, mark);
+}
+
+static void pace_set(struct driver *driver, bool is_slow)
+{
+	driver->is_slow = is_slow;
+	health_on_ask(driver->call, is_slow ? on_health_asked : NULL, driver);
+	for (struct driver_timer *it = driver->timers; it; it = it->next) {
+		if (it->job->every_ms >= DRIVER_SLOW_MS)
+			continue;
+		it->timer.repeat = (double)(is_slow ? DRIVER_SLOW_MS : it->job->every_ms) / 1e3;
+		ev_timer_again(cell_loop_ev(driver->call), &it->timer);
+	}
+}
+
+void driver_hurry(struct driver *driver)
+{
+	driver->n_quiet_looks = 0;
+	if (!driver->is_slow)
+		return;
+	driver_wake(driver);
+	pace_set(driver, false);
+	watchers_wake(&driver->watchers);
+}
+
+static void pace_review(struct driver *driver, bool is_well)
+{
+	if (!is_well) {
+		driver_hurry(driver);
+	} else if (!driver->is_slow && ++driver->n_quiet_looks >= QUIET_LOOKS) {
+		driver->n_calm_looks = 0;
+		pace_set(driver, true);
+	}
 }
 
 static void health_report(struct cell_call *call, struct driver *driver)
@@ -71,6 +123,7 @@ static void health_report(struct cell_call *call, struct driver *driver)
 	/* With no news of either, health stays as it is. */
 	if (of_engine || !r)
 		cell_set_health(call, of_engine ?: of_outbox);
+	pace_review(driver, !r && !driver->n_failed_passes && cell_is_healthy(call));
 }
 
 static void timers_stop(struct driver *driver)
@@ -79,25 +132,13 @@ static void timers_stop(struct driver *driver)
 		ev_timer_stop(cell_loop_ev(driver->call), &it->timer);
 }
 
-static void on_health_asked(struct cell_call *call, void *userdata)
-{
-	const struct cell_arena_mark mark = cell_mark(call);
-	struct driver *driver = userdata;
-
-	cell_set_health(call, driver->ops->trouble(call, driver));
-	cell_rewind(call, mark);
-}
-
-/* The jobs use outboxes and expiring tables each second, so these keep the cell awake. */
+/* The jobs use outboxes and expiring tables, so these keep the slow timers running. */
 static void sleep_if_idle(struct driver *driver)
 {
-	driver->is_asleep =
-		driver->ops->is_local && !driver->was_used && cell_is_healthy(driver->call);
+	driver->is_asleep = driver->ops->is_local && driver->is_slow && !driver->was_used;
 	driver->was_used = false;
-	if (!driver->is_asleep)
-		return;
-	timers_stop(driver);
-	health_on_ask(driver->call, on_health_asked, driver);
+	if (driver->is_asleep)
+		timers_stop(driver);
 }
 
 void driver_wake(struct driver *driver)
@@ -106,7 +147,6 @@ void driver_wake(struct driver *driver)
 	if (!driver->is_asleep)
 		return;
 	driver->is_asleep = false;
-	health_on_ask(driver->call, NULL, NULL);
 	for (struct driver_timer *it = driver->timers; it; it = it->next)
 		ev_timer_again(cell_loop_ev(driver->call), &it->timer);
 }

@@ -16,6 +16,10 @@
 
 /* A table is used: keep the jobs running, or start them again. */
 void driver_wake(struct driver *driver);
+/* The pause between the looks of a quiet cell. */
+#define DRIVER_SLOW_MS 10000
+/* A caller has come, or work is due soon: the timers run at their full pace. */
+void driver_hurry(struct driver *driver);
 
 /* ---- catalog.c ---- */
 

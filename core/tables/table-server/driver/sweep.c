@@ -181,6 +181,19 @@ static bool has_nanoseconds(struct cell_call *call, struct driver *driver,
 	return has;
 }
 
+/* Whether a row may expire before the second look of a quiet cell. */
+static bool expires_soon(struct cell_call *call, struct driver *driver,
+			 const struct driver_view *view)
+{
+	DRIVER_SESSION s = { .call = call, .driver = driver };
+	const int64_t now_us = (int64_t)clock_us(CLOCK_REALTIME);
+	const struct time_range soon = { .first = now_us,
+					 .last = now_us + 2 * DRIVER_SLOW_MS * INT64_C(1000) };
+	bool has = false;
+
+	return driver_open(&s) || driver_has_times(&s, view, soon, &has) || has;
+}
+
 /* What a pass over all tables has found. */
 struct findings {
 	struct cell_error unit; /* rows have times in another unit */
@@ -212,6 +225,8 @@ static void table_expire(struct cell_call *call, struct driver *driver, const ch
 	failure_note(call, &ref, r, found);
 	if (r || !view->schema->expires || view->expiry_waits)
 		return;
+	if (found && driver->n_quiet_looks && expires_soon(call, driver, view))
+		driver_hurry(driver);
 	r = rows_expire(call, driver, view, 1);
 	failure_note(call, &ref, r, found);
 	if (found && r == COARSE)

@@ -189,6 +189,14 @@ static int catch_up(struct watching *w)
 	return 0;
 }
 
+/* Only this cell writes the log of a local engine, and driver_hurry() wakes the watchers. */
+static uint64_t look_ms(const struct watching *w)
+{
+	if (w->driver->is_slow && w->driver->ops->is_local)
+		return DRIVER_SLOW_MS;
+	return LOOK_MS;
+}
+
 static int changes_await(struct watching *w, struct watcher *watcher)
 {
 	int r;
@@ -196,7 +204,7 @@ static int changes_await(struct watching *w, struct watcher *watcher)
 	/* A named reader never leaves, so no drain waits for it. */
 	if (w->is_reader)
 		cell_idle_begin(w->call);
-	r = cell_event_wait(cell_within_ms(w->call, LOOK_MS), &watcher->event);
+	r = cell_event_wait(cell_within_ms(w->call, look_ms(w)), &watcher->event);
 	if (w->is_reader)
 		cell_idle_end(w->call);
 	return r == CELL_DEADLINE_EXCEEDED && cell_call_left_ns(w->call) > 0 ? 0 : r;
@@ -260,6 +268,7 @@ int driver_on_watch(struct cell_call *call, void *self, const struct table_watch
 	if (!r && !in->has_after)
 		r = table_changes_send(out, &(struct table_changes){ .at = w.after });
 	watchers_add(&w.driver->watchers, &watcher);
+	cell_event_set(&w.driver->watched);
 	while (!r) {
 		struct cell_arena_mark mark = cell_mark(call);
 
