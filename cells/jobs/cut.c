@@ -25,6 +25,7 @@ struct target {
 	const struct run *run;
 	const struct step *cut;
 	const char *id;
+	bool was_dropped;
 };
 
 static int progress_read(struct cell_call *call, const struct job *job, const struct run *run,
@@ -209,7 +210,7 @@ int cuts_find_dropped(struct cell_call *call, const struct job *job,
 
 static int dismiss(struct cell_call *call, void *userdata)
 {
-	const struct target *target = userdata;
+	struct target *target = userdata;
 	const struct job *job = target->job;
 	const struct tables tables = job_tables(job);
 	struct progress progress;
@@ -219,7 +220,8 @@ static int dismiss(struct cell_call *call, void *userdata)
 
 	if (err)
 		return err;
-	if (run_has_dropped_step(&run)) {
+	target->was_dropped = run_has_dropped_step(&run);
+	if (target->was_dropped) {
 		run.due = run_ended_at(&run);
 		return cell_table_put(call, tables.runs, &run);
 	}
@@ -235,5 +237,10 @@ static int dismiss(struct cell_call *call, void *userdata)
 
 int cut_dismiss(struct cell_call *call, const struct job *job, const char *id)
 {
-	return cell_atomically(call, dismiss, &(struct target){ .job = job, .id = id });
+	struct target target = { .job = job, .id = id };
+	const int err = cell_atomically(call, dismiss, &target);
+
+	if (err)
+		return err;
+	return target.was_dropped ? CUT_DISMISSED : 0;
 }

@@ -24,5 +24,10 @@ int cuts_review(struct cell_call *call, const struct job *job);
 int cuts_find_dropped(struct cell_call *call, const struct job *job,
 		      struct dropped_step *ret_dropped);
 
-/* A person cancels the run ID by name, and so knows of its step. */
+enum { CUT_DISMISSED = 1 };
+
+/*
+ * A person cancels the run ID by name, and so knows of its step. CUT_DISMISSED: the run was
+ * cancelled already. It leaves health, and may expire at once.
+ */
 int cut_dismiss(struct cell_call *call, const struct job *job, const char *id);

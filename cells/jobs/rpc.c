@@ -644,6 +644,8 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 	if (*changing->query->id)
 		err = cut_dismiss(call, job, id)
 			      ?: cell_jobs_run_dismiss(call, &tables, job->stored, id);
+	if (err == CUT_DISMISSED)
+		return 0;
 	return err ?: cell_jobs_run_cancel(call, &tables, job->stored, id, has_undo);
 }
 
