@@ -129,11 +129,11 @@ db.Users.update_one({'visits': 1}, {'\$set': {'lock': 'x', 'items': [{'size': 1}
 	view
 	./shop
 
-	# A new field, and later one that comes and goes, are no rename.
+	# A new field, and later one that comes and goes, are no rename. Nor is a removed member.
 	mongo_py "db.Users.update_many({}, {'\$set': {'level': 3}})"
 	until_so 60 grep -q level "$history"
 	mongo_py "db.Users.update_many({}, {'\$unset': {'lock': 1}})"
-	run -0 view
+	members=${members/const struct address \*address;/} run -0 view
 	[[ $output != *'is gone'* ]]
 
 	# These documents push the only one with a score out of the sample.
