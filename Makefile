@@ -451,6 +451,8 @@ help:
 #: make check-vault   rotate a secret in a real Vault, seal it, and let its token expire
 #: make check-resilience  compare the breaker with gobreaker, and measure a hedge
 #: make check-serializable  let Porcupine judge 100,000 transactions under kills and partitions; or ENGINE=NAME
+#: make check-commits  compare 5,000 generated transactions with a model, on three engines
+#: make check-django  let Django migrate and write beside a program with external tables
 #: make check-cache   race a million writes against the cache, also with Redis
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-search  kill search and its database 100 times, and compare the index with a new one
