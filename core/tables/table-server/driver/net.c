@@ -91,9 +91,13 @@ static int row_of(struct applying *a, const struct driver_write *write, struct n
 	if (r)
 		return r;
 	/* A column's type may give one key several spellings. */
-	if (stored)
-		*ret = net_find(a, write->view, stored);
-	return *ret ? 0 : net_add(a, write->view, stored ?: key, stored, ret);
+	if (stored) {
+		key = stored;
+		*ret = net_find(a, write->view, key);
+	}
+	if (*ret)
+		return 0;
+	return net_add(a, write->view, key, stored, ret);
 }
 
 /* ---- its new values ---- */
@@ -153,9 +157,19 @@ static int values_make(struct applying *a, const struct driver_write *write,
 				 a->env->err);
 	if (r)
 		return r;
+	r = foreign_members_skip(a->env, row, values);
+	if (r)
+		return r;
 	*ret = values;
-	return foreign_members_skip(a->env, row, values)
-		       ?: driver_write_finish(a->commit, write, values);
+	return driver_write_finish(a->commit, write, values);
+}
+
+static int refuse_missing(struct applying *a, const struct driver_write *write)
+{
+	const int code = write_is_presumed(write->told) ? CELL_ABORTED : CELL_NOT_FOUND;
+
+	return cell_fail(a->env->err, code, "no %s with %s", write->view->name,
+			 driver_write_print(a->commit, write));
 }
 
 static int write_make(struct applying *a, size_t index)
@@ -176,11 +190,7 @@ static int write_make(struct applying *a, size_t index)
 		return 0;
 	}
 	if (!row->after && kind != TABLE_WRITE_KIND_PUT && kind != TABLE_WRITE_KIND_INSERT)
-		return cell_fail(a->env->err,
-				 write_is_presumed(write->told) ? CELL_ABORTED
-								: CELL_NOT_FOUND,
-				 "no %s with %s", row->view->name,
-				 driver_write_print(a->commit, write));
+		return refuse_missing(a, write);
 	if (row->after && kind == TABLE_WRITE_KIND_INSERT)
 		return apply_refuse_taken(a->commit, row->view, row->after, &schema->keys[0]);
 	if (!driver_write_deletes(write))
@@ -202,7 +212,9 @@ enum { FOUND = 1 };
 /* A write may give up a unique value that a child has only just left. */
 static int on_referrer(struct applying *, const struct link *link, void *)
 {
-	return link->key == &link->parent->schema->keys[0] ? 0 : FOUND;
+	if (link->key == &link->parent->schema->keys[0])
+		return 0;
+	return FOUND;
 }
 
 static int on_parent(struct applying *a, const struct link *link, void *userdata)
@@ -220,19 +232,25 @@ static int on_parent(struct applying *a, const struct link *link, void *userdata
 /* FOUND if the rules of WRITE's table must see the writes before it. */
 static int needs_earlier(struct applying *a, struct driver_write *write)
 {
-	if (driver_write_deletes(write))
-		return net_is_referred(a->commit, write->view) ? FOUND : 0;
-	if (!apply_has_server(a))
+	int r;
+
+	if (driver_write_deletes(write) && net_is_referred(a->commit, write->view))
+		return FOUND;
+	if (driver_write_deletes(write) || !apply_has_server(a))
 		return 0;
-	return links_to(a, write->view, on_referrer, NULL)
-		       ?: links_from(a, write->view, on_parent, write);
+	r = links_to(a, write->view, on_referrer, NULL);
+	if (r)
+		return r;
+	return links_from(a, write->view, on_parent, write);
 }
 
 /* Store the effect of the first N_WRITES writes. */
 static int settle(struct applying *a, size_t n_writes)
 {
-	int r = a->commit->is_trial ? 0 : reference_cascade(a);
+	int r = 0;
 
+	if (!a->commit->is_trial)
+		r = reference_cascade(a);
 	if (!r)
 		r = net_store_all(a, n_writes);
 	net_forget(a);
@@ -280,13 +298,18 @@ int net_apply(struct net_engine *engine)
 		.written =
 			cell_arena_calloc(commit->env.arena, n + 1, sizeof(struct net_row *)),
 	};
-	int r = engine->is_quick ? reference_find_needed(&a) : 0;
+	int r = 0;
 
 	if (!a.written)
 		return no_memory(a.env->err, "a commit of %zu writes", n);
-	for (size_t i = 0; !r && i < n; i++)
-		r = commit->writes[i].view->is_adopted ? write_adopted(&a, i)
-						       : write_make(&a, i);
+	if (engine->is_quick)
+		r = reference_find_needed(&a);
+	for (size_t i = 0; !r && i < n; i++) {
+		if (commit->writes[i].view->is_adopted)
+			r = write_adopted(&a, i);
+		else
+			r = write_make(&a, i);
+	}
 	if (!r)
 		r = settle(&a, n);
 	if (!r && engine->send)
@@ -295,5 +318,7 @@ int net_apply(struct net_engine *engine)
 		return r;
 	replies_share(&a);
 	/* The transaction of a trial goes on, and may still write the targets. */
-	return commit->is_trial || engine->is_quick ? 0 : reference_check(&a);
+	if (commit->is_trial || engine->is_quick)
+		return 0;
+	return reference_check(&a);
 }
