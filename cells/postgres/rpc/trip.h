@@ -1,0 +1,48 @@
+/*
+ * One round trip of an attempt. It remembers what each statement is for, to take its answer
+ * and to explain its failure. The functions return as those of attempt.h.
+ */
+#pragma once
+
+#include "attempt.h"
+
+/* Statements of one trip; a write may take two. */
+#define TRIP_MAX (PG_BATCH_MAX - 6)
+
+enum step_kind { STEP_OTHER, STEP_READ, STEP_ROW, STEP_WRITE, STEP_ID };
+
+struct trip {
+	size_t n;
+	struct step {
+		enum step_kind kind;
+		size_t index;
+	} steps[PG_BATCH_MAX];
+};
+
+/* ---- trip.c ---- */
+
+void trip_add(struct committing *c, struct trip *trip, enum step_kind kind, size_t index,
+	      const char *text, const struct pg_value *values, size_t n);
+/* RESULTS may be NULL. Waits. */
+int trip_run(struct committing *c, struct trip *trip,
+	     const struct pg_result *const **results);
+/* Explain the failure R of the last trip. PREPARE TRANSACTION has its own reasons. */
+int trip_explain_end(struct committing *c, int r);
+
+/* ---- trip_read.c ---- */
+
+/* Add the checks of the reads, and run each trip that is full. The caller runs the last one.
+ */
+int trip_add_reads(struct committing *c, struct trip *trip);
+/* The check of the read INDEX has failed. */
+int trip_explain_read(struct committing *c, size_t index);
+
+/* ---- trip_write.c ---- */
+
+/* Fill TRIP with writes from *AT on. One that needs its row ends it. */
+int trip_add_writes(struct committing *c, struct trip *trip, size_t *at);
+/* Add the write INDEX. FOUND is the answer to its STEP_ROW, or NULL. */
+int trip_add_write(struct committing *c, struct trip *trip, size_t index,
+		   const struct pg_result *found);
+/* Record what the write INDEX did, as RESULT says. */
+int trip_take_write(struct committing *c, size_t index, const struct pg_result *result);

@@ -1,0 +1,307 @@
+/* The statement for each write, and its answer. */
+#include "trip.h"
+
+#include "by_key.h"
+#include "reorder.h"
+
+#include <cell/cell.h>
+#include <cell/internal/driver/external.h>
+#include <cell/internal/driver/unit.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/table/increment.h>
+#include <cell/internal/table/nested.h>
+#include <cell/internal/table/row.h>
+
+static const char *write_text(const struct driver_view *view, const struct driver_view *now,
+			      enum table_write_kind kind, const struct value *row,
+			      struct cell_arena *arena)
+{
+	switch (kind) {
+	case TABLE_WRITE_KIND_PUT: return sql_put_row(view, now, row, arena);
+	case TABLE_WRITE_KIND_INSERT: return sql_insert_row(view, now, row, arena);
+	case TABLE_WRITE_KIND_INCREMENT:
+	case TABLE_WRITE_KIND_UPDATE: return sql_update_row(view, now, arena);
+	case TABLE_WRITE_KIND_DELETE:
+	case TABLE_WRITE_KIND_REMOVE: break;
+	}
+	return sql_delete_row(view, now, arena);
+}
+
+static int refuse_missing(struct committing *c, const struct driver_write *write)
+{
+	const int code = write_is_presumed(write->told) ? CELL_ABORTED : CELL_NOT_FOUND;
+
+	return cell_refuse(c->call, code, "no %s with %s", write->view->name,
+			   driver_write_print(c->commit, write));
+}
+
+/* The row of VIEW in RESULT, from column FIRST on; not sealed. */
+static int row_read(struct committing *c, const struct driver_view *view,
+		    const struct pg_result *result, size_t first, struct value **ret)
+{
+	int r = rows_check(c->call, view, result, first);
+
+	if (r) {
+		c->commit->is_stale = true;
+		return r;
+	}
+	return rows_values(c->call, view, result, 0, first, ret)
+		       ?: driver_row_unseal(&c->commit->env, view, *ret, ret);
+}
+
+/* Other programs may have stored more members. VALUE may then only stay as it is. */
+static int foreign_keep(struct committing *c, const struct schema_column *column,
+			const struct value *stored, struct value *value)
+{
+	struct value seen = *stored;
+	int r;
+
+	if (stored->kind != VALUE_TEXT || value->kind != VALUE_TEXT ||
+	    nested_fits(column->told, stored))
+		return 0;
+	r = nested_finish(column->nested, &seen, NESTED_SKIP, c->commit->env.arena, slot(c));
+	if (r)
+		return r;
+	if (!value_equal(&seen, value))
+		return cell_refuse(
+			c->call, CELL_FAILED_PRECONDITION,
+			"%s: the write would lose members that its struct lacks; declare them",
+			column->told->name);
+	*value = *stored;
+	return 0;
+}
+
+/* Keep the nested members of the row in FOUND that VIEW lacks. *RET is a copy of VALUES. */
+static int members_keep(struct committing *c, const struct driver_view *view,
+			const struct pg_result *found, const struct value *values,
+			struct value **ret)
+{
+	const struct schema *then = view->schema, *now = view->now->schema;
+	struct value *stored;
+	int r = row_read(c, view, found, 1, &stored)
+			?: driver_row_copy(&c->commit->env, view, values, ret);
+
+	for (size_t i = 0; !r && i < then->n_columns; i++) {
+		int grown = nested_grown(&then->columns[i], now);
+
+		if (grown >= 0)
+			r = nested_keep_value(then->columns[i].nested,
+					      now->columns[grown].nested, &stored[i],
+					      &(*ret)[i], slot(c));
+		else if (view->is_adopted && then->columns[i].nested)
+			r = foreign_keep(c, &then->columns[i], &stored[i], &(*ret)[i]);
+	}
+	return r;
+}
+
+/* The stored row that WRITE makes. FOUND has its old row, if needs_row() says so. */
+static int row_make(struct committing *c, const struct driver_write *write,
+		    const struct pg_result *found, struct value **ret)
+{
+	const struct driver_env *env = &c->commit->env;
+	struct value *values = write->values;
+	bool increments = write->told->kind == TABLE_WRITE_KIND_INCREMENT;
+	int r = 0;
+
+	if (c->steps)
+		return driver_row_seal(env, write->view, values, ret);
+	if (increments && !pg_rows(found))
+		return refuse_missing(c, write);
+	if (increments)
+		r = row_read(c, write->view, found, 1, &values)
+			    ?: by_key_increment(env, write, values);
+	if (r)
+		return r;
+	r = driver_write_finish(c->commit, write, values);
+	if (!r && !increments && found && pg_rows(found))
+		r = members_keep(c, write->view, found, values, &values);
+	return r ?: driver_row_seal(env, write->view, values, ret);
+}
+
+/* An upsert needs each required column, and fires the owner's triggers for an insert. */
+static enum table_write_kind kind_choose(struct committing *c,
+					 const struct driver_write *write,
+					 const struct pg_result *found)
+{
+	const enum table_write_kind kind = write->told->kind;
+
+	if (!write->view->is_external || kind > TABLE_WRITE_KIND_INSERT)
+		return kind;
+	if (kind == TABLE_WRITE_KIND_PUT && found && pg_rows(found))
+		return TABLE_WRITE_KIND_UPDATE;
+	driver_external_note_insert(c->s, write->view);
+	return kind;
+}
+
+int trip_add_write(struct committing *c, struct trip *trip, size_t index,
+		   const struct pg_result *found)
+{
+	const struct driver_write *write = &c->commit->writes[index];
+	const struct driver_view *view = write->view;
+	const struct schema_key *key = &view->schema->keys[0];
+	struct value *values = write->values;
+	size_t n = view->schema->n_columns;
+	struct pg_value *parameters;
+	enum table_write_kind kind;
+	const char *text;
+	int r;
+
+	if (driver_write_deletes(write)) {
+		r = rows_key(c->call, view, key, values, &parameters);
+		n = key->n;
+	} else {
+		r = row_make(c, write, found, &values)
+			    ?: rows_parameters(c->call, view, values, &parameters);
+	}
+	if (r)
+		return r;
+	kind = kind_choose(c, write, found);
+	text = write_text(view, view->now, kind, values, cell_arena(c->call));
+	if (!text)
+		return no_memory(slot(c), "a statement");
+	trip_add(c, trip, STEP_WRITE, index, text, parameters, n);
+	return 0;
+}
+
+/* Whether write INDEX is an increment, or is of a program that may lack nested members. */
+static bool needs_row(const struct committing *c, size_t index)
+{
+	const struct driver_view *view;
+
+	if (index >= c->in->n_writes || c->steps)
+		return false;
+	view = c->commit->writes[index].view;
+	if (view->is_external && c->in->writes[index].kind == TABLE_WRITE_KIND_PUT)
+		return !row_key_has_null(view->schema->keys, c->commit->writes[index].values);
+	for (size_t i = 0; view->schema->has_nested && i < view->schema->n_columns; i++)
+		if (view->is_adopted ||
+		    (view != view->now &&
+		     nested_grown(&view->schema->columns[i], view->now->schema) >= 0))
+			return !row_key_has_null(view->schema->keys,
+						 c->commit->writes[index].values);
+	return c->in->writes[index].kind == TABLE_WRITE_KIND_INCREMENT;
+}
+
+/*
+ * Whether the write INDEX may read its row before those from FIRST on have written
+ * theirs. In an adopted table, other keys may mean the same row, and triggers may change it.
+ */
+static bool is_independent(const struct committing *c, size_t first, size_t index)
+{
+	const struct driver_write *writes = c->commit->writes;
+	const struct driver_view *view = writes[index].view;
+	const struct schema_key *key = &view->schema->keys[0];
+
+	for (size_t i = 0; i < key->n; i++) {
+		const struct table_column *told = view->columns[key->columns[i]].told;
+
+		if (told->type == TABLE_COLUMN_TYPE_TEXT && *told->native)
+			return false;
+	}
+	for (size_t i = first; i < index; i++)
+		if (writes[i].view != view ||
+		    driver_key_compare(key, writes[i].values, writes[index].values) == 0)
+			return false;
+	return !view->is_adopted;
+}
+
+/* Ask for the rows of such writes from *AT on. The next trip writes them. */
+static int add_rows(struct committing *c, struct trip *trip, size_t *at)
+{
+	const struct driver_view *view = c->commit->writes[*at].view;
+	const struct schema_key *key = &view->schema->keys[0];
+	const char *text = sql_get(view, key, cell_arena(c->call));
+	const size_t first = *at;
+
+	if (!text)
+		return no_memory(slot(c), "a statement");
+	do {
+		struct pg_value *parameters;
+		const int r = rows_key(c->call, view, key, c->commit->writes[*at].values,
+				       &parameters);
+
+		if (r)
+			return r;
+		trip_add(c, trip, STEP_ROW, (*at)++, text, parameters, key->n);
+	} while (trip->n < TRIP_MAX / 2 && needs_row(c, *at) &&
+		 is_independent(c, first, *at));
+	return 0;
+}
+
+/* If the server generates another key, a put has reached another row, and an update has moved
+ * one. */
+static int check_generated_key(struct committing *c, const struct driver_write *write,
+			       const struct value *after)
+{
+	const struct driver_view *view = write->view;
+	const struct schema_key *key = &view->schema->keys[0];
+
+	for (size_t i = 0; i < key->n; i++) {
+		const struct driver_column *column = &view->columns[key->columns[i]];
+		int at;
+
+		if (!column->is_generated && !column->is_identity)
+			continue;
+		at = schema_column_by_number(view->now->schema, column->told->number);
+		if (at >= 0 &&
+		    value_compare(&write->values[key->columns[i]], &after[at]) != 0)
+			return cell_refuse(
+				c->call, CELL_INVALID_ARGUMENT,
+				"%s with %s: PostgreSQL generates another '%s' for this row; "
+				"only an insert may leave its key to the server",
+				view->name, driver_write_print(c->commit, write),
+				column->name);
+	}
+	return 0;
+}
+
+int trip_take_write(struct committing *c, size_t index, const struct pg_result *result)
+{
+	const struct driver_write *write = &c->commit->writes[index];
+	const struct driver_view *now = write->view->now;
+	size_t n = now->schema->n_columns;
+	struct value *before = NULL, *after = NULL;
+	bool had = pg_rows(result) && pg_cell(result, 0, 0, &(size_t){ 0 });
+	bool had_expired = had && !pg_integer(result, 0, 0);
+	int r = 0;
+
+	if (had_expired && write->told->kind == TABLE_WRITE_KIND_PUT)
+		return cell_refuse(c->call, CELL_ALREADY_EXISTS,
+				   "%s with %s has expired, but its key is not free: this "
+				   "transaction wrote it, or other rows refer to it",
+				   now->name, driver_write_print(c->commit, write));
+	if ((!pg_rows(result) || had_expired) && write->told->kind != TABLE_WRITE_KIND_DELETE)
+		return refuse_missing(c, write);
+	if (!pg_rows(result))
+		return 0;
+	/* The log must not show that a row was parked. */
+	if (c->steps && c->steps[index].before != c->steps[index].stored)
+		before = c->steps[index].before;
+	else if (had)
+		r = row_read(c, now, result, 1, &before);
+	/* A read takes such a row for missing, as expiry's does. Only a blind delete may go
+	 * on. */
+	if (!r && had_expired && c->in->n_reads && unit_is_coarse(now, before))
+		return unit_fail(slot(c), now, UNIT_COARSE);
+	if (!r && pg_integer(result, 0, n + 1))
+		r = row_read(c, now, result, n + 2, &after);
+	if (!r && after && write->told->kind != TABLE_WRITE_KIND_INSERT)
+		r = check_generated_key(c, write, after);
+	if (!r)
+		r = driver_commit_record(c->commit, write, now, before, after);
+	return r;
+}
+
+int trip_add_writes(struct committing *c, struct trip *trip, size_t *at)
+{
+	while (*at < c->in->n_writes && trip->n < TRIP_MAX / 2) {
+		int r;
+
+		if (needs_row(c, *at))
+			return add_rows(c, trip, at);
+		r = trip_add_write(c, trip, (*at)++, NULL);
+		if (r)
+			return r;
+	}
+	return 0;
+}
