@@ -7,6 +7,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/text.h>
 
@@ -83,9 +84,59 @@ static void neighbour_put(struct sql_exec *exec, const char *before,
 			   column->repeated ? "[]" : "");
 }
 
+static void quoted_put(struct strbuf *out, const char *before, const char *name)
+{
+	strbuf_put(out, "%s\"", before);
+	for (const char *at = name; *at; at++)
+		strbuf_put(out, "%c%s", *at, *at == '"' ? "\"" : "");
+	strbuf_put(out, "\"");
+}
+
+/* The cell sqlite shows each statement the names of the struct by itself. */
+static bool needs_renaming(const struct sql_exec *exec)
+{
+	return exec->syntax == SQL_SYNTAX_POSTGRES && external_has_other_names(exec->table);
+}
+
+/* A subquery gives an external table the names of its struct. */
+static void renamed_put(const struct sql_exec *exec, struct strbuf *out)
+{
+	const struct table_table *table = exec->table;
+
+	strbuf_put(out, "(SELECT ");
+	for (size_t i = 0; i < table->n_columns; i++) {
+		const char *member = table->columns[i].name;
+
+		quoted_put(out, i ? ", cell__table." : "cell__table.",
+			   external_column_name(table, member));
+		quoted_put(out, " AS ", member);
+	}
+	quoted_put(out, " FROM ", exec->schema);
+	quoted_put(out, ".", external_table_name(table));
+	strbuf_put(out, " AS cell__table) AS %.*s",
+		   (int)(exec->alias->end - exec->alias->start), exec->alias->start);
+}
+
+void sql_exec_put_target(const struct sql_exec *exec, struct strbuf *out)
+{
+	const char *target = exec->target.first->start;
+
+	if (needs_renaming(exec)) {
+		renamed_put(exec, out);
+		return;
+	}
+	if (exec->syntax != SQL_SYNTAX_SQLITE && exec->target.first == exec->name)
+		strbuf_put(out, "\"%s\".", exec->schema);
+	strbuf_put(out, "%.*s", (int)(exec->target.end[-1].end - target), target);
+}
+
 /* The search path may lead to another table of that name. */
 static void target_put(struct sql_exec *exec)
 {
+	if (needs_renaming(exec)) {
+		renamed_put(exec, &exec->select);
+		return;
+	}
 	if (exec->syntax != SQL_SYNTAX_SQLITE && exec->target.first == exec->name)
 		strbuf_put(&exec->select, "\"%s\".", exec->schema);
 	phrase_put(exec, "", exec->target, "");

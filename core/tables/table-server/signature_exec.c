@@ -5,7 +5,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/engine.h>
-#include <cell/internal/table/external.h>
 #include <strings.h>
 
 static const struct cell_macro_argument arguments[] = {
@@ -96,11 +95,6 @@ static int table_find(struct signature *q)
 	if (!exec->noun)
 		return signature_exec_refuse_token(
 			q, exec->sql.name, "is no table that this file declares or includes");
-	if (external_has_other_names(&exec->table))
-		return signature_exec_refuse_token(
-			q, exec->sql.name,
-			"is external, and has other names in its database than in its "
-			"struct: use the table's functions, or a query");
 	return 0;
 }
 

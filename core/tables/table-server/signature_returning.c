@@ -96,13 +96,11 @@ static void key_put(const struct sql_exec *sql, const char *before, size_t i,
 
 static const char *text_make(const struct sql_exec *sql, size_t n_keys)
 {
-	const char *list = sql->returning.first->start, *target = sql->target.first->start;
+	const char *list = sql->returning.first->start;
 	struct strbuf out = strbuf_new(sql->arena);
 
 	strbuf_put(&out, SELECT "%.*s FROM ", (int)(sql->returning.end[-1].end - list), list);
-	if (sql->syntax != SQL_SYNTAX_SQLITE && sql->target.first == sql->name)
-		strbuf_put(&out, "\"%s\".", sql->schema);
-	strbuf_put(&out, "%.*s", (int)(sql->target.end[-1].end - target), target);
+	sql_exec_put_target(sql, &out);
 	if (takes_list(sql)) {
 		key_put(sql, " WHERE ", 0, &out);
 		key_put(sql, " IN ($1) ORDER BY ", 0, &out);

@@ -64,6 +64,15 @@ schema() { sql .schema 'PRAGMA journal_mode' 'PRAGMA schema_version'; }
 	[ "$(schema)" = "$before" ]
 }
 
+@test "an exec has the names of the struct" {
+	more='[[sqlite::exec("UPDATE bill SET is_default = NOT is_default WHERE id = $1 RETURNING cents")]]
+		int flip(struct cell_call *call, int64_t id, int32_t *ret);
+		[[sqlite::exec("DELETE FROM bill AS b WHERE b.is_default AND cents = 5", full_scan = true)]] int wipe(struct cell_call *call);'
+	view "$all" 'err = err ?: flip(call, 2, &row.cents) ?: wipe(call); printf("%d\n", row.cents);'
+	[ "$(./shop)" = 7 ]
+	[ "$(rows)" = '2|1|7||14|' ]
+}
+
 @test "the build refuses what the table lacks, and tables of Cell beside it" {
 	run ! view "$key int32_t gone; const char *note; const char *cents;"
 	[[ $output == *"has no column 'gone'"*"'note' of table Open Bill may be NULL"*"'cents' of table Open Bill is INT"* ]]

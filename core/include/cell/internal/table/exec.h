@@ -69,6 +69,9 @@ int sql_exec_read(struct sql_exec *exec, enum sql_syntax syntax, const char *tex
 int sql_exec_plan(struct sql_exec *exec, const struct table_table *table);
 int sql_exec_select(struct sql_exec *exec);
 
+/* Put the table that a planned EXEC writes, as it stands behind FROM. */
+void sql_exec_put_target(const struct sql_exec *exec, struct strbuf *out);
+
 /* The columns for cell_statement_write(), in ARENA. NULL without memory. */
 uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n);
 
