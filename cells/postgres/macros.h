@@ -24,7 +24,7 @@ struct labels_trial;
  * table that cannot be made so stays as it is.
  */
 int planned_begin(struct driver_session *s, const char *store,
-		  const struct labels_trial *trial);
+		  struct labels_trial *trial);
 
 /* --- macros/query.c --------------------------------------------------------- */
 

@@ -1,7 +1,9 @@
 #include "labels.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/token.h>
 #include <string.h>
+#include <strings.h>
 
 static bool is_there(const struct pg_result *result, const char *name)
 {
@@ -180,16 +182,75 @@ static bool is_in_expression(const struct schema *schema, const struct table_col
 	return false;
 }
 
-/* THERE has the labels that the type has. In doubt the answer is yes. */
-static bool is_needed(const char *statement, const struct schema *schema,
-			const struct table_column *column, const struct pg_result *there)
+/* Whether the string AT is a label of COLUMN that THERE lacks, or an array that may have one. */
+static bool names_lacking(const struct sql_token *at, const struct table_column *column,
+			  const struct pg_result *there)
 {
+	const bool is_array = at->text[strspn(at->text, " ")] == '{';
+
 	for (size_t i = 0; i < column->n_values; i++) {
 		const char *label = column->values[i].name;
 
-		if (!is_there(there, label) && strstr(statement, label))
+		if (!is_there(there, label) &&
+		    (strcmp(at->text, label) == 0 || (is_array && strstr(at->text, label))))
 			return true;
 	}
+	return false;
+}
+
+static bool is_type_name(const struct table_column *column, const char *word)
+{
+	const char *dot = strrchr(column->native, '.');
+	const char *name = dot ? dot + 1 : column->native;
+
+	name += *name == '"';
+	return strcspn(name, "\"[") == strlen(word) && strncasecmp(name, word, strlen(word)) == 0;
+}
+
+/* The grammar wants a string in "media 'OGG'" and in "extract('day' FROM …)". */
+static bool must_be_string(const struct sql_token *first, const struct sql_token *at,
+			   const struct table_column *column)
+{
+	if (at - first >= 2 && sql_token_is(at - 2, "extract") && sql_token_is(at - 1, "("))
+		return true;
+	return at > first && sql_token_is_name(at - 1) && is_type_name(column, at[-1].text);
+}
+
+/*
+ * Put NULL for each new label in the statement of TRIAL: the server gives both the same type.
+ * Spaces keep the places of errors. *RET_REMAINS says whether one had to stay.
+ */
+static int statement_clear(struct cell_call *call, struct labels_trial *trial,
+			   const struct table_column *column, const struct pg_result *there,
+			   bool *ret_remains)
+{
+	const char *rest = trial->statement;
+	const struct sql_token *first = sql_tokens_in(SQL_SYNTAX_POSTGRES, rest, cell_arena(call));
+	struct strbuf text = strbuf_new(cell_arena(call));
+
+	if (!first)
+		return cell_refuse(call, -ENOMEM, "a statement");
+	*ret_remains = false;
+	for (const struct sql_token *at = first; at->kind != SQL_END; at++) {
+		if (at->kind != SQL_STRING || !names_lacking(at, column, there))
+			continue;
+		if (must_be_string(first, at, column)) {
+			*ret_remains = true;
+			continue;
+		}
+		strbuf_put(&text, "%.*s%-*s", (int)(at->start - rest), rest,
+			   (int)(at->end - at->start), " NULL ");
+		rest = at->end;
+	}
+	strbuf_put(&text, "%s", rest);
+	trial->statement = strbuf_text(&text);
+	return trial->statement ? 0 : cell_refuse(call, -ENOMEM, "a statement");
+}
+
+/* THERE has the labels that the type has. In doubt the answer is yes. */
+static bool is_needed(const struct schema *schema, const struct table_column *column,
+		      const struct pg_result *there)
+{
 	if (*column->fallback && !is_there(there, column->fallback))
 		return true;
 	return is_in_expression(schema, column);
@@ -209,15 +270,18 @@ static size_t first_lacking(const struct table_column *column, const struct pg_r
  */
 static int need_judge(struct driver_session *s, const struct ddl_place *place,
 		      const struct schema *schema, const struct table_column *column,
-		      const struct labels_trial *trial, bool *ret)
+		      struct labels_trial *trial, bool *ret)
 {
 	const struct pg_result *there;
 	bool is_deployed = false;
 	int r = users_check(s, column, &is_deployed) ?: read_labels(s->call, s->connection, place, schema->told->store, column, &there);
 
+	*ret = false;
+	if (!r && trial && *trial->statement)
+		r = statement_clear(s->call, trial, column, there, ret);
 	if (r)
 		return r;
-	*ret = is_needed(trial ? trial->statement : "", schema, column, there);
+	*ret |= is_needed(schema, column, there);
 	/* A column that gets this type may get values of it. */
 	if (!trial && pg_integer(there, 0, TABLE_EXISTS) && !pg_integer(there, 0, COLUMN_HAS_IT))
 		*ret = true;
@@ -269,7 +333,7 @@ static int lack_find(struct driver_session *s, const struct ddl_place *place,
 }
 
 int labels_add_needed(struct driver_session *s, const struct ddl_place *place,
-		      const struct schema *schema, const struct labels_trial *trial)
+		      const struct schema *schema, struct labels_trial *trial)
 {
 	for (size_t i = 0; i < schema->n_columns; i++) {
 		const struct table_column *column = schema->columns[i].told;

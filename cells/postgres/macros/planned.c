@@ -96,7 +96,7 @@ static int try_table(struct driver_session *s, const struct driver_record *table
 }
 
 static int labels_prepare(struct driver_session *s, const struct driver_record *table,
-			  const struct labels_trial *trial)
+			  struct labels_trial *trial)
 {
 	const struct ddl_place place = ddl_place_of(table->table);
 	cell_cleanup(schema_freep) struct schema *schema = NULL;
@@ -125,7 +125,7 @@ static int try_tables(struct driver_session *s, const struct driver_record *all,
 }
 
 int planned_begin(struct driver_session *s, const char *store,
-		  const struct labels_trial *trial)
+		  struct labels_trial *trial)
 {
 	const struct driver_record *all;
 	bool *done;

@@ -14,7 +14,7 @@ static int prepare(struct driver_provision *p)
 	const struct table_table *declared = p->after->told;
 	const struct macro_attribute at = { .id = p->declared->attribute,
 					    .ns = p->declared->ns };
-	const struct labels_trial trial = { .work = p->work, .at = &at, .statement = "" };
+	struct labels_trial trial = { .work = p->work, .at = &at, .statement = "" };
 
 	for (size_t i = 0; i < declared->n_columns; i++)
 		if (*declared->columns[i].native &&

@@ -219,14 +219,18 @@ static int check_personal(struct signature *q, struct pg_session *session)
 	return r;
 }
 
-/* With the tables that the program declares, made and forgotten again. */
-static int describe(struct signature *q, struct pg_session *session, struct pg_described *ret)
+/*
+ * With the tables that the program declares, made and forgotten again. *RET_TEXT is the
+ * statement without the labels that the server lacks.
+ */
+static int describe(struct signature *q, struct pg_session *session, struct pg_described *ret,
+		    const char **ret_text)
 {
 	struct cell_call *call = cell_macro_call(q->work);
 	struct postgres *postgres = cell_macro_self(q->work);
 	const char *program = cell_macro_request(q->work)->program;
 	struct driver_session s = session_around(call, postgres, session);
-	const struct labels_trial trial = { .work = q->work,
+	struct labels_trial trial = { .work = q->work,
 					    .at = q->mine,
 					    .statement = q->text };
 	int r = catalog_make(call, postgres, session);
@@ -234,15 +238,19 @@ static int describe(struct signature *q, struct pg_session *session, struct pg_d
 	program = *program ? program : "default";
 	r = r ? r : planned_begin(&s, program, &trial);
 	r = r ?: check_personal(q, session);
-	return r ? r : pg_describe(call, session, q->text, ret);
+	if (r)
+		return r;
+	*ret_text = trial.statement;
+	return pg_describe(call, session, trial.statement, ret);
 }
 
 /* Only a statement that changes no rows and locks none can be a cursor WITH HOLD. */
-static int check_reads_only(struct signature *q, struct pg_session *session)
+static int check_reads_only(struct signature *q, struct pg_session *session,
+			    const char *statement)
 {
 	struct cell_call *call = cell_macro_call(q->work);
 	const char *text =
-		cell_macro_printf(q->work, "DECLARE c CURSOR WITH HOLD FOR %s", q->text);
+		cell_macro_printf(q->work, "DECLARE c CURSOR WITH HOLD FOR %s", statement);
 	struct pg_described described;
 	int r = text ? pg_describe(call, session, text, &described) : -ENOMEM;
 
@@ -260,20 +268,21 @@ static int check_in(struct signature *q, struct pg_session *session)
 	struct cell_call *call = cell_macro_call(q->work);
 	struct pg_described described;
 	struct query_types types;
-	int r = describe(q, session, &described);
+	const char *text = q->text;
+	int r = describe(q, session, &described, &text);
 
 	/* "x IN ($1)" stays as it is written if x is an array; see rpc/query.c. */
 	if (r && pg_fault_is(session, "42704") && !q->orders && !q->exec) {
 		q->text = q->statement;
 		r = pg_do(call, session, "ROLLBACK", NULL, 0, NULL);
-		r = r ?: describe(q, session, &described);
+		r = r ?: describe(q, session, &described, &text);
 	}
 	if (r)
 		return r;
 	r = query_types(call, session, &described, &types);
 	r = r ? r : check_parameters(q, session, &described, &types);
 	r = r ? r : check_columns(q, session, &described, &types);
-	return r || !q->joins ? r : check_reads_only(q, session);
+	return r || !q->joins ? r : check_reads_only(q, session, text);
 }
 
 /* A table, a column, a type or an enum's label. */

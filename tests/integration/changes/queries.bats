@@ -382,8 +382,8 @@ renames_pass() {
 	[ "$(labels)" = '{MPEG,FLAC}' ]
 
 	sed -i "s/FLAC }/FLAC, OGG }/; s/WHERE ms < 0/WHERE media = 'OGG'/" shop/shop.c
-	run -0 cell build --fix -- -s
-	says 'added the label OGG to the type media'
+	cell -q build --fix -- -s
+	[ "$(labels)" = '{MPEG,FLAC}' ]
 	sed -i 's/OGG }/OGG, WAV }/; s/default(MPEG)/default(WAV)/' shop/shop.c
 	run -0 cell build --fix -- -s
 	says 'added the label WAV to the type media'

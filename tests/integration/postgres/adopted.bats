@@ -52,6 +52,18 @@ phase='[[postgres::enum("phase")]] enum phase phase;'
 	[ "$(labels)" = '{todo,doing,ended}' ]
 }
 
+@test "a failed build adds no label that a query names" {
+	before='enum phase { todo };' build "$key $phase"
+	before='enum phase { todo, doing, ended };'
+	after="[[postgres::query(\"SELECT count(*) FROM chore WHERE phase = 'ended' OR phase = ANY ('{doing}')\", atomic = true)]]
+		int ask(struct cell_call *call, int64_t *ret);"
+	run ! build "$key $phase" undeclared
+	[[ $output == *undeclared* && $output != *postgres::query* ]]
+	[ "$(labels)" = '{todo}' ]
+	build "$key $phase" 'ask(call, &(int64_t){ 0 })'
+	./shop
+}
+
 @test "an index, a reference and a serial that the table lacks are refused" {
 	sql 'CREATE TABLE boss (id int PRIMARY KEY); CREATE TABLE chore (id int PRIMARY KEY, boss int NOT NULL)'
 	members='[[postgres::key, postgres::serial]] int32_t id; [[postgres::index, postgres::ref("boss")]] int32_t boss;'
