@@ -141,13 +141,6 @@ int catalog_confirm(struct cell_call *call, struct pg_session *session)
 
 /* ---- what PostgreSQL knows of a table --------------------------------------------------------- */
 
-/* Of the collation `c`. Only newer servers have a database's provider; 'i' is ICU. */
-#define SORTS_BY_BYTES                                                                       \
-	"CASE c.collprovider WHEN 'c' THEN c.collcollate::text WHEN 'b' THEN 'C' "           \
-	"WHEN 'd' THEN (SELECT CASE to_jsonb(d) ->> 'datlocprovider' WHEN 'i' THEN NULL "    \
-	"WHEN 'b' THEN 'C' ELSE datcollate::text END FROM pg_catalog.pg_database d "         \
-	"WHERE datname = current_database()) END IN ('C', 'POSIX', 'C.UTF-8', 'C.utf8')"
-
 /*
  * The type behind domains; for an array also what it is of. An enum is known by what kind of
  * type it is, and citext by its name.
@@ -160,7 +153,7 @@ static const char facts_text[] =
 	"a.attgenerated <> '', "
 	"a.attcollation = 0 OR " SORTS_BY_BYTES ", "
 	"t.typtype = 'e' OR t.typname = 'citext', e.oid, t.typarray, a.attidentity = 'a', "
-	"format_type(b.oid, b.typmod), coalesce(e.typtype, t.typtype) = 'b' "
+	"format_type(b.oid, b.typmod), coalesce(e.typtype, t.typtype) = 'b', b.typmod "
 	"FROM pg_catalog.pg_attribute a "
 	"CROSS JOIN LATERAL (WITH RECURSIVE d (oid, typmod, depth) AS ("
 	"SELECT a.atttypid, a.atttypmod, 0 UNION ALL "
@@ -213,6 +206,7 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 		fact->name = cell_arena_strdup(cell_arena(call), pg_text(result, i, 0));
 		fact->type.name = cell_arena_strdup(cell_arena(call), pg_text(result, i, 2));
 		fact->type.base = cell_arena_strdup(cell_arena(call), pg_text(result, i, 11));
+		fact->type.modifier = (int32_t)pg_integer(result, i, 13);
 		fact->is_nullable = pg_integer(result, i, 3);
 		fact->has_default = pg_integer(result, i, 4);
 		fact->is_generated = pg_integer(result, i, 5);

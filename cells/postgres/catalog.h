@@ -62,3 +62,10 @@ int catalog_declarations(struct cell_call *call, struct pg_session *session, con
 /* The same for the current declarations that have WORD anywhere. */
 int catalog_mentions(struct cell_call *call, struct pg_session *session, const char *word,
 		     const struct table_table **ret_tables, size_t *ret_n);
+
+/* Of the collation `c`. Only newer servers have a database's provider; 'i' is ICU. */
+#define SORTS_BY_BYTES                                                                       \
+	"CASE c.collprovider WHEN 'c' THEN c.collcollate::text WHEN 'b' THEN 'C' "           \
+	"WHEN 'd' THEN (SELECT CASE to_jsonb(d) ->> 'datlocprovider' WHEN 'i' THEN NULL "    \
+	"WHEN 'b' THEN 'C' ELSE datcollate::text END FROM pg_catalog.pg_database d "         \
+	"WHERE datname = current_database()) END IN ('C', 'POSIX', 'C.UTF-8', 'C.utf8')"

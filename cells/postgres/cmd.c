@@ -44,15 +44,26 @@ static void name_put(struct out_table *rows, const json_t *row)
 	out_cell(rows, OUT_PLAIN, "%s.%s", show_text(row, "schema"), show_text(row, "name"));
 }
 
+static void origin_put(struct out_table *rows, const json_t *row)
+{
+	const char *origin = "created";
+
+	if (json_is_true(json_object_get(row, "external")))
+		origin = "external";
+	else if (json_is_true(json_object_get(row, "adopted")))
+		origin = "adopted";
+	out_cell(rows, OUT_PLAIN, "%s", origin);
+}
+
 static const struct show listing = {
 	.rows = "tables",
 	.keys = "server version=server_version trouble connections idle=connections_idle "
 		"limit=connections_max waiting connected failed lost commits conflicts key "
-		"tables(store name schema adopted versions) in_doubt(txn coordinator age_ms) "
+		"tables(store name schema adopted external versions) in_doubt(txn coordinator age_ms) "
 		"replicas(name reads declined)",
 	.columns = { { "table", .may_shrink = true, .put = name_put },
 		     { "store", .may_shrink = true },
-		     { "adopted", "ORIGIN", .words = "adopted|created" },
+		     { "adopted", "ORIGIN", .put = origin_put },
 		     { .key = "versions" } },
 };
 

@@ -63,13 +63,21 @@ static const char defaults_sql[] = TABLE_SQL
 	"LEFT JOIN pg_attrdef d ON (d.adrelid, d.adnum) = (a.attrelid, a.attnum), "
 	"pg_get_expr(d.adbin, d.adrelid) e WHERE a.attnum > 0 AND NOT a.attisdropped";
 
-/* A row for each column of each index. */
+/*
+ * A row for each column of each index. A scan can use the column's collation, or "C" if it must
+ * ask for that. Only a collation that is not deterministic changes which values are equal.
+ */
 static const char indexes_sql[] = TABLE_SQL
-	"SELECT k.place, a.attname::text, i.indisunique, i.indisprimary FROM t "
+	"SELECT k.place, a.attname::text, i.indisunique AND (k.sorting = a.attcollation OR "
+	"coalesce(c.collisdeterministic, true)), i.indisprimary, o.opcdefault AND "
+	"(k.sorting = a.attcollation OR k.sorting = '\"C\"'::regcollation AND "
+	"(" SORTS_BY_BYTES ") IS NOT TRUE) FROM t "
 	"JOIN pg_index i ON i.indrelid = t.oid JOIN pg_class x ON x.oid = i.indexrelid "
 	"JOIN pg_am m ON m.oid = x.relam AND m.amname = 'btree' "
-	"CROSS JOIN unnest((i.indkey::int2[])[0:i.indnkeyatts - 1]) WITH ORDINALITY k (number, place) "
+	"CROSS JOIN unnest((i.indkey::int2[])[0:i.indnkeyatts - 1], i.indcollation::oid[], "
+	"i.indclass::oid[]) WITH ORDINALITY k (number, sorting, class, place) "
 	"JOIN pg_attribute a ON (a.attrelid, a.attnum) = (t.oid, k.number) "
+	"JOIN pg_opclass o ON o.oid = k.class LEFT JOIN pg_collation c ON c.oid = a.attcollation "
 	"WHERE i.indisvalid AND i.indpred IS NULL AND i.indexprs IS NULL "
 	"ORDER BY x.relname, k.place";
 
@@ -139,12 +147,15 @@ static int indexes_read(struct driver_session *s, struct external_table *table)
 			index = array_push(cell_arena(s->call), indexes, table->n_indexes);
 			if (index)
 				*index = (struct external_index){
-					.is_unique = pg_integer(result, row, 2),
+					.is_unique = true,
 					.is_primary = pg_integer(result, row, 3)
 				};
 		}
 		if (!index || !column)
 			return memory_refuse(s, table);
+		index->is_unique &= pg_integer(result, row, 2) != 0;
+		if (index->n_unordered || !pg_integer(result, row, 4))
+			index->n_unordered++;
 		r = cell_append(s->call, index->n, index->columns, column);
 	}
 	table->indexes = indexes;

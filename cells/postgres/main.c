@@ -21,13 +21,11 @@ static int doubts_await(struct driver_session *s)
 {
 	struct atomic_session *atomic =
 		cell_arena_calloc(cell_arena(s->call), 1, sizeof *atomic);
-	int r;
 
 	if (!atomic)
 		return cell_refuse(s->call, -ENOMEM, "a session");
 	s->own = atomic;
-	r = s->is_commit ? 0 : skews_await(&postgres_of(s)->skews, s->call);
-	return r ?: prepared_await(s->call, postgres_of(s)->pg, &atomic->doubts);
+	return prepared_await(s->call, postgres_of(s)->pg, &atomic->doubts);
 }
 
 static int postgres_open(struct driver_session *s)
@@ -130,7 +128,8 @@ static int start(struct cell_call *call, struct postgres *postgres)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "no state folder: CELL_STATEDIR is not set");
 	(void)snprintf(path, sizeof path, "%s/postgres.conf", folder);
-	r = pg_open(&postgres->pg, path, cell_error_slot(call));
+	r = pg_open(&postgres->pg, path, cell_error_slot(call))
+		    ?: pg_open(&postgres->second, path, cell_error_slot(call));
 	if (r)
 		return r;
 	return cell_serve(call, &postgres_service, &postgres_handlers, postgres) ?: cell_serve(call, &query_queries_service, &postgres_queries, postgres) ?: cell_spawn_task(call, watch_listen, postgres);
@@ -146,6 +145,7 @@ int main(void)
 
 	driver_deinit(&postgres.driver);
 	replicas_free(postgres.replicas);
+	pg_close(postgres.second);
 	pg_close(postgres.pg);
 	return r;
 }

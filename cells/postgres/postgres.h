@@ -6,7 +6,6 @@
 #include "pg/pg.h"
 #include "rpc/group.h"
 #include "rpc/prepared.h"
-#include "rpc/skew.h"
 
 #include <cell/internal/driver/driver.h>
 #include <errno.h>
@@ -18,7 +17,8 @@ struct postgres {
 	struct replica *replicas;
 	struct catalog catalog;
 	struct groups groups;
-	struct skews skews;
+	struct pg *second; /* for rpc/recheck.c, which holds this lock meanwhile */
+	struct task_lock second_lock;
 	bool has_changed; /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
 };

@@ -3,8 +3,10 @@
 #include "postgres.h"
 #include "replica.h"
 #include "rpc/twophase.h"
+#include "sql/view.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/external.h>
 #include <database.cell.h>
 
 static int tables_describe(struct cell_call *call,
@@ -26,6 +28,27 @@ static int tables_describe(struct cell_call *call,
 			return cell_refuse(call, -ENOMEM, "the tables");
 	}
 	return 0;
+}
+
+static int externals_describe(struct cell_call *call, struct postgres_status_report *out)
+{
+	struct external_declared *all = NULL;
+	size_t n = 0;
+	int r = driver_external_list(call, &all, &n);
+
+	for (size_t i = 0; !r && i < n; i++) {
+		const struct postgres_table table = {
+			.store = all[i].store,
+			.name = all[i].name,
+			.schema = *all[i].schema ? all[i].schema : SQL_SCHEMA_DEFAULT,
+			.adopted = true,
+			.external = true,
+			.versions = all[i].n_versions,
+		};
+
+		r = cell_append(call, out->n_tables, out->tables, table);
+	}
+	return r;
 }
 
 static int in_doubt_describe(struct cell_call *call, struct pg_session *session,
@@ -77,7 +100,7 @@ static int status(struct cell_call *call, void *self, const struct postgres_stat
 			?: tables_describe(call, &shared, out);
 
 	if (!r)
-		r = replicas_describe(call, postgres->replicas, out);
+		r = externals_describe(call, out) ?: replicas_describe(call, postgres->replicas, out);
 	/* If the tables are listed, the trouble is only a replica's. */
 	if (!r && (!*shared.trouble || shared.n_tables))
 		r = pg_take(call, postgres->pg, false, &session)

@@ -68,6 +68,7 @@ struct pg_session {
 	bool is_long;
 	bool is_broken;    /* to be closed, not used again */
 	bool is_settling;  /* a ROLLBACK is on its way */
+	bool commits_later; /* COMMIT takes its place */
 	bool is_stale;     /* its statements are to be prepared anew */
 	bool is_pooled;    /* a pooler is between: nothing that is prepared stays */
 	bool lacks_standby; /* a commit of this trip has not waited for the standby */

@@ -420,6 +420,7 @@ void pg_give(struct pg_session *session)
 			/* fall through */
 		default: session->is_broken = true;
 		}
+	session->commits_later = false;
 	if (session->is_broken) {
 		pg->status.lost++;
 		session_drop(session);

@@ -110,6 +110,22 @@ void pg_add_once(struct pg_session *session, const char *text);
  */
 void pg_begin_slow(struct pg_session *session, const char *text);
 
+/* Whether SESSION can begin a SERIALIZABLE transaction: it is in none, and of no standby. */
+bool pg_can_serialize(const struct pg_session *session);
+
+/*
+ * As pg_begin_slow(), for a SERIALIZABLE transaction that only reads. It waits for a snapshot
+ * that no running transaction can contradict. If that takes too long, the trip fails with the
+ * SQLSTATE 57014. It has one result.
+ */
+void pg_begin_deferrable(struct pg_session *session);
+
+/* Let pg_give() commit the open transaction, which only reads. */
+void pg_commit_later(struct pg_session *session);
+
+/* End the transaction that has failed. The fault and the call's error stay. Waits. */
+void pg_roll_back(struct cell_call *call, struct pg_session *session);
+
 /*
  * Send what was added and wait for all answers. RET_RESULTS, if not NULL, gets one result for
  * each; they live until the next pg_run() or pg_give(). Without BEGIN they are one transaction.
@@ -126,6 +142,7 @@ size_t pg_rows(const struct pg_result *result);
 /* The bytes of a value in binary format; NULL for NULL. */
 const uint8_t *pg_cell(const struct pg_result *result, size_t row, size_t column, size_t *ret_len);
 uint32_t pg_column_oid(const struct pg_result *result, size_t column);
+int32_t pg_column_modifier(const struct pg_result *result, size_t column);
 /* How many rows the statement changed, or gave. */
 uint64_t pg_changed(const struct pg_result *result);
 /* Numbers in binary format of 1 to 8 bytes, by their length. 0 for NULL. */

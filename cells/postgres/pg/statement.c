@@ -224,7 +224,7 @@ void pg_add_once(struct pg_session *session, const char *text)
 		session->add_err = send(session, text, NULL, 0, true);
 }
 
-void pg_begin_slow(struct pg_session *session, const char *text)
+static void add_pause(struct pg_session *session)
 {
 	char pause[128];
 
@@ -232,8 +232,41 @@ void pg_begin_slow(struct pg_session *session, const char *text)
 		pause, sizeof pause,
 		"SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', '%us', true)",
 		session->pg->pause_s);
-	pg_add(session, text, NULL, 0);
 	add_hidden(session, pause);
+}
+
+void pg_begin_slow(struct pg_session *session, const char *text)
+{
+	pg_add(session, text, NULL, 0);
+	add_pause(session);
+}
+
+bool pg_can_serialize(const struct pg_session *session)
+{
+	const char *standby = PQparameterStatus(session->conn, "in_hot_standby");
+
+	return !session->pg->replica && !session->n_pending &&
+	       PQtransactionStatus(session->conn) == PQTRANS_IDLE &&
+	       !(standby && strcmp(standby, "on") == 0);
+}
+
+/* The first SELECT waits for the snapshot. So none may come before the limit is set. */
+void pg_begin_deferrable(struct pg_session *session)
+{
+	pg_add(session, "START TRANSACTION ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE",
+	       NULL, 0);
+	add_hidden(session, "SET LOCAL statement_timeout = '100ms'");
+	add_pause(session);
+	add_hidden(session, "SET LOCAL statement_timeout TO DEFAULT");
+	if (!session->is_pooled)
+		return;
+	add_hidden(session, "SELECT " PG_SESSION_SETTINGS("true"));
+	add_pause(session);
+}
+
+void pg_commit_later(struct pg_session *session)
+{
+	session->commits_later = true;
 }
 
 /* ---- receiving ------------------------------------------------------------------------------ */
@@ -409,10 +442,21 @@ int pg_do(struct cell_call *call, struct pg_session *session, const char *text,
 
 /* ---- the end of a transaction that was left open --------------------------------------------- */
 
+void pg_roll_back(struct cell_call *call, struct pg_session *session)
+{
+	const struct cell_error error = *cell_error(call);
+	const struct pg_fault fault = session->fault;
+
+	if (session->is_broken || PQtransactionStatus(session->conn) == PQTRANS_IDLE)
+		return;
+	(void)pg_do(call, session, "ROLLBACK", NULL, 0, NULL);
+	session->fault = fault;
+	*cell_error_slot(call) = error;
+}
+
 bool pg_settle_start(struct pg_session *session)
 {
-	session->is_settling = PQsendQueryParams(session->conn, "ROLLBACK", 0, NULL, NULL, NULL,
-						 NULL, 0) &&
+	session->is_settling = send_plain(session, session->commits_later ? "COMMIT" : "ROLLBACK") &&
 			       PQpipelineSync(session->conn) && PQflush(session->conn) >= 0;
 	return session->is_settling;
 }
@@ -457,6 +501,11 @@ const uint8_t *pg_cell(const struct pg_result *result, size_t row, size_t column
 uint32_t pg_column_oid(const struct pg_result *result, size_t column)
 {
 	return PQftype(native(result), (int)column);
+}
+
+int32_t pg_column_modifier(const struct pg_result *result, size_t column)
+{
+	return PQfmod(native(result), (int)column);
 }
 
 uint64_t pg_changed(const struct pg_result *result)

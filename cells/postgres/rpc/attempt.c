@@ -1,7 +1,10 @@
 #include "attempt.h"
 
 #include "../partition.h"
+#include "limits.h"
 #include "log.h"
+#include "lone.h"
+#include "recheck.h"
 #include "reorder.h"
 #include "trip.h"
 
@@ -29,6 +32,10 @@ static int take_trip(struct committing *c, struct trip *trip,
 			r = trip_take_write(c, step->index, results[i]);
 		if (step->kind == STEP_ROW)
 			r = trip_add_write(c, trip, step->index, results[i]);
+		if (step->kind == STEP_LIMITS) {
+			r = limits_check(c->call, c->commit->views[step->index], results[i]);
+			c->commit->is_stale |= r != 0;
+		}
 		if (step->kind == STEP_ID) {
 			c->commit->version = (uint64_t)pg_integer(results[i], 0, 0);
 			pg_saw_transaction(postgres_of(c->s)->pg, c->commit->version);
@@ -111,12 +118,45 @@ int attempt_send(struct committing *c)
 	return send_writes(c, &trip) ?: pg_run(c->call, c->session, NULL);
 }
 
+static bool gets_values(const struct committing *c, size_t table)
+{
+	for (size_t i = 0; i < c->in->n_writes; i++)
+		if (c->in->writes[i].table == table &&
+		    !driver_write_deletes(&c->commit->writes[i]))
+			return true;
+	return false;
+}
+
+/* Ask for the limits of the tables that get values. Run each trip that is full. */
+static int add_limits(struct committing *c, struct trip *trip)
+{
+	for (size_t t = 0; t < c->in->n_tables; t++) {
+		const struct pg_result *const *results;
+		const char *text;
+		int r = 0;
+
+		if (!limits_matter(c->commit->views[t]) || !gets_values(c, t))
+			continue;
+		if (trip->n >= TRIP_MAX)
+			r = trip_run(c, trip, &results) ?: take_trip(c, trip, results);
+		if (r)
+			return r;
+		text = limits_text(c->commit->views[t], cell_arena(c->call));
+		if (!text)
+			return no_memory(slot(c), "a statement");
+		trip_add(c, trip, STEP_LIMITS, t, text, NULL, 0);
+	}
+	return 0;
+}
+
 static int run_writes(struct committing *c, struct trip *trip)
 {
 	const struct pg_value lock = lock_value(c);
 	const struct pg_result *const *results;
-	int r;
+	int r = add_limits(c, trip);
 
+	if (r)
+		return r;
 	if ((c->in->n_writes && !c->commit->is_trial) || c->end)
 		trip_add(c, trip, STEP_ID, 0,
 			 "SELECT pg_current_xact_id()::text::bigint, "
@@ -176,15 +216,18 @@ static int query_mark(void *c, const struct query_request *query,
 int attempt_query(struct committing *c, const struct query_request *query,
 		  struct query_held *held)
 {
+	/* Without writes, no commit may follow that checks it. */
+	const bool is_lone = !c->in->n_writes && pg_can_serialize(c->session);
 	int r;
 
-	pg_add(c->session, "BEGIN ISOLATION LEVEL READ COMMITTED", NULL, 0);
+	pg_add(c->session, is_lone ? LONE_BEGIN : "BEGIN ISOLATION LEVEL READ COMMITTED",
+	       NULL, 0);
 	r = pg_do(c->call, c->session, "SET LOCAL enable_seqscan = off", NULL, 0, NULL);
 	if (!r)
 		r = query_after_writes(c, query, held);
 	if (r)
 		return r;
-	return pg_do(c->call, c->session, "ROLLBACK", NULL, 0, NULL);
+	return pg_do(c->call, c->session, is_lone ? "COMMIT" : "ROLLBACK", NULL, 0, NULL);
 }
 
 /* ---- the whole ---- */
@@ -280,6 +323,7 @@ int attempt_make_months(struct committing *c, size_t t)
 
 int attempt_commit(struct committing *c)
 {
+	struct recheck recheck = { 0 };
 	struct trip trip = { .n = 0 };
 	int r;
 
@@ -292,7 +336,7 @@ int attempt_commit(struct committing *c)
 	if (may_read_partitions(c))
 		trip_add(c, &trip, STEP_OTHER, 0,
 			 "SELECT pg_advisory_xact_lock_shared(" PARTITIONS_LOCK ")", NULL, 0);
-	r = trip_add_reads(c, &trip);
+	r = trip_add_reads(c, &trip, NULL);
 	if (!r && c->in->n_ranges) {
 		r = trip_run(c, &trip, NULL);
 		trip.n = 0;
@@ -306,9 +350,11 @@ int attempt_commit(struct committing *c)
 		}
 	}
 	if (!r)
+		r = recheck_begin(c, &recheck);
+	if (!r)
 		r = run_writes(c, &trip);
 	if (!r && (c->in->n_writes || c->end))
-		r = attempt_lock_reads(c);
+		r = attempt_lock_reads(c) ?: recheck_run(c, &recheck);
 	if (r)
 		return r;
 	if (c->in->n_writes)

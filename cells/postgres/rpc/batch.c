@@ -3,6 +3,7 @@
 #include "../sql/batch.h"
 #include "attempt.h"
 #include "by_key.h"
+#include "limits.h"
 #include "log.h"
 
 #include <cell/cell.h>
@@ -290,10 +291,21 @@ static int after_take(struct batch *batch, size_t at, const struct value *row)
 	return BATCH_UNFIT;
 }
 
+static int limits_add(struct batch *batch)
+{
+	const char *text = limits_text(batch->view, cell_arena(batch->call));
+
+	if (!text)
+		return -ENOMEM;
+	pg_add(batch->session, text, NULL, 0);
+	return 0;
+}
+
 static int rows_write(struct batch *batch)
 {
 	const struct schema *schema = batch->view->schema;
 	const bool deletes = batch->kind == TABLE_WRITE_KIND_DELETE;
+	const bool has_limits = !deletes && limits_matter(batch->view);
 	const struct pg_result *const *results;
 	int r = items_prepare(batch, row_prepare);
 
@@ -302,8 +314,12 @@ static int rows_write(struct batch *batch)
 			      sql_batch_write(batch->view, batch->kind, slots_count(batch),
 					      cell_arena(batch->call)),
 			      deletes ? schema->keys[0].n : schema->n_columns);
+	if (!r && has_limits)
+		r = limits_add(batch);
 	if (!r)
 		r = pg_run(batch->call, batch->session, &results);
+	if (!r && has_limits)
+		r = limits_check(batch->call, batch->view, results[1]);
 	if (r)
 		return r;
 	if (pg_rows(results[0]) != batch->n)

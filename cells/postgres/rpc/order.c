@@ -5,8 +5,9 @@
 
 static const char has_index_text[] =
 	"SELECT EXISTS (SELECT FROM pg_index, pg_attribute, "
-	"unnest(indkey::int2[], indcollation::oid[]) AS k (number, sorting) "
+	"unnest(indkey::int2[], indcollation::oid[], indclass::oid[]) AS k (number, sorting, class) "
 	"WHERE indrelid = $1::regclass AND indisvalid AND attrelid = indrelid AND attname = $2 "
+	"AND indpred IS NULL AND (SELECT opcdefault FROM pg_opclass WHERE oid = class) "
 	"AND attnum = number AND sorting = '\"C\"'::regcollation)";
 
 /* The first column that orders the rows of SCAN, if it has another collation; or NULL. */

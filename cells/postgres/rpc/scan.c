@@ -1,6 +1,7 @@
 /* Reading: one row, ranges, counts. */
 #include "../postgres.h"
 #include "../sql/sql.h"
+#include "lone.h"
 #include "order.h"
 
 #include <cell/cell.h>
@@ -20,8 +21,13 @@ int postgres_get(struct driver_session *s, const struct driver_view *view,
 
 	if (!text)
 		return cell_refuse(s->call, -ENOMEM, "a statement");
-	r = rows_key(s->call, view, key, values, &parameters)
-		    ?: pg_do(s->call, s->connection, text, parameters, key->n, &result);
+	r = rows_key(s->call, view, key, values, &parameters);
+	if (r)
+		return r;
+	r = lone_read(s,
+		      &(struct lone_statement){
+			      .text = text, .values = parameters, .n_values = key->n },
+		      &result);
 	if (r || !pg_rows(result))
 		return r;
 	ret->version = rows_version(postgres_of(s), (uint32_t)pg_integer(result, 0, 0));
@@ -101,38 +107,60 @@ static int result_give(struct scanning *it, const struct pg_result *result)
 	return r;
 }
 
+static struct lone_statement statement_of(const struct scanning *it)
+{
+	return (struct lone_statement){ .text = it->text,
+					.values = it->parameters,
+					.n_values = it->n_parameters };
+}
+
+static int rows_read(struct scanning *it, const struct pg_result **ret)
+{
+	const struct lone_statement select = statement_of(it);
+
+	return lone_read(it->s, &select, ret);
+}
+
+/* The first rows come with the answer to DECLARE. */
+static int cursor_open(struct scanning *it, bool is_in_transaction,
+		       const struct pg_result **ret)
+{
+	struct driver_session *s = it->s;
+	struct lone_statement declare = statement_of(it);
+	const struct pg_result *const *results;
+	int r;
+
+	declare.text =
+		cell_arena_printf(cell_arena(s->call),
+				  "DECLARE cell_scan NO SCROLL CURSOR FOR %s", it->text);
+	if (!declare.text)
+		return cell_refuse(s->call, -ENOMEM, "a scan");
+	if (!is_in_transaction)
+		return lone_declare(s, &declare, FETCH_TEXT, ret);
+	pg_add(s->connection, declare.text, declare.values, declare.n_values);
+	pg_add(s->connection, FETCH_TEXT, NULL, 0);
+	r = pg_run(s->call, s->connection, &results);
+	if (!r)
+		*ret = results[1];
+	return r;
+}
+
 /*
  * A cursor: the server keeps the rest while the client takes its time, and a client that has
- * seen enough costs no more. The first rows come with the answer to DECLARE.
+ * seen enough costs no more.
  */
 static int cursor_run(struct scanning *it, bool is_in_transaction)
 {
-	struct cell_call *call = it->s->call;
-	struct pg_session *session = it->s->connection;
-	const char *text =
-		cell_arena_printf(cell_arena(call),
-				  "DECLARE cell_scan NO SCROLL CURSOR FOR %s", it->text);
-	const struct pg_result *const *results, *result;
-	size_t at = is_in_transaction ? 1 : 2;
-	int r;
+	struct driver_session *s = it->s;
+	const struct pg_result *result = NULL;
+	int r = cursor_open(it, is_in_transaction, &result) ?: result_give(it, result);
 
-	if (!text)
-		return cell_refuse(call, -ENOMEM, "a scan");
-	if (!is_in_transaction)
-		pg_begin_slow(session, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
-	pg_add(session, text, it->parameters, it->n_parameters);
-	do {
-		pg_add(session, FETCH_TEXT, NULL, 0);
-		r = pg_run(call, session, &results);
-		if (r)
-			return r;
-		result = results[at];
-		at = 0;
-		r = result_give(it, result);
-	} while (!r && pg_rows(result) == FETCH_ROWS);
+	while (!r && pg_rows(result) == FETCH_ROWS)
+		r = pg_do(s->call, s->connection, FETCH_TEXT, NULL, 0, &result)
+			    ?: result_give(it, result);
 	if (r < 0 || !is_in_transaction)
 		return r;
-	return session_do(it->s, "CLOSE cell_scan");
+	return session_do(s, "CLOSE cell_scan");
 }
 
 int postgres_scan(struct driver_session *s, const struct driver_scan *scan,
@@ -151,9 +179,9 @@ int postgres_scan(struct driver_session *s, const struct driver_scan *scan,
 	if (r)
 		return r;
 	if (!scan->limit || scan->limit > DRIVER_SCAN_SHORT)
-		return cursor_run(&it, s->is_provisioning || (atomic && atomic->is_committing));
-	return pg_do(s->call, s->connection, it.text, it.parameters, it.n_parameters, &result)
-		       ?: result_give(&it, result);
+		return cursor_run(&it,
+				  s->is_provisioning || (atomic && atomic->is_committing));
+	return rows_read(&it, &result) ?: result_give(&it, result);
 }
 
 int postgres_count(struct driver_session *s, const struct driver_scan *scan, uint64_t *ret)
@@ -162,9 +190,7 @@ int postgres_count(struct driver_session *s, const struct driver_scan *scan, uin
 			       .scan = scan,
 			       .text = sql_count(scan, cell_arena(s->call)) };
 	const struct pg_result *result;
-	int r = parameters_make(&it)
-			?: pg_do(s->call, s->connection, it.text, it.parameters,
-				 it.n_parameters, &result);
+	int r = parameters_make(&it) ?: rows_read(&it, &result);
 
 	if (!r)
 		*ret = (uint64_t)pg_integer(result, 0, 0);

@@ -9,7 +9,7 @@
 /* Statements of one trip; a write may take two. */
 #define TRIP_MAX (PG_BATCH_MAX - 6)
 
-enum step_kind { STEP_OTHER, STEP_READ, STEP_ROW, STEP_WRITE, STEP_ID };
+enum step_kind { STEP_OTHER, STEP_READ, STEP_ROW, STEP_WRITE, STEP_LIMITS, STEP_ID };
 
 struct trip {
 	size_t n;
@@ -31,9 +31,12 @@ int trip_explain_end(struct committing *c, int r);
 
 /* ---- trip_read.c ---- */
 
-/* Add the checks of the reads, and run each trip that is full. The caller runs the last one.
+/*
+ * Add the checks of the reads, and run each trip that is full. The caller runs the last one.
+ * IS_WANTED chooses among the reads; NULL takes all.
  */
-int trip_add_reads(struct committing *c, struct trip *trip);
+int trip_add_reads(struct committing *c, struct trip *trip,
+		   bool (*is_wanted)(const struct driver_read *));
 /* The check of the read INDEX has failed. */
 int trip_explain_read(struct committing *c, size_t index);
 

@@ -120,11 +120,14 @@ static int add_read(struct committing *c, struct trip *trip, size_t index)
 	return 0;
 }
 
-int trip_add_reads(struct committing *c, struct trip *trip)
+int trip_add_reads(struct committing *c, struct trip *trip,
+		   bool (*is_wanted)(const struct driver_read *))
 {
 	int r = c->doubts.n ? written_collect(c) : 0;
 
 	for (size_t i = 0; !r && i < c->in->n_reads; i++) {
+		if (is_wanted && !is_wanted(&c->commit->reads[i]))
+			continue;
 		if (trip->n >= TRIP_MAX) {
 			r = trip_run(c, trip, NULL);
 			trip->n = 0;

@@ -1,6 +1,5 @@
 /* The binary formats: src/backend/utils/adt of PostgreSQL, the functions …_send and …_recv. */
 #include "numeric.h"
-#include "type_name.h"
 #include "types.h"
 
 #include <cell/internal/strbuf.h>
@@ -202,29 +201,6 @@ static int put_decimal(struct pg_value *ret, const struct encoding *e, const str
 
 	return text ? put_numeric(ret, e, text, strlen(text))
 		    : cell_fail(e->err, -ENOMEM, "a parameter");
-}
-
-int type_check_stored(const struct type *type, const struct table_column *column,
-		      const struct value *value, struct cell_error *err)
-{
-	cell_decimal number;
-	int precision, scale;
-
-	if (value->kind == VALUE_TEXT && type->codec == TYPE_AS_TEXT &&
-	    type_name_rounds(type_base(type), value->bytes, value->len))
-		return cell_fail(err, CELL_OUT_OF_RANGE,
-				 "%.60s: a fraction does not fit %.60s; round it first",
-				 column->name, type_base(type));
-	if (value->kind != VALUE_DECIMAL || !type_name_digits(type_base(type), &precision, &scale))
-		return 0;
-	number = decimal_reduced(value_decimal_of(value));
-	if (!decimal_digit_count(&number) ||
-	    (number.scale <= scale &&
-	     decimal_digit_count(&number) - number.scale <= precision - scale))
-		return 0;
-	return cell_fail(err, CELL_OUT_OF_RANGE, "%.60s: the number does not fit %.60s%s",
-			 column->name, type_base(type),
-			 number.scale > scale ? "; round it first" : "");
 }
 
 static int put_scalar(struct pg_value *ret, const struct encoding *e, const struct value *value)

@@ -34,6 +34,7 @@ build() {
 		#include <cell/cell.h>
 		#include <stdio.h>
 		#include <stdlib.h>
+		#include <string.h>
 		struct [[postgres::table(name = "Open Bill", schema = "Sales", external = true) ${3:-}]] bill { $1 };
 		${functions:-}
 		int main(void)
@@ -71,6 +72,7 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	./shop
 	[ "$(rows)" = '1|t|9|first|18 2|t|6||12 10|t|6|none|12' ]
 	cell health
+	cell postgres | grep 'Sales.Open Bill  *shop  *external  *2$'
 	[ "$(schema)" = "$before" ]
 	[ "$(sql 'SELECT (SELECT count(*) FROM cell.tables), count(*) FROM cell.changes')" = '0|0' ]
 }
@@ -87,8 +89,6 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	[[ $output == *'that needs triggers'*'only its owner decides when rows go'* ]]
 	run ! build "$key [[search::text]] const char *note;" '' ', search::index'
 	[[ $output == *"'bill' is external, so it has no triggers"* ]]
-	functions='[[postgres::exec("DELETE FROM bill")]] int wipe(struct cell_call *call);' run ! build "$key"
-	[[ $output == *"'bill' is external, and has other names"* ]]
 	build "$all" 'struct bill_change_cursor changes = bill_watch(call, UINT64_MAX);
 		err = bill_change_next(&changes) ? 0 : bill_change_end(&changes);'
 	run ! ./shop
@@ -119,6 +119,73 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	functions='struct [[postgres::table(external = true)]] own { [[postgres::key]] int64_t id; };'
 	run ! build "$all"
 	[[ $output == *"table public.own belongs to program 'shop'"* ]]
+}
+
+@test "an exec has the names of the struct" {
+	functions='[[postgres::exec("UPDATE bill SET is_default = NOT is_default WHERE cents = $1 RETURNING is_default")]]
+		int flip(struct cell_call *call, int32_t cents, bool *ret);
+		[[postgres::exec("INSERT INTO bill AS b (id, is_default, cents, twice) VALUES ($1, true, 3, 0) "
+			"ON CONFLICT (id) DO UPDATE SET cents = b.cents + excluded.cents")]] int add(struct cell_call *call, int32_t id);
+		[[postgres::exec("DELETE FROM bill WHERE bill.is_default AND cents = 5")]] int wipe(struct cell_call *call);'
+	build "${all/int64_t/int32_t}" 'bool is = false;
+		err = err ?: flip(call, 7, &is) ?: add(call, 2) ?: add(call, 3) ?: wipe(call);
+		printf("%d\n", is);'
+	[ "$(./shop)" = 1 ]
+	[ "$(rows)" = '2|t|10||20 3|t|3|none|6' ]
+}
+
+@test "an index that no scan can use is not the declared one" {
+	note="$key"' bool has_note; [[postgres::index]] const char *note;'
+	sql "CREATE INDEX ON $bill (note) WHERE id > 1"
+	run ! sql "CREATE UNIQUE INDEX CONCURRENTLY ON $bill (note, (1 / (id - 1)))"
+	run ! build "$note"
+	[[ $output == *'no index on (note)'* ]]
+	sql "CREATE INDEX ON $bill (note COLLATE \"en-x-icu\"); CREATE INDEX ON $bill (note text_pattern_ops)"
+	run ! build "$note"
+	[[ $output == *'the index on (note) of table Sales.Open Bill has another collation or operator class'* ]]
+	run -0 cell postgres pull
+	[[ $output != *'::index'* ]]
+	sql "CREATE INDEX plain ON $bill (note)"
+	cell postgres pull | grep ::index
+	build "$note"
+
+	# A program that is built already still starts.
+	sql 'DROP INDEX "Sales".plain'
+	rm -r "$PG_STATE/external"
+	cell -q retire postgres
+	cell -q run postgres
+	./shop
+}
+
+@test "a write is not rounded or cut after the owner has narrowed its column" {
+	sql 'CREATE TABLE item (id bigint PRIMARY KEY, price numeric(6,3) NOT NULL, code varchar(9) NOT NULL,
+		at timestamptz NOT NULL, rates numeric(6,3)[] NOT NULL)'
+	functions='struct [[postgres::table(external = true)]] item { [[postgres::key]] int64_t id; cell_decimal price;
+			const char *code; cell_time at; [[postgres::type("numeric(6,3)[]")]] const char *rates; };
+		static void narrow(struct cell_call *call, const char *change)
+		{
+			struct item it = { 1, cell_decimal_from_units(1005, 3), "abc  ", 1500, "{1.005}" };
+			const int before = item_put(call, &it);
+
+			setenv("CHANGE", change, 1);
+			if (system("sh alter.sh $CHANGE"))
+				exit(1);
+			/* A prepared statement would fail, so this is another one. */
+			printf("%s %s", cell_status_name(before), cell_status_name(item_insert(call, &it)));
+		}'
+	build "$all" 'narrow(call, getenv("NARROW"));'
+	echo "$PG_BIN/psql"' -Xqc "DELETE FROM item; ALTER TABLE item ALTER $1 TYPE $2"' >alter.sh
+	for case in 'price numeric(6,2) numeric(6,3)' 'code varchar(4) varchar(9)' \
+		'at timestamptz(3) timestamptz' 'rates numeric(6,2)[] numeric(6,3)[]'; do
+		read -r column narrow wide <<<"$case"
+		run -0 env NARROW="$column $narrow" ./shop
+		# A member that names its type no longer fits the column.
+		[[ $column == rates ]] && refusal=FAILED_PRECONDITION || refusal=OUT_OF_RANGE
+		[ "$column: $output" = "$column: OK $refusal" ]
+		sh alter.sh "$column" "$wide"
+		cell -q retire postgres
+		cell -q run postgres
+	done
 }
 
 @test "a user who may only read can pull, build and read" {
@@ -169,4 +236,39 @@ has_waiter() { [ "$(sql 'SELECT count(*) FROM pg_locks WHERE NOT granted')" = 1 
 	until_so 60 is_locked
 	./shop
 	[ "$(sql "SELECT cents FROM $bill ORDER BY id" | xargs)" = '0 7' ]
+}
+
+# Each side locks the bill, and takes a seat if none is taken.
+@test "a transaction does not miss a row that such a writer adds" {
+	sql 'CREATE TABLE seat (id bigint PRIMARY KEY)'
+	functions='struct [[postgres::table(external = true)]] seat { [[postgres::key]] int64_t id; };
+	[[postgres::query("SELECT count(*) FROM seat", atomic = true)]] int ask(struct cell_call *call, uint64_t *ret);
+	[[postgres::atomic]] static int take(struct cell_call *call, struct bill *row, const char *how)
+	{
+		uint64_t n = 0;
+		int err = !strcmp(how, "late") ? bill_update(call, row) : 0;
+
+		if (!strcmp(how, "get"))
+			n = seat_get(call, 1, &(struct seat){ 0 }) != CELL_NOT_FOUND;
+		else
+			err = err ?: !strcmp(how, "count") ? seat_count(call, &n) : ask(call, &n);
+		return err || n ? err : bill_update(call, row) ?: seat_insert(call, &(struct seat){ 2 });
+	}'
+	build "$all" 'err = bill_get(call, 2, &row) ?: take(call, &row, getenv("HOW"));'
+	for how in count get query; do
+		sql 'DELETE FROM seat'
+		{
+			echo "BEGIN; SELECT cents FROM $bill WHERE id = 2 FOR UPDATE;"
+			until_so 60 has_waiter
+			echo "INSERT INTO seat VALUES (1); COMMIT;"
+		} 3>&- | "$PG_BIN/psql" -X -q 3>&- &
+		locker=$!
+		until_so 60 is_locked
+		HOW=$how ./shop
+		wait "$locker"
+		[ "$how $(sql 'TABLE seat' | xargs)" = "$how 1" ]
+	done
+	sql 'DELETE FROM seat'
+	HOW=late ./shop
+	[ "$(sql 'TABLE seat')" = 2 ]
 }

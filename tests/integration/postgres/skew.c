@@ -1,7 +1,11 @@
-/* A commit that has read x and writes y is slow. Another one changes x. Then y is scanned. */
+/*
+ * skew slow: a transaction counts x, prints that, and writes y.
+ * skew READ: put a row into x, and then print how many rows that READ of y gives.
+ */
 #include <cell/cell.h>
 
 #include <stdio.h>
+#include <string.h>
 
 struct [[postgres::table]] x {
 	[[postgres::key]] int64_t id;
@@ -11,39 +15,53 @@ struct [[postgres::table]] y {
 	[[postgres::key]] int64_t id;
 };
 
-[[postgres::query("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")]] int
-sleepers(struct cell_call *call, int64_t *ret);
+[[postgres::query("SELECT count(*) FROM y", atomic = true)]] int
+y_ask(struct cell_call *call, uint64_t *ret);
 
-static struct cell_event slow_done;
-static uint64_t n_x, n_y;
-
-[[postgres::atomic]] static int slow(struct cell_call *call)
+[[postgres::atomic]] static int slow(struct cell_call *call, uint64_t *ret)
 {
-	return x_count(call, &n_x) ?: y_put(call, &(struct y){ 1 });
+	return x_count(call, ret) ?: y_put(call, &(struct y){ 1 });
 }
 
-[[postgres::atomic]] static int look(struct cell_call *call)
+static int y_read(struct cell_call *call, const char *how, uint64_t *ret)
 {
-	return y_count(call, &n_y);
+	struct y_cursor cursor;
+	struct y row;
+	int r;
+
+	if (strcmp(how, "count") == 0)
+		return y_count(call, ret);
+	if (strcmp(how, "query") == 0)
+		return y_ask(call, ret);
+	if (strcmp(how, "get") == 0) {
+		r = y_get(call, 1, &row);
+		*ret = r == 0;
+		return r == CELL_NOT_FOUND ? 0 : r;
+	}
+	cursor = y_each(call);
+	for (*ret = 0; y_next(&cursor);)
+		++*ret;
+	return y_end(&cursor);
 }
 
-static void slow_run(struct cell_call *call, void *ret)
+[[postgres::atomic]] static int y_read_atomic(struct cell_call *call, const char *how,
+					      uint64_t *ret)
 {
-	*(int *)ret = slow(call);
-	cell_event_set(&slow_done);
+	return y_read(call, how, ret);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 	struct cell_call *call = cell_open("skew");
-	int r, slow_result = 1;
-	int64_t n = 0;
+	uint64_t n = 0;
+	int r;
 
-	r = cell_spawn_task(call, slow_run, &slow_result);
-	while (r == 0 && !n && slow_result == 1)
-		r = sleepers(call, &n);
-	if (r == 0)
-		r = x_put(call, &(struct x){ 1 }) ?: look(call) ?: cell_event_wait(call, &slow_done);
-	printf("x=%d y=%d\n", (int)n_x, (int)n_y);
-	return cell_exit(call, r ?: slow_result);
+	if (strcmp(argv[1], "slow") == 0)
+		r = slow(call, &n);
+	else if (argc > 2)
+		r = x_put(call, &(struct x){ 1 }) ?: y_read_atomic(call, argv[1], &n);
+	else
+		r = x_put(call, &(struct x){ 1 }) ?: y_read(call, argv[1], &n);
+	printf("%d\n", (int)n);
+	return cell_exit(call, r);
 }

@@ -46,6 +46,8 @@ hold() {
 
 @test "single writes share transactions, and each has its own result" {
 	build crowd
+	# Callers join a batch once they have a connection. A cold pool lets them in one by one.
+	gives '100 NOT_FOUND' statuses update 100 100
 	for verb in insert put update increment delete; do
 		sql 'TRUNCATE cell.changes, cell.commits'
 		gives '100 OK' statuses "$verb" 100 100
@@ -145,11 +147,24 @@ sells() {
 	gives 32.00 sql 'SELECT sum(total) FROM price'
 }
 
-@test "a lone scan sees a slow commit that is ordered before a finished one" {
+# The slow commit has seen no x. The reader puts one, and sees no y. So the slow one must run again.
+@test "a lone read does not miss a slow commit that is ordered before a finished one" {
 	build skew
-	sql "CREATE FUNCTION nap() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.3); RETURN NEW; END';
+	sql "CREATE FUNCTION nap() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN
+			WHILE NOT pg_try_advisory_xact_lock(7) LOOP PERFORM pg_sleep(0.01); END LOOP; RETURN NEW; END';
 		CREATE TRIGGER nap BEFORE INSERT ON y FOR EACH ROW EXECUTE FUNCTION nap()"
-	gives 'x=0 y=1' ./skew
+	for read in 'scan atomic' 'count atomic' 'query atomic' scan count get; do
+		sql 'DELETE FROM x; DELETE FROM y'
+		hold postgres 'SELECT pg_current_xact_id(), pg_advisory_xact_lock(7)'
+		./skew slow >seen {holder}>&- 3>&- &
+		slow=$!
+		until_so 30 prints 1 sql "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+		gives 0 ./skew $read
+		exec {holder}>&-
+		holder=
+		wait "$slow"
+		gives "$read: 1" echo "$read: $(<seen)"
+	done
 }
 
 @test "a transaction in another database holds back no watch" {
@@ -160,6 +175,17 @@ sells() {
 	hold other 'SELECT pg_current_xact_id()'
 	./crowd put 2 1
 	timeout 60 cell db watch item --after "$point" -n 1 | grep 'id=2'
+}
+
+@test "a crowd's writes are not rounded after the owner has narrowed a column" {
+	sql 'CREATE TABLE price (id bigint PRIMARY KEY, total numeric(10,3) NOT NULL)'
+	build sums
+	gives '32 OK' sh -c './sums round_put | uniq -c | xargs'
+	sql 'DELETE FROM price; ALTER TABLE price ALTER total TYPE numeric(10,2)'
+	# New connections have no prepared statement that could fail.
+	sql "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()"
+	until_so 30 cell -q db scan price
+	gives '32 OUT_OF_RANGE' sh -c './sums round_put | uniq -c | xargs'
 }
 
 has_no_cell() { prints 1 sql "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'"; }

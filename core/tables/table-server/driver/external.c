@@ -83,7 +83,9 @@ int driver_external_provision(struct driver_provision *p)
 	for (size_t i = 0; i < report.n; i++) {
 		const struct external_fault *it = &report.faults[i];
 
-		if (!it->only_inserts)
+		if (it->only_speed && !driver_provision_is_compiling(p))
+			cell_macro_warn(p->work, &at, "%s", it->text);
+		else if (!it->only_inserts)
 			r = driver_provision_refuse(p, it->member, it->macro, "%s", it->text);
 		else if (!r)
 			cell_macro_warn(p->work, &at, "%s", it->text);
@@ -200,11 +202,14 @@ static int use_look(struct driver_session *s, const struct schema *declared, con
 	int r = live_check(s, declared, &report);
 
 	look->digest += report.digest;
-	for (size_t i = 0; !look->trouble.code && i < report.n; i++)
-		if (!report.faults[i].only_inserts ||
-		    driver_external_inserts(s->call, declared))
-			(void)cell_fail(&look->trouble, CELL_FAILED_PRECONDITION, "%s: %s",
-					who, report.faults[i].text);
+	for (size_t i = 0; !look->trouble.code && i < report.n; i++) {
+		const struct external_fault *it = &report.faults[i];
+
+		if (it->only_speed ||
+		    (it->only_inserts && !driver_external_inserts(s->call, declared)))
+			continue;
+		(void)cell_fail(&look->trouble, CELL_FAILED_PRECONDITION, "%s: %s", who, it->text);
+	}
 	return r;
 }
 

@@ -31,6 +31,8 @@ struct external_index {
 	size_t n;
 	const char *const *columns;
 	bool is_unique, is_primary;
+	/* No scan can use so many last columns, for a collation or an operator class. */
+	size_t n_unordered;
 };
 
 /* Only a foreign key of one column that the engine enforces, within one schema. */
@@ -75,6 +77,15 @@ struct driver_external_ops {
 	/* May be NULL. Refuse a declaration for a reason of the engine's own. */
 	int (*check)(struct driver_session *s, const struct table_table *declared);
 };
+
+/* An external table that programs have declared on this node. */
+struct external_declared {
+	const char *store, *schema, *name; /* the last two as in struct external_table */
+	uint32_t n_versions;
+};
+
+/* All of them, sorted. *RET lives in CALL. Returns 0 or -errno. */
+int driver_external_list(struct cell_call *call, struct external_declared **ret, size_t *ret_n);
 
 /*
  * The external VIEW is about to insert a row. From now on `cell health` fails if the table

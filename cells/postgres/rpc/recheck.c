@@ -1,0 +1,144 @@
+#include "recheck.h"
+
+#include "trip.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/table/transient.h>
+#include <query.cell.h>
+#include <string.h>
+
+static bool is_unlocked(const struct driver_read *read)
+{
+	return read->view->is_external && (!read->version || !read->view->locks_reads);
+}
+
+/* A query may read any table. */
+static bool is_external(const struct driver_range *range)
+{
+	return range->query || range->scan.view->is_external;
+}
+
+static bool is_needed(const struct committing *c)
+{
+	bool writes = false, reads = false;
+
+	for (size_t i = 0; i < c->in->n_writes; i++)
+		writes |= c->commit->writes[i].view->is_external;
+	for (size_t i = 0; writes && i < c->in->n_reads; i++)
+		reads |= is_unlocked(&c->commit->reads[i]);
+	for (size_t i = 0; writes && i < c->in->n_ranges; i++)
+		reads |= is_external(&c->commit->ranges[i]);
+	return reads;
+}
+
+static bool follows_writes(const struct query_request *query)
+{
+	return driver_query_writes(query).n_writes > 0;
+}
+
+/*
+ * The mark of QUERY without the writes before it: the second connection could not make them,
+ * since the first has locked their rows. The query may fail without them, as the sum of no
+ * rows does. Then the mark is zero.
+ */
+static int bare_mark(struct committing *c, const struct query_request *query,
+		     uint8_t ret_mark[static DRIVER_MARK_SIZE])
+{
+	struct query_held held = { 0 };
+	int r = pg_do(c->call, c->session, "SAVEPOINT cell_query", NULL, 0, NULL);
+
+	if (r)
+		return r;
+	r = query_hold(c->call, postgres_of(c->s), c->session, query, &held);
+	if (table_status_is_transient(r) || r == -ENOMEM)
+		return r;
+	if (r)
+		memset(held.mark, 0, sizeof held.mark);
+	memcpy(ret_mark, held.mark, sizeof held.mark);
+	pg_add(c->session, "ROLLBACK TO cell_query", NULL, 0);
+	return pg_do(c->call, c->session, "RELEASE cell_query", NULL, 0, NULL);
+}
+
+int recheck_begin(struct committing *c, struct recheck *recheck)
+{
+	int r = 0;
+
+	recheck->is_needed = is_needed(c);
+	if (!recheck->is_needed)
+		return 0;
+	recheck->marks = cell_arena_calloc(cell_arena(c->call), c->in->n_ranges + 1,
+					   sizeof *recheck->marks);
+	if (!recheck->marks)
+		return no_memory(slot(c), "the reads of a commit");
+	for (size_t i = 0; !r && i < c->in->n_ranges; i++) {
+		const struct driver_range *range = &c->commit->ranges[i];
+
+		if (range->query && follows_writes(range->query))
+			r = bare_mark(c, range->query, recheck->marks[i]);
+		else if (range->query)
+			memcpy(recheck->marks[i], range->mark, DRIVER_MARK_SIZE);
+	}
+	return r;
+}
+
+static int query_check(struct committing *c, const struct query_request *query,
+		       const uint8_t *mark)
+{
+	uint8_t now[DRIVER_MARK_SIZE];
+	int r = bare_mark(c, query, now);
+
+	if (r || memcmp(now, mark, sizeof now) == 0)
+		return r;
+	return cell_refuse(c->call, CELL_ABORTED,
+			   "the rows of a query have changed since they were read: %s",
+			   query->text);
+}
+
+static int reads_check(struct committing *c, const struct recheck *recheck)
+{
+	struct trip trip = { .n = 0 };
+	int r;
+
+	trip_add(c, &trip, STEP_OTHER, 0, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY",
+		 NULL, 0);
+	/* The same plans as the commit, since rows without ORDER BY come in their order. */
+	trip_add(c, &trip, STEP_OTHER, 0, "SET LOCAL enable_seqscan = off", NULL, 0);
+	r = trip_add_reads(c, &trip, is_unlocked) ?: trip_run(c, &trip, NULL);
+	for (size_t i = 0; !r && i < c->in->n_ranges; i++) {
+		const struct driver_range *range = &c->commit->ranges[i];
+
+		if (range->query)
+			r = query_check(c, range->query, recheck->marks[i]);
+		else if (is_external(range))
+			r = driver_check_range(c->s, range);
+	}
+	return r;
+}
+
+/* The commits may hold all connections of their pool. So this one has another. */
+int recheck_run(struct committing *c, const struct recheck *recheck)
+{
+	struct postgres *postgres = postgres_of(c->s);
+	struct atomic_session atomic = { .is_committing = true };
+	struct committing second = *c;
+	struct driver_session s;
+	int r;
+
+	if (!recheck->is_needed)
+		return 0;
+	r = task_lock_take(&postgres->second_lock, c->call);
+	if (r)
+		return r;
+	r = pg_take(c->call, postgres->second, false, &second.session);
+	if (!r) {
+		s = session_around(c->call, postgres, second.session);
+		s.own = &atomic;
+		second.s = &s;
+		second.doubts = (struct doubts){ 0 };
+		r = reads_check(&second, recheck);
+		pg_give(second.session);
+	}
+	task_lock_release(&postgres->second_lock);
+	return r;
+}

@@ -1,0 +1,25 @@
+/*
+ * The owner of an external table mostly writes at READ COMMITTED, where SERIALIZABLE does not
+ * see it. It may commit after the snapshot of our commit, which still gets the rows that it
+ * writes. locks.c protects the rows that were read, but no lock protects a range or an absent
+ * row. A lock of the table would stop the owner, and wait for each vacuum.
+ *
+ * So a commit that writes an external table checks those reads once more, when it holds all
+ * its locks. That needs a new snapshot, and so a second connection. An owner who commits
+ * later has not held a row that the commit writes, and is ordered behind it.
+ *
+ * The functions return as those of attempt.h.
+ */
+#pragma once
+
+#include "attempt.h"
+
+struct recheck {
+	bool is_needed;
+	uint8_t (*marks)[DRIVER_MARK_SIZE]; /* for each range that is a query */
+};
+
+/* Fill the zeroed RECHECK, after the ranges are checked and before the writes. */
+int recheck_begin(struct committing *c, struct recheck *recheck);
+/* After the writes. CELL_ABORTED if a read is out of date. */
+int recheck_run(struct committing *c, const struct recheck *recheck);

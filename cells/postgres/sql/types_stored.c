@@ -1,0 +1,94 @@
+/* Refuses the values that a column would store changed. */
+#include "type_name.h"
+#include "types.h"
+
+#include <cell/internal/table/value_decimal.h>
+#include <stdio.h>
+
+static int decimal_check(const struct type *type, const struct table_column *column,
+			 const struct value *value, struct cell_error *err)
+{
+	cell_decimal number;
+	int precision, scale;
+
+	if (!type_name_digits(type_base(type), &precision, &scale))
+		return 0;
+	number = decimal_reduced(value_decimal_of(value));
+	if (!decimal_digit_count(&number) ||
+	    (number.scale <= scale &&
+	     decimal_digit_count(&number) - number.scale <= precision - scale))
+		return 0;
+	return cell_fail(err, CELL_OUT_OF_RANGE, "%.60s: the number does not fit %.60s%s",
+			 column->name, type_base(type),
+			 number.scale > scale ? "; round it first" : "");
+}
+
+/* The server cuts off spaces in silence. It refuses other text that is too long. */
+static bool loses_spaces(const struct type *type, const struct value *value)
+{
+	const uint8_t *text = value->bytes;
+	size_t n_characters = 0;
+	int length;
+
+	if (!value->len || text[value->len - 1] != ' ' ||
+	    sscanf(type_base(type), "character varying(%d)", &length) != 1)
+		return false;
+	for (size_t i = 0; i < value->len; i++)
+		n_characters += (text[i] & 0xc0) != 0x80;
+	return n_characters > (size_t)length;
+}
+
+static int text_check(const struct type *type, const struct table_column *column,
+		      const struct value *value, struct cell_error *err)
+{
+	if ((type->codec == TYPE_AS_TEXT || type->codec == TYPE_NUMERIC) &&
+	    type_name_rounds(type_base(type), value->bytes, value->len))
+		return cell_fail(err, CELL_OUT_OF_RANGE,
+				 "%.60s: a fraction does not fit %.60s; round it first",
+				 column->name, type_base(type));
+	if (loses_spaces(type, value))
+		return cell_fail(err, CELL_OUT_OF_RANGE, "%.60s: the text does not fit %.60s",
+				 column->name, type_base(type));
+	return 0;
+}
+
+static int time_check(const struct type *type, const struct table_column *column,
+		      int64_t time_us, struct cell_error *err)
+{
+	const int precision = type_name_precision(type_base(type));
+	int64_t step_us = 1;
+
+	for (int digits = 6; digits > precision; digits--)
+		step_us *= 10;
+	if (time_us % step_us == 0 || time_us == INT64_MAX || time_us == INT64_MIN)
+		return 0;
+	return cell_fail(
+		err, CELL_OUT_OF_RANGE,
+		"%.60s: the time does not fit %.60s; round it, or declare precision = %d",
+		column->name, type_base(type), precision);
+}
+
+static int scalar_check(const struct type *type, const struct table_column *column,
+			const struct value *value, struct cell_error *err)
+{
+	if (value->kind == VALUE_DECIMAL)
+		return decimal_check(type, column, value, err);
+	if (value->kind == VALUE_TEXT)
+		return text_check(type, column, value, err);
+	if (value->kind == VALUE_INT && type->codec == TYPE_TIMESTAMP)
+		return time_check(type, column, value->integer, err);
+	return 0;
+}
+
+int type_check_stored(const struct type *type, const struct table_column *column,
+		      const struct value *value, struct cell_error *err)
+{
+	struct value list = *value, item;
+	int r = 0;
+
+	if (value->kind != VALUE_LIST)
+		return scalar_check(type, column, value, err);
+	while (!r && value_next(&list, column->type, &item))
+		r = scalar_check(type, column, &item, err);
+	return r;
+}
