@@ -4,7 +4,6 @@
 #include "sql/sql.h"
 
 #include <cell/cell.h>
-#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 
 /* The pg_class `t` that has the schema $1 and the name $2. It needs no privilege. */
@@ -134,31 +133,45 @@ static int columns_read(struct driver_session *s, struct external_table *table)
 	return defaults_read(s, table, columns);
 }
 
+/* The columns of indexes_sql. */
+enum { INDEX_PLACE, INDEX_COLUMN, INDEX_IS_UNIQUE, INDEX_IS_PRIMARY, INDEX_IS_PLAIN };
+
+/* Fill INDEX from the rows that begin at *ROW, and move that behind them. */
+static int index_read(struct driver_session *s, const struct pg_result *result, size_t *row,
+		      struct external_index *index)
+{
+	size_t n_plain = 0;
+
+	*index = (struct external_index){ .is_unique = true,
+					  .is_primary = pg_integer(result, *row, INDEX_IS_PRIMARY),
+					  .serves_unique = true };
+	do {
+		const char *column = text_keep(s, result, *row, INDEX_COLUMN);
+
+		if (n_plain == index->n && pg_integer(result, *row, INDEX_IS_PLAIN))
+			n_plain++;
+		index->is_unique &= pg_integer(result, *row, INDEX_IS_UNIQUE) != 0;
+		if (!column || cell_append(s->call, index->n, index->columns, column))
+			return no_memory(cell_error_slot(s->call), "an index");
+	} while (++*row < pg_rows(result) && pg_integer(result, *row, INDEX_PLACE) > 1);
+	if (!n_plain)
+		index->flaw = "has another collation or operator class";
+	else if (!index->is_unique)
+		index->n = n_plain;
+	return 0;
+}
+
 static int indexes_read(struct driver_session *s, struct external_table *table)
 {
-	struct external_index *indexes = NULL, *index = NULL;
 	const struct pg_result *result;
 	int r = table_ask(s, table, indexes_sql, &result);
 
-	for (size_t row = 0; !r && row < pg_rows(result); row++) {
-		const char *column = text_keep(s, result, row, 1);
+	for (size_t row = 0; !r && row < pg_rows(result);) {
+		struct external_index index;
 
-		if (pg_integer(result, row, 0) == 1) {
-			index = array_push(cell_arena(s->call), indexes, table->n_indexes);
-			if (index)
-				*index = (struct external_index){
-					.is_unique = true,
-					.is_primary = pg_integer(result, row, 3)
-				};
-		}
-		if (!index || !column)
-			return memory_refuse(s, table);
-		index->is_unique &= pg_integer(result, row, 2) != 0;
-		if (index->n_unordered || !pg_integer(result, row, 4))
-			index->n_unordered++;
-		r = cell_append(s->call, index->n, index->columns, column);
+		r = index_read(s, result, &row, &index)
+			    ?: cell_append(s->call, table->n_indexes, table->indexes, index);
 	}
-	table->indexes = indexes;
 	return r;
 }
 

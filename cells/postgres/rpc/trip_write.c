@@ -1,10 +1,10 @@
 /* The statement for each write, and its answer. */
 #include "trip.h"
 
-#include "by_key.h"
 #include "reorder.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/by_key.h>
 #include <cell/internal/driver/external.h>
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/memory.h>

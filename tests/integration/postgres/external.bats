@@ -142,7 +142,7 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 	[[ $output == *'no index on (note)'* ]]
 	sql "CREATE INDEX ON $bill (note COLLATE \"en-x-icu\"); CREATE INDEX ON $bill (note text_pattern_ops)"
 	run ! build "$note"
-	[[ $output == *'the index on (note) of table Sales.Open Bill has another collation or operator class'* ]]
+	[[ $output == *'the index of table Sales.Open Bill on (note) has another collation or operator class'* ]]
 	run -0 cell postgres pull
 	[[ $output != *'::index'* ]]
 	sql "CREATE INDEX plain ON $bill (note)"
