@@ -63,8 +63,9 @@ static const char defaults_sql[] = TABLE_SQL
 	"pg_get_expr(d.adbin, d.adrelid) e WHERE a.attnum > 0 AND NOT a.attisdropped";
 
 /*
- * A row for each column of each index. A scan can use the column's collation, or "C" if it must
- * ask for that. Only a collation that is not deterministic changes which values are equal.
+ * A row for each column of each index. A scan can use the column's collation, or "C" if it
+ * must ask for that. Only a collation that is not deterministic changes which values are
+ * equal.
  */
 static const char indexes_sql[] = TABLE_SQL
 	"SELECT k.place, a.attname::text, i.indisunique AND (k.sorting = a.attcollation OR "
@@ -143,7 +144,8 @@ static int index_read(struct driver_session *s, const struct pg_result *result, 
 	size_t n_plain = 0;
 
 	*index = (struct external_index){ .is_unique = true,
-					  .is_primary = pg_integer(result, *row, INDEX_IS_PRIMARY),
+					  .is_primary =
+						  pg_integer(result, *row, INDEX_IS_PRIMARY),
 					  .serves_unique = true };
 	do {
 		const char *column = text_keep(s, result, *row, INDEX_COLUMN);

@@ -23,8 +23,7 @@ struct labels_trial;
  * Begin a transaction in which the tables of STORE and the shared ones are as they will be. A
  * table that cannot be made so stays as it is.
  */
-int planned_begin(struct driver_session *s, const char *store,
-		  struct labels_trial *trial);
+int planned_begin(struct driver_session *s, const char *store, struct labels_trial *trial);
 
 /* --- macros/query.c --------------------------------------------------------- */
 

@@ -100,7 +100,8 @@ static int status(struct cell_call *call, void *self, const struct postgres_stat
 			?: tables_describe(call, &shared, out);
 
 	if (!r)
-		r = externals_describe(call, out) ?: replicas_describe(call, postgres->replicas, out);
+		r = externals_describe(call, out)
+			    ?: replicas_describe(call, postgres->replicas, out);
 	/* If the tables are listed, the trouble is only a replica's. */
 	if (!r && (!*shared.trouble || shared.n_tables))
 		r = pg_take(call, postgres->pg, false, &session)

@@ -182,7 +182,8 @@ static bool is_in_expression(const struct schema *schema, const struct table_col
 	return false;
 }
 
-/* Whether the string AT is a label of COLUMN that THERE lacks, or an array that may have one. */
+/* Whether the string AT is a label of COLUMN that THERE lacks, or an array that may have one.
+ */
 static bool names_lacking(const struct sql_token *at, const struct table_column *column,
 			  const struct pg_result *there)
 {
@@ -204,7 +205,8 @@ static bool is_type_name(const struct table_column *column, const char *word)
 	const char *name = dot ? dot + 1 : column->native;
 
 	name += *name == '"';
-	return strcspn(name, "\"[") == strlen(word) && strncasecmp(name, word, strlen(word)) == 0;
+	return strcspn(name, "\"[") == strlen(word) &&
+	       strncasecmp(name, word, strlen(word)) == 0;
 }
 
 /* The grammar wants a string in "media 'OGG'" and in "extract('day' FROM …)". */
@@ -225,7 +227,8 @@ static int statement_clear(struct cell_call *call, struct labels_trial *trial,
 			   bool *ret_remains)
 {
 	const char *rest = trial->statement;
-	const struct sql_token *first = sql_tokens_in(SQL_SYNTAX_POSTGRES, rest, cell_arena(call));
+	const struct sql_token *first =
+		sql_tokens_in(SQL_SYNTAX_POSTGRES, rest, cell_arena(call));
 	struct strbuf text = strbuf_new(cell_arena(call));
 
 	if (!first)

@@ -34,9 +34,9 @@ struct labels_trial {
 
 /*
  * Add the labels that a default or an expression of SCHEMA needs. The session is in no
- * transaction, so they stay: TRIAL warns of that for a deployed table, and may be NULL. A type
- * that another's table has is refused instead. The statement of TRIAL is replaced by one of the
- * same types that needs no new label.
+ * transaction, so they stay: TRIAL warns of that for a deployed table, and may be NULL. A
+ * type that another's table has is refused instead. The statement of TRIAL is replaced by one
+ * of the same types that needs no new label.
  */
 int labels_add_needed(struct driver_session *s, const struct ddl_place *place,
 		      const struct schema *schema, struct labels_trial *trial);

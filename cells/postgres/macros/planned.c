@@ -124,8 +124,7 @@ static int try_tables(struct driver_session *s, const struct driver_record *all,
 	return r;
 }
 
-int planned_begin(struct driver_session *s, const char *store,
-		  struct labels_trial *trial)
+int planned_begin(struct driver_session *s, const char *store, struct labels_trial *trial)
 {
 	const struct driver_record *all;
 	bool *done;

@@ -230,9 +230,7 @@ static int describe(struct signature *q, struct pg_session *session, struct pg_d
 	struct postgres *postgres = cell_macro_self(q->work);
 	const char *program = cell_macro_request(q->work)->program;
 	struct driver_session s = session_around(call, postgres, session);
-	struct labels_trial trial = { .work = q->work,
-					    .at = q->mine,
-					    .statement = q->text };
+	struct labels_trial trial = { .work = q->work, .at = q->mine, .statement = q->text };
 	int r = catalog_make(call, postgres, session);
 
 	program = *program ? program : "default";

@@ -456,8 +456,9 @@ void pg_roll_back(struct cell_call *call, struct pg_session *session)
 
 bool pg_settle_start(struct pg_session *session)
 {
-	session->is_settling = send_plain(session, session->commits_later ? "COMMIT" : "ROLLBACK") &&
-			       PQpipelineSync(session->conn) && PQflush(session->conn) >= 0;
+	session->is_settling =
+		send_plain(session, session->commits_later ? "COMMIT" : "ROLLBACK") &&
+		PQpipelineSync(session->conn) && PQflush(session->conn) >= 0;
 	return session->is_settling;
 }
 

@@ -50,7 +50,8 @@ struct type {
 	enum type_codec codec;
 	const char *name; /* as PostgreSQL says it: "character varying(40)", "integer[]" */
 	const char *base; /* the same behind domains; NULL = NAME */
-	int32_t modifier; /* of a table's column: its length or digits, in the server's form */
+	int32_t modifier; /* of a table's column: its length or digits, in the server's form
+			   */
 };
 
 #define JSON_TYPE_OID 114
@@ -81,7 +82,8 @@ const char *type_member(const struct table_column *column, struct cell_arena *ar
 int type_encode(struct pg_value *ret, const struct type *type, const struct table_column *column,
 		const struct value *value, struct cell_arena *arena, struct cell_error *err);
 
-/* CELL_OUT_OF_RANGE if a column of TYPE would round or cut VALUE, or cannot hold a decimal. */
+/* CELL_OUT_OF_RANGE if a column of TYPE would round or cut VALUE, or cannot hold a decimal.
+ */
 int type_check_stored(const struct type *type, const struct table_column *column,
 		      const struct value *value, struct cell_error *err);
 

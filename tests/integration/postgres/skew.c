@@ -15,8 +15,8 @@ struct [[postgres::table]] y {
 	[[postgres::key]] int64_t id;
 };
 
-[[postgres::query("SELECT count(*) FROM y", atomic = true)]] int
-y_ask(struct cell_call *call, uint64_t *ret);
+[[postgres::query("SELECT count(*) FROM y", atomic = true)]] int y_ask(struct cell_call *call,
+								       uint64_t *ret);
 
 [[postgres::atomic]] static int slow(struct cell_call *call, uint64_t *ret)
 {

@@ -86,7 +86,8 @@ struct external_declared {
 };
 
 /* All of them, sorted. *RET lives in CALL. Returns 0 or -errno. */
-int driver_external_list(struct cell_call *call, struct external_declared **ret, size_t *ret_n);
+int driver_external_list(struct cell_call *call, struct external_declared **ret,
+			 size_t *ret_n);
 
 /*
  * The external VIEW is about to insert a row. From now on `cell health` fails if the table
