@@ -145,6 +145,8 @@ static void keep_alive(struct quic *quic, uint64_t now)
 	uint64_t timeout_ns = KEEP_ALIVE_NS;
 
 	loss_look(quic, &info, now);
+	if (!info.bytes_in_flight)
+		quic->n_timeouts = 0;
 	if (now - quic->active_at > IDLE_AFTER_NS)
 		timeout_ns = KEEP_ALIVE_IDLE_NS;
 	if (now < quic->lossy_until && info.bytes_in_flight)
@@ -299,7 +301,6 @@ static void received(struct quic *quic, size_t len, uint64_t now)
 		quic->answer_at = now + QUIC_ANSWER_NS;
 	quic->unanswered_bytes += len;
 	quic->n_refusals = 0;
-	quic->n_timeouts = 0;
 }
 
 void quic_receive(struct quic *quic, const struct quic_path *path, const uint8_t *bytes,

@@ -76,7 +76,7 @@ struct quic {
 	uint64_t answer_at;
 	uint64_t waiting_since; /* for the next acknowledgement of a lane's bytes; or 0 */
 	uint64_t lossy_until;   /* until then, it answers and probes quickly */
-	unsigned n_timeouts;    /* since the last packet came */
+	unsigned n_timeouts;    /* without progress; each doubles the pause of probes */
 	uint64_t active_at; /* when bytes of a lane were last sent or received */
 
 	size_t closing_len; /* the packet that says good-bye, for those that come late */

@@ -73,6 +73,7 @@ static int on_acked(ngtcp2_conn *, int64_t stream, uint64_t, uint64_t len, void 
 	struct quic *quic = userdata;
 
 	quic->waiting_since = 0;
+	quic->n_timeouts = 0;
 	link_lane_done(&quic->link, (unsigned)(stream >> 2), len);
 	return 0;
 }

@@ -31,5 +31,5 @@ has_woken() { [ "$(sleeps "$1")" != "$2" ]; }
 	transfer 1
 	until_so 60 rests "$(node_pids "$database")"
 	transfer 2
-	until_so 30 prints 0 cell "$ns" count bank/cell_outbox
+	until_so 30 prints "3 0" books
 }
