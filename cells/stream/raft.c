@@ -637,17 +637,22 @@ static int on_copy(struct cell_call *call, void *userdata, struct topics_entry_s
 	return r;
 }
 
-/* All standbys of all groups share a recent good answer. */
+/* The standbys of all groups share a recent answer. */
 static bool is_stuck(struct raft *raft, struct cell_call *call)
 {
-	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
-
-	if (now_ms < raft->unstuck_ms + LOOK_MS / 2)
+	if (task_lock_take(&raft->stuck.looking, call) < 0)
 		return false;
-	if (copy_is_stuck(raft, call))
-		return true;
-	raft->unstuck_ms = now_ms;
-	return false;
+	if (clock_ms(CLOCK_MONOTONIC) >= raft->stuck.looked_ms + LOOK_MS / 2) {
+		const bool is_so = copy_is_stuck(raft, call);
+
+		/* A standby that has left learns nothing about the copy. */
+		if (!cell_call_is_cancelled(call)) {
+			raft->stuck.is_so = is_so;
+			raft->stuck.looked_ms = clock_ms(CLOCK_MONOTONIC);
+		}
+	}
+	task_lock_release(&raft->stuck.looking);
+	return raft->stuck.is_so;
 }
 
 /*

@@ -24,7 +24,11 @@ struct raft {
 	bool is_ready;
 	bool is_foreign; /* the copy is of another log, as after a restore */
 	uint64_t stored; /* the last entry that the copy has */
-	uint64_t unstuck_ms; /* when the copy was last seen to follow the log */
+	struct {
+		struct task_lock looking;
+		uint64_t looked_ms;
+		bool is_so;
+	} stuck; /* the last look at whether the copy follows the log */
 	unsigned n_failures, n_senders;
 	unsigned n_holder_lists;   /* that the follower has heard */
 	struct cell_error failure; /* why it is not ready */

@@ -6,6 +6,7 @@ load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/journal"
+load "$CELL_TOP/tests/lib/wakeups"
 
 teardown() { if [ ${#cores[@]} -eq 0 ]; then node_stop; else mesh_stop; fi; }
 
@@ -34,6 +35,8 @@ rounds_of() {
 	[ "$(rounds_of 3)" = $((before + 1)) ]
 }
 
+is_traced() { ! grep -q '^TracerPid:[[:space:]]*0$' "/proc/$(node_pids consensus)"/task/*/status; }
+
 @test "a commit index gets a sync of its own only after a heartbeat without one" {
 	node_start
 	consensus_start_alone
@@ -54,4 +57,20 @@ rounds_of() {
 	[ "$syncs" -le $((60 + 2 + (now_us - began_us) / 100000)) ]
 }
 
-is_traced() { ! grep -q '^TracerPid:[[:space:]]*0$' "/proc/$(node_pids consensus)"/task/*/status; }
+# is_calm PID: during 2 s, it wakes at most 70 times a second
+is_calm() {
+	local before began_us
+	now_read
+	began_us=$now_us before=$(sleeps "$1")
+	until_so 2 false || now_read
+	[ $(($(sleeps "$1") - before)) -le $((70 * (now_us - began_us) / 1000000)) ]
+}
+
+# A stalled link counts as lossy for 10 s, so one calm span is enough.
+@test "an idle follower's gateway wakes for a heartbeat and its reply, and for little else" {
+	mesh_start 3
+	consensus_set 'election-timeout = 2s'
+	consensus_start 3
+	follower=$(($(consensus_leader) % 3 + 1))
+	until_so 90 is_calm "$(mesh_on $follower node_pids gateway)"
+}
