@@ -52,8 +52,10 @@ int main(void)
 		err = executor_start(&door, call);
 	if (!err)
 		err = http_server_open(&door.server, call, door.state, dispatch, &door);
-	if (!err)
+	if (!err) {
+		http_server_filter_preflights(door.server, dispatch_wants_preflight);
 		err = sites_start(&door, call);
+	}
 	if (!err)
 		err = http_checks_serve(call, &door);
 	if (!err)

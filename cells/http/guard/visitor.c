@@ -139,7 +139,7 @@ static int ticket_replace(struct visitor *visitor, struct cell_call *call, bool 
 	return 0;
 }
 
-static struct cell_call *with_ticket(const struct visitor *visitor, struct cell_call *call)
+struct cell_call *visitor_call(const struct visitor *visitor, struct cell_call *call)
 {
 	call = cell_with_metadata(call, visitor->metadata);
 	return visitor->ticket ? cell_with_ticket(call, visitor->ticket) : call;
@@ -155,7 +155,7 @@ int visitor_invoke(struct visitor *visitor, struct cell_call *call, struct cell_
 		   struct cell_bytes *ret_reply)
 {
 	for (bool is_first = true;; is_first = false) {
-		int r = route_invoke(with_ticket(visitor, call), visitor->route, request.at,
+		int r = route_invoke(visitor_call(visitor, call), visitor->route, request.at,
 				     request.len, &ret_reply->at, &ret_reply->len);
 
 		if (r != CELL_UNAUTHENTICATED || !visitor->ticket || !is_first ||
@@ -170,7 +170,7 @@ int visitor_invoke(struct visitor *visitor, struct cell_call *call, struct cell_
 struct cell_stream *visitor_stream(struct visitor *visitor, struct cell_call *call,
 				   struct cell_bytes request)
 {
-	return route_stream(with_ticket(visitor, call), visitor->route, request.at,
+	return route_stream(visitor_call(visitor, call), visitor->route, request.at,
 			    request.len);
 }
 
@@ -200,6 +200,14 @@ int visitor_verdict(struct visitor *visitor, struct cell_call *call, int r)
 		(void)refuse(visitor, CELL_UNAVAILABLE, "the ticket has ended; reconnect");
 	visitor->may_reconnect = visitor->code == CELL_UNAVAILABLE;
 	return visitor->code;
+}
+
+bool visitor_has_renewed(struct visitor *visitor, struct cell_call *call, int r)
+{
+	if (r != CELL_UNAUTHENTICATED || !visitor->ticket || !guard_has_refused(visitor))
+		return false;
+	*visitor->metadata = (struct cell_metadata){ 0 };
+	return ticket_replace(visitor, call, true) == 0;
 }
 
 const char *visitor_challenge(const struct visitor *visitor)

@@ -41,6 +41,12 @@ static inline int visitor_admit(struct visitor *visitor, struct cell_call *call)
 
 void visitor_deinit(struct visitor *visitor);
 
+/* CALL with the visitor's ticket and metadata. */
+struct cell_call *visitor_call(const struct visitor *visitor, struct cell_call *call);
+
+/* Whether a stream has failed with R before its handler, and the visitor has a new ticket. */
+bool visitor_has_renewed(struct visitor *visitor, struct cell_call *call, int r);
+
 /* As route_invoke(), with the ticket. If a guard refuses that, this trades again, once. */
 int visitor_invoke(struct visitor *visitor, struct cell_call *call, struct cell_bytes request,
 		   struct cell_bytes *ret_reply);

@@ -6,6 +6,7 @@
 #include "../graphql/graphql.h"
 #include "../grpc/grpc.h"
 #include "../guard/visitor.h"
+#include "../port/port.h"
 #include "../rest/rest.h"
 #include "../site/front.h"
 #include "host.h"
@@ -106,6 +107,13 @@ struct cell_stream *route_stream(struct cell_call *call, const struct route *rou
 				      method_ask(call, ref, route), route->raw.flags, in, in_len);
 }
 
+struct cell_stream *route_stream_on(struct cell_call *call, const struct route *route,
+				    unsigned lane)
+{
+	return cell_stream_open(call, lane_next(call, route->cell, lane % LANES_UNARY, 1),
+				&route->raw, NULL);
+}
+
 /* "00-TRACE-SPAN-FLAGS" of W3C Trace Context, which wants a wrong one to be ignored. */
 static void trace_take(struct cell_call *call, const char *text)
 {
@@ -185,7 +193,7 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 	if (parent)
 		trace_take(call, parent);
 	span = trace_begin(call);
-	if (key && match->route->kind != ROUTE_GRAPHQL)
+	if (key && match->route->kind != ROUTE_GRAPHQL && match->route->kind != ROUTE_PORT)
 		call = route_with_key(call, key);
 	table->n_refs++;
 	switch (match->route->kind) {
@@ -193,6 +201,7 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 	case ROUTE_RPC: grpc_serve(call, &visitor); break;
 	case ROUTE_FILES: files_serve(call, exchange, match, door); break;
 	case ROUTE_GRAPHQL: graphql_serve(call, exchange, door, match->route->graph); break;
+	case ROUTE_PORT: port_serve(call, &visitor); break;
 	case ROUTE_RESOLVER: break;
 	}
 	if (span)
@@ -216,11 +225,25 @@ static int find(const struct door *door, struct cell_call *call,
 	const struct route_table *table = door->table;
 	struct reach reach;
 
-	if (!table->n_hosts && !exchange->is_on_site_port)
+	if (!table->n_hosts && !table->n_ports && !exchange->is_on_site_port)
 		return route_match(table->root, exchange->method, exchange->path,
 				   cell_arena(call), match);
 	reach = reach_of(table, exchange);
 	return reach_match(&reach, exchange->method, exchange->path, cell_arena(call), match);
+}
+
+/* A preflight has no credential, so the door answers it for a path with a guard. */
+bool dispatch_wants_preflight(const struct exchange *exchange, const char *method,
+			      void *userdata)
+{
+	const struct door *door = userdata;
+	const struct reach reach = reach_of(door->table, exchange);
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct match match;
+
+	return door->table->n_ports &&
+	       reach_match(&reach, method, exchange->path, &arena, &match) == 0 &&
+	       match.route->kind == ROUTE_PORT && !match.route->guard.text;
 }
 
 static void absent_refuse(struct cell_call *call, struct exchange *exchange,

@@ -13,6 +13,9 @@ struct exchange;
  */
 void dispatch(struct cell_call *call, struct exchange *exchange, void *door);
 
+/* The server's http_preflight_filter: a program on a port has its own rules of CORS. */
+bool dispatch_wants_preflight(const struct exchange *exchange, const char *method, void *door);
+
 /* What the request can reach of TABLE. */
 struct reach reach_of(const struct route_table *table, const struct exchange *exchange);
 
@@ -23,6 +26,10 @@ int route_invoke(struct cell_call *call, const struct route *route, const uint8_
 /* The same as cell_stream_open_bytes(). IN is not used if the client streams. */
 struct cell_stream *route_stream(struct cell_call *call, const struct route *route,
 				 const uint8_t *in, size_t in_len);
+
+/* Open a stream of a ROUTE_PORT on the connection LANE, which may be any number. */
+struct cell_stream *route_stream_on(struct cell_call *call, const struct route *route,
+				    unsigned lane);
 
 /* For a renamed handler. The next call may reach another instance, so two are too few. */
 #define ROUTE_ATTEMPTS 16

@@ -1,5 +1,7 @@
 #include "host.h"
 
+#include "fallback.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
 #include <strings.h>
@@ -51,8 +53,8 @@ bool reach_has(const struct reach *reach, const struct route *route)
 	       (host->needs_auth || reach->table->auth->is_added);
 }
 
-int reach_match(const struct reach *reach, const char *verb, const char *path,
-		struct cell_arena *arena, struct match *match)
+static int typed_match(const struct reach *reach, const char *verb, const char *path,
+		       struct cell_arena *arena, struct match *match)
 {
 	struct match other;
 	int own = ROUTE_ABSENT, r;
@@ -70,4 +72,10 @@ int reach_match(const struct reach *reach, const char *verb, const char *path,
 		return own;
 	*match = other;
 	return r;
+}
+
+int reach_match(const struct reach *reach, const char *verb, const char *path,
+		struct cell_arena *arena, struct match *match)
+{
+	return fallback_match(reach, path, typed_match(reach, verb, path, arena, match), match);
 }

@@ -17,6 +17,7 @@
 #include <cell/steer.h>
 
 struct graph;
+struct http_port_mark;
 struct rest_plan;
 struct route_node;
 struct route_table;
@@ -42,7 +43,7 @@ struct route_cell {
 };
 
 /* No path leads to a ROUTE_RESOLVER. Requests reach it through a ROUTE_GRAPHQL. */
-enum route_kind { ROUTE_REST, ROUTE_RPC, ROUTE_FILES, ROUTE_GRAPHQL, ROUTE_RESOLVER };
+enum route_kind { ROUTE_REST, ROUTE_RPC, ROUTE_FILES, ROUTE_GRAPHQL, ROUTE_RESOLVER, ROUTE_PORT };
 
 /* The guards of a method and of its service. The cell checks them. */
 struct route_guard {
@@ -55,7 +56,7 @@ struct route_guard {
 
 struct route {
 	enum route_kind kind;
-	const char *verb; /* "GET"; for the other kinds "RPC", "FILES" and "GRAPHQL" */
+	const char *verb; /* "GET"; for the other kinds "RPC", "FILES", "GRAPHQL" and "ANY" */
 	const char *path; /* with the service's prefix */
 	struct pattern pattern;
 	struct route_cell *cell;
@@ -80,6 +81,10 @@ struct route {
 	struct http_folder folder; /* only for ROUTE_FILES */
 	struct graph *graph;       /* only for ROUTE_GRAPHQL */
 	uint32_t resolver_mark;    /* only for ROUTE_RESOLVER: MARK_QUERY or the like */
+
+	/* Only for ROUTE_PORT. Each prefix is such a route, and so is each guard. */
+	const struct http_port_mark *port;
+	bool has_all_paths; /* one of its prefixes is "/" */
 };
 
 static inline bool route_needs_auth(const struct route *route)
@@ -122,6 +127,8 @@ struct route_table {
 	struct route_node *root;         /* of the routes without a host */
 	struct route_host *hosts;
 	size_t n_hosts;
+	const struct route **ports; /* those of ROUTE_PORT */
+	size_t n_ports;
 	struct graph *graphs;
 	struct cell_arena arena;
 	unsigned n_refs;

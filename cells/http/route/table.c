@@ -4,12 +4,14 @@
 #include "audit_marks.cell.h"
 #include "auth_marks.cell.h"
 #include "host.h"
+#include "http_port.cell.h"
 #include "place_marks.cell.h"
 #include "tree.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/http/port.h>
 #include <cell/internal/policy.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/steer_marks.h>
@@ -274,6 +276,59 @@ static int guard_read(struct reader *reader)
 	return guard->text ? 0 : no_memory(reader->err, "a guard");
 }
 
+static int port_add(struct reader *reader, const struct schema_service *service,
+		    struct route route, const char *method)
+{
+	int r;
+
+	reader->method = NULL;
+	for (size_t i = 0; i < service->n_methods; i++)
+		if (strcmp(service->methods[i].name, method) == 0)
+			reader->method = &service->methods[i];
+	if (!reader->method || strcmp(service->name, http_port_service.name) != 0)
+		return wrong(reader, "only %s can have a port_mark", http_port_service.name);
+	r = route_add(reader, route);
+	if (r == 0) {
+		struct cell_method *raw = &reader->routes[reader->n_routes - 1].raw;
+
+		raw->in = raw->out = &http_port_piece_type;
+	}
+	return r;
+}
+
+static int port_read(struct reader *reader, const struct schema_service *service)
+{
+	struct http_port_mark *mark = cell_arena_alloc(reader->arena, sizeof *mark);
+	struct route route = { .kind = ROUTE_PORT, .verb = "ANY", .port = mark };
+	int r;
+
+	if (!mark)
+		return no_memory(reader->err, "a route");
+	r = mark_of(reader, service, MARK_PORT, &http_port_mark_type, mark);
+	if (r < 0)
+		return CELL_INVALID_ARGUMENT;
+	route.has_all_paths = strings_have(mark->prefixes, mark->n_prefixes, "/");
+	reader->guard = (struct route_guard){ 0 };
+	for (size_t i = 0; r >= 0 && i < mark->n_prefixes; i++) {
+		route.path = mark->prefixes[i];
+		r = port_add(reader, service, route, "Pass");
+	}
+	for (size_t i = 0; r >= 0 && i < mark->n_guards; i++) {
+		const struct http_port_guard *guard = &mark->guards[i];
+		struct strbuf text = strbuf_new(reader->arena);
+
+		guard_print(&text, &(struct auth_guard){ .n_require = guard->n_require,
+							 .require = guard->require,
+							 .owner = "" });
+		if (text.failed)
+			return no_memory(reader->err, "a guard");
+		reader->guard.text = text.len ? text.text : "protected";
+		route.path = guard->prefix;
+		r = port_add(reader, service, route, "PassUser");
+	}
+	return r < 0 ? r : 0;
+}
+
 static int service_read(struct reader *reader, const struct schema_service *service)
 {
 	struct http_files files;
@@ -303,7 +358,7 @@ static int service_read(struct reader *reader, const struct schema_service *serv
 		if (r < 0)
 			return cell_wrap(reader->err, r, "%s", reader->method->name);
 	}
-	return r;
+	return r < 0 ? r : port_read(reader, service);
 }
 
 /* These texts become arguments of the ACME client, and headers. */
@@ -411,6 +466,13 @@ static int route_enter(struct route_table *table, struct cell_error *err)
 	table->needs_auth |= route_needs_auth(route);
 	route->names = route->pattern.names;
 	route->n_names = route->pattern.n_names;
+	if (route->kind == ROUTE_PORT) {
+		const struct route **added = array_push(&table->arena, table->ports, table->n_ports);
+
+		if (!added)
+			return no_memory(err, "a route");
+		*added = route;
+	}
 	if (route->kind == ROUTE_REST)
 		r = rest_plan_make(&route->plan, route, &table->arena, err);
 	return r < 0 ? cell_wrap(err, r == -ENOMEM ? r : CELL_INVALID_ARGUMENT, "%s %s",

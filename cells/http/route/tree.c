@@ -31,10 +31,24 @@ static struct route_node **link_of(struct route_node *node, const char *segment)
 	return link;
 }
 
+/* Whether ROUTE also has all paths below its own. */
+static bool is_prefix(const struct route *route)
+{
+	return route->kind == ROUTE_FILES || route->kind == ROUTE_PORT;
+}
+
+static bool is_port_guard(const struct route *route)
+{
+	return route->kind == ROUTE_PORT && route->guard.text;
+}
+
 static bool clash(const struct route *a, const struct route *b)
 {
-	if (a->kind == ROUTE_FILES || b->kind == ROUTE_FILES)
-		return a->kind == b->kind;
+	if (is_port_guard(a) || is_port_guard(b))
+		return is_port_guard(a) == is_port_guard(b) &&
+		       is_same(a->cell->ref.cell, b->cell->ref.cell);
+	if (is_prefix(a) || is_prefix(b))
+		return is_prefix(a) == is_prefix(b);
 	return is_same(a->pattern.suffix, b->pattern.suffix) &&
 	       (a->kind == ROUTE_RPC || b->kind == ROUTE_RPC || is_same(a->verb, b->verb));
 }
@@ -47,7 +61,7 @@ int tree_add(struct route_node **root, struct cell_arena *arena, const struct ro
 	const struct route **added;
 
 	/* Files at "/a/" are those at "/a". */
-	n -= route->kind == ROUTE_FILES && !*route->pattern.segments[n - 1];
+	n -= is_prefix(route) && !*route->pattern.segments[n - 1];
 	for (size_t i = 0; i <= n; i++) {
 		if (i)
 			link = link_of(node, route->pattern.segments[i - 1]);
@@ -130,7 +144,7 @@ static const struct route *find_at(struct search *search, const struct route_nod
 	for (size_t i = 0; i < node->n_routes; i++) {
 		const struct route *route = node->routes[i];
 
-		if (route->kind == ROUTE_FILES ||
+		if (is_prefix(route) ||
 		    !is_same(route->pattern.suffix, search->suffix))
 			continue;
 		if (route->kind == ROUTE_RPC || strcmp(route->verb, search->verb) == 0)

@@ -56,6 +56,15 @@ static struct verdict judge_exit(const struct host *host, bool was_asked)
 	return verdict;
 }
 
+/* A server on a port has no stream that could end. Its status after our signal says nothing. */
+static struct verdict stop_server(struct host *host)
+{
+	upstreams_close(&host->port.upstreams);
+	child_signal(&host->child, SIGTERM);
+	(void)exits_within(host, EXIT_WITHIN_MS);
+	return (struct verdict){ 0 };
+}
+
 static struct verdict judge(struct host *host, int result)
 {
 	struct verdict failed = { .status = W_EXITCODE(1, 0) };
@@ -64,6 +73,8 @@ static struct verdict judge(struct host *host, int result)
 	host_hang_up(host);
 	if (host->is_stopped)
 		return (struct verdict){ 0 };
+	if (host->port.protocol && result == 0 && !is_lost)
+		return stop_server(host);
 	if (host->breach.code)
 		(void)cell_fail(&failed.why, CELL_INTERNAL,
 				"the program broke the protocol: %s", host->breach.text);

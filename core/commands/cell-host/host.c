@@ -27,6 +27,8 @@ static void take_exits(struct host *host)
 	/* Its own children may hold the socket open. Its last answers are still read. */
 	if (host->program && !host->program->is_broken)
 		(void)shutdown(host->program->carrier.fd, SHUT_RD);
+	if (host->port.protocol && host->is_registered)
+		runtime_stop(host->rt, 0);
 	cell_event_set(&host->news);
 }
 
@@ -132,7 +134,13 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 		r = open_sockets(host, err) ?: assist_open(host);
 	if (r == 0)
 		r = output_open(&host->output, host->rt, &output, err);
-	return r < 0 ? r : child_start(&host->child, argv, output, err);
+	/* The listeners come first, so that $PORT is none of theirs. */
+	if (r == 0)
+		r = tcp_listen(call) ?: port_open(&host->port, call, &argv);
+	/* The manifest alone describes a server on a port. */
+	if (r < 0 || (host->port.protocol && describe_is_wanted()))
+		return r;
+	return child_start(&host->child, argv, output, err);
 }
 
 static void on_broken(void *userdata, const char *text)
@@ -227,6 +235,7 @@ void host_deinit(struct host *host)
 	if (host->program)
 		connection_unref(host->program);
 	host->program = NULL;
+	upstreams_close(&host->port.upstreams);
 	relays_close(&host->relays);
 	output_close(&host->output);
 	watcher_close(host->rt, &host->listener);

@@ -9,6 +9,7 @@
 #include "folder.h"
 #include "loan.h"
 #include "output.h"
+#include "port/port.h"
 #include "relay.h"
 
 #include <cell/server.h>
@@ -24,6 +25,7 @@ struct host {
 	struct relays relays;
 	struct admission admission;
 	struct loans loans;
+	struct port port;
 	ev_io signals;
 	ev_io listener; /* until the program has connected */
 

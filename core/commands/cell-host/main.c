@@ -16,7 +16,8 @@
 static const char usage[] =
 	"usage: cell-host PROGRAM [ARG]...\n"
 	"Serve PROGRAM as a cell. cellcore runs this command for a manifest that has\n"
-	"\"language =\" under [cell]; start such a cell with `cell run`. See cell-host(8).\n";
+	"\"language =\" or \"port =\" under [cell]; start such a cell with `cell run`.\n"
+	"See cell-host(8).\n";
 
 /*
  * End as the program did, so that cellcore reports it. Process 1 cannot kill itself; for a
@@ -48,7 +49,7 @@ static int run(char *const *argv)
 		return cell_exit(call, r);
 	r = host_start(&host, call, argv);
 	if (r == 0)
-		r = host_register(&host);
+		r = host.port.protocol ? port_register(&host) : host_register(&host);
 	if (r == 0)
 		r = cell_loop_run(call) ?: assist_describe(&host);
 	status = ending_run(&host, r);

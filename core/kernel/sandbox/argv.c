@@ -10,6 +10,7 @@
 
 #include "../../runtime/machine/etc_files.h"
 #include "language.h"
+#include "loopback.h"
 
 /* Words of one vector: options are bounded by the manifest's lists, arguments by ARG_MAX. */
 #define WORDS_FIRST 128
@@ -387,6 +388,16 @@ static void env_add_language(struct words *words, const struct sandbox_plan *pla
 	}
 }
 
+static void env_add_loopback(struct words *words, const struct sandbox_plan *plan)
+{
+	const char *const *all =
+		loopback_variables(plan->manifest, plan->has_loopback, words->arena);
+
+	words->failed |= !all;
+	for (; all && *all; all++)
+		env_put(words, *all, strcspn(*all, "="), strchr(*all, '=') + 1);
+}
+
 /* Polling would use up the cell's limit, or look like load to the autoscaler. */
 static bool counts_cpu(const struct cell_manifest *manifest)
 {
@@ -419,6 +430,7 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 #endif
 	env_add_manifest(&words, manifest, from);
 	env_add_language(&words, plan);
+	env_add_loopback(&words, plan);
 	if (plan->tmp)
 		env_set(&words, "TMPDIR", plan->tmp);
 	env_pass(&words, from, "CELL_LOG", manifest->log_level);

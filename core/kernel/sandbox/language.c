@@ -53,7 +53,11 @@ size_t language_variables(struct language_variable ret[static LANGUAGE_VARIABLES
 	cpus = usable_cpus(manifest, cpus);
 	/* A heap gets half. Code, stacks, buffers and cell-host need the rest. */
 	switch (manifest->language) {
-	case CELL_LANGUAGE_C: return 0;
+	case CELL_LANGUAGE_C:
+		/* A server on a port may be in any language, and Python would hold back its log. */
+		if (manifest->port != CELL_PORT_NONE)
+			add(&all, "PYTHONUNBUFFERED", "1");
+		return all.n;
 	case CELL_LANGUAGE_PYTHON: add(&all, "PYTHONUNBUFFERED", "1"); break;
 	case CELL_LANGUAGE_GO:
 		add(&all, "GOMAXPROCS", "%u", cpus);

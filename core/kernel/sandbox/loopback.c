@@ -1,7 +1,15 @@
 #include "loopback.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/strbuf.h>
+#include <inttypes.h>
+
+#define VARIABLES_MAX 16
+
+/* The address of the line I of [uses]. */
+#define USE_ADDRESS "127.1.%zu.1"
 
 int loopback_check(const struct cell_manifest *manifest, enum sandbox_mode mode,
 		   struct cell_error *err)
@@ -25,13 +33,78 @@ int loopback_check(const struct cell_manifest *manifest, enum sandbox_mode mode,
 	return 0;
 }
 
+/* "NAME=" and the N WORDS, with SEPARATOR between them. NULL: no memory. */
+static const char *list_print(const char *name, const char *const *words, size_t n,
+			      const char *separator, struct cell_arena *arena)
+{
+	struct strbuf text = strbuf_new(arena);
+
+	strbuf_put(&text, "%s=", name);
+	for (size_t i = 0; i < n; i++)
+		strbuf_put(&text, "%s%s", i ? separator : "", words[i]);
+	return strbuf_text(&text);
+}
+
+/* Returns how many ALL has then. */
+static size_t port_describe(const char **all, const struct cell_manifest *manifest,
+			    bool is_private, struct cell_arena *arena)
+{
+	const struct policy_site *site = &manifest->deploy.site;
+	size_t n = 0;
+
+	all[n++] = cell_arena_printf(arena, "CELL_PORT=%s", cell_port_names[manifest->port]);
+	all[n++] = cell_arena_printf(arena, "CELL_PORT_READY_MS=%" PRIu64,
+				     manifest->ready_timeout_ns / NS_PER_MS);
+	if (!is_private)
+		all[n++] = "CELL_PORT_OPEN=1";
+	if (manifest->health)
+		all[n++] = cell_arena_printf(arena, "CELL_PORT_HEALTH=%s", manifest->health);
+	if (site->n_hosts)
+		all[n++] = cell_arena_printf(arena, "CELL_PORT_SITE=%s", site->hosts[0]);
+	if (site->n_hosts && strcmp(site->acme ?: "", POLICY_ACME_OFF) != 0)
+		all[n++] = "CELL_PORT_HTTPS=1";
+	if (manifest->n_prefixes)
+		all[n++] = list_print("CELL_PORT_PREFIXES", manifest->prefixes,
+				      manifest->n_prefixes, " ", arena);
+	if (manifest->n_guards)
+		all[n++] = list_print("CELL_PORT_GUARDS", manifest->guards, manifest->n_guards,
+				      "\n", arena);
+	if (manifest->is_sticky)
+		all[n++] = "CELL_PORT_STICKY=1";
+	return n;
+}
+
+const char *const *loopback_variables(const struct cell_manifest *manifest, bool is_private,
+				      struct cell_arena *arena)
+{
+	const char **all = cell_arena_calloc(arena, VARIABLES_MAX, sizeof *all);
+	struct strbuf uses = { .arena = arena };
+	size_t n = 0;
+
+	if (!all)
+		return NULL;
+	if (manifest->port != CELL_PORT_NONE)
+		n = port_describe(all, manifest, is_private, arena);
+	for (size_t i = 0; is_private && i < manifest->n_uses; i++)
+		if (manifest->uses[i].tcp_port)
+			strbuf_put(&uses, "%s%s=" USE_ADDRESS ":%u",
+				   uses.len ? " " : "CELL_TCP_USES=", manifest->uses[i].cell, i,
+				   manifest->uses[i].tcp_port);
+	if (uses.len || uses.failed)
+		all[n++] = strbuf_text(&uses);
+	while (n-- > 0)
+		if (!all[n])
+			return NULL;
+	return all;
+}
+
 const char *loopback_hosts(const struct cell_manifest *manifest, struct cell_arena *arena)
 {
 	const char *text = "127.0.0.1 localhost\n";
 
 	for (size_t i = 0; text && i < manifest->n_uses; i++)
 		if (manifest->uses[i].tcp_port)
-			text = cell_arena_printf(arena, "%s127.1.%zu.1 %s\n", text, i,
+			text = cell_arena_printf(arena, "%s" USE_ADDRESS " %s\n", text, i,
 						 manifest->uses[i].cell);
 	/* Many servers look up their own host name when they start. */
 	return text ? cell_arena_printf(arena, "%s127.0.0.1 %s\n", text, manifest->name)

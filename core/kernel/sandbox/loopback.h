@@ -13,5 +13,12 @@ struct cell_manifest;
 int loopback_check(const struct cell_manifest *manifest, enum sandbox_mode mode,
 		   struct cell_error *err);
 
+/*
+ * The variables that tell cell-host of `port` and `tcp:`, as NAME=VALUE, and then NULL.
+ * IS_PRIVATE: the cell has its own network namespace. NULL: no memory.
+ */
+const char *const *loopback_variables(const struct cell_manifest *manifest, bool is_private,
+				      struct cell_arena *arena);
+
 /* The text of /etc/hosts. Each cell behind `tcp:` has an address there. NULL: no memory. */
 const char *loopback_hosts(const struct cell_manifest *manifest, struct cell_arena *arena);

@@ -112,6 +112,7 @@ static int describe_prepare(struct sandbox *sandbox, struct cell_error *err)
 	env[manifest->n_env++] = added;
 	manifest->env = env;
 	manifest->network = CELL_NETWORK_NONE;
+	manifest->has_loopback = false;
 	return 0;
 }
 

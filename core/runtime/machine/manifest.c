@@ -208,6 +208,8 @@ static int finish(struct parser *parser)
 	if (r == 0 && cell_manifest_is_hosted(manifest))
 		r = finish_hosted(parser);
 	if (r == 0)
+		r = manifest_port_finish(parser);
+	if (r == 0)
 		r = finish_instances(parser);
 	if (r == 0)
 		r = finish_macros(parser);

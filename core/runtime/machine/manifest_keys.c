@@ -5,6 +5,7 @@
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/host_rule.h>
+#include <cell/internal/list.h>
 #include <cell/internal/text.h>
 #include <cell/message.h>
 #include <ctype.h>
@@ -324,6 +325,11 @@ static struct cell_channels *uses_find(struct setting_reader *reader, const char
 	return use->cell ? &use->channels : NULL;
 }
 
+static struct cell_manifest_use *use_of(struct cell_channels *set)
+{
+	return list_entry(set, struct cell_manifest_use, channels);
+}
+
 static int add_channel(struct setting_reader *reader, char *word)
 {
 	const char *cell = reader->file.key;
@@ -334,6 +340,8 @@ static int add_channel(struct setting_reader *reader, char *word)
 
 	if (!set)
 		return reader->file.failed;
+	if (starts_with(word, "tcp") && strcmp(cell, "*") != 0)
+		return manifest_use_tcp(reader, use_of(set), word);
 	if (strcmp(word, "all") == 0) {
 		*set = CELL_CHANNELS_ALL;
 		return 0;
@@ -372,6 +380,8 @@ static int uses_begin(struct setting_reader *reader, const char *cell, bool is_c
 	set = uses_find(reader, cell);
 	if (set && is_cleared)
 		*set = CELL_CHANNELS_NONE;
+	if (set && is_cleared && !is_any)
+		use_of(set)->tcp_port = 0;
 	return reader->file.failed;
 }
 
@@ -397,6 +407,8 @@ const struct setting manifest_rows[] = {
 	{ "cell", "exec", SETTING_STRING, LIST(exec, SETTING_BLANKS), .take = check_exec,
 	  .repeat = SETTING_REPEAT_NEVER, .is_text = true },
 	{ "cell", "language", SETTING_CHOICE, AT(language), .choices = language_choices },
+	{ "cell", "port", SETTING_CHOICE, AT(port), .choices = cell_port_names },
+	{ "cell", "health", SETTING_STRING, AT(health), .take = manifest_check_health },
 	{ "cell", "start", SETTING_CHOICE, AT(start), .choices = start_choices },
 	{ "cell", "restart", SETTING_CHOICE, AT(restart), .choices = restart_choices },
 	{ "cell", "instances", SETTING_NUMBER, AT(instances), .min = 1, .max = 1024 },
@@ -421,6 +433,11 @@ const struct setting manifest_rows[] = {
 	{ "serves", "remote", LIST(serves_remotes, SETTING_COMMAS), .take = add_remote },
 	{ "serves", "speaks-for", SETTING_CHOICE, AT(speaks_for_remote),
 	  .choices = speaks_for_choices },
+	{ "serves", "prefix", SETTING_STRING, LIST(prefixes, SETTING_COMMAS),
+	  .take = manifest_check_prefix },
+	{ "serves", "guard", SETTING_STRING, LIST(guards, SETTING_LINES),
+	  .take = manifest_check_guard },
+	{ "serves", "sticky", SETTING_BOOL, AT(is_sticky) },
 
 	/* 4 MiB is what bwrap and the dynamic linker need; a ring pair is charged 103 KiB. */
 	{ "limits", "memory", SETTING_SIZE, AT(memory_bytes), .min = UINT64_C(4) << 20,

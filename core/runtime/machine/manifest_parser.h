@@ -43,6 +43,20 @@ int manifest_deploy_root(struct setting_reader *reader, char *line);
 /* Fill in the defaults, and check the keys against each other. */
 int manifest_deploy_finish(struct parser *parser);
 
+/* ---- manifest_port.c ---- */
+
+/* The value of `health`, one word of `prefix`, and one line of `guard`. */
+int manifest_check_health(struct setting_reader *reader, char *value);
+int manifest_check_prefix(struct setting_reader *reader, char *word);
+int manifest_check_guard(struct setting_reader *reader, char *line);
+
+/* The WORD "tcp:PORT" in the line USE. */
+int manifest_use_tcp(struct setting_reader *reader, struct cell_manifest_use *use,
+		     const char *word);
+
+/* Fill in the defaults, and check the keys against each other. */
+int manifest_port_finish(struct parser *parser);
+
 /* ---- manifest_overrides.c ---- */
 
 /* Call APPLY with each override of the cell NAME in the folder OVERRIDES, until one fails. */

@@ -93,7 +93,7 @@ int exchange_read_now(struct cell_call *call, struct exchange *exchange,
 {
 	struct request *request = request_of(exchange);
 	size_t before = buffer_len(&request->in);
-	unsigned status = request->in.failed ? 503 : exchange->read_status;
+	unsigned status = request->in.failed || request->trailers.failed ? 503 : exchange->read_status;
 	struct conn *conn = request->conn;
 
 	if (!conn || request->is_aborted)
@@ -121,6 +121,13 @@ int exchange_read_now(struct cell_call *call, struct exchange *exchange,
 	*ret_bytes = buffer_front(&request->piece) ?: (const uint8_t *)"";
 	*ret_len = buffer_len(&request->piece);
 	return 0;
+}
+
+struct cell_bytes exchange_trailers(struct exchange *exchange)
+{
+	const struct buffer *trailers = &request_of(exchange)->trailers;
+
+	return (struct cell_bytes){ .at = buffer_front(trailers), .len = buffer_len(trailers) };
 }
 
 int exchange_wait(struct cell_call *call, struct exchange *exchange)

@@ -11,6 +11,8 @@
 #include </usr/share/include/llhttp/llhttp.h>
 #endif
 
+#define VERB_MAX 32
+
 /* It lasts for one request. */
 struct session {
 	llhttp_t parser;
@@ -18,7 +20,8 @@ struct session {
 	const char *checked; /* the input before this has passed lines_check() */
 	char last;           /* the byte before that */
 	size_t framing;      /* bytes since the last one of the body */
-	bool has_head, has_end, has_failed, keeps_alive, is_chunked;
+	char verb[VERB_MAX + 1]; /* if llhttp was told another; or "" */
+	bool has_verb, has_head, has_end, has_failed, keeps_alive, is_chunked;
 };
 
 static struct session *session_of(llhttp_t *parser)
@@ -54,18 +57,23 @@ static bool lines_check(struct session *session, const char *end)
 	return true;
 }
 
-/* Trailers are dropped. */
+static struct buffer *fields_of(llhttp_t *parser)
+{
+	struct session *session = session_of(parser);
+
+	return session->has_head ? &session->request->trailers : &session->request->head;
+}
+
 static int on_text(llhttp_t *parser, const char *at, size_t len)
 {
-	if (!session_of(parser)->has_head)
-		buffer_add(&session_of(parser)->request->head, at, len);
+	buffer_add(fields_of(parser), at, len);
 	return 0;
 }
 
 static int on_name(llhttp_t *parser, const char *at, size_t len)
 {
-	struct buffer *head = &session_of(parser)->request->head;
-	uint8_t *room = session_of(parser)->has_head ? NULL : buffer_room(head, len);
+	struct buffer *head = fields_of(parser);
+	uint8_t *room = buffer_room(head, len);
 
 	for (size_t i = 0; room && i < len; i++)
 		room[i] = (uint8_t)(at[i] >= 'A' && at[i] <= 'Z' ? at[i] + 'a' - 'A' : at[i]);
@@ -76,7 +84,7 @@ static int on_name(llhttp_t *parser, const char *at, size_t len)
 /* llhttp 8 accepts an empty name. */
 static int on_name_end(llhttp_t *parser)
 {
-	const struct buffer *head = &session_of(parser)->request->head;
+	const struct buffer *head = fields_of(parser);
 
 	if (!session_of(parser)->has_head && head->end && !head->bytes[head->end - 1])
 		return -1;
@@ -86,7 +94,7 @@ static int on_name_end(llhttp_t *parser)
 static int on_value_end(llhttp_t *parser)
 {
 	struct request *request = session_of(parser)->request;
-	struct buffer *head = &request->head;
+	struct buffer *head = fields_of(parser);
 
 	while (head->end &&
 	       (head->bytes[head->end - 1] == ' ' || head->bytes[head->end - 1] == '\t'))
@@ -102,7 +110,7 @@ static int on_head_end(llhttp_t *parser)
 
 	session->has_head = true;
 	session->keeps_alive = parser->http_minor && llhttp_should_keep_alive(parser);
-	exchange->method = llhttp_method_name(parser->method);
+	exchange->method = *session->verb ? session->verb : llhttp_method_name(parser->method);
 	exchange->body_len = parser->flags & F_CHUNKED ? EXCHANGE_UNKNOWN : 0;
 	exchange->wants_websocket = parser->upgrade;
 	session->request->may_lack_host = !parser->http_minor;
@@ -195,7 +203,7 @@ static size_t parse(struct conn *conn, struct session *session, const char *text
 		http2_open(conn, true);
 		return len;
 	}
-	/* Debian 12's llhttp does not know the method QUERY. Such a client can read a 400. */
+	/* A client whose method is in lower case can still read a 400. */
 	if (why == HPE_INVALID_METHOD && memmem(text, len, " HTTP/1.1\r\n", 11))
 		why = HPE_USER;
 	is_valid = lines_check(session, text + len) && session->framing <= HEAD_MAX;
@@ -210,6 +218,35 @@ static size_t parse(struct conn *conn, struct session *session, const char *text
 	return len;
 }
 
+static bool is_verb_byte(char c)
+{
+	return (c >= 'A' && c <= 'Z') || c == '-' || c == '_';
+}
+
+/*
+ * llhttp knows only a list of methods. So it gets PUT in place of each method that it need not
+ * tell from that one. The method waits unparsed until it is whole.
+ */
+static size_t verb_take(struct conn *conn, struct session *session, const char *text, size_t len)
+{
+	static const char *const special[] = { "GET ", "POST ", "PRI ", "CONNECT " };
+	size_t n = 0;
+
+	while (n < len && n < VERB_MAX && is_verb_byte(text[n]))
+		n++;
+	if (n == len)
+		return 0;
+	session->has_verb = true;
+	if (n == 0 || text[n] != ' ')
+		return parse(conn, session, text, len);
+	for (size_t i = 0; i < sizeof special / sizeof *special; i++)
+		if (strncmp(text, special[i], n + 1) == 0)
+			return parse(conn, session, text, len);
+	memcpy(session->verb, text, n);
+	(void)parse(conn, session, "PUT", 3);
+	return n;
+}
+
 static size_t take(struct conn *conn, const uint8_t *bytes, size_t len)
 {
 	struct session *session = conn->session;
@@ -221,9 +258,11 @@ static size_t take(struct conn *conn, const uint8_t *bytes, size_t len)
 		return len;
 	if (buffer_len(&session->request->in) >= QUEUE_MAX)
 		return 0;
+	if (!session->has_verb)
+		return verb_take(conn, session, (const char *)bytes, len);
 	if (!session->has_end)
 		return parse(conn, session, (const char *)bytes, len);
-	if (!session->request->websocket)
+	if (!session->request->is_switched)
 		return 0;
 	body_add(session->request, bytes, len);
 	return len;
@@ -318,7 +357,7 @@ static void finish(struct request *request)
 	struct conn *conn = request->conn;
 	const struct session *session = conn->session;
 
-	conn->is_closing |= !session->keeps_alive || request->websocket;
+	conn->is_closing |= !session->keeps_alive || request->is_switched;
 	conn->session = NULL;
 	conn_touch(conn);
 	request_detach(request);

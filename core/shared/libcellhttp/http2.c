@@ -41,8 +41,15 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame,
 {
 	struct request *request = request_at(session, frame->hd.stream_id);
 
-	if (!request || request->is_started)
+	if (!request)
 		return 0;
+	if (request->is_started) {
+		if (buffer_len(&request->trailers) + name_len + len > HEAD_MAX)
+			return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+		buffer_add(&request->trailers, name, name_len + 1);
+		buffer_add(&request->trailers, value, len + 1);
+		return 0;
+	}
 	request->is_too_large |= buffer_len(&request->head) + name_len + len > HEAD_MAX;
 	if (!request->is_too_large) {
 		buffer_add(&request->head, name, name_len + 1);

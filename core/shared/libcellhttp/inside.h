@@ -48,6 +48,7 @@ struct http_server {
 	struct http_conf conf;
 	exchange_handler *handler;
 	http_observer *observer; /* or NULL */
+	http_preflight_filter *wants_preflight; /* or NULL */
 	void *userdata;
 	const char *folder; /* NULL if it has none */
 	struct listener listeners[LISTENERS_MAX];
@@ -127,7 +128,8 @@ struct request {
 	/* Names and values, each with a NUL. Both protocols call the target ":path". */
 	struct buffer head;
 	size_t n_head;
-	bool is_too_large, may_lack_host;
+	struct buffer trailers; /* in the same form */
+	bool is_too_large, may_lack_host, has_query;
 	char client[HTTP_IP_SIZE];
 	const char *origin; /* NULL, unless CORS allows it */
 
@@ -145,6 +147,7 @@ struct request {
 	uint64_t reply_len, written;
 	bool is_ended, is_aborted, is_bodiless;
 	bool is_endless; /* draining does not wait for it */
+	bool is_switched; /* the reply was 101 */
 	struct websocket *websocket;
 };
 

@@ -41,6 +41,11 @@ void origin_find_client(struct request *request, struct exchange_header *headers
 	}
 }
 
+void http_server_filter_preflights(struct http_server *server, http_preflight_filter *filter)
+{
+	server->wants_preflight = filter;
+}
+
 bool origin_check(struct request *request)
 {
 	const struct http_conf *conf = &request->server->conf;
@@ -53,6 +58,9 @@ bool origin_check(struct request *request)
 		request->origin = "*";
 	method = exchange_header(exchange, "access-control-request-method");
 	if (!origin || !method || strcmp(exchange->method, "OPTIONS") != 0)
+		return false;
+	if (request->server->wants_preflight &&
+	    request->server->wants_preflight(exchange, method, request->server->userdata))
 		return false;
 	if (!request->origin) {
 		exchange_refuse(NULL, exchange, 403,

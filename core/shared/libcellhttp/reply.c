@@ -152,11 +152,11 @@ int exchange_begin(struct cell_call *call, struct exchange *exchange, unsigned s
 	if (request->status)
 		return reply_fail(call, exchange, CELL_INTERNAL,
 				  "the reply has begun already");
-	if (status < (request->websocket ? 101 : 200) || status > 999 ||
+	if (status < (request->is_switched ? 101 : 200) || status > 999 ||
 	    (type && !is_header_value(type)))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "the reply's status or Content-Type is invalid");
-	if (request->server->conf.n_origins)
+	if (request->server->conf.n_origins && !exchange->has_own_cors)
 		origin_add_headers(request);
 	if (type)
 		exchange_add_header(exchange, "content-type", type);
@@ -176,6 +176,24 @@ int exchange_begin(struct cell_call *call, struct exchange *exchange, unsigned s
 	if (request->is_bodiless && request->is_endless)
 		cell_task_cancel(request->call);
 	return 0;
+}
+
+int exchange_switch(struct cell_call *call, struct exchange *exchange)
+{
+	struct request *request = request_of(exchange);
+
+	if (!exchange->wants_websocket)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the client wants no WebSocket");
+	request->is_switched = exchange->may_idle = true;
+	request->is_complete = false;
+	exchange_add_header(exchange, "connection", "upgrade");
+	exchange_add_header(exchange, "upgrade", "websocket");
+	return exchange_begin(call, exchange, 101, NULL, EXCHANGE_UNKNOWN);
+}
+
+void exchange_set_endless(struct exchange *exchange)
+{
+	request_of(exchange)->is_endless = true;
 }
 
 bool exchange_should_end(const struct exchange *exchange)

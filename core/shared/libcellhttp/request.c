@@ -45,6 +45,7 @@ static void request_free(struct request *request)
 	websocket_free(request->websocket);
 	body_free(request);
 	buffer_clear(&request->head);
+	buffer_clear(&request->trailers);
 	buffer_clear(&request->out);
 	if (n_spares < sizeof spares / sizeof *spares &&
 	    request->arena.held_bytes <= CELL_ARENA_CHUNK) {
@@ -181,6 +182,7 @@ static bool target_read(struct request *request, char *target)
 	if (mark) {
 		*mark = '\0';
 		exchange->query = mark + 1;
+		request->has_query = true;
 	}
 	exchange->path = target;
 	if (*target == '/')
@@ -191,6 +193,15 @@ static bool target_read(struct request *request, char *target)
 	exchange->path = strchr(host, '/') ?: "/";
 	exchange->host = cell_arena_strndup(&request->arena, host, strcspn(host, "/"));
 	return exchange->host;
+}
+
+const char *exchange_target(struct exchange *exchange)
+{
+	struct request *request = request_of(exchange);
+
+	if (!request->has_query)
+		return exchange->path;
+	return cell_arena_printf(&request->arena, "%s?%s", exchange->path, exchange->query);
 }
 
 /* HTTP/2 may send each cookie as a header of its own. */

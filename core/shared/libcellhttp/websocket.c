@@ -110,9 +110,7 @@ int websocket_accept(struct cell_call *call, struct exchange *exchange)
 		return no_memory(cell_error_slot(call), "a WebSocket");
 	wslay_event_config_set_max_recv_msg_length(websocket->wslay, exchange->body_max);
 	request->websocket = websocket;
-	exchange_add_header(exchange, "connection", "upgrade");
-	exchange_add_header(exchange, "upgrade", "websocket");
-	return exchange_begin(call, exchange, 101, NULL, EXCHANGE_UNKNOWN);
+	return exchange_switch(call, exchange);
 }
 
 void websocket_set_fault_code(struct exchange *exchange, unsigned code)

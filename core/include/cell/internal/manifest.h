@@ -105,6 +105,9 @@ enum cell_language {
 /* The protocol that a program speaks on $PORT. */
 enum cell_port { CELL_PORT_NONE, CELL_PORT_HTTP, CELL_PORT_H2C, CELL_PORT_TCP };
 
+/* The values of `port`, in that order, and NULL. */
+static const char *const cell_port_names[] = { "none", "http", "h2c", "tcp", NULL };
+
 /* One line of [uses]: CELL may be called on CHANNELS. */
 struct cell_manifest_use {
 	const char *cell;
@@ -172,8 +175,9 @@ struct cell_manifest {
 	bool speaks_for_remote; /* its frames may carry a principal: the gateway */
 	const char *const *prefixes; /* the paths that the front door passes to the port */
 	size_t n_prefixes;
-	const char *const *guards; /* "PREFIX" or "PREFIX=ROLE" */
+	const char *const *guards; /* "PREFIX ROLE ..." */
 	size_t n_guards;
+	bool is_sticky; /* one client's requests go to one instance */
 
 	/* [limits]; 0 = none, where cell-manifest(5) allows `none` */
 	uint64_t memory_bytes;

@@ -10,7 +10,8 @@ enum stream_state {
 	STREAM_DONE = 8,     /* a client's call has its status; items may be left to read */
 	STREAM_HEADED = 16,  /* cell_stream_headers() would not wait */
 	STREAM_LEAVING =
-		32 /* on the channel http: the server drains, and waits for this call */
+		32, /* on the channel http: the server drains, and waits for this call */
+	STREAM_REFUSED = 64 /* the server has not begun this call, and never will */
 };
 
 /*

@@ -111,7 +111,7 @@ static int invoke(const void *handlers, struct cell_call *call, void *self, cons
 		waited_ns = served->started_ns - conn->waiting_ns;
 	shed(rt->deployed, served);
 	r = served->entry->plain_invoke(handlers, call, self, in, out);
-	if (!served->stream)
+	if (!served->stream || served->entry->is_timed)
 		measure(rt->deployed, served, waited_ns, rt->epoch == epoch);
 	return r;
 }

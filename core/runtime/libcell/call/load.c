@@ -96,7 +96,8 @@ static void add_statuses(uint64_t calls[static WIRE_STATUSES],
 
 static void add_handler_time(const struct method_entry *entry, struct latency *sum)
 {
-	if (entry->method->flags & (CELL_METHOD_CLIENT_STREAM | CELL_METHOD_SERVER_STREAM))
+	if (entry->method->flags & (CELL_METHOD_CLIENT_STREAM | CELL_METHOD_SERVER_STREAM) &&
+	    !entry->is_timed)
 		return;
 	for (unsigned bucket = 0; bucket < LATENCY_BUCKETS; bucket++)
 		sum->counts[bucket] += entry->stats.latency.counts[bucket];

@@ -28,6 +28,7 @@ struct method_entry {
 	bool is_control; /* only on the control connection */
 	bool is_first;   /* of its service: the array is freed through it */
 	bool is_exposed; /* also served on the channel http: see expose.c */
+	bool is_timed;   /* it streams, but its time counts as that of a plain call */
 	struct method_stats stats;
 	struct method_faults *faults; /* server_fault.c; from malloc(), or NULL */
 };

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cell/call.h>
+#include <cell/codec.h>
 #include <string.h>
 
 struct exchange_header {
@@ -40,6 +41,7 @@ struct exchange {
 	/* The handler may set these before it reads. */
 	bool keeps_encoding; /* give the body as it was sent, even if that is gzip */
 	bool may_idle;       /* the body is a stream of messages, which may pause */
+	bool has_own_cors;   /* the server adds no header of CORS to the reply */
 
 	/* After a read has failed: the status to answer with (400, 408, 413, 415). Or 0. */
 	unsigned read_status;
@@ -69,6 +71,12 @@ void exchange_release_stream(struct exchange *exchange);
 
 /* The first header called NAME, which is in lower case; or NULL. */
 const char *exchange_header(const struct exchange *exchange, const char *name);
+
+/* The path and the query, as they were sent. NULL without memory. */
+const char *exchange_target(struct exchange *exchange);
+
+/* After the body's end: the trailers' names and values in turn, each with a NUL. */
+struct cell_bytes exchange_trailers(struct exchange *exchange);
 
 /* The page that made a browser send the request. */
 enum page {
@@ -160,6 +168,9 @@ int exchange_write(struct cell_call *call, struct exchange *exchange, const void
 int exchange_write_file(struct cell_call *call, struct exchange *exchange, int fd,
 			uint64_t offset, uint64_t len);
 
+/* The reply that has begun has no end of its own. So a drain cancels it, and does not wait. */
+void exchange_set_endless(struct exchange *exchange);
+
 /* End the reply, with its trailers. HTTP/1.1 has trailers only if LEN was unknown. */
 void exchange_end(struct exchange *exchange);
 
@@ -167,6 +178,12 @@ void exchange_end(struct exchange *exchange);
 void exchange_abort(struct exchange *exchange);
 
 /* ---- WebSocket, on HTTP/1.1 ---- */
+
+/*
+ * Answer a request that wants_websocket with 101 and the headers that were set, for a handler
+ * that passes the frames on. From then on, the two bodies are the connection's bytes.
+ */
+int exchange_switch(struct cell_call *call, struct exchange *exchange);
 
 /*
  * Answer a request that wants_websocket with 101 and the headers that were set. If its

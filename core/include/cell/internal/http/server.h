@@ -29,6 +29,13 @@ typedef void http_observer(const struct exchange *exchange, unsigned status, uin
 /* Call OBSERVER from now on, with the handler's USERDATA. NULL ends that. */
 void http_server_observe(struct http_server *server, http_observer *observer);
 
+/* Whether the handler wants this preflight of CORS for the method METHOD. It must not wait. */
+typedef bool http_preflight_filter(const struct exchange *exchange, const char *method,
+				   void *userdata);
+
+/* Without a FILTER, the server answers all preflights itself. It gets the handler's USERDATA. */
+void http_server_filter_preflights(struct http_server *server, http_preflight_filter *filter);
+
 /* Stop listening for good, and wait until all clients are served, or CALL ends. */
 void http_server_drain(struct http_server *server, struct cell_call *call);
 

@@ -1,0 +1,9 @@
+/* Requests for a program that listens on a port pass unchanged. See cell-services(7). */
+#pragma once
+
+#include <cell/call.h>
+
+struct visitor;
+
+/* Answer the visitor's request, whose route is a ROUTE_PORT. */
+void port_serve(struct cell_call *call, struct visitor *visitor);

@@ -1,0 +1,1 @@
+http_IMPURE += port/port

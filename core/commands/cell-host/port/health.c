@@ -1,0 +1,133 @@
+/* Whether the program is ready, and stays so. */
+#include "port.h"
+
+#include "../host.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* At the start the pause between two questions doubles. */
+#define PAUSE_FIRST_MS 10
+#define PAUSE_LAST_MS  250
+
+#define ANSWER_WITHIN_MS 10000
+#define ASK_EVERY_MS     5000
+/* A busy program may miss one question. */
+#define FAILURES_MAX 2
+
+/* We say why the program is not ready so long before cellcore gives up without a reason. */
+#define REASON_AHEAD_MS 500
+
+static int status_await(struct upstream *upstream, struct cell_call *call,
+			const struct codec_head *head)
+{
+	struct codec *codec = upstream->codec;
+	struct cell_error *err = cell_error_slot(call);
+	int r = codec->ops->begin(codec, head, err)
+			?: codec->ops->end(codec, (struct cell_bytes){ 0 }, err);
+
+	/* Read it all, or the program would log a broken connection. */
+	while (r == 0 && !codec->reply.is_complete) {
+		(void)upstream_flush(upstream);
+		buffer_clear(&codec->reply.body);
+		r = upstream_read(upstream, err);
+		if (r == -EAGAIN && (r = cell_event_wait(call, &upstream->socket.news)) < 0)
+			return cell_refuse(call, r, "it gave no answer in time");
+	}
+	codec->is_reusable = false;
+	return r;
+}
+
+static int path_ask(struct port *port, struct cell_call *call)
+{
+	cell_cleanup(buffer_clear) struct buffer headers = { 0 };
+	struct codec_head head = { .method = "GET", .target = port->health, .host = port->site };
+	struct upstream *upstream;
+	unsigned status;
+	int r = upstream_take(&port->upstreams, call, false, &upstream);
+
+	if (r < 0)
+		return r;
+	port_header_add(&headers, "user-agent", "cell-health");
+	port_header_add(&headers, "x-forwarded-proto", port->is_site_https ? "https" : "http");
+	head.headers = port_bytes_of(&headers);
+	r = status_await(upstream, call, &head);
+	status = upstream->codec->reply.status;
+	upstream_give(&port->upstreams, upstream);
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r, "GET %s", port->health);
+	if (status >= 400)
+		return cell_refuse(call, CELL_UNAVAILABLE, "GET %s with the host %s answered %u",
+				   port->health, port->site, status);
+	return 0;
+}
+
+/* Returns 0, or an error with the reason in CALL. */
+static int probe(struct port *port, struct cell_call *call)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct cell_call *briefly = cell_within_ms(call, ANSWER_WITHIN_MS);
+	int r;
+
+	if (port->health) {
+		r = path_ask(port, briefly);
+	} else {
+		r = socket_connect(briefly, port->number);
+		if (r >= 0)
+			r = close(r) < 0 ? -errno : 0;
+	}
+	cell_rewind(call, mark);
+	if (r == -ECONNREFUSED)
+		return cell_refuse(call, r,
+				   "nothing listens on 127.0.0.1:%u; the program must take its "
+				   "port from $PORT",
+				   port->number);
+	return r;
+}
+
+int health_await(struct host *host)
+{
+	const uint64_t limit_ms = strtoull(getenv("CELL_PORT_READY_MS") ?: "", NULL, 10);
+	struct cell_call *call =
+		cell_within_ms(host->call, limit_ms - MIN(REASON_AHEAD_MS, limit_ms / 2));
+	struct cell_error why = { 0 };
+
+	for (uint64_t pause_ms = PAUSE_FIRST_MS;; pause_ms = MIN(2 * pause_ms, PAUSE_LAST_MS)) {
+		const int r = probe(&host->port, call);
+
+		if (host->is_stopped || host->child.has_ended)
+			return cell_refuse(call, CELL_UNAVAILABLE, "the program did not get ready");
+		if (r == 0)
+			return 0;
+		if (!why.code || cell_call_left_ns(call))
+			why = *cell_error(call);
+		if (!cell_call_left_ns(call))
+			return cell_refuse(call, CELL_UNAVAILABLE,
+					   "not ready within its ready-timeout: %s", why.text);
+		(void)cell_event_wait(cell_within_ms(call, pause_ms), &host->news);
+	}
+}
+
+static void watch(struct cell_call *call, void *userdata)
+{
+	unsigned n_failures = 0;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, ASK_EVERY_MS) == 0) {
+		if (probe(userdata, call) == 0) {
+			n_failures = 0;
+			cell_set_health(call, NULL);
+		} else if (++n_failures >= FAILURES_MAX) {
+			cell_set_health(call, cell_error(call)->text);
+		}
+	}
+	cell_idle_end(call);
+}
+
+int health_watch(struct port *port, struct cell_call *call)
+{
+	return port->health ? cell_spawn_task(call, watch, port) : 0;
+}

@@ -1,0 +1,186 @@
+#include "port.h"
+
+#include "../../../runtime/libcell/call/describe.h"
+#include "../host.h"
+#include "../watcher.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+
+/* In a network namespace, $PORT is the first of so many that no listener of the host has. */
+#define PORT_FIRST 8080
+#define PORT_TRIES 1024
+
+/* ---- the mark ---- */
+
+/* Add the words of TEXT, which this cuts up, to a list. */
+static int words_add(struct cell_call *call, char *text, const char *const **words, size_t *n)
+{
+	int r = 0;
+
+	for (char *rest, *word = strtok_r(text, " ", &rest); r == 0 && word;
+	     word = strtok_r(NULL, " ", &rest))
+		r = cell_append(call, *n, *words, word);
+	return r;
+}
+
+/* A guard is a line: its prefix, and then the roles. */
+static int mark_read(struct http_port_mark *mark, struct cell_call *call)
+{
+	char *prefixes = cell_arena_strdup(cell_arena(call), getenv("CELL_PORT_PREFIXES") ?: "/");
+	char *guards = cell_arena_strdup(cell_arena(call), getenv("CELL_PORT_GUARDS") ?: "");
+	int r;
+
+	if (!prefixes || !guards)
+		return no_memory(cell_error_slot(call), "the prefixes");
+	mark->is_sticky = getenv("CELL_PORT_STICKY");
+	r = words_add(call, prefixes, &mark->prefixes, &mark->n_prefixes);
+	for (char *rest, *line = strtok_r(guards, "\n", &rest); r == 0 && line;
+	     line = strtok_r(NULL, "\n", &rest)) {
+		struct http_port_guard guard = { .prefix = strsep(&line, " ") };
+
+		if (line)
+			r = words_add(call, line, &guard.require, &guard.n_require);
+		if (r == 0)
+			r = cell_append(call, mark->n_guards, mark->guards, guard);
+	}
+	return r;
+}
+
+/* ---- $PORT ---- */
+
+/* Whether a server could listen on NUMBER; for 0, on which. Returns that port, or -errno. */
+static int number_try(uint16_t number)
+{
+	cell_cleanup(fd_close) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct sockaddr_in at = { .sin_family = AF_INET, .sin_port = htons(number) };
+
+	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) < 0 ||
+	    bind(fd, (struct sockaddr *)&at, sizeof at) < 0 ||
+	    getsockname(fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at }) < 0)
+		return -errno;
+	return ntohs(at.sin_port);
+}
+
+/* If another process had the port, it would get this instance's requests. */
+static int number_choose(struct cell_call *call)
+{
+	const char *given = getenv("PORT");
+	int r = -EADDRINUSE;
+
+	if (given) {
+		const unsigned long number = strtoul(given, NULL, 10);
+
+		if (given[strspn(given, "0123456789")] || number < 1 || number > UINT16_MAX)
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "PORT is '%.20s', but must be a number up to 65535", given);
+		r = number_try((uint16_t)number);
+		if (r < 0)
+			return cell_refuse(call, r, "PORT=%s: %s; name another, or remove it from `env`",
+					   given, strerror(-r));
+		return r;
+	}
+	if (getenv("CELL_PORT_OPEN"))
+		r = number_try(0);
+	for (uint16_t i = 0; r == -EADDRINUSE && i < PORT_TRIES; i++)
+		r = number_try(PORT_FIRST + i);
+	return r < 0 ? cell_refuse(call, r, "choosing a port: %s", strerror(-r)) : r;
+}
+
+/* WORD with NUMBER for each $PORT and ${PORT}. NULL without memory. */
+static char *word_expand(const char *word, const char *number, struct cell_arena *arena)
+{
+	struct strbuf text = strbuf_new(arena);
+
+	strbuf_add(&text, "", 0);
+	while (*word) {
+		const char *rest = text_after(word, "${PORT}");
+
+		if (!rest && (rest = text_after(word, "$PORT")) && (isalnum((uint8_t)*rest) || *rest == '_'))
+			rest = NULL;
+		if (rest) {
+			strbuf_put(&text, "%s", number);
+			word = rest;
+		} else {
+			strbuf_add(&text, word++, 1);
+		}
+	}
+	return text.failed ? NULL : cell_arena_strdup(arena, text.text ?: "");
+}
+
+static int number_tell(const struct port *port, struct cell_call *call, char *const **argv)
+{
+	const size_t n = strings_count((const char *const *)*argv);
+	char **words = cell_arena_calloc(cell_arena(call), n + 1, sizeof *words);
+	char number[8];
+
+	(void)snprintf(number, sizeof number, "%u", port->number);
+	if (!words || setenv("PORT", number, 1) < 0)
+		return no_memory(cell_error_slot(call), "the environment");
+	for (size_t i = 0; i < n; i++) {
+		words[i] = word_expand((*argv)[i], number, cell_arena(call));
+		if (!words[i])
+			return no_memory(cell_error_slot(call), "the arguments");
+	}
+	*argv = words;
+	return 0;
+}
+
+/* ---- the whole ---- */
+
+static enum cell_port protocol_find(const char *name)
+{
+	for (enum cell_port i = CELL_PORT_HTTP; name && cell_port_names[i]; i++)
+		if (strcmp(name, cell_port_names[i]) == 0)
+			return i;
+	return CELL_PORT_NONE;
+}
+
+int port_open(struct port *port, struct cell_call *call, char *const **argv)
+{
+	int r;
+
+	*port = (struct port){ .protocol = protocol_find(getenv("CELL_PORT")),
+			       .health = getenv("CELL_PORT_HEALTH"),
+			       .site = getenv("CELL_PORT_SITE") ?: "localhost",
+			       .is_site_https = getenv("CELL_PORT_HTTPS") };
+	list_init(&port->tunnels);
+	if (port->protocol == CELL_PORT_NONE)
+		return 0;
+	r = mark_read(&port->mark, call);
+	if (r < 0 || describe_is_wanted())
+		return r;
+	r = number_choose(call);
+	if (r < 0)
+		return r;
+	port->number = (uint16_t)r;
+	if (getenv("CELL_PORT_OPEN"))
+		cell_log(CELL_LOG_WARN, "host", "port_open",
+			 "port=%u reason=\"the cell has no network namespace, so each process of "
+			 "this machine reaches its port without a guard; so do other machines, "
+			 "unless it listens only on 127.0.0.1\"",
+			 port->number);
+	upstreams_init(&port->upstreams, call,
+		       port->protocol == CELL_PORT_H2C ? &codec_http2 : &codec_http1, port->number);
+	return number_tell(port, call, argv);
+}
+
+int port_register(struct host *host)
+{
+	struct port *port = &host->port;
+	int r = port->protocol == CELL_PORT_TCP ? tcp_serve(port, host->call)
+						: pass_serve(port, host->call);
+
+	watcher_close(host->rt, &host->listener);
+	if (r == 0 && !describe_is_wanted())
+		r = health_await(host) ?: health_watch(port, host->call);
+	host->is_registered = r == 0;
+	return r;
+}

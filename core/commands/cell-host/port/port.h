@@ -1,0 +1,57 @@
+/*
+ * The port mode: the program is an ordinary server, and knows nothing of Cell. The host
+ * serves proto/http_port.proto or proto/port.proto, and speaks to the program's port.
+ * cell-sandbox tells it the manifest in variables: see sandbox/loopback.c.
+ */
+#pragma once
+
+#include "upstream.h"
+
+#include <cell/internal/manifest.h>
+#include <http_port.cell.h>
+
+struct host;
+
+struct port {
+	enum cell_port protocol; /* CELL_PORT_NONE: the program speaks to the host itself */
+	uint16_t number;
+	const char *health;      /* or NULL */
+	const char *site;        /* the host name for the health path */
+	bool is_site_https;
+	struct http_port_mark mark;
+	struct cell_service service; /* has the mark */
+	struct upstreams upstreams;
+	struct list tunnels; /* of tcp.c */
+};
+
+/* ---- port.c ---- */
+
+/*
+ * Read the variables. In the port mode, choose $PORT, and put it into the words of *ARGV.
+ * Returns 0, or an error with its text in CALL.
+ */
+int port_open(struct port *port, struct cell_call *call, char *const **argv);
+
+/* Wait until the program is ready, and serve it. */
+int port_register(struct host *host);
+
+/* ---- pass.c ---- */
+
+/* Serve cell.http.v1.Port, with PORT's mark. */
+int pass_serve(struct port *port, struct cell_call *call);
+
+/* ---- tcp.c ---- */
+
+/* Serve cell.port.v1.Tcp. */
+int tcp_serve(struct port *port, struct cell_call *call);
+
+/* Listen for each cell that the manifest names with `tcp:`. */
+int tcp_listen(struct cell_call *call);
+
+/* ---- health.c ---- */
+
+/* Wait until the program takes connections, and its health path answers well. */
+int health_await(struct host *host);
+
+/* Keep asking the health path, if there is one, and tell OPS the result. */
+int health_watch(struct port *port, struct cell_call *call);
