@@ -452,6 +452,7 @@ help:
 #: make check-resilience  compare the breaker with gobreaker, and measure a hedge
 #: make check-serializable  let Porcupine judge 100,000 transactions under kills and partitions; or ENGINE=NAME
 #: make check-cache   race a million writes against the cache, also with Redis
+#: make check-services  deploy unchanged Express, grpc-go, Django and memcached
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-search  kill search and its database 100 times, and compare the index with a new one
 #: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose

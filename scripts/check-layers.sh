@@ -52,6 +52,7 @@ sources() {
 
 core_pure=$(
 	sources commands/cell-host services
+	sources commands/cell-host/port head http1 http2 mark
 	sources commands/cell/node verdict
 	sources compiler/cellc/cmdline command command_names command_words option \
 		own_option
@@ -68,7 +69,7 @@ core_pure=$(
 	sources runtime/provider ctext macro_check macro_text
 	sources shared/libcelldue due health
 	sources shared/libcellfollower rules
-	sources shared/libcellhttp body buffer conf http1 http2 origin
+	sources shared/libcellhttp body buffer conf http1 http2 origin port
 	sources shared/libcellnet endpoint
 	sources shared/libcells3 location reply sign xml
 	sources tables/table-server expression expression_sql expression_type \
@@ -370,7 +371,7 @@ check_links() {
 	done
 }
 check_links "$O/bin/cellcore" libcell
-check_links "$O/bin/cell-host" libcell
+check_links "$O/bin/cell-host" 'libcell|libnghttp2|libllhttp'
 check_links "$O/bin/cell-sandbox" libseccomp
 check_links "$O/lib/libcell.so.0"
 check_links "$O/lib/libcellstore.so.0" 'libcell|liblmdb'

@@ -34,6 +34,7 @@ Installs the missing Debian packages of a set, and says which:
   check-prometheus  test, and what `make check-prometheus` uses
   check-stream    test, and what `make check-stream` uses
   check-django    test, and what `make check-django` uses
+  check-services  test, and what `make check-services` uses
   check-avro      test, and what `make check-avro` uses
   check-ai        test, and what `make check-ai` uses
   check-payment   test, and what `make check-payment` uses
@@ -136,7 +137,7 @@ test_all='openssh-server shellcheck clang-tidy clang-format clang-format-19 valg
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite libmongoc-dev python3-pymongo
-	nginx wrk nghttp2-client curl openssl'
+	nginx caddy wrk nghttp2-client curl openssl'
 # Not every release has h2o. The bench says when it is missing.
 bench="$bench h2o|"
 # Debian 12 lacks ONNX Runtime. There, the stories fetch it with micromamba.
@@ -189,6 +190,7 @@ check-stream) wanted="$everything $test nats-server kcat$(toolchain java default
 check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchain node nodejs)$(toolchain npm npm)
 	$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-django) wanted="$everything $test python3-venv" ;;
+check-services) wanted="$everything $test python3-venv nginx memcached chromium$(toolchain go golang-go)$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-ml) wanted="$everything $test $onnx python3-venv wrk" ;;
 check-bft) wanted="$everything $test$(toolchain go golang-go)" ;;

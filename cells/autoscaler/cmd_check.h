@@ -140,6 +140,11 @@ int check_expiry(struct command *command, const struct options *o,
 int check_abort(struct command *command, const struct options *o,
 		const struct deploy_deployment *wanted);
 
+/* ---- cmd_port.c ---- */
+
+/* If VERSION listens on a port, say who reaches that. */
+int port_announce(struct command *command, const struct version *version);
+
 /* ---- cmd_check_needs.c ---- */
 
 /* CELL_FAILED_PRECONDITION, with WHY, if this node cannot load VERSION. Blocks. */

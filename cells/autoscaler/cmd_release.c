@@ -368,6 +368,8 @@ int release_prepare(struct command *command, const struct options *o,
 	if (!err && order.release)
 		err = check_engines(command, o, last, version, &order)
 			      ?: release_check(command, o, last->deployment, &cell);
+	if (!err && order.release)
+		err = port_announce(command, version);
 	if (!err && wanted)
 		err = holders_check_stable(command, o, wanted, order.placement);
 	if (err)

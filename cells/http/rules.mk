@@ -1,6 +1,6 @@
 # It reads schemas and JSON with the code of the commands.
 http_ARCHIVES := $(COMMAND_LIB) $(HTTP_LIB)
-http_CMD_ARCHIVES = $(http_LIB)
+http_CMD_ARCHIVES = $(http_LIB) $(HTTP_LIB)
 http_LIBS := $(HTTP_LIBS)
 http_HEADERS := $(HTTP_HEADERS)
 http_IMPURE += follow route/dispatch route/failure

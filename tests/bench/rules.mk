@@ -340,6 +340,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_HTTP_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/proxy.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/graphql.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/logins.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/guards.sh)
@@ -355,6 +356,9 @@ bench-conduit: $(BENCH_CONDUIT)
 
 bench-http: $(BENCH_HTTP)
 	$(BENCH_HTTP_RUN) $(PARTS)
+
+bench-proxy: all
+	O=$(O) tests/bench/proxy.sh
 
 # gqlgen writes its code beside the sources, so they are copied.
 BENCH_GRAPHQL := $(BENCH_OUT)/graphql
@@ -452,6 +456,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
 	O=$(O) tests/bench/http.sh -n 1 -i 100
+	O=$(O) tests/bench/proxy.sh -n 1
 	O=$(O) tests/bench/graphql.sh -n 1 -t 1 20
 	O=$(O) tests/bench/blob.sh -n 1 -t 1 1M
 	O=$(O) tests/bench/logins.sh -n 1
@@ -464,7 +469,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/app.sh -n 1 -t 1
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
-	bench-replicas bench-queries bench-personal bench-http bench-logins bench-guards bench-conduit
+	bench-replicas bench-queries bench-personal bench-http bench-proxy bench-logins bench-guards bench-conduit
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 

@@ -1,4 +1,4 @@
-# Starts and measures the servers of http.sh, graphql.sh, blob.sh, conduit.sh and app.sh.
+# Starts and measures the servers of http.sh, proxy.sh, graphql.sh, blob.sh, conduit.sh and app.sh.
 # shellcheck disable=SC2034 # they use the variables
 
 declare -gA pids=() urls=()
@@ -13,7 +13,8 @@ peer_start() {
 		die "$1 does not listen: $(tail -n 3 "$1.log")"
 }
 
-# nginx_exec DIRECTIVES: become nginx with one such server, in the current folder
+# nginx_exec DIRECTIVES: become nginx with one such server, in the current folder. $NGINX_HTTP
+# adds lines beside it.
 nginx_exec() {
 	cat >nginx.conf <<-CONF
 		daemon off;
@@ -27,6 +28,7 @@ nginx_exec() {
 			tcp_nopush on;
 			open_file_cache max=16;
 			open_file_cache_valid 1s;
+			${NGINX_HTTP:-}
 			server { $1 }
 		}
 	CONF

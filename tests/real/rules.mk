@@ -11,7 +11,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
 HEAVY_CHECKS += check-year check-containers check-distros check-oci check-backup-load
-HEAVY_CHECKS += check-commits check-django
+HEAVY_CHECKS += check-commits check-django check-services
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -195,6 +195,10 @@ $(AI_TOOLS)/model.gguf:
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-ai)
 	@python3 -m venv $(@D)/py && $(@D)/py/bin/pip -q install gguf huggingface_hub numpy
 	@HF_HUB_DISABLE_TELEMETRY=1 $(@D)/py/bin/python tests/real/ai/convert.py $(@D)
+
+check-services: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 sh tests/run.sh $(wildcard tests/real/services*.bats)
 
 check-django: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

@@ -1,7 +1,6 @@
 #include "loopback.h"
 
 #include <cell/cell.h>
-#include <cell/internal/clock.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/strbuf.h>
 #include <inttypes.h>
@@ -54,7 +53,7 @@ static size_t port_describe(const char **all, const struct cell_manifest *manife
 
 	all[n++] = cell_arena_printf(arena, "CELL_PORT=%s", cell_port_names[manifest->port]);
 	all[n++] = cell_arena_printf(arena, "CELL_PORT_READY_MS=%" PRIu64,
-				     manifest->ready_timeout_ns / NS_PER_MS);
+				     manifest->ready_timeout_ns / 1000000);
 	if (!is_private)
 		all[n++] = "CELL_PORT_OPEN=1";
 	if (manifest->health)

@@ -1,6 +1,7 @@
 #include "port.h"
 
 #include "../../../runtime/libcell/call/describe.h"
+#include "../../../runtime/libcell/call/server.h"
 #include "../host.h"
 #include "../watcher.h"
 
@@ -13,6 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+
+#include <ops.cell.h>
 
 /* In a network namespace, $PORT is the first of so many that no listener of the host has. */
 #define PORT_FIRST 8080
@@ -133,6 +136,31 @@ static int number_tell(const struct port *port, struct cell_call *call, char *co
 	return 0;
 }
 
+/* ---- without a network namespace ---- */
+
+#define OPEN_REASON \
+	"it has no network namespace, so each process of this machine reaches its port; so do " \
+	"other machines, unless it listens only on 127.0.0.1"
+
+static int open_health(struct cell_call *call, void *rt, struct ops_health_report *out)
+{
+	const int r = ops_handlers.health(call, rt, out);
+
+	if (r == 0 && out->healthy && !*out->reason)
+		out->reason = "warning: " OPEN_REASON;
+	return r;
+}
+
+static void open_warn(const struct port *port, struct cell_call *call)
+{
+	static const struct ops_handlers handlers = { .health = open_health };
+	const uint32_t hash = cell_method_hash("cell.ops.v1.Ops/Health");
+
+	server_find(call->root->rt, CELL_CHANNEL_OPS, hash)->handlers = &handlers;
+	cell_log(CELL_LOG_WARN, "host", "port_open", "port=%u reason=\"" OPEN_REASON "\"",
+		 port->number);
+}
+
 /* ---- the whole ---- */
 
 static enum cell_port protocol_find(const char *name)
@@ -162,11 +190,7 @@ int port_open(struct port *port, struct cell_call *call, char *const **argv)
 		return r;
 	port->number = (uint16_t)r;
 	if (getenv("CELL_PORT_OPEN"))
-		cell_log(CELL_LOG_WARN, "host", "port_open",
-			 "port=%u reason=\"the cell has no network namespace, so each process of "
-			 "this machine reaches its port without a guard; so do other machines, "
-			 "unless it listens only on 127.0.0.1\"",
-			 port->number);
+		open_warn(port, call);
 	upstreams_init(&port->upstreams, call,
 		       port->protocol == CELL_PORT_H2C ? &codec_http2 : &codec_http1, port->number);
 	return number_tell(port, call, argv);

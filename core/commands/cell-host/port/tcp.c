@@ -1,10 +1,10 @@
 /* `port = tcp`, and `NAME = tcp:PORT` under [uses]: the two ends of a tunnel. */
 #include "port.h"
 
-#include <arpa/inet.h>
 #include <cell/cell.h>
 #include <cell/drain.h>
 #include <cell/extend.h>
+#include <cell/internal/host_rule.h>
 #include <cell/internal/http/tunnel.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
@@ -83,11 +83,13 @@ static int use_listen(struct cell_call *call, char *word)
 	struct use *use = cell_arena_calloc(cell_arena(call), 1, sizeof *use);
 	const char *cell = strsep(&word, "="), *address = strsep(&word, ":");
 	struct sockaddr_in at = { .sin_family = AF_INET };
+	uint8_t ip[16];
 
 	if (!use)
 		return no_memory(cell_error_slot(call), "a listener");
-	if (!word || inet_pton(AF_INET, address, &at.sin_addr) != 1)
+	if (!word || !host_address_parse(ip, address))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "CELL_TCP_USES is malformed");
+	memcpy(&at.sin_addr, ip + 12, sizeof at.sin_addr);
 	at.sin_port = htons((uint16_t)strtoul(word, NULL, 10));
 	use->ref.cell = cell;
 	use->listener = (struct tunnel_listener){ .name = cell, .open = stream_open, .userdata = use };

@@ -11,11 +11,22 @@
 #define ASK_MS  3000
 #define STEP_MS 120000
 
+/* A program on a port has no mark that says `public`. */
+static void public_name(struct command *command, const char *cell,
+			const struct http_route_list *list)
+{
+	for (size_t i = 0; i < list->n_routes; i++)
+		if (strcmp(list->routes[i].method, "ANY") == 0 && !*list->routes[i].guard)
+			command_note(command, "%s is public at %s, except where it has a guard",
+				     cell, list->routes[i].path);
+}
+
 void routes_announce(struct command *command, const char *cell, uint64_t instance)
 {
 	struct cell_call *call = command_call(command);
 	struct ops_schema_report schema;
 	struct http_addresses addresses;
+	struct http_route_list list = { 0 };
 	size_t n_private = 0, n = 0;
 
 	if (ops_schema(cell_within_ms(cell_to(call, cell, instance), ASK_MS), &schema) == 0)
@@ -27,14 +38,16 @@ void routes_announce(struct command *command, const char *cell, uint64_t instanc
 			     cell, n_private);
 	if (!n || strcmp(cell, HTTP_CELL) == 0)
 		return;
-	if (http_add(call, &(struct http_cell_name){ cell },
-		     &(struct http_route_list){ 0 }) ||
+	if (http_add(call, &(struct http_cell_name){ cell }, &list) ||
 	    http_address(call, &addresses))
 		command_note(command,
 			     "warning: this node does not serve the routes of %s: %s", cell,
 			     cell_error(call)->text);
 	else if (addresses.n_urls)
 		command_note(command, "the routes of %s are at %s", cell, addresses.urls[0]);
+	/* A deploy has said so before it began. */
+	if (instance)
+		public_name(command, cell, &list);
 }
 
 bool routes_need(struct cell_call *call, const char *cell)

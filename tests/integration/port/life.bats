@@ -1,0 +1,79 @@
+#!/usr/bin/env bats
+# How a program on a port starts, falls ill and ends: see cell-services(7).
+# shellcheck disable=SC2154,SC2016 # the helpers set $dir; cell-host expands $PORT
+
+load port
+
+teardown() { node_stop; }
+
+site_run() {
+	service_write "$dir/site" server.py 'port = http' "$@"
+	cell -q run "$dir/site"
+	url=$(cell http address)
+}
+
+@test "the health path is asked with the site's host, also later" {
+	node_start
+	ENV=SITE=shop.test service_write "$dir/site" server.py 'port = http' 'health = /up' 'ready-timeout = 5s'
+	run ! cell run "$dir/site"
+	[[ $output == *'GET /up with the host localhost answered 400'* ]]
+	ENV=SITE=shop.test site_run 'health = /up' '[deploy]' 'host = shop.test' 'acme = off'
+	cell -q health site
+	http_get /sicken
+	until_so 60 eval 'cell health site 2>&1 | grep -q "GET /up with the host shop.test answered 400"'
+}
+
+@test "a drain finishes requests, and ends event streams and WebSockets" {
+	node_start
+	site_run 'drain-timeout = 1h'
+	cd "$BATS_TEST_TMPDIR"
+	http_get /endless -N >events 3>&- &
+	clients=($!)
+	wire "GET /talk HTTP/1.1\r\n$websocket_head" >socket 3>&- &
+	clients+=($!)
+	http_get '/slow?wait=2' >slow 3>&- &
+	clients+=($!)
+	until_so 30 prints 3 eval 'cell call site cell.ops.v1.Ops/Load | jq -r .inFlight'
+	until_so 30 grep -q 'data: 1' events
+	cell -q retire site
+	for client in "${clients[@]}"; do wait "$client"; done
+	[ "$(jq -r .target slow)" = '/slow?wait=2' ]
+	grep -q 'HTTP/1.1 101' socket
+}
+
+@test "the instance ends with its program, and another takes its place" {
+	node_start
+	site_run
+	first=$(seen .instance /)
+	[[ $(http_code /exit -X POST) == 50[23] ]]
+	until_so 30 prints 200 http_code /
+	[ "$(seen .instance /)" != "$first" ]
+}
+
+@test "h2c carries large bodies and trailers" {
+	node_start
+	mkdir "$dir/echo"
+	cp "$(command -v http_echo)" "$dir/echo"
+	printf '%s\n' 'printf "[http]\nlisten = 127.0.0.1:$PORT\n" >/state/http.conf' 'exec ./http_echo /state' >"$dir/echo/start"
+	printf '%s\n' '[cell]' 'exec = sh start' 'port = h2c' 'health = /' '[sandbox]' 'files = .' >"$dir/echo/echo.cell"
+	chmod -R a+rX "$dir/echo"
+	cell -q run "$dir/echo"
+	url=$(cell http address)
+	[ "$(head -c 5000000 /dev/zero | http_get /count --data-binary @-)" = 5000000 ]
+	[ "$(http_get /large --http2-prior-knowledge | wc -c)" = 8388608 ]
+	wire 'GET /pieces?2 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n' | grep -qa 'x-last: yes'
+	run ! http_get /half
+}
+
+@test "without a network namespace, the mode is refused or says what is open" {
+	node_start 'sandbox = landlock'
+	service_write "$dir/site" server.py 'port = http'
+	run ! cell run "$dir/site"
+	[[ $output == *"needs a network namespace"*"network = host"* ]]
+	sed -i '1a network = host' "$dir/site/site.cell"
+	run -0 cell run "$dir/site"
+	url=$(cell http address)
+	[ "$(seen .version /)" = 1 ]
+	run -0 cell health site
+	[[ $output == *'each process of this machine reaches its port'* ]]
+}

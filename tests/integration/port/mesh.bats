@@ -1,0 +1,64 @@
+#!/usr/bin/env bats
+# An unchanged server, deployed on three servers: see cell-services(7).
+# shellcheck disable=SC2154 # the helpers set $name and $begun
+
+load port
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/servers"
+
+teardown() {
+	touch "$BATS_TEST_TMPDIR/stop"
+	mesh_stop
+}
+
+# site_deploy VERSION [OPTION...]
+site_deploy() {
+	ENV=VERSION=$1 service_write "$BATS_TEST_TMPDIR/site" server.py 'port = http' 'health = /up' \
+		'labels = state=cache' '[serves]' 'remote = */*' "${MORE:-}" '[deploy]' 'wait = 100ms'
+	cell deploy "$BATS_TEST_TMPDIR/site" "${@:2}"
+}
+
+# load_begin: requests at all three doors
+load_begin() {
+	rm -f "$BATS_TEST_TMPDIR/stop"
+	mesh_begin 1 python3 "$sources/load.py" "$BATS_TEST_TMPDIR/stop" "${doors[@]/%//slow?wait=0.02}"
+	load=$begun
+}
+load_end() {
+	touch "$BATS_TEST_TMPDIR/stop"
+	mesh_await "$load"
+}
+
+@test "a deploy, an undo and a drain lose no request, and a version that answers 500 is rolled back" {
+	servers_start 3
+	run -0 site_deploy 1 --instances 3 --plan
+	[[ $output == *'site is public at /'* ]]
+	site_deploy 1 --instances 3
+	for i in 1 2 3; do
+		doors+=("$(mesh_on $i cell http address)")
+		url=${doors[-1]}
+		until_so 30 prints 200 http_code /
+	done
+	load_begin
+	site_deploy 2 --accept slower
+	[ "$(seen .version /)" = 2 ]
+	cell rollout undo site
+	[ "$(seen .version /)" = 1 ]
+	cell drain "${name[3]}"
+	[[ $(seen .instance /) != "${name[3]}"/* ]]
+	load_end
+
+	mesh_begin 1 sh -c "until [ -e $BATS_TEST_TMPDIR/enough ]; do curl -s --noproxy '*' -o /dev/null '$url/[1-50]'; done"
+	run ! site_deploy broken
+	touch "$BATS_TEST_TMPDIR/enough"
+	[[ $output == *'rolled back'* ]]
+	until_so 30 prints 1 seen .version /
+}
+
+@test "with sticky, one client stays with one instance" {
+	servers_start 1
+	MORE='sticky = yes' site_deploy 1 --instances 3
+	url=$(cell http address)
+	[ "$(seen .instance '/[1-40]' | sort -u | wc -l)" = 1 ]
+	[ "$(for i in {2..30}; do seen .instance / --interface "127.0.0.$i"; done | sort -u | wc -l)" -gt 1 ]
+}

@@ -1,0 +1,84 @@
+#!/usr/bin/env bats
+# Unchanged servers behind the front door, on one node: see cell-services(7).
+# shellcheck disable=SC2154,SC2016 # the helpers set $dir; cell-host expands $PORT
+
+load port
+
+setup_file() {
+	node_start
+	export dir core
+	service_write "$dir/counter" 'counter.py $PORT' 'port = tcp'
+	service_write "$dir/site" server.py 'port = http' 'health = /up' '[uses]' 'counter = tcp:7000'
+	cell -q run "$dir/counter"
+	cell run "$dir/site" 2>"$dir/said"
+	url=$(cell http address)
+	export url
+}
+teardown_file() { node_stop; }
+
+@test "a request arrives with its verb, its raw target and its body" {
+	grep -q 'site is public at /' "$dir/said"
+	[ "$(seen '[.method, .target]' '//a/../%2F%ff?x=%20&')" = '["GET","//a/../%2F%ff?x=%20&"]' ]
+	[ "$(seen .target '/a?')" = '/a?' ]
+	[ "$(seen .method / -X QUERY) $(seen .method / -X PURGE --http2-prior-knowledge)" = 'QUERY PURGE' ]
+	head -c 3000000 /dev/urandom >"$BATS_TEST_TMPDIR/body"
+	sum=$(sha1sum <"$BATS_TEST_TMPDIR/body")
+	for how in --http1.1 --http2-prior-knowledge '-HTransfer-Encoding:chunked' '-HContent-Encoding:gzip'; do
+		[ "$(seen .sha1 / --data-binary "@$BATS_TEST_TMPDIR/body" "$how")" = "${sum%% *}" ]
+	done
+	[ "$(seen .method / -X OPTIONS -H 'Origin: https://a.test' -H 'Access-Control-Request-Method: PUT')" = OPTIONS ]
+	run -0 wire 'PUT / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-Sum: 1\r\nCell-User: root\r\n\r\n'
+	[[ $output == *'"trailers": [["x-sum", "1"]]'* ]]
+}
+
+@test "a reply comes back with its headers, its length and its trailers" {
+	[ "$(http_get '/zeros?size=5000000' | wc -c)" = 5000000 ]
+	run -0 http_get '/zeros?size=7' -I
+	[[ $output == *'set-cookie: a=1'*'set-cookie: b=2'*'content-length: 7'* ]]
+	run -0 wire 'GET /events HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n'
+	[[ $output == *'data: 1'*'x-sum: 7'* ]]
+	[ "$(http_get '/raw?reply=HTTP/1.1+103+A%0D%0A%0D%0AHTTP/1.0+200+OK%0D%0A%0D%0Auntil+closed')" = 'until closed' ]
+	[ "$(http_code '/raw?reply=nonsense')" = 502 ]
+	run ! http_get '/raw?reply=HTTP/1.1+200+OK%0D%0AContent-Length:+9%0D%0A%0D%0Acut'
+}
+
+@test "the door sets the forwarding headers, and no client can" {
+	forged=(-H 'X-Forwarded-For: 10.0.0.1' -H 'X_Forwarded_For: 10.0.0.1' -H 'X.Real.IP: 10.0.0.1'
+		-H 'Forwarded: for=10.0.0.1' -H 'Cell-User: root' -H 'CELL_USER_ROLES: admin'
+		-H 'Script_Name: /a' -H 'Connection: x-forwarded-for, x-hop' -H 'X-Hop: 1' -H 'Api_Key: 1')
+	[ "$(seen '.headers | map(.[0]) | join(" ")' / "${forged[@]}")" = \
+		'host user-agent accept api_key x-forwarded-for x-forwarded-host x-forwarded-proto x-real-ip' ]
+	[ "$(seen_header forwarded / "${forged[@]}" -H 'Host: a.test')" = '127.0.0.1|a.test|http' ]
+}
+
+@test "a request with two lengths is refused" {
+	for more in 'Content-Length: 2' 'Content-Length: 1' 'Transfer-Encoding: chunked'; do
+		run -0 wire "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n$more\r\n\r\n0\r\n\r\n"
+		[[ $output == 'HTTP/1.1 400'* ]]
+	done
+}
+
+@test "a WebSocket's bytes pass both ways" {
+	run -0 wire "GET /talk HTTP/1.1\r\n$websocket_head" 'any frame'
+	[[ $output == 'HTTP/1.1 101'*'s3pPLMBiTxaQ9kYGzzhZRbK+xOo='*'any frame' ]]
+}
+
+@test "only a cell that lists a TCP service reaches it" {
+	[ "$(http_get '/dial?host=counter&port=7000&size=3000000')" = 'counted 3000000' ]
+	ENV=PORT=3000 service_write "$dir/other" server.py 'port = http' '[serves]' 'prefix = /dial'
+	cell -q run "$dir/other"
+	[ "$(http_get '/dial?host=counter&port=7000')" = gaierror ]
+	# These are the ports of the two other cells, and that of the door.
+	for to in '127.0.0.1&port=8080' '127.1.0.1&port=7000' "127.0.0.1&port=${url##*:}"; do
+		[ "$(http_get "/dial?host=$to")" = ConnectionRefusedError ]
+	done
+	[ "$(http_code /dial/../exit)" = 400 ]
+	cell -q forget other
+}
+
+@test "a program that does not get ready is told why" {
+	service_write "$dir/deaf" 'counter.py 9999' 'port = tcp' 'ready-timeout = 1s'
+	run ! cell run "$dir/deaf"
+	[[ $output == *'nothing listens on 127.0.0.1:8080; the program must take its port from $PORT'* ]]
+	cell -q forget deaf
+}
