@@ -62,7 +62,7 @@ site_run() {
 	[ "$(head -c 5000000 /dev/zero | http_get /count --data-binary @-)" = 5000000 ]
 	[ "$(http_get /large --http2-prior-knowledge | wc -c)" = 8388608 ]
 	wire 'GET /pieces?2 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n' | grep -qa 'x-last: yes'
-	run ! http_get /half
+	run ! http_get /half -f
 }
 
 @test "without a network namespace, the mode is refused or says what is open" {
