@@ -79,6 +79,16 @@ struct driver_external_ops {
 	int (*check)(struct driver_session *s, const struct table_table *declared);
 };
 
+/* An external table that programs have declared on this node. */
+struct external_declared {
+	const char *store, *schema, *name; /* the last two as in struct external_table */
+	uint32_t n_versions;
+};
+
+/* All of them, sorted. *RET lives in CALL. Returns 0 or -errno. */
+int driver_external_list(struct cell_call *call, struct external_declared **ret,
+			 size_t *ret_n);
+
 /*
  * The external VIEW is about to insert a row. From now on `cell health` fails if the table
  * requires a column that its struct lacks. Never waits.
