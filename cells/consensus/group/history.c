@@ -4,8 +4,8 @@
  * its files as they are, and takes no part until its owner has chosen one of the two
  * histories.
  *
- * The commit index is saved with the next entries, within two heartbeats, and at the end. So no
- * commit waits for it.
+ * The commit index is saved with the next entries, within two heartbeats, and at the end. So
+ * no commit waits for it.
  */
 #include "inside.h"
 

@@ -79,7 +79,8 @@ static void pace_set(struct driver *driver, bool is_slow)
 	for (struct driver_timer *it = driver->timers; it; it = it->next) {
 		if (it->job->every_ms >= DRIVER_SLOW_MS)
 			continue;
-		it->timer.repeat = (double)(is_slow ? DRIVER_SLOW_MS : it->job->every_ms) / 1e3;
+		it->timer.repeat =
+			(double)(is_slow ? DRIVER_SLOW_MS : it->job->every_ms) / 1e3;
 		ev_timer_again(cell_loop_ev(driver->call), &it->timer);
 	}
 }

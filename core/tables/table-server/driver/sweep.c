@@ -187,8 +187,9 @@ static bool expires_soon(struct cell_call *call, struct driver *driver,
 {
 	DRIVER_SESSION s = { .call = call, .driver = driver };
 	const int64_t now_us = (int64_t)clock_us(CLOCK_REALTIME);
-	const struct time_range soon = { .first = now_us,
-					 .last = now_us + 2 * DRIVER_SLOW_MS * INT64_C(1000) };
+	const struct time_range soon = {
+		.first = now_us, .last = now_us + 2 * DRIVER_SLOW_MS * INT64_C(1000)
+	};
 	bool has = false;
 
 	return driver_open(&s) || driver_has_times(&s, view, soon, &has) || has;

@@ -57,10 +57,10 @@ struct driver {
 	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
 	uint64_t key_fits_until_ms; /* the server's mark of the key is not read before this */
 	bool was_used;              /* a table, since the last pruning */
-	bool is_slow;               /* the timers are, since nothing has happened for a while */
-	unsigned n_quiet_looks;     /* in a row, without a caller or work that is due */
-	struct cell_event watched;  /* a watcher has come */
-	bool is_asleep;             /* the timers are stopped */
+	bool is_slow;           /* the timers are, since nothing has happened for a while */
+	unsigned n_quiet_looks; /* in a row, without a caller or work that is due */
+	struct cell_event watched;        /* a watcher has come */
+	bool is_asleep;                   /* the timers are stopped */
 	struct cell_error expiry_trouble; /* of the last pass over all expiring tables */
 	unsigned n_failed_passes;         /* in a row */
 	int64_t entered_us;    /* the clock's time at the last commit of an outbox's entry */
