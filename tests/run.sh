@@ -240,7 +240,14 @@ run() {
 	*/engines/*.bats) run_bats "$2" --filter-tags '!not-celldb' ;;
 	*.bats) run_bats "$2" ;;
 	*.bats@etcd) run_bats "$2" --filter-tags etcd ;;
-	*.bats@*) run_bats "$2" --filter-tags languages --filter-tags "engines,!not-$TEST_VARIANT" ;;
+	*.bats@*)
+		# A story without these tags has a variant only where a check names it.
+		if grep -qE 'bats (file|test)_tags=.*(engines|languages)' "${2%@*}"; then
+			run_bats "$2" --filter-tags languages --filter-tags "engines,!not-$TEST_VARIANT"
+		else
+			run_bats "$2"
+		fi
+		;;
 	*/conformance@*) run_tap "$2" /usr/bin/python3 -B "${2%@*}" ;;
 	*.sh) run_tap "$2" "$2" ;;
 	*/tests/fuzz/*) run_program "$2" "tests/fuzz/corpus/${2##*/}" ;;
