@@ -17,6 +17,7 @@
 
 #define STEPS         5000
 #define SPARE_MEMBERS 2
+#define PASSED_READS  32
 #define PROGRESS_NS   (10000 * MS)
 
 static struct {
@@ -186,26 +187,28 @@ static void inject(const struct plan *plan, struct member *member)
 static struct passed_read {
 	uint64_t member, term;
 	uint64_t committed; /* when it began */
-} passed_reads[16];
+} passed_reads[PASSED_READS];
 
 static void pass_read_on(void)
 {
-	const struct member *sender = any_member();
-
-	if (is_running(sender))
-		passed_reads[draw(16)] = (struct passed_read){
-			.member = sender->id,
-			.term = sender->status.hard.term,
-			.committed = claims_committed(),
-		};
+	cluster_each(sender) {
+		if (is_running(sender))
+			passed_reads[draw(PASSED_READS)] = (struct passed_read){
+				.member = sender->id,
+				.term = sender->status.hard.term,
+				.committed = claims_committed(),
+			};
+	}
 	cluster_each(member) {
-		for (size_t i = 0; i < 16 && is_running(member); i++) {
+		for (size_t i = 0; i < PASSED_READS && is_running(member); i++) {
 			const struct passed_read *read = &passed_reads[i];
 
 			if (!raft_confirms_read(member->raft, read->member, read->term))
 				continue;
 			claim(member->status.commit >= read->committed,
 			      "a read that was passed on sees all that was committed before it");
+			claim(read->term <= member->status.hard.term,
+			      "a member that has seen a later term confirms no read");
 			total.passed_reads++;
 		}
 	}
@@ -390,7 +393,8 @@ int main(void)
 		       total.snapshots, total.changes, total.joint_changes,
 		       total.torn_writes);
 	claim(total.leaders > 3 * seeds && total.committed > 30 * seeds && total.reads &&
-		      total.passed_reads && total.snapshots && total.joint_changes && total.torn_writes,
+		      total.passed_reads && total.snapshots && total.joint_changes &&
+		      total.torn_writes,
 	      "the runs reach what they are meant to test");
 	return 0;
 }
