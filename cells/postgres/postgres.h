@@ -125,11 +125,13 @@ struct query_held {
 	struct cell_bytes *rows; /* in the call */
 	size_t n_rows, size_bytes;
 	uint8_t mark[DRIVER_MARK_SIZE];
+	struct driver_found *found; /* in place of these, for a get or a scan */
 };
 
-/* Run IN in SESSION's transaction, which then cannot write any more. */
+/* Run IN in SESSION's transaction, which then cannot write any more. It has made TRIAL. */
 int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-	       const struct query_request *in, struct query_held *held);
+	       const struct driver_commit *trial, const struct query_request *in,
+	       struct query_held *held);
 
 /* Run IN after the writes of its transaction, and take those back: rpc/commit.c. */
 int commit_try(struct cell_call *call, struct postgres *postgres,

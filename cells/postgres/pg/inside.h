@@ -56,6 +56,9 @@ struct pg_pending {
 #define PG_SESSION_SETTINGS(is_local)                                                        \
 	"pg_catalog.set_config('client_connection_check_interval', '2s', " is_local "), "    \
 	"pg_catalog.set_config('client_min_messages', 'warning', " is_local "), "            \
+	"pg_catalog.set_config('DateStyle', 'ISO', " is_local "), "                          \
+	"pg_catalog.set_config('IntervalStyle', 'postgres', " is_local "), "                 \
+	"pg_catalog.set_config('extra_float_digits', '1', " is_local "), "                   \
 	"pg_catalog.set_config('lock_timeout', '2s', " is_local "), "                        \
 	"pg_catalog.set_config('idle_in_transaction_session_timeout', '120s', " is_local     \
 	"), "                                                                                \

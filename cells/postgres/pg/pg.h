@@ -204,6 +204,9 @@ struct pg_described {
 int pg_describe(struct cell_call *call, struct pg_session *session, const char *text,
 		struct pg_described *ret);
 
+/* Whether the server has said that SESSION's time zone is UTC. */
+bool pg_zone_is_utc(const struct pg_session *session);
+
 /* --- notifications --------------------------------------------------------------------------- */
 
 /* Whether SESSION can get any: behind a pooler LISTEN is nobody's. */

@@ -586,6 +586,13 @@ int pg_describe(struct cell_call *call, struct pg_session *session, const char *
 	return r ? r : err;
 }
 
+bool pg_zone_is_utc(const struct pg_session *session)
+{
+	const char *zone = PQparameterStatus(session->conn, "TimeZone");
+
+	return zone && (strcmp(zone, "UTC") == 0 || strcmp(zone, "Etc/UTC") == 0);
+}
+
 /* ---- notifications --------------------------------------------------------------------------------- */
 
 bool pg_can_listen(const struct pg_session *session)

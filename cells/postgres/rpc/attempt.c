@@ -9,6 +9,7 @@
 #include "trip.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/trial.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
 #include <inttypes.h>
@@ -172,6 +173,37 @@ static int run_writes(struct committing *c, struct trip *trip)
 
 /* ---- queries that join ---- */
 
+struct trial_reading {
+	struct driver_txn txn;
+	struct driver_session s;
+};
+
+static int trial_get(struct driver_txn *txn, const struct driver_view *view,
+		     const struct schema_key *key, const struct value *values,
+		     struct driver_row *ret)
+{
+	return postgres_get(&cell_container_of(txn, struct trial_reading, txn)->s, view, key,
+			    values, ret);
+}
+
+static int trial_scan(struct driver_txn *txn, const struct driver_scan *scan,
+		      struct driver_sink *sink)
+{
+	return postgres_scan(&cell_container_of(txn, struct trial_reading, txn)->s, scan, sink);
+}
+
+static int trial_read(const struct committing *c, const struct query_request *query,
+		      struct driver_found *found)
+{
+	struct trial_reading it = {
+		.txn = { .commit = c->commit, .get = trial_get, .scan = trial_scan },
+		.s = *c->s,
+	};
+
+	it.s.own = &(struct atomic_session){ .is_committing = true };
+	return driver_trial_read(&it.txn, query, found);
+}
+
 /* Write, ask, and take the writes back. What the server has read still counts for
  * SERIALIZABLE. */
 static int query_after_writes(struct committing *c, const struct query_request *query,
@@ -192,8 +224,10 @@ static int query_after_writes(struct committing *c, const struct query_request *
 	c->commit->is_stale = trial.is_stale;
 	c->commit->violation = trial.violation;
 	c->wants_strict = inner.wants_strict;
-	if (!r)
-		r = query_hold(c->call, postgres_of(c->s), c->session, query, held);
+	if (!r && held->found)
+		r = trial_read(&inner, query, held->found);
+	else if (!r)
+		r = query_hold(c->call, postgres_of(c->s), c->session, &trial, query, held);
 	if (!r)
 		r = doubts_check_session(c->call, &c->doubts, c->session);
 	if (r)

@@ -1,5 +1,6 @@
 #include "batch.h"
 
+#include "adopted.h"
 #include "../sql/batch.h"
 #include "attempt.h"
 #include "limits.h"
@@ -90,7 +91,7 @@ bool batch_may_take(const struct driver_commit *commit)
 	view = commit->writes->view;
 	return view == view->now && !view->is_external && view->schema->keys[0].n &&
 	       !view->schema->has_nested && batch_capacity(view) >= SLOTS_MIN &&
-	       is_plain(view, batch_kind(commit)) &&
+	       is_plain(view, batch_kind(commit)) && !adopted_is_partial(commit->writes) &&
 	       !row_key_has_null(view->schema->keys, commit->writes->values);
 }
 

@@ -1,6 +1,7 @@
 /* Runs one attempt of attempt.h for the driver, and says why it has failed. */
 #include "attempt.h"
 
+#include "adopted.h"
 #include "batch.h"
 #include "reorder.h"
 #include "violation.h"
@@ -58,7 +59,7 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 		c.doubts = atomic->doubts;
 	}
 	c.is_strict = plan->is_strict;
-	r = reorder_prepare(&c);
+	r = adopted_prepare(&c) ?: reorder_prepare(&c);
 	if (!r && plan->query)
 		r = attempt_query(&c, plan->query, plan->held);
 	else if (!r)

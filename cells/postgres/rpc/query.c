@@ -3,8 +3,10 @@
  * of the rows that come back are numbered from 1.
  */
 #include "query.h"
+#include "adopted.h"
 #include "query_declared.h"
 #include "violation.h"
+#include "zone.h"
 
 #include "../partition.h"
 #include "../postgres.h"
@@ -19,6 +21,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/specialize.h>
+#include <cell/internal/table/write_flags.h>
 #include <sodium.h>
 #include <string.h>
 #include <strings.h>
@@ -147,6 +150,8 @@ struct querying {
 	const char *text; /* of IN, specialized for its parameters */
 	struct table_query_rows_sink *out;
 	struct query_held *held; /* in place of OUT */
+	const struct driver_commit *trial; /* with HELD */
+	struct zoned zoned;
 	struct schema *parameters, *columns;
 	struct query_types types;
 	struct pg_value *values;
@@ -199,25 +204,27 @@ static int parameters_read(struct querying *q, const struct pg_described *descri
 	struct value *values = cell_arena_calloc(cell_arena(q->call), n + 1, sizeof *values);
 	int r;
 
-	if (described->n_parameters != n)
+	if (described->n_parameters != n + q->zoned.n_added)
 		return cell_refuse(q->call, CELL_INVALID_ARGUMENT, "the statement has %zu parameters, not %zu",
 				   described->n_parameters, n);
-	q->values = cell_arena_calloc(cell_arena(q->call), n + 1, sizeof *q->values);
+	q->values = cell_arena_calloc(cell_arena(q->call), described->n_parameters + 1,
+				      sizeof *q->values);
 	if (!values || !q->values)
 		return cell_refuse(q->call, -ENOMEM, "a query");
 	r = n ? row_decode(schema, q->in->parameters, q->in->n_parameters, values,
 			   cell_arena(q->call), cell_error_slot(q->call))
 	      : 0;
-	for (size_t i = 0; !r && i < n; i++) {
-		const struct table_column *declared = schema->columns[i].told;
+	for (size_t i = 0; !r && i < described->n_parameters; i++) {
+		const size_t given = i < n ? i : q->zoned.origins[i - n];
+		const struct table_column *declared = schema->columns[given].told;
 
 		if (!type_can_write(declared, &q->types.parameters[i]))
 			return cell_refuse(q->call, CELL_INVALID_ARGUMENT,
 					   "$%zu is %s in PostgreSQL, not %s", i + 1,
 					   q->types.parameters[i].name,
 					   type_member(declared, cell_arena(q->call)));
-		r = type_encode(&q->values[i], &q->types.parameters[i], declared, &values[i],
-				cell_arena(q->call), cell_error_slot(q->call));
+		r = type_encode(&q->values[i], &q->types.parameters[i], declared,
+				&values[given], cell_arena(q->call), cell_error_slot(q->call));
 	}
 	return r;
 }
@@ -275,12 +282,25 @@ static int columns_check(struct querying *q, const struct pg_described *describe
 	return r;
 }
 
+/* An exec must tell a NULL list from an empty one. Returns the new END of the row. */
+static uint8_t *null_lists_put(const struct querying *q, const struct pg_result *result,
+			       size_t row, uint8_t *end)
+{
+	for (size_t i = 0; q->held && i < q->columns->n_columns; i++) {
+		const struct table_column *column = q->columns->columns[i].told;
+
+		if (column->repeated && !pg_cell(result, row, i, &(size_t){ 0 }))
+			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
+	}
+	return end;
+}
+
 static int row_take(struct querying *q, const struct pg_result *result, size_t row,
 		    struct cell_bytes *ret)
 {
 	const struct schema *schema = q->columns;
 	struct value *values = cell_arena_calloc(cell_arena(q->call), schema->n_columns + 1, sizeof *values);
-	uint8_t *bytes;
+	uint8_t *bytes, *end;
 	int r = values ? 0 : cell_refuse(q->call, -ENOMEM, "a row");
 
 	for (size_t i = 0; !r && i < schema->n_columns; i++) {
@@ -298,13 +318,16 @@ static int row_take(struct querying *q, const struct pg_result *result, size_t r
 			r = cell_refuse(q->call, CELL_FAILED_PRECONDITION, "column '%s' is NULL",
 					schema->columns[i].told->name);
 	}
-	bytes = r ? NULL : cell_arena_alloc(cell_arena(q->call), row_bound(schema, values));
-	if (!r && !bytes)
-		r = cell_refuse(q->call, -ENOMEM, "a row");
-	if (!r)
-		*ret = (struct cell_bytes){ .at = bytes,
-					    .len = (size_t)(row_encode(schema, values, bytes) - bytes) };
-	return r;
+	if (r)
+		return r;
+	bytes = cell_arena_alloc(cell_arena(q->call),
+				 row_bound(schema, values) +
+					 schema->n_columns * WRITE_FLAG_BYTES_MAX);
+	if (!bytes)
+		return cell_refuse(q->call, -ENOMEM, "a row");
+	end = null_lists_put(q, result, row, row_encode(schema, values, bytes));
+	*ret = (struct cell_bytes){ .at = bytes, .len = (size_t)(end - bytes) };
+	return 0;
 }
 
 static int rows_send(struct querying *q, const struct pg_result *result)
@@ -404,7 +427,7 @@ static int run_cursor(struct querying *q)
 		pg_add(q->session, "SET LOCAL cursor_tuple_fraction = 1", NULL, 0);
 		at++;
 	}
-	pg_add(q->session, text, q->values, count(q->parameters));
+	pg_add(q->session, text, q->values, q->zoned.described.n_parameters);
 	do {
 		pg_add(q->session, "FETCH 256 FROM cell_query", NULL, 0);
 		r = pg_run(q->call, q->session, &results);
@@ -420,7 +443,7 @@ static int run_cursor(struct querying *q)
 static int run_whole(struct querying *q, uint64_t *ret_changed)
 {
 	const struct pg_result *result;
-	int r = partitions_do(q->call, q->session, q->text, q->values, count(q->parameters),
+	int r = partitions_do(q->call, q->session, q->text, q->values, q->zoned.described.n_parameters,
 			      &result);
 
 	if (r)
@@ -531,12 +554,26 @@ static int schemas_make(struct querying *q, const struct pg_described *described
 			      q->types.columns, described->n_columns, &q->columns);
 }
 
+static int text_zone(struct querying *q, struct pg_described *described)
+{
+	int r;
+
+	q->zoned = (struct zoned){ .text = q->text, .described = *described };
+	r = zone_split_parameters(q->call, q->session, q->held, &q->zoned);
+	if (!r && q->trial)
+		r = zone_cast_results(q->call, q->session, q->trial, &q->zoned);
+	q->text = q->zoned.text;
+	*described = q->zoned.described;
+	return r;
+}
+
 static int query_in(struct querying *q)
 {
 	struct pg_described described;
 	uint64_t changed = 0;
 	int r = text_specialize(q) ?: text_describe(q, &described);
 
+	r = r ? r : text_zone(q, &described);
 	r = r ? r : query_types(q->call, q->session, &described, &q->types);
 	r = r ? r : schemas_make(q, &described);
 	r = r ? r : parameters_read(q, &described);
@@ -563,7 +600,8 @@ static void querying_deinit(struct querying *q)
 }
 
 int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-	       const struct query_request *in, struct query_held *held)
+	       const struct driver_commit *trial, const struct query_request *in,
+	       struct query_held *held)
 {
 	const struct table_query_request plain = {
 		.text = in->text,
@@ -579,7 +617,8 @@ int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_sess
 			      .postgres = postgres,
 			      .session = session,
 			      .in = &plain,
-			      .held = held };
+			      .held = held,
+			      .trial = trial };
 	int r;
 
 	if (!in->n_column_types)
@@ -610,12 +649,28 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	return r;
 }
 
+static int read_run(struct cell_call *call, struct postgres *postgres,
+		    const struct query_request *in, struct query_item_sink *out)
+{
+	struct driver_found found = { 0 };
+	struct query_held held = { .found = &found };
+	const int r = commit_try(call, postgres, in, &held) ?: driver_trial_send(out, &found);
+
+	cell_arena_deinit(&found.arena);
+	return r;
+}
+
 static int queries_run(struct cell_call *call, void *self, const struct query_request *in,
 		       struct query_item_sink *out)
 {
 	struct query_held held = { .keeps_rows = true };
-	const int r = by_key_run(call, self, SQL_SYNTAX_POSTGRES, in, out);
+	int r;
 
+	if (in->asks_traits)
+		return driver_traits_send(call, self, in->asks_traits, adopted_traits, out);
+	if (driver_trial_is_read(in))
+		return read_run(call, self, in, out);
+	r = by_key_run(call, self, SQL_SYNTAX_POSTGRES, in, out);
 	if (r != BY_KEY_OTHER)
 		return r;
 	return commit_try(call, self, in, &held)

@@ -50,7 +50,7 @@ static int bare_mark(struct committing *c, const struct query_request *query,
 
 	if (r)
 		return r;
-	r = query_hold(c->call, postgres_of(c->s), c->session, query, &held);
+	r = query_hold(c->call, postgres_of(c->s), c->session, c->commit, query, &held);
 	if (table_status_is_transient(r) || r == -ENOMEM)
 		return r;
 	if (r)

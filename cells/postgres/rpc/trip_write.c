@@ -1,6 +1,7 @@
 /* The statement for each write, and its answer. */
 #include "trip.h"
 
+#include "adopted.h"
 #include "reorder.h"
 
 #include <cell/cell.h>
@@ -8,9 +9,9 @@
 #include <cell/internal/driver/external.h>
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/memory.h>
-#include <cell/internal/table/increment.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/write_flags.h>
 
 static const char *write_text(const struct driver_view *view, const struct driver_view *now,
 			      enum table_write_kind kind, const struct value *row,
@@ -94,7 +95,7 @@ static int members_keep(struct committing *c, const struct driver_view *view,
 	return r;
 }
 
-/* The stored row that WRITE makes. FOUND has its old row, if needs_row() says so. */
+/* The row that WRITE makes, not sealed. FOUND has its old row, if needs_row() says so. */
 static int row_make(struct committing *c, const struct driver_write *write,
 		    const struct pg_result *found, struct value **ret)
 {
@@ -103,8 +104,9 @@ static int row_make(struct committing *c, const struct driver_write *write,
 	bool increments = write->told->kind == TABLE_WRITE_KIND_INCREMENT;
 	int r = 0;
 
+	*ret = values;
 	if (c->steps)
-		return driver_row_seal(env, write->view, values, ret);
+		return 0;
 	if (increments && !pg_rows(found))
 		return refuse_missing(c, write);
 	if (increments)
@@ -115,7 +117,30 @@ static int row_make(struct committing *c, const struct driver_write *write,
 	r = driver_write_finish(c->commit, write, values);
 	if (!r && !increments && found && pg_rows(found))
 		r = members_keep(c, write->view, found, values, &values);
-	return r ?: driver_row_seal(env, write->view, values, ret);
+	*ret = values;
+	return r;
+}
+
+/* Set *RET_VIEW to the one whose settable columns the statement names. */
+static int parameters_make(struct committing *c, const struct driver_write *write,
+			   const struct pg_result *found, struct value **ret_values,
+			   struct pg_value **ret, const struct driver_view **ret_view)
+{
+	const struct driver_view *view = write->view;
+	struct value *values, *stored = NULL;
+	int r = row_make(c, write, found, &values);
+
+	if (!r)
+		r = driver_row_seal(&c->commit->env, view, values, ret_values)
+			    ?: rows_parameters(c->call, view, *ret_values, ret);
+	if (r || !view->is_adopted)
+		return r;
+	/* A whole row may replace values that no member can hold. */
+	if (found && pg_rows(found) && write->told->kind != TABLE_WRITE_KIND_INSERT &&
+	    row_read(c, view, found, 1, &stored) < 0)
+		stored = NULL;
+	*ret_view = adopted_narrow(write, stored, values, *ret, cell_arena(c->call));
+	return *ret_view ? 0 : no_memory(slot(c), "a statement");
 }
 
 /* An upsert needs each required column, and fires the owner's triggers for an insert. */
@@ -125,11 +150,12 @@ static enum table_write_kind kind_choose(struct committing *c,
 {
 	const enum table_write_kind kind = write->told->kind;
 
-	if (!write->view->is_external || kind > TABLE_WRITE_KIND_INSERT)
+	if (!write->view->is_adopted || kind > TABLE_WRITE_KIND_INSERT)
 		return kind;
 	if (kind == TABLE_WRITE_KIND_PUT && found && pg_rows(found))
 		return TABLE_WRITE_KIND_UPDATE;
-	driver_external_note_insert(c->s, write->view);
+	if (write->view->is_external)
+		driver_external_note_insert(c->s, write->view);
 	return kind;
 }
 
@@ -150,8 +176,7 @@ int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 		r = rows_key(c->call, view, key, values, &parameters);
 		n = key->n;
 	} else {
-		r = row_make(c, write, found, &values)
-			    ?: rows_parameters(c->call, view, values, &parameters);
+		r = parameters_make(c, write, found, &values, &parameters, &view);
 	}
 	if (r)
 		return r;
@@ -171,7 +196,7 @@ static bool needs_row(const struct committing *c, size_t index)
 	if (index >= c->in->n_writes || c->steps)
 		return false;
 	view = c->commit->writes[index].view;
-	if (view->is_external && c->in->writes[index].kind == TABLE_WRITE_KIND_PUT)
+	if (adopted_needs_row(c, &c->commit->writes[index]))
 		return !row_key_has_null(view->schema->keys, c->commit->writes[index].values);
 	for (size_t i = 0; view->schema->has_nested && i < view->schema->n_columns; i++)
 		if (view->is_adopted ||
@@ -255,6 +280,34 @@ static int check_generated_key(struct committing *c, const struct driver_write *
 	return 0;
 }
 
+static int check_kept_key(struct committing *c, const struct driver_write *write,
+			  const struct value *after)
+{
+	const struct driver_view *view = write->view;
+	const struct schema_key *key = &view->schema->keys[0];
+
+	if (!view->is_adopted || !write_has_flag(write->told, WRITE_FLAG_KEEPS_KEY, 0))
+		return 0;
+	for (size_t i = 0; i < key->n; i++) {
+		const size_t column = key->columns[i];
+		const struct driver_column *it = &view->columns[column];
+		const int at = schema_column_by_number(view->now->schema, it->told->number);
+
+		/* The server may also generate a key, or spell it in its own way. */
+		if (at < 0 || it->is_generated ||
+		    (it->is_identity && !write->values[column].integer) ||
+		    (it->told->type == TABLE_COLUMN_TYPE_TEXT && *it->told->native &&
+		     !starts_with(it->told->native, "varchar")))
+			continue;
+		if (value_compare(&write->values[column], &after[at]) != 0)
+			return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
+					   "%s with %s: a trigger sets another '%s'; only an insert "
+					   "outside of a transaction can return that",
+					   view->name, driver_write_print(c->commit, write), it->name);
+	}
+	return 0;
+}
+
 int trip_take_write(struct committing *c, size_t index, const struct pg_result *result)
 {
 	const struct driver_write *write = &c->commit->writes[index];
@@ -287,7 +340,9 @@ int trip_take_write(struct committing *c, size_t index, const struct pg_result *
 		r = row_read(c, now, result, n + 2, &after);
 	if (!r && after && write->told->kind != TABLE_WRITE_KIND_INSERT)
 		r = check_generated_key(c, write, after);
-	if (!r)
+	else if (!r && after)
+		r = check_kept_key(c, write, after);
+	if (!r && (before || after))
 		r = driver_commit_record(c->commit, write, now, before, after);
 	return r;
 }

@@ -8,6 +8,7 @@
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
+#include <cell/internal/table/write_flags.h>
 #include <math.h>
 
 #define BATCH_BYTES (256u << 10)
@@ -241,11 +242,12 @@ static bool is_rounded(const struct value *written, const struct value *stored)
 
 /* A column such as DATETIME turns the text "7" into a number, which no read would take. */
 static int check_readable(struct db *db, const struct driver_view *view,
-			  const struct value *row)
+			  const struct value *row, struct value **ret_stored)
 {
 	struct driver_row stored = { 0 };
 	int r = rows_get(db, view, view->schema->keys, row, &stored);
 
+	*ret_stored = stored.values;
 	for (size_t i = 0; !r && stored.values && i < view->schema->n_columns; i++)
 		if (row[i].kind == VALUE_DECIMAL && !value_equal(&row[i], &stored.values[i]))
 			return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
@@ -306,11 +308,26 @@ static int row_bind(struct db_statement *statement, const struct driver_view *vi
 	return r;
 }
 
+/*
+ * The owner's trigger on a column fires for each SET that names it. Nested JSON that differs
+ * only in the members that the struct lacks must stay.
+ */
+static bool is_assigned(const struct driver_view *view, const struct table_write *told,
+			size_t i, const struct value *before, const struct value *after)
+{
+	const struct schema_column *column = &view->schema->columns[i];
+
+	if (!view->is_adopted || !told || column->is_key || !write_is_patch(told) ||
+	    (column->nested && !value_is_same(&before[i], &after[i])))
+		return false;
+	return patch_has(told, column->told->number);
+}
+
 /* It sets only changed columns. The others may hold more than a member can, such as a double.
  */
 static int update_prepare(struct db *db, const struct driver_view *view,
-			  const struct value *before, const struct value *after,
-			  struct db_statement *ret)
+			  const struct table_write *told, const struct value *before,
+			  const struct value *after, struct db_statement *ret)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	const struct binding *own = view->own;
@@ -329,7 +346,8 @@ static int update_prepare(struct db *db, const struct driver_view *view,
 
 		if (r)
 			return r;
-		if (column->told->encrypted || !value_is_same(&before[i], &value))
+		if (column->told->encrypted || !value_is_same(&before[i], &value) ||
+		    is_assigned(view, told, i, before, after))
 			strbuf_put(&sql, "%s%s = ?%zu", n++ ? ", " : "",
 				   view->columns[i].quoted, i + 1);
 	}
@@ -368,32 +386,57 @@ static int delete_prepare(struct db *db, const struct driver_view *view,
 	return r ?: db_prepare(db, own->delete, ret);
 }
 
-int rows_write(struct db *db, const struct driver_view *view, const struct value *before,
-	       const struct value *after)
+/* It leaves out the columns that get the owner's defaults. */
+static int insert_prepare(struct db *db, const struct driver_view *view,
+			  const struct table_write *told, struct db_statement *ret)
+{
+	const struct binding *own = view->own;
+	struct strbuf sql = strbuf_new(db->env.arena), values = strbuf_new(db->env.arena);
+
+	if (!view->is_adopted || !told)
+		return db_prepare(db, own->insert, ret);
+	strbuf_put(&sql, "INSERT%s INTO %s", text_after(own->update_verb, "UPDATE"),
+		   view->relation);
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		if (write_has_flag(told, WRITE_FLAG_DEFAULT, view->columns[i].told->number))
+			continue;
+		strbuf_put(&sql, "%s%s", values.len ? ", " : " (", view->columns[i].quoted);
+		strbuf_put(&values, "%s?%zu", values.len ? ", " : "", i + 1);
+	}
+	if (!strbuf_text(&values))
+		return db_no_memory(db);
+	strbuf_put(&sql, ") VALUES (%s)", values.text);
+	return db_prepare(db, strbuf_text(&sql), ret);
+}
+
+int rows_write(struct db *db, const struct driver_view *view, const struct table_write *told,
+	       const struct value *before, const struct value *after, struct value **ret_stored)
 {
 	cell_cleanup(db_finish) struct db_statement statement = { 0 };
-	const struct binding *own = view->own;
 	int r;
 
 	if (!after)
 		r = delete_prepare(db, view, &statement)
 			    ?: key_bind(&statement, view, view->schema->keys, before);
 	else if (before)
-		r = update_prepare(db, view, before, after, &statement)
+		r = update_prepare(db, view, told, before, after, &statement)
 			    ?: row_bind(&statement, view, after);
 	else
-		r = db_prepare(db, own->insert, &statement)
+		r = insert_prepare(db, view, told, &statement)
 			    ?: row_bind(&statement, view, after);
 	if (!r)
 		r = db_step(&statement);
 	if (r)
 		return r;
+	/* The owner's trigger may keep the row, and mark it as deleted. */
+	if (!after && view->is_external)
+		return 0;
 	if (sqlite3_changes(db->handle) != 1)
 		return cell_fail(
 			db->env.err, CELL_FAILED_PRECONDITION,
 			"a rule or trigger of table %s makes the write change %d rows, not 1",
 			view->name, sqlite3_changes(db->handle));
-	return view->is_adopted && after ? check_readable(db, view, after) : 0;
+	return view->is_adopted && after ? check_readable(db, view, after, ret_stored) : 0;
 }
 
 static int scan_prepare(struct db *db, const struct driver_scan *scan, const char *sql,

@@ -41,8 +41,9 @@ int rows_stored(struct db *db, sqlite3_value *in, const struct table_column *col
 
 int rows_get(struct db *db, const struct driver_view *view, const struct schema_key *key,
 	     const struct value *values, struct driver_row *ret);
-int rows_write(struct db *db, const struct driver_view *view, const struct value *before,
-	       const struct value *after);
+/* TOLD may be NULL. For an adopted table, it sets *RET_STORED to the row that results. */
+int rows_write(struct db *db, const struct driver_view *view, const struct table_write *told,
+	       const struct value *before, const struct value *after, struct value **ret_stored);
 /* Record the highest value of a serial COLUMN, so that it is never given out again. */
 int rows_note_serial(struct db *db, const struct driver_view *view, size_t column);
 int rows_count(struct db *db, const struct driver_scan *scan, uint64_t *ret);

@@ -50,7 +50,7 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 		     const struct schema_key **)
 {
 	struct attempt *attempt = cell_container_of(txn, struct attempt, txn);
-	int r = rows_write(db_of(txn, view), view, before, after);
+	int r = rows_write(db_of(txn, view), view, txn->told, before, after, &txn->stored);
 
 	if (view->is_external && !before)
 		attempt->inserted = view;
@@ -70,8 +70,11 @@ static int query_try(const struct attempt *outer, struct driver_commit *trial,
 	if (r)
 		return r;
 	inner.txn.commit = trial;
-	r = driver_apply(&inner.txn)
-		    ?: query_hold(db_of(&inner.txn, tables.views[0]), &tables, held);
+	r = driver_apply(&inner.txn);
+	if (!r && held->found)
+		r = driver_trial_read(&inner.txn, held->in, held->found);
+	else if (!r)
+		r = query_hold(db_of(&inner.txn, tables.views[0]), &tables, held);
 	db_undo(db, "ROLLBACK TO trial");
 	db_undo(db, "RELEASE trial");
 	if (!r && !db_is_in_transaction(db))

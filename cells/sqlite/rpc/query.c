@@ -379,11 +379,61 @@ static int select_run(struct cell_call *call, void *self, const struct query_req
 	return r;
 }
 
+static int read_run(struct cell_call *call, struct driver *driver,
+		    const struct query_request *in, struct query_item_sink *out)
+{
+	const struct table_commit_request writes = driver_query_writes(in);
+	struct driver_found found = { 0 };
+	struct query_held held = { .in = in, .found = &found };
+	struct driver_commit trial = { .in = &writes, .own = &held, .is_trial = true };
+	const int r = driver_commit_run(call, driver, &trial, &(struct table_committed){ 0 })
+			      ?: driver_trial_send(out, &found);
+
+	cell_arena_deinit(&found.arena);
+	return r;
+}
+
+static const char traits_sql[] =
+	"SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'trigger' "
+	"AND tbl_name = ?1 COLLATE NOCASE), "
+	"EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE "
+	"AND sql LIKE '%COLLATE%'), "
+	"coalesce(max(k.on_update NOT IN ('NO ACTION', 'RESTRICT') AND k.\"to\" NOT IN "
+	"(SELECT name FROM pragma_table_info(?1) WHERE pk)), 0), "
+	"coalesce(max(k.on_delete NOT IN ('NO ACTION', 'RESTRICT')), 0), "
+	"EXISTS (SELECT 1 FROM pragma_foreign_key_list(?1) "
+	"WHERE on_delete NOT IN ('NO ACTION', 'RESTRICT')) "
+	"FROM sqlite_schema t, pragma_foreign_key_list(t.name) k "
+	"WHERE t.type = 'table' AND k.\"table\" = ?1 COLLATE NOCASE";
+
+static int traits_read(struct driver_session *s, const struct driver_view *view,
+		       struct query_traits *traits)
+{
+	struct db_result found;
+	const int r = session_select(s, rows_store(view), traits_sql,
+				     DB_ARGS(db_text(ROWS_TABLE(view))), &found);
+
+	if (r)
+		return r;
+	traits->changes_rows = found.rows[0][0].integer;
+	traits->compares_loosely = found.rows[0][1].integer;
+	traits->changes_others = traits->changes_rows || found.rows[0][2].integer;
+	/* Cell itself follows the references of an adopted table that the file lacks. */
+	traits->cascades = found.rows[0][3].integer || !view->is_external;
+	traits->follows |= found.rows[0][4].integer != 0;
+	return 0;
+}
+
 static int on_run(struct cell_call *call, void *self, const struct query_request *in,
 		  struct query_item_sink *out)
 {
-	const int r = by_key_run(call, self, SQL_SYNTAX_SQLITE, in, out);
+	int r;
 
+	if (in->asks_traits)
+		return driver_traits_send(call, self, in->asks_traits, traits_read, out);
+	if (driver_trial_is_read(in))
+		return read_run(call, self, in, out);
+	r = by_key_run(call, self, SQL_SYNTAX_SQLITE, in, out);
 	return r == BY_KEY_OTHER ? select_run(call, self, in, out) : r;
 }
 

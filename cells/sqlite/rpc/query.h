@@ -6,7 +6,7 @@
 
 #include "../file/sandbox.h"
 
-#include <cell/internal/driver/commit.h>
+#include <cell/internal/driver/trial.h>
 
 extern const struct query_queries_handlers sqlite_queries;
 
@@ -14,6 +14,7 @@ struct query_held {
 	const struct query_request *in;
 	struct query_batch *rows; /* NULL: only the mark is wanted */
 	uint8_t mark[DRIVER_MARK_SIZE];
+	struct driver_found *found; /* in place of these, for a get or a scan */
 };
 
 /* Find the tables that IN reads among those of COMMIT. There is at least one. */

@@ -5,14 +5,14 @@
 #include "../libcell/base/clock.h"
 #include "table_column.h"
 #include "table_conflict.h"
-#include "tables.h"
+#include "txn_trial.h"
 
 #include <cell/cell.h>
 #include <cell/exec.h>
 #include <cell/internal/memory.h>
 #include <cell/nested.h>
 #include <cell/internal/strbuf.h>
-#include <cell/internal/table/increment.h>
+#include <cell/internal/table/write_flags.h>
 
 /* A commit has at most so many writes, and is one message. */
 #define ROWS_MAX  200000
@@ -24,6 +24,7 @@
 struct action {
 	enum table_write_kind kind;
 	uint32_t *results; /* for each column of the table: the number of its result, or 0 */
+	bool *is_default;  /* for each: a NULL result stands for the keyword DEFAULT */
 };
 
 struct exec {
@@ -37,6 +38,7 @@ struct exec {
 	struct action update; /* of DO UPDATE */
 	uint32_t found;       /* the result that a row has if it gets that; or 0 */
 	bool has_clause;      /* ON CONFLICT, or the RETURNING of an UPDATE */
+	bool tries_rows;      /* the database says of each row whether it conflicts */
 	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
@@ -102,18 +104,53 @@ static int default_put(struct exec *exec, const struct cell_column *column,
 	return 0;
 }
 
+static void flag_put(struct strbuf *out, uint32_t flag, uint32_t number)
+{
+	uint8_t bytes[WRITE_FLAG_BYTES_MAX];
+
+	strbuf_add(out, (const char *)bytes,
+		   (size_t)(write_flag_encode(bytes, flag, number) - bytes));
+}
+
+/* The owner of an adopted table may have a default that the struct does not declare. */
+static int default_leave(struct exec *exec, const struct cell_column *column,
+			 struct strbuf *out)
+{
+	struct txn_table *where;
+
+	if (table_database_is_default(exec->table->ref))
+		return 0;
+	where = table_txn_table(exec->call, exec->table);
+	if (!where)
+		return CELL_RESOURCE_EXHAUSTED;
+	where->has_defaults = true;
+	flag_put(out, WRITE_FLAG_DEFAULT, column->number);
+	return 0;
+}
+
 /* Add the column I of the table to a write, as RESULT has it. */
 static int column_put(struct exec *exec, const struct action *action, size_t i,
 		      struct cell_bytes result, struct strbuf *out)
 {
 	const struct cell_column *column = &exec->table->columns[i];
+	const bool inserts = action->kind == TABLE_WRITE_KIND_INSERT;
 
 	if (action->results[i] &&
 	    fields_copy(out, result, action->results[i], column->number))
 		return 0;
-	if (action->kind == TABLE_WRITE_KIND_INSERT)
-		return has_default(column) ? default_put(exec, column, out) : 0;
-	if (!action->results[i])
+	if (!inserts && !action->results[i])
+		return 0;
+	if ((inserts || action->is_default[i]) && has_default(column))
+		return default_put(exec, column, out);
+	if (action->is_default[i] || !action->results[i]) {
+		if (!inserts)
+			table_patch_put_null(out, column->number);
+		return default_leave(exec, column, out);
+	}
+	if (column->flags & CELL_COLUMN_REPEATED &&
+	    row_has_flag(result, WRITE_FLAG_NULL_LIST, action->results[i]))
+		flag_put(out, WRITE_FLAG_NULL_LIST, column->number);
+	if (inserts)
 		return 0;
 	/* The query refuses that for an UPDATE. But these results are NULL for new rows. */
 	if (action == &exec->update && column->has_offset == UINT32_MAX &&
@@ -207,11 +244,27 @@ static bool has_result(struct cell_bytes result, uint32_t number)
 	return false;
 }
 
+static int write_try(struct exec *exec, struct cell_bytes result)
+{
+	int r = cell_txn_begin(exec->call);
+
+	if (r < 0)
+		return r;
+	r = write_add(exec, &exec->action, result) ?: txn_trial_check(exec->call, exec->table);
+	r = cell_txn_end(exec->call, r);
+	if (r != CELL_ALREADY_EXISTS)
+		return r;
+	exec->n_rows--;
+	return 0;
+}
+
 static int on_result(void *userdata, struct cell_bytes result)
 {
 	struct exec *exec = userdata;
 	bool is_taken = false;
 
+	if (exec->tries_rows)
+		return write_try(exec, result);
 	if (exec->conflicts.n_results &&
 	    conflicts_add(&exec->conflicts, result, &is_taken) < 0)
 		return no_memory(cell_error_slot(exec->call), "the keys of a statement");
@@ -246,6 +299,9 @@ static int run(struct cell_call *call, void *userdata)
 				 !exec->has_clause && !exec->hook &&
 				 table_txn_may_presume(call, exec->table);
 
+	/* PostgreSQL converts each time to the type of the column that gets it. */
+	if (!table_database_is_default(exec->table->ref) && !table_txn_table(call, exec->table))
+		return CELL_RESOURCE_EXHAUSTED;
 	if (!txn->exec_began_ns)
 		txn->exec_began_ns = clock_now_ns();
 	exec->call = call;
@@ -256,6 +312,38 @@ static int run(struct cell_call *call, void *userdata)
 	 * one. */
 	return table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
 				    takes_patch ? &updating : NULL, on_result, exec);
+}
+
+/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one. */
+static int run_skipping(struct cell_call *call, void *userdata)
+{
+	struct exec *exec = userdata;
+	int r = cell_txn_begin(call);
+
+	if (r < 0)
+		return r;
+	exec->tries_rows = false;
+	r = run(call, exec);
+	if (r == 0 && exec->n_rows)
+		r = txn_trial_check(call, exec->table);
+	r = cell_txn_end(call, r);
+	if (r != CELL_ALREADY_EXISTS)
+		return r;
+	exec->tries_rows = true;
+	return run(call, exec);
+}
+
+static int run_atomically(struct cell_call *call, struct exec *exec, bool skips_any_conflict)
+{
+	int r;
+
+	if (!skips_any_conflict)
+		return cell_atomically(call, run, exec);
+	r = cell_atomically(call, run_skipping, exec);
+	/* Another writer has taken a value between the trial and the commit. */
+	if (r == CELL_ALREADY_EXISTS && !call_has_txn(call))
+		return cell_atomically(call, run_skipping, exec);
+	return r;
 }
 
 static int column_find(const struct exec *exec, uint32_t number, size_t *ret)
@@ -275,19 +363,22 @@ static int action_describe(struct exec *exec, struct action *action,
 {
 	action->results = cell_arena_calloc(cell_arena(exec->call), exec->table->n_columns,
 					    sizeof *action->results);
-	if (!action->results)
+	action->is_default = cell_arena_calloc(cell_arena(exec->call), exec->table->n_columns,
+					       sizeof *action->is_default);
+	if (!action->results || !action->is_default)
 		return no_memory(cell_error_slot(exec->call), "a statement");
 	for (; *at < end && **at; ++*at) {
 		struct cell_column *result = &results[exec->query.n_columns++];
 		size_t i;
-		int r = column_find(exec, **at, &i);
+		int r = column_find(exec, RESULT_NUMBER(**at), &i);
 
 		if (r < 0)
 			return r;
 		*result = exec->table->columns[i];
 		result->number = action->results[i] = (uint32_t)exec->query.n_columns;
+		action->is_default[i] = **at & RESULT_IS_DEFAULT;
 		/* It may be NULL. No struct is filled, so any offset will do. */
-		if (action == &exec->update ||
+		if (action == &exec->update || action->is_default[i] ||
 		    (action->kind == TABLE_WRITE_KIND_INSERT && has_default(result)))
 			result->has_offset = 0;
 		/* The INSERT may have a result of the same name. */
@@ -366,7 +457,7 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	if (r < 0)
 		return r;
 	cell_arena_init(&exec.scratch, 0);
-	r = cell_atomically(call, run, &exec);
+	r = run_atomically(call, &exec, n_columns && columns[0] & RESULT_SKIPS_ANY_CONFLICT);
 	cell_arena_deinit(&exec.scratch);
 	conflicts_clear(&exec.conflicts);
 	if (r == 0 && ret_n)

@@ -2,9 +2,10 @@
 #include "table_column.h"
 #include "table_violation.h"
 #include "table_time.h"
-#include "tables.h"
+#include "txn_trial.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/write_flags.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -245,10 +246,28 @@ static bool is_beside_stored_members(const struct cell_call *call)
 	return call_has_txn(call) && call->root->rt->loan;
 }
 
+/* A trigger may give the last write another key. The caller would never learn of that. */
+static int key_keep(struct cell_call *call)
+{
+	struct txn_write *write = call_txn(call)->last_write;
+	uint8_t *bytes = cell_arena_alloc(&call->root->tables->arena,
+					  write->len + WRITE_FLAG_BYTES_MAX);
+	uint8_t *end;
+
+	if (!bytes)
+		return table_txn_too_large(call);
+	end = write_flag_encode(mempcpy(bytes, write->bytes, write->len), WRITE_FLAG_KEEPS_KEY,
+				0);
+	write->bytes = bytes;
+	write->len = (size_t)(end - bytes);
+	return 0;
+}
+
 static int insert(struct cell_call *call, const struct cell_table *table, void *row,
 		  uint64_t wants, const struct table_write_hook *hook)
 {
-	int r = number_row(call, table, row);
+	struct known_traits traits;
+	int r = number_row(call, table, row) ?: table_traits(call, table, &traits);
 
 	if (r == 0)
 		r = table_complete(table, row, &call->root->error);
@@ -258,11 +277,13 @@ static int insert(struct cell_call *call, const struct cell_table *table, void *
 		r = table_check_free(call, table, row, wants);
 	if (r < 0)
 		return r;
-	if (call_has_txn(call))
-		return table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
-	return table_has_computed(table)
-		       ? table_insert_now(call, table, row)
-		       : table_write_now(call, table, TABLE_WRITE_KIND_INSERT, row);
+	if (call_has_txn(call)) {
+		r = table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
+		return r == 0 && traits.changes_rows ? key_keep(call) : r;
+	}
+	if (table_has_computed(table) || (traits.changes_rows && !hook))
+		return table_insert_now(call, table, row);
+	return table_write_now(call, table, TABLE_WRITE_KIND_INSERT, row);
 }
 
 int table_insert_hooked(struct cell_call *call, const struct cell_table *table, void *row,

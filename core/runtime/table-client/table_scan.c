@@ -2,7 +2,9 @@
 #include "table_page.h"
 #include "table_time.h"
 #include "txn_foreign.h"
+#include "txn_trial.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/stream.h>
 #include <errno.h>
@@ -47,6 +49,7 @@ struct scan {
 	size_t n_own, own_at;
 	uint64_t number; /* the transaction's writes up to this one count */
 	bool hides;      /* the transaction has written rows of the table */
+	struct txn_trial *trial; /* that will give all rows as `own`; or NULL */
 
 	struct cell_arena arena;     /* the cursor's */
 	struct cell_arena row_arena; /* the row's */
@@ -114,16 +117,41 @@ static unsigned fixed_columns(const struct cell_table *table, const struct cell_
 	return n;
 }
 
+/* The cell's stored rows are then read only for the commit to check them. */
+static int trial_begin(struct scan *scan, const struct txn_table *where)
+{
+	struct cell_call *call = &scan->cursor.call;
+	const struct table_scan_request *request =
+		arena_copy(&scan->arena, &scan->request, sizeof *request);
+	int r;
+
+	scan->trial = cell_arena_alloc(&scan->arena, sizeof *scan->trial);
+	if (!request || !scan->trial)
+		return no_memory(cell_error_slot(call), "a cursor over %s", scan->table->name);
+	r = txn_trial_begin(call, scan->table, &scan->arena, scan->trial);
+	scan->trial->request.scan = request;
+	scan->hides = true;
+	if (scan->request.limit)
+		scan->request.limit += where->party->n_writes;
+	return r;
+}
+
 static int own_collect(struct scan *scan, const struct cell_scan *range, struct txn *txn)
 {
 	struct cell_call *call = &scan->cursor.call;
 	struct txn_table *where = table_txn_table(call, scan->table);
 	struct txn_matches matches;
+	bool needs_trial;
 	int r;
 
 	if (!where)
 		return CELL_RESOURCE_EXHAUSTED;
 	txn->frozen = scan->number = txn->n_writes;
+	r = txn_trial_is_needed(call, scan->table, NULL, &needs_trial);
+	if (r < 0)
+		return r;
+	if (needs_trial)
+		return trial_begin(scan, where);
 	if (!where->n_writes)
 		return 0;
 	if (txn_key_is_foreign(scan->table, 0) || txn_key_is_foreign(scan->table, range->key))
@@ -302,16 +330,32 @@ static void *plain_next(struct cursor *cursor, int *err)
 	return scan->buffer;
 }
 
+static int trial_run(struct scan *scan)
+{
+	struct txn_trial *trial = cell_steal(&scan->trial);
+	int r;
+
+	do
+		r = item_receive(scan);
+	while (r > 0);
+	if (r == 0)
+		r = txn_trial_run(&scan->cursor.call, trial);
+	scan->own = trial->rows;
+	scan->n_own = trial->n_rows;
+	return r;
+}
+
 /* For a transaction that has written to the table: merges its rows with the cell's. */
 static void *merged_next(struct cursor *cursor, int *err)
 {
 	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
-	bool has_own = scan->own_at < scan->n_own;
+	bool has_own;
 	int r;
 
 	if (!scan->left)
 		return NULL;
-	r = row_ready(scan);
+	r = scan->trial ? trial_run(scan) : row_ready(scan);
+	has_own = scan->own_at < scan->n_own;
 	if (r < 0)
 		*err = r;
 	if (r < 0 || (!scan->has_row && !has_own))
@@ -586,6 +630,7 @@ int table_count_range(struct cell_call *call, const struct cell_table *table,
 
 int cell_table_count(struct cell_call *call, const struct cell_table *table, uint64_t *ret_n)
 {
+	bool needs_trial;
 	int64_t own = 0;
 	int r = fence_before_read(call, table->ref);
 
@@ -594,6 +639,11 @@ int cell_table_count(struct cell_call *call, const struct cell_table *table, uin
 		return r;
 	if (call_has_txn(call) && call->root->tables->is_broken)
 		return no_memory(cell_error_slot(call), "a transaction");
+	r = txn_trial_is_needed(call, table, NULL, &needs_trial);
+	if (r < 0)
+		return r;
+	if (needs_trial)
+		return txn_trial_count(call, table, (struct table_scan_request){ 0 }, ret_n);
 	if (call_has_txn(call))
 		r = count_own(call, table, &own);
 	if (r == 0)
@@ -637,9 +687,16 @@ static int count_range(struct scan *scan, uint64_t *ret_n)
 		return cell_table_count(call, scan->table, ret_n);
 	if (call_has_txn(call)) {
 		const struct txn_table *where = table_txn_table(call, scan->table);
+		bool needs_trial;
+		int r;
 
 		if (!where)
 			return CELL_RESOURCE_EXHAUSTED;
+		r = txn_trial_is_needed(call, scan->table, NULL, &needs_trial);
+		if (r < 0)
+			return r;
+		if (needs_trial)
+			return txn_trial_count(call, scan->table, scan->request, ret_n);
 		if (where->n_writes)
 			return count_merged(scan, ret_n);
 	}

@@ -128,6 +128,8 @@ struct txn_table {
 	struct txn_index *indexes;
 	struct txn_write *unsettled; /* no increment before it needs settling; NULL = none */
 	bool has_increments;
+	bool has_deletions;
+	bool has_defaults; /* a write has left a column to the database */
 };
 
 /* What a transaction within another takes back if it fails: writes behind LAST. */
@@ -194,8 +196,16 @@ struct serial {
 /* Of a commit's id. */
 #define TABLE_ID_BYTES 16
 
+/* What an engine has said of a table: see txn_trial.h. */
+struct known_traits {
+	uint64_t id; /* of the table's version and cell */
+	uint64_t until_ns;
+	bool is_adopted, changes_rows, compares_loosely, changes_others, cascades, follows;
+};
+
 /* The process's. */
 struct tables {
+	struct known_traits traits[256];
 	struct call_tables *spare;
 	unsigned n_spare;
 	struct serial *serials;

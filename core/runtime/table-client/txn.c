@@ -1,5 +1,6 @@
 #include "tables.h"
 #include "txn_foreign.h"
+#include "txn_trial.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -236,21 +237,44 @@ bool table_txn_leaves_row(const struct txn_write *write)
 /* --- writing -------------------------------------------------------------------------------
  */
 
+/* A trigger or a cascade may have made or deleted ROW. Then correct *IS_THERE. */
+static int presence_confirm(struct cell_call *call, const struct cell_table *table,
+			    const void *row, bool *is_there)
+{
+	bool needs_trial;
+	void *found;
+	int r = txn_trial_is_needed(call, table, row, &needs_trial);
+
+	if (r < 0 || !needs_trial)
+		return r;
+	found = cell_arena_alloc(cell_arena(call), table->row_size);
+	if (!found)
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
+	r = txn_trial_get(call, table, 0, row, found);
+	*is_there = r == 0;
+	return r == CELL_NOT_FOUND ? 0 : r;
+}
+
 /* What is known already about whether the row is there makes it fail now, not at the end. */
 static int check_presence(struct cell_call *call, const struct cell_table *table,
 			  enum table_write_kind kind, const struct txn_row *known,
 			  const void *row)
 {
+	const bool must_be_there = kind != TABLE_WRITE_KIND_INSERT;
 	bool is_there;
+	int r;
 
 	if (!known || (!known->write && !known->was_read) || txn_row_may_have_alias(known))
 		return 0;
 	is_there = known->write ? !txn_write_deletes(known->write) : known->version != 0;
-	if (kind == TABLE_WRITE_KIND_INSERT && is_there)
+	if (kind == TABLE_WRITE_KIND_PUT || is_there == must_be_there)
+		return 0;
+	r = presence_confirm(call, table, row, &is_there);
+	if (r < 0 || is_there == must_be_there)
+		return r;
+	if (is_there)
 		return table_key_taken(call, table, row);
-	if (kind != TABLE_WRITE_KIND_INSERT && kind != TABLE_WRITE_KIND_PUT && !is_there)
-		return table_not_found(call, table, 0, row);
-	return 0;
+	return table_not_found(call, table, 0, row);
 }
 
 /*
@@ -293,6 +317,7 @@ static int write_add(struct cell_call *call, struct txn_row *row, enum table_wri
 	txn->writes_end = &write->next;
 	txn->last_write = row->write = write;
 	row->table->n_writes++;
+	row->table->has_deletions |= txn_write_deletes(write);
 	row->table->party->n_writes++;
 	return 0;
 }

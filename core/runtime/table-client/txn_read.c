@@ -1,6 +1,7 @@
 #include "table_page.h"
 #include "table_time.h"
 #include "txn_foreign.h"
+#include "txn_trial.h"
 
 #include <cell/cell.h>
 #include <errno.h>
@@ -190,8 +191,16 @@ static int get_unique(struct cell_call *call, const struct cell_table *table, un
 int table_txn_get(struct cell_call *call, const struct cell_table *table, unsigned key,
 		  const void *row, void *ret_row)
 {
+	bool needs_trial;
+	int r;
+
 	if (call->root->tables->is_broken)
 		return table_txn_broken(call);
+	r = txn_trial_is_needed(call, table, key ? NULL : row, &needs_trial);
+	if (r < 0)
+		return r;
+	if (needs_trial)
+		return txn_trial_get(call, table, key, row, ret_row);
 	return key ? get_unique(call, table, key, row, ret_row)
 		   : get_primary(call, table, row, ret_row);
 }

@@ -2,6 +2,7 @@
 #include "exec_inside.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/personal.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -153,6 +154,29 @@ static int column_read(struct sql_exec *exec, const struct sql_token *name)
 	return 0;
 }
 
+/* Only the owner of an external table knows its defaults. A write must name its row. */
+static bool may_be_omitted(const struct table_table *table, const struct table_column *column)
+{
+	if (column->nullable || column->repeated || column->serial || *column->fallback)
+		return true;
+	return table_is_external(table) && !is_key(table, column);
+}
+
+static int default_check(struct sql_exec *exec, const struct sql_token *at,
+			 const struct table_column *column)
+{
+	if (may_be_omitted(exec->table, column))
+		return 0;
+	return refuse(exec, at, "%s.%s has no default, so it needs a value", exec->table->name,
+		      column->name);
+}
+
+bool sql_exec_is_default(const struct sql_exec *exec, const struct sql_token *at)
+{
+	return exec->syntax == SQL_SYNTAX_POSTGRES && sql_token_is(at, "DEFAULT") &&
+	       sql_token_is(at - 1, "( , =");
+}
+
 /* ---- clauses ---- */
 
 /* The phrase behind the keyword or sign at *AT. It ends at one of STOPS, where *AT then
@@ -204,6 +228,10 @@ static int update_read(struct sql_exec *exec)
 			return r;
 		if (result->value.first + 1 == at && at[-1].kind == SQL_PARAMETER)
 			result->parameter = (uint32_t)strtoul(at[-1].text + 1, NULL, 10);
+		result->is_default = result->value.first + 1 == at &&
+				     sql_exec_is_default(exec, at - 1);
+		if (result->is_default && default_check(exec, at - 1, result->column) < 0)
+			return exec->error.code;
 	} while (sql_token_is(at, ","));
 	return clauses_read(exec, at, "FROM");
 }
@@ -243,6 +271,45 @@ static void parameters_find(struct sql_exec *exec)
 	}
 }
 
+/* The value of the result I in the row of VALUES at OPEN. It is empty if the row is short. */
+static struct sql_phrase value_find(const struct sql_token *open, size_t i)
+{
+	const struct sql_token *end = open->next - 1, *at = open;
+
+	for (; i && at < end; i--)
+		at = sql_token_find(at + 1, end, ",");
+	if (at >= end)
+		return (struct sql_phrase){ end, end };
+	return (struct sql_phrase){ at + 1, sql_token_find(at + 1, end, ",") };
+}
+
+/* A NULL stands for DEFAULT, so the other rows need a value that cannot be NULL. */
+static int defaults_find(struct sql_exec *exec, size_t i)
+{
+	const struct sql_token *doubtful = NULL;
+	struct sql_result *result = &exec->results[i];
+
+	for (const struct sql_token *at = exec->source.first;
+	     sql_token_is(at, "VALUES ,") && sql_token_is(at + 1, "("); at = at[1].next) {
+		const struct sql_phrase value = value_find(at + 1, i);
+		const bool is_lone = value.first + 1 == value.end;
+
+		if (is_lone && sql_exec_is_default(exec, value.first))
+			result->is_default = true;
+		else if (!is_lone || (value.first->kind != SQL_STRING &&
+				      value.first->kind != SQL_CONSTANT &&
+				      !sql_token_is(value.first, "TRUE FALSE")))
+			doubtful = value.first;
+	}
+	if (!result->is_default)
+		return 0;
+	if (doubtful)
+		return refuse(exec, doubtful,
+			      "another row has DEFAULT for '%s', so this must be a constant",
+			      result->column->name);
+	return default_check(exec, exec->source.first, result->column);
+}
+
 static int insert_read(struct sql_exec *exec)
 {
 	const struct table_table *table = exec->table;
@@ -262,17 +329,43 @@ static int insert_read(struct sql_exec *exec)
 			continue;
 		if (!has_names)
 			exec->results[exec->n_results++].column = column;
-		else if (!column->nullable && !column->repeated && !column->serial &&
-			 !*column->fallback)
-			return refuse(exec, exec->rest.first,
-				      "%s.%s has no default, so it needs a value",
-				      table->name, column->name);
+		else if (default_check(exec, exec->rest.first, column) < 0)
+			return exec->error.code;
 	}
 	if (!sql_token_is(at, "SELECT VALUES WITH"))
 		return sql_exec_expected(exec, at, "SELECT or VALUES");
 	exec->source = (struct sql_phrase){ at, exec->rest.end };
 	parameters_find(exec);
+	for (size_t i = 0; i < exec->n_results; i++)
+		if (defaults_find(exec, i) < 0)
+			return exec->error.code;
 	return sql_phrase_is_empty(exec->conflict) ? 0 : sql_exec_plan_conflict(exec);
+}
+
+/* The SELECT has NULL for each such keyword, which is right only if that stands alone. */
+static int keywords_check(struct sql_exec *exec)
+{
+	for (const struct sql_token *at = exec->rest.first; at < exec->rest.end; at++) {
+		bool is_value = false;
+
+		if (!sql_exec_is_default(exec, at))
+			continue;
+		for (size_t i = 0; i < exec->n_results; i++) {
+			const struct sql_result *result = &exec->results[i];
+
+			is_value |= result->is_default && result->value.first == at;
+			for (const struct sql_token *row = exec->source.first;
+			     result->is_default && row && sql_token_is(row, "VALUES ,") &&
+			     sql_token_is(row + 1, "(");
+			     row = row[1].next)
+				is_value |= value_find(row + 1, i).first == at &&
+					    sql_token_is(at + 1, ", )");
+		}
+		if (!is_value)
+			return refuse(exec, at,
+				      "DEFAULT must stand alone, in VALUES or SET");
+	}
+	return 0;
 }
 
 int sql_exec_plan(struct sql_exec *exec, const struct table_table *table)
@@ -303,11 +396,11 @@ int sql_exec_plan(struct sql_exec *exec, const struct table_table *table)
 			exec->results[exec->n_results++].column = column;
 	}
 	if (exec->kind == TABLE_WRITE_KIND_INSERT)
-		return insert_read(exec);
+		return insert_read(exec) ?: keywords_check(exec);
 	if (exec->kind == TABLE_WRITE_KIND_INCREMENT)
-		return update_read(exec);
+		return update_read(exec) ?: keywords_check(exec);
 	if (!exec->n_results)
 		return refuse(exec, exec->name, "%s has no key, so SQL cannot delete its row",
 			      table->name);
-	return clauses_read(exec, exec->rest.first, "USING");
+	return clauses_read(exec, exec->rest.first, "USING") ?: keywords_check(exec);
 }

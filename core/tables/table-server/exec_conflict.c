@@ -3,7 +3,9 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/personal.h>
+#include <cell/internal/table/write_flags.h>
 #include <strings.h>
 
 const struct table_column *sql_exec_column(const struct sql_exec *exec, uint32_t number)
@@ -18,7 +20,8 @@ const struct table_column *sql_exec_column(const struct sql_exec *exec, uint32_t
 static const struct table_column *inserted_find(const struct sql_exec *exec, const char *name)
 {
 	for (size_t i = 0; i < exec->n_inserted; i++)
-		if (strcasecmp(exec->results[i].column->name, name) == 0)
+		if (strcasecmp(exec->results[i].column->name, name) == 0 &&
+		    !exec->results[i].is_default)
 			return exec->results[i].column;
 	return NULL;
 }
@@ -212,7 +215,8 @@ uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n)
 	if (!numbers)
 		return NULL;
 	for (size_t i = 0; i < exec->n_results; i++) {
-		numbers[n++] = exec->results[i].column->number;
+		numbers[n] = exec->results[i].column->number;
+		numbers[n++] |= exec->results[i].is_default ? RESULT_IS_DEFAULT : 0;
 		n += exec->n_arbiters && i + 1 == exec->n_inserted;
 	}
 	for (size_t i = 0; i < exec->n_arbiters; i++) {
@@ -220,6 +224,9 @@ uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n)
 		for (size_t k = 0; k < exec->arbiters[i].n_columns; k++)
 			numbers[n++] = exec->arbiters[i].columns[k];
 	}
+	if (table_is_external(exec->table) && !sql_phrase_is_empty(exec->conflict) &&
+	    sql_token_is(exec->conflict.first + 2, "DO") && exec->n_results == exec->n_inserted)
+		numbers[0] |= RESULT_SKIPS_ANY_CONFLICT;
 	*ret_n = n;
 	return numbers;
 }

@@ -10,6 +10,9 @@
 /* Refuse AT, where WHAT must stand. */
 int sql_exec_expected(struct sql_exec *exec, const struct sql_token *at, const char *what);
 
+/* Whether AT is the keyword DEFAULT in place of a value. Only PostgreSQL has that. */
+bool sql_exec_is_default(const struct sql_exec *exec, const struct sql_token *at);
+
 /* Plan `conflict`, behind the rest of an INSERT. */
 int sql_exec_plan_conflict(struct sql_exec *exec);
 /* The column with NUMBER. */

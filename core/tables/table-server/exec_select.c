@@ -50,6 +50,14 @@ static void phrase_put(struct sql_exec *exec, const char *before, struct sql_phr
 	for (const struct sql_token *at = phrase.first; at != phrase.end; at++) {
 		const struct table_column *column = sql_exec_excluded(exec, at);
 
+		if (at >= exec->rest.first && sql_exec_is_default(exec, at)) {
+			if (at == phrase.first)
+				strbuf_put(&exec->select, "%s", before);
+			tokens_put(exec, before, (struct sql_phrase){ phrase.first, at }, "");
+			strbuf_put(&exec->select, " NULL%s", at + 1 == phrase.end ? after : "");
+			phrase.first = at + 1;
+			before = " ";
+		}
 		if (!column || at + 3 > phrase.end)
 			continue;
 		tokens_put(exec, before, (struct sql_phrase){ phrase.first, at + 2 }, "");

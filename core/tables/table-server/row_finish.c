@@ -16,8 +16,10 @@
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/time_unit.h>
+#include <cell/internal/table/write_flags.h>
 
 #include "mode_check.h"
+#include "row_adopted.h"
 #include "row_time.h"
 #include "types.h"
 
@@ -295,8 +297,9 @@ static int check_rules(struct finishing *f)
 	return 0;
 }
 
-int row_finish(const struct schema *schema, struct value *values, bool fresh,
-	       const struct row_moment *moment, struct cell_arena *arena, struct cell_error *err)
+int row_finish_adopted(const struct schema *schema, const struct table_write *write,
+		       struct value *values, bool fresh, const struct row_moment *moment,
+		       struct cell_arena *arena, struct cell_error *err)
 {
 	struct finishing f = { schema, values, moment, arena, err, 0 };
 	int r;
@@ -337,9 +340,20 @@ int row_finish(const struct schema *schema, struct value *values, bool fresh,
 			return r;
 	}
 	for (size_t i = 0; i < schema->n_columns; i++) {
-		r = check_value(&f, schema->columns[i].told, &values[i]);
+		const struct table_column *column = schema->columns[i].told;
+
+		if (values[i].kind == VALUE_NULL &&
+		    write_has_flag(write, WRITE_FLAG_DEFAULT, column->number))
+			continue;
+		r = check_value(&f, column, &values[i]);
 		if (r < 0)
 			return r;
 	}
 	return check_rules(&f);
+}
+
+int row_finish(const struct schema *schema, struct value *values, bool fresh,
+	       const struct row_moment *moment, struct cell_arena *arena, struct cell_error *err)
+{
+	return row_finish_adopted(schema, NULL, values, fresh, moment, arena, err);
 }

@@ -128,8 +128,11 @@ static int row_write(struct driver_txn *txn, const struct driver_view *view,
 static int step_make(struct net_engine *engine, const struct net_step *step)
 {
 	struct driver_txn *txn = engine->txn;
+	struct value *after = step->after;
 	int r;
 
+	txn->told = step->write ? step->write->told : NULL;
+	txn->stored = NULL;
 	/* A new row does not inherit what other programs have stored beside our columns. */
 	if (step->is_replaced)
 		r = row_write(txn, step->view, step->stored, NULL)
@@ -138,8 +141,9 @@ static int step_make(struct net_engine *engine, const struct net_step *step)
 		r = row_write(txn, step->view, step->stored, step->after);
 	if (r || step->is_parking)
 		return r;
-	return driver_commit_record(txn->commit, step->write, step->view, step->before,
-				    step->after);
+	if (txn->stored)
+		r = driver_row_unseal(&txn->commit->env, step->view, txn->stored, &after);
+	return r ?: driver_commit_record(txn->commit, step->write, step->view, step->before, after);
 }
 
 int driver_apply(struct driver_txn *txn)

@@ -1,6 +1,8 @@
 /* The results of a commit: its changes and its reply. Pure. */
 #include <cell/internal/driver/commit.h>
 
+#include "../row_adopted.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/outbox.h>
@@ -120,7 +122,8 @@ int driver_write_finish(const struct driver_commit *commit, const struct driver_
 		(void)crypto_generichash(moment.random, sizeof moment.random,
 					 (const uint8_t *)&index, sizeof index,
 					 commit->moment.random, sizeof moment.random);
-	return row_finish(write->view->schema, values,
-			  write->told->kind == TABLE_WRITE_KIND_INSERT, &moment,
-			  commit->env.arena, commit->env.err);
+	return row_finish_adopted(write->view->schema,
+				  write->view->is_adopted ? write->told : NULL, values,
+				  write->told->kind == TABLE_WRITE_KIND_INSERT, &moment,
+				  commit->env.arena, commit->env.err);
 }

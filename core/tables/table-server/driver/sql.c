@@ -379,6 +379,11 @@ void sql_put_row_is(struct strbuf *sql, const struct driver_view *view)
 			   (size_t)key->columns[i] + 1);
 }
 
+static bool is_inserted(const struct driver_column *column)
+{
+	return !column->is_generated && !column->takes_default;
+}
+
 void sql_put_insert(struct strbuf *sql, const struct driver_view *view,
 		    const struct value *row)
 {
@@ -386,7 +391,7 @@ void sql_put_insert(struct strbuf *sql, const struct driver_view *view,
 
 	strbuf_put(sql, "INSERT INTO %s (", view->relation);
 	for (size_t i = 0; i < view->schema->n_columns; i++)
-		if (!view->columns[i].is_generated) {
+		if (is_inserted(&view->columns[i])) {
 			strbuf_put(sql, "%s%s", any ? ", " : "", view->columns[i].quoted);
 			has_identity |= view->columns[i].is_identity;
 			any = true;
@@ -394,7 +399,7 @@ void sql_put_insert(struct strbuf *sql, const struct driver_view *view,
 	strbuf_put(sql, ")%s VALUES (", has_identity ? " OVERRIDING SYSTEM VALUE" : "");
 	any = false;
 	for (size_t i = 0; i < view->schema->n_columns; i++) {
-		if (view->columns[i].is_generated)
+		if (!is_inserted(&view->columns[i]))
 			continue;
 		if (any)
 			strbuf_put(sql, ", ");
@@ -418,7 +423,9 @@ static void put_assignment(struct strbuf *sql, const struct driver_view *view, s
 	const struct driver_column *it = &view->columns[column];
 
 	strbuf_put(sql, "%s%s = ", is_first ? " SET " : ", ", it->quoted);
-	if (it->unchanged)
+	if (it->takes_default)
+		strbuf_put(sql, "DEFAULT");
+	else if (it->unchanged)
 		strbuf_put(sql, "CASE WHEN %s THEN %s.%s ELSE %c%zu END", it->unchanged,
 			   view->relation, it->quoted, sign(view), column + 1);
 	else

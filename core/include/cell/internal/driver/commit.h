@@ -79,6 +79,10 @@ struct driver_commit {
  */
 struct driver_txn {
 	struct driver_commit *commit;
+	/* For `write`: the request's write that it makes, or NULL. */
+	const struct table_write *told;
+	/* `write` may set it to the row as stored, if the engine can change a row. */
+	struct value *stored;
 	/* As those of struct driver_ops. They see the transaction's writes. */
 	int (*get)(struct driver_txn *txn, const struct driver_view *view,
 		   const struct schema_key *key, const struct value *values,

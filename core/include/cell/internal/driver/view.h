@@ -23,6 +23,8 @@ struct driver_column {
 	const char *unchanged; /* NULL, or the condition on which a write keeps it */
 	bool is_generated;     /* the engine computes it: it is never written */
 	bool is_identity;      /* only an insert may set it */
+	bool takes_default;    /* a write leaves its value to the engine */
+	bool is_guarded;       /* a trigger or a missing right minds an UPDATE that names it */
 	bool is_date;          /* the engine's type for times, not a number */
 	bool sorts_by_bytes;   /* true unless the engine says otherwise */
 };
@@ -41,7 +43,8 @@ struct driver_view {
 
 	_Atomic bool has_unopened; /* of NOW: a value has not opened with this node's keys */
 
-	/* Only the loop uses these five, and it may change them. */
+	/* Only the loop uses these six, and it may change them. */
+	uint64_t guards_read_us; /* when is_guarded of its columns was last set */
 	bool keys_fit;          /* its rows need no further look: see driver_keys_check() */
 	bool expiry_waits;      /* as in its record */
 	bool has_checked_order; /* the engine has looked for an index that scans need */

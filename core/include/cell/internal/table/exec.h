@@ -25,6 +25,7 @@ struct sql_result {
 	const struct table_column *column; /* that gets it */
 	struct sql_phrase value;           /* behind the = of a SET; else empty */
 	uint32_t parameter;                /* the value is only this parameter; or 0 */
+	bool is_default;                   /* a row has the keyword DEFAULT for it */
 };
 
 struct sql_exec {

@@ -1,0 +1,237 @@
+#include "adopted.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/table/value_decimal.h>
+#include <cell/internal/table/write_flags.h>
+
+/* Each comparison costs a round trip. A commit with more writes asks the catalog first. */
+#define COMPARED_MAX 8
+/* For a smaller one, the catalog only helps with an update that changes nothing. */
+#define GUARDS_KNOWN_US 1000000
+
+#define TREE_SQL                                                                             \
+	"WITH tree (id) AS (SELECT $1::text::regclass UNION "                                \
+	"SELECT relid FROM pg_partition_tree($1::text::regclass)), "                         \
+	"fired AS (SELECT t.* FROM pg_trigger t JOIN tree ON tgrelid = id "                  \
+	"WHERE tgenabled <> 'D' AND (NOT tgisinternal OR tgconstraint = 0) "                 \
+	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid) "
+
+/* ---- traits ---- */
+
+/*
+ * The bits 1 and 2 of a trigger are FOR EACH ROW and BEFORE. Such a trigger keeps to its row,
+ * unless its source has a statement, or calls a volatile function of the owner.
+ */
+static const char traits_sql[] = TREE_SQL
+	"SELECT EXISTS (TABLE fired) OR bool_or(attgenerated <> '' OR attidentity = 'a'), "
+	"bool_or(y.typname IN ('citext', 'bpchar') OR y.typtype = 'd' AND y.typcategory = 'S' "
+	"OR NOT coalesce(collisdeterministic, true)), "
+	"EXISTS (SELECT FROM fired JOIN pg_proc p ON p.oid = tgfoid WHERE tgtype & 3 <> 3 OR "
+	"p.prosrc ~* '\\m(insert|update|delete|merge|perform|execute|call)\\s' OR EXISTS ("
+	"SELECT FROM pg_proc f WHERE f.provolatile = 'v' AND f.prolang > 13 "
+	"AND f.pronamespace <> 'pg_catalog'::regnamespace AND f.oid <> p.oid "
+	"AND strpos(lower(p.prosrc), lower(f.proname) || '(') > 0)) "
+	"OR EXISTS (SELECT FROM pg_constraint k JOIN tree ON k.confrelid = id "
+	"JOIN pg_index i ON i.indexrelid = k.conindid "
+	"WHERE k.confupdtype IN ('c', 'n', 'd') AND NOT i.indisprimary), "
+	"EXISTS (SELECT FROM pg_constraint JOIN tree ON confrelid = id "
+	"WHERE confdeltype IN ('c', 'n', 'd')), "
+	"EXISTS (SELECT FROM pg_constraint JOIN tree ON conrelid = id "
+	"WHERE confdeltype IN ('c', 'n', 'd')) "
+	"FROM pg_attribute JOIN pg_type y ON y.oid = atttypid "
+	"LEFT JOIN pg_collation c ON c.oid = attcollation "
+	"WHERE attrelid = $1::text::regclass AND attnum > 0";
+
+int adopted_traits(struct driver_session *s, const struct driver_view *view,
+		   struct query_traits *traits)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	const int r = pg_do(s->call, s->connection, traits_sql, &relation, 1, &result);
+
+	if (r)
+		return r;
+	traits->changes_rows = pg_integer(result, 0, 0);
+	traits->compares_loosely = pg_integer(result, 0, 1);
+	traits->changes_others = pg_integer(result, 0, 2);
+	traits->cascades = pg_integer(result, 0, 3);
+	traits->follows |= pg_integer(result, 0, 4) != 0;
+	/* The server gives such a text its own spelling. */
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		if (view_type(view, i)->codec != TYPE_AS_TEXT)
+			continue;
+		traits->changes_rows = true;
+		traits->compares_loosely |= view->schema->columns[i].is_key;
+	}
+	return 0;
+}
+
+/* ---- which writes are compared ---- */
+
+static const char guards_sql[] = TREE_SQL
+	"SELECT attname::text FROM pg_attribute JOIN tree ON attrelid = id WHERE attnum > 0 "
+	"AND NOT attisdropped AND (EXISTS (SELECT FROM fired WHERE tgrelid = id "
+	"AND attnum = ANY (tgattr::int2[])) OR id = $1::text::regclass "
+	"AND NOT has_column_privilege(attrelid, attnum, 'UPDATE'))";
+
+static int guards_read(struct committing *c, struct driver_view *view)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	const int r = pg_do(c->call, c->session, guards_sql, &relation, 1, &result);
+
+	if (r)
+		return r;
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		struct driver_column *column = &view->columns[i];
+
+		column->is_guarded = false;
+		for (size_t row = 0; row < pg_rows(result); row++)
+			column->is_guarded |= strcmp(pg_text(result, row, 0), column->name) == 0;
+	}
+	view->guards_read_us = (uint64_t)c->commit->moment.now_us;
+	return 0;
+}
+
+static bool replaces_row(const struct table_write *write)
+{
+	return write->kind == TABLE_WRITE_KIND_PUT || write->kind == TABLE_WRITE_KIND_UPDATE;
+}
+
+int adopted_prepare(struct committing *c)
+{
+	const uint64_t now_us = (uint64_t)c->commit->moment.now_us;
+	const uint64_t known_us = c->in->n_writes > COMPARED_MAX ? 1 : GUARDS_KNOWN_US;
+	int r = 0;
+
+	for (size_t i = 0; !r && i < c->in->n_writes; i++) {
+		struct driver_view *view = c->commit->views[c->in->writes[i].table];
+
+		/* Another commit may read them later than this one began. */
+		if (view->is_adopted && replaces_row(&c->in->writes[i]) &&
+		    view->guards_read_us + known_us <= now_us)
+			r = guards_read(c, view);
+	}
+	return r;
+}
+
+bool adopted_needs_row(const struct committing *c, const struct driver_write *write)
+{
+	const struct driver_view *view = write->view;
+
+	if (!view->is_adopted || !replaces_row(write->told))
+		return false;
+	if (view->is_external && write->told->kind == TABLE_WRITE_KIND_PUT)
+		return true;
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (view->columns[i].is_guarded)
+			return true;
+	return c->in->n_writes <= COMPARED_MAX;
+}
+
+/* ---- the columns of a write ---- */
+
+bool adopted_is_partial(const struct driver_write *write)
+{
+	const struct driver_view *view = write->view;
+
+	for (size_t i = 0; view->is_adopted && i < view->schema->n_columns; i++) {
+		const struct table_column *column = view->columns[i].told;
+
+		if (write_has_flag(write->told, WRITE_FLAG_DEFAULT, column->number))
+			return true;
+		if (!column->repeated)
+			continue;
+		if (write_has_flag(write->told, WRITE_FLAG_NULL_LIST, column->number) ||
+		    (write_is_patch(write->told) && patch_has(write->told, column->number)))
+			return true;
+	}
+	return false;
+}
+
+static bool is_set(const struct driver_write *write, size_t i, const struct value *stored,
+		   const struct value *values)
+{
+	const struct schema_column *column = &write->view->schema->columns[i];
+
+	if (column->is_key)
+		return false;
+	if (write_is_patch(write->told) && patch_has(write->told, column->told->number))
+		return true;
+	/* The whole row is also written to seal it with a newer key. */
+	if (column->told->encrypted && replaces_row(write->told))
+		return true;
+	return !value_is_same(&stored[i], &values[i]);
+}
+
+/* The row must get a new version, so one column is set to the value that it has. */
+static size_t harmless_find(const struct driver_view *view)
+{
+	size_t found = view->schema->n_columns;
+
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		const struct driver_column *column = &view->columns[i];
+
+		if (column->is_generated || column->is_identity)
+			continue;
+		if (!column->is_guarded && view->schema->columns[i].is_key)
+			return i;
+		if (found == view->schema->n_columns || view->columns[found].is_guarded)
+			found = i;
+	}
+	return found;
+}
+
+/* No statement sets a generated column. */
+static void unchanged_leave(struct driver_view *narrow, const struct driver_write *write,
+			    const struct value *stored, const struct value *values)
+{
+	const size_t n = narrow->schema->n_columns;
+	bool sets_any = false;
+	size_t harmless;
+
+	for (size_t i = 0; i < n; i++) {
+		narrow->columns[i].is_generated |= !is_set(write, i, stored, values);
+		sets_any |= !narrow->columns[i].is_generated;
+	}
+	harmless = sets_any ? n : harmless_find(write->view);
+	if (harmless < n)
+		narrow->columns[harmless].is_generated = false;
+}
+
+const struct driver_view *adopted_narrow(const struct driver_write *write,
+					 const struct value *stored, const struct value *values,
+					 struct pg_value *parameters, struct cell_arena *arena)
+{
+	const struct driver_view *view = write->view;
+	const struct table_write *told = write->told;
+	const size_t n = view->schema->n_columns;
+	struct driver_view *narrow = arena_copy(arena, view, sizeof *view);
+
+	if (!narrow)
+		return NULL;
+	narrow->columns = arena_copy(arena, view->columns, n * sizeof *view->columns);
+	if (!narrow->columns)
+		return NULL;
+	if (stored)
+		unchanged_leave(narrow, write, stored, values);
+	for (size_t i = 0; i < n; i++) {
+		struct driver_column *column = &narrow->columns[i];
+		const uint32_t number = column->told->number;
+
+		column->takes_default = write_has_flag(told, WRITE_FLAG_DEFAULT, number);
+		if (!column->told->repeated)
+			continue;
+		if (write_has_flag(told, WRITE_FLAG_NULL_LIST, number))
+			parameters[i] = (struct pg_value){ .oid = parameters[i].oid };
+		if (!column->unchanged || !write_is_patch(told) || !patch_has(told, number))
+			continue;
+		/* SQL tells NULL from an empty list. An equal list keeps its first index. */
+		column->unchanged = cell_arena_printf(arena, "%s.%s[:]::text = $%zu::text",
+						      view->relation, column->quoted, i + 1);
+		if (!column->unchanged)
+			return NULL;
+	}
+	return narrow;
+}

@@ -1,0 +1,28 @@
+/*
+ * The owner of an adopted or external table has defaults, triggers and privileges for single
+ * columns. So a write names only the columns that it sets or changes.
+ */
+#pragma once
+
+#include "attempt.h"
+
+#include <cell/internal/driver/trial.h>
+
+driver_traits_fn adopted_traits;
+
+/* Before the transaction: read which columns are guarded, if the commit needs that. Waits. */
+int adopted_prepare(struct committing *c);
+
+/* Whether WRITE must be compared with its stored row. */
+bool adopted_needs_row(const struct committing *c, const struct driver_write *write);
+
+/*
+ * A copy of WRITE's view in which only its own columns can be set; NULL without memory.
+ * VALUES are its new row, and STORED may be its old one. The PARAMETERS of NULL lists change.
+ */
+const struct driver_view *adopted_narrow(const struct driver_write *write,
+					 const struct value *stored, const struct value *values,
+					 struct pg_value *parameters, struct cell_arena *arena);
+
+/* Whether WRITE says more than a whole row can. */
+bool adopted_is_partial(const struct driver_write *write);

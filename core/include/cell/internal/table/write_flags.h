@@ -1,0 +1,45 @@
+/*
+ * Fields of Write.row beside its columns. Each has the number of a column. They matter only
+ * for a table that Cell did not make, and an older cell skips them. Pure.
+ */
+#pragma once
+
+#include <cell/codec.h>
+#include <cell/internal/table/increment.h>
+
+/* The column gets the default that the database has for it. */
+#define WRITE_FLAG_DEFAULT 0x1ffffffdu
+/* The list is NULL, not empty. A row of a query has this field too. */
+#define WRITE_FLAG_NULL_LIST 0x1ffffffcu
+/* With the number 0: the caller relies on the key of this insert. */
+#define WRITE_FLAG_KEEPS_KEY 0x1ffffffbu
+
+/* In the columns of cell_statement_write(): a NULL result stands for the keyword DEFAULT. */
+#define RESULT_IS_DEFAULT 0x80000000u
+/* In the first of them: ON CONFLICT also means the indexes that the struct lacks. */
+#define RESULT_SKIPS_ANY_CONFLICT 0x40000000u
+#define RESULT_NUMBER(column)     ((column) & 0x3fffffffu)
+
+#define WRITE_FLAG_BYTES_MAX 10
+
+static inline uint8_t *write_flag_encode(uint8_t *out, uint32_t flag, uint32_t number)
+{
+	return cell_encode_varint(cell_encode_varint(out, (uint64_t)flag << 3), number);
+}
+
+static inline bool row_has_flag(struct cell_bytes row, uint32_t flag, uint32_t number)
+{
+	struct part field;
+
+	for (const uint8_t *at = row.at; part_next(&at, row.at + row.len, &field);)
+		if (field.field == flag && field.value == number)
+			return true;
+	return false;
+}
+
+/* WRITE may be NULL. */
+static inline bool write_has_flag(const struct table_write *write, uint32_t flag,
+				  uint32_t number)
+{
+	return write && row_has_flag(write_key(write), flag, number);
+}

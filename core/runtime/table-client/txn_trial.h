@@ -1,0 +1,45 @@
+/*
+ * A table that Cell did not make has defaults, triggers, cascades and collations that a
+ * transaction cannot work out. Then the database answers a read: it makes the writes so far,
+ * reads, and takes the writes back. See Request.scan in query.proto.
+ *
+ * The commit does not repeat such a trial, since a trigger may give another time on each run.
+ * It checks the stored rows, which the caller reads first.
+ */
+#pragma once
+
+#include "tables.h"
+
+#include <query.cell.h>
+
+/* The engine's word on TABLE, at most a few seconds old. Waits. */
+int table_traits(struct cell_call *call, const struct cell_table *table,
+		 struct known_traits *ret);
+
+/* Whether a read of TABLE needs a trial. ROW has the primary key of a get, or is NULL. */
+int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
+			const void *row, bool *ret);
+
+struct txn_trial {
+	const struct cell_table *table;
+	struct cell_arena *arena;
+	struct query_request request; /* the caller sets its get or scan */
+	void **rows;                  /* structs */
+	size_t n_rows;
+	uint64_t count;
+};
+
+/* Take the writes so far. All of *RET lives in ARENA. */
+int txn_trial_begin(struct cell_call *call, const struct cell_table *table,
+		    struct cell_arena *arena, struct txn_trial *ret);
+/* Waits. It fails as the commit would, if one of the writes breaks a rule. */
+int txn_trial_run(struct cell_call *call, struct txn_trial *trial);
+
+/* Whether the database takes the writes so far, some of which are to TABLE. Waits. */
+int txn_trial_check(struct cell_call *call, const struct cell_table *table);
+
+/* As table_txn_get() and table_count_range(). */
+int txn_trial_get(struct cell_call *call, const struct cell_table *table, unsigned key,
+		  const void *row, void *ret_row);
+int txn_trial_count(struct cell_call *call, const struct cell_table *table,
+		    struct table_scan_request range, uint64_t *ret_n);
