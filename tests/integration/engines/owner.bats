@@ -80,5 +80,6 @@ check() {
 
 @test "an adopted table of SQLite" {
 	sqlite_make
-	check 's/(external = true)//'
+	# In a file that Cell keeps, only the declared references count.
+	check 's/(external = true)//; s/db::index/&, db::ref("parent", on_delete = cascade)/'
 }

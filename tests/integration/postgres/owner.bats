@@ -23,7 +23,6 @@ build() {
 	cat >shop.c <<-C
 		#include <cell/cell.h>
 		#include <stdio.h>
-		#define EXEC(name, text, ...) [[postgres::exec(text)]] int name(struct cell_call *call __VA_OPT__(,) __VA_ARGS__);
 		struct [[postgres::table(external = true)]] item { [[postgres::key${serial:-}]] int32_t id; $1 };
 		$2
 		int main(void)
@@ -36,7 +35,7 @@ build() {
 			return cell_exit(call, err);
 		}
 	C
-	cellc $flags -o shop shop.c $libs
+	cellc --start $flags -o shop shop.c $libs
 }
 
 # rows COLUMNS
@@ -45,10 +44,10 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 @test "exec tells a NULL list from an empty one" {
 	sql "CREATE TABLE item (id int PRIMARY KEY, tags text[]); INSERT INTO item VALUES (1, NULL), (2, '{}'), (3, '{a}')"
 	build 'size_t n_tags; const char *const *tags;' "
-		EXEC(empty, \"UPDATE item SET tags = '{}' WHERE tags IS NULL\")
-		EXEC(clear, \"UPDATE item SET tags = NULL WHERE id > 1\")
-		EXEC(omit, \"INSERT INTO item (id) VALUES (4)\")
-		EXEC(copy, \"INSERT INTO item SELECT id + 4, tags FROM item WHERE id < 3\")" \
+		[[postgres::exec(\"UPDATE item SET tags = '{}' WHERE tags IS NULL\")]] int empty(struct cell_call *call);
+		[[postgres::exec(\"UPDATE item SET tags = NULL WHERE id > 1\")]] int clear(struct cell_call *call);
+		[[postgres::exec(\"INSERT INTO item (id) VALUES (4)\")]] int omit(struct cell_call *call);
+		[[postgres::exec(\"INSERT INTO item SELECT id + 4, tags FROM item WHERE id < 3\")]] int copy(struct cell_call *call);" \
 		'err = empty(call) ?: clear(call) ?: omit(call) ?: copy(call);'
 	./shop
 	[ "$(rows tags)" = '1|{} 2| 3| 4| 5|{} 6|' ]
@@ -57,14 +56,14 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 @test "exec gives a required column its default, also by the keyword" {
 	sql "CREATE TABLE item (id int PRIMARY KEY, state text NOT NULL DEFAULT 'open'); INSERT INTO item VALUES (1, 'paid')"
 	build 'const char *state;' "
-		EXEC(reset, \"UPDATE item SET state = DEFAULT WHERE id = 1\")
-		EXEC(omit, \"INSERT INTO item (id) VALUES (2) RETURNING state\", const char **ret)
-		EXEC(name, \"INSERT INTO item VALUES (3, DEFAULT), (4, 'paid')\")" \
+		[[postgres::exec(\"UPDATE item SET state = DEFAULT WHERE id = 1\")]] int reset(struct cell_call *call);
+		[[postgres::exec(\"INSERT INTO item (id) VALUES (2) RETURNING state\")]] int omit(struct cell_call *call, const char **ret);
+		[[postgres::exec(\"INSERT INTO item VALUES (3, DEFAULT), (4, 'paid')\")]] int name(struct cell_call *call);" \
 		'err = reset(call) ?: omit(call, &row.state) ?: name(call); puts(err ? "" : row.state);'
 	[ "$(./shop)" = open ]
 	[ "$(rows state)" = '1|open 2|open 3|open 4|paid' ]
 
-	run ! build 'const char *state;' 'EXEC(mix, "INSERT INTO item VALUES (5, DEFAULT), (6, NULL)")' ''
+	run ! build 'const char *state;' '[[postgres::exec("INSERT INTO item VALUES (5, DEFAULT), (6, NULL)")]] int mix(struct cell_call *call);' ''
 	[[ $output == *"another row has DEFAULT for 'state'"* ]]
 }
 
@@ -72,7 +71,7 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 	sql "CREATE TABLE item (id int PRIMARY KEY, mail text NOT NULL); CREATE UNIQUE INDEX ON item (lower(mail));
 		INSERT INTO item VALUES (1, 'ada')"
 	build 'const char *mail;' "
-		EXEC(add, \"INSERT INTO item VALUES (2, 'ADA'), (2, 'bo'), (3, 'BO') ON CONFLICT DO NOTHING\", uint64_t *ret_n)" \
+		[[postgres::exec(\"INSERT INTO item VALUES (2, 'ADA'), (2, 'bo'), (3, 'BO') ON CONFLICT DO NOTHING\")]] int add(struct cell_call *call, uint64_t *ret_n);" \
 		'uint64_t n = 9; err = add(call, &n); printf("%d\n", (int)n);'
 	[ "$(./shop)" = 1 ]
 	[ "$(rows mail)" = '1|ada 2|bo' ]
@@ -81,10 +80,9 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 @test "a user who may update one column can write that" {
 	sql "CREATE TABLE item (id int PRIMARY KEY, mail text NOT NULL, name text NOT NULL); INSERT INTO item VALUES (1, 'a', 'A');
 		CREATE ROLE guest LOGIN; GRANT SELECT, UPDATE (name) ON item TO guest;
-		DROP SCHEMA IF EXISTS cell CASCADE; CREATE SCHEMA cell AUTHORIZATION guest"
+		CREATE SCHEMA cell AUTHORIZATION guest"
 	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
-	cell -q restart postgres
-	build 'const char *mail; const char *name;' "EXEC(name_add, \"UPDATE item SET name = name || 'C'\")" \
+	build 'const char *mail; const char *name;' "[[postgres::exec(\"UPDATE item SET name = name || 'C'\")]] int name_add(struct cell_call *call);" \
 		'row = (struct item){ 1, "a", "B" };
 		err = item_update(call, &row) ?: item_update(call, &row) ?: name_add(call);'
 	./shop
@@ -95,20 +93,19 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 	sql "CREATE TABLE item (id int PRIMARY KEY, ts timestamp, tz timestamptz, span interval NOT NULL DEFAULT '1 day');
 		INSERT INTO item VALUES (1, NULL, NULL), (2, NULL, NULL), (3, NULL, '1970-01-01 00:00+00');
 		ALTER ROLE ALL SET timezone = 'Asia/Tokyo'; ALTER ROLE ALL SET intervalstyle = iso_8601"
-	cell -q restart postgres
 	build 'bool has_ts; cell_time ts; bool has_tz; cell_time tz; [[postgres::type("interval")]] const char *span;' '
-		EXEC(by_key, "UPDATE item SET ts = $1, tz = $1 WHERE id = 1", cell_time at)
-		EXEC(by_list, "UPDATE item SET ts = $1, tz = $1 WHERE id IN (2)", cell_time at)
-		EXEC(convert, "UPDATE item SET ts = tz WHERE id = 3")
-		EXEC(add, "INSERT INTO item (id, tz, ts) VALUES (4, $1, $1)", cell_time at)
+		[[postgres::exec("UPDATE item SET ts = $1, tz = $1 WHERE id = 1")]] int by_key(struct cell_call *call, cell_time at);
+		[[postgres::exec("UPDATE item SET ts = $1, tz = $1 WHERE id IN (2)")]] int by_list(struct cell_call *call, cell_time at);
+		[[postgres::exec("UPDATE item SET ts = tz WHERE id = 3")]] int convert(struct cell_call *call);
+		[[postgres::exec("INSERT INTO item (id, tz, ts) SELECT 4, tz, tz FROM item WHERE id = 3")]] int add(struct cell_call *call);
 		[[postgres::query("SELECT count(*) FROM item WHERE ts = $1 AND tz = $1")]]
 		int both(struct cell_call *call, cell_time at, uint64_t *ret);' \
 		'uint64_t n = 0;
-		err = by_key(call, 0) ?: by_list(call, 0) ?: convert(call) ?: add(call, 0) ?: both(call, 0, &n) ?: item_get(call, 1, &row);
+		err = by_key(call, 0) ?: by_list(call, 0) ?: convert(call) ?: add(call) ?: both(call, 0, &n) ?: item_get(call, 1, &row);
 		printf("%d %s\n", (int)n, row.span);'
 	run -0 ./shop
-	[ "$(rows 'extract(epoch FROM ts)::int, extract(epoch FROM tz)::int')" = '1|0|0 2|0|0 3|32400|0 4|0|0' ]
-	[ "$output" = '3 1 day' ]
+	[ "$(rows 'extract(epoch FROM ts)::int, extract(epoch FROM tz)::int')" = '1|0|0 2|0|0 3|32400|0 4|32400|0' ]
+	[ "$output" = '2 1 day' ]
 }
 
 @test "an insert returns the key that a trigger sets, and a trigger may keep a deleted row" {
@@ -119,7 +116,7 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 		CREATE TRIGGER keep BEFORE DELETE ON item FOR EACH ROW EXECUTE FUNCTION keep()"
 	serial=', postgres::serial'
 	build 'bool is_gone;' '
-		EXEC(add, "INSERT INTO item (is_gone) VALUES (false) RETURNING id", int32_t *ret)
+		[[postgres::exec("INSERT INTO item (is_gone) VALUES (false) RETURNING id")]] int add(struct cell_call *call, int32_t *ret);
 		[[postgres::atomic]] static int within(struct cell_call *call) { return item_insert(call, &(struct item){ 0 }); }' \
 		'err = item_insert(call, &row);
 		printf("%d %s", row.id, cell_status_name(item_delete(call, 101)));

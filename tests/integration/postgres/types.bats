@@ -77,8 +77,7 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 }
 
 @test "a transaction does not guess how another type compares" {
-	sql "CREATE EXTENSION citext; CREATE TABLE bill (id bigint PRIMARY KEY, span interval NOT NULL, mail citext NOT NULL UNIQUE);
-		CREATE INDEX ON bill (span); INSERT INTO bill VALUES (1, '9 hours', 'Ada'), (2, '2 days', 'Bo')"
+	sql "CREATE EXTENSION citext"
 	build '[[postgres::type("interval"), postgres::index]] const char *span; [[postgres::type("citext"), postgres::unique]] const char *mail;' \
 		'err = change(call);' '
 		[[postgres::atomic]] static int change(struct cell_call *call) {
@@ -90,6 +89,7 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 			if (bill_end(&all)) puts(cell_error(call)->text);
 			return err;
 		}'
+	sql "INSERT INTO bill VALUES (1, '9 hours', 'Ada'), (2, '2 days', 'Bo')"
 	run -0 ./shop
 	[ "$(grep -c 'only the database can compare' <<<"$output")" = 2 ]
 }
@@ -114,9 +114,10 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 			default: return person_get(call, "ADA", &p) ?: person_update(call, PERSON(p.name));
 			}
 		}'
+	# The server answers for the adopted person. Cell has made bill.
 	run -0 ./shop
-	[ "$output" = "$(printf 'UNIMPLEMENTED %.0s' {0..4})OK OK OK " ]
-	[ "$(sql 'SELECT * FROM person ORDER BY name' | xargs)" = 'Ada|2 Di|2 Ed|2' ]
+	[ "$output" = 'OK OK OK OK UNIMPLEMENTED OK OK NOT_FOUND ' ]
+	[ "$(sql 'SELECT * FROM person ORDER BY name' | xargs)" = 'Bo|2 Cy|2 Di|2 Ed|2' ]
 }
 
 @test "a table with a key of another type is not cached" {
