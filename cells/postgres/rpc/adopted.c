@@ -88,7 +88,8 @@ static int guards_read(struct committing *c, struct driver_view *view)
 
 		column->is_guarded = false;
 		for (size_t row = 0; row < pg_rows(result); row++)
-			column->is_guarded |= strcmp(pg_text(result, row, 0), column->name) == 0;
+			column->is_guarded |=
+				strcmp(pg_text(result, row, 0), column->name) == 0;
 	}
 	view->guards_read_us = (uint64_t)c->commit->moment.now_us;
 	return 0;
@@ -201,8 +202,10 @@ static void unchanged_leave(struct driver_view *narrow, const struct driver_writ
 }
 
 const struct driver_view *adopted_narrow(const struct driver_write *write,
-					 const struct value *stored, const struct value *values,
-					 struct pg_value *parameters, struct cell_arena *arena)
+					 const struct value *stored,
+					 const struct value *values,
+					 struct pg_value *parameters,
+					 struct cell_arena *arena)
 {
 	const struct driver_view *view = write->view;
 	const struct table_write *told = write->told;

@@ -21,8 +21,10 @@ bool adopted_needs_row(const struct committing *c, const struct driver_write *wr
  * VALUES are its new row, and STORED may be its old one. The PARAMETERS of NULL lists change.
  */
 const struct driver_view *adopted_narrow(const struct driver_write *write,
-					 const struct value *stored, const struct value *values,
-					 struct pg_value *parameters, struct cell_arena *arena);
+					 const struct value *stored,
+					 const struct value *values,
+					 struct pg_value *parameters,
+					 struct cell_arena *arena);
 
 /* Whether WRITE says more than a whole row can. */
 bool adopted_is_partial(const struct driver_write *write);

@@ -97,8 +97,8 @@ int zone_split_parameters(struct cell_call *call, struct pg_session *session,
 	/* Class 42: a use has no type of its own, or must equal another, as in GROUP BY. */
 	if (!r || !pg_fault_is(session, "42"))
 		return r;
-	return pg_do(call, session, is_in_transaction ? "ROLLBACK TO cell_zone" : "SELECT", NULL,
-		     0, NULL);
+	return pg_do(call, session, is_in_transaction ? "ROLLBACK TO cell_zone" : "SELECT",
+		     NULL, 0, NULL);
 }
 
 /* ---- results ---- */

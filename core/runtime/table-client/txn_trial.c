@@ -55,6 +55,8 @@ int table_traits(struct cell_call *call, const struct cell_table *table,
 	all = tables_get(call);
 	if (!all)
 		return -ENOMEM;
+	/* A tool names each table by the version 0. */
+	ret->id += fnv32_text(table->name);
 	if (call->to_cell)
 		ret->id ^= fnv32_text(call->to_cell);
 	known = &all->traits[ret->id % (sizeof all->traits / sizeof *all->traits)];

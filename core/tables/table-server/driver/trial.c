@@ -6,6 +6,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <string.h>
 
 /* The rows wait here, so that no lock waits for the client. */
 #define HELD_BYTES_MAX ((size_t)128 << 20)
@@ -25,10 +26,11 @@ static int row_keep(const struct driver_env *env, const struct driver_view *view
 	if (!row)
 		return no_memory(env->err, "the rows of %s", view->name);
 	if (found->arena.held_bytes > HELD_BYTES_MAX)
-		return cell_fail(env->err, CELL_RESOURCE_EXHAUSTED,
-				 "behind these writes, a cursor over %s may have at most %zu MiB: "
-				 "give it a limit, or read before you write",
-				 view->name, HELD_BYTES_MAX >> 20);
+		return cell_fail(
+			env->err, CELL_RESOURCE_EXHAUSTED,
+			"behind these writes, a cursor over %s may have at most %zu MiB: "
+			"give it a limit, or read before you write",
+			view->name, HELD_BYTES_MAX >> 20);
 	return driver_row_encode(&kept, view, values, row);
 }
 
@@ -90,7 +92,8 @@ int driver_trial_read(struct driver_txn *txn, const struct query_request *in,
 	found->rows = NULL;
 	found->n_rows = 0;
 	for (size_t i = 0; table && i < writes->n_tables; i++) {
-		if (writes->tables[i].version != table->version)
+		if (writes->tables[i].version != table->version ||
+		    strcmp(writes->tables[i].name, table->name) != 0)
 			continue;
 		if (in->get)
 			return get_read(txn, i, in->get, found);
@@ -137,9 +140,12 @@ int driver_traits_send(struct cell_call *call, struct driver *driver,
 	declared = view->now->schema->told;
 	traits.is_adopted = view->now->is_adopted;
 	for (size_t i = 0; i < declared->n_references; i++)
-		traits.follows |= declared->references[i].on_delete != TABLE_ON_DELETE_RESTRICT;
+		traits.follows |=
+			declared->references[i].on_delete != TABLE_ON_DELETE_RESTRICT;
 	if (traits.is_adopted)
 		r = read(&s, view->now, &traits);
 	driver_close(&s);
-	return r ?: query_item_send(out, &(struct query_item){ .done = true, .traits = &traits });
+	return r
+		       ?: query_item_send(out, &(struct query_item){ .done = true,
+								     .traits = &traits });
 }
