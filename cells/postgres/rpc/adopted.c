@@ -125,6 +125,11 @@ bool adopted_needs_row(const struct committing *c, const struct driver_write *wr
 		return false;
 	if (view->is_external && write->told->kind == TABLE_WRITE_KIND_PUT)
 		return true;
+	/* Only an upsert shows which row has the key that the server computes. */
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (view->columns[i].is_generated && view->schema->columns[i].is_key &&
+		    write->told->kind == TABLE_WRITE_KIND_PUT)
+			return false;
 	for (size_t i = 0; i < view->schema->n_columns; i++)
 		if (view->columns[i].is_guarded)
 			return true;
@@ -167,19 +172,27 @@ static bool is_set(const struct driver_write *write, size_t i, const struct valu
 }
 
 /* The row must get a new version, so one column is set to the value that it has. */
-static size_t harmless_find(const struct driver_view *view)
+static size_t harmless_find(const struct driver_view *view, const struct value *stored,
+			    const struct value *values)
 {
 	size_t found = view->schema->n_columns;
+	unsigned best = 0;
 
 	for (size_t i = 0; i < view->schema->n_columns; i++) {
 		const struct driver_column *column = &view->columns[i];
+		unsigned rank = 1;
 
 		if (column->is_generated || column->is_identity)
 			continue;
-		if (!column->is_guarded && view->schema->columns[i].is_key)
-			return i;
-		if (found == view->schema->n_columns || view->columns[found].is_guarded)
+		/* The write may spell the key in another way. */
+		if (value_is_same(&stored[i], &values[i]))
+			rank = 2;
+		if (rank == 2 && !column->is_guarded)
+			rank = view->schema->columns[i].is_key ? 4 : 3;
+		if (rank > best) {
+			best = rank;
 			found = i;
+		}
 	}
 	return found;
 }
@@ -196,7 +209,7 @@ static void unchanged_leave(struct driver_view *narrow, const struct driver_writ
 		narrow->columns[i].is_generated |= !is_set(write, i, stored, values);
 		sets_any |= !narrow->columns[i].is_generated;
 	}
-	harmless = sets_any ? n : harmless_find(write->view);
+	harmless = sets_any ? n : harmless_find(write->view, stored, values);
 	if (harmless < n)
 		narrow->columns[harmless].is_generated = false;
 }

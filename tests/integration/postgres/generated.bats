@@ -51,8 +51,10 @@ identity='bigint GENERATED ALWAYS AS IDENTITY'
 	build 'int64_t twice; [[postgres::key]] int64_t id; int64_t ticket; [[postgres::key]] int64_t shop;' '
 		struct bill first = { .id = 1, .shop = 7 }, fresh = { .shop = 8, .ticket = 11 };
 		err = bill_insert(call, &fresh) ?: bill_update(call, &first) ?: bill_put(call, &first)
-			?: bill_put(call, &fresh);'
+			?: bill_put(call, &(struct bill){ .shop = 8, .ticket = 11 });
+		printf("fresh is %d\n", (int)fresh.id);'
 	run ! ./shop
+	[[ $output == *"fresh is 2"* ]]
 	[[ $output == *"id 0"*"generates another 'id'"* ]]
 	[ "$(rows)" = '14|1|11|7 16|2|12|8' ]
 }

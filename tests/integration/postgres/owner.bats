@@ -90,10 +90,10 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 }
 
 @test "a time is the same instant in each column, and SQL converts as psql does" {
-	sql "CREATE TABLE item (id int PRIMARY KEY, ts timestamp, tz timestamptz, span interval NOT NULL DEFAULT '1 day');
+	sql "CREATE TABLE item (id int PRIMARY KEY, ts timestamp, tz timestamptz, span interval DEFAULT '1 day');
 		INSERT INTO item VALUES (1, NULL, NULL), (2, NULL, NULL), (3, NULL, '1970-01-01 00:00+00');
 		ALTER ROLE ALL SET timezone = 'Asia/Tokyo'; ALTER ROLE ALL SET intervalstyle = iso_8601"
-	build 'bool has_ts; cell_time ts; bool has_tz; cell_time tz; [[postgres::type("interval")]] const char *span;' '
+	build 'bool has_ts; cell_time ts; bool has_tz; cell_time tz; bool has_span; [[postgres::type("interval")]] const char *span;' '
 		[[postgres::exec("UPDATE item SET ts = $1, tz = $1 WHERE id = 1")]] int by_key(struct cell_call *call, cell_time at);
 		[[postgres::exec("UPDATE item SET ts = $1, tz = $1 WHERE id IN (2)")]] int by_list(struct cell_call *call, cell_time at);
 		[[postgres::exec("UPDATE item SET ts = tz WHERE id = 3")]] int convert(struct cell_call *call);
