@@ -253,3 +253,23 @@ assert db.cart.find_one(1) == one and db.cart.distinct('_id') == [1, 3], list(db
 	cp "$CELL_TOP/tests/integration/cellc/enough/mongo.c" .
 	cellc --start $flags -c mongo.c
 }
+
+@test "a field is not renamed while the owner's index, validator or view names it" {
+	user() { build "struct [[mongo::table]] user { [[mongo::key]] int32_t id; $1 const char *$2; };"; }
+	renamed='[[mongo::renamed(from = "email")]]'
+	mongo_py "db.user.insert_one({'_id': 1, 'email': 'a'}); db.user.create_index('email', name='own', unique=True, sparse=True)"
+	user '' email
+	run ! user "$renamed" mail
+	[[ $output == *"the index 'own' uses the field 'email'"* ]]
+	mongo_py "db.user.drop_index('own'); db.command('collMod', 'user', validator={'\$jsonSchema': {'properties': {'email': {'maxLength': 9}}}})"
+	run ! user "$renamed" mail
+	[[ $output == *"the validator 'user' uses"* ]]
+	mongo_py "db.command('collMod', 'user', validator={}); db.command('create', 'all', viewOn='user', pipeline=[{'\$project': {'to': '\$email'}}])"
+	run ! user "$renamed" mail
+	[[ $output == *"the view 'all' uses"*'add mongo::field("email")'* ]]
+	user "$renamed"' [[mongo::field("email")]]' mail
+	[ "$(mongo_py "print(db.all.find_one()['to'])")" = a ]
+	mongo_py "db.all.drop()"
+	user "$renamed" mail
+	[ "$(mongo_py "print(db.user.find_one()['mail'])")" = a ]
+}

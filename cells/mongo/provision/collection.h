@@ -21,6 +21,11 @@ struct own_indexes {
 /* Count our indexes of COLLECTION. */
 int collection_indexes(struct link *link, const char *collection, struct own_indexes *ret);
 
+/* ---- dependents.c ---- */
+
+/* Refuse to rename or encrypt a field that another's index, validator or view uses. */
+int dependents_check(struct link *link, const struct layout *from, const struct layout *to);
+
 /* ---- rewrite.c ---- */
 
 /* Whether a column of FROM is dropped in TO, or has another field or form there. */

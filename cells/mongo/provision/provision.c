@@ -141,9 +141,10 @@ static int plan_make(struct provisioning *state, struct driver_provision *p,
 	if (!changes)
 		return 0;
 	plan->body = p->body;
-	if (p->stored && p->stored->own)
-		state->moves_fields |= rewrite_moves_fields(p->stored->own, &after);
-	return 0;
+	if (!p->stored || !p->stored->own)
+		return 0;
+	state->moves_fields |= rewrite_moves_fields(p->stored->own, &after);
+	return dependents_check(p->session->connection, p->stored->own, &after);
 }
 
 static int catalog_reload(struct link *link, struct catalog *catalog)
