@@ -109,6 +109,8 @@ static const struct opts_option put_options[] = {
 	  .help = "leave out this column of stdin; may be repeated" },
 	{ 0, "zone", OPTS_TEXT, offsetof(struct options, zone), .value = "ZONE",
 	  .help = "of the CSV's times that name none: UTC, Europe/Rome" },
+	{ 0, "verbatim", OPTS_FLAG, offsetof(struct options, verbatim),
+	  .help = "keep the CSV's apostrophe before a formula" },
 	{ 0 },
 };
 static const struct opts_option export_options[] = {

@@ -153,7 +153,8 @@ static const char facts_text[] =
 	"a.attgenerated <> '', "
 	"a.attcollation = 0 OR " SORTS_BY_BYTES ", "
 	"t.typtype = 'e' OR t.typname = 'citext', e.oid, t.typarray, a.attidentity = 'a', "
-	"format_type(b.oid, b.typmod), coalesce(e.typtype, t.typtype) = 'b', b.typmod "
+	"format_type(b.oid, b.typmod), coalesce(e.typtype, t.typtype) = 'b', b.typmod, "
+	"scale(0::money::numeric) "
 	"FROM pg_catalog.pg_attribute a "
 	"CROSS JOIN LATERAL (WITH RECURSIVE d (oid, typmod, depth) AS ("
 	"SELECT a.atttypid, a.atttypmod, 0 UNION ALL "
@@ -207,6 +208,7 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 		fact->type.name = cell_arena_strdup(cell_arena(call), pg_text(result, i, 2));
 		fact->type.base = cell_arena_strdup(cell_arena(call), pg_text(result, i, 11));
 		fact->type.modifier = (int32_t)pg_integer(result, i, 13);
+		fact->type.money_digits = (uint8_t)pg_integer(result, i, 14);
 		fact->is_nullable = pg_integer(result, i, 3);
 		fact->has_default = pg_integer(result, i, 4);
 		fact->is_generated = pg_integer(result, i, 5);

@@ -2,6 +2,7 @@
 
 #include "postgres.h"
 #include "sql/sql.h"
+#include "sql/type_name.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -39,7 +40,7 @@ static int memory_refuse(struct driver_session *s, const struct external_table *
 
 /* ---- one table ---- */
 
-/* A row's version is its xmin, which a view lacks, and which needs SELECT on the table. */
+/* A row's version is its xmin, which a view lacks, and which needs SELECT too. */
 static const char obstacle_sql[] = TABLE_SQL
 	"SELECT CASE WHEN relkind NOT IN ('r', 'p') THEN "
 	"'is not a table; a postgres::query can read a view' "
@@ -47,20 +48,25 @@ static const char obstacle_sql[] = TABLE_SQL
 	"'has tables that inherit from it, so its key is not unique' "
 	"WHEN NOT has_schema_privilege(relnamespace, 'USAGE') THEN "
 	"format('may not be read; run `GRANT USAGE ON SCHEMA %I TO %I`', $1, current_user) "
-	"WHEN NOT has_table_privilege(oid, 'SELECT') THEN "
+	"WHEN NOT has_any_column_privilege(oid, 'SELECT') THEN "
 	"format('may not be read; run `GRANT SELECT ON %I.%I TO %I`', $1, $2, current_user) "
+	"WHEN NOT has_column_privilege(oid, 'xmin', 'SELECT') THEN "
+	"format('hides the versions of its rows; run `GRANT SELECT (xmin) ON %I.%I TO %I`', "
+	"$1, $2, current_user) "
 	"END FROM t";
 
 /* A program takes several consecutive numbers at a time. */
 static const char defaults_sql[] = TABLE_SQL
 	"SELECT a.attname::text, EXISTS (SELECT FROM pg_sequence WHERE seqincrement = 1 AND "
 	"seqrelid = CASE a.attidentity WHEN '' THEN " DEFAULT_SEQUENCE_SQL
-	" ELSE " OWNED_SEQUENCE_SQL " END), CASE "
-	"WHEN e ~ '^(now[(][)]|CURRENT_TIMESTAMP([(][0-6][)])?|(clock|statement|transaction)_timestamp[(][)])$' "
-	"THEN 'now()' WHEN e ~ '^([a-z_]+[.])?(gen_random_uuid|uuid_generate_v4|uuidv4)[(][)]$' "
-	"THEN 'uuid()' END FROM t JOIN pg_attribute a ON a.attrelid = t.oid "
-	"LEFT JOIN pg_attrdef d ON (d.adrelid, d.adnum) = (a.attrelid, a.attnum), "
-	"pg_get_expr(d.adbin, d.adrelid) e WHERE a.attnum > 0 AND NOT a.attisdropped";
+	" ELSE " OWNED_SEQUENCE_SQL " END), CASE WHEN a.attidentity <> '' THEN "
+	"format('nextval(%L)', " OWNED_SEQUENCE_SQL
+	"::regclass) WHEN a.attgenerated = '' THEN "
+	"coalesce(pg_get_expr(d.adbin, d.adrelid), pg_get_expr(y.typdefaultbin, 0)) END, "
+	"NOT has_column_privilege(t.oid, a.attnum, 'SELECT') "
+	"FROM t JOIN pg_attribute a ON a.attrelid = t.oid JOIN pg_type y ON y.oid = a.atttypid "
+	"LEFT JOIN pg_attrdef d ON (d.adrelid, d.adnum) = (a.attrelid, a.attnum) "
+	"WHERE a.attnum > 0 AND NOT a.attisdropped";
 
 /*
  * A row for each column of each index. A scan can use the column's collation, or "C" if it
@@ -102,11 +108,27 @@ static int defaults_read(struct driver_session *s, const struct external_table *
 			if (strcmp(columns[i].name, pg_text(result, row, 0)) != 0)
 				continue;
 			columns[i].is_serial = pg_integer(result, row, 1);
-			if (*pg_text(result, row, 2))
-				columns[i].fallback = text_keep(s, result, row, 2);
+			columns[i].is_denied = pg_integer(result, row, 3);
+			if (!*pg_text(result, row, 2))
+				continue;
+			columns[i].default_text = text_keep(s, result, row, 2);
+			if (!columns[i].default_text)
+				return memory_refuse(s, table);
 		}
 	}
 	return r;
+}
+
+/* NULL for a column that keeps all digits of a second. */
+static const char *time_attribute(struct driver_session *s, const struct type *type)
+{
+	const int precision = type_name_precision(type_base(type));
+
+	if (type->codec != TYPE_TIMESTAMP || precision == 6)
+		return NULL;
+	return cell_arena_printf(cell_arena(s->call), "timestamp%s(%d)",
+				 strstr(type_base(type), " with time zone") ? "tz" : "",
+				 precision);
 }
 
 static int columns_read(struct driver_session *s, struct external_table *table)
@@ -123,12 +145,15 @@ static int columns_read(struct driver_session *s, struct external_table *table)
 	if (!columns)
 		return memory_refuse(s, table);
 	for (size_t i = 0; i < n; i++)
-		columns[i] = (struct external_column){ .name = facts[i].name,
-						       .type = facts[i].type.name,
-						       .is_nullable = facts[i].is_nullable,
-						       .has_default = facts[i].has_default,
-						       .text_type = facts[i].type.name,
-						       .own = &facts[i] };
+		columns[i] = (struct external_column){
+			.name = facts[i].name,
+			.type = facts[i].type.name,
+			.is_nullable = facts[i].is_nullable,
+			.has_default = facts[i].has_default,
+			.time_attribute = time_attribute(s, &facts[i].type),
+			.text_type = facts[i].type.name,
+			.own = &facts[i],
+		};
 	table->columns = columns;
 	table->n_columns = n;
 	return defaults_read(s, table, columns);
@@ -266,6 +291,71 @@ int external_bind(struct driver_session *s, struct driver_view *view)
 	return r;
 }
 
+/* ---- defaults ---- */
+
+/* The default of column I, by the RESULT of defaults_sql. NULL if it has none. */
+static const char *default_find(const struct pg_result *result,
+				const struct driver_view *view, size_t i)
+{
+	for (size_t row = 0; row < pg_rows(result); row++)
+		if (strcmp(pg_text(result, row, 0), view->columns[i].name) == 0 &&
+		    *pg_text(result, row, 2))
+			return pg_text(result, row, 2);
+	return NULL;
+}
+
+/* The owner may change a default at any time, so each call reads the catalog. */
+static int defaults_select(struct driver_session *s, const struct driver_view *view,
+			   const bool *is_wanted, struct strbuf *sql)
+{
+	const struct external_table table = { .schema = view->schema->told->schema,
+					      .name = external_table_name(
+						      view->schema->told) };
+	const char *between = " FROM (SELECT ";
+	const struct pg_result *result;
+	int r = table_ask(s, &table, defaults_sql, &result);
+
+	strbuf_put(sql, "SELECT 0");
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (is_wanted[i])
+			strbuf_put(sql, ", %s",
+				   view->columns[i].selected ?: view->columns[i].quoted);
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		if (!is_wanted[i])
+			continue;
+		if (!default_find(result, view, i))
+			return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
+					   "column %s of %s has no default",
+					   view->columns[i].quoted, view->relation);
+		strbuf_put(sql, "%s(%s)::%s AS %s", between, default_find(result, view, i),
+			   view_type(view, i)->name, view->columns[i].quoted);
+		between = ", ";
+	}
+	strbuf_put(sql, ") AS defaults");
+	return r || strbuf_text(sql) ? r : memory_refuse(s, &table);
+}
+
+static int defaults(struct driver_session *s, const struct driver_view *view,
+		    const bool *is_wanted, struct value *row)
+{
+	struct strbuf sql = strbuf_new(cell_arena(s->call));
+	const struct pg_result *result = NULL;
+	size_t at = 1;
+	int r = defaults_select(s, view, is_wanted, &sql)
+			?: pg_do(s->call, s->connection, sql.text, NULL, 0, &result);
+
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		size_t len = 0;
+		const uint8_t *bytes = is_wanted[i] ? pg_cell(result, 0, at++, &len) : NULL;
+
+		if (bytes)
+			r = type_decode(&row[i], view_type(view, i), view->columns[i].stored,
+					bytes, len, cell_arena(s->call),
+					cell_error_slot(s->call));
+	}
+	return r;
+}
+
 /* ---- which tables are external ---- */
 
 /* The one of the N RECORDS for which Cell has made TABLE, or NULL. */
@@ -357,4 +447,5 @@ const struct driver_external_ops postgres_external = {
 	.describe = describe,
 	.fit = fit,
 	.check = check,
+	.defaults = defaults,
 };

@@ -1,6 +1,7 @@
 /* External tables: which ones there are, and which members fit their columns. */
 #include "sqlite.h"
 
+#include "file/defaults.h"
 #include "file/describe.h"
 #include "file/session.h"
 #include "sql/types.h"
@@ -21,7 +22,8 @@ static enum table_column_type type_by_values(const struct external_column *colum
 		return TABLE_COLUMN_TYPE_BYTES;
 	if (strcasestr(column->type, "BOOL"))
 		return TABLE_COLUMN_TYPE_BOOL;
-	if (strcasestr(column->type, "DEC"))
+	if (strcasestr(column->type, "DEC") ||
+	    (strcasestr(column->type, "NUM") && strchr(column->type, '(')))
 		return TABLE_COLUMN_TYPE_DECIMAL;
 	if (strcasestr(column->type, "NUM") || strcmp(facts->kind, "real") == 0)
 		return TABLE_COLUMN_TYPE_DOUBLE;
@@ -170,4 +172,5 @@ const struct driver_external_ops sqlite_external = {
 	.parse = parse,
 	.describe = describe,
 	.fit = fit,
+	.defaults = defaults_evaluate,
 };

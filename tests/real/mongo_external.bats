@@ -203,3 +203,12 @@ db.visit.create_index([('page', 1), ('_id', 1)], name='theirs', hidden=True)"
 	build 'struct [[mongo::table]] visit { [[mongo::key]] int64_t id; [[mongo::index]] const char *page; };'
 	mongo_py "assert 'IXSCAN' in str(db.visit.find({'page': 'a'}).explain()['queryPlanner']['winningPlan'])"
 }
+
+@test "a pulled key gets an id, and a long that no double holds is not read" {
+	mongo_py "db.sums.insert_many([{'_id': ObjectId('ab' * 12), 'x': Int64(2**53 + 1)}, {'x': 1.5}])"
+	cell mongo pull sums >tables.h
+	build '#include "tables.h"' 'struct sums row = { .x = 2 };
+		err = sums_insert(call, &row) ?: sums_get(call, row.id, &row);
+		printf("%g %s", row.x, cell_status_name(sums_get(call, '"$ada"', &(struct sums){ 0 })));'
+	[ "$(./shop)" = '2 FAILED_PRECONDITION' ]
+}

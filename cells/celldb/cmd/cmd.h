@@ -27,6 +27,7 @@ struct options {
 	const char *decimal;
 	const char *encoding;
 	const char *zone;
+	bool verbatim;
 	const char *sqlite;
 	struct opts_list skip;
 	bool keeps;
@@ -88,6 +89,9 @@ int db_name_parse(struct command *command, const char *typed, const char **ret_s
 struct database_status_report;
 bool db_engine_lists(struct cell_call *call, const struct facts *engine,
 		     struct database_status_report *ret);
+/* Table I of REPORT. The external ones follow the others. */
+const struct database_table *db_engine_table(const struct database_status_report *report,
+					     size_t i);
 /* Find the table that the first argument names, as its program sees it. */
 int db_table_find(struct db_table *ret, struct command *command);
 /* The table that the user has TYPED, as it is stored. */

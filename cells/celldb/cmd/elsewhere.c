@@ -22,8 +22,8 @@ size_t db_engines_note(struct command *command, const char *store, const char *n
 		if (!db_engine_lists(cell_within_ms(command_call(command), ASK_MS), engine,
 				     &report))
 			continue;
-		for (size_t i = 0; i < report.n_tables; i++) {
-			const struct database_table *it = &report.tables[i];
+		for (size_t i = 0; i < report.n_tables + report.n_external; i++) {
+			const struct database_table *it = db_engine_table(&report, i);
 
 			if ((*store && strcmp(it->store, store) != 0) ||
 			    (name && strcmp(it->name, name) != 0))

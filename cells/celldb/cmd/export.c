@@ -10,6 +10,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/backup_file.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/facts.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/personal.h>
 #include <inttypes.h>
@@ -55,6 +56,26 @@ static int table_add(struct exporting *it, const char *store, const char *name)
 	return 0;
 }
 
+/* Celldb lacks the table TYPED. Say so if another engine has it. */
+static int missing_explain(struct exporting *it, const char *typed)
+{
+	const struct cell_error missing = *cell_error(it->call);
+	struct db_table other = { 0 };
+	const int r =
+		db_table_find_stored(&other, it->command, typed, &(struct options){ 0 });
+
+	db_table_done(&other);
+	if (r == 0 && other.engine)
+		return command_fail(
+			it->command, CELL_FAILED_PRECONDITION,
+			"%s is in %s, and export takes only the tables of celldb; "
+			"use: cell db scan %s --csv",
+			typed, other.engine->name, typed);
+	if (r == 0)
+		*cell_error_slot(it->call) = missing;
+	return r ?: CELL_NOT_FOUND;
+}
+
 static int named_add(struct exporting *it, const char *store)
 {
 	int r = 0;
@@ -66,6 +87,8 @@ static int named_add(struct exporting *it, const char *store)
 				  &name);
 		if (r == 0)
 			r = table_add(it, *its_store ? its_store : store, name);
+		if (r == CELL_NOT_FOUND && (*its_store || !*store))
+			r = missing_explain(it, command_arg(it->command, i));
 	}
 	return r;
 }

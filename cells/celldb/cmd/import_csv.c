@@ -4,6 +4,8 @@
 #include <cell/cell.h>
 #include <cell/codec.h>
 #include <cell/internal/csv.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -12,6 +14,9 @@
 
 /* The header lies within so many bytes. The widest table's takes half of them. */
 #define START_SIZE 65536
+
+/* Of a number, or of the length of a text, in a list. */
+#define ITEM_HEAD_MAX 10
 
 /* A field of the header that is no column's. */
 enum { NO_COLUMN = -1, SKIPPED = -2 };
@@ -23,6 +28,7 @@ struct db_sheet {
 	const struct db_table *table;
 	const struct opts_list *skip;
 	const char *zone; /* of times that name none; or NULL */
+	bool is_verbatim; /* an apostrophe before a formula is data */
 	struct csv csv;
 	struct csv_header header;
 	int *columns;             /* of each field of the header; NO_COLUMN: it has no name */
@@ -318,6 +324,90 @@ static const char *word_of(const struct table_column *column, const char *text)
 	return n == 1 ? found : text;
 }
 
+/* TEXT is not empty, or COLUMN is text. */
+static int single_read(struct db_sheet *sheet, const struct table_column *column,
+		       const char *text, struct value *ret)
+{
+	if (is_text(column))
+		return db_text_parse(sheet->table, column, text, ret);
+	if (column->type == TABLE_COLUMN_TYPE_TIME && !column->repeated)
+		return db_time_parse(sheet->table, column, text, sheet->zone, ret);
+	/* PostgreSQL writes bytes as \x00ff. */
+	if (column->type == TABLE_COLUMN_TYPE_BYTES && starts_with(text, "\\x")) {
+		text = cell_arena_printf(cell_arena(sheet->table->call), "0%s", text + 1);
+		if (!text)
+			return command_fail(sheet->table->command, -ENOMEM,
+					    "no memory for a row");
+	}
+	if (value_kind_of(column->type) == VALUE_REAL && !column->repeated &&
+	    db_real_from_name(text, &ret->real)) {
+		ret->kind = VALUE_REAL;
+		return 0;
+	}
+	return db_value_parse(sheet->table, column, word_of(column, text), ret);
+}
+
+/* Copy the item of an array at AT to OUT. Returns its end, or NULL if no list can have it. */
+static const char *item_copy(const char *at, char *out)
+{
+	if (*at != '"') {
+		const size_t len = strcspn(at, ",{}\"\\");
+
+		*(char *)mempcpy(out, at, len) = '\0';
+		if (!len || *out == ' ' || out[len - 1] == ' ' ||
+		    strcasecmp(out, "NULL") == 0)
+			return NULL;
+		return at + len;
+	}
+	for (at++; *at && *at != '"'; at++) {
+		at += *at == '\\' && at[1];
+		*out++ = *at;
+	}
+	*out = '\0';
+	return *at ? at + 1 : NULL;
+}
+
+/* An array as PostgreSQL writes it: {a,"b c"}. */
+static int array_read(struct db_sheet *sheet, const struct table_column *column,
+		      const char *text, struct value *ret)
+{
+	struct cell_arena *arena = cell_arena(sheet->table->call);
+	const size_t size = strlen(text) + ITEM_HEAD_MAX;
+	char *item = cell_arena_alloc(arena, size);
+	uint8_t *encoded = cell_arena_alloc(arena, size);
+	struct strbuf list = strbuf_new(arena);
+	struct table_column one = *column;
+
+	if (!item || !encoded)
+		return command_fail(sheet->table->command, -ENOMEM, "no memory for a row");
+	one.repeated = one.nullable = false;
+	if (strcmp(text, "{}") == 0)
+		return db_value_parse(sheet->table, column, "[]", ret);
+	for (const char *at = text; strcmp(at, "}") != 0;) {
+		struct value value;
+		int r;
+
+		at = item_copy(at + 1, item);
+		if (!at || (*at != ',' && strcmp(at, "}") != 0))
+			return invalid(
+				sheet,
+				"column '%s': '%.40s' is not an array of one dimension "
+				"without NULLs",
+				column->name, text);
+		r = single_read(sheet, &one, item, &value);
+		if (r < 0)
+			return r;
+		strbuf_add(&list, (const char *)encoded,
+			   (size_t)(db_item_encode(one.type, &value, encoded) - encoded));
+	}
+	if (!strbuf_text(&list))
+		return command_fail(sheet->table->command, -ENOMEM, "no memory for a row");
+	*ret = (struct value){ .kind = VALUE_LIST,
+			       .bytes = (const uint8_t *)list.text,
+			       .len = list.len };
+	return 0;
+}
+
 /* An empty field is NULL, or "" where there is no NULL. */
 static int field_read(struct db_sheet *sheet, const struct schema_column *column,
 		      struct csv_field field, struct value *ret)
@@ -335,14 +425,14 @@ static int field_read(struct db_sheet *sheet, const struct schema_column *column
 		return 0;
 	if (is_text(declaration))
 		return db_text_parse(sheet->table, declaration,
-				     text + (*text == '\'' &&
+				     text + (*text == '\'' && !sheet->is_verbatim &&
 					     csv_is_formula(text, field.len)),
 				     ret);
 	if (is_number(declaration))
 		return number_read(sheet, declaration, text, ret);
-	if (declaration->type == TABLE_COLUMN_TYPE_TIME && !declaration->repeated)
-		return db_time_parse(sheet->table, declaration, text, sheet->zone, ret);
-	return db_value_parse(sheet->table, declaration, word_of(declaration, text), ret);
+	if (declaration->repeated && *text == '{')
+		return array_read(sheet, declaration, text, ret);
+	return single_read(sheet, declaration, text, ret);
 }
 
 /* Spaces around text are data, unless the header or a value that is no text has some too. */
@@ -425,6 +515,7 @@ int db_sheet_open(struct db_sheet **ret, const struct db_table *table, FILE *fil
 	sheet->table = table;
 	sheet->skip = &options->skip;
 	sheet->zone = options->zone;
+	sheet->is_verbatim = options->verbatim;
 	if (options->decimal)
 		sheet->mark = db_decimal_mark(options->decimal);
 	sheet->header =

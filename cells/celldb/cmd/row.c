@@ -467,6 +467,8 @@ int db_put(struct command *command, const struct options *options)
 				    "--encoding and --skip are for rows from stdin");
 	if (options->decimal && !options->csv)
 		return command_fail(command, CELL_INVALID_ARGUMENT, "--decimal needs --csv");
+	if (options->verbatim && !options->csv)
+		return command_fail(command, CELL_INVALID_ARGUMENT, "--verbatim needs --csv");
 	if (options->zone && !options->csv)
 		return command_fail(command, CELL_INVALID_ARGUMENT, "--zone needs --csv");
 	if (options->zone && zone_check(options->zone, &command->error) < 0)

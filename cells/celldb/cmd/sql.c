@@ -256,8 +256,8 @@ static void others_note(const struct sql *sql)
 
 		if (!db_engine_lists(call, engine, &report))
 			continue;
-		for (size_t i = 0; i < report.n_tables; i++) {
-			const char *name = report.tables[i].name;
+		for (size_t i = 0; i < report.n_tables + report.n_external; i++) {
+			const char *name = db_engine_table(&report, i)->name;
 
 			if (is_named(sql->text, name) && !meant(sql, name, NULL))
 				command_note(

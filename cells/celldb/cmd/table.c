@@ -126,6 +126,14 @@ bool db_engine_lists(struct cell_call *call, const struct facts *engine,
 			       &(struct database_status_request){ 0 }, ret) == 0;
 }
 
+const struct database_table *db_engine_table(const struct database_status_report *report,
+					     size_t i)
+{
+	if (i < report->n_tables)
+		return &report->tables[i];
+	return &report->external[i - report->n_tables];
+}
+
 /* Ask the other engines that run, or ONLY that one. The call has the error for a miss. */
 static int other_find(struct db_table *ret, struct command *command, const struct facts *only,
 		      const char *store, const char *name)
@@ -140,8 +148,8 @@ static int other_find(struct db_table *ret, struct command *command, const struc
 
 		if ((only && engine != only) || !db_engine_lists(call, engine, &report))
 			continue;
-		for (size_t i = 0; i < report.n_tables; i++) {
-			const struct database_table *it = &report.tables[i];
+		for (size_t i = 0; i < report.n_tables + report.n_external; i++) {
+			const struct database_table *it = db_engine_table(&report, i);
 
 			if (strcmp(it->name, name) != 0 ||
 			    (*store && strcmp(it->store, store) != 0))

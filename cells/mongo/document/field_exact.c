@@ -128,6 +128,14 @@ bool field_decimal_is_real(const char *text, double real)
 	       cell_decimal_compare(stored, shown) == 0;
 }
 
+bool field_integer_loses_digits(const bson_iter_t *at, bool is_float)
+{
+	const int64_t whole = bson_iter_as_int64(at);
+	const double real = is_float ? (double)(float)whole : (double)whole;
+
+	return BSON_ITER_HOLDS_INT(at) && (real >= 0x1p63 || (int64_t)real != whole);
+}
+
 bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *member)
 {
 	char text[BSON_DECIMAL128_STRING];
@@ -140,6 +148,10 @@ bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *
 			member->kind == CELL_COLUMN_FLOAT) &&
 		       !field_decimal_is_real(text, strtod(text, NULL));
 	}
+	if (BSON_ITER_HOLDS_INT(at))
+		return (member->kind == CELL_COLUMN_DOUBLE ||
+			member->kind == CELL_COLUMN_FLOAT) &&
+		       field_integer_loses_digits(at, member->kind == CELL_COLUMN_FLOAT);
 	if (!bson_iter_recurse(at, &inner))
 		return false;
 	while (bson_iter_next(&inner)) {

@@ -19,3 +19,5 @@ int field_exact_read(const bson_iter_t *at, const struct field *field, struct va
 bool field_decimal_is_real(const char *text, double real);
 /* Whether AT has a Decimal128 that would lose digits in a double of the nested MEMBER. */
 bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *member);
+/* Whether AT is an integer that a double, or a float, cannot hold. */
+bool field_integer_loses_digits(const bson_iter_t *at, bool is_float);

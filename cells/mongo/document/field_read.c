@@ -129,6 +129,8 @@ static bool real_read(const bson_iter_t *at, enum table_column_type type, struct
 		return false;
 	if (BSON_ITER_HOLDS_DECIMAL128(at) && !field_decimal_is_real(text, ret->real))
 		return false;
+	if (field_integer_loses_digits(at, type == TABLE_COLUMN_TYPE_FLOAT))
+		return false;
 	if (type == TABLE_COLUMN_TYPE_DOUBLE)
 		return true;
 	if (isfinite(ret->real) && fabs(ret->real) > (double)FLT_MAX)
@@ -301,10 +303,11 @@ int field_read(const bson_iter_t *at, const struct field *field, struct value *r
 	if (field_is_exact(field))
 		return exact_read(at, field, ret, arena, err);
 	if (field->form == FORM_NESTED && field_nested_loses_digits(at, field->shape))
-		return cell_fail(err, CELL_FAILED_PRECONDITION,
-				 "field '%s' has a decimal that does not fit a double; "
-				 "make that member a const char *",
-				 field->name);
+		return cell_fail(
+			err, CELL_FAILED_PRECONDITION,
+			"field '%s' has a decimal that does not fit a double, or such "
+			"an integer; make that member a const char * or an int64_t",
+			field->name);
 	if (field->form == FORM_NESTED)
 		return nested_field_read(at, field, ret, arena, err);
 	if (field->column->repeated)

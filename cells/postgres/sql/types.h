@@ -52,6 +52,7 @@ struct type {
 	const char *base; /* the same behind domains; NULL = NAME */
 	int32_t modifier; /* of a table's column: its length or digits, in the server's form
 			   */
+	uint8_t money_digits; /* of a table's column: the fraction of the server's currency */
 };
 
 #define JSON_TYPE_OID 114

@@ -4,6 +4,7 @@
 
 #include <cell/internal/table/value_decimal.h>
 #include <stdio.h>
+#include <string.h>
 
 static int decimal_check(const struct type *type, const struct table_column *column,
 			 const struct value *value, struct cell_error *err)
@@ -38,11 +39,28 @@ static bool loses_spaces(const struct type *type, const struct value *value)
 	return n_characters > (size_t)length;
 }
 
+static bool money_rounds(const struct type *type, const struct value *value)
+{
+	const uint8_t *point = value->len ? memchr(value->bytes, '.', value->len) : NULL;
+	char numeric[sizeof "numeric(19,255)"];
+
+	if (!point || (strcmp(type_base(type), "money") != 0 &&
+		       strcmp(type_base(type), "money[]") != 0))
+		return false;
+	/* In some locales a point parts the thousands: 1.234,56. */
+	if (*value->bytes != '{' &&
+	    memchr(point, ',', (size_t)(value->bytes + value->len - point)))
+		return false;
+	(void)snprintf(numeric, sizeof numeric, "numeric(19,%u)", type->money_digits);
+	return type_name_rounds(numeric, value->bytes, value->len);
+}
+
 static int text_check(const struct type *type, const struct table_column *column,
 		      const struct value *value, struct cell_error *err)
 {
 	if ((type->codec == TYPE_AS_TEXT || type->codec == TYPE_NUMERIC) &&
-	    type_name_rounds(type_base(type), value->bytes, value->len))
+	    (type_name_rounds(type_base(type), value->bytes, value->len) ||
+	     money_rounds(type, value)))
 		return cell_fail(err, CELL_OUT_OF_RANGE,
 				 "%.60s: a fraction does not fit %.60s; round it first",
 				 column->name, type_base(type));

@@ -31,13 +31,13 @@ static int kind_read(struct db *db, const char *table, const char *column, const
 	return r;
 }
 
-enum { NAME, TYPE, IS_NULLABLE, HAS_DEFAULT, IS_GENERATED };
+enum { NAME, TYPE, IS_NULLABLE, HAS_DEFAULT, IS_GENERATED, DEFAULT_TEXT };
 
-/* A key is the rowid if it has no index. A NULL in another key fails when it is read. */
+/* A NULL in a key fails when it is read. */
 static const char columns_sql[] =
-	"SELECT name, type, NOT \"notnull\" AND NOT pk, dflt_value NOT NULL OR hidden OR "
-	"(pk AND NOT EXISTS (SELECT 1 FROM pragma_index_list(?1) WHERE origin = 'pk')), hidden "
-	"FROM pragma_table_xinfo(?1)";
+	"SELECT name, type, NOT \"notnull\" AND NOT pk, dflt_value NOT NULL OR hidden OR " DESCRIBE_IS_ROWID
+	", hidden, CASE WHEN " DESCRIBE_IS_ROWID " THEN 'rowid' "
+	"WHEN upper(dflt_value) <> 'NULL' THEN dflt_value END FROM pragma_table_xinfo(?1)";
 
 static int column_read(struct db *db, const char *table, const struct query_value *row,
 		       struct external_column *ret)
@@ -60,6 +60,8 @@ static int column_read(struct db *db, const char *table, const struct query_valu
 					 .has_default = row[HAS_DEFAULT].integer,
 					 .is_serial = is_serial,
 					 .own = facts };
+	if (row[DEFAULT_TEXT].kind != QUERY_VALUE_KIND_NONE)
+		ret->default_text = db_text_of(row[DEFAULT_TEXT]);
 	if (!facts->is_generated)
 		return kind_read(db, table, ret->name, &facts->kind);
 	ret->type = "generated";

@@ -17,3 +17,7 @@ int describe_collation_differs(struct db *db, const char *table, const char *ind
 
 /* Fill in TABLE, which has its name. */
 int describe_table(struct db *db, struct external_table *table);
+
+/* For a row of pragma_table_xinfo(?1). A key is the rowid if it has no index. */
+#define DESCRIBE_IS_ROWID                                                                    \
+	"(pk AND NOT EXISTS (SELECT 1 FROM pragma_index_list(?1) WHERE origin = 'pk'))"

@@ -186,6 +186,14 @@ int rows_value(struct db *db, sqlite3_value *in, const struct table_column *colu
 			 schema_type_print(column, db->env.arena));
 }
 
+static bool is_exact_real(int64_t whole, const struct table_column *column)
+{
+	const double real = column->type == TABLE_COLUMN_TYPE_FLOAT ? (double)(float)whole
+								    : (double)whole;
+
+	return real < 0x1p63 && (int64_t)real == whole;
+}
+
 int rows_stored(struct db *db, sqlite3_value *in, const struct table_column *column,
 		struct value *ret)
 {
@@ -193,6 +201,12 @@ int rows_stored(struct db *db, sqlite3_value *in, const struct table_column *col
 	    sqlite3_value_type(in) == SQLITE_FLOAT &&
 	    types_read_real_decimal(ret, sqlite3_value_double(in), db->env.arena) == 0)
 		return 0;
+	if (value_kind_of(column->type) == VALUE_REAL &&
+	    sqlite3_value_type(in) == SQLITE_INTEGER &&
+	    !is_exact_real(sqlite3_value_int64(in), column))
+		return cell_fail(db->env.err, CELL_OUT_OF_RANGE,
+				 "column '%s' has an integer that %s would round",
+				 column->name, schema_type_print(column, db->env.arena));
 	return rows_value(db, in, column, ret);
 }
 

@@ -14,6 +14,7 @@ struct binding {
 	struct store *store;
 	const char *get, *insert, *delete; /* by the primary key */
 	const char *update_verb;
+	int64_t last_rowid; /* that default(database()) has given; only the loop uses it */
 };
 
 static inline struct store *rows_store(const struct driver_view *view)

@@ -1,5 +1,6 @@
 #include "sealed_ids.h"
 #include "table_column.h"
+#include "table_default.h"
 #include "table_violation.h"
 #include "table_time.h"
 #include "tables.h"
@@ -75,6 +76,7 @@ int table_complete(const struct cell_table *table, void *row, struct cell_error 
 
 	for (size_t i = 0; i < table->n_columns && r == 0; i++)
 		if (!(table->columns[i].flags & CELL_COLUMN_COMPUTED) &&
+		    !column_has_database_default(&table->columns[i]) &&
 		    table_column_is_lacking(&table->columns[i], row))
 			r = column_complete(&table->columns[i], row, err);
 	return r;
@@ -186,6 +188,7 @@ static uint64_t number_wants(const struct cell_table *table, const void *row)
 
 	for (size_t i = 0; i < table->n_columns && i < 64; i++)
 		if (table->columns[i].flags & CELL_COLUMN_SERIAL &&
+		    table->columns[i].has_offset == UINT32_MAX &&
 		    number_is_zero(&table->columns[i], row))
 			wants |= UINT64_C(1) << i;
 	return wants;
@@ -197,6 +200,8 @@ int table_column_default(struct cell_call *call, const struct cell_table *table,
 	int64_t number;
 	int r;
 
+	if (column_has_database_default(column))
+		return table_defaults_fetch(call, table, column, row);
 	if (!(column->flags & CELL_COLUMN_SERIAL))
 		return column_complete(column, row, &call->root->error);
 	r = serial_next_unused(call, table, column, n_more, &number);
@@ -217,12 +222,13 @@ int table_column_default(struct cell_call *call, const struct cell_table *table,
 
 static int number_row(struct cell_call *call, const struct cell_table *table, void *row)
 {
-	int r = 0;
+	int r = table_defaults_fetch(call, table, NULL, row);
 
 	for (size_t i = 0; r == 0 && i < table->n_columns; i++) {
 		const struct cell_column *column = &table->columns[i];
 
-		if (column->flags & CELL_COLUMN_SERIAL && number_is_zero(column, row))
+		if (column->flags & CELL_COLUMN_SERIAL &&
+		    !column_has_database_default(column) && number_is_zero(column, row))
 			r = table_column_default(call, table, column, row, 0);
 	}
 	return r;

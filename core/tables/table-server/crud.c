@@ -110,6 +110,12 @@ static void put_list(struct text *out, const struct crud *crud, const char *cons
 
 		text_put(out, "\tif (range.n_from == %zu && ", i);
 		switch (c->member.kind) {
+		case CELL_MEMBER_STRUCT:
+			text_put(
+				out,
+				"__builtin_memcmp(from->%s.limbs, (const uint8_t[sizeof from->%s.limbs]){ 0 }, sizeof from->%s.limbs) != 0)\n",
+				name, name, name);
+			break;
 		case CELL_MEMBER_TEXT:
 		case CELL_MEMBER_CHARS: text_put(out, "*from->%s)\n", name); break;
 		case CELL_MEMBER_BYTES: text_put(out, "from->n_%s)\n", name); break;

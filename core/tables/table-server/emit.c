@@ -4,6 +4,7 @@
 #include "types.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/database_default.h>
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
 #include <inttypes.h>
@@ -56,15 +57,17 @@ static const char *const kinds[] = {
 
 static void put_flags(struct text *out, const struct table_column *c, bool has_leader)
 {
+	/* See COLUMN_DATABASE_DEFAULT. */
+	const bool asks_database = strcmp(c->fallback, FALLBACK_DATABASE) == 0;
 	const struct {
 		bool is_set;
 		const char *name;
 	} flags[] = {
 		{ c->repeated, "REPEATED" },
-		{ c->serial, "SERIAL" },
+		{ c->serial || asks_database, "SERIAL" },
 		{ *c->computed, "COMPUTED" },
 		{ strcmp(c->fallback, "now()") == 0, "NOW" },
-		{ strcmp(c->fallback, "uuid()") == 0, "UUID" },
+		{ strcmp(c->fallback, "uuid()") == 0 || asks_database, "UUID" },
 		{ has_leader, "HAS_LEADER" },
 		{ c->secret, "SECRET" },
 		{ c->type == TABLE_COLUMN_TYPE_TIME, "TIME" },

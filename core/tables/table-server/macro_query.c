@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/signature.h>
 #include <cell/internal/text.h>
@@ -175,6 +176,19 @@ static int check_one_store(struct signature *q, const struct named *named,
 	return 0;
 }
 
+static bool is_external(struct signature *q, const char *name)
+{
+	struct signature_table *tables;
+	size_t n;
+
+	if (signature_tables(q, &tables, &n))
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(tables[i].table.name, name) == 0)
+			return table_is_external(&tables[i].table);
+	return false;
+}
+
 static void warn_whole(struct signature *q, const struct query_whole_read *read)
 {
 	struct strbuf index = strbuf_new(cell_arena(cell_macro_call(q->work)));
@@ -185,7 +199,15 @@ static void warn_whole(struct signature *q, const struct query_whole_read *read)
 		return;
 	cell_macro_warn(q->work, q->mine, "'%s' reads all of table %s for want of an index",
 			q->function->name, read->table);
-	cell_macro_note(q->work,
+	if (is_external(q, read->table))
+		cell_macro_note(
+			q->work,
+			"the table is external: its owner must have an index on (%s), "
+			"and only then can its struct have [[%s::index(%s)]]",
+			index.text, q->mine->ns, index.text);
+	else
+		cell_macro_note(
+			q->work,
 			"add [[%s::index(%s)]] to the table's struct, beside %s::table",
 			q->mine->ns, index.text, q->mine->ns);
 	cell_macro_note(q->work,

@@ -40,6 +40,10 @@ static const char *print_column(const struct migration *m, const struct migratio
 		return cell_arena_printf(arena, "made column %s of table %s required", after->name,
 					 table);
 	case MIGRATION_SET_FALLBACK:
+		if (strcmp(before->fallback, after->fallback) == 0)
+			return cell_arena_printf(arena, "inserts %s column %s of table %s",
+						 after->serial ? "now number" : "no longer number",
+						 after->name, table);
 		return cell_arena_printf(arena, "changed the default of column %s of table %s",
 					 after->name, table);
 	case MIGRATION_SET_COMPUTED:

@@ -6,6 +6,7 @@
 #include <cell/internal/facts.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/table/database_default.h>
 #include <cell/internal/table/rename.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/former.h>
@@ -123,6 +124,8 @@ static const char *function_of(const struct macro_value *value, const char *text
 		text = value->text;
 	if (strcasecmp(text, "now()") == 0)
 		return "now()";
+	if (strcmp(text, FALLBACK_DATABASE) == 0)
+		return FALLBACK_DATABASE;
 	return strcasecmp(text, "uuid()") == 0 ? "uuid()" : NULL;
 }
 
@@ -149,6 +152,12 @@ static int read_default(struct read *read, struct read_column *c)
 			read, at, value, c, "has NULL as its default",
 			"leave the default out: a member with 'has_x' before it defaults to "
 			"NULL");
+	if (function && strcmp(function, FALLBACK_DATABASE) == 0) {
+		if (read->external)
+			return 0;
+		return default_wrong(read, at, value, c, "is not in an external table",
+				     "give the default itself; see cell-external(7)");
+	}
 	if (function && strcmp(function, "now()") == 0) {
 		if (c->member.kind == CELL_MEMBER_INT64)
 			return 0;

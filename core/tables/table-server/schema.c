@@ -1,5 +1,6 @@
 #include <cell/bytes.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/database_default.h>
 #include <cell/internal/table/schema.h>
 
 #include <sodium.h>
@@ -86,7 +87,8 @@ static int read_fallback(struct schema *schema, struct schema_column *column,
 	const char *text = told->fallback, *table = schema->told->name;
 	int r;
 
-	if (!*text)
+	/* The program fetches the database's default before it inserts. */
+	if (!*text || strcmp(text, FALLBACK_DATABASE) == 0)
 		return 0;
 	if (strcmp(text, "now()") == 0) {
 		if ((told->type != TABLE_COLUMN_TYPE_INT64 &&

@@ -15,6 +15,12 @@ setup_file() {
 		#include <cell/time.h>
 		struct [[db::table]] item { [[db::key]] uint64_t id; const char *name; double unit_price; };
 		struct [[db::table]] visit { [[db::key]] uint64_t id; bool paid; cell_time at; };
+		struct [[db::table]] file {
+			[[db::key]] uint64_t id;
+			size_t n_data;   const uint8_t *data;
+			size_t n_words;  const char *const *words;
+			size_t n_flags;  const bool *flags;
+		};
 		struct [[db::table]] tag { [[db::key]] const char *name; };
 		struct [[db::table]] part {
 			[[db::key, db::serial]]                uint64_t id;
@@ -210,4 +216,18 @@ cell db put: 2 rows have the key of an earlier one; the last row with a key wins
 	refused 2 repeat visit 'id,paid,at\n1,t,2031-10-26 02:30\n' --csv --zone Europe/Rome
 	refused 2 Mars visit 'id,paid,at\n1,t,2031-05-06\n' --csv --zone Mars/Olympus
 	refused 2 paid visit 'id,paid,at\n1,tr,2031-05-06\n' --csv
+}
+
+@test "CSV from psql has bytes, arrays and apostrophes of its own" {
+	cell db put file --csv <<-'CSV'
+		id,data,words,flags
+		1,\x00ff,"{a,""b, \""c\"""",""NULL""}","{t,f}"
+		2,\x,{},{}
+	CSV
+	[ "$(cell db get file 1 --json | jq -c '[.data, .words, .flags]')" = '["AP8=",["a","b, \"c\"","NULL"],[true,false]]' ]
+	for array in '{a,NULL}' '{{a},{b}}' '{a' '{a,}' '{a}b'; do
+		refused 2 'not an array' file "id,data,words,flags\n3,0x,\"$array\",{}\n" --csv
+	done
+	put item "id,name,unit_price\n1,'-5,0\n" --csv --verbatim
+	[ "$(cell db get item 1 --json | jq -r .name)" = "'-5" ]
 }

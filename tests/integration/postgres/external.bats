@@ -272,3 +272,19 @@ has_waiter() { [ "$(sql 'SELECT count(*) FROM pg_locks WHERE NOT granted')" = 1 
 	HOW=late ./shop
 	[ "$(sql 'TABLE seat')" = 2 ]
 }
+
+@test "a grant on the struct's columns is enough to read" {
+	sql "CREATE ROLE guest LOGIN; GRANT USAGE ON SCHEMA \"Sales\" TO guest; GRANT SELECT (id, cents) ON $bill TO guest"
+	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
+	run ! build "$key int32_t cents;"
+	[[ $output == *"GRANT SELECT (xmin) ON $bill TO guest"* ]]
+	sql "GRANT SELECT (xmin) ON $bill TO guest"
+	run ! build "$all"
+	[[ $output == *"column 'twice' of table"*'may not be read'* ]]
+	cell postgres pull | grep -q 'You may not read the column "note"'
+	build "$key int32_t cents;" 'uint64_t n = 0; struct bill_cursor all = bill_each(call);
+		while (bill_next(&all)) n++;
+		err = err ?: bill_end(&all);
+		printf("%d %d", row.cents, (int)n);'
+	[ "$(./shop)" = '5 2' ]
+}

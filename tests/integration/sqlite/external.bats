@@ -224,3 +224,61 @@ remove() {
 	CHANGE="sqlite3 -cmd '.timeout 60000' $(cell sqlite path shop) <change.sql" run -0 ./shop
 	[ "$output" = 'ABa ABa a OUT_OF_RANGE' ]
 }
+
+@test "pulled structs get the database's numbers, defaults and decimals" {
+	sql "CREATE TABLE note (id INTEGER PRIMARY KEY, made DATETIME NOT NULL DEFAULT CURRENT_TIMESTAMP,
+		state TEXT DEFAULT \"new\", ok BOOL NOT NULL DEFAULT 1, price NUMERIC(10,2) NOT NULL DEFAULT 0.5);
+		INSERT INTO note (id) VALUES (7);
+		CREATE TABLE big (id INTEGER PRIMARY KEY, x NUMERIC NOT NULL); INSERT INTO big VALUES (1, 9007199254740993)"
+	cell sqlite pull note big >tables.h
+	echo '#include "tables.h"
+		#include <stdio.h>
+		[[sqlite::atomic]] static int two(struct cell_call *call, struct note *last)
+		{ return note_insert(call, &(struct note){ 0 }) ?: note_insert(call, last); }
+		int main(void) { struct cell_call *call = cell_open("shop"); struct note last = { .has_ok = true };
+			int err = two(call, &last);
+			if (!err) printf("%d %s %s", (int)last.id, last.state, cell_status_name(big_get(call, 1, &(struct big){ 0 })));
+			return cell_exit(call, err); }' >shop.c
+	cellc $flags -o shop shop.c $libs
+	grep -q 'cell_decimal price' tables.h
+	[ "$(./shop)" = '9 new DATA_LOSS' ]
+	[ "$(sql "SELECT id, made > '2000', state, ok, price FROM note" | xargs)" = '7|1|new|1|0.5 8|1|new|1|0.5 9|1|new|0|0.5' ]
+}
+
+@test "cell db reads and writes an external table, and a query gets advice that fits it" {
+	more='[[sqlite::query("SELECT count(*) FROM bill WHERE cents = 5")]] int n(struct cell_call *call, int64_t *ret);' run ! view "$all"
+	[[ $output == *'its owner must have an index on (cents)'* ]]
+	view "$all"
+	printf 'id,is_default,cents,client\n2,t,9,\n' | cell db put shop/bill --csv
+	[ "$(cell db get bill 2 --json | jq .cents)" = 9 ]
+	run ! cell db export --sqlite all.db sqlite:shop/bill
+	[[ $output == *'use: cell db scan sqlite:shop/bill --csv'* ]]
+	run cell db drop -f sqlite:shop/bill
+	[ "$(rows)" = '1|1|5|first|10|1 2|1|9||18|' ]
+}
+
+@test "health names each changed column of a running program, also after a backup" {
+	rm "$(dirname "$(cell sqlite path shop)")/../../deployed"
+	printf '[cell]\nname = shop\nexec = build/shop\n[uses]\nsqlite = app macro\n' >shop.cell
+	sql 'CREATE TABLE rate (percent DECIMAL PRIMARY KEY, name TEXT NOT NULL); INSERT INTO rate VALUES (7, '\''low'\'')'
+	echo '#include <cell/cell.h>
+		#include <cell/decimal.h>
+		[[cell::service("shop")]];
+		struct [[sqlite::table(external = true)]] client { [[sqlite::key]] int64_t id; const char *name; };
+		struct [[cell::message, sqlite::crud, sqlite::table(external = true)]] rate {
+			[[sqlite::key]] cell_decimal percent; const char *name; };' >main.c
+	echo 'include $(shell cellc --makefile)' >Makefile
+	make -s
+	cell -q run .
+	cell call shop list_rate '{}' | grep -q low
+	cell -q backup -f node.tar
+	sql 'ALTER TABLE client RENAME name TO title; ALTER TABLE rate RENAME name TO title'
+	until_so 60 health_says 'also changed: '
+}
+
+@test "dropped tells of a column that an adopted table has never declared" {
+	echo '#include <cell/cell.h>
+		struct [[sqlite::table, sqlite::dropped("photo")]] client { [[sqlite::key]] int64_t id; const char *name; };' >own.c
+	run -0 cellc $flags -c own.c
+	[[ $output == *"never had a member 'photo'"* ]]
+}

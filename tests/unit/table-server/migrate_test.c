@@ -266,7 +266,7 @@ static struct {
 	{ { .columns = { ID } },
 	  { .columns = { COLUMN("id", UINT64, .serial = true) } },
 	  17,
-	  "changed the default of column id of table account",
+	  "inserts now number column id of table account",
 	  "" },
 	/* --- indexes and keys --- */
 	{ { .columns = { ID, OWNER } },

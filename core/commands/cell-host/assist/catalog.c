@@ -7,6 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/elf_section.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/table/database_default.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/schema.h>
@@ -71,6 +72,8 @@ static bool columns_complete(struct cell_column *columns, struct schema *schema)
 			(it->computed ? CELL_COLUMN_COMPUTED : 0) |
 			(it->fallback == SCHEMA_FALLBACK_NOW ? CELL_COLUMN_NOW : 0) |
 			(it->fallback == SCHEMA_FALLBACK_UUID ? CELL_COLUMN_UUID : 0);
+		if (strcmp(it->told->fallback, FALLBACK_DATABASE) == 0)
+			columns[i].flags |= COLUMN_DATABASE_DEFAULT;
 		if (it->fallback != SCHEMA_FALLBACK_VALUE || it->value.kind == VALUE_NULL)
 			continue;
 		columns[i].fallback = fallback_make(&columns[i], &it->value, &schema->arena);

@@ -2,7 +2,9 @@
 #include "inside.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/driver/external.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/database_default.h>
 #include <cell/internal/table/external.h>
 #include <cell/internal/table/seal.h>
 #include <database.cell.h>
@@ -52,6 +54,53 @@ static int on_raise_serial(struct cell_call *call, void *self,
 
 	return serial_open(&s, in->table, in->column, &view, &column)
 		       ?: s.driver->ops->raise(&s, view->now, column, in->first);
+}
+
+/* Set IS_WANTED for each column whose number IN lists. */
+static int wanted_read(struct cell_call *call, const struct driver_view *view,
+		       const struct table_get_request *in, bool *is_wanted)
+{
+	struct value numbers = { .kind = VALUE_LIST, .bytes = in->key, .len = in->n_key };
+	struct value number;
+
+	while (value_next(&numbers, TABLE_COLUMN_TYPE_UINT32, &number)) {
+		const int i = schema_column_by_number(view->schema, (uint32_t)number.natural);
+
+		if (i < 0 || !view->is_external ||
+		    strcmp(view->columns[i].told->fallback, FALLBACK_DATABASE) != 0)
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "%s: column %u has no default of the database",
+					   view->name, (unsigned)number.natural);
+		is_wanted[i] = true;
+	}
+	if (!memchr(is_wanted, true, view->schema->n_columns))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%s: no column is named",
+				   view->name);
+	return 0;
+}
+
+static int on_defaults(struct cell_call *call, void *self, const struct table_get_request *in,
+		       struct table_get_reply *out)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self };
+	const struct driver_env env = driver_env_of(call, self);
+	bool is_wanted[SCHEMA_COLUMNS_MAX] = { 0 };
+	DRIVER_VIEW *view = NULL;
+	struct cell_bytes encoded;
+	struct value *row = NULL;
+	int r = driver_open(&s) ?: driver_view_find(&s, in->table, &view);
+
+	if (!r)
+		r = driver_check_write(&s, view) ?: wanted_read(call, view, in, is_wanted);
+	if (!r)
+		r = driver_row_new(&env, view, &row);
+	if (!r)
+		r = s.driver->ops->external->defaults(&s, view, is_wanted, row);
+	if (!r)
+		r = driver_row_encode(&env, view, row, &encoded);
+	if (!r)
+		*out = (struct table_get_reply){ .row = encoded.at, .n_row = encoded.len };
+	return r;
 }
 
 static int on_describe(struct cell_call *call, void *self, const struct table_table_ref *in,
@@ -114,6 +163,23 @@ static int tables_describe(struct cell_call *call, struct driver *driver,
 	return r;
 }
 
+static int externals_describe(struct cell_call *call, struct database_status_report *out)
+{
+	struct external_declared *all = NULL;
+	size_t n = 0;
+	int r = driver_external_list(call, &all, &n);
+
+	for (size_t i = 0; !r && i < n; i++) {
+		const struct database_table it = { .store = all[i].store,
+						   .name = all[i].table,
+						   .place = all[i].name,
+						   .versions = all[i].n_versions };
+
+		r = cell_append(call, out->n_external, out->external, it);
+	}
+	return r;
+}
+
 static int on_status(struct cell_call *call, void *self,
 		     const struct database_status_request *,
 		     struct database_status_report *out)
@@ -121,7 +187,7 @@ static int on_status(struct cell_call *call, void *self,
 	struct driver *driver = self;
 	const char *trouble = NULL;
 
-	if (tables_describe(call, driver, out))
+	if (tables_describe(call, driver, out) || externals_describe(call, out))
 		trouble = cell_error(call)->text;
 	else if (driver->ops->trouble)
 		trouble = driver->ops->trouble(call, driver);
@@ -143,4 +209,5 @@ const struct database_handlers driver_database = {
 	.describe = on_describe,
 	.raise_serial = on_raise_serial,
 	.pull = driver_on_pull,
+	.defaults = on_defaults,
 };

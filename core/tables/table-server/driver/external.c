@@ -6,6 +6,8 @@
 #include "../rules_inside.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/deployed_mark.h>
+#include <cell/internal/strbuf.h>
 
 /* Nothing tells when a program outside the node ends. It counts so long after a request. */
 #define OUTSIDE_MS (10 * 60 * 1000)
@@ -28,6 +30,14 @@ static int live_check(struct driver_session *s, const struct schema *declared,
 	r = external_check(s->driver, declared, &live,
 			   driver_place(s->call, s->driver, table), cell_arena(s->call), ret);
 	return r ? no_memory(cell_error_slot(s->call), "table %s", table->name) : 0;
+}
+
+/* Only a running engine sees the owner's changes. So it must return after a backup or a boot.
+ */
+static void keep_running(void)
+{
+	if (!deployed_mark_exists())
+		(void)deployed_mark_put(NULL);
 }
 
 /* ---- a build, a deploy or a start ---- */
@@ -98,6 +108,8 @@ int driver_external_provision(struct driver_provision *p)
 	}
 	if (r || p->only_check || p->is_dry)
 		return r;
+	if (!driver_provision_is_compiling(p) && !cell_call_peer(p->call)->is_outside)
+		keep_running();
 	return driver_external_save(p->call, p->after, p->body);
 }
 
@@ -198,7 +210,20 @@ void driver_external_deinit(struct driver *driver)
 struct look {
 	struct cell_error trouble; /* the first */
 	uint64_t digest;           /* of their types */
+	struct strbuf others;      /* the places of further faults */
+	bool has_uses;
 };
+
+static void trouble_add(struct look *look, const struct schema *declared, const char *who,
+			const struct external_fault *fault)
+{
+	if (!look->trouble.code)
+		(void)cell_fail(&look->trouble, CELL_FAILED_PRECONDITION, "%s: %s", who,
+				fault->text);
+	else
+		strbuf_put(&look->others, "%s%s%s%s", look->others.len ? ", " : "",
+			   declared->told->name, *fault->member ? "." : "", fault->member);
+}
 
 /* WHO uses DECLARED. */
 static int use_look(struct driver_session *s, const struct schema *declared, const char *who,
@@ -208,11 +233,11 @@ static int use_look(struct driver_session *s, const struct schema *declared, con
 	int r = live_check(s, declared, &report);
 
 	look->digest += report.digest;
-	for (size_t i = 0; !look->trouble.code && i < report.n; i++)
+	look->has_uses = true;
+	for (size_t i = 0; i < report.n; i++)
 		if (!report.faults[i].only_inserts ||
 		    driver_external_inserts(s->call, declared))
-			(void)cell_fail(&look->trouble, CELL_FAILED_PRECONDITION, "%s: %s",
-					who, report.faults[i].text);
+			trouble_add(look, declared, who, &report.faults[i]);
 	return r;
 }
 
@@ -298,7 +323,10 @@ static int all_look(struct cell_call *call, struct driver *driver, struct look *
 
 	if (r)
 		return r;
-	return instances_look(&s, &all, look) ?: outside_look(&s, look);
+	r = instances_look(&s, &all, look);
+	if (look->has_uses)
+		keep_running();
+	return r ?: outside_look(&s, look);
 }
 
 static bool look_is_due(struct cell_call *call, const struct driver *driver, uint64_t now_ms)
@@ -314,7 +342,7 @@ static bool look_is_due(struct cell_call *call, const struct driver *driver, uin
 const char *driver_external_trouble(struct cell_call *call, struct driver *driver)
 {
 	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
-	struct look look = { 0 };
+	struct look look = { .others = strbuf_new(cell_arena(call)) };
 
 	if (look_is_due(call, driver, began_ms) && all_look(call, driver, &look) == 0) {
 		const uint64_t pause_ms = (clock_ms(CLOCK_MONOTONIC) - began_ms) * LOOK_SHARE;
@@ -325,6 +353,12 @@ const char *driver_external_trouble(struct cell_call *call, struct driver *drive
 			driver_forget(driver, NULL, NULL);
 		driver->external.digest = look.digest;
 		driver->external.trouble = look.trouble;
+		if (look.others.len)
+			(void)cell_fail(&driver->external.trouble, look.trouble.code,
+					"%s; also changed: %s", look.trouble.text,
+					look.others.text);
+		/* The owner may change a table while no program calls. */
+		driver->was_used |= look.has_uses;
 		driver->external.due_ms =
 			began_ms + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
 	}

@@ -128,7 +128,8 @@ static int version_count(struct cell_call *call, const char *name,
 	it.store = cell_arena_strdup(cell_arena(call), schema->told->store);
 	it.schema = cell_arena_strdup(cell_arena(call), schema->told->schema);
 	it.name = cell_arena_strdup(cell_arena(call), external_table_name(schema->told));
-	if (!it.store || !it.schema || !it.name)
+	it.table = cell_arena_strdup(cell_arena(call), schema->told->name);
+	if (!it.store || !it.schema || !it.name || !it.table)
 		return no_memory(cell_error_slot(call), "the tables");
 	for (size_t i = 0; i < *n; i++) {
 		if (declared_compare(&(*all)[i], &it) == 0) {

@@ -318,6 +318,45 @@ static int remember(struct driver_provision *p, const struct schema *declared)
 	return ops_of(p)->remember(p, &current);
 }
 
+static bool has_column(const struct table_table *table, const char *name)
+{
+	for (size_t i = 0; i < table->n_columns; i++)
+		if (strcmp(table->columns[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* `dropped` may outlast its column, so an unknown name is no error. */
+static int undeclared_drops_note(struct driver_provision *p)
+{
+	const struct table_table *table = p->after->told;
+	const struct driver_filter filter = { .store = table->store, .name = table->name };
+	struct driver_record *records = NULL;
+	size_t n = 0;
+	int r;
+
+	if (!p->is_adopted || !table->n_dropped || p->former_name)
+		return 0;
+	r = driver_list(p->session, &filter, &records, &n);
+	for (size_t i = 0; !r && i < table->n_dropped; i++) {
+		const char *name = table->dropped[i];
+		bool was_declared = !schema_name_is_valid(name);
+
+		for (size_t k = 0; k < n; k++)
+			was_declared |= has_column(records[k].table, name);
+		if (was_declared)
+			continue;
+		r = driver_provision_changed(
+			p, cell_macro_printf(
+				   p->work,
+				   "the adopted table %s never had a member '%s', so no "
+				   "such column is dropped; to drop one, first build with "
+				   "a member for it",
+				   table->name, name));
+	}
+	return r;
+}
+
 static int provision_one(struct driver_provision *p)
 {
 	cell_cleanup(schema_freep) struct schema *declared = NULL;
@@ -351,6 +390,8 @@ static int provision_one(struct driver_provision *p)
 		r = p->before ? migrate(p) : create(p);
 	if (!r && !p->is_refused)
 		r = driver_adopted_check(p) ?: driver_provision_times(p);
+	if (!r && !p->is_refused)
+		r = undeclared_drops_note(p);
 	if (r || p->is_refused || p->is_dry)
 		return r;
 	return remember(p, declared);

@@ -18,9 +18,12 @@ struct external_column {
 	bool is_nullable;
 	bool has_default; /* of any kind: an insert may leave it out */
 	bool is_serial;   /* `next` of struct driver_ops can number it */
+	bool is_denied;   /* the database's user may not read it */
+	/* NULL, or the default that `defaults` evaluates, in the engine's words. */
+	const char *default_text;
 	/* The next three are for `pull`, and may be NULL. */
-	const char *fallback; /* "now()" or "uuid()", if its default means that */
-	const char *native;   /* the attribute that its member needs: "object_id" */
+	const char *time_attribute; /* that a cell_time needs: "timestamp(3)" */
+	const char *native;         /* the attribute that its member needs: "object_id" */
 	const char
 		*text_type; /* for type("…"), by which text views it if nothing else does */
 	const void *own;    /* the engine's, for `fit` */
@@ -77,11 +80,16 @@ struct driver_external_ops {
 				 const struct external_column *column);
 	/* May be NULL. Refuse a declaration for a reason of the engine's own. */
 	int (*check)(struct driver_session *s, const struct table_table *declared);
+	/* Evaluate the default of each column I that IS_WANTED[I] into ROW, which has NULLs.
+	 */
+	int (*defaults)(struct driver_session *s, const struct driver_view *view,
+			const bool *is_wanted, struct value *row);
 };
 
 /* An external table that programs have declared on this node. */
 struct external_declared {
 	const char *store, *schema, *name; /* the last two as in struct external_table */
+	const char *table;                 /* its name in Cell */
 	uint32_t n_versions;
 };
 
