@@ -454,6 +454,7 @@ help:
 #: make check-commits  compare 5,000 generated transactions with a model, on three engines
 #: make check-django  let Django migrate and write beside a program with external tables
 #: make check-cache   race a million writes against the cache, also with Redis
+#: make check-services  deploy unchanged Express, grpc-go, Django and memcached
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-search  kill search and its database 100 times, and compare the index with a new one
 #: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose

@@ -258,7 +258,10 @@ remove() {
 }
 
 @test "health names each changed column of a running program, also after a backup" {
+	# Only a call starts the cell, as on a node where nobody has run it.
 	rm "$(dirname "$(cell sqlite path shop)")/../../deployed"
+	cell -q disable sqlite
+	cell -q enable sqlite
 	printf '[cell]\nname = shop\nexec = build/shop\n[uses]\nsqlite = app macro\n' >shop.cell
 	sql 'CREATE TABLE rate (percent DECIMAL PRIMARY KEY, name TEXT NOT NULL); INSERT INTO rate VALUES (7, '\''low'\'')'
 	echo '#include <cell/cell.h>
