@@ -1,10 +1,12 @@
 #include "sealed_ids.h"
 #include "table_column.h"
+#include "table_default.h"
 #include "table_violation.h"
 #include "table_time.h"
-#include "tables.h"
+#include "txn_trial.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/write_flags.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -75,6 +77,7 @@ int table_complete(const struct cell_table *table, void *row, struct cell_error 
 
 	for (size_t i = 0; i < table->n_columns && r == 0; i++)
 		if (!(table->columns[i].flags & CELL_COLUMN_COMPUTED) &&
+		    !column_has_database_default(&table->columns[i]) &&
 		    table_column_is_lacking(&table->columns[i], row))
 			r = column_complete(&table->columns[i], row, err);
 	return r;
@@ -186,6 +189,7 @@ static uint64_t number_wants(const struct cell_table *table, const void *row)
 
 	for (size_t i = 0; i < table->n_columns && i < 64; i++)
 		if (table->columns[i].flags & CELL_COLUMN_SERIAL &&
+		    table->columns[i].has_offset == UINT32_MAX &&
 		    number_is_zero(&table->columns[i], row))
 			wants |= UINT64_C(1) << i;
 	return wants;
@@ -197,6 +201,8 @@ int table_column_default(struct cell_call *call, const struct cell_table *table,
 	int64_t number;
 	int r;
 
+	if (column_has_database_default(column))
+		return table_defaults_fetch(call, table, column, row);
 	if (!(column->flags & CELL_COLUMN_SERIAL))
 		return column_complete(column, row, &call->root->error);
 	r = serial_next_unused(call, table, column, n_more, &number);
@@ -217,12 +223,13 @@ int table_column_default(struct cell_call *call, const struct cell_table *table,
 
 static int number_row(struct cell_call *call, const struct cell_table *table, void *row)
 {
-	int r = 0;
+	int r = table_defaults_fetch(call, table, NULL, row);
 
 	for (size_t i = 0; r == 0 && i < table->n_columns; i++) {
 		const struct cell_column *column = &table->columns[i];
 
-		if (column->flags & CELL_COLUMN_SERIAL && number_is_zero(column, row))
+		if (column->flags & CELL_COLUMN_SERIAL &&
+		    !column_has_database_default(column) && number_is_zero(column, row))
 			r = table_column_default(call, table, column, row, 0);
 	}
 	return r;
@@ -245,10 +252,28 @@ static bool is_beside_stored_members(const struct cell_call *call)
 	return call_has_txn(call) && call->root->rt->loan;
 }
 
+/* A trigger may give the last write another key. The caller would never learn of that. */
+static int key_keep(struct cell_call *call)
+{
+	struct txn_write *write = call_txn(call)->last_write;
+	uint8_t *bytes = cell_arena_alloc(&call->root->tables->arena,
+					  write->len + WRITE_FLAG_BYTES_MAX);
+	uint8_t *end;
+
+	if (!bytes)
+		return table_txn_too_large(call);
+	end = write_flag_encode(mempcpy(bytes, write->bytes, write->len), WRITE_FLAG_KEEPS_KEY,
+				0);
+	write->bytes = bytes;
+	write->len = (size_t)(end - bytes);
+	return 0;
+}
+
 static int insert(struct cell_call *call, const struct cell_table *table, void *row,
 		  uint64_t wants, const struct table_write_hook *hook)
 {
-	int r = number_row(call, table, row);
+	struct known_traits traits;
+	int r = number_row(call, table, row) ?: table_traits(call, table, &traits);
 
 	if (r == 0)
 		r = table_complete(table, row, &call->root->error);
@@ -258,11 +283,13 @@ static int insert(struct cell_call *call, const struct cell_table *table, void *
 		r = table_check_free(call, table, row, wants);
 	if (r < 0)
 		return r;
-	if (call_has_txn(call))
-		return table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
-	return table_has_computed(table)
-		       ? table_insert_now(call, table, row)
-		       : table_write_now(call, table, TABLE_WRITE_KIND_INSERT, row);
+	if (call_has_txn(call)) {
+		r = table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
+		return r == 0 && traits.changes_rows ? key_keep(call) : r;
+	}
+	if (table_has_computed(table) || (traits.changes_rows && !hook))
+		return table_insert_now(call, table, row);
+	return table_write_now(call, table, TABLE_WRITE_KIND_INSERT, row);
 }
 
 int table_insert_hooked(struct cell_call *call, const struct cell_table *table, void *row,
