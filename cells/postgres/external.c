@@ -2,9 +2,9 @@
 
 #include "postgres.h"
 #include "sql/sql.h"
+#include "sql/type_name.h"
 
 #include <cell/cell.h>
-#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 
 /* The pg_class `t` that has the schema $1 and the name $2. It needs no privilege. */
@@ -40,7 +40,7 @@ static int memory_refuse(struct driver_session *s, const struct external_table *
 
 /* ---- one table ---- */
 
-/* A row's version is its xmin, which a view lacks, and which needs SELECT on the table. */
+/* A row's version is its xmin, which a view lacks, and which needs SELECT too. */
 static const char obstacle_sql[] = TABLE_SQL
 	"SELECT CASE WHEN relkind NOT IN ('r', 'p') THEN "
 	"'is not a table; a postgres::query can read a view' "
@@ -48,28 +48,42 @@ static const char obstacle_sql[] = TABLE_SQL
 	"'has tables that inherit from it, so its key is not unique' "
 	"WHEN NOT has_schema_privilege(relnamespace, 'USAGE') THEN "
 	"format('may not be read; run `GRANT USAGE ON SCHEMA %I TO %I`', $1, current_user) "
-	"WHEN NOT has_table_privilege(oid, 'SELECT') THEN "
+	"WHEN NOT has_any_column_privilege(oid, 'SELECT') THEN "
 	"format('may not be read; run `GRANT SELECT ON %I.%I TO %I`', $1, $2, current_user) "
+	"WHEN NOT has_column_privilege(oid, 'xmin', 'SELECT') THEN "
+	"format('hides the versions of its rows; run `GRANT SELECT (xmin) ON %I.%I TO %I`', "
+	"$1, $2, current_user) "
 	"END FROM t";
 
 /* A program takes several consecutive numbers at a time. */
 static const char defaults_sql[] = TABLE_SQL
 	"SELECT a.attname::text, EXISTS (SELECT FROM pg_sequence WHERE seqincrement = 1 AND "
 	"seqrelid = CASE a.attidentity WHEN '' THEN " DEFAULT_SEQUENCE_SQL
-	" ELSE " OWNED_SEQUENCE_SQL " END), CASE "
-	"WHEN e ~ '^(now[(][)]|CURRENT_TIMESTAMP([(][0-6][)])?|(clock|statement|transaction)_timestamp[(][)])$' "
-	"THEN 'now()' WHEN e ~ '^([a-z_]+[.])?(gen_random_uuid|uuid_generate_v4|uuidv4)[(][)]$' "
-	"THEN 'uuid()' END FROM t JOIN pg_attribute a ON a.attrelid = t.oid "
-	"LEFT JOIN pg_attrdef d ON (d.adrelid, d.adnum) = (a.attrelid, a.attnum), "
-	"pg_get_expr(d.adbin, d.adrelid) e WHERE a.attnum > 0 AND NOT a.attisdropped";
+	" ELSE " OWNED_SEQUENCE_SQL " END), CASE WHEN a.attidentity <> '' THEN "
+	"format('nextval(%L)', " OWNED_SEQUENCE_SQL
+	"::regclass) WHEN a.attgenerated = '' THEN "
+	"coalesce(pg_get_expr(d.adbin, d.adrelid), pg_get_expr(y.typdefaultbin, 0)) END, "
+	"NOT has_column_privilege(t.oid, a.attnum, 'SELECT') "
+	"FROM t JOIN pg_attribute a ON a.attrelid = t.oid JOIN pg_type y ON y.oid = a.atttypid "
+	"LEFT JOIN pg_attrdef d ON (d.adrelid, d.adnum) = (a.attrelid, a.attnum) "
+	"WHERE a.attnum > 0 AND NOT a.attisdropped";
 
-/* A row for each column of each index. */
+/*
+ * A row for each column of each index. A scan can use the column's collation, or "C" if it
+ * must ask for that. Only a collation that is not deterministic changes which values are
+ * equal.
+ */
 static const char indexes_sql[] = TABLE_SQL
-	"SELECT k.place, a.attname::text, i.indisunique, i.indisprimary FROM t "
+	"SELECT k.place, a.attname::text, i.indisunique AND (k.sorting = a.attcollation OR "
+	"coalesce(c.collisdeterministic, true)), i.indisprimary, o.opcdefault AND "
+	"(k.sorting = a.attcollation OR k.sorting = '\"C\"'::regcollation AND "
+	"(" SORTS_BY_BYTES ") IS NOT TRUE) FROM t "
 	"JOIN pg_index i ON i.indrelid = t.oid JOIN pg_class x ON x.oid = i.indexrelid "
 	"JOIN pg_am m ON m.oid = x.relam AND m.amname = 'btree' "
-	"CROSS JOIN unnest((i.indkey::int2[])[0:i.indnkeyatts - 1]) WITH ORDINALITY k (number, place) "
+	"CROSS JOIN unnest((i.indkey::int2[])[0:i.indnkeyatts - 1], i.indcollation::oid[], "
+	"i.indclass::oid[]) WITH ORDINALITY k (number, sorting, class, place) "
 	"JOIN pg_attribute a ON (a.attrelid, a.attnum) = (t.oid, k.number) "
+	"JOIN pg_opclass o ON o.oid = k.class LEFT JOIN pg_collation c ON c.oid = a.attcollation "
 	"WHERE i.indisvalid AND i.indpred IS NULL AND i.indexprs IS NULL "
 	"ORDER BY x.relname, k.place";
 
@@ -94,11 +108,27 @@ static int defaults_read(struct driver_session *s, const struct external_table *
 			if (strcmp(columns[i].name, pg_text(result, row, 0)) != 0)
 				continue;
 			columns[i].is_serial = pg_integer(result, row, 1);
-			if (*pg_text(result, row, 2))
-				columns[i].fallback = text_keep(s, result, row, 2);
+			columns[i].is_denied = pg_integer(result, row, 3);
+			if (!*pg_text(result, row, 2))
+				continue;
+			columns[i].default_text = text_keep(s, result, row, 2);
+			if (!columns[i].default_text)
+				return memory_refuse(s, table);
 		}
 	}
 	return r;
+}
+
+/* NULL for a column that keeps all digits of a second. */
+static const char *time_attribute(struct driver_session *s, const struct type *type)
+{
+	const int precision = type_name_precision(type_base(type));
+
+	if (type->codec != TYPE_TIMESTAMP || precision == 6)
+		return NULL;
+	return cell_arena_printf(cell_arena(s->call), "timestamp%s(%d)",
+				 strstr(type_base(type), " with time zone") ? "tz" : "",
+				 precision);
 }
 
 static int columns_read(struct driver_session *s, struct external_table *table)
@@ -115,39 +145,60 @@ static int columns_read(struct driver_session *s, struct external_table *table)
 	if (!columns)
 		return memory_refuse(s, table);
 	for (size_t i = 0; i < n; i++)
-		columns[i] = (struct external_column){ .name = facts[i].name,
-						       .type = facts[i].type.name,
-						       .is_nullable = facts[i].is_nullable,
-						       .has_default = facts[i].has_default,
-						       .text_type = facts[i].type.name,
-						       .own = &facts[i] };
+		columns[i] = (struct external_column){
+			.name = facts[i].name,
+			.type = facts[i].type.name,
+			.is_nullable = facts[i].is_nullable,
+			.has_default = facts[i].has_default,
+			.time_attribute = time_attribute(s, &facts[i].type),
+			.text_type = facts[i].type.name,
+			.own = &facts[i],
+		};
 	table->columns = columns;
 	table->n_columns = n;
 	return defaults_read(s, table, columns);
 }
 
+/* The columns of indexes_sql. */
+enum { INDEX_PLACE, INDEX_COLUMN, INDEX_IS_UNIQUE, INDEX_IS_PRIMARY, INDEX_IS_PLAIN };
+
+/* Fill INDEX from the rows that begin at *ROW, and move that behind them. */
+static int index_read(struct driver_session *s, const struct pg_result *result, size_t *row,
+		      struct external_index *index)
+{
+	size_t n_plain = 0;
+
+	*index = (struct external_index){ .is_unique = true,
+					  .is_primary =
+						  pg_integer(result, *row, INDEX_IS_PRIMARY),
+					  .serves_unique = true };
+	do {
+		const char *column = text_keep(s, result, *row, INDEX_COLUMN);
+
+		if (n_plain == index->n && pg_integer(result, *row, INDEX_IS_PLAIN))
+			n_plain++;
+		index->is_unique &= pg_integer(result, *row, INDEX_IS_UNIQUE) != 0;
+		if (!column || cell_append(s->call, index->n, index->columns, column))
+			return no_memory(cell_error_slot(s->call), "an index");
+	} while (++*row < pg_rows(result) && pg_integer(result, *row, INDEX_PLACE) > 1);
+	if (!n_plain)
+		index->flaw = "has another collation or operator class";
+	else if (!index->is_unique)
+		index->n = n_plain;
+	return 0;
+}
+
 static int indexes_read(struct driver_session *s, struct external_table *table)
 {
-	struct external_index *indexes = NULL, *index = NULL;
 	const struct pg_result *result;
 	int r = table_ask(s, table, indexes_sql, &result);
 
-	for (size_t row = 0; !r && row < pg_rows(result); row++) {
-		const char *column = text_keep(s, result, row, 1);
+	for (size_t row = 0; !r && row < pg_rows(result);) {
+		struct external_index index;
 
-		if (pg_integer(result, row, 0) == 1) {
-			index = array_push(cell_arena(s->call), indexes, table->n_indexes);
-			if (index)
-				*index = (struct external_index){
-					.is_unique = pg_integer(result, row, 2),
-					.is_primary = pg_integer(result, row, 3)
-				};
-		}
-		if (!index || !column)
-			return memory_refuse(s, table);
-		r = cell_append(s->call, index->n, index->columns, column);
+		r = index_read(s, result, &row, &index)
+			    ?: cell_append(s->call, table->n_indexes, table->indexes, index);
 	}
-	table->indexes = indexes;
 	return r;
 }
 
@@ -237,6 +288,71 @@ int external_bind(struct driver_session *s, struct driver_view *view)
 		&relation, 1, &result);
 
 	view->locks_reads = !r && pg_integer(result, 0, 0);
+	return r;
+}
+
+/* ---- defaults ---- */
+
+/* The default of column I, by the RESULT of defaults_sql. NULL if it has none. */
+static const char *default_find(const struct pg_result *result,
+				const struct driver_view *view, size_t i)
+{
+	for (size_t row = 0; row < pg_rows(result); row++)
+		if (strcmp(pg_text(result, row, 0), view->columns[i].name) == 0 &&
+		    *pg_text(result, row, 2))
+			return pg_text(result, row, 2);
+	return NULL;
+}
+
+/* The owner may change a default at any time, so each call reads the catalog. */
+static int defaults_select(struct driver_session *s, const struct driver_view *view,
+			   const bool *is_wanted, struct strbuf *sql)
+{
+	const struct external_table table = { .schema = view->schema->told->schema,
+					      .name = external_table_name(
+						      view->schema->told) };
+	const char *between = " FROM (SELECT ";
+	const struct pg_result *result;
+	int r = table_ask(s, &table, defaults_sql, &result);
+
+	strbuf_put(sql, "SELECT 0");
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (is_wanted[i])
+			strbuf_put(sql, ", %s",
+				   view->columns[i].selected ?: view->columns[i].quoted);
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		if (!is_wanted[i])
+			continue;
+		if (!default_find(result, view, i))
+			return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
+					   "column %s of %s has no default",
+					   view->columns[i].quoted, view->relation);
+		strbuf_put(sql, "%s(%s)::%s AS %s", between, default_find(result, view, i),
+			   view_type(view, i)->name, view->columns[i].quoted);
+		between = ", ";
+	}
+	strbuf_put(sql, ") AS defaults");
+	return r || strbuf_text(sql) ? r : memory_refuse(s, &table);
+}
+
+static int defaults(struct driver_session *s, const struct driver_view *view,
+		    const bool *is_wanted, struct value *row)
+{
+	struct strbuf sql = strbuf_new(cell_arena(s->call));
+	const struct pg_result *result = NULL;
+	size_t at = 1;
+	int r = defaults_select(s, view, is_wanted, &sql)
+			?: pg_do(s->call, s->connection, sql.text, NULL, 0, &result);
+
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		size_t len = 0;
+		const uint8_t *bytes = is_wanted[i] ? pg_cell(result, 0, at++, &len) : NULL;
+
+		if (bytes)
+			r = type_decode(&row[i], view_type(view, i), view->columns[i].stored,
+					bytes, len, cell_arena(s->call),
+					cell_error_slot(s->call));
+	}
 	return r;
 }
 
@@ -331,4 +447,5 @@ const struct driver_external_ops postgres_external = {
 	.describe = describe,
 	.fit = fit,
 	.check = check,
+	.defaults = defaults,
 };

@@ -6,6 +6,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/path.h>
@@ -636,6 +637,24 @@ static int on_copy(struct cell_call *call, void *userdata, struct topics_entry_s
 	return r;
 }
 
+/* The standbys of all groups share a recent answer. */
+static bool is_stuck(struct raft *raft, struct cell_call *call)
+{
+	if (task_lock_take(&raft->stuck.looking, call) < 0)
+		return false;
+	if (clock_ms(CLOCK_MONOTONIC) >= raft->stuck.looked_ms + LOOK_MS / 2) {
+		const bool is_so = copy_is_stuck(raft, call);
+
+		/* A standby that has left learns nothing about the copy. */
+		if (!cell_call_is_cancelled(call)) {
+			raft->stuck.is_so = is_so;
+			raft->stuck.looked_ms = clock_ms(CLOCK_MONOTONIC);
+		}
+	}
+	task_lock_release(&raft->stuck.looking);
+	return raft->stuck.is_so;
+}
+
 /*
  * A standby must take over if this node cannot deliver: its copy is stuck, as on a full disk,
  * or the subscriber has moved away.
@@ -653,7 +672,7 @@ static int steering_await(struct raft *raft, struct cell_call *call, struct grou
 				   raft->self->node, group->declared.cell);
 	}
 	if (r == CELL_DEADLINE_EXCEEDED) {
-		if (!raft->is_guest && copy_is_stuck(raft, call))
+		if (!raft->is_guest && is_stuck(raft, call))
 			return cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is stuck",
 					   raft->self->node);
 		r = 0;

@@ -129,11 +129,11 @@ db.Users.update_one({'visits': 1}, {'\$set': {'lock': 'x', 'items': [{'size': 1}
 	view
 	./shop
 
-	# A new field, and later one that comes and goes, are no rename.
+	# A new field, and later one that comes and goes, are no rename. Nor is a removed member.
 	mongo_py "db.Users.update_many({}, {'\$set': {'level': 3}})"
 	until_so 60 grep -q level "$history"
 	mongo_py "db.Users.update_many({}, {'\$unset': {'lock': 1}})"
-	run -0 view
+	members=${members/const struct address \*address;/} run -0 view
 	[[ $output != *'is gone'* ]]
 
 	# These documents push the only one with a score out of the sample.
@@ -202,4 +202,13 @@ db.odd.create_index('f', unique=True)"
 db.visit.create_index([('page', 1), ('_id', 1)], name='theirs', hidden=True)"
 	build 'struct [[mongo::table]] visit { [[mongo::key]] int64_t id; [[mongo::index]] const char *page; };'
 	mongo_py "assert 'IXSCAN' in str(db.visit.find({'page': 'a'}).explain()['queryPlanner']['winningPlan'])"
+}
+
+@test "a pulled key gets an id, and a long that no double holds is not read" {
+	mongo_py "db.sums.insert_many([{'_id': ObjectId('ab' * 12), 'x': Int64(2**53 + 1)}, {'x': 1.5}])"
+	cell mongo pull sums >tables.h
+	build '#include "tables.h"' 'struct sums row = { .x = 2 };
+		err = sums_insert(call, &row) ?: sums_get(call, row.id, &row);
+		printf("%g %s", row.x, cell_status_name(sums_get(call, '"$ada"', &(struct sums){ 0 })));'
+	[ "$(./shop)" = '2 FAILED_PRECONDITION' ]
 }

@@ -56,6 +56,9 @@ struct pg_pending {
 #define PG_SESSION_SETTINGS(is_local)                                                        \
 	"pg_catalog.set_config('client_connection_check_interval', '2s', " is_local "), "    \
 	"pg_catalog.set_config('client_min_messages', 'warning', " is_local "), "            \
+	"pg_catalog.set_config('DateStyle', 'ISO', " is_local "), "                          \
+	"pg_catalog.set_config('IntervalStyle', 'postgres', " is_local "), "                 \
+	"pg_catalog.set_config('extra_float_digits', '1', " is_local "), "                   \
 	"pg_catalog.set_config('lock_timeout', '2s', " is_local "), "                        \
 	"pg_catalog.set_config('idle_in_transaction_session_timeout', '120s', " is_local     \
 	"), "                                                                                \
@@ -68,6 +71,7 @@ struct pg_session {
 	bool is_long;
 	bool is_broken;    /* to be closed, not used again */
 	bool is_settling;  /* a ROLLBACK is on its way */
+	bool commits_later; /* COMMIT takes its place */
 	bool is_stale;     /* its statements are to be prepared anew */
 	bool is_pooled;    /* a pooler is between: nothing that is prepared stays */
 	bool lacks_standby; /* a commit of this trip has not waited for the standby */
