@@ -113,6 +113,7 @@ $(O)/tests/faulty/%.cell: cells/%.cell
 TEST_PROGRAMS := $(TEST_SOURCES:%.c=$(O)/%)
 $(O)/tests/unit/backup/tar_test $(O)/tests/fuzz/backup_fuzz: private TEST_LIBS += $(backup_CMD_LIBS)
 $(O)/tests/unit/s3/protocol_test $(O)/tests/fuzz/s3_fuzz: private TEST_LIBS += $(S3_LIBS)
+$(O)/tests/fuzz/port_reply_fuzz $(O)/tests/fuzz/port_request_fuzz: private TEST_LIBS += $(HOST_LIBS)
 # These define __wrap_NAME, which the linker calls in place of NAME.
 $(O)/tests/unit/celldb/catalog_test $(O)/tests/unit/blob/release_test \
 $(O)/tests/unit/blob/rename_test $(O)/tests/unit/nucleus/rules_names_test: private TEST_LIBS += \

@@ -23,13 +23,13 @@ setup() { skip_if_sanitized; }
 login() {
 	as=(-b "$BATS_TEST_TMPDIR/$1")
 	http_get /auth/login -f -c "${as[1]}" -o /dev/null -H 'content-type: application/json' \
-		-d "{\"name\": \"$1\", \"password\": \"correct horse\"}"
+		-d "{\"username\": \"$1\", \"password\": \"correct horse\"}"
 }
 
 @test "the program gets the user of a guarded path, and never the credential" {
 	[ "$(http_code /) $(http_code /accounts) $(http_code /account) $(http_code /admin/a)" = '200 200 401 401' ]
 	login bob
-	[ "$(seen_header 'cell.user|cookie' /account "${as[@]}" -H 'Cell_User: ada')" = 'bob|bob' ]
+	[ "$(seen_header 'cell.user|cookie' /account "${as[@]}" -H 'Cell_User: ada')" = bob ]
 	[ "$(seen_header 'cell.user|cookie' / "${as[@]}" -H 'Cell-User: ada')" = '' ]
 	[ "$(http_code /admin "${as[@]}")" = 403 ]
 	login ada
