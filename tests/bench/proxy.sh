@@ -137,7 +137,7 @@ echo "proxy: 64 connections; $(nginx -v 2>&1 | cut -d ' ' -f 3), Caddy $(caddy v
 	"$(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 origin_write
 NODE_NAME=bench$$ node_start
-cell -q run origin
+cell -q run ./origin
 urls[cell]=$(cell http address)
 for peer in origin nginx caddy; do
 	peer_start $peer ${peer}_run

@@ -195,8 +195,10 @@ static int reply_begin(struct passage *passage, const struct http_port_piece *pi
 		len = 0;
 	if (piece->n_trailers || has_field(headers, "trailer"))
 		len = EXCHANGE_UNKNOWN;
-	passage->is_endless = piece->status == 101 ||
-			      (len == EXCHANGE_UNKNOWN && starts_with(type, "text/event-stream"));
+	/* Events that answer a POST have an end, and their client does not ask again. */
+	passage->is_endless = len == EXCHANGE_UNKNOWN && starts_with(type, "text/event-stream") &&
+			      strcmp(exchange->method, "GET") == 0;
+	passage->is_endless |= piece->status == 101;
 	if (passage->is_endless && !exchange->may_idle &&
 	    (r = exchange_admit_stream(passage->call, exchange)) < 0)
 		return r;
@@ -257,7 +259,7 @@ static int pieces_move(struct passage *passage)
 			return cell_stream_end(passage->stream, NULL);
 		} else if ((state & STREAM_LEAVING) && passage->is_endless) {
 			/* The client connects again, and then reaches another instance. */
-			exchange_end(passage->exchange);
+			exchange_abort(passage->exchange);
 			passage->has_reply_ended = true;
 			return 0;
 		} else if (passage->is_sending && (state & STREAM_WRITABLE)) {

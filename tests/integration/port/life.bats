@@ -14,10 +14,10 @@ site_run() {
 
 @test "the health path is asked with the site's host, also later" {
 	node_start
-	ENV=SITE=shop.test service_write "$dir/site" server.py 'port = http' 'health = /up' 'ready-timeout = 5s'
+	VARIABLES=SITE=shop.test service_write "$dir/site" server.py 'port = http' 'health = /up' 'ready-timeout = 5s'
 	run ! cell run "$dir/site"
 	[[ $output == *'GET /up with the host localhost answered 400'* ]]
-	ENV=SITE=shop.test site_run 'health = /up' '[deploy]' 'host = shop.test' 'acme = off'
+	VARIABLES=SITE=shop.test site_run 'health = /up' '[deploy]' 'host = shop.test' 'acme = off'
 	cell -q health site
 	http_get /sicken
 	until_so 60 eval 'cell health site 2>&1 | grep -q "GET /up with the host shop.test answered 400"'
@@ -28,7 +28,7 @@ site_run() {
 	site_run 'drain-timeout = 1h'
 	cd "$BATS_TEST_TMPDIR"
 	http_get /endless -N >events 3>&- &
-	clients=($!)
+	listener=$! clients=()
 	wire "GET /talk HTTP/1.1\r\n$websocket_head" >socket 3>&- &
 	clients+=($!)
 	http_get '/slow?wait=2' >slow 3>&- &
@@ -36,6 +36,9 @@ site_run() {
 	until_so 30 prints 3 eval 'cell call site cell.ops.v1.Ops/Load | jq -r .inFlight'
 	until_so 30 grep -q 'data: 1' events
 	cell -q retire site
+	# curl's 18 is a reply that is not whole.
+	wait "$listener" || cut=$?
+	[ "$cut" = 18 ]
 	for client in "${clients[@]}"; do wait "$client"; done
 	[ "$(jq -r .target slow)" = '/slow?wait=2' ]
 	grep -q 'HTTP/1.1 101' socket
@@ -48,6 +51,20 @@ site_run() {
 	[[ $(http_code /exit -X POST) == 50[23] ]]
 	until_so 30 prints 200 http_code /
 	[ "$(seen .instance /)" != "$first" ]
+}
+
+@test "a cell in C and its commands reach a TCP service" {
+	node_start
+	service_write "$dir/counter" 'counter.py $PORT' 'port = tcp'
+	cell -q run "$dir/counter"
+	MANIFEST='[uses]\ncounter = tcp:7000' http_build caller "$sources/caller.c"
+	cell -q run "$dir/caller"
+	[ "$(cell call caller ask | jq -r .text)" = 'counted 3' ]
+	run -0 cell exec caller -- /usr/bin/python3 -c 'import socket
+peer = socket.create_connection(("counter", 7000))
+peer.shutdown(socket.SHUT_WR)
+print(peer.recv(64))'
+	[[ $output == *'counted 0'* ]]
 }
 
 @test "h2c carries large bodies and trailers" {

@@ -13,7 +13,7 @@ teardown() {
 
 # site_deploy VERSION [OPTION...]
 site_deploy() {
-	ENV=VERSION=$1 service_write "$BATS_TEST_TMPDIR/site" server.py 'port = http' 'health = /up' \
+	VARIABLES=VERSION=$1 service_write "$BATS_TEST_TMPDIR/site" server.py 'port = http' 'health = /up' \
 		'labels = state=cache' '[serves]' 'remote = */*' "${MORE:-}" '[deploy]' 'wait = 100ms'
 	cell deploy "$BATS_TEST_TMPDIR/site" "${@:2}"
 }

@@ -6,11 +6,12 @@ load "$CELL_TOP/tests/lib/http"
 
 sources=$CELL_TOP/tests/integration/port
 
-# service_write FOLDER PROGRAM LINE...: a cell of that Python program; the lines follow `exec`
+# service_write FOLDER PROGRAM LINE...: a cell of that Python program; the lines follow `exec`.
+# $VARIABLES is its `env`.
 service_write() {
 	mkdir -p "$1"
 	cp "$sources/${2%% *}" "$1"
-	printf '%s\n' '[sandbox]' "files = ${2%% *}" "env = ${ENV:-VERSION=1}" \
+	printf '%s\n' '[sandbox]' "files = ${2%% *}" "env = ${VARIABLES:-VERSION=1}" \
 		'[cell]' "exec = /usr/bin/python3 $2" "${@:3}" >"$1/${1##*/}.cell"
 	chmod -R a+rX "$1"
 }

@@ -65,7 +65,7 @@ teardown_file() { node_stop; }
 
 @test "only a cell that lists a TCP service reaches it" {
 	[ "$(http_get '/dial?host=counter&port=7000&size=3000000')" = 'counted 3000000' ]
-	ENV=PORT=3000 service_write "$dir/other" server.py 'port = http' '[serves]' 'prefix = /dial'
+	VARIABLES=PORT=3000 service_write "$dir/other" server.py 'port = http' '[serves]' 'prefix = /dial'
 	cell -q run "$dir/other"
 	[ "$(http_get '/dial?host=counter&port=7000')" = gaierror ]
 	# These are the ports of the two other cells, and that of the door.

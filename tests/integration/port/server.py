@@ -143,4 +143,4 @@ class Server(ThreadingHTTPServer):
     request_queue_size = 256
 
 
-Server(("", int(os.environ["PORT"])), Handler).serve_forever()
+Server(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
