@@ -56,7 +56,7 @@ express_deploy() {
 	manifest chat '[cell]' 'exec = node express.cjs' 'port = http' 'health = /up' '[serves]' \
 		'remote = */*' 'sticky = yes' '[sandbox]' 'files = .' "env = VERSION=$1" 'state = no'
 	cp -ru "$own/express.cjs" "$tools/express/node_modules" chat
-	cell deploy chat --wait 1s "${@:2}"
+	cell deploy ./chat --wait 1s "${@:2}"
 }
 
 @test "Express and socket.io lose no request, and one route moves to C" {
@@ -96,7 +96,7 @@ express_deploy() {
 	servers_start 3
 	manifest echo '[cell]' 'exec = grpc' 'port = h2c' '[serves]' 'remote = */*'
 	cp "$tools/grpc" echo
-	cell deploy echo --instances 2
+	cell deploy ./echo --instances 2
 	doors_await / 415
 	for door in "${doors[@]}"; do
 		"$tools/grpc" "${door#http://}"
@@ -137,8 +137,8 @@ django_write() {
 		-addext subjectAltName=DNS:localhost -keyout "$CELL_STATEDIR/http/tls/localhost/privkey.pem" \
 		-out "$CELL_STATEDIR/http/tls/localhost/fullchain.pem" 2>/dev/null
 	printf '[http]\nlisten = 127.0.0.1:0 https://127.0.0.1:0\n' >"$CELL_STATEDIR/http/http.conf"
-	cell deploy memcached
-	cell deploy shop --instances 3
+	cell deploy ./memcached
+	cell deploy ./shop --instances 3
 	cell exec shop -- python3 manage.py shell -c 'from django.contrib.auth.models import User
 from django.core.cache import cache
 User.objects.create_superuser("ada", password="correct horse")
