@@ -12,6 +12,7 @@
 #include <cell/internal/memory.h>
 #include <cell/nested.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/database_default.h>
 #include <cell/internal/table/write_flags.h>
 
 /* A commit has at most so many writes, and is one message. */
@@ -139,6 +140,10 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 	    fields_copy(out, result, action->results[i], column->number))
 		return 0;
 	if (!inserts && !action->results[i])
+		return 0;
+	/* As in the database's own SQL, a given NULL does not ask for its default. */
+	if (inserts && action->results[i] && !action->is_default[i] &&
+	    column_has_database_default(column) && column->has_offset != UINT32_MAX)
 		return 0;
 	if ((inserts || action->is_default[i]) && has_default(column))
 		return default_put(exec, column, out);

@@ -67,6 +67,16 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 	[[ $output == *"another row has DEFAULT for 'state'"* ]]
 }
 
+@test "a given NULL does not get the database's default" {
+	sql "CREATE TABLE item (id int PRIMARY KEY, state text DEFAULT 'open')"
+	build 'bool has_state; [[postgres::default(database())]] const char *state;' '
+		[[postgres::exec("INSERT INTO item VALUES (1, NULL)")]] int give(struct cell_call *call);
+		[[postgres::exec("INSERT INTO item (id) VALUES (2)")]] int omit(struct cell_call *call);' \
+		'err = give(call) ?: omit(call);'
+	./shop
+	[ "$(rows state)" = '1| 2|open' ]
+}
+
 @test "DO NOTHING heeds an index that the struct lacks" {
 	sql "CREATE TABLE item (id int PRIMARY KEY, mail text NOT NULL); CREATE UNIQUE INDEX ON item (lower(mail));
 		INSERT INTO item VALUES (1, 'ada')"
