@@ -5,20 +5,12 @@
 
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
-static bool rule_has(const struct host_rule *rule, const uint8_t address[16])
-{
-	unsigned whole = rule->bits / 8, rest = rule->bits % 8;
-
-	return memcmp(rule->address, address, whole) == 0 &&
-	       (!rest || (rule->address[whole] ^ address[whole]) >> (8 - rest) == 0);
-}
-
 static bool is_within(const uint8_t address[16], const char *const *ranges)
 {
 	struct host_rule range;
 
 	for (; *ranges; ranges++)
-		if (!host_rule_parse(&range, *ranges) && rule_has(&range, address))
+		if (!host_rule_parse(&range, *ranges) && host_rule_has_address(&range, address))
 			return true;
 	return false;
 }
@@ -49,17 +41,6 @@ static bool rule_has_port(const struct host_rule *rule, const struct host_rule *
 	return rule->port == server->port && rule->is_plain == server->is_plain;
 }
 
-static bool rule_has_host(const struct host_rule *rule, const struct host_rule *server)
-{
-	if (rule->kind == HOST_RULE_ADDRESS || rule->kind == HOST_RULE_RANGE)
-		return server->kind == HOST_RULE_ADDRESS && rule_has(rule, server->address);
-	if (server->kind != HOST_RULE_NAME)
-		return false;
-	if (rule->kind == HOST_RULE_DOMAIN)
-		return len_before(server->name, rule->name);
-	return strcmp(rule->name, server->name) == 0;
-}
-
 enum access rules_access(const struct rules *rules, const struct host_rule *server)
 {
 	enum access access = ACCESS_DENIED;
@@ -74,7 +55,7 @@ enum access rules_access(const struct rules *rules, const struct host_rule *serv
 			continue;
 		if (rule.kind == HOST_RULE_ANY)
 			access = ACCESS_IF_PUBLIC;
-		else if (rule_has_host(&rule, server))
+		else if (host_rule_has_host(&rule, server))
 			return ACCESS_LISTED;
 	}
 	return access;
@@ -90,7 +71,7 @@ bool rules_allow_address(const struct rules *rules, const struct host_rule *serv
 	if (rules_access(rules, server) != ACCESS_LISTED)
 		return false;
 	for (size_t i = 0; i < rules->n; i++)
-		if (!host_rule_parse(&rule, rules->words[i]) && rule_has(&rule, address) &&
+		if (!host_rule_parse(&rule, rules->words[i]) && host_rule_has_address(&rule, address) &&
 		    (rule.kind == HOST_RULE_RANGE ||
 		     (rule.kind == HOST_RULE_ADDRESS && rule.port == server->port)))
 			return true;
@@ -103,7 +84,7 @@ static bool words_have_host(const char *const *words, size_t n,
 	struct host_rule rule;
 
 	for (size_t i = 0; i < n; i++)
-		if (!host_rule_parse(&rule, words[i]) && rule_has_host(&rule, server))
+		if (!host_rule_parse(&rule, words[i]) && host_rule_has_host(&rule, server))
 			return true;
 	return false;
 }

@@ -129,3 +129,39 @@ const char *host_rule_parse(struct host_rule *rule, const char *text)
 	rule->kind = HOST_RULE_ADDRESS;
 	return NULL;
 }
+
+const char *host_rule_parse_any(struct host_rule *rule, const char *text)
+{
+	const char *rest = text_after(text, "tcp://"), *wrong;
+
+	if (!rest && strstr(text, "://") && !starts_with(text, "http://") &&
+	    !starts_with(text, "https://"))
+		return "the scheme must be http, https or tcp";
+	if (!rest)
+		return host_rule_parse(rule, text);
+	if (strchr(rest, '/') || !strchr(strchr(rest, ']') ?: rest, ':'))
+		return "write it with a port and without a path, like tcp://db.internal:5432";
+	wrong = host_rule_parse(rule, rest);
+	rule->is_tcp = true;
+	return wrong;
+}
+
+bool host_rule_has_address(const struct host_rule *rule, const uint8_t address[16])
+{
+	unsigned whole = rule->bits / 8, rest = rule->bits % 8;
+
+	return memcmp(rule->address, address, whole) == 0 &&
+	       (!rest || (rule->address[whole] ^ address[whole]) >> (8 - rest) == 0);
+}
+
+bool host_rule_has_host(const struct host_rule *rule, const struct host_rule *server)
+{
+	if (rule->kind == HOST_RULE_ADDRESS || rule->kind == HOST_RULE_RANGE)
+		return server->kind == HOST_RULE_ADDRESS &&
+		       host_rule_has_address(rule, server->address);
+	if (server->kind != HOST_RULE_NAME)
+		return false;
+	if (rule->kind == HOST_RULE_DOMAIN)
+		return len_before(server->name, rule->name);
+	return strcmp(rule->name, server->name) == 0;
+}

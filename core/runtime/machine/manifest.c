@@ -151,7 +151,7 @@ static int finish_hosted(struct parser *parser)
 /* With the machine's network, a cell has no loopback of its own. */
 static void finish_loopback(struct cell_manifest *manifest)
 {
-	manifest->has_loopback = manifest->port != CELL_PORT_NONE;
+	manifest->has_loopback = manifest->port != CELL_PORT_NONE || manifest->has_proxy;
 	for (size_t i = 0; i < manifest->n_uses; i++)
 		manifest->has_loopback |= manifest->uses[i].tcp_port != 0;
 	if (manifest->network == CELL_NETWORK_HOST)
@@ -213,6 +213,8 @@ static int finish(struct parser *parser)
 		r = finish_macros(parser);
 	if (r == 0)
 		r = manifest_deploy_finish(parser);
+	if (r == 0)
+		r = manifest_sandbox_finish(parser);
 	if (r < 0)
 		return r;
 	finish_loopback(manifest);

@@ -139,33 +139,10 @@ static int check_own_file(struct setting_reader *reader, char *word)
 	return 0;
 }
 
-static int check_env(struct setting_reader *reader, char *word)
-{
-	static const char *const ours[] = { "CELL_NAME",      "CELL_NODE",   "CELL_INSTANCE",
-					    "CELL_STATEDIR",  "CELL_RUNDIR", "CELL_LOG",
-					    "CELL_CONTROL_FD" };
-	size_t len = strcspn(word, "=");
-
-	for (size_t i = 0; i < len; i++)
-		if (!isalpha((unsigned char)word[i]) && word[i] != '_' &&
-		    (i == 0 || !isdigit((unsigned char)word[i])))
-			len = 0;
-	if (len == 0)
-		return setting_fail(reader, "'%s' is neither NAME nor NAME=VALUE",
-				    inifile_show(word).text);
-	for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++)
-		if (strlen(ours[i]) == len && strncmp(word, ours[i], len) == 0)
-			return setting_fail(reader, "%s is set by the runtime", ours[i]);
-	if (strncmp(word, "LD_", 3) == 0)
-		return setting_fail(reader, "%s would load foreign code",
-				    inifile_show(word).text);
-	return 0;
-}
-
 static int check_host(struct setting_reader *reader, char *word)
 {
 	struct cell_manifest *manifest = reader->target;
-	const char *wrong = host_rule_parse(&(struct host_rule){ 0 }, word);
+	const char *wrong = host_rule_parse_any(&(struct host_rule){ 0 }, word);
 	size_t bytes = strlen(word) + 3;
 
 	if (wrong)
@@ -324,6 +301,15 @@ static struct cell_channels *uses_find(struct setting_reader *reader, const char
 	return use->cell ? &use->channels : NULL;
 }
 
+int manifest_use_add(struct setting_reader *reader, const char *cell)
+{
+	struct cell_channels *set = uses_find(reader, cell);
+
+	if (set)
+		cell_channels_set(set, CELL_CHANNEL_APP);
+	return reader->file.failed;
+}
+
 static int add_channel(struct setting_reader *reader, char *word)
 {
 	const char *cell = reader->file.key;
@@ -443,11 +429,15 @@ const struct setting manifest_rows[] = {
 	  .take = check_read_only },
 	{ "sandbox", "files", SETTING_STRING, LIST(own_files, SETTING_BLANKS),
 	  .take = check_own_file, .is_text = true },
-	{ "sandbox", "env", SETTING_STRING, LIST(env, SETTING_BLANKS), .take = check_env },
+	{ "sandbox", "env", SETTING_STRING, LIST(env, SETTING_BLANKS),
+	  .take = manifest_check_env },
 	{ "sandbox", "hosts", SETTING_STRING, LIST(hosts, SETTING_COMMAS),
 	  .take = check_host },
 	{ "sandbox", "secrets", SETTING_STRING, LIST(secrets, SETTING_COMMAS),
 	  .take = check_secret },
+	{ "sandbox", "secret-env", SETTING_STRING, LIST(secret_env, SETTING_COMMAS),
+	  .take = manifest_check_secret_env },
+	{ "sandbox", "proxy", SETTING_BOOL, AT(has_proxy) },
 
 	{ "macros", "namespace", SETTING_STRING, LIST(namespaces, SETTING_COMMAS),
 	  .take = check_namespace },
@@ -475,6 +465,8 @@ const struct setting manifest_rows[] = {
 	  .choices = strategy_choices },
 	{ "deploy", "steps", AT(deploy.steps), .take = set_steps },
 	{ "deploy", "wait", SETTING_TIME, AT(deploy.wait_ns), .max = YEAR },
+	{ "deploy", "before", SETTING_STRING, LIST(before, SETTING_BLANKS),
+	  .repeat = SETTING_REPEAT_NEVER, .is_text = true },
 	{ "deploy", "requires", .take = manifest_deploy_require, .list = SETTING_COMMAS },
 	{ "deploy", "host", .take = manifest_deploy_host, .list = SETTING_COMMAS },
 	{ "deploy", "acme", SETTING_STRING, AT(deploy.site.acme),

@@ -43,6 +43,15 @@ int manifest_deploy_root(struct setting_reader *reader, char *line);
 /* Fill in the defaults, and check the keys against each other. */
 int manifest_deploy_finish(struct parser *parser);
 
+/* ---- manifest_sandbox.c ---- */
+
+/* One word of `env`, and one of `secret-env`. */
+int manifest_check_env(struct setting_reader *reader, char *word);
+int manifest_check_secret_env(struct setting_reader *reader, char *word);
+
+/* Add the rights that `secret-env` and the proxy need, and check those keys. */
+int manifest_sandbox_finish(struct parser *parser);
+
 /* ---- manifest_overrides.c ---- */
 
 /* Call APPLY with each override of the cell NAME in the folder OVERRIDES, until one fails. */
@@ -56,6 +65,9 @@ extern const struct setting manifest_rows[];
 
 /* For struct inifile. It adds the rules of overrides and attributes to the table. */
 int manifest_on_value(void *userdata, const char *key, size_t column, char *value);
+
+/* As the line `CELL = app` under [uses]. */
+int manifest_use_add(struct setting_reader *reader, const char *cell);
 
 struct origin manifest_origin(const struct parser *parser, const char *section,
 			      const char *name);

@@ -20,6 +20,7 @@ enum host_rule_kind {
 struct host_rule {
 	enum host_rule_kind kind;
 	bool is_plain; /* http, not https */
+	bool is_tcp;   /* neither of them: any protocol */
 	uint16_t port; /* 0 for a star alone, which has all ports and both schemes */
 	char name[254];      /* in lower case; that of a domain begins with its dot */
 	uint8_t address[16]; /* IPv4 is mapped: ::ffff:10.0.0.5 */
@@ -28,6 +29,15 @@ struct host_rule {
 
 /* Returns NULL, or what is wrong with TEXT. */
 const char *host_rule_parse(struct host_rule *ret_rule, const char *text);
+
+/* The same, and TEXT may also be tcp://HOST:PORT. */
+const char *host_rule_parse_any(struct host_rule *ret_rule, const char *text);
+
+/* Whether RULE, which is no star, has the host of SERVER: a name or an address. */
+bool host_rule_has_host(const struct host_rule *rule, const struct host_rule *server);
+
+/* Whether RULE, an address or a range, has ADDRESS. */
+bool host_rule_has_address(const struct host_rule *rule, const uint8_t address[16]);
 
 /* Read an IPv4 or IPv6 address without brackets. False if TEXT is neither. */
 bool host_address_parse(uint8_t out[16], const char *text);

@@ -200,6 +200,9 @@ struct cell_manifest {
 	size_t n_hosts;
 	const char *const *secrets; /* what it reads from the cell `secret` */
 	size_t n_secrets;
+	const char *const *secret_env; /* "VARIABLE=SECRET"; SECRETS has those, too */
+	size_t n_secret_env;
+	bool has_proxy; /* its own sockets reach HOSTS, by way of its loopback */
 
 	/* [macros] */
 	bool provides_macros;          /* there is such a section */
@@ -212,6 +215,8 @@ struct cell_manifest {
 	uint64_t log_size_bytes; /* kept on disk before the oldest go */
 
 	struct policy deploy;
+	const char **before; /* of [deploy]: the command that runs before a release */
+	size_t n_before;
 };
 
 /*
@@ -249,6 +254,9 @@ static inline bool cell_manifest_is_hosted(const struct cell_manifest *manifest)
 {
 	return manifest->language != CELL_LANGUAGE_C || manifest->port != CELL_PORT_NONE;
 }
+
+/* Why no manifest may set the variable NAME, as the rest of a sentence; NULL if one may. */
+const char *cell_variable_refusal(const char *name);
 
 /* Accepts NULL. */
 void cell_manifest_free(struct cell_manifest *manifest);
