@@ -123,11 +123,11 @@ $(eval $(call core_program,cellcore))
 $(eval $(call core_program,launch,cellcore,$(cellcore_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
 
 # ---- cell-host: process 1 of cells that are not written in C ----
-HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/commands/cell-host/*.c)))
+HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/commands/cell-host/*.c core/commands/cell-host/launch/*.c)))
 include core/commands/cell-host/assist/rules.mk
 HOST_LIB := $(O)/lib/libcellhost.a
 $(eval $(call archive,$(HOST_LIB),$(HOST_OBJECTS)))
-$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/commands/cell-host/main.o,$(HOST_LIB) $(TABLE_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
+$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/commands/cell-host/main.o,$(HOST_LIB) $(HTTP_LIB) $(TABLE_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
 PROGRAMS += $(O)/bin/cell-host
 
 # ---- the `cell` command: main.c is `cell`, every other file with a main is one verb ----

@@ -1,8 +1,9 @@
 /*
  * cell autoscaler, and the verbs of deploying: cell deploy, swap, restart, scale, rollout,
- * drain, place and app. One program under nine names; see their pages.
+ * drain, place, app and exec. One program under ten names; see their pages.
  */
 #include "cmd_app.h"
+#include "cmd_exec.h"
 
 #include "core.cell.h"
 
@@ -45,7 +46,7 @@ static int risks_check(struct command *command, const struct options *o)
 					     "old-version", "numbers", "left-rows",
 					     "other-app",   "no-app",  "other-env",
 					     "old-name",    "repeats", "runs",
-					     "reused-name", "sql" };
+					     "reused-name", "sql",     "no-before" };
 
 	for (size_t i = 0; i < o->accept.n; i++) {
 		const char *risk = o->accept.items[i];
@@ -289,7 +290,7 @@ int main(int argc, char **argv)
 	static const struct verb own = { &table, run };
 	const struct verb *const verbs[] = { &deploy_verb, &swap_verb,    &restart_verb,
 					     &scale_verb,  &rollout_verb, &drain_verb,
-					     &place_verb,  &app_verb };
+					     &place_verb,  &app_verb,     &exec_verb };
 	struct options o = { .instances = UNSET,
 			     .min = UNSET,
 			     .max = UNSET,
@@ -312,7 +313,7 @@ int main(int argc, char **argv)
 	if (!o.plans)
 		command_audit(&command,
 			      "deploy swap restart scale rollout.undo rollout.pause "
-			      "rollout.resume app.remove app.delete",
+			      "rollout.resume app.remove app.delete exec",
 			      argv);
 	err = risks_check(&command, &o) ?: verb->run(&command, &o);
 	/* A usage error has been printed. */

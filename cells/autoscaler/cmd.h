@@ -183,6 +183,9 @@ struct version {
 	struct deploy_policy policy;
 	struct ops_site site; /* it may have no host */
 	bool has_tables;      /* in its node's own database */
+	bool has_state, has_port;
+	const char *const *before; /* of [deploy], with a NULL behind it; or NULL */
+	const char *new_key;       /* of its manifest, which 0.5.0 does not know; or NULL */
 };
 
 /* Pack the manifest or folder PATH, or else O's package. */

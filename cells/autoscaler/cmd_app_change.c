@@ -2,6 +2,7 @@
 #include "cmd_app.h"
 #include "cmd_changes.h"
 #include "cmd_check.h"
+#include "cmd_exec.h"
 
 #include <signal.h>
 
@@ -356,11 +357,29 @@ static int change_revert(struct command *command, const struct change *change, s
 			    change->name);
 }
 
+/* All of them run first, so that a failure leaves no cell to take back. */
+static int befores_run(struct command *command, const struct change *change)
+{
+	for (size_t i = 0; i < change->n_steps; i++) {
+		const struct step *step = &change->steps[i];
+		const struct before before = { .o = &step->o,
+					       .version = &step->version,
+					       .order = &step->order };
+		const int err = before_run(command, &before);
+
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
 int change_apply(struct command *command, const struct change *change)
 {
 	const bool is_json = command->is_json;
-	int err = 0;
+	int err = befores_run(command, change);
 
+	if (err)
+		return err;
 	if (change->changes)
 		changes_announce(change->changes);
 	command->is_json = false;

@@ -110,6 +110,25 @@ static int setting_apply(struct packing *packing, const struct app_value *value)
 			    path, value->line, inifile_show(value->name).text);
 }
 
+/* The manifest's own check would name a line that nobody has written. */
+static int variable_check(struct packing *packing, const struct app_value *variable)
+{
+	for (size_t c = 0; c < packing->file->n_cells; c++) {
+		const struct cell_manifest *manifest = packing->sources[c].manifest;
+
+		for (size_t i = 0; i < manifest->n_secret_env; i++) {
+			const char *rest = text_after(manifest->secret_env[i], variable->name);
+
+			if (rest && *rest == '=')
+				return command_fail(packing->command, CELL_INVALID_ARGUMENT,
+						    "%s:%u: %s has %s under `secret-env`; keep one",
+						    packing->file->path, variable->line,
+						    manifest->name, variable->name);
+		}
+	}
+	return 0;
+}
+
 /* ---- the manifest ---- */
 
 static bool is_caller(const struct packing *packing, const struct source *source,
@@ -195,6 +214,9 @@ static void variables_put(struct strbuf *lines, const struct packing *packing,
 	for (size_t i = 0; i < packing->file->n_shares; i++)
 		strbuf_put(lines, "env = " APP_SHARES_PREFIX "%zu=%s\n", i,
 			   packing->file->shares[i]);
+	for (size_t i = 0; i < packing->env->n_variables; i++)
+		strbuf_put(lines, "env = \"%s=%s\"\n", packing->env->variables[i].name,
+			   packing->env->variables[i].value);
 	for (size_t i = 0; i < source->n_settings; i++) {
 		const struct app_setting *setting = &source->settings[i];
 		const char *variable = app_setting_variable(setting->name, packing->arena);
@@ -334,14 +356,20 @@ static const struct deploy_application *application_make(struct packing *packing
 {
 	struct command *command = packing->command;
 	struct deploy_application *application = command_alloc(command, sizeof *application);
-	const char **settings = command_alloc(command, source->n_settings * sizeof *settings);
+	const struct app_env *env = packing->env;
+	const size_t n = source->n_settings + env->n_variables;
+	const char **settings = command_alloc(command, n * sizeof *settings);
 
 	for (size_t i = 0; i < source->n_settings; i++)
 		settings[i] = command_text(command, "%s=%s", source->settings[i].name,
 					   source->settings[i].value);
-	strings_sort(settings, source->n_settings);
+	for (size_t i = 0; i < env->n_variables; i++)
+		settings[source->n_settings + i] =
+			command_text(command, APP_VARIABLE_PREFIX "%s=%s",
+				     env->variables[i].name, env->variables[i].value);
+	strings_sort(settings, n);
 	*application = release;
-	application->n_settings = source->n_settings;
+	application->n_settings = n;
 	application->settings = settings;
 	return application;
 }
@@ -404,6 +432,8 @@ int app_pack(struct command *command, const struct options *o, const struct app_
 		err = source_read(&packing, i);
 	for (size_t i = 0; !err && i < env->n_settings; i++)
 		err = setting_apply(&packing, &env->settings[i]);
+	for (size_t i = 0; !err && i < env->n_variables; i++)
+		err = variable_check(&packing, &env->variables[i]);
 	if (!err)
 		err = steps_make(&packing, o, app, &change);
 	if (err)

@@ -2,6 +2,7 @@
 #include "cmd_app.h"
 #include "cmd_changes.h"
 #include "cmd_check.h"
+#include "cmd_exec.h"
 #include "cmd_owners.h"
 
 #include <cell/internal/show.h>
@@ -105,7 +106,9 @@ static const char *setting_find(const struct deploy_application *application,
 
 static const char *setting_key(struct plan *plan, const char *line)
 {
-	return command_text(plan->command, "config.%.*s", (int)strcspn(line, "="), line);
+	const char *prefix = starts_with(line, APP_VARIABLE_PREFIX) ? "" : "config.";
+
+	return command_text(plan->command, "%s%.*s", prefix, (int)strcspn(line, "="), line);
 }
 
 static void application_add(struct plan *plan, const struct step *step)
@@ -236,6 +239,17 @@ static void tables_add(struct plan *plan, const struct step *step)
 			 or_null(it->rows), it->text);
 }
 
+static void before_add(struct plan *plan, const struct step *step)
+{
+	const struct before before = { .o = &step->o,
+				       .version = &step->version,
+				       .order = &step->order };
+	const char *const *words;
+
+	if (before_find(plan->command, &before, &words) == 0 && words)
+		plan_add(plan, "before", NULL, before_text(plan->command, words));
+}
+
 static void step_add(struct plan *plan, const struct step *step)
 {
 	const char *now = NULL;
@@ -249,6 +263,7 @@ static void step_add(struct plan *plan, const struct step *step)
 		return;
 	}
 	plan_add(plan, "bundle", now, bundle_text(plan->command, step->version.bundle.hash));
+	before_add(plan, step);
 	count_add(plan, step);
 	placement_add(plan, step);
 	goals_add(plan, step);

@@ -148,6 +148,13 @@ int needs_ask(struct command *command, const struct version *version, struct cel
 /* Refuse CELL if it may be placed on this node, which cannot load it. Blocks. */
 int check_needs(struct command *command, const struct planned *cell);
 
+/* Warn of each node that cannot read the manifest, and of files that would stay on one. */
+void check_nodes(struct command *command, const struct planned *cell);
+
+/* Refuse to run a command of VERSION here, if PLACEMENT keeps its state folder elsewhere. */
+int state_place_check(struct command *command, const struct version *version,
+		      const struct deploy_placement *placement);
+
 /* ---- cmd_check_rollout.c ---- */
 
 /* Refuse CELL if it does not fit its unfinished runs, or is too old for a rename. Blocks. */

@@ -1,9 +1,12 @@
-/* Before a deploy: does this node have the architecture and libraries for the program? */
+/* Before a deploy: do the nodes have the architecture, libraries and release for a program? */
 #include "cmd_check.h"
 
+#include "deploy_check.cell.h"
 #include "nucleus.cell.h"
 
 #include <cell/internal/text.h>
+
+#define ASK_MS 5000
 
 int needs_ask(struct command *command, const struct version *version, struct cell_error *why)
 {
@@ -66,4 +69,71 @@ int check_needs(struct command *command, const struct planned *cell)
 			     "choose them with `requires` under [deploy]",
 			     cell->order->cell);
 	return command_fail(command, why.code, "%s", why.text);
+}
+
+/* ---- other nodes ---- */
+
+static void node_check(struct command *command, const char *node, const struct version *version)
+{
+	const struct deploy_manifest_question question = {
+		.node = node,
+		.file = base_name(version->bundle.manifest),
+		.text = version->bundle.manifest_text,
+	};
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+	const int err = deploy_check_read_manifest(call, &question);
+
+	if (err == CELL_UNIMPLEMENTED)
+		warn_always(command,
+			    "%s cannot run %s, because its release of Cell does not know `%s`; "
+			    "upgrade it",
+			    node, version->bundle.cell, version->new_key);
+	else if (err == CELL_INVALID_ARGUMENT)
+		warn_always(command, "%s cannot run %s; upgrade it: %s", node,
+			    version->bundle.cell, cell_error(call)->text);
+	else if (err)
+		warn_always(command, "cannot tell whether %s can run %s: %s", node,
+			    version->bundle.cell, cell_error(call)->text);
+}
+
+void check_nodes(struct command *command, const struct planned *cell)
+{
+	const struct version *version = cell->version;
+	struct nucleus_node_list mesh;
+	size_t n_places = 0;
+
+	if (!version->new_key || nucleus_nodes(command_call(command), &mesh) < 0)
+		return;
+	for (size_t i = 0; i < mesh.n_nodes; i++) {
+		if (!may_run_on(command, &mesh.nodes[i], cell))
+			continue;
+		n_places++;
+		if (i > 0 && mesh.nodes[i].state == NUCLEUS_NODE_STATE_ALIVE)
+			node_check(command, mesh.nodes[i].name, version);
+	}
+	/* Later deploys know whether it has files: see files_warn(). */
+	if (n_places > 1 && !cell->wanted && version->has_port && version->has_state &&
+	    !version->policy.has_cache)
+		warn_always(command,
+			    "files that %s writes to its state folder stay on their node, and "
+			    "other instances do not see them; keep data in a database or a "
+			    "bucket, or tie it to one node with --node",
+			    version->bundle.cell);
+}
+
+int state_place_check(struct command *command, const struct version *version,
+		      const struct deploy_placement *placement)
+{
+	struct core_node_status own;
+	int err;
+
+	if (!version->has_state || !placement || !placement->node[0])
+		return 0;
+	err = core_status(command_call(command), &own);
+	if (err || strcmp(own.node, placement->node) == 0)
+		return err;
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "%s is tied to %s, and a command here would see another state "
+			    "folder; run this on %s",
+			    version->bundle.cell, placement->node, placement->node);
 }

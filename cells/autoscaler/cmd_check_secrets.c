@@ -63,6 +63,23 @@ static bool may_run_here(const struct deploy_order *order, const char *node)
 	return placement->n_labels == 0;
 }
 
+static int variables_check(struct command *command, const struct registry_bundle *bundle)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	struct secret_listing listing;
+	int err = cell_manifest_parse(&manifest, bundle->manifest_text,
+				      strlen(bundle->manifest_text), bundle->manifest,
+				      &command->error);
+
+	if (err || !manifest->n_secret_env)
+		return err;
+	err = secret_list(cell_to(command_call(command), "secret", 0), &listing);
+	for (size_t i = 0; !err && i < manifest->n_secret_env; i++)
+		err = grant_check(command, &listing, bundle->cell,
+				  strchr(manifest->secret_env[i], '=') + 1);
+	return err;
+}
+
 int check_secrets(struct command *command, const struct planned *cell)
 {
 	const char *name = cell->order->cell;
@@ -72,6 +89,9 @@ int check_secrets(struct command *command, const struct planned *cell)
 	int err = program_read(command, &cell->version->bundle, &program);
 
 	if (err || !may_run_here(cell->order, program.node.node))
+		return err;
+	err = variables_check(command, &cell->version->bundle);
+	if (err)
 		return err;
 	/* release_prepare() has warned of a program that does not tell. */
 	if (program_list(command, &program, &description, &(struct cell_error){ 0 }))

@@ -1,7 +1,8 @@
 /* From a version to an order: the checks that come first, and the signature. */
-#include "cmd.h"
+#include "cmd_app.h"
 #include "cmd_changes.h"
 #include "cmd_check.h"
+#include "cmd_exec.h"
 #include "order.h"
 
 #include "core.cell.h"
@@ -372,6 +373,13 @@ int release_prepare(struct command *command, const struct options *o,
 		err = holders_check_stable(command, o, wanted, order.placement);
 	if (err)
 		return err;
+	err = before_find(command,
+			  &(struct before){ .o = o, .version = version, .order = &order },
+			  &(const char *const *){ NULL });
+	if (err)
+		return err;
+	if (order.release)
+		check_nodes(command, &cell);
 	if (wanted)
 		files_warn(command, last, &version->policy, &order);
 	*ret_order = order;
@@ -428,11 +436,20 @@ int release(struct command *command, const struct options *given,
 {
 	const struct changed_cell cell = { .name = version->bundle.cell, .version = version };
 	struct options o = *given;
+	cell_cleanup(app_lock_release) struct app_lock lock = { .fd = -1 };
 	struct deploy_order order;
-	int err = changes_prepare(command, &o, &cell, 1, NULL, &o.changes);
+	const struct before before = { .o = &o, .version = version, .order = &order };
+	int err = 0;
 
+	/* Two deploys must not run `before` at once. An undo may hold the lock already. */
+	if (version->before && !o.is_undo)
+		err = app_lock_take(command, cell.name, &lock);
+	if (!err)
+		err = changes_prepare(command, &o, &cell, 1, NULL, &o.changes);
 	if (!err)
 		err = release_prepare(command, &o, version, is_again, &order);
+	if (!err)
+		err = before_run(command, &before);
 	if (err)
 		return err;
 	changes_announce(o.changes);

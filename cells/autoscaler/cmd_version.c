@@ -119,6 +119,32 @@ static int site_of(struct command *command, const struct policy_site *said,
 			    ret_site, &command->error);
 }
 
+static const char *new_key_of(const struct cell_manifest *manifest)
+{
+	if (manifest->port != CELL_PORT_NONE)
+		return "port";
+	for (size_t i = 0; i < manifest->n_hosts; i++)
+		if (starts_with(manifest->hosts[i], "tcp://"))
+			return "tcp://";
+	if (manifest->has_proxy)
+		return "proxy";
+	if (manifest->has_loopback)
+		return "tcp:";
+	if (manifest->n_secret_env)
+		return "secret-env";
+	return manifest->n_before ? "before" : NULL;
+}
+
+static const char *const *before_of(struct command *command,
+				    const struct cell_manifest *manifest)
+{
+	const char **words = command_alloc(command, (manifest->n_before + 1) * sizeof *words);
+
+	for (size_t i = 0; i < manifest->n_before; i++)
+		words[i] = command_text(command, "%s", manifest->before[i]);
+	return manifest->n_before ? words : NULL;
+}
+
 static int version_read(struct command *command, const char *hash, struct version *version)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
@@ -135,6 +161,10 @@ static int version_read(struct command *command, const char *hash, struct versio
 						   program.attributes, &command->error);
 	if (err)
 		return err;
+	version->has_state = manifest->state;
+	version->has_port = manifest->port != CELL_PORT_NONE;
+	version->before = before_of(command, manifest);
+	version->new_key = new_key_of(manifest);
 	version->has_tables =
 		has_tables(call, manifest) && !tables_are_replicated(command, &program);
 	return site_of(command, &manifest->deploy.site, &version->site)

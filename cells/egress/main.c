@@ -25,6 +25,7 @@ int main(void)
 	health_on_ask(call, on_health, egress.web);
 	cell_limit_large(call, 128 << 20);
 	err = err ? err : cell_serve(call, &egress_service, &egress_handlers, &egress);
+	err = err ? err : cell_serve(call, &egress_tcp_service, &egress_tcp_handlers, &egress);
 	err = err ? err : cell_provide_macros(call, &egress_provider, NULL);
 	err = err ? err : cell_loop_run(call);
 	web_close(egress.web);

@@ -1,26 +1,32 @@
-/* The methods of proto/egress.proto. */
+/* The methods of proto/egress.proto and egress_tcp.proto. */
 #include "egress.h"
+
+#include "dial.h"
 
 #include "core.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/held.h>
+#include <cell/internal/http/tunnel.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/mesh_setting.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define MIB ((uint64_t)1 << 20)
 /* A whole reply must fit into a message, with its headers. */
 #define WHOLE_MAX_BYTES (15 * MIB)
 /* For one cell, so that it cannot starve the others. */
 #define RUNNING_MAX    256
+#define TUNNELS_MAX    1000
 #define HELD_MAX_BYTES (128 * MIB)
 
 struct caller {
 	struct caller *next;
 	struct egress_caller counts;
+	unsigned tunnels;
 	char cell[CELL_NAME_MAX + 1];
 };
 
@@ -257,3 +263,82 @@ static int list_callers(struct cell_call *call, void *self, struct egress_caller
 
 const struct egress_handlers egress_handlers = { fetch, download, upload, list_callers,
 						 fetch_hidden };
+
+/* ---- TCP ---- */
+
+static int target_read(struct cell_call *call, struct cell_stream *stream,
+		       struct egress_target *ret_target)
+{
+	const struct port_bytes *first = cell_stream_recv(stream);
+	uint8_t *copy = first ? cell_arena_alloc(cell_arena(call), first->n_data + 1) : NULL;
+
+	if (!copy)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the target is missing");
+	memcpy(copy, first->data, first->n_data);
+	return egress_target_type.decode(ret_target, copy, first->n_data, 0,
+					     cell_arena(call), cell_error_slot(call));
+}
+
+/* The owner's connection is for a cell's command. So it has that cell's hosts, and is held. */
+static int dial_prepare(struct dial *dial, const struct egress_target *target)
+{
+	struct cell_call *call = dial->call;
+	int err = rules_ask(call, &dial->rules);
+
+	if (err)
+		return err;
+	if (dial->rules.allow_all)
+		dial->rules = (struct rules){ .words = target->hosts, .n = target->n_hosts };
+	err = dial_aim(dial, target->host, target->port) ?: held_check(call, HELD_EGRESS);
+	return err ?: proxy_read(call, &dial->proxy);
+}
+
+static int tunnel_serve(struct dial *dial, struct cell_stream *stream)
+{
+	struct tunnel tunnel = { 0 };
+	int fd = -1, err = dial_run(dial, &fd);
+
+	if (err)
+		return err;
+	/* An address that failed before this one has left its error. */
+	*cell_error_slot(dial->call) = (struct cell_error){ 0 };
+	err = cell_stream_send(stream, &(struct port_bytes){ 0 });
+	if (err) {
+		(void)close(fd);
+		return err;
+	}
+	err = tunnel_run(&tunnel, dial->call, stream, fd);
+	return err ? cell_wrap(cell_error_slot(dial->call), err, "%s", dial->word) : 0;
+}
+
+static int tcp_connect(struct cell_call *call, void *self, struct port_bytes_source *in,
+		       struct port_bytes_sink *)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	struct cell_stream *stream = (struct cell_stream *)in;
+	struct egress_caller *counts = counts_of(self, peer->is_outside ? "" : peer->cell);
+	struct egress_target target;
+	struct dial dial = { .call = call };
+	struct caller *caller;
+	int err;
+
+	if (!counts)
+		return no_memory(cell_error_slot(call), "a caller");
+	caller = cell_container_of(counts, struct caller, counts);
+	if (caller->tunnels == TUNNELS_MAX)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "a cell may have %d connections on one node", TUNNELS_MAX);
+	caller->tunnels++;
+	counts->requests++;
+	err = target_read(call, stream, &target);
+	if (!err) {
+		dial.cell = peer->is_outside ? target.cell : peer->cell;
+		err = dial_prepare(&dial, &target) ?: tunnel_serve(&dial, stream);
+	}
+	caller->tunnels--;
+	counts->denied += err == CELL_PERMISSION_DENIED;
+	counts->failed += err && err != CELL_PERMISSION_DENIED;
+	return err;
+}
+
+const struct egress_tcp_handlers egress_tcp_handlers = { .connect = tcp_connect };

@@ -36,9 +36,12 @@ static bool is_public(const uint8_t address[16])
 
 static bool rule_has_port(const struct host_rule *rule, const struct host_rule *server)
 {
+	/* A connection may carry any protocol, so a star alone gives it only the web's ports. */
 	if (rule->kind == HOST_RULE_ANY && !rule->port)
-		return true;
-	return rule->port == server->port && rule->is_plain == server->is_plain;
+		return !server->is_tcp || server->port == 80 || server->port == 443;
+	if (rule->port != server->port)
+		return false;
+	return server->is_tcp || (!rule->is_tcp && rule->is_plain == server->is_plain);
 }
 
 enum access rules_access(const struct rules *rules, const struct host_rule *server)
@@ -51,7 +54,7 @@ enum access rules_access(const struct rules *rules, const struct host_rule *serv
 	if (rules->allow_all)
 		return ACCESS_LISTED;
 	for (size_t i = 0; i < rules->n; i++) {
-		if (host_rule_parse(&rule, rules->words[i]) || !rule_has_port(&rule, server))
+		if (host_rule_parse_any(&rule, rules->words[i]) || !rule_has_port(&rule, server))
 			continue;
 		if (rule.kind == HOST_RULE_ANY)
 			access = ACCESS_IF_PUBLIC;
@@ -59,6 +62,31 @@ enum access rules_access(const struct rules *rules, const struct host_rule *serv
 			return ACCESS_LISTED;
 	}
 	return access;
+}
+
+/* The networks of one's own servers, without the metadata services of AWS and Alibaba. */
+static bool is_private(const uint8_t address[16])
+{
+	return is_within(address, WORDS("10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12",
+					"192.168.0.0/16", "fc00::/7")) &&
+	       !is_within(address, WORDS("fd00:ec2::/32", "100.100.100.200/32"));
+}
+
+/* Whether RULE lets the listed SERVER have ADDRESS, which is not public. */
+static bool rule_allows_address(const struct host_rule *rule, const struct host_rule *server,
+				const uint8_t address[16])
+{
+	if (rule->kind == HOST_RULE_RANGE)
+		return host_rule_has_address(rule, address);
+	if (rule->port != server->port || (rule->is_tcp && !server->is_tcp))
+		return false;
+	if (rule->kind == HOST_RULE_ADDRESS)
+		return host_rule_has_address(rule, address);
+	if (!rule->is_tcp || rule->kind != HOST_RULE_NAME || !host_rule_has_host(rule, server))
+		return false;
+	if (strcmp(rule->name, "localhost") == 0)
+		return is_within(address, WORDS("127.0.0.0/8", "::1/128"));
+	return is_private(address);
 }
 
 bool rules_allow_address(const struct rules *rules, const struct host_rule *server,
@@ -71,9 +99,8 @@ bool rules_allow_address(const struct rules *rules, const struct host_rule *serv
 	if (rules_access(rules, server) != ACCESS_LISTED)
 		return false;
 	for (size_t i = 0; i < rules->n; i++)
-		if (!host_rule_parse(&rule, rules->words[i]) && host_rule_has_address(&rule, address) &&
-		    (rule.kind == HOST_RULE_RANGE ||
-		     (rule.kind == HOST_RULE_ADDRESS && rule.port == server->port)))
+		if (!host_rule_parse_any(&rule, rules->words[i]) &&
+		    rule_allows_address(&rule, server, address))
 			return true;
 	return false;
 }

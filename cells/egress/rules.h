@@ -22,7 +22,7 @@ enum access rules_access(const struct rules *rules, const struct host_rule *serv
 
 /*
  * Whether a connection for SERVER may go to ADDRESS. That must be public, unless the server
- * is listed and a word has the address.
+ * is listed and a word has the address. A name that tcp:// lists may have a private one.
  */
 bool rules_allow_address(const struct rules *rules, const struct host_rule *server,
 			 const uint8_t address[16]);

@@ -7,5 +7,6 @@ egress_HEADERS := curl/curl.h
 # In Debian 13, librdkafka-dev needs the headers of curl for OpenSSL, which exclude those for GnuTLS.
 egress_LEAST := libcurl >= 7.88
 egress_DEBS := libcurl3t64-gnutls,libcurl4-openssl-dev|libcurl4-gnutls-dev
-egress_IMPURE := curl proxy
+egress_ARCHIVES := $(HTTP_LIB)
+egress_IMPURE := curl dial proxy
 egress_MAX_KIB := 500

@@ -1,4 +1,4 @@
-nucleus_PROTOS := config deploy majority witness
+nucleus_PROTOS := config deploy deploy_check majority witness
 # The places where the loop, the clock and other cells are.
 nucleus_IMPURE := local peers distances cluster server singleton foreign majority
 nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon agent/witness

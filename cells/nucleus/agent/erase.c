@@ -169,6 +169,21 @@ static int keeper_reach(struct cell_call *call, const struct deploy_inventory_re
 	return 0;
 }
 
+int agent_read_manifest(struct cell_call *call, void *nucleus,
+			const struct deploy_manifest_question *in)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	struct cell_call *there;
+	int err = order_route(nucleus, call, in->node, &there);
+
+	if (err)
+		return err;
+	if (there)
+		return deploy_check_read_manifest(there, in);
+	return cell_manifest_parse(&manifest, in->text, strlen(in->text), in->file,
+				   cell_error_slot(call));
+}
+
 int agent_count(struct cell_call *call, void *nucleus,
 		const struct deploy_inventory_request *in, struct ops_amounts *out)
 {

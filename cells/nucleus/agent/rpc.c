@@ -246,6 +246,9 @@ int agent_start(struct nucleus *nucleus, struct cell_call *call)
 		.count = agent_count,
 		.delete_ = agent_delete,
 	};
+	static const struct deploy_check_handlers checks = {
+		.read_manifest = agent_read_manifest,
+	};
 	struct holding *holding;
 	int err = files_read(nucleus, call);
 
@@ -253,7 +256,10 @@ int agent_start(struct nucleus *nucleus, struct cell_call *call)
 		admit_tell(holding, call);
 		match_wake(holding);
 	}
-	return err ? err : cell_serve(call, &deploy_agent_service, &handlers, nucleus);
+	if (err)
+		return err;
+	return cell_serve(call, &deploy_agent_service, &handlers, nucleus)
+		       ?: cell_serve(call, &deploy_check_service, &checks, nucleus);
 }
 
 void agent_deinit(struct agent *agent)

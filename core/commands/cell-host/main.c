@@ -2,8 +2,10 @@
  * cell-host: process 1 of a cell that is not written in C. To the node it is an ordinary
  * libcell server. Its handlers pass each call to the program, over one Unix stream.
  */
+#include "../../runtime/machine/launcher.h"
 #include "ending.h"
 #include "host.h"
+#include "launch/launch.h"
 
 #include <cell/cell.h>
 #include <signal.h>
@@ -65,6 +67,12 @@ int main(int argc, char **argv)
 		return fputs(usage, stdout) < 0;
 	if (strcmp(first, "--version") == 0)
 		return printf("cell-host %s\n", cell_version()) < 0;
+	if (strcmp(first, LAUNCHER_OPTION) == 0 && argc > 2 && getenv("CELL_CONTROL_FD"))
+		return exit_like(launch_instance(argv + 2));
+	if (strcmp(first, LAUNCHER_COMMAND_OPTION) == 0 && argc > 2)
+		return exit_like(launch_command(argv + 2));
+	if (strcmp(first, "--exec") == 0 && argc > 3)
+		return exit_like(exec_run(argv[2], argv + 3));
 	if (*first == '-' || !getenv("CELL_CONTROL_FD")) {
 		(void)fputs(usage, stderr);
 		return 2;

@@ -1,5 +1,6 @@
 /* cell new: the files of a new cell. */
 #include "node/probe.h"
+#include "scaffold/here.h"
 #include "scaffold/scaffold.h"
 #include "scaffold/template.h"
 
@@ -10,6 +11,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -29,6 +31,7 @@ struct options {
 	bool is_react;
 	bool is_provider;
 	bool is_in_tree;
+	bool is_here;
 	const char *language;
 };
 
@@ -44,6 +47,8 @@ static const struct opts_option options[] = {
 	  .help = "with --web: React and Tailwind, sign-up, photos and a chat" },
 	{ 'p', "provider", OPTS_FLAG, offsetof(struct options, is_provider),
 	  .help = "a cell that provides macros, instead of one that serves methods" },
+	{ 0, "here", OPTS_FLAG, offsetof(struct options, is_here),
+	  .help = "only a manifest, for the project in the current folder" },
 	{ 0, "in-tree", OPTS_FLAG, offsetof(struct options, is_in_tree),
 	  .help = "a cell of Cell's own source tree, which is the current folder" },
 	{ 0 },
@@ -51,7 +56,8 @@ static const struct opts_option options[] = {
 
 static const struct opts_argument arguments[] = {
 	{ "NAME",
-	  .help = "the cell's name: a small letter, then small letters, digits and -" },
+	  .help = "the cell's name: a small letter, then small letters, digits and -",
+	  .is_optional = true },
 	{ "DIR", .help = "the folder to make (./NAME)", .words = OPTS_FOLDER,
 	  .is_optional = true },
 	{ 0 },
@@ -63,6 +69,7 @@ static const struct opts_example examples[] = {
 	{ "cell run .", "then run it" },
 	{ "cell new --language python hello", "a cell in Python" },
 	{ "cell new --app shop && cd shop && cell build", "attributes instead of a schema" },
+	{ "cell new --here", "a manifest for your Django, FastAPI, Flask, Go or Node" },
 	{ "cell new --provider shapes", "a cell that provides macros, [[shapes::slow]]" },
 	{ "cell new --in-tree hello && make lists && cell hello",
 	  "add a cell to Cell's source tree" },
@@ -329,6 +336,45 @@ static int make(struct command *command, const struct options *o,
 	return err;
 }
 
+/* The current folder's name, as a cell may have it. */
+static void name_of_folder(char out[static CELL_NAME_MAX + 1])
+{
+	char folder[PATH_MAX];
+
+	(void)snprintf(out, CELL_NAME_MAX + 1, "%.*s", CELL_NAME_MAX,
+		       getcwd(folder, sizeof folder) ? base_name(folder) : "");
+	for (char *at = out; *at; at++)
+		*at = isalnum((unsigned char)*at) ? (char)tolower((unsigned char)*at) : '-';
+}
+
+static int make_here(struct command *command, const char *name, struct cell_arena *arena)
+{
+	char own[CELL_NAME_MAX + 1], path[sizeof own + sizeof ".cell"];
+	struct here here;
+	int err;
+
+	name_of_folder(own);
+	if (!name)
+		name = own;
+	if (!cell_name_is_valid(name))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "'%.80s' is not a valid cell name; give one, as in: cell "
+				    "new --here shop",
+				    name);
+	(void)snprintf(path, sizeof path, "%s.cell", name);
+	err = here_find(&here, name, arena, &command->error)
+		      ?: file_write(command, path, here.manifest, 0644);
+	if (err)
+		return err;
+	name_warn(command, name);
+	if (command->is_json)
+		return command_json(command, json_pack("{s:s, s:s, s:[s]}", "cell", name,
+						       "folder", ".", "files", path));
+	command_note(command, "made %s, for %s. Next:\n%s    cell deploy .", path, here.kind,
+		     here.advice);
+	return 0;
+}
+
 /* The files that the options ask for. Those that are read from a template live in ARENA. */
 static int scaffold_choose(struct scaffold *ret, const struct options *o,
 			   struct cell_arena *arena, struct cell_error *err)
@@ -349,6 +395,9 @@ static int scaffold_choose(struct scaffold *ret, const struct options *o,
 /* Why the options do not go together, or NULL. */
 static const char *options_check(const struct options *o, const char *dir)
 {
+	if (o->is_here &&
+	    (dir || o->language || o->is_app || o->is_web || o->is_provider || o->is_in_tree))
+		return "--here takes only a name";
 	if (o->is_react && !o->is_web)
 		return "--react needs --web";
 	if (o->is_web && (o->is_app || o->is_provider || o->is_in_tree))
@@ -383,6 +432,10 @@ int main(int argc, char **argv)
 	mistake = options_check(&o, dir);
 	if (mistake)
 		return command_usage(&command, "%s", mistake);
+	if (o.is_here)
+		return command_end(&command, make_here(&command, name, &arena));
+	if (!name)
+		return command_usage(&command, "missing NAME");
 	(void)snprintf(in_tree, sizeof in_tree, "cells/%s", name);
 	if (!dir)
 		dir = o.is_in_tree ? in_tree : name;

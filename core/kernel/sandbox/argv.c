@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "../../runtime/machine/etc_files.h"
+#include "../../runtime/machine/launcher.h"
 #include "language.h"
 
 /* Words of one vector: options are bounded by the manifest's lists, arguments by ARG_MAX. */
@@ -86,7 +87,7 @@ static void add_namespaces(struct words *words, const struct sandbox_plan *plan)
 {
 	/* --unshare-all takes no user namespace as an answer; --unshare-user does not. */
 	words_add(words, "--unshare-all", "--unshare-user", NULL);
-	if (plan->manifest->network == CELL_NETWORK_HOST)
+	if (plan->manifest->network == CELL_NETWORK_HOST || plan->has_proxy)
 		word_add(words, "--share-net");
 	if (plan->has_disable_userns)
 		word_add(words, "--disable-userns");
@@ -167,11 +168,14 @@ static void add_system(struct words *words, const struct sandbox_plan *plan)
 		file_add(words, plan->nsswitch_fd, "0444", "/etc/nsswitch.conf");
 	if (plan->has_loopback)
 		file_add(words, plan->hosts_fd, "0444", "/etc/hosts");
-	if (plan->manifest->network != CELL_NETWORK_HOST)
+	if (plan->has_proxy)
+		file_add(words, plan->resolv_fd, "0444", "/etc/resolv.conf");
+	else if (plan->manifest->network != CELL_NETWORK_HOST)
 		return;
 	for (size_t i = 0; i < sizeof network / sizeof network[0]; i++)
 		words_add(words, "--ro-bind-try", network[i], network[i]);
-	add_etc_files(words, plan);
+	if (!plan->has_proxy)
+		add_etc_files(words, plan);
 }
 
 static void add_private(struct words *words, const struct sandbox_plan *plan)
@@ -196,7 +200,7 @@ static void add_libraries(struct words *words, const struct sandbox_plan *plan)
 		if (library->source)
 			words_add(words, "--ro-bind", library->source, inside);
 		else
-			file_add(words, library->fd, "0444", inside);
+			file_add(words, library->fd, library->is_program ? "0555" : "0444", inside);
 	}
 	/* An option, because the loader removes this variable from a setuid bwrap. */
 	if (plan->n_libraries > 0)
@@ -279,6 +283,18 @@ static void add_args(struct words *words, const struct sandbox_plan *plan)
 		word_add(words, plan->command);
 	for (size_t i = 1; has_exec && i < plan->manifest->n_exec; i++)
 		word_add(words, plan->manifest->exec[i]);
+}
+
+static void add_program(struct words *words, const struct sandbox_plan *plan,
+			const char *program)
+{
+	if (plan->has_launcher)
+		words_add(words, SANDBOX_LIBRARIES "/" SANDBOX_LAUNCHER,
+			  plan->is_command ? LAUNCHER_COMMAND_OPTION : LAUNCHER_OPTION, NULL);
+	if (!plan->is_command) {
+		word_add(words, program);
+		add_args(words, plan);
+	}
 	for (size_t i = 0; plan->args && plan->args[i]; i++)
 		word_add(words, plan->args[i]);
 }
@@ -299,8 +315,8 @@ int sandbox_argv(char ***ret, const struct sandbox_plan *plan, struct cell_arena
 		word_add_number(&words, "--seccomp", (uint64_t)plan->seccomp_fd);
 	if (plan->status_fd >= 0)
 		word_add_number(&words, "--json-status-fd", (uint64_t)plan->status_fd);
-	words_add(&words, "--", inside, NULL);
-	add_args(&words, plan);
+	word_add(&words, "--");
+	add_program(&words, plan, inside);
 	return words_take(ret, &words, err);
 }
 
@@ -309,8 +325,7 @@ int sandbox_exec(char ***ret, const struct sandbox_plan *plan, const char *progr
 {
 	struct words words = { .arena = arena };
 
-	word_add(&words, program);
-	add_args(&words, plan);
+	add_program(&words, plan, program);
 	return words_take(ret, &words, err);
 }
 
@@ -403,6 +418,8 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 	env_set(&words, "HOME", state ?: plan->tmp ?: "/tmp");
 	env_pass(&words, from, "LANG", "C.UTF-8");
 	env_pass(&words, from, "TZ", NULL);
+	if (plan->is_command)
+		env_pass(&words, from, "TERM", NULL);
 	/* How libcell behaves is for who runs the node to say. */
 	env_pass(&words, from, "CELL_BUSY_POLL", counts_cpu(manifest) ? "0" : NULL);
 	env_pass(&words, from, "CELL_NUDGE", NULL);
@@ -456,7 +473,7 @@ const char *sandbox_group(const struct sandbox_plan *plan, struct cell_arena *ar
 const char *sandbox_nsswitch(const struct sandbox_plan *plan)
 {
 	/* A build's lookup must reach for DNS, so that the guard can name it. */
-	if (plan->manifest->network == CELL_NETWORK_HOST || plan->is_build)
+	if (plan->manifest->network == CELL_NETWORK_HOST || plan->has_proxy || plan->is_build)
 		return "passwd: files\ngroup: files\nhosts: files dns\nservices: files\n"
 		       "protocols: files\n";
 	return "passwd: files\ngroup: files\nhosts: files\n";

@@ -21,6 +21,8 @@ struct cell_manifest;
 #define SANDBOX_STATE_PATH_MAX 160
 /* Cell's shared libraries are here. No cell's name starts with a dot. */
 #define SANDBOX_LIBRARIES SANDBOX_PROGRAM_FOLDER ".lib"
+/* The program there that starts a cell with `secret-env` or a proxy, and each command. */
+#define SANDBOX_LAUNCHER "cell-host"
 /* The cell's own `files` are here. */
 #define SANDBOX_APP  "/app"
 #define SANDBOX_PATH "/usr/local/bin:/usr/bin:/bin"
@@ -46,6 +48,7 @@ struct sandbox_library {
 	const char *name;
 	const char *source; /* a path that bwrap can reach, or NULL: copy FD */
 	int fd;
+	bool is_program;
 };
 
 struct sandbox_plan {
@@ -57,6 +60,9 @@ struct sandbox_plan {
 	gid_t gid;
 	unsigned cpus; /* of the machine */
 	bool has_loopback; /* the manifest asks for one, and the cell has a namespace */
+	bool has_proxy;    /* we make that namespace, and not bwrap: proxy.h */
+	bool has_launcher; /* SANDBOX_LAUNCHER starts the program */
+	bool is_command;   /* it starts ARGS instead */
 	bool is_build; /* see build.h; `state` is the build's folder */
 
 	const char *program; /* a path that bwrap can reach, or NULL: copy PROGRAM_FD */
@@ -84,6 +90,7 @@ struct sandbox_plan {
 	int group_fd;
 	int nsswitch_fd;
 	int hosts_fd; /* counts only with has_loopback */
+	int resolv_fd; /* counts only with has_proxy */
 	int status_fd;
 
 	/* What this bwrap knows. */
@@ -104,6 +111,7 @@ int sandbox_argv(char ***ret, const struct sandbox_plan *plan, struct cell_arena
 		 struct cell_error *err);
 
 /* The program's own arguments without a sandbox: PROGRAM and the manifest's, and PLAN->args.
+ * The launcher's come first, if the plan has one.
  */
 int sandbox_exec(char ***ret, const struct sandbox_plan *plan, const char *program,
 		 struct cell_arena *arena, struct cell_error *err);

@@ -1,11 +1,13 @@
 /* Which descriptors go on into the sandbox. */
 #pragma once
 
+#include "../../runtime/machine/launcher.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Kept: 0 to 3, those of --keep-fd, and what bwrap reads. */
-#define FDS_MAX 64
+/* Kept: 0 to 3, those of --keep-fd, what bwrap reads, and the sockets of a proxy. */
+#define FDS_MAX (64 + PROXY_SOCKETS_MAX)
 /* Our own descriptors are moved above this, so that none is taken for the control socket. */
 #define FDS_FIRST 10
 

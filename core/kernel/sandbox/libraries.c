@@ -30,3 +30,14 @@ int libraries_find(struct libraries *ret, struct cell_arena *arena, struct cell_
 	*ret = found;
 	return 0;
 }
+
+const char *libraries_add_launcher(struct libraries *libraries, struct cell_arena *arena)
+{
+	const char *path = cell_arena_printf(arena, "%s/" SANDBOX_LAUNCHER, program_folder());
+
+	if (path)
+		libraries->at[libraries->n++] = (struct sandbox_library){
+			.name = SANDBOX_LAUNCHER, .source = path, .fd = -1, .is_program = true
+		};
+	return path;
+}

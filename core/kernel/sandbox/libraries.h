@@ -15,7 +15,7 @@
 
 struct libraries {
 	const char *folder; /* it holds only links to them; NULL: there are none */
-	struct sandbox_library at[LIBRARIES_MAX];
+	struct sandbox_library at[LIBRARIES_MAX + 1]; /* the last may be the launcher */
 	size_t n;
 };
 
@@ -24,3 +24,6 @@ struct libraries {
  * where the loader finds them itself. The texts are in ARENA. Returns 0 or -ENOMEM.
  */
 int libraries_find(struct libraries *ret, struct cell_arena *arena, struct cell_error *err);
+
+/* Show the launcher beside them, and return its path in ARENA. NULL: no memory. */
+const char *libraries_add_launcher(struct libraries *libraries, struct cell_arena *arena);

@@ -34,11 +34,13 @@
 #include "limits.h"
 #include "loopback.h"
 #include "options.h"
+#include "proxy.h"
 #include "sanitizer.h"
 #include "scratch.h"
 #include "seccomp.h"
 #include "secrets.h"
 #include "user.h"
+#include "variables.h"
 
 /* Where tests want the reports of sanitizers; nothing that a release would listen to. */
 static const char *reports_folder(void)
@@ -62,6 +64,8 @@ struct sandbox {
 	struct sanitizer sanitizer;
 	struct landlock rules;
 	struct scratch scratch;
+	const char *launcher; /* its path, if the program needs it; or NULL */
+	int launcher_fd;      /* the same, without bwrap */
 	pid_t parent;
 };
 
@@ -95,23 +99,53 @@ static const char *user_named(const struct sandbox *sandbox)
 	return sandbox->options->user ? sandbox->options->user : sandbox->manifest->user;
 }
 
-/* The program only tells its schema, so it needs no way out. */
+/* The program only tells its schema, so it needs no way out, and its secrets are empty. */
 static int describe_prepare(struct sandbox *sandbox, struct cell_error *err)
 {
 	struct cell_manifest *manifest = sandbox->manifest;
-	const char **env =
-		cell_arena_calloc(&sandbox->arena, manifest->n_env + 2, sizeof *env);
+	struct cell_arena *arena = &sandbox->arena;
 	int fd = sandbox->options->describe_fd;
-	const char *added = cell_arena_printf(&sandbox->arena, DESCRIBE_VARIABLE "=%d", fd);
-	int r = env && added ? fds_keep(&sandbox->fds, fd) : -ENOMEM;
+	int r = fds_keep(&sandbox->fds, fd);
 
 	if (r < 0)
 		return cell_fail(err, r, "--describe %d: %s", fd, strerror(-r));
-	for (size_t i = 0; i < manifest->n_env; i++)
-		env[i] = manifest->env[i];
-	env[manifest->n_env++] = added;
-	manifest->env = env;
+	for (size_t i = 0; i < manifest->n_secret_env; i++) {
+		const char *word = manifest->secret_env[i];
+
+		r = variable_add(manifest, cell_arena_strndup(arena, word, strcspn(word, "=")),
+				 "", arena, err);
+		if (r < 0)
+			return r;
+	}
+	manifest->n_secret_env = 0;
+	manifest->has_proxy = false;
 	manifest->network = CELL_NETWORK_NONE;
+	return variable_add(manifest, DESCRIBE_VARIABLE, cell_arena_printf(arena, "%d", fd),
+			    arena, err);
+}
+
+/* Without a sandbox, the program's sockets reach all servers by themselves. */
+static bool has_proxy(const struct sandbox *sandbox)
+{
+	return sandbox->manifest->has_proxy && uses_bwrap(sandbox);
+}
+
+static int launcher_open(struct sandbox *sandbox, struct cell_error *err)
+{
+	if (!sandbox->options->is_command && !sandbox->manifest->n_secret_env &&
+	    !has_proxy(sandbox))
+		return 0;
+	/* Nothing in a command would handle SIGSYS. */
+	if (sandbox->options->is_command)
+		sandbox->manifest->report_denied = false;
+	sandbox->launcher = libraries_add_launcher(&sandbox->files.libraries, &sandbox->arena);
+	if (!sandbox->launcher)
+		return cell_fail(err, -ENOMEM, "looking for " SANDBOX_LAUNCHER);
+	if (uses_bwrap(sandbox))
+		return 0;
+	sandbox->launcher_fd = open(sandbox->launcher, O_RDONLY | O_CLOEXEC);
+	if (sandbox->launcher_fd < 0)
+		return cell_fail(err, -errno, "'%s': %s", sandbox->launcher, strerror(errno));
 	return 0;
 }
 
@@ -136,6 +170,8 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 			       manifest->state ? options->state : NULL, &sandbox->arena, err);
 	if (r == 0 && options->mode != SANDBOX_NONE)
 		r = mounts_check_command(&sandbox->files.mounts, manifest, err);
+	if (r == 0)
+		r = launcher_open(sandbox, err);
 	if (r == 0 && !options->build.folder && !reports_folder())
 		sandbox->sanitizer = sanitizer_find(sandbox->files.program_fd, rundir);
 	if (options->build.folder) {
@@ -159,6 +195,31 @@ static int die_with_parent(struct sandbox *sandbox, struct cell_error *err)
 	if (getppid() != sandbox->parent)
 		return cell_fail(err, CELL_CANCELLED, "the parent process has exited");
 	return 0;
+}
+
+static int proxy_prepare(struct sandbox *sandbox, struct cell_error *err)
+{
+	struct cell_manifest *manifest = sandbox->manifest;
+	const char *numbers;
+	int r = proxy_open(manifest, &sandbox->fds, &sandbox->arena, &numbers, err);
+
+	if (r < 0)
+		return r;
+	r = variable_add(manifest, LAUNCHER_SOCKETS_VARIABLE, numbers, &sandbox->arena, err);
+	if (r < 0)
+		return r;
+	return variable_add_list(manifest, LAUNCHER_HOSTS_VARIABLE, manifest->hosts,
+				 manifest->n_hosts, &sandbox->arena, err);
+}
+
+/* A user namespace for the proxy must be the cell's user's, so it comes after the change. */
+static int user_become_with_proxy(struct sandbox *sandbox, struct cell_error *err)
+{
+	if (!has_proxy(sandbox))
+		return user_become(&sandbox->user, err);
+	if (proxy_is_privileged())
+		return proxy_prepare(sandbox, err) ?: user_become(&sandbox->user, err);
+	return user_become(&sandbox->user, err) ?: proxy_prepare(sandbox, err);
 }
 
 /* Everything that takes rights of ours, then the end of them. */
@@ -189,7 +250,7 @@ static int give_up_rights(struct sandbox *sandbox, struct cell_error *err)
 	n = limits_plan(limits, &limited, controllers);
 	r = limits_apply(limits, n, err);
 	if (r == 0)
-		r = user_become(&sandbox->user, err);
+		r = user_become_with_proxy(sandbox, err);
 	if (r == 0)
 		r = die_with_parent(sandbox, err);
 	return r;
@@ -296,6 +357,9 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 		.seccomp_fd = -1,
 		.hosts_fd = -1,
 		.has_loopback = sandbox->manifest->has_loopback && uses_bwrap(sandbox),
+		.has_proxy = has_proxy(sandbox),
+		.has_launcher = sandbox->launcher != NULL,
+		.is_command = options->is_command,
 		.status_fd = options->status_fd,
 		.has_disable_userns = sandbox->bwrap.has_disable_userns,
 		.has_size = sandbox->bwrap.has_size,
@@ -325,6 +389,9 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 	if (r == 0 && plan->manifest->has_loopback)
 		r = plan_text(sandbox, &plan->hosts_fd, "hosts",
 			      loopback_hosts(plan->manifest, &sandbox->arena), err);
+	if (r == 0 && plan->has_proxy)
+		r = plan_text(sandbox, &plan->resolv_fd, "resolv.conf",
+			      "nameserver " PROXY_DNS_TEXT "\n", err);
 	if (r == 0 && !plan->is_build)
 		r = plan_filter(sandbox, &plan->seccomp_fd, err);
 	if (r == 0)
@@ -489,6 +556,30 @@ static int behave_like_bwrap(struct sandbox *sandbox, struct cell_error *err)
 	return 0;
 }
 
+/* Execute the launcher. It gets the program by its descriptor if the folder is closed. */
+static int launch_outside(struct sandbox *sandbox, const struct sandbox_plan *plan,
+			  char **environment, struct cell_error *err)
+{
+	const int fd = fds_keep_moved(&sandbox->fds, sandbox->launcher_fd);
+	const char *program = plan->program;
+	char **vector;
+	int r = 0;
+
+	if (fd < 0)
+		return cell_fail(err, fd, "keeping '%s' open", sandbox->launcher);
+	r = folder_outside(sandbox, &program, &sandbox->files.program_fd, X_OK, err);
+	if (r == 0)
+		r = sandbox_exec(&vector, plan, program, &sandbox->arena, err);
+	if (r < 0)
+		return r;
+	r = fds_seal(&sandbox->fds);
+	if (r < 0)
+		return cell_fail(err, r, "closing descriptors: %s", strerror(-r));
+	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+	(void)fexecve(fd, vector, environment);
+	return cell_fail(err, -errno, "executing '%s': %s", sandbox->launcher, strerror(errno));
+}
+
 static int run_outside(struct sandbox *sandbox, struct cell_error *err)
 {
 	char **vector, **environment;
@@ -519,6 +610,8 @@ static int run_outside(struct sandbox *sandbox, struct cell_error *err)
 		r = behave_like_bwrap(sandbox, err);
 	if (r < 0)
 		return r;
+	if (sandbox->launcher)
+		return launch_outside(sandbox, &plan, environment, err);
 	/* Kept for a program in a folder that we cannot enter any more. */
 	sandbox->files.program_fd = fcntl(sandbox->files.program_fd, F_DUPFD, FDS_FIRST);
 	if (sandbox->files.program_fd >= 0)

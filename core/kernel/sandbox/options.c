@@ -28,6 +28,7 @@ void options_help(FILE *out)
 	      "\n"
 	      "  --state DIR        make DIR the cell's state directory\n"
 	      "  --program FILE     run FILE instead of the manifest's program\n"
+	      "  --command          run the ARGUMENTs as a command, for `cell exec`\n"
 	      "  --name NAME        run the cell as NAME instead of the manifest's name\n"
 	      "  --instance N       number of the instance (0)\n"
 	      "  --node NAME        name of the node (" DEFAULT_NODE ")\n"
@@ -86,6 +87,7 @@ static int fd_parse(const char *option, const char *text, int *ret, struct cell_
 enum {
 	OPTION_STATE = 256,
 	OPTION_PROGRAM,
+	OPTION_COMMAND,
 	OPTION_NAME,
 	OPTION_INSTANCE,
 	OPTION_NODE,
@@ -112,6 +114,7 @@ enum {
 static const struct option long_options[] = {
 	{ "state", required_argument, NULL, OPTION_STATE },
 	{ "program", required_argument, NULL, OPTION_PROGRAM },
+	{ "command", no_argument, NULL, OPTION_COMMAND },
 	{ "name", required_argument, NULL, OPTION_NAME },
 	{ "instance", required_argument, NULL, OPTION_INSTANCE },
 	{ "node", required_argument, NULL, OPTION_NODE },
@@ -155,6 +158,7 @@ static int option_take(struct options *options, int option, char *value,
 	switch (option) {
 	case OPTION_STATE: options->state = value; break;
 	case OPTION_PROGRAM: options->program = value; break;
+	case OPTION_COMMAND: options->is_command = true; break;
 	case OPTION_NODE: options->node = value; break;
 	case OPTION_USER: options->user = value; break;
 	case OPTION_CGROUP: options->cgroup = value; break;

@@ -39,6 +39,7 @@ struct options {
 	bool is_metered; /* cellcore measures the cell's memory, and holds its limit */
 	enum sandbox_mode mode;
 	bool as_owner;
+	bool is_command; /* ARGS are a command that runs in place of the program */
 	struct build_options build;
 	char build_cgroup[24];
 	struct fds fds;

@@ -1,10 +1,11 @@
 #include "secrets.h"
 
+#include "../../runtime/machine/launcher.h"
 #include "files.h"
+#include "variables.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
-#include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <cell/internal/strbuf.h>
 #include <fcntl.h>
@@ -32,20 +33,6 @@ static void dumps_empty(void)
 	/* A kernel without that file writes no dumps. */
 	if (fd >= 0)
 		(void)fd_write_all(fd, "0", 1);
-}
-
-static int variable_add(struct cell_manifest *manifest, const char *entry,
-			struct cell_arena *arena, struct cell_error *err)
-{
-	const char **env = cell_arena_calloc(arena, manifest->n_env + 2, sizeof *env);
-
-	if (!env || !entry)
-		return no_memory(err, "the environment");
-	for (size_t i = 0; i < manifest->n_env; i++)
-		env[i] = manifest->env[i];
-	env[manifest->n_env++] = entry;
-	manifest->env = env;
-	return 0;
 }
 
 static int credentials_read(const char *folder, struct strbuf *text, struct cell_error *err)
@@ -81,10 +68,15 @@ int secrets_prepare(struct cell_manifest *manifest, struct fds *fds, struct cell
 
 	if (sees_secrets(manifest))
 		dumps_empty();
+	if (manifest->n_secret_env) {
+		r = variable_add_list(manifest, LAUNCHER_SECRETS_VARIABLE, manifest->secret_env,
+				      manifest->n_secret_env, arena, err);
+		if (r < 0)
+			return r;
+	}
 	if (manifest->n_secrets)
-		return variable_add(
-			manifest, "CELL_START_CHECK=secret cell.node.secret.v1.Secret/Check",
-			arena, err);
+		return variable_add(manifest, "CELL_START_CHECK",
+				    "secret cell.node.secret.v1.Secret/Check", arena, err);
 	if (!folder || strcmp(manifest->name, "secret") != 0)
 		return 0;
 	r = credentials_read(folder, &text, err);
@@ -94,6 +86,6 @@ int secrets_prepare(struct cell_manifest *manifest, struct fds *fds, struct cell
 			    text.failed ? -ENOMEM : files_memfd("credentials", text.text));
 	if (fd < 0)
 		return cell_fail(err, fd, "passing on credentials: %s", strerror(-fd));
-	return variable_add(manifest, cell_arena_printf(arena, "CELL_CREDENTIALS_FD=%d", fd),
+	return variable_add(manifest, "CELL_CREDENTIALS_FD", cell_arena_printf(arena, "%d", fd),
 			    arena, err);
 }

@@ -24,6 +24,12 @@ static int socket_fail(struct cell_call *call, int error)
 			   strerror(-error));
 }
 
+static void reset_at_close(int fd)
+{
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 },
+			 sizeof(struct linger));
+}
+
 static int move_from_socket(struct tunnel *tunnel, struct cell_call *call,
 			    struct cell_stream *stream)
 {
@@ -103,8 +109,7 @@ int tunnel_run(struct tunnel *tunnel, struct cell_call *call, struct cell_stream
 	}
 	/* A plain close would say that all bytes have come. */
 	if (r < 0 || !tunnel->has_written_all)
-		(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 },
-				 sizeof(struct linger));
+		reset_at_close(fd);
 	socket_close(&tunnel->socket);
 	return r < 0 ? r : 0;
 }
@@ -127,7 +132,13 @@ static void carry(struct cell_call *call, void *userdata)
 
 	free(userdata);
 	cell_idle_begin(call);
-	stream = listener->open(call, listener->userdata);
+	stream = listener->open(call, listener->userdata, accepted.fd);
+	if (!stream) {
+		reset_at_close(accepted.fd);
+		(void)close(accepted.fd);
+		cell_idle_end(call);
+		return;
+	}
 	r = tunnel_run(&tunnel, call, stream, accepted.fd);
 	/* The other side may still have our last bytes to write. An early end would cancel that. */
 	while (r == 0 && cell_stream_recv(stream))
@@ -180,8 +191,13 @@ int tunnel_listen(struct tunnel_listener *listener, struct cell_call *call,
 		return cell_refuse(call, -error, "listening on port %u for %s: %s",
 				   ntohs(at->sin_port), listener->name, strerror(error));
 	}
+	tunnel_adopt(listener, call, fd);
+	return 0;
+}
+
+void tunnel_adopt(struct tunnel_listener *listener, struct cell_call *call, int fd)
+{
 	listener->call = call;
 	ev_io_init(&listener->io, on_connection, fd, EV_READ);
 	ev_io_start(cell_loop_ev(call), &listener->io);
-	return 0;
 }

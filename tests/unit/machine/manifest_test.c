@@ -441,7 +441,7 @@ static const struct {
 	{ "[sandbox]\nenv = A 1B\n", "2:9: env: '1B' is neither NAME nor NAME=VALUE" },
 	{ "[sandbox]\nenv = =x\n", "2:7: env: '=x' is neither NAME nor NAME=VALUE" },
 	{ "[sandbox]\nenv = LD_PRELOAD=/x.so\n",
-	  "2:7: env: LD_PRELOAD=/x.so would load foreign code" },
+	  "2:7: env: LD_PRELOAD would load foreign code" },
 	{ "[sandbox]\nenv = CELL_STATEDIR=/\n",
 	  "2:7: env: CELL_STATEDIR is set by the runtime" },
 	/* [macros], [log] */

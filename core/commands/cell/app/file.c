@@ -185,10 +185,10 @@ static int add_count(struct setting_reader *reader, char *value)
 	return value_add(reader, &env->counts, &env->n_counts, value);
 }
 
-/* The deploy checks the name and the type: only the programs know them. */
-static int add_setting(struct setting_reader *reader, char *value)
+/* As value_add(), for a VALUE that becomes a variable in the manifests. */
+static int text_add(struct setting_reader *reader, struct app_value **values, size_t *n,
+		    char *value)
 {
-	struct app_env *env = reader->target;
 	size_t len = strlen(value), name_len = strlen(strchr(reader->file.key, '.') + 1);
 
 	if (len >= 2 && value[0] == '"' && value[len - 1] == '"') {
@@ -200,7 +200,29 @@ static int add_setting(struct setting_reader *reader, char *value)
 	if (name_len + strlen(value) > SETTING_MAX)
 		return setting_fail(reader, "name and value have more than %zu bytes",
 				    SETTING_MAX);
-	return value_add(reader, &env->settings, &env->n_settings, value);
+	return value_add(reader, values, n, value);
+}
+
+/* The deploy checks the name and the type: only the programs know them. */
+static int add_setting(struct setting_reader *reader, char *value)
+{
+	struct app_env *env = reader->target;
+
+	return text_add(reader, &env->settings, &env->n_settings, value);
+}
+
+static int add_variable(struct setting_reader *reader, char *value)
+{
+	struct app_env *env = reader->target;
+	const char *name = strchr(reader->file.key, '.') + 1;
+	const char *why = cell_variable_refusal(name);
+
+	if (!why && starts_with(name, "CELL_"))
+		why = "begins like Cell's own variables";
+	if (why)
+		return inifile_fail(&reader->file, reader->key_column, "'%s' %s",
+				    inifile_show(name).text, why);
+	return text_add(reader, &env->variables, &env->n_variables, value);
 }
 
 /* ---- [renamed] and [unused] ---- */
@@ -302,7 +324,8 @@ static int add_unused(struct setting_reader *reader, char *word)
 	{ section, "acme-root", SETTING_STRING, AT(acme_root) }, \
 	{ section, "instances", SETTING_NUMBER, AT(instances), .min = 1, .max = POLICY_COUNT_MAX }, \
 	{ section, "instances.*", .take = add_count }, \
-	{ section, "config.*", .take = add_setting }
+	{ section, "config.*", .take = add_setting }, \
+	{ section, "variable.*", .take = add_variable }
 /* clang-format on */
 
 static const struct setting rows[] = {
@@ -376,6 +399,7 @@ static int prefix_unknown(struct setting_reader *reader, const char *key, size_t
 		return setting_no_memory(reader);
 	guess_try(&guess, "config");
 	guess_try(&guess, "instances");
+	guess_try(&guess, "variable");
 	if (guess.best)
 		meant = cell_arena_printf(reader->arena, "%s%s", guess.best, dot);
 	return inifile_fail_key(&reader->file, column, key, meant, PAGE);
@@ -535,7 +559,9 @@ int app_file_env(const struct app_file *file, const char *name, struct cell_aren
 		env.instances = base->instances;
 	if (!values_extend(arena, &env.counts, &env.n_counts, base->counts, base->n_counts) ||
 	    !values_extend(arena, &env.settings, &env.n_settings, base->settings,
-			   base->n_settings))
+			   base->n_settings) ||
+	    !values_extend(arena, &env.variables, &env.n_variables, base->variables,
+			   base->n_variables))
 		return no_memory(err, "'%s'", file->path);
 	env.app = file->name;
 	if (name) {

@@ -10,6 +10,8 @@
 #include <cell/internal/manifest.h>
 
 #define APP_SUFFIX ".app"
+/* Of a key of NAME.app. A release lists its variables among its settings, with this. */
+#define APP_VARIABLE_PREFIX "variable."
 /* Each revision lists all cells, and a deployment keeps ten revisions. */
 #define APP_CELLS_MAX 64
 
@@ -18,7 +20,7 @@
 #define APP_KINDS_TEXT "cell, table, topic, group, bucket, job or signal"
 
 /*
- * One line `config.NAME = VALUE` or `instances.NAME = VALUE`. A line of [renamed] has the
+ * One line PREFIX.NAME = VALUE, of `config`, `variable` or `instances`. A line of [renamed] has the
  * name "topic orders" and the value "topic purchases"; one of [unused] has only such a name.
  */
 struct app_value {
@@ -44,8 +46,8 @@ struct app_env {
 	const char *acme,
 		*acme_root; /* or NULL. The second is a path, from the file's folder */
 	uint32_t instances; /* 0: not given */
-	struct app_value *counts, *settings;
-	size_t n_counts, n_settings;
+	struct app_value *counts, *settings, *variables;
+	size_t n_counts, n_settings, n_variables;
 };
 
 struct app_file {

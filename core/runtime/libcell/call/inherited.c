@@ -48,7 +48,7 @@ static int find_locked(struct cell_error *err)
 }
 
 /* A packet is sent whole, so it cannot mix with those of the socket's own runtime. */
-static int attach(int through, int *ret_fd, struct cell_error *err)
+int inherited_attach(int through, int *ret_fd, struct cell_error *err)
 {
 	const struct frame frame = { .kind = FRAME_ONE_WAY,
 				     .call_id = 1,
@@ -107,7 +107,7 @@ int inherited_open(int *ret_fd, struct cell_error *err)
 		*ret_fd = fd;
 		return 0;
 	}
-	r = attach(fd, ret_fd, err);
+	r = inherited_attach(fd, ret_fd, err);
 	fd_close(&fd);
 	return r;
 }

@@ -19,6 +19,9 @@ bool inherited_exists(void);
 /* A control socket for one runtime; the caller closes it. Returns 0 or an error. */
 int inherited_open(int *ret_fd, struct cell_error *err);
 
+/* One more such socket, by way of the one that is open as THROUGH. */
+int inherited_attach(int through, int *ret_fd, struct cell_error *err);
+
 /* CONTROL was made of such a socket. Once it breaks, no thread attaches through it. */
 void inherited_watch(struct connection *control);
 

@@ -23,8 +23,11 @@ struct tunnel {
 int tunnel_run(struct tunnel *tunnel, struct cell_call *call, struct cell_stream *stream,
 	       int fd);
 
-/* Open the call for one connection. It runs in that connection's task, and may wait. */
-typedef struct cell_stream *tunnel_open_fn(struct cell_call *call, void *userdata);
+/*
+ * Open the call for the connection FD. It runs in that connection's task, and may wait.
+ * NULL resets the connection.
+ */
+typedef struct cell_stream *tunnel_open_fn(struct cell_call *call, void *userdata, int fd);
 
 struct tunnel_listener {
 	const char *name; /* of the far end, for the log */
@@ -43,3 +46,6 @@ struct tunnel_listener {
  */
 int tunnel_listen(struct tunnel_listener *listener, struct cell_call *call,
 		  const struct sockaddr_in *at);
+
+/* The same for FD, which listens already and does not block. */
+void tunnel_adopt(struct tunnel_listener *listener, struct cell_call *call, int fd);

@@ -1,0 +1,74 @@
+/*
+ * `[deploy] before`. The deploy's own command runs it, ahead of its first order. So nothing
+ * that only carries out an order can run it again: a new autoscaler, a restart, a restore.
+ */
+#include "cmd_exec.h"
+
+#include "cmd_check.h"
+
+#include "core.cell.h"
+
+#include <cell/internal/command_audit.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
+
+int before_find(struct command *command, const struct before *before,
+		const char *const **ret_words)
+{
+	const struct version *version = before->version;
+	struct autoscaler_status status;
+	int err;
+
+	*ret_words = NULL;
+	if (!version->before || !before->order->release || before->o->is_undo ||
+	    options_accept(before->o, "no-before"))
+		return 0;
+	err = status_get(command, version->bundle.cell, &status);
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	/* A restart or a new signature also makes a release, of the version that runs. */
+	if (!err && !status.deployment->ended &&
+	    strcmp(revision_wanted(status.deployment)->bundle, version->bundle.hash) == 0)
+		return 0;
+	*ret_words = version->before;
+	return state_place_check(command, version, before->order->placement);
+}
+
+const char *before_text(struct command *command, const char *const *words)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	struct strbuf text = strbuf_new(arena);
+
+	for (; *words; words++)
+		strbuf_put(&text, "%s%s", text.len ? " " : "", shell_word(arena, *words) ?: "?");
+	return strbuf_text(&text) ?: "";
+}
+
+int before_run(struct command *command, const struct before *before)
+{
+	const struct registry_bundle *bundle = &before->version->bundle;
+	const char *const *words;
+	struct core_node_status own;
+	int code = 0, err = before_find(command, before, &words);
+
+	if (err || !words)
+		return err;
+	err = core_status(command_call(command), &own);
+	if (err)
+		return err;
+	command_note(command, "%s runs `before` on %s: %s", bundle->cell, own.node,
+		     before_text(command, words));
+	err = sandbox_command_run(command,
+				  command_text(command, "%s/%s", own.statedir, bundle->manifest),
+				  words, false, &code);
+	if (err)
+		return cell_wrap(&command->error, err, "`before` of %s", bundle->cell);
+	command_audit_add(command_text(command, "before.%s", bundle->cell),
+			  command_text(command, "%d", code));
+	if (code == 0)
+		return 0;
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "`before` of %s exited with status %d, so nothing was deployed; "
+			    "mend that and deploy again, or skip it with --accept no-before",
+			    bundle->cell, code);
+}
