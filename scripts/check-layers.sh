@@ -51,7 +51,7 @@ sources() {
 }
 
 core_pure=$(
-	sources commands/cell-host services
+	sources commands/cell-host services launch/dns launch/names
 	sources commands/cell/node verdict
 	sources compiler/cellc/cmdline command command_names command_words option \
 		own_option

@@ -40,7 +40,8 @@ const char *before_text(struct command *command, const char *const *words)
 	struct strbuf text = strbuf_new(arena);
 
 	for (; *words; words++)
-		strbuf_put(&text, "%s%s", text.len ? " " : "", shell_word(arena, *words) ?: "?");
+		strbuf_put(&text, "%s%s", text.len ? " " : "",
+			   shell_word(arena, *words) ?: "?");
 	return strbuf_text(&text) ?: "";
 }
 
@@ -59,7 +60,8 @@ int before_run(struct command *command, const struct before *before)
 	command_note(command, "%s runs `before` on %s: %s", bundle->cell, own.node,
 		     before_text(command, words));
 	err = sandbox_command_run(command,
-				  command_text(command, "%s/%s", own.statedir, bundle->manifest),
+				  command_text(command, "%s/%s", own.statedir,
+					       bundle->manifest),
 				  words, false, &code);
 	if (err)
 		return cell_wrap(&command->error, err, "`before` of %s", bundle->cell);

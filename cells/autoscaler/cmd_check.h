@@ -149,7 +149,7 @@ int needs_ask(struct command *command, const struct version *version, struct cel
 int check_needs(struct command *command, const struct planned *cell);
 
 /* Warn of each node that cannot read the manifest, and of files that would stay on one. */
-void check_nodes(struct command *command, const struct planned *cell);
+void check_places(struct command *command, const struct planned *cell);
 
 /* Refuse to run a command of VERSION here, if PLACEMENT keeps its state folder elsewhere. */
 int state_place_check(struct command *command, const struct version *version,

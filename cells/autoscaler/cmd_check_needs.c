@@ -96,7 +96,7 @@ static void node_check(struct command *command, const char *node, const struct v
 			    version->bundle.cell, cell_error(call)->text);
 }
 
-void check_nodes(struct command *command, const struct planned *cell)
+void check_places(struct command *command, const struct planned *cell)
 {
 	const struct version *version = cell->version;
 	struct nucleus_node_list mesh;

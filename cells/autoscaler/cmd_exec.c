@@ -19,11 +19,11 @@ static const int passed_signals[] = { SIGINT, SIGTERM, SIGHUP, SIGQUIT };
 
 static volatile sig_atomic_t child_pid, was_signalled;
 
-/* A terminal's signal has reached the child already, since it is in our process group. */
+/* A terminal's keys signal the child, too. But its hang-up may reach only us. */
 static void on_signal(int number, siginfo_t *info, void *)
 {
 	was_signalled = true;
-	if (info->si_code != SI_KERNEL)
+	if (info->si_code != SI_KERNEL || number == SIGHUP)
 		(void)kill(child_pid, number);
 }
 
@@ -66,7 +66,8 @@ int sandbox_command_run(struct command *command, const char *path, const char *c
 	}
 	r = subprocess_start(&child, &pid) ?: child_await(command, pid, &status);
 	if (r < 0)
-		return command_fail(command, r, "cannot run %s: %s", child.path, strerror(-r));
+		return command_fail(command, r, "cannot run %s: %s", child.path,
+				    strerror(-r));
 	*ret_code = subprocess_code(status);
 	if (was_signalled && !is_attached)
 		return command_fail(command, CELL_CANCELLED, "it was interrupted");
@@ -100,7 +101,8 @@ static int deployed_find(struct command *command, const char *cell, const char *
 	const struct deploy_revision *revision;
 	struct version version;
 	struct core_node_status own;
-	int err = wanted_get(command, cell, &wanted) ?: core_status(command_call(command), &own);
+	int err = wanted_get(command, cell, &wanted)
+			  ?: core_status(command_call(command), &own);
 
 	if (err)
 		return err;

@@ -379,7 +379,7 @@ int release_prepare(struct command *command, const struct options *o,
 	if (err)
 		return err;
 	if (order.release)
-		check_nodes(command, &cell);
+		check_places(command, &cell);
 	if (wanted)
 		files_warn(command, last, &version->policy, &order);
 	*ret_order = order;

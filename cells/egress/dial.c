@@ -8,10 +8,10 @@
 #include <netinet/tcp.h>
 #include <sodium.h>
 
-#define ADDRESS_MS    10000
-#define PROXY_MS      30000
-#define HEAD_BYTES    8192
-#define KEEPALIVE_S   60
+#define ADDRESS_MS  10000
+#define PROXY_MS    30000
+#define HEAD_BYTES  8192
+#define KEEPALIVE_S 60
 
 int dial_aim(struct dial *dial, const char *host, uint32_t port)
 {
@@ -27,9 +27,10 @@ int dial_aim(struct dial *dial, const char *host, uint32_t port)
 	dial->word = port == 443 ? cell_arena_strdup(cell_arena(call), host) ?: text : text;
 	if (rules_access(&dial->rules, &dial->server) != ACCESS_DENIED)
 		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED,
-			   "%s.cell does not list the host; add \"hosts = %s\" under [sandbox]",
-			   dial->cell, dial->word);
+	return cell_refuse(
+		call, CELL_PERMISSION_DENIED,
+		"%s.cell does not list the host; add \"hosts = %s\" under [sandbox]",
+		dial->cell, dial->word);
 }
 
 static int addresses_find(struct cell_call *call, const struct host_rule *host,
@@ -58,8 +59,8 @@ static int connect_wait(struct cell_call *call, int fd, const struct addrinfo *t
 }
 
 /* NAME is for the message. */
-static int socket_make(struct cell_call *call, const char *name, const char *ip, uint16_t port,
-		       int *ret_fd)
+static int socket_make(struct cell_call *call, const char *name, const char *ip,
+		       uint16_t port, int *ret_fd)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
 					.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV };
@@ -80,7 +81,8 @@ static int socket_make(struct cell_call *call, const char *name, const char *ip,
 	/* The program's own probes end at its loopback, so ours find a dead server. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){ 1 }, sizeof(int));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){ KEEPALIVE_S }, sizeof(int));
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){ KEEPALIVE_S / 6 }, sizeof(int));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){ KEEPALIVE_S / 6 },
+			 sizeof(int));
 	*ret_fd = fd;
 	return 0;
 }
@@ -123,7 +125,8 @@ static unsigned long status_read(struct cell_call *call, int fd)
 			continue;
 		if (n <= 0)
 			return 0;
-		if (++len > strlen("HTTP/1.1 200") && memcmp(head + len - 4, "\r\n\r\n", 4) == 0)
+		if (++len > strlen("HTTP/1.1 200") &&
+		    memcmp(head + len - 4, "\r\n\r\n", 4) == 0)
 			return starts_with(head, "HTTP/1.") ? strtoul(head + 8, NULL, 10) : 0;
 	}
 	return 0;
@@ -174,8 +177,9 @@ static int tunnel_make(struct dial *dial, const char *host, int *ret_fd)
 	if (send(fd, request, strlen(request), MSG_NOSIGNAL) == (ssize_t)strlen(request))
 		status = status_read(call, fd);
 	if (!status)
-		return cell_refuse(call, CELL_UNAVAILABLE, "the proxy %s gives no answer for %s",
-				   dial->proxy.url, dial->word);
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the proxy %s gives no answer for %s", dial->proxy.url,
+				   dial->word);
 	if (status / 100 != 2)
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "the proxy %s opens no tunnel to %s: status %lu",
@@ -210,7 +214,8 @@ int dial_run(struct dial *dial, int *ret_fd)
 	int err;
 
 	if (is_proxied && rules_access(&dial->rules, server) == ACCESS_LISTED)
-		return tunnel_make(dial, text_after(server->name, "[") ?: server->name, ret_fd);
+		return tunnel_make(dial, text_after(server->name, "[") ?: server->name,
+				   ret_fd);
 	err = addresses_find(dial->call, server, &found);
 	if (err)
 		return err;

@@ -35,7 +35,8 @@ bool proxy_is_privileged(void)
 	struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
 	struct __user_cap_data_struct own[_LINUX_CAPABILITY_U32S_3] = { 0 };
 
-	return syscall(SYS_capget, &header, own) == 0 && (own[0].effective & needed) == needed;
+	return syscall(SYS_capget, &header, own) == 0 &&
+	       (own[0].effective & needed) == needed;
 }
 
 static int text_write(const char *path, const char *text)
@@ -192,7 +193,8 @@ static int hosts_listen(struct opening *opening, bool with_star, struct cell_err
 		struct host_rule rule;
 		int r;
 
-		if (with_star != (strchr(word, '*') != NULL) || host_rule_parse_any(&rule, word))
+		if (with_star != (strchr(word, '*') != NULL) ||
+		    host_rule_parse_any(&rule, word))
 			continue;
 		r = rule_listen(opening, &rule);
 		if (r < 0)
@@ -202,8 +204,8 @@ static int hosts_listen(struct opening *opening, bool with_star, struct cell_err
 	return 0;
 }
 
-int proxy_open(const struct cell_manifest *manifest, struct fds *fds, struct cell_arena *arena,
-	       const char **ret_numbers, struct cell_error *err)
+int proxy_open(const struct cell_manifest *manifest, struct fds *fds,
+	       struct cell_arena *arena, const char **ret_numbers, struct cell_error *err)
 {
 	struct opening opening = { .manifest = manifest,
 				   .fds = fds,

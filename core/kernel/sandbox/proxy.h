@@ -18,5 +18,5 @@ bool proxy_is_privileged(void);
  * Enter a new network namespace, and open the proxy's sockets there. FDS keeps them, and
  * *RET_NUMBERS lists them, in ARENA. Returns 0 or -errno.
  */
-int proxy_open(const struct cell_manifest *manifest, struct fds *fds, struct cell_arena *arena,
-	       const char **ret_numbers, struct cell_error *err);
+int proxy_open(const struct cell_manifest *manifest, struct fds *fds,
+	       struct cell_arena *arena, const char **ret_numbers, struct cell_error *err);

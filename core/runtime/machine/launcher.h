@@ -31,7 +31,8 @@
 #define PROXY_FIRST_MATCH (PROXY_NETWORK + 65536)
 
 /* The IPv4 address of NAME, in host order, if one of the N HOSTS is that name; else 0. */
-static inline uint32_t proxy_name_address(const char *const *hosts, size_t n, const char *name)
+static inline uint32_t proxy_name_address(const char *const *hosts, size_t n,
+					  const char *name)
 {
 	struct host_rule rule;
 

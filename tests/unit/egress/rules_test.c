@@ -146,3 +146,31 @@ TEST(a_request_cannot_change_its_host_or_split_a_line)
 	EACH(text, "a\rb", "a\nb")
 	ck_assert_int_eq(check("GET", "/", "a", text), CELL_INVALID_ARGUMENT);
 }
+
+static bool may_dial(const struct rules *rules, const char *text, const char *ip)
+{
+	struct host_rule server;
+	uint8_t address[16];
+
+	ck_assert_msg(!host_rule_parse_any(&server, text), "%s", text);
+	ck_assert(host_address_parse(address, ip));
+	return rules_access(rules, &server) != ACCESS_DENIED &&
+	       rules_allow_address(rules, &server, address);
+}
+
+TEST(only_a_name_with_tcp_may_have_a_private_address)
+{
+	const struct rules *rules =
+		RULES("tcp://db.internal:5432", "tcp://*.example.org:25", "api.internal", "*");
+
+	EACH(ip, "10.0.0.5", "192.168.1.1", "fd12::1", "11.0.0.1")
+	ck_assert_msg(may_dial(rules, "tcp://db.internal:5432", ip), "%s", ip);
+	EACH(ip, "127.0.0.1", "169.254.1.1", "fd00:ec2::1", "::1")
+	ck_assert_msg(!may_dial(rules, "tcp://db.internal:5432", ip), "%s", ip);
+	ck_assert(!may_dial(rules, "tcp://mail.example.org:25", "10.0.0.5"));
+	ck_assert(!may_dial(rules, "tcp://api.internal:443", "10.0.0.5"));
+	ck_assert(may_dial(rules, "tcp://example.net:443", "11.0.0.1"));
+	ck_assert(!may_dial(rules, "tcp://example.net:25", "11.0.0.1"));
+	ck_assert(!has_server(RULES("tcp://db.internal:5432"), "db.internal:5432"));
+	ck_assert(!has_address(rules, "10.0.0.5", "db.internal:5432"));
+}

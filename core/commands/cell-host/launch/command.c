@@ -50,7 +50,8 @@ static int sockets_send(int outside, struct cell_error *err)
 
 	for (size_t i = 0; r == 0 && i <= n; i++) {
 		while ((r = sock_send(outside, &part, 1, &fds[i], i < n, err)) == SOCK_WAIT)
-			(void)poll(&(struct pollfd){ .fd = outside, .events = POLLOUT }, 1, -1);
+			(void)poll(&(struct pollfd){ .fd = outside, .events = POLLOUT }, 1,
+				   -1);
 		if (i < n)
 			(void)close(fds[i]);
 	}

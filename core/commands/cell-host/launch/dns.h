@@ -9,7 +9,7 @@
 #define DNS_PACKET_MAX 512
 
 struct dns_question {
-	char name[254];     /* in lower case, without a last dot; '?' stands for an odd byte */
+	char name[254]; /* in lower case, without a last dot; '?' stands for an odd byte */
 	bool wants_address; /* of IPv4 */
 	size_t len;         /* of the packet, up to the question's end */
 };

@@ -52,8 +52,8 @@ static int grant_check(struct cell_call *call, const struct secret_listing *list
 				   cell, name, name, cell);
 	}
 	return cell_refuse(call, CELL_NOT_FOUND,
-			   "this node has no secret %s; run: cell secret set %s --cell %s", name,
-			   name, cell);
+			   "this node has no secret %s; run: cell secret set %s --cell %s",
+			   name, name, cell);
 }
 
 static int secrets_get(struct exec *exec)
@@ -117,6 +117,7 @@ static int launcher_meet(struct exec *exec)
 			break;
 		fds[n++] = packet.fds[0];
 	}
+	cell_log_init(manifest->name);
 	exec->proxy.cell = manifest->name;
 	exec->proxy.is_owners = true;
 	exec->proxy.names.hosts = manifest->hosts;
@@ -151,7 +152,8 @@ static int command_run(struct exec *exec, char *const *argv)
 	if (signals < 0)
 		return signals;
 	(void)prctl(PR_SET_PDEATHSIG, SIGNAL_ORPHANED);
-	r = terminal_open(&exec->terminal, exec->call) ?: sock_pair(ends, SOCK_SEQPACKET, err);
+	r = terminal_open(&exec->terminal, exec->call)
+		    ?: sock_pair(ends, SOCK_SEQPACKET, err);
 	if (r < 0)
 		return r;
 	exec->link = ends[0];

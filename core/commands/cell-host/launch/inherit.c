@@ -14,7 +14,8 @@ int launch_list_take(const char *variable, struct cell_arena *arena, const char 
 		     size_t *ret_n, struct cell_error *err)
 {
 	char *rest = cell_arena_strdup(arena, getenv(variable) ?: ""), *word;
-	const char **words = cell_arena_calloc(arena, strlen(rest ?: "") / 2 + 2, sizeof *words);
+	const char **words =
+		cell_arena_calloc(arena, strlen(rest ?: "") / 2 + 2, sizeof *words);
 	size_t n = 0;
 
 	if (!rest || !words)
@@ -63,7 +64,8 @@ int launch_signals_open(struct cell_error *err)
 	(void)sigprocmask(SIG_BLOCK, &set, NULL);
 	(void)signal(SIGCHLD, SIG_DFL);
 	fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	return fd < 0 ? cell_fail(err, -errno, "waiting for signals: %s", strerror(errno)) : fd;
+	return fd < 0 ? cell_fail(err, -errno, "waiting for signals: %s", strerror(errno))
+		      : fd;
 }
 
 int launch_signal_read(int fd)

@@ -27,7 +27,8 @@ static int control_name(int fd, struct cell_error *err)
 	char number[16];
 
 	(void)snprintf(number, sizeof number, "%d", fd);
-	return setenv(CONTROL_VARIABLE, number, 1) < 0 ? no_memory(err, "the environment") : 0;
+	return setenv(CONTROL_VARIABLE, number, 1) < 0 ? no_memory(err, "the environment")
+						       : 0;
 }
 
 /* Join the node by a socket of our own, and leave CONTROL as it is. */
@@ -39,7 +40,8 @@ static int node_join(struct cell_call *call, int control)
 
 	if (r < 0)
 		return r;
-	r = control_name(own, err) ?: runtime_control(call->root->rt, call, UINT64_MAX, &joined);
+	r = control_name(own, err)
+		    ?: runtime_control(call->root->rt, call, UINT64_MAX, &joined);
 	return r < 0 ? r : control_name(control, err);
 }
 

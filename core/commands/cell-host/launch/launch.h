@@ -39,7 +39,8 @@ int launch_list_take(const char *variable, struct cell_arena *arena, const char 
 int launch_sockets_take(struct cell_arena *arena, int **ret_fds, size_t *ret_n,
 			struct cell_error *err);
 
-/* Block SIGCHLD and the signals that are passed on. Returns a signalfd for them, or -errno. */
+/* Block SIGCHLD and the signals that are passed on. Returns a signalfd for them, or -errno.
+ */
 int launch_signals_open(struct cell_error *err);
 
 /* The next signal of that descriptor, or 0. */

@@ -33,7 +33,8 @@ uint32_t names_address(struct names *names, const char *name)
 
 	if (listed || !matches_star(names, name))
 		return listed;
-	for (uint64_t age = 1; age <= names->n_matched && age <= NAMES_MATCHED_MAX / 2; age++) {
+	for (uint64_t age = 1; age <= names->n_matched && age <= NAMES_MATCHED_MAX / 2;
+	     age++) {
 		const uint64_t serial = names->n_matched - age;
 
 		if (strcmp(names->matched[serial % NAMES_MATCHED_MAX], name) == 0)

@@ -55,7 +55,8 @@ static bool lists_localhost(const struct names *names, uint16_t port)
 }
 
 /* The server that the program has meant with the connection FD. Returns its port. */
-static uint16_t destination_find(const struct proxy *proxy, int fd, char host[static HOST_SIZE])
+static uint16_t destination_find(const struct proxy *proxy, int fd,
+				 char host[static HOST_SIZE])
 {
 	union local_address to = { 0 };
 	char text[INET6_ADDRSTRLEN];
@@ -99,7 +100,7 @@ static struct cell_stream *connection_open(struct cell_call *call, void *userdat
 	const struct proxy *proxy = userdata;
 	char host[HOST_SIZE], quoted[2 * CELL_ERROR_TEXT_MAX];
 	struct egress_target target = { .host = host,
-					    .port = destination_find(proxy, fd, host) };
+					.port = destination_find(proxy, fd, host) };
 	struct cell_stream *stream = NULL;
 	int err;
 

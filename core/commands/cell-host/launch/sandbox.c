@@ -52,15 +52,17 @@ static ssize_t node_environment_read(const struct sandbox *sandbox, char *text)
 static int environment_take(struct sandbox *sandbox)
 {
 	const struct cell_manifest *manifest = sandbox->manifest;
-	char *text = cell_arena_calloc(cell_arena(sandbox->call), ENVIRONMENT_MAX_BYTES + 1, 1);
+	char *text =
+		cell_arena_calloc(cell_arena(sandbox->call), ENVIRONMENT_MAX_BYTES + 1, 1);
 	const ssize_t len = text ? node_environment_read(sandbox, text) : -1;
 
 	for (size_t i = 0; len < 0 && i < manifest->n_env; i++)
 		if (!strchr(manifest->env[i], '='))
-			return cell_refuse(sandbox->call, CELL_FAILED_PRECONDITION,
-					   "cannot read the node's value of %s; run this where "
-					   "the node runs, as its user",
-					   manifest->env[i]);
+			return cell_refuse(
+				sandbox->call, CELL_FAILED_PRECONDITION,
+				"cannot read the node's value of %s; run this where "
+				"the node runs, as its user",
+				manifest->env[i]);
 	if (len < 0)
 		return 0;
 	(void)clearenv();
@@ -79,7 +81,8 @@ static int environment_take(struct sandbox *sandbox)
 
 static int environment_make(struct sandbox *sandbox, const char *link)
 {
-	const char *term = cell_arena_strdup(cell_arena(sandbox->call), getenv("TERM") ?: "dumb");
+	const char *term =
+		cell_arena_strdup(cell_arena(sandbox->call), getenv("TERM") ?: "dumb");
 	int err = environment_take(sandbox);
 
 	if (err)
@@ -88,7 +91,8 @@ static int environment_make(struct sandbox *sandbox, const char *link)
 	    setenv("CELL_RUNDIR", sandbox->node.rundir, 1) < 0 ||
 	    setenv("CELL_STATEDIR", sandbox->node.statedir, 1) < 0 ||
 	    setenv("CELL_OVERRIDES", sandbox->overrides, 1) < 0 ||
-	    /* Without a cgroup, a limit would count the memory that a runtime only reserves. */
+	    /* Without a cgroup, a limit would count the memory that a runtime only reserves.
+	     */
 	    setenv("CELL_METERED", "1", 1) < 0)
 		return no_memory(cell_error_slot(sandbox->call), "the environment");
 	return 0;
@@ -102,10 +106,10 @@ static const char **argv_make(const struct sandbox *sandbox, char *const *comman
 	const char *mode = sandbox_mode_option(sandbox_mode_find(sandbox->node.sandbox));
 	const char *state = cell_arena_printf(arena, "%s/%s", sandbox->node.statedir,
 					      sandbox->manifest->name);
-	const char *const own[] = { "cell-sandbox",  "--command",       "--keep-fd=0",
-				    "--keep-fd=1",   "--keep-fd",       link,
+	const char *const own[] = { "cell-sandbox",  "--command",        "--keep-fd=0",
+				    "--keep-fd=1",   "--keep-fd",        link,
 				    "--node",        sandbox->node.node, "--cgroup",
-				    sandbox->cgroup, "--state",         state };
+				    sandbox->cgroup, "--state",          state };
 	const size_t n_command = strings_count((const char *const *)command);
 	const char **argv = cell_arena_calloc(arena, OWN_WORDS_MAX + n_command, sizeof *argv);
 	size_t n = sizeof own / sizeof *own;
@@ -125,7 +129,8 @@ int sandbox_start(struct sandbox *sandbox, char *const *command, int link, int t
 {
 	const char *number = cell_arena_printf(cell_arena(sandbox->call), "%d", link);
 	struct subprocess child =
-		SUBPROCESS(sandbox->program, number ? argv_make(sandbox, command, number) : NULL);
+		SUBPROCESS(sandbox->program,
+			   number ? argv_make(sandbox, command, number) : NULL);
 	sigset_t none;
 	int r;
 

@@ -1,4 +1,5 @@
-/* The values of `secret-env`. Each WORD is VARIABLE=SECRET, as the manifest has checked it. */
+/* The values of `secret-env`. Each WORD is VARIABLE=SECRET, as the manifest has checked it.
+ */
 #pragma once
 
 #include <cell/call.h>

@@ -40,11 +40,13 @@ static void input_relay(struct cell_call *call, void *userdata)
 	while (cell_wait_readable(call, STDIN_FILENO) == 0 &&
 	       (len = read(STDIN_FILENO, bytes, sizeof bytes)) > 0) {
 		for (ssize_t at = 0; at < len;) {
-			const ssize_t n = write(terminal->master, bytes + at, (size_t)(len - at));
+			const ssize_t n =
+				write(terminal->master, bytes + at, (size_t)(len - at));
 
 			if (n > 0)
 				at += n;
-			else if (errno != EAGAIN || cell_wait_writable(call, terminal->master) < 0)
+			else if (errno != EAGAIN ||
+				 cell_wait_writable(call, terminal->master) < 0)
 				return;
 		}
 	}

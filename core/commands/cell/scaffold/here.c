@@ -13,8 +13,7 @@
 #define VENV             ".venv"
 /* Each pattern has one group. Its words are safe in a manifest. */
 #define PYTHON_NAME "([A-Za-z_][A-Za-z0-9_]*)"
-#define PLAIN_BYTES                                                                          \
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./=:@ "
+#define PLAIN_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./=:@ "
 
 struct project {
 	struct cell_arena *arena;
@@ -43,8 +42,8 @@ static const char *file_match(struct project *project, const char *path, const c
 }
 
 /* The same in the first of FILES that has it; *RET_PATH is that file. */
-static const char *files_match(struct project *project, const char *files, const char *pattern,
-			       char **ret_path)
+static const char *files_match(struct project *project, const char *files,
+			       const char *pattern, char **ret_path)
 {
 	const char *found = NULL;
 	glob_t paths = { 0 };
@@ -77,8 +76,9 @@ static const char *module_of(char *path)
 /* Begin `exec` with SERVER of the virtual environment. Returns that environment's folder. */
 static const char *python_begin(struct project *project, const char *kind, const char *server)
 {
-	const char *venv =
-		!path_exists(VENV "/pyvenv.cfg") && path_exists("venv/pyvenv.cfg") ? "venv" : VENV;
+	const char *venv = !path_exists(VENV "/pyvenv.cfg") && path_exists("venv/pyvenv.cfg")
+				   ? "venv"
+				   : VENV;
 	const char *program = cell_arena_printf(project->arena, "%s/bin/%s", venv, server);
 
 	project->kind = kind;
@@ -122,9 +122,8 @@ static bool django_find(struct project *project)
 static bool fastapi_find(struct project *project)
 {
 	char *path;
-	const char *app =
-		files_match(project, PYTHON_FILES,
-			    "^" PYTHON_NAME "[^=(]*= *[a-z.]*FastAPI\\(", &path);
+	const char *app = files_match(project, PYTHON_FILES,
+				      "^" PYTHON_NAME "[^=(]*= *[a-z.]*FastAPI\\(", &path);
 
 	if (!app)
 		return false;
@@ -136,9 +135,9 @@ static bool fastapi_find(struct project *project)
 static bool flask_find(struct project *project)
 {
 	char *path;
-	const char *call = "", *app = files_match(project, PYTHON_FILES,
-						  "^" PYTHON_NAME "[^=(]*= *[a-z.]*Flask\\(",
-						  &path);
+	const char *call = "",
+		   *app = files_match(project, PYTHON_FILES,
+				      "^" PYTHON_NAME "[^=(]*= *[a-z.]*Flask\\(", &path);
 
 	if (!app && files_match(project, PYTHON_FILES, "(Flask)\\(", &path)) {
 		app = file_match(project, path, "^def (create_app|make_app)\\(");
@@ -156,8 +155,8 @@ static bool flask_find(struct project *project)
 static bool node_exec_find(struct project *project, const json_t *package)
 {
 	static const char *const usual[] = { "server.js", "index.js", "app.js" };
-	const char *start =
-		json_string_value(json_object_get(json_object_get(package, "scripts"), "start"));
+	const char *start = json_string_value(
+		json_object_get(json_object_get(package, "scripts"), "start"));
 	const char *main = json_string_value(json_object_get(package, "main"));
 
 	if (start && starts_with(start, "node ") && !start[strspn(start, PLAIN_BYTES)])
@@ -234,9 +233,11 @@ int here_find(struct here *ret, const char *name, struct cell_arena *arena,
 	if (project.before.len)
 		strbuf_put(&text, "\n[deploy]\nbefore = %s\n", project.before.text);
 	if (path_exists(".env"))
-		strbuf_put(&project.advice,
-			   "    echo .env >>.cellignore    # else its passwords go to all nodes\n");
-	if (text.failed || project.exec.failed || project.before.failed || project.advice.failed)
+		strbuf_put(
+			&project.advice,
+			"    echo .env >>.cellignore    # else its passwords go to all nodes\n");
+	if (text.failed || project.exec.failed || project.before.failed ||
+	    project.advice.failed)
 		return no_memory(err, "a manifest");
 	*ret = (struct here){ .kind = project.kind,
 			      .manifest = text.text,
