@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(packet, data, size);
 	address = names_address(&names, question.name);
 	cell_assert(dns_answer_write(packet, &question, address) <= sizeof packet);
-	names_find(&names, address, name);
+	names_reverse(&names, address, name);
 	cell_assert(strcmp(name, address ? question.name : "") == 0);
 	names_deinit(&names);
 	return 0;

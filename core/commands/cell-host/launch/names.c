@@ -49,7 +49,7 @@ uint32_t names_address(struct names *names, const char *name)
 	return address_of(names->n_matched++);
 }
 
-void names_find(const struct names *names, uint32_t address, char out[static 254])
+void names_reverse(const struct names *names, uint32_t address, char out[static 254])
 {
 	const uint32_t index = address - PROXY_FIRST_NAME;
 	struct host_rule rule;

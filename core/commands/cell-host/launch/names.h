@@ -18,6 +18,6 @@ struct names {
 uint32_t names_address(struct names *names, const char *name);
 
 /* Copy the name that has ADDRESS to OUT. It is "" if none has. */
-void names_find(const struct names *names, uint32_t address, char out[static 254]);
+void names_reverse(const struct names *names, uint32_t address, char out[static 254]);
 
 void names_deinit(struct names *names);

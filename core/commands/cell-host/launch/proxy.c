@@ -67,7 +67,7 @@ static uint16_t destination_find(const struct proxy *proxy, int fd,
 		(void)snprintf(host, HOST_SIZE, "[%s]", text);
 		return ntohs(to.v6.sin6_port);
 	}
-	names_find(&proxy->names, ntohl(to.v4.sin_addr.s_addr), host);
+	names_reverse(&proxy->names, ntohl(to.v4.sin_addr.s_addr), host);
 	if (ntohl(to.v4.sin_addr.s_addr) == INADDR_LOOPBACK &&
 	    lists_localhost(&proxy->names, ntohs(to.v4.sin_port)))
 		(void)strcpy(host, "localhost");
