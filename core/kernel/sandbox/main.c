@@ -120,6 +120,7 @@ static int describe_prepare(struct sandbox *sandbox, struct cell_error *err)
 	manifest->n_secret_env = 0;
 	manifest->has_proxy = false;
 	manifest->network = CELL_NETWORK_NONE;
+	manifest->has_loopback = false;
 	return variable_add(manifest, DESCRIBE_VARIABLE, cell_arena_printf(arena, "%d", fd),
 			    arena, err);
 }
