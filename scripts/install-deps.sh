@@ -190,7 +190,7 @@ check-stream) wanted="$everything $test nats-server kcat$(toolchain java default
 check-shop) wanted="$everything $test chromium fonts-lato redis-server$(toolchain node nodejs)$(toolchain npm npm)
 	$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-django) wanted="$everything $test python3-venv" ;;
-check-services) wanted="$everything $test python3-venv nginx memcached chromium$(toolchain go golang-go)$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-services) wanted="$everything $test python3-venv nginx memcached pebble chromium$(toolchain go golang-go)$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-avro) wanted="$everything $test python3-venv$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-ml) wanted="$everything $test $onnx python3-venv wrk" ;;
 check-bft) wanted="$everything $test$(toolchain go golang-go)" ;;

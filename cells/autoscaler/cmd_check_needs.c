@@ -134,6 +134,6 @@ int state_place_check(struct command *command, const struct version *version,
 		return err;
 	return command_fail(command, CELL_FAILED_PRECONDITION,
 			    "%s is tied to %s, and a command here would see another state "
-			    "folder; run this on %s",
+			    "folder; run this on %s, or set `state = no` under [sandbox]",
 			    version->bundle.cell, placement->node, placement->node);
 }

@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command_audit.h>
+#include <cell/internal/manifest.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -256,6 +257,33 @@ static void readers_warn(struct command *command, const struct secret_listing *b
 	}
 }
 
+/* Whether CELL runs on this node, and has got the secret NAME as a variable. */
+static bool has_variable(struct command *command, const char *cell, const char *name)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	const struct core_list_request request = { .cell = cell };
+	struct core_cell_page page;
+
+	if (core_list_cells(command_call(command), &request, &page) < 0 || !page.n_cells ||
+	    !page.cells->instances ||
+	    cell_manifest_read(&manifest, page.cells->manifest, NULL) < 0)
+		return false;
+	for (size_t i = 0; i < manifest->n_secret_env; i++)
+		if (strcmp(strchr(manifest->secret_env[i], '=') + 1, name) == 0)
+			return true;
+	return false;
+}
+
+static void variables_note(struct command *command, const struct secret_info *info)
+{
+	for (size_t i = 0; i < info->n_cells; i++)
+		if (has_variable(command, info->cells[i], info->name))
+			command_note(command,
+				     "%s keeps the old value in its variable until it starts "
+				     "again; if it is deployed, run: cell restart %s",
+				     info->cells[i], info->cells[i]);
+}
+
 static int change_report(struct command *command, const struct secret_edit *edit,
 			 const struct secret_info *info)
 {
@@ -284,6 +312,8 @@ static int change_report(struct command *command, const struct secret_edit *edit
 		command_note(command, "%s is saved for %zu cell%s on %zu node%s", info->name,
 			     info->n_cells, info->n_cells == 1 ? "" : "s", info->n_nodes + 1,
 			     info->n_nodes ? "s" : "");
+	if (edit->sets)
+		variables_note(command, info);
 	return 0;
 }
 

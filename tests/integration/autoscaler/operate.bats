@@ -72,7 +72,7 @@ instance_has() { tr '\0' '\n' <"/proc/$(node_pids shop)/environ" | grep -qx "$1"
 	instance_has DATABASE_URL=hunter2
 	run -1 grep -rsl hunter2 "$dir"
 	run ! grep -s 'hunter[2]' /proc/[0-9]*/cmdline
-	printf swordfish | cell secret set database-url
+	printf swordfish | cell secret set database-url 2>&1 | grep 'run: cell restart shop'
 	until_so 20 sh -c 'cell logs shop | grep -q "event=secret_changed name=database-url"'
 	instance_has DATABASE_URL=hunter2
 	cell restart shop

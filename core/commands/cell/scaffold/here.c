@@ -226,7 +226,7 @@ int here_find(struct here *ret, const char *name, struct cell_arena *arena,
 	strbuf_put(&text,
 		   "; The program must listen on $PORT. See cell-services(7).\n"
 		   "[cell]\nlanguage = %s\nexec = %s\nport = http\n\n"
-		   "[sandbox]\nfiles = .\n"
+		   "[serves]\nremote = */*\n\n[sandbox]\nfiles = .\n"
 		   "; hosts = api.example.org tcp://db.internal:5432\n"
 		   "; secret-env = DATABASE_URL=database-url\n",
 		   project.language, project.exec.text);
