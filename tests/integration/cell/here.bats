@@ -30,7 +30,9 @@ finds() {
 	finds 'npm start'
 	put go.mod 'module shop'
 	put cmd/web/main.go 'func main() {}'
+	install -D /bin/true bin/my-shop
 	finds bin/my-shop
+	install -D /bin/true .venv/bin/python
 	put shop/__init__.py $'def create_app():\n    app = Flask(__name__)'
 	finds '.venv/bin/python -m gunicorn shop:create_app()'
 	put app.py 'site = flask.Flask(__name__)'
