@@ -81,7 +81,7 @@ inside() { cell exec "$cell" -- "$@"; }
 	CGO_ENABLED=0 go build -o get "$BATS_TEST_DIRNAME/outbound/get.go"
 	# shellcheck disable=SC2046 # lists of words
 	cc -o probe "$BATS_TEST_DIRNAME/outbound/probe.c" -I"$CELL_BUILD/include" -I"$CELL_BUILD/gen" \
-		"$CELL_BUILD/lib/libcell.a" -lev \
+		"$CELL_BUILD/lib/libcell.a" -lev -lsodium \
 		$(pkg-config --cflags --libs libcurl libpq)
 	cp "$(node -p process.execPath)" node
 	cat >probe.cell <<-'INI'

@@ -28,6 +28,10 @@ teardown() { mesh_stop; }
 label() { printf '[app]\ncells = shop\nvariable.LABEL = %s\n' "$1" >store.app; }
 runs() { [ "$(cell call shop add '{}' | jq -r .label)" = "$1" ]; }
 ran() { [ "$(paste -sd, "$CELL_STATEDIR/shop/ran")" = "$1" ]; }
+audited() {
+	cell audit list --limit 0 --json |
+		jq -e --arg line "$1" --arg status "$2" 'any(.entries[].arguments; .command == $line and .status == $status)'
+}
 instance_has() { tr '\0' '\n' <"/proc/$(node_pids shop)/environ" | grep -qx "$1"; }
 
 @test "before runs once for each new version, and its failure stops the deploy" {
@@ -111,5 +115,5 @@ instance_has() { tr '\0' '\n' <"/proc/$(node_pids shop)/environ" | grep -qx "$1"
 		os.close(terminal)
 		assert os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) == 129
 	PY
-	until_so 20 sh -c 'cell audit --json | grep -q "cell exec shop -- sh -c .exit 42."'
+	until_so 20 audited "cell exec -- shop sh -c 'exit 42'" 42
 }
