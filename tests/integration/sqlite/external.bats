@@ -274,8 +274,10 @@ remove() {
 	make -s
 	cell -q run .
 	cell call shop list_rate '{}' | grep -q low
+	file=$(cell sqlite path shop)
 	cell -q backup -f node.tar
-	sql 'ALTER TABLE client RENAME name TO title; ALTER TABLE rate RENAME name TO title'
+	cell ps | grep -qw sqlite
+	sqlite3 -cmd '.timeout 60000' "$file" 'ALTER TABLE client RENAME name TO title; ALTER TABLE rate RENAME name TO title'
 	until_so 60 health_says 'also changed: '
 }
 
