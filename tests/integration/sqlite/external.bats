@@ -233,16 +233,17 @@ remove() {
 	cell sqlite pull note big >tables.h
 	echo '#include "tables.h"
 		#include <stdio.h>
+		[[sqlite::exec("INSERT INTO note (ok) VALUES (0), (1)")]] int more(struct cell_call *call);
 		[[sqlite::atomic]] static int two(struct cell_call *call, struct note *last)
 		{ return note_insert(call, &(struct note){ 0 }) ?: note_insert(call, last); }
 		int main(void) { struct cell_call *call = cell_open("shop"); struct note last = { .has_ok = true };
-			int err = two(call, &last);
+			int err = two(call, &last) ?: more(call);
 			if (!err) printf("%d %s %s", (int)last.id, last.state, cell_status_name(big_get(call, 1, &(struct big){ 0 })));
 			return cell_exit(call, err); }' >shop.c
 	cellc $flags -o shop shop.c $libs
 	grep -q 'cell_decimal price' tables.h
 	[ "$(./shop)" = '9 new DATA_LOSS' ]
-	[ "$(sql "SELECT id, made > '2000', state, ok, price FROM note" | xargs)" = '7|1|new|1|0.5 8|1|new|1|0.5 9|1|new|0|0.5' ]
+	[ "$(sql "SELECT id, made > '2000', state, ok, price FROM note" | xargs)" = '7|1|new|1|0.5 8|1|new|1|0.5 9|1|new|0|0.5 10|1|new|0|0.5 11|1|new|1|0.5' ]
 }
 
 @test "cell db reads and writes an external table, and a query gets advice that fits it" {
