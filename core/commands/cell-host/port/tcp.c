@@ -70,7 +70,7 @@ struct use {
 	struct cell_ref ref;
 };
 
-static struct cell_stream *stream_open(struct cell_call *call, void *userdata)
+static struct cell_stream *stream_open(struct cell_call *call, void *userdata, int)
 {
 	struct use *use = userdata;
 
