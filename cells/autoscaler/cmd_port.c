@@ -9,7 +9,8 @@ static bool is_guarded(struct command *command, const struct cell_manifest *mani
 {
 	for (size_t i = 0; i < manifest->n_guards; i++) {
 		const char *line = manifest->guards[i];
-		const char *guarded = command_text(command, "%.*s", (int)strcspn(line, " "), line);
+		const char *guarded =
+			command_text(command, "%.*s", (int)strcspn(line, " "), line);
 		const char *rest = text_after(prefix, guarded);
 
 		if (rest && (!*rest || *rest == '/' || !guarded[1]))
@@ -37,10 +38,11 @@ int port_announce(struct command *command, const struct version *version)
 	if (err || manifest->port == CELL_PORT_NONE)
 		return err;
 	if (manifest->network == CELL_NETWORK_HOST)
-		warn_always(command,
-			    "%s has `network = host`, so each process of its machine reaches its "
-			    "port; so do other machines, unless it listens only on 127.0.0.1",
-			    manifest->name);
+		warn_always(
+			command,
+			"%s has `network = host`, so each process of its machine reaches its "
+			"port; so do other machines, unless it listens only on 127.0.0.1",
+			manifest->name);
 	if (manifest->port == CELL_PORT_TCP && !manifest->is_singleton)
 		command_note(command,
 			     "each connection to %s goes to any one of its instances; if it "

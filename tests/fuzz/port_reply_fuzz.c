@@ -1,6 +1,6 @@
 /*
- * Any bytes as a program's reply. The first byte chooses the protocol and the request. A reply
- * is the same whether it comes whole or byte by byte.
+ * Any bytes as a program's reply. The first byte chooses the protocol and the request. A
+ * reply is the same whether it comes whole or byte by byte.
  */
 #include "cell-host/port/codec.h"
 
@@ -43,7 +43,8 @@ static struct outcome reply_read(uint8_t choice, struct cell_bytes bytes, size_t
 		outcome = (struct outcome){ .is_complete = true,
 					    .status = codec->reply.status,
 					    .body_bytes = buffer_len(&codec->reply.body) };
-		cell_assert(outcome.status >= 200 || (outcome.status == 101 && head.wants_websocket));
+		cell_assert(outcome.status >= 200 ||
+			    (outcome.status == 101 && head.wants_websocket));
 	}
 	ops->free(codec);
 	buffer_clear(&out);
@@ -61,6 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	whole = reply_read(*data, bytes, size);
 	bytewise = reply_read(*data, bytes, 1);
 	if (whole.is_complete && bytewise.is_complete)
-		cell_assert(whole.status == bytewise.status && whole.body_bytes == bytewise.body_bytes);
+		cell_assert(whole.status == bytewise.status &&
+			    whole.body_bytes == bytewise.body_bytes);
 	return 0;
 }

@@ -1,7 +1,7 @@
 /*
- * Any bytes as a request for a program: its target, a NUL, and its packed headers. The program
- * gets one request, and no header of ours from a client. A path that is not ambiguous has one
- * decoded form, which the guards match.
+ * Any bytes as a request for a program: its target, a NUL, and its packed headers. The
+ * program gets one request, and no header of ours from a client. A path that is not ambiguous
+ * has one decoded form, which the guards match.
  */
 #include "cell-host/port/head.h"
 

@@ -131,7 +131,7 @@ django_write() {
 	postgres_start listen_addresses=127.0.0.1
 	django_write
 	manifest memcached '[cell]' 'exec = memcached --port $PORT' 'port = tcp' 'singleton = yes' \
-		'[serves]' 'remote = */shop'
+		'[serves]' 'remote = */*'
 	mkdir -p "$CELL_STATEDIR/http/tls/localhost"
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \
 		-addext subjectAltName=DNS:localhost -keyout "$CELL_STATEDIR/http/tls/localhost/privkey.pem" \

@@ -32,9 +32,9 @@ struct passage {
 	struct cell_stream *stream;
 	struct http_port_piece first;
 	struct buffer headers, body; /* of the first piece */
-	bool is_sending;                       /* more of the request is to come */
-	bool has_sent_more;                    /* than the first piece */
-	bool is_endless;                       /* the reply is a WebSocket or an event stream */
+	bool is_sending;             /* more of the request is to come */
+	bool has_sent_more;          /* than the first piece */
+	bool is_endless;             /* the reply is a WebSocket or an event stream */
 	bool has_reply_ended;
 	bool was_refused; /* the instance drains, and has not begun the request */
 };
@@ -125,7 +125,8 @@ static int piece_send(struct passage *passage, const struct http_port_piece *pie
 static int body_move(struct passage *passage)
 {
 	struct http_port_piece piece = { .method = "", .client = "" };
-	int r = exchange_read_now(passage->call, passage->exchange, &piece.body, &piece.n_body);
+	int r = exchange_read_now(passage->call, passage->exchange, &piece.body,
+				  &piece.n_body);
 
 	if (r == -EAGAIN)
 		return exchange_wait(passage->call, passage->exchange);
@@ -147,11 +148,13 @@ static int body_move(struct passage *passage)
 
 static int reply_refuse(struct passage *passage)
 {
-	return cell_wrap(cell_error_slot(passage->call), CELL_INTERNAL, "the program's reply");
+	return cell_wrap(cell_error_slot(passage->call), CELL_INTERNAL,
+			 "the program's reply");
 }
 
 /* Set the headers or trailers FIELDS, but for those that the server sets itself. */
-static int fields_set(struct passage *passage, struct cell_bytes fields, const char **ret_type)
+static int fields_set(struct passage *passage, struct cell_bytes fields,
+		      const char **ret_type)
 {
 	struct exchange_header field;
 
@@ -162,7 +165,8 @@ static int fields_set(struct passage *passage, struct cell_bytes fields, const c
 					   "the program's Transfer-Encoding is not chunked");
 		if (exchange_owns_header(field.name))
 			continue;
-		if (exchange_set_header(passage->call, passage->exchange, field.name, field.value) < 0)
+		if (exchange_set_header(passage->call, passage->exchange, field.name,
+					field.value) < 0)
 			return reply_refuse(passage);
 		if (ret_type && strcmp(field.name, "content-type") == 0)
 			*ret_type = field.value;
@@ -196,7 +200,8 @@ static int reply_begin(struct passage *passage, const struct http_port_piece *pi
 	if (piece->n_trailers || has_field(headers, "trailer"))
 		len = EXCHANGE_UNKNOWN;
 	/* Events that answer a POST have an end, and their client does not ask again. */
-	passage->is_endless = len == EXCHANGE_UNKNOWN && starts_with(type, "text/event-stream") &&
+	passage->is_endless = len == EXCHANGE_UNKNOWN &&
+			      starts_with(type, "text/event-stream") &&
 			      strcmp(exchange->method, "GET") == 0;
 	passage->is_endless |= piece->status == 101;
 	if (passage->is_endless && !exchange->may_idle &&
@@ -220,14 +225,16 @@ static int reply_move(struct passage *passage)
 	int r = 0;
 
 	if (!piece || passage->has_reply_ended)
-		return cell_refuse(passage->call, CELL_INTERNAL, "a piece of the reply is wrong");
+		return cell_refuse(passage->call, CELL_INTERNAL,
+				   "a piece of the reply is wrong");
 	if (!exchange_has_begun(exchange))
 		r = reply_begin(passage, piece);
 	if (r == 0 && piece->n_body)
 		r = exchange_write(passage->call, exchange, piece->body, piece->n_body);
 	if (r < 0 || !piece->is_last)
 		return r;
-	r = fields_set(passage, (struct cell_bytes){ .at = piece->trailers, .len = piece->n_trailers },
+	r = fields_set(passage,
+		       (struct cell_bytes){ .at = piece->trailers, .len = piece->n_trailers },
 		       NULL);
 	if (r < 0)
 		return r;
@@ -265,7 +272,8 @@ static int pieces_move(struct passage *passage)
 		} else if (passage->is_sending && (state & STREAM_WRITABLE)) {
 			r = body_move(passage);
 		} else {
-			r = cell_event_wait(passage->call, &never); /* the stream's news end it */
+			r = cell_event_wait(passage->call,
+					    &never); /* the stream's news end it */
 		}
 	}
 	return r;
@@ -278,7 +286,8 @@ static unsigned lane_choose(const struct passage *passage)
 
 	if (route->port->is_sticky)
 		return fnv64(FNV64_BASIS, client, strlen(client)) % LANES_UNARY;
-	return route->cell->turn++ % MIN(MAX(route->cell->n_instances, LANES_STREAM), LANES_UNARY);
+	return route->cell->turn++ %
+	       MIN(MAX(route->cell->n_instances, LANES_STREAM), LANES_UNARY);
 }
 
 /* Whether the request can go to another instance, after its call has failed with R. */
@@ -306,7 +315,8 @@ static int forward(struct passage *passage)
 		if (passage->has_reply_ended)
 			return 0;
 		if (r == 0)
-			return cell_refuse(passage->call, CELL_INTERNAL, "the reply is cut short");
+			return cell_refuse(passage->call, CELL_INTERNAL,
+					   "the reply is cut short");
 		passage->was_refused |= visitor_has_renewed(visitor, passage->call, r);
 		if (!may_repeat(passage, r))
 			break;
@@ -339,7 +349,8 @@ static void failure_answer(struct passage *passage, int r)
 	if (visitor->code)
 		exchange_refuse(call, exchange, ending_status(r), "%s", visitor->why);
 	else if (is_clients && error_is_handlers_own(call))
-		exchange_refuse(call, exchange, ending_status(r), "%s", cell_error_text(call));
+		exchange_refuse(call, exchange, ending_status(r), "%s",
+				cell_error_text(call));
 	else if (r == CELL_UNAVAILABLE || r == CELL_RESOURCE_EXHAUSTED)
 		exchange_refuse(call, exchange, 503, "the service is not available");
 	else
@@ -358,14 +369,16 @@ static bool head_refuse(struct cell_call *call, struct exchange *exchange,
 		return true;
 	}
 	if (!route->has_all_paths && port_path_climbs(exchange->path)) {
-		exchange_refuse(call, exchange, 400,
-				"this service has a prefix, so a path cannot have the segment '..'");
+		exchange_refuse(
+			call, exchange, 400,
+			"this service has a prefix, so a path cannot have the segment '..'");
 		return true;
 	}
 	for (size_t i = 0; i < exchange->n_headers; i++) {
 		if (strcmp(exchange->headers[i].name, "transfer-encoding") == 0 &&
 		    strcasecmp(exchange->headers[i].value, "chunked") != 0) {
-			exchange_refuse(call, exchange, 501, "Transfer-Encoding must be chunked");
+			exchange_refuse(call, exchange, 501,
+					"Transfer-Encoding must be chunked");
 			return true;
 		}
 	}

@@ -13,8 +13,8 @@ static bool comes_before(const struct route *a, const struct route *b)
 }
 
 /* While an older version of the cell runs, its guards count, too. */
-static const struct route *guard_find(const struct route_table *table, const struct route *mount,
-				      const char *path)
+static const struct route *guard_find(const struct route_table *table,
+				      const struct route *mount, const char *path)
 {
 	for (size_t i = 0; i < table->n_ports; i++) {
 		const struct route *route = table->ports[i];
@@ -26,7 +26,8 @@ static const struct route *guard_find(const struct route_table *table, const str
 	return NULL;
 }
 
-int fallback_match(const struct reach *reach, const char *path, int result, struct match *match)
+int fallback_match(const struct reach *reach, const char *path, int result,
+		   struct match *match)
 {
 	const struct route_table *table = reach->table;
 	const struct route *best = NULL;

@@ -134,9 +134,8 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 		r = open_sockets(host, err) ?: assist_open(host);
 	if (r == 0)
 		r = output_open(&host->output, host->rt, &output, err);
-	/* The listeners come first, so that $PORT is none of theirs. */
 	if (r == 0)
-		r = tcp_listen(call) ?: port_open(&host->port, call, &argv);
+		r = port_open(&host->port, call, &argv);
 	/* The manifest alone describes a server on a port. */
 	if (r < 0 || (host->port.protocol && describe_is_wanted()))
 		return r;

@@ -1,5 +1,7 @@
 #include "loopback.h"
 
+#include "../../runtime/machine/launcher.h"
+
 #include <cell/cell.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/strbuf.h>
@@ -9,6 +11,14 @@
 
 /* The address of the line I of [uses]. */
 #define USE_ADDRESS "127.1.%zu.1"
+
+bool loopback_has_uses(const struct cell_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_uses; i++)
+		if (manifest->uses[i].tcp_port)
+			return manifest->has_loopback;
+	return false;
+}
 
 int loopback_check(const struct cell_manifest *manifest, enum sandbox_mode mode,
 		   struct cell_error *err)
@@ -66,8 +76,8 @@ static size_t port_describe(const char **all, const struct cell_manifest *manife
 		all[n++] = list_print("CELL_PORT_PREFIXES", manifest->prefixes,
 				      manifest->n_prefixes, " ", arena);
 	if (manifest->n_guards)
-		all[n++] = list_print("CELL_PORT_GUARDS", manifest->guards, manifest->n_guards,
-				      "\n", arena);
+		all[n++] = list_print("CELL_PORT_GUARDS", manifest->guards,
+				      manifest->n_guards, "\n", arena);
 	if (manifest->is_sticky)
 		all[n++] = "CELL_PORT_STICKY=1";
 	return n;
@@ -87,8 +97,8 @@ const char *const *loopback_variables(const struct cell_manifest *manifest, bool
 	for (size_t i = 0; is_private && i < manifest->n_uses; i++)
 		if (manifest->uses[i].tcp_port)
 			strbuf_put(&uses, "%s%s=" USE_ADDRESS ":%u",
-				   uses.len ? " " : "CELL_TCP_USES=", manifest->uses[i].cell, i,
-				   manifest->uses[i].tcp_port);
+				   uses.len ? " " : LAUNCHER_USES_VARIABLE "=",
+				   manifest->uses[i].cell, i, manifest->uses[i].tcp_port);
 	if (uses.len || uses.failed)
 		all[n++] = strbuf_text(&uses);
 	while (n-- > 0)

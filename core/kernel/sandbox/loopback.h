@@ -9,6 +9,9 @@
 
 struct cell_manifest;
 
+/* Whether the launcher must listen for a line of [uses] that has `tcp:`. */
+bool loopback_has_uses(const struct cell_manifest *manifest);
+
 /* Refuse a cell that needs a network namespace, if MODE has none. Returns 0 or a status. */
 int loopback_check(const struct cell_manifest *manifest, enum sandbox_mode mode,
 		   struct cell_error *err);

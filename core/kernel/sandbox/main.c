@@ -134,7 +134,7 @@ static bool has_proxy(const struct sandbox *sandbox)
 static int launcher_open(struct sandbox *sandbox, struct cell_error *err)
 {
 	if (!sandbox->options->is_command && !sandbox->manifest->n_secret_env &&
-	    !has_proxy(sandbox))
+	    !has_proxy(sandbox) && !loopback_has_uses(sandbox->manifest))
 		return 0;
 	/* Nothing in a command would handle SIGSYS. */
 	if (sandbox->options->is_command)

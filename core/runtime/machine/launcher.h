@@ -15,6 +15,8 @@
 #define LAUNCHER_SECRETS_VARIABLE "CELL_LAUNCH_SECRETS"
 #define LAUNCHER_HOSTS_VARIABLE   "CELL_LAUNCH_HOSTS"
 #define LAUNCHER_SOCKETS_VARIABLE "CELL_LAUNCH_SOCKETS"
+/* Its words are CELL=ADDRESS:PORT, for the lines of [uses] that have `tcp:`. */
+#define LAUNCHER_USES_VARIABLE "CELL_LAUNCH_USES"
 
 /* One for each host, one more for a star, and that for DNS. */
 #define PROXY_SOCKETS_MAX 258

@@ -57,11 +57,13 @@ int manifest_check_guard(struct setting_reader *reader, char *line)
 			*at = ' ';
 	len = strcspn(line, " ");
 	if (strchr(line + len, '/'))
-		return setting_fail(reader, "give each path a line of its own: PATH [ROLE ...]");
+		return setting_fail(reader,
+				    "give each path a line of its own: PATH [ROLE ...]");
 	for (size_t i = 0; i < manifest->n_guards; i++)
 		if (strcspn(manifest->guards[i], " ") == len &&
 		    strncasecmp(manifest->guards[i], line, len) == 0)
-			return setting_fail(reader, "'%.*s' has a guard already", (int)len, line);
+			return setting_fail(reader, "'%.*s' has a guard already", (int)len,
+					    line);
 	return prefix_check(reader, line, len);
 }
 
@@ -116,20 +118,23 @@ static int uses_check(struct parser *parser)
 		const struct cell_manifest_use *use = &manifest->uses[i];
 
 		if (use->tcp_port && manifest->network == CELL_NETWORK_HOST)
-			return inifile_fail_at(&parser->reader.file, use->line, 1,
-					       "%s: tcp:%u would be open to the whole machine; "
-					       "remove `network = host`",
-					       use->cell, use->tcp_port);
+			return inifile_fail_at(
+				&parser->reader.file, use->line, 1,
+				"%s: tcp:%u would be open to the whole machine; "
+				"remove `network = host`",
+				use->cell, use->tcp_port);
 	}
 	return 0;
 }
 
 int manifest_port_finish(struct parser *parser)
 {
-	static const char needs_http[] = "it needs `port = http` or `port = h2c` under [cell]";
+	static const char needs_http[] =
+		"it needs `port = http` or `port = h2c` under [cell]";
 	struct cell_manifest *manifest = parser->manifest;
 
-	if (manifest->port != CELL_PORT_NONE && !manifest_origin(parser, "cell", "ready-timeout").path)
+	if (manifest->port != CELL_PORT_NONE &&
+	    !manifest_origin(parser, "cell", "ready-timeout").path)
 		manifest->ready_timeout_ns = PORT_READY_TIMEOUT_NS;
 	if (uses_check(parser) < 0)
 		return parser->reader.file.failed;

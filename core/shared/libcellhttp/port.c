@@ -156,6 +156,7 @@ bool port_header_next(struct cell_bytes *rest, struct exchange_header *ret_heade
 		return false;
 	*ret_header = (struct exchange_header){ .name = (const char *)rest->at,
 						.value = (const char *)name_end + 1 };
-	*rest = (struct cell_bytes){ .at = value_end + 1, .len = (size_t)(end - value_end - 1) };
+	*rest = (struct cell_bytes){ .at = value_end + 1,
+				     .len = (size_t)(end - value_end - 1) };
 	return true;
 }

@@ -72,7 +72,8 @@ ssize_t socket_read(struct socket *socket, const uint8_t **ret_bytes)
 
 	if (!socket->is_readable)
 		return -EAGAIN;
-	/* One read for each turn of the loop, so that a quick peer does not starve the others. */
+	/* One read for each turn of the loop, so that a quick peer does not starve the
+	 * others. */
 	socket->is_readable = false;
 	ev_io_start(socket->loop, &socket->reader);
 	n = recv(socket->reader.fd, bytes, sizeof bytes, 0);

@@ -2,7 +2,6 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
-#include <cell/internal/fd.h>
 #include <cell/internal/list.h>
 #include <cell/internal/stream_poll.h>
 #include <errno.h>
@@ -140,7 +139,8 @@ static void carry(struct cell_call *call, void *userdata)
 		return;
 	}
 	r = tunnel_run(&tunnel, call, stream, accepted.fd);
-	/* The other side may still have our last bytes to write. An early end would cancel that. */
+	/* The other side may still have our last bytes to write. An early end would cancel
+	 * that. */
 	while (r == 0 && cell_stream_recv(stream))
 		continue;
 	if (r == 0 && cell_stream_end(stream, NULL) < 0 && !cell_call_is_cancelled(call))
@@ -176,23 +176,6 @@ static void on_connection(struct ev_loop *loop, ev_io *io, int)
 		free(accepted);
 		(void)close(fd);
 	}
-}
-
-int tunnel_listen(struct tunnel_listener *listener, struct cell_call *call,
-		  const struct sockaddr_in *at)
-{
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-
-	if (fd < 0 || bind(fd, (const struct sockaddr *)at, sizeof *at) < 0 ||
-	    listen(fd, SOMAXCONN) < 0) {
-		const int error = errno;
-
-		fd_close(&fd);
-		return cell_refuse(call, -error, "listening on port %u for %s: %s",
-				   ntohs(at->sin_port), listener->name, strerror(error));
-	}
-	tunnel_adopt(listener, call, fd);
-	return 0;
 }
 
 void tunnel_adopt(struct tunnel_listener *listener, struct cell_call *call, int fd)

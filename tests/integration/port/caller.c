@@ -17,7 +17,8 @@ static int ask(struct cell_call *call, struct answer *out)
 	struct addrinfo *to;
 	int fd;
 
-	if (getaddrinfo("counter", "7000", &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &to))
+	if (getaddrinfo("counter", "7000", &(struct addrinfo){ .ai_socktype = SOCK_STREAM },
+			&to))
 		return cell_refuse(call, CELL_NOT_FOUND, "counter has no address");
 	fd = socket(to->ai_family, SOCK_STREAM, 0);
 	if (connect(fd, to->ai_addr, to->ai_addrlen) == 0 && send(fd, "abc", 3, 0) == 3 &&

@@ -32,7 +32,8 @@ TEST(refuses_what_would_have_no_effect_or_be_open)
 	static const struct {
 		const char *text, *message;
 	} wrong[] = {
-		{ "[cell]\nport = tcp\nhealth = /up\n", "3:1: health: it needs `port = http`" },
+		{ "[cell]\nport = tcp\nhealth = /up\n",
+		  "3:1: health: it needs `port = http`" },
 		{ "[serves]\nguard = /admin\n", "2:1: guard: it needs `port = http`" },
 		{ "[cell]\nport = http\nhealth = up\n", "'up' is not a path" },
 		{ HTTP "prefix = /a/\n", "'/a/' must begin with a path" },
@@ -42,14 +43,16 @@ TEST(refuses_what_would_have_no_effect_or_be_open)
 		{ HTTP "guard = /a x\nguard = /A y\n", "'/A' has a guard already" },
 		{ "[uses]\nredis = tcp\n", "as in tcp:11211" },
 		{ "[uses]\nredis = tcp:80\n", "from 1024 to 65535" },
-		{ "[uses]\nredis = tcp:6379\n[sandbox]\nnetwork = host\n", "2:1: redis: tcp:6379 would be open" },
+		{ "[uses]\nredis = tcp:6379\n[sandbox]\nnetwork = host\n",
+		  "2:1: redis: tcp:6379 would be open" },
 	};
 
 	for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
 		struct cell_manifest *manifest = NULL;
 		struct cell_error err;
 
-		ck_assert_int_eq(parse(&manifest, wrong[i].text, &err), CELL_INVALID_ARGUMENT);
+		ck_assert_int_eq(parse(&manifest, wrong[i].text, &err),
+				 CELL_INVALID_ARGUMENT);
 		ck_assert_msg(strstr(err.text, wrong[i].message), "%s", err.text);
 	}
 }

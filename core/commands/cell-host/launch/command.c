@@ -4,6 +4,7 @@
 #include "../../../runtime/libcell/transport/sock.h"
 #include "../../../runtime/machine/launcher.h"
 #include "../child.h"
+#include "uses.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -40,22 +41,33 @@ static int secrets_receive(int outside, struct cell_error *err)
 	}
 }
 
+/* Send FD and close it. Without one, the packet ends the list. */
+static int socket_send(int outside, int fd, struct cell_error *err)
+{
+	const struct iovec part = { .iov_base = (char[]){ LAUNCH_END }, .iov_len = 1 };
+	int r;
+
+	while ((r = sock_send(outside, &part, 1, &fd, fd >= 0, err)) == SOCK_WAIT)
+		(void)poll(&(struct pollfd){ .fd = outside, .events = POLLOUT }, 1, -1);
+	if (fd >= 0)
+		(void)close(fd);
+	return r;
+}
+
 static int sockets_send(int outside, struct cell_error *err)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
-	const struct iovec part = { .iov_base = (char[]){ LAUNCH_END }, .iov_len = 1 };
+	struct tcp_use *uses = NULL;
+	size_t n = 0, n_uses = 0;
 	int *fds = NULL;
-	size_t n = 0;
-	int r = launch_sockets_take(&arena, &fds, &n, err);
+	int r = launch_sockets_take(&arena, &fds, &n, err)
+			?: tcp_uses_open(&arena, &uses, &n_uses, err);
 
-	for (size_t i = 0; r == 0 && i <= n; i++) {
-		while ((r = sock_send(outside, &part, 1, &fds[i], i < n, err)) == SOCK_WAIT)
-			(void)poll(&(struct pollfd){ .fd = outside, .events = POLLOUT }, 1,
-				   -1);
-		if (i < n)
-			(void)close(fds[i]);
-	}
-	return r;
+	for (size_t i = 0; r == 0 && i < n_uses; i++)
+		r = socket_send(outside, uses[i].fd, err);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = socket_send(outside, fds[i], err);
+	return r < 0 ? r : socket_send(outside, -1, err);
 }
 
 /* The command leads a session. If `cell exec` has made a terminal, that controls it. */

@@ -10,6 +10,7 @@
 #include "sandbox.h"
 #include "secrets.h"
 #include "terminal.h"
+#include "uses.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -99,8 +100,8 @@ static bool text_send(const struct exec *exec, const char *text)
 static int launcher_meet(struct exec *exec)
 {
 	const struct cell_manifest *manifest = exec->sandbox.manifest;
-	int fds[PROXY_SOCKETS_MAX];
-	size_t n = 0;
+	int fds[CELL_MANIFEST_LIST_MAX + PROXY_SOCKETS_MAX];
+	size_t n = 0, n_uses = 0;
 
 	for (size_t i = 0; i < manifest->n_secret_env; i++)
 		if (!text_send(exec, exec->entries[i]))
@@ -113,16 +114,26 @@ static int launcher_meet(struct exec *exec)
 
 		if (r == SOCK_WAIT)
 			continue;
-		if (r != 0 || packet.n_fds != 1 || n == PROXY_SOCKETS_MAX)
+		if (r != 0 || packet.n_fds != 1 || n == sizeof fds / sizeof *fds)
 			break;
 		fds[n++] = packet.fds[0];
 	}
 	cell_log_init(manifest->name);
+	for (size_t i = 0; i < manifest->n_uses && n_uses < n; i++) {
+		const struct tcp_use use = { .cell = manifest->uses[i].cell,
+					     .fd = fds[n_uses] };
+
+		if (!manifest->uses[i].tcp_port)
+			continue;
+		if (tcp_use_carry(exec->call, use) < 0)
+			return -ENOMEM;
+		n_uses++;
+	}
 	exec->proxy.cell = manifest->name;
 	exec->proxy.is_owners = true;
 	exec->proxy.names.hosts = manifest->hosts;
 	exec->proxy.names.n_hosts = manifest->n_hosts;
-	return proxy_start(&exec->proxy, exec->call, fds, n);
+	return proxy_start(&exec->proxy, exec->call, fds + n_uses, n - n_uses);
 }
 
 static int sandbox_follow(struct exec *exec, int signals)

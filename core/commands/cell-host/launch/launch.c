@@ -12,6 +12,7 @@
 #include "../child.h"
 #include "proxy.h"
 #include "secrets.h"
+#include "uses.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -82,6 +83,17 @@ static int proxy_take(struct cell_call *call, struct proxy *proxy)
 	return r < 0 ? r : proxy_start(proxy, call, fds, n_fds);
 }
 
+static int uses_take(struct cell_call *call)
+{
+	struct tcp_use *uses = NULL;
+	size_t n = 0;
+	int r = tcp_uses_open(cell_arena(call), &uses, &n, cell_error_slot(call));
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = tcp_use_carry(call, uses[i]);
+	return r;
+}
+
 static int child_follow(struct cell_call *call, struct child *child, int signals)
 {
 	while (child_is_running(child)) {
@@ -111,7 +123,7 @@ static int run(struct cell_call *call, struct proxy *proxy, struct child *child,
 	/* Polling a ring would take the program's CPU. */
 	call->root->rt->wake_mode = WAKE_MODE_SLEEP;
 	call->root->rt->reaps_children = true;
-	r = node_join(call, control) ?: secrets_set(call);
+	r = node_join(call, control) ?: secrets_set(call) ?: uses_take(call);
 	if (r < 0)
 		return r;
 	r = proxy_take(call, proxy) ?: child_start(child, argv, STDERR_FILENO, err);

@@ -21,7 +21,7 @@ int exec_run(const char *path, char *const *argv);
  * A command is no instance, and has no connection to cellcore. Its $CELL_CONTROL_FD leads to
  * exec_run(), with these packets:
  *  1. to the sandbox: VARIABLE=VALUE for each secret, and then LAUNCH_END;
- *  2. from it: each socket of the proxy, and then LAUNCH_END without one;
+ *  2. from it: each socket of uses.h, each of the proxy, and then LAUNCH_END without one;
  *  3. to it, at any time: one byte, which is a signal for the command.
  */
 #define LAUNCH_END "."

@@ -42,7 +42,8 @@ struct codec_ops {
 	struct codec *(*new)(struct buffer *out);
 	void (*free)(struct codec *codec);
 
-	int (*begin)(struct codec *codec, const struct codec_head *head, struct cell_error *err);
+	int (*begin)(struct codec *codec, const struct codec_head *head,
+		     struct cell_error *err);
 	int (*write)(struct codec *codec, struct cell_bytes body, struct cell_error *err);
 	int (*end)(struct codec *codec, struct cell_bytes trailers, struct cell_error *err);
 

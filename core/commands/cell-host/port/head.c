@@ -17,7 +17,8 @@ static const char *const reserved[] = {
 	/* We set these. */
 	"cell-user", "cell-user-", "forwarded", "x-forwarded-", "x-real-ip",
 	/* Some servers take these from a proxy, as the path, the user or their own proxy. */
-	"path-info", "proxy", "remote-user", "script-name", "x-original-url", "x-rewrite-url", NULL
+	"path-info", "proxy", "remote-user", "script-name", "x-original-url", "x-rewrite-url",
+	NULL
 };
 
 /* CGI and its heirs give "cell_user" and "cell.user" the variable of "cell-user". */
@@ -86,23 +87,30 @@ int head_read(struct codec_head *ret_head, struct buffer *headers,
 				   .host = "localhost",
 				   .has_length = first->has_length,
 				   .length = first->length,
-				   .has_body = !first->is_last || first->n_body || first->n_trailers,
+				   .has_body = !first->is_last || first->n_body ||
+					       first->n_trailers,
 				   .wants_websocket = first->wants_websocket };
 	int r;
 
 	if (!is_token(first->method) || strcasecmp(first->method, "CONNECT") == 0)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "the method is invalid");
-	if (!first->n_target || *first->target != '/' || !is_word(first->target, first->n_target))
+	if (!first->n_target || *first->target != '/' ||
+	    !is_word(first->target, first->n_target))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "the target is invalid");
-	if (!is_word(first->host, first->n_host) || !is_word(first->client, strlen(first->client)))
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "the host or the client is invalid");
+	if (!is_word(first->host, first->n_host) ||
+	    !is_word(first->client, strlen(first->client)))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the host or the client is invalid");
 	head.target = cell_arena_strndup(arena, (const char *)first->target, first->n_target);
 	if (first->n_host)
-		head.host = cell_arena_strndup(arena, (const char *)first->host, first->n_host);
+		head.host =
+			cell_arena_strndup(arena, (const char *)first->host, first->n_host);
 	if (!head.target || !head.host)
 		return cell_fail(err, -ENOMEM, "no memory for a request");
-	r = head_copy_fields(
-		headers, (struct cell_bytes){ .at = first->headers, .len = first->n_headers }, err);
+	r = head_copy_fields(headers,
+			     (struct cell_bytes){ .at = first->headers,
+						  .len = first->n_headers },
+			     err);
 	if (r < 0)
 		return r;
 	port_header_add(headers, "x-forwarded-for", first->client);

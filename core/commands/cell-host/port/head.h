@@ -19,7 +19,8 @@ int head_read(struct codec_head *ret_head, struct buffer *headers,
 	      const struct http_port_piece *first, struct cell_arena *arena,
 	      struct cell_error *err);
 
-/* Add those of the headers or trailers FIELDS to OUT that a client may send. The same errors. */
+/* Add those of the headers or trailers FIELDS to OUT that a client may send. The same errors.
+ */
 int head_copy_fields(struct buffer *out, struct cell_bytes fields, struct cell_error *err);
 
 /* Add a header of ours. In VALUE, a '%' and all but printable ASCII become %XX. */

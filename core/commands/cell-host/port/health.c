@@ -44,7 +44,9 @@ static int status_await(struct upstream *upstream, struct cell_call *call,
 static int path_ask(struct port *port, struct cell_call *call)
 {
 	cell_cleanup(buffer_clear) struct buffer headers = { 0 };
-	struct codec_head head = { .method = "GET", .target = port->health, .host = port->site };
+	struct codec_head head = { .method = "GET",
+				   .target = port->health,
+				   .host = port->site };
 	struct upstream *upstream;
 	unsigned status;
 	int r = upstream_take(&port->upstreams, call, false, &upstream);
@@ -52,7 +54,8 @@ static int path_ask(struct port *port, struct cell_call *call)
 	if (r < 0)
 		return r;
 	port_header_add(&headers, "user-agent", "cell-health");
-	port_header_add(&headers, "x-forwarded-proto", port->is_site_https ? "https" : "http");
+	port_header_add(&headers, "x-forwarded-proto",
+			port->is_site_https ? "https" : "http");
 	head.headers = port_bytes_of(&headers);
 	r = status_await(upstream, call, &head);
 	status = upstream->codec->reply.status;
@@ -60,8 +63,9 @@ static int path_ask(struct port *port, struct cell_call *call)
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "GET %s", port->health);
 	if (status >= 400)
-		return cell_refuse(call, CELL_UNAVAILABLE, "GET %s with the host %s answered %u",
-				   port->health, port->site, status);
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "GET %s with the host %s answered %u", port->health,
+				   port->site, status);
 	return 0;
 }
 
@@ -81,10 +85,11 @@ static int probe(struct port *port, struct cell_call *call)
 	}
 	cell_rewind(call, mark);
 	if (r == -ECONNREFUSED)
-		return cell_refuse(call, r,
-				   "nothing listens on 127.0.0.1:%u; the program must take its "
-				   "port from $PORT",
-				   port->number);
+		return cell_refuse(
+			call, r,
+			"nothing listens on 127.0.0.1:%u; the program must take its "
+			"port from $PORT",
+			port->number);
 	return r;
 }
 
@@ -95,18 +100,21 @@ int health_await(struct host *host)
 		cell_within_ms(host->call, limit_ms - MIN(REASON_AHEAD_MS, limit_ms / 2));
 	struct cell_error why = { 0 };
 
-	for (uint64_t pause_ms = PAUSE_FIRST_MS;; pause_ms = MIN(2 * pause_ms, PAUSE_LAST_MS)) {
+	for (uint64_t pause_ms = PAUSE_FIRST_MS;;
+	     pause_ms = MIN(2 * pause_ms, PAUSE_LAST_MS)) {
 		const int r = probe(&host->port, call);
 
 		if (host->is_stopped || host->child.has_ended)
-			return cell_refuse(call, CELL_UNAVAILABLE, "the program did not get ready");
+			return cell_refuse(call, CELL_UNAVAILABLE,
+					   "the program did not get ready");
 		if (r == 0)
 			return 0;
 		if (!why.code || cell_call_left_ns(call))
 			why = *cell_error(call);
 		if (!cell_call_left_ns(call))
 			return cell_refuse(call, CELL_UNAVAILABLE,
-					   "not ready within its ready-timeout: %s", why.text);
+					   "not ready within its ready-timeout: %s",
+					   why.text);
 		(void)cell_event_wait(cell_within_ms(call, pause_ms), &host->news);
 	}
 }

@@ -143,7 +143,8 @@ static int take(struct codec *codec, struct cell_bytes bytes, struct cell_error 
 		return take_end(http1, err);
 	end = at + bytes.len;
 	while (at < end && !http1->has_parsed_all) {
-		const llhttp_errno_t why = llhttp_execute(&http1->parser, at, (size_t)(end - at));
+		const llhttp_errno_t why =
+			llhttp_execute(&http1->parser, at, (size_t)(end - at));
 
 		if (why == HPE_OK)
 			return 0;
@@ -203,7 +204,8 @@ static int begin(struct codec *codec, const struct codec_head *head, struct cell
 	if (head->wants_websocket) {
 		put(out, "connection: upgrade\r\nupgrade: websocket\r\n");
 	} else if (head->has_length) {
-		(void)snprintf(line, sizeof line, "content-length: %" PRIu64 "\r\n", head->length);
+		(void)snprintf(line, sizeof line, "content-length: %" PRIu64 "\r\n",
+			       head->length);
 		put(out, line);
 	} else if (http1->is_chunked) {
 		put(out, "transfer-encoding: chunked\r\n");

@@ -20,7 +20,7 @@ struct http2 {
 	struct codec codec;
 	nghttp2_session *session;
 	int32_t stream_id;
-	unsigned status; /* of the headers that are coming */
+	unsigned status;        /* of the headers that are coming */
 	struct buffer trailers; /* of the request */
 	bool has_ended;         /* the request has no more than what is unsent */
 	bool is_closed;         /* the stream */
@@ -129,8 +129,8 @@ static int take(struct codec *codec, struct cell_bytes bytes, struct cell_error 
 	if (r < 0)
 		return (int)r;
 	if (codec->reply.is_complete) {
-		codec->is_reusable =
-			http2->is_closed && nghttp2_session_check_request_allowed(http2->session);
+		codec->is_reusable = http2->is_closed &&
+				     nghttp2_session_check_request_allowed(http2->session);
 		return 0;
 	}
 	if (http2->is_closed)
@@ -163,8 +163,8 @@ static size_t pairs_add(struct buffer *pairs, struct cell_bytes fields)
 	return buffer_len(pairs) / sizeof(nghttp2_nv);
 }
 
-static ssize_t on_room(nghttp2_session *session, int32_t stream_id, uint8_t *room, size_t size,
-		       uint32_t *flags, nghttp2_data_source *, void *userdata)
+static ssize_t on_room(nghttp2_session *session, int32_t stream_id, uint8_t *room,
+		       size_t size, uint32_t *flags, nghttp2_data_source *, void *userdata)
 {
 	struct http2 *http2 = userdata;
 	struct buffer *unsent = &http2->codec.unsent;
@@ -215,8 +215,8 @@ static int begin(struct codec *codec, const struct codec_head *head, struct cell
 	n = pairs_add(&pairs, head->headers);
 	if (pairs.failed)
 		return cell_fail(err, -ENOMEM, "no memory for a request");
-	http2->stream_id = nghttp2_submit_request(http2->session, NULL, (void *)pairs.bytes, n,
-						  head->has_body ? &body : NULL, NULL);
+	http2->stream_id = nghttp2_submit_request(http2->session, NULL, (void *)pairs.bytes,
+						  n, head->has_body ? &body : NULL, NULL);
 	return http2->stream_id < 0 ? library_fail(err, http2->stream_id)
 				    : frames_send(http2, err);
 }
@@ -267,7 +267,8 @@ static int session_open(struct http2 *http2)
 	if (r < 0)
 		return r;
 	return nghttp2_submit_settings(http2->session, 0, settings, 2)
-		       ?: nghttp2_session_set_local_window_size(http2->session, 0, 0, WINDOW_BYTES);
+		       ?: nghttp2_session_set_local_window_size(http2->session, 0, 0,
+								WINDOW_BYTES);
 }
 
 static void http2_free(struct codec *codec)

@@ -12,7 +12,8 @@ static void field_add(struct buffer *out, uint32_t number, struct cell_bytes val
 {
 	uint8_t head[FIELD_HEAD_MAX];
 	const uint8_t *end =
-		cell_encode_varint(cell_encode_varint(head, (uint64_t)number << 3 | 2), value.len);
+		cell_encode_varint(cell_encode_varint(head, (uint64_t)number << 3 | 2),
+				   value.len);
 
 	buffer_add(out, head, (size_t)(end - head));
 	buffer_add(out, value.at, value.len);
@@ -48,7 +49,8 @@ bool mark_service(struct cell_service *ret_service, const struct http_port_mark 
 		  struct cell_arena *arena)
 {
 	const struct cell_bytes encoded = message_encode(arena, &http_port_mark_type, mark);
-	const struct part plain = descriptor_of(http_port_service.schema, http_port_service.schema_len);
+	const struct part plain =
+		descriptor_of(http_port_service.schema, http_port_service.schema_len);
 	cell_cleanup(buffer_clear) struct buffer set = { 0 };
 	uint8_t *schema;
 

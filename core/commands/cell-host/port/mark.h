@@ -1,4 +1,5 @@
-/* The door learns routes from a schema. So the manifest's prefixes become a mark there. Pure. */
+/* The door learns routes from a schema. So the manifest's prefixes become a mark there. Pure.
+ */
 #pragma once
 
 #include <cell/arena.h>

@@ -23,7 +23,7 @@ struct pass {
 	struct upstream *upstream;
 	uint64_t body_bytes; /* of the request, so far */
 	bool has_request_ended, has_reply_begun;
-	int fault;           /* the status that the reply counts as */
+	int fault; /* the status that the reply counts as */
 	uint64_t asked_ns, answered_ns;
 };
 
@@ -36,7 +36,8 @@ static int guards_check(const struct port *port, struct cell_call *call, const c
 
 	if (ambiguity)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "this service has a guard, so a path cannot have %s", ambiguity);
+				   "this service has a guard, so a path cannot have %s",
+				   ambiguity);
 	for (size_t i = 0; i < mark->n_guards; i++) {
 		const struct http_port_guard *guard = &mark->guards[i];
 
@@ -85,17 +86,22 @@ static int piece_write(struct pass *pass, const struct http_port_piece *piece)
 	if (pass->head.has_length && !pass->head.wants_websocket &&
 	    (pass->body_bytes > pass->head.length ||
 	     (piece->is_last && pass->body_bytes < pass->head.length)))
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "the body differs from its length");
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the body differs from its length");
 	if (piece->n_body)
-		r = codec->ops->write(
-			codec, (struct cell_bytes){ .at = piece->body, .len = piece->n_body }, err);
+		r = codec->ops->write(codec,
+				      (struct cell_bytes){ .at = piece->body,
+							   .len = piece->n_body },
+				      err);
 	if (!pass->has_reply_begun)
 		pass->asked_ns = figures_now();
 	if (r < 0 || !piece->is_last)
 		return r;
 	pass->has_request_ended = true;
-	r = head_copy_fields(
-		&trailers, (struct cell_bytes){ .at = piece->trailers, .len = piece->n_trailers }, err);
+	r = head_copy_fields(&trailers,
+			     (struct cell_bytes){ .at = piece->trailers,
+						  .len = piece->n_trailers },
+			     err);
 	return r < 0 ? r : codec->ops->end(codec, port_bytes_of(&trailers), err);
 }
 
@@ -148,7 +154,8 @@ static int reply_send(struct pass *pass)
 		return cell_refuse(pass->call, CELL_INTERNAL, "the program answered %u",
 				   reply->status);
 	if (pass->fault)
-		return cell_refuse(pass->call, pass->fault, "the program answered a gRPC failure");
+		return cell_refuse(pass->call, pass->fault,
+				   "the program answered a gRPC failure");
 	return PASS_DONE;
 }
 
@@ -168,9 +175,11 @@ static int step(struct pass *pass)
 		if (r == 0)
 			return reply_send(pass);
 		if (r != -EAGAIN)
-			return cell_wrap(err, CELL_INTERNAL, "the program gave no whole reply");
+			return cell_wrap(err, CELL_INTERNAL,
+					 "the program gave no whole reply");
 	}
-	if (pass->has_request_ended || !has_room || !(state & (STREAM_READABLE | STREAM_AT_END)))
+	if (pass->has_request_ended || !has_room ||
+	    !(state & (STREAM_READABLE | STREAM_AT_END)))
 		return PASS_WAIT;
 	piece = cell_stream_recv(pass->stream);
 	if (!piece)
@@ -202,10 +211,12 @@ static int exchange_once_more(struct port *port, struct pass *pass,
 	bool may_repeat = first->is_last && port_method_is_safe(first->method);
 
 	for (bool may_reuse = true;; may_reuse = false) {
-		int r = upstream_take(&port->upstreams, pass->call, may_reuse, &pass->upstream);
+		int r = upstream_take(&port->upstreams, pass->call, may_reuse,
+				      &pass->upstream);
 
 		if (r < 0)
-			return cell_wrap(cell_error_slot(pass->call), CELL_UNAVAILABLE, "the program");
+			return cell_wrap(cell_error_slot(pass->call), CELL_UNAVAILABLE,
+					 "the program");
 		r = exchange(pass, first);
 		may_repeat &= pass->upstream->idle_since && !pass->upstream->has_heard;
 		upstream_give(&port->upstreams, pass->upstream);
@@ -214,7 +225,8 @@ static int exchange_once_more(struct port *port, struct pass *pass,
 	}
 }
 
-/* The client sets the pace of both bodies. So only the wait between them counts as our time. */
+/* The client sets the pace of both bodies. So only the wait between them counts as our time.
+ */
 static void time_count(const struct pass *pass)
 {
 	struct served *served = list_entry(pass->call->root, struct served, root);
@@ -249,7 +261,8 @@ static int on_pass(struct cell_call *call, void *self, struct http_port_piece_so
 
 int pass_serve(struct port *port, struct cell_call *call)
 {
-	static const struct http_port_handlers handlers = { .pass = on_pass, .pass_user = on_pass };
+	static const struct http_port_handlers handlers = { .pass = on_pass,
+							    .pass_user = on_pass };
 	int r;
 
 	if (!mark_service(&port->service, &port->mark, cell_arena(call)))

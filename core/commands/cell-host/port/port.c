@@ -17,7 +17,8 @@
 
 #include <ops.cell.h>
 
-/* In a network namespace, $PORT is the first of so many that no listener of the host has. */
+/* In a network namespace, $PORT is the first of so many that the launcher does not listen on.
+ */
 #define PORT_FIRST 8080
 #define PORT_TRIES 1024
 
@@ -37,7 +38,8 @@ static int words_add(struct cell_call *call, char *text, const char *const **wor
 /* A guard is a line: its prefix, and then the roles. */
 static int mark_read(struct http_port_mark *mark, struct cell_call *call)
 {
-	char *prefixes = cell_arena_strdup(cell_arena(call), getenv("CELL_PORT_PREFIXES") ?: "/");
+	char *prefixes =
+		cell_arena_strdup(cell_arena(call), getenv("CELL_PORT_PREFIXES") ?: "/");
 	char *guards = cell_arena_strdup(cell_arena(call), getenv("CELL_PORT_GUARDS") ?: "");
 	int r;
 
@@ -65,7 +67,8 @@ static int number_try(uint16_t number)
 	cell_cleanup(fd_close) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	struct sockaddr_in at = { .sin_family = AF_INET, .sin_port = htons(number) };
 
-	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) < 0 ||
+	if (fd < 0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) < 0 ||
 	    bind(fd, (struct sockaddr *)&at, sizeof at) < 0 ||
 	    getsockname(fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at }) < 0)
 		return -errno;
@@ -82,12 +85,14 @@ static int number_choose(struct cell_call *call)
 		const unsigned long number = strtoul(given, NULL, 10);
 
 		if (given[strspn(given, "0123456789")] || number < 1 || number > UINT16_MAX)
-			return cell_refuse(call, CELL_INVALID_ARGUMENT,
-					   "PORT is '%.20s', but must be a number up to 65535", given);
+			return cell_refuse(
+				call, CELL_INVALID_ARGUMENT,
+				"PORT is '%.20s', but must be a number up to 65535", given);
 		r = number_try((uint16_t)number);
 		if (r < 0)
-			return cell_refuse(call, r, "PORT=%s: %s; name another, or remove it from `env`",
-					   given, strerror(-r));
+			return cell_refuse(
+				call, r, "PORT=%s: %s; name another, or remove it from `env`",
+				given, strerror(-r));
 		return r;
 	}
 	if (getenv("CELL_PORT_OPEN"))
@@ -106,7 +111,8 @@ static char *word_expand(const char *word, const char *number, struct cell_arena
 	while (*word) {
 		const char *rest = text_after(word, "${PORT}");
 
-		if (!rest && (rest = text_after(word, "$PORT")) && (isalnum((uint8_t)*rest) || *rest == '_'))
+		if (!rest && (rest = text_after(word, "$PORT")) &&
+		    (isalnum((uint8_t)*rest) || *rest == '_'))
 			rest = NULL;
 		if (rest) {
 			strbuf_put(&text, "%s", number);
@@ -138,7 +144,7 @@ static int number_tell(const struct port *port, struct cell_call *call, char *co
 
 /* ---- without a network namespace ---- */
 
-#define OPEN_REASON \
+#define OPEN_REASON                                                                             \
 	"it has no network namespace, so each process of this machine reaches its port; so do " \
 	"other machines, unless it listens only on 127.0.0.1"
 
@@ -192,7 +198,8 @@ int port_open(struct port *port, struct cell_call *call, char *const **argv)
 	if (getenv("CELL_PORT_OPEN"))
 		open_warn(port, call);
 	upstreams_init(&port->upstreams, call,
-		       port->protocol == CELL_PORT_H2C ? &codec_http2 : &codec_http1, port->number);
+		       port->protocol == CELL_PORT_H2C ? &codec_http2 : &codec_http1,
+		       port->number);
 	return number_tell(port, call, argv);
 }
 

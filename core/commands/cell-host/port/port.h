@@ -15,8 +15,8 @@ struct host;
 struct port {
 	enum cell_port protocol; /* CELL_PORT_NONE: the program speaks to the host itself */
 	uint16_t number;
-	const char *health;      /* or NULL */
-	const char *site;        /* the host name for the health path */
+	const char *health; /* or NULL */
+	const char *site;   /* the host name for the health path */
 	bool is_site_https;
 	struct http_port_mark mark;
 	struct cell_service service; /* has the mark */
@@ -44,9 +44,6 @@ int pass_serve(struct port *port, struct cell_call *call);
 
 /* Serve cell.port.v1.Tcp. */
 int tcp_serve(struct port *port, struct cell_call *call);
-
-/* Listen for each cell that the manifest names with `tcp:`. */
-int tcp_listen(struct cell_call *call);
 
 /* ---- health.c ---- */
 

@@ -39,8 +39,8 @@ static void on_sweep(struct ev_loop *loop, ev_timer *timer, int)
 		ev_timer_stop(loop, timer);
 }
 
-void upstreams_init(struct upstreams *all, struct cell_call *call, const struct codec_ops *ops,
-		    uint16_t port)
+void upstreams_init(struct upstreams *all, struct cell_call *call,
+		    const struct codec_ops *ops, uint16_t port)
 {
 	*all = (struct upstreams){ .ops = ops, .port = port, .loop = cell_loop_ev(call) };
 	list_init(&all->idle);
@@ -63,7 +63,8 @@ void upstreams_close(struct upstreams *all)
 static struct upstream *idle_take(struct upstreams *all)
 {
 	while (!list_is_empty(&all->idle)) {
-		struct upstream *newest = list_entry(all->idle.prev, struct upstream, in_idle);
+		struct upstream *newest =
+			list_entry(all->idle.prev, struct upstream, in_idle);
 
 		list_unlink(&newest->in_idle);
 		if (!is_stale(all, newest))
@@ -93,7 +94,7 @@ int upstream_take(struct upstreams *all, struct cell_call *call, bool may_reuse,
 		return cell_refuse(call, -ENOMEM, "no memory for a connection");
 	}
 	socket_open(&upstream->socket, call, fd);
-	upstream->codec = all->ops->new (&upstream->socket.out);
+	upstream->codec = all->ops->new(&upstream->socket.out);
 	if (!upstream->codec) {
 		upstream_free(upstream);
 		return cell_refuse(call, -ENOMEM, "no memory for a connection");
@@ -120,11 +121,13 @@ bool upstream_flush(struct upstream *upstream)
 {
 	struct socket *socket = &upstream->socket;
 
-	/* A server may reply and close before it has read the body. Reading tells the rest. */
+	/* A server may reply and close before it has read the body. Reading tells the rest.
+	 */
 	if (!upstream->is_deaf && socket_flush(socket) < 0)
 		upstream->is_deaf = true;
 	return !upstream->is_deaf &&
-	       buffer_len(&socket->out) + buffer_len(&upstream->codec->unsent) < SOCKET_PIECE_MAX;
+	       buffer_len(&socket->out) + buffer_len(&upstream->codec->unsent) <
+		       SOCKET_PIECE_MAX;
 }
 
 int upstream_read(struct upstream *upstream, struct cell_error *err)
@@ -142,7 +145,8 @@ int upstream_read(struct upstream *upstream, struct cell_error *err)
 	if (n < 0)
 		return cell_fail(err, (int)n, "%s", strerror((int)-n));
 	upstream->has_heard |= n > 0;
-	r = codec->ops->take(codec, (struct cell_bytes){ .at = bytes, .len = (size_t)n }, err);
+	r = codec->ops->take(codec, (struct cell_bytes){ .at = bytes, .len = (size_t)n },
+			     err);
 	if (r == 0 && (reply->headers.failed || reply->body.failed || reply->trailers.failed))
 		return cell_fail(err, -ENOMEM, "no memory for a reply");
 	return r;

@@ -23,15 +23,15 @@ struct upstream {
 	bool is_deaf;         /* it takes no more of the request, but may still reply */
 };
 
-void upstreams_init(struct upstreams *all, struct cell_call *call, const struct codec_ops *ops,
-		    uint16_t port);
+void upstreams_init(struct upstreams *all, struct cell_call *call,
+		    const struct codec_ops *ops, uint16_t port);
 
 /* Close the idle connections. Accepts a zeroed one. */
 void upstreams_close(struct upstreams *all);
 
 /*
- * An idle connection if MAY_REUSE and there is one, or else a new one. May wait. Returns 0, or
- * an error with its text in CALL.
+ * An idle connection if MAY_REUSE and there is one, or else a new one. May wait. Returns 0,
+ * or an error with its text in CALL.
  */
 int upstream_take(struct upstreams *all, struct cell_call *call, bool may_reuse,
 		  struct upstream **ret_upstream);
@@ -42,5 +42,6 @@ void upstream_give(struct upstreams *all, struct upstream *upstream);
 /* Send what waits. Returns whether there is room for more of the request. */
 bool upstream_flush(struct upstream *upstream);
 
-/* Add the program's next bytes to the codec's reply. Returns 0, -EAGAIN, or an error in ERR. */
+/* Add the program's next bytes to the codec's reply. Returns 0, -EAGAIN, or an error in ERR.
+ */
 int upstream_read(struct upstream *upstream, struct cell_error *err);

@@ -23,7 +23,8 @@ static inline bool port_method_is_safe(const char *method)
 /* Whether PATH, decoded, is PREFIX or lies below it. PREFIX is "/", or ends without a '/'. */
 bool port_prefix_has(const char *prefix, const char *path);
 
-/* The same, and also as lenient servers see it: in any case, and with a suffix like ".json". */
+/* The same, and also as lenient servers see it: in any case, and with a suffix like ".json".
+ */
 bool port_guard_has(const char *prefix, const char *path);
 
 /* Whether some server could take a part of PATH for "..", and so leave a prefix. */
@@ -34,7 +35,8 @@ const char *port_path_ambiguity(const char *path);
 
 /* ---- headers and trailers ---- */
 
-static inline void port_header_add(struct buffer *headers, const char *name, const char *value)
+static inline void port_header_add(struct buffer *headers, const char *name,
+				   const char *value)
 {
 	buffer_add(headers, name, strlen(name) + 1);
 	buffer_add(headers, value, strlen(value) + 1);

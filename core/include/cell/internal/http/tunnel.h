@@ -40,12 +40,8 @@ struct tunnel_listener {
 };
 
 /*
- * Listen on AT, and carry each connection over a call. Set LISTENER's first three members
- * before. It must outlive CALL, the root call. A drain does not wait for the connections.
- * Returns 0, or -errno with its text in CALL.
+ * Carry each connection of FD over a call. FD listens, and does not block. Set LISTENER's
+ * first three members before. It must last as long as CALL, the root call. A drain does not
+ * wait for the connections.
  */
-int tunnel_listen(struct tunnel_listener *listener, struct cell_call *call,
-		  const struct sockaddr_in *at);
-
-/* The same for FD, which listens already and does not block. */
 void tunnel_adopt(struct tunnel_listener *listener, struct cell_call *call, int fd);
