@@ -142,8 +142,8 @@ int check_abort(struct command *command, const struct options *o,
 
 /* ---- cmd_port.c ---- */
 
-/* If VERSION listens on a port, say who reaches that. */
-int port_announce(struct command *command, const struct version *version);
+/* If VERSION listens on a port, say who reaches that. Refuse a pace that it cannot keep. */
+int port_announce(struct command *command, const struct planned *cell);
 
 /* ---- cmd_check_needs.c ---- */
 

@@ -28,8 +28,9 @@ static void prefix_announce(struct command *command, const struct cell_manifest 
 			     manifest->n_guards ? ", except where it has a guard" : "");
 }
 
-int port_announce(struct command *command, const struct version *version)
+int port_announce(struct command *command, const struct planned *cell)
 {
+	const struct version *version = cell->version;
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	const char *text = version->bundle.manifest_text;
 	const int err = cell_manifest_parse(&manifest, text, strlen(text),
@@ -37,6 +38,12 @@ int port_announce(struct command *command, const struct version *version)
 
 	if (err || manifest->port == CELL_PORT_NONE)
 		return err;
+	if (manifest->is_sticky && cell->order->pace->strategy != DEPLOY_STRATEGY_ROLLING)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"%s is sticky, so each ready instance gets its share of the "
+			"clients; use the strategy rolling",
+			manifest->name);
 	if (manifest->network == CELL_NETWORK_HOST)
 		warn_always(
 			command,

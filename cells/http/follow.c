@@ -192,7 +192,8 @@ static void pin_fill(const struct door *door, struct cell_call *call,
 	for (size_t i = 0; i < survey.n_witnesses; i++) {
 		const struct witness *it = &survey.witnesses[i];
 
-		if (revision_is_among(it, pin->instances, pin->n_instances) ||
+		if (route->kind == ROUTE_PORT ||
+		    revision_is_among(it, pin->instances, pin->n_instances) ||
 		    (!revision_is_among(it, survey.witnesses, i) && witness_serves(door, call, it, route)))
 			pin_add(pin, *it);
 	}

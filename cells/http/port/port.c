@@ -1,11 +1,13 @@
 #include "port.h"
 
+#include "../door.h"
 #include "../grpc/metadata.h"
 #include "../guard/visitor.h"
 #include "../route/dispatch.h"
+#include "../route/port.h"
 
 #include <cell/cell.h>
-#include <cell/internal/fnv.h>
+#include <cell/internal/hash.h>
 #include <cell/internal/http/port.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/own_error.h>
@@ -26,6 +28,7 @@
 #define ATTEMPTS_MAX 3
 
 struct passage {
+	const struct door *door;
 	struct cell_call *call;
 	struct exchange *exchange;
 	struct visitor *visitor;
@@ -279,15 +282,43 @@ static int pieces_move(struct passage *passage)
 	return r;
 }
 
-static unsigned lane_choose(const struct passage *passage)
+/*
+ * The call for the client's own instance: that with the highest hash of both. So all doors
+ * agree, and a new or lost instance moves only its share of the clients.
+ */
+static struct cell_call *sticky_call(const struct passage *passage)
 {
 	const struct route *route = passage->visitor->route;
 	const char *client = passage->exchange->client;
+	const struct route_pin *pin = &route->port->pin;
+	const struct witness *best = NULL;
+	struct cell_call *any;
+	uint64_t most = 0;
 
-	if (route->port->is_sticky)
-		return fnv64(FNV64_BASIS, client, strlen(client)) % LANES_UNARY;
-	return route->cell->turn++ %
-	       MIN(MAX(route->cell->n_instances, LANES_STREAM), LANES_UNARY);
+	if (follow_pin(passage->door, passage->call, route, &route->port->pin, &any) < 0)
+		return passage->call;
+	for (size_t i = 0; i < pin->n_instances; i++) {
+		const struct witness *it = &pin->instances[i];
+		const char *at = strchr(it->place, '@');
+		const char *node = at ? at + 1 : passage->door->node;
+		const uint64_t hash = hash_bytes(hash_bytes(it->instance, node, strlen(node)),
+						 client, strlen(client));
+
+		if (!best || hash > most) {
+			best = it;
+			most = hash;
+		}
+	}
+	/* The list may change while the call waits. */
+	return best ? cell_to(passage->call,
+			      cell_arena_strdup(cell_arena(passage->call), best->place) ?: "",
+			      best->instance)
+		    : any;
+}
+
+static unsigned lane_choose(struct route_cell *cell)
+{
+	return cell->turn++ % MIN(MAX(cell->n_instances, LANES_STREAM), LANES_UNARY);
 }
 
 /* Whether the request can go to another instance, after its call has failed with R. */
@@ -302,15 +333,18 @@ static bool may_repeat(const struct passage *passage, int r)
 static int forward(struct passage *passage)
 {
 	struct visitor *visitor = passage->visitor;
-	const unsigned lane = lane_choose(passage);
+	const unsigned lane = lane_choose(visitor->route->cell);
 	int r = first_make(passage);
 
 	if (r < 0)
 		return r;
 	for (unsigned i = 0; i < ATTEMPTS_MAX; i++) {
+		const bool is_pinned = i == 0 && visitor->route->port->mark.is_sticky;
+		struct cell_call *call = is_pinned ? sticky_call(passage) : passage->call;
+
 		passage->was_refused = false;
-		passage->stream = route_stream_on(visitor_call(visitor, passage->call),
-						  visitor->route, lane + i);
+		passage->stream = route_stream_on(visitor_call(visitor, call), visitor->route,
+						  lane + i);
 		r = pieces_move(passage);
 		if (passage->has_reply_ended)
 			return 0;
@@ -361,14 +395,15 @@ static void failure_answer(struct passage *passage, int r)
 static bool head_refuse(struct cell_call *call, struct exchange *exchange,
 			const struct route *route)
 {
-	const char *why = route->port->n_guards ? port_path_ambiguity(exchange->path) : NULL;
+	const char *why =
+		route->port->mark.n_guards ? port_path_ambiguity(exchange->path) : NULL;
 
 	if (why) {
 		exchange_refuse(call, exchange, 400,
 				"this service has a guard, so a path cannot have %s", why);
 		return true;
 	}
-	if (!route->has_all_paths && port_path_climbs(exchange->path)) {
+	if (!route->port->has_all_paths && port_path_climbs(exchange->path)) {
 		exchange_refuse(
 			call, exchange, 400,
 			"this service has a prefix, so a path cannot have the segment '..'");
@@ -385,10 +420,12 @@ static bool head_refuse(struct cell_call *call, struct exchange *exchange,
 	return false;
 }
 
-void port_serve(struct cell_call *call, struct visitor *visitor)
+void port_serve(struct cell_call *call, struct visitor *visitor, const struct door *door)
 {
 	struct exchange *exchange = visitor->exchange;
-	struct passage passage = { .call = call, .exchange = exchange, .visitor = visitor };
+	struct passage passage = {
+		.door = door, .call = call, .exchange = exchange, .visitor = visitor
+	};
 	struct cell_metadata metadata = { 0 };
 	int r;
 

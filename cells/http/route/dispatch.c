@@ -201,7 +201,7 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 	case ROUTE_RPC: grpc_serve(call, &visitor); break;
 	case ROUTE_FILES: files_serve(call, exchange, match, door); break;
 	case ROUTE_GRAPHQL: graphql_serve(call, exchange, door, match->route->graph); break;
-	case ROUTE_PORT: port_serve(call, &visitor); break;
+	case ROUTE_PORT: port_serve(call, &visitor, door); break;
 	case ROUTE_RESOLVER: break;
 	}
 	if (span)

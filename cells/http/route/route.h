@@ -17,9 +17,9 @@
 #include <cell/steer.h>
 
 struct graph;
-struct http_port_mark;
 struct rest_plan;
 struct route_node;
+struct route_port;
 struct route_table;
 
 /*
@@ -83,8 +83,7 @@ struct route {
 	uint32_t resolver_mark;    /* only for ROUTE_RESOLVER: MARK_QUERY or the like */
 
 	/* Only for ROUTE_PORT. Each prefix is such a route, and so is each guard. */
-	const struct http_port_mark *port;
-	bool has_all_paths; /* one of its prefixes is "/" */
+	struct route_port *port;
 };
 
 static inline bool route_needs_auth(const struct route *route)

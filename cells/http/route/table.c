@@ -4,8 +4,8 @@
 #include "audit_marks.cell.h"
 #include "auth_marks.cell.h"
 #include "host.h"
-#include "http_port.cell.h"
 #include "place_marks.cell.h"
+#include "port.h"
 #include "tree.h"
 
 #include <cell/cell.h>
@@ -298,16 +298,18 @@ static int port_add(struct reader *reader, const struct schema_service *service,
 
 static int port_read(struct reader *reader, const struct schema_service *service)
 {
-	struct http_port_mark *mark = cell_arena_alloc(reader->arena, sizeof *mark);
-	struct route route = { .kind = ROUTE_PORT, .verb = "ANY", .port = mark };
+	struct route_port *port = cell_arena_calloc(reader->arena, 1, sizeof *port);
+	struct route route = { .kind = ROUTE_PORT, .verb = "ANY", .port = port };
+	struct http_port_mark *mark;
 	int r;
 
-	if (!mark)
+	if (!port)
 		return no_memory(reader->err, "a route");
+	mark = &port->mark;
 	r = mark_of(reader, service, MARK_PORT, &http_port_mark_type, mark);
 	if (r < 0)
 		return CELL_INVALID_ARGUMENT;
-	route.has_all_paths = strings_have(mark->prefixes, mark->n_prefixes, "/");
+	port->has_all_paths = strings_have(mark->prefixes, mark->n_prefixes, "/");
 	reader->guard = (struct route_guard){ 0 };
 	for (size_t i = 0; r >= 0 && i < mark->n_prefixes; i++) {
 		route.path = mark->prefixes[i];
@@ -585,6 +587,8 @@ void route_table_unref(struct route_table *table)
 	if (!table || --table->n_refs)
 		return;
 	graphs_deinit(table);
+	for (size_t i = 0; i < table->n_ports; i++)
+		cell_arena_deinit(&table->ports[i]->port->pin.arena);
 	for (size_t i = 0; i < table->n_cells; i++)
 		schema_release(table->cells[i].schema);
 	cell_arena_deinit(&table->arena);

@@ -56,9 +56,13 @@ load_end() {
 }
 
 @test "with sticky, one client stays with one instance" {
-	servers_start 1
+	servers_start 2
+	MORE='sticky = yes' run ! site_deploy 1 --strategy canary
+	[[ $output == *'use the strategy rolling'* ]]
 	MORE='sticky = yes' site_deploy 1 --instances 3
 	url=$(cell http address)
-	[ "$(seen .instance '/[1-40]' | sort -u | wc -l)" = 1 ]
+	first=$(seen .instance /)
+	[ "$(seen .instance '/[1-40]' --parallel --no-progress-meter | sort -u)" = "$first" ]
+	url=$(mesh_on 2 cell http address) until_so 30 prints "$first" seen .instance /
 	[ "$(for i in {2..30}; do seen .instance / --interface "127.0.0.$i"; done | sort -u | wc -l)" -gt 1 ]
 }

@@ -360,7 +360,7 @@ unsigned stream_poll(struct cell_stream *stream)
 	if (stream->pending && stream->pending->conn &&
 	    stream->pending->conn->goaway_id == UINT64_MAX)
 		state |= STREAM_LEAVING;
-	if (stream->pending && stream->pending->must_retry)
+	if (stream->is_client && (!stream->pending || stream->pending->must_retry))
 		state |= STREAM_REFUSED;
 	return state;
 }
