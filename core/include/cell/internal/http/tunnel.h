@@ -23,8 +23,11 @@ struct tunnel {
 int tunnel_run(struct tunnel *tunnel, struct cell_call *call, struct cell_stream *stream,
 	       int fd);
 
-/* Open the call for one connection. It runs in that connection's task, and may wait. */
-typedef struct cell_stream *tunnel_open_fn(struct cell_call *call, void *userdata);
+/*
+ * Open the call for the connection FD. It runs in that connection's task, and may wait.
+ * NULL resets the connection.
+ */
+typedef struct cell_stream *tunnel_open_fn(struct cell_call *call, void *userdata, int fd);
 
 struct tunnel_listener {
 	const char *name; /* of the far end, for the log */
@@ -37,9 +40,8 @@ struct tunnel_listener {
 };
 
 /*
- * Listen on AT, and carry each connection over a call. Set LISTENER's first three members
- * before. It must outlive CALL, the root call. A drain does not wait for the connections.
- * Returns 0, or -errno with its text in CALL.
+ * Carry each connection of FD over a call. FD listens, and does not block. Set LISTENER's
+ * first three members before. It must last as long as CALL, the root call. A drain does not
+ * wait for the connections.
  */
-int tunnel_listen(struct tunnel_listener *listener, struct cell_call *call,
-		  const struct sockaddr_in *at);
+void tunnel_adopt(struct tunnel_listener *listener, struct cell_call *call, int fd);
