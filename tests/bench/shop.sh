@@ -104,6 +104,13 @@ measure() {
 	sed "s/^/$side $1 /" figures >>"$work/results"
 }
 
+# side_end STATUS COMMAND
+side_end() {
+	set +e
+	[ "$1" -eq 0 ] || echo "shop.sh: $side has ended with status $1 at: $2" >&2
+	"${kind}_stop"
+}
+
 side_run() {
 	local n
 	kind=cell
@@ -112,7 +119,7 @@ side_run() {
 	PATH=$CELL_BUILD/bin:$PATH
 	mkdir "$side"
 	cd "$side"
-	trap 'set +e; "${kind}_stop"' EXIT
+	trap 'side_end $? "$BASH_COMMAND"' EXIT
 	"${kind}_start"
 	# Each customer buys once at each server, so all that starts on demand is running.
 	buy -full -for 1ms >/dev/null
@@ -138,7 +145,14 @@ filesystem=$(findmnt -no FSTYPE -T "$data" | tail -n 1)
 
 echo "shop: data on $filesystem; $(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 : >results
+# A side that fails leaves no figures, and the others still run.
+status=0
 for side in "${sides[@]}"; do
-	(side_run)
+	set +e
+	(set -e; side_run)
+	ended=$?
+	[ $ended -eq 0 ] || { status=1; sed -i "/^$side /d" results; }
+	set -e
 done
 awk -v sides="${sides[*]}" -f "$here/report.awk" results
+exit $status

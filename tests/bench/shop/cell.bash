@@ -25,7 +25,8 @@ cell_start() {
 	cell -q mail server "smtp://$smtp" --no-tls --from shop@example.org >/dev/null
 	cell -q payment ledger stripe-key >/dev/null
 	env -C project cell deploy --instances 3 >deploy.log 2>&1 || die "the deploy failed: $(tail deploy.log)"
-	cell -q auth seal on &>seal.log
+	# An earlier release has no such step.
+	! grep -q 'cell auth seal' project/README.md || cell -q auth seal on &>seal.log
 	for i in 1 2 3; do doors[i]=$(mesh_on $i cell http address); done
 
 	for ((i = 1; i <= n_customers; i++)); do
