@@ -74,7 +74,8 @@ logged() { cell logs shop | grep -q -- "$1"; }
 }
 
 @test "names, stars and addresses are forwarded, with all bytes and each side's end" {
-	[ "$(inside curl -sS http://a.cdn.test)" = 'hello a.cdn.test' ]
+	run -0 inside curl -sS http://a.cdn.test
+	[[ $output == *'hello a.cdn.test' ]]
 	head -c 3000000 /dev/urandom >bytes
 	inside python3 echo.py db.internal 5432 <bytes >echoed
 	cmp bytes echoed

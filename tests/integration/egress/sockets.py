@@ -14,9 +14,13 @@ def note(text: str) -> None:
 class Web(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         note(self.headers["Host"])
+        body = f"hello {self.headers['Host']}\n".encode()
         self.send_response(200)
+        # Python sends no close_notify, so GnuTLS needs a length. Plain HTTP ends with its connection.
+        if self.server is secure:
+            self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(f"hello {self.headers['Host']}\n".encode())
+        self.wfile.write(body)
 
 
 class Echo(socketserver.StreamRequestHandler):
