@@ -85,9 +85,10 @@ static void node_check(struct command *command, const char *node, const struct v
 
 	if (err == CELL_UNIMPLEMENTED)
 		warn_always(command,
-			    "%s cannot run %s, because its release of Cell does not know `%s`; "
+			    "%s cannot run %s%s, because its release of Cell does not know `%s`; "
 			    "upgrade it",
-			    node, version->bundle.cell, version->new_key);
+			    node, version->bundle.cell,
+			    version->has_port ? " or pass requests to it" : "", version->new_key);
 	else if (err == CELL_INVALID_ARGUMENT)
 		warn_always(command, "%s cannot run %s; upgrade it: %s", node,
 			    version->bundle.cell, cell_error(call)->text);
@@ -105,9 +106,12 @@ void check_places(struct command *command, const struct planned *cell)
 	if (!version->new_key || nucleus_nodes(command_call(command), &mesh) < 0)
 		return;
 	for (size_t i = 0; i < mesh.n_nodes; i++) {
-		if (!may_run_on(command, &mesh.nodes[i], cell))
+		const bool is_place = may_run_on(command, &mesh.nodes[i], cell);
+
+		n_places += is_place;
+		/* An old front door would answer 404 for a port, wherever that runs. */
+		if (!is_place && !version->has_port)
 			continue;
-		n_places++;
 		if (i > 0 && mesh.nodes[i].state == NUCLEUS_NODE_STATE_ALIVE)
 			node_check(command, mesh.nodes[i].name, version);
 	}

@@ -1,6 +1,6 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
 # `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-dht`,
-# `make bench-replicas`, `make bench-http`, `make bench-conduit`, `make bench-scale`,
+# `make bench-replicas`, `make bench-http`, `make bench-proxy`, `make bench-conduit`, `make bench-scale`,
 # `make bench-streams`, `make bench-app`, `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.

@@ -36,4 +36,7 @@ teardown() {
 	echo 'hosts = tcp://db.internal:5432' >>"$work/shop/shop.cell"
 	run -0 cell deploy "$work/shop" --plan
 	[[ $output == *"${name[3]} cannot run shop"*tcp://* && $output != *"${name[2]}"* ]]
+	printf '[cell]\nport = http\n' >"$work/shop/shop.cell"
+	run -0 cell deploy "$work/shop" --plan --node "${name[1]}"
+	[[ $output == *"${name[3]} cannot run shop or pass requests"* && $output != *"${name[2]}"* ]]
 }
