@@ -82,7 +82,7 @@ static const struct opts_command retry_table = {
 			  .help = "all failed tasks or paused workflows" },
 			{ STATE },
 			{ 'f', "force", OPTS_FLAG, AT(force),
-			  .help = "also if a restore has brought it back" },
+			  .help = "also after a restore, or if it owes a step" },
 			{ 0 } },
 	.arguments = job_or_all,
 };
@@ -213,6 +213,10 @@ static int list_runs(struct command *command, const struct jobs_query *query)
 		if (runs.runs[i].is_cancel_pending)
 			command_note(command, "the cancel of run '%s' is pending",
 				     runs.runs[i].id);
+	for (size_t i = 0; !err && i < runs.n_runs; i++)
+		if (*runs.runs[i].owes)
+			command_note(command, "run '%s': %s", runs.runs[i].id,
+				     runs.runs[i].owes);
 	if (!err && runs.more)
 		command_note(command, "there are more; use --state or --limit");
 	return err;
@@ -293,7 +297,8 @@ static void run_print(const struct command *command, const json_t *run)
 {
 	static const char *const keys[] = { "id",       "state",    "created_us", "due_us",
 					    "ended_us", "attempts", "waits_for",  "node",
-					    "status",   "error",    "input",      "output" };
+					    "status",   "error",    "owes",       "input",
+					    "output" };
 
 	for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
 		member_print(command, keys[i], json_object_get(run, keys[i]));
@@ -445,7 +450,8 @@ static bool selection_is_valid(const struct options *options, const struct jobs_
 }
 
 /* A running step finishes, and the last one may end the run. */
-static int cancel_check(struct command *command, const struct jobs_query *query)
+static int cancel_check(struct command *command, const struct jobs_query *query,
+			bool was_paused)
 {
 	struct jobs_details details;
 
@@ -453,11 +459,13 @@ static int cancel_check(struct command *command, const struct jobs_query *query)
 		return 0;
 	if (details.run->state == JOBS_STATE_DONE) {
 		/* The caller is told here, so health need not tell. */
-		(void)jobs_cancel(command_call(command), query, &(struct jobs_changed){ 0 });
+		if (!*details.run->owes)
+			(void)jobs_cancel(command_call(command), query,
+					  &(struct jobs_changed){ 0 });
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "the run is done: its last step had begun");
 	}
-	if (details.run->state == JOBS_STATE_RUNNING)
+	if (details.run->state == JOBS_STATE_RUNNING && !was_paused)
 		command_note(
 			command,
 			"warning: if the run is in its last step, it may still end as done; "
@@ -506,6 +514,42 @@ static void stuck_warn(struct command *command, const struct jobs_query *query)
 				list.runs[i].id, list.runs[i].error);
 }
 
+/* A retry of all runs leaves those that owe a step. */
+static void debts_warn(struct command *command, const struct jobs_query *query)
+{
+	struct jobs_run_list list;
+
+	if (!query->state || jobs_list_runs(command_call(command), query, &list) < 0)
+		return;
+	for (size_t i = 0; i < list.n_runs; i++)
+		if (list.runs[i].has_dropped_step)
+			command_warn_always(
+				command,
+				"a retry of run '%s' needs --force, as it would repeat "
+				"an effect under a new jobs_key(): %s",
+				list.runs[i].id, list.runs[i].owes);
+}
+
+/* A cancel has named the run that was as BEFORE. */
+static int cancel_explain(struct command *command, const struct jobs_query *query,
+			  const struct jobs_run *before)
+{
+	const bool was_paused = before && before->state == JOBS_STATE_PAUSED;
+
+	if (before && before->has_dropped_step) {
+		command_warn_always(command, "the run leaves `cell health`: %s",
+				    before->owes);
+		return 0;
+	}
+	if (was_paused && *before->owes)
+		command_warn_always(command, "%s; it gets no undo, so undo it by hand",
+				    before->owes);
+	else if (was_paused)
+		command_warn_always(command, "a step that did not finish gets no undo: %s",
+				    before->error);
+	return cancel_check(command, query, was_paused);
+}
+
 static int change(struct command *command, const struct options *options,
 		  const struct jobs_query *query)
 {
@@ -521,6 +565,8 @@ static int change(struct command *command, const struct options *options,
 	call = command_call(command);
 	if (!is_retry && !options->all)
 		before = run_before(call, query);
+	if (before && before->is_cancel_late && *before->owes)
+		command_warn_always(command, "%s", before->owes);
 	if (before && before->is_cancel_late)
 		return late_cancel_dismiss(command, query);
 	if (options->all)
@@ -530,15 +576,11 @@ static int change(struct command *command, const struct options *options,
 	else
 		err = jobs_cancel(call, query, &changed);
 	if (!err && !is_retry && !options->all)
-		err = cancel_check(command, query);
+		err = cancel_explain(command, query, before);
 	if (!err && !is_retry && options->all)
 		stuck_warn(command, query);
-	if (!err && before && before->has_dropped_step)
-		command_warn_always(command, "the run leaves `cell health`: %s",
-				    before->error);
-	if (!err && before && before->state == JOBS_STATE_PAUSED)
-		command_warn_always(command, "a step that did not finish gets no undo: %s",
-				    before->error);
+	if (!err && is_retry && options->all)
+		debts_warn(command, query);
 	if (!err && !is_retry && query->force && changed.runs)
 		command_warn_always(command,
 				    "a step that is running may still have its effect, and "

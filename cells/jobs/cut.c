@@ -1,211 +1,286 @@
 /*
- * A program of an earlier release ignores RUN_NOTE_IN_STEP, and overwrites it with its
- * ending. So a row of the kind STEP_CUT keeps the place of the cut. Its `run` is "cut JOB",
- * which no program loads. `name` is the run's key, `text` its id, and `until` the number of
- * steps that it had passed. `has_undo` says that a newer program would finish the step.
+ * A debt has "cut JOB" as its `run`, which no program loads. Its `name` is the run's key, and
+ * its `text` the run's id. It stays until it is paid or dismissed. The time of a run that has
+ * ended with one only follows from it: that keeps the run from expiring, and tells the nodes.
  */
 #include "cut.h"
 
+#include "debt.h"
 #include "jobs.h"
 
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <stdio.h>
+#include <sys/param.h>
 
-/* How far a run has come. */
-struct progress {
-	int64_t n_passed;
-	const struct step *last; /* or NULL */
-	bool is_waiting, is_undoing;
+struct debts {
+	const char *owner; /* their `run` */
+	struct step *items;
+	size_t n;
 };
 
 /* The argument of a transaction. */
 struct target {
 	const struct job *job;
-	const struct run *run;
-	const struct step *cut;
-	const char *id;
-	bool was_dropped;
+	const char *id, *key;
+	struct run run; /* as the transaction has left it */
+	bool is_over;   /* the run is gone or has ended */
+	const char *text;
 };
 
-static int progress_read(struct cell_call *call, const struct job *job, const struct run *run,
-			 struct progress *ret_progress)
+/* Those of the run with KEY, or with NULL those of all runs, by their keys. */
+static int debts_read(struct cell_call *call, const struct job *job, const char *key,
+		      struct debts *ret_debts)
 {
-	struct progress progress = { 0 };
-	struct step *steps;
-	size_t n;
-	const int err = cell_jobs_steps_load(call, &job->queue->tables, run->key, &steps, &n);
-
-	if (err)
-		return err;
-	for (size_t i = 0; i < n; i++) {
-		const struct step *it = &steps[i];
-
-		progress.is_undoing |= it->kind == STEP_FAILURE;
-		if (it->kind > STEP_AWAIT)
-			continue;
-		progress.is_waiting |= it->kind == STEP_AWAIT && it->until;
-		progress.is_waiting |= it->kind == STEP_SLEEP && it->until > cell_time_now();
-		progress.n_passed++;
-		if (!progress.last || it->at >= progress.last->at)
-			progress.last = it;
-	}
-	*ret_progress = progress;
-	return 0;
-}
-
-/* The primary key of the cut of the run with KEY. */
-static int cut_init(struct cell_call *call, const struct job *job, const char *key,
-		    struct step *ret_cut)
-{
-	*ret_cut = (struct step){
+	const struct tables *tables = &job->queue->tables;
+	const struct step bound = {
 		.run = cell_arena_printf(cell_arena(call), "cut %s", job->stored),
 		.kind = STEP_CUT,
 		.name = key,
-		.count = 1,
-		.shape = "",
 	};
-	return ret_cut->run ? 0 : no_memory(cell_error_slot(call), "a step");
+
+	*ret_debts = (struct debts){ .owner = bound.run };
+	if (!bound.run)
+		return no_memory(cell_error_slot(call), "a step");
+	/* The cell's own queue has no workflows. */
+	if (!*job->queue->program)
+		return 0;
+	return cell_jobs_steps_find(call, tables, &bound, key ? 3 : 2, &ret_debts->items,
+				    &ret_debts->n);
 }
 
-static int cut_get(struct cell_call *call, const struct job *job, const struct run *run,
-		   struct step *ret_cut)
+uint64_t cut_version(const struct job *job)
 {
-	struct step key;
+	const struct program *program = program_find(job->queue->all, job->program);
 
-	return cut_init(call, job, run->key, &key)
-		       ?: cell_table_get(call, job->queue->tables.steps, 0, &key, ret_cut);
+	return program ? declared_steps_digest(&program->declared) : 0;
 }
 
-static int store(struct cell_call *call, void *userdata)
+static int ledger_read(struct cell_call *call, const struct job *job, const struct run *run,
+		       struct ledger *ret_ledger)
+{
+	struct step *steps = NULL;
+	size_t n = 0;
+	const int err = cell_jobs_steps_load(call, &job->queue->tables, run->key, &steps, &n);
+
+	*ret_ledger = (struct ledger){ .history = { .steps = steps, .n_steps = n },
+				       .version = cut_version(job),
+				       .now = cell_time_now() };
+	return err;
+}
+
+/* The attempt TOKEN of RUN was cut, in VERSION of the program. RUN has DEBTS. */
+static int debt_add(struct cell_call *call, const struct job *job, const struct run *run,
+		    uint64_t token, uint64_t version, struct debts debts)
+{
+	struct ledger ledger;
+	struct step debt;
+	const int err = ledger_read(call, job, run, &ledger);
+
+	ledger.version = version;
+	if (err || !debt_make(&ledger, token, &debt))
+		return err;
+	debt.run = debts.owner;
+	debt.kind = STEP_CUT;
+	debt.name = run->key;
+	debt.count = 1;
+	debt.text = run->id;
+	debt.at = ledger.now;
+	for (size_t i = 0; i < debts.n; i++) {
+		if (debt_equals(&debts.items[i], &debt))
+			return 0;
+		debt.count = MAX(debt.count, debts.items[i].count + 1);
+	}
+	return cell_table_put(call, job->queue->tables.steps, &debt);
+}
+
+/* Delete the DEBTS that RUN has paid. If it has ended with others, mark it. */
+static int debts_resolve(struct cell_call *call, const struct job *job, struct run *run,
+			 struct debts debts)
+{
+	const struct tables *tables = &job->queue->tables;
+	struct ledger ledger;
+	bool owes = false;
+	int err = debts.n ? ledger_read(call, job, run, &ledger) : 0;
+
+	for (size_t i = 0; !err && i < debts.n; i++) {
+		struct step *debt = &debts.items[i];
+		const enum debt_state state = debt_state_of(&ledger, debt);
+
+		if (!debt_is_finding(debt, state, run->state == JOBS_STATE_DONE)) {
+			err = cell_table_delete(call, tables->steps, debt);
+			continue;
+		}
+		owes = true;
+		if (state == DEBT_UNSURE && !debt->status) {
+			debt->status = cell_status_to_wire(CELL_UNKNOWN);
+			err = cell_table_put(call, tables->steps, debt);
+		}
+	}
+	if (err || !owes || !run_has_ended(run) || run->due >= RUN_LATE_CANCEL_US)
+		return err;
+	run->due += RUN_LATE_CANCEL_US;
+	return cell_table_put(call, tables->runs, run);
+}
+
+static int adopt(struct cell_call *call, void *userdata)
 {
 	const struct target *target = userdata;
-	const struct run *run = target->run;
-	struct progress progress;
-	struct step cut;
-	int err = progress_read(call, target->job, run, &progress);
+	struct debts debts;
+	const int err = debts_read(call, target->job, target->run.key, &debts);
 
-	if (err || progress.is_waiting || progress.is_undoing)
+	if (err || debts.n)
 		return err;
-	err = cut_init(call, target->job, run->key, &cut);
-	if (err)
-		return err;
-	cut.text = run->id;
-	cut.at = cell_time_now();
-	cut.until = progress.n_passed;
-	cut.has_undo = !run->is_cancelled || run_has_note(run, RUN_NOTE_IN_STEP);
-	return cell_table_put(call, target->job->queue->tables.steps, &cut);
+	return debt_add(call, target->job, &target->run, DEBT_ANY_ATTEMPT,
+			cut_version(target->job), debts);
 }
 
-static int store_commit(struct cell_call *call, void *target)
+static int adopt_commit(struct cell_call *call, void *target)
 {
-	return cell_atomically(call, store, target);
+	return cell_atomically(call, adopt, target);
 }
 
-int cut_store(struct cell_call *call, const struct job *job, const struct run *run)
+int cut_adopt(struct cell_call *call, struct job *job, const struct run *run)
 {
-	return cell_call_apart(call, store_commit,
-			       &(struct target){ .job = job, .run = run });
-}
+	const int err = cell_call_apart(call, adopt_commit,
+					&(struct target){ .job = job, .run = *run });
 
-/* The cut step has no row, so only the one before it has a name. */
-static int dropped_store(struct cell_call *call, const struct job *job, struct run *run,
-			 const struct step *last)
-{
-	run->error = "its first step was cut, and got no undo";
-	if (last)
-		run->error = cell_arena_printf(cell_arena(call),
-					       "the step after '%s' was cut, and got no undo",
-					       last->name);
-	if (!run->error)
-		return no_memory(cell_error_slot(call), "an error");
-	run->due += RUN_LATE_CANCEL_US;
-	return cell_table_put(call, job->queue->tables.runs, run);
-}
-
-/* Delete CUT once RUN has passed it or has ended. */
-static int resolve(struct cell_call *call, const struct job *job, struct run *run,
-		   const struct step *cut, bool is_program_new)
-{
-	struct progress progress;
-	bool is_passed;
-	int err = progress_read(call, job, run, &progress);
-
-	if (err)
-		return err;
-	is_passed = progress.n_passed > cut->until || (is_program_new && cut->has_undo);
-	if (!is_passed && !run_has_ended(run))
-		return 0;
-	/* A forced cancel stores no status, and has its own warning. */
-	if (!is_passed && run->state == JOBS_STATE_CANCELLED &&
-	    run->status == cell_status_to_wire(CELL_CANCELLED))
-		err = dropped_store(call, job, run, progress.last);
-	return err ?: cell_table_delete(call, job->queue->tables.steps, cut);
+	job->has_debts = true;
+	return err;
 }
 
 int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
 	       const struct outcome *outcome)
 {
-	struct step cut;
+	const bool was_cut =
+		run->state == JOBS_STATE_RUNNING && outcome->was_sent &&
+		(outcome->has_crashed || outcome->is_lost || outcome->was_interrupted);
+	struct debts debts;
 	int err;
 
-	if (!outcome->was_suspect && !outcome->was_in_step &&
-	    run->state != JOBS_STATE_CANCELLED)
+	if (outcome->is_first && !was_cut)
 		return 0;
-	err = cut_get(call, job, run, &cut);
-	if (err)
-		return err == CELL_NOT_FOUND ? 0 : err;
-	/* Only a newer program makes the error of its ending permanent. */
-	return resolve(call, job, run, &cut, run_has_ended(run) && outcome->is_permanent);
+	err = debts_read(call, job, run->key, &debts) ?: debts_resolve(call, job, run, debts);
+	if (err || !was_cut)
+		return err;
+	return debt_add(call, job, run, run->token,
+			outcome->has_version ? outcome->version : cut_version(job), debts);
+}
+
+static const char *debt_describe(struct cell_arena *arena, const struct step *debt)
+{
+	if (debt_has_name(debt) && debt->until > 1)
+		return cell_arena_printf(arena, "call %" PRId64 " of step '%s'", debt->until,
+					 debt->shape);
+	if (debt_has_name(debt))
+		return cell_arena_printf(arena, "step '%s'", debt->shape);
+	if (!debt->n_output)
+		return "its first step";
+	return cell_arena_printf(arena, "the step after '%.*s'", (int)debt->n_output,
+				 (const char *)debt->output);
+}
+
+int cut_describe(struct cell_call *call, const struct job *job, const struct run *run,
+		 const char **ret_text)
+{
+	struct cell_arena *arena = cell_arena(call);
+	const char *steps = "";
+	struct debts debts;
+	const int err = debts_read(call, job, run->key, &debts);
+
+	*ret_text = "";
+	if (err || !debts.n)
+		return err;
+	for (size_t i = 0; steps && i < debts.n; i++) {
+		const char *step = debt_describe(arena, &debts.items[i]);
+
+		steps = step ? cell_arena_printf(arena, "%s%s%s", steps, i ? " and " : "",
+						 step)
+			     : NULL;
+	}
+	if (steps)
+		steps = cell_arena_printf(arena, "%s %s cut, and %s", steps,
+					  debts.n > 1 ? "were" : "was",
+					  run_has_ended(run) ? "got no undo"
+							     : "did not finish");
+	if (!steps)
+		return no_memory(cell_error_slot(call), "a text");
+	*ret_text = steps;
+	return 0;
+}
+
+static int debts_delete(struct cell_call *call, const struct job *job, const char *key)
+{
+	struct debts debts;
+	int err = debts_read(call, job, key, &debts);
+
+	for (size_t i = 0; !err && i < debts.n; i++)
+		err = cell_table_delete(call, job->queue->tables.steps, &debts.items[i]);
+	return err;
 }
 
 static int review(struct cell_call *call, void *userdata)
 {
-	const struct target *target = userdata;
+	struct target *target = userdata;
 	const struct job *job = target->job;
-	const struct cell_table *steps = job->queue->tables.steps;
-	struct step cut;
-	struct run run;
-	int err = cell_table_get(call, steps, 0, target->cut, &cut);
+	struct run *run = &target->run;
+	struct debts debts;
+	int err = job_run_get(call, job, target->id, run);
 
-	if (err)
-		return err == CELL_NOT_FOUND ? 0 : err;
-	err = job_run_get(call, job, cut.text, &run);
-	if (err == CELL_NOT_FOUND || (!err && strcmp(run.key, cut.name) != 0))
-		return cell_table_delete(call, steps, &cut);
-	if (err || !run_has_ended(&run) || delivery_exists(job, run.token))
-		return err;
-	return resolve(call, job, &run, &cut, false);
-}
-
-int cuts_review(struct cell_call *call, const struct job *job)
-{
-	struct step key, *cuts = NULL;
-	size_t n = 0;
-	int err = cut_init(call, job, "", &key)
-			  ?: cell_jobs_steps_load(call, &job->queue->tables, key.run, &cuts,
-						  &n);
-
-	for (size_t i = 0; !err && i < n; i++)
-		err = cell_atomically(call, review,
-				      &(struct target){ .job = job, .cut = &cuts[i] });
-	return err;
-}
-
-int cuts_find_dropped(struct cell_call *call, const struct job *job,
-		      struct dropped_step *ret_dropped)
-{
-	struct runs last;
-	const int err = runs_read(call, job, JOBS_STATE_CANCELLED, 1, READ_BACKWARDS, &last);
-
+	target->text = "";
+	target->is_over = true;
+	if (err == CELL_NOT_FOUND || (!err && strcmp(run->key, target->key) != 0))
+		return debts_delete(call, job, target->key);
 	if (err)
 		return err;
-	*ret_dropped->id = '\0';
-	if (!last.n || !run_has_dropped_step(last.items))
+	target->is_over = run_has_ended(run);
+	if (!target->is_over)
 		return 0;
-	(void)snprintf(ret_dropped->id, sizeof ret_dropped->id, "%s", last.items->id);
-	(void)snprintf(ret_dropped->text, sizeof ret_dropped->text, "%s", last.items->error);
+	err = debts_read(call, job, run->key, &debts) ?: debts_resolve(call, job, run, debts);
+	return err ?: cut_describe(call, job, run, &target->text);
+}
+
+int cuts_review(struct cell_call *call, struct job *job)
+{
+	struct dropped_steps dropped = { 0 };
+	bool has_debts = false;
+	struct debts all;
+	int err = debts_read(call, job, NULL, &all);
+
+	if (err)
+		return err;
+	/* A run that ends during the review must cause another. */
+	job->has_debts = all.n;
+	for (size_t i = 0; i < all.n; i++) {
+		struct target it = { .job = job,
+				     .id = all.items[i].text,
+				     .key = all.items[i].name };
+
+		if (i && strcmp(all.items[i - 1].name, it.key) == 0)
+			continue;
+		err = cell_atomically(call, review, &it);
+		if (err)
+			return err;
+		has_debts |= !it.is_over;
+		if (!*it.text)
+			continue;
+		dropped.n++;
+		if (run_ended_at(&it.run) < dropped.ended_at)
+			continue;
+		dropped.ended_at = run_ended_at(&it.run);
+		(void)snprintf(dropped.id, sizeof dropped.id, "%s", it.id);
+		(void)snprintf(dropped.text, sizeof dropped.text, "%s", it.text);
+	}
+	if (all.n)
+		job->has_debts = has_debts;
+	job->dropped = dropped;
 	return 0;
+}
+
+int cut_forgive(struct cell_call *call, const struct job *job, struct run *run)
+{
+	run->due = run_ended_at(run);
+	return debts_delete(call, job, run->key);
 }
 
 static int dismiss(struct cell_call *call, void *userdata)
@@ -213,26 +288,15 @@ static int dismiss(struct cell_call *call, void *userdata)
 	struct target *target = userdata;
 	const struct job *job = target->job;
 	const struct tables tables = job_tables(job);
-	struct progress progress;
-	struct step cut;
-	struct run run;
-	int err = cell_jobs_run_get(call, &tables, job->stored, target->id, &run);
+	struct run *run = &target->run;
+	const int err = cell_jobs_run_get(call, &tables, job->stored, target->id, run);
 
-	if (err)
+	target->is_over = false;
+	if (err || !run_has_ended(run) || run->due < RUN_LATE_CANCEL_US)
 		return err;
-	target->was_dropped = run_has_dropped_step(&run);
-	if (target->was_dropped) {
-		run.due = run_ended_at(&run);
-		return cell_table_put(call, tables.runs, &run);
-	}
-	if (run.state != JOBS_STATE_PAUSED || job->policy.kind != KIND_WORKFLOW)
-		return 0;
-	/* If an undo has paused the run, the command's warning is about that undo. */
-	err = progress_read(call, job, &run, &progress);
-	if (err || progress.is_undoing)
-		return err;
-	err = cut_get(call, job, &run, &cut) ?: cell_table_delete(call, tables.steps, &cut);
-	return err == CELL_NOT_FOUND ? 0 : err;
+	/* The caller goes on to cancel a failed run, and to dismiss a late cancel. */
+	target->is_over = run->state != JOBS_STATE_FAILED && !run_is_cancel_late(run);
+	return cut_forgive(call, job, run) ?: cell_table_put(call, tables.runs, run);
 }
 
 int cut_dismiss(struct cell_call *call, const struct job *job, const char *id)
@@ -242,5 +306,5 @@ int cut_dismiss(struct cell_call *call, const struct job *job, const char *id)
 
 	if (err)
 		return err;
-	return target.was_dropped ? CUT_DISMISSED : 0;
+	return target.is_over ? CUT_DISMISSED : 0;
 }

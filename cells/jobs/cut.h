@@ -1,33 +1,45 @@
-/* Finds the runs of a workflow that were cancelled without the undo of a cut step. */
+/* Stores the debts of debt.h, and finds the runs that have ended with one. */
 #pragma once
 
 #include "policy.h"
 
 struct job;
 
-struct dropped_step {
-	char id[RUN_ID_MAX + 1]; /* of the run, or "" */
-	char text[RUN_NAME_MAX + 64];
+#define CUT_TEXT_SIZE (RUN_NAME_MAX + 64)
+
+/* The runs that have ended with a debt. */
+struct dropped_steps {
+	uint64_t n;
+	/* Of the newest: */
+	int64_t ended_at;
+	char id[RUN_ID_MAX + 1];
+	char text[CUT_TEXT_SIZE];
 };
 
-/* The last attempt of RUN was cut. Store where, before the next one begins. */
-int cut_store(struct cell_call *call, const struct job *job, const struct run *run);
+/* The present `version` of debt.h. */
+uint64_t cut_version(const struct job *job);
+
+/* RUN has the note of a cut. Store its debt, if a cell of an earlier release has not. */
+int cut_adopt(struct cell_call *call, struct job *job, const struct run *run);
 
 /* An attempt of RUN has ended. It joins the call's transaction, and may store RUN. */
 int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
 	       const struct outcome *outcome);
 
-/* The same for the runs whose last attempt nobody has settled. */
-int cuts_review(struct cell_call *call, const struct job *job);
+/* Settle the runs that have ended without that, and set JOB's `dropped` and `has_debts`. */
+int cuts_review(struct cell_call *call, struct job *job);
 
-/* The newest run that health must name. */
-int cuts_find_dropped(struct cell_call *call, const struct job *job,
-		      struct dropped_step *ret_dropped);
+/* The steps that RUN owes, as a sentence in CALL; or "". */
+int cut_describe(struct cell_call *call, const struct job *job, const struct run *run,
+		 const char **ret_text);
+
+/* Delete the debts of RUN, which has ended. The caller stores RUN in the same transaction. */
+int cut_forgive(struct cell_call *call, const struct job *job, struct run *run);
 
 enum { CUT_DISMISSED = 1 };
 
 /*
- * A person cancels the run ID by name, and so knows of its step. CUT_DISMISSED: the run was
- * cancelled already. It leaves health, and may expire at once.
+ * A person cancels the run ID by name. If health names it for a debt, that ends.
+ * CUT_DISMISSED: nothing is left to cancel.
  */
 int cut_dismiss(struct cell_call *call, const struct job *job, const char *id);

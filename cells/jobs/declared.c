@@ -1,5 +1,7 @@
 #include "declared.h"
 
+#include "client/attempt.h"
+
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/descriptor.h>
@@ -285,6 +287,24 @@ static struct declared_job job_beside(struct declared_job job, const struct decl
 	return job;
 }
 
+uint64_t declared_steps_digest(const struct declared *declared)
+{
+	const struct declared_step *steps = declared->steps;
+	uint64_t digest = 1;
+
+	if (declared->has_mixed_steps)
+		return 0;
+	for (size_t i = 0; i < declared->n_steps; i++) {
+		size_t first = 0;
+
+		while (strcmp(steps[first].name, steps[i].name) != 0)
+			first++;
+		if (first == i)
+			digest += hash_of(steps[i].name, strlen(steps[i].name));
+	}
+	return digest;
+}
+
 int declared_merge(struct declared *newer, const struct declared *older,
 		   struct cell_arena *arena, struct cell_error *err)
 {
@@ -295,6 +315,8 @@ int declared_merge(struct declared *newer, const struct declared *older,
 	if (!newer->jobs)
 		return no_memory(err, "the jobs of a program");
 	newer->n_jobs = 0;
+	newer->has_mixed_steps = older->n_steps &&
+				 declared_steps_digest(newer) != declared_steps_digest(older);
 	for (size_t i = 0; i < own.n_jobs; i++)
 		if (!policy_is_schedule(&own.jobs[i].policy) ||
 		    declared_named(older, own.jobs[i].first_name))

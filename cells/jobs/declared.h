@@ -37,6 +37,7 @@ struct declared {
 	size_t n_jobs;
 	struct declared_step *steps;
 	size_t n_steps;
+	bool has_mixed_steps; /* the two versions of a rollout have different ones */
 };
 
 /* Whether TEXT can name a job or a step. */
@@ -64,6 +65,9 @@ void declared_rename(struct declared *declared, struct jobs_names names);
  */
 int declared_merge(struct declared *newer, const struct declared *older,
 		   struct cell_arena *arena, struct cell_error *err);
+
+/* A digest of the steps' names, in any order. 0 with `has_mixed_steps`. It is stored. */
+uint64_t declared_steps_digest(const struct declared *declared);
 
 /* The job with this METHOD, or NULL. */
 const struct declared_job *declared_find(const struct declared *declared, const char *method);

@@ -473,11 +473,14 @@ static int attempt_run(struct cell_call *call, struct delivery *delivery,
 		return err;
 	if (job->policy.kind == KIND_WORKFLOW &&
 	    (delivery->is_suspect || delivery->is_in_step))
-		err = cut_store(call, job, &delivery->run);
+		err = cut_adopt(call, delivery->job, &delivery->run);
 	if (err)
 		return err;
 	if (job->policy.kind == KIND_GONE)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s has just gone", job->name);
+	outcome->has_version = job->policy.kind == KIND_WORKFLOW;
+	if (outcome->has_version)
+		outcome->version = cut_version(job);
 	test = stand_in_find(job->queue->all, job->program);
 	if (test)
 		err = deliver_to_test(call, delivery, test, outcome);

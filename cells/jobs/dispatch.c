@@ -250,11 +250,9 @@ static int stuck_count(struct cell_call *call, struct job *job,
 		err = runs_count(call, job, JOBS_STATE_PAUSED, &n_paused);
 	if (!err)
 		err = replayed_find(call, job, policy_stuck_state(policy), &job->has_doubts);
-	if (!err && policy->kind == KIND_WORKFLOW)
-		err = cuts_review(call, job);
 	if (!err && (policy->kind == KIND_WORKFLOW || policy->kind == KIND_GONE))
 		err = runs_find_late_cancel(call, job, job->late_cancel)
-			      ?: cuts_find_dropped(call, job, &job->dropped);
+			      ?: cuts_review(call, job);
 	if (err)
 		return err;
 	job->n_left = n_left;

@@ -19,6 +19,7 @@ static int run_delete(struct cell_call *call, const struct job *job,
 		      const struct run *expired, size_t *n_rows)
 {
 	const struct cell_table *table = job->queue->tables.runs;
+	const char *owed = "";
 	struct run run;
 	int err = cell_table_get(call, table, RUN_BY_ID, expired, &run);
 
@@ -28,6 +29,11 @@ static int run_delete(struct cell_call *call, const struct job *job,
 		return err;
 	if (run.state != expired->state || run.due != expired->due)
 		return 0;
+	/* It has only just ended, so its time may not yet say that it owes a step. */
+	if (job->has_debts)
+		err = cut_describe(call, job, &run, &owed);
+	if (err || *owed)
+		return err;
 	return steps_delete(call, &job->queue->tables, run.key, n_rows)
 		       ?: cell_table_delete(call, table, &run);
 }

@@ -190,8 +190,8 @@ static void paused_explain(const struct job *job, struct cell_error *out)
 {
 	explain(out,
 		"%s has %" PRIu64 " paused %s; see `cell jobs list --state paused "
-		"%s`, then retry or cancel; a step that cannot finish needs a cancel with the "
-		"run's id, and --force skips an undo that fails",
+		"%s`, then retry or cancel; if a step cannot finish, undo it by hand after a "
+		"cancel with the run's id; --force skips an undo that fails",
 		job->name, job->n_paused, runs_word(job->n_paused), job->name);
 }
 
@@ -249,11 +249,14 @@ static void late_cancel_explain(const struct job *job, struct cell_error *out)
 
 static void dropped_explain(const struct job *job, struct cell_error *out)
 {
-	const struct dropped_step *it = &job->dropped;
+	const struct dropped_steps *it = &job->dropped;
+	char count[48] = "";
 
+	if (it->n > 1)
+		(void)snprintf(count, sizeof count, " (1 of %" PRIu64 " such runs)", it->n);
 	explain(out,
-		"run '%.40s' of %s: %s; undo it by hand, then run `cell jobs cancel %s %s`",
-		it->id, job->name, it->text, job->name, id_for_advice(it->id));
+		"run '%.40s' of %s: %s%s; undo it by hand, then run `cell jobs cancel %s %s`",
+		it->id, job->name, it->text, count, job->name, id_for_advice(it->id));
 }
 
 static void stall_explain(const struct job *job, struct cell_error *out)
@@ -290,6 +293,8 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 	out->code = 0;
 	if (job->trouble.code)
 		explain(out, "%s: %s", job->name, job->trouble.text);
+	else if (job->dropped.n)
+		dropped_explain(job, out);
 	else if (job->failure.code)
 		unreachable_explain(job, out);
 	else if (job->stalled_at != CELL_TIME_MAX)
@@ -306,8 +311,6 @@ const char *job_trouble(const struct job *job, struct cell_error *out)
 		paused_explain(job, out);
 	else if (job->given_up.n)
 		given_up_explain(job, out);
-	else if (*job->dropped.id)
-		dropped_explain(job, out);
 	else if (*job->late_cancel)
 		late_cancel_explain(job, out);
 	else if (job->orphans.code)

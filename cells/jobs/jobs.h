@@ -100,7 +100,8 @@ struct job {
 	uint64_t n_paused;
 	struct given_up given_up;
 	char late_cancel[RUN_ID_MAX + 1]; /* a run that is done in spite of a cancel, or "" */
-	struct dropped_step dropped;
+	struct dropped_steps dropped;
+	bool has_debts;       /* an unfinished run may owe a step */
 	uint64_t n_left;      /* unfinished ones, if the job is gone */
 	int64_t made_good_at; /* the end of a failed run that another node has made good */
 	uint64_t n_attempts, n_failures;
@@ -348,7 +349,8 @@ int ending_complete(struct cell_call *call, const struct job *job, struct run *r
 /* The newest run that is done in spite of a cancel, or "". */
 int runs_find_late_cancel(struct cell_call *call, const struct job *job,
 			  char ret_id[static RUN_ID_MAX + 1]);
-int runs_retry(struct cell_call *call, struct job *job, const char *id);
+/* CELL_FAILED_PRECONDITION if the run has ended and owes a step, unless IS_FORCED. */
+int runs_retry(struct cell_call *call, struct job *job, const char *id, bool is_forced);
 /* Pause all that wait, with the error WHY. Unless KIND is a workflow, they fail instead. */
 int runs_pause(struct cell_call *call, struct job *job, enum kind kind,
 	       const struct cell_error *why);

@@ -18,6 +18,11 @@ static const char *trouble_find(const struct jobs *all, struct cell_error *out)
 	const struct queue *queue;
 	const struct job *job;
 
+	/* Only a person can undo a cut step, so no other trouble may hide it. */
+	list_walk(queue, &all->queues, struct queue, node)
+		list_walk(job, &queue->jobs, struct job, node)
+			if (queue->is_open && job->dropped.n)
+				return job_trouble(job, out);
 	list_walk(program, &all->programs, struct program, node)
 		if (program->trouble.code)
 			return program->trouble.text;

@@ -25,10 +25,17 @@ static bool is_stuck(const struct run *run)
 /* Whether a change from or to RUN may change what health says of JOB. */
 static bool is_counted(const struct job *job, const struct run *run)
 {
-	if (run && run->state == JOBS_STATE_FAILED && job->policy.kind == KIND_WORKFLOW)
-		return policy_is_given_up(&job->policy, run);
-	return is_stuck(run) ||
-	       (run && (run_is_cancel_late(run) || run_has_dropped_step(run)));
+	if (!run || job->policy.kind != KIND_WORKFLOW)
+		return is_stuck(run);
+	if (run_is_cancel_late(run) || run_has_dropped_step(run))
+		return true;
+	if (run_has_ended(run))
+		return job->has_debts || policy_is_given_up(&job->policy, run);
+	/* After a cut, each node must learn of the debt. */
+	if (run->state == JOBS_STATE_WAITING)
+		return run_has_note(run, RUN_NOTE_SUSPECT) ||
+		       run_has_note(run, RUN_NOTE_IN_STEP);
+	return is_stuck(run);
 }
 
 static void on_ended(struct job *job, const struct run *run)

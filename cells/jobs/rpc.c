@@ -276,6 +276,14 @@ static struct jobs_run run_describe(struct cell_call *call, const struct job *jo
 	};
 }
 
+static int debts_fill(struct cell_call *call, const struct job *job, const struct run *run,
+		      struct jobs_run *out)
+{
+	if (run->state != JOBS_STATE_PAUSED && !out->has_dropped_step && !out->is_cancel_late)
+		return 0;
+	return cut_describe(call, job, run, &out->owes);
+}
+
 /* Add JOB's runs in STATE, until OUT has LIMIT runs. */
 static int runs_list(struct cell_call *call, const struct job *job, enum jobs_state state,
 		     size_t limit, struct jobs_run_list *out)
@@ -289,9 +297,10 @@ static int runs_list(struct cell_call *call, const struct job *job, enum jobs_st
 		return err;
 	out->more = runs.n > room;
 	for (size_t i = 0; i < runs.n && i < room; i++) {
-		const struct jobs_run run = run_describe(call, job, &runs.items[i]);
+		struct jobs_run run = run_describe(call, job, &runs.items[i]);
 
-		err = cell_append(call, out->n_runs, out->runs, run);
+		err = debts_fill(call, job, &runs.items[i], &run)
+			      ?: cell_append(call, out->n_runs, out->runs, run);
 		if (err)
 			return err;
 	}
@@ -324,8 +333,11 @@ static int list_runs(struct cell_call *call, void *self, const struct jobs_query
 static int details_fill(struct cell_call *call, const struct job *job, const struct run *run,
 			struct jobs_details *out)
 {
-	const struct jobs_run described = run_describe(call, job, run);
+	struct jobs_run described = run_describe(call, job, run);
+	const int err = debts_fill(call, job, run, &described);
 
+	if (err)
+		return err;
 	*out = (struct jobs_details){
 		.run = arena_copy(cell_arena(call), &described, sizeof described),
 		.n_input = run->n_input,
@@ -394,7 +406,7 @@ static int steps_fill(struct cell_call *call, const struct job *job, const char 
 	for (size_t i = 0; !err && i < n; i++) {
 		if (steps[i].kind == STEP_AWAIT || steps[i].kind == STEP_SIGNAL)
 			steps[i].name = signal_name(call, job, steps[i].name);
-		if (steps[i].kind != STEP_PENDING)
+		if (steps[i].kind <= STEP_UNDO)
 			err = cell_append(call, out->n_steps, out->steps,
 					  step_describe(&steps[i]));
 	}
@@ -617,7 +629,7 @@ static int change(struct cell_call *call, struct changing *changing, uint32_t fi
 
 static int retry_one(struct cell_call *call, const struct changing *changing, const char *id)
 {
-	return runs_retry(call, changing->job, id);
+	return runs_retry(call, changing->job, id, changing->query->force);
 }
 
 static int retry(struct cell_call *call, void *self, const struct jobs_query *in,
@@ -642,6 +654,8 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 	const bool has_undo = job->policy.kind == KIND_WORKFLOW && !changing->query->force;
 	int err = 0;
 
+	if (!*changing->query->id && changing->query->state == JOBS_STATE_CANCELLED)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "it is cancelled already");
 	/* The command tells the caller who has named the run. */
 	if (*changing->query->id)
 		err = cut_dismiss(call, job, id)

@@ -150,7 +150,7 @@ struct change {
 	const char *id;
 	uint64_t token;
 	struct outcome outcome;
-	bool is_made;
+	bool is_made, is_forced;
 };
 
 static int steps_count(struct cell_call *call, const struct tables *tables, const char *key,
@@ -252,6 +252,20 @@ int steps_delete(struct cell_call *call, const struct tables *tables, const char
 	return err;
 }
 
+static int debts_check(struct cell_call *call, const struct job *job, const struct run *run)
+{
+	const char *owed;
+	const int err = cut_describe(call, job, run, &owed);
+
+	if (err || !*owed)
+		return err;
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"a retry of run '%.40s' needs --force, as it would repeat an effect "
+		"under a new jobs_key(): %s",
+		run->id, owed);
+}
+
 /* A workflow that has ended was undone, so it starts anew. */
 static int retry(struct cell_call *call, void *userdata)
 {
@@ -272,7 +286,12 @@ static int retry(struct cell_call *call, void *userdata)
 		run.n_signals = run.n_steps = 0;
 	}
 	if (run_has_ended(&run) && job->policy.kind == KIND_WORKFLOW) {
-		err = steps_delete(call, &tables, run.key, &(size_t){ 0 });
+		if (change->is_forced)
+			err = cut_forgive(call, job, &run);
+		else
+			err = debts_check(call, job, &run);
+		if (!err)
+			err = steps_delete(call, &tables, run.key, &(size_t){ 0 });
 		if (err)
 			return err;
 		run.key = cell_jobs_key_new(call);
@@ -284,9 +303,11 @@ static int retry(struct cell_call *call, void *userdata)
 	return cell_table_put(call, job->queue->tables.runs, &run);
 }
 
-int runs_retry(struct cell_call *call, struct job *job, const char *id)
+int runs_retry(struct cell_call *call, struct job *job, const char *id, bool is_forced)
 {
-	return cell_atomically(call, retry, &(struct change){ .job = job, .id = id });
+	struct change change = { .job = job, .id = id, .is_forced = is_forced };
+
+	return cell_atomically(call, retry, &change);
 }
 
 struct pausing {

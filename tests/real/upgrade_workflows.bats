@@ -12,6 +12,8 @@ setup_file() {
 	SHOP_SOURCE=cancel.c SHOP_EDIT='s/retries = 1/retries = 0/' shop_build once
 	SHOP_SOURCE=cancel.c SHOP_EDIT='s/return mark(call, "refunded")/return linger(call)/
 		s/return ship(call, in)/return jobs_sleep(call, "rest", "1h")/' shop_build undoing
+	SHOP_SOURCE=cancel.c SHOP_EDIT='s/^.*jobs::workflow/[[jobs::step]] static int ask(struct cell_call *call) { return mark(call, "asked"); }\n&/
+		s/err = charge(call, in)/err = ask(call) ?: charge(call, in)/' shop_build added
 	node_stop
 }
 
@@ -124,3 +126,23 @@ is_told() {
 	reaches fulfil 1 cancelled
 	[ "$(field fulfil 1 '"\(.has_dropped_step) \(.steps[-1].kind)"')" = 'false undo' ]
 }
+
+# rerun_as VERSION SWITCH: the step "charge" is cut, and then fails
+rerun_as() {
+	begin_in charge
+	cell jobs hold shop/fulfil
+	kill -9 "$(node_pids shop)"
+	reaches fulfil 1 waiting
+	shop_run "$1"
+	switch open
+	switch "$2"
+	cell jobs release shop/fulfil
+	reaches fulfil 1 failed
+	until_so 30 health_says "run '1' of shop/fulfil: its first step was cut"
+	advice 'cell jobs cancel'
+	until_so 60 is_healthy
+}
+
+@test "it is in health when its cut step then fails for good" { rerun_as cancel broken; }
+@test "it is in health when its cut step then uses up the retries" { rerun_as cancel busy; }
+@test "it is in health when another step has succeeded in its place" { rerun_as added broken; }

@@ -54,6 +54,7 @@ struct attempt {
 	const struct step *keyed; /* the step or undo that runs now */
 	unsigned depth;           /* of steps inside steps */
 	bool is_committed;        /* the current step's transaction has its row */
+	bool has_begun;           /* the run has a row of STEP_BEGUN */
 	bool has_pending;         /* the run has a withdrawal of pending.c */
 };
 
@@ -92,8 +93,8 @@ bool cell_jobs_may_pass(struct cell_call *call, int err);
 bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, int err);
 
 /*
- * Store STEP in the call's transaction, or in a new one. Only an await or a withdrawal may be
- * there already.
+ * Store STEP in the call's transaction, or in a new one. Only an await, a withdrawal or
+ * the row of STEP_BEGUN may be there already.
  */
 int cell_jobs_store(struct cell_call *call, struct step *step);
 

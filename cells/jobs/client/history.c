@@ -62,6 +62,16 @@ const struct step *cell_jobs_history_find(const struct history *history, enum st
 	return &history->steps[at];
 }
 
+const struct step *cell_jobs_history_unfinished(const struct history *history)
+{
+	const struct step *begun = cell_jobs_history_find(history, STEP_BEGUN, "", 1);
+
+	if (!begun ||
+	    cell_jobs_history_find(history, STEP_CALL, begun->text, (uint32_t)begun->until))
+		return NULL;
+	return begun;
+}
+
 static struct counter *counter_get(struct history *history, enum step_kind kind,
 				   const char *name)
 {

@@ -26,6 +26,9 @@ const struct step *cell_jobs_history_find(const struct history *history, enum st
 bool cell_jobs_history_visit(struct history *history, enum step_kind kind, const char *name,
 			     struct step *ret_next, const struct step **ret_stored);
 
+/* The row of STEP_BEGUN, if its call has no result; or NULL. */
+const struct step *cell_jobs_history_unfinished(const struct history *history);
+
 /* The oldest signal NAME that was not taken, if it came by UNTIL. This takes it. */
 const struct step *cell_jobs_history_take(struct history *history, const char *name,
 					  int64_t until);

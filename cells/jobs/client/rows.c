@@ -314,16 +314,24 @@ static bool step_copy(struct cell_arena *arena, const char *key, const struct st
 int cell_jobs_steps_load(struct cell_call *call, const struct tables *tables, const char *key,
 			 struct step **ret_steps, size_t *ret_n)
 {
-	const struct step bound = { .run = key };
-	struct cell_cursor cursor = cell_table_scan(
-		call, tables->steps,
-		&(struct cell_scan){ .from = &bound, .n_from = 1, .to = &bound, .n_to = 1 });
+	return cell_jobs_steps_find(call, tables, &(struct step){ .run = key }, 1, ret_steps,
+				    ret_n);
+}
+
+int cell_jobs_steps_find(struct cell_call *call, const struct tables *tables,
+			 const struct step *bound, uint32_t n_columns,
+			 struct step **ret_steps, size_t *ret_n)
+{
+	const struct cell_scan scan = {
+		.from = bound, .n_from = n_columns, .to = bound, .n_to = n_columns
+	};
+	struct cell_cursor cursor = cell_table_scan(call, tables->steps, &scan);
 	struct step *steps = NULL, copy;
 	size_t n = 0;
 	int err = 0, end;
 
 	for (const struct step *step; !err && (step = cell_cursor_next(&cursor));) {
-		if (step_copy(cell_arena(call), key, step, &copy))
+		if (step_copy(cell_arena(call), bound->run, step, &copy))
 			err = cell_append(call, n, steps, copy);
 		else
 			err = cell_refuse(call, -ENOMEM, "no memory for %zu steps", n);

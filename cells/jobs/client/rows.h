@@ -24,7 +24,7 @@
 
 /*
  * A workflow that is done in spite of a cancel has so much more in `due`, and so has one that
- * is cancelled without its cut step. It then comes last in the index, and does not expire.
+ * has ended and owes a step. It then comes last in the index, and does not expire.
  */
 #define RUN_LATE_CANCEL_US (10 * RUN_DELAY_MAX_US)
 
@@ -84,7 +84,12 @@ enum step_kind {
 	STEP_FAILURE, /* the workflow has failed, and is being undone */
 	STEP_UNDO,    /* of the call with this name and count */
 	STEP_PENDING, /* see pending.c */
-	STEP_CUT      /* see ../cut.c; no program reads it */
+	STEP_CUT,     /* see ../debt.h; no program reads it */
+	/*
+	 * The one row, with the name "", that says which call has begun last. `text` and
+	 * `until` are its name and count, and `input_hash` is the attempt's token.
+	 */
+	STEP_BEGUN
 };
 
 struct step {
@@ -120,12 +125,14 @@ static inline bool run_has_ended(const struct run *run)
 
 static inline bool run_is_cancel_late(const struct run *run)
 {
-	return run->state == JOBS_STATE_DONE && run->due >= RUN_LATE_CANCEL_US;
+	return run->state == JOBS_STATE_DONE && run->is_cancelled &&
+	       run->due >= RUN_LATE_CANCEL_US;
 }
 
 static inline bool run_has_dropped_step(const struct run *run)
 {
-	return run->state == JOBS_STATE_CANCELLED && run->due >= RUN_LATE_CANCEL_US;
+	return run_has_ended(run) && run->due >= RUN_LATE_CANCEL_US &&
+	       !run_is_cancel_late(run);
 }
 
 /*
@@ -246,4 +253,9 @@ int cell_jobs_run_signal(struct cell_call *call, const struct tables *tables, co
 
 /* All steps of the run with KEY, by kind, name and count. They live in CALL. */
 int cell_jobs_steps_load(struct cell_call *call, const struct tables *tables, const char *key,
+			 struct step **ret_steps, size_t *ret_n);
+
+/* The same for the steps that have the first N_COLUMNS of BOUND's key. */
+int cell_jobs_steps_find(struct cell_call *call, const struct tables *tables,
+			 const struct step *bound, uint32_t n_columns,
 			 struct step **ret_steps, size_t *ret_n);

@@ -58,11 +58,24 @@ static int error_repeat(struct cell_call *call, const struct step *row)
 				      row->n_output);
 }
 
-/* Whether the run may do something that it has not done before. */
-static int progress_check(struct cell_call *call, struct attempt *attempt,
-			  enum step_kind kind)
+/* A deploy may have put another step in the place of the one that was cut. */
+static bool may_be_cut(const struct attempt *attempt, const struct step *row)
 {
-	const bool may_finish = attempt->may_finish_step && kind == STEP_CALL;
+	const struct step *begun = cell_jobs_history_unfinished(&attempt->history);
+
+	if (row->kind != STEP_CALL)
+		return false;
+	return !begun || (strcmp(begun->text, row->name) == 0 && begun->until == row->count);
+}
+
+/* Whether the run may do ROW, which it has not done before. */
+static int progress_check(struct cell_call *call, struct attempt *attempt,
+			  const struct step *row)
+{
+	const bool may_finish = attempt->may_finish_step && may_be_cut(attempt, row);
+	const size_t n_others =
+		attempt->run.n_signals +
+		(cell_jobs_history_find(&attempt->history, STEP_BEGUN, "", 1) != NULL);
 
 	if (attempt->failure)
 		return error_repeat(call, attempt->failure);
@@ -70,8 +83,7 @@ static int progress_check(struct cell_call *call, struct attempt *attempt,
 	attempt->was_refused = attempt->run.is_cancelled && !may_finish;
 	if (attempt->was_refused)
 		return cell_refuse(call, CELL_CANCELLED, "the run was cancelled");
-	if (attempt->history.n_steps - attempt->run.n_signals + attempt->n_stored >=
-	    RUN_STEPS_MAX)
+	if (attempt->history.n_steps - n_others + attempt->n_stored >= RUN_STEPS_MAX)
 		return cell_jobs_halt(
 			call, attempt, HALT_PAUSE,
 			"it has passed %d steps, which is the limit; let a long "
@@ -202,6 +214,25 @@ static int input_keep(struct cell_call *call, struct attempt *attempt, struct st
 	return err;
 }
 
+/* This comes before the step's effect, so the cell `jobs` knows which step a crash has cut.
+ */
+static int begun_store(struct cell_call *call, struct attempt *attempt,
+		       const struct step *step)
+{
+	struct step row = { .kind = STEP_BEGUN,
+			    .name = "",
+			    .count = 1,
+			    .text = step->name,
+			    .until = step->count,
+			    .input_hash = attempt->run.token };
+
+	attempt->has_begun = true;
+	if (cell_jobs_store(call, &row) < 0)
+		return cell_jobs_halt(call, attempt, HALT_RETRY, "storing '%s': %s",
+				      step->name, cell_error(call)->text);
+	return 0;
+}
+
 int(cell_jobs_step_begin)(struct cell_call *call, bool *ret_is_done, const char *name,
 			  const char *shape, const struct cell_message_type *in_type,
 			  const void *in, const struct cell_message_type *out_type, void *out,
@@ -240,7 +271,8 @@ int(cell_jobs_step_begin)(struct cell_call *call, bool *ret_is_done, const char 
 	*ret_is_done = stored;
 	if (stored)
 		return replay(call, attempt, step, stored);
-	err = progress_check(call, attempt, STEP_CALL);
+	err = progress_check(call, attempt, &step->row)
+		      ?: begun_store(call, attempt, &step->row);
 	if (err)
 		return err;
 	if (out_type && out != in)
@@ -380,7 +412,7 @@ int(jobs_sleep)(struct cell_call *call, const char *name, const char *duration)
 
 	if (err || (!attempt->is_wait_new && row.until <= cell_time_now()))
 		return err;
-	return progress_check(call, attempt, STEP_SLEEP) ?: wait_halt(call, attempt, &row);
+	return progress_check(call, attempt, &row) ?: wait_halt(call, attempt, &row);
 }
 
 /* Give an open await its result, or halt. */
@@ -426,7 +458,7 @@ int cell_jobs_await(struct cell_call *call, const char *name, const char *timeou
 	if (err)
 		return err;
 	if (row.until) {
-		err = progress_check(call, attempt, STEP_AWAIT);
+		err = progress_check(call, attempt, &row);
 		if (err)
 			return err;
 	}

@@ -105,7 +105,8 @@ static int step_put(struct cell_call *call, const struct attempt *attempt, struc
 		step->shape = "";
 	if (!step->text)
 		step->text = "";
-	if (step->kind == STEP_AWAIT || step->kind == STEP_PENDING)
+	if (step->kind == STEP_AWAIT || step->kind == STEP_PENDING ||
+	    step->kind == STEP_BEGUN)
 		return cell_table_put(call, attempt->tables.steps, step);
 	/* An earlier commit that seemed to fail may have stored it. An insert changes its
 	 * row. */
@@ -166,6 +167,7 @@ int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t r
 		return cell_refuse(call, -ENOMEM, "no memory for %zu steps", n);
 	attempt->run = run;
 	attempt->may_finish_step = run_has_note(&run, RUN_NOTE_IN_STEP);
+	attempt->has_begun = cell_jobs_history_find(&attempt->history, STEP_BEGUN, "", 1);
 	attempt->failure = cell_jobs_history_find(&attempt->history, STEP_FAILURE, "", 1);
 	for (size_t i = 0; i < n; i++)
 		if (steps[i].kind == STEP_PENDING)
@@ -320,6 +322,18 @@ static enum jobs_state final_state(const struct run *run, int code)
 	return JOBS_STATE_FAILED;
 }
 
+/* An attempt that stores its end is in no step. */
+static int begun_delete(struct cell_call *call, const struct attempt *attempt)
+{
+	const struct step row = {
+		.run = attempt->run.key, .kind = STEP_BEGUN, .name = "", .count = 1
+	};
+	const int err =
+		attempt->has_begun ? cell_table_delete(call, attempt->tables.steps, &row) : 0;
+
+	return err == CELL_NOT_FOUND ? 0 : err;
+}
+
 static int ending_store(struct cell_call *call, void *userdata)
 {
 	struct attempt *attempt = cell_jobs_attempt(call);
@@ -350,7 +364,8 @@ static int ending_store(struct cell_call *call, void *userdata)
 		run.n_output = ending->output.len;
 		(void)run_note_late_cancel(&run);
 	}
-	return cell_table_put(call, attempt->tables.runs, &run);
+	return begun_delete(call, attempt)
+		       ?: cell_table_put(call, attempt->tables.runs, &run);
 }
 
 /* What it means that the workflow has returned ERR. This may halt the attempt. */

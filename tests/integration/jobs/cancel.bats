@@ -141,8 +141,10 @@ cut_twice() {
 	run -1 cell call shop withdraw '{}'
 	[ "$(field fulfil 1 .state)" = paused ]
 	run -0 cell jobs cancel shop/fulfil 1
-	[[ $output == *'gets no undo'* ]]
+	[[ $output == *"step 'ship' was cut"*'undo it by hand'* && $output != *'may still end'* ]]
 	reaches fulfil 1 cancelled
+	until_so 60 health_says "step 'ship' was cut, and got no undo"
+	[[ $(cell jobs show shop/fulfil 1) == *"owes      step 'ship' was cut"* ]]
 }
 
 @test "a step that the timeout has cut is finished after a cancel, and undone" {
@@ -161,10 +163,10 @@ cut_twice() {
 	cell db put shop/cell_job_steps <"$CELL_TOP/tests/formats/jobs-6/steps.json"
 	cell -q retire jobs
 	reaches fulfil settled cancelled
-	for id in unsettled settled; do
-		until_so 60 health_says "run '$id' of shop/fulfil: its first step was cut"
-		advice 'cell jobs cancel'
-	done
+	until_so 60 health_says "run 'unsettled' of shop/fulfil: its first step was cut"
+	advice 'cell jobs cancel'
+	until_so 60 health_says "run 'settled' of shop/fulfil: step 'charge' was cut"
+	advice 'cell jobs cancel'
 	until_so 60 is_healthy
 	[ "$(cell db count shop/cell_job_steps)" = 0 ]
 }

@@ -21,7 +21,7 @@ static int mark(struct cell_call *call, const char *what)
 	return tally_put(call, &(struct tally){ .what = what, .n = 1 });
 }
 
-/* It lasts until the story switches "open" on. */
+/* It lasts until the story switches "open" on. Two other switches then make it fail. */
 static int linger(struct cell_call *call)
 {
 	struct tally row;
@@ -29,6 +29,10 @@ static int linger(struct cell_call *call)
 
 	while (!err && tally_get(call, "open", &row) == CELL_NOT_FOUND)
 		err = cell_sleep_ms(call, 20);
+	if (!err && tally_get(call, "busy", &row) == 0)
+		return cell_refuse(call, CELL_UNAVAILABLE, "busy");
+	if (!err && tally_get(call, "broken", &row) == 0)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "broken");
 	return err;
 }
 

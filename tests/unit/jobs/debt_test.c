@@ -1,0 +1,168 @@
+/* All orders of cuts, errors, successes and deploys, beside a model that knows the truth. */
+#include "jobs/debt.h"
+
+#include "test.h"
+
+#include <stdlib.h>
+
+#define DEPTH 5
+
+/* The calls of each version: the first, then with a step added, removed, renamed and moved.
+ */
+static const char *const versions[] = { "abc", "axbc", "ac", "ayc", "acb" };
+enum { N_VERSIONS = sizeof versions / sizeof *versions, REORDERED = N_VERSIONS - 1 };
+static const char *const names[] = { "a", "b", "c", "x", "y" };
+
+enum event { CUT, TRANSIENT, PERMANENT, SUCCESS };
+
+struct world {
+	struct step steps[DEPTH + 1], debts[DEPTH];
+	size_t n_steps, n_debts;
+	size_t version;
+	int64_t attempt;
+	bool is_old; /* the program does not say which step it begins */
+	bool was_deployed;
+	unsigned owed; /* the truth: a bit for each letter */
+};
+
+static struct ledger ledger_of(const struct world *world)
+{
+	return (struct ledger){ .history = { .steps = world->steps,
+					     .n_steps = world->n_steps },
+				.version = world->version + 1 };
+}
+
+static int by_key(const void *a, const void *b)
+{
+	const struct step *x = a, *y = b;
+
+	return (int)x->kind - (int)y->kind ?: strcmp(x->name, y->name);
+}
+
+static void step_put(struct world *world, struct step step)
+{
+	size_t at = 0;
+
+	while (at < world->n_steps && by_key(&world->steps[at], &step))
+		at++;
+	world->n_steps += at == world->n_steps;
+	world->steps[at] = step;
+	qsort(world->steps, world->n_steps, sizeof step, by_key);
+}
+
+static const char *next_step(const struct world *world)
+{
+	const struct ledger ledger = ledger_of(world);
+
+	for (const char *it = versions[world->version]; *it; it++) {
+		const char *name = names[strcspn("abcxy", (char[]){ *it, '\0' })];
+
+		if (!cell_jobs_history_find(&ledger.history, STEP_CALL, name, 1))
+			return name;
+	}
+	return NULL;
+}
+
+/* As cut_settle(). */
+static void settle(struct world *world, bool was_cut)
+{
+	const struct ledger ledger = ledger_of(world);
+	size_t n = 0;
+
+	for (size_t i = 0; i < world->n_debts; i++) {
+		struct step debt = world->debts[i];
+		const enum debt_state state = debt_state_of(&ledger, &debt);
+
+		debt.status = state == DEBT_UNSURE;
+		if (debt_is_finding(&debt, state, false))
+			world->debts[n++] = debt;
+	}
+	if (was_cut)
+		n += debt_make(&ledger, (uint64_t)world->attempt, &world->debts[n]);
+	world->n_debts = n;
+}
+
+static void attempt(struct world *world, const char *name, enum event event)
+{
+	const unsigned bit = 1U << (*name - 'a');
+
+	world->attempt++;
+	if (!world->is_old)
+		step_put(world, (struct step){ .kind = STEP_BEGUN,
+					       .name = "",
+					       .count = 1,
+					       .text = name,
+					       .until = 1,
+					       .input_hash = (uint64_t)world->attempt });
+	if (event == PERMANENT || event == SUCCESS)
+		step_put(world, (struct step){ .kind = STEP_CALL,
+					       .name = name,
+					       .count = 1,
+					       .at = world->attempt,
+					       .status = event == PERMANENT });
+	if (event == CUT)
+		world->owed |= bit;
+	if (event == SUCCESS)
+		world->owed &= ~bit;
+	settle(world, event == CUT);
+}
+
+/* A cancel or a failure may end the run at any point, and its debts are then the findings. */
+static bool is_right(const struct world *world)
+{
+	unsigned named = 0;
+
+	if (world->is_old && world->was_deployed)
+		return world->n_debts || !world->owed;
+	if (world->is_old)
+		return !world->n_debts == !world->owed;
+	for (size_t i = 0; i < world->n_debts; i++)
+		named |= 1U << (*world->debts[i].shape - 'a');
+	return named == world->owed;
+}
+
+/* Returns the number of wrong states. A deploy may come before each attempt. */
+static size_t walk(const struct world *world, unsigned depth, unsigned n_deploys)
+{
+	const size_t n_versions = world->is_old ? REORDERED : N_VERSIONS;
+	size_t n_wrong = !is_right(world);
+
+	for (size_t version = 0; depth && version < n_versions; version++) {
+		const bool is_deploy = version != world->version;
+
+		if (is_deploy && !n_deploys)
+			continue;
+		for (enum event event = CUT; event <= SUCCESS; event++) {
+			struct world next = *world;
+			const char *name;
+
+			next.version = version;
+			next.was_deployed |= is_deploy;
+			name = next_step(&next);
+			if (!name)
+				break;
+			attempt(&next, name, event);
+			n_wrong += walk(&next, depth - 1, n_deploys - is_deploy);
+		}
+	}
+	return n_wrong;
+}
+
+TEST(owes_exactly_the_cut_steps_without_a_success)
+{
+	ck_assert_uint_eq(walk(&(struct world){ 0 }, DEPTH, 2), 0);
+}
+
+TEST(misses_no_cut_step_of_an_older_program)
+{
+	ck_assert_uint_eq(walk(&(struct world){ .is_old = true }, DEPTH, 2), 0);
+}
+
+TEST(owes_nothing_for_a_cut_after_a_step)
+{
+	struct world world = { 0 };
+
+	attempt(&world, "a", SUCCESS);
+	settle(&world, true);
+	ck_assert_uint_eq(world.n_debts, 0);
+}
