@@ -19,19 +19,12 @@
 
 /* ---- traits ---- */
 
-/*
- * The bits 1 and 2 of a trigger are FOR EACH ROW and BEFORE. Such a trigger keeps to its row,
- * unless its source has a statement, or calls a volatile function of the owner.
- */
+/* Any trigger may write other rows. */
 static const char traits_sql[] = TREE_SQL
 	"SELECT EXISTS (TABLE fired) OR bool_or(attgenerated <> '' OR attidentity = 'a'), "
 	"bool_or(y.typname IN ('citext', 'bpchar') OR y.typtype = 'd' AND y.typcategory = 'S' "
 	"OR NOT coalesce(collisdeterministic, true)), "
-	"EXISTS (SELECT FROM fired JOIN pg_proc p ON p.oid = tgfoid WHERE tgtype & 3 <> 3 OR "
-	"p.prosrc ~* '\\m(insert|update|delete|merge|perform|execute|call)\\s' OR EXISTS ("
-	"SELECT FROM pg_proc f WHERE f.provolatile = 'v' AND f.prolang > 13 "
-	"AND f.pronamespace <> 'pg_catalog'::regnamespace AND f.oid <> p.oid "
-	"AND strpos(lower(p.prosrc), lower(f.proname) || '(') > 0)) "
+	"EXISTS (TABLE fired) "
 	"OR EXISTS (SELECT FROM pg_constraint k JOIN tree ON k.confrelid = id "
 	"JOIN pg_index i ON i.indexrelid = k.conindid "
 	"WHERE k.confupdtype IN ('c', 'n', 'd') AND NOT i.indisprimary), "
@@ -142,6 +135,8 @@ bool adopted_is_partial(const struct driver_write *write)
 {
 	const struct driver_view *view = write->view;
 
+	if (view->is_adopted && write_has_flag(write->told, WRITE_FLAG_COUNTED, 0))
+		return true;
 	for (size_t i = 0; view->is_adopted && i < view->schema->n_columns; i++) {
 		const struct table_column *column = view->columns[i].told;
 

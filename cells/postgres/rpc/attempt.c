@@ -176,6 +176,8 @@ static int run_writes(struct committing *c, struct trip *trip)
 struct trial_reading {
 	struct driver_txn txn;
 	struct driver_session s;
+	struct driver_repeater repeater;
+	struct committing *c;
 };
 
 static int trial_get(struct driver_txn *txn, const struct driver_view *view,
@@ -202,6 +204,51 @@ static int trial_read(const struct committing *c, const struct query_request *qu
 
 	it.s.own = &(struct atomic_session){ .is_committing = true };
 	return driver_trial_read(&it.txn, query, found);
+}
+
+static int repeat_save(struct driver_repeater *repeater)
+{
+	struct committing *c = cell_container_of(repeater, struct trial_reading, repeater)->c;
+
+	return pg_do(c->call, c->session, "SAVEPOINT cell_query", NULL, 0, NULL);
+}
+
+static int repeat_undo(struct driver_repeater *repeater)
+{
+	struct committing *c = cell_container_of(repeater, struct trial_reading, repeater)->c;
+
+	return pg_do(c->call, c->session, "ROLLBACK TO cell_query", NULL, 0, NULL)
+		       ?: pg_do(c->call, c->session, "RELEASE cell_query", NULL, 0, NULL);
+}
+
+static int repeat_write(struct driver_repeater *repeater, struct driver_commit *trial)
+{
+	struct committing *c = cell_container_of(repeater, struct trial_reading, repeater)->c;
+	struct committing inner = *c;
+	int r;
+
+	inner.commit = trial;
+	inner.in = trial->in;
+	inner.end = NULL;
+	r = run_writes(&inner, &(struct trip){ .n = 0 });
+	c->wants_strict = inner.wants_strict;
+	return r;
+}
+
+static int trials_repeat(struct committing *c)
+{
+	struct trial_reading it = {
+		.txn = { .commit = c->commit, .get = trial_get, .scan = trial_scan },
+		.s = *c->s,
+		.repeater = { .txn = &it.txn,
+			      .save = repeat_save,
+			      .undo = repeat_undo,
+			      .write = repeat_write },
+		.c = c,
+	};
+
+	it.s.own = &(struct atomic_session){ .is_committing = true };
+	return driver_trials_repeat(&it.repeater);
 }
 
 /* Write, ask, and take the writes back. What the server has read still counts for
@@ -377,11 +424,13 @@ int attempt_commit(struct committing *c)
 		for (size_t i = c->in->n_ranges; !r && i-- > 0;) {
 			const struct driver_range *range = &c->commit->ranges[i];
 
-			if (range->query)
-				r = driver_query_check(range, query_mark, c, slot(c));
-			else
+			if (!range->query)
 				r = driver_check_range(c->s, range);
+			else if (!driver_range_is_note(range))
+				r = driver_query_check(range, query_mark, c, slot(c));
 		}
+		if (!r)
+			r = trials_repeat(c);
 	}
 	if (!r)
 		r = recheck_begin(c, &recheck);

@@ -649,15 +649,10 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	return r;
 }
 
-static int read_run(struct cell_call *call, struct postgres *postgres,
-		    const struct query_request *in, struct query_item_sink *out)
+static int read_run(struct cell_call *call, void *postgres, const struct query_request *in,
+		    struct driver_found *found)
 {
-	struct driver_found found = { 0 };
-	struct query_held held = { .found = &found };
-	const int r = commit_try(call, postgres, in, &held) ?: driver_trial_send(out, &found);
-
-	cell_arena_deinit(&found.arena);
-	return r;
+	return commit_try(call, postgres, in, &(struct query_held){ .found = found });
 }
 
 static int queries_run(struct cell_call *call, void *self, const struct query_request *in,
@@ -669,7 +664,7 @@ static int queries_run(struct cell_call *call, void *self, const struct query_re
 	if (in->asks_traits)
 		return driver_traits_send(call, self, in->asks_traits, adopted_traits, out);
 	if (driver_trial_is_read(in))
-		return read_run(call, self, in, out);
+		return driver_trial_answer(call, self, in, read_run, out);
 	r = by_key_run(call, self, SQL_SYNTAX_POSTGRES, in, out);
 	if (r != BY_KEY_OTHER)
 		return r;

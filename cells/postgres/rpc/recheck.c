@@ -3,6 +3,7 @@
 #include "trip.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/trial.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/transient.h>
 #include <query.cell.h>
@@ -74,6 +75,8 @@ int recheck_begin(struct committing *c, struct recheck *recheck)
 	for (size_t i = 0; !r && i < c->in->n_ranges; i++) {
 		const struct driver_range *range = &c->commit->ranges[i];
 
+		if (driver_range_is_note(range))
+			continue;
 		if (range->query && follows_writes(range->query))
 			r = bare_mark(c, range->query, recheck->marks[i]);
 		else if (range->query)
@@ -108,6 +111,8 @@ static int reads_check(struct committing *c, const struct recheck *recheck)
 	for (size_t i = 0; !r && i < c->in->n_ranges; i++) {
 		const struct driver_range *range = &c->commit->ranges[i];
 
+		if (driver_range_is_note(range))
+			continue;
 		if (range->query)
 			r = query_check(c, range->query, recheck->marks[i]);
 		else if (is_external(range))

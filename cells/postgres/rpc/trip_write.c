@@ -13,6 +13,21 @@
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/write_flags.h>
 
+/* A row that row security keeps counts as missing. The statement ends with a condition. */
+static const char *remove_text(const struct driver_view *view, const struct driver_view *now,
+			       struct cell_arena *arena)
+{
+	const char *text = sql_delete_row(view, now, arena), *relation;
+
+	if (!text || !view->is_adopted)
+		return text;
+	relation = sql_literal(view->relation, arena);
+	if (!relation)
+		return NULL;
+	return cell_arena_printf(arena, "%s AND NOT row_security_active(%s::text)", text,
+				 relation);
+}
+
 static const char *write_text(const struct driver_view *view, const struct driver_view *now,
 			      enum table_write_kind kind, const struct value *row,
 			      struct cell_arena *arena)
@@ -22,8 +37,8 @@ static const char *write_text(const struct driver_view *view, const struct drive
 	case TABLE_WRITE_KIND_INSERT: return sql_insert_row(view, now, row, arena);
 	case TABLE_WRITE_KIND_INCREMENT:
 	case TABLE_WRITE_KIND_UPDATE: return sql_update_row(view, now, arena);
-	case TABLE_WRITE_KIND_DELETE:
-	case TABLE_WRITE_KIND_REMOVE: break;
+	case TABLE_WRITE_KIND_REMOVE: return remove_text(view, now, arena);
+	case TABLE_WRITE_KIND_DELETE: break;
 	}
 	return sql_delete_row(view, now, arena);
 }
@@ -327,6 +342,9 @@ int trip_take_write(struct committing *c, size_t index, const struct pg_result *
 		return refuse_missing(c, write);
 	if (!pg_rows(result))
 		return 0;
+	if (!had && write_has_flag(write->told, WRITE_FLAG_COUNTED, 0))
+		return cell_refuse(c->call, CELL_FAILED_PRECONDITION, WRITE_KEPT_FORMAT,
+				   now->name);
 	/* The log must not show that a row was parked. */
 	if (c->steps && c->steps[index].before != c->steps[index].stored)
 		before = c->steps[index].before;

@@ -135,21 +135,17 @@ const char *sql_update_row(const struct driver_view *view, const struct driver_v
 	return strbuf_text(&sql);
 }
 
-/* A trigger may keep the row, and mark it as deleted. That gives a row of NULLs. */
+/* A trigger or row security may keep the row. That gives a row of NULLs. */
 static void put_spared(struct strbuf *sql, const struct driver_view *view,
 		       const struct driver_view *now)
 {
-	const char *relation = sql_literal(view->relation, sql->arena);
-
-	sql->failed |= !relation;
 	strbuf_put(sql, " UNION ALL SELECT ");
 	put_no_row(sql, now);
 	strbuf_put(sql, ", ");
 	put_no_row(sql, now);
 	strbuf_put(sql, " FROM %s WHERE ", view->relation);
 	sql_put_key_is(sql, view, &view->schema->keys[0]);
-	strbuf_put(sql, " AND NOT EXISTS (TABLE was) AND NOT row_security_active(%s::text)",
-		   relation ?: "");
+	strbuf_put(sql, " AND NOT EXISTS (TABLE was)");
 }
 
 const char *sql_delete_row(const struct driver_view *view, const struct driver_view *now,

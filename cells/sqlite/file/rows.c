@@ -311,14 +311,21 @@ static int time_check(struct db *db, const struct table_column *column,
 }
 
 static int row_bind(struct db_statement *statement, const struct driver_view *view,
-		    const struct value *row)
+		    const struct table_write *told, const struct value *row)
 {
 	int r = 0;
 
-	for (size_t i = 0; !r && i < view->schema->n_columns; i++)
-		r = time_check(statement->db, view->schema->columns[i].told, &row[i])
-			    ?: rows_parameter(statement, (int)i + 1, view->columns[i].stored,
-					      &row[i]);
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		const struct table_column *column = view->schema->columns[i].told;
+
+		if (view->is_adopted && column->repeated &&
+		    write_has_flag(told, WRITE_FLAG_NULL_LIST, column->number))
+			r = db_bind(statement, (int)i + 1, &(struct query_value){ 0 });
+		else
+			r = time_check(statement->db, column, &row[i])
+				    ?: rows_parameter(statement, (int)i + 1,
+						      view->columns[i].stored, &row[i]);
+	}
 	return r;
 }
 
@@ -434,14 +441,18 @@ int rows_write(struct db *db, const struct driver_view *view, const struct table
 			    ?: key_bind(&statement, view, view->schema->keys, before);
 	else if (before)
 		r = update_prepare(db, view, told, before, after, &statement)
-			    ?: row_bind(&statement, view, after);
+			    ?: row_bind(&statement, view, told, after);
 	else
 		r = insert_prepare(db, view, told, &statement)
-			    ?: row_bind(&statement, view, after);
+			    ?: row_bind(&statement, view, told, after);
 	if (!r)
 		r = db_step(&statement);
 	if (r)
 		return r;
+	if (!after && !sqlite3_changes(db->handle) &&
+	    write_has_flag(told, WRITE_FLAG_COUNTED, 0))
+		return cell_fail(db->env.err, CELL_FAILED_PRECONDITION, WRITE_KEPT_FORMAT,
+				 view->name);
 	/* The owner's trigger may keep the row, and mark it as deleted. */
 	if (!after && view->is_external)
 		return 0;

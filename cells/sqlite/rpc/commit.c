@@ -96,8 +96,69 @@ static int query_repeat(void *userdata, const struct query_request *query,
 	return r;
 }
 
+struct repeating {
+	struct driver_repeater repeater;
+	const struct attempt *attempt;
+	struct db *db;
+	unsigned n_savepoints;
+};
+
+static int repeat_save(struct driver_repeater *repeater)
+{
+	struct repeating *it = cell_container_of(repeater, struct repeating, repeater);
+	const int r = db_exec(it->db, "SAVEPOINT trial");
+
+	it->n_savepoints += !r;
+	return r;
+}
+
+static int repeat_undo(struct driver_repeater *repeater)
+{
+	struct repeating *it = cell_container_of(repeater, struct repeating, repeater);
+
+	it->n_savepoints--;
+	db_undo(it->db, "ROLLBACK TO trial");
+	db_undo(it->db, "RELEASE trial");
+	if (db_is_in_transaction(it->db))
+		return 0;
+	return cell_fail(repeater->txn->commit->env.err, CELL_ABORTED,
+			 "SQLite has rolled the transaction back");
+}
+
+static int repeat_write(struct driver_repeater *repeater, struct driver_commit *trial)
+{
+	struct attempt inner = *cell_container_of(repeater, struct repeating, repeater)->attempt;
+
+	inner.txn.commit = trial;
+	return driver_apply(&inner.txn);
+}
+
+/* All notes are repeated together, when the newest has its turn. */
+static int notes_repeat(struct attempt *attempt, const struct driver_range *range)
+{
+	struct repeating it = {
+		.repeater = { .txn = &attempt->txn,
+			      .save = repeat_save,
+			      .undo = repeat_undo,
+			      .write = repeat_write },
+		.attempt = attempt,
+		.db = attempt->store->writer,
+	};
+	int r;
+
+	while (range > attempt->txn.commit->ranges)
+		if (driver_range_is_note(--range))
+			return 0;
+	r = driver_trials_repeat(&it.repeater);
+	while (it.n_savepoints)
+		(void)repeat_undo(&it.repeater);
+	return r;
+}
+
 static int txn_check_query(struct driver_txn *txn, const struct driver_range *range)
 {
+	if (driver_range_is_note(range))
+		return notes_repeat(cell_container_of(txn, struct attempt, txn), range);
 	return driver_query_check(range, query_repeat,
 				  cell_container_of(txn, struct attempt, txn),
 				  txn->commit->env.err);

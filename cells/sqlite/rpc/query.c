@@ -11,6 +11,7 @@
 #include <cell/internal/error_mark.h>
 #include <cell/internal/table/specialize.h>
 #include <cell/internal/table/sql_value.h>
+#include <cell/internal/table/write_flags.h>
 #include <inttypes.h>
 #include <math.h>
 #include <sodium.h>
@@ -157,6 +158,20 @@ static int batch_add(struct db *db, struct query_batch *batch, const uint8_t *by
 	return 0;
 }
 
+/* An exec must tell a NULL list from an empty one. Returns the new END of the row. */
+static uint8_t *null_lists_put(const struct run *run, uint8_t *end)
+{
+	for (size_t i = 0; run->in->joined && i < run->in->n_column_types; i++) {
+		const struct table_column *column = &run->in->column_types[i];
+		const int at = (int)column->number - 1;
+
+		if (column->repeated &&
+		    sqlite3_column_type(run->statement.handle, at) == SQLITE_NULL)
+			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
+	}
+	return end;
+}
+
 static int row_take(struct db *db, struct run *run)
 {
 	const struct query_request *in = run->in;
@@ -182,10 +197,12 @@ static int row_take(struct db *db, struct run *run)
 		if (r)
 			return r;
 	}
-	bytes = cell_arena_alloc(db->env.arena, row_bound(&run->columns, values));
+	bytes = cell_arena_alloc(db->env.arena,
+				 row_bound(&run->columns, values) +
+					 in->n_column_types * WRITE_FLAG_BYTES_MAX);
 	if (!bytes)
 		return db_no_memory(db);
-	len = (size_t)(row_encode(&run->columns, values, bytes) - bytes);
+	len = (size_t)(null_lists_put(run, row_encode(&run->columns, values, bytes)) - bytes);
 	if (in->joined) {
 		(void)crypto_generichash_update(&run->digest, (const uint8_t *)&len,
 						sizeof len);
@@ -379,18 +396,14 @@ static int select_run(struct cell_call *call, void *self, const struct query_req
 	return r;
 }
 
-static int read_run(struct cell_call *call, struct driver *driver,
-		    const struct query_request *in, struct query_item_sink *out)
+static int read_run(struct cell_call *call, void *driver, const struct query_request *in,
+		    struct driver_found *found)
 {
 	const struct table_commit_request writes = driver_query_writes(in);
-	struct driver_found found = { 0 };
-	struct query_held held = { .in = in, .found = &found };
+	struct query_held held = { .in = in, .found = found };
 	struct driver_commit trial = { .in = &writes, .own = &held, .is_trial = true };
-	const int r = driver_commit_run(call, driver, &trial, &(struct table_committed){ 0 })
-			      ?: driver_trial_send(out, &found);
 
-	cell_arena_deinit(&found.arena);
-	return r;
+	return driver_commit_run(call, driver, &trial, &(struct table_committed){ 0 });
 }
 
 static const char traits_sql[] =
@@ -432,7 +445,7 @@ static int on_run(struct cell_call *call, void *self, const struct query_request
 	if (in->asks_traits)
 		return driver_traits_send(call, self, in->asks_traits, traits_read, out);
 	if (driver_trial_is_read(in))
-		return read_run(call, self, in, out);
+		return driver_trial_answer(call, self, in, read_run, out);
 	r = by_key_run(call, self, SQL_SYNTAX_SQLITE, in, out);
 	return r == BY_KEY_OTHER ? select_run(call, self, in, out) : r;
 }

@@ -40,6 +40,7 @@ struct exec {
 	uint32_t found;       /* the result that a row has if it gets that; or 0 */
 	bool has_clause;      /* ON CONFLICT, or the RETURNING of an UPDATE */
 	bool tries_rows;      /* the database says of each row whether it conflicts */
+	bool is_counted;      /* the caller wants the number of deleted rows */
 	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
@@ -225,6 +226,8 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 		return r;
 	if (action->kind == TABLE_WRITE_KIND_DELETE)
 		table_patch_put_null(&out, 0); /* for write_is_of_sql() */
+	if (exec->is_counted)
+		flag_put(&out, WRITE_FLAG_COUNTED, 0);
 	if (out.failed)
 		return no_memory(cell_error_slot(exec->call), "a row");
 	row = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };
@@ -256,6 +259,8 @@ static int write_try(struct exec *exec, struct cell_bytes result)
 	if (r < 0)
 		return r;
 	r = write_add(exec, &exec->action, result) ?: txn_trial_check(exec->call, exec->table);
+	if (r == CELL_ALREADY_EXISTS)
+		r = txn_trial_note_conflict(exec->call, exec->table) ?: r;
 	r = cell_txn_end(exec->call, r);
 	if (r != CELL_ALREADY_EXISTS)
 		return r;
@@ -458,6 +463,8 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 			"SQL cannot write %s while it is rebuilt: use the table's functions",
 			table->name);
 	exec.statement.query = &exec.query;
+	exec.is_counted = ret_n && kind == TABLE_WRITE_KIND_DELETE &&
+			  !table_database_is_default(table->ref);
 	r = results_describe(&exec, columns, n_columns);
 	if (r < 0)
 		return r;

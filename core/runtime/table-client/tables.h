@@ -117,6 +117,7 @@ struct txn_party {
 	const char *to_cell; /* as in struct cell_call */
 	uint64_t to_instance;
 	uint32_t n_tables, n_reads, n_ranges, n_writes;
+	const struct txn_write *noted; /* the last write that the notes of trials have */
 };
 
 struct txn_table {
@@ -130,6 +131,7 @@ struct txn_table {
 	bool has_increments;
 	bool has_deletions;
 	bool has_defaults; /* a write has left a column to the database */
+	bool has_traits;   /* they are from the time of this transaction */
 };
 
 /* What a transaction within another takes back if it fails: writes behind LAST. */
@@ -201,6 +203,7 @@ struct known_traits {
 	uint64_t id; /* of the table's version and cell */
 	uint64_t until_ns;
 	bool is_adopted, changes_rows, compares_loosely, changes_others, cascades, follows;
+	bool defeats_guesses;
 };
 
 /* The process's. */

@@ -503,7 +503,7 @@ static int writes_commit(struct cell_call *call, const struct txn *txn)
 	return table_births_end(call, &births, r);
 }
 
-int table_txn_commit(struct cell_call *call, int err)
+static int commit_run(struct cell_call *call, int err)
 {
 	struct txn *txn = call_txn(call);
 	struct cell_arena_mark mark;
@@ -526,6 +526,15 @@ int table_txn_commit(struct cell_call *call, int err)
 	mark = cell_mark(call);
 	r = writes_commit(call, txn);
 	cell_rewind(call, mark);
+	return r;
+}
+
+int table_txn_commit(struct cell_call *call, int err)
+{
+	const int r = commit_run(call, err);
+
+	if (r == CELL_ABORTED)
+		txn_trial_learn(call);
 	return r;
 }
 

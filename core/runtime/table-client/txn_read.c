@@ -4,6 +4,7 @@
 #include "txn_trial.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/transient.h>
 #include <errno.h>
 #include <string.h>
 
@@ -188,6 +189,38 @@ static int get_unique(struct cell_call *call, const struct cell_table *table, un
 	return 0;
 }
 
+static int get_known(struct cell_call *call, const struct cell_table *table, unsigned key,
+		     const void *row, void *ret_row)
+{
+	return key ? get_unique(call, table, key, row, ret_row)
+		   : get_primary(call, table, row, ret_row);
+}
+
+/* Only a trial knows a row that the transaction has written, or a key in another spelling. */
+static int get_guessed(struct cell_call *call, const struct cell_table *table, unsigned key,
+		       const void *row, void *ret_row)
+{
+	void *found = cell_arena_alloc(cell_arena(call), table->row_size);
+	struct txn_named named;
+	int r;
+
+	if (!found)
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
+	r = get_known(call, table, key, row, found);
+	if (r == CELL_NOT_FOUND)
+		return txn_trial_note_guess(call, table, key, row, 0) ?: r;
+	if (table_status_is_transient(r))
+		return r;
+	if (r == 0)
+		r = table_txn_name(call, table, found, &named);
+	if (r < 0 || !named.row || named.row->write)
+		return txn_trial_get(call, table, key, row, ret_row);
+	r = txn_trial_note_guess(call, table, key, row, named.row->version);
+	if (r == 0)
+		memcpy(ret_row, found, table->row_size);
+	return r;
+}
+
 int table_txn_get(struct cell_call *call, const struct cell_table *table, unsigned key,
 		  const void *row, void *ret_row)
 {
@@ -199,10 +232,11 @@ int table_txn_get(struct cell_call *call, const struct cell_table *table, unsign
 	r = txn_trial_is_needed(call, table, key ? NULL : row, &needs_trial);
 	if (r < 0)
 		return r;
-	if (needs_trial)
-		return txn_trial_get(call, table, key, row, ret_row);
-	return key ? get_unique(call, table, key, row, ret_row)
-		   : get_primary(call, table, row, ret_row);
+	if (!needs_trial)
+		return get_known(call, table, key, row, ret_row);
+	if (txn_trial_may_guess(call, table))
+		return get_guessed(call, table, key, row, ret_row);
+	return txn_trial_get(call, table, key, row, ret_row);
 }
 
 int table_txn_add_range(struct cell_call *call, const struct cell_table *table,

@@ -2,15 +2,22 @@
 
 #include "../libcell/base/clock.h"
 
+#include <cell/bytes.h>
+#include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/transient.h>
+#include <cell/internal/table/trial_note.h>
 #include <cell/stream.h>
 
 /* The owner may add a trigger at any time. A table of Cell's stays one. */
 #define ADOPTED_KNOWN_NS (2 * UINT64_C(1000000000))
 #define OWN_KNOWN_NS     (600 * UINT64_C(1000000000))
+/* Behind more writes than these, a get guesses. */
+#define TRIED_WRITES_MAX 16
+/* A process may forget that its guesses are wrong. */
+#define GUESSING_RUNS_MAX 8
 
 /* ---- traits ---- */
 
@@ -41,30 +48,45 @@ static int traits_ask(struct cell_call *call, const struct cell_table *table,
 	return cell_stream_end(stream, NULL);
 }
 
-int table_traits(struct cell_call *call, const struct cell_table *table,
-		 struct known_traits *ret)
+/* The place of TABLE in the process's cache. NULL without memory. */
+static struct known_traits *traits_find(struct cell_call *call,
+					const struct cell_table *table)
+{
+	struct tables *all = tables_get(call);
+	/* A tool names each table by the version 0. */
+	uint64_t id = table->version + fnv32_text(table->name);
+	struct known_traits *known;
+
+	if (!all)
+		return NULL;
+	if (call->to_cell)
+		id ^= fnv32_text(call->to_cell);
+	known = &all->traits[id % (sizeof all->traits / sizeof *all->traits)];
+	if (known->id != id)
+		*known = (struct known_traits){ .id = id };
+	return known;
+}
+
+/* With IS_FRESH, the cache answers only for a table of Cell's. */
+static int traits_get(struct cell_call *call, const struct cell_table *table, bool is_fresh,
+		      struct known_traits *ret)
 {
 	struct known_traits *known;
-	struct tables *all;
 	uint64_t now_ns;
 	int r;
 
-	*ret = (struct known_traits){ .id = table->version };
+	*ret = (struct known_traits){ 0 };
 	if (!may_be_adopted(table))
 		return 0;
-	all = tables_get(call);
-	if (!all)
+	known = traits_find(call, table);
+	if (!known)
 		return -ENOMEM;
-	/* A tool names each table by the version 0. */
-	ret->id += fnv32_text(table->name);
-	if (call->to_cell)
-		ret->id ^= fnv32_text(call->to_cell);
-	known = &all->traits[ret->id % (sizeof all->traits / sizeof *all->traits)];
+	*ret = *known;
 	now_ns = clock_now_ns();
-	if (known->id == ret->id && now_ns < known->until_ns) {
-		*ret = *known;
+	if (now_ns < known->until_ns && !(is_fresh && known->is_adopted))
 		return 0;
-	}
+	*ret = (struct known_traits){ .id = known->id,
+				      .defeats_guesses = known->defeats_guesses };
 	r = traits_ask(call, table, ret);
 	if (r < 0 && tables_provisioned(call, table->ref, &r))
 		r = traits_ask(call, table, ret);
@@ -74,6 +96,22 @@ int table_traits(struct cell_call *call, const struct cell_table *table,
 	ret->until_ns = now_ns + (r < 0 || ret->is_adopted ? ADOPTED_KNOWN_NS : OWN_KNOWN_NS);
 	*known = *ret;
 	return 0;
+}
+
+int table_traits(struct cell_call *call, const struct cell_table *table,
+		 struct known_traits *ret)
+{
+	return traits_get(call, table, false, ret);
+}
+
+/* Each transaction asks once, so that it knows each trigger from before its time. */
+static int txn_traits(struct cell_call *call, struct txn_table *where,
+		      struct known_traits *ret)
+{
+	const int r = traits_get(call, where->table, !where->has_traits, ret);
+
+	where->has_traits |= r == 0;
+	return r;
 }
 
 /* ---- which reads ---- */
@@ -111,7 +149,7 @@ static int own_writes_differ(struct cell_call *call, const struct txn_table *whe
 int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
 			const void *row, bool *ret)
 {
-	const struct txn_table *read;
+	struct txn_table *read;
 	struct known_traits traits;
 	bool has_cascade = false;
 	int r;
@@ -122,10 +160,10 @@ int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
 	read = table_txn_table(call, table);
 	if (!read)
 		return CELL_RESOURCE_EXHAUSTED;
-	for (const struct txn_table *it = call_txn(call)->tables; it; it = it->next) {
+	for (struct txn_table *it = call_txn(call)->tables; it; it = it->next) {
 		if (it->party != read->party || !it->n_writes)
 			continue;
-		r = table_traits(call, it->table, &traits);
+		r = txn_traits(call, it, &traits);
 		if (r < 0)
 			return r;
 		*ret = traits.changes_others;
@@ -137,9 +175,134 @@ int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
 	}
 	if (!has_cascade)
 		return 0;
-	r = table_traits(call, table, &traits);
+	r = txn_traits(call, read, &traits);
 	*ret = traits.follows;
 	return r;
+}
+
+/* ---- notes for the commit ---- */
+
+static bool is_kept(const struct txn_write *write)
+{
+	return write && table_txn_write_at(write->row, write->number) == write;
+}
+
+/* In a table of Cell's, a cascade waits for all writes. So those cannot come in parts. */
+static bool may_continue(struct cell_call *call, const struct txn_party *party,
+			 const struct txn_write *last)
+{
+	bool deletes = false, follows = false;
+
+	if (!is_kept(party->noted) || party->noted->number > last->number)
+		return false;
+	for (const struct txn_table *it = call_txn(call)->tables; it; it = it->next) {
+		struct known_traits traits;
+
+		if (it->party != party)
+			continue;
+		if (table_traits(call, it->table, &traits) < 0)
+			return false;
+		deletes |= !traits.is_adopted && it->has_deletions;
+		follows |= traits.follows;
+	}
+	return !deletes || !follows;
+}
+
+/*
+ * Note READ behind the writes up to LAST. If those were taken back, it must have them in its
+ * `joined`. Otherwise the note gets only the writes that the note before it lacks.
+ */
+static int note_add(struct cell_call *call, const struct cell_table *table,
+		    struct query_request read, const struct txn_write *last,
+		    const uint8_t mark[static TRIAL_MARK_SIZE])
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const struct table_range_read range = { .n_mark = TRIAL_MARK_SIZE, .mark = mark };
+	struct txn_party *party = table_txn_party(call, table->ref);
+	const struct txn_write *at = call_txn(call)->writes, *before = NULL;
+	struct table_commit_request joined = { 0 };
+	struct table_write *writes = NULL;
+
+	if (!party)
+		return table_txn_too_large(call);
+	read.n_tables = 0;
+	if (!is_kept(last)) {
+		party->noted = NULL;
+		return table_replay_note(call, table->ref, &read, &range);
+	}
+	if (may_continue(call, party, last)) {
+		read.limit |= TRIAL_NOTE_CONTINUES;
+		before = party->noted;
+		at = before->next;
+	}
+	for (; at && at->number <= last->number; at = at->next) {
+		if (at != last)
+			before = at;
+		if (at->row->table->party != party)
+			continue;
+		if (!array_push(&scratch, writes, joined.n_writes))
+			return table_txn_too_large(call);
+		writes[joined.n_writes - 1] = txn_write_sent(at, at->row->table->number);
+	}
+	joined.writes = writes;
+	read.joined = &joined;
+	party->noted = read.limit & TRIAL_NOTE_CONFLICTS ? before : last;
+	return table_replay_note(call, table->ref, &read, &range);
+}
+
+int txn_trial_note_conflict(struct cell_call *call, const struct cell_table *table)
+{
+	const struct query_request none = { .text = "", .limit = TRIAL_NOTE_CONFLICTS };
+
+	return note_add(call, table, none, call_txn(call)->last_write,
+			(uint8_t[TRIAL_MARK_SIZE]){ 0 });
+}
+
+bool txn_trial_may_guess(struct cell_call *call, const struct cell_table *table)
+{
+	const struct txn_party *party = table_txn_party(call, table->ref);
+	const struct known_traits *known = traits_find(call, table);
+
+	return party && party->n_writes > TRIED_WRITES_MAX && known &&
+	       !known->defeats_guesses && call_txn(call)->runs <= GUESSING_RUNS_MAX;
+}
+
+int txn_trial_note_guess(struct cell_call *call, const struct cell_table *table, unsigned key,
+			 const void *row, uint64_t version)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const struct table_table_ref ref = table_ref_of(table);
+	struct table_get_request get = { .table = &ref, .index = key };
+	const struct query_request read = { .text = "",
+					    .get = &get,
+					    .limit = TRIAL_NOTE_GUESSED };
+	uint8_t mark[TRIAL_MARK_SIZE] = { 0 };
+	const int r = table_key_bytes(call, table, key, table->keys[key].n, row, &scratch,
+				      &get.key, &get.n_key);
+
+	if (r < 0)
+		return r;
+	cell_store_u64(mark, version);
+	call_txn(call)->frozen = call_txn(call)->n_writes;
+	return note_add(call, table, read, call_txn(call)->last_write, mark);
+}
+
+void txn_trial_learn(struct cell_call *call)
+{
+	struct table_violation wrong;
+
+	if (!cell_error_detail(call, &table_violation_type, &wrong))
+		return;
+	for (const struct txn_table *it = call_txn(call)->tables; it; it = it->next) {
+		struct cell_call to = table_txn_call_to(call, it->party);
+		struct known_traits *known;
+
+		if (strcmp(it->table->name, wrong.table) != 0)
+			continue;
+		known = traits_find(&to, it->table);
+		if (known)
+			known->defeats_guesses = true;
+	}
 }
 
 /* ---- the trial ---- */
@@ -164,6 +327,7 @@ int txn_trial_begin(struct cell_call *call, const struct cell_table *table,
 	if (r < 0 && r != CELL_NOT_FOUND)
 		return r;
 	*ref = table_ref_of(table);
+	ret->last = call_txn(call)->last_write;
 	call_txn(call)->frozen = call_txn(call)->n_writes;
 	return table_replay_join(call, &statement, arena, &ret->request);
 }
@@ -180,7 +344,8 @@ static int row_add(struct cell_call *call, struct txn_trial *trial, struct cell_
 				cell_error_slot(call));
 }
 
-int txn_trial_run(struct cell_call *call, struct txn_trial *trial)
+static int trial_ask(struct cell_call *call, struct txn_trial *trial,
+		     uint8_t ret_mark[static TRIAL_MARK_SIZE])
 {
 	struct cell_ref *ref = trial->table->ref;
 	struct cell_stream *stream =
@@ -189,6 +354,8 @@ int txn_trial_run(struct cell_call *call, struct txn_trial *trial)
 
 	for (const struct query_item *item; r == 0 && (item = cell_stream_recv(stream));) {
 		trial->count = item->rows_read;
+		if (item->n_ranges && item->ranges[0].n_mark == TRIAL_MARK_SIZE)
+			memcpy(ret_mark, item->ranges[0].mark, TRIAL_MARK_SIZE);
 		for (size_t i = 0; r == 0 && i < item->n_rows; i++)
 			r = row_add(call, trial, item->rows[i]);
 	}
@@ -203,6 +370,14 @@ int txn_trial_run(struct cell_call *call, struct txn_trial *trial)
 	return r < 0 ? table_replay_explain(call, ref, trial->arena, r) : 0;
 }
 
+int txn_trial_run(struct cell_call *call, struct txn_trial *trial)
+{
+	uint8_t mark[TRIAL_MARK_SIZE] = { 0 };
+
+	return trial_ask(call, trial, mark)
+		       ?: note_add(call, trial->table, trial->request, trial->last, mark);
+}
+
 int txn_trial_check(struct cell_call *call, const struct cell_table *table)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
@@ -215,7 +390,7 @@ int txn_trial_check(struct cell_call *call, const struct cell_table *table)
 		return r;
 	trial.request.scan = &first;
 	trial.request.only_counts = true;
-	return txn_trial_run(call, &trial);
+	return trial_ask(call, &trial, (uint8_t[TRIAL_MARK_SIZE]){ 0 });
 }
 
 /* The commit must find the stored row of GET, or its absence, as it is now. */

@@ -3,8 +3,11 @@
  * transaction cannot work out. Then the database answers a read: it makes the writes so far,
  * reads, and takes the writes back. See Request.scan in query.proto.
  *
- * The commit does not repeat such a trial, since a trigger may give another time on each run.
- * It checks the stored rows, which the caller reads first.
+ * The commit repeats each such read at its place among the writes: see trial_note.h. It also
+ * checks the stored rows, which the caller reads first.
+ *
+ * A trial for each get would make a long loop quadratic. So a long transaction guesses that its
+ * writes have left other rows alone. If the commit finds otherwise, the next run has trials.
  */
 #pragma once
 
@@ -27,6 +30,7 @@ struct txn_trial {
 	void **rows;                  /* structs */
 	size_t n_rows;
 	uint64_t count;
+	const struct txn_write *last; /* of its writes */
 };
 
 /* Take the writes so far. All of *RET lives in ARENA. */
@@ -37,6 +41,16 @@ int txn_trial_run(struct cell_call *call, struct txn_trial *trial);
 
 /* Whether the database takes the writes so far, some of which are to TABLE. Waits. */
 int txn_trial_check(struct cell_call *call, const struct cell_table *table);
+/* The commit must find that the last write, to TABLE, is still refused as a duplicate. */
+int txn_trial_note_conflict(struct cell_call *call, const struct cell_table *table);
+
+/* Whether a get that needs a trial may guess. */
+bool txn_trial_may_guess(struct cell_call *call, const struct cell_table *table);
+/* The commit must find VERSION behind the writes so far, at the KEY that ROW has. */
+int txn_trial_note_guess(struct cell_call *call, const struct cell_table *table, unsigned key,
+			 const void *row, uint64_t version);
+/* The transaction is ABORTED. If a guess was wrong, its table gets no more guesses. */
+void txn_trial_learn(struct cell_call *call);
 
 /* As table_txn_get() and table_count_range(). */
 int txn_trial_get(struct cell_call *call, const struct cell_table *table, unsigned key,

@@ -137,3 +137,29 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 	[ "$output" = '101 OK NOT_FOUND FAILED_PRECONDITION FAILED_PRECONDITION' ]
 	[ "$(rows is_gone)" = '101|t' ]
 }
+
+@test "RETURNING refuses a value that is another on each run" {
+	sql "CREATE TABLE item (id int PRIMARY KEY, made timestamptz NOT NULL DEFAULT now(), luck float8 NOT NULL DEFAULT random())"
+	build 'cell_time made; double luck;' '
+		[[postgres::exec("INSERT INTO item (id) VALUES (1) RETURNING made")]] int dated(struct cell_call *call, cell_time *ret);
+		[[postgres::exec("INSERT INTO item (id) VALUES (2) RETURNING luck")]] int lucky(struct cell_call *call, double *ret);
+		[[postgres::exec("INSERT INTO item (id) VALUES (3) RETURNING id")]] int plain(struct cell_call *call, int32_t *ret);' \
+		'printf("%s", cell_status_name(dated(call, &row.made)));
+		printf(" %s\n", cell_status_name(lucky(call, &row.luck)));
+		err = plain(call, &row.id);'
+	[ "$(./shop)" = 'FAILED_PRECONDITION FAILED_PRECONDITION' ]
+	[ "$(sql 'SELECT id FROM item')" = 3 ]
+}
+
+@test "a DELETE does not count a row that row security keeps" {
+	sql "CREATE TABLE item (id int PRIMARY KEY); INSERT INTO item VALUES (1), (2); ALTER TABLE item ENABLE ROW LEVEL SECURITY;
+		CREATE POLICY sees ON item FOR SELECT USING (true); CREATE POLICY deletes ON item FOR DELETE USING (id = 2);
+		CREATE ROLE guest LOGIN; GRANT SELECT, DELETE ON item TO guest; CREATE SCHEMA cell AUTHORIZATION guest"
+	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
+	build '' '[[postgres::exec("DELETE FROM item")]] int clear(struct cell_call *call, uint64_t *ret_n);' \
+		'printf("%s", cell_status_name(clear(call, &(uint64_t){ 0 })));
+		printf(" %s\n", cell_status_name(item_delete(call, 1)));
+		err = clear(call, NULL);'
+	[ "$(./shop)" = 'FAILED_PRECONDITION NOT_FOUND' ]
+	[ "$(sql 'SELECT id FROM item')" = 1 ]
+}

@@ -4,8 +4,12 @@
 #include "inside.h"
 #include "request.h"
 
+#include <assert.h>
+#include <cell/bytes.h>
 #include <cell/internal/array.h>
+#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/part.h>
 #include <string.h>
 
 /* The rows wait here, so that no lock waits for the client. */
@@ -17,11 +21,49 @@ struct finding {
 	struct driver_found *found;
 };
 
+static_assert(TRIAL_MARK_SIZE == DRIVER_MARK_SIZE, "a note is a range");
+
+/* Two trials may fall in the same second, so they do not show each time that a trigger sets.
+ */
+static void digests_add(struct driver_found *found, const struct schema *schema,
+			struct cell_bytes row)
+{
+	struct part field;
+
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (schema->columns[i].told->type == TABLE_COLUMN_TYPE_TIME)
+			found->unsteady |= UINT64_C(1)
+					   << schema->columns[i].told->number % FOUND_DIGESTS;
+	for (const uint8_t *at = row.at; part_next(&at, row.at + row.len, &field);) {
+		uint64_t *digest = &found->digests[field.field % FOUND_DIGESTS];
+
+		*digest = fnv64(*digest + found->n_rows, field.start,
+				(size_t)(field.end - field.start));
+	}
+}
+
+/* The mark begins with UNSTEADY, and has a hash of the other digests. */
+static void mark_make(const struct driver_found *found, uint64_t unsteady,
+		      uint8_t ret[static DRIVER_MARK_SIZE])
+{
+	uint8_t all[FOUND_DIGESTS + 2][8] = { 0 };
+
+	for (size_t i = 0; i < FOUND_DIGESTS; i++)
+		if (!(unsteady >> i & 1))
+			cell_store_u64(all[i], found->digests[i]);
+	cell_store_u64(all[FOUND_DIGESTS], found->n_rows);
+	cell_store_u64(all[FOUND_DIGESTS + 1], found->count);
+	cell_store_u64(ret, unsteady);
+	(void)crypto_generichash(ret + 8, DRIVER_MARK_SIZE - 8, (const uint8_t *)all,
+				 sizeof all, NULL, 0);
+}
+
 static int row_keep(const struct driver_env *env, const struct driver_view *view,
 		    const struct value *values, struct driver_found *found)
 {
 	const struct driver_env kept = { .arena = &found->arena, .err = env->err };
 	struct cell_bytes *row = array_push(&found->arena, found->rows, found->n_rows);
+	int r;
 
 	if (!row)
 		return no_memory(env->err, "the rows of %s", view->name);
@@ -31,7 +73,10 @@ static int row_keep(const struct driver_env *env, const struct driver_view *view
 			"behind these writes, a cursor over %s may have at most %zu MiB: "
 			"give it a limit, or read before you write",
 			view->name, HELD_BYTES_MAX >> 20);
-	return driver_row_encode(&kept, view, values, row);
+	r = driver_row_encode(&kept, view, values, row);
+	if (!r)
+		digests_add(found, view->schema, *row);
+	return r;
 }
 
 static int on_row(struct reading *reading, const struct driver_row *row)
@@ -77,8 +122,10 @@ static int get_read(struct driver_txn *txn, size_t table, const struct table_get
 	if (r || !row.values ||
 	    reading_is_expired(view->schema, row.values, commit->moment.now_us))
 		return r;
-	return driver_row_unseal(env, view, row.values, &row.values)
-		       ?: row_keep(env, view, row.values, found);
+	r = driver_row_unseal(env, view, row.values, &row.values)
+		    ?: reading_version(env, view, &row);
+	found->version = row.version;
+	return r ?: row_keep(env, view, row.values, found);
 }
 
 int driver_trial_read(struct driver_txn *txn, const struct query_request *in,
@@ -89,8 +136,7 @@ int driver_trial_read(struct driver_txn *txn, const struct query_request *in,
 
 	/* An earlier attempt may have left rows. */
 	cell_arena_reset(&found->arena);
-	found->rows = NULL;
-	found->n_rows = 0;
+	*found = (struct driver_found){ .arena = found->arena };
 	for (size_t i = 0; table && i < writes->n_tables; i++) {
 		if (writes->tables[i].version != table->version ||
 		    strcmp(writes->tables[i].name, table->name) != 0)
@@ -103,8 +149,10 @@ int driver_trial_read(struct driver_txn *txn, const struct query_request *in,
 			 "the read names no table of its transaction");
 }
 
-int driver_trial_send(struct query_item_sink *out, const struct driver_found *found)
+static int found_send(struct query_item_sink *out, const struct driver_found *found)
 {
+	uint8_t mark[DRIVER_MARK_SIZE];
+	const struct table_range_read range = { .n_mark = sizeof mark, .mark = mark };
 	struct query_item item = { .rows = found->rows };
 	size_t bytes = 0;
 
@@ -122,8 +170,137 @@ int driver_trial_send(struct query_item_sink *out, const struct driver_found *fo
 	}
 	item.done = true;
 	item.rows_read = found->count;
+	item.n_ranges = 1;
+	item.ranges = &range;
+	mark_make(found, found->unsteady, mark);
 	return query_item_send(out, &item);
 }
+
+/* A trigger may give another time or number on each run. A second trial shows where. */
+int driver_trial_answer(struct cell_call *call, void *self, const struct query_request *in,
+			driver_trial_fn *run, struct query_item_sink *out)
+{
+	struct driver_found found = { 0 };
+	uint64_t first[FOUND_DIGESTS];
+	int r = run(call, self, in, &found);
+
+	if (!r && found.n_rows) {
+		memcpy(first, found.digests, sizeof first);
+		r = run(call, self, in, &found);
+		for (size_t i = 0; i < FOUND_DIGESTS; i++)
+			found.unsteady |= (uint64_t)(first[i] != found.digests[i]) << i;
+	}
+	if (!r)
+		r = found_send(out, &found);
+	cell_arena_deinit(&found.arena);
+	return r;
+}
+
+/* ---- the commit ---- */
+
+/* Make N writes of NOTE, from FIRST on. */
+static int writes_make(struct driver_repeater *repeater, const struct query_request *note,
+		       size_t first, size_t n)
+{
+	struct table_commit_request part = { .n_writes = n };
+	const struct query_request request = { .joined = &part };
+	struct driver_commit *commit = repeater->txn->commit;
+	struct driver_commit trial;
+	int r;
+
+	if (!n)
+		return 0;
+	part.writes = note->joined->writes + first;
+	r = driver_commit_of_query(commit, &request, &trial);
+	if (r)
+		return r;
+	r = repeater->write(repeater, &trial);
+	commit->is_stale |= trial.is_stale;
+	commit->violation = trial.violation;
+	return r;
+}
+
+static int conflict_repeat(struct driver_repeater *repeater, const struct query_request *note,
+			   size_t n)
+{
+	struct driver_commit *commit = repeater->txn->commit;
+	int r = writes_make(repeater, note, 0, n - 1) ?: repeater->save(repeater);
+	int undone;
+
+	if (r)
+		return r;
+	r = writes_make(repeater, note, n - 1, 1);
+	commit->violation = (struct table_violation){ 0 };
+	undone = repeater->undo(repeater);
+	if (r == CELL_ALREADY_EXISTS)
+		return undone;
+	return r
+		       ?: cell_fail(
+				  commit->env.err, CELL_ABORTED,
+				  "a row that ON CONFLICT has skipped is no duplicate any more");
+}
+
+static int note_repeat(struct driver_repeater *repeater, const struct driver_range *range,
+		       struct driver_found *found)
+{
+	const struct query_request *note = range->query;
+	const size_t n = driver_query_writes(note).n_writes;
+	struct driver_commit *commit = repeater->txn->commit;
+	uint8_t mark[DRIVER_MARK_SIZE] = { 0 };
+	const char *table;
+	int r;
+
+	if (note->limit & TRIAL_NOTE_CONFLICTS && n)
+		return conflict_repeat(repeater, note, n);
+	if (!driver_trial_is_read(note))
+		return cell_fail(commit->env.err, CELL_INVALID_ARGUMENT, "a query is empty");
+	r = writes_make(repeater, note, 0, n)
+		    ?: driver_trial_read(repeater->txn, note, found);
+	if (r)
+		return r;
+	if (note->limit & TRIAL_NOTE_GUESSED)
+		cell_store_u64(mark, found->version);
+	else
+		mark_make(found, cell_load_u64(range->mark), mark);
+	if (memcmp(mark, range->mark, sizeof mark) == 0)
+		return 0;
+	table = note->get ? note->get->table->name : note->scan->table->name;
+	if (note->limit & TRIAL_NOTE_GUESSED)
+		commit->violation = (struct table_violation){ .table = table };
+	return cell_fail(commit->env.err, CELL_ABORTED,
+			 "%s: triggers or cascades give other rows than those that were read",
+			 table);
+}
+
+int driver_trials_repeat(struct driver_repeater *repeater)
+{
+	const struct driver_commit *commit = repeater->txn->commit;
+	struct driver_found found = { 0 };
+	bool is_saved = false;
+	int r = 0;
+
+	/* The oldest range is the last one. */
+	for (size_t i = commit->in->n_ranges; !r && i-- > 0;) {
+		const struct driver_range *range = &commit->ranges[i];
+
+		if (!driver_range_is_note(range))
+			continue;
+		if (is_saved && !(range->query->limit & TRIAL_NOTE_CONTINUES)) {
+			r = repeater->undo(repeater);
+			is_saved = false;
+		}
+		if (!r && !is_saved) {
+			r = repeater->save(repeater);
+			is_saved = !r;
+		}
+		if (!r)
+			r = note_repeat(repeater, range, &found);
+	}
+	cell_arena_deinit(&found.arena);
+	return r || !is_saved ? r : repeater->undo(repeater);
+}
+
+/* ---- traits ---- */
 
 int driver_traits_send(struct cell_call *call, struct driver *driver,
 		       const struct table_table_ref *table, driver_traits_fn *read,

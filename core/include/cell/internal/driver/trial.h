@@ -2,7 +2,11 @@
 #pragma once
 
 #include <cell/internal/driver/driver.h>
+#include <cell/internal/table/trial_note.h>
 #include <query.cell.h>
+
+/* So many columns have a digest of their own. Further ones share them. */
+#define FOUND_DIGESTS 64
 
 /* The answer to Request.get or Request.scan. The caller frees ARENA. */
 struct driver_found {
@@ -10,6 +14,9 @@ struct driver_found {
 	struct cell_bytes *rows;
 	size_t n_rows;
 	uint64_t count;
+	uint64_t version; /* of the row of a get */
+	uint64_t digests[FOUND_DIGESTS];
+	uint64_t unsteady; /* a bit for each digest that may be another in the next trial */
 };
 
 static inline bool driver_trial_is_read(const struct query_request *in)
@@ -20,8 +27,32 @@ static inline bool driver_trial_is_read(const struct query_request *in)
 /* Answer IN in TXN, which has made the writes of a trial. Pure. */
 int driver_trial_read(struct driver_txn *txn, const struct query_request *in,
 		      struct driver_found *found);
-/* Waits. */
-int driver_trial_send(struct query_item_sink *out, const struct driver_found *found);
+/* Makes the trial of IN, with driver_trial_read(). */
+typedef int driver_trial_fn(struct cell_call *call, void *self,
+			    const struct query_request *in, struct driver_found *found);
+/* Answer Request.get or Request.scan. Waits. */
+int driver_trial_answer(struct cell_call *call, void *self, const struct query_request *in,
+			driver_trial_fn *run, struct query_item_sink *out);
+
+/* See trial_note.h. A query has a text. */
+static inline bool driver_range_is_note(const struct driver_range *range)
+{
+	return range->query && !*range->query->text;
+}
+
+/* How an engine repeats the notes of a commit, within its transaction. */
+struct driver_repeater {
+	struct driver_txn *txn; /* for the reads; it has the commit */
+	/* Savepoints nest. `undo` goes back to the last one and drops it, also after an
+	 * error. */
+	int (*save)(struct driver_repeater *repeater);
+	int (*undo)(struct driver_repeater *repeater);
+	int (*write)(struct driver_repeater *repeater, struct driver_commit *trial);
+};
+
+/* CELL_ABORTED unless each note still holds. Call it before the commit's own writes.
+ * After an error, the engine must drop the savepoints that are left. */
+int driver_trials_repeat(struct driver_repeater *repeater);
 
 /* Add what the engine's catalog says of the adopted VIEW to TRAITS. */
 typedef int driver_traits_fn(struct driver_session *s, const struct driver_view *view,

@@ -1,0 +1,104 @@
+#!/usr/bin/env bats
+# A commit confirms what its transaction has read behind the owner's triggers.
+# shellcheck disable=SC2086,SC2154 # variables of the helpers; lists of words
+
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+tables="CREATE TABLE item (id bigint NOT NULL PRIMARY KEY, n bigint NOT NULL, price bigint NOT NULL, noise bigint NOT NULL);
+	CREATE TABLE rate (n bigint); INSERT INTO rate VALUES (10);
+	CREATE TABLE tag (id bigint NOT NULL PRIMARY KEY, name text NOT NULL); CREATE UNIQUE INDEX by_name ON tag (lower(name));
+	INSERT INTO tag VALUES (1, 'a');
+	WITH RECURSIVE ids (id) AS (SELECT 1 UNION SELECT id + 1 FROM ids WHERE id < 100) INSERT INTO item SELECT id, 0, 0, 0 FROM ids;"
+
+# beside SQL MODE: the program lets another client run SQL
+beside() {
+	mkfifo ask answer
+	(read -r <ask && sql "$1" >/dev/null && echo >answer) 3>&- &
+	OTHER='echo >ask; read -r line <answer' ./shop "$2"
+	rm ask answer
+}
+
+# check: the caller has the functions `carry FROM TO`, `priced` and `keep`, which print triggers
+check() {
+	sed "$to_engine" "$BATS_TEST_DIRNAME/triggers.c" >shop.c
+	cellc $flags -o shop shop.c $libs
+	{
+		beside "$(carry 1 2)" new
+		sql "UPDATE item SET n = 0 WHERE id = 1; $(carry 30 31)" >/dev/null
+		./shop loop 40
+		sql 'SELECT n FROM item WHERE id = 31'
+		sql "$(priced) $(keep)" >/dev/null
+		beside 'UPDATE rate SET n = 20' priced
+		beside 'DELETE FROM tag' skipped
+		./shop delete
+	} >found
+	[ "$(paste -sd' ' found)" = '6 2 2 60 2 FAILED_PRECONDITION FAILED_PRECONDITION 1' ] || { cat found && false; }
+}
+
+@test "the triggers of PostgreSQL" {
+	engine_choose postgres
+	engine_start
+	sql "$tables CREATE SEQUENCE calls"
+	# trigger NAME EVENT ID BODY
+	trigger() {
+		echo "CREATE FUNCTION $1() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN $4; END';
+			CREATE TRIGGER $1 BEFORE $2 ON item FOR EACH ROW WHEN (old.id $3) EXECUTE FUNCTION $1();"
+	}
+	carry() { trigger "carry$1" UPDATE "= $1" "UPDATE/**/item SET n = new.n WHERE id = $2; RETURN new"; }
+	priced() { trigger priced UPDATE '> 0' "new.price = new.n * (SELECT n FROM rate); new.noise = nextval(''calls''); RETURN new"; }
+	keep() { trigger keep DELETE '= 1' 'RETURN NULL'; }
+	check
+
+	# A long loop repeats each write a few times, and not once for each later get.
+	sql "DROP TRIGGER carry1 ON item; DROP TRIGGER carry30 ON item; INSERT INTO item VALUES (2, 0, 0, 0); ALTER SEQUENCE calls RESTART"
+	[ "$(./shop loop 100)" = 1 ]
+	[ "$(sql 'SELECT last_value FROM calls')" -lt 600 ]
+}
+
+@test "the triggers of SQLite" {
+	engine_choose sqlite
+	engine_start
+	sqlite3 owner.db "$tables"
+	cell -q sqlite adopt shop owner.db
+	sql() { sqlite3 -cmd '.timeout 60000' "$(cell sqlite path shop)" "$1"; }
+	carry() { echo "CREATE TRIGGER carry$1 AFTER UPDATE OF n ON item WHEN old.id = $1 BEGIN UPDATE item SET n = new.n WHERE id = $2; END;"; }
+	priced() {
+		echo 'CREATE TRIGGER priced AFTER UPDATE OF n ON item
+			BEGIN UPDATE item SET price = new.n * (SELECT n FROM rate), noise = random() WHERE id = new.id; END;'
+	}
+	keep() { echo 'CREATE TRIGGER keep BEFORE DELETE ON item WHEN old.id = 1 BEGIN SELECT RAISE(IGNORE); END;'; }
+	check
+}
+
+@test "an exec of SQLite tells a NULL list from an empty one" {
+	engine_choose sqlite
+	engine_start
+	sqlite3 owner.db "CREATE TABLE item (id bigint NOT NULL PRIMARY KEY, tags text); INSERT INTO item VALUES (1, NULL), (2, '[]'), (3, '[1]')"
+	cell -q sqlite adopt shop owner.db
+	cat >shop.c <<-'C'
+		#include <cell/cell.h>
+		struct [[sqlite::table]] item { [[sqlite::key]] int64_t id; size_t n_tags; const int64_t *tags; };
+		[[sqlite::exec("UPDATE item SET tags = NULL WHERE id = 3")]] int clear(struct cell_call *call);
+		[[sqlite::exec("INSERT INTO item SELECT id + 3, tags FROM item WHERE id < 3")]] int copy(struct cell_call *call);
+		int main(void)
+		{
+			struct cell_call *call = cell_open("shop");
+
+			return cell_exit(call, clear(call) ?: copy(call));
+		}
+	C
+	cellc $flags -o shop shop.c $libs
+	./shop
+	[ "$(sqlite3 "$(cell sqlite path shop)" 'SELECT * FROM item ORDER BY id' | paste -sd' ')" = '1| 2|[] 3| 4| 5|[]' ]
+}
