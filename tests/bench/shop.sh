@@ -58,6 +58,7 @@ hash shop-load shop-peer || die "run make bench-shop"
 unset MAKEFLAGS MFLAGS MAKEOVERRIDES MAKELEVEL
 # shellcheck disable=SC1090 # what bats has
 load() { . "$1.bash"; }
+# shellcheck disable=SC2317 # the libraries call it
 bats_require_minimum_version() { :; }
 load "$here/cell"
 load "$here/go"
@@ -105,6 +106,7 @@ measure() {
 }
 
 # side_end STATUS COMMAND
+# shellcheck disable=SC2317 # a trap calls it
 side_end() {
 	set +e
 	[ "$1" -eq 0 ] || echo "shop.sh: $side has ended with status $1 at: $2" >&2

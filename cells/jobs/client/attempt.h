@@ -14,6 +14,8 @@
 
 #include <cell/bytes.h>
 #include <cell/codec.h>
+#include <cell/context.h>
+#include <cell/extend.h>
 #include <cell/personal_message.h>
 
 enum halt {
@@ -56,6 +58,12 @@ struct attempt {
 	bool is_committed;        /* the current step's transaction has its row */
 	bool has_pending;         /* the run has a withdrawal of pending.c */
 };
+
+/* As causal_call() of cell/internal/table/hints.h, which a client may not include. */
+static inline struct cell_call *causally(struct cell_call *call)
+{
+	return cell_with_value(call, "cell-causal", cell_own_name(call));
+}
 
 /* FNV-1a. Its values are stored. */
 static inline uint64_t hash_of(const void *bytes, size_t len)

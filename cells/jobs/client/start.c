@@ -4,7 +4,6 @@
 #include <cell/cell.h>
 #include <cell/duration.h>
 #include <cell/extend.h>
-#include <cell/internal/table/hints.h>
 #include <stdio.h>
 
 #define PAUSE_MS 200 /* before a wait is repeated */
@@ -190,7 +189,7 @@ static int run_start(struct cell_call *call, struct start start, const void *in,
 	start.run.job = name_first(names, NAME_OF_JOB, start.job);
 	/* The caller's own transaction may be unable to run again after an old read. */
 	if (!cell_txn_depth(call))
-		call = causal_call(call);
+		call = causally(call);
 	if (start.needs_same_request)
 		err = cell_atomically(call, add_or_compare, &start);
 	else

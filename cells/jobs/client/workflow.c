@@ -3,7 +3,6 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
-#include <cell/internal/table/hints.h>
 #include <cell/permanent.h>
 #include <stdlib.h>
 #include <string.h>
@@ -118,7 +117,7 @@ static int store(struct cell_call *call, void *step)
 	struct attempt *attempt = cell_jobs_attempt(call);
 	struct run run;
 
-	return run_fetch(causal_call(call), attempt, &run) ?: step_put(call, attempt, step);
+	return run_fetch(causally(call), attempt, &run) ?: step_put(call, attempt, step);
 }
 
 int cell_jobs_store(struct cell_call *call, struct step *step)
@@ -159,7 +158,7 @@ int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t r
 	err = run_fetch(call, attempt, &run);
 	if (err)
 		return err;
-	err = cell_jobs_steps_load(causal_call(call), &attempt->tables, run.key, &steps, &n);
+	err = cell_jobs_steps_load(causally(call), &attempt->tables, run.key, &steps, &n);
 	if (err)
 		return err;
 	if (!cell_jobs_history_init(&attempt->history, &attempt->arena, steps, n))
@@ -326,7 +325,7 @@ static int ending_store(struct cell_call *call, void *userdata)
 	struct ending *ending = userdata;
 	const int code = ending->error.code;
 	struct run run;
-	int err = run_fetch(causal_call(call), attempt, &run);
+	int err = run_fetch(causally(call), attempt, &run);
 
 	if (err)
 		return err;

@@ -55,7 +55,7 @@ cell_counters() {
 # cell_books: how many sales the purchases, the stock, the audit trail and the events show
 cell_books() {
 	{
-		cell db sql --csv --store shop "SELECT count(*) FROM purchase WHERE state = 'PAID'" | sed 1d
+		cell db sql --csv --store shop "SELECT count(*) FROM purchase WHERE state = 1" | sed 1d # PAID
 		cell db sql --csv --store shop "SELECT sum($stock - stock) / 3 FROM product" | sed 1d
 		cell audit export --csv | grep -c ',"sold",'
 		cell analytics --json | jq '[.counts[] | select(.event == "sold").count] | add'
