@@ -123,7 +123,7 @@ $(eval $(call core_program,cellcore))
 $(eval $(call core_program,launch,cellcore,$(cellcore_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
 
 # ---- cell-host: process 1 of cells that are not written in C ----
-HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/commands/cell-host/*.c core/commands/cell-host/port/*.c)))
+HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/commands/cell-host/*.c core/commands/cell-host/launch/*.c core/commands/cell-host/port/*.c)))
 include core/commands/cell-host/assist/rules.mk
 HOST_LIBS := $(filter -lnghttp2 -lllhttp,$(HTTP_LIBS))
 HOST_LIB := $(O)/lib/libcellhost.a

@@ -53,6 +53,7 @@ sources() {
 core_pure=$(
 	sources commands/cell-host services
 	sources commands/cell-host/port head http1 http2 mark
+	sources commands/cell-host/launch dns names
 	sources commands/cell/node verdict
 	sources compiler/cellc/cmdline command command_names command_words option \
 		own_option
