@@ -41,7 +41,7 @@ function define_all() {
 	define("copy", "part", "one", "mail payments chain none")
 	define("copy", "own", "one", "settings state")
 	define("copy", "override rows sends", "text")
-	define("calls", "record slow-start", "one", "yes no")
+	define("calls", "record slow-start proxy", "one", "yes no")
 	define("calls", "cpu-metric", "text")
 	define("calls", "repeat", "one", "always never http")
 	define("calls", "faults", "some",

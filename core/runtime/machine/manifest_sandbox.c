@@ -1,6 +1,7 @@
 /* The keys of [sandbox] that give a program its variables, and its way to other servers. */
 #include "manifest_parser.h"
 
+#include <cell/internal/facts.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
 
@@ -121,7 +122,10 @@ static int proxy_finish(struct parser *parser)
 				       "proxy: a host with tcp:// needs it");
 	if (!manifest->has_proxy || !manifest->n_hosts)
 		return 0;
-	return manifest_use_add(&parser->reader, "egress");
+	for (const struct facts *it = facts_next(NULL); it; it = facts_next(it))
+		if (facts_have(it, "calls", "proxy", "yes"))
+			return manifest_use_add(&parser->reader, it->name);
+	return 0;
 }
 
 int manifest_sandbox_finish(struct parser *parser)

@@ -17,7 +17,7 @@ refused() {
 	refused '[backup-files]\nkey =' "2: 'key' has no value"
 	refused '[verbs]\nzip = uze' "2: unknown value 'uze'"
 	refused '[verbs]\nzip = look use' "2: unknown value 'look use'"
-	refused '[calls]\nrecrod = no' "2: unknown key 'recrod' (known: record slow-start cpu-metric repeat faults)"
+	refused '[calls]\nrecrod = no' "2: unknown key 'recrod' (known: record slow-start proxy cpu-metric repeat faults)"
 	refused '[cell]\nroles = collector\n  no_ticket' "2: unknown value 'no_ticket'"
 	refused '[deliver]\nmarks = 1 x' "2: 'marks' takes numbers"
 	refused '[cell]\nstatus = beta' "2: unknown value 'beta'"

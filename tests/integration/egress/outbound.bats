@@ -48,7 +48,7 @@ setup_file() {
 		files = shop_cell echo.py authority.pem
 		report-denied = no
 		hosts = feed.test http://*.cdn.test http://inner.test
-		hosts = tcp://db.internal:5432 tcp://10.0.0.1:25 tcp://near.internal:5432 tcp://localhost:5432
+		hosts = tcp://db.internal:5432 tcp://10.0.0.1:25 tcp://near.internal:5432 tcp://localhost:5432 tcp://[::1]:26
 	INI
 	cell -q run ./shop.cell
 }
@@ -81,7 +81,8 @@ logged() { cell logs shop | grep -q -- "$1"; }
 	cmp bytes echoed
 	[ "$(echo mail | inside python3 echo.py 10.0.0.1 25)" = mail ]
 	[ "$(echo own | inside python3 echo.py localhost 5432)" = own ]
-	[ "$(xargs <seen)" = 'a.cdn.test 10.0.0.1:5432 10.0.0.1:25 127.0.0.1:5432' ]
+	[ "$(echo six | inside python3 echo.py ::1 26)" = six ]
+	[ "$(xargs <seen)" = 'a.cdn.test 10.0.0.1:5432 10.0.0.1:25 127.0.0.1:5432 ::1:26' ]
 }
 
 @test "no other server gets a connection" {

@@ -1,5 +1,6 @@
 """Servers for outbound.bats, in its own network namespace. `seen` gets each connection."""
 
+import socket
 import socketserver
 import ssl
 import threading
@@ -38,6 +39,8 @@ secure = ThreadingHTTPServer(("0.0.0.0", 443), Web)
 secure.socket = tls.wrap_socket(secure.socket, server_side=True)
 plain = ThreadingHTTPServer(("0.0.0.0", 80), Web)
 echoes = [socketserver.ThreadingTCPServer(("0.0.0.0", port), Echo) for port in (25, 5432)]
+socketserver.ThreadingTCPServer.address_family = socket.AF_INET6
+echoes.append(socketserver.ThreadingTCPServer(("::1", 26), Echo))
 for server in [secure, plain, *echoes]:
     threading.Thread(target=server.serve_forever).start()
 note("started")

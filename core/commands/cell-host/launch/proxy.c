@@ -3,7 +3,6 @@
 #include "../../../runtime/machine/launcher.h"
 #include "dns.h"
 
-#include <arpa/inet.h>
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/list.h>
@@ -59,12 +58,16 @@ static uint16_t destination_find(const struct proxy *proxy, int fd,
 				 char host[static HOST_SIZE])
 {
 	union local_address to = { 0 };
-	char text[INET6_ADDRSTRLEN];
+	const uint8_t *v4 = (const uint8_t *)&to.v4.sin_addr;
 
 	(void)getsockname(fd, &to.any, &(socklen_t){ sizeof to });
 	if (to.any.sa_family == AF_INET6) {
-		(void)inet_ntop(AF_INET6, &to.v6.sin6_addr, text, sizeof text);
-		(void)snprintf(host, HOST_SIZE, "[%s]", text);
+		const uint16_t *groups = to.v6.sin6_addr.s6_addr16;
+
+		(void)snprintf(host, HOST_SIZE, "[%x:%x:%x:%x:%x:%x:%x:%x]", ntohs(groups[0]),
+			       ntohs(groups[1]), ntohs(groups[2]), ntohs(groups[3]),
+			       ntohs(groups[4]), ntohs(groups[5]), ntohs(groups[6]),
+			       ntohs(groups[7]));
 		return ntohs(to.v6.sin6_port);
 	}
 	names_reverse(&proxy->names, ntohl(to.v4.sin_addr.s_addr), host);
@@ -72,7 +75,7 @@ static uint16_t destination_find(const struct proxy *proxy, int fd,
 	    lists_localhost(&proxy->names, ntohs(to.v4.sin_port)))
 		(void)strcpy(host, "localhost");
 	if (!*host)
-		(void)inet_ntop(AF_INET, &to.v4.sin_addr, host, HOST_SIZE);
+		(void)snprintf(host, HOST_SIZE, "%u.%u.%u.%u", v4[0], v4[1], v4[2], v4[3]);
 	return ntohs(to.v4.sin_port);
 }
 
