@@ -431,7 +431,8 @@ static int insert_prepare(struct db *db, const struct driver_view *view,
 }
 
 int rows_write(struct db *db, const struct driver_view *view, const struct table_write *told,
-	       const struct value *before, const struct value *after, struct value **ret_stored)
+	       const struct value *before, const struct value *after,
+	       struct value **ret_stored)
 {
 	cell_cleanup(db_finish) struct db_statement statement = { 0 };
 	int r;

@@ -127,7 +127,8 @@ static int repeat_undo(struct driver_repeater *repeater)
 
 static int repeat_write(struct driver_repeater *repeater, struct driver_commit *trial)
 {
-	struct attempt inner = *cell_container_of(repeater, struct repeating, repeater)->attempt;
+	struct attempt inner =
+		*cell_container_of(repeater, struct repeating, repeater)->attempt;
 
 	inner.txn.commit = trial;
 	return driver_apply(&inner.txn);

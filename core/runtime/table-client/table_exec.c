@@ -258,7 +258,8 @@ static int write_try(struct exec *exec, struct cell_bytes result)
 
 	if (r < 0)
 		return r;
-	r = write_add(exec, &exec->action, result) ?: txn_trial_check(exec->call, exec->table);
+	r = write_add(exec, &exec->action, result)
+		    ?: txn_trial_check(exec->call, exec->table);
 	if (r == CELL_ALREADY_EXISTS)
 		r = txn_trial_note_conflict(exec->call, exec->table) ?: r;
 	r = cell_txn_end(exec->call, r);
@@ -310,7 +311,8 @@ static int run(struct cell_call *call, void *userdata)
 				 table_txn_may_presume(call, exec->table);
 
 	/* PostgreSQL converts each time to the type of the column that gets it. */
-	if (!table_database_is_default(exec->table->ref) && !table_txn_table(call, exec->table))
+	if (!table_database_is_default(exec->table->ref) &&
+	    !table_txn_table(call, exec->table))
 		return CELL_RESOURCE_EXHAUSTED;
 	if (!txn->exec_began_ns)
 		txn->exec_began_ns = clock_now_ns();
@@ -324,7 +326,8 @@ static int run(struct cell_call *call, void *userdata)
 				    takes_patch ? &updating : NULL, on_result, exec);
 }
 
-/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one. */
+/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one.
+ */
 static int run_skipping(struct cell_call *call, void *userdata)
 {
 	struct exec *exec = userdata;

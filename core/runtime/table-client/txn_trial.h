@@ -6,8 +6,9 @@
  * The commit repeats each such read at its place among the writes: see trial_note.h. It also
  * checks the stored rows, which the caller reads first.
  *
- * A trial for each get would make a long loop quadratic. So a long transaction guesses that its
- * writes have left other rows alone. If the commit finds otherwise, the next run has trials.
+ * A trial for each get would make a long loop quadratic. So a long transaction guesses that
+ * its writes have left other rows alone. If the commit finds otherwise, the next run has
+ * trials.
  */
 #pragma once
 

@@ -267,9 +267,11 @@ static int note_repeat(struct driver_repeater *repeater, const struct driver_ran
 	table = note->get ? note->get->table->name : note->scan->table->name;
 	if (note->limit & TRIAL_NOTE_GUESSED)
 		commit->violation = (struct table_violation){ .table = table };
-	return cell_fail(commit->env.err, CELL_ABORTED,
-			 "%s: triggers or cascades give other rows than those that were read",
-			 table);
+	return cell_fail(
+		commit->env.err, CELL_ABORTED,
+		"%s: triggers or cascades give other rows than those that were read, "
+		"or depend on the time",
+		table);
 }
 
 int driver_trials_repeat(struct driver_repeater *repeater)

@@ -15,8 +15,8 @@
 #define WRITE_FLAG_KEEPS_KEY 0x1ffffffbu
 /* With the number 0: the caller reports this deletion as done, so the row may not stay. */
 #define WRITE_FLAG_COUNTED 0x1ffffffau
-#define WRITE_KEPT_FORMAT                                                              \
-	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: " \
+#define WRITE_KEPT_FORMAT                                                                    \
+	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING"
 
 /* In the columns of cell_statement_write(): a NULL result stands for the keyword DEFAULT. */
