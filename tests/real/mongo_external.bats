@@ -212,3 +212,37 @@ db.visit.create_index([('page', 1), ('_id', 1)], name='theirs', hidden=True)"
 		printf("%g %s", row.x, cell_status_name(sums_get(call, '"$ada"', &(struct sums){ 0 })));'
 	[ "$(./shop)" = '2 FAILED_PRECONDITION' ]
 }
+
+@test "a commit does not miss what the owner writes before it has its locks" {
+	mongo_py "db.seat.insert_one({'_id': 1})"
+	build "$(user 'int32_t visits;')"'
+	struct [[mongo::table(external = true)]] seat { [[mongo::key, mongo::column("_id")]] int32_t id; };
+	[[mongo::atomic]] static int take(struct cell_call *call, bool counts)
+	{
+		struct user row;
+		uint64_t n = 0;
+		int err = user_get(call, '"$ada"', &row);
+
+		if (counts)
+			err = err ?: seat_count(call, &n);
+		else
+			n = 1 + (seat_get(call, 2, &(struct seat){ 0 }) == 0);
+		row.visits++;
+		return err || n >= 2 ? err : user_update(call, &row) ?: seat_insert(call, &(struct seat){ 3 });
+	}' 'err = take(call, getchar() == 99);'
+	./shop <<<count
+	for how in count get; do
+		mongo_py "import subprocess
+db.seat.delete_many({'_id': {'\$gt': 1}})
+point = 'hangDuringBatchUpdate'
+n = client.admin.command('configureFailPoint', point, mode='alwaysOn')['count']
+shop = subprocess.Popen('./shop <<<$how', shell=True, executable='bash')
+try:
+    client.admin.command('waitForFailPoint', point, timesEntered=n + 1, maxTimeMS=60000)
+    db.seat.insert_one({'_id': 2})
+finally:
+    client.admin.command('configureFailPoint', point, mode='off')
+sys.exit(shop.wait())"
+		[ "$how $(mongo_py "print(db.seat.distinct('_id'))")" = "$how [1, 2]" ]
+	done
+}

@@ -131,6 +131,89 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 	return outcome(batch, r);
 }
 
+/* ---- the second check ---- */
+
+static bool writes_external(const struct driver_commit *commit)
+{
+	for (size_t i = 0; i < commit->in->n_writes; i++)
+		if (commit->writes[i].view->is_external)
+			return true;
+	return false;
+}
+
+/* Leave COPY, whose request is IN, only the reads that the owner can still change. */
+static int reads_choose(struct batch *batch, const struct driver_commit *commit,
+			struct driver_commit *copy, struct table_commit_request *in)
+{
+	struct cell_call *call = batch->buffer.link->call;
+	int r = 0;
+
+	in->n_reads = in->n_ranges = in->n_writes = 0;
+	copy->in = in;
+	copy->reads = NULL;
+	copy->ranges = NULL;
+	for (size_t i = 0; !r && i < commit->in->n_reads; i++) {
+		const struct driver_read *read = &commit->reads[i];
+
+		if (read->view->is_external &&
+		    !buffer_has_lock(&batch->buffer, read->view, read->key))
+			r = cell_append(call, in->n_reads, copy->reads, *read);
+	}
+	for (size_t i = 0; !r && i < commit->in->n_ranges; i++)
+		if (commit->ranges[i].scan.view->is_external)
+			r = cell_append(call, in->n_ranges, copy->ranges, commit->ranges[i]);
+	return r;
+}
+
+static int commit_recheck(struct batch *batch, struct batch *second,
+			  const struct driver_commit *commit)
+{
+	struct cell_call *call = batch->buffer.link->call;
+	struct table_commit_request in = *commit->in;
+	struct driver_commit copy = *commit;
+	int r = reads_choose(batch, commit, &copy, &in);
+
+	if (r || !(in.n_reads + in.n_ranges))
+		return r;
+	if (!second->buffer.link)
+		r = server_take_extra(call, &batch->mongo->server, &second->buffer.link);
+	if (r)
+		return r;
+	link_begin_latest(second->buffer.link);
+	second->buffer.wanted = NULL;
+	second->buffer.n_wanted = 0;
+	for (size_t i = 0; !r && i < in.n_reads; i++)
+		r = buffer_want(&second->buffer, copy.reads[i].view, copy.reads[i].key);
+	if (!r)
+		r = buffer_fetch(&second->buffer);
+	if (r)
+		return r;
+	second->txn.commit = &copy;
+	r = driver_apply(&second->txn);
+	if (r)
+		return cell_refuse(call, second->error.code ?: r, "%s",
+				   commit->env.err->text);
+	return 0;
+}
+
+/*
+ * The owner of an external collection does not write the head, and may commit after our
+ * snapshot. So the reads are checked once more, in a new snapshot, when the writes have their
+ * locks. An owner who commits later has not held one of those, and is ordered behind us.
+ */
+static int batch_recheck(struct batch *batch)
+{
+	struct batch second = { .txn = batch->txn, .mongo = batch->mongo };
+	int r = 0;
+
+	for (size_t i = 0; !r && i < batch->n_written; i++)
+		if (writes_external(batch->written[i]))
+			r = commit_recheck(batch, &second, batch->written[i]);
+	buffer_deinit(&second.buffer);
+	server_give(&batch->mongo->server, second.buffer.link);
+	return r;
+}
+
 /* ---- one transaction ---- */
 
 static int commit_admit(struct batch *batch, struct driver_commit *commit)
@@ -268,7 +351,7 @@ static int batch_apply(struct batch *batch, struct driver_commit *const *commits
 	if (r)
 		return r;
 	r = buffer_send(&batch->buffer) ?: log_append(link, batch->written, batch->n_written);
-	return r ?: link_commit(link);
+	return r ?: batch_recheck(batch) ?: link_commit(link);
 }
 
 static int batch_try(struct mongo *mongo, struct link *link, bool is_careful,

@@ -14,6 +14,7 @@ struct buffer_row {
 	bson_t *filter;
 	struct value *values; /* NULL: there is no such row */
 	bool is_wanted, is_known, is_written;
+	bool is_locked; /* a change of it is sent */
 };
 
 struct buffer_write {
@@ -252,6 +253,7 @@ static int write_send(struct bulk *bulk, struct buffer_write *write)
 {
 	cell_cleanup(doc_freep) bson_t *item = cell_steal(&write->item);
 
+	write->row->is_locked = true;
 	/* An insert among updates joins their command. */
 	if (write->kind == BULK_INSERT && bulk->kind == BULK_UPDATE)
 		return bulk_add(bulk, BULK_UPDATE,
@@ -294,6 +296,14 @@ int buffer_send_for(struct buffer *buffer, const struct driver_view *view)
 		if (buffer->writes[i].row->layout->table == layout->table)
 			return buffer_send(buffer);
 	return 0;
+}
+
+bool buffer_has_lock(struct buffer *buffer, const struct driver_view *view,
+		     const struct value *key)
+{
+	struct buffer_row *row = NULL;
+
+	return row_enter(buffer, view, key, &row) == 0 && row->is_locked;
 }
 
 bool buffer_undo(struct buffer *buffer, size_t n)

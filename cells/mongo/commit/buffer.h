@@ -38,6 +38,9 @@ int buffer_put(struct buffer *buffer, const struct driver_view *view,
 int buffer_send(struct buffer *buffer);
 /* The same, if one of them is to VIEW's table: a query of that must see them. */
 int buffer_send_for(struct buffer *buffer, const struct driver_view *view);
+/* Whether a change of the row with KEY is sent, so that nobody else can write it. */
+bool buffer_has_lock(struct buffer *buffer, const struct driver_view *view,
+		     const struct value *key);
 /* Take back all writes but the first N. False: some are sent, and MongoDB has no savepoints.
  */
 bool buffer_undo(struct buffer *buffer, size_t n);

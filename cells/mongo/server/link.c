@@ -40,12 +40,28 @@ static bool session_start(struct link *link, bson_error_t *error)
 	return link->session != NULL;
 }
 
+static bool transaction_start(struct link *link, bson_error_t *error)
+{
+	mongoc_transaction_opt_t *options = mongoc_transaction_opts_new();
+	mongoc_read_concern_t *read = mongoc_read_concern_new();
+	bool is_ok;
+
+	(void)mongoc_read_concern_set_level(read, MONGOC_READ_CONCERN_LEVEL_LOCAL);
+	mongoc_transaction_opts_set_read_concern(options, read);
+	is_ok = mongoc_client_session_start_transaction(link->session,
+							link->reads_latest ? options : NULL,
+							error);
+	mongoc_read_concern_destroy(read);
+	mongoc_transaction_opts_destroy(options);
+	return is_ok;
+}
+
 static bool command_run(struct link *link, struct link_job *job)
 {
 	cell_cleanup(doc_freep) bson_t *options = bson_new();
 
 	if (link->in_transaction && !mongoc_client_session_in_transaction(link->session) &&
-	    !mongoc_client_session_start_transaction(link->session, NULL, &job->error))
+	    !transaction_start(link, &job->error))
 		return false;
 	return mongoc_client_session_append(link->session, options, &job->error) &&
 	       mongoc_client_command_with_opts(link->client, job->database, job->command,
@@ -196,6 +212,13 @@ int link_run(struct link *link, enum link_mode mode, bson_t *command, bson_t **r
 void link_begin(struct link *link)
 {
 	link->in_transaction = true;
+	link->reads_latest = false;
+}
+
+void link_begin_latest(struct link *link)
+{
+	link_begin(link);
+	link->reads_latest = true;
 }
 
 int link_commit(struct link *link)

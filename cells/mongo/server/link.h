@@ -20,6 +20,7 @@ struct link {
 	struct cell_call *call; /* of its user */
 	struct fault fault;     /* of the last command */
 	bool in_transaction;
+	bool reads_latest; /* that transaction */
 	bool has_failed; /* the server was out of reach, or refused the login */
 
 	/* server.c's */
@@ -52,6 +53,8 @@ int link_catch_up(struct link *link);
 
 /* The next command starts a transaction. */
 void link_begin(struct link *link);
+/* The same for one that only reads. It also sees the writes that are not yet durable. */
+void link_begin_latest(struct link *link);
 int link_commit(struct link *link);
 /* Does nothing without a transaction. Keeps the call's error and the fault. */
 void link_abort(struct link *link);

@@ -257,6 +257,11 @@ static bool has_room(const struct server *server, bool is_long)
 	return server->n_busy < server->conf.pool;
 }
 
+int server_take_extra(struct cell_call *call, struct server *server, struct link **ret)
+{
+	return link_take(call, server, false, ret);
+}
+
 int server_take(struct cell_call *call, struct server *server, bool is_long,
 		struct link **ret)
 {

@@ -35,5 +35,8 @@ void server_deinit(struct server *server);
  */
 int server_take(struct cell_call *call, struct server *server, bool is_long,
 		struct link **ret);
+/* One more than the pool allows, at once: all others may wait for the caller's transaction.
+ */
+int server_take_extra(struct cell_call *call, struct server *server, struct link **ret);
 /* It aborts an open transaction. LINK may be NULL. */
 void server_give(struct server *server, struct link *link);
