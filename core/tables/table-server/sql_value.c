@@ -120,6 +120,8 @@ int sql_value_take(struct value *ret, const struct query_value *in,
 		return CELL_FAILED_PRECONDITION;
 	if (ret->kind == VALUE_REAL) {
 		ret->real = is_real ? in->real : (double)in->integer;
+		if (!is_real && (ret->real >= 0x1p63 || (int64_t)ret->real != in->integer))
+			return CELL_OUT_OF_RANGE;
 		if (declaration->type == TABLE_COLUMN_TYPE_FLOAT && isinf((float)ret->real) &&
 		    !isinf(ret->real))
 			return CELL_OUT_OF_RANGE;

@@ -46,6 +46,13 @@ view() {
 rows() { sql 'SELECT * FROM "Open Bill"' | xargs; }
 schema() { sql .schema 'PRAGMA journal_mode' 'PRAGMA schema_version'; }
 
+@test "a query does not round an integer to a double" {
+	more='[[sqlite::query("SELECT $1 + id FROM client")]] int ask(struct cell_call *call, int64_t n, double *ret);'
+	view "$all" 'puts(cell_status_name(ask(call, 1, &(double){ 0 })));
+		puts(cell_status_name(ask(call, INT64_C(1) << 53, &(double){ 0 })));'
+	[ "$(./shop | xargs)" = 'OK OUT_OF_RANGE' ]
+}
+
 @test "a struct with some of the columns reads and writes, and leaves no trace" {
 	more='[[sqlite::query("SELECT sum(cents) FROM bill WHERE is_default")]] int total(struct cell_call *call, int64_t *ret);'
 	view "$all" 'int64_t sum = 0;
