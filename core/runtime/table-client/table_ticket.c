@@ -18,6 +18,8 @@
 #define TICKET_ROWS_MAX 4
 /* For all of them. A holder that has died costs a second. */
 #define TICKET_WAIT_MS 5000
+/* A longer wait leaves this for a last run. */
+#define TICKET_RUN_MS 3000
 /* SQL that has lost after so long asks for its tables at once. */
 #define SLOW_MS 100
 /* It asks for some times as long as its last run took, and for a little more. */
@@ -140,12 +142,30 @@ struct ticket *table_ticket_make_wide(struct cell_call *call, bool is_starving)
 	return ticket_keep(call, ticket);
 }
 
+/*
+ * Who stops waiting loses its place, and then its race. So in a long queue some would never
+ * get to the front. With another engine, a function waits for most of the time that it has
+ * left. A leader of celldb may be out of reach, and is not waited for so long.
+ */
+static uint64_t wait_ms(const struct cell_call *call, const struct ticket *ticket)
+{
+	const uint64_t until_ms = call->root->tables->retry_until_ns / 1000000;
+	const uint64_t now_ms = clock_now_ns() / 1000000;
+
+	for (size_t i = 0; i < ticket->n; i++)
+		if (table_database_is_default(ticket->rows[i].table->ref))
+			return TICKET_WAIT_MS;
+	if (until_ms < now_ms + TICKET_WAIT_MS + TICKET_RUN_MS)
+		return TICKET_WAIT_MS;
+	return until_ms - now_ms - TICKET_RUN_MS;
+}
+
 static void ticket_send(struct cell_call *call, const struct ticket *ticket,
 			enum replicated_method method)
 {
 	const struct cell_error error = call->root->error;
 	struct cell_arena_mark mark = cell_mark(call);
-	struct cell_call *soon = cell_within_ms(cell_to_default(call), TICKET_WAIT_MS);
+	struct cell_call *soon = cell_within_ms(cell_to_default(call), wait_ms(call, ticket));
 	struct table_turned turned;
 	int r = 0;
 
