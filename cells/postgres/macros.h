@@ -17,13 +17,12 @@ int native_read(struct cell_macro_work *work, const struct macro_member *member,
 /* The newest declared column of the enum TYPE, in CALL's arena; or NULL. */
 const struct table_column *planned_enum(struct cell_call *call, const struct driver *driver,
 					const struct type *type);
-struct labels_trial;
 
 /*
  * Begin a transaction in which the tables of STORE and the shared ones are as they will be. A
- * table that cannot be made so stays as it is.
+ * table that cannot be made so stays as it is. *STATEMENT gets stand-ins for new labels.
  */
-int planned_begin(struct driver_session *s, const char *store, struct labels_trial *trial);
+int planned_begin(struct driver_session *s, const char *store, const char **statement);
 
 /* --- macros/query.c --------------------------------------------------------- */
 

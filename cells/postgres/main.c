@@ -21,11 +21,13 @@ static int doubts_await(struct driver_session *s)
 {
 	struct atomic_session *atomic =
 		cell_arena_calloc(cell_arena(s->call), 1, sizeof *atomic);
+	int r;
 
 	if (!atomic)
 		return cell_refuse(s->call, -ENOMEM, "a session");
 	s->own = atomic;
-	return prepared_await(s->call, postgres_of(s)->pg, &atomic->doubts);
+	r = s->is_commit ? 0 : skews_await(&postgres_of(s)->skews, s->call);
+	return r ?: prepared_await(s->call, postgres_of(s)->pg, &atomic->doubts);
 }
 
 static int postgres_open(struct driver_session *s)

@@ -6,6 +6,7 @@
 #include "pg/pg.h"
 #include "rpc/group.h"
 #include "rpc/prepared.h"
+#include "rpc/skew.h"
 
 #include <cell/internal/driver/driver.h>
 #include <errno.h>
@@ -17,6 +18,7 @@ struct postgres {
 	struct replica *replicas;
 	struct catalog catalog;
 	struct groups groups;
+	struct skews skews;
 	struct pg *second; /* for rpc/recheck.c, which holds this lock meanwhile */
 	struct task_lock second_lock;
 	bool has_changed; /* and other instances have not been told */
@@ -73,7 +75,7 @@ int rows_parameter(struct cell_call *call, const struct driver_view *view, size_
 		   const struct value *value, struct pg_value *ret);
 /* A stored row as the parameters of a write: one for each column. */
 int rows_parameters(struct cell_call *call, const struct driver_view *view,
-		    const struct value *values, struct pg_value **ret);
+		    const struct value *values, bool is_insert, struct pg_value **ret);
 /* The columns of KEY as parameters, with room for one more. */
 int rows_key(struct cell_call *call, const struct driver_view *view,
 	     const struct schema_key *key, const struct value *values, struct pg_value **ret);

@@ -1,5 +1,7 @@
 #include "labels.h"
 
+#include "../postgres.h"
+
 #include <cell/cell.h>
 #include <cell/internal/table/token.h>
 #include <string.h>
@@ -131,14 +133,12 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 }
 
 /* A new label cannot be taken back, and every table with a column of that type gets it. */
-static int users_check(struct driver_session *s, const struct table_column *column,
- bool *ret_is_deployed)
+static int users_check(struct driver_session *s, const struct table_column *column)
 {
 	const char *type = ddl_enum_name(column, cell_arena(s->call));
 	const struct pg_result *result;
 	struct pg_value value;
 	const char **stores = NULL;
-	const char *mark = NULL;
 	size_t n = 0;
 	int r;
 
@@ -162,9 +162,7 @@ static int users_check(struct driver_session *s, const struct table_column *colu
 		r = cell_append(s->call, n, stores, store);
 	}
 	for (size_t i = 0; !r && i < n; i++)
-		r = driver_deployed_check(s, stores[i])
- ?: s->driver->ops->marks->get(s, stores[i], &mark);
-	*ret_is_deployed = mark != NULL;
+		r = driver_deployed_check(s, stores[i]);
 	return r;
 }
 
@@ -209,45 +207,43 @@ static bool is_type_name(const struct table_column *column, const char *word)
 	       strncasecmp(name, word, strlen(word)) == 0;
 }
 
-/* The grammar wants a string in "media 'OGG'" and in "extract('day' FROM …)". */
-static bool must_be_string(const struct sql_token *first, const struct sql_token *at,
-			   const struct table_column *column)
+/* The grammar wants a string in "media 'OGG'". */
+static bool is_typed(const struct sql_token *first, const struct sql_token *at,
+		     const struct table_column *column)
 {
-	if (at - first >= 2 && sql_token_is(at - 2, "extract") && sql_token_is(at - 1, "("))
-		return true;
 	return at > first && sql_token_is_name(at - 1) && is_type_name(column, at[-1].text);
 }
 
 /*
- * Put NULL for each new label in the statement of TRIAL: the server gives both the same type.
- * Spaces keep the places of errors. *RET_REMAINS says whether one had to stay.
+ * Put NULL for each new label in *STATEMENT: the server gives both the same type. Spaces keep
+ * the places of errors. An old label stands in where NULL cannot, and with NEEDS_VALUES.
  */
-static int statement_clear(struct cell_call *call, struct labels_trial *trial,
+static int statement_clear(struct cell_call *call, const char **statement,
 			   const struct table_column *column, const struct pg_result *there,
-			   bool *ret_remains)
+			   bool needs_values)
 {
-	const char *rest = trial->statement;
+	const char *rest = *statement;
+	const char *old = sql_literal(pg_text(there, 0, LABEL), cell_arena(call));
 	const struct sql_token *first =
 		sql_tokens_in(SQL_SYNTAX_POSTGRES, rest, cell_arena(call));
 	struct strbuf text = strbuf_new(cell_arena(call));
 
-	if (!first)
+	if (!first || !old)
 		return cell_refuse(call, -ENOMEM, "a statement");
-	*ret_remains = false;
 	for (const struct sql_token *at = first; at->kind != SQL_END; at++) {
-		if (at->kind != SQL_STRING || !names_lacking(at, column, there))
+		const bool is_field = at - first >= 2 && sql_token_is(at - 2, "extract") &&
+				      sql_token_is(at - 1, "(");
+
+		if (at->kind != SQL_STRING || is_field || !names_lacking(at, column, there))
 			continue;
-		if (must_be_string(first, at, column)) {
-			*ret_remains = true;
-			continue;
-		}
 		strbuf_put(&text, "%.*s%-*s", (int)(at->start - rest), rest,
-			   (int)(at->end - at->start), " NULL ");
+			   (int)(at->end - at->start),
+			   needs_values || is_typed(first, at, column) ? old : " NULL ");
 		rest = at->end;
 	}
 	strbuf_put(&text, "%s", rest);
-	trial->statement = strbuf_text(&text);
-	return trial->statement ? 0 : cell_refuse(call, -ENOMEM, "a statement");
+	*statement = strbuf_text(&text);
+	return *statement ? 0 : cell_refuse(call, -ENOMEM, "a statement");
 }
 
 /* THERE has the labels that the type has. In doubt the answer is yes. */
@@ -269,26 +265,26 @@ static size_t first_lacking(const struct table_column *column, const struct pg_r
 	return i;
 }
 
-/* *RET says whether the labels of COLUMN are needed before the transaction. If so, this warns.
- */
+/* *RET gets the new labels of COLUMN if they are needed before the transaction, or NULL. */
 static int need_judge(struct driver_session *s, const struct ddl_place *place,
 		      const struct schema *schema, const struct table_column *column,
-		      struct labels_trial *trial, bool *ret)
+		      const char **ret)
 {
+	struct strbuf names = strbuf_new(cell_arena(s->call));
 	const struct pg_result *there;
-	bool is_deployed = false;
-	int r = users_check(s, column, &is_deployed) ?: read_labels(s->call, s->connection, place, schema->told->store, column, &there);
+	bool is_new_column;
+	int r = users_check(s, column)
+			?: read_labels(s->call, s->connection, place, schema->told->store,
+				       column, &there);
 
-	*ret = false;
-	if (!r && trial && *trial->statement)
-		r = statement_clear(s->call, trial, column, there, ret);
 	if (r)
 		return r;
-	*ret |= is_needed(schema, column, there);
 	/* A column that gets this type may get values of it. */
-	if (!trial && pg_integer(there, 0, TABLE_EXISTS) && !pg_integer(there, 0, COLUMN_HAS_IT))
-		*ret = true;
-	if (*ret && pg_integer(there, 0, OTHERS_USE_IT))
+	is_new_column =
+		pg_integer(there, 0, TABLE_EXISTS) && !pg_integer(there, 0, COLUMN_HAS_IT);
+	if (!is_new_column && !is_needed(schema, column, there))
+		return 0;
+	if (pg_integer(there, 0, OTHERS_USE_IT))
 		return cell_refuse(
 			s->call, CELL_FAILED_PRECONDITION,
 			"Cell did not make the type %s, and no failed build could take a label "
@@ -296,13 +292,11 @@ static int need_judge(struct driver_session *s, const struct ddl_place *place,
 			column->native,
 			ddl_enum_add(column, first_lacking(column, there), cell_arena(s->call))
 				?: "ALTER TYPE");
-	for (size_t i = 0; *ret && trial && is_deployed && i < column->n_values; i++)
+	for (size_t i = 0, n = 0; i < column->n_values; i++)
 		if (!is_there(there, column->values[i].name))
-			cell_macro_warn(trial->work, trial->at,
-					"added the label %s to the type %s, because the server "
-					"cannot check this without it; the label stays",
-					column->values[i].name, column->native);
-	return 0;
+			strbuf_put(&names, "%s%s", n++ ? ", " : "", column->values[i].name);
+	*ret = strbuf_text(&names);
+	return *ret ? 0 : cell_refuse(s->call, -ENOMEM, "type %s", column->native);
 }
 
 static int column_add(struct driver_session *s, const struct table_column *column)
@@ -335,22 +329,71 @@ static int lack_find(struct driver_session *s, const struct ddl_place *place,
 	return 0;
 }
 
-int labels_add_needed(struct driver_session *s, const struct ddl_place *place,
-		      const struct schema *schema, struct labels_trial *trial)
+int labels_prepare(struct driver_provision *p, const struct ddl_place *place)
+{
+	for (size_t i = 0; i < p->after->n_columns; i++) {
+		const struct table_column *column = p->after->columns[i].told;
+		const char *names = NULL;
+		bool lacks;
+		int r = lack_find(p->session, place, p->after, i, &lacks);
+
+		if (!r && lacks)
+			r = need_judge(p->session, place, p->after, column, &names);
+		if (r)
+			return r;
+		p->is_rehearsal |= names && !p->is_rehearsed;
+		if (!names || !p->is_rehearsed)
+			continue;
+		r = column_add(p->session, column);
+		if (r)
+			return r;
+		p->lasting = cell_macro_printf(
+			p->work, "%s%sthe type %s keeps the new label %s", p->lasting ?: "",
+			p->lasting ? "; " : "PostgreSQL cannot remove a label, so ",
+			column->native, names);
+	}
+	return 0;
+}
+
+static int labels_replace(struct driver_session *s, const struct ddl_place *place,
+			  const struct schema *schema, const char **statement,
+			  bool needs_values)
 {
 	for (size_t i = 0; i < schema->n_columns; i++) {
 		const struct table_column *column = schema->columns[i].told;
-		bool adds;
-		int r = lack_find(s, place, schema, i, &adds);
+		const struct pg_result *there;
+		bool lacks;
+		int r = lack_find(s, place, schema, i, &lacks);
 
-		if (!r && adds)
-			r = need_judge(s, place, schema, column, trial, &adds);
-		if (!r && adds)
-			r = column_add(s, column);
+		if (!r && lacks)
+			r = read_labels(s->call, s->connection, place, schema->told->store,
+					column, &there)
+				    ?: statement_clear(s->call, statement, column, there,
+						       needs_values);
 		if (r)
 			return r;
 	}
 	return 0;
+}
+
+int labels_clear(struct driver_session *s, const struct ddl_place *place,
+		 const struct schema *schema, const char **statement)
+{
+	return labels_replace(s, place, schema, statement, false);
+}
+
+int labels_rehearse(struct driver_session *s, const struct ddl_place *place,
+		    const struct schema *schema, const char *text)
+{
+	int r = session_do(s, "SAVEPOINT cell_label") ?: session_do(s, text);
+
+	if (r && pg_fault_is(s->connection, LABEL_UNKNOWN)) {
+		r = session_do(s, "ROLLBACK TO cell_label")
+			    ?: labels_replace(s, place, schema, &text, true);
+		if (!r && session_do(s, text))
+			r = session_do(s, "ROLLBACK TO cell_label");
+	}
+	return r ?: session_do(s, "RELEASE cell_label");
 }
 
 int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
@@ -361,7 +404,8 @@ int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
 		int r = lack_find(s, place, schema, i, &adds);
 
 		if (!r && adds)
-			r = users_check(s, schema->columns[i].told, &(bool){ false }) ?: column_add(s, schema->columns[i].told);
+			r = users_check(s, schema->columns[i].told)
+				    ?: column_add(s, schema->columns[i].told);
 		if (r)
 			return r;
 	}

@@ -3,15 +3,15 @@
  * several tables may have columns of it, so one that is there has to be the same enum.
  *
  * PostgreSQL lets a new label be used by later transactions alone: not as a default, nor in a
- * query, where it was added. So only those that it wants are added before it.
+ * query, where it was added. So only those that it wants are added before it, and
+ * only when all else has passed a rehearsal.
  */
 #pragma once
 
 #include "../sql/ddl.h"
 #include "../pg/pg.h"
 
-#include <cell/internal/driver/driver.h>
-#include <cell/macro.h>
+#include <cell/internal/driver/provision.h>
 
 struct labels {
 	bool is_made;      /* the type is there; else it will be made with all of them */
@@ -25,21 +25,24 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 		const struct ddl_place *place, const struct schema *schema, size_t i,
 		struct labels *ret);
 
-/* A trial of a declaration or a statement, whose transaction is rolled back. */
-struct labels_trial {
-	struct cell_macro_work *work;
-	const struct macro_attribute *at; /* for the warning */
-	const char *statement;            /* "": it tries none */
-};
+/* The SQLSTATE for a label that its type lacks. */
+#define LABEL_UNKNOWN "22P02"
 
 /*
- * Add the labels that a default or an expression of SCHEMA needs. The session is in no
- * transaction, so they stay: TRIAL warns of that for a deployed table, and may be NULL. A
- * type that another's table has is refused instead. The statement of TRIAL is replaced by one
- * of the same types that needs no new label.
+ * If a default, an expression or a new column of P needs new labels, ask for a rehearsal, and
+ * add them after that. The session is in no transaction, so they stay. A type that another's
+ * table has is refused instead.
  */
-int labels_add_needed(struct driver_session *s, const struct ddl_place *place,
-		      const struct schema *schema, struct labels_trial *trial);
+int labels_prepare(struct driver_provision *p, const struct ddl_place *place);
+/*
+ * Run the DDL TEXT for SCHEMA in a transaction that will be rolled back. An old label stands
+ * in for each new one. If TEXT fails only with those, it is left out.
+ */
+int labels_rehearse(struct driver_session *s, const struct ddl_place *place,
+		    const struct schema *schema, const char *text);
+/* Replace *STATEMENT by one of the same types that needs no new label of SCHEMA. */
+int labels_clear(struct driver_session *s, const struct ddl_place *place,
+		 const struct schema *schema, const char **statement);
 /* Add all others, after the table's migration and in its transaction. */
 int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
 		    const struct schema *schema);

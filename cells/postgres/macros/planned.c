@@ -26,26 +26,26 @@ const struct table_column *planned_enum(struct cell_call *call, const struct dri
 
 /* ---- as they will be ---------------------------------------------------------------------------- */
 
-static int try_texts(struct cell_call *call, struct pg_session *session, const char *const *texts,
-		     size_t n)
+static int try_texts(struct driver_session *s, const struct schema *schema,
+		     const struct ddl_place *place, const char *const *texts, size_t n)
 {
 	int r = 0;
 
 	for (size_t i = 0; !r && i < n; i++)
-		r = texts[i] ? pg_do(call, session, texts[i], NULL, 0, NULL) : -ENOMEM;
+		r = texts[i] ? labels_rehearse(s, place, schema, texts[i]) : -ENOMEM;
 	return r;
 }
 
-static int try_create(struct cell_call *call, struct pg_session *session, const struct schema *schema,
+static int try_create(struct driver_session *s, const struct schema *schema,
 		      const struct ddl_place *place)
 {
-	struct cell_arena *arena = cell_arena(call);
+	struct cell_arena *arena = cell_arena(s->call);
 	const char **texts = cell_arena_calloc(arena, ddl_create_bound(schema), sizeof *texts);
 	size_t n = 0;
 
 	if (!texts || !ddl_create(schema, place, arena, texts, &n))
 		return -ENOMEM;
-	return try_texts(call, session, texts, n);
+	return try_texts(s, schema, place, texts, n);
 }
 
 /* Whether it is allowed is for provisioning to say. */
@@ -67,7 +67,7 @@ static int try_change(struct driver_session *s, const struct schema *before,
 		if (migration.steps[i].kind == MIGRATION_ADD_REFERENCE)
 			continue;
 		r = ddl_step(&migration, &migration.steps[i], place, cell_arena(call), &ddl)
-			    ? try_texts(call, s->connection, ddl.texts, ddl.n)
+			    ? try_texts(s, after, place, ddl.texts, ddl.n)
 			    : -ENOMEM;
 	}
 	return r;
@@ -92,17 +92,17 @@ static int try_table(struct driver_session *s, const struct driver_record *table
 	r = catalog_facts(s->call, s->connection, place.schema, place.name, &facts, &n_facts);
 	if (r || n_facts)
 		return r;
-	return try_create(s->call, s->connection, after, &place);
+	return try_create(s, after, &place);
 }
 
-static int labels_prepare(struct driver_session *s, const struct driver_record *table,
-			  struct labels_trial *trial)
+static int statement_prepare(struct driver_session *s, const struct driver_record *table,
+			     const char **statement)
 {
 	const struct ddl_place place = ddl_place_of(table->table);
 	cell_cleanup(schema_freep) struct schema *schema = NULL;
 
 	return schema_new(&schema, table->body.at, table->body.len, cell_error_slot(s->call))
-		       ?: labels_add_needed(s, &place, schema, trial);
+		       ?: labels_clear(s, &place, schema, statement);
 }
 
 /* Try the tables that are not DONE, the oldest first. */
@@ -124,7 +124,7 @@ static int try_tables(struct driver_session *s, const struct driver_record *all,
 	return r;
 }
 
-int planned_begin(struct driver_session *s, const char *store, struct labels_trial *trial)
+int planned_begin(struct driver_session *s, const char *store, const char **statement)
 {
 	const struct driver_record *all;
 	bool *done;
@@ -132,7 +132,7 @@ int planned_begin(struct driver_session *s, const char *store, struct labels_tri
 	int r = driver_planned(s->call, s->driver, store, &all, &n);
 
 	for (size_t i = 0; !r && i < n; i++)
-		r = labels_prepare(s, &all[i], trial);
+		r = statement_prepare(s, &all[i], statement);
 	if (r)
 		return r;
 	done = cell_arena_calloc(cell_arena(s->call), n + 1, sizeof *done);

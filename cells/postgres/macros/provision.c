@@ -12,9 +12,6 @@ static int prepare(struct driver_provision *p)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
 	const struct table_table *declared = p->after->told;
-	const struct macro_attribute at = { .id = p->declared->attribute,
-					    .ns = p->declared->ns };
-	struct labels_trial trial = { .work = p->work, .at = &at, .statement = "" };
 
 	for (size_t i = 0; i < declared->n_columns; i++)
 		if (*declared->columns[i].native &&
@@ -35,13 +32,22 @@ static int prepare(struct driver_provision *p)
 	    strncmp(declared->schema, "pg_", 3) == 0)
 		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
 				   "schema '%s' is not for tables", declared->schema);
-	return catalog_require(p->session) ?: labels_add_needed(p->session, &place, p->after, p->only_check ? &trial : NULL);
+	return catalog_require(p->session) ?: labels_prepare(p, &place);
 }
 
 int provision_lock(struct driver_session *s)
 {
 	pg_add(s->connection, "BEGIN", NULL, 0);
 	return session_do(s, "SELECT pg_advisory_xact_lock(1667591276)");
+}
+
+int provision_do(struct driver_provision *p, const char *text)
+{
+	const struct ddl_place place = ddl_place_of(p->after->told);
+
+	if (p->is_rehearsal)
+		return labels_rehearse(p->session, &place, p->after, text);
+	return session_do(p->session, text);
 }
 
 static int begin(struct driver_provision *p, size_t)
@@ -144,7 +150,9 @@ static int remember(struct driver_provision *p, const struct driver_record *reco
 
 	if (r || !record->is_current)
 		return r;
-	r = provision_name_clear(p->session, declared, true) ?: provision_triggers(p) ?: labels_add_rest(p->session, &place, p->after);
+	r = provision_name_clear(p->session, declared, true) ?: provision_triggers(p);
+	if (!r && !p->is_rehearsal)
+		r = labels_add_rest(p->session, &place, p->after);
 	if (r)
 		return r;
 	pg_add(p->session->connection,

@@ -23,6 +23,9 @@ int provision_drop(struct driver_session *s, const struct driver_record *record,
 /* Begin a transaction, and lock out others who provision. */
 int provision_lock(struct driver_session *s);
 
+/* Run TEXT, which may name a new label of AFTER. */
+int provision_do(struct driver_provision *p, const char *text);
+
 /* Refuse if another program has adopted the table DECLARED. CHANGE is a word: "renamed". */
 int provision_check_alone(struct driver_session *s, const struct table_table *declared,
 			  const char *change);

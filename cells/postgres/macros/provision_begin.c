@@ -218,7 +218,7 @@ int provision_create(struct driver_provision *p)
 			: cell_refuse(p->call, -ENOMEM, "a statement");
 
 	for (size_t i = 0; !r && i < n; i++)
-		r = session_do(p->session, texts[i]);
+		r = provision_do(p, texts[i]);
 	if (!r && partitions.hash && !partitions.month)
 		r = session_do(p->session, partitions_shards_text(p->after->told, arena));
 	return r;

@@ -4,6 +4,7 @@
 #include "../rpc/triggers.h"
 #include "../sql/retype.h"
 #include "handmade.h"
+#include "labels.h"
 
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/personal.h>
@@ -55,13 +56,28 @@ static void count_kind(const struct migration *migration, struct migration_step 
 			      : MIGRATION_COUNT_UNFIT;
 }
 
+/* A rehearsal cannot count by a label that the type lacks. The real migration will. */
+static int count_run(struct driver_provision *p, const char *text, uint64_t *ret)
+{
+	const struct pg_result *result;
+	int r = p->is_rehearsal ? session_do(p->session, "SAVEPOINT cell_label") : 0;
+
+	if (r)
+		return r;
+	r = pg_do(p->call, p->session->connection, text, NULL, 0, &result);
+	if (r && p->is_rehearsal && pg_fault_is(p->session->connection, LABEL_UNKNOWN))
+		return session_do(p->session, "ROLLBACK TO cell_label");
+	if (!r)
+		*ret = (uint64_t)pg_integer(result, 0, 0);
+	return r;
+}
+
 static int count_steps(struct driver_provision *p, const struct migration *migration)
 {
 	const struct ddl_place place = ddl_place_of(p->after->told);
 
 	for (size_t i = 0; i < migration->n_steps; i++) {
 		struct migration_step *step = &migration->steps[i];
-		const struct pg_result *result;
 		const char *text, *key = "";
 		int r = 0;
 
@@ -80,11 +96,10 @@ static int count_steps(struct driver_provision *p, const struct migration *migra
 			r = ref_key(p, step, &key);
 		text = ddl_count(migration, step, &place, key, cell_arena(p->call));
 		r = r      ? r
-		    : text ? pg_do(p->call, p->session->connection, text, NULL, 0, &result)
+		    : text ? count_run(p, text, &step->n)
 			   : cell_refuse(p->call, -ENOMEM, "a statement");
 		if (r)
 			return r;
-		step->n = (uint64_t)pg_integer(result, 0, 0);
 	}
 	return 0;
 }
@@ -143,7 +158,7 @@ static int take_step(struct driver_provision *p, const struct migration *migrati
 	if (!ddl_step(migration, step, &place, arena, &ddl))
 		return cell_refuse(p->call, -ENOMEM, "a statement");
 	for (size_t i = 0; !r && i < ddl.n; i++)
-		r = session_do(p->session, ddl.texts[i]);
+		r = provision_do(p, ddl.texts[i]);
 	if (!r && verdict.marks_default)
 		r = handmade_mark_default(p, migration->after->columns[step->after].told->name);
 	if (!r && step->kind == MIGRATION_SET_ENCRYPTED)

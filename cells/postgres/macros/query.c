@@ -1,6 +1,5 @@
 /* postgres::query: while the program is compiled, the server says what a statement takes and
  * gives. */
-#include "labels.h"
 #include "../macros.h"
 #include "../rpc/query_declared.h"
 #include "../sql/statement.h"
@@ -230,16 +229,16 @@ static int describe(struct signature *q, struct pg_session *session, struct pg_d
 	struct postgres *postgres = cell_macro_self(q->work);
 	const char *program = cell_macro_request(q->work)->program;
 	struct driver_session s = session_around(call, postgres, session);
-	struct labels_trial trial = { .work = q->work, .at = q->mine, .statement = q->text };
+	const char *statement = q->text;
 	int r = catalog_make(call, postgres, session);
 
 	program = *program ? program : "default";
-	r = r ? r : planned_begin(&s, program, &trial);
+	r = r ? r : planned_begin(&s, program, &statement);
 	r = r ?: check_personal(q, session);
 	if (r)
 		return r;
-	*ret_text = trial.statement;
-	return pg_describe(call, session, trial.statement, ret);
+	*ret_text = statement;
+	return pg_describe(call, session, statement, ret);
 }
 
 /* Only a statement that changes no rows and locks none can be a cursor WITH HOLD. */

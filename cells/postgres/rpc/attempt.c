@@ -374,6 +374,10 @@ int attempt_commit(struct committing *c)
 	if (!r && c->in->n_ranges) {
 		r = trip_run(c, &trip, NULL);
 		trip.n = 0;
+		if (!r && recheck_lacks_writes(c)) {
+			r = attempt_lock_writes(c);
+			c->met_locker = r == CELL_ABORTED;
+		}
 		for (size_t i = c->in->n_ranges; !r && i-- > 0;) {
 			const struct driver_range *range = &c->commit->ranges[i];
 

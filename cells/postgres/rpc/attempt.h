@@ -43,6 +43,7 @@ struct committing {
 	const struct net_step *steps; /* that the writes stand for; or NULL */
 	bool is_strict;
 	bool wants_strict; /* the next attempt must be */
+	bool met_locker;   /* attempt_lock_writes() has failed; a new snapshot may do */
 };
 
 static inline struct cell_error *slot(const struct committing *c)
@@ -78,3 +79,5 @@ int attempt_make_months(struct committing *c, size_t t);
 
 /* locks.c: after the writes, lock the rows that were read of external tables. */
 int attempt_lock_reads(struct committing *c);
+/* Before the writes, lock their rows there. It fails if one was locked since the snapshot. */
+int attempt_lock_writes(struct committing *c);

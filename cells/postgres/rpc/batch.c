@@ -216,6 +216,7 @@ static int row_prepare(struct batch *batch, struct batch_item *item)
 		return BATCH_ALONE;
 	return driver_row_seal(env, batch->view, values, &values)
 		       ?: rows_parameters(batch->call, batch->view, values,
+					  batch->kind == TABLE_WRITE_KIND_INSERT,
 					  &item->parameters);
 }
 

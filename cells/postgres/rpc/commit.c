@@ -51,6 +51,7 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 	struct committing c = committing_of(s, commit);
 	struct atomic_session *atomic = s->own;
 	struct commit_plan *plan = commit->own;
+	struct skew skew = { 0 };
 	int r;
 
 	c.end = plan->end;
@@ -58,16 +59,18 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 		atomic->is_committing = true;
 		c.doubts = atomic->doubts;
 	}
+	skew_begin(&postgres_of(s)->skews, &skew, commit);
 	c.is_strict = plan->is_strict;
 	r = adopted_prepare(&c) ?: reorder_prepare(&c);
 	if (!r && plan->query)
 		r = attempt_query(&c, plan->query, plan->held);
 	else if (!r)
 		r = attempt_commit(&c);
+	skew_end(&postgres_of(s)->skews, &skew);
 	if (r) {
 		plan->fault = *pg_fault(c.session);
 		plan->is_strict |= c.wants_strict;
-		commit->may_retry = may_run_again(&c, r) || c.wants_strict;
+		commit->may_retry = may_run_again(&c, r) || c.wants_strict || c.met_locker;
 	}
 	return r;
 }

@@ -8,18 +8,30 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 
-static int lock_add(struct committing *c, const struct driver_read *read)
+/*
+ * A row's xmax names who has locked it last. This fails unless that is nobody, we, or one who
+ * had ended before our snapshot. age() gives the number its epoch.
+ */
+#define SNAPSHOT_END "pg_snapshot_xmax(pg_current_snapshot())"
+#define LOCKER_CHECK                                                                                \
+	"1 / (xmax = pg_current_xact_id()::xid OR pg_visible_in_snapshot(greatest(1, " SNAPSHOT_END \
+	"::text::bigint + age(" SNAPSHOT_END "::xid) - age(xmax))::text::xid8, "                    \
+	"pg_current_snapshot()))::int"
+
+static int lock_add(struct committing *c, const struct driver_view *view,
+		    const struct value *row, bool is_written)
 {
-	const struct schema_key *key = &read->view->schema->keys[0];
+	const struct schema_key *key = &view->schema->keys[0];
 	struct strbuf sql = strbuf_new(cell_arena(c->call));
 	struct pg_value *values;
-	int r = rows_key(c->call, read->view, key, read->key, &values);
+	int r = rows_key(c->call, view, key, row, &values);
 
 	if (r)
 		return r;
-	strbuf_put(&sql, "SELECT FROM %s WHERE ", read->view->relation);
-	sql_put_key_is(&sql, read->view, key);
-	strbuf_put(&sql, " FOR SHARE NOWAIT");
+	strbuf_put(&sql, "SELECT %s FROM %s WHERE ", is_written ? LOCKER_CHECK : "",
+		   view->relation);
+	sql_put_key_is(&sql, view, key);
+	strbuf_put(&sql, " FOR %s NOWAIT", is_written ? "NO KEY UPDATE" : "SHARE");
 	if (!strbuf_text(&sql))
 		return no_memory(slot(c), "a statement");
 	pg_add(c->session, sql.text, values, key->n);
@@ -30,12 +42,12 @@ static int locks_take(struct committing *c)
 {
 	int r = pg_run(c->call, c->session, NULL);
 
-	if (!r || !pg_fault_is(c->session, "55P03"))
+	if (!r || !(pg_fault_is(c->session, "55P03") || pg_fault_is(c->session, "22012")))
 		return r;
 	/* This forgets the server's error, which would stand for a long wait. */
 	(void)pg_do(c->call, c->session, "ROLLBACK", NULL, 0, NULL);
 	return cell_refuse(c->call, CELL_ABORTED,
-			   "another writer has locked a row that this transaction has read");
+			   "another writer has locked a row that this transaction needs");
 }
 
 int attempt_lock_reads(struct committing *c)
@@ -48,8 +60,29 @@ int attempt_lock_reads(struct committing *c)
 
 		if (!read->view->locks_reads || !read->version)
 			continue;
-		r = lock_add(c, read);
+		r = lock_add(c, read->view, read->key, false);
 		/* The changes of the last writes may wait in the first trip. */
+		if (!r && ++n % (PG_BATCH_MAX / 2) == 0)
+			r = locks_take(c);
+	}
+	if (r || n % (PG_BATCH_MAX / 2) == 0)
+		return r;
+	return locks_take(c);
+}
+
+int attempt_lock_writes(struct committing *c)
+{
+	size_t n = 0;
+	int r = 0;
+
+	for (size_t i = 0; !r && i < c->in->n_writes; i++) {
+		const struct driver_write *write = &c->commit->writes[i];
+
+		if (!write->view->locks_reads ||
+		    write->told->kind == TABLE_WRITE_KIND_INSERT ||
+		    row_key_has_null(write->view->schema->keys, write->values))
+			continue;
+		r = lock_add(c, write->view, write->values, true);
 		if (!r && ++n % (PG_BATCH_MAX / 2) == 0)
 			r = locks_take(c);
 	}

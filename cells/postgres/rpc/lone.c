@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/thread.h>
 
 /* As long as a commit waits for a row. */
 #define WAIT_MAX_MS  2000
@@ -90,4 +91,36 @@ int lone_declare(struct driver_session *s, const struct lone_statement *declare,
 	pg_commit_later(s->connection);
 	*ret = results[2];
 	return 0;
+}
+
+struct fetching {
+	struct pg_session *session;
+	const char *text;
+	const struct pg_result **rows;
+	struct cell_event done;
+	struct cell_error error;
+	int result;
+};
+
+static void fetch_run(struct cell_call *call, void *userdata)
+{
+	struct fetching *f = userdata;
+
+	f->result = pg_do(call, f->session, f->text, NULL, 0, f->rows);
+	f->error = *cell_error(call);
+	cell_event_set(&f->done);
+}
+
+int lone_fetch(struct driver_session *s, const char *fetch, const struct pg_result **ret)
+{
+	struct fetching f = { .session = s->connection, .text = fetch, .rows = ret };
+	const int r = cell_spawn_task(s->call, fetch_run, &f);
+
+	if (r)
+		return r;
+	if (cell_event_wait(s->call, &f.done))
+		thread_wait_event(s->call, &f.done);
+	if (f.result)
+		*cell_error_slot(s->call) = f.error;
+	return f.result;
 }

@@ -28,3 +28,8 @@ int lone_read(struct driver_session *s, const struct lone_statement *select,
 /* Begin a transaction that lasts until S is closed. Run DECLARE, and then FETCH for *RET. */
 int lone_declare(struct driver_session *s, const struct lone_statement *declare,
 		 const char *fetch, const struct pg_result **ret);
+/*
+ * Run FETCH again. It ends even if the call is cancelled: the caller may have used the rows
+ * so far, and the server forgets the reads of a transaction whose connection is dropped.
+ */
+int lone_fetch(struct driver_session *s, const char *fetch, const struct pg_result **ret);

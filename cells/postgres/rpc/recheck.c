@@ -37,6 +37,14 @@ static bool follows_writes(const struct query_request *query)
 	return driver_query_writes(query).n_writes > 0;
 }
 
+bool recheck_lacks_writes(const struct committing *c)
+{
+	for (size_t i = 0; i < c->in->n_ranges; i++)
+		if (c->commit->ranges[i].query && follows_writes(c->commit->ranges[i].query))
+			return true;
+	return false;
+}
+
 /*
  * The mark of QUERY without the writes before it: the second connection could not make them,
  * since the first has locked their rows. The query may fail without them, as the sum of no

@@ -8,6 +8,10 @@
  * its locks. That needs a new snapshot, and so a second connection. An owner who commits
  * later has not held a row that the commit writes, and is ordered behind it.
  *
+ * The second connection cannot see the writes that a query has followed. So such a commit
+ * locks its rows first, and runs again if another has held one since its snapshot. Then that
+ * snapshot has all owners who are ordered before it.
+ *
  * The functions return as those of attempt.h.
  */
 #pragma once
@@ -19,6 +23,8 @@ struct recheck {
 	uint8_t (*marks)[DRIVER_MARK_SIZE]; /* for each range that is a query */
 };
 
+/* Whether a query of C follows writes, so that C needs attempt_lock_writes(). */
+bool recheck_lacks_writes(const struct committing *c);
 /* Fill the zeroed RECHECK, after the ranges are checked and before the writes. */
 int recheck_begin(struct committing *c, struct recheck *recheck);
 /* After the writes. CELL_ABORTED if a read is out of date. */

@@ -90,7 +90,7 @@ static int row_update(struct resealing *s, const char *text, const struct pg_res
 	if (r || s->only_counts)
 		return r;
 	r = driver_row_seal(&s->env, s->to, values, &values);
-	r = r ? r : rows_parameters(s->call, s->to, values, &all);
+	r = r ? r : rows_parameters(s->call, s->to, values, false, &all);
 	if (r)
 		return r;
 	for (size_t i = 0; i < n_columns; i++)

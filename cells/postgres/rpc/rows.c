@@ -2,6 +2,7 @@
 #include "../postgres.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/time_round.h>
 
 /*
  * The difference to the last number that was seen has a sign: the server may be further than
@@ -67,8 +68,16 @@ int rows_parameter(struct cell_call *call, const struct driver_view *view, size_
 			   cell_arena(call), cell_error_slot(call));
 }
 
+/* A time that names a row must stay as it is, unless default(now()) may have given it. */
+static bool may_round(const struct schema *schema, size_t i, bool is_insert)
+{
+	if (is_insert && schema->columns[i].fallback == SCHEMA_FALLBACK_NOW)
+		return true;
+	return !time_names_a_row(schema, i);
+}
+
 int rows_parameters(struct cell_call *call, const struct driver_view *view,
-		    const struct value *values, struct pg_value **ret)
+		    const struct value *values, bool is_insert, struct pg_value **ret)
 {
 	static const struct value unused = { .kind = VALUE_NULL };
 	size_t n_columns = view->schema->n_columns;
@@ -80,10 +89,14 @@ int rows_parameters(struct cell_call *call, const struct driver_view *view,
 	for (size_t i = 0; !r && i < n_columns; i++) {
 		bool is_used = !view->columns[i].is_generated || view->schema->columns[i].is_key;
 		const struct value *value = is_used ? &values[i] : &unused;
+		const struct table_column *stored = view->columns[i].stored;
+		struct type type = *view_type(view, i);
 
-		r = type_check_stored(view_type(view, i), view->columns[i].stored, value,
-				      cell_error_slot(call))
-			    ?: rows_parameter(call, view, i, value, &out[i]);
+		if (type.codec == TYPE_TIMESTAMP && may_round(view->schema, i, is_insert))
+			type.round_us = type_time_unit(&type);
+		r = type_check_stored(&type, stored, value, cell_error_slot(call))
+			    ?: type_encode(&out[i], &type, stored, value, cell_arena(call),
+					   cell_error_slot(call));
 	}
 	*ret = out;
 	return r;

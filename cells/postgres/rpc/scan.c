@@ -155,9 +155,14 @@ static int cursor_run(struct scanning *it, bool is_in_transaction)
 	const struct pg_result *result = NULL;
 	int r = cursor_open(it, is_in_transaction, &result) ?: result_give(it, result);
 
-	while (!r && pg_rows(result) == FETCH_ROWS)
-		r = pg_do(s->call, s->connection, FETCH_TEXT, NULL, 0, &result)
-			    ?: result_give(it, result);
+	while (!r && pg_rows(result) == FETCH_ROWS) {
+		if (is_in_transaction)
+			r = pg_do(s->call, s->connection, FETCH_TEXT, NULL, 0, &result);
+		else
+			r = lone_fetch(s, FETCH_TEXT, &result);
+		if (!r)
+			r = result_give(it, result);
+	}
 	if (r < 0 || !is_in_transaction)
 		return r;
 	return session_do(s, "CLOSE cell_scan");

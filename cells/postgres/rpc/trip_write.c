@@ -132,7 +132,9 @@ static int parameters_make(struct committing *c, const struct driver_write *writ
 
 	if (!r)
 		r = driver_row_seal(&c->commit->env, view, values, ret_values)
-			    ?: rows_parameters(c->call, view, *ret_values, ret);
+			    ?: rows_parameters(c->call, view, *ret_values,
+					       write->told->kind == TABLE_WRITE_KIND_INSERT,
+					       ret);
 	if (r || !view->is_adopted)
 		return r;
 	/* A whole row may replace values that no member can hold. */

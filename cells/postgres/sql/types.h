@@ -53,6 +53,7 @@ struct type {
 	int32_t modifier; /* of a table's column: its length or digits, in the server's form
 			   */
 	uint8_t money_digits; /* of a table's column: the fraction of the server's currency */
+	int32_t round_us; /* type_encode() rounds a time down to this unit; 0: it does not */
 };
 
 #define JSON_TYPE_OID 114
@@ -82,6 +83,9 @@ const char *type_member(const struct table_column *column, struct cell_arena *ar
  */
 int type_encode(struct pg_value *ret, const struct type *type, const struct table_column *column,
 		const struct value *value, struct cell_arena *arena, struct cell_error *err);
+
+/* The microseconds between two times that a column of TYPE can keep. */
+int32_t type_time_unit(const struct type *type);
 
 /* CELL_OUT_OF_RANGE if a column of TYPE would round or cut VALUE, or cannot hold a decimal.
  */

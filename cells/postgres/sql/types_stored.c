@@ -2,6 +2,7 @@
 #include "type_name.h"
 #include "types.h"
 
+#include <cell/internal/table/time_unit.h>
 #include <cell/internal/table/value_decimal.h>
 #include <stdio.h>
 #include <string.h>
@@ -70,20 +71,24 @@ static int text_check(const struct type *type, const struct table_column *column
 	return 0;
 }
 
+int32_t type_time_unit(const struct type *type)
+{
+	int32_t unit_us = 1;
+
+	for (int digits = type_name_precision(type_base(type)); digits < 6; digits++)
+		unit_us *= 10;
+	return unit_us;
+}
+
 static int time_check(const struct type *type, const struct table_column *column,
 		      int64_t time_us, struct cell_error *err)
 {
-	const int precision = type_name_precision(type_base(type));
-	int64_t step_us = 1;
-
-	for (int digits = 6; digits > precision; digits--)
-		step_us *= 10;
-	if (time_us % step_us == 0 || time_us == INT64_MAX || time_us == INT64_MIN)
+	if (type->round_us || time_unit_floor(type_time_unit(type), time_us) == time_us)
 		return 0;
 	return cell_fail(
 		err, CELL_OUT_OF_RANGE,
-		"%.60s: the time does not fit %.60s; round it, or declare precision = %d",
-		column->name, type_base(type), precision);
+		"%.60s: the time names a row, and is finer than %.60s; round it first",
+		column->name, type_base(type));
 }
 
 static int scalar_check(const struct type *type, const struct table_column *column,

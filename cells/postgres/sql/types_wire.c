@@ -3,6 +3,7 @@
 #include "types.h"
 
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/time_unit.h>
 #include <cell/internal/table/value_decimal.h>
 #include <cell/time.h>
 #include <errno.h>
@@ -116,6 +117,8 @@ static int put_integer(struct pg_value *ret, const struct encoding *e, int64_t n
 		return moved == (int32_t)moved ? put_fixed(ret, e, (uint64_t)moved, 4)
 					       : out_of_range(e, text);
 	case TYPE_TIMESTAMP:
+		if (e->type->round_us)
+			n = time_unit_floor(e->type->round_us, n);
 		if (n == INT64_MAX || n == INT64_MIN)
 			moved = n;
 		else if (__builtin_sub_overflow(n, EPOCH_US, &moved))

@@ -2,10 +2,10 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/time_form.h>
+#include <cell/internal/table/time_round.h>
 #include <cell/internal/table/time_unit.h>
 
-/* Whether the column I is in the primary key, a unique index or a reference. */
-static bool names_a_row(const struct schema *schema, size_t i)
+bool time_names_a_row(const struct schema *schema, size_t i)
 {
 	const struct table_table *table = schema->told;
 
@@ -40,7 +40,7 @@ int row_time_round(const struct schema *schema, size_t i, struct value *value,
 
 	if (unit_us == 1 || !is_finer(*value, column, unit_us))
 		return 0;
-	if (column->repeated || names_a_row(schema, i))
+	if (column->repeated || time_names_a_row(schema, i))
 		return cell_fail(err, CELL_OUT_OF_RANGE,
 				 "%s.%s: round the time to a multiple of %lld microseconds",
 				 schema->told->name, column->name, (long long)unit_us);

@@ -369,7 +369,7 @@ renames_pass() {
 	done
 }
 
-@test "a build and a check add no label to a deployed enum, unless they need it and say so" {
+@test "a build and a check add no label to a deployed enum" {
 	media='s|struct .*track {|enum media { MPEG }; &|
 		s|/\* members|[[postgres::enum("media"), db::default(MPEG)]] enum media media; &|'
 	labels() { sql 'SELECT enum_range(NULL::media)'; }
@@ -386,6 +386,8 @@ renames_pass() {
 	[ "$(labels)" = '{MPEG,FLAC}' ]
 	sed -i 's/OGG }/OGG, WAV }/; s/default(MPEG)/default(WAV)/' shop/shop.c
 	run -0 cell build --fix -- -s
-	says 'added the label WAV to the type media'
+	site_deploy --check
+	[ "$(labels)" = '{MPEG,FLAC}' ]
 	site_deploy
+	[ "$(labels)" = '{MPEG,FLAC,OGG,WAV}' ]
 }

@@ -64,6 +64,26 @@ phase='[[postgres::enum("phase")]] enum phase phase;'
 	./shop
 }
 
+@test "a label that a default needs is added last, and an error after that names it" {
+	before='enum phase { todo };' build "$key $phase int32_t n;"
+	sql "INSERT INTO chore VALUES (1, 'todo', 0), (2, 'todo', 0)"
+	before='enum phase { todo, ended };'
+	members="$key [[postgres::default(ended)]] $phase"
+	after="[[postgres::query(\"SELECT count(*) FROM chore WHERE phase = phase 'ended'\")]]
+		int ask(struct cell_call *call, int64_t *ret);"
+	run ! build "$members int32_t n;" undeclared
+	[[ $output == *undeclared* && $output != *postgres::query* ]]
+	run ! build "$members [[postgres::unique]] int32_t n;"
+	[ "$(labels)" = '{todo}' ]
+
+	run ! build "$members [[postgres::check(n > 0 || phase == ended)]] int32_t n;"
+	[[ $output == *'keeps the new label ended'* ]]
+	before='enum phase { todo, ended, lost };'
+	build "$key [[postgres::default(lost)]] $phase int32_t n;" 'ask(call, &(int64_t){ 0 })'
+	./shop
+	[ "$(sql 'INSERT INTO chore (id, n) VALUES (3, 0) RETURNING phase' | head -n 1)" = lost ]
+}
+
 @test "an index, a reference and a serial that the table lacks are refused" {
 	sql 'CREATE TABLE boss (id int PRIMARY KEY); CREATE TABLE chore (id int PRIMARY KEY, boss int NOT NULL)'
 	members='[[postgres::key, postgres::serial]] int32_t id; [[postgres::index, postgres::ref("boss")]] int32_t boss;'

@@ -181,7 +181,9 @@ health_says() { [[ $(cell health 2>&1) == *"$1"* ]]; }
 		run -0 env NARROW="$column $narrow" ./shop
 		# A member that names its type no longer fits the column.
 		[[ $column == rates ]] && refusal=FAILED_PRECONDITION || refusal=OUT_OF_RANGE
+		[[ $column != at ]] || refusal=OK
 		[ "$column: $output" = "$column: OK $refusal" ]
+		[[ $column != at ]] || [ "$(sql 'SELECT extract(microseconds FROM at) FROM item')" = 1000 ]
 		sh alter.sh "$column" "$wide"
 		cell -q retire postgres
 		cell -q run postgres
@@ -287,4 +289,47 @@ has_waiter() { [ "$(sql 'SELECT count(*) FROM pg_locks WHERE NOT granted')" = 1 
 		err = err ?: bill_end(&all);
 		printf("%d %d", row.cents, (int)n);'
 	[ "$(./shop)" = '5 2' ]
+}
+
+@test "a time is rounded down to its column, but refused in a key" {
+	sql 'CREATE TABLE visit (at timestamp(3), made timestamp(3), seen timestamptz(3) NOT NULL,
+		laps timestamp(3)[] NOT NULL, PRIMARY KEY (at, made))'
+	functions='struct [[postgres::table(external = true)]] visit { [[postgres::key]] cell_time at;
+		[[postgres::key, postgres::default(now())]] cell_time made; cell_time seen; size_t n_laps; const cell_time *laps; };'
+	build "$key" 'struct visit it = { .at = 1000, .seen = 1999, .n_laps = 1, .laps = (cell_time[]){ -1 } };
+		err = err ?: visit_insert(call, &it);
+		it.at = 1999;
+		puts(cell_status_name(visit_insert(call, &it)));'
+	[ "$(./shop)" = OUT_OF_RANGE ]
+	[ "$(sql 'SELECT extract(microseconds FROM seen), laps[1] FROM visit')" = '1000|1969-12-31 23:59:59.999' ]
+}
+
+# The owner's seat counts only together with the cents that the transaction has written.
+@test "a query after a write does not miss a row that such a writer adds" {
+	sql 'CREATE TABLE seat (id int PRIMARY KEY)'
+	functions='struct [[postgres::table(external = true)]] seat { [[postgres::key]] int32_t id; };
+	[[postgres::query("SELECT count(*) FROM seat JOIN \"Sales\".\"Open Bill\" ON cents = seat.id", atomic = true)]]
+	int ask(struct cell_call *call, uint64_t *ret);
+	[[postgres::atomic]] static int take(struct cell_call *call, struct bill *row, struct bill *last)
+	{
+		uint64_t n = 0;
+		int err = bill_update(call, row) ?: ask(call, &n);
+
+		last->cents = (int32_t)n + 100;
+		return err ?: bill_update(call, last);
+	}'
+	build "$key int32_t cents;" 'struct bill last;
+		row.cents = 42;
+		err = err ?: bill_get(call, 2, &last) ?: take(call, &row, &last);'
+	has_tried() { has_waiter || grep -q 'NO KEY UPDATE NOWAIT' "$dir/pg.log"; }
+	{
+		echo "BEGIN; SELECT cents FROM $bill WHERE id = 2 FOR UPDATE;"
+		until_so 60 has_tried
+		echo "INSERT INTO seat VALUES (42); COMMIT;"
+	} 3>&- | "$PG_BIN/psql" -X -q 3>&- &
+	locker=$!
+	until_so 60 is_locked
+	./shop
+	wait "$locker"
+	[ "$(sql "SELECT cents FROM $bill WHERE id = 2")" = 101 ]
 }

@@ -1,6 +1,7 @@
 /*
  * skew slow: a transaction counts x, prints that, and writes y.
  * skew READ: put a row into x, and then print how many rows that READ of y gives.
+ * skew plain: do both at once, with a plain query for the put. Print both counts.
  */
 #include <cell/cell.h>
 
@@ -39,6 +40,12 @@ static int y_read(struct cell_call *call, const char *how, uint64_t *ret)
 		return r == CELL_NOT_FOUND ? 0 : r;
 	}
 	cursor = y_each(call);
+	if (strcmp(how, "first") == 0) {
+		const struct y *first = y_next(&cursor);
+
+		*ret = first && first->id == 1;
+		return y_end(&cursor);
+	}
 	for (*ret = 0; y_next(&cursor);)
 		++*ret;
 	return y_end(&cursor);
@@ -50,6 +57,36 @@ static int y_read(struct cell_call *call, const char *how, uint64_t *ret)
 	return y_read(call, how, ret);
 }
 
+static struct {
+	struct cell_event done;
+	uint64_t n_x;
+	int result;
+} beside = { .result = 1 };
+
+[[postgres::query("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")]] int
+sleepers(struct cell_call *call, int64_t *ret);
+[[postgres::query("INSERT INTO x VALUES (1)")]] int x_add(struct cell_call *call);
+
+static void slow_run(struct cell_call *call, void *)
+{
+	beside.result = slow(call, &beside.n_x);
+	cell_event_set(&beside.done);
+}
+
+static int plain(struct cell_call *call, uint64_t *ret)
+{
+	int r = cell_spawn_task(call, slow_run, NULL);
+
+	for (int64_t n = 0; !r && !n && beside.result == 1;)
+		r = sleepers(call, &n);
+	if (!r)
+		r = x_add(call) ?: y_read_atomic(call, "count", ret);
+	if (!r)
+		r = cell_event_wait(call, &beside.done);
+	printf("%d ", (int)beside.n_x);
+	return r ?: beside.result;
+}
+
 int main(int argc, char **argv)
 {
 	struct cell_call *call = cell_open("skew");
@@ -58,6 +95,8 @@ int main(int argc, char **argv)
 
 	if (strcmp(argv[1], "slow") == 0)
 		r = slow(call, &n);
+	else if (strcmp(argv[1], "plain") == 0)
+		r = plain(call, &n);
 	else if (argc > 2)
 		r = x_put(call, &(struct x){ 1 }) ?: y_read_atomic(call, argv[1], &n);
 	else

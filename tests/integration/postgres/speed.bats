@@ -153,8 +153,10 @@ sells() {
 	sql "CREATE FUNCTION nap() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN
 			WHILE NOT pg_try_advisory_xact_lock(7) LOOP PERFORM pg_sleep(0.01); END LOOP; RETURN NEW; END';
 		CREATE TRIGGER nap BEFORE INSERT ON y FOR EACH ROW EXECUTE FUNCTION nap()"
-	for read in 'scan atomic' 'count atomic' 'query atomic' scan count get; do
+	for read in 'scan atomic' 'count atomic' 'query atomic' scan count get first; do
 		sql 'DELETE FROM x; DELETE FROM y'
+		# This reader leaves while the server still fetches.
+		[ "$read" != first ] || sql 'SET session_replication_role = replica; INSERT INTO y SELECT generate_series(2, 50000)'
 		hold postgres 'SELECT pg_current_xact_id(), pg_advisory_xact_lock(7)'
 		./skew slow >seen {holder}>&- 3>&- &
 		slow=$!
@@ -165,6 +167,13 @@ sells() {
 		wait "$slow"
 		gives "$read: 1" echo "$read: $(<seen)"
 	done
+}
+
+@test "a transaction's count waits for a slow commit that is ordered before a plain query" {
+	build skew
+	sql "CREATE FUNCTION nap() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.3); RETURN NEW; END';
+		CREATE TRIGGER nap BEFORE INSERT ON y FOR EACH ROW EXECUTE FUNCTION nap()"
+	gives '0 1' ./skew plain
 }
 
 @test "a transaction in another database holds back no watch" {

@@ -11,6 +11,8 @@
 /* Without a lock, provisioning may lose a race with another. */
 #define RUNS_MAX 20
 
+enum { REHEARSED = 1 };
+
 static const struct driver_provision_ops *ops_of(const struct driver_provision *p)
 {
 	return p->session->driver->ops->provision;
@@ -427,17 +429,24 @@ static int prepare(struct driver_provision *p)
 
 static int transact(struct driver_provision *all, size_t n, bool commits)
 {
+	bool is_rehearsal = false;
 	int ended, r = 0;
 
-	for (size_t i = 0; !r && i < n; i++)
+	for (size_t i = 0; !r && i < n; i++) {
 		r = report(&all[i], prepare(&all[i]));
+		is_rehearsal |= all[i].is_rehearsal;
+	}
+	for (size_t i = 0; i < n; i++)
+		all[i].is_rehearsal = is_rehearsal;
 	if (!r)
 		r = report(all, ops_of(all)->begin(all, n));
 	if (r)
 		return r;
 	for (size_t i = 0; !r && i < n; i++)
 		r = report(&all[i], provision_one(&all[i]));
-	ended = ops_of(all)->end(all->session, commits && !r);
+	ended = ops_of(all)->end(all->session, commits && !r && !is_rehearsal);
+	if (!r && !ended && commits && is_rehearsal)
+		return REHEARSED;
 	return r ?: report(all, ended);
 }
 
@@ -480,6 +489,9 @@ static int pass(const struct driver_provision *model, bool commits, bool tells)
 			r = cell_provision_changed(p->work, "%s", p->changes[i]);
 		if (!r && tells)
 			driver_provision_warn(p);
+		if (r < 0 && p->lasting)
+			(void)cell_provision_refuse(p->work, p->declared, r, "%s",
+						    p->lasting);
 		if (commits)
 			forget(p);
 		schema_free(p->after);
@@ -509,8 +521,14 @@ int driver_on_provision(struct cell_macro_work *work, const struct macro_declare
 	r = report(&model, driver_open(&s));
 	if (r)
 		return r;
-	if (ops_of(&model)->has_rollback)
-		return pass(&model, !only_check, true);
+	if (ops_of(&model)->has_rollback) {
+		r = pass(&model, !only_check, true);
+		if (r != REHEARSED)
+			return r;
+		driver_close(&s);
+		model.is_rehearsed = true;
+		return report(&model, driver_open(&s)) ?: pass(&model, true, true);
+	}
 	for (unsigned runs = 1;; runs++) {
 		model.may_retry = runs < RUNS_MAX;
 		model.is_dry = true;

@@ -20,6 +20,13 @@ struct driver_provision {
 	struct cell_bytes body; /* of AFTER */
 	bool is_adopted;
 	bool is_dry; /* change nothing: see has_rollback */
+	/*
+	 * `prepare` may have to make a change that no rollback takes back. It then first sets
+	 * is_rehearsal: all declarations are tried without it, and rolled back. If they pass,
+	 * they run again with is_rehearsed. LASTING then names that change, for errors.
+	 */
+	bool is_rehearsal, is_rehearsed;
+	const char *lasting;
 
 	/* The shared code's own. */
 	struct driver_view *stored; /* the table as the engine has it */
