@@ -142,8 +142,8 @@ int check_abort(struct command *command, const struct options *o,
 
 /* ---- cmd_port.c ---- */
 
-/* If VERSION listens on a port, say who reaches that. */
-int port_announce(struct command *command, const struct version *version);
+/* If VERSION listens on a port, say who reaches that. Refuse a pace that it cannot keep. */
+int port_announce(struct command *command, const struct planned *cell);
 
 /* ---- cmd_check_needs.c ---- */
 
@@ -152,6 +152,13 @@ int needs_ask(struct command *command, const struct version *version, struct cel
 
 /* Refuse CELL if it may be placed on this node, which cannot load it. Blocks. */
 int check_needs(struct command *command, const struct planned *cell);
+
+/* Warn of each node that cannot read the manifest, and of files that would stay on one. */
+void check_places(struct command *command, const struct planned *cell);
+
+/* Refuse to run a command of VERSION here, if PLACEMENT keeps its state folder elsewhere. */
+int state_place_check(struct command *command, const struct version *version,
+		      const struct deploy_placement *placement);
 
 /* ---- cmd_check_rollout.c ---- */
 

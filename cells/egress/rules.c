@@ -5,20 +5,12 @@
 
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
-static bool rule_has(const struct host_rule *rule, const uint8_t address[16])
-{
-	unsigned whole = rule->bits / 8, rest = rule->bits % 8;
-
-	return memcmp(rule->address, address, whole) == 0 &&
-	       (!rest || (rule->address[whole] ^ address[whole]) >> (8 - rest) == 0);
-}
-
 static bool is_within(const uint8_t address[16], const char *const *ranges)
 {
 	struct host_rule range;
 
 	for (; *ranges; ranges++)
-		if (!host_rule_parse(&range, *ranges) && rule_has(&range, address))
+		if (!host_rule_parse(&range, *ranges) && host_rule_has_address(&range, address))
 			return true;
 	return false;
 }
@@ -44,20 +36,12 @@ static bool is_public(const uint8_t address[16])
 
 static bool rule_has_port(const struct host_rule *rule, const struct host_rule *server)
 {
+	/* A connection may carry any protocol, so a star alone gives it only the web's ports. */
 	if (rule->kind == HOST_RULE_ANY && !rule->port)
-		return true;
-	return rule->port == server->port && rule->is_plain == server->is_plain;
-}
-
-static bool rule_has_host(const struct host_rule *rule, const struct host_rule *server)
-{
-	if (rule->kind == HOST_RULE_ADDRESS || rule->kind == HOST_RULE_RANGE)
-		return server->kind == HOST_RULE_ADDRESS && rule_has(rule, server->address);
-	if (server->kind != HOST_RULE_NAME)
+		return !server->is_tcp || server->port == 80 || server->port == 443;
+	if (rule->port != server->port)
 		return false;
-	if (rule->kind == HOST_RULE_DOMAIN)
-		return len_before(server->name, rule->name);
-	return strcmp(rule->name, server->name) == 0;
+	return server->is_tcp || (!rule->is_tcp && rule->is_plain == server->is_plain);
 }
 
 enum access rules_access(const struct rules *rules, const struct host_rule *server)
@@ -70,14 +54,39 @@ enum access rules_access(const struct rules *rules, const struct host_rule *serv
 	if (rules->allow_all)
 		return ACCESS_LISTED;
 	for (size_t i = 0; i < rules->n; i++) {
-		if (host_rule_parse(&rule, rules->words[i]) || !rule_has_port(&rule, server))
+		if (host_rule_parse_any(&rule, rules->words[i]) || !rule_has_port(&rule, server))
 			continue;
 		if (rule.kind == HOST_RULE_ANY)
 			access = ACCESS_IF_PUBLIC;
-		else if (rule_has_host(&rule, server))
+		else if (host_rule_has_host(&rule, server))
 			return ACCESS_LISTED;
 	}
 	return access;
+}
+
+/* The networks of one's own servers, without the metadata services of AWS and Alibaba. */
+static bool is_private(const uint8_t address[16])
+{
+	return is_within(address, WORDS("10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12",
+					"192.168.0.0/16", "fc00::/7")) &&
+	       !is_within(address, WORDS("fd00:ec2::/32", "100.100.100.200/32"));
+}
+
+/* Whether RULE lets the listed SERVER have ADDRESS, which is not public. */
+static bool rule_allows_address(const struct host_rule *rule, const struct host_rule *server,
+				const uint8_t address[16])
+{
+	if (rule->kind == HOST_RULE_RANGE)
+		return host_rule_has_address(rule, address);
+	if (rule->port != server->port || (rule->is_tcp && !server->is_tcp))
+		return false;
+	if (rule->kind == HOST_RULE_ADDRESS)
+		return host_rule_has_address(rule, address);
+	if (!rule->is_tcp || rule->kind != HOST_RULE_NAME || !host_rule_has_host(rule, server))
+		return false;
+	if (strcmp(rule->name, "localhost") == 0)
+		return is_within(address, WORDS("127.0.0.0/8", "::1/128"));
+	return is_private(address);
 }
 
 bool rules_allow_address(const struct rules *rules, const struct host_rule *server,
@@ -90,9 +99,8 @@ bool rules_allow_address(const struct rules *rules, const struct host_rule *serv
 	if (rules_access(rules, server) != ACCESS_LISTED)
 		return false;
 	for (size_t i = 0; i < rules->n; i++)
-		if (!host_rule_parse(&rule, rules->words[i]) && rule_has(&rule, address) &&
-		    (rule.kind == HOST_RULE_RANGE ||
-		     (rule.kind == HOST_RULE_ADDRESS && rule.port == server->port)))
+		if (!host_rule_parse_any(&rule, rules->words[i]) &&
+		    rule_allows_address(&rule, server, address))
 			return true;
 	return false;
 }
@@ -103,7 +111,7 @@ static bool words_have_host(const char *const *words, size_t n,
 	struct host_rule rule;
 
 	for (size_t i = 0; i < n; i++)
-		if (!host_rule_parse(&rule, words[i]) && rule_has_host(&rule, server))
+		if (!host_rule_parse(&rule, words[i]) && host_rule_has_host(&rule, server))
 			return true;
 	return false;
 }

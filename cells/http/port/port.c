@@ -1,11 +1,13 @@
 #include "port.h"
 
+#include "../door.h"
 #include "../grpc/metadata.h"
 #include "../guard/visitor.h"
 #include "../route/dispatch.h"
+#include "../route/port.h"
 
 #include <cell/cell.h>
-#include <cell/internal/fnv.h>
+#include <cell/internal/hash.h>
 #include <cell/internal/http/port.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/own_error.h>
@@ -26,15 +28,16 @@
 #define ATTEMPTS_MAX 3
 
 struct passage {
+	const struct door *door;
 	struct cell_call *call;
 	struct exchange *exchange;
 	struct visitor *visitor;
 	struct cell_stream *stream;
 	struct http_port_piece first;
 	struct buffer headers, body; /* of the first piece */
-	bool is_sending;                       /* more of the request is to come */
-	bool has_sent_more;                    /* than the first piece */
-	bool is_endless;                       /* the reply is a WebSocket or an event stream */
+	bool is_sending;             /* more of the request is to come */
+	bool has_sent_more;          /* than the first piece */
+	bool is_endless;             /* the reply is a WebSocket or an event stream */
 	bool has_reply_ended;
 	bool was_refused; /* the instance drains, and has not begun the request */
 };
@@ -125,7 +128,8 @@ static int piece_send(struct passage *passage, const struct http_port_piece *pie
 static int body_move(struct passage *passage)
 {
 	struct http_port_piece piece = { .method = "", .client = "" };
-	int r = exchange_read_now(passage->call, passage->exchange, &piece.body, &piece.n_body);
+	int r = exchange_read_now(passage->call, passage->exchange, &piece.body,
+				  &piece.n_body);
 
 	if (r == -EAGAIN)
 		return exchange_wait(passage->call, passage->exchange);
@@ -147,11 +151,13 @@ static int body_move(struct passage *passage)
 
 static int reply_refuse(struct passage *passage)
 {
-	return cell_wrap(cell_error_slot(passage->call), CELL_INTERNAL, "the program's reply");
+	return cell_wrap(cell_error_slot(passage->call), CELL_INTERNAL,
+			 "the program's reply");
 }
 
 /* Set the headers or trailers FIELDS, but for those that the server sets itself. */
-static int fields_set(struct passage *passage, struct cell_bytes fields, const char **ret_type)
+static int fields_set(struct passage *passage, struct cell_bytes fields,
+		      const char **ret_type)
 {
 	struct exchange_header field;
 
@@ -162,7 +168,8 @@ static int fields_set(struct passage *passage, struct cell_bytes fields, const c
 					   "the program's Transfer-Encoding is not chunked");
 		if (exchange_owns_header(field.name))
 			continue;
-		if (exchange_set_header(passage->call, passage->exchange, field.name, field.value) < 0)
+		if (exchange_set_header(passage->call, passage->exchange, field.name,
+					field.value) < 0)
 			return reply_refuse(passage);
 		if (ret_type && strcmp(field.name, "content-type") == 0)
 			*ret_type = field.value;
@@ -195,8 +202,11 @@ static int reply_begin(struct passage *passage, const struct http_port_piece *pi
 		len = 0;
 	if (piece->n_trailers || has_field(headers, "trailer"))
 		len = EXCHANGE_UNKNOWN;
-	passage->is_endless = piece->status == 101 ||
-			      (len == EXCHANGE_UNKNOWN && starts_with(type, "text/event-stream"));
+	/* Events that answer a POST have an end, and their client does not ask again. */
+	passage->is_endless = len == EXCHANGE_UNKNOWN &&
+			      starts_with(type, "text/event-stream") &&
+			      strcmp(exchange->method, "GET") == 0;
+	passage->is_endless |= piece->status == 101;
 	if (passage->is_endless && !exchange->may_idle &&
 	    (r = exchange_admit_stream(passage->call, exchange)) < 0)
 		return r;
@@ -218,14 +228,16 @@ static int reply_move(struct passage *passage)
 	int r = 0;
 
 	if (!piece || passage->has_reply_ended)
-		return cell_refuse(passage->call, CELL_INTERNAL, "a piece of the reply is wrong");
+		return cell_refuse(passage->call, CELL_INTERNAL,
+				   "a piece of the reply is wrong");
 	if (!exchange_has_begun(exchange))
 		r = reply_begin(passage, piece);
 	if (r == 0 && piece->n_body)
 		r = exchange_write(passage->call, exchange, piece->body, piece->n_body);
 	if (r < 0 || !piece->is_last)
 		return r;
-	r = fields_set(passage, (struct cell_bytes){ .at = piece->trailers, .len = piece->n_trailers },
+	r = fields_set(passage,
+		       (struct cell_bytes){ .at = piece->trailers, .len = piece->n_trailers },
 		       NULL);
 	if (r < 0)
 		return r;
@@ -257,26 +269,56 @@ static int pieces_move(struct passage *passage)
 			return cell_stream_end(passage->stream, NULL);
 		} else if ((state & STREAM_LEAVING) && passage->is_endless) {
 			/* The client connects again, and then reaches another instance. */
-			exchange_end(passage->exchange);
+			exchange_abort(passage->exchange);
 			passage->has_reply_ended = true;
 			return 0;
 		} else if (passage->is_sending && (state & STREAM_WRITABLE)) {
 			r = body_move(passage);
 		} else {
-			r = cell_event_wait(passage->call, &never); /* the stream's news end it */
+			r = cell_event_wait(passage->call,
+					    &never); /* the stream's news end it */
 		}
 	}
 	return r;
 }
 
-static unsigned lane_choose(const struct passage *passage)
+/*
+ * The call for the client's own instance: that with the highest hash of both. So all doors
+ * agree, and a new or lost instance moves only its share of the clients.
+ */
+static struct cell_call *sticky_call(const struct passage *passage)
 {
 	const struct route *route = passage->visitor->route;
 	const char *client = passage->exchange->client;
+	const struct route_pin *pin = &route->port->pin;
+	const struct witness *best = NULL;
+	struct cell_call *any;
+	uint64_t most = 0;
 
-	if (route->port->is_sticky)
-		return fnv64(FNV64_BASIS, client, strlen(client)) % LANES_UNARY;
-	return route->cell->turn++ % MIN(MAX(route->cell->n_instances, LANES_STREAM), LANES_UNARY);
+	if (follow_pin(passage->door, passage->call, route, &route->port->pin, &any) < 0)
+		return passage->call;
+	for (size_t i = 0; i < pin->n_instances; i++) {
+		const struct witness *it = &pin->instances[i];
+		const char *at = strchr(it->place, '@');
+		const char *node = at ? at + 1 : passage->door->node;
+		const uint64_t hash = hash_bytes(hash_bytes(it->instance, node, strlen(node)),
+						 client, strlen(client));
+
+		if (!best || hash > most) {
+			best = it;
+			most = hash;
+		}
+	}
+	/* The list may change while the call waits. */
+	return best ? cell_to(passage->call,
+			      cell_arena_strdup(cell_arena(passage->call), best->place) ?: "",
+			      best->instance)
+		    : any;
+}
+
+static unsigned lane_choose(struct route_cell *cell)
+{
+	return cell->turn++ % MIN(MAX(cell->n_instances, LANES_STREAM), LANES_UNARY);
 }
 
 /* Whether the request can go to another instance, after its call has failed with R. */
@@ -291,20 +333,24 @@ static bool may_repeat(const struct passage *passage, int r)
 static int forward(struct passage *passage)
 {
 	struct visitor *visitor = passage->visitor;
-	const unsigned lane = lane_choose(passage);
+	const unsigned lane = lane_choose(visitor->route->cell);
 	int r = first_make(passage);
 
 	if (r < 0)
 		return r;
 	for (unsigned i = 0; i < ATTEMPTS_MAX; i++) {
+		const bool is_pinned = i == 0 && visitor->route->port->mark.is_sticky;
+		struct cell_call *call = is_pinned ? sticky_call(passage) : passage->call;
+
 		passage->was_refused = false;
-		passage->stream = route_stream_on(visitor_call(visitor, passage->call),
-						  visitor->route, lane + i);
+		passage->stream = route_stream_on(visitor_call(visitor, call), visitor->route,
+						  lane + i);
 		r = pieces_move(passage);
 		if (passage->has_reply_ended)
 			return 0;
 		if (r == 0)
-			return cell_refuse(passage->call, CELL_INTERNAL, "the reply is cut short");
+			return cell_refuse(passage->call, CELL_INTERNAL,
+					   "the reply is cut short");
 		passage->was_refused |= visitor_has_renewed(visitor, passage->call, r);
 		if (!may_repeat(passage, r))
 			break;
@@ -337,7 +383,8 @@ static void failure_answer(struct passage *passage, int r)
 	if (visitor->code)
 		exchange_refuse(call, exchange, ending_status(r), "%s", visitor->why);
 	else if (is_clients && error_is_handlers_own(call))
-		exchange_refuse(call, exchange, ending_status(r), "%s", cell_error_text(call));
+		exchange_refuse(call, exchange, ending_status(r), "%s",
+				cell_error_text(call));
 	else if (r == CELL_UNAVAILABLE || r == CELL_RESOURCE_EXHAUSTED)
 		exchange_refuse(call, exchange, 503, "the service is not available");
 	else
@@ -348,32 +395,37 @@ static void failure_answer(struct passage *passage, int r)
 static bool head_refuse(struct cell_call *call, struct exchange *exchange,
 			const struct route *route)
 {
-	const char *why = route->port->n_guards ? port_path_ambiguity(exchange->path) : NULL;
+	const char *why =
+		route->port->mark.n_guards ? port_path_ambiguity(exchange->path) : NULL;
 
 	if (why) {
 		exchange_refuse(call, exchange, 400,
 				"this service has a guard, so a path cannot have %s", why);
 		return true;
 	}
-	if (!route->has_all_paths && port_path_climbs(exchange->path)) {
-		exchange_refuse(call, exchange, 400,
-				"this service has a prefix, so a path cannot have the segment '..'");
+	if (!route->port->has_all_paths && port_path_climbs(exchange->path)) {
+		exchange_refuse(
+			call, exchange, 400,
+			"this service has a prefix, so a path cannot have the segment '..'");
 		return true;
 	}
 	for (size_t i = 0; i < exchange->n_headers; i++) {
 		if (strcmp(exchange->headers[i].name, "transfer-encoding") == 0 &&
 		    strcasecmp(exchange->headers[i].value, "chunked") != 0) {
-			exchange_refuse(call, exchange, 501, "Transfer-Encoding must be chunked");
+			exchange_refuse(call, exchange, 501,
+					"Transfer-Encoding must be chunked");
 			return true;
 		}
 	}
 	return false;
 }
 
-void port_serve(struct cell_call *call, struct visitor *visitor)
+void port_serve(struct cell_call *call, struct visitor *visitor, const struct door *door)
 {
 	struct exchange *exchange = visitor->exchange;
-	struct passage passage = { .call = call, .exchange = exchange, .visitor = visitor };
+	struct passage passage = {
+		.door = door, .call = call, .exchange = exchange, .visitor = visitor
+	};
 	struct cell_metadata metadata = { 0 };
 	int r;
 

@@ -2,7 +2,6 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
-#include <cell/internal/fd.h>
 #include <cell/internal/list.h>
 #include <cell/internal/stream_poll.h>
 #include <errno.h>
@@ -22,6 +21,12 @@ static int socket_fail(struct cell_call *call, int error)
 {
 	return cell_refuse(call, CELL_UNAVAILABLE, "the connection broke: %s",
 			   strerror(-error));
+}
+
+static void reset_at_close(int fd)
+{
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 },
+			 sizeof(struct linger));
 }
 
 static int move_from_socket(struct tunnel *tunnel, struct cell_call *call,
@@ -103,8 +108,7 @@ int tunnel_run(struct tunnel *tunnel, struct cell_call *call, struct cell_stream
 	}
 	/* A plain close would say that all bytes have come. */
 	if (r < 0 || !tunnel->has_written_all)
-		(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 },
-				 sizeof(struct linger));
+		reset_at_close(fd);
 	socket_close(&tunnel->socket);
 	return r < 0 ? r : 0;
 }
@@ -127,9 +131,16 @@ static void carry(struct cell_call *call, void *userdata)
 
 	free(userdata);
 	cell_idle_begin(call);
-	stream = listener->open(call, listener->userdata);
+	stream = listener->open(call, listener->userdata, accepted.fd);
+	if (!stream) {
+		reset_at_close(accepted.fd);
+		(void)close(accepted.fd);
+		cell_idle_end(call);
+		return;
+	}
 	r = tunnel_run(&tunnel, call, stream, accepted.fd);
-	/* The other side may still have our last bytes to write. An early end would cancel that. */
+	/* The other side may still have our last bytes to write. An early end would cancel
+	 * that. */
 	while (r == 0 && cell_stream_recv(stream))
 		continue;
 	if (r == 0 && cell_stream_end(stream, NULL) < 0 && !cell_call_is_cancelled(call))
@@ -167,21 +178,9 @@ static void on_connection(struct ev_loop *loop, ev_io *io, int)
 	}
 }
 
-int tunnel_listen(struct tunnel_listener *listener, struct cell_call *call,
-		  const struct sockaddr_in *at)
+void tunnel_adopt(struct tunnel_listener *listener, struct cell_call *call, int fd)
 {
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-
-	if (fd < 0 || bind(fd, (const struct sockaddr *)at, sizeof *at) < 0 ||
-	    listen(fd, SOMAXCONN) < 0) {
-		const int error = errno;
-
-		fd_close(&fd);
-		return cell_refuse(call, -error, "listening on port %u for %s: %s",
-				   ntohs(at->sin_port), listener->name, strerror(error));
-	}
 	listener->call = call;
 	ev_io_init(&listener->io, on_connection, fd, EV_READ);
 	ev_io_start(cell_loop_ev(call), &listener->io);
-	return 0;
 }
