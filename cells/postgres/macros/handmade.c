@@ -3,6 +3,7 @@
 
 #include "../sql/ddl_part.h"
 #include "../sql/retype.h"
+#include "labels.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/expression.h>
@@ -38,7 +39,15 @@ static int expression_fold(struct driver_provision *p, const char *expression,
 
 	if (!text)
 		return cell_refuse(p->call, -ENOMEM, "a statement");
+	r = p->is_rehearsal ? session_do(p->session, "SAVEPOINT cell_label") : 0;
+	if (r)
+		return r;
 	r = pg_do(p->call, p->session->connection, text, NULL, 0, &plan);
+	/* No stored default has a label that the type lacks. */
+	if (r && p->is_rehearsal && pg_fault_is(p->session->connection, LABEL_UNKNOWN)) {
+		*ret = "";
+		return session_do(p->session, "ROLLBACK TO cell_label");
+	}
 	if (r)
 		return r;
 	/* The row after the plan's only node has its output. */

@@ -82,6 +82,8 @@ phase='[[postgres::enum("phase")]] enum phase phase;'
 	build "$key [[postgres::default(lost)]] $phase int32_t n;" 'ask(call, &(int64_t){ 0 })'
 	./shop
 	[ "$(sql 'INSERT INTO chore (id, n) VALUES (3, 0) RETURNING phase' | head -n 1)" = lost ]
+	before='enum phase { todo, ended, lost, found };'
+	build "$key [[postgres::default(found)]] $phase int32_t n;"
 }
 
 @test "an index, a reference and a serial that the table lacks are refused" {
