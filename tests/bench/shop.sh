@@ -58,6 +58,7 @@ hash shop-load shop-peer || die "run make bench-shop"
 unset MAKEFLAGS MFLAGS MAKEOVERRIDES MAKELEVEL
 # shellcheck disable=SC1090 # what bats has
 load() { . "$1.bash"; }
+# shellcheck disable=SC2317 # the libraries call it
 bats_require_minimum_version() { :; }
 load "$here/cell"
 load "$here/go"
@@ -104,6 +105,14 @@ measure() {
 	sed "s/^/$side $1 /" figures >>"$work/results"
 }
 
+# side_end STATUS COMMAND
+# shellcheck disable=SC2317 # a trap calls it
+side_end() {
+	set +e
+	[ "$1" -eq 0 ] || echo "shop.sh: $side has ended with status $1 at: $2" >&2
+	"${kind}_stop"
+}
+
 side_run() {
 	local n
 	kind=cell
@@ -112,7 +121,7 @@ side_run() {
 	PATH=$CELL_BUILD/bin:$PATH
 	mkdir "$side"
 	cd "$side"
-	trap 'set +e; "${kind}_stop"' EXIT
+	trap 'side_end $? "$BASH_COMMAND"' EXIT
 	"${kind}_start"
 	# Each customer buys once at each server, so all that starts on demand is running.
 	buy -full -for 1ms >/dev/null
@@ -138,7 +147,14 @@ filesystem=$(findmnt -no FSTYPE -T "$data" | tail -n 1)
 
 echo "shop: data on $filesystem; $(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 : >results
+# A side that fails leaves no figures, and the others still run.
+status=0
 for side in "${sides[@]}"; do
-	(side_run)
+	set +e
+	(set -e; side_run)
+	ended=$?
+	[ $ended -eq 0 ] || { status=1; sed -i "/^$side /d" results; }
+	set -e
 done
 awk -v sides="${sides[*]}" -f "$here/report.awk" results
+exit $status
