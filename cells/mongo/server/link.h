@@ -21,7 +21,7 @@ struct link {
 	struct fault fault;     /* of the last command */
 	bool in_transaction;
 	bool reads_latest; /* that transaction */
-	bool has_failed; /* the server was out of reach, or refused the login */
+	bool has_failed;   /* the server was out of reach, or refused the login */
 
 	/* server.c's */
 	struct link *next;

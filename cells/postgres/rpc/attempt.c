@@ -189,7 +189,8 @@ static int trial_get(struct driver_txn *txn, const struct driver_view *view,
 static int trial_scan(struct driver_txn *txn, const struct driver_scan *scan,
 		      struct driver_sink *sink)
 {
-	return postgres_scan(&cell_container_of(txn, struct trial_reading, txn)->s, scan, sink);
+	return postgres_scan(&cell_container_of(txn, struct trial_reading, txn)->s, scan,
+			     sink);
 }
 
 static int trial_read(const struct committing *c, const struct query_request *query,

@@ -302,10 +302,11 @@ static int check_kept_key(struct committing *c, const struct driver_write *write
 		     !starts_with(it->told->native, "varchar")))
 			continue;
 		if (value_compare(&write->values[column], &after[at]) != 0)
-			return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
-					   "%s with %s: a trigger sets another '%s'; only an insert "
-					   "outside of a transaction can return that",
-					   view->name, driver_write_print(c->commit, write), it->name);
+			return cell_refuse(
+				c->call, CELL_FAILED_PRECONDITION,
+				"%s with %s: a trigger sets another '%s'; only an insert "
+				"outside of a transaction can return that",
+				view->name, driver_write_print(c->commit, write), it->name);
 	}
 	return 0;
 }
