@@ -273,3 +273,19 @@ assert db.cart.find_one(1) == one and db.cart.distinct('_id') == [1, 3], list(db
 	user "$renamed" mail
 	[ "$(mongo_py "print(db.user.find_one()['mail'])")" = a ]
 }
+
+@test "a nested member is not renamed under an index, nor a field under a view on a view" {
+	user() { build "struct home { $1; }; struct [[mongo::table]] user { [[mongo::key]] int32_t id; struct home home; $2; };"; }
+	town='[[mongo::renamed(from = "city")]] const char *town'
+	mail='[[mongo::renamed(from = "email")]] const char *mail'
+	mongo_py "db.user.insert_one({'_id': 1, 'email': 'a', 'home': {'city': 'Rome'}}); db.user.create_index('home.city', name='own')
+db.command('create', 'middle', viewOn='user', pipeline=[]); db.command('create', 'lower', viewOn='middle', pipeline=[])
+db.command('create', 'all', viewOn='lower', pipeline=[{'\$project': {'to': '\$email'}}])"
+	user 'const char *city' 'const char *email'
+	run ! user "$town" 'const char *email'
+	[[ $output == *"the index 'own' uses 'city' within the field 'home'"* ]]
+	run ! user 'const char *city' "$mail"
+	[[ $output == *"the view 'all' uses the field 'email'"* ]]
+	mongo_py "db.user.drop_index('own'); db.user.create_index('city'); db.all.drop()"
+	user "$town" "$mail"
+}

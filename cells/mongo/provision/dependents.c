@@ -1,6 +1,9 @@
 /* The owner's indexes, validator and views name fields, and do not follow a migration. */
 #include "collection.h"
 
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/table/nested_json.h>
 #include <cell/internal/text.h>
 
 struct search {
@@ -8,6 +11,9 @@ struct search {
 	const char *collection;
 	const struct field *field;
 	const struct field *next; /* what it is to become */
+	const char *member;       /* NULL, or the name within the field that goes */
+	const char **sources;     /* the collection, and the views that read it */
+	size_t n_sources;
 };
 
 /* PATH is the field NAME, or leads through it: "email", "$email", "user.email". */
@@ -47,8 +53,19 @@ static bool part_mentions(const bson_t *doc, const char *part, const char *name)
 	return doc_find(doc, part, &at) && mentions(&at, name);
 }
 
+static bool part_uses(const struct search *s, const bson_t *doc, const char *part)
+{
+	return part_mentions(doc, part, s->field->name) &&
+	       (!s->member || part_mentions(doc, part, s->member));
+}
+
 static int refuse(const struct search *s, const char *kind, const char *name)
 {
+	if (s->member)
+		return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
+				   "the %s '%s' uses '%s' within the field '%s' of %s, and would "
+				   "not follow it; keep that name, or change the %s first",
+				   kind, name, s->member, s->field->name, s->collection, kind);
 	if (strcmp(s->field->name, s->next->name) == 0)
 		return cell_refuse(
 			s->call, CELL_FAILED_PRECONDITION,
@@ -74,39 +91,86 @@ static int indexes_take(void *userdata, const bson_t *indexes, size_t n)
 		    strcmp(doc_text(it, "name"), "_id_") == 0)
 			continue;
 		for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-			if (part_mentions(it, parts[i], s->field->name))
+			if (part_uses(s, it, parts[i]))
 				return refuse(s, "index", doc_text(it, "name"));
 	}
 	return 0;
 }
 
-static int collections_take(void *userdata, const bson_t *entries, size_t n)
+static bool reads_source(const struct search *s, const bson_t *entry)
 {
-	const struct search *s = userdata;
-
-	for (const bson_t *it = entries; it < entries + n; it++) {
-		const char *name = doc_text(it, "name");
-
-		if (strcmp(name, s->collection) == 0 &&
-		    part_mentions(it, "options.validator", s->field->name))
-			return refuse(s, "validator", name);
-		if (part_mentions(it, "options.pipeline", s->field->name) &&
-		    (strcmp(doc_text(it, "options.viewOn"), s->collection) == 0 ||
-		     part_mentions(it, "options.pipeline", s->collection)))
-			return refuse(s, "view", name);
-	}
-	return 0;
+	for (size_t i = 0; i < s->n_sources; i++)
+		if (strcmp(doc_text(entry, "options.viewOn"), s->sources[i]) == 0 ||
+		    part_mentions(entry, "options.pipeline", s->sources[i]))
+			return true;
+	return false;
 }
 
-static int field_check(struct link *link, struct search *s)
+static int source_add(struct search *s, const char *name)
 {
-	int r = link_each(link, LINK_PLAIN, BCON_NEW("listIndexes", BCON_UTF8(s->collection)),
-			  indexes_take, s);
+	const char *copy = cell_arena_strdup(cell_arena(s->call), name);
+
+	if (!copy)
+		return no_memory(cell_error_slot(s->call), "a view");
+	return cell_append(s->call, s->n_sources, s->sources, copy);
+}
+
+static int collections_take(void *userdata, const bson_t *entries, size_t n)
+{
+	struct search *s = userdata;
+	int r = 0;
+
+	for (const bson_t *it = entries; !r && it < entries + n; it++) {
+		const char *name = doc_text(it, "name");
+
+		if (strcmp(name, s->collection) == 0 && part_uses(s, it, "options.validator"))
+			return refuse(s, "validator", name);
+		if (strings_have(s->sources, s->n_sources, name) || !reads_source(s, it))
+			continue;
+		/* The view below it may have given the outer field another name. */
+		if (part_mentions(it, "options.pipeline", s->member ?: s->field->name))
+			return refuse(s, "view", name);
+		r = source_add(s, name);
+	}
+	return r;
+}
+
+static int field_check(struct link *link, struct search s)
+{
+	int r = link_each(link, LINK_PLAIN, BCON_NEW("listIndexes", BCON_UTF8(s.collection)),
+			  indexes_take, &s);
 
 	if (r && link->fault.code != FAULT_NAMESPACE_NOT_FOUND)
 		return r;
-	return link_each(link, LINK_PLAIN, BCON_NEW("listCollections", BCON_INT32(1)),
-			 collections_take, s);
+	r = source_add(&s, s.collection);
+	/* A view may be listed before the one that it reads. */
+	for (size_t n_known = 0; !r && n_known < s.n_sources;) {
+		n_known = s.n_sources;
+		r = link_each(link, LINK_PLAIN, BCON_NEW("listCollections", BCON_INT32(1)),
+			      collections_take, &s);
+	}
+	return r;
+}
+
+/* Check each member below WAS that has another name below IS. */
+static int members_check(struct link *link, struct search s, const struct cell_nested *was,
+			 const struct cell_nested *is)
+{
+	int r = 0;
+
+	for (const struct cell_nested *it = was + 1; !r && it < nested_next(was);
+	     it = nested_next(it)) {
+		const struct cell_nested *next = nested_find(is, it->name);
+
+		if (!next || !it->kind)
+			continue;
+		s.member = it->name;
+		if (strcmp(it->name, next->name) != 0)
+			r = field_check(link, s);
+		if (!r)
+			r = members_check(link, s, it, next);
+	}
+	return r;
 }
 
 int dependents_check(struct link *link, const struct layout *from, const struct layout *to)
@@ -125,7 +189,9 @@ int dependents_check(struct link *link, const struct layout *from, const struct 
 		/* Equal values differ once they are sealed. */
 		if (strcmp(s.field->name, s.next->name) != 0 ||
 		    (s.next->form == FORM_SEALED && s.field->form != FORM_SEALED))
-			r = field_check(link, &s);
+			r = field_check(link, s);
+		else if (s.field->form == FORM_NESTED && s.next->form == FORM_NESTED)
+			r = members_check(link, s, s.field->shape, s.next->shape);
 	}
 	return r;
 }
