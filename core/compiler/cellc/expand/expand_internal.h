@@ -60,6 +60,7 @@ struct expansion_origin {
 	struct cell_arena *arena;
 	const struct lock_state *states; /* that were read */
 	size_t n_states;
+	struct providers providers; /* with the locks as they were; none if from the cache */
 };
 
 struct work {

@@ -148,6 +148,7 @@ static void set_origin(struct work *w, struct expansion *e)
 	origin->unit = *w->unit;
 	origin->project = *w->project;
 	origin->arena = w->arena;
+	origin->providers = w->providers;
 	for (size_t i = 0; i < w->n_items; i++)
 		for (size_t k = 0; k < w->items[i].n_states; k++)
 			*must_add(w->arena, states, origin->n_states) = w->items[i].now[k];

@@ -2,6 +2,7 @@
 
 #include "owners.h"
 #include "references.h"
+#include "save.h"
 #include "session.h"
 
 #include <cell/cell.h>
@@ -246,6 +247,10 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 			diag_say(diag, SEVERITY_ERROR, &e->sites[0].at,
 				 e->sites[0].ns, "provisioning was refused: %s",
 				 cell_status_name(r));
+		/* After other failures, the change may have been made. */
+		if (r == CELL_FAILED_PRECONDITION || r == CELL_INVALID_ARGUMENT)
+			save_undo(&e->origin->project, &e->origin->providers,
+				  e->origin->arena, diag);
 	}
 	if (r == 0 && diag_errors(diag) == before && !e->origin->project.locked &&
 	    !e->is_degraded && has_changed(e->origin, &done)) {

@@ -347,3 +347,61 @@ int save_all(const struct save *save, struct cell_arena *arena, struct diag *dia
 		diag_say(diag, SEVERITY_ERROR, NULL, NULL, "%s", err.text);
 	return r < 0 ? -EINVAL : 0;
 }
+
+/* ---- undoing ---- */
+
+/* Add to LOCK what OLD keeps about DECLARATION in FILE. */
+static void kept_restore(struct lock *lock, const struct lock *old, const char *file,
+			 const char *declaration, struct cell_arena *arena)
+{
+	lock_forget(lock, file, declaration);
+	for (const struct lock_kept *it = old->kept; it < old->kept + old->n_kept; it++)
+		if (strcmp(it->file, file) == 0 && strcmp(it->declaration, declaration) == 0)
+			*must_add(arena, lock->kept, lock->n_kept) = *it;
+}
+
+/* The uses go too, since only a new answer brings its numbers. */
+static int lock_undo(const struct provider *provider, struct cell_arena *arena,
+		     struct cell_error *err)
+{
+	struct lock lock;
+	const char *text;
+	char *current;
+	size_t len;
+	int r = fs_read_text(provider->lock_path, FILE_MAX, arena, &current, &len, err)
+			?: lock_parse(&lock, provider->ns, current, len, provider->lock_name,
+				      arena, err);
+
+	if (r < 0)
+		return r;
+	lock = lock_copy(&lock, arena);
+	for (size_t i = 0; i < provider->n_kept; i++) {
+		const struct provider_kept *it = &provider->kept[i];
+
+		kept_restore(&lock, &provider->lock, it->file, it->declaration, arena);
+		if (it->from.file)
+			kept_restore(&lock, &provider->lock, it->from.file,
+				     it->from.declaration, arena);
+	}
+	lock_trim_states(&lock, arena);
+	text = lock_text(&lock, arena);
+	return fs_write(provider->lock_path, text, strlen(text), err);
+}
+
+void save_undo(const struct project *project, const struct providers *providers,
+	       struct cell_arena *arena, struct diag *diag)
+{
+	struct cell_error err = { .code = 0 };
+	int fd, r;
+
+	if (project->looks_only || project->locked || !providers->n)
+		return;
+	fd = r = fs_lock(project->folder, &err);
+	for (size_t i = 0; r >= 0 && i < providers->n; i++)
+		if (providers->list[i].n_kept)
+			r = lock_undo(&providers->list[i], arena, &err);
+	if (fd >= 0)
+		(void)close(fd);
+	if (r < 0)
+		diag_say(diag, SEVERITY_ERROR, NULL, NULL, "%s", err.text);
+}

@@ -31,3 +31,10 @@ struct save {
 
 /* Returns 0, or -EINVAL after reporting errors. */
 int save_all(const struct save *save, struct cell_arena *arena, struct diag *diag);
+
+/*
+ * The database has refused the declarations that save_all() has saved for PROVIDERS. Give them
+ * their earlier numbers again, so that a member which never existed leaves no trace.
+ */
+void save_undo(const struct project *project, const struct providers *providers,
+	       struct cell_arena *arena, struct diag *diag);
