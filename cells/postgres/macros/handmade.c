@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/personal.h>
 #include <cell/internal/table/rules.h>
 
 int handmade_ask(struct driver_provision *p, const char *text, const char *const args[3],
@@ -180,6 +181,40 @@ static int column_check(struct driver_provision *p, const char *text, size_t i,
 		strbuf_text(&remedy) ?: "");
 }
 
+/*
+ * The server does not know which columns a function's body or a trigger's arguments name. So
+ * this looks for the word $2 in the table's triggers, and in functions that name the table $3.
+ */
+static const char mentions_sql[] =
+	"WITH RECURSIVE t (id) AS (SELECT $1::text::regclass::oid UNION "
+	"SELECT inhrelid FROM pg_inherits JOIN t ON inhparent = t.id), "
+	"f AS (SELECT oid, prosrc, prosrc ~* ('\\m' || $2 || '\\M') AND prolang NOT IN "
+	"(SELECT oid FROM pg_language WHERE lanname IN ('c', 'internal')) AS names FROM pg_proc "
+	"WHERE pronamespace <> 'cell'::regnamespace) "
+	"SELECT format('trigger %I', tgname) FROM pg_trigger JOIN t ON tgrelid = t.id "
+	"JOIN f ON f.oid = tgfoid WHERE NOT tgisinternal AND (names OR "
+	"$2 = ANY (string_to_array(encode(tgargs, 'escape'), '\\000'))) "
+	"UNION SELECT 'function ' || oid::regprocedure FROM f WHERE oid >= 16384 AND names "
+	"AND prosrc ~* ('\\m' || $3 || '\\M') AND NOT EXISTS (SELECT FROM pg_depend "
+	"WHERE (classid, objid, deptype) = ('pg_proc'::regclass, f.oid, 'e')) ORDER BY 1";
+
+/* Refuse the CHANGE of column I of BEFORE, if a trigger or a function names it as text. */
+static int mentions_check(struct driver_provision *p, size_t i, const char *change)
+{
+	const char *name = p->before->columns[i].told->name;
+	const struct pg_result *found;
+	int r = handmade_ask(p, mentions_sql,
+			     (const char *[]){ name, p->after->told->name, "" }, &found);
+
+	if (r || !pg_rows(found))
+		return r;
+	return driver_provision_refuse(
+		p, "", "table",
+		"%s '%s' could break the %s, which names it as text; drop that first, and "
+		"make it again after this change",
+		change, name, pg_text(found, 0, 0));
+}
+
 /* Whether column I of BEFORE goes now, or after the rollout of DECLARED. */
 static bool column_goes(const struct migration *m, const struct schema *declared, size_t i)
 {
@@ -220,17 +255,52 @@ static int retype_check(struct driver_provision *p, const struct migration *m,
 	return column_check(p, retype_sql, (size_t)step->before, "");
 }
 
+/* The word for STEP, if SQL that names its column may fail or mean another thing; or NULL. */
+static const char *breaking_change(const struct migration *m,
+				   const struct migration_step *step,
+				   struct cell_arena *arena)
+{
+	const struct table_column *before, *after;
+	enum retype how;
+
+	if (step->kind == MIGRATION_RENAME_COLUMN)
+		return "renaming";
+	if (step->kind != MIGRATION_SET_ENCRYPTED && step->kind != MIGRATION_RETYPE_COLUMN)
+		return NULL;
+	before = ddl_before(m, step)->told;
+	after = ddl_after(m, step)->told;
+	if (step->kind == MIGRATION_SET_ENCRYPTED)
+		return after->encrypted ? "encrypting" : "decrypting";
+	how = retype_of(before, after);
+	if (retype_keeps_type(before, after, arena) || how == RETYPE_ALWAYS ||
+	    how == RETYPE_LENGTH || how == RETYPE_RANGE)
+		return NULL;
+	return "changing the type of";
+}
+
 static int step_check(struct driver_provision *p, const struct migration *m,
 		      const struct migration_step *step)
 {
-	int r = 0;
+	const char *change = breaking_change(m, step, cell_arena(p->call));
+	int r = change ? mentions_check(p, (size_t)step->before, change) : 0;
 
-	if (step->kind == MIGRATION_RETYPE_COLUMN)
+	if (!r && step->kind == MIGRATION_RETYPE_COLUMN)
 		r = retype_check(p, m, step);
 	for (size_t i = 0; !r && i < m->before->n_columns; i++)
 		if (is_made_anew(m, step, i))
 			r = column_check(p, dependents_sql, i, "");
 	return r;
+}
+
+/* Personal data moves to other columns, and leaves column I of BEFORE empty. */
+static int personal_check(struct driver_provision *p, const struct migration *m, size_t i)
+{
+	const char *name = m->before->columns[i].told->name;
+
+	if (!p->is_adopted || !personal_is_member(m->after->told, name) ||
+	    personal_is_member(m->before->told, name))
+		return 0;
+	return column_check(p, dependents_sql, i, "") ?: mentions_check(p, i, "sealing");
 }
 
 int handmade_check(struct driver_provision *p, const struct migration *m)
@@ -245,7 +315,10 @@ int handmade_check(struct driver_provision *p, const struct migration *m)
 			ddl_put_name(&going, m->before->columns[i].told->name);
 	for (size_t i = 0; !r && i < m->before->n_columns; i++)
 		if (column_goes(m, declared, i))
-			r = column_check(p, dependents_sql, i, strbuf_text(&going));
+			r = column_check(p, dependents_sql, i, strbuf_text(&going))
+				    ?: mentions_check(p, i, "dropping");
+	for (size_t i = 0; !r && i < m->before->n_columns; i++)
+		r = personal_check(p, m, i);
 	for (size_t i = 0; !r && i < m->n_steps; i++)
 		r = step_check(p, m, &m->steps[i]);
 	return r;

@@ -8,6 +8,7 @@
 #include "../file/rows.h"
 #include "../sql/ddl.h"
 #include "adopt.h"
+#include "dependents.h"
 #include "indexes.h"
 
 #include <cell/internal/driver/provision.h>
@@ -135,6 +136,9 @@ static int copy(struct db *db, struct table_work *work)
 			db->env.err, CELL_FAILED_PRECONDITION,
 			"this change could break the index or trigger '%s'; rename and drop columns in a build of their own",
 			db_text_of(others.rows[0][1]));
+	r = dependents_check(db, work, true);
+	if (r)
+		return r;
 	r = db_run(db, ddl_table(work->to->schema, COPY, db->env.arena), DB_NO_ARGS, NULL)
 		?: convert_into(db, work, COPY) ?: copy_install(db, work->to);
 	for (size_t i = 0; !r && i < others.n; i++)
@@ -210,7 +214,7 @@ static int columns_change(struct db *db, struct table_work *work)
 {
 	const struct migration *migration = work->migration;
 	bool is_foreign = work->to->is_adopted;
-	int r = 0;
+	int r;
 
 	for (size_t i = 0; i < migration->n_steps; i++) {
 		if (!needs_copy(work, &migration->steps[i]))
@@ -223,6 +227,7 @@ static int columns_change(struct db *db, struct table_work *work)
 			"'%s' needs a new value in each row, and a build does not rewrite the adopted table %s",
 			work->member, work->to->name);
 	}
+	r = dependents_check(db, work, false);
 	for (size_t i = 0; !r && i < migration->n_steps; i++)
 		r = alter(db, work, &migration->steps[i], &is_foreign);
 	if (r || !is_foreign)

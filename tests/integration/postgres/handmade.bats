@@ -337,3 +337,45 @@ key='[[postgres::key]] int32_t id;'
 	cell -q db put postgres:shop/bill id=9 at=2001-02-09T00:00:00Z
 	[ "$(may)" = 'dump bill_2001_01, dump bill_2001_02' ]
 }
+
+@test "a column does not change under a trigger or a function that names it as text" {
+	sql "CREATE TABLE bill (id int PRIMARY KEY, n int NOT NULL, note text NOT NULL, words tsvector);
+		CREATE FUNCTION tidy() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.Note := trim(NEW.Note) || NEW.n; RETURN NEW; END';
+		CREATE TRIGGER tidy BEFORE INSERT ON bill FOR EACH ROW EXECUTE FUNCTION tidy()"
+	build "$key int32_t n; const char *note;"
+	key="$key int64_t n;" renamed='[[postgres::renamed(from = "note")]] const char *memo;'
+	build "$key const char *note;"
+	run ! build "$key $renamed"
+	[[ $output == *"renaming 'note' could break the trigger tidy"* ]]
+	run ! build "$key" ', postgres::dropped("note")'
+	[[ $output == *"dropping 'note' could break the trigger tidy"* ]]
+	run ! build "$key [[postgres::encrypted]] const char *note;"
+	[[ $output == *"encrypting 'note' could break the trigger tidy"* ]]
+	run ! build "$key size_t n_note; const uint8_t *note;"
+	[[ $output == *"changing the type of 'note' could break the trigger tidy"* ]]
+
+	sql "DROP TRIGGER tidy ON bill; CREATE TRIGGER words BEFORE INSERT ON bill FOR EACH ROW
+		EXECUTE FUNCTION tsvector_update_trigger(words, 'pg_catalog.simple', note)"
+	run ! build "$key $renamed"
+	[[ $output == *'the trigger words'* ]]
+	sql "DROP TRIGGER words ON bill; CREATE FUNCTION notes() RETURNS text LANGUAGE sql AS 'SELECT max(note) FROM bill'"
+	run ! build "$key $renamed"
+	[[ $output == *'the function notes()'* ]]
+
+	# These follow a new name, and stand against the other changes.
+	sql "DROP FUNCTION notes; CREATE VIEW notes AS SELECT note FROM bill; CREATE POLICY own ON bill USING (note <> '');
+		CREATE INDEX low ON bill (lower(note)); ALTER TABLE bill ADD CONSTRAINT short CHECK (length(note) < 9)"
+	run ! build "$key [[postgres::encrypted]] const char *note;"
+	[[ $output == *'constraint short'*'index low'*'policy own'*'view notes'* ]]
+	run ! build "$key" ', postgres::dropped("note")'
+	[[ $output == *'policy own'*'view notes'* ]]
+	build "$key $renamed"
+	[[ $(rules) == *'lower(memo)'*'length(memo)'* ]]
+}
+
+@test "a column of an adopted table does not become personal under the owner's index" {
+	sql 'CREATE TABLE bill (id int PRIMARY KEY, mail text NOT NULL); CREATE UNIQUE INDEX low ON bill (lower(mail))'
+	build "$key const char *mail;"
+	run ! build "$key [[security::pii]] const char *mail;" ', security::subject(id)'
+	[[ $output == *"'mail' would remove index low"* ]]
+}
