@@ -154,7 +154,8 @@ static const char facts_text[] =
 	"a.attcollation = 0 OR " SORTS_BY_BYTES ", "
 	"t.typtype = 'e' OR t.typname = 'citext', e.oid, t.typarray, a.attidentity = 'a', "
 	"format_type(b.oid, b.typmod), coalesce(e.typtype, t.typtype) = 'b', b.typmod, "
-	"scale(0::money::numeric) "
+	"scale(0::money::numeric), substring(1111111111::money::text FROM '1([.,])1'), "
+	"length(substring(1111111111::money::text FROM '(1+)[^1]*$')) "
 	"FROM pg_catalog.pg_attribute a "
 	"CROSS JOIN LATERAL (WITH RECURSIVE d (oid, typmod, depth) AS ("
 	"SELECT a.atttypid, a.atttypmod, 0 UNION ALL "
@@ -208,7 +209,11 @@ int catalog_facts(struct cell_call *call, struct pg_session *session, const char
 		fact->type.name = cell_arena_strdup(cell_arena(call), pg_text(result, i, 2));
 		fact->type.base = cell_arena_strdup(cell_arena(call), pg_text(result, i, 11));
 		fact->type.modifier = (int32_t)pg_integer(result, i, 13);
-		fact->type.money_digits = (uint8_t)pg_integer(result, i, 14);
+		fact->type.money = (struct money_format){
+			.digits = (uint8_t)pg_integer(result, i, 14),
+			.separator = *pg_text(result, i, 15),
+			.group = (uint8_t)pg_integer(result, i, 16),
+		};
 		fact->is_nullable = pg_integer(result, i, 3);
 		fact->has_default = pg_integer(result, i, 4);
 		fact->is_generated = pg_integer(result, i, 5);

@@ -97,6 +97,14 @@ static const char references_sql[] = TABLE_SQL
 	"JOIN pg_attribute b ON b.attrelid = r.oid AND k.confkey = ARRAY[b.attnum] "
 	"WHERE k.confdeltype <> 'd'";
 
+static bool is_local_time(struct driver_session *s, const struct external_column *column)
+{
+	const struct type *type = &((const struct fact *)column->own)->type;
+
+	return type->codec == TYPE_TIMESTAMP && !strstr(type_base(type), " with time zone") &&
+	       !pg_zone_is_utc(s->connection) && !strcasestr(column->default_text, "'utc'");
+}
+
 static int defaults_read(struct driver_session *s, const struct external_table *table,
 			 struct external_column *columns)
 {
@@ -114,6 +122,7 @@ static int defaults_read(struct driver_session *s, const struct external_table *
 			columns[i].default_text = text_keep(s, result, row, 2);
 			if (!columns[i].default_text)
 				return memory_refuse(s, table);
+			columns[i].is_local_time = is_local_time(s, &columns[i]);
 		}
 	}
 	return r;

@@ -43,6 +43,13 @@ enum type_codec {
 	TYPE_VOID
 };
 
+/* How the server reads money, by its lc_monetary. */
+struct money_format {
+	uint8_t digits; /* of the fraction */
+	char separator; /* of the thousands, if that is a point or a comma; else 0 */
+	uint8_t group;  /* the digits behind each separator */
+};
+
 struct type {
 	uint32_t oid;   /* of the type itself, or of the elements of an array */
 	uint32_t array; /* of the array of it */
@@ -52,7 +59,7 @@ struct type {
 	const char *base; /* the same behind domains; NULL = NAME */
 	int32_t modifier; /* of a table's column: its length or digits, in the server's form
 			   */
-	uint8_t money_digits; /* of a table's column: the fraction of the server's currency */
+	struct money_format money; /* of a table's column */
 };
 
 #define JSON_TYPE_OID 114

@@ -3,6 +3,7 @@
 #include "types.h"
 
 #include <cell/internal/table/value_decimal.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -39,28 +40,58 @@ static bool loses_spaces(const struct type *type, const struct value *value)
 	return n_characters > (size_t)length;
 }
 
-static bool money_rounds(const struct type *type, const struct value *value)
+/* Whether the server keeps the meaning of the point or comma at MARK. */
+static bool money_mark_is_kept(const struct money_format *format, const uint8_t *mark,
+			       const uint8_t *end)
 {
-	const uint8_t *point = value->len ? memchr(value->bytes, '.', value->len) : NULL;
-	char numeric[sizeof "numeric(19,255)"];
+	size_t n = 0, n_significant = 0;
 
-	if (!point || (strcmp(type_base(type), "money") != 0 &&
-		       strcmp(type_base(type), "money[]") != 0))
-		return false;
-	/* In some locales a point parts the thousands: 1.234,56. */
-	if (*value->bytes != '{' &&
-	    memchr(point, ',', (size_t)(value->bytes + value->len - point)))
-		return false;
-	(void)snprintf(numeric, sizeof numeric, "numeric(19,%u)", type->money_digits);
-	return type_name_rounds(numeric, value->bytes, value->len);
+	while (mark + 1 + n < end && isdigit(mark[1 + n]))
+		if (mark[++n] != '0')
+			n_significant = n;
+	if (*mark != format->separator)
+		return n_significant <= format->digits;
+	/* The server skips a separator anywhere, so it would read 1,5 as 15. */
+	if (n != format->group)
+		return n == 0;
+	/* A program that writes 1.239 means a fraction. The server writes 1.239,00. */
+	return *mark == ',' || !format->digits ||
+	       (mark + 1 + n < end && (mark[1 + n] == '.' || mark[1 + n] == ','));
+}
+
+static int money_check(const struct type *type, const struct table_column *column,
+		       const struct value *value, struct cell_error *err)
+{
+	const bool is_array = value->len && *value->bytes == '{';
+	bool is_quoted = false;
+
+	for (size_t i = 0; i < value->len; i++) {
+		const uint8_t *at = value->bytes + i, before = i ? at[-1] : ' ';
+
+		is_quoted ^= *at == '"';
+		if (*at != '.' && *at != ',')
+			continue;
+		if (*at == ',' && is_array && !is_quoted && before != '\\')
+			continue;
+		/* It ends the name of a currency: Bs.12,50. */
+		if (*at == '.' && (isalpha(before) || before == '/'))
+			continue;
+		if (!money_mark_is_kept(&type->money, at, value->bytes + value->len))
+			return cell_fail(err, CELL_OUT_OF_RANGE,
+					 "%.60s: the server would round or misread this money; "
+					 "give it %u digits behind the decimal mark of lc_monetary",
+					 column->name, type->money.digits);
+	}
+	return 0;
 }
 
 static int text_check(const struct type *type, const struct table_column *column,
 		      const struct value *value, struct cell_error *err)
 {
+	if (strcmp(type_base(type), "money") == 0 || strcmp(type_base(type), "money[]") == 0)
+		return money_check(type, column, value, err);
 	if ((type->codec == TYPE_AS_TEXT || type->codec == TYPE_NUMERIC) &&
-	    (type_name_rounds(type_base(type), value->bytes, value->len) ||
-	     money_rounds(type, value)))
+	    type_name_rounds(type_base(type), value->bytes, value->len))
 		return cell_fail(err, CELL_OUT_OF_RANGE,
 				 "%.60s: a fraction does not fit %.60s; round it first",
 				 column->name, type_base(type));

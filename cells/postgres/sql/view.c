@@ -94,7 +94,7 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 	types[i] = fact->type;
 	(void)type_as_text(declared, &fact->type, &types[i]);
 	types[i].modifier = fact->type.modifier;
-	types[i].money_digits = fact->type.money_digits;
+	types[i].money = fact->type.money;
 	types[i].name = cell_arena_strdup(&view->arena, fact->type.name);
 	types[i].base = cell_arena_strdup(&view->arena, type_base(&fact->type));
 	if (!types[i].name || !types[i].base)

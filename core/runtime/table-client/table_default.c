@@ -67,6 +67,8 @@ int table_defaults_fetch(struct cell_call *call, const struct cell_table *table,
 		if (!is_wanted(it, only, row))
 			continue;
 		memcpy((uint8_t *)row + it->offset, defaults + it->offset, it->size);
+		if (it->count_offset != UINT32_MAX)
+			*column_count_in(it, row) = column_count(it, defaults);
 		if (it->has_offset != UINT32_MAX)
 			((uint8_t *)row)[it->has_offset] = defaults[it->has_offset];
 	}

@@ -78,10 +78,26 @@ static bool fields_copy(struct strbuf *out, struct cell_bytes row, uint32_t from
 	return out->len > len;
 }
 
+static bool is_in_key(const struct cell_table *table, size_t i)
+{
+	for (size_t k = 0; k < table->keys[0].n; k++)
+		if (table->keys[0].columns[k] == i)
+			return true;
+	return false;
+}
+
 static bool has_default(const struct cell_column *column)
 {
 	return column->fallback ||
 	       column->flags & (CELL_COLUMN_SERIAL | CELL_COLUMN_NOW | CELL_COLUMN_UUID);
+}
+
+/* The engine gives a column the database's default. But a write must know its key. */
+static bool computes_default(const struct cell_table *table, size_t i)
+{
+	if (column_has_database_default(&table->columns[i]))
+		return is_in_key(table, i);
+	return has_default(&table->columns[i]);
 }
 
 static int default_put(struct exec *exec, const struct cell_column *column,
@@ -135,31 +151,30 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 {
 	const struct cell_column *column = &exec->table->columns[i];
 	const bool inserts = action->kind == TABLE_WRITE_KIND_INSERT;
+	const bool is_list = column->flags & CELL_COLUMN_REPEATED;
 
 	if (action->results[i] &&
 	    fields_copy(out, result, action->results[i], column->number))
 		return 0;
 	if (!inserts && !action->results[i])
 		return 0;
-	/* As in the database's own SQL, a given NULL does not ask for its default. */
-	if (inserts && action->results[i] && !action->is_default[i] &&
-	    column_has_database_default(column) && column->has_offset != UINT32_MAX)
-		return 0;
-	if ((inserts || action->is_default[i]) && has_default(column))
+	if ((inserts || action->is_default[i]) && computes_default(exec->table, i))
 		return default_put(exec, column, out);
-	if (action->is_default[i] || !action->results[i]) {
+	/* A member without has_x cannot say NULL, so it gets the default instead of a zero. */
+	if (action->is_default[i] || !action->results[i] ||
+	    (inserts && column_has_database_default(column) && !is_list &&
+	     column->has_offset == UINT32_MAX)) {
 		if (!inserts)
 			table_patch_put_null(out, column->number);
 		return default_leave(exec, column, out);
 	}
-	if (column->flags & CELL_COLUMN_REPEATED &&
-	    row_has_flag(result, WRITE_FLAG_NULL_LIST, action->results[i]))
+	if (is_list && row_has_flag(result, WRITE_FLAG_NULL_LIST, action->results[i]))
 		flag_put(out, WRITE_FLAG_NULL_LIST, column->number);
 	if (inserts)
 		return 0;
 	/* The query refuses that for an UPDATE. But these results are NULL for new rows. */
-	if (action == &exec->update && column->has_offset == UINT32_MAX &&
-	    !(column->flags & CELL_COLUMN_REPEATED) && column->kind != CELL_COLUMN_NESTED)
+	if (action == &exec->update && column->has_offset == UINT32_MAX && !is_list &&
+	    column->kind != CELL_COLUMN_NESTED)
 		return call_refuse(exec->call, CELL_FAILED_PRECONDITION,
 				   "%s.%s may not be NULL", exec->table->name, column->name);
 	table_patch_put_null(out, column->number);
@@ -384,7 +399,8 @@ static int action_describe(struct exec *exec, struct action *action,
 		action->is_default[i] = **at & RESULT_IS_DEFAULT;
 		/* It may be NULL. No struct is filled, so any offset will do. */
 		if (action == &exec->update || action->is_default[i] ||
-		    (action->kind == TABLE_WRITE_KIND_INSERT && has_default(result)))
+		    (action->kind == TABLE_WRITE_KIND_INSERT && has_default(result) &&
+		     !(result->flags & CELL_COLUMN_REPEATED)))
 			result->has_offset = 0;
 		/* The INSERT may have a result of the same name. */
 		if (action == &exec->update)

@@ -190,6 +190,7 @@ static uint64_t number_wants(const struct cell_table *table, const void *row)
 	for (size_t i = 0; i < table->n_columns && i < 64; i++)
 		if (table->columns[i].flags & CELL_COLUMN_SERIAL &&
 		    table->columns[i].has_offset == UINT32_MAX &&
+		    table->columns[i].count_offset == UINT32_MAX &&
 		    number_is_zero(&table->columns[i], row))
 			wants |= UINT64_C(1) << i;
 	return wants;

@@ -135,14 +135,16 @@ static int read_default(struct read *read, struct read_column *c)
 	const struct macro_value *value = at ? cell_macro_next(at, NULL, NULL) : NULL;
 	struct cell_error err = { .code = 0 };
 	const char *text, *function;
+	bool asks_database;
 
 	if (!value)
 		return 0;
 	text = read_literal(read, value);
 	function = function_of(value, text, c);
 	c->column.fallback = function ? function : text;
-	if (c->column.repeated || c->column.type == TABLE_COLUMN_TYPE_MESSAGE ||
-	    c->member.kind == CELL_MEMBER_BYTES || c->shape)
+	asks_database = function && strcmp(function, FALLBACK_DATABASE) == 0;
+	if (c->column.type == TABLE_COLUMN_TYPE_MESSAGE || c->shape ||
+	    (!asks_database && (c->column.repeated || c->member.kind == CELL_MEMBER_BYTES)))
 		return default_wrong(
 			read, at, value, c, "can have no default",
 			"only numbers, enums, bool, text and bytes of a fixed length can "
@@ -152,7 +154,7 @@ static int read_default(struct read *read, struct read_column *c)
 			read, at, value, c, "has NULL as its default",
 			"leave the default out: a member with 'has_x' before it defaults to "
 			"NULL");
-	if (function && strcmp(function, FALLBACK_DATABASE) == 0) {
+	if (asks_database) {
 		if (read->external)
 			return 0;
 		return default_wrong(read, at, value, c, "is not in an external table",

@@ -288,3 +288,48 @@ remove() {
 	run -0 cellc $flags -c own.c
 	[[ $output == *"never had a member 'photo'"* ]]
 }
+
+@test "a build refuses a float, and warns of a key that the file would number" {
+	sql 'CREATE TABLE spot (id INTEGER PRIMARY KEY, x REAL NOT NULL, box TEXT NOT NULL)'
+	spot() { more="struct box { $2 side; }; struct [[sqlite::table(external = true)]] spot {
+		[[sqlite::key]] int64_t id; $1 x; struct box box; };" view "$all"; }
+	run ! spot float double
+	[[ $output == *"the float 'x' would round"* ]]
+	run ! spot double float
+	[[ $output == *"the float 'side' would round"* ]]
+	run -0 spot double double
+	[[ $output == *"without 'id'"*'add sqlite::default(database())'* ]]
+}
+
+@test "an adopted table loses no column that a trigger names" {
+	own() {
+		echo "#include <cell/cell.h>
+			struct [[sqlite::table ${2:-}]] client { [[sqlite::key]] int64_t id; const char *name; $1 };" >own.c
+		cellc $flags -c own.c
+	}
+	sql "CREATE TRIGGER seen AFTER UPDATE OF joined ON client BEGIN INSERT INTO keyless VALUES (1); END"
+	own 'bool has_joined; const char *joined;'
+	own 'bool has_since; [[sqlite::renamed(from = "joined")]] const char *since;'
+	[[ $(sql .schema) == *'UPDATE OF "since"'* ]]
+	run ! own '' ', sqlite::dropped("since")'
+	[[ $output == *"column 'since' could break the trigger 'seen'"* ]]
+	sql "DROP TRIGGER seen; CREATE TRIGGER wipe AFTER INSERT ON keyless BEGIN UPDATE client SET since = NULL; END"
+	run ! own '' ', sqlite::dropped("since")'
+	[[ $output == *"the trigger 'wipe'"* ]]
+	sql 'DROP TRIGGER wipe'
+	own '' ', sqlite::dropped("since")'
+}
+
+@test "a member that the database has refused leaves no number in the locks" {
+	own() {
+		echo "#include <cell/cell.h>
+			struct [[cell::message, sqlite::table]] client { [[sqlite::key]] int64_t id; const char *name; $1 };" >own.c
+		cellc $flags -c own.c
+	}
+	own ''
+	run ! own 'int32_t wrong;'
+	[[ $output == *"'wrong'"* ]]
+	run ! grep wrong .cell/*.schema.lock
+	own 'bool has_stars; int32_t stars;'
+	grep -q 'field stars.*3' .cell/cell.schema.lock
+}

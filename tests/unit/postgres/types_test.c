@@ -230,3 +230,31 @@ TEST(each_column_has_a_member_that_views_it)
 		ck_assert_str_eq(viewer.attribute, all[i].attribute);
 	}
 }
+
+TEST(money_keeps_its_meaning_with_a_decimal_comma)
+{
+	static const struct {
+		const char *text;
+		int status;
+	} all[] = {
+		{ "1,23", 0 },
+		{ "1.239.000,50 €", 0 },
+		{ "{\"1,50 €\",2,345}", 0 },
+		{ "1,239", CELL_OUT_OF_RANGE },
+		{ "1.5", CELL_OUT_OF_RANGE },
+		{ "1.239", CELL_OUT_OF_RANGE },
+		{ "{\"1,239\"}", CELL_OUT_OF_RANGE },
+	};
+	const struct table_column column = column_of(TABLE_COLUMN_TYPE_TEXT, "money");
+	const struct type type = { .codec = TYPE_AS_TEXT,
+				   .name = "money",
+				   .money = { .digits = 2, .separator = '.', .group = 3 } };
+
+	for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+		const struct value value = { .kind = VALUE_TEXT,
+					     .bytes = (const uint8_t *)all[i].text,
+					     .len = strlen(all[i].text) };
+
+		ck_assert_int_eq(type_check_stored(&type, &column, &value, &err), all[i].status);
+	}
+}

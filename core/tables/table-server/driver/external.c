@@ -101,6 +101,8 @@ int driver_external_provision(struct driver_provision *p)
 	for (size_t i = 0; i < report.n; i++) {
 		const struct external_fault *it = &report.faults[i];
 
+		if (it->only_builds && !driver_provision_is_compiling(p))
+			continue;
 		if (fault_refuses(p, it))
 			r = driver_provision_refuse(p, it->member, it->macro, "%s", it->text);
 		else if (!r)
@@ -235,8 +237,9 @@ static int use_look(struct driver_session *s, const struct schema *declared, con
 	look->digest += report.digest;
 	look->has_uses = true;
 	for (size_t i = 0; i < report.n; i++)
-		if (!report.faults[i].only_inserts ||
-		    driver_external_inserts(s->call, declared))
+		if (!report.faults[i].only_builds &&
+		    (!report.faults[i].only_inserts ||
+		     driver_external_inserts(s->call, declared)))
 			trouble_add(look, declared, who, &report.faults[i]);
 	return r;
 }
