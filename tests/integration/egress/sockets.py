@@ -1,5 +1,6 @@
 """Servers for outbound.bats, in its own network namespace. `seen` gets each connection."""
 
+import socket
 import socketserver
 import ssl
 import threading
@@ -14,9 +15,13 @@ def note(text: str) -> None:
 class Web(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         note(self.headers["Host"])
+        body = f"hello {self.headers['Host']}\n".encode()
         self.send_response(200)
+        # Python sends no close_notify, so GnuTLS needs a length. Plain HTTP ends with its connection.
+        if self.server is secure:
+            self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(f"hello {self.headers['Host']}\n".encode())
+        self.wfile.write(body)
 
 
 class Echo(socketserver.StreamRequestHandler):
@@ -34,6 +39,8 @@ secure = ThreadingHTTPServer(("0.0.0.0", 443), Web)
 secure.socket = tls.wrap_socket(secure.socket, server_side=True)
 plain = ThreadingHTTPServer(("0.0.0.0", 80), Web)
 echoes = [socketserver.ThreadingTCPServer(("0.0.0.0", port), Echo) for port in (25, 5432)]
+socketserver.ThreadingTCPServer.address_family = socket.AF_INET6
+echoes.append(socketserver.ThreadingTCPServer(("::1", 26), Echo))
 for server in [secure, plain, *echoes]:
     threading.Thread(target=server.serve_forever).start()
 note("started")
