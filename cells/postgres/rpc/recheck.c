@@ -3,6 +3,7 @@
 #include "trip.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/trial.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/transient.h>
 #include <query.cell.h>
@@ -35,6 +36,14 @@ static bool is_needed(const struct committing *c)
 static bool follows_writes(const struct query_request *query)
 {
 	return driver_query_writes(query).n_writes > 0;
+}
+
+bool recheck_lacks_writes(const struct committing *c)
+{
+	for (size_t i = 0; i < c->in->n_ranges; i++)
+		if (c->commit->ranges[i].query && follows_writes(c->commit->ranges[i].query))
+			return true;
+	return false;
 }
 
 /*
@@ -74,6 +83,8 @@ int recheck_begin(struct committing *c, struct recheck *recheck)
 	for (size_t i = 0; !r && i < c->in->n_ranges; i++) {
 		const struct driver_range *range = &c->commit->ranges[i];
 
+		if (driver_range_is_note(range))
+			continue;
 		if (range->query && follows_writes(range->query))
 			r = bare_mark(c, range->query, recheck->marks[i]);
 		else if (range->query)
@@ -108,6 +119,8 @@ static int reads_check(struct committing *c, const struct recheck *recheck)
 	for (size_t i = 0; !r && i < c->in->n_ranges; i++) {
 		const struct driver_range *range = &c->commit->ranges[i];
 
+		if (driver_range_is_note(range))
+			continue;
 		if (range->query)
 			r = query_check(c, range->query, recheck->marks[i]);
 		else if (is_external(range))
