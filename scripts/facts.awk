@@ -27,7 +27,7 @@ function define_all() {
 	define("tables", "namespace title attribute", "text")
 	define("tables", "features", "some",
 	       "same-rows two-phase schemas sees-all-writes outside-writes exact-keys text-search erase " \
-	       "source-queries one-store")
+	       "source-queries one-store trials")
 	define("deliver", "marks", "numbers")
 	define("deliver", "local", "one", "yes no")
 	define("deploy", "releases", "one", "local")

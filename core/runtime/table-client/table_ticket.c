@@ -144,8 +144,8 @@ struct ticket *table_ticket_make_wide(struct cell_call *call, bool is_starving)
 
 /*
  * Who stops waiting loses its place, and then its race. So in a long queue some would never
- * get to the front. With another engine, a function waits for most of the time that it has
- * left. A leader of celldb may be out of reach, and is not waited for so long.
+ * get to the front. So a function waits for most of the time that it has left. The default
+ * engine's leader may be out of reach, and is not waited for so long.
  */
 static uint64_t wait_ms(const struct cell_call *call, const struct ticket *ticket)
 {

@@ -7,6 +7,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/transient.h>
 #include <cell/internal/table/trial_note.h>
 #include <cell/stream.h>
@@ -23,8 +24,9 @@
 
 static bool may_be_adopted(const struct cell_table *table)
 {
-	return strcmp(table->ref->cell, "postgres") == 0 ||
-	       strcmp(table->ref->cell, "sqlite") == 0;
+	if (table_database_is_default(table->ref))
+		return false;
+	return table_engine_has(table_engine_of_cell(table->ref->cell), ENGINE_TRIALS);
 }
 
 static int traits_ask(struct cell_call *call, const struct cell_table *table,

@@ -24,6 +24,7 @@ struct macro_attribute;
 #define ENGINE_SOURCE_QUERIES  "source-queries"
 #define ENGINE_ONE_STORE       "one-store"
 #define ENGINE_ERASE           "erase"
+#define ENGINE_TRIALS          "trials"
 
 /* ---- Pure. ENGINE may be NULL, which has no feature. ---- */
 
