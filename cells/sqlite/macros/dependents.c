@@ -67,3 +67,48 @@ int dependents_check(struct db *db, const struct table_work *work, bool copies)
 	}
 	return r;
 }
+
+static const char definition_sql[] =
+	"SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE";
+
+/* The columns of table ?1 that the part ?2 of its former definition names behind a CHECK. */
+static const char checked_sql[] =
+	"SELECT name FROM pragma_table_xinfo(?1), "
+	"(SELECT substr(?2, instr(lower(?2), 'check')) AS sql) "
+	"WHERE lower(?2) GLOB '*[^a-z0-9_]check[^a-z0-9_]*' AND " HAS_WORD("name");
+
+/* SQLite cuts the column out of the table's definition. This returns that part, or NULL. */
+static const char *part_cut(const char *before, const char *after, struct cell_arena *arena)
+{
+	const size_t len = strlen(before) - strlen(after);
+
+	for (; *after && *before == *after; after++)
+		before++;
+	return cell_arena_strndup(arena, before, len);
+}
+
+int dependents_drop_column(struct db *db, const struct driver_view *view, const char *name)
+{
+	const struct query_value table = db_text(LAYOUT_NAME(view));
+	struct db_result before = { 0 }, after = { 0 }, others = { 0 };
+	const char *part;
+	int r = db_run(db, definition_sql, DB_ARGS(table), &before);
+
+	if (!r)
+		r = db_exec(db, "ALTER TABLE %s DROP COLUMN \"%s\"", view->relation, name);
+	if (!r)
+		r = db_run(db, definition_sql, DB_ARGS(table), &after);
+	if (r || !before.n || !after.n)
+		return r;
+	part = part_cut(db_text_of(before.rows[0][0]), db_text_of(after.rows[0][0]),
+			db->env.arena);
+	if (!part)
+		return db_no_memory(db);
+	r = db_run(db, checked_sql, DB_ARGS(table, db_text(part)), &others);
+	if (r || !others.n)
+		return r;
+	return cell_fail(db->env.err, CELL_FAILED_PRECONDITION,
+			 "column '%s' would take along a CHECK that also names '%s'; to do "
+			 "without, drop the column with sqlite3 first",
+			 name, db_text_of(others.rows[0][0]));
+}

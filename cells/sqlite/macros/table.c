@@ -200,7 +200,7 @@ static int alter(struct db *db, const struct table_work *work,
 		return r;
 	}
 	if (step->kind == MIGRATION_DROP_COLUMN)
-		return db_exec(db, "ALTER TABLE %s DROP COLUMN \"%s\"", to->relation, name);
+		return dependents_drop_column(db, to, name);
 	if (step->kind == MIGRATION_RENAME_COLUMN)
 		return db_exec(db, "ALTER TABLE %s RENAME COLUMN \"%s\" TO %s", to->relation,
 			       name, to->columns[step->after].quoted);

@@ -340,3 +340,19 @@ remove() {
 	own 'bool has_stars; int32_t stars;'
 	grep -q 'field stars.*3' .cell/cell.schema.lock
 }
+
+@test "a dropped column takes no check of another column along" {
+	own() {
+		echo "#include <cell/cell.h>
+			struct [[sqlite::table ${2:-}]] span { [[sqlite::key]] int64_t id; int64_t low; $1 };" >own.c
+		cellc $flags -c own.c
+	}
+	sql 'CREATE TABLE span (id INTEGER PRIMARY KEY, low INT NOT NULL, step INT NOT NULL CHECK (step > 0),
+		high INT NOT NULL CHECK (0 < low AND low < high))'
+	own 'int64_t step; int64_t high;'
+	own 'int64_t high;' ', sqlite::dropped("step")'
+	run ! own '' ', sqlite::dropped("high")'
+	[[ $output == *"a CHECK that also names 'low'"* ]]
+	sql 'ALTER TABLE span DROP high'
+	own '' ', sqlite::dropped("high")'
+}
