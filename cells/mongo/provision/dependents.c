@@ -62,10 +62,11 @@ static bool part_uses(const struct search *s, const bson_t *doc, const char *par
 static int refuse(const struct search *s, const char *kind, const char *name)
 {
 	if (s->member)
-		return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
-				   "the %s '%s' uses '%s' within the field '%s' of %s, and would "
-				   "not follow it; keep that name, or change the %s first",
-				   kind, name, s->member, s->field->name, s->collection, kind);
+		return cell_refuse(
+			s->call, CELL_FAILED_PRECONDITION,
+			"the %s '%s' uses '%s' within the field '%s' of %s, and would "
+			"not follow it; keep that name, or change the %s first",
+			kind, name, s->member, s->field->name, s->collection, kind);
 	if (strcmp(s->field->name, s->next->name) == 0)
 		return cell_refuse(
 			s->call, CELL_FAILED_PRECONDITION,

@@ -192,7 +192,8 @@ static int column_check(struct driver_provision *p, const char *text, size_t i,
 
 /*
  * The server does not know which columns a function's body or a trigger's arguments name. So
- * this looks for the word $2 in the table's triggers, and in functions that name the table $3.
+ * this looks for the word $2 in the table's triggers, and in functions that name the table
+ * $3.
  */
 static const char mentions_sql[] =
 	"WITH RECURSIVE t (id) AS (SELECT $1::text::regclass::oid UNION "

@@ -78,10 +78,11 @@ static int money_check(const struct type *type, const struct table_column *colum
 		if (*at == '.' && (isalpha(before) || before == '/'))
 			continue;
 		if (!money_mark_is_kept(&type->money, at, value->bytes + value->len))
-			return cell_fail(err, CELL_OUT_OF_RANGE,
-					 "%.60s: the server would round or misread this money; "
-					 "give it %u digits behind the decimal mark of lc_monetary",
-					 column->name, type->money.digits);
+			return cell_fail(
+				err, CELL_OUT_OF_RANGE,
+				"%.60s: the server would round or misread this money; "
+				"give it %u digits behind the decimal mark of lc_monetary",
+				column->name, type->money.digits);
 	}
 	return 0;
 }

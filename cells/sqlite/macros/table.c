@@ -67,8 +67,9 @@ static int rows_convert(struct driver_sink *sink, const struct driver_row *rows,
 		struct value *row;
 
 		r = driver_convert(env, c->work->from, c->work->to, rows[i].values, &row)
-			    ?: rows_write(c->db, c->work->to, NULL, c->is_in_place ? row : NULL,
-					  row, &(struct value *){ NULL });
+			    ?: rows_write(c->db, c->work->to, NULL,
+					  c->is_in_place ? row : NULL, row,
+					  &(struct value *){ NULL });
 		cell_arena_rewind(env->arena, mark);
 	}
 	return r;

@@ -160,7 +160,8 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 		return 0;
 	if ((inserts || action->is_default[i]) && computes_default(exec->table, i))
 		return default_put(exec, column, out);
-	/* A member without has_x cannot say NULL, so it gets the default instead of a zero. */
+	/* A member without has_x cannot say NULL, so it gets the default instead of a zero.
+	 */
 	if (action->is_default[i] || !action->results[i] ||
 	    (inserts && column_has_database_default(column) && !is_list &&
 	     column->has_offset == UINT32_MAX)) {
@@ -270,7 +271,8 @@ static int write_try(struct exec *exec, struct cell_bytes result)
 
 	if (r < 0)
 		return r;
-	r = write_add(exec, &exec->action, result) ?: txn_trial_check(exec->call, exec->table);
+	r = write_add(exec, &exec->action, result)
+		    ?: txn_trial_check(exec->call, exec->table);
 	r = cell_txn_end(exec->call, r);
 	if (r != CELL_ALREADY_EXISTS)
 		return r;
@@ -320,7 +322,8 @@ static int run(struct cell_call *call, void *userdata)
 				 table_txn_may_presume(call, exec->table);
 
 	/* PostgreSQL converts each time to the type of the column that gets it. */
-	if (!table_database_is_default(exec->table->ref) && !table_txn_table(call, exec->table))
+	if (!table_database_is_default(exec->table->ref) &&
+	    !table_txn_table(call, exec->table))
 		return CELL_RESOURCE_EXHAUSTED;
 	if (!txn->exec_began_ns)
 		txn->exec_began_ns = clock_now_ns();
@@ -334,7 +337,8 @@ static int run(struct cell_call *call, void *userdata)
 				    takes_patch ? &updating : NULL, on_result, exec);
 }
 
-/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one. */
+/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one.
+ */
 static int run_skipping(struct cell_call *call, void *userdata)
 {
 	struct exec *exec = userdata;

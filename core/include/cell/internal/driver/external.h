@@ -16,9 +16,9 @@ struct external_column {
 	const char *name;
 	const char *type; /* in the engine's words, for people */
 	bool is_nullable;
-	bool has_default; /* of any kind: an insert may leave it out */
-	bool is_serial;   /* `next` of struct driver_ops can number it */
-	bool is_denied;   /* the database's user may not read it */
+	bool has_default;   /* of any kind: an insert may leave it out */
+	bool is_serial;     /* `next` of struct driver_ops can number it */
+	bool is_denied;     /* the database's user may not read it */
 	bool is_local_time; /* its default is a time without a zone, and not in UTC */
 	/* NULL, or the default that `defaults` evaluates, in the engine's words. */
 	const char *default_text;
