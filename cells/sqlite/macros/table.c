@@ -67,8 +67,9 @@ static int rows_convert(struct driver_sink *sink, const struct driver_row *rows,
 		struct value *row;
 
 		r = driver_convert(env, c->work->from, c->work->to, rows[i].values, &row)
-			    ?: rows_write(c->db, c->work->to, NULL, c->is_in_place ? row : NULL,
-					  row, &(struct value *){ NULL });
+			    ?: rows_write(c->db, c->work->to, NULL,
+					  c->is_in_place ? row : NULL, row,
+					  &(struct value *){ NULL });
 		cell_arena_rewind(env->arena, mark);
 	}
 	return r;
@@ -200,7 +201,7 @@ static int alter(struct db *db, const struct table_work *work,
 		return r;
 	}
 	if (step->kind == MIGRATION_DROP_COLUMN)
-		return db_exec(db, "ALTER TABLE %s DROP COLUMN \"%s\"", to->relation, name);
+		return dependents_drop_column(db, to, name);
 	if (step->kind == MIGRATION_RENAME_COLUMN)
 		return db_exec(db, "ALTER TABLE %s RENAME COLUMN \"%s\" TO %s", to->relation,
 			       name, to->columns[step->after].quoted);

@@ -161,7 +161,8 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 		return 0;
 	if ((inserts || action->is_default[i]) && computes_default(exec->table, i))
 		return default_put(exec, column, out);
-	/* A member without has_x cannot say NULL, so it gets the default instead of a zero. */
+	/* A member without has_x cannot say NULL, so it gets the default instead of a zero.
+	 */
 	if (action->is_default[i] || !action->results[i] ||
 	    (inserts && column_has_database_default(column) && !is_list &&
 	     column->has_offset == UINT32_MAX)) {
