@@ -6,6 +6,7 @@
 #include "core.cell.h"
 #include "http.cell.h"
 #include "log.cell.h"
+#include "ops.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -29,6 +30,7 @@ struct instance {
 	struct list in_view;
 	struct view *view;
 	uint64_t id;
+	const char *cell;
 	bool has_ended;
 };
 
@@ -160,6 +162,28 @@ static void end_show(struct instance *instance, const struct core_instance_info 
 	line_flush(view);
 }
 
+/* Have the instance log each handler that blocks its loop. An old libcell logs none. */
+static void blocking_task(struct cell_call *call, void *userdata)
+{
+	const struct instance *instance = userdata;
+
+	(void)ops_set_log_level(cell_to(call, instance->cell, instance->id),
+				&(struct ops_log_level){ .spec = "blocking=debug" });
+}
+
+/* Whether NAME is one of our cells, and libcell runs its handlers. */
+static bool has_loop(const struct dev_cells *cells, const char *name)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	struct cell_error err;
+
+	for (size_t i = 0; i < cells->n; i++)
+		if (strcmp(cells->list[i].name, name) == 0)
+			return cell_manifest_read(&manifest, cells->list[i].manifest, &err) == 0 &&
+			       !cell_manifest_is_hosted(manifest);
+	return false;
+}
+
 static void on_instance(void *userdata, const struct core_instance_info *info, const char *)
 {
 	struct view *view = userdata;
@@ -177,6 +201,9 @@ static void on_instance(void *userdata, const struct core_instance_info *info, c
 	if (!facts_shipped(info->cell) && !dev_cells_have(view->cells, info->cell))
 		return;
 	instance = instance_add(view, info->instance);
+	instance->cell = must_printf(&view->arena, "%s", info->cell);
+	if (has_loop(view->cells, info->cell))
+		(void)cell_spawn_task(command_call(view->command), blocking_task, instance);
 	if (strcmp(info->cell, HTTP_CELL) == 0)
 		(void)cell_spawn_task(command_call(view->command), requests_task, instance);
 }

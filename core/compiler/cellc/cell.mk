@@ -31,6 +31,12 @@ ifneq ($(words $(NAME)),1)
 $(error this folder has $(words $(cell_cells)) manifests *.cell; write NAME = CELL above the include)
 endif
 
+ifneq ($(filter undefined environment,$(origin CXX_SOURCES)),)
+cell_cxx_places :=
+else
+cell_cxx_places := $(patsubst ./%,%,$(CXX_SOURCES:/=))
+endif
+
 ifeq ($(origin CC),default)
 CC := cellc
 endif
@@ -83,26 +89,48 @@ $(shell CELLC_FLAGS='$(CELLC_FLAGS)' $(CELL)/bin/cellc --prepare)
 
 # ---- Which file belongs to which program ----
 
-# FOLDER: the C files in it, at any depth
-cell_below = $(wildcard $(1)/*.c) $(foreach d,$(wildcard $(1)/*/.),$(call cell_below,$(d:/.=)))
-cell_objects = $(patsubst %.c,$(O)/%.o,$(1))
+# FOLDER,SUFFIXES: the files in it, at any depth
+cell_find = $(wildcard $(2:%=$(1)/*.%)) \
+	$(foreach d,$(wildcard $(1)/*/.),$(call cell_find,$(d:/.=),$(2)))
+cell_below = $(call cell_find,$(1),c)
+cell_objects = $(patsubst %,$(O)/%.o,$(basename $(1)))
+
+# A pattern or a folder may have nothing, but a file that is named must exist.
+cell_cxx_kinds := %.cc %.cpp %.cxx
+cell_cxx_at = $(if $(filter $(cell_cxx_kinds),$(1)),$(if $(findstring *,$(1)),$(wildcard $(1)),$(1)), \
+	$(call cell_find,$(1),$(cell_cxx_kinds:\%.%=%)))
+cell_cxx_files := $(sort $(patsubst ./%,%,$(foreach it,$(cell_cxx_places),$(call cell_cxx_at,$(it)))))
+cell_cxx_tests := $(filter test.% tests/%,$(cell_cxx_files))
+cell_cxx_common := $(filter lib/%,$(cell_cxx_files))
+$(foreach it,$(cell_cxx_files),$(if $(word 2,$(wildcard $(basename $(it)).c) \
+	$(filter $(cell_cxx_kinds:\%%=$(basename $(it))%),$(cell_cxx_files))), \
+	$(error $(it) and another source would both become $(call cell_objects,$(it)); rename one)))
 
 cell_others := $(filter-out $(NAME),$(cell_cells))
 cell_others := $(basename $(wildcard $(cell_others:=.c)))
-cell_tests := $(sort $(wildcard test.c tests/*.c))
-cell_own := $(sort $(filter-out test.c $(cell_others:=.c),$(wildcard *.c) $(call cell_below,src)))
+cell_tests := $(sort $(wildcard test.c tests/*.c) $(cell_cxx_tests))
+cell_own := $(sort $(filter-out test.c $(cell_others:=.c),$(wildcard *.c) $(call cell_below,src)) \
+	$(filter-out $(cell_cxx_tests) $(cell_cxx_common),$(cell_cxx_files)))
 
 cell_main_pattern := ^([^/*"]*[^[:alnum:]_/*"])?int[[:space:]]+main[[:space:]]*[(]|^main[[:space:]]*[(]
 cell_mains := $(shell grep -lE '$(cell_main_pattern)' $(cell_own) $(cell_tests) /dev/null)
 
-cell_tools := $(filter-out main.c $(NAME).c src/main.c src/$(NAME).c,$(filter $(cell_mains),$(cell_own)))
+cell_main_files := $(foreach it,main $(NAME) src/main src/$(NAME),$(it).c $(subst %,$(it),$(cell_cxx_kinds)))
+cell_tools := $(filter-out $(cell_main_files),$(filter $(cell_mains),$(cell_own)))
 cell_own := $(filter-out $(cell_tools),$(cell_own))
 cell_helpers := $(filter-out $(cell_mains),$(cell_tests))
 cell_tests := $(filter $(cell_mains),$(cell_tests))
 cell_runtime := $(if $(wildcard client/$(NAME).h),$(sort $(wildcard client/*.c)))
 cell_protos := $(sort $(wildcard *.proto) $(PROTOS))
 cell_generated := $(cell_protos:%.proto=$(O)/%.cell.h)
-cell_common := $(call cell_objects,$(sort $(call cell_below,lib))) $(cell_generated:.h=.o)
+cell_common := $(call cell_objects,$(sort $(call cell_below,lib) $(cell_cxx_common))) $(cell_generated:.h=.o)
+
+# The headers whose handlers C++ defines. Each gets an object of C, and one of C++.
+cell_cxx_headers := $(if $(cell_cxx_files),$(shell grep -lE '^[^/*]*cell::handler' /dev/null \
+	$(wildcard *.h) $(foreach it,src lib include,$(call cell_find,$(it),h))))
+cell_bridges := $(cell_cxx_headers:%=$(O)/%.o)
+cell_catchers := $(cell_cxx_headers:%=$(O)/%.catch.o)
+cell_own_objects := $(call cell_objects,$(cell_own)) $(cell_bridges) $(cell_catchers)
 
 # CELL: its program. That is beside the manifest if `exec` names no folder.
 cell_exec = $(lastword $(filter exec=%,$(subst exec =,exec=,$(subst = ,=,$(strip $(file <$(1).cell))))))
@@ -110,8 +138,8 @@ cell_program = $(if $(findstring /,$(subst =./,=,$(call cell_exec,$(1)))),$(O)/)
 
 cell_main := $(call cell_program,$(NAME))
 cell_programs := $(foreach cell,$(NAME) $(cell_others),$(call cell_program,$(cell)))
-cell_tool_programs := $(cell_tools:%.c=$(O)/%)
-cell_test_programs := $(cell_tests:%.c=$(O)/%)
+cell_tool_programs := $(addprefix $(O)/,$(basename $(cell_tools)))
+cell_test_programs := $(addprefix $(O)/,$(basename $(cell_tests)))
 
 # ---- Flags ----
 
@@ -124,6 +152,17 @@ cell_folders := $(if $(cell_protos),$(O)) . $(wildcard src lib) \
 	$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen)
 cell_flags = -std=gnu2x -D_GNU_SOURCE= $(WARNINGS) $(CPPFLAGS) $(CFLAGS) $(cell_sanitize) \
 	$(if $(cell_is_static),-fPIE) $(cell_folders:%=-I%)
+
+ifneq ($(cell_cxx_files),)
+CXXFLAGS ?= -O2 -g
+cell_comma := ,
+export CELL_CXX_HEADERS := $(subst $() ,$(cell_comma),$(strip $(cell_cxx_headers)))
+cell_flags += $(if $(cell_cxx_headers),-DCELL_CXX_HEADERS=$(CELL_CXX_HEADERS))
+# The compiler knows no attribute of a shared header. cellc refuses those that would be lost.
+cell_cxx_flags = -std=gnu++20 $(WARNINGS) -Wno-attributes -fstack-clash-protection $(CPPFLAGS) \
+	$(CXXFLAGS) $(cell_sanitize) $(if $(cell_is_static),-fPIE) $(cell_folders:%=-I%)
+cell_cxx_library = $(if $(filter -stdlib=libc++,$(CXX) $(CXXFLAGS)),-lc++ -lc++abi,-lstdc++)
+endif
 
 # Archives, so that a program does not depend on the libcell of its node. The linker takes only
 # what is called.
@@ -144,7 +183,7 @@ cell_static_flags = -static-pie \
 
 COMPILE = $(CC) $(cell_flags) $(cell_pkgs_cflags)
 CELL_LIBS = $(LDLIBS) $(call cell_ask,--libs $(if $(cell_static),--static)) -L$(CELL)/lib \
-	-Wl,--start-group $(cell_archives) -Wl,--end-group -Wl,--as-needed \
+	-Wl,--start-group $(cell_archives) -Wl,--end-group -Wl,--as-needed $(cell_cxx_library) \
 	-lev -ljansson -llmdb $(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread
 
 # WORD,FILE: begins a command, and prints these in its place
@@ -156,7 +195,8 @@ endif
 
 # Two files hold the flags of the last build, and change only with them. `cell test` defines
 # CELL_TEST, which matters only to tests.
-cell_now.flags = $(filter-out -DCELL_TEST,$(CC)) $(cell_flags) $(PKGS)
+cell_now.flags = $(filter-out -DCELL_TEST,$(CC)) $(cell_flags) $(PKGS) \
+	$(if $(cell_cxx_files),$(CXX) $(cell_cxx_flags))
 cell_now.links = $(LDFLAGS) $(LDLIBS) $(cell_own) $(cell_common) $(cell_helpers) $(cell_runtime)
 cell_same = $(and $(findstring $(1),$(2)),$(findstring $(2),$(1)))
 cell_if_changed = $(eval cell_new$(1) := $$(strip is $$(cell_now$(1)))) \
@@ -172,6 +212,28 @@ $(O)/%.o: %.c $(O)/.flags | $(cell_generated)
 	@mkdir -p $(@D)
 	$(call cell_say,CC,$<) $(COMPILE) $(cell_probes) $(cell_pic) -MMD -MP -c -o $@ $<
 
+# SUFFIX: the rule for those files of CXX_SOURCES
+cell_compile_cxx = $(call cell_say,CXX,$<) $(CXX) $(cell_cxx_flags) $(cell_pkgs_cflags) -MMD -MP -c -o $@ $<
+define cell_cxx_rule
+$(call cell_objects,$(filter %$(1),$(cell_cxx_files))): $(O)/%.o: %$(1) $(O)/.flags | $(cell_generated)
+	@mkdir -p $$(@D)
+	$$(cell_compile_cxx)
+endef
+$(foreach it,$(sort $(suffix $(cell_cxx_files))),$(eval $(call cell_cxx_rule,$(it))))
+
+# cellc makes each prototype of a handler call a pointer; see its source/cxx_handlers.h.
+$(cell_bridges:.o=.c): $(O)/%.c:
+	@mkdir -p $(@D) && echo '#include "$*"' >$@
+$(cell_bridges): $(O)/%.o: $(O)/%.c $(O)/.flags | $(cell_generated)
+	$(call cell_say,CC,$*) $(COMPILE) $(cell_probes) -DCELL_CXX_OWN_HEADER=$* -MMD -MP -c -o $@ $<
+
+# C++ defines each pointer that the object lacks.
+$(cell_catchers:.o=.cc): $(O)/%.catch.cc: $(O)/%.o
+	@nm -u $< >$@.names && printf '#include <cell/catch.h>\n#include "$*"\n' >$@
+	@sed -n 's/.* \(cell_cxx_handler_\(.*\)\)/extern "C" { auto \1 = CELL_CATCHING(\2); }/p' $@.names >>$@
+$(cell_catchers): %.o: %.cc $(O)/.flags | $(cell_generated)
+	$(cell_compile_cxx)
+
 # `cell build` names the folders that have the protos of packages.
 vpath %.proto $(CELL_PROTO_PATH)
 
@@ -183,8 +245,8 @@ $(O)/%.cell.h $(O)/%.cell.c: %.proto
 $(cell_generated:.h=.o): %.o: %.c $(O)/.flags | $(cell_generated)
 	$(call cell_say,CC,$<) $(COMPILE) -w -MMD -MP -c -o $@ $<
 
-cell_depfiles := $(wildcard $(cell_common:.o=.d) $(patsubst %.c,$(O)/%.d,$(cell_own) $(cell_others:=.c) \
-	$(cell_tools) $(cell_tests) $(cell_helpers) $(cell_runtime)))
+cell_depfiles := $(wildcard $(patsubst %.o,%.d,$(cell_common) $(cell_own_objects) $(call cell_objects, \
+	$(cell_others:=.c) $(cell_tools) $(cell_tests) $(cell_helpers) $(cell_runtime))))
 -include $(cell_depfiles)
 
 # A file that an attribute names may be replaced by one with an older date, as a download has.
@@ -196,12 +258,13 @@ $(sort $(cell_replaced)): cell_always
 
 # ---- Linking ----
 
-$(cell_main): $(call cell_objects,$(cell_own))
+$(cell_main): $(cell_own_objects)
 $(foreach cell,$(cell_others),$(eval $(call cell_program,$(cell)): $(O)/$(cell).o))
 $(cell_programs): $(CELL)/lib/libcell-main.a
 $(cell_programs): private cell_static = $(if $(cell_is_static),$(cell_static_flags))
 $(cell_tool_programs) $(cell_test_programs): %: %.o
-$(cell_test_programs): $(call cell_objects,$(filter-out $(cell_mains),$(cell_own)) $(cell_helpers))
+$(cell_test_programs): $(call cell_objects,$(filter-out $(cell_mains),$(cell_own)) $(cell_helpers)) \
+	$(cell_bridges) $(cell_catchers)
 
 # Where the run-time libraries of other providers may be.
 cell_library_folders = $(patsubst -L%,%,$(filter -L%,$(subst -L ,-L,$(LDFLAGS) $(LDLIBS)))) \
@@ -223,7 +286,7 @@ $(O)/.steps: $(cell_main) $(if $(file <$(O)/.steps),cell_always)
 	@[ -s $@.new ] || rm -f $(O)/.step-sources
 	@for name in $$(cat $@.new); do \
 		PATH="$(CELL)/bin:$$PATH" sh $(CELL)/share/cell/$$name/build-step $< \
-			$(call cell_objects,$(cell_own)) $(cell_common) -- $(COMPILE) || exit; \
+			$(cell_own_objects) $(cell_common) -- $(COMPILE) || exit; \
 	done
 	@mv $@.new $@
 
@@ -260,7 +323,7 @@ $(cell_others:=-running): %-running: $$(call cell_program,$$*)
 # cell::remote asks the running cell for its schema. So a caller is compiled once that cell runs,
 # and again when its schema may have changed. The dependency files show that: the name of each
 # expansion has a hash of its declaration.
-cell_inputs = $(if $(filter $(NAME),$*),$(cell_own:%.c=$(O)/%.d),$(O)/$*.d) \
+cell_inputs = $(if $(filter $(NAME),$*),$(cell_own_objects:.o=.d),$(O)/$*.d) \
 	$(cell_common:.o=.d) $(cell_generated)
 
 $(foreach cell,$(NAME) $(cell_others),$(O)/.$(cell).inputs): $(O)/.%.inputs: $$(call cell_program,$$*)
@@ -270,7 +333,7 @@ $(foreach cell,$(NAME) $(cell_others),$(O)/.$(cell).inputs): $(O)/.%.inputs: $$(
 ifeq ($(filter --offline --frozen,$(CELLC_FLAGS)),)
 ifneq ($(wildcard .cell/project)$(filter --start,$(CELLC_FLAGS)),)
 all: running
-$(call cell_objects,$(cell_own)): $(cell_others:%=$(O)/.%.inputs) | $(cell_others:=-running)
+$(cell_own_objects): $(cell_others:%=$(O)/.%.inputs) | $(cell_others:=-running)
 $(call cell_objects,$(cell_tools) $(cell_tests) $(cell_helpers)): $(O)/.$(NAME).inputs | running
 endif
 endif

@@ -3,6 +3,7 @@
 
 #include "output/compdb.h"
 #include "output/link_info.h"
+#include "source/cxx_handlers.h"
 #include "util/writer.h"
 
 #include <cell/internal/memory.h>
@@ -96,6 +97,9 @@ static int unit_expand(struct job *job, const struct project *project, struct un
 	if (!unit->scan.n_attributes)
 		r = scan_text(&unit->scan, unit->text, unit->len, options.main_file,
 			      job->arena, job->diag);
+	if (r == 0)
+		r = cxx_handlers_rewrite(unit, job->line->defines, options.main_file,
+					 job->arena, job->diag);
 	if (r < 0)
 		return r;
 	if (!job->session)

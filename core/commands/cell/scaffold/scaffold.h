@@ -70,6 +70,9 @@ extern const char scaffold_proto[], scaffold_header[], scaffold_rpc_c[], scaffol
 	"# Libraries, by their names for pkg-config: PKGS = libxml-2.0 zlib\n"               \
 	"PKGS =\n"                                                                           \
 	"\n"                                                                                 \
+	"# C++ files, and the folders that have some; see cell-cxx(7).\n"                    \
+	"CXX_SOURCES = *.cc *.cpp src lib tests\n"                                           \
+	"\n"                                                                                 \
 	"include $(shell cellc --makefile)\n"
 
 /*

@@ -1,5 +1,6 @@
 #include "unexpanded.h"
 
+#include "cxx_handlers.h"
 #include "scan.h"
 
 #include <cell/cell.h>
@@ -7,6 +8,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 struct check {
@@ -26,7 +28,7 @@ static void refuse(const struct check *check, const struct place *place, const c
 		check->diag, SEVERITY_NOTE, place, NULL,
 		check->kind == UNEXPANDED_PREPROCESSED
 			? "give cellc the source, and let it preprocess that"
-			: "put it on a handler in a C file, and call the C++ code from there");
+			: "put it on a handler in a C file, or on its prototype in a C header; see cell-cxx(7)");
 }
 
 static bool has_guards(const char *ns)
@@ -56,13 +58,23 @@ static bool takes_call(const struct check *check, size_t start, struct token *re
 	return has_call;
 }
 
-static bool is_lost(const struct check *check, const struct attribute *attribute)
+static bool is_lost(const struct check *check, const struct scan *scan,
+		    const struct attribute *attribute)
 {
+	const char *cxx_headers = getenv(CXX_HEADERS);
 	bool is_guard = has_guards(attribute->ns);
 	struct token end;
 
 	if (attribute->is_in_macro)
 		return is_guard;
+	if (check->kind != UNEXPANDED_PREPROCESSED &&
+	    cxx_handler_has(scan, check->text, check->len, attribute)) {
+		/* Only the compilation can tell whether the rules have found this header. */
+		if (check->kind == UNEXPANDED_HEADER)
+			return false;
+		if (cxx_headers)
+			return !cxx_headers_have(cxx_headers, attribute->at.file);
+	}
 	if (is_guard && !attribute->is_in_header && check->kind != UNEXPANDED_HEADER)
 		return true;
 	return takes_call(check, attribute->after_start, &end) &&
@@ -83,7 +95,7 @@ void unexpanded_check(const char *text, size_t len, const char *path,
 	for (size_t i = 0; i < scan.n_attributes; i++) {
 		const struct attribute *attribute = &scan.attributes[i];
 
-		if (is_lost(&check, attribute))
+		if (is_lost(&check, &scan, attribute))
 			refuse(&check, &attribute->at, attribute->ns, attribute->name);
 	}
 	if (kind == UNEXPANDED_PREPROCESSED && scan.n_attributes > 0 && !diag_errors(diag))

@@ -2,7 +2,7 @@
  * Checks sources that are compiled without expansion: C++, and preprocessed text. The
  * compiler drops their attributes. That is an error for a guard, and for any attribute on the
  * definition of a function that takes a call. The types and prototypes of a shared header
- * lose nothing.
+ * lose nothing, and neither do the handlers of cxx_handlers.h.
  */
 #pragma once
 

@@ -2,6 +2,7 @@
 
 #include "callstate.h"
 #include "../base/clock.h"
+#include "blocking.h"
 #include "connection.h"
 #include "crash.h"
 #include "hooks.h"
@@ -75,10 +76,13 @@ int runtime_wait(struct runtime *rt, struct call_root *root, struct waiter **slo
 {
 	struct waiter waiter = { .rt = rt };
 	struct runtime_loan *loan = rt->loan;
+	struct served *served = root->is_served ? list_entry(root, struct served, root) : NULL;
 	int r;
 
 	if (root->is_cancelled)
 		return root->cancel_status;
+	if (served)
+		blocking_check(served, clock_fast_ns());
 	if (loan)
 		loan->swap(loan);
 	*slot = &waiter;
@@ -95,6 +99,8 @@ int runtime_wait(struct runtime *rt, struct call_root *root, struct waiter **slo
 	r = task_wait(rt->tasks, &waiter.wait);
 	if (loan)
 		loan->swap(loan);
+	if (served)
+		served->resumed_ns = clock_fast_ns();
 	rt->epoch++;
 	root->waiter = NULL;
 	*slot = NULL;

@@ -2,6 +2,7 @@
 
 #include "../base/arena_private.h"
 #include "../base/clock.h"
+#include "blocking.h"
 #include "context.h"
 #include "guard.h"
 #include "large.h"
@@ -332,13 +333,14 @@ static void run_handler(struct served *served)
 	int status;
 
 	served->is_running = true;
-	served->started_ns = batch_fast_ns(rt);
+	served->started_ns = served->resumed_ns = batch_fast_ns(rt);
 	entry->stats.calls++;
 	rt->n_serving++;
 	if (tracer_is_needed(served))
 		tracer_enter(served);
 	status = handle(served, &out);
 	rt->batch_ns = clock_fast_ns();
+	blocking_check(served, rt->batch_ns);
 	latency_add(&entry->stats.latency, rt->batch_ns - served->started_ns);
 	tally_add(conn, entry, rt->batch_ns - served->started_ns);
 	if (CELL_UNLIKELY(entry->deliverer != NULL))

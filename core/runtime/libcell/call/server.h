@@ -57,6 +57,7 @@ struct served {
 	struct trace_span *span; /* tracer.h: while its handler is recorded; else NULL */
 	struct cell_undecoded undecoded;
 	uint64_t started_ns;
+	uint64_t resumed_ns; /* when its handler began, or last ended a wait */
 	bool is_running;
 	bool is_reply_raw; /* it is a struct cell_raw */
 	bool is_one_way;
