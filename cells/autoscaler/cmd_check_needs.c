@@ -3,6 +3,7 @@
 
 #include "deploy_check.cell.h"
 #include "nucleus.cell.h"
+#include "registry_needs.cell.h"
 
 #include <cell/internal/text.h>
 
@@ -50,22 +51,46 @@ static bool may_run_on(struct command *command, const struct nucleus_node *node,
 	       has_labels(command, node, policy->labels, policy->n_labels);
 }
 
+/* It only warns, since the other nodes may be enough. */
+static void needs_warn(struct command *command, const char *node,
+		       const struct version *version)
+{
+	const struct registry_needs_question question = { .hash = version->bundle.hash,
+							  .node = node };
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+	const int err = registry_needs_judge(call, &question);
+
+	if (err == CELL_FAILED_PRECONDITION)
+		warn_always(command, "%s cannot run %s: %s", node, version->bundle.cell,
+			    cell_error(call)->text);
+	else if (err)
+		command_note(command, "cannot tell whether %s has what %s needs: %s", node,
+			     version->bundle.cell, cell_error(call)->text);
+}
+
 int check_needs(struct command *command, const struct planned *cell)
 {
 	struct nucleus_node_list mesh;
 	struct cell_error why;
-	int err = needs_ask(command, cell->version, &why);
+	const int verdict = needs_ask(command, cell->version, &why);
+	int err;
 
-	if (err != CELL_FAILED_PRECONDITION)
-		return err;
+	if (verdict && verdict != CELL_FAILED_PRECONDITION)
+		return verdict;
 	err = nucleus_nodes(command_call(command), &mesh);
 	if (err)
-		return err;
+		return verdict ? err : 0;
+	for (size_t i = 1; i < mesh.n_nodes; i++)
+		if (mesh.nodes[i].state == NUCLEUS_NODE_STATE_ALIVE &&
+		    may_run_on(command, &mesh.nodes[i], cell))
+			needs_warn(command, mesh.nodes[i].name, cell->version);
+	if (!verdict)
+		return 0;
 	if (mesh.n_nodes && !may_run_on(command, &mesh.nodes[0], cell))
 		return 0;
 	if (mesh.n_nodes > 1)
 		command_note(command,
-			     "only this node was checked; if others can run %s, "
+			     "if other nodes can run %s, "
 			     "choose them with `requires` under [deploy]",
 			     cell->order->cell);
 	return command_fail(command, why.code, "%s", why.text);

@@ -3,6 +3,7 @@
 
 #include "base/disk.h"
 #include "build/build.h"
+#include "bundle/bytecode.h"
 #include "bundle/ignore.h"
 #include "bundle/omitted.h"
 #include "bundle/pack.h"
@@ -118,16 +119,32 @@ static void sanitizer_warn(struct command *command, const struct registry_invent
 					   content->cell));
 }
 
+/* The file that shows when the cell was last built, or NULL. */
+static const char *product_find(const struct cell_manifest *manifest, const char *folder)
+{
+	const char *environment = path_parent(path_parent(manifest->program));
+	struct strings modules;
+
+	/* An interpreter, such as python3, was not built from these sources. */
+	if (!text_after(manifest->program, folder) || !path_exists(manifest->program))
+		return NULL;
+	if (!path_exists(string_concat(environment, "/pyvenv.cfg")))
+		return manifest->program;
+	/* Neither was a virtual environment. A build makes the module of the .proto file. */
+	modules = folder_matches(folder, "*_cell.py");
+	return stale_newest(folder, &modules);
+}
+
 /* A bundle gets the program as it is, also after a build has failed. */
 static void stale_warn(struct command *command, const struct cell_manifest *manifest)
 {
 	const char *folder = path_parent(manifest->path), *source;
 	const bool has_makefile = path_exists(string_concat(folder, "/Makefile"));
+	const char *product = product_find(manifest, folder);
 
-	/* An interpreter, such as python3, was not built from these sources. */
-	if (!text_after(manifest->program, folder) || !path_exists(manifest->program))
+	if (!product)
 		return;
-	source = stale_source(folder, manifest->program);
+	source = stale_source(folder, product);
 	if (source)
 		warn(command,
 		     string_format(
@@ -177,6 +194,12 @@ static int bundle(struct command *command, const struct options *options, const 
 		return r;
 	r = pack_cell(path, options->manifest, on_progress, &meter, &secrets, &inventory,
 		      &command->error);
+	/* The files of a published package stay as its build has made them. */
+	if (r == 0 && *source && bytecode_write(path_parent(path), &inventory.content)) {
+		secrets.n = 0;
+		r = pack_cell(path, options->manifest, on_progress, &meter, &secrets,
+			      &inventory, &command->error);
+	}
 	out_progress_end(&meter.line);
 	if (r < 0)
 		return r;

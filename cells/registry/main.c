@@ -40,6 +40,7 @@ int main(void)
 	cell_limit_large(call, LARGE_MAX_BYTES);
 	list_init(&registry.transfers);
 	err = err ?: cell_serve(call, &registry_service, &registry_handlers, &registry);
+	err = err ?: cell_serve(call, &registry_needs_service, &needs_handlers, &registry);
 	err = err ?: cell_provide_kit(call, &deploy_kit, NULL);
 	return cell_exit(call, err ?: cell_loop_run(call));
 }

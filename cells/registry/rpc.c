@@ -1,11 +1,13 @@
 /* The methods of proto/registry.proto, in its order. */
 #include "base/disk.h"
 #include "base/text.h"
+#include "bundle/needs.h"
 #include "bundle/pieces.h"
 #include "bundle/shelf.h"
 #include "serve/registry.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/manifest.h>
 
 #define NODES_MAX 64
@@ -237,3 +239,52 @@ const struct registry_handlers registry_handlers = {
 	.resolve = resolve,
 	.get_source = get_source,
 };
+
+/* ---- proto/registry_needs.proto ---- */
+
+static int job_read_needs(void *userdata, struct cell_error *err)
+{
+	const struct request *request = userdata;
+	struct cell_bytes *out = request->out;
+	struct inventory inventory;
+	int r = check_whole(request, err)
+			?: shelf_read(request->state, request->hash, &inventory, err);
+
+	if (r < 0)
+		return r;
+	inventory.content.n_entries = 0;
+	*out = message_encode(memory_arena(), &registry_inventory_type, &inventory.content);
+	return out->at ? 0 : cell_fail(err, -ENOMEM, "no memory for a bundle's needs");
+}
+
+static int job_judge(void *userdata, struct cell_error *err)
+{
+	const struct request *request = userdata;
+	const struct cell_bytes *in = request->in;
+	struct inventory inventory;
+
+	return inventory_parse(*in, &inventory, err) ?: needs_check(&inventory.content, err);
+}
+
+static int judge(struct cell_call *call, void *self, const struct registry_needs_question *in)
+{
+	struct cell_bytes needs = { .at = in->inventory, .len = in->n_inventory };
+	const char *address;
+	int err = needs.len ? check_reader(call) : check_manager(call, self);
+
+	if (err)
+		return err;
+	if (needs.len)
+		return request_run(call, self, job_judge, NULL, &needs, NULL);
+	err = request_run(call, self, job_read_needs, in->hash, NULL, &needs);
+	if (err)
+		return err;
+	address = cell_arena_printf(cell_arena(call), "registry@%s", in->node);
+	if (!address)
+		return cell_refuse(call, -ENOMEM, "no memory for a node's name");
+	return registry_needs_judge(cell_to(call, address, 0),
+				    &(struct registry_needs_question){
+					    .inventory = needs.at, .n_inventory = needs.len });
+}
+
+const struct registry_needs_handlers needs_handlers = { .judge = judge };

@@ -183,7 +183,7 @@ static bool is_loadable(const struct recorder *recorder, const struct elf *elf)
 
 /* ---- interpreters ---- */
 
-static const char *command_find(const char *name)
+const char *needs_command_find(const char *name)
 {
 	struct strings paths = { 0 };
 	char real[PATH_MAX];
@@ -273,7 +273,7 @@ int needs_record(struct registry_inventory *content, const char *folder, const c
 		content->interpreter = "/usr/bin/python3";
 	if (!content->interpreter[0])
 		return 0;
-	path = command_find(content->interpreter);
+	path = needs_command_find(content->interpreter);
 	if (!path)
 		return lack(
 			err,
@@ -286,7 +286,7 @@ int needs_record(struct registry_inventory *content, const char *folder, const c
 static int interpreter_check(const struct registry_inventory *content, struct cell_error *err)
 {
 	const char *name = content->interpreter, *wanted = content->interpreter_version;
-	const char *path = command_find(name), *version;
+	const char *path = needs_command_find(name), *version;
 
 	if (!path)
 		return lack(err, "%s needs %.80s%s%.20s, which this node lacks; install it",

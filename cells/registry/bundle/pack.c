@@ -10,7 +10,9 @@
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/implied_files.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/venv.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -206,6 +208,22 @@ static int add_named(struct packer *packer, const char *name, const char **ret_r
 	return add_below(packer, at);
 }
 
+/* Whether the rules leave out NAME, or a folder above it. */
+static bool is_ignored(const struct packer *packer, const char *name)
+{
+	for (const char *path = string_concat(packer->folder, "/", name);
+	     strlen(path) > strlen(packer->folder); path = path_parent(path)) {
+		const struct ignore *rules = NULL;
+		struct stat status;
+
+		if (lstat(path, &status) < 0 ||
+		    ignore_enter_parents(&rules, packer->folder, path, NULL) < 0 ||
+		    ignore_matches(rules, path, S_ISDIR(status.st_mode)))
+			return true;
+	}
+	return false;
+}
+
 /* The sandbox's rule: a bare name in another language may be an installed command. */
 static int add_program(struct packer *packer, const struct cell_manifest *manifest,
 		       const char **ret_real)
@@ -214,6 +232,8 @@ static int add_program(struct packer *packer, const struct cell_manifest *manife
 	struct stat status;
 	bool is_there = stat(manifest->program, &status) == 0;
 	bool is_program = is_there && S_ISREG(status.st_mode) && (status.st_mode & 0111);
+	char python[PATH_MAX];
+	int r;
 
 	*ret_real = name;
 	if (name[0] == '/' ||
@@ -223,7 +243,25 @@ static int add_program(struct packer *packer, const struct cell_manifest *manife
 		return cell_fail(packer->err, CELL_FAILED_PRECONDITION,
 				 "the program '%.150s' is not an executable file",
 				 manifest->program);
-	return add_named(packer, name, ret_real);
+	r = add_named(packer, name, ret_real);
+	if (r < 0 || !venv_python_of(manifest->program, python))
+		return r;
+	/* The node needs the interpreter that this link leads to. */
+	return add_named(packer, string_concat(path_parent(name), "/python"), ret_real);
+}
+
+static int add_implied(struct packer *packer, const struct cell_manifest *manifest)
+{
+	const char **names, *real;
+	size_t n = 0;
+	int r = implied_files_find(manifest, packer->folder, memory_arena(), &names, &n);
+
+	if (r < 0)
+		return cell_fail(packer->err, r, "no memory for the list of files");
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (!is_ignored(packer, names[i]))
+			r = add_named(packer, names[i], &real);
+	return r;
 }
 
 static bool is_same_time(struct timespec a, struct timespec b)
@@ -283,6 +321,8 @@ int pack_cell(const char *path, const char *substitute, pack_progress_fn *on_pro
 	r = add_program(&packer, manifest, &program);
 	for (size_t i = 0; r == 0 && i < manifest->n_own_files; i++)
 		r = add_named(&packer, manifest->own_files[i], &real);
+	if (r == 0)
+		r = add_implied(&packer, manifest);
 	if (r < 0)
 		return r;
 	if (packer.n)

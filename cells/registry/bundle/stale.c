@@ -79,3 +79,16 @@ const char *stale_source(const char *folder, const char *program)
 	(void)build_step_sources_each(folder, source_check, &search);
 	return search.found;
 }
+
+const char *stale_newest(const char *folder, const struct strings *names)
+{
+	const char *newest = NULL;
+
+	for (size_t i = 0; i < names->n; i++) {
+		const char *path = string_concat(folder, "/", basename(names->items[i]));
+
+		if (!newest || modified_ns(path) > modified_ns(newest))
+			newest = path;
+	}
+	return newest;
+}

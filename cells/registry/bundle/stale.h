@@ -7,3 +7,8 @@
  * CMakeLists.txt or meson.build.
  */
 const char *stale_source(const char *folder, const char *program);
+
+struct strings;
+
+/* The path of the last modified of the files NAMES in FOLDER; NULL if there is none. */
+const char *stale_newest(const char *folder, const struct strings *names);

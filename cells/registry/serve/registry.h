@@ -1,6 +1,7 @@
 /* The state of the cell, and the threads that do its work on the disk. */
 #pragma once
 
+#include "registry_needs.cell.h"
 #include "registry.cell.h"
 
 #include <cell/internal/condition.h>
@@ -19,6 +20,7 @@ struct registry {
 };
 
 extern const struct registry_handlers registry_handlers;
+extern const struct registry_needs_handlers needs_handlers;
 
 /* ---- work.c ---- */
 

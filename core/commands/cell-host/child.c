@@ -1,6 +1,7 @@
 #include "child.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/venv.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
@@ -19,7 +20,7 @@ static int execute(char *const *argv, int output, pid_t parent)
 		return ESRCH;
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
-	(void)execvp(argv[0], argv);
+	venv_execvp(argv);
 	return errno;
 }
 

@@ -1,5 +1,6 @@
 #include "mounts.h"
 
+#include <cell/internal/implied_files.h>
 #include <cell/internal/manifest.h>
 #include <errno.h>
 #include <glob.h>
@@ -22,6 +23,8 @@ struct search {
 	struct cell_error *err;
 	char rundir[PATH_MAX]; /* resolved; "": not known */
 	char state[PATH_MAX];
+	const char **implied; /* see implied_files.h */
+	size_t n_implied;
 };
 
 static int add(struct search *search, const char *source, const char *path)
@@ -185,12 +188,11 @@ static int command_find(struct search *search)
 	return r;
 }
 
-static int add_app(struct search *search)
+static int folder_find(struct search *search)
 {
 	const struct cell_manifest *manifest = search->manifest;
 	char *path = cell_arena_strdup(search->arena, manifest->path);
 	char *folder = cell_arena_alloc(search->arena, PATH_MAX);
-	int r = 0;
 
 	if (!path || !folder)
 		return cell_fail(search->err, -ENOMEM, "no memory for the cell's files");
@@ -198,6 +200,20 @@ static int add_app(struct search *search)
 	if (!search->mounts->folder)
 		return cell_fail(search->err, -errno, "folder of '%s': %s", manifest->path,
 				 strerror(errno));
+	if (implied_files_find(manifest, folder, search->arena, &search->implied,
+			       &search->n_implied) < 0)
+		return cell_fail(search->err, -ENOMEM, "no memory for the cell's files");
+	return 0;
+}
+
+static int add_app(struct search *search)
+{
+	const struct cell_manifest *manifest = search->manifest;
+	int r = 0;
+
+	for (size_t i = 0; i < search->n_implied && r == 0; i++)
+		if (!is_covered(manifest, search->implied[i], manifest->n_own_files))
+			r = add_own(search, "files", search->implied[i]);
 	for (size_t i = 0; i < manifest->n_own_files && r == 0; i++)
 		if (!is_covered(manifest, manifest->own_files[i], i))
 			r = add_own(search, "files", manifest->own_files[i]);
@@ -208,10 +224,12 @@ static int add_all(struct search *search, const glob_t *config)
 {
 	const struct cell_manifest *manifest = search->manifest;
 	size_t most = manifest->n_read_only + config->gl_pathc + manifest->n_own_files + 1;
-	int r = 0;
+	int r = sandbox_has_app(manifest) ? folder_find(search) : 0;
 
-	search->mounts->at =
-		cell_arena_calloc(search->arena, most, sizeof *search->mounts->at);
+	if (r < 0)
+		return r;
+	search->mounts->at = cell_arena_calloc(search->arena, most + search->n_implied,
+					       sizeof *search->mounts->at);
 	if (!search->mounts->at)
 		return cell_fail(search->err, -ENOMEM, "looking for mounts");
 	for (size_t i = 0; i < manifest->n_read_only && r == 0; i++)

@@ -29,7 +29,7 @@ teardown() {
 rates_new() {
 	cell -q new --web rates
 	cd rates || return
-	rm -r notes.[ch] test.c web
+	rm notes.[ch] test.c
 	mkdir -p src/deep
 	cat >rates.h <<-'C'
 		#pragma once
@@ -89,7 +89,7 @@ is_named() { cell call rates blocks && shows 'event=loop_blocked handler=Blocks 
 	rates_new
 	cell dev >"$dir/shown" 2>&1 3>&- &
 	dev=$!
-	until_so 200 shows 'is ready\|failed'
+	until_so 90 shows 'is ready\|failed'
 	shows 'is ready'
 	run -1 shows 'rates\.\(h\|cc\).*warning\|not checked'
 	[ "$(cell call rates twice '{"n": 4}' | jq .n)" = 8 ]

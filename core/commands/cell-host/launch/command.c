@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/venv.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
@@ -81,7 +82,7 @@ __attribute__((noreturn)) static void command_become(char *const *argv)
 		(void)ioctl(STDIN_FILENO, TIOCSCTTY, 0);
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
-	(void)execvp(argv[0], argv);
+	venv_execvp(argv);
 	fprintf(stderr, "cannot execute '%s' in the sandbox: %s\n", argv[0], strerror(errno));
 	_exit(errno == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN);
 }

@@ -83,7 +83,7 @@ static const char *python_begin(struct project *project, const char *kind, const
 
 	project->kind = kind;
 	project->language = "python";
-	/* A script of the environment names its interpreter by a path of this machine. */
+	/* A node of an earlier release cannot run the environment's scripts. */
 	strbuf_put(&project->exec, "%s/bin/python -m %s", venv, server);
 	if (program && path_exists(program))
 		return venv;

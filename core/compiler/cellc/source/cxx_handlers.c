@@ -152,7 +152,8 @@ static const char *name_find(struct cursor *cursor, size_t *ret_start,
 static int body_add(struct rewriter *rewriter, const struct attribute *handler,
 		    size_t semicolon)
 {
-	struct strbuf types = writer_new(rewriter->arena), names = writer_new(rewriter->arena);
+	struct strbuf types = writer_new(rewriter->arena),
+		      names = writer_new(rewriter->arena);
 	struct cursor cursor = { 0 };
 	const char *name;
 	size_t start;
@@ -181,9 +182,10 @@ static int body_add(struct rewriter *rewriter, const struct attribute *handler,
 	copy_until(rewriter, start);
 	strbuf_put(&rewriter->out, "static ");
 	copy_until(rewriter, semicolon);
-	strbuf_put(&rewriter->out,
-		   " { extern int (*cell_cxx_handler_%s)(%s); return cell_cxx_handler_%s(%s); }",
-		   name, types.text, name, names.text);
+	strbuf_put(
+		&rewriter->out,
+		" { extern int (*cell_cxx_handler_%s)(%s); return cell_cxx_handler_%s(%s); }",
+		name, types.text, name, names.text);
 	rewriter->n_copied++;
 	return 0;
 }
@@ -197,8 +199,8 @@ static const char *define_find(const char *const *defines, const char *start)
 	return NULL;
 }
 
-int cxx_handlers_rewrite(struct unit *unit, const char *const *defines,
-			 const char *main_file, struct cell_arena *arena, struct diag *diag)
+int cxx_handlers_rewrite(struct unit *unit, const char *const *defines, const char *main_file,
+			 struct cell_arena *arena, struct diag *diag)
 {
 	const char *headers = define_find(defines, "-D" CXX_HEADERS "=");
 	const char *own = define_find(defines, "-D" CXX_OWN_HEADER "=");

@@ -28,5 +28,5 @@ bool cxx_handler_has(const struct scan *scan, const char *text, size_t len,
  * Rewrite the scanned UNIT as the compiler's DEFINES ask, and scan it again. Returns 0, or
  * -EINVAL after an error was said.
  */
-int cxx_handlers_rewrite(struct unit *unit, const char *const *defines,
-			 const char *main_file, struct cell_arena *arena, struct diag *diag);
+int cxx_handlers_rewrite(struct unit *unit, const char *const *defines, const char *main_file,
+			 struct cell_arena *arena, struct diag *diag);
