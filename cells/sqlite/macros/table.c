@@ -8,6 +8,7 @@
 #include "../file/rows.h"
 #include "../sql/ddl.h"
 #include "adopt.h"
+#include "dependents.h"
 #include "indexes.h"
 
 #include <cell/internal/driver/provision.h>
@@ -66,8 +67,9 @@ static int rows_convert(struct driver_sink *sink, const struct driver_row *rows,
 		struct value *row;
 
 		r = driver_convert(env, c->work->from, c->work->to, rows[i].values, &row)
-			    ?: rows_write(c->db, c->work->to, NULL, c->is_in_place ? row : NULL,
-					  row, &(struct value *){ NULL });
+			    ?: rows_write(c->db, c->work->to, NULL,
+					  c->is_in_place ? row : NULL, row,
+					  &(struct value *){ NULL });
 		cell_arena_rewind(env->arena, mark);
 	}
 	return r;
@@ -135,6 +137,9 @@ static int copy(struct db *db, struct table_work *work)
 			db->env.err, CELL_FAILED_PRECONDITION,
 			"this change could break the index or trigger '%s'; rename and drop columns in a build of their own",
 			db_text_of(others.rows[0][1]));
+	r = dependents_check(db, work, true);
+	if (r)
+		return r;
 	r = db_run(db, ddl_table(work->to->schema, COPY, db->env.arena), DB_NO_ARGS, NULL)
 		?: convert_into(db, work, COPY) ?: copy_install(db, work->to);
 	for (size_t i = 0; !r && i < others.n; i++)
@@ -196,7 +201,7 @@ static int alter(struct db *db, const struct table_work *work,
 		return r;
 	}
 	if (step->kind == MIGRATION_DROP_COLUMN)
-		return db_exec(db, "ALTER TABLE %s DROP COLUMN \"%s\"", to->relation, name);
+		return dependents_drop_column(db, to, name);
 	if (step->kind == MIGRATION_RENAME_COLUMN)
 		return db_exec(db, "ALTER TABLE %s RENAME COLUMN \"%s\" TO %s", to->relation,
 			       name, to->columns[step->after].quoted);
@@ -210,7 +215,7 @@ static int columns_change(struct db *db, struct table_work *work)
 {
 	const struct migration *migration = work->migration;
 	bool is_foreign = work->to->is_adopted;
-	int r = 0;
+	int r;
 
 	for (size_t i = 0; i < migration->n_steps; i++) {
 		if (!needs_copy(work, &migration->steps[i]))
@@ -223,6 +228,7 @@ static int columns_change(struct db *db, struct table_work *work)
 			"'%s' needs a new value in each row, and a build does not rewrite the adopted table %s",
 			work->member, work->to->name);
 	}
+	r = dependents_check(db, work, false);
 	for (size_t i = 0; !r && i < migration->n_steps; i++)
 		r = alter(db, work, &migration->steps[i], &is_foreign);
 	if (r || !is_foreign)
