@@ -1,4 +1,5 @@
-/* Before a deploy: do the nodes have the architecture, libraries and release for a program? */
+/* Before a deploy: do the nodes have the architecture, libraries and release for a program?
+ */
 #include "cmd_check.h"
 
 #include "deploy_check.cell.h"
@@ -98,7 +99,8 @@ int check_needs(struct command *command, const struct planned *cell)
 
 /* ---- other nodes ---- */
 
-static void node_check(struct command *command, const char *node, const struct version *version)
+static void node_check(struct command *command, const char *node,
+		       const struct version *version)
 {
 	const struct deploy_manifest_question question = {
 		.node = node,
@@ -109,11 +111,12 @@ static void node_check(struct command *command, const char *node, const struct v
 	const int err = deploy_check_read_manifest(call, &question);
 
 	if (err == CELL_UNIMPLEMENTED)
-		warn_always(command,
-			    "%s cannot run %s%s, because its release of Cell does not know `%s`; "
-			    "upgrade it",
-			    node, version->bundle.cell,
-			    version->has_port ? " or pass requests to it" : "", version->new_key);
+		warn_always(
+			command,
+			"%s cannot run %s%s, because its release of Cell does not know `%s`; "
+			"upgrade it",
+			node, version->bundle.cell,
+			version->has_port ? " or pass requests to it" : "", version->new_key);
 	else if (err == CELL_INVALID_ARGUMENT)
 		warn_always(command, "%s cannot run %s; upgrade it: %s", node,
 			    version->bundle.cell, cell_error(call)->text);
@@ -143,11 +146,12 @@ void check_places(struct command *command, const struct planned *cell)
 	/* Later deploys know whether it has files: see files_warn(). */
 	if (n_places > 1 && !cell->wanted && version->has_port && version->has_state &&
 	    !version->policy.has_cache)
-		warn_always(command,
-			    "files that %s writes to its state folder stay on their node, and "
-			    "other instances do not see them; keep data in a database or a "
-			    "bucket, or tie it to one node with --node",
-			    version->bundle.cell);
+		warn_always(
+			command,
+			"files that %s writes to its state folder stay on their node, and "
+			"other instances do not see them; keep data in a database or a "
+			"bucket, or tie it to one node with --node",
+			version->bundle.cell);
 }
 
 int state_place_check(struct command *command, const struct version *version,

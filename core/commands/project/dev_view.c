@@ -179,7 +179,8 @@ static bool has_loop(const struct dev_cells *cells, const char *name)
 
 	for (size_t i = 0; i < cells->n; i++)
 		if (strcmp(cells->list[i].name, name) == 0)
-			return cell_manifest_read(&manifest, cells->list[i].manifest, &err) == 0 &&
+			return cell_manifest_read(&manifest, cells->list[i].manifest, &err) ==
+				       0 &&
 			       !cell_manifest_is_hosted(manifest);
 	return false;
 }

@@ -31,7 +31,11 @@ ifneq ($(words $(NAME)),1)
 $(error this folder has $(words $(cell_cells)) manifests *.cell; write NAME = CELL above the include)
 endif
 
-ifneq ($(filter undefined environment,$(origin CXX_SOURCES)),)
+# A Makefile that expands CXX_SOURCES has its own rules for C++, as earlier releases needed.
+cell_own_text := $(foreach it,$(filter-out $(lastword $(MAKEFILE_LIST)),$(MAKEFILE_LIST)),$(file <$(it)))
+cell_cxx_uses := $$(CXX_SOURCES $${CXX_SOURCES
+cell_cxx_is_used := $(strip $(foreach it,$(cell_cxx_uses),$(findstring $(it),$(cell_own_text))))
+ifneq ($(filter undefined environment,$(origin CXX_SOURCES))$(cell_cxx_is_used),)
 cell_cxx_places :=
 else
 cell_cxx_places := $(patsubst ./%,%,$(CXX_SOURCES:/=))

@@ -124,6 +124,10 @@ static int unit_expand(struct job *job, const struct project *project, struct un
 	r = expand_unit(&job->expansion, unit, job->session, project, job->arena, job->diag);
 	if (includes_are_pending(job->includes) && !diag_errors(job->diag))
 		return NEEDS_HEADERS;
+	for (size_t i = 0; r == 0 && i < job->expansion.splice.n_insertions; i++)
+		r = cxx_handlers_check_insertion(unit, job->line->defines,
+						 job->expansion.splice.insertions[i].at,
+						 job->diag);
 	return r;
 }
 

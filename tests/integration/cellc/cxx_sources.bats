@@ -148,3 +148,17 @@ is_named() { cell call rates blocks && shows 'event=loop_blocked handler=Blocks 
 	run -1 cell build --offline build/show.h.o
 	[[ $output == *"show.h:1:3: error: the prototype of the handler 'show' must name each"* ]]
 }
+
+@test "a Makefile with its own rules for CXX_SOURCES keeps them" {
+	printf '[cell]\nexec = bank\n' >bank.cell
+	echo 'int rate(void); int main(void) { return rate(); }' >main.c
+	echo 'extern "C" int rate() { return RATE; }' >rates.cc
+	cat >Makefile <<-'END'
+		CXX_SOURCES = rates.cc
+		include $(shell cellc --makefile)
+		bank: $(CXX_SOURCES:%.cc=$(O)/%.o)
+		$(O)/%.o: %.cc $(O)/.flags ; $(CXX) -DRATE=3 -c -o $@ $<
+	END
+	cell build --offline
+	run -3 ./bank
+}

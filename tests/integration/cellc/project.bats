@@ -162,3 +162,10 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	[[ $output == *"main () at src/bank.c"* ]]
 	[[ $output != *".cell/state/exp/db/"* ]]
 }
+
+@test "a struct that an attribute enlarges is refused where C++ would see it" {
+	sed -i 's/db::table/db::table, db::grow/' src/account.h
+	cellc -DCELL_CXX_HEADERS=src/account.h -c src/bank.c
+	run -1 cellc -DCELL_CXX_HEADERS=src/account.h -DCELL_CXX_OWN_HEADER=src/account.h -c src/bank.c
+	[[ $output == *'adds a member to struct account, and C++ would not see it'* ]]
+}

@@ -229,3 +229,22 @@ int cxx_handlers_rewrite(struct unit *unit, const char *const *defines, const ch
 	unit->len = rewriter.out.len;
 	return scan_text(&unit->scan, unit->text, unit->len, main_file, arena, diag);
 }
+
+int cxx_handlers_check_insertion(const struct unit *unit, const char *const *defines,
+				 size_t at, struct diag *diag)
+{
+	if (!define_find(defines, "-D" CXX_OWN_HEADER "="))
+		return 0;
+	for (size_t i = 0; i < unit->n_declarations; i++) {
+		const struct declaration *it = &unit->declarations[i];
+
+		if (it->request.declaration->place != MACRO_PLACE_STRUCT || it->close != at)
+			continue;
+		diag_say(diag, SEVERITY_ERROR, &it->at, NULL,
+			 "an attribute adds a member to struct %s, and C++ would not see it; "
+			 "move the struct to a header that only C includes",
+			 it->request.declaration->name);
+		return -EINVAL;
+	}
+	return 0;
+}

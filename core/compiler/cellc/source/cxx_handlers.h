@@ -25,6 +25,13 @@ bool cxx_handler_has(const struct scan *scan, const char *text, size_t len,
 		     const struct attribute *attribute);
 
 /*
+ * Generated text goes before the byte AT of UNIT. Refuse it if it adds a member to a struct
+ * that those handlers see: C++ would get another layout. Returns 0 or -EINVAL.
+ */
+int cxx_handlers_check_insertion(const struct unit *unit, const char *const *defines,
+				 size_t at, struct diag *diag);
+
+/*
  * Rewrite the scanned UNIT as the compiler's DEFINES ask, and scan it again. Returns 0, or
  * -EINVAL after an error was said.
  */
