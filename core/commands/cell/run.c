@@ -289,9 +289,12 @@ static int instances_renew(struct command *command, const struct options *o, con
 	now_ms = clock_ms(CLOCK_REALTIME);
 	for (size_t i = 0; !err && i < n; i++) {
 		const struct core_instance_info *old = &instances[i];
+		/* One that still starts has the old files, too, and we would wait for it. */
+		const bool runs = old->state == CORE_INSTANCE_STATE_READY ||
+				  old->state == CORE_INSTANCE_STATE_STARTING;
 
-		if (old->state != CORE_INSTANCE_STATE_READY ||
-		    now_ms - old->started_ms_ago + 1 >= changed_ms || changed_ms > now_ms)
+		if (!runs || now_ms - old->started_ms_ago + 1 >= changed_ms ||
+		    changed_ms > now_ms)
 			continue;
 		if (!may_replace) {
 			command_note(command,

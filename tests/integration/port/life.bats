@@ -23,6 +23,15 @@ site_run() {
 	until_so 60 eval 'cell health site 2>&1 | grep -q "GET /up with the host shop.test answered 400"'
 }
 
+@test "after an edit, cell run replaces an instance that still starts" {
+	node_start
+	service_write "$dir/site" server.py 'port = http' 'health = /raw?reply=' 'ready-timeout = 1h'
+	run ! cell run --timeout 1s "$dir/site"
+	service_write "$dir/site" server.py 'port = http'
+	run -0 cell run --timeout 30s "$dir/site"
+	[[ $output == *'site has changed: replacing instance'* ]]
+}
+
 @test "a drain finishes requests, and ends event streams and WebSockets" {
 	node_start
 	site_run 'drain-timeout = 1h'
