@@ -1,6 +1,7 @@
 #include "proxy.h"
 
 #include "../../runtime/machine/launcher.h"
+#include "routes.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -222,6 +223,8 @@ int proxy_open(const struct cell_manifest *manifest, struct fds *fds,
 	if (r < 0)
 		return cell_fail(err, r, "opening the socket for DNS: %s", strerror(-r));
 	r = hosts_listen(&opening, true, err) ?: hosts_listen(&opening, false, err);
+	if (r == 0)
+		r = routes_restrict(manifest, err);
 	if (r < 0)
 		return r;
 	if (opening.numbers.failed)

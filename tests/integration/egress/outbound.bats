@@ -12,7 +12,8 @@ setup_file() {
 		'127.0.0.1 localhost near.internal' >hosts
 	chmod 644 hosts
 	unshare --net --mount sh -ec 'mount --bind hosts /etc/hosts; ip link set lo up
-		ip addr add 11.0.0.1/32 dev lo; ip addr add 10.0.0.1/32 dev lo; : >ready; exec sleep 900' 3>&- &
+		ip addr add 11.0.0.1/32 dev lo; ip addr add 10.0.0.1/32 dev lo
+		ip addr add fd00::5/128 dev lo; : >ready; exec sleep 900' 3>&- &
 	pids=$!
 	until_so 30 test -e ready
 	NODE_IN="nsenter --net --mount --target $pids"
@@ -49,6 +50,7 @@ setup_file() {
 		report-denied = no
 		hosts = feed.test http://*.cdn.test http://inner.test
 		hosts = tcp://db.internal:5432 tcp://10.0.0.1:25 tcp://near.internal:5432 tcp://localhost:5432 tcp://[::1]:26
+		hosts = tcp://[fd00::5]:27
 	INI
 	cell -q run ./shop.cell
 }
@@ -97,6 +99,20 @@ logged() { cell logs shop | grep -q -- "$1"; }
 	run ! inside curl -sS http://11.0.0.1
 	run ! inside curl -sS http://127.0.0.1
 	[ ! -s seen ]
+}
+
+@test "a listed host does not lead to the program's own port" {
+	run -0 inside python3 - <<-'PY'
+		import errno, socket
+		own = socket.create_server(("::", 8080), family=socket.AF_INET6, dualstack_ipv6=True)
+		for host in "feed.test", "a.cdn.test", "db.internal", "10.0.0.1", "fd00::5", "127.0.0.1", "::1":
+		    try:
+		        socket.create_connection((host, 8080))
+		        print(host, "reached")
+		    except OSError as error:
+		        assert error.errno == errno.ENETUNREACH, error
+	PY
+	[ "$(grep reached <<<"$output" | xargs)" = '127.0.0.1 reached ::1 reached' ]
 }
 
 @test "the proxy of egress.conf carries the connections" {
