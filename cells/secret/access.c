@@ -142,6 +142,19 @@ static int names_ask(struct cell_call *call, struct core_secret_names *ret_names
 		   : 0;
 }
 
+int access_check_named(struct cell_call *call, const char *name)
+{
+	struct core_secret_names named = { 0 };
+	int err = caller_check(call);
+
+	if (!err && !cell_call_peer(call)->is_outside)
+		err = names_ask(call, &named);
+	if (!err && !strings_have(named.names, named.n_names, name))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "the caller's manifest does not list this secret");
+	return err;
+}
+
 bool access_may_keep(struct cell_call *call, const char *name)
 {
 	const struct cell_peer *peer = cell_call_peer(call);

@@ -66,10 +66,13 @@ int health_list(struct cell_call *call, const struct secrets *secrets,
 	struct cell_arena *arena = cell_arena(call);
 	int err = add(call, out, store_key_trouble(secrets, arena))
 			  ?: add(call, out, token_text(secrets, arena));
+	const struct holder *holder;
 	const struct entry *entry;
 
 	list_walk(entry, &secrets->entries, struct entry, node)
 		err = err ?: add(call, out, health_of(secrets, entry, arena));
+	list_walk(holder, &secrets->holders, struct holder, node)
+		err = err ?: add(call, out, holder_trouble(secrets, holder, arena));
 	for (size_t i = 0; i < REFUSALS_MAX; i++)
 		err = err
 			      ?: add(call, out,

@@ -319,6 +319,7 @@ static int rotate_key(struct cell_call *call, void *self)
 const struct secret_handlers secret_handlers = {
 	.get = access_get,
 	.watch = access_watch,
+	.hold = holders_hold,
 	.check = access_check,
 	.list = list,
 	.change = change,

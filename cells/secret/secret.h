@@ -40,6 +40,13 @@ struct refusal {
 	uint64_t at_ms;  /* 0: the slot is free */
 };
 
+/* An open call of Hold. */
+struct holder {
+	struct list node;
+	const char *cell;
+	const struct secret_kept *held;
+};
+
 struct secrets {
 	struct cell_call *root;
 	const char *folder;
@@ -52,6 +59,7 @@ struct secrets {
 	struct watchers watchers; /* of any change */
 	struct list watches;      /* the open calls of Watch */
 	struct condition sent;    /* one of them has sent a value, or has ended */
+	struct list holders;
 
 	struct cell_arena settings_arena;
 	struct secret_settings settings;
@@ -119,6 +127,8 @@ int access_judge(const struct secrets *secrets, const char *cell, const char *na
 bool access_may_keep(struct cell_call *call, const char *name);
 /* What to say if the manifest of CELL does not name NAME. */
 int access_unnamed(const char *cell, const char *name, struct trouble *ret_trouble);
+/* 0 if the caller is a cell of this node, and its manifest names NAME. May wait. */
+int access_check_named(struct cell_call *call, const char *name);
 int access_get(struct cell_call *call, void *self, const struct secret_name *in,
 	       struct secret_value *out);
 int access_watch(struct cell_call *call, void *self, const struct secret_name *in,
@@ -129,6 +139,14 @@ int access_check(struct cell_call *call, void *self);
  * if that takes too long.
  */
 bool access_flush(struct cell_call *call, struct secrets *secrets, const char *name);
+
+/* --- holders.c --- */
+
+int holders_hold(struct cell_call *call, void *self, const struct secret_kept *in,
+		 struct common_empty_sink *out);
+/* Why HOLDER's value is not the right one, in ARENA; or NULL. */
+const char *holder_trouble(const struct secrets *secrets, const struct holder *holder,
+			   struct cell_arena *arena);
 
 /* --- copies.c --- */
 

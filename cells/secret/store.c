@@ -439,6 +439,7 @@ void store_init(struct secrets *secrets, const char *folder)
 {
 	list_init(&secrets->entries);
 	list_init(&secrets->watches);
+	list_init(&secrets->holders);
 	cell_arena_init(&secrets->settings_arena, 0);
 	secrets->folder = folder;
 }

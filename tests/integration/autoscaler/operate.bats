@@ -32,6 +32,7 @@ audited() {
 	cell audit list --limit 0 --json |
 		jq -e --arg line "$1" --arg status "$2" 'any(.entries[].arguments; .command == $line and .status == $status)'
 }
+health_says() { cell health 2>&1 | grep -q "$1"; }
 instance_has() { tr '\0' '\n' <"/proc/$(node_pids shop)/environ" | grep -qx "$1"; }
 
 @test "before runs once for each new version, and its failure stops the deploy" {
@@ -79,9 +80,14 @@ instance_has() { tr '\0' '\n' <"/proc/$(node_pids shop)/environ" | grep -qx "$1"
 	printf swordfish | cell secret set database-url 2>&1 | grep 'run: cell restart shop'
 	until_so 20 sh -c 'cell logs shop | grep -q "event=secret_changed name=database-url"'
 	instance_has DATABASE_URL=hunter2
+	until_so 20 health_says 'shop has an old value of the secret database-url .*run: cell restart shop'
+	cell -q retire secret
+	until_so 30 health_says 'shop has an old value'
 	cell restart shop
 	until_so 20 instance_has DATABASE_URL=swordfish
+	until_so 20 cell -q health secret
 	cell secret revoke database-url shop
+	until_so 20 health_says 'shop still has the secret database-url .*run: cell secret grant database-url shop'
 	run ! cell exec shop -- true
 	[[ $output == *'run: cell secret grant database-url shop'* ]]
 	run ! cell restart shop

@@ -48,6 +48,19 @@ static int change_await(struct cell_call *call, const struct watch *watch)
 	return secret_watch_end(&cursor) ?: CELL_UNAVAILABLE;
 }
 
+/* `cell health` names this instance while the call lasts. */
+static void value_hold(struct cell_call *call, const struct watch *watch)
+{
+	const struct secret_kept held = { .name = secret_of_word(watch->word),
+					  .n_value = strlen(watch->value),
+					  .value = (const uint8_t *)watch->value };
+	struct secret_hold_cursor cursor = secret_hold(cell_to(call, "secret", 0), &held);
+
+	while (secret_hold_next(&cursor))
+		continue;
+	(void)secret_hold_end(&cursor);
+}
+
 static void watch_run(struct cell_call *call, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
@@ -65,6 +78,10 @@ static void watch_run(struct cell_call *call, void *userdata)
 	cell_log(CELL_LOG_WARN, "launcher", err ? "secret_withdrawn" : "secret_changed",
 		 "name=%s reason=\"the program keeps the old value until it starts again\"",
 		 secret_of_word(watch->word));
+	do {
+		value_hold(call, watch);
+		cell_rewind(call, mark);
+	} while (cell_sleep_ms(call, WATCH_AGAIN_MS) == 0);
 }
 
 int secret_entry_watch(struct cell_call *call, const char *word, const char *entry)

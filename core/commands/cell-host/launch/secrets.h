@@ -13,5 +13,5 @@ static inline const char *secret_of_word(const char *word)
 /* Ask the cell secret. *RET_ENTRY is VARIABLE=VALUE, in CALL. Waits. Errors are in CALL. */
 int secret_entry_get(struct cell_call *call, const char *word, char **ret_entry);
 
-/* Log a warning once the secret differs from ENTRY. All texts must outlive CALL. */
+/* Tell the log and health once the secret differs from ENTRY. All texts must outlive CALL. */
 int secret_entry_watch(struct cell_call *call, const char *word, const char *entry);
