@@ -194,12 +194,16 @@ static void refused_readable(struct carried *carried)
 		refused_end(carried);
 }
 
+static bool means_gone(int code)
+{
+	return code == CELL_UNAVAILABLE || code == CELL_DEADLINE_EXCEEDED ||
+	       code == CELL_NOT_FOUND;
+}
+
 /* The resolver only preferred this place, and it is gone. That is usual in a rollout. */
 static bool may_go_elsewhere(const struct carried *carried, int code)
 {
-	return carried->instance & CELL_PLACE_PREFERRED &&
-	       (code == CELL_UNAVAILABLE || code == CELL_DEADLINE_EXCEEDED ||
-		code == CELL_NOT_FOUND);
+	return carried->instance & CELL_PLACE_PREFERRED && means_gone(code);
 }
 
 /* Clients ask for a node that is down many times a second. One warning stands for them. */
@@ -227,6 +231,7 @@ static void refuse(struct carried *carried, const struct cell_error *why)
 		carried->why.code = CELL_UNAVAILABLE;
 	carried->state = CARRY_REFUSED;
 	carried->refusal.sends_elsewhere = may_go_elsewhere(carried, carried->why.code);
+	carried->refusal.spares_http = carried->instance && means_gone(carried->why.code);
 	if (carried->refusal.sends_elsewhere || is_warned_of(carried))
 		level = CELL_LOG_DEBUG;
 	cell_log(level, "carry", "refused", "node=%s cell=%s client=%s reason=\"%s\"",

@@ -2,6 +2,7 @@
 
 #include <cell/bytes.h>
 #include <cell/defaults.h>
+#include <cell/message.h>
 #include <errno.h>
 
 /* What a hello says of the window of streams; nobody will stream to us. */
@@ -107,7 +108,9 @@ static void answer(struct refusal *refusal, const struct frame *asked,
 {
 	if (!begins_call(asked) || asked->call_id <= refusal->last_id)
 		return;
-	if (refusal->sends_elsewhere) {
+	if (refusal->spares_http && asked->channel == CELL_CHANNEL_HTTP)
+		refusal->has_spared = true;
+	if (refusal->sends_elsewhere || refusal->has_spared) {
 		refusal->is_answered = true;
 		return;
 	}

@@ -76,6 +76,9 @@ struct refusal {
 	uint64_t last_id; /* of the calls answered */
 	/* Calls get no error. A goaway accepts none, so the client repeats them all. */
 	bool sends_elsewhere;
+	/* The same from the first call on the channel http: the door has other instances. */
+	bool spares_http;
+	bool has_spared;
 	bool has_greeted;
 	bool is_answered; /* at least one call got its error: refusal_end() may follow */
 };

@@ -189,6 +189,28 @@ TEST(each_call_that_was_sent_is_answered)
 	}
 }
 
+TEST(a_request_of_the_door_is_left_for_another_instance)
+{
+	uint8_t in[4 * FRAME_HEADER_SIZE], out[20000], *end = in;
+	struct refusal refusal = { .spares_http = true };
+	const uint8_t *at = out;
+	struct frame frame;
+	size_t len;
+
+	end = put(end, (struct frame){ .kind = FRAME_REQUEST, .call_id = 1 });
+	end = put(end, (struct frame){ .kind = FRAME_REQUEST,
+				       .call_id = 2,
+				       .channel = CELL_CHANNEL_HTTP });
+	end = put(end, (struct frame){ .kind = FRAME_REQUEST, .call_id = 3 });
+	len = refuse_all(in, (size_t)(end - in), out, &refusal);
+	ck_assert_int_eq(get(&at).kind, FRAME_HELLO);
+	frame = get(&at);
+	ck_assert(frame.kind == FRAME_ERROR && frame.call_id == 1);
+	frame = get(&at);
+	ck_assert(frame.kind == FRAME_GOAWAY && frame.call_id == 1);
+	ck_assert_ptr_eq(at, out + len);
+}
+
 TEST(a_client_that_said_nothing_is_refused_by_goaway)
 {
 	struct refusal refusal = { 0 };
