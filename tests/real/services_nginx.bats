@@ -54,6 +54,7 @@ peak_kib() {
 	truncate -s 2G large
 	[ "$(seen .size /large -T large --max-time 600)" = 2147483648 ]
 	[ "$(seen .size /large -T large --max-time 600 --http2-prior-knowledge)" = 2147483648 ]
+	[ "$(seen .size /large -T - --max-time 600 <large)" = 2147483648 ]
 	echo "# the door and cell-host took $(peak_kib) KiB" >&3
 	[ "$(peak_kib)" -lt 32768 ]
 }

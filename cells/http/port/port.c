@@ -5,6 +5,7 @@
 #include "../guard/visitor.h"
 #include "../route/dispatch.h"
 #include "../route/port.h"
+#include "spool.h"
 
 #include <cell/cell.h>
 #include <cell/internal/hash.h>
@@ -35,9 +36,12 @@ struct passage {
 	struct cell_stream *stream;
 	struct http_port_piece first;
 	struct buffer headers, body; /* of the first piece */
-	bool is_sending;             /* more of the request is to come */
-	bool has_sent_more;          /* than the first piece */
-	bool is_endless;             /* the reply is a WebSocket or an event stream */
+	struct spool spool;          /* then BODY has its current piece */
+	bool is_duplex;
+	bool has_read_all;  /* of the request, before its first piece left */
+	bool is_sending;    /* more of the request is to come */
+	bool has_sent_more; /* than the first piece */
+	bool is_endless;    /* the reply is a WebSocket or an event stream */
 	bool has_reply_ended;
 	bool was_refused; /* the instance drains, and has not begun the request */
 };
@@ -57,30 +61,123 @@ static bool is_listed(const char *connection, const char *name)
 	return false;
 }
 
+/* Whether the program may answer while the client still sends, and the client wait for that.
+ */
+static bool is_duplex(const struct exchange *exchange, const struct http_port_mark *mark)
+{
+	const char *type = exchange_header(exchange, "content-type") ?: "";
+	const char *after_grpc = text_after(type, "application/grpc");
+
+	if ((after_grpc && strchr("+;", *after_grpc)) ||
+	    starts_with(type, "application/connect+"))
+		return true;
+	for (size_t i = 0; i < mark->n_duplex; i++)
+		if (port_prefix_has(mark->duplex[i], exchange->path))
+			return true;
+	return false;
+}
+
+static int body_store(struct passage *passage)
+{
+	const int r = spool_add(&passage->spool, passage->door->state, &passage->body,
+				cell_error_slot(passage->call));
+
+	if (r != SPOOL_FULL)
+		return r;
+	exchange_refuse(passage->call, passage->exchange, 411,
+			"a body of this size needs a Content-Length");
+	return cell_refuse(passage->call, CELL_RESOURCE_EXHAUSTED,
+			   "a body without a length is over 4 GiB, or the state folder has "
+			   "too little room for it");
+}
+
+/* Read the whole body. A large one goes to the spool. */
 static int body_gather(struct passage *passage)
 {
-	struct exchange *exchange = passage->exchange;
 	const uint8_t *bytes;
 	size_t len;
 
 	do {
-		const int r = exchange_read(passage->call, exchange, &bytes, &len);
+		int r = exchange_read(passage->call, passage->exchange, &bytes, &len);
 
 		if (r < 0)
 			return r;
 		buffer_add(&passage->body, bytes, len);
+		if (passage->body.failed)
+			return no_memory(cell_error_slot(passage->call), "a request");
+		if (buffer_len(&passage->body) > GATHER_MAX ||
+		    (!len && passage->spool.is_open))
+			r = body_store(passage);
+		if (r < 0)
+			return r;
 	} while (len);
+	passage->has_read_all = true;
 	return 0;
+}
+
+/* Take what has come of a stream. For most calls of gRPC, that is all. */
+static int body_peek(struct passage *passage)
+{
+	while (!passage->has_read_all && buffer_len(&passage->body) < GATHER_MAX) {
+		const uint8_t *bytes;
+		size_t len;
+		const int r =
+			exchange_read_now(passage->call, passage->exchange, &bytes, &len);
+
+		if (r < 0)
+			return r == -EAGAIN ? 0 : r;
+		buffer_add(&passage->body, bytes, len);
+		passage->has_read_all = len == 0;
+	}
+	return 0;
+}
+
+/* In HTTP/1.1, only a body without a length can have trailers. */
+static bool length_is_open(const struct exchange *exchange)
+{
+	return exchange->body_len == EXCHANGE_UNKNOWN ||
+	       (exchange->is_http2 && exchange_header(exchange, "trailer"));
+}
+
+/* Read as much of the body as must come before the program hears of the request. */
+static int body_begin(struct passage *passage)
+{
+	const struct exchange *exchange = passage->exchange;
+
+	if (exchange->wants_websocket)
+		return 0;
+	if (exchange->body_len <= GATHER_MAX)
+		return body_gather(passage);
+	if (!length_is_open(exchange))
+		return 0;
+	return passage->is_duplex ? body_peek(passage) : body_gather(passage);
+}
+
+/* Django under WSGI, for one, takes a body without a length for an empty one. */
+static void length_set(struct passage *passage)
+{
+	struct exchange *exchange = passage->exchange;
+	struct http_port_piece *first = &passage->first;
+
+	if (!length_is_open(exchange)) {
+		first->has_length = exchange_header(exchange, "content-length");
+		first->length = exchange->body_len;
+	} else if (!passage->is_duplex && passage->has_read_all) {
+		first->has_length = true;
+		first->length = passage->spool.len + buffer_len(&passage->body);
+	}
+	if (passage->has_read_all && exchange_trailers(exchange).len)
+		first->has_length = false;
 }
 
 static int first_make(struct passage *passage)
 {
 	struct exchange *exchange = passage->exchange;
 	const char *connection = exchange_header(exchange, "connection") ?: "";
-	const bool is_whole = exchange->body_len <= GATHER_MAX && !exchange->wants_websocket;
 	const char *target = exchange_target(exchange);
 	struct cell_bytes trailers = { 0 };
-	int r = is_whole ? body_gather(passage) : 0;
+	const int r = body_begin(passage);
+	const bool is_whole = passage->has_read_all && !passage->spool.is_open;
 
 	if (r < 0)
 		return r;
@@ -101,10 +198,6 @@ static int first_make(struct passage *passage)
 		.is_https = strcmp(exchange->scheme, "https") == 0,
 		.client = exchange->client,
 		.wants_websocket = exchange->wants_websocket,
-		/* In HTTP/1.1, only a body without a length can have trailers. */
-		.has_length = exchange_header(exchange, "content-length") && !trailers.len &&
-			      !exchange_header(exchange, "trailer"),
-		.length = exchange->body_len,
 		.n_headers = buffer_len(&passage->headers),
 		.headers = buffer_front(&passage->headers),
 		.n_body = buffer_len(&passage->body),
@@ -113,6 +206,7 @@ static int first_make(struct passage *passage)
 		.trailers = trailers.at,
 		.is_last = is_whole,
 	};
+	length_set(passage);
 	return 0;
 }
 
@@ -124,12 +218,24 @@ static int piece_send(struct passage *passage, const struct http_port_piece *pie
 	return r < 0 && (stream_poll(passage->stream) & STREAM_DONE) ? 0 : r;
 }
 
+static int body_next(struct passage *passage, struct http_port_piece *piece)
+{
+	int r;
+
+	if (!passage->spool.is_open)
+		return exchange_read_now(passage->call, passage->exchange, &piece->body,
+					 &piece->n_body);
+	r = spool_read(&passage->spool, &passage->body, cell_error_slot(passage->call));
+	piece->body = buffer_front(&passage->body);
+	piece->n_body = buffer_len(&passage->body);
+	return r;
+}
+
 /* Pass on the next part of the body, or wait for one. */
 static int body_move(struct passage *passage)
 {
 	struct http_port_piece piece = { .method = "", .client = "" };
-	int r = exchange_read_now(passage->call, passage->exchange, &piece.body,
-				  &piece.n_body);
+	int r = body_next(passage, &piece);
 
 	if (r == -EAGAIN)
 		return exchange_wait(passage->call, passage->exchange);
@@ -230,6 +336,10 @@ static int reply_move(struct passage *passage)
 	if (!piece || passage->has_reply_ended)
 		return cell_refuse(passage->call, CELL_INTERNAL,
 				   "a piece of the reply is wrong");
+	if (!piece->status && !exchange_has_begun(exchange)) {
+		passage->is_sending = !passage->first.is_last && !exchange->wants_websocket;
+		return 0;
+	}
 	if (!exchange_has_begun(exchange))
 		r = reply_begin(passage, piece);
 	if (r == 0 && piece->n_body)
@@ -258,7 +368,7 @@ static int pieces_move(struct passage *passage)
 	struct cell_event never = { 0 };
 	int r = piece_send(passage, &passage->first);
 
-	passage->is_sending = !passage->first.is_last && !passage->first.wants_websocket;
+	passage->is_sending = false; /* until the instance asks for more */
 	while (r == 0) {
 		const unsigned state = stream_poll(passage->stream);
 
@@ -368,6 +478,11 @@ static void failure_answer(struct passage *passage, int r)
 	const bool is_clients = r == CELL_INVALID_ARGUMENT || r == CELL_UNAUTHENTICATED ||
 				r == CELL_PERMISSION_DENIED;
 
+	if (exchange->read_status == 408 && !passage->is_duplex && length_is_open(exchange))
+		exchange_refuse(
+			call, exchange, 408,
+			"the body comes too slowly; if it is a stream, the service must "
+			"list this path in CELL_DUPLEX");
 	if (exchange->read_status || cell_call_is_cancelled(call))
 		return;
 	if (!visitor->code && !(is_clients && error_is_handlers_own(call)))
@@ -434,8 +549,9 @@ void port_serve(struct cell_call *call, struct visitor *visitor, const struct do
 	visitor->metadata = &metadata;
 	exchange->keeps_encoding = true;
 	exchange->has_own_cors = !visitor->route->guard.text;
-	/* A stream of gRPC may pause for long. */
-	exchange->may_idle = exchange->is_http2 && exchange->body_len == EXCHANGE_UNKNOWN;
+	passage.is_duplex = is_duplex(exchange, &visitor->route->port->mark);
+	/* A stream may pause for long. */
+	exchange->may_idle = passage.is_duplex && exchange->body_len == EXCHANGE_UNKNOWN;
 	r = visitor_admit(visitor, call);
 	if (r == 0 && exchange->may_idle)
 		r = exchange_admit_stream(call, exchange);
@@ -446,4 +562,5 @@ void port_serve(struct cell_call *call, struct visitor *visitor, const struct do
 	visitor->metadata = NULL;
 	buffer_clear(&passage.headers);
 	buffer_clear(&passage.body);
+	spool_close(&passage.spool);
 }

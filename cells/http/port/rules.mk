@@ -1,1 +1,1 @@
-http_IMPURE += port/port
+http_IMPURE += port/port port/spool

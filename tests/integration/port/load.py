@@ -1,4 +1,4 @@
-"""load.py STOP-FILE URL...: send POSTs to each URL until the file exists. Fails if one fails."""
+"""load.py STOP-FILE URL...: send small and large POSTs to each URL until the file exists. Fails if one fails."""
 
 import http.client
 import os
@@ -12,7 +12,7 @@ def send(url: str) -> int:
     door = http.client.HTTPConnection(parts.netloc, timeout=60)
     count = 0
     while not count or not os.path.exists(sys.argv[1]):
-        door.request("POST", f"{parts.path}?{parts.query}", b"order")
+        door.request("POST", f"{parts.path}?{parts.query}", b"order" * (1, 20000)[count % 2])
         reply = door.getresponse()
         body = reply.read()
         if reply.status != 200:

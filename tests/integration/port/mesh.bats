@@ -18,10 +18,10 @@ site_deploy() {
 	cell deploy "$BATS_TEST_TMPDIR/site" "${@:2}"
 }
 
-# load_begin: requests at all three doors
+# load_begin: requests at all doors, of which each takes $WAIT seconds
 load_begin() {
 	rm -f "$BATS_TEST_TMPDIR/stop"
-	mesh_begin 1 python3 "$sources/load.py" "$BATS_TEST_TMPDIR/stop" "${doors[@]/%//slow?wait=0.02}"
+	mesh_begin 1 python3 "$sources/load.py" "$BATS_TEST_TMPDIR/stop" "${doors[@]/%//slow?wait=${WAIT:-0.02}}"
 	load=$begun
 }
 load_end() {
@@ -55,7 +55,7 @@ load_end() {
 	until_so 30 prints 1 seen .version /
 }
 
-@test "with sticky, one client stays with one instance" {
+@test "with sticky, one client stays with one instance, and loses no POST when that drains" {
 	servers_start 2
 	MORE='sticky = yes' run ! site_deploy 1 --strategy canary
 	[[ $output == *'use the strategy rolling'* ]]
@@ -65,4 +65,10 @@ load_end() {
 	[ "$(seen .instance '/[1-40]' --parallel --no-progress-meter | sort -u)" = "$first" ]
 	url=$(mesh_on 2 cell http address) until_so 30 prints "$first" seen .instance /
 	[ "$(for i in {2..30}; do seen .instance / --interface "127.0.0.$i"; done | sort -u | wc -l)" -gt 1 ]
+
+	# The client's instance is on another node for one of the doors.
+	doors=("$url" "$(mesh_on 2 cell http address)")
+	WAIT=0 load_begin
+	cell restart site --accept slower
+	load_end
 }

@@ -8,7 +8,7 @@ setup_file() {
 	node_start
 	export dir core
 	service_write "$dir/counter" 'counter.py $PORT' 'port = tcp'
-	service_write "$dir/site" server.py 'port = http' 'health = /up' '[uses]' 'counter = tcp:7000'
+	VARIABLES=CELL_DUPLEX=/other:/live service_write "$dir/site" server.py 'port = http' 'health = /up' '[uses]' 'counter = tcp:7000'
 	cell -q run "$dir/counter"
 	cell run "$dir/site" 2>"$dir/said"
 	url=$(cell http address)
@@ -29,6 +29,24 @@ teardown_file() { node_stop; }
 	[ "$(seen .method / -X OPTIONS -H 'Origin: https://a.test' -H 'Access-Control-Request-Method: PUT')" = OPTIONS ]
 	run -0 wire 'PUT / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-Sum: 1\r\nCell-User: root\r\n\r\n'
 	[[ $output == *'"trailers": [["x-sum", "1"]]'* ]]
+}
+
+@test "a body without a length gets one, and leaves no file" {
+	for size in 0 5 65537 3000000; do
+		for how in --http1.1 --http2-prior-knowledge '-HTrailer:x-sum'; do
+			[ "$(head -c $size /dev/zero | seen_header 'length|encoding' /a -T - "$how")" = $size ]
+		done
+	done
+	[ "$(seen_header 'length|encoding' /a -H 'Trailer: x-sum' -d hello)" = 5 ]
+	until_so 10 prints '' find "/proc/$(node_pids http)/fd" -lname '*/#*'
+}
+
+@test "a stream's reply begins before its request ends" {
+	for head in '/live/duplex HTTP/1.1' '/duplex HTTP/1.1\r\nContent-Type: application/grpc+proto'; do
+		run -0 wire "POST $head\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n" \
+			$'3\r\ntwo\r\n0\r\n\r\n'
+		[[ $output == 'HTTP/1.1 200'*one*two* ]]
+	done
 }
 
 @test "a reply comes back with its headers, its length and its trailers" {

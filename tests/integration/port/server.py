@@ -87,6 +87,15 @@ class Handler(BaseHTTPRequestHandler):
         else:
             self.wfile.write(b"0\r\nX-Sum: 7\r\n\r\n")
 
+    def duplex(self) -> None:
+        """It answers before the request's end, and sends each piece back."""
+        self.send_response(200)
+        self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
+        for piece in self.body():
+            self.wfile.write(b"%x\r\n%s\r\n" % (len(piece), piece))
+        self.wfile.write(b"0\r\n\r\n")
+
     def websocket(self) -> None:
         """After the handshake, it sends each byte back."""
         key = self.headers["sec-websocket-key"] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
@@ -125,6 +134,8 @@ class Handler(BaseHTTPRequestHandler):
             self.events(path == "/endless")
         elif self.headers.get("upgrade") == "websocket":
             self.websocket()
+        elif path.endswith("/duplex"):
+            self.duplex()
         elif path == "/zeros":
             self.answer(200, bytes(int(query["size"])))
         elif path == "/raw":

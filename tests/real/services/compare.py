@@ -56,9 +56,6 @@ def ask(door: socket.socket, request: bytes) -> dict[str, Any]:
         headers.setdefault(name.lower(), []).append(value)
     if "cookie" in headers:
         headers["cookie"] = ["; ".join(headers["cookie"])]
-    if b"\r\nTransfer-Encoding: chunked\r\n" in request:
-        headers.pop("content-length", None)
-        headers.pop("transfer-encoding", None)
     return {**seen, "headers": headers, "instance": None, "cookies": reply.headers.get_all("set-cookie")}
 
 

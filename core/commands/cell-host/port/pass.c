@@ -254,6 +254,10 @@ static int on_pass(struct cell_call *call, void *self, struct http_port_piece_so
 	if (headers.failed)
 		return no_memory(cell_error_slot(call), "headers");
 	pass.head.headers = port_bytes_of(&headers);
+	if (!first->is_last && !first->wants_websocket)
+		r = cell_stream_send(pass.stream, &(struct http_port_piece){ 0 });
+	if (r < 0)
+		return r;
 	r = exchange_once_more(self, &pass, first);
 	time_count(&pass);
 	return r;

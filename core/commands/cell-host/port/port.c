@@ -59,6 +59,27 @@ static int mark_read(struct http_port_mark *mark, struct cell_call *call)
 	return r;
 }
 
+/* Servers of HTTP/2 expect streams. Many of HTTP/1.1 read only a body that has a length. */
+static int duplex_read(struct port *port, struct cell_call *call)
+{
+	const char *usual = port->protocol == CELL_PORT_H2C ? "/" : "";
+	char *rest = cell_arena_strdup(cell_arena(call), getenv("CELL_DUPLEX") ?: usual);
+	int r = 0;
+
+	if (!rest)
+		return no_memory(cell_error_slot(call), "CELL_DUPLEX");
+	for (const char *path; r == 0 && (path = strtok_r(rest, ":", &rest));) {
+		if (*path != '/' || (path[1] && path[strlen(path) - 1] == '/'))
+			return cell_refuse(
+				call, CELL_INVALID_ARGUMENT,
+				"CELL_DUPLEX has '%.40s', but needs paths without a "
+				"'/' at their end, such as /talk:/live",
+				path);
+		r = cell_append(call, port->mark.n_duplex, port->mark.duplex, path);
+	}
+	return r;
+}
+
 /* ---- $PORT ---- */
 
 /* Whether a server could listen on NUMBER; for 0, on which. Returns that port, or -errno. */
@@ -188,7 +209,7 @@ int port_open(struct port *port, struct cell_call *call, char *const **argv)
 	list_init(&port->tunnels);
 	if (port->protocol == CELL_PORT_NONE)
 		return 0;
-	r = mark_read(&port->mark, call);
+	r = mark_read(&port->mark, call) ?: duplex_read(port, call);
 	if (r < 0 || describe_is_wanted())
 		return r;
 	r = number_choose(call);
