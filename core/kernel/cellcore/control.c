@@ -144,9 +144,12 @@ static void take_reason(struct kernel_instance *instance, const struct frame *fr
 	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	bool is_of_host =
 		frame->call_id == UINT64_MAX && manifest && cell_manifest_is_hosted(manifest);
+	/* A launcher has its own socket, so we may have seen the instance's one close. */
+	bool has_not_started = !instance->ready_ns && !instance->was_asked_to_end;
 	char text[sizeof instance->reason];
 
-	if ((instance->state != KERNEL_STARTING && !is_of_host) || instance->reason[0])
+	if ((instance->state != KERNEL_STARTING && !is_of_host && !has_not_started) ||
+	    instance->reason[0])
 		return;
 	(void)snprintf(text, sizeof text, "%.*s", (int)len, (const char *)body);
 	(void)cell_log_quote(instance->reason, sizeof instance->reason, text);

@@ -279,18 +279,30 @@ static void on_readable(struct ev_loop *, ev_io *io, int)
 	daemon_settle(daemon);
 }
 
+static struct process *process_find(struct daemon *daemon,
+				    const struct kernel_instance *instance)
+{
+	struct process *process;
+
+	list_walk(process, &daemon->processes, struct process, in_daemon)
+		if (process->asker.instance == instance)
+			return process;
+	return NULL;
+}
+
+/* The reason of a failure may wait on any of its sockets, such as that of its launcher. */
 void process_finish(struct daemon *daemon, const struct kernel_instance *instance,
 		    const char *reason)
 {
 	struct cell_error err = { 0 };
 	struct process *process;
 
-	for (int n = 0; instance->asker && n < CELL_CONTROL_PACKETS_PER_TURN; n++)
-		if (process_take(process_of(instance->asker), &err) != 0)
-			break;
-	list_walk(process, &daemon->processes, struct process, in_daemon)
-		if (process->asker.instance == instance)
-			process_drop(process, reason);
+	while ((process = process_find(daemon, instance))) {
+		for (int n = 0; !process->is_dropped && n < CELL_CONTROL_PACKETS_PER_TURN; n++)
+			if (process_take(process, &err) != 0)
+				break;
+		process_drop(process, reason);
+	}
 }
 
 /* ---- life ----------------------------------------------------------------------------- */
