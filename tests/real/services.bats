@@ -54,25 +54,19 @@ doors_await() {
 # express_deploy VERSION [OPTION...]
 express_deploy() {
 	manifest chat '[cell]' 'exec = node express.cjs' 'port = http' 'health = /up' '[serves]' \
-		'remote = */*' "sticky = ${STICKY:-no}" '[sandbox]' 'files = .' "env = VERSION=$1" 'state = no'
+		'remote = */*' 'sticky = yes' '[sandbox]' 'files = .' "env = VERSION=$1" 'state = no'
 	cp -ru "$own/express.cjs" "$tools/express/node_modules" chat
 	cell deploy ./chat --wait 1s "${@:2}"
 }
 
-@test "socket.io keeps its sessions through each door" {
-	servers_start 3
-	STICKY=yes express_deploy 1 --instances 3
-	doors_await /up
-	for door in "${doors[@]}"; do
-		[ "$(node "$tools/clients/chat.cjs" "$door")" = talked ]
-	done
-}
-
-@test "Express loses no request, and one route moves to C" {
+@test "Express and socket.io lose no request, and one route moves to C" {
 	(node_start; trap node_stop EXIT; http_build page "$CELL_TOP/tests/integration/http/site/page.c"; cp -r "$dir/page" .)
 	servers_start 3
 	express_deploy 1 --instances 3
 	doors_await /up
+	for door in "${doors[@]}"; do
+		[ "$(node "$tools/clients/chat.cjs" "$door")" = talked ]
+	done
 
 	mesh_begin 1 python3 "$sources/load.py" stop "${doors[@]/%//page}"
 	load=$begun
@@ -89,6 +83,7 @@ express_deploy() {
 	cell drain "${name[3]}"
 	touch stop
 	mesh_await "$load" "$reader"
+	[ "$(node "$tools/clients/chat.cjs" "$url")" = talked ]
 
 	rm stop
 	mesh_begin 1 sh -c "until [ -e stop ]; do curl -s --noproxy '*' -o /dev/null -d a '$url/page?[1-50]'; done"
