@@ -40,6 +40,7 @@ struct exec {
 	uint32_t found;       /* the result that a row has if it gets that; or 0 */
 	bool has_clause;      /* ON CONFLICT, or the RETURNING of an UPDATE */
 	bool tries_rows;      /* the database says of each row whether it conflicts */
+	bool is_counted;      /* the caller wants the number of deleted rows */
 	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
@@ -78,10 +79,26 @@ static bool fields_copy(struct strbuf *out, struct cell_bytes row, uint32_t from
 	return out->len > len;
 }
 
+static bool is_in_key(const struct cell_table *table, size_t i)
+{
+	for (size_t k = 0; k < table->keys[0].n; k++)
+		if (table->keys[0].columns[k] == i)
+			return true;
+	return false;
+}
+
 static bool has_default(const struct cell_column *column)
 {
 	return column->fallback ||
 	       column->flags & (CELL_COLUMN_SERIAL | CELL_COLUMN_NOW | CELL_COLUMN_UUID);
+}
+
+/* The engine gives a column the database's default. But a write must know its key. */
+static bool computes_default(const struct cell_table *table, size_t i)
+{
+	if (column_has_database_default(&table->columns[i]))
+		return is_in_key(table, i);
+	return has_default(&table->columns[i]);
 }
 
 static int default_put(struct exec *exec, const struct cell_column *column,
@@ -135,31 +152,31 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 {
 	const struct cell_column *column = &exec->table->columns[i];
 	const bool inserts = action->kind == TABLE_WRITE_KIND_INSERT;
+	const bool is_list = column->flags & CELL_COLUMN_REPEATED;
 
 	if (action->results[i] &&
 	    fields_copy(out, result, action->results[i], column->number))
 		return 0;
 	if (!inserts && !action->results[i])
 		return 0;
-	/* As in the database's own SQL, a given NULL does not ask for its default. */
-	if (inserts && action->results[i] && !action->is_default[i] &&
-	    column_has_database_default(column) && column->has_offset != UINT32_MAX)
-		return 0;
-	if ((inserts || action->is_default[i]) && has_default(column))
+	if ((inserts || action->is_default[i]) && computes_default(exec->table, i))
 		return default_put(exec, column, out);
-	if (action->is_default[i] || !action->results[i]) {
+	/* A member without has_x cannot say NULL, so it gets the default instead of a zero.
+	 */
+	if (action->is_default[i] || !action->results[i] ||
+	    (inserts && column_has_database_default(column) && !is_list &&
+	     column->has_offset == UINT32_MAX)) {
 		if (!inserts)
 			table_patch_put_null(out, column->number);
 		return default_leave(exec, column, out);
 	}
-	if (column->flags & CELL_COLUMN_REPEATED &&
-	    row_has_flag(result, WRITE_FLAG_NULL_LIST, action->results[i]))
+	if (is_list && row_has_flag(result, WRITE_FLAG_NULL_LIST, action->results[i]))
 		flag_put(out, WRITE_FLAG_NULL_LIST, column->number);
 	if (inserts)
 		return 0;
 	/* The query refuses that for an UPDATE. But these results are NULL for new rows. */
-	if (action == &exec->update && column->has_offset == UINT32_MAX &&
-	    !(column->flags & CELL_COLUMN_REPEATED) && column->kind != CELL_COLUMN_NESTED)
+	if (action == &exec->update && column->has_offset == UINT32_MAX && !is_list &&
+	    column->kind != CELL_COLUMN_NESTED)
 		return call_refuse(exec->call, CELL_FAILED_PRECONDITION,
 				   "%s.%s may not be NULL", exec->table->name, column->name);
 	table_patch_put_null(out, column->number);
@@ -225,6 +242,8 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 		return r;
 	if (action->kind == TABLE_WRITE_KIND_DELETE)
 		table_patch_put_null(&out, 0); /* for write_is_of_sql() */
+	if (exec->is_counted)
+		flag_put(&out, WRITE_FLAG_COUNTED, 0);
 	if (out.failed)
 		return no_memory(cell_error_slot(exec->call), "a row");
 	row = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };
@@ -255,7 +274,10 @@ static int write_try(struct exec *exec, struct cell_bytes result)
 
 	if (r < 0)
 		return r;
-	r = write_add(exec, &exec->action, result) ?: txn_trial_check(exec->call, exec->table);
+	r = write_add(exec, &exec->action, result)
+		    ?: txn_trial_check(exec->call, exec->table);
+	if (r == CELL_ALREADY_EXISTS)
+		r = txn_trial_note_conflict(exec->call, exec->table) ?: r;
 	r = cell_txn_end(exec->call, r);
 	if (r != CELL_ALREADY_EXISTS)
 		return r;
@@ -305,7 +327,8 @@ static int run(struct cell_call *call, void *userdata)
 				 table_txn_may_presume(call, exec->table);
 
 	/* PostgreSQL converts each time to the type of the column that gets it. */
-	if (!table_database_is_default(exec->table->ref) && !table_txn_table(call, exec->table))
+	if (!table_database_is_default(exec->table->ref) &&
+	    !table_txn_table(call, exec->table))
 		return CELL_RESOURCE_EXHAUSTED;
 	if (!txn->exec_began_ns)
 		txn->exec_began_ns = clock_now_ns();
@@ -319,7 +342,8 @@ static int run(struct cell_call *call, void *userdata)
 				    takes_patch ? &updating : NULL, on_result, exec);
 }
 
-/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one. */
+/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one.
+ */
 static int run_skipping(struct cell_call *call, void *userdata)
 {
 	struct exec *exec = userdata;
@@ -384,7 +408,8 @@ static int action_describe(struct exec *exec, struct action *action,
 		action->is_default[i] = **at & RESULT_IS_DEFAULT;
 		/* It may be NULL. No struct is filled, so any offset will do. */
 		if (action == &exec->update || action->is_default[i] ||
-		    (action->kind == TABLE_WRITE_KIND_INSERT && has_default(result)))
+		    (action->kind == TABLE_WRITE_KIND_INSERT && has_default(result) &&
+		     !(result->flags & CELL_COLUMN_REPEATED)))
 			result->has_offset = 0;
 		/* The INSERT may have a result of the same name. */
 		if (action == &exec->update)
@@ -458,6 +483,8 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 			"SQL cannot write %s while it is rebuilt: use the table's functions",
 			table->name);
 	exec.statement.query = &exec.query;
+	exec.is_counted = ret_n && kind == TABLE_WRITE_KIND_DELETE &&
+			  !table_database_is_default(table->ref);
 	r = results_describe(&exec, columns, n_columns);
 	if (r < 0)
 		return r;
