@@ -1,8 +1,10 @@
-/* Before a deploy: do the nodes have the architecture, libraries and release for a program? */
+/* Before a deploy: do the nodes have the architecture, libraries and release for a program?
+ */
 #include "cmd_check.h"
 
 #include "deploy_check.cell.h"
 #include "nucleus.cell.h"
+#include "registry_needs.cell.h"
 
 #include <cell/internal/text.h>
 
@@ -50,22 +52,46 @@ static bool may_run_on(struct command *command, const struct nucleus_node *node,
 	       has_labels(command, node, policy->labels, policy->n_labels);
 }
 
+/* It only warns, since the other nodes may be enough. */
+static void needs_warn(struct command *command, const char *node,
+		       const struct version *version)
+{
+	const struct registry_needs_question question = { .hash = version->bundle.hash,
+							  .node = node };
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+	const int err = registry_needs_judge(call, &question);
+
+	if (err == CELL_FAILED_PRECONDITION)
+		warn_always(command, "%s cannot run %s: %s", node, version->bundle.cell,
+			    cell_error(call)->text);
+	else if (err)
+		command_note(command, "cannot tell whether %s has what %s needs: %s", node,
+			     version->bundle.cell, cell_error(call)->text);
+}
+
 int check_needs(struct command *command, const struct planned *cell)
 {
 	struct nucleus_node_list mesh;
 	struct cell_error why;
-	int err = needs_ask(command, cell->version, &why);
+	const int verdict = needs_ask(command, cell->version, &why);
+	int err;
 
-	if (err != CELL_FAILED_PRECONDITION)
-		return err;
+	if (verdict && verdict != CELL_FAILED_PRECONDITION)
+		return verdict;
 	err = nucleus_nodes(command_call(command), &mesh);
 	if (err)
-		return err;
+		return verdict ? err : 0;
+	for (size_t i = 1; i < mesh.n_nodes; i++)
+		if (mesh.nodes[i].state == NUCLEUS_NODE_STATE_ALIVE &&
+		    may_run_on(command, &mesh.nodes[i], cell))
+			needs_warn(command, mesh.nodes[i].name, cell->version);
+	if (!verdict)
+		return 0;
 	if (mesh.n_nodes && !may_run_on(command, &mesh.nodes[0], cell))
 		return 0;
 	if (mesh.n_nodes > 1)
 		command_note(command,
-			     "only this node was checked; if others can run %s, "
+			     "if other nodes can run %s, "
 			     "choose them with `requires` under [deploy]",
 			     cell->order->cell);
 	return command_fail(command, why.code, "%s", why.text);
@@ -73,7 +99,8 @@ int check_needs(struct command *command, const struct planned *cell)
 
 /* ---- other nodes ---- */
 
-static void node_check(struct command *command, const char *node, const struct version *version)
+static void node_check(struct command *command, const char *node,
+		       const struct version *version)
 {
 	const struct deploy_manifest_question question = {
 		.node = node,
@@ -84,11 +111,12 @@ static void node_check(struct command *command, const char *node, const struct v
 	const int err = deploy_check_read_manifest(call, &question);
 
 	if (err == CELL_UNIMPLEMENTED)
-		warn_always(command,
-			    "%s cannot run %s%s, because its release of Cell does not know `%s`; "
-			    "upgrade it",
-			    node, version->bundle.cell,
-			    version->has_port ? " or pass requests to it" : "", version->new_key);
+		warn_always(
+			command,
+			"%s cannot run %s%s, because its release of Cell does not know `%s`; "
+			"upgrade it",
+			node, version->bundle.cell,
+			version->has_port ? " or pass requests to it" : "", version->new_key);
 	else if (err == CELL_INVALID_ARGUMENT)
 		warn_always(command, "%s cannot run %s; upgrade it: %s", node,
 			    version->bundle.cell, cell_error(call)->text);
@@ -118,11 +146,12 @@ void check_places(struct command *command, const struct planned *cell)
 	/* Later deploys know whether it has files: see files_warn(). */
 	if (n_places > 1 && !cell->wanted && version->has_port && version->has_state &&
 	    !version->policy.has_cache)
-		warn_always(command,
-			    "files that %s writes to its state folder stay on their node, and "
-			    "other instances do not see them; keep data in a database or a "
-			    "bucket, or tie it to one node with --node",
-			    version->bundle.cell);
+		warn_always(
+			command,
+			"files that %s writes to its state folder stay on their node, and "
+			"other instances do not see them; keep data in a database or a "
+			"bucket, or tie it to one node with --node",
+			version->bundle.cell);
 }
 
 int state_place_check(struct command *command, const struct version *version,
