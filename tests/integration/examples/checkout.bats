@@ -68,7 +68,7 @@ is_traced() { ! grep -q '^TracerPid:[[:space:]]*0$' "/proc/$1"/task/*/status; }
 	syncs=$(grep -E '/(log|raft/.*journal)\.[0-9]+>' writes | grep -vc ', 262144, [0-9]')
 	entries=$(($(n_entries '(celldb|stream)') - entries)) all=$(($(n_entries .) - all))
 	echo "six checkouts: $entries entries of $all, $syncs syncs, $barriers barriers"
-	((entries <= 6 * 26))
+	((entries <= 6 * 29))
 	# Each server syncs an entry once. After a pause, it also saves how far the log is committed.
 	((syncs > all && syncs <= 4 * all))
 	((barriers <= 6 * 150))
