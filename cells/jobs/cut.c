@@ -49,11 +49,20 @@ static int debts_read(struct cell_call *call, const struct job *job, const char 
 				    &ret_debts->n);
 }
 
-uint64_t cut_version(const struct job *job)
+/* The present `version` of debt.h. */
+static uint64_t cut_version(const struct job *job)
 {
 	const struct program *program = program_find(job->queue->all, job->program);
+	const uint64_t digest = program ? declared_steps_digest(&program->declared) : 0;
 
-	return program ? declared_steps_digest(&program->declared) : 0;
+	return digest ? digest % ((1U << DEBT_VERSION_BITS) - 1) + 1 : 0;
+}
+
+uint64_t cut_token(const struct job *job, uint64_t random)
+{
+	if (job->policy.kind != KIND_WORKFLOW)
+		return random;
+	return debt_token(random, cut_version(job));
 }
 
 static int ledger_read(struct cell_call *call, const struct job *job, const struct run *run,
@@ -66,6 +75,8 @@ static int ledger_read(struct cell_call *call, const struct job *job, const stru
 	*ret_ledger = (struct ledger){ .history = { .steps = steps, .n_steps = n },
 				       .version = cut_version(job),
 				       .now = cell_time_now() };
+	ret_ledger->names_steps =
+		cell_jobs_history_find(&ret_ledger->history, STEP_BEGUN, "", 1);
 	return err;
 }
 
@@ -94,15 +105,22 @@ static int debt_add(struct cell_call *call, const struct job *job, const struct 
 	return cell_table_put(call, job->queue->tables.steps, &debt);
 }
 
-/* Delete the DEBTS that RUN has paid. If it has ended with others, mark it. */
+/*
+ * Delete the DEBTS that RUN has paid. If it has ended with others, mark it. OUTCOME is that
+ * of its last attempt, or NULL.
+ */
 static int debts_resolve(struct cell_call *call, const struct job *job, struct run *run,
-			 struct debts debts)
+			 struct debts debts, const struct outcome *outcome)
 {
 	const struct tables *tables = &job->queue->tables;
-	struct ledger ledger;
+	struct ledger ledger = { 0 };
 	bool owes = false;
 	int err = debts.n ? ledger_read(call, job, run, &ledger) : 0;
 
+	/* An ending deletes the begun step. Only a newer program makes its error permanent.
+	 */
+	if (outcome && outcome->is_permanent && run_has_ended(run))
+		ledger.names_steps = true;
 	for (size_t i = 0; !err && i < debts.n; i++) {
 		struct step *debt = &debts.items[i];
 		const enum debt_state state = debt_state_of(&ledger, debt);
@@ -117,9 +135,12 @@ static int debts_resolve(struct cell_call *call, const struct job *job, struct r
 			err = cell_table_put(call, tables->steps, debt);
 		}
 	}
-	if (err || !owes || !run_has_ended(run) || run->due >= RUN_LATE_CANCEL_US)
+	if (err || !debts.n || !run_has_ended(run) || run_is_cancel_late(run))
 		return err;
-	run->due += RUN_LATE_CANCEL_US;
+	/* A review may have marked it before the OUTCOME showed that it has paid. */
+	if (owes == run_has_dropped_step(run))
+		return 0;
+	run->due = owes ? run->due + RUN_LATE_CANCEL_US : run_ended_at(run);
 	return cell_table_put(call, tables->runs, run);
 }
 
@@ -160,11 +181,11 @@ int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
 
 	if (outcome->is_first && !was_cut)
 		return 0;
-	err = debts_read(call, job, run->key, &debts) ?: debts_resolve(call, job, run, debts);
+	err = debts_read(call, job, run->key, &debts)
+		      ?: debts_resolve(call, job, run, debts, outcome);
 	if (err || !was_cut)
 		return err;
-	return debt_add(call, job, run, run->token,
-			outcome->has_version ? outcome->version : cut_version(job), debts);
+	return debt_add(call, job, run, run->token, debt_token_version(run->token), debts);
 }
 
 static const char *debt_describe(struct cell_arena *arena, const struct step *debt)
@@ -180,16 +201,33 @@ static const char *debt_describe(struct cell_arena *arena, const struct step *de
 				 (const char *)debt->output);
 }
 
+/* The end of the sentence about the DEBTS of RUN. */
+static const char *fate_of(const struct run *run, const struct ledger *ledger,
+			   struct debts debts)
+{
+	for (size_t i = 0; i < debts.n; i++) {
+		const enum debt_state state = debt_state_of(ledger, &debts.items[i]);
+
+		if (state == DEBT_UNSURE || state == DEBT_PASSED)
+			return "it is not known whether it ran again";
+	}
+	return run_has_ended(run) ? "got no undo" : "did not finish";
+}
+
 int cut_describe(struct cell_call *call, const struct job *job, const struct run *run,
 		 const char **ret_text)
 {
 	struct cell_arena *arena = cell_arena(call);
 	const char *steps = "";
+	struct ledger ledger;
 	struct debts debts;
-	const int err = debts_read(call, job, run->key, &debts);
+	int err = debts_read(call, job, run->key, &debts);
 
 	*ret_text = "";
 	if (err || !debts.n)
+		return err;
+	err = ledger_read(call, job, run, &ledger);
+	if (err)
 		return err;
 	for (size_t i = 0; steps && i < debts.n; i++) {
 		const char *step = debt_describe(arena, &debts.items[i]);
@@ -201,8 +239,7 @@ int cut_describe(struct cell_call *call, const struct job *job, const struct run
 	if (steps)
 		steps = cell_arena_printf(arena, "%s %s cut, and %s", steps,
 					  debts.n > 1 ? "were" : "was",
-					  run_has_ended(run) ? "got no undo"
-							     : "did not finish");
+					  fate_of(run, &ledger, debts));
 	if (!steps)
 		return no_memory(cell_error_slot(call), "a text");
 	*ret_text = steps;
@@ -233,10 +270,11 @@ static int review(struct cell_call *call, void *userdata)
 		return debts_delete(call, job, target->key);
 	if (err)
 		return err;
-	target->is_over = run_has_ended(run);
+	target->is_over = run_has_ended(run) && !delivery_exists(job, run->token);
 	if (!target->is_over)
 		return 0;
-	err = debts_read(call, job, run->key, &debts) ?: debts_resolve(call, job, run, debts);
+	err = debts_read(call, job, run->key, &debts)
+		      ?: debts_resolve(call, job, run, debts, NULL);
 	return err ?: cut_describe(call, job, run, &target->text);
 }
 
@@ -296,6 +334,9 @@ static int dismiss(struct cell_call *call, void *userdata)
 		return err;
 	/* The caller goes on to cancel a failed run, and to dismiss a late cancel. */
 	target->is_over = run->state != JOBS_STATE_FAILED && !run_is_cancel_late(run);
+	/* Until then its time stays, or it might expire in between. */
+	if (!target->is_over)
+		return debts_delete(call, job, run->key);
 	return cut_forgive(call, job, run) ?: cell_table_put(call, tables.runs, run);
 }
 

@@ -16,8 +16,8 @@ struct dropped_steps {
 	char text[CUT_TEXT_SIZE];
 };
 
-/* The present `version` of debt.h. */
-uint64_t cut_version(const struct job *job);
+/* The token of a new attempt. */
+uint64_t cut_token(const struct job *job, uint64_t random);
 
 /* RUN has the note of a cut. Store its debt, if a cell of an earlier release has not. */
 int cut_adopt(struct cell_call *call, struct job *job, const struct run *run);

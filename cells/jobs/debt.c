@@ -24,6 +24,7 @@ static bool unnamed_make(const struct ledger *ledger, struct step *ret_debt)
 		if (!last || it->at >= last->at)
 			last = it;
 	}
+	debt.has_undo = !debt.until || cell_jobs_history_find(history, STEP_BEGUN, "", 1);
 	if (last) {
 		debt.output = (const uint8_t *)last->name;
 		debt.n_output = strlen(last->name);
@@ -86,18 +87,25 @@ enum debt_state debt_state_of(const struct ledger *ledger, const struct step *de
 	if (debt_has_name(debt))
 		result = cell_jobs_history_find(&ledger->history, STEP_CALL, debt->shape,
 						(uint32_t)debt->until);
-	else
+	else if (ledger->version && debt->input_hash == ledger->version)
 		result = passed_after(&ledger->history, debt->until);
+	else
+		return DEBT_UNSURE;
 	if (!result)
 		return DEBT_OPEN;
-	if (!debt_has_name(debt) && (!ledger->version || debt->input_hash != ledger->version))
-		return DEBT_UNSURE;
-	return result->kind == STEP_CALL && result->status ? DEBT_FAILED : DEBT_PAID;
+	if (result->kind == STEP_CALL && result->status)
+		return DEBT_FAILED;
+	if (debt_has_name(debt) || (debt->has_undo && ledger->names_steps))
+		return DEBT_PAID;
+	return DEBT_PASSED;
 }
 
 bool debt_is_finding(const struct step *debt, enum debt_state state, bool is_run_done)
 {
-	if (is_run_done)
-		return state == DEBT_OPEN && debt_has_name(debt);
-	return state != DEBT_PAID;
+	if (state == DEBT_PAID)
+		return false;
+	if (!is_run_done || debt_has_name(debt))
+		return true;
+	/* A run that is done has passed all steps, in whichever order. */
+	return state == DEBT_FAILED || state == DEBT_UNSURE;
 }

@@ -9,7 +9,8 @@
  *
  * A program of an earlier release does not say which step it begins. Then `shape` is "",
  * `until` is the number of steps and waits that the run had passed, `output` is the name of
- * the last one, and `input_hash` is the program's version.
+ * the last one, and `input_hash` is the program's version. A newer program leaves such a debt
+ * too, if it is cut before it begins a step. `has_undo` says that it may be one of those.
  */
 static inline bool debt_has_name(const struct step *debt)
 {
@@ -20,8 +21,22 @@ static inline bool debt_has_name(const struct step *debt)
 struct ledger {
 	struct history history; /* only its steps */
 	uint64_t version; /* a digest of the names of the program's steps; 0 = unknown */
+	bool names_steps; /* its last attempt was in a program that names them */
 	int64_t now;
 };
+
+/* The token of an attempt carries the version, so each node knows it after a cut. */
+#define DEBT_VERSION_BITS 20
+
+static inline uint64_t debt_token(uint64_t random, uint64_t version)
+{
+	return random >> DEBT_VERSION_BITS | version << (64 - DEBT_VERSION_BITS);
+}
+
+static inline uint64_t debt_token_version(uint64_t token)
+{
+	return token >> (64 - DEBT_VERSION_BITS);
+}
 
 /* For debt_make(), if nobody knows the token of the attempt. */
 #define DEBT_ANY_ATTEMPT 0
@@ -33,9 +48,9 @@ bool debt_equals(const struct step *a, const struct step *b);
 
 enum debt_state {
 	DEBT_OPEN,   /* no attempt has stored a result for the step */
-	DEBT_FAILED, /* a later attempt has stored an error, which says nothing of the cut one
-		      */
-	DEBT_UNSURE, /* it has no name, and another version has gone on from its place */
+	DEBT_FAILED, /* a later attempt has failed, which says nothing of the cut one */
+	DEBT_UNSURE, /* it has no name, and the program's steps have changed */
+	DEBT_PASSED, /* it has no name, and the step in its place may be another */
 	DEBT_PAID
 };
 

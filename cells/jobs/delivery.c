@@ -448,6 +448,8 @@ static void delivery_end(struct delivery *delivery)
 	job->n_deliveries--;
 	if (delivery->is_suspect)
 		suspect_end(job);
+	/* A review of debts leaves out a run that has a delivery. */
+	job->needs_count |= job->has_debts;
 	job_wake(job, 0);
 	condition_wake(&job->queue->all->idle);
 	cell_arena_deinit(&delivery->arena);
@@ -478,9 +480,6 @@ static int attempt_run(struct cell_call *call, struct delivery *delivery,
 		return err;
 	if (job->policy.kind == KIND_GONE)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s has just gone", job->name);
-	outcome->has_version = job->policy.kind == KIND_WORKFLOW;
-	if (outcome->has_version)
-		outcome->version = cut_version(job);
 	test = stand_in_find(job->queue->all, job->program);
 	if (test)
 		err = deliver_to_test(call, delivery, test, outcome);

@@ -107,7 +107,7 @@ static int claim(struct cell_call *call, struct job *job, struct runs running,
 		randombytes_buf(&token, sizeof token);
 		claimed[n] = *run;
 		policy_claim(&claimed[n], policy_free_slot(all, running.n + n),
-			     job->queue->all->node, token, due_clock_now());
+			     job->queue->all->node, cut_token(job, token), due_clock_now());
 		if (job->queue->all->has_gateway && policy_needs_lock(&job->policy))
 			policy_note_lock_wait(&claimed[n]);
 		bytes += run->n_input;

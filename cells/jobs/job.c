@@ -255,7 +255,8 @@ static void dropped_explain(const struct job *job, struct cell_error *out)
 	if (it->n > 1)
 		(void)snprintf(count, sizeof count, " (1 of %" PRIu64 " such runs)", it->n);
 	explain(out,
-		"run '%.40s' of %s: %s%s; undo it by hand, then run `cell jobs cancel %s %s`",
+		"run '%.40s' of %s: %s%s; if its effect stays, undo it by hand; then run "
+		"`cell jobs cancel %s %s`",
 		it->id, job->name, it->text, count, job->name, id_for_advice(it->id));
 }
 

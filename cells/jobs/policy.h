@@ -118,8 +118,6 @@ struct outcome {
 	bool is_shared;       /* other attempts were in that instance, too */
 	bool was_suspect;     /* the run had RUN_NOTE_SUSPECT */
 	bool was_in_step;     /* it had RUN_NOTE_IN_STEP */
-	bool has_version;
-	uint64_t version; /* of a workflow: cut_version() at the attempt's start */
 	int code;
 	const char *text;
 	uint32_t n_steps; /* that a workflow has now */

@@ -14,6 +14,8 @@ setup_file() {
 		s/return ship(call, in)/return jobs_sleep(call, "rest", "1h")/' shop_build undoing
 	SHOP_SOURCE=cancel.c SHOP_EDIT='s/^.*jobs::workflow/[[jobs::step]] static int ask(struct cell_call *call) { return mark(call, "asked"); }\n&/
 		s/err = charge(call, in)/err = ask(call) ?: charge(call, in)/' shop_build added
+	SHOP_SOURCE=cancel.c SHOP_EDIT='s/^.*jobs::workflow/[[jobs::step]] static int ask(struct cell_call *call) { return mark(call, "asked"); }\n&/
+		s/err = charge(call, in)/err = charge(call, in) ?: ask(call)/' shop_build asks_later
 	node_stop
 }
 
@@ -146,3 +148,18 @@ rerun_as() {
 @test "it is in health when its cut step then fails for good" { rerun_as cancel broken; }
 @test "it is in health when its cut step then uses up the retries" { rerun_as cancel busy; }
 @test "it is in health when another step has succeeded in its place" { rerun_as added broken; }
+
+@test "it is in health when a version with the same steps has put another in its place" {
+	shop_run asks_later
+	start fulfil 1 charge
+	until_so 60 prints 1 tally begun
+	cell jobs hold shop/fulfil
+	kill -9 "$(node_pids shop)"
+	reaches fulfil 1 waiting
+	shop_run added
+	switch open
+	switch broken
+	cell jobs release shop/fulfil
+	reaches fulfil 1 failed
+	until_so 30 health_says 'its first step was cut, and it is not known whether it ran again'
+}

@@ -20,16 +20,17 @@ struct world {
 	size_t n_steps, n_debts;
 	size_t version;
 	int64_t attempt;
-	bool is_old; /* the program does not say which step it begins */
-	bool was_deployed;
+	bool is_old;   /* the program does not say which step it begins */
 	unsigned owed; /* the truth: a bit for each letter */
 };
 
+/* The reordered version has the names of the first, and so its digest. */
 static struct ledger ledger_of(const struct world *world)
 {
 	return (struct ledger){ .history = { .steps = world->steps,
 					     .n_steps = world->n_steps },
-				.version = world->version + 1 };
+				.version = world->version % REORDERED + 1,
+				.names_steps = !world->is_old };
 }
 
 static int by_key(const void *a, const void *b)
@@ -112,10 +113,8 @@ static bool is_right(const struct world *world)
 {
 	unsigned named = 0;
 
-	if (world->is_old && world->was_deployed)
-		return world->n_debts || !world->owed;
 	if (world->is_old)
-		return !world->n_debts == !world->owed;
+		return world->n_debts || !world->owed;
 	for (size_t i = 0; i < world->n_debts; i++)
 		named |= 1U << (*world->debts[i].shape - 'a');
 	return named == world->owed;
@@ -124,10 +123,9 @@ static bool is_right(const struct world *world)
 /* Returns the number of wrong states. A deploy may come before each attempt. */
 static size_t walk(const struct world *world, unsigned depth, unsigned n_deploys)
 {
-	const size_t n_versions = world->is_old ? REORDERED : N_VERSIONS;
 	size_t n_wrong = !is_right(world);
 
-	for (size_t version = 0; depth && version < n_versions; version++) {
+	for (size_t version = 0; depth && version < N_VERSIONS; version++) {
 		const bool is_deploy = version != world->version;
 
 		if (is_deploy && !n_deploys)
@@ -137,7 +135,6 @@ static size_t walk(const struct world *world, unsigned depth, unsigned n_deploys
 			const char *name;
 
 			next.version = version;
-			next.was_deployed |= is_deploy;
 			name = next_step(&next);
 			if (!name)
 				break;
@@ -165,4 +162,50 @@ TEST(owes_nothing_for_a_cut_after_a_step)
 	attempt(&world, "a", SUCCESS);
 	settle(&world, true);
 	ck_assert_uint_eq(world.n_debts, 0);
+}
+
+static bool is_named_when_done(const struct world *world)
+{
+	const struct ledger ledger = ledger_of(world);
+
+	ck_assert_uint_eq(world->n_debts, 1);
+	return debt_is_finding(world->debts, debt_state_of(&ledger, world->debts), true);
+}
+
+TEST(names_a_done_run_whose_cut_step_has_failed)
+{
+	for (int is_old = 0; is_old < 2; is_old++) {
+		struct world world = { .is_old = is_old };
+
+		attempt(&world, "a", CUT);
+		attempt(&world, "a", PERMANENT);
+		attempt(&world, "b", SUCCESS);
+		ck_assert(is_named_when_done(&world));
+	}
+}
+
+TEST(names_a_done_run_of_an_older_program_only_if_its_steps_have_changed)
+{
+	struct world same = { .is_old = true }, renamed;
+
+	attempt(&same, "a", SUCCESS);
+	attempt(&same, "b", CUT);
+	renamed = same;
+	renamed.version = 3;
+	attempt(&same, "b", SUCCESS);
+	attempt(&renamed, "y", SUCCESS);
+	ck_assert(!is_named_when_done(&same));
+	ck_assert(is_named_when_done(&renamed));
+}
+
+TEST(owes_nothing_for_a_cut_before_a_step_that_then_succeeds)
+{
+	struct world world = { 0 };
+
+	for (size_t i = 0; i < 2; i++) {
+		world.attempt++;
+		settle(&world, true);
+		attempt(&world, names[i], SUCCESS);
+		ck_assert_uint_eq(world.n_debts, 0);
+	}
 }
