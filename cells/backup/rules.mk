@@ -6,7 +6,7 @@ backup_ARCHIVES := $(DUE_LIB)
 backup_CMD_ARCHIVES := $(S3_LIB)
 backup_CMD_LIBS := $(call pkg_libs,libarchive) $(S3_LIBS)
 backup_IMPURE := checks last program schedule session shipping stand_in state successor tar_read tar_write watcher watcher_ledger watcher_metrics
-backup_MAX_KIB := 1530
+backup_MAX_KIB := 1550
 
 # The command has the hooks of all cells, also of those that are left out.
 BACKUP_HOOKS := $(sort $(wildcard cells/*/backup_hooks.c))

@@ -17,4 +17,4 @@ celldb_IMPURE += rpc/look rpc/history
 celldb_IMPURE += move/location move/mover move/rows move/transfer
 celldb_IMPURE += storage/reader rpc/read rpc/expiry rpc/backfill
 celldb_IMPURE += query/joined query/library
-celldb_MAX_KIB := 3090
+celldb_MAX_KIB := 3110

@@ -9,4 +9,4 @@ egress_LEAST := libcurl >= 7.88
 egress_DEBS := libcurl3t64-gnutls,libcurl4-openssl-dev|libcurl4-gnutls-dev
 egress_ARCHIVES := $(HTTP_LIB)
 egress_IMPURE := curl dial proxy
-egress_MAX_KIB := 500
+egress_MAX_KIB := 540

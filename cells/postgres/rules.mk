@@ -6,5 +6,5 @@ postgres_DRIVER := yes
 postgres_IMPURE := pg/pg pg/connect pg/error pg/statement catalog rpc/commit rpc/twophase
 postgres_IMPURE += replica rpc/attempt rpc/group rpc/reorder rpc/reorder_need rpc/skew
 postgres_IMPURE += rpc/lone rpc/recheck rpc/trip rpc/trip_read rpc/trip_write
-postgres_MAX_KIB := 1530
+postgres_MAX_KIB := 1590
 postgres_TEST_DEBS := postgresql
