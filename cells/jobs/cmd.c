@@ -522,7 +522,12 @@ static void debts_warn(struct command *command, const struct jobs_query *query)
 	if (!query->state || jobs_list_runs(command_call(command), query, &list) < 0)
 		return;
 	for (size_t i = 0; i < list.n_runs; i++)
-		if (list.runs[i].has_dropped_step)
+		if (!list.runs[i].has_dropped_step && query->state == JOBS_STATE_CANCELLED)
+			command_warn_always(
+				command,
+				"run '%s' stays cancelled; a retry with its id says why",
+				list.runs[i].id);
+		else if (list.runs[i].has_dropped_step)
 			command_warn_always(
 				command,
 				"a retry of run '%s' needs --force, as it would repeat "
@@ -544,7 +549,7 @@ static int cancel_explain(struct command *command, const struct jobs_query *quer
 	if (was_paused && *before->owes)
 		command_warn_always(command, "%s; it gets no undo, so undo it by hand",
 				    before->owes);
-	else if (was_paused)
+	else if (was_paused && !query->force)
 		command_warn_always(command, "a step that did not finish gets no undo: %s",
 				    before->error);
 	return cancel_check(command, query, was_paused);
@@ -582,9 +587,10 @@ static int change(struct command *command, const struct options *options,
 	if (!err && is_retry && options->all)
 		debts_warn(command, query);
 	if (!err && !is_retry && query->force && changed.runs)
-		command_warn_always(command,
-				    "a step that is running may still have its effect, and "
-				    "`cell jobs show` will not list it");
+		command_warn_always(
+			command,
+			"--force runs no undo; `cell jobs show` lists the steps that "
+			"stay, but not a running one, which may still have its effect");
 	if (err)
 		return err;
 	if (command->is_json)

@@ -40,7 +40,9 @@ bool debt_make(const struct ledger *ledger, uint64_t token, struct step *ret_deb
 
 	if (!begun || (token != DEBT_ANY_ATTEMPT && begun->input_hash != token))
 		return unnamed_make(ledger, ret_debt);
-	*ret_debt = (struct step){ .shape = begun->text, .until = begun->until };
+	*ret_debt = (struct step){ .shape = begun->text,
+				   .until = begun->until,
+				   .input_hash = begun_input_hash(begun) };
 	return cell_jobs_history_unfinished(history);
 }
 
@@ -95,9 +97,9 @@ enum debt_state debt_state_of(const struct ledger *ledger, const struct step *de
 		return DEBT_OPEN;
 	if (result->kind == STEP_CALL && result->status)
 		return DEBT_FAILED;
-	if (debt_has_name(debt) || (debt->has_undo && ledger->names_steps))
-		return DEBT_PAID;
-	return DEBT_PASSED;
+	if (debt_has_name(debt))
+		return result->input_hash == debt->input_hash ? DEBT_PAID : DEBT_FAILED;
+	return debt->has_undo && ledger->names_steps ? DEBT_PAID : DEBT_PASSED;
 }
 
 bool debt_is_finding(const struct step *debt, enum debt_state state, bool is_run_done)

@@ -4,8 +4,8 @@
 #include "client/history.h"
 
 /*
- * A debt is a row of the kind STEP_CUT. `shape` is the name of its step, and `until` the
- * count of that call.
+ * A debt is a row of the kind STEP_CUT. `shape` is the name of its step, `until` the count
+ * of that call, and `input_hash` that of its input.
  *
  * A program of an earlier release does not say which step it begins. Then `shape` is "",
  * `until` is the number of steps and waits that the run had passed, `output` is the name of
@@ -48,7 +48,7 @@ bool debt_equals(const struct step *a, const struct step *b);
 
 enum debt_state {
 	DEBT_OPEN,   /* no attempt has stored a result for the step */
-	DEBT_FAILED, /* a later attempt has failed, which says nothing of the cut one */
+	DEBT_FAILED, /* a later attempt has failed, or had another input */
 	DEBT_UNSURE, /* it has no name, and the program's steps have changed */
 	DEBT_PASSED, /* it has no name, and the step in its place may be another */
 	DEBT_PAID

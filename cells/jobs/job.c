@@ -191,7 +191,7 @@ static void paused_explain(const struct job *job, struct cell_error *out)
 	explain(out,
 		"%s has %" PRIu64 " paused %s; see `cell jobs list --state paused "
 		"%s`, then retry or cancel; if a step cannot finish, undo it by hand after a "
-		"cancel with the run's id; --force skips an undo that fails",
+		"cancel with the run's id; --force does without all undos",
 		job->name, job->n_paused, runs_word(job->n_paused), job->name);
 }
 

@@ -1,4 +1,5 @@
 /* Reading and changing the runs of one job. */
+#include "client/history.h"
 #include "jobs.h"
 
 #include <cell/extend.h>
@@ -252,18 +253,45 @@ int steps_delete(struct cell_call *call, const struct tables *tables, const char
 	return err;
 }
 
-static int debts_check(struct cell_call *call, const struct job *job, const struct run *run)
+/* The name of a step whose effect a forced cancel has left; or NULL. */
+static const char *step_left(const struct history *history)
 {
-	const char *owed;
-	const int err = cut_describe(call, job, run, &owed);
+	const struct step *begun = cell_jobs_history_unfinished(history);
 
-	if (err || !*owed)
+	for (size_t i = 0; i < history->n_steps; i++) {
+		const struct step *it = &history->steps[i];
+
+		if (it->kind == STEP_CALL && it->has_undo && !it->status &&
+		    !cell_jobs_history_find(history, STEP_UNDO, it->name, it->count))
+			return it->name;
+	}
+	return begun ? begun->text : NULL;
+}
+
+#define RETRY_REFUSAL                                                                        \
+	"a retry of run '%.40s' needs --force, as it would repeat an effect under a new "    \
+	"jobs_key(): "
+
+static int effects_check(struct cell_call *call, const struct job *job, const struct run *run)
+{
+	const char *owed, *left;
+	struct step *steps = NULL;
+	size_t n = 0;
+	int err = cut_describe(call, job, run, &owed);
+
+	if (err)
 		return err;
-	return cell_refuse(
-		call, CELL_FAILED_PRECONDITION,
-		"a retry of run '%.40s' needs --force, as it would repeat an effect "
-		"under a new jobs_key(): %s",
-		run->id, owed);
+	if (*owed)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, RETRY_REFUSAL "%s",
+				   run->id, owed);
+	err = cell_jobs_steps_load(call, &job->queue->tables, run->key, &steps, &n);
+	if (err)
+		return err;
+	left = step_left(&(struct history){ .steps = steps, .n_steps = n });
+	if (left)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   RETRY_REFUSAL "step '%s' was not undone", run->id, left);
+	return 0;
 }
 
 /* A workflow that has ended was undone, so it starts anew. */
@@ -289,7 +317,7 @@ static int retry(struct cell_call *call, void *userdata)
 		if (change->is_forced)
 			err = cut_forgive(call, job, &run);
 		else
-			err = debts_check(call, job, &run);
+			err = effects_check(call, job, &run);
 		if (!err)
 			err = steps_delete(call, &tables, run.key, &(size_t){ 0 });
 		if (err)

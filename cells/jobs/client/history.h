@@ -3,6 +3,9 @@
 
 #include "rows.h"
 
+#include <endian.h>
+#include <string.h>
+
 struct history {
 	struct cell_arena *arena;
 	const struct step *steps; /* by kind, name and count */
@@ -29,6 +32,16 @@ bool cell_jobs_history_visit(struct history *history, enum step_kind kind, const
 /* The row of STEP_BEGUN, if its call has no result; or NULL. */
 const struct step *cell_jobs_history_unfinished(const struct history *history);
 
+/* The hash of the input of the call that has BEGUN. */
+static inline uint64_t begun_input_hash(const struct step *begun)
+{
+	uint64_t hash = 0;
+
+	if (begun->n_output == sizeof hash)
+		memcpy(&hash, begun->output, sizeof hash);
+	return le64toh(hash);
+}
+
 /* The oldest signal NAME that was not taken, if it came by UNTIL. This takes it. */
 const struct step *cell_jobs_history_take(struct history *history, const char *name,
 					  int64_t until);
@@ -37,10 +50,11 @@ const struct step *cell_jobs_history_take(struct history *history, const char *n
 const struct step *cell_jobs_history_unvisited(const struct history *history);
 
 /*
- * A begun sleep or a passed await, by KIND, that this attempt has not come to; or NULL. It does
- * not count if the run's owner has let a later wait begin without it.
+ * A begun sleep or a passed await, by KIND, that this attempt has not come to; or NULL. It
+ * does not count if the run's owner has let a later wait begin without it.
  */
-const struct step *cell_jobs_history_missed(const struct history *history, enum step_kind kind);
+const struct step *cell_jobs_history_missed(const struct history *history,
+					    enum step_kind kind);
 
 /* Whether the same call may succeed later. A step stores every other error as its result. */
 bool cell_jobs_is_transient(int code);

@@ -87,7 +87,8 @@ enum step_kind {
 	STEP_CUT,     /* see ../debt.h; no program reads it */
 	/*
 	 * The one row, with the name "", that says which call has begun last. `text` and
-	 * `until` are its name and count, and `input_hash` is the attempt's token.
+	 * `until` are its name and count, and `input_hash` is the attempt's token. `output`
+	 * has the hash of the call's input, with its lowest byte first.
 	 */
 	STEP_BEGUN
 };

@@ -65,7 +65,10 @@ static bool may_be_cut(const struct attempt *attempt, const struct step *row)
 
 	if (row->kind != STEP_CALL)
 		return false;
-	return !begun || (strcmp(begun->text, row->name) == 0 && begun->until == row->count);
+	if (!begun)
+		return true;
+	return strcmp(begun->text, row->name) == 0 && begun->until == row->count &&
+	       begun_input_hash(begun) == row->input_hash;
 }
 
 /* Whether the run may do ROW, which it has not done before. */
@@ -219,12 +222,15 @@ static int input_keep(struct cell_call *call, struct attempt *attempt, struct st
 static int begun_store(struct cell_call *call, struct attempt *attempt,
 		       const struct step *step)
 {
+	const uint64_t hash = htole64(step->input_hash);
 	struct step row = { .kind = STEP_BEGUN,
 			    .name = "",
 			    .count = 1,
 			    .text = step->name,
 			    .until = step->count,
-			    .input_hash = attempt->run.token };
+			    .input_hash = attempt->run.token,
+			    .output = (const uint8_t *)&hash,
+			    .n_output = sizeof hash };
 
 	attempt->has_begun = true;
 	if (cell_jobs_store(call, &row) < 0)

@@ -100,7 +100,14 @@ crash_in() {
 	start fulfil 1 ship
 	until_so 60 prints 1 tally begun
 	run -0 cell jobs cancel -q --force shop/fulfil 1
-	[[ $output == *'may still have its effect'* ]]
+	[[ $output == *'may still have its effect'* && $output == *'runs no undo'* ]]
+	switch open
+	run -1 cell jobs retry shop/fulfil 1
+	[[ $output == *'needs --force'*"step 'charge' was not undone"* ]]
+	run -0 cell jobs retry --all --state cancelled shop/fulfil
+	[[ $output == *"run '1' stays cancelled"* ]]
+	cell jobs retry --force shop/fulfil 1
+	reaches fulfil 1 'done'
 }
 
 @test "a step that a crash has cut before the cancel is finished, too" {

@@ -11,6 +11,8 @@ setup_file() {
 	SHOP_SOURCE=cancel.c SHOP_EDIT="$patient; s/err = charge(call, in)/err = ship(call, in) ?: charge(call, in)/" \
 		shop_build reordered
 	SHOP_SOURCE=cancel.c SHOP_EDIT="$patient; s/ charge(/ bill(/" shop_build renamed
+	SHOP_SOURCE=cancel.c SHOP_EDIT="$patient; s/err = charge(call, in)/err = charge(call, \\&(struct order){ 7, \"charge\", \"\" })/" \
+		shop_build other_input
 }
 teardown_file() { node_stop; }
 
@@ -107,4 +109,19 @@ is_told() { until_so 30 health_says "run '$1' of shop/fulfil: step 'charge' was 
 	cut_in_charge 1 patient
 	cell jobs cancel --force shop/fulfil 1
 	is_told 1
+}
+
+@test "a call with another input neither runs after a cancel, nor pays it" {
+	cut_in_charge 1 other_input
+	cell jobs cancel shop/fulfil 1
+	reaches fulfil 1 cancelled
+	is_told 1
+	run -3 cell db get shop/tally begun
+	advice 'cell jobs cancel'
+
+	shop_run patient
+	cut_in_charge 2 other_input
+	cell jobs retry shop/fulfil 2
+	reaches fulfil 2 'done'
+	is_told 2
 }
