@@ -535,6 +535,25 @@ static void debts_warn(struct command *command, const struct jobs_query *query)
 				list.runs[i].id, list.runs[i].owes);
 }
 
+/* A forced retry forgets the steps that its runs owe. */
+static void forgotten_debts_warn(struct command *command, const struct jobs_query *query)
+{
+	struct cell_call *call = command_call(command);
+	struct jobs_run_list list = { 0 };
+
+	if (query->id && *query->id) {
+		list.runs = run_before(call, query);
+		list.n_runs = list.runs != NULL;
+	} else if (!query->state || jobs_list_runs(call, query, &list) < 0) {
+		return;
+	}
+	for (size_t i = 0; i < list.n_runs; i++)
+		if (list.runs[i].has_dropped_step)
+			command_warn_always(
+				command, "run '%s' starts anew, and leaves `cell health`: %s",
+				list.runs[i].id, list.runs[i].owes);
+}
+
 /* A cancel has named the run that was as BEFORE. */
 static int cancel_explain(struct command *command, const struct jobs_query *query,
 			  const struct jobs_run *before)
@@ -574,6 +593,8 @@ static int change(struct command *command, const struct options *options,
 		command_warn_always(command, "%s", before->owes);
 	if (before && before->is_cancel_late)
 		return late_cancel_dismiss(command, query);
+	if (is_retry && query->force)
+		forgotten_debts_warn(command, query);
 	if (options->all)
 		call = cell_within_ms(call, ALL_TIMEOUT_MS);
 	if (is_retry)

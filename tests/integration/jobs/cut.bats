@@ -53,7 +53,8 @@ is_told() { until_so 30 health_says "run '$1' of shop/fulfil: step 'charge' was 
 	[[ $(cell jobs cancel --all --state cancelled shop/fulfil 2>&1) == *'cancelled 0 runs'* ]]
 	is_told 1
 	cell -q db delete shop/tally busy
-	cell jobs retry --force shop/fulfil 1
+	run -0 cell jobs retry --force shop/fulfil 1
+	[[ $output == *"run '1' starts anew"*"step 'charge' was cut"* ]]
 	reaches fulfil 1 'done'
 	until_so 60 is_healthy
 }
