@@ -23,10 +23,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	conn_open(&server, open("/dev/null", O_RDONLY | O_CLOEXEC), &(struct endpoint){ 0 },
 		  &(struct listener){ 0 });
 	conn = list_first(&server.conns, struct conn, in_server);
-	for (size_t at = 1; at < size && !conn->is_closing && !conn->is_broken;) {
-		size_t len = data[0] && data[0] < size - at ? data[0] : size - at;
+	/* Bytes that it does not take come again with the next piece, as in conn.c. */
+	for (size_t at = 1, end = 1; at < size && !conn->is_closing && !conn->is_broken;) {
+		const bool is_last = !data[0] || data[0] >= size - end;
+		size_t n;
 
-		at += conn->protocol->take(conn, data + at, len);
+		end = is_last ? size : end + data[0];
+		n = conn->protocol->take(conn, data + at, end - at);
+		if (n == 0 && is_last)
+			break;
+		at += n;
 		if (conn->protocol->fill)
 			conn->protocol->fill(conn);
 		buffer_clear(&conn->out);
