@@ -44,7 +44,8 @@ int rows_get(struct db *db, const struct driver_view *view, const struct schema_
 	     const struct value *values, struct driver_row *ret);
 /* TOLD may be NULL. For an adopted table, it sets *RET_STORED to the row that results. */
 int rows_write(struct db *db, const struct driver_view *view, const struct table_write *told,
-	       const struct value *before, const struct value *after, struct value **ret_stored);
+	       const struct value *before, const struct value *after,
+	       struct value **ret_stored);
 /* Record the highest value of a serial COLUMN, so that it is never given out again. */
 int rows_note_serial(struct db *db, const struct driver_view *view, size_t column);
 int rows_count(struct db *db, const struct driver_scan *scan, uint64_t *ret);

@@ -167,8 +167,8 @@ static int default_check(struct sql_exec *exec, const struct sql_token *at,
 {
 	if (may_be_omitted(exec->table, column))
 		return 0;
-	return refuse(exec, at, "%s.%s has no default, so it needs a value", exec->table->name,
-		      column->name);
+	return refuse(exec, at, "%s.%s has no default, so it needs a value",
+		      exec->table->name, column->name);
 }
 
 bool sql_exec_is_default(const struct sql_exec *exec, const struct sql_token *at)
@@ -228,8 +228,8 @@ static int update_read(struct sql_exec *exec)
 			return r;
 		if (result->value.first + 1 == at && at[-1].kind == SQL_PARAMETER)
 			result->parameter = (uint32_t)strtoul(at[-1].text + 1, NULL, 10);
-		result->is_default = result->value.first + 1 == at &&
-				     sql_exec_is_default(exec, at - 1);
+		result->is_default =
+			result->value.first + 1 == at && sql_exec_is_default(exec, at - 1);
 		if (result->is_default && default_check(exec, at - 1, result->column) < 0)
 			return exec->error.code;
 	} while (sql_token_is(at, ","));
@@ -362,8 +362,7 @@ static int keywords_check(struct sql_exec *exec)
 					    sql_token_is(at + 1, ", )");
 		}
 		if (!is_value)
-			return refuse(exec, at,
-				      "DEFAULT must stand alone, in VALUES or SET");
+			return refuse(exec, at, "DEFAULT must stand alone, in VALUES or SET");
 	}
 	return 0;
 }

@@ -225,7 +225,8 @@ uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n)
 			numbers[n++] = exec->arbiters[i].columns[k];
 	}
 	if (table_is_external(exec->table) && !sql_phrase_is_empty(exec->conflict) &&
-	    sql_token_is(exec->conflict.first + 2, "DO") && exec->n_results == exec->n_inserted)
+	    sql_token_is(exec->conflict.first + 2, "DO") &&
+	    exec->n_results == exec->n_inserted)
 		numbers[0] |= RESULT_SKIPS_ANY_CONFLICT;
 	*ret_n = n;
 	return numbers;

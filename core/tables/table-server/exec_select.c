@@ -54,7 +54,8 @@ static void phrase_put(struct sql_exec *exec, const char *before, struct sql_phr
 			if (at == phrase.first)
 				strbuf_put(&exec->select, "%s", before);
 			tokens_put(exec, before, (struct sql_phrase){ phrase.first, at }, "");
-			strbuf_put(&exec->select, " NULL%s", at + 1 == phrase.end ? after : "");
+			strbuf_put(&exec->select, " NULL%s",
+				   at + 1 == phrase.end ? after : "");
 			phrase.first = at + 1;
 			before = " ";
 		}

@@ -143,7 +143,9 @@ static int step_make(struct net_engine *engine, const struct net_step *step)
 		return r;
 	if (txn->stored)
 		r = driver_row_unseal(&txn->commit->env, step->view, txn->stored, &after);
-	return r ?: driver_commit_record(txn->commit, step->write, step->view, step->before, after);
+	return r
+		       ?: driver_commit_record(txn->commit, step->write, step->view,
+					       step->before, after);
 }
 
 int driver_apply(struct driver_txn *txn)

@@ -24,9 +24,9 @@ struct driver_column {
 	bool is_generated;     /* the engine computes it: it is never written */
 	bool is_identity;      /* only an insert may set it */
 	bool takes_default;    /* a write leaves its value to the engine */
-	bool is_guarded;       /* a trigger or a missing right minds an UPDATE that names it */
-	bool is_date;          /* the engine's type for times, not a number */
-	bool sorts_by_bytes;   /* true unless the engine says otherwise */
+	bool is_guarded;     /* a trigger or a missing right minds an UPDATE that names it */
+	bool is_date;        /* the engine's type for times, not a number */
+	bool sorts_by_bytes; /* true unless the engine says otherwise */
 };
 
 struct driver_view {
@@ -45,11 +45,11 @@ struct driver_view {
 
 	/* Only the loop uses these six, and it may change them. */
 	uint64_t guards_read_us; /* when is_guarded of its columns was last set */
-	bool keys_fit;          /* its rows need no further look: see driver_keys_check() */
-	bool expiry_waits;      /* as in its record */
-	bool has_checked_order; /* the engine has looked for an index that scans need */
-	bool has_inserted;      /* see driver_external_note_insert() */
-	bool has_program;       /* a program that knows of the expiry has used the table */
+	bool keys_fit;           /* its rows need no further look: see driver_keys_check() */
+	bool expiry_waits;       /* as in its record */
+	bool has_checked_order;  /* the engine has looked for an index that scans need */
+	bool has_inserted;       /* see driver_external_note_insert() */
+	bool has_program;        /* a program that knows of the expiry has used the table */
 
 	/* The engine's `bind` sets the rest, in ARENA. */
 	void *own;
