@@ -23,7 +23,7 @@ struct scan {
 	struct table_row_type type;
 	struct table_order order;
 	unsigned n_from, n_to; /* columns in the request's bounds */
-	uint64_t left; /* rows that may be given; UINT64_MAX = all */
+	uint64_t left;         /* rows that may be given; UINT64_MAX = all */
 	struct table_scan_request request;
 	struct table_stale_scan stale; /* around REQUEST, if it has an age */
 	struct cell_stream *stream;
@@ -47,8 +47,8 @@ struct scan {
 
 	void **own; /* structs, in the order of the scan */
 	size_t n_own, own_at;
-	uint64_t number; /* the transaction's writes up to this one count */
-	bool hides;      /* the transaction has written rows of the table */
+	uint64_t number;         /* the transaction's writes up to this one count */
+	bool hides;              /* the transaction has written rows of the table */
 	struct txn_trial *trial; /* that will give all rows as `own`; or NULL */
 
 	struct cell_arena arena;     /* the cursor's */
@@ -127,7 +127,8 @@ static int trial_begin(struct scan *scan, const struct txn_table *where)
 
 	scan->trial = cell_arena_alloc(&scan->arena, sizeof *scan->trial);
 	if (!request || !scan->trial)
-		return no_memory(cell_error_slot(call), "a cursor over %s", scan->table->name);
+		return no_memory(cell_error_slot(call), "a cursor over %s",
+				 scan->table->name);
 	r = txn_trial_begin(call, scan->table, &scan->arena, scan->trial);
 	scan->trial->request.scan = request;
 	scan->hides = true;
@@ -147,7 +148,7 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 	if (!where)
 		return CELL_RESOURCE_EXHAUSTED;
 	txn->frozen = scan->number = txn->n_writes;
-	r = txn_trial_is_needed(call, scan->table, NULL, &needs_trial);
+	r = txn_trial_suits_scan(call, scan->table, &needs_trial);
 	if (r < 0)
 		return r;
 	if (needs_trial)
@@ -191,8 +192,8 @@ static int is_hidden(struct scan *scan, const void *row)
 	r = table_key_bytes(call, table, 0, table->keys[0].n, row, &scan->arena, &key, &len);
 	if (r < 0)
 		return r;
-	own = table_txn_find(&call->root->tables->txn, table, table_key_hash(call, table, key, len),
-			     key, len);
+	own = table_txn_find(&call->root->tables->txn, table,
+			     table_key_hash(call, table, key, len), key, len);
 	cell_arena_rewind(&scan->arena, mark);
 	return own && table_txn_write_at(own, scan->number) != NULL;
 }
@@ -280,8 +281,8 @@ static inline int row_receive(struct scan *scan)
 	if (scan->row_arena.chunk)
 		cell_arena_reset(&scan->row_arena);
 	bytes = &scan->item->rows[scan->at];
-	r = table_row_decode(&scan->type, scan->buffer, bytes->at, bytes->len, CELL_DECODE_IN_PLACE,
-			     &scan->row_arena, &call->root->error);
+	r = table_row_decode(&scan->type, scan->buffer, bytes->at, bytes->len,
+			     CELL_DECODE_IN_PLACE, &scan->row_arena, &call->root->error);
 	if (r == 0 && scan->notes_versions)
 		r = table_version_note(call, scan->table, scan->buffer,
 				       scan->item->versions[scan->at]);
@@ -639,7 +640,7 @@ int cell_table_count(struct cell_call *call, const struct cell_table *table, uin
 		return r;
 	if (call_has_txn(call) && call->root->tables->is_broken)
 		return no_memory(cell_error_slot(call), "a transaction");
-	r = txn_trial_is_needed(call, table, NULL, &needs_trial);
+	r = txn_trial_suits_scan(call, table, &needs_trial);
 	if (r < 0)
 		return r;
 	if (needs_trial)
@@ -692,7 +693,7 @@ static int count_range(struct scan *scan, uint64_t *ret_n)
 
 		if (!where)
 			return CELL_RESOURCE_EXHAUSTED;
-		r = txn_trial_is_needed(call, scan->table, NULL, &needs_trial);
+		r = txn_trial_suits_scan(call, scan->table, &needs_trial);
 		if (r < 0)
 			return r;
 		if (needs_trial)

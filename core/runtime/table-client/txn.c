@@ -251,6 +251,8 @@ static int presence_confirm(struct cell_call *call, const struct cell_table *tab
 	if (!found)
 		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
 	r = txn_trial_get(call, table, 0, row, found);
+	if (txn_trial_broke_rule(r))
+		return 0;
 	*is_there = r == 0;
 	return r == CELL_NOT_FOUND ? 0 : r;
 }
@@ -481,7 +483,8 @@ static int births_list(struct cell_call *call, const struct txn_table *where,
 		return r;
 	to = table_txn_call_to(call, where->party);
 	return table_txn_request(call, where->party, cell_arena(call), &request)
-		       ?: table_births_list(&to, where->table, &request, where->number, births);
+		       ?: table_births_list(&to, where->table, &request, where->number,
+					    births);
 }
 
 static int writes_commit(struct cell_call *call, const struct txn *txn)

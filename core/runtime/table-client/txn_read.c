@@ -235,8 +235,10 @@ int table_txn_get(struct cell_call *call, const struct cell_table *table, unsign
 	if (!needs_trial)
 		return get_known(call, table, key, row, ret_row);
 	if (txn_trial_may_guess(call, table))
-		return get_guessed(call, table, key, row, ret_row);
-	return txn_trial_get(call, table, key, row, ret_row);
+		r = get_guessed(call, table, key, row, ret_row);
+	else
+		r = txn_trial_get(call, table, key, row, ret_row);
+	return txn_trial_broke_rule(r) ? get_known(call, table, key, row, ret_row) : r;
 }
 
 int table_txn_add_range(struct cell_call *call, const struct cell_table *table,

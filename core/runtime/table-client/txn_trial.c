@@ -395,6 +395,28 @@ int txn_trial_check(struct cell_call *call, const struct cell_table *table)
 	return trial_ask(call, &trial, (uint8_t[TRIAL_MARK_SIZE]){ 0 });
 }
 
+/* A trial has ended with STATUS. If it broke a rule, a later write may replace the bad one.
+ */
+static void thaw_if_broken(struct cell_call *call, int status, uint64_t frozen)
+{
+	if (txn_trial_broke_rule(status))
+		call_txn(call)->frozen = frozen;
+}
+
+int txn_trial_suits_scan(struct cell_call *call, const struct cell_table *table, bool *ret)
+{
+	int r = txn_trial_is_needed(call, table, NULL, ret);
+	uint64_t frozen;
+
+	if (r < 0 || !*ret)
+		return r;
+	frozen = call_txn(call)->frozen;
+	r = txn_trial_check(call, table);
+	thaw_if_broken(call, r, frozen);
+	*ret = r == 0;
+	return txn_trial_broke_rule(r) ? 0 : r;
+}
+
 /* The commit must find the stored row of GET, or its absence, as it is now. */
 static int stored_note(struct cell_call *call, const struct cell_table *table,
 		       const struct table_get_request *get, const void *row)
@@ -424,6 +446,7 @@ int txn_trial_get(struct cell_call *call, const struct cell_table *table, unsign
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	const struct table_table_ref ref = table_ref_of(table);
 	struct table_get_request get = { .table = &ref, .index = key };
+	const uint64_t frozen = call_txn(call)->frozen;
 	struct txn_trial trial;
 	int r = table_key_bytes(call, table, key, table->keys[key].n, row, &scratch, &get.key,
 				&get.n_key);
@@ -436,6 +459,7 @@ int txn_trial_get(struct cell_call *call, const struct cell_table *table, unsign
 	trial.request.get = &get;
 	trial.arena = &call->root->arena;
 	r = txn_trial_run(call, &trial);
+	thaw_if_broken(call, r, frozen);
 	if (r < 0)
 		return r;
 	if (!trial.n_rows)

@@ -24,6 +24,20 @@ int table_traits(struct cell_call *call, const struct cell_table *table,
 int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
 			const void *row, bool *ret);
 
+/*
+ * Whether a trial has failed with STATUS because the writes so far break a rule. A later
+ * write may mend that. So the read then does without a trial, and the commit judges the
+ * writes.
+ */
+static inline bool txn_trial_broke_rule(int status)
+{
+	return status == CELL_FAILED_PRECONDITION || status == CELL_ALREADY_EXISTS ||
+	       status == CELL_OUT_OF_RANGE || status == CELL_INVALID_ARGUMENT;
+}
+
+/* Whether a cursor or a count of TABLE needs a trial, and can have one. Waits. */
+int txn_trial_suits_scan(struct cell_call *call, const struct cell_table *table, bool *ret);
+
 struct txn_trial {
 	const struct cell_table *table;
 	struct cell_arena *arena;

@@ -102,3 +102,42 @@ check() {
 	./shop
 	[ "$(sqlite3 "$(cell sqlite path shop)" 'SELECT * FROM item ORDER BY id' | paste -sd' ')" = '1| 2|[] 3| 4| 5|[]' ]
 }
+
+@test "a trigger's seconds, and a check that is broken only for a while, do not stop a commit" {
+	engine_choose sqlite
+	engine_start
+	sqlite3 owner.db "CREATE TABLE item (id bigint NOT NULL PRIMARY KEY, n bigint NOT NULL CHECK (n >= 0), at text NOT NULL, epoch bigint NOT NULL);
+		INSERT INTO item VALUES (1, 0, '', 0);
+		CREATE TRIGGER stamp AFTER UPDATE OF n ON item
+		BEGIN UPDATE item SET at = current_timestamp, epoch = unixepoch() WHERE id = new.id; END;"
+	cell -q sqlite adopt shop owner.db
+	cat >shop.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdlib.h>
+		struct [[sqlite::table]] item { [[sqlite::key]] int64_t id; int64_t n; const char *at; int64_t epoch; };
+		static int add(struct cell_call *call, int64_t n)
+		{
+			struct item row;
+			uint64_t count;
+			const int err = item_get(call, 1, &row) ?: item_count(call, &count);
+
+			row.n += n;
+			return err ?: item_put(call, &row);
+		}
+		/* The commit comes in another second than the reads. */
+		[[sqlite::atomic]] static int twice(struct cell_call *call, int64_t first)
+		{
+			return add(call, first) ?: add(call, 8) ?: cell_sleep_ms(call, 1100);
+		}
+		int main(int, char **argv)
+		{
+			struct cell_call *call = cell_open("shop");
+
+			return cell_exit(call, twice(call, atoi(argv[1])));
+		}
+	C
+	cellc $flags -o shop shop.c $libs
+	./shop -5
+	./shop 1
+	[ "$(sqlite3 "$(cell sqlite path shop)" 'SELECT n FROM item')" = 12 ]
+}
