@@ -1,5 +1,6 @@
 #include "local.h"
 
+#include "agent/pick.h"
 #include "core.cell.h"
 #include "ops.cell.h"
 
@@ -30,6 +31,7 @@ struct local {
 	bool is_singleton;
 	bool yields;
 	uint32_t unanswered; /* as cellcore counts */
+	bool is_busy;        /* see agent/spill.h */
 	bool is_probed;      /* a task does */
 	uint32_t round;      /* of refills, in which it was there last */
 	uint32_t connections;
@@ -133,6 +135,21 @@ static enum nucleus_health health_of(const struct local *local, const char **ret
 	}
 }
 
+/* An instance that has no room for another label stays without it. */
+static void tags_mark_busy(struct tags **tags)
+{
+	static const struct nucleus_label label = { .key = PICK_BUSY_LABEL, .value = "yes" };
+	struct tags *busy = NULL, *all;
+	struct cell_error ignored;
+
+	if (tags_new(&busy, &label, 1, NULL, 0, &ignored) == 0 &&
+	    tags_join(&all, busy, *tags, &ignored) == 0) {
+		free(*tags);
+		*tags = all;
+	}
+	free(busy);
+}
+
 static int local_tell(struct nucleus *nucleus, const struct local *local,
 		      struct cell_error *err)
 {
@@ -148,6 +165,8 @@ static int local_tell(struct nucleus *nucleus, const struct local *local,
 
 	if (r)
 		return r;
+	if (local->is_busy)
+		tags_mark_busy(&tags);
 	if (local->yields)
 		instance.flags |= DIRECTORY_YIELDS;
 	instance.tags = tags;
@@ -165,6 +184,22 @@ static void log_failure(const char *event, const struct cell_error *err)
 
 	cell_log(CELL_LOG_WARN, "local", event, "reason=\"%s\"",
 		 cell_log_quote(quoted, sizeof quoted, err->text));
+}
+
+void local_set_busy(struct nucleus *nucleus, const char *cell, bool is_busy)
+{
+	for (struct hash_link *link = hash_each(&nucleus->locals, NULL); link;
+	     link = hash_each(&nucleus->locals, link)) {
+		struct local *local = cell_container_of(link, struct local, by_id);
+		struct cell_error err;
+
+		if (local->is_busy == is_busy || strcmp(local->cell, cell) != 0)
+			continue;
+		local->is_busy = is_busy;
+		if (local_tell(nucleus, local, &err))
+			log_failure("put_failed", &err);
+		nucleus_changed(nucleus);
+	}
 }
 
 /* A manifest whose labels make no sense: the instance is listed without them. */

@@ -23,3 +23,6 @@ void local_tick(struct nucleus *nucleus, uint64_t now_ms);
 
 /* An instance of CELL that is ready here; 0: none. */
 uint64_t local_ready(const struct nucleus *nucleus, const char *cell);
+
+/* Give CELL's instances here the label PICK_BUSY_LABEL, or take it away. */
+void local_set_busy(struct nucleus *nucleus, const char *cell, bool is_busy);

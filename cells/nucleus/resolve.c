@@ -22,7 +22,7 @@ static int look_up(const struct directory *directory, const char *question,
 }
 
 int resolve_cell(struct cell_call *call, void *userdata, const char *cell,
-		 struct cell_place *ret_place)
+		 const char *caller, struct cell_place *ret_place)
 {
 	struct nucleus *nucleus = userdata;
 	struct cell_call *within = cell_within_ms(call, NUCLEUS_HEAR_MS);
@@ -34,7 +34,7 @@ int resolve_cell(struct cell_call *call, void *userdata, const char *cell,
 	if (strchr(cell, '@'))
 		return foreign_resolve(call, cell, ret_place);
 	if (holding && holding->is_registered)
-		return route_deployed(call, holding, ret_place);
+		return route_deployed(call, holding, caller, ret_place);
 	for (;;) {
 		err = look_up(nucleus->directory, cell, &node, cell_error_slot(call));
 		if (err != CELL_UNAVAILABLE || is_late ||

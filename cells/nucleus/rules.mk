@@ -5,5 +5,5 @@ nucleus_IMPURE += agent/admit agent/files agent/match agent/meter agent/summon a
 nucleus_VERBS := topology discover
 nucleus_MAX_KIB := 1020
 nucleus_IMPURE += checks agent/rpc agent/declare agent/retain agent/rules_running
-nucleus_IMPURE += agent/rules_starts
+nucleus_IMPURE += agent/rules_starts agent/spill
 nucleus_IMPURE += config/check config/copy config/files config/rpc config/share config/sync config/task

@@ -61,7 +61,8 @@ static int asked(struct cell_call *, void *, struct placer_questions *out)
 	return 0;
 }
 
-static int resolve(struct cell_call *call, void *, const char *, struct cell_place *ret_place)
+static int resolve(struct cell_call *call, void *, const char *, const char *,
+		   struct cell_place *ret_place)
 {
 	n_questions++;
 	if (n_places == 0 && status == CELL_DEADLINE_EXCEEDED)

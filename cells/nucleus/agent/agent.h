@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "busy.h"
 #include "pick.h"
 #include "plan.h"
 
@@ -93,6 +94,9 @@ struct holding {
 	bool has_metric;
 	double metric;
 	struct picker picker;
+	struct busy busy;
+	bool is_watched;  /* spill.c has a task for it */
+	bool is_spilling; /* its callers may go to other nodes */
 	struct declaring declaring;
 	struct history_fetch history;
 };

@@ -1,5 +1,6 @@
 #include "pick.h"
 
+#include <cell/internal/facts.h>
 #include <cell/internal/fnv.h>
 #include <stdlib.h>
 
@@ -13,21 +14,58 @@ struct pick_turn {
 struct field {
 	const struct deploy_deployment *wanted;
 	const char *only_node; /* or NULL */
+	uint64_t reach_us;     /* as in pick() */
 };
+
+/* An application's deploy opens each of its cells to the others, and to the door. */
+static bool policy_serves(const struct deploy_policy *policy, const char *caller)
+{
+	const struct deploy_application *application = policy->application;
+
+	if (policy->serves_mesh)
+		return true;
+	if (!application)
+		return false;
+	for (size_t i = 0; i < application->n_members; i++)
+		if (strcmp(application->members[i].cell, caller) == 0)
+			return true;
+	return facts_have_role(facts_shipped(caller), ROLE_FRONT_DOOR);
+}
+
+bool pick_may_cross(const struct deploy_deployment *wanted, const char *caller)
+{
+	for (size_t r = 0; r < wanted->n_revisions; r++)
+		if (wanted->revisions[r].weight &&
+		    !policy_serves(wanted->revisions[r].policy, caller))
+			return false;
+	return true;
+}
+
+static const char *label_find(const struct nucleus_entry *entry, const char *key)
+{
+	for (size_t i = 0; i < entry->n_labels; i++)
+		if (strcmp(entry->labels[i].key, key) == 0)
+			return entry->labels[i].value;
+	return NULL;
+}
+
+static bool is_within_reach(const struct field *field, const struct nucleus_entry *entry)
+{
+	if (!field->only_node || strcmp(entry->node, field->only_node) == 0)
+		return true;
+	return entry->rtt_us < field->reach_us && !label_find(entry, PICK_BUSY_LABEL);
+}
 
 /* The index of ENTRY's revision; -1 if it is not ready, or may not be chosen. */
 static int revision_of(const struct field *field, const struct nucleus_entry *entry)
 {
-	const struct deploy_revision *revision = NULL;
+	const char *number = label_find(entry, PICK_LABEL);
+	const struct deploy_revision *revision;
 
-	if (entry->health != NUCLEUS_HEALTH_PASSING ||
-	    (field->only_node && strcmp(entry->node, field->only_node) != 0))
+	if (entry->health != NUCLEUS_HEALTH_PASSING || !number ||
+	    !is_within_reach(field, entry))
 		return -1;
-	for (size_t i = 0; i < entry->n_labels; i++)
-		if (strcmp(entry->labels[i].key, PICK_LABEL) == 0)
-			revision = deployment_revision(field->wanted,
-						       strtoull(entry->labels[i].value, NULL,
-								10));
+	revision = deployment_revision(field->wanted, strtoull(number, NULL, 10));
 	return revision && deployment_find_share(revision, entry->node)
 		       ? (int)(revision - field->wanted->revisions)
 		       : -1;
@@ -131,9 +169,9 @@ static const struct nucleus_entry *instance_pick(struct picker *picker,
 const struct nucleus_entry *pick(struct picker *picker,
 				 const struct deploy_deployment *wanted,
 				 const struct nucleus_entry *entries, size_t n,
-				 const char *node)
+				 const char *node, uint64_t reach_us)
 {
-	struct field field = { wanted, NULL };
+	struct field field = { .wanted = wanted, .reach_us = reach_us };
 	unsigned ready;
 
 	/* A cell that does not serve all of the mesh is called here, if it runs here. */
@@ -148,6 +186,19 @@ const struct nucleus_entry *pick(struct picker *picker,
 	return ready ? instance_pick(picker, &field, entries, n,
 				     revision_pick(picker, wanted, ready))
 		     : NULL;
+}
+
+size_t pick_count(const struct deploy_deployment *wanted, const struct nucleus_entry *entries,
+		  size_t n, const char *node, uint64_t reach_us)
+{
+	const struct field field = { .wanted = wanted,
+				     .only_node = node,
+				     .reach_us = reach_us };
+	size_t count = 0;
+
+	for (size_t i = 0; i < n; i++)
+		count += revision_of(&field, &entries[i]) >= 0;
+	return count;
 }
 
 void picker_deinit(struct picker *picker)

@@ -13,6 +13,8 @@
 #include <cell/internal/deployment.h>
 
 #define PICK_LABEL "revision"
+/* An instance has this label while its node spills over. */
+#define PICK_BUSY_LABEL "busy"
 
 /* A zeroed one is ready for use. */
 struct picker {
@@ -27,12 +29,20 @@ struct picker {
 
 /*
  * Choose among the N ENTRIES of WANTED's cell, which come nearest first. NODE is this one.
- * NULL if none is ready.
+ * A cell that does not serve the whole mesh is called on NODE. Instances elsewhere join in if
+ * they are not busy, and their round trip is below REACH_US. NULL if none is ready.
  */
 const struct nucleus_entry *pick(struct picker *picker,
 				 const struct deploy_deployment *wanted,
 				 const struct nucleus_entry *entries, size_t n,
-				 const char *node);
+				 const char *node, uint64_t reach_us);
+
+/* How many of the ENTRIES take turns for such a cell. */
+size_t pick_count(const struct deploy_deployment *wanted, const struct nucleus_entry *entries,
+		  size_t n, const char *node, uint64_t reach_us);
+
+/* Whether each node lets the cell CALLER of another node call WANTED. */
+bool pick_may_cross(const struct deploy_deployment *wanted, const char *caller);
 
 /* The index of ENTRY's revision in WANTED; -1 if it may get no new connection. */
 int pick_revision_of(const struct deploy_deployment *wanted,

@@ -1,5 +1,6 @@
 #include "route.h"
 
+#include "spill.h"
 #include "summon.h"
 
 #include "autoscaler.cell.h"
@@ -8,7 +9,7 @@
 #include <stdio.h>
 
 /* Returns 0, or CELL_NOT_FOUND if no instance is ready. */
-static int choose(struct cell_call *call, struct holding *holding,
+static int choose(struct cell_call *call, struct holding *holding, const char *caller,
 		  struct cell_place *ret_place)
 {
 	const struct nucleus_query query = { .cell = holding->cell, .node = "" };
@@ -20,7 +21,8 @@ static int choose(struct cell_call *call, struct holding *holding,
 	if (directory_find(holding->nucleus->directory, &query, cell_arena(call), &entries,
 			   &n))
 		return no_memory(cell_error_slot(call), "the instances of %s", holding->cell);
-	entry = pick(&holding->picker, &holding->wanted, entries, n, holding->nucleus->node);
+	entry = pick(&holding->picker, &holding->wanted, entries, n, holding->nucleus->node,
+		     spill_reach_us(holding, caller));
 	/* Until the first rollout is done, an instance that `cell run` started may serve. */
 	if (!entry && !holding->wanted.stable && n &&
 	    entries[0].health == NUCLEUS_HEALTH_PASSING)
@@ -42,12 +44,12 @@ static int wake(struct cell_call *call, struct holding *holding)
 		   : autoscaler_wake(there, &(struct autoscaler_cell_name){ holding->cell });
 }
 
-int route_deployed(struct cell_call *call, struct holding *holding,
+int route_deployed(struct cell_call *call, struct holding *holding, const char *caller,
 		   struct cell_place *ret_place)
 {
 	struct cell_call *within = cell_within_ms(call, NUCLEUS_HEAR_MS);
 	const struct deploy_deployment *wanted = &holding->wanted;
-	int err = choose(call, holding, ret_place);
+	int err = choose(call, holding, caller, ret_place);
 
 	if (err != CELL_NOT_FOUND)
 		return err;
@@ -57,7 +59,7 @@ int route_deployed(struct cell_call *call, struct holding *holding,
 				   holding->cell);
 	if (wanted->count == 0 && (err = wake(within, holding)))
 		return err;
-	while ((err = choose(call, holding, ret_place)) == CELL_NOT_FOUND)
+	while ((err = choose(call, holding, caller, ret_place)) == CELL_NOT_FOUND)
 		if (!nucleus_wait(holding->nucleus, within))
 			break;
 	if (err != CELL_NOT_FOUND)

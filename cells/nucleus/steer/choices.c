@@ -3,7 +3,6 @@
 #include "../agent/pick.h"
 
 #include <cell/internal/encode.h>
-#include <cell/internal/facts.h>
 #include <cell/internal/node.h>
 #include <cell/internal/text.h>
 
@@ -19,30 +18,6 @@ struct distance {
 	enum tier tier;
 	uint64_t rtt_us; /* from the caller */
 };
-
-/* An application's deploy opens each of its cells to the others, and to the door. */
-static bool policy_serves(const struct deploy_policy *policy, const char *caller)
-{
-	const struct deploy_application *application = policy->application;
-
-	if (policy->serves_mesh)
-		return true;
-	if (!application)
-		return false;
-	for (size_t i = 0; i < application->n_members; i++)
-		if (strcmp(application->members[i].cell, caller) == 0)
-			return true;
-	return facts_have_role(facts_shipped(caller), ROLE_FRONT_DOOR);
-}
-
-bool choices_may_cross(const struct deploy_deployment *wanted, const char *caller)
-{
-	for (size_t r = 0; r < wanted->n_revisions; r++)
-		if (wanted->revisions[r].weight &&
-		    !policy_serves(wanted->revisions[r].policy, caller))
-			return false;
-	return true;
-}
 
 /* "" if it has none. */
 static const char *region_of(const struct candidates *candidates, const char *name)

@@ -14,9 +14,6 @@ struct candidates {
 	size_t n_nodes;
 };
 
-/* Whether WANTED serves the cell CALLER from every node. An outside program is "". */
-bool choices_may_cross(const struct deploy_deployment *wanted, const char *caller);
-
 /*
  * Make a plan in ARENA, with a copy of LAYOUT. Each revision keeps its weight in each choice.
  * Returns 0 or -ENOMEM.

@@ -1,6 +1,7 @@
 #include "rpc.h"
 
 #include "../agent/holding.h"
+#include "../agent/pick.h"
 #include "choices.h"
 #include "layouts.h"
 
@@ -34,7 +35,7 @@ static const char *obstacle_of(const struct holding *holding, const char *caller
 {
 	if (!holding || !holding->is_registered)
 		return "the cell is not deployed; use `cell deploy`";
-	if (!choices_may_cross(&holding->wanted, caller))
+	if (!pick_may_cross(&holding->wanted, caller))
 		return NOT_SERVED;
 	return NULL;
 }

@@ -17,6 +17,7 @@
 #include <outside.cell.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <steering.cell.h>
 #include <string.h>
 #include <test_node.cell.h>
 
@@ -210,7 +211,9 @@ static void ask_resolver(struct daemon *daemon, struct kernel_request *request)
 	const struct kernel_instance *resolver =
 		kernel_ready(&daemon->kernel, daemon->conf.resolver);
 	char name[sizeof request->cell_name + sizeof request->node];
-	struct core_resolve_request question = { .cell = name };
+	const struct kernel_instance *caller = request->asker->instance;
+	struct steering_question question = { .cell = name,
+					      .caller = caller ? caller->cell->name : "" };
 	struct cell_error err = { .code = CELL_UNAVAILABLE };
 
 	if (remote_seeks_namesake(&daemon->kernel, request))

@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <steering.cell.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -143,6 +144,7 @@ int process_order(struct process *process, enum frame_kind kind, const char *met
 		  struct cell_error *err)
 {
 	const struct cell_method *order = order_method(method);
+	const struct cell_message_type *type = order->in;
 	struct frame header = { .kind = (uint8_t)kind, .call_id = process->next_call_id++,
 				.code = order->hash };
 
@@ -150,7 +152,9 @@ int process_order(struct process *process, enum frame_kind kind, const char *met
 		header.timeout_ns = CELL_RESOLVE_TIMEOUT_MS * UINT64_C(1000000);
 	if (ret_call_id)
 		*ret_call_id = header.call_id;
-	return process_send(process, &header, order->in, message, fds, n_fds, err);
+	if (type == &core_resolve_request_type)
+		type = &steering_question_type;
+	return process_send(process, &header, type, message, fds, n_fds, err);
 }
 
 /* If the answer cannot be sent, drop the asker, so that it does not wait for ever. */

@@ -74,7 +74,10 @@ void process_finish(struct daemon *daemon, const struct kernel_instance *instanc
 /* At the end of a turn. */
 void process_free(struct process *process);
 
-/* A one-way order or a question to a cell: METHOD is of core.proto's service Instance. */
+/*
+ * A one-way order or a question to a cell: METHOD is of core.proto's service Instance.
+ * The MESSAGE of Resolve is a struct steering_question.
+ */
 int process_order(struct process *process, enum frame_kind kind, const char *method,
 		  const void *message, const int *fds, size_t n_fds, uint64_t *ret_call_id,
 		  struct cell_error *err);

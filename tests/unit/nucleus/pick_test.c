@@ -21,12 +21,13 @@ static struct nucleus_entry entries[] = { ENTRY("a", 1, old), ENTRY("b", 1, old)
 					  ENTRY("stranger", 1, old) };
 static struct picker picker;
 static unsigned got[5];
+static uint64_t reach_us;
 
 static void picks(unsigned n, size_t n_entries, const char *node)
 {
 	memset(got, 0, sizeof got);
 	while (n-- > 0)
-		got[pick(&picker, &wanted, entries, n_entries, node) - entries]++;
+		got[pick(&picker, &wanted, entries, n_entries, node, reach_us) - entries]++;
 }
 
 static void teardown(void)
@@ -63,7 +64,7 @@ TEST(a_revision_without_weight_serves_only_if_no_other_is_ready)
 	entries[2].health = NUCLEUS_HEALTH_UNKNOWN;
 	picks(3, 4, "a");
 	ck_assert_uint_eq(got[3], 3);
-	ck_assert_ptr_null(pick(&picker, &wanted, entries, 3, "a"));
+	ck_assert_ptr_null(pick(&picker, &wanted, entries, 3, "a", 0));
 }
 
 TEST(a_cell_that_does_not_serve_the_mesh_is_called_at_home)
@@ -73,4 +74,22 @@ TEST(a_cell_that_does_not_serve_the_mesh_is_called_at_home)
 	ck_assert_uint_eq(got[1], 10);
 	picks(10, 4, "d");
 	ck_assert_mem_eq(got, ((unsigned[]){ 3, 3, 3, 1, 0 }), sizeof got);
+}
+
+TEST(it_spills_over_to_instances_that_are_near_and_not_busy)
+{
+	static const struct nucleus_label busy[] = { { "busy", "yes" }, { "revision", "1" } };
+
+	policy.serves_mesh = false;
+	reach_us = 5000;
+	entries[0].labels = busy;
+	entries[0].n_labels = 2;
+	picks(9, 3, "a");
+	ck_assert_mem_eq(got, ((unsigned[]){ 3, 3, 3, 0, 0 }), sizeof got);
+	picks(8, 3, "b");
+	ck_assert_mem_eq(got, ((unsigned[]){ 0, 4, 4, 0, 0 }), sizeof got);
+	entries[2].rtt_us = 5000;
+	picks(8, 3, "b");
+	ck_assert_uint_eq(got[1], 8);
+	ck_assert_uint_eq(pick_count(&wanted, entries, 3, "a", reach_us), 2);
 }

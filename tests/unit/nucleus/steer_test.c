@@ -1,4 +1,5 @@
 /* From a mark and a table's map to a plan, and from there to the instance for a request. */
+#include "nucleus/agent/pick.h"
 #include "nucleus/steer/choices.h"
 #include "nucleus/steer/rule.h"
 #include "test.h"
@@ -163,12 +164,12 @@ TEST(only_a_caller_that_each_node_serves_may_cross)
 	struct deploy_member member = { .cell = "front" };
 	struct deploy_application application = { .members = &member, .n_members = 1 };
 
-	ck_assert(!choices_may_cross(&wanted, "http"));
+	ck_assert(!pick_may_cross(&wanted, "http"));
 	policy.application = &application;
-	ck_assert(choices_may_cross(&wanted, "http") && choices_may_cross(&wanted, "front"));
-	ck_assert(!choices_may_cross(&wanted, "other") && !choices_may_cross(&wanted, ""));
+	ck_assert(pick_may_cross(&wanted, "http") && pick_may_cross(&wanted, "front"));
+	ck_assert(!pick_may_cross(&wanted, "other") && !pick_may_cross(&wanted, ""));
 	policy.serves_mesh = true;
-	ck_assert(choices_may_cross(&wanted, ""));
+	ck_assert(pick_may_cross(&wanted, ""));
 }
 
 TEST(refuses_wrong_marks)

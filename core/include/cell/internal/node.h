@@ -90,13 +90,13 @@ struct cell_place {
 
 /*
  * Where is CELL, which does not run here or is deployed?
- * "tax@mesh:acme" asks for a node of another mesh.
+ * "tax@mesh:acme" asks for a node of another mesh. CALLER is the cell that connects, or "".
  * Runs as a handler, and may wait; cellcore gives up after 2 s. Returns 0 and *ret_place,
  * CELL_NOT_FOUND, CELL_DEADLINE_EXCEEDED to be asked again, or another status that says why
  * not.
  */
 typedef int cell_resolve_fn(struct cell_call *call, void *userdata, const char *cell,
-			    struct cell_place *ret_place);
+			    const char *caller, struct cell_place *ret_place);
 void cell_on_resolve(struct cell_call *call, cell_resolve_fn *fn, void *userdata);
 
 /* ---- what runs on this node ------------------------------------------------------------ */

@@ -10,8 +10,11 @@
 #include <cell/defaults.h>
 #include <core.cell.h>
 #include <poll.h>
+#include <steering.cell.h>
 #include <string.h>
 #include <unistd.h>
+
+#define RESOLVE_METHOD "cell.core.v1.Instance/Resolve"
 
 /* What cellcore asks and tells only those that play a part for the node. */
 
@@ -70,8 +73,17 @@ uint64_t cell_caller_has_read(const struct cell_call *call, uint64_t *ret_sent)
 
 void cell_on_resolve(struct cell_call *call, cell_resolve_fn *fn, void *userdata)
 {
-	if (call->root->rt)
-		call->root->rt->part.resolve = (struct runtime_hook){ (void (*)(void))fn, userdata };
+	static struct cell_method with_caller;
+	struct runtime *rt = call->root->rt;
+	struct method_entry *entry;
+
+	if (!rt)
+		return;
+	rt->part.resolve = (struct runtime_hook){ (void (*)(void))fn, userdata };
+	entry = server_find(rt, CELL_CHANNEL_APP, cell_method_hash(RESOLVE_METHOD));
+	with_caller = *entry->method;
+	with_caller.in = &steering_question_type;
+	entry->method = &with_caller;
 }
 
 void cell_on_instance(struct cell_call *call, cell_instance_fn *fn, void *userdata)
@@ -90,14 +102,17 @@ int node_resolve(struct cell_call *call, void *self, const struct core_resolve_r
 		 struct core_resolve_answer *out)
 {
 	const struct runtime_hook *hook = &((struct runtime *)self)->part.resolve;
+	/* cell_on_resolve() has changed the type of the request. */
+	const struct steering_question *question = (const void *)in;
 	struct cell_place *place = cell_arena_calloc(cell_arena(call), 1, sizeof *place);
 	int r;
 
 	if (!hook->fn)
 		return call_refuse(call, CELL_UNIMPLEMENTED, "this is not a resolver");
 	if (!place)
-		return call_refuse(call, -ENOMEM, "looking for '%s'", in->cell);
-	r = ((cell_resolve_fn *)hook->fn)(call, hook->userdata, in->cell, place);
+		return call_refuse(call, -ENOMEM, "looking for '%s'", question->cell);
+	r = ((cell_resolve_fn *)hook->fn)(call, hook->userdata, question->cell,
+					  question->caller, place);
 	*out = (struct core_resolve_answer){ .node = place->node, .instance = place->instance };
 	return r;
 }
