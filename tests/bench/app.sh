@@ -1,18 +1,20 @@
 #!/usr/bin/env bash
-# A store front of six services: as cells, in Go with gRPC, and in Go as one process.
+# A store front of six services: as cells in C and in Go, in Go with gRPC, and in Go as one process.
 # shellcheck disable=SC2154 # variables of tests/lib
 set -e -o pipefail
 
 usage() {
 	cat <<'TXT'
-usage: O=BUILD tests/bench/app.sh [-h] [-n ROUNDS] [-t SECONDS]
+usage: O=BUILD tests/bench/app.sh [-h] [-n ROUNDS] [-t SECONDS] [-p PEERS] [-l LOADS]
 
-Checks that the three give the same pages. Then it measures the CPU time of a page, with 64
+Checks that the peers give the same pages. Then it measures the CPU time of a page, with 64
 connections (full) and at 200 pages a second (paced). The peers take turns. Prints the medians
 of the rounds, the targets, and the memory of all processes.
 
   -n ROUNDS   (5)
   -t SECONDS  of one peer's turn (2)
+  -p PEERS    some of "cell cell-go grpc go floor" (all)
+  -l LOADS    some of "paced full" (both)
 TXT
 }
 
@@ -21,13 +23,15 @@ die() {
 	exit 1
 }
 
-rounds=5 seconds=2
-while getopts hn:t: option; do
-	[[ $option == h || $OPTARG =~ ^[1-9][0-9]*$ ]] || option=wrong
+rounds=5 seconds=2 peers=(cell cell-go grpc go floor) loads=(paced full)
+while getopts hn:t:p:l: option; do
+	[[ $option == [hpl] || $OPTARG =~ ^[1-9][0-9]*$ ]] || option=wrong
 	case $option in
 	h) usage; exit 0 ;;
 	n) rounds=$OPTARG ;;
 	t) seconds=$OPTARG ;;
+	p) read -ra peers <<<"$OPTARG" ;;
+	l) read -ra loads <<<"$OPTARG" ;;
 	*) usage >&2; exit 2 ;;
 	esac
 done
@@ -36,7 +40,7 @@ CELL_TOP=$(cd "$(dirname "$0")/../.." && pwd)
 CELL_BUILD=$(cd "$CELL_TOP" && realpath "${O:-build}")
 PATH=$CELL_BUILD/bin:$CELL_BUILD/tests/bench:$PATH
 here=$CELL_TOP/tests/bench/app
-hash app-go app-floor wrk || die "run make bench-app"
+hash app-go app-go-cell app-floor wrk || die "run make bench-app"
 # shellcheck disable=SC1090 # what bats has
 load() { . "$1.bash"; }
 bats_require_minimum_version() { :; }
@@ -46,15 +50,27 @@ load "$CELL_TOP/tests/bench/servers"
 # Each comes after those that it calls.
 services=(catalog carts shipping currency recommender)
 
-cell_start() {
+declare -A uses=([recommender]='catalog = app' [front]=$(printf '%s = app\n' "${services[@]}"))
+declare -A homes=()
+
+cell_build() { MANIFEST="[uses]\n${uses[$1]:-}" http_build "$1" "$here/cells/$1.c" -O2; }
+
+cell-go_build() {
+	mkdir "$dir/$1"
+	cp "$(command -v app-go-cell)" "$dir/$1/$1"
+	printf '[cell]\nlanguage = go\nexec = %s\n[uses]\n%s\n' "$1" "${uses[$1]:-}" >"$dir/$1/$1.cell"
+}
+
+# cells_start PEER: a node of its own
+cells_start() {
 	local name
-	local -A uses=([recommender]='catalog = app' [front]=$(printf '%s = app\n' "${services[@]}"))
-	NODE_NAME=bench$$ node_start
+	NODE_NAME=$1$$ node_start
+	homes[$1]=$dir pids[$1]=$core
 	for name in "${services[@]}" front; do
-		MANIFEST="[uses]\n${uses[$name]:-}" http_build "$name" "$here/cells/$name.c" -O2
+		"$1_build" "$name"
 		cell -q run "$dir/$name"
 	done
-	pids[cell]=$core urls[cell]=$(cell http address)
+	urls[$1]=$(cell http address)
 }
 
 grpc_run() {
@@ -116,9 +132,12 @@ compare() {
 
 cleanup() {
 	set +e
-	unset 'pids[cell]'
+	for peer in "${!homes[@]}"; do
+		dir=${homes[$peer]} core=${pids[$peer]}
+		CELL_RUNDIR=$dir/run node_stop
+		unset "pids[$peer]"
+	done
 	[ ${#pids[@]} -eq 0 ] || { kill "${pids[@]}"; wait "${pids[@]}"; } 2>/dev/null
-	node_stop
 	rm -rf "$work"
 }
 
@@ -131,15 +150,25 @@ trap cleanup EXIT
 echo "app: $(go version | cut -d ' ' -f 3)," \
 	"gRPC $(go version -m "$(command -v app-go)" | awk '$2 ~ /grpc$/ { print $3 }');" \
 	"$(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
-cell_start
-for peer in grpc go floor; do peer_start $peer ${peer}_run; done
-for peer in cell grpc go; do
-	show $peer >$peer.replies
-	cmp cell.replies $peer.replies || die "cell and $peer give different replies"
+real=()
+for peer in "${peers[@]}"; do
+	case $peer in
+	cell | cell-go) cells_start "$peer" ;;
+	grpc | go | floor) peer_start "$peer" "${peer}_run" ;;
+	*) die "there is no peer $peer" ;;
+	esac
+	[ "$peer" != floor ] || continue
+	real+=("$peer")
+	show "$peer" >"$peer.replies"
+	cmp "${real[0]}.replies" "$peer.replies" || die "${real[0]} and $peer give different replies"
 done
-compare paced cell grpc go floor >results
-memory paced cell grpc go >memories
-compare full cell grpc go >>results
-memory full cell grpc go >>memories
+for load in "${loads[@]}"; do
+	case $load in
+	paced) compare paced "${peers[@]}" ;;
+	full) compare full "${real[@]}" ;;
+	*) die "there is no load $load" ;;
+	esac >>results
+	memory "$load" "${real[@]}" >>memories
+done
 awk -v rounds="$rounds" -f "$CELL_TOP/tests/bench/rounds.awk" -f "$here/report.awk" results
 cat memories

@@ -21,6 +21,11 @@ END {
 	for (i = 1; i <= n_rows; i++) {
 		split(rows[i], words)
 		part = words[1] " " words[2]
+		if (!((part " grpc") in seen))
+			continue
+		if (words[3] == "cell-go" && words[1] == "full")
+			target(part ": CPU time of gRPC, over Go cells'", part " grpc cpu",
+				rows[i] " cpu", rows[i] " cpu", ">=", 6)
 		if (words[3] == "cell")
 			target(part ": CPU time of gRPC, over Cell's", part " grpc cpu", part " cell cpu",
 				part " cell cpu", ">=", words[1] == "full" ? 9 : 3)

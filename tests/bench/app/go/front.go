@@ -2,15 +2,8 @@ package main
 
 import (
 	"context"
-	"encoding/json"
-	"net/http"
-	"strconv"
-	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"store/pb"
 )
@@ -123,58 +116,4 @@ func (f *front) page(ctx context.Context, newGroup func() group, visit *pb.Visit
 	}
 	out.Product, out.Cart, out.Suggested = offers[0], offers[1:1+len(cart.Items)], offers[1+len(cart.Items):]
 	return out, nil
-}
-
-func httpStatus(err error) int {
-	switch status.Code(err) {
-	case codes.NotFound:
-		return http.StatusNotFound
-	case codes.InvalidArgument:
-		return http.StatusBadRequest
-	}
-	return http.StatusInternalServerError
-}
-
-func (f *front) serve(w http.ResponseWriter, r *http.Request, newGroup func() group, id string) {
-	query := r.URL.Query()
-	product, productErr := strconv.ParseUint(id, 10, 32)
-	user, userErr := strconv.ParseUint(query.Get("user"), 10, 32)
-	if productErr != nil || userErr != nil {
-		http.Error(w, "product and user must be numbers", http.StatusBadRequest)
-		return
-	}
-	ctx := r.Context()
-	if f.isRemote {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, 30*time.Second)
-		defer cancel()
-	}
-	out, err := f.page(ctx, newGroup, &pb.Visit{User: uint32(user), Product: uint32(product)}, query.Get("currency"))
-	var body []byte
-	if err == nil {
-		body, err = json.Marshal(out)
-	}
-	if err != nil {
-		http.Error(w, err.Error(), httpStatus(err))
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Write(body)
-}
-
-func (f *front) routes() http.Handler {
-	mux := http.NewServeMux()
-	route := func(prefix string, newGroup func() group) {
-		mux.HandleFunc(prefix, func(w http.ResponseWriter, r *http.Request) {
-			f.serve(w, r, newGroup, strings.TrimPrefix(r.URL.Path, prefix))
-		})
-	}
-	route("/serial/", newSerial)
-	if f.isRemote {
-		route("/parallel/", newParallel)
-	} else {
-		// A goroutine costs more than a call within the process.
-		route("/parallel/", newSerial)
-	}
-	return mux
 }

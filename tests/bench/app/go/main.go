@@ -1,3 +1,5 @@
+//go:build !cell
+
 // The store front in Go. The services have Unix sockets in the current folder.
 //
 //	app-go all ADDRESS      all six services in one process
@@ -14,7 +16,9 @@ import (
 	"runtime/debug"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
 
 	"store/pb"
 )
@@ -24,9 +28,12 @@ const (
 	windowBytes = 1 << 20
 	// Workers keep their stacks, which a new goroutine for each call would have to grow.
 	streamWorkers = 64
-	// The heaps are small, so the default would collect them all the time.
-	gcPercent = 400
+
+	notFound        = codes.NotFound
+	invalidArgument = codes.InvalidArgument
 )
+
+var errorf = status.Errorf
 
 func dial(service string) *grpc.ClientConn {
 	conn, err := grpc.NewClient("unix:"+service+".sock",

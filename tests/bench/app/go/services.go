@@ -4,9 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"store/pb"
 )
 
@@ -16,6 +13,9 @@ const (
 	users       = 1000
 	cartItems   = 3
 	suggestions = 4
+
+	// The heaps are small, so the default would collect them all the time.
+	gcPercent = 400
 )
 
 type catalog struct {
@@ -39,7 +39,7 @@ func newCatalog() *catalog {
 
 func (c *catalog) Get(_ context.Context, in *pb.ProductId) (*pb.Product, error) {
 	if in.Id < 1 || in.Id > products {
-		return nil, status.Errorf(codes.NotFound, "no product %d", in.Id)
+		return nil, errorf(notFound, "no product %d", in.Id)
 	}
 	return c.products[in.Id-1], nil
 }
@@ -72,7 +72,7 @@ func newCarts() *carts {
 
 func (c *carts) Get(_ context.Context, in *pb.User) (*pb.Cart, error) {
 	if in.Id >= users {
-		return nil, status.Errorf(codes.NotFound, "no user %d", in.Id)
+		return nil, errorf(notFound, "no user %d", in.Id)
 	}
 	return &c.carts[in.Id], nil
 }
@@ -109,7 +109,7 @@ var rates = map[string]uint64{"USD": 1000, "EUR": 921, "GBP": 787, "CHF": 883, "
 func (currency) Convert(_ context.Context, in *pb.Conversion) (*pb.Money, error) {
 	rate, ok := rates[in.To]
 	if !ok {
-		return nil, status.Errorf(codes.InvalidArgument, "no currency '%s'", in.To)
+		return nil, errorf(invalidArgument, "no currency '%s'", in.To)
 	}
 	return &pb.Money{Cents: uint32((uint64(in.Cents)*rate + 500) / 1000)}, nil
 }
