@@ -132,11 +132,14 @@ static int body_peek(struct passage *passage)
 	return 0;
 }
 
-/* In HTTP/1.1, only a body without a length can have trailers. */
-static bool length_is_open(const struct exchange *exchange)
+/* In HTTP/1.1, only a body without a length can have trailers. A stream keeps them. */
+static bool length_is_open(const struct passage *passage)
 {
+	const struct exchange *exchange = passage->exchange;
+
 	return exchange->body_len == EXCHANGE_UNKNOWN ||
-	       (exchange->is_http2 && exchange_header(exchange, "trailer"));
+	       (passage->is_duplex && exchange->is_http2 &&
+		exchange_header(exchange, "trailer"));
 }
 
 /* Read as much of the body as must come before the program hears of the request. */
@@ -148,7 +151,7 @@ static int body_begin(struct passage *passage)
 		return 0;
 	if (exchange->body_len <= GATHER_MAX)
 		return body_gather(passage);
-	if (!length_is_open(exchange))
+	if (!length_is_open(passage))
 		return 0;
 	return passage->is_duplex ? body_peek(passage) : body_gather(passage);
 }
@@ -159,14 +162,14 @@ static void length_set(struct passage *passage)
 	struct exchange *exchange = passage->exchange;
 	struct http_port_piece *first = &passage->first;
 
-	if (!length_is_open(exchange)) {
+	if (!length_is_open(passage)) {
 		first->has_length = exchange_header(exchange, "content-length");
 		first->length = exchange->body_len;
 	} else if (!passage->is_duplex && passage->has_read_all) {
 		first->has_length = true;
 		first->length = passage->spool.len + buffer_len(&passage->body);
 	}
-	if (passage->has_read_all && exchange_trailers(exchange).len)
+	if (passage->is_duplex && passage->has_read_all && exchange_trailers(exchange).len)
 		first->has_length = false;
 }
 
@@ -478,11 +481,11 @@ static void failure_answer(struct passage *passage, int r)
 	const bool is_clients = r == CELL_INVALID_ARGUMENT || r == CELL_UNAUTHENTICATED ||
 				r == CELL_PERMISSION_DENIED;
 
-	if (exchange->read_status == 408 && !passage->is_duplex && length_is_open(exchange))
+	if (exchange->read_status == 408 && !passage->is_duplex && length_is_open(passage))
 		exchange_refuse(
 			call, exchange, 408,
 			"the body comes too slowly; if it is a stream, the service must "
-			"list this path in CELL_DUPLEX");
+			"list this path in `duplex` under [serves]");
 	if (exchange->read_status || cell_call_is_cancelled(call))
 		return;
 	if (!visitor->code && !(is_clients && error_is_handlers_own(call)))

@@ -9,8 +9,13 @@
 
 #define VARIABLES_MAX 16
 
-/* The address of the line I of [uses]. */
+/* As loopback_use_address(). */
 #define USE_ADDRESS "127.1.%zu.1"
+
+uint32_t loopback_use_address(size_t i)
+{
+	return 0x7f010001u | (uint32_t)i << 8;
+}
 
 bool loopback_has_uses(const struct cell_manifest *manifest)
 {
@@ -78,6 +83,9 @@ static size_t port_describe(const char **all, const struct cell_manifest *manife
 	if (manifest->n_guards)
 		all[n++] = list_print("CELL_PORT_GUARDS", manifest->guards,
 				      manifest->n_guards, "\n", arena);
+	if (manifest->n_duplex)
+		all[n++] = list_print("CELL_PORT_DUPLEX", manifest->duplex,
+				      manifest->n_duplex, " ", arena);
 	if (manifest->is_sticky)
 		all[n++] = "CELL_PORT_STICKY=1";
 	return n;

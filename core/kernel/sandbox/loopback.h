@@ -9,6 +9,9 @@
 
 struct cell_manifest;
 
+/* The IPv4 address of the line I of [uses], in host order. */
+uint32_t loopback_use_address(size_t i);
+
 /* Whether the launcher must listen for a line of [uses] that has `tcp:`. */
 bool loopback_has_uses(const struct cell_manifest *manifest);
 

@@ -44,7 +44,9 @@ static int text_write(const char *path, const char *text)
 {
 	cell_cleanup(fd_close) int fd = open(path, O_WRONLY | O_CLOEXEC);
 
-	return fd < 0 ? -errno : fd_write_all(fd, text, strlen(text));
+	if (fd < 0)
+		return -errno;
+	return fd_write_all(fd, text, strlen(text));
 }
 
 static int id_map(const char *path, unsigned id)
@@ -68,9 +70,11 @@ static int namespace_enter(void)
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET) < 0)
 		return -errno;
 	r = text_write("/proc/self/setgroups", "deny");
+	if (r == 0)
+		r = id_map("/proc/self/uid_map", uid);
 	if (r < 0)
 		return r;
-	return id_map("/proc/self/uid_map", uid) ?: id_map("/proc/self/gid_map", gid);
+	return id_map("/proc/self/gid_map", gid);
 }
 
 /* ---- addresses ---- */
@@ -79,7 +83,9 @@ static int device_set(int family, unsigned long request, void *argument)
 {
 	cell_cleanup(fd_close) int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
-	return fd < 0 || ioctl(fd, request, argument) < 0 ? -errno : 0;
+	if (fd < 0 || ioctl(fd, request, argument) < 0)
+		return -errno;
+	return 0;
 }
 
 static struct sockaddr_in v4_of(uint32_t address, uint16_t port)
@@ -110,9 +116,11 @@ static int v4_add(struct opening *opening, uint32_t address, uint32_t netmask)
 static int loopback_raise(struct opening *opening)
 {
 	struct ifreq request = { .ifr_name = "lo", .ifr_flags = IFF_UP | IFF_LOOPBACK };
+	const int r = device_set(AF_INET, SIOCSIFFLAGS, &request);
 
-	return device_set(AF_INET, SIOCSIFFLAGS, &request)
-		       ?: v4_add(opening, PROXY_DNS, PROXY_NETMASK);
+	if (r < 0)
+		return r;
+	return v4_add(opening, PROXY_DNS, PROXY_NETMASK);
 }
 
 /* ---- sockets ---- */
@@ -161,16 +169,21 @@ static int address_listen(struct opening *opening, const struct host_rule *rule)
 		v4 = ntohl(at.sin6_addr.s6_addr32[3]);
 		if (v4 >> 24 != IN_LOOPBACKNET)
 			r = v4_add(opening, v4, UINT32_MAX);
-		return r < 0 && r != -EEXIST ? r : v4_listen(opening, v4, rule->port);
+		if (r < 0 && r != -EEXIST)
+			return r;
+		return v4_listen(opening, v4, rule->port);
 	}
 	request.ifr6_addr = at.sin6_addr;
 	r = device_set(AF_INET6, SIOCSIFADDR, &request);
-	return r < 0 && r != -EEXIST ? r : socket_add(opening, SOCK_STREAM, &at, sizeof at);
+	if (r < 0 && r != -EEXIST)
+		return r;
+	return socket_add(opening, SOCK_STREAM, &at, sizeof at);
 }
 
 static int rule_listen(struct opening *opening, const struct host_rule *rule)
 {
 	const struct cell_manifest *manifest = opening->manifest;
+	int r;
 
 	if (rule->kind == HOST_RULE_RANGE)
 		return 0;
@@ -183,7 +196,10 @@ static int rule_listen(struct opening *opening, const struct host_rule *rule)
 				 rule->port);
 	if (rule->port)
 		return v4_listen(opening, INADDR_ANY, rule->port);
-	return v4_listen(opening, INADDR_ANY, 80) ?: v4_listen(opening, INADDR_ANY, 443);
+	r = v4_listen(opening, INADDR_ANY, 80);
+	if (r < 0)
+		return r;
+	return v4_listen(opening, INADDR_ANY, 443);
 }
 
 /* Listen for the hosts that have a star, or for those that have none. */
@@ -212,8 +228,10 @@ int proxy_open(const struct cell_manifest *manifest, struct fds *fds,
 				   .fds = fds,
 				   .numbers = strbuf_new(arena) };
 	const struct sockaddr_in dns = v4_of(PROXY_DNS, 53);
-	int r = namespace_enter() ?: loopback_raise(&opening);
+	int r = namespace_enter();
 
+	if (r == 0)
+		r = loopback_raise(&opening);
 	if (r < 0)
 		return cell_fail(err, r,
 				 "the proxy needs a network namespace, and this user cannot "
@@ -222,7 +240,9 @@ int proxy_open(const struct cell_manifest *manifest, struct fds *fds,
 	r = socket_add(&opening, SOCK_DGRAM, &dns, sizeof dns);
 	if (r < 0)
 		return cell_fail(err, r, "opening the socket for DNS: %s", strerror(-r));
-	r = hosts_listen(&opening, true, err) ?: hosts_listen(&opening, false, err);
+	r = hosts_listen(&opening, true, err);
+	if (r == 0)
+		r = hosts_listen(&opening, false, err);
 	if (r == 0)
 		r = routes_restrict(manifest, err);
 	if (r < 0)

@@ -1,6 +1,7 @@
 #include "routes.h"
 
 #include "../../runtime/machine/launcher.h"
+#include "loopback.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -12,7 +13,14 @@
 #include <linux/rtnetlink.h>
 
 /* The kernel tries rules in this order. Its own first one accepts each local address. */
-enum priority { PRIORITY_KERNEL, PRIORITY_ALLOWED, PRIORITY_OTHER_TCP, PRIORITY_REST };
+enum priority {
+	PRIORITY_KERNEL,
+	PRIORITY_USE,
+	PRIORITY_USE_OTHER_PORT,
+	PRIORITY_ALLOWED,
+	PRIORITY_OTHER_TCP,
+	PRIORITY_REST
+};
 
 struct rule {
 	struct nlmsghdr header;
@@ -96,19 +104,49 @@ static int port_allow(int fd, uint8_t family, uint16_t port)
 	return rule_send(fd, &to) ?: rule_send(fd, &from);
 }
 
-static int others_refuse(int fd, uint8_t family)
+static struct rule tcp_refusal_make(uint8_t family, uint32_t priority)
 {
-	struct rule tcp = rule_make(family, PRIORITY_OTHER_TCP);
+	struct rule rule = rule_make(family, priority);
+
+	rule.body.action = FR_ACT_UNREACHABLE;
+	rule.body.table = RT_TABLE_UNSPEC;
+	attribute_add(&rule, FRA_IP_PROTO, &(uint8_t){ IPPROTO_TCP }, 1);
+	return rule;
+}
+
+/* The kernel's own rule comes before all of ours, so it must move behind them. */
+static int kernels_move(int fd, uint8_t family)
+{
 	struct rule kernels = rule_make(family, PRIORITY_KERNEL);
 	const struct rule rest = rule_make(family, PRIORITY_REST);
-	int r;
 
-	tcp.body.action = FR_ACT_UNREACHABLE;
-	tcp.body.table = RT_TABLE_UNSPEC;
-	attribute_add(&tcp, FRA_IP_PROTO, &(uint8_t){ IPPROTO_TCP }, 1);
 	kernels.header.nlmsg_type = RTM_DELRULE;
-	r = rule_send(fd, &tcp) ?: rule_send(fd, &rest);
-	return r < 0 ? r : rule_send(fd, &kernels);
+	return rule_send(fd, &rest) ?: rule_send(fd, &kernels);
+}
+
+/* A program that listens on all addresses would answer at the other ports of ADDRESS. */
+static int use_restrict(int fd, uint32_t address, uint16_t port)
+{
+	const struct fib_rule_port_range range = { .start = port, .end = port };
+	struct rule listed = rule_make(AF_INET, PRIORITY_USE);
+	struct rule others = tcp_refusal_make(AF_INET, PRIORITY_USE_OTHER_PORT);
+
+	listed.body.dst_len = others.body.dst_len = 32;
+	attribute_add(&listed, FRA_DST, &address, sizeof address);
+	attribute_add(&listed, FRA_DPORT_RANGE, &range, sizeof range);
+	attribute_add(&others, FRA_DST, &address, sizeof address);
+	return rule_send(fd, &listed) ?: rule_send(fd, &others);
+}
+
+static int uses_restrict(int fd, const struct cell_manifest *manifest)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < manifest->n_uses; i++)
+		if (manifest->uses[i].tcp_port)
+			r = use_restrict(fd, htonl(loopback_use_address(i)),
+					 manifest->uses[i].tcp_port);
+	return r;
 }
 
 static uint8_t family_of(const struct host_rule *host)
@@ -121,14 +159,16 @@ static uint8_t family_of(const struct host_rule *host)
 	return IN6_IS_ADDR_V4MAPPED(&address) ? AF_INET : AF_INET6;
 }
 
-/* A family without a host needs no rule, and the kernel may lack IPv6. */
+/* A family without a host or a use needs no rule, and the kernel may lack IPv6. */
 static int family_restrict(int fd, uint8_t family, const struct cell_manifest *manifest)
 {
+	const struct rule others = tcp_refusal_make(family, PRIORITY_OTHER_TCP);
+	const bool has_uses = family == AF_INET && loopback_has_uses(manifest);
 	bool has_host = false;
+	int r = 0;
 
 	for (size_t i = 0; i < manifest->n_hosts; i++) {
 		struct host_rule host;
-		int r;
 
 		if (host_rule_parse_any(&host, manifest->hosts[i]) ||
 		    host.kind == HOST_RULE_RANGE || family_of(&host) != family)
@@ -141,9 +181,16 @@ static int family_restrict(int fd, uint8_t family, const struct cell_manifest *m
 		if (r < 0)
 			return r;
 	}
-	if (!has_host)
+	if (has_host)
+		r = own_allow(fd, family) ?: rule_send(fd, &others);
+	if (r == 0 && has_uses)
+		r = uses_restrict(fd, manifest);
+	/* Only hosts are a reason to refuse a kernel that has no rules. */
+	if (!has_host && (!has_uses || r == -EOPNOTSUPP))
 		return 0;
-	return own_allow(fd, family) ?: others_refuse(fd, family);
+	if (r < 0)
+		return r;
+	return kernels_move(fd, family);
 }
 
 int routes_restrict(const struct cell_manifest *manifest, struct cell_error *err)

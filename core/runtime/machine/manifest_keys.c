@@ -424,6 +424,8 @@ const struct setting manifest_rows[] = {
 	{ "serves", "guard", SETTING_STRING, LIST(guards, SETTING_LINES),
 	  .take = manifest_check_guard },
 	{ "serves", "sticky", SETTING_BOOL, AT(is_sticky) },
+	{ "serves", "duplex", SETTING_STRING, LIST(duplex, SETTING_COMMAS),
+	  .take = manifest_check_duplex },
 
 	/* 4 MiB is what bwrap and the dynamic linker need; a ring pair is charged 103 KiB. */
 	{ "limits", "memory", SETTING_SIZE, AT(memory_bytes), .min = UINT64_C(4) << 20,

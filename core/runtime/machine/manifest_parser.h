@@ -48,6 +48,7 @@ int manifest_deploy_finish(struct parser *parser);
 /* The value of `health`, one word of `prefix`, and one line of `guard`. */
 int manifest_check_health(struct setting_reader *reader, char *value);
 int manifest_check_prefix(struct setting_reader *reader, char *word);
+int manifest_check_duplex(struct setting_reader *reader, char *word);
 int manifest_check_guard(struct setting_reader *reader, char *line);
 
 /* The WORD "tcp:PORT" in the line USE. */

@@ -47,6 +47,11 @@ int manifest_check_prefix(struct setting_reader *reader, char *word)
 	return prefix_check(reader, word, strlen(word));
 }
 
+int manifest_check_duplex(struct setting_reader *reader, char *word)
+{
+	return prefix_check(reader, word, strlen(word));
+}
+
 int manifest_check_guard(struct setting_reader *reader, char *line)
 {
 	const struct cell_manifest *manifest = reader->target;
@@ -136,12 +141,15 @@ int manifest_port_finish(struct parser *parser)
 	if (manifest->port != CELL_PORT_NONE &&
 	    !manifest_origin(parser, "cell", "ready-timeout").path)
 		manifest->ready_timeout_ns = PORT_READY_TIMEOUT_NS;
+	manifest->lacks_singleton = manifest->port == CELL_PORT_TCP &&
+				    !manifest_origin(parser, "cell", "singleton").path;
 	if (uses_check(parser) < 0)
 		return parser->reader.file.failed;
 	if (manifest->port == CELL_PORT_HTTP || manifest->port == CELL_PORT_H2C)
 		return 0;
 	if (key_refuse(parser, "cell", "health", needs_http) < 0 ||
 	    key_refuse(parser, "serves", "prefix", needs_http) < 0 ||
+	    key_refuse(parser, "serves", "duplex", needs_http) < 0 ||
 	    key_refuse(parser, "serves", "guard", needs_http) < 0)
 		return parser->reader.file.failed;
 	return key_refuse(parser, "serves", "sticky", needs_http);

@@ -86,6 +86,9 @@ print(peer.recv(64))'
 	cell -q run "$dir/echo"
 	url=$(cell http address)
 	[ "$(head -c 5000000 /dev/zero | http_get /count --data-binary @-)" = 5000000 ]
+	for how in --http1.1 --http2-prior-knowledge; do
+		echo 1234 | http_get /who -T - "$how" | grep -x 'content-length=5;'
+	done
 	[ "$(http_get /large --http2-prior-knowledge | wc -c)" = 8388608 ]
 	wire 'GET /pieces?2 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n' | grep -qa 'x-last: yes'
 	run ! http_get /half -f

@@ -1,4 +1,4 @@
-# What the stories of programs on a port share.
+# The stories of programs on a port share these helpers.
 
 bats_require_minimum_version 1.5.0
 

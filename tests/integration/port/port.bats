@@ -5,10 +5,11 @@
 load port
 
 setup_file() {
-	node_start
+	node_start 'log = log'
 	export dir core
 	service_write "$dir/counter" 'counter.py $PORT' 'port = tcp'
-	VARIABLES=CELL_DUPLEX=/other:/live service_write "$dir/site" server.py 'port = http' 'health = /up' '[uses]' 'counter = tcp:7000'
+	VARIABLES='CELL_DUPLEX=/other:/live ADDRESS=0.0.0.0' service_write "$dir/site" server.py 'port = http' 'health = /up' \
+		'[uses]' 'counter = tcp:7000' '[serves]' 'duplex = /talk, /sums'
 	cell -q run "$dir/counter"
 	cell run "$dir/site" 2>"$dir/said"
 	url=$(cell http address)
@@ -27,7 +28,7 @@ teardown_file() { node_stop; }
 		[ "$(seen .sha1 / --data-binary "@$BATS_TEST_TMPDIR/body" "$how")" = "${sum%% *}" ]
 	done
 	[ "$(seen .method / -X OPTIONS -H 'Origin: https://a.test' -H 'Access-Control-Request-Method: PUT')" = OPTIONS ]
-	run -0 wire 'PUT / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-Sum: 1\r\nCell-User: root\r\n\r\n'
+	run -0 wire 'PUT /sums HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-Sum: 1\r\nCell-User: root\r\n\r\n'
 	[[ $output == *'"trailers": [["x-sum", "1"]]'* ]]
 }
 
@@ -38,11 +39,17 @@ teardown_file() { node_stop; }
 		done
 	done
 	[ "$(seen_header 'length|encoding' /a -H 'Trailer: x-sum' -d hello)" = 5 ]
+	for size in 5 70000; do
+		run -0 wire "PUT / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n$(
+			printf '%x\\r\\n%0*d' $size $size 0)\r\n0\r\nX-Sum: 1\r\n\r\n"
+		[[ $output == *"[\"content-length\", \"$size\"]"*"\"size\": $size,"* ]]
+	done
+	until_so 10 eval 'cell logs site | grep -q "event=trailers_dropped.*duplex"'
 	until_so 10 prints '' find "/proc/$(node_pids http)/fd" -lname '*/#*'
 }
 
 @test "a stream's reply begins before its request ends" {
-	for head in '/live/duplex HTTP/1.1' '/duplex HTTP/1.1\r\nContent-Type: application/grpc+proto'; do
+	for head in '/live/duplex HTTP/1.1' '/talk/duplex HTTP/1.1' '/duplex HTTP/1.1\r\nContent-Type: application/grpc+proto'; do
 		run -0 wire "POST $head\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n3\r\none\r\n" \
 			$'3\r\ntwo\r\n0\r\n\r\n'
 		[[ $output == 'HTTP/1.1 200'*one*two* ]]
@@ -79,6 +86,11 @@ teardown_file() { node_stop; }
 @test "a WebSocket's bytes pass both ways" {
 	run -0 wire "GET /talk HTTP/1.1\r\n$websocket_head" 'any frame'
 	[[ $output == 'HTTP/1.1 101'*'s3pPLMBiTxaQ9kYGzzhZRbK+xOo='*'any frame' ]]
+}
+
+@test "the name of a TCP service does not lead to the caller's own port" {
+	[ "$(http_get '/dial?host=counter&port=8080')" = OSError ]
+	[ "$(http_get '/dial?host=localhost&port=8080&size=0')" = '' ]
 }
 
 @test "only a cell that lists a TCP service reaches it" {

@@ -28,8 +28,9 @@ static int control_name(int fd, struct cell_error *err)
 	char number[16];
 
 	(void)snprintf(number, sizeof number, "%d", fd);
-	return setenv(CONTROL_VARIABLE, number, 1) < 0 ? no_memory(err, "the environment")
-						       : 0;
+	if (setenv(CONTROL_VARIABLE, number, 1) < 0)
+		return no_memory(err, "the environment");
+	return 0;
 }
 
 /* Join the node by a socket of our own, and leave CONTROL as it is. */
@@ -39,11 +40,13 @@ static int node_join(struct cell_call *call, int control)
 	struct connection *joined;
 	int own, r = inherited_attach(control, &own, err);
 
+	if (r == 0)
+		r = control_name(own, err);
+	if (r == 0)
+		r = runtime_control(call->root->rt, call, UINT64_MAX, &joined);
 	if (r < 0)
 		return r;
-	r = control_name(own, err)
-		    ?: runtime_control(call->root->rt, call, UINT64_MAX, &joined);
-	return r < 0 ? r : control_name(control, err);
+	return control_name(control, err);
 }
 
 static int secrets_set(struct cell_call *call)
@@ -80,7 +83,9 @@ static int proxy_take(struct cell_call *call, struct proxy *proxy)
 		return r;
 	proxy->names.hosts = hosts;
 	r = launch_sockets_take(cell_arena(call), &fds, &n_fds, err);
-	return r < 0 ? r : proxy_start(proxy, call, fds, n_fds);
+	if (r < 0)
+		return r;
+	return proxy_start(proxy, call, fds, n_fds);
 }
 
 static int uses_take(struct cell_call *call)
@@ -123,10 +128,15 @@ static int run(struct cell_call *call, struct proxy *proxy, struct child *child,
 	/* Polling a ring would take the program's CPU. */
 	call->root->rt->wake_mode = WAKE_MODE_SLEEP;
 	call->root->rt->reaps_children = true;
-	r = node_join(call, control) ?: secrets_set(call) ?: uses_take(call);
-	if (r < 0)
-		return r;
-	r = proxy_take(call, proxy) ?: child_start(child, argv, STDERR_FILENO, err);
+	r = node_join(call, control);
+	if (r == 0)
+		r = secrets_set(call);
+	if (r == 0)
+		r = uses_take(call);
+	if (r == 0)
+		r = proxy_take(call, proxy);
+	if (r == 0)
+		r = child_start(child, argv, STDERR_FILENO, err);
 	if (r < 0)
 		return r;
 	/* cellcore must see it when the program closes its copy. */
@@ -143,8 +153,12 @@ int launch_instance(char *const *argv)
 
 	proxy.cell = getenv("CELL_NAME") ?: "cell-host";
 	call = cell_open(proxy.cell);
-	r = cell_error(call)->code ?: run(call, &proxy, &child, argv);
+	r = cell_error(call)->code;
+	if (r == 0)
+		r = run(call, &proxy, &child, argv);
 	code = cell_exit(call, r);
 	proxy_deinit(&proxy);
-	return r < 0 ? W_EXITCODE(code, 0) : child.status;
+	if (r < 0)
+		return W_EXITCODE(code, 0);
+	return child.status;
 }

@@ -102,7 +102,13 @@ static int piece_write(struct pass *pass, const struct http_port_piece *piece)
 			     (struct cell_bytes){ .at = piece->trailers,
 						  .len = piece->n_trailers },
 			     err);
-	return r < 0 ? r : codec->ops->end(codec, port_bytes_of(&trailers), err);
+	if (r < 0)
+		return r;
+	if (buffer_len(&trailers) && pass->head.has_length && codec->ops == &codec_http1)
+		cell_log(CELL_LOG_WARN, "host", "trailers_dropped", "reason=\"%s\"",
+			 "HTTP/1.1 cannot carry them with a length; if the program reads "
+			 "trailers, list the path in `duplex` under [serves]");
+	return codec->ops->end(codec, port_bytes_of(&trailers), err);
 }
 
 /* ---- the reply ---- */

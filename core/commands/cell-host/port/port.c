@@ -24,60 +24,82 @@
 
 /* ---- the mark ---- */
 
-/* Add the words of TEXT, which this cuts up, to a list. */
-static int words_add(struct cell_call *call, char *text, const char *const **words, size_t *n)
+static const char *variable_or(const char *name, const char *otherwise)
 {
+	const char *value = getenv(name);
+
+	return value ? value : otherwise;
+}
+
+/* Add the parts of TEXT between the SEPARATORS to a list. */
+static int parts_add(struct cell_call *call, const char *text, const char *separators,
+		     const char *const **parts, size_t *n)
+{
+	char *rest = cell_arena_strdup(cell_arena(call), text);
 	int r = 0;
 
-	for (char *rest, *word = strtok_r(text, " ", &rest); r == 0 && word;
-	     word = strtok_r(NULL, " ", &rest))
-		r = cell_append(call, *n, *words, word);
+	if (!rest)
+		return no_memory(cell_error_slot(call), "the routes");
+	for (const char *part; r == 0 && (part = strtok_r(rest, separators, &rest));)
+		r = cell_append(call, *n, *parts, part);
 	return r;
 }
 
 /* A guard is a line: its prefix, and then the roles. */
-static int mark_read(struct http_port_mark *mark, struct cell_call *call)
+static int guards_read(struct http_port_mark *mark, struct cell_call *call)
 {
-	char *prefixes =
-		cell_arena_strdup(cell_arena(call), getenv("CELL_PORT_PREFIXES") ?: "/");
-	char *guards = cell_arena_strdup(cell_arena(call), getenv("CELL_PORT_GUARDS") ?: "");
-	int r;
+	const char *const *lines = NULL;
+	size_t n = 0;
+	int r = parts_add(call, variable_or("CELL_PORT_GUARDS", ""), "\n", &lines, &n);
 
-	if (!prefixes || !guards)
-		return no_memory(cell_error_slot(call), "the prefixes");
-	mark->is_sticky = getenv("CELL_PORT_STICKY");
-	r = words_add(call, prefixes, &mark->prefixes, &mark->n_prefixes);
-	for (char *rest, *line = strtok_r(guards, "\n", &rest); r == 0 && line;
-	     line = strtok_r(NULL, "\n", &rest)) {
-		struct http_port_guard guard = { .prefix = strsep(&line, " ") };
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char *const *words = NULL;
+		size_t n_words = 0;
 
-		if (line)
-			r = words_add(call, line, &guard.require, &guard.n_require);
-		if (r == 0)
-			r = cell_append(call, mark->n_guards, mark->guards, guard);
+		r = parts_add(call, lines[i], " ", &words, &n_words);
+		if (r < 0 || !n_words)
+			return r;
+		r = cell_append(call, mark->n_guards, mark->guards,
+				((struct http_port_guard){ .prefix = words[0],
+							   .n_require = n_words - 1,
+							   .require = words + 1 }));
 	}
 	return r;
 }
 
-/* Servers of HTTP/2 expect streams. Many of HTTP/1.1 read only a body that has a length. */
-static int duplex_read(struct port *port, struct cell_call *call)
+/* The variable CELL_DUPLEX adds to the key. Only the key is checked with the manifest. */
+static int duplex_read(struct http_port_mark *mark, struct cell_call *call)
 {
-	const char *usual = port->protocol == CELL_PORT_H2C ? "/" : "";
-	char *rest = cell_arena_strdup(cell_arena(call), getenv("CELL_DUPLEX") ?: usual);
-	int r = 0;
+	const int r = parts_add(call, variable_or("CELL_DUPLEX", ""), ":", &mark->duplex,
+				&mark->n_duplex);
 
-	if (!rest)
-		return no_memory(cell_error_slot(call), "CELL_DUPLEX");
-	for (const char *path; r == 0 && (path = strtok_r(rest, ":", &rest));) {
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < mark->n_duplex; i++) {
+		const char *path = mark->duplex[i];
+
 		if (*path != '/' || (path[1] && path[strlen(path) - 1] == '/'))
 			return cell_refuse(
 				call, CELL_INVALID_ARGUMENT,
 				"CELL_DUPLEX has '%.40s', but needs paths without a "
 				"'/' at their end, such as /talk:/live",
 				path);
-		r = cell_append(call, port->mark.n_duplex, port->mark.duplex, path);
 	}
-	return r;
+	return parts_add(call, variable_or("CELL_PORT_DUPLEX", ""), " ", &mark->duplex,
+			 &mark->n_duplex);
+}
+
+static int mark_read(struct http_port_mark *mark, struct cell_call *call)
+{
+	int r = parts_add(call, variable_or("CELL_PORT_PREFIXES", "/"), " ", &mark->prefixes,
+			  &mark->n_prefixes);
+
+	mark->is_sticky = getenv("CELL_PORT_STICKY");
+	if (r == 0)
+		r = guards_read(mark, call);
+	if (r < 0)
+		return r;
+	return duplex_read(mark, call);
 }
 
 /* ---- $PORT ---- */
@@ -120,7 +142,9 @@ static int number_choose(struct cell_call *call)
 		r = number_try(0);
 	for (uint16_t i = 0; r == -EADDRINUSE && i < PORT_TRIES; i++)
 		r = number_try(PORT_FIRST + i);
-	return r < 0 ? cell_refuse(call, r, "choosing a port: %s", strerror(-r)) : r;
+	if (r < 0)
+		return cell_refuse(call, r, "choosing a port: %s", strerror(-r));
+	return r;
 }
 
 /* WORD with NUMBER for each $PORT and ${PORT}. NULL without memory. */
@@ -142,7 +166,9 @@ static char *word_expand(const char *word, const char *number, struct cell_arena
 			strbuf_add(&text, word++, 1);
 		}
 	}
-	return text.failed ? NULL : cell_arena_strdup(arena, text.text ?: "");
+	if (text.failed)
+		return NULL;
+	return cell_arena_strdup(arena, text.text ?: "");
 }
 
 static int number_tell(const struct port *port, struct cell_call *call, char *const **argv)
@@ -204,12 +230,12 @@ int port_open(struct port *port, struct cell_call *call, char *const **argv)
 
 	*port = (struct port){ .protocol = protocol_find(getenv("CELL_PORT")),
 			       .health = getenv("CELL_PORT_HEALTH"),
-			       .site = getenv("CELL_PORT_SITE") ?: "localhost",
+			       .site = variable_or("CELL_PORT_SITE", "localhost"),
 			       .is_site_https = getenv("CELL_PORT_HTTPS") };
 	list_init(&port->tunnels);
 	if (port->protocol == CELL_PORT_NONE)
 		return 0;
-	r = mark_read(&port->mark, call) ?: duplex_read(port, call);
+	r = mark_read(&port->mark, call);
 	if (r < 0 || describe_is_wanted())
 		return r;
 	r = number_choose(call);
@@ -227,9 +253,12 @@ int port_open(struct port *port, struct cell_call *call, char *const **argv)
 int port_register(struct host *host)
 {
 	struct port *port = &host->port;
-	int r = port->protocol == CELL_PORT_TCP ? tcp_serve(port, host->call)
-						: pass_serve(port, host->call);
+	int r;
 
+	if (port->protocol == CELL_PORT_TCP)
+		r = tcp_serve(port, host->call);
+	else
+		r = pass_serve(port, host->call);
 	watcher_close(host->rt, &host->listener);
 	if (r == 0 && !describe_is_wanted())
 		r = health_await(host) ?: health_watch(port, host->call);

@@ -148,6 +148,7 @@ struct cell_manifest {
 	uint32_t instances;     /* kept running: from boot, or once started on demand */
 	uint32_t max_instances; /* at least `instances` */
 	bool is_singleton;      /* one instance in the whole mesh */
+	bool lacks_singleton;   /* it has `port = tcp`, and says neither yes nor no to that */
 	const char *const *labels; /* KEY=VALUE, for whoever looks for a cell by them */
 	size_t n_labels;
 	const char *const *capabilities; /* tags such as gpu-compute:high-performance */
@@ -178,6 +179,8 @@ struct cell_manifest {
 	const char *const *guards; /* "PREFIX ROLE ..." */
 	size_t n_guards;
 	bool is_sticky; /* one client's requests go to one instance */
+	const char *const *duplex; /* prefixes whose request bodies are streams */
+	size_t n_duplex;
 
 	/* [limits]; 0 = none, where cell-manifest(5) allows `none` */
 	uint64_t memory_bytes;
