@@ -1,5 +1,6 @@
 #include "loan.h"
 
+#include "../../runtime/libcell/base/clock.h"
 #include "../../runtime/libcell/call/deployed.h"
 #include "../../runtime/libcell/call/tally.h"
 #include "../../runtime/libcell/transport/bell.h"
@@ -9,6 +10,7 @@
 #include "loan_ring.h"
 #include "watcher.h"
 
+#include <cell/internal/backoff.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/trace.h>
 #include <stdlib.h>
@@ -22,11 +24,21 @@
 #define WORTH_CALLS 16u
 /* Each loan that did not pay doubles that row, up to this. */
 #define ROW_MAX 1024u
+/* A busy caller always has calls in flight. Its next ones wait so long for those to end. */
+#define SETTLE_MS 5
+/* And a millisecond more for so many of them, since we must pass each on. */
+#define SETTLE_CALLS_PER_MS 50
+/* The pause after each such wait in vain doubles, so that slow handlers lose little time. */
+#define SETTLE_PAUSE_MIN_MS 20
+#define SETTLE_PAUSE_MAX_MS LOAN_MS
 
 /* The userdata of a caller's connection. */
 struct habit {
 	uint64_t row, row_needed;
 	bool has_loan;
+	unsigned n_unsettled;      /* waits in vain, in a row */
+	uint64_t next_settle_ns;
+	struct cell_event *settled; /* while a loan waits for the calls in flight */
 };
 
 struct loan {
@@ -249,12 +261,38 @@ static void lend(struct loan *loan, struct cell_call *call)
 	condition_wake(&loans->returned);
 }
 
+/* Read no more of the caller's requests, until its calls in flight have ended. */
+static void settle(struct loan *loan, struct cell_call *call)
+{
+	struct connection *conn = loan->conn;
+	struct habit *habit = conn->userdata;
+	struct cell_event settled = { 0 };
+	const uint64_t wait_ms = SETTLE_MS + conn->n_served / SETTLE_CALLS_PER_MS;
+	uint64_t pause_ms;
+
+	habit->settled = &settled;
+	connection_hold(conn);
+	(void)cell_event_wait(cell_within_ms(call, wait_ms), &settled);
+	if (conn->is_broken)
+		return;
+	habit->settled = NULL;
+	connection_release(conn);
+	if (!conn->n_served) {
+		habit->n_unsettled = 0;
+		return;
+	}
+	pause_ms = backoff_nth(habit->n_unsettled++, SETTLE_PAUSE_MIN_MS, SETTLE_PAUSE_MAX_MS);
+	habit->next_settle_ns = clock_coarse_ns() + pause_ms * 1000000;
+}
+
 /* A drain waits for this task, so its last goaway never misses a call of the program. */
 static void loan_run(struct cell_call *call, void *userdata)
 {
 	struct loan *loan = userdata;
 	struct connection *conn = loan->conn;
 
+	if (conn->n_served && !conn->is_broken && !conn->pauses && !conn->granted_bytes)
+		settle(loan, call);
 	runtime_flush(conn->rt);
 	if (host_lends(loan->host) && caller_is_plain(conn) && is_quiet(conn))
 		lend(loan, call);
@@ -288,8 +326,13 @@ void loans_note(struct host *host, const struct served *served, bool is_simple)
 	if (!habit)
 		return;
 	habit->row = is_simple && call_is_plain(served) ? habit->row + 1 : 0;
-	if (habit->has_loan || conn->n_served > 1 || !host_lends(host) ||
+	if (habit->settled && conn->n_served == 1)
+		cell_event_set(habit->settled);
+	if (habit->has_loan || !host_lends(host) ||
 	    (habit->row < habit->row_needed && !host->loans.is_eager))
+		return;
+	if (conn->n_served > 1 &&
+	    (habit->row < habit->row_needed || clock_coarse_ns() < habit->next_settle_ns))
 		return;
 	loan = aligned_alloc(_Alignof(struct loan), sizeof *loan);
 	if (!loan || cell_spawn_task(host->call, loan_run, loan) < 0) {

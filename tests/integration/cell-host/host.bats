@@ -365,6 +365,26 @@ caller.lifeline.recv(1)"
 	until_so 30 ps_says "a bad packet on loans.sock"
 }
 
+# The 16th call ends during a short one, and the call after it never ends.
+overlapping_calls_get_a_loan() {
+	PYTHONPATH=$CELL_TOP/tests/clients/conformance:$BATS_TEST_DIRNAME /usr/bin/python3 -BSc "import ring, time
+from frames import text
+caller = ring.connect('script', 'cell.script.v1.Script/Do')
+for _ in range(15): caller.send(text('timeout')), caller.receive()
+caller.send(text('nap'))
+caller.send(text('timeout'))
+while caller.peer[ring.TAIL] == caller.own[ring.HEAD]: pass
+caller.send(text('wait'))
+caller.receive(), caller.receive()"
+	until_so 1 log_has "lent: "
+}
+
+@test "a caller that always has a call in flight gets a loan" {
+	EXEC="/usr/bin/env BORROW=freeze /usr/bin/python3 -S program.py" start
+	until_so 60 overlapping_calls_get_a_loan
+	kill -KILL "$(program)"
+}
+
 @test "the watchdog ends a program that freezes with a ring" {
 	EXEC="/usr/bin/env BORROW=freeze /usr/bin/python3 -S program.py" start "watchdog = 3s"
 	calls_on_rings 1.5 # the check for a new caller has passed by then

@@ -96,6 +96,8 @@ async def obey(call: Call, command: str) -> object:
             return settings[name]
         case ["wait"]:
             await pass_gate()
+        case ["nap"]:
+            await asyncio.sleep(0.002)
         case ["fill", size]:
             await pass_gate()
             counts["filled"] += 1
