@@ -20,7 +20,7 @@ func (c *call) assembleLocked(f frame) (m message, complete bool, err error) {
 	a := &c.arriving
 	if a.body == nil {
 		if !f.hasMore() && (f.total == 0 || int(f.total) == len(f.body)) {
-			return parseMessage(append([]byte(nil), f.body...), f.flags)
+			return parseMessage(append(c.buffer[:0], f.body...), f.flags)
 		}
 		if err := c.beginAssemblyLocked(f); err != nil {
 			return message{}, false, err

@@ -137,7 +137,7 @@ func (b *borrower) take(ctx context.Context, number uint64, packet []byte, fds [
 		return false
 	}
 	l.ring.tail, l.ring.head, l.ring.peerTail = l.terms.Tail, l.terms.Head, l.terms.Head
-	l.lastID = l.terms.LastID
+	l.lastID, l.relief = l.terms.LastID, l.work
 	l.ctx, l.cancel = context.WithCancel(ctx)
 	b.loans.Store(number, l)
 	go l.serve(fds[3])

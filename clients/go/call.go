@@ -28,6 +28,7 @@ type call struct {
 	done   chan struct{} // closed when result is set; a unary call has none until it waits
 	result error         // nil while the call runs; io.EOF after success
 
+	buffer     []byte // room for the reply of a unary call, or nil
 	arriving   assembly
 	inbox      []message
 	firstSlot  [1]message // saves the inbox an allocation
@@ -83,6 +84,7 @@ func (c *call) finishLocked(result error) {
 		if c.done != nil {
 			close(c.done)
 		}
+		c.readable.notify()
 	}
 }
 
@@ -111,6 +113,18 @@ func (c *call) waitLocked(event <-chan struct{}) {
 	select {
 	case <-event:
 	case <-done:
+	case <-c.ctx.Done():
+	}
+	c.t.mu.Lock()
+	c.t.waiters--
+}
+
+// waitForInputLocked is waitLocked for c.readable, which the end of the call signals, too.
+func (c *call) waitForInputLocked() {
+	c.t.waiters++
+	c.t.mu.Unlock()
+	select {
+	case <-c.readable:
 	case <-c.ctx.Done():
 	}
 	c.t.mu.Lock()
@@ -212,7 +226,7 @@ func (c *call) receive() ([]byte, error) {
 		case c.inputEnded:
 			return nil, io.EOF
 		}
-		c.waitLocked(c.readable)
+		c.waitForInputLocked()
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"sync"
 	"time"
 )
 
@@ -31,6 +32,46 @@ type request struct {
 	values     []Entry
 	valuesSize int
 	sink       *Metadata
+
+	spare *call // memory for the next attempt of a unary call, or nil
+}
+
+// Most messages fit in this many bytes.
+const bufferSize = 512
+
+// A unaryCall is the memory of one unary call. It may be used again after a success,
+// because the transport has then forgotten the call.
+type unaryCall struct {
+	request
+	call          call
+	sent, replied [bufferSize]byte
+}
+
+var unaryCalls = sync.Pool{New: func() any { return &unaryCall{call: call{readable: newSignal()}} }}
+
+func newUnaryCall(m *methodInfo) *unaryCall {
+	u := unaryCalls.Get().(*unaryCall)
+	u.methodInfo, u.kind, u.body, u.spare = m, kindRequest, u.sent[:0], &u.call
+	u.call.buffer = u.replied[:0]
+	return u
+}
+
+func (u *unaryCall) free() {
+	u.request, u.call = request{}, call{readable: u.call.readable}
+	unaryCalls.Put(u)
+}
+
+// newCallFor returns the call for the next attempt at req.
+func (cl *client) newCallFor(ctx context.Context, req *request) *call {
+	c := req.spare
+	if c != nil {
+		req.spare = nil
+		c.t, c.ctx, c.channel, c.inbox = cl.transport, ctx, req.channel, c.firstSlot[:0]
+	} else if c = cl.newCall(ctx, req.channel, req.shape); c.readable == nil {
+		c.readable = newSignal()
+	}
+	c.oneWay, c.sink = req.kind == kindOneWay, req.sink
+	return c
 }
 
 func newClient(t *transport) *client {
@@ -67,9 +108,7 @@ func (cl *client) begin(ctx context.Context, req *request) (*call, error) {
 	if err := cl.takeSlot(ctx); err != nil {
 		return nil, err
 	}
-	c := cl.newCall(ctx, req.channel, req.shape)
-	c.oneWay = req.kind == kindOneWay
-	c.sink = req.sink
+	c := cl.newCallFor(ctx, req)
 	body := req.body
 	if req.valuesSize > 0 && !cl.theirs.takesContext {
 		body = dropValues(body, req.valuesSize)

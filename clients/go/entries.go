@@ -40,7 +40,7 @@ func WithValue(ctx context.Context, name string, values ...string) context.Conte
 	for _, value := range values {
 		list = append(list, Entry{name, value})
 	}
-	return context.WithValue(ctx, outgoingValues, list)
+	return withOption(ctx, outgoingValues, list)
 }
 
 // ValuesFrom returns the values that calls with ctx carry. A handler's context
@@ -102,7 +102,7 @@ func UserMay(ctx context.Context, grant string) bool {
 // WithMetadata returns a context whose call fills md as it returns, also with an
 // error. A stream fills it at each Recv. Use it for one call at a time.
 func WithMetadata(ctx context.Context, md *Metadata) context.Context {
-	return context.WithValue(ctx, metadataSink, md)
+	return withOption(ctx, metadataSink, md)
 }
 
 // AddHeader adds a header to the reply of the handler that got ctx. It fails

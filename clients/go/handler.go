@@ -49,12 +49,16 @@ func (m *Method[In, Out]) Handle(f func(context.Context, In) (Out, error)) Handl
 			chain := chainUnary(s.UnaryInterceptors, m.callInfo(unary, kindRequest), last)
 			handle = func(ctx context.Context, in In) (Out, error) { return typed[Out](chain(ctx, in)) }
 		}
-		return func(ctx context.Context, _ *call, request []byte) ([]byte, error) {
+		return func(ctx context.Context, c *call, request []byte) ([]byte, error) {
 			in, err := decode[In](request, InvalidArgument)
 			if err != nil {
 				return nil, err
 			}
-			return encodeReply(handle(ctx, in))
+			out, err := handle(ctx, in)
+			if err != nil {
+				return nil, err
+			}
+			return encode(c.buffer[:0], out, Internal)
 		}
 	}
 	return Handler{method: &m.methodInfo, bind: bind}

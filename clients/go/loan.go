@@ -3,6 +3,7 @@ package cell
 import (
 	"context"
 	"sort"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -27,7 +28,15 @@ type loan struct {
 	running   map[uint64]*lentCall
 	hasRelief bool // a worker is about to start
 	encoded   []byte
+	workers   workers
+	relief    func() // work, bound once
 }
+
+// A reply that finds no room ends the loan. So a request waits until this much is free.
+const replyRoom = 8 << 10
+
+// A worker's buffer holds the request and then the reply, if they fit.
+var buffers = sync.Pool{New: func() any { return new([bufferSize]byte) }}
 
 type lentMethod struct {
 	*Handler
@@ -38,7 +47,8 @@ type lentCall struct {
 	call
 	loan    *loan
 	method  *lentMethod
-	request message
+	request []byte
+	outer   handlerContext
 	began   time.Duration
 	life    lentContext
 
@@ -72,6 +82,7 @@ func (l *loan) serve(lifeline int) {
 	l.isOver.Store(true)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.workers.stop()
 	l.ring.wakePeer()
 	l.ring.close(&l.mu)
 	_ = syscall.Close(lifeline)
@@ -122,24 +133,26 @@ func (l *loan) handOver(id uint64) *lentCall {
 func (l *loan) relieveLocked() {
 	if !l.hasRelief && !l.ring.polling && !l.isOver.Load() {
 		l.hasRelief = true
-		go l.work()
+		l.workers.start(l.relief)
 	}
 }
 
 func (l *loan) work() {
 	var c *lentCall
+	buffer := buffers.Get().(*[bufferSize]byte)
 	defer func() {
+		buffers.Put(buffer)
 		if c != nil { // the handler called runtime.Goexit
 			l.ring.interrupt()
 		}
 	}()
-	for c = l.next(true); c != nil; c = l.next(false) {
-		c.method.run(&c.call, c.request, c)
+	for c = l.next(true, buffer[:0]); c != nil; c = l.next(false, buffer[:0]) {
+		c.method.run(&c.outer, c.request, c)
 	}
 }
 
-// next returns the next call, or nil if this worker should end.
-func (l *loan) next(isRelief bool) *lentCall {
+// next returns the next call, or nil if this worker should end. The call borrows buffer.
+func (l *loan) next(isRelief bool, buffer []byte) *lentCall {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if isRelief {
@@ -154,8 +167,11 @@ func (l *loan) next(isRelief bool) *lentCall {
 		switch {
 		case err != nil, ok && !l.isPlainLocked(f):
 			l.recall()
+		case ok && l.ring.awaitsRoom(replyRoom):
+			l.ring.wakePeer()
+			return nil
 		case ok:
-			return l.acceptLocked(f)
+			return l.acceptLocked(f, buffer)
 		case !isRelief && l.ring.poll(&l.mu, false):
 		case l.isOver.Load() || l.ring.sleep(false):
 			return nil
@@ -183,11 +199,13 @@ func hasPlainMetadata(body []byte) bool {
 	return err == nil
 }
 
-func (l *loan) acceptLocked(f frame) *lentCall {
+func (l *loan) acceptLocked(f frame, buffer []byte) *lentCall {
 	now := time.Now()
 	c := &lentCall{call: call{t: &l.transport, id: f.id}, loan: l, method: l.methods[f.code], began: now.Sub(epoch)}
-	c.request, _, _ = parseMessage(append([]byte(nil), f.body...), f.flags)
-	c.request.metadata = append(l.caller[:len(l.caller):len(l.caller)], c.request.metadata...)
+	// The request is decoded before the reply is encoded, so they can share the buffer.
+	request, _, _ := parseMessage(append(buffer, f.body...), f.flags)
+	c.request, c.buffer = request.data, buffer
+	c.outer = handlerContext{&c.life, &c.call, append(l.caller[:len(l.caller):len(l.caller)], request.metadata...)}
 	c.ctx, c.life.parent = &c.life, l.ctx
 	if f.timeout > 0 {
 		c.life.deadline = now.Add(f.timeout)
@@ -215,6 +233,7 @@ func (c *lentCall) answer(_ *call, reply []byte, failure *Error) {
 		delete(l.running, c.id)
 		return
 	}
+	c.reply = append([]byte(nil), reply...) // the worker keeps its buffer
 	l.recall()
 	if c.hasEnded = true; c.done != nil {
 		close(c.done)
@@ -251,6 +270,6 @@ func (c *lentCall) countLocked(answer frame, took time.Duration) {
 		m.figures = new(figures)
 	}
 	m.figures.add(took, answer.code)
-	m.figures.bytesIn += uint64(len(c.request.data))
+	m.figures.bytesIn += uint64(len(c.request))
 	m.figures.bytesOut += uint64(len(answer.body))
 }

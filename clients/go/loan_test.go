@@ -2,7 +2,11 @@ package cell
 
 import (
 	"context"
+	"fmt"
 	"net"
+	"runtime"
+	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -24,7 +28,7 @@ func lendTo(t *testing.T, f func(context.Context, text) (text, error)) *Conn {
 	return conn
 }
 
-var allocationsMax = 13.0 // for client and server together
+var allocationsMax = 5.0 // for client and server together
 
 func TestAllocationsOfACallOnARing(t *testing.T) {
 	t.Setenv("CELL_WAKE", "sleep")
@@ -48,4 +52,45 @@ func TestTheContextOfALentCallEndsWithItsHandler(t *testing.T) {
 	wantEqual(t, hasDeadline, true)
 	wantEqual(t, isClosed(ctx.Done()), true)
 	wantError(t, ctx.Err(), context.Canceled)
+}
+
+func TestRepliesOutlastTheBuffersOfTheirCalls(t *testing.T) {
+	conn := lendTo(t, func(_ context.Context, in text) (text, error) { return in, nil })
+	var replies []text
+	for size := 0; size < 2*bufferSize; size += 37 {
+		replies = append(replies, must(plain.Call(background, conn, newText(strings.Repeat(fmt.Sprint(size%10), size)))))
+	}
+	for i, reply := range replies {
+		wantEqual(t, reply.Value, strings.Repeat(fmt.Sprint(i*37%10), i*37))
+	}
+}
+
+func TestALoanWaitsForRoomInAFullRing(t *testing.T) {
+	const calls = 300 // their replies fill the ring twice
+	var served atomic.Int32
+	reply := newText(strings.Repeat("x", 400))
+	conn := lendTo(t, func(_ context.Context, in text) (text, error) {
+		if served.Add(1) == 1 {
+			return in, nil
+		}
+		return reply, nil
+	})
+	cl := must(conn.client(background))
+	var all []*call
+	cl.mu.Lock() // so the client reads nothing
+	for i := 0; i < calls; i++ {
+		cl.slots <- struct{}{}
+		c := cl.newCallFor(background, &request{methodInfo: &plain.methodInfo})
+		cl.queueLocked(must(cl.registerLocked(c, c.frame(kindRequest, plain.hash, nil))))
+		all = append(all, c)
+	}
+	cl.ring.wakePeer()
+	for cl.ring.peer.wantsRoom.Load() == 0 {
+		runtime.Gosched()
+	}
+	cl.mu.Unlock()
+	for _, c := range all {
+		must(c.receive())
+	}
+	wantEqual(t, served.Load(), calls+1)
 }

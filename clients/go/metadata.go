@@ -51,11 +51,16 @@ const (
 	incomingMetadata
 	servedCall
 	drainNotice
+	hasMetadata // not nil unless calls surely have none; it saves them a lookup of each key
 )
+
+func withOption(ctx context.Context, key contextKey, value any) context.Context {
+	return context.WithValue(context.WithValue(ctx, key, value), hasMetadata, true)
+}
 
 // WithTrace returns a context whose calls belong to trace.
 func WithTrace(ctx context.Context, trace Trace) context.Context {
-	return context.WithValue(ctx, outgoingTrace, trace)
+	return withOption(ctx, outgoingTrace, trace)
 }
 
 // TraceFrom returns the trace that calls with ctx carry: the one given to
@@ -74,7 +79,7 @@ func TraceFrom(ctx context.Context) (trace Trace, ok bool) {
 // WithIdempotencyKey returns a context whose calls carry key, of 1 to 64 bytes.
 // A server may treat two calls with the same key as one.
 func WithIdempotencyKey(ctx context.Context, key string) context.Context {
-	return context.WithValue(ctx, outgoingKey, key)
+	return withOption(ctx, outgoingKey, key)
 }
 
 // IdempotencyKeyFrom returns the key of the request that a handler serves.
@@ -105,7 +110,13 @@ func CallerFrom(ctx context.Context) (caller Caller, ok bool) {
 
 // incoming returns a metadata value of the request that a handler serves, or nil.
 func incoming(ctx context.Context, tag byte) []byte {
-	records, _ := ctx.Value(incomingMetadata).([]byte)
+	if c, ok := ctx.Value(incomingMetadata).(*handlerContext); ok {
+		return findRecord(c.metadata, tag)
+	}
+	return nil
+}
+
+func findRecord(records []byte, tag byte) []byte {
 	for len(records) > 0 {
 		value, rest, _ := cutSized(records[1:])
 		if records[0] == tag {

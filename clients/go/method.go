@@ -5,6 +5,7 @@ import (
 	"hash/fnv"
 	"io"
 	"reflect"
+	"runtime"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -54,9 +55,21 @@ func (m *Method[In, Out]) Call(ctx context.Context, conn *Conn, in In) (out Out,
 		out, err = typed[Out](m.intercept(ctx, conn, kindRequest, in))
 		return out, m.describe(err)
 	}
-	reply, err := m.invoke(ctx, conn, kindRequest, in)
-	if err == nil {
-		out, err = decode[Out](reply, Internal)
+	// Go sizes new stacks by the average use of the others. A call uses more than 2 KiB, but
+	// less while it waits. Without this ballast, each new goroutine would copy its stack.
+	var ballast [512]byte
+	runtime.KeepAlive(&ballast)
+	u := newUnaryCall(&m.methodInfo)
+	if err = u.encode(ctx, in); err != nil {
+		return out, m.describe(err)
+	}
+	reply, err := conn.invoke(ctx, &u.request)
+	if err != nil {
+		return out, m.describe(err)
+	}
+	out, err = decode[Out](reply, Internal)
+	if u.call.result == io.EOF { // else a later attempt got the reply
+		u.free()
 	}
 	return out, m.describe(err)
 }
@@ -109,6 +122,19 @@ func (m *methodInfo) invoke(ctx context.Context, conn *Conn, kind kind, in proto
 
 // encode sets the body and the flags. The request of a client's stream has a nil message.
 func (r *request) encode(ctx context.Context, in proto.Message) (err error) {
+	if ctx.Value(hasMetadata) != nil {
+		if err := r.encodeMetadata(ctx); err != nil {
+			return err
+		}
+	}
+	if r.idempotent {
+		r.flags |= flagIdempotent
+	}
+	r.body, err = encode(r.body, in, InvalidArgument)
+	return err
+}
+
+func (r *request) encodeMetadata(ctx context.Context) error {
 	r.values = ValuesFrom(ctx)
 	values, err := appendValues(nil, r.values...)
 	if err != nil {
@@ -116,16 +142,11 @@ func (r *request) encode(ctx context.Context, in proto.Message) (err error) {
 	}
 	r.valuesSize = len(values)
 	r.sink, _ = ctx.Value(metadataSink).(*Metadata)
-	if r.body, err = encodeMetadata(ctx, values); err != nil {
-		return err
-	}
-	if r.body != nil {
+	block, err := encodeMetadata(ctx, values)
+	if block != nil {
+		r.body = append(r.body, block...)
 		r.flags |= flagMetadata
 	}
-	if r.idempotent {
-		r.flags |= flagIdempotent
-	}
-	r.body, err = encode(r.body, in, InvalidArgument)
 	return err
 }
 

@@ -259,6 +259,16 @@ func (r *ring) sleep(wantsRoom bool) bool {
 	return false
 }
 
+// awaitsRoom reports whether fewer than n bytes are free. The peer then rings the bell for more.
+func (r *ring) awaitsRoom(n int) bool {
+	lacksRoom := func() bool { return r.room() < n && r.loadPeerHead() == nil && r.room() < n }
+	if !lacksRoom() {
+		return false
+	}
+	r.own.wantsRoom.Store(1)
+	return lacksRoom()
+}
+
 // stayAwake saves the peer the bell. sleep must follow.
 func (r *ring) stayAwake() {
 	if r.own.sleeping.Load() != 0 {

@@ -19,6 +19,7 @@ type server struct {
 	*transport
 	ctx      context.Context
 	handlers map[methodKey]*Handler
+	workers  workers
 }
 
 // readLoop handles frames until the socket ends. Then it cancels all calls.
@@ -29,6 +30,7 @@ func (s *server) readLoop() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closeLocked()
+	s.workers.stop()
 	for _, c := range s.calls {
 		s.endLocked(c)
 	}
@@ -109,7 +111,8 @@ func (s *server) onCallFrameLocked(c *call, f frame) error {
 	}
 	request, complete, err := c.assembleLocked(f)
 	if complete {
-		go c.handler.run(c, request, s)
+		h := c.handler
+		s.workers.start(func() { h.run(&handlerContext{c.ctx, c, request.metadata}, request.data, s) })
 		c.handler = nil
 	}
 	return err
@@ -128,20 +131,29 @@ type handlerContext struct {
 }
 
 func (c *handlerContext) Value(key any) any {
-	switch key {
-	case servedCall:
-		return c.call
-	case incomingMetadata:
-		return c.metadata
+	if key, ok := key.(contextKey); ok {
+		switch {
+		case key == servedCall:
+			return c.call
+		case key == incomingMetadata:
+			return c
+		case key == hasMetadata && c.passesMetadataOn():
+			return true
+		}
 	}
 	return c.Context.Value(key)
+}
+
+func (c *handlerContext) passesMetadataOn() bool {
+	return findRecord(c.metadata, tagTrace) != nil || findRecord(c.metadata, tagValues) != nil
 }
 
 // String keeps fmt from printing the metadata, which may have secrets.
 func (c *handlerContext) String() string { return "cell.handlerContext" }
 
 // run runs a handler and answers the call, even after a panic or runtime.Goexit.
-func (h *Handler) run(c *call, request message, to answerer) {
+func (h *Handler) run(ctx *handlerContext, request []byte, to answerer) {
+	c := ctx.call
 	var reply []byte
 	failure := errPanicked
 	defer func() {
@@ -150,7 +162,7 @@ func (h *Handler) run(c *call, request message, to answerer) {
 		}
 		to.answer(c, reply, failure)
 	}()
-	reply, err := h.serve(&handlerContext{c.ctx, c, request.metadata}, c, request.data)
+	reply, err := h.serve(ctx, c, request)
 	if err != nil {
 		failure = toError(err) // it runs the program's code, so it may panic too
 		if isPassedOn(err) {
