@@ -60,15 +60,32 @@ static int read_labels(struct cell_call *call, struct pg_session *session,
 		values, 4, ret);
 }
 
-static const char *said(struct cell_call *call, const struct pg_result *result)
+static void list_add(struct strbuf *list, const char *label)
+{
+	if (list->len)
+		strbuf_put(list, ", ");
+	strbuf_put(list, "%s", label);
+}
+
+/* Set *RET to the text of LIST, which has labels of COLUMN. */
+static int list_end(struct cell_call *call, struct strbuf *list,
+		    const struct table_column *column, const char **ret)
+{
+	*ret = strbuf_text(list);
+	if (!*ret)
+		return cell_refuse(call, -ENOMEM, "type %s", column->native);
+	return 0;
+}
+
+static struct strbuf first_labels(struct cell_call *call, const struct pg_result *result)
 {
 	struct strbuf sql = strbuf_new(cell_arena(call));
 
 	for (size_t i = 0; i < pg_rows(result) && i < 8; i++)
-		strbuf_put(&sql, "%s%s", i ? ", " : "", pg_text(result, i, 0));
+		list_add(&sql, pg_text(result, i, 0));
 	if (pg_rows(result) > 8)
-		strbuf_put(&sql, ", ...");
-	return strbuf_text(&sql);
+		list_add(&sql, "...");
+	return sql;
 }
 
 /* A column before this one that gives the type its labels, and has others; NULL = none. */
@@ -86,7 +103,9 @@ static const struct table_column *twin_of(const struct schema *schema, size_t i)
 			continue;
 		for (size_t k = 0; is_same && k < column->n_values; k++)
 			is_same = is_value(other, column->values[k].name);
-		return is_same ? NULL : other;
+		if (is_same)
+			return NULL;
+		return other;
 	}
 	return NULL;
 }
@@ -100,10 +119,9 @@ static int look_at_twin(struct cell_call *call, const struct schema *schema, siz
 	if (!twin)
 		return 0;
 	for (size_t k = 0; k < twin->n_values && k < 8; k++)
-		strbuf_put(&sql, "%s%s", k ? ", " : "", twin->values[k].name);
+		list_add(&sql, twin->values[k].name);
 	ret->are_others = true;
-	ret->there = strbuf_text(&sql);
-	return ret->there ? 0 : cell_refuse(call, -ENOMEM, "type %s", twin->native);
+	return list_end(call, &sql, twin, &ret->there);
 }
 
 int labels_look(struct cell_call *call, struct pg_session *session,
@@ -113,6 +131,7 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 	const struct table_column *column = schema->columns[i].told;
 	const struct pg_result *result;
 	bool has_others = false;
+	struct strbuf there;
 	int r = read_labels(call, session, place, schema->told->store, column, &result);
 
 	*ret = (struct labels){ .there = "" };
@@ -128,8 +147,8 @@ int labels_look(struct cell_call *call, struct pg_session *session,
 	/* The enum of a declared column may change; else one is the other, and some more. */
 	ret->are_others = ret->are_lacking && has_others &&
 			  (!pg_integer(result, 0, COLUMN_HAS_IT) || pg_integer(result, 0, IS_NEW_TO_STORE));
-	ret->there = said(call, result);
-	return ret->there ? 0 : cell_refuse(call, -ENOMEM, "type %s", column->native);
+	there = first_labels(call, result);
+	return list_end(call, &there, column, &ret->there);
 }
 
 /* A new label cannot be taken back, and every table with a column of that type gets it. */
@@ -243,7 +262,9 @@ static int statement_clear(struct cell_call *call, const char **statement,
 	}
 	strbuf_put(&text, "%s", rest);
 	*statement = strbuf_text(&text);
-	return *statement ? 0 : cell_refuse(call, -ENOMEM, "a statement");
+	if (!*statement)
+		return cell_refuse(call, -ENOMEM, "a statement");
+	return 0;
 }
 
 /* THERE has the labels that the type has. In doubt the answer is yes. */
@@ -265,6 +286,20 @@ static size_t first_lacking(const struct table_column *column, const struct pg_r
 	return i;
 }
 
+static int foreign_type_refuse(struct cell_call *call, const struct table_column *column,
+			       const struct pg_result *there)
+{
+	const char *add =
+		ddl_enum_add(column, first_lacking(column, there), cell_arena(call));
+
+	if (!add)
+		return cell_refuse(call, -ENOMEM, "a statement");
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "Cell did not make the type %s, and no failed build could take a "
+			   "label back; first run `%s`",
+			   column->native, add);
+}
+
 /* *RET gets the new labels of COLUMN if they are needed before the transaction, or NULL. */
 static int need_judge(struct driver_session *s, const struct ddl_place *place,
 		      const struct schema *schema, const struct table_column *column,
@@ -273,10 +308,11 @@ static int need_judge(struct driver_session *s, const struct ddl_place *place,
 	struct strbuf names = strbuf_new(cell_arena(s->call));
 	const struct pg_result *there;
 	bool is_new_column;
-	int r = users_check(s, column)
-			?: read_labels(s->call, s->connection, place, schema->told->store,
-				       column, &there);
+	int r = users_check(s, column);
 
+	if (r)
+		return r;
+	r = read_labels(s->call, s->connection, place, schema->told->store, column, &there);
 	if (r)
 		return r;
 	/* A column that gets this type may get values of it. */
@@ -285,31 +321,26 @@ static int need_judge(struct driver_session *s, const struct ddl_place *place,
 	if (!is_new_column && !is_needed(schema, column, there))
 		return 0;
 	if (pg_integer(there, 0, OTHERS_USE_IT))
-		return cell_refuse(
-			s->call, CELL_FAILED_PRECONDITION,
-			"Cell did not make the type %s, and no failed build could take a label "
-			"back; first run `%s`",
-			column->native,
-			ddl_enum_add(column, first_lacking(column, there), cell_arena(s->call))
-				?: "ALTER TYPE");
-	for (size_t i = 0, n = 0; i < column->n_values; i++)
+		return foreign_type_refuse(s->call, column, there);
+	for (size_t i = 0; i < column->n_values; i++)
 		if (!is_there(there, column->values[i].name))
-			strbuf_put(&names, "%s%s", n++ ? ", " : "", column->values[i].name);
-	*ret = strbuf_text(&names);
-	return *ret ? 0 : cell_refuse(s->call, -ENOMEM, "type %s", column->native);
+			list_add(&names, column->values[i].name);
+	return list_end(s->call, &names, column, ret);
 }
 
 static int column_add(struct driver_session *s, const struct table_column *column)
 {
-	int r = 0;
-
-	for (size_t k = 0; !r && k < column->n_values; k++) {
+	for (size_t k = 0; k < column->n_values; k++) {
 		const char *text = ddl_enum_add(column, k, cell_arena(s->call));
+		int r;
 
-		r = text ? pg_do(s->call, s->connection, text, NULL, 0, NULL)
-			 : cell_refuse(s->call, -ENOMEM, "a statement");
+		if (!text)
+			return cell_refuse(s->call, -ENOMEM, "a statement");
+		r = pg_do(s->call, s->connection, text, NULL, 0, NULL);
+		if (r)
+			return r;
 	}
-	return r;
+	return 0;
 }
 
 /* *RET says whether column I has labels to add. */
@@ -327,6 +358,18 @@ static int lack_find(struct driver_session *s, const struct ddl_place *place,
 		return r;
 	*ret = true;
 	return 0;
+}
+
+static void lasting_note(struct driver_provision *p, const char *type, const char *names)
+{
+	const char *start = "PostgreSQL cannot remove a label, so ";
+
+	if (p->lasting)
+		start = cell_macro_printf(p->work, "%s; ", p->lasting);
+	if (start)
+		p->lasting =
+			cell_macro_printf(p->work, "%sthe type %s keeps the new label %s",
+					  start, type, names);
 }
 
 int labels_prepare(struct driver_provision *p, const struct ddl_place *place)
@@ -347,10 +390,7 @@ int labels_prepare(struct driver_provision *p, const struct ddl_place *place)
 		r = column_add(p->session, column);
 		if (r)
 			return r;
-		p->lasting = cell_macro_printf(
-			p->work, "%s%sthe type %s keeps the new label %s", p->lasting ?: "",
-			p->lasting ? "; " : "PostgreSQL cannot remove a label, so ",
-			column->native, names);
+		lasting_note(p, column->native, names);
 	}
 	return 0;
 }
@@ -365,11 +405,15 @@ static int labels_replace(struct driver_session *s, const struct ddl_place *plac
 		bool lacks;
 		int r = lack_find(s, place, schema, i, &lacks);
 
-		if (!r && lacks)
-			r = read_labels(s->call, s->connection, place, schema->told->store,
-					column, &there)
-				    ?: statement_clear(s->call, statement, column, there,
-						       needs_values);
+		if (r)
+			return r;
+		if (!lacks)
+			continue;
+		r = read_labels(s->call, s->connection, place, schema->told->store, column,
+				&there);
+		if (r)
+			return r;
+		r = statement_clear(s->call, statement, column, there, needs_values);
 		if (r)
 			return r;
 	}
@@ -382,18 +426,35 @@ int labels_clear(struct driver_session *s, const struct ddl_place *place,
 	return labels_replace(s, place, schema, statement, false);
 }
 
+/* TEXT has failed for a new label. Run it with old ones, or else leave it out. */
+static int rehearse_again(struct driver_session *s, const struct ddl_place *place,
+			  const struct schema *schema, const char *text)
+{
+	int r = session_do(s, "ROLLBACK TO cell_label");
+
+	if (r)
+		return r;
+	r = labels_replace(s, place, schema, &text, true);
+	if (r)
+		return r;
+	if (session_do(s, text))
+		return session_do(s, "ROLLBACK TO cell_label");
+	return 0;
+}
+
 int labels_rehearse(struct driver_session *s, const struct ddl_place *place,
 		    const struct schema *schema, const char *text)
 {
-	int r = session_do(s, "SAVEPOINT cell_label") ?: session_do(s, text);
+	int r = session_do(s, "SAVEPOINT cell_label");
 
-	if (r && pg_fault_is(s->connection, LABEL_UNKNOWN)) {
-		r = session_do(s, "ROLLBACK TO cell_label")
-			    ?: labels_replace(s, place, schema, &text, true);
-		if (!r && session_do(s, text))
-			r = session_do(s, "ROLLBACK TO cell_label");
-	}
-	return r ?: session_do(s, "RELEASE cell_label");
+	if (r)
+		return r;
+	r = session_do(s, text);
+	if (r && pg_fault_is(s->connection, LABEL_UNKNOWN))
+		r = rehearse_again(s, place, schema, text);
+	if (r)
+		return r;
+	return session_do(s, "RELEASE cell_label");
 }
 
 int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
@@ -403,9 +464,14 @@ int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
 		bool adds;
 		int r = lack_find(s, place, schema, i, &adds);
 
-		if (!r && adds)
-			r = users_check(s, schema->columns[i].told)
-				    ?: column_add(s, schema->columns[i].told);
+		if (r)
+			return r;
+		if (!adds)
+			continue;
+		r = users_check(s, schema->columns[i].told);
+		if (r)
+			return r;
+		r = column_add(s, schema->columns[i].told);
 		if (r)
 			return r;
 	}
