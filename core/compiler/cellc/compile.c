@@ -455,6 +455,8 @@ static int job_try(struct job *job, int *ret_status)
 	if (*ret_status == 0 && hidden &&
 	    blame_hidden(hidden, len, &job->expansion, job->arena, job->diag))
 		*ret_status = 1;
+	if (*ret_status)
+		expand_undo(&job->expansion, job->diag);
 	/* -E and -fsyntax-only provision nothing. */
 	if (*ret_status || job->line->mode == COMMAND_PREPROCESS ||
 	    job->line->mode == COMMAND_CHECK)

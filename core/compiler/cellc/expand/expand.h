@@ -137,6 +137,10 @@ int expand_unit(struct expansion *ret, const struct unit *unit, struct session *
 void expand_restore(struct expansion *expansion, const struct project *project,
 		    struct cell_arena *arena);
 
+/* The text of EXPANSION does not compile. Take back what expand_unit() has written to .cell.
+ */
+void expand_undo(const struct expansion *expansion, struct diag *diag);
+
 /* Provisioning changed a state that a cached expansion read: expand again. */
 #define EXPAND_CHANGED 1
 

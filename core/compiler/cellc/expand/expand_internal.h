@@ -61,6 +61,7 @@ struct expansion_origin {
 	const struct lock_state *states; /* that were read */
 	size_t n_states;
 	struct providers providers; /* with the locks as they were; none if from the cache */
+	struct save_trace *trace;   /* NULL if from the cache */
 };
 
 struct work {
@@ -73,6 +74,7 @@ struct work {
 	struct providers providers;
 	struct conflict_context context;
 	struct pack pack;
+	struct save_trace *trace;
 	const char *cwd;
 	const char *folder;      /* ".cell/" as seen from CWD */
 	const char *prefix;      /* before "exp/…" in markers */

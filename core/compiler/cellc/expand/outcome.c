@@ -149,6 +149,7 @@ static void set_origin(struct work *w, struct expansion *e)
 	origin->project = *w->project;
 	origin->arena = w->arena;
 	origin->providers = w->providers;
+	origin->trace = w->trace = must_new(w->arena, struct save_trace, 1);
 	for (size_t i = 0; i < w->n_items; i++)
 		for (size_t k = 0; k < w->items[i].n_states; k++)
 			*must_add(w->arena, states, origin->n_states) = w->items[i].now[k];
@@ -358,6 +359,7 @@ void outcome_save(struct work *w, const struct assembly *a)
 		.source = w->main_marker,
 		.declarations = w->main_names,
 		.n_declarations = w->n_main_names,
+		.trace = w->trace,
 	};
 	struct save_file *files = NULL;
 	size_t n = 0;

@@ -199,6 +199,15 @@ void expand_restore(struct expansion *e, const struct project *project,
 	e->origin = origin;
 }
 
+void expand_undo(const struct expansion *e, struct diag *diag)
+{
+	const struct expansion_origin *origin = e->origin;
+
+	if (origin && origin->trace)
+		save_undo(&origin->project, &origin->providers, origin->trace, origin->arena,
+			  diag);
+}
+
 int expand_provision(struct expansion *e, struct session *session, struct diag *diag,
 		     bool *ret_changed)
 {
@@ -215,8 +224,10 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 	session_begin_file(session);
 	if (!session_catalogs(session) || must_wait(e, session_catalogs(session), diag))
 		return 0;
-	if (!owners_allow(e, session_program(session), diag))
+	if (!owners_allow(e, session_program(session), diag)) {
+		expand_undo(e, diag);
 		return -EINVAL;
+	}
 	/* Ids are unique in a declaration only; here they count through. */
 	declared = must(calloc(e->n_declared, sizeof *declared));
 	for (size_t i = 0; i < e->n_declared; i++) {
@@ -249,8 +260,7 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 				 cell_status_name(r));
 		/* After other failures, the change may have been made. */
 		if (r == CELL_FAILED_PRECONDITION || r == CELL_INVALID_ARGUMENT)
-			save_undo(&e->origin->project, &e->origin->providers,
-				  e->origin->arena, diag);
+			expand_undo(e, diag);
 	}
 	if (r == 0 && diag_errors(diag) == before && !e->origin->project.locked &&
 	    !e->is_degraded && has_changed(e->origin, &done)) {

@@ -327,6 +327,41 @@ static bool is_settled(const struct save *save, struct cell_arena *arena)
 	return !save->pack->conflict;
 }
 
+/* NULL if PATH cannot be read. */
+static const char *text_of(const char *path, struct cell_arena *arena)
+{
+	char *text;
+	size_t len;
+
+	return fs_read(path, SIZE_MAX / 2, arena, &text, &len, NULL) == 0 ? text : NULL;
+}
+
+static bool is_same_file(const char *a, const char *b)
+{
+	return a && b ? strcmp(a, b) == 0 : a == b;
+}
+
+static void trace_add(struct save_trace *trace, const char *path, struct cell_arena *arena)
+{
+	*must_add(arena, trace->files, trace->n) =
+		(struct save_traced){ .path = path, .before = text_of(path, arena) };
+}
+
+static int write_traced(const struct save *save, struct cell_arena *arena,
+			struct cell_error *err)
+{
+	struct save_trace *trace = save->trace;
+	int r;
+
+	trace_add(trace, must_printf(arena, "%s/" PACK_NAME, save->project->folder), arena);
+	for (size_t i = 0; i < save->providers->n; i++)
+		trace_add(trace, save->providers->list[i].lock_path, arena);
+	r = write_all(save, arena, err);
+	for (size_t i = 0; i < trace->n; i++)
+		trace->files[i].after = text_of(trace->files[i].path, arena);
+	return r;
+}
+
 int save_all(const struct save *save, struct cell_arena *arena, struct diag *diag)
 {
 	struct cell_error err = { .code = 0 };
@@ -340,7 +375,7 @@ int save_all(const struct save *save, struct cell_arena *arena, struct diag *dia
 		return 0;
 	fd = r = fs_lock(save->project->folder, &err);
 	if (fd >= 0) {
-		r = write_all(save, arena, &err);
+		r = write_traced(save, arena, &err);
 		(void)close(fd);
 	}
 	if (r < 0)
@@ -358,6 +393,23 @@ static void kept_restore(struct lock *lock, const struct lock *old, const char *
 	for (const struct lock_kept *it = old->kept; it < old->kept + old->n_kept; it++)
 		if (strcmp(it->file, file) == 0 && strcmp(it->declaration, declaration) == 0)
 			*must_add(arena, lock->kept, lock->n_kept) = *it;
+}
+
+/* Whether OLD has just the lines that a declaration keeps NOW. */
+static bool is_kept_already(const struct lock *old, const struct provider_kept *now)
+{
+	size_t n_old = 0, n_same = 0;
+
+	for (const struct lock_kept *it = old->kept; it < old->kept + old->n_kept; it++) {
+		if (strcmp(it->file, now->file) != 0 ||
+		    strcmp(it->declaration, now->declaration) != 0)
+			continue;
+		n_old++;
+		for (size_t i = 0; i < now->n; i++)
+			n_same += strcmp(it->key, now->kept[i].key) == 0 &&
+				  strcmp(it->value, now->kept[i].value) == 0;
+	}
+	return n_old == now->n && n_same == now->n;
 }
 
 /* The uses go too, since only a new answer brings its numbers. */
@@ -378,6 +430,8 @@ static int lock_undo(const struct provider *provider, struct cell_arena *arena,
 	for (size_t i = 0; i < provider->n_kept; i++) {
 		const struct provider_kept *it = &provider->kept[i];
 
+		if (is_kept_already(&provider->lock, it))
+			continue;
 		kept_restore(&lock, &provider->lock, it->file, it->declaration, arena);
 		if (it->from.file)
 			kept_restore(&lock, &provider->lock, it->from.file,
@@ -388,20 +442,65 @@ static int lock_undo(const struct provider *provider, struct cell_arena *arena,
 	return fs_write(provider->lock_path, text, strlen(text), err);
 }
 
+static int locks_undo(const struct providers *providers, struct cell_arena *arena,
+		      struct cell_error *err)
+{
+	for (size_t i = 0; i < providers->n; i++) {
+		const int r = providers->list[i].n_kept
+				      ? lock_undo(&providers->list[i], arena, err)
+				      : 0;
+
+		if (r < 0 && r != -ENOENT)
+			return r;
+	}
+	return 0;
+}
+
+static bool is_last_save(const struct save_trace *trace, struct cell_arena *arena)
+{
+	for (size_t i = 0; i < trace->n; i++)
+		if (!is_same_file(trace->files[i].after,
+				  text_of(trace->files[i].path, arena)))
+			return false;
+	return true;
+}
+
+/* Each file gets a new mtime, since another object may have been built with its new lines. */
+static int files_restore(const struct save_trace *trace, struct cell_error *err)
+{
+	for (const struct save_traced *it = trace->files; it < trace->files + trace->n;
+	     it++) {
+		int r = 0;
+
+		if (is_same_file(it->before, it->after))
+			continue;
+		if (it->before)
+			r = fs_write(it->path, it->before, strlen(it->before), err);
+		else if (unlink(it->path) < 0)
+			r = cell_fail(err, -errno, "removing '%s': %s", it->path,
+				      strerror(errno));
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
 void save_undo(const struct project *project, const struct providers *providers,
-	       struct cell_arena *arena, struct diag *diag)
+	       const struct save_trace *trace, struct cell_arena *arena, struct diag *diag)
 {
 	struct cell_error err = { .code = 0 };
 	int fd, r;
 
-	if (project->looks_only || project->locked || !providers->n)
+	if (!trace->n)
 		return;
 	fd = r = fs_lock(project->folder, &err);
-	for (size_t i = 0; r >= 0 && i < providers->n; i++)
-		if (providers->list[i].n_kept)
-			r = lock_undo(&providers->list[i], arena, &err);
-	if (fd >= 0)
+	if (fd >= 0) {
+		if (is_last_save(trace, arena))
+			r = files_restore(trace, &err);
+		else
+			r = locks_undo(providers, arena, &err);
 		(void)close(fd);
+	}
 	if (r < 0)
 		diag_say(diag, SEVERITY_ERROR, NULL, NULL, "%s", err.text);
 }

@@ -16,6 +16,15 @@ struct save_file {
 	bool is_committed; /* false: cellc makes it from the source, and only keeps a copy */
 };
 
+/* The locks and the pack, around one save_all(). It is empty if that has written nothing. */
+struct save_trace {
+	struct save_traced {
+		const char *path;
+		const char *before, *after; /* NULL: there is no such file */
+	} *files;
+	size_t n;
+};
+
 struct save {
 	const struct project *project;
 	const struct providers *providers;
@@ -27,14 +36,16 @@ struct save {
 	size_t n_declarations;
 	const struct save_file *files;
 	size_t n_files;
+	struct save_trace *trace; /* save_all() fills it */
 };
 
 /* Returns 0, or -EINVAL after reporting errors. */
 int save_all(const struct save *save, struct cell_arena *arena, struct diag *diag);
 
 /*
- * The database has refused the declarations that save_all() has saved for PROVIDERS. Give them
- * their earlier numbers again, so that a member which never existed leaves no trace.
+ * The compiler or the database has refused what save_all() has saved for PROVIDERS. Restore
+ * the files of TRACE, so that a member which never existed leaves no trace. If another build
+ * has changed them since, only give the declarations their earlier numbers again.
  */
 void save_undo(const struct project *project, const struct providers *providers,
-	       struct cell_arena *arena, struct diag *diag);
+	       const struct save_trace *trace, struct cell_arena *arena, struct diag *diag);
