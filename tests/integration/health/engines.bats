@@ -13,7 +13,7 @@ has_note() { [[ $(cell health "$@" 2>&1) == *sqlite*" does not run, so its table
 @test "each form of health notes a stopped engine that has state" {
 	servers_start 2
 	mesh_on 2 cell run sqlite
-	until_so 30 eval '! has_note --mesh'
+	run ! has_note --mesh
 	[[ $(cell health "@${name[2]}" 2>&1) != *"tables are not checked"* ]]
 	mesh_on 2 cell disable sqlite
 	for where in --mesh "@${name[2]}"; do

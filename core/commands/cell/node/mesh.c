@@ -141,6 +141,42 @@ static bool entries_have(const struct entries *entries, const char *cell, const 
 	return false;
 }
 
+static bool runs_or_starts(struct cell_call *call, const char *name)
+{
+	const struct core_instance_info *instances;
+	size_t n;
+
+	if (node_instances(call, name, &instances, &n))
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (instances[i].state == CORE_INSTANCE_STATE_READY ||
+		    instances[i].state == CORE_INSTANCE_STATE_STARTING)
+			return true;
+	return false;
+}
+
+/* The catalog hears of a new instance some time after its start. So ask the node itself. */
+static int unlisted_engine_ask(struct cell_call *call, struct mesh_node *node,
+			       const char *engine, uint64_t timeout_ns)
+{
+	const struct nucleus_entry entry = { .cell = engine,
+					     .node = node->name,
+					     .health = NUCLEUS_HEALTH_PASSING };
+	const char *name = cell_arena_printf(cell_arena(call), "%s@%s", engine, node->name);
+	struct questions questions = { .n = 0 };
+	int err;
+
+	if (!name)
+		return no_memory(cell_error_slot(call), "a question");
+	if (!runs_or_starts(cell_within_ms(call, timeout_ns / 1000000), name))
+		return cell_append(call, node->n_stopped_engines, node->stopped_engines,
+				   engine);
+	err = instance_ask(call, &questions, &entry, node, timeout_ns);
+	if (err)
+		return err;
+	return questions_end(call, &questions);
+}
+
 static int host_ask(struct cell_call *call, struct mesh_node *node,
 		    const struct entries *entries, const char *cell, uint64_t timeout_ns)
 {
@@ -167,8 +203,7 @@ static int host_ask(struct cell_call *call, struct mesh_node *node,
 
 		if (table_engine_of_cell(it) && (!cell || strcmp(cell, it) == 0) &&
 		    !entries_have(entries, it, node->name))
-			err = cell_append(call, node->n_stopped_engines,
-					  node->stopped_engines, it);
+			err = unlisted_engine_ask(call, node, it, timeout_ns);
 	}
 	for (size_t i = 0; !err && i < survey.n_faults; i++)
 		if (!cell || strcmp(cell, survey.faults[i].cell) == 0)
