@@ -216,8 +216,10 @@ static int mentions_check(struct driver_provision *p, size_t i, const char *chan
 	int r = handmade_ask(p, mentions_sql,
 			     (const char *[]){ name, p->after->told->name, "" }, &found);
 
-	if (r || !pg_rows(found))
+	if (r)
 		return r;
+	if (!pg_rows(found))
+		return handmade_triggers_check(p, name, change);
 	return driver_provision_refuse(
 		p, "", "table",
 		"%s '%s' could break the %s, which names it as text; drop that first, and "

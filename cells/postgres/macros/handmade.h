@@ -8,6 +8,10 @@
 
 /* Refuse if MIGRATION, or the end of its rollout, takes along what others have made. */
 int handmade_check(struct driver_provision *p, const struct migration *migration);
+/* Refuse the CHANGE of COLUMN under a trigger that hides its columns, unless its owner
+ * agrees. */
+int handmade_triggers_check(struct driver_provision *p, const char *column,
+			    const char *change);
 /* List the objects of others that a copy of the table would lack; or "". */
 int handmade_list(struct driver_provision *p, const char **ret_objects);
 
