@@ -246,3 +246,27 @@ sys.exit(shop.wait())"
 		[ "$how $(mongo_py "print(db.seat.distinct('_id'))")" = "$how [1, 2]" ]
 	done
 }
+
+@test "health names a field that only some documents have under a new name" {
+	mongo_py "db.Users.insert_many([dict({'_id': ObjectId('%024x' % i), 'email': str(i)}, **({'nick': 'n'} if i < 3 else {})) for i in range(40)])"
+	view() { build "$(user "bool has_nick; const char *nick; ${1:-}")" "struct user u; err = user_get(call, $ada, &u);"; }
+	view
+	./shop
+	# A rare new field is no rename.
+	mongo_py "db.Users.update_one({'email': '9'}, {'\$set': {'motto': 'm'}})"
+	run -0 view 'bool has_never; int32_t never;'
+	[[ $output != *'is gone'* ]]
+	./shop
+	mongo_py "db.Users.update_one({'email': '1'}, {'\$rename': {'nick': 'alias'}})"
+	until_so 60 health_says "field 'nick' of table Users is gone from some documents, and 'alias' is new"
+	run -0 view
+	[[ $output == *"warning"*"gone from some documents"* ]]
+	view 'bool has_alias; const char *alias;'
+	./shop
+	until_so 60 cell -q health
+
+	# Only new documents have the new name.
+	mongo_py "db.Users.update_many({}, {'\$set': {'nick': 'n'}})"
+	mongo_py "db.Users.insert_one({'email': 'z', 'handle': 'h'})"
+	until_so 60 health_says "'nick' of table Users is gone from some documents, and 'handle' is new"
+}

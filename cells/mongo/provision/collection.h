@@ -23,8 +23,12 @@ int collection_indexes(struct link *link, const char *collection, struct own_ind
 
 /* ---- dependents.c ---- */
 
-/* Refuse to rename or encrypt a field that another's index, validator or view uses. */
-int dependents_check(struct link *link, const struct layout *from, const struct layout *to);
+/*
+ * Refuse to rename, encrypt or drop a field that another's index, validator or view uses.
+ * DECLARED is what TO becomes after its rollout.
+ */
+int dependents_check(struct link *link, const struct layout *from, const struct layout *to,
+		     const struct table_table *declared);
 
 /* ---- rewrite.c ---- */
 

@@ -10,7 +10,7 @@ struct search {
 	struct cell_call *call;
 	const char *collection;
 	const struct field *field;
-	const struct field *next; /* what it is to become */
+	const struct field *next; /* what it is to become; NULL if it is dropped */
 	const char *member;       /* NULL, or the name within the field that goes */
 	const char **sources;     /* the collection, and the views that read it */
 	size_t n_sources;
@@ -61,6 +61,12 @@ static bool part_uses(const struct search *s, const bson_t *doc, const char *par
 
 static int refuse(const struct search *s, const char *kind, const char *name)
 {
+	if (!s->next)
+		return cell_refuse(
+			s->call, CELL_FAILED_PRECONDITION,
+			"the %s '%s' uses '%s' of %s, which this change drops; keep "
+			"that member, or change the %s first",
+			kind, name, s->member ?: s->field->name, s->collection, kind);
 	if (s->member)
 		return cell_refuse(
 			s->call, CELL_FAILED_PRECONDITION,
@@ -81,19 +87,31 @@ static int refuse(const struct search *s, const char *kind, const char *name)
 		s->next->column->name, kind);
 }
 
-static int indexes_take(void *userdata, const bson_t *indexes, size_t n)
+static bool index_breaks(const struct search *s, const bson_t *index)
 {
 	static const char *const parts[] = { "key", "partialFilterExpression", "weights",
 					     "wildcardProjection" };
+
+	/* Its filter would choose other documents, and its rule is about other fields. */
+	if (!s->next)
+		return part_uses(s, index, "partialFilterExpression") &&
+		       !part_uses(s, index, "key");
+	for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+		if (part_uses(s, index, parts[i]))
+			return true;
+	return false;
+}
+
+static int indexes_take(void *userdata, const bson_t *indexes, size_t n)
+{
 	const struct search *s = userdata;
 
 	for (const bson_t *it = indexes; it < indexes + n; it++) {
 		if (starts_with(doc_text(it, "name"), INDEX_PREFIX) ||
 		    strcmp(doc_text(it, "name"), "_id_") == 0)
 			continue;
-		for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-			if (part_uses(s, it, parts[i]))
-				return refuse(s, "index", doc_text(it, "name"));
+		if (index_breaks(s, it))
+			return refuse(s, "index", doc_text(it, "name"));
 	}
 	return 0;
 }
@@ -124,7 +142,9 @@ static int collections_take(void *userdata, const bson_t *entries, size_t n)
 	for (const bson_t *it = entries; !r && it < entries + n; it++) {
 		const char *name = doc_text(it, "name");
 
-		if (strcmp(name, s->collection) == 0 && part_uses(s, it, "options.validator"))
+		/* The server itself refuses to drop a field that a validator requires. */
+		if (s->next && strcmp(name, s->collection) == 0 &&
+		    part_uses(s, it, "options.validator"))
 			return refuse(s, "validator", name);
 		if (strings_have(s->sources, s->n_sources, name) || !reads_source(s, it))
 			continue;
@@ -153,7 +173,13 @@ static int field_check(struct link *link, struct search s)
 	return r;
 }
 
-/* Check each member below WAS that has another name below IS. */
+static int drop_check(struct link *link, struct search s)
+{
+	s.next = NULL;
+	return field_check(link, s);
+}
+
+/* Check each member below WAS that is gone or has another name below IS. */
 static int members_check(struct link *link, struct search s, const struct cell_nested *was,
 			 const struct cell_nested *is)
 {
@@ -163,9 +189,13 @@ static int members_check(struct link *link, struct search s, const struct cell_n
 	     it = nested_next(it)) {
 		const struct cell_nested *next = nested_find(is, it->name);
 
-		if (!next || !it->kind)
+		if (!it->kind || it->form == CELL_NESTED_DROPPED)
 			continue;
 		s.member = it->name;
+		if (!next || next->form == CELL_NESTED_DROPPED) {
+			r = drop_check(link, s);
+			continue;
+		}
 		if (strcmp(it->name, next->name) != 0)
 			r = field_check(link, s);
 		if (!r)
@@ -174,7 +204,17 @@ static int members_check(struct link *link, struct search s, const struct cell_n
 	return r;
 }
 
-int dependents_check(struct link *link, const struct layout *from, const struct layout *to)
+/* During a rollout, the table still has the columns that DECLARED drops. */
+static bool is_dropped(const struct table_table *declared, const char *name)
+{
+	for (size_t i = 0; i < declared->n_columns; i++)
+		if (strcmp(declared->columns[i].name, name) == 0)
+			return false;
+	return strings_have(declared->dropped, declared->n_dropped, name);
+}
+
+int dependents_check(struct link *link, const struct layout *from, const struct layout *to,
+		     const struct table_table *declared)
 {
 	int r = 0;
 
@@ -184,8 +224,10 @@ int dependents_check(struct link *link, const struct layout *from, const struct 
 				    .field = &from->fields[i] };
 		const int next = schema_column_by_number(to->schema, s.field->column->number);
 
-		if (next < 0)
+		if (next < 0 || is_dropped(declared, s.field->column->name)) {
+			r = drop_check(link, s);
 			continue;
+		}
 		s.next = &to->fields[next];
 		/* Equal values differ once they are sealed. */
 		if (strcmp(s.field->name, s.next->name) != 0 ||

@@ -124,6 +124,7 @@ static int plan_make(struct provisioning *state, struct driver_provision *p,
 	const struct catalog_table *table =
 		catalog_find(&state->catalog, was->store, was->name);
 	bool changes = will_change(p, table), repairs = false;
+	cell_cleanup(schema_freep) struct schema *declared = NULL;
 	struct layout after;
 	int r = changes ? 0 : needs_repair(p->session->connection, table, &repairs);
 
@@ -144,7 +145,12 @@ static int plan_make(struct provisioning *state, struct driver_provision *p,
 	if (!p->stored || !p->stored->own)
 		return 0;
 	state->moves_fields |= rewrite_moves_fields(p->stored->own, &after);
-	return dependents_check(p->session->connection, p->stored->own, &after);
+	r = schema_new(&declared, p->declared->body, p->declared->n_body,
+		       cell_error_slot(p->call));
+	if (r)
+		return r;
+	return dependents_check(p->session->connection, p->stored->own, &after,
+				declared->told);
 }
 
 static int catalog_reload(struct link *link, struct catalog *catalog)
