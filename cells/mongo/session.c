@@ -3,6 +3,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/float_member.h>
 
 #define WANTED_MS (10 * 60 * 1000)
 
@@ -161,8 +162,10 @@ int session_bind(struct driver_session *s, struct driver_view *view)
 			cell_error_slot(s->call));
 	layout->table = table ? table->id : 0;
 	view->own = layout;
-	for (size_t i = 0; !r && i < view->schema->n_columns; i++)
+	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
 		view->columns[i].is_date = layout->fields[i].form == FORM_DATE;
+		layout->fields[i].column = float_column(view, i);
+	}
 	if (r || !view->is_external)
 		return r;
 	return external_bind(s, view, layout);

@@ -289,3 +289,38 @@ db.command('create', 'all', viewOn='lower', pipeline=[{'\$project': {'to': '\$em
 	mongo_py "db.user.drop_index('own'); db.user.create_index('city'); db.all.drop()"
 	user "$town" "$mail"
 }
+
+@test "a field or a nested member is not dropped while a view uses it" {
+	user() { build "struct ${3:-} home { int32_t zip; $1 }; struct [[mongo::table]] ${4:-} user { [[mongo::key]] int32_t id; struct home home; $2 };"; }
+	mongo_py "db.user.insert_one({'_id': 1, 'email': 'a', 'home': {'zip': 1, 'city': 'Rome'}}); db.user.create_index('email')
+db.command('create', 'all', viewOn='user', pipeline=[{'\$project': {'to': '\$email', 'in': '\$home.city'}}])"
+	user 'const char *city;' 'const char *email;'
+	run ! user 'const char *city;' '' '' '[[mongo::dropped("email")]]'
+	[[ $output == *"the view 'all' uses 'email' of user, which this change drops"* ]]
+	run ! user '' 'const char *email;' '[[mongo::dropped("city")]]'
+	[[ $output == *"the view 'all' uses 'city' of user"* ]]
+	mongo_py "db.all.drop()"
+	user '' '' '[[mongo::dropped("city")]]' '[[mongo::dropped("email")]]'
+}
+
+@test "a float rounds no stored double, and can become one" {
+	spot() {
+		build "struct box { $1 side; }; struct [[mongo::table]] spot { [[mongo::key]] int32_t id; int32_t n; $1 x; size_t n_xs; const $1 *xs; struct box box; };" \
+			'struct spot row; err = spot_get(call, 1, &row); row.n++; err = err ?: spot_put(call, &row);'
+	}
+	store() { mongo_py "db.spot.replace_one({}, {'_id': 1, 'n': 0, 'x': $1, 'xs': [$2], 'box': {'side': $3}}, upsert=True)"; }
+	stored() { mongo_py "d = db.spot.find_one(); print(d['n'], d['x'], *d['xs'], d['box']['side'])"; }
+	store 19.99 0.5 0.1
+	spot float
+	./one
+	[ "$(stored)" = '1 19.99 0.5 0.1' ]
+	for values in '52.520008123 1.0 1.0' '1.0 0.1 1.0' '1.0 1.0 52.520008123'; do
+		store $values
+		run ! ./one
+		[[ $output == *'has a number that a float would round'* ]]
+	done
+	store 52.520008123 0.1 52.520008123
+	spot double
+	./one
+	[ "$(stored)" = '1 52.520008123 0.1 52.520008123' ]
+}

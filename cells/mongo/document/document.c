@@ -1,8 +1,10 @@
 #include "document.h"
 
+#include "field_exact.h"
 #include "nested.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/value_decimal.h>
 #include <math.h>
 
@@ -60,6 +62,18 @@ static int missing_fill(const struct layout *layout, size_t i, struct value *val
 	return 0;
 }
 
+static int column_read(const struct layout *layout, size_t i, const bson_iter_t *at,
+		       struct value *ret, struct cell_arena *arena, struct cell_error *err)
+{
+	const struct field *field = &layout->fields[i];
+	const bool is_widened = field->column != layout->schema->columns[i].told;
+	const int r = field_read(at, field, ret, arena, err);
+
+	if (r || is_widened || !field_float_rounds(at, field))
+		return r;
+	return float_refuse(field->name, err);
+}
+
 static int fields_read(const struct layout *layout, const bson_t *doc, struct value *row,
 		       struct cell_arena *arena, struct cell_error *err)
 {
@@ -71,8 +85,8 @@ static int fields_read(const struct layout *layout, const bson_t *doc, struct va
 	while (!r && bson_iter_next(&at)) {
 		column = find_from(layout, bson_iter_key(&at), (size_t)column + 1);
 		if (column >= 0)
-			r = field_read(&at, &layout->fields[column], &row[column], arena,
-				       err);
+			r = column_read(layout, (size_t)column, &at, &row[column], arena,
+					err);
 	}
 	for (size_t i = 0; !r && i < layout->schema->n_columns; i++)
 		if (row[i].kind == VALUE_NULL)

@@ -1,6 +1,7 @@
 #include "field_exact.h"
 
 #include <cell/internal/decimal_real.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/nested_json.h>
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
@@ -136,6 +137,17 @@ bool field_integer_loses_digits(const bson_iter_t *at, bool is_float)
 	return BSON_ITER_HOLDS_INT(at) && (real >= 0x1p63 || (int64_t)real != whole);
 }
 
+/* The entry of MEMBER for INNER, which is within AT; or NULL. */
+static const struct cell_nested *member_below(const bson_iter_t *at, const bson_iter_t *inner,
+					      const struct cell_nested *member)
+{
+	if (BSON_ITER_HOLDS_ARRAY(at))
+		return member;
+	if (member->form == CELL_NESTED_MAP)
+		return nested_find(member, "value");
+	return nested_find(member, bson_iter_key(inner));
+}
+
 bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *member)
 {
 	char text[BSON_DECIMAL128_STRING];
@@ -155,13 +167,57 @@ bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *
 	if (!bson_iter_recurse(at, &inner))
 		return false;
 	while (bson_iter_next(&inner)) {
-		const char *name =
-			member->form == CELL_NESTED_MAP ? "value" : bson_iter_key(&inner);
-		const struct cell_nested *below =
-			BSON_ITER_HOLDS_ARRAY(at) ? member : nested_find(member, name);
+		const struct cell_nested *below = member_below(at, &inner, member);
 
 		if (below && field_nested_loses_digits(&inner, below))
 			return true;
 	}
+	return false;
+}
+
+/* The double or decimal at AT; or else 0, which each float holds. */
+static double real_of(const bson_iter_t *at)
+{
+	char text[BSON_DECIMAL128_STRING];
+	bson_decimal128_t decimal;
+
+	if (BSON_ITER_HOLDS_DOUBLE(at))
+		return bson_iter_double(at);
+	if (!bson_iter_decimal128(at, &decimal))
+		return 0;
+	bson_decimal128_to_string(&decimal, text);
+	return strtod(text, NULL);
+}
+
+static bool nested_float_rounds(const bson_iter_t *at, const struct cell_nested *member)
+{
+	bson_iter_t inner;
+
+	if (!bson_iter_recurse(at, &inner))
+		return member->kind == CELL_COLUMN_FLOAT && !float_shows(real_of(at));
+	while (bson_iter_next(&inner)) {
+		const struct cell_nested *below = member_below(at, &inner, member);
+
+		if (below && nested_float_rounds(&inner, below))
+			return true;
+	}
+	return false;
+}
+
+bool field_float_rounds(const bson_iter_t *at, const struct field *field)
+{
+	bson_iter_t item;
+
+	if (field->form == FORM_NESTED)
+		return nested_float_rounds(at, field->shape);
+	if (field->column->type != TABLE_COLUMN_TYPE_FLOAT)
+		return false;
+	if (field->is_indexed)
+		return !float_holds(real_of(at));
+	if (!bson_iter_recurse(at, &item))
+		return !float_shows(real_of(at));
+	while (bson_iter_next(&item))
+		if (!float_holds(real_of(&item)))
+			return true;
 	return false;
 }

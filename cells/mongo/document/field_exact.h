@@ -21,3 +21,6 @@ bool field_decimal_is_real(const char *text, double real);
 bool field_nested_loses_digits(const bson_iter_t *at, const struct cell_nested *member);
 /* Whether AT is an integer that a double, or a float, cannot hold. */
 bool field_integer_loses_digits(const bson_iter_t *at, bool is_float);
+/* Whether a float of FIELD would round a double or a decimal at AT, as float_member.h means
+ * it. */
+bool field_float_rounds(const bson_iter_t *at, const struct field *field);

@@ -1,6 +1,7 @@
 #include "batch.h"
 
 #include "adopted.h"
+#include "generated.h"
 #include "../sql/batch.h"
 #include "attempt.h"
 #include "limits.h"
@@ -74,6 +75,9 @@ static bool is_plain(const struct driver_view *view, enum table_write_kind kind)
 
 		if (column->is_identity || (is_key && column->is_generated))
 			return false;
+		/* A batch knows this condition only for lists. */
+		if (column->unchanged && !column->told->repeated)
+			return false;
 		has_settable |= !is_key && !column->is_generated;
 	}
 	return has_settable || kind == TABLE_WRITE_KIND_INSERT ||
@@ -92,6 +96,7 @@ bool batch_may_take(const struct driver_commit *commit)
 	return view == view->now && !view->is_external && view->schema->keys[0].n &&
 	       !view->schema->has_nested && batch_capacity(view) >= SLOTS_MIN &&
 	       is_plain(view, batch_kind(commit)) && !adopted_is_partial(commit->writes) &&
+	       !generated_is_named(commit->writes) &&
 	       !row_key_has_null(view->schema->keys, commit->writes->values);
 }
 

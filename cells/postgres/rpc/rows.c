@@ -2,6 +2,7 @@
 #include "../postgres.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/time_round.h>
 
 /*
@@ -38,6 +39,30 @@ int rows_check(struct cell_call *call, const struct driver_view *view,
 	return 0;
 }
 
+static int column_read(const struct driver_env *env, const struct driver_view *view, size_t i,
+		       struct cell_bytes in, struct value *ret)
+{
+	const struct table_column *column = view->columns[i].stored;
+	const struct type *type = view_type(view, i);
+	int r = type_decode(ret, type, column, in.at, in.len, env->arena, env->err);
+
+	if (r)
+		return r;
+	if (column->type == TABLE_COLUMN_TYPE_FLOAT && type->is_array &&
+	    type->codec == TYPE_FLOAT8) {
+		struct table_column wide = *column;
+		struct value doubles;
+
+		wide.type = TABLE_COLUMN_TYPE_DOUBLE;
+		r = type_decode(&doubles, type, &wide, in.at, in.len, env->arena, env->err);
+		if (!r)
+			r = float_list_check(doubles, column->name, env->err);
+	} else {
+		r = float_read(view, i, ret, env->err);
+	}
+	return r ? cell_wrap(env->err, r, "table %s", view->relation) : 0;
+}
+
 int rows_values(struct cell_call *call, const struct driver_view *view,
 		const struct pg_result *result, size_t row, size_t first, struct value **ret)
 {
@@ -49,8 +74,8 @@ int rows_values(struct cell_call *call, const struct driver_view *view,
 		size_t len = 0;
 		const uint8_t *bytes = pg_cell(result, row, first + i, &len);
 
-		r = type_decode(&(*ret)[i], view_type(view, i), view->columns[i].stored,
-				bytes, len, env.arena, env.err);
+		r = column_read(&env, view, i, (struct cell_bytes){ .at = bytes, .len = len },
+				&(*ret)[i]);
 		if (!bytes && view->is_external && !view->columns[i].told->nullable &&
 		    !view->columns[i].told->repeated)
 			return cell_refuse(call, CELL_FAILED_PRECONDITION,

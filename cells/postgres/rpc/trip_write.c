@@ -2,6 +2,7 @@
 #include "trip.h"
 
 #include "adopted.h"
+#include "generated.h"
 #include "reorder.h"
 
 #include <cell/cell.h>
@@ -110,11 +111,27 @@ static int members_keep(struct committing *c, const struct driver_view *view,
 	return r;
 }
 
+/* The row in FOUND, as the increment or patch WRITE changes it. */
+static int row_patch(struct committing *c, const struct driver_write *write,
+		     const struct pg_result *found, struct value **ret)
+{
+	const struct driver_env *env = &c->commit->env;
+	struct value *stored;
+	int r = row_read(c, write->view, found, 1, &stored);
+
+	if (!r)
+		r = driver_row_copy(env, write->view, stored, ret);
+	if (!r)
+		r = by_key_increment(env, write, *ret);
+	if (r)
+		return r;
+	return generated_check_patch(c, write, stored, *ret);
+}
+
 /* The row that WRITE makes, not sealed. FOUND has its old row, if needs_row() says so. */
 static int row_make(struct committing *c, const struct driver_write *write,
 		    const struct pg_result *found, struct value **ret)
 {
-	const struct driver_env *env = &c->commit->env;
 	struct value *values = write->values;
 	bool increments = write->told->kind == TABLE_WRITE_KIND_INCREMENT;
 	int r = 0;
@@ -125,8 +142,7 @@ static int row_make(struct committing *c, const struct driver_write *write,
 	if (increments && !pg_rows(found))
 		return refuse_missing(c, write);
 	if (increments)
-		r = row_read(c, write->view, found, 1, &values)
-			    ?: by_key_increment(env, write, values);
+		r = row_patch(c, write, found, &values);
 	if (r)
 		return r;
 	r = driver_write_finish(c->commit, write, values);
@@ -270,33 +286,6 @@ static int add_rows(struct committing *c, struct trip *trip, size_t *at)
 	return 0;
 }
 
-/* If the server generates another key, a put has reached another row, and an update has moved
- * one. */
-static int check_generated_key(struct committing *c, const struct driver_write *write,
-			       const struct value *after)
-{
-	const struct driver_view *view = write->view;
-	const struct schema_key *key = &view->schema->keys[0];
-
-	for (size_t i = 0; i < key->n; i++) {
-		const struct driver_column *column = &view->columns[key->columns[i]];
-		int at;
-
-		if (!column->is_generated && !column->is_identity)
-			continue;
-		at = schema_column_by_number(view->now->schema, column->told->number);
-		if (at >= 0 &&
-		    value_compare(&write->values[key->columns[i]], &after[at]) != 0)
-			return cell_refuse(
-				c->call, CELL_INVALID_ARGUMENT,
-				"%s with %s: PostgreSQL generates another '%s' for this row; "
-				"only an insert may leave its key to the server",
-				view->name, driver_write_print(c->commit, write),
-				column->name);
-	}
-	return 0;
-}
-
 static int check_kept_key(struct committing *c, const struct driver_write *write,
 			  const struct value *after)
 {
@@ -360,9 +349,10 @@ int trip_take_write(struct committing *c, size_t index, const struct pg_result *
 	if (!r && pg_integer(result, 0, n + 1))
 		r = row_read(c, now, result, n + 2, &after);
 	if (!r && after && write->told->kind != TABLE_WRITE_KIND_INSERT)
-		r = check_generated_key(c, write, after);
+		r = generated_check_row(c, write, before, after);
 	else if (!r && after)
-		r = check_kept_key(c, write, after);
+		r = check_kept_key(c, write, after)
+			    ?: generated_check_insert(c, write, after);
 	if (!r && (before || after))
 		r = driver_commit_record(c->commit, write, now, before, after);
 	return r;

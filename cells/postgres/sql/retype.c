@@ -92,7 +92,7 @@ static enum retype by_type(const struct table_column *before, const struct table
 	if (retype_is_integer(before) && after->type == TABLE_COLUMN_TYPE_ENUM)
 		return RETYPE_VALUES;
 	if (after->type == TABLE_COLUMN_TYPE_DOUBLE &&
-	    (before->type == TABLE_COLUMN_TYPE_FLOAT || before->type == TABLE_COLUMN_TYPE_INT32 ||
+	    (before->type == TABLE_COLUMN_TYPE_INT32 ||
 	     before->type == TABLE_COLUMN_TYPE_UINT32))
 		return RETYPE_ALWAYS;
 	if (before->type == TABLE_COLUMN_TYPE_TEXT && after->type == TABLE_COLUMN_TYPE_BYTES)
@@ -104,7 +104,13 @@ enum retype retype_of(const struct table_column *before, const struct table_colu
 {
 	if (before->repeated != after->repeated)
 		return RETYPE_NEVER;
-	/* Items are not converted one by one, nor what is sealed. */
+	/* The column of a float may be a double already. */
+	if (before->type == TABLE_COLUMN_TYPE_FLOAT &&
+	    after->type == TABLE_COLUMN_TYPE_DOUBLE && !before->encrypted &&
+	    !after->encrypted &&
+	    (!*after->native || strcmp(before->native, after->native) == 0))
+		return RETYPE_ALWAYS;
+	/* Other items are not converted one by one, nor what is sealed. */
 	if (before->repeated || before->encrypted || after->encrypted)
 		return before->type == after->type && strcmp(before->native, after->native) == 0
 			       ? RETYPE_ALWAYS

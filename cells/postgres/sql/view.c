@@ -4,6 +4,7 @@
 #include "type_name.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/database_default.h>
 #include <cell/internal/table/external.h>
 #include <cell/internal/table/personal.h>
 #include <stdlib.h>
@@ -67,6 +68,23 @@ static int array_fill(struct driver_view *view, size_t i, struct cell_error *err
 	return column->unchanged ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
+/* A double such as 0.1 reads as the nearest float. Writing that back keeps the double. */
+static int float_fill(struct driver_view *view, size_t i, struct cell_error *err)
+{
+	struct driver_column *column = &view->columns[i];
+
+	column->unchanged = cell_arena_printf(&view->arena, "%s.%s::real = $%zu::real",
+					      view->relation, column->quoted, i + 1);
+	return column->unchanged ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
+}
+
+/* A program relies on its keys, and on the numbers that it has fetched for an insert. */
+static bool is_known_before_insert(const struct schema_column *column)
+{
+	return column->is_key || column->told->serial ||
+	       strcmp(column->told->fallback, FALLBACK_DATABASE) == 0;
+}
+
 static int column_fill(struct driver_view *view, size_t i, const struct fact *facts,
 		       size_t n_facts, struct cell_error *err)
 {
@@ -84,11 +102,10 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 			"column '%s' of table %s is %s in PostgreSQL, and %s in the struct",
 			view->columns[i].name, view->relation, fact->type.name,
 			type_member(declared, &view->arena));
-	/* A program relies on its keys and serial numbers, so an insert must store those. */
-	if (declared->serial || view->schema->columns[i].is_key)
-		view->columns[i].is_identity = fact->is_identity;
+	view->columns[i].is_identity = fact->is_identity;
 	view->columns[i].is_generated =
-		fact->is_generated || (fact->is_identity && !view->columns[i].is_identity);
+		fact->is_generated ||
+		(fact->is_identity && !is_known_before_insert(&view->schema->columns[i]));
 	view->columns[i].is_date = fact->type.codec == TYPE_TIMESTAMP;
 	view->columns[i].sorts_by_bytes = fact->sorts_by_bytes;
 	types[i] = fact->type;
@@ -101,7 +118,11 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 		return cell_fail(err, -ENOMEM, "table %s", view->relation);
 	if (types[i].codec == TYPE_AS_TEXT)
 		return text_fill(view, i, &types[i], err);
-	return types[i].is_array ? array_fill(view, i, err) : 0;
+	if (types[i].is_array)
+		return array_fill(view, i, err);
+	if (declared->type == TABLE_COLUMN_TYPE_FLOAT && types[i].codec == TYPE_FLOAT8)
+		return float_fill(view, i, err);
+	return 0;
 }
 
 /* Rows expire as the table says now, also for a program that was built before. */

@@ -4,6 +4,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/driver/sql.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/time_form.h>
@@ -211,6 +212,35 @@ int rows_stored(struct db *db, sqlite3_value *in, const struct table_column *col
 	return rows_value(db, in, column, ret);
 }
 
+static int floats_check(struct db *db, sqlite3_value *in, const struct table_column *column)
+{
+	struct table_column wide = *column;
+	struct value list;
+	int r;
+
+	wide.type = TABLE_COLUMN_TYPE_DOUBLE;
+	r = rows_value(db, in, &wide, &list);
+	if (r)
+		return r;
+	return float_list_check(list, column->name, db->env.err);
+}
+
+static int column_read(struct db *db, sqlite3_value *in, const struct driver_view *view,
+		       size_t i, struct value *ret)
+{
+	const struct table_column *column = view->columns[i].stored;
+	const bool is_real = sqlite3_value_type(in) == SQLITE_FLOAT;
+	const int r = rows_stored(db, in, column, ret);
+
+	if (r)
+		return r;
+	if (column->type == TABLE_COLUMN_TYPE_FLOAT && column->repeated)
+		return floats_check(db, in, column);
+	if (column->type == TABLE_COLUMN_TYPE_FLOAT && is_real)
+		ret->real = sqlite3_value_double(in);
+	return float_read(view, i, ret, db->env.err);
+}
+
 /* The statement selects a version first. All columns are read, so that an error has the key.
  */
 static int row_read(struct db_statement *statement, const struct driver_view *view,
@@ -222,8 +252,8 @@ static int row_read(struct db_statement *statement, const struct driver_view *vi
 	if (r)
 		return r;
 	for (size_t i = 0; i < view->schema->n_columns; i++)
-		r = rows_stored(db, sqlite3_column_value(statement->handle, (int)i + 1),
-				view->columns[i].stored, &ret->values[i])
+		r = column_read(db, sqlite3_column_value(statement->handle, (int)i + 1), view,
+				i, &ret->values[i])
 			    ?: r;
 	if (!r || r == -ENOMEM)
 		return r;

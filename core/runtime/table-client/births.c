@@ -145,8 +145,8 @@ static int row_look_up(const struct listing *it, const struct part *id, uint64_t
 					       .key = id->start,
 					       .n_key = (size_t)(id->end - id->start) };
 	struct table_get_reply old;
-	const int r = tables_invoke(it->call, it->table->ref,
-				    &table_tables_methods[TABLES_GET], &get, &old);
+	const int r = tables_invoke(it->call, it->table, &table_tables_methods[TABLES_GET],
+				    &get, &old);
 
 	if (r < 0)
 		return r;

@@ -4,6 +4,7 @@
 #include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/table/former.h>
 #include <core.cell.h>
 #include <string.h>
 
@@ -16,17 +17,34 @@ static const struct cell_provision *provision_of(const struct cell_linked *recor
 	return cell_container_of(record, const struct cell_provision, linked);
 }
 
-const struct cell_provision *table_provision_find(const struct cell_table *table)
+static const struct cell_provision *version_find(const struct cell_ref *ref, uint64_t version)
 {
-	for (const struct cell_linked *const *at = table->ref->linked;
-	     at != table->ref->linked_end; at++) {
-		const struct cell_provision *record = (const void *)*at;
+	for (const struct cell_linked *const *at = ref->linked; at != ref->linked_end; at++) {
+		const struct cell_provision *record = provision_of(*at);
 
-		if ((*at)->kind == CELL_LINKED_PROVISION &&
-		    cell_load_u64(record->digest) == table->version)
+		if (record && cell_load_u64(record->digest) == version)
 			return record;
 	}
 	return NULL;
+}
+
+const struct cell_provision *table_provision_find(const struct cell_table *table)
+{
+	return version_find(table->ref, table->version);
+}
+
+static bool is_external(const struct cell_provision *record)
+{
+	return record && memmem(record->body, record->body_len, FORMER_EXTERNAL,
+				strlen(FORMER_EXTERNAL));
+}
+
+bool provision_has_external(const struct cell_ref *ref)
+{
+	for (const struct cell_linked *const *at = ref->linked; at != ref->linked_end; at++)
+		if (is_external(provision_of(*at)))
+			return true;
+	return false;
 }
 
 /*
@@ -49,9 +67,23 @@ static int provider_check(struct cell_call *call, const char *cell)
 			   cell);
 }
 
-/* Everything that goes to the provider of record FIRST, in one request. */
+/* Warnings about other declarations may come before it. */
+static const struct macro_diagnostic *first_error(const struct macro_provisioned *answer)
+{
+	static const struct macro_diagnostic none = { .text = "refused" };
+
+	for (size_t i = 0; i < answer->n_diagnostics; i++)
+		if (answer->diagnostics[i].severity == MACRO_DIAGNOSTIC_SEVERITY_ERROR)
+			return &answer->diagnostics[i];
+	return &none;
+}
+
+/*
+ * Everything that goes to the provider of record FIRST, in one request. If the provider
+ * refuses one declaration, *RET_REFUSED gets its version.
+ */
 static int provision_one(struct cell_call *call, const struct cell_linked *const *records,
-			 size_t n, size_t first)
+			 size_t n, size_t first, uint64_t *ret_refused)
 {
 	const char *cell = provision_of(records[first])->cell;
 	struct macro_provision_request request = { .program = call->root->rt->cell };
@@ -75,6 +107,7 @@ static int provision_one(struct cell_call *call, const struct cell_linked *const
 				.digest = record->digest,
 				.n_body = record->body_len,
 				.body = record->body,
+				.attribute = (uint32_t)i + 1,
 			};
 	}
 	r = provider_check(call, cell);
@@ -85,10 +118,15 @@ static int provision_one(struct cell_call *call, const struct cell_linked *const
 				 "'%s' must be provisioned by cell '%s' (the manifest needs "
 				 "\"%s = app macro\" under [uses])",
 				 declared[0].name, cell, cell);
-	if (r == 0 && answer.status)
+	if (r == 0 && answer.status) {
+		const struct macro_diagnostic *error = first_error(&answer);
+
 		r = call_refuse(call, cell_status_from_wire(answer.status), "%s",
-				answer.n_diagnostics ? answer.diagnostics[0].text
-						     : "refused");
+				error->text);
+		for (size_t i = 0; i < request.n_declared; i++)
+			if (declared[i].attribute == error->attribute)
+				*ret_refused = cell_load_u64(declared[i].digest);
+	}
 	/* Of several, the answer names the one that failed. */
 	if (r < 0 && request.n_declared > 1)
 		return cell_wrap(cell_error_slot(call), r, "provisioning at cell '%s'", cell);
@@ -111,7 +149,7 @@ int provision_all(struct cell_call *call, const struct cell_linked *const *recor
 		for (size_t j = 0; j < i && is_first; j++)
 			is_first = !provision_of(records[j]) ||
 				   strcmp(provision_of(records[j])->cell, record->cell) != 0;
-		r = is_first ? provision_one(call, records, n, i) : 0;
+		r = is_first ? provision_one(call, records, n, i, &(uint64_t){ 0 }) : 0;
 		if (r < 0)
 			return r;
 	}
@@ -140,12 +178,55 @@ bool provision_is_possible(const struct cell_call *call, const struct cell_ref *
 	return record_first(call, ref) || own_is_declared(call, cell_of(call, ref));
 }
 
-int provision_again(struct cell_call *call, const struct cell_ref *ref)
+static bool has_version(struct used_tables used, uint64_t version)
+{
+	for (size_t i = 0; i < used.n; i++)
+		if (used.all[i].version == version)
+			return true;
+	return false;
+}
+
+static bool are_external(const struct cell_ref *ref, struct used_tables used)
+{
+	for (size_t i = 0; i < used.n; i++)
+		if (!is_external(version_find(ref, used.all[i].version)))
+			return false;
+	return true;
+}
+
+/* Tables of Cell migrate together. But an external one depends on no other. */
+static int externals_provision(struct cell_call *call, const struct cell_ref *ref,
+			       struct used_tables used)
+{
+	for (size_t i = 0; i < used.n; i++) {
+		const struct cell_linked *record =
+			&version_find(ref, used.all[i].version)->linked;
+		const int r = provision_all(call, &record, 1);
+
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+int provision_again(struct cell_call *call, const struct cell_ref *ref,
+		    struct used_tables used)
 {
 	const struct cell_linked *const *first = record_first(call, ref);
-	int r = first ? provision_one(call, first, (size_t)(ref->linked_end - first), 0) : 0;
+	const struct cell_error own = call->root->error;
+	uint64_t refused = 0;
+	int r = 0;
 
 	if (!provision_is_possible(call, ref))
 		return CELL_FAILED_PRECONDITION;
-	return r < 0 ? r : own_provision_again(call, cell_of(call, ref));
+	if (first)
+		r = provision_one(call, first, (size_t)(ref->linked_end - first), 0,
+				  &refused);
+	if (r == 0)
+		return own_provision_again(call, cell_of(call, ref));
+	if (!refused || !used.n || has_version(used, refused))
+		return r;
+	if (are_external(ref, used))
+		return externals_provision(call, ref, used);
+	return cell_wrap(cell_error_slot(call), r, "%s; another table is refused", own.text);
 }

@@ -3,7 +3,6 @@
 #include "tables.h"
 
 #include <cell/cell.h>
-#include <cell/internal/table/former.h>
 #include <cell/internal/error_mark.h>
 #include <cell/internal/table/births.h>
 #include <errno.h>
@@ -17,34 +16,22 @@ bool table_database_is_default(const struct cell_ref *ref)
 	return strcmp(ref->cell, "celldb") == 0;
 }
 
-static bool declares_external(const struct cell_ref *ref)
-{
-	for (const struct cell_linked *const *at = ref->linked; at != ref->linked_end; at++) {
-		const struct cell_provision *record = (const void *)*at;
-
-		if ((*at)->kind == CELL_LINKED_PROVISION &&
-		    memmem(record->body, record->body_len, FORMER_EXTERNAL,
-			   strlen(FORMER_EXTERNAL)))
-			return true;
-	}
-	return false;
-}
-
 /* A cell that may not read its catalog denies each table that it does not know as external. */
 static bool asks_for_provision(const struct cell_ref *ref, int status)
 {
 	if (status == CELL_PERMISSION_DENIED)
-		return declares_external(ref);
+		return provision_has_external(ref);
 	return status == CELL_FAILED_PRECONDITION;
 }
 
-bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *status)
+bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, struct used_tables used,
+			int *status)
 {
 	int r;
 
 	if (!asks_for_provision(ref, *status))
 		return false;
-	r = provision_again(call, ref);
+	r = provision_again(call, ref, used);
 	if (r == CELL_UNAVAILABLE || r == CELL_DEADLINE_EXCEEDED || r == CELL_CANCELLED)
 		*status = r;
 	if (r < 0) {
@@ -54,13 +41,21 @@ bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *statu
 	return r == 0;
 }
 
-int tables_invoke(struct cell_call *call, struct cell_ref *ref,
+bool table_provisioned(struct cell_call *call, const struct cell_table *table, int *status)
+{
+	const struct table_table_ref used = table_ref_of(table);
+
+	return tables_provisioned(call, table->ref,
+				  (struct used_tables){ .all = &used, .n = 1 }, status);
+}
+
+int tables_invoke(struct cell_call *call, const struct cell_table *table,
 		  const struct cell_method *method, const void *in, void *out)
 {
-	int r = cell_invoke(call, ref, method, in, out);
+	int r = cell_invoke(call, table->ref, method, in, out);
 
-	if (CELL_UNLIKELY(r < 0) && tables_provisioned(call, ref, &r))
-		r = cell_invoke(call, ref, method, in, out);
+	if (CELL_UNLIKELY(r < 0) && table_provisioned(call, table, &r))
+		r = cell_invoke(call, table->ref, method, in, out);
 	/* These calls write no row, so they break no rule. */
 	return r == CELL_FAILED_PRECONDITION ? error_blame_server(call, r) : r;
 }
@@ -239,7 +234,7 @@ static int fetch_stale(struct cell_call *call, const struct cell_table *table, u
 				&get.key, &get.n_key);
 
 	method.out = &fetched_type;
-	return r < 0 ? r : tables_invoke(call, table->ref, &method, &request, fetched);
+	return r < 0 ? r : tables_invoke(call, table, &method, &request, fetched);
 }
 
 int table_fetch(struct cell_call *call, const struct cell_table *table, unsigned key,
@@ -256,7 +251,7 @@ int table_fetch(struct cell_call *call, const struct cell_table *table, unsigned
 		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
 	if (table_may_be_stale(call, table))
 		return fetch_stale(call, table, key, row, fetched);
-	return tables_invoke(call, table->ref, &get_method, &get, fetched);
+	return tables_invoke(call, table, &get_method, &get, fetched);
 }
 
 int table_not_found(struct cell_call *call, const struct cell_table *table, unsigned key,

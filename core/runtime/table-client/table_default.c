@@ -34,7 +34,7 @@ static int defaults_ask(struct cell_call *call, const struct cell_table *table,
 	method.name = "Defaults";
 	method.full_name = METHOD_NAME;
 	method.hash = cell_method_hash(METHOD_NAME);
-	r = tables_invoke(call, table->ref, &method, &request, &reply);
+	r = tables_invoke(call, table, &method, &request, &reply);
 	if (r < 0)
 		return r;
 	return table_row_decode(&type, defaults, reply.row, reply.n_row, 0, cell_arena(call),

@@ -244,6 +244,9 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 		table_patch_put_null(&out, 0); /* for write_is_of_sql() */
 	if (exec->is_counted)
 		flag_put(&out, WRITE_FLAG_COUNTED, 0);
+	if (action->kind == TABLE_WRITE_KIND_INSERT &&
+	    !table_database_is_default(exec->table->ref))
+		flag_put(&out, WRITE_FLAG_NAMED, 0);
 	if (out.failed)
 		return no_memory(cell_error_slot(exec->call), "a row");
 	row = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };

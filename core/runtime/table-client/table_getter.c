@@ -49,7 +49,7 @@ int cell_table_fetch(struct cell_call *call, const struct cell_table *table,
 						   .n_key = key.len,
 						   .key = key.at };
 	struct table_get_reply reply;
-	int r = tables_invoke(call, table->ref, &table_tables_methods[TABLES_GET], &request,
+	int r = tables_invoke(call, table, &table_tables_methods[TABLES_GET], &request,
 			      &reply);
 
 	if (r < 0)

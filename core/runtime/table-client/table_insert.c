@@ -130,7 +130,7 @@ static int serial_next(struct cell_call *call, const struct cell_table *table,
 			request.n =
 				n_more < SERIAL_BULK_MAX ? (uint32_t)n_more : SERIAL_BULK_MAX;
 		method.flags |= CELL_METHOD_IDEMPOTENT;
-		r = tables_invoke(call, table->ref, &method, &request, &reply);
+		r = tables_invoke(call, table, &method, &request, &reply);
 		if (r < 0)
 			return r;
 		/* Another handler may have been faster: what it did not use is lost, not

@@ -219,7 +219,10 @@ static int item_receive(struct query *query)
 	query->stream = NULL;
 	if (query->may_provision &&
 	    provision_is_possible(&query->cursor.call, query->told->ref) &&
-	    tables_provisioned(&query->cursor.call, query->told->ref, &r)) {
+	    tables_provisioned(&query->cursor.call, query->told->ref,
+			       (struct used_tables){ .all = query->request.tables,
+						     .n = query->request.n_tables },
+			       &r)) {
 		query->may_provision = false;
 		stream_open(query);
 		return 1;

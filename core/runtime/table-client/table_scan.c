@@ -244,7 +244,7 @@ static int item_receive(struct scan *scan)
 		scan->stream = NULL;
 		scan->has_ended = true;
 		if (r < 0 && !scan->n_received && !scan->is_provisioned &&
-		    tables_provisioned(call, scan->table->ref, &r)) {
+		    table_provisioned(call, scan->table, &r)) {
 			scan->is_provisioned = true;
 			scan->has_ended = false;
 			open_stream(scan);
@@ -614,14 +614,13 @@ int table_count_range(struct cell_call *call, const struct cell_table *table,
 	range.where = "";
 	range.counts = call_has_txn(call);
 	if (table_may_be_stale(call, table))
-		r = tables_invoke(call, table->ref,
-				  &table_replicated_methods[REPLICATED_COUNT],
+		r = tables_invoke(call, table, &table_replicated_methods[REPLICATED_COUNT],
 				  &(struct table_stale_scan){ &range,
 							      table_age_ms(call, table) },
 				  &counted);
 	else
-		r = tables_invoke(call, table->ref, &table_tables_methods[TABLES_COUNT],
-				  &range, &counted);
+		r = tables_invoke(call, table, &table_tables_methods[TABLES_COUNT], &range,
+				  &counted);
 	if (r == 0 && range.counts)
 		r = table_txn_add_range(call, table, &range, counted.mark, counted.n_mark);
 	if (r == 0)

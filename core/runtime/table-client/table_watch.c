@@ -38,7 +38,7 @@ static int item_receive(struct watch *watch)
 	r = table_cursor_end_stream(&watch->cursor, watch->stream);
 	watch->stream = NULL;
 	if (is_first && !watch->was_opened_again &&
-	    tables_provisioned(call, watch->table->ref, &r)) {
+	    table_provisioned(call, watch->table, &r)) {
 		watch->was_opened_again = true;
 		open_stream(watch);
 		return item_receive(watch);

@@ -320,13 +320,23 @@ int table_row_bytes(struct cell_call *call, const struct cell_table *table, cons
  * As cell_invoke(), for a METHOD that writes no rows. CELL_FAILED_PRECONDITION means that the
  * table differs from its declaration: then this provisions it, and calls once more.
  */
-int tables_invoke(struct cell_call *call, struct cell_ref *ref,
+int tables_invoke(struct cell_call *call, const struct cell_table *table,
 		  const struct cell_method *method, const void *in, void *out);
+
+/* The tables that a failed request has used. */
+struct used_tables {
+	const struct table_table_ref *all;
+	size_t n;
+};
+
 /*
  * Provision if *STATUS, of such a method, asks for it. Returns whether to try again. If the
  * cell does not answer, *STATUS says that instead: a later call may work.
  */
-bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *status);
+bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, struct used_tables used,
+			int *status);
+/* The same for a request about one TABLE. */
+bool table_provisioned(struct cell_call *call, const struct cell_table *table, int *status);
 
 /* The cell's count of RANGE. A transaction notes that it has read the range. */
 int table_count_range(struct cell_call *call, const struct cell_table *table,
@@ -665,7 +675,10 @@ int provision_all(struct cell_call *call, const struct cell_linked *const *recor
 bool provision_is_possible(const struct cell_call *call, const struct cell_ref *ref);
 /* Send these declarations again. CELL_FAILED_PRECONDITION, with no new text: there are none.
  */
-int provision_again(struct cell_call *call, const struct cell_ref *ref);
+int provision_again(struct cell_call *call, const struct cell_ref *ref,
+		    struct used_tables used);
+/* Whether REF's program declares an external table. */
+bool provision_has_external(const struct cell_ref *ref);
 
 /* A header's declarations have a pointer in each file, all to one record. */
 static inline bool record_is_repeated(const struct cell_linked *const *records, size_t at)

@@ -58,6 +58,7 @@ static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 						    .id = id,
 						    .n_tables = request->n_tables,
 						    .tables = request->tables };
+	const struct used_tables used = { .all = request->tables, .n = request->n_tables };
 	struct table_committed committed;
 	struct cell_error refusal;
 	int r;
@@ -71,7 +72,7 @@ static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 	call->root->error = refusal;
 	if (r == 0)
 		return *status == CELL_FAILED_PRECONDITION && provision_is_possible(call, ref);
-	return r == *status && tables_provisioned(call, ref, status);
+	return r == *status && tables_provisioned(call, ref, used, status);
 }
 
 int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,

@@ -90,7 +90,7 @@ static int traits_get(struct cell_call *call, const struct cell_table *table, bo
 	*ret = (struct known_traits){ .id = known->id,
 				      .defeats_guesses = known->defeats_guesses };
 	r = traits_ask(call, table, ret);
-	if (r < 0 && tables_provisioned(call, table->ref, &r))
+	if (r < 0 && table_provisioned(call, table, &r))
 		r = traits_ask(call, table, ret);
 	if (table_status_is_transient(r))
 		return r;

@@ -26,17 +26,23 @@ static bool is_text(enum table_column_type type)
 	return type == TABLE_COLUMN_TYPE_TEXT || type == TABLE_COLUMN_TYPE_BYTES;
 }
 
+static bool widens_floats(const struct table_column *before, const struct table_column *after)
+{
+	return before->type == TABLE_COLUMN_TYPE_FLOAT &&
+	       after->type == TABLE_COLUMN_TYPE_DOUBLE;
+}
+
 bool convert_may_fit(const struct table_column *before, const struct table_column *after)
 {
 	if (before->repeated != after->repeated)
 		return false;
 	if (column_is_nested(after))
 		return before->type == after->type && nested_may_become(before, after);
-	/* Items of a list are not converted one by one. */
 	if (before->type == after->type)
 		return true;
+	/* Other items of a list are not converted one by one. */
 	if (before->repeated)
-		return false;
+		return widens_floats(before, after);
 	if (column_is_exact(before) || column_is_exact(after))
 		return exact_may_fit(before, after);
 	/* Other numbers are hardly microseconds. */
@@ -153,6 +159,21 @@ static bool as_text(const struct table_column *after, const struct value *value,
 	       cell_text_is_valid(value->bytes, value->len);
 }
 
+static bool as_doubles(struct value floats, struct value *ret, struct cell_arena *arena)
+{
+	uint8_t *bytes = cell_arena_alloc(arena, 2 * floats.len + 1), *end = bytes;
+	struct value item;
+
+	if (!bytes)
+		return false;
+	while (value_next(&floats, TABLE_COLUMN_TYPE_FLOAT, &item))
+		end = cell_encode_double(end, item.real);
+	*ret = (struct value){ .kind = VALUE_LIST,
+			       .bytes = bytes,
+			       .len = (size_t)(end - bytes) };
+	return true;
+}
+
 /* A list of the same type: its items may have become too long, or be no values any more. */
 static bool as_list(const struct table_column *before, const struct table_column *after,
 		    const struct value *value, struct value *ret)
@@ -177,6 +198,8 @@ bool migration_convert(const struct table_column *before, const struct table_col
 	}
 	if (!convert_may_fit(before, after))
 		return false;
+	if (after->repeated && widens_floats(before, after))
+		return as_doubles(*value, ret, arena);
 	if (after->repeated)
 		return as_list(before, after, value, ret);
 	if (column_is_exact(before) || column_is_exact(after))

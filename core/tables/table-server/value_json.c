@@ -2,6 +2,7 @@
 
 #include <cell/date.h>
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/schema.h>
 #include <inttypes.h>
 #include <math.h>
@@ -31,21 +32,13 @@ static json_t *natural_json(uint64_t natural)
 	return json_string(text);
 }
 
-/* A float in the digits that a float has: 0.1, not 0.10000000149011612. */
 static json_t *real_json(double real, bool is_float)
 {
-	char text[40];
-
 	if (isnan(real))
 		return json_string("NaN");
 	if (isinf(real))
 		return json_string(real < 0 ? "-Infinity" : "Infinity");
-	for (int digits = 6; is_float && digits <= 9; digits++) {
-		(void)snprintf(text, sizeof text, "%.*g", digits, real);
-		if (strtof(text, NULL) == (float)real)
-			return json_real(strtod(text, NULL));
-	}
-	return json_real(real);
+	return json_real(is_float ? float_as_printed(real) : real);
 }
 
 static json_t *enum_json(const struct table_column *column, int64_t number)

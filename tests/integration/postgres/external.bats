@@ -333,3 +333,19 @@ has_waiter() { [ "$(sql 'SELECT count(*) FROM pg_locks WHERE NOT granted')" = 1 
 	wait "$locker"
 	[ "$(sql "SELECT cents FROM $bill WHERE id = 2")" = 101 ]
 }
+
+@test "a float keeps a double that it shows, and refuses one that it would round" {
+	sql "ALTER TABLE $bill ADD x real NOT NULL DEFAULT 0, ADD xs real[]"
+	build "$key float x; size_t n_xs; const float *xs; int32_t cents;" '
+		row.cents++;
+		for (int i = 0; !err && i < 2; i++)
+			err = i ? bill_put(call, &row) : bill_update(call, &row);'
+	sql "ALTER TABLE $bill ALTER x TYPE float8, ALTER xs TYPE float8[]; UPDATE $bill SET x = 19.99, xs = '{0.5}'"
+	./shop
+	[ "$(sql "SELECT x, cents FROM $bill WHERE id = 1")" = '19.99|6' ]
+	for values in 'x = 52.520008123' "x = 1, xs = '{0.1}'"; do
+		sql "UPDATE $bill SET $values"
+		run ! ./shop
+		[[ $output == *'has a number that a float would round; make that member a double'* ]]
+	done
+}

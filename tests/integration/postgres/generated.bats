@@ -88,3 +88,55 @@ identity='bigint GENERATED ALWAYS AS IDENTITY'
 	./shop
 	[ "$(rows)" = '1 5' ]
 }
+
+@test "a write that gives an identity another number is refused" {
+	sql "CREATE TABLE bill (id bigint PRIMARY KEY, n bigint NOT NULL, ticket $identity (START 11));
+		INSERT INTO bill VALUES (1, 0)"
+	for serial in '' '[[postgres::serial]]'; do
+		build "[[postgres::key]] int64_t id; int64_t n; $serial int64_t ticket;" '
+			struct bill row;
+			err = bill_get(call, 1, &row);
+			row.n++;
+			err = err ?: bill_update(call, &row) ?: bill_put(call, &row);
+			row.n = row.ticket = 77;
+			printf("%s ", cell_status_name(bill_update(call, &row)));
+			printf("%s\n", cell_status_name(bill_put(call, &row)));
+			puts(cell_error(call)->text);'
+		run -0 ./shop
+		[[ $output == 'INVALID_ARGUMENT INVALID_ARGUMENT'*"PostgreSQL generates 'ticket'"* ]]
+	done
+	[ "$(rows)" = '1|2|11' ]
+}
+
+@test "an insert stores the identity that it has told, and no exec sets a generated column" {
+	sql "CREATE TABLE bill (id bigint PRIMARY KEY, n bigint NOT NULL, ticket $identity (START 11 INCREMENT 2),
+		twice bigint NOT NULL GENERATED ALWAYS AS (2 * n) STORED)"
+	cell postgres pull >tables.h
+	# program EXEC: it prints the number of a new row, and runs EXEC
+	program() {
+		cat >shop.c <<-C
+			#include "tables.h"
+			#include <stdio.h>
+			[[postgres::exec("$1")]] int change(struct cell_call *call);
+			[[postgres::atomic]] static int add(struct cell_call *call, struct bill *row) { return bill_insert(call, row); }
+			int main(int argc, char **)
+			{
+				struct cell_call *call = cell_open("shop");
+				struct bill row = { .id = 1, .n = 3 };
+				int err = argc > 1 ? add(call, &row) : 0;
+
+				printf("%d", (int)row.ticket);
+				return cell_exit(call, err ?: change(call));
+			}
+		C
+		cellc --start $flags -o shop shop.c $libs && ./shop "${@:2}"
+	}
+	told=$(program 'UPDATE bill SET n = n + 1 WHERE id = 1' new)
+	for statement in 'UPDATE bill SET ticket = 0 WHERE id = 1' 'UPDATE bill SET twice = twice + 1' \
+		'INSERT INTO bill (id, n, twice) VALUES (2, 1, 5)'; do
+		run ! program "$statement"
+		[[ $output == *"PostgreSQL generates '"* ]]
+	done
+	[ "$(rows)" = "1|4|$told|8" ]
+	program 'INSERT INTO bill (id, n) VALUES (2, 1)'
+}

@@ -338,6 +338,30 @@ key='[[postgres::key]] int32_t id;'
 	[ "$(may)" = 'dump bill_2001_01, dump bill_2001_02' ]
 }
 
+@test "a trigger that hides its columns needs its owner's word" {
+	sql "CREATE TABLE bill (id int PRIMARY KEY, note text NOT NULL, at timestamptz)"
+	build "$key const char *note;"
+	renamed='[[postgres::renamed(from = "note")]] const char *memo;'
+	# trigger BODY
+	trigger() {
+		sql "CREATE OR REPLACE FUNCTION tidy() RETURNS trigger LANGUAGE plpgsql AS \$\$ BEGIN $1; RETURN NEW; END \$\$;
+			CREATE OR REPLACE TRIGGER tidy BEFORE UPDATE ON bill FOR EACH ROW EXECUTE FUNCTION tidy()"
+	}
+	sql "CREATE FUNCTION run(q text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE q; END'"
+	for body in "NEW.at := to_jsonb(NEW) ->> ('no' || 'te')" 'INSERT INTO past SELECT OLD.*' "PERFORM run('SELECT no' || 'te')"; do
+		trigger "$body"
+		run ! build "$key $renamed"
+		[[ $output == *"renaming 'note' may break the trigger tidy: Cell cannot tell"* ]]
+	done
+	advice_follow
+	build "$key $renamed"
+	# The word was about one column.
+	run ! build "$key" ', postgres::dropped("memo")'
+	[[ $output == *"dropping 'memo' may break"* ]]
+	trigger "IF NEW IS DISTINCT FROM OLD AND TG_OP <> 'new' THEN /* a new time */ NEW.at := now(); END IF"
+	build "$key" ', postgres::dropped("memo")'
+}
+
 @test "a column does not change under a trigger or a function that names it as text" {
 	sql "CREATE TABLE bill (id int PRIMARY KEY, n int NOT NULL, note text NOT NULL, words tsvector);
 		CREATE FUNCTION tidy() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.Note := trim(NEW.Note) || NEW.n; RETURN NEW; END';
@@ -378,4 +402,13 @@ key='[[postgres::key]] int32_t id;'
 	build "$key const char *mail;"
 	run ! build "$key [[security::pii]] const char *mail;" ', security::subject(id)'
 	[[ $output == *"'mail' would remove index low"* ]]
+}
+
+@test "the floats of an adopted table become doubles, and keep its numbers" {
+	sql "CREATE TABLE bill (id int PRIMARY KEY, x float8 NOT NULL, xs real[] NOT NULL); INSERT INTO bill VALUES (1, 52.520008123, '{0.5}')"
+	build "$key"' [[postgres::type("double precision")]] float x; size_t n_xs; const float *xs;'
+	run ! cell db get postgres:shop/bill 1
+	[[ $output == *"'x' has a number that a float would round"* ]]
+	build "$key double x; size_t n_xs; const double *xs;"
+	[[ $(cell db get postgres:shop/bill 1) == *52.520008123*0.5* ]]
 }

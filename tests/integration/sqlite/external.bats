@@ -308,6 +308,39 @@ remove() {
 	[[ $output == *"without 'id'"*'add sqlite::default(database())'* ]]
 }
 
+@test "a float of an adopted table rounds no stored number, and can become a double" {
+	sql "CREATE TABLE spot (id INTEGER PRIMARY KEY, n INT NOT NULL, x REAL NOT NULL, xs TEXT NOT NULL, box TEXT NOT NULL)"
+	spot() {
+		echo "#include <cell/cell.h>
+			struct box { $1 side; };
+			struct [[sqlite::table]] spot { [[sqlite::key]] int64_t id; int32_t n; $1 x; size_t n_xs; const $1 *xs; struct box box; };
+			int main(void) { struct cell_call *call = cell_open(\"shop\"); struct spot row; int err = spot_get(call, 1, &row);
+				row.n++; return cell_exit(call, err ?: spot_put(call, &row)); }" >own.c
+		cellc $flags -o own own.c $libs
+	}
+	store() { sql "REPLACE INTO spot VALUES (1, 0, $1, '[$2]', '{\"side\":$3}')"; }
+	spot float
+	store 19.99 0.5 0.1
+	./own
+	[ "$(sql 'SELECT * FROM spot')" = '1|1|19.99|[0.5]|{"side":0.1}' ]
+	for values in '52.520008123 1 1' '1 0.1 1' '1 1 16777217'; do
+		store $values
+		run ! ./own
+		[[ $output == *'has a number that a float would round; make that member a double'* ]]
+	done
+	store 52.520008123 0.1 52.520008123
+	spot double
+	./own
+	[ "$(sql 'SELECT * FROM spot')" = '1|1|52.520008123|[0.1]|{"side":52.520008123}' ]
+}
+
+@test "a call names the mismatch of its own table" {
+	view "$all" 'struct client one; fprintf(stderr, "%s\n", cell_error(call)->text); err = client_get(call, 1, &one);'
+	sql 'ALTER TABLE client RENAME name TO title; ALTER TABLE "Open Bill" RENAME cents TO pence'
+	run ! ./shop
+	[[ $output == *"no column 'cents'"*"no column 'name'"* ]]
+}
+
 @test "an adopted table loses no column that a trigger names" {
 	own() {
 		echo "#include <cell/cell.h>
@@ -327,16 +360,19 @@ remove() {
 	own '' ', sqlite::dropped("since")'
 }
 
-@test "a member that the database has refused leaves no number in the locks" {
+@test "a member that the database or the compiler has refused leaves no trace in .cell" {
 	own() {
 		echo "#include <cell/cell.h>
 			struct [[cell::message, sqlite::table]] client { [[sqlite::key]] int64_t id; const char *name; $1 };" >own.c
 		cellc $flags -c own.c
 	}
 	own ''
+	saved=$(cat .cell/*.schema.lock .cell/generated)
 	run ! own 'int32_t wrong;'
 	[[ $output == *"'wrong'"* ]]
-	run ! grep wrong .cell/*.schema.lock
+	run ! own 'bool has_typo; int32_t typo; }; int f(void) { return missing;'
+	[[ $output == *missing*undeclared* ]]
+	[ "$(cat .cell/*.schema.lock .cell/generated)" = "$saved" ]
 	own 'bool has_stars; int32_t stars;'
 	grep -q 'field stars.*3' .cell/cell.schema.lock
 }

@@ -3,6 +3,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/table/float_member.h>
 
 struct row_moment driver_moment(void)
 {
@@ -60,7 +61,7 @@ int driver_convert_plain(const struct driver_env *env, const struct driver_view 
 		if (values[was].kind == VALUE_NULL ||
 		    (values[was].kind == VALUE_LIST && !values[was].len))
 			continue;
-		if (!migration_convert(from->columns[was].told, told, &values[was],
+		if (!migration_convert(float_column(from, (size_t)was), told, &values[was],
 				       &(*ret)[i], env->arena))
 			return cell_fail(env->err, CELL_FAILED_PRECONDITION,
 					 "%s.%s: a value does not fit the new type", to->name,

@@ -3,6 +3,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/table/external.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/rules.h>
 #include <stdarg.h>
@@ -73,6 +74,10 @@ static int view_of(struct driver_provision *p, struct cell_bytes body,
 
 static int stored_bind(struct driver_provision *p)
 {
+	const int r = floats_widen(p->stored, p->after, cell_error_slot(p->call));
+
+	if (r)
+		return r;
 	p->is_bound = !ops_of(p)->has_row_checks;
 	return p->is_bound ? driver_bind(p->session, p->stored) : 0;
 }

@@ -4,6 +4,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/float_member.h>
 
 /* Digests stand for the values of keys, so a million rows need only 16 MB. */
 struct digests {
@@ -60,7 +61,8 @@ static int on_key(struct reading *reading, const struct driver_row *row)
 
 static bool is_unfit(const struct counting *c, const struct value *value)
 {
-	const struct table_column *before = c->p->before->columns[c->step->before].told;
+	const struct table_column *before =
+		float_column(c->p->stored, (size_t)c->step->before);
 	const struct table_column *after = c->p->after->columns[c->step->after].told;
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	struct value result;

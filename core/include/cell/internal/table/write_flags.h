@@ -15,6 +15,8 @@
 #define WRITE_FLAG_KEEPS_KEY 0x1ffffffbu
 /* With the number 0: the caller reports this deletion as done, so the row may not stay. */
 #define WRITE_FLAG_COUNTED 0x1ffffffau
+/* With the number 0: an INSERT names each column that lacks WRITE_FLAG_DEFAULT. */
+#define WRITE_FLAG_NAMED 0x1ffffff0u
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING"

@@ -1,0 +1,128 @@
+#include "generated.h"
+
+#include <cell/cell.h>
+#include <cell/internal/table/value_decimal.h>
+#include <cell/internal/table/write_flags.h>
+
+static int column_refuse(struct committing *c, const struct driver_write *write, size_t i)
+{
+	return cell_refuse(c->call, CELL_INVALID_ARGUMENT,
+			   "%s with %s: PostgreSQL generates '%s', so no write can change it",
+			   write->view->name, driver_write_print(c->commit, write),
+			   write->view->columns[i].name);
+}
+
+/* If the server generates another key, a put has reached another row, and an update has moved
+ * one. */
+static int key_check(struct committing *c, const struct driver_write *write,
+		     const struct value *after)
+{
+	const struct driver_view *view = write->view;
+	const struct schema_key *key = &view->schema->keys[0];
+
+	for (size_t i = 0; i < key->n; i++) {
+		const struct driver_column *column = &view->columns[key->columns[i]];
+		int at;
+
+		if (!column->is_generated && !column->is_identity)
+			continue;
+		at = schema_column_by_number(view->now->schema, column->told->number);
+		if (at >= 0 &&
+		    value_compare(&write->values[key->columns[i]], &after[at]) != 0)
+			return cell_refuse(
+				c->call, CELL_INVALID_ARGUMENT,
+				"%s with %s: PostgreSQL generates another '%s' for this row; "
+				"only an insert may leave its key to the server",
+				view->name, driver_write_print(c->commit, write),
+				column->name);
+	}
+	return 0;
+}
+
+/*
+ * Zero stands for a number that the program does not know. A computed column is not compared:
+ * a struct holds its earlier value after each write that changes what it is made of.
+ */
+static int identities_check(struct committing *c, const struct driver_write *write,
+			    const struct value *before, const struct value *after)
+{
+	const struct driver_view *view = write->view;
+
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		const struct value *wanted = &write->values[i];
+		int at;
+
+		if (!view->columns[i].is_identity || wanted->kind == VALUE_NULL ||
+		    !wanted->integer)
+			continue;
+		at = schema_column_by_number(view->now->schema,
+					     view->columns[i].told->number);
+		if (at >= 0 && value_compare(wanted, &before[at]) != 0 &&
+		    value_compare(wanted, &after[at]) != 0)
+			return column_refuse(c, write, i);
+	}
+	return 0;
+}
+
+int generated_check_row(struct committing *c, const struct driver_write *write,
+			const struct value *before, const struct value *after)
+{
+	const int r = key_check(c, write, after);
+
+	if (r || !before || write->told->kind == TABLE_WRITE_KIND_INCREMENT)
+		return r;
+	return identities_check(c, write, before, after);
+}
+
+static bool is_named(const struct driver_write *write, size_t i)
+{
+	const struct driver_view *view = write->view;
+
+	return view->columns[i].is_generated && !view->schema->columns[i].computed &&
+	       write_has_flag(write->told, WRITE_FLAG_NAMED, 0) &&
+	       !write_has_flag(write->told, WRITE_FLAG_DEFAULT,
+			       view->columns[i].told->number);
+}
+
+bool generated_is_named(const struct driver_write *write)
+{
+	for (size_t i = 0; i < write->view->schema->n_columns; i++)
+		if (is_named(write, i))
+			return true;
+	return false;
+}
+
+int generated_check_insert(struct committing *c, const struct driver_write *write,
+			   const struct value *after)
+{
+	const struct driver_view *view = write->view;
+
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		int at;
+
+		if (!is_named(write, i))
+			continue;
+		at = schema_column_by_number(view->now->schema,
+					     view->columns[i].told->number);
+		if (at >= 0 && !value_equal(&write->values[i], &after[at]))
+			return column_refuse(c, write, i);
+	}
+	return 0;
+}
+
+int generated_check_patch(struct committing *c, const struct driver_write *write,
+			  const struct value *stored, const struct value *values)
+{
+	const struct driver_view *view = write->view;
+
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		const struct driver_column *column = &view->columns[i];
+
+		if (view->schema->columns[i].is_key || view->schema->columns[i].computed)
+			continue;
+		if ((column->is_generated || column->is_identity) &&
+		    !value_is_same(&stored[i], &values[i]))
+			return column_refuse(c, write, i);
+	}
+	return 0;
+}
