@@ -7,6 +7,7 @@
 
 #include "debt.h"
 #include "jobs.h"
+#include "stand_in.h"
 
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
@@ -28,7 +29,7 @@ struct target {
 	const char *text;
 };
 
-/* Those of the run with KEY, or with NULL those of all runs, by their keys. */
+/* Read the debts of the run with KEY. If KEY is NULL, read all debts, sorted by key. */
 static int debts_read(struct cell_call *call, const struct job *job, const char *key,
 		      struct debts *ret_debts)
 {
@@ -58,10 +59,21 @@ static uint64_t cut_version(const struct job *job)
 	return digest ? digest % ((1U << DEBT_VERSION_BITS) - 1) + 1 : 0;
 }
 
+/* This is only a guess. An instance that names no steps refuses a token that relies on it. */
+static bool names_steps(const struct job *job)
+{
+	const struct program *program = program_find(job->queue->all, job->program);
+
+	return program && program->stored.names_steps && !job->has_older_instance &&
+	       !stand_in_find(job->queue->all, job->program);
+}
+
 uint64_t cut_token(const struct job *job, uint64_t random)
 {
 	if (job->policy.kind != KIND_WORKFLOW)
 		return random;
+	if (names_steps(job))
+		return debt_token_tagged(random, DEBT_TAG_NAMED);
 	return debt_token(random, cut_version(job));
 }
 
@@ -75,28 +87,28 @@ static int ledger_read(struct cell_call *call, const struct job *job, const stru
 	*ret_ledger = (struct ledger){ .history = { .steps = steps, .n_steps = n },
 				       .version = cut_version(job),
 				       .now = cell_time_now() };
-	ret_ledger->names_steps =
-		cell_jobs_history_find(&ret_ledger->history, STEP_BEGUN, "", 1);
 	return err;
 }
 
-/* The attempt TOKEN of RUN was cut, in VERSION of the program. RUN has DEBTS. */
+/* Store that the attempt TOKEN of RUN was cut. */
 static int debt_add(struct cell_call *call, const struct job *job, const struct run *run,
-		    uint64_t token, uint64_t version, struct debts debts)
+		    const struct ledger *ledger, uint64_t token)
 {
-	struct ledger ledger;
+	struct debts debts;
 	struct step debt;
-	const int err = ledger_read(call, job, run, &ledger);
+	int err;
 
-	ledger.version = version;
-	if (err || !debt_make(&ledger, token, &debt))
+	if (!debt_make(ledger, token, &debt))
+		return 0;
+	err = debts_read(call, job, run->key, &debts);
+	if (err)
 		return err;
 	debt.run = debts.owner;
 	debt.kind = STEP_CUT;
 	debt.name = run->key;
 	debt.count = 1;
 	debt.text = run->id;
-	debt.at = ledger.now;
+	debt.at = ledger->now;
 	for (size_t i = 0; i < debts.n; i++) {
 		if (debt_equals(&debts.items[i], &debt))
 			return 0;
@@ -105,22 +117,15 @@ static int debt_add(struct cell_call *call, const struct job *job, const struct 
 	return cell_table_put(call, job->queue->tables.steps, &debt);
 }
 
-/*
- * Delete the DEBTS that RUN has paid. If it has ended with others, mark it. OUTCOME is that
- * of its last attempt, or NULL.
- */
+/* Delete the DEBTS that RUN has paid. If it has ended with others, mark it. */
 static int debts_resolve(struct cell_call *call, const struct job *job, struct run *run,
-			 struct debts debts, const struct outcome *outcome)
+			 struct debts debts)
 {
 	const struct tables *tables = &job->queue->tables;
 	struct ledger ledger = { 0 };
 	bool owes = false;
 	int err = debts.n ? ledger_read(call, job, run, &ledger) : 0;
 
-	/* An ending deletes the begun step. Only a newer program makes its error permanent.
-	 */
-	if (outcome && outcome->is_permanent && run_has_ended(run))
-		ledger.names_steps = true;
 	for (size_t i = 0; !err && i < debts.n; i++) {
 		struct step *debt = &debts.items[i];
 		const enum debt_state state = debt_state_of(&ledger, debt);
@@ -137,37 +142,130 @@ static int debts_resolve(struct cell_call *call, const struct job *job, struct r
 	}
 	if (err || !debts.n || !run_has_ended(run) || run_is_cancel_late(run))
 		return err;
-	/* A review may have marked it before the OUTCOME showed that it has paid. */
 	if (owes == run_has_dropped_step(run))
 		return 0;
 	run->due = owes ? run->due + RUN_LATE_CANCEL_US : run_ended_at(run);
 	return cell_table_put(call, tables->runs, run);
 }
 
+/* Whether DEBTS show that the last attempt of RUN was checked for a cut. */
+static bool has_last_cut(const struct run *run, const struct ledger *ledger,
+			 struct debts debts)
+{
+	struct step debt;
+
+	if (debts.n &&
+	    (run_has_note(run, RUN_NOTE_SUSPECT) || run_has_note(run, RUN_NOTE_IN_STEP)))
+		return true;
+	if (!debt_make(ledger, run->token, &debt) || debt_has_name(&debt))
+		return false;
+	/* An earlier adoption has stored the place, perhaps under another version. */
+	for (size_t i = 0; i < debts.n; i++)
+		if (!debt_has_name(&debts.items[i]) && debts.items[i].until == debt.until)
+			return true;
+	return false;
+}
+
+/* An older cell does not store whether an attempt was cut or has failed, so both count. */
 static int adopt(struct cell_call *call, void *userdata)
 {
 	const struct target *target = userdata;
+	const struct job *job = target->job;
+	const struct step *begun;
+	struct ledger ledger;
 	struct debts debts;
-	const int err = debts_read(call, target->job, target->run.key, &debts);
+	struct run run;
+	int err = job_run_get(call, job, target->id, &run);
 
-	if (err || debts.n)
+	if (err == CELL_NOT_FOUND)
+		return 0;
+	if (err || !debt_is_unchecked(&run))
 		return err;
-	return debt_add(call, target->job, &target->run, DEBT_ANY_ATTEMPT,
-			cut_version(target->job), debts);
+	err = debts_read(call, job, run.key, &debts) ?: ledger_read(call, job, &run, &ledger);
+	if (err || has_last_cut(&run, &ledger, debts))
+		return err;
+	/* A claim that has reached no program may have replaced the cut attempt's token. */
+	begun = cell_jobs_history_unfinished(&ledger.history);
+	if (begun && begun->input_hash != run.token)
+		err = debt_add(call, job, &run, &ledger, begun->input_hash);
+	if (err)
+		return err;
+	return debt_add(call, job, &run, &ledger, run.token);
 }
 
-static int adopt_commit(struct cell_call *call, void *target)
+int cut_adopt(struct cell_call *call, struct job *job, const char *id)
 {
-	return cell_atomically(call, adopt, target);
+	job->has_debts = job->needs_count = true;
+	return cell_atomically(call, adopt, &(struct target){ .job = job, .id = id });
 }
 
-int cut_adopt(struct cell_call *call, struct job *job, const struct run *run)
-{
-	const int err = cell_call_apart(call, adopt_commit,
-					&(struct target){ .job = job, .run = *run });
+struct adoption {
+	struct job *job;
+	const char *id;
+};
 
-	job->has_debts = true;
+static int adopt_apart(struct cell_call *call, void *userdata)
+{
+	const struct adoption *adoption = userdata;
+
+	return cut_adopt(call, adoption->job, adoption->id);
+}
+
+int cuts_adopt(struct cell_call *call, struct job *job, const struct run *runs, size_t n)
+{
+	int err = 0;
+
+	if (job->policy.kind != KIND_WORKFLOW)
+		return 0;
+	for (size_t i = 0; !err && i < n; i++) {
+		struct adoption adoption = { .job = job, .id = runs[i].id };
+
+		if (debt_is_unchecked(&runs[i]))
+			err = cell_call_apart(call, adopt_apart, &adoption);
+	}
 	return err;
+}
+
+static int state_adopt(struct cell_call *call, struct job *job, uint32_t state)
+{
+	struct cell_cursor cursor = runs_scan(call, job, state, 0, READ_HEADS);
+	struct runs runs = { 0 };
+	const struct run *run;
+	int err = 0;
+
+	while (!err && (run = cell_cursor_next(&cursor))) {
+		struct run head = { .state = state, .token = run->token, .waits_for = "" };
+
+		if (!debt_is_unchecked(run))
+			continue;
+		head.id = cell_arena_strdup(cell_arena(call), run->id);
+		if (head.id)
+			err = cell_append(call, runs.n, runs.items, head);
+		else
+			err = no_memory(cell_error_slot(call), "%zu runs", runs.n);
+	}
+	return cell_cursor_end(&cursor) ?: err ?: cuts_adopt(call, job, runs.items, runs.n);
+}
+
+int cuts_adopt_all(struct cell_call *call, struct jobs *all, const char *program)
+{
+	struct queue *queue;
+	struct job *job;
+
+	list_walk(queue, &all->queues, struct queue, node)
+		list_walk(job, &queue->jobs, struct job, node) {
+			int err;
+
+			if (!queue->is_open || job->policy.kind != KIND_WORKFLOW ||
+			    strcmp(job->program, program) != 0)
+				continue;
+			err = queue_tables(queue, call)
+				      ?: state_adopt(call, job, JOBS_STATE_WAITING)
+				      ?: state_adopt(call, job, JOBS_STATE_PAUSED);
+			if (err && err != CELL_NOT_FOUND)
+				return err;
+		}
+	return 0;
 }
 
 int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
@@ -176,16 +274,28 @@ int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
 	const bool was_cut =
 		run->state == JOBS_STATE_RUNNING && outcome->was_sent &&
 		(outcome->has_crashed || outcome->is_lost || outcome->was_interrupted);
+	struct ledger ledger;
 	struct debts debts;
 	int err;
 
 	if (outcome->is_first && !was_cut)
 		return 0;
-	err = debts_read(call, job, run->key, &debts)
-		      ?: debts_resolve(call, job, run, debts, outcome);
+	err = debts_read(call, job, run->key, &debts) ?: debts_resolve(call, job, run, debts);
 	if (err || !was_cut)
 		return err;
-	return debt_add(call, job, run, run->token, debt_token_version(run->token), debts);
+	err = ledger_read(call, job, run, &ledger);
+	if (err)
+		return err;
+	ledger.version = debt_token_version(run->token);
+	return debt_add(call, job, run, &ledger, run->token);
+}
+
+bool cut_mark_settled(const struct job *job, struct run *run)
+{
+	if (job->policy.kind != KIND_WORKFLOW || !debt_is_unchecked(run))
+		return false;
+	run->token = debt_token_tagged(run->token, DEBT_TAG_SETTLED);
+	return true;
 }
 
 static const char *debt_describe(struct cell_arena *arena, const struct step *debt)
@@ -273,8 +383,7 @@ static int review(struct cell_call *call, void *userdata)
 	target->is_over = run_has_ended(run) && !delivery_exists(job, run->token);
 	if (!target->is_over)
 		return 0;
-	err = debts_read(call, job, run->key, &debts)
-		      ?: debts_resolve(call, job, run, debts, NULL);
+	err = debts_read(call, job, run->key, &debts) ?: debts_resolve(call, job, run, debts);
 	return err ?: cut_describe(call, job, run, &target->text);
 }
 

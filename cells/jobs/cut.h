@@ -4,6 +4,7 @@
 #include "policy.h"
 
 struct job;
+struct jobs;
 
 #define CUT_TEXT_SIZE (RUN_NAME_MAX + 64)
 
@@ -19,14 +20,27 @@ struct dropped_steps {
 /* The token of a new attempt. */
 uint64_t cut_token(const struct job *job, uint64_t random);
 
-/* RUN has the note of a cut. Store its debt, if a cell of an earlier release has not. */
-int cut_adopt(struct cell_call *call, struct job *job, const struct run *run);
+/*
+ * Store the debt of the run ID, if a cell of an earlier release has ended its last attempt.
+ * This must come before its claim or its end. It joins the call's transaction.
+ */
+int cut_adopt(struct cell_call *call, struct job *job, const char *id);
+
+/* The same for those of the N RUNS that need it, each in a commit of its own. */
+int cuts_adopt(struct cell_call *call, struct job *job, const struct run *runs, size_t n);
+
+/* The same for all runs of PROGRAM, before it loses a step. */
+int cuts_adopt_all(struct cell_call *call, struct jobs *all, const char *program);
 
 /* An attempt of RUN has ended. It joins the call's transaction, and may store RUN. */
 int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
 	       const struct outcome *outcome);
 
-/* Settle the runs that have ended without that, and set JOB's `dropped` and `has_debts`. */
+/* Note in RUN that it needs no cut_adopt(). Returns whether that has changed it. */
+bool cut_mark_settled(const struct job *job, struct run *run);
+
+/* Settle the runs that have ended without cut_settle(), and set JOB's `dropped` and
+ * `has_debts`. */
 int cuts_review(struct cell_call *call, struct job *job);
 
 /* The steps that RUN owes, as a sentence in CALL; or "". */

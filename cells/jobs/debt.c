@@ -24,7 +24,6 @@ static bool unnamed_make(const struct ledger *ledger, struct step *ret_debt)
 		if (!last || it->at >= last->at)
 			last = it;
 	}
-	debt.has_undo = !debt.until || cell_jobs_history_find(history, STEP_BEGUN, "", 1);
 	if (last) {
 		debt.output = (const uint8_t *)last->name;
 		debt.n_output = strlen(last->name);
@@ -38,8 +37,9 @@ bool debt_make(const struct ledger *ledger, uint64_t token, struct step *ret_deb
 	const struct history *history = &ledger->history;
 	const struct step *begun = cell_jobs_history_find(history, STEP_BEGUN, "", 1);
 
-	if (!begun || (token != DEBT_ANY_ATTEMPT && begun->input_hash != token))
-		return unnamed_make(ledger, ret_debt);
+	if (!begun || begun->input_hash != token)
+		return !debt_token_has(token, DEBT_TAG_NAMED) &&
+		       unnamed_make(ledger, ret_debt);
 	*ret_debt = (struct step){ .shape = begun->text,
 				   .until = begun->until,
 				   .input_hash = begun_input_hash(begun) };
@@ -52,54 +52,56 @@ bool debt_equals(const struct step *a, const struct step *b)
 	       a->input_hash == b->input_hash;
 }
 
-/* The step or wait that the run has passed after N others, or NULL. */
-static const struct step *passed_after(const struct history *history, int64_t n)
+/* The number of steps and waits that the run has passed before STEP, or in all with NULL. */
+static int64_t n_passed_before(const struct history *history, const struct step *step)
 {
-	const struct step *found = NULL;
-	int64_t n_later = -n;
+	int64_t n = 0;
 
-	for (size_t i = 0; i < history->n_steps; i++)
-		n_later += is_passed(&history->steps[i]);
-	/* It is among the newest, so the search goes back from there. */
-	for (; n_later > 0; n_later--) {
-		const struct step *later = found;
+	for (size_t i = 0; i < history->n_steps; i++) {
+		const struct step *it = &history->steps[i];
 
-		found = NULL;
-		for (size_t i = 0; i < history->n_steps; i++) {
-			const struct step *it = &history->steps[i];
-
-			if (!is_passed(it))
-				continue;
-			if (later &&
-			    (it->at > later->at || (it->at == later->at && it >= later)))
-				continue;
-			if (!found || it->at >= found->at)
-				found = it;
-		}
+		if (is_passed(it) && it != step && (!step || it->at <= step->at))
+			n++;
 	}
-	return found;
+	return n;
+}
+
+/* A deploy may have moved the cut step, so it can be any that the run has passed since. */
+static enum debt_state unnamed_state_of(const struct ledger *ledger, const struct step *debt)
+{
+	const struct history *history = &ledger->history;
+	const struct step *failed = NULL;
+
+	if (debt->status || !ledger->version || debt->input_hash != ledger->version)
+		return DEBT_UNSURE;
+	for (size_t i = 0; i < history->n_steps; i++) {
+		const struct step *it = &history->steps[i];
+
+		if (it->kind == STEP_CALL && it->status && (!failed || it->at > failed->at))
+			failed = it;
+	}
+	if (n_passed_before(history, NULL) <= debt->until)
+		return DEBT_OPEN;
+	if (!failed || n_passed_before(history, failed) < debt->until)
+		return DEBT_PASSED;
+	if (n_passed_before(history, NULL) == debt->until + 1)
+		return DEBT_FAILED;
+	return DEBT_UNSURE;
 }
 
 enum debt_state debt_state_of(const struct ledger *ledger, const struct step *debt)
 {
 	const struct step *result;
 
-	if (debt->status)
-		return DEBT_UNSURE;
-	if (debt_has_name(debt))
-		result = cell_jobs_history_find(&ledger->history, STEP_CALL, debt->shape,
-						(uint32_t)debt->until);
-	else if (ledger->version && debt->input_hash == ledger->version)
-		result = passed_after(&ledger->history, debt->until);
-	else
-		return DEBT_UNSURE;
+	if (!debt_has_name(debt))
+		return unnamed_state_of(ledger, debt);
+	result = cell_jobs_history_find(&ledger->history, STEP_CALL, debt->shape,
+					(uint32_t)debt->until);
 	if (!result)
 		return DEBT_OPEN;
-	if (result->kind == STEP_CALL && result->status)
+	if (result->status || result->input_hash != debt->input_hash)
 		return DEBT_FAILED;
-	if (debt_has_name(debt))
-		return result->input_hash == debt->input_hash ? DEBT_PAID : DEBT_FAILED;
-	return debt->has_undo && ledger->names_steps ? DEBT_PAID : DEBT_PASSED;
+	return DEBT_PAID;
 }
 
 bool debt_is_finding(const struct step *debt, enum debt_state state, bool is_run_done)

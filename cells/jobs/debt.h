@@ -9,8 +9,8 @@
  *
  * A program of an earlier release does not say which step it begins. Then `shape` is "",
  * `until` is the number of steps and waits that the run had passed, `output` is the name of
- * the last one, and `input_hash` is the program's version. A newer program leaves such a debt
- * too, if it is cut before it begins a step. `has_undo` says that it may be one of those.
+ * the last one, and `input_hash` is the program's version. Nothing shows that such a
+ * step has run again, unless the run is done.
  */
 static inline bool debt_has_name(const struct step *debt)
 {
@@ -21,12 +21,30 @@ static inline bool debt_has_name(const struct step *debt)
 struct ledger {
 	struct history history; /* only its steps */
 	uint64_t version; /* a digest of the names of the program's steps; 0 = unknown */
-	bool names_steps; /* its last attempt was in a program that names them */
 	int64_t now;
 };
 
-/* The token of an attempt carries the version, so each node knows it after a cut. */
+/*
+ * The high bits of a workflow's token tell each node what it must know after a cut. They are
+ * one of these tags, or else the program's version. In an early 0.1.0 they are random.
+ */
+#define DEBT_TAG_BITS     24
 #define DEBT_VERSION_BITS 20
+
+enum debt_tag {
+	DEBT_TAG_NAMED = 0xc311a7,  /* only a program that names its steps runs the attempt */
+	DEBT_TAG_SETTLED = 0xc311a8 /* the attempt is over, and its debt is stored */
+};
+
+static inline uint64_t debt_token_tagged(uint64_t random, enum debt_tag tag)
+{
+	return (random & UINT64_MAX >> DEBT_TAG_BITS) | (uint64_t)tag << (64 - DEBT_TAG_BITS);
+}
+
+static inline bool debt_token_has(uint64_t token, enum debt_tag tag)
+{
+	return token >> (64 - DEBT_TAG_BITS) == tag;
+}
 
 static inline uint64_t debt_token(uint64_t random, uint64_t version)
 {
@@ -38,8 +56,14 @@ static inline uint64_t debt_token_version(uint64_t token)
 	return token >> (64 - DEBT_VERSION_BITS);
 }
 
-/* For debt_make(), if nobody knows the token of the attempt. */
-#define DEBT_ANY_ATTEMPT 0
+/* Whether RUN is between two attempts, and nobody has checked the last one for a cut. */
+static inline bool debt_is_unchecked(const struct run *run)
+{
+	if (run->state != JOBS_STATE_WAITING && run->state != JOBS_STATE_PAUSED)
+		return false;
+	return run->token && !*run->waits_for &&
+	       !debt_token_has(run->token, DEBT_TAG_SETTLED);
+}
 
 /* The attempt TOKEN was cut. False if it was in no step. The caller fills the row's key. */
 bool debt_make(const struct ledger *ledger, uint64_t token, struct step *ret_debt);
@@ -49,7 +73,7 @@ bool debt_equals(const struct step *a, const struct step *b);
 enum debt_state {
 	DEBT_OPEN,   /* no attempt has stored a result for the step */
 	DEBT_FAILED, /* a later attempt has failed, or had another input */
-	DEBT_UNSURE, /* it has no name, and the program's steps have changed */
+	DEBT_UNSURE, /* it has no name, and the steps have changed, or one has failed since */
 	DEBT_PASSED, /* it has no name, and the step in its place may be another */
 	DEBT_PAID
 };

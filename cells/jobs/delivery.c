@@ -1,4 +1,5 @@
 /* One attempt: a call of the program, the lease while it lasts, and its outcome. */
+#include "debt.h"
 #include "handle.h"
 #include "jobs.h"
 #include "stand_in.h"
@@ -41,6 +42,7 @@ struct delivery {
 	uint64_t started_ns;
 	struct cell_event event;
 	bool is_dropped;
+	bool is_refused;      /* by an instance that names no steps */
 	bool is_incompatible; /* only another version can continue the run */
 	/* The instance of this node that has the call, and what cellcore says of it. */
 	uint64_t instance;
@@ -126,14 +128,30 @@ static void delivery_note_instance(struct delivery *delivery, const void *userda
 	cell_event_set(&delivery->event);
 }
 
+/* An instance of PROGRAM has ended. It may have been the last older one. */
+static void older_instances_forget(struct jobs *all, const char *program)
+{
+	struct queue *queue;
+	struct job *job;
+
+	list_walk(queue, &all->queues, struct queue, node)
+		list_walk(job, &queue->jobs, struct job, node)
+			if (strcmp(job->program, program) == 0)
+				job->has_older_instance = false;
+}
+
 static void on_instance(void *userdata, const struct core_instance_info *info,
 			const char *cell)
 {
 	struct jobs *all = userdata;
 
 	membership_on_instance(&all->membership, info, cell);
-	if (info)
-		deliveries_each(all, delivery_note_instance, info);
+	if (!info)
+		return;
+	deliveries_each(all, delivery_note_instance, info);
+	if (info->state != CORE_INSTANCE_STATE_READY &&
+	    info->state != CORE_INSTANCE_STATE_STARTING)
+		older_instances_forget(all, info->cell);
 }
 
 static void delivery_wake(struct delivery *delivery, const void *)
@@ -185,6 +203,13 @@ static int renew(struct cell_call *call, void *userdata)
 	return cell_table_put(cell_within_ms(call, RENEW_MS), job->queue->tables.runs, &run);
 }
 
+/* Whether only a program that names its steps takes the attempt. */
+static bool needs_names(const struct delivery *delivery)
+{
+	return delivery->job->policy.kind == KIND_WORKFLOW &&
+	       debt_token_has(delivery->run.token, DEBT_TAG_NAMED);
+}
+
 /* The values of a delivery's call. */
 struct values {
 	char token[24], keep[24], handle[HANDLE_SIZE];
@@ -198,7 +223,8 @@ static void values_fill(struct values *values, const struct delivery *delivery)
 	const int64_t keep_s =
 		policy->keep_us / CELL_TIME_SECOND + DAY_S + policy->retries * INT64_C(3600);
 
-	(void)snprintf(values->token, sizeof values->token, "%" PRIu64, delivery->run.token);
+	(void)snprintf(values->token, sizeof values->token, "%s%" PRIu64,
+		       needs_names(delivery) ? RUN_NAMED_PREFIX : "", delivery->run.token);
 	(void)snprintf(values->keep, sizeof values->keep, "%" PRId64, keep_s);
 	values->items[0] =
 		(struct jobs_value){ .name = RUN_VALUE_ID, .text = delivery->run.id };
@@ -456,6 +482,18 @@ static void delivery_end(struct delivery *delivery)
 	free(delivery);
 }
 
+/* An older program has refused the token, if the run is still as the claim has left it. */
+static int refusal_check(struct cell_call *call, void *userdata)
+{
+	struct delivery *delivery = userdata;
+	struct run run;
+
+	delivery->is_refused =
+		job_run_get(call, delivery->job, delivery->run.id, &run) == 0 &&
+		run.state == JOBS_STATE_RUNNING && run.token == delivery->run.token;
+	return 0;
+}
+
 /* Returns the attempt's status. The caller releases *RET_LOCK, also after an error. */
 static int attempt_run(struct cell_call *call, struct delivery *delivery,
 		       struct outcome *outcome, struct cell_lock **ret_lock)
@@ -471,11 +509,6 @@ static int attempt_run(struct cell_call *call, struct delivery *delivery,
 		return err;
 	err = cell_call_apart(call, steps_check, delivery);
 	outcome->pauses = delivery->is_incompatible;
-	if (err)
-		return err;
-	if (job->policy.kind == KIND_WORKFLOW &&
-	    (delivery->is_suspect || delivery->is_in_step))
-		err = cut_adopt(call, delivery->job, &delivery->run);
 	if (err)
 		return err;
 	if (job->policy.kind == KIND_GONE)
@@ -518,8 +551,15 @@ static void delivery_task(struct cell_call *call, void *userdata)
 	outcome.code = attempt_run(call, delivery, &outcome, &lock);
 	why = *cell_error(call);
 	outcome.text = cell_jobs_error_text(&why);
-	if (!outcome.pauses)
+	if (outcome.code == CELL_FAILED_PRECONDITION && outcome.was_sent &&
+	    needs_names(delivery))
+		(void)cell_call_apart(call, refusal_check, delivery);
+	if (delivery->is_refused) {
+		delivery->job->has_older_instance = true;
+		outcome.was_sent = false;
+	} else if (!outcome.pauses) {
 		reachability_note(delivery->job, &outcome);
+	}
 	outcome_store(call, delivery, &outcome);
 	/* A signal may have come just before the attempt read its steps. */
 	if (renames_mend_run(call, delivery->job, delivery->run.id) < 0)

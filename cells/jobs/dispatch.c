@@ -154,6 +154,9 @@ static int start_due(struct cell_call *call, struct job *job, const struct job_p
 				&waiting);
 		if (err)
 			return err;
+		err = cuts_adopt(call, job, waiting.items, waiting.n);
+		if (err)
+			return err;
 		job->oldest_due = waiting.n ? waiting.items->due : RUN_NEVER;
 	}
 	/* Only the cell's own queue has schedules. */

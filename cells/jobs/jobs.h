@@ -63,6 +63,7 @@ struct job {
 	uint64_t method_hash; /* of the last method that it had; 0 = none yet */
 	bool is_renamed;      /* so an instance of another version may lack its method */
 	bool is_partial;      /* as in struct declared_job */
+	bool has_older_instance; /* one has refused a token with DEBT_TAG_NAMED */
 	struct job_policy policy;
 
 	int64_t dispatch_at, sweep_at; /* or RUN_NEVER */
@@ -139,6 +140,7 @@ struct program {
 	struct list node;
 	char name[CELL_NAME_SIZE];
 	char placed[CELL_NAME_SIZE]; /* by Jobs.Place, for the next Register */
+	bool placed_names_steps;
 	struct cell_arena arena;     /* of the next two */
 	struct jobs_stored stored;
 	struct declared declared;  /* of both its versions */
@@ -182,8 +184,8 @@ const char *program_database(const struct program *program);
 /* The name that the rows of PROGRAM's JOB have, in OUT. */
 const char *program_stored_name(const struct program *program, const struct declared_job *job,
 				char out[static JOB_NAME_SIZE]);
-int program_place(struct jobs *all, struct cell_call *call, const char *name,
-		  const char *database);
+int program_place(struct jobs *all, struct cell_call *call,
+		  const struct jobs_placing *placing);
 int program_register(struct jobs *all, struct cell_call *call, const char *name,
 		     const struct ops_schema_report *report);
 int program_match(struct jobs *all, struct cell_call *call,

@@ -365,8 +365,11 @@ static struct cell_bytes body_make(struct cell_call *call, const struct program 
 		if (strcmp(program->stored.databases[i], program->placed) != 0 &&
 		    wanted.n_databases < n_earlier_max)
 			databases[wanted.n_databases++] = program->stored.databases[i];
-	if (*program->placed)
+	wanted.names_steps = program->stored.names_steps;
+	if (*program->placed) {
 		databases[wanted.n_databases++] = program->placed;
+		wanted.names_steps = program->placed_names_steps;
+	}
 	return message_encode(cell_arena(call), &jobs_stored_type, &wanted);
 }
 
@@ -435,6 +438,11 @@ static int next_store(struct jobs *all, struct cell_call *call, const struct pro
 		err = compat_pause_requests(call, all, before, &next->declared);
 	if (err || next->trial)
 		return err;
+	if (!declared_keeps_steps(&before->declared, &next->declared)) {
+		err = cuts_adopt_all(call, all, before->name);
+		if (err)
+			return err;
+	}
 	if (body.len == old.len && memcmp(body.at, old.at, old.len) == 0)
 		return 0;
 	return file_write(all, call, program->name, body);
@@ -484,14 +492,15 @@ static int program_renew(struct jobs *all, struct cell_call *call, struct progra
 	return program_apply(all, call, program);
 }
 
-int program_place(struct jobs *all, struct cell_call *call, const char *name,
-		  const char *database)
+int program_place(struct jobs *all, struct cell_call *call,
+		  const struct jobs_placing *placing)
 {
-	struct program *program = program_get(all, call, name);
+	struct program *program = program_get(all, call, placing->store);
 
 	if (!program)
 		return -ENOMEM;
-	(void)snprintf(program->placed, sizeof program->placed, "%s", database);
+	(void)snprintf(program->placed, sizeof program->placed, "%s", placing->database);
+	program->placed_names_steps = placing->names_steps;
 	return 0;
 }
 

@@ -662,6 +662,9 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 			      ?: cell_jobs_run_dismiss(call, &tables, job->stored, id);
 	if (err == CUT_DISMISSED)
 		return 0;
+	/* A forced cancel ends the run without a claim. */
+	if (!err && job->policy.kind == KIND_WORKFLOW && !has_undo)
+		err = cut_adopt(call, changing->job, id);
 	return err ?: cell_jobs_run_cancel(call, &tables, job->stored, id, has_undo);
 }
 
@@ -747,7 +750,7 @@ static int place(struct cell_call *call, void *self, const struct jobs_placing *
 	if (!table_engine_of_cell(in->database))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "'%.63s' is no database",
 				   in->database);
-	return program_place(self, call, in->store, in->database);
+	return program_place(self, call, in);
 }
 
 /* The reply is encoded before the program's release can change. */

@@ -192,10 +192,13 @@ static int settle(struct cell_call *call, void *userdata)
 			err = ending_complete(call, job, &run, &change->outcome)
 				      ?: cut_settle(call, job, &run, &change->outcome);
 	}
-	if (err || run.state != JOBS_STATE_RUNNING)
+	if (err)
 		return err;
-	change->is_made = true;
-	policy_settle(&job->policy, &run, &change->outcome, cell_time_now());
+	change->is_made = run.state == JOBS_STATE_RUNNING;
+	if (change->is_made)
+		policy_settle(&job->policy, &run, &change->outcome, cell_time_now());
+	if (!cut_mark_settled(job, &run) && !change->is_made)
+		return 0;
 	return cell_table_put(call, tables->runs, &run);
 }
 
@@ -300,6 +303,7 @@ static int retry(struct cell_call *call, void *userdata)
 	const struct change *change = userdata;
 	const struct job *job = change->job;
 	const struct tables tables = job_tables(job);
+	bool starts_anew;
 	struct run run;
 	int err = cell_jobs_run_get(call, &tables, job->stored, change->id, &run);
 
@@ -309,11 +313,12 @@ static int retry(struct cell_call *call, void *userdata)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "run '%s' of %s has not failed; `cell jobs show` shows it",
 				   run.id, job->name);
-	if (run_has_ended(&run)) {
+	starts_anew = run_has_ended(&run);
+	if (starts_anew) {
 		run.is_cancelled = false;
 		run.n_signals = run.n_steps = 0;
 	}
-	if (run_has_ended(&run) && job->policy.kind == KIND_WORKFLOW) {
+	if (starts_anew && job->policy.kind == KIND_WORKFLOW) {
 		if (change->is_forced)
 			err = cut_forgive(call, job, &run);
 		else
@@ -328,6 +333,8 @@ static int retry(struct cell_call *call, void *userdata)
 	}
 	run.attempts = 0;
 	run_move(&run, JOBS_STATE_WAITING, cell_time_now());
+	if (starts_anew)
+		(void)cut_mark_settled(job, &run);
 	return cell_table_put(call, job->queue->tables.runs, &run);
 }
 

@@ -35,6 +35,11 @@
 /* The values of a delivery. They say which run it is, and which attempt. */
 #define RUN_VALUE_ID    "cell-run"
 #define RUN_VALUE_TOKEN "cell-attempt"
+/*
+ * This comes before a token if only a program that names its steps may run the attempt. An
+ * older program reads the token as 0, and refuses the attempt before any step.
+ */
+#define RUN_NAMED_PREFIX "n"
 
 /* The status of a run that has paused before a wait. A retry then lets that wait begin. */
 #define RUN_WOULD_WAIT_AGAIN CELL_ALREADY_EXISTS

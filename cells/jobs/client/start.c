@@ -28,7 +28,8 @@ int cell_jobs_attach(struct cell_call *call, void *)
 	if (err)
 		return err;
 	placing = (struct jobs_placing){ .database = tables.runs->ref->cell,
-					 .store = tables.runs->store };
+					 .store = tables.runs->store,
+					 .names_steps = true };
 	err = jobs_place(cell_to_default(call), &placing);
 	*is_attached = !err;
 	return err;

@@ -128,6 +128,13 @@ int cell_jobs_store(struct cell_call *call, struct step *step)
 
 /* ---- the start ---- */
 
+static uint64_t token_of(struct cell_call *call)
+{
+	const char *text = cell_call_value(call, RUN_VALUE_TOKEN) ?: "";
+
+	return strtoull(text + strspn(text, RUN_NAMED_PREFIX), NULL, 10);
+}
+
 int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t retries)
 {
 	struct attempt *attempt = cell_slot_get(call, &slot);
@@ -146,9 +153,7 @@ int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t r
 			job);
 	on_end(attempt);
 	*attempt = (struct attempt){
-		.run = { .id = jobs_id(call),
-			 .token = strtoull(cell_call_value(call, RUN_VALUE_TOKEN) ?: "", NULL,
-					   10) },
+		.run = { .id = jobs_id(call), .token = token_of(call) },
 		.retries = retries,
 	};
 	err = cell_jobs_open(call, job, &attempt->tables, &attempt->names);

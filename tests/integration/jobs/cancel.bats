@@ -69,6 +69,9 @@ cancel_in() {
 	cell jobs cancel shop/fulfil 'a;b'
 	reaches fulfil cut cancelled
 	[ "$(tally refunded)" = 1 ]
+	# That format does not say which step was cut.
+	until_so 60 health_says "run 'cut' of shop/fulfil: its first step was cut"
+	advice 'cell jobs cancel'
 	until_so 60 is_healthy
 }
 
@@ -176,4 +179,12 @@ cut_twice() {
 	advice 'cell jobs cancel'
 	until_so 60 is_healthy
 	[ "$(cell db count shop/cell_job_steps)" = 0 ]
+}
+
+@test "the tokens of format 7 are read" {
+	cell db put shop/cell_jobs <"$CELL_TOP/tests/formats/jobs-7-tokens.json"
+	for id in named settled untagged; do reaches fulfil $id cancelled; done
+	until_so 60 health_says "run 'untagged' of shop/fulfil: its first step was cut"
+	advice 'cell jobs cancel'
+	until_so 60 is_healthy
 }

@@ -21,6 +21,7 @@ struct world {
 	size_t version;
 	int64_t attempt;
 	bool is_old;   /* the program does not say which step it begins */
+	bool is_mixed; /* each attempt may be in a program of either age */
 	unsigned owed; /* the truth: a bit for each letter */
 };
 
@@ -29,8 +30,7 @@ static struct ledger ledger_of(const struct world *world)
 {
 	return (struct ledger){ .history = { .steps = world->steps,
 					     .n_steps = world->n_steps },
-				.version = world->version % REORDERED + 1,
-				.names_steps = !world->is_old };
+				.version = world->version % REORDERED + 1 };
 }
 
 static int by_key(const void *a, const void *b)
@@ -64,6 +64,13 @@ static const char *next_step(const struct world *world)
 	return NULL;
 }
 
+static uint64_t token_of(const struct world *world)
+{
+	if (world->is_old)
+		return (uint64_t)world->attempt;
+	return debt_token_tagged((uint64_t)world->attempt, DEBT_TAG_NAMED);
+}
+
 /* As cut_settle(). */
 static void settle(struct world *world, bool was_cut)
 {
@@ -79,7 +86,7 @@ static void settle(struct world *world, bool was_cut)
 			world->debts[n++] = debt;
 	}
 	if (was_cut)
-		n += debt_make(&ledger, (uint64_t)world->attempt, &world->debts[n]);
+		n += debt_make(&ledger, token_of(world), &world->debts[n]);
 	world->n_debts = n;
 }
 
@@ -94,7 +101,7 @@ static void attempt(struct world *world, const char *name, enum event event)
 					       .count = 1,
 					       .text = name,
 					       .until = 1,
-					       .input_hash = (uint64_t)world->attempt });
+					       .input_hash = token_of(world) });
 	if (event == PERMANENT || event == SUCCESS)
 		step_put(world, (struct step){ .kind = STEP_CALL,
 					       .name = name,
@@ -113,7 +120,7 @@ static bool is_right(const struct world *world)
 {
 	unsigned named = 0;
 
-	if (world->is_old)
+	if (world->is_old || world->is_mixed)
 		return world->n_debts || !world->owed;
 	for (size_t i = 0; i < world->n_debts; i++)
 		named |= 1U << (*world->debts[i].shape - 'a');
@@ -140,6 +147,10 @@ static size_t walk(const struct world *world, unsigned depth, unsigned n_deploys
 				break;
 			attempt(&next, name, event);
 			n_wrong += walk(&next, depth - 1, n_deploys - is_deploy);
+			if (!next.is_mixed)
+				continue;
+			next.is_old = !next.is_old;
+			n_wrong += walk(&next, depth - 1, n_deploys - is_deploy);
 		}
 	}
 	return n_wrong;
@@ -153,6 +164,15 @@ TEST(owes_exactly_the_cut_steps_without_a_success)
 TEST(misses_no_cut_step_of_an_older_program)
 {
 	ck_assert_uint_eq(walk(&(struct world){ .is_old = true }, DEPTH, 2), 0);
+}
+
+TEST(misses_no_cut_step_in_rebuilds_and_rollbacks)
+{
+	for (int is_old = 0; is_old < 2; is_old++) {
+		const struct world world = { .is_old = is_old, .is_mixed = true };
+
+		ck_assert_uint_eq(walk(&world, DEPTH - 1, 2), 0);
+	}
 }
 
 TEST(owes_nothing_for_a_cut_after_a_step)
@@ -184,6 +204,18 @@ TEST(names_a_done_run_whose_cut_step_has_failed)
 	}
 }
 
+TEST(names_a_done_run_of_an_older_program_whose_cut_step_has_moved_and_failed)
+{
+	struct world world = { .is_old = true };
+
+	attempt(&world, "a", SUCCESS);
+	attempt(&world, "b", CUT);
+	world.version = REORDERED;
+	attempt(&world, "c", SUCCESS);
+	attempt(&world, "b", PERMANENT);
+	ck_assert(is_named_when_done(&world));
+}
+
 TEST(names_a_done_run_of_an_older_program_only_if_its_steps_have_changed)
 {
 	struct world same = { .is_old = true }, renamed;
@@ -198,14 +230,14 @@ TEST(names_a_done_run_of_an_older_program_only_if_its_steps_have_changed)
 	ck_assert(is_named_when_done(&renamed));
 }
 
-TEST(owes_nothing_for_a_cut_before_a_step_that_then_succeeds)
+TEST(owes_nothing_for_a_cut_before_a_step)
 {
 	struct world world = { 0 };
 
 	for (size_t i = 0; i < 2; i++) {
 		world.attempt++;
 		settle(&world, true);
-		attempt(&world, names[i], SUCCESS);
 		ck_assert_uint_eq(world.n_debts, 0);
+		attempt(&world, names[i], SUCCESS);
 	}
 }
