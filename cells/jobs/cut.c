@@ -190,25 +190,40 @@ static int adopt(struct cell_call *call, void *userdata)
 		err = debt_add(call, job, &run, &ledger, begun->input_hash);
 	if (err)
 		return err;
+	/* A restore or a rollback pauses runs in their waits, and those were not cut. */
+	if (!begun && ledger_has_open_wait(&ledger))
+		return 0;
 	return debt_add(call, job, &run, &ledger, run.token);
 }
 
-int cut_adopt(struct cell_call *call, struct job *job, const char *id)
+/* The row of a begun step stops a retry. An older program has none, so a debt does that. */
+static int abandon(struct cell_call *call, void *userdata)
 {
-	job->has_debts = job->needs_count = true;
-	return cell_atomically(call, adopt, &(struct target){ .job = job, .id = id });
+	const struct target *target = userdata;
+	struct ledger ledger;
+	struct step debt;
+	struct run run;
+	int err = job_run_get(call, target->job, target->id, &run);
+
+	if (err)
+		return err;
+	if (run.state != JOBS_STATE_RUNNING)
+		return adopt(call, userdata);
+	err = ledger_read(call, target->job, &run, &ledger);
+	if (err || !debt_make(&ledger, run.token, &debt) || debt_has_name(&debt))
+		return err;
+	return debt_add(call, target->job, &run, &ledger, run.token);
 }
 
-struct adoption {
-	struct job *job;
-	const char *id;
-};
-
-static int adopt_apart(struct cell_call *call, void *userdata)
+int cut_abandon(struct cell_call *call, struct job *job, const char *id)
 {
-	const struct adoption *adoption = userdata;
+	job->has_debts = job->needs_count = true;
+	return cell_atomically(call, abandon, &(struct target){ .job = job, .id = id });
+}
 
-	return cut_adopt(call, adoption->job, adoption->id);
+static int adopt_commit(struct cell_call *call, void *target)
+{
+	return cell_atomically(call, adopt, target);
 }
 
 int cuts_adopt(struct cell_call *call, struct job *job, const struct run *runs, size_t n)
@@ -218,10 +233,12 @@ int cuts_adopt(struct cell_call *call, struct job *job, const struct run *runs, 
 	if (job->policy.kind != KIND_WORKFLOW)
 		return 0;
 	for (size_t i = 0; !err && i < n; i++) {
-		struct adoption adoption = { .job = job, .id = runs[i].id };
+		struct target target = { .job = job, .id = runs[i].id };
 
-		if (debt_is_unchecked(&runs[i]))
-			err = cell_call_apart(call, adopt_apart, &adoption);
+		if (!debt_is_unchecked(&runs[i]))
+			continue;
+		err = cell_call_apart(call, adopt_commit, &target);
+		job->has_debts = job->needs_count = true;
 	}
 	return err;
 }

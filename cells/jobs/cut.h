@@ -21,22 +21,23 @@ struct dropped_steps {
 uint64_t cut_token(const struct job *job, uint64_t random);
 
 /*
- * Store the debt of the run ID, if a cell of an earlier release has ended its last attempt.
- * This must come before its claim or its end. It joins the call's transaction.
+ * Store the debts of those of the N RUNS whose last attempt a cell of an earlier release has
+ * ended. This must come before their claim. It commits apart from CALL.
  */
-int cut_adopt(struct cell_call *call, struct job *job, const char *id);
-
-/* The same for those of the N RUNS that need it, each in a commit of its own. */
 int cuts_adopt(struct cell_call *call, struct job *job, const struct run *runs, size_t n);
 
 /* The same for all runs of PROGRAM, before it loses a step. */
 int cuts_adopt_all(struct cell_call *call, struct jobs *all, const char *program);
 
+/* A forced cancel is about to end the run ID. Store what it may owe, in CALL's transaction.
+ */
+int cut_abandon(struct cell_call *call, struct job *job, const char *id);
+
 /* An attempt of RUN has ended. It joins the call's transaction, and may store RUN. */
 int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
 	       const struct outcome *outcome);
 
-/* Note in RUN that it needs no cut_adopt(). Returns whether that has changed it. */
+/* Note in RUN that it needs no cuts_adopt(). Returns whether that has changed it. */
 bool cut_mark_settled(const struct job *job, struct run *run);
 
 /* Settle the runs that have ended without cut_settle(), and set JOB's `dropped` and

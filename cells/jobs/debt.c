@@ -5,6 +5,21 @@ static bool is_passed(const struct step *step)
 	return step->kind <= STEP_AWAIT;
 }
 
+static bool is_open_wait(const struct ledger *ledger, const struct step *step)
+{
+	if (step->kind == STEP_AWAIT)
+		return step->until;
+	return step->kind == STEP_SLEEP && step->until > ledger->now;
+}
+
+bool ledger_has_open_wait(const struct ledger *ledger)
+{
+	for (size_t i = 0; i < ledger->history.n_steps; i++)
+		if (is_open_wait(ledger, &ledger->history.steps[i]))
+			return true;
+	return false;
+}
+
 static bool unnamed_make(const struct ledger *ledger, struct step *ret_debt)
 {
 	const struct history *history = &ledger->history;
@@ -14,11 +29,12 @@ static bool unnamed_make(const struct ledger *ledger, struct step *ret_debt)
 	for (size_t i = 0; i < history->n_steps; i++) {
 		const struct step *it = &history->steps[i];
 
-		/* A run that undoes its steps, or still waits, begins no step. */
-		if (it->kind == STEP_FAILURE || (it->kind == STEP_AWAIT && it->until) ||
-		    (it->kind == STEP_SLEEP && it->until > ledger->now))
+		/* A run that undoes its steps begins none. */
+		if (it->kind == STEP_FAILURE)
 			return false;
-		if (!is_passed(it))
+		/* One that still waits may begin a step that a deploy has put before the
+		 * wait. */
+		if (!is_passed(it) || is_open_wait(ledger, it))
 			continue;
 		debt.until++;
 		if (!last || it->at >= last->at)

@@ -24,6 +24,8 @@ struct ledger {
 	int64_t now;
 };
 
+bool ledger_has_open_wait(const struct ledger *ledger);
+
 /*
  * The high bits of a workflow's token tell each node what it must know after a cut. They are
  * one of these tags, or else the program's version. In an early 0.1.0 they are random.

@@ -193,9 +193,8 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 			      ?: cell_jobs_run_dismiss(call, &tables, job->stored, id);
 	if (err == CUT_DISMISSED)
 		return 0;
-	/* A forced cancel ends the run without a claim. */
 	if (!err && job->policy.kind == KIND_WORKFLOW && !has_undo)
-		err = cut_adopt(call, changing->job, id);
+		err = cut_abandon(call, changing->job, id);
 	return err ?: cell_jobs_run_cancel(call, &tables, job->stored, id, has_undo);
 }
 

@@ -147,6 +147,14 @@ is_told() {
 	[ "$(field fulfil 1 '"\(.has_dropped_step) \(.steps[-1].kind)"')" = 'false undo' ]
 }
 
+@test "a retry needs --force after a forced cancel in its first step" {
+	begin_in charge
+	cell jobs cancel --force shop/fulfil 1
+	switch open
+	run -1 cell jobs retry shop/fulfil 1
+	[[ $output == *'needs --force'* ]]
+}
+
 # rerun_as VERSION SWITCH: the step "charge" is cut, and then fails
 rerun_as() {
 	begin_in charge

@@ -64,14 +64,14 @@ cancel_in() {
 
 @test "the cancels of format 5 are read, and an odd id stays out of the advice" {
 	cell db put shop/cell_jobs <"$CELL_TOP/tests/formats/jobs-5-late-cancel.json"
-	until_so 60 health_says 'cell jobs cancel shop/fulfil ID'
-	[ "$(field fulfil 'a;b' .ended_us)" = 1700000000000000 ]
-	cell jobs cancel shop/fulfil 'a;b'
 	reaches fulfil cut cancelled
 	[ "$(tally refunded)" = 1 ]
 	# That format does not say which step was cut.
 	until_so 60 health_says "run 'cut' of shop/fulfil: its first step was cut"
 	advice 'cell jobs cancel'
+	until_so 60 health_says 'cell jobs cancel shop/fulfil ID'
+	[ "$(field fulfil 'a;b' .ended_us)" = 1700000000000000 ]
+	cell jobs cancel shop/fulfil 'a;b'
 	until_so 60 is_healthy
 }
 

@@ -13,6 +13,8 @@ setup_file() {
 	SHOP_SOURCE=cancel.c SHOP_EDIT="$patient; s/ charge(/ bill(/" shop_build renamed
 	SHOP_SOURCE=cancel.c SHOP_EDIT="$patient; s/err = charge(call, in)/err = charge(call, \\&(struct order){ 7, \"charge\", \"\" })/" \
 		shop_build other_input
+	SHOP_SOURCE=cancel.c SHOP_EDIT="$patient; s/err = charge(call, in)/err = linger(call) ?: charge(call, in)/" \
+		shop_build slow_start
 }
 teardown_file() { node_stop; }
 
@@ -125,4 +127,15 @@ is_told() { until_so 30 health_says "run '$1' of shop/fulfil: step 'charge' was 
 	cell jobs retry shop/fulfil 2
 	reaches fulfil 2 'done'
 	is_told 2
+}
+
+@test "a crash before the first step leaves no debt, also after a restart of jobs" {
+	shop_run slow_start
+	cell -q retire jobs
+	cut_in_charge 1 patient
+	switch broken
+	cell jobs retry shop/fulfil 1
+	reaches fulfil 1 failed
+	until_so 60 prints 1 cell db count shop/cell_job_steps
+	is_healthy
 }

@@ -184,6 +184,18 @@ TEST(owes_nothing_for_a_cut_after_a_step)
 	ck_assert_uint_eq(world.n_debts, 0);
 }
 
+TEST(owes_a_step_of_an_older_program_that_may_come_before_an_open_wait)
+{
+	struct world world = { .is_old = true };
+
+	step_put(&world, (struct step){ .kind = STEP_AWAIT,
+					.name = "paid",
+					.count = 1,
+					.until = RUN_NEVER });
+	attempt(&world, "x", CUT);
+	ck_assert_uint_eq(world.n_debts, 1);
+}
+
 static bool is_named_when_done(const struct world *world)
 {
 	const struct ledger ledger = ledger_of(world);
