@@ -215,9 +215,8 @@ static int abandon(struct cell_call *call, void *userdata)
 	return debt_add(call, target->job, &run, &ledger, run.token);
 }
 
-int cut_abandon(struct cell_call *call, struct job *job, const char *id)
+int cut_abandon(struct cell_call *call, const struct job *job, const char *id)
 {
-	job->has_debts = job->needs_count = true;
 	return cell_atomically(call, abandon, &(struct target){ .job = job, .id = id });
 }
 

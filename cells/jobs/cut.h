@@ -31,7 +31,7 @@ int cuts_adopt_all(struct cell_call *call, struct jobs *all, const char *program
 
 /* A forced cancel is about to end the run ID. Store what it may owe, in CALL's transaction.
  */
-int cut_abandon(struct cell_call *call, struct job *job, const char *id);
+int cut_abandon(struct cell_call *call, const struct job *job, const char *id);
 
 /* An attempt of RUN has ended. It joins the call's transaction, and may store RUN. */
 int cut_settle(struct cell_call *call, const struct job *job, struct run *run,

@@ -1,4 +1,5 @@
 /* When to dispatch a job. The watch and the timer say so; nothing polls. */
+#include "debt.h"
 #include "jobs.h"
 #include "stand_in.h"
 
@@ -28,6 +29,10 @@ static bool is_counted(const struct job *job, const struct run *run)
 	if (!run || job->policy.kind != KIND_WORKFLOW)
 		return is_stuck(run);
 	if (run_is_cancel_late(run) || run_has_dropped_step(run))
+		return true;
+	/* Its claim or its forced cancel may come with a debt. */
+	if (debt_is_unchecked(run) || (run->state == JOBS_STATE_CANCELLED && run->token &&
+				       !debt_token_has(run->token, DEBT_TAG_NAMED)))
 		return true;
 	if (run_has_ended(run))
 		return job->has_debts || policy_is_given_up(&job->policy, run);

@@ -194,7 +194,7 @@ static int cancel_one(struct cell_call *call, const struct changing *changing, c
 	if (err == CUT_DISMISSED)
 		return 0;
 	if (!err && job->policy.kind == KIND_WORKFLOW && !has_undo)
-		err = cut_abandon(call, changing->job, id);
+		err = cut_abandon(call, job, id);
 	return err ?: cell_jobs_run_cancel(call, &tables, job->stored, id, has_undo);
 }
 
