@@ -24,7 +24,11 @@ int dial_aim(struct dial *dial, const char *host, uint32_t port)
 	wrong = host_rule_parse_any(&dial->server, text);
 	if (wrong)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the host: %s", wrong);
-	dial->word = port == 443 ? cell_arena_strdup(cell_arena(call), host) ?: text : text;
+	dial->word = text;
+	if (port == 443)
+		dial->word = cell_arena_strdup(cell_arena(call), host);
+	if (!dial->word)
+		return no_memory(cell_error_slot(call), "a host");
 	if (rules_access(&dial->rules, &dial->server) != ACCESS_DENIED)
 		return 0;
 	return cell_refuse(
@@ -33,14 +37,19 @@ int dial_aim(struct dial *dial, const char *host, uint32_t port)
 		dial->cell, dial->word);
 }
 
+/* An address of IPv6 has a bracket before it. */
+static const char *bare_name(const struct host_rule *host)
+{
+	return host->name + (host->name[0] == '[');
+}
+
 static int addresses_find(struct cell_call *call, const struct host_rule *host,
 			  struct addresses *ret)
 {
 	if (host->kind != HOST_RULE_ADDRESS)
 		return lookup(cell_within_ms(call, PROXY_MS), host->name, ret);
 	ret->n = 1;
-	(void)snprintf(ret->text[0], ADDRESS_MAX, "%.63s",
-		       text_after(host->name, "[") ?: host->name);
+	(void)snprintf(ret->text[0], ADDRESS_MAX, "%.63s", bare_name(host));
 	return 0;
 }
 
@@ -102,14 +111,18 @@ static int login_make(struct dial *dial, const char **ret_line)
 	if (err || !dial->proxy.user)
 		return err;
 	pair = cell_arena_printf(arena, "%s:%s", dial->proxy.user, password ?: "");
-	size = sodium_base64_ENCODED_LEN(strlen(pair ?: ""), sodium_base64_VARIANT_ORIGINAL);
+	if (!pair)
+		return no_memory(cell_error_slot(dial->call), "a password");
+	size = sodium_base64_ENCODED_LEN(strlen(pair), sodium_base64_VARIANT_ORIGINAL);
 	encoded = cell_arena_alloc(arena, size);
-	if (!pair || !encoded)
+	if (!encoded)
 		return no_memory(cell_error_slot(dial->call), "a password");
 	(void)sodium_bin2base64(encoded, size, (const uint8_t *)pair, strlen(pair),
 				sodium_base64_VARIANT_ORIGINAL);
 	*ret_line = cell_arena_printf(arena, "Proxy-Authorization: Basic %s\r\n", encoded);
-	return *ret_line ? 0 : no_memory(cell_error_slot(dial->call), "a password");
+	if (!*ret_line)
+		return no_memory(cell_error_slot(dial->call), "a password");
+	return 0;
 }
 
 /* The status of the proxy's answer, or 0. The server's first bytes stay in the socket. */
@@ -125,9 +138,12 @@ static unsigned long status_read(struct cell_call *call, int fd)
 			continue;
 		if (n <= 0)
 			return 0;
-		if (++len > strlen("HTTP/1.1 200") &&
-		    memcmp(head + len - 4, "\r\n\r\n", 4) == 0)
-			return starts_with(head, "HTTP/1.") ? strtoul(head + 8, NULL, 10) : 0;
+		if (++len <= strlen("HTTP/1.1 200") ||
+		    memcmp(head + len - 4, "\r\n\r\n", 4) != 0)
+			continue;
+		if (!starts_with(head, "HTTP/1."))
+			return 0;
+		return strtoul(head + 8, NULL, 10);
 	}
 	return 0;
 }
@@ -160,19 +176,22 @@ static int proxy_reach(struct dial *dial, int *ret_fd)
 static int tunnel_make(struct dial *dial, const char *host, int *ret_fd)
 {
 	struct cell_call *call = cell_within_ms(dial->call, PROXY_MS);
-	const char *login, *target, *request;
+	const char *login, *target, *request = NULL;
 	cell_cleanup(fd_close) int fd = -1;
 	unsigned long status = 0;
-	int err = login_make(dial, &login) ?: proxy_reach(dial, &fd);
+	int err = login_make(dial, &login);
 
+	if (!err)
+		err = proxy_reach(dial, &fd);
 	if (err)
 		return err;
 	target = cell_arena_printf(cell_arena(call), strchr(host, ':') ? "[%s]:%u" : "%s:%u",
 				   host, dial->server.port);
-	request = cell_arena_printf(cell_arena(call),
-				    "CONNECT %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", target ?: "",
-				    target ?: "", login);
-	if (!target || !request)
+	if (target)
+		request = cell_arena_printf(cell_arena(call),
+					    "CONNECT %s HTTP/1.1\r\nHost: %s\r\n%s\r\n",
+					    target, target, login);
+	if (!request)
 		return no_memory(cell_error_slot(call), "a request");
 	if (send(fd, request, strlen(request), MSG_NOSIGNAL) == (ssize_t)strlen(request))
 		status = status_read(call, fd);
@@ -214,8 +233,7 @@ int dial_run(struct dial *dial, int *ret_fd)
 	int err;
 
 	if (is_proxied && rules_access(&dial->rules, server) == ACCESS_LISTED)
-		return tunnel_make(dial, text_after(server->name, "[") ?: server->name,
-				   ret_fd);
+		return tunnel_make(dial, bare_name(server), ret_fd);
 	err = addresses_find(dial->call, server, &found);
 	if (err)
 		return err;
@@ -237,5 +255,7 @@ int dial_run(struct dial *dial, int *ret_fd)
 		if (err != CELL_UNAVAILABLE)
 			return err;
 	}
-	return err ?: address_refuse(dial, denied);
+	if (err)
+		return err;
+	return address_refuse(dial, denied);
 }

@@ -8,8 +8,8 @@
 #include <cell/internal/manifest.h>
 
 /*
- * Those that exist in FOLDER, the manifest's, as paths below it in ARENA. `files` may have
- * some of them already. Blocks. Returns 0 or -ENOMEM.
+ * This finds the implied files that exist in FOLDER, the manifest's. Their paths are below
+ * it, and live in ARENA. `files` may have some of them already. Blocks. Returns 0 or -ENOMEM.
  */
 int implied_files_find(const struct cell_manifest *manifest, const char *folder,
 		       struct cell_arena *arena, const char ***ret_names, size_t *ret_n);
