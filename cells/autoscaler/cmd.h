@@ -184,7 +184,10 @@ struct version {
 	struct ops_site site; /* it may have no host */
 	bool has_tables;      /* in its node's own database */
 	bool has_state, has_port;
+	bool lacks_singleton; /* as in its manifest */
 	const char *const *before; /* of [deploy], with a NULL behind it; or NULL */
+	const char *const *uses;   /* the cells under [uses] */
+	size_t n_uses;
 	const char *new_key;       /* of its manifest, which 0.5.0 does not know; or NULL */
 };
 

@@ -4,6 +4,7 @@
 #include "cmd_check.h"
 #include "cmd_exec.h"
 
+#include <cell/internal/text.h>
 #include <signal.h>
 
 struct change change_new(struct command *command, const struct app *app, size_t n)
@@ -357,26 +358,51 @@ static int change_revert(struct command *command, const struct change *change, s
 			    change->name);
 }
 
-/* All of them run first, so that a failure leaves no cell to take back. */
-static int befores_run(struct command *command, const struct change *change)
+static int step_before_run(struct command *command, const struct step *step)
 {
-	for (size_t i = 0; i < change->n_steps; i++) {
-		const struct step *step = &change->steps[i];
-		const struct before before = { .o = &step->o,
-					       .version = &step->version,
-					       .order = &step->order };
-		const int err = before_run(command, &before);
+	const struct before before = { .o = &step->o,
+				       .version = &step->version,
+				       .order = &step->order };
+
+	return before_run(command, &before);
+}
+
+/* Whether the `before` of step I may call a cell that only an earlier step brings. */
+static bool awaits_new_cell(const struct change *change, size_t i)
+{
+	const struct version *version = &change->steps[i].version;
+
+	if (!version->before)
+		return false;
+	for (const struct step *step = change->steps; step < change->steps + i; step++)
+		if (!step->before && strings_have(version->uses, version->n_uses, step->cell))
+			return true;
+	return false;
+}
+
+/*
+ * They run first as far as they can, so that a failure leaves no cell to take back. *RET_N
+ * steps have then had theirs.
+ */
+static int befores_run(struct command *command, const struct change *change, size_t *ret_n)
+{
+	size_t i;
+
+	for (i = 0; i < change->n_steps && !awaits_new_cell(change, i); i++) {
+		const int err = step_before_run(command, &change->steps[i]);
 
 		if (err)
 			return err;
 	}
+	*ret_n = i;
 	return 0;
 }
 
 int change_apply(struct command *command, const struct change *change)
 {
 	const bool is_json = command->is_json;
-	int err = befores_run(command, change);
+	size_t n_early = 0;
+	int err = befores_run(command, change, &n_early);
 
 	if (err)
 		return err;
@@ -392,6 +418,8 @@ int change_apply(struct command *command, const struct change *change)
 		if (change->steps[i].ends && change->changes &&
 		    is_renamed(change, change->steps[i].cell))
 			err = renamed_drain(command, change, change->steps[i].cell);
+		if (!err && i >= n_early)
+			err = step_before_run(command, &change->steps[i]);
 		if (!err)
 			err = step_apply(command, &change->steps[i]);
 		if (!err || change->steps[i].ends)

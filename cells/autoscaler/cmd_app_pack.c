@@ -343,7 +343,7 @@ static uint64_t count_choose(const struct app_env *env, const struct options *o,
 
 	if (own)
 		return strtoull(own->value, NULL, 10);
-	if (version->policy.singleton || version->policy.scaling)
+	if (version->policy.singleton || version->lacks_singleton || version->policy.scaling)
 		return UNSET;
 	if (o->instances != UNSET)
 		return o->instances;

@@ -145,6 +145,13 @@ int check_abort(struct command *command, const struct options *o,
 /* If VERSION listens on a port, say who reaches that. Refuse a pace that it cannot keep. */
 int port_announce(struct command *command, const struct planned *cell);
 
+/* Hold the release ORDER of a TCP service to one instance, unless its owner wants more. */
+int port_limit(struct command *command, const struct planned *cell, struct deploy_order *order);
+
+/* Refuse ORDER if it gives such a service, which an older release has deployed, a second one. */
+int port_check_scale(struct command *command, const struct deploy_deployment *wanted,
+		     const struct deploy_order *order);
+
 /* ---- cmd_check_needs.c ---- */
 
 /* CELL_FAILED_PRECONDITION, with WHY, if this node cannot load VERSION. Blocks. */

@@ -50,16 +50,84 @@ int port_announce(struct command *command, const struct planned *cell)
 			"%s has `network = host`, so each process of its machine reaches its "
 			"port; so do other machines, unless it listens only on 127.0.0.1",
 			manifest->name);
-	if (manifest->port == CELL_PORT_TCP && !manifest->is_singleton)
-		command_note(command,
-			     "each connection to %s goes to any one of its instances; if it "
-			     "keeps data, add `singleton = yes` under [cell]",
-			     manifest->name);
 	if (manifest->port == CELL_PORT_TCP)
 		return 0;
 	if (!manifest->n_prefixes)
 		prefix_announce(command, manifest, "/");
 	for (size_t i = 0; i < manifest->n_prefixes; i++)
 		prefix_announce(command, manifest, manifest->prefixes[i]);
+	return 0;
+}
+
+/* ---- the instances of a TCP service ---- */
+
+#define SPREAD_ADVICE                                                                        \
+	"if its instances keep no data of their own, add `singleton = no` under [cell]"
+
+static bool is_several(uint32_t count, const struct deploy_scaling *scaling)
+{
+	return count > 1 || (scaling && scaling->max > 1);
+}
+
+static int spread_refuse(struct command *command, const char *cell)
+{
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "%s is a TCP service, and several instances could give different "
+			    "answers; " SPREAD_ADVICE ", and deploy it",
+			    cell);
+}
+
+int port_limit(struct command *command, const struct planned *cell,
+	       struct deploy_order *order)
+{
+	const struct deploy_deployment *wanted = cell->wanted;
+	const struct deploy_policy *said = &cell->version->policy;
+	struct deploy_revision *revision = command_alloc(command, sizeof *revision);
+	struct deploy_policy *policy = command_alloc(command, sizeof *policy);
+	const bool had_several = wanted && is_several(wanted->count, wanted->scaling);
+	bool has_several = had_several || is_several(0, said->scaling);
+
+	if (!cell->version->lacks_singleton)
+		return 0;
+	if (order->has_count)
+		has_several = is_several(order->count, said->scaling);
+	if (has_several && !had_several)
+		return spread_refuse(command, order->cell);
+	if (has_several) {
+		warn_always(
+			command,
+			"each connection to %s goes to any one of its instances; if they "
+			"keep data, run `cell scale %s 1`, and add `singleton = yes` under "
+			"[cell]; " SPREAD_ADVICE,
+			order->cell, order->cell);
+		return 0;
+	}
+	/* With this limit, the new instance takes the old one's place. */
+	*policy = *said;
+	policy->singleton = true;
+	policy->node_max = 1;
+	*revision = *order->revision;
+	revision->policy = policy;
+	order->revision = revision;
+	command_note(command, "%s has one instance, also during a rollout; " SPREAD_ADVICE,
+		     order->cell);
+	return 0;
+}
+
+int port_check_scale(struct command *command, const struct deploy_deployment *wanted,
+		     const struct deploy_order *order)
+{
+	struct version version;
+
+	if (!is_several(order->count, order->scaling) ||
+	    is_several(wanted->count, wanted->scaling))
+		return 0;
+	/* A count must not depend on a bundle that this node may be unable to get. */
+	if (version_fetch(command, revision_wanted(wanted), &version) < 0) {
+		command->error = (struct cell_error){ .code = 0 };
+		return 0;
+	}
+	if (version.lacks_singleton)
+		return spread_refuse(command, order->cell);
 	return 0;
 }

@@ -370,7 +370,7 @@ int release_prepare(struct command *command, const struct options *o,
 		err = check_engines(command, o, last, version, &order)
 			      ?: release_check(command, o, last->deployment, &cell);
 	if (!err && order.release)
-		err = port_announce(command, &cell);
+		err = port_announce(command, &cell) ?: port_limit(command, &cell, &order);
 	if (!err && wanted)
 		err = holders_check_stable(command, o, wanted, order.placement);
 	if (err)

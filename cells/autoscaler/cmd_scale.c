@@ -205,6 +205,8 @@ static int scale(struct command *command, const struct options *o)
 	if (!err && wanted && !(o->node && o->node[0]))
 		check_topics_of_scaling(command, wanted, &order);
 	if (!err && wanted)
+		err = port_check_scale(command, wanted, &order);
+	if (!err && wanted)
 		scale_warn(command, &order);
 	err = err ? err : order_submit(command, &order, &result);
 	if (!err && result.scaling)

@@ -145,6 +145,16 @@ static const char *const *before_of(struct command *command,
 	return manifest->n_before ? words : NULL;
 }
 
+static const char *const *uses_of(struct command *command,
+				  const struct cell_manifest *manifest)
+{
+	const char **cells = command_alloc(command, (manifest->n_uses + 1) * sizeof *cells);
+
+	for (size_t i = 0; i < manifest->n_uses; i++)
+		cells[i] = command_text(command, "%s", manifest->uses[i].cell);
+	return cells;
+}
+
 static int version_read(struct command *command, const char *hash, struct version *version)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
@@ -164,6 +174,9 @@ static int version_read(struct command *command, const char *hash, struct versio
 	version->has_state = manifest->state;
 	version->has_port = manifest->port != CELL_PORT_NONE;
 	version->before = before_of(command, manifest);
+	version->uses = uses_of(command, manifest);
+	version->n_uses = manifest->n_uses;
+	version->lacks_singleton = manifest->lacks_singleton;
 	version->new_key = new_key_of(manifest);
 	version->has_tables =
 		has_tables(call, manifest) && !tables_are_replicated(command, &program);

@@ -38,6 +38,7 @@ int socket_folder_open(struct socket_folder *folder, struct cell_error *err)
 		       "%s/connect.sock", path);
 	(void)snprintf(folder->loan_socket, sizeof folder->loan_socket, "%s/loans.sock",
 		       path);
+	(void)stpcpy(stpcpy(folder->core_socket, path), "/core.sock");
 	(void)stpcpy(stpcpy(folder->assist, path), "/assist");
 	(void)stpcpy(stpcpy(folder->assist_cells, path), "/assist/cells");
 	(void)stpcpy(stpcpy(folder->assist_socket, path), "/assist/cells/host.sock");
@@ -53,6 +54,7 @@ void socket_folder_close(struct socket_folder *folder)
 		return;
 	(void)unlink(folder->host_socket);
 	(void)unlink(folder->connect_socket);
+	(void)unlink(folder->core_socket);
 	(void)unlink(folder->loan_socket);
 	(void)unlink(folder->assist_socket);
 	(void)rmdir(folder->assist_cells);

@@ -12,6 +12,7 @@ struct socket_folder {
 	char path[FOLDER_PATH_MAX]; /* "" if there is none */
 	char host_socket[FOLDER_PATH_MAX + sizeof "/host.sock"];
 	char connect_socket[FOLDER_PATH_MAX + sizeof "/connect.sock"];
+	char core_socket[FOLDER_PATH_MAX + sizeof "/core.sock"]; /* only for a command */
 	char loan_socket[FOLDER_PATH_MAX + sizeof "/loans.sock"];
 	/* A second run directory, whose only cell is the host. */
 	char assist[FOLDER_PATH_MAX + sizeof "/assist"];

@@ -5,6 +5,7 @@
 #include "forward.h"
 #include "ops.h"
 #include "services.h"
+#include "launch/launch.h"
 #include "watcher.h"
 
 #include <cell/defaults.h>
@@ -60,19 +61,10 @@ static void on_signal(struct ev_loop *, ev_io *io, int)
 
 static int watch_signals(struct host *host, struct cell_error *err)
 {
-	static const int numbers[] = { SIGCHLD, SIGTERM, SIGINT, SIGHUP,
-				       SIGQUIT, SIGUSR1, SIGUSR2 };
-	sigset_t set;
-	int fd;
+	const int fd = launch_signals_open(err);
 
-	(void)sigemptyset(&set);
-	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
-		(void)sigaddset(&set, numbers[i]);
-	(void)sigprocmask(SIG_BLOCK, &set, NULL);
-	(void)signal(SIGCHLD, SIG_DFL);
-	fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	if (fd < 0)
-		return cell_fail(err, -errno, "waiting for signals: %s", strerror(errno));
+		return fd;
 	ev_io_init(&host->signals, on_signal, fd, EV_READ);
 	runtime_io_start(host->rt, &host->signals);
 	host->rt->reaps_children = true;

@@ -82,6 +82,10 @@ static struct core_peer client_peer(const struct daemon *daemon,
 					   .uid = UINT32_MAX,
 					   .outside = true,
 					   .observer = request->is_observer };
+	if (asker->command)
+		return (struct core_peer){ .cell = asker->command->manifest->name,
+					   .node = daemon->conf.node,
+					   .uid = asker->uid };
 	if (!instance)
 		return (struct core_peer){ .cell = "", .node = daemon->conf.node,
 					   .uid = asker->uid, .outside = true,
@@ -133,6 +137,8 @@ static bool is_namesake(const struct kernel_request *request)
 
 	if (request->as_node[0])
 		return request->as_namesake;
+	if (request->asker->command)
+		return facts_shipped(request->asker->command->manifest->name);
 	return asker && (asker->revision || asker->cell->origin.is_user) &&
 	       facts_shipped(asker->cell->name);
 }

@@ -169,9 +169,16 @@ struct kernel_instance {
 	void *userdata;             /* the daemon's */
 };
 
+/* A command in a cell's sandbox. All its control connections share this. */
+struct kernel_command {
+	struct cell_manifest *manifest;
+	unsigned refs;
+};
+
 /* The sender of requests: a control connection, or a stream. The daemon owns it. */
 struct kernel_asker {
 	struct kernel_instance *instance; /* NULL: outside */
+	struct kernel_command *command;   /* or NULL; only without an instance */
 	uint32_t uid;
 	bool is_owner;  /* an outside process of the node's user or root */
 	bool is_stream; /* it cannot send Closed */

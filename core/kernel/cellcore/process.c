@@ -374,6 +374,30 @@ int process_attach(struct daemon *daemon, int fd, struct kernel_instance *instan
 	return 0;
 }
 
+int process_admit(struct daemon *daemon, int fd, struct kernel_command *command,
+		  struct cell_error *err)
+{
+	struct process *process;
+	/* No user has this uid. So it has no rights if an upgrade drops its command. */
+	const int r = process_new(daemon, fd, NULL, UINT32_MAX, &process, err);
+
+	if (r < 0)
+		return r;
+	command->refs++;
+	process->asker.command = command;
+	process->is_attached = true;
+	process->asker.quota->used[QUOTA_CONNECTIONS]++;
+	return 0;
+}
+
+void command_unref(struct kernel_command *command)
+{
+	if (!command || --command->refs)
+		return;
+	cell_manifest_free(command->manifest);
+	free(command);
+}
+
 void process_drop(struct process *process, const char *reason)
 {
 	struct daemon *daemon = process->daemon;
@@ -413,6 +437,7 @@ void process_free(struct process *process)
 	list_walk(packet, &process->outgoing, struct packet, in_outgoing)
 		packet_free(process, packet);
 	watch_free_all(process);
+	command_unref(process->asker.command);
 	quota_unref(process->asker.quota);
 	list_unlink(&process->in_daemon);
 	free(process);

@@ -65,6 +65,12 @@ int process_new(struct daemon *daemon, int fd, struct kernel_instance *instance,
 int process_attach(struct daemon *daemon, int fd, struct kernel_instance *instance,
 		   struct process **ret, struct cell_error *err);
 
+/* The same for a process of COMMAND, of which it takes a reference. */
+int process_admit(struct daemon *daemon, int fd, struct kernel_command *command,
+		  struct cell_error *err);
+
+void command_unref(struct kernel_command *command);
+
 /* Close it now, and free it after the turn. If it is an instance's asker, that counts as
  * lost. */
 void process_drop(struct process *process, const char *reason);

@@ -21,7 +21,7 @@ static bool serves(const struct cell_manifest *manifest, const struct kernel_req
 	if (request->as_node[0])
 		return manifest && cell_manifest_serves_remote(manifest, request->as_node,
 							       request->as_cell);
-	return asker->instance || asker->is_owner ||
+	return asker->instance || asker->command || asker->is_owner ||
 	       (manifest && cell_manifest_serves_uid(manifest, asker->uid));
 }
 
@@ -253,23 +253,15 @@ static void keepers_grant(struct kernel_request *request,
 								       false));
 }
 
-static int may_connect(struct kernel *kernel, struct kernel_request *request)
+/* The asker has the NAME, MANIFEST and ROLES of a cell here. MANIFEST may be NULL. */
+static int may_connect_cell(struct kernel *kernel, struct kernel_request *request,
+			    const char *name, const struct cell_manifest *manifest,
+			    unsigned roles)
 {
-	const struct kernel_instance *asker = request->asker->instance;
-	const struct cell_manifest *manifest;
-	unsigned roles;
-
-	if (request->as_node[0])
-		return may_connect_as(kernel, request);
-	if (!asker)
-		return may_connect_outside(kernel, request);
-	kernel_look_up(kernel, asker->cell->name);
-	manifest = kernel_instance_manifest(asker);
-	roles = asker->revision ? 0 : kernel_cell_roles(kernel, asker->cell);
 	if (manifest)
 		request->channels = cell_channels_union(
 			cell_manifest_uses(manifest, request->cell_name, false),
-			wildcard_of(kernel, manifest, asker->cell->name, roles));
+			wildcard_of(kernel, manifest, name, roles));
 	/* Every cell may ask the resolver what runs where, and describe itself to it. */
 	if (strcmp(request->cell_name, kernel->conf->resolver) == 0)
 		cell_channels_set(&request->channels, CELL_CHANNEL_APP);
@@ -280,8 +272,26 @@ static int may_connect(struct kernel *kernel, struct kernel_request *request)
 	if (!manifest || cell_channels_is_empty(&request->channels))
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s.cell has no [uses] %s; add \"%s = app\" under [uses]",
-				 asker->cell->name, request->cell_name, request->cell_name);
+				 name, request->cell_name, request->cell_name);
 	return 0;
+}
+
+static int may_connect(struct kernel *kernel, struct kernel_request *request)
+{
+	const struct kernel_command *command = request->asker->command;
+	const struct kernel_instance *asker = request->asker->instance;
+
+	if (request->as_node[0])
+		return may_connect_as(kernel, request);
+	if (command)
+		return may_connect_cell(kernel, request, command->manifest->name,
+					command->manifest, 0);
+	if (!asker)
+		return may_connect_outside(kernel, request);
+	kernel_look_up(kernel, asker->cell->name);
+	return may_connect_cell(kernel, request, asker->cell->name,
+				kernel_instance_manifest(asker),
+				asker->revision ? 0 : kernel_cell_roles(kernel, asker->cell));
 }
 
 int rights_connect(struct kernel *kernel, struct kernel_request *request)

@@ -24,16 +24,12 @@
 
 /* ---- joining -------------------------------------------------------------------------- */
 
-static void welcome_cell(const struct process *process, struct core_welcome *welcome)
+static void welcome_limit(const struct process *process, const struct cell_manifest *manifest,
+			  struct core_welcome *welcome)
 {
-	const struct kernel_instance *instance = process->asker.instance;
-	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
-	struct core_limits *limits;
+	struct core_limits *limits =
+		cell_arena_calloc(&process->daemon->arena, 1, sizeof *limits);
 
-	welcome->cell = instance->cell->name;
-	welcome->instance = instance->id;
-	welcome->uid = instance->uid;
-	limits = cell_arena_calloc(&process->daemon->arena, 1, sizeof *limits);
 	if (!limits || !manifest)
 		return;
 	limits->connections = manifest->connections;
@@ -45,15 +41,24 @@ static void welcome_cell(const struct process *process, struct core_welcome *wel
 
 static void welcome_fill(const struct process *process, struct core_welcome *welcome)
 {
+	const struct kernel_instance *instance = process->asker.instance;
+	const struct kernel_command *command = process->asker.command;
+
 	welcome->version = CONTROL_VERSION;
 	welcome->node = process->daemon->conf.node;
 	welcome->development =
 		process->daemon->conf.is_development || process->daemon->conf.is_test;
 	welcome->resolver = process->daemon->conf.resolver;
-	if (process->asker.instance)
-		welcome_cell(process, welcome);
-	else
-		welcome->uid = process->asker.uid;
+	welcome->uid = process->asker.uid;
+	if (instance) {
+		welcome->cell = instance->cell->name;
+		welcome->instance = instance->id;
+		welcome->uid = instance->uid;
+		welcome_limit(process, kernel_instance_manifest(instance), welcome);
+	} else if (command) {
+		welcome->cell = command->manifest->name;
+		welcome_limit(process, command->manifest, welcome);
+	}
 }
 
 static int order_hello(struct order_call *call)
@@ -69,7 +74,7 @@ static int order_hello(struct order_call *call)
 				 "cellcore speaks version %d of the control protocol, not %u",
 				 CONTROL_VERSION, (unsigned)hello->version);
 	welcome_fill(call->process, welcome);
-	if (call->process->asker.instance) {
+	if (call->process->asker.instance || call->process->asker.command) {
 		call->process->standing = PROCESS_WELCOME;
 		return 0;
 	}
@@ -127,6 +132,8 @@ static int attach(struct process *asker, struct cell_error *err)
 	fd = fcntl(packet->fds[0], F_DUPFD_CLOEXEC, 0);
 	if (fd < 0)
 		return cell_fail(err, -errno, "keeping the socket: %s", strerror(errno));
+	if (asker->asker.command)
+		return process_admit(asker->daemon, fd, asker->asker.command, err);
 	return process_attach(asker->daemon, fd, asker->asker.instance, &attached, err);
 }
 
@@ -134,7 +141,7 @@ static int order_attach(struct order_call *call)
 {
 	int r;
 
-	if (!call->process->asker.instance)
+	if (!call->process->asker.instance && !call->process->asker.command)
 		return cell_fail(call->err, CELL_PERMISSION_DENIED,
 				 "Attach is for cells of this node");
 	r = attach(call->process, call->err);

@@ -4,11 +4,13 @@
 #include "launch.h"
 
 #include <cell/codec.h>
+#include <cell/internal/fd.h>
 #include <cell/internal/program.h>
 #include <cell/internal/text.h>
 #include <errno.h>
 #include <outside.cell.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -85,4 +87,36 @@ int outside_list(struct order_call *call)
 	out->pids = pids;
 	out->paths = texts;
 	return 0;
+}
+
+static int command_admit(struct order_call *call, struct kernel_command *command)
+{
+	const struct outside_command *in = call->in;
+	int ends[2];
+	int r = cell_manifest_read_overridden(&command->manifest, in->manifest,
+					      call->daemon->conf.overrides, call->err);
+
+	if (r == 0)
+		r = sock_pair(ends, SOCK_SEQPACKET, call->err);
+	if (r < 0)
+		return r;
+	r = process_admit(call->daemon, ends[0], command, call->err);
+	if (r == 0)
+		process_reply(call->process, call->frame->call_id, &outside_admitted_type,
+			      call->out, &ends[1], 1);
+	fd_close(&ends[1]);
+	return r;
+}
+
+int outside_admit(struct order_call *call)
+{
+	struct kernel_command *command = calloc(1, sizeof *command);
+	int r;
+
+	if (!command)
+		return cell_fail(call->err, -ENOMEM, "admitting a command");
+	command->refs = 1;
+	r = command_admit(call, command);
+	command_unref(command);
+	return r < 0 ? r : ORDER_LATER;
 }

@@ -20,3 +20,6 @@ void outside_remember(struct daemon *daemon, pid_t pid);
 
 /* The order ListOutside. */
 int outside_list(struct order_call *call);
+
+/* The order AdmitCommand. */
+int outside_admit(struct order_call *call);

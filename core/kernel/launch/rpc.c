@@ -632,6 +632,7 @@ const struct order launch_orders[] = {
 	{ "Status", order_status, ORDER_WELCOME },
 	{ "MoveClock", order_move_clock, ORDER_WELCOME },
 	{ "ListOutside", outside_list, ORDER_OWNER },
+	{ "AdmitCommand", outside_admit, ORDER_OWNER },
 	{ "Upgrade", order_upgrade, ORDER_OWNER },
 	{ .name = NULL },
 };

@@ -76,6 +76,25 @@ print(peer.recv(64))'
 	[[ $output == *'counted 0'* ]]
 }
 
+@test "a command calls the cells under [uses] in its cell's name, and no others" {
+	node_start
+	MANIFEST='[uses]\ncelldb = app macro\ngreeter = ops' http_build migrate "$sources/migrate.c"
+	service_write "$dir/site" server.py 'port = http' '[uses]' 'greeter = ops'
+	cell -q run "$dir/site"
+	cell -q run "$dir/migrate"
+	cell exec migrate -- sh -ec '/cell/migrate greeter; /cell/migrate greeter greeter'
+	[ "$(cell db scan migrate/mark --json | jq .id | xargs)" = '1 2' ]
+	run ! cell exec migrate -- /cell/migrate site
+	[[ $output == *'migrate.cell has no [uses] site'* ]]
+	run -0 cell exec site -- python3 -c 'import os, socket
+for name in (b"greeter", b"migrate"):
+    peer = socket.socket(socket.AF_UNIX)
+    peer.connect(os.environ["CELL_RUNDIR"] + "/connect.sock")
+    peer.sendall(name + b"\n")
+    print(b"has no [uses]" in peer.recv(4096))'
+	[[ $output == *$'False\nTrue' ]]
+}
+
 @test "h2c carries large bodies and trailers" {
 	node_start
 	mkdir "$dir/echo"

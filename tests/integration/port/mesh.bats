@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # An unchanged server, deployed on three servers: see cell-services(7).
-# shellcheck disable=SC2154 # the helpers set $name and $begun
+# shellcheck disable=SC2154,SC2016 # the helpers set $name and $begun; cell-host expands $PORT
 
 load port
 load "$CELL_TOP/tests/lib/mesh"
@@ -71,4 +71,28 @@ load_end() {
 	WAIT=0 load_begin
 	cell restart site --accept slower
 	load_end
+}
+
+@test "a TCP service has one instance, also in a rollout, unless its manifest allows more" {
+	servers_start 2
+	cd "$BATS_TEST_TMPDIR"
+	counter_write() { service_write counter 'counter.py $PORT' 'port = tcp' 'labels = state=cache' "$@" '[deploy]' 'wait = 300ms'; }
+	counter_write
+	run ! cell deploy ./counter --instances 2
+	[[ $output == *'add `singleton = no`'* ]]
+	cell deploy ./counter
+	run ! cell scale counter 2
+	[[ $output == *'add `singleton = no`'* ]]
+	mesh_begin 1 sh -c 'until [ -e stop ]; do cell discover counter --json; sleep 0.05; done >seen 2>/dev/null'
+	VARIABLES=VERSION=2 counter_write
+	cell deploy ./counter
+	touch stop
+	mesh_await "$begun"
+	[ "$(jq -s 'map(.instances | length) | max' seen)" = 1 ]
+	counter_write 'singleton = no'
+	cell deploy ./counter --instances 2
+	# An earlier release has deployed such a manifest with several instances, too.
+	counter_write
+	run -0 cell -q deploy ./counter
+	[[ $output == *'warning: each connection to counter goes to any one'* ]]
 }

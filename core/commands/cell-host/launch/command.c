@@ -1,12 +1,15 @@
 /* The launcher of a command. launch.h lists the packets that it exchanges with exec.c. */
 #include "launch.h"
 
+#include "../../../runtime/libcell/call/callstate.h"
 #include "../../../runtime/libcell/transport/sock.h"
 #include "../../../runtime/machine/launcher.h"
 #include "../child.h"
+#include "rundir.h"
 #include "uses.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/venv.h>
 #include <fcntl.h>
@@ -22,22 +25,39 @@
 #define EXIT_NOT_RUN   126
 #define EXIT_NOT_FOUND 127
 
-static int secrets_receive(int outside, struct cell_error *err)
+struct launcher {
+	struct child child;
+	struct command_rundir rundir;
+	int outside;
+	int control; /* or -1 */
+};
+
+static int secrets_receive(struct launcher *launcher, struct cell_error *err)
 {
-	static char packet[LAUNCH_PACKET_MAX + 1];
+	static char text[LAUNCH_PACKET_MAX + 1];
 
 	for (;;) {
-		const ssize_t len = recv(outside, packet, LAUNCH_PACKET_MAX, 0);
+		struct sock_packet packet;
+		const int r =
+			sock_recv(launcher->outside, text, LAUNCH_PACKET_MAX, &packet, NULL);
 		char *equals;
 
-		if (len <= 0)
+		if (r == SOCK_WAIT) {
+			(void)poll(&(struct pollfd){ .fd = launcher->outside,
+						     .events = POLLIN },
+				   1, -1);
+			continue;
+		}
+		if (r != 0)
 			return cell_fail(err, CELL_UNAVAILABLE, "`cell exec` has ended");
-		packet[len] = '\0';
-		equals = strchr(packet, '=');
-		if (!equals)
+		text[packet.len] = '\0';
+		equals = strchr(text, '=');
+		if (!equals) {
+			launcher->control = packet.n_fds ? packet.fds[0] : -1;
 			return 0;
+		}
 		*equals = '\0';
-		if (setenv(packet, equals + 1, 1) < 0)
+		if (setenv(text, equals + 1, 1) < 0)
 			return no_memory(err, "the environment");
 	}
 }
@@ -80,6 +100,7 @@ __attribute__((noreturn)) static void command_become(char *const *argv)
 	(void)setsid();
 	if (isatty(STDIN_FILENO) && isatty(STDOUT_FILENO))
 		(void)ioctl(STDIN_FILENO, TIOCSCTTY, 0);
+	(void)signal(SIGPIPE, SIG_DFL);
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	venv_execvp(argv);
@@ -87,61 +108,101 @@ __attribute__((noreturn)) static void command_become(char *const *argv)
 	_exit(errno == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN);
 }
 
-static void command_follow(struct child *child, int outside, int signals)
+/* Pass on the signals that `cell exec` sends. Its end kills the command. */
+static void signals_pass(struct cell_call *call, void *userdata)
 {
-	struct pollfd watched[] = { { .fd = signals, .events = POLLIN },
-				    { .fd = outside, .events = POLLIN } };
+	const struct launcher *launcher = userdata;
+	const struct child *child = &launcher->child;
+	ssize_t len = 1;
 
-	while (child_is_running(child)) {
+	cell_idle_begin(call);
+	while (len > 0 && cell_wait_readable(call, launcher->outside) == 0 &&
+	       child_is_running(child)) {
 		uint8_t number = SIGKILL;
 
-		if (poll(watched, 2, -1) < 0)
-			continue;
-		if (watched[0].revents && launch_signal_read(signals) == SIGCHLD)
-			(void)child_reap(child);
-		if (!watched[1].revents || !child_is_running(child))
-			continue;
-		if (recv(outside, &number, 1, 0) <= 0)
-			watched[1].fd = -1;
+		len = recv(launcher->outside, &number, 1, 0);
 		if (kill(-child->pid, number) < 0)
 			child_signal(child, number);
 	}
+	cell_idle_end(call);
 }
 
-static int run(struct child *child, char *const *argv, struct cell_error *err)
+static int command_follow(struct launcher *launcher, struct cell_call *call, int signals)
 {
-	static const char *const ours[] = { "CELL_CONTROL_FD", "CELL_START_CHECK",
-					    LAUNCHER_SECRETS_VARIABLE,
+	int r = cell_spawn_task(call, signals_pass, launcher);
+
+	while (r == 0 && child_is_running(&launcher->child)) {
+		r = cell_wait_readable(call, signals);
+		if (launch_signal_read(signals) == SIGCHLD)
+			(void)child_reap(&launcher->child);
+	}
+	return r;
+}
+
+static int uses_serve(struct launcher *launcher, struct cell_call *call)
+{
+	int r = launch_node_join(call, launcher->control);
+
+	(void)unsetenv(CONTROL_VARIABLE);
+	if (r == 0)
+		r = tcp_uses_carry(call);
+	if (r < 0)
+		return r;
+	r = command_rundir_open(&launcher->rundir, call, launcher->control);
+	/* Some sandboxes have no Unix sockets. There, a call says that it finds no node. */
+	return r == -EPERM || r == -EACCES ? 0 : r;
+}
+
+static int run(struct launcher *launcher, struct cell_call *call, char *const *argv)
+{
+	static const char *const ours[] = { "CELL_START_CHECK", LAUNCHER_SECRETS_VARIABLE,
 					    LAUNCHER_HOSTS_VARIABLE };
-	const int outside = atoi(getenv("CELL_CONTROL_FD") ?: "-1");
+	struct cell_error *err = cell_error_slot(call);
 	const int signals = launch_signals_open(err);
+	const int outside = launcher->outside;
 	int r;
 
 	if (signals < 0)
 		return signals;
+	call->root->rt->wake_mode = WAKE_MODE_SLEEP;
+	call->root->rt->reaps_children = true;
 	for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
 		(void)unsetenv(ours[i]);
 	if (fcntl(outside, F_SETFD, FD_CLOEXEC) < 0 || fcntl(outside, F_SETFL, 0) < 0)
 		return cell_fail(err, -errno, "only `cell exec` runs a command");
-	r = secrets_receive(outside, err) ?: sockets_send(outside, err);
+	r = secrets_receive(launcher, err);
+	if (r == 0 && launcher->control >= 0)
+		r = uses_serve(launcher, call);
+	if (r == 0)
+		r = sockets_send(outside, err);
 	if (r < 0)
 		return r;
-	child->pid = fork();
-	if (child->pid < 0)
+	launcher->child.pid = fork();
+	if (launcher->child.pid < 0)
 		return cell_fail(err, -errno, "starting '%s': %s", argv[0], strerror(errno));
-	if (child->pid == 0)
+	if (launcher->child.pid == 0)
 		command_become(argv);
-	command_follow(child, outside, signals);
-	return 0;
+	return command_follow(launcher, call, signals);
 }
 
 int launch_command(char *const *argv)
 {
-	struct cell_error err = { 0 };
-	struct child child = { 0 };
+	static struct launcher launcher;
+	struct cell_call *call;
+	int r;
 
-	if (run(&child, argv, &err) == 0)
-		return child.status;
-	fprintf(stderr, "cell-host: %s\n", err.text);
-	return W_EXITCODE(EXIT_NOT_RUN, 0);
+	launcher.outside = atoi(getenv(CONTROL_VARIABLE) ?: "-1");
+	/* libcell would take that socket for cellcore's. */
+	(void)unsetenv(CONTROL_VARIABLE);
+	call = cell_open("cell exec");
+	r = cell_error(call)->code;
+	if (r == 0)
+		r = run(&launcher, call, argv);
+	if (r < 0)
+		fprintf(stderr, "cell-host: %s\n", cell_error(call)->text);
+	command_rundir_close(&launcher.rundir, call);
+	cell_close(call);
+	if (r < 0)
+		return W_EXITCODE(EXIT_NOT_RUN, 0);
+	return launcher.child.status;
 }

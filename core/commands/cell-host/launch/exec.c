@@ -4,6 +4,7 @@
  */
 #include "launch.h"
 
+#include "../../../runtime/libcell/call/callstate.h"
 #include "../../../runtime/libcell/transport/sock.h"
 #include "../../../runtime/machine/launcher.h"
 #include "proxy.h"
@@ -21,6 +22,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
+#include <outside.cell.h>
 #include <secret.cell.h>
 
 /* The kernel sends it when our parent dies. */
@@ -33,6 +35,7 @@ struct exec {
 	struct proxy proxy;
 	char *entries[CELL_MANIFEST_LIST_MAX]; /* one for each word of `secret-env` */
 	int link;                              /* to the launcher */
+	int control;                           /* for the launcher; or -1 */
 	int status;
 };
 
@@ -86,14 +89,32 @@ static int copy_check(const struct exec *exec)
 	return 0;
 }
 
+/* An older cellcore gives no socket. Then we carry the `tcp:` lines, as the node's owner. */
+static int control_get(struct exec *exec)
+{
+	const struct cell_manifest *manifest = exec->sandbox.manifest;
+	const struct outside_command command = { .manifest = manifest->path };
+	int err;
+
+	if (!manifest->n_uses)
+		return 0;
+	err = node_ask_descriptor(exec->call, &outside_methods[1], &command,
+				  &(struct outside_admitted){ 0 }, &exec->control);
+	return err == CELL_UNIMPLEMENTED ? 0 : err;
+}
+
 /* ---- the launcher ---- */
 
-static bool text_send(const struct exec *exec, const char *text)
+static bool text_send(const struct exec *exec, const char *text, int fd)
 {
-	while (send(exec->link, text, strlen(text), MSG_NOSIGNAL) < 0)
-		if (errno != EAGAIN || cell_wait_writable(exec->call, exec->link) < 0)
+	const struct iovec part = { .iov_base = (void *)(uintptr_t)text,
+				    .iov_len = strlen(text) };
+	int r;
+
+	while ((r = sock_send(exec->link, &part, 1, &fd, fd >= 0, NULL)) == SOCK_WAIT)
+		if (cell_wait_writable(exec->call, exec->link) < 0)
 			return false;
-	return true;
+	return r == 0;
 }
 
 /* If the launcher does not answer, cell-sandbox has said why, and its status tells of it. */
@@ -104,9 +125,9 @@ static int launcher_meet(struct exec *exec)
 	size_t n = 0, n_uses = 0;
 
 	for (size_t i = 0; i < manifest->n_secret_env; i++)
-		if (!text_send(exec, exec->entries[i]))
+		if (!text_send(exec, exec->entries[i], -1))
 			return 0;
-	if (!text_send(exec, LAUNCH_END))
+	if (!text_send(exec, LAUNCH_END, exec->control))
 		return 0;
 	while (cell_wait_readable(exec->call, exec->link) == 0) {
 		struct sock_packet packet;
@@ -119,7 +140,7 @@ static int launcher_meet(struct exec *exec)
 		fds[n++] = packet.fds[0];
 	}
 	cell_log_init(manifest->name);
-	for (size_t i = 0; i < manifest->n_uses && n_uses < n; i++) {
+	for (size_t i = 0; exec->control < 0 && i < manifest->n_uses && n_uses < n; i++) {
 		const struct tcp_use use = { .cell = manifest->uses[i].cell,
 					     .fd = fds[n_uses] };
 
@@ -179,7 +200,9 @@ static int command_run(struct exec *exec, char *const *argv)
 
 int exec_run(const char *path, char *const *argv)
 {
-	static struct exec exec = { .terminal = { .master = -1, .slave = -1 }, .link = -1 };
+	static struct exec exec = { .terminal = { .master = -1, .slave = -1 },
+				    .link = -1,
+				    .control = -1 };
 	int r, code;
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -190,9 +213,12 @@ int exec_run(const char *path, char *const *argv)
 	if (r == 0)
 		r = copy_check(&exec) ?: secrets_get(&exec);
 	if (r == 0)
+		r = control_get(&exec);
+	if (r == 0)
 		r = command_run(&exec, argv);
 	terminal_finish(&exec.terminal);
 	fd_close(&exec.link);
+	fd_close(&exec.control);
 	sandbox_stop(&exec.sandbox);
 	code = cell_exit(exec.call, r);
 	cell_manifest_free(exec.sandbox.manifest);

@@ -1,11 +1,15 @@
 /* The lists, sockets and signals that a launcher gets from the process that starts it. */
 #include "launch.h"
 
+#include "../../../runtime/libcell/call/callstate.h"
+#include "../../../runtime/libcell/call/client.h"
+#include "../../../runtime/libcell/call/inherited.h"
 #include "../../../runtime/machine/launcher.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -49,6 +53,31 @@ int launch_sockets_take(struct cell_arena *arena, int **ret_fds, size_t *ret_n,
 	*ret_fds = fds;
 	*ret_n = n;
 	return 0;
+}
+
+static int control_name(int fd, struct cell_error *err)
+{
+	char number[16];
+
+	(void)snprintf(number, sizeof number, "%d", fd);
+	if (setenv(CONTROL_VARIABLE, number, 1) < 0)
+		return no_memory(err, "the environment");
+	return 0;
+}
+
+int launch_node_join(struct cell_call *call, int control)
+{
+	struct cell_error *err = cell_error_slot(call);
+	struct connection *joined;
+	int own, r = inherited_attach(control, &own, err);
+
+	if (r == 0)
+		r = control_name(own, err);
+	if (r == 0)
+		r = runtime_control(call->root->rt, call, UINT64_MAX, &joined);
+	if (r < 0)
+		return r;
+	return control_name(control, err);
 }
 
 int launch_signals_open(struct cell_error *err)

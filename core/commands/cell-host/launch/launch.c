@@ -6,8 +6,6 @@
 #include "launch.h"
 
 #include "../../../runtime/libcell/call/callstate.h"
-#include "../../../runtime/libcell/call/client.h"
-#include "../../../runtime/libcell/call/inherited.h"
 #include "../../../runtime/machine/launcher.h"
 #include "../child.h"
 #include "proxy.h"
@@ -17,37 +15,8 @@
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
-
-#define CONTROL_VARIABLE "CELL_CONTROL_FD"
-
-static int control_name(int fd, struct cell_error *err)
-{
-	char number[16];
-
-	(void)snprintf(number, sizeof number, "%d", fd);
-	if (setenv(CONTROL_VARIABLE, number, 1) < 0)
-		return no_memory(err, "the environment");
-	return 0;
-}
-
-/* Join the node by a socket of our own, and leave CONTROL as it is. */
-static int node_join(struct cell_call *call, int control)
-{
-	struct cell_error *err = cell_error_slot(call);
-	struct connection *joined;
-	int own, r = inherited_attach(control, &own, err);
-
-	if (r == 0)
-		r = control_name(own, err);
-	if (r == 0)
-		r = runtime_control(call->root->rt, call, UINT64_MAX, &joined);
-	if (r < 0)
-		return r;
-	return control_name(control, err);
-}
 
 static int secrets_set(struct cell_call *call)
 {
@@ -88,17 +57,6 @@ static int proxy_take(struct cell_call *call, struct proxy *proxy)
 	return proxy_start(proxy, call, fds, n_fds);
 }
 
-static int uses_take(struct cell_call *call)
-{
-	struct tcp_use *uses = NULL;
-	size_t n = 0;
-	int r = tcp_uses_open(cell_arena(call), &uses, &n, cell_error_slot(call));
-
-	for (size_t i = 0; r == 0 && i < n; i++)
-		r = tcp_use_carry(call, uses[i]);
-	return r;
-}
-
 static int child_follow(struct cell_call *call, struct child *child, int signals)
 {
 	while (child_is_running(child)) {
@@ -128,11 +86,11 @@ static int run(struct cell_call *call, struct proxy *proxy, struct child *child,
 	/* Polling a ring would take the program's CPU. */
 	call->root->rt->wake_mode = WAKE_MODE_SLEEP;
 	call->root->rt->reaps_children = true;
-	r = node_join(call, control);
+	r = launch_node_join(call, control);
 	if (r == 0)
 		r = secrets_set(call);
 	if (r == 0)
-		r = uses_take(call);
+		r = tcp_uses_carry(call);
 	if (r == 0)
 		r = proxy_take(call, proxy);
 	if (r == 0)

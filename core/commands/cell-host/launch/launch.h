@@ -18,13 +18,15 @@ int launch_command(char *const *argv);
 int exec_run(const char *path, char *const *argv);
 
 /*
- * A command is no instance, and has no connection to cellcore. Its $CELL_CONTROL_FD leads to
- * exec_run(), with these packets:
- *  1. to the sandbox: VARIABLE=VALUE for each secret, and then LAUNCH_END;
- *  2. from it: each socket of uses.h, each of the proxy, and then LAUNCH_END without one;
+ * A command is no instance. Its $CELL_CONTROL_FD leads to exec_run(), with these packets:
+ *  1. to the sandbox: VARIABLE=VALUE for each secret, and then LAUNCH_END. That carries a
+ *     control socket, if the manifest has [uses] and cellcore knows AdmitCommand;
+ *  2. from it: each socket of uses.h if it got no control socket, then each of the proxy, and
+ *     then LAUNCH_END without one;
  *  3. to it, at any time: one byte, which is a signal for the command.
  */
-#define LAUNCH_END "."
+#define LAUNCH_END       "."
+#define CONTROL_VARIABLE "CELL_CONTROL_FD"
 /* A variable's name, and the longest secret. */
 #define LAUNCH_PACKET_MAX (256 + 65536)
 
@@ -38,6 +40,10 @@ int launch_list_take(const char *variable, struct cell_arena *arena, const char 
 /* The same for the proxy's sockets, which no child inherits from now on. */
 int launch_sockets_take(struct cell_arena *arena, int **ret_fds, size_t *ret_n,
 			struct cell_error *err);
+
+/* Join the node by a socket of our own, and leave CONTROL as it is. */
+struct cell_call;
+int launch_node_join(struct cell_call *call, int control);
 
 /* Block SIGCHLD and the signals that are passed on. Returns a signalfd for them, or -errno.
  */

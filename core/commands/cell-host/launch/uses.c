@@ -83,3 +83,14 @@ int tcp_use_carry(struct cell_call *call, struct tcp_use use)
 	tunnel_adopt(listener, call, use.fd);
 	return 0;
 }
+
+int tcp_uses_carry(struct cell_call *call)
+{
+	struct tcp_use *uses = NULL;
+	size_t n = 0;
+	int r = tcp_uses_open(cell_arena(call), &uses, &n, cell_error_slot(call));
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = tcp_use_carry(call, uses[i]);
+	return r;
+}

@@ -17,3 +17,6 @@ int tcp_uses_open(struct cell_arena *arena, struct tcp_use **ret_uses, size_t *r
 
 /* Carry the connections of USE for as long as CALL, the root call, lasts. 0 or -ENOMEM. */
 int tcp_use_carry(struct cell_call *call, struct tcp_use use);
+
+/* Do both for all lines. */
+int tcp_uses_carry(struct cell_call *call);

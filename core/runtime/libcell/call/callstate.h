@@ -157,6 +157,10 @@ void node_instance(struct runtime *rt, const struct core_instance_event *event);
 int node_ask_stream(struct cell_call *call, const struct cell_method *method,
 		    const void *request, int *ret_fd, uint64_t *ret_connection,
 		    bool *ret_passes_ticket);
+
+/* Ask cellcore for an ANSWER that carries one descriptor. */
+int node_ask_descriptor(struct cell_call *call, const struct cell_method *method,
+			const void *request, void *answer, int *ret_fd);
 /* A client of a cell elsewhere: FD is taken over, or (false) nobody wants it. */
 bool node_carry(struct runtime *rt, const struct core_introduction *in,
 		const struct cell_peer *peer, int fd);

@@ -48,7 +48,7 @@ static int find_locked(struct cell_error *err)
 }
 
 /* A packet is sent whole, so it cannot mix with those of the socket's own runtime. */
-int inherited_attach(int through, int *ret_fd, struct cell_error *err)
+int inherited_hand_over(int through, int far_end, struct cell_error *err)
 {
 	const struct frame frame = { .kind = FRAME_ONE_WAY,
 				     .call_id = 1,
@@ -56,19 +56,29 @@ int inherited_attach(int through, int *ret_fd, struct cell_error *err)
 	struct pollfd room = { .fd = through, .events = POLLOUT };
 	uint8_t header[FRAME_HEADER_SIZE];
 	const struct iovec part = { header, sizeof header };
+	int r;
+
+	frame_encode(&frame, header);
+	do
+		r = sock_send(through, &part, 1, &far_end, 1, err);
+	while (r == SOCK_WAIT && poll(&room, 1, CELL_CONNECT_TIMEOUT_MS) != 0);
+	if (r != 0)
+		return cell_fail(err, CELL_UNAVAILABLE,
+				 "cellcore does not read from this cell");
+	return 0;
+}
+
+int inherited_attach(int through, int *ret_fd, struct cell_error *err)
+{
 	int ends[2], r = sock_pair(ends, SOCK_SEQPACKET, err);
 
 	if (r < 0)
 		return r;
-	frame_encode(&frame, header);
-	do
-		r = sock_send(through, &part, 1, &ends[1], 1, err);
-	while (r == SOCK_WAIT && poll(&room, 1, CELL_CONNECT_TIMEOUT_MS) != 0);
+	r = inherited_hand_over(through, ends[1], err);
 	fd_close(&ends[1]);
-	if (r != 0) {
+	if (r < 0) {
 		fd_close(&ends[0]);
-		return cell_fail(err, CELL_UNAVAILABLE,
-				 "cellcore does not read from this cell");
+		return r;
 	}
 	*ret_fd = ends[0];
 	return 0;

@@ -22,6 +22,9 @@ int inherited_open(int *ret_fd, struct cell_error *err);
 /* One more such socket, by way of the one that is open as THROUGH. */
 int inherited_attach(int through, int *ret_fd, struct cell_error *err);
 
+/* The same for a socket that exists already. The caller still owns FAR_END. */
+int inherited_hand_over(int through, int far_end, struct cell_error *err);
+
 /* CONTROL was made of such a socket. Once it breaks, no thread attaches through it. */
 void inherited_watch(struct connection *control);
 

@@ -147,9 +147,8 @@ bool node_carry(struct runtime *rt, const struct core_introduction *in,
 	return true;
 }
 
-/* Ask cellcore for an ANSWER that carries one descriptor. */
-static int descriptor_ask(struct cell_call *call, const struct cell_method *method,
-			  const void *request, void *answer, int *ret_fd)
+int node_ask_descriptor(struct cell_call *call, const struct cell_method *method,
+			const void *request, void *answer, int *ret_fd)
 {
 	uint64_t deadline_ns = deadline_min(call->deadline_ns, clock_coarse_ns() +
 						CELL_CONNECT_TIMEOUT_MS * UINT64_C(1000000));
@@ -177,8 +176,8 @@ static int descriptor_ask(struct cell_call *call, const struct cell_method *meth
 int cell_bind_port(struct cell_call *call, const struct core_bind_request *request,
 		   int *ret_fd)
 {
-	return descriptor_ask(call, core_method("BindPort"), request,
-			      &(struct common_empty){ 0 }, ret_fd);
+	return node_ask_descriptor(call, core_method("BindPort"), request,
+				   &(struct common_empty){ 0 }, ret_fd);
 }
 
 int node_ask_stream(struct cell_call *call, const struct cell_method *method,
@@ -186,7 +185,7 @@ int node_ask_stream(struct cell_call *call, const struct cell_method *method,
 		    bool *ret_passes_ticket)
 {
 	struct core_connection answer;
-	int r = descriptor_ask(call, method, request, &answer, ret_fd);
+	int r = node_ask_descriptor(call, method, request, &answer, ret_fd);
 
 	if (r < 0)
 		return r;
