@@ -65,6 +65,12 @@ int process_new(struct daemon *daemon, int fd, struct kernel_instance *instance,
 int process_attach(struct daemon *daemon, int fd, struct kernel_instance *instance,
 		   struct process **ret, struct cell_error *err);
 
+/* The same for a process of COMMAND, of which it takes a reference. */
+int process_admit(struct daemon *daemon, int fd, struct kernel_command *command,
+		  struct cell_error *err);
+
+void command_unref(struct kernel_command *command);
+
 /* Close it now, and free it after the turn. If it is an instance's asker, that counts as
  * lost. */
 void process_drop(struct process *process, const char *reason);
@@ -74,7 +80,10 @@ void process_finish(struct daemon *daemon, const struct kernel_instance *instanc
 /* At the end of a turn. */
 void process_free(struct process *process);
 
-/* A one-way order or a question to a cell: METHOD is of core.proto's service Instance. */
+/*
+ * A one-way order or a question to a cell: METHOD is of core.proto's service Instance.
+ * The MESSAGE of Resolve is a struct steering_question.
+ */
 int process_order(struct process *process, enum frame_kind kind, const char *method,
 		  const void *message, const int *fds, size_t n_fds, uint64_t *ret_call_id,
 		  struct cell_error *err);
