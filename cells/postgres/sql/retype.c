@@ -104,11 +104,9 @@ enum retype retype_of(const struct table_column *before, const struct table_colu
 {
 	if (before->repeated != after->repeated)
 		return RETYPE_NEVER;
-	/* The column of a float may be a double already. */
 	if (before->type == TABLE_COLUMN_TYPE_FLOAT &&
 	    after->type == TABLE_COLUMN_TYPE_DOUBLE && !before->encrypted &&
-	    !after->encrypted &&
-	    (!*after->native || strcmp(before->native, after->native) == 0))
+	    !after->encrypted && !*after->native)
 		return RETYPE_ALWAYS;
 	/* Other items are not converted one by one, nor what is sealed. */
 	if (before->repeated || before->encrypted || after->encrypted)

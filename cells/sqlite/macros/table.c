@@ -12,6 +12,7 @@
 #include "indexes.h"
 
 #include <cell/internal/driver/provision.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/nested.h>
 
 #define COPY DDL_OWN "copy"
@@ -160,6 +161,11 @@ static bool is_constant(const struct schema_column *column)
 	       (column->fallback == SCHEMA_FALLBACK_VALUE || column->told->repeated);
 }
 
+static bool changes_json(const struct table_column *before, const struct table_column *after)
+{
+	return nested_lacks(before, after) && !floats_become_doubles(before, after);
+}
+
 static bool needs_copy(const struct table_work *work, const struct migration_step *step)
 {
 	switch (step->kind) {
@@ -170,7 +176,7 @@ static bool needs_copy(const struct table_work *work, const struct migration_ste
 	/* An adopted table keeps its definition, and only has to fit. */
 	case MIGRATION_RETYPE_COLUMN:
 		return !work->to->is_adopted ||
-		       nested_lacks(work->from->columns[step->before].told,
+		       changes_json(work->from->columns[step->before].told,
 				    work->to->columns[step->after].told);
 	case MIGRATION_SET_NULLABLE:
 	case MIGRATION_SET_REQUIRED:

@@ -1,13 +1,16 @@
 #include <cell/internal/table/float_member.h>
 
+#include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/table/nested_json.h>
 #include <float.h>
 #include <jansson.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 double float_as_printed(double real)
 {
@@ -143,4 +146,28 @@ int floats_widen(struct driver_view *stored, const struct schema *after,
 		stored->columns[i].stored = wide;
 	}
 	return 0;
+}
+
+bool floats_become_doubles(const struct table_column *before,
+			   const struct table_column *after)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct table_column wide = *before;
+	struct table_enum_value *entries =
+		arena_copy(&arena, before->values, before->n_values * sizeof *entries);
+
+	if (!entries)
+		return false;
+	/* An entry reads ".side one float". */
+	for (struct table_enum_value *it = entries; it < entries + before->n_values; it++) {
+		const char *kind = strrchr(it->name, ' ');
+
+		if (kind && strcmp(kind, " float") == 0)
+			it->name = cell_arena_printf(&arena, "%.*s double",
+						     (int)(kind - it->name), it->name);
+		if (!it->name)
+			return false;
+	}
+	wide.values = entries;
+	return !nested_lacks(&wide, after);
 }

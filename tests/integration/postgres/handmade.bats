@@ -405,8 +405,9 @@ key='[[postgres::key]] int32_t id;'
 }
 
 @test "the floats of an adopted table become doubles, and keep its numbers" {
-	sql "CREATE TABLE bill (id int PRIMARY KEY, x float8 NOT NULL, xs real[] NOT NULL); INSERT INTO bill VALUES (1, 52.520008123, '{0.5}')"
-	build "$key"' [[postgres::type("double precision")]] float x; size_t n_xs; const float *xs;'
+	sql "CREATE TABLE bill (id int PRIMARY KEY, x real NOT NULL, xs real[] NOT NULL)"
+	build "$key float x; size_t n_xs; const float *xs;"
+	sql "ALTER TABLE bill ALTER x TYPE float8; INSERT INTO bill VALUES (1, 52.520008123, '{0.5}')"
 	run ! cell db get postgres:shop/bill 1
 	[[ $output == *"'x' has a number that a float would round"* ]]
 	build "$key double x; size_t n_xs; const double *xs;"

@@ -35,6 +35,10 @@ int float_read(const struct driver_view *view, size_t i, struct value *value,
 int floats_widen(struct driver_view *stored, const struct schema *after,
 		 struct cell_error *err);
 
+/* Whether the nested AFTER reads the JSON of BEFORE, with a double for each float. */
+bool floats_become_doubles(const struct table_column *before,
+			   const struct table_column *after);
+
 /* Column I of VIEW as its rows have it, also after floats_widen(). */
 static inline const struct table_column *float_column(const struct driver_view *view,
 						      size_t i)
