@@ -86,31 +86,39 @@ bool directory_guard_tap(void *celldb, const struct cell_method *method,
 
 /* 1 if MODE has REF, which is then remembered. */
 static int ask(struct celldb *celldb, struct cell_call *call,
-	       const struct table_table_ref *ref, uint32_t max_age_ms, enum table_mode mode)
+	       const struct table_table_ref *ref, const struct request *request,
+	       enum table_mode mode)
 {
 	struct replica_found found = { 0 };
+	struct request find = { .op = OP_FIND,
+				.peer = REQUEST_OWNER,
+				.max_age_ms = request->max_age_ms,
+				.is_causal = request->is_causal && mode == TABLE_RAFT,
+				.in = ref,
+				.out = &found };
 	int r = modes_has(&celldb->modes, mode, call);
 
-	if (r > 0)
-		r = celldb_serve(celldb, mode, call,
-				 &(struct request){ .op = OP_FIND,
-						    .peer = REQUEST_OWNER,
-						    .max_age_ms = max_age_ms,
-						    .in = ref,
-						    .out = &found });
+	if (r <= 0)
+		return r;
+	r = celldb_serve(celldb, mode, call, &find);
+	/* No watch announces a table that another node has just made. */
+	if (r >= 0 && !found.table && find.is_causal) {
+		find.is_causal = false;
+		r = celldb_serve(celldb, mode, call, &find);
+	}
 	if (r >= 0 && found.table && ref->version)
 		remember(celldb->directory, ref->version, mode, found.table);
 	return r < 0 ? r : found.table != NULL;
 }
 
 static int search(struct celldb *celldb, struct cell_call *call,
-		  const struct table_table_ref *ref, uint32_t max_age_ms,
+		  const struct table_table_ref *ref, const struct request *request,
 		  enum table_mode *ret_mode)
 {
 	const enum table_mode *modes = directory_order;
 
 	for (size_t i = 1; i < TABLE_MODES; i++) {
-		int r = ask(celldb, call, ref, max_age_ms, modes[i]);
+		int r = ask(celldb, call, ref, request, modes[i]);
 
 		if (r > 0)
 			*ret_mode = modes[i];
@@ -126,9 +134,9 @@ static int search(struct celldb *celldb, struct cell_call *call,
 	return 0;
 }
 
-int directory_find_aged(struct celldb *celldb, struct cell_call *call,
-			const struct table_table_ref *ref, uint32_t max_age_ms,
-			enum table_mode *ret_mode)
+int directory_find_for(struct celldb *celldb, struct cell_call *call,
+		       const struct table_table_ref *ref, const struct request *request,
+		       enum table_mode *ret_mode)
 {
 	struct slot *pair = celldb->directory->slots[ref ? ref->version % SLOTS : 0];
 	const struct view *view;
@@ -147,7 +155,7 @@ int directory_find_aged(struct celldb *celldb, struct cell_call *call,
 	if (r < 0)
 		return r;
 	if (!catalog_by_ref(view->catalog, ref))
-		r = search(celldb, call, ref, max_age_ms, ret_mode);
+		r = search(celldb, call, ref, request, ret_mode);
 	else if (ref->version)
 		remember(celldb->directory, ref->version, TABLE_LOCAL, NULL);
 	if (r == 0)

@@ -20,15 +20,16 @@ bool directory_guard_tap(void *celldb, const struct cell_method *method,
 
 /*
  * The mode of REF, which may be NULL. TABLE_LOCAL also if no mode has it: the local database
- * then words the refusal. It may wait, and fail as celldb_serve() does.
+ * then words the refusal. The answer is as fresh as REQUEST needs it. It may wait, and fail as
+ * celldb_serve() does.
  */
-int directory_find_aged(struct celldb *celldb, struct cell_call *call,
-			const struct table_table_ref *ref, uint32_t max_age_ms,
-			enum table_mode *ret_mode);
+int directory_find_for(struct celldb *celldb, struct cell_call *call,
+		       const struct table_table_ref *ref, const struct request *request,
+		       enum table_mode *ret_mode);
 
 /* The same for a request that allows no stale answer. */
 static inline int directory_find(struct celldb *celldb, struct cell_call *call,
 				 const struct table_table_ref *ref, enum table_mode *ret_mode)
 {
-	return directory_find_aged(celldb, call, ref, 0, ret_mode);
+	return directory_find_for(celldb, call, ref, &(struct request){ 0 }, ret_mode);
 }

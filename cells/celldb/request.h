@@ -76,6 +76,8 @@ struct request {
 	struct catalog_peer peer; /* in whose name */
 	uint32_t max_age_ms;      /* a read may show a state so old; 0 = it is linearizable */
 	bool is_causal;           /* see <cell/internal/table/hints.h> */
+	uint64_t came_ns; /* a read shows all before then, by replica_clock_ns(); 0 = now */
+	const char *forwarder;    /* the node that has passed it on, or NULL */
 	const void *in;
 	void *out;         /* zeroed; what it points to afterwards lives in the call */
 	struct sink *sink; /* instead, for a stream */

@@ -2,6 +2,7 @@
 #include "celldb.h"
 #include "directory.h"
 #include "dispatch.h"
+#include "raft/replica.h"
 #include "split/split.h"
 #include "upkeep/upkeep.h"
 
@@ -19,18 +20,22 @@ static int serve_aged(struct celldb *celldb, struct cell_call *call, enum op op,
 	const bool is_causal =
 		is_read && ref &&
 		hint_is_given(call, HINT_CAUSAL, cell_call_peer(call)->cell, ref->name);
-	const struct request request = { .op = op,
-					 .peer = request_peer(call),
-					 .max_age_ms = max_age_ms,
-					 .is_causal = is_causal,
-					 .in = in,
-					 .out = out,
-					 .sink = &sink.sink };
+	const uint64_t came_ns = is_read && ref && !ref->version ? replica_clock_ns() : 0;
+	struct request request = { .op = op,
+				   .peer = request_peer(call),
+				   .max_age_ms = max_age_ms,
+				   .is_causal = is_causal,
+				   .in = in,
+				   .out = out,
+				   .sink = &sink.sink };
 	enum table_mode mode;
-	int r = directory_find_aged(celldb, call, ref, max_age_ms, &mode);
+	int r = directory_find_for(celldb, call, ref, &request, &mode);
 
 	if (r < 0)
 		return r;
+	/* A table without a version is searched each time. That barrier serves the read, too. */
+	if (mode == TABLE_RAFT)
+		request.came_ns = came_ns;
 	return celldb_serve(celldb, mode, call, &request);
 }
 

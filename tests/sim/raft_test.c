@@ -228,7 +228,8 @@ static void request(const struct plan *plan, struct member *member)
 	else if (draw_percent(85))
 		(void)member_read(member);
 	else
-		(void)member_step(member, &(struct raft_event){ .kind = RAFT_ANNOUNCE });
+		(void)member_step(member, &(struct raft_event){ .kind = RAFT_ANNOUNCE,
+								.member = one_of(0, 1, 2) });
 }
 
 static void repair(unsigned percent)
@@ -269,6 +270,7 @@ static void draw_world(void)
 	cluster.disk_ns = one_of(1, 10, 100) * MS;
 	cluster.config.batch_bytes = one_of(1, 24, 1024);
 	cluster.config.batch_ns = one_of(0, 4, 40) * MS;
+	cluster.config.unread_batch_ns = one_of(0, 20, 40) * MS;
 	cluster.config.window_bytes = one_of(16, 128, 4096);
 	cluster.config.window_messages = one_of(1, 4, 64);
 	cluster.config.uncommitted_bytes = one_of(64, 512, 65536);

@@ -6,6 +6,7 @@
 #include "home_name.h"
 #include "replica.h"
 #include "spool.h"
+#include "traffic.h"
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
@@ -130,6 +131,8 @@ struct replica {
 	bool has_lost_burst; /* so the next large transaction has only the smallest bursts */
 	uint64_t n_appends;  /* transactions sent, ever */
 	uint64_t confirmed;  /* the number of the last one that was committed */
+	unsigned n_staged;   /* large commits that are under way */
+	struct traffic traffic;
 
 	/* For each place of a holder: its name, if it last said that it knows pieces. */
 	char upgraded[FOLLOWER_HOLDERS_MAX][FOLLOWER_NODE_SIZE];

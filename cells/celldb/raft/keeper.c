@@ -1,6 +1,6 @@
 /*
  * The upkeep of a copy. It keeps the copy's age low for stale reads, wakes the celldbs of the
- * other holders, and looks for a full disk.
+ * other holders, moves the lead to the writers, and looks for a full disk.
  */
 #include "inside.h"
 
@@ -51,6 +51,26 @@ bool keeper_all_know_pieces(struct replica *replica, struct cell_call *call)
 	return true;
 }
 
+/* A large commit would begin anew at the next leader. */
+static void lead_steer(struct replica *replica, struct cell_call *call)
+{
+	struct follower *follower = &replica->follower;
+	char node[FOLLOWER_NODE_SIZE];
+	const char *favourite;
+
+	if (!follower->name.is_steered || !replica_leads(replica) || replica->n_staged)
+		return;
+	favourite =
+		traffic_judge(&replica->traffic, &follower->place, clock_ms(CLOCK_MONOTONIC));
+	if (!favourite)
+		return;
+	memcpy(node, favourite, sizeof node);
+	if (logs_steer(call, &(struct logs_steering){ .log = follower->log.log, .node = node },
+		       &(struct logs_done){ 0 }) == 0)
+		cell_log(CELL_LOG_INFO, "raft", "lead_to_writers", "database=%s node=%s",
+			 replica->name, node);
+}
+
 void keeper_round(struct follower *follower, struct cell_call *call)
 {
 	struct replica *replica = replica_of_follower(follower);
@@ -63,6 +83,7 @@ void keeper_round(struct follower *follower, struct cell_call *call)
 	holders_wake(replica, call);
 	keys_look(replica);
 	audit_keep(replica, cell_within_ms(call, KEEPER_ROUND_MS));
+	lead_steer(replica, cell_within_ms(call, KEEPER_ROUND_MS));
 }
 
 /* A full copy still takes the commits that fit. A lone one has nobody to lead in its place.

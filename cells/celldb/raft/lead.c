@@ -385,6 +385,7 @@ static int try_lead(struct replica *replica, struct cell_call *call)
 		return r;
 	replica->lead_term = leadership.term;
 	replica->sent = 0;
+	replica->traffic = (struct traffic){ .began_ms = clock_ms(CLOCK_MONOTONIC) };
 	atomic_store(&replica->lead, lead);
 	cell_event_set(&replica->follower.upkeep_due);
 	condition_wake(&replica->news);

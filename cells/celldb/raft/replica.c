@@ -156,7 +156,10 @@ static void names_set(struct replica *replica, const char *name)
 	(void)snprintf(replica->name, sizeof replica->name, "%s", name);
 	strcpy(replica->log_name, replica->name);
 	log->name = replica->log_name;
-	if (strcmp(name, REPLICA_RAFT) != 0)
+	/* The leaders of shards are evened out instead, since they share the load. */
+	if (strcmp(name, REPLICA_RAFT) == 0)
+		log->is_steered = true;
+	else
 		log->copies = REPLICA_SHARD_COPIES;
 	if (!home_of_name(name, home))
 		return;

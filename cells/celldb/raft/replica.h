@@ -114,3 +114,6 @@ int replica_hash_of(struct replica *replica, struct cell_call *call, const char 
 
 /* cell.replica.v1.Replica; SELF is a struct replicas. */
 extern const struct replica_handlers replicas_handlers;
+
+/* The clock for the age of a copy. It also counts while the machine sleeps. */
+uint64_t replica_clock_ns(void);

@@ -28,15 +28,14 @@
 
 /* ---- reads ---- */
 
-/* A clock that also counts while the machine sleeps: a copy ages then, too. */
-static uint64_t age_clock_ns(void)
+uint64_t replica_clock_ns(void)
 {
 	return clock_ns(CLOCK_BOOTTIME);
 }
 
 static int barrier(struct replica *replica, struct cell_call *call)
 {
-	uint64_t began_ns = age_clock_ns(), until_ms;
+	uint64_t began_ns = replica_clock_ns(), until_ms;
 	struct logs_position position;
 	int r = logs_barrier(call, &replica->follower.log, &position);
 
@@ -74,7 +73,7 @@ int route_catch_up(struct replica *replica, struct cell_call *call, uint64_t sin
 		r = barrier(replica, call);
 		replica->has_barrier = false;
 		if (r == REPLICA_ELSEWHERE)
-			replica->lagged_ns = age_clock_ns();
+			replica->lagged_ns = replica_clock_ns();
 		condition_wake(&replica->news);
 	}
 	return r == 0 && !replica->follower.is_following ? REPLICA_ELSEWHERE : r;
@@ -86,7 +85,7 @@ void route_note_relayed(struct replica *replica, const struct request *request, 
 	const struct table_committed *committed = request->out;
 
 	if (request->op != OP_COMMIT || status != 0) {
-		relayed->other_ns = age_clock_ns();
+		relayed->other_ns = replica_clock_ns();
 		return;
 	}
 	/* The copy has the earlier ones. After a restore, their versions would be too high.
@@ -94,7 +93,7 @@ void route_note_relayed(struct replica *replica, const struct request *request, 
 	if (replica->fresh_ns > relayed->version_ns)
 		relayed->version = 0;
 	relayed->version = MAX(relayed->version, committed->version);
-	relayed->version_ns = age_clock_ns();
+	relayed->version_ns = replica_clock_ns();
 }
 
 static bool has_version(struct replica *replica, uint64_t version)
@@ -109,7 +108,7 @@ static bool has_version(struct replica *replica, uint64_t version)
 
 static uint64_t ns_before(uint64_t age_ms)
 {
-	const uint64_t now_ns = age_clock_ns(), age_ns = age_ms * 1000000;
+	const uint64_t now_ns = replica_clock_ns(), age_ns = age_ms * 1000000;
 
 	return now_ns > age_ns ? now_ns - age_ns : 1;
 }
@@ -125,7 +124,7 @@ static uint64_t causal_since_ns(struct replica *replica, struct cell_call *call)
 	       !has_version(replica, relayed.version)) {
 		if (replica->fresh_ns < since_ns || clock_ms(CLOCK_MONOTONIC) >= until_ms ||
 		    condition_wait_ms(&replica->news, call, RELAYED_MS) < 0)
-			return age_clock_ns();
+			return replica_clock_ns();
 	}
 	return since_ns;
 }
@@ -137,6 +136,8 @@ static int read_here(struct replica *replica, struct cell_call *call,
 	cell_cleanup(database_unrefp) struct database *db = NULL;
 	int r = 0;
 
+	if (request->came_ns)
+		since_ns = MIN(since_ns, request->came_ns);
 	if (request->is_causal)
 		since_ns = MIN(since_ns, causal_since_ns(replica, call));
 	if (!replica->copy || replica->fresh_ns < since_ns)
@@ -198,6 +199,9 @@ static int write_here(struct replica *replica, struct cell_call *call,
 		r = keys_await(replica, call);
 	if (r)
 		return r;
+	if (writes_rows(request))
+		traffic_count(&replica->traffic, &replica->follower.place,
+			      request->forwarder ?: replica->follower.self);
 	db = database_ref(replica->copy);
 	r = database_serve(db, call, request);
 	if (r == CELL_UNAVAILABLE && atomic_exchange(&db->pulse->wants_key, false)) {
@@ -213,7 +217,7 @@ static int write_here(struct replica *replica, struct cell_call *call,
 		return atomic_load(&replica->lead) == lead ? r : REPLICA_ELSEWHERE;
 	if (replica->confirmed <= n_appends) {
 		refusal = *cell_error(call);
-		proof = route_catch_up(replica, call, age_clock_ns());
+		proof = route_catch_up(replica, call, replica_clock_ns());
 		if (proof == 0)
 			*cell_error_slot(call) = refusal;
 	}
@@ -436,7 +440,7 @@ int replica_read_own(struct replica *replica, struct cell_call *call,
 int replica_read_copy(struct replica *replica, struct cell_call *call,
 		      const struct request *request, struct database **ret)
 {
-	uint64_t since_ns = age_clock_ns();
+	uint64_t since_ns = replica_clock_ns();
 	int r = replica_serve(replica, call, request);
 	bool is_fresh = replica->fresh_ns >= since_ns && !replica->audit.differs;
 

@@ -35,6 +35,7 @@ static int request_decode(struct cell_call *call, const struct replica_forward *
 			  .is_owner = in->is_owner,
 			  .has_no_grants = in->has_no_grants },
 		.max_age_ms = in->max_age_ms,
+		.forwarder = cell_call_peer(call)->node,
 		.in = message,
 		.out = cell_arena_calloc(cell_arena(call), 1, operations[op].out->size),
 	};

@@ -334,12 +334,16 @@ static int commit(struct database *db, struct cell_call *call, const struct requ
 
 int stage_commit(struct database *db, struct cell_call *call, const struct request *request)
 {
-	const int r = commit(db, call, request);
+	struct replica *replica = replica_of(db);
 	char quoted[200];
+	int r;
 
+	replica->n_staged++;
+	r = commit(db, call, request);
+	replica->n_staged--;
 	if (r == BRANCH_DECLINED)
 		cell_log(CELL_LOG_INFO, "raft", "writers_wait", "database=%s reason=\"%s\"",
-			 replica_of(db)->name,
+			 replica->name,
 			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
 	return r;
 }

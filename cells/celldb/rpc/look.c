@@ -71,7 +71,7 @@ static int look(struct cell_call *call, void *self, const struct reader_look_req
 	struct replica_found found = { 0 };
 	struct celldb *celldb = self;
 	enum table_mode mode;
-	int r = directory_find_aged(celldb, call, in->table, 0, &mode);
+	int r = directory_find(celldb, call, in->table, &mode);
 
 	if (r < 0)
 		return r;

@@ -114,7 +114,7 @@ int outboxes_check_hold(struct celldb *celldb, struct cell_call *call,
 
 	if (!held)
 		return 0;
-	r = directory_find_aged(celldb, call, held, 0, &mode);
+	r = directory_find(celldb, call, held, &mode);
 	if (r < 0 || mode == TABLE_LOCAL)
 		return r;
 	r = peers_list(peers, call, &nodes, &n);

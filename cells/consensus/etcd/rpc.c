@@ -177,6 +177,7 @@ REFUSE_LOGS(append, logs_proposal, logs_position)
 REFUSE_LOGS(barrier, logs_log, logs_position)
 REFUSE_LOGS(release, logs_position, logs_done)
 REFUSE_LOGS(list, logs_list_request, logs_log_list)
+REFUSE_LOGS(steer, logs_steering, logs_done)
 REFUSE_LOGS(drop, logs_log, logs_done)
 
 static const struct logs_handlers logs = {
@@ -184,6 +185,7 @@ static const struct logs_handlers logs = {
 	.locate = on_logs_locate,
 	.find = on_logs_locate,
 	.hand_over = on_logs_drop,
+	.steer = on_logs_steer,
 	.place = on_logs_place,
 	.follow = on_logs_follow,
 	.lead = on_logs_lead,

@@ -11,6 +11,8 @@
 #define BATCH_BYTES     ((size_t)256 << 10)
 /* A member that commits do not need lags by so much: several writes of a fast disk. */
 #define BATCH_MS 4
+/* In a named log, it lags by so much while nobody reads there: a burst of commits. */
+#define UNREAD_BATCH_MS 20
 /* Proposals that no majority has yet. More are refused. */
 #define UNCOMMITTED_BYTES ((size_t)64 << 20)
 /* Applied in one turn. */
@@ -212,6 +214,8 @@ static int open_raft(struct group *group, struct cell_error *err)
 		.heartbeat_ns = all->heartbeat_ms * NS_PER_MS,
 		.election_ns = all->election_ms * NS_PER_MS,
 		.batch_ns = BATCH_MS * NS_PER_MS,
+		.unread_batch_ns =
+			group->number > GROUP_CATALOG ? UNREAD_BATCH_MS * NS_PER_MS : 0,
 		.seed = all->member ^ now_ns,
 		.window_bytes = WINDOW_BYTES,
 		.window_messages = WINDOW_MESSAGES,

@@ -144,6 +144,10 @@ void group_steer(struct group *group, const struct consensus_members *members);
 uint64_t group_successor(const struct group *group);
 /* On the leader: the voter that gets the lead, as it can serve better; 0 = the lead stays. */
 uint64_t group_next_leader(const struct group *group);
+/* On the leader: the voter on NODE, if it would serve as well as any; else 0. */
+uint64_t group_fit_voter(const struct group *group, const char *node);
+/* The owner chooses who leads, so this group's lead is not evened out. */
+void group_note_steered(struct group *group);
 /* Whether the owner on this node has no room for more entries. */
 void group_set_owner_full(struct group *group, bool is_full);
 uint64_t group_applied(const struct group *group);
@@ -170,6 +174,8 @@ int group_read(struct group *group, struct cell_call *call);
  * those two are no majority; group_read() must then ask the others.
  */
 uint64_t group_read_for(struct group *group, uint64_t member, uint64_t term);
+/* A reader waits until MEMBER has all that is committed now. Cannot fail. */
+void group_announce(struct group *group, uint64_t member);
 /* Wait until MEMBERS are the group's. */
 int group_change(struct group *group, struct cell_call *call,
 		 const struct consensus_members *members);

@@ -117,7 +117,7 @@ struct group {
 
 	/* Of a named log: */
 	bool has_home;
-	bool is_placed, is_asleep, is_owner_full;
+	bool is_placed, is_asleep, is_owner_full, is_steered;
 	uint64_t n_beats;
 	uint64_t past[2];      /* COMMIT, up to two election time-outs ago, and up to one */
 	unsigned absent_beats; /* of the owner beside this leader */

@@ -7,6 +7,8 @@
 #include "holder.h"
 #include "inside.h"
 
+#include <string.h>
+
 /* ---- room ---- */
 
 void groups_set_nearly_full(struct groups *groups, bool is_nearly_full)
@@ -138,6 +140,27 @@ uint64_t group_next_leader(const struct group *group)
 	return holder_must_yield(&self, &best) ? best.member : 0;
 }
 
+uint64_t group_fit_voter(const struct group *group, const char *node)
+{
+	struct consensus_members members = group_status(group).members;
+
+	for (size_t i = 0; i < members.n_members; i++) {
+		const struct consensus_member *member = &members.members[i];
+		const struct report *report = fresh_report(group, member->id);
+
+		if (member->votes && strcmp(member->node, node) == 0 &&
+		    fitness_of(group, report) == HOLDER_FIT &&
+		    report->room == CONSENSUS_ROOM_AMPLE)
+			return member->id;
+	}
+	return 0;
+}
+
+void group_note_steered(struct group *group)
+{
+	group->is_steered = true;
+}
+
 int lead_hand_over(struct group *group, uint64_t member)
 {
 	return turn_step(group, &(struct raft_event){ RAFT_TRANSFER, .member = member });
@@ -227,7 +250,7 @@ void lead_even_out(struct groups *groups, bool may_move)
 	list_walk(group, &groups->all, struct group, in_all) {
 		struct holder best;
 
-		if (!group->leads || !group->owner.attend ||
+		if (!group->leads || !group->owner.attend || group->is_steered ||
 		    own_owner(group, &index) == CONSENSUS_OWNER_ABSENT)
 			continue;
 		groups->n_leads++;

@@ -125,9 +125,12 @@ uint64_t group_read_for(struct group *group, uint64_t member, uint64_t term)
 {
 	if (!group->leads || !raft_confirms_read(group->raft, member, term))
 		return 0;
-	/* The reader waits until its member knows of that commit. */
-	(void)turn_step(group, &(struct raft_event){ RAFT_ANNOUNCE, .member = member });
 	return group_status(group).commit;
+}
+
+void group_announce(struct group *group, uint64_t member)
+{
+	(void)turn_step(group, &(struct raft_event){ RAFT_ANNOUNCE, .member = member });
 }
 
 /* ---- members and leaders ---- */

@@ -135,15 +135,31 @@ static bool was_removed(struct raft *raft, const struct consensus_message *messa
 	       !is_up_to_date(raft, message);
 }
 
+/*
+ * A member that gets batches often lacks the last entries, so it cannot win. If its time-out
+ * comes first, those that refuse it do not wait for their own. Several of them must not start
+ * at once, or they would split the votes.
+ */
+static void hasten_election(struct raft *raft)
+{
+	uint64_t at_ns = raft->now_ns;
+
+	if (raft->n_peers > 3)
+		at_ns += random_next(&raft->random) % raft->config.heartbeat_ns;
+	raft->election_at_ns = MIN(raft->election_at_ns, at_ns);
+}
+
 void raft_on_prevote(struct raft *raft, const struct consensus_message *message)
 {
-	bool grants = message->term > raft->hard.term && !raft_has_live_leader(raft) &&
-		      is_fit(raft, message);
+	bool is_open = message->term > raft->hard.term && !raft_has_live_leader(raft);
+	bool grants = is_open && is_fit(raft, message);
 
 	if (was_removed(raft, message)) {
 		raft_tell_removed(raft, message->from);
 		return;
 	}
+	if (is_open && raft->leader && !is_up_to_date(raft, message))
+		hasten_election(raft);
 	raft_send(raft, &(struct consensus_message){
 				.kind = CONSENSUS_MESSAGE_KIND_PREVOTE_REPLY,
 				.to = message->from,

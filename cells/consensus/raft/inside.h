@@ -35,6 +35,7 @@ struct raft_replica {
 	bool is_probe_sent;
 	uint64_t sent_ns; /* when it was last sent the end of the log */
 	bool is_spare;    /* the last commit did without it */
+	bool is_awaited;  /* a reader there waits for entries that it was not sent yet */
 	bool is_quick;    /* it was in the majority that confirmed the last read round */
 	bool is_witness;  /* of the read that raft_confirms_read() judges */
 	bool needs_heartbeat;

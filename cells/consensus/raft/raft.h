@@ -75,6 +75,11 @@ struct raft_config {
 	 * delays a commit by so long if one of that majority stalls. 0 = all get all at once.
 	 */
 	uint64_t batch_ns;
+	/*
+	 * The same, for a member whose readers have not asked for the commit index since its
+	 * last batch. Less than BATCH_NS counts as that.
+	 */
+	uint64_t unread_batch_ns;
 	uint64_t seed; /* of the time-outs */
 	/* Limits of what is in flight to one member. The last entry may exceed the bytes. */
 	size_t window_bytes;
@@ -100,7 +105,7 @@ enum raft_event_kind {
 	RAFT_UNREACHABLE,  /* what was sent to MEMBER may be lost */
 	RAFT_SENT,         /* MEMBER has the snapshot up to INDEX; 0 = it failed */
 	RAFT_INSTALLED,    /* a snapshot replaced state and log here, durably */
-	RAFT_ANNOUNCE      /* tell MEMBER the commit index now, if it lacks it; 0 = all */
+	RAFT_ANNOUNCE      /* tell the commit index: to MEMBER, for a reader; 0 = to all */
 };
 
 /* Names a write for RAFT_WRITTEN. Opaque to the owner. */

@@ -131,9 +131,12 @@ void raft_on_snapshot_sent(struct raft *raft, uint64_t member, uint64_t index)
 
 void raft_announce(struct raft *raft, uint64_t member)
 {
-	raft_each_peer(peer, raft)
+	raft_each_peer(peer, raft) {
 		if (!member || peer->id == member)
 			peer->replica.needs_commit = true;
+		if (peer->id == member && peer->replica.next <= raft->commit)
+			peer->replica.is_awaited = true;
+	}
 }
 
 static void send_next(struct raft *raft, struct raft_peer *peer,
@@ -200,11 +203,18 @@ static void skip_compacted(const struct raft *raft, struct raft_replica *replica
 		replica->next = first;
 }
 
+static uint64_t batch_ns_of(const struct raft *raft, const struct raft_replica *replica)
+{
+	if (replica->is_awaited)
+		return raft->config.batch_ns;
+	return MAX(raft->config.batch_ns, raft->config.unread_batch_ns);
+}
+
 /* Whether its new entries wait for more. If so, a tick is due when they must go. */
 static bool put_off(struct raft *raft, const struct raft_replica *replica)
 {
 	struct raft_leading *leading = &raft->leading;
-	uint64_t at_ns = replica->sent_ns + raft->config.batch_ns;
+	uint64_t at_ns = replica->sent_ns + batch_ns_of(raft, replica);
 
 	if (!replica->is_spare || leading->transfer_to || raft->now_ns >= at_ns ||
 	    replica->next > raft_last(raft))
@@ -224,9 +234,12 @@ void raft_replica_flush(struct raft *raft, struct raft_peer *peer)
 		if (!send_entries(raft, peer))
 			replica->needs_heartbeat = true;
 	}
-	while (has_room(raft, replica) && !put_off(raft, replica) && send_entries(raft, peer))
-		if (replica->next > raft_last(raft))
-			replica->sent_ns = raft->now_ns;
+	while (has_room(raft, replica) && !put_off(raft, replica) && send_entries(raft, peer)) {
+		if (replica->next <= raft_last(raft))
+			continue;
+		replica->sent_ns = raft->now_ns;
+		replica->is_awaited = false;
+	}
 	if (replica->needs_heartbeat)
 		send_next(raft, peer, CONSENSUS_MESSAGE_KIND_HEARTBEAT, NULL, 0);
 	else if (replica->needs_commit &&

@@ -51,6 +51,8 @@ int rpc_open(struct cell_call *call, void *self, const struct logs_name *in,
 		err = look_up(consensus, call, &search, &log);
 	if (err)
 		return err;
+	if (in->is_steered)
+		group_note_steered(log->group);
 	out->log = log->number;
 	/* A member gets a new id with new files. While it has them, a number is one log. */
 	out->incarnation =

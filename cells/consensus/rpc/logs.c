@@ -91,6 +91,23 @@ static int hand_over(struct cell_call *call, void *self, const struct logs_log *
 	return group_transfer(log->group, call, successor);
 }
 
+static int steer(struct cell_call *call, void *self, const struct logs_steering *in,
+		 struct logs_done *)
+{
+	struct named_log *log;
+	uint64_t successor;
+	int err = rpc_find_log(self, call, in->log, false, &log);
+
+	if (err || !group_leads(log->group))
+		return err;
+	successor = group_fit_voter(log->group, in->node);
+	if (!successor)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%.64s is not ready to lead the log '%s'", in->node,
+				   log->listing.name);
+	return group_transfer(log->group, call, successor);
+}
+
 static int report_room(struct cell_call *call, void *self, const struct logs_room *in,
 		       struct logs_outlook *out)
 {
@@ -151,16 +168,18 @@ static int lead_barrier(struct consensus *consensus, struct cell_call *call, con
 	const struct logs_log *request = in;
 	struct group *group = groups_find(consensus->groups, request->log);
 	struct logs_position *position = out;
-	int err;
+	int err = 0;
 
 	*position = (struct logs_position){
 		.log = request->log,
 		.index = group_read_for(group, request->member, request->term),
 	};
-	if (position->index)
-		return 0;
-	err = group_read(group, call);
-	position->index = group_applied(group);
+	if (!position->index) {
+		err = group_read(group, call);
+		position->index = group_applied(group);
+	}
+	if (!err && request->member)
+		group_announce(group, request->member);
 	return err;
 }
 
@@ -227,6 +246,7 @@ const struct logs_handlers rpc_logs_handlers = {
 	.follow = rpc_follow,
 	.lead = lead,
 	.hand_over = hand_over,
+	.steer = steer,
 	.append = append,
 	.barrier = barrier,
 	.release = release,

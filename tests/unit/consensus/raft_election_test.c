@@ -41,6 +41,21 @@ SCENE(a_member_that_lags_cannot_start_a_term)
 	expect_agreement(ONLY(2) | ONLY(3));
 }
 
+SCENE(the_time_out_of_a_member_that_lags_starts_the_election_of_another)
+{
+	begin(3, 3);
+	M(2)->is_patient = false;
+	cluster_split(ONLY(3));
+	propose(1, 1);
+	member_crash(M(1), 0);
+	cluster_split(0);
+	cluster_run(ELECTION_NS);
+	ck_assert_int_eq(M(2)->status.role, RAFT_FOLLOWER);
+	campaign(3);
+	settle();
+	ck_assert(leads(2));
+}
+
 /* etcd: prevote_checkquorum, forget_leader_prevote_checkquorum */
 SCENE(prevotes_are_granted_only_without_a_live_leader)
 {

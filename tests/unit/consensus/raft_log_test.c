@@ -56,6 +56,32 @@ SCENE(a_spare_member_gets_batches_and_steps_in_when_it_is_needed)
 	ck_assert_uint_eq(M(1)->applied, 8);
 }
 
+SCENE(a_spare_member_gets_rare_batches_until_a_reader_waits_there)
+{
+	struct raft_event read = { .kind = RAFT_ANNOUNCE };
+	unsigned spare;
+
+	cluster_init(1, 3, UP_TO(3));
+	cluster.config.batch_ns = 4 * MS;
+	cluster.config.unread_batch_ns = 30 * MS;
+	start();
+	for (int i = 0; i < 5; i++)
+		propose(1, 1);
+	spare = N_SENT(2, APPEND) < N_SENT(3, APPEND) ? 2 : 3;
+	ck_assert_uint_eq(member_last(M(spare)), 2);
+
+	read.member = spare;
+	ck_assert_int_eq(member_step(M(1), &read), 0);
+	settle();
+	ck_assert_uint_eq(M(spare)->applied, 6);
+
+	for (int i = 0; i < 5; i++)
+		propose(1, 1);
+	ck_assert_uint_eq(member_last(M(spare)), 6);
+	cluster_run(20 * MS);
+	ck_assert_uint_eq(M(spare)->applied, 11);
+}
+
 /* etcd: lagging_commit */
 SCENE(one_heartbeat_tells_the_commit_although_replies_were_lost)
 {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Causal reads on a follower: <cell/internal/table/hints.h>.
+# The cost of work on a follower: causal reads (<cell/internal/table/hints.h>), and commits.
 # shellcheck disable=SC2154 # the libraries set them
 
 load "$CELL_TOP/tests/lib/replicas"
@@ -37,4 +37,20 @@ n_barriers() {
 	[[ $(sed 1d got) =~ ^(101)?$ ]]
 	replicas_resume
 	[ "$(mesh_on $follower ./causal <<<'')" = 101 ]
+}
+
+# has_drawn_lead I: it leads, after 300 more commits from there
+has_drawn_lead() {
+	seq 300 | mesh_on "$1" ./causal 2>>errors
+	[ "$(replicas_leader)" = "$1" ]
+}
+
+@test "the lead goes to the node that commits, and no commit fails meanwhile" {
+	replicas_start 3 3
+	replicas_build "$BATS_TEST_DIRNAME/causal.c" causal -I"$CELL_TOP/core/include"
+	mesh_on 1 ./causal <<<0
+	follower=$(($(replicas_leader) % 3 + 1))
+	until_so 90 has_drawn_lead $follower
+	[ ! -s errors ]
+	[ "$(mesh_on $follower ./causal <<<'')" = 300 ]
 }
