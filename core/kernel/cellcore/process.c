@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <steering.cell.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -143,6 +144,7 @@ int process_order(struct process *process, enum frame_kind kind, const char *met
 		  struct cell_error *err)
 {
 	const struct cell_method *order = order_method(method);
+	const struct cell_message_type *type = order->in;
 	struct frame header = { .kind = (uint8_t)kind, .call_id = process->next_call_id++,
 				.code = order->hash };
 
@@ -150,7 +152,9 @@ int process_order(struct process *process, enum frame_kind kind, const char *met
 		header.timeout_ns = CELL_RESOLVE_TIMEOUT_MS * UINT64_C(1000000);
 	if (ret_call_id)
 		*ret_call_id = header.call_id;
-	return process_send(process, &header, order->in, message, fds, n_fds, err);
+	if (type == &core_resolve_request_type)
+		type = &steering_question_type;
+	return process_send(process, &header, type, message, fds, n_fds, err);
 }
 
 /* If the answer cannot be sent, drop the asker, so that it does not wait for ever. */
@@ -370,6 +374,30 @@ int process_attach(struct daemon *daemon, int fd, struct kernel_instance *instan
 	return 0;
 }
 
+int process_admit(struct daemon *daemon, int fd, struct kernel_command *command,
+		  struct cell_error *err)
+{
+	struct process *process;
+	/* No user has this uid. So it has no rights if an upgrade drops its command. */
+	const int r = process_new(daemon, fd, NULL, UINT32_MAX, &process, err);
+
+	if (r < 0)
+		return r;
+	command->refs++;
+	process->asker.command = command;
+	process->is_attached = true;
+	process->asker.quota->used[QUOTA_CONNECTIONS]++;
+	return 0;
+}
+
+void command_unref(struct kernel_command *command)
+{
+	if (!command || --command->refs)
+		return;
+	cell_manifest_free(command->manifest);
+	free(command);
+}
+
 void process_drop(struct process *process, const char *reason)
 {
 	struct daemon *daemon = process->daemon;
@@ -409,6 +437,7 @@ void process_free(struct process *process)
 	list_walk(packet, &process->outgoing, struct packet, in_outgoing)
 		packet_free(process, packet);
 	watch_free_all(process);
+	command_unref(process->asker.command);
 	quota_unref(process->asker.quota);
 	list_unlink(&process->in_daemon);
 	free(process);
