@@ -74,11 +74,30 @@ int generated_check_row(struct committing *c, const struct driver_write *write,
 	return identities_check(c, write, before, after);
 }
 
+/* An INSERT must name each required member, so such a value only holds the place. */
+static bool is_placeholder(const struct value *value)
+{
+	switch (value->kind) {
+	case VALUE_NULL: return true;
+	case VALUE_BOOL: return !value->boolean;
+	case VALUE_INT:
+	case VALUE_UINT: return !value->integer;
+	case VALUE_REAL: return value->real == 0;
+	case VALUE_DECIMAL:
+		for (size_t i = 0; i < value->len; i++)
+			if (value->bytes[i] != '0' && value->bytes[i] != '.')
+				return false;
+		return true;
+	default: return !value->len;
+	}
+}
+
 static bool is_named(const struct driver_write *write, size_t i)
 {
 	const struct driver_view *view = write->view;
 
 	return view->columns[i].is_generated && !view->schema->columns[i].computed &&
+	       !is_placeholder(&write->values[i]) &&
 	       write_has_flag(write->told, WRITE_FLAG_NAMED, 0) &&
 	       !write_has_flag(write->told, WRITE_FLAG_DEFAULT,
 			       view->columns[i].told->number);

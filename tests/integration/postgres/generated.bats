@@ -138,5 +138,5 @@ identity='bigint GENERATED ALWAYS AS IDENTITY'
 		[[ $output == *"PostgreSQL generates '"* ]]
 	done
 	[ "$(rows)" = "1|4|$told|8" ]
-	program 'INSERT INTO bill (id, n) VALUES (2, 1)'
+	program 'INSERT INTO bill (id, n, twice) VALUES (2, 1, 0)'
 }
