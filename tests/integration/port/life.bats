@@ -12,6 +12,13 @@ site_run() {
 	url=$(cell http address)
 }
 
+advice_follow() {
+	run -8 cell health site
+	eval "${output##*if not: }"
+	until_so 30 prints 200 http_code / -H 'Host: shop.test'
+	cell -q health site
+}
+
 @test "the health path is asked with the site's host, also later" {
 	node_start
 	VARIABLES=SITE=shop.test service_write "$dir/site" server.py 'port = http' 'health = /up' 'ready-timeout = 5s'
@@ -21,6 +28,15 @@ site_run() {
 	cell -q health site
 	http_get /sicken
 	until_so 60 eval 'cell health site 2>&1 | grep -q "GET /up with the host shop.test answered 400"'
+	advice_follow
+}
+
+@test "a server that hangs is unhealthy, also without a health path" {
+	node_start
+	site_run
+	run -28 http_get /hang --max-time 0.5
+	until_so 90 eval 'cell health site 2>&1 | grep -q "answers no request"'
+	advice_follow
 }
 
 @test "after an edit, cell run replaces an instance that still starts" {

@@ -4,6 +4,7 @@ import base64
 import hashlib
 import json
 import os
+import signal
 import socket
 import time
 from collections.abc import Iterator
@@ -143,6 +144,8 @@ class Handler(BaseHTTPRequestHandler):
             self.close_connection = True
         elif path == "/dial":
             self.dial(query["host"], int(query["port"]), int(query.get("size", 1)))
+        elif path == "/hang":
+            os.kill(os.getpid(), signal.SIGSTOP)
         elif path == "/exit":
             os._exit(3)
         else:

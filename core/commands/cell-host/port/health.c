@@ -1,11 +1,13 @@
 /* Whether the program is ready, and stays so. */
 #include "port.h"
 
+#include "../../../runtime/libcell/call/callstate.h"
 #include "../host.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -41,14 +43,12 @@ static int status_await(struct upstream *upstream, struct cell_call *call,
 	return r;
 }
 
-static int path_ask(struct port *port, struct cell_call *call)
+static int status_ask(struct port *port, struct cell_call *call, const char *method,
+		      const char *target, unsigned *ret_status)
 {
 	cell_cleanup(buffer_clear) struct buffer headers = { 0 };
-	struct codec_head head = { .method = "GET",
-				   .target = port->health,
-				   .host = port->site };
+	struct codec_head head = { .method = method, .target = target, .host = port->site };
 	struct upstream *upstream;
-	unsigned status;
 	int r = upstream_take(&port->upstreams, call, false, &upstream);
 
 	if (r < 0)
@@ -58,10 +58,20 @@ static int path_ask(struct port *port, struct cell_call *call)
 			port->is_site_https ? "https" : "http");
 	head.headers = port_bytes_of(&headers);
 	r = status_await(upstream, call, &head);
-	status = upstream->codec->reply.status;
+	*ret_status = upstream->codec->reply.status;
 	upstream_give(&port->upstreams, upstream);
 	if (r < 0)
-		return cell_wrap(cell_error_slot(call), r, "GET %s", port->health);
+		return cell_wrap(cell_error_slot(call), r, "%s %s", method, target);
+	return 0;
+}
+
+static int path_ask(struct port *port, struct cell_call *call)
+{
+	unsigned status = 0;
+	const int r = status_ask(port, call, "GET", port->health, &status);
+
+	if (r < 0)
+		return r;
 	if (status >= 400)
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "GET %s with the host %s answered %u", port->health,
@@ -119,23 +129,68 @@ int health_await(struct host *host)
 	}
 }
 
+/*
+ * A request may rightly wait for long. So a program without a health path counts as hung only
+ * if it also ignores a request that changes nothing. Any answer to that will do.
+ */
+static int silence_probe(struct port *port, struct cell_call *call)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct cell_call *briefly;
+	bool is_hung;
+
+	if (port->silence == PORT_ANSWERED)
+		return 0;
+	if (port->silence == PORT_ASKED) {
+		port->silence = PORT_OVERDUE;
+		return 0;
+	}
+	briefly = cell_within_ms(call, ANSWER_WITHIN_MS);
+	is_hung = status_ask(port, briefly, "OPTIONS", "/", &(unsigned){ 0 }) < 0 &&
+		  !cell_call_left_ns(briefly) && port->silence == PORT_OVERDUE;
+	cell_rewind(call, mark);
+	if (is_hung)
+		return cell_refuse(call, CELL_UNAVAILABLE, "the program answers no request");
+	port->silence = PORT_ANSWERED;
+	return 0;
+}
+
+static void illness_tell(struct cell_call *call)
+{
+	const char *cell = call->root->rt->cell;
+	char text[CELL_ERROR_TEXT_MAX + 256];
+
+	(void)snprintf(text, sizeof text,
+		       "%s; if it is deployed, run: cell restart %s; if not: cell retire %s",
+		       cell_error(call)->text, cell, cell);
+	cell_set_health(call, text);
+}
+
 static void watch(struct cell_call *call, void *userdata)
 {
+	struct port *port = userdata;
 	unsigned n_failures = 0;
 
 	cell_idle_begin(call);
 	while (cell_sleep_ms(call, ASK_EVERY_MS) == 0) {
-		if (probe(userdata, call) == 0) {
-			n_failures = 0;
-			cell_set_health(call, NULL);
-		} else if (++n_failures >= FAILURES_MAX) {
-			cell_set_health(call, cell_error(call)->text);
+		const int r = port->health ? probe(port, call) : silence_probe(port, call);
+
+		if (r < 0) {
+			if (++n_failures >= FAILURES_MAX)
+				illness_tell(call);
+			continue;
 		}
+		n_failures = 0;
+		cell_set_health(call, NULL);
+		if (!port->health && port->silence == PORT_ANSWERED)
+			(void)cell_event_wait(call, &port->asked);
 	}
 	cell_idle_end(call);
 }
 
 int health_watch(struct port *port, struct cell_call *call)
 {
-	return port->health ? cell_spawn_task(call, watch, port) : 0;
+	if (port->protocol == CELL_PORT_TCP)
+		return 0;
+	return cell_spawn_task(call, watch, port);
 }

@@ -17,6 +17,7 @@
 enum { PASS_WAIT = 1, PASS_DONE };
 
 struct pass {
+	struct port *port;
 	struct cell_call *call;
 	struct cell_stream *stream;
 	struct codec_head head;
@@ -98,6 +99,10 @@ static int piece_write(struct pass *pass, const struct http_port_piece *piece)
 	if (r < 0 || !piece->is_last)
 		return r;
 	pass->has_request_ended = true;
+	if (!pass->has_reply_begun && pass->port->silence == PORT_ANSWERED) {
+		pass->port->silence = PORT_ASKED;
+		cell_event_set(&pass->port->asked);
+	}
 	r = head_copy_fields(&trailers,
 			     (struct cell_bytes){ .at = piece->trailers,
 						  .len = piece->n_trailers },
@@ -144,6 +149,7 @@ static int reply_send(struct pass *pass)
 		piece.n_headers = buffer_len(&reply->headers);
 		piece.headers = buffer_front(&reply->headers);
 		pass->has_reply_begun = true;
+		pass->port->silence = PORT_ANSWERED;
 		pass->answered_ns = figures_now();
 	}
 	if (piece.is_last) {
@@ -246,7 +252,7 @@ static int on_pass(struct cell_call *call, void *self, struct http_port_piece_so
 {
 	cell_cleanup(buffer_clear) struct buffer headers = { 0 };
 	const struct http_port_piece *first = http_port_piece_recv(in);
-	struct pass pass = { .call = call, .stream = (struct cell_stream *)in };
+	struct pass pass = { .port = self, .call = call, .stream = (struct cell_stream *)in };
 	int r;
 
 	if (!first)

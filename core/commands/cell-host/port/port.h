@@ -12,6 +12,9 @@
 
 struct host;
 
+/* Whether a whole request has come since the program's last reply, and for how long. */
+enum port_silence { PORT_ANSWERED, PORT_ASKED, PORT_OVERDUE };
+
 struct port {
 	enum cell_port protocol; /* CELL_PORT_NONE: the program speaks to the host itself */
 	uint16_t number;
@@ -21,7 +24,9 @@ struct port {
 	struct http_port_mark mark;
 	struct cell_service service; /* has the mark */
 	struct upstreams upstreams;
-	struct list tunnels; /* of tcp.c */
+	enum port_silence silence;
+	struct cell_event asked; /* it is no longer PORT_ANSWERED */
+	struct list tunnels;     /* of tcp.c */
 };
 
 /* ---- port.c ---- */
@@ -50,5 +55,5 @@ int tcp_serve(struct port *port, struct cell_call *call);
 /* Wait until the program takes connections, and its health path answers well. */
 int health_await(struct host *host);
 
-/* Keep asking the health path, if there is one, and tell OPS the result. */
+/* Keep asking the health path, or else a program that is silent. Tell OPS the result. */
 int health_watch(struct port *port, struct cell_call *call);
