@@ -28,6 +28,18 @@ static void prefix_announce(struct command *command, const struct cell_manifest 
 			     manifest->n_guards ? ", except where it has a guard" : "");
 }
 
+/* Only the proxy's namespace has the routing rules that keep these names apart. */
+static void uses_warn(struct command *command, const struct cell_manifest *manifest)
+{
+	for (size_t i = 0; !manifest->has_proxy && i < manifest->n_uses; i++)
+		if (manifest->uses[i].tcp_port)
+			warn_always(
+				command,
+				"%s has `proxy = no`, so %s:$PORT leads to %s itself, unless "
+				"it listens only on 127.0.0.1",
+				manifest->name, manifest->uses[i].cell, manifest->name);
+}
+
 int port_announce(struct command *command, const struct planned *cell)
 {
 	const struct version *version = cell->version;
@@ -50,6 +62,7 @@ int port_announce(struct command *command, const struct planned *cell)
 			"%s has `network = host`, so each process of its machine reaches its "
 			"port; so do other machines, unless it listens only on 127.0.0.1",
 			manifest->name);
+	uses_warn(command, manifest);
 	if (manifest->port == CELL_PORT_TCP)
 		return 0;
 	if (!manifest->n_prefixes)

@@ -49,9 +49,10 @@ instances() { cell discover "$1" --json | jq '.instances | length'; }
 
 @test "a late before that fails takes the database back" {
 	mesh_up 1
+	site_write 'proxy = no'
 	echo 'raise SystemExit(3)' >>site/migrate.py
 	run -1 cell deploy
-	[[ $output == *migrated*'exited with status 3'*'counter has ended'* ]]
+	[[ $output == *'counter:$PORT leads to site itself'*migrated*'exited with status 3'*'counter has ended'* ]]
 }
 
 @test "before runs once, though the leader is lost meanwhile" {
