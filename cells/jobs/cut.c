@@ -190,8 +190,12 @@ static int adopt(struct cell_call *call, void *userdata)
 		err = debt_add(call, job, &run, &ledger, begun->input_hash);
 	if (err)
 		return err;
-	/* A restore or a rollback pauses runs in their waits, and those were not cut. */
-	if (!begun && ledger_has_open_wait(&ledger))
+	/*
+	 * A restore or a rollback pauses runs in their waits, and those were not cut.
+	 * Their error is a lasting one, unlike that of a crash.
+	 */
+	if (!begun && ledger_has_open_wait(&ledger) &&
+	    !cell_jobs_is_transient(cell_status_from_wire(run.status)))
 		return 0;
 	return debt_add(call, job, &run, &ledger, run.token);
 }

@@ -12,6 +12,7 @@ ask_first="$ask; s/err = charge(call, in)/err = ask(call) ?: charge(call, in)/"
 patient='s/retries = 1/retries = 3, backoff = "1h"/'
 raft='s/db::table/&(replicate = "raft")/'
 rename='s/ charge(/ bill(/'
+rest='jobs_await(call, "rest", NULL, NULL)'
 
 released_build() {
 	local -x PATH=$RELEASED/bin:$PATH CELL_BUILD=$RELEASED
@@ -25,6 +26,8 @@ released_build() {
 	SHOP_EDIT="$ask; s/err = charge(call, in)/err = charge(call, in) ?: ask(call)/" shop_build asks_later
 	SHOP_EDIT=$patient shop_build patient
 	SHOP_EDIT="$patient; $rename" shop_build renamed
+	SHOP_EDIT="$patient; s/err = charge(call, in)/err = $rest ?: charge(call, in)/" shop_build rests_first
+	SHOP_EDIT="$patient; s/err = charge(call, in)/& ?: $rest/" shop_build rests_later
 	SHOP_EDIT=$raft shop_build raft
 	SHOP_EDIT="$raft; $rename" shop_build raft_renamed
 	node_stop
@@ -236,23 +239,43 @@ is_named() { until_so 30 health_says "run '1' of shop/fulfil: ${1:-}"; }
 
 # ---- The cell jobs is of that release, too ----
 
-# cut_and_upgrade: a crash cuts the step "charge" before the upgrade, and the retry is far off
-cut_and_upgrade() {
+released_node_start() {
 	node_stop
 	work=$BATS_TEST_TMPDIR
 	programs_install 1 "$RELEASED"
 	cellcore() { exec "$work/1.usr/bin/cellcore" "$@"; }
 	PATH=$RELEASED/bin:$PATH node_start
-	shop_run patient
-	start fulfil 1 charge
+}
+
+# crash_and_upgrade VERSION: a crash cuts "charge" before the upgrade, and the retry is far off
+crash_and_upgrade() {
 	until_so 60 prints 1 tally begun
 	kill -9 "$(node_pids shop)"
 	reaches fulfil 1 waiting
-	shop_run patient
+	shop_run "$1"
 	switch open
 	switch broken
 	programs_install 1 "$CELL_BUILD"
 	cell -q retire jobs
+}
+
+cut_and_upgrade() {
+	released_node_start
+	shop_run patient
+	start fulfil 1 charge
+	crash_and_upgrade patient
+}
+
+@test "a crash from before the upgrade is in health when a deploy put its step before a wait" {
+	released_node_start
+	shop_run rests_first
+	start fulfil 1 charge
+	until_so 60 prints rest field fulfil 1 '.steps[0].name'
+	shop_run rests_later
+	cell jobs signal shop/fulfil 1 other
+	crash_and_upgrade rests_later
+	cell jobs cancel shop/fulfil 1
+	is_named
 }
 
 @test "a crash from before the upgrade is in health after a cancel" {
