@@ -12,6 +12,13 @@ site_run() {
 	url=$(cell http address)
 }
 
+advice_follow() {
+	run -8 cell health site
+	eval "${output##*if not: }"
+	until_so 30 prints 200 http_code / -H 'Host: shop.test'
+	cell -q health site
+}
+
 @test "the health path is asked with the site's host, also later" {
 	node_start
 	VARIABLES=SITE=shop.test service_write "$dir/site" server.py 'port = http' 'health = /up' 'ready-timeout = 5s'
@@ -21,6 +28,15 @@ site_run() {
 	cell -q health site
 	http_get /sicken
 	until_so 60 eval 'cell health site 2>&1 | grep -q "GET /up with the host shop.test answered 400"'
+	advice_follow
+}
+
+@test "a server that hangs is unhealthy, also without a health path" {
+	node_start
+	site_run
+	run -28 http_get /hang --max-time 0.5
+	until_so 90 eval 'cell health site 2>&1 | grep -q "answers no request"'
+	advice_follow
 }
 
 @test "after an edit, cell run replaces an instance that still starts" {
@@ -74,6 +90,25 @@ peer = socket.create_connection(("counter", 7000))
 peer.shutdown(socket.SHUT_WR)
 print(peer.recv(64))'
 	[[ $output == *'counted 0'* ]]
+}
+
+@test "a command calls the cells under [uses] in its cell's name, and no others" {
+	node_start
+	MANIFEST='[uses]\ncelldb = app macro\ngreeter = ops' http_build migrate "$sources/migrate.c"
+	service_write "$dir/site" server.py 'port = http' '[uses]' 'greeter = ops'
+	cell -q run "$dir/site"
+	cell -q run "$dir/migrate"
+	cell exec migrate -- sh -ec '/cell/migrate greeter; /cell/migrate greeter greeter'
+	[ "$(cell db scan migrate/mark --json | jq .id | xargs)" = '1 2' ]
+	run ! cell exec migrate -- /cell/migrate site
+	[[ $output == *'migrate.cell has no [uses] site'* ]]
+	run -0 cell exec site -- python3 -c 'import os, socket
+for name in (b"greeter", b"migrate"):
+    peer = socket.socket(socket.AF_UNIX)
+    peer.connect(os.environ["CELL_RUNDIR"] + "/connect.sock")
+    peer.sendall(name + b"\n")
+    print(b"has no [uses]" in peer.recv(4096))'
+	[[ $output == *$'False\nTrue' ]]
 }
 
 @test "h2c carries large bodies and trailers" {
