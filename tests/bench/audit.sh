@@ -21,6 +21,7 @@ PATH=$CELL_BUILD/bin:$PATH
 . "$CELL_TOP/tests/bench/consensus_peers.bash"
 BATS_TEST_NUMBER=0 CALLS=${CALLS:-100000}
 
+load "$CELL_TOP/tests/bench/servers"
 load "$CELL_TOP/tests/integration/audit/vault"
 compile_setup
 flags+=" -O2"
@@ -40,10 +41,25 @@ rate() {
 	echo $((CALLS * 10 ** 6 / (replied - began))) $((CALLS * 10 ** 6 / (${EPOCHREALTIME/./} - began)))
 }
 
+mapfile -t all < <(family "$core")
+cpu_by_cell() { for pid in "${all[@]}"; do echo "$(<"/proc/$pid/comm") $1$(cpu_ns "$pid")"; done; }
+
+# measure METHOD FIRST: the two rates; then the CPU time of a call, in all and in three cells
+measure() {
+	local before rates
+	before=$(cpu_by_cell -)
+	rates=$(rate "$@")
+	{ echo "$before"; cpu_by_cell +; } | awk -v rates="$rates" -v n="$CALLS" '
+		{ us[$1] += $2 / n / 1000; sum += $2 / n / 1000 }
+		END { printf "%s %.1f us (vault %.1f, celldb %.1f, audit %.1f)\n",
+			rates, sum, us["vault"], us["celldb"], us["audit"] }'
+}
+
 for ((round = 1; round <= ${ROUNDS:-3}; round++)); do
-	read -r _ plain < <(rate RentQuietly $((2 * round * CALLS)))
-	read -r replies audited < <(rate Rent $(((2 * round + 1) * CALLS)))
+	read -r _ plain plain_cpu < <(measure RentQuietly $((2 * round * CALLS)))
+	read -r replies audited audited_cpu < <(measure Rent $(((2 * round + 1) * CALLS)))
 	printf 'plain %d/s  audited %d/s (%d %%)  its replies alone %d/s\n' \
 		"$plain" "$audited" $((100 * audited / plain)) "$replies"
+	echo "  CPU time: plain $plain_cpu, audited $audited_cpu"
 done
 cell -q audit verify | sed -n 1p

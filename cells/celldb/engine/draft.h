@@ -64,6 +64,7 @@ struct draft {
 	struct draft_row **buckets;
 	size_t n_buckets, n_rows, n_changed;
 	size_t rows_max;
+	uint32_t ordered_outbox; /* that table has no entry later than now; 0 = not known */
 	uint32_t first_deletion; /* the turn of that write; 0 = there is none */
 	bool needs_turns; /* a new child seems to come behind the deletion of its parent */
 	bool is_rebased; /* a row will have changes that its writer has not seen */

@@ -205,6 +205,7 @@ void engine_close(struct engine *engine)
 	participants_free(engine->participants);
 	answers_free(engine->answers);
 	backfill_run_drop(engine);
+	outbox_join_reset(&engine->join);
 	free(engine);
 }
 
@@ -229,6 +230,7 @@ static void transaction_end(struct engine *engine, bool is_committed)
 	if (engine->quota.bytes > LARGE_BYTES)
 		(void)malloc_trim(0);
 	quota_release(&engine->quota);
+	outbox_join_reset(&engine->join);
 	engine->branch = NULL;
 	if (engine->options.log)
 		engine->options.log->end(engine->options.log, engine, is_committed);
@@ -439,8 +441,13 @@ int engine_end(struct engine *engine, struct cell_error *err)
 {
 	uint64_t more = engine->gives_way ? TRIM_MAX : TRIM_MORE;
 	bool has_altered = engine->has_altered;
-	int r = engine->txn.failed;
+	int r = outbox_join_flush(engine, err);
 
+	if (r < 0) {
+		engine_abort(engine);
+		return r;
+	}
+	r = engine->txn.failed;
 	if (!engine->is_dirty && r == 0) {
 		cell_assert(engine->meta.version == engine->durable.version);
 		cell_store_abort(&engine->txn);
@@ -598,10 +605,15 @@ int engine_commit(struct engine *engine, const struct catalog_peer *peer,
 	version = answers_find(engine->answers, in->id);
 	if (version)
 		return answered_before(engine, in->id, version, out, arena, err);
+	r = outbox_join_flush_for(engine, in, err);
+	if (r < 0)
+		return r;
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
 	commit.draft.quota = &engine->quota;
 	commit.draft.rows_max = engine->rows_max;
 	commit.draft.rider = engine->rider;
+	if (engine->join.is_ordered)
+		commit.draft.ordered_outbox = engine->join.table;
 	commit.draft.violation = &engine->violation;
 	if (r == 0)
 		r = commit_check(&commit, in, peer, engine->meta.log_from, &moment, err);
@@ -622,7 +634,9 @@ int engine_commit(struct engine *engine, const struct catalog_peer *peer,
 	if (!commit.draft.n_changed)
 		return 0;
 	engine->grows = engine->grows || draft_puts(&commit.draft);
-	r = engine_write(engine, &commit.draft, err);
+	r = outbox_join_take(engine, &commit.draft, err);
+	if (r == 0)
+		r = engine_write(engine, &commit.draft, err);
 	/* The client takes the answer's version for that of its own rows. Give it one that
 	 * none has. */
 	engine->meta.version += commit.draft.is_rebased;

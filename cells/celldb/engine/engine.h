@@ -8,6 +8,7 @@
  */
 #pragma once
 
+#include "outbox_join.h"
 #include "answers.h"
 #include "apply.h"
 #include "commit.h"
@@ -72,6 +73,7 @@ struct engine {
 			      mended */
 	uint64_t seals; /* of the pulse, when SEAL was read */
 	struct engine_hold hold;
+	struct outbox_join join;
 	enum engine_backfills backfills; /* in the transaction that is under way */
 	struct backfill_run *run;        /* of the index that is being filled; or NULL */
 	size_t rows_max;                 /* of the drafts of engine_commit() */

@@ -89,7 +89,10 @@ static void job_run(struct group *group, struct job *job)
 	memset(job->out, 0, job->out_size);
 	job->scratch = &group->scratch;
 	group->engine->violation.table = NULL;
-	job->status = job->run(group->engine, job);
+	job->status = job->is_plain_commit ? 0 : outbox_join_flush(group->engine, &job->err);
+	group->engine->join.is_allowed = job->is_plain_commit;
+	if (job->status == 0)
+		job->status = job->run(group->engine, job);
 	if (job->status < 0 && group->engine->violation.table)
 		job->violation = message_clone(&job->arena, &table_violation_type,
 					       &group->engine->violation);

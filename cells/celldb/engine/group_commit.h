@@ -39,6 +39,7 @@ struct job {
 	const struct cell_message_type *in_type;
 	bool passes_gate; /* it uses no table */
 	bool is_unhurried; /* with a log, it may wait to share the entry of another job */
+	bool is_plain_commit; /* it only calls engine_commit(); see outbox_join.h */
 	/* group_commit.c's */
 	job_fn *run;
 	bool is_solo;            /* a transaction of its own, which the function may leave undone */

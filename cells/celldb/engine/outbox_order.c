@@ -39,7 +39,7 @@ int outbox_order_entry(struct draft *draft, const struct catalog_version *versio
 	int64_t newest_us;
 	int r;
 
-	if (strcmp(table->name, OUTBOX_TABLE) != 0 ||
+	if (draft->ordered_outbox == table->id || strcmp(table->name, OUTBOX_TABLE) != 0 ||
 	    table->schema->n_columns < OUTBOX_COLUMN_AT || at->kind != VALUE_NULL)
 		return 0;
 	r = newest_find(draft, version, &row, err);

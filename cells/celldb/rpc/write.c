@@ -89,6 +89,7 @@ static int commit_by(struct database *db, struct cell_call *call,
 
 	if (r < 0)
 		return r;
+	job->is_plain_commit = true;
 	job->is_unhurried = is_unhurried(call, request);
 	r = job_wait(&job, db->group, call);
 	if (r < 0)

@@ -19,6 +19,8 @@
 
 #define JOINED_BYTES   ((size_t)1 << 20)
 #define BACKOFF_MAX_MS 2000
+/* The trail takes 4,096 entries in a call, and a row may hold hundreds of them. */
+#define AUDIT_BYTES ((size_t)256 << 10)
 /* Mails that are handed over at once. */
 #define MAILS_MAX 32
 /* An entry waits so long for an instance that may send it. */
@@ -275,11 +277,13 @@ static int rows_send(struct cell_call *task, const struct outbox_row *rows, size
 		     size_t *ret_n)
 {
 	struct cell_raw request = { rows->request, rows->n_request };
+	const size_t bytes_max =
+		strcmp(rows->cell, OUTBOX_AUDIT_CELL) == 0 ? AUDIT_BYTES : JOINED_BYTES;
 	uint8_t *at;
 	size_t n = 1;
 
 	for (; n < max && can_join(rows) && can_join(&rows[n]) &&
-	       request.len + rows[n].n_request <= JOINED_BYTES &&
+	       request.len + rows[n].n_request <= bytes_max &&
 	       strcmp(rows[n].method, rows->method) == 0;
 	     n++)
 		request.len += rows[n].n_request;

@@ -179,6 +179,21 @@ syncs() {
 }
 is_traced() { ! grep -q '^TracerPid:[[:space:]]*0$' "/proc/$1"/task/*/status; }
 
+@test "the entries of a group commit share a row, and each reaches the chain once" {
+	order rent 1
+	until_so 60 is_drained
+	cell -q outbox hold vault
+	[ "$("$vault/writers" Rent 64 2 6000)" = 6000 ]
+	rows=$(cell db count vault/cell_outbox)
+	echo "# 6,000 entries in $rows rows" >&3
+	((rows < 3000))
+	node_kill celldb
+	until_so 60 cell -q outbox release vault
+	until_so 60 is_drained
+	entries .arguments.id --action rented --outcome ok | sort -n | cmp - <(seq 6001)
+	[ "$(verdict)" = intact ]
+}
+
 @test "an audited commit has no second sync" {
 	[ "$(id -u)" -eq 0 ] || skip "only root may trace a cell"
 	order rent 1

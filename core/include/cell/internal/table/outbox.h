@@ -16,6 +16,8 @@
 #define OUTBOX_OUTSIDE ".outside"
 /* `cell backup` holds a lock on this file in a database's state folder. */
 #define OUTBOX_PAUSE_FILE "outbox.pause"
+/* One row for this cell may hold the entries of many commits. */
+#define OUTBOX_AUDIT_CELL "audit"
 
 enum outbox_state {
 	OUTBOX_LEASE = 1, /* one row, while an instance sends */
@@ -52,7 +54,12 @@ enum {
 	OUTBOX_COLUMN_STATE = 1,
 	OUTBOX_COLUMN_AT,
 	OUTBOX_COLUMN_UNTIL = 5,
-	OUTBOX_COLUMN_ERROR
+	OUTBOX_COLUMN_ERROR,
+	OUTBOX_COLUMN_CELL,
+	OUTBOX_COLUMN_METHOD,
+	OUTBOX_COLUMN_CHANNEL,
+	OUTBOX_COLUMN_JOINS,
+	OUTBOX_COLUMN_REQUEST
 };
 
 extern const struct cell_own_table outbox_table;
