@@ -215,7 +215,7 @@ assert db['cell-tables'].update_one({'migrating': {'\$gt': 0}}, {'\$inc': {'migr
 		struct [[mongo::collection]] cart { [[mongo::key, mongo::serial]] uint64_t id; float weight;
 		size_t n_items; const struct item *items; };'
 	local start="from datetime import datetime
-one = {'_id': 1, 'weight': 0.123456789012, 'items': [{'n': 1, 'at': datetime(1970, 1, 1), 'color': 'red', '_id': ObjectId('ab' * 12)}]}"
+one = {'_id': 1, 'weight': 0.123456, 'items': [{'n': 1, 'at': datetime(1970, 1, 1), 'color': 'red', '_id': ObjectId('ab' * 12)}]}"
 
 	mongo_py "$start; db.cart.insert_many([one, {**one, '_id': 2}])"
 	build "$cart" 'struct cart c = { 0 }; err = cart_delete(call, 2) ?: cart_insert(call, &c) ?: cart_get(call, 1, &c);
