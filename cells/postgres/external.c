@@ -293,10 +293,11 @@ int external_bind(struct driver_session *s, struct driver_view *view)
 	const struct pg_result *result;
 	int r = pg_do(
 		s->call, s->connection,
-		"SELECT has_any_column_privilege($1, 'UPDATE') AND NOT row_security_active($1)",
+		"SELECT has_any_column_privilege($1, 'UPDATE'), row_security_active($1)",
 		&relation, 1, &result);
 
-	view->locks_reads = !r && pg_integer(result, 0, 0);
+	view->locks_writes = !r && pg_integer(result, 0, 0);
+	view->locks_reads = view->locks_writes && !pg_integer(result, 0, 1);
 	return r;
 }
 

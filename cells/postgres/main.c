@@ -132,8 +132,11 @@ static int start(struct cell_call *call, struct postgres *postgres)
 	(void)snprintf(path, sizeof path, "%s/postgres.conf", folder);
 	r = pg_open(&postgres->pg, path, cell_error_slot(call))
 		    ?: pg_open(&postgres->second, path, cell_error_slot(call));
+	if (!r)
+		r = pg_open(&postgres->held, path, cell_error_slot(call));
 	if (r)
 		return r;
+	list_init(&postgres->holds);
 	return cell_serve(call, &postgres_service, &postgres_handlers, postgres) ?: cell_serve(call, &query_queries_service, &postgres_queries, postgres) ?: cell_spawn_task(call, watch_listen, postgres);
 }
 
@@ -147,6 +150,7 @@ int main(void)
 
 	driver_deinit(&postgres.driver);
 	replicas_free(postgres.replicas);
+	pg_close(postgres.held);
 	pg_close(postgres.second);
 	pg_close(postgres.pg);
 	return r;

@@ -21,6 +21,8 @@ struct postgres {
 	struct skews skews;
 	struct pg *second; /* for rpc/recheck.c, which holds this lock meanwhile */
 	struct task_lock second_lock;
+	struct pg *held; /* for the holds of rpc/hold.h */
+	struct list holds;
 	bool has_changed; /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
 };

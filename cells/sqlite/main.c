@@ -1,6 +1,8 @@
 /* sqlite: typed tables in SQLite files, and the macros that make them. See cell-sqlite(8). */
 #include "sqlite.h"
 
+#include "file/origin.h"
+
 #include <cell/internal/state.h>
 #include <database.cell.h>
 
@@ -57,6 +59,8 @@ static int run(struct sqlite *sqlite)
 	(void)setenv("SQLITE_TMPDIR", folder, true);
 	(void)sqlite3_hard_heap_limit64(HEAP_HARD_BYTES);
 	(void)sqlite3_soft_heap_limit64(HEAP_SOFT_BYTES);
+	if (origin_init() != SQLITE_OK)
+		return cell_refuse(call, CELL_INTERNAL, "SQLite could not be set up");
 	return stores_init(&sqlite->stores, call, folder) ?: sqlite_serve(sqlite) ?: driver_run(&sqlite->driver);
 }
 

@@ -64,6 +64,7 @@ int provision_end(struct driver_session *s, bool commits)
 		return 0;
 	r = session_do(s, "COMMIT");
 	pg_forget_statements(postgres_of(s)->pg);
+	pg_forget_statements(postgres_of(s)->held);
 	return r;
 }
 

@@ -45,6 +45,7 @@ int adopted_traits(struct driver_session *s, const struct driver_view *view,
 
 	if (r)
 		return r;
+	traits->holds = true;
 	traits->changes_rows = pg_integer(result, 0, 0);
 	traits->compares_loosely = pg_integer(result, 0, 1);
 	traits->changes_others = pg_integer(result, 0, 2);

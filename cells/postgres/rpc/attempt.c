@@ -158,7 +158,7 @@ static int run_writes(struct committing *c, struct trip *trip)
 
 	if (r)
 		return r;
-	if ((c->in->n_writes && !c->commit->is_trial) || c->end)
+	if ((c->in->n_writes && !c->commit->is_trial) || c->end || c->needs_version)
 		trip_add(c, trip, STEP_ID, 0,
 			 "SELECT pg_current_xact_id()::text::bigint, "
 			 "pg_advisory_xact_lock_shared($1)",
@@ -169,6 +169,11 @@ static int run_writes(struct committing *c, struct trip *trip)
 		r = send_writes(c, trip);
 	c->wants_strict = r && reorder_may_help(c, r);
 	return r;
+}
+
+int attempt_write(struct committing *c)
+{
+	return run_writes(c, &(struct trip){ .n = 0 });
 }
 
 /* ---- queries that join ---- */
@@ -231,7 +236,7 @@ static int repeat_write(struct driver_repeater *repeater, struct driver_commit *
 	inner.commit = trial;
 	inner.in = trial->in;
 	inner.end = NULL;
-	r = run_writes(&inner, &(struct trip){ .n = 0 });
+	r = attempt_write(&inner);
 	c->wants_strict = inner.wants_strict;
 	return r;
 }
@@ -254,8 +259,8 @@ static int trials_repeat(struct committing *c)
 
 /* Write, ask, and take the writes back. What the server has read still counts for
  * SERIALIZABLE. */
-static int query_after_writes(struct committing *c, const struct query_request *query,
-			      struct query_held *held)
+int attempt_ask(struct committing *c, const struct query_request *query,
+		struct query_held *held)
 {
 	struct committing inner = *c;
 	struct driver_commit trial;
@@ -288,7 +293,7 @@ static int query_mark(void *c, const struct query_request *query,
 		      uint8_t ret_mark[static DRIVER_MARK_SIZE])
 {
 	struct query_held held = { 0 };
-	int r = query_after_writes(c, query, &held);
+	int r = attempt_ask(c, query, &held);
 
 	memcpy(ret_mark, held.mark, sizeof held.mark);
 	return r;
@@ -306,7 +311,7 @@ int attempt_query(struct committing *c, const struct query_request *query,
 	       NULL, 0);
 	r = pg_do(c->call, c->session, "SET LOCAL enable_seqscan = off", NULL, 0, NULL);
 	if (!r)
-		r = query_after_writes(c, query, held);
+		r = attempt_ask(c, query, held);
 	if (r)
 		return r;
 	return pg_do(c->call, c->session, is_lone ? "COMMIT" : "ROLLBACK", NULL, 0, NULL);
@@ -403,48 +408,33 @@ int attempt_make_months(struct committing *c, size_t t)
 	return partitions_make(c->call, c->session, now, false, strbuf_text(&sql));
 }
 
-int attempt_commit(struct committing *c)
+int attempt_check_reads(struct committing *c, struct trip *trip)
 {
-	struct recheck recheck = { 0 };
-	struct trip trip = { .n = 0 };
-	int r;
+	int r = trip_add_reads(c, trip, NULL);
 
-	trip_add(c, &trip, STEP_OTHER, 0, "BEGIN ISOLATION LEVEL SERIALIZABLE", NULL, 0);
-	/*
-	 * A small table costs less to read whole than by its index, and then all of it counts
-	 * as read: whoever writes another row is in the way.
-	 */
-	trip_add(c, &trip, STEP_OTHER, 0, "SET LOCAL enable_seqscan = off", NULL, 0);
-	if (may_read_partitions(c))
-		trip_add(c, &trip, STEP_OTHER, 0,
-			 "SELECT pg_advisory_xact_lock_shared(" PARTITIONS_LOCK ")", NULL, 0);
-	r = trip_add_reads(c, &trip, NULL);
-	if (!r && c->in->n_ranges) {
-		r = trip_run(c, &trip, NULL);
-		trip.n = 0;
-		if (!r && recheck_lacks_writes(c)) {
-			r = attempt_lock_writes(c);
-			c->met_locker = r == CELL_ABORTED;
-		}
-		for (size_t i = c->in->n_ranges; !r && i-- > 0;) {
-			const struct driver_range *range = &c->commit->ranges[i];
-
-			if (!range->query)
-				r = driver_check_range(c->s, range);
-			else if (!driver_range_is_note(range))
-				r = driver_query_check(range, query_mark, c, slot(c));
-		}
-		if (!r)
-			r = trials_repeat(c);
-	}
-	if (!r)
-		r = recheck_begin(c, &recheck);
-	if (!r)
-		r = run_writes(c, &trip);
-	if (!r && (c->in->n_writes || c->end))
-		r = attempt_lock_reads(c) ?: recheck_run(c, &recheck);
-	if (r)
+	if (r || !c->in->n_ranges)
 		return r;
+	r = trip_run(c, trip, NULL);
+	trip->n = 0;
+	if (!r && recheck_lacks_writes(c)) {
+		r = attempt_lock_writes(c);
+		c->met_locker = r == CELL_ABORTED;
+	}
+	for (size_t i = c->in->n_ranges; !r && i-- > 0;) {
+		const struct driver_range *range = &c->commit->ranges[i];
+
+		if (!range->query)
+			r = driver_check_range(c->s, range);
+		else if (!driver_range_is_note(range) && !query_is_held(range->query))
+			r = driver_query_check(range, query_mark, c, slot(c));
+	}
+	return r ?: trials_repeat(c);
+}
+
+int attempt_end(struct committing *c)
+{
+	int r = 0;
+
 	if (c->in->n_writes)
 		add_nested_checks(c);
 	/* A commit that has only read needs no stored reply. */
@@ -458,4 +448,32 @@ int attempt_commit(struct committing *c)
 		return r;
 	r = pg_run(c->call, c->session, NULL);
 	return r ? trip_explain_end(c, r) : 0;
+}
+
+int attempt_finish(struct committing *c, struct trip *trip)
+{
+	struct recheck recheck = { 0 };
+	int r = attempt_check_reads(c, trip);
+
+	if (!r)
+		r = recheck_begin(c, &recheck) ?: run_writes(c, trip);
+	if (!r && (c->in->n_writes || c->end))
+		r = attempt_lock_reads(c) ?: recheck_run(c, &recheck);
+	return r ?: attempt_end(c);
+}
+
+int attempt_commit(struct committing *c)
+{
+	struct trip trip = { .n = 0 };
+
+	trip_add(c, &trip, STEP_OTHER, 0, "BEGIN ISOLATION LEVEL SERIALIZABLE", NULL, 0);
+	/*
+	 * A small table costs less to read whole than by its index, and then all of it counts
+	 * as read: whoever writes another row is in the way.
+	 */
+	trip_add(c, &trip, STEP_OTHER, 0, "SET LOCAL enable_seqscan = off", NULL, 0);
+	if (may_read_partitions(c))
+		trip_add(c, &trip, STEP_OTHER, 0,
+			 "SELECT pg_advisory_xact_lock_shared(" PARTITIONS_LOCK ")", NULL, 0);
+	return attempt_finish(c, &trip);
 }

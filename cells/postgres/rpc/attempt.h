@@ -15,11 +15,15 @@
 
 #include <cell/internal/fnv.h>
 
+struct hold;
+struct trip;
+
 /* A commit's `own`. It lasts over all attempts. */
 struct commit_plan {
 	const char *end;                   /* NULL: COMMIT */
 	const struct query_request *query; /* of commit_try(), with its rows */
 	struct query_held *held;
+	struct hold *hold;     /* that QUERY runs in; without HELD it only writes */
 	struct pg_fault fault; /* of the last attempt */
 	bool is_strict;        /* the server has refused the writes: see reorder.h */
 };
@@ -44,6 +48,9 @@ struct committing {
 	bool is_strict;
 	bool wants_strict; /* the next attempt must be */
 	bool met_locker;   /* attempt_lock_writes() has failed; a new snapshot may do */
+	/* For hold.h: */
+	bool needs_version; /* even without writes */
+	bool has_savepoint; /* the last one is from before this attempt */
 };
 
 static inline struct cell_error *slot(const struct committing *c)
@@ -70,6 +77,22 @@ int attempt_commit(struct committing *c);
 /* The same for QUERY: write, ask, and take the writes back. */
 int attempt_query(struct committing *c, const struct query_request *query,
 		  struct query_held *held);
+
+/* The parts of these two, for a transaction that is open. TRIP may have statements. */
+int attempt_check_reads(struct committing *c, struct trip *trip);
+int attempt_write(struct committing *c);
+int attempt_end(struct committing *c);
+/* All three. */
+int attempt_finish(struct committing *c, struct trip *trip);
+int attempt_ask(struct committing *c, const struct query_request *query,
+		struct query_held *held);
+/* commit.c: the attempt has failed with R. Keep the fault, and say whether to repeat it. */
+void attempt_note_failure(struct committing *c, int r);
+
+static inline bool query_is_held(const struct query_request *query)
+{
+	return query->origin && query->origin->n_id;
+}
 
 /* Make the writes in their order, and log their changes. No statement may be pending. */
 int attempt_send(struct committing *c);

@@ -3,6 +3,7 @@
 
 #include "adopted.h"
 #include "batch.h"
+#include "hold.h"
 #include "reorder.h"
 #include "violation.h"
 
@@ -46,6 +47,47 @@ static bool may_run_again(struct committing *c, int r)
 	return true;
 }
 
+void attempt_note_failure(struct committing *c, int r)
+{
+	struct commit_plan *plan = c->commit->own;
+
+	plan->fault = *pg_fault(c->session);
+	plan->is_strict |= c->wants_strict;
+	c->commit->may_retry = may_run_again(c, r) || c->wants_strict || c->met_locker;
+}
+
+static int attempt_plain(struct committing *c, const struct commit_plan *plan)
+{
+	int r;
+
+	if (plan->query)
+		r = attempt_query(c, plan->query, plan->held);
+	else
+		r = attempt_commit(c);
+	if (r)
+		attempt_note_failure(c, r);
+	return r;
+}
+
+/* A hold that has made no write has shown nothing, so its commit is an ordinary one. */
+static int attempt_run(struct committing *c, const struct commit_plan *plan)
+{
+	const struct driver_range *note = driver_origin_find(c->commit);
+	struct hold *hold = NULL;
+	int r;
+
+	if (plan->hold)
+		return hold_attempt(c, plan->hold);
+	if (!note)
+		return attempt_plain(c, plan);
+	r = hold_take(c->call, postgres_of(c->s), note->query->origin, &hold);
+	if (r)
+		return r;
+	r = hold->session ? hold_attempt(c, hold) : attempt_plain(c, plan);
+	hold_give(hold);
+	return r;
+}
+
 static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 {
 	struct committing c = committing_of(s, commit);
@@ -62,16 +104,11 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 	skew_begin(&postgres_of(s)->skews, &skew, commit);
 	c.is_strict = plan->is_strict;
 	r = adopted_prepare(&c) ?: reorder_prepare(&c);
-	if (!r && plan->query)
-		r = attempt_query(&c, plan->query, plan->held);
-	else if (!r)
-		r = attempt_commit(&c);
+	if (r)
+		attempt_note_failure(&c, r);
+	else
+		r = attempt_run(&c, plan);
 	skew_end(&postgres_of(s)->skews, &skew);
-	if (r) {
-		plan->fault = *pg_fault(c.session);
-		plan->is_strict |= c.wants_strict;
-		commit->may_retry = may_run_again(&c, r) || c.wants_strict || c.met_locker;
-	}
 	return r;
 }
 

@@ -9,14 +9,17 @@
 #include <cell/internal/memory.h>
 
 /*
- * A row's xmax names who has locked it last. This fails unless that is nobody, we, or one who
- * had ended before our snapshot. age() gives the number its epoch.
+ * A row's xmax names who has locked it last. This fails if that one has committed since our
+ * snapshot. age() gives the number its epoch. It runs once the row is locked.
  */
 #define SNAPSHOT_END "pg_snapshot_xmax(pg_current_snapshot())"
-#define LOCKER_CHECK                                                                                \
-	"1 / (xmax = pg_current_xact_id()::xid OR pg_visible_in_snapshot(greatest(1, " SNAPSHOT_END \
-	"::text::bigint + age(" SNAPSHOT_END "::xid) - age(xmax))::text::xid8, "                    \
-	"pg_current_snapshot()))::int"
+#define LOCKER                                                                               \
+	"greatest(1, " SNAPSHOT_END "::text::bigint + age(" SNAPSHOT_END                     \
+	"::xid) - age(locker))::text::xid8"
+#define LOCKER_CHECK                                                                         \
+	"1 / (CASE WHEN pg_visible_in_snapshot(" LOCKER                                      \
+	", pg_current_snapshot()) THEN true "                                                \
+	"ELSE pg_xact_status(" LOCKER ") <> 'committed' END)::int"
 
 static int lock_add(struct committing *c, const struct driver_view *view,
 		    const struct value *row, bool is_written)
@@ -28,10 +31,11 @@ static int lock_add(struct committing *c, const struct driver_view *view,
 
 	if (r)
 		return r;
-	strbuf_put(&sql, "SELECT %s FROM %s WHERE ", is_written ? LOCKER_CHECK : "",
+	strbuf_put(&sql, "SELECT %s FROM (SELECT %s FROM %s WHERE ",
+		   is_written ? LOCKER_CHECK : "", is_written ? "xmax AS locker" : "",
 		   view->relation);
 	sql_put_key_is(&sql, view, key);
-	strbuf_put(&sql, " FOR %s NOWAIT", is_written ? "NO KEY UPDATE" : "SHARE");
+	strbuf_put(&sql, " FOR %s NOWAIT) AS locked", is_written ? "NO KEY UPDATE" : "SHARE");
 	if (!strbuf_text(&sql))
 		return no_memory(slot(c), "a statement");
 	pg_add(c->session, sql.text, values, key->n);
@@ -78,7 +82,7 @@ int attempt_lock_writes(struct committing *c)
 	for (size_t i = 0; !r && i < c->in->n_writes; i++) {
 		const struct driver_write *write = &c->commit->writes[i];
 
-		if (!write->view->locks_reads ||
+		if (!write->view->locks_writes ||
 		    write->told->kind == TABLE_WRITE_KIND_INSERT ||
 		    row_key_has_null(write->view->schema->keys, write->values))
 			continue;

@@ -4,6 +4,7 @@
  */
 #include "query.h"
 #include "adopted.h"
+#include "hold.h"
 #include "query_declared.h"
 #include "violation.h"
 #include "zone.h"
@@ -649,10 +650,18 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	return r;
 }
 
+static int held_run(struct cell_call *call, struct postgres *postgres,
+		    const struct query_request *in, struct query_held *held)
+{
+	if (query_is_held(in))
+		return hold_request(call, postgres, in, held);
+	return commit_try(call, postgres, in, held);
+}
+
 static int read_run(struct cell_call *call, void *postgres, const struct query_request *in,
 		    struct driver_found *found)
 {
-	return commit_try(call, postgres, in, &(struct query_held){ .found = found });
+	return held_run(call, postgres, in, &(struct query_held){ .found = found });
 }
 
 static int queries_run(struct cell_call *call, void *self, const struct query_request *in,
@@ -665,10 +674,14 @@ static int queries_run(struct cell_call *call, void *self, const struct query_re
 		return driver_traits_send(call, self, in->asks_traits, adopted_traits, out);
 	if (driver_trial_is_read(in))
 		return driver_trial_answer(call, self, in, read_run, out);
+	if (query_is_held(in) && !in->joined)
+		return hold_keep(call, self, in->origin, out);
+	if (query_is_held(in) && !*in->text)
+		return hold_request(call, self, in, NULL);
 	r = by_key_run(call, self, SQL_SYNTAX_POSTGRES, in, out);
 	if (r != BY_KEY_OTHER)
 		return r;
-	return commit_try(call, self, in, &held)
+	return held_run(call, self, in, &held)
 		       ?: driver_query_send(out, held.mark, held.rows, held.n_rows);
 }
 

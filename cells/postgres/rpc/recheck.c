@@ -1,5 +1,6 @@
 #include "recheck.h"
 
+#include "adopted.h"
 #include "trip.h"
 
 #include <cell/cell.h>
@@ -14,6 +15,16 @@ static bool is_unlocked(const struct driver_read *read)
 	return read->view->is_external && (!read->version || !read->view->locks_reads);
 }
 
+bool recheck_is_fence(const struct driver_read *read)
+{
+	return sql_is_fence_table(read->view->schema->told);
+}
+
+static bool is_no_fence(const struct driver_read *read)
+{
+	return !recheck_is_fence(read);
+}
+
 /* A query may read any table. */
 static bool is_external(const struct driver_range *range)
 {
@@ -24,6 +35,9 @@ static bool is_needed(const struct committing *c)
 {
 	bool writes = false, reads = false;
 
+	for (size_t i = 0; c->in->n_writes && i < c->in->n_ranges; i++)
+		if (driver_traits_view(c->commit, &c->commit->ranges[i]))
+			return true;
 	for (size_t i = 0; i < c->in->n_writes; i++)
 		writes |= c->commit->writes[i].view->is_external;
 	for (size_t i = 0; writes && i < c->in->n_reads; i++)
@@ -51,8 +65,8 @@ bool recheck_lacks_writes(const struct committing *c)
  * since the first has locked their rows. The query may fail without them, as the sum of no
  * rows does. Then the mark is zero.
  */
-static int bare_mark(struct committing *c, const struct query_request *query,
-		     uint8_t ret_mark[static DRIVER_MARK_SIZE])
+int recheck_bare_mark(struct committing *c, const struct query_request *query,
+		      uint8_t ret_mark[static DRIVER_MARK_SIZE])
 {
 	struct query_held held = { 0 };
 	int r = pg_do(c->call, c->session, "SAVEPOINT cell_query", NULL, 0, NULL);
@@ -86,7 +100,7 @@ int recheck_begin(struct committing *c, struct recheck *recheck)
 		if (driver_range_is_note(range))
 			continue;
 		if (range->query && follows_writes(range->query))
-			r = bare_mark(c, range->query, recheck->marks[i]);
+			r = recheck_bare_mark(c, range->query, recheck->marks[i]);
 		else if (range->query)
 			memcpy(recheck->marks[i], range->mark, DRIVER_MARK_SIZE);
 	}
@@ -97,7 +111,7 @@ static int query_check(struct committing *c, const struct query_request *query,
 		       const uint8_t *mark)
 {
 	uint8_t now[DRIVER_MARK_SIZE];
-	int r = bare_mark(c, query, now);
+	int r = recheck_bare_mark(c, query, now);
 
 	if (r || memcmp(now, mark, sizeof now) == 0)
 		return r;
@@ -106,52 +120,102 @@ static int query_check(struct committing *c, const struct query_request *query,
 			   query->text);
 }
 
+/* The writes have locked their tables, so no trigger can come between this and the commit. */
+static int traits_check(struct committing *c, const struct driver_range *note)
+{
+	const struct driver_view *view = driver_traits_view(c->commit, note);
+	struct query_traits traits = { 0 };
+
+	if (!view)
+		return 0;
+	return adopted_traits(c->s, view, &traits)
+		       ?: driver_traits_check(note, view, &traits, slot(c));
+}
+
+static int range_check(struct committing *c, const struct recheck *recheck, size_t i)
+{
+	const struct driver_range *range = &c->commit->ranges[i];
+
+	if (driver_range_is_note(range))
+		return traits_check(c, range);
+	if (!range->query)
+		return recheck->is_held || is_external(range)
+			       ? driver_check_range(c->s, range)
+			       : 0;
+	if (!recheck->is_held)
+		return query_check(c, range->query, recheck->marks[i]);
+	return follows_writes(range->query) ? 0 : query_check(c, range->query, range->mark);
+}
+
 static int reads_check(struct committing *c, const struct recheck *recheck)
 {
 	struct trip trip = { .n = 0 };
-	int r;
+	int r = trip_add_reads(c, &trip, recheck->is_held ? is_no_fence : is_unlocked);
 
-	trip_add(c, &trip, STEP_OTHER, 0, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY",
-		 NULL, 0);
-	/* The same plans as the commit, since rows without ORDER BY come in their order. */
-	trip_add(c, &trip, STEP_OTHER, 0, "SET LOCAL enable_seqscan = off", NULL, 0);
-	r = trip_add_reads(c, &trip, is_unlocked) ?: trip_run(c, &trip, NULL);
-	for (size_t i = 0; !r && i < c->in->n_ranges; i++) {
-		const struct driver_range *range = &c->commit->ranges[i];
-
-		if (driver_range_is_note(range))
-			continue;
-		if (range->query)
-			r = query_check(c, range->query, recheck->marks[i]);
-		else if (is_external(range))
-			r = driver_check_range(c->s, range);
-	}
+	if (!r && trip.n)
+		r = trip_run(c, &trip, NULL);
+	for (size_t i = 0; !r && i < c->in->n_ranges; i++)
+		r = range_check(c, recheck, i);
 	return r;
 }
 
+/* A copy of a commit, in a new snapshot. */
+struct second {
+	struct committing c;
+	struct driver_session s;
+	struct atomic_session atomic;
+};
+
+static void second_end(struct second *second)
+{
+	if (!second->s.call)
+		return;
+	pg_give(second->c.session);
+	task_lock_release(&postgres_of(&second->s)->second_lock);
+}
+
 /* The commits may hold all connections of their pool. So this one has another. */
-int recheck_run(struct committing *c, const struct recheck *recheck)
+static int second_begin(struct second *second, const struct committing *c)
 {
 	struct postgres *postgres = postgres_of(c->s);
-	struct atomic_session atomic = { .is_committing = true };
-	struct committing second = *c;
-	struct driver_session s;
-	int r;
+	struct pg_session *session = NULL;
+	int r = task_lock_take(&postgres->second_lock, c->call);
+
+	if (r)
+		return r;
+	r = pg_take(c->call, postgres->second, false, &session);
+	second->atomic.is_committing = true;
+	second->s = session_around(c->call, postgres, session);
+	second->s.own = &second->atomic;
+	second->c = *c;
+	second->c.s = &second->s;
+	second->c.session = session;
+	second->c.doubts = (struct doubts){ 0 };
+	if (r)
+		return r;
+	pg_add(session, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", NULL, 0);
+	/* The same plans as the commit, since rows without ORDER BY come in their order. */
+	return session_do(&second->s, "SET LOCAL enable_seqscan = off");
+}
+
+int recheck_run(struct committing *c, const struct recheck *recheck)
+{
+	cell_cleanup(second_end) struct second second = { 0 };
 
 	if (!recheck->is_needed)
 		return 0;
-	r = task_lock_take(&postgres->second_lock, c->call);
-	if (r)
-		return r;
-	r = pg_take(c->call, postgres->second, false, &second.session);
-	if (!r) {
-		s = session_around(c->call, postgres, second.session);
-		s.own = &atomic;
-		second.s = &s;
-		second.doubts = (struct doubts){ 0 };
-		r = reads_check(&second, recheck);
-		pg_give(second.session);
-	}
-	task_lock_release(&postgres->second_lock);
-	return r;
+	return second_begin(&second, c) ?: reads_check(&second.c, recheck);
+}
+
+int recheck_held(struct committing *c)
+{
+	return recheck_run(c, &(struct recheck){ .is_needed = true, .is_held = true });
+}
+
+int recheck_mark(struct committing *c, const struct query_request *query,
+		 uint8_t ret_mark[static DRIVER_MARK_SIZE])
+{
+	cell_cleanup(second_end) struct second second = { 0 };
+
+	return second_begin(&second, c) ?: recheck_bare_mark(&second.c, query, ret_mark);
 }

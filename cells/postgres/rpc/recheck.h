@@ -20,6 +20,7 @@
 
 struct recheck {
 	bool is_needed;
+	bool is_held;                       /* then it has no marks */
 	uint8_t (*marks)[DRIVER_MARK_SIZE]; /* for each range that is a query */
 };
 
@@ -29,3 +30,16 @@ bool recheck_lacks_writes(const struct committing *c);
 int recheck_begin(struct committing *c, struct recheck *recheck);
 /* After the writes. CELL_ABORTED if a read is out of date. */
 int recheck_run(struct committing *c, const struct recheck *recheck);
+
+/*
+ * A hold cannot compare its reads again, since it sees its own writes. So its commit checks
+ * all of them here, but for fences, which need a lock. A query within the hold gets the mark
+ * that it has here, without any writes.
+ */
+int recheck_held(struct committing *c);
+bool recheck_is_fence(const struct driver_read *read);
+int recheck_mark(struct committing *c, const struct query_request *query,
+		 uint8_t ret_mark[static DRIVER_MARK_SIZE]);
+/* The same on the connection of C. The mark is zero if the query fails without its writes. */
+int recheck_bare_mark(struct committing *c, const struct query_request *query,
+		      uint8_t ret_mark[static DRIVER_MARK_SIZE]);

@@ -326,6 +326,35 @@ static int check_kept_key(struct committing *c, const struct driver_write *write
 	return 0;
 }
 
+/* WRITE has changed no row of an adopted table. A trigger that returns NULL does that too. */
+static int refuse_unwritten(struct committing *c, const struct driver_write *write)
+{
+	const struct driver_view *view = write->view;
+	const struct schema_key *key = &view->schema->keys[0];
+	struct strbuf sql = strbuf_new(cell_arena(c->call));
+	const struct pg_result *result;
+	struct pg_value *values;
+	int r;
+
+	if (write->told->kind > TABLE_WRITE_KIND_INSERT) {
+		r = rows_key(c->call, view, key, write->values, &values);
+		if (r)
+			return r;
+		strbuf_put(&sql,
+			   "SELECT FROM %s WHERE NOT row_security_active(tableoid) AND ",
+			   view->relation);
+		sql_put_key_is(&sql, view, key);
+		if (!strbuf_text(&sql))
+			return no_memory(slot(c), "a statement");
+		r = pg_do(c->call, c->session, sql.text, values, key->n, &result);
+		if (r || !pg_rows(result))
+			return refuse_missing(c, write);
+	}
+	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
+			   "%s with %s: a trigger has skipped the write", view->name,
+			   driver_write_print(c->commit, write));
+}
+
 int trip_take_write(struct committing *c, size_t index, const struct pg_result *result)
 {
 	const struct driver_write *write = &c->commit->writes[index];
@@ -341,6 +370,9 @@ int trip_take_write(struct committing *c, size_t index, const struct pg_result *
 				   "%s with %s has expired, but its key is not free: this "
 				   "transaction wrote it, or other rows refer to it",
 				   now->name, driver_write_print(c->commit, write));
+	if (!pg_rows(result) && now->is_adopted && !now->expired &&
+	    !driver_write_deletes(write))
+		return refuse_unwritten(c, write);
 	if ((!pg_rows(result) || had_expired) && write->told->kind != TABLE_WRITE_KIND_DELETE)
 		return refuse_missing(c, write);
 	if (!pg_rows(result))

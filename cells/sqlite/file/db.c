@@ -1,5 +1,7 @@
 #include "db.h"
 
+#include "origin.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/hash.h>
 #include <cell/internal/strbuf.h>
@@ -102,7 +104,7 @@ int db_open(struct db *db)
 	if (!code)
 		code = sqlite3_db_config(db->handle, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
 	if (!code)
-		code = sqlite_decimal_install(db->handle);
+		code = sqlite_decimal_install(db->handle) ?: origin_install(db->handle);
 	if (!code)
 		code = sqlite3_exec(db->handle,
 				    "PRAGMA synchronous = FULL; PRAGMA foreign_keys = OFF; "

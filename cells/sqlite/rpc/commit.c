@@ -4,6 +4,7 @@
  */
 #include "../sqlite.h"
 
+#include "../file/origin.h"
 #include "../file/replies.h"
 #include "../file/rows.h"
 #include "../file/writer.h"
@@ -14,6 +15,7 @@
 
 struct attempt {
 	struct driver_txn txn;
+	struct origin origin;
 	struct store *store;   /* that it writes */
 	struct store **stores; /* all that it uses */
 	size_t n_stores;
@@ -50,8 +52,15 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 		     const struct schema_key **)
 {
 	struct attempt *attempt = cell_container_of(txn, struct attempt, txn);
-	int r = rows_write(db_of(txn, view), view, txn->told, before, after, &txn->stored);
+	int r;
 
+	/* Cell's own rows may be stored in another order at the commit. */
+	if (view->is_adopted && txn->told)
+		origin_advance(&attempt->origin, txn->told);
+	if (view->is_adopted)
+		origin_set(&attempt->origin);
+	r = rows_write(db_of(txn, view), view, txn->told, before, after, &txn->stored);
+	origin_set(NULL);
 	if (view->is_external && !before)
 		attempt->inserted = view;
 	return r;
@@ -98,8 +107,9 @@ static int query_repeat(void *userdata, const struct query_request *query,
 
 struct repeating {
 	struct driver_repeater repeater;
-	const struct attempt *attempt;
+	struct attempt attempt; /* a copy, for the writes that are taken back */
 	struct db *db;
+	struct origin saved[DRIVER_SAVEPOINTS_MAX];
 	unsigned n_savepoints;
 };
 
@@ -108,7 +118,8 @@ static int repeat_save(struct driver_repeater *repeater)
 	struct repeating *it = cell_container_of(repeater, struct repeating, repeater);
 	const int r = db_exec(it->db, "SAVEPOINT trial");
 
-	it->n_savepoints += !r;
+	if (!r)
+		it->saved[it->n_savepoints++] = it->attempt.origin;
 	return r;
 }
 
@@ -116,7 +127,7 @@ static int repeat_undo(struct driver_repeater *repeater)
 {
 	struct repeating *it = cell_container_of(repeater, struct repeating, repeater);
 
-	it->n_savepoints--;
+	it->attempt.origin = it->saved[--it->n_savepoints];
 	db_undo(it->db, "ROLLBACK TO trial");
 	db_undo(it->db, "RELEASE trial");
 	if (db_is_in_transaction(it->db))
@@ -127,11 +138,11 @@ static int repeat_undo(struct driver_repeater *repeater)
 
 static int repeat_write(struct driver_repeater *repeater, struct driver_commit *trial)
 {
-	struct attempt inner =
-		*cell_container_of(repeater, struct repeating, repeater)->attempt;
+	struct attempt *inner =
+		&cell_container_of(repeater, struct repeating, repeater)->attempt;
 
-	inner.txn.commit = trial;
-	return driver_apply(&inner.txn);
+	inner->txn.commit = trial;
+	return driver_apply(&inner->txn);
 }
 
 /* All notes are repeated together, when the newest has its turn. */
@@ -142,7 +153,7 @@ static int notes_repeat(struct attempt *attempt, const struct driver_range *rang
 			      .save = repeat_save,
 			      .undo = repeat_undo,
 			      .write = repeat_write },
-		.attempt = attempt,
+		.attempt = *attempt,
 		.db = attempt->store->writer,
 	};
 	int r;
@@ -158,6 +169,11 @@ static int notes_repeat(struct attempt *attempt, const struct driver_range *rang
 
 static int txn_check_query(struct driver_txn *txn, const struct driver_range *range)
 {
+	const struct driver_view *view = driver_traits_view(txn->commit, range);
+	const int r = view ? query_traits_check(db_of(txn, view), view, range) : 0;
+
+	if (r)
+		return r;
 	if (driver_range_is_note(range))
 		return notes_repeat(cell_container_of(txn, struct attempt, txn), range);
 	return driver_query_check(range, query_repeat,
@@ -203,6 +219,19 @@ static bool is_current(const struct driver_view *view)
 				 : catalog_is_current(&store->catalog, view);
 }
 
+static const struct query_origin *origin_find(const struct driver_commit *commit)
+{
+	const struct driver_range *note = driver_origin_find(commit);
+	const struct query_held *held = commit->own;
+	const struct query_origin *told = NULL;
+
+	if (commit->is_trial)
+		told = held->in->origin;
+	else if (note)
+		told = note->query->origin;
+	return told && told->n_id ? told : NULL;
+}
+
 static int attempt_run(struct db *db, void *userdata)
 {
 	struct attempt *attempt = userdata;
@@ -216,6 +245,7 @@ static int attempt_run(struct db *db, void *userdata)
 		commit->is_stale = true;
 		return cell_fail(db->env.err, CELL_ABORTED, "a table has changed meanwhile");
 	}
+	attempt->origin = (struct origin){ .told = origin_find(commit) };
 	if (commit->is_trial)
 		return query_try(attempt, commit, commit->own);
 	r = driver_apply(&attempt->txn);

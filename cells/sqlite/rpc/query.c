@@ -419,6 +419,18 @@ static const char traits_sql[] =
 	"FROM sqlite_schema t, pragma_foreign_key_list(t.name) k "
 	"WHERE t.type = 'table' AND k.\"table\" = ?1 COLLATE NOCASE";
 
+/* ROW is the answer to traits_sql. */
+static void traits_take(const struct driver_view *view, const struct query_value *row,
+			struct query_traits *traits)
+{
+	traits->changes_rows = row[0].integer;
+	traits->compares_loosely = row[1].integer;
+	traits->changes_others = traits->changes_rows || row[2].integer;
+	/* Cell itself follows the references of an adopted table that the file lacks. */
+	traits->cascades = row[3].integer || !view->is_external;
+	traits->follows |= row[4].integer != 0;
+}
+
 static int traits_read(struct driver_session *s, const struct driver_view *view,
 		       struct query_traits *traits)
 {
@@ -426,15 +438,22 @@ static int traits_read(struct driver_session *s, const struct driver_view *view,
 	const int r = session_select(s, rows_store(view), traits_sql,
 				     DB_ARGS(db_text(ROWS_TABLE(view))), &found);
 
+	if (!r)
+		traits_take(view, found.rows[0], traits);
+	return r;
+}
+
+int query_traits_check(struct db *db, const struct driver_view *view,
+		       const struct driver_range *note)
+{
+	struct query_traits traits = { 0 };
+	struct db_result found;
+	const int r = db_run(db, traits_sql, DB_ARGS(db_text(ROWS_TABLE(view))), &found);
+
 	if (r)
 		return r;
-	traits->changes_rows = found.rows[0][0].integer;
-	traits->compares_loosely = found.rows[0][1].integer;
-	traits->changes_others = traits->changes_rows || found.rows[0][2].integer;
-	/* Cell itself follows the references of an adopted table that the file lacks. */
-	traits->cascades = found.rows[0][3].integer || !view->is_external;
-	traits->follows |= found.rows[0][4].integer != 0;
-	return 0;
+	traits_take(view, found.rows[0], &traits);
+	return driver_traits_check(note, view, &traits, db->env.err);
 }
 
 static int on_run(struct cell_call *call, void *self, const struct query_request *in,

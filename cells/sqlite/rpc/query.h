@@ -23,3 +23,7 @@ int query_tables_of_commit(struct query_tables *ret, const struct query_request 
 
 /* On a worker: run the query of HELD to its end. */
 int query_hold(struct db *db, const struct query_tables *tables, struct query_held *held);
+
+/* On a worker, within a commit: as driver_traits_check(), with the traits of the file. */
+int query_traits_check(struct db *db, const struct driver_view *view,
+		       const struct driver_range *note);

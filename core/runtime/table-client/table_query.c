@@ -159,8 +159,8 @@ static int statement_open(struct query *query, const struct table_query_request 
 		.updated = query->updating ? &query->updating->table : NULL,
 	};
 	if (is_replayed(query))
-		r = table_replay_join(&query->cursor.call, statement, &query->arena,
-				      &query->request);
+		r = table_replay_join(&query->cursor.call, statement, (struct txn_gaps){ 0 },
+				      &query->arena, &query->request);
 	else if (query->cursor.is_of_txn)
 		r = txn_query_writes(&query->cursor.call, statement, &query->arena,
 				     &query->request.joined);

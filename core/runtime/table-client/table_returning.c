@@ -1,6 +1,6 @@
 /* RETURNING: a query for the rows that the innermost level of the transaction has written. */
 #include "table_column.h"
-#include "txn_trial.h"
+#include "tables.h"
 
 #include <cell/cell.h>
 #include <cell/exec.h>
@@ -10,8 +10,6 @@
 
 /* Each query is sent with all writes so far. */
 #define SINGLE_ROWS_MAX 100
-/* From this run on, the cause may be the statement itself, and not a race. */
-#define SUSPECT_RUN 4
 
 struct returning {
 	struct cell_call *call;
@@ -147,60 +145,16 @@ static int deletions_add(const struct returning *it)
 	return r;
 }
 
-static int keys_ask(struct returning *it, bool takes_list, size_t *ret_n, void **ret_rows)
-{
-	return takes_list ? list_ask(it, ret_n, ret_rows) : each_ask(it, ret_n, ret_rows);
-}
-
-/* A number that changes with each of the stored rows. */
-static int versions_sum(const struct returning *it, uint64_t *sum)
-{
-	for (size_t i = 0; i < it->n_keys; i++) {
-		struct table_fetched fetched;
-		const int r = table_fetch(it->call, it->table, 0, key_at(it, i), &fetched);
-
-		if (r < 0)
-			return r;
-		*sum += fetched.version;
-	}
-	return 0;
-}
-
-/* No commit can confirm a result that differs each time, while the stored rows stay. */
-static int steady_ask(struct returning *it, bool takes_list, size_t *ret_n, void **ret_rows)
-{
-	struct txn *txn = call_txn(it->call);
-	const struct txn_range *oldest = txn->ranges, *first;
-	uint64_t before = 0, after = 0;
-	struct known_traits traits = { 0 };
-	int r = txn->runs < SUSPECT_RUN ? 0 : table_traits(it->call, it->table, &traits);
-
-	if (r < 0 || !traits.is_adopted)
-		return r ?: keys_ask(it, takes_list, ret_n, ret_rows);
-	r = versions_sum(it, &before) ?: keys_ask(it, takes_list, ret_n, ret_rows);
-	first = txn->ranges;
-	if (r == 0)
-		r = keys_ask(it, takes_list, ret_n, ret_rows) ?: versions_sum(it, &after);
-	if (r < 0 || before != after || !first || first->mark_len != txn->ranges->mark_len ||
-	    memcmp(first->mark, txn->ranges->mark, first->mark_len) == 0)
-		return r;
-	/* The check of the reads would turn this refusal into ABORTED. */
-	for (; txn->ranges != oldest; txn->ranges = txn->ranges->next)
-		txn->ranges->table->party->n_ranges--;
-	return call_refuse(it->call, CELL_FAILED_PRECONDITION,
-			   "RETURNING has a value of %s that a default or a trigger makes "
-			   "anew each time: read it after the commit",
-			   it->table->name);
-}
-
 static int rows_ask(struct returning *it, bool takes_list, size_t *ret_n, void **ret_rows)
 {
 	const bool deletes = it->first && it->first->kind == TABLE_WRITE_KIND_DELETE;
 	int r = 0;
 
 	(void)cell_txn_end(it->call, deletes ? CELL_CANCELLED : 0);
-	if (it->n_keys)
-		r = steady_ask(it, takes_list, ret_n, ret_rows);
+	if (it->n_keys && takes_list)
+		r = list_ask(it, ret_n, ret_rows);
+	else if (it->n_keys)
+		r = each_ask(it, ret_n, ret_rows);
 	if (r == CELL_NOT_FOUND || (r == 0 && *ret_n != it->n_keys))
 		return call_refuse(it->call, CELL_FAILED_PRECONDITION,
 				   "RETURNING cannot find a row of %s by the key that was "

@@ -50,6 +50,8 @@ struct scan {
 	uint64_t number;         /* the transaction's writes up to this one count */
 	bool hides;              /* the transaction has written rows of the table */
 	struct txn_trial *trial; /* that will give all rows as `own`; or NULL */
+	struct txn_gaps gaps;    /* of that trial; `own` has their rows until it runs */
+	bool has_failed;         /* that trial has, for another read */
 
 	struct cell_arena arena;     /* the cursor's */
 	struct cell_arena row_arena; /* the row's */
@@ -121,7 +123,7 @@ static unsigned fixed_columns(const struct cell_table *table, const struct cell_
 static int trial_begin(struct scan *scan, const struct txn_table *where)
 {
 	struct cell_call *call = &scan->cursor.call;
-	const struct table_scan_request *request =
+	struct table_scan_request *request =
 		arena_copy(&scan->arena, &scan->request, sizeof *request);
 	int r;
 
@@ -129,9 +131,11 @@ static int trial_begin(struct scan *scan, const struct txn_table *where)
 	if (!request || !scan->trial)
 		return no_memory(cell_error_slot(call), "a cursor over %s",
 				 scan->table->name);
-	r = txn_trial_begin(call, scan->table, &scan->arena, scan->trial);
+	r = txn_trial_begin(call, scan->table, scan->gaps, &scan->arena, scan->trial);
 	scan->trial->request.scan = request;
 	scan->hides = true;
+	if (request->limit && txn_gaps_touch(scan->gaps, where))
+		request->limit += where->n_writes;
 	if (scan->request.limit)
 		scan->request.limit += where->party->n_writes;
 	return r;
@@ -147,13 +151,14 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 
 	if (!where)
 		return CELL_RESOURCE_EXHAUSTED;
-	txn->frozen = scan->number = txn->n_writes;
-	r = txn_trial_suits_scan(call, scan->table, &needs_trial);
+	scan->number = txn->n_writes;
+	r = txn_trial_plan_scan(call, scan->table, &needs_trial, &scan->gaps);
+	if (r == 0 && needs_trial)
+		r = trial_begin(scan, where);
 	if (r < 0)
 		return r;
-	if (needs_trial)
-		return trial_begin(scan, where);
-	if (!where->n_writes)
+	txn->frozen = txn->n_writes;
+	if (!where->n_writes || (needs_trial && !txn_gaps_touch(scan->gaps, where)))
 		return 0;
 	if (txn_key_is_foreign(scan->table, 0) || txn_key_is_foreign(scan->table, range->key))
 		return txn_foreign_refuse(call, scan->table);
@@ -170,7 +175,8 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 		return call_refuse(call, -ENOMEM,
 				   "no memory for a cursor over uncommitted writes");
 	for (size_t i = 0; i < matches.n && r == 0; i++)
-		r = own_add(scan, range, matches.writes[i]);
+		if (!needs_trial || txn_gaps_have(scan->gaps, matches.writes[i]))
+			r = own_add(scan, range, matches.writes[i]);
 	qsort_r(scan->own, scan->n_own, sizeof *scan->own, own_order, &scan->order);
 	/* Each of them may stand for one of the cell's rows. */
 	if (scan->request.limit)
@@ -195,6 +201,8 @@ static int is_hidden(struct scan *scan, const void *row)
 	own = table_txn_find(&call->root->tables->txn, table,
 			     table_key_hash(call, table, key, len), key, len);
 	cell_arena_rewind(&scan->arena, mark);
+	if (own && txn_gaps_are_open(scan->gaps))
+		return txn_gaps_have(scan->gaps, table_txn_write_at(own, scan->number));
 	return own && table_txn_write_at(own, scan->number) != NULL;
 }
 
@@ -331,6 +339,29 @@ static void *plain_next(struct cursor *cursor, int *err)
 	return scan->buffer;
 }
 
+/* Merge the rows of TRIAL with those of its gaps. */
+static int gaps_fill(struct scan *scan, const struct txn_trial *trial)
+{
+	void **rows = cell_arena_calloc(&scan->arena, scan->n_own + trial->n_rows + 1,
+					sizeof *rows);
+
+	if (!rows)
+		return call_refuse(&scan->cursor.call, -ENOMEM, "a cursor over %s",
+				   scan->table->name);
+	memcpy(rows, scan->own, scan->n_own * sizeof *rows);
+	scan->own = rows;
+	for (size_t i = 0; i < trial->n_rows; i++) {
+		const int r = is_hidden(scan, trial->rows[i]);
+
+		if (r < 0)
+			return r;
+		if (r == 0)
+			rows[scan->n_own++] = trial->rows[i];
+	}
+	qsort_r(rows, scan->n_own, sizeof *rows, own_order, &scan->order);
+	return 0;
+}
+
 static int trial_run(struct scan *scan)
 {
 	struct txn_trial *trial = cell_steal(&scan->trial);
@@ -341,6 +372,8 @@ static int trial_run(struct scan *scan)
 	while (r > 0);
 	if (r == 0)
 		r = txn_trial_run(&scan->cursor.call, trial);
+	if (r == 0 && scan->own)
+		return gaps_fill(scan, trial);
 	scan->own = trial->rows;
 	scan->n_own = trial->n_rows;
 	return r;
@@ -353,7 +386,11 @@ static void *merged_next(struct cursor *cursor, int *err)
 	bool has_own;
 	int r;
 
-	if (!scan->left)
+	if (scan->has_failed)
+		*err = call_refuse(&cursor->call, CELL_ABORTED,
+				   "a cursor over %s has failed together with a later read",
+				   scan->table->name);
+	if (!scan->left || scan->has_failed)
 		return NULL;
 	r = scan->trial ? trial_run(scan) : row_ready(scan);
 	has_own = scan->own_at < scan->n_own;
@@ -421,6 +458,39 @@ static int scan_stop(struct cursor *cursor, bool counts)
 	if (scan->stream)
 		(void)table_cursor_end_stream(cursor, scan->stream);
 	cell_arena_deinit(&scan->row_arena);
+	return r;
+}
+
+int table_scans_catch_up(struct cell_call *call)
+{
+	struct cursor *cursor;
+
+	list_walk(cursor, &call->root->tables->cursors, struct cursor, node) {
+		struct scan *scan = cell_container_of(cursor, struct scan, cursor);
+		int r;
+
+		if (cursor->stop != scan_stop || cursor->is_over || !scan->trial)
+			continue;
+		r = trial_run(scan);
+		scan->has_failed = r < 0;
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+int table_scans_note(struct cell_call *call)
+{
+	struct cursor *cursor;
+	int r = 0;
+
+	list_walk(cursor, &call->root->tables->cursors, struct cursor, node) {
+		struct scan *scan = cell_container_of(cursor, struct scan, cursor);
+
+		if (r == 0 && cursor->stop == scan_stop && cursor->is_of_txn &&
+		    !cursor->is_over && scan->has_mark)
+			r = range_add(scan);
+	}
 	return r;
 }
 
@@ -629,8 +699,32 @@ int table_count_range(struct cell_call *call, const struct cell_table *table,
 	return r;
 }
 
+static int count_rows(struct cell_call *call, const struct cell_table *table,
+		      const struct cell_scan *range, uint64_t *ret_n)
+{
+	const uint64_t frozen = call_txn(call)->frozen;
+	struct cell_cursor all = table_scan_open(call, table, range, NULL);
+	const struct scan *scan = all.state;
+
+	/* A later write may still replace the one that breaks a rule. */
+	if (scan && scan->gaps.last)
+		call_txn(call)->frozen = frozen;
+	for (*ret_n = 0; cell_cursor_next(&all);)
+		++*ret_n;
+	return cell_cursor_end(&all);
+}
+
+static bool gaps_touch(struct cell_call *call, const struct cell_table *table,
+		       struct txn_gaps gaps)
+{
+	const struct txn_table *where = table_txn_table(call, table);
+
+	return where && txn_gaps_touch(gaps, where);
+}
+
 int cell_table_count(struct cell_call *call, const struct cell_table *table, uint64_t *ret_n)
 {
+	struct txn_gaps gaps;
 	bool needs_trial;
 	int64_t own = 0;
 	int r = fence_before_read(call, table->ref);
@@ -640,11 +734,14 @@ int cell_table_count(struct cell_call *call, const struct cell_table *table, uin
 		return r;
 	if (call_has_txn(call) && call->root->tables->is_broken)
 		return no_memory(cell_error_slot(call), "a transaction");
-	r = txn_trial_suits_scan(call, table, &needs_trial);
+	r = txn_trial_plan_scan(call, table, &needs_trial, &gaps);
 	if (r < 0)
 		return r;
+	if (needs_trial && gaps_touch(call, table, gaps))
+		return count_rows(call, table, &(struct cell_scan){ 0 }, ret_n);
 	if (needs_trial)
-		return txn_trial_count(call, table, (struct table_scan_request){ 0 }, ret_n);
+		return txn_trial_count(call, table, (struct table_scan_request){ 0 }, gaps,
+				       ret_n);
 	if (call_has_txn(call))
 		r = count_own(call, table, &own);
 	if (r == 0)
@@ -664,7 +761,6 @@ static int count_merged(struct scan *scan, uint64_t *ret_n)
 		scan->order.key, from,       scan->n_from,
 		scan->buffer,    scan->n_to, .is_prefix = request->prefix
 	};
-	struct cell_cursor all;
 	int r = from ? table_row_decode(&scan->type, from, request->from, request->n_from, 0,
 					&scan->arena, &call->root->error)
 		     : call_refuse(call, -ENOMEM, "counting %s", scan->type.name);
@@ -674,10 +770,7 @@ static int count_merged(struct scan *scan, uint64_t *ret_n)
 				     &scan->arena, &call->root->error);
 	if (r < 0)
 		return r;
-	all = cell_table_scan(call, scan->table, &range);
-	for (*ret_n = 0; cell_cursor_next(&all);)
-		++*ret_n;
-	return cell_cursor_end(&all);
+	return count_rows(call, scan->table, &range, ret_n);
 }
 
 static int count_range(struct scan *scan, uint64_t *ret_n)
@@ -688,16 +781,17 @@ static int count_range(struct scan *scan, uint64_t *ret_n)
 		return cell_table_count(call, scan->table, ret_n);
 	if (call_has_txn(call)) {
 		const struct txn_table *where = table_txn_table(call, scan->table);
+		struct txn_gaps gaps;
 		bool needs_trial;
 		int r;
 
 		if (!where)
 			return CELL_RESOURCE_EXHAUSTED;
-		r = txn_trial_suits_scan(call, scan->table, &needs_trial);
+		r = txn_trial_plan_scan(call, scan->table, &needs_trial, &gaps);
 		if (r < 0)
 			return r;
-		if (needs_trial)
-			return txn_trial_count(call, scan->table, scan->request, ret_n);
+		if (needs_trial && !txn_gaps_touch(gaps, where))
+			return txn_trial_count(call, scan->table, scan->request, gaps, ret_n);
 		if (where->n_writes)
 			return count_merged(scan, ret_n);
 	}

@@ -143,9 +143,9 @@ struct ticket *table_ticket_make_wide(struct cell_call *call, bool is_starving)
 }
 
 /*
- * Who stops waiting loses its place, and then its race. So in a long queue some would never
- * get to the front. So a function waits for most of the time that it has left. The default
- * engine's leader may be out of reach, and is not waited for so long.
+ * A function that stops waiting loses its place, and then its race. In a long queue it might
+ * never reach the front. So it waits for most of the time that it has left. It waits less for
+ * the default engine's leader, which may be out of reach.
  */
 static uint64_t wait_ms(const struct cell_call *call, const struct ticket *ticket)
 {

@@ -118,6 +118,7 @@ struct txn_party {
 	uint64_t to_instance;
 	uint32_t n_tables, n_reads, n_ranges, n_writes;
 	const struct txn_write *noted; /* the last write that the notes of trials have */
+	struct txn_origin *origin;     /* txn_origin.h; or NULL */
 };
 
 struct txn_table {
@@ -132,6 +133,14 @@ struct txn_table {
 	bool has_deletions;
 	bool has_defaults; /* a write has left a column to the database */
 	bool has_traits;   /* they are from the time of this transaction */
+	bool has_traits_note; /* the commit checks that it has gained none */
+	bool is_adopted;      /* with has_traits */
+};
+
+/* A trial leaves out these writes, while they break a rule. Zeroed, it has none. */
+struct txn_gaps {
+	const struct txn_write *last; /* of the transaction; a later one may replace it */
+	bool has_own; /* all to Cell's own tables, whose rules apply at the end */
 };
 
 /* What a transaction within another takes back if it fails: writes behind LAST. */
@@ -198,12 +207,14 @@ struct serial {
 /* Of a commit's id. */
 #define TABLE_ID_BYTES 16
 
-/* What an engine has said of a table: see txn_trial.h. */
+/* The engine has reported these traits of a table: see txn_trial.h. */
 struct known_traits {
 	uint64_t id; /* of the table's version and cell */
 	uint64_t until_ns;
 	bool is_adopted, changes_rows, compares_loosely, changes_others, cascades, follows;
 	bool defeats_guesses;
+	bool holds;
+	int64_t now_us; /* the engine's clock then; 0 = it takes no origin */
 };
 
 /* The process's. */
@@ -446,6 +457,13 @@ int table_txn_commit(struct cell_call *call, int err);
 /* End one that is within another. Returns ERR. */
 int table_txn_leave(struct cell_call *call, int err);
 void table_txn_clear(struct call_tables *tables);
+/* A request with only the tables of PARTY, in ARENA. */
+int table_txn_tables(struct cell_call *call, const struct txn_party *party,
+		     struct cell_arena *arena, struct table_commit_request *ret);
+/* Note the ranges that open cursors have received so far, for a new hold to check. */
+int table_scans_note(struct cell_call *call);
+/* Run the trials that open cursors have put off. A hold cannot go back for them. Waits. */
+int table_scans_catch_up(struct cell_call *call);
 
 /* txn_check.c. Check the reads, and write nothing. CELL_ABORTED: they may be torn. */
 int table_txn_check(struct cell_call *call);
@@ -534,7 +552,8 @@ int table_txn_commit_over_cells(struct cell_call *call);
 struct query_request;
 /* Give REQUEST the transaction's tables and writes at REF, in ARENA. */
 int table_replay_join(struct cell_call *call, const struct cell_statement *statement,
-		      struct cell_arena *arena, struct query_request *request);
+		      struct txn_gaps gaps, struct cell_arena *arena,
+		      struct query_request *request);
 /* REQUEST gave the rows that READ has the mark of. */
 int table_replay_note(struct cell_call *call, struct cell_ref *ref,
 		      const struct query_request *request,

@@ -1,5 +1,6 @@
 #include "tables.h"
 #include "txn_foreign.h"
+#include "txn_origin.h"
 #include "txn_trial.h"
 
 #include <cell/cell.h>
@@ -250,9 +251,7 @@ static int presence_confirm(struct cell_call *call, const struct cell_table *tab
 	found = cell_arena_alloc(cell_arena(call), table->row_size);
 	if (!found)
 		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
-	r = txn_trial_get(call, table, 0, row, found);
-	if (txn_trial_broke_rule(r))
-		return 0;
+	r = table_txn_get_tried(call, table, 0, row, found);
 	*is_there = r == 0;
 	return r == CELL_NOT_FOUND ? 0 : r;
 }
@@ -423,6 +422,7 @@ static void take_back(struct txn *txn, struct txn_write *last)
 		txn->writes = NULL;
 	txn->writes_end = last ? &last->next : &txn->writes;
 	txn->last_write = last;
+	txn_origins_rewind(txn, last);
 	for (struct txn_table *table = txn->tables; table; table = table->next) {
 		table_txn_indexes_rewind(table, last);
 		if (table->has_increments)
@@ -467,6 +467,7 @@ int cell_txn_begin(struct cell_call *call)
 
 void table_txn_clear(struct call_tables *tables)
 {
+	txn_origins_close(&tables->txn);
 	tables->txn = (struct txn){ 0 };
 	cell_arena_reset(&tables->arena);
 }

@@ -133,8 +133,8 @@ static int lone_range_check(struct cell_call *call, const struct txn_range *rang
 	const struct txn_range whole = { .table = range->table, .scan.where = "" };
 	int r;
 
-	/* It may be a guess: see txn_trial.h. */
-	if (party->noted)
+	/* It may be a guess, or stand for the reads of a hold: see txn_trial.h. */
+	if (party->noted || party->origin)
 		return party_check(call, party, NULL);
 	/* Others wait for prepared commits before they scan. */
 	if (!table_database_is_default(party->ref))

@@ -155,6 +155,19 @@ static void fill_writes(const struct txn *txn, const struct txn_party *party,
 			*writes++ = txn_write_sent(write, write->row->table->number);
 }
 
+int table_txn_tables(struct cell_call *call, const struct txn_party *party,
+		     struct cell_arena *arena, struct table_commit_request *ret)
+{
+	struct table_table_ref *tables =
+		cell_arena_calloc(arena, party->n_tables, sizeof *tables);
+
+	if (!tables)
+		return table_txn_too_large(call);
+	fill_tables(call_txn(call), party, tables);
+	*ret = (struct table_commit_request){ .n_tables = party->n_tables, .tables = tables };
+	return 0;
+}
+
 int table_txn_request(struct cell_call *call, const struct txn_party *party,
 		      struct cell_arena *arena, struct table_commit_request *ret)
 {

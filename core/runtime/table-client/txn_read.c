@@ -196,6 +196,59 @@ static int get_known(struct cell_call *call, const struct cell_table *table, uns
 		   : get_primary(call, table, row, ret_row);
 }
 
+/* Whether the last write of ROW is in GAPS. */
+static int row_is_in_gaps(struct cell_call *call, const struct cell_table *table,
+			  const void *row, struct txn_gaps gaps, bool *ret)
+{
+	struct txn_named named;
+	const int r = table_txn_name(call, table, row, &named);
+
+	*ret = r == 0 && named.row && txn_gaps_have(gaps, named.row->write);
+	return r;
+}
+
+/* The trial has found TRIED, which may be NULL, without some writes to TABLE. */
+static int gaps_fill(struct cell_call *call, const struct cell_table *table, unsigned key,
+		     const void *row, struct txn_gaps gaps, const void *tried, void *ret_row)
+{
+	void *known = cell_arena_alloc(cell_arena(call), table->row_size);
+	bool is_own = false, is_hidden = false;
+	int r;
+
+	if (!known)
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
+	r = get_known(call, table, key, row, known);
+	if (r == 0)
+		r = row_is_in_gaps(call, table, known, gaps, &is_own);
+	if (r < 0 && r != CELL_NOT_FOUND)
+		return r;
+	r = tried ? row_is_in_gaps(call, table, tried, gaps, &is_hidden) : 0;
+	if (r < 0)
+		return r;
+	if (!is_own && (!tried || is_hidden))
+		return table_not_found(call, table, key, row);
+	memcpy(ret_row, is_own ? known : tried, table->row_size);
+	return 0;
+}
+
+int table_txn_get_tried(struct cell_call *call, const struct cell_table *table, unsigned key,
+			const void *row, void *ret_row)
+{
+	const struct txn_table *where = table_txn_table(call, table);
+	void *tried = cell_arena_alloc(cell_arena(call), table->row_size);
+	struct txn_gaps gaps = { 0 };
+	int r;
+
+	if (!where || !tried)
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
+	r = txn_trial_get(call, table, key, row, tried, &gaps);
+	if ((r == 0 || r == CELL_NOT_FOUND) && txn_gaps_touch(gaps, where))
+		return gaps_fill(call, table, key, row, gaps, r == 0 ? tried : NULL, ret_row);
+	if (r == 0)
+		memcpy(ret_row, tried, table->row_size);
+	return r;
+}
+
 /* Only a trial knows a row that the transaction has written, or a key in another spelling. */
 static int get_guessed(struct cell_call *call, const struct cell_table *table, unsigned key,
 		       const void *row, void *ret_row)
@@ -214,7 +267,7 @@ static int get_guessed(struct cell_call *call, const struct cell_table *table, u
 	if (r == 0)
 		r = table_txn_name(call, table, found, &named);
 	if (r < 0 || !named.row || named.row->write)
-		return txn_trial_get(call, table, key, row, ret_row);
+		return table_txn_get_tried(call, table, key, row, ret_row);
 	r = txn_trial_note_guess(call, table, key, row, named.row->version);
 	if (r == 0)
 		memcpy(ret_row, found, table->row_size);
@@ -235,10 +288,8 @@ int table_txn_get(struct cell_call *call, const struct cell_table *table, unsign
 	if (!needs_trial)
 		return get_known(call, table, key, row, ret_row);
 	if (txn_trial_may_guess(call, table))
-		r = get_guessed(call, table, key, row, ret_row);
-	else
-		r = txn_trial_get(call, table, key, row, ret_row);
-	return txn_trial_broke_rule(r) ? get_known(call, table, key, row, ret_row) : r;
+		return get_guessed(call, table, key, row, ret_row);
+	return table_txn_get_tried(call, table, key, row, ret_row);
 }
 
 int table_txn_add_range(struct cell_call *call, const struct cell_table *table,

@@ -1,6 +1,7 @@
 #include "txn_trial.h"
 
 #include "../libcell/base/clock.h"
+#include "txn_origin.h"
 
 #include <cell/bytes.h>
 #include <cell/cell.h>
@@ -46,6 +47,8 @@ static int traits_ask(struct cell_call *call, const struct cell_table *table,
 		known->changes_others = item->traits->changes_others;
 		known->cascades = item->traits->cascades;
 		known->follows = item->traits->follows;
+		known->holds = item->traits->holds;
+		known->now_us = item->traits->now_us;
 	}
 	return cell_stream_end(stream, NULL);
 }
@@ -106,14 +109,54 @@ int table_traits(struct cell_call *call, const struct cell_table *table,
 	return traits_get(call, table, false, ret);
 }
 
+/* The owner may add a trigger or a cascade before the commit, which a read did not show. */
+static int traits_note(struct cell_call *call, struct txn_table *where,
+		       const struct known_traits *traits)
+{
+	const struct table_table_ref ref = table_ref_of(where->table);
+	const struct query_request request = { .text = "", .asks_traits = &ref };
+	const uint8_t mark[TRIAL_MARK_SIZE] = { TRIAL_TRAIT_BITS(*traits) };
+	const struct table_range_read range = { .n_mark = sizeof mark, .mark = mark };
+	int r;
+
+	if (where->has_traits_note || !traits->is_adopted || !traits->now_us ||
+	    txn_party_is_held(where->party) ||
+	    (traits->changes_rows && traits->changes_others))
+		return 0;
+	r = table_replay_note(call, where->table->ref, &request, &range);
+	where->has_traits_note = r == 0;
+	return r;
+}
+
 /* Each transaction asks once, so that it knows each trigger from before its time. */
 static int txn_traits(struct cell_call *call, struct txn_table *where,
 		      struct known_traits *ret)
 {
 	const int r = traits_get(call, where->table, !where->has_traits, ret);
 
-	where->has_traits |= r == 0;
-	return r;
+	if (r < 0)
+		return r;
+	where->has_traits = true;
+	where->is_adopted = ret->is_adopted;
+	return traits_note(call, where, ret);
+}
+
+int txn_trial_find_origin(struct cell_call *call, struct txn_party *party)
+{
+	for (struct txn_table *it = call_txn(call)->tables; it; it = it->next) {
+		struct known_traits traits;
+		int r;
+
+		if (it->party != party || !it->n_writes || (party->origin && it->has_traits))
+			continue;
+		r = txn_traits(call, it, &traits);
+		if (r == 0 && !party->origin && traits.now_us && traits.is_adopted &&
+		    ((traits.changes_rows && traits.changes_others) || it->has_defaults))
+			r = txn_origin_open(call, party, &traits);
+		if (r < 0)
+			return r;
+	}
+	return 0;
 }
 
 /* ---- which reads ---- */
@@ -157,11 +200,14 @@ int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
 	int r;
 
 	*ret = false;
-	if (!call_has_txn(call) || !call_txn(call)->writes || !may_be_adopted(table))
+	if (!call_has_txn(call) || !call_txn(call)->n_writes || !may_be_adopted(table))
 		return 0;
 	read = table_txn_table(call, table);
 	if (!read)
 		return CELL_RESOURCE_EXHAUSTED;
+	*ret = txn_party_is_held(read->party);
+	if (*ret)
+		return 0;
 	for (struct txn_table *it = call_txn(call)->tables; it; it = it->next) {
 		if (it->party != read->party || !it->n_writes)
 			continue;
@@ -227,6 +273,8 @@ static int note_add(struct cell_call *call, const struct cell_table *table,
 
 	if (!party)
 		return table_txn_too_large(call);
+	if (txn_party_is_held(party))
+		return 0;
 	read.n_tables = 0;
 	if (!is_kept(last)) {
 		party->noted = NULL;
@@ -262,11 +310,15 @@ int txn_trial_note_conflict(struct cell_call *call, const struct cell_table *tab
 
 bool txn_trial_may_guess(struct cell_call *call, const struct cell_table *table)
 {
-	const struct txn_party *party = table_txn_party(call, table->ref);
-	const struct known_traits *known = traits_find(call, table);
+	struct txn_party *party = table_txn_party(call, table->ref);
+	const struct known_traits *known;
 
-	return party && party->n_writes > TRIED_WRITES_MAX && known &&
-	       !known->defeats_guesses && call_txn(call)->runs <= GUESSING_RUNS_MAX;
+	/* A failure comes again with the trial. */
+	if (!party || party->n_writes <= TRIED_WRITES_MAX ||
+	    txn_trial_find_origin(call, party) < 0 || txn_party_is_held(party))
+		return false;
+	known = traits_find(call, table);
+	return known && !known->defeats_guesses && call_txn(call)->runs <= GUESSING_RUNS_MAX;
 }
 
 int txn_trial_note_guess(struct cell_call *call, const struct cell_table *table, unsigned key,
@@ -310,8 +362,9 @@ void txn_trial_learn(struct cell_call *call)
 /* ---- the trial ---- */
 
 int txn_trial_begin(struct cell_call *call, const struct cell_table *table,
-		    struct cell_arena *arena, struct txn_trial *ret)
+		    struct txn_gaps gaps, struct cell_arena *arena, struct txn_trial *ret)
 {
+	struct txn *txn = call_txn(call);
 	const struct cell_query query = { .ref = table->ref };
 	const struct cell_statement statement = { .query = &query,
 						  .tables = &table,
@@ -329,9 +382,11 @@ int txn_trial_begin(struct cell_call *call, const struct cell_table *table,
 	if (r < 0 && r != CELL_NOT_FOUND)
 		return r;
 	*ref = table_ref_of(table);
-	ret->last = call_txn(call)->last_write;
-	call_txn(call)->frozen = call_txn(call)->n_writes;
-	return table_replay_join(call, &statement, arena, &ret->request);
+	if (!txn_gaps_are_open(gaps))
+		ret->last = txn->last_write;
+	if (!gaps.last)
+		txn->frozen = txn->n_writes;
+	return table_replay_join(call, &statement, gaps, arena, &ret->request);
 }
 
 static int row_add(struct cell_call *call, struct txn_trial *trial, struct cell_bytes bytes)
@@ -380,13 +435,14 @@ int txn_trial_run(struct cell_call *call, struct txn_trial *trial)
 		       ?: note_add(call, trial->table, trial->request, trial->last, mark);
 }
 
-int txn_trial_check(struct cell_call *call, const struct cell_table *table)
+static int check_run(struct cell_call *call, const struct cell_table *table,
+		     struct txn_gaps gaps, void *)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	const struct table_table_ref ref = table_ref_of(table);
 	const struct table_scan_request first = { .table = &ref, .limit = 1, .where = "" };
 	struct txn_trial trial;
-	const int r = txn_trial_begin(call, table, &scratch, &trial);
+	const int r = txn_trial_begin(call, table, gaps, &scratch, &trial);
 
 	if (r < 0)
 		return r;
@@ -395,27 +451,68 @@ int txn_trial_check(struct cell_call *call, const struct cell_table *table)
 	return trial_ask(call, &trial, (uint8_t[TRIAL_MARK_SIZE]){ 0 });
 }
 
-/* A trial has ended with STATUS. If it broke a rule, a later write may replace the bad one.
+int txn_trial_check(struct cell_call *call, const struct cell_table *table)
+{
+	return check_run(call, table, (struct txn_gaps){ 0 }, NULL);
+}
+
+/* ---- while a rule is broken ---- */
+
+typedef int trial_fn(struct cell_call *call, const struct cell_table *table,
+		     struct txn_gaps gaps, void *userdata);
+
+static bool broke_rule(int status)
+{
+	return status == CELL_FAILED_PRECONDITION || status == CELL_ALREADY_EXISTS ||
+	       status == CELL_OUT_OF_RANGE || status == CELL_INVALID_ARGUMENT;
+}
+
+/*
+ * Call RUN with the smallest gaps that let it pass. Any other write to an adopted table would
+ * fail the commit as well, so its error is the result.
  */
-static void thaw_if_broken(struct cell_call *call, int status, uint64_t frozen)
+static int gaps_find(struct cell_call *call, const struct cell_table *table, trial_fn *run,
+		     void *userdata, struct txn_gaps *ret)
 {
-	if (txn_trial_broke_rule(status))
-		call_txn(call)->frozen = frozen;
+	struct txn *txn = call_txn(call);
+	const struct txn_party *party = table_txn_party(call, table->ref);
+	const struct txn_write *last = txn->last_write;
+	const struct txn_gaps all[] = { { 0 },
+					{ .last = last },
+					{ .has_own = true },
+					{ .last = last, .has_own = true } };
+	const uint64_t frozen = txn->frozen;
+	int r = 0;
+
+	if (!party)
+		return table_txn_too_large(call);
+	for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+		const bool is_sent = txn_party_is_held(party) && party->origin->sent == last;
+
+		if (all[i].last && is_sent)
+			continue;
+		*ret = all[i];
+		r = run(call, table, all[i], userdata);
+		if (!broke_rule(r))
+			return r;
+		if (!txn_party_is_held(party) || party->origin->sent != last)
+			txn->frozen = frozen;
+	}
+	return r;
 }
 
-int txn_trial_suits_scan(struct cell_call *call, const struct cell_table *table, bool *ret)
+int txn_trial_plan_scan(struct cell_call *call, const struct cell_table *table,
+			bool *ret_is_needed, struct txn_gaps *ret_gaps)
 {
-	int r = txn_trial_is_needed(call, table, NULL, ret);
-	uint64_t frozen;
+	const int r = txn_trial_is_needed(call, table, NULL, ret_is_needed);
 
-	if (r < 0 || !*ret)
+	*ret_gaps = (struct txn_gaps){ 0 };
+	if (r < 0 || !*ret_is_needed)
 		return r;
-	frozen = call_txn(call)->frozen;
-	r = txn_trial_check(call, table);
-	thaw_if_broken(call, r, frozen);
-	*ret = r == 0;
-	return txn_trial_broke_rule(r) ? 0 : r;
+	return gaps_find(call, table, check_run, NULL, ret_gaps);
 }
+
+/* ---- gets and counts ---- */
 
 /* The commit must find the stored row of GET, or its absence, as it is now. */
 static int stored_note(struct cell_call *call, const struct cell_table *table,
@@ -440,42 +537,58 @@ static int stored_note(struct cell_call *call, const struct cell_table *table,
 		       ?: table_txn_note_read(call, table, &named, row, fetched.version);
 }
 
+struct getting {
+	const struct table_get_request *get;
+	const void *found; /* or NULL */
+};
+
+static int get_run(struct cell_call *call, const struct cell_table *table,
+		   struct txn_gaps gaps, void *userdata)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	struct getting *it = userdata;
+	struct txn_trial trial;
+	int r = txn_trial_begin(call, table, gaps, &scratch, &trial);
+
+	if (r < 0)
+		return r;
+	trial.request.get = it->get;
+	trial.arena = &call->root->arena;
+	r = txn_trial_run(call, &trial);
+	if (r == 0 && trial.n_rows)
+		it->found = trial.rows[0];
+	return r;
+}
+
 int txn_trial_get(struct cell_call *call, const struct cell_table *table, unsigned key,
-		  const void *row, void *ret_row)
+		  const void *row, void *ret_row, struct txn_gaps *ret_gaps)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	const struct table_table_ref ref = table_ref_of(table);
 	struct table_get_request get = { .table = &ref, .index = key };
-	const uint64_t frozen = call_txn(call)->frozen;
-	struct txn_trial trial;
+	struct getting it = { .get = &get };
 	int r = table_key_bytes(call, table, key, table->keys[key].n, row, &scratch, &get.key,
 				&get.n_key);
 
 	if (r == 0)
 		r = stored_note(call, table, &get, row)
-			    ?: txn_trial_begin(call, table, &scratch, &trial);
+			    ?: gaps_find(call, table, get_run, &it, ret_gaps);
 	if (r < 0)
 		return r;
-	trial.request.get = &get;
-	trial.arena = &call->root->arena;
-	r = txn_trial_run(call, &trial);
-	thaw_if_broken(call, r, frozen);
-	if (r < 0)
-		return r;
-	if (!trial.n_rows)
+	if (!it.found)
 		return table_not_found(call, table, key, row);
-	memcpy(ret_row, trial.rows[0], table->row_size);
+	memcpy(ret_row, it.found, table->row_size);
 	return 0;
 }
 
 int txn_trial_count(struct cell_call *call, const struct cell_table *table,
-		    struct table_scan_request range, uint64_t *ret_n)
+		    struct table_scan_request range, struct txn_gaps gaps, uint64_t *ret_n)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	const struct table_table_ref ref = table_ref_of(table);
 	struct txn_trial trial;
 	int r = table_count_range(call, table, range, &(uint64_t){ 0 })
-			?: txn_trial_begin(call, table, &scratch, &trial);
+			?: txn_trial_begin(call, table, gaps, &scratch, &trial);
 
 	if (r < 0)
 		return r;

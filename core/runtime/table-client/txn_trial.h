@@ -6,9 +6,11 @@
  * The commit repeats each such read at its place among the writes: see trial_note.h. It also
  * checks the stored rows, which the caller reads first.
  *
- * A trial for each get would make a long loop quadratic. So a long transaction guesses that
- * its writes have left other rows alone. If the commit finds otherwise, the next run has
- * trials.
+ * With a hold, the database keeps the writes, and no read is repeated: see txn_origin.h.
+ *
+ * Without one, a trial for each get would make a long loop quadratic. So a long transaction
+ * guesses that its writes have left other rows alone. If the commit finds otherwise, the next
+ * run has trials.
  */
 #pragma once
 
@@ -24,19 +26,33 @@ int table_traits(struct cell_call *call, const struct cell_table *table,
 int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
 			const void *row, bool *ret);
 
+/* Give PARTY an origin, if its writes so far need one. Waits. */
+int txn_trial_find_origin(struct cell_call *call, struct txn_party *party);
+
 /*
- * Whether a trial has failed with STATUS because the writes so far break a rule. A later
- * write may mend that. So the read then does without a trial, and the commit judges the
- * writes.
+ * The writes so far may break a rule that a later write mends. A trial then has gaps. A row
+ * whose last write is in a gap counts as the program has written it.
  */
-static inline bool txn_trial_broke_rule(int status)
+static inline bool txn_gaps_are_open(struct txn_gaps gaps)
 {
-	return status == CELL_FAILED_PRECONDITION || status == CELL_ALREADY_EXISTS ||
-	       status == CELL_OUT_OF_RANGE || status == CELL_INVALID_ARGUMENT;
+	return gaps.last || gaps.has_own;
 }
 
-/* Whether a cursor or a count of TABLE needs a trial, and can have one. Waits. */
-int txn_trial_suits_scan(struct cell_call *call, const struct cell_table *table, bool *ret);
+static inline bool txn_gaps_have(struct txn_gaps gaps, const struct txn_write *write)
+{
+	return write &&
+	       (write == gaps.last || (gaps.has_own && !write->row->table->is_adopted));
+}
+
+static inline bool txn_gaps_touch(struct txn_gaps gaps, const struct txn_table *where)
+{
+	return (gaps.last && gaps.last->row->table == where) ||
+	       (gaps.has_own && !where->is_adopted && where->n_writes);
+}
+
+/* As txn_trial_is_needed() for a cursor or a count, with the gaps of its trial. Waits. */
+int txn_trial_plan_scan(struct cell_call *call, const struct cell_table *table,
+			bool *ret_is_needed, struct txn_gaps *ret_gaps);
 
 struct txn_trial {
 	const struct cell_table *table;
@@ -45,12 +61,12 @@ struct txn_trial {
 	void **rows;                  /* structs */
 	size_t n_rows;
 	uint64_t count;
-	const struct txn_write *last; /* of its writes */
+	const struct txn_write *last; /* of its writes; NULL if it has gaps */
 };
 
 /* Take the writes so far. All of *RET lives in ARENA. */
 int txn_trial_begin(struct cell_call *call, const struct cell_table *table,
-		    struct cell_arena *arena, struct txn_trial *ret);
+		    struct txn_gaps gaps, struct cell_arena *arena, struct txn_trial *ret);
 /* Waits. It fails as the commit would, if one of the writes breaks a rule. */
 int txn_trial_run(struct cell_call *call, struct txn_trial *trial);
 
@@ -67,8 +83,12 @@ int txn_trial_note_guess(struct cell_call *call, const struct cell_table *table,
 /* The transaction is ABORTED. If a guess was wrong, its table gets no more guesses. */
 void txn_trial_learn(struct cell_call *call);
 
-/* As table_txn_get() and table_count_range(). */
+/* As table_txn_get() and table_count_range(), but without the writes in the gaps. */
 int txn_trial_get(struct cell_call *call, const struct cell_table *table, unsigned key,
-		  const void *row, void *ret_row);
+		  const void *row, void *ret_row, struct txn_gaps *ret_gaps);
 int txn_trial_count(struct cell_call *call, const struct cell_table *table,
-		    struct table_scan_request range, uint64_t *ret_n);
+		    struct table_scan_request range, struct txn_gaps gaps, uint64_t *ret_n);
+
+/* txn_read.c: as table_txn_get(), by a trial. */
+int table_txn_get_tried(struct cell_call *call, const struct cell_table *table, unsigned key,
+			const void *row, void *ret_row);

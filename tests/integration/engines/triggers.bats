@@ -29,7 +29,7 @@ beside() {
 	rm ask answer
 }
 
-# check: the caller has the functions `carry FROM TO`, `priced` and `keep`, which print triggers
+# check RUNS PRICE: the caller has the functions `carry FROM TO`, `priced` and `keep`, which print triggers
 check() {
 	sed "$to_engine" "$BATS_TEST_DIRNAME/triggers.c" >shop.c
 	cellc $flags -o shop shop.c $libs
@@ -40,10 +40,11 @@ check() {
 		sql 'SELECT n FROM item WHERE id = 31'
 		sql "$(priced) $(keep)" >/dev/null
 		beside 'UPDATE rate SET n = 20' priced
+		sql 'SELECT price FROM item WHERE id = 1'
 		beside 'DELETE FROM tag' skipped
 		./shop delete
 	} >found
-	[ "$(paste -sd' ' found)" = '6 2 2 60 2 FAILED_PRECONDITION FAILED_PRECONDITION 1' ] || { cat found && false; }
+	[ "$(paste -sd' ' found)" = "6 $1 2 $2 $2 2 FAILED_PRECONDITION FAILED_PRECONDITION 1" ] || { cat found && false; }
 }
 
 @test "the triggers of PostgreSQL" {
@@ -58,12 +59,13 @@ check() {
 	carry() { trigger "carry$1" UPDATE "= $1" "UPDATE/**/item SET n = new.n WHERE id = $2; RETURN new"; }
 	priced() { trigger priced UPDATE '> 0' "new.price = new.n * (SELECT n FROM rate); new.noise = nextval(''calls''); RETURN new"; }
 	keep() { trigger keep DELETE '= 1' 'RETURN NULL'; }
-	check
+	# Its trigger runs once, before the rate changes.
+	check 1 30
 
-	# A long loop repeats each write a few times, and not once for each later get.
+	# A long loop makes each write once.
 	sql "DROP TRIGGER carry1 ON item; DROP TRIGGER carry30 ON item; INSERT INTO item VALUES (2, 0, 0, 0); ALTER SEQUENCE calls RESTART"
 	[ "$(./shop loop 100)" = 1 ]
-	[ "$(sql 'SELECT last_value FROM calls')" -lt 600 ]
+	[ "$(sql 'SELECT last_value FROM calls')" = 100 ]
 }
 
 @test "the triggers of SQLite" {
@@ -78,7 +80,7 @@ check() {
 			BEGIN UPDATE item SET price = new.n * (SELECT n FROM rate), noise = random() WHERE id = new.id; END;'
 	}
 	keep() { echo 'CREATE TRIGGER keep BEFORE DELETE ON item WHEN old.id = 1 BEGIN SELECT RAISE(IGNORE); END;'; }
-	check
+	check 2 60
 }
 
 @test "an exec of SQLite tells a NULL list from an empty one" {

@@ -305,8 +305,7 @@ has_waiter() { [ "$(sql 'SELECT count(*) FROM pg_locks WHERE NOT granted')" = 1 
 }
 
 # The owner's seat counts only together with the cents that the transaction has written.
-@test "a query after a write does not miss a row that such a writer adds" {
-	sql 'CREATE TABLE seat (id int PRIMARY KEY)'
+check_query_after_write() {
 	functions='struct [[postgres::table(external = true)]] seat { [[postgres::key]] int32_t id; };
 	[[postgres::query("SELECT count(*) FROM seat JOIN \"Sales\".\"Open Bill\" ON cents = seat.id", atomic = true)]]
 	int ask(struct cell_call *call, uint64_t *ret);
@@ -332,4 +331,17 @@ has_waiter() { [ "$(sql 'SELECT count(*) FROM pg_locks WHERE NOT granted')" = 1 
 	./shop
 	wait "$locker"
 	[ "$(sql "SELECT cents FROM $bill WHERE id = 2")" = 101 ]
+}
+
+@test "a query after a write does not miss a row that such a writer adds" {
+	sql 'CREATE TABLE seat (id int PRIMARY KEY)'
+	check_query_after_write
+}
+
+@test "nor does it under row security" {
+	sql "CREATE TABLE seat (id int PRIMARY KEY); ALTER TABLE $bill ENABLE ROW LEVEL SECURITY; CREATE POLICY every ON $bill USING (true);
+		CREATE ROLE guest LOGIN; GRANT ALL ON seat, $bill, numbers TO guest; GRANT USAGE ON SCHEMA \"Sales\" TO guest;
+		CREATE SCHEMA cell AUTHORIZATION guest"
+	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
+	check_query_after_write
 }

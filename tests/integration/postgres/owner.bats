@@ -138,17 +138,16 @@ rows() { sql "SELECT id, $1 FROM item ORDER BY id" | paste -sd' '; }
 	[ "$(rows is_gone)" = '101|t' ]
 }
 
-@test "RETURNING refuses a value that is another on each run" {
+@test "RETURNING gives the time and the random value that are stored" {
 	sql "CREATE TABLE item (id int PRIMARY KEY, made timestamptz NOT NULL DEFAULT now(), luck float8 NOT NULL DEFAULT random())"
 	build 'cell_time made; double luck;' '
 		[[postgres::exec("INSERT INTO item (id) VALUES (1) RETURNING made")]] int dated(struct cell_call *call, cell_time *ret);
 		[[postgres::exec("INSERT INTO item (id) VALUES (2) RETURNING luck")]] int lucky(struct cell_call *call, double *ret);
 		[[postgres::exec("INSERT INTO item (id) VALUES (3) RETURNING id")]] int plain(struct cell_call *call, int32_t *ret);' \
-		'printf("%s", cell_status_name(dated(call, &row.made)));
-		printf(" %s\n", cell_status_name(lucky(call, &row.luck)));
-		err = plain(call, &row.id);'
-	[ "$(./shop)" = 'FAILED_PRECONDITION FAILED_PRECONDITION' ]
-	[ "$(sql 'SELECT id FROM item')" = 3 ]
+		'err = dated(call, &row.made) ?: lucky(call, &row.luck) ?: plain(call, &row.id);
+		printf("%lld %.17g\n", (long long)row.made, row.luck);'
+	read -r made luck < <(./shop)
+	[ "$(sql "SELECT id FROM item WHERE extract(epoch FROM made) * 1000000 = $made OR luck = $luck OR id = 3 ORDER BY id" | paste -sd' ')" = '1 2 3' ]
 }
 
 @test "a DELETE does not count a row that row security keeps" {

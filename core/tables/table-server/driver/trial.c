@@ -7,16 +7,15 @@
 #include <assert.h>
 #include <cell/bytes.h>
 #include <cell/internal/array.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/part.h>
 #include <string.h>
-#include <time.h>
 
 /* The rows wait here, so that no lock waits for the client. */
 #define HELD_BYTES_MAX ((size_t)128 << 20)
 #define ITEM_BYTES     65536
-#define DAY_S          86400
 
 struct finding {
 	struct reading reading;
@@ -25,51 +24,10 @@ struct finding {
 
 static_assert(TRIAL_MARK_SIZE == DRIVER_MARK_SIZE, "a note is a range");
 
-static bool begins_with_date(const struct value *text)
-{
-	static const char form[] = "0000-00-00";
-
-	if (text->len < sizeof form - 1)
-		return false;
-	for (size_t i = 0; form[i]; i++) {
-		const bool is_digit = text->bytes[i] >= '0' && text->bytes[i] <= '9';
-
-		if (form[i] == '0' ? !is_digit : text->bytes[i] != '-')
-			return false;
-	}
-	return true;
-}
-
-static bool is_near_now(int64_t seconds)
-{
-	const int64_t now = time(NULL);
-
-	return seconds > now - DAY_S && seconds < now + DAY_S;
-}
-
-/* An owner may keep times as text or as numbers. */
-static bool may_be_time(enum table_column_type type, const struct value *value)
-{
-	if (type == TABLE_COLUMN_TYPE_TIME)
-		return true;
-	if (value->kind == VALUE_TEXT)
-		return begins_with_date(value);
-	if (value->kind != VALUE_INT && value->kind != VALUE_UINT)
-		return false;
-	return is_near_now(value->integer) || is_near_now(value->integer / 1000);
-}
-
-/* Two trials may fall in the same second, so they do not show each time that a trigger sets.
- */
-static void digests_add(struct driver_found *found, const struct schema *schema,
-			const struct value *values, struct cell_bytes row)
+static void digests_add(struct driver_found *found, struct cell_bytes row)
 {
 	struct part field;
 
-	for (size_t i = 0; i < schema->n_columns; i++)
-		if (may_be_time(schema->columns[i].told->type, &values[i]))
-			found->unsteady |= UINT64_C(1)
-					   << schema->columns[i].told->number % FOUND_DIGESTS;
 	for (const uint8_t *at = row.at; part_next(&at, row.at + row.len, &field);) {
 		uint64_t *digest = &found->digests[field.field % FOUND_DIGESTS];
 
@@ -111,7 +69,7 @@ static int row_keep(const struct driver_env *env, const struct driver_view *view
 			view->name, HELD_BYTES_MAX >> 20);
 	r = driver_row_encode(&kept, view, values, row);
 	if (!r)
-		digests_add(found, view->schema, values, *row);
+		digests_add(found, *row);
 	return r;
 }
 
@@ -164,25 +122,32 @@ static int get_read(struct driver_txn *txn, size_t table, const struct table_get
 	return r ?: row_keep(env, view, row.values, found);
 }
 
+/* The index of TABLE among those of IN, or -1. */
+static int table_find(const struct table_commit_request *in,
+		      const struct table_table_ref *table)
+{
+	for (size_t i = 0; table && i < in->n_tables; i++)
+		if (in->tables[i].version == table->version &&
+		    strcmp(in->tables[i].name, table->name) == 0)
+			return (int)i;
+	return -1;
+}
+
 int driver_trial_read(struct driver_txn *txn, const struct query_request *in,
 		      struct driver_found *found)
 {
-	const struct table_commit_request *writes = txn->commit->in;
-	const struct table_table_ref *table = in->get ? in->get->table : in->scan->table;
+	const int table =
+		table_find(txn->commit->in, in->get ? in->get->table : in->scan->table);
 
 	/* An earlier attempt may have left rows. */
 	cell_arena_reset(&found->arena);
 	*found = (struct driver_found){ .arena = found->arena };
-	for (size_t i = 0; table && i < writes->n_tables; i++) {
-		if (writes->tables[i].version != table->version ||
-		    strcmp(writes->tables[i].name, table->name) != 0)
-			continue;
-		if (in->get)
-			return get_read(txn, i, in->get, found);
-		return scan_read(txn, i, in, found);
-	}
-	return cell_fail(txn->commit->env.err, CELL_INVALID_ARGUMENT,
-			 "the read names no table of its transaction");
+	if (table < 0)
+		return cell_fail(txn->commit->env.err, CELL_INVALID_ARGUMENT,
+				 "the read names no table of its transaction");
+	if (in->get)
+		return get_read(txn, (size_t)table, in->get, found);
+	return scan_read(txn, (size_t)table, in, found);
 }
 
 static int found_send(struct query_item_sink *out, const struct driver_found *found)
@@ -212,7 +177,10 @@ static int found_send(struct query_item_sink *out, const struct driver_found *fo
 	return query_item_send(out, &item);
 }
 
-/* A trigger may give another time or number on each run. A second trial shows where. */
+/*
+ * A program that has run since before an upgrade knows no origins. Its triggers may give
+ * other values on each run, so a second trial shows which columns the commit must skip.
+ */
 int driver_trial_answer(struct cell_call *call, void *self, const struct query_request *in,
 			driver_trial_fn *run, struct query_item_sink *out)
 {
@@ -220,7 +188,7 @@ int driver_trial_answer(struct cell_call *call, void *self, const struct query_r
 	uint64_t first[FOUND_DIGESTS];
 	int r = run(call, self, in, &found);
 
-	if (!r && found.n_rows) {
+	if (!r && found.n_rows && !in->origin) {
 		memcpy(first, found.digests, sizeof first);
 		r = run(call, self, in, &found);
 		for (size_t i = 0; i < FOUND_DIGESTS; i++)
@@ -233,6 +201,19 @@ int driver_trial_answer(struct cell_call *call, void *self, const struct query_r
 }
 
 /* ---- the commit ---- */
+
+static bool is_origin(const struct driver_range *range)
+{
+	return driver_range_is_note(range) && range->query->origin && !range->query->joined;
+}
+
+const struct driver_range *driver_origin_find(const struct driver_commit *commit)
+{
+	for (size_t i = 0; i < commit->in->n_ranges; i++)
+		if (is_origin(&commit->ranges[i]))
+			return &commit->ranges[i];
+	return NULL;
+}
 
 /* Make N writes of NOTE, from FIRST on. */
 static int writes_make(struct driver_repeater *repeater, const struct query_request *note,
@@ -303,11 +284,9 @@ static int note_repeat(struct driver_repeater *repeater, const struct driver_ran
 	table = note->get ? note->get->table->name : note->scan->table->name;
 	if (note->limit & TRIAL_NOTE_GUESSED)
 		commit->violation = (struct table_violation){ .table = table };
-	return cell_fail(
-		commit->env.err, CELL_ABORTED,
-		"%s: triggers or cascades give other rows than those that were read, "
-		"or depend on the time",
-		table);
+	return cell_fail(commit->env.err, CELL_ABORTED,
+			 "%s: triggers or cascades give other rows than those that were read",
+			 table);
 }
 
 int driver_trials_repeat(struct driver_repeater *repeater)
@@ -321,7 +300,8 @@ int driver_trials_repeat(struct driver_repeater *repeater)
 	for (size_t i = commit->in->n_ranges; !r && i-- > 0;) {
 		const struct driver_range *range = &commit->ranges[i];
 
-		if (!driver_range_is_note(range))
+		if (!driver_range_is_note(range) || is_origin(range) ||
+		    range->query->asks_traits)
 			continue;
 		if (is_saved && !(range->query->limit & TRIAL_NOTE_CONTINUES)) {
 			r = repeater->undo(repeater);
@@ -340,13 +320,34 @@ int driver_trials_repeat(struct driver_repeater *repeater)
 
 /* ---- traits ---- */
 
+const struct driver_view *driver_traits_view(const struct driver_commit *commit,
+					     const struct driver_range *note)
+{
+	int table;
+
+	if (!driver_range_is_note(note))
+		return NULL;
+	table = table_find(commit->in, note->query->asks_traits);
+	return table < 0 ? NULL : commit->views[table]->now;
+}
+
+int driver_traits_check(const struct driver_range *note, const struct driver_view *view,
+			const struct query_traits *traits, struct cell_error *err)
+{
+	if (!(TRIAL_TRAIT_BITS(*traits) & ~note->mark[0]))
+		return 0;
+	return cell_fail(err, CELL_ABORTED,
+			 "%s has got a trigger, a cascade or a collation since it was read",
+			 view->name);
+}
+
 int driver_traits_send(struct cell_call *call, struct driver *driver,
 		       const struct table_table_ref *table, driver_traits_fn *read,
 		       struct query_item_sink *out)
 {
 	DRIVER_SESSION s = { .call = call, .driver = driver };
 	DRIVER_VIEW *view = NULL;
-	struct query_traits traits = { 0 };
+	struct query_traits traits = { .now_us = (int64_t)clock_us(CLOCK_REALTIME) };
 	const struct table_table *declared;
 	int r = driver_open(&s) ?: driver_view_find(&s, table, &view);
 

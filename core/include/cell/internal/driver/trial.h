@@ -16,7 +16,7 @@ struct driver_found {
 	uint64_t count;
 	uint64_t version; /* of the row of a get */
 	uint64_t digests[FOUND_DIGESTS];
-	uint64_t unsteady; /* a bit for each digest that may be another in the next trial */
+	uint64_t unsteady; /* a bit for each digest that the commit does not compare */
 };
 
 static inline bool driver_trial_is_read(const struct query_request *in)
@@ -40,6 +40,11 @@ static inline bool driver_range_is_note(const struct driver_range *range)
 	return range->query && !*range->query->text;
 }
 
+/* The note with the origin of COMMIT's transaction, or NULL. */
+const struct driver_range *driver_origin_find(const struct driver_commit *commit);
+
+#define DRIVER_SAVEPOINTS_MAX 2
+
 /* How an engine repeats the notes of a commit, within its transaction. */
 struct driver_repeater {
 	struct driver_txn *txn; /* for the reads; it has the commit */
@@ -57,6 +62,12 @@ int driver_trials_repeat(struct driver_repeater *repeater);
 /* Add what the engine's catalog says of the adopted VIEW to TRAITS. */
 typedef int driver_traits_fn(struct driver_session *s, const struct driver_view *view,
 			     struct query_traits *traits);
+/* The newest view of the table of a note with asks_traits, or NULL. */
+const struct driver_view *driver_traits_view(const struct driver_commit *commit,
+					     const struct driver_range *note);
+/* CELL_ABORTED if VIEW has one of TRAITS that NOTE lacks. */
+int driver_traits_check(const struct driver_range *note, const struct driver_view *view,
+			const struct query_traits *traits, struct cell_error *err);
 /* Answer Request.asks_traits. Waits. */
 int driver_traits_send(struct cell_call *call, struct driver *driver,
 		       const struct table_table_ref *table, driver_traits_fn *read,

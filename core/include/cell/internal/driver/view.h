@@ -57,6 +57,7 @@ struct driver_view {
 	const char *relation; /* the table as SQL. Default: its quoted name */
 	const char *expired;  /* with has_filters: whether a row has, as SQL; or NULL */
 	bool locks_reads;     /* a commit that writes locks the rows that it has read */
+	bool locks_writes;    /* it may lock rows before it writes them */
 	const char *alive;    /* the opposite. Default: "true" */
 };
 

@@ -15,3 +15,17 @@
 #define TRIAL_NOTE_CONFLICTS 4u
 
 #define TRIAL_MARK_SIZE 32
+
+/*
+ * Two more notes have neither writes nor a read.
+ *
+ * One has Request.origin. Its mark begins with the position up to which the hold has the
+ * commit's writes. The scan of its range has this limit if there is a hold.
+ */
+#define TRIAL_RANGE_HOLDS 1u
+
+/* The other has Request.asks_traits. Its mark begins with a byte of these, as they were. */
+#define TRIAL_TRAIT_BITS(traits)                                                             \
+	((uint8_t)((traits).changes_rows | (traits).compares_loosely << 1 |                  \
+		   (traits).changes_others << 2 | (traits).cascades << 3 |                   \
+		   (traits).follows << 4))

@@ -1,0 +1,148 @@
+/* The life of a hold, and the requests that use it. */
+#include "hold.h"
+
+#include <cell/cell.h>
+#include <cell/internal/driver/trial.h>
+#include <cell/internal/memory.h>
+#include <stdlib.h>
+
+static int refuse_lost(struct cell_call *call)
+{
+	return cell_refuse(call, CELL_ABORTED,
+			   "the open transaction in PostgreSQL has been rolled back");
+}
+
+static struct hold *hold_find(struct postgres *postgres, const struct query_origin *origin)
+{
+	struct hold *hold;
+
+	list_walk(hold, &postgres->holds, struct hold, node)
+		if (origin->n_id == sizeof hold->id &&
+		    memcmp(origin->id, hold->id, sizeof hold->id) == 0)
+			return hold;
+	return NULL;
+}
+
+static void hold_unref(struct hold *hold)
+{
+	if (--hold->n_users)
+		return;
+	pg_give(hold->session);
+	cell_arena_deinit(&hold->arena);
+	free(hold->saved);
+	free(hold->postponed);
+	free(hold);
+}
+
+int hold_keep(struct cell_call *call, struct postgres *postgres,
+	      const struct query_origin *origin, struct query_item_sink *out)
+{
+	struct cell_event never = { 0 };
+	struct hold *hold;
+	int r;
+
+	if (origin->n_id != sizeof hold->id || hold_find(postgres, origin))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "an origin needs a new id of %zu bytes", sizeof hold->id);
+	hold = calloc(1, sizeof *hold);
+	if (!hold)
+		return no_memory(cell_error_slot(call), "a transaction");
+	memcpy(hold->id, origin->id, sizeof hold->id);
+	hold->n_users = 1;
+	list_append(&postgres->holds, &hold->node);
+	r = query_item_send(out, &(struct query_item){ 0 }) ?: cell_event_wait(call, &never);
+	list_unlink(&hold->node);
+	hold_unref(hold);
+	return r;
+}
+
+int hold_take(struct cell_call *call, struct postgres *postgres,
+	      const struct query_origin *origin, struct hold **ret)
+{
+	struct hold *hold = hold_find(postgres, origin);
+	int r;
+
+	if (!hold)
+		return refuse_lost(call);
+	hold->n_users++;
+	r = task_lock_take(&hold->lock, call);
+	if (r) {
+		hold_unref(hold);
+		return r;
+	}
+	if (hold->end.code) {
+		*cell_error_slot(call) = hold->end;
+		hold_give(hold);
+		return cell_error(call)->code;
+	}
+	*ret = hold;
+	return 0;
+}
+
+void hold_give(struct hold *hold)
+{
+	if (!hold)
+		return;
+	task_lock_release(&hold->lock);
+	hold_unref(hold);
+}
+
+/* A get or a scan needs them only if some are to its table. */
+static bool needs_postponed(const struct hold *hold, const struct query_request *in)
+{
+	const struct table_table_ref *table;
+
+	if (in->origin->leaves_out_own)
+		return false;
+	if (!driver_trial_is_read(in))
+		return true;
+	table = in->get ? in->get->table : in->scan->table;
+	for (size_t i = 0; table && i < hold->now.n_postponed; i++)
+		if (hold->postponed[i].table < in->n_tables &&
+		    in->tables[hold->postponed[i].table].version == table->version)
+			return true;
+	return false;
+}
+
+static int request_run(struct cell_call *call, struct postgres *postgres, struct hold *hold,
+		       const struct query_request *in, struct query_held *held)
+{
+	struct table_commit_request joined = *in->joined, writes;
+	struct query_request request = *in;
+	struct commit_plan plan = { .query = &request, .held = held, .hold = hold };
+	struct driver_commit commit = { .in = &writes, .own = &plan, .is_trial = true };
+
+	request.joined = &joined;
+	if (held && (!hold->session || hold->now.position != in->origin->position))
+		return refuse_lost(call);
+	if (held) {
+		joined.writes = hold->postponed;
+		joined.n_writes = needs_postponed(hold, in) ? hold->now.n_postponed : 0;
+	}
+	writes = driver_query_writes(&request);
+	if (!hold->session) {
+		writes.n_reads = joined.n_reads;
+		writes.reads = joined.reads;
+		writes.n_ranges = joined.n_ranges;
+		writes.ranges = joined.ranges;
+	}
+	return driver_commit_run(call, &postgres->driver, &commit,
+				 &(struct table_committed){ 0 });
+}
+
+int hold_request(struct cell_call *call, struct postgres *postgres,
+		 const struct query_request *in, struct query_held *held)
+{
+	struct hold *hold = NULL;
+	int r;
+
+	if (!in->joined)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "a read has no transaction");
+	r = hold_take(call, postgres, in->origin, &hold);
+	if (r)
+		return r;
+	driver_expire(call, &postgres->driver, in->text);
+	r = request_run(call, postgres, hold, in, held);
+	hold_give(hold);
+	return r;
+}
