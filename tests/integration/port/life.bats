@@ -76,6 +76,25 @@ print(peer.recv(64))'
 	[[ $output == *'counted 0'* ]]
 }
 
+@test "a command calls the cells under [uses] in its cell's name, and no others" {
+	node_start
+	MANIFEST='[uses]\ncelldb = app macro\ngreeter = ops' http_build migrate "$sources/migrate.c"
+	service_write "$dir/site" server.py 'port = http' '[uses]' 'greeter = ops'
+	cell -q run "$dir/site"
+	cell -q run "$dir/migrate"
+	cell exec migrate -- sh -ec '/cell/migrate greeter; /cell/migrate greeter greeter'
+	[ "$(cell db scan migrate/mark --json | jq .id | xargs)" = '1 2' ]
+	run ! cell exec migrate -- /cell/migrate site
+	[[ $output == *'migrate.cell has no [uses] site'* ]]
+	run -0 cell exec site -- python3 -c 'import os, socket
+for name in (b"greeter", b"migrate"):
+    peer = socket.socket(socket.AF_UNIX)
+    peer.connect(os.environ["CELL_RUNDIR"] + "/connect.sock")
+    peer.sendall(name + b"\n")
+    print(b"has no [uses]" in peer.recv(4096))'
+	[[ $output == *$'False\nTrue' ]]
+}
+
 @test "h2c carries large bodies and trailers" {
 	node_start
 	mkdir "$dir/echo"
@@ -86,6 +105,9 @@ print(peer.recv(64))'
 	cell -q run "$dir/echo"
 	url=$(cell http address)
 	[ "$(head -c 5000000 /dev/zero | http_get /count --data-binary @-)" = 5000000 ]
+	for how in --http1.1 --http2-prior-knowledge; do
+		echo 1234 | http_get /who -T - "$how" | grep -x 'content-length=5;'
+	done
 	[ "$(http_get /large --http2-prior-knowledge | wc -c)" = 8388608 ]
 	wire 'GET /pieces?2 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n' | grep -qa 'x-last: yes'
 	run ! http_get /half -f
