@@ -142,7 +142,11 @@ int hold_request(struct cell_call *call, struct postgres *postgres,
 	if (r)
 		return r;
 	driver_expire(call, &postgres->driver, in->text);
-	r = request_run(call, postgres, hold, in, held);
+	/* Its commit cannot wait for a turn, so it does that before it locks any row. */
+	if (!hold->session && in->joined->n_id == DRIVER_ID_SIZE)
+		r = turns_before_commit(&postgres->driver.turns, call, in->joined);
+	if (!r)
+		r = request_run(call, postgres, hold, in, held);
 	hold_give(hold);
 	return r;
 }

@@ -163,6 +163,7 @@ static int writes_send(struct cell_call *call, struct txn_party *party, struct t
 	struct query_request request = { .text = "",
 					 .origin = &it->told,
 					 .joined = &it->joined };
+	uint8_t id[TABLE_ID_BYTES] = { 0 };
 	struct cell_stream *stream;
 	int r;
 
@@ -176,6 +177,11 @@ static int writes_send(struct cell_call *call, struct txn_party *party, struct t
 		r = writes_choose(call, party, gaps.last, it);
 	if (r < 0)
 		return r;
+	/* The hold begins in the transaction's turn, as a commit would. */
+	if (call->root->tables->ticket)
+		table_ticket_stamp(call->root->tables->ticket, id);
+	it->joined.id = id;
+	it->joined.n_id = sizeof id;
 	request.n_tables = it->joined.n_tables;
 	request.tables = it->joined.tables;
 	origin->is_in_step = false;

@@ -8,7 +8,6 @@
 #include <cell/internal/fnv.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/migrations.h>
-#include <cell/internal/table/trial_note.h>
 
 /*
  * After so many lost races, the client must run its transaction again. The pauses add up to
@@ -221,22 +220,12 @@ static void lock_add(struct row_locks *locks, struct task_lock *lock)
 	locks->all[at] = lock;
 }
 
-/* The others may be waiting for the rows that a hold has locked. */
-static bool has_hold(const struct table_commit_request *in)
-{
-	for (size_t i = 0; i < in->n_ranges; i++)
-		if (in->ranges[i].scan->index == UINT32_MAX &&
-		    in->ranges[i].scan->limit == TRIAL_RANGE_HOLDS)
-			return true;
-	return false;
-}
-
 static int locks_take(struct driver_session *s, const struct driver_commit *c,
 		      struct row_locks *locks)
 {
 	const struct table_commit_request *in = c->in;
 
-	if (s->driver->ops->has_one_writer || c->is_trial || has_hold(in))
+	if (s->driver->ops->has_one_writer || c->is_trial || request_has_hold(in))
 		return 0;
 	for (size_t i = 0; i < in->n_writes && locks->n < LOCKS_MAX; i++)
 		if (in->writes[i].kind == TABLE_WRITE_KIND_INCREMENT)

@@ -5,6 +5,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/increment.h>
+#include <cell/internal/table/trial_note.h>
 #include <query.cell.h>
 
 #define TABLES_MAX 64
@@ -167,6 +168,14 @@ int request_scan(const struct driver_env *env, const struct driver_view *known,
 static bool is_query(const struct table_range_read *range)
 {
 	return range->scan && range->scan->index == UINT32_MAX;
+}
+
+bool request_has_hold(const struct table_commit_request *in)
+{
+	for (size_t i = 0; i < in->n_ranges; i++)
+		if (is_query(&in->ranges[i]) && in->ranges[i].scan->limit == TRIAL_RANGE_HOLDS)
+			return true;
+	return false;
 }
 
 int request_check_commit(const struct table_commit_request *in, struct cell_error *err)

@@ -23,3 +23,5 @@ int request_scan(const struct driver_env *env, const struct driver_view *known,
 int request_check_commit(const struct table_commit_request *in, struct cell_error *err);
 /* Fill in the reads, ranges and writes of COMMIT, which has its views. */
 int request_commit(struct driver_commit *commit);
+/* Whether IN ends a hold. It must wait for no turn: the others may wait for its rows. */
+bool request_has_hold(const struct table_commit_request *in);

@@ -1,5 +1,6 @@
 /* Transactions that have lost a race wait in turn: see Replicated.TakeTurn in table.proto. */
 #include "inside.h"
+#include "request.h"
 
 #include <cell/internal/table/turn.h>
 
@@ -15,7 +16,7 @@ int driver_on_commit(struct cell_call *call, void *self,
 	struct driver_commit commit = { .in = in };
 	struct driver *driver = self;
 	struct passed passed = { 0 };
-	int r = turns_before_commit(&driver->turns, call, in);
+	int r = request_has_hold(in) ? 0 : turns_before_commit(&driver->turns, call, in);
 
 	if (r)
 		return r;
