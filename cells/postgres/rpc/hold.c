@@ -141,7 +141,8 @@ int hold_request(struct cell_call *call, struct postgres *postgres,
 	r = hold_take(call, postgres, in->origin, &hold);
 	if (r)
 		return r;
-	driver_expire(call, &postgres->driver, in->text);
+	if (*in->text)
+		driver_expire(call, &postgres->driver, in->text);
 	/* Its commit cannot wait for a turn, so it does that before it locks any row. */
 	if (!hold->session && in->joined->n_id == DRIVER_ID_SIZE)
 		r = turns_before_commit(&postgres->driver.turns, call, in->joined);
