@@ -41,6 +41,23 @@ else
 cell_cxx_places := $(patsubst ./%,%,$(CXX_SOURCES:/=))
 endif
 
+# The rules below have used these values when make reads the rest of the Makefile. A second
+# expansion sees a later change. A Makefile that expands such a variable may mean one of its own.
+cell_makefile := $(lastword $(MAKEFILE_LIST))
+cell_early := NAME O CXX_SOURCES PROTOS SAN
+$(foreach it,$(cell_early),$(eval cell_early_$(it) := is $$(strip $$($(it)))))
+cell_uses = $$($(1)) $$($(1): $${$(1)} $${$(1): $$$$$(1)
+cell_is_expanded = $(strip $(foreach it,$(filter-out $(cell_makefile) %.d,$(MAKEFILE_LIST)), \
+	$(foreach use,$(call cell_uses,$(1)),$(findstring $(use),$(file <$(it))))))
+cell_check_early = $(if $(call cell_same,$(cell_early_$(1)),is $(strip $($(1)))),, \
+	$(if $(and $(filter-out O,$(1)),$(call cell_is_expanded,$(1))),, \
+		$(error $(1) has no effect below the include of Cell's rules; set it above that line)))
+cell_check_cc = $(if $(wildcard .cell/project),$(if $(findstring cellc,$(CC)),, \
+	$(error '$(CC)' is not cellc: use `cell build`)))
+ifeq ($(filter clean,$(MAKECMDGOALS)),)
+$(cell_makefile): $$(foreach it,$$(cell_early),$$(call cell_check_early,$$(it))) $$(cell_check_cc)
+endif
+
 ifeq ($(origin CC),default)
 CC := cellc
 endif
@@ -64,9 +81,6 @@ export CCACHE_NODEPEND := 1
 cell_may_link = $(and $(filter-out %clean %.o %.d %.h %.c $(O)/.%,$@),$(filter sh ash bash dash,$(notdir $(SHELL))))
 cell_check = .SHELLFLAGS = $$(if $$(cell_may_link),$(cell_cxx)/cc1plus --recipe $$(SHELL) )$(value .SHELLFLAGS)
 $(lastword $(MAKEFILE_LIST)): $$(eval $$(cell_check))
-endif
-ifeq ($(wildcard .cell/project)$(findstring cellc,$(CC))$(filter clean,$(MAKECMDGOALS)),.cell/project)
-$(error '$(CC)' is not cellc: use `cell build`)
 endif
 
 CFLAGS ?= -O2 -g
@@ -193,8 +207,8 @@ CELL_LIBS = $(LDLIBS) $(call cell_ask,--libs $(if $(cell_static),--static)) -L$(
 # WORD,FILE: begins a command, and prints these in its place
 ifneq ($(findstring s,$(firstword -$(MAKEFLAGS))),)
 cell_say = @
-else ifeq ($(V),)
-cell_say = @echo '$(1) $(2)';
+else
+cell_say = $(if $(V),,@echo '$(1) $(2)';)
 endif
 
 # Two files hold the flags of the last build, and change only with them. `cell test` defines
@@ -245,6 +259,8 @@ $(O)/%.cell.h $(O)/%.cell.c: %.proto
 	@mkdir -p $(O)
 	$(call cell_say,GEN,$<) protoc --plugin=protoc-gen-cell=$(CELL)/bin/protoc-gen-cell \
 		--cell_out=$(O) -I . $(CELL_PROTO_PATH:%=-I %) -I $(CELL)/share/cell/proto $<
+	@! grep -qw rpc $< || ! grep -q 'validate\.rules' $< || echo '$<: warning: a handler' \
+		'in C or C++ must check these validation marks itself; see cell-validate(8)' >&2
 
 $(cell_generated:.h=.o): %.o: %.c $(O)/.flags | $(cell_generated)
 	$(call cell_say,CC,$<) $(COMPILE) -w -MMD -MP -c -o $@ $<

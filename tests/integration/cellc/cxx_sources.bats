@@ -149,6 +149,34 @@ is_named() { cell call rates blocks && shows 'event=loop_blocked handler=Blocks 
 	[[ $output == *"show.h:1:3: error: the prototype of the handler 'show' must name each"* ]]
 }
 
+@test "a setting below the include works, or is refused" {
+	printf '[cell]\nexec = bank\n' >bank.cell
+	echo 'int main(void) { return 0; }' >main.c
+	below() { printf '%s\n' 'CXX_SOURCES = lib' 'include $(shell cellc --makefile)' "$@" >Makefile; }
+	for line in 'CXX_SOURCES += *.cc' 'PROTOS = a/b.proto' 'SAN = address' 'NAME = other' 'O = out'; do
+		below "$line"
+		run -1 cell build --offline
+		[[ $output == *"${line%% *} has no effect below the include"* ]]
+	done
+	cell build --offline clean
+
+	below 'NAME = bank' 'V = 1' 'PROTOS = own.txt' 'show: ; @echo $(PROTOS:.txt=)'
+	run -0 cell build --offline
+	[[ $output == *' -c -o build/main.o main.c'* ]]
+
+	echo 'syntax = "proto3"; import "validate_marks.proto"; service S { rpc M(A) returns (A); }
+		message A { int32 n = 1 [(cell.validate.rules).min = 1]; }' >rules.proto
+	below
+	run -0 cell build --offline build/rules.cell.h
+	[[ $output == *'rules.proto: warning: '*'must check these validation marks itself'* ]]
+
+	mkdir -p .cell
+	touch .cell/project
+	below 'CC = gcc'
+	run -2 make
+	[[ $output == *"'gcc' is not cellc"* ]]
+}
+
 @test "a Makefile with its own rules for CXX_SOURCES keeps them" {
 	printf '[cell]\nexec = bank\n' >bank.cell
 	echo 'int rate(void); int main(void) { return rate(); }' >main.c
