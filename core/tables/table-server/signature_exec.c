@@ -60,8 +60,7 @@ int signature_exec_refuse(struct signature *q)
 		q->function->name);
 }
 
-int signature_exec_refuse_token(struct signature *q, const struct sql_token *at,
-				const char *why)
+static int refuse_token(struct signature *q, const struct sql_token *at, const char *why)
 {
 	return signature_refuse_statement(q, (size_t)(at->start - q->statement),
 					  cell_macro_printf(q->work, "'%s' %s", at->text, why)
@@ -87,14 +86,13 @@ static int table_find(struct signature *q)
 		if (strcasecmp(tables[i].table.name, exec->sql.name->text) != 0)
 			continue;
 		if (exec->noun)
-			return signature_exec_refuse_token(q, exec->sql.name,
-							   "is the name of two tables");
+			return refuse_token(q, exec->sql.name, "is the name of two tables");
 		exec->table = tables[i].table;
 		exec->noun = tables[i].noun;
 	}
 	if (!exec->noun)
-		return signature_exec_refuse_token(
-			q, exec->sql.name, "is no table that this file declares or includes");
+		return refuse_token(q, exec->sql.name,
+				    "is no table that this file declares or includes");
 	return 0;
 }
 
@@ -122,35 +120,10 @@ static int parameter_check(struct signature *q, const struct sql_result *result)
 					column->name, signature_type(q, column));
 }
 
-/* Whether AT asks PostgreSQL or SQLite for the time, or for a new or random number. */
-static bool is_volatile(const struct sql_token *at)
-{
-	if (!sql_token_is(at + 1, "("))
-		return sql_token_is(
-			at, "CURRENT_TIME CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP");
-	if (sql_token_is(at, "unixepoch datetime julianday time"))
-		return sql_token_is(at + 2, ")") || strcasecmp(at[2].text, "now") == 0;
-	return sql_token_is(at,
-			    "now clock_timestamp statement_timestamp transaction_timestamp "
-			    "random randomblob gen_random_uuid uuidv4 uuidv7 nextval");
-}
-
-/* The commit runs the SELECT again, and compares its rows. VALUES must come out the same. */
-static int repeat_check(struct signature *q, struct sql_phrase values)
-{
-	for (const struct sql_token *at = values.first; at != values.end; at++)
-		if (is_volatile(at))
-			return signature_exec_refuse_token(
-				q, at,
-				"has another value when the commit checks the statement: "
-				"pass it as a parameter, or use the column's default");
-	return 0;
-}
-
 /* A NULL that a column cannot take fails at run time, as in any SQL. */
 static int results_take(struct signature *q, bool is_repeated)
 {
-	const struct sql_exec *sql = &q->exec->sql;
+	struct sql_exec *sql = &q->exec->sql;
 	struct table_column *out = cell_arena_calloc(sql->arena, sql->n_results, sizeof *out);
 	int r = 0;
 
@@ -161,16 +134,9 @@ static int results_take(struct signature *q, bool is_repeated)
 		out[i].nullable = true;
 		out[i].encrypted = false;
 		r = parameter_check(q, &sql->results[i]);
-		if (r == 0 && is_repeated)
-			r = repeat_check(q, sql->results[i].value);
 	}
-	if (r == 0 && is_repeated && sql->kind == TABLE_WRITE_KIND_INSERT)
-		r = repeat_check(q, (struct sql_phrase){ sql->source.first,
-							 sql_token_find(sql->source.first,
-									sql->source.end,
-									"WHERE") });
-	if (r == 0 && is_repeated)
-		r = repeat_check(q, sql->returning);
+	if (r == 0 && is_repeated && sql_exec_check_repeatable(sql) < 0)
+		r = refuse_sql(q);
 	q->out = out;
 	q->n_out = sql->n_results;
 	q->exec->row.tag = q->exec->noun;

@@ -23,9 +23,6 @@ int signature_exec_read(struct signature *q);
 int signature_exec_plan(struct signature *q, enum sql_syntax syntax);
 /* The end of the body. IN is the text for its parameters. */
 void signature_exec_put(struct signature *q, struct cell_piece *piece, const char *in);
-/* An error: "'AT' WHY". */
-int signature_exec_refuse_token(struct signature *q, const struct sql_token *at,
-				const char *why);
 
 /* ---- signature_returning.c ---- */
 

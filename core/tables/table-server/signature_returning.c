@@ -1,17 +1,12 @@
-/*
- * RETURNING is a query behind the statement's writes, in the same transaction. It finds the
- * rows by their keys. So it shows defaults and computed columns as the database makes them.
- */
+/* The function of a statement with RETURNING. exec_returning.c makes its query. */
 #include "signature_exec.h"
 
 #include "exec_inside.h"
 #include "macros.h"
+#include "signature_personal.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/specialize.h>
-#include <cell/internal/text.h>
-
-#define SELECT "SELECT "
 
 static bool has_returning(struct signature *q)
 {
@@ -49,94 +44,31 @@ int signature_returning_read(struct signature *q)
 
 /* ---- the query ---- */
 
-/* Whether "IN ($1)" can take all keys at once. Else the query runs for each row. */
-static bool takes_list(const struct sql_exec *sql)
-{
-	const struct table_column *column;
-
-	if (!sql->table->key || sql->table->key->n_columns != 1)
-		return false;
-	column = sql_exec_column(sql, sql->table->key->columns[0]);
-	if (column->type == TABLE_COLUMN_TYPE_TEXT)
-		return !*column->native || starts_with(column->native, "varchar");
-	return !*column->native && (column->type == TABLE_COLUMN_TYPE_INT32 ||
-				    column->type == TABLE_COLUMN_TYPE_UINT32 ||
-				    column->type == TABLE_COLUMN_TYPE_INT64 ||
-				    column->type == TABLE_COLUMN_TYPE_UINT64);
-}
-
-static bool is_aggregate(const struct sql_token *at)
-{
-	return sql_token_is(at, "count sum avg total min max group_concat") &&
-	       sql_token_is(at + 1, "(") &&
-	       sql_token_find(at + 2, at[1].next, ",") == at[1].next;
-}
-
-static int list_check(struct signature *q, struct sql_phrase list)
-{
-	for (const struct sql_token *at = list.first; at < list.end; at++)
-		if (at->kind == SQL_PARAMETER)
-			return signature_exec_refuse_token(q, at,
-							   "cannot stand in RETURNING");
-	for (const struct sql_token *at = list.first; at < list.end; at = at->next)
-		if (is_aggregate(at) || sql_token_is(at, "OVER DISTINCT"))
-			if (!sql_token_is(at - 1, "IS NOT"))
-				return signature_exec_refuse_token(
-					q, at, "cannot stand in RETURNING");
-	return 0;
-}
-
-static void key_put(const struct sql_exec *sql, const char *before, size_t i,
-		    struct strbuf *out)
-{
-	strbuf_put(out, "%s%.*s.\"%s\"", before, (int)(sql->alias->end - sql->alias->start),
-		   sql->alias->start,
-		   sql_exec_column(sql, sql->table->key->columns[i])->name);
-}
-
-static const char *text_make(const struct sql_exec *sql, size_t n_keys)
-{
-	const char *list = sql->returning.first->start;
-	struct strbuf out = strbuf_new(sql->arena);
-
-	strbuf_put(&out, SELECT "%.*s FROM ", (int)(sql->returning.end[-1].end - list), list);
-	sql_exec_put_target(sql, &out);
-	if (takes_list(sql)) {
-		key_put(sql, " WHERE ", 0, &out);
-		key_put(sql, " IN ($1) ORDER BY ", 0, &out);
-		return strbuf_text(&out);
-	}
-	for (size_t i = 0; i < n_keys; i++) {
-		key_put(sql, i ? " AND " : " WHERE ", i, &out);
-		strbuf_put(&out, " = $%zu", i + 1);
-	}
-	return strbuf_text(&out);
-}
-
 int signature_returning_check(struct signature *q, signature_check_fn *check, void *userdata)
 {
-	const struct sql_exec *sql = &q->exec->sql;
+	struct sql_exec *sql = &q->exec->sql;
 	const size_t n = sql->table->key ? sql->table->key->n_columns : 0;
 	struct table_column *in = cell_arena_calloc(sql->arena, n + 1, sizeof *in);
 	struct signature *back = q->exec->back;
-	struct sql_bound bound = { .text = text_make(sql, n), .types = in, .n_types = n };
+	struct sql_bound bound = { .types = in, .n_types = n };
 	struct cell_error err;
-	int r = list_check(q, sql->returning);
+	int r = sql_exec_returning(sql, &bound.text);
 
 	if (r < 0)
-		return r;
-	if (!in || !bound.text)
+		return signature_refuse_statement(q, sql->error_offset, sql->error.text);
+	if (!in)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
 		in[i] = *sql_exec_column(sql, sql->table->key->columns[i]);
 		in[i].number = (uint32_t)i + 1;
-		in[i].repeated = takes_list(sql);
+		in[i].repeated = sql_exec_takes_list(sql);
 		in[i].native = "";
 	}
 	back->in = in;
 	back->n_in = n;
 	back->statement = bound.text;
-	back->shift = (sql->returning.first->start - sql->text) - (ptrdiff_t)strlen(SELECT);
+	back->shift = (sql->returning.first->start - sql->text) -
+		      (ptrdiff_t)strlen(SQL_RETURNING_HEAD);
 	if (sql_specialize_for_check(&bound, sql->syntax, sql->arena, &err) < 0)
 		return cell_macro_refuse(q->work, q->mine, q->value, "%s", err.text);
 	back->text = bound.text;
@@ -165,7 +97,7 @@ void signature_returning_put(struct signature *q, struct cell_piece *piece, cons
 		"\t\t\t\tcell_back, &cell_%s_table, %d, %s, &cell_rows);\n"
 		"\t} while (cell_atomic_again(&cell_atomic, &cell_err));\n"
 		"\tif (cell_err)\n\t\treturn cell_err;\n",
-		call, call, call, write, q->exec->noun, takes_list(&q->exec->sql),
+		call, call, call, write, q->exec->noun, sql_exec_takes_list(&q->exec->sql),
 		back->shape == SIGNATURE_ALL ? "&cell_n" : "0");
 	if (back->shape == SIGNATURE_ALL)
 		cell_piece_put(piece, "\t*%s = cell_n;\n\t*%s = (struct %s *)cell_rows;\n",

@@ -70,6 +70,15 @@ int sql_exec_read(struct sql_exec *exec, enum sql_syntax syntax, const char *tex
 int sql_exec_plan(struct sql_exec *exec, const struct table_table *table);
 int sql_exec_select(struct sql_exec *exec);
 
+/* For other engines than celldb: refuse a planned EXEC that has a time or a random value. */
+int sql_exec_check_repeatable(struct sql_exec *exec);
+
+/* The query for the RETURNING of a planned EXEC. The list follows this head. */
+#define SQL_RETURNING_HEAD "SELECT "
+int sql_exec_returning(struct sql_exec *exec, const char **ret_text);
+/* Whether that query takes all keys as one list. Else it runs for each row. */
+bool sql_exec_takes_list(const struct sql_exec *exec);
+
 /* Put the table that a planned EXEC writes, as it stands behind FROM. */
 void sql_exec_put_target(const struct sql_exec *exec, struct strbuf *out);
 

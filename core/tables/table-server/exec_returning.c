@@ -1,0 +1,88 @@
+/*
+ * RETURNING is a query behind the statement's writes, in the same transaction. It finds the
+ * rows by their keys. So it shows defaults and computed columns as the database makes them.
+ */
+#include "exec_inside.h"
+
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+
+/* Whether "IN ($1)" can take all keys at once. Else the query runs for each row. */
+bool sql_exec_takes_list(const struct sql_exec *sql)
+{
+	const struct table_column *column;
+
+	if (!sql->table->key || sql->table->key->n_columns != 1)
+		return false;
+	column = sql_exec_column(sql, sql->table->key->columns[0]);
+	if (column->type == TABLE_COLUMN_TYPE_TEXT)
+		return !*column->native || starts_with(column->native, "varchar");
+	return !*column->native && (column->type == TABLE_COLUMN_TYPE_INT32 ||
+				    column->type == TABLE_COLUMN_TYPE_UINT32 ||
+				    column->type == TABLE_COLUMN_TYPE_INT64 ||
+				    column->type == TABLE_COLUMN_TYPE_UINT64);
+}
+
+static bool is_aggregate(const struct sql_token *at)
+{
+	return sql_token_is(at, "count sum avg total min max group_concat") &&
+	       sql_token_is(at + 1, "(") &&
+	       sql_token_find(at + 2, at[1].next, ",") == at[1].next;
+}
+
+static int list_check(struct sql_exec *sql)
+{
+	const struct sql_phrase list = sql->returning;
+
+	for (const struct sql_token *at = list.first; at < list.end; at++)
+		if (at->kind == SQL_PARAMETER)
+			return refuse(sql, at, "'%s' cannot stand in RETURNING", at->text);
+	for (const struct sql_token *at = list.first; at < list.end; at = at->next)
+		if (is_aggregate(at) || sql_token_is(at, "OVER DISTINCT"))
+			if (!sql_token_is(at - 1, "IS NOT"))
+				return refuse(sql, at, "'%s' cannot stand in RETURNING",
+					      at->text);
+	return 0;
+}
+
+static void key_put(const struct sql_exec *sql, const char *before, size_t i,
+		    struct strbuf *out)
+{
+	strbuf_put(out, "%s%.*s.\"%s\"", before, (int)(sql->alias->end - sql->alias->start),
+		   sql->alias->start,
+		   sql_exec_column(sql, sql->table->key->columns[i])->name);
+}
+
+static const char *text_make(const struct sql_exec *sql, size_t n_keys)
+{
+	const char *list = sql->returning.first->start;
+	struct strbuf out = strbuf_new(sql->arena);
+
+	strbuf_put(&out, SQL_RETURNING_HEAD "%.*s FROM ",
+		   (int)(sql->returning.end[-1].end - list), list);
+	sql_exec_put_target(sql, &out);
+	if (sql_exec_takes_list(sql)) {
+		key_put(sql, " WHERE ", 0, &out);
+		key_put(sql, " IN ($1) ORDER BY ", 0, &out);
+		return strbuf_text(&out);
+	}
+	for (size_t i = 0; i < n_keys; i++) {
+		key_put(sql, i ? " AND " : " WHERE ", i, &out);
+		strbuf_put(&out, " = $%zu", i + 1);
+	}
+	return strbuf_text(&out);
+}
+
+int sql_exec_returning(struct sql_exec *sql, const char **ret_text)
+{
+	const char *text;
+	int r = list_check(sql);
+
+	if (r < 0)
+		return r;
+	text = text_make(sql, sql->table->key ? sql->table->key->n_columns : 0);
+	if (!text)
+		return no_memory(&sql->error, "a statement");
+	*ret_text = text;
+	return 0;
+}
