@@ -197,6 +197,24 @@ static int enums_complete(struct querying *q, const struct table_column *columns
 	return schema_of(q->call, copy, places, n, ret);
 }
 
+/*
+ * Other languages have no build that matches their parameters, and send each integer with 64
+ * bits. type_encode() refuses one that is too large.
+ */
+static bool value_fits(const struct value *value, const struct table_column *declared,
+		       const struct type *type)
+{
+	if (value->kind == VALUE_NULL)
+		return true;
+	if (type->is_array || declared->repeated)
+		return false;
+	if (declared->type == TABLE_COLUMN_TYPE_INT64 && type->codec == TYPE_FLOAT8)
+		return value->integer >= -(INT64_C(1) << 53) && value->integer <= INT64_C(1) << 53;
+	return (declared->type == TABLE_COLUMN_TYPE_INT64 ||
+		declared->type == TABLE_COLUMN_TYPE_UINT64) &&
+	       (type->codec == TYPE_INT2 || type->codec == TYPE_INT4);
+}
+
 static int parameters_read(struct querying *q, const struct pg_described *described)
 {
 	const struct schema *schema = q->parameters;
@@ -218,7 +236,8 @@ static int parameters_read(struct querying *q, const struct pg_described *descri
 		const size_t given = i < n ? i : q->zoned.origins[i - n];
 		const struct table_column *declared = schema->columns[given].told;
 
-		if (!type_can_write(declared, &q->types.parameters[i]))
+		if (!type_can_write(declared, &q->types.parameters[i]) &&
+		    !value_fits(&values[given], declared, &q->types.parameters[i]))
 			return cell_refuse(q->call, CELL_INVALID_ARGUMENT,
 					   "$%zu is %s in PostgreSQL, not %s", i + 1,
 					   q->types.parameters[i].name,
