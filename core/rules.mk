@@ -128,7 +128,7 @@ include core/commands/cell-host/assist/rules.mk
 HOST_LIBS := $(filter -lnghttp2 -lllhttp,$(HTTP_LIBS))
 HOST_LIB := $(O)/lib/libcellhost.a
 $(eval $(call archive,$(HOST_LIB),$(HOST_OBJECTS)))
-$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/commands/cell-host/main.o,$(HOST_LIB) $(HTTP_LIB) $(TABLE_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(HOST_LIBS) $(BASE_LIBS)))
+$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/commands/cell-host/main.o,$(HOST_LIB) $(O)/lib/libcell-blob.a $(HTTP_LIB) $(TABLE_LIB) $(PROTO_LIB) $(LIBCELL_TWIN),$(HOST_LIBS) $(BASE_LIBS)))
 PROGRAMS += $(O)/bin/cell-host
 
 # ---- the `cell` command: main.c is `cell`, every other file with a main is one verb ----

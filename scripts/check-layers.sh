@@ -51,7 +51,7 @@ sources() {
 }
 
 core_pure=$(
-	sources commands/cell-host services
+	sources commands/cell-host services validation
 	sources commands/cell-host/port head http1 http2 mark
 	sources commands/cell-host/launch dns names
 	sources commands/cell/node verdict
@@ -216,6 +216,7 @@ symbols -AP $(find core cells -name '*.c') | sed 's,.*/obj/,,; s,\.o:,.c,' | awk
 	BEGIN { for (i = split(layers, names, " "); i > 0; i--) rank[names[i]] = i }
 	{ split($1, path, "/"); layer[$1] = path[1] == "core" ? path[2] : "cells" }
 	/^cells\/(coord|dht)\/client\// { layer[$1] = "runtime" } # libcell has a copy
+	/^cells\/blob\/client\// { layer[$1] = "shared" } # cell-host links it for its programs
 	$3 == "U" { uses[$1, $2] }
 	$3 !~ /[Uwv]/ { owners[$2] = owners[$2] " " layer[$1] }
 	END {

@@ -6,6 +6,7 @@
 #include "../../runtime/libcell/call/outcome.h"
 #include "../../runtime/libcell/call/server.h"
 #include "../../runtime/libcell/call/stream.h"
+#include "assist/check.h"
 #include "host.h"
 
 #include <cell/internal/error_mark.h>
@@ -32,6 +33,7 @@ struct request {
 	struct connection *program;
 	const struct cell_method *method;
 	const struct cell_raw *message; /* NULL if the client streams */
+	const struct type *checked;     /* of the message or the items, if it has rules */
 	struct frame_metadata metadata;
 	uint8_t caller[CALLER_MAX];
 	struct user_call user;
@@ -130,9 +132,12 @@ static bool can_move(struct cell_stream *from, struct cell_stream *to)
 	return (stream_poll(from) & STREAM_READABLE) && (stream_poll(to) & STREAM_WRITABLE);
 }
 
-/* Reading an item grants credit for it. So each side gets credit only as the other gives it.
+/*
+ * Reading an item grants credit for it. So each side gets credit only as the other gives it.
+ * The item must pass the rules of CHECKED, unless that is NULL.
  */
-static int move_item(struct cell_stream *from, struct cell_stream *to)
+static int move_item(struct cell_stream *from, struct cell_stream *to,
+		     const struct type *checked)
 {
 	size_t len;
 	const uint8_t *item = cell_stream_recv_bytes(from, &len);
@@ -141,6 +146,12 @@ static int move_item(struct cell_stream *from, struct cell_stream *to)
 	/* The user's ticket has ended. */
 	if (!item)
 		return CELL_CANCELLED;
+	if (checked) {
+		r = check_message(cell_stream_call(from), checked,
+				  (struct cell_bytes){ .at = item, .len = len });
+		if (r < 0)
+			return r;
+	}
 	r = cell_stream_send_bytes(to, item, len);
 	/* The program may answer before it has read all items. */
 	return r < 0 && (stream_poll(to) & STREAM_DONE) ? 0 : r;
@@ -165,7 +176,8 @@ static int stream_await(struct served *served, uint64_t until_ns)
 }
 
 /* Move items both ways, until the program has ended the call and the caller has them all. */
-static int move_items(struct served *served, struct cell_stream *program)
+static int move_items(struct served *served, struct cell_stream *program,
+		      const struct type *checked)
 {
 	const uint64_t room_until_ns = clock_now_ns() + STREAM_ROOM_NS;
 	struct cell_stream *caller = served->stream;
@@ -187,9 +199,9 @@ static int move_items(struct served *served, struct cell_stream *program)
 		if (r < 0)
 			break;
 		if (can_move(program, caller))
-			r = move_item(program, caller);
+			r = move_item(program, caller, NULL);
 		else if (can_move(caller, program))
-			r = move_item(caller, program);
+			r = move_item(caller, program, checked);
 		else
 			r = stream_await(served, room_until_ns);
 	}
@@ -209,7 +221,7 @@ static int forward_stream(const struct request *request, struct served *served,
 				 request->message, &request->metadata);
 	if (!program)
 		return no_memory(&served->root.error, "a stream");
-	r = move_items(served, program);
+	r = move_items(served, program, request->checked);
 	if (r < 0)
 		return r;
 	pending = stream_client_pending(program);
@@ -274,10 +286,10 @@ int forward_result(struct host *host, struct cell_call *call, int status)
 	return status;
 }
 
-int forward_call(const void *, struct cell_call *call, void *self, const void *in, void *out)
+static int serve(struct host *host, struct cell_call *call, const struct type *checked,
+		 const struct cell_raw *in, void *out)
 {
 	struct served *served = list_entry(call->root, struct served, root);
-	struct host *host = self;
 	struct request request;
 	struct ticket ticket;
 	struct join join;
@@ -287,6 +299,7 @@ int forward_call(const void *, struct cell_call *call, void *self, const void *i
 
 	request.user.number = 0;
 	request.program = host->program;
+	request.checked = checked;
 	request.method = served->entry->method;
 	request.message = request.method->flags & CELL_METHOD_CLIENT_STREAM ? NULL : in;
 	len = request.message ? request.message->len : 0;
@@ -295,6 +308,12 @@ int forward_call(const void *, struct cell_call *call, void *self, const void *i
 			call, CELL_RESOURCE_EXHAUSTED,
 			"a payload of %zu bytes; %s is not written in C and takes %u", len,
 			host->rt->cell, FRAME_MESSAGE_MAX);
+	if (checked && request.message) {
+		r = check_message(call, checked,
+				  (struct cell_bytes){ .at = in->bytes, .len = len });
+		if (r < 0)
+			return r;
+	}
 	r = request_set_metadata(&request, call->root, &host->users);
 	if (r < 0)
 		return r;
@@ -312,4 +331,19 @@ int forward_call(const void *, struct cell_call *call, void *self, const void *i
 	admission_leave(&host->admission, &ticket);
 	loans_note(host, served, len < ADMISSION_LARGE_BYTES && !request.metadata.values);
 	return forward_result(host, call, r);
+}
+
+int forward_call(const void *, struct cell_call *call, void *self, const void *in, void *out)
+{
+	return serve(self, call, NULL, in, out);
+}
+
+int forward_checked(const void *, struct cell_call *call, void *self, const void *in,
+		    void *out)
+{
+	const struct served *served = list_entry(call->root, struct served, root);
+	struct host *host = self;
+
+	return serve(host, call, validation_find(&host->validation, served->entry->method), in,
+		     out);
 }

@@ -1,5 +1,5 @@
 /*
- * Passes calls to the program, and its answers back. Messages are never decoded.
+ * Passes calls to the program, and its answers back. It never changes a message.
  */
 #pragma once
 
@@ -10,6 +10,8 @@ struct host;
 
 /* The handler of all the program's methods. SELF is the host. */
 cell_invoke_fn forward_call;
+/* The same for a method of validation.h. Its calls never use a lent ring. */
+cell_invoke_fn forward_checked;
 
 /*
  * What a handler returns after its call to the program gave STATUS. If the program is lost,

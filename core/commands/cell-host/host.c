@@ -208,6 +208,11 @@ int host_register(struct host *host)
 	r = ops_ask_schema(host, &report);
 	if (r == 0)
 		r = services_build(&services, &report, forward_call, cell_arena(call), err);
+	if (r == 0)
+		r = validation_init(&host->validation, &services,
+				    (struct cell_bytes){ .at = report.file_descriptor_set,
+							 .len = report.n_file_descriptor_set },
+				    forward_checked, cell_arena(call), err);
 	for (size_t i = 0; r == 0 && i < services.n; i++)
 		r = cell_serve(call, &services.all[i], NULL, host);
 	if (r < 0)

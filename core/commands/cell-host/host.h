@@ -11,6 +11,7 @@
 #include "output.h"
 #include "port/port.h"
 #include "relay.h"
+#include "validation.h"
 
 #include <cell/server.h>
 
@@ -25,6 +26,7 @@ struct host {
 	struct relays relays;
 	struct admission admission;
 	struct loans loans;
+	struct validation validation;
 	struct port port;
 	ev_io signals;
 	ev_io listener; /* until the program has connected */

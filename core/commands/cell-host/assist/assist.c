@@ -63,7 +63,7 @@ static int step_without_block(const struct step *step)
 
 static const struct operation {
 	int (*run)(const struct step *step);
-	enum { NEEDS_NOTHING, NEEDS_TYPE, NEEDS_TABLE } needs;
+	enum { NEEDS_NOTHING, TAKES_TYPE, NEEDS_TYPE, NEEDS_TABLE } needs;
 } operations[] = {
 	[ASSIST_OP_DEFINE] = { step_define, NEEDS_NOTHING },
 	[ASSIST_OP_DECLARE] = { step_declare, NEEDS_NOTHING },
@@ -85,6 +85,11 @@ static const struct operation {
 	[ASSIST_OP_OBSERVE] = { step_sample, NEEDS_NOTHING },
 	[ASSIST_OP_STOP] = { step_stop, NEEDS_NOTHING },
 	[ASSIST_OP_SEND_MAIL] = { step_send_mail, NEEDS_TYPE },
+	[ASSIST_OP_EXEC] = { step_exec, TAKES_TYPE },
+	[ASSIST_OP_BUCKET] = { step_bucket, NEEDS_NOTHING },
+	[ASSIST_OP_BLOB_STAT] = { step_blob_stat, NEEDS_NOTHING },
+	[ASSIST_OP_BLOB_LIST] = { step_blob_list, NEEDS_NOTHING },
+	[ASSIST_OP_BLOB_DELETE] = { step_blob_delete, NEEDS_NOTHING },
 };
 
 const struct type *step_type(const struct step *step, const struct assist_type *meant)
@@ -116,7 +121,8 @@ int step_run(struct step *step)
 	if (op >= sizeof operations / sizeof *operations || !operations[op].run)
 		return cell_refuse(step->call, CELL_UNIMPLEMENTED,
 				   "cell-host %s has no step %zu here", cell_version(), op);
-	if (operations[op].needs == NEEDS_NOTHING)
+	if (operations[op].needs == NEEDS_NOTHING ||
+	    (operations[op].needs == TAKES_TYPE && !step->in->n_types))
 		return operations[op].run(step);
 	if (step->in->n_types != 1)
 		return cell_refuse(step->call, CELL_INVALID_ARGUMENT,
@@ -272,6 +278,8 @@ int assist_open(struct host *host)
 	if (!assist)
 		return -ENOMEM;
 	assist->host = host;
+	assist->hint.linked = (struct cell_linked){ CELL_LINKED_OWN_HINT, sizeof assist->hint };
+	assist->records[0] = &assist->hint.linked;
 	cell_arena_init(&assist->arena, 0);
 	table_engine_each(engine) {
 		struct cell_ref *ref =
@@ -279,7 +287,7 @@ int assist_open(struct host *host)
 
 		if (!ref)
 			return no_memory(err, "the engines");
-		*ref = (struct cell_ref){ engine->name, 0, assist->records, assist->records };
+		*ref = (struct cell_ref){ engine->name, 0, assist->records, records_end(assist) };
 	}
 	if (setenv("CELL_ASSIST_DIR", host->folder.assist, 1) < 0)
 		return no_memory(err, "the environment");

@@ -1,5 +1,5 @@
 /*
- * The host gives its program tables, locks, validation, topics, jobs and telemetry.
+ * The host gives its program tables, buckets, locks, topics, jobs and telemetry.
  * The program sends the steps of assist.proto, and the host runs them with libcell. So a
  * language needs only a thin helper.
  */

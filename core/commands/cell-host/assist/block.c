@@ -1,6 +1,6 @@
 /*
- * Transactions and locks. Each block of the program is a function here, which does what the
- * wrapper of the C attribute does. Its body is the steps up to OP_LEAVE.
+ * Transactions, locks and open objects. Each block of the program is a function here, which
+ * does what the wrapper of the C attribute does. Its body is the steps up to OP_LEAVE.
  */
 #include "../ops.h"
 #include "inside.h"
@@ -26,6 +26,7 @@ struct block {
 	struct assist_result_sink *out;
 	const struct block *outer;
 	const struct cell_lock *lock;
+	struct open_blob blob;
 	bool *has_locked; /* of the whole call: a transaction keeps its locks to its end */
 	unsigned depth;
 };
@@ -132,6 +133,13 @@ static int lock_run(struct block *block, struct cell_call *call, const struct as
 	return cell_guard_leave(block->call, r);
 }
 
+static int blob_run(struct block *block, const struct step *step)
+{
+	int r = blob_enter(step, &block->blob);
+
+	return r < 0 ? r : blob_leave(&block->blob, body_run(block, 0));
+}
+
 static int block_run(const struct block *outer, const struct step *step)
 {
 	struct block block = *outer;
@@ -141,6 +149,8 @@ static int block_run(const struct block *outer, const struct step *step)
 	if (++block.depth > DEPTH_MAX)
 		return call_refuse(step->call, CELL_RESOURCE_EXHAUSTED,
 				   "transactions and locks nest %d deep at most", DEPTH_MAX);
+	if (step->in->op == ASSIST_OP_BLOB_CREATE || step->in->op == ASSIST_OP_BLOB_OPEN)
+		return blob_run(&block, step);
 	return step->in->op == ASSIST_OP_ATOMIC ? atomic_run(&block, step->call)
 						: lock_run(&block, step->call, step->in);
 }
@@ -159,8 +169,11 @@ static int step_dispatch(const struct block *block, const struct assist_step *in
 {
 	struct step step = { block->assist, step_call(block->call, in), in, .out = out };
 
+	if (block->blob.writer || block->blob.reader)
+		return blob_step(&step, &block->blob);
 	if (in->op == ASSIST_OP_ATOMIC || in->op == ASSIST_OP_MUTEX ||
-	    in->op == ASSIST_OP_LEADER)
+	    in->op == ASSIST_OP_LEADER || in->op == ASSIST_OP_BLOB_CREATE ||
+	    in->op == ASSIST_OP_BLOB_OPEN)
 		return block_run(block, &step);
 	return in->op == ASSIST_OP_HELD && *block->has_locked ? locks_check(block)
 							      : step_run(&step);

@@ -15,7 +15,7 @@
 
 const struct held_table *held_at(const struct assist *assist, size_t i)
 {
-	return cell_container_of(assist->records[i], const struct held_table,
+	return cell_container_of(assist->records[1 + i], const struct held_table,
 				 provision.linked);
 }
 
@@ -183,7 +183,7 @@ static int held_add(struct assist *assist, struct cell_call *call, const struct 
 		return no_memory(err, "the table of %s", type->name);
 	held->type = type;
 	held->schema = cell_steal(&schema);
-	assist->records[(*n)++] = &held->provision.linked;
+	assist->records[++*n] = &held->provision.linked;
 	return held_fill(held, assist, body, err);
 }
 
@@ -204,16 +204,19 @@ int step_declare(const struct step *step)
 		r = type ? held_add(assist, step->call, type, &n) : CELL_INVALID_ARGUMENT;
 	}
 	if (r == 0 && !describe_is_wanted())
-		r = provision_all(step->call, assist->records + n_old, n - n_old);
-	assist->refusal = r < 0 ? *cell_error(step->call) : (struct cell_error){ 0 };
+		r = provision_all(step->call, records_end(assist), n - n_old);
 	while (r < 0 && n > n_old)
 		schema_free(held_at(assist, --n)->schema);
-	assist->is_declaring = false;
 	assist->n_tables = n;
 	for (size_t i = 0; i < assist->n_engines; i++)
-		assist->engines[i].linked_end = assist->records + n;
-	/* The outbox goes to the database of these tables. */
-	return r ?: own_provision_linked(step->call, assist->records, assist->records + n);
+		assist->engines[i].linked_end = records_end(assist);
+	/* The outbox and the names of objects go to the database of these tables. */
+	if (r == 0)
+		r = own_provision_linked(step->call, assist->records, records_end(assist))
+			    ?: buckets_declare(assist, step->call);
+	assist->refusal = r < 0 ? *cell_error(step->call) : (struct cell_error){ 0 };
+	assist->is_declaring = false;
+	return r;
 }
 
 const char *assist_refusal(const struct host *host)
@@ -241,5 +244,7 @@ int assist_describe(struct host *host)
 		r = fd_write_all(atoi(getenv(DESCRIBE_VARIABLE) ?: "-1"), field,
 				 (size_t)(text - field) + len);
 	}
-	return r < 0 ? cell_refuse(host->call, r, "writing the tables: %s", strerror(-r)) : 0;
+	if (r < 0)
+		return cell_refuse(host->call, r, "writing the tables: %s", strerror(-r));
+	return describe_is_wanted() ? buckets_describe(host->assist, host->call) : 0;
 }

@@ -3,6 +3,7 @@
 #include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/faults.h>
+#include <cell/internal/error_mark.h>
 #include <cell/internal/own_error.h>
 #include <cell/internal/part.h>
 #include <cell/internal/strbuf.h>
@@ -12,12 +13,15 @@
 #define DEPTH_MAX 100
 #define EMAIL_MAX 254
 #define SHOWN_MAX 80
+/* Each level of a request may need a copy. Serializers write no message in pieces. */
+#define MERGED_MAX (1u << 20)
 
 struct check {
 	struct cell_call *call;
 	struct cell_faults *faults;
 	bool is_over; /* no more faults fit, or there is a misfit */
 	const char *misfit;
+	size_t merged_bytes;
 };
 
 /* A field, or one item of it. */
@@ -118,6 +122,19 @@ static void length_check(const struct place *p, size_t n, const char *unit)
 		   p->rules->max_length);
 }
 
+/* A parser keeps only the low half of BITS for a field of 32 bits. */
+static uint64_t integer_narrow(const struct type_field *field, uint64_t bits)
+{
+	switch (field->type) {
+	case FIELD_INT32:
+	case FIELD_SFIXED32:
+	case FIELD_ENUM: return (uint64_t)(int32_t)bits;
+	case FIELD_UINT32:
+	case FIELD_SINT32: return (uint32_t)bits;
+	default: return bits;
+	}
+}
+
 static void integer_check(const struct place *p, uint64_t bits)
 {
 	const struct validate_rules *rules = p->rules;
@@ -128,8 +145,6 @@ static void integer_check(const struct place *p, uint64_t bits)
 
 	if (p->field->type == FIELD_SINT32 || p->field->type == FIELD_SINT64)
 		n = (int64_t)(bits >> 1 ^ -(bits & 1));
-	else if (p->field->type == FIELD_SFIXED32)
-		n = (int32_t)bits;
 	is_within = (!rules->has_min || is_huge || n >= rules->min) &&
 		    (!rules->has_max || (!is_huge && n <= rules->max));
 	for (size_t i = 0; i < rules->n_one_of_number; i++)
@@ -207,23 +222,21 @@ static void fields_check(struct check *check, const struct place *outer,
 static void value_check(const struct place *p, const struct part *value)
 {
 	const enum sort sort = kind_of(p).sort;
-	const struct type *inner;
 
 	if (sort == SORT_SIGNED || sort == SORT_UNSIGNED)
-		integer_check(p, value->value);
+		integer_check(p, integer_narrow(p->field, value->value));
 	if (sort == SORT_REAL)
 		real_check(p, value->value);
 	if (sort >= SORT_TEXT && p->item == SIZE_MAX)
 		length_check(p, part_len(value), "bytes");
 	if (sort == SORT_TEXT)
 		text_check(p, value);
-	if (p->field->type != FIELD_MESSAGE)
+	if (!p->field->checked)
 		return;
-	inner = types_find(p->type->all, p->field->type_name);
 	if (p->depth == DEPTH_MAX)
 		fault(p, "it is nested too deeply");
-	else if (inner && inner->message)
-		fields_check(p->check, p, inner, value);
+	else
+		fields_check(p->check, p, p->field->checked, value);
 }
 
 /* ---- fields ---- */
@@ -296,6 +309,28 @@ static const char *misfit_of(const struct place *p)
 	return NULL;
 }
 
+/* A parser merges the values of a single message. So the rules hold for all of them together. */
+static void merged_check(const struct place *p, const struct part *message)
+{
+	struct strbuf all = strbuf_new(cell_arena(p->check->call));
+	const uint8_t *start;
+	struct part part;
+
+	for (const uint8_t *at = message->at; part_next(&at, message->end, &part);) {
+		if (part.field != p->field->number || part.wire != 2)
+			continue;
+		p->check->merged_bytes += part_len(&part);
+		all.failed |= p->check->merged_bytes > MERGED_MAX;
+		if (!all.failed)
+			strbuf_add(&all, (const char *)part.at, part_len(&part));
+	}
+	start = (const uint8_t *)strbuf_text(&all);
+	if (!start)
+		fault(p, "it comes in several parts, which are too large to check");
+	else
+		value_check(p, &(struct part){ .at = start, .end = start + all.len });
+}
+
 static void field_check(const struct place *p, const struct part *message)
 {
 	static const uint8_t nothing[1];
@@ -308,6 +343,8 @@ static void field_check(const struct place *p, const struct part *message)
 	} else if (field->is_repeated) {
 		length_check(p, values_walk(*p, message, false), "items");
 		(void)values_walk(*p, message, true);
+	} else if (field->checked && values_walk(*p, message, false) > 1) {
+		merged_check(p, message);
 	} else if (!values_walk(*p, message, true) && p->type->is_proto3 &&
 		   !field->is_in_oneof && field->type != FIELD_MESSAGE) {
 		value_check(p, &(struct part){ .at = nothing, .end = nothing });
@@ -332,7 +369,7 @@ static void fields_check(struct check *check, const struct place *outer,
 			.is_secret = field->is_secret || (outer && outer->is_secret),
 		};
 
-		if (field->rules || field->type == FIELD_MESSAGE)
+		if (field->rules || field->checked)
 			field_check(&p, message);
 	}
 }
@@ -347,6 +384,8 @@ int check_message(struct cell_call *call, const struct type *type, struct cell_b
 	r = check.faults || (check.is_over && !check.misfit)
 		    ? cell_faults_refuse(check.faults, call)
 		    : 0;
-	return check.misfit ? call_refuse(call, CELL_FAILED_PRECONDITION, "%s", check.misfit)
-			    : r;
+	if (!check.misfit)
+		return r;
+	return error_blame_server(call, call_refuse(call, CELL_FAILED_PRECONDITION, "%s",
+						    check.misfit));
 }

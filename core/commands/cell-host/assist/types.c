@@ -65,6 +65,7 @@ static void field_add(struct reader *reader, struct type_message *message, struc
 	to->is_optional = descriptor_get(from, DESCRIPTOR_FIELD_PROTO3_OPTIONAL).value;
 	to->is_in_oneof = descriptor_get(from, DESCRIPTOR_FIELD_ONEOF).field;
 	to->rules = mark_read(reader, marks, MARK_RULES, &validate_rules_type);
+	reader->types->has_rules |= to->rules != NULL;
 	to->column = mark_read(reader, marks, MARK_COLUMN, &db_column_type);
 	to->is_personal = descriptor_mark(marks, MARK_PII).field;
 	to->is_secret = descriptor_is_secret(marks) || (to->column && to->column->encrypted);
@@ -107,6 +108,34 @@ static void message_add(struct reader *reader, const char *scope, struct part fr
 		message_add(reader, name, nested);
 }
 
+/* Link the fields of TYPE to the messages that are known to have rules. True: TYPE is new. */
+static bool rules_note(struct type *type)
+{
+	const bool had_rules = type->has_rules;
+
+	for (size_t i = 0; type->message && i < type->message->n_fields; i++) {
+		struct type_field *field = &type->message->fields[i];
+
+		if (field->type == FIELD_MESSAGE && !field->checked) {
+			const struct type *inner = types_find(type->all, field->type_name);
+
+			field->checked = type_has_rules(inner) ? inner : NULL;
+		}
+		type->has_rules |= field->rules || field->checked;
+	}
+	return type->has_rules && !had_rules;
+}
+
+/* Messages may contain each other. So this repeats until it finds no further one. */
+static void rules_find(struct types *types)
+{
+	for (bool has_news = types->has_rules; has_news;) {
+		has_news = false;
+		for (size_t i = 0; i < types->n; i++)
+			has_news |= rules_note(&types->at[i]);
+	}
+}
+
 int types_read(const struct types **ret_types, struct cell_bytes set,
 	       struct cell_arena *arena, struct cell_error *err)
 {
@@ -132,6 +161,7 @@ int types_read(const struct types **ret_types, struct cell_bytes set,
 	}
 	if (reader.status < 0)
 		return cell_wrap(err, reader.status, "the program's schema");
+	rules_find(types);
 	*ret_types = types;
 	return 0;
 }

@@ -13,6 +13,7 @@ struct type_field {
 	uint32_t number;
 	uint32_t type; /* an enum field_type, unless the schema is wrong */
 	bool is_repeated, is_optional, is_in_oneof, is_secret, is_personal;
+	const struct type *checked;         /* its message, if that has rules; or NULL */
 	const struct validate_rules *rules; /* or NULL */
 	const struct db_column *column;     /* or NULL */
 };
@@ -30,12 +31,14 @@ struct type {
 	const struct type_message *message; /* NULL for an enum */
 	struct part descriptor;
 	bool is_proto3;
+	bool has_rules; /* on a field, at any depth */
 };
 
 struct types {
 	struct cell_bytes set; /* the FileDescriptorSet */
 	struct type *at;
 	size_t n;
+	bool has_rules;
 };
 
 /* Read SET into ARENA. Returns 0, CELL_INVALID_ARGUMENT or -ENOMEM. */
@@ -44,3 +47,8 @@ int types_read(const struct types **ret_types, struct cell_bytes set,
 
 /* NULL if there is none. NAME may begin with a dot. */
 const struct type *types_find(const struct types *types, const char *name);
+
+static inline bool type_has_rules(const struct type *type)
+{
+	return type && type->has_rules;
+}
