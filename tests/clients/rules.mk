@@ -25,7 +25,7 @@ CLIENT_TESTS := $(addprefix tests/clients/conformance@,$(LANGUAGES) pairs) tests
 # client_builds,TESTS: the targets that these tests need
 client_builds = $(if $(findstring conformance@,$(1)),clients-c) \
 	$(if $(filter tests/clients/context.bats tests/clients/hosted/%,$(1)),clients-c clients-go clients-python) \
-	$(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs %/depot.bats %/hosted/web.bats,$(1)),clients-$(l)))
+	$(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs %/depot.bats %/hosted/web.bats %/hosted/writes.bats,$(1)),clients-$(l)))
 
 check-packages: all
 	@prefix=$$(mktemp -d) && trap 'rm -rf "$$prefix"' EXIT && chmod 755 "$$prefix" && \

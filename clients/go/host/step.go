@@ -1,5 +1,5 @@
-// Package host gives a cell tables, transactions, locks, validation, topics, jobs and
-// telemetry. cell-host(8) does the work, with the code that C cells use. See cell-hosted(7).
+// Package host gives a cell tables, buckets, transactions, locks, validation, topics, jobs
+// and telemetry. cell-host(8) does the work, with the code that C cells use. See cell-hosted(7).
 package host
 
 import (
@@ -46,6 +46,15 @@ const (
 	opObserve
 	opStop
 	opSendMail
+	opExec
+	opBucket
+	opBlobStat
+	opBlobList
+	opBlobDelete
+	opBlobCreate
+	opBlobOpen
+	opBlobWrite
+	opBlobRead
 )
 
 // An envelope has a step or a result as its unknown fields.

@@ -26,6 +26,7 @@ type Range struct {
 var (
 	tablesMu   sync.Mutex
 	undeclared []proto.Message
+	newBuckets []step
 )
 
 // NewTable returns the table of Row. It does no I/O, so it suits a global variable.
@@ -37,16 +38,22 @@ func NewTable[Row proto.Message]() *Table[Row] {
 	return &Table[Row]{[]proto.Message{row}}
 }
 
-// Declare creates or migrates all new tables together. [Serve] and [Work] call it, and
-// so does each use of a table. Call it yourself before [cell.Server.Serve].
+// Declare creates or migrates all new tables together, and declares the new buckets. [Serve]
+// and [Work] call it, and so does each use of a table. Call it yourself before
+// [cell.Server.Serve].
 func Declare(ctx context.Context) (err error) {
 	tablesMu.Lock()
 	defer tablesMu.Unlock()
-	if len(undeclared) > 0 {
+	for _, bucket := range newBuckets {
+		if _, err := bucket.runAlone(ctx); err != nil {
+			return err
+		}
+	}
+	if len(undeclared)+len(newBuckets) > 0 {
 		err = errorOf(step{op: opDeclare, types: undeclared}.runAlone(ctx))
 	}
 	if err == nil {
-		undeclared = nil
+		undeclared, newBuckets = nil, nil
 	}
 	return err
 }
@@ -156,5 +163,19 @@ func (t *Table[Row]) Scan(ctx context.Context, r Range, f func(Row) error) error
 func Query[Row proto.Message](ctx context.Context, text string, parameters ...any) ([]Row, error) {
 	var row Row
 	s := step{op: opQuery, types: []proto.Message{row}, text: text, values: parameters}
+	return rowsOf[Row](s.runDeclared(ctx))
+}
+
+// Exec runs an UPDATE, DELETE or INSERT, and returns the number of its rows. See db-exec(7).
+func Exec(ctx context.Context, text string, parameters ...any) (uint64, error) {
+	changed, err := step{op: opExec, text: text, values: parameters}.runDeclared(ctx)
+	return changed.number, err
+}
+
+// ExecReturning runs such a statement with RETURNING. Each field of Row gets the column of
+// its name.
+func ExecReturning[Row proto.Message](ctx context.Context, text string, parameters ...any) ([]Row, error) {
+	var row Row
+	s := step{op: opExec, types: []proto.Message{row}, text: text, values: parameters}
 	return rowsOf[Row](s.runDeclared(ctx))
 }

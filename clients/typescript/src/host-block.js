@@ -114,11 +114,13 @@ async function run(step, prepare) {
  * @template T
  * @param {Step} step
  * @param {(number: bigint) => Awaitable<T>} body
+ * @param {() => Promise<void>} [prepare] It runs in turn, so steps keep their order.
  */
-async function around(step, body) {
+async function around(step, body, prepare) {
   const scope = currentScope();
   /** @param {StepStream} stream */
   const inside = async (stream) => {
+    if (prepare) await prepare();
     const entering = stream.exchange(step, scope);
     // Only the outermost block can give up this wait, because that ends the stream.
     const { number } = await (scope.block ? entering : unlessCancelled(scope, entering));

@@ -6,6 +6,7 @@ const { performance } = require("#node");
 const { hooks } = require("./context.js");
 const { CellError, isError, Status } = require("./error.js");
 const { around, run, StepStream } = require("./host-block.js");
+const { bucketOf } = require("./host-bucket.js");
 const { currentScope, decode, encode, encodeReal, encodeValue, Op } = require("./host-step.js");
 const { originOf, post, runAlone, scopes, statusOf, traceOf, typeOf } = require("./host-step.js");
 const { serve } = require("./server.js");
@@ -15,6 +16,8 @@ const METRIC = /^[a-zA-Z_:][\w:]{0,127}$/;
 
 /** @type {Set<api.Schema>} */
 const undeclared = new Set();
+/** @type {Set<Step>} */
+const newBuckets = new Set();
 /** @type {Promise<void> | undefined} */
 let declaring;
 
@@ -25,14 +28,16 @@ hooks.onCall = (context, call) => {
 
 /** Creates or migrates all new tables together, as they may refer to each other. */
 async function declare() {
-  while (undeclared.size > 0)
-    await (declaring ??= declareAll([...undeclared]).finally(() => (declaring = undefined)));
+  while (undeclared.size + newBuckets.size > 0)
+    await (declaring ??= declareNew().finally(() => (declaring = undefined)));
 }
 
-/** @param {api.Schema[]} schemas */
-async function declareAll(schemas) {
+async function declareNew() {
+  const [schemas, buckets] = [[...undeclared], [...newBuckets]];
+  for (const step of buckets) await runAlone(step);
   await runAlone({ op: Op.DECLARE, types: await Promise.all(schemas.map(typeOf)) });
   for (const schema of schemas) undeclared.delete(schema);
+  for (const step of buckets) newBuckets.delete(step);
 }
 
 /**
@@ -107,6 +112,25 @@ function table(schema) {
 async function query(schema, text, ...parameters) {
   const { rows } = await runOn(schema, { op: Op.QUERY, text, values: parameters.map(encodeValue) });
   return rows.map((row) => decode(schema, row));
+}
+
+/** @type {typeof api.exec} */
+async function exec(text, ...parameters) {
+  const step = { op: Op.EXEC, text, values: parameters.map(encodeValue) };
+  return Number((await runOn(undefined, step)).number);
+}
+
+/** @type {typeof api.execReturning} */
+async function execReturning(schema, text, ...parameters) {
+  const { rows } = await runOn(schema, { op: Op.EXEC, text, values: parameters.map(encodeValue) });
+  return rows.map((row) => decode(schema, row));
+}
+
+/** @type {typeof api.bucket} */
+function bucket(name, { maxBytes, readers = [], writers = [], of } = {}) {
+  const [values, to] = [readers.map(encodeValue), writers.map(encodeValue)];
+  newBuckets.add({ op: Op.BUCKET, name, number: maxBytes, values, to, text: of });
+  return bucketOf(name, declare);
 }
 
 /** @type {typeof api.atomic} */
@@ -242,9 +266,12 @@ function observe(name, seconds, labels = {}) {
 
 module.exports = {
   atomic,
+  bucket,
   checkLocks,
   count,
   detach,
+  exec,
+  execReturning,
   leader,
   mutex,
   observe,

@@ -38,6 +38,15 @@ const Op = Object.freeze({
   OBSERVE: 22,
   STOP: 23,
   SEND_MAIL: 24,
+  EXEC: 25,
+  BUCKET: 26,
+  BLOB_STAT: 27,
+  BLOB_LIST: 28,
+  BLOB_DELETE: 29,
+  BLOB_CREATE: 30,
+  BLOB_OPEN: 31,
+  BLOB_WRITE: 32,
+  BLOB_READ: 33,
 });
 
 /** The fields of a step, numbered from 1. */

@@ -66,6 +66,58 @@ export declare function query<Row>(
   ...parameters: Value[]
 ): Promise<Row[]>;
 
+/** Runs an UPDATE, DELETE or INSERT, and returns the number of its rows. See db-exec(7). */
+export declare function exec(sql: string, ...parameters: Value[]): Promise<number>;
+
+/** Runs such a statement with RETURNING. Each field gets the column of its name. */
+export declare function execReturning<Row>(
+  schema: Schema<never, Row>,
+  sql: string,
+  ...parameters: Value[]
+): Promise<Row[]>;
+
+/** An object of a bucket. */
+export interface BlobInfo {
+  readonly name: string;
+  readonly type: string;
+  readonly sha256: string;
+  readonly size: number;
+  readonly stored: Date;
+}
+
+/** In a transaction, put() and delete() commit with the rows. */
+export interface Bucket {
+  /** Stores an object, or replaces it. */
+  put(name: string, data: Uint8Array, options?: { type?: string }): Promise<void>;
+  /** Fails with NOT_FOUND if there is no such object. So does stat(). The length 0 means all. */
+  get(
+    name: string,
+    range?: { offset?: number; length?: number },
+  ): Promise<BlobInfo & { data: Uint8Array }>;
+  stat(name: string): Promise<BlobInfo>;
+  /** Returns up to 1,000 objects. Unless `next` is "", pass it as `after` to get more. */
+  list(
+    prefix?: string,
+    options?: { after?: string },
+  ): Promise<{ objects: BlobInfo[]; next: string }>;
+  /** Deletes an object, if it exists. */
+  delete(name: string): Promise<void>;
+}
+
+/**
+ * Files under names; see blob-macros(7). Call it before serve() or work().
+ * `readers` and `writers` are other cells. Those name this program with `of`.
+ */
+export declare function bucket(
+  name: string,
+  options?: {
+    maxBytes?: number;
+    readers?: readonly string[];
+    writers?: readonly string[];
+    of?: string;
+  },
+): Bucket;
+
 /**
  * Runs `body` as one transaction, and again if that loses a race.
  * If the handler has used its stream meanwhile, it fails with ABORTED instead.

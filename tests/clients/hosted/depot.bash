@@ -30,10 +30,12 @@ depot_write() {
 		[sandbox]
 		files = ${files%%/*}
 		env = LEASE=${LEASE:-60}
+		env = BUCKET=${BUCKET:-}
 		[uses]
 		celldb = app macro
 		postgres = app macro
 		sqlite = app macro
+		blob = app macro
 		coord = app
 		depot = app
 		stream = app

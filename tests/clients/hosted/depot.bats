@@ -30,7 +30,7 @@ has_tables() {
 	# Each run refuses on torn reads, until the time is over.
 	run cell call --timeout 1s depot play '{"text": "torn"}'
 	[[ $output =~ \"(10|4)\ |DEADLINE_EXCEEDED ]]
-	[ "$(cell call depot check '{}' | jq -r .text)" = '3 name: 0 bytes, at least 1 google.rpc.BadRequest' ]
+	[ "$(cell call depot check '{"name": "a"}' | jq -r .text)" = '3 name: 0 bytes, at least 1 google.rpc.BadRequest' ]
 }
 
 # mistakes.bats has Python and Go.

@@ -98,24 +98,46 @@ keeps_every_type() {
 	END
 }
 
-@test "validation has the rules and the words of validate::" {
+@test "requests are checked with the rules and the words of validate::" {
 	depot_run go
+	cell call depot check '{"name": "ééé", "mail": "a@b.c", "steps": [-1, 0, 1], "big": 9,
+		"share": 0.5, "mode": -2, "pin": "1234"}'
 	while IFS='|' read -r fields words; do
-		said=$(cell call depot check "{\"name\": \"ééé\", $fields}" | jq -r .text)
-		[ "${said% google.rpc.BadRequest}" = "$words" ] || { echo "$fields: $said"; false; }
+		run ! cell call depot check "{\"name\": \"ééé\", $fields}" </dev/null
+		[[ $output == *"$words"* ]] || { echo "$fields: $output"; false; }
 	done <<-'END'
-		"mail": "a@b.c", "steps": [-1, 0, 1], "big": 9, "share": 0.5, "mode": -2, "pin": "1234"|ok
-		"mail": "a.b@c"|3 mail: 'a.b@c' is no e-mail address
-		"steps": [1, -2]|3 steps: -2 is not within -1 and 1
-		"steps": [0, 0, 0, 0]|3 steps: 4 items, at most 3
-		"big": "18446744073709551615"|3 big: 18446744073709551615 is more than 9
-		"share": "NaN"|3 share: nan is more than 0.5
-		"seal": ""|3 seal: 0 bytes, at least 2
-		"pin": "9"|3 pin: the secret value is not one of those that may be
-		"mode": -1|3 mode: -1 is not one of those that may be
-		"parts": [{"name": "a"}, {"name": "abcd"}]|3 parts.name: 4 characters, at most 3
-		"misfit": {}|9 depot.v1.Misfit.text: min, max and one_of_number are for integers
+		"mail": "a.b@c"|mail: 'a.b@c' is no e-mail address
+		"steps": [1, -2]|steps: -2 is not within -1 and 1
+		"steps": [0, 0, 0, 0]|steps: 4 items, at most 3
+		"big": "18446744073709551615"|big: 18446744073709551615 is more than 9
+		"share": "NaN"|share: nan is more than 0.5
+		"seal": ""|seal: 0 bytes, at least 2
+		"pin": "9"|pin: the secret value is not one of those that may be
+		"mode": -1|mode: -1 is not one of those that may be
+		"parts": [{"name": "a"}, {"name": "abcd"}]|parts.name: 4 characters, at most 3
 	END
+}
+
+@test "a rule that does not fit its field is the server's fault" {
+	depot_run go
+	for _ in 1 2 3; do
+		[ "$(curl -sS --noproxy '*' -m 60 --json '{"name": "a", "misfit": {}}' \
+			"$(cell http address)/check" | jq .status)" = 500 ]
+	done
+	run -8 cell health depot
+	[[ $output == *'depot.v1.Misfit.text: min, max and one_of_number are for integers'* ]]
+}
+
+@test "each item of a stream is checked, also by rules deep inside it" {
+	depot_change 's/^  rpc Play.*/& rpc Fill(stream Box) returns (Text) {}/
+		$a message Box { Lid lid = 1; } message Lid { repeated Form forms = 1; }'
+	sed -i 's/^class Depot.*/&\n    def fill(self, boxes, context): return Text(text=str(len(list(boxes))))/' \
+		"$dir/depot/app/depot_server.py"
+	cell -q run "$dir/depot"
+	good='{"lid": {"forms": [{"name": "a"}]}}'
+	[ "$(cell call depot fill <<<"$good"$'\n{}' | jq -r .text)" = 2 ]
+	run -2 cell call depot fill <<<"$good"$'\n{"lid": {"forms": [{}]}}'
+	[[ $output == *'lid.forms.name: 0 bytes, at least 1'* ]]
 }
 
 example_write() {

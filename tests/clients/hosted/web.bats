@@ -10,9 +10,9 @@ setup() {
 
 teardown() { node_stop; }
 
-# answers 'STATUS DETAIL' FORM
+# answers 'STATUS DETAIL' FORM [PATH]
 answers() {
-	curl -sS --noproxy '*' -m 60 -d "$2" "$url/store" | jq -r '"\(.status) \(.detail)"' |
+	curl -sS --noproxy '*' -m 60 -d "$2" "$url/${3:-store}" | jq -r '"\(.status) \(.detail)"' |
 		diff - <(echo "$1")
 }
 
@@ -25,6 +25,7 @@ hides_errors() {
 	answers '400 null' shelf=missing
 	answers '429 slow down' label=refuse
 	answers '429 null' 'label=relay&shelf=depot'
+	answers '400 name: 4 characters, at most 3' name=abcd check
 	cell health depot
 
 	answers '500 null' 'label=relay&shelf=greeter'

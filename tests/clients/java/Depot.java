@@ -1,6 +1,7 @@
 import cell.Call;
 import cell.CellException;
 import cell.Host;
+import cell.HostBucket;
 import cell.HostTable;
 import cell.HostTable.Range;
 import cell.Receiver;
@@ -38,8 +39,13 @@ final class Depot implements DepotServer {
   private static final HostTable<Shelf> SHELVES = new HostTable<>(Shelf.getDefaultInstance());
   private static final Host.Lock DOOR = Host.mutex("door");
   private static final Text TEXT = Text.getDefaultInstance();
+  private static HostBucket labels;
 
   public static void main(String[] args) throws InterruptedException {
+    String bucket = System.getenv().getOrDefault("BUCKET", "");
+    if (!bucket.isEmpty()) {
+      labels = new HostBucket(bucket, 18 << 20, List.of("printer"), List.of());
+    }
     if (args.length == 0) {
       new Server()
           .add(DepotServer.bind(new Depot()))
@@ -78,6 +84,8 @@ final class Depot implements DepotServer {
       case "locks" -> locks(seen);
       case "lead" -> seen.add(outcome(() -> Host.leader().hold(Host::checkLocks)));
       case "send" -> send(seen);
+      case "statements" -> statements(seen);
+      case "files" -> files(seen);
       default -> seen.add(outcome(Depot::measure));
     }
     return Text.newBuilder().setText(join("\n", seen.stream())).build();
@@ -101,7 +109,8 @@ final class Depot implements DepotServer {
 
   @Override
   public Text check(Form request, Call call) {
-    return Text.newBuilder().setText(outcome(() -> Host.validate(request))).build();
+    Form empty = Form.getDefaultInstance();
+    return Text.newBuilder().setText(outcome(() -> Host.validate(empty))).build();
   }
 
   @Override
@@ -273,6 +282,48 @@ final class Depot implements DepotServer {
   private static void sendBoth(String name) {
     Host.publish("shelves", "k", shelf("heard-" + name, 0, 0));
     Host.startJob("build", shelf("built-" + name, 0, 0), name, Duration.ZERO);
+  }
+
+  private static void statements(List<Object> seen) {
+    seen.add(Host.exec("INSERT INTO shelf VALUES ('a', 1, 5), ('b', 1, 0), ($1, $2, 7)", "c", 2));
+    String add = "UPDATE shelf SET load = load + $1 WHERE hall = 1 RETURNING hall, load AS total";
+    Host.execReturning(Sum.getDefaultInstance(), add, 1).forEach(sum -> seen.add(sum.getTotal()));
+    seen.add(undone(() -> Host.exec("DELETE FROM shelf")));
+    Host.atomic(
+        () -> {
+          put("d", 0);
+          String move = "UPDATE shelf SET hall = 9 WHERE load = 0 RETURNING *";
+          seen.add(names(Host.execReturning(Shelf.getDefaultInstance(), move).stream()));
+        });
+    seen.add(outcome(() -> Host.exec("UPDATE shelf SET load = load - 1")).charAt(0));
+  }
+
+  private static void files(List<Object> seen) {
+    ByteString data = ByteString.copyFromUtf8("0123456".repeat(2_500_000));
+    Host.atomic(
+        () -> {
+          labels.put("big", data, "image/png");
+          put("big", 0);
+        });
+    seen.add(undone(Depot::replace));
+    HostBucket.Blob big = labels.get("big");
+    boolean isNew = Duration.between(big.stored(), Instant.now()).toHours() == 0;
+    boolean isRight = data.equals(big.data()) && isNew;
+    seen.add(join(" ", Stream.of(big.name(), big.type(), big.size(), isRight)));
+    seen.add(labels.stat("big").sha256());
+    seen.add(labels.get("big", 8, 3).data().toStringUtf8());
+    Stream.of("a/1", "a/2", "a/3").forEach(name -> labels.put(name, ByteString.EMPTY, ""));
+    labels.delete("a/2");
+    for (HostBucket.Page page : List.of(labels.list("", ""), labels.list("a/", "a/1"))) {
+      seen.add(join(" ", page.objects().stream().map(HostBucket.Blob::name)));
+    }
+    seen.add(outcome(() -> labels.get("undone")));
+    seen.add(outcome(() -> labels.put("big", data.concat(data), "")));
+  }
+
+  private static void replace() {
+    labels.put("undone", ByteString.copyFromUtf8("x"), "");
+    labels.delete("big");
   }
 
   private static void measure() {

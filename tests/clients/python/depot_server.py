@@ -5,10 +5,11 @@ import contextlib
 import contextvars
 import math
 import os
+import re
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 
 import cell
 from depot import Crate, DepotClient, DepotServicer, Form, Shelf, Sum, Text
@@ -16,6 +17,8 @@ from mail import Address, Message
 
 crates = cell.Table(Crate)
 shelves = cell.Table(Shelf)
+if bucket := os.environ.get("BUCKET"):
+    labels = cell.Bucket(bucket, max_bytes=18 << 20, readers=["printer"])
 
 
 def outcome(function: Callable[[], object]) -> str:
@@ -67,6 +70,69 @@ def errors() -> Iterator[object]:
     yield outcome(lambda: crates.get(1, 2))
     yield outcome(lambda: crates.get(1, index="nope"))
     yield outcome(lambda: cell.query(Sum, "SELECT hall FROM shelf"))
+
+
+def undone(function: Callable[[], object]) -> str:
+    @cell.atomic
+    def fail() -> None:
+        function()
+        raise cell.NotFoundError("undone")
+
+    return outcome(fail)
+
+
+def statements() -> Iterator[object]:
+    @cell.atomic
+    def move() -> str:
+        shelves.put(Shelf(name="d"))
+        text = "UPDATE shelf SET hall = 9 WHERE load = 0 RETURNING *"
+        return names(cell.execute_returning(Shelf, text))
+
+    yield cell.execute("INSERT INTO shelf VALUES ('a', 1, 5), ('b', 1, 0), ($1, $2, 7)", "c", 2)
+    text = "UPDATE shelf SET load = load + $1 WHERE hall = 1 RETURNING hall, load AS total"
+    for each in cell.execute_returning(Sum, text, 1):
+        yield each.total
+    yield undone(lambda: cell.execute("DELETE FROM shelf"))
+    yield move()
+    yield outcome(lambda: cell.execute("UPDATE shelf SET load = load - 1"))[0]
+
+
+def files() -> Iterator[object]:
+    data = b"0123456" * 2_500_000
+
+    @cell.atomic
+    def store() -> None:
+        labels.put("big", data, type="image/png")
+        shelves.put(Shelf(name="big"))
+
+    def replace() -> None:
+        labels.put("undone", b"x")
+        labels.delete("big")
+
+    store()
+    yield undone(replace)
+    big = labels.get("big")
+    is_new = abs(datetime.now(timezone.utc) - big.stored) < timedelta(hours=1)
+    yield f"{big.name} {big.type} {big.size} {str(big.data == data and is_new).lower()}"
+    yield labels.stat("big").sha256
+    yield labels.get("big", offset=8, length=3).data.decode()
+    for name in "a/1", "a/2", "a/3":
+        labels.put(name, b"")
+    labels.delete("a/2")
+    yield " ".join(each.name for each in labels.list()[0])
+    yield " ".join(each.name for each in labels.list("a/", after="a/1")[0])
+    yield outcome(lambda: labels.get("undone"))
+    yield outcome(lambda: labels.put("big", data + data))
+
+
+def sql(text: str) -> str:
+    """Run any statement, with as many of these parameters as it names."""
+    parameters = [None, 2, 0.25, 1 << 40][: len(set(re.findall(r"\$\d", text)))]
+    if text.startswith("SELECT label"):
+        return " ".join(row.text for row in cell.query(Text, text, *parameters))
+    if "RETURNING" in text:
+        return " ".join(row.text for row in cell.execute_returning(Text, text, *parameters))
+    return str(cell.execute(text, *parameters))
 
 
 def torn() -> Iterator[object]:
@@ -182,6 +248,8 @@ def measure() -> Iterator[object]:
 
 class Depot(DepotServicer):
     def play(self, request: Text, context: cell.Context) -> Text:
+        if " " in request.text:
+            return Text(text=sql(request.text))
         return Text(text="\n".join(map(str, globals()[request.text]())))
 
     def store(self, request: Crate, context: cell.Context) -> Crate:
@@ -195,7 +263,7 @@ class Depot(DepotServicer):
         return crates.get(crates.insert(request).id)
 
     def check(self, request: Form, context: cell.Context) -> Text:
-        return Text(text=outcome(lambda: cell.validate(request)))
+        return Text(text=outcome(lambda: cell.validate(Form())))
 
     def hear(self, request: Shelf, context: cell.Context) -> Text:
         shelves.put(request)

@@ -14,6 +14,9 @@ throws(() => host.table(undefined as never), /expected a schema/);
 
 const crates = host.table(CrateSchema);
 const shelves = host.table(ShelfSchema);
+const labels = process.env.BUCKET
+  ? host.bucket(process.env.BUCKET, { maxBytes: 18 << 20, readers: ["printer"] })
+  : undefined;
 const undone = new CellError(Status.NOT_FOUND, "undone");
 
 async function outcome(promise: Promise<unknown>): Promise<string> {
@@ -32,7 +35,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   return list;
 }
 
-const names = (rows: Shelf[]) => rows.map((row) => row.name).join(" ");
+const names = (rows: { name: string }[]) => rows.map((row) => row.name).join(" ");
 const loadOf = async (name: string) => (await shelves.get(name)).load;
 
 const scenes: Record<string, () => AsyncIterable<string | number | bigint>> = {
@@ -154,6 +157,49 @@ const scenes: Record<string, () => AsyncIterable<string | number | bigint>> = {
     yield (await outcome(host.publish("shelves", CrateSchema, { id: 1n }))).charAt(0);
   },
 
+  async *statements() {
+    yield host.exec("INSERT INTO shelf VALUES ('a', 1, 5), ('b', 1, 0), ($1, $2, 7)", "c", 2);
+    const add = "UPDATE shelf SET load = load + $1 WHERE hall = 1 RETURNING hall, load AS total";
+    for (const { total } of await host.execReturning(SumSchema, add, 1)) yield total;
+    const clear = async () => {
+      await host.exec("DELETE FROM shelf");
+      throw undone;
+    };
+    yield outcome(host.atomic(clear));
+    yield host.atomic(async () => {
+      await shelves.put({ name: "d" });
+      const move = "UPDATE shelf SET hall = 9 WHERE load = 0 RETURNING *";
+      return names(await host.execReturning(ShelfSchema, move));
+    });
+    yield (await outcome(host.exec("UPDATE shelf SET load = load - 1"))).charAt(0);
+  },
+
+  async *files() {
+    if (!labels) throw new Error("BUCKET is not set");
+    const data = Buffer.from("0123456".repeat(2_500_000));
+    await host.atomic(async () => {
+      await labels.put("big", data, { type: "image/png" });
+      await shelves.put({ name: "big" });
+    });
+    const replace = async () => {
+      await labels.put("undone", Buffer.from("x"));
+      await labels.delete("big");
+      throw undone;
+    };
+    yield outcome(host.atomic(replace));
+    const big = await labels.get("big");
+    const isNew = Math.abs(Date.now() - big.stored.getTime()) < 3.6e6;
+    yield [big.name, big.type, big.size, data.equals(big.data) && isNew].join(" ");
+    yield (await labels.stat("big")).sha256;
+    yield Buffer.from((await labels.get("big", { offset: 8, length: 3 })).data).toString();
+    for (const name of ["a/1", "a/2", "a/3"]) await labels.put(name, new Uint8Array());
+    await labels.delete("a/2");
+    yield names((await labels.list()).objects);
+    yield names((await labels.list("a/", { after: "a/1" })).objects);
+    yield outcome(labels.get("undone"));
+    yield outcome(labels.put("big", Buffer.concat([data, data])));
+  },
+
   async *measure() {
     await host.span("outer", () => outcome(host.span("inner", () => shelves.get("x"))));
     host.count("crates_total", 3, { hall: "north" });
@@ -172,7 +218,7 @@ const handlers: DepotHandlers = {
     if (crate.label === "relay") return new DepotClient(crate.shelf).store({ label: "refuse" });
     return crates.get((await crates.insert(crate)).id);
   },
-  check: async (form) => ({ text: await outcome(host.validate(FormSchema, form)) }),
+  check: async () => ({ text: await outcome(host.validate(FormSchema, {})) }),
   hear: put,
   async build(shelf) {
     if (shelf.hall !== 13) return put(shelf);

@@ -7,6 +7,7 @@ Method, Schema, Service and the annotations of fields are for that generated cod
 from ._annotations import MessageMap, RepeatedMessage, RepeatedScalar, ScalarMap, Submessage
 from ._async_client import AsyncClient, AsyncDuplexStream, AsyncStream
 from ._blocking_client import Client, DuplexStream, Stream
+from ._buckets import Blob, Bucket
 from ._context import Context
 from ._errors import (
     AbortedError,
@@ -48,7 +49,7 @@ from ._ops import set_health
 from ._schema import Schema
 from ._scope import CancelScope
 from ._server import serve, serve_async
-from ._tables import Range, Table, atomic, query
+from ._tables import Range, Table, atomic, execute, execute_returning, query
 from ._work import work
 
 __all__ = [
@@ -57,6 +58,8 @@ __all__ = [
     "AsyncClient",
     "AsyncDuplexStream",
     "AsyncStream",
+    "Blob",
+    "Bucket",
     "Caller",
     "CancelScope",
     "CancelledError",
@@ -100,6 +103,8 @@ __all__ = [
     "atomic",
     "check_locks",
     "count",
+    "execute",
+    "execute_returning",
     "leader",
     "mutex",
     "observe",

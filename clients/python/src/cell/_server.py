@@ -28,7 +28,7 @@ from ._loop import Timer
 from ._method import Servicer, services_of
 from ._ops import configure_logging, ops_handlers
 from ._server_connection import ServerCall, ServerConnection
-from ._tables import declare, undeclared
+from ._tables import declare, undeclared, undeclared_buckets
 from ._wire import OPS_CHANNEL, Header
 from ._workers import Workers, default_max_threads
 
@@ -65,7 +65,7 @@ async def serve_async(
     if not servicers:
         raise TypeError("serve() needs at least one servicer")
     threads = threads_of(max_threads)
-    if undeclared:
+    if undeclared or undeclared_buckets:
         await asyncio.to_thread(declare)
     await _Server(servicers, threads, interceptors).run()
 

@@ -25,15 +25,21 @@ Value = int | float | str | bytes | datetime | Message | None
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 undeclared: "list[Table[Any]]" = []
+# The fields of each step OP_BUCKET.
+undeclared_buckets: list[dict[str, Any]] = []
 _declaring = threading.Lock()
 
 
 def declare() -> None:
     """Create or migrate all new tables together, as they may refer to each other."""
     with _declaring:
-        if tables := undeclared.copy():
+        tables, buckets = undeclared.copy(), undeclared_buckets.copy()
+        for fields in buckets:
+            run_alone(Op.BUCKET, **fields)
+        if tables or buckets:
             run_alone(Op.DECLARE, types=[type_of(table._row) for table in tables])
             del undeclared[: len(tables)]
+            del undeclared_buckets[: len(buckets)]
 
 
 def _value(value: Value) -> dict[str, object]:
@@ -166,6 +172,19 @@ def query(row: type[MessageT], text: str, *parameters: Value) -> list[MessageT]:
     """Run a SELECT with the parameters $1, $2, ... Each field gets the column of its name."""
     declare()
     result = run(Op.QUERY, types=[type_of(row)], text=text, values=_values(parameters))
+    return [row.FromString(each) for each in result.rows]
+
+
+def execute(text: str, *parameters: Value) -> int:
+    """Run an UPDATE, DELETE or INSERT, and return the number of its rows. See db-exec(7)."""
+    declare()
+    return int(run(Op.EXEC, text=text, values=_values(parameters)).number)
+
+
+def execute_returning(row: type[MessageT], text: str, *parameters: Value) -> list[MessageT]:
+    """Run such a statement with RETURNING. Each field gets the column of its name."""
+    declare()
+    result = run(Op.EXEC, types=[type_of(row)], text=text, values=_values(parameters))
     return [row.FromString(each) for each in result.rows]
 
 

@@ -46,7 +46,8 @@ impl Stream {
     async fn receive(&mut self, op: i32) -> Result<Reply> {
         let reply = self.replies.recv().await?.ok_or_else(ended)?;
         self.unanswered = None;
-        let mut enters = (Op::Atomic as i32..=Op::Leader as i32).contains(&op);
+        let mut enters = (Op::Atomic as i32..=Op::Leader as i32).contains(&op)
+            || (Op::BlobCreate as i32..=Op::BlobOpen as i32).contains(&op);
         if op == Op::Leave as i32 {
             self.open.pop();
             enters = reply.number != 0;
@@ -110,7 +111,7 @@ pub async fn run(step: Step) -> Result<Reply> {
 }
 
 /// Runs `body` in the block that the step enters, as often as the host asks.
-async fn around<T, F: Future<Output = Result<T>>>(
+pub async fn around<T, F: Future<Output = Result<T>>>(
     step: Step,
     mut body: impl FnMut(u64) -> F,
 ) -> Result<T> {

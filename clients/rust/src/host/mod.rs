@@ -1,8 +1,9 @@
-//! Tables, transactions, locks, validation, topics, jobs and telemetry. See cell-hosted(7).
+//! Tables, buckets, transactions, locks, topics, jobs and telemetry. See cell-hosted(7).
 //!
 //! These functions follow their task's handler, transaction, lock and span.
 
 mod block;
+mod bucket;
 pub(crate) mod step;
 mod table;
 
@@ -14,9 +15,10 @@ use prost::Message;
 use crate::sync::race;
 use crate::{Context, Result, Status, Trace};
 pub use block::{Lock, atomic, check_locks};
+pub use bucket::{Blob, BlobPage, Bucket};
 pub use step::{Described, Value, Values};
 use step::{Op, Step};
-pub use table::{Page, Range, Scan, Table, query};
+pub use table::{Page, Range, Scan, Table, exec, exec_returning, query};
 
 const SAMPLED: u8 = 1;
 

@@ -49,6 +49,15 @@ pub enum Op {
     Observe,
     Stop,
     SendMail,
+    Exec,
+    Bucket,
+    BlobStat,
+    BlobList,
+    BlobDelete,
+    BlobCreate,
+    BlobOpen,
+    BlobWrite,
+    BlobRead,
 }
 
 /// A column of a key, or a parameter of a query. The default is NULL.
@@ -307,7 +316,10 @@ async fn define((name, set): Description) -> Result<Type> {
 }
 
 /// Creates or migrates tables together, as they may refer to each other.
-pub async fn declare(tables: Vec<Description>) -> Result<()> {
+pub async fn declare(tables: Vec<Description>, buckets: Vec<Step>) -> Result<()> {
+    for bucket in buckets {
+        bucket.run_alone().await?;
+    }
     let mut step = Step::new(Op::Declare);
     for table in tables {
         step.types.push(define(table).await?);

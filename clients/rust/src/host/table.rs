@@ -154,6 +154,18 @@ pub async fn query<M: Described>(sql: &str, parameters: impl Values) -> Result<V
     rows(step.run_on::<M>().await?)
 }
 
+/// Runs an UPDATE, DELETE or INSERT, and returns the number of its rows. See db-exec(7).
+pub async fn exec(sql: &str, parameters: impl Values) -> Result<u64> {
+    let step = Step::new(Op::Exec).text(sql).values(parameters);
+    Ok(Box::pin(super::block::run(step)).await?.number)
+}
+
+/// Runs such a statement with RETURNING. Each field gets the column of its name.
+pub async fn exec_returning<M: Described>(sql: &str, parameters: impl Values) -> Result<Vec<M>> {
+    let step = Step::new(Op::Exec).text(sql).values(parameters);
+    rows(step.run_on::<M>().await?)
+}
+
 fn rows<M: Described>(reply: Reply) -> Result<Vec<M>> {
     reply.rows.into_iter().map(decode_reply).collect()
 }

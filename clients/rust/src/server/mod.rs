@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex};
 
 use tokio::net::UnixStream;
 
-use crate::host::{self, Described, Table, step};
+use crate::host::{self, Bucket, Described, Table, step};
 use crate::sync::{BoxFuture, lock, new_runtime, or_never, race};
 use crate::{Error, Result, Status};
 use borrow::Borrower;
@@ -37,6 +37,7 @@ pub struct Server {
     handlers: Vec<Handler>,
     interceptors: Vec<intercept::Interceptor>,
     tables: Vec<step::Description>,
+    buckets: Vec<step::Step>,
     /// The mutex keeps the server `Sync`.
     worker: Mutex<Option<BoxFuture<Result<()>>>>,
 }
@@ -78,6 +79,12 @@ impl Server {
         self
     }
 
+    /// Declares a bucket before the cell is ready.
+    pub fn bucket(mut self, bucket: &Bucket) -> Self {
+        self.buckets.push(bucket.declaration());
+        self
+    }
+
     /// Sets the one function that runs when the cell is ready. The cell ends with it.
     ///
     /// A drain cancels its context and its calls, and waits until it returns.
@@ -109,8 +116,8 @@ impl Server {
                  put `language = rust` in its manifest and start it with `cell run`",
             ));
         };
-        if !self.tables.is_empty() {
-            step::declare(self.tables.clone()).await?;
+        if !self.tables.is_empty() || !self.buckets.is_empty() {
+            step::declare(self.tables.clone(), self.buckets.clone()).await?;
         }
         let borrower = Borrower::connect(path.as_ref());
         let socket = UnixStream::connect(&path).await.map_err(|e| {

@@ -213,6 +213,7 @@ func measure(ctx context.Context, say func(...any)) {
 var scenes = map[string]func(context.Context, func(...any)){
 	"rows": rows, "errors": failures, "transactions": transactions, "torn": torn, "crash": crash,
 	"locks": locks, "lead": lead, "send": send, "measure": measure,
+	"statements": statements, "files": files,
 }
 
 type server struct{}
@@ -243,8 +244,8 @@ func (server) Store(ctx context.Context, in *depot.Crate) (*depot.Crate, error) 
 	return crates.Get(ctx, crate.Id)
 }
 
-func (server) Check(ctx context.Context, in *depot.Form) (*depot.Text, error) {
-	return &depot.Text{Text: outcome(host.Validate(ctx, in))}, nil
+func (server) Check(ctx context.Context, _ *depot.Form) (*depot.Text, error) {
+	return &depot.Text{Text: outcome(host.Validate(ctx, &depot.Form{}))}, nil
 }
 
 func (server) Hear(ctx context.Context, in *depot.Shelf) (*depot.Text, error) {
@@ -271,6 +272,9 @@ func work(ctx context.Context) error {
 }
 
 func main() {
+	if name := os.Getenv("BUCKET"); name != "" {
+		labels = host.NewBucket(name, host.BucketOptions{MaxBytes: 18 << 20, Readers: []string{"printer"}})
+	}
 	var err error
 	switch ctx := context.Background(); strings.Join(os.Args[1:], " ") {
 	case "work":

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Poll;
 use std::time::{Duration, UNIX_EPOCH};
 
-use cell_runtime::host::{self, Described, Job, Lock, Range, Table};
+use cell_runtime::host::{self, BlobPage, Bucket, Described, Job, Lock, Range, Table};
 use cell_runtime::{Context, Error, Receiver, Result, Sender, Server, Status, tokio};
 use cell_tests::depot::{Crate, Depot, DepotClient, Form, Shelf, Sum, Text};
 use cell_tests::greeter::{GreeterBase, Greeting, Hello, HelloMany};
@@ -17,6 +17,9 @@ use cell_tests::mail::{Address, Message};
 
 static CRATES: Table<Crate> = Table::new();
 static SHELVES: Table<Shelf> = Table::new();
+static LABELS: Bucket = Bucket::new("labels")
+    .max_bytes(18 << 20)
+    .readers(&["printer"]);
 
 type Lines = Result<Vec<String>>;
 
@@ -85,6 +88,54 @@ async fn abandon() {
     });
     drop_when(load("x"), &AtomicBool::new(true)).await;
     drop_when(stuck, &has_written).await;
+}
+
+async fn statements() -> Lines {
+    let insert = "INSERT INTO shelf VALUES ('a', 1, 5), ('b', 1, 0), ($1, $2, 7)";
+    let mut seen = vec![host::exec(insert, ("c", 2)).await?.to_string()];
+    let add = "UPDATE shelf SET load = load + $1 WHERE hall = 1 RETURNING hall, load AS total";
+    let sums = host::exec_returning::<Sum>(add, 1).await?;
+    seen.extend(sums.iter().map(|sum| sum.total.to_string()));
+    let clear = || undone(async { host::exec("DELETE FROM shelf", ()).await.map(drop) });
+    seen.push(outcome(host::atomic(clear).await));
+    let moving = || async {
+        put("d", 0).await?;
+        host::exec_returning("UPDATE shelf SET hall = 9 WHERE load = 0 RETURNING *", ()).await
+    };
+    seen.push(names(host::atomic(moving).await?));
+    seen.push(outcome(host::exec("UPDATE shelf SET load = load - 1", ()).await)[..1].into());
+    Ok(seen)
+}
+
+async fn files() -> Lines {
+    let data = b"0123456".repeat(2_500_000);
+    let store = || async {
+        LABELS.put("big", &data, "image/png").await?;
+        put("big", 0).await
+    };
+    host::atomic(store).await?;
+    let replace = || async {
+        LABELS.put("undone", b"x", "").await?;
+        undone(LABELS.delete("big")).await
+    };
+    let replaced = outcome(host::atomic(replace).await);
+    let big = LABELS.get("big").await?;
+    let is_right = big.data == data && big.stored.elapsed().is_ok_and(|age| age.as_secs() < 3600);
+    for name in ["a/1", "a/2", "a/3"] {
+        LABELS.put(name, b"", "").await?;
+    }
+    LABELS.delete("a/2").await?;
+    let listed = |page: BlobPage| Vec::from_iter(page.objects.into_iter().map(|it| it.name));
+    Ok(vec![
+        replaced,
+        format!("{} {} {} {is_right}", big.name, big.media_type, big.size),
+        LABELS.stat("big").await?.sha256,
+        String::from_utf8_lossy(&LABELS.get_range("big", 8, 3).await?.data).into(),
+        listed(LABELS.list("", "").await?).join(" "),
+        listed(LABELS.list("a/", "a/1").await?).join(" "),
+        outcome(LABELS.get("undone").await),
+        outcome(LABELS.put("big", &data.repeat(2), "").await),
+    ])
 }
 
 async fn rows() -> Lines {
@@ -233,6 +284,8 @@ impl Depot for Handlers {
             "crash" => host::atomic(|| Lock::mutex("door").hold(crash)).await?,
             "locks" => locks().await?,
             "lead" => vec![outcome(Lock::leader().hold(|_| host::check_locks()).await)],
+            "statements" => statements().await?,
+            "files" => files().await?,
             "send" => send().await?,
             _ => vec![outcome(measure().await)],
         };
@@ -256,8 +309,8 @@ impl Depot for Handlers {
         CRATES.get(CRATES.insert(&row).await?.id).await
     }
 
-    async fn check(&self, _: Context, form: Form) -> Result<Text> {
-        let text = outcome(host::validate(&form).await);
+    async fn check(&self, _: Context, _: Form) -> Result<Text> {
+        let text = outcome(host::validate(&Form::default()).await);
         Ok(Text { text })
     }
 
@@ -325,7 +378,10 @@ async fn work(context: Context) -> Result<()> {
 }
 
 fn main() -> Result<()> {
-    let server = Server::new().table(&CRATES).table(&SHELVES);
+    let mut server = Server::new().table(&CRATES).table(&SHELVES);
+    if env::var("BUCKET").is_ok_and(|name| name == "labels") {
+        server = server.bucket(&LABELS);
+    }
     match env::args().nth(1).as_deref() {
         None => server
             .service(Handlers.into_service())

@@ -78,6 +78,19 @@ public final class Host {
     return new Step(Op.QUERY).type(example).text(sql).values(parameters).run().parse(example);
   }
 
+  /** Runs an UPDATE, DELETE or INSERT, and returns the number of its rows. See db-exec(7). */
+  public static long exec(String sql, Object... parameters) {
+    HostTable.declare();
+    return new Step(Op.EXEC).text(sql).values(parameters).run().number();
+  }
+
+  /** Runs such a statement with RETURNING. Each field gets the column of its name. */
+  public static <M extends Message> List<M> execReturning(
+      M example, String sql, Object... parameters) {
+    HostTable.declare();
+    return new Step(Op.EXEC).type(example).text(sql).values(parameters).run().parse(example);
+  }
+
   /**
    * Runs the task as one transaction, and again if that loses a race. If the handler has used its
    * stream meanwhile, it fails with ABORTED instead.

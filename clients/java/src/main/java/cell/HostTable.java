@@ -135,11 +135,14 @@ public final class HostTable<M extends Message> {
   /** Creates or migrates all new tables together, as they may refer to each other. */
   static synchronized void declare() {
     List<Message> rows = List.copyOf(UNDECLARED);
-    if (!rows.isEmpty()) {
+    List<Step> buckets = List.copyOf(HostBucket.UNDECLARED);
+    if (!rows.isEmpty() || !buckets.isEmpty()) {
+      buckets.forEach(Step::runAlone);
       Step step = new Step(Op.DECLARE);
       rows.forEach(step::type);
       step.runAlone();
       UNDECLARED.removeAll(rows);
+      HostBucket.UNDECLARED.removeAll(buckets);
     }
   }
 

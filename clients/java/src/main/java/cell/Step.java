@@ -49,7 +49,16 @@ final class Step {
     ADD,
     OBSERVE,
     STOP,
-    SEND_MAIL
+    SEND_MAIL,
+    EXEC,
+    BUCKET,
+    BLOB_STAT,
+    BLOB_LIST,
+    BLOB_DELETE,
+    BLOB_CREATE,
+    BLOB_OPEN,
+    BLOB_WRITE,
+    BLOB_READ
   }
 
   record Result(String text, List<ByteString> rows, long number) {
@@ -131,8 +140,12 @@ final class Step {
     return addValues(7, values);
   }
 
+  Step to(Object... values) {
+    return addValues(8, values);
+  }
+
   Step range(HostTable.Range range) {
-    name(range.index).values(range.start).addValues(8, range.end);
+    name(range.index).values(range.start).to(range.end);
     return add(field(9, range.isPrefix)).add(field(10, range.isBackwards));
   }
 
