@@ -164,7 +164,8 @@ is_named() { cell call rates blocks && shows 'event=loop_blocked handler=Blocks 
 	run -0 cell build --offline
 	[[ $output == *' -c -o build/main.o main.c'* ]]
 
-	echo 'syntax = "proto3"; import "validate_marks.proto"; service S { rpc M(A) returns (A); }
+	echo 'syntax = "proto3"; package bank.v1; import "validate_marks.proto";
+		service S { rpc M(A) returns (A); }
 		message A { int32 n = 1 [(cell.validate.rules).min = 1]; }' >rules.proto
 	below
 	run -0 cell build --offline build/rules.cell.h
