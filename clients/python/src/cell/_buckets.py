@@ -50,7 +50,7 @@ class Bucket:
         grants = {"values": _values(readers), "to": _values(writers)}
         undeclared_buckets.append({"name": name, "number": max_bytes, "text": of, **grants})
 
-    def put(self, name: str, data: bytes, *, type: str = "") -> None:  # noqa: A002
+    def put(self, name: str, data: bytes, *, type: str = "") -> None:
         """Store an object, or replace it. In a transaction, it commits with the rows."""
         whole = memoryview(data).cast("B")
         with self._open(Op.BLOB_CREATE, name, type) as block:
