@@ -187,6 +187,9 @@ struct kernel_asker {
 	struct list links;    /* of struct kernel_link */
 };
 
+/* No user has this uid. An upgrade keeps it, but drops the asker's `command`. */
+#define KERNEL_COMMAND_UID UINT32_MAX
+
 /* A connection. Only the server can end it, because it takes the server's resources. */
 struct kernel_link {
 	uint64_t id;

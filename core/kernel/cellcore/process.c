@@ -378,12 +378,12 @@ int process_admit(struct daemon *daemon, int fd, struct kernel_command *command,
 		  struct cell_error *err)
 {
 	struct process *process;
-	/* No user has this uid. So it has no rights if an upgrade drops its command. */
-	const int r = process_new(daemon, fd, NULL, UINT32_MAX, &process, err);
+	const int r = process_new(daemon, fd, NULL, KERNEL_COMMAND_UID, &process, err);
 
 	if (r < 0)
 		return r;
-	command->refs++;
+	if (command)
+		command->refs++;
 	process->asker.command = command;
 	process->is_attached = true;
 	process->asker.quota->used[QUOTA_CONNECTIONS]++;

@@ -65,7 +65,7 @@ int process_new(struct daemon *daemon, int fd, struct kernel_instance *instance,
 int process_attach(struct daemon *daemon, int fd, struct kernel_instance *instance,
 		   struct process **ret, struct cell_error *err);
 
-/* The same for a process of COMMAND, of which it takes a reference. */
+/* The same for a process of COMMAND, of which it takes a reference. It may be NULL. */
 int process_admit(struct daemon *daemon, int fd, struct kernel_command *command,
 		  struct cell_error *err);
 

@@ -192,6 +192,9 @@ static int may_connect_outside(struct kernel *kernel, struct kernel_request *req
 {
 	uint32_t uid = request->asker->uid;
 
+	if (uid == KERNEL_COMMAND_UID)
+		return cell_fail(&request->err, CELL_FAILED_PRECONDITION,
+				 "the node was upgraded while this command ran; run it again");
 	if (!serves(manifest_of(kernel, request), request))
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s.cell does not serve uid %" PRIu32

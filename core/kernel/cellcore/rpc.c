@@ -74,7 +74,7 @@ static int order_hello(struct order_call *call)
 				 "cellcore speaks version %d of the control protocol, not %u",
 				 CONTROL_VERSION, (unsigned)hello->version);
 	welcome_fill(call->process, welcome);
-	if (call->process->asker.instance || call->process->asker.command) {
+	if (call->process->asker.instance || call->process->asker.uid == KERNEL_COMMAND_UID) {
 		call->process->standing = PROCESS_WELCOME;
 		return 0;
 	}
@@ -132,7 +132,7 @@ static int attach(struct process *asker, struct cell_error *err)
 	fd = fcntl(packet->fds[0], F_DUPFD_CLOEXEC, 0);
 	if (fd < 0)
 		return cell_fail(err, -errno, "keeping the socket: %s", strerror(errno));
-	if (asker->asker.command)
+	if (!asker->asker.instance)
 		return process_admit(asker->daemon, fd, asker->asker.command, err);
 	return process_attach(asker->daemon, fd, asker->asker.instance, &attached, err);
 }
@@ -141,7 +141,7 @@ static int order_attach(struct order_call *call)
 {
 	int r;
 
-	if (!call->process->asker.instance && !call->process->asker.command)
+	if (!call->process->asker.instance && call->process->asker.uid != KERNEL_COMMAND_UID)
 		return cell_fail(call->err, CELL_PERMISSION_DENIED,
 				 "Attach is for cells of this node");
 	r = attach(call->process, call->err);

@@ -275,7 +275,7 @@ static struct seccomp_options filter_options(const struct sandbox *sandbox)
 		.network = sandbox->manifest->network == CELL_NETWORK_HOST ||
 			   (sandbox->manifest->has_loopback && uses_bwrap(sandbox)),
 		.unix_sockets = cell_manifest_is_hosted(sandbox->manifest) ||
-				(sandbox->options->is_command && uses_bwrap(sandbox)),
+				sandbox->options->is_command,
 		.report = sandbox->manifest->report_denied && cell_sigsys_is_supported(),
 		.leaks = reports_folder() || sandbox->sanitizer.is_allowed,
 	};

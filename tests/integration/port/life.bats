@@ -109,6 +109,15 @@ for name in (b"greeter", b"migrate"):
     peer.sendall(name + b"\n")
     print(b"has no [uses]" in peer.recv(4096))'
 	[[ $output == *$'False\nTrue' ]]
+
+	cell exec migrate -- sh -c 'touch /state/begun; until [ -e /state/go ]; do sleep 0.05; done
+		/cell/migrate greeter' 2>"$dir/said" 3>&- &
+	until_so 30 test -e "$CELL_STATEDIR/migrate/begun"
+	cell -q upgrade
+	touch "$CELL_STATEDIR/migrate/go"
+	wait $! || failed=$?
+	[ "$failed" -gt 0 ]
+	grep 'upgraded while this command ran' "$dir/said"
 }
 
 @test "h2c carries large bodies and trailers" {
