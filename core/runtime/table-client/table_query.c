@@ -159,8 +159,8 @@ static int statement_open(struct query *query, const struct table_query_request 
 		.updated = query->updating ? &query->updating->table : NULL,
 	};
 	if (is_replayed(query))
-		r = table_replay_join(&query->cursor.call, statement, &query->arena,
-				      &query->request);
+		r = table_replay_join(&query->cursor.call, statement, (struct txn_gaps){ 0 },
+				      &query->arena, &query->request);
 	else if (query->cursor.is_of_txn)
 		r = txn_query_writes(&query->cursor.call, statement, &query->arena,
 				     &query->request.joined);
@@ -219,7 +219,10 @@ static int item_receive(struct query *query)
 	query->stream = NULL;
 	if (query->may_provision &&
 	    provision_is_possible(&query->cursor.call, query->told->ref) &&
-	    tables_provisioned(&query->cursor.call, query->told->ref, &r)) {
+	    tables_provisioned(&query->cursor.call, query->told->ref,
+			       (struct used_tables){ .all = query->request.tables,
+						     .n = query->request.n_tables },
+			       &r)) {
 		query->may_provision = false;
 		stream_open(query);
 		return 1;
