@@ -40,6 +40,10 @@ static void history_extend(struct gate_history *history, const struct load_part 
 {
 	if (old->calls >= GATE_CALLS_MIN || old->calls > history->earlier.calls)
 		history->earlier = *old;
+	if (old->calls) {
+		history->last_calls = old->calls;
+		history->last_faults = old->faults;
+	}
 	history->slow_since_ms = 0;
 }
 
@@ -85,33 +89,53 @@ static bool is_higher(struct share new, struct share old, double margin)
 	return more > margin && more * more > STANDARD_ERRORS * STANDARD_ERRORS * variance;
 }
 
-static bool has_more_faults(const struct load_part *new, const struct load_part *old)
+static struct share faults_of(const struct load_part *part)
 {
-	const struct share of_new = { .some = (double)new->faults,
-				      .all = (double)new->calls };
-	struct share of_old = { .some = (double)old->faults, .all = (double)old->calls };
+	return (struct share){ .some = (double)part->faults, .all = (double)part->calls };
+}
 
+static bool has_more_faults(const struct load_part *new, struct share old)
+{
 	if (new->faults < FAULTS_MIN)
 		return false;
-	if (!old->calls)
-		of_old.all = ASSUMED_CALLS;
-	return is_higher(of_new, of_old, FAULT_SHARE_MORE);
+	if (old.all == 0)
+		old.all = ASSUMED_CALLS;
+	return is_higher(faults_of(new), old, FAULT_SHARE_MORE);
+}
+
+static enum gate_verdict faults_fail(const struct pair *pair, struct share old,
+				     char why[static CELL_ERROR_TEXT_MAX])
+{
+	return SAY(GATE_FAILS,
+		   "it failed %" PRIu64 " of %" PRIu64 " %s, the old version %.0f of %.0f",
+		   pair->new.faults, pair->new.calls, pair->unit, old.some, old.all);
 }
 
 static enum gate_verdict judge_faults(const struct pair *pair,
 				      char why[static CELL_ERROR_TEXT_MAX])
 {
-	const struct load_part *new = &pair->new, *old = pair->usual;
+	struct share latest = faults_of(&pair->old);
 
-	if (!has_more_faults(new, old))
-		return GATE_PASSES;
+	if (!pair->old.calls)
+		latest = (struct share){ .some = (double)pair->history->last_faults,
+					 .all = (double)pair->history->last_calls };
 	/* A cause outside may have begun with this step. */
-	if (pair->old.faults && !has_more_faults(new, &pair->old))
+	if (pair->old.faults && !has_more_faults(&pair->new, latest))
 		return GATE_PASSES;
-	return SAY(GATE_FAILS,
-		   "it failed %" PRIu64 " of %" PRIu64 " %s, the old version %" PRIu64
-		   " of %" PRIu64,
-		   new->faults, new->calls, pair->unit, old->faults, old->calls);
+	if (has_more_faults(&pair->new, faults_of(pair->usual)))
+		return faults_fail(pair, faults_of(pair->usual), why);
+	/* The usual calls may be those of an outage that is over. */
+	if (has_more_faults(&pair->new, latest))
+		return faults_fail(pair, latest, why);
+	return GATE_PASSES;
+}
+
+/* Failures are often fast, so the mend of an outage would look slower. */
+static bool is_mend(const struct pair *pair)
+{
+	const struct load_part *old = pair->usual;
+
+	return old->faults >= old->calls / 4 && has_more_faults(old, faults_of(&pair->new));
 }
 
 static struct share share_above(const struct latency *latency, uint64_t ns)
@@ -162,7 +186,7 @@ static enum gate_verdict judge_latency(const struct pair *pair, uint64_t now_ms,
 	uint64_t old_ns = latency_quantile(&old->handler, SLOW_QUANTILE);
 	uint64_t for_ms = MAYBE_SLOW_FOR_MS;
 
-	if (!has_enough_times(new) || !has_enough_times(old) ||
+	if (!has_enough_times(new) || !has_enough_times(old) || is_mend(pair) ||
 	    new_ns <= SLOW_FACTOR * old_ns || new_ns < old_ns + SLOW_FLOOR_NS) {
 		history->slow_since_ms = 0;
 		return GATE_PASSES;
@@ -226,6 +250,19 @@ static enum gate_verdict compare(struct gate *gate, struct gate_rule rule, uint6
 	return verdict;
 }
 
+/* Few calls prove no difference. But only an outage of this step excuses failing them all. */
+static enum gate_verdict judge_end(const struct gate *gate,
+				   char why[static CELL_ERROR_TEXT_MAX])
+{
+	const struct load_part new = load_requests(&gate->new);
+
+	if (new.faults >= FAULTS_MIN &&new.faults == new.calls &&
+	    !load_requests(&gate->old).faults)
+		return SAY(GATE_FAILS, "it failed all of its %" PRIu64 " calls", new.calls);
+	return SAY(GATE_PASSES, "%" PRIu64 " calls went well",
+		   gate->new.calls - MIN(gate->new.faults, gate->new.calls));
+}
+
 enum gate_verdict gate_judge(struct gate *gate, struct gate_rule rule, uint64_t now_ms,
 			     char why[static CELL_ERROR_TEXT_MAX])
 {
@@ -249,7 +286,7 @@ enum gate_verdict gate_judge(struct gate *gate, struct gate_rule rule, uint64_t 
 		return SAY(GATE_PASSES, "it is healthy");
 	if (new->calls >= GATE_CALLS_MIN || rule.is_standby ||
 	    (!rule.needs_calls && age_ms >= rule.wait_ms + PATIENCE_MS))
-		return SAY(GATE_PASSES, "%" PRIu64 " calls went well", new->calls);
+		return judge_end(gate, why);
 	return SAY(rule.needs_calls ? GATE_LACKS_CALLS : GATE_WAITS,
 		   "it has had %" PRIu64 " of the %d calls that the gate needs", new->calls,
 		   GATE_CALLS_MIN);

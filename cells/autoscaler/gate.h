@@ -28,6 +28,8 @@ struct gate_rule {
 struct gate_history {
 	uint64_t slow_since_ms;   /* 0: the new version is not slower now */
 	struct load_part earlier; /* of the old version, for a step in which that gets none */
+	uint64_t last_calls,
+		last_faults; /* of the last step in which the old one had calls */
 };
 
 /* A zeroed one knows nothing. */

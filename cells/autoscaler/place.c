@@ -338,6 +338,40 @@ static void rows_lower(struct row *rows, size_t n_rows, const struct record *rec
 	}
 }
 
+/* Whether ROW has an instance, and its node may keep none. */
+static bool row_must_leave(const struct row *row, size_t n_revisions)
+{
+	bool has_instance = false;
+
+	for (const struct seat *seat = row->seats; seat < row->seats + n_revisions; seat++) {
+		if (seat->room)
+			return false;
+		has_instance |= seat->share || (seat->is_listed && seat->has_instances);
+	}
+	return has_instance;
+}
+
+/*
+ * A singleton cannot start beside itself. So if another node will take it, it ends first.
+ * Returns whether the start must wait for that.
+ */
+static bool singleton_vacate(struct row *rows, size_t n_rows, size_t n_revisions)
+{
+	bool has_new_place = false, must_wait = false;
+
+	for (const struct row *row = rows; row < rows + n_rows; row++)
+		for (size_t r = 0; r < n_revisions; r++)
+			has_new_place |= row->seats[r].target > row->seats[r].ready;
+	for (struct row *row = rows; has_new_place && row < rows + n_rows; row++) {
+		if (!row_must_leave(row, n_revisions))
+			continue;
+		for (size_t r = 0; r < n_revisions; r++)
+			row->seats[r].share = 0;
+		must_wait = true;
+	}
+	return must_wait;
+}
+
 static int shares_write(struct deploy_revision *revision, const struct row *rows,
 			size_t n_rows, size_t r, struct cell_arena *arena)
 {
@@ -394,9 +428,12 @@ int place(struct record *record, struct mesh *mesh, struct place_memory *memory,
 				i < PLACE_COPIES && is_in_use(record, r);
 		}
 	}
-	for (size_t i = 0; i < mesh->n; i++)
-		row_raise(&rows[i], n_revisions, node_max);
-	rows_lower(rows, mesh->n, record, wanted);
+	if (!n_revisions || !record->revisions[0].policy->singleton ||
+	    !singleton_vacate(rows, mesh->n, n_revisions)) {
+		for (size_t i = 0; i < mesh->n; i++)
+			row_raise(&rows[i], n_revisions, node_max);
+		rows_lower(rows, mesh->n, record, wanted);
+	}
 	for (size_t r = 0; !err && r < n_revisions; r++)
 		err = shares_write(&record->revisions[r], rows, mesh->n, r, arena);
 	return err;

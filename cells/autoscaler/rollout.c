@@ -129,13 +129,14 @@ static bool are_ready(const struct turn *turn, const struct step *step)
 	       (new->placed >= step->new || !new->is_unheard || has_stalled(turn));
 }
 
-/* Failed calls do not stop an undo, but its owner must hear of them. */
-static void note_faults(struct turn *turn)
+/* Failed calls stop no undo, and no version that is as bad as the old. Its owner must hear.
+ */
+static void note_faults(struct turn *turn, bool is_undo)
 {
 	const struct load *load = &turn->watch->gate.new;
 	const char *text;
 
-	if (!load->faults)
+	if (!load->faults || (!is_undo && 2 * load->faults <= load->calls))
 		return;
 	text = cell_arena_printf(turn->arena, "it failed %" PRIu64 " of %" PRIu64 " calls",
 				 load->faults, load->calls);
@@ -155,9 +156,25 @@ static bool watch_step(struct turn *turn, const struct step *step)
 	if (verdict != GATE_PASSES || turn->record->rollout.paused)
 		return false;
 	rollout_pass(turn->record);
-	if (step->rule.is_undo && !is_under_way(turn->record))
-		note_faults(turn);
+	if (!is_under_way(turn->record))
+		note_faults(turn, step->rule.is_undo);
 	return true;
+}
+
+/* In place, the new instance waits for the end of the old one. Its drain-timeout bounds that.
+ */
+static bool awaits_drain(struct record *record, const struct mesh *mesh)
+{
+	const struct deploy_revision *old = record_revision(record, record->rollout.from);
+
+	for (size_t r = 0; old && r < record->wanted.n_revisions; r++) {
+		const struct tally tally = tally_take(record, &record->revisions[r], mesh);
+
+		if (record->revisions[r].number != record->rollout.to &&
+		    tally.instances > tally.placed)
+			return true;
+	}
+	return false;
 }
 
 static bool go_on(struct turn *turn, const uint32_t *room)
@@ -247,5 +264,7 @@ bool rollout_step(struct record *record, struct rollout_watch *watch, const stru
 		return false;
 	}
 	turn.new = tally_take(record, record_revision(record, record->rollout.to), mesh);
+	if (turn.new.instances < turn.new.placed && awaits_drain(record, mesh))
+		turn.new.is_busy = true;
 	return go_on(&turn, room);
 }

@@ -208,6 +208,41 @@ TEST(with_one_instance_a_node_it_replaces_in_place, .times = 2)
 	ck_assert_uint_eq(world.most_running, 1);
 }
 
+TEST(a_rollout_in_place_waits_for_a_long_drain)
+{
+	world_deploy(3, 1, 1);
+	world.programs[0].drain_ms = 30000;
+	roll_out(1, DEPLOY_STRATEGY_ROLLING);
+	(void)world_settle();
+	ck_assert_int_eq(last()->outcome, DEPLOY_OUTCOME_DONE);
+}
+
+TEST(a_drain_ends_a_singleton_first_and_keeps_one_that_cannot_move)
+{
+	world_deploy(2, 1, 1);
+	world.programs[1].is_singleton = true;
+	roll_out(1, DEPLOY_STRATEGY_ROLLING);
+	(void)world_settle();
+	world.machines[0].is_drained = true;
+	(void)world_settle();
+	ck_assert_uint_eq(count_serving(0, 1), 1);
+	ck_assert_uint_eq(world.most_running, 1);
+	world.machines[1].is_drained = true;
+	world_run(5000);
+	ck_assert_uint_eq(count_serving(0, 1), 1);
+}
+
+TEST(a_version_that_fails_as_the_old_one_does_passes_with_a_reason)
+{
+	world_deploy(3, 3, 16);
+	world.calls_per_s = 1000;
+	world.programs[0].fault_share = world.programs[1].fault_share = 0.9;
+	roll_out(1, DEPLOY_STRATEGY_ROLLING);
+	(void)world_settle();
+	ck_assert_int_eq(last()->outcome, DEPLOY_OUTCOME_DONE);
+	ck_assert_ptr_nonnull(strstr(last()->reason, "it failed"));
+}
+
 TEST(a_newer_deploy_replaces_a_rollout)
 {
 	world_deploy(3, 4, 16);

@@ -21,7 +21,8 @@
 /* How the instances of a bundle behave. Its hash is its index in `programs`. */
 struct program {
 	double fault_share, handler_us;
-	bool crashes, hangs, is_unhealthy;
+	bool crashes, hangs, is_unhealthy, is_singleton;
+	uint64_t drain_ms; /* 0: DRAIN_MS */
 	uint32_t node_max;
 	const struct deploy_goals *goals;
 };
@@ -133,7 +134,7 @@ static inline void machine_match(struct machine *machine)
 		if (!it->gone_ms &&
 		    (!revision || kept[revision - world.wanted.revisions]++ >=
 					  deployment_share(revision, machine->name)))
-			it->gone_ms = world.now + DRAIN_MS;
+			it->gone_ms = world.now + (it->program->drain_ms ?: DRAIN_MS);
 		if (!it->gone_ms || it->gone_ms > world.now)
 			machine->instances[n++] = *it;
 	}
@@ -363,6 +364,7 @@ static inline struct deploy_order release_of(unsigned i)
 	struct deploy_policy *policy = scratch(1, sizeof *policy);
 
 	policy->node_max = world.programs[i].node_max;
+	policy->singleton = world.programs[i].is_singleton;
 	policy->goals = world.programs[i].goals;
 	*release = (struct deploy_release){ .n_grant = bytes.len, .grant = bytes.at };
 	*revision = (struct deploy_revision){ .bundle = hash,

@@ -160,3 +160,50 @@ TEST(calls_without_a_time_are_no_measure_of_speed)
 	deliveries_add(&gate.new, 100, 0, 30);
 	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_PASSES);
 }
+
+/* N requests that fail at once. */
+static void faults_add(struct load *load, unsigned n)
+{
+	calls_add(load, n, 1);
+	load->faults += n;
+}
+
+static struct gate gate_after_outage(void)
+{
+	struct gate gate = { 0 };
+
+	faults_add(&gate.old, 1500);
+	gate_open(&gate, 0);
+	return gate;
+}
+
+TEST(an_outage_that_is_over_excuses_no_faults, .times = 2)
+{
+	struct gate gate = gate_after_outage();
+
+	calls_add(&gate.old, 27, 1);
+	if (_i)
+		gate_open(&gate, 0);
+	calls_add(&gate.new, 1, 1);
+	faults_add(&gate.new, 12);
+	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_FAILS);
+	ck_assert_str_eq(why, "it failed 12 of 13 calls, the old version 0 of 27");
+}
+
+TEST(only_a_present_outage_excuses_failing_all_calls)
+{
+	struct gate gate = gate_after_outage();
+
+	faults_add(&gate.new, 4);
+	ck_assert_int_eq(gate_judge(&gate, rule, 10000, why), GATE_FAILS);
+	faults_add(&gate.old, 4);
+	ck_assert_int_eq(gate_judge(&gate, rule, 10000, why), GATE_PASSES);
+}
+
+TEST(the_mend_of_an_outage_may_be_slower_than_its_failures)
+{
+	struct gate gate = gate_after_outage();
+
+	calls_add(&gate.new, 100, 30);
+	ck_assert_int_eq(gate_judge(&gate, rule, 2000, why), GATE_PASSES);
+}
