@@ -203,6 +203,22 @@ static void callers_put(struct strbuf *lines, const struct packing *packing,
 			strbuf_put(lines, "remote = */%s\n", it->name);
 }
 
+/* Earlier releases refuse single quotes, so only a value with a double quote gets them. */
+static void variable_put(struct strbuf *lines, const struct app_value *variable)
+{
+	if (!strchr(variable->value, '"')) {
+		strbuf_put(lines, "env = \"%s=%s\"\n", variable->name, variable->value);
+		return;
+	}
+	strbuf_put(lines, "env = '%s=", variable->name);
+	for (const char *at = variable->value; *at; at++) {
+		if (*at == '\'')
+			strbuf_add(lines, at, 1);
+		strbuf_add(lines, at, 1);
+	}
+	strbuf_put(lines, "'\n");
+}
+
 static void variables_put(struct strbuf *lines, const struct packing *packing,
 			  const struct source *source)
 {
@@ -215,8 +231,7 @@ static void variables_put(struct strbuf *lines, const struct packing *packing,
 		strbuf_put(lines, "env = " APP_SHARES_PREFIX "%zu=%s\n", i,
 			   packing->file->shares[i]);
 	for (size_t i = 0; i < packing->env->n_variables; i++)
-		strbuf_put(lines, "env = \"%s=%s\"\n", packing->env->variables[i].name,
-			   packing->env->variables[i].value);
+		variable_put(lines, &packing->env->variables[i]);
 	for (size_t i = 0; i < source->n_settings; i++) {
 		const struct app_setting *setting = &source->settings[i];
 		const char *variable = app_setting_variable(setting->name, packing->arena);

@@ -132,6 +132,9 @@ static const char *new_key_of(const struct cell_manifest *manifest)
 		return "tcp:";
 	if (manifest->n_secret_env)
 		return "secret-env";
+	for (size_t i = 0; i < manifest->n_env; i++)
+		if (strchr(manifest->env[i], '"'))
+			return "env = '...'";
 	return manifest->n_before ? "before" : NULL;
 }
 

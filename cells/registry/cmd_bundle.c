@@ -5,6 +5,7 @@
 #include "build/build.h"
 #include "bundle/bytecode.h"
 #include "bundle/ignore.h"
+#include "bundle/needs.h"
 #include "bundle/omitted.h"
 #include "bundle/pack.h"
 #include "bundle/pieces.h"
@@ -15,6 +16,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/manifest_lint.h>
 #include <cell/internal/manifest_path.h>
 #include <cell/internal/show.h>
 #include <limits.h>
@@ -172,6 +174,26 @@ static int omitted_check(struct command *command, const struct cell_manifest *ma
 	return 0;
 }
 
+/* `before` may run on a server, which has other commands than this machine. */
+static int before_check(struct command *command, const struct cell_manifest *manifest)
+{
+	const char *name = manifest->n_before ? manifest->before[0] : "/";
+
+	if (*name == '/' ||
+	    path_exists(string_concat(path_parent(manifest->path), "/", name)))
+		return 0;
+	if (strchr(name, '/'))
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "`before` of %s needs '%s', which is not in its folder",
+				    manifest->name, name);
+	if (!needs_command_find(name))
+		warn(command,
+		     string_format("`before` of %s needs '%s', which is neither in its "
+				   "folder nor installed here",
+				   manifest->name, name));
+	return 0;
+}
+
 /* SOURCE is what --json says of where it came from. */
 static int bundle(struct command *command, const struct options *options, const char *path,
 		  const char *source)
@@ -179,12 +201,18 @@ static int bundle(struct command *command, const struct options *options, const 
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct meter meter = meter_start(command, "packing");
 	struct strings secrets = { 0 };
+	struct inifile_warning doubts;
 	struct inventory inventory;
 	int r = cell_manifest_read(&manifest, path, &command->error);
 
 	if (r < 0)
 		return r;
 	command_warn(command, &manifest->warning);
+	r = manifest_lint_file(manifest, &doubts, &command->error)
+		    ?: before_check(command, manifest);
+	if (r < 0)
+		return r;
+	command_warn(command, &doubts);
 	if (facts_declare_roles(manifest))
 		command_note(command, "warning: %s.facts: a deployed cell gets no roles",
 			     manifest->name);

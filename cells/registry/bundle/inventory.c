@@ -63,6 +63,11 @@ static int check_link(const struct registry_entry *entry, struct cell_error *err
 		return invalid(err, "the link '%.100s' has an invalid target", entry->path);
 	if (path_is_system(entry->target) || !tree_link_fault(&link))
 		return 0;
+	if (strstr(entry->path, "/bin/python"))
+		return refuse(err,
+			      "the link '%.40s' leads to '%.60s', which servers lack; make that "
+			      "environment again with /usr/bin/python3 -m venv",
+			      entry->path, entry->target);
 	return refuse(
 		err,
 		"the link '%.70s' leads to '%.70s'; a link must be relative and stay in "

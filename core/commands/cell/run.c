@@ -11,6 +11,7 @@
 #include <cell/internal/command_setup.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/last_words.h>
+#include <cell/internal/manifest_lint.h>
 #include <cell/internal/manifest_path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/replace.h>
@@ -347,6 +348,21 @@ static int known_check(struct command *command, const char *cell)
 	return owners_check(command, page.cells->manifest);
 }
 
+/* The node reports a manifest that does not parse. */
+static int lint(struct command *command, const char *path)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	struct inifile_warning doubts;
+	int err;
+
+	if (cell_manifest_read(&manifest, path, NULL) < 0)
+		return 0;
+	err = manifest_lint_file(manifest, &doubts, &command->error);
+	if (!err)
+		command_warn(command, &doubts);
+	return err;
+}
+
 static int load(struct command *command, const char *path, const char **ret_cell)
 {
 	const struct core_load_request in = { .path = path };
@@ -384,6 +400,8 @@ static int run(struct command *command, const struct options *o, const char *wha
 	}
 	if (by_path) {
 		err = manifest_path_find(command, what, path);
+		if (err == 0)
+			err = lint(command, path);
 		if (err == 0)
 			err = owners_check(command, path) ?: load(command, path, &what);
 		if (err == CELL_ALREADY_EXISTS && is_left_alone(path)) {

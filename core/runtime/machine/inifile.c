@@ -268,8 +268,9 @@ static int setting_read(struct inifile *file, const char *line, char *key)
 	else if (unquote(file, line, &value) < 0)
 		return file->failed;
 	if (!*value && !file->allows_empty)
-		return inifile_fail(file, file->value_column, "'%s' has no value",
-				    inifile_show(key).text);
+		return inifile_fail(file, file->value_column, "'%s' has no value%s",
+				    inifile_show(key).text,
+				    starts_with(key, "variable.") ? "; an empty one is \"\"" : "");
 	return file->on_value(file->userdata, key, column, value);
 }
 

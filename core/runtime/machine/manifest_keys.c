@@ -510,6 +510,13 @@ static void list_clear(struct setting_reader *reader)
 		manifest->serves_any_uid = false;
 }
 
+static int value_store(struct setting_reader *reader, char *value)
+{
+	if (reader->row->take == manifest_check_env && strchr(value, '\''))
+		return manifest_env_line(reader, value);
+	return setting_store(reader, value);
+}
+
 /* The line with the current row's key. Only an override can have an empty VALUE. */
 static int key_line(struct parser *parser, const char *key, char *value)
 {
@@ -534,7 +541,7 @@ static int key_line(struct parser *parser, const char *key, char *value)
 		reader->lines[row - manifest_rows] = 0;
 	if (origin->path != file->path)
 		*origin = (struct origin){ .path = file->path, .line = file->line_number };
-	return setting_store(reader, value);
+	return value_store(reader, value);
 }
 
 int manifest_on_value(void *userdata, const char *key, size_t column, char *value)
@@ -548,5 +555,5 @@ int manifest_on_value(void *userdata, const char *key, size_t column, char *valu
 				    "or [limits] (open descriptors)");
 	if (setting_select(reader, key, column) < 0)
 		return reader->file.failed;
-	return key ? key_line(reader->userdata, key, value) : setting_store(reader, value);
+	return key ? key_line(reader->userdata, key, value) : value_store(reader, value);
 }

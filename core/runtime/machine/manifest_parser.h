@@ -64,6 +64,12 @@ int manifest_port_finish(struct parser *parser);
 int manifest_check_env(struct setting_reader *reader, char *word);
 int manifest_check_secret_env(struct setting_reader *reader, char *word);
 
+/* The bytes of the item in single quotes with which TEXT begins; 0 if it is never closed. */
+size_t manifest_quoted_len(const char *text);
+
+/* As setting_store(), for a line of `env`. Its items may also have single quotes. */
+int manifest_env_line(struct setting_reader *reader, char *value);
+
 /* Add the rights that `secret-env` and the proxy need, and check those keys. */
 int manifest_sandbox_finish(struct parser *parser);
 

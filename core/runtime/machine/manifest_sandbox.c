@@ -51,6 +51,57 @@ int manifest_check_env(struct setting_reader *reader, char *word)
 	return variable_check(reader, word, len);
 }
 
+size_t manifest_quoted_len(const char *text)
+{
+	const char *at = text + 1;
+
+	while ((at = strchr(at, '\'')) && at[1] == '\'')
+		at += 2;
+	return at ? (size_t)(at + 1 - text) : 0;
+}
+
+/* As inifile_word(). Between single quotes, two of them stand for one. */
+static char *env_word(struct setting_reader *reader, char *value, char **at)
+{
+	char *word = *at + strspn(*at, " \t"), *to = word;
+	size_t len;
+
+	if (*word != '\'')
+		return inifile_word(&reader->file, value, at, false, &reader->column);
+	reader->column = reader->file.value_column + (size_t)(word - value);
+	len = manifest_quoted_len(word);
+	if (!len || !strchr(" \t", word[len])) {
+		(void)setting_fail(reader, "single quotes must enclose a whole item, and no "
+					   "word in it may begin with '#' or ';'");
+		return NULL;
+	}
+	*at = word + len;
+	for (size_t i = 1; i < len - 1; i++) {
+		*to++ = word[i];
+		if (word[i] == '\'')
+			i++;
+	}
+	*to = '\0';
+	return word;
+}
+
+int manifest_env_line(struct setting_reader *reader, char *value)
+{
+	struct cell_manifest *manifest = reader->target;
+	char *at = value, *word;
+
+	while ((word = env_word(reader, value, &at)) &&
+	       manifest_check_env(reader, word) == 0) {
+		const char **slot =
+			setting_push(reader, &manifest->env, &manifest->n_env, sizeof *slot);
+
+		if (!slot)
+			break;
+		*slot = setting_keep(reader, word);
+	}
+	return reader->file.failed;
+}
+
 /* The message does not show the word: somebody may have put a value there. */
 int manifest_check_secret_env(struct setting_reader *reader, char *word)
 {

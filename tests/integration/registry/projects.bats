@@ -44,6 +44,10 @@ venv_new() {
 	run -0 cell exec hello -- .venv/bin/serve
 	[[ $output == *'compiled [] two'* ]]
 	cell exec hello -- .venv/bin/long
+	venv_new
+	ln -sfn /opt/pyenv/bin/python3 .venv/bin/python3
+	run ! cell deploy .
+	[[ $output == *'again with /usr/bin/python3 -m venv'* ]]
 }
 
 @test "the packages of an npm workspace come with node_modules" {

@@ -187,7 +187,7 @@ static int add_count(struct setting_reader *reader, char *value)
 
 /* As value_add(), for a VALUE that becomes a variable in the manifests. */
 static int text_add(struct setting_reader *reader, struct app_value **values, size_t *n,
-		    char *value)
+		    char *value, bool allows_quotes)
 {
 	size_t len = strlen(value), name_len = strlen(strchr(reader->file.key, '.') + 1);
 
@@ -195,7 +195,7 @@ static int text_add(struct setting_reader *reader, struct app_value **values, si
 		value[len - 1] = '\0';
 		value++;
 	}
-	if (strchr(value, '"'))
+	if (!allows_quotes && strchr(value, '"'))
 		return setting_fail(reader, "quotes may only enclose the whole value");
 	if (name_len + strlen(value) > SETTING_MAX)
 		return setting_fail(reader, "name and value have more than %zu bytes",
@@ -208,7 +208,7 @@ static int add_setting(struct setting_reader *reader, char *value)
 {
 	struct app_env *env = reader->target;
 
-	return text_add(reader, &env->settings, &env->n_settings, value);
+	return text_add(reader, &env->settings, &env->n_settings, value, false);
 }
 
 static int add_variable(struct setting_reader *reader, char *value)
@@ -222,7 +222,7 @@ static int add_variable(struct setting_reader *reader, char *value)
 	if (why)
 		return inifile_fail(&reader->file, reader->key_column, "'%s' %s",
 				    inifile_show(name).text, why);
-	return text_add(reader, &env->variables, &env->n_variables, value);
+	return text_add(reader, &env->variables, &env->n_variables, value, true);
 }
 
 /* ---- [renamed] and [unused] ---- */

@@ -225,6 +225,7 @@ int here_find(struct here *ret, const char *name, struct cell_arena *arena,
 				 "Node; cell-services(7) tells how to write its manifest");
 	strbuf_put(&text,
 		   "; The program must listen on $PORT. See cell-services(7).\n"
+		   "; Its files are read-only, in /app. It may keep data in /state.\n"
 		   "[cell]\nlanguage = %s\nexec = %s\nport = http\n\n"
 		   "[serves]\nremote = */*\n\n[sandbox]\nfiles = .\n"
 		   "; hosts = api.example.org tcp://db.internal:5432\n"
