@@ -11,8 +11,9 @@
 #include <cell/internal/node.h>
 #include <cell/internal/table/buckets.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/state_data.h>
 #include <cell/internal/text.h>
-#include <dirent.h>
+#include <unistd.h>
 
 /* The data that shipped cells keep under the name of their caller. */
 static const struct {
@@ -204,13 +205,6 @@ static void loss_warn(const struct rename *it, const char *text)
 		warn_always(it->command, "%s becomes %s, but %s", it->from, it->to, text);
 }
 
-static bool is_own_file(const struct dirent *entry)
-{
-	static const char *const others[] = { ".", "..", CELL_DEPLOYED_FILE };
-
-	return !strings_have(others, sizeof others / sizeof *others, entry->d_name);
-}
-
 /* Warn of files in the state folder. Returns whether this node has some. */
 static bool state_warn(const struct rename *it)
 {
@@ -218,16 +212,14 @@ static bool state_warn(const struct rename *it)
 	struct cell_call *call = command_call(it->command);
 	struct nucleus_node_list mesh;
 	struct core_node_status own;
-	bool has_files = false;
-	struct dirent *entry;
-	DIR *folder = NULL;
+	const char *folder = NULL;
+	bool has_files;
 
 	if (core_status(call, &own) == 0)
-		folder = opendir(command_text(it->command, "%s/%s", own.statedir, it->from));
-	while (folder && !has_files && (entry = readdir(folder)))
-		has_files = is_own_file(entry);
-	if (folder)
-		(void)closedir(folder);
+		folder = command_text(it->command, "%s/%s", own.statedir, it->from);
+	if (folder && access(folder, R_OK) < 0)
+		folder = NULL;
+	has_files = folder && state_has_data(folder);
 	if (has_files)
 		loss_warn(it, "the files in its state folder stay under the old name");
 	else if (!folder || (strcmp(tied, own.node) != 0 &&

@@ -4,6 +4,7 @@
 
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
+#include <cell/internal/state_data.h>
 #include <cell/internal/text.h>
 #include <dirent.h>
 #include <errno.h>
@@ -89,20 +90,9 @@ bool state_folder_exists(const struct launch *launch, const struct kernel_cell *
 
 bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell *cell)
 {
-	/* The folder is the cell's HOME, so libraries put their caches there. */
-	static const char *const others[] = { ".", "..", ".cache", CELL_DEPLOYED_FILE };
 	char path[PATH_SIZE];
-	DIR *folder = opendir(path_in_cell(launch, cell, "", path));
-	const struct dirent *entry;
-	bool is_empty = true;
 
-	if (!folder)
-		return errno == ENOENT;
-	while (is_empty && (entry = readdir(folder)))
-		is_empty =
-			strings_have(others, sizeof others / sizeof *others, entry->d_name);
-	(void)closedir(folder);
-	return is_empty;
+	return !state_has_data(path_in_cell(launch, cell, "", path));
 }
 
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell)
