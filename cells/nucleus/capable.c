@@ -34,7 +34,7 @@ static int send_one(struct nucleus *nucleus, const struct nucleus_entry *entries
 	if (!holding || !holding->is_registered || !holding->wanted.stable)
 		return nucleus_entry_send(out, entries);
 	picked = pick(&holding->picker, &holding->wanted, entries, n, nucleus->node, 0);
-	if (!picked)
+	if (!picked || picked->health != NUCLEUS_HEALTH_PASSING)
 		return 0;
 	while (pick_revision_of(&holding->wanted, entries) !=
 	       pick_revision_of(&holding->wanted, picked))

@@ -32,6 +32,7 @@ struct local {
 	bool yields;
 	uint32_t unanswered; /* as cellcore counts */
 	bool is_busy;        /* see agent/spill.h */
+	bool is_ill;         /* it answers the probes, and says that it is not healthy */
 	bool is_probed;      /* a task does */
 	uint32_t round;      /* of refills, in which it was there last */
 	uint32_t connections;
@@ -136,18 +137,18 @@ static enum nucleus_health health_of(const struct local *local, const char **ret
 }
 
 /* An instance that has no room for another label stays without it. */
-static void tags_mark_busy(struct tags **tags)
+static void tags_mark(struct tags **tags, const char *key)
 {
-	static const struct nucleus_label label = { .key = PICK_BUSY_LABEL, .value = "yes" };
-	struct tags *busy = NULL, *all;
+	const struct nucleus_label label = { .key = key, .value = "yes" };
+	struct tags *mark = NULL, *all;
 	struct cell_error ignored;
 
-	if (tags_new(&busy, &label, 1, NULL, 0, &ignored) == 0 &&
-	    tags_join(&all, busy, *tags, &ignored) == 0) {
+	if (tags_new(&mark, &label, 1, NULL, 0, &ignored) == 0 &&
+	    tags_join(&all, mark, *tags, &ignored) == 0) {
 		free(*tags);
 		*tags = all;
 	}
-	free(busy);
+	free(mark);
 }
 
 static int local_tell(struct nucleus *nucleus, const struct local *local,
@@ -166,7 +167,9 @@ static int local_tell(struct nucleus *nucleus, const struct local *local,
 	if (r)
 		return r;
 	if (local->is_busy)
-		tags_mark_busy(&tags);
+		tags_mark(&tags, PICK_BUSY_LABEL);
+	if (local->is_ill && local->state == CORE_INSTANCE_STATE_READY)
+		tags_mark(&tags, PICK_ILL_LABEL);
 	if (local->yields)
 		instance.flags |= DIRECTORY_YIELDS;
 	instance.tags = tags;
@@ -480,7 +483,7 @@ struct probe {
  * it: that we cannot ask says nothing.
  */
 static bool ask(struct cell_call *call, const char *cell, uint64_t instance, char *reason,
-		size_t size)
+		size_t size, bool *ret_answers)
 {
 	unsigned n_bad = 0;
 
@@ -491,6 +494,7 @@ static bool ask(struct cell_call *call, const char *cell, uint64_t instance, cha
 				     &report);
 		bool is_bad = err ? err == CELL_DEADLINE_EXCEEDED : !report.healthy;
 
+		*ret_answers = !err;
 		if (is_bad)
 			reason_fit(reason, size, err ? "it does not answer" : report.reason);
 		cell_rewind(call, mark);
@@ -514,16 +518,17 @@ static void probe_task(struct cell_call *call, void *userdata)
 	while (!cell_call_is_cancelled(call) &&
 	       (local = local_find(nucleus, probe->instance))) {
 		char cell[sizeof local->cell], reason[sizeof local->hangs] = "";
-		bool is_well;
+		bool is_well, answers = false;
 		struct cell_error err;
 
 		(void)snprintf(cell, sizeof cell, "%s", local->cell);
-		is_well = ask(call, cell, probe->instance, reason, sizeof reason);
+		is_well = ask(call, cell, probe->instance, reason, sizeof reason, &answers);
 		local = local_find(nucleus, probe->instance);
 		if (!local || cell_call_is_cancelled(call))
 			break;
 		(void)snprintf(local->hangs, sizeof local->hangs, "%s",
 			       is_well ? "" : reason);
+		local->is_ill = !is_well && answers;
 		(void)local_tell(nucleus, local, &err);
 		nucleus_changed(nucleus);
 		local->is_probed = !is_well;

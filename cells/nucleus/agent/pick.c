@@ -15,6 +15,7 @@ struct field {
 	const struct deploy_deployment *wanted;
 	const char *only_node; /* or NULL */
 	uint64_t reach_us;     /* as in pick() */
+	bool takes_ill;
 };
 
 /* An application's deploy opens each of its cells to the others, and to the door. */
@@ -62,8 +63,10 @@ static int revision_of(const struct field *field, const struct nucleus_entry *en
 	const char *number = label_find(entry, PICK_LABEL);
 	const struct deploy_revision *revision;
 
-	if (entry->health != NUCLEUS_HEALTH_PASSING || !number ||
-	    !is_within_reach(field, entry))
+	if (entry->health != NUCLEUS_HEALTH_PASSING &&
+	    !(field->takes_ill && label_find(entry, PICK_ILL_LABEL)))
+		return -1;
+	if (!number || !is_within_reach(field, entry))
 		return -1;
 	revision = deployment_revision(field->wanted, strtoull(number, NULL, 10));
 	return revision && deployment_find_share(revision, entry->node)
@@ -181,6 +184,10 @@ const struct nucleus_entry *pick(struct picker *picker,
 	ready = revisions_ready(&field, entries, n);
 	if (!ready && field.only_node) {
 		field.only_node = NULL;
+		ready = revisions_ready(&field, entries, n);
+	}
+	if (!ready) {
+		field.takes_ill = true;
 		ready = revisions_ready(&field, entries, n);
 	}
 	return ready ? instance_pick(picker, &field, entries, n,

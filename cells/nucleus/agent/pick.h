@@ -15,6 +15,8 @@
 #define PICK_LABEL "revision"
 /* An instance has this label while its node spills over. */
 #define PICK_BUSY_LABEL "busy"
+/* One with this label answers, but is not healthy. It is chosen only if no other is ready. */
+#define PICK_ILL_LABEL "ill"
 
 /* A zeroed one is ready for use. */
 struct picker {

@@ -1,12 +1,17 @@
 #include "child.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/file.h>
 #include <cell/internal/venv.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
+
+/* Among the flags in /proc/PID/stat. No header for programs has it. */
+#define PF_EXITING 0x4
 
 /* Runs in the child. Returns only if it fails, with errno. */
 static int execute(char *const *argv, int output, pid_t parent)
@@ -62,6 +67,27 @@ int child_start(struct child *child, char *const *argv, int output, struct cell_
 				 strerror(-pid));
 	*child = (struct child){ .pid = pid };
 	return 0;
+}
+
+/* The kernel sets this flag before it closes the files, and sends SIGCHLD after that. */
+static bool is_exiting(pid_t pid)
+{
+	char path[32], text[512];
+	const char *after_name;
+	unsigned flags = 0;
+
+	(void)snprintf(path, sizeof path, "/proc/%d/stat", pid);
+	if (file_read_text(path, text, sizeof text) < 0)
+		return false;
+	after_name = strrchr(text, ')');
+	if (after_name)
+		(void)sscanf(after_name, ") %*c %*d %*d %*d %*d %*d %u", &flags);
+	return flags & PF_EXITING;
+}
+
+bool child_is_ending(const struct child *child)
+{
+	return child->has_ended || child->is_told_to_end || is_exiting(child->pid);
 }
 
 void child_signal(const struct child *child, int number)

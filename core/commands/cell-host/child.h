@@ -10,6 +10,7 @@
 struct child {
 	pid_t pid; /* 0 if it was not started */
 	bool has_ended;
+	bool is_told_to_end; /* by the host */
 	int status; /* from waitpid(), once it has ended */
 };
 
@@ -23,6 +24,9 @@ static inline bool child_is_running(const struct child *child)
 {
 	return child->pid > 0 && !child->has_ended;
 }
+
+/* Whether it has ended or is about to, also if its SIGCHLD has not come yet. */
+bool child_is_ending(const struct child *child);
 
 /* Does nothing unless the child is running. */
 void child_signal(const struct child *child, int number);

@@ -120,10 +120,13 @@ static void tell_callers(struct runtime *rt, const char *why)
 
 int ending_run(struct host *host, int result)
 {
-	struct verdict verdict = judge(host, result);
-	const char *why = verdict.why.code ? verdict.why.text : "the drain timed out";
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
+	struct verdict verdict;
+	const char *why;
 
+	host->child.is_told_to_end = true;
+	verdict = judge(host, result);
+	why = verdict.why.code ? verdict.why.text : "the drain timed out";
 	terminate(host);
 	if (verdict.status == 0 && host->is_registered)
 		relays_flush(&host->relays,

@@ -280,10 +280,9 @@ static int order_unanswered(struct order_call *call)
 	for (size_t i = 0; i < note->n_connections; i++) {
 		const struct kernel_link *link = link_find(kernel, note->connections[i]);
 
-		/* cell-host asks for its own pulse when its program does not answer. */
-		if (link && link->server == call->process->asker.instance)
-			pulse_expect(kernel, link->server, clock_ns(CLOCK_MONOTONIC));
-		if (!link || link->client != &call->process->asker)
+		/* cell-host reports itself when its program does not answer, or is ill. */
+		if (!link || (link->client != &call->process->asker &&
+			      link->server != call->process->asker.instance))
 			continue;
 		link->server->unanswered++;
 		pulse_expect(kernel, link->server, clock_ns(CLOCK_MONOTONIC));

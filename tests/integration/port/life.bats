@@ -53,6 +53,32 @@ site_run() {
 	grep -q 'HTTP/1.1 101' socket
 }
 
+@test "a reply without a length is not whole if the program ends" {
+	node_start
+	site_run 'drain-timeout = 100ms'
+	cd "$BATS_TEST_TMPDIR"
+	http_get /unending -N >rows 3>&- &
+	until_so 30 grep -q 'row 1' rows
+	cell -q retire site
+	wait $! || cut=$?
+	[ "$cut" = 18 ]
+	for _ in 1 2 3; do
+		until_so 30 prints 200 http_code /
+		run ! http_get /crash -f
+	done
+}
+
+@test "a line that needs a shell is refused, and the advice works" {
+	node_start
+	cd "$dir"
+	VARIABLES="'J={\"a\":1}'" service_write site 'server.py ; ./unused' 'port = http'
+	run ! cell run ./site
+	[[ $output == *'needs a shell'* ]]
+	sed -i "s|^exec = .*|${output##*write: }|" site/site.cell
+	cell -q run ./site
+	[ "$(cell exec site -- printenv J 2>&1)" = '{"a":1}' ]
+}
+
 @test "the instance ends with its program, and another takes its place" {
 	node_start
 	site_run

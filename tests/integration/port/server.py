@@ -141,10 +141,16 @@ class Handler(BaseHTTPRequestHandler):
         elif path == "/raw":
             self.wfile.write(query["reply"].encode())
             self.close_connection = True
+        elif path == "/unending":
+            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\nrow 1\n")
+            time.sleep(3600)
         elif path == "/dial":
             self.dial(query["host"], int(query["port"]), int(query.get("size", 1)))
         elif path == "/exit":
             os._exit(3)
+        elif path == "/crash":
+            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\nrow 1\n")
+            os.kill(os.getpid(), 9)
         else:
             time.sleep(float(query.get("wait", 0)) if path == "/slow" else 0)
             self.describe()

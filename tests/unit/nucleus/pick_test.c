@@ -67,6 +67,19 @@ TEST(a_revision_without_weight_serves_only_if_no_other_is_ready)
 	ck_assert_ptr_null(pick(&picker, &wanted, entries, 3, "a", 0));
 }
 
+TEST(an_ill_instance_serves_only_if_no_other_is_ready)
+{
+	static const struct nucleus_label ill[] = { { "revision", "1" }, { "ill", "yes" } };
+
+	entries[0].health = NUCLEUS_HEALTH_CRITICAL;
+	entries[0].labels = ill;
+	entries[0].n_labels = 2;
+	picks(4, 2, "a");
+	ck_assert_uint_eq(got[1], 4);
+	entries[1].health = NUCLEUS_HEALTH_CRITICAL;
+	ck_assert_ptr_eq(pick(&picker, &wanted, entries, 2, "a", 0), entries);
+}
+
 TEST(a_cell_that_does_not_serve_the_mesh_is_called_at_home)
 {
 	policy.serves_mesh = false;

@@ -1,11 +1,14 @@
 /* Whether the program is ready, and stays so. */
 #include "port.h"
 
+#include "../../../runtime/libcell/call/callstate.h"
+#include "../../../runtime/libcell/call/deployed.h"
 #include "../host.h"
 
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -17,6 +20,7 @@
 #define ASK_EVERY_MS     5000
 /* A busy program may miss one question. */
 #define FAILURES_MAX 2
+#define ILL_ADVICE   "; `cell logs %s` may say why, and `cell restart %s` replaces it"
 
 /* We say why the program is not ready so long before cellcore gives up without a reason. */
 #define REASON_AHEAD_MS 500
@@ -129,10 +133,25 @@ static void watch(struct cell_call *call, void *userdata)
 			n_failures = 0;
 			cell_set_health(call, NULL);
 		} else if (++n_failures >= FAILURES_MAX) {
-			cell_set_health(call, cell_error(call)->text);
+			char reason[CELL_ERROR_TEXT_MAX + sizeof ILL_ADVICE +
+				    2 * CELL_NAME_MAX];
+			const char *cell = call->root->rt->cell;
+
+			(void)snprintf(reason, sizeof reason, "%s" ILL_ADVICE,
+				       cell_error(call)->text, cell, cell);
+			cell_set_health(call, reason);
 		}
 	}
 	cell_idle_end(call);
+}
+
+/* Only an instance that sheds its connections has others that could take them. */
+void health_report(struct cell_call *call)
+{
+	struct runtime *rt = call->root->rt;
+
+	if (rt->health[0] && rt->deployed && rt->deployed->shed_ns)
+		runtime_say_unanswered(rt, list_entry(call->root, struct served, root)->conn);
 }
 
 int health_watch(struct port *port, struct cell_call *call)

@@ -2,6 +2,7 @@
 #include "port.h"
 
 #include "../../../runtime/libcell/call/server.h"
+#include "../child.h"
 #include "head.h"
 #include "mark.h"
 
@@ -17,6 +18,7 @@
 enum { PASS_WAIT = 1, PASS_DONE };
 
 struct pass {
+	const struct port *port;
 	struct cell_call *call;
 	struct cell_stream *stream;
 	struct codec_head head;
@@ -167,6 +169,13 @@ static int reply_send(struct pass *pass)
 
 /* ---- both ---- */
 
+/* A reply without a length ends with its connection. The program's end looks the same. */
+static bool is_cut(const struct pass *pass)
+{
+	return pass->upstream->has_closed && pass->upstream->codec->reply.status != 101 &&
+	       child_is_ending(pass->port->program);
+}
+
 /* Each side is read only while the other has room, so the slower one sets the pace. */
 static int step(struct pass *pass)
 {
@@ -178,6 +187,9 @@ static int step(struct pass *pass)
 	if (state & STREAM_WRITABLE) {
 		const int r = upstream_read(pass->upstream, err);
 
+		if (r == 0 && is_cut(pass))
+			return cell_fail(err, CELL_INTERNAL,
+					 "the program ended during a reply without a length");
 		if (r == 0)
 			return reply_send(pass);
 		if (r != -EAGAIN)
@@ -246,11 +258,12 @@ static int on_pass(struct cell_call *call, void *self, struct http_port_piece_so
 {
 	cell_cleanup(buffer_clear) struct buffer headers = { 0 };
 	const struct http_port_piece *first = http_port_piece_recv(in);
-	struct pass pass = { .call = call, .stream = (struct cell_stream *)in };
+	struct pass pass = { .port = self, .call = call, .stream = (struct cell_stream *)in };
 	int r;
 
 	if (!first)
 		return cell_refuse(call, CELL_CANCELLED, "there is no request");
+	health_report(call);
 	r = head_read(&pass.head, &headers, first, cell_arena(call), cell_error_slot(call));
 	if (r == 0)
 		r = guards_check(self, call, pass.head.target);

@@ -255,6 +255,7 @@ int port_register(struct host *host)
 	struct port *port = &host->port;
 	int r;
 
+	port->program = &host->child;
 	if (port->protocol == CELL_PORT_TCP)
 		r = tcp_serve(port, host->call);
 	else

@@ -10,6 +10,7 @@
 #include <cell/internal/manifest.h>
 #include <http_port.cell.h>
 
+struct child;
 struct host;
 
 struct port {
@@ -21,6 +22,7 @@ struct port {
 	struct http_port_mark mark;
 	struct cell_service service; /* has the mark */
 	struct upstreams upstreams;
+	const struct child *program;
 	struct list tunnels; /* of tcp.c */
 };
 
@@ -49,6 +51,9 @@ int tcp_serve(struct port *port, struct cell_call *call);
 
 /* Wait until the program takes connections, and its health path answers well. */
 int health_await(struct host *host);
+
+/* CALL serves a request. If the program is ill, ask the node to prefer other instances. */
+void health_report(struct cell_call *call);
 
 /* Keep asking the health path, if there is one, and tell OPS the result. */
 int health_watch(struct port *port, struct cell_call *call);

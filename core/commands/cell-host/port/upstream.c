@@ -145,6 +145,7 @@ int upstream_read(struct upstream *upstream, struct cell_error *err)
 	if (n < 0)
 		return cell_fail(err, (int)n, "%s", strerror((int)-n));
 	upstream->has_heard |= n > 0;
+	upstream->has_closed = n == 0;
 	r = codec->ops->take(codec, (struct cell_bytes){ .at = bytes, .len = (size_t)n },
 			     err);
 	if (r == 0 && (reply->headers.failed || reply->body.failed || reply->trailers.failed))

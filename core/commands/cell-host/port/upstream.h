@@ -20,6 +20,7 @@ struct upstream {
 	struct codec *codec;
 	ev_tstamp idle_since; /* 0 if it has not been used before */
 	bool has_heard;       /* the program has sent bytes since the request began */
+	bool has_closed;      /* the program has closed the connection */
 	bool is_deaf;         /* it takes no more of the request, but may still reply */
 };
 
