@@ -57,6 +57,7 @@ int before_run(struct command *command, const struct before *before)
 	err = core_status(command_call(command), &own);
 	if (err)
 		return err;
+	state_place_warn(command, before->version, own.node);
 	command_note(command, "%s runs `before` on %s: %s", bundle->cell, own.node,
 		     before_text(command, words));
 	err = sandbox_command_run(command,

@@ -74,6 +74,28 @@ int sandbox_command_run(struct command *command, const char *path, const char *c
 	return 0;
 }
 
+void state_place_warn(struct command *command, const struct version *version,
+		      const char *node)
+{
+	struct autoscaler_status status;
+
+	if (!version->has_state || status_get(command, version->bundle.cell, &status) < 0)
+		return;
+	for (size_t i = 0; i < status.n_seats; i++) {
+		const struct autoscaler_seat *seat = &status.seats[i];
+
+		if (strcmp(seat->node, node) == 0 ||
+		    !(seat->has_files || (seat->count && version->policy.singleton)))
+			continue;
+		warn_always(
+			command,
+			"%s keeps its state folder on %s, but this command sees that of %s; "
+			"if it needs those files, run it on %s",
+			version->bundle.cell, seat->node, node, seat->node);
+		return;
+	}
+}
+
 /* ---- cell exec ---- */
 
 static const struct opts_command exec_table = {
@@ -111,6 +133,7 @@ static int deployed_find(struct command *command, const char *cell, const char *
 		      ?: state_place_check(command, &version, wanted->placement);
 	if (err)
 		return err;
+	state_place_warn(command, &version, own.node);
 	command_audit_add("bundle", revision->bundle);
 	*ret_path = command_text(command, "%s/%s", own.statedir, version.bundle.manifest);
 	return 0;

@@ -15,6 +15,10 @@ extern const struct verb exec_verb;
 int sandbox_command_run(struct command *command, const char *path, const char *const *words,
 			bool is_attached, int *ret_code);
 
+/* Warn if a command on NODE would not see the files that VERSION's cell has on another. */
+void state_place_warn(struct command *command, const struct version *version,
+		      const char *node);
+
 /* ---- cmd_before.c ---- */
 
 /* A prepared release of one cell. */

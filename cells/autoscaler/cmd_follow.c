@@ -1,5 +1,6 @@
 /* Showing a deployment: its state in words and as JSON, and its way to the wanted one. */
 #include "cmd.h"
+#include "cmd_port_routes.h"
 
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
@@ -301,7 +302,7 @@ static void say_logs(struct command *command, const char *cell)
 }
 
 static int judge(struct command *command, const struct autoscaler_status *status,
-		 uint64_t number)
+		 uint64_t number, bool is_undo)
 {
 	const struct deploy_deployment *wanted = status->deployment;
 	const struct deploy_past *past = past_of(wanted, number);
@@ -333,10 +334,12 @@ static int judge(struct command *command, const struct autoscaler_status *status
 		return 0;
 	}
 	if (past && past->reason[0]) {
-		warn_always(command, "%s is back, but %s", wanted->cell, past->reason);
+		warn_always(command, "%s %s, but %s", wanted->cell,
+			    is_undo ? "is back" : "is deployed", past->reason);
 		say_logs(command, wanted->cell);
 	}
 	warn_of_refusals(command, status);
+	port_routes_warn(command, wanted->cell);
 	say_where(command, status);
 	if (wanted->trouble[0] || status->progress[0])
 		return command_fail(command, CELL_FAILED_PRECONDITION, "%s",
@@ -367,5 +370,5 @@ int follow(struct command *command, const struct options *o,
 	if (o->is_undo)
 		warn_of_trouble(command, &status);
 	command->exit_on_error = EXIT_UNHEALTHY;
-	return judge(command, &status, number);
+	return judge(command, &status, number, o->is_undo);
 }

@@ -26,13 +26,39 @@ static const struct route *guard_find(const struct route_table *table,
 	return NULL;
 }
 
+/* Whether this host needs auth's routes. If not, those paths belong to the service MOUNT. */
+static bool needs_login(const struct reach *reach, const struct route *mount)
+{
+	const struct route_table *table = reach->table;
+
+	if (table->auth->is_added || (reach->host && reach->host->needs_auth))
+		return true;
+	if (mount->cell->site->n_hosts)
+		return false;
+	for (size_t i = 0; i < table->n_routes; i++)
+		if (route_needs_auth(&table->routes[i]) &&
+		    !table->routes[i].cell->site->n_hosts)
+			return true;
+	return false;
+}
+
+/* Whether the service MOUNT gets a request that the route OTHER has matched. */
+static bool wins_over(const struct reach *reach, const struct route *mount,
+		      const struct route *other)
+{
+	if (other->is_of_auth)
+		return !needs_login(reach, mount);
+	return comes_before(mount, other);
+}
+
 int fallback_match(const struct reach *reach, const char *path, int result,
 		   struct match *match)
 {
 	const struct route_table *table = reach->table;
 	const struct route *best = NULL;
 
-	if (result < 0 || (result == 0 && match->route->kind != ROUTE_FILES))
+	if (result < 0 ||
+	    (result == 0 && match->route->kind != ROUTE_FILES && !match->route->is_of_auth))
 		return result;
 	for (size_t i = 0; i < table->n_ports; i++) {
 		const struct route *route = table->ports[i];
@@ -41,7 +67,7 @@ int fallback_match(const struct reach *reach, const char *path, int result,
 		    reach_has(reach, route) && (!best || comes_before(route, best)))
 			best = route;
 	}
-	if (!best || (result == 0 && !comes_before(best, match->route)))
+	if (!best || (result == 0 && !wins_over(reach, best, match->route)))
 		return result;
 	match->route = guard_find(table, best, path) ?: best;
 	match->allow = NULL;

@@ -162,6 +162,8 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 		user_own(&sandbox->user);
 	else
 		r = user_find(&sandbox->user, user_named(sandbox), options->checked_user, err);
+	if (!options->is_command)
+		user_warn(&sandbox->user);
 	if (r == 0 && uses_bwrap(sandbox))
 		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 	if (r == 0 && options->describe_fd < 0)
@@ -672,6 +674,7 @@ static int check(struct sandbox *sandbox, struct cell_error *err)
 
 	if (r < 0)
 		return r;
+	user_warn(&sandbox->user);
 	if (uses_bwrap(sandbox))
 		return check_bwrap(sandbox, err);
 	r = user_become(&sandbox->user, err);

@@ -81,7 +81,12 @@ static void find_default(struct user *user, const char *known)
 {
 	if (!known || !user_look_up(user, known))
 		default_search(user);
-	if (strcmp(user->name, FALLBACK_USER) == 0)
+	user->is_fallback = strcmp(user->name, FALLBACK_USER) == 0;
+}
+
+void user_warn(const struct user *user)
+{
+	if (user->is_fallback)
 		cell_log(CELL_LOG_WARN, "sandbox", "no_user",
 			 "user=%s reason=\"there is no user '" DEFAULT_USER "'\"",
 			 user->name);

@@ -11,6 +11,7 @@ struct user {
 	uid_t uid;
 	gid_t gid;
 	bool is_change; /* we are root and will become this user */
+	bool is_fallback; /* it is "nobody", for want of a better one */
 };
 
 /* Who we are, even if that is root. */
@@ -18,7 +19,7 @@ void user_own(struct user *ret);
 
 /*
  * Started by root: the user NAME (or number); never uid 0. Without NAME, the first that
- * exists of: a system user "cell", "_cell", any user "cell", and, with a log line, "nobody".
+ * exists of: a system user "cell", "_cell", any user "cell", and "nobody".
  * KNOWN, unless NULL, is the result of an earlier search, and is tried first.
  * Started by anyone else: who we are.
  *
@@ -26,6 +27,9 @@ void user_own(struct user *ret);
  * another name.
  */
 int user_find(struct user *ret, const char *name, const char *known, struct cell_error *err);
+
+/* Log that USER is only the fallback, if so. */
+void user_warn(const struct user *user);
 
 /* Whether USER may use PATH in the ways of MODE (R_OK | W_OK | X_OK). */
 bool user_reaches(const struct user *user, const char *path, int mode);

@@ -96,3 +96,65 @@ load_end() {
 	run -0 cell -q deploy ./counter
 	[[ $output == *'warning: each connection to counter goes to any one'* ]]
 }
+
+@test "an ill instance gets requests only while all are ill" {
+	servers_start 2
+	site_deploy 1 --instances 2
+	url=$(cell http address)
+	serving() { seen .instance '/[1-50]' | sort -u | wc -l; }
+	until_so 30 prints 2 serving
+	http_get /sicken
+	until_so 60 eval 'cell health --mesh 2>&1 | grep -q "cell restart site"'
+	until_so 60 eval '[ "$(serving)" = 1 ] && cell discover site --json | grep -q "\"ill\""'
+	until_so 60 prints 200 http_code /up -H 'Host: localhost'
+	http_get /sicken
+	until_so 60 eval '[ "$(serving)" = 2 ]'
+	[ "$(http_code /)" = 200 ]
+}
+
+@test "a singleton leaves a drained node, and a command names the node of its files" {
+	servers_start 2
+	cd "$BATS_TEST_TMPDIR"
+	service_write counter 'counter.py $PORT' 'port = tcp' 'singleton = yes'
+	cell deploy ./counter
+	own=1
+	[ "$(cell discover counter --json | jq -r '.instances[0].node')" = "${name[1]}" ] || own=2
+	run -0 mesh_on $((3 - own)) cell exec counter -- true
+	[[ $output == *"run it on ${name[own]}"* ]]
+	mesh_on $own cell exec counter -- sh -c 'mkdir /state/.run; mkfifo /state/.run/control'
+	run -0 cell drain "${name[own]}"
+	[[ $output != *'has files'* ]]
+	cell health --mesh
+}
+
+@test "a deploy names what takes a service's paths or lifts its guard" {
+	mesh_up 1
+	cd "$BATS_TEST_TMPDIR"
+	mkdir -m 755 store && cd store
+	service_write site server.py 'port = http' '[serves]' 'guard = /page' '[deploy]' 'before = bin/absent'
+	printf '%s\n' '[app]' 'cells = site' 'variable.J =' >store.app
+	run ! cell deploy --plan
+	[[ $output == *'an empty one is ""'* ]]
+	sed -i "s/^variable.*/& {\"a\": \"it's\"}/" store.app
+	run ! cell deploy --plan
+	[[ $output == *"needs 'bin/absent'"* ]]
+	sed -i 's/^before.*/before = printenv J/' site/site.cell
+	run -0 cell deploy
+	[[ $output == *"{\"a\": \"it's\"}"*'Cell answers /auth/login'* ]]
+	dir=$BATS_TEST_TMPDIR http_build page "$CELL_TOP/tests/integration/http/site/page.c"
+	run -0 cell deploy ../page
+	[[ $output == *'GET /page of page is public, although site guards /page'* ]]
+}
+
+@test "a service with its own host and no guard keeps its /auth" {
+	mesh_up 1
+	cd "$BATS_TEST_TMPDIR"
+	service_write site server.py 'port = http' '[serves]' 'guard = /admin'
+	service_write other server.py 'port = http' '[deploy]' 'host = other.test' 'acme = off'
+	cell deploy ./site
+	run -0 cell deploy ./other
+	[[ $output != */auth* ]]
+	url=$(cell http address)
+	[ "$(http_code /auth/login -d '{"username": "a", "password": "b"}' -H 'content-type: application/json')" = 401 ]
+	[ "$(seen .target /auth/login -d a -H 'Host: other.test')" = /auth/login ]
+}
