@@ -58,6 +58,7 @@ static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 						    .id = id,
 						    .n_tables = request->n_tables,
 						    .tables = request->tables };
+	const struct used_tables used = { .all = request->tables, .n = request->n_tables };
 	struct table_committed committed;
 	struct cell_error refusal;
 	int r;
@@ -71,7 +72,7 @@ static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 	call->root->error = refusal;
 	if (r == 0)
 		return *status == CELL_FAILED_PRECONDITION && provision_is_possible(call, ref);
-	return r == *status && tables_provisioned(call, ref, status);
+	return r == *status && tables_provisioned(call, ref, used, status);
 }
 
 int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,
@@ -153,6 +154,19 @@ static void fill_writes(const struct txn *txn, const struct txn_party *party,
 	for (const struct txn_write *write = txn->writes; write; write = write->next)
 		if (write->row->table->party == party)
 			*writes++ = txn_write_sent(write, write->row->table->number);
+}
+
+int table_txn_tables(struct cell_call *call, const struct txn_party *party,
+		     struct cell_arena *arena, struct table_commit_request *ret)
+{
+	struct table_table_ref *tables =
+		cell_arena_calloc(arena, party->n_tables, sizeof *tables);
+
+	if (!tables)
+		return table_txn_too_large(call);
+	fill_tables(call_txn(call), party, tables);
+	*ret = (struct table_commit_request){ .n_tables = party->n_tables, .tables = tables };
+	return 0;
 }
 
 int table_txn_request(struct cell_call *call, const struct txn_party *party,

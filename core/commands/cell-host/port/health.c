@@ -20,7 +20,6 @@
 #define ASK_EVERY_MS     5000
 /* A busy program may miss one question. */
 #define FAILURES_MAX 2
-#define ILL_ADVICE   "; `cell logs %s` may say why, and `cell restart %s` replaces it"
 
 /* We say why the program is not ready so long before cellcore gives up without a reason. */
 #define REASON_AHEAD_MS 500
@@ -45,14 +44,12 @@ static int status_await(struct upstream *upstream, struct cell_call *call,
 	return r;
 }
 
-static int path_ask(struct port *port, struct cell_call *call)
+static int status_ask(struct port *port, struct cell_call *call, const char *method,
+		      const char *target, unsigned *ret_status)
 {
 	cell_cleanup(buffer_clear) struct buffer headers = { 0 };
-	struct codec_head head = { .method = "GET",
-				   .target = port->health,
-				   .host = port->site };
+	struct codec_head head = { .method = method, .target = target, .host = port->site };
 	struct upstream *upstream;
-	unsigned status;
 	int r = upstream_take(&port->upstreams, call, false, &upstream);
 
 	if (r < 0)
@@ -62,10 +59,20 @@ static int path_ask(struct port *port, struct cell_call *call)
 			port->is_site_https ? "https" : "http");
 	head.headers = port_bytes_of(&headers);
 	r = status_await(upstream, call, &head);
-	status = upstream->codec->reply.status;
+	*ret_status = upstream->codec->reply.status;
 	upstream_give(&port->upstreams, upstream);
 	if (r < 0)
-		return cell_wrap(cell_error_slot(call), r, "GET %s", port->health);
+		return cell_wrap(cell_error_slot(call), r, "%s %s", method, target);
+	return 0;
+}
+
+static int path_ask(struct port *port, struct cell_call *call)
+{
+	unsigned status = 0;
+	const int r = status_ask(port, call, "GET", port->health, &status);
+
+	if (r < 0)
+		return r;
 	if (status >= 400)
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "GET %s with the host %s answered %u", port->health,
@@ -123,24 +130,61 @@ int health_await(struct host *host)
 	}
 }
 
+/*
+ * A request may rightly wait for long. So a program without a health path counts as hung only
+ * if it also ignores a request that changes nothing. Any answer to that will do.
+ */
+static int silence_probe(struct port *port, struct cell_call *call)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct cell_call *briefly;
+	bool is_hung;
+
+	if (port->silence == PORT_ANSWERED)
+		return 0;
+	if (port->silence == PORT_ASKED) {
+		port->silence = PORT_OVERDUE;
+		return 0;
+	}
+	briefly = cell_within_ms(call, ANSWER_WITHIN_MS);
+	is_hung = status_ask(port, briefly, "OPTIONS", "/", &(unsigned){ 0 }) < 0 &&
+		  !cell_call_left_ns(briefly) && port->silence == PORT_OVERDUE;
+	cell_rewind(call, mark);
+	if (is_hung)
+		return cell_refuse(call, CELL_UNAVAILABLE, "the program answers no request");
+	port->silence = PORT_ANSWERED;
+	return 0;
+}
+
+static void illness_tell(struct cell_call *call)
+{
+	const char *cell = call->root->rt->cell;
+	char text[CELL_ERROR_TEXT_MAX + 256];
+
+	(void)snprintf(text, sizeof text,
+		       "%s; if it is deployed, run: cell restart %s; if not: cell retire %s",
+		       cell_error(call)->text, cell, cell);
+	cell_set_health(call, text);
+}
+
 static void watch(struct cell_call *call, void *userdata)
 {
+	struct port *port = userdata;
 	unsigned n_failures = 0;
 
 	cell_idle_begin(call);
 	while (cell_sleep_ms(call, ASK_EVERY_MS) == 0) {
-		if (probe(userdata, call) == 0) {
-			n_failures = 0;
-			cell_set_health(call, NULL);
-		} else if (++n_failures >= FAILURES_MAX) {
-			char reason[CELL_ERROR_TEXT_MAX + sizeof ILL_ADVICE +
-				    2 * CELL_NAME_MAX];
-			const char *cell = call->root->rt->cell;
+		const int r = port->health ? probe(port, call) : silence_probe(port, call);
 
-			(void)snprintf(reason, sizeof reason, "%s" ILL_ADVICE,
-				       cell_error(call)->text, cell, cell);
-			cell_set_health(call, reason);
+		if (r < 0) {
+			if (++n_failures >= FAILURES_MAX)
+				illness_tell(call);
+			continue;
 		}
+		n_failures = 0;
+		cell_set_health(call, NULL);
+		if (!port->health && port->silence == PORT_ANSWERED)
+			(void)cell_event_wait(call, &port->asked);
 	}
 	cell_idle_end(call);
 }
@@ -156,5 +200,7 @@ void health_report(struct cell_call *call)
 
 int health_watch(struct port *port, struct cell_call *call)
 {
-	return port->health ? cell_spawn_task(call, watch, port) : 0;
+	if (port->protocol == CELL_PORT_TCP)
+		return 0;
+	return cell_spawn_task(call, watch, port);
 }

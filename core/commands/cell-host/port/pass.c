@@ -18,7 +18,7 @@
 enum { PASS_WAIT = 1, PASS_DONE };
 
 struct pass {
-	const struct port *port;
+	struct port *port;
 	struct cell_call *call;
 	struct cell_stream *stream;
 	struct codec_head head;
@@ -100,6 +100,10 @@ static int piece_write(struct pass *pass, const struct http_port_piece *piece)
 	if (r < 0 || !piece->is_last)
 		return r;
 	pass->has_request_ended = true;
+	if (!pass->has_reply_begun && pass->port->silence == PORT_ANSWERED) {
+		pass->port->silence = PORT_ASKED;
+		cell_event_set(&pass->port->asked);
+	}
 	r = head_copy_fields(&trailers,
 			     (struct cell_bytes){ .at = piece->trailers,
 						  .len = piece->n_trailers },
@@ -146,6 +150,7 @@ static int reply_send(struct pass *pass)
 		piece.n_headers = buffer_len(&reply->headers);
 		piece.headers = buffer_front(&reply->headers);
 		pass->has_reply_begun = true;
+		pass->port->silence = PORT_ANSWERED;
 		pass->answered_ns = figures_now();
 	}
 	if (piece.is_last) {

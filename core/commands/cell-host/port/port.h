@@ -13,6 +13,9 @@
 struct child;
 struct host;
 
+/* Whether a whole request has come since the program's last reply, and for how long. */
+enum port_silence { PORT_ANSWERED, PORT_ASKED, PORT_OVERDUE };
+
 struct port {
 	enum cell_port protocol; /* CELL_PORT_NONE: the program speaks to the host itself */
 	uint16_t number;
@@ -23,7 +26,9 @@ struct port {
 	struct cell_service service; /* has the mark */
 	struct upstreams upstreams;
 	const struct child *program;
-	struct list tunnels; /* of tcp.c */
+	enum port_silence silence;
+	struct cell_event asked; /* it is no longer PORT_ANSWERED */
+	struct list tunnels;     /* of tcp.c */
 };
 
 /* ---- port.c ---- */
@@ -55,5 +60,5 @@ int health_await(struct host *host);
 /* CALL serves a request. If the program is ill, ask the node to prefer other instances. */
 void health_report(struct cell_call *call);
 
-/* Keep asking the health path, if there is one, and tell OPS the result. */
+/* Keep asking the health path, or else a program that is silent. Tell OPS the result. */
 int health_watch(struct port *port, struct cell_call *call);
