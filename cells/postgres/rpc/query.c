@@ -4,6 +4,7 @@
  */
 #include "query.h"
 #include "adopted.h"
+#include "hold.h"
 #include "query_declared.h"
 #include "violation.h"
 #include "zone.h"
@@ -197,6 +198,24 @@ static int enums_complete(struct querying *q, const struct table_column *columns
 	return schema_of(q->call, copy, places, n, ret);
 }
 
+/*
+ * Other languages have no build that matches their parameters, and send each integer with 64
+ * bits. type_encode() refuses one that is too large.
+ */
+static bool value_fits(const struct value *value, const struct table_column *declared,
+		       const struct type *type)
+{
+	if (value->kind == VALUE_NULL)
+		return true;
+	if (type->is_array || declared->repeated)
+		return false;
+	if (declared->type == TABLE_COLUMN_TYPE_INT64 && type->codec == TYPE_FLOAT8)
+		return value->integer >= -(INT64_C(1) << 53) && value->integer <= INT64_C(1) << 53;
+	return (declared->type == TABLE_COLUMN_TYPE_INT64 ||
+		declared->type == TABLE_COLUMN_TYPE_UINT64) &&
+	       (type->codec == TYPE_INT2 || type->codec == TYPE_INT4);
+}
+
 static int parameters_read(struct querying *q, const struct pg_described *described)
 {
 	const struct schema *schema = q->parameters;
@@ -218,7 +237,8 @@ static int parameters_read(struct querying *q, const struct pg_described *descri
 		const size_t given = i < n ? i : q->zoned.origins[i - n];
 		const struct table_column *declared = schema->columns[given].told;
 
-		if (!type_can_write(declared, &q->types.parameters[i]))
+		if (!type_can_write(declared, &q->types.parameters[i]) &&
+		    !value_fits(&values[given], declared, &q->types.parameters[i]))
 			return cell_refuse(q->call, CELL_INVALID_ARGUMENT,
 					   "$%zu is %s in PostgreSQL, not %s", i + 1,
 					   q->types.parameters[i].name,
@@ -649,10 +669,18 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	return r;
 }
 
+static int held_run(struct cell_call *call, struct postgres *postgres,
+		    const struct query_request *in, struct query_held *held)
+{
+	if (query_is_held(in))
+		return hold_request(call, postgres, in, held);
+	return commit_try(call, postgres, in, held);
+}
+
 static int read_run(struct cell_call *call, void *postgres, const struct query_request *in,
 		    struct driver_found *found)
 {
-	return commit_try(call, postgres, in, &(struct query_held){ .found = found });
+	return held_run(call, postgres, in, &(struct query_held){ .found = found });
 }
 
 static int queries_run(struct cell_call *call, void *self, const struct query_request *in,
@@ -665,10 +693,14 @@ static int queries_run(struct cell_call *call, void *self, const struct query_re
 		return driver_traits_send(call, self, in->asks_traits, adopted_traits, out);
 	if (driver_trial_is_read(in))
 		return driver_trial_answer(call, self, in, read_run, out);
+	if (query_is_held(in) && !in->joined)
+		return hold_keep(call, self, in->origin, out);
+	if (query_is_held(in) && !*in->text)
+		return hold_request(call, self, in, NULL);
 	r = by_key_run(call, self, SQL_SYNTAX_POSTGRES, in, out);
 	if (r != BY_KEY_OTHER)
 		return r;
-	return commit_try(call, self, in, &held)
+	return held_run(call, self, in, &held)
 		       ?: driver_query_send(out, held.mark, held.rows, held.n_rows);
 }
 

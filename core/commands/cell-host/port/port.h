@@ -10,6 +10,7 @@
 #include <cell/internal/manifest.h>
 #include <http_port.cell.h>
 
+struct child;
 struct host;
 
 /* Whether a whole request has come since the program's last reply, and for how long. */
@@ -24,6 +25,7 @@ struct port {
 	struct http_port_mark mark;
 	struct cell_service service; /* has the mark */
 	struct upstreams upstreams;
+	const struct child *program;
 	enum port_silence silence;
 	struct cell_event asked; /* it is no longer PORT_ANSWERED */
 	struct list tunnels;     /* of tcp.c */
@@ -54,6 +56,9 @@ int tcp_serve(struct port *port, struct cell_call *call);
 
 /* Wait until the program takes connections, and its health path answers well. */
 int health_await(struct host *host);
+
+/* CALL serves a request. If the program is ill, ask the node to prefer other instances. */
+void health_report(struct cell_call *call);
 
 /* Keep asking the health path, or else a program that is silent. Tell OPS the result. */
 int health_watch(struct port *port, struct cell_call *call);
