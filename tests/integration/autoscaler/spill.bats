@@ -26,7 +26,8 @@ teardown() {
 ask() {
 	curl -sS --fail --noproxy '*' --no-progress-meter -Z --parallel-immediate --parallel-max "$1" \
 		"$url/report?n=[1-$2]" | grep -o 'node[123]' >replies
-	[ "$(wc -l <replies)" -eq "$2" ] && cat replies
+	[ "$(wc -l <replies)" -eq "$2" ] || return
+	cat replies
 }
 elsewhere() { grep -vc node1 "$1" || :; }
 
