@@ -173,7 +173,8 @@ static bool is_query(const struct table_range_read *range)
 bool request_has_hold(const struct table_commit_request *in)
 {
 	for (size_t i = 0; i < in->n_ranges; i++)
-		if (is_query(&in->ranges[i]) && in->ranges[i].scan->limit == TRIAL_RANGE_HOLDS)
+		if (is_query(&in->ranges[i]) &&
+		    in->ranges[i].scan->limit == TRIAL_RANGE_HOLDS)
 			return true;
 	return false;
 }
