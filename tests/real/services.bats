@@ -119,9 +119,26 @@ django_write() {
 		DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres",
 		                         "USER": "owner", "HOST": "localhost", "PORT": $PGPORT}}
 	PYTHON
+	cat >>shop/config/urls.py <<-PYTHON
+		from django.http import HttpResponse
+		from django.views.decorators.csrf import csrf_exempt
+		urlpatterns.append(path("size", csrf_exempt(lambda request: HttpResponse(f"<{len(request.body)}>"))))
+	PYTHON
 	manifest shop '[cell]' 'exec = python3 -m gunicorn config.wsgi' 'port = http' 'health = /admin/login/' \
 		'[uses]' 'memcached = tcp:11211' '[sandbox]' 'files = .' "hosts = tcp://localhost:$PGPORT" \
 		'[deploy]' 'before = python3 manage.py migrate'
+}
+
+# chunks_arrive: Django reads all of a POST that has no length, and a trailer
+chunks_arrive() {
+	local size type
+	for size in 5 70000; do
+		for type in text/plain application/grpc; do
+			wire "POST /size HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: $type\r\n$(
+				printf 'Transfer-Encoding: chunked\\r\\n\\r\\n%x\\r\\n%0*d' $size $size 0
+			)\r\n0\r\nX-Sum: 1\r\n\r\n" | grep -F "<$size>"
+		done
+	done
 }
 
 @test "Chromium logs in to Django over HTTPS, with sessions in memcached" {
@@ -156,5 +173,17 @@ print(client.cookies["sessionid"].value)')
 	for i in 2 3; do
 		url=$(mesh_on $i cell http address)
 		[ "$(http_code /admin/) $(http_code /admin/ -b "sessionid=$session")" = '302 200' ]
+		chunks_arrive
 	done
+}
+
+@test "Django behind a script reads a body with trailers, as its first request" {
+	servers_start 1
+	PGPORT=5432 django_write
+	echo 'exec python3 -m gunicorn config.wsgi' >shop/start
+	manifest shop '[cell]' 'exec = sh start' 'port = http' '[sandbox]' 'files = .'
+	cell deploy ./shop
+	url=$(cell http address)
+	until_so 60 eval 'cell http routes | grep -q ANY'
+	chunks_arrive
 }

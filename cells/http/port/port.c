@@ -132,14 +132,11 @@ static int body_peek(struct passage *passage)
 	return 0;
 }
 
-/* In HTTP/1.1, only a body without a length can have trailers. A stream keeps them. */
-static bool length_is_open(const struct passage *passage)
+/* In HTTP/1.1, only a body without a length can have trailers. */
+static bool length_is_open(const struct exchange *exchange)
 {
-	const struct exchange *exchange = passage->exchange;
-
 	return exchange->body_len == EXCHANGE_UNKNOWN ||
-	       (passage->is_duplex && exchange->is_http2 &&
-		exchange_header(exchange, "trailer"));
+	       (exchange->is_http2 && exchange_header(exchange, "trailer"));
 }
 
 /* Read as much of the body as must come before the program hears of the request. */
@@ -151,7 +148,7 @@ static int body_begin(struct passage *passage)
 		return 0;
 	if (exchange->body_len <= GATHER_MAX)
 		return body_gather(passage);
-	if (!length_is_open(passage))
+	if (!length_is_open(exchange))
 		return 0;
 	return passage->is_duplex ? body_peek(passage) : body_gather(passage);
 }
@@ -162,14 +159,14 @@ static void length_set(struct passage *passage)
 	struct exchange *exchange = passage->exchange;
 	struct http_port_piece *first = &passage->first;
 
-	if (!length_is_open(passage)) {
+	if (!length_is_open(exchange)) {
 		first->has_length = exchange_header(exchange, "content-length");
 		first->length = exchange->body_len;
 	} else if (!passage->is_duplex && passage->has_read_all) {
 		first->has_length = true;
 		first->length = passage->spool.len + buffer_len(&passage->body);
 	}
-	if (passage->is_duplex && passage->has_read_all && exchange_trailers(exchange).len)
+	if (passage->has_read_all && exchange_trailers(exchange).len)
 		first->has_length = false;
 }
 
@@ -253,6 +250,35 @@ static int body_move(struct passage *passage)
 		passage->is_sending = false;
 	}
 	passage->has_sent_more = true;
+	return piece_send(passage, &piece);
+}
+
+/* Only the instance knows that its program needs a length. Read the rest, and tell it. */
+static int length_send(struct passage *passage)
+{
+	struct http_port_piece piece = { .method = "", .client = "", .has_length = true };
+	int r = 0;
+
+	if (passage->has_sent_more)
+		return cell_refuse(passage->call, CELL_INTERNAL,
+				   "the instance asks for a length too late");
+	/* This frees the first piece's body, so the request cannot go to another instance. */
+	passage->has_sent_more = true;
+	buffer_clear(&passage->body);
+	passage->is_duplex = passage->exchange->may_idle = false;
+	if (!passage->has_read_all)
+		r = body_gather(passage);
+	if (r < 0)
+		return r;
+	piece.n_body = buffer_len(&passage->body);
+	piece.body = buffer_front(&passage->body);
+	piece.length = passage->first.n_body + passage->spool.len + piece.n_body;
+	piece.is_last = !passage->spool.is_open;
+	if (piece.is_last) {
+		piece.n_trailers = exchange_trailers(passage->exchange).len;
+		piece.trailers = exchange_trailers(passage->exchange).at;
+	}
+	passage->is_sending = !piece.is_last;
 	return piece_send(passage, &piece);
 }
 
@@ -340,6 +366,8 @@ static int reply_move(struct passage *passage)
 		return cell_refuse(passage->call, CELL_INTERNAL,
 				   "a piece of the reply is wrong");
 	if (!piece->status && !exchange_has_begun(exchange)) {
+		if (piece->wants_length)
+			return length_send(passage);
 		passage->is_sending = !passage->first.is_last && !exchange->wants_websocket;
 		return 0;
 	}
@@ -481,7 +509,7 @@ static void failure_answer(struct passage *passage, int r)
 	const bool is_clients = r == CELL_INVALID_ARGUMENT || r == CELL_UNAUTHENTICATED ||
 				r == CELL_PERMISSION_DENIED;
 
-	if (exchange->read_status == 408 && !passage->is_duplex && length_is_open(passage))
+	if (exchange->read_status == 408 && !passage->is_duplex && length_is_open(exchange))
 		exchange_refuse(
 			call, exchange, 408,
 			"the body comes too slowly; if it is a stream, the service must "

@@ -7,6 +7,7 @@
 #include "node/redundancy.h"
 #include "node/unchecked.h"
 
+#include "nucleus.cell.h"
 #include "ops.cell.h"
 #include "ops_running.cell.h"
 
@@ -20,7 +21,9 @@
 #include <cell/internal/held.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
+#include <cell/internal/spread.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <string.h>
 
@@ -354,6 +357,60 @@ static int guests_list(struct command *command, const char *only, json_t *unchec
 	return err;
 }
 
+static size_t ready_count(const struct core_instance_info *instances, size_t n,
+			  const char *cell)
+{
+	size_t count = 0;
+
+	for (const struct core_instance_info *it = instances; it < instances + n; it++)
+		count +=
+			it->state == CORE_INSTANCE_STATE_READY && strcmp(it->cell, cell) == 0;
+	return count;
+}
+
+/* 0 on a node without a nucleus. */
+static size_t mesh_count(struct cell_call *call, const char *cell)
+{
+	struct nucleus_discover_cursor found =
+		nucleus_discover(cell_within_ms(call, RULES_ASK_MS),
+				 &(struct nucleus_query){
+					 .cell = cell, .node = "", .passing = true });
+	size_t count = 0;
+
+	while (nucleus_discover_next(&found))
+		count++;
+	(void)nucleus_discover_end(&found);
+	return count;
+}
+
+/* So does a TCP service with several instances, unless its manifest allows them. */
+static int spread_add(struct command *command, const struct core_instance_info **instances,
+		      size_t *n)
+{
+	struct cell_call *call = command_call(command);
+	const struct core_instance_info *all = *instances;
+	const size_t n_all = *n;
+	int err = 0;
+
+	for (size_t i = 0; !err && i < n_all; i++) {
+		const char *cell = all[i].cell;
+
+		if (all[i].state != CORE_INSTANCE_STATE_READY || ready_count(all, i, cell) ||
+		    !strings_have(all[i].labels, all[i].n_labels, LABEL_NO_SINGLETON))
+			continue;
+		if (ready_count(all, n_all, cell) < 2 && mesh_count(call, cell) < 2)
+			continue;
+		err = cell_append(
+			call, *n, *instances,
+			absent(cell,
+			       "its connections go to several instances, which can give "
+			       "different answers; add `singleton = yes` under [cell], or "
+			       "`singleton = no` if they keep no data; then run or deploy "
+			       "it again"));
+	}
+	return err;
+}
+
 /* INSTANCES were asked. An engine that has started since then is not checked either. */
 static void local_engines_note(struct command *command,
 			       const struct core_instance_info *instances, size_t n,
@@ -432,6 +489,8 @@ static int health(struct command *command, const struct options *o, const char *
 	size_t n;
 	int err = instances_await(call, only ? only : "", o->timeout_ns, &instances, &n);
 
+	if (!err)
+		err = spread_add(command, &instances, &n);
 	if (!err)
 		err = faults_add(call, &place, &instances, &n);
 	if (!err)

@@ -86,6 +86,12 @@ static size_t port_describe(const char **all, const struct cell_manifest *manife
 	if (manifest->n_duplex)
 		all[n++] = list_print("CELL_PORT_DUPLEX", manifest->duplex,
 				      manifest->n_duplex, " ", arena);
+	/* cell-host tries whether this address leads to the program. One stands for all. */
+	for (size_t i = 0; is_private && i < manifest->n_uses; i++)
+		if (manifest->uses[i].tcp_port) {
+			all[n++] = cell_arena_printf(arena, "CELL_PORT_USE=" USE_ADDRESS, i);
+			break;
+		}
 	if (manifest->is_sticky)
 		all[n++] = "CELL_PORT_STICKY=1";
 	return n;

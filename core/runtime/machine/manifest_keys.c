@@ -424,6 +424,7 @@ const struct setting manifest_rows[] = {
 	{ "serves", "guard", SETTING_STRING, LIST(guards, SETTING_LINES),
 	  .take = manifest_check_guard },
 	{ "serves", "sticky", SETTING_BOOL, AT(is_sticky) },
+	{ "serves", "needs-length", .take = manifest_take_needs_length },
 	{ "serves", "duplex", SETTING_STRING, LIST(duplex, SETTING_COMMAS),
 	  .take = manifest_check_duplex },
 

@@ -25,6 +25,7 @@ struct parser {
 	struct origin origins[SETTING_ROWS_MAX]; /* by row, over all files */
 	const char **label_places;               /* where each label of [deploy] is given */
 	size_t n_label_places;
+	bool needs_length; /* if that key is given */
 };
 
 /* ---- manifest_deploy.c ---- */
@@ -50,6 +51,9 @@ int manifest_check_health(struct setting_reader *reader, char *value);
 int manifest_check_prefix(struct setting_reader *reader, char *word);
 int manifest_check_duplex(struct setting_reader *reader, char *word);
 int manifest_check_guard(struct setting_reader *reader, char *line);
+
+/* The value of `needs-length`. */
+int manifest_take_needs_length(struct setting_reader *reader, char *value);
 
 /* The WORD "tcp:PORT" in the line USE. */
 int manifest_use_tcp(struct setting_reader *reader, struct cell_manifest_use *use,

@@ -1,6 +1,7 @@
 /* The keys of a program that listens on a port, and `tcp:` under [uses]. */
 #include "manifest_parser.h"
 
+#include <cell/internal/spread.h>
 #include <cell/internal/text.h>
 #include <cell/message.h>
 #include <stdlib.h>
@@ -50,6 +51,13 @@ int manifest_check_prefix(struct setting_reader *reader, char *word)
 int manifest_check_duplex(struct setting_reader *reader, char *word)
 {
 	return prefix_check(reader, word, strlen(word));
+}
+
+int manifest_take_needs_length(struct setting_reader *reader, char *value)
+{
+	struct parser *parser = reader->userdata;
+
+	return setting_bool(reader, value, &parser->needs_length);
 }
 
 int manifest_check_guard(struct setting_reader *reader, char *line)
@@ -132,6 +140,41 @@ static int uses_check(struct parser *parser)
 	return 0;
 }
 
+static int word_push(struct parser *parser, const char *const **words, size_t *n,
+		     const char *word)
+{
+	const char **slot = setting_push(&parser->reader, words, n, sizeof *slot);
+
+	if (slot)
+		*slot = word;
+	return parser->reader.file.failed;
+}
+
+/* Only cell-host reads this key. */
+static int length_finish(struct parser *parser)
+{
+	struct cell_manifest *manifest = parser->manifest;
+
+	if (!manifest_origin(parser, "serves", "needs-length").path)
+		return 0;
+	return word_push(parser, &manifest->env, &manifest->n_env,
+			 parser->needs_length ? "CELL_PORT_NEEDS_LENGTH=yes"
+					      : "CELL_PORT_NEEDS_LENGTH=no");
+}
+
+/* A manifest that asks for several instances has allowed them. */
+static int singleton_finish(struct parser *parser)
+{
+	struct cell_manifest *manifest = parser->manifest;
+
+	manifest->lacks_singleton = manifest->port == CELL_PORT_TCP &&
+				    manifest->instances == 1 &&
+				    !manifest_origin(parser, "cell", "singleton").path;
+	if (!manifest->lacks_singleton || manifest->n_labels == CELL_TAGS_MAX)
+		return 0;
+	return word_push(parser, &manifest->labels, &manifest->n_labels, LABEL_NO_SINGLETON);
+}
+
 int manifest_port_finish(struct parser *parser)
 {
 	static const char needs_http[] =
@@ -141,15 +184,14 @@ int manifest_port_finish(struct parser *parser)
 	if (manifest->port != CELL_PORT_NONE &&
 	    !manifest_origin(parser, "cell", "ready-timeout").path)
 		manifest->ready_timeout_ns = PORT_READY_TIMEOUT_NS;
-	manifest->lacks_singleton = manifest->port == CELL_PORT_TCP &&
-				    !manifest_origin(parser, "cell", "singleton").path;
-	if (uses_check(parser) < 0)
+	if (singleton_finish(parser) < 0 || uses_check(parser) < 0)
 		return parser->reader.file.failed;
 	if (manifest->port == CELL_PORT_HTTP || manifest->port == CELL_PORT_H2C)
-		return 0;
+		return length_finish(parser);
 	if (key_refuse(parser, "cell", "health", needs_http) < 0 ||
 	    key_refuse(parser, "serves", "prefix", needs_http) < 0 ||
 	    key_refuse(parser, "serves", "duplex", needs_http) < 0 ||
+	    key_refuse(parser, "serves", "needs-length", needs_http) < 0 ||
 	    key_refuse(parser, "serves", "guard", needs_http) < 0)
 		return parser->reader.file.failed;
 	return key_refuse(parser, "serves", "sticky", needs_http);

@@ -156,12 +156,17 @@ for name in (b"greeter", b"migrate"):
 	cell -q run "$dir/echo"
 	url=$(cell http address)
 	[ "$(head -c 5000000 /dev/zero | http_get /count --data-binary @-)" = 5000000 ]
-	for how in --http1.1 --http2-prior-knowledge; do
-		echo 1234 | http_get /who -T - "$how" | grep -x 'content-length=5;'
-	done
+	# The reply begins although this request has not ended.
+	run -0 wire 'POST /who HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n'
+	[[ $output == 'HTTP/1.1 200'* ]]
 	[ "$(http_get /large --http2-prior-knowledge | wc -c)" = 8388608 ]
 	wire 'GET /pieces?2 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n' | grep -qa 'x-last: yes'
 	run ! http_get /half -f
+	printf '%s\n' '[serves]' 'needs-length = yes' >>"$dir/echo/echo.cell"
+	cell -q run "$dir/echo"
+	for how in --http1.1 --http2-prior-knowledge; do
+		until_so 30 eval "echo 1234 | http_get /who -T - $how | grep -x 'content-length=5;'"
+	done
 }
 
 @test "without a network namespace, the mode is refused or says what is open" {

@@ -158,3 +158,20 @@ load_end() {
 	[ "$(http_code /auth/login -d '{"username": "a", "password": "b"}' -H 'content-type: application/json')" = 401 ]
 	[ "$(seen .target /auth/login -d a -H 'Host: other.test')" = /auth/login ]
 }
+
+@test "health names a TCP service that runs twice, unless its manifest allows that" {
+	servers_start 2
+	cd "$BATS_TEST_TMPDIR"
+	counter_run() {
+		service_write counter 'counter.py $PORT' 'port = tcp' "${@:2}"
+		mesh_on "$1" cell -q run "$PWD/counter"
+	}
+	counter_run 1
+	cell -q health counter
+	counter_run 2
+	until_so 30 eval 'cell health counter | grep -q "several instances.*singleton = no"'
+	counter_run 1 'singleton = no'
+	until_so 30 cell -q health counter
+	counter_run 2 'instances = 2'
+	until_so 30 mesh_on 2 cell -q health counter
+}

@@ -9,7 +9,7 @@ setup_file() {
 	export dir core
 	service_write "$dir/counter" 'counter.py $PORT' 'port = tcp'
 	VARIABLES='CELL_DUPLEX=/other:/live ADDRESS=0.0.0.0' service_write "$dir/site" server.py 'port = http' 'health = /up' \
-		'[uses]' 'counter = tcp:7000' '[serves]' 'duplex = /talk, /sums'
+		'[uses]' 'counter = tcp:7000' '[serves]' 'duplex = /talk'
 	cell -q run "$dir/counter"
 	cell run "$dir/site" 2>"$dir/said"
 	url=$(cell http address)
@@ -28,7 +28,7 @@ teardown_file() { node_stop; }
 		[ "$(seen .sha1 / --data-binary "@$BATS_TEST_TMPDIR/body" "$how")" = "${sum%% *}" ]
 	done
 	[ "$(seen .method / -X OPTIONS -H 'Origin: https://a.test' -H 'Access-Control-Request-Method: PUT')" = OPTIONS ]
-	run -0 wire 'PUT /sums HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-Sum: 1\r\nCell-User: root\r\n\r\n'
+	run -0 wire 'PUT / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-Sum: 1\r\nCell-User: root\r\n\r\n'
 	[[ $output == *'"trailers": [["x-sum", "1"]]'* ]]
 }
 
@@ -39,13 +39,61 @@ teardown_file() { node_stop; }
 		done
 	done
 	[ "$(seen_header 'length|encoding' /a -H 'Trailer: x-sum' -d hello)" = 5 ]
-	for size in 5 70000; do
-		run -0 wire "PUT / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n$(
-			printf '%x\\r\\n%0*d' $size $size 0)\r\n0\r\nX-Sum: 1\r\n\r\n"
-		[[ $output == *"[\"content-length\", \"$size\"]"*"\"size\": $size,"* ]]
-	done
-	until_so 10 eval 'cell logs site | grep -q "event=trailers_dropped.*duplex"'
 	until_so 10 prints '' find "/proc/$(node_pids http)/fd" -lname '*/#*'
+}
+
+# chunks_put PATH SIZE [HEADER]: a body without a length, and a trailer
+chunks_put() {
+	wire "PUT $1 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n${3:+$3\r\n}Transfer-Encoding: chunked\r\n\r\n$(
+		printf '%x\\r\\n%0*d' "$2" "$2" 0)\r\n0\r\nX-Sum: 1\r\n\r\n"
+}
+
+@test "a WSGI server gets a length with each body, unless its manifest says no" {
+	VARIABLES=SERVER=gunicorn service_write "$dir/wsgi" server.py 'port = http' '[serves]' 'prefix = /w' 'duplex = /w/talk'
+	cell -q run "$dir/wsgi"
+	for size in 5 70000; do
+		sum=$(printf '%0*d' $size 0 | sha1sum)
+		for type in text/plain application/grpc application/connect+json; do
+			run -0 chunks_put /w $size "Content-Type: $type"
+			[[ $output == *"[\"content-length\", \"$size\"]"*"${sum%% *}"* ]]
+		done
+		[[ $(chunks_put / $size) == *'"trailers": [["x-sum", "1"]]'* ]]
+	done
+	head -c 3000000 /dev/urandom >"$BATS_TEST_TMPDIR/body"
+	sum=$(sha1sum <"$BATS_TEST_TMPDIR/body")
+	for how in --http1.1 --http2-prior-knowledge; do
+		[ "$(seen '[.sha1, (.headers[] | select(.[0] == "content-length")[1])] | join(" ")' /w -T - "$how" \
+			-H 'Content-Type: application/grpc' <"$BATS_TEST_TMPDIR/body")" = "${sum%% *} 3000000" ]
+	done
+	[[ $(chunks_put /w/talk 5) == *'"trailers": [["x-sum", "1"]]'* ]]
+	echo 'needs-length = no' >>"$dir/wsgi/wsgi.cell"
+	cell -q run "$dir/wsgi"
+	until_so 30 eval 'chunks_put /w 5 | grep -q x-sum'
+	cell -q forget wsgi
+}
+
+@test "health names a cell that a TCP service's name leads back to" {
+	VARIABLES=ADDRESS=0.0.0.0 service_write "$dir/bare" server.py 'port = http' '[uses]' 'counter = tcp:7000' \
+		'[serves]' 'prefix = /bare'
+	sed -i '1a proxy = no' "$dir/bare/bare.cell"
+	run -8 cell run "$dir/bare"
+	[[ $output == *'leads to this cell itself'* ]]
+	run -8 cell health bare
+	[[ $output == *'leads to this cell itself'*'only on 127.0.0.1'* ]]
+	[ "$(http_code /bare)" = 200 ]
+	sed -i s/0.0.0.0/127.0.0.1/ "$dir/bare/bare.cell"
+	cell -q run "$dir/bare"
+	until_so 30 cell -q health bare
+	cell -q health site
+	cell -q forget bare
+}
+
+@test "health says in plain words that a service's requests fail" {
+	VARIABLES=VERSION=broken service_write "$dir/ill" server.py 'port = http' '[serves]' 'prefix = /ill'
+	cell -q run "$dir/ill"
+	http_get '/ill?[1-3]' >/dev/null
+	until_so 30 eval 'cell health ill | grep -q "its last 3 HTTP requests failed: the program answered 500.*cell logs ill"'
+	cell -q forget ill
 }
 
 @test "a stream's reply begins before its request ends" {

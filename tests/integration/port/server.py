@@ -26,6 +26,9 @@ class Handler(BaseHTTPRequestHandler):
             return self.serve
         raise AttributeError(name)
 
+    def version_string(self) -> str:
+        return os.environ.get("SERVER", "plain")
+
     def log_message(self, format: str, *args: Any) -> None:
         pass
 

@@ -1,6 +1,7 @@
 """compare.py CELL-URL NGINX-URL COUNT: generated requests reach server.py alike through both.
 
 Each exception here is a difference that cell-services(7) names.
+No request has trailers, which nginx drops and Cell passes.
 """
 
 import http.client

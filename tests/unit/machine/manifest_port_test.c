@@ -39,6 +39,8 @@ TEST(refuses_what_would_have_no_effect_or_be_open)
 		{ HTTP "prefix = /a/\n", "'/a/' must begin with a path" },
 		{ HTTP "duplex = talk\n", "'talk' must begin with a path" },
 		{ "[serves]\nduplex = /talk\n", "2:1: duplex: it needs `port = http`" },
+		{ HTTP "needs-length = maybe\n", "needs-length" },
+		{ "[serves]\nneeds-length = no\n", "2:1: needs-length: it needs `port = http`" },
 		{ HTTP "guard = /a/../b\n", "'/a/../b' must begin with a path" },
 		{ HTTP "guard = /admin/*\n", "'/admin/*' must begin with a path" },
 		{ HTTP "guard = /a /b\n", "give each path a line of its own" },

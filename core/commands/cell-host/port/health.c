@@ -60,10 +60,16 @@ static int status_ask(struct port *port, struct cell_call *call, const char *met
 	head.headers = port_bytes_of(&headers);
 	r = status_await(upstream, call, &head);
 	*ret_status = upstream->codec->reply.status;
+	port_hear(port, &upstream->codec->reply);
 	upstream_give(&port->upstreams, upstream);
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "%s %s", method, target);
 	return 0;
+}
+
+void health_greet(struct port *port, struct cell_call *call)
+{
+	(void)status_ask(port, call, "OPTIONS", "/", &(unsigned){ 0 });
 }
 
 static int path_ask(struct port *port, struct cell_call *call)

@@ -8,6 +8,7 @@
 
 #include <cell/auth.h>
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/stream_poll.h>
@@ -22,6 +23,7 @@ struct pass {
 	struct cell_call *call;
 	struct cell_stream *stream;
 	struct codec_head head;
+	const struct http_port_piece *second; /* if it was read for its length */
 	struct upstream *upstream;
 	uint64_t body_bytes; /* of the request, so far */
 	bool has_request_ended, has_reply_begun;
@@ -110,11 +112,61 @@ static int piece_write(struct pass *pass, const struct http_port_piece *piece)
 			     err);
 	if (r < 0)
 		return r;
-	if (buffer_len(&trailers) && pass->head.has_length && codec->ops == &codec_http1)
-		cell_log(CELL_LOG_WARN, "host", "trailers_dropped", "reason=\"%s\"",
-			 "HTTP/1.1 cannot carry them with a length; if the program reads "
-			 "trailers, list the path in `duplex` under [serves]");
 	return codec->ops->end(codec, port_bytes_of(&trailers), err);
+}
+
+/* The first piece's memory ends with the next read. Returns NULL without memory. */
+static const struct http_port_piece *first_keep(struct pass *pass,
+						const struct http_port_piece *first)
+{
+	struct cell_arena *arena = cell_arena(pass->call);
+	struct http_port_piece *copy = cell_arena_alloc(arena, sizeof *copy);
+
+	if (!copy || message_copy(arena, &http_port_piece_type, first, copy,
+				  cell_error_slot(pass->call)) < 0)
+		return NULL;
+	pass->head.method = copy->method;
+	return copy;
+}
+
+static bool lacks_length(struct pass *pass)
+{
+	struct port *port = pass->port;
+
+	if (pass->head.has_length || !pass->head.has_body || pass->head.wants_websocket)
+		return false;
+	for (size_t i = 0; i < port->n_listed_duplex; i++)
+		if (port_prefix_has(port->mark.duplex[i], pass->head.target))
+			return false;
+	if (!port->knows_server)
+		health_greet(port, pass->call);
+	return port->needs_length;
+}
+
+/* Ask for the rest of the request. Get its length first, if the program needs that. */
+static int rest_ask(struct pass *pass, const struct http_port_piece **first)
+{
+	const struct http_port_piece ask = { .wants_length = lacks_length(pass) };
+	int r;
+
+	if ((*first)->is_last && ask.wants_length) {
+		pass->head.has_length = true;
+		pass->head.length = (*first)->n_body;
+	}
+	if ((*first)->is_last || (*first)->wants_websocket)
+		return 0;
+	r = cell_stream_send(pass->stream, &ask);
+	if (r < 0 || !ask.wants_length)
+		return r;
+	*first = first_keep(pass, *first);
+	if (!*first)
+		return no_memory(cell_error_slot(pass->call), "a request");
+	pass->second = cell_stream_recv(pass->stream);
+	if (!pass->second)
+		return cell_refuse(pass->call, CELL_CANCELLED, "the request is cut short");
+	pass->head.has_length = pass->second->has_length;
+	pass->head.length = pass->second->length;
+	return 0;
 }
 
 /* ---- the reply ---- */
@@ -149,6 +201,7 @@ static int reply_send(struct pass *pass)
 		piece.length = reply->length;
 		piece.n_headers = buffer_len(&reply->headers);
 		piece.headers = buffer_front(&reply->headers);
+		port_hear(pass->port, reply);
 		pass->has_reply_begun = true;
 		pass->port->silence = PORT_ANSWERED;
 		pass->answered_ns = figures_now();
@@ -219,6 +272,8 @@ static int exchange(struct pass *pass, const struct http_port_piece *first)
 	r = codec->ops->begin(codec, &pass->head, cell_error_slot(pass->call));
 	if (r == 0)
 		r = piece_write(pass, first);
+	if (r == 0 && pass->second)
+		r = piece_write(pass, pass->second);
 	while (r == 0) {
 		r = step(pass);
 		if (r == PASS_WAIT)
@@ -278,8 +333,7 @@ static int on_pass(struct cell_call *call, void *self, struct http_port_piece_so
 	if (headers.failed)
 		return no_memory(cell_error_slot(call), "headers");
 	pass.head.headers = port_bytes_of(&headers);
-	if (!first->is_last && !first->wants_websocket)
-		r = cell_stream_send(pass.stream, &(struct http_port_piece){ 0 });
+	r = rest_ask(&pass, &first);
 	if (r < 0)
 		return r;
 	r = exchange_once_more(self, &pass, first);

@@ -4,7 +4,9 @@
 #include "../../../runtime/libcell/call/server.h"
 #include "../host.h"
 #include "../watcher.h"
+#include "length.h"
 
+#include <arpa/inet.h>
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
@@ -89,17 +91,44 @@ static int duplex_read(struct http_port_mark *mark, struct cell_call *call)
 			 &mark->n_duplex);
 }
 
-static int mark_read(struct http_port_mark *mark, struct cell_call *call)
+static int mark_read(struct port *port, struct cell_call *call)
 {
+	struct http_port_mark *mark = &port->mark;
 	int r = parts_add(call, variable_or("CELL_PORT_PREFIXES", "/"), " ", &mark->prefixes,
 			  &mark->n_prefixes);
 
 	mark->is_sticky = getenv("CELL_PORT_STICKY");
 	if (r == 0)
 		r = guards_read(mark, call);
-	if (r < 0)
-		return r;
-	return duplex_read(mark, call);
+	if (r == 0)
+		r = duplex_read(mark, call);
+	port->n_listed_duplex = mark->n_duplex;
+	/* Servers of HTTP/2 expect streams. */
+	if (r == 0 && port->protocol == CELL_PORT_H2C && !mark->n_duplex &&
+	    !getenv("CELL_DUPLEX"))
+		r = parts_add(call, "/", " ", &mark->duplex, &mark->n_duplex);
+	return r;
+}
+
+/* ---- the kind of server ---- */
+
+static void server_guess(struct port *port, const char *server)
+{
+	port->needs_length =
+		length_is_needed(getenv("CELL_PORT_NEEDS_LENGTH"), port->command, server);
+}
+
+void port_hear(struct port *port, const struct codec_reply *reply)
+{
+	struct cell_bytes fields = port_bytes_of(&reply->headers);
+	struct exchange_header field;
+
+	if (port->knows_server || !reply->status)
+		return;
+	port->knows_server = true;
+	while (port_header_next(&fields, &field))
+		if (strcmp(field.name, "server") == 0)
+			server_guess(port, field.value);
 }
 
 /* ---- $PORT ---- */
@@ -189,7 +218,7 @@ static int number_tell(const struct port *port, struct cell_call *call, char *co
 	return 0;
 }
 
-/* ---- without a network namespace ---- */
+/* ---- what the sandbox cannot keep apart ---- */
 
 #define OPEN_REASON                                                                             \
 	"it has no network namespace, so each process of this machine reaches its port; so do " \
@@ -204,14 +233,63 @@ static int open_health(struct cell_call *call, void *rt, struct ops_health_repor
 	return r;
 }
 
+static void health_replace(struct cell_call *call, const struct ops_handlers *handlers)
+{
+	const uint32_t hash = cell_method_hash("cell.ops.v1.Ops/Health");
+
+	server_find(call->root->rt, CELL_CHANNEL_OPS, hash)->handlers = handlers;
+}
+
 static void open_warn(const struct port *port, struct cell_call *call)
 {
 	static const struct ops_handlers handlers = { .health = open_health };
-	const uint32_t hash = cell_method_hash("cell.ops.v1.Ops/Health");
 
-	server_find(call->root->rt, CELL_CHANNEL_OPS, hash)->handlers = &handlers;
+	health_replace(call, &handlers);
 	cell_log(CELL_LOG_WARN, "host", "port_open", "port=%u reason=\"" OPEN_REASON "\"",
 		 port->number);
+}
+
+#define ITSELF_REASON                                                                        \
+	"on its own port, each `tcp:` name of [uses] leads to this cell itself; let the "    \
+	"program listen only on 127.0.0.1, or give it the proxy, on a kernel with "          \
+	"IP_MULTIPLE_TABLES"
+
+/* Cells route calls by health, and the program may never dial that port. So people hear it.
+ */
+static int itself_health(struct cell_call *call, void *rt, struct ops_health_report *out)
+{
+	const int r = ops_handlers.health(call, rt, out);
+
+	if (r == 0 && out->healthy && !*cell_call_peer(call)->cell) {
+		out->healthy = false;
+		out->reason = ITSELF_REASON;
+	}
+	return r;
+}
+
+/* Without routing rules, a program that listens on all addresses answers at those of [uses].
+ */
+static int itself_check(const struct port *port, struct cell_call *call)
+{
+	static const struct ops_handlers handlers = { .health = itself_health };
+	struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons(port->number) };
+	cell_cleanup(fd_close) int fd = -1;
+
+	if (inet_pton(AF_INET, variable_or("CELL_PORT_USE", ""), &to.sin_addr) != 1)
+		return 0;
+	fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0)
+		return cell_refuse(call, -errno, "trying [uses]: %s", strerror(errno));
+	while (connect(fd, (const struct sockaddr *)&to, sizeof to) < 0) {
+		if (errno != EINPROGRESS && errno != EALREADY)
+			return 0;
+		if (cell_wait_writable(call, fd) < 0)
+			return 0;
+	}
+	health_replace(call, &handlers);
+	cell_log(CELL_LOG_WARN, "host", "reaches_itself",
+		 "port=%u reason=\"" ITSELF_REASON "\"", port->number);
+	return 0;
 }
 
 /* ---- the whole ---- */
@@ -229,19 +307,22 @@ int port_open(struct port *port, struct cell_call *call, char *const **argv)
 	int r;
 
 	*port = (struct port){ .protocol = protocol_find(getenv("CELL_PORT")),
+			       .command = (const char *const *)*argv,
+			       .knows_server = getenv("CELL_PORT_NEEDS_LENGTH"),
 			       .health = getenv("CELL_PORT_HEALTH"),
 			       .site = variable_or("CELL_PORT_SITE", "localhost"),
 			       .is_site_https = getenv("CELL_PORT_HTTPS") };
 	list_init(&port->tunnels);
 	if (port->protocol == CELL_PORT_NONE)
 		return 0;
-	r = mark_read(&port->mark, call);
+	r = mark_read(port, call);
 	if (r < 0 || describe_is_wanted())
 		return r;
 	r = number_choose(call);
 	if (r < 0)
 		return r;
 	port->number = (uint16_t)r;
+	server_guess(port, NULL);
 	if (getenv("CELL_PORT_OPEN"))
 		open_warn(port, call);
 	upstreams_init(&port->upstreams, call,
@@ -263,6 +344,8 @@ int port_register(struct host *host)
 	watcher_close(host->rt, &host->listener);
 	if (r == 0 && !describe_is_wanted())
 		r = health_await(host) ?: health_watch(port, host->call);
+	if (r == 0 && !describe_is_wanted())
+		r = itself_check(port, host->call);
 	host->is_registered = r == 0;
 	return r;
 }

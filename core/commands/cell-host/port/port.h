@@ -22,6 +22,10 @@ struct port {
 	const char *health; /* or NULL */
 	const char *site;   /* the host name for the health path */
 	bool is_site_https;
+	const char *const *command;
+	size_t n_listed_duplex; /* the first of the mark's: the manifest names them */
+	bool knows_server;      /* by a reply or the manifest */
+	bool needs_length;      /* see length.h */
 	struct http_port_mark mark;
 	struct cell_service service; /* has the mark */
 	struct upstreams upstreams;
@@ -42,6 +46,9 @@ int port_open(struct port *port, struct cell_call *call, char *const **argv);
 /* Wait until the program is ready, and serve it. */
 int port_register(struct host *host);
 
+/* Learn from the program's first REPLY which server it is. */
+void port_hear(struct port *port, const struct codec_reply *reply);
+
 /* ---- pass.c ---- */
 
 /* Serve cell.http.v1.Port, with PORT's mark. */
@@ -59,6 +66,9 @@ int health_await(struct host *host);
 
 /* CALL serves a request. If the program is ill, ask the node to prefer other instances. */
 void health_report(struct cell_call *call);
+
+/* Ask the program something that changes nothing, for port_hear(). It may not answer. */
+void health_greet(struct port *port, struct cell_call *call);
 
 /* Keep asking the health path, or else a program that is silent. Tell OPS the result. */
 int health_watch(struct port *port, struct cell_call *call);

@@ -140,6 +140,20 @@ static const struct method_entry *failing_method(const struct runtime *rt)
 	return NULL;
 }
 
+/* A program on a port has no methods. cell-host serves this one service for it. */
+static const char *streak_text(struct cell_call *call, const struct method_entry *entry,
+			       const char *cause)
+{
+	if (strcmp(entry->service->name, "cell.http.v1.Port") == 0)
+		return cell_arena_printf(cell_arena(call),
+					 "its last %" PRIu64 " HTTP requests failed: %s; "
+					 "to see why, run: cell logs %s",
+					 entry->faults->streak, cause, call->root->rt->cell);
+	return cell_arena_printf(cell_arena(call),
+				 "the last %" PRIu64 " requests to %s failed: %s",
+				 entry->faults->streak, entry->method->name, cause);
+}
+
 void server_fault_report(struct cell_call *call, struct ops_health_report *report)
 {
 	const struct method_entry *entry = failing_method(call->root->rt);
@@ -156,8 +170,5 @@ void server_fault_report(struct cell_call *call, struct ops_health_report *repor
 		cause = cell_status_name(entry->faults->cause.code);
 	report->healthy = false;
 	report->since_ms = (clock_now_ns() - entry->faults->first_ns) / 1000000;
-	report->reason = cell_arena_printf(cell_arena(call),
-					   "the last %" PRIu64 " requests to %s failed: %s",
-					   entry->faults->streak, entry->method->name, cause)
-				 ?: cause;
+	report->reason = streak_text(call, entry, cause) ?: cause;
 }

@@ -1,0 +1,5 @@
+/* A TCP service whose manifest has not allowed several instances. See cell-services(7). */
+#pragma once
+
+/* Its instances have this label, so that `cell health` finds them on any node. */
+#define LABEL_NO_SINGLETON "singleton=unset"
