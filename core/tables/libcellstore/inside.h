@@ -46,9 +46,11 @@ struct cell_store {
 	cell_store_change_fn *on_change;
 	void *on_change_userdata;
 
-	pthread_mutex_t lock; /* of the two below; see snapshot.h */
+	pthread_mutex_t lock; /* of the four below; see snapshot.h */
 	MDB_txn *spare[STORE_SPARE_MAX];
 	unsigned n_spare;
+	unsigned n_open; /* the last so many spares still show the newest commit */
+	unsigned n_committing;
 	atomic_uint readers;
 
 	/*

@@ -9,10 +9,28 @@ int snapshot_begin(struct cell_store *store, MDB_txn **ret_txn)
 	if (!store->n_spare)
 		return mdb_txn_begin(store->env, NULL, MDB_RDONLY, ret_txn);
 	*ret_txn = store->spare[--store->n_spare];
+	if (store->n_open) {
+		store->n_open--;
+		return 0;
+	}
 	rc = mdb_txn_renew(*ret_txn);
 	if (rc)
 		mdb_txn_abort(*ret_txn);
 	return rc;
+}
+
+static bool is_newest(struct cell_store *store, MDB_txn *txn)
+{
+	MDB_envinfo info;
+
+	return !store->n_committing && mdb_env_info(store->env, &info) == 0 &&
+	       info.me_last_txnid == mdb_txn_id(txn);
+}
+
+static void spares_close(struct cell_store *store)
+{
+	for (; store->n_open; store->n_open--)
+		mdb_txn_reset(store->spare[store->n_spare - store->n_open]);
 }
 
 void snapshot_end(struct cell_store *store, MDB_txn *txn)
@@ -23,15 +41,25 @@ void snapshot_end(struct cell_store *store, MDB_txn *txn)
 		mdb_txn_abort(txn);
 		return;
 	}
-	mdb_txn_reset(txn);
 	store->spare[store->n_spare++] = txn;
+	store->n_open++;
+	if (!is_newest(store, txn))
+		spares_close(store);
 }
 
 int snapshot_commit(struct cell_store *store, MDB_txn *txn)
 {
+	int rc;
+
 	pthread_mutex_lock(&store->lock);
+	spares_close(store);
+	store->n_committing++;
 	pthread_mutex_unlock(&store->lock);
-	return mdb_txn_commit(txn);
+	rc = mdb_txn_commit(txn);
+	pthread_mutex_lock(&store->lock);
+	store->n_committing--;
+	pthread_mutex_unlock(&store->lock);
+	return rc;
 }
 
 /* One line for each slot: pid, thread, and the commit that is read, or "-". */

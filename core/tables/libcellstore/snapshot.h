@@ -5,6 +5,9 @@
  * are two such pages. A reader that is preempted in between, for two commits, copies the page
  * of a newer commit, which may not be durable yet. Its next transaction can then see an older
  * one. So a snapshot begins under the store's `lock`, and each commit first passes that lock.
+ *
+ * To begin or end one changes LMDB's lock file, which the kernel then writes to the disk. So a
+ * spare one of the newest commit stays open until the next commit. It holds no page back.
  */
 #pragma once
 

@@ -35,6 +35,33 @@ TEST(what_was_committed_is_there_after_opening_again)
 	ck_assert_ptr_null(stored_get(&s, "c"));
 }
 
+static void lock_file_read(char bytes[static 4096])
+{
+	const int fd = open(stored_path(&s, "lock.mdb"), O_RDONLY | O_CLOEXEC);
+
+	ck_assert_int_eq(read(fd, bytes, 4096), 4096);
+	close(fd);
+}
+
+/* The kernel would write each change of it to the disk, also on an idle node. */
+TEST(reads_without_a_commit_between_them_leave_the_lock_file_alone)
+{
+	char between[4096], during[4096];
+	struct cell_store_txn txn;
+
+	ck_ok(stored_put(&s, "a", "one"));
+	ck_assert_str_eq(stored_get(&s, "a"), "one");
+	lock_file_read(between);
+	ck_ok(cell_store_read(s.store, &txn, &s.err));
+	lock_file_read(during);
+	ck_assert_mem_eq(between, during, sizeof during);
+
+	/* It ends behind a commit, so nobody may get it again. */
+	ck_ok(stored_put(&s, "a", "two"));
+	cell_store_abort(&txn);
+	ck_assert_str_eq(stored_get(&s, "a"), "two");
+}
+
 TEST(an_aborted_transaction_left_nothing)
 {
 	struct cell_store_txn txn;
