@@ -6,6 +6,7 @@
 #include <cell/extend.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/hints.h>
 #include <cell/jobs.h>
 #include <stdio.h>
 
@@ -30,15 +31,18 @@ static int reply_fill(struct cell_call *call, const struct payment_record *recor
 	return 0;
 }
 
-/* The ledger must not answer for a payment at Stripe, nor a test payment for a real one. */
+/*
+ * The ledger must not answer for a payment at Stripe, nor a test payment for a real one. This
+ * call has just read ACCOUNT, so a causal read shows all that was committed before the call.
+ */
 static int provider_check(struct cell_call *call, struct payments *all,
 			  const struct payment_account *account, const char *reference)
 {
 	struct payment_record record;
 	char id[HASH_LEN + 1];
 	bool is_live = false;
-	int err = store_get(&all->store, call, record_id(id, false, account->name, reference),
-			    &record);
+	int err = store_get(&all->store, causal_call(call),
+			    record_id(id, false, account->name, reference), &record);
 
 	if (err)
 		return err == CELL_NOT_FOUND ? 0 : err;

@@ -23,6 +23,14 @@ n_barriers() {
 	[ "$(printf '\n%.0s' {1..500} | mesh_on $follower ./causal | uniq)" = 100 ]
 	(($(n_barriers $follower) - before < 100))
 
+	# The search for a table without a version needs no barrier of its own.
+	before=$(n_barriers $follower)
+	[ "$(printf '\n%.0s' {1..200} | mesh_on $follower ./causal by-name | uniq)" = 100 ]
+	(($(n_barriers $follower) - before < 100))
+	before=$(n_barriers $follower)
+	[ "$(printf '?\n%.0s' {1..200} | mesh_on $follower ./causal by-name | uniq)" = 100 ]
+	(($(n_barriers $follower) - before >= 200 && $(n_barriers $follower) - before < 300))
+
 	# The commit goes to the leader, and its entry does not reach this copy.
 	mkfifo orders
 	mesh_on $follower ./causal <orders >got 2>errors 3>&- &

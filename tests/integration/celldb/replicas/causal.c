@@ -1,4 +1,6 @@
-/* One row of an own table. A number on its input is put, and an empty line gets it causally.
+/*
+ * One row of an own table. A number on its input is put. An empty line gets it causally, and
+ * a question mark linearizably. With an argument, the table is named without its version.
  */
 #include <cell/internal/table/hints.h>
 #include <cell/own.h>
@@ -20,27 +22,30 @@ CELL_LINK_OWN_HINT(.place = CELL_OWN_RAFT);
 
 static int get(struct cell_call *call, const struct cell_table *table)
 {
-	/* A program that is no cell has no name at celldb. */
-	struct cell_call *causal =
-		cell_within_ms(cell_with_value(call, HINT_CAUSAL, ""), 2000);
 	struct row row = { 0 };
-	const int err = cell_table_get(causal, table, 0, &row, &row);
+	const int err = cell_table_get(cell_within_ms(call, 2000), table, 0, &row, &row);
 
 	if (!err)
 		printf("%u\n", row.number);
 	return err;
 }
 
-int main(void)
+int main(int argc, char **)
 {
 	struct cell_call *call = cell_open("causal");
+	/* A program that is no cell has no name at celldb. */
+	struct cell_call *causal = cell_with_value(call, HINT_CAUSAL, "");
 	const struct cell_table *table;
 	int err = cell_own_table(call, &rows, &table);
 	char line[32];
 
+	if (!err && argc > 1)
+		err = cell_own_table_of(call, &rows, "celldb", table->store, &table);
 	setlinebuf(stdout);
 	while (!err && fgets(line, sizeof line, stdin)) {
 		if (*line == '\n')
+			err = get(causal, table);
+		else if (*line == '?')
 			err = get(call, table);
 		else
 			err = cell_table_put(call, table,
