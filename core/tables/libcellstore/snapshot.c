@@ -19,12 +19,16 @@ int snapshot_begin(struct cell_store *store, MDB_txn **ret_txn)
 	return rc;
 }
 
-static bool is_newest(struct cell_store *store, MDB_txn *txn)
+static bool may_stay_open(struct cell_store *store, MDB_txn *txn)
 {
 	MDB_envinfo info;
+	MDB_stat tree;
 
-	return !store->n_committing && mdb_env_info(store->env, &info) == 0 &&
-	       info.me_last_txnid == mdb_txn_id(txn);
+	if (store->n_committing || mdb_env_info(store->env, &info) != 0 ||
+	    info.me_last_txnid != mdb_txn_id(txn))
+		return false;
+	/* One that has met a damaged page refuses everything. */
+	return mdb_stat(txn, store->dbi, &tree) == 0;
 }
 
 static void spares_close(struct cell_store *store)
@@ -43,7 +47,7 @@ void snapshot_end(struct cell_store *store, MDB_txn *txn)
 	}
 	store->spare[store->n_spare++] = txn;
 	store->n_open++;
-	if (!is_newest(store, txn))
+	if (!may_stay_open(store, txn))
 		spares_close(store);
 }
 
