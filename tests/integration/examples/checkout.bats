@@ -71,5 +71,5 @@ is_traced() { ! grep -q '^TracerPid:[[:space:]]*0$' "/proc/$1"/task/*/status; }
 	((entries <= 6 * 29))
 	# Each server syncs an entry once. After a pause, it also saves how far the log is committed.
 	((syncs > all && syncs <= 4 * all))
-	((barriers <= 6 * 150))
+	((barriers <= 6 * 100))
 }
