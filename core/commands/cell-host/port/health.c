@@ -2,6 +2,7 @@
 #include "port.h"
 
 #include "../../../runtime/libcell/call/callstate.h"
+#include "../../../runtime/libcell/call/deployed.h"
 #include "../host.h"
 
 #include <cell/cell.h>
@@ -186,6 +187,15 @@ static void watch(struct cell_call *call, void *userdata)
 			(void)cell_event_wait(call, &port->asked);
 	}
 	cell_idle_end(call);
+}
+
+/* Only an instance that sheds its connections has others that could take them. */
+void health_report(struct cell_call *call)
+{
+	struct runtime *rt = call->root->rt;
+
+	if (rt->health[0] && rt->deployed && rt->deployed->shed_ns)
+		runtime_say_unanswered(rt, list_entry(call->root, struct served, root)->conn);
 }
 
 int health_watch(struct port *port, struct cell_call *call)

@@ -225,7 +225,7 @@ static int locks_take(struct driver_session *s, const struct driver_commit *c,
 {
 	const struct table_commit_request *in = c->in;
 
-	if (s->driver->ops->has_one_writer || c->is_trial)
+	if (s->driver->ops->has_one_writer || c->is_trial || request_has_hold(in))
 		return 0;
 	for (size_t i = 0; i < in->n_writes && locks->n < LOCKS_MAX; i++)
 		if (in->writes[i].kind == TABLE_WRITE_KIND_INCREMENT)
