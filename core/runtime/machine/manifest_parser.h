@@ -25,6 +25,7 @@ struct parser {
 	struct origin origins[SETTING_ROWS_MAX]; /* by row, over all files */
 	const char **label_places;               /* where each label of [deploy] is given */
 	size_t n_label_places;
+	bool needs_length; /* if that key is given */
 };
 
 /* ---- manifest_deploy.c ---- */
@@ -51,6 +52,9 @@ int manifest_check_prefix(struct setting_reader *reader, char *word);
 int manifest_check_duplex(struct setting_reader *reader, char *word);
 int manifest_check_guard(struct setting_reader *reader, char *line);
 
+/* The value of `needs-length`. */
+int manifest_take_needs_length(struct setting_reader *reader, char *value);
+
 /* The WORD "tcp:PORT" in the line USE. */
 int manifest_use_tcp(struct setting_reader *reader, struct cell_manifest_use *use,
 		     const char *word);
@@ -63,6 +67,12 @@ int manifest_port_finish(struct parser *parser);
 /* One word of `env`, and one of `secret-env`. */
 int manifest_check_env(struct setting_reader *reader, char *word);
 int manifest_check_secret_env(struct setting_reader *reader, char *word);
+
+/* The bytes of the item in single quotes with which TEXT begins; 0 if it is never closed. */
+size_t manifest_quoted_len(const char *text);
+
+/* As setting_store(), for a line of `env`. Its items may also have single quotes. */
+int manifest_env_line(struct setting_reader *reader, char *value);
 
 /* Add the rights that `secret-env` and the proxy need, and check those keys. */
 int manifest_sandbox_finish(struct parser *parser);
