@@ -15,8 +15,8 @@ SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks s
 	clock_jump clocks dial listen membership nearby rpc server twin discovery/announce discovery/multicast \
 	discovery/reach federation/listing nat/rpc nat/settings \
 	roster/exchange roster/record roster/servers roster/token roster/vote)
-# Of the nucleus, only these choose the node and the instance for a call.
-NUCLEUS_FAST := $(patsubst %,cells/nucleus/%.c,resolve agent/pick agent/route directory/find directory/order)
+# Of the nucleus, only this sorts the whole mesh.
+NUCLEUS_FAST := cells/nucleus/directory/order.c
 SMALL_SOURCES += $(filter-out $(NUCLEUS_FAST) cells/nucleus/cmd%,$(wildcard cells/nucleus/*.c cells/nucleus/*/*.c))
 SMALL_SOURCES += $(patsubst %,cells/jobs/%.c,aliases clock compat declared erase hold inventory main moves \
 	notes program remote renames request stand_in)
@@ -63,8 +63,8 @@ SMALL_SOURCES += $(patsubst %,cells/postgres/sql/%.c,retype_exact type_name type
 	cells/celldb/query/exact.c
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
-SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy due gateway \
-	gateway_alarms gateway_keys locator majority mesh nucleus payment payment_admin postgres record registry secret tables_backup telemetry topics_backup vivaldi witness \
+SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
+	gateway_alarms gateway_keys locator majority mesh payment payment_admin postgres record registry secret tables_backup telemetry topics_backup vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
 # Their requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o $(O)/obj/gen/mail.cell.o
