@@ -280,6 +280,14 @@ static void put(struct conn *conn, const char *text)
 	buffer_add(&conn->out, text, strlen(text));
 }
 
+/* Names have no case, but Python's gql finds the subprotocol only in this spelling. */
+static void handshake_spell(struct exchange_header *fields, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(fields[i].name, "sec-websocket-protocol") == 0)
+			fields[i].name = "Sec-WebSocket-Protocol";
+}
+
 static void fields_put(struct conn *conn, const struct exchange_header *fields, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
@@ -318,6 +326,8 @@ static void begin(struct request *request, unsigned status, bool has_body)
 		if (session->is_chunked)
 			put(conn, "transfer-encoding: chunked\r\n");
 	}
+	if (status == 101)
+		handshake_spell(request->fields, request->n_fields);
 	fields_put(conn, request->fields, status == 100 ? 0 : request->n_fields);
 }
 

@@ -44,8 +44,9 @@ def main() -> None:
     if status != 101:
         print(status)
         return
-    while got.readline().strip():
-        pass
+    head = list(iter(lambda: got.readline().strip(), b""))
+    # Python's gql needs this spelling.
+    assert b"Sec-WebSocket-Protocol: graphql-transport-ws" in head
     unsent = b""
     for step in sys.argv[2:]:
         if not step.isdigit() and not step.startswith("@"):

@@ -156,7 +156,7 @@ streams_open() {
 	revoke
 	wait "${streams[@]}"
 	why='the credential is wrong, expired or revoked'
-	[ "$(<socket)" = "101"$'\n'"sec-websocket-protocol: bearer"$'\n'"$user"$'\n'"close 4401 $why" ]
+	[ "$(<socket)" = "101"$'\n'"Sec-WebSocket-Protocol: bearer"$'\n'"$user"$'\n'"close 4401 $why" ]
 	grep -A1 '^event: error' events | grep -q "$why"
 	grep -qa 'grpc-status: 16' grpc
 }

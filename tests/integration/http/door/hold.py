@@ -20,7 +20,7 @@ def main() -> None:
     status = int(got.readline().split()[1])
     print(status, flush=True)
     while line := got.readline().strip().decode():
-        if line.startswith("sec-websocket-protocol:"):
+        if line.startswith("Sec-WebSocket-Protocol:"):
             print(line, flush=True)
     if status != 101:
         return

@@ -29,7 +29,7 @@ def main() -> None:
     got = sock.makefile("rb")
     assert b" 101 " in got.readline()
     while line := got.readline().decode().strip():
-        if line.startswith("sec-websocket-protocol:"):
+        if line.startswith("Sec-WebSocket-Protocol:"):
             print("protocol", line.split()[1])
     sock.sendall(b"".join(map(frame, sys.argv[3:])))
     while (head := got.read(2))[0] in (0x81, 0x82):
