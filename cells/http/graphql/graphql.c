@@ -137,6 +137,8 @@ static int request_read(struct answering *a, struct graphql_request *request)
 		return refuse(a, 415, CELL_INVALID_ARGUMENT,
 			      "send the body in UTF-8, with Content-Type: " TYPE_JSON);
 	r = object_read(a, &object) ?: params_read(&params, object, cell_error_slot(a->call));
+	if (r == CELL_UNIMPLEMENTED)
+		return refuse(a, bad_document_status(a), r, cell_error(a->call)->text);
 	if (r < 0)
 		return refuse(a, a->exchange->read_status ?: 400, r,
 			      cell_error(a->call)->text);

@@ -96,6 +96,9 @@ int params_read(struct params *ret_params, const json_t *object, struct cell_err
 	const json_t *extensions = member_get(object, "extensions");
 	json_t *variables = member_get(object, "variables");
 
+	/* Apollo and urql send the document only after an error with this very text. */
+	if (!query && member_get(extensions, "persistedQuery"))
+		return cell_fail(err, CELL_UNIMPLEMENTED, "PersistedQueryNotSupported");
 	if (!json_is_string(query))
 		return wrong(err, "a request needs the parameter query, as a string");
 	if (name && !json_is_string(name))

@@ -23,7 +23,10 @@ int params_parse_json(json_t **ret_object, struct cell_bytes text, const char *n
 int params_parse_url(json_t **ret_object, const char *query, struct cell_arena *arena,
 		     struct cell_error *err);
 
-/* *RET_PARAMS points into OBJECT, which may be NULL. */
+/*
+ * *RET_PARAMS points into OBJECT, which may be NULL. CELL_UNIMPLEMENTED: it has only the hash
+ * of a persisted query.
+ */
 int params_read(struct params *ret_params, const json_t *object, struct cell_error *err);
 
 /* A request with a copy of PARAMS, in ARENA. Its other members are zero. */

@@ -194,12 +194,17 @@ static int on_subscribe(struct socket *socket, json_t *message, size_t len)
 	if (r == 0)
 		r = params_read(&params, json_object_get(message, "payload"),
 				cell_error_slot(socket->call));
-	if (r < 0)
+	if (r < 0 && r != CELL_UNIMPLEMENTED)
 		return r;
 	if (!socket->is_acknowledged)
 		return socket_close(socket, CLOSE_NO_INIT, "send connection_init first");
 	if (operation_find(socket, id))
 		return socket_close(socket, CLOSE_ID_TAKEN, "another operation has this id");
+	if (r < 0)
+		return socket_refuse(socket, socket->call, id,
+				     (struct refusal){
+					     .status = r,
+					     .message = cell_error(socket->call)->text });
 	return operation_start(socket, id, message, len, &params);
 }
 

@@ -94,6 +94,27 @@ status_only=(-o /dev/null -w '%{http_code}')
 	ask 'subscription { joined { id } }' | grep -q 'needs a WebSocket'
 }
 
+@test "the hash of a persisted query gets the error that makes clients send the document" {
+	hash='{"persistedQuery": {"version": 1, "sha256Hash": "00"}}'
+	{
+		http_get /graphql -f --json "{\"extensions\": $hash}"
+		http_get /graphql -G --data-urlencode "extensions=$hash" -H 'Accept: application/graphql-response+json'
+		talk "$(init)" "{\"type\": \"subscribe\", \"id\": \"a\", \"payload\": {\"extensions\": $hash}}" 2 |
+			jq 'select(.id == "a") | {errors: .payload}'
+	} | jq -se 'map(.errors[].message) == [range(3) | "PersistedQueryNotSupported"]'
+	http_get /graphql --json "{\"query\": \"{ __typename }\", \"extensions\": $hash}" | jq -e .data
+}
+
+@test "a resolver tells null from absent, also in variables" {
+	seen() { http_get /graphql --json "$(jq -cn --arg query "$1" --argjson variables "${2:-null}" '$ARGS.named')" | jq -r '.data[].text'; }
+	[ "$(seen 'mutation { a: amend(change: {}) { text } b: amend(change: {ship: null}) { text }
+		c: amend(change: {ship: "X"}) { text } d: amend { text } }' | xargs)" = 'absent null X absent' ]
+	document='mutation($ship: String) { amend(change: {ship: $ship}) { text } }'
+	[ "$(seen "$document")" = absent ]
+	[ "$(seen "$document" '{"ship": null}')" = null ]
+	[ "$(seen 'mutation($it: PilotInput) { amend(change: $it) { text } }' '{"it": {"ship": null}}')" = null ]
+}
+
 @test "an error shows only the handler's own words, or its bad fields" {
 	ask '{ user { id } broken { text } users(first: 0) { id } }' | jq '.errors | INDEX(.path[0])' >got
 	jq -e '.user | .message == "there is no user 0" and .extensions.code == "NOT_FOUND"' got

@@ -129,6 +129,23 @@ static int show_key(struct cell_call *call, struct note *out)
 	return 0;
 }
 
+struct [[cell::message]] pilot { const char *ship; };
+struct [[cell::message]] amendment {
+	struct pilot change;
+	[[http::sent("change.ship")]] bool ship_sent;
+	[[http::sent_null("change.ship")]] bool ship_is_null;
+};
+
+[[cell::handler, graphql::mutation(public = true)]]
+static int amend(struct cell_call *, const struct amendment *in, struct note *out)
+{
+	if (!in->ship_sent)
+		out->text = "absent";
+	else
+		out->text = in->ship_is_null ? "null" : in->change.ship;
+	return 0;
+}
+
 [[cell::handler, graphql::mutation(public = true)]]
 static int token(struct cell_call *call, const struct ask *in, struct note *out)
 {
