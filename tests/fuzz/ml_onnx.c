@@ -1,5 +1,6 @@
 /* The input as an ONNX file. */
 #include "ml/model/rows.h"
+#include "ml/model/width.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -13,6 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		(void)onnx_describe(signature.inputs, &arena);
 		(void)onnx_expose_sources(&signature, &arena);
 		(void)rows_are_independent(file, &signature, &arena);
+		(void)width_of(file, signature.outputs, &arena);
 		(void)rows_share_a_scale(file);
 	}
 	cell_arena_deinit(&arena);

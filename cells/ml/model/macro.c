@@ -2,6 +2,7 @@
 
 #include "bind.h"
 #include "rows.h"
+#include "width.h"
 
 #include <cell/internal/macrocheck.h>
 #include <errno.h>
@@ -155,6 +156,31 @@ static int results_make(struct cell_macro_work *work, const struct macro_attribu
 	return 0;
 }
 
+/* Each prediction would fail, because its member is too small or too large. */
+static int widths_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+			struct cell_bytes file, const struct arguments *it)
+{
+	struct cell_arena *arena = cell_arena(cell_macro_call(work));
+
+	for (size_t i = 0; i < it->signature.n_outputs; i++) {
+		const struct onnx_value *output = &it->signature.outputs[i];
+		const uint64_t width = width_of(file, output, arena);
+
+		if (it->results[i].n_items % width == 0)
+			continue;
+		(void)cell_macro_refuse(work, mine, NULL,
+					"the model declares '%s' as %s, but computes %" PRIu64
+					" values for each row",
+					output->name, onnx_describe(output, arena), width);
+		cell_macro_note(work,
+				"export it with the shape [None, %" PRIu64
+				"]; skl2onnx takes that in final_types",
+				width);
+		return CELL_INVALID_ARGUMENT;
+	}
+	return 0;
+}
+
 int model_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 		void *arguments, struct cell_wrapper *)
 {
@@ -183,7 +209,8 @@ int model_check(struct cell_macro_work *work, const struct macro_attribute *mine
 		return r;
 	for (size_t i = 0; i < type->n_members; i++)
 		it->is_personal |= macro_is_secret(&type->members[i]);
-	return batch_check(work, mine, file, it) ?: results_make(work, mine, it);
+	r = batch_check(work, mine, file, it) ?: results_make(work, mine, it);
+	return r ?: widths_check(work, mine, file, it);
 }
 
 int model_plan(struct cell_macro_work *work, const struct macro_attribute *mine, const void *)

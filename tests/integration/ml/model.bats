@@ -41,6 +41,13 @@ refused() {
 	refused '"half.onnx"' 'float x;' 'export it as float'
 }
 
+@test "a model with more targets than it declares is a compile error" {
+	refused '"forest.onnx"' 'float x[2];' "declares 'y' as float[N, 1], but computes 3 values"
+	refused '"network.onnx"' 'float x[2];' 'but computes 3 values'
+	sed -i s/network/mended/ wrong.c
+	cellc $flags -E wrong.c | grep -F 'float y[3];'
+}
+
 @test "the build allows batches only where the operators keep rows apart" {
 	for file in {apart,mixed}-*.onnx; do
 		name=${file%.onnx}

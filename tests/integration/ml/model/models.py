@@ -125,6 +125,12 @@ save("running", node("CumSum", "x,axis", "sum"), weights("axis", INT64, [], fiel
 save("picture", node("Neg", "x", "y"),
      takes("x", FLOAT, "N", 2, "H", "W"), gives("y", FLOAT, "N", 2, "H", "W"))
 save("wider", node("Neg", "x", "y"), takes("x", FLOAT, "N", "M"), gives("y", FLOAT, "N", 1))
+save("forest", node("TreeEnsembleRegressor", "x", "y", number("n_targets", 3) + field(7, "ai.onnx.ml")),
+     takes("x", FLOAT, "N", 2), gives("y", FLOAT, "N", 1))
+for title, size in ("network", 1), ("mended", 3):
+    save(title, node("MatMul", "x,w", "sum"), node("Reshape", "sum,shape", "y"),
+         weights("w", FLOAT, [2, 3], b""), weights("shape", INT64, [2], b""),
+         takes("x", FLOAT, "N", 2), gives("y", FLOAT, "N", size))
 save("half", node("Neg", "x", "y"), takes("x", HALF, 1), gives("y", HALF, 1))
 classifier()
 loop()
