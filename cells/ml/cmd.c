@@ -13,7 +13,7 @@
 
 #define VERSION_KEYS                                                                         \
 	"version state metric score rival rival_score rows trained_rows held_out_rows "      \
-	"auc size_bytes node trained_us took_ms"
+	"auc size_bytes node trained_us took_ms cuts"
 #define BAR "##############################"
 
 static const struct opts_argument table_arguments[] = {
@@ -167,6 +167,21 @@ static void members_print(const char *title, const struct ml_member *members, si
 	printf("\n");
 }
 
+static void cuts_print(const struct ml_version *version)
+{
+	char name[128];
+
+	for (size_t i = 0; i < version->n_cuts; i++) {
+		const struct ml_cut *cut = &version->cuts[i];
+
+		printf("cut       %s: version %u tells %u of %" PRIu64
+		       " values apart; the others are one category, in %" PRIu64
+		       " of %" PRIu64 " rows\n",
+		       out_plain(name, sizeof name, cut->feature), version->version,
+		       cut->kept, cut->values, cut->rows, version->trained_rows);
+	}
+}
+
 static void summary_print(const struct ml_summary *it)
 {
 	const struct ml_declaration *declaration = it->declaration;
@@ -179,6 +194,9 @@ static void summary_print(const struct ml_summary *it)
 	members_print("target", declaration->target, 1);
 	members_print("features", declaration->features, declaration->n_features);
 	members_print("left out", declaration->left_out, declaration->n_left_out);
+	/* A cut may be the reason why no model serves. */
+	if (it->n_versions)
+		cuts_print(it->serving ?: &it->versions[it->n_versions - 1]);
 	if (it->serving && declaration->target->kind == ML_KIND_BOOL)
 		printf("AUC       %.4g\n", it->serving->auc);
 	if (left_us > 0)

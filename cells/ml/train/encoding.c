@@ -47,9 +47,11 @@ static size_t tallies_count(const struct dataset *dataset, size_t feature,
 }
 
 static bool categories_learn(const struct dataset *dataset, size_t feature,
-			     struct cell_arena *arena, struct ml_encoding *to)
+			     struct cell_arena *arena, struct ml_encoding *to,
+			     struct cuts *cuts)
 {
 	uint32_t *categories = cell_arena_calloc(arena, CATEGORIES_MAX, sizeof *categories);
+	struct ml_cut cut = { .feature = dataset->declaration->features[feature].name };
 	struct tally *tallies;
 	size_t n_values, n = 0;
 
@@ -62,6 +64,12 @@ static bool categories_learn(const struct dataset *dataset, size_t feature,
 	for (; n < n_values && n < CATEGORIES_MAX && tallies[n].n_rows >= CATEGORY_ROWS_MIN;
 	     n++)
 		categories[n] = tallies[n].value;
+	for (size_t i = n; i < n_values; i++)
+		cut.rows += tallies[i].n_rows;
+	cut.values = n_values;
+	cut.kept = (uint32_t)n;
+	if (cut.rows)
+		cuts->items[cuts->n++] = cut;
 	free(tallies);
 	qsort(categories, n, sizeof *categories, by_value);
 	*to = (struct ml_encoding){ .is_category = true,
@@ -70,7 +78,8 @@ static bool categories_learn(const struct dataset *dataset, size_t feature,
 	return true;
 }
 
-struct ml_encoding *encodings_learn(const struct dataset *dataset, struct cell_arena *arena)
+struct ml_encoding *encodings_learn(const struct dataset *dataset, struct cell_arena *arena,
+				    struct cuts *cuts)
 {
 	const struct ml_declaration *declaration = dataset->declaration;
 	struct ml_encoding *all =
@@ -80,7 +89,7 @@ struct ml_encoding *encodings_learn(const struct dataset *dataset, struct cell_a
 		const enum ml_kind kind = declaration->features[i].kind;
 
 		if ((kind == ML_KIND_ENUM || kind == ML_KIND_TEXT) &&
-		    !categories_learn(dataset, i, arena, &all[i]))
+		    !categories_learn(dataset, i, arena, &all[i], cuts))
 			return NULL;
 	}
 	return all;

@@ -1,6 +1,5 @@
 #include "fit.h"
 
-#include "encoding.h"
 #include "score.h"
 #include "xgboost.h"
 
@@ -141,7 +140,8 @@ static int blob_make(struct fit *fit)
 	struct dataset *dataset = fit->dataset;
 	struct examples *rows = &dataset->trained;
 	struct ml_fitted fitted = { .format = FORMAT,
-				    .features = encodings_learn(dataset, &fit->arena),
+				    .features =
+					    encodings_learn(dataset, &fit->arena, &fit->cuts),
 				    .n_features = dataset->declaration->n_features };
 	float *values = (void *)rows->features;
 	double guess[CLASSES_MAX];

@@ -1,7 +1,7 @@
 /* Fitting a model, and using one. Each function blocks, and returns 0 or an error. */
 #pragma once
 
-#include "dataset.h"
+#include "encoding.h"
 
 struct predictor {
 	struct cell_arena arena;
@@ -28,6 +28,7 @@ struct fit {
 	struct cell_arena arena;
 	struct cell_bytes blob;
 	double score, rival_score, auc;
+	struct cuts cuts;
 	struct cell_error error;
 };
 

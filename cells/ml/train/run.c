@@ -23,6 +23,7 @@ struct run {
 	struct ml_run claim;
 	struct ml_progress progress;
 	struct ml_version version;
+	struct cuts cuts; /* of that version */
 	struct cell_error error;
 	bool lacks_rows;
 	struct cell_event wake, renewals_ended;
@@ -143,6 +144,9 @@ static int model_fit(struct run *run, struct cell_call *call, struct fit *fit)
 	run->version.score = fit->score;
 	run->version.auc = fit->auc;
 	run->version.rival_score = fit->rival_score;
+	run->cuts = fit->cuts;
+	run->version.cuts = run->cuts.items;
+	run->version.n_cuts = run->cuts.n;
 	run->version.size_bytes = fit->blob.len;
 	return store_put_model(call, run->training.name, run->claim.id, fit->blob);
 }

@@ -11,6 +11,7 @@ struct [[db::table, security::subject(id), ml::train(size, rounds = 10)]] person
 	size_t n_tags;
 	const char *const *tags;
 	const char *never_set;
+	const char *nickname;
 	float height;
 	enum size size;
 };
@@ -31,6 +32,7 @@ struct [[db::table(prefix = "home"), ml::train(price, rounds = 30)]] flat {
 		struct person person = { .id = i,
 					 .born = "1990",
 					 .badge = i,
+					 .nickname = i % 2 ? "Al" : cell_arena_printf(cell_arena(call), "%u", i),
 					 .height = (float)(i % 3),
 					 .size = sizes[i % 3] };
 		const struct flat flat = { .address = cell_arena_printf(cell_arena(call),

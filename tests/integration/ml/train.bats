@@ -20,6 +20,8 @@ teardown() {
 	run ! grep -w jobs <(cell ps)
 	./targets
 	[[ $(cell ml show person) == *'id (a key), born (personal), badge (a key), tags (no single'* ]]
+	[[ $(cell ml show person) == *'cut       nickname: version '*' tells 1 of '*' values apart'* ]]
+	[ "$(shown '.serving.cuts[] | .feature' person)" = nickname ]
 	[ "$(shown .serving.rows flat)" = 120 ]
 	last=$(shown '.versions[-1].trained_us' flat)
 	cell ml forget flat

@@ -99,6 +99,35 @@ static void trend_fit(double offset, double scale, double noise)
 	ck_assert_msg(fit_run(&fit) == 0, "%s", fit.error.text);
 }
 
+/* There are nine letters, and each is frequent. */
+TEST(reports_no_cut_if_all_values_have_a_code)
+{
+	rows_add(500);
+	fit.on_round = go_on;
+	ck_assert_int_eq(fit_run(&fit), 0);
+	ck_assert_uint_eq(fit.cuts.n, 0);
+}
+
+TEST(counts_the_values_that_are_too_many_or_too_rare, .from = 0, .to = 2)
+{
+	enum { VALUES = 300 };
+	static uint32_t rows[VALUES * CATEGORY_ROWS_MIN][3];
+	const size_t n_rare = _i ? 100 : 0, n_kept = _i ? VALUES - n_rare : CATEGORIES_MAX;
+
+	for (size_t i = 0; i < VALUES * CATEGORY_ROWS_MIN; i++) {
+		rows[i][1] = cell_ml_enum((int32_t)(i % VALUES));
+		rows[i][2] = CELL_ML_ABSENT;
+	}
+	dataset.trained = (struct examples){ .features = *rows,
+					     .n = VALUES * CATEGORY_ROWS_MIN - n_rare };
+	ck_assert_ptr_nonnull(encodings_learn(&dataset, &fit.arena, &fit.cuts));
+	ck_assert_uint_eq(fit.cuts.n, 1);
+	ck_assert_uint_eq(fit.cuts.items->values, VALUES);
+	ck_assert_uint_eq(fit.cuts.items->kept, n_kept);
+	ck_assert_uint_eq(fit.cuts.items->rows,
+			  dataset.trained.n - n_kept * CATEGORY_ROWS_MIN);
+}
+
 TEST(a_noisy_trend_beats_a_guess)
 {
 	trend_fit(0, 1, 2);
