@@ -21,6 +21,7 @@
 /* Both processes share it. */
 struct progress {
 	enum runner_outcome outcome;
+	int n_unavailable;
 	char input[INPUTS_TEXT_SIZE];
 };
 
@@ -46,7 +47,9 @@ static void inputs_run(struct progress *progress, const char *symbol, const char
 		struct cell_arena_mark mark = cell_mark(call);
 
 		round_begin(progress);
+		*cell_error_slot(call) = (struct cell_error){ 0 };
 		function(cell_ai_inputs(description, round, call, progress->input));
+		progress->n_unavailable += cell_error(call)->code == CELL_UNAVAILABLE;
 		cell_rewind(call, mark);
 	}
 	progress->outcome = RUNNER_PASSED;
@@ -144,7 +147,8 @@ int cell_ai_main(int argc, char **argv)
 	size = lseek(output, 0, SEEK_END);
 	if (pread(output, text, sizeof text, size > OUTPUT_MAX ? size - OUTPUT_MAX : 0) < 0)
 		return 1;
-	result = json_pack("{si si so so}", "outcome", outcome, "status", status, "input",
+	result = json_pack("{si si si so so}", "outcome", outcome, "status", status,
+			   "unavailable", progress->n_unavailable, "input",
 			   ascii(progress->input, sizeof progress->input), "output",
 			   ascii(text, sizeof text));
 	return fputs(RUNNER_PREFIX, stdout) < 0 || json_dumpf(result, stdout, 0) < 0;

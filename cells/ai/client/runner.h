@@ -6,6 +6,7 @@
  *	PROGRAM LIBRARY           calls RUNNER_TEST of that shared object
  *
  * It prints RUNNER_PREFIX and a JSON object with `outcome`, `input`, `status` and `output`.
+ * Its `unavailable` counts the inputs that needed a node, which the sandbox lacks.
  */
 #pragma once
 

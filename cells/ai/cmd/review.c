@@ -219,12 +219,26 @@ static int written_test(struct review *review, struct function *function)
 			    "%s does not compile any more; correct it or delete it", path);
 }
 
+/* Without this note, a function that ends at its first read would look tested. */
+static int inputs_run(struct review *review, struct function *function)
+{
+	const int r = tests_run_inputs(&review->tests, function);
+
+	if (r == 0 && review->tests.n_unavailable)
+		note(review, function,
+		     command_text(review->project->command,
+				  "%u inputs reached a table or another cell, and none got "
+				  "past it; test the code behind it with `cell test`",
+				  review->tests.n_unavailable));
+	return r;
+}
+
 static int inputs_test(struct review *review, struct function *function)
 {
 	const char *type = show_text(function->inputs, "unsupported");
 
 	if (!*type)
-		return tests_run_inputs(&review->tests, function);
+		return inputs_run(review, function);
 	(void)json_object_del(function->record, BY_INPUTS);
 	note(review, function,
 	     command_text(review->project->command,

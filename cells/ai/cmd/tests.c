@@ -69,6 +69,7 @@ static enum runner_outcome program_run(struct tests *tests, const char *const *a
 	if (status == 0 && text)
 		result = json_loads(text + strlen(RUNNER_PREFIX), JSON_DISABLE_EOF_CHECK,
 				    NULL);
+	tests->n_unavailable = (unsigned)show_number(result, "unavailable");
 	if (result && show_number(result, "outcome") < RUNNER_FAILED)
 		return (enum runner_outcome)show_number(result, "outcome");
 	if (status == SANDBOX_DENIED)

@@ -7,8 +7,9 @@
 
 struct tests {
 	struct tools *tools;
-	const char *memory;    /* the sandbox's limit for the program */
-	const char **preludes; /* of each unit: the text before a written test; or NULL */
+	const char *memory;     /* the sandbox's limit for the program */
+	const char **preludes;  /* of each unit: the text before a written test; or NULL */
+	unsigned n_unavailable; /* inputs of the last run that needed a node */
 };
 
 /* Build the test program, and check that it starts. */

@@ -36,6 +36,22 @@ load "$CELL_TOP/tests/lib/follow"
 	prints 'name:inputs rate:inputs' found
 }
 
+@test "the review says that no input got past a table" {
+	cat >bank.c <<-'C'
+		#include <cell/cell.h>
+		struct [[db::table]] pot { [[db::key]] int32_t id; int32_t people; };
+		[[ai::test]] int share(struct cell_call *call, int id) {
+			struct pot pot;
+			return pot_get(call, id, &pot) ?: 100 / pot.people;
+		}
+		[[ai::test]] int refuse(struct cell_call *call) { return cell_refuse(call, CELL_NOT_FOUND, "no"); }
+	C
+	cell -q build --fix
+	run -0 cell ai review
+	[[ $output == *'note: share: 1500 inputs reached a table or another cell, and none got past'* ]]
+	[[ $output != *'refuse: '* ]]
+}
+
 @test "a test covers other files, whose change outdates it, and a program with its own main" {
 	echo '[[ai::test]] int outer(int n) { int inner(int); return inner(n); } int main(void) {}' >bank.c
 	mkdir lib
