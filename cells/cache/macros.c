@@ -1,5 +1,6 @@
 /* The kit, with cache::memoize and ::invalidate. Their code calls client/function.h. */
 #include "client/function.h"
+#include "macro_borrow.h"
 #include "macro_preload.h"
 #include "macro_table.h"
 #include "state.h"
@@ -370,6 +371,13 @@ static const struct cell_kit_macro macros[] = {
 	  .check = table_check,
 	  .plan = table_plan,
 	  .expand = table_expand },
+	{ .name = "borrow",
+	  .doc = "Adds X_borrow(), which lends a cached row without a copy.\n"
+		 "It stands beside cache::table.",
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT),
+	  .check = borrow_check,
+	  .plan = borrow_plan,
+	  .expand = borrow_expand },
 	{ .name = "preload",
 	  .doc = "Fills an entry in each process, when a topic has a message.\n"
 		 "It stands beside cache::memoize or cache::table.",

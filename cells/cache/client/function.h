@@ -63,6 +63,13 @@ int cell_cache_get(struct cell_call *call, const void *record, const void *row, 
 /* Its `skip`. A memoized function that makes such a get would miss a change of the row. */
 void cell_cache_skip(struct cell_call *call);
 
+/*
+ * A get of TABLE that lends its result to CALL. Only the key of ROW is read, and all of it may
+ * be overwritten. Returns as cell_table_get().
+ */
+int cell_cache_borrow(struct cell_call *call, const struct cell_table *table, void *row,
+		      const void **ret_row);
+
 #define CELL_CACHE_INPUTS_MAX 64
 
 /* One cache::preload. */

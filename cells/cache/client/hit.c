@@ -1,5 +1,6 @@
 /* Keys, values, and the hit in the process. They are in one file for its speed. */
 #include "image.h"
+#include "loan.h"
 #include "process.h"
 
 #include <cell/cell.h>
@@ -313,7 +314,9 @@ int memo_row_copy(struct memo *memo, struct cell_call *call, const struct cell_t
 	*ret_version = row->version;
 	if (!row->version)
 		return 0;
-	if (entry->mark != MEMO_IS_IMAGE)
+	if (memo_loan_offer(memo, call, table, entry, ret_row))
+		return 0;
+	if (!(entry->mark & MEMO_IS_IMAGE))
 		return memo_row_decode(call, table, bytes, ret_row);
 	if (memo_image_copy(row->words, bytes.len, ret_row, table->row_size,
 			    cell_arena(call)))

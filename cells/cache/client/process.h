@@ -23,6 +23,8 @@
 #define MEMO_IS_IMAGE 1
 /* The mark of a result with sealed members. Each hit opens them, which may wait. */
 #define MEMO_IS_SEALED 2
+/* A further bit in the mark of a row. */
+#define MEMO_HAS_LOAN 4
 
 /* A stream that a task keeps open. A caller starts it, so an idle process does not wake. */
 struct memo_feed {
@@ -67,8 +69,9 @@ struct memo {
 
 /* The value of an entry that is a row. */
 struct memo_row {
-	uint64_t version;  /* 0: the table has no such row */
-	uintptr_t words[]; /* its image, or its bytes */
+	uint64_t version;       /* 0: the table has no such row */
+	struct memo_loan *loan; /* loan.h; NULL until it is borrowed */
+	uintptr_t words[];      /* its image, or its bytes */
 };
 
 extern const struct cell_slot memo_slot;

@@ -1,4 +1,5 @@
 /* The session with the cell `cache`, and the news of invalidations. */
+#include "loan.h"
 #include "process.h"
 
 #include <cell/cell.h>
@@ -49,6 +50,7 @@ struct memo *memo_get(struct cell_call *call)
 	if (memo && !memo->flights.on_drop) {
 		memo->flights = memo_flights();
 		memo->entries.limit_bytes = limit_bytes();
+		memo->entries.on_drop = memo_loan_on_drop;
 	}
 	return memo;
 }

@@ -25,7 +25,8 @@ size_t memo_entry_bytes(const struct memo_entry *entry)
 
 size_t memo_bytes(const struct memo_store *store)
 {
-	return store->small.bytes + store->main.bytes + store->n_buckets * BUCKET_BYTES;
+	return store->small.bytes + store->main.bytes + store->outside_bytes +
+	       store->n_buckets * BUCKET_BYTES;
 }
 
 /* --- queues ---------------------------------------------------------------------------- */
@@ -171,6 +172,13 @@ static void evict_step(struct memo_store *store)
 		*ghost_of(store, &entry->key) = fingerprint(&entry->key);
 	store->evictions++;
 	memo_drop(store, entry);
+}
+
+void memo_charge(struct memo_store *store, size_t size_bytes)
+{
+	store->outside_bytes += size_bytes;
+	while (store->n && memo_bytes(store) > store->limit_bytes)
+		evict_step(store);
 }
 
 struct memo_entry *memo_add(struct memo_store *store, const struct memo_key *key,

@@ -55,12 +55,13 @@ struct memo_queue {
 struct memo_store {
 	size_t limit_bytes; /* the index counts, too */
 	void (*on_drop)(struct memo_store *,
-			struct memo_entry *); /* may be NULL; must not change the store */
+			struct memo_entry *); /* may be NULL; must not add or drop */
 	struct memo_queue small, main;
 	struct memo_entry **buckets;
 	struct memo_link **chains; /* by name */
 	uint16_t *ghosts;          /* fingerprints of keys that have left */
 	size_t n_buckets, n;
+	size_t outside_bytes; /* that entries own; `on_drop` takes them off */
 	uint64_t evictions;
 };
 
@@ -93,6 +94,9 @@ static inline void memo_touch(struct memo_entry *entry)
  */
 struct memo_entry *memo_add(struct memo_store *store, const struct memo_key *key,
 			    const struct memo_names *names, const void *value, size_t len);
+
+/* An entry owns SIZE_BYTES more, outside of itself. Any entry may be evicted. */
+void memo_charge(struct memo_store *store, size_t size_bytes);
 
 void memo_drop(struct memo_store *store, struct memo_entry *entry);
 /* Drop all that depend on NAME. */

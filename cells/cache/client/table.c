@@ -122,7 +122,7 @@ static void keep(struct read *read, struct cell_call *call, struct cell_bytes ro
 	value = cell_arena_alloc(cell_arena(call), sizeof *value + row.len);
 	if (!value)
 		return;
-	value->version = version;
+	*value = (struct memo_row){ .version = version };
 	if (row.len)
 		memcpy(value->words, row.at, row.len);
 	entry = memo_add(&read->memo->entries, &read->key, &read->needs.names, value,

@@ -30,6 +30,9 @@ uint64_t cell_coarse_ns(void);
  */
 bool cell_call_is_plain(const struct cell_call *call);
 
+/* Whether CALL is a branch. A join keeps its arena, but ends its slots. */
+bool cell_call_is_branch(const struct cell_call *call);
+
 /*
  * The user for whom CALL acts, also if its handler has no guard and only passes the user on.
  * Then it may wait, to verify the ticket. Both results are NULL without a user. The grants

@@ -10,6 +10,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/memo.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,6 +60,11 @@ static void inherit(struct cell_branch *branch, const struct cell_call *call)
 	root->ticket = parent->ticket;
 	root->user = parent->user;
 	root->is_branch = true;
+}
+
+bool cell_call_is_branch(const struct cell_call *call)
+{
+	return call->root->is_branch;
 }
 
 struct cell_branch *cell_branch_start(struct cell_call *call,
