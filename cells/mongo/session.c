@@ -161,6 +161,7 @@ int session_bind(struct driver_session *s, struct driver_view *view)
 	r = layout_init(layout, view->schema, collection, &view->arena,
 			cell_error_slot(s->call));
 	layout->table = table ? table->id : 0;
+	layout->view = view;
 	view->own = layout;
 	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
 		view->columns[i].is_date = layout->fields[i].form == FORM_DATE;

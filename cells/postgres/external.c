@@ -159,6 +159,8 @@ static int columns_read(struct driver_session *s, struct external_table *table)
 			.type = facts[i].type.name,
 			.is_nullable = facts[i].is_nullable,
 			.has_default = facts[i].has_default,
+			.is_computed = facts[i].is_generated,
+			.is_identity = facts[i].is_identity,
 			.time_attribute = time_attribute(s, &facts[i].type),
 			.text_type = facts[i].type.name,
 			.own = &facts[i],

@@ -215,7 +215,7 @@ assert db['cell-tables'].update_one({'migrating': {'\$gt': 0}}, {'\$inc': {'migr
 		struct [[mongo::collection]] cart { [[mongo::key, mongo::serial]] uint64_t id; float weight;
 		size_t n_items; const struct item *items; };'
 	local start="from datetime import datetime
-one = {'_id': 1, 'weight': 0.123456, 'items': [{'n': 1, 'at': datetime(1970, 1, 1), 'color': 'red', '_id': ObjectId('ab' * 12)}]}"
+one = {'_id': 1, 'weight': 0.123456789012, 'items': [{'n': 1, 'at': datetime(1970, 1, 1), 'color': 'red', '_id': ObjectId('ab' * 12)}]}"
 
 	mongo_py "$start; db.cart.insert_many([one, {**one, '_id': 2}])"
 	build "$cart" 'struct cart c = { 0 }; err = cart_delete(call, 2) ?: cart_insert(call, &c) ?: cart_get(call, 1, &c);
@@ -303,24 +303,31 @@ db.command('create', 'all', viewOn='user', pipeline=[{'\$project': {'to': '\$ema
 	user '' '' '[[mongo::dropped("city")]]' '[[mongo::dropped("email")]]'
 }
 
-@test "a float rounds no stored double, and can become one" {
+@test "a float reads the nearest number, writes none back rounded, and health warns" {
+	# spot TYPE STATEMENTS
 	spot() {
-		build "struct box { $1 side; }; struct [[mongo::table]] spot { [[mongo::key]] int32_t id; int32_t n; $1 x; size_t n_xs; const $1 *xs; struct box box; };" \
-			'struct spot row; err = spot_get(call, 1, &row); row.n++; err = err ?: spot_put(call, &row);'
+		build "struct box { $1 side; int32_t n; }; struct [[mongo::table]] spot { [[mongo::key]] int32_t id; int32_t n;
+			[[mongo::default(1.0)]] $1 x; size_t n_xs; const $1 *xs; size_t n_boxes; const struct box *boxes; };" \
+			"struct spot row; struct box two[2]; err = spot_get(call, 1, &row); if (err) return 1;
+			two[0] = row.boxes[0]; two[1] = row.boxes[1]; row.boxes = two; row.n++; $2 err = spot_put(call, &row);"
 	}
-	store() { mongo_py "db.spot.replace_one({}, {'_id': 1, 'n': 0, 'x': $1, 'xs': [$2], 'box': {'side': $3}}, upsert=True)"; }
-	stored() { mongo_py "d = db.spot.find_one(); print(d['n'], d['x'], *d['xs'], d['box']['side'])"; }
-	store 19.99 0.5 0.1
-	spot float
+	stored() { mongo_py "d = db.spot.find_one(); print(d['n'], d['x'], *d['xs'], *[b['side'] for b in d['boxes']])"; }
+	mongo_py "db.spot.insert_one({'_id': 1, 'n': 0, 'x': 1.000000001, 'xs': [0.1, 2.0],
+    'boxes': [{'side': 52.520008123, 'n': 1}, {'side': 2.0, 'n': 1}]})"
+	spot float 'two[0].n++;'
 	./one
-	[ "$(stored)" = '1 19.99 0.5 0.1' ]
-	for values in '52.520008123 1.0 1.0' '1.0 0.1 1.0' '1.0 1.0 52.520008123'; do
-		store $values
-		run ! ./one
-		[[ $output == *'has a number that a float would round'* ]]
-	done
-	store 52.520008123 0.1 52.520008123
-	spot double
+	spot float 'row.n_xs--;'
+	run ! ./one
+	[[ $output == *"the write would round a stored number in 'xs'"* ]]
+	spot float 'two[0].n++; two[1].n++;'
+	run ! ./one
+	[[ $output == *'change one item of a list'* ]]
+	[ "$(stored)" = '1 1.000000001 0.1 2.0 52.520008123 2.0' ]
+	run -0 cell health
+	[[ $output == *"column 'boxes' of table clinic/spot; make it a double"* ]]
+	spot double 'row.n_xs--;'
 	./one
-	[ "$(stored)" = '1 52.520008123 0.1 52.520008123' ]
+	[ "$(stored)" = '2 1.000000001 0.1 52.520008123 2.0' ]
+	run -0 cell health
+	[[ $output != *'a double'* ]]
 }

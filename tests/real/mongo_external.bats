@@ -270,3 +270,18 @@ sys.exit(shop.wait())"
 	mongo_py "db.Users.insert_one({'email': 'z', 'handle': 'h'})"
 	until_so 60 health_says "'nick' of table Users is gone from some documents, and 'handle' is new"
 }
+
+@test "a stored history says which documents had a field" {
+	mongo_py "db.Users.insert_many([dict({'_id': ObjectId('%024x' % i), 'email': str(i)}, **({'nick': 'n'} if i < 2 else {})) for i in range(40)])
+db.Users.update_one({'email': '2'}, {'\$set': {'alias': 'n'}})"
+	build "$(user 'bool has_nick; const char *nick;')" "struct user u; err = user_get(call, $ada, &u);"
+	./shop
+	cell -q retire mongo
+	mkdir -p "$CELL_STATEDIR/mongo.shipped/fields"
+	/usr/bin/python3 -c 'import bson, bson.json_util, sys
+sys.stdout.buffer.write(bson.encode(dict(bson.json_util.loads(sys.stdin.read()), collection=sys.argv[1])))' \
+		"$mongo_database.Users" <"$CELL_TOP/tests/formats/mongo-fields-1-had.json" >"$CELL_STATEDIR/mongo.shipped/fields/shop:Users"
+	mongo_connect
+	./shop
+	until_so 60 health_says "'nick' of table Users is gone from some documents, and 'alias' is new"
+}

@@ -69,9 +69,9 @@ static int column_read(const struct layout *layout, size_t i, const bson_iter_t 
 	const bool is_widened = field->column != layout->schema->columns[i].told;
 	const int r = field_read(at, field, ret, arena, err);
 
-	if (r || is_widened || !field_float_rounds(at, field))
+	if (r || is_widened || !layout->view || !field_float_rounds(at, field))
 		return r;
-	return float_refuse(field->name, err);
+	return float_note(layout->view, i, err);
 }
 
 static int fields_read(const struct layout *layout, const bson_t *doc, struct value *row,
@@ -152,26 +152,64 @@ int document_write(bson_t *doc, const struct layout *layout, const struct value 
 	return r;
 }
 
+static bool is_same(const struct value *before, const struct value *value)
+{
+	return value_is_same(before, value) &&
+	       (value->kind != VALUE_REAL || signbit(value->real) == signbit(before->real));
+}
+
 /* Whether the field is known to hold VALUE. A default may stand for a missing field. */
 static bool is_stored(const struct schema_column *column, const struct value *before,
 		      const struct value *value)
 {
-	if (!value_is_same(before, value))
-		return false;
-	if (value->kind == VALUE_REAL && signbit(value->real) != signbit(before->real))
-		return false;
-	return column->fallback != SCHEMA_FALLBACK_VALUE ||
-	       !value_equal(&column->value, value);
+	return is_same(before, value) && (column->fallback != SCHEMA_FALLBACK_VALUE ||
+					  !value_equal(&column->value, value));
+}
+
+static bool has_plain_floats(const struct field *field)
+{
+	return field->column->type == TABLE_COLUMN_TYPE_FLOAT && field->form != FORM_SEALED;
 }
 
 bool document_needs_stored(const struct layout *layout, const struct value *before,
 			   const struct value *after)
 {
-	for (size_t i = 0; i < layout->schema->n_columns; i++)
-		if (layout->fields[i].form == FORM_NESTED &&
-		    !value_equal(&before[i], &after[i]))
+	for (size_t i = 0; i < layout->schema->n_columns; i++) {
+		const struct field *field = &layout->fields[i];
+
+		if (field->form == FORM_NESTED && !value_equal(&before[i], &after[i]))
 			return true;
+		if (has_plain_floats(field) &&
+		    !is_stored(&layout->schema->columns[i], &before[i], &after[i]) &&
+		    (field->column->repeated || is_same(&before[i], &after[i])))
+			return true;
+	}
 	return false;
+}
+
+/* Store a value that is not nested. The stored field may have more digits than its floats. */
+static int change_store(bson_t *set, const struct nested_change *change,
+			const struct schema_column *column, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const struct table_column wide = float_widened(change->from->column);
+	struct field doubles = *change->from;
+	struct value stored;
+	bson_iter_t at;
+	int r = 0;
+
+	if (!has_plain_floats(change->from) || !has_plain_floats(change->to) ||
+	    !doc_find(change->stored, change->from->name, &at) || BSON_ITER_HOLDS_NULL(&at))
+		return field_store(set, change->to, change->after, err);
+	if (is_same(change->before, change->after)) {
+		(void)bson_append_iter(set, change->to->name, -1, &at);
+		return 0;
+	}
+	doubles.column = &wide;
+	if (wide.repeated)
+		r = field_read(&at, &doubles, &stored, &scratch, err)
+			    ?: float_write_check(column, &stored, change->after, err);
+	return r < 0 ? r : field_store(set, change->to, change->after, err);
 }
 
 int document_update(bson_t *update, const bson_t *stored, const struct layout *from,
@@ -185,6 +223,7 @@ int document_update(bson_t *update, const bson_t *stored, const struct layout *f
 		const struct field *field = &to->fields[i];
 		int old = schema_column_by_number(from->schema, field->column->number);
 		bool is_moved = old >= 0 && strcmp(from->fields[old].name, field->name) != 0;
+		struct nested_change change;
 
 		if (after[i].kind == VALUE_NULL)
 			continue;
@@ -195,18 +234,19 @@ int document_update(bson_t *update, const bson_t *stored, const struct layout *f
 		if (old < 0 || before[old].kind == VALUE_NULL ||
 		    !field_has_form_of(field, &from->fields[old])) {
 			r = field_store(set, field, &after[i], err);
-		} else if (field->form == FORM_NESTED) {
-			const struct nested_change change = { .stored = stored,
-							      .from = &from->fields[old],
-							      .to = field,
-							      .before = &before[old],
-							      .after = &after[i] };
-
+			continue;
+		}
+		change = (struct nested_change){ .stored = stored,
+						 .from = &from->fields[old],
+						 .to = field,
+						 .before = &before[old],
+						 .after = &after[i] };
+		if (field->form == FORM_NESTED) {
 			if (is_moved || !value_equal(&before[old], &after[i]))
 				r = nested_merge(set, &change, err);
 		} else if (is_moved ||
 			   !is_stored(&from->schema->columns[old], &before[old], &after[i])) {
-			r = field_store(set, field, &after[i], err);
+			r = change_store(set, &change, &to->schema->columns[i], err);
 		}
 	}
 	for (size_t i = 0; i < from->schema->n_columns; i++) {

@@ -14,6 +14,7 @@ struct layout {
 	const struct schema *schema;
 	struct field *fields; /* one for each column */
 	const char *collection;
+	const struct driver_view *view; /* that is bound to it; or NULL */
 	int64_t table; /* its number in the catalog */
 };
 

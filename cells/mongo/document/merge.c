@@ -88,19 +88,40 @@ static int object_append(bson_t *doc, const char *key, const struct part *object
 
 /* ---- lists ---- */
 
-/* Whether AT has members or types that SEEN does not show. */
-static bool has_more(const bson_iter_t *at, json_t *seen)
+static bool has_number(json_t *json, double real)
+{
+	const char *name;
+	json_t *inner;
+	size_t i;
+
+	json_array_foreach(json, i, inner)
+		if (has_number(inner, real))
+			return true;
+	json_object_foreach(json, name, inner)
+		if (has_number(inner, real))
+			return true;
+	return json_is_number(json) && json_number_value(json) == real;
+}
+
+/* Whether AT has members or types that SEEN does not show, or a number that AFTER has
+ * rounded. */
+static bool has_more(const bson_iter_t *at, json_t *seen, json_t *after)
 {
 	bson_iter_t inner;
 
 	if (!seen)
 		return !BSON_ITER_HOLDS_NULL(at);
+	if (BSON_ITER_HOLDS_DOUBLE(at) && json_is_number(seen))
+		return bson_iter_double(at) != json_number_value(seen) &&
+		       has_number(after, json_number_value(seen));
 	if (!bson_iter_recurse(at, &inner))
 		return BSON_ITER_HOLDS_OID(at) || BSON_ITER_HOLDS_DATE_TIME(at) ||
 		       BSON_ITER_HOLDS_BINARY(at) || BSON_ITER_HOLDS_DECIMAL128(at);
 	for (size_t i = 0; bson_iter_next(&inner); i++)
-		if (has_more(&inner, json_array_get(seen, i)
-					     ?: json_object_get(seen, bson_iter_key(&inner))))
+		if (has_more(&inner,
+			     json_array_get(seen, i)
+				     ?: json_object_get(seen, bson_iter_key(&inner)),
+			     after))
 			return true;
 	return false;
 }
@@ -143,7 +164,7 @@ static int items_match(const struct part *list, struct place *places, size_t n)
 		if (!it->before || it->is_taken)
 			continue;
 		n_gone++;
-		would_lose |= has_more(&it->stored, it->before);
+		would_lose |= has_more(&it->stored, it->before, list->after);
 		changed = it;
 	}
 	if (n_new == 1 && n_gone == 1 && !changed->source)

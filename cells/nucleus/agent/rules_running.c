@@ -105,6 +105,8 @@ static int answer_add(struct cell_call *call, const struct nucleus *nucleus,
 			use.fault = "";
 		err = cell_append(call, out->n_uses, out->uses, use);
 	}
+	for (size_t i = 0; !err && i < found.n_warnings; i++)
+		err = cell_append(call, out->n_warnings, out->warnings, found.warnings[i]);
 	return err;
 }
 

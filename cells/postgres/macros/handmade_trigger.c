@@ -1,4 +1,4 @@
-/* A trigger may work out the names of columns while it runs. Only its owner knows which. */
+/* A trigger or a function may work out the names of columns. Only its owner knows which. */
 #include "handmade.h"
 
 #include <cell/cell.h>
@@ -24,7 +24,7 @@ static const char hiding_sql[] =
 	"reached (trigger, id) AS (SELECT oid, tgfoid FROM g UNION SELECT trigger, callee.oid "
 	"FROM reached JOIN f ON f.oid = id, regexp_matches(lower(f.code), '(\\w+)\"?\\s*\\(', 'g') AS m, "
 	"f callee WHERE lower(callee.proname) = m[1]) "
-	"SELECT format('%I', tgname), format('COMMENT ON TRIGGER %I ON %s IS %L', tgname, "
+	"SELECT format('trigger %I', tgname), format('COMMENT ON TRIGGER %I ON %s IS %L', tgname, "
 	"tgrelid::regclass, concat_ws(' ', comment, $4::text)) FROM g "
 	"WHERE strpos(coalesce(comment, ''), $4) = 0 AND EXISTS (SELECT FROM reached "
 	"JOIN f ON f.oid = id WHERE trigger = g.oid AND (lanname NOT IN ('plpgsql', 'sql') "
@@ -35,21 +35,41 @@ static const char hiding_sql[] =
 	"|\\m(new|old)\\s+is\\s+(not\\s+)?distinct\\s+from\\s+(new|old)\\M', ' ', 'gi') "
 	"~* '\\m(new|old)\\M(?!\\s*\\.\\s*[\\w\"])'))) ORDER BY 1";
 
+/*
+ * Any other function fails aloud on a column that is gone, and its caller learns of that.
+ * Two kinds do not: one looks up a computed key in a row as JSON or hstore, and gets NULL.
+ * The other runs a text as SQL, and catches the error.
+ */
+static const char silent_sql[] =
+	"WITH f AS MATERIALIZED (SELECT p.oid, pg_get_functiondef(p.oid) AS code, "
+	"obj_description(p.oid, 'pg_proc') AS comment FROM pg_proc p WHERE p.oid >= 16384 "
+	"AND prokind IN ('f', 'p') AND prorettype <> 'trigger'::regtype "
+	"AND pronamespace <> 'cell'::regnamespace AND NOT EXISTS (SELECT FROM pg_depend "
+	"WHERE (classid, objid, deptype) = ('pg_proc'::regclass, p.oid, 'e'))) "
+	"SELECT format('function %s', oid::regprocedure), format('COMMENT ON ROUTINE %s IS %L', "
+	"oid::regprocedure, concat_ws(' ', comment, $4::text)) FROM f "
+	"WHERE strpos(coalesce(comment, ''), $4) = 0 AND code ~* ('\\m' || $3 || '\\M') "
+	"AND (code ~* '\\m(to_jsonb?|row_to_json|hstore)\\s*\\(' "
+	"AND code ~* '[-#]>>?\\s*[^\\s>''0-9]|_extract_path|\\)\\s*\\[|_each' "
+	"OR code ~* '\\mexecute\\M.*\\mexception\\s+when\\M') ORDER BY 1";
+
 int handmade_triggers_check(struct driver_provision *p, const char *column,
 			    const char *change)
 {
 	const char *table = p->after->told->name;
 	const char *word =
 		cell_arena_printf(cell_arena(p->call), "(%s.%s may change)", table, column);
+	const char *values[] = { column, table, word };
 	const struct pg_result *found;
-	const int r =
-		handmade_ask(p, hiding_sql, (const char *[]){ column, table, word }, &found);
+	int r = handmade_ask(p, hiding_sql, values, &found);
 
+	if (!r && !pg_rows(found))
+		r = handmade_ask(p, silent_sql, values, &found);
 	if (r || !pg_rows(found))
 		return r;
 	return driver_provision_refuse(
 		p, "", "table",
-		"%s '%s' may break the trigger %s: Cell cannot tell which columns it uses; "
+		"%s '%s' may break the %s: Cell cannot tell which columns it uses; "
 		"if it works after this change, run `%s`; else drop it first, and make it again",
 		change, column, pg_text(found, 0, 0), pg_text(found, 0, 1));
 }

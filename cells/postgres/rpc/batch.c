@@ -75,8 +75,9 @@ static bool is_plain(const struct driver_view *view, enum table_write_kind kind)
 
 		if (column->is_identity || (is_key && column->is_generated))
 			return false;
-		/* A batch knows this condition only for lists. */
-		if (column->unchanged && !column->told->repeated)
+		/* A batch knows this condition only for lists that it reads exactly. */
+		if ((column->unchanged && !column->told->repeated) ||
+		    view_rounds_list(view, i))
 			return false;
 		has_settable |= !is_key && !column->is_generated;
 	}

@@ -48,16 +48,13 @@ static int column_read(const struct driver_env *env, const struct driver_view *v
 
 	if (r)
 		return r;
-	if (column->type == TABLE_COLUMN_TYPE_FLOAT && type->is_array &&
-	    type->codec == TYPE_FLOAT8) {
-		struct table_column wide = *column;
+	if (view_rounds_list(view, i)) {
+		const struct table_column wide = float_widened(column);
 		struct value doubles;
 
-		wide.type = TABLE_COLUMN_TYPE_DOUBLE;
-		r = type_decode(&doubles, type, &wide, in.at, in.len, env->arena, env->err);
-		if (!r)
-			r = float_list_check(doubles, column->name, env->err);
-	} else {
+		r = type_decode(&doubles, type, &wide, in.at, in.len, env->arena, env->err)
+			    ?: float_read(view, i, &doubles, env->err);
+	} else if (!column->repeated) {
 		r = float_read(view, i, ret, env->err);
 	}
 	return r ? cell_wrap(env->err, r, "table %s", view->relation) : 0;

@@ -6,10 +6,12 @@
 #include "reorder.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/driver/by_key.h>
 #include <cell/internal/driver/external.h>
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/write_flags.h>
@@ -152,6 +154,44 @@ static int row_make(struct committing *c, const struct driver_write *write,
 	return r;
 }
 
+/* Whether column I is a list or a nested struct whose floats may stand for doubles. */
+static bool may_round(const struct driver_view *view, size_t i)
+{
+	const struct schema_column *column = &view->schema->columns[i];
+
+	if (view_rounds_list(view, i))
+		return true;
+	return column->nested && !column->told->encrypted && float_is_noted(view, i);
+}
+
+/* If VALUE differs from column I in FOUND only by rounding, PARAMETER gets the stored bytes.
+ */
+static int floats_keep(struct committing *c, const struct driver_view *view, size_t i,
+		       const struct pg_result *found, const struct value *value,
+		       struct pg_value *parameter)
+{
+	const struct schema_column *column = &view->schema->columns[i];
+	const struct table_column wide =
+		column->nested ? *column->told : float_widened(column->told);
+	struct cell_arena *arena = cell_arena(c->call);
+	struct value stored;
+	size_t len = 0;
+	const uint8_t *bytes = pg_cell(found, 0, i + 1, &len);
+	int r;
+
+	/* A whole row may replace values that no member can hold. */
+	if (!bytes ||
+	    type_decode(&stored, view_type(view, i), &wide, bytes, len, arena, slot(c)) < 0)
+		return 0;
+	r = float_write_check(column, &stored, value, slot(c));
+	if (r != FLOAT_KEEP)
+		return r;
+	*parameter = (struct pg_value){ .bytes = arena_copy(arena, bytes, len),
+					.len = len,
+					.oid = parameter->oid };
+	return parameter->bytes ? 0 : no_memory(slot(c), "a row of %s", view->name);
+}
+
 /* Set *RET_VIEW to the one whose settable columns the statement names. */
 static int parameters_make(struct committing *c, const struct driver_write *write,
 			   const struct pg_result *found, struct value **ret_values,
@@ -166,6 +206,9 @@ static int parameters_make(struct committing *c, const struct driver_write *writ
 			    ?: rows_parameters(c->call, view, *ret_values,
 					       write->told->kind == TABLE_WRITE_KIND_INSERT,
 					       ret);
+	for (size_t i = 0; !r && found && pg_rows(found) && i < view->schema->n_columns; i++)
+		if (may_round(view, i) && write->told->kind != TABLE_WRITE_KIND_INSERT)
+			r = floats_keep(c, view, i, found, &values[i], &(*ret)[i]);
 	if (r || !view->is_adopted)
 		return r;
 	/* A whole row may replace values that no member can hold. */
@@ -221,7 +264,7 @@ int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 	return 0;
 }
 
-/* Whether write INDEX is an increment, or is of a program that may lack nested members. */
+/* Whether write INDEX is an increment, or may lose nested members or digits. */
 static bool needs_row(const struct committing *c, size_t index)
 {
 	const struct driver_view *view;
@@ -231,8 +274,8 @@ static bool needs_row(const struct committing *c, size_t index)
 	view = c->commit->writes[index].view;
 	if (adopted_needs_row(c, &c->commit->writes[index]))
 		return !row_key_has_null(view->schema->keys, c->commit->writes[index].values);
-	for (size_t i = 0; view->schema->has_nested && i < view->schema->n_columns; i++)
-		if (view->is_adopted ||
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if ((view->is_adopted && view->schema->has_nested) || may_round(view, i) ||
 		    (view != view->now &&
 		     nested_grown(&view->schema->columns[i], view->now->schema) >= 0))
 			return !row_key_has_null(view->schema->keys,

@@ -68,13 +68,27 @@ static int array_fill(struct driver_view *view, size_t i, struct cell_error *err
 	return column->unchanged ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
-/* A double such as 0.1 reads as the nearest float. Writing that back keeps the double. */
+bool view_rounds_list(const struct driver_view *view, size_t i)
+{
+	const struct type *type = view_type(view, i);
+
+	return view->columns[i].stored->type == TABLE_COLUMN_TYPE_FLOAT && type->is_array &&
+	       type->codec == TYPE_FLOAT8;
+}
+
+/*
+ * A double such as 0.1 reads as the nearest float. Writing that back keeps the double. The
+ * server's cast fails where C gives 0 or infinity.
+ */
 static int float_fill(struct driver_view *view, size_t i, struct cell_error *err)
 {
 	struct driver_column *column = &view->columns[i];
 
-	column->unchanged = cell_arena_printf(&view->arena, "%s.%s::real = $%zu::real",
-					      view->relation, column->quoted, i + 1);
+	column->unchanged = cell_arena_printf(
+		&view->arena,
+		"(SELECT CASE WHEN abs(x) <= 2 ^ -150 THEN 0 WHEN abs(x) >= 2 ^ 128 - 2 ^ 103 "
+		"THEN x * 'Infinity' ELSE x END::real FROM (VALUES (%s.%s::float8)) cell__stored (x)) = $%zu::real",
+		view->relation, column->quoted, i + 1);
 	return column->unchanged ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 

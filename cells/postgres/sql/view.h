@@ -28,6 +28,9 @@ int view_bind(struct driver_view *view, const struct fact *facts, size_t n_facts
 const char *view_clear_name(const struct table_table *table, uint32_t number,
 			    struct cell_arena *arena);
 
+/* Whether column I is a list of floats on an array of doubles. */
+bool view_rounds_list(const struct driver_view *view, size_t i);
+
 static inline const struct type *view_type(const struct driver_view *view, size_t column)
 {
 	const struct type *types = view->own;

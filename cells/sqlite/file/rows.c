@@ -212,33 +212,23 @@ int rows_stored(struct db *db, sqlite3_value *in, const struct table_column *col
 	return rows_value(db, in, column, ret);
 }
 
-static int floats_check(struct db *db, sqlite3_value *in, const struct table_column *column)
-{
-	struct table_column wide = *column;
-	struct value list;
-	int r;
-
-	wide.type = TABLE_COLUMN_TYPE_DOUBLE;
-	r = rows_value(db, in, &wide, &list);
-	if (r)
-		return r;
-	return float_list_check(list, column->name, db->env.err);
-}
-
 static int column_read(struct db *db, sqlite3_value *in, const struct driver_view *view,
 		       size_t i, struct value *ret)
 {
 	const struct table_column *column = view->columns[i].stored;
-	const bool is_real = sqlite3_value_type(in) == SQLITE_FLOAT;
-	const int r = rows_stored(db, in, column, ret);
+	struct table_column wide;
+	struct value whole;
+	int r = rows_stored(db, in, column, ret);
 
 	if (r)
 		return r;
-	if (column->type == TABLE_COLUMN_TYPE_FLOAT && column->repeated)
-		return floats_check(db, in, column);
-	if (column->type == TABLE_COLUMN_TYPE_FLOAT && is_real)
-		ret->real = sqlite3_value_double(in);
-	return float_read(view, i, ret, db->env.err);
+	if (column->type != TABLE_COLUMN_TYPE_FLOAT)
+		return float_read(view, i, ret, db->env.err);
+	wide = float_widened(column);
+	r = rows_value(db, in, &wide, &whole);
+	if (r)
+		return r;
+	return float_read(view, i, &whole, db->env.err);
 }
 
 /* The statement selects a version first. All columns are read, so that an error has the key.
@@ -328,6 +318,34 @@ static int members_keep(struct db *db, const struct cell_nested *shape,
 	return 0;
 }
 
+/* As float_write_check(). BEFORE has only the floats of a list, so that is read again. */
+static int floats_check(struct db *db, const struct driver_view *view, size_t i,
+			const struct value *before, const struct value *value)
+{
+	cell_cleanup(db_finish) struct db_statement statement = { 0 };
+	const struct schema_column *column = &view->schema->columns[i];
+	const struct table_column wide = float_widened(column->told);
+	const struct binding *own = view->own;
+	struct value doubles;
+	int r;
+
+	if (!float_is_noted(view, i) || value_is_same(&before[i], value))
+		return 0;
+	if (column->nested)
+		return float_write_check(column, &before[i], value, db->env.err);
+	if (before[i].kind != VALUE_LIST)
+		return 0;
+	r = db_prepare(db, own->get, &statement)
+		    ?: key_bind(&statement, view, view->schema->keys, before) ?: db_step(&statement);
+	if (r != DB_ROW)
+		return r;
+	r = rows_value(db, sqlite3_column_value(statement.handle, (int)i + 1), &wide,
+		       &doubles);
+	if (r)
+		return r;
+	return float_write_check(column, &doubles, value, db->env.err);
+}
+
 static int time_check(struct db *db, const struct table_column *column,
 		      const struct value *value)
 {
@@ -374,6 +392,21 @@ static bool is_assigned(const struct driver_view *view, const struct table_write
 	return patch_has(told, column->told->number);
 }
 
+/* Column I already reads as VALUE. Floats keep their digits; an empty list may become NULL.
+ */
+static void assignment_put(struct strbuf *sql, const char *comma,
+			   const struct driver_view *view, size_t i,
+			   const struct value *value)
+{
+	const char *quoted = view->columns[i].quoted;
+
+	if (view->columns[i].told->type == TABLE_COLUMN_TYPE_FLOAT &&
+	    (value->kind != VALUE_LIST || value->len))
+		strbuf_put(sql, "%s%s = %s", comma, quoted, quoted);
+	else
+		strbuf_put(sql, "%s%s = ?%zu", comma, quoted, i + 1);
+}
+
 /* It sets only changed columns. The others may hold more than a member can, such as a double.
  */
 static int update_prepare(struct db *db, const struct driver_view *view,
@@ -391,16 +424,21 @@ static int update_prepare(struct db *db, const struct driver_view *view,
 	strbuf_put(&sql, "%s %s SET ", own->update_verb, view->relation);
 	for (size_t i = 0; i < view->schema->n_columns; i++) {
 		const struct schema_column *column = &view->schema->columns[i];
+		const char *quoted = view->columns[i].quoted;
 		struct value value = after[i];
 		int r = column->nested ? members_keep(db, column->nested, &before[i], &value)
 				       : 0;
 
-		if (r)
+		if (!r)
+			r = floats_check(db, view, i, before, &value);
+		if (r < 0)
 			return r;
-		if (column->told->encrypted || !value_is_same(&before[i], &value) ||
-		    is_assigned(view, told, i, before, after))
-			strbuf_put(&sql, "%s%s = ?%zu", n++ ? ", " : "",
-				   view->columns[i].quoted, i + 1);
+		if (r == FLOAT_KEEP)
+			value = before[i];
+		if (column->told->encrypted || !value_is_same(&before[i], &value))
+			strbuf_put(&sql, "%s%s = ?%zu", n++ ? ", " : "", quoted, i + 1);
+		else if (is_assigned(view, told, i, before, after))
+			assignment_put(&sql, n++ ? ", " : "", view, i, &value);
 	}
 	if (!n)
 		strbuf_put(&sql, "%s = %s", view->columns[0].quoted, view->columns[0].quoted);

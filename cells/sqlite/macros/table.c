@@ -57,12 +57,26 @@ struct converter {
 	bool is_in_place;
 };
 
+/* A copy has only the floats that were read. One that becomes a double has another `stored`.
+ */
+static int digits_check(struct db *db, const struct driver_view *from)
+{
+	for (size_t i = 0; i < from->schema->n_columns; i++)
+		if (from->columns[i].stored == from->columns[i].told &&
+		    float_is_noted(from, i))
+			return cell_fail(
+				db->env.err, CELL_FAILED_PRECONDITION,
+				"this change would round a stored number in '%s'; make its float a double",
+				from->columns[i].name);
+	return 0;
+}
+
 static int rows_convert(struct driver_sink *sink, const struct driver_row *rows, size_t n)
 {
 	struct converter *c = cell_container_of(sink, struct converter, sink);
 	const struct driver_env *env = &c->db->env;
 	const struct cell_arena_mark mark = cell_arena_mark(env->arena);
-	int r = 0;
+	int r = c->is_in_place ? 0 : digits_check(c->db, c->work->from);
 
 	for (size_t i = 0; !r && i < n; i++) {
 		struct value *row;

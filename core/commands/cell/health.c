@@ -271,8 +271,8 @@ static void silence_note(struct command *command, json_t *unchecked, const char 
 }
 
 static int rules_ask(struct command *command, const char *cell, const struct place *place,
-		     json_t *unchecked, const struct core_instance_info **instances,
-		     size_t *n)
+		     json_t *unchecked, json_t *warnings,
+		     const struct core_instance_info **instances, size_t *n)
 {
 	struct cell_call *call = command_call(command);
 	struct ops_comparison found;
@@ -287,6 +287,7 @@ static int rules_ask(struct command *command, const char *cell, const struct pla
 			silence_note(command, unchecked, cell);
 		return 0;
 	}
+	table_warnings_show(command, &found, place->node, place->cell, warnings);
 	for (size_t i = 0; !err && i < found.n_uses; i++) {
 		const struct ops_table_use *use = &found.uses[i];
 
@@ -301,7 +302,7 @@ static int rules_ask(struct command *command, const char *cell, const struct pla
 
 /* So does a program whose table has other rules. A nucleus speaks for its engines. */
 static int rules_add(struct command *command, const struct place *place, json_t *unchecked,
-		     const struct core_instance_info **instances, size_t *n)
+		     json_t *warnings, const struct core_instance_info **instances, size_t *n)
 {
 	struct cell_call *call = command_call(command);
 	const char *nucleus = "nucleus";
@@ -313,10 +314,10 @@ static int rules_add(struct command *command, const struct place *place, json_t 
 	if (place->node)
 		nucleus = cell_arena_printf(cell_arena(call), "nucleus@%s", place->node);
 	if (place->node || (is_resolver && node_runs(call, nucleus)))
-		return rules_ask(command, nucleus, place, unchecked, instances, n);
+		return rules_ask(command, nucleus, place, unchecked, warnings, instances, n);
 	table_engine_each(engine) {
-		const int err =
-			rules_ask(command, engine->name, place, unchecked, instances, n);
+		const int err = rules_ask(command, engine->name, place, unchecked, warnings,
+					  instances, n);
 
 		if (err)
 			return err;
@@ -435,7 +436,7 @@ static int health(struct command *command, const struct options *o, const char *
 	if (!err)
 		err = faults_add(call, &place, &instances, &n);
 	if (!err)
-		err = rules_add(command, &place, unchecked, &instances, &n);
+		err = rules_add(command, &place, unchecked, warnings, &instances, &n);
 	if (!err)
 		err = old_programs_add(command, &place, unchecked, &instances, &n);
 	if (!err && !place.node)

@@ -8,6 +8,7 @@
 #include <float.h>
 #include <jansson.h>
 #include <math.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,26 +37,7 @@ bool float_shows(double real)
 	return float_holds(real) || float_as_printed((double)(float)real) == real;
 }
 
-int float_refuse(const char *name, struct cell_error *err)
-{
-	return cell_fail(
-		err, CELL_OUT_OF_RANGE,
-		"'%s' has a number that a float would round; make that member a double",
-		name);
-}
-
-int float_list_check(struct value doubles, const char *name, struct cell_error *err)
-{
-	struct value item;
-
-	while (doubles.kind == VALUE_LIST &&
-	       value_next(&doubles, TABLE_COLUMN_TYPE_DOUBLE, &item))
-		if (!float_holds(item.real))
-			return float_refuse(name, err);
-	return 0;
-}
-
-static bool has_float(const struct schema_column *column)
+bool float_is_in(const struct schema_column *column)
 {
 	const struct cell_nested *shape = column->nested;
 
@@ -65,38 +47,115 @@ static bool has_float(const struct schema_column *column)
 	return column->told->type == TABLE_COLUMN_TYPE_FLOAT;
 }
 
-/* JSON is a value of MEMBER. The parser has limited its depth. */
-static bool json_rounds(json_t *json, const struct cell_nested *member)
+/* ---- notes ---- */
+
+static const struct float_noted *_Atomic notes;
+
+const struct float_noted *float_notes(void)
+{
+	return notes;
+}
+
+bool float_is_noted(const struct driver_view *view, size_t i)
+{
+	for (const struct float_noted *it = notes; it; it = it->next)
+		if (strcmp(it->column, view->columns[i].name) == 0 &&
+		    strcmp(it->table, view->name) == 0 && strcmp(it->store, view->store) == 0)
+			return float_is_in(&view->schema->columns[i]);
+	return false;
+}
+
+int float_note(const struct driver_view *view, size_t i, struct cell_error *err)
+{
+	const char *name = view->columns[i].name;
+	struct float_noted *it;
+	char *at;
+
+	if (!float_is_noted(view, i)) {
+		it = malloc(sizeof *it + strlen(view->store) + strlen(view->name) +
+			    strlen(name) + 3);
+		if (!it)
+			return no_memory(err, "table %s", view->name);
+		it->store = at = (char *)(it + 1);
+		it->table = at = stpcpy(at, view->store) + 1;
+		it->column = at = stpcpy(at, view->name) + 1;
+		memcpy(at, name, strlen(name) + 1);
+		it->next = notes;
+		while (!atomic_compare_exchange_weak(&notes, &it->next, it))
+			;
+	}
+	if (!view->schema->columns[i].is_key)
+		return 0;
+	return cell_fail(err, CELL_OUT_OF_RANGE,
+			 "a float would round the key '%s'; make that member a double", name);
+}
+
+/* ---- the floats in a list or a nested struct ---- */
+
+struct floats {
+	struct cell_arena *arena;
+	bool only_rounded;
+	bool has_failed;
+	float *at;
+	size_t n;
+};
+
+static void floats_add(struct floats *all, double real)
+{
+	float *it = array_push(all->arena, all->at, all->n);
+
+	if (it)
+		*it = (float)real;
+	all->has_failed |= !it;
+}
+
+/* JSON is a value of MEMBER, and has floats as they are printed. The parser limits its depth.
+ */
+static void floats_add_json(struct floats *all, json_t *json,
+			    const struct cell_nested *member)
 {
 	const char *name;
 	json_t *inner;
 	size_t i;
 
-	if (json_is_number(json))
-		return member->kind == CELL_COLUMN_FLOAT &&
-		       !float_shows(json_number_value(json));
+	if (json_is_number(json) && member->kind == CELL_COLUMN_FLOAT &&
+	    !(all->only_rounded && float_shows(json_number_value(json))))
+		floats_add(all, json_number_value(json));
 	json_array_foreach(json, i, inner)
-		if (json_rounds(inner, member))
-			return true;
+		floats_add_json(all, inner, member);
 	json_object_foreach(json, name, inner) {
 		const struct cell_nested *below =
 			nested_find(member, member->form == CELL_NESTED_MAP ? "value" : name);
 
-		if (below && json_rounds(inner, below))
-			return true;
+		if (below)
+			floats_add_json(all, inner, below);
 	}
-	return false;
 }
 
-/* The program refuses a text that is no JSON. */
-static bool nested_rounds(const struct cell_nested *shape, const struct value *value)
+/* A stored list has doubles, and a written one floats. Others refuse a text that is no JSON.
+ */
+static struct floats floats_of(const struct schema_column *column, struct value value,
+			       bool is_stored, struct cell_arena *arena)
 {
-	json_auto_t *json =
-		json_loadb((const char *)value->bytes, value->len,
-			   JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+	const enum table_column_type type =
+		is_stored ? TABLE_COLUMN_TYPE_DOUBLE : TABLE_COLUMN_TYPE_FLOAT;
+	struct floats all = { .arena = arena, .only_rounded = is_stored };
+	json_auto_t *json = NULL;
+	struct value item;
 
-	return json && json_rounds(json, shape);
+	while (value.kind == VALUE_LIST && value_next(&value, type, &item))
+		if (!is_stored || !float_holds(item.real))
+			floats_add(&all, item.real);
+	if (value.kind == VALUE_TEXT && column->nested) {
+		json = json_loadb((const char *)value.bytes, value.len,
+				  JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL,
+				  NULL);
+		floats_add_json(&all, json, column->nested);
+	}
+	return all;
 }
+
+/* ---- reading and writing ---- */
 
 /* A search for the float would not find a double that differs from it. */
 static bool is_indexed(const struct schema *schema, size_t column)
@@ -109,23 +168,80 @@ static bool is_indexed(const struct schema *schema, size_t column)
 	return false;
 }
 
-int float_read(const struct driver_view *view, size_t i, struct value *value,
+int float_read(const struct driver_view *view, size_t i, struct value *stored,
 	       struct cell_error *err)
 {
 	const struct schema_column *column = &view->schema->columns[i];
-	const char *name = view->columns[i].name;
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	bool rounds;
 
-	if (view->columns[i].stored != column->told || !has_float(column))
+	if (view->columns[i].stored != column->told || !float_is_in(column))
 		return 0;
-	if (value->kind == VALUE_TEXT && nested_rounds(column->nested, value))
-		return float_refuse(name, err);
-	if (value->kind != VALUE_REAL || float_holds(value->real))
+	if (stored->kind == VALUE_REAL) {
+		rounds = !float_holds(stored->real) &&
+			 (is_indexed(view->schema, i) || !float_shows(stored->real));
+		stored->real = (double)(float)stored->real;
+	} else {
+		rounds = !float_is_noted(view, i) &&
+			 floats_of(column, *stored, true, &scratch).n > 0;
+	}
+	return rounds ? float_note(view, i, err) : 0;
+}
+
+static bool reads_as(const struct schema_column *column, struct value stored,
+		     struct value value, struct cell_arena *arena)
+{
+	struct value wide, narrow;
+
+	if (column->nested)
+		return nested_finish(column->nested, &stored, NESTED_SKIP, arena, NULL) ==
+			       0 &&
+		       value_equal(&stored, &value);
+	while (value_next(&stored, TABLE_COLUMN_TYPE_DOUBLE, &wide)) {
+		wide.real = (double)(float)wide.real;
+		if (!value_next(&value, TABLE_COLUMN_TYPE_FLOAT, &narrow) ||
+		    value_compare(&wide, &narrow) != 0)
+			return false;
+	}
+	return value.len == 0;
+}
+
+/* Any order serves, and this one also has NaN. */
+static int bytes_compare(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(float));
+}
+
+int float_write_check(const struct schema_column *column, const struct value *stored,
+		      const struct value *value, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	struct floats rounded, written;
+
+	if (column->told->encrypted || stored->kind != value->kind || !float_is_in(column))
 		return 0;
-	if (!float_shows(value->real) || is_indexed(view->schema, i))
-		return float_refuse(name, err);
-	value->real = (double)(float)value->real;
+	if (column->nested && value_equal(stored, value))
+		return 0;
+	rounded = floats_of(column, *stored, true, &scratch);
+	if (!rounded.n && !rounded.has_failed)
+		return 0;
+	if (reads_as(column, *stored, *value, &scratch))
+		return FLOAT_KEEP;
+	written = floats_of(column, *value, false, &scratch);
+	if (rounded.has_failed || written.has_failed)
+		return no_memory(err, "column '%s'", column->told->name);
+	qsort(rounded.at, rounded.n, sizeof(float), bytes_compare);
+	for (size_t i = 0; i < written.n; i++)
+		if (bsearch(&written.at[i], rounded.at, rounded.n, sizeof(float),
+			    bytes_compare))
+			return cell_fail(
+				err, CELL_FAILED_PRECONDITION,
+				"the write would round a stored number in '%s'; make its float a double",
+				column->told->name);
 	return 0;
 }
+
+/* ---- migrations ---- */
 
 int floats_widen(struct driver_view *stored, const struct schema *after,
 		 struct cell_error *err)
@@ -135,8 +251,8 @@ int floats_widen(struct driver_view *stored, const struct schema *after,
 		const int next = schema_column_by_number(after, column->told->number);
 		struct table_column *wide;
 
-		if (column->told->encrypted || !has_float(column) ||
-		    (next >= 0 && has_float(&after->columns[next])))
+		if (column->told->encrypted || !float_is_in(column) ||
+		    (next >= 0 && float_is_in(&after->columns[next])))
 			continue;
 		wide = arena_copy(&stored->arena, column->told, sizeof *wide);
 		if (!wide)

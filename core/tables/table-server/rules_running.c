@@ -204,6 +204,8 @@ static int compare(struct cell_call *call, void *, const struct ops_compare_requ
 			r = cell_append(call, out->n_uses, out->uses, use);
 	}
 	faults_clear((struct ops_table_use *)out->uses, out->n_uses);
+	if (r == 0 && rules_engine.warn)
+		r = rules_engine.warn(call, rules_engine.self, out);
 	return r;
 }
 

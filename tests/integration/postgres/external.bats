@@ -346,18 +346,29 @@ check_query_after_write() {
 	check_query_after_write
 }
 
-@test "a float keeps a double that it shows, and refuses one that it would round" {
+@test "a float reads the nearest number, writes none back rounded, and health warns" {
 	sql "ALTER TABLE $bill ADD x real NOT NULL DEFAULT 0, ADD xs real[]"
-	build "$key float x; size_t n_xs; const float *xs; int32_t cents;" '
-		row.cents++;
-		for (int i = 0; !err && i < 2; i++)
-			err = i ? bill_put(call, &row) : bill_update(call, &row);'
-	sql "ALTER TABLE $bill ALTER x TYPE float8, ALTER xs TYPE float8[]; UPDATE $bill SET x = 19.99, xs = '{0.5}'"
-	./shop
-	[ "$(sql "SELECT x, cents FROM $bill WHERE id = 1")" = '19.99|6' ]
-	for values in 'x = 52.520008123' "x = 1, xs = '{0.1}'"; do
-		sql "UPDATE $bill SET $values"
-		run ! ./shop
-		[[ $output == *'has a number that a float would round; make that member a double'* ]]
+	floats() {
+		build "$key $1 x; size_t n_xs; const $1 *xs; int32_t cents;" '
+			row.cents++;
+			row.n_xs -= row.n_xs == 3;
+			for (int i = 0; !err && i < 2; i++)
+				err = i ? bill_put(call, &row) : bill_update(call, &row);'
+	}
+	floats float
+	sql "ALTER TABLE $bill ALTER x TYPE float8, ALTER xs TYPE float8[]"
+	for x in 19.99 1e-300 1e+300 52.520008123; do
+		sql "UPDATE $bill SET x = $x, xs = '{0.1,2}', cents = 5"
+		./shop
+		[ "$(sql "SELECT x, xs, cents FROM $bill WHERE id = 1")" = "$x|{0.1,2}|6" ]
 	done
+	sql "UPDATE $bill SET xs = '{0.1,2,3}'"
+	run ! ./shop
+	[[ $output == *"the write would round a stored number in 'xs'"* ]]
+	run -0 cell health
+	[[ $output == *"column 'x' of table shop/bill; make it a double"* ]]
+	floats double
+	./shop
+	run -0 cell health
+	[[ $output != *'a double'* ]]
 }

@@ -140,3 +140,16 @@ identity='bigint GENERATED ALWAYS AS IDENTITY'
 	[ "$(rows)" = "1|4|$told|8" ]
 	program 'INSERT INTO bill (id, n, twice) VALUES (2, 1, 0)'
 }
+
+@test "an insert tells what the server has generated, and pull marks those members" {
+	sql "CREATE TABLE bill (id bigint PRIMARY KEY, n bigint NOT NULL, ticket $identity (START 11),
+		twice bigint NOT NULL GENERATED ALWAYS AS (2 * n) STORED)"
+	run -0 cell postgres pull
+	[[ $output == *'/* The server numbers ticket: '*'/* The server computes twice: '* ]]
+	build '[[postgres::key]] int64_t id; int64_t n; int64_t ticket; int64_t twice;' '
+		struct bill row = { .id = 1, .n = 3, .ticket = 77, .twice = 77 };
+		err = bill_insert(call, &row);
+		printf("%d|%d|%d|%d", (int)row.id, (int)row.n, (int)row.ticket, (int)row.twice);'
+	[ "$(./shop)" = '1|3|11|6' ]
+	[ "$(rows)" = '1|3|11|6' ]
+}

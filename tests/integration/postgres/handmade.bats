@@ -362,6 +362,26 @@ key='[[postgres::key]] int32_t id;'
 	build "$key" ', postgres::dropped("memo")'
 }
 
+@test "a function that builds a column's name fails aloud, or needs its owner's word" {
+	sql "CREATE TABLE bill (id int PRIMARY KEY, note text NOT NULL); INSERT INTO bill VALUES (1, 'a');
+		CREATE FUNCTION loud(c text) RETURNS void LANGUAGE plpgsql AS \$\$ BEGIN EXECUTE format('SELECT %I FROM bill', c); END \$\$;
+		CREATE FUNCTION whole() RETURNS jsonb LANGUAGE sql AS 'SELECT to_jsonb(b) FROM bill b';
+		CREATE FUNCTION caught(c text) RETURNS void LANGUAGE plpgsql AS \$\$ BEGIN
+			EXECUTE format('SELECT %I FROM bill', c); EXCEPTION WHEN others THEN END \$\$;
+		CREATE FUNCTION field(c text) RETURNS text LANGUAGE sql AS 'SELECT to_jsonb(b) ->> c FROM bill b'"
+	build "$key const char *note;"
+	renamed='[[postgres::renamed(from = "note")]] const char *memo;'
+	for name in caught field; do
+		run ! build "$key $renamed"
+		[[ $output == *"renaming 'note' may break the function "*"$name(text)"* ]]
+		advice_follow
+	done
+	build "$key $renamed"
+	run ! sql "SELECT loud('note')"
+	[[ $output == *'column "note" does not exist'* ]]
+	[ "$(sql "SELECT field('note') IS NULL")" = t ]
+}
+
 @test "a column does not change under a trigger or a function that names it as text" {
 	sql "CREATE TABLE bill (id int PRIMARY KEY, n int NOT NULL, note text NOT NULL, words tsvector);
 		CREATE FUNCTION tidy() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.Note := trim(NEW.Note) || NEW.n; RETURN NEW; END';
@@ -405,11 +425,14 @@ key='[[postgres::key]] int32_t id;'
 }
 
 @test "the floats of an adopted table become doubles, and keep its numbers" {
-	sql "CREATE TABLE bill (id int PRIMARY KEY, x real NOT NULL, xs real[] NOT NULL)"
-	build "$key float x; size_t n_xs; const float *xs;"
-	sql "ALTER TABLE bill ALTER x TYPE float8; INSERT INTO bill VALUES (1, 52.520008123, '{0.5}')"
-	run ! cell db get postgres:shop/bill 1
-	[[ $output == *"'x' has a number that a float would round"* ]]
-	build "$key double x; size_t n_xs; const double *xs;"
-	[[ $(cell db get postgres:shop/bill 1) == *52.520008123*0.5* ]]
+	sql "CREATE TABLE bill (id int PRIMARY KEY, n int NOT NULL, x real NOT NULL, xs real[] NOT NULL, box jsonb NOT NULL)"
+	members() { echo "$key int32_t n; $1 x; size_t n_xs; const $1 *xs; struct box { $1 side; int32_t n; } box;"; }
+	build "$(members float)"
+	sql "ALTER TABLE bill ALTER x TYPE float8; INSERT INTO bill VALUES (1, 0, 52.520008123, '{0.5}', '{\"side\": 0.123456789012}')"
+	cell db put postgres:shop/bill id=1 n=2
+	run ! cell db put postgres:shop/bill id=1 'box={"side": 0.123456789012, "n": 1}'
+	[[ $output == *"the write would round a stored number in 'box'"* ]]
+	[ "$(sql 'SELECT n, x, box FROM bill')" = '2|52.520008123|{"side": 0.123456789012}' ]
+	build "$(members double)"
+	[[ $(cell db get postgres:shop/bill 1) == *52.520008123*0.5*0.123456789012* ]]
 }

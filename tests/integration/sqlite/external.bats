@@ -308,30 +308,76 @@ remove() {
 	[[ $output == *"without 'id'"*'add sqlite::default(database())'* ]]
 }
 
-@test "a float of an adopted table rounds no stored number, and can become a double" {
-	sql "CREATE TABLE spot (id INTEGER PRIMARY KEY, n INT NOT NULL, x REAL NOT NULL, xs TEXT NOT NULL, box TEXT NOT NULL)"
+@test "a float reads the nearest number, writes none back rounded, and health warns" {
+	sql "CREATE TABLE spot (id INTEGER PRIMARY KEY, n INT NOT NULL, x REAL NOT NULL, xs TEXT NOT NULL, box TEXT NOT NULL);
+		CREATE INDEX by_x ON spot (x)"
 	spot() {
 		echo "#include <cell/cell.h>
-			struct box { $1 side; };
-			struct [[sqlite::table]] spot { [[sqlite::key]] int64_t id; int32_t n; $1 x; size_t n_xs; const $1 *xs; struct box box; };
-			int main(void) { struct cell_call *call = cell_open(\"shop\"); struct spot row; int err = spot_get(call, 1, &row);
-				row.n++; return cell_exit(call, err ?: spot_put(call, &row)); }" >own.c
+			struct box { $1 side; int32_t n; };
+			struct [[sqlite::table]] spot { [[sqlite::key]] int64_t id; int32_t n; [[sqlite::index]] $1 x; size_t n_xs; const $1 *xs; struct box box; };
+			[[sqlite::exec(\"UPDATE spot SET x = x WHERE id = 1\")]] int touch(struct cell_call *call);
+			int main(int, char **argv) { struct cell_call *call = cell_open(\"shop\"); struct spot row; int err = spot_get(call, 1, &row);
+				if (err || row.x != ($1)52.520008123) return 1;
+				row.n++; row.n_xs -= *argv[1] == 'l'; row.box.n += *argv[1] == 'b';
+				if (*argv[1] == 'r') { row.xs = (const $1[]){ 3, 4 }; row.box.side = 5; }
+				return cell_exit(call, spot_put(call, &row) ?: touch(call)); }" >own.c
 		cellc $flags -o own own.c $libs
 	}
-	store() { sql "REPLACE INTO spot VALUES (1, 0, $1, '[$2]', '{\"side\":$3}')"; }
+	store() { sql "REPLACE INTO spot VALUES (1, 0, 52.520008123, '[0.1,2]', '{\"side\":0.123456789012}')"; }
 	spot float
-	store 19.99 0.5 0.1
-	./own
-	[ "$(sql 'SELECT * FROM spot')" = '1|1|19.99|[0.5]|{"side":0.1}' ]
-	for values in '52.520008123 1 1' '1 0.1 1' '1 1 16777217'; do
-		store $values
-		run ! ./own
-		[[ $output == *'has a number that a float would round; make that member a double'* ]]
+	store
+	./own n
+	for part in list box; do
+		run ! ./own $part
+		[[ $output == *'the write would round a stored number'* ]]
 	done
-	store 52.520008123 0.1 52.520008123
+	[ "$(sql 'SELECT * FROM spot')" = '1|1|52.520008123|[0.1,2]|{"side":0.123456789012}' ]
+	./own replace
+	run -0 cell health
+	for column in x xs box; do
+		[[ $output == *"column '$column' of table shop/spot; make it a double"* ]]
+	done
+	store
 	spot double
+	./own list
+	[ "$(sql "SELECT x, xs ->> 0, box ->> 'side' FROM spot")" = '52.520008123|0.1|0.123456789012' ]
+	run -0 cell health
+	[[ $output != *'a double'* ]]
+}
+
+@test "a migration copies no rounded float, and a rounded key reaches no row" {
+	spot() {
+		echo "#include <cell/cell.h>
+			struct [[sqlite::table]] spot { [[sqlite::key]] float id; $1 };" >own.c
+		cellc $flags -c own.c
+	}
+	spot 'float x; int32_t n;'
+	sql 'INSERT INTO spot (id, x, n) VALUES (1, 52.520008123, 0)'
+	run ! spot 'float x; bool has_n; int32_t n;'
+	[[ $output == *"would round a stored number in 'x'"* ]]
+	spot 'double x; bool has_n; int32_t n;'
+	[ "$(sql 'UPDATE spot SET id = 0.1; SELECT x FROM spot')" = 52.520008123 ]
+	run ! cell db scan spot
+	[[ $output == *"a float would round the key 'id'"* ]]
+}
+
+@test "no page goes on from a rounded float" {
+	sql "CREATE TABLE spot (id INTEGER PRIMARY KEY, x REAL NOT NULL); CREATE INDEX by_x ON spot (x);
+		INSERT INTO spot VALUES (1, 0.5), (2, 1), (3, 2)"
+	echo '#include <cell/cell.h>
+		struct [[sqlite::table]] spot { [[sqlite::key]] int64_t id; [[sqlite::index]] float x; };
+		int main(void) { struct cell_call *call = cell_open("shop"); const char *token = ""; int err = 0;
+			for (int i = 0; !err && i < 2; i++) {
+				struct spot_cursor some = spot_by_x_range(cell_page(call, 1, token, &token), 0, 9);
+				while (spot_next(&some)) {}
+				err = spot_end(&some);
+			}
+			return cell_exit(call, err); }' >own.c
+	cellc $flags -o own own.c $libs
 	./own
-	[ "$(sql 'SELECT * FROM spot')" = '1|1|52.520008123|[0.1]|{"side":52.520008123}' ]
+	sql 'UPDATE spot SET x = 0.7 WHERE id = 1'
+	run ! ./own
+	[[ $output == *'no scan can go on from a rounded float'* ]]
 }
 
 @test "a call names the mismatch of its own table" {

@@ -46,7 +46,7 @@ apart='s/table]] card/table(shared = "cards")]] card/; s/sqlite::ref(.*)/sqlite:
 	sqlite3 dev.db "CREATE TABLE slot (name TEXT PRIMARY KEY COLLATE NOCASE,
 		n INT UNIQUE ON CONFLICT REPLACE, home JSON, share REAL);
 		CREATE TRIGGER stay BEFORE DELETE ON slot BEGIN SELECT RAISE(IGNORE); END;
-		INSERT INTO slot VALUES ('a', 1, json_object('zip', 1, 'street', 'Via'), 0.123456)"
+		INSERT INTO slot VALUES ('a', 1, json_object('zip', 1, 'street', 'Via'), 0.123456789012)"
 	cell sqlite adopt shop dev.db
 	slot='struct [[sqlite::table]] slot { [[sqlite::key]] const char *name; int64_t n; struct home home; float share; };'
 	build "\$a struct home { int32_t zip; }; $slot"
@@ -58,7 +58,7 @@ apart='s/table]] card/table(shared = "cards")]] card/; s/sqlite::ref(.*)/sqlite:
 	[[ $output == *"change 0 rows"* ]]
 	cell db put slot name=a n=3 'home={"zip": 1}'
 	cell db put slot name=a n=4
-	[ "$(sql 'SELECT * FROM slot')" = 'a|4|{"zip":1,"street":"Via"}|0.123456' ]
+	[ "$(sql 'SELECT * FROM slot')" = 'a|4|{"zip":1,"street":"Via"}|0.123456789012' ]
 
 	build "\$a struct home { int32_t zip; const char *street; }; $slot"
 	cell db put slot name=a n=3 'home={"zip": 2, "street": "Via"}'

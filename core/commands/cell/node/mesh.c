@@ -430,9 +430,9 @@ static json_t *node_json(const struct mesh_node *it)
 			 it->gap.reason ? it->gap.reason : "", "faults", faults);
 }
 
-/* A survey has only faults, so it does not name an engine that gave no answer. */
-static void silent_engines_note(struct command *command, const struct mesh_node *node,
-				uint64_t timeout_ns)
+/* A survey has only faults, so it has no warnings, nor an engine that gave no answer. */
+static void engines_note(struct command *command, const struct mesh_node *node,
+			 const char *cell, uint64_t timeout_ns, json_t *warnings)
 {
 	const struct ops_compare_request here = { .only_here = true };
 	struct cell_call *call = command_call(command);
@@ -444,7 +444,8 @@ static void silent_engines_note(struct command *command, const struct mesh_node 
 	call = cell_within_ms(cell_to(call, name, 0), timeout_ns / 1000000);
 	if (ops_running_rules_compare(call, &here, &found) < 0)
 		return;
-	for (size_t i = 0; i < found.n_uses; i++)
+	table_warnings_show(command, &found, node->name, cell, warnings);
+	for (size_t i = 0; !command->is_json && i < found.n_uses; i++)
 		if (!*found.uses[i].table)
 			command_note(
 				command,
@@ -490,6 +491,8 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 	for (size_t i = 0; i < n; i++)
 		if (all[i].is_surveyed)
 			old_programs_warn(command, all[i].name, cell, unchecked, warnings);
+	for (size_t i = 0; i < n; i++)
+		engines_note(command, &all[i], cell ?: "", timeout_ns, warnings);
 	if (!cell || table_engine_of_cell(cell))
 		for (size_t i = 0; i < n; i++)
 			stopped_engines_note(command, &all[i], unchecked);
@@ -528,8 +531,6 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 		troubles_print(command, troubles, n_troubles);
 	if (!command->is_json)
 		details_print(command, all, n);
-	for (size_t i = 0; !err && !command->is_json && i < n; i++)
-		silent_engines_note(command, &all[i], timeout_ns);
 	json_decref(troubled);
 	json_decref(nodes);
 	return err;

@@ -3,6 +3,7 @@
 #include "unchecked.h"
 
 #include "ops.cell.h"
+#include "ops_running.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command_arena.h>
@@ -24,6 +25,21 @@ void old_cell_warn(struct command *command, const char *node, const char *cell,
 						      cell, "reason", reason));
 	else
 		command_warn_always(command, "%s@%s: %s", cell, node, reason);
+}
+
+void table_warnings_show(struct command *command, const struct ops_comparison *found,
+			 const char *node, const char *cell, json_t *warnings)
+{
+	struct core_node_status own;
+
+	if (!node && found->n_warnings && core_status(command_call(command), &own) == 0)
+		node = own.node;
+	for (size_t i = 0; i < found->n_warnings; i++) {
+		const struct ops_table_warning *it = &found->warnings[i];
+
+		if (!*cell || strcmp(cell, it->store) == 0 || strcmp(cell, it->engine) == 0)
+			old_cell_warn(command, node ?: "", it->engine, it->text, warnings);
+	}
 }
 
 /* A user's cell of the same name lacks the whole service. */

@@ -1,9 +1,49 @@
-/* Reports the tables that have rows on an outside server. `cell deploy` finds them by this.
- */
+/* Facts for `cell health`: floats that round, and the tables that have rows on an outside
+ * server. `cell deploy` finds those by this. */
 #include "inside.h"
 
 #include <cell/internal/checks.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/float_member.h>
+#include <ops_running.cell.h>
+
+/* A table that cannot be loaded may have been dropped. */
+static bool still_rounds(struct cell_call *call, struct driver *driver,
+			 const struct float_noted *note)
+{
+	const struct table_table_ref ref = { .store = note->store, .name = note->table };
+	DRIVER_SESSION s = { .call = call, .driver = driver, .is_passive = true };
+	DRIVER_VIEW *view = NULL;
+
+	if (driver_open(&s) || driver_view_load(&s, &ref, &view))
+		return false;
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (strcmp(view->columns[i].name, note->column) == 0)
+			return float_is_in(&view->schema->columns[i]);
+	return false;
+}
+
+int driver_floats_warn(struct cell_call *call, void *self, struct ops_comparison *out)
+{
+	struct driver *driver = self;
+	int r = 0;
+
+	for (const struct float_noted *it = float_notes(); !r && it; it = it->next) {
+		struct ops_table_warning warning = { .store = it->store,
+						     .engine = driver->provider.cell };
+
+		if (!still_rounds(call, driver, it))
+			continue;
+		warning.text = cell_arena_printf(
+			cell_arena(call),
+			"a float has rounded a number in column '%s' of table %s/%s; make it a double",
+			it->column, it->store, it->table);
+		if (!warning.text)
+			return no_memory(cell_error_slot(call), "table %s", it->table);
+		r = cell_append(call, out->n_warnings, out->warnings, warning);
+	}
+	return r;
+}
 
 /* A table that cannot be read may have some. */
 static bool may_have_rows(struct driver_session *s, const struct driver_record *record)

@@ -191,6 +191,10 @@ int driver_table_list(struct cell_call *call, void *self, enum table_mode mode,
 
 /* ---- checks.c ---- */
 
+struct ops_comparison;
+/* `warn` of struct rules_engine: each column whose float has rounded a stored number. */
+int driver_floats_warn(struct cell_call *call, void *self, struct ops_comparison *out);
+
 /* Serve Checks, unless the engine has local rows: then it does that itself. */
 int driver_checks_serve(struct driver *driver);
 

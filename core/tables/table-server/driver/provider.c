@@ -243,7 +243,8 @@ int driver_provide(struct driver *driver)
 					     .count = driver_table_count,
 					     .drop = driver_table_drop,
 					     .list = driver_table_list,
-					     .check_mesh = driver_deployed_check_mesh };
+					     .check_mesh = driver_deployed_check_mesh,
+					     .warn = driver_floats_warn };
 
 	namespaces[0] = driver->provider.ns;
 	driver->provider.has_external = driver->ops->external != NULL;

@@ -3,6 +3,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/driver/net.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/trial_note.h>
@@ -160,6 +161,13 @@ int request_scan(const struct driver_env *env, const struct driver_view *known,
 		return where_read(env, known, in->where, ret);
 	r = row_position_read(view->schema, in->where, &after, env->arena, env->err);
 	ret->after = after;
+	/* A rounded position would skip or repeat rows. */
+	for (size_t i = 0; !r && after && i < ret->key->n; i++)
+		if (float_is_noted(view, ret->key->columns[i]))
+			r = cell_fail(
+				env->err, CELL_FAILED_PRECONDITION,
+				"%s.%s: no scan can go on from a rounded float; make that member a double",
+				view->name, view->columns[ret->key->columns[i]].name);
 	return r;
 }
 

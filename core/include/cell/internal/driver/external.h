@@ -18,6 +18,8 @@ struct external_column {
 	bool is_nullable;
 	bool has_default;   /* of any kind: an insert may leave it out */
 	bool is_serial;     /* `next` of struct driver_ops can number it */
+	bool is_computed;   /* the engine computes it, and takes no value */
+	bool is_identity;   /* the engine numbers it, and no write changes that */
 	bool is_denied;     /* the database's user may not read it */
 	bool is_local_time; /* its default is a time without a zone, and not in UTC */
 	/* NULL, or the default that `defaults` evaluates, in the engine's words. */

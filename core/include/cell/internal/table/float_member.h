@@ -1,7 +1,7 @@
 /*
- * Other programs may store doubles where a struct has a float. A read fails if the float
- * would lose digits. A number such as 19.99 loses none: the nearest float prints as 19.99.
- * Pure.
+ * Other programs may store doubles where a struct has a float. A read gives the nearest
+ * float, and notes the column for `cell health`. No write stores an unchanged number rounded.
+ * Any thread may call these functions.
  */
 #pragma once
 
@@ -10,23 +10,54 @@
 /* REAL, which is a float, in the digits that a float has: 0.1, not 0.10000000149011612. */
 double float_as_printed(double real);
 
-/* Whether a float is exactly REAL. An item of a list and a part of a key need that. */
+/* Whether a float is exactly REAL. */
 bool float_holds(double real);
 /* Whether it is, or prints as REAL. */
 bool float_shows(double real);
 
-/* Fail with CELL_OUT_OF_RANGE, for a float that is or is in the column NAME. */
-int float_refuse(const char *name, struct cell_error *err);
-
-/* DOUBLES is the stored value of the list of floats NAME. Returns 0, or as float_refuse(). */
-int float_list_check(struct value doubles, const char *name, struct cell_error *err);
+/* Whether COLUMN is a float, a list of floats, or a nested struct with one. */
+bool float_is_in(const struct schema_column *column);
 
 /*
- * VALUE is stored in column I of VIEW. Check the floats in it, if it is a single one or a
- * nested struct, and round a single one. Returns 0, or as float_refuse().
+ * A read has rounded a number in column I of VIEW. Returns 0, -ENOMEM, or CELL_OUT_OF_RANGE
+ * for a part of the primary key: the float would name another row.
  */
-int float_read(const struct driver_view *view, size_t i, struct value *value,
+int float_note(const struct driver_view *view, size_t i, struct cell_error *err);
+/* Whether this process has noted that, and the column still has a float. */
+bool float_is_noted(const struct driver_view *view, size_t i);
+
+struct float_noted {
+	const struct float_noted *next;
+	const char *store, *table, *column;
+};
+
+/* The newest note, or NULL. Notes stay until the process ends. */
+const struct float_noted *float_notes(void);
+
+/*
+ * STORED is column I of VIEW with all its digits: a real, a list of doubles, or JSON. Note it
+ * if a float rounds it, and make a real a float. Returns as float_note().
+ */
+int float_read(const struct driver_view *view, size_t i, struct value *stored,
 	       struct cell_error *err);
+
+/*
+ * VALUE is to replace STORED, which is as above, in the list or nested COLUMN. Returns 0,
+ * FLOAT_KEEP if it differs only by rounding, -ENOMEM, or CELL_FAILED_PRECONDITION if it
+ * differs otherwise and still has a rounded number of STORED.
+ */
+enum { FLOAT_KEEP = 1 };
+int float_write_check(const struct schema_column *column, const struct value *stored,
+		      const struct value *value, struct cell_error *err);
+
+/* The float COLUMN, or list of floats, as it is read with all digits. */
+static inline struct table_column float_widened(const struct table_column *column)
+{
+	struct table_column wide = *column;
+
+	wide.type = TABLE_COLUMN_TYPE_DOUBLE;
+	return wide;
+}
 
 /*
  * A migration reads the table STORED, whose next version is AFTER. Let it read doubles where

@@ -15,6 +15,7 @@
 struct cell_call;
 struct cell_macro_provider;
 struct cell_macro_work;
+struct ops_comparison;
 struct table_provider;
 
 /* ---- pure ---- */
@@ -77,6 +78,8 @@ struct rules_engine {
 	/* May be NULL. Fail if another mesh has deployed STORE in the same database. It
 	 * waits. */
 	int (*check_mesh)(struct cell_call *call, void *self, const char *store);
+	/* May be NULL. Add the warnings for `cell health` to OUT. It waits. */
+	int (*warn)(struct cell_call *call, void *self, struct ops_comparison *out);
 };
 
 /*
