@@ -313,17 +313,28 @@ struct change {
 	enum outbox_state state;
 	bool retries;
 	uint64_t limit, n;
+	/* The keys where this transaction begins, and the next one. */
+	struct outbox_row from, next;
 };
 
 static int change_some(struct cell_call *call, void *userdata)
 {
 	struct change *change = userdata;
-	struct cell_cursor cursor =
-		entries_scan(call, change->outbox, change->state, change->limit);
+	const struct cell_scan scan = { .from = &change->from,
+					.n_from = change->from.has_at ? 4 : 1,
+					.to = &change->from,
+					.n_to = 1,
+					.limit = change->limit };
+	struct cell_cursor cursor = cell_table_scan(call, change->outbox, &scan);
 	struct outbox_row *row;
 	int r = 0, ended;
 
 	for (change->n = 0; r == 0 && (row = cell_cursor_next(&cursor)); change->n++) {
+		change->next = (struct outbox_row){ .state = change->state,
+						    .has_at = true,
+						    .at = row->at,
+						    .origin = row->origin,
+						    .number = row->number + 1 };
 		r = cell_table_delete(call, change->outbox, row);
 		row->state = OUTBOX_WAITING;
 		row->error = "";
@@ -334,7 +345,7 @@ static int change_some(struct cell_call *call, void *userdata)
 	return r ?: ended;
 }
 
-/* It stops at the number that there was at first: a retried entry may fail again at once. */
+/* It passes each entry once: a retried one may fail again at once, and keeps its place. */
 static int change_all(struct cell_call *call, struct change *change, uint64_t most,
 		      uint64_t *n)
 {
@@ -343,12 +354,14 @@ static int change_all(struct cell_call *call, struct change *change, uint64_t mo
 	uint64_t left = 0;
 	int r = cell_cursor_count(&cursor, &left);
 
+	change->from.state = change->state;
 	for (left = left < most ? left : most; r == 0 && left; left -= change->n) {
 		change->limit = left < CHANGES_MAX ? left : CHANGES_MAX;
 		r = cell_atomically(call, change_some, change);
 		if (r < 0 || change->n == 0)
 			break;
 		*n += change->n;
+		change->from = change->next;
 		cell_rewind(call, mark);
 	}
 	return r;
@@ -361,10 +374,13 @@ static int change(struct command *command, const struct cell_table *outbox, bool
 	struct change failed = { outbox, OUTBOX_FAILED, .retries = retries };
 	struct change waiting = { outbox, .state = OUTBOX_WAITING };
 	uint64_t n = 0;
-	int r = options->is_first ? 0 : change_all(call, &failed, UINT64_MAX, &n);
+	int r = 0;
 
-	if (r == 0 && (options->is_first || options->is_all))
+	/* The waiting ones come first, since one of them may fail meanwhile. */
+	if (options->is_first || options->is_all)
 		r = change_all(call, &waiting, options->is_first ? 1 : UINT64_MAX, &n);
+	if (r == 0 && !options->is_first)
+		r = change_all(call, &failed, UINT64_MAX, &n);
 	if (r < 0)
 		return r;
 	if (command->is_json)

@@ -190,3 +190,15 @@ rename_story() {
 	[ "$(post c 13 | jq -r .cents)" = 23 ]
 	[ "$(post a 6 -o /dev/null -w '%{http_code}')" = 400 ]
 }
+
+failed_with() { cell outbox list bank --json --limit 600 | jq --arg it "$1" '[.entries[] | select(.state == "failed" and (.error | startswith($it)))] | length'; }
+
+@test "a retry reaches each failed entry, over several transactions" {
+	bank_start local
+	cell call ledger SetMood '{"status": 9}'
+	CENTS=13 teller transfers many 600
+	until_so 120 prints 600 failed_with FAILED_PRECONDITION
+	cell call ledger SetMood '{"status": 3}'
+	cell outbox retry bank
+	until_so 60 prints 600 failed_with INVALID_ARGUMENT
+}

@@ -25,7 +25,8 @@ static void transfers_task(struct cell_call *call, void *)
 	const struct cell_arena_mark mark = cell_mark(call);
 
 	for (long i; (i = next++) < atol(args[3]); cell_rewind(call, mark)) {
-		struct bank_order order = { .account = (uint64_t)i % 50, .cents = 1,
+		struct bank_order order = { .account = (uint64_t)i % 50,
+					    .cents = atol(getenv("CENTS") ?: "1"),
 					    .joins = args[4] != NULL };
 		const char *key = cell_arena_printf(cell_arena(call), "%s-%ld", args[2], i);
 
