@@ -13,6 +13,7 @@
 #include <cell/json.h>
 
 #define ALL_TIMEOUT_MS 600000 /* for --all */
+#define LIST_MAX       10000
 #define STATES         "waiting|running|paused|done|failed|cancelled"
 
 struct options {
@@ -40,7 +41,7 @@ static const struct opts_command list_table = {
 	.summary = "show all jobs, or the runs of one",
 	.options = (const struct opts_option[]){ { STATE },
 						 { 'n', "limit", OPTS_NUMBER, AT(limit),
-						   .value = "N", .min = 1, .max = 10000,
+						   .value = "N", .min = 1, .max = LIST_MAX,
 						   .help = "at most so many runs (100)" },
 						 { 0 } },
 	.arguments =
@@ -147,6 +148,7 @@ static const struct opts_command table = {
 
 /* ---- showing ---- */
 
+#define REPEATS         "repeats finished steps that were not undone, under a new jobs_key(): %s"
 #define DAY(key, title) { key, title, SHOW_DAY, .none = "-" }
 
 static const struct show job_rows = {
@@ -172,7 +174,7 @@ static const struct show run_rows = {
 		     { .key = "attempts" },
 		     { "waits_for", "WAITS", .leaves = 1 },
 		     { "error", .may_shrink = true } },
-	.none = "there is no such run",
+	.none = "no runs",
 };
 static const struct show_column step_columns[] = {
 	{ .key = "kind" },
@@ -299,6 +301,7 @@ static void run_print(const struct command *command, const json_t *run)
 					    "ended_us", "attempts", "waits_for",  "node",
 					    "status",   "error",    "owes",       "input",
 					    "output" };
+	const char *repeats = json_string_value(json_object_get(run, "repeats"));
 
 	for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
 		member_print(command, keys[i], json_object_get(run, keys[i]));
@@ -306,6 +309,8 @@ static void run_print(const struct command *command, const json_t *run)
 		out_print(&command->out, OUT_PLAIN, "%-10s%s\n", "cancel", "came too late");
 	if (json_is_true(json_object_get(run, "is_cancel_pending")))
 		out_print(&command->out, OUT_PLAIN, "%-10s%s\n", "cancel", "pending");
+	if (repeats && *repeats)
+		out_print(&command->out, OUT_PLAIN, "%-10s" REPEATS "\n", "retry", repeats);
 	if (!json_array_size(json_object_get(run, "steps")))
 		return;
 	out_print(&command->out, OUT_PLAIN, "\n");
@@ -465,6 +470,9 @@ static int cancel_check(struct command *command, const struct jobs_query *query,
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "the run is done: its last step had begun");
 	}
+	/* It has failed since the command began. */
+	if (*details.run->owes && !was_paused && !query->force)
+		command_warn_always(command, "%s", details.run->owes);
 	if (details.run->state == JOBS_STATE_RUNNING && !was_paused)
 		command_note(
 			command,
@@ -499,7 +507,9 @@ static int late_cancel_dismiss(struct command *command, const struct jobs_query 
 /* A cancel of all runs leaves those paused that cannot finish their step. */
 static void stuck_warn(struct command *command, const struct jobs_query *query)
 {
-	const struct jobs_query paused = { .job = query->job, .state = JOBS_STATE_PAUSED };
+	const struct jobs_query paused = { .job = query->job,
+					   .state = JOBS_STATE_PAUSED,
+					   .limit = LIST_MAX };
 	struct jobs_run_list list;
 
 	if ((query->state && query->state != JOBS_STATE_PAUSED) ||
@@ -565,6 +575,8 @@ static int cancel_explain(struct command *command, const struct jobs_query *quer
 				    before->owes);
 		return 0;
 	}
+	if (before && before->state == JOBS_STATE_CANCELLED && *before->owes)
+		command_warn_always(command, "%s", before->owes);
 	if (was_paused && *before->owes)
 		command_warn_always(command, "%s; it gets no undo, so undo it by hand",
 				    before->owes);
@@ -607,6 +619,8 @@ static int change(struct command *command, const struct options *options,
 		stuck_warn(command, query);
 	if (!err && is_retry && options->all)
 		debts_warn(command, query);
+	if (!err && *changed.repeats)
+		command_warn_always(command, "the retry " REPEATS, changed.repeats);
 	if (!err && !is_retry && query->force && changed.runs)
 		command_warn_always(
 			command,
@@ -649,7 +663,7 @@ static int act(struct command *command, const struct options *options)
 		.job = command_arg(command, 0),
 		.id = command_arg(command, 1),
 		.state = state_of(options->state),
-		.limit = (uint32_t)options->limit,
+		.limit = options->all ? LIST_MAX : (uint32_t)options->limit,
 		.force = options->force,
 	};
 	const struct jobs_sending sending = {

@@ -439,10 +439,10 @@ static int tally_add(struct cell_call *call, struct tally *tally, const char *it
 	return cell_append(call, tally->n, tally->members, added);
 }
 
-static int state_count(struct cell_call *call, const struct mismatch *it, uint32_t state,
-		       struct tally *tally)
+static int states_count(struct cell_call *call, const struct mismatch *it, uint32_t first,
+			uint32_t last, struct tally *tally)
 {
-	struct cell_cursor cursor = runs_scan(call, it->job, state, 0, READ_BODIES);
+	struct cell_cursor cursor = runs_scan_states(call, it->job, first, last);
 	char member[MEMBER_NAME_SIZE], item[sizeof "member " + JOB_NAME_SIZE + sizeof member];
 	int err = 0, end;
 
@@ -462,13 +462,11 @@ static int dropped_count(struct cell_call *call, const struct mismatch *it)
 	struct ops_amounts *out = it->dropped;
 	struct tally tally = { 0 };
 	bool is_shared = false;
-	int err = 0;
+	int err = states_count(call, it, JOBS_STATE_WAITING, JOBS_STATE_PAUSED, &tally);
 
-	for (uint32_t state = JOBS_STATE_WAITING; !err && state <= JOBS_STATE_PAUSED; state++)
-		err = state_count(call, it, state, &tally);
 	/* A failed task waits for a person, who may retry it. */
 	if (!err && it->is->policy.kind == KIND_TASK)
-		err = state_count(call, it, JOBS_STATE_FAILED, &tally);
+		err = states_count(call, it, JOBS_STATE_FAILED, JOBS_STATE_FAILED, &tally);
 	if (!err && tally.n && *queue->program)
 		err = tables_are_shared(call, queue->database, queue->tables.runs->store,
 					&is_shared);

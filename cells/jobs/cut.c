@@ -2,6 +2,9 @@
  * A debt has "cut JOB" as its `run`, which no program loads. Its `name` is the run's key, and
  * its `text` the run's id. It stays until it is paid or dismissed. The time of a run that has
  * ended with one only follows from it: that keeps the run from expiring, and tells the nodes.
+ *
+ * The cancel of a failed run moves its debts among the run's own steps. There they only stop
+ * a retry, and they expire with the run.
  */
 #include "cut.h"
 
@@ -90,9 +93,9 @@ static int ledger_read(struct cell_call *call, const struct job *job, const stru
 	return err;
 }
 
-/* Store that the attempt TOKEN of RUN was cut. */
+/* Store that the attempt TOKEN of RUN was cut, or that it is abandoned and MAY_ANSWER. */
 static int debt_add(struct cell_call *call, const struct job *job, const struct run *run,
-		    const struct ledger *ledger, uint64_t token)
+		    const struct ledger *ledger, uint64_t token, bool may_answer)
 {
 	struct debts debts;
 	struct step debt;
@@ -109,6 +112,7 @@ static int debt_add(struct cell_call *call, const struct job *job, const struct 
 	debt.count = 1;
 	debt.text = run->id;
 	debt.at = ledger->now;
+	debt.has_undo = may_answer && debt_has_name(&debt);
 	for (size_t i = 0; i < debts.n; i++) {
 		if (debt_equals(&debts.items[i], &debt))
 			return 0;
@@ -166,7 +170,7 @@ static bool has_last_cut(const struct run *run, const struct ledger *ledger,
 	return false;
 }
 
-/* An older cell does not store whether an attempt was cut or has failed, so both count. */
+/* An attempt that an older cell has ended counts as cut, unless its run shows otherwise. */
 static int adopt(struct cell_call *call, void *userdata)
 {
 	const struct target *target = userdata;
@@ -179,7 +183,7 @@ static int adopt(struct cell_call *call, void *userdata)
 
 	if (err == CELL_NOT_FOUND)
 		return 0;
-	if (err || !debt_is_unchecked(&run))
+	if (err || !debt_is_unchecked(&run) || debt_is_ruled_out(&run, cut_version(job)))
 		return err;
 	err = debts_read(call, job, run.key, &debts) ?: ledger_read(call, job, &run, &ledger);
 	if (err || has_last_cut(&run, &ledger, debts))
@@ -187,7 +191,7 @@ static int adopt(struct cell_call *call, void *userdata)
 	/* A claim that has reached no program may have replaced the cut attempt's token. */
 	begun = cell_jobs_history_unfinished(&ledger.history);
 	if (begun && begun->input_hash != run.token)
-		err = debt_add(call, job, &run, &ledger, begun->input_hash);
+		err = debt_add(call, job, &run, &ledger, begun->input_hash, false);
 	if (err)
 		return err;
 	/*
@@ -197,15 +201,14 @@ static int adopt(struct cell_call *call, void *userdata)
 	if (!begun && ledger_has_open_wait(&ledger) &&
 	    !cell_jobs_is_transient(cell_status_from_wire(run.status)))
 		return 0;
-	return debt_add(call, job, &run, &ledger, run.token);
+	return debt_add(call, job, &run, &ledger, run.token, false);
 }
 
-/* The row of a begun step stops a retry. An older program has none, so a debt does that. */
+/* Nobody knows whether a running step will finish, so the run owes it for now. */
 static int abandon(struct cell_call *call, void *userdata)
 {
 	const struct target *target = userdata;
 	struct ledger ledger;
-	struct step debt;
 	struct run run;
 	int err = job_run_get(call, target->job, target->id, &run);
 
@@ -214,9 +217,9 @@ static int abandon(struct cell_call *call, void *userdata)
 	if (run.state != JOBS_STATE_RUNNING)
 		return adopt(call, userdata);
 	err = ledger_read(call, target->job, &run, &ledger);
-	if (err || !debt_make(&ledger, run.token, &debt) || debt_has_name(&debt))
+	if (err)
 		return err;
-	return debt_add(call, target->job, &run, &ledger, run.token);
+	return debt_add(call, target->job, &run, &ledger, run.token, true);
 }
 
 int cut_abandon(struct cell_call *call, const struct job *job, const char *id)
@@ -246,15 +249,18 @@ int cuts_adopt(struct cell_call *call, struct job *job, const struct run *runs, 
 	return err;
 }
 
-static int state_adopt(struct cell_call *call, struct job *job, uint32_t state)
+static int job_adopt(struct cell_call *call, struct job *job)
 {
-	struct cell_cursor cursor = runs_scan(call, job, state, 0, READ_HEADS);
+	struct cell_cursor cursor =
+		runs_scan_states(call, job, JOBS_STATE_WAITING, JOBS_STATE_PAUSED);
 	struct runs runs = { 0 };
 	const struct run *run;
 	int err = 0;
 
 	while (!err && (run = cell_cursor_next(&cursor))) {
-		struct run head = { .state = state, .token = run->token, .waits_for = "" };
+		struct run head = { .state = run->state,
+				    .token = run->token,
+				    .waits_for = "" };
 
 		if (!debt_is_unchecked(run))
 			continue;
@@ -279,27 +285,44 @@ int cuts_adopt_all(struct cell_call *call, struct jobs *all, const char *program
 			if (!queue->is_open || job->policy.kind != KIND_WORKFLOW ||
 			    strcmp(job->program, program) != 0)
 				continue;
-			err = queue_tables(queue, call)
-				      ?: state_adopt(call, job, JOBS_STATE_WAITING)
-				      ?: state_adopt(call, job, JOBS_STATE_PAUSED);
+			err = queue_tables(queue, call) ?: job_adopt(call, job);
 			if (err && err != CELL_NOT_FOUND)
 				return err;
 		}
 	return 0;
 }
 
+/* The attempt of RUN has answered after a forced cancel, so its step was not cut. */
+static int abandoned_settle(struct cell_call *call, const struct job *job, struct run *run)
+{
+	const struct tables *tables = &job->queue->tables;
+	struct debts debts;
+	int err = debts_read(call, job, run->key, &debts);
+
+	for (size_t i = 0; !err && i < debts.n; i++)
+		if (debts.items[i].has_undo)
+			err = cell_table_delete(call, tables->steps, &debts.items[i]);
+	if (err || debts.n != 1 || !debts.items->has_undo || !run_has_dropped_step(run))
+		return err;
+	run->due = run_ended_at(run);
+	return cell_table_put(call, tables->runs, run);
+}
+
 int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
 	       const struct outcome *outcome)
 {
+	const bool lacks_answer =
+		outcome->has_crashed || outcome->is_lost || outcome->was_interrupted;
 	const bool was_cut =
-		run->state == JOBS_STATE_RUNNING && outcome->was_sent &&
-		(outcome->has_crashed || outcome->is_lost || outcome->was_interrupted);
+		run->state == JOBS_STATE_RUNNING && outcome->was_sent && lacks_answer;
 	struct ledger ledger;
 	struct debts debts;
-	int err;
+	int err = 0;
 
-	if (outcome->is_first && !was_cut)
-		return 0;
+	if (run->state == JOBS_STATE_CANCELLED && !lacks_answer)
+		err = abandoned_settle(call, job, run);
+	if (err || (outcome->is_first && !was_cut))
+		return err;
 	err = debts_read(call, job, run->key, &debts) ?: debts_resolve(call, job, run, debts);
 	if (err || !was_cut)
 		return err;
@@ -307,7 +330,7 @@ int cut_settle(struct cell_call *call, const struct job *job, struct run *run,
 	if (err)
 		return err;
 	ledger.version = debt_token_version(run->token);
-	return debt_add(call, job, run, &ledger, run->token);
+	return debt_add(call, job, run, &ledger, run->token, false);
 }
 
 bool cut_mark_settled(const struct job *job, struct run *run)
@@ -344,18 +367,17 @@ static const char *fate_of(const struct run *run, const struct ledger *ledger,
 	return run_has_ended(run) ? "got no undo" : "did not finish";
 }
 
-int cut_describe(struct cell_call *call, const struct job *job, const struct run *run,
-		 const char **ret_text)
+static int debts_describe(struct cell_call *call, const struct job *job,
+			  const struct run *run, struct debts debts, const char **ret_text)
 {
 	struct cell_arena *arena = cell_arena(call);
 	const char *steps = "";
 	struct ledger ledger;
-	struct debts debts;
-	int err = debts_read(call, job, run->key, &debts);
+	int err;
 
 	*ret_text = "";
-	if (err || !debts.n)
-		return err;
+	if (!debts.n)
+		return 0;
 	err = ledger_read(call, job, run, &ledger);
 	if (err)
 		return err;
@@ -374,6 +396,30 @@ int cut_describe(struct cell_call *call, const struct job *job, const struct run
 		return no_memory(cell_error_slot(call), "a text");
 	*ret_text = steps;
 	return 0;
+}
+
+/* Read the debts of RUN that have left health. */
+static int kept_debts_read(struct cell_call *call, const struct job *job,
+			   const struct run *run, struct debts *ret_debts)
+{
+	const struct step bound = { .run = run->key, .kind = STEP_CUT };
+
+	*ret_debts = (struct debts){ .owner = run->key };
+	if (!*job->queue->program)
+		return 0;
+	return cell_jobs_steps_find(call, &job->queue->tables, &bound, 2, &ret_debts->items,
+				    &ret_debts->n);
+}
+
+int cut_describe(struct cell_call *call, const struct job *job, const struct run *run,
+		 const char **ret_text)
+{
+	struct debts debts;
+	int err = debts_read(call, job, run->key, &debts);
+
+	if (!err && !debts.n && run_has_ended(run))
+		err = kept_debts_read(call, job, run, &debts);
+	return err ?: debts_describe(call, job, run, debts, ret_text);
 }
 
 static int debts_delete(struct cell_call *call, const struct job *job, const char *key)
@@ -404,7 +450,10 @@ static int review(struct cell_call *call, void *userdata)
 	if (!target->is_over)
 		return 0;
 	err = debts_read(call, job, run->key, &debts) ?: debts_resolve(call, job, run, debts);
-	return err ?: cut_describe(call, job, run, &target->text);
+	if (err)
+		return err;
+	return debts_read(call, job, run->key, &debts)
+		       ?: debts_describe(call, job, run, debts, &target->text);
 }
 
 int cuts_review(struct cell_call *call, struct job *job)
@@ -450,16 +499,46 @@ int cut_forgive(struct cell_call *call, const struct job *job, struct run *run)
 	return debts_delete(call, job, run->key);
 }
 
+static int debts_keep(struct cell_call *call, const struct job *job, const struct run *run)
+{
+	struct debts debts;
+	int err = debts_read(call, job, run->key, &debts);
+
+	for (size_t i = 0; !err && i < debts.n; i++) {
+		debts.items[i].run = run->key;
+		err = cell_table_put(call, job->queue->tables.steps, &debts.items[i]);
+	}
+	return err;
+}
+
+static int kept_debts_delete(struct cell_call *call, const struct job *job,
+			     const struct run *run)
+{
+	struct debts debts;
+	int err = kept_debts_read(call, job, run, &debts);
+
+	for (size_t i = 0; !err && i < debts.n; i++)
+		err = cell_table_delete(call, job->queue->tables.steps, &debts.items[i]);
+	return err;
+}
+
 static int dismiss(struct cell_call *call, void *userdata)
 {
 	struct target *target = userdata;
 	const struct job *job = target->job;
 	const struct tables tables = job_tables(job);
 	struct run *run = &target->run;
-	const int err = cell_jobs_run_get(call, &tables, job->stored, target->id, run);
+	int err = cell_jobs_run_get(call, &tables, job->stored, target->id, run);
 
 	target->is_over = false;
+	if (!err && run->state == JOBS_STATE_CANCELLED)
+		err = kept_debts_delete(call, job, run);
 	if (err || !run_has_ended(run) || run->due < RUN_LATE_CANCEL_US)
+		return err;
+	/* The person may only want to cancel, and know nothing of the debts. */
+	if (run->state == JOBS_STATE_FAILED)
+		err = debts_keep(call, job, run);
+	if (err)
 		return err;
 	/* The caller goes on to cancel a failed run, and to dismiss a late cancel. */
 	target->is_over = run->state != JOBS_STATE_FAILED && !run_is_cancel_late(run);

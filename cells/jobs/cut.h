@@ -54,7 +54,8 @@ int cut_forgive(struct cell_call *call, const struct job *job, struct run *run);
 enum { CUT_DISMISSED = 1 };
 
 /*
- * A person cancels the run ID by name. If health names it for a debt, that ends.
+ * A person cancels the run ID by name. If health names it for a debt, that ends. A run that
+ * was not cancelled before still owes the step, so its retry needs force.
  * CUT_DISMISSED: nothing is left to cancel.
  */
 int cut_dismiss(struct cell_call *call, const struct job *job, const char *id);

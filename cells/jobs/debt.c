@@ -1,5 +1,7 @@
 #include "debt.h"
 
+#include <cell/internal/text.h>
+
 static bool is_passed(const struct step *step)
 {
 	return step->kind <= STEP_AWAIT;
@@ -60,6 +62,24 @@ bool debt_make(const struct ledger *ledger, uint64_t token, struct step *ret_deb
 				   .until = begun->until,
 				   .input_hash = begun_input_hash(begun) };
 	return cell_jobs_history_unfinished(history);
+}
+
+/*
+ * An early 0.1.0 stores the same status for a crash and for a returned error. Only the texts
+ * differ, and those of a release do not change any more.
+ */
+bool debt_is_ruled_out(const struct run *run, uint64_t version)
+{
+	/* A note shows a cut, and a drain leaves no status. */
+	if (run->n_output || !run->status)
+		return false;
+	if (starts_with(run->error, "step '"))
+		return true;
+	/* A cell that puts the version into its tokens stores debts. Another may end its
+	 * attempt. */
+	return debt_token_version(run->token) == version && version &&
+	       strcmp(run->error, DEBT_LOST_HERE) != 0 &&
+	       strcmp(run->error, DEBT_LOST_ELSEWHERE) != 0;
 }
 
 bool debt_equals(const struct step *a, const struct step *b)

@@ -11,6 +11,9 @@
  * `until` is the number of steps and waits that the run had passed, `output` is the name of
  * the last one, and `input_hash` is the program's version. Nothing shows that such a
  * step has run again, unless the run is done.
+ *
+ * `has_undo` marks the debt of an attempt that was running at a forced cancel. The attempt's
+ * answer takes that debt back.
  */
 static inline bool debt_has_name(const struct step *debt)
 {
@@ -66,6 +69,16 @@ static inline bool debt_is_unchecked(const struct run *run)
 	return run->token && !*run->waits_for &&
 	       !debt_token_has(run->token, DEBT_TAG_SETTLED);
 }
+
+/*
+ * Whether RUN shows that an older cell has stored any cut of its last attempt, or that there
+ * was none. VERSION is that of struct ledger.
+ */
+bool debt_is_ruled_out(const struct run *run, uint64_t version);
+
+/* Each release stores these as the error of an attempt whose caller is gone. */
+#define DEBT_LOST_HERE      "the cell jobs has lost the attempt"
+#define DEBT_LOST_ELSEWHERE "its node has stopped"
 
 /* The attempt TOKEN was cut. False if it was in no step. The caller fills the row's key. */
 bool debt_make(const struct ledger *ledger, uint64_t token, struct step *ret_debt);

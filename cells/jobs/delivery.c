@@ -328,6 +328,7 @@ static int input_send(struct cell_call *task, struct delivery *delivery, const c
 	delivery->is_calling = true;
 	answer_wait(task, call, delivery, &future);
 	delivery->is_calling = false;
+	outcome->is_lost = delivery->is_dropped && !cell_future_is_ready(&future);
 	was_lost = cell_future_was_lost(&future);
 	outcome->was_interrupted = cell_future_was_cut(&future);
 	outcome->code = cell_future_take(&future, &reply, &outcome->was_sent);

@@ -3,6 +3,7 @@
  * outside a transaction fails if the row has changed since this call read it. That, and the
  * unique slots, keep two nodes from starting one run.
  */
+#include "debt.h"
 #include "jobs.h"
 #include "notes.h"
 #include "replayed.h"
@@ -22,15 +23,13 @@ static int orphans_settle(struct cell_call *call, struct job *job, struct runs r
 	for (size_t i = 0; i < running.n; i++) {
 		const struct run *run = &running.items[i];
 		const bool is_ours = strcmp(run->node, job->queue->all->node) == 0;
-		const struct outcome lost = {
-			.was_sent = true,
-			.is_lost = true,
-			.due = now,
-			.was_interrupted = policy_is_excused(run),
-			.code = CELL_UNAVAILABLE,
-			.text = is_ours ? "the cell jobs has lost the attempt"
-					: "its node has stopped"
-		};
+		const struct outcome lost = { .was_sent = true,
+					      .is_lost = true,
+					      .due = now,
+					      .was_interrupted = policy_is_excused(run),
+					      .code = CELL_UNAVAILABLE,
+					      .text = is_ours ? DEBT_LOST_HERE
+							      : DEBT_LOST_ELSEWHERE };
 		const enum due_step step =
 			is_ours ? DUE_CLAIM : policy_lease_step(run, due_clock_now());
 		int err;

@@ -60,9 +60,9 @@ struct job {
 	const char *stored; /* in its rows: that, or only its end in a program's queue */
 	char program[CELL_NAME_SIZE]; /* that gets its runs */
 	char method[METHOD_NAME_MAX + 1];
-	uint64_t method_hash; /* of the last method that it had; 0 = none yet */
-	bool is_renamed;      /* so an instance of another version may lack its method */
-	bool is_partial;      /* as in struct declared_job */
+	uint64_t method_hash;    /* of the last method that it had; 0 = none yet */
+	bool is_renamed;         /* so an instance of another version may lack its method */
+	bool is_partial;         /* as in struct declared_job */
 	bool has_older_instance; /* one has refused a token with DEBT_TAG_NAMED */
 	struct job_policy policy;
 
@@ -141,7 +141,7 @@ struct program {
 	char name[CELL_NAME_SIZE];
 	char placed[CELL_NAME_SIZE]; /* by Jobs.Place, for the next Register */
 	bool placed_names_steps;
-	struct cell_arena arena;     /* of the next two */
+	struct cell_arena arena; /* of the next two */
 	struct jobs_stored stored;
 	struct declared declared;  /* of both its versions */
 	struct cell_error trouble; /* its file is damaged */
@@ -326,6 +326,10 @@ bool run_copy(struct cell_arena *arena, const struct run *from, struct run *to);
 /* At most LIMIT of them in STATE, or all with 0, by their due time. */
 struct cell_cursor runs_scan(struct cell_call *call, const struct job *job, uint32_t state,
 			     uint64_t limit, enum reading how);
+/* All in the states from FIRST to LAST, at one moment. A scan of each would miss a run that
+ * moves. */
+struct cell_cursor runs_scan_states(struct cell_call *call, const struct job *job,
+				    uint32_t first, uint32_t last);
 /* Copy the runs of CURSOR to CALL, and end it. */
 int runs_collect(struct cell_call *call, struct cell_cursor cursor, enum reading how,
 		 struct runs *ret_runs);
@@ -351,8 +355,18 @@ int ending_complete(struct cell_call *call, const struct job *job, struct run *r
 /* The newest run that is done in spite of a cancel, or "". */
 int runs_find_late_cancel(struct cell_call *call, const struct job *job,
 			  char ret_id[static RUN_ID_MAX + 1]);
+
+/* Such as "'a', 'b'". A list that is too long ends with "...". */
+struct step_names {
+	char text[4 * RUN_NAME_MAX];
+};
+
+/* Add to NAMES the finished steps that a retry of RUN would run again. */
+int run_find_repeats(struct cell_call *call, const struct job *job, const struct run *run,
+		     struct step_names *names);
 /* CELL_FAILED_PRECONDITION if the run has ended and owes a step, unless IS_FORCED. */
-int runs_retry(struct cell_call *call, struct job *job, const char *id, bool is_forced);
+int runs_retry(struct cell_call *call, struct job *job, const char *id, bool is_forced,
+	       struct step_names *repeats);
 /* Pause all that wait, with the error WHY. Unless KIND is a workflow, they fail instead. */
 int runs_pause(struct cell_call *call, struct job *job, enum kind kind,
 	       const struct cell_error *why);

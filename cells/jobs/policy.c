@@ -333,6 +333,7 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 		   const struct outcome *outcome, int64_t now)
 {
 	const struct due_rules rules = policy_rules(policy);
+	const bool has_new_cancel = run->is_cancelled && run_has_note(run, RUN_NOTE_IN_STEP);
 	uint64_t pause_us;
 
 	if (policy->kind == KIND_WORKFLOW)
@@ -370,6 +371,9 @@ void policy_settle(const struct job_policy *policy, struct run *run,
 		run->attempts = 1;
 	run->n_steps = outcome->n_steps;
 	pause_us = backoff_jitter((uint64_t)due_pause_us(&rules, run->attempts), run->token);
+	/* The cancel has only waited for the step's answer. A failed undo has its pause. */
+	if (has_new_cancel && !run->n_output)
+		pause_us = 0;
 	if (!due_gives_up(&rules, run->attempts, outcome->is_permanent))
 		run_move(run, JOBS_STATE_WAITING, now + (int64_t)pause_us);
 	else if (policy->kind == KIND_WORKFLOW) /* only it can undo its steps */

@@ -31,8 +31,7 @@ static bool is_counted(const struct job *job, const struct run *run)
 	if (run_is_cancel_late(run) || run_has_dropped_step(run))
 		return true;
 	/* Its claim or its forced cancel may come with a debt. */
-	if (debt_is_unchecked(run) || (run->state == JOBS_STATE_CANCELLED && run->token &&
-				       !debt_token_has(run->token, DEBT_TAG_NAMED)))
+	if (debt_is_unchecked(run) || (run->state == JOBS_STATE_CANCELLED && run->token))
 		return true;
 	if (run_has_ended(run))
 		return job->has_debts || policy_is_given_up(&job->policy, run);

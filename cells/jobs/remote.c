@@ -266,3 +266,54 @@ int remote_change_all(struct cell_call *call, const struct job *job, remote_chan
 	return cell_refuse(call, failure.code, "%" PRIu64 " done, but %s", out->runs,
 			   failure.text);
 }
+
+/* *RET_RUN is the run that IN names, or the first one that it selects; or NULL. */
+static int sample_read(struct cell_call *there, const struct jobs_query *in,
+		       const struct jobs_run **ret_run)
+{
+	const struct jobs_query query = { .job = in->job, .state = in->state, .limit = 1 };
+	struct jobs_details details;
+	struct jobs_run_list list;
+	int err = jobs_list_runs(there, &query, &list);
+
+	if (err)
+		return err;
+	*ret_run = list.n_runs ? list.runs : NULL;
+	if (*in->id)
+		*ret_run = jobs_show(there, in, &details) == 0 ? details.run : NULL;
+	return 0;
+}
+
+int remote_job_find(struct cell_call *call, const struct jobs_query *in,
+		    struct cell_call **ret_there)
+{
+	const struct cell_error missing = *cell_error(call);
+	const struct jobs_run *found = NULL;
+	struct core_servers servers = { 0 };
+	const char *node = NULL;
+
+	if (cell_call_peer(call)->is_owner && !facts_caller_is(call, JOBS_CELL) &&
+	    core_get_servers(call, &servers) < 0)
+		servers.n_nodes = 0;
+	for (size_t i = 0; i < servers.n_nodes; i++) {
+		struct cell_call *there =
+			call_to(cell_within_ms(call, UNNOTED_ASK_MS), servers.nodes[i]);
+		const struct jobs_run *run = NULL;
+
+		if (!there || sample_read(there, in, &run) < 0)
+			continue;
+		/* With local tables, each server has its own runs. */
+		if (found && run && run->created_us != found->created_us)
+			return cell_refuse(
+				call, CELL_FAILED_PRECONDITION,
+				"this node lacks %s, and %s and %s have different runs of it; type the same command on the one that you mean",
+				in->job, node, servers.nodes[i]);
+		if (!found) {
+			node = servers.nodes[i];
+			found = run;
+		}
+	}
+	*cell_error_slot(call) = missing;
+	*ret_there = node ? call_to(call, node) : NULL;
+	return *ret_there ? 0 : missing.code;
+}

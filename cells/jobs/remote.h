@@ -22,3 +22,10 @@ int remote_change_one(struct cell_call *call, const struct job *job, remote_chan
 int remote_change_all(struct cell_call *call, const struct job *job, remote_change_fn *change,
 		      const struct jobs_query *in, uint32_t first, uint32_t last,
 		      struct jobs_changed *out);
+
+/*
+ * This node lacks the job of IN, and CALL has that error. Health names the runs of all
+ * servers, so the owner's request goes to a server that has the job: *RET_THERE calls it.
+ */
+int remote_job_find(struct cell_call *call, const struct jobs_query *in,
+		    struct cell_call **ret_there);

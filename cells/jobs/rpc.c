@@ -30,7 +30,7 @@ bool caller_may_use(struct cell_call *call, const struct jobs *all, const struct
 
 	if (!job->queue->is_open)
 		return false;
-	if (job_has_notes(job) && caller_is_server(call))
+	if (caller_is_server(call))
 		return true;
 	return peer->is_owner ||
 	       (is_local_cell(call, all) && programs_are_same(all, peer->cell, job->program));

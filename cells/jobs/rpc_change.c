@@ -86,6 +86,7 @@ struct changing {
 	int (*change)(struct cell_call *, const struct changing *, const char *id);
 	remote_change_fn *remote;
 	uint64_t n;
+	struct step_names *repeats; /* of a retry */
 };
 
 /* Change the runs of BATCH in the call's transaction. *RET_N says how many it has changed. */
@@ -106,11 +107,13 @@ static int batch_change(struct cell_call *call, const struct changing *changing,
 	return 0;
 }
 
-/* Change each run in STATE once. The ids come first, as a change may keep the state. */
-static int change_all(struct cell_call *call, struct changing *changing, uint32_t state)
+/* Change each run in these states once. The ids come first, as runs go on meanwhile. */
+static int change_all(struct cell_call *call, struct changing *changing, uint32_t first,
+		      uint32_t last)
 {
 	struct runs runs = { 0 };
-	int err = runs_read(call, changing->job, state, 0, READ_HEADS, &runs);
+	int err = runs_collect(call, runs_scan_states(call, changing->job, first, last),
+			       READ_HEADS, &runs);
 	const struct cell_arena_mark mark = cell_mark(call);
 
 	for (size_t i = 0; !err && i < runs.n; i += CHANGE_BATCH) {
@@ -148,19 +151,15 @@ static int change(struct cell_call *call, struct changing *changing, uint32_t fi
 	}
 	if (in->state)
 		first = last = in->state;
-	for (uint32_t state = first; state <= last; state++) {
-		int err = change_all(call, changing, state);
-
-		if (err)
-			return err;
-	}
+	if (change_all(call, changing, first, last) < 0)
+		return cell_error(call)->code;
 	out->runs = changing->n;
 	return remote_change_all(call, changing->job, changing->remote, in, first, last, out);
 }
 
 static int retry_one(struct cell_call *call, const struct changing *changing, const char *id)
 {
-	return runs_retry(call, changing->job, id, changing->query->force);
+	return runs_retry(call, changing->job, id, changing->query->force, changing->repeats);
 }
 
 int rpc_retry(struct cell_call *call, void *self, const struct jobs_query *in,
@@ -168,10 +167,17 @@ int rpc_retry(struct cell_call *call, void *self, const struct jobs_query *in,
 {
 	struct changing changing = { .query = in, .change = retry_one, .remote = jobs_retry };
 	int err = job_find_live(call, self, in->job, &changing.job);
+	struct cell_call *there;
 	uint32_t state;
 
+	if (err == CELL_NOT_FOUND)
+		return remote_job_find(call, in, &there) ?: jobs_retry(there, in, out);
 	if (err)
 		return err;
+	changing.repeats = cell_arena_calloc(cell_arena(call), 1, sizeof *changing.repeats);
+	if (!changing.repeats)
+		return no_memory(cell_error_slot(call), "a text");
+	out->repeats = changing.repeats->text;
 	state = in->state ?: policy_stuck_state(&changing.job->policy);
 	if (!in->force && replayed_check(call, changing.job, in->id, state) < 0)
 		return cell_error(call)->code;
@@ -205,7 +211,10 @@ int rpc_cancel(struct cell_call *call, void *self, const struct jobs_query *in,
 				     .change = cancel_one,
 				     .remote = jobs_cancel };
 	int err = job_find(call, self, in->job, !*in->id, &changing.job);
+	struct cell_call *there;
 
+	if (err == CELL_NOT_FOUND)
+		return remote_job_find(call, in, &there) ?: jobs_cancel(there, in, out);
 	if (err)
 		return err;
 	/* Its undos may take back a workflow that was done. */

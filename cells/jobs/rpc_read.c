@@ -215,7 +215,10 @@ int rpc_list_runs(struct cell_call *call, void *self, const struct jobs_query *i
 	size_t limit = in->limit ?: LIMIT_DEFAULT;
 	struct job *job = NULL;
 	int err = job_find(call, self, in->job, false, &job);
+	struct cell_call *there;
 
+	if (err == CELL_NOT_FOUND)
+		return remote_job_find(call, in, &there) ?: jobs_list_runs(there, in, out);
 	if (limit > LIMIT_MAX)
 		limit = LIMIT_MAX;
 	for (size_t i = 0; !err && !out->more && i < sizeof order / sizeof *order; i++) {
@@ -232,10 +235,19 @@ static int details_fill(struct cell_call *call, const struct job *job, const str
 			struct jobs_details *out)
 {
 	struct jobs_run described = run_describe(call, job, run);
-	const int err = debts_fill(call, job, run, &described);
+	struct step_names repeats = { 0 };
+	int err = run_find_repeats(call, job, run, &repeats);
 
 	if (err)
 		return err;
+	/* Unlike a list, this also has the debts that have left health. */
+	if (run->state == JOBS_STATE_CANCELLED && job->policy.kind == KIND_WORKFLOW)
+		err = cut_describe(call, job, run, &described.owes);
+	else
+		err = debts_fill(call, job, run, &described);
+	if (err)
+		return err;
+	described.repeats = cell_arena_strdup(cell_arena(call), repeats.text);
 	*out = (struct jobs_details){
 		.run = arena_copy(cell_arena(call), &described, sizeof described),
 		.n_input = run->n_input,
@@ -244,7 +256,7 @@ static int details_fill(struct cell_call *call, const struct job *job, const str
 		.output = run->output,
 		.status = run->status,
 	};
-	if (!out->run)
+	if (!out->run || !described.repeats)
 		return no_memory(cell_error_slot(call), "a run");
 	return 0;
 }
@@ -316,7 +328,10 @@ int rpc_show(struct cell_call *call, void *self, const struct jobs_query *in,
 	struct job *job = NULL;
 	struct run run;
 	int err = job_find(call, self, in->job, false, &job);
+	struct cell_call *there;
 
+	if (err == CELL_NOT_FOUND && *in->id)
+		return remote_job_find(call, in, &there) ?: jobs_show(there, in, out);
 	if (err)
 		return err;
 	if (*in->id) {

@@ -6,6 +6,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/hints.h>
+#include <cell/internal/text.h>
 #include <stdio.h>
 
 /* In one commit, with their requests. */
@@ -27,6 +28,18 @@ struct cell_cursor runs_scan(struct cell_call *call, const struct job *job, uint
 		.n_to = how & READ_PAST ? 3 : 2,
 		.is_backwards = how & READ_BACKWARDS,
 		.limit = limit,
+	};
+
+	return cell_table_scan(call, job->queue->tables.runs, &scan);
+}
+
+struct cell_cursor runs_scan_states(struct cell_call *call, const struct job *job,
+				    uint32_t first, uint32_t last)
+{
+	const struct run from = { .job = job->stored, .state = first };
+	const struct run to = { .job = job->stored, .state = last };
+	const struct cell_scan scan = {
+		.key = RUN_BY_DUE, .from = &from, .n_from = 2, .to = &to, .n_to = 2
 	};
 
 	return cell_table_scan(call, job->queue->tables.runs, &scan);
@@ -86,16 +99,14 @@ int runs_count(struct cell_call *call, const struct job *job, uint32_t state, ui
 
 int runs_count_unfinished(struct cell_call *call, const struct job *job, uint64_t *ret_n)
 {
-	uint64_t n = 0;
-	int err = queue_tables(job->queue, call);
+	const int err = queue_tables(job->queue, call);
+	struct cell_cursor cursor;
 
 	*ret_n = 0;
-	for (uint32_t state = JOBS_STATE_WAITING; !err && state <= JOBS_STATE_PAUSED;
-	     state++) {
-		err = runs_count(call, job, state, &n);
-		*ret_n += n;
-	}
-	return err;
+	if (err)
+		return err;
+	cursor = runs_scan_states(call, job, JOBS_STATE_WAITING, JOBS_STATE_PAUSED);
+	return cell_cursor_count(&cursor, ret_n);
 }
 
 int runs_count_given_up(struct cell_call *call, const struct cell_table *runs,
@@ -152,6 +163,7 @@ struct change {
 	uint64_t token;
 	struct outcome outcome;
 	bool is_made, is_forced;
+	struct step_names *repeats;
 };
 
 static int steps_count(struct cell_call *call, const struct tables *tables, const char *key,
@@ -256,6 +268,51 @@ int steps_delete(struct cell_call *call, const struct tables *tables, const char
 	return err;
 }
 
+/* Whether STEP is a call that has succeeded, and was not undone. */
+static bool has_effect(const struct history *history, const struct step *step)
+{
+	return step->kind == STEP_CALL && !step->status &&
+	       !cell_jobs_history_find(history, STEP_UNDO, step->name, step->count);
+}
+
+static void step_names_add(struct step_names *names, const char *name)
+{
+	const size_t len = strlen(names->text);
+	char item[RUN_NAME_MAX + sizeof "''"];
+
+	(void)snprintf(item, sizeof item, "'%s'", name);
+	if (strstr(names->text, item) || strstr(names->text, "..."))
+		return;
+	if (len + strlen(item) + sizeof ", , ..." > sizeof names->text)
+		strcpy(item, "...");
+	(void)snprintf(names->text + len, sizeof names->text - len, "%s%s", len ? ", " : "",
+		       item);
+}
+
+int run_find_repeats(struct cell_call *call, const struct job *job, const struct run *run,
+		     struct step_names *names)
+{
+	struct step *steps = NULL;
+	size_t n = 0;
+	int err;
+
+	if (job->policy.kind != KIND_WORKFLOW ||
+	    (run->state != JOBS_STATE_FAILED && run->state != JOBS_STATE_CANCELLED))
+		return 0;
+	err = cell_jobs_steps_load(call, &job->queue->tables, run->key, &steps, &n);
+	if (err)
+		return err;
+	for (size_t i = 0; i < n; i++) {
+		/* Without an undo, a step of Cell's libraries only asks how a request stands.
+		 */
+		if (!steps[i].has_undo && starts_with(steps[i].name, "cell_"))
+			continue;
+		if (has_effect(&(struct history){ .steps = steps, .n_steps = n }, &steps[i]))
+			step_names_add(names, steps[i].name);
+	}
+	return 0;
+}
+
 /* The name of a step whose effect a forced cancel has left; or NULL. */
 static const char *step_left(const struct history *history)
 {
@@ -264,8 +321,7 @@ static const char *step_left(const struct history *history)
 	for (size_t i = 0; i < history->n_steps; i++) {
 		const struct step *it = &history->steps[i];
 
-		if (it->kind == STEP_CALL && it->has_undo && !it->status &&
-		    !cell_jobs_history_find(history, STEP_UNDO, it->name, it->count))
+		if (it->has_undo && has_effect(history, it))
 			return it->name;
 	}
 	return begun ? begun->text : NULL;
@@ -297,7 +353,7 @@ static int effects_check(struct cell_call *call, const struct job *job, const st
 	return 0;
 }
 
-/* A workflow that has ended was undone, so it starts anew. */
+/* A workflow that has ended starts anew, since undos may have taken back its steps. */
 static int retry(struct cell_call *call, void *userdata)
 {
 	const struct change *change = userdata;
@@ -309,12 +365,14 @@ static int retry(struct cell_call *call, void *userdata)
 
 	if (err)
 		return err;
-	if (run.state == JOBS_STATE_RUNNING || run.state == JOBS_STATE_DONE || *run.waits_for)
+	starts_anew = run_has_ended(&run);
+	if (run.state == JOBS_STATE_RUNNING || run.state == JOBS_STATE_DONE ||
+	    (*run.waits_for && !starts_anew))
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "run '%s' of %s has not failed; `cell jobs show` shows it",
 				   run.id, job->name);
-	starts_anew = run_has_ended(&run);
 	if (starts_anew) {
+		run.waits_for = "";
 		run.is_cancelled = false;
 		run.n_signals = run.n_steps = 0;
 	}
@@ -324,7 +382,8 @@ static int retry(struct cell_call *call, void *userdata)
 		else
 			err = effects_check(call, job, &run);
 		if (!err)
-			err = steps_delete(call, &tables, run.key, &(size_t){ 0 });
+			err = run_find_repeats(call, job, &run, change->repeats)
+				      ?: steps_delete(call, &tables, run.key, &(size_t){ 0 });
 		if (err)
 			return err;
 		run.key = cell_jobs_key_new(call);
@@ -338,9 +397,12 @@ static int retry(struct cell_call *call, void *userdata)
 	return cell_table_put(call, job->queue->tables.runs, &run);
 }
 
-int runs_retry(struct cell_call *call, struct job *job, const char *id, bool is_forced)
+int runs_retry(struct cell_call *call, struct job *job, const char *id, bool is_forced,
+	       struct step_names *repeats)
 {
-	struct change change = { .job = job, .id = id, .is_forced = is_forced };
+	struct change change = {
+		.job = job, .id = id, .is_forced = is_forced, .repeats = repeats
+	};
 
 	return cell_atomically(call, retry, &change);
 }

@@ -325,3 +325,18 @@ retried_as() {
 	[ "$(cell db count shop/cell_job_steps)" = 0 ]
 	is_healthy
 }
+
+@test "a step's own error from before the upgrade is not in health after a cancel" {
+	released_node_start
+	shop_run patient
+	switch open
+	switch busy
+	start fulfil 1 charge
+	until_so 60 prints "step 'charge': busy" field fulfil 1 .error
+	programs_install 1 "$CELL_BUILD"
+	cell -q retire jobs
+	cell jobs cancel shop/fulfil 1
+	reaches fulfil 1 cancelled
+	[ "$(cell db count shop/cell_job_steps)" = 0 ]
+	cell jobs retry shop/fulfil 1
+}

@@ -105,6 +105,7 @@ crash_in() {
 	run -0 cell jobs cancel -q --force shop/fulfil 1
 	[[ $output == *'may still have its effect'* && $output == *'runs no undo'* ]]
 	switch open
+	until_so 60 prints '' field fulfil 1 '.owes // ""'
 	run -1 cell jobs retry shop/fulfil 1
 	[[ $output == *'needs --force'*"step 'charge' was not undone"* ]]
 	run -0 cell jobs retry --all --state cancelled shop/fulfil
