@@ -69,6 +69,32 @@ advice_follow() {
 	grep -q 'HTTP/1.1 101' socket
 }
 
+@test "a reply without a length is not whole if the program ends" {
+	node_start
+	site_run 'drain-timeout = 100ms'
+	cd "$BATS_TEST_TMPDIR"
+	http_get /unending -N >rows 3>&- &
+	until_so 30 grep -q 'row 1' rows
+	cell -q retire site
+	wait $! || cut=$?
+	[ "$cut" = 18 ]
+	for _ in 1 2 3; do
+		until_so 30 prints 200 http_code /
+		run ! http_get /crash -f
+	done
+}
+
+@test "a line that needs a shell is refused, and the advice works" {
+	node_start
+	cd "$dir"
+	VARIABLES="'J={\"a\":1}'" service_write site 'server.py ; ./unused' 'port = http'
+	run ! cell run ./site
+	[[ $output == *'needs a shell'* ]]
+	sed -i "s|^exec = .*|${output##*write: }|" site/site.cell
+	cell -q run ./site
+	[ "$(cell exec site -- printenv J 2>&1)" = '{"a":1}' ]
+}
+
 @test "the instance ends with its program, and another takes its place" {
 	node_start
 	site_run
@@ -130,12 +156,17 @@ for name in (b"greeter", b"migrate"):
 	cell -q run "$dir/echo"
 	url=$(cell http address)
 	[ "$(head -c 5000000 /dev/zero | http_get /count --data-binary @-)" = 5000000 ]
-	for how in --http1.1 --http2-prior-knowledge; do
-		echo 1234 | http_get /who -T - "$how" | grep -x 'content-length=5;'
-	done
+	# The reply begins although this request has not ended.
+	run -0 wire 'POST /who HTTP/1.1\r\nHost: a\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n'
+	[[ $output == 'HTTP/1.1 200'* ]]
 	[ "$(http_get /large --http2-prior-knowledge | wc -c)" = 8388608 ]
 	wire 'GET /pieces?2 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n' | grep -qa 'x-last: yes'
 	run ! http_get /half -f
+	printf '%s\n' '[serves]' 'needs-length = yes' >>"$dir/echo/echo.cell"
+	cell -q run "$dir/echo"
+	for how in --http1.1 --http2-prior-knowledge; do
+		until_so 30 eval "echo 1234 | http_get /who -T - $how | grep -x 'content-length=5;'"
+	done
 }
 
 @test "without a network namespace, the mode is refused or says what is open" {

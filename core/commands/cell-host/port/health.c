@@ -2,6 +2,7 @@
 #include "port.h"
 
 #include "../../../runtime/libcell/call/callstate.h"
+#include "../../../runtime/libcell/call/deployed.h"
 #include "../host.h"
 
 #include <cell/cell.h>
@@ -59,10 +60,16 @@ static int status_ask(struct port *port, struct cell_call *call, const char *met
 	head.headers = port_bytes_of(&headers);
 	r = status_await(upstream, call, &head);
 	*ret_status = upstream->codec->reply.status;
+	port_hear(port, &upstream->codec->reply);
 	upstream_give(&port->upstreams, upstream);
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "%s %s", method, target);
 	return 0;
+}
+
+void health_greet(struct port *port, struct cell_call *call)
+{
+	(void)status_ask(port, call, "OPTIONS", "/", &(unsigned){ 0 });
 }
 
 static int path_ask(struct port *port, struct cell_call *call)
@@ -186,6 +193,15 @@ static void watch(struct cell_call *call, void *userdata)
 			(void)cell_event_wait(call, &port->asked);
 	}
 	cell_idle_end(call);
+}
+
+/* Only an instance that sheds its connections has others that could take them. */
+void health_report(struct cell_call *call)
+{
+	struct runtime *rt = call->root->rt;
+
+	if (rt->health[0] && rt->deployed && rt->deployed->shed_ns)
+		runtime_say_unanswered(rt, list_entry(call->root, struct served, root)->conn);
 }
 
 int health_watch(struct port *port, struct cell_call *call)
