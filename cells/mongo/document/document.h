@@ -15,7 +15,7 @@ struct layout {
 	struct field *fields; /* one for each column */
 	const char *collection;
 	const struct driver_view *view; /* that is bound to it; or NULL */
-	int64_t table; /* its number in the catalog */
+	int64_t table;                  /* its number in the catalog */
 };
 
 /* *ret lives in ARENA, with a copy of COLLECTION. 0 or -ENOMEM. */

@@ -368,7 +368,7 @@ remove() {
 		struct [[sqlite::table]] spot { [[sqlite::key]] int64_t id; [[sqlite::index]] float x; };
 		int main(void) { struct cell_call *call = cell_open("shop"); const char *token = ""; int err = 0;
 			for (int i = 0; !err && i < 2; i++) {
-				struct spot_cursor some = spot_by_x_range(cell_page(call, 1, token, &token), 0, 9);
+				struct spot_cursor some = spot_by_x_between(cell_page(call, 1, token, &token), 0, 9);
 				while (spot_next(&some)) {}
 				err = spot_end(&some);
 			}
