@@ -65,7 +65,8 @@ static void lead_steer(struct replica *replica, struct cell_call *call)
 	if (!favourite)
 		return;
 	memcpy(node, favourite, sizeof node);
-	if (logs_steer(call, &(struct logs_steering){ .log = follower->log.log, .node = node },
+	if (logs_steer(call,
+		       &(struct logs_steering){ .log = follower->log.log, .node = node },
 		       &(struct logs_done){ 0 }) == 0)
 		cell_log(CELL_LOG_INFO, "raft", "lead_to_writers", "database=%s node=%s",
 			 replica->name, node);
