@@ -2,11 +2,11 @@
 
 #include "../../../runtime/libcell/call/describe.h"
 #include "../../../runtime/libcell/call/server.h"
+#include "../../../runtime/machine/launcher.h"
 #include "../host.h"
 #include "../watcher.h"
 #include "length.h"
 
-#include <arpa/inet.h>
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
@@ -274,9 +274,11 @@ static int itself_check(const struct port *port, struct cell_call *call)
 	static const struct ops_handlers handlers = { .health = itself_health };
 	struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons(port->number) };
 	cell_cleanup(fd_close) int fd = -1;
+	struct in6_addr use;
 
-	if (inet_pton(AF_INET, variable_or("CELL_PORT_USE", ""), &to.sin_addr) != 1)
+	if (!host_address_parse(use.s6_addr, variable_or("CELL_PORT_USE", "")))
 		return 0;
+	to.sin_addr.s_addr = use.s6_addr32[3];
 	fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return cell_refuse(call, -errno, "trying [uses]: %s", strerror(errno));
