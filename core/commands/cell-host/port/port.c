@@ -2,13 +2,13 @@
 
 #include "../../../runtime/libcell/call/describe.h"
 #include "../../../runtime/libcell/call/server.h"
-#include "../../../runtime/machine/launcher.h"
 #include "../host.h"
 #include "../watcher.h"
 #include "length.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/host_rule.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
