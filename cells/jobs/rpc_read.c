@@ -15,7 +15,6 @@
 static int info_read(struct cell_call *call, struct job *job, struct jobs_job_info *info)
 {
 	uint64_t *const counts[] = {
-		[JOBS_STATE_WAITING] = &info->waiting,
 		[JOBS_STATE_RUNNING] = &info->running,
 		[JOBS_STATE_PAUSED] = &info->paused,
 		[JOBS_STATE_DONE] = &info->done,
@@ -23,15 +22,19 @@ static int info_read(struct cell_call *call, struct job *job, struct jobs_job_in
 		[JOBS_STATE_CANCELLED] = &info->cancelled,
 	};
 	struct runs first;
-	int err = queue_tables(job->queue, call);
+	uint64_t n_unfinished;
+	int err = runs_count_unfinished(call, job, &n_unfinished);
 
 	if (err)
 		return err;
-	for (uint32_t state = JOBS_STATE_WAITING; state <= JOBS_STATE_CANCELLED; state++) {
+	for (uint32_t state = JOBS_STATE_RUNNING; state <= JOBS_STATE_CANCELLED; state++) {
 		err = runs_count(call, job, state, counts[state]);
 		if (err)
 			return err;
 	}
+	/* A run that changes its state between two counts must still be in one of them. */
+	if (n_unfinished > info->running + info->paused)
+		info->waiting = n_unfinished - info->running - info->paused;
 	if (info->waiting) {
 		err = runs_read(call, job, JOBS_STATE_WAITING, 1, READ_HEADS, &first);
 		if (err)

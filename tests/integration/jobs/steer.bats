@@ -57,6 +57,13 @@ is_told() { until_so 30 health_says "run '1' of shop/fulfil: step 'charge' was c
 	done
 }
 
+@test "a list does not miss a run that keeps changing its state" {
+	start fulfil 1 nap
+	for _ in $(seq 60); do
+		[ "$(counted fulfil '.waiting + .running + .paused')" = 1 ]
+	done
+}
+
 @test "a retry names the finished steps that it repeats" {
 	switch open
 	for id in 1 2; do
