@@ -14,7 +14,8 @@ struct layout {
 	const struct schema *schema;
 	struct field *fields; /* one for each column */
 	const char *collection;
-	int64_t table; /* its number in the catalog */
+	const struct driver_view *view; /* that is bound to it; or NULL */
+	int64_t table;                  /* its number in the catalog */
 };
 
 /* *ret lives in ARENA, with a copy of COLLECTION. 0 or -ENOMEM. */
