@@ -127,6 +127,69 @@ check_owner() {
 	[ "$(sql 'SELECT n FROM item WHERE id = 1')" = 3 ]
 }
 
+have_read() { [ "$(find . -name 'read.*' | wc -l)" = "$1" ]; }
+
+# nested_start N: N programs read behind the trigger. Each then waits to run an inner transaction.
+nested_start() {
+	sql "INSERT INTO item SELECT generate_series(5, 99), 0, 0, '', ''; $stamp"
+	build "$BATS_TEST_DIRNAME/origins_nested.c"
+	exec {gate}>gate
+	flock "$gate"
+	callers=()
+	for i in $(seq "$1"); do
+		OTHER='touch read.$PPID; flock -s gate true' ./shop $((2 * i)) 2 3>&- {gate}>&- &
+		callers+=($!)
+	done
+	until_so 25 have_read "$1"
+}
+
+nested_finish() {
+	flock -u "$gate"
+	for pid in "${callers[@]}"; do wait "$pid"; done
+	[ "$(sql 'SELECT sum(n) FROM item')" = $((2 * ${#callers[@]})) ]
+}
+
+@test "open transactions of PostgreSQL that wait for others go beyond the pool" {
+	start_postgres
+	nested_start 8
+	[ "$(sql "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'")" = 8 ]
+	nested_finish
+	OTHER=true ./shop 50 10
+}
+
+@test "the youngest open transaction runs again if PostgreSQL has no connection to spare" {
+	start_postgres
+	pg_kill INT
+	pg_server max_connections=16
+	nested_start 7
+	nested_finish
+}
+
+check_older() {
+	local warning='shop has read other values of table shop/item than its commit stored; build it again'
+	sql "$stamp"
+	build
+	OTHER=true ./shop 1
+	run -0 cell health
+	[[ $output != *'build it again'* ]]
+	cc $flags -c -o none.o "$BATS_TEST_DIRNAME/origins_none.c"
+	cellc $flags -o shop shop.c none.o -Wl,--wrap=cell_stream_open,--wrap=cell_stream_recv $libs
+	OTHER=true ./shop 2
+	[ "$(sql 'SELECT n FROM item WHERE id = 1')" = 2 ]
+	run -0 cell health
+	[[ $output == *"$warning"* ]]
+}
+
+@test "health names a program of an earlier release that has read other values than PostgreSQL stored" {
+	start_postgres
+	check_older
+}
+
+@test "health names a program of an earlier release that has read other values than SQLite stored" {
+	start_sqlite
+	check_older
+}
+
 @test "PostgreSQL names a trigger that skips a write" {
 	start_postgres
 	sql "CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
