@@ -285,3 +285,37 @@ sys.stdout.buffer.write(bson.encode(dict(bson.json_util.loads(sys.stdin.read()),
 	./shop
 	until_so 60 health_says "'nick' of table Users is gone from some documents, and 'alias' is new"
 }
+
+@test "a renamed field stays reported after the program has written the old one" {
+	mongo_py "db.Users.insert_many([{'_id': ObjectId('%024x' % i), 'email': str(i), 'nick': 'n'} for i in range(9)])"
+	view() {
+		build "$(user "bool has_nick; ${1:-} const char *nick;")" "struct user u; err = user_get(call, $ada, &u);"
+	}
+	view
+	./shop
+	# One document loses the field while all get another one. That is no rename.
+	mongo_py "db.Users.update_many({}, [{'\$set': {'motto': 'm', 'nick': {'\$cond': [{'\$eq': ['\$email', '8']}, '\$\$REMOVE', '\$nick']}}}])"
+	run -0 view '/* 1 */ '
+	[[ $output != *'is gone'* ]]
+
+	mongo_py "db.Users.update_many({}, {'\$rename': {'nick': 'alias'}})"
+	until_so 60 health_says "field 'nick' of table Users is gone, and 'alias' is new"
+	mongo_py "db.Users.update_many({'email': {'\$lt': '7'}}, {'\$set': {'nick': 'new'}})"
+	until_so 30 health_says "field 'nick' of table Users is gone from some documents, and 'alias' is new"
+	run -0 view
+	[[ $output == *"warning"*"gone from some documents"* ]]
+
+	/usr/bin/python3 -c 'import bson, sys
+from bson import json_util
+sys.stdout.buffer.write(bson.encode(dict(json_util.loads(sys.stdin.read()), collection=sys.argv[1])))' \
+		"$mongo_database.Users" <"$CELL_TOP/tests/formats/mongo-fields-1-to.json" >"$dir/old"
+	cell -q retire mongo
+	mv "$dir/old" "$CELL_STATEDIR/mongo.shipped/fields/shop:Users"
+	mongo_connect
+	./shop
+	until_so 60 health_says "gone from some documents, and 'alias' is new"
+
+	view '[[mongo::column("alias")]]'
+	./shop
+	until_so 60 cell -q health
+}
