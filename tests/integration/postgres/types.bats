@@ -120,6 +120,15 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 	[ "$(sql 'SELECT * FROM person ORDER BY name' | xargs)" = 'Bo|2 Cy|2 Di|2 Ed|2' ]
 }
 
+@test "ON CONFLICT DO NOTHING skips another spelling in the same statement" {
+	sql 'CREATE EXTENSION citext'
+	build '[[postgres::type("citext"), postgres::unique]] const char *mail;' '
+		uint64_t n = 0; err = add(call, "Ada", "ADA", &n); printf("%d", (int)n);' '
+		[[postgres::exec("INSERT INTO bill VALUES (1, $1), (2, $2) ON CONFLICT DO NOTHING")]]
+		int add(struct cell_call *call, const char *first, const char *second, uint64_t *ret_n);'
+	[ "$(./shop) $(rows)" = '1 1|Ada' ]
+}
+
 @test "a table with a key of another type is not cached" {
 	run ! build '' '' 'struct [[postgres::table, postgres::outside_writes, cache::table]] slot {
 		[[postgres::key, postgres::type("interval")]] const char *span; };'
