@@ -293,10 +293,12 @@ int external_bind(struct driver_session *s, struct driver_view *view)
 	const struct pg_result *result;
 	int r = pg_do(
 		s->call, s->connection,
-		"SELECT has_any_column_privilege($1, 'UPDATE'), row_security_active($1)",
+		"SELECT has_any_column_privilege($1, 'UPDATE'), row_security_active($1), "
+		"has_column_privilege($1, 'xmax', 'SELECT')",
 		&relation, 1, &result);
 
 	view->locks_writes = !r && pg_integer(result, 0, 0);
+	view->shows_lockers = !r && pg_integer(result, 0, 2);
 	view->locks_reads = view->locks_writes && !pg_integer(result, 0, 1);
 	return r;
 }

@@ -7,6 +7,7 @@
 #include "external.h"
 #include "macros.h"
 #include "replica.h"
+#include "rpc/hold.h"
 #include "rpc/twophase.h"
 #include "rpc/watch.h"
 #include "sql/sql.h"
@@ -72,7 +73,7 @@ static const char *postgres_trouble(struct cell_call *call, struct driver *drive
 	if (!pg_has_server(postgres->pg))
 		return "";
 	if (replicas_look(call, driver, &trouble) == 0)
-		return trouble;
+		return trouble ?: holds_trouble(call, postgres);
 	if (cell_call_is_cancelled(call))
 		return "PostgreSQL does not answer";
 	return cell_error(call)->text;
@@ -136,6 +137,7 @@ static int start(struct cell_call *call, struct postgres *postgres)
 		r = pg_open(&postgres->held, path, cell_error_slot(call));
 	if (r)
 		return r;
+	pg_use_for_holds(postgres->held);
 	list_init(&postgres->holds);
 	return cell_serve(call, &postgres_service, &postgres_handlers, postgres) ?: cell_serve(call, &query_queries_service, &postgres_queries, postgres) ?: cell_spawn_task(call, watch_listen, postgres);
 }

@@ -61,6 +61,7 @@ static const struct setting rows[] = {
 	{ NULL, "pool", SETTING_NUMBER, AT(pool), .min = 1, .max = CONF_POOL_MAX },
 	{ NULL, "wait", SETTING_NUMBER, AT(wait_ms), .min = 1, .max = CONF_WAIT_MAX },
 	{ NULL, "pause", SETTING_NUMBER, AT(pause_s), .min = 1, .max = CONF_PAUSE_MAX },
+	{ NULL, "hold", SETTING_NUMBER, AT(hold_s), .min = 1, .max = CONF_PAUSE_MAX },
 	{ NULL, "password-secret", SETTING_BUFFER, AT(password_secret), .take = secret_check,
 	  .rule = "the name of a secret, such as db-password" },
 	{ NULL, "*", .take = word_add },
@@ -72,7 +73,8 @@ static bool is_text(void *, const char *key)
 {
 	static const char *const plain[] = {
 		"pool",     "wait", "pause",   "password-secret", "host",
-		"hostaddr", "port", "sslmode", "connect_timeout", "target_session_attrs"
+		"hostaddr", "port", "sslmode", "connect_timeout", "target_session_attrs",
+		"hold"
 	};
 
 	if (strings_have(plain, sizeof plain / sizeof *plain, conf_plain_key(key)))
@@ -101,6 +103,7 @@ int conf_parse(struct conf *ret, const char *path, const char *text, size_t len,
 	ret->pool = CONF_POOL_DEFAULT;
 	ret->wait_ms = CONF_WAIT_DEFAULT;
 	ret->pause_s = CONF_PAUSE_DEFAULT;
+	ret->hold_s = CONF_HOLD_DEFAULT;
 	if (len >= sizeof ret->text)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s is longer than %zu bytes",
 				 path, sizeof ret->text - 1);

@@ -26,6 +26,8 @@
 /* Meanwhile the server keeps all rows that the reader has yet to see. */
 #define CONF_PAUSE_DEFAULT 3600
 #define CONF_PAUSE_MAX     604800
+/* Meanwhile the owner's rows are locked. */
+#define CONF_HOLD_DEFAULT 60
 
 struct conf_word {
 	const char *key;
@@ -36,7 +38,7 @@ struct conf_word {
 struct conf {
 	unsigned pool;
 	unsigned wait_ms;
-	unsigned pause_s;
+	unsigned pause_s, hold_s;
 	size_t n_words;
 	struct conf_word words[CONF_WORDS_MAX]; /* libpq's, in order */
 	bool has_password;

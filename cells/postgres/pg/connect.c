@@ -261,7 +261,17 @@ void pg_apply(struct pg *pg, const struct conf *conf)
 	pg->warning = conf->warning;
 	pg->limit = conf->pool;
 	pg->wait_ms = conf->wait_ms;
-	pg->pause_s = conf->pause_s;
+	pg->pause_s = pg->is_for_holds ? conf->hold_s : conf->pause_s;
+}
+
+void pg_use_for_holds(struct pg *pg)
+{
+	pg->is_for_holds = true;
+}
+
+unsigned pg_pause_s(const struct pg *pg)
+{
+	return pg->pause_s;
 }
 
 /* Each connection asks, so a new password needs no restart. It lives in CALL. */

@@ -182,8 +182,8 @@ int pg_failed(struct cell_call *call, struct pg_session *session, const PGresult
 		return cell_refuse(
 			call, CELL_ABORTED,
 			"the reader paused for longer than %u s, and PostgreSQL ended the "
-			"transaction: begin again, or raise 'pause' in postgres.conf",
-			session->pg->pause_s);
+			"transaction: begin again, or raise '%s' in postgres.conf",
+			session->pg->pause_s, session->pg->is_for_holds ? "hold" : "pause");
 	if (pg_fault_is(session, "54000"))
 		(void)snprintf(fault->detail, sizeof fault->detail,
 			       "if an index is to hold long text, give it long = true");

@@ -18,6 +18,7 @@ struct pg {
 	const char *replica;            /* the name of this standby; NULL for the primary */
 	struct inifile_warning warning; /* about that file; logged once */
 	unsigned limit, wait_ms, pause_s;
+	bool is_for_holds; /* then pause_s is the setting `hold` */
 	unsigned open;   /* connections, and attempts at one */
 	unsigned n_long; /* of those taken */
 	struct pg_session *idle;

@@ -19,9 +19,10 @@
 
 /* ---- traits ---- */
 
-/* Any trigger may write other rows. */
+/* Any trigger may write other rows. The last result has the columns whose defaults vary. */
 static const char traits_sql[] = TREE_SQL
-	"SELECT EXISTS (TABLE fired) OR bool_or(attgenerated <> '' OR attidentity = 'a'), "
+	"SELECT traits.*, coalesce(name, '') FROM (SELECT EXISTS (TABLE fired) OR bool_or("
+	"attgenerated <> '' OR attidentity = 'a'), "
 	"bool_or(y.typname IN ('citext', 'bpchar') OR y.typtype = 'd' AND y.typcategory = 'S' "
 	"OR NOT coalesce(collisdeterministic, true)), "
 	"EXISTS (TABLE fired) "
@@ -34,7 +35,23 @@ static const char traits_sql[] = TREE_SQL
 	"WHERE confdeltype IN ('c', 'n', 'd')) "
 	"FROM pg_attribute JOIN pg_type y ON y.oid = atttypid "
 	"LEFT JOIN pg_collation c ON c.oid = attcollation "
-	"WHERE attrelid = $1::text::regclass AND attnum > 0";
+	"WHERE attrelid = $1::text::regclass AND attnum > 0) AS traits LEFT JOIN ("
+	"SELECT attname::text FROM pg_attribute JOIN pg_type y ON y.oid = atttypid "
+	"LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum, "
+	"concat(adbin, typdefaultbin) AS node "
+	"WHERE attrelid = $1::text::regclass AND NOT attisdropped AND (attidentity <> '' "
+	"OR node ~ 'SQLVALUEFUNCTION|COERCEVIAIO' OR EXISTS ("
+	"SELECT FROM regexp_matches(node, 'funcid ([0-9]+)', 'g') AS called "
+	"JOIN pg_proc p ON p.oid = called[1]::oid WHERE provolatile <> 'i'))"
+	") AS unsteady (name) ON true";
+
+static bool has_column(const struct driver_view *view, const char *name)
+{
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (strcmp(view->columns[i].name, name) == 0)
+			return true;
+	return false;
+}
 
 int adopted_traits(struct driver_session *s, const struct driver_view *view,
 		   struct query_traits *traits)
@@ -51,6 +68,11 @@ int adopted_traits(struct driver_session *s, const struct driver_view *view,
 	traits->changes_others = pg_integer(result, 0, 2);
 	traits->cascades = pg_integer(result, 0, 3);
 	traits->follows |= pg_integer(result, 0, 4) != 0;
+	for (size_t row = 0; row < pg_rows(result); row++) {
+		const char *name = pg_text(result, row, 5);
+
+		traits->hides_defaults |= *name && !has_column(view, name);
+	}
 	/* The server gives such a text its own spelling. */
 	for (size_t i = 0; i < view->schema->n_columns; i++) {
 		if (view_type(view, i)->codec != TYPE_AS_TEXT)

@@ -309,7 +309,7 @@ int attempt_query(struct committing *c, const struct query_request *query,
 
 	pg_add(c->session, is_lone ? LONE_BEGIN : "BEGIN ISOLATION LEVEL READ COMMITTED",
 	       NULL, 0);
-	r = pg_do(c->call, c->session, "SET LOCAL enable_seqscan = off", NULL, 0, NULL);
+	r = pg_do(c->call, c->session, ATTEMPT_SETTINGS, NULL, 0, NULL);
 	if (!r)
 		r = attempt_ask(c, query, held);
 	if (r)
@@ -467,11 +467,7 @@ int attempt_commit(struct committing *c)
 	struct trip trip = { .n = 0 };
 
 	trip_add(c, &trip, STEP_OTHER, 0, "BEGIN ISOLATION LEVEL SERIALIZABLE", NULL, 0);
-	/*
-	 * A small table costs less to read whole than by its index, and then all of it counts
-	 * as read: whoever writes another row is in the way.
-	 */
-	trip_add(c, &trip, STEP_OTHER, 0, "SET LOCAL enable_seqscan = off", NULL, 0);
+	trip_add(c, &trip, STEP_OTHER, 0, ATTEMPT_SETTINGS, NULL, 0);
 	if (may_read_partitions(c))
 		trip_add(c, &trip, STEP_OTHER, 0,
 			 "SELECT pg_advisory_xact_lock_shared(" PARTITIONS_LOCK ")", NULL, 0);

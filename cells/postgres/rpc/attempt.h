@@ -15,6 +15,14 @@
 
 #include <cell/internal/fnv.h>
 
+/*
+ * A small table costs less to read whole than by its index, and then all of it counts as
+ * read: whoever writes another row is in the way. So each transaction begins with this
+ * statement. A scan that has no index then looks so costly that the server would compile it.
+ */
+#define ATTEMPT_SETTINGS                                                                     \
+	"SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)"
+
 struct hold;
 struct trip;
 
@@ -46,8 +54,9 @@ struct committing {
 	const char *deferral;         /* the statement that defers references; or NULL */
 	const struct net_step *steps; /* that the writes stand for; or NULL */
 	bool is_strict;
-	bool wants_strict; /* the next attempt must be */
-	bool met_locker;   /* attempt_lock_writes() has failed; a new snapshot may do */
+	bool wants_strict;   /* the next attempt must be */
+	bool met_locker;     /* attempt_lock_writes() has failed; a new snapshot may do */
+	bool checks_lockers; /* attempt_lock_writes() has run */
 	/* For hold.h: */
 	bool needs_version; /* even without writes */
 	bool has_savepoint; /* the last one is from before this attempt */
@@ -104,3 +113,12 @@ int attempt_make_months(struct committing *c, size_t t);
 int attempt_lock_reads(struct committing *c);
 /* Before the writes, lock their rows there. It fails if one was locked since the snapshot. */
 int attempt_lock_writes(struct committing *c);
+/*
+ * A user who may only delete a row cannot lock it first. Then these two add the same check to
+ * TRIP, before and behind the statement that deletes the row of WRITE.
+ */
+int attempt_watch_delete(struct committing *c, struct trip *trip,
+			 const struct driver_write *write);
+void attempt_check_delete(struct committing *c, struct trip *trip);
+/* The last trip has failed with R. CELL_ABORTED if a locker was the cause, or else R. */
+int attempt_explain_locker(struct committing *c, int r);

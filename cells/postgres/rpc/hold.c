@@ -2,14 +2,25 @@
 #include "hold.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/driver/trial.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 
+/* Health names a hold of this age. */
+#define LONG_MS 5000
+
+static uint64_t now_ms(void)
+{
+	return clock_us(CLOCK_MONOTONIC) / 1000;
+}
+
 static int refuse_lost(struct cell_call *call)
 {
-	return cell_refuse(call, CELL_ABORTED,
-			   "the open transaction in PostgreSQL has been rolled back");
+	return cell_refuse(
+		call, CELL_ABORTED,
+		"the open transaction in PostgreSQL has been rolled back; did it pause "
+		"for longer than 'hold' in postgres.conf?");
 }
 
 static struct hold *hold_find(struct postgres *postgres, const struct query_origin *origin)
@@ -34,10 +45,23 @@ static void hold_unref(struct hold *hold)
 	free(hold);
 }
 
+/* The server also ends an idle transaction. This gives its connection back to the pool. */
+static int hold_await_end(struct cell_call *call, const struct postgres *postgres,
+			  const struct hold *hold)
+{
+	while (hold->n_users > 1 ||
+	       now_ms() - hold->used_ms < pg_pause_s(postgres->held) * UINT64_C(1000)) {
+		const int r = cell_sleep_ms(call, 1000);
+
+		if (r)
+			return r;
+	}
+	return refuse_lost(call);
+}
+
 int hold_keep(struct cell_call *call, struct postgres *postgres,
 	      const struct query_origin *origin, struct query_item_sink *out)
 {
-	struct cell_event never = { 0 };
 	struct hold *hold;
 	int r;
 
@@ -49,8 +73,10 @@ int hold_keep(struct cell_call *call, struct postgres *postgres,
 		return no_memory(cell_error_slot(call), "a transaction");
 	memcpy(hold->id, origin->id, sizeof hold->id);
 	hold->n_users = 1;
+	hold->began_ms = hold->used_ms = now_ms();
 	list_append(&postgres->holds, &hold->node);
-	r = query_item_send(out, &(struct query_item){ 0 }) ?: cell_event_wait(call, &never);
+	r = query_item_send(out, &(struct query_item){ 0 })
+		    ?: hold_await_end(call, postgres, hold);
 	list_unlink(&hold->node);
 	hold_unref(hold);
 	return r;
@@ -83,6 +109,7 @@ void hold_give(struct hold *hold)
 {
 	if (!hold)
 		return;
+	hold->used_ms = now_ms();
 	task_lock_release(&hold->lock);
 	hold_unref(hold);
 }
@@ -130,6 +157,23 @@ static int request_run(struct cell_call *call, struct postgres *postgres, struct
 				 &(struct table_committed){ 0 });
 }
 
+/* A program that was started by hand has no name, so its store stands for it. */
+static void names_keep(struct cell_call *call, struct hold *hold,
+		       const struct table_commit_request *in)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	const struct table_table_ref *table;
+
+	if (hold->program || !in->n_writes || in->writes[0].table >= in->n_tables)
+		return;
+	table = &in->tables[in->writes[0].table];
+	hold->table = cell_arena_strdup(&hold->arena, table->name);
+	if (hold->table)
+		hold->program =
+			cell_arena_strdup(&hold->arena,
+					  peer && *peer->cell ? peer->cell : table->store);
+}
+
 int hold_request(struct cell_call *call, struct postgres *postgres,
 		 const struct query_request *in, struct query_held *held)
 {
@@ -141,6 +185,7 @@ int hold_request(struct cell_call *call, struct postgres *postgres,
 	r = hold_take(call, postgres, in->origin, &hold);
 	if (r)
 		return r;
+	names_keep(call, hold, in->joined);
 	if (*in->text)
 		driver_expire(call, &postgres->driver, in->text);
 	/* Its commit cannot wait for a turn, so it does that before it locks any row. */
@@ -150,4 +195,21 @@ int hold_request(struct cell_call *call, struct postgres *postgres,
 		r = request_run(call, postgres, hold, in, held);
 	hold_give(hold);
 	return r;
+}
+
+const char *holds_trouble(struct cell_call *call, const struct postgres *postgres)
+{
+	const struct hold *hold;
+
+	list_walk(hold, &postgres->holds, struct hold, node) {
+		const uint64_t age_ms = now_ms() - hold->began_ms;
+
+		if (hold->session && hold->program && age_ms >= LONG_MS)
+			return cell_arena_printf(
+				cell_arena(call),
+				"%s has kept a transaction open for over %d s, which locks rows of "
+				"%s; if it hangs, stop it",
+				hold->program, LONG_MS / 1000, hold->table);
+	}
+	return NULL;
 }

@@ -27,6 +27,9 @@ struct hold {
 	struct list node;
 	uint8_t id[DRIVER_ID_SIZE];
 	unsigned n_users;
+	uint64_t began_ms, used_ms; /* on the monotonic clock */
+	const char *program;        /* for health; NULL before its first writes */
+	const char *table;          /* the first one that it has written */
 	struct task_lock lock;      /* for all below */
 	struct cell_error end;      /* with a code: each later request gets this */
 	struct pg_session *session; /* NULL before its first writes, and at its end */
@@ -42,7 +45,8 @@ struct hold {
 
 /* ---- hold.c ---- */
 
-/* Keep the hold of ORIGIN until CALL ends. Then roll it back. */
+/* Keep the hold of ORIGIN until CALL ends, or it is unused for too long. Then roll it back.
+ */
 int hold_keep(struct cell_call *call, struct postgres *postgres,
 	      const struct query_origin *origin, struct query_item_sink *out);
 /* Lock the hold of ORIGIN. CELL_ABORTED if it is lost. */
@@ -53,6 +57,8 @@ void hold_give(struct hold *hold);
 /* Run IN, which has an origin with an id: its writes, or its read into HELD. */
 int hold_request(struct cell_call *call, struct postgres *postgres,
 		 const struct query_request *in, struct query_held *held);
+/* For health: names the oldest hold if that has lasted some seconds. Otherwise NULL. */
+const char *holds_trouble(struct cell_call *call, const struct postgres *postgres);
 
 /* ---- hold_attempt.c ---- */
 

@@ -122,10 +122,7 @@ static int hold_begin(struct committing *c, struct hold *hold)
 		return r;
 	hold->n_queries = queries_count(c);
 	pg_begin_slow(c->session, "BEGIN ISOLATION LEVEL SERIALIZABLE");
-	pg_add(c->session, "SET LOCAL enable_seqscan = off", NULL, 0);
-	/* That makes a trigger's scan look costly, and compiling it would hold the locks
-	 * longer. */
-	pg_add(c->session, "SET LOCAL jit = off", NULL, 0);
+	pg_add(c->session, ATTEMPT_SETTINGS, NULL, 0);
 	r = session_do(c->s, "SELECT pg_advisory_xact_lock_shared(" PARTITIONS_LOCK ")");
 	if (!r)
 		r = attempt_check_reads(c, &trip) ?: trip_run(c, &trip, NULL);

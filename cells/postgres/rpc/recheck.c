@@ -195,7 +195,7 @@ static int second_begin(struct second *second, const struct committing *c)
 		return r;
 	pg_add(session, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", NULL, 0);
 	/* The same plans as the commit, since rows without ORDER BY come in their order. */
-	return session_do(&second->s, "SET LOCAL enable_seqscan = off");
+	return session_do(&second->s, ATTEMPT_SETTINGS);
 }
 
 int recheck_run(struct committing *c, const struct recheck *recheck)

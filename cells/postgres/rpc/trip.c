@@ -57,6 +57,10 @@ static int explain(struct committing *c, int r, const struct trip *trip)
 		return r;
 	if (step->kind == STEP_READ && strcmp(fault->sqlstate, "22012") == 0)
 		return trip_explain_read(c, step->index);
+	if (step->kind == STEP_LOCKER ||
+	    (step > trip->steps && step->kind == STEP_WRITE && step[-1].kind == STEP_WATCH &&
+	     pg_fault_is(c->session, "55P03")))
+		return attempt_explain_locker(c, r);
 	/* A column, a table or a type that is not there: somebody else has changed them. */
 	if (pg_fault_is(c->session, "42703") || pg_fault_is(c->session, "42P01") ||
 	    pg_fault_is(c->session, "42704"))

@@ -6,10 +6,19 @@
 
 #include "attempt.h"
 
-/* Statements of one trip; a write may take two. */
+/* Statements of one trip; a write may take three. */
 #define TRIP_MAX (PG_BATCH_MAX - 6)
 
-enum step_kind { STEP_OTHER, STEP_READ, STEP_ROW, STEP_WRITE, STEP_LIMITS, STEP_ID };
+enum step_kind {
+	STEP_OTHER,
+	STEP_READ,
+	STEP_ROW,
+	STEP_WRITE,
+	STEP_LIMITS,
+	STEP_ID,
+	STEP_WATCH,  /* attempt_watch_delete() */
+	STEP_LOCKER, /* attempt_check_delete() */
+};
 
 struct trip {
 	size_t n;

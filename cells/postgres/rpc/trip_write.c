@@ -192,6 +192,13 @@ static enum table_write_kind kind_choose(struct committing *c,
 	return kind;
 }
 
+/* Whether attempt_lock_writes() may have left out the row of WRITE. */
+static bool is_watched(const struct committing *c, const struct driver_write *write)
+{
+	return c->checks_lockers && driver_write_deletes(write) && write->view->is_external &&
+	       write->view->shows_lockers && !write->view->locks_reads;
+}
+
 int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 		   const struct pg_result *found)
 {
@@ -217,7 +224,13 @@ int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 	text = write_text(view, view->now, kind, values, cell_arena(c->call));
 	if (!text)
 		return no_memory(slot(c), "a statement");
+	if (is_watched(c, write))
+		r = attempt_watch_delete(c, trip, write);
+	if (r)
+		return r;
 	trip_add(c, trip, STEP_WRITE, index, text, parameters, n);
+	if (is_watched(c, write))
+		attempt_check_delete(c, trip);
 	return 0;
 }
 

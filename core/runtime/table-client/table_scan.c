@@ -17,6 +17,9 @@
  * item, when it is asked for; memory is that of one item.
  */
 
+/* When a hold begins, it checks at least so many further rows of each open cursor. */
+#define HOLD_AHEAD_ROWS 4096
+
 struct scan {
 	struct cursor cursor;
 	const struct cell_table *table;
@@ -51,6 +54,7 @@ struct scan {
 	bool hides;              /* the transaction has written rows of the table */
 	struct txn_trial *trial; /* that will give all rows as `own`; or NULL */
 	struct txn_gaps gaps;    /* of that trial; `own` has their rows until it runs */
+	uint64_t n_covered;      /* rows that a later hold has checked; 0 = no limit */
 	bool has_failed;         /* that trial has, for another read */
 
 	struct cell_arena arena;     /* the cursor's */
@@ -448,6 +452,21 @@ static int range_add(struct scan *scan)
 				   scan->mark_len);
 }
 
+/* The cursor has passed the rows that a hold has checked. The next run checks more. */
+static int refuse_uncovered(struct scan *scan)
+{
+	struct cell_call *call = &scan->cursor.call;
+	struct known_traits *known = table_traits_find(call, scan->table);
+
+	if (known)
+		known->cursor_rows = scan->n_received;
+	call_txn(call)->has_lost = true;
+	return call_refuse(call, CELL_ABORTED,
+			   "a cursor over %s went far beyond a read behind triggers: run the "
+			   "transaction again",
+			   scan->table->name);
+}
+
 static int scan_stop(struct cursor *cursor, bool counts)
 {
 	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
@@ -455,6 +474,8 @@ static int scan_stop(struct cursor *cursor, bool counts)
 
 	if (counts && cursor->is_of_txn)
 		r = range_add(scan);
+	if (r == 0 && counts && scan->n_covered && scan->n_received >= scan->n_covered)
+		r = refuse_uncovered(scan);
 	if (scan->stream)
 		(void)table_cursor_end_stream(cursor, scan->stream);
 	cell_arena_deinit(&scan->row_arena);
@@ -479,7 +500,35 @@ int table_scans_catch_up(struct cell_call *call)
 	return 0;
 }
 
-int table_scans_note(struct cell_call *call)
+/*
+ * The hold cannot check the rows that SCAN gets later, since its writes hide its snapshot. So
+ * a second scan notes them ahead. They are then equal at its begin and at its commit.
+ */
+static int ahead_note(struct scan *scan)
+{
+	const struct known_traits *known = table_traits_find(&scan->cursor.call, scan->table);
+	struct scan ahead = { .cursor.call = scan->cursor.call,
+			      .table = scan->table,
+			      .request = scan->request };
+	const uint64_t limit =
+		scan->n_received + HOLD_AHEAD_ROWS + (known ? 2 * known->cursor_rows : 0);
+	int r;
+
+	if (!ahead.request.limit || ahead.request.limit > limit)
+		scan->n_covered = ahead.request.limit = limit;
+	open_stream(&ahead);
+	do
+		r = item_receive(&ahead);
+	while (r > 0);
+	if (r == 0)
+		r = range_add(&ahead);
+	if (ahead.stream)
+		(void)table_cursor_end_stream(&ahead.cursor, ahead.stream);
+	cell_arena_deinit(&ahead.arena);
+	return r;
+}
+
+int table_scans_note(struct cell_call *call, const struct txn_party *party)
 {
 	struct cursor *cursor;
 	int r = 0;
@@ -487,11 +536,17 @@ int table_scans_note(struct cell_call *call)
 	list_walk(cursor, &call->root->tables->cursors, struct cursor, node) {
 		struct scan *scan = cell_container_of(cursor, struct scan, cursor);
 
-		if (r == 0 && cursor->stop == scan_stop && cursor->is_of_txn &&
-		    !cursor->is_over && scan->has_mark)
+		if (cursor->stop != scan_stop || !cursor->is_of_txn || cursor->is_over ||
+		    table_txn_party(&cursor->call, scan->table->ref) != party)
+			continue;
+		if (scan->has_mark)
 			r = range_add(scan);
+		if (r == 0 && !scan->has_ended)
+			r = ahead_note(scan);
+		if (r < 0)
+			return r;
 	}
-	return r;
+	return 0;
 }
 
 static int scan_finish(struct cursor *cursor, bool delivers)

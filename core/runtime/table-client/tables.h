@@ -163,6 +163,7 @@ struct txn {
 	uint64_t n_writes;
 	uint64_t frozen; /* writes up to this number were shown by a cursor, or saved */
 	uint64_t exec_began_ns; /* when its first SQL that writes began; 0 = it has none */
+	uint64_t deadline_ns;   /* of the call that began it */
 	unsigned runs;          /* of its atomic function, with this one; 0 = it has none */
 	bool is_repeatable;
 	bool trusts_lone_read; /* the end does not check a single read of one database */
@@ -213,7 +214,8 @@ struct known_traits {
 	uint64_t until_ns;
 	bool is_adopted, changes_rows, compares_loosely, changes_others, cascades, follows;
 	bool defeats_guesses;
-	bool holds;
+	bool holds, hides_defaults;
+	uint64_t cursor_rows; /* the most that a cursor has read while a hold began */
 	int64_t now_us; /* the engine's clock then; 0 = it takes no origin */
 };
 
@@ -470,8 +472,8 @@ void table_txn_clear(struct call_tables *tables);
 /* A request with only the tables of PARTY, in ARENA. */
 int table_txn_tables(struct cell_call *call, const struct txn_party *party,
 		     struct cell_arena *arena, struct table_commit_request *ret);
-/* Note the ranges that open cursors have received so far, for a new hold to check. */
-int table_scans_note(struct cell_call *call);
+/* Note the ranges of the open cursors of PARTY, for its new hold to check. Waits. */
+int table_scans_note(struct cell_call *call, const struct txn_party *party);
 /* Run the trials that open cursors have put off. A hold cannot go back for them. Waits. */
 int table_scans_catch_up(struct cell_call *call);
 

@@ -456,6 +456,7 @@ int cell_txn_begin(struct cell_call *call)
 			return table_txn_too_large(call);
 	} else {
 		txn->writes_end = &txn->writes;
+		txn->deadline_ns = call->deadline_ns;
 		txn->is_repeatable = true;
 		txn->trusts_lone_read = true;
 	}

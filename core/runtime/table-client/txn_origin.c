@@ -35,13 +35,14 @@ struct query_origin *txn_origin_told(const struct txn_party *party, struct cell_
 
 /* ---- begin and end ---- */
 
-/* The hold must outlast a shorter deadline that the first read may have. */
+/* The hold ends at the transaction's deadline. Its first read may have a shorter one. */
 static int hold_open(struct cell_call *call, const struct txn_party *party,
 		     struct txn_origin *origin, const struct query_request *request)
 {
 	struct cell_stream *stream;
 
 	origin->call = table_txn_call_to(&call->root->call, party);
+	origin->call.deadline_ns = call_txn(call)->deadline_ns;
 	stream = cell_stream_open(&origin->call, party->ref, &query_queries_methods[0],
 				  request);
 	if (!cell_stream_recv(stream))
@@ -78,7 +79,7 @@ int txn_origin_open(struct cell_call *call, struct txn_party *party,
 	told = told_of(origin);
 	r = table_id_make(call, origin->id);
 	if (r == 0 && traits->holds)
-		r = table_scans_catch_up(call) ?: table_scans_note(call) ?: hold_open(call, party, origin, &request);
+		r = table_scans_catch_up(call) ?: table_scans_note(call, party) ?: hold_open(call, party, origin, &request);
 	if (r == 0)
 		r = table_replay_note(call, party->ref, &request, &range);
 	if (r < 0) {

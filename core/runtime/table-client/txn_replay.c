@@ -55,7 +55,8 @@ int table_replay_join(struct cell_call *call, const struct cell_statement *state
 	for (size_t i = 0; i < statement->n_tables; i++)
 		if (!table_txn_table(call, statement->tables[i]))
 			return table_txn_too_large(call);
-	r = txn_trial_find_origin(call, party) ?: writes_join(call, party, gaps, arena, &all);
+	r = txn_trial_find_origin(call, party, *request->text)
+		    ?: writes_join(call, party, gaps, arena, &all);
 	if (r < 0)
 		return r;
 	*joined = (struct table_commit_request){ .n_tables = request->n_tables,

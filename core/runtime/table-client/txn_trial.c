@@ -48,14 +48,13 @@ static int traits_ask(struct cell_call *call, const struct cell_table *table,
 		known->cascades = item->traits->cascades;
 		known->follows = item->traits->follows;
 		known->holds = item->traits->holds;
+		known->hides_defaults = item->traits->hides_defaults;
 		known->now_us = item->traits->now_us;
 	}
 	return cell_stream_end(stream, NULL);
 }
 
-/* The place of TABLE in the process's cache. NULL without memory. */
-static struct known_traits *traits_find(struct cell_call *call,
-					const struct cell_table *table)
+struct known_traits *table_traits_find(struct cell_call *call, const struct cell_table *table)
 {
 	struct tables *all = tables_get(call);
 	/* A tool names each table by the version 0. */
@@ -83,7 +82,7 @@ static int traits_get(struct cell_call *call, const struct cell_table *table, bo
 	*ret = (struct known_traits){ 0 };
 	if (!may_be_adopted(table))
 		return 0;
-	known = traits_find(call, table);
+	known = table_traits_find(call, table);
 	if (!known)
 		return -ENOMEM;
 	*ret = *known;
@@ -91,7 +90,8 @@ static int traits_get(struct cell_call *call, const struct cell_table *table, bo
 	if (now_ns < known->until_ns && !(is_fresh && known->is_adopted))
 		return 0;
 	*ret = (struct known_traits){ .id = known->id,
-				      .defeats_guesses = known->defeats_guesses };
+				      .defeats_guesses = known->defeats_guesses,
+				      .cursor_rows = known->cursor_rows };
 	r = traits_ask(call, table, ret);
 	if (r < 0 && table_provisioned(call, table, &r))
 		r = traits_ask(call, table, ret);
@@ -141,7 +141,28 @@ static int txn_traits(struct cell_call *call, struct txn_table *where,
 	return traits_note(call, where, ret);
 }
 
-int txn_trial_find_origin(struct cell_call *call, struct txn_party *party)
+static bool may_insert(const struct txn *txn, const struct txn_table *where)
+{
+	for (const struct txn_write *at = txn->writes; at; at = at->next)
+		if (at->row->table == where &&
+		    (at->kind == TABLE_WRITE_KIND_INSERT || at->kind == TABLE_WRITE_KIND_PUT))
+			return true;
+	return false;
+}
+
+static bool needs_origin(const struct txn *txn, const struct txn_table *where,
+			 const struct known_traits *traits, bool is_query)
+{
+	if (!traits->now_us || !traits->is_adopted)
+		return false;
+	if ((traits->changes_rows && traits->changes_others) || where->has_defaults)
+		return true;
+	/* A generated column may show such a default. */
+	return traits->hides_defaults && (is_query || traits->changes_rows) &&
+	       may_insert(txn, where);
+}
+
+int txn_trial_find_origin(struct cell_call *call, struct txn_party *party, bool is_query)
 {
 	for (struct txn_table *it = call_txn(call)->tables; it; it = it->next) {
 		struct known_traits traits;
@@ -150,8 +171,8 @@ int txn_trial_find_origin(struct cell_call *call, struct txn_party *party)
 		if (it->party != party || !it->n_writes || (party->origin && it->has_traits))
 			continue;
 		r = txn_traits(call, it, &traits);
-		if (r == 0 && !party->origin && traits.now_us && traits.is_adopted &&
-		    ((traits.changes_rows && traits.changes_others) || it->has_defaults))
+		if (r == 0 && !party->origin &&
+		    needs_origin(call_txn(call), it, &traits, is_query))
 			r = txn_origin_open(call, party, &traits);
 		if (r < 0)
 			return r;
@@ -315,9 +336,9 @@ bool txn_trial_may_guess(struct cell_call *call, const struct cell_table *table)
 
 	/* A failure comes again with the trial. */
 	if (!party || party->n_writes <= TRIED_WRITES_MAX ||
-	    txn_trial_find_origin(call, party) < 0 || txn_party_is_held(party))
+	    txn_trial_find_origin(call, party, false) < 0 || txn_party_is_held(party))
 		return false;
-	known = traits_find(call, table);
+	known = table_traits_find(call, table);
 	return known && !known->defeats_guesses && call_txn(call)->runs <= GUESSING_RUNS_MAX;
 }
 
@@ -353,7 +374,7 @@ void txn_trial_learn(struct cell_call *call)
 
 		if (strcmp(it->table->name, wrong.table) != 0)
 			continue;
-		known = traits_find(&to, it->table);
+		known = table_traits_find(&to, it->table);
 		if (known)
 			known->defeats_guesses = true;
 	}

@@ -22,12 +22,16 @@
 int table_traits(struct cell_call *call, const struct cell_table *table,
 		 struct known_traits *ret);
 
+/* The place of TABLE in the process's cache. NULL without memory. */
+struct known_traits *table_traits_find(struct cell_call *call,
+				       const struct cell_table *table);
+
 /* Whether a read of TABLE needs a trial. ROW has the primary key of a get, or is NULL. */
 int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
 			const void *row, bool *ret);
 
-/* Give PARTY an origin, if its writes so far need one. Waits. */
-int txn_trial_find_origin(struct cell_call *call, struct txn_party *party);
+/* Give PARTY an origin, if its writes so far need one. A query sees all columns. Waits. */
+int txn_trial_find_origin(struct cell_call *call, struct txn_party *party, bool is_query);
 
 /*
  * The writes so far may break a rule that a later write mends. A trial then has gaps. A row

@@ -361,3 +361,41 @@ check_query_after_write() {
 		[[ $output == *'has a number that a float would round; make that member a double'* ]]
 	done
 }
+
+# check_query_after_delete SQL: SQL limits the user guest. The owner's seat counts only without its bill.
+check_query_after_delete() {
+	sql "CREATE TABLE seat (id int PRIMARY KEY); CREATE ROLE guest LOGIN; GRANT ALL ON seat, $bill, numbers TO guest;
+		GRANT USAGE ON SCHEMA \"Sales\" TO guest; CREATE SCHEMA cell AUTHORIZATION guest; $1"
+	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
+	functions='struct [[postgres::table(external = true)]] seat { [[postgres::key]] int32_t id; };
+	[[postgres::query("SELECT count(*) FROM seat WHERE id NOT IN (SELECT id FROM \"Sales\".\"Open Bill\")", atomic = true)]]
+	int ask(struct cell_call *call, uint64_t *ret);
+	[[postgres::atomic]] static int take(struct cell_call *call)
+	{
+		uint64_t n = 0;
+		int err = bill_delete(call, 1) ?: ask(call, &n) ?: bill_delete(call, 2);
+
+		return err ?: seat_insert(call, &(struct seat){ (int32_t)n + 100 });
+	}'
+	build "$key int32_t cents;" 'err = err ?: take(call);'
+	has_tried() { has_waiter || grep -q 'lock timeout' "$dir/pg.log"; }
+	{
+		echo "BEGIN; SELECT cents FROM $bill WHERE id = 2 FOR UPDATE;"
+		until_so 60 has_tried
+		echo "INSERT INTO seat VALUES (1); COMMIT;"
+	} 3>&- | "$PG_BIN/psql" -X -q 3>&- &
+	locker=$!
+	until_so 60 is_locked
+	./shop
+	wait "$locker"
+	[ "$(sql 'SELECT max(id) FROM seat')" = 101 ]
+}
+
+@test "nor if the user may only delete" {
+	check_query_after_delete "REVOKE UPDATE ON $bill FROM guest"
+}
+
+@test "nor if a policy lets the user only delete" {
+	check_query_after_delete "ALTER TABLE $bill ENABLE ROW LEVEL SECURITY;
+		CREATE POLICY reads ON $bill FOR SELECT USING (true); CREATE POLICY deletes ON $bill FOR DELETE USING (true)"
+}

@@ -28,4 +28,4 @@
 #define TRIAL_TRAIT_BITS(traits)                                                             \
 	((uint8_t)((traits).changes_rows | (traits).compares_loosely << 1 |                  \
 		   (traits).changes_others << 2 | (traits).cascades << 3 |                   \
-		   (traits).follows << 4))
+		   (traits).follows << 4 | (traits).hides_defaults << 5))
