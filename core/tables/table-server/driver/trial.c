@@ -12,10 +12,12 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/part.h>
 #include <string.h>
+#include <time.h>
 
 /* The rows wait here, so that no lock waits for the client. */
 #define HELD_BYTES_MAX ((size_t)128 << 20)
 #define ITEM_BYTES     65536
+#define DAY_S          86400
 
 struct finding {
 	struct reading reading;
@@ -23,6 +25,51 @@ struct finding {
 };
 
 static_assert(TRIAL_MARK_SIZE == DRIVER_MARK_SIZE, "a note is a range");
+
+static bool begins_with_date(const struct value *text)
+{
+	static const char form[] = "0000-00-00";
+
+	if (text->len < sizeof form - 1)
+		return false;
+	for (size_t i = 0; form[i]; i++) {
+		const bool is_digit = text->bytes[i] >= '0' && text->bytes[i] <= '9';
+
+		if (form[i] == '0' ? !is_digit : text->bytes[i] != '-')
+			return false;
+	}
+	return true;
+}
+
+static bool is_near_now(int64_t seconds)
+{
+	const int64_t now = time(NULL);
+
+	return seconds > now - DAY_S && seconds < now + DAY_S;
+}
+
+/* An owner may keep times as text or as numbers. */
+static bool may_be_time(enum table_column_type type, const struct value *value)
+{
+	if (type == TABLE_COLUMN_TYPE_TIME)
+		return true;
+	if (value->kind == VALUE_TEXT)
+		return begins_with_date(value);
+	if (value->kind != VALUE_INT && value->kind != VALUE_UINT)
+		return false;
+	return is_near_now(value->integer) || is_near_now(value->integer / 1000);
+}
+
+/* Two trials may fall in the same second, so they do not show each time that a trigger sets.
+ */
+static void times_note(struct driver_found *found, const struct schema *schema,
+		       const struct value *values)
+{
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (may_be_time(schema->columns[i].told->type, &values[i]))
+			found->unsteady |= UINT64_C(1)
+					   << schema->columns[i].told->number % FOUND_DIGESTS;
+}
 
 static void digests_add(struct driver_found *found, struct cell_bytes row)
 {
@@ -67,6 +114,7 @@ static int row_keep(const struct driver_env *env, const struct driver_view *view
 			"behind these writes, a cursor over %s may have at most %zu MiB: "
 			"give it a limit, or read before you write",
 			view->name, HELD_BYTES_MAX >> 20);
+	times_note(found, view->schema, values);
 	r = driver_row_encode(&kept, view, values, row);
 	if (!r)
 		digests_add(found, *row);
@@ -178,8 +226,9 @@ static int found_send(struct query_item_sink *out, const struct driver_found *fo
 }
 
 /*
- * A program that has run since before an upgrade knows no origins. Its triggers may give
- * other values on each run, so a second trial shows which columns the commit must skip.
+ * A program with an older runtime knows no origins. Its triggers may give
+ * other values on each run, so its commit skips times, and what a second trial shows to
+ * differ.
  */
 int driver_trial_answer(struct cell_call *call, void *self, const struct query_request *in,
 			driver_trial_fn *run, struct query_item_sink *out)
@@ -188,6 +237,8 @@ int driver_trial_answer(struct cell_call *call, void *self, const struct query_r
 	uint64_t first[FOUND_DIGESTS];
 	int r = run(call, self, in, &found);
 
+	if (in->origin)
+		found.unsteady = 0;
 	if (!r && found.n_rows && !in->origin) {
 		memcpy(first, found.digests, sizeof first);
 		r = run(call, self, in, &found);
