@@ -62,14 +62,14 @@ SMALL_SOURCES += $(patsubst %,cells/postgres/sql/%.c,retype_exact type_name type
 	$(patsubst %,core/tables/table-server/%.c,migrate_convert migrate_exact time_form value_json value_parse) \
 	cells/celldb/query/exact.c
 # These read the text of a statement or a declaration, or serve the owner of an engine.
-SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer atomic expression expression_sql grant literal \
-	nested_shape number persist personal_sql* reader seal_file specialize sql_outline text token \
+SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer atomic expression expression_sql float_member grant \
+	literal mode nested_shape number persist personal_sql* reader seal_file specialize sql_outline text token \
 	driver/checks driver/database driver/deployed driver/inventory driver/keys driver/rotate))
 # Each of their steps waits for PostgreSQL.
 SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopted rpc/hold rpc/hold_attempt rpc/locks \
-	rpc/generated rpc/next rpc/recheck rpc/watch rpc/zone)
+	rpc/generated rpc/next rpc/prepared rpc/recheck rpc/watch rpc/zone)
 # These wait for their engine, or for libsodium.
-SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,seal driver/trial driver/watch)
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,personal personal_row seal driver/trial driver/watch)
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
