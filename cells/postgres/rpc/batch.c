@@ -19,11 +19,11 @@
 #define SLOTS_MIN 4
 
 /* A locked row must not hold up the others. Each row is looked up by its key. */
-static const char settings_text[] = ATTEMPT_SETTINGS
-	", set_config('lock_timeout', '50ms', true), "
-	"set_config('plan_cache_mode', 'force_generic_plan', true), "
-	"set_config('enable_hashjoin', 'off', true), "
-	"set_config('enable_mergejoin', 'off', true)";
+static const char settings_text[] =
+	ATTEMPT_SETTINGS ", set_config('lock_timeout', '50ms', true), "
+			 "set_config('plan_cache_mode', 'force_generic_plan', true), "
+			 "set_config('enable_hashjoin', 'off', true), "
+			 "set_config('enable_mergejoin', 'off', true)";
 
 /*
  * Takes the locks of attempt.h, and asks whether the table's rows are independent. They are
