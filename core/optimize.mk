@@ -67,9 +67,7 @@ SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer ato
 	driver/checks driver/database driver/deployed driver/inventory driver/keys driver/rotate))
 # Each of their steps waits for PostgreSQL.
 SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopted rpc/hold rpc/hold_attempt rpc/locks \
-	rpc/generated rpc/next rpc/prepared rpc/recheck rpc/watch rpc/zone)
-# These wait for their engine, or for libsodium.
-SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,personal personal_row seal driver/trial driver/watch)
+	rpc/next rpc/recheck rpc/watch rpc/zone)
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \

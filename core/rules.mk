@@ -143,7 +143,8 @@ $(O)/gen/marks.set.h: $(wildcard proto/*marks.proto) | $(GOOGLE_HEADERS)
 GENERATED_HEADERS += $(O)/gen/marks.set.h
 # Each program has its own copy of these, and calls few of their functions. The linker drops the rest.
 COPIED_OBJECTS := $(COMMAND_OBJECTS) $(PROTO_OBJECTS) $(GOOGLE_OBJECTS) $(TABLE_OBJECTS) \
-	$(call objects,$(wildcard core/shared/libcellnet/*.c core/compiler/cellc/*/*.c core/commands/project/*.c))
+	$(call objects,$(wildcard core/shared/libcellnet/*.c core/compiler/cellc/*/*.c core/commands/project/*.c \
+	core/compiler/libcellgen/*.c))
 $(COPIED_OBJECTS): private CELL_CFLAGS += -ffunction-sections -fdata-sections
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
 COMMAND_ARCHIVES := $(COMMAND_LIB) $(S3_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
