@@ -128,6 +128,8 @@ static bool may_be_long(const struct pg *pg)
 
 static bool has_place(const struct pg *pg, bool is_long)
 {
+	if (pg->is_for_holds)
+		return true;
 	return (pg->idle || pg->open < pg->limit) && (!is_long || may_be_long(pg));
 }
 
@@ -397,6 +399,16 @@ int pg_take(struct cell_call *call, struct pg *pg, bool is_long, struct pg_sessi
 	return 0;
 }
 
+static bool has_enough_idle(const struct pg *pg)
+{
+	struct pg_status status;
+
+	if (pg->open <= pg->limit)
+		return false;
+	pg_status(pg, &status);
+	return status.idle >= pg->limit;
+}
+
 void pg_give(struct pg_session *session)
 {
 	struct pg *pg;
@@ -421,8 +433,8 @@ void pg_give(struct pg_session *session)
 		default: session->is_broken = true;
 		}
 	session->commits_later = false;
-	if (session->is_broken) {
-		pg->status.lost++;
+	pg->status.lost += session->is_broken;
+	if (session->is_broken || (pg->is_for_holds && has_enough_idle(pg))) {
 		session_drop(session);
 	} else {
 		session->next = pg->idle;

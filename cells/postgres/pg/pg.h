@@ -37,7 +37,10 @@ int pg_open(struct pg **ret, const char *path, struct cell_error *err);
  */
 struct pg *pg_open_replica(const struct pg *primary, const char *name);
 void pg_close(struct pg *pg);
-/* Call it before the first session. The setting `hold` then takes the place of `pause`. */
+/*
+ * Call it before the first session. The setting `hold` then takes the place of `pause`, and
+ * `pool` limits only the idle connections.
+ */
 void pg_use_for_holds(struct pg *pg);
 unsigned pg_pause_s(const struct pg *pg);
 

@@ -38,7 +38,7 @@ static void hold_unref(struct hold *hold)
 {
 	if (--hold->n_users)
 		return;
-	pg_give(hold->session);
+	hold_disconnect(hold);
 	cell_arena_deinit(&hold->arena);
 	free(hold->saved);
 	free(hold->postponed);
@@ -74,6 +74,8 @@ int hold_keep(struct cell_call *call, struct postgres *postgres,
 	memcpy(hold->id, origin->id, sizeof hold->id);
 	hold->n_users = 1;
 	hold->began_ms = hold->used_ms = now_ms();
+	hold->deadline_ms = hold->began_ms + cell_call_left_ns(call) / 1000000;
+	hold->postgres = postgres;
 	list_append(&postgres->holds, &hold->node);
 	r = query_item_send(out, &(struct query_item){ 0 })
 		    ?: hold_await_end(call, postgres, hold);

@@ -27,6 +27,10 @@ struct hold {
 	struct list node;
 	uint8_t id[DRIVER_ID_SIZE];
 	unsigned n_users;
+	struct postgres *postgres;
+	bool wants_place, has_place; /* in the pool */
+	struct condition admitted;
+	uint64_t deadline_ms;
 	uint64_t began_ms, used_ms; /* on the monotonic clock */
 	const char *program;        /* for health; NULL before its first writes */
 	const char *table;          /* the first one that it has written */
@@ -59,6 +63,13 @@ int hold_request(struct cell_call *call, struct postgres *postgres,
 		 const struct query_request *in, struct query_held *held);
 /* For health: names the oldest hold if that has lasted some seconds. Otherwise NULL. */
 const char *holds_trouble(struct cell_call *call, const struct postgres *postgres);
+
+/* ---- hold_pool.c ---- */
+
+/* Close S, and give HOLD its session. */
+int hold_connect(struct driver_session *s, struct hold *hold);
+/* Give that back, if it has one. An open transaction is rolled back. */
+void hold_disconnect(struct hold *hold);
 
 /* ---- hold_attempt.c ---- */
 

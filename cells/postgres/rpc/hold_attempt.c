@@ -335,7 +335,7 @@ static int hold_commit(struct committing *c, struct hold *hold)
 
 static void hold_reset(struct hold *hold)
 {
-	pg_give(cell_steal(&hold->session));
+	hold_disconnect(hold);
 	hold->n_saved = 0;
 	hold->now = (struct hold_point){ 0 };
 }
@@ -384,16 +384,16 @@ int hold_attempt(struct committing *c, struct hold *hold)
 	struct driver_session s;
 	int r = 0;
 
-	/* Those who wait for the hold's rows must not take the connections that it needs. */
-	driver_close(c->s);
 	if (hold->end.code) {
 		*slot(c) = hold->end;
 		return hold->end.code;
 	}
 	if (is_first)
-		r = pg_take(c->call, postgres->held, false, &hold->session);
+		r = hold_connect(c->s, hold);
 	else
 		c->doubts = hold->doubts;
+	/* Those who wait for the hold's rows must not take the connections that it needs. */
+	driver_close(c->s);
 	if (r)
 		return r;
 	s = session_around(c->call, postgres, hold->session);

@@ -1,5 +1,5 @@
 /*
- * origins_nested ID DEPTH: each level writes a row of its own and reads it behind the
+ * shop ID DEPTH: each level writes a row of its own and reads it behind the
  * trigger. Then it runs the next level as another transaction. The first run of the first
  * level waits for the command in OTHER.
  */
@@ -10,7 +10,8 @@
 struct [[db::table(external = true)]] item {
 	[[db::key]] int64_t id;
 	int64_t n;
-	int64_t noise;
+	const char *at;
+	const char *due;
 };
 
 struct level {
@@ -24,7 +25,7 @@ static int level_body(struct cell_call *call, void *arg)
 {
 	static bool has_waited;
 	const struct level *level = arg;
-	struct item row = { .id = level->id, .n = 1 };
+	struct item row = { .id = level->id, .n = 1, .at = "", .due = "" };
 	const int err = item_update(call, &row) ?: item_get(call, level->id, &row);
 
 	if (err || level->depth == 1)
@@ -45,5 +46,6 @@ int main(int, char **argv)
 {
 	struct cell_call *call = cell_open("shop");
 
-	return cell_exit(call, level_run(call, &(struct level){ atoi(argv[1]), atoi(argv[2]) }));
+	return cell_exit(call,
+			 level_run(call, &(struct level){ atoi(argv[1]), atoi(argv[2]) }));
 }
