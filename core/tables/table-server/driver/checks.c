@@ -23,10 +23,10 @@ static bool still_rounds(struct cell_call *call, struct driver *driver,
 	return false;
 }
 
-int driver_floats_warn(struct cell_call *call, void *self, struct ops_comparison *out)
+int driver_warn(struct cell_call *call, void *self, struct ops_comparison *out)
 {
 	struct driver *driver = self;
-	int r = 0;
+	int r = driver_misreads_warn(call, driver, out);
 
 	for (const struct float_noted *it = float_notes(); !r && it; it = it->next) {
 		struct ops_table_warning warning = { .store = it->store,

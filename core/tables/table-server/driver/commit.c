@@ -285,6 +285,8 @@ int driver_commit_run(struct cell_call *call, struct driver *driver,
 	if (r || commit->is_trial)
 		return r;
 	driver->commits++;
+	if (commit->misread && commit->in->n_writes)
+		driver_misread_note(call, driver, commit->misread);
 	if (commit->in->n_writes)
 		watchers_wake(&driver->watchers);
 	return 0;

@@ -270,5 +270,6 @@ void driver_deinit(struct driver *driver)
 	driver_plans_forget(driver, NULL, NULL);
 	turns_deinit(&driver->turns);
 	driver_external_deinit(driver);
+	driver_misreads_deinit(driver);
 	seal_close(driver->seal);
 }

@@ -192,11 +192,20 @@ int driver_table_list(struct cell_call *call, void *self, enum table_mode mode,
 /* ---- checks.c ---- */
 
 struct ops_comparison;
-/* `warn` of struct rules_engine: each column whose float has rounded a stored number. */
-int driver_floats_warn(struct cell_call *call, void *self, struct ops_comparison *out);
+/* `warn` of struct rules_engine: the floats that have rounded, and those of misread.c. */
+int driver_warn(struct cell_call *call, void *self, struct ops_comparison *out);
 
 /* Serve Checks, unless the engine has local rows: then it does that itself. */
 int driver_checks_serve(struct driver *driver);
+
+/* ---- misread.c ---- */
+
+/* The caller has committed other values of TABLE than it has read. */
+void driver_misread_note(struct cell_call *call, struct driver *driver,
+			 const struct table_table_ref *table);
+int driver_misreads_warn(struct cell_call *call, const struct driver *driver,
+			 struct ops_comparison *out);
+void driver_misreads_deinit(struct driver *driver);
 
 /* ---- times.c ---- */
 

@@ -244,7 +244,7 @@ int driver_provide(struct driver *driver)
 					     .drop = driver_table_drop,
 					     .list = driver_table_list,
 					     .check_mesh = driver_deployed_check_mesh,
-					     .warn = driver_floats_warn };
+					     .warn = driver_warn };
 
 	namespaces[0] = driver->provider.ns;
 	driver->provider.has_external = driver->ops->external != NULL;

@@ -17,6 +17,7 @@
 /* The rows wait here, so that no lock waits for the client. */
 #define HELD_BYTES_MAX ((size_t)128 << 20)
 #define ITEM_BYTES     65536
+#define MARK_COMPARED  24
 #define DAY_S          86400
 
 struct finding {
@@ -83,7 +84,7 @@ static void digests_add(struct driver_found *found, struct cell_bytes row)
 	}
 }
 
-/* The mark begins with UNSTEADY, and has a hash of the other digests. */
+/* The mark has UNSTEADY, a hash of the other digests, and from MARK_COMPARED on one of all. */
 static void mark_make(const struct driver_found *found, uint64_t unsteady,
 		      uint8_t ret[static DRIVER_MARK_SIZE])
 {
@@ -95,8 +96,10 @@ static void mark_make(const struct driver_found *found, uint64_t unsteady,
 	cell_store_u64(all[FOUND_DIGESTS], found->n_rows);
 	cell_store_u64(all[FOUND_DIGESTS + 1], found->count);
 	cell_store_u64(ret, unsteady);
-	(void)crypto_generichash(ret + 8, DRIVER_MARK_SIZE - 8, (const uint8_t *)all,
-				 sizeof all, NULL, 0);
+	(void)crypto_generichash(ret + 8, MARK_COMPARED - 8, (const uint8_t *)all, sizeof all,
+				 NULL, 0);
+	cell_store_u64(ret + MARK_COMPARED,
+		       fnv64(FNV64_BASIS, found->digests, sizeof found->digests));
 }
 
 static int row_keep(const struct driver_env *env, const struct driver_view *view,
@@ -315,7 +318,7 @@ static int note_repeat(struct driver_repeater *repeater, const struct driver_ran
 	const size_t n = driver_query_writes(note).n_writes;
 	struct driver_commit *commit = repeater->txn->commit;
 	uint8_t mark[DRIVER_MARK_SIZE] = { 0 };
-	const char *table;
+	const struct table_table_ref *table;
 	int r;
 
 	if (note->limit & TRIAL_NOTE_CONFLICTS && n)
@@ -332,12 +335,16 @@ static int note_repeat(struct driver_repeater *repeater, const struct driver_ran
 		mark_make(found, cell_load_u64(range->mark), mark);
 	if (memcmp(mark, range->mark, sizeof mark) == 0)
 		return 0;
-	table = note->get ? note->get->table->name : note->scan->table->name;
+	table = note->get ? note->get->table : note->scan->table;
+	if (memcmp(mark, range->mark, MARK_COMPARED) == 0) {
+		commit->misread = &commit->in->tables[table_find(commit->in, table)];
+		return 0;
+	}
 	if (note->limit & TRIAL_NOTE_GUESSED)
-		commit->violation = (struct table_violation){ .table = table };
+		commit->violation = (struct table_violation){ .table = table->name };
 	return cell_fail(commit->env.err, CELL_ABORTED,
 			 "%s: triggers or cascades give other rows than those that were read",
-			 table);
+			 table->name);
 }
 
 int driver_trials_repeat(struct driver_repeater *repeater)

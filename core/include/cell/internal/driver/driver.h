@@ -46,6 +46,7 @@ struct driver {
 	struct driver_links *links;
 	struct driver_plan *plans;
 	struct driver_timer *timers;
+	struct driver_misread *misreads;
 	struct table_tables_handlers tables;
 	struct task_lock row_locks[DRIVER_ROW_LOCKS];
 	struct turns turns;
