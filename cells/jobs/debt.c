@@ -1,6 +1,6 @@
 #include "debt.h"
 
-#include <cell/internal/text.h>
+#include <string.h>
 
 static bool is_passed(const struct step *step)
 {
@@ -64,19 +64,15 @@ bool debt_make(const struct ledger *ledger, uint64_t token, struct step *ret_deb
 	return cell_jobs_history_unfinished(history);
 }
 
-/*
- * An early 0.1.0 stores the same status for a crash and for a returned error. Only the texts
- * differ, and those of a release do not change any more.
- */
 bool debt_is_ruled_out(const struct run *run, uint64_t version)
 {
 	/* A note shows a cut, and a drain leaves no status. */
 	if (run->n_output || !run->status)
 		return false;
-	if (starts_with(run->error, "step '"))
-		return true;
-	/* A cell that puts the version into its tokens stores debts. Another may end its
-	 * attempt. */
+	/*
+	 * A cell that puts the version into its tokens stores debts. An older one stores
+	 * none, and may have ended the attempt as lost.
+	 */
 	return debt_token_version(run->token) == version && version &&
 	       strcmp(run->error, DEBT_LOST_HERE) != 0 &&
 	       strcmp(run->error, DEBT_LOST_ELSEWHERE) != 0;

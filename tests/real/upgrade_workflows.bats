@@ -326,7 +326,7 @@ retried_as() {
 	is_healthy
 }
 
-@test "a step's own error from before the upgrade is not in health after a cancel" {
+@test "a step's error from before the upgrade is in health, since it may hide a crash" {
 	released_node_start
 	shop_run patient
 	switch open
@@ -336,7 +336,5 @@ retried_as() {
 	programs_install 1 "$CELL_BUILD"
 	cell -q retire jobs
 	cell jobs cancel shop/fulfil 1
-	reaches fulfil 1 cancelled
-	[ "$(cell db count shop/cell_job_steps)" = 0 ]
-	cell jobs retry shop/fulfil 1
+	is_named
 }

@@ -123,11 +123,11 @@ is_told() { until_so 30 health_says "run '1' of shop/fulfil: step 'charge' was c
 	[[ $output == *'no runs' ]]
 }
 
-@test "a step's own error under an older cell is no cut" {
+@test "a step's error under an older cell may hide a cut, so health names the run" {
 	jq -c "select(.id == \"untagged\") | .error = \"step 'charge': busy\"" \
 		"$CELL_TOP/tests/formats/jobs-7-tokens.json" | cell db put shop/cell_jobs
 	reaches fulfil untagged cancelled
-	[ "$(cell db count shop/cell_job_steps)" = 0 ]
+	until_so 60 health_says "run 'untagged' of shop/fulfil"
 }
 
 @test "the debts of format 8 are read" {

@@ -263,7 +263,8 @@ TEST(rules_out_a_cut_under_an_older_cell_only_if_the_run_shows_that)
 	run.error = DEBT_LOST_ELSEWHERE;
 	ck_assert(!debt_is_ruled_out(&run, 7));
 	run.error = "step 'a': busy";
-	ck_assert(debt_is_ruled_out(&run, 8));
-	run_set_note(&run, RUN_NOTE_IN_STEP);
+	ck_assert(debt_is_ruled_out(&run, 7));
 	ck_assert(!debt_is_ruled_out(&run, 8));
+	run_set_note(&run, RUN_NOTE_IN_STEP);
+	ck_assert(!debt_is_ruled_out(&run, 7));
 }
