@@ -66,7 +66,7 @@ SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer ato
 	literal mode nested_shape number persist personal_sql* reader seal_file specialize sql_outline text token \
 	driver/checks driver/database driver/deployed driver/inventory driver/keys driver/misread driver/rotate))
 # Each of their steps waits for PostgreSQL.
-SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopted rpc/hold rpc/hold_attempt rpc/hold_pool rpc/locks \
+SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopted rpc/hold rpc/hold_address rpc/hold_attempt rpc/hold_pool rpc/locks \
 	rpc/next rpc/recheck rpc/watch rpc/zone)
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.

@@ -107,6 +107,10 @@ void pg_give(struct pg_session *session);
  */
 void pg_add(struct pg_session *session, const char *text, const struct pg_value *values, size_t n);
 
+/* The same for one that gets no result. Each statement may have one such before it. */
+void pg_add_hidden(struct pg_session *session, const char *text,
+		   const struct pg_value *values, size_t n);
+
 /* The same for one whose like will not come again, as it has a number in it: not prepared. */
 void pg_add_once(struct pg_session *session, const char *text);
 

@@ -199,14 +199,19 @@ static int send(struct pg_session *session, const char *text, const struct pg_va
 	return r;
 }
 
-/* One whose answer nobody asked for. */
-static void add_hidden(struct pg_session *session, const char *text)
+void pg_add_hidden(struct pg_session *session, const char *text,
+		   const struct pg_value *values, size_t n)
 {
 	if (session->add_err)
 		return;
-	session->add_err = send(session, text, NULL, 0, false);
+	session->add_err = send(session, text, values, n, false);
 	if (!session->add_err)
 		session->pending[session->n_pending - 1].is_hidden = true;
+}
+
+static void add_hidden(struct pg_session *session, const char *text)
+{
+	pg_add_hidden(session, text, NULL, 0);
 }
 
 void pg_add(struct pg_session *session, const char *text, const struct pg_value *values, size_t n)

@@ -23,6 +23,15 @@ struct hold_point {
 	bool postpones;  /* all writes to Cell's own tables */
 };
 
+/* Further rows are found by the index. */
+#define HOLD_ADDRESSES_MAX 64
+
+struct hold_address {
+	uint64_t key_hash;
+	uint8_t tid[6];
+	bool is_found;
+};
+
 struct hold {
 	struct list node;
 	uint8_t id[DRIVER_ID_SIZE];
@@ -45,6 +54,8 @@ struct hold {
 	size_t n_saved, saved_room;
 	struct table_write *postponed;
 	size_t postponed_room;
+	struct hold_address addresses[HOLD_ADDRESSES_MAX];
+	size_t n_addresses;
 };
 
 /* ---- hold.c ---- */
@@ -70,6 +81,15 @@ const char *holds_trouble(struct cell_call *call, const struct postgres *postgre
 int hold_connect(struct driver_session *s, struct hold *hold);
 /* Give that back, if it has one. An open transaction is rolled back. */
 void hold_disconnect(struct hold *hold);
+
+/* ---- hold_address.c ---- */
+
+/*
+ * The view for the next statement of S, which names ROW by its primary key. In a hold, that
+ * may be a copy of VIEW with `row_place`. It never fails.
+ */
+const struct driver_view *hold_locate(struct driver_session *s,
+				      const struct driver_view *view, const struct value *row);
 
 /* ---- hold_attempt.c ---- */
 

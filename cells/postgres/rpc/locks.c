@@ -3,6 +3,7 @@
  * table mostly writes at READ COMMITTED. So a commit also locks the rows that it has read
  * there. It does that last, and never waits: a deadlock could end the owner's transaction.
  */
+#include "hold.h"
 #include "trip.h"
 
 #include <cell/cell.h>
@@ -35,7 +36,7 @@ static int lock_add(struct committing *c, const struct driver_view *view,
 	strbuf_put(&sql, "SELECT %s FROM (SELECT %s FROM %s WHERE ",
 		   is_checked ? LOCKER_CHECK : "", is_checked ? "xmax AS locker" : "",
 		   view->relation);
-	sql_put_key_is(&sql, view, key);
+	sql_put_key_is(&sql, hold_locate(c->s, view, row), key);
 	strbuf_put(&sql, " FOR %s NOWAIT) AS locked", is_written ? "NO KEY UPDATE" : "SHARE");
 	if (!strbuf_text(&sql))
 		return no_memory(slot(c), "a statement");

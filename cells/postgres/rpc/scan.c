@@ -1,6 +1,7 @@
 /* Reading: one row, ranges, counts. */
 #include "../postgres.h"
 #include "../sql/sql.h"
+#include "hold.h"
 #include "lone.h"
 #include "order.h"
 
@@ -14,7 +15,8 @@ int postgres_get(struct driver_session *s, const struct driver_view *view,
 		 const struct schema_key *key, const struct value *values,
 		 struct driver_row *ret)
 {
-	const char *text = sql_get(view, key, cell_arena(s->call));
+	const char *text = sql_get(key == view->schema->keys ? hold_locate(s, view, values) : view,
+				   key, cell_arena(s->call));
 	const struct pg_result *result;
 	struct pg_value *parameters;
 	int r;

@@ -1,6 +1,7 @@
 /* Checks that each row is still as the transaction has read it. */
 #include "trip.h"
 
+#include "hold.h"
 #include "reorder.h"
 
 #include <cell/cell.h>
@@ -103,7 +104,7 @@ static int add_read(struct committing *c, struct trip *trip, size_t index)
 			   key->n + 1, read_source(c, view));
 	else
 		strbuf_put(&sql, "SELECT 1 / (1 - count(*)) FROM %s WHERE ", view->relation);
-	sql_put_key_is(&sql, view, key);
+	sql_put_key_is(&sql, hold_locate(c->s, view, read->key), key);
 	if (view->expired)
 		strbuf_put(&sql, " AND %s", view->alive);
 	/* A prepared change shows in the row's xmax. A prepared insert shows nowhere. */

@@ -3,6 +3,7 @@
 
 #include "adopted.h"
 #include "generated.h"
+#include "hold.h"
 #include "reorder.h"
 
 #include <cell/cell.h>
@@ -264,6 +265,8 @@ int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 	if (r)
 		return r;
 	kind = kind_choose(c, write, found);
+	if (kind > TABLE_WRITE_KIND_INSERT)
+		view = hold_locate(c->s, view, values);
 	text = write_text(view, view->now, kind, values, cell_arena(c->call));
 	if (!text)
 		return no_memory(slot(c), "a statement");
@@ -324,7 +327,9 @@ static int add_rows(struct committing *c, struct trip *trip, size_t *at)
 {
 	const struct driver_view *view = c->commit->writes[*at].view;
 	const struct schema_key *key = &view->schema->keys[0];
-	const char *text = sql_get(view, key, cell_arena(c->call));
+	/* Only an adopted table is located, and its rows come one by one. */
+	const char *text = sql_get(hold_locate(c->s, view, c->commit->writes[*at].values), key,
+				   cell_arena(c->call));
 	const size_t first = *at;
 
 	if (!text)

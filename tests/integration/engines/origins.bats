@@ -137,7 +137,7 @@ nested_start() {
 	flock "$gate"
 	callers=()
 	for i in $(seq "$1"); do
-		OTHER='touch read.$PPID; flock -s gate true' ./shop $((2 * i)) 2 3>&- {gate}>&- &
+		OTHER='touch read.$PPID; flock -s gate true' ./shop $((2 * i)) 2 >>runs 3>&- {gate}>&- &
 		callers+=($!)
 	done
 	until_so 25 have_read "$1"
@@ -149,11 +149,14 @@ nested_finish() {
 	[ "$(sql 'SELECT sum(n) FROM item')" = $((2 * ${#callers[@]})) ]
 }
 
-@test "open transactions of PostgreSQL that wait for others go beyond the pool" {
+@test "open transactions of PostgreSQL that wait for others go beyond the pool, and run once" {
 	start_postgres
+	# With this index, each update adds an entry to the page of the other keys.
+	sql 'CREATE INDEX ON item (at)'
 	nested_start 8
 	[ "$(sql "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'")" = 8 ]
 	nested_finish
+	[ "$(wc -l <runs)" = 16 ]
 	OTHER=true ./shop 50 10
 }
 

@@ -1,15 +1,17 @@
 /*
  * shop ID DEPTH: each level writes a row of its own and reads it behind the
  * trigger. Then it runs the next level as another transaction. The first run of the first
- * level waits for the command in OTHER.
+ * level waits for the command in OTHER. Each run prints a line.
  */
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 struct [[db::table(external = true)]] item {
 	[[db::key]] int64_t id;
 	int64_t n;
+	int64_t noise;
 	const char *at;
 	const char *due;
 };
@@ -28,6 +30,7 @@ static int level_body(struct cell_call *call, void *arg)
 	struct item row = { .id = level->id, .n = 1, .at = "", .due = "" };
 	const int err = item_update(call, &row) ?: item_get(call, level->id, &row);
 
+	puts("run");
 	if (err || level->depth == 1)
 		return err;
 	if (!has_waited && system(getenv("OTHER")) != 0)

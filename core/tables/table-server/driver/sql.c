@@ -57,6 +57,8 @@ static const struct driver_column *key_column(const struct driver_view *view,
 void sql_put_key_is(struct strbuf *sql, const struct driver_view *view,
 		    const struct schema_key *key)
 {
+	if (view->row_place)
+		strbuf_put(sql, "%s AND ", view->row_place);
 	if (!key->n)
 		strbuf_put(sql, "true");
 	for (size_t i = 0; i < key->n; i++)
@@ -371,6 +373,8 @@ void sql_put_row_is(struct strbuf *sql, const struct driver_view *view)
 {
 	const struct schema_key *key = &view->schema->keys[0];
 
+	if (view->row_place)
+		strbuf_put(sql, "%s AND ", view->row_place);
 	if (!key->n)
 		strbuf_put(sql, "true");
 	for (size_t i = 0; i < key->n; i++)
