@@ -164,8 +164,11 @@ static bool starts_comment(const char *at)
 	return *at == '#' || *at == ';';
 }
 
-/* The first of MARKS at or after AT that follows a blank. "Quotes" hide a '#'. NULL: none. */
-static char *comment_find(const char *line, char *at, const char *marks)
+/*
+ * The first of MARKS at or after AT that follows a blank. NULL: none. "Quotes" hide a '#', and
+ * in a command also a ';'.
+ */
+static char *comment_find(const char *line, char *at, const char *marks, bool is_command)
 {
 	const char *quote_end = at;
 
@@ -173,7 +176,7 @@ static char *comment_find(const char *line, char *at, const char *marks)
 		if (*at == '"' && at >= quote_end && strchr(at + 1, '"'))
 			quote_end = strchr(at + 1, '"') + 1;
 		if (at > line && is_blank(at[-1]) && strchr(marks, *at) &&
-		    (*at == ';' || at >= quote_end))
+		    ((*at == ';' && !is_command) || at >= quote_end))
 			return at;
 	}
 	return NULL;
@@ -190,7 +193,11 @@ static void data_warn(struct inifile *file, const char *line, const char *mark)
 static void comment_cut(struct inifile *file, const char *line, char *value)
 {
 	bool is_text = file->is_text && file->is_text(file->userdata, file->key);
-	char *mark = comment_find(line, value, !is_text ? "#;" : file->on_section ? ";" : "");
+	/* In other text, a quote may stay open, so files rely on a comment after it. */
+	bool is_command = is_text && (strcmp(file->key, "exec") == 0 ||
+				      strcmp(file->key, "before") == 0);
+	const char *marks = !is_text ? "#;" : file->on_section ? ";" : "";
+	char *mark = comment_find(line, value, marks, is_command);
 
 	if (mark && file->doubts_comments && mark[1] && !is_blank(mark[1]))
 		inifile_warn(
@@ -199,7 +206,7 @@ static void comment_cut(struct inifile *file, const char *line, char *value)
 			*mark);
 	if (mark)
 		cut_at(value, mark);
-	mark = comment_find(line, value, "#;");
+	mark = comment_find(line, value, "#;", is_command);
 	if (mark)
 		data_warn(file, line, mark);
 }
@@ -247,7 +254,7 @@ static int setting_read(struct inifile *file, const char *line, char *key)
 {
 	size_t column = (size_t)(key - line) + 1;
 	char *equals = file->on_section ? equals_find(key) : strchr(key, '='), *value;
-	const char *comment = comment_find(line, key, "#;");
+	const char *comment = comment_find(line, key, "#;", false);
 
 	if (file->on_section && !file->has_section)
 		return inifile_fail(file, column, "this line comes before the first section");

@@ -129,24 +129,73 @@ static struct word shell_word_find(const struct command_line *line, const char *
 	return (struct word){ .at = "" };
 }
 
+/* Where the shell's `exec` belongs in the code from TEXT to END; NULL if nowhere. */
+static const char *last_command_find(const char *text, const char *end)
+{
+	const char *last = text;
+	bool is_quoted = false, is_simple = true;
+	struct word first;
+
+	for (const char *at = text; at < end; at++) {
+		is_quoted ^= *at == '\'';
+		if (is_quoted)
+			continue;
+		if (*at == ';' || starts_with(at, "&&") || starts_with(at, "||")) {
+			at += *at != ';';
+			last = at + 1 + strspn(at + 1, BLANKS);
+			is_simple = true;
+		} else if (strchr("|()`", *at) || (*at == '&' && at > text && at[-1] != '>')) {
+			is_simple = false;
+		}
+	}
+	first = (struct word){ .at = last, .len = strcspn(last, BLANKS) };
+	if (!is_simple || last >= end || memchr(first.at, '=', first.len) ||
+	    word_is(first, "exec") || word_is(first, "fi") || word_is(first, "done") ||
+	    word_is(first, "esac") || word_is(first, "}"))
+		return NULL;
+	return last;
+}
+
 /* Write a value that runs TEXT as a shell would. Returns false if one line cannot. */
-static bool remedy_write(char out[static SHOWN_MAX + 1], const char *text)
+static bool remedy_write(char out[static SHOWN_MAX + 1], const char *text, bool is_server)
 {
 	const char *code = text_after(text, "sh -c '");
 	const bool is_wrapped = code && strchr(code, '\'') == text + strlen(text) - 1;
-	size_t len = (size_t)sprintf(out, "sh -c \"");
-	const char *end = text + strlen(text) - is_wrapped;
+	const char *start = is_wrapped ? code : text, *end = text + strlen(text) - is_wrapped;
+	const char *last = is_server ? last_command_find(start, end) : NULL;
 
-	if (strchr(text, '"') || len + strlen(text) >= SHOWN_MAX)
+	if (strchr(text, '"') || strlen("sh -c \"exec ") + strlen(text) >= SHOWN_MAX)
 		return false;
-	for (const char *at = is_wrapped ? code : text; at < end; at++) {
-		/* After a blank, a ';' would begin a comment. */
-		while (*at == ';' && strchr(BLANKS, out[len - 1]))
-			len--;
-		out[len++] = *at;
-	}
-	(void)sprintf(out + len, "\"");
+	(void)snprintf(out, SHOWN_MAX + 1, "sh -c \"%.*s%s%.*s\"",
+		       (int)((last ?: end) - start), start, last ? "exec " : "",
+		       (int)(end - (last ?: end)), last ?: end);
 	return true;
+}
+
+/* These may be meant as they are: nginx has such variables, and arguments fill several lines. */
+static void doubts_warn(struct lint *lint, size_t column, const char *text, bool is_first)
+{
+	const char *key = key_names[lint->key];
+	struct word word = { .at = text };
+
+	if (!is_first && !strchr("-\"", *text))
+		inifile_warn(&lint->file, column,
+			     "%s: this line is no second command, but more arguments of the "
+			     "first; for two, write: %s = sh -c \"ONE && TWO\"",
+			     key, key);
+	for (bool is_code = false; word_next(&word) && *word.at != ';';
+	     is_code = takes_code(word)) {
+		const char *sign = memchr(word.at, '$', word.len);
+
+		/* On a further line, quoted code may follow the `-c` of the line before. */
+		if (*word.at == '"' && (is_code || (!is_first && word.at == text)))
+			continue;
+		if (sign && (islower((unsigned char)sign[1]) || sign[1] == '_'))
+			inifile_warn(&lint->file, column + (size_t)(sign - text),
+				     "%s: no shell reads this line, so `$%.*s` is passed as it "
+				     "is; for a variable, write: %s = sh -c \"...\"",
+				     key, (int)strspn(sign + 1, NAME_BYTES), sign + 1, key);
+	}
 }
 
 static int command_check(struct lint *lint, size_t column, const char *text, bool is_whole)
@@ -170,6 +219,8 @@ static int command_check(struct lint *lint, size_t column, const char *text, boo
 			     "%s: all after this ';' is a comment, and does not run; "
 			     "put a comment on a line of its own",
 			     key);
+	if (!word.len && (is_before || has_port))
+		doubts_warn(lint, column, text, is_whole);
 	if (!word.len)
 		return 0;
 	column += (size_t)(word.at - text);
@@ -180,7 +231,7 @@ static int command_check(struct lint *lint, size_t column, const char *text, boo
 			     *word.at == ';' ? "a comment" : "passed as it is");
 		return 0;
 	}
-	if (is_whole && remedy_write(remedy, text))
+	if (is_whole && remedy_write(remedy, text, !is_before))
 		return inifile_fail(&lint->file, column,
 				    "`%.*s` needs a shell; write: %s = %s", len, word.at, key,
 				    remedy);

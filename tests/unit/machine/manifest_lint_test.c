@@ -25,8 +25,8 @@ TEST(refuses_what_needs_a_shell_or_loses_its_meaning)
 	static const char *const wrong[][2] = {
 		{ BEFORE "a && b",
 		  "2:12: `&&` needs a shell; write: before = sh -c \"a && b\"" },
-		{ BEFORE "python3 a ; python3 b", "before = sh -c \"python3 a; python3 b\"" },
-		{ BEFORE "./a ; ./b", "before = sh -c \"./a; ./b\"" },
+		{ BEFORE "python3 a ; python3 b", "before = sh -c \"python3 a ; python3 b\"" },
+		{ BEFORE "./a ; ./b", "before = sh -c \"./a ; ./b\"" },
 		{ BEFORE "a; b", "before = sh -c \"a; b\"" },
 		{ BEFORE "a&&b", "needs a shell" },
 		{ BEFORE "a 2>log", "`2>log` needs a shell" },
@@ -35,7 +35,12 @@ TEST(refuses_what_needs_a_shell_or_loses_its_meaning)
 		{ BEFORE "a\n\t| b", "before = sh before.sh" },
 		{ EXEC "a --url \"$URL\"", "exec = sh exec.sh" },
 		{ EXEC "a -c $CONF", "`$CONF` needs a shell" },
-		{ EXEC "a -b :${PORT:-80}", "exec = sh -c \"a -b :${PORT:-80}\"" },
+		{ EXEC "a -b :${PORT:-80}", "exec = sh -c \"exec a -b :${PORT:-80}\"" },
+		{ EXEC "cd /state && a 2>&1", "sh -c \"cd /state && exec a 2>&1\"" },
+		{ EXEC "a; exec b", "sh -c \"a; exec b\"" },
+		{ EXEC "a; b 'c;d'", "sh -c \"a; exec b 'c;d'\"" },
+		{ EXEC "a && B=1 b", "sh -c \"a && B=1 b\"" },
+		{ EXEC "a | b", "sh -c \"a | b\"" },
 		{ EXEC "a --save ''", "needs a shell" },
 		{ ENV "A=1 J={\"a\":\"b\"}", "2:11: env: this value would lose its quotes" },
 		{ ENV "L='[\"x\"]'", "would lose its quotes" },
@@ -53,6 +58,8 @@ TEST(warns_of_what_may_be_meant)
 {
 	static const char *const doubtful[] = {
 		BEFORE "./migrate ; make the tables",
+		BEFORE "python3 a.py\n\tpython3 b.py",
+		BEFORE "a $db_url",
 		"[cell]\nexec = a $NAME",
 		ENV "A=/a:\"/b c\"",
 		ENV "A='a'",
@@ -72,6 +79,8 @@ TEST(leaves_right_lines_alone)
 		"[uses]\nbefore = app ; before",
 		EXEC "gunicorn app:make('x') \"&&\" --url http://a/?b=1&c=2",
 		BEFORE "sh -ec \"a $URL; b 'c' > d\"",
+		BEFORE "sh -c \"a ; b $c\"",
+		BEFORE "a\n\t--b c\n\t\"d ; e\"",
 		ENV "A \"B=a b\" C=\"[a]\" D=it's 'J={\"a\": \"b\"}' ; \"a\"b",
 		GUARD "/shop/admin\nguard = /A\nguard = /",
 	};
