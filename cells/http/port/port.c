@@ -42,6 +42,7 @@ struct passage {
 	bool is_sending;    /* more of the request is to come */
 	bool has_sent_more; /* than the first piece */
 	bool is_endless;    /* the reply is a WebSocket or an event stream */
+	bool is_grpc;       /* the reply ends with a status in its trailers */
 	bool has_reply_ended;
 	bool was_refused; /* the instance drains, and has not begun the request */
 };
@@ -61,15 +62,20 @@ static bool is_listed(const char *connection, const char *name)
 	return false;
 }
 
+static bool is_grpc(const char *type)
+{
+	const char *rest = text_after(type, "application/grpc");
+
+	return rest && strchr("+;", *rest);
+}
+
 /* Whether the program may answer while the client still sends, and the client wait for that.
  */
 static bool is_duplex(const struct exchange *exchange, const struct http_port_mark *mark)
 {
 	const char *type = exchange_header(exchange, "content-type") ?: "";
-	const char *after_grpc = text_after(type, "application/grpc");
 
-	if ((after_grpc && strchr("+;", *after_grpc)) ||
-	    starts_with(type, "application/connect+"))
+	if (is_grpc(type) || starts_with(type, "application/connect+"))
 		return true;
 	for (size_t i = 0; i < mark->n_duplex; i++)
 		if (port_prefix_has(mark->duplex[i], exchange->path))
@@ -337,6 +343,7 @@ static int reply_begin(struct passage *passage, const struct http_port_piece *pi
 		len = 0;
 	if (piece->n_trailers || has_field(headers, "trailer"))
 		len = EXCHANGE_UNKNOWN;
+	passage->is_grpc = exchange->is_http2 && len == EXCHANGE_UNKNOWN && is_grpc(type);
 	/* Events that answer a POST have an end, and their client does not ask again. */
 	passage->is_endless = len == EXCHANGE_UNKNOWN &&
 			      starts_with(type, "text/event-stream") &&
@@ -499,6 +506,16 @@ static int forward(struct passage *passage)
 	return r;
 }
 
+/* A client takes a reset stream for INTERNAL, and does not try again. */
+static void grpc_cut(struct passage *passage)
+{
+	if (exchange_set_header(passage->call, passage->exchange, "grpc-status", "14") < 0)
+		return;
+	(void)exchange_set_header(passage->call, passage->exchange, "grpc-message",
+				  "the service is not available");
+	exchange_end(passage->exchange);
+}
+
 /* Clients of gRPC and of browsers both understand these statuses of a proxy. */
 static void failure_answer(struct passage *passage, int r)
 {
@@ -520,6 +537,8 @@ static void failure_answer(struct passage *passage, int r)
 		cell_log(CELL_LOG_WARN, "route", "pass_failed", "to=%s reason=\"%s\"",
 			 visitor->route->cell->ref.cell,
 			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
+	if (exchange_has_begun(exchange) && passage->is_grpc && r == CELL_UNAVAILABLE)
+		grpc_cut(passage);
 	if (exchange_has_begun(exchange))
 		return;
 	exchange_clear_headers(exchange);

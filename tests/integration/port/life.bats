@@ -84,6 +84,17 @@ advice_follow() {
 	done
 }
 
+@test "a gRPC stream that is cut ends with UNAVAILABLE" {
+	node_start
+	site_run 'drain-timeout = 100ms'
+	cd "$BATS_TEST_TMPDIR"
+	http_get '/unending?type=application/grpc' --http2-prior-knowledge -N -D fields >rows 3>&- &
+	until_so 30 grep -q 'row 1' rows
+	cell -q retire site
+	wait $!
+	grep 'grpc-status: 14' fields
+}
+
 @test "a line that needs a shell is refused, and the advice works" {
 	node_start
 	cd "$dir"

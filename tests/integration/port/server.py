@@ -146,7 +146,8 @@ class Handler(BaseHTTPRequestHandler):
             self.wfile.write(query["reply"].encode())
             self.close_connection = True
         elif path == "/unending":
-            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\nrow 1\n")
+            kind = query.get("type", "text/plain").encode()
+            self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Type: %s\r\n\r\nrow 1\n" % kind)
             time.sleep(3600)
         elif path == "/dial":
             self.dial(query["host"], int(query["port"]), int(query.get("size", 1)))
