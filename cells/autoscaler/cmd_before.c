@@ -12,11 +12,42 @@
 #include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
 
+/* The command would change a state folder that no instance has. */
+static int files_check(struct command *command, const struct version *version,
+		       const struct autoscaler_status *status)
+{
+	struct core_node_status own;
+	const char *other = NULL;
+	int err;
+
+	if (!version->has_state || version->policy.has_cache)
+		return 0;
+	err = core_status(command_call(command), &own);
+	if (err)
+		return err;
+	for (size_t i = 0; i < status->n_seats; i++) {
+		const struct autoscaler_seat *seat = &status->seats[i];
+
+		if (seat->count && strcmp(seat->node, own.node) == 0)
+			return 0;
+		if (seat->count && seat->has_files)
+			other = seat->node;
+	}
+	if (!other)
+		return 0;
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"`before` of %s would not see its files on %s; deploy on %s, or add "
+		"--accept no-before, and run the command there with `cell exec`",
+		version->bundle.cell, other, other);
+}
+
 int before_find(struct command *command, const struct before *before,
 		const char *const **ret_words)
 {
 	const struct version *version = before->version;
 	struct autoscaler_status status;
+	bool has_status;
 	int err;
 
 	*ret_words = NULL;
@@ -31,7 +62,9 @@ int before_find(struct command *command, const struct before *before,
 	    strcmp(revision_wanted(status.deployment)->bundle, version->bundle.hash) == 0)
 		return 0;
 	*ret_words = version->before;
-	return state_place_check(command, version, before->order->placement);
+	has_status = !err;
+	err = state_place_check(command, version, before->order->placement);
+	return err || !has_status ? err : files_check(command, version, &status);
 }
 
 const char *before_text(struct command *command, const char *const *words)

@@ -261,7 +261,7 @@ static void warn_of_refusals(struct command *command, const struct autoscaler_st
 			     n - WARNINGS_MAX, status->deployment->cell);
 }
 
-/* An undo gets through although a table cannot get its rules back. */
+/* An order gets through although a program was killed, or a table lacks its old rules. */
 static void warn_of_trouble(struct command *command, const struct autoscaler_status *status)
 {
 	for (size_t i = 0; i < status->n_seats; i++) {
@@ -367,8 +367,7 @@ int follow(struct command *command, const struct options *o,
 			     wanted->cell);
 	if (err || o->detach)
 		return err;
-	if (o->is_undo)
-		warn_of_trouble(command, &status);
+	warn_of_trouble(command, &status);
 	command->exit_on_error = EXIT_UNHEALTHY;
 	return judge(command, &status, number, o->is_undo);
 }

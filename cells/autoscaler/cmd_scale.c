@@ -4,6 +4,8 @@
 
 #include "core.cell.h"
 
+#include "nucleus.cell.h"
+
 #include <cell/internal/path.h>
 #include <cell/internal/policy.h>
 #include <stdlib.h>
@@ -248,12 +250,36 @@ struct draining {
 	struct out_progress progress;
 };
 
-static void drain_warn(struct command *command, struct draining *it, const char *cell)
+static const char *other_node(struct command *command, const char *node)
 {
+	struct nucleus_node_list mesh;
+
+	if (nucleus_nodes(command_call(command), &mesh) < 0)
+		return "NODE";
+	for (size_t i = 0; i < mesh.n_nodes; i++)
+		if (mesh.nodes[i].state == NUCLEUS_NODE_STATE_ALIVE &&
+		    strcmp(mesh.nodes[i].name, node) != 0)
+			return mesh.nodes[i].name;
+	return "NODE";
+}
+
+static void drain_warn(struct command *command, struct draining *it,
+		       const struct deploy_deployment *wanted,
+		       const struct autoscaler_seat *seat)
+{
+	const char *cell = wanted->cell;
+
 	if (json_object_get(it->warned, cell))
 		return;
 	(void)json_object_set_new(it->warned, cell, json_true());
 	out_progress_end(&it->progress);
+	if (seat->count && revision_wanted(wanted)->policy->singleton) {
+		warn_always(command,
+			    "%s is a singleton with files on %s, so it stays; to tie it to "
+			    "another node without them, run `cell scale %s 1 --node %s`",
+			    cell, it->node, cell, other_node(command, it->node));
+		return;
+	}
 	warn_always(
 		command,
 		"%s has files on %s, and starts elsewhere without them; see cell-deployment(7)",
@@ -281,7 +307,7 @@ static int look(struct command *command, struct draining *it, json_t *staying,
 				continue;
 			n += seat->instances + seat->count;
 			if (seat->has_files && !status->deployment->placement->node[0])
-				drain_warn(command, it, status->deployment->cell);
+				drain_warn(command, it, status->deployment, seat);
 		}
 		if (n == 0 || !staying)
 			continue;

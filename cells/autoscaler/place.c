@@ -49,6 +49,19 @@ const char *remark_text(struct remark remark, struct cell_arena *arena)
 		       ?: remark.text;
 }
 
+/* A drain would start it elsewhere without its files. */
+static bool keeps_singleton(const struct record *record, const struct node *node)
+{
+	const struct deploy_cell_report *report = node_cell(node, record->wanted.cell);
+
+	if (!report || !report->has_files || record->wanted.placement->node[0])
+		return false;
+	for (size_t r = 0; r < record->wanted.n_revisions; r++)
+		if (deployment_share(&record->revisions[r], node->name))
+			return record->revisions[0].policy->singleton;
+	return false;
+}
+
 struct remark place_refusal(const struct record *record,
 			    const struct deploy_revision *revision, const struct node *node)
 {
@@ -69,7 +82,7 @@ struct remark place_refusal(const struct record *record,
 		refusal = (struct remark){ .node = node->name,
 					   .text = "it lacks a label",
 					   .label = label };
-	else if (node->report->drained)
+	else if (node->report->drained && !keeps_singleton(record, node))
 		refusal.text = "it is drained (`cell drain --undo` ends that)";
 	else if (node_would_start_empty(node, &record->wanted))
 		refusal.text = "it lacks the cell's local data; see cell-servers(7)";
@@ -194,18 +207,21 @@ static size_t rows_order(struct row *rows, size_t n_rows, const struct record *r
 {
 	/* In a rollout, the new instances follow the old ones. */
 	const bool is_replacing = record->wanted.rollout && record->wanted.stable;
+	bool stays = false;
 	size_t n = 0;
 
 	for (struct row *row = rows; row < rows + n_rows; row++) {
 		if (row->seats[r].room == 0)
 			continue;
+		/* A singleton that runs may have newer data than the files of another node. */
+		stays |= record->revisions[r].policy->singleton && row->seats[r].ready;
 		row->current = 2 * (int64_t)row->seats[r].share + row->seats[r].is_listed;
 		row->replacing = -(int64_t)row->taken;
 		for (size_t older = r + 1; older < DEPLOYMENT_REVISIONS_MAX; older++)
 			row->replacing += row->seats[older].share;
 		order[n++] = row;
 	}
-	rows_note_files(order, n, record->wanted.cell, wanted < n && !is_replacing);
+	rows_note_files(order, n, record->wanted.cell, wanted < n && !is_replacing && !stays);
 	qsort(order, n, sizeof(struct row *), best_first);
 	return n;
 }
@@ -338,13 +354,13 @@ static void rows_lower(struct row *rows, size_t n_rows, const struct record *rec
 	}
 }
 
-/* Whether ROW has an instance, and its node may keep none. */
+/* Whether ROW has an instance, and is to keep none. */
 static bool row_must_leave(const struct row *row, size_t n_revisions)
 {
 	bool has_instance = false;
 
 	for (const struct seat *seat = row->seats; seat < row->seats + n_revisions; seat++) {
-		if (seat->room)
+		if (seat->target || (seat->room && row->node->state == NODE_SILENT))
 			return false;
 		has_instance |= seat->share || (seat->is_listed && seat->has_instances);
 	}

@@ -90,6 +90,7 @@ struct holding {
 	struct cell_event changed;
 	uint64_t retired[AGENT_RETIRED_MAX]; /* the last instances that it has retired */
 	size_t n_retired;
+	uint64_t killed;     /* the revision of one that was killed; or 0 */
 	struct list samples; /* meter.c's */
 	bool has_metric;
 	double metric;

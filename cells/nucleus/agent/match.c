@@ -9,6 +9,8 @@
 #include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
+#include <cell/internal/spread.h>
+#include <cell/internal/text.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -207,6 +209,26 @@ static bool match_declarations(struct turn *turn)
 	return is_tried;
 }
 
+/* Whether an instance that has to end before one of SLOT starts is still there. */
+static bool awaits_predecessor(const struct turn *turn, const struct slot *slot)
+{
+	const struct deploy_deployment *wanted = &turn->holding->wanted;
+	const bool is_singleton = deployment_revision(wanted, slot->number)->policy->singleton;
+
+	for (size_t i = 0; i < turn->instances.n; i++) {
+		const struct core_instance_info *info = &turn->instances.all[i];
+		const struct deploy_revision *its =
+			deployment_revision(wanted, instance_revision(info));
+
+		if (!is_singleton && !(its && its->policy->singleton))
+			continue;
+		if (info->state == CORE_INSTANCE_STATE_DRAINING || !its ||
+		    !deployment_share(its, turn->holding->nucleus->node))
+			return true;
+	}
+	return false;
+}
+
 static void match_slot(struct turn *turn, struct slot *slot, const struct deploy_share *share)
 {
 	static const enum core_instance_state least_missed[] = { CORE_INSTANCE_STATE_FAILED,
@@ -234,7 +256,7 @@ static void match_slot(struct turn *turn, struct slot *slot, const struct deploy
 		slot->is_fetching = job_start((struct job){ holding, slot->number, fetch });
 	/* An instance that is being spawned may or may not be in the list. */
 	if (!slot->manifest[0] || slot->n_spawning || n >= wanted + n_failed ||
-	    !is_due(turn, slot->retry_ms))
+	    !is_due(turn, slot->retry_ms) || awaits_predecessor(turn, slot))
 		return;
 	if (holding->declaring.held_back == slot->number) {
 		(void)snprintf(slot->reason, sizeof slot->reason, "%s",
@@ -376,6 +398,29 @@ static void note_end(const struct holding *holding, struct slot *slot,
 	hold_back(slot, info->reason);
 }
 
+/* A kill is told until an instance of another revision has ended in time. */
+static void note_kill(struct holding *holding, const struct slot *slot,
+		      const struct core_instance_info *info)
+{
+	if (info->state != CORE_INSTANCE_STATE_GONE || !was_retired(holding, info->instance))
+		return;
+	if (strings_have(info->labels, info->n_labels, LABEL_KILLED))
+		holding->killed = slot->number;
+	else if (holding->killed != slot->number)
+		holding->killed = 0;
+}
+
+const char *match_kill_text(const struct holding *holding, struct cell_arena *arena)
+{
+	if (!holding->killed)
+		return NULL;
+	return cell_arena_printf(
+		arena,
+		"an instance was killed or crashed while it ended, and may have lost data; "
+		"raise `stop-timeout` under [cell], and deploy; `cell restart %s` clears this",
+		holding->cell);
+}
+
 void match_instance(struct nucleus *nucleus, const struct core_instance_info *info)
 {
 	struct holding *holding;
@@ -390,8 +435,10 @@ void match_instance(struct nucleus *nucleus, const struct core_instance_info *in
 		if (info && strcmp(info->cell, holding->cell) != 0)
 			continue;
 		slot = info ? holding_slot(holding, instance_revision(info)) : NULL;
-		if (slot)
+		if (slot) {
 			note_end(holding, slot, info);
+			note_kill(holding, slot, info);
+		}
 		if (slot || holding->is_registered)
 			match_wake(holding);
 	}

@@ -1,6 +1,7 @@
 #include "meter.h"
 
 #include "holding.h"
+#include "match.h"
 #include "own_files.h"
 
 #include "ops.cell.h"
@@ -357,6 +358,7 @@ int meter_end(struct reading *reading, struct cell_call *call,
 						   .n_revisions = n,
 						   .revisions = reports };
 	ret_report->is_declaring = !plan_equal(&plan, &holding->declaring.tried);
+	ret_report->trouble = match_kill_text(holding, cell_arena(call));
 	if (holding->declaring.trouble.code)
 		ret_report->trouble =
 			cell_arena_strdup(cell_arena(call), holding->declaring.trouble.text);

@@ -222,6 +222,9 @@ static int copies_fill(struct cell_call *call, const struct nucleus *nucleus,
 		if (!own_files_exist(call, &all[i]))
 			continue;
 		trouble = own_files_trouble(&all[i], nucleus->node, out->drained, arena);
+		holding = holding_find(&nucleus->agent, all[i].cell);
+		if (!trouble && holding)
+			trouble = match_kill_text(holding, arena);
 		if (trouble)
 			troubles[out->n_troubles++] =
 				(struct deploy_trouble){ all[i].cell, trouble };

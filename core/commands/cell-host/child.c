@@ -96,6 +96,11 @@ void child_signal(const struct child *child, int number)
 		(void)kill(child->pid, number);
 }
 
+bool child_has_any(void)
+{
+	return waitid(P_ALL, 0, &(siginfo_t){ 0 }, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
 bool child_reap(struct child *child)
 {
 	bool was_running = child_is_running(child);

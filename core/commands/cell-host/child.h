@@ -31,5 +31,8 @@ bool child_is_ending(const struct child *child);
 /* Does nothing unless the child is running. */
 void child_signal(const struct child *child, int number);
 
+/* Whether this process has a child that is not collected, be it an orphan. */
+bool child_has_any(void);
+
 /* Collect all processes that have ended, orphans too. True if CHILD was among them. */
 bool child_reap(struct child *child);

@@ -1,11 +1,15 @@
 #include "ending.h"
 
 #include "../../runtime/libcell/call/callstate.h"
+#include "../../runtime/machine/processes.h"
 #include "host.h"
 
 #include <cell/defaults.h>
+#include <inttypes.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 /* From the end of the host stream to TERM, and from there to KILL: less than `cell down`
  * waits. */
@@ -56,13 +60,45 @@ static struct verdict judge_exit(const struct host *host, bool was_asked)
 	return verdict;
 }
 
-/* A server on a port has no stream that could end. Its status after our signal says nothing. */
+static void signal_all(int number)
+{
+	struct processes all = { 0 };
+
+	processes_add_below(&all, getpid());
+	processes_signal(&all, number);
+	processes_free(&all);
+}
+
+/*
+ * A server on a port has no stream that could end. Its status after our signal says nothing.
+ * It may end its workers itself. But a shell passes no signal on, so those left get one, too.
+ */
 static struct verdict stop_server(struct host *host)
 {
+	const char *given = getenv("CELL_PORT_STOP_MS");
+	const uint64_t limit_ms = given ? strtoull(given, NULL, 10) : EXIT_WITHIN_MS;
+	struct cell_call *call = cell_within_ms(host->call, limit_ms);
+	bool has_told_all = false;
+
 	upstreams_close(&host->port.upstreams);
 	child_signal(&host->child, SIGTERM);
-	(void)exits_within(host, EXIT_WITHIN_MS);
-	return (struct verdict){ 0 };
+	while (child_has_any() && cell_call_left_ns(call)) {
+		if (!child_is_running(&host->child) && !has_told_all) {
+			signal_all(SIGTERM);
+			has_told_all = true;
+		}
+		if (cell_event_wait(call, &host->news) < 0)
+			break;
+	}
+	(void)child_reap(&host->child);
+	if (!child_has_any())
+		return (struct verdict){ 0 };
+	child_signal(&host->child, SIGKILL);
+	signal_all(SIGKILL);
+	cell_log(CELL_LOG_ERR, "host", "program_killed",
+		 "after_ms=%" PRIu64 " reason=\"%s\"", limit_ms,
+		 "it still ran after SIGTERM, and may have lost data; raise stop-timeout");
+	return (struct verdict){ .status = W_EXITCODE(0, SIGKILL) };
 }
 
 static struct verdict judge(struct host *host, int result)
@@ -71,10 +107,10 @@ static struct verdict judge(struct host *host, int result)
 	bool is_lost = host->program ? host->program->is_broken : host->child.has_ended;
 
 	host_hang_up(host);
+	if (host->port.protocol && (host->is_stopped || (result == 0 && !is_lost)))
+		return stop_server(host);
 	if (host->is_stopped)
 		return (struct verdict){ 0 };
-	if (host->port.protocol && result == 0 && !is_lost)
-		return stop_server(host);
 	if (host->breach.code)
 		(void)cell_fail(&failed.why, CELL_INTERNAL,
 				"the program broke the protocol: %s", host->breach.text);

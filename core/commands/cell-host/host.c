@@ -14,6 +14,7 @@
 #include <cell/internal/node.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/signalfd.h>
 
 #include <ops.cell.h>
@@ -23,7 +24,12 @@
 
 static void take_exits(struct host *host)
 {
-	if (!child_reap(&host->child))
+	const bool has_ended = child_reap(&host->child);
+
+	/* The end of a server waits for orphans, too. */
+	if (host->port.protocol && host->child.is_told_to_end)
+		cell_event_set(&host->news);
+	if (!has_ended)
 		return;
 	/* Its own children may hold the socket open. Its last answers are still read. */
 	if (host->program && !host->program->is_broken)
@@ -131,6 +137,9 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 	/* The manifest alone describes a server on a port. */
 	if (r < 0 || (host->port.protocol && describe_is_wanted()))
 		return r;
+	/* A server that outlives its wrapper becomes our child. */
+	if (host->port.protocol)
+		(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
 	return child_start(&host->child, argv, output, err);
 }
 

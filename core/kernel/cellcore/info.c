@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/namesake.h>
+#include <cell/internal/spread.h>
 #include <core.cell.h>
 
 /* Reading a cgroup is slow, so its figures are reused for this long. */
@@ -72,6 +73,28 @@ static const char *sandbox_name(const struct daemon *daemon,
 	return sandbox_mode_name(daemon->conf.sandbox);
 }
 
+/* Put LABEL_KILLED after the labels of INFO, since the first names its revision. */
+static void label_killed(struct cell_arena *arena, struct core_instance_info *info)
+{
+	const char **labels = cell_arena_calloc(arena, info->n_labels + 1, sizeof *labels);
+
+	if (!labels)
+		return;
+	for (size_t i = 0; i < info->n_labels; i++)
+		labels[i] = info->labels[i];
+	labels[info->n_labels++] = LABEL_KILLED;
+	info->labels = labels;
+}
+
+/* cell-host ends cleanly if its server has ended in time, whatever that one's status. */
+static bool was_cut_short(const struct kernel_instance *instance)
+{
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
+
+	return manifest && manifest->port != CELL_PORT_NONE && instance->was_asked_to_end &&
+	       instance->ready_ns && !instance->has_process && !instance->has_finished;
+}
+
 void info_of_instance(struct daemon *daemon, const struct kernel_instance *instance,
 		      bool usage, struct core_instance_info *ret)
 {
@@ -119,4 +142,6 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 	} else if (instance->cell->origin.yields) {
 		label_yielding(&daemon->arena, ret);
 	}
+	if (was_cut_short(instance))
+		label_killed(&daemon->arena, ret);
 }

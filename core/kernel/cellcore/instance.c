@@ -7,6 +7,8 @@
 
 /* A process ends by itself when its control connection closes. It has this long for that. */
 #define LOST_GRACE_NS (1000 * MS)
+/* cell-host kills a program on a port itself. It has this long to say so. */
+#define HOST_GRACE_NS (2000 * MS)
 /* A program may not fit its library until the package manager has replaced both. */
 #define UPGRADE_RETRY_NS (200 * MS)
 
@@ -133,6 +135,8 @@ static uint64_t stop_timeout_ns(const struct kernel *kernel,
 
 	if (kernel->is_stopping || !manifest)
 		return CELL_KILL_AFTER_MS * MS;
+	if (manifest->port != CELL_PORT_NONE)
+		return manifest->stop_timeout_ns + HOST_GRACE_NS;
 	return manifest->stop_timeout_ns;
 }
 

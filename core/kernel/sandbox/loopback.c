@@ -69,6 +69,8 @@ static size_t port_describe(const char **all, const struct cell_manifest *manife
 	all[n++] = cell_arena_printf(arena, "CELL_PORT=%s", cell_port_names[manifest->port]);
 	all[n++] = cell_arena_printf(arena, "CELL_PORT_READY_MS=%" PRIu64,
 				     manifest->ready_timeout_ns / 1000000);
+	all[n++] = cell_arena_printf(arena, "CELL_PORT_STOP_MS=%" PRIu64,
+				     manifest->stop_timeout_ns / 1000000);
 	if (!is_private)
 		all[n++] = "CELL_PORT_OPEN=1";
 	if (manifest->health)

@@ -9,6 +9,8 @@
 
 /* Frameworks take longer to start than a program in C. */
 #define PORT_READY_TIMEOUT_NS (60 * NS_PER_S)
+/* Servers are used to this time from container engines. */
+#define PORT_STOP_TIMEOUT_NS (10 * NS_PER_S)
 
 #define SEGMENT_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~"
 
@@ -184,6 +186,9 @@ int manifest_port_finish(struct parser *parser)
 	if (manifest->port != CELL_PORT_NONE &&
 	    !manifest_origin(parser, "cell", "ready-timeout").path)
 		manifest->ready_timeout_ns = PORT_READY_TIMEOUT_NS;
+	if (manifest->port != CELL_PORT_NONE &&
+	    !manifest_origin(parser, "cell", "stop-timeout").path)
+		manifest->stop_timeout_ns = PORT_STOP_TIMEOUT_NS;
 	if (singleton_finish(parser) < 0 || uses_check(parser) < 0)
 		return parser->reader.file.failed;
 	if (manifest->port == CELL_PORT_HTTP || manifest->port == CELL_PORT_H2C)

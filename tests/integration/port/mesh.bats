@@ -105,7 +105,8 @@ load_end() {
 	until_so 30 prints 2 serving
 	http_get /sicken
 	until_so 60 eval 'cell health --mesh 2>&1 | grep -q "cell restart site"'
-	until_so 60 eval '[ "$(serving)" = 1 ] && cell discover site --json | grep -q "\"ill\""'
+	until_so 30 eval 'cell discover site --json | grep -q "\"ill\""'
+	[ "$(serving)" = 1 ]
 	until_so 60 prints 200 http_code /up -H 'Host: localhost'
 	http_get /sicken
 	until_so 60 eval '[ "$(serving)" = 2 ]'

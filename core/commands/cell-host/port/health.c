@@ -3,6 +3,7 @@
 
 #include "../../../runtime/libcell/call/callstate.h"
 #include "../../../runtime/libcell/call/deployed.h"
+#include "../../../runtime/libcell/call/loop.h"
 #include "../host.h"
 
 #include <cell/cell.h>
@@ -162,6 +163,22 @@ static int silence_probe(struct port *port, struct cell_call *call)
 	return 0;
 }
 
+/* A client that keeps its connection would not look for another instance. */
+static void clients_shed(struct runtime *rt)
+{
+	struct connection *conn;
+
+	if (!rt->deployed || !rt->deployed->shed_ns)
+		return;
+	list_walk(conn, &rt->connections, struct connection, all) {
+		if (conn->role != CONNECTION_SERVER || !conn->is_movable || conn->goaway_end)
+			continue;
+		runtime_say_unanswered(rt, conn);
+		/* This id is not that of a drain, so streams go on. */
+		connection_say_goaway(conn, UINT64_MAX - 1);
+	}
+}
+
 static void illness_tell(struct cell_call *call)
 {
 	const char *cell = call->root->rt->cell;
@@ -171,6 +188,7 @@ static void illness_tell(struct cell_call *call)
 		       "%s; if it is deployed, run: cell restart %s; if not: cell retire %s",
 		       cell_error(call)->text, cell, cell);
 	cell_set_health(call, text);
+	clients_shed(call->root->rt);
 }
 
 static void watch(struct cell_call *call, void *userdata)

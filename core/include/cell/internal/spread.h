@@ -3,3 +3,5 @@
 
 /* Its instances have this label, so that `cell health` finds them on any node. */
 #define LABEL_NO_SINGLETON "singleton=unset"
+/* The label of a retired instance whose program on a port has not ended in time. */
+#define LABEL_KILLED "ended=killed"

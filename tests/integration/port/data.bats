@@ -1,0 +1,85 @@
+#!/usr/bin/env bats
+# A TCP service that keeps data in its state folder: see cell-services(7).
+# shellcheck disable=SC2154,SC2016 # the helpers set $name
+
+load port
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/servers"
+
+setup() { cd "$BATS_TEST_TMPDIR"; }
+teardown() { mesh_stop; }
+
+# store_write SECONDS LINE...: it takes so long to save
+store_write() { VARIABLES=SAVE=$1 service_write store store.py 'port = tcp' "${@:2}" '[deploy]' 'wait = 100ms'; }
+notes() { cell exec store -- cat /state/notes | xargs; }
+store_node() { cell discover store --json | jq -r '.instances[].node'; }
+
+@test "an instance ends before its successor starts" {
+	mesh_up 1
+	store_write 1
+	cell deploy ./store
+	store_write 1.1
+	cell deploy ./store
+	cell rollout undo store
+	cell restart store
+	[ "$(notes)" = 'alone saved alone saved alone saved alone' ]
+}
+
+@test "a server below a shell gets SIGTERM and its stop-timeout" {
+	mesh_up 1
+	store_write 5 'singleton = yes' 'stop-timeout = 1m'
+	sed -i 's/^exec = \(.*\)/exec = sh -c "\1; true"/' store/store.cell
+	cell deploy ./store
+	run -0 cell restart store
+	[[ $output != *killed* ]]
+	[ "$(notes)" = 'alone saved alone' ]
+}
+
+@test "the deploy, the log and health name a program that was killed" {
+	mesh_up 1
+	store_write 3600 'stop-timeout = 100ms'
+	cell deploy ./store
+	store_write 0
+	run -0 cell deploy ./store
+	[[ $output == *warning*killed*stop-timeout* ]]
+	until_so 30 eval 'cell logs store | grep -q event=program_killed'
+	run ! cell health
+	[[ $output == *killed*'cell restart store'* ]]
+	run -0 cell restart store
+	[[ $output != *killed* ]]
+	until_so 30 cell -q health
+}
+
+@test "a drain and a before leave a service with its files" {
+	servers_start 2
+	store_write 0
+	cell deploy ./store
+	own=1
+	[ "$(store_node)" = "${name[1]}" ] || own=2
+	echo 'before = touch /state/migrated' >>store/store.cell
+	run ! mesh_on $((3 - own)) cell deploy "$PWD/store"
+	[[ $output == *"deploy on ${name[own]}"* ]]
+	mesh_on $own cell deploy "$PWD/store"
+	run -8 cell drain "${name[own]}"
+	[ "$(store_node)" = "${name[own]}" ]
+	advice=${output#*without them, run \`}
+	eval "${advice%%\`*}"
+	cell drain "${name[own]}"
+}
+
+@test "a singleton stays when the node of its files returns" {
+	servers_start 3
+	store_write 0 'singleton = yes'
+	sed -i 's/^exec = .*/exec = python3 -m http.server $PORT/' store/store.cell
+	cell deploy ./store
+	for own in 1 2 3; do [ "$(store_node)" != "${name[own]}" ] || break; done
+	mesh_on "$own" cell exec store -- sh -c 'echo a >/state/data'
+	servers_at $((own % 3 + 1))
+	mesh_kill "$own"
+	until_so 120 eval 'cell rollout status store --json | jq -e ".settled and .ready == 1 and all(.seats[]; .node != \"${name[own]}\")"'
+	mesh_again "$own"
+	until_so 60 eval 'cell rollout status store --json | jq -e ".settled and any(.seats[]; .has_files or .hasFiles)"'
+	[ "$(store_node)" != "${name[own]}" ]
+	run ! cell health --mesh
+	[[ $output == *'without its files'* && $output != *'keep ending'* ]]
+}
