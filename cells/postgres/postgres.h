@@ -26,7 +26,7 @@ struct postgres {
 	struct hold_pool {
 		unsigned n_places;   /* that holds have */
 		unsigned size, room; /* so many they get at once, and so many at all */
-		uint64_t room_until_ms, admitted_ms;
+		uint64_t pairs_max, room_until_ms, admitted_ms, stalled_ms;
 	} hold_pool;
 	bool has_changed; /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */

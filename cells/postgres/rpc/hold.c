@@ -9,6 +9,8 @@
 
 /* Health names a hold of this age. */
 #define LONG_MS 5000
+/* A hold without a deadline queues as if it had so much time. */
+#define USUAL_LIMIT_MS 30000
 
 static uint64_t now_ms(void)
 {
@@ -74,7 +76,10 @@ int hold_keep(struct cell_call *call, struct postgres *postgres,
 	memcpy(hold->id, origin->id, sizeof hold->id);
 	hold->n_users = 1;
 	hold->began_ms = hold->used_ms = now_ms();
-	hold->deadline_ms = hold->began_ms + cell_call_left_ns(call) / 1000000;
+	hold->has_deadline = cell_call_left_ns(call) != UINT64_MAX;
+	hold->deadline_ms = hold->began_ms + USUAL_LIMIT_MS;
+	if (hold->has_deadline)
+		hold->deadline_ms = hold->began_ms + cell_call_left_ns(call) / 1000000;
 	hold->postgres = postgres;
 	list_append(&postgres->holds, &hold->node);
 	r = query_item_send(out, &(struct query_item){ 0 })

@@ -39,7 +39,8 @@ struct hold {
 	struct postgres *postgres;
 	bool wants_place, has_place; /* in the pool */
 	struct condition admitted;
-	uint64_t deadline_ms;
+	uint64_t deadline_ms; /* without one, its place in the queue */
+	bool has_deadline;
 	uint64_t began_ms, used_ms; /* on the monotonic clock */
 	const char *program;        /* for health; NULL before its first writes */
 	const char *table;          /* the first one that it has written */
@@ -81,6 +82,8 @@ const char *holds_trouble(struct cell_call *call, const struct postgres *postgre
 int hold_connect(struct driver_session *s, struct hold *hold);
 /* Give that back, if it has one. An open transaction is rolled back. */
 void hold_disconnect(struct hold *hold);
+/* Roll back the youngest idle hold, unless it is the only one. */
+void holds_abort_youngest(struct postgres *postgres);
 
 /* ---- hold_address.c ---- */
 

@@ -358,6 +358,11 @@ static int attempt_fail(struct committing *c, struct hold *hold, bool is_first, 
 {
 	struct commit_plan *plan = c->commit->own;
 
+	/* The server's table of conflicts is full until other holds end. */
+	if (pg_fault_is(c->session, "53200") && !c->end) {
+		r = cell_wrap(slot(c), CELL_ABORTED, "too many open transactions");
+		holds_abort_youngest(hold->postgres);
+	}
 	attempt_note_failure(c, r);
 	if (attempt_undo(c, hold, r))
 		return r;

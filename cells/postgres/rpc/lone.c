@@ -38,6 +38,8 @@ int lone_read(struct driver_session *s, const struct lone_statement *select,
 		int r;
 
 		pg_add(s->connection, LONE_BEGIN, NULL, 0);
+		if (select->settings)
+			pg_add_hidden(s->connection, select->settings, NULL, 0);
 		pg_add(s->connection, select->text, select->values, select->n_values);
 		pg_add(s->connection, "COMMIT", NULL, 0);
 		r = pg_run(s->call, s->connection, &results);

@@ -19,6 +19,7 @@ struct lone_statement {
 	const char *text;
 	const struct pg_value *values;
 	size_t n_values;
+	const char *settings; /* a statement that goes before it, or NULL */
 };
 
 /* As pg_do(). */

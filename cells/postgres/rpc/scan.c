@@ -18,17 +18,28 @@ int postgres_get(struct driver_session *s, const struct driver_view *view,
 	const char *text = sql_get(key == view->schema->keys ? hold_locate(s, view, values) : view,
 				   key, cell_arena(s->call));
 	const struct pg_result *result;
+	const char *settings = NULL;
 	struct pg_value *parameters;
 	int r;
 
+	/*
+	 * If it read a small table whole, the server would note a conflict with each open hold,
+	 * and run out of room for those. The other text gives it a plan of its own.
+	 */
+	if (text && view->is_adopted && postgres_of(s)->hold_pool.n_places) {
+		settings = ATTEMPT_SETTINGS;
+		text = cell_arena_printf(cell_arena(s->call), "%s -- by index", text);
+	}
 	if (!text)
 		return cell_refuse(s->call, -ENOMEM, "a statement");
 	r = rows_key(s->call, view, key, values, &parameters);
 	if (r)
 		return r;
 	r = lone_read(s,
-		      &(struct lone_statement){
-			      .text = text, .values = parameters, .n_values = key->n },
+		      &(struct lone_statement){ .text = text,
+						.values = parameters,
+						.n_values = key->n,
+						.settings = settings },
 		      &result);
 	if (r || !pg_rows(result))
 		return r;
