@@ -12,6 +12,7 @@
 #include <cell/internal/table/mark.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/unit.h>
+#include <inttypes.h>
 #include <ops_running.cell.h>
 #include <string.h>
 
@@ -96,18 +97,15 @@ static bool changes_column(const struct migration_step *step)
 	       step->kind == MIGRATION_SET_NULLABLE || step->kind == MIGRATION_SET_VALUES;
 }
 
-/*
- * A change that the table has had since the program's declaration, if another mesh has made
- * it; or NULL. An undo checks such changes, but a restore starts the program without that.
- */
-static const char *foreign_change_find(struct cell_call *call, struct rules_pair pair)
+/* A change that the table has had since the program's declaration; or NULL. */
+static const char *change_find(struct cell_call *call, struct rules_pair pair)
 {
 	const struct table_table *was = pair.wanted->told, *is = pair.now->told;
 	struct cell_arena *arena = cell_arena(call);
 	struct migration migration;
 	const char *change = NULL;
 
-	if (!rules_engine.check_mesh || pair.wanted->version == pair.now->version ||
+	if (pair.wanted->version == pair.now->version ||
 	    migration_plan(&migration, pair.wanted, pair.now, NULL, arena) < 0)
 		return NULL;
 	if (strcmp(was->name, is->name) != 0)
@@ -115,8 +113,87 @@ static const char *foreign_change_find(struct cell_call *call, struct rules_pair
 	for (size_t i = 0; !change && i < migration.n_steps; i++)
 		if (changes_column(&migration.steps[i]))
 			change = migration_print(&migration, &migration.steps[i], arena);
-	if (!change || rules_engine.check_mesh(call, rules_engine.self, is->store) !=
-			       CELL_PERMISSION_DENIED)
+	return change;
+}
+
+/*
+ * "/undo PROGRAM STORE/NAME" has the versions of the program's declaration and of the table.
+ * It is in the server, so that it goes into the same dump as the table.
+ */
+struct undo_mark {
+	const char *key, *text;
+	const char *stored; /* NULL if there is none */
+};
+
+static int undo_mark_read(struct cell_call *call, const char *program, struct rules_pair pair,
+			  struct undo_mark *ret)
+{
+	const struct table_table *table = pair.now->told;
+	struct cell_arena *arena = cell_arena(call);
+
+	*ret = (struct undo_mark){
+		.key = cell_arena_printf(arena, "/undo %s %s/%s", program, table->store,
+					 table->name),
+		.text = cell_arena_printf(arena, "%016" PRIx64 " %016" PRIx64,
+					  pair.wanted->version, pair.now->version),
+	};
+	if (!ret->key || !ret->text)
+		return no_memory(cell_error_slot(call), "table %s", table->name);
+	return rules_engine.mark_get(call, rules_engine.self, ret->key, &ret->stored);
+}
+
+static bool undo_mark_fits(const struct undo_mark *mark)
+{
+	return mark->stored && strcmp(mark->stored, mark->text) == 0;
+}
+
+/* A later deploy replaces the mark, so an old undo excuses nothing. */
+static int undo_mark_update(struct cell_call *call, const char *program,
+			    struct rules_pair pair)
+{
+	struct undo_mark mark;
+	int r = undo_mark_read(call, program, pair, &mark);
+
+	if (r || undo_mark_fits(&mark) || (!mark.stored && !change_find(call, pair)))
+		return r;
+	r = rules_engine.check_mesh(call, rules_engine.self, pair.now->told->store);
+	if (r == CELL_PERMISSION_DENIED)
+		return 0;
+	return r ?: rules_engine.mark_put(call, rules_engine.self, mark.key, mark.text);
+}
+
+void rules_undo_mark(struct cell_call *call, const struct ops_rules_request *in)
+{
+	cell_cleanup(rules_known_deinit) struct known known = { 0 };
+	int r = 0;
+
+	if (!rules_engine.check_mesh || !rules_engine_has_server())
+		return;
+	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
+		r = rules_known_add(call, in->program, in->tables[i], &known);
+	for (size_t i = 0; r == 0 && i < known.n; i++)
+		r = undo_mark_update(call, in->program, known.at[i]);
+	/* An undo must get through, also while the server only reads. */
+	if (r)
+		cell_log(CELL_LOG_WARN, "table", "undo_not_marked", "of=%s status=%s",
+			 in->program, cell_status_name(r));
+}
+
+/*
+ * A newer change of the table, if another mesh has made it; or NULL. An undo checks such
+ * changes, but a restore starts the program without that.
+ */
+static const char *foreign_change_find(struct cell_call *call, const char *program,
+				       struct rules_pair pair)
+{
+	const char *change = rules_engine.check_mesh ? change_find(call, pair) : NULL;
+	struct undo_mark mark;
+
+	if (!change ||
+	    rules_engine.check_mesh(call, rules_engine.self, pair.now->told->store) !=
+		    CELL_PERMISSION_DENIED)
+		return NULL;
+	if (undo_mark_read(call, program, pair, &mark) == 0 && undo_mark_fits(&mark))
 		return NULL;
 	return change;
 }
@@ -130,7 +207,8 @@ static int use_judge(struct cell_call *call, const struct survey *survey, size_t
 	const struct rules_pair pair = survey->known.at[i];
 	const struct table_table *table = pair.now->told;
 	struct cell_arena *arena = cell_arena(call);
-	const char *change = use->instance ? foreign_change_find(call, pair) : NULL;
+	const char *change =
+		use->instance ? foreign_change_find(call, use->program, pair) : NULL;
 	struct derived next, ended;
 	int r;
 

@@ -301,9 +301,12 @@ static int restore(struct cell_call *call, void *, const struct ops_rules_reques
 
 	for (size_t i = 0; r == 0 && i < request.n_declared; i++)
 		r = cell_append(call, out->n_tables, out->tables, request.declared[i].name);
-	if (r < 0 || in->only_compare || !request.n_declared)
+	if (r < 0 || (in->only_compare && request.n_declared))
 		return r;
-	r = restored_migrate(call, &request);
+	if (request.n_declared)
+		r = restored_migrate(call, &request);
+	if (r == 0)
+		rules_undo_mark(call, in);
 	/* During a rollout, the refusal may still stop the version. Then nothing must change.
 	 */
 	if (r != CELL_FAILED_PRECONDITION || in->is_mixed)

@@ -5,6 +5,7 @@
 load outsiders
 
 health_says() { [[ $(cell health) == *"$1"* ]]; }
+undo_remove() { mark_remove '\/undo shop shop\/item'; }
 label='[[db::renamed(from = "stock"), db::default(4)]] int64_t amount;'
 
 @test "a version that is older than another mesh's table is unhealthy, but not after an undo" {
@@ -15,10 +16,15 @@ label='[[db::renamed(from = "stock"), db::default(4)]] int64_t amount;'
 	site_undo
 	cell health
 
-	# After a restore to new servers, the mark names another mesh.
+	# After a restore to new servers, the mark names another mesh. The undo still counts.
 	mark_remove shop
 	foreign_mark=$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/deployed-1.txt")
 	server_do "$foreign_mark"
+	cell health
+
+	# That of another version does not.
+	undo_remove
+	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/undo-mark-1.txt")"
 	cell -q retire shop
 	until_so 60 health_says 'renamed column stock of table item to amount'
 	run ! cell health
@@ -40,6 +46,7 @@ label='[[db::renamed(from = "stock"), db::default(4)]] int64_t amount;'
 	site_undo
 	cell health
 
+	undo_remove
 	mark_remove shop
 	server_do "$(sed -n "s/^$database //p" "$CELL_TOP/tests/formats/deployed-1.txt")"
 	cell -q retire shop

@@ -179,6 +179,27 @@ int driver_deployed_check_mesh(struct cell_call *call, void *self, const char *s
 	return driver_open(&s) ?: mark_check(&s, store, true);
 }
 
+int driver_mark_get(struct cell_call *call, void *self, const char *key,
+		    const char **ret_text)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self, .is_passive = true };
+	const struct driver_marks *marks = s.driver->ops->marks;
+
+	if (!marks)
+		return 0;
+	return driver_open(&s) ?: marks->get(&s, key, ret_text);
+}
+
+int driver_mark_put(struct cell_call *call, void *self, const char *key, const char *text)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self };
+	const struct driver_marks *marks = s.driver->ops->marks;
+
+	if (!marks)
+		return 0;
+	return driver_open(&s) ?: marks->put(&s, key, text);
+}
+
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,
 				const char *name)
 {

@@ -217,6 +217,10 @@ void driver_provision_warn(const struct driver_provision *p);
 void driver_deployed_mark(struct cell_macro_work *work);
 /* `check_mesh` of struct rules_engine. */
 int driver_deployed_check_mesh(struct cell_call *call, void *self, const char *store);
+/* Its `mark_get` and `mark_put`. */
+int driver_mark_get(struct cell_call *call, void *self, const char *key,
+		    const char **ret_text);
+int driver_mark_put(struct cell_call *call, void *self, const char *key, const char *text);
 /* Call driver_deployed_check() for each other store that uses the table NAME in NEAR's
  * schema. */
 int driver_deployed_check_place(struct driver_session *s, const struct table_table *near,

@@ -244,6 +244,8 @@ int driver_provide(struct driver *driver)
 					     .drop = driver_table_drop,
 					     .list = driver_table_list,
 					     .check_mesh = driver_deployed_check_mesh,
+					     .mark_get = driver_mark_get,
+					     .mark_put = driver_mark_put,
 					     .warn = driver_floats_warn };
 
 	namespaces[0] = driver->provider.ns;

@@ -78,6 +78,10 @@ struct rules_engine {
 	/* May be NULL. Fail if another mesh has deployed STORE in the same database. It
 	 * waits. */
 	int (*check_mesh)(struct cell_call *call, void *self, const char *store);
+	/* With check_mesh: as in struct driver_marks. Both wait. */
+	int (*mark_get)(struct cell_call *call, void *self, const char *key,
+			const char **ret_text);
+	int (*mark_put)(struct cell_call *call, void *self, const char *key, const char *text);
 	/* May be NULL. Add the warnings for `cell health` to OUT. It waits. */
 	int (*warn)(struct cell_call *call, void *self, struct ops_comparison *out);
 };
