@@ -457,9 +457,33 @@ int labels_rehearse(struct driver_session *s, const struct ddl_place *place,
 	return session_do(s, "RELEASE cell_label");
 }
 
-int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
-		    const struct schema *schema)
+/* Name the labels that the type of COLUMN is about to get. */
+static int additions_report(struct driver_provision *p, const struct ddl_place *place,
+			    const struct table_column *column)
 {
+	struct strbuf list = strbuf_new(cell_arena(p->call));
+	const struct pg_result *there;
+	const char *names;
+	int r = read_labels(p->call, p->session->connection, place, p->after->told->store,
+			    column, &there);
+
+	for (size_t k = 0; !r && k < column->n_values; k++)
+		if (!is_there(there, column->values[k].name))
+			list_add(&list, column->values[k].name);
+	r = r ?: list_end(p->call, &list, column, &names);
+	if (r)
+		return r;
+	return driver_provision_changed(
+		p, cell_macro_printf(p->work,
+				     "added %s to the type %s; PostgreSQL cannot remove a label",
+				     names, column->native));
+}
+
+int labels_add_rest(struct driver_provision *p, const struct ddl_place *place)
+{
+	struct driver_session *s = p->session;
+	const struct schema *schema = p->after;
+
 	for (size_t i = 0; i < schema->n_columns; i++) {
 		bool adds;
 		int r = lack_find(s, place, schema, i, &adds);
@@ -469,6 +493,8 @@ int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
 		if (!adds)
 			continue;
 		r = users_check(s, schema->columns[i].told);
+		if (!r && p->is_adopted)
+			r = additions_report(p, place, schema->columns[i].told);
 		if (r)
 			return r;
 		r = column_add(s, schema->columns[i].told);

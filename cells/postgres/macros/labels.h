@@ -44,5 +44,4 @@ int labels_rehearse(struct driver_session *s, const struct ddl_place *place,
 int labels_clear(struct driver_session *s, const struct ddl_place *place,
 		 const struct schema *schema, const char **statement);
 /* Add all others, after the table's migration and in its transaction. */
-int labels_add_rest(struct driver_session *s, const struct ddl_place *place,
-		    const struct schema *schema);
+int labels_add_rest(struct driver_provision *p, const struct ddl_place *place);

@@ -153,7 +153,7 @@ static int remember(struct driver_provision *p, const struct driver_record *reco
 		return r;
 	r = provision_name_clear(p->session, declared, true) ?: provision_triggers(p);
 	if (!r && !p->is_rehearsal)
-		r = labels_add_rest(p->session, &place, p->after);
+		r = labels_add_rest(p, &place);
 	if (r)
 		return r;
 	pg_add(p->session->connection,

@@ -17,12 +17,12 @@ teardown() {
 	node_stop
 }
 
-# build MEMBERS [STATEMENT]: a program with the table chore, and with $before and $after
+# build MEMBERS [STATEMENT]: a program with the table chore, and with $before, $at and $after
 build() {
 	cat >shop.c <<-C
 		#include <cell/cell.h>
 		${before:-}
-		struct [[postgres::table]] chore { $1 };
+		struct [[${at:-} postgres::table]] chore { $1 };
 		${after:-}
 		int main(void) { struct cell_call *call = cell_open("shop"); return cell_exit(call, ${2:-0}); }
 	C
@@ -102,4 +102,21 @@ phase='[[postgres::enum("phase")]] enum phase phase;'
 	sql 'ALTER TABLE chore DROP CONSTRAINT chore_boss_fkey'
 	run ! build "$members"
 	[[ $output == *'no foreign key to boss'* ]]
+}
+
+@test "a compile says how to take back what it has changed in an adopted table" {
+	sql "CREATE TYPE phase AS ENUM ('todo'); CREATE TABLE chore (id int PRIMARY KEY, phase phase NOT NULL, note text NOT NULL);
+		INSERT INTO chore VALUES (1, 'todo', 'a')"
+	before='enum phase { todo };' at='cell::message,' build "$key $phase const char *note;"
+	before='enum phase { todo, ended };' at='cell::message,' after='int missing(void);' \
+		run ! build "$key $phase [[postgres::renamed(from = \"note\")]] const char *memo; bool has_x; int32_t x;" 'missing()'
+	[[ $output == *'even if the rest of the build fails'*'added ended to the type phase'* ]]
+	renamed=$(grep -oP "member 'note' again, with \K\S+ = \S+" <<<"$output")
+	dropped=$(grep -oP "remove the member 'x', and write \[\[\K[^]]+" <<<"$output")
+
+	before='enum phase { todo };' at="cell::message, $dropped," build "$key $phase $renamed const char *note;"
+	./shop
+	[ "$(sql 'SELECT to_jsonb(chore) FROM chore')" = '{"id": 1, "note": "a", "phase": "todo"}' ]
+	before='enum phase { todo };' at='cell::message,' build "$key $phase const char *note;"
+	./shop
 }

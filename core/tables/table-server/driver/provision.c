@@ -6,6 +6,7 @@
 #include <cell/internal/table/float_member.h>
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/rules.h>
+#include <cell/internal/text.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -163,6 +164,58 @@ int driver_provision_check_drops(struct driver_provision *p,
 	return 0;
 }
 
+/* Whether the engine has made STEP as planned, and has not just found its column. */
+static bool is_made(struct driver_provision *p, const struct migration *migration,
+		    const struct migration_step *step)
+{
+	const char *text = migration_print(migration, step, cell_arena(p->call));
+
+	return text && strings_have(p->changes, p->n_changes, text);
+}
+
+static int step_advise(struct driver_provision *p, const struct migration *migration,
+		       const struct migration_step *step)
+{
+	const char *ns = p->declared->ns, *name;
+
+	if ((step->kind != MIGRATION_RENAME_COLUMN && step->kind != MIGRATION_ADD_COLUMN) ||
+	    !is_made(p, migration, step))
+		return 0;
+	name = migration->after->columns[step->after].told->name;
+	if (step->kind == MIGRATION_RENAME_COLUMN)
+		return driver_provision_changed(
+			p, cell_macro_printf(p->work,
+					     "to go back, call the member '%s' again, with "
+					     "[[%s::renamed(from = \"%s\")]] before it",
+					     migration->before->columns[step->before].told->name,
+					     ns, name));
+	/* Some engines let a new member take over the owner's column, and do not say so. */
+	return driver_provision_changed(
+		p, cell_macro_printf(p->work,
+				     "if the column is new, remove the member '%s', and write "
+				     "[[%s::dropped(\"%s\")]] at the struct to go back; that "
+				     "deletes the column's values",
+				     name, ns, name));
+}
+
+/* Others use an adopted table, and they see the change before the program is linked. */
+static int adopted_advise(struct driver_provision *p, const struct migration *migration)
+{
+	int r;
+
+	if (!p->is_adopted || !migration->n_steps || p->only_check ||
+	    !driver_provision_is_compiling(p))
+		return 0;
+	r = driver_provision_changed(
+		p, cell_macro_printf(p->work,
+				     "the adopted table %s has these changes now, even if the "
+				     "rest of the build fails",
+				     p->after->told->name));
+	for (size_t i = 0; !r && i < migration->n_steps; i++)
+		r = step_advise(p, migration, &migration->steps[i]);
+	return r;
+}
+
 static int migrate(struct driver_provision *p)
 {
 	struct cell_arena *arena = cell_arena(p->call);
@@ -182,7 +235,8 @@ static int migrate(struct driver_provision *p)
 								&migration.steps[i], arena));
 	if (r || p->is_dry)
 		return r;
-	return ops_of(p)->migrate(p, &migration, p->stored, to);
+	return ops_of(p)->migrate(p, &migration, p->stored, to)
+		       ?: adopted_advise(p, &migration);
 }
 
 static int stored_rename(struct driver_provision *p, struct cell_bytes body)
