@@ -158,7 +158,8 @@ int rules_uses_read(struct cell_call *call, struct running_tables *ret);
 
 /* ---- rules_running.c ---- */
 
-/* The mesh has rolled out IN. Note in the server which newer tables that has accepted. Waits. */
+/* The mesh has rolled out IN. Note in the server which newer tables that has accepted. Waits.
+ */
 void rules_undo_mark(struct cell_call *call, const struct ops_rules_request *in);
 
 int rules_running_serve(struct cell_call *call);

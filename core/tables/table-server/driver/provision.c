@@ -184,18 +184,20 @@ static int step_advise(struct driver_provision *p, const struct migration *migra
 	name = migration->after->columns[step->after].told->name;
 	if (step->kind == MIGRATION_RENAME_COLUMN)
 		return driver_provision_changed(
-			p, cell_macro_printf(p->work,
-					     "to go back, call the member '%s' again, with "
-					     "[[%s::renamed(from = \"%s\")]] before it",
-					     migration->before->columns[step->before].told->name,
-					     ns, name));
+			p,
+			cell_macro_printf(p->work,
+					  "to go back, call the member '%s' again, with "
+					  "[[%s::renamed(from = \"%s\")]] before it",
+					  migration->before->columns[step->before].told->name,
+					  ns, name));
 	/* Some engines let a new member take over the owner's column, and do not say so. */
 	return driver_provision_changed(
-		p, cell_macro_printf(p->work,
-				     "if the column is new, remove the member '%s', and write "
-				     "[[%s::dropped(\"%s\")]] at the struct to go back; that "
-				     "deletes the column's values",
-				     name, ns, name));
+		p,
+		cell_macro_printf(p->work,
+				  "if the column is new, remove the member '%s', and write "
+				  "[[%s::dropped(\"%s\")]] at the struct to go back; that "
+				  "deletes the column's values",
+				  name, ns, name));
 }
 
 /* Others use an adopted table, and they see the change before the program is linked. */
@@ -207,10 +209,11 @@ static int adopted_advise(struct driver_provision *p, const struct migration *mi
 	    !driver_provision_is_compiling(p))
 		return 0;
 	r = driver_provision_changed(
-		p, cell_macro_printf(p->work,
-				     "the adopted table %s has these changes now, even if the "
-				     "rest of the build fails",
-				     p->after->told->name));
+		p,
+		cell_macro_printf(p->work,
+				  "the adopted table %s has these changes now, even if the "
+				  "rest of the build fails",
+				  p->after->told->name));
 	for (size_t i = 0; !r && i < migration->n_steps; i++)
 		r = step_advise(p, migration, &migration->steps[i]);
 	return r;

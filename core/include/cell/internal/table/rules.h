@@ -81,7 +81,8 @@ struct rules_engine {
 	/* With check_mesh: as in struct driver_marks. Both wait. */
 	int (*mark_get)(struct cell_call *call, void *self, const char *key,
 			const char **ret_text);
-	int (*mark_put)(struct cell_call *call, void *self, const char *key, const char *text);
+	int (*mark_put)(struct cell_call *call, void *self, const char *key,
+			const char *text);
 	/* May be NULL. Add the warnings for `cell health` to OUT. It waits. */
 	int (*warn)(struct cell_call *call, void *self, struct ops_comparison *out);
 };
