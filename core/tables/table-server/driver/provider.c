@@ -246,7 +246,7 @@ int driver_provide(struct driver *driver)
 					     .check_mesh = driver_deployed_check_mesh,
 					     .mark_get = driver_mark_get,
 					     .mark_put = driver_mark_put,
-					     .warn = driver_floats_warn };
+					     .warn = driver_warn };
 
 	namespaces[0] = driver->provider.ns;
 	driver->provider.has_external = driver->ops->external != NULL;
