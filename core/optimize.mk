@@ -8,7 +8,7 @@ SMALL_SOURCES := $(wildcard core/commands/cell/*.c core/commands/cell/cli/*.c co
 SMALL_SOURCES += $(BACKUP_HOOKS)
 # These run once for a start, a release or a check of health.
 SMALL_SOURCES += $(wildcard $(patsubst %,cells/postgres/%.c,catalog deployed external main partition pg/conf restored upgrade \
-	rpc/order rpc/query_declared rpc/reorder* rpc/reseal rpc/triggers rpc/twophase rpc/violation sql/view))
+	rpc/exec rpc/order rpc/query_declared rpc/reorder* rpc/reseal rpc/triggers rpc/twophase rpc/violation sql/view))
 SMALL_SOURCES += $(patsubst %,cells/stream/%.c,inventory leftovers outdated renames survey trial)
 SMALL_SOURCES += $(wildcard core/tables/table-server/rules*.c cells/celldb/checks.c)
 SMALL_SOURCES += $(patsubst %,cells/gateway/%.c,health history join main marks store store_text \

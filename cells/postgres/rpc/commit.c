@@ -3,6 +3,7 @@
 
 #include "adopted.h"
 #include "batch.h"
+#include "exec.h"
 #include "hold.h"
 #include "reorder.h"
 #include "violation.h"
@@ -103,7 +104,7 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 	}
 	skew_begin(&postgres_of(s)->skews, &skew, commit);
 	c.is_strict = plan->is_strict;
-	r = adopted_prepare(&c) ?: reorder_prepare(&c);
+	r = exec_check_rows(&c) ?: adopted_prepare(&c) ?: reorder_prepare(&c);
 	if (r)
 		attempt_note_failure(&c, r);
 	else

@@ -2,6 +2,7 @@
 #include "trip.h"
 
 #include "adopted.h"
+#include "exec.h"
 #include "generated.h"
 #include "reorder.h"
 
@@ -436,8 +437,12 @@ int trip_take_write(struct committing *c, size_t index, const struct pg_result *
 int trip_add_writes(struct committing *c, struct trip *trip, size_t *at)
 {
 	while (*at < c->in->n_writes && trip->n < TRIP_MAX / 2) {
+		const struct driver_write *write = &c->commit->writes[*at];
 		int r;
 
+		/* The check must see the writes before it. */
+		if (!c->steps && exec_excluded_of(write).len)
+			return trip->n ? 0 : exec_check_excluded(c, write) ?: add_rows(c, trip, at);
 		if (needs_row(c, *at))
 			return add_rows(c, trip, at);
 		r = trip_add_write(c, trip, (*at)++, NULL);

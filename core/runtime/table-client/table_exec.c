@@ -41,9 +41,11 @@ struct exec {
 	bool has_clause;      /* ON CONFLICT, or the RETURNING of an UPDATE */
 	bool tries_rows;      /* the database says of each row whether it conflicts */
 	bool is_counted;      /* the caller wants the number of deleted rows */
+	bool *is_excluded; /* for each column: the statement uses it of `excluded`; or NULL */
 	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
+	uint64_t n_updated; /* of those, by DO UPDATE */
 	size_t size_bytes;
 	struct cell_arena scratch; /* of one row */
 };
@@ -183,6 +185,55 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 	return 0;
 }
 
+static bool is_arbiter(const struct exec *exec, size_t i)
+{
+	for (size_t k = 0; k < exec->conflicts.n_results; k++)
+		if (exec->conflicts.results[k] == exec->action.results[i])
+			return true;
+	return false;
+}
+
+/* Whether DO UPDATE sets the column I to the value that the INSERT gives. */
+static bool is_copied(struct exec *exec, size_t i, struct cell_bytes result)
+{
+	struct strbuf given = strbuf_new(&exec->scratch), set = strbuf_new(&exec->scratch);
+
+	if (!exec->update.results[i])
+		return false;
+	(void)fields_copy(&given, result, exec->action.results[i], 1);
+	(void)fields_copy(&set, result, exec->update.results[i], 1);
+	return given.len == set.len &&
+	       (!set.len || memcmp(given.text, set.text, set.len) == 0);
+}
+
+/* A trigger may change the row of the INSERT, which the query has not seen. The cell checks.
+ */
+static int excluded_put(struct exec *exec, struct cell_bytes result, struct strbuf *out)
+{
+	struct strbuf row = strbuf_new(&exec->scratch);
+
+	for (size_t i = 0; i < exec->table->n_columns; i++) {
+		const int r = column_put(exec, &exec->action, i, result, &row);
+		uint32_t flag = WRITE_FLAG_USED;
+
+		if (r < 0)
+			return r;
+		if (!exec->is_excluded[i])
+			continue;
+		if (is_arbiter(exec, i))
+			flag = WRITE_FLAG_ARBITER;
+		else if (is_copied(exec, i, result))
+			flag = WRITE_FLAG_COPIED;
+		flag_put(&row, flag, exec->table->columns[i].number);
+	}
+	flag_put(&row, WRITE_FLAG_NAMED, 0);
+	varint_put(out, WRITE_FIELD_EXCLUDED << 3 | WIRE_BYTES);
+	varint_put(out, row.len);
+	strbuf_add(out, row.text, row.len);
+	out->failed |= row.failed;
+	return 0;
+}
+
 /* The row of the transaction that ROW has the key of. */
 static int row_name(struct exec *exec, struct cell_bytes row, struct txn_named *ret)
 {
@@ -227,6 +278,8 @@ static int limits_check(struct exec *exec, size_t len)
 
 static int write_add(struct exec *exec, const struct action *action, struct cell_bytes result)
 {
+	const bool updates = action == &exec->update;
+	const uint64_t n_alike = updates ? exec->n_updated : exec->n_rows - exec->n_updated;
 	struct txn_named named = { 0 };
 	struct cell_bytes row;
 	struct strbuf out;
@@ -236,10 +289,14 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 	out = strbuf_new(&exec->scratch);
 	for (size_t i = 0; r == 0 && i < exec->table->n_columns; i++)
 		r = column_put(exec, action, i, result, &out);
-	if (r == 0 && exec->hook && action != &exec->update && !out.failed)
+	if (r == 0 && exec->hook && !updates && !out.failed)
 		r = exec->hook->run(exec->call, exec->hook->userdata, &out);
+	if (r == 0 && updates && exec->is_excluded)
+		r = excluded_put(exec, result, &out);
 	if (r < 0)
 		return r;
+	if (n_alike == 1 && !table_database_is_default(exec->table->ref))
+		flag_put(&out, WRITE_FLAG_SECOND, 0);
 	if (action->kind == TABLE_WRITE_KIND_DELETE)
 		table_patch_put_null(&out, 0); /* for write_is_of_sql() */
 	if (exec->is_counted)
@@ -257,6 +314,7 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 	if (action->kind != TABLE_WRITE_KIND_INSERT && named.row->write &&
 	    named.row->write->number > exec->n_before)
 		return 0;
+	exec->n_updated += updates;
 	return limits_check(exec, row.len)
 		       ?: table_txn_write_bytes(exec->call, named.row, action->kind, row);
 }
@@ -337,7 +395,7 @@ static int run(struct cell_call *call, void *userdata)
 		txn->exec_began_ns = clock_now_ns();
 	exec->call = call;
 	exec->n_before = txn->n_writes;
-	exec->n_rows = exec->size_bytes = 0;
+	exec->n_rows = exec->n_updated = exec->size_bytes = 0;
 	conflicts_clear(&exec->conflicts);
 	/* A query runs to its end, also after our refusal. This limit makes sure that it has
 	 * one. */
@@ -465,6 +523,33 @@ static int results_describe(struct exec *exec, const uint32_t *numbers, size_t n
 		       ?: conflicts_describe(exec, at, (size_t)(end - at));
 }
 
+/* The query names each column of `excluded` once as a result: see exec_select.c. */
+static int excluded_describe(struct exec *exec)
+{
+	const struct cell_table *table = exec->table;
+	struct cell_arena *arena = cell_arena(exec->call);
+	struct known_traits traits;
+	int r;
+
+	if (!exec->found || !exec->conflicts.n_results || exec->hook)
+		return 0;
+	r = table_traits(exec->call, table, &traits);
+	if (r < 0 || !traits.holds || !traits_have_triggers(&traits))
+		return r;
+	exec->is_excluded = cell_arena_calloc(arena, table->n_columns, sizeof(bool));
+	for (size_t i = 0; i < table->n_columns; i++) {
+		const char *name = cell_arena_printf(arena, ".\"%s.%s\"", table->name,
+						     table->columns[i].name);
+		const char *first;
+
+		if (!name || !exec->is_excluded)
+			return no_memory(cell_error_slot(exec->call), "a statement");
+		first = strstr(exec->query.text, name);
+		exec->is_excluded[i] = first && strstr(first + 1, name);
+	}
+	return 0;
+}
+
 int table_statement_write(struct cell_call *call, const struct cell_statement *statement,
 			  const void *parameters, const struct cell_table *table, int kind,
 			  const uint32_t *columns, size_t n_columns,
@@ -488,7 +573,7 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	exec.statement.query = &exec.query;
 	exec.is_counted = ret_n && kind == TABLE_WRITE_KIND_DELETE &&
 			  !table_database_is_default(table->ref);
-	r = results_describe(&exec, columns, n_columns);
+	r = results_describe(&exec, columns, n_columns) ?: excluded_describe(&exec);
 	if (r < 0)
 		return r;
 	cell_arena_init(&exec.scratch, 0);

@@ -389,6 +389,8 @@ int table_txn_write(struct cell_call *call, const struct cell_table *table,
 	struct txn_named named = { 0 };
 	int r = write_begin(call, table, kind, row, &named);
 
+	if (r == 0 && may_replace(&tables->txn, named.row, kind))
+		r = txn_trial_keep_last(call, named.row->table);
 	if (r < 0)
 		return r;
 	if (kind == TABLE_WRITE_KIND_REMOVE) {

@@ -18,6 +18,8 @@
 #define OWN_KNOWN_NS     (600 * UINT64_C(1000000000))
 /* Behind more writes than these, a get guesses. */
 #define TRIED_WRITES_MAX 16
+/* Behind more than these, a write is kept without a trial that would repeat them all. */
+#define REPEATED_WRITES_MAX 64
 /* A process may forget that its guesses are wrong. */
 #define GUESSING_RUNS_MAX 8
 
@@ -120,8 +122,7 @@ static int traits_note(struct cell_call *call, struct txn_table *where,
 	int r;
 
 	if (where->has_traits_note || !traits->is_adopted || !traits->now_us ||
-	    txn_party_is_held(where->party) ||
-	    (traits->changes_rows && traits->changes_others))
+	    txn_party_is_held(where->party) || traits_have_triggers(traits))
 		return 0;
 	r = table_replay_note(call, where->table->ref, &request, &range);
 	where->has_traits_note = r == 0;
@@ -151,7 +152,7 @@ int txn_trial_find_origin(struct cell_call *call, struct txn_party *party)
 			continue;
 		r = txn_traits(call, it, &traits);
 		if (r == 0 && !party->origin && traits.now_us && traits.is_adopted &&
-		    ((traits.changes_rows && traits.changes_others) || it->has_defaults))
+		    (traits_have_triggers(&traits) || it->has_defaults))
 			r = txn_origin_open(call, party, &traits);
 		if (r < 0)
 			return r;
@@ -510,6 +511,24 @@ int txn_trial_plan_scan(struct cell_call *call, const struct cell_table *table,
 	if (r < 0 || !*ret_is_needed)
 		return r;
 	return gaps_find(call, table, check_run, NULL, ret_gaps);
+}
+
+int txn_trial_keep_last(struct cell_call *call, struct txn_table *where)
+{
+	struct known_traits traits;
+	struct txn_gaps gaps;
+	int r = txn_traits(call, where, &traits);
+
+	if (r < 0 || !traits_have_triggers(&traits))
+		return r;
+	if (!traits.holds && where->party->n_writes > REPEATED_WRITES_MAX) {
+		call_txn(call)->frozen = call_txn(call)->n_writes;
+		return 0;
+	}
+	/* A trial freezes the writes that it makes. The commit reports an earlier broken
+	 * rule. */
+	r = gaps_find(call, where->table, check_run, NULL, &gaps);
+	return broke_rule(r) ? 0 : r;
 }
 
 /* ---- gets and counts ---- */

@@ -22,6 +22,18 @@
 int table_traits(struct cell_call *call, const struct cell_table *table,
 		 struct known_traits *ret);
 
+/* It may also hold for a table with generated columns and cascades. */
+static inline bool traits_have_triggers(const struct known_traits *traits)
+{
+	return traits->changes_rows && traits->changes_others;
+}
+
+/*
+ * The next write could replace the last one, which is to WHERE. But the owner's triggers must
+ * see both. So freeze the last one if there are triggers, unless it breaks a rule. Waits.
+ */
+int txn_trial_keep_last(struct cell_call *call, struct txn_table *where);
+
 /* Whether a read of TABLE needs a trial. ROW has the primary key of a get, or is NULL. */
 int txn_trial_is_needed(struct cell_call *call, const struct cell_table *table,
 			const void *row, bool *ret);

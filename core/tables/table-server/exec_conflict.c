@@ -136,8 +136,12 @@ static int excluded_check(struct sql_exec *exec)
 		const struct table_column *column = sql_exec_excluded(exec, at);
 
 		if (is_excluded(at) && !column)
-			return refuse(exec, at + 2, "the INSERT gives no column '%.63s'",
-				      at[2].text);
+			return refuse(exec, at + 2,
+				      "the INSERT gives no column '%.63s': give it there%s",
+				      at[2].text,
+				      exec->syntax == SQL_SYNTAX_POSTGRES
+					      ? ", or SET the column = DEFAULT"
+					      : "");
 		if (column && is_personal(exec, column))
 			return refuse(exec, at + 2,
 				      "'%s' is personal data, which the database cannot read",

@@ -143,3 +143,95 @@ check() {
 	./shop 1
 	[ "$(sqlite3 "$(cell sqlite path shop)" 'SELECT n FROM item')" = 12 ]
 }
+
+# puts_check: a trigger of `item` writes each change of `n` to `audit`
+puts_check() {
+	sed "$to_engine" >shop.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdlib.h>
+		struct [[db::table(external = true)]] item { [[db::key]] int64_t id; int64_t n; };
+		[[db::atomic]] static int put_each(struct cell_call *call, char **values)
+		{
+			int err = 0;
+
+			for (; !err && *values; values++)
+				err = item_put(call, &(struct item){ .id = 1, .n = atoi(*values) });
+			return err;
+		}
+		int main(int, char **argv)
+		{
+			struct cell_call *call = cell_open("shop");
+
+			return cell_exit(call, put_each(call, argv + 1));
+		}
+	C
+	cellc $flags -o shop shop.c $libs
+	# The next put replaces one that breaks a check.
+	./shop 1 2 -1 3 $(seq 4 100)
+	[ "$(sql 'SELECT n FROM audit ORDER BY id')" = "$(seq 100)" ]
+}
+
+audited="CREATE TABLE item (id bigint NOT NULL PRIMARY KEY, n bigint NOT NULL CHECK (n >= 0)); INSERT INTO item VALUES (1, 0);"
+
+@test "a trigger of PostgreSQL sees each put of a row" {
+	engine_choose postgres
+	engine_start
+	sql "$audited CREATE TABLE audit (id serial, n bigint);
+		CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit (n) VALUES (new.n); RETURN NULL; END';
+		CREATE TRIGGER audit AFTER UPDATE ON item FOR EACH ROW EXECUTE FUNCTION audit()"
+	puts_check
+}
+
+@test "a trigger of SQLite sees each put of a row" {
+	engine_choose sqlite
+	engine_start
+	sqlite3 owner.db "$audited CREATE TABLE audit (id INTEGER PRIMARY KEY, n bigint);
+		CREATE TRIGGER audited AFTER UPDATE ON item BEGIN INSERT INTO audit (n) VALUES (new.n); END"
+	cell -q sqlite adopt shop owner.db
+	sql() { sqlite3 -cmd '.timeout 60000' "$(cell sqlite path shop)" "$1"; }
+	puts_check
+}
+
+logins_start() {
+	engine_choose postgres
+	engine_start
+	sql "CREATE TABLE login (name varchar(9) PRIMARY KEY, password text NOT NULL, mail text NOT NULL, n bigint NOT NULL);
+		INSERT INTO login VALUES ('a', '', '', 0), ('b', '', '', 0)"
+	cp "$BATS_TEST_DIRNAME/fired.c" shop.c
+	cellc $flags -o shop shop.c $libs
+}
+
+# login_trigger NAME EVENTS EACH BODY
+login_trigger() {
+	sql "CREATE FUNCTION $1() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN $4; RETURN new; END';
+		CREATE TRIGGER $1 BEFORE $2 ON login FOR EACH $3 EXECUTE FUNCTION $1()"
+}
+
+@test "an upsert is refused only if a trigger of its INSERT changes the result" {
+	logins_start
+	login_trigger hash INSERT ROW 'new.password = md5(new.password); new.n = abs(new.n); new.name = lower(new.name)'
+	login_trigger mail 'INSERT OR UPDATE' ROW 'new.mail = lower(new.mail)'
+	sql "UPDATE login SET name = 'B' WHERE name = 'b'"
+	for refused in 'password a 0' 'add a -1' 'twice a -1' 'add B 1'; do
+		run ./shop $refused
+		[[ $status != 0 && $output == *'BEFORE INSERT trigger of login'*postgres::query* ]]
+	done
+	./shop add a 1
+	./shop twice a 2
+	./shop query a 0
+	./shop password c 0
+	[ "$(sql "SELECT name || mail || n FROM login WHERE password = md5('secret') ORDER BY 1" | paste -sd' ')" = 'aa@b5 ca@b0' ]
+	[ "$(sql 'SELECT count(*) FROM login')" = 3 ]
+}
+
+@test "an exec of several rows is refused if it has a statement trigger" {
+	logins_start
+	login_trigger once UPDATE STATEMENT NULL
+	./shop set a 1
+	run ./shop set b 2
+	[[ $status != 0 && $output == *'statement trigger once of login'*postgres::query* ]]
+	[ "$(sql 'SELECT sum(n) FROM login')" = 1 ]
+	./shop set a 0
+	./shop delete b 0
+	[ "$(sql 'SELECT count(*) FROM login')" = 0 ]
+}

@@ -17,6 +17,16 @@
 #define WRITE_FLAG_COUNTED 0x1ffffffau
 /* With the number 0: an INSERT names each column that lacks WRITE_FLAG_DEFAULT. */
 #define WRITE_FLAG_NAMED 0x1ffffff0u
+/* With the number 0: it is the second write of its kind that one statement has made. */
+#define WRITE_FLAG_SECOND 0x1fffffefu
+/* Bytes in the patch of a DO UPDATE: the row that the INSERT gave, with the next three. */
+#define WRITE_FIELD_EXCLUDED 0x1fffffeeu
+/* ON CONFLICT names the column. */
+#define WRITE_FLAG_ARBITER 0x1fffffedu
+/* The statement uses the column of `excluded`, and sets the stored one to the same value. */
+#define WRITE_FLAG_COPIED 0x1fffffecu
+/* It uses the column of `excluded` in another way. */
+#define WRITE_FLAG_USED 0x1fffffebu
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING"

@@ -1,0 +1,262 @@
+#include "exec.h"
+
+#include "adopted.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/table/write_flags.h>
+
+/* Values of pg_trigger.tgtype. Its bit 1 means a row, and 2 means BEFORE. */
+#define STATEMENT_ON_INSERT "tgtype & 5 = 4"
+#define STATEMENT_ON_DELETE "tgtype & 9 = 8"
+#define STATEMENT_ON_UPDATE "tgtype & 17 = 16"
+#define BEFORE_ROW_INSERT   "tgtype & 7 = 7"
+
+#define ADVICE "run it with postgres::query, outside of a transaction"
+
+/* The name of an enabled trigger of the owner with CONDITION; or "". Only a row's triggers
+ * fire in a partition. */
+static int trigger_find(struct committing *c, const struct driver_view *view,
+			const char *condition, const char **ret)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	const char *text = cell_arena_printf(
+		cell_arena(c->call),
+		"SELECT coalesce(min(tgname::text), '') FROM pg_trigger WHERE %s "
+		"AND tgrelid = ANY (ARRAY(SELECT relid::oid FROM "
+		"pg_partition_tree($1::text::regclass) WHERE tgtype & 1 = 1) "
+		"|| $1::text::regclass::oid) AND tgenabled IN ('O', 'A') "
+		"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid",
+		condition);
+	int r;
+
+	*ret = "";
+	if (!text)
+		return no_memory(slot(c), "a statement");
+	r = pg_do(c->call, c->session, text, &relation, 1, &result);
+	if (r)
+		return r;
+	*ret = cell_arena_strdup(cell_arena(c->call), pg_text(result, 0, 0));
+	return *ret ? 0 : no_memory(slot(c), "a name");
+}
+
+int exec_check_rows(struct committing *c)
+{
+	for (size_t i = 0; i < c->in->n_writes; i++) {
+		const struct table_write *write = &c->in->writes[i];
+		const struct driver_view *view = c->commit->views[write->table];
+		const char *condition = STATEMENT_ON_UPDATE, *name;
+		int r;
+
+		if (!write_has_flag(write, WRITE_FLAG_SECOND, 0))
+			continue;
+		if (write->kind == TABLE_WRITE_KIND_INSERT)
+			condition = STATEMENT_ON_INSERT;
+		if (write->kind == TABLE_WRITE_KIND_DELETE)
+			condition = STATEMENT_ON_DELETE;
+		r = trigger_find(c, view, condition, &name);
+		if (r)
+			return r;
+		if (*name)
+			return cell_refuse(
+				c->call, CELL_FAILED_PRECONDITION,
+				"an exec would fire the statement trigger %s of %s "
+				"once for each row: " ADVICE,
+				name, view->name);
+	}
+	return 0;
+}
+
+/* ---- ON CONFLICT DO UPDATE ---- */
+
+struct cell_bytes exec_excluded_of(const struct driver_write *write)
+{
+	const struct cell_bytes row = write_key(write->told);
+	struct part field;
+
+	if (!write->view->is_adopted || write->told->kind != TABLE_WRITE_KIND_INCREMENT)
+		return (struct cell_bytes){ 0 };
+	for (const uint8_t *at = row.at; part_next(&at, row.at + row.len, &field);)
+		if (field.field == WRITE_FIELD_EXCLUDED)
+			return (struct cell_bytes){ .at = field.at, .len = part_len(&field) };
+	return (struct cell_bytes){ 0 };
+}
+
+/* The INSERT is tried behind a savepoint, with one of these for its DO UPDATE. */
+enum probe_kind {
+	PROBE_ANY_CHANGE,   /* gives a row if a trigger changes a used column */
+	PROBE_OTHER_CHANGE, /* the same, but for the copied ones */
+	PROBE_COPY_CHANGED, /* gives the copied columns as plain SQL would store them */
+	PROBE_COPY_GIVEN,   /* gives them as the patch would store them */
+};
+
+struct probe {
+	const struct table_write *patch;
+	const struct driver_write *insert;
+	const struct driver_view *view;
+	struct pg_value *parameters;
+};
+
+static bool has_flag(const struct probe *probe, uint32_t flag, size_t i)
+{
+	return write_has_flag(probe->insert->told, flag,
+			      probe->view->columns[i].told->number);
+}
+
+static void names_put(struct strbuf *sql, const struct probe *probe, const char *before,
+		      uint32_t flag)
+{
+	for (size_t i = 0; i < probe->view->schema->n_columns; i++) {
+		if (!has_flag(probe, flag, i))
+			continue;
+		strbuf_put(sql, "%s%s", before, probe->view->columns[i].quoted);
+		before = ", ";
+	}
+}
+
+/* Not all types have an equality, but all have JSON. CASE gives a parameter its type.
+ * The padding of char(n) is no change. */
+static void changes_put(struct strbuf *sql, const struct probe *probe, enum probe_kind kind)
+{
+	const struct driver_view *view = probe->view;
+	const char *set = view->columns[0].quoted;
+
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		if (!view->schema->columns[i].is_key &&
+		    patch_has(probe->patch, view->columns[i].told->number))
+			set = view->columns[i].quoted;
+	strbuf_put(sql, "%s = %s.%s WHERE false", set, view->relation, set);
+	for (size_t i = 0; i < view->schema->n_columns; i++) {
+		const char *name = view->columns[i].quoted;
+
+		if (has_flag(probe, WRITE_FLAG_ARBITER, i) ||
+		    has_flag(probe, WRITE_FLAG_USED, i) ||
+		    (kind == PROBE_ANY_CHANGE && has_flag(probe, WRITE_FLAG_COPIED, i)))
+			strbuf_put(
+				sql,
+				" OR to_jsonb(excluded.%s) IS DISTINCT FROM to_jsonb(CASE "
+				"WHEN true THEN $%zu ELSE excluded.%s END) AND (pg_typeof("
+				"excluded.%s) <> 'bpchar'::regtype OR excluded.%s::text::bpchar "
+				"IS DISTINCT FROM $%zu::text::bpchar)",
+				name, i + 1, name, name, name, i + 1);
+	}
+	strbuf_put(sql, " RETURNING 'changed'::text");
+}
+
+static void copies_put(struct strbuf *sql, const struct probe *probe, enum probe_kind kind)
+{
+	const char *before = "";
+
+	for (size_t i = 0; i < probe->view->schema->n_columns; i++) {
+		const char *name = probe->view->columns[i].quoted;
+
+		if (!has_flag(probe, WRITE_FLAG_COPIED, i))
+			continue;
+		if (kind == PROBE_COPY_GIVEN)
+			strbuf_put(sql, "%s%s = $%zu", before, name, i + 1);
+		else
+			strbuf_put(sql, "%s%s = excluded.%s", before, name, name);
+		before = ", ";
+	}
+	names_put(sql, probe, " RETURNING ROW(", WRITE_FLAG_COPIED);
+	strbuf_put(sql, ")::text");
+}
+
+/* Take the last probe back, and run this one. *RET is its row, or "". */
+static int probe_run(struct committing *c, const struct probe *probe, enum probe_kind kind,
+		     const char **ret)
+{
+	struct strbuf sql = strbuf_new(cell_arena(c->call));
+	const struct pg_result *result;
+	int r;
+
+	*ret = "";
+	sql_put_insert(&sql, probe->view, probe->insert->values);
+	names_put(&sql, probe, " ON CONFLICT (", WRITE_FLAG_ARBITER);
+	strbuf_put(&sql, ") DO UPDATE SET ");
+	if (kind < PROBE_COPY_CHANGED)
+		changes_put(&sql, probe, kind);
+	else
+		copies_put(&sql, probe, kind);
+	if (!strbuf_text(&sql))
+		return no_memory(slot(c), "a statement");
+	r = session_do(c->s, "ROLLBACK TO cell_probe")
+		    ?: pg_do(c->call, c->session, sql.text, probe->parameters,
+			     probe->view->schema->n_columns, &result);
+	if (r || !pg_rows(result))
+		return r;
+	*ret = cell_arena_strdup(cell_arena(c->call), pg_text(result, 0, 0));
+	return *ret ? 0 : no_memory(slot(c), "a row");
+}
+
+static int probe_make(struct committing *c, const struct driver_write *write,
+		      struct table_write *insert, struct probe *ret)
+{
+	const struct cell_bytes row = exec_excluded_of(write);
+	const struct table_commit_request joined = { .n_writes = 1, .writes = insert };
+	struct driver_commit part;
+	struct value *sealed;
+	int r;
+
+	*insert = (struct table_write){ .table = write->told->table,
+					.kind = TABLE_WRITE_KIND_INSERT,
+					.n_row = row.len,
+					.row = row.at };
+	r = driver_commit_of_query(c->commit, &(struct query_request){ .joined = &joined },
+				   &part);
+	if (r)
+		return r;
+	*ret = (struct probe){ .patch = write->told, .insert = part.writes };
+	r = driver_write_finish(&part, part.writes, part.writes->values)
+		    ?: driver_row_seal(&part.env, part.writes->view, part.writes->values, &sealed)
+		    ?: rows_parameters(c->call, part.writes->view, sealed, true, &ret->parameters);
+	if (r)
+		return r;
+	ret->view = adopted_narrow(part.writes, NULL, sealed, ret->parameters,
+				   cell_arena(c->call));
+	return ret->view ? 0 : no_memory(slot(c), "a statement");
+}
+
+/* A trigger of the UPDATE may make up for a change, as one does that stamps the time. */
+static int changes_matter(struct committing *c, const struct probe *probe, bool *ret)
+{
+	const char *changed, *given;
+	int r = probe_run(c, probe, PROBE_ANY_CHANGE, &changed);
+
+	*ret = false;
+	if (r || !*changed)
+		return r;
+	r = probe_run(c, probe, PROBE_OTHER_CHANGE, &changed);
+	*ret = true;
+	if (r || *changed)
+		return r;
+	r = probe_run(c, probe, PROBE_COPY_CHANGED, &changed)
+		    ?: probe_run(c, probe, PROBE_COPY_GIVEN, &given);
+	*ret = r || strcmp(changed, given) != 0;
+	return r;
+}
+
+int exec_check_excluded(struct committing *c, const struct driver_write *write)
+{
+	struct table_write insert;
+	struct probe probe;
+	const char *name;
+	bool matters = false;
+	int r = trigger_find(c, write->view, BEFORE_ROW_INSERT, &name);
+
+	if (r || !*name)
+		return r;
+	r = probe_make(c, write, &insert, &probe) ?: session_do(c->s, "SAVEPOINT cell_probe");
+	if (!r)
+		r = changes_matter(c, &probe, &matters);
+	if (!r)
+		r = session_do(c->s, "ROLLBACK TO cell_probe")
+			    ?: session_do(c->s, "RELEASE cell_probe");
+	if (r || !matters)
+		return r;
+	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
+			   "a BEFORE INSERT trigger of %s changes a column that ON CONFLICT "
+			   "uses, and an exec cannot see that: " ADVICE,
+			   write->view->name);
+}
