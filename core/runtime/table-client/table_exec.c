@@ -188,7 +188,8 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 static bool is_arbiter(const struct exec *exec, size_t i)
 {
 	for (size_t k = 0; k < exec->conflicts.n_results; k++)
-		if (exec->conflicts.results[k] == exec->action.results[i])
+		if (exec->action.results[i] &&
+		    exec->conflicts.results[k] == exec->action.results[i])
 			return true;
 	return false;
 }
@@ -531,7 +532,7 @@ static int excluded_describe(struct exec *exec)
 	struct known_traits traits;
 	int r;
 
-	if (!exec->found || !exec->conflicts.n_results || exec->hook)
+	if (!exec->conflicts.n_results || exec->hook)
 		return 0;
 	r = table_traits(exec->call, table, &traits);
 	if (r < 0 || !traits.holds || !traits_have_triggers(&traits))
@@ -548,6 +549,26 @@ static int excluded_describe(struct exec *exec)
 		exec->is_excluded[i] = first && strstr(first + 1, name);
 	}
 	return 0;
+}
+
+/* The query has found the key of ON CONFLICT free. If it is taken, a trigger has changed it.
+ */
+static bool has_missed_conflict(const struct exec *exec)
+{
+	const struct cell_table *table = exec->table;
+	struct table_violation broken;
+	size_t n = 0;
+
+	if (!exec->is_excluded ||
+	    !cell_error_detail(exec->call, &table_violation_type, &broken) ||
+	    strcmp(broken.table, table->name) != 0)
+		return false;
+	for (size_t k = 0; k < broken.n_columns; k++)
+		for (size_t i = 0; i < table->n_columns; i++)
+			n += is_arbiter(exec, i) &&
+			     strcmp(table->columns[i].name, broken.columns[k]) == 0;
+	/* A 0 stands before the columns of each key. */
+	return n == broken.n_columns && n + 1 == exec->conflicts.n_results;
 }
 
 int table_statement_write(struct cell_call *call, const struct cell_statement *statement,
@@ -578,6 +599,10 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 		return r;
 	cell_arena_init(&exec.scratch, 0);
 	r = run_atomically(call, &exec, n_columns && columns[0] & RESULT_SKIPS_ANY_CONFLICT);
+	if (r == CELL_ALREADY_EXISTS && has_missed_conflict(&exec))
+		r = cell_wrap(cell_error_slot(call), r,
+			      "ON CONFLICT in an exec misses a key that a trigger changes; "
+			      "run it with postgres::query");
 	cell_arena_deinit(&exec.scratch);
 	conflicts_clear(&exec.conflicts);
 	if (r == 0 && ret_n)

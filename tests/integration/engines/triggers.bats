@@ -216,6 +216,8 @@ login_trigger() {
 		run ./shop $refused
 		[[ $status != 0 && $output == *'BEFORE INSERT trigger of login'*postgres::query* ]]
 	done
+	run ./shop add A 1
+	[[ $status != 0 && $output == *'key that a trigger changes'*postgres::query* ]]
 	./shop add a 1
 	./shop twice a 2
 	./shop query a 0
