@@ -602,7 +602,8 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	if (r == CELL_ALREADY_EXISTS && has_missed_conflict(&exec))
 		r = cell_wrap(cell_error_slot(call), r,
 			      "ON CONFLICT in an exec misses a key that a trigger changes; "
-			      "run it with postgres::query");
+			      "run it with %s::query",
+			      table->ref->cell);
 	cell_arena_deinit(&exec.scratch);
 	conflicts_clear(&exec.conflicts);
 	if (r == 0 && ret_n)
