@@ -144,7 +144,8 @@ static const char *last_command_find(const char *text, const char *end)
 			at += *at != ';';
 			last = at + 1 + strspn(at + 1, BLANKS);
 			is_simple = true;
-		} else if (strchr("|()`", *at) || (*at == '&' && at > text && at[-1] != '>')) {
+		} else if (strchr("|()`", *at) ||
+			   (*at == '&' && at > text && at[-1] != '>')) {
 			is_simple = false;
 		}
 	}
@@ -172,7 +173,8 @@ static bool remedy_write(char out[static SHOWN_MAX + 1], const char *text, bool 
 	return true;
 }
 
-/* These may be meant as they are: nginx has such variables, and arguments fill several lines. */
+/* These may be meant as they are: nginx has such variables, and arguments fill several lines.
+ */
 static void doubts_warn(struct lint *lint, size_t column, const char *text, bool is_first)
 {
 	const char *key = key_names[lint->key];
@@ -191,10 +193,11 @@ static void doubts_warn(struct lint *lint, size_t column, const char *text, bool
 		if (*word.at == '"' && (is_code || (!is_first && word.at == text)))
 			continue;
 		if (sign && (islower((unsigned char)sign[1]) || sign[1] == '_'))
-			inifile_warn(&lint->file, column + (size_t)(sign - text),
-				     "%s: no shell reads this line, so `$%.*s` is passed as it "
-				     "is; for a variable, write: %s = sh -c \"...\"",
-				     key, (int)strspn(sign + 1, NAME_BYTES), sign + 1, key);
+			inifile_warn(
+				&lint->file, column + (size_t)(sign - text),
+				"%s: no shell reads this line, so `$%.*s` is passed as it "
+				"is; for a variable, write: %s = sh -c \"...\"",
+				key, (int)strspn(sign + 1, NAME_BYTES), sign + 1, key);
 	}
 }
 

@@ -25,7 +25,8 @@ TEST(refuses_what_needs_a_shell_or_loses_its_meaning)
 	static const char *const wrong[][2] = {
 		{ BEFORE "a && b",
 		  "2:12: `&&` needs a shell; write: before = sh -c \"a && b\"" },
-		{ BEFORE "python3 a ; python3 b", "before = sh -c \"python3 a ; python3 b\"" },
+		{ BEFORE "python3 a ; python3 b",
+		  "before = sh -c \"python3 a ; python3 b\"" },
 		{ BEFORE "./a ; ./b", "before = sh -c \"./a ; ./b\"" },
 		{ BEFORE "a; b", "before = sh -c \"a; b\"" },
 		{ BEFORE "a&&b", "needs a shell" },
