@@ -17,12 +17,38 @@
 #include "steer/rpc.h"
 
 #include "core.cell.h"
+#include "majority.cell.h"
 #include "nucleus.cell.h"
+#include "ops_metrics.cell.h"
+#include "ops_starts.cell.h"
+#include "steering.cell.h"
+#include "witness.cell.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
+
+static int services_serve(struct nucleus *nucleus, struct cell_call *call)
+{
+	const struct {
+		const struct cell_service *service;
+		const void *handlers;
+		void *self;
+	} all[] = {
+		{ &nucleus_service, &nucleus_handlers, nucleus },
+		{ &ops_metrics_service, &metrics_handlers, nucleus },
+		{ &witness_service, &witness_handlers, &nucleus->agent },
+		{ &ops_table_starts_service, &starts_handlers, &nucleus->agent },
+		{ &steering_service, &steering_handlers, nucleus },
+		{ &majority_service, &majority_handlers, nucleus },
+	};
+	int err = 0;
+
+	for (size_t i = 0; !err && i < sizeof all / sizeof *all; i++)
+		err = cell_serve(call, all[i].service, all[i].handlers, all[i].self);
+	return err;
+}
 
 static int start(struct nucleus *nucleus, struct cell_call *call)
 {
@@ -41,23 +67,13 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 	directory_partial(nucleus->directory, *status.gateway);
 	err = singletons_start(nucleus, call);
 	if (!err)
-		err = cell_serve(call, &nucleus_service, &nucleus_handlers, nucleus);
-	if (!err)
-		err = nucleus_metrics_serve(call, nucleus);
+		err = services_serve(nucleus, call);
 	if (!err)
 		err = nucleus_checks_serve(call, nucleus);
 	if (!err)
 		err = config_serve(call, nucleus);
 	if (!err)
 		err = agent_start(nucleus, call);
-	if (!err)
-		err = witness_serve(call, &nucleus->agent);
-	if (!err)
-		err = rules_starts_serve(call, &nucleus->agent);
-	if (!err)
-		err = steering_start(nucleus, call);
-	if (!err)
-		err = majority_start(nucleus, call);
 	cell_on_resolve(call, resolve_cell, nucleus);
 	if (!err)
 		err = peers_start(nucleus, call);

@@ -308,9 +308,4 @@ static int check(struct cell_call *call, void *self, const struct majority_quest
 	return 0;
 }
 
-int majority_start(struct nucleus *nucleus, struct cell_call *call)
-{
-	static const struct majority_handlers handlers = { .check = check };
-
-	return cell_serve(call, &majority_service, &handlers, nucleus);
-}
+const struct majority_handlers majority_handlers = { .check = check };

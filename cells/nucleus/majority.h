@@ -3,5 +3,4 @@
 
 #include "nucleus.h"
 
-/* Returns as cell_serve(). */
-int majority_start(struct nucleus *nucleus, struct cell_call *call);
+extern const struct majority_handlers majority_handlers;

@@ -30,9 +30,4 @@ static int collect(struct cell_call *call, void *self, struct ops_sample_list *o
 	return samples.err;
 }
 
-int nucleus_metrics_serve(struct cell_call *call, struct nucleus *nucleus)
-{
-	static const struct ops_metrics_handlers handlers = { .collect = collect };
-
-	return cell_serve(call, &ops_metrics_service, &handlers, nucleus);
-}
+const struct ops_metrics_handlers metrics_handlers = { .collect = collect };

@@ -28,7 +28,7 @@ static int review(struct nucleus *nucleus, struct cell_call *call)
 {
 	struct core_servers servers;
 	struct holding *holding;
-	int err = core_get_servers(call, &servers);
+	int err = servers_get(call, &servers);
 
 	if (err)
 		return err;
@@ -76,4 +76,9 @@ void server_review(struct nucleus *nucleus)
 	server->has_task = true;
 	if (cell_spawn_task(nucleus->call, review_task, nucleus) < 0)
 		server->has_task = false;
+}
+
+int servers_get(struct cell_call *call, struct core_servers *ret_servers)
+{
+	return core_get_servers(call, ret_servers);
 }

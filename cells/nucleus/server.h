@@ -3,6 +3,8 @@
 
 #include <stdbool.h>
 
+struct cell_call;
+struct core_servers;
 struct nucleus;
 
 struct server {
@@ -13,3 +15,6 @@ struct server {
 
 /* The gateway says that the servers may have changed. */
 void server_review(struct nucleus *nucleus);
+
+/* Ask cellcore for the names of the servers. */
+int servers_get(struct cell_call *call, struct core_servers *ret_servers);

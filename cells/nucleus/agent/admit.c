@@ -293,7 +293,7 @@ void admit_fetch(struct holding *holding, struct cell_call *call, uint64_t numbe
 	struct slot *slot;
 	int err;
 
-	if (core_get_servers(cell_within_ms(call, ASK_MS), &servers) < 0)
+	if (servers_get(cell_within_ms(call, ASK_MS), &servers) < 0)
 		servers.n_nodes = 0;
 	revision = deployment_revision(&holding->wanted, number);
 	if (!revision ||

@@ -90,7 +90,8 @@ struct holding {
 	struct cell_event changed;
 	uint64_t retired[AGENT_RETIRED_MAX]; /* the last instances that it has retired */
 	size_t n_retired;
-	uint64_t killed;     /* the revision of one that was killed; or 0 */
+	struct cell_error killed; /* one of them has not ended in time */
+	uint64_t killed_revision;
 	struct list samples; /* meter.c's */
 	bool has_metric;
 	double metric;

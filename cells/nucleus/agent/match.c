@@ -404,21 +404,16 @@ static void note_kill(struct holding *holding, const struct slot *slot,
 {
 	if (info->state != CORE_INSTANCE_STATE_GONE || !was_retired(holding, info->instance))
 		return;
-	if (strings_have(info->labels, info->n_labels, LABEL_KILLED))
-		holding->killed = slot->number;
-	else if (holding->killed != slot->number)
-		holding->killed = 0;
-}
-
-const char *match_kill_text(const struct holding *holding, struct cell_arena *arena)
-{
-	if (!holding->killed)
-		return NULL;
-	return cell_arena_printf(
-		arena,
-		"an instance was killed or crashed while it ended, and may have lost data; "
-		"raise `stop-timeout` under [cell], and deploy; `cell restart %s` clears this",
-		holding->cell);
+	if (strings_have(info->labels, info->n_labels, LABEL_KILLED)) {
+		holding->killed_revision = slot->number;
+		(void)cell_fail(&holding->killed, CELL_DATA_LOSS,
+				"an instance was killed or crashed while it ended, and may "
+				"have lost data; raise `stop-timeout` under [cell], and "
+				"deploy; `cell restart %s` clears this",
+				holding->cell);
+	} else if (holding->killed_revision != slot->number) {
+		holding->killed.code = 0;
+	}
 }
 
 void match_instance(struct nucleus *nucleus, const struct core_instance_info *info)

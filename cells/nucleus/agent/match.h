@@ -8,6 +8,3 @@ void match_wake(struct holding *holding);
 
 /* An instance of this node has changed. INFO is NULL if such news were lost. */
 void match_instance(struct nucleus *nucleus, const struct core_instance_info *info);
-
-/* Says that a program on a port has not ended in time. NULL if none is known. */
-const char *match_kill_text(const struct holding *holding, struct cell_arena *arena);

@@ -1,7 +1,6 @@
 #include "meter.h"
 
 #include "holding.h"
-#include "match.h"
 #include "own_files.h"
 
 #include "ops.cell.h"
@@ -358,10 +357,12 @@ int meter_end(struct reading *reading, struct cell_call *call,
 						   .n_revisions = n,
 						   .revisions = reports };
 	ret_report->is_declaring = !plan_equal(&plan, &holding->declaring.tried);
-	ret_report->trouble = match_kill_text(holding, cell_arena(call));
 	if (holding->declaring.trouble.code)
 		ret_report->trouble =
 			cell_arena_strdup(cell_arena(call), holding->declaring.trouble.text);
+	else if (holding->killed.code)
+		ret_report->trouble =
+			cell_arena_strdup(cell_arena(call), holding->killed.text);
 	ret_report->has_local_data = holding_is_tied_here(holding, holding->nucleus->node);
 	ret_report->has_has_local_data = ret_report->has_local_data;
 	ret_report->has_files = own_files_exist(call, &holding->wanted);

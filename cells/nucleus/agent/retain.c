@@ -93,7 +93,7 @@ static int bundle_fetch(struct cell_call *call, const char *hash)
 	/* A fetch would read all its files again. */
 	if (registry_get_bundle(call, &name, &bundle) == 0)
 		return 0;
-	err = core_get_servers(cell_within_ms(call, ASK_MS), &servers);
+	err = servers_get(cell_within_ms(call, ASK_MS), &servers);
 	if (err)
 		return err;
 	request.n_nodes = servers.n_nodes;

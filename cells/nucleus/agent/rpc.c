@@ -223,8 +223,8 @@ static int copies_fill(struct cell_call *call, const struct nucleus *nucleus,
 			continue;
 		trouble = own_files_trouble(&all[i], nucleus->node, out->drained, arena);
 		holding = holding_find(&nucleus->agent, all[i].cell);
-		if (!trouble && holding)
-			trouble = match_kill_text(holding, arena);
+		if (!trouble && holding && holding->killed.code)
+			trouble = cell_arena_strdup(arena, holding->killed.text);
 		if (trouble)
 			troubles[out->n_troubles++] =
 				(struct deploy_trouble){ all[i].cell, trouble };

@@ -99,12 +99,7 @@ static int confirm(struct cell_call *call, void *agent, const struct ops_confirm
 	return rules_revision_confirm(holding, revision, call);
 }
 
-int rules_starts_serve(struct cell_call *call, struct agent *agent)
-{
-	static const struct ops_table_starts_handlers handlers = {
-		.list_declared = list_declared,
-		.confirm = confirm,
-	};
-
-	return cell_serve(call, &ops_table_starts_service, &handlers, agent);
-}
+const struct ops_table_starts_handlers starts_handlers = {
+	.list_declared = list_declared,
+	.confirm = confirm,
+};

@@ -3,4 +3,4 @@
 
 #include "../nucleus.h"
 
-int rules_starts_serve(struct cell_call *call, struct agent *agent);
+extern const struct ops_table_starts_handlers starts_handlers;

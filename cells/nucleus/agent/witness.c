@@ -1,5 +1,6 @@
 #include "witness.h"
 
+#include "../server.h"
 #include "holding.h"
 
 #include "core.cell.h"
@@ -27,12 +28,7 @@ static int confirm(struct cell_call *call, void *self, const struct witness_rele
 	return cell_refuse(call, CELL_NOT_FOUND, "this node has not accepted that release");
 }
 
-int witness_serve(struct cell_call *call, struct agent *agent)
-{
-	static const struct witness_handlers handlers = { .confirm = confirm };
-
-	return cell_serve(call, &witness_service, &handlers, agent);
-}
+const struct witness_handlers witness_handlers = { .confirm = confirm };
 
 static bool is_of_former_server(const struct gateway_member_list *mesh,
 				const struct deploy_release *release)
@@ -57,7 +53,7 @@ bool witness_find(struct cell_call *call, const char *cell,
 	struct gateway_member_list mesh;
 	struct core_servers servers;
 
-	if (core_get_servers(cell_within_ms(call, ASK_MS), &servers) < 0 ||
+	if (servers_get(cell_within_ms(call, ASK_MS), &servers) < 0 ||
 	    !servers.n_nodes ||
 	    gateway_list_members(cell_within_ms(call, ASK_MS), &mesh) < 0 ||
 	    !is_of_former_server(&mesh, release))

@@ -8,7 +8,7 @@
 
 struct agent;
 
-int witness_serve(struct cell_call *call, struct agent *agent);
+extern const struct witness_handlers witness_handlers;
 
 /*
  * Whether this node is a server, RELEASE of CELL has a former server's key, and another

@@ -1,5 +1,6 @@
 /* The check "settings": would a new server work as this one does? */
 #include "../nucleus.h"
+#include "../agent/instances.h"
 
 #include "core.cell.h"
 
@@ -67,20 +68,18 @@ static void files_report(struct checks *checks, struct nucleus *nucleus,
 static void alert_report(struct checks *checks, const struct config_setting *setting)
 {
 	const char *cell = setting_reader(setting->cell);
-	struct core_cell_page page;
+	struct core_cell_info info;
 
 	if (!setting_is_alert(setting->cell) || !*setting_in_force(setting) ||
-	    core_list_cells(checks->call, &(struct core_list_request){ .cell = cell },
-			    &page) < 0 ||
-	    !page.n_cells)
+	    cell_look_up(checks->call, cell, &info) < 0 || !info.name)
 		return;
-	if (page.cells->of_user)
+	if (info.of_user)
 		checks_fail(checks, CHECK,
 			    checks_text(checks,
 					"it sends no alerts, as your cell has the name %s",
 					cell),
 			    "rename your cell");
-	else if (page.cells->disabled)
+	else if (info.disabled)
 		checks_fail(checks, CHECK,
 			    checks_text(checks, "it sends no alerts, as %s is disabled",
 					cell),

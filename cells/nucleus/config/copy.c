@@ -1,4 +1,5 @@
 #include "../nucleus.h"
+#include "../agent/instances.h"
 
 #include "core.cell.h"
 
@@ -101,12 +102,12 @@ int copy_put(struct nucleus *nucleus, struct cell_call *call,
 int copy_note_hosts(struct nucleus *nucleus, struct cell_call *call, const char *cell)
 {
 	struct config_setting setting;
-	struct core_cell_page page;
+	struct core_cell_info info;
 	struct core_hosts hosts;
 	const char *own = "";
-	int err = core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
+	int err = cell_look_up(call, cell, &info);
 
-	if (err == CELL_NOT_FOUND || (!err && (!page.n_cells || page.cells->of_user)))
+	if (err == CELL_NOT_FOUND || (!err && (!info.name || info.of_user)))
 		return 0;
 	if (!err)
 		err = core_get_hosts(call, &(struct core_hosts_request){ .cell = cell },

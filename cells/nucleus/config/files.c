@@ -174,7 +174,7 @@ int files_note(struct nucleus *nucleus, struct cell_call *call, const char *cell
 int files_note_all(struct nucleus *nucleus, struct cell_call *call)
 {
 	struct core_servers servers;
-	int err = core_get_servers(call, &servers);
+	int err = servers_get(call, &servers);
 
 	if (err || !servers.n_nodes)
 		return err;

@@ -31,7 +31,7 @@ int held_setting_found(struct nucleus *nucleus, struct cell_call *call)
 
 	if (err || !*mark.text)
 		return err;
-	err = core_get_servers(call, &servers) ?: copy_get(call, HELD_SETTING, &setting);
+	err = servers_get(call, &servers) ?: copy_get(call, HELD_SETTING, &setting);
 	if (err || servers.n_nodes != 1 || setting.serial)
 		return err;
 	return text_share(nucleus, call, mark.text);

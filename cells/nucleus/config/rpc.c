@@ -70,7 +70,7 @@ static int put(struct cell_call *call, void *self, const struct config_setting *
 static int server_check(struct cell_call *call)
 {
 	struct core_servers servers;
-	const int err = core_get_servers(call, &servers);
+	const int err = servers_get(call, &servers);
 
 	if (err)
 		return err;

@@ -152,7 +152,7 @@ static int own_publish(struct nucleus *nucleus, struct cell_call *call,
 {
 	struct config_setting next = setting_from_own(setting);
 	struct core_servers servers;
-	const int err = core_get_servers(call, &servers);
+	const int err = servers_get(call, &servers);
 
 	if (err)
 		return err;

@@ -32,7 +32,7 @@ struct cell_call *sync_call(struct cell_call *call, const char *node, uint64_t m
 static int survey_make(struct nucleus *nucleus, struct cell_call *call, struct survey *ret)
 {
 	struct core_servers servers;
-	int err = core_get_servers(call, &servers);
+	int err = servers_get(call, &servers);
 
 	*ret = (struct survey){ .is_server = !err && servers.n_nodes };
 	for (size_t i = 0; !err && i < servers.n_nodes; i++) {
@@ -86,7 +86,7 @@ static bool survey_is_unanimous(const struct survey *survey, const struct config
 int sync_tell(struct nucleus *nucleus, struct cell_call *call, size_t *ret_n_told)
 {
 	struct core_servers servers;
-	int err = core_get_servers(call, &servers);
+	int err = servers_get(call, &servers);
 
 	if (err)
 		return err;

@@ -1,5 +1,6 @@
 /* Keeps the copy up to date, and brings changes to the cells. It sleeps while all agree. */
 #include "../nucleus.h"
+#include "../agent/instances.h"
 
 #include "core.cell.h"
 
@@ -13,12 +14,11 @@
 int config_wake_cell(struct cell_call *call, const char *cell,
 		     struct ops_health_report *ret_health)
 {
-	struct core_cell_page page;
-	const int err =
-		core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
+	struct core_cell_info info;
+	const int err = cell_look_up(call, cell, &info);
 
 	*ret_health = (struct ops_health_report){ .healthy = true };
-	if (err || !page.n_cells || page.cells->of_user || page.cells->disabled)
+	if (err || !info.name || info.of_user || info.disabled)
 		return err == CELL_NOT_FOUND ? 0 : err;
 	return ops_health(cell_to(call, cell, 0), ret_health);
 }
@@ -27,15 +27,15 @@ int config_stop_cell(struct cell_call *call, const char *cell)
 {
 	const struct core_spawn_request again = { .cell = cell, .only_if_none = true };
 	struct core_instance_info instance;
-	struct core_cell_page page;
-	int err = core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
+	struct core_cell_info info;
+	int err = cell_look_up(call, cell, &info);
 
-	if (err || !page.n_cells || page.cells->of_user)
+	if (err || !info.name || info.of_user)
 		return err == CELL_NOT_FOUND ? 0 : err;
 	err = core_retire(call, &(struct core_retire_request){ .cell = cell }, &instance);
 	if (err && err != CELL_NOT_FOUND)
 		return err;
-	if (!page.cells->boot || page.cells->disabled)
+	if (!info.boot || info.disabled)
 		return 0;
 	return core_spawn(call, &again, &instance);
 }

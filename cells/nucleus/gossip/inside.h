@@ -212,7 +212,10 @@ void gossip_probe_unlinked(struct gossip *gossip, struct gossip_peer *peer);
 void gossip_probe_forget(struct gossip *gossip, struct gossip_peer *peer);
 void gossip_probe_due(struct gossip *gossip);
 uint64_t gossip_probe_next(const struct gossip *gossip);
-void gossip_grow_aware(struct gossip *gossip);
+static inline void gossip_grow_aware(struct gossip *gossip)
+{
+	gossip->awareness += gossip->awareness < AWARENESS_MAX;
+}
 
 struct gossip_parcel;
 /* What a parcel's kind asks of us; a ping is answered by the caller. */

@@ -10,11 +10,6 @@
 #include <cell/internal/random.h>
 #include <string.h>
 
-void gossip_grow_aware(struct gossip *gossip)
-{
-	gossip->awareness += gossip->awareness < AWARENESS_MAX;
-}
-
 void gossip_probe_soon(struct gossip *gossip, struct gossip_peer *peer)
 {
 	if (peer == &gossip->self || peer->is_urgent || peer->is_probed)

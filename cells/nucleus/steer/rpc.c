@@ -103,10 +103,7 @@ const char *steering_trouble(const struct holding *holding, struct cell_call *ca
 	return layouts_trouble(call, holding->cell);
 }
 
-int steering_start(struct nucleus *nucleus, struct cell_call *call)
-{
-	static const struct steering_handlers handlers = { .get_plan = get_plan,
-							   .get_layout = get_layout };
-
-	return cell_serve(call, &steering_service, &handlers, nucleus);
-}
+const struct steering_handlers steering_handlers = {
+	.get_plan = get_plan,
+	.get_layout = get_layout,
+};
