@@ -9,7 +9,6 @@
 #include "expand/grant_list.h"
 #include "expand/providers.h"
 #include "expand/remote_watch.h"
-#include "expand/unlinked.h"
 #include "output/compdb.h"
 #include "output/ide_files.h"
 #include "output/link.h"
@@ -123,12 +122,8 @@ static int pass(struct driver *driver, const char *why)
 	if (driver->line.mode != COMMAND_LINK)
 		return become(driver, NULL);
 	r = link_read(&link, &driver->line, NULL, &driver->arena, &driver->err);
-	if (r == 0 && link_is_plain(&link) &&
-	    (driver->in >= 0 || !unlinked_has_records(&driver->line, &driver->arena))) {
-		/* We do not see how this link ends, so it counts as a success. */
-		unlinked_settle(&driver->line, true, &driver->arena);
+	if (r == 0 && link_is_plain(&link))
 		return become(driver, link.mark);
-	}
 	if (r == 0)
 		r = link_run(&link, &driver->line, &driver->compiler, NULL, &status);
 	if (r == CELL_FAILED_PRECONDITION)
@@ -430,8 +425,6 @@ static int look(struct driver *driver)
 	why = driver->ide ? NULL : plain_prove(driver);
 	if (why)
 		return pass(driver, why);
-	if (!driver->ide)
-		unlinked_undo(&driver->line, &driver->arena);
 	r = sources_look(driver, &any);
 	if (driver->ide)
 		return ide(driver, r == 0);

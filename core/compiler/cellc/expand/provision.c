@@ -4,7 +4,6 @@
 #include "references.h"
 #include "save.h"
 #include "session.h"
-#include "unlinked.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/deferred.h>
@@ -263,9 +262,6 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 		if (r == CELL_FAILED_PRECONDITION || r == CELL_INVALID_ARGUMENT)
 			expand_undo(e, diag);
 	}
-	if (r == 0 && request.only_check && e->origin->trace)
-		unlinked_record(&e->origin->project, e->basis.main_file, e->origin->trace,
-				e->origin->arena);
 	if (r == 0 && diag_errors(diag) == before && !e->origin->project.locked &&
 	    !e->is_degraded && has_changed(e->origin, &done)) {
 		if (ret_changed)

@@ -385,8 +385,9 @@ int save_all(const struct save *save, struct cell_arena *arena, struct diag *dia
 
 /* ---- undoing ---- */
 
-void save_kept_restore(struct lock *lock, const struct lock *old, const char *file,
-		       const char *declaration, struct cell_arena *arena)
+/* Add to LOCK what OLD keeps about DECLARATION in FILE. */
+static void kept_restore(struct lock *lock, const struct lock *old, const char *file,
+			 const char *declaration, struct cell_arena *arena)
 {
 	lock_forget(lock, file, declaration);
 	for (const struct lock_kept *it = old->kept; it < old->kept + old->n_kept; it++)
@@ -431,10 +432,10 @@ static int lock_undo(const struct provider *provider, struct cell_arena *arena,
 
 		if (is_kept_already(&provider->lock, it))
 			continue;
-		save_kept_restore(&lock, &provider->lock, it->file, it->declaration, arena);
+		kept_restore(&lock, &provider->lock, it->file, it->declaration, arena);
 		if (it->from.file)
-			save_kept_restore(&lock, &provider->lock, it->from.file,
-					  it->from.declaration, arena);
+			kept_restore(&lock, &provider->lock, it->from.file,
+				     it->from.declaration, arena);
 	}
 	lock_trim_states(&lock, arena);
 	text = lock_text(&lock, arena);

@@ -49,7 +49,3 @@ int save_all(const struct save *save, struct cell_arena *arena, struct diag *dia
  */
 void save_undo(const struct project *project, const struct providers *providers,
 	       const struct save_trace *trace, struct cell_arena *arena, struct diag *diag);
-
-/* Give LOCK the lines that OLD keeps about DECLARATION in FILE, and none of its uses. */
-void save_kept_restore(struct lock *lock, const struct lock *old, const char *file,
-		       const char *declaration, struct cell_arena *arena);

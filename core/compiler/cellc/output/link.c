@@ -3,7 +3,6 @@
 #include "../cache/object_cache.h"
 #include "../expand/references.h"
 #include "../expand/request.h"
-#include "../expand/unlinked.h"
 #include "../util/process.h"
 #include "../util/writer.h"
 #include "link_cxx.h"
@@ -569,7 +568,6 @@ int link_run(const struct link *link, const struct command_line *line,
 		return cell_fail(link->err, -ENOMEM, "linking");
 	process = (struct subprocess)SUBPROCESS(compiler->path, argv);
 	r = process_run(&process, ret_status, link->err);
-	unlinked_settle(line, r == 0 && *ret_status == 0, arena);
 	if (r == 0 && *ret_status == 0 && !line->is_relocatable)
 		link_omitted_report(link, line->output ?: "a.out");
 	if (r == 0 && *ret_status != 0 && link->repeated.kind)
