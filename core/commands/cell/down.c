@@ -58,7 +58,8 @@ static const struct opts_command table = {
 struct node {
 	struct setup setup;
 	char pid_file[PATH_MAX + 32];
-	pid_t core; /* 0: it runs, but has no number here */
+	char stop_report[PATH_MAX + 32]; /* see cellcore/stop_report.h */
+	pid_t core;                      /* 0: it runs, but has no number here */
 	struct processes processes;
 };
 
@@ -202,10 +203,48 @@ static int end(struct command *command, const struct options *o, struct node *no
 	return err;
 }
 
+/* The longest stop-timeout of a program on a port. An older cellcore reports none. */
+static uint64_t port_stop_ms(const struct node *node)
+{
+	FILE *file = fopen(node->stop_report, "re");
+	uint64_t ms = 0;
+	char line[32];
+
+	if (!file)
+		return 0;
+	if (fgets(line, sizeof line, file))
+		ms = strtoull(line, NULL, 10);
+	(void)fclose(file);
+	return ms;
+}
+
+/* Lost data is worth a warning even with --quiet. */
+static void warn_of_kills(struct command *command, const struct node *node)
+{
+	FILE *file = fopen(node->stop_report, "re");
+	char line[256];
+
+	if (!file)
+		return;
+	for (size_t i = 0; fgets(line, sizeof line, file); i++) {
+		if (i == 0)
+			continue;
+		line[strcspn(line, "\n")] = 0;
+		out_print(
+			&command->err, OUT_PLAIN,
+			"%s: warning: %s was killed or crashed while it ended, and may have "
+			"lost data; raise --drain, or its stop-timeout if it has a port",
+			command->name, line);
+		(void)fputc('\n', command->err.file);
+	}
+	(void)fclose(file);
+	(void)unlink(node->stop_report);
+}
+
 /* Until all of its processes are gone; with --force the time they have for it is limited. */
 static int wait_end(struct command *command, const struct options *o, struct node *node)
 {
-	uint64_t ms = o->drain_ns / 1000000 + MARGIN_MS;
+	uint64_t ms = o->drain_ns / 1000000 + port_stop_ms(node) + MARGIN_MS;
 	int err;
 
 	if (!node->core)
@@ -230,13 +269,18 @@ static int down(struct command *command, const struct options *o, struct node *n
 		return command_fail(command, -errno, "%s", strerror(errno));
 	(void)snprintf(node->pid_file, sizeof node->pid_file, "%s/cellcore.pid",
 		       node->setup.rundir);
+	(void)snprintf(node->stop_report, sizeof node->stop_report, "%s/stop-report",
+		       node->setup.rundir);
 	is_up = is_locked(command, node);
 	if (is_up < 0)
 		return is_up;
 	if (is_up) {
 		node->core = processes_add_locker(&node->processes, node->pid_file);
 		err = end(command, o, node);
-		err = err ? err : wait_end(command, o, node);
+		if (err)
+			return err;
+		err = wait_end(command, o, node);
+		warn_of_kills(command, node);
 	}
 	if (err)
 		return err;

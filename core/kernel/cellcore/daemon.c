@@ -4,6 +4,7 @@
 #include "shutdown.h"
 #include "spawn.h"
 #include "step.h"
+#include "stop_report.h"
 #include "watch.h"
 
 #include "../../runtime/machine/processes.h"
@@ -101,6 +102,7 @@ void daemon_stop(struct daemon *daemon, uint64_t grace_ns)
 	if (!daemon->kernel.is_stopping) {
 		cell_log(CELL_LOG_INFO, "daemon", "stopping", "grace_ms=%llu",
 			 (unsigned long long)(grace_ns / MS));
+		stop_report_begin(daemon);
 		daemon->hooks->on_stopping();
 	}
 	shutdown_begin(&daemon->kernel, grace_ns, clock_ns(CLOCK_MONOTONIC));

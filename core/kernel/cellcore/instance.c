@@ -133,10 +133,10 @@ static uint64_t stop_timeout_ns(const struct kernel *kernel,
 {
 	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 
+	if (manifest && manifest->port != CELL_PORT_NONE)
+		return manifest->stop_timeout_ns + HOST_GRACE_NS;
 	if (kernel->is_stopping || !manifest)
 		return CELL_KILL_AFTER_MS * MS;
-	if (manifest->port != CELL_PORT_NONE)
-		return manifest->stop_timeout_ns + HOST_GRACE_NS;
 	return manifest->stop_timeout_ns;
 }
 

@@ -2,6 +2,7 @@
 
 #include "process.h"
 #include "step.h"
+#include "stop_report.h"
 
 #include "../../runtime/machine/etc_files.h"
 #include "../../runtime/machine/processes.h"
@@ -658,6 +659,8 @@ static void spawn_ended(struct spawn *spawn, const siginfo_t *info)
 	if (end_reason(spawn, info, reason, sizeof reason) && !instance->was_asked_to_end &&
 	    !daemon->kernel.is_stopping)
 		log_killed(spawn, instance->reason[0] ? instance->reason : reason);
+	if (daemon->kernel.is_stopping)
+		stop_report_ended(daemon, instance, end.is_clean);
 	fd_close(&spawn->log_end);
 	cell_log(end.is_clean ? CELL_LOG_INFO : CELL_LOG_WARN, "spawn", "ended",
 		 "instance=%s reason=\"%s\"", spawn->name,

@@ -50,6 +50,18 @@ store_node() { cell discover store --json | jq -r '.instances[].node'; }
 	until_so 30 cell -q health
 }
 
+@test "cell down waits for the stop-timeout, and names a program that was killed" {
+	mesh_up 1
+	store_write 9 'stop-timeout = 1m'
+	cell deploy ./store
+	VARIABLES=SAVE=3600 service_write stuck store.py 'port = tcp' 'stop-timeout = 100ms' '[deploy]' 'wait = 100ms'
+	cell deploy ./stuck
+	run -0 cell -q down --drain 100ms
+	[ "$(find "$CELL_STATEDIR" -name notes -exec cat {} + | grep -c saved)" = 1 ]
+	[[ $output == *'warning: stuck was killed'* && $output != *store* ]]
+	grep -q 'event=killed_at_stop.*instance=stuck/' "$dir/log"
+}
+
 @test "a drain and a before leave a service with its files" {
 	servers_start 2
 	store_write 0
