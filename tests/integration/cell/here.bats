@@ -42,7 +42,6 @@ finds() {
 	put manage.py ''
 	put mysite/wsgi.py 'application = get_wsgi_application()'
 	finds '.venv/bin/python -m gunicorn mysite.wsgi'
-	grep -Fx 'needs-length = yes' ../my-shop.cell
 	grep -Fx 'before = .venv/bin/python manage.py migrate --noinput' ../my-shop.cell
 }
 

@@ -19,7 +19,6 @@ struct project {
 	struct cell_arena *arena;
 	const char *name;
 	const char *kind, *language;
-	bool is_wsgi;
 	struct strbuf exec, before, advice;
 };
 
@@ -84,7 +83,6 @@ static const char *python_begin(struct project *project, const char *kind, const
 
 	project->kind = kind;
 	project->language = "python";
-	project->is_wsgi = strcmp(server, "gunicorn") == 0;
 	/* A node of an earlier release cannot run the environment's scripts. */
 	strbuf_put(&project->exec, "%s/bin/python -m %s", venv, server);
 	if (program && path_exists(program))
@@ -229,11 +227,10 @@ int here_find(struct here *ret, const char *name, struct cell_arena *arena,
 		   "; The program must listen on $PORT. See cell-services(7).\n"
 		   "; Its files are read-only, in /app. It may keep data in /state.\n"
 		   "[cell]\nlanguage = %s\nexec = %s\nport = http\n\n"
-		   "[serves]\nremote = */*\n%s\n[sandbox]\nfiles = .\n"
+		   "[serves]\nremote = */*\n\n[sandbox]\nfiles = .\n"
 		   "; hosts = api.example.org tcp://db.internal:5432\n"
 		   "; secret-env = DATABASE_URL=database-url\n",
-		   project.language, project.exec.text,
-		   project.is_wsgi ? "needs-length = yes\n" : "");
+		   project.language, project.exec.text);
 	if (project.before.len)
 		strbuf_put(&text, "\n[deploy]\nbefore = %s\n", project.before.text);
 	if (path_exists(".env"))
