@@ -402,8 +402,7 @@ static void note_end(const struct holding *holding, struct slot *slot,
 static void note_kill(struct holding *holding, const struct slot *slot,
 		      const struct core_instance_info *info)
 {
-	if (info->state != CORE_INSTANCE_STATE_GONE || !was_retired(holding, info->instance))
-		return;
+	/* A backup ends instances too. */
 	if (strings_have(info->labels, info->n_labels, LABEL_KILLED)) {
 		holding->killed_revision = slot->number;
 		(void)cell_fail(&holding->killed, CELL_DATA_LOSS,
@@ -411,9 +410,19 @@ static void note_kill(struct holding *holding, const struct slot *slot,
 				"have lost data; raise `stop-timeout` under [cell], and "
 				"deploy; `cell restart %s` clears this",
 				holding->cell);
-	} else if (holding->killed_revision != slot->number) {
-		holding->killed.code = 0;
+		return;
 	}
+	if (info->state == CORE_INSTANCE_STATE_GONE && was_retired(holding, info->instance) &&
+	    holding->killed_revision != slot->number)
+		holding->killed.code = 0;
+	/* Some programs always end so. That gets a warning, and does not fail health. */
+	if (holding->killed.code || !strings_have(info->labels, info->n_labels, LABEL_FAILED))
+		return;
+	holding->killed_revision = slot->number;
+	(void)cell_fail(&holding->killed, CELL_ABORTED,
+			"an instance has ended with an error, and may not have saved its data; "
+			"see `cell logs %s`",
+			holding->cell);
 }
 
 void match_instance(struct nucleus *nucleus, const struct core_instance_info *info)

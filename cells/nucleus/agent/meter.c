@@ -357,15 +357,16 @@ int meter_end(struct reading *reading, struct cell_call *call,
 						   .n_revisions = n,
 						   .revisions = reports };
 	ret_report->is_declaring = !plan_equal(&plan, &holding->declaring.tried);
+	ret_report->has_files = own_files_exist(call, &holding->wanted);
 	if (holding->declaring.trouble.code)
 		ret_report->trouble =
 			cell_arena_strdup(cell_arena(call), holding->declaring.trouble.text);
-	else if (holding->killed.code)
+	else if (holding->killed.code == CELL_DATA_LOSS ||
+		 (holding->killed.code && ret_report->has_files))
 		ret_report->trouble =
 			cell_arena_strdup(cell_arena(call), holding->killed.text);
 	ret_report->has_local_data = holding_is_tied_here(holding, holding->nucleus->node);
 	ret_report->has_has_local_data = ret_report->has_local_data;
-	ret_report->has_files = own_files_exist(call, &holding->wanted);
 	if (strcmp(holding->kept.node, holding->nucleus->node) != 0)
 		ret_report->former_node =
 			cell_arena_strdup(cell_arena(call), holding->kept.node);

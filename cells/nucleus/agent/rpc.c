@@ -223,7 +223,7 @@ static int copies_fill(struct cell_call *call, const struct nucleus *nucleus,
 			continue;
 		trouble = own_files_trouble(&all[i], nucleus->node, out->drained, arena);
 		holding = holding_find(&nucleus->agent, all[i].cell);
-		if (!trouble && holding && holding->killed.code)
+		if (!trouble && holding && holding->killed.code == CELL_DATA_LOSS)
 			trouble = cell_arena_strdup(arena, holding->killed.text);
 		if (trouble)
 			troubles[out->n_troubles++] =

@@ -101,6 +101,14 @@ bool child_has_any(void)
 	return waitid(P_ALL, 0, &(siginfo_t){ 0 }, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
+/* A shell or a runtime tells of SIGTERM by its exit status. */
+static bool is_failure(int status)
+{
+	if (WIFSIGNALED(status))
+		return WTERMSIG(status) != SIGTERM;
+	return status != 0 && WEXITSTATUS(status) != 128 + SIGTERM;
+}
+
 bool child_reap(struct child *child)
 {
 	bool was_running = child_is_running(child);
@@ -108,6 +116,7 @@ bool child_reap(struct child *child)
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		child->has_failure |= child->is_told_to_end && is_failure(status);
 		if (pid == child->pid && !child->has_ended) {
 			child->has_ended = true;
 			child->status = status;

@@ -11,6 +11,7 @@ struct child {
 	pid_t pid; /* 0 if it was not started */
 	bool has_ended;
 	bool is_told_to_end; /* by the host */
+	bool has_failure;    /* it or an orphan has failed since then */
 	int status; /* from waitpid(), once it has ended */
 };
 

@@ -5,9 +5,12 @@
 #include "host.h"
 
 #include <cell/defaults.h>
+#include <cell/internal/spread.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,6 +18,8 @@
  * waits. */
 #define EXIT_WITHIN_MS 3000
 #define TERM_WITHIN_MS 1000
+
+#define STATUS_FAILED W_EXITCODE(PORT_EXIT_FAILED, 0)
 
 struct verdict {
 	int status;            /* as of waitpid() */
@@ -69,30 +74,73 @@ static void signal_all(int number)
 	processes_free(&all);
 }
 
+static bool reads_pipe(pid_t pid)
+{
+	char path[64];
+	struct stat input;
+
+	(void)snprintf(path, sizeof path, "/proc/%d/fd/0", (int)pid);
+	return stat(path, &input) == 0 && S_ISFIFO(input.st_mode);
+}
+
+/* Send NUMBER to the processes that read no pipe. Returns whether there are any. */
+static bool signal_writers(int number)
+{
+	struct processes all = { 0 };
+	bool has_any = false;
+
+	processes_add_below(&all, getpid());
+	for (size_t i = 0; i < all.n; i++) {
+		if (reads_pipe(all.list[i].pid))
+			continue;
+		has_any = true;
+		(void)kill(all.list[i].pid, number);
+	}
+	processes_free(&all);
+	return has_any;
+}
+
+/* The processes that a wrapper has left, and that have got SIGTERM. */
+enum told { TOLD_NONE, TOLD_WRITERS, TOLD_ALL };
+
+/* In `server | tee`, the server must be able to write until it has ended. */
+static enum told orphans_tell(enum told told)
+{
+	if (told == TOLD_ALL)
+		return told;
+	if (signal_writers(told == TOLD_NONE ? SIGTERM : 0))
+		return TOLD_WRITERS;
+	signal_all(SIGTERM);
+	return TOLD_ALL;
+}
+
 /*
- * A server on a port has no stream that could end. Its status after our signal says nothing.
- * It may end its workers itself. But a shell passes no signal on, so those left get one, too.
+ * A server on a port has no stream that could end. It may end its workers itself. But a shell
+ * passes no signal on, so those left get one, too.
  */
 static struct verdict stop_server(struct host *host)
 {
 	const char *given = getenv("CELL_PORT_STOP_MS");
 	const uint64_t limit_ms = given ? strtoull(given, NULL, 10) : EXIT_WITHIN_MS;
 	struct cell_call *call = cell_within_ms(host->call, limit_ms);
-	bool has_told_all = false;
+	enum told told = TOLD_NONE;
 
 	upstreams_close(&host->port.upstreams);
 	child_signal(&host->child, SIGTERM);
 	while (child_has_any() && cell_call_left_ns(call)) {
-		if (!child_is_running(&host->child) && !has_told_all) {
-			signal_all(SIGTERM);
-			has_told_all = true;
-		}
+		if (!child_is_running(&host->child))
+			told = orphans_tell(told);
 		if (cell_event_wait(call, &host->news) < 0)
 			break;
 	}
 	(void)child_reap(&host->child);
-	if (!child_has_any())
+	if (!child_has_any() && !host->child.has_failure)
 		return (struct verdict){ 0 };
+	if (!child_has_any()) {
+		cell_log(CELL_LOG_WARN, "host", "program_failed", "reason=\"%s\"",
+			 "it has ended with an error after SIGTERM");
+		return (struct verdict){ .status = STATUS_FAILED };
+	}
 	child_signal(&host->child, SIGKILL);
 	signal_all(SIGKILL);
 	cell_log(CELL_LOG_ERR, "host", "program_killed",
@@ -164,7 +212,7 @@ int ending_run(struct host *host, int result)
 	verdict = judge(host, result);
 	why = verdict.why.code ? verdict.why.text : "the drain timed out";
 	terminate(host);
-	if (verdict.status == 0 && host->is_registered)
+	if ((verdict.status == 0 || verdict.status == STATUS_FAILED) && host->is_registered)
 		relays_flush(&host->relays,
 			     cell_within_ms(host->call, CELL_CLOSE_TIMEOUT_MS));
 	output_close(&host->output);

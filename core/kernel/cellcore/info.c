@@ -73,8 +73,9 @@ static const char *sandbox_name(const struct daemon *daemon,
 	return sandbox_mode_name(daemon->conf.sandbox);
 }
 
-/* Put LABEL_KILLED after the labels of INFO, since the first names its revision. */
-static void label_killed(struct cell_arena *arena, struct core_instance_info *info)
+/* Put LABEL after the labels of INFO, since the first names its revision. */
+static void label_append(struct cell_arena *arena, struct core_instance_info *info,
+			 const char *label)
 {
 	const char **labels = cell_arena_calloc(arena, info->n_labels + 1, sizeof *labels);
 
@@ -82,11 +83,11 @@ static void label_killed(struct cell_arena *arena, struct core_instance_info *in
 		return;
 	for (size_t i = 0; i < info->n_labels; i++)
 		labels[i] = info->labels[i];
-	labels[info->n_labels++] = LABEL_KILLED;
+	labels[info->n_labels++] = label;
 	info->labels = labels;
 }
 
-/* cell-host ends cleanly if its server has ended in time, whatever that one's status. */
+/* The end of cell-host is clean if its server has ended in time, whatever its status. */
 static bool was_cut_short(const struct kernel_instance *instance)
 {
 	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
@@ -143,5 +144,7 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 		label_yielding(&daemon->arena, ret);
 	}
 	if (was_cut_short(instance))
-		label_killed(&daemon->arena, ret);
+		label_append(&daemon->arena, ret, LABEL_KILLED);
+	else if (instance->has_port_error && !instance->has_process)
+		label_append(&daemon->arena, ret, LABEL_FAILED);
 }

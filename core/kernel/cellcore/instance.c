@@ -348,6 +348,7 @@ void kernel_instance_ended(struct kernel *kernel, struct kernel_instance *instan
 
 	instance->has_process = false;
 	instance->has_crashed = !end->is_clean && !instance->was_forced;
+	instance->has_port_error = end->is_port_error;
 	instance->has_finished = end->is_clean && instance->ready_ns;
 	instance->permit.due_ns = 0;
 	instance->ending = KERNEL_NOT_ENDING;

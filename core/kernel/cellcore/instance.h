@@ -9,6 +9,7 @@
 
 struct kernel_end {
 	bool is_clean;      /* exit status 0 */
+	bool is_port_error; /* PORT_EXIT_FAILED after an order to end, which is clean too */
 	bool is_upgrading;  /* programs and libraries are being replaced on disk */
 	const char *reason; /* for people; never NULL */
 };

@@ -139,6 +139,7 @@ struct kernel_instance {
 	bool is_late;         /* it was stopped at its ready-timeout */
 	bool has_crashed;     /* it has ended badly, and was not forced */
 	bool has_finished;    /* it was ready, and has exited with 0 */
+	bool has_port_error;  /* its program on a port has failed while it ended */
 	bool is_replaced;     /* a caller had its successor started before it was gone */
 	bool is_retried; /* its start failed during an upgrade: callers wait for the next */
 	uint64_t changed;     /* number of its last change */

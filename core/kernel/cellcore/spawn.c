@@ -7,6 +7,7 @@
 #include "../../runtime/machine/etc_files.h"
 #include "../../runtime/machine/processes.h"
 
+#include <cell/internal/spread.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/log_output.h>
@@ -639,14 +640,24 @@ static void session_kill(pid_t session)
 	processes_free(&processes);
 }
 
+static bool has_port_error(const struct kernel_instance *instance, const siginfo_t *info)
+{
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
+
+	return manifest && manifest->port != CELL_PORT_NONE && instance->was_asked_to_end &&
+	       info->si_code == CLD_EXITED && info->si_status == PORT_EXIT_FAILED;
+}
+
 /* The process is gone. Its cgroup and its unread stderr are left. */
 static void spawn_ended(struct spawn *spawn, const siginfo_t *info)
 {
 	struct kernel_instance *instance = spawn->instance;
 	struct daemon *daemon = spawn->daemon;
+	const bool is_port_error = has_port_error(instance, info);
 	char reason[CELL_ERROR_TEXT_MAX];
 	struct kernel_end end = {
-		.is_clean = info->si_code == CLD_EXITED && info->si_status == 0,
+		.is_clean = is_port_error || (info->si_code == CLD_EXITED && info->si_status == 0),
+		.is_port_error = is_port_error,
 		.is_upgrading = !instance->ready_ns && daemon->hooks->is_upgrading(),
 		.reason = reason,
 	};
@@ -660,7 +671,7 @@ static void spawn_ended(struct spawn *spawn, const siginfo_t *info)
 	    !daemon->kernel.is_stopping)
 		log_killed(spawn, instance->reason[0] ? instance->reason : reason);
 	if (daemon->kernel.is_stopping)
-		stop_report_ended(daemon, instance, end.is_clean);
+		stop_report_ended(daemon, instance, end.is_clean && !is_port_error);
 	fd_close(&spawn->log_end);
 	cell_log(end.is_clean ? CELL_LOG_INFO : CELL_LOG_WARN, "spawn", "ended",
 		 "instance=%s reason=\"%s\"", spawn->name,

@@ -50,6 +50,33 @@ store_node() { cell discover store --json | jq -r '.instances[].node'; }
 	until_so 30 cell -q health
 }
 
+@test "a server ends before the command that reads its output" {
+	mesh_up 1
+	store_write 1
+	sed -i 's/^exec = \(.*\)/exec = sh -c "\1 | cat"/' store/store.cell
+	cell deploy ./store
+	cell restart store
+	[ "$(notes)" = 'alone saved alone' ]
+}
+
+@test "a restart warns of a program that fails while it ends" {
+	mesh_up 1
+	store_write 0.0
+	cell deploy ./store
+	run -0 cell restart store
+	[[ $output == *warning*'ended with an error'*'cell logs store'* ]]
+	until_so 30 eval 'cell logs store | grep -q event=program_failed'
+	until_so 30 cell -q health
+}
+
+@test "health names a program that a backup has killed" {
+	mesh_up 1
+	store_write 3600 'stop-timeout = 100ms'
+	cell deploy ./store
+	cell backup saved.tar
+	until_so 30 eval '[[ $(cell health 2>&1) == *killed*stop-timeout* ]]'
+}
+
 @test "cell down waits for the stop-timeout, and names a program that was killed" {
 	mesh_up 1
 	store_write 9 'stop-timeout = 1m'

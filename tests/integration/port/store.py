@@ -1,4 +1,7 @@
-"""A TCP server that holds a lock in /state, and saves there for $SAVE seconds at SIGTERM."""
+"""A TCP server that holds a lock in /state, and saves there for $SAVE seconds at SIGTERM.
+
+With "0.0", the save fails.
+"""
 
 import fcntl
 import os
@@ -15,6 +18,9 @@ def note(text: str) -> None:
 
 def save(*_: object) -> None:
     time.sleep(float(os.environ["SAVE"]))
+    if os.environ["SAVE"] == "0.0":
+        raise OSError("the disk is full")
+    print("saving", flush=True)
     note("saved")
     sys.exit()
 
