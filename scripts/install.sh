@@ -53,9 +53,11 @@ link() {
 binary() {
 	install -m "$1" "$2" "$3.new"
 	$STRIP --strip-debug "$3.new"
-	# No backtrace needs these names: aliases, tables of protobuf-c, and __func__.
+	# No backtrace needs these names: aliases, tables of protobuf-c, __func__, and the
+	# imports, which the dynamic symbols repeat.
 	[ "$1" != 755 ] || $STRIP --strip-debug --wildcard --strip-symbol='*.localalias' \
-		--strip-symbol='google__protobuf__*' --strip-symbol='__*__.*' "$3.new"
+		--strip-symbol='google__protobuf__*' --strip-symbol='__*__.*' \
+		--strip-symbol='*@*' "$3.new"
 	[ "$1" != 755 ] || ! $is_system || chrpath -d "$3.new"
 	mv -f "$3.new" "$3"
 }
