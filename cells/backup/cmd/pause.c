@@ -10,6 +10,9 @@
 #include <cell/internal/node.h>
 #include <cell/internal/path.h>
 #include <cell/internal/pause.h>
+#include <cell/internal/spread.h>
+#include <cell/internal/text.h>
+#include <cell/server.h>
 #include <fcntl.h>
 #include <kv.cell.h>
 #include <sys/file.h>
@@ -53,6 +56,76 @@ static bool is_ours_to_start(struct cell_call *call, const char *cell, const cha
 	       manifest->start != CELL_START_DEPLOYED;
 }
 
+/* One order to retire. cellcore answers it with the end of only one instance. */
+struct ending {
+	struct core_retire_request request;
+	struct cell_event begun, done;
+	bool was_killed, has_failed;
+};
+
+static void ending_task(struct cell_call *call, void *userdata)
+{
+	struct ending *ending = userdata;
+	struct core_instance_info gone;
+
+	cell_event_set(&ending->begun);
+	if (core_retire(cell_within_ms(call, KNOWN_STOP_MS), &ending->request, &gone) == 0) {
+		ending->was_killed = strings_have(gone.labels, gone.n_labels, LABEL_KILLED);
+		ending->has_failed = strings_have(gone.labels, gone.n_labels, LABEL_FAILED);
+	}
+	cell_event_set(&ending->done);
+}
+
+static void ending_warn(struct command *command, const struct ending *ending)
+{
+	const char *cell = ending->request.cell;
+
+	if (ending->was_killed)
+		backup_warn(command,
+			    "%s was killed or crashed while it ended, so its saved files may "
+			    "lack the last writes; raise `stop-timeout` under [cell]",
+			    cell);
+	else if (ending->has_failed)
+		backup_warn(
+			command,
+			"%s has ended with an error, so its saved files may lack the last "
+			"writes; see `cell logs %s`",
+			cell, cell);
+}
+
+/* End all instances of CELL at once, and warn of each of these N that ends badly. */
+static int instances_stop(struct command *command, const char *cell,
+			  const struct core_instance_info *instances, size_t n)
+{
+	struct cell_call *call = command_call(command);
+	struct ending *endings = cell_arena_calloc(cell_arena(call), n, sizeof *endings);
+	size_t n_asked = 0;
+	int r = endings ? 0 : -ENOMEM;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (instances[i].state > CORE_INSTANCE_STATE_DRAINING)
+			continue;
+		endings[n_asked].request =
+			(struct core_retire_request){ .cell = cell,
+						      .instance = instances[i].instance };
+		r = cell_spawn_task(call, ending_task, &endings[n_asked]);
+		if (r == 0)
+			r = cell_event_wait(call, &endings[n_asked++].begun);
+	}
+	/* This also ends those without a process, and reports an order that fails. */
+	r = r ?: known_stop(command, cell);
+	for (size_t i = 0; i < n_asked; i++) {
+		const int waited = cell_event_wait(call, &endings[i].done);
+
+		if (waited < 0) {
+			command->keeps_call = true;
+			return waited;
+		}
+		ending_warn(command, &endings[i]);
+	}
+	return r;
+}
+
 int pause_begin(struct pause *pause, struct command *command, const char *cell,
 		const char *folder)
 {
@@ -84,7 +157,7 @@ int pause_begin(struct pause *pause, struct command *command, const char *cell,
 	/* A failed instance has no process, and to retire it would forgive it. */
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (instances[i].state != CORE_INSTANCE_STATE_FAILED)
-			return known_stop(command, cell);
+			return instances_stop(command, cell, instances, n);
 	return r;
 }
 

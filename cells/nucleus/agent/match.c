@@ -398,13 +398,17 @@ static void note_end(const struct holding *holding, struct slot *slot,
 	hold_back(slot, info->reason);
 }
 
-/* A kill is told until an instance of another revision has ended in time. */
+/*
+ * A kill is told until an instance of another revision has ended in time. After a backup's
+ * kill any revision will do, since the same one starts again.
+ */
 static void note_kill(struct holding *holding, const struct slot *slot,
 		      const struct core_instance_info *info)
 {
-	/* A backup ends instances too. */
+	const uint64_t revision = was_retired(holding, info->instance) ? slot->number : 0;
+
 	if (strings_have(info->labels, info->n_labels, LABEL_KILLED)) {
-		holding->killed_revision = slot->number;
+		holding->killed_revision = revision;
 		(void)cell_fail(&holding->killed, CELL_DATA_LOSS,
 				"an instance was killed or crashed while it ended, and may "
 				"have lost data; raise `stop-timeout` under [cell], and "
@@ -418,7 +422,7 @@ static void note_kill(struct holding *holding, const struct slot *slot,
 	/* Some programs always end so. That gets a warning, and does not fail health. */
 	if (holding->killed.code || !strings_have(info->labels, info->n_labels, LABEL_FAILED))
 		return;
-	holding->killed_revision = slot->number;
+	holding->killed_revision = revision;
 	(void)cell_fail(&holding->killed, CELL_ABORTED,
 			"an instance has ended with an error, and may not have saved its data; "
 			"see `cell logs %s`",

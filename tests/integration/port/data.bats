@@ -69,12 +69,25 @@ store_node() { cell discover store --json | jq -r '.instances[].node'; }
 	until_so 30 cell -q health
 }
 
-@test "health names a program that a backup has killed" {
+@test "a backup and health name a program that was killed, until one restart" {
 	mesh_up 1
-	store_write 3600 'stop-timeout = 100ms'
+	store_write 0 'stop-timeout = 2s'
 	cell deploy ./store
-	cell backup saved.tar
+	cell exec store -- touch /state/stuck
+	run -0 cell -q backup saved.tar
+	[[ $output == *'warning: store was killed'*'may lack the last writes'* ]]
 	until_so 30 eval '[[ $(cell health 2>&1) == *killed*stop-timeout* ]]'
+	run -0 cell restart store
+	[[ $output != *killed* ]]
+	until_so 30 cell -q health
+}
+
+@test "a backup of the mesh warns of a program that fails while it ends" {
+	servers_start 1
+	store_write 0.0
+	cell deploy ./store
+	run -0 cell -q backup --mesh saved.tar
+	[[ $output == *'warning: store has ended with an error'*'may lack the last writes'* ]]
 }
 
 @test "cell down waits for the stop-timeout, and names a program that was killed" {

@@ -1,6 +1,6 @@
 """A TCP server that holds a lock in /state, and saves there for $SAVE seconds at SIGTERM.
 
-With "0.0", the save fails.
+With "0.0", the save fails. With the file /state/stuck, the next save never ends.
 """
 
 import fcntl
@@ -17,6 +17,9 @@ def note(text: str) -> None:
 
 
 def save(*_: object) -> None:
+    if os.path.exists("/state/stuck"):
+        os.remove("/state/stuck")
+        time.sleep(3600)
     time.sleep(float(os.environ["SAVE"]))
     if os.environ["SAVE"] == "0.0":
         raise OSError("the disk is full")
