@@ -90,6 +90,15 @@ store_node() { cell discover store --json | jq -r '.instances[].node'; }
 	[[ $output == *'warning: store has ended with an error'*'may lack the last writes'* ]]
 }
 
+@test "a singleton keeps its lease while it saves, and the node's own cells end cleanly" {
+	servers_start 1
+	store_write 14 'singleton = yes' 'stop-timeout = 1m'
+	cell deploy ./store
+	run -0 cell -q down --drain 1s
+	[[ $output != *killed* ]]
+	[ "$(find "$CELL_STATEDIR" -name notes -exec cat {} + | grep -c saved)" = 1 ]
+}
+
 @test "cell down waits for the stop-timeout, and names a program that was killed" {
 	mesh_up 1
 	store_write 9 'stop-timeout = 1m'
