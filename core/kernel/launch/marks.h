@@ -18,7 +18,7 @@ int disabled_set(struct launch *launch, struct kernel_cell *cell, bool is_disabl
 		 struct cell_error *err);
 
 bool state_folder_exists(const struct launch *launch, const struct kernel_cell *cell);
-/* Marks and .cache do not count. A missing folder is empty, an unreadable one is not. */
+/* Marks and caches do not count. A missing folder is empty, an unreadable one is not. */
 bool state_folder_is_empty(const struct launch *launch, const struct kernel_cell *cell);
 
 bool deployed_has(const struct launch *launch, const struct kernel_cell *cell);

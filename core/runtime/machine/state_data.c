@@ -41,7 +41,8 @@ static bool is_data(int at, const char *name, bool is_top, unsigned *n_seen)
 	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
 		return false;
 	/* The folder is the cell's HOME, so libraries put their caches there. */
-	if (is_top && (strcmp(name, ".cache") == 0 || strcmp(name, CELL_DEPLOYED_FILE) == 0))
+	if (is_top && (strcmp(name, ".cache") == 0 || strcmp(name, ".npm") == 0 ||
+		       strcmp(name, CELL_DEPLOYED_FILE) == 0))
 		return false;
 	if (++*n_seen > ENTRIES_MAX)
 		return true;

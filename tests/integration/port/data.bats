@@ -99,6 +99,18 @@ store_node() { cell discover store --json | jq -r '.instances[].node'; }
 	[ "$(find "$CELL_STATEDIR" -name notes -exec cat {} + | grep -c saved)" = 1 ]
 }
 
+@test "the folder of npm is no data" {
+	mesh_up 1
+	service_write store store.py 'port = tcp' '[deploy]' 'wait = 100ms'
+	sed -i 's/^exec = .*/exec = python3 -m http.server $PORT/' store/store.cell
+	cell deploy ./store
+	cell exec store -- sh -c 'mkdir -p ~/.npm/_logs && echo a >~/.npm/_logs/debug.log'
+	cell restart store
+	cell rollout status store --json | jq -e 'any(.seats[]; .has_files or .hasFiles) | not'
+	cell exec store -- sh -c 'echo a >~/data'
+	until_so 30 eval 'cell rollout status store --json | jq -e "any(.seats[]; .has_files or .hasFiles)"'
+}
+
 @test "cell down waits for the stop-timeout, and names a program that was killed" {
 	mesh_up 1
 	store_write 9 'stop-timeout = 1m'

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 
 /*
- * Sockets, pipes, empty folders, .cache and the node's own mark are no data. A folder that
- * cannot be read counts as data, and so do very many entries. Blocks briefly.
+ * Sockets, pipes, empty folders, .cache, .npm and the node's own mark are no data. A folder
+ * that cannot be read counts as data, and so do very many entries. Blocks briefly.
  */
 bool state_has_data(const char *path);
