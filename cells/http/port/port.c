@@ -537,7 +537,7 @@ static void failure_answer(struct passage *passage, int r)
 		cell_log(CELL_LOG_WARN, "route", "pass_failed", "to=%s reason=\"%s\"",
 			 visitor->route->cell->ref.cell,
 			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
-	if (exchange_has_begun(exchange) && passage->is_grpc && r == CELL_UNAVAILABLE)
+	if (exchange_has_begun(exchange) && passage->is_grpc)
 		grpc_cut(passage);
 	if (exchange_has_begun(exchange))
 		return;
