@@ -92,7 +92,8 @@ void holds_abort_youngest(struct postgres *postgres);
  * may be a copy of VIEW with `row_place`. It never fails.
  */
 const struct driver_view *hold_locate(struct driver_session *s,
-				      const struct driver_view *view, const struct value *row);
+				      const struct driver_view *view,
+				      const struct value *row);
 
 /* ---- hold_attempt.c ---- */
 

@@ -329,8 +329,8 @@ static int add_rows(struct committing *c, struct trip *trip, size_t *at)
 	const struct driver_view *view = c->commit->writes[*at].view;
 	const struct schema_key *key = &view->schema->keys[0];
 	/* Only an adopted table is located, and its rows come one by one. */
-	const char *text = sql_get(hold_locate(c->s, view, c->commit->writes[*at].values), key,
-				   cell_arena(c->call));
+	const char *text = sql_get(hold_locate(c->s, view, c->commit->writes[*at].values),
+				   key, cell_arena(c->call));
 	const size_t first = *at;
 
 	if (!text)

@@ -84,7 +84,8 @@ static void digests_add(struct driver_found *found, struct cell_bytes row)
 	}
 }
 
-/* The mark has UNSTEADY, a hash of the other digests, and from MARK_COMPARED on one of all. */
+/* The mark has UNSTEADY, a hash of the other digests, and from MARK_COMPARED on one of all.
+ */
 static void mark_make(const struct driver_found *found, uint64_t unsteady,
 		      uint8_t ret[static DRIVER_MARK_SIZE])
 {

@@ -63,8 +63,8 @@ struct driver_commit {
 
 	struct driver_change *changes;
 	size_t n_changes;
-	struct cell_bytes *rows;          /* for the reply */
-	struct table_violation violation; /* the rule that a write has broken */
+	struct cell_bytes *rows;               /* for the reply */
+	struct table_violation violation;      /* the rule that a write has broken */
 	const struct table_table_ref *misread; /* a trial has shown other values of it */
 
 	/* The engine sets these. */

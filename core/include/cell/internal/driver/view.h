@@ -61,7 +61,8 @@ struct driver_view {
 	bool shows_lockers;   /* the user may read who has locked a row last */
 	const char *alive;    /* the opposite. Default: "true" */
 
-	const char *row_place; /* in a copy for one row: a condition beside its key; or NULL */
+	const char
+		*row_place; /* in a copy for one row: a condition beside its key; or NULL */
 };
 
 struct driver_row {
