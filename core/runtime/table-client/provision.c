@@ -213,7 +213,6 @@ int provision_again(struct cell_call *call, const struct cell_ref *ref,
 		    struct used_tables used)
 {
 	const struct cell_linked *const *first = record_first(call, ref);
-	const struct cell_error own = call->root->error;
 	uint64_t refused = 0;
 	int r = 0;
 
@@ -224,9 +223,7 @@ int provision_again(struct cell_call *call, const struct cell_ref *ref,
 				  &refused);
 	if (r == 0)
 		return own_provision_again(call, cell_of(call, ref));
-	if (!refused || !used.n || has_version(used, refused))
+	if (!refused || !used.n || has_version(used, refused) || !are_external(ref, used))
 		return r;
-	if (are_external(ref, used))
-		return externals_provision(call, ref, used);
-	return cell_wrap(cell_error_slot(call), r, "%s; another table is refused", own.text);
+	return externals_provision(call, ref, used);
 }
