@@ -48,8 +48,26 @@ static bool is_loop(const struct alert_crashes *crashes)
 	return crashes->rounds >= CRASHES_TO_LOOP && crashes->span >= ALERT_PAUSES;
 }
 
-static int loop_note(const struct alert_crashes *crashes, struct observation *seen,
-		     struct cell_arena *arena)
+/* An instance that waits for its restart is a part of the loop, unless it has its alert. */
+static int node_fault_drop(const struct alert_ledger *ledger, const char *name,
+			   struct observation *seen, struct cell_arena *arena)
+{
+	const struct alert_fault *known = faults_find(ledger->faults, ledger->n_faults, name);
+	const struct observation old = *seen;
+
+	if (known && known->is_firing)
+		return 0;
+	seen->faults = NULL;
+	seen->n_faults = 0;
+	for (size_t i = 0; i < old.n_faults; i++)
+		if (strcmp(old.faults[i].name, name) != 0 &&
+		    !APPEND(arena, seen->n_faults, seen->faults, old.faults[i]))
+			return -ENOMEM;
+	return 0;
+}
+
+static int loop_note(const struct alert_ledger *ledger, const struct alert_crashes *crashes,
+		     struct observation *seen, struct cell_arena *arena)
 {
 	struct alert_fault fault = {
 		.name = cell_arena_printf(arena, "cell/%s@%s", crashes->cell, crashes->node),
@@ -62,6 +80,8 @@ static int loop_note(const struct alert_crashes *crashes, struct observation *se
 
 	/* Health has this name for a fast loop of a deployment. */
 	if (crashes->is_deployed) {
+		if (!fault.name || node_fault_drop(ledger, fault.name, seen, arena) < 0)
+			return -ENOMEM;
 		fault.name = cell_arena_printf(arena, "cell/%s", crashes->cell);
 		fault.node = "";
 	}
@@ -84,7 +104,7 @@ int crashes_step(struct alert_ledger *ledger, const struct restarts *restarts, s
 			continue;
 		if (!APPEND(arena, ledger->n_crashes, ledger->crashes, crashes))
 			return -ENOMEM;
-		if (is_loop(&crashes) && loop_note(&crashes, seen, arena) < 0)
+		if (is_loop(&crashes) && loop_note(ledger, &crashes, seen, arena) < 0)
 			return -ENOMEM;
 	}
 	for (size_t i = 0; i < n; i++) {

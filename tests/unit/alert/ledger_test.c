@@ -143,6 +143,25 @@ TEST(a_crash_loop_is_told_once_however_healthy_it_looks)
 	ck_assert_str_eq(got("ops"), "");
 }
 
+TEST(a_deployed_cell_that_waits_for_its_restart_gets_no_second_alert)
+{
+	front.is_deployed = true;
+	crashes(CRASHES_TO_LOOP, ROUNDS_TO_CALM);
+	ck_assert_str_eq(got("ops"), "[alert: cell/front]");
+	front.count++;
+	rounds(ROUNDS_TO_CALM, NODE("a", "alive", FAULT("front")), "");
+	ck_assert_str_eq(got("ops"), "");
+	/* This fault outlasts the loop. */
+	rounds(ROUNDS_TO_FIRE, NODE("a", "alive", FAULT("front")), "");
+	ck_assert_str_eq(got("ops"), "[all-clear: cell/front][alert: cell/front@a]");
+	/* A new loop does not end it. */
+	for (int i = 0; i < CRASHES_TO_LOOP; i++) {
+		front.count++;
+		rounds(ROUNDS_TO_CALM, NODE("a", "alive", FAULT("front")), "");
+	}
+	ck_assert_str_eq(got("ops"), "[alert: cell/front]");
+}
+
 TEST(rare_crashes_and_a_short_burst_are_no_loop)
 {
 	crashes(10, ROUNDS_TO_CALM + 1);
