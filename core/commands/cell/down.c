@@ -230,11 +230,11 @@ static void warn_of_kills(struct command *command, const struct node *node)
 		if (i == 0)
 			continue;
 		line[strcspn(line, "\n")] = 0;
-		out_print(
-			&command->err, OUT_PLAIN,
-			"%s: warning: %s was killed or crashed while it ended, and may have "
-			"lost data; raise --drain, or its stop-timeout if it has a port",
-			command->name, line);
+		out_print(&command->err, OUT_PLAIN,
+			  "%s: warning: %s was killed or failed while it ended, and may have "
+			  "lost data. Read its log. If it needed more time, raise --drain, "
+			  "or its stop-timeout if it has a port",
+			  command->name, line);
 		(void)fputc('\n', command->err.file);
 	}
 	(void)fclose(file);
