@@ -20,6 +20,8 @@ NUCLEUS_FAST := cells/nucleus/directory/order.c
 SMALL_SOURCES += $(filter-out $(NUCLEUS_FAST) cells/nucleus/cmd%,$(wildcard cells/nucleus/*.c cells/nucleus/*/*.c))
 SMALL_SOURCES += $(patsubst %,cells/jobs/%.c,aliases clock compat declared erase hold inventory main moves \
 	notes program remote renames request stand_in)
+# It runs once for a cursor, which then waits for its database.
+SMALL_SOURCES += core/runtime/table-client/table_find.c
 # These start an engine, or look after its outboxes.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,outbox driver/driver driver/entries)
 # No request waits for these, and -Os makes them smaller than -Og.

@@ -3,6 +3,7 @@
 #include "ties.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -112,6 +113,29 @@ static int narrow(struct range *range, const char *where, bool backwards,
 	return 0;
 }
 
+/* TEXT calls the columns by the names that they have in VERSION. */
+static int where_read(struct range *range, const struct catalog_version *version,
+		      const char *text, struct cell_arena *arena, struct cell_error *err)
+{
+	const struct schema *now = range->table->schema, *then = version->former ?: now;
+	struct table_column *columns =
+		arena_copy(arena, now->told->columns, now->n_columns * sizeof *columns);
+	int r;
+
+	if (!columns)
+		return no_memory(err, "a filter");
+	for (size_t i = 0; i < now->n_columns; i++) {
+		const int k = schema_column_by_number(then, columns[i].number);
+
+		columns[i].name = k < 0 ? "" : then->columns[k].told->name;
+	}
+	r = expression_parse(&range->where, text, columns, now->n_columns, arena, NULL, err);
+	if (r == 0 && expression_kind(range->where) != VALUE_BOOL &&
+	    expression_kind(range->where) != VALUE_NULL)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "'%s' is not a condition", text);
+	return r;
+}
+
 int range_of(struct range *ret, const struct catalog_version *version,
 	     const struct table_scan_request *scan, struct cell_arena *arena,
 	     struct cell_error *err)
@@ -140,16 +164,10 @@ int range_of(struct range *ret, const struct catalog_version *version,
 	else if (r == 0)
 		r = bound(range, &range->high, &range->to, scan->to, scan->n_to, false, arena,
 			  err);
-	if (r == 0 && row_is_position(scan->where)) {
+	if (r == 0 && row_is_position(scan->where))
 		r = narrow(range, scan->where, scan->backwards, arena, err);
-	} else if (r == 0 && *scan->where) {
-		r = expression_parse(&range->where, scan->where, table->schema->told->columns,
-				     table->schema->n_columns, arena, NULL, err);
-		if (r == 0 && expression_kind(range->where) != VALUE_BOOL &&
-		    expression_kind(range->where) != VALUE_NULL)
-			r = cell_fail(err, CELL_INVALID_ARGUMENT, "'%s' is not a condition",
-				      scan->where);
-	}
+	else if (r == 0 && *scan->where)
+		r = where_read(range, version, scan->where, arena, err);
 	if (r < 0)
 		return cell_wrap(err, r, "scan of '%s'", table->name);
 	return 0;

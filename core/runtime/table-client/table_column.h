@@ -7,6 +7,7 @@
 #include <cell/codec.h>
 #include <cell/internal/decimal_text.h>
 #include <cell/nested.h>
+#include <math.h>
 #include <string.h>
 
 /* Tag and length, or tag and number, of a column. */
@@ -98,6 +99,27 @@ static inline const void *column_bytes(const struct cell_column *column, const v
 	case CELL_COLUMN_CHARS: *ret_len = column_chars_len(column, row); return at;
 	default: *ret_len = column->size; return at;
 	}
+}
+
+static inline bool column_has_bytes(const struct cell_column *column)
+{
+	return column->kind >= CELL_COLUMN_TEXT && column->kind <= CELL_COLUMN_BLOCK;
+}
+
+static inline int bytes_compare(const void *a, size_t a_len, const void *b, size_t b_len)
+{
+	size_t n = a_len < b_len ? a_len : b_len;
+	int r = n ? memcmp(a, b, n) : 0;
+
+	return r ? r : (a_len > b_len) - (a_len < b_len);
+}
+
+/* NaN behind all numbers, equal to itself. */
+static inline int real_compare(double a, double b)
+{
+	if (isnan(a) || isnan(b))
+		return (isnan(a) != 0) - (isnan(b) != 0);
+	return (a > b) - (a < b);
 }
 
 /* Bytes of the value, but for what COLUMN_HEAD_MAX allows. */

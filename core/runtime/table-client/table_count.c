@@ -62,8 +62,8 @@ static int count_own(struct cell_call *call, const struct cell_table *table, int
 	return r;
 }
 
-int table_count_range(struct cell_call *call, const struct cell_table *table,
-		      struct table_scan_request range, uint64_t *ret_n)
+static int count_where(struct cell_call *call, const struct cell_table *table,
+		       struct table_scan_request range, uint64_t *ret_n)
 {
 	struct table_table_ref ref = table_ref_of(table);
 	struct table_counted counted;
@@ -71,7 +71,6 @@ int table_count_range(struct cell_call *call, const struct cell_table *table,
 
 	range.table = &ref;
 	range.limit = 0;
-	range.where = "";
 	range.counts = call_has_txn(call);
 	if (table_may_be_stale(call, table))
 		r = tables_invoke(call, table, &table_replicated_methods[REPLICATED_COUNT],
@@ -88,11 +87,19 @@ int table_count_range(struct cell_call *call, const struct cell_table *table,
 	return r;
 }
 
+int table_count_range(struct cell_call *call, const struct cell_table *table,
+		      struct table_scan_request range, uint64_t *ret_n)
+{
+	range.where = "";
+	return count_where(call, table, range, ret_n);
+}
+
 static int count_rows(struct cell_call *call, const struct cell_table *table,
-		      const struct cell_scan *range, uint64_t *ret_n)
+		      const struct cell_scan *range, const struct table_filter *filter,
+		      uint64_t *ret_n)
 {
 	const uint64_t frozen = call_txn(call)->frozen;
-	struct cell_cursor all = table_scan_open(call, table, range, NULL);
+	struct cell_cursor all = table_scan_open(call, table, range, filter, NULL);
 	const struct scan *scan = all.state;
 
 	/* A later write may still replace the one that breaks a rule. */
@@ -127,7 +134,7 @@ int cell_table_count(struct cell_call *call, const struct cell_table *table, uin
 	if (r < 0)
 		return r;
 	if (needs_trial && gaps_touch(call, table, gaps))
-		return count_rows(call, table, &(struct cell_scan){ 0 }, ret_n);
+		return count_rows(call, table, &(struct cell_scan){ 0 }, NULL, ret_n);
 	if (needs_trial)
 		return txn_trial_count(call, table, (struct table_scan_request){ 0 }, gaps,
 				       ret_n);
@@ -159,13 +166,17 @@ static int count_merged(struct scan *scan, uint64_t *ret_n)
 				     &scan->arena, &call->root->error);
 	if (r < 0)
 		return r;
-	return count_rows(call, scan->table, &range, ret_n);
+	return count_rows(call, scan->table, &range, scan->filter, ret_n);
 }
 
 static int count_range(struct scan *scan, uint64_t *ret_n)
 {
 	struct cell_call *call = &scan->cursor.call;
 
+	if (scan->filter && (scan->sifts || call_has_txn(call)))
+		return count_merged(scan, ret_n);
+	if (scan->filter)
+		return count_where(call, scan->table, scan->request, ret_n);
 	if (!scan->n_from && !scan->n_to)
 		return cell_table_count(call, scan->table, ret_n);
 	if (call_has_txn(call)) {

@@ -6,7 +6,6 @@
 #include <cell/internal/rfc3339.h>
 #include <cell/internal/table/personal_names.h>
 #include <inttypes.h>
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -112,22 +111,6 @@ int table_key_reduce(const struct cell_table *table, const uint8_t **key, size_t
 
 /* --- order ---------------------------------------------------------------------------------
  */
-
-static int bytes_compare(const void *a, size_t a_len, const void *b, size_t b_len)
-{
-	size_t n = a_len < b_len ? a_len : b_len;
-	int r = n ? memcmp(a, b, n) : 0;
-
-	return r ? r : (a_len > b_len) - (a_len < b_len);
-}
-
-/* NaN behind all numbers, equal to itself. */
-static int real_compare(double a, double b)
-{
-	if (isnan(a) || isnan(b))
-		return (isnan(a) != 0) - (isnan(b) != 0);
-	return (a > b) - (a < b);
-}
 
 #define COMPARE(type, a, b)                                                                  \
 	((*(const type *)(a) > *(const type *)(b)) -                                         \

@@ -58,8 +58,7 @@ struct cell_call *cell_page(struct cell_call *call, uint64_t limit, const char *
 
 /* --- positions --- */
 
-/* The Ith column of the index, then of the rest of the primary key. NULL behind the last. */
-static const struct cell_column *order_column(const struct table_order *order, unsigned i)
+const struct cell_column *table_order_column(const struct table_order *order, unsigned i)
 {
 	const struct cell_table *table = order->table;
 	const struct cell_table_key *index = &table->keys[order->key], *primary = table->keys;
@@ -84,7 +83,7 @@ int table_position_set(struct table_position *position, const struct table_order
 	size_t bound = 0;
 	uint8_t *end;
 
-	for (unsigned i = 0; (column = order_column(order, i)); i++)
+	for (unsigned i = 0; (column = table_order_column(order, i)); i++)
 		bound += COLUMN_HEAD_MAX + table_column_bound(column, row);
 	if (bound > position->room) {
 		position->room = 2 * bound;
@@ -93,7 +92,7 @@ int table_position_set(struct table_position *position, const struct table_order
 			return no_memory(err, "a page token");
 	}
 	end = position->bytes;
-	for (unsigned i = 0; (column = order_column(order, i)); i++)
+	for (unsigned i = 0; (column = table_order_column(order, i)); i++)
 		end = table_column_encode(column, row, end);
 	position->len = (size_t)(end - position->bytes);
 	return 0;
@@ -133,7 +132,7 @@ static void sum_write(const struct table_order *order, const uint8_t *bytes, siz
 
 	sum = fnv64(sum, table->name, strlen(table->name) + 1);
 	sum = fnv64(sum, order->is_backwards ? "<" : ">", 1);
-	for (unsigned i = 0; (column = order_column(order, i)); i++) {
+	for (unsigned i = 0; (column = table_order_column(order, i)); i++) {
 		cell_store_u64(out, column->number);
 		sum = fnv64(sum, out, SUM_BYTES);
 		if (table_key_descends(&table->keys[order->key], i))
@@ -147,7 +146,7 @@ int table_token_check(const struct table_order *order, struct cell_error *err)
 	const struct cell_column *column;
 
 	/* The hash of personal data may show. */
-	for (unsigned i = 0; (column = order_column(order, i)); i++)
+	for (unsigned i = 0; (column = table_order_column(order, i)); i++)
 		if (column->flags & CELL_COLUMN_SECRET &&
 		    table_column_name(order->table, column) == column->name)
 			return cell_fail(err, CELL_FAILED_PRECONDITION,

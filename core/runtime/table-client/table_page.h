@@ -25,6 +25,9 @@ struct table_order {
 	bool is_backwards;
 };
 
+/* The Ith column of the index, then of the rest of the primary key. NULL behind the last. */
+const struct cell_column *table_order_column(const struct table_order *order, unsigned i);
+
 struct table_position {
 	uint8_t *bytes;
 	size_t len, room;
@@ -48,7 +51,13 @@ int table_token_decode(const struct table_order *order, const char *token,
 		       struct table_position *ret, void *ret_row, struct cell_arena *arena,
 		       struct cell_error *err);
 
-/* As cell_table_scan(), but as PAGE says. NULL: all rows, whatever CALL says. */
+struct table_filter;
+
+/*
+ * As cell_table_scan(), but as PAGE says. NULL: all rows, whatever CALL says. FILTER is
+ * copied, and may be NULL.
+ */
 struct cell_cursor table_scan_open(struct cell_call *call, const struct cell_table *table,
 				   const struct cell_scan *range,
+				   const struct table_filter *filter,
 				   const struct call_page *page);

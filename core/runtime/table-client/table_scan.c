@@ -1,6 +1,7 @@
 #include "table_scan.h"
 
 #include "table_fence.h"
+#include "table_filter.h"
 #include "table_page.h"
 #include "table_time.h"
 #include "txn_foreign.h"
@@ -66,6 +67,7 @@ static int own_add(struct scan *scan, const struct cell_scan *range,
 	if (r == 0)
 		table_times_round(scan->table, row);
 	if (r == 0 && is_within(scan->table, range, row) &&
+	    (!scan->filter || table_filter_matches(scan->filter, row)) &&
 	    (!scan->after || rows_compare(&scan->order, row, scan->after) > 0))
 		scan->own[scan->n_own++] = row;
 	return r;
@@ -238,6 +240,11 @@ static int item_receive(struct scan *scan)
 	return 1;
 }
 
+static inline bool is_sifted_out(const struct scan *scan, const void *row)
+{
+	return CELL_UNLIKELY(scan->sifts) && !table_filter_matches(scan->filter, row);
+}
+
 /* The cell's next row into `row`. 1, or 0 at the end. */
 static inline int row_receive(struct scan *scan)
 {
@@ -256,7 +263,7 @@ static inline int row_receive(struct scan *scan)
 	bytes = &scan->item->rows[scan->at];
 	r = table_row_decode(&scan->type, scan->buffer, bytes->at, bytes->len,
 			     CELL_DECODE_IN_PLACE, &scan->row_arena, &call->root->error);
-	if (r == 0 && scan->notes_versions)
+	if (r == 0 && scan->notes_versions && !is_sifted_out(scan, scan->buffer))
 		r = table_version_note(call, scan->table, scan->buffer,
 				       scan->item->versions[scan->at]);
 	scan->at++;
@@ -280,7 +287,9 @@ static int row_ready(struct scan *scan)
 
 		if (r <= 0)
 			return r;
-		r = is_hidden(scan, scan->buffer);
+		if (is_sifted_out(scan, scan->buffer))
+			continue;
+		r = scan->hides ? is_hidden(scan, scan->buffer) : 0;
 		if (r < 0)
 			return r;
 		scan->has_row = r == 0;
@@ -330,6 +339,7 @@ static int gaps_fill(struct scan *scan, const struct txn_trial *trial)
 static int trial_run(struct scan *scan)
 {
 	struct txn_trial *trial = cell_steal(&scan->trial);
+	size_t n_left = 0;
 	int r;
 
 	do
@@ -337,6 +347,10 @@ static int trial_run(struct scan *scan)
 	while (r > 0);
 	if (r == 0)
 		r = txn_trial_run(&scan->cursor.call, trial);
+	for (size_t i = 0; i < trial->n_rows; i++)
+		if (!is_sifted_out(scan, trial->rows[i]))
+			trial->rows[n_left++] = trial->rows[i];
+	trial->n_rows = n_left;
 	if (r == 0 && scan->own)
 		return gaps_fill(scan, trial);
 	scan->own = trial->rows;
@@ -344,7 +358,7 @@ static int trial_run(struct scan *scan)
 	return r;
 }
 
-/* For a transaction that has written to the table: merges its rows with the cell's. */
+/* Merges a transaction's own rows with the cell's, and leaves out what a filter does. */
 static void *merged_next(struct cursor *cursor, int *err)
 {
 	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
@@ -380,7 +394,7 @@ static void *paged_next(struct cursor *cursor, int *err)
 	/* The caller never sees the row behind its page. */
 	if (scan->left == 1)
 		scan->notes_versions = false;
-	row = scan->hides ? merged_next(cursor, err) : plain_next(cursor, err);
+	row = scan->hides || scan->sifts ? merged_next(cursor, err) : plain_next(cursor, err);
 	scan->is_last_page = !row;
 	if (!row || !scan->left)
 		return NULL;
@@ -558,8 +572,27 @@ static int page_begin(struct scan *scan, const struct call_page *page)
 	return request->where ? 0 : no_memory(err, "a page token");
 }
 
+/* A request has a position or an expression, never both. */
+static int filter_begin(struct scan *scan, const struct table_filter *filter)
+{
+	struct table_scan_request *request = &scan->request;
+	bool is_whole = false;
+
+	scan->filter = table_filter_copy(filter, &scan->arena);
+	if (!scan->after)
+		request->where = table_filter_where(filter, &scan->arena, &is_whole);
+	if (!scan->filter || !request->where)
+		return no_memory(cell_error_slot(&scan->cursor.call), "a find in %s",
+				 scan->table->name);
+	scan->sifts = !is_whole;
+	if (scan->sifts)
+		request->limit = 0;
+	return 0;
+}
+
 static int scan_begin(struct scan *scan, const struct cell_table *table,
-		      const struct cell_scan *range, const struct call_page *page)
+		      const struct cell_scan *range, const struct table_filter *filter,
+		      const struct call_page *page)
 {
 	struct cell_call *call = &scan->cursor.call;
 	struct table_scan_request *request = &scan->request;
@@ -589,6 +622,8 @@ static int scan_begin(struct scan *scan, const struct cell_table *table,
 	if (r == 0 && page)
 		r = page_begin(scan, page);
 	scan->left = request->limit ? request->limit : UINT64_MAX;
+	if (r == 0 && filter)
+		r = filter_begin(scan, filter);
 	if (r == 0 && scan->cursor.is_of_txn)
 		r = own_collect(scan, range, &call->root->tables->txn);
 	return r;
@@ -596,6 +631,7 @@ static int scan_begin(struct scan *scan, const struct cell_table *table,
 
 struct cell_cursor table_scan_open(struct cell_call *call, const struct cell_table *table,
 				   const struct cell_scan *range,
+				   const struct table_filter *filter,
 				   const struct call_page *page)
 {
 	struct cursor *cursor = table_cursor_new(call, sizeof(struct scan));
@@ -615,12 +651,14 @@ struct cell_cursor table_scan_open(struct cell_call *call, const struct cell_tab
 	cell_arena_init(&scan->row_arena, 0);
 	r = fence_before_read(call, table->ref);
 	if (r == 0)
-		r = scan_begin(scan, table, range, page);
+		r = scan_begin(scan, table, range, filter, page);
 	if (r < 0) {
 		cell_arena_deinit(&scan->arena);
 		return table_cursor_drop(cursor, r);
 	}
-	cursor->next = scan->ret_next ? paged_next : scan->hides ? merged_next : plain_next;
+	cursor->next = scan->hides || scan->sifts ? merged_next : plain_next;
+	if (scan->ret_next)
+		cursor->next = paged_next;
 	cursor->stop = scan_stop;
 	cursor->finish = scan_finish;
 	open_stream(scan);
@@ -631,5 +669,5 @@ struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_tab
 				   const struct cell_scan *range)
 {
 	table = table_meant(call, table);
-	return table_scan_open(call, table, range, call->page);
+	return table_scan_open(call, table, range, NULL, call->page);
 }

@@ -18,6 +18,9 @@ struct scan {
 	bool is_provisioned;
 	bool notes_versions;
 
+	const struct table_filter *filter; /* of a find; or NULL */
+	bool sifts;                        /* the cell also sends rows that do not meet it */
+
 	void *after;                    /* the row of its page token; NULL = none */
 	struct table_position position; /* that row, then the last one given */
 	const char **ret_next;          /* with it, `left` has one more row, to look ahead */

@@ -151,7 +151,7 @@ static int read_nothing(struct cell_call *call, const struct cell_table *table, 
 		call, table,
 		&(struct cell_scan){
 			.key = key, .from = row, .n_from = n, .to = row, .n_to = n },
-		NULL);
+		NULL, NULL);
 	bool found = cell_cursor_next(&cursor) != NULL;
 	int r = cell_cursor_end(&cursor);
 

@@ -48,6 +48,10 @@ void emit_member(struct text *out, const struct read *read, const struct read_co
 /* The struct cell_sealed_table, and the hook that migrates it. */
 void emit_sealed(struct text *out, const struct read *read);
 
+/* emit_find.c: whether the table has the attribute find, and what that adds. */
+bool emit_has_find(const struct read *read);
+void emit_find(struct text *out, const struct read *read);
+
 /* emit_key.c */
 void emit_cursors(struct text *out, const struct read *read);
 /* ", uint64_t id, const char *owner" */

@@ -165,4 +165,6 @@ void emit_functions(struct text *out, const struct read *read)
 	text_template(out, rows, words);
 	emit_cursors(out, read);
 	text_template(out, changes, words);
+	if (emit_has_find(read))
+		emit_find(out, read);
 }

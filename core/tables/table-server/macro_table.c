@@ -13,17 +13,25 @@
 
 /* --- shared -------------------------------------------------------------------------- */
 
-int macro_part_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
+int macro_table_part_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	const struct table_provider *provider = cell_macro_self(work);
 	const char *tag = cell_macro_declaration(work)->name;
 
-	if (macro_table_attribute(work) ||
-	    cell_macro_has(work, provider->ns, "persist"))
+	if (macro_table_attribute(work))
 		return 0;
 	(void)cell_macro_refuse(work, mine, NULL, "'%s' is not a table", tag);
 	cell_macro_note(work, "write: struct [[%s::table]] %s {", provider->ns, tag);
 	return CELL_INVALID_ARGUMENT;
+}
+
+int macro_part_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const struct table_provider *provider = cell_macro_self(work);
+
+	if (cell_macro_has(work, provider->ns, "persist"))
+		return 0;
+	return macro_table_part_plan(work, mine);
 }
 
 const struct macro_attribute *macro_table_attribute(const struct cell_macro_work *work)
@@ -216,6 +224,8 @@ int macro_table_plan(struct cell_macro_work *work, const struct macro_attribute 
 	r = check_names(&read, &functions);
 	if (r == 0 && read.n_personal)
 		r = cell_plan_header(work, "<cell/sealed.h>");
+	if (r == 0 && emit_has_find(&read))
+		r = cell_plan_header(work, "<cell/find.h>");
 	if (r == 0)
 		r = cell_plan_text(work, mine, MACRO_PIECE_KIND_DECL, declarations.buf.text);
 	if (r == 0)

@@ -227,6 +227,11 @@ static const struct cell_macro macros[] = {
 		 "The struct is a message, too; they are called CreateAccount and so on.",
 	  .plan = macro_crud_plan,
 	  .expand = macro_crud_expand },
+	{ .name = "find",
+	  .places = ON_STRUCT,
+	  .plan = macro_table_part_plan,
+	  .doc = "Adds a function that finds rows by typed conditions.\n"
+		 "It takes an order and a limit, and picks an index; see db-find(7)." },
 	{ .name = "persist",
 	  .places = ON_STRUCT | ON_MEMBER,
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),

@@ -24,6 +24,8 @@ bool macro_points_to_uint64(const struct cell_macro_work *work, uint32_t type);
 
 /* For what needs a table around it: refuses if the struct has neither table nor persist. */
 int macro_part_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
+/* The same, but a state is refused too. */
+int macro_table_part_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 
 /* That the database's cell is called, and that the live table is looked at. */
 int macro_plan_uses(const struct read *read);
