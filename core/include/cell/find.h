@@ -8,6 +8,9 @@
 #include <cell/decimal.h>
 #include <cell/table.h>
 
+/* Only C has attributes of cellc. */
+#ifndef __cplusplus
+
 /* clang-format off */
 
 /* A condition is an initializer. The type of its value decides which members take it. */
@@ -146,3 +149,5 @@ struct cell_cursor cell_table_find(struct cell_call *call, const struct cell_tab
 struct cell_cursor cell_sealed_find(struct cell_call *call,
 				    const struct cell_sealed_table *sealed,
 				    const struct cell_find *find);
+
+#endif

@@ -10,7 +10,7 @@
 #include <limits.h>
 #include <math.h>
 
-/* celldb refuses a longer bound on a primary key than a key can be. */
+/* A database may limit its primary keys, and refuses a longer bound on them. */
 #define BOUND_BYTES_MAX 500
 
 struct finding {
@@ -162,7 +162,7 @@ static bool value_store(const struct filter_term *term, void *row)
 	}
 }
 
-/* Whether celldb's key for the first N columns of the primary key surely fits. */
+/* Whether the first N columns of the primary key surely fit that limit. */
 static bool primary_fits(const struct cell_table *table, unsigned n, const void *row)
 {
 	size_t size = 0;
