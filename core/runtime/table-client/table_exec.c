@@ -13,7 +13,10 @@
 #include <cell/nested.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/database_default.h>
+#include <cell/internal/table/transient.h>
 #include <cell/internal/table/write_flags.h>
+#include <cell/internal/text.h>
+#include <stdio.h>
 
 /* A commit has at most so many writes, and is one message. */
 #define ROWS_MAX  200000
@@ -40,6 +43,7 @@ struct exec {
 	uint32_t found;       /* the result that a row has if it gets that; or 0 */
 	bool has_clause;      /* ON CONFLICT, or the RETURNING of an UPDATE */
 	bool tries_rows;      /* the database says of each row whether it conflicts */
+	bool skips_any;       /* DO NOTHING also means the indexes that the struct lacks */
 	bool is_counted;      /* the caller wants the number of deleted rows */
 	bool *is_excluded; /* for each column: the statement uses it of `excluded`; or NULL */
 	struct conflicts conflicts;
@@ -330,18 +334,93 @@ static bool has_result(struct cell_bytes result, uint32_t number)
 	return false;
 }
 
+/* Whether the query has NAME in quotes between BEFORE and AFTER. */
+static bool query_has(const struct exec *exec, const char *before, const char *name,
+		      const char *after)
+{
+	char part[256];
+
+	return snprintf(part, sizeof part, "%s\"%s\"%s", before, name, after) <
+		       (int)sizeof part &&
+	       strstr(exec->query.text, part);
+}
+
+/* PostgreSQL has its own names for an external table. The query shows them: see
+ * exec_select.c. */
+static bool violation_has(const struct exec *exec, const struct table_violation *broken,
+			  const char *member)
+{
+	char as[128];
+
+	if (!query_has(exec, ".", broken->table, " AS cell__table)"))
+		return strcmp(broken->table, exec->table->name) == 0 &&
+		       strings_have(broken->columns, broken->n_columns, member);
+	(void)snprintf(as, sizeof as, " AS \"%s\"", member);
+	for (size_t i = 0; i < broken->n_columns; i++)
+		if (query_has(exec, "cell__table.", broken->columns[i], as))
+			return true;
+	return false;
+}
+
+/* Whether the N columns of a key of ON CONFLICT, at RESULTS, are those of BROKEN. */
+static bool is_broken(const struct exec *exec, const uint32_t *results, size_t n,
+		      const struct table_violation *broken)
+{
+	size_t n_equal = 0;
+
+	for (size_t i = 0; i < exec->table->n_columns; i++)
+		for (size_t k = 0; k < n; k++)
+			n_equal += exec->action.results[i] == results[k] &&
+				   violation_has(exec, broken, exec->table->columns[i].name);
+	return n_equal == n && n == broken->n_columns;
+}
+
+/* Whether the call has failed with R, because a key of ON CONFLICT is taken. */
+static bool is_conflict(const struct exec *exec, int r)
+{
+	const uint32_t *at = exec->conflicts.results, *end = at + exec->conflicts.n_results;
+	struct table_violation broken;
+
+	if (r != CELL_ALREADY_EXISTS)
+		return false;
+	if (exec->skips_any)
+		return true;
+	if (!cell_error_detail(exec->call, &table_violation_type, &broken))
+		return false;
+	/* A 0 stands before the columns of each key. */
+	while (at < end) {
+		const uint32_t *first = ++at;
+
+		while (at < end && *at)
+			at++;
+		if (is_broken(exec, first, (size_t)(at - first), &broken))
+			return true;
+	}
+	return false;
+}
+
+static bool has_one_key(const struct exec *exec)
+{
+	for (size_t i = 1; i < exec->conflicts.n_results; i++)
+		if (!exec->conflicts.results[i])
+			return false;
+	return !exec->skips_any;
+}
+
 static int write_try(struct exec *exec, struct cell_bytes result)
 {
 	int r = cell_txn_begin(exec->call);
+	bool skips;
 
 	if (r < 0)
 		return r;
 	r = write_add(exec, &exec->action, result)
 		    ?: txn_trial_check(exec->call, exec->table);
-	if (r == CELL_ALREADY_EXISTS)
+	skips = is_conflict(exec, r);
+	if (skips)
 		r = txn_trial_note_conflict(exec->call, exec->table) ?: r;
 	r = cell_txn_end(exec->call, r);
-	if (r != CELL_ALREADY_EXISTS)
+	if (!skips || r != CELL_ALREADY_EXISTS)
 		return r;
 	exec->n_rows--;
 	return 0;
@@ -352,7 +431,8 @@ static int on_result(void *userdata, struct cell_bytes result)
 	struct exec *exec = userdata;
 	bool is_taken = false;
 
-	if (exec->tries_rows)
+	/* A row that the database skips for one key does not take the others. */
+	if (exec->tries_rows && !has_one_key(exec))
 		return write_try(exec, result);
 	if (exec->conflicts.n_results &&
 	    conflicts_add(&exec->conflicts, result, &is_taken) < 0)
@@ -363,6 +443,8 @@ static int on_result(void *userdata, struct cell_bytes result)
 				   exec->table->name);
 	if (is_taken)
 		return 0;
+	if (exec->tries_rows)
+		return write_try(exec, result);
 	if (exec->found && has_result(result, exec->found))
 		return write_add(exec, &exec->update, result);
 	return write_add(exec, &exec->action, result);
@@ -404,35 +486,75 @@ static int run(struct cell_call *call, void *userdata)
 				    takes_patch ? &updating : NULL, on_result, exec);
 }
 
-/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one.
+/* The query has compared the rows with the stored ones. We have compared their own bytes. */
+static int rows_try(struct exec *exec, bool *ret_conflicts)
+{
+	struct known_traits traits;
+	int r;
+
+	if (exec->n_rows < (exec->skips_any ? 1 : 2))
+		return 0;
+	if (!exec->skips_any) {
+		r = table_traits(exec->call, exec->table, &traits);
+		if (r < 0 || !traits.compares_loosely)
+			return r;
+	}
+	r = txn_trial_check(exec->call, exec->table);
+	*ret_conflicts = is_conflict(exec, r);
+	if (*ret_conflicts || exec->skips_any || table_status_is_transient(r))
+		return r;
+	/* A later write may mend another rule, so the commit decides. */
+	return 0;
+}
+
+/*
+ * Only the database knows the owner's indexes, and which texts of a type such as citext are
+ * equal. It gets all rows at once, or else one by one.
  */
 static int run_skipping(struct cell_call *call, void *userdata)
 {
 	struct exec *exec = userdata;
+	bool conflicts = false;
 	int r = cell_txn_begin(call);
 
 	if (r < 0)
 		return r;
 	exec->tries_rows = false;
-	r = run(call, exec);
-	if (r == 0 && exec->n_rows)
-		r = txn_trial_check(call, exec->table);
+	r = run(call, exec) ?: rows_try(exec, &conflicts);
 	r = cell_txn_end(call, r);
-	if (r != CELL_ALREADY_EXISTS)
+	if (!conflicts || r != CELL_ALREADY_EXISTS)
 		return r;
-	exec->tries_rows = true;
+	/* If the earlier writes break a rule, each row would seem to conflict. */
+	r = call_txn(call)->n_writes ? txn_trial_check(call, exec->table) : 0;
+	if (table_status_is_transient(r))
+		return r;
+	exec->tries_rows = r == 0;
 	return run(call, exec);
 }
 
-static int run_atomically(struct cell_call *call, struct exec *exec, bool skips_any_conflict)
+static bool may_skip_spellings(const struct exec *exec)
+{
+	if (exec->found || table_database_is_default(exec->table->ref))
+		return false;
+	for (size_t i = 0; i < exec->table->n_columns; i++) {
+		const uint8_t kind = exec->table->columns[i].kind;
+
+		if (is_arbiter(exec, i) &&
+		    (kind == CELL_COLUMN_TEXT || kind == CELL_COLUMN_CHARS))
+			return true;
+	}
+	return false;
+}
+
+static int run_atomically(struct cell_call *call, struct exec *exec)
 {
 	int r;
 
-	if (!skips_any_conflict)
+	if (!exec->skips_any && !may_skip_spellings(exec))
 		return cell_atomically(call, run, exec);
 	r = cell_atomically(call, run_skipping, exec);
 	/* Another writer has taken a value between the trial and the commit. */
-	if (r == CELL_ALREADY_EXISTS && !call_has_txn(call))
+	if (r == CELL_ALREADY_EXISTS && exec->skips_any && !call_has_txn(call))
 		return cell_atomically(call, run_skipping, exec);
 	return r;
 }
@@ -551,26 +673,6 @@ static int excluded_describe(struct exec *exec)
 	return 0;
 }
 
-/* The query has found the key of ON CONFLICT free. If it is taken, a trigger has changed it.
- */
-static bool has_missed_conflict(const struct exec *exec)
-{
-	const struct cell_table *table = exec->table;
-	struct table_violation broken;
-	size_t n = 0;
-
-	if (!exec->is_excluded ||
-	    !cell_error_detail(exec->call, &table_violation_type, &broken) ||
-	    strcmp(broken.table, table->name) != 0)
-		return false;
-	for (size_t k = 0; k < broken.n_columns; k++)
-		for (size_t i = 0; i < table->n_columns; i++)
-			n += is_arbiter(exec, i) &&
-			     strcmp(table->columns[i].name, broken.columns[k]) == 0;
-	/* A 0 stands before the columns of each key. */
-	return n == broken.n_columns && n + 1 == exec->conflicts.n_results;
-}
-
 int table_statement_write(struct cell_call *call, const struct cell_statement *statement,
 			  const void *parameters, const struct cell_table *table, int kind,
 			  const uint32_t *columns, size_t n_columns,
@@ -598,8 +700,10 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	if (r < 0)
 		return r;
 	cell_arena_init(&exec.scratch, 0);
-	r = run_atomically(call, &exec, n_columns && columns[0] & RESULT_SKIPS_ANY_CONFLICT);
-	if (r == CELL_ALREADY_EXISTS && has_missed_conflict(&exec))
+	exec.skips_any = n_columns && columns[0] & RESULT_SKIPS_ANY_CONFLICT;
+	r = run_atomically(call, &exec);
+	/* The query has found the key free. If it is taken, a trigger has changed it. */
+	if (exec.is_excluded && has_one_key(&exec) && is_conflict(&exec, r))
 		r = cell_wrap(cell_error_slot(call), r,
 			      "ON CONFLICT in an exec misses a key that a trigger changes; "
 			      "run it with %s::query",

@@ -207,22 +207,6 @@ int sql_exec_plan_conflict(struct sql_exec *exec)
 					    : sql_exec_expected(exec, at + 2, "RETURNING");
 }
 
-/* Only the database knows the owner's indexes, and which texts of a type like citext are
- * equal. */
-static bool needs_database(const struct sql_exec *exec)
-{
-	for (size_t i = 0; i < exec->n_arbiters; i++) {
-		for (size_t k = 0; k < exec->arbiters[i].n_columns; k++) {
-			const struct table_column *column =
-				sql_exec_column(exec, exec->arbiters[i].columns[k]);
-
-			if (column->type == TABLE_COLUMN_TYPE_TEXT && *column->native)
-				return true;
-		}
-	}
-	return table_is_external(exec->table);
-}
-
 uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n)
 {
 	uint32_t *numbers =
@@ -244,7 +228,7 @@ uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n)
 		for (size_t k = 0; k < exec->arbiters[i].n_columns; k++)
 			numbers[n++] = exec->arbiters[i].columns[k];
 	}
-	if (needs_database(exec) && !sql_phrase_is_empty(exec->conflict) &&
+	if (table_is_external(exec->table) && !sql_phrase_is_empty(exec->conflict) &&
 	    sql_token_is(exec->conflict.first + 2, "DO") &&
 	    exec->n_results == exec->n_inserted)
 		numbers[0] |= RESULT_SKIPS_ANY_CONFLICT;

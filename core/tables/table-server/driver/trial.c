@@ -11,6 +11,7 @@
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/part.h>
+#include <cell/internal/text.h>
 #include <string.h>
 #include <time.h>
 
@@ -400,6 +401,23 @@ int driver_traits_check(const struct driver_range *note, const struct driver_vie
 			 view->name);
 }
 
+/* Only the server knows which texts of a type such as citext are equal. */
+static bool has_typed_key(const struct schema *schema)
+{
+	for (const struct schema_key *key = schema->keys; key < schema->keys + schema->n_keys;
+	     key++) {
+		for (size_t i = 0; key->is_unique && i < key->n; i++) {
+			const struct table_column *column =
+				schema->columns[key->columns[i]].told;
+
+			if (column->type == TABLE_COLUMN_TYPE_TEXT && *column->native &&
+			    !starts_with(column->native, "varchar"))
+				return true;
+		}
+	}
+	return false;
+}
+
 int driver_traits_send(struct cell_call *call, struct driver *driver,
 		       const struct table_table_ref *table, driver_traits_fn *read,
 		       struct query_item_sink *out)
@@ -419,6 +437,7 @@ int driver_traits_send(struct cell_call *call, struct driver *driver,
 			declared->references[i].on_delete != TABLE_ON_DELETE_RESTRICT;
 	if (traits.is_adopted)
 		r = read(&s, view->now, &traits);
+	traits.compares_loosely |= has_typed_key(view->now->schema);
 	driver_close(&s);
 	return r
 		       ?: query_item_send(out, &(struct query_item){ .done = true,
