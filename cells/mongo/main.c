@@ -108,6 +108,7 @@ int main(void)
 	r = cell_exit(mongo.driver.call, driver_run(&mongo.driver));
 	driver_deinit(&mongo.driver);
 	catalog_deinit(&mongo.catalog);
+	witnesses_free(mongo.witnesses);
 	server_deinit(&mongo.server);
 	return r;
 }

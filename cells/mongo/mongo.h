@@ -3,6 +3,7 @@
 
 #include "catalog.h"
 #include "document/document.h"
+#include "external/witness.h"
 #include "head.h"
 #include "server/server.h"
 
@@ -20,6 +21,7 @@ struct mongo {
 	uint64_t wanted_until_ms; /* a program has asked in vain, so settings are needed */
 	struct task_lock provisioning;
 	int64_t unclaimed_generation; /* of the catalog, when there last was no claim */
+	struct witnesses *witnesses;  /* of the external collections */
 
 	struct batcher commits; /* that wait for the next batch */
 	uint64_t n_batches;

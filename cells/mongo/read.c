@@ -19,8 +19,13 @@ static int docs_take(void *userdata, const bson_t *docs, size_t n)
 
 	if (!rows)
 		return no_memory(f->err, "%zu rows", n);
-	for (size_t i = 0; !r && i < n; i++)
+	for (size_t i = 0; !r && i < n; i++) {
+		struct witnesses *witnesses = f->layout->witnesses;
+
+		if (witnesses && witnesses_note(witnesses, f->layout, &docs[i], &arena) < 0)
+			return no_memory(f->err, "the fields of %s", f->layout->collection);
 		r = document_read(f->layout, &docs[i], &rows[i].values, &arena, f->err);
+	}
 	return r ?: f->sink->take(f->sink, rows, n);
 }
 

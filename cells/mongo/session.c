@@ -163,6 +163,11 @@ int session_bind(struct driver_session *s, struct driver_view *view)
 	layout->table = table ? table->id : 0;
 	layout->view = view;
 	view->own = layout;
+	if (!r && view->is_external) {
+		layout->witnesses = witnesses_of(&mongo_of(s)->witnesses, collection);
+		if (!layout->witnesses)
+			return no_memory(cell_error_slot(s->call), "table %s", view->name);
+	}
 	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
 		view->columns[i].is_date = layout->fields[i].form == FORM_DATE;
 		layout->fields[i].column = float_column(view, i);

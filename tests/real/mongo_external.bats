@@ -319,3 +319,39 @@ sys.stdout.buffer.write(bson.encode(dict(json_util.loads(sys.stdin.read()), coll
 	./shop
 	until_so 60 cell -q health
 }
+
+@test "health names a rename that only a read outside of the sample has met" {
+	mongo_py "db.Users.delete_many({}); db.Users.insert_many([dict({'_id': ObjectId('%024x' % i), 'email': str(i), 'home': {'zip': 'z'}},
+    **({'nick': 'n'} if i % 100 == 0 else {})) for i in range(3000)])"
+	view() {
+		build "struct home { const char *zip; }; $(user "bool has_nick; const char *nick; struct home home; ${1:-}")" \
+			'struct user u; err = user_get(call, "0000000000000000000005dc", &u);'
+	}
+	view
+	mongo_py "db.Users.update_one({'email': '1500'}, {'\$rename': {'nick': 'alias'}})"
+	./shop
+	until_so 60 health_says "some documents of table Users lack field 'nick', and have 'alias'"
+	view 'bool has_alias; const char *alias;'
+	./shop
+	is_quiet() { [[ $(cell health 2>&1) != *Users* ]]; }
+	until_so 60 is_quiet
+
+	mongo_py "db.Users.update_one({'email': '1500'}, {'\$rename': {'home.zip': 'home.code'}})"
+	./shop
+	until_so 60 health_says "field 'home.zip' of table Users is gone from some documents, and 'home.code' is new"
+}
+
+@test "health warns of a rename from before the first sample" {
+	mongo_py "db.Users.delete_many({}); db.Users.insert_many([{'email': str(i), 'alias': 'n'} for i in range(9)])"
+	view() { build "$(user "const char *email; bool has_nick; const char *nick; ${1:-}")" "struct user u; (void)user_get(call, $ada, &u);"; }
+	view
+	./shop
+	until_so 60 health_says "table Users has no field 'nick' in its first and last 500 documents"
+	mongo_py "db.Users.insert_one({'email': 'z', 'nick': 'n'})"
+	until_so 60 health_says "some documents of table Users lack field 'nick', and have 'alias'"
+	cell -q health
+	view 'bool has_alias; const char *alias;'
+	./shop
+	is_quiet() { [[ $(cell health 2>&1) != *Users* ]]; }
+	until_so 60 is_quiet
+}

@@ -9,12 +9,15 @@
 
 #include <cell/internal/driver/scan.h>
 
+struct witnesses;
+
 /* One version of a table, in its collection. */
 struct layout {
 	const struct schema *schema;
 	struct field *fields; /* one for each column */
 	const char *collection;
 	const struct driver_view *view; /* that is bound to it; or NULL */
+	struct witnesses *witnesses;    /* of an external view; or NULL */
 	int64_t table;                  /* its number in the catalog */
 };
 

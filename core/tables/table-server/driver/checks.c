@@ -23,10 +23,32 @@ static bool still_rounds(struct cell_call *call, struct driver *driver,
 	return false;
 }
 
+static int cautions_warn(struct cell_call *call, const struct driver *driver,
+			 struct ops_comparison *out)
+{
+	const char *at = driver->external.cautions;
+	int r = 0;
+
+	while (!r && at && at < driver->external.cautions + driver->external.cautions_len) {
+		const char *text = at + strlen(at) + 1;
+		const struct ops_table_warning warning = {
+			.store = cell_arena_strdup(cell_arena(call), at),
+			.engine = driver->provider.cell,
+			.text = cell_arena_strdup(cell_arena(call), text),
+		};
+
+		if (!warning.store || !warning.text)
+			return no_memory(cell_error_slot(call), "a warning");
+		r = cell_append(call, out->n_warnings, out->warnings, warning);
+		at = text + strlen(text) + 1;
+	}
+	return r;
+}
+
 int driver_warn(struct cell_call *call, void *self, struct ops_comparison *out)
 {
 	struct driver *driver = self;
-	int r = driver_misreads_warn(call, driver, out);
+	int r = driver_misreads_warn(call, driver, out) ?: cautions_warn(call, driver, out);
 
 	for (const struct float_noted *it = float_notes(); !r && it; it = it->next) {
 		struct ops_table_warning warning = { .store = it->store,

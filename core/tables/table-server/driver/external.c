@@ -29,6 +29,8 @@ static int live_check(struct driver_session *s, const struct schema *declared,
 		return r;
 	r = external_check(s->driver, declared, &live,
 			   driver_place(s->call, s->driver, table), cell_arena(s->call), ret);
+	ret->cautions = live.cautions;
+	ret->n_cautions = live.n_cautions;
 	return r ? no_memory(cell_error_slot(s->call), "table %s", table->name) : 0;
 }
 
@@ -206,6 +208,7 @@ void driver_external_deinit(struct driver *driver)
 		driver->external.uses = it->next;
 		free(it);
 	}
+	free(driver->external.cautions);
 }
 
 /* What one look at all tables finds. */
@@ -213,6 +216,7 @@ struct look {
 	struct cell_error trouble; /* the first */
 	uint64_t digest;           /* of their types */
 	struct strbuf others;      /* the places of further faults */
+	struct strbuf cautions;
 	bool has_uses;
 };
 
@@ -227,6 +231,30 @@ static void trouble_add(struct look *look, const struct schema *declared, const 
 			   declared->told->name, *fault->member ? "." : "", fault->member);
 }
 
+/* Several programs may use one table. */
+static void caution_add(struct strbuf *all, const char *store, const char *text)
+{
+	if (all->len && memmem(all->text, all->len, text, strlen(text) + 1))
+		return;
+	strbuf_add(all, store, strlen(store) + 1);
+	strbuf_add(all, text, strlen(text) + 1);
+}
+
+static void cautions_keep(struct driver *driver, const struct strbuf *all)
+{
+	char *copy = all->len ? malloc(all->len) : NULL;
+
+	if (all->failed || (all->len && !copy)) {
+		free(copy);
+		return;
+	}
+	if (copy)
+		memcpy(copy, all->text, all->len);
+	free(driver->external.cautions);
+	driver->external.cautions = copy;
+	driver->external.cautions_len = all->len;
+}
+
 /* WHO uses DECLARED. */
 static int use_look(struct driver_session *s, const struct schema *declared, const char *who,
 		    struct look *look)
@@ -236,6 +264,8 @@ static int use_look(struct driver_session *s, const struct schema *declared, con
 
 	look->digest += report.digest;
 	look->has_uses = true;
+	for (size_t i = 0; i < report.n_cautions; i++)
+		caution_add(&look->cautions, declared->told->store, report.cautions[i]);
 	for (size_t i = 0; i < report.n; i++)
 		if (!report.faults[i].only_builds &&
 		    (!report.faults[i].only_inserts ||
@@ -345,7 +375,8 @@ static bool look_is_due(struct cell_call *call, const struct driver *driver, uin
 const char *driver_external_trouble(struct cell_call *call, struct driver *driver)
 {
 	const uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
-	struct look look = { .others = strbuf_new(cell_arena(call)) };
+	struct look look = { .others = strbuf_new(cell_arena(call)),
+			     .cautions = strbuf_new(cell_arena(call)) };
 
 	if (look_is_due(call, driver, began_ms) && all_look(call, driver, &look) == 0) {
 		const uint64_t pause_ms = (clock_ms(CLOCK_MONOTONIC) - began_ms) * LOOK_SHARE;
@@ -356,6 +387,7 @@ const char *driver_external_trouble(struct cell_call *call, struct driver *drive
 			driver_forget(driver, NULL, NULL);
 		driver->external.digest = look.digest;
 		driver->external.trouble = look.trouble;
+		cautions_keep(driver, &look.cautions);
 		if (look.others.len)
 			(void)cell_fail(&driver->external.trouble, look.trouble.code,
 					"%s; also changed: %s", look.trouble.text,

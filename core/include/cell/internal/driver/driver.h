@@ -69,9 +69,12 @@ struct driver {
 	struct {
 		struct driver_outside_use *uses;
 		struct cell_error trouble; /* of the last look at them */
-		uint64_t digest;           /* of their types then */
-		uint64_t due_ms;           /* of the next */
-		bool lacks_reference;      /* an adopted table has been seen to */
+		char *cautions; /* of that look: a store and a text in turn, each with a NUL
+				 */
+		size_t cautions_len;
+		uint64_t digest;      /* of their types then */
+		uint64_t due_ms;      /* of the next */
+		bool lacks_reference; /* an adopted table has been seen to */
 	} external;
 };
 

@@ -55,7 +55,9 @@ struct external_table {
 	const struct schema *declared; /* the one that is checked; NULL for `pull` */
 	const char *source; /* may be NULL: how its columns were found, for `pull` */
 	const char *doubt;  /* may be NULL: a likely fault; health fails, and a build warns */
-	size_t n_columns;   /* 0: there is no such table */
+	size_t n_cautions;
+	const char *const *cautions; /* what the engine cannot rule out; health warns */
+	size_t n_columns;            /* 0: there is no such table */
 	const struct external_column *columns;
 	size_t n_indexes;
 	const struct external_index *indexes;
