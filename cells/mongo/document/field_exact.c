@@ -194,7 +194,8 @@ static bool nested_float_rounds(const bson_iter_t *at, const struct cell_nested 
 	bson_iter_t inner;
 
 	if (!bson_iter_recurse(at, &inner))
-		return member->kind == CELL_COLUMN_FLOAT && !float_shows(real_of(at));
+		return member->kind == CELL_COLUMN_FLOAT && !float_holds(real_of(at)) &&
+		       !float_shows(real_of(at));
 	while (bson_iter_next(&inner)) {
 		const struct cell_nested *below = member_below(at, &inner, member);
 
@@ -212,10 +213,8 @@ bool field_float_rounds(const bson_iter_t *at, const struct field *field)
 		return nested_float_rounds(at, field->shape);
 	if (field->column->type != TABLE_COLUMN_TYPE_FLOAT)
 		return false;
-	if (field->is_indexed)
-		return !float_holds(real_of(at));
 	if (!bson_iter_recurse(at, &item))
-		return !float_shows(real_of(at));
+		return !float_holds(real_of(at));
 	while (bson_iter_next(&item))
 		if (!float_holds(real_of(&item)))
 			return true;

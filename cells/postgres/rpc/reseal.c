@@ -10,6 +10,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/float_member.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/nested.h>
 #include <string.h>
@@ -74,6 +75,31 @@ static const char *update_text(const struct resealing *s)
 	return n ? strbuf_text(&sql) : "";
 }
 
+/* Refuse to write a float in place of a number with more digits. */
+static int digits_check(const struct resealing *s, const struct pg_result *result, size_t row)
+{
+	for (size_t i = 0; i < s->from->schema->n_columns; i++) {
+		const struct schema_column *column = &s->from->schema->columns[i];
+		const struct table_column wide =
+			column->nested ? *column->told : float_widened(column->told);
+		struct value stored;
+		size_t len = 0;
+		const uint8_t *bytes = pg_cell(result, row, i + 2, &len);
+		int r;
+
+		if (!bytes || !is_written(s, i) || column->told->encrypted ||
+		    !float_is_in(column))
+			continue;
+		r = type_decode(&stored, view_type(s->from, i), &wide, bytes, len,
+				s->env.arena, s->env.err);
+		if (r)
+			return r;
+		if (float_rounds(column, &stored))
+			return float_refuse_change(s->from, i, s->env.err);
+	}
+	return 0;
+}
+
 static int row_update(struct resealing *s, const char *text, const struct pg_result *result,
 		      size_t row)
 {
@@ -89,7 +115,7 @@ static int row_update(struct resealing *s, const char *text, const struct pg_res
 		r = members_convert(s, values);
 	if (r || s->only_counts)
 		return r;
-	r = driver_row_seal(&s->env, s->to, values, &values);
+	r = digits_check(s, result, row) ?: driver_row_seal(&s->env, s->to, values, &values);
 	r = r ? r : rows_parameters(s->call, s->to, values, false, &all);
 	if (r)
 		return r;

@@ -163,7 +163,18 @@ static bool may_round(const struct driver_view *view, size_t i)
 
 	if (view_rounds_list(view, i))
 		return true;
-	return column->nested && !column->told->encrypted && float_is_noted(view, i);
+	return column->nested && !column->told->encrypted && float_is_in(column);
+}
+
+/* Whether WRITE may replace such a column. */
+static bool may_lose_digits(const struct driver_write *write)
+{
+	if (write->told->kind == TABLE_WRITE_KIND_INSERT || driver_write_deletes(write))
+		return false;
+	for (size_t i = 0; i < write->view->schema->n_columns; i++)
+		if (may_round(write->view, i))
+			return !row_key_has_null(write->view->schema->keys, write->values);
+	return false;
 }
 
 /* If VALUE differs from column I in FOUND only by rounding, PARAMETER gets the stored bytes.
@@ -286,13 +297,17 @@ static bool needs_row(const struct committing *c, size_t index)
 {
 	const struct driver_view *view;
 
-	if (index >= c->in->n_writes || c->steps)
+	if (index >= c->in->n_writes)
+		return false;
+	if (may_lose_digits(&c->commit->writes[index]))
+		return true;
+	if (c->steps)
 		return false;
 	view = c->commit->writes[index].view;
 	if (adopted_needs_row(c, &c->commit->writes[index]))
 		return !row_key_has_null(view->schema->keys, c->commit->writes[index].values);
 	for (size_t i = 0; i < view->schema->n_columns; i++)
-		if ((view->is_adopted && view->schema->has_nested) || may_round(view, i) ||
+		if ((view->is_adopted && view->schema->has_nested) ||
 		    (view != view->now &&
 		     nested_grown(&view->schema->columns[i], view->now->schema) >= 0))
 			return !row_key_has_null(view->schema->keys,

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/database_default.h>
+#include <cell/internal/table/expression.h>
 #include <cell/internal/table/external.h>
 #include <cell/internal/table/personal.h>
 #include <stdlib.h>
@@ -46,14 +47,16 @@ static int clear_fill(struct driver_view *view, size_t i, const struct fact *fac
 	return column->quoted ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
-/* The alias keeps an ORDER BY on the column itself. abbrev() leaves out the mask of a host. */
+/* The alias keeps an ORDER BY on the column itself. abbrev() leaves out the mask of a host.
+ */
 static int text_fill(struct driver_view *view, size_t i, const struct type *type,
 		     struct cell_error *err)
 {
 	struct driver_column *column = &view->columns[i];
 
-	column->selected = cell_arena_printf(&view->arena, "%s(%s)::text AS cell__text",
-					     type->oid == INET_OID ? "abbrev" : "", column->quoted);
+	column->selected =
+		cell_arena_printf(&view->arena, "%s(%s)::text AS cell__text",
+				  type->oid == INET_OID ? "abbrev" : "", column->quoted);
 	return column->selected ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
@@ -76,18 +79,15 @@ bool view_rounds_list(const struct driver_view *view, size_t i)
 	       type->codec == TYPE_FLOAT8;
 }
 
-/*
- * A double such as 0.1 reads as the nearest float. Writing that back keeps the double. The
- * server's cast fails where C gives 0 or infinity.
- */
+/* A double such as 0.1 reads as the nearest float. Writing that back keeps the double. */
 static int float_fill(struct driver_view *view, size_t i, struct cell_error *err)
 {
 	struct driver_column *column = &view->columns[i];
 
 	column->unchanged = cell_arena_printf(
 		&view->arena,
-		"(SELECT CASE WHEN abs(x) <= 2 ^ -150 THEN 0 WHEN abs(x) >= 2 ^ 128 - 2 ^ 103 "
-		"THEN x * 'Infinity' ELSE x END::real FROM (VALUES (%s.%s::float8)) cell__stored (x)) = $%zu::real",
+		"(SELECT " EXPRESSION_NEAREST_FLOAT
+		" FROM (VALUES (%s.%s::float8)) cell__stored (x)) = $%zu::real",
 		view->relation, column->quoted, i + 1);
 	return column->unchanged ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
@@ -121,6 +121,7 @@ static int column_fill(struct driver_view *view, size_t i, const struct fact *fa
 		fact->is_generated ||
 		(fact->is_identity && !is_known_before_insert(&view->schema->columns[i]));
 	view->columns[i].is_date = fact->type.codec == TYPE_TIMESTAMP;
+	view->columns[i].has_no_doubles = fact->type.codec != TYPE_FLOAT8;
 	view->columns[i].sorts_by_bytes = fact->sorts_by_bytes;
 	types[i] = fact->type;
 	(void)type_as_text(declared, &fact->type, &types[i]);
@@ -173,7 +174,8 @@ int view_bind(struct driver_view *view, const struct fact *facts, size_t n_facts
 	int r = 0;
 
 	view->dialect = &postgres_dialect;
-	view->relation = sql_relation(sql_schema_of(now->told), external_table_name(now->told), &view->arena);
+	view->relation = sql_relation(sql_schema_of(now->told),
+				      external_table_name(now->told), &view->arena);
 	view->own = cell_arena_calloc(&view->arena, n + 1, sizeof(struct type));
 	if (!view->relation || !view->own)
 		return cell_fail(err, -ENOMEM, "table %s", view->name);

@@ -318,16 +318,29 @@ static int members_keep(struct db *db, const struct cell_nested *shape,
 	return 0;
 }
 
+int rows_doubles(struct db *db, const struct driver_view *view, size_t i,
+		 const struct value *row, struct value *ret)
+{
+	cell_cleanup(db_finish) struct db_statement statement = { 0 };
+	const struct table_column wide = float_widened(view->columns[i].told);
+	const struct binding *own = view->own;
+	const int r = db_prepare(db, own->get, &statement)
+		    ?: key_bind(&statement, view, view->schema->keys, row) ?: db_step(&statement);
+
+	if (r < 0)
+		return r;
+	if (r != DB_ROW)
+		return cell_fail(db->env.err, CELL_ABORTED, "a row of %s is gone",
+				 view->name);
+	return rows_value(db, sqlite3_column_value(statement.handle, (int)i + 1), &wide, ret);
+}
+
 /* As float_write_check(). BEFORE has only the floats of a list, so that is read again. */
 static int floats_check(struct db *db, const struct driver_view *view, size_t i,
 			const struct value *before, const struct value *value)
 {
-	cell_cleanup(db_finish) struct db_statement statement = { 0 };
 	const struct schema_column *column = &view->schema->columns[i];
-	const struct table_column wide = float_widened(column->told);
-	const struct binding *own = view->own;
-	struct value doubles;
-	int r;
+	struct value doubles = { 0 };
 
 	if (!float_is_noted(view, i) || value_is_same(&before[i], value))
 		return 0;
@@ -335,15 +348,8 @@ static int floats_check(struct db *db, const struct driver_view *view, size_t i,
 		return float_write_check(column, &before[i], value, db->env.err);
 	if (before[i].kind != VALUE_LIST)
 		return 0;
-	r = db_prepare(db, own->get, &statement)
-		    ?: key_bind(&statement, view, view->schema->keys, before) ?: db_step(&statement);
-	if (r != DB_ROW)
-		return r;
-	r = rows_value(db, sqlite3_column_value(statement.handle, (int)i + 1), &wide,
-		       &doubles);
-	if (r)
-		return r;
-	return float_write_check(column, &doubles, value, db->env.err);
+	return rows_doubles(db, view, i, before, &doubles)
+		       ?: float_write_check(column, &doubles, value, db->env.err);
 }
 
 static int time_check(struct db *db, const struct table_column *column,

@@ -42,6 +42,9 @@ int rows_stored(struct db *db, sqlite3_value *in, const struct table_column *col
 
 int rows_get(struct db *db, const struct driver_view *view, const struct schema_key *key,
 	     const struct value *values, struct driver_row *ret);
+/* Read the float or floats in column I of the stored ROW again, with all their digits. */
+int rows_doubles(struct db *db, const struct driver_view *view, size_t i,
+		 const struct value *row, struct value *ret);
 /* TOLD may be NULL. For an adopted table, it sets *RET_STORED to the row that results. */
 int rows_write(struct db *db, const struct driver_view *view, const struct table_write *told,
 	       const struct value *before, const struct value *after,

@@ -57,18 +57,41 @@ struct converter {
 	bool is_in_place;
 };
 
-/* A copy has only the floats that were read. One that becomes a double has another `stored`.
- */
-static int digits_check(struct db *db, const struct driver_view *from)
+/* The place in `to` of column I, if that is a float whose doubles a copy keeps; or -1. */
+static int kept_find(const struct table_work *work, size_t i)
 {
-	for (size_t i = 0; i < from->schema->n_columns; i++)
-		if (from->columns[i].stored == from->columns[i].told &&
-		    float_is_noted(from, i))
-			return cell_fail(
-				db->env.err, CELL_FAILED_PRECONDITION,
-				"this change would round a stored number in '%s'; make its float a double",
-				from->columns[i].name);
-	return 0;
+	const struct driver_view *to = work->to;
+	const int next =
+		schema_column_by_number(to->schema, work->from->columns[i].told->number);
+
+	if (next < 0 || !float_may_be_double(work->from, i) ||
+	    !float_may_be_double(to, (size_t)next) || to->schema->columns[next].computed ||
+	    to->schema->columns[next].is_key)
+		return -1;
+	return next;
+}
+
+/* ROW is the copy of BEFORE, which has only the floats that were read. Give it the stored
+ * numbers. A float that becomes a double has another `stored`, and was read with all digits.
+ */
+static int digits_keep(const struct converter *c, const struct value *before,
+		       struct value *row)
+{
+	const struct driver_view *from = c->work->from;
+	int r = 0;
+
+	for (size_t i = 0; !r && !c->is_in_place && i < from->schema->n_columns; i++) {
+		const int next = kept_find(c->work, i);
+
+		if (from->columns[i].stored != from->columns[i].told ||
+		    !float_is_noted(from, i))
+			continue;
+		if (next < 0)
+			return float_refuse_change(from, i, c->db->env.err);
+		if (before[i].kind == VALUE_REAL)
+			r = rows_doubles(c->db, from, i, before, &row[next]);
+	}
+	return r;
 }
 
 static int rows_convert(struct driver_sink *sink, const struct driver_row *rows, size_t n)
@@ -76,15 +99,16 @@ static int rows_convert(struct driver_sink *sink, const struct driver_row *rows,
 	struct converter *c = cell_container_of(sink, struct converter, sink);
 	const struct driver_env *env = &c->db->env;
 	const struct cell_arena_mark mark = cell_arena_mark(env->arena);
-	int r = c->is_in_place ? 0 : digits_check(c->db, c->work->from);
+	int r = 0;
 
 	for (size_t i = 0; !r && i < n; i++) {
 		struct value *row;
 
 		r = driver_convert(env, c->work->from, c->work->to, rows[i].values, &row)
-			    ?: rows_write(c->db, c->work->to, NULL,
-					  c->is_in_place ? row : NULL, row,
-					  &(struct value *){ NULL });
+			    ?: digits_keep(c, rows[i].values, row);
+		if (!r)
+			r = rows_write(c->db, c->work->to, NULL, c->is_in_place ? row : NULL,
+				       row, &(struct value *){ NULL });
 		cell_arena_rewind(env->arena, mark);
 	}
 	return r;

@@ -138,6 +138,9 @@ static void put_column(struct strbuf *sql, const struct table_column *column)
 
 	if (!native[0] || column->encrypted)
 		put_name(sql, column);
+	else if (strcmp(native, EXPRESSION_ROUNDED) == 0)
+		put_around(sql, "(SELECT " EXPRESSION_NEAREST_FLOAT " FROM (VALUES (", column,
+			   ")) cell__stored (x))");
 	else if (starts_with(native, "timestamptz") ||
 		 starts_with(native, "timestamp with time zone"))
 		put_around(sql, "(extract(epoch FROM ", column,

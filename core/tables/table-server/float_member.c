@@ -34,7 +34,7 @@ bool float_holds(double real)
 
 bool float_shows(double real)
 {
-	return float_holds(real) || float_as_printed((double)(float)real) == real;
+	return float_as_printed((double)(float)real) == real;
 }
 
 bool float_is_in(const struct schema_column *column)
@@ -157,34 +157,30 @@ static struct floats floats_of(const struct schema_column *column, struct value 
 
 /* ---- reading and writing ---- */
 
-/* A search for the float would not find a double that differs from it. */
-static bool is_indexed(const struct schema *schema, size_t column)
+bool float_rounds(const struct schema_column *column, const struct value *stored)
 {
-	for (const struct schema_key *key = schema->keys; key < schema->keys + schema->n_keys;
-	     key++)
-		for (size_t i = 0; i < key->n; i++)
-			if (key->columns[i] == column)
-				return true;
-	return false;
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	struct floats rounded;
+
+	if (stored->kind == VALUE_REAL)
+		return !float_holds(stored->real);
+	rounded = floats_of(column, *stored, true, &scratch);
+	return rounded.n || rounded.has_failed;
 }
 
 int float_read(const struct driver_view *view, size_t i, struct value *stored,
 	       struct cell_error *err)
 {
 	const struct schema_column *column = &view->schema->columns[i];
-	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
 	bool rounds;
 
 	if (view->columns[i].stored != column->told || !float_is_in(column))
 		return 0;
-	if (stored->kind == VALUE_REAL) {
-		rounds = !float_holds(stored->real) &&
-			 (is_indexed(view->schema, i) || !float_shows(stored->real));
+	if (stored->kind != VALUE_REAL && float_is_noted(view, i))
+		return 0;
+	rounds = float_rounds(column, stored);
+	if (stored->kind == VALUE_REAL)
 		stored->real = (double)(float)stored->real;
-	} else {
-		rounds = !float_is_noted(view, i) &&
-			 floats_of(column, *stored, true, &scratch).n > 0;
-	}
 	return rounds ? float_note(view, i, err) : 0;
 }
 
@@ -242,6 +238,14 @@ int float_write_check(const struct schema_column *column, const struct value *st
 }
 
 /* ---- migrations ---- */
+
+int float_refuse_change(const struct driver_view *view, size_t i, struct cell_error *err)
+{
+	return cell_fail(
+		err, CELL_FAILED_PRECONDITION,
+		"this change would round a stored number in '%s'; make its float a double",
+		view->columns[i].told->name);
+}
 
 int floats_widen(struct driver_view *stored, const struct schema *after,
 		 struct cell_error *err)

@@ -129,6 +129,41 @@ rows() { sql 'SELECT * FROM bill ORDER BY id'; }
 	[ "$(./shop) $(rows)" = '1 1|Ada' ]
 }
 
+@test "ON CONFLICT with a target skips another spelling, and no other conflict" {
+	sql 'CREATE EXTENSION citext'
+	build '[[postgres::type("citext"), postgres::unique]] const char *mail;' '
+		uint64_t n = 0; err = add(call, "Ada", "ADA", 3, "Bo", &n); printf("%d ", (int)n);
+		puts(cell_status_name(add(call, "Cy", "CY", 1, "Di", &n)));' '
+		[[postgres::exec("INSERT INTO bill VALUES ($3 + 10, $1), ($3 + 10 + $3 / 3, $1), ($3 + 20, $2), ($3 * $3 + 12, $4) ON CONFLICT (mail) DO NOTHING")]]
+		int add(struct cell_call *call, const char *first, const char *second, int32_t id, const char *third, uint64_t *ret_n);'
+	[ "$(./shop) $(rows | xargs)" = '2 ALREADY_EXISTS 13|Ada 21|Bo' ]
+}
+
+@test "ON CONFLICT with a target skips another spelling in an external table" {
+	sql 'CREATE EXTENSION citext; CREATE TABLE person (id int PRIMARY KEY, "eMail" citext NOT NULL UNIQUE)'
+	build '' 'uint64_t n = 0; err = add(call, &n); printf("%d", (int)n);' '
+		struct [[postgres::table(external = true)]] person { [[postgres::key]] int32_t id;
+			[[postgres::column("eMail"), postgres::type("citext"), postgres::unique]] const char *mail; };
+		[[postgres::exec("INSERT INTO person VALUES (1, '"'Ada'), (2, 'ADA'), (2, 'Bo'"') ON CONFLICT (mail) DO NOTHING")]]
+		int add(struct cell_call *call, uint64_t *ret_n);'
+	[ "$(./shop) $(sql 'TABLE person ORDER BY id' | xargs)" = '2 1|Ada 2|Bo' ]
+}
+
+@test "a commit that is reordered writes no float back rounded" {
+	build '[[postgres::unique]] int32_t seat; float x; size_t n_xs; const float *xs; struct box { float side; } box;' '
+		err = cell_atomically(call, swap, NULL);' '
+		static int swap(struct cell_call *call, void *) {
+			struct bill one, two;
+			int err = bill_get(call, 1, &one) ?: bill_get(call, 2, &two);
+			if (err) return err;
+			one.seat = 2; two.seat = 1;
+			return bill_put(call, &one) ?: bill_put(call, &two); }'
+	sql "ALTER TABLE bill ALTER x TYPE float8, ALTER xs TYPE float8[];
+		INSERT INTO bill SELECT n, n, 0.1, '{0.1}', '{\"side\": 52.520008123}' FROM generate_series(1, 2) AS n"
+	./shop
+	[ "$(rows | head -1)" = '1|2|0.1|{0.1}|{"side": 52.520008123}' ]
+}
+
 @test "a table with a key of another type is not cached" {
 	run ! build '' '' 'struct [[postgres::table, postgres::outside_writes, cache::table]] slot {
 		[[postgres::key, postgres::type("interval")]] const char *span; };'

@@ -351,12 +351,12 @@ remove() {
 			struct [[sqlite::table]] spot { [[sqlite::key]] float id; $1 };" >own.c
 		cellc $flags -c own.c
 	}
-	spot 'float x; int32_t n;'
-	sql 'INSERT INTO spot (id, x, n) VALUES (1, 52.520008123, 0)'
-	run ! spot 'float x; bool has_n; int32_t n;'
+	spot 'size_t n_x; const float *x; int32_t n;'
+	sql "INSERT INTO spot (id, x, n) VALUES (1, '[52.520008123]', 0)"
+	run ! spot 'size_t n_x; const float *x; bool has_n; int32_t n;'
 	[[ $output == *"would round a stored number in 'x'"* ]]
-	spot 'double x; bool has_n; int32_t n;'
-	[ "$(sql 'UPDATE spot SET id = 0.1; SELECT x FROM spot')" = 52.520008123 ]
+	spot 'size_t n_x; const double *x; bool has_n; int32_t n;'
+	[ "$(sql 'UPDATE spot SET id = 0.1; SELECT x ->> 0 FROM spot')" = 52.520008123 ]
 	run ! cell db scan spot
 	[[ $output == *"a float would round the key 'id'"* ]]
 }

@@ -61,6 +61,9 @@ int driver_convert_plain(const struct driver_env *env, const struct driver_view 
 		if (values[was].kind == VALUE_NULL ||
 		    (values[was].kind == VALUE_LIST && !values[was].len))
 			continue;
+		if (told->encrypted && from->columns[was].stored == from->columns[was].told &&
+		    float_is_noted(from, (size_t)was))
+			return float_refuse_change(from, (size_t)was, env->err);
 		if (!migration_convert(float_column(from, (size_t)was), told, &values[was],
 				       &(*ret)[i], env->arena))
 			return cell_fail(env->err, CELL_FAILED_PRECONDITION,

@@ -198,6 +198,11 @@ int driver_warn(struct cell_call *call, void *self, struct ops_comparison *out);
 /* Serve Checks, unless the engine has local rows: then it does that itself. */
 int driver_checks_serve(struct driver *driver);
 
+/* ---- float_search.c ---- */
+
+/* CELL_FAILED_PRECONDITION if SEARCH would miss a double that reads as one of its bounds. */
+int driver_floats_check(struct driver_session *s, const struct driver_scan *search);
+
 /* ---- misread.c ---- */
 
 /* The caller has committed other values of TABLE than it has read. */

@@ -111,6 +111,8 @@ static int where_read(const struct driver_env *env, const struct driver_view *kn
 					 "where: '%s' is encrypted", columns[i].name);
 		/* The expression points to these, and an engine needs today's names. */
 		columns[i].name = scan->view->columns[i].name;
+		if (float_may_be_double(scan->view, i))
+			columns[i].native = EXPRESSION_ROUNDED;
 	}
 	return 0;
 }

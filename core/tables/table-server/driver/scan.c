@@ -83,8 +83,16 @@ static int row_get(struct driver_session *s, struct driver_view *known,
 	if (in->index && !key->is_unique)
 		return cell_refuse(s->call, CELL_INVALID_ARGUMENT,
 				   "index '%s' of '%s' is not unique", key->name, view->name);
-	return request_key(&env, view, key, bytes, &values)
-		       ?: s->driver->ops->get(s, view, key, values, ret);
+	r = request_key(&env, view, key, bytes, &values)
+		    ?: s->driver->ops->get(s, view, key, values, ret);
+	if (r || ret->values)
+		return r;
+	return driver_floats_check(s, &(struct driver_scan){ .view = view,
+							     .key = key,
+							     .from = values,
+							     .to = values,
+							     .n_from = key->n,
+							     .n_to = key->n });
 }
 
 static int get_once(struct cell_call *call, struct driver *driver,
@@ -215,7 +223,8 @@ static int scan_open(struct driver_session *s, const struct table_scan_request *
 	if (r)
 		return r;
 	return request_scan(&env, *ret_known, driver_view_used(s->driver, *ret_known), in,
-			    ret);
+			    ret)
+		       ?: driver_floats_check(s, ret);
 }
 
 static int scan_once(struct cell_call *call, struct driver *driver,

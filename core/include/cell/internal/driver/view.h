@@ -26,6 +26,7 @@ struct driver_column {
 	bool takes_default;    /* a write leaves its value to the engine */
 	bool is_guarded;     /* a trigger or a missing right minds an UPDATE that names it */
 	bool is_date;        /* the engine's type for times, not a number */
+	bool has_no_doubles; /* its type in the engine cannot hold one */
 	bool sorts_by_bytes; /* true unless the engine says otherwise */
 };
 

@@ -55,3 +55,10 @@ int expression_value(const struct expression *expression, const struct value *va
  * that PostgreSQL can hold, except that it has other limits of overflow for int32.
  */
 const char *expression_sql(const struct expression *expression, struct cell_arena *arena);
+
+/* As the `native` of a float: its column has doubles, which the SQL rounds as a read does. */
+#define EXPRESSION_ROUNDED "rounded"
+/* The double x as a float. The server's cast fails where C gives 0 or infinity. */
+#define EXPRESSION_NEAREST_FLOAT \
+	"CASE WHEN abs(x) <= 2 ^ -150 THEN 0 WHEN abs(x) >= 2 ^ 128 - 2 ^ 103 " \
+	"THEN x * 'Infinity' ELSE x END::real"

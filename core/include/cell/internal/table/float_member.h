@@ -12,11 +12,20 @@ double float_as_printed(double real);
 
 /* Whether a float is exactly REAL. */
 bool float_holds(double real);
-/* Whether it is, or prints as REAL. */
+/* Whether one prints as REAL. JSON has floats so. */
 bool float_shows(double real);
 
 /* Whether COLUMN is a float, a list of floats, or a nested struct with one. */
 bool float_is_in(const struct schema_column *column);
+
+/* Whether column I of VIEW is one float, and the engine can store a double there. */
+static inline bool float_may_be_double(const struct driver_view *view, size_t i)
+{
+	const struct driver_column *column = &view->columns[i];
+
+	return column->stored->type == TABLE_COLUMN_TYPE_FLOAT && !column->stored->repeated &&
+	       !column->has_no_doubles;
+}
 
 /*
  * A read has rounded a number in column I of VIEW. Returns 0, -ENOMEM, or CELL_OUT_OF_RANGE
@@ -41,6 +50,9 @@ const struct float_noted *float_notes(void);
 int float_read(const struct driver_view *view, size_t i, struct value *stored,
 	       struct cell_error *err);
 
+/* Whether the floats of COLUMN round a number of STORED, which is as above. */
+bool float_rounds(const struct schema_column *column, const struct value *stored);
+
 /*
  * VALUE is to replace STORED, which is as above, in the list or nested COLUMN. Returns 0,
  * FLOAT_KEEP if it differs only by rounding, -ENOMEM, or CELL_FAILED_PRECONDITION if it
@@ -58,6 +70,9 @@ static inline struct table_column float_widened(const struct table_column *colum
 	wide.type = TABLE_COLUMN_TYPE_DOUBLE;
 	return wide;
 }
+
+/* CELL_FAILED_PRECONDITION: a migration would store column I as it was read. */
+int float_refuse_change(const struct driver_view *view, size_t i, struct cell_error *err);
 
 /*
  * A migration reads the table STORED, whose next version is AFTER. Let it read doubles where
