@@ -220,7 +220,8 @@ static void run_batch(struct group *group, struct job *jobs)
 	r = try_batch(group, jobs, log && !log->call && !was_solo, &err);
 	if (r == CELL_RESOURCE_EXHAUSTED && engine_give_way(group->engine))
 		r = try_batch(group, jobs, false, &err);
-	if (r == 0 || (was_solo && !is_trouble(r))) {
+	/* A solo job has its own error, unless the end of its transaction has failed. */
+	if (r == 0 || (was_solo && !is_trouble(r) && jobs->status < 0)) {
 		if (r == 0)
 			note_trouble(group, 0, NULL);
 		return;
