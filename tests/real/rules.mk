@@ -11,7 +11,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
 HEAVY_CHECKS += check-year check-containers check-distros check-oci check-backup-load
-HEAVY_CHECKS += check-commits check-django check-services
+HEAVY_CHECKS += check-commits check-django check-services check-carts
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -75,6 +75,11 @@ check-backup-load: everything $(TEST_TOOLS)
 		RESULTS=$(abspath $(O))/check-backup-load.txt sh -c ': >"$$RESULTS"; sh tests/run.sh "$$@"; \
 		status=$$?; cat "$$RESULTS"; exit $$status' sh tests/real/backup_load.bats
 
+# FAULTS and SEED choose the kills and partitions.
+check-carts: everything $(TEST_TOOLS)
+	@O=$(O) FAULTS=$(or $(FAULTS),100) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=1800 \
+		sh tests/run.sh tests/integration/celldb/replicas/custom_faults.bats
+
 check-market: everything $(TEST_TOOLS)
 	@O=$(O) TASKS=$(or $(TASKS),1000) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=900 \
 		sh tests/run.sh tests/integration/market/agree.bats
@@ -136,7 +141,7 @@ check-upgrade: everything $(TEST_TOOLS)
 		TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh \
 		tests/real/upgrade_settings.bats tests/real/upgrade_servers.bats \
 		tests/real/upgrade_workflows.bats tests/real/upgrade_images.bats \
-		tests/real/upgrade_keys.bats
+		tests/real/upgrade_keys.bats tests/real/upgrade_custom.bats
 
 # Random changes of an application: 100 on celldb, and 30 on each other ENGINE. STEPS and SEED
 # choose others.

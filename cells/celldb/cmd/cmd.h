@@ -69,6 +69,7 @@ struct db_table {
 	struct schema *stored; /* see personal.c; NULL = SCHEMA is what the database has */
 	struct table_table_ref ref;  /* the table as it is, whatever its version */
 	const struct facts *engine;  /* NULL for celldb */
+	uint32_t versions;           /* see versions.c; 0 = it is no custom table */
 	uint32_t max_age_ms;         /* of --stale; 0 = reads are fresh */
 	struct db_deployed deployed; /* only for a command that stores new values */
 };
@@ -236,6 +237,8 @@ struct db_rows {
 };
 void db_rows_begin(struct db_rows *rows, const struct db_table *table, bool is_csv);
 int db_rows_add(struct db_rows *rows, const struct value *values);
+/* The same from bytes: a db_row_fn whose USERDATA is the struct db_rows. */
+int db_rows_add_stored(void *userdata, const uint8_t *bytes, size_t len);
 int db_rows_end(struct db_rows *rows);
 
 /* COLUMN=VALUE arguments: what was given, and which columns. */
@@ -258,6 +261,14 @@ int db_scan_read(const struct db_table *table, const struct options *options,
 typedef int db_row_fn(void *userdata, const uint8_t *bytes, size_t len);
 int db_scan_each(const struct db_table *table, const struct table_scan_request *scan,
 		 db_row_fn *fn, void *userdata);
+/* versions.c. If TABLE is custom, set `versions`, and take that column out of `schema`. */
+int db_versions_hide(struct db_table *table);
+/* Give FN each version of the stored ROW, the newest last. Other tables have one. */
+int db_versions_each(const struct db_table *table, struct cell_bytes row, db_row_fn *fn,
+		     void *userdata);
+/* Make WRITE replace the newest version of the stored ROW, and keep the others. */
+int db_versions_keep(const struct db_table *table, struct cell_bytes row,
+		     struct table_write *write);
 /* To ROWS in the order of the columns BY: "city,age". */
 int db_scan_ordered(const struct db_table *table, const struct table_scan_request *scan,
 		    const char *by, struct db_rows *rows);

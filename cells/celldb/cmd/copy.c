@@ -423,6 +423,12 @@ static int copy_open(struct copy *copy, struct command *command, const char *typ
 		r = side_open(&copy->from, command, from, &store, name);
 	if (r < 0)
 		return r;
+	if (copy->from.versions || copy->to.versions)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"%s is a custom table in celldb; db-custom(7) says how to save "
+			"its rows and put them back",
+			name);
 	copy->refers_to_itself = refers_to(&copy->to, &copy->to);
 	return columns_check(copy);
 }

@@ -45,6 +45,12 @@ static int table_add(struct exporting *it, const char *store, const char *name)
 	r = db_table_open(table, it->command, store, name);
 	if (r < 0)
 		return r;
+	if (table->versions)
+		return command_fail(
+			it->command, CELL_FAILED_PRECONDITION,
+			"%s/%s is a custom table; name the other tables, and for this one use: "
+			"cell db scan %s/%s --csv",
+			table->info->store, name, table->info->store, name);
 	for (const struct db_table *other = it->tables; other < table; other++)
 		if (strcasecmp(other->info->name, table->info->name) == 0)
 			return command_fail(

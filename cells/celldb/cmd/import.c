@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/fnv.h>
 #include <cell/internal/table/row.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -34,6 +35,7 @@ struct import {
 	struct table_write *writes;
 	size_t n_writes, max_writes, bytes, max_bytes;
 	uint64_t first_line;
+	bool has_key[1 << 14]; /* of a custom table, by a hash of the key */
 	/* Those before it. */
 	uint64_t n_written, version;
 };
@@ -222,7 +224,8 @@ static int findings_tell(struct import *import)
 			place_text(import, late->place),
 			place_text(import, findings->late.other));
 	db_gaps_tell(&import->gaps);
-	return repeats_tell(import);
+	/* In a custom table they become versions of one row. */
+	return import->table->versions ? 0 : repeats_tell(import);
 }
 
 static int rows_check(struct import *import)
@@ -270,7 +273,24 @@ static int batch_commit(struct import *import)
 	for (size_t i = 0; i < in.n_writes; i++)
 		free((void *)import->writes[i].row);
 	import->n_writes = import->bytes = 0;
+	memset(import->has_key, 0, sizeof import->has_key);
 	return 0;
+}
+
+/* A commit keeps one write of a row. So each version needs another commit. */
+static int version_admit(struct import *import, const struct value *values)
+{
+	const uint8_t *key;
+	size_t len, at;
+	int r = db_key_encode(import->table, values, &key, &len);
+
+	if (r < 0)
+		return r;
+	at = fnv64(FNV64_BASIS, key, len) % sizeof import->has_key;
+	if (import->has_key[at])
+		r = batch_commit(import);
+	import->has_key[at] = true;
+	return r;
 }
 
 static int batch_add(struct import *import, struct value *values)
@@ -283,6 +303,8 @@ static int batch_add(struct import *import, struct value *values)
 	if (r == 0 && (import->n_writes == import->max_writes ||
 		       import->bytes + bound > import->max_bytes))
 		r = batch_commit(import);
+	if (r == 0 && import->table->versions && import->findings.n_repeats)
+		r = version_admit(import, values);
 	if (r < 0)
 		return r;
 	row = malloc(bound + 1);

@@ -30,7 +30,11 @@ static int take_row(struct many *many, const uint8_t *bytes, size_t len)
 		if (many->given->has[i])
 			many->row[i] = many->given->values[i];
 	if (r == 0 && many->given)
-		r = db_row_encode(table, many->row, &write->row, &write->n_row);
+		r = db_row_encode(table, many->row, &write->row, &write->n_row)
+			    ?: db_versions_keep(table,
+						(struct cell_bytes){ .at = bytes,
+								     .len = len },
+						write);
 	else if (r == 0)
 		r = db_key_encode(table, many->row, &write->row, &write->n_row);
 	return r;

@@ -96,16 +96,26 @@ int db_rows_end(struct db_rows *rows)
 	return rows_flush(rows->table);
 }
 
-/* The one row that is the answer: a table, or a document. */
-static int row_show(const struct db_table *table, const struct value *values)
+int db_rows_add_stored(void *userdata, const uint8_t *bytes, size_t len)
 {
+	struct db_rows *rows = userdata;
+	struct value *values = db_row_new(rows->table);
+
+	return db_row_decode(rows->table, bytes, len, values) ?: db_rows_add(rows, values);
+}
+
+/* The one row that is the answer: a table, or a document for each version. */
+static int row_show(const struct db_table *table, struct cell_bytes stored)
+{
+	struct value *values = db_row_new(table);
 	struct db_rows rows;
 	int r, end;
 
-	if (table->command->is_json)
-		return command_json(table->command, db_row_json(table, values));
+	if (table->command->is_json && !table->versions)
+		return db_row_decode(table, stored.at, stored.len, values)
+			       ?: command_json(table->command, db_row_json(table, values));
 	db_rows_begin(&rows, table, false);
-	r = db_rows_add(&rows, values);
+	r = db_versions_each(table, stored, db_rows_add_stored, &rows);
 	end = db_rows_end(&rows);
 	return r ? r : end;
 }
@@ -140,7 +150,7 @@ static int key_read(const struct db_table *table, unsigned key, struct value *va
 
 /* The row with the values of key KEY. CELL_NOT_FOUND has no text yet. */
 static int row_get(const struct db_table *table, unsigned key, const struct value *values,
-		   struct value *ret_values, uint64_t *ret_version)
+		   struct cell_bytes *ret_stored, uint64_t *ret_version)
 {
 	struct table_get_request in = { .table = &table->ref, .index = key };
 	struct table_get_reply out;
@@ -159,7 +169,8 @@ static int row_get(const struct db_table *table, unsigned key, const struct valu
 	if (!out.found)
 		return CELL_NOT_FOUND;
 	*ret_version = out.version;
-	return db_row_decode(table, out.row, out.n_row, ret_values);
+	*ret_stored = (struct cell_bytes){ .at = out.row, .len = out.n_row };
+	return 0;
 }
 
 static int no_row(const struct db_table *table, unsigned key, const struct value *values)
@@ -175,7 +186,8 @@ static int no_row(const struct db_table *table, unsigned key, const struct value
 
 int db_get(struct command *command, const struct options *options)
 {
-	struct value *values, *row;
+	struct cell_bytes row = { 0 };
+	struct value *values;
 	struct db_table table;
 	uint64_t version;
 	unsigned key;
@@ -184,7 +196,6 @@ int db_get(struct command *command, const struct options *options)
 	if (r < 0)
 		return r;
 	values = db_row_new(&table);
-	row = db_row_new(&table);
 	r = db_key_find(&table, options->index, &key);
 	if (r == 0 && !table.schema->keys[key].is_unique)
 		r = command_fail(
@@ -194,7 +205,7 @@ int db_get(struct command *command, const struct options *options)
 	if (r == 0)
 		r = key_read(&table, key, values);
 	if (r == 0) {
-		r = row_get(&table, key, values, row, &version);
+		r = row_get(&table, key, values, &row, &version);
 		if (r == CELL_NOT_FOUND)
 			r = no_row(&table, key, values);
 	}
@@ -392,10 +403,13 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 	struct table_commit_request in = {
 		.n_writes = 1, .writes = &write, .reads = &read, .want_rows = true
 	};
+	struct cell_bytes stored = { 0 };
 	uint64_t version = 0;
-	int r = has_key(table, given) ? row_get(table, 0, given->values, row, &version)
+	int r = has_key(table, given) ? row_get(table, 0, given->values, &stored, &version)
 				      : CELL_NOT_FOUND;
 
+	if (r == 0)
+		r = db_row_decode(table, stored.at, stored.len, row);
 	if (r < 0 && r != CELL_NOT_FOUND)
 		return r;
 	*ret_was = r == 0;
@@ -409,6 +423,8 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 	read.version = version;
 	if (r == 0)
 		r = db_row_encode(table, row, &write.row, &write.n_row);
+	if (r == 0 && *ret_was)
+		r = db_versions_keep(table, stored, &write);
 	in.n_reads = *ret_was;
 	if (r < 0)
 		return r;
@@ -425,7 +441,6 @@ static bool is_race(int r, bool has_whole_key, bool was)
 static int put_row(const struct db_table *table)
 {
 	struct db_given given;
-	struct value *row = db_row_new(table);
 	struct table_committed done;
 	bool was = false;
 	int r;
@@ -443,11 +458,8 @@ static int put_row(const struct db_table *table)
 	if (done.n_rows != 1)
 		return command_fail(table->command, CELL_INTERNAL,
 				    "celldb did not say what it stored");
-	r = db_row_decode(table, done.rows[0].at, done.rows[0].len, row);
-	if (r < 0)
-		return r;
 	command_note(table->command, "%s", was ? "changed" : "inserted");
-	return row_show(table, row);
+	return row_show(table, done.rows[0]);
 }
 
 int db_put(struct command *command, const struct options *options)

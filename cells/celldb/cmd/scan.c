@@ -70,7 +70,7 @@ static int rows_each(const struct db_table *table, const struct table_rows *item
 	for (size_t i = 0; r == 0 && i < items->n_rows; i++) {
 		struct cell_arena_mark mark = cell_mark(table->call);
 
-		r = fn(userdata, items->rows[i].at, items->rows[i].len);
+		r = db_versions_each(table, items->rows[i], fn, userdata);
 		cell_rewind(table->call, mark);
 	}
 	return r;
@@ -107,25 +107,10 @@ int db_scan_each(const struct db_table *table, const struct table_scan_request *
 	return r ? r : end;
 }
 
-struct showing {
-	struct db_rows rows;
-	struct value *values;
-};
-
-static int row_show(void *userdata, const uint8_t *bytes, size_t len)
-{
-	struct showing *showing = userdata;
-	int r = db_row_decode(showing->rows.table, bytes, len, showing->values);
-
-	if (r < 0)
-		return r;
-	return db_rows_add(&showing->rows, showing->values);
-}
-
 int db_scan(struct command *command, const struct options *options)
 {
 	struct table_scan_request scan;
-	struct showing showing;
+	struct db_rows rows;
 	struct db_table table;
 	int r = db_table_find_stale(&table, command, options), end;
 
@@ -136,17 +121,16 @@ int db_scan(struct command *command, const struct options *options)
 	if (r == 0)
 		r = db_scan_read(&table, options, &scan);
 	if (r == 0) {
-		showing.values = db_row_new(&table);
-		db_rows_begin(&showing.rows, &table, options->csv);
+		db_rows_begin(&rows, &table, options->csv);
 		if (options->order)
-			r = db_scan_ordered(&table, &scan, options->order, &showing.rows);
+			r = db_scan_ordered(&table, &scan, options->order, &rows);
 		else
-			r = db_scan_each(&table, &scan, row_show, &showing);
-		end = db_rows_end(&showing.rows);
+			r = db_scan_each(&table, &scan, db_rows_add_stored, &rows);
+		end = db_rows_end(&rows);
 		if (r == 0)
 			r = end;
 	}
-	if (r == 0 && showing.rows.n == 0)
+	if (r == 0 && rows.n == 0)
 		command_note(command, "no rows");
 	db_table_done(&table);
 	return r;
@@ -187,6 +171,8 @@ struct watching {
 	bool has_after;
 	uint64_t after; /* the last commit that was seen */
 	struct value *before, *row;
+	uint64_t at; /* of `change` */
+	const struct table_change *change;
 };
 
 static const char *change_name(const struct table_change *change)
@@ -261,21 +247,31 @@ static int change_print(const struct watching *w, uint64_t at,
 	return 0;
 }
 
+/* A change of a custom table has a line for each version that it leaves. */
+static int version_show(void *userdata, const uint8_t *bytes, size_t len)
+{
+	const struct watching *w = userdata;
+	const int r = len ? db_row_decode(w->table, bytes, len, w->row) : 0;
+
+	if (r < 0)
+		return r;
+	if (w->table->command->is_json)
+		return change_json(w, w->at, w->change);
+	return change_print(w, w->at, w->change);
+}
+
 static int change_show(struct watching *w, uint64_t at, const struct table_change *change)
 {
+	const struct cell_bytes row = { .at = change->row, .len = change->n_row };
 	struct cell_arena_mark mark = cell_mark(w->table->call);
 	int r = 0;
 
+	w->at = at;
+	w->change = change;
 	if (change->n_before)
 		r = db_row_decode(w->table, change->before, change->n_before, w->before);
-	if (r == 0 && change->n_row)
-		r = db_row_decode(w->table, change->row, change->n_row, w->row);
-	if (r == 0) {
-		if (w->table->command->is_json)
-			r = change_json(w, at, change);
-		else
-			r = change_print(w, at, change);
-	}
+	if (r == 0)
+		r = db_versions_each(w->table, row, version_show, w);
 	cell_rewind(w->table->call, mark);
 	if (r == 0 && fflush(stdout) != 0)
 		r = command_fail(w->table->command, -errno, "writing the result: %s",

@@ -55,7 +55,7 @@ static int table_open(struct db_table *ret, struct command *command, const char 
 	table.info = found.info;
 	table.ref = (struct table_table_ref){ .store = found.info->store,
 					      .name = found.info->name };
-	r = db_schema_make(&table, found.table);
+	r = db_schema_make(&table, found.table) ?: db_versions_hide(&table);
 	if (r == 0)
 		*ret = table;
 	return r;
@@ -609,8 +609,9 @@ static void mode_print(const struct db_table *table)
 	size_t n = 0;
 
 	line_print(table, "mode", "%s%s%s",
-		   table_mode_name(table_mode_of(table->schema->told)), *key ? " by " : "",
-		   key);
+		   table->versions ? "custom"
+				   : table_mode_name(table_mode_of(table->schema->told)),
+		   *key ? " by " : "", key);
 	if (table_home_column(table->schema->told))
 		line_print(table, "home", "%s", plan_home_name(table->schema->told));
 	(void)table_regions(table->schema->told, cell_arena(table->call), &regions, &n);

@@ -11,6 +11,7 @@
 #include <cell/internal/table/external.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/interim.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/rules.h>
 #include <macro.cell.h>
 #include <stdio.h>
@@ -566,6 +567,13 @@ static int alter_with(struct alter *alter, const struct catalog_peer *peer,
 		return 0;
 	if (r < 0)
 		return r;
+	if (alter->before && table_is_custom(alter->before->schema->told) !=
+				     table_is_custom(alter->after.schema->told))
+		return cell_fail(err, CELL_FAILED_PRECONDITION, TABLE_CUSTOM_CHANGE_TEXT,
+				 alter->before->name,
+				 table_replicate_name(alter->before->schema->told),
+				 table_replicate_name(alter->after.schema->told),
+				 alter->before->store, alter->before->name);
 	is_known = alter->before &&
 		   catalog_by_digest(alter->engine->view.catalog, alter->before->id, digest);
 	r = former_check(alter, is_known, err);

@@ -201,6 +201,7 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 	if (r < 0)
 		return r;
 	row->turn = (uint32_t)(write - commit->in->writes) + 1;
+	row->knows = version->knows;
 	draft_change(draft, row, values);
 	*ret_row = row;
 	return table->schema->expires ? unique_meet_holders(draft, row, err) : 0;

@@ -617,6 +617,8 @@ int engine_commit(struct engine *engine, const struct catalog_peer *peer,
 	commit.draft.violation = &engine->violation;
 	if (r == 0)
 		r = commit_check(&commit, in, peer, engine->meta.log_from, &moment, err);
+	if (r == 0 && engine->rider)
+		r = engine->rider->check(engine->rider, engine, &commit.draft, err);
 	if (r < 0)
 		return r;
 	if (engine->bytes_max && commit.draft.size_bytes > engine->bytes_max)

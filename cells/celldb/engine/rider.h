@@ -16,6 +16,9 @@ struct rider {
 	int (*forgives)(struct rider *rider, struct draft *draft,
 			const struct catalog_version *declared, struct cell_store_bytes key,
 			uint64_t version, struct cell_error *err);
+	/* It may refuse DRAFT, and writes nothing. A failed `stamp` costs the whole batch. */
+	int (*check)(struct rider *rider, struct engine *engine, struct draft *draft,
+		     struct cell_error *err);
 	/* DRAFT has passed all checks, and will be the next version. It may change `after`.
 	 */
 	int (*stamp)(struct rider *rider, struct engine *engine, struct draft *draft,

@@ -180,7 +180,7 @@ int columns_stamp(const struct schema *schema, struct spread_row *row, const str
 			!put->before && (stamp.merge == MERGE_SUM || !schema->keys[0].n);
 		struct value before = put->before ? put->before[i] : (struct value){ 0 };
 
-		if (column->computed)
+		if (column->computed || stamp.merge == MERGE_VERSIONS)
 			continue;
 		if (has_start && !blank(column, arena, &before))
 			return -ENOMEM;
@@ -302,6 +302,10 @@ int columns_agree(const struct schema *schema, const struct table_table *theirs,
 	const struct table_index *a = schema->told->key, *b = theirs->key;
 	size_t n = a ? a->n_columns : 0;
 
+	if (table_is_custom(theirs) != table_is_custom(schema->told))
+		return cell_fail(err, CELL_FAILED_PRECONDITION, "it is %s there, and %s here",
+				 table_replicate_name(theirs),
+				 table_replicate_name(schema->told));
 	for (size_t k = 0; k < theirs->n_columns; k++) {
 		const struct table_column *there = &theirs->columns[k], *here;
 		int i = schema_column_by_number(schema, there->number);

@@ -1,6 +1,8 @@
 #include "exchange.h"
 
 #include "columns.h"
+#include "custom.h"
+#include "versions.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
@@ -130,6 +132,10 @@ int exchange_answer(const struct ledger *ledger, const struct spread_wish *reque
 	struct ledger_entry *entries;
 	int r;
 
+	/* An older celldb would take the versions for columns that it does not know. */
+	if (ledger_is_custom(ledger) && !request->is_custom)
+		return cell_fail(ledger->err, CELL_FAILED_PRECONDITION,
+				 "it is custom there, and gossip here");
 	if (request->is_copy)
 		r = ledger_keys(ledger, bytes_of(request->from, request->n_from), max,
 				&entries, &n);
@@ -181,6 +187,7 @@ int session_ask(const struct session *session, const struct ledger *ledger,
 		.is_copy = session->is_copying,
 		.from = session->from.bytes,
 		.n_from = session->from.len,
+		.is_custom = ledger_is_custom(ledger),
 	};
 	if (!request->store || !request->name || !request->former_name)
 		return no_memory(ledger->err, "a request for rows");
@@ -269,7 +276,10 @@ static int page_check(const struct ledger *ledger, const struct spread_taking *i
 			   (!in->is_copy || !i ||
 			    key_order(ledger_key(&page->rows[i - 1]),
 				      ledger_key(&page->rows[i])) < 0);
-		r = stamps_check(&page->rows[i], ledger->err);
+		if (ledger_is_custom(ledger))
+			r = versions_check(&page->rows[i], ledger->err);
+		else
+			r = stamps_check(&page->rows[i], ledger->err);
 	}
 	if (r < 0 || is_good)
 		return r;
@@ -333,7 +343,11 @@ static int row_take(struct intake *intake, const struct spread_taking *in,
 		return 0;
 	hybrid_hear(&intake->stamper->clock, ledger->now_us, theirs);
 	row = in->is_copy && page_knows(in->page, was.row) ? *theirs : *was.row;
-	if (stamps_merge(&row, theirs, ledger->arena) < 0)
+	if (ledger_is_custom(ledger))
+		r = versions_merge(&row, theirs, ledger->arena);
+	else
+		r = stamps_merge(&row, theirs, ledger->arena);
+	if (r < 0)
 		return no_memory(ledger->err, "a page of rows");
 	/*
 	 * A delete may have beaten writes that it had not seen. A node that has them may have
@@ -434,6 +448,11 @@ static int may_forget(const struct ledger *ledger, const struct spread_row *row)
 	for (size_t i = 0; i < row->n_marks; i++)
 		for (size_t j = 0; r > 0 && j < row->marks[i].n_early; j++)
 			r = ledger_knows(ledger, &row->marks[i].early[j]);
+	/* The vector of a custom table's row. */
+	for (size_t i = 0; r > 0 && i < row->n_stamps; i++)
+		r = ledger_knows(ledger,
+				 &(struct spread_known){ .writer = row->stamps[i].writer,
+							 .place = row->stamps[i].place });
 	return r;
 }
 

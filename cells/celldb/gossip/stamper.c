@@ -3,6 +3,7 @@
 #include "../engine/alter_rows.h"
 #include "../engine/inside.h"
 #include "columns.h"
+#include "custom.h"
 
 #include <cell/defaults.h>
 #include <cell/internal/array.h>
@@ -28,12 +29,18 @@ struct ledger stamper_ledger(const struct stamper *stamper, const struct view *v
 /* The values of ROW; NULL if it is deleted. Returns as columns_show(). */
 static int show(const struct ledger *ledger, const struct spread_row *row, struct value **ret)
 {
-	struct value *values = row->born ? rows_values(ledger->table, ledger->arena) : NULL;
-	int r = values      ? columns_show(ledger->table->schema, row, values, ledger->arena)
-		: row->born ? -ENOMEM
-			    : 0;
+	int r;
 
-	*ret = values;
+	*ret = NULL;
+	if (!row->born)
+		return 0;
+	*ret = rows_values(ledger->table, ledger->arena);
+	if (!*ret)
+		r = -ENOMEM;
+	else if (ledger_is_custom(ledger))
+		r = custom_show(ledger, row, *ret);
+	else
+		r = columns_show(ledger->table->schema, row, *ret, ledger->arena);
 	if (r < 0)
 		return no_memory(ledger->err, "a row of '%s'", ledger->table->name);
 	return r;
@@ -154,25 +161,40 @@ static int state_delete(const struct ledger *ledger, struct spread_row *row, uin
 	return r;
 }
 
-static int row_stamp(const struct ledger *ledger, struct draft_row *row, uint64_t time,
-		     uint64_t version)
+static int state_change(const struct ledger *ledger, struct spread_row *state,
+			const struct draft_row *row, uint64_t time, uint64_t place)
 {
-	struct put put = { row->read ?: row->before, row->after, ledger->writer, 0, time };
-	struct spread_record was, record = { .written = version };
-	struct spread_row state;
-	int r = ledger_get(ledger, row->key, &was);
+	struct put put = { row->read ?: row->before, row->after, ledger->writer, place,
+			   time };
+	int r;
 
-	if (r < 0 || (r = ledger_last(ledger, &put.place)) < 0)
+	if (state->born && row->was_deleted && (r = state_delete(ledger, state, time)) < 0)
 		return r;
-	put.place++;
-	state = *was.row;
-	if (state.born && row->was_deleted && (r = state_delete(ledger, &state, time)) < 0)
-		return r;
-	if (!state.born)
+	if (!state->born)
 		put.before = NULL;
 	if (row->after &&
-	    columns_stamp(ledger->table->schema, &state, &put, ledger->arena) < 0)
+	    columns_stamp(ledger->table->schema, state, &put, ledger->arena) < 0)
 		return no_memory(ledger->err, "a commit");
+	return 0;
+}
+
+static int row_stamp(struct stamper *stamper, const struct ledger *ledger,
+		     struct draft_row *row, uint64_t time, uint64_t version)
+{
+	struct spread_record was, record = { .written = version };
+	struct spread_row state;
+	uint64_t last;
+	int r = ledger_get(ledger, row->key, &was);
+
+	if (r < 0 || (r = ledger_last(ledger, &last)) < 0)
+		return r;
+	state = *was.row;
+	if (ledger_is_custom(ledger))
+		r = custom_stamp(ledger, &state, row, &stamper->clock, last + 1);
+	else
+		r = state_change(ledger, &state, row, time, last + 1);
+	if (r < 0)
+		return r;
 	if (stamps_equal(&state, was.row))
 		record.place = was.place;
 	else
@@ -191,6 +213,30 @@ static int row_stamp(const struct ledger *ledger, struct draft_row *row, uint64_
 	return ledger_put(ledger, &was, &record);
 }
 
+/* Try the puts of custom tables out. */
+static int check(struct rider *rider, struct engine *engine, struct draft *draft,
+		 struct cell_error *err)
+{
+	const struct stamper *stamper = (struct stamper *)rider;
+	int r = 0;
+
+	for (const struct draft_row *row = draft->first; r == 0 && row; row = row->next) {
+		const struct ledger ledger =
+			stamper_ledger(stamper, draft->view, row->table,
+				       (uint64_t)engine->now_us, draft->arena, err);
+		const struct cell_arena_mark mark = cell_arena_mark(draft->arena);
+		struct spread_record was;
+
+		if (!row->is_changed || !row->after || !ledger_is_custom(&ledger))
+			continue;
+		r = ledger_get(&ledger, row->key, &was);
+		if (r == 0)
+			r = custom_check(&ledger, was.row, row, stamper->clock);
+		cell_arena_rewind(draft->arena, mark);
+	}
+	return r;
+}
+
 static int stamp(struct rider *rider, struct engine *engine, struct draft *draft,
 		 struct cell_error *err)
 {
@@ -205,7 +251,7 @@ static int stamp(struct rider *rider, struct engine *engine, struct draft *draft
 
 		draft->is_rebased |= row->is_changed && row->read;
 		if (row->is_changed && (row->before || row->after))
-			r = row_stamp(&ledger, row, time, engine->meta.version + 1);
+			r = row_stamp(stamper, &ledger, row, time, engine->meta.version + 1);
 	}
 	return r;
 }
@@ -276,7 +322,7 @@ static int state_take(struct intake *intake, const struct spread_record *was,
 	struct value *values;
 	int r;
 
-	if (state->born &&
+	if (state->born && !ledger_is_custom(ledger) &&
 	    columns_fill(ledger->table->schema, &filled, record.place ? row->before : NULL,
 			 &moment, ledger->arena))
 		return no_memory(ledger->err, "a row of '%s'", ledger->table->name);
@@ -390,6 +436,13 @@ static int altered(struct rider *rider, struct engine *engine, uint32_t id,
 				 err);
 		if (r == 0)
 			r = rows_visit(&intake, &from, row_renew);
+		/* The migration has checked only the newest versions. */
+		if (r >= 0 && intake.n_unfit && ledger_is_custom(&intake.ledger))
+			r = cell_fail(
+				err, CELL_FAILED_PRECONDITION,
+				"a version of a row of %s does not fit this declaration; first let the "
+				"old program get and put each row",
+				table->name);
 	} while (r > 0);
 	cell_arena_deinit(&arena);
 	return r;
@@ -410,7 +463,11 @@ static int row_restore(struct intake *intake, const struct spread_record *was)
 		return r;
 	restored.place++;
 	restored.time = hybrid_next(&intake->stamper->clock, ledger->now_us);
-	if (stamps_add(&row, &restored, 1, ledger->arena) < 0)
+	if (ledger_is_custom(ledger))
+		r = custom_restore(ledger, &row, &intake->stamper->clock, restored.place);
+	else
+		r = stamps_add(&row, &restored, 1, ledger->arena);
+	if (r < 0)
 		return no_memory(ledger->err, "a row of '%s'", ledger->table->name);
 	row.writer = 0;
 	return intake_put(intake, was, &row);
@@ -452,8 +509,9 @@ int stamper_restore(struct stamper *stamper, struct engine *engine,
 
 void stamper_init(struct stamper *stamper, struct engine *engine, uint64_t identity)
 {
-	stamper->rider =
-		(struct rider){ .forgives = forgives, .stamp = stamp, .altered = altered };
+	stamper->rider = (struct rider){
+		.forgives = forgives, .check = check, .stamp = stamp, .altered = altered
+	};
 	stamper->identity = identity;
 	engine->rider = &stamper->rider;
 }

@@ -49,9 +49,11 @@ static int slot_order(const struct spread_stamp *a, const struct spread_stamp *b
 		return ORDER(a->column, b->column);
 	if (a->merge != b->merge)
 		return ORDER(a->merge, b->merge);
-	if (a->merge == MERGE_SUM)
-		return ORDER(a->writer, b->writer);
-	return 0;
+	if (a->merge == MERGE_NEWEST || a->merge == MERGE_MAX)
+		return 0;
+	if (a->merge == MERGE_VERSIONS && a->writer == b->writer)
+		return ORDER(a->time, b->time);
+	return ORDER(a->writer, b->writer);
 }
 
 static int age_order(const struct spread_stamp *a, const struct spread_stamp *b)
@@ -76,6 +78,11 @@ static int content_order(const struct spread_stamp *a, const struct spread_stamp
 	if (!a->n_data)
 		return 0;
 	return memcmp(a->data, b->data, a->n_data);
+}
+
+bool stamp_has_same_value(const struct spread_stamp *a, const struct spread_stamp *b)
+{
+	return stamp_number(a) == stamp_number(b) && content_order(a, b) == 0;
 }
 
 /* The greater one wins. Two stamps are equal only if all their fields are. */
@@ -234,16 +241,20 @@ bool stamps_equal(const struct spread_row *a, const struct spread_row *b)
 	return is_equal && stamps_share_marks(a, b);
 }
 
-int stamps_check(const struct spread_row *row, struct cell_error *err)
+bool stamps_are_in_order(const struct spread_row *row)
 {
-	bool is_good = row->writer && row->place && stamps_latest(row) < TIME_MAX &&
-		       (row->born || (row->n_marks && !row->n_stamps));
+	bool is_good = row->writer && row->place && stamps_latest(row) < TIME_MAX;
 
 	for (size_t i = 1; i < row->n_marks; i++)
 		is_good &= row->marks[i - 1].writer < row->marks[i].writer;
 	for (size_t i = 1; i < row->n_stamps; i++)
 		is_good &= slot_order(&row->stamps[i - 1], &row->stamps[i]) < 0;
-	if (!is_good)
+	return is_good;
+}
+
+int stamps_check(const struct spread_row *row, struct cell_error *err)
+{
+	if (!stamps_are_in_order(row) || (!row->born && (!row->n_marks || row->n_stamps)))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "a row's stamps are damaged");
 	return 0;
 }

@@ -39,9 +39,13 @@ static inline void stamp_set_number(struct spread_stamp *stamp, unsigned __int12
 	stamp->high = (int64_t)((number - (unsigned __int128)stamp->low) >> 64);
 }
 
+bool stamp_has_same_value(const struct spread_stamp *a, const struct spread_stamp *b);
+
 /* The latest time of ROW's stamps, marks and birth. */
 uint64_t stamps_latest(const struct spread_row *row);
-/* Whether ROW, from another node, is in order. Else CELL_INVALID_ARGUMENT. */
+/* Whether ROW, from another node, has a tag, sane times and sorted lists. */
+bool stamps_are_in_order(const struct spread_row *row);
+/* The same, and a deleted row has only marks. Else CELL_INVALID_ARGUMENT. */
 int stamps_check(const struct spread_row *row, struct cell_error *err);
 /* Whether A and B have seen the same deletes. */
 bool stamps_share_marks(const struct spread_row *a, const struct spread_row *b);

@@ -291,6 +291,10 @@ static int table_declare(const struct plan_table *group, struct plan_table *tabl
 	const char *regions = table->desired ? table->desired->regions : NULL;
 	int r = 0;
 
+	if (table_is_custom(table->declaration))
+		return cell_fail(err, CELL_FAILED_PRECONDITION, TABLE_CUSTOM_CHANGE_TEXT,
+				 table->declaration->name, "custom", table_mode_name(mode),
+				 table->declaration->store, table->declaration->name);
 	if (mode == TABLE_SHARDED)
 		r = shard_key_choose(table, &key, err);
 	if (r)

@@ -67,7 +67,10 @@ static int order_check(struct cell_call *call, const struct move_order *in)
 	int mode = table_mode_by_name(in->to);
 	const char *wrong;
 
-	if (mode < 0 && (*in->to || in->action == MOVE_ORDER_ACTION_YIELD))
+	if (strcmp(in->to, "custom") == 0)
+		wrong = "no rows move into a custom table; db-custom(7) says how to save them "
+			"and put them back";
+	else if (mode < 0 && (*in->to || in->action == MOVE_ORDER_ACTION_YIELD))
 		wrong = "--to is local, raft, gossip or sharded";
 	else if (!is_folder && in->action == MOVE_ORDER_ACTION_DROP)
 		wrong = "--drop needs a folder: see cell db replicate, or use cell db drop";

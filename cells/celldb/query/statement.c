@@ -4,6 +4,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/sqlite_decimal.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
@@ -75,6 +76,20 @@ static int refuse(struct statement *statement, const char *what)
 	return SQLITE_DENY;
 }
 
+/* Whether NAME is a custom table. Then the statement has that error. */
+static bool is_custom(struct statement *statement, const char *name)
+{
+	const struct vtab *table = statement_table(statement, name);
+
+	if (!table || !table_is_custom(table->source->declared->told))
+		return false;
+	(void)cell_fail(&statement->error, CELL_INVALID_ARGUMENT,
+			"SQL cannot use the custom table %s: only its program can merge the "
+			"versions; use its functions, or `cell db scan %s`",
+			name, name);
+	return true;
+}
+
 static int on_authorize(void *userdata, int action, const char *first, const char *second,
 			const char *, const char *)
 {
@@ -87,6 +102,8 @@ static int on_authorize(void *userdata, int action, const char *first, const cha
 	case SQLITE_SELECT:
 	case SQLITE_RECURSIVE: return SQLITE_OK;
 	case SQLITE_READ:
+		if (is_custom(statement, first))
+			return SQLITE_DENY;
 		column = second ? statement_column(statement, first, second) : NULL;
 		if (column)
 			column->n_used++;

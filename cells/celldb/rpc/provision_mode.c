@@ -150,6 +150,13 @@ static int refuse_mode(struct provisioning *p, const struct provision_item *item
 {
 	struct strbuf options = { .arena = cell_arena(p->call) };
 
+	if (table_is_custom(table) || table_is_custom(item->declaration))
+		return cell_provision_refuse_member(p->work, item->declared,
+						    CELL_FAILED_PRECONDITION, "", "table",
+						    TABLE_CUSTOM_CHANGE_TEXT, table->name,
+						    table_replicate_name(table),
+						    table_replicate_name(item->declaration),
+						    table->store, table->name);
 	/* Tables that refer to TABLE will move with it. */
 	for (size_t i = 0; i < p->n; i++)
 		if (may_declare(p, p->items[i].declaration))
@@ -198,7 +205,8 @@ static int mode_differs(struct provisioning *p, const struct provision_item *ite
 		return 0;
 	}
 	if (r == 0)
-		r = has_log(table_mode_of(table))
+		r = has_log(table_mode_of(table)) || table_is_custom(table) ||
+				    table_is_custom(item->declaration)
 			    ? MOVER_REFUSE
 			    : mover_reconcile(p->celldb->mover, p->call, item->declaration,
 					      p->is_compiling || p->only_check);

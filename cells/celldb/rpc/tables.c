@@ -57,7 +57,7 @@ static int info_of(struct cell_call *call, const struct view *view,
 		.version = table->schema->version,
 		.doc = cell_arena_strndup(arena, declaration->doc,
 					  strcspn(declaration->doc, "\n")),
-		.mode = table_mode_name(table_mode_of(declaration)),
+		.mode = table_replicate_name(declaration),
 		.has_home = table_home_column(declaration) != 0,
 	};
 	for (size_t i = 0; i < declaration->n_columns; i++)

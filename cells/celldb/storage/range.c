@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/mode.h>
 #include <string.h>
 
 int range_index(const struct catalog_version *version, uint32_t index, size_t *ret,
@@ -113,6 +114,22 @@ static int narrow(struct range *range, const char *where, bool backwards,
 	return 0;
 }
 
+/* A stored row of a custom table shows only one of its versions. */
+static int custom_where_check(const struct schema *schema, const struct expression *where,
+			      struct cell_error *err)
+{
+	if (!table_is_custom(schema->told))
+		return 0;
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (!schema->columns[i].is_key && expression_uses(where, i))
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"a condition on a custom table can use only the key, not "
+				"'%s': only its program can merge the versions",
+				schema->columns[i].told->name);
+	return 0;
+}
+
 /* TEXT calls the columns by the names that they have in VERSION. */
 static int where_read(struct range *range, const struct catalog_version *version,
 		      const char *text, struct cell_arena *arena, struct cell_error *err)
@@ -133,7 +150,7 @@ static int where_read(struct range *range, const struct catalog_version *version
 	if (r == 0 && expression_kind(range->where) != VALUE_BOOL &&
 	    expression_kind(range->where) != VALUE_NULL)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "'%s' is not a condition", text);
-	return r;
+	return r ?: custom_where_check(now, range->where, err);
 }
 
 int range_of(struct range *ret, const struct catalog_version *version,

@@ -663,6 +663,9 @@ struct cursor {
 	 * error. */
 	int (*finish)(struct cursor *cursor, bool delivers);
 	struct sealed_cursor *sealed; /* sealed_cursor.c; or NULL */
+	/* merged_table.c: of a custom table, and the `next` that it wraps. */
+	const struct cell_merged_table *merged;
+	void *(*unmerged_next)(struct cursor *cursor, int *err);
 	bool is_of_txn;
 	bool is_over;
 	int err;

@@ -41,6 +41,9 @@ void emit_layout(struct text *out, const struct read *read)
 	if (read->n_personal)
 		text_put(out, "extern const struct cell_sealed_table cell_%s_sealed;\n",
 			 read->noun);
+	if (read->merge)
+		text_put(out, "extern const struct cell_merged_table cell_%s_merged;\n",
+			 read->noun);
 }
 
 /* --- columns ------------------------------------------------------------------------- */
@@ -228,7 +231,9 @@ void emit_columns(struct text *out, const struct read *read, const char *name)
 			put_shape(out, &read->columns[i], name);
 	text_put(out, "static const struct cell_column %s[] = {\n", name);
 	for (size_t i = 0; i < read->n_columns; i++)
-		if (read->columns[i].role > READ_CLEAR)
+		if (read->columns[i].role == READ_VERSIONS)
+			emit_versions(out, read, &read->columns[i]);
+		else if (read->columns[i].role > READ_CLEAR)
 			emit_hidden(out, read, &read->columns[i]);
 		else
 			emit_column(out, read, &read->columns[i], name);
@@ -305,6 +310,9 @@ void emit_descriptor(struct text *out, const struct read *read, uint64_t version
 	if (read->n_personal)
 		text_put(out, "\t.row_size = CELL_SEALED_SIZE(sizeof(struct %s), %zu),\n",
 			 read->tag, read->n_personal);
+	else if (read->merge)
+		text_put(out, "\t.row_size = CELL_MERGED_SIZE(sizeof(struct %s)),\n",
+			 read->tag);
 	else
 		text_put(out, "\t.row_size = sizeof(struct %s),\n", read->tag);
 	text_put(out, "\t.columns = cell_%s_columns,\n\t.n_columns = %zu,\n", noun,
@@ -313,4 +321,6 @@ void emit_descriptor(struct text *out, const struct read *read, uint64_t version
 		 read->n_keys + !!read->expires);
 	if (read->n_personal)
 		emit_sealed(out, read);
+	if (read->merge)
+		emit_merged(out, read);
 }

@@ -20,11 +20,18 @@ void emit_columns(struct text *out, const struct read *read, const char *name);
 
 /* --- what its files share ------------------------------------------------------------ */
 
+static inline const char *emit_api(const struct read *read)
+{
+	if (read->merge)
+		return "merged";
+	return read->n_personal ? "sealed" : "table";
+}
+
 /* Pairs for text_template(): noun, tag, ns; and api, which names the header that serves rows.
  */
 #define EMIT_WORDS(read)                                                                     \
 	"noun", (read)->noun, "tag", (read)->tag, "ns", (read)->provider->ns, "api",         \
-		(read)->n_personal ? "sealed" : "table"
+		emit_api(read)
 
 /* The first N columns of KEY, as parameters of a function and as the row that they make. */
 struct emit_part {
@@ -47,6 +54,10 @@ void emit_hidden(struct text *out, const struct read *read, const struct read_co
 void emit_member(struct text *out, const struct read *read, const struct read_column *c);
 /* The struct cell_sealed_table, and the hook that migrates it. */
 void emit_sealed(struct text *out, const struct read *read);
+
+/* emit_custom.c: the entry of the hidden column C, and the struct cell_merged_table. */
+void emit_versions(struct text *out, const struct read *read, const struct read_column *c);
+void emit_merged(struct text *out, const struct read *read);
 
 /* emit_find.c: whether the table has the attribute find, and what that adds. */
 bool emit_has_find(const struct read *read);

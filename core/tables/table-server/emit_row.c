@@ -150,8 +150,9 @@ static void put_keyed(struct text *out, const struct read *read)
 	text_add(out, "\n");
 	emit_copies(out, &part);
 	text_template(out,
-		      "\treturn cell_table_delete(call, &cell_$noun$_table, &cell_row);\n}\n",
-		      words);
+		      "\treturn cell_$api$_delete(call, &cell_$noun$_$api$, &cell_row);\n}\n",
+		      (const char *const[]){ "noun", read->noun, "api",
+					     read->merge ? "merged" : "table", NULL });
 	for (size_t i = 0; i < read->n_columns; i++)
 		if (read->columns[i].counter)
 			put_increment(out, &part, i);

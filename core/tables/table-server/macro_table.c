@@ -89,7 +89,8 @@ static int mark_encrypted(const struct read *read)
 	for (size_t i = 0; r == 0 && i < read->n_columns; i++) {
 		const struct macro_member *member = read->columns[i].member.at;
 
-		if (read->columns[i].column.encrypted)
+		if (read->columns[i].column.encrypted &&
+		    read->columns[i].role != READ_VERSIONS)
 			r = cell_macro_mark(read->work,
 					    read_find(read, member->attributes,
 						      member->n_attributes, "encrypted"),
@@ -224,6 +225,8 @@ int macro_table_plan(struct cell_macro_work *work, const struct macro_attribute 
 	r = check_names(&read, &functions);
 	if (r == 0 && read.n_personal)
 		r = cell_plan_header(work, "<cell/sealed.h>");
+	if (r == 0 && read.merge)
+		r = cell_plan_header(work, "<cell/merged.h>");
 	if (r == 0 && emit_has_find(&read))
 		r = cell_plan_header(work, "<cell/find.h>");
 	if (r == 0)

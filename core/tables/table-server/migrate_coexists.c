@@ -176,10 +176,9 @@ static int check_keys(const struct schema *old, const struct schema *now, struct
 static int check_mode(const struct table_table *old, const struct table_table *now,
 		      struct cell_error *err)
 {
-	if (table_mode_of(old) != table_mode_of(now))
+	if (strcmp(table_replicate_name(old), table_replicate_name(now)) != 0)
 		return REFUSE("%s as a %s table, which is %s now", now->name,
-			      table_mode_name(table_mode_of(old)),
-			      table_mode_name(table_mode_of(now)));
+			      table_replicate_name(old), table_replicate_name(now));
 	if (table_shard_column(old) != table_shard_column(now))
 		return REFUSE("another shard key of %s", now->name);
 	if (table_home_column(old) != table_home_column(now))

@@ -115,9 +115,12 @@ bool table_mode_set(struct table_table *table, enum table_mode mode, uint32_t sh
 
 const char *table_merge_spell(enum table_merge merge)
 {
-	return merge == MERGE_SUM   ? MERGE_PREFIX "sum"
-	       : merge == MERGE_MAX ? MERGE_PREFIX "max"
-				    : "";
+	switch (merge) {
+	case MERGE_SUM: return MERGE_PREFIX "sum";
+	case MERGE_MAX: return MERGE_PREFIX "max";
+	case MERGE_VERSIONS: return MERGE_PREFIX "versions";
+	default: return "";
+	}
 }
 
 const char *table_merge_name(enum table_merge merge)
@@ -128,10 +131,25 @@ const char *table_merge_name(enum table_merge merge)
 
 enum table_merge table_merge_of(const struct table_column *column)
 {
-	for (int merge = MERGE_SUM; column->native && merge <= MERGE_MAX; merge++)
+	if (!column->native || !*column->native)
+		return MERGE_NEWEST;
+	for (int merge = MERGE_SUM; merge <= MERGE_VERSIONS; merge++)
 		if (strcmp(column->native, table_merge_spell(merge)) == 0)
 			return merge;
 	return MERGE_NEWEST;
+}
+
+int table_versions_column(const struct table_table *table)
+{
+	for (size_t i = table->n_columns; i-- > 0;)
+		if (table_merge_of(&table->columns[i]) == MERGE_VERSIONS)
+			return (int)i;
+	return -1;
+}
+
+const char *table_replicate_name(const struct table_table *table)
+{
+	return table_is_custom(table) ? "custom" : table_mode_name(table_mode_of(table));
 }
 
 const char *table_native_type(const struct table_column *column)

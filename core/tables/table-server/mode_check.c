@@ -3,6 +3,7 @@
 #include "expression_tree.h"
 
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/versions.h>
 #include <cell/internal/text.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -131,7 +132,7 @@ static void check_merge(struct checking *c, const struct schema_column *column)
 	else if (table_mode_of(c->schema->told) != TABLE_GOSSIP)
 		fault(c, told->name, "merge", 0, MODE_MERGE_TEXT "\n" MODE_MERGE_NOTE,
 		      table_mode_name(table_mode_of(c->schema->told)));
-	else if (obstacle)
+	else if (obstacle && merge != MERGE_VERSIONS)
 		fault(c, told->name, "merge", 0,
 		      "'%s' %s: it cannot be merged by %s\n"
 		      "%s takes a plain %s that always has a value; without db::merge the "
@@ -149,6 +150,8 @@ const char *mode_counter_obstacle(const struct schema *schema, size_t i)
 	if (told->repeated || told->type < TABLE_COLUMN_TYPE_INT32 ||
 	    told->type > TABLE_COLUMN_TYPE_UINT64)
 		return "is not an integer";
+	if (table_is_custom(schema->told))
+		return "is in a custom table, where only a put can change it";
 	if (table_mode_of(schema->told) == TABLE_GOSSIP && table_merge_of(told) != MERGE_SUM)
 		return "lacks db::merge(sum), so nodes would lose each other's increments";
 	return *told->computed ? "is computed" : NULL;
@@ -228,6 +231,57 @@ static void check_gossip(struct checking *c)
 		      "that another has renewed\nleave db::expires out" OR_RAFT);
 	for (size_t i = 0; i < schema->n_checks; i++)
 		check_condition(c, i, schema->checks[i]);
+}
+
+/* ---- custom ---- */
+
+static void check_custom_column(struct checking *c, const struct schema_column *column)
+{
+	const struct table_column *told = column->told;
+
+	if (table_merge_of(told) != MERGE_NEWEST)
+		fault(c, told->name, "merge", 0,
+		      "a custom table merges whole rows, by its function\n"
+		      "leave db::merge out, and merge '%s' there",
+		      told->name);
+	if (column->computed)
+		fault(c, told->name, "computed", 0,
+		      "a custom table cannot have a computed column: the database never sees "
+		      "the merged row\ncompute '%s' in the program",
+		      told->name);
+	if (column->fallback == SCHEMA_FALLBACK_UUID && !column->is_key)
+		fault(c, told->name, "default", 0,
+		      "in a custom table only the key can default to uuid(): nodes would give "
+		      "old rows different values\nset '%s' in the program",
+		      told->name);
+}
+
+static void check_custom(struct checking *c, size_t hidden)
+{
+	const struct schema *schema = c->schema;
+	const struct table_column *told = column_at(c, hidden);
+
+	if (strcmp(told->name, VERSIONS_COLUMN) != 0 ||
+	    told->type != TABLE_COLUMN_TYPE_BYTES || !told->nullable || told->repeated ||
+	    told->length || *told->fallback || *told->computed ||
+	    schema->columns[hidden].is_key || !schema->keys[0].n)
+		fault(c, "", "", 0,
+		      "'%s' cannot hold the versions of a row\nbuild the program again",
+		      told->name);
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (i != hidden)
+			check_custom_column(c, &schema->columns[i]);
+	for (size_t i = 1; i < schema->n_keys; i++)
+		if (i != schema->expires)
+			fault(c, column_at(c, schema->keys[i].columns[0])->name, "unique", i,
+			      "a custom table cannot have the index '%s': the database never "
+			      "sees the merged row\nput its members into the key, or take "
+			      "replicate = \"gossip\"",
+			      schema->keys[i].name);
+	if (schema->told->n_references)
+		fault(c, reference_member(c, 0), "ref", 0,
+		      "a custom table cannot have a reference: the database never sees the "
+		      "merged row\nleave it out" OR_RAFT);
 }
 
 /* ---- sharded ---- */
@@ -360,7 +414,10 @@ size_t mode_check(const struct schema *schema, mode_fault_fn *found, void *userd
 	}
 	for (size_t i = 0; i < schema->n_columns; i++)
 		check_merge(&c, &schema->columns[i]);
-	if (table_mode_of(schema->told) == TABLE_GOSSIP)
+	if (table_is_custom(schema->told))
+		check_custom(&c, (size_t)table_versions_column(schema->told));
+	if (table_mode_of(schema->told) == TABLE_GOSSIP &&
+	    !(c.n && table_is_custom(schema->told)))
 		check_gossip(&c);
 	if (table_mode_of(schema->told) == TABLE_SHARDED)
 		check_sharded(&c);

@@ -14,6 +14,8 @@
 #include <string.h>
 
 #define NUMBER_MAX 536870911u /* of fields in protobuf */
+/* The hidden column of a custom table comes last, and leaves the next numbers to members. */
+#define VERSIONS_NUMBER 2000
 
 struct numbering {
 	struct read *read;
@@ -284,6 +286,8 @@ static void give_next(const struct numbering *n)
 	for (size_t i = 0; i < n->read->n_columns; i++) {
 		if (n->read->columns[i].column.number)
 			continue;
+		if (n->read->columns[i].role == READ_VERSIONS)
+			next = VERSIONS_NUMBER;
 		while (is_taken(n, next))
 			next++;
 		n->read->columns[i].column.number = next;

@@ -480,6 +480,8 @@ int read_declaration(struct read *ret, struct cell_macro_work *work,
 	if (!ret->is_wrong)
 		read_personal(ret);
 	if (!ret->is_wrong)
+		read_custom(ret);
+	if (!ret->is_wrong)
 		read_external(ret);
 	return finish(ret);
 }

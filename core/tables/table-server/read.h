@@ -19,8 +19,15 @@ enum read_kind {
 	READ_COLUMNS    /* of a query: no table at all */
 };
 
-/* The part that a column has in personal data; see table/personal.h. */
-enum read_role { READ_PLAIN, READ_CLEAR, READ_ENVELOPE, READ_HASH, READ_STAMP };
+/* The part that a column has in personal data (table/personal.h), or in a custom table. */
+enum read_role {
+	READ_PLAIN,
+	READ_CLEAR,
+	READ_ENVELOPE,
+	READ_HASH,
+	READ_STAMP,
+	READ_VERSIONS
+};
 
 struct read_column {
 	struct cell_macro_member member;
@@ -73,6 +80,7 @@ struct read {
 	bool is_shared;
 	bool is_partial; /* persist stands on members: the others are no columns */
 	enum table_mode mode;
+	const char *merge;   /* the function of a custom table; else NULL */
 	size_t shard_column; /* of TABLE_SHARDED: its index */
 	const struct table_column *home; /* names each row's region; or NULL */
 	const char *regions; /* "eu,us", or NULL */
@@ -152,6 +160,8 @@ void read_member_rules(struct read *read, struct read_column *column);
 void read_rules(struct read *read);
 /* read_mode.c: replicate, key and regions, and merge on members. */
 void read_mode(struct read *read);
+/* read_custom.c: replicate = "custom" and its merge. It adds the hidden column. */
+void read_custom(struct read *read);
 /* read_personal.c: the subject and the personal members. It adds their hidden columns. */
 void read_personal(struct read *read);
 /* read_external.c: the argument `external`, and then the rest. The first returns as above. */

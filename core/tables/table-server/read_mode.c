@@ -43,9 +43,11 @@ static void read_replicate(struct read *read, const struct macro_value *value)
 		read->mode = value->integer ? TABLE_GOSSIP : TABLE_LOCAL;
 	else if (mode >= 0)
 		read->mode = mode;
+	else if (strcmp(value->text, "custom") == 0)
+		read->mode = TABLE_GOSSIP;
 	else
 		refuse(read, read->mine, value, "'replicate' is not a mode",
-		       "write replicate = \"raft\", \"gossip\" or \"sharded\"");
+		       "write replicate = \"raft\", \"gossip\", \"sharded\" or \"custom\"");
 }
 
 static void read_shard_key(struct read *read, const struct macro_value *value)

@@ -421,29 +421,10 @@ TEST(a_mark_stays_while_the_pull_that_brought_its_row_has_not_ended)
 	ck_assert_uint_eq(base_entries(&b->base, LEDGER_STATES), 1);
 }
 
-/* Node a starts again, with the store in tests/formats/FOLDER. */
-static void open_format(const char *folder)
-{
-	static const char *const files[] = { "data.mdb", "state" };
-
-	base_close(&a->base);
-	for (size_t i = 0; i < COUNT(files); i++)
-		(void)unlink(stored_path(&a->base.stored, files[i]));
-	for (size_t i = 0; i < COUNT(files); i++)
-		BASE_OK(&a->base,
-			path_copy(cell_arena_printf(&a->base.arena, "%s/tests/formats/%s/%s",
-						    getenv("CELL_TOP") ?: ".", folder,
-						    files[i]),
-				  stored_path(&a->base.stored, files[i]), &a->base.err));
-	memset(&a->base.pulse, 0, sizeof a->base.pulse);
-	base_open(&a->base);
-	node_start(a, 5000);
-}
-
 /* Its row 1 was restored two hours after it was written. */
 TEST(a_stored_restore_undoes_a_delete)
 {
-	open_format("gossip-1-restored");
+	node_open_format(a, "gossip-1-restored");
 	PUT(c, "1", "0", "0", "0", "0");
 	c->base.now_us += HOUR_US;
 	delete (c, "1");
@@ -454,7 +435,7 @@ TEST(a_stored_restore_undoes_a_delete)
 /* It has row 1 with a total of 5 from two writers, and the mark of row 2. */
 TEST(a_store_of_format_1_goes_on)
 {
-	open_format("gossip-1");
+	node_open_format(a, "gossip-1");
 	PUT(c, "1", "1", "0", "0", "0");
 	PUT(c, "2", "1", "0", "0", "0");
 	meet(a, c);

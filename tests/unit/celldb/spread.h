@@ -6,6 +6,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/path.h>
 #include <cell/internal/table/mode.h>
 #include <unistd.h>
 
@@ -99,6 +100,26 @@ static void node_free(struct node *node)
 		cell_arena_deinit(&node->copies[i]);
 	base_deinit(&node->base);
 	free(node);
+}
+
+/* NODE starts again, with the store in tests/formats/FOLDER. */
+static inline void node_open_format(struct node *node, const char *folder)
+{
+	static const char *const files[] = { "data.mdb", "state" };
+
+	base_close(&node->base);
+	for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+		(void)unlink(stored_path(&node->base.stored, files[i]));
+	for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+		BASE_OK(&node->base, path_copy(cell_arena_printf(&node->base.arena,
+								 "%s/tests/formats/%s/%s",
+								 getenv("CELL_TOP") ?: ".",
+								 folder, files[i]),
+					       stored_path(&node->base.stored, files[i]),
+					       &node->base.err));
+	memset(&node->base.pulse, 0, sizeof node->base.pulse);
+	base_open(&node->base);
+	node_start(node, 5000);
 }
 
 /* Begin a transaction. The ledger's table is NULL if the node does not have it. */

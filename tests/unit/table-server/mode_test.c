@@ -22,7 +22,7 @@ static const struct expansion_case cases[] = {
 	  .said = "1:20: error: no argument 'replicat' (did you mean 'replicate'?)\n" },
 	{ TABLE("replicate = 3") "};",
 	  .said = "1:20: error: 'replicate' is not a mode\n"
-		  "note: write replicate = \"raft\", \"gossip\" or \"sharded\"\n" },
+		  "note: write replicate = \"raft\", \"gossip\", \"sharded\" or \"custom\"\n" },
 	{ TABLE("replicate = \"raft\", key = id") "};",
 	  .said = "1:40: error: only a sharded table has 'key', and this one is raft\n"
 		  "note: write replicate = \"sharded\", or leave 'key' out\n" },

@@ -241,6 +241,9 @@ static int mode_add(struct draft *d, const struct db_table *mark)
 	if (!marks_engine(mark))
 		return REFUSE(d->err, "there is no database '%s'; see db-engines(7)",
 			      mark->database);
+	if (strcmp(mark->replicate, "custom") == 0)
+		return REFUSE(d->err, "only a program in C can have a custom table; take "
+				      "\"gossip\", with a row for each item");
 	if (mode < 0)
 		return REFUSE(d->err,
 			      "replicate is '%s', and must be raft, gossip or sharded",

@@ -89,9 +89,10 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 	  .doc = "Another application owns the table. Cell checks it, and never alters it." }
 #define TABLE_REPLICATE_ARGUMENT                                                                             \
 	{                                                                                                    \
-		.name = "replicate", .kind = MACRO_VALUE_KIND_ANY,                                           \
-		.choices =                                                                                   \
-			(const char *const[]){ "raft", "gossip", "sharded", "local", NULL },                 \
+		.name = "replicate",                                                                         \
+		.kind = MACRO_VALUE_KIND_ANY,                                                                \
+		.choices = (const char *const[]){ "raft", "gossip", "sharded", "custom",                     \
+						  "local", NULL },                                           \
 		.doc = "db:: only. How all nodes get the same rows; true is \"gossip\". Default: \"local\"." \
 	}
 #define TABLE_KEY_ARGUMENT                                                                   \
@@ -109,6 +110,10 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 	{ .name = "home",                                                                    \
 	  .kind = MACRO_VALUE_KIND_ANY,                                                      \
 	  .doc = "db:: only. The member of the primary key that names a row's region." }
+#define TABLE_MERGE_ARGUMENT                                                                 \
+	{ .name = "merge",                                                                   \
+	  .kind = MACRO_VALUE_KIND_ANY,                                                      \
+	  .doc = "db:: only. The function that merges two versions of a custom table's row." }
 #define TABLE_PARTITIONS_ARGUMENT                                                            \
 	{                                                                                    \
 		.name = "partitions", .kind = MACRO_VALUE_KIND_STRING,                       \
@@ -131,7 +136,7 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 		TABLE_REPLICA_ARGUMENT
 #define TABLE_MODE_ARGUMENTS                                                                 \
 	TABLE_REPLICATE_ARGUMENT, TABLE_KEY_ARGUMENT, TABLE_REGIONS_ARGUMENT,                \
-		TABLE_HOME_ARGUMENT
+		TABLE_HOME_ARGUMENT, TABLE_MERGE_ARGUMENT
 
 /* For cell_macro_provider.comes_before: a table comes before those that refer to it. */
 bool table_comes_before(struct cell_macro_work *work, const struct macro_declared *first,

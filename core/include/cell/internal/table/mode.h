@@ -6,7 +6,8 @@
  *	Table.schema    "replicate=raft", "replicate=gossip",
  *	                "replicate=sharded key=1", "replicate=sharded key=1 regions=eu,us",
  *	                "replicate=sharded key=1 home=2"
- *	Column.native   "merge=sum", "merge=max"
+ *	Column.native   "merge=sum", "merge=max"; "merge=versions" for the column of
+ *versions.h
  *
  * schema_new() refuses a text that is misspelled, and all that a mode cannot do.
  */
@@ -17,7 +18,7 @@
 #include <cell/arena.h>
 
 enum table_mode { TABLE_LOCAL, TABLE_RAFT, TABLE_GOSSIP, TABLE_SHARDED };
-enum table_merge { MERGE_NEWEST, MERGE_SUM, MERGE_MAX };
+enum table_merge { MERGE_NEWEST, MERGE_SUM, MERGE_MAX, MERGE_VERSIONS };
 
 #define TABLE_MODES 4
 /* A shard has a copy in each region, and a log has few members. */
@@ -45,6 +46,21 @@ bool table_mode_set(struct table_table *table, enum table_mode mode, uint32_t sh
 		    const char *regions, struct cell_arena *arena);
 /* Afterwards: give the sharded TABLE a home COLUMN, unless that is 0. False: no memory. */
 bool table_home_set(struct table_table *table, uint32_t column, struct cell_arena *arena);
+
+/* The index of the hidden column of a custom table; -1 for another table. */
+int table_versions_column(const struct table_table *table);
+/* A custom table has the mode TABLE_GOSSIP. */
+static inline bool table_is_custom(const struct table_table *table)
+{
+	return table_versions_column(table) >= 0;
+}
+/* The value of `replicate` that declares TABLE: its mode's name, or "custom". */
+const char *table_replicate_name(const struct table_table *table);
+
+/* No rows move to or from a custom table. The name, both modes, the store, the name. */
+#define TABLE_CUSTOM_CHANGE_TEXT                                                             \
+	"table %s is %s, not %s; save its rows (cell db scan %s/%s --csv), drop it on "      \
+	"each node, and put them back; see db-custom(7)"
 
 enum table_merge table_merge_of(const struct table_column *column);
 /* "newest", "sum", "max". */

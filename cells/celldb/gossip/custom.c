@@ -1,0 +1,366 @@
+#include "custom.h"
+
+#include "columns.h"
+#include "versions.h"
+
+#include <cell/internal/memory.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/table/row.h>
+#include <cell/internal/table/versions.h>
+
+#define ADVICE "let a program get the row, and put it in the same call"
+
+/* One change of a row. */
+struct change {
+	const struct ledger *ledger;
+	struct spread_row *state;
+	struct hybrid *clock;
+	uint64_t place;
+};
+
+static size_t hidden_of(const struct ledger *ledger)
+{
+	return (size_t)table_versions_column(ledger->table->schema->told);
+}
+
+/* The dot of the next write. A writer's times rise, and its number is new at each start. */
+static struct spread_stamp dot_next(const struct change *change, uint64_t author)
+{
+	return (struct spread_stamp){ .writer = change->ledger->writer,
+				      .time = hybrid_next(change->clock,
+							  change->ledger->now_us),
+				      .place = change->place,
+				      .low = (int64_t)author };
+}
+
+/* A column that came later has its default. That must be the same on each node. */
+static int version_show(const struct ledger *ledger, const struct spread_row *state,
+			const struct spread_stamp *head, struct value *values)
+{
+	const struct draft_moment moment = { .now_us = (int64_t)head->time };
+	const struct schema *schema = ledger->table->schema;
+	struct spread_row columns;
+
+	if (versions_columns(state, head, ledger->arena, &columns) < 0 ||
+	    columns_fill(schema, &columns, NULL, &moment, ledger->arena) < 0)
+		return -ENOMEM;
+	return columns_show(schema, &columns, values, ledger->arena);
+}
+
+/* ---- what a write has seen ---- */
+
+static int seen_read(const struct ledger *ledger, const struct value *values,
+		     struct versions *ret)
+{
+	const struct value *hidden = &values[hidden_of(ledger)];
+
+	if (versions_read(hidden->bytes, hidden->kind == VALUE_NULL ? 0 : hidden->len, ret))
+		return 0;
+	return cell_fail(ledger->err, CELL_INVALID_ARGUMENT,
+			 "%s." VERSIONS_COLUMN " is damaged", ledger->table->name);
+}
+
+static bool has_seen(const struct versions *seen, const struct spread_stamp *head)
+{
+	for (size_t i = 0; i < seen->n_dots; i++) {
+		const uint8_t *dot = seen->dots + i * VERSIONS_DOT_SIZE;
+
+		if (cell_load_u64(dot) == head->writer &&
+		    cell_load_u64(dot + 8) == head->time)
+			return true;
+	}
+	return seen->author && seen->author == (uint64_t)head->low;
+}
+
+/* The heads of the versions that SEEN names, oldest first. */
+static int seen_list(const struct change *change, const struct versions *seen,
+		     struct spread_stamp **ret, size_t *ret_n)
+{
+	size_t n;
+
+	if (versions_list(change->state, change->ledger->arena, ret, &n) < 0)
+		return -ENOMEM;
+	*ret_n = 0;
+	for (size_t i = 0; i < n; i++)
+		if (has_seen(seen, &(*ret)[i]))
+			(*ret)[(*ret_n)++] = (*ret)[i];
+	return 0;
+}
+
+/* ---- columns that the writer lacks ---- */
+
+static const struct spread_stamp *column_find(const struct spread_row *columns,
+					      uint32_t number)
+{
+	for (size_t i = 0; i < columns->n_stamps; i++)
+		if (columns->stamps[i].column == number)
+			return &columns->stamps[i];
+	return NULL;
+}
+
+/* COLUMNS gets those that only the version HEAD has. */
+static int columns_inherit(const struct change *change, const struct spread_stamp *head,
+			   struct spread_row *columns)
+{
+	struct cell_arena *arena = change->ledger->arena;
+	struct spread_row old;
+	int r = versions_columns(change->state, head, arena, &old);
+
+	for (size_t i = 0; r == 0 && i < old.n_stamps; i++)
+		if (!column_find(columns, old.stamps[i].column))
+			r = stamps_add(columns, &old.stamps[i], 1, arena);
+	return r;
+}
+
+/* 1 if the column NUMBER is one that the writer of ROW has, or that the table has dropped. */
+static int is_known(const struct ledger *ledger, const struct draft_row *row, uint32_t number)
+{
+	const int at = schema_column_by_number(ledger->table->schema, number);
+	struct lineage lineage;
+	int r;
+
+	if (at >= 0)
+		return !row->knows || row->knows[at];
+	r = catalog_lineage(ledger->table, ledger->view->txn, ledger->arena, &lineage,
+			    ledger->err);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < lineage.n; i++)
+		for (size_t k = 0; k < lineage.versions[i].n_columns; k++)
+			if (lineage.versions[i].columns[k].number == number)
+				return 1;
+	return 0;
+}
+
+/*
+ * Remove the version HEAD, which COLUMNS replaces. An older program cannot have merged a
+ * column that it lacks. So a version with another value there stays, until a newer program
+ * reads it. So does one that the program has not seen whole, as a value does not fit this
+ * node's table.
+ */
+static int version_replace(const struct change *change, const struct draft_row *row,
+			   const struct spread_stamp *head, const struct spread_row *columns)
+{
+	struct value *values = rows_values(change->ledger->table, change->ledger->arena);
+	struct spread_row old;
+	int r;
+
+	if (!values || versions_columns(change->state, head, change->ledger->arena, &old) < 0)
+		return -ENOMEM;
+	r = version_show(change->ledger, change->state, head, values);
+	if (r)
+		return r < 0 ? r : 0;
+	for (const struct spread_stamp *at = old.stamps; at < old.stamps + old.n_stamps;
+	     at++) {
+		if (stamp_has_same_value(at, column_find(columns, at->column)))
+			continue;
+		r = is_known(change->ledger, row, at->column);
+		if (r <= 0)
+			return r;
+	}
+	return versions_remove(change->state, head, change->ledger->arena);
+}
+
+/* ---- writes ---- */
+
+static int columns_of(const struct ledger *ledger, const struct value *values,
+		      struct spread_row *ret)
+{
+	*ret = (struct spread_row){ 0 };
+	return columns_stamp(ledger->table->schema, ret, &(struct put){ .after = values },
+			     ledger->arena);
+}
+
+static int version_add(const struct change *change, const struct spread_row *columns,
+		       uint64_t author)
+{
+	const struct spread_stamp dot = dot_next(change, author);
+
+	return versions_add(change->state, &dot, columns, change->ledger->arena);
+}
+
+/* Add the ROWS that a tool writes back. */
+static int others_add(const struct change *change, struct cell_bytes rows,
+		      const struct draft_row *row)
+{
+	const struct ledger *ledger = change->ledger;
+	const struct schema *schema = ledger->table->schema;
+	struct cell_bytes bytes;
+
+	while (versions_next(&rows, &bytes)) {
+		struct value *values = rows_values(ledger->table, ledger->arena);
+		struct spread_row columns;
+		int r;
+
+		if (!values)
+			return -ENOMEM;
+		r = row_decode(schema, bytes.at, bytes.len, values, ledger->arena,
+			       ledger->err);
+		if (r < 0)
+			return r;
+		for (size_t i = 0; i < schema->n_columns; i++)
+			if (schema->columns[i].is_key)
+				values[i] = row->after[i];
+		r = row_finish(schema, values, false, &(struct row_moment){ 0 },
+			       ledger->arena, ledger->err);
+		if (r == 0)
+			r = columns_of(ledger, values, &columns);
+		if (r == 0)
+			r = version_add(change, &columns, 0);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+static int row_put(const struct change *change, const struct draft_row *row)
+{
+	struct spread_stamp *heads;
+	struct spread_row columns;
+	struct versions seen;
+	int r = seen_read(change->ledger, row->after, &seen);
+	size_t n = 0;
+
+	if (r == 0)
+		r = columns_of(change->ledger, row->after, &columns);
+	if (r == 0)
+		r = seen_list(change, &seen, &heads, &n);
+	for (size_t i = n; r == 0 && i > 0; i--)
+		r = columns_inherit(change, &heads[i - 1], &columns);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = version_replace(change, row, &heads[i], &columns);
+	if (r < 0)
+		return r;
+	return others_add(change, seen.others, row)
+		       ?: version_add(change, &columns, seen.author);
+}
+
+/* Remove the versions that the call has read; without a read, all that this node has. */
+static int row_delete(const struct change *change, const struct draft_row *row)
+{
+	const struct spread_stamp dot = dot_next(change, 0);
+	struct spread_stamp *heads;
+	struct versions seen;
+	size_t n = 0;
+	int r = seen_read(change->ledger, row->read ?: row->before, &seen);
+
+	if (r == 0)
+		r = seen_list(change, &seen, &heads, &n);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = versions_remove(change->state, &heads[i], change->ledger->arena);
+	if (r < 0)
+		return r;
+	return versions_advance(change->state, &dot, change->ledger->arena);
+}
+
+int custom_stamp(const struct ledger *ledger, struct spread_row *state,
+		 const struct draft_row *row, struct hybrid *clock, uint64_t place)
+{
+	const struct change change = {
+		.ledger = ledger, .state = state, .clock = clock, .place = place
+	};
+	int r = 0;
+
+	if (row->before && row->was_deleted)
+		r = row_delete(&change, row);
+	if (r == 0 && row->after)
+		r = row_put(&change, row);
+	if (r == -ENOMEM)
+		return no_memory(ledger->err, "a commit");
+	return r;
+}
+
+int custom_check(const struct ledger *ledger, const struct spread_row *state,
+		 const struct draft_row *row, struct hybrid clock)
+{
+	struct spread_row after = *state;
+	size_t n = 0, n_kept = 0;
+	const int r = custom_stamp(ledger, &after, row, &clock, UINT64_MAX);
+
+	if (r < 0)
+		return r;
+	for (; n < after.n_stamps && version_is_head(&after.stamps[n]); n++)
+		n_kept += after.stamps[n].place != UINT64_MAX;
+	/* A tool may write back all that a merge has left. */
+	if (n_kept && n > CUSTOM_VERSIONS_MAX)
+		return cell_fail(ledger->err, CELL_RESOURCE_EXHAUSTED,
+				 "%s would have %zu versions, limit %d; " ADVICE,
+				 rows_print(ledger->table, row->after, ledger->arena), n,
+				 CUSTOM_VERSIONS_MAX);
+	if (spread_row_type.bound(&after) <= CUSTOM_BYTES_MAX)
+		return 0;
+	if (n > 1)
+		return cell_fail(ledger->err, CELL_RESOURCE_EXHAUSTED,
+				 "the versions of %s would have more than %u MiB; " ADVICE,
+				 rows_print(ledger->table, row->after, ledger->arena),
+				 CUSTOM_BYTES_MAX >> 20);
+	return cell_fail(ledger->err, CELL_INVALID_ARGUMENT,
+			 "%s is too large; a row of a custom table has at most %u MiB",
+			 rows_print(ledger->table, row->after, ledger->arena),
+			 CUSTOM_BYTES_MAX >> 20);
+}
+
+int custom_restore(const struct ledger *ledger, struct spread_row *state,
+		   struct hybrid *clock, uint64_t place)
+{
+	const struct change change = {
+		.ledger = ledger, .state = state, .clock = clock, .place = place
+	};
+	struct spread_stamp *heads;
+	struct spread_row columns;
+	size_t n = 0;
+	int r = versions_list(state, ledger->arena, &heads, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		r = versions_columns(state, &heads[i], ledger->arena, &columns);
+		if (r == 0)
+			r = versions_remove(state, &heads[i], ledger->arena);
+		if (r == 0)
+			r = version_add(&change, &columns, 0);
+	}
+	return r;
+}
+
+/* ---- reads ---- */
+
+int custom_show(const struct ledger *ledger, const struct spread_row *state,
+		struct value *values)
+{
+	struct strbuf hidden = strbuf_new(ledger->arena);
+	uint8_t bytes[VERSIONS_DOT_SIZE];
+	struct spread_stamp *heads;
+	bool is_unfit = false;
+	size_t n;
+
+	if (versions_list(state, ledger->arena, &heads, &n) < 0)
+		return -ENOMEM;
+	(void)versions_head_write(bytes, 0, n);
+	strbuf_add(&hidden, (const char *)bytes, VERSIONS_HEAD_SIZE);
+	for (size_t i = 0; i < n; i++) {
+		cell_store_u64(bytes, heads[i].writer);
+		cell_store_u64(bytes + 8, heads[i].time);
+		strbuf_add(&hidden, (const char *)bytes, VERSIONS_DOT_SIZE);
+	}
+	for (size_t i = 0; i < n; i++) {
+		const int r = version_show(ledger, state, &heads[i], values);
+		struct cell_store_bytes row;
+
+		if (r < 0)
+			return r;
+		is_unfit |= r == COLUMNS_UNFIT;
+		if (i + 1 == n)
+			break;
+		row = rows_wire_values(ledger->table, values, ledger->arena);
+		if (!row.at)
+			return -ENOMEM;
+		cell_store_u32(bytes, (uint32_t)row.len);
+		strbuf_add(&hidden, (const char *)bytes, 4);
+		strbuf_add(&hidden, row.at, row.len);
+	}
+	if (hidden.failed)
+		return -ENOMEM;
+	values[hidden_of(ledger)] = (struct value){ .kind = VALUE_BYTES,
+						    .bytes = (const uint8_t *)hidden.text,
+						    .len = hidden.len };
+	return is_unfit ? COLUMNS_UNFIT : 0;
+}
