@@ -4,6 +4,7 @@
 load "$CELL_TOP/tests/lib/replicas"
 
 # cart_build [PROGRAM FLAG...]
+# shellcheck disable=SC2120 # the stories pass them
 cart_build() { replicas_build "$CELL_TOP/tests/integration/celldb/replicas/cart.c" "$@"; }
 
 # cart_start NODES: a mesh whose nodes all have the table

@@ -16,7 +16,7 @@
 #pragma once
 
 #include <cell/bytes.h>
-#include <cell/message.h>
+#include <cell/codec.h>
 
 #define VERSIONS_COLUMN    "cell_versions"
 #define VERSIONS_HEAD_SIZE 12
