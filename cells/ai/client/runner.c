@@ -3,6 +3,7 @@
 
 #include "inputs.h"
 
+#include <cell/hook.h>
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -35,21 +36,44 @@ static void round_begin(struct progress *progress)
 	progress->outcome = RUNNER_FAILED;
 }
 
+/* In this round. The function's own error cannot tell: it may have replaced that of the call.
+ */
+static bool has_missed_node;
+
+static bool wants_all(const struct cell_hook *, struct cell_call *,
+		      const struct cell_outgoing *)
+{
+	return true;
+}
+
+static int outgoing_watch(const struct cell_hook *, struct cell_call *call,
+			  struct cell_outgoing *outgoing)
+{
+	const int r = cell_outgoing_next(call, outgoing);
+
+	has_missed_node |= r == CELL_UNAVAILABLE;
+	return r;
+}
+
+static const struct cell_hook hook = { .linked = CELL_HOOK_RECORD,
+				       .wants = wants_all,
+				       .around = outgoing_watch };
+
 static void inputs_run(struct progress *progress, const char *symbol, const char *inputs)
 {
 	void (*function)(void *) = (void (*)(void *))dlsym(RTLD_DEFAULT, symbol);
 	json_auto_t *description = json_loads(inputs, 0, NULL);
 	struct cell_call *call = cell_open("test");
 
-	if (!function || !description)
+	if (!function || !description || cell_hook_add(call, &hook) < 0)
 		return;
 	for (unsigned round = 0; round < RUNNER_ROUNDS; round++) {
 		struct cell_arena_mark mark = cell_mark(call);
 
 		round_begin(progress);
-		*cell_error_slot(call) = (struct cell_error){ 0 };
+		has_missed_node = false;
 		function(cell_ai_inputs(description, round, call, progress->input));
-		progress->n_unavailable += cell_error(call)->code == CELL_UNAVAILABLE;
+		progress->n_unavailable += has_missed_node;
 		cell_rewind(call, mark);
 	}
 	progress->outcome = RUNNER_PASSED;

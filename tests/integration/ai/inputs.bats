@@ -44,11 +44,21 @@ load "$CELL_TOP/tests/lib/follow"
 			struct pot pot;
 			return pot_get(call, id, &pot) ?: 100 / pot.people;
 		}
-		[[ai::test]] int refuse(struct cell_call *call) { return cell_refuse(call, CELL_NOT_FOUND, "no"); }
+		[[ai::test]] int refuse(struct cell_call *call) { return cell_refuse(call, CELL_UNAVAILABLE, "no"); }
+		[[ai::test]] int reword(struct cell_call *call, int id) {
+			struct pot pot;
+			return pot_get(call, id, &pot) ? cell_refuse(call, CELL_NOT_FOUND, "no pot") : 0;
+		}
+		[[ai::test]] int scan(struct cell_call *call, int id) {
+			struct pot_cursor all = pot_each_from(call, id);
+			return pot_next(&all) || pot_end(&all) ? cell_refuse(call, CELL_INTERNAL, "no") : 0;
+		}
 	C
 	cell -q build --fix
 	run -0 cell ai review
 	[[ $output == *'note: share: 1500 inputs reached a table or another cell, and none got past'* ]]
+	[[ $output == *'note: reword: 1500 inputs reached'* ]]
+	[[ $output == *'note: scan: 1500 inputs reached'* ]]
 	[[ $output != *'refuse: '* ]]
 }
 
