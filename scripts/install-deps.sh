@@ -29,6 +29,7 @@ Installs the missing Debian packages of a set, and says which:
   check-train     test, and what `make check-train` uses
   check-mongo     test, and what `make check-mongo` uses
   check-nginx     test, and what `make check-nginx` uses
+  check-varnish   test, and what `make check-varnish` uses
   check-patroni   test, and what `make check-patroni` uses
   check-oidc  test, and what `make check-oidc` uses
   check-prometheus  test, and what `make check-prometheus` uses
@@ -204,6 +205,7 @@ check-cache) wanted="$everything $test redis-server" ;;
 check-train) wanted="$everything $test python3-pip python3-sklearn python3-xgboost" ;;
 check-mongo) wanted="$everything $test python3-pymongo" ;;
 check-nginx) wanted="$everything $test nginx wrk" ;;
+check-varnish) wanted="$everything $test varnish varnish-modules" ;;
 check-patroni) wanted="$everything $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;
 esac
@@ -283,7 +285,7 @@ run apt-get install -q -y --no-install-recommends $missing
 for package in $missing; do
 	case $package in
 	etcd-server) service=etcd ;;
-	pgbouncer | patroni | nginx | prometheus | redis-server) service=$package ;;
+	pgbouncer | patroni | nginx | prometheus | redis-server | varnish) service=$package ;;
 	nats-server) service=$package; [ -d /run/systemd/system ] || continue ;; # it has only a unit
 	*) continue ;;
 	esac

@@ -7,11 +7,14 @@
 #include "secret.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/command_arena.h>
+#include <cell/internal/host_rule.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/override.h>
 #include <cell/internal/path.h>
 #include <cell/internal/show.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
 #include <cell/internal/units.h>
 
 /* The cell's memory beside its entries. */
@@ -19,6 +22,7 @@
 
 struct options {
 	const char *user, *password_secret, *key_secret, *ca_secret, *certificate_secret;
+	const char *kind, *header, *token_secret;
 	bool has_tls, is_off;
 };
 
@@ -76,6 +80,24 @@ static const struct opts_command redis_table = {
 			{ "ADDRESS", .help = "HOST:PORT", .is_optional = true }, { 0 } },
 };
 
+static const struct opts_command cdn_table = {
+	.name = "cdn",
+	.summary = "let a CDN keep the replies of cache::cdn, and restart the cell",
+	.options =
+		(const struct opts_option[]){
+			{ 0, "kind", OPTS_TEXT, AT(kind), .value = "KIND",
+			  .help = "varnish (the default), fastly or cloudflare" },
+			{ 0, "header", OPTS_TEXT, AT(header), .value = "NAME",
+			  .help = "the header that has the tags" },
+			{ 0, "token-secret", OPTS_TEXT, AT(token_secret), .value = "NAME",
+			  .help = "the secret that has the token for purges" },
+			{ 0, "off", OPTS_FLAG, AT(is_off), .help = "use no CDN" },
+			{ 0 } },
+	.arguments = (const struct opts_argument[]){ { "URL", .help = "it gets each purge",
+						       .is_optional = true, .repeats = true },
+						     { 0 } },
+};
+
 static const struct opts_command table = {
 	.name = "cell cache",
 	.summary = "show and drop the results that cache::memoize keeps",
@@ -87,7 +109,7 @@ static const struct opts_command table = {
 			{ 0 } },
 	.commands = (const struct opts_command *const[]){ &status_table, &flush_table,
 							  &invalidate_table, &limit_table,
-							  &redis_table, NULL },
+							  &redis_table, &cdn_table, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -132,6 +154,9 @@ static int status(struct command *command)
 			     now.is_shared
 				     ? "nodes with the same key share its entries"
 				     : "sharing them with other nodes needs --key-secret");
+	if (*now.cdn)
+		command_note(command, "the CDN at %s has confirmed %" PRIu64 " purges",
+			     now.cdn, now.purges);
 	for (size_t i = 0; i < now.n_cells; i++)
 		if (now.cells[i].too_large)
 			command_note(command,
@@ -181,6 +206,8 @@ static int drop(struct command *command, const char *cell, const char *tag)
 	if (err)
 		return err;
 	err = cache_invalidate(command_call(command), &tags);
+	if (!err && cell && *now.cdn)
+		err = cache_purge(command_call(command), &tags);
 	if (err)
 		return err;
 	for (size_t i = 0; !is_known && i < now.n_cells; i++)
@@ -202,9 +229,28 @@ static int drop(struct command *command, const char *cell, const char *tag)
 
 /* --- settings -------------------------------------------------------------------------- */
 
-/* A setting that does not work is taken back. */
+typedef int probe_fn(struct command *command, const struct cache_status *now);
+
+static int redis_probe(struct command *command, const struct cache_status *now)
+{
+	if (!*now->redis_error)
+		return 0;
+	return command_fail(command, CELL_UNAVAILABLE, "Redis at %s: %s", now->redis,
+			    now->redis_error);
+}
+
+/* No reply has a tag of this program. */
+static int cdn_probe(struct command *command, const struct cache_status *)
+{
+	const struct cache_tags tags = { .n_names = 1,
+					 .names = &(uint64_t){ MEMO_NAME_ALL } };
+
+	return cache_purge(command_call(command), &tags);
+}
+
+/* A setting that does not work is taken back. PROBE may be NULL. */
 static int choose(struct command *command, const char *name, const char *text,
-		  bool needs_redis)
+		  probe_fn *probe)
 {
 	struct cell_call *call = command_call(command);
 	const char *path = NULL;
@@ -220,9 +266,8 @@ static int choose(struct command *command, const char *name, const char *text,
 	err = override_apply(command_call(command), "cache", path, text);
 	if (!err)
 		err = describe(command, &now);
-	if (!err && needs_redis && *now.redis_error)
-		err = command_fail(command, CELL_UNAVAILABLE, "Redis at %s: %s", now.redis,
-				   now.redis_error);
+	if (!err && probe)
+		err = probe(command, &now);
 	if (!err)
 		return status(command);
 	error = *cell_error(call);
@@ -248,7 +293,7 @@ static int limit(struct command *command)
 		bytes + bytes / 2 + SPARE_BYTES, bytes);
 	if (!text)
 		return no_memory(cell_error_slot(command_call(command)), "the settings");
-	return choose(command, "cache.cell.d/limit.conf", text, false);
+	return choose(command, "cache.cell.d/limit.conf", text, NULL);
 }
 
 static bool is_word(const char *text)
@@ -266,6 +311,7 @@ static int secrets_add(struct command *command, const struct options *o, struct 
 		{ o->key_secret, SETTING_KEY_SECRET },
 		{ o->ca_secret, SETTING_CA_SECRET },
 		{ o->certificate_secret, SETTING_CERTIFICATE_SECRET },
+		{ o->token_secret, SETTING_CDN_TOKEN_SECRET },
 	};
 	bool has_any = false;
 
@@ -300,7 +346,7 @@ static int redis(struct command *command, const struct options *o)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "give the server's HOST:PORT, or --off");
 	if (o->is_off)
-		return choose(command, "cache.cell.d/redis.conf", NULL, false);
+		return choose(command, "cache.cell.d/redis.conf", NULL, NULL);
 	/* The message does not show the address: it may be a URL with a password. */
 	if (!redis_address_parse(address, host, &port))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
@@ -327,7 +373,90 @@ static int redis(struct command *command, const struct options *o)
 		return cell_error(command_call(command))->code;
 	if (!strbuf_text(&text))
 		return no_memory(cell_error_slot(command_call(command)), "the settings");
-	return choose(command, "cache.cell.d/redis.conf", strbuf_text(&text), true);
+	return choose(command, "cache.cell.d/redis.conf", strbuf_text(&text), redis_probe);
+}
+
+/* The length of URL without its path. 0 if an override cannot hold it, or if it has a user.
+ */
+static size_t origin_len(struct command *command, const char *url)
+{
+	const char *host = text_after(url, "https://") ?: text_after(url, "http://");
+	struct host_rule rule;
+	size_t len;
+
+	if (!host || url[strspn(url, HOST_CHARACTERS ":/[]%~")])
+		return 0;
+	len = (size_t)(strchrnul(host, '/') - url);
+	if (host_rule_parse(&rule, command_text(command, "%.*s", (int)len, url)))
+		return 0;
+	return len;
+}
+
+/* Add the command's URLs to the override TEXT. */
+static int urls_add(struct command *command, struct strbuf *text)
+{
+	const char *urls = "";
+
+	for (size_t i = 0; i < command->opts.n_args; i++) {
+		const char *url = command_arg(command, i);
+		const size_t len = origin_len(command, url);
+
+		if (!len)
+			return command_fail(command, CELL_INVALID_ARGUMENT,
+					    "write the URL as http://HOST:PORT/PATH, "
+					    "without a user or a query");
+		strbuf_put(text, "hosts = %.*s\n", (int)len, url);
+		urls = command_text(command, "%s%s%s%s", urls, i ? "," : "", url,
+				    url[len] ? "" : "/");
+	}
+	strbuf_put(text, OVERRIDE_PRIVATE_HOSTS "env = " SETTING_CDN "=%s\n", urls);
+	return 0;
+}
+
+static int cdn_choose(struct command *command, const char *text)
+{
+	struct core_servers servers;
+	const int err =
+		choose(command, "cache.cell.d/cdn.conf", text, text ? cdn_probe : NULL);
+
+	if (!err && core_get_servers(command_call(command), &servers) == 0 &&
+	    servers.n_nodes > 1)
+		command_note(command, "for the other servers, run: cell nucleus share cache");
+	return err;
+}
+
+static int cdn(struct command *command, const struct options *o)
+{
+	struct strbuf text = strbuf_new(cell_arena(command_call(command)));
+	const struct cdn_kind *kind = cdn_kind_find(o->kind);
+	int err;
+
+	if (o->is_off == (command->opts.n_args > 0))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "give the URL that takes purges, or --off");
+	if (o->is_off)
+		return cdn_choose(command, NULL);
+	if (!kind)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "the kind is varnish, fastly or cloudflare");
+	if (!is_word(o->header) || !is_word(o->token_secret))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "a name has 1 to 63 letters, digits, '.', '_' and '-'");
+	strbuf_put(&text, "; Written by `cell cache cdn`.\n[sandbox]\n");
+	err = urls_add(command, &text);
+	if (err)
+		return err;
+	strbuf_put(&text, "env = " SETTING_CDN_KIND "=%s\n", kind->name);
+	if (o->header)
+		strbuf_put(&text, "env = " SETTING_CDN_HEADER "=%s\n", o->header);
+	err = secrets_add(command, o, &text);
+	if (err)
+		return err;
+	/* A secret has begun that section. */
+	strbuf_put(&text, "%segress = app\n", o->token_secret ? "" : "[uses]\n");
+	if (!strbuf_text(&text))
+		return no_memory(cell_error_slot(command_call(command)), "the settings");
+	return cdn_choose(command, strbuf_text(&text));
 }
 
 static int run(struct command *command, const struct options *options)
@@ -342,6 +471,8 @@ static int run(struct command *command, const struct options *options)
 		return limit(command);
 	if (verb == &redis_table)
 		return redis(command, options);
+	if (verb == &cdn_table)
+		return cdn(command, options);
 	return status(command);
 }
 

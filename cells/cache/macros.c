@@ -1,6 +1,7 @@
 /* The kit, with cache::memoize and ::invalidate. Their code calls client/function.h. */
 #include "client/function.h"
 #include "macro_borrow.h"
+#include "macro_cdn.h"
 #include "macro_preload.h"
 #include "macro_table.h"
 #include "state.h"
@@ -45,13 +46,6 @@ static const struct macro_attribute *attribute_of(const struct macro_type *type,
 	return type ? cell_macro_find(type->attributes, type->n_attributes, ns, name) : NULL;
 }
 
-static bool is_stream(const struct macro_type *type)
-{
-	const char *ending = type && !type->size ? strrchr(type->tag, '_') : NULL;
-
-	return ending && (strcmp(ending, "_sink") == 0 || strcmp(ending, "_source") == 0);
-}
-
 /* The text of the argument NAME of another provider's ATTRIBUTE. */
 static const char *text_of(const struct macro_attribute *attribute, const char *name,
 			   const char *fallback)
@@ -65,7 +59,7 @@ static const char *text_of(const struct macro_attribute *attribute, const char *
 static int refuse_parameter(struct cell_macro_work *work, const struct parameter *parameter,
 			    const struct macro_type *pointee, bool is_result)
 {
-	if (is_stream(pointee)) {
+	if (type_is_stream(pointee)) {
 		(void)cell_macro_refuse_member(work, parameter->name,
 					       "a stream cannot be cached");
 		cell_macro_note(work, "put cache::memoize on a function that '%s' calls",
@@ -158,7 +152,7 @@ static int memoize_check(struct cell_macro_work *work, const struct macro_attrib
 		return cell_macro_refuse(work, mine, NULL, "'%s' has more than %d parameters",
 					 function->name, PARAMETERS_MAX);
 	if (!memoize->n || (!cell_macro_is_output(work, memoize->n) &&
-			    !is_stream(cell_macro_pointee(work, memoize->n)))) {
+			    !type_is_stream(cell_macro_pointee(work, memoize->n)))) {
 		(void)cell_macro_refuse(work, mine, NULL, "'%s' has no result to keep",
 					function->name);
 		cell_macro_note(work,
@@ -346,6 +340,15 @@ static const struct cell_kit_argument preload_arguments[] = {
 	{ 0 },
 };
 
+static const struct cell_kit_argument cdn_arguments[] = {
+	{ "ttl", CELL_KIT_SECONDS, .is_positional = true, .fallback = "1m", .min = 1,
+	  .max = YEAR_MS / 1000, .doc = "how long a CDN keeps a reply, unless it is purged" },
+	{ "until", CELL_KIT_PATTERN, CELL_KIT_INTO(struct cdn_arguments, until),
+	  .is_required = true, .min = 1, .max = 1024,
+	  .doc = "rows, tables and tags whose change purges it: \"product:{code}\"" },
+	{ 0 },
+};
+
 static const struct cell_kit_macro macros[] = {
 	{ .name = "memoize",
 	  .doc = "Keeps the function's results, by its arguments and its user.\n"
@@ -387,6 +390,17 @@ static const struct cell_kit_macro macros[] = {
 	  .check = preload_check,
 	  .plan = preload_plan,
 	  .expand = preload_expand },
+	{ .name = "cdn",
+	  .doc = "Lets a CDN keep the replies of a public route, and purges them.\n"
+		 "`cell cache cdn` names the CDN.",
+	  .arguments = cdn_arguments,
+	  .wrapper = { CELL_ORDER_CACHE - 10,
+		       .before = "cell_cache_cdn_begin(&$CALL$, $STATE$, $until$)",
+		       .after = "cell_cache_cdn_end($CALL$, $STATE$, $RESULT$, $ttl$)",
+		       .state = "void *" },
+	  .check = cdn_check,
+	  .plan = cdn_plan,
+	  .expand = cdn_expand },
 	{ 0 },
 };
 

@@ -105,6 +105,9 @@ static int start(struct cache *cache)
 	r = keys_make(cache);
 	if (r < 0)
 		return r;
+	r = cdn_init(&cache->cdn, cache->root);
+	if (r < 0)
+		return r;
 	return redis_start(cache);
 }
 

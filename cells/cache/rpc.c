@@ -358,8 +358,11 @@ static int describe(struct cell_call *call, void *self, struct cache_status *out
 
 	if (strcmp(cell_call_peer(call)->cell, "telemetry") != 0 && owner_check(call) < 0)
 		return CELL_PERMISSION_DENIED;
-	if (cell_call_peer(call)->is_owner)
+	if (cell_call_peer(call)->is_owner) {
 		redis_describe(cache->redis, call, out);
+		out->cdn = cache->cdn.urls;
+		out->purges = cache->cdn.n_purges;
+	}
 	cells = cell_arena_calloc(cell_arena(call), cache->n_scopes + 1, sizeof *cells);
 	if (!cells)
 		return no_memory(cell_error_slot(call), "a listing");
@@ -375,6 +378,20 @@ static int describe(struct cell_call *call, void *self, struct cache_status *out
 	return 0;
 }
 
+static int purge(struct cell_call *call, void *self, const struct cache_tags *in)
+{
+	struct cache *cache = self;
+	const char *name = caller_name(cache, call, in->program);
+
+	if (!name)
+		return cell_error(call)->code;
+	if (*in->cell && owner_check(call) < 0)
+		return CELL_PERMISSION_DENIED;
+	if (*in->cell)
+		name = in->cell;
+	return cdn_purge(&cache->cdn, call, scope_id(name), in);
+}
+
 const struct cache_handlers cache_handlers = {
 	.follow = follow,
 	.get = get,
@@ -385,6 +402,7 @@ const struct cache_handlers cache_handlers = {
 	.invalidate = invalidate,
 	.relay = relay,
 	.describe = describe,
+	.purge = purge,
 };
 
 /* A function may have put personal data into a result without marks, so all results go. */

@@ -5,5 +5,5 @@ cache_DEBS := libhiredis-dev libgnutls28-dev
 cache_ARCHIVES := $(O)/lib/libcell-cache.a
 # A preload follows its topic.
 cache_CLIENT_USES := stream
-cache_IMPURE := redis relay scope sessions tunnel
+cache_IMPURE := cdn redis relay scope sessions tunnel
 cache_MAX_KIB := 1100

@@ -56,11 +56,14 @@ int session_follow(struct cell_call *call, struct cache *cache, struct scope *sc
 {
 	uint8_t keys[2 * CELL_DIGEST_BYTES];
 	struct session session = { .scope = scope };
+	const struct cache_tagging tagging = cdn_tagging(&cache->cdn, scope->id);
 	struct cache_news first = { .n_key = CELL_DIGEST_BYTES,
 				    .key = keys,
 				    .position = scope->journal.position };
 	int r;
 
+	if (cache->cdn.urls)
+		first.cdn = &tagging;
 	keys_derive(cache, scope, in, keys);
 	memcpy(session.key, keys + CELL_DIGEST_BYTES, sizeof session.key);
 	while (!first.session)

@@ -1,6 +1,7 @@
 /* The state of the cell `cache`, and what its files share. */
 #pragma once
 
+#include "cdn.h"
 #include "client/flight.h"
 #include "redis.h"
 
@@ -76,6 +77,7 @@ struct cache {
 	uint64_t seen[SEEN_NAMES];
 	struct redis *redis; /* or NULL */
 	uint64_t redis_hits;
+	struct cdn cdn;
 	struct journal tags; /* for other nodes */
 	struct list peers;
 	unsigned n_unreachable; /* peers whose tags do not arrive */

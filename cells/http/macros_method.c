@@ -143,5 +143,6 @@ int cache_expand(struct cell_macro_work *work, const struct macro_attribute *min
 		return cell_macro_refuse(work, mine, NULL,
 					 "only replies to GET are kept; add http::get");
 	return mark_put(work, mine, MARK_CACHE, &http_cache_type,
-			&(struct http_cache){ (uint32_t)in->number, in->flag });
+			&(struct http_cache){ .max_age_s = (uint32_t)in->number,
+					      .private_ = in->flag });
 }

@@ -11,7 +11,7 @@ HEAVY_CHECKS := check-cache check-dashboard check-etcd check-graphql check-grpc 
 HEAVY_CHECKS += check-aarch64 check-site-mutants check-avro check-influx check-train check-chain
 HEAVY_CHECKS += check-market check-bft check-place check-ml check-ai check-payment check-changes
 HEAVY_CHECKS += check-year check-containers check-distros check-oci check-backup-load
-HEAVY_CHECKS += check-commits check-django check-services
+HEAVY_CHECKS += check-commits check-django check-services check-varnish
 # RealWorld's collection is not in the tree, so check-conduit runs only with COLLECTION=PATH.
 REAL_CHECKS := $(LIGHT_CHECKS) $(filter-out $(if $(COLLECTION),,check-conduit),$(HEAVY_CHECKS))
 
@@ -163,6 +163,10 @@ check-models: everything
 check-nginx: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) sh tests/run.sh tests/real/nginx.bats
+
+check-varnish: everything $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) sh tests/run.sh tests/real/varnish.bats
 
 check-prometheus: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

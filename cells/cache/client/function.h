@@ -70,6 +70,17 @@ void cell_cache_skip(struct cell_call *call);
 int cell_cache_borrow(struct cell_call *call, const struct cell_table *table, void *row,
 		      const void **ret_row);
 
+/*
+ * Around a handler with cache::cdn. FORMAT makes the names of `until`. The first may wait,
+ * and may point *CALL to another. The second sets the headers of the reply, and returns ERR.
+ */
+int cell_cache_cdn_begin(struct cell_call **call, void **state, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+int cell_cache_cdn_end(struct cell_call *call, void **state, int err, uint64_t ttl_s);
+/* From the start of the program to its stop, purge the changes of that FORMAT. Both wait. */
+int cell_cache_cdn_start(struct cell_call *call, const char *format);
+int cell_cache_cdn_stop(struct cell_call *call, void *self);
+
 #define CELL_CACHE_INPUTS_MAX 64
 
 /* One cache::preload. */

@@ -42,6 +42,8 @@ static void invalidate(struct cell_call *call, const uint64_t *names, size_t n)
 
 	for (size_t i = 0; memo && i < n; i++)
 		memo_forget(memo, names[i]);
+	if (memo && memo->purge)
+		memo->purge(memo->purger, names, n);
 	(void)cell_call_apart(call, tags_send, &tags);
 	/* Another call may have fetched the old result from the cell meanwhile. */
 	for (size_t i = 0; memo && i < n; i++)

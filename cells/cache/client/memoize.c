@@ -51,33 +51,31 @@ struct refresh {
 
 /* --- the names of `until` -------------------------------------------------------------- */
 
-static bool names_make(struct lookup *lookup, struct cell_call *call, const char *format,
-		       va_list *args)
+bool memo_names_make(struct memo *memo, struct cell_call *call, const char *format,
+		     va_list *args, struct memo_needs *needs, struct memo_rows **expiring)
 {
-	struct memo_names *names = &lookup->needs.names;
+	struct memo_names *names = &needs->names;
 
 	do {
 		const size_t n = names->n;
 
-		if (names->n + 2 > MEMO_NAMES_MAX ||
-		    !memo_watch(lookup->memo, call, format, names))
+		if (names->n + 2 > MEMO_NAMES_MAX || !memo_watch(memo, call, format, names))
 			return false;
 		if (names->n > n &&
-		    !memo_rows_add(&lookup->expiring,
-				   memo_watch_find(lookup->memo, names->items[n]), format,
+		    !memo_rows_add(expiring, memo_watch_find(memo, names->items[n]), format,
 				   args, cell_arena(call)))
 			return false;
 		names->items[names->n++] = memo_name_print(&format, args);
 	} while (*format++);
-	lookup->needs.n_own = names->n;
+	needs->n_own = names->n;
 	return true;
 }
 
 /* --- who waits for whom ---------------------------------------------------------------- */
 
-static void lead_print(const struct lookup *lookup, char text[static LEAD_DIGITS + 1])
+static void lead_print(uint64_t lead, char text[static LEAD_DIGITS + 1])
 {
-	(void)snprintf(text, LEAD_DIGITS + 1, "%016" PRIx64, lookup->key.words[0]);
+	(void)snprintf(text, LEAD_DIGITS + 1, "%016" PRIx64, lead);
 }
 
 /* 0 if CALL is part of the computation that it would wait for, also through other cells. */
@@ -88,7 +86,7 @@ static uint64_t patience_ms(const struct lookup *lookup, const struct cell_call 
 	char mine[LEAD_DIGITS + 1];
 
 	if (leads) {
-		lead_print(lookup, mine);
+		lead_print(lookup->key.words[0], mine);
 		return strstr(leads, mine) ? 0 : PATIENCE_NESTED_MS;
 	}
 	if (half_ms < PATIENCE_MIN_MS)
@@ -96,11 +94,11 @@ static uint64_t patience_ms(const struct lookup *lookup, const struct cell_call 
 	return half_ms < PATIENCE_MAX_MS ? half_ms : PATIENCE_MAX_MS;
 }
 
-static struct cell_call *as_leader(const struct lookup *lookup, struct cell_call *call)
+struct cell_call *memo_with_lead(struct cell_call *call, uint64_t lead)
 {
 	char leads[LEADS_MAX * LEAD_DIGITS + 1];
 
-	lead_print(lookup, leads);
+	lead_print(lead, leads);
 	(void)snprintf(leads + LEAD_DIGITS, sizeof leads - LEAD_DIGITS, "%.*s",
 		       (LEADS_MAX - 1) * LEAD_DIGITS,
 		       cell_call_value(call, CELL_MEMOIZED_LEADS) ?: "");
@@ -122,6 +120,21 @@ static uint32_t compute_ms(const struct cell_call *call)
 }
 
 /* --- inherited names ------------------------------------------------------------------- */
+
+void memo_fetch_begin(struct memo *memo, struct memo_needs *needs)
+{
+	needs->next = memo->fetching;
+	memo->fetching = needs;
+}
+
+void memo_fetch_end(struct memo *memo, struct memo_needs *needs)
+{
+	struct memo_needs **at = &memo->fetching;
+
+	while (*at != needs)
+		at = &(*at)->next;
+	*at = needs->next;
+}
 
 /* The innermost of LEADS. */
 static uint64_t lead_read(const char *leads)
@@ -493,7 +506,8 @@ static enum cache_outcome outcome_of(struct lookup *lookup, struct cell_call *ca
 static int compute(struct lookup *lookup, struct cell_call *call)
 {
 	const struct cell_cache_function *function = lookup->function;
-	const int err = function->run(as_leader(lookup, call), lookup->arguments);
+	const int err =
+		function->run(memo_with_lead(call, lookup->key.words[0]), lookup->arguments);
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct cell_bytes value = { 0 };
 	enum cache_outcome outcome = outcome_of(lookup, call, err, &value);
@@ -515,12 +529,11 @@ static int compute(struct lookup *lookup, struct cell_call *call)
 /* The process has no result. Returns as local_lookup(), but never MUST_COMPUTE. */
 static int fetch(struct lookup *lookup, struct cell_call *call)
 {
-	struct memo_needs *needs = &lookup->needs, **at = &lookup->memo->fetching;
+	struct memo_needs *needs = &lookup->needs;
 	int r;
 
 	needs->lead = lookup->key.words[0];
-	needs->next = *at;
-	*at = needs;
+	memo_fetch_begin(lookup->memo, needs);
 	r = shared_lookup(lookup, call);
 	if (r == MUST_COMPUTE) {
 		/* A later scan could miss a row that the function still saw. */
@@ -529,9 +542,7 @@ static int fetch(struct lookup *lookup, struct cell_call *call)
 	} else {
 		flight_end(lookup, r == RUN_ALONE);
 	}
-	while (*at != needs)
-		at = &(*at)->next;
-	*at = needs->next;
+	memo_fetch_end(lookup->memo, needs);
 	return r;
 }
 
@@ -637,7 +648,8 @@ static bool lookup_begin(struct lookup *lookup, struct cell_call *call, const ch
 		return false;
 	if (!memo_settle(memo, call))
 		return false;
-	return !format || names_make(lookup, call, format, args);
+	return !format ||
+	       memo_names_make(memo, call, format, args, &lookup->needs, &lookup->expiring);
 }
 
 int cell_cache_miss(struct cell_call *call, const void *described,

@@ -12,6 +12,7 @@
 
 #include <cell/extend.h>
 #include <cell/memo.h>
+#include <stdarg.h>
 #include <table.cell.h>
 
 /* A cell that needs longer for an answer counts as down. */
@@ -44,6 +45,14 @@ struct memo_watch {
 	struct table_table table;
 	struct cell_arena arena; /* of `table` */
 	bool has_warned;         /* that it cannot tell when rows expire */
+	bool is_purged;          /* replies in a CDN depend on it */
+};
+
+/* Tagging of cache.proto. `cell` is 0 while the session has no CDN. */
+struct memo_tagging {
+	uint64_t cell, node;
+	char separator;
+	char header[MEMO_TAG_HEADER_MAX + 1];
 };
 
 struct memo {
@@ -65,6 +74,10 @@ struct memo {
 	struct memo_watch *watches;
 	struct memo_needs *fetching;
 	bool has_warned; /* of a large result */
+	struct memo_tagging tagging;
+	/* Hears of the names that a CDN must drop; NULL without cache::cdn. Never waits. */
+	void (*purge)(void *purger, const uint64_t *names, size_t n);
+	void *purger;
 };
 
 /* The value of an entry that is a row. */
@@ -122,6 +135,21 @@ bool memo_has_local_table(struct cell_call *call);
 bool memo_engine_has(const struct cell_provision *record, const char *feature);
 
 /* --- memoize.c --- */
+
+struct memo_rows;
+
+/*
+ * Give NEEDS the names of an `until`, and watch their tables. *EXPIRING gets those whose rows
+ * expire. May wait. False if a table cannot be watched now.
+ */
+bool memo_names_make(struct memo *memo, struct cell_call *call, const char *format,
+		     va_list *args, struct memo_needs *needs, struct memo_rows **expiring);
+/* Between the two, NEEDS hears of invalidations, and inherits from the calls with its lead.
+ */
+void memo_fetch_begin(struct memo *memo, struct memo_needs *needs);
+void memo_fetch_end(struct memo *memo, struct memo_needs *needs);
+/* CALL as a part of the computation LEAD. */
+struct cell_call *memo_with_lead(struct cell_call *call, uint64_t lead);
 
 /* The computation that CALL is part of, if any, depends on all of INNER. MEMO may be NULL. */
 void memo_pass_up(struct memo *memo, const struct cell_call *call,

@@ -3,6 +3,7 @@
 #include "process.h"
 
 #include <cell/cell.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -146,15 +147,30 @@ static void session_drop(struct memo *memo)
 	memo_watches_stop(memo);
 }
 
+static void tagging_take(struct memo_tagging *tagging, const struct cache_tagging *cdn)
+{
+	*tagging = (struct memo_tagging){ 0 };
+	if (!cdn)
+		return;
+	tagging->cell = cdn->cell;
+	tagging->node = cdn->node;
+	tagging->separator = *cdn->separator;
+	(void)snprintf(tagging->header, sizeof tagging->header, "%s", cdn->header);
+}
+
 static void news_take(struct memo *memo, const struct cache_news *news)
 {
 	if (news->n_key == sizeof memo->key) {
 		memo_key_set(memo, news->key);
 		memo->session = news->session;
+		tagging_take(&memo->tagging, news->cdn);
 		memo_feed_opened(memo, &memo->news);
 	}
-	for (size_t i = 0; i < news->n_names; i++)
+	for (size_t i = 0; i < news->n_names; i++) {
 		memo_forget(memo, news->names[i]);
+		if (memo->purge && news->names[i] == MEMO_NAME_ALL)
+			memo->purge(memo->purger, &news->names[i], 1);
+	}
 	memo->received_bytes += 16 + news->n_names * sizeof *news->names;
 	memo->position = news->position;
 	memo_wake(&memo->changed, 0);

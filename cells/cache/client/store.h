@@ -136,3 +136,18 @@ static inline uint64_t memo_name_add(uint64_t name, const void *text, size_t len
 		name = (name ^ ((const uint8_t *)text)[i]) * UINT64_C(0x100000001b3);
 	return name;
 }
+
+/* The longest name of the header that has a reply's tags. */
+#define MEMO_TAG_HEADER_MAX 63
+#define MEMO_TAG_FORMAT     "%016" PRIx64
+
+/* A CDN knows NAME of a CELL as this number, in hex. It must stay so: CDNs keep those tags.
+ */
+static inline uint64_t memo_tag(uint64_t cell, uint64_t name)
+{
+	uint8_t bytes[sizeof name];
+
+	for (size_t i = 0; i < sizeof bytes; i++)
+		bytes[i] = (uint8_t)(name >> 8 * i);
+	return memo_name_add(cell, bytes, sizeof bytes);
+}

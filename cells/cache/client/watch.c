@@ -151,6 +151,10 @@ static void report_send(struct report *report, struct memo *memo, struct cell_ca
 {
 	for (size_t i = 0; i < report->changes.n_names; i++)
 		memo_forget(memo, report->names[i]);
+	/* The watch repeats each own commit that has a point. */
+	if ((report->changes.is_watched || !report->changes.at) &&
+	    memo_watch_find(memo, report->changes.table)->is_purged)
+		memo->purge(memo->purger, report->names, report->changes.n_names);
 	if (memo->session && memo->session == report->changes.session)
 		(void)cell_call_apart(call, report_post, &report->changes);
 }

@@ -145,6 +145,10 @@ static int cache_plan(struct planner *p)
 	if (r < 0)
 		return r;
 	mark.private_ |= r > 0;
+	if (mark.cdn && mark.private_)
+		return refuse(p, "its replies are private, so cache::cdn cannot share them; "
+				 "remove that attribute");
+	plan->has_cdn = mark.cdn;
 	plan->vary = vary.text;
 	plan->cache_control =
 		cell_arena_printf(p->arena, "%s, max-age=%u",

@@ -73,6 +73,7 @@ struct rest_plan {
 	uint16_t statuses[17];     /* by cell_status_to_wire() */
 	const char *errors;        /* the JSON template of error bodies; NULL for RFC 9457 */
 	const char *cache_control; /* NULL without http::cache */
+	bool has_cdn; /* shared caches get only replies with CDN_SECONDS_HEADER */
 	const char *vary;          /* the headers that a cached reply depends on; or NULL */
 	const char *credential;    /* the field that a 401 of the door names; or NULL */
 	bool has_secrets;          /* in its request or reply */

@@ -81,7 +81,7 @@ static void fail(struct serving *s, int r)
 
 	exchange_clear_headers(s->exchange);
 	error_headers_set(s);
-	if (s->match->route->guard.text)
+	if (s->match->route->guard.text || s->plan->has_cdn)
 		exchange_add_header(s->exchange, "cache-control", "no-store");
 	(void)exchange_reply(s->call, s->exchange, s->problem.status,
 			     s->plan->errors ? "application/json"
@@ -91,6 +91,9 @@ static void fail(struct serving *s, int r)
 
 /* ---- replies ---- */
 
+/* See Cache in http_marks.proto. */
+#define CDN_SECONDS_HEADER "cell-shared-for"
+
 /* Whether Cache-Control's VALUE lets a proxy give the reply to other users. */
 static bool may_be_shared(const char *value)
 {
@@ -98,13 +101,39 @@ static bool may_be_shared(const char *value)
 	       (!strcasestr(value, "private") && !strcasestr(value, "no-store"));
 }
 
+/* Ask before the admission, which hides the session's cookie. */
+static bool has_credential(const struct exchange *exchange)
+{
+	return exchange_header(exchange, "authorization") ||
+	       exchange_header(exchange, "cookie") || exchange_header(exchange, "x-api-key");
+}
+
+/* The Cache-Control that lets a CDN keep the reply with HEAD; NULL if it must not. */
+static const char *cdn_control(const struct serving *s, const struct reply_head *head)
+{
+	unsigned long seconds = 0;
+
+	if (s->has_credential || head->status >= 400)
+		return NULL;
+	for (size_t i = 0; i < head->n_headers; i++) {
+		if (strcasecmp(head->headers[i].name, "set-cookie") == 0)
+			return NULL;
+		if (strcmp(head->headers[i].name, CDN_SECONDS_HEADER) == 0)
+			seconds = strtoul(head->headers[i].value, NULL, 10);
+	}
+	if (!seconds)
+		return NULL;
+	return cell_arena_printf(cell_arena(s->call), "%s, s-maxage=%lu",
+				 s->plan->cache_control, seconds);
+}
+
 int serving_head(struct serving *s, struct cell_bytes message, struct reply_head *head)
 {
 	const struct rest_plan *plan = s->plan;
 	struct cell_call *call = s->call;
-	const bool is_guarded = s->match->route->guard.text;
+	bool is_private = s->match->route->guard.text;
 	const char *cache_control = plan->cache_control
-					    ?: is_guarded ? "private, no-cache"
+					    ?: is_private ? "private, no-cache"
 							  : NULL;
 	int r = reply_head_make(head, plan, strcmp(s->exchange->scheme, "https") == 0,
 				message, cell_arena(call), cell_error_slot(call));
@@ -112,13 +141,21 @@ int serving_head(struct serving *s, struct cell_bytes message, struct reply_head
 	if (r == 0)
 		r = reply_head_add(head, s->metadata.headers, false, cell_arena(call),
 				   s->e.err);
+	if (r == 0 && plan->has_cdn) {
+		cache_control = cdn_control(s, head);
+		is_private = !cache_control;
+		if (!cache_control)
+			cache_control = "private, no-cache";
+	}
 	/* The plan could not know of this cookie, which no proxy may give to others. */
 	if (cache_control && cell_entries_find(s->metadata.headers, "set-cookie") &&
 	    may_be_shared(cache_control))
 		cache_control = "private, no-cache";
 	for (size_t i = 0; r == 0 && i < head->n_headers; i++) {
+		if (plan->has_cdn && strcmp(head->headers[i].name, CDN_SECONDS_HEADER) == 0)
+			continue;
 		if (strcasecmp(head->headers[i].name, "cache-control") == 0) {
-			if (is_guarded && may_be_shared(head->headers[i].value))
+			if (is_private && may_be_shared(head->headers[i].value))
 				continue;
 			cache_control = NULL;
 		}
@@ -126,7 +163,7 @@ int serving_head(struct serving *s, struct cell_bytes message, struct reply_head
 					head->headers[i].value);
 	}
 	if (cache_control && head->status >= 400)
-		cache_control = is_guarded ? "no-store" : NULL;
+		cache_control = is_private ? "no-store" : NULL;
 	if (r == 0 && cache_control)
 		r = exchange_set_header(call, s->exchange, "cache-control", cache_control);
 	if (r == 0 && plan->vary)
@@ -251,6 +288,7 @@ static int serve(struct serving *s)
 	/* Without one, the admission answers with the subprotocol of a token. */
 	if (plan->n_protocols)
 		s->visitor->protocol = request_protocol(plan, s->exchange);
+	s->has_credential = plan->has_cdn && has_credential(s->exchange);
 	r = visitor_admit(s->visitor, s->call);
 	if (r == 0 && (*s->exchange->query || s->exchange->body_len))
 		r = forms_choose(s);

@@ -23,6 +23,7 @@ struct serving {
 	struct problem problem;     /* its status is 0 until `http` itself refuses */
 	uint64_t leaves_ms;         /* when a stream to a draining cell ends; or 0 */
 	bool has_path;              /* the first item has got the path's values */
+	bool has_credential;        /* only known on a route with a CDN */
 	bool is_compressed;         /* the body of the reply */
 	struct gzip gzip;
 };
