@@ -43,6 +43,9 @@ SMALL_SOURCES += $(patsubst %,cells/collab/%.c,admin holder older subject yjs/ex
 SMALL_SOURCES += $(patsubst %,cells/blob/%.c,backup collect main orphans program repair rotate upkeep)
 SMALL_SOURCES += $(patsubst %,cells/mail/%.c,admin compile health main template urgent)
 SMALL_SOURCES += cells/gateway/keys.c cells/gateway/roster/lost.c cells/gateway/roster/succession.c cells/secret/rotate.c
+# These expand the macros of the cache, or serve a miss, a change or a purge.
+SMALL_SOURCES += $(wildcard $(patsubst %,cells/cache/%.c,macro* until main metrics cdn redis relay rpc scope sessions tunnel)) \
+	$(patsubst %,cells/cache/client/%.c,cdn expiry invalidate memoize name preload purger session watch)
 # These run once in a round of alerts.
 SMALL_SOURCES += $(filter-out cells/alert/cmd%,$(wildcard cells/alert/*.c))
 # It waits for the network, and libraries do its hashing and parsing.
@@ -79,6 +82,8 @@ SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup cell
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o $(O)/obj/gen/mail.cell.o
 SMALL_OBJECTS += $(O)/obj/gen/node_files.cell.o $(call objects,core/kernel/launch/node_files.c)
 SMALL_OBJECTS += $(O)/obj/gen/held.cell.o $(call objects,core/kernel/launch/held.c)
+# A hit in the process uses no codec, and a miss waits far longer for the cell.
+SMALL_OBJECTS += $(O)/obj/gen/cache.cell.o
 # The program in another language takes far longer than these.
 SMALL_OBJECTS += $(call objects,$(wildcard core/commands/cell-host/assist/*.c)) $(ASSIST_PROTOS:%=$(O)/obj/gen/%.cell.o)
 
