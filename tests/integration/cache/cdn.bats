@@ -101,6 +101,9 @@ new_row() {
 	new_row milk
 	cell -q cache invalidate kiosk product:milk
 	is_purged "$tag"
+	: >purges
+	cell -q cache flush
+	until_so 30 is_purged "$(tag_of_all)" 2
 }
 
 @test "a reply whose row changes while its handler runs is not shared" {
@@ -128,7 +131,7 @@ new_row() {
 	until_so 60 cell -q health celldb >/dev/null
 }
 
-@test "a stop and a start purge all replies, and so do too many rows" {
+@test "many rows go in several requests; a stop and a start purge all replies" {
 	cdn_set xkey
 	all=$(tag_of_all)
 	cell call kiosk put_many '{"cents": 250}'
@@ -143,6 +146,24 @@ new_row() {
 	: >purges
 	cell -q run "$dir/kiosk"
 	until_so 30 is_purged "$all"
+}
+
+@test "a URL that fails holds up no other, and too many tags become that of all replies" {
+	first=$mock
+	mock_start second
+	cdn_set xkey "http://$first"
+	all=$(tag_of_all)
+	new_row cocoa
+	echo 503 >second/status
+	put cocoa 2
+	until_so 30 is_purged "$tag"
+
+	cell call kiosk put_many '{"cents": 150}'
+	is_last() { [ "$(tail -n 1 "$1" | jq -r .xkey)" = "$all" ]; }
+	until_so 30 is_last second/refused
+	: >second/purges
+	rm second/status
+	until_so 30 grep -q "$all" second/purges
 }
 
 @test "Fastly and Cloudflare get their own requests, with the token of a secret" {
