@@ -38,17 +38,21 @@ static const char hiding_sql[] =
 /*
  * Any other function fails aloud on a column that is gone, and its caller learns of that.
  * Two kinds do not: one looks up a computed key in a row as JSON or hstore, and gets NULL.
- * The other runs a text as SQL, and catches the error.
+ * The other runs a text as SQL, and catches the error. Either counts if it names the table,
+ * or may get that name as an argument.
  */
 static const char silent_sql[] =
 	"WITH f AS MATERIALIZED (SELECT p.oid, pg_get_functiondef(p.oid) AS code, "
+	"EXISTS (SELECT FROM pg_type WHERE oid = ANY (proargtypes) AND typcategory NOT IN "
+	"('B', 'D', 'T') AND (typcategory <> 'N' OR typname IN ('oid', 'regclass'))) AS takes_names, "
 	"obj_description(p.oid, 'pg_proc') AS comment FROM pg_proc p WHERE p.oid >= 16384 "
 	"AND prokind IN ('f', 'p') AND prorettype <> 'trigger'::regtype "
 	"AND pronamespace <> 'cell'::regnamespace AND NOT EXISTS (SELECT FROM pg_depend "
 	"WHERE (classid, objid, deptype) = ('pg_proc'::regclass, p.oid, 'e'))) "
 	"SELECT format('function %s', oid::regprocedure), format('COMMENT ON ROUTINE %s IS %L', "
 	"oid::regprocedure, concat_ws(' ', comment, $4::text)) FROM f "
-	"WHERE strpos(coalesce(comment, ''), $4) = 0 AND code ~* ('\\m' || $3 || '\\M') "
+	"WHERE strpos(coalesce(comment, ''), $4) = 0 AND (code ~* ('\\m' || $3 || '\\M') "
+	"OR takes_names AND code ~* '\\mexecute\\M') "
 	"AND (code ~* '\\m(to_jsonb?|row_to_json|hstore)\\s*\\(' "
 	"AND code ~* '[-#]>>?\\s*[^\\s>''0-9]|_extract_path|\\)\\s*\\[|_each' "
 	"OR code ~* '\\mexecute\\M.*\\mexception\\s+when\\M') ORDER BY 1";

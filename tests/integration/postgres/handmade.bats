@@ -368,12 +368,16 @@ key='[[postgres::key]] int32_t id;'
 		CREATE FUNCTION whole() RETURNS jsonb LANGUAGE sql AS 'SELECT to_jsonb(b) FROM bill b';
 		CREATE FUNCTION caught(c text) RETURNS void LANGUAGE plpgsql AS \$\$ BEGIN
 			EXECUTE format('SELECT %I FROM bill', c); EXCEPTION WHEN others THEN END \$\$;
+		CREATE FUNCTION given(t regclass, c text) RETURNS void LANGUAGE plpgsql AS \$\$ BEGIN
+			EXECUTE format('SELECT %I FROM %s', c, t); EXCEPTION WHEN others THEN END \$\$;
+		CREATE FUNCTION other(n int) RETURNS void LANGUAGE plpgsql AS \$\$ BEGIN
+			EXECUTE 'SELECT 1'; EXCEPTION WHEN others THEN END \$\$;
 		CREATE FUNCTION field(c text) RETURNS text LANGUAGE sql AS 'SELECT to_jsonb(b) ->> c FROM bill b'"
 	build "$key const char *note;"
 	renamed='[[postgres::renamed(from = "note")]] const char *memo;'
-	for name in caught field; do
+	for name in caught field given; do
 		run ! build "$key $renamed"
-		[[ $output == *"renaming 'note' may break the function "*"$name(text)"* ]]
+		[[ $output == *"renaming 'note' may break the function "*"$name("*"text)"* ]]
 		advice_follow
 	done
 	build "$key $renamed"
