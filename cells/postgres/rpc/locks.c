@@ -11,16 +11,25 @@
 
 /*
  * A row's xmax names who has locked it last. This fails if that one has committed since our
- * snapshot. age() gives the number its epoch. It runs once the row is locked.
+ * snapshot. It runs once the row is locked.
+ *
+ * Nothing says whether xmax is a transaction or a group of them, so it counts as both. age()
+ * gives a number its epoch. A snapshot does not list subtransactions. So one of those may be
+ * late if an older transaction is.
  */
-#define SNAPSHOT_END "pg_snapshot_xmax(pg_current_snapshot())"
-#define LOCKER                                                                               \
-	"greatest(1, " SNAPSHOT_END "::text::bigint + age(" SNAPSHOT_END                     \
-	"::xid) - age(locker))::text::xid8"
+#define SNAPSHOT     "pg_current_snapshot()"
+#define SNAPSHOT_END "pg_snapshot_xmax(" SNAPSHOT ")"
 #define LOCKER_CHECK                                                                         \
-	"1 / (CASE WHEN pg_visible_in_snapshot(" LOCKER                                      \
-	", pg_current_snapshot()) THEN true "                                                \
-	"ELSE pg_xact_status(" LOCKER ") <> 'committed' END)::int"
+	"1 / (NOT EXISTS (SELECT FROM (SELECT locker UNION ALL SELECT xid FROM "             \
+	"pg_get_multixact_members((SELECT locker FROM pg_database WHERE "                    \
+	"datname = current_database() AND "                                                  \
+	"locker <> '0' AND mxid_age(locker) BETWEEN 1 AND mxid_age(datminmxid)))) "          \
+	"AS lockers (one), LATERAL (SELECT greatest(1, " SNAPSHOT_END "::text::bigint + "    \
+	"age(" SNAPSHOT_END "::xid) - age(one))::text::xid8) AS whole (id) WHERE CASE "      \
+	"WHEN id < pg_snapshot_xmin(" SNAPSHOT ") THEN false "                               \
+	"WHEN NOT pg_visible_in_snapshot(id, " SNAPSHOT ") OR EXISTS (SELECT FROM "          \
+	"pg_snapshot_xip(" SNAPSHOT ") AS older WHERE older < id AND "                       \
+	"pg_xact_status(older) = 'committed') THEN pg_xact_status(id) = 'committed' END))::int"
 
 static int lock_add(struct committing *c, const struct driver_view *view,
 		    const struct value *row, bool is_written)

@@ -410,3 +410,42 @@ check_query_after_delete() {
 	check_query_after_delete "ALTER TABLE $bill ENABLE ROW LEVEL SECURITY;
 		CREATE POLICY reads ON $bill FOR SELECT USING (true); CREATE POLICY deletes ON $bill FOR DELETE USING (true)"
 }
+
+# The trigger opens a hold, whose snapshot is older than the owner's commit.
+@test "nor if the owner has locked the row twice, or behind a savepoint" {
+	sql "CREATE TABLE seat (id int PRIMARY KEY);
+		CREATE FUNCTION idle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END';
+		CREATE TRIGGER idle BEFORE UPDATE ON $bill FOR EACH ROW EXECUTE FUNCTION idle()"
+	functions='struct [[postgres::table(external = true)]] seat { [[postgres::key]] int32_t id; };
+	[[postgres::query("SELECT count(*) FROM seat JOIN \"Sales\".\"Open Bill\" ON cents = seat.id", atomic = true)]]
+	int ask(struct cell_call *call, uint64_t *ret);
+	[[postgres::atomic]] static int take(struct cell_call *call)
+	{
+		static int runs;
+		uint64_t n = 0;
+		int err = bill_update(call, &(struct bill){ 1, 42 }) ?: ask(call, &n);
+
+		if (!runs++ && system("echo >ask; read -r line <answer"))
+			abort();
+		return err ?: bill_update(call, &(struct bill){ 2, (int32_t)n + 100 });
+	}'
+	build "$key int32_t cents;" 'err = err ?: take(call);'
+	mkfifo ask answer
+	lock="SELECT cents FROM $bill WHERE id = 2 FOR"
+	# check BEFORE AFTER: the owner's statements around the snapshot
+	check() {
+		sql "DELETE FROM seat; UPDATE $bill SET cents = 7"
+		rm -f begun
+		"$PG_BIN/psql" -Xq -c "BEGIN; $1" -c '\! touch begun; read -r line <ask' \
+			-c "$2; INSERT INTO seat VALUES (42); COMMIT" -c '\! echo >answer' 3>&- &
+		locker=$!
+		until_so 60 test -e begun
+		# A later transaction has ended, so the snapshot reaches beyond the owner's.
+		sql 'SELECT pg_current_xact_id()'
+		./shop
+		wait "$locker"
+		[ "$(sql "SELECT cents FROM $bill WHERE id = 2")" = 101 ]
+	}
+	check "SAVEPOINT a; $lock UPDATE" SELECT
+	check SELECT "$lock KEY SHARE; SAVEPOINT a; $lock UPDATE"
+}
