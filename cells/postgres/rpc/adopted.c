@@ -45,6 +45,52 @@ static const char traits_sql[] = TREE_SQL
 	"JOIN pg_proc p ON p.oid = called[1]::oid WHERE provolatile <> 'i'))"
 	") AS unsteady (name) ON true";
 
+/* In tgtype, 7 means BEFORE INSERT for each row. 4, 16 and 8 are the kinds of writes. */
+static const char triggers_sql[] = TREE_SQL
+	"SELECT count(*) > 0, count(*) FILTER (WHERE tgtype & 7 = 7) > 0, "
+	"coalesce(bit_or(tgtype) FILTER (WHERE tgtype & 1 = 0 "
+	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM fired WHERE tgenabled <> 'R'";
+
+/* `reached` has the functions of such triggers, and the volatile ones that they name. */
+static const char acts_sql[] = TREE_SQL
+	"SELECT EXISTS (WITH RECURSIVE f AS NOT MATERIALIZED (SELECT p.oid, proname, provolatile, "
+	"lanname, regexp_replace(prosrc, $r$'[^']*'|--[^\\n]*|/\\*([^*]|\\*+[^*/])*\\*+/"
+	"|\\mfor\\s+(no\\s+key\\s+)?update\\M$r$, ' ', 'gi') AS code "
+	"FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384), "
+	"reached (id) AS (SELECT tgfoid FROM fired WHERE tgtype & 7 = 7 AND tgenabled <> 'R' UNION "
+	"SELECT callee.oid FROM reached JOIN f ON f.oid = id, "
+	"regexp_matches(lower(f.code), '(\\w+)\"?\\s*\\(', 'g') AS m, f callee "
+	"WHERE lower(callee.proname) = m[1] AND callee.provolatile = 'v') "
+	"SELECT FROM reached JOIN f ON f.oid = id WHERE code = '' "
+	"OR lanname NOT IN ('plpgsql', 'sql', 'c', 'internal') OR code ~* "
+	"'\\m(insert|update|delete|merge|truncate|execute|call|(pg_)?notify|setval|dblink\\w*)\\M')";
+
+static int triggers_read(struct driver_session *s, const struct driver_view *view,
+			 struct query_traits *traits)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	int64_t type;
+	int r = pg_do(s->call, s->connection, triggers_sql, &relation, 1, &result);
+
+	if (r)
+		return r;
+	traits->has_triggers = pg_integer(result, 0, 0);
+	traits->sees_inserts = pg_integer(result, 0, 1);
+	type = pg_integer(result, 0, 2);
+	if (type & 4)
+		traits->statement_triggers |= 1u << TABLE_WRITE_KIND_INSERT;
+	if (type & 16)
+		traits->statement_triggers |= 1u << TABLE_WRITE_KIND_INCREMENT;
+	if (type & 8)
+		traits->statement_triggers |= 1u << TABLE_WRITE_KIND_DELETE;
+	if (!traits->sees_inserts)
+		return 0;
+	r = pg_do(s->call, s->connection, acts_sql, &relation, 1, &result);
+	traits->acts_on_inserts = !r && pg_integer(result, 0, 0);
+	return r;
+}
+
 static bool has_column(const struct driver_view *view, const char *name)
 {
 	for (size_t i = 0; i < view->schema->n_columns; i++)
@@ -58,11 +104,14 @@ int adopted_traits(struct driver_session *s, const struct driver_view *view,
 {
 	const struct pg_value relation = pg_text_value(view->relation);
 	const struct pg_result *result;
-	const int r = pg_do(s->call, s->connection, traits_sql, &relation, 1, &result);
+	int r;
 
+	traits->holds = true;
+	if (!view->is_adopted)
+		return triggers_read(s, view, traits);
+	r = pg_do(s->call, s->connection, traits_sql, &relation, 1, &result);
 	if (r)
 		return r;
-	traits->holds = true;
 	traits->changes_rows = pg_integer(result, 0, 0);
 	traits->compares_loosely = pg_integer(result, 0, 1);
 	traits->changes_others = pg_integer(result, 0, 2);
@@ -80,7 +129,7 @@ int adopted_traits(struct driver_session *s, const struct driver_view *view,
 		traits->changes_rows = true;
 		traits->compares_loosely |= view->schema->columns[i].is_key;
 	}
-	return 0;
+	return traits->changes_others ? triggers_read(s, view, traits) : 0;
 }
 
 /* ---- which writes are compared ---- */
@@ -254,6 +303,8 @@ const struct driver_view *adopted_narrow(const struct driver_write *write,
 		struct driver_column *column = &narrow->columns[i];
 		const uint32_t number = column->told->number;
 
+		if (!view->is_adopted)
+			continue;
 		column->takes_default = write_has_flag(told, WRITE_FLAG_DEFAULT, number);
 		if (!column->told->repeated)
 			continue;

@@ -75,7 +75,8 @@ struct cell_bytes exec_excluded_of(const struct driver_write *write)
 	const struct cell_bytes row = write_key(write->told);
 	struct part field;
 
-	if (!write->view->is_adopted || write->told->kind != TABLE_WRITE_KIND_INCREMENT)
+	if (write->told->kind != TABLE_WRITE_KIND_INCREMENT &&
+	    write->told->kind != TABLE_WRITE_KIND_INSERT)
 		return (struct cell_bytes){ 0 };
 	for (const uint8_t *at = row.at; part_next(&at, row.at + row.len, &field);)
 		if (field.field == WRITE_FIELD_EXCLUDED)
@@ -85,6 +86,7 @@ struct cell_bytes exec_excluded_of(const struct driver_write *write)
 
 /* The INSERT is tried behind a savepoint, with one of these for its DO UPDATE. */
 enum probe_kind {
+	PROBE_FIRE,         /* only fires the triggers */
 	PROBE_ANY_CHANGE,   /* gives a row if a trigger changes a used column */
 	PROBE_OTHER_CHANGE, /* the same, but for the copied ones */
 	PROBE_COPY_CHANGED, /* gives the copied columns as plain SQL would store them */
@@ -126,8 +128,9 @@ static void changes_put(struct strbuf *sql, const struct probe *probe, enum prob
 		if (!view->schema->columns[i].is_key &&
 		    patch_has(probe->patch, view->columns[i].told->number))
 			set = view->columns[i].quoted;
-	strbuf_put(sql, "%s = %s.%s WHERE false", set, view->relation, set);
-	for (size_t i = 0; i < view->schema->n_columns; i++) {
+	strbuf_put(sql, "%s = %s.%s WHERE set_config('cell.met', 'yes', true) = ''", set,
+		   view->relation, set);
+	for (size_t i = 0; kind != PROBE_FIRE && i < view->schema->n_columns; i++) {
 		const char *name = view->columns[i].quoted;
 
 		if (has_flag(probe, WRITE_FLAG_ARBITER, i) ||
@@ -233,8 +236,26 @@ static int changes_matter(struct committing *c, const struct probe *probe, bool 
 		return r;
 	r = probe_run(c, probe, PROBE_COPY_CHANGED, &changed)
 		    ?: probe_run(c, probe, PROBE_COPY_GIVEN, &given);
-	*ret = r || strcmp(changed, given) != 0;
-	return r;
+	if (r || strcmp(changed, given) != 0)
+		return r;
+	*ret = false;
+	return probe_run(c, probe, PROBE_FIRE, &changed);
+}
+
+/* Keep what the triggers of the last probe have done. One of them may have skipped its row.
+ */
+static int probe_end(struct committing *c, bool *ret_is_skipped)
+{
+	const struct pg_result *result;
+	int r = pg_do(c->call, c->session,
+		      "SELECT current_setting('cell.met', true) IS DISTINCT FROM 'yes', "
+		      "set_config('cell.met', '', true)",
+		      NULL, 0, &result);
+
+	if (r)
+		return r;
+	*ret_is_skipped = pg_integer(result, 0, 0);
+	return session_do(c->s, "RELEASE cell_probe");
 }
 
 int exec_check_excluded(struct committing *c, const struct driver_write *write)
@@ -250,13 +271,13 @@ int exec_check_excluded(struct committing *c, const struct driver_write *write)
 	r = probe_make(c, write, &insert, &probe) ?: session_do(c->s, "SAVEPOINT cell_probe");
 	if (!r)
 		r = changes_matter(c, &probe, &matters);
-	if (!r)
-		r = session_do(c->s, "ROLLBACK TO cell_probe")
-			    ?: session_do(c->s, "RELEASE cell_probe");
+	if (!r && !matters)
+		r = probe_end(c, &matters);
 	if (r || !matters)
 		return r;
-	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
-			   "a BEFORE INSERT trigger of %s changes a column that ON CONFLICT "
-			   "uses, and an exec cannot see that: " ADVICE,
-			   write->view->name);
+	return cell_refuse(
+		c->call, CELL_FAILED_PRECONDITION,
+		"a BEFORE INSERT trigger of %s skips the row or changes a column that "
+		"ON CONFLICT uses, and an exec cannot see that: " ADVICE,
+		write->view->name);
 }

@@ -11,5 +11,6 @@ int exec_check_rows(struct committing *c);
 
 /* The row that an INSERT gave, if WRITE is its DO UPDATE. Otherwise it is empty. */
 struct cell_bytes exec_excluded_of(const struct driver_write *write);
-/* Before such a WRITE: refuse it if a trigger changes what it has used of that row. */
+/* Before such a WRITE: fire the triggers of the INSERT. Refuse it if they change what it
+ * uses. */
 int exec_check_excluded(struct committing *c, const struct driver_write *write);

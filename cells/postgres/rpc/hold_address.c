@@ -12,7 +12,10 @@
 
 #define TID_OID 27
 
-/* The address stays zero if the row is absent or in a partition, or may not be read so. */
+/*
+ * The address stays zero if the row is absent or in a partition, or may not be read so. With
+ * a DEFERRABLE key, it could name only one of several rows.
+ */
 static void address_look_up(struct driver_session *s, const char *from, const char *relation,
 			    const struct pg_value *key, size_t n, struct hold_address *ret)
 {
@@ -20,8 +23,9 @@ static void address_look_up(struct driver_session *s, const char *from, const ch
 	const struct cell_error error = *cell_error(s->call);
 	const char *text = cell_arena_printf(
 		cell_arena(s->call),
-		"SELECT ctid %s AND tableoid = %s::regclass AND has_table_privilege(tableoid, 'SELECT')",
-		from, relation);
+		"SELECT ctid %s AND tableoid = %s::regclass AND has_table_privilege(tableoid, 'SELECT') "
+		"AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = %s::regclass AND NOT indimmediate)",
+		from, relation, relation);
 	struct pg_session *session = NULL;
 	const struct pg_result *result;
 

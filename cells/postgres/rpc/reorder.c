@@ -1,6 +1,8 @@
 /* PostgreSQL as an engine of driver/net.h. Its steps become ordinary writes, in batches. */
 #include "reorder.h"
 
+#include "adopted.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
@@ -234,6 +236,15 @@ static int txn_scan(struct driver_txn *txn, const struct driver_scan *scan,
 	return steps_send(&it->engine) ?: postgres_scan(&s, scan, sink);
 }
 
+static int txn_has_triggers(struct driver_txn *txn, const struct driver_view *view, bool *ret)
+{
+	struct query_traits traits = { 0 };
+	const int r = adopted_traits(of_txn(txn)->c->s, view, &traits);
+
+	*ret = traits.has_triggers;
+	return r;
+}
+
 /* ---- the whole ---- */
 
 /* A trigger has logged a parked row twice. Join the first two lines of each such row. */
@@ -269,7 +280,8 @@ int reorder_run(struct committing *c)
 	it->c = c;
 	it->txn = (struct driver_txn){ .commit = &it->newest,
 				       .get = txn_get,
-				       .scan = txn_scan };
+				       .scan = txn_scan,
+				       .has_triggers = txn_has_triggers };
 	it->engine = (struct net_engine){ .txn = &it->txn,
 					  .step = step_add,
 					  .send = steps_send,

@@ -26,8 +26,9 @@ static const char *remove_text(const struct driver_view *view, const struct driv
 
 	if (!text || !view->is_adopted)
 		return text;
+	text = sql_or_spared(text, view, now, arena);
 	relation = sql_literal(view->relation, arena);
-	if (!relation)
+	if (!text || !relation)
 		return NULL;
 	return cell_arena_printf(arena, "%s AND NOT row_security_active(%s::text)", text,
 				 relation);
@@ -194,12 +195,24 @@ static int floats_keep(struct committing *c, const struct driver_view *view, siz
 	return parameter->bytes ? 0 : no_memory(slot(c), "a row of %s", view->name);
 }
 
+/* The write of an exec that WRITE makes, if Cell's table has triggers. Otherwise NULL. */
+static const struct table_write *triggered_find(const struct committing *c,
+						const struct driver_write *write)
+{
+	if (c->steps)
+		write = c->steps[write - c->commit->writes].write;
+	if (!write || !write_has_flag(write->told, WRITE_FLAG_TRIGGERED, 0))
+		return NULL;
+	return write->told;
+}
+
 /* Set *RET_VIEW to the one whose settable columns the statement names. */
 static int parameters_make(struct committing *c, const struct driver_write *write,
 			   const struct pg_result *found, struct value **ret_values,
 			   struct pg_value **ret, const struct driver_view **ret_view)
 {
 	const struct driver_view *view = write->view;
+	struct driver_write named = *write;
 	struct value *values, *stored = NULL;
 	int r = row_make(c, write, found, &values);
 
@@ -211,13 +224,17 @@ static int parameters_make(struct committing *c, const struct driver_write *writ
 	for (size_t i = 0; !r && found && pg_rows(found) && i < view->schema->n_columns; i++)
 		if (may_round(view, i) && write->told->kind != TABLE_WRITE_KIND_INSERT)
 			r = floats_keep(c, view, i, found, &values[i], &(*ret)[i]);
-	if (r || !view->is_adopted)
+	if (!view->is_adopted)
+		named.told = triggered_find(c, write);
+	if (r || !named.told)
 		return r;
+	if (c->steps)
+		stored = c->steps[write - c->commit->writes].stored;
 	/* A whole row may replace values that no member can hold. */
 	if (found && pg_rows(found) && write->told->kind != TABLE_WRITE_KIND_INSERT &&
 	    row_read(c, view, found, 1, &stored) < 0)
 		stored = NULL;
-	*ret_view = adopted_narrow(write, stored, values, *ret, cell_arena(c->call));
+	*ret_view = adopted_narrow(&named, stored, values, *ret, cell_arena(c->call));
 	return *ret_view ? 0 : no_memory(slot(c), "a statement");
 }
 
@@ -269,6 +286,9 @@ int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 	if (kind > TABLE_WRITE_KIND_INSERT)
 		view = hold_locate(c->s, view, values);
 	text = write_text(view, view->now, kind, values, cell_arena(c->call));
+	if (text && kind == TABLE_WRITE_KIND_DELETE &&
+	    (view->is_adopted || triggered_find(c, write)))
+		text = sql_or_spared(text, view, view->now, cell_arena(c->call));
 	if (!text)
 		return no_memory(slot(c), "a statement");
 	if (is_watched(c, write))
@@ -354,7 +374,7 @@ static int check_kept_key(struct committing *c, const struct driver_write *write
 	const struct driver_view *view = write->view;
 	const struct schema_key *key = &view->schema->keys[0];
 
-	if (!view->is_adopted || !write_has_flag(write->told, WRITE_FLAG_KEEPS_KEY, 0))
+	if (!write_has_flag(write->told, WRITE_FLAG_KEEPS_KEY, 0))
 		return 0;
 	for (size_t i = 0; i < key->n; i++) {
 		const size_t column = key->columns[i];
@@ -377,7 +397,7 @@ static int check_kept_key(struct committing *c, const struct driver_write *write
 	return 0;
 }
 
-/* WRITE has changed no row of an adopted table. A trigger that returns NULL does that too. */
+/* WRITE has changed no row. A trigger that returns NULL does that too. */
 static int refuse_unwritten(struct committing *c, const struct driver_write *write)
 {
 	const struct driver_view *view = write->view;
@@ -416,19 +436,27 @@ int trip_take_write(struct committing *c, size_t index, const struct pg_result *
 	bool had_expired = had && !pg_integer(result, 0, 0);
 	int r = 0;
 
+	/* A DEFERRABLE key may be taken twice for a while. Only a delete means both rows. */
+	if (pg_rows(result) > 1 &&
+	    (!driver_write_deletes(write) || write_is_of_sql(write->told)))
+		return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
+				   "%s has several rows with %s, as its key is deferred: "
+				   "delete the old row before you insert the new one",
+				   now->name, driver_write_print(c->commit, write));
 	if (had_expired && write->told->kind == TABLE_WRITE_KIND_PUT)
 		return cell_refuse(c->call, CELL_ALREADY_EXISTS,
 				   "%s with %s has expired, but its key is not free: this "
 				   "transaction wrote it, or other rows refer to it",
 				   now->name, driver_write_print(c->commit, write));
-	if (!pg_rows(result) && now->is_adopted && !now->expired &&
-	    !driver_write_deletes(write))
+	if (!pg_rows(result) && (now->is_adopted || triggered_find(c, write)) &&
+	    !now->expired && !driver_write_deletes(write))
 		return refuse_unwritten(c, write);
 	if ((!pg_rows(result) || had_expired) && write->told->kind != TABLE_WRITE_KIND_DELETE)
 		return refuse_missing(c, write);
 	if (!pg_rows(result))
 		return 0;
-	if (!had && write_has_flag(write->told, WRITE_FLAG_COUNTED, 0))
+	if (!had &&
+	    write_has_flag(triggered_find(c, write) ?: write->told, WRITE_FLAG_COUNTED, 0))
 		return cell_refuse(c->call, CELL_FAILED_PRECONDITION, WRITE_KEPT_FORMAT,
 				   now->name);
 	/* The log must not show that a row was parked. */
@@ -458,9 +486,16 @@ int trip_add_writes(struct committing *c, struct trip *trip, size_t *at)
 		const struct driver_write *write = &c->commit->writes[*at];
 		int r;
 
-		/* The check must see the writes before it. */
-		if (!c->steps && exec_excluded_of(write).len)
-			return trip->n ? 0 : exec_check_excluded(c, write) ?: add_rows(c, trip, at);
+		if (c->steps)
+			write = c->steps[*at].write;
+		if (write && exec_excluded_of(write).len) {
+			/* The check must see the writes before it. */
+			if (trip->n)
+				return 0;
+			r = exec_check_excluded(c, write);
+			if (r)
+				return r;
+		}
 		if (needs_row(c, *at))
 			return add_rows(c, trip, at);
 		r = trip_add_write(c, trip, (*at)++, NULL);

@@ -135,19 +135,6 @@ const char *sql_update_row(const struct driver_view *view, const struct driver_v
 	return strbuf_text(&sql);
 }
 
-/* A trigger or row security may keep the row. That gives a row of NULLs. */
-static void put_spared(struct strbuf *sql, const struct driver_view *view,
-		       const struct driver_view *now)
-{
-	strbuf_put(sql, " UNION ALL SELECT ");
-	put_no_row(sql, now);
-	strbuf_put(sql, ", ");
-	put_no_row(sql, now);
-	strbuf_put(sql, " FROM %s WHERE ", view->relation);
-	sql_put_key_is(sql, view, &view->schema->keys[0]);
-	strbuf_put(sql, " AND NOT EXISTS (TABLE was)");
-}
-
 const char *sql_delete_row(const struct driver_view *view, const struct driver_view *now,
 			   struct cell_arena *arena)
 {
@@ -160,8 +147,21 @@ const char *sql_delete_row(const struct driver_view *view, const struct driver_v
 	strbuf_put(&sql, ") SELECT was.*, ");
 	put_no_row(&sql, now);
 	strbuf_put(&sql, " FROM was");
-	if (view->is_adopted)
-		put_spared(&sql, view, now);
+	return strbuf_text(&sql);
+}
+
+const char *sql_or_spared(const char *deletion, const struct driver_view *view,
+			  const struct driver_view *now, struct cell_arena *arena)
+{
+	struct strbuf sql = strbuf_new(arena);
+
+	strbuf_put(&sql, "%s UNION ALL SELECT ", deletion);
+	put_no_row(&sql, now);
+	strbuf_put(&sql, ", ");
+	put_no_row(&sql, now);
+	strbuf_put(&sql, " FROM %s WHERE ", view->relation);
+	sql_put_key_is(&sql, view, &view->schema->keys[0]);
+	strbuf_put(&sql, " AND NOT EXISTS (TABLE was)");
 	return strbuf_text(&sql);
 }
 

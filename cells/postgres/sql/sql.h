@@ -24,8 +24,12 @@ const char *sql_update_row(const struct driver_view *view, const struct driver_v
 			   struct cell_arena *arena);
 const char *sql_delete_row(const struct driver_view *view, const struct driver_view *now,
 			   struct cell_arena *arena);
+/* A trigger or row security may keep the row of such a DELETION. This gives NULLs then. */
+const char *sql_or_spared(const char *deletion, const struct driver_view *view,
+			  const struct driver_view *now, struct cell_arena *arena);
 
-/* Rows that refer to the key of a row that is about to be written or deleted are PostgreSQL's. */
+/* Rows that refer to the key of a row that is about to be written or deleted are
+ * PostgreSQL's. */
 
 /* Whether libcell declared it for the fencing tokens of coord-macros(7). */
 bool sql_is_fence_table(const struct table_table *declared);

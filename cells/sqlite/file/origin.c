@@ -20,6 +20,32 @@ void origin_advance(struct origin *origin, const struct table_write *write)
 	origin->n_draws = 0;
 }
 
+/* An encrypted value has other bytes in each run. */
+static uint64_t values_hash(const struct driver_view *view, const struct value *row)
+{
+	uint64_t hash = fnv32_text(view->name);
+
+	for (size_t i = 0; row && i < view->schema->n_columns; i++) {
+		if (view->columns[i].told->encrypted)
+			continue;
+		if (row[i].kind == VALUE_INT || row[i].kind == VALUE_UINT)
+			hash = fnv64(hash, &row[i].integer, sizeof row[i].integer);
+		if (row[i].kind == VALUE_TEXT || row[i].kind == VALUE_BYTES)
+			hash = fnv64(hash, row[i].bytes, row[i].len);
+	}
+	return hash;
+}
+
+void origin_place(struct origin *origin, const struct driver_view *view,
+		  const struct value *before, const struct value *after)
+{
+	if (!origin->told)
+		return;
+	origin->n_writes = values_hash(view, before);
+	origin->row_hash = values_hash(view, after);
+	origin->n_draws = 0;
+}
+
 void origin_set(struct origin *origin)
 {
 	current = origin && origin->told ? origin : NULL;

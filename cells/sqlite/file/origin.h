@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include <cell/internal/driver/view.h>
 #include <query.cell.h>
 #include <sqlite3.h>
 
@@ -22,5 +23,8 @@ int origin_install(sqlite3 *handle);
 
 /* The next statement makes WRITE, and not one of its cascades. */
 void origin_advance(struct origin *origin, const struct table_write *write);
+/* The same for a row of Cell's. Those have no fixed order, so their values count instead. */
+void origin_place(struct origin *origin, const struct driver_view *view,
+		  const struct value *before, const struct value *after);
 /* The statements of this thread follow ORIGIN, until it is set to NULL. */
 void origin_set(struct origin *origin);

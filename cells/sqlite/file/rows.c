@@ -386,7 +386,7 @@ static bool is_assigned(const struct driver_view *view, const struct table_write
 {
 	const struct schema_column *column = &view->schema->columns[i];
 
-	if (!view->is_adopted || !told || column->is_key || !write_is_patch(told) ||
+	if (!told || column->is_key || !write_is_patch(told) ||
 	    (column->nested && !value_is_same(&before[i], &after[i])))
 		return false;
 	return patch_has(told, column->told->number);

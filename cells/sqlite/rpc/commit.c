@@ -47,18 +47,24 @@ static int txn_scan(struct driver_txn *txn, const struct driver_scan *scan,
 	return rows_scan(db_of(txn, scan->view), scan, sink);
 }
 
+static int txn_has_triggers(struct driver_txn *txn, const struct driver_view *view, bool *ret)
+{
+	return query_has_triggers(db_of(txn, view), view, ret);
+}
+
 static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 		     const struct value *before, const struct value *after,
 		     const struct schema_key **)
 {
 	struct attempt *attempt = cell_container_of(txn, struct attempt, txn);
+	struct origin own = attempt->origin;
 	int r;
 
-	/* Cell's own rows may be stored in another order at the commit. */
 	if (view->is_adopted && txn->told)
 		origin_advance(&attempt->origin, txn->told);
-	if (view->is_adopted)
-		origin_set(&attempt->origin);
+	if (!view->is_adopted)
+		origin_place(&own, view, before, after);
+	origin_set(view->is_adopted ? &attempt->origin : &own);
 	r = rows_write(db_of(txn, view), view, txn->told, before, after, &txn->stored);
 	origin_set(NULL);
 	if (view->is_external && !before)
@@ -314,6 +320,7 @@ int sqlite_commit(struct driver_session *s, struct driver_commit *commit)
 			 .get = txn_get,
 			 .scan = txn_scan,
 			 .write = txn_write,
+			 .has_triggers = txn_has_triggers,
 			 .check_query = txn_check_query },
 	};
 	int r;

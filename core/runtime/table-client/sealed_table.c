@@ -1,5 +1,8 @@
 /* Gets and writes of tables with personal data. */
 #include "sealed.h"
+#include "txn_trial.h"
+
+#include <cell/internal/table/database_default.h>
 
 /* --- gets --- */
 
@@ -189,6 +192,17 @@ static int on_numbered(struct cell_call *call, const void *sealed, void *stored)
 	return sealed_row_seal_new(call, sealed, stored);
 }
 
+/* The insert has just asked for the traits. If another table has their place now, assume so.
+ */
+static bool may_change_rows(struct cell_call *call, const struct cell_sealed_table *sealed)
+{
+	const struct known_traits *known = table_traits_find(call, sealed->table);
+
+	if (table_database_is_default(sealed->table->ref))
+		return false;
+	return !known || !known->until_ns || known->changes_rows;
+}
+
 int cell_sealed_insert(struct cell_call *call, const struct cell_sealed_table *sealed,
 		       void *row)
 {
@@ -201,8 +215,8 @@ int cell_sealed_insert(struct cell_call *call, const struct cell_sealed_table *s
 	r = cell_sealed_migrate(call, sealed);
 	if (r == 0)
 		r = table_insert_hooked(call, sealed->table, stored, &hook);
-	/* With computed columns, the row is now the one that the database has stored. */
-	if (r == 0 && table_has_computed(sealed->table))
+	/* With computed columns or triggers, the row is now the one that was stored. */
+	if (r == 0 && (table_has_computed(sealed->table) || may_change_rows(call, sealed)))
 		r = sealed_row_open(call, &sealed->row, stored, cell_arena(call));
 	if (r == 0)
 		memcpy(row, stored, sealed->row.size);

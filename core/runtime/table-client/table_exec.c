@@ -5,6 +5,7 @@
 #include "../libcell/base/clock.h"
 #include "table_column.h"
 #include "table_conflict.h"
+#include "table_exec_trigger.h"
 #include "txn_trial.h"
 
 #include <cell/cell.h>
@@ -42,6 +43,7 @@ struct exec {
 	bool tries_rows;      /* the database says of each row whether it conflicts */
 	bool is_counted;      /* the caller wants the number of deleted rows */
 	bool *is_excluded; /* for each column: the statement uses it of `excluded`; or NULL */
+	struct known_traits traits;
 	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
@@ -185,6 +187,18 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 	return 0;
 }
 
+static int row_put(struct exec *exec, const struct action *action, struct cell_bytes result,
+		   struct strbuf *out)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < exec->table->n_columns; i++)
+		r = column_put(exec, action, i, result, out);
+	if (r < 0 || !exec->hook || action == &exec->update || out->failed)
+		return r;
+	return exec->hook->run(exec->call, exec->hook->userdata, out);
+}
+
 static bool is_arbiter(const struct exec *exec, size_t i)
 {
 	for (size_t k = 0; k < exec->conflicts.n_results; k++)
@@ -209,21 +223,22 @@ static bool is_copied(struct exec *exec, size_t i, struct cell_bytes result)
 
 /* A trigger may change the row of the INSERT, which the query has not seen. The cell checks.
  */
-static int excluded_put(struct exec *exec, struct cell_bytes result, struct strbuf *out)
+static int excluded_put(struct exec *exec, struct cell_bytes result, bool updates,
+			struct strbuf *out)
 {
 	struct strbuf row = strbuf_new(&exec->scratch);
+	const int r = row_put(exec, &exec->action, result, &row);
 
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < exec->table->n_columns; i++) {
-		const int r = column_put(exec, &exec->action, i, result, &row);
 		uint32_t flag = WRITE_FLAG_USED;
 
-		if (r < 0)
-			return r;
 		if (!exec->is_excluded[i])
 			continue;
 		if (is_arbiter(exec, i))
 			flag = WRITE_FLAG_ARBITER;
-		else if (is_copied(exec, i, result))
+		else if (updates && is_copied(exec, i, result))
 			flag = WRITE_FLAG_COPIED;
 		flag_put(&row, flag, exec->table->columns[i].number);
 	}
@@ -277,6 +292,21 @@ static int limits_check(struct exec *exec, size_t len)
 	return 0;
 }
 
+static bool has_result(struct cell_bytes result, uint32_t number)
+{
+	struct part field;
+
+	for (const uint8_t *at = result.at; part_next(&at, result.at + result.len, &field);)
+		if (field.field == number)
+			return true;
+	return false;
+}
+
+static bool has_own_triggers(const struct exec *exec)
+{
+	return !exec->traits.is_adopted && traits_have_triggers(&exec->traits);
+}
+
 static int write_add(struct exec *exec, const struct action *action, struct cell_bytes result)
 {
 	const bool updates = action == &exec->update;
@@ -284,18 +314,17 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 	struct txn_named named = { 0 };
 	struct cell_bytes row;
 	struct strbuf out;
-	int r = 0;
+	int r;
 
 	cell_arena_reset(&exec->scratch);
 	out = strbuf_new(&exec->scratch);
-	for (size_t i = 0; r == 0 && i < exec->table->n_columns; i++)
-		r = column_put(exec, action, i, result, &out);
-	if (r == 0 && exec->hook && !updates && !out.failed)
-		r = exec->hook->run(exec->call, exec->hook->userdata, &out);
-	if (r == 0 && updates && exec->is_excluded)
-		r = excluded_put(exec, result, &out);
+	r = row_put(exec, action, result, &out);
+	if (r == 0 && exec->found && exec->is_excluded && has_result(result, exec->found))
+		r = excluded_put(exec, result, updates, &out);
 	if (r < 0)
 		return r;
+	if (has_own_triggers(exec))
+		flag_put(&out, WRITE_FLAG_TRIGGERED, 0);
 	if (n_alike == 1 && !table_database_is_default(exec->table->ref))
 		flag_put(&out, WRITE_FLAG_SECOND, 0);
 	if (action->kind == TABLE_WRITE_KIND_DELETE)
@@ -320,16 +349,6 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 		       ?: table_txn_write_bytes(exec->call, named.row, action->kind, row);
 }
 
-static bool has_result(struct cell_bytes result, uint32_t number)
-{
-	struct part field;
-
-	for (const uint8_t *at = result.at; part_next(&at, result.at + result.len, &field);)
-		if (field.field == number)
-			return true;
-	return false;
-}
-
 static int write_try(struct exec *exec, struct cell_bytes result)
 {
 	int r = cell_txn_begin(exec->call);
@@ -344,7 +363,30 @@ static int write_try(struct exec *exec, struct cell_bytes result)
 	if (r != CELL_ALREADY_EXISTS)
 		return r;
 	exec->n_rows--;
-	return 0;
+	return exec_trigger_check_conflict(exec->call, exec->table, &exec->traits);
+}
+
+/* Plain SQL shows a row to the BEFORE INSERT triggers, even if it conflicts. So try that. */
+static int conflict_try(void *userdata, struct cell_bytes result)
+{
+	struct exec *exec = userdata;
+	const struct exec before = *exec;
+	int r;
+
+	if (!exec->traits.sees_inserts)
+		return 0;
+	r = exec_trigger_check_conflict(exec->call, exec->table, &exec->traits)
+		    ?: cell_txn_begin(exec->call);
+	if (r < 0)
+		return r;
+	r = write_add(exec, &exec->action, result)
+		    ?: txn_trial_check(exec->call, exec->table);
+	if (r == 0)
+		r = exec_trigger_refuse_key(exec->call, exec->table, &exec->traits);
+	r = cell_txn_end(exec->call, r);
+	exec->n_rows = before.n_rows;
+	exec->size_bytes = before.size_bytes;
+	return r == CELL_ALREADY_EXISTS ? 0 : r;
 }
 
 static int on_result(void *userdata, struct cell_bytes result)
@@ -362,10 +404,40 @@ static int on_result(void *userdata, struct cell_bytes result)
 				   "ON CONFLICT DO UPDATE would write one row of %s twice",
 				   exec->table->name);
 	if (is_taken)
-		return 0;
-	if (exec->found && has_result(result, exec->found))
+		return conflict_try(exec, result);
+	if (!exec->found || !has_result(result, exec->found))
+		return write_add(exec, &exec->action, result);
+	/* PostgreSQL fires the triggers of the INSERT with the patch. */
+	if (exec->is_excluded)
 		return write_add(exec, &exec->update, result);
-	return write_add(exec, &exec->action, result);
+	return conflict_try(exec, result) ?: write_add(exec, &exec->update, result);
+}
+
+/* Try the rows that the query leaves out. */
+static int skipped_try(struct exec *exec)
+{
+	struct cell_query query = exec->query;
+	struct cell_statement statement = exec->statement;
+	int r;
+
+	if (!exec->traits.sees_inserts || !exec->conflicts.n_results)
+		return 0;
+	r = exec_trigger_skipped_text(exec->call, exec->query.text, exec->found, &query.text);
+	if (r < 0 || !query.text)
+		return r;
+	statement.query = &query;
+	return table_statement_each(exec->call, &statement, exec->parameters, 2 * ROWS_MAX,
+				    NULL, conflict_try, exec);
+}
+
+static int statement_check(const struct exec *exec)
+{
+	const struct exec_counts counts = { .kind = exec->action.kind,
+					    .upserts = exec->found,
+					    .n_rows = exec->n_rows,
+					    .n_updated = exec->n_updated };
+
+	return exec_trigger_check_statement(exec->call, exec->table, &exec->traits, &counts);
 }
 
 static int on_patch(void *userdata, struct cell_bytes patch, uint64_t version)
@@ -386,7 +458,9 @@ static int run(struct cell_call *call, void *userdata)
 						 .userdata = exec };
 	const bool takes_patch = exec->action.kind == TABLE_WRITE_KIND_INCREMENT &&
 				 !exec->has_clause && !exec->hook &&
+				 !has_own_triggers(exec) &&
 				 table_txn_may_presume(call, exec->table);
+	int r;
 
 	/* PostgreSQL converts each time to the type of the column that gets it. */
 	if (!table_database_is_default(exec->table->ref) &&
@@ -398,10 +472,14 @@ static int run(struct cell_call *call, void *userdata)
 	exec->n_before = txn->n_writes;
 	exec->n_rows = exec->n_updated = exec->size_bytes = 0;
 	conflicts_clear(&exec->conflicts);
+	r = skipped_try(exec);
+	if (r < 0)
+		return r;
 	/* A query runs to its end, also after our refusal. This limit makes sure that it has
 	 * one. */
-	return table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
-				    takes_patch ? &updating : NULL, on_result, exec);
+	r = table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
+				 takes_patch ? &updating : NULL, on_result, exec);
+	return r ?: statement_check(exec);
 }
 
 /* Only the database knows the owner's indexes. It gets all rows at once, or else one by one.
@@ -529,14 +607,10 @@ static int excluded_describe(struct exec *exec)
 {
 	const struct cell_table *table = exec->table;
 	struct cell_arena *arena = cell_arena(exec->call);
-	struct known_traits traits;
-	int r;
 
-	if (!exec->conflicts.n_results || exec->hook)
+	if (!exec->conflicts.n_results || !exec->traits.holds ||
+	    !traits_have_triggers(&exec->traits))
 		return 0;
-	r = table_traits(exec->call, table, &traits);
-	if (r < 0 || !traits.holds || !traits_have_triggers(&traits))
-		return r;
 	exec->is_excluded = cell_arena_calloc(arena, table->n_columns, sizeof(bool));
 	for (size_t i = 0; i < table->n_columns; i++) {
 		const char *name = cell_arena_printf(arena, ".\"%s.%s\"", table->name,
@@ -594,7 +668,9 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	exec.statement.query = &exec.query;
 	exec.is_counted = ret_n && kind == TABLE_WRITE_KIND_DELETE &&
 			  !table_database_is_default(table->ref);
-	r = results_describe(&exec, columns, n_columns) ?: excluded_describe(&exec);
+	r = table_traits(call, table, &exec.traits);
+	if (r == 0)
+		r = results_describe(&exec, columns, n_columns) ?: excluded_describe(&exec);
 	if (r < 0)
 		return r;
 	cell_arena_init(&exec.scratch, 0);

@@ -263,8 +263,8 @@ static int key_keep(struct cell_call *call)
 
 	if (!bytes)
 		return table_txn_too_large(call);
-	end = write_flag_encode(mempcpy(bytes, write->bytes, write->len), WRITE_FLAG_KEEPS_KEY,
-				0);
+	end = write_flag_encode(mempcpy(bytes, write->bytes, write->len),
+				WRITE_FLAG_KEEPS_KEY, 0);
 	write->bytes = bytes;
 	write->len = (size_t)(end - bytes);
 	return 0;
@@ -288,7 +288,7 @@ static int insert(struct cell_call *call, const struct cell_table *table, void *
 		r = table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
 		return r == 0 && traits.changes_rows ? key_keep(call) : r;
 	}
-	if (table_has_computed(table) || (traits.changes_rows && !hook))
+	if (table_has_computed(table) || traits.changes_rows)
 		return table_insert_now(call, table, row);
 	return table_write_now(call, table, TABLE_WRITE_KIND_INSERT, row);
 }

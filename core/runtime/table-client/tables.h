@@ -17,8 +17,8 @@
 #include <table.cell.h>
 
 /*
- * Places for rows read outside of transactions, of which a call knows the version: twice as many
- * as cell/table.h says, as each row has but few to choose from.
+ * Places for rows read outside of transactions, of which a call knows the version: twice as
+ * many as cell/table.h says, as each row has but few to choose from.
  */
 #define TABLE_SEEN_MAX 131072u
 /* What a transaction may hold: rows that it wrote, keys of rows that it read. */
@@ -68,7 +68,8 @@ struct seen_set {
 
 struct seen {
 	struct seen_set *sets;
-	uint32_t n_sets; /* a power of two; more when one is full, up to TABLE_SEEN_MAX rows */
+	uint32_t
+		n_sets; /* a power of two; more when one is full, up to TABLE_SEEN_MAX rows */
 	struct seen_row last; /* noted last, and not yet in its set */
 };
 
@@ -131,8 +132,8 @@ struct txn_table {
 	struct txn_write *unsettled; /* no increment before it needs settling; NULL = none */
 	bool has_increments;
 	bool has_deletions;
-	bool has_defaults; /* a write has left a column to the database */
-	bool has_traits;   /* they are from the time of this transaction */
+	bool has_defaults;    /* a write has left a column to the database */
+	bool has_traits;      /* they are from the time of this transaction */
 	bool has_traits_note; /* the commit checks that it has gained none */
 	bool is_adopted;      /* with has_traits */
 };
@@ -167,7 +168,7 @@ struct txn {
 	unsigned runs;          /* of its atomic function, with this one; 0 = it has none */
 	bool is_repeatable;
 	bool trusts_lone_read; /* the end does not check a single read of one database */
-	bool has_lost; /* something read twice was another the second time */
+	bool has_lost;         /* something read twice was another the second time */
 };
 
 /* --- turns --- */
@@ -188,10 +189,10 @@ struct call_tables {
 	struct list cursors;
 	struct turn turns[TABLE_TURNS_HELD_MAX];
 	unsigned n_turns;
-	struct ticket *ticket; /* of its turns at a leader; in the call's arena */
-	uint64_t retry_until_ns; /* of a transaction that has lost a race */
+	struct ticket *ticket;     /* of its turns at a leader; in the call's arena */
+	uint64_t retry_until_ns;   /* of a transaction that has lost a race */
 	struct seen_row lone_read; /* txn_check.c: what an earlier run has read */
-	struct fenced *fenced; /* table_fence.h: innermost first */
+	struct fenced *fenced;     /* table_fence.h: innermost first */
 	const struct cell_table *redirected, *redirected_to; /* cell_table_redirect() */
 	bool is_broken; /* there was no memory for one: everything fails */
 };
@@ -214,9 +215,10 @@ struct known_traits {
 	uint64_t until_ns;
 	bool is_adopted, changes_rows, compares_loosely, changes_others, cascades, follows;
 	bool defeats_guesses;
-	bool holds, hides_defaults;
+	bool holds, hides_defaults, sees_inserts, acts_on_inserts;
+	uint32_t statement_triggers;
 	uint64_t cursor_rows; /* the most that a cursor has read while a hold began */
-	int64_t now_us; /* the engine's clock then; 0 = it takes no origin */
+	int64_t now_us;       /* the engine's clock then; 0 = it takes no origin */
 };
 
 /* The process's. */
@@ -228,8 +230,8 @@ struct tables {
 	struct list turns[TABLE_TURNS];
 	uint8_t ids[16][TABLE_ID_BYTES]; /* random, drawn with one system call */
 	unsigned n_ids;
-	cell_commit_fn *on_commit; /* or NULL */
-	struct getters *getters;   /* table_getter.h */
+	cell_commit_fn *on_commit;         /* or NULL */
+	struct getters *getters;           /* table_getter.h */
 	bool is_surveyed, spans_databases; /* for home_spans_databases() */
 };
 

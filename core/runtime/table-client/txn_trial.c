@@ -13,9 +13,8 @@
 #include <cell/internal/table/trial_note.h>
 #include <cell/stream.h>
 
-/* The owner may add a trigger at any time. A table of Cell's stays one. */
-#define ADOPTED_KNOWN_NS (2 * UINT64_C(1000000000))
-#define OWN_KNOWN_NS     (600 * UINT64_C(1000000000))
+/* The owner may add a trigger at any time. */
+#define KNOWN_NS (2 * UINT64_C(1000000000))
 /* Behind more writes than these, a get guesses. */
 #define TRIED_WRITES_MAX 16
 /* Behind more than these, a write is kept without a trial that would repeat them all. */
@@ -44,13 +43,18 @@ static int traits_ask(struct cell_call *call, const struct cell_table *table,
 		if (!item->traits)
 			continue;
 		known->is_adopted = item->traits->is_adopted;
-		known->changes_rows = item->traits->changes_rows;
+		known->changes_rows =
+			item->traits->changes_rows || item->traits->has_triggers;
 		known->compares_loosely = item->traits->compares_loosely;
-		known->changes_others = item->traits->changes_others;
+		known->changes_others =
+			item->traits->changes_others || item->traits->has_triggers;
 		known->cascades = item->traits->cascades;
 		known->follows = item->traits->follows;
 		known->holds = item->traits->holds;
 		known->hides_defaults = item->traits->hides_defaults;
+		known->sees_inserts = item->traits->sees_inserts;
+		known->acts_on_inserts = item->traits->acts_on_inserts;
+		known->statement_triggers = item->traits->statement_triggers;
 		known->now_us = item->traits->now_us;
 	}
 	return cell_stream_end(stream, NULL);
@@ -100,7 +104,7 @@ static int traits_get(struct cell_call *call, const struct cell_table *table, bo
 	if (table_status_is_transient(r))
 		return r;
 	/* An older cell refuses the question. Any other failure comes again with the read. */
-	ret->until_ns = now_ns + (r < 0 || ret->is_adopted ? ADOPTED_KNOWN_NS : OWN_KNOWN_NS);
+	ret->until_ns = now_ns + KNOWN_NS;
 	*known = *ret;
 	return 0;
 }
@@ -154,9 +158,9 @@ static bool may_insert(const struct txn *txn, const struct txn_table *where)
 static bool needs_origin(const struct txn *txn, const struct txn_table *where,
 			 const struct known_traits *traits, bool is_query)
 {
-	if (!traits->now_us || !traits->is_adopted)
+	if (!traits->now_us)
 		return false;
-	if (traits_have_triggers(traits) || where->has_defaults)
+	if (traits_have_triggers(traits) || (traits->is_adopted && where->has_defaults))
 		return true;
 	/* A generated column may show such a default. */
 	return traits->hides_defaults && (is_query || traits->changes_rows) &&

@@ -237,3 +237,94 @@ login_trigger() {
 	./shop delete b 0
 	[ "$(sql 'SELECT count(*) FROM login')" = 0 ]
 }
+
+@test "a write by key does not take two rows of a deferred key for one" {
+	engine_choose postgres
+	engine_start
+	sql "CREATE TABLE item (id bigint PRIMARY KEY DEFERRABLE INITIALLY DEFERRED, n bigint NOT NULL); INSERT INTO item VALUES (1, 1);
+		CREATE FUNCTION idle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END';
+		CREATE TRIGGER idle BEFORE INSERT ON item FOR EACH ROW EXECUTE FUNCTION idle()"
+	cat >shop.c <<-'C'
+		#include <cell/cell.h>
+		struct [[postgres::table(external = true)]] item { [[postgres::key]] int64_t id; int64_t n; };
+		[[postgres::exec("DELETE FROM item WHERE n = 2")]] int second_delete(struct cell_call *call);
+		[[postgres::atomic]] static int twice(struct cell_call *call, bool is_by_key)
+		{
+			uint64_t n;
+			const int err = item_insert(call, &(struct item){ 1, 2 }) ?: item_count(call, &n);
+
+			return err ?: is_by_key ? item_delete(call, 1) : second_delete(call);
+		}
+		int main(int argc, char **)
+		{
+			struct cell_call *call = cell_open("shop");
+
+			return cell_exit(call, twice(call, argc > 1));
+		}
+	C
+	cellc $flags -o shop shop.c $libs
+	./shop by-key
+	[ "$(sql 'SELECT count(*) FROM item')" = 0 ]
+	sql 'INSERT INTO item VALUES (1, 1)'
+	run ! ./shop
+	[[ $output == *'item has several rows with id 1'* ]]
+	[ "$(sql 'SELECT n FROM item')" = 1 ]
+}
+
+@test "an insert of personal data gives the row that a trigger has made" {
+	engine_choose postgres
+	engine_start
+	cell -q run celldb
+	cat >shop.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdio.h>
+		struct [[postgres::table, security::subject(id)]] guest { [[postgres::key]] int64_t id; int64_t n; [[security::pii]] const char *name; };
+		int main(void)
+		{
+			struct cell_call *call = cell_open("shop");
+			struct guest row = { .id = 1, .n = 2, .name = "Ada" };
+			const int err = guest_insert(call, &row);
+
+			printf("%d %s\n", (int)row.n, row.name);
+			return cell_exit(call, err);
+		}
+	C
+	cellc --start $flags -o shop shop.c $libs
+	sql "CREATE FUNCTION twice() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN new.n = 2 * new.n; RETURN new; END';
+		CREATE TRIGGER twice BEFORE INSERT ON guest FOR EACH ROW EXECUTE FUNCTION twice()"
+	[ "$(./shop)" = '4 Ada' ]
+}
+
+@test "a trigger on a table of Cell's stores what was read, and misses no write" {
+	engine_choose sqlite
+	engine_start
+	cat >shop.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdio.h>
+		struct [[sqlite::table]] item { [[sqlite::key]] int64_t id; int64_t n; int64_t noise; };
+		struct [[sqlite::table]] part { [[sqlite::key]] int64_t id; [[sqlite::ref("item", on_delete = cascade)]] int64_t item; };
+		[[sqlite::atomic]] static int twice(struct cell_call *call, bool deletes, struct item *row)
+		{
+			const int err = deletes ? item_delete(call, 2) : 0;
+
+			return err ?: item_put(call, &(struct item){ 1, 1, 0 }) ?: item_put(call, &(struct item){ 1, 2, 0 }) ?: item_get(call, 1, row);
+		}
+		int main(int argc, char **)
+		{
+			struct cell_call *call = cell_open("shop");
+			struct item row = { 0 };
+			const int err = twice(call, argc > 1, &row);
+
+			printf("%lld\n", (long long)row.noise);
+			return cell_exit(call, err);
+		}
+	C
+	cellc $flags -o shop shop.c $libs
+	sql() { sqlite3 -cmd '.timeout 60000' "$(cell sqlite path shop)" "$1"; }
+	sql 'INSERT INTO item (id, n, noise) VALUES (1, 0, 0), (2, 0, 0);
+		CREATE TRIGGER noisy AFTER UPDATE OF n ON item BEGIN UPDATE item SET noise = random() WHERE id = new.id; END'
+	noise=$(./shop)
+	[ "$noise" = "$(sql 'SELECT noise FROM item WHERE id = 1 AND noise <> 0')" ]
+	run ! ./shop delete
+	[[ $output == *'would miss one of two writes'* ]]
+}

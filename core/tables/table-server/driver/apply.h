@@ -42,7 +42,8 @@ struct applying {
 			  */
 	struct net_entry **buckets;
 	size_t n_buckets, n_entries;
-	unsigned last_candidate; /* that has served for parking */
+	const struct driver_view *plain; /* the last one that was found to have no triggers */
+	unsigned last_candidate;         /* that has served for parking */
 };
 
 static inline bool apply_has_server(const struct applying *a)

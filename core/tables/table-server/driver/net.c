@@ -5,6 +5,7 @@
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/nested.h>
+#include <cell/internal/table/write_flags.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 
@@ -171,6 +172,67 @@ static int refuse_missing(struct applying *a, const struct driver_write *write)
 			 driver_write_print(a->commit, write));
 }
 
+/* Store the effect of the first N_WRITES writes. */
+static int settle(struct applying *a, size_t n_writes)
+{
+	int r = 0;
+
+	if (!a->commit->is_trial)
+		r = reference_cascade(a);
+	if (!r)
+		r = net_store_all(a, n_writes);
+	net_forget(a);
+	return r;
+}
+
+static bool has_pending_cascade(const struct applying *a)
+{
+	for (size_t i = a->n_cascaded; i < a->deleted.n; i++)
+		if (net_is_referred(a->commit, a->deleted.all[i]->view))
+			return true;
+	return false;
+}
+
+/* The owner's triggers must see each write of *ROW, and not only their sum. */
+static int earlier_store(struct applying *a, size_t index, struct net_row **row)
+{
+	const struct driver_write *write = &a->commit->writes[index];
+	bool has_triggers = false;
+	int r;
+
+	if (!a->txn->has_triggers || write->view == a->plain)
+		return 0;
+	r = a->txn->has_triggers(a->txn, write->view, &has_triggers);
+	if (!has_triggers)
+		a->plain = write->view;
+	if (r || !has_triggers)
+		return r;
+	/* A parent that comes back keeps its children. */
+	if (has_pending_cascade(a) && !(*row)->after)
+		return 0;
+	if (has_pending_cascade(a))
+		return cell_fail(a->env->err, CELL_FAILED_PRECONDITION,
+				 "the triggers of %s would miss one of two writes of a row: "
+				 "make those before the deletions of the transaction",
+				 write->view->name);
+	return settle(a, index) ?: row_of(a, write, row);
+}
+
+/* The key of WRITE is taken by ROW. But the owner's triggers see the new row before that. */
+static int duplicate_try(struct applying *a, const struct driver_write *write,
+			 const struct net_row *row)
+{
+	struct net_step step = { .view = row->view, .write = write };
+	int r;
+
+	if (!write_has_flag(write->told, WRITE_FLAG_TRIGGERED, 0))
+		return 0;
+	r = values_make(a, write, row, &step.after) ?: a->engine->step(a->engine, &step);
+	if (r || !a->engine->send)
+		return r;
+	return a->engine->send(a->engine);
+}
+
 static int write_make(struct applying *a, size_t index)
 {
 	const struct driver_write *write = &a->commit->writes[index];
@@ -180,6 +242,8 @@ static int write_make(struct applying *a, size_t index)
 	struct net_row *row;
 	int r = row_of(a, write, &row);
 
+	if (!r && row->state == NET_CHANGED)
+		r = earlier_store(a, index, &row);
 	if (r)
 		return r;
 	/* The server may have a row that has expired. */
@@ -191,7 +255,9 @@ static int write_make(struct applying *a, size_t index)
 	if (!row->after && kind != TABLE_WRITE_KIND_PUT && kind != TABLE_WRITE_KIND_INSERT)
 		return refuse_missing(a, write);
 	if (row->after && kind == TABLE_WRITE_KIND_INSERT)
-		return apply_refuse_taken(a->commit, row->view, row->after, &schema->keys[0]);
+		return duplicate_try(a, write, row)
+			       ?: apply_refuse_taken(a->commit, row->view, row->after,
+						     &schema->keys[0]);
 	if (!driver_write_deletes(write))
 		r = values_make(a, write, row, &values);
 	if (r)
@@ -241,19 +307,6 @@ static int needs_earlier(struct applying *a, struct driver_write *write)
 	if (r)
 		return r;
 	return links_from(a, write->view, on_parent, write);
-}
-
-/* Store the effect of the first N_WRITES writes. */
-static int settle(struct applying *a, size_t n_writes)
-{
-	int r = 0;
-
-	if (!a->commit->is_trial)
-		r = reference_cascade(a);
-	if (!r)
-		r = net_store_all(a, n_writes);
-	net_forget(a);
-	return r;
 }
 
 static int write_adopted(struct applying *a, size_t index)

@@ -417,8 +417,7 @@ int driver_traits_send(struct cell_call *call, struct driver *driver,
 	for (size_t i = 0; i < declared->n_references; i++)
 		traits.follows |=
 			declared->references[i].on_delete != TABLE_ON_DELETE_RESTRICT;
-	if (traits.is_adopted)
-		r = read(&s, view->now, &traits);
+	r = read(&s, view->now, &traits);
 	driver_close(&s);
 	return r
 		       ?: query_item_send(out, &(struct query_item){ .done = true,

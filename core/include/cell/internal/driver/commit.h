@@ -98,6 +98,9 @@ struct driver_txn {
 	int (*write)(struct driver_txn *txn, const struct driver_view *view,
 		     const struct value *before, const struct value *after,
 		     const struct schema_key **ret_key);
+	/* May be NULL. Whether the owner has put a trigger on VIEW. */
+	int (*has_triggers)(struct driver_txn *txn, const struct driver_view *view,
+			    bool *ret);
 	/* May be NULL. CELL_ABORTED unless RANGE's query still gives its mark. */
 	int (*check_query)(struct driver_txn *txn, const struct driver_range *range);
 };

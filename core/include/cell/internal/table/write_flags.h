@@ -19,7 +19,10 @@
 #define WRITE_FLAG_NAMED 0x1ffffff0u
 /* With the number 0: it is the second write of its kind that one statement has made. */
 #define WRITE_FLAG_SECOND 0x1fffffefu
-/* Bytes in the patch of a DO UPDATE: the row that the INSERT gave, with the next three. */
+/*
+ * Bytes in the patch of a DO UPDATE: the row that the INSERT gave, with the next three. An
+ * insert has them if it tries a row for which the WHERE of DO UPDATE is false.
+ */
 #define WRITE_FIELD_EXCLUDED 0x1fffffeeu
 /* ON CONFLICT names the column. */
 #define WRITE_FLAG_ARBITER 0x1fffffedu
@@ -27,6 +30,8 @@
 #define WRITE_FLAG_COPIED 0x1fffffecu
 /* It uses the column of `excluded` in another way. */
 #define WRITE_FLAG_USED 0x1fffffebu
+/* With the number 0: it is of an exec, and Cell's own table has triggers of its owner. */
+#define WRITE_FLAG_TRIGGERED 0x1fffffeau
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING"
