@@ -55,15 +55,17 @@ signs() {
 	while read -r line; do
 		number=$((number + 1))
 		want=$(plain "$line" "${2:-}" 2>/dev/null) || want=error
-		if got=$(./shop $number 2>error && sql "$dump"); then
-			[ "$got" = "$want" ] && printf . && continue
-		elif [ "$want" = error ]; then
-			printf e && continue
-		elif [[ $(<error) == *trigger* ]]; then
-			printf r && continue
+		got=$(./shop $number 2>error && sql "$dump") || got=error
+		if [ "$got" = error ] && [ "$want" = error ]; then
+			printf e
+		elif [ "$got" = "$want" ]; then
+			printf .
+		elif [[ $got == error && $(<error) == *trigger* ]]; then
+			printf r
+		else
+			printf X
+			echo "$1, line $number: ${want//$'\n'/ } <> ${got//$'\n'/ } $(<error)" >&2
 		fi
-		printf X
-		echo "$1, line $number: ${want//$'\n'/ } <> ${got//$'\n'/ } $(<error)" >&2
 	done < <(sed -E "s/update\(([0-9]), ('.'), ([0-9])\)/UPDATE item SET name = \2, n = \3 WHERE id = \1/g" "$BATS_TEST_DIRNAME/alike.txt")
 	echo
 }
