@@ -4,17 +4,19 @@
 #include <cell/internal/memory.h>
 #include <string.h>
 
+#define REFUSAL "a BEFORE INSERT trigger of %s %s: "
+#define ADVICE  "get the row in a transaction, and then insert or update it"
+
 static int refuse(struct cell_call *call, const struct cell_table *table,
 		  const struct known_traits *traits, const char *why)
 {
-	/* Only the queries of PostgreSQL write. */
-	const char *other = traits->holds ? "use postgres::query, or " : "";
-
-	return call_refuse(
-		call, CELL_FAILED_PRECONDITION,
-		"a BEFORE INSERT trigger of %s %s: %sget the row in a transaction, "
-		"and then insert or update it",
-		table->name, why, other);
+	/* Only an engine with holds has queries that write. */
+	if (!traits->holds)
+		return call_refuse(call, CELL_FAILED_PRECONDITION, REFUSAL ADVICE,
+				   table->name, why);
+	return call_refuse(call, CELL_FAILED_PRECONDITION,
+			   REFUSAL "use %s::query, or " ADVICE, table->name, why,
+			   table->ref->cell);
 }
 
 int exec_trigger_check_conflict(struct cell_call *call, const struct cell_table *table,
@@ -58,11 +60,12 @@ int exec_trigger_check_statement(struct cell_call *call, const struct cell_table
 	return call_refuse(
 		call, CELL_FAILED_PRECONDITION,
 		"an exec %s would not fire the statement triggers of %s as plain SQL "
-		"does: run it with postgres::query, outside of a transaction",
-		counts->n_rows ? "with DO UPDATE" : "that writes no row", table->name);
+		"does: run it with %s::query, outside of a transaction",
+		counts->n_rows ? "with DO UPDATE" : "that writes no row", table->name,
+		table->ref->cell);
 }
 
-/* The user's own text may have these words too, but only before the place that is meant. */
+/* The user's rows come before the place that is meant, and may have these words too. */
 static const char *last_find(const char *text, const char *words)
 {
 	const char *last = NULL;
