@@ -6,6 +6,7 @@
 
 #include <cell/decimal.h>
 #include <cell/internal/macro_exact.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/personal_marks.h>
 #include <cell/internal/table/own_macro.h>
@@ -241,13 +242,35 @@ static int member_put(const struct value *outer, const struct cell_macro_member 
 	return err;
 }
 
+static int alternatives_put(const struct value *outer, const char *tag,
+			    const struct macro_type *alternatives)
+{
+	struct value inner = *outer;
+	int err = 0;
+
+	inner.indent++;
+	for (size_t i = 0; !err && i < alternatives->n_members;) {
+		struct cell_macro_member member;
+
+		put(outer, "if (%s%s == %zu) {\n", outer->code, tag, i + 1);
+		err = cell_macro_member(outer->work, alternatives, &i, &member)
+			      ?: member_put(&inner, &member);
+		put(outer, "}\n");
+	}
+	return err;
+}
+
 /* The code and the name of OUTER are what stands before the name of a member. */
 static int struct_put(struct value outer, const struct macro_type *type)
 {
+	const struct macro_type *alternatives =
+		macro_alternatives(cell_macro_request(outer.work), type);
 	int err = subject_find(&outer, type);
 
 	if (!outer.depth)
 		subject_put(&outer, "cell_audit_subject");
+	if (!err && alternatives)
+		return alternatives_put(&outer, type->members[0].name, alternatives);
 	for (size_t i = 0; !err && i < type->n_members;) {
 		struct cell_macro_member member;
 

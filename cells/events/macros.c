@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/personal_marks.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/own_macro.h>
@@ -205,6 +206,7 @@ static const char apply_text[] =
 static bool has_personal(const struct cell_macro_work *work, const struct macro_type *type,
 			 const char *name)
 {
+	type = macro_fields(cell_macro_request(work), type);
 	for (size_t i = 0; i < type->n_members; i++)
 		if (strcmp(type->members[i].name, name) == 0)
 			return macro_pii(work, &type->members[i]);

@@ -72,6 +72,11 @@ static const struct cell_macro macros[] = {
 		 "Members are fields; cell-macros(7) says which types they may have.",
 	  .plan = builtin_message_plan,
 	  .expand = builtin_message_expand },
+	{ .name = "oneof",
+	  .places = BIT(MACRO_PLACE_STRUCT),
+	  .doc = "Makes the struct a tagged union, which is a oneof on the wire.\n"
+		 "It has an enum, and then a union without a name.",
+	  .plan = builtin_oneof_plan },
 	{ .name = "field",
 	  .places = BIT(MACRO_PLACE_MEMBER),
 	  .arguments = field_arguments,

@@ -80,9 +80,10 @@ static void put_layout(struct gen_text *out, struct cell_macro_work *work,
 	gen_put(out, "_Static_assert(sizeof(struct %s) %s %llu", type->tag,
 		is_shared(work) ? ">=" : "==", (unsigned long long)type->size);
 	for (size_t i = 0; i < type->n_members; i++)
-		gen_put(out, " &&\n\t__builtin_offsetof(struct %s, %s) == %llu", type->tag,
-			type->members[i].name,
-			(unsigned long long)type->members[i].offset_bits / 8);
+		if (*type->members[i].name)
+			gen_put(out, " &&\n\t__builtin_offsetof(struct %s, %s) == %llu",
+				type->tag, type->members[i].name,
+				(unsigned long long)type->members[i].offset_bits / 8);
 	gen_put(out, ",\n\t\"struct %s is laid out otherwise than cellc saw it\");\n", type->tag);
 }
 

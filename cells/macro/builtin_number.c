@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/numbers.h>
 #include <cell/internal/text.h>
 #include <core.cell.h>
@@ -241,7 +242,9 @@ static const struct macro_attribute *number_attribute(struct cell_macro_work *wo
 						      const struct gen_field *field)
 {
 	const struct macro_declaration *declaration = cell_macro_declaration(work);
-	const struct macro_type *type = cell_macro_type(work, declaration->type);
+	const struct macro_type *type =
+		macro_fields(cell_macro_request(work),
+			     cell_macro_type(work, declaration->type));
 
 	for (size_t i = 0; i < type->n_members; i++)
 		if (strcmp(type->members[i].name, field->name) == 0)

@@ -11,6 +11,7 @@
 
 int builtin_message_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_message_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
+int builtin_oneof_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_secret(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_service_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int builtin_service_expand(struct cell_macro_work *work, const struct macro_attribute *mine);

@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/macro_exact.h>
+#include <cell/internal/macro_oneof.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -127,7 +128,7 @@ static bool map_check(struct reading *reading, const struct cell_macro_member *m
 		return true;
 	field->is_map = true;
 	if (!field->is_repeated || field->kind != GEN_MESSAGE || entry->n_fields != 2 ||
-	    strcmp(entry->fields[0].name, "key") != 0 ||
+	    entry->selector || strcmp(entry->fields[0].name, "key") != 0 ||
 	    strcmp(entry->fields[1].name, "value") != 0) {
 		(void)wrong(reading, m->at->name, "cell::map needs a list of pairs");
 		return note(reading, "a message with the members key and value, and nothing else");
@@ -236,6 +237,23 @@ static void fields_read(struct reading *reading, const struct macro_type *type,
 	}
 }
 
+/* cell::oneof reports a wrong form. */
+static void alternatives_read(struct reading *reading, const struct macro_type *type,
+			      struct gen_message *m)
+{
+	const struct macro_type *alternatives =
+		macro_alternatives(cell_macro_request(reading->work), type);
+
+	if (!alternatives) {
+		reading->n_errors++;
+		return;
+	}
+	m->selector = type->members[0].name;
+	fields_read(reading, alternatives, m);
+	for (size_t i = 0; i < m->n_fields; i++)
+		m->fields[i].alternative = (uint32_t)i + 1;
+}
+
 /* By its tag: the table has a struct once for each way in which it is qualified. */
 static struct gen_message *message_known(struct reading *reading, const char *tag)
 {
@@ -267,7 +285,9 @@ static struct gen_message *message_read(struct reading *reading, uint32_t index,
 	m->full_name = gen_printf(".%s", name ? name : gen_name_camel(type->tag));
 	m->origin = origin_of(type->doc);
 	/* cellc names a message of cell::remote in full. The client has its codec. */
-	if (!name || *name != '.')
+	if (macro_is_oneof(type))
+		alternatives_read(reading, type, m);
+	else if (!name || *name != '.')
 		fields_read(reading, type, m);
 	m->visit = 0;
 	return m;

@@ -1,6 +1,7 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macro_oneof.h>
 #include <string.h>
 
 /*
@@ -22,7 +23,8 @@ static bool is_pair_of(const char *pair, const char *name)
 
 const struct macro_attribute *member_renamed(struct cell_macro_work *work, const char *name)
 {
-	const struct macro_type *type = own_type(work);
+	const struct macro_type *type =
+		macro_fields(cell_macro_request(work), own_type(work));
 
 	for (size_t i = 0; i < type->n_members; i++) {
 		const struct macro_member *member = &type->members[i];

@@ -1,6 +1,7 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -55,7 +56,15 @@ static struct lines lines_read(const struct macro_kept_of *kept)
 
 /* --- types ------------------------------------------------------------------------------ */
 
-#define LIST "list of "
+#define LIST        "list of "
+#define ALTERNATIVE "alternative "
+
+static const char *form_text(const struct gen_field *field)
+{
+	if (field->alternative)
+		return ALTERNATIVE;
+	return field->is_repeated ? LIST : "";
+}
 
 static const char *type_text(const struct gen_field *field)
 {
@@ -67,15 +76,15 @@ static const char *type_text(const struct gen_field *field)
 	};
 
 	if (field->kind == GEN_MESSAGE && field->message->is_text)
-		return gen_printf("%s%s", field->is_repeated ? LIST : "", names[GEN_STRING]);
-	return gen_printf("%s%s", field->is_repeated ? LIST : "",
+		return gen_printf("%s%s", form_text(field), names[GEN_STRING]);
+	return gen_printf("%s%s", form_text(field),
 			  field->kind == GEN_MESSAGE ? field->message->type
 						     : names[field->kind]);
 }
 
 static const char *item_of(const char *type)
 {
-	return strncmp(type, LIST, strlen(LIST)) == 0 ? type + strlen(LIST) : type;
+	return text_after(type, LIST) ?: text_after(type, ALTERNATIVE) ?: type;
 }
 
 static bool is_varint(const char *item)
@@ -124,6 +133,9 @@ static bool is_compatible(struct cell_macro_work *work, const char *was, const c
 {
 	const char *a = item_of(was), *b = item_of(is);
 
+	/* A union would keep only one of the members that an earlier program sends. */
+	if (starts_with(was, ALTERNATIVE) != starts_with(is, ALTERNATIVE))
+		return false;
 	if (!has_length(a) || !has_length(b))
 		return (a == was) == (b == is) &&
 		       (strcmp(a, b) == 0 || (is_varint(a) && is_varint(b)));

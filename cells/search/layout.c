@@ -7,6 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/table/json_text.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/nested.h>
 
 #define SIGN_BIT (UINT64_C(1) << 63)
 
@@ -16,6 +17,8 @@ const char *column_obstacle(const struct table_column *column, bool is_text)
 		return "is encrypted, and an index would keep it in plain text";
 	if (column->secret)
 		return "is secret, and an index would keep it in plain text";
+	if (nested_has_oneof(column))
+		return "has a tagged union, which an index cannot have";
 	if (is_text)
 		return column->type == TABLE_COLUMN_TYPE_TEXT ? NULL : "is not text";
 	if (column_is_exact(column))

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/descriptor_numbers.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/personal_marks.h>
 #include <cell/internal/personal_numbers.h>
@@ -132,7 +133,8 @@ static int subject_expand(struct cell_macro_work *work, const struct macro_attri
 static int inner_subject_check(struct cell_macro_work *work,
 			       const struct macro_attribute *mine)
 {
-	const struct macro_type *type = own_type(work);
+	const struct macro_type *type =
+		macro_fields(cell_macro_request(work), own_type(work));
 
 	for (size_t i = 0; i < type->n_members; i++) {
 		const struct macro_attribute *pii = macro_pii(work, &type->members[i]);

@@ -5,6 +5,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/facts.h>
 #include <cell/internal/macro_exact.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/personal_marks.h>
 #include <cell/internal/text.h>
 #include <cell/internal/units.h>
@@ -87,6 +88,7 @@ static int fields_read(struct cell_macro_work *work, const struct macro_type *ty
 
 	if (!prefix)
 		return -ENOMEM;
+	type = macro_fields(cell_macro_request(work), type);
 	for (size_t i = 0;
 	     r == 0 && type && i < type->n_members && fields->n < FIT_FIELDS_MAX;) {
 		struct cell_macro_member member;
@@ -124,6 +126,7 @@ static int renames_walk(struct cell_macro_work *work, const struct topic *topic,
 {
 	int r = 0;
 
+	type = macro_fields(cell_macro_request(work), type);
 	for (size_t i = 0; r == 0 && type && i < type->n_members && *budget;) {
 		struct stream_rename rename = { .parent = parent };
 		struct cell_macro_member member;

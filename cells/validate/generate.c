@@ -4,6 +4,7 @@
 #include "subject.h"
 
 #include <assert.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/macrocheck.h>
 #include <string.h>
 
@@ -285,7 +286,7 @@ static void put_struct(const struct place *p, const struct subject *s)
 	const char *value = value_of(p, s);
 	struct place inner = place_of(p, s, true);
 
-	if (rules_are_on(s->value) && !p->is_released) {
+	if (rules_are_on(p->work, s->value) && !p->is_released) {
 		cell_piece_put(p->piece,
 			       "%sif (%s_check(call, %s%s) &&\n"
 			       "%s    !cell_faults_take(&cell_faults, call, %d, \"%s\"%s))\n"
@@ -295,7 +296,7 @@ static void put_struct(const struct place *p, const struct subject *s)
 			       p->indent);
 		return;
 	}
-	if (rules_are_on(s->value)) {
+	if (rules_are_on(p->work, s->value)) {
 		cell_piece_put(p->piece,
 			       "%s{\n%s\tint cell_err = %s_check(call, %s%s);\n\n"
 			       "%s\tif (cell_err)\n%s\t\treturn cell_err;\n%s}\n",
@@ -382,13 +383,34 @@ static void put_member(const struct place *p, const struct subject *s)
 	cell_piece_put(p->piece, "%s}\n", p->indent);
 }
 
+static void put_alternatives(const struct place *p, const char *tag,
+			     const struct macro_type *alternatives)
+{
+	struct place inner = *p;
+
+	inner.indent = cell_macro_printf(p->work, "%s\t", p->indent);
+	for (size_t i = 0; i < alternatives->n_members; i++) {
+		struct subject s = subject_of(p->work, alternatives, i);
+
+		cell_piece_put(p->piece, "%sif (%s%s == %zu) {\n", p->indent, p->at, tag,
+			       i + 1);
+		put_member(&inner, &s);
+		cell_piece_put(p->piece, "%s}\n", p->indent);
+	}
+}
+
 static void put_members(const struct place *p, const struct macro_type *type)
 {
+	const struct macro_type *alternatives =
+		macro_alternatives(cell_macro_request(p->work), type);
+
 	for (size_t i = 0; i < type->n_members; i++) {
 		struct subject s = subject_of(p->work, type, i);
 
 		put_member(p, &s);
 	}
+	if (alternatives)
+		put_alternatives(p, type->members[0].name, alternatives);
 }
 
 void generate_prototypes(struct cell_macro_work *work, struct cell_piece *piece)

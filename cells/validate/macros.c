@@ -32,7 +32,7 @@ static int plan_guard(struct cell_macro_work *work, const struct macro_attribute
 		return cell_macro_refuse(work, mine, NULL,
 					 "a guarded struct needs a tag, to name its check");
 	err = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_check", tag);
-	if (err == 0 && rules_want_email(struct_of(work)))
+	if (err == 0 && rules_want_email(work, struct_of(work)))
 		err = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "cell_email_%s", tag);
 	return err;
 }
@@ -47,7 +47,7 @@ static int expand_guard(struct cell_macro_work *work, const struct macro_attribu
 		return err;
 	piece = cell_piece(work, mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_INLINE);
 	generate_prototypes(work, piece);
-	if (rules_want_email(struct_of(work)))
+	if (rules_want_email(work, struct_of(work)))
 		generate_email(piece, tag);
 	cell_piece_template(piece,
 			    "/* 0, or CELL_INVALID_ARGUMENT naming the first member that is wrong. */\n"
@@ -111,7 +111,7 @@ static const char *put_check(struct cell_macro_work *work, const struct macro_at
 	bool is_const = strncmp(type->spelling, "const ", 6) == 0;
 	struct cell_piece *piece;
 
-	if (rules_are_on(type))
+	if (rules_are_on(work, type))
 		return cell_macro_printf(work, "%s_check", type->tag);
 	piece = cell_piece(work, mine, MACRO_ANCHOR_BEFORE, MACRO_PIECE_KIND_INLINE);
 	generate_prototypes(work, piece);

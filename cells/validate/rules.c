@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/descriptor_numbers.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/macrocheck.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +17,7 @@ bool rules_is_guard(const struct macro_attribute *attribute)
 	return strcmp(attribute->ns, "validate") == 0;
 }
 
-bool rules_are_on(const struct macro_type *type)
+static bool members_have_guards(const struct macro_type *type)
 {
 	for (size_t i = 0; i < type->n_members; i++)
 		for (size_t a = 0; a < type->members[i].n_attributes; a++)
@@ -25,8 +26,15 @@ bool rules_are_on(const struct macro_type *type)
 	return false;
 }
 
-bool rules_want_email(const struct macro_type *type)
+bool rules_are_on(struct cell_macro_work *work, const struct macro_type *type)
 {
+	return members_have_guards(type) ||
+	       members_have_guards(macro_fields(cell_macro_request(work), type));
+}
+
+bool rules_want_email(struct cell_macro_work *work, const struct macro_type *type)
+{
+	type = macro_fields(cell_macro_request(work), type);
 	for (size_t i = 0; i < type->n_members; i++)
 		if (cell_macro_find(type->members[i].attributes, type->members[i].n_attributes,
 				    "validate", "email"))
@@ -38,8 +46,9 @@ bool rules_want_email(const struct macro_type *type)
 static bool is_guarded_below(struct cell_macro_work *work, const struct macro_type *type,
 			     int depth)
 {
-	if (rules_are_on(type))
+	if (rules_are_on(work, type))
 		return true;
+	type = macro_fields(cell_macro_request(work), type);
 	for (size_t i = 0; depth < RULES_DEPTH_MAX && i < type->n_members; i++) {
 		struct subject s = subject_of(work, type, i);
 
@@ -217,6 +226,11 @@ static bool stands_on(const struct macro_member *member, const struct macro_attr
 int rules_check(struct cell_macro_work *work, const struct macro_type *type,
 		const struct macro_attribute *mine)
 {
+	const struct macro_type *alternatives =
+		macro_alternatives(cell_macro_request(work), type);
+
+	if (alternatives && !stands_on(&type->members[0], mine))
+		type = alternatives;
 	for (size_t i = 0; type && i < type->n_members; i++) {
 		struct subject s;
 
@@ -282,9 +296,10 @@ int rules_mark(struct cell_macro_work *work, const struct macro_type *type,
 	size_t i = 0;
 	int r = 0;
 
+	type = macro_fields(cell_macro_request(work), type);
 	while (i < type->n_members && !stands_on(&type->members[i], mine))
 		i++;
-	/* A guard on has_x or n_x is about no field. */
+	/* A guard on has_x, n_x or a union's tag is about no field. */
 	if (i == type->n_members || macro_field_name(type, i) != type->members[i].name ||
 	    !cell_macro_has(work, "cell", "message") || macro_is_without_marks(work))
 		return 0;

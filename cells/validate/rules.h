@@ -9,13 +9,13 @@
 bool rules_is_guard(const struct macro_attribute *attribute);
 
 /* Whether any member of TYPE (a struct) has a guard of its own. */
-bool rules_are_on(const struct macro_type *type);
+bool rules_are_on(struct cell_macro_work *work, const struct macro_type *type);
 
 /* The same, or a member of a struct in it has. */
 bool rules_are_below(struct cell_macro_work *work, const struct macro_type *type);
 
 /* Whether some member of TYPE must be an e-mail address. */
-bool rules_want_email(const struct macro_type *type);
+bool rules_want_email(struct cell_macro_work *work, const struct macro_type *type);
 
 /*
  * Whether MINE, which stands on a member of TYPE, can be checked there: the member's type,

@@ -17,6 +17,11 @@ void gen_emit_init(struct gen_text *out, const struct gen_message *m)
 		gen_add(out, "\t(void)message;\n}\n\n");
 		return;
 	}
+	if (m->selector) {
+		gen_put(out, "\t__builtin_memset(message, 0, sizeof(%s));\n}\n\n",
+			gen_message_type(m));
+		return;
+	}
 	gen_put(out, "\t*(%s *)message = (%s){", gen_message_type(m), gen_message_type(m));
 	for (size_t i = 0; i < m->n_fields; i++) {
 		const struct gen_field *field = &m->fields[i];
@@ -118,10 +123,25 @@ static void put_message(struct gen_text *out, const struct gen_message *m,
 	gen_add(out, "\t\t\tbreak;\n");
 }
 
+/* Pieces of the same alternative are merged. Another one begins anew. */
+static void put_select(struct gen_text *out, const struct gen_message *m,
+		       const struct gen_field *field)
+{
+	gen_put(out, "\t\t\tif (m->%s != %u) {\n", m->selector, field->alternative);
+	gen_put(out, "\t\t\t\tcell_%s_init(m);\n", m->tag);
+	gen_put(out, "\t\t\t\tm->%s = %u;\n", m->selector, field->alternative);
+	if (field->is_inside)
+		gen_put(out, "\t\t\t\tcell_%s_init(&m->%s);\n", field->message->tag,
+			field->member);
+	gen_add(out, "\t\t\t}\n");
+}
+
 static void put_singular(struct gen_text *out, const struct gen_message *m,
 			 const struct gen_field *field)
 {
 	put_case(out, field, false);
+	if (field->alternative)
+		put_select(out, m, field);
 	if (field->kind == GEN_MESSAGE) {
 		put_message(out, m, field);
 		return;
@@ -311,7 +331,13 @@ void gen_emit_merge(struct gen_text *out, const struct gen_message *m)
 		else
 			put_singular(out, m, m->by_number[i]);
 	}
-	gen_put(out, "\t\tdefault:\n\t\t\tat = %s(d, at, end, %stag);\n\t\t\tbreak;\n\t\t}\n",
+	gen_add(out, "\t\tdefault:\n");
+	/* A tagged union has only alternatives. One that is unknown must not pass for none.
+	 */
+	if (m->selector)
+		gen_put(out, "\t\t\tcell_%s_init(m);\n\t\t\tm->%s = (__typeof__(m->%s))-1;\n",
+			m->tag, m->selector, m->selector);
+	gen_put(out, "\t\t\tat = %s(d, at, end, %stag);\n\t\t\tbreak;\n\t\t}\n",
 		long_tags ? "cell_decode_skip" : "cell_decode_unknown",
 		long_tags ? "" : "(uint8_t)");
 	gen_add(out, "\t\tif (CELL_UNLIKELY(!at))\n");

@@ -68,6 +68,15 @@ static message_proto *entry_new(const struct gen_field *field, const char *name)
 	return entry;
 }
 
+static void oneof_add(message_proto *message, const char *name)
+{
+	oneof_proto *oneof = gen_take(sizeof *oneof);
+
+	google__protobuf__oneof_descriptor_proto__init(oneof);
+	oneof->name = (char *)name;
+	message->oneof_decl[message->n_oneof_decl++] = oneof;
+}
+
 static message_proto *message_new(const struct gen_message *m)
 {
 	message_proto *proto = gen_take(sizeof *proto);
@@ -76,12 +85,15 @@ static message_proto *message_new(const struct gen_message *m)
 	proto->name = (char *)m->full_name + 1;
 	proto->field = gen_take(m->n_fields * sizeof *proto->field);
 	proto->nested_type = gen_take(m->n_fields * sizeof *proto->nested_type);
-	proto->oneof_decl = gen_take(m->n_fields * sizeof *proto->oneof_decl);
+	proto->oneof_decl = gen_take((m->n_fields + 1) * sizeof *proto->oneof_decl);
+	if (m->selector)
+		oneof_add(proto, m->selector);
 	for (size_t i = 0; i < m->n_fields; i++) {
 		const struct gen_field *field = &m->fields[i];
 		field_proto *one = field_new(field);
 
 		proto->field[proto->n_field++] = one;
+		one->has_oneof_index = field->alternative != 0;
 		if (field->is_map) {
 			const char *name = gen_printf("%sEntry", gen_name_camel(field->name));
 
@@ -89,14 +101,10 @@ static message_proto *message_new(const struct gen_message *m)
 			one->type_name = gen_printf("%s.%s", m->full_name + 1, name);
 		}
 		if (field->has_presence) { /* proto3 says optional by a oneof of one */
-			oneof_proto *oneof = gen_take(sizeof *oneof);
-
-			google__protobuf__oneof_descriptor_proto__init(oneof);
-			oneof->name = gen_printf("_%s", field->name);
 			one->has_proto3_optional = one->has_oneof_index = 1;
 			one->proto3_optional = 1;
 			one->oneof_index = (int32_t)proto->n_oneof_decl;
-			proto->oneof_decl[proto->n_oneof_decl++] = oneof;
+			oneof_add(proto, gen_printf("_%s", field->name));
 		}
 	}
 	return proto;

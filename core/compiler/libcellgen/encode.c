@@ -85,6 +85,11 @@ bool gen_message_has_chunks(const struct gen_message *m)
 	return !m->is_entry && n > 0 && n <= CELL_CHUNKS_MAX;
 }
 
+static bool is_variable(const struct gen_field *field)
+{
+	return !field->length && (field->is_repeated || field->kind >= GEN_STRING);
+}
+
 /* AROUND: large bytes fields are not part of it. */
 static void bound_variable(struct gen_text *out, const struct gen_message *m,
 			   const struct gen_field *field, bool around)
@@ -92,6 +97,8 @@ static void bound_variable(struct gen_text *out, const struct gen_message *m,
 	unsigned each = gen_kind_scalar(field->kind)->size_max +
 			(field->is_packed ? 0 : gen_tag_size(gen_field_tag(field, false)));
 
+	if (field->alternative && is_variable(field))
+		gen_put(out, "\tif (m->%s == %u)\n\t", m->selector, field->alternative);
 	if (field->kind == GEN_MESSAGE)
 		bound_message(out, m, field);
 	else if (field->length)
@@ -109,15 +116,10 @@ static void bound_variable(struct gen_text *out, const struct gen_message *m,
 			field->name);
 }
 
-static bool is_variable(const struct gen_field *field)
-{
-	return !field->length && (field->is_repeated || field->kind >= GEN_STRING);
-}
-
 static void put_bound(struct gen_text *out, const struct gen_message *m, bool around)
 {
 	uint64_t fixed = 0;
-	bool variable = false;
+	bool variable = m->selector != NULL;
 
 	for (size_t i = 0; i < m->n_fields; i++) {
 		fixed += bound_fixed(&m->fields[i]);
@@ -133,6 +135,10 @@ static void put_bound(struct gen_text *out, const struct gen_message *m, bool ar
 	}
 	gen_put(out, "\tconst %s *m = message;\n", gen_message_type(m));
 	gen_put(out, "\tuint64_t size = %llu;\n\n", (unsigned long long)fixed);
+	if (m->selector)
+		gen_put(out,
+			"\tif ((uint32_t)m->%s > %zu)\n\t\treturn cell_bound_bad_tag();\n",
+			m->selector, m->n_fields);
 	if (m->is_recursive)
 		gen_add(out, "\tif (!cell_bound_enter())\n\t\treturn SIZE_MAX;\n");
 	for (size_t i = 0; i < m->n_fields; i++)
@@ -243,6 +249,8 @@ static void put_repeated(struct gen_text *out, const struct gen_field *field)
 /* When a field is written; NULL: always. Entries of maps write both of theirs. */
 static const char *written_when(const struct gen_message *m, const struct gen_field *field)
 {
+	if (field->alternative)
+		return gen_printf("m->%s == %u", m->selector, field->alternative);
 	if (field->is_inside && field->message->is_text)
 		return field->has_presence ? gen_printf("m->has_%s", field->name) : NULL;
 	if (field->is_inside && !field->message->is_time)

@@ -40,9 +40,10 @@ static void put_field(struct gen_text *out, const struct gen_field *field, bool 
 			kind_of(field->message->by_number[1]));
 	else if (field->is_repeated && (!field->length || field->kind < GEN_STRING))
 		gen_put(out, "repeated %s", kind);
+	else if ((field->has_presence || field->alternative) && !message_of(field))
+		gen_put(out, "optional %s", kind);
 	else
-		gen_put(out, "%s%s",
-			field->has_presence && !message_of(field) ? "optional " : "", kind);
+		gen_add(out, kind);
 	gen_put(out, " %s", field->name);
 }
 

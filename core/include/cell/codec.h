@@ -78,6 +78,9 @@ static inline size_t cell_bound_end(uint64_t size)
 bool cell_bound_enter(void);
 void cell_bound_leave(void);
 
+/* The bound of a tagged union whose tag names no alternative: SIZE_MAX. */
+size_t cell_bound_bad_tag(void);
+
 static inline unsigned cell_varint_size(uint64_t value)
 {
 	/* Bits, seven to a byte: (bits * 9 + 64) / 64 is ceil(bits / 7) for 1 to 64. */

@@ -17,7 +17,10 @@ enum cell_nested_form {
 	CELL_NESTED_LIST,     /* size_t n_x; const T *x */
 	CELL_NESTED_MAP,      /* a list of structs with a key, and then a value */
 	CELL_NESTED_LABEL,    /* an enumerator of the member above it */
-	CELL_NESTED_DROPPED   /* a name that the struct above it has given up */
+	CELL_NESTED_DROPPED,  /* a name that the struct above it has given up */
+	/* Of a tagged union. That begins with its tag: 0, or the alternative's place from 1.
+	 */
+	CELL_NESTED_ALTERNATIVE
 };
 
 /* The kinds of members are those of enum cell_column_kind, and these. */

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/macro_oneof.h>
 #include <ctype.h>
 #include <string.h>
 
@@ -297,6 +298,7 @@ static struct place place_of(const struct cell_macro_work *work, uint32_t id)
 {
 	const struct macro_declaration *declaration = work->request->declaration;
 	const struct macro_type *type = cell_macro_plain_type(work, declaration->type);
+	const struct macro_type *alternatives = macro_alternatives(work->request, type);
 	bool has_type = declaration->place != MACRO_PLACE_FUNCTION &&
 			declaration->place != MACRO_PLACE_PROTOTYPE &&
 			declaration->place != MACRO_PLACE_VARIABLE;
@@ -308,6 +310,10 @@ static struct place place_of(const struct cell_macro_work *work, uint32_t id)
 	for (size_t i = 0; has_type && type && i < type->n_members; i++)
 		if (has_id(type->members[i].attributes, type->members[i].n_attributes, id))
 			return (struct place){ MACRO_PLACE_MEMBER, i + 1 };
+	for (size_t i = 0; has_type && alternatives && i < alternatives->n_members; i++)
+		if (has_id(alternatives->members[i].attributes,
+			   alternatives->members[i].n_attributes, id))
+			return (struct place){ MACRO_PLACE_MEMBER, type->n_members + i + 1 };
 	for (size_t i = 0; has_type && type && i < type->n_enumerators; i++)
 		if (has_id(type->enumerators[i].attributes, type->enumerators[i].n_attributes, id))
 			return (struct place){ MACRO_PLACE_ENUMERATOR, i + 1 };

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <cell/kit.h>
@@ -90,6 +91,7 @@ static const char *member_with(const struct cell_macro_work *work,
 						? cell_macro_plain_type(work, on->type)
 						: NULL;
 
+	type = macro_fields(work->request, type);
 	for (size_t i = 0; type && i < type->n_members; i++)
 		for (size_t k = 0; k < type->members[i].n_attributes; k++)
 			if (type->members[i].attributes[k].id == mine->id) {

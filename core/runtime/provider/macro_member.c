@@ -3,6 +3,7 @@
  * `size_t n_x` that stands directly before it; everything that has no one meaning on the wire
  * is refused with the type to use instead.
  */
+#include <cell/internal/macro_oneof.h>
 #include <cell/macro.h>
 
 #include <cell/cell.h>
@@ -17,6 +18,8 @@ struct reader {
 
 #define WRONG(reader, ...)                                                                   \
 	cell_macro_refuse_member((reader)->work, (reader)->m->at->name, __VA_ARGS__)
+
+#define ONEOF_ADVICE "put it without a name behind an enum, in a struct with cell::oneof"
 
 static int note(struct reader *r, const char *text)
 {
@@ -357,7 +360,7 @@ static int type_read(struct reader *r)
 		return no_presence(r, "use a pointer: NULL means absent");
 	case MACRO_TYPE_KIND_UNION:
 		(void)WRONG(r, "a union does not record which member is set");
-		return note(r, "use a pointer for each member, and set only one");
+		return note(r, ONEOF_ADVICE);
 	default:
 		err = no_count(r, "leave it out");
 		return err ? err : scalar_read(r, r->m->at->type);
@@ -437,6 +440,16 @@ static int pairs_skip(struct reader *r, const struct macro_type *type, size_t *i
 	return err;
 }
 
+static int nameless(struct reader *r)
+{
+	const struct macro_type *type = cell_macro_plain_type(r->work, r->m->at->type);
+
+	(void)WRONG(r, "a member without a name has no name on the wire");
+	if (type && type->kind == MACRO_TYPE_KIND_UNION)
+		return note(r, "move it and its enum into a struct with cell::oneof");
+	return note(r, "give it one");
+}
+
 int cell_macro_member(struct cell_macro_work *work, const struct macro_type *type, size_t *i,
 		      struct cell_macro_member *ret_member)
 {
@@ -444,10 +457,13 @@ int cell_macro_member(struct cell_macro_work *work, const struct macro_type *typ
 	struct reader r = { .work = work, .m = &member };
 	int err = 0;
 
-	if (!*member.at->name) {
-		(void)WRONG(&r, "a member without a name has no name on the wire");
-		err = note(&r, "give it one");
+	if (macro_is_oneof(type)) {
+		*i = type->n_members;
+		return WRONG(&r, "struct %s is a tagged union, which cannot be used here",
+			     type->tag);
 	}
+	if (!*member.at->name)
+		err = nameless(&r);
 	if (!err)
 		err = pairs_skip(&r, type, i);
 	++*i;

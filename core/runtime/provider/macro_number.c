@@ -1,6 +1,7 @@
 #include "macro_work.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/numbers.h>
 #include <cell/internal/text.h>
 #include <stdlib.h>
@@ -49,6 +50,7 @@ static bool member_find(const struct contest *c, const char **name)
 		cell_macro_plain_type(c->work, cell_macro_declaration(c->work)->type);
 	const char *now = NULL;
 
+	type = macro_fields(cell_macro_request(c->work), type);
 	for (size_t i = 0; type && i < type->n_members; i++) {
 		const struct macro_member *member = &type->members[i];
 

@@ -1,4 +1,5 @@
 /* The argument `seal` of the macros that store messages. */
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/personal_marks.h>
 #include <cell/internal/table/engine.h>
@@ -58,6 +59,7 @@ static int type_walk(struct walk *walk, const struct macro_type *type)
 	if (!name)
 		return -ENOMEM;
 	r = cell_append(cell_macro_call(work), walk->n_seen, walk->seen, type);
+	type = macro_fields(cell_macro_request(work), type);
 	for (size_t i = 0; r == 0 && i < type->n_members;) {
 		struct cell_macro_member member;
 

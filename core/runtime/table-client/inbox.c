@@ -251,8 +251,8 @@ static int reply_store(struct cell_inbox *inbox)
 	if (inbox->out)
 		reply = message_encode(cell_arena(call), inbox->method->out, inbox->out);
 	if (!reply.at)
-		return message_check_times(inbox->method->out, inbox->out,
-					   cell_error_slot(call))
+		return message_check_ranges(inbox->method->out, inbox->out,
+					    cell_error_slot(call))
 			       ?: no_memory(cell_error_slot(call), "a reply");
 	err = cell_personal_plan_of_reply(call, &plan)
 		      ?: cell_personal_seal_message(call, plan, CELL_PERSONAL_SEAL, &reply);

@@ -154,6 +154,29 @@ static int read_text(struct reading *reading, const struct cell_nested *member, 
 
 /* ---- structs ---- */
 
+/* An unknown alternative is always an error, since the union would else seem empty. */
+static int read_alternative(struct reading *reading, const struct cell_nested *type,
+			    const char *name, uint8_t *at)
+{
+	const struct cell_nested *member = nested_find(type, name);
+	uint32_t *tag = (void *)at;
+	char why[96];
+
+	if (nested_take(&reading->in, "null"))
+		return 0;
+	if (!member) {
+		(void)snprintf(why, sizeof why, "has no alternative '%s'",
+			       strlen(name) < 64 ? name : "…");
+		return refuse(reading, type, why);
+	}
+	if (*tag)
+		return refuse(reading, type, "has two alternatives, but may have only one");
+	for (const struct cell_nested *m = type + 1; m <= member; m = nested_next(m))
+		++*tag;
+	clear_value(member, at + member->offset);
+	return read_member(reading, member, at);
+}
+
 static int read_field(struct reading *reading, const struct cell_nested *type, uint8_t *at)
 {
 	const struct cell_nested *member;
@@ -165,6 +188,8 @@ static int read_field(struct reading *reading, const struct cell_nested *type, u
 		return r;
 	(void)nested_take(&reading->in, ":");
 	member = nested_find(type, name);
+	if (nested_is_oneof(type) && (!member || member->form != CELL_NESTED_DROPPED))
+		return read_alternative(reading, type, name, at);
 	if (member && member->form != CELL_NESTED_DROPPED)
 		return read_member(reading, member, at);
 	(void)nested_skip(&reading->in, &skipped);
@@ -296,7 +321,8 @@ static int read_member(struct reading *reading, const struct cell_nested *member
 	if (nested_take(&reading->in, "null"))
 		return 0;
 	switch (member->form) {
-	case CELL_NESTED_ONE: break;
+	case CELL_NESTED_ONE:
+	case CELL_NESTED_ALTERNATIVE: break;
 	case CELL_NESTED_OPTIONAL: parent[member->has_offset] = true; break;
 	case CELL_NESTED_POINTER:
 		return allocate(reading, member, parent, 1, &at)

@@ -138,6 +138,27 @@ static void put_struct(struct output *out, const struct cell_nested *type, const
 	put(out, "}");
 }
 
+/* For a tag out of range, this writes a name that no reader accepts. */
+static void put_oneof(struct output *out, const struct cell_nested *type, const uint8_t *at)
+{
+	const struct cell_nested *member = type + 1;
+	uint32_t tag;
+
+	memcpy(&tag, at, sizeof tag);
+	for (uint32_t i = 1; i < tag && member < nested_next(type); i++)
+		member = nested_next(member);
+	put(out, "{");
+	if (member == nested_next(type) || member->form != CELL_NESTED_ALTERNATIVE) {
+		put_whole(out, CELL_COLUMN_INT32, at, true);
+		put(out, ":true");
+	} else if (tag) {
+		put_string(out, member->name, SIZE_MAX);
+		put(out, ":");
+		put_member(out, member, at);
+	}
+	put(out, "}");
+}
+
 static void put_value(struct output *out, const struct cell_nested *member, const void *at,
 		      bool is_key)
 {
@@ -152,7 +173,12 @@ static void put_value(struct output *out, const struct cell_nested *member, cons
 	case CELL_COLUMN_CHARS: put_string(out, at, member->size); break;
 	case CELL_COLUMN_BYTES: put_base64(out, bytes->at, bytes->len); break;
 	case CELL_COLUMN_BLOCK: put_base64(out, at, member->size); break;
-	case CELL_NESTED_STRUCT: put_struct(out, member, at); break;
+	case CELL_NESTED_STRUCT:
+		if (nested_is_oneof(member))
+			put_oneof(out, member, at);
+		else
+			put_struct(out, member, at);
+		break;
 	case CELL_NESTED_TIME:
 		put_string(out, time_print(time, *(const cell_time *)at), SIZE_MAX);
 		break;

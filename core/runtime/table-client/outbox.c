@@ -217,7 +217,7 @@ static int row_make(struct cell_call *call, const struct cell_ref *ref,
 		return call_refuse(call, CELL_INVALID_ARGUMENT,
 				   "%s: the outbox cannot send a stream", method->full_name);
 	if (!request.at)
-		return message_check_times(method->in, in, cell_error_slot(call))
+		return message_check_ranges(method->in, in, cell_error_slot(call))
 			       ?: no_memory(cell_error_slot(call), "a request of %s",
 					    method->full_name);
 	err = request_seal(call, ref, method, &request);

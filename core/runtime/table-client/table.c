@@ -87,8 +87,11 @@ int table_row_bytes(struct cell_call *call, const struct cell_table *table, cons
 	uint8_t *bytes, *end;
 
 	if (bound == SIZE_MAX)
-		return call_refuse(call, CELL_INVALID_ARGUMENT,
-				   "a row of %s that cannot be encoded", table->name);
+		return call_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"a row of %s that cannot be encoded: it is too large, or a time "
+			"or a union's tag is out of range",
+			table->name);
 	bytes = cell_arena_alloc(arena, bound);
 	if (!bytes)
 		return call_refuse(call, -ENOMEM, "a row of %s of %zu bytes", table->name,

@@ -5,7 +5,10 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 
-/* A database lays the structs out itself. Each member has its has_x and n_x before it. */
+/*
+ * A database lays the structs out itself. Each member has its has_x and n_x before it. The
+ * tag of a union takes the place of its first has_x.
+ */
 #define MEMBER_HEAD 16
 /* Room for any number, pointer or struct cell_bytes. */
 #define VALUE_SIZE 16
@@ -19,6 +22,7 @@ static const char *const forms[] = {
 	[CELL_NESTED_MAP] = "map",
 	[CELL_NESTED_LABEL] = "label",
 	[CELL_NESTED_DROPPED] = "dropped",
+	[CELL_NESTED_ALTERNATIVE] = "alternative",
 	NULL,
 };
 
@@ -93,6 +97,14 @@ const char *nested_type_name(const struct table_column *column)
 	}
 }
 
+bool nested_has_oneof(const struct table_column *column)
+{
+	for (size_t i = 0; column_is_nested(column) && i < column->n_values; i++)
+		if (entry_of(&column->values[i]).form == CELL_NESTED_ALTERNATIVE)
+			return true;
+	return false;
+}
+
 /* ---- reading a declaration ---- */
 
 static bool is_whole(unsigned kind)
@@ -119,6 +131,7 @@ size_t nested_size(const struct cell_nested *shape)
 {
 	switch (shape->form) {
 	case CELL_NESTED_ONE:
+	case CELL_NESTED_ALTERNATIVE:
 	case CELL_NESTED_OPTIONAL: return MEMBER_HEAD + ((size_t)shape->size + 7) / 8 * 8;
 	case CELL_NESTED_ARRAY: return MEMBER_HEAD + VALUE_SIZE * (size_t)shape->number;
 	default: return MEMBER_HEAD + VALUE_SIZE;
@@ -127,6 +140,9 @@ size_t nested_size(const struct cell_nested *shape)
 
 static bool may_contain(const struct cell_nested *parent, const struct cell_nested *entry)
 {
+	if (entry->form != CELL_NESTED_DROPPED &&
+	    nested_is_oneof(parent) != (entry->form == CELL_NESTED_ALTERNATIVE))
+		return false;
 	return parent->kind ==
 	       (entry->form == CELL_NESTED_LABEL ? CELL_COLUMN_ENUM : CELL_NESTED_STRUCT);
 }
@@ -135,10 +151,10 @@ static bool may_contain(const struct cell_nested *parent, const struct cell_nest
 static bool lay_out(struct cell_nested *entry)
 {
 	bool is_sized = entry->kind == CELL_COLUMN_CHARS || entry->kind == CELL_COLUMN_BLOCK;
+	bool is_name = entry->form == CELL_NESTED_LABEL || entry->form == CELL_NESTED_DROPPED;
 	size_t size = 0;
 
-	if (entry->form == UINT8_MAX || entry->kind == UINT8_MAX ||
-	    !entry->kind != (entry->form >= CELL_NESTED_LABEL))
+	if (entry->form == UINT8_MAX || entry->kind == UINT8_MAX || !entry->kind != is_name)
 		return false;
 	if (entry->form == CELL_NESTED_ARRAY && entry->kind > CELL_COLUMN_ENUM &&
 	    entry->kind != CELL_NESTED_TIME)

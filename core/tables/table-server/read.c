@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/macro_exact.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
 #include <string.h>
@@ -192,7 +193,7 @@ static int check_form(struct read *read, const struct cell_macro_member *m)
 	return 0;
 }
 
-/* A single embedded message is stored in its wire format. All other structs are nested. */
+/* A single embedded message is stored in its wire format. Unions and all else are nested. */
 static int read_struct(struct read *read, struct read_column *c, bool is_nested)
 {
 	const struct macro_type *type = cell_macro_plain_type(read->work, c->member.value);
@@ -200,7 +201,7 @@ static int read_struct(struct read *read, struct read_column *c, bool is_nested)
 		cell_macro_find(type->attributes, type->n_attributes, "cell", "message");
 
 	if (is_nested || !message || c->member.is_repeated ||
-	    c->member.kind == CELL_MEMBER_POINTER)
+	    c->member.kind == CELL_MEMBER_POINTER || macro_is_oneof(type))
 		return read_nested(read, c);
 	c->message = type->tag;
 	for (size_t i = 0; i < message->n_values; i++)

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/facts.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/text.h>
 #include <string.h>
 
@@ -156,6 +157,19 @@ static void read_merge(struct read *read, struct read_column *c)
 	(void)READ_REFUSE(read, at, value, "the rule is newest, sum or max");
 }
 
+/* A node that lacks an alternative would show none. */
+static void check_no_oneof(struct read *read, const struct read_column *c)
+{
+	if (!nested_has_oneof(&c->column))
+		return;
+	(void)READ_REFUSE_MEMBER(
+		read, c->column.name,
+		"'%s' has a tagged union, which a gossip table cannot hold as JSON",
+		c->column.name);
+	cell_macro_note(read->work,
+			"put it into a cell::message, and make that struct the member");
+}
+
 void read_mode(struct read *read)
 {
 	const struct macro_value *replicate = argument(read, "replicate"),
@@ -189,6 +203,8 @@ void read_mode(struct read *read)
 	}
 	for (size_t i = 0; i < read->n_columns; i++)
 		read_merge(read, &read->columns[i]);
+	for (size_t i = 0; read->mode == TABLE_GOSSIP && i < read->n_columns; i++)
+		check_no_oneof(read, &read->columns[i]);
 }
 
 /* ---- where a fault stands ---- */

@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/macro_exact.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/table/nested.h>
 #include <string.h>
 
@@ -20,6 +21,7 @@ struct parent {
 	const char *path;  /* "$.items"; NULL for the row */
 	const char *value; /* an expression of its type */
 	unsigned depth;
+	bool is_oneof;
 };
 
 static const uint8_t kinds[] = {
@@ -106,6 +108,8 @@ static int add_labels(struct nesting *n, const struct parent *self,
 static int add_struct(struct nesting *n, const struct parent *self,
 		      const struct macro_type *type)
 {
+	const struct macro_type *fields =
+		macro_fields(cell_macro_request(n->read->work), type);
 	int r = 0;
 
 	if (self->depth > NESTED_DEPTH_MAX)
@@ -113,11 +117,11 @@ static int add_struct(struct nesting *n, const struct parent *self,
 			      "has a struct that contains itself, or more than 16 levels");
 	if (!type->n_members)
 		return refuse(n, self->path, "is a struct whose members are not known here");
-	for (size_t i = 0; r == 0 && i < type->n_members;) {
+	for (size_t i = 0; r == 0 && i < fields->n_members;) {
 		struct cell_macro_member member;
 
-		if (cell_macro_member(n->read->work, type, &i, &member) < 0)
-			return refuse(n, path_of(n, self, type->members[i - 1].name),
+		if (cell_macro_member(n->read->work, fields, &i, &member) < 0)
+			return refuse(n, path_of(n, self, fields->members[i - 1].name),
 				      "cannot be stored");
 		r = add_member(n, self, &member);
 	}
@@ -166,8 +170,11 @@ static int check_names(struct nesting *n, const struct parent *self,
 	return 0;
 }
 
-static enum cell_nested_form form_of(const struct cell_macro_member *m)
+static enum cell_nested_form form_of(const struct parent *parent,
+				     const struct cell_macro_member *m)
 {
+	if (parent->is_oneof)
+		return CELL_NESTED_ALTERNATIVE;
 	if (m->kind == CELL_MEMBER_POINTER)
 		return CELL_NESTED_POINTER;
 	if (!m->is_repeated)
@@ -214,17 +221,19 @@ static int add_member(struct nesting *n, const struct parent *parent,
 	struct read_column *c = n->column;
 	struct cell_nested entry = {
 		.name = m->at->name,
-		.form = form_of(m),
+		.form = form_of(parent, m),
 		.kind = cell_macro_is_time(work, m->value) ? CELL_NESTED_TIME
 							   : kinds[m->kind],
 		.number = (int32_t)m->length,
 	};
+	const bool is_pointer = m->is_repeated || m->kind == CELL_MEMBER_POINTER;
 	const struct parent self = {
 		.path = path_of(n, parent, entry.name),
 		.value = cell_macro_printf(work, "%s.%s%s", parent->value, entry.name,
-					   entry.form >= CELL_NESTED_POINTER ? "[0]" : "")
+					   is_pointer ? "[0]" : "")
 				 ?: "",
 		.depth = parent->depth + 1,
+		.is_oneof = macro_is_oneof(cell_macro_plain_type(work, m->value)),
 	};
 	const struct macro_attribute *form = parent->path ? form_find(n->read, m->at) : NULL;
 	size_t i = c->n_shape;

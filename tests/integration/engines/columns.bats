@@ -72,3 +72,47 @@ build() {
 	run -1 build cart 's/cost/sum/; s/int64_t sum/[[db::renamed(from = "price")]] float sum/'
 	[[ $output == *"for another type, add a new member"* ]]
 }
+
+pay() { cell db get "$database:columns/wallet" 1 --json | jq -c .pay; }
+pay_set() { cell -q db update "$database:columns/wallet" --where 'id == 1' "pay=$1"; }
+
+@test "a tagged union has at most one alternative, and comes back from an export" {
+	build wallet
+	[ "$(./wallet 0) $(pay)" = '0 {}' ]
+	[ "$(./wallet 2) $(pay)" = '2 {"points":0}' ]
+	[ "$(./wallet 1) $(pay)" = '1 {"iban":""}' ]
+	run -1 ./wallet 3
+	[[ $output == *"pay: has no alternative '3'"* ]]
+	run ! pay_set '{"iban": "a", "points": 0}'
+	[[ $output == *"pay: has two alternatives"* ]]
+	run ! pay_set '{"gift": 0}'
+	[[ $output == *"pay: has no alternative 'gift'"* ]]
+
+	pay_set '{"iban": null, "points": 7}'
+	cell db scan --csv "$database:columns/wallet" >rows.csv
+	./wallet 1
+	cell -q db put --csv "$database:columns/wallet" <rows.csv
+	[ "$(./wallet) $(pay)" = '2 {"points":7}' ]
+}
+
+@test "a tagged union gains, renames and loses alternatives" {
+	gift='s/PAY_IBAN,/PAY_GIFT, &/; s/const char \*iban;/bool gift; &/'
+	build wallet
+	./wallet 2
+	mv wallet old
+
+	build wallet "$gift"
+	[ "$(./wallet) $(./old)" = "3 2" ]
+	./wallet 1
+	run -1 ./old
+	[[ $output == *"has no alternative 'gift'"* ]]
+	[ "$(pay)" = '{"gift":false}' ]
+
+	# A row has it, although its value is zero.
+	run -1 build wallet 's/code\[4]/code[5]/'
+	[[ $output == *"pay.gift is gone"* ]]
+	build wallet "$gift"'; s/PAY_GIFT/PAY_FREE/; s/bool gift/[[db::renamed(from = "gift")]] bool free/'
+	[ "$(./wallet) $(pay)" = '1 {"free":false}' ]
+	build wallet 's/cell::oneof]] pay/cell::oneof, db::dropped("free")]] pay/'
+	[ "$(./wallet) $(pay)" = '0 {}' ]
+}

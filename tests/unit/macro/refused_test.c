@@ -55,8 +55,9 @@ static const struct {
 	{ "long double x;", "'long double' has no form on the wire\nnote: use double" },
 	{ "uint32_t x : 3;", "bit-fields are not supported\nnote: use uint32_t" },
 	{ "uint32_t x : 1;", "bit-fields are not supported\nnote: use bool" },
-	{ "union u x;", "a union does not record which member is set\n"
-			"note: use a pointer for each member, and set only one" },
+	{ "union u x;",
+	  "a union does not record which member is set\n"
+	  "note: put it without a name behind an enum, in a struct with cell::oneof" },
 	{ "const uint32_t *tags;",
 	  "'tags' needs its count\nnote: put \"size_t n_tags;\" before it" },
 	{ "const uint8_t *data;",
@@ -91,8 +92,9 @@ static const struct {
 				"note: use \"size_t n_x;\" and a pointer" },
 	{ "uint32_t n; uint32_t x[];",
 	  "'x' has no length\nnote: use \"size_t n_x;\" and a pointer" },
-	{ "enum odd x;", "the first value of enum odd is 1; it must be 0, the value of an unset field\n"
-			 "note: put an enumerator with the value 0 first" },
+	{ "enum odd x;",
+	  "the first value of enum odd is 1; it must be 0, the value of an unset field\n"
+	  "note: put an enumerator with the value 0 first" },
 	{ "void *x;", "'void *' points to a type that has no form on the wire\n"
 		      "note: use size_t n_x; const uint8_t *x; for bytes, or a message" },
 	{ "size_t n_x; [[cell::map]] const struct point *x;",

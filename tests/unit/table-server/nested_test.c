@@ -2,7 +2,9 @@
 #include "test.h"
 
 #include <cell/cell.h>
+#include <cell/internal/path.h>
 #include <cell/internal/table/nested.h>
+#include <stdlib.h>
 
 static const struct table_enum_value entries[] = {
 	{ "$ map struct", 0 },
@@ -63,4 +65,29 @@ TEST(json_becomes_canonical_or_names_its_fault)
 						    value.len);
 		ck_assert_str_eq(result, cases[i].result);
 	}
+}
+
+/* The file has a line for each entry of the declaration, and then a value. */
+TEST(a_stored_union_is_read)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const char *path = cell_arena_printf(&arena, "%s/tests/formats/nested-oneof-1",
+					     getenv("CELL_TOP") ?: ".");
+	struct table_enum_value stored[5] = { 0 };
+	const struct table_column column = {
+		.name = "x", .type = TABLE_COLUMN_TYPE_TEXT, .values = stored, .n_values = 5
+	};
+	struct value value = { .kind = VALUE_TEXT };
+	const struct cell_nested *shape;
+	char *text;
+
+	ck_assert_int_eq(path_read(path, 4096, &arena, &text, &value.len, NULL), 0);
+	for (size_t i = 0; i < column.n_values; i++)
+		stored[i].name = strsep(&text, "\n");
+	value.bytes = (const uint8_t *)text;
+	value.len = strlen(text);
+	ck_assert_int_eq(nested_shape(&shape, &column, &arena, NULL), 0);
+	ck_assert_int_eq(nested_finish(shape, &value, NESTED_REFUSE, &arena, NULL), 0);
+	ck_assert_str_eq(cell_arena_strndup(&arena, (const char *)value.bytes, value.len),
+			 "[{\"points\":0},{},{\"card\":{\"bank\":\"b\"}},{}]");
 }

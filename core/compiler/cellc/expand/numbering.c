@@ -9,6 +9,7 @@
 #include "record.cell.h"
 
 #include <cell/internal/encode.h>
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/numbers.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
@@ -196,7 +197,7 @@ static void type_set(struct work *w, struct record_number *field,
 {
 	const char *element = text_after(wire, "list of ");
 
-	field->type = wire;
+	field->type = text_after(wire, "alternative ") ?: wire;
 	if (element) {
 		field->is_repeated = true;
 		field->type = element;
@@ -230,6 +231,7 @@ static void message_collect(struct work *w, struct expansion *e, const struct it
 {
 	const struct macro_kept_of *kept = kept_find(item, "cell");
 	const char *former = renamed_from(type->attributes, type->n_attributes);
+	const struct macro_type *fields = macro_fields(&item->prepared.request, type);
 	struct record_numbering numbering = { .tag = type->tag, .ns = "cell" };
 	struct record_number *numbers = NULL;
 
@@ -243,11 +245,11 @@ static void message_collect(struct work *w, struct expansion *e, const struct it
 
 		if (!name)
 			continue;
-		member = member_find(type, name);
+		member = member_find(fields, name);
 		if (!member)
 			continue;
 		field = must_add(w->arena, numbers, numbering.n_numbers);
-		*field = number_make(w, line_number(it), name, member_former(type, member));
+		*field = number_make(w, line_number(it), name, member_former(fields, member));
 		type_set(w, field, member_type(item, member),
 			 kept_value(kept,
 				    must_printf(w->arena, "wire %s %s", it->value, name)));

@@ -648,23 +648,37 @@ static void parameters_make(struct builder *builder, const struct clang_declarat
 	declaration->n_parameters = source->n_parts;
 }
 
-/* Where its members, enumerators or parameters stand. */
+struct part_places {
+	VECTOR(struct place) places;
+	VECTOR(const char *) names;
+};
+
+static void parts_collect(const struct declare_context *context,
+			  const struct clang_declaration *source, struct part_places *all)
+{
+	for (size_t i = 0; i < source->n_parts; i++) {
+		const struct clang_declaration *part = &source->parts[i];
+		size_t at = text_offset(context, part->name_at);
+
+		*VECTOR_ADD(context->arena, &all->names) = part->name;
+		*VECTOR_ADD(context->arena, &all->places) =
+			lines_place(&context->unit->scan.lines, at, at + strlen(part->name));
+		if (part->place == MACRO_PLACE_MEMBER && !*part->name && part->type &&
+		    part->type->definition)
+			parts_collect(context, part->type->definition, all);
+	}
+}
+
+/* Where its members, enumerators or parameters stand, also those of anonymous members. */
 static void parts_place(const struct declare_context *context,
 			const struct clang_declaration *source, struct declaration *ret)
 {
-	struct place *places = memory_new(context->arena, source->n_parts, sizeof *places);
-	const char **names = memory_new(context->arena, source->n_parts, sizeof *names);
+	struct part_places all = { 0 };
 
-	for (size_t i = 0; i < source->n_parts; i++) {
-		size_t at = text_offset(context, source->parts[i].name_at);
-
-		names[i] = source->parts[i].name;
-		places[i] =
-			lines_place(&context->unit->scan.lines, at, at + strlen(names[i]));
-	}
-	ret->members = places;
-	ret->member_names = names;
-	ret->n_members = source->n_parts;
+	parts_collect(context, source, &all);
+	ret->members = all.places.items;
+	ret->member_names = all.names.items;
+	ret->n_members = all.names.n;
 }
 
 void declare_make(const struct declare_context *context,

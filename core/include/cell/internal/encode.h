@@ -6,9 +6,9 @@
 #include <cell/internal/memory.h>
 #include <cell/message.h>
 
-/* For a MESSAGE that cannot be encoded: CELL_OUT_OF_RANGE if a cell_time is why, else 0. */
-int message_check_times(const struct cell_message_type *type, const void *message,
-			struct cell_error *err);
+/* For a MESSAGE that cannot be encoded: CELL_OUT_OF_RANGE if a time or tag is why, else 0. */
+int message_check_ranges(const struct cell_message_type *type, const void *message,
+			 struct cell_error *err);
 
 /* MESSAGE, encoded. `at` is NULL without memory, or if it cannot be encoded. */
 static inline struct cell_bytes message_encode(struct cell_arena *arena,

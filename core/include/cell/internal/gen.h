@@ -191,6 +191,7 @@ struct gen_field {
 	uint64_t length; /* char x[N] is a string, uint8_t x[N] bytes, others repeated; 0 = no
 			    array */
 	bool is_inside;  /* a message by value: always there */
+	uint32_t alternative; /* of a tagged union: the tag's value for it, from 1; else 0 */
 	bool is_map; /* repeated; the message has a key as field 1 and a value as field 2 */
 	struct gen_origin origin;
 };
@@ -212,6 +213,7 @@ struct gen_message {
 	const struct gen_field **by_number;
 	struct gen_choice *choices;
 	size_t n_choices;
+	const char *selector; /* of a tagged union: the member that is its tag; else NULL */
 	int visit;         /* for who reads structs, of its search for recursion */
 	size_t place;      /* among all messages of the model */
 	bool is_recursive; /* may contain itself: how deep it nests is counted */

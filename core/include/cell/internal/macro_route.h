@@ -1,6 +1,7 @@
 /* The checks of each macro that opens a handler to the web. */
 #pragma once
 
+#include <cell/internal/macro_oneof.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/kit.h>
 
@@ -49,7 +50,8 @@ static inline void macro_warn_unchecked(struct cell_macro_work *work,
 	if (cell_macro_has(work, "validate", "checked"))
 		return;
 	for (size_t i = 1; i < function->n_parameters; i++) {
-		const struct macro_type *type = cell_macro_pointee(work, i);
+		const struct macro_type *type =
+			macro_fields(cell_macro_request(work), cell_macro_pointee(work, i));
 
 		for (size_t k = 0;
 		     type && !cell_macro_is_output(work, i) && k < type->n_members; k++) {

@@ -291,7 +291,7 @@ int connection_send(struct connection *conn, struct frame *frame,
 		return cell_fail(err, CELL_UNAVAILABLE, "the connection to %s is closed",
 				 conn->peer_cell);
 	if (bound > FRAME_MESSAGE_MAX * 2ul)
-		return message_check_times(type, message, err)
+		return message_check_ranges(type, message, err)
 			       ?: check_size(conn, bound, err);
 	if (extra)
 		frame->flags |= FRAME_FLAG_METADATA;

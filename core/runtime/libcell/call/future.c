@@ -32,7 +32,7 @@ static inline struct future *future_new(struct cell_call *call, struct cell_ref 
 	struct future *future;
 
 	if (bound > FRAME_MESSAGE_MAX * 2ul) {
-		if (message_check_times(method->in, in, &call->root->error) < 0)
+		if (message_check_ranges(method->in, in, &call->root->error) < 0)
 			return NULL;
 		(void)call_refuse(
 			call, CELL_RESOURCE_EXHAUSTED,

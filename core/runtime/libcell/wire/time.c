@@ -46,11 +46,17 @@ int cell_time_from(int64_t seconds, int32_t nanos, cell_time *ret_time)
 }
 
 /* bound() has no way to say why it fails. */
-static _Thread_local bool has_met_bad_time;
+static _Thread_local const char *out_of_range;
 
 size_t time_bound_fail(void)
 {
-	has_met_bad_time = true;
+	out_of_range = "a time outside the years 1 to 9999";
+	return SIZE_MAX;
+}
+
+size_t cell_bound_bad_tag(void)
+{
+	out_of_range = "a union whose tag names no alternative that this program knows";
 	return SIZE_MAX;
 }
 
@@ -59,15 +65,14 @@ size_t cell_wire_time_bound(const void *message)
 	return cell_time_is_valid(*(const cell_time *)message) ? BYTES_MAX : time_bound_fail();
 }
 
-int message_check_times(const struct cell_message_type *type, const void *message,
-			struct cell_error *err)
+int message_check_ranges(const struct cell_message_type *type, const void *message,
+			 struct cell_error *err)
 {
-	has_met_bad_time = false;
+	out_of_range = NULL;
 	(void)type->bound(message);
-	return has_met_bad_time
-		       ? cell_fail(err, CELL_OUT_OF_RANGE,
-				   "%s has a time outside the years 1 to 9999", type->name)
-		       : 0;
+	if (!out_of_range)
+		return 0;
+	return cell_fail(err, CELL_OUT_OF_RANGE, "%s has %s", type->name, out_of_range);
 }
 
 uint8_t *cell_wire_time_encode(const void *message, uint8_t *out)

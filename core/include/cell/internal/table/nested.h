@@ -23,6 +23,8 @@ int nested_shape(const struct cell_nested **ret, const struct table_column *colu
 size_t nested_size(const struct cell_nested *shape);
 /* "struct", "list of structs" or "map". */
 const char *nested_type_name(const struct table_column *column);
+/* Whether COLUMN is nested, and has a tagged union at any depth. */
+bool nested_has_oneof(const struct table_column *column);
 
 /*
  * Check the text VALUE, and write it anew in ARENA: with all members, under their present

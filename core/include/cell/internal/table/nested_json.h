@@ -20,6 +20,12 @@ static inline const struct cell_nested *nested_next(const struct cell_nested *me
 	return member + 1 + member->n_below;
 }
 
+/* Whether TYPE is a tagged union. Its JSON is an object with at most one member. */
+static inline bool nested_is_oneof(const struct cell_nested *type)
+{
+	return type->n_below && type[1].form == CELL_NESTED_ALTERNATIVE;
+}
+
 /* The member or enumerator of TYPE that has or had NAME; or NULL. */
 static inline const struct cell_nested *nested_find(const struct cell_nested *type,
 						    const char *name)
