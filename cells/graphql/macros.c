@@ -1,5 +1,6 @@
 #include "macros.h"
 
+#include "binding/shape.h"
 #include "graphql_marks.cell.h"
 
 #include <cell/internal/http_marks.h>
@@ -103,6 +104,44 @@ static int resolver_expand(struct cell_macro_work *work, const struct macro_attr
 	return cell_macro_mark(work, mine, &mark);
 }
 
+/* The door checks the member's type, too. */
+static int member_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
+			 const void *)
+{
+	const struct graphql_member_mark member = {
+		.id = strcmp(mine->name, "id") == 0,
+		.required = strcmp(mine->name, "required") == 0,
+		.nullable = strcmp(mine->name, "nullable") == 0
+	};
+
+	return cell_macro_mark(work, mine,
+			       &(struct cell_mark){ .number = MARK_GRAPHQL_MEMBER,
+						    .type = &graphql_member_mark_type,
+						    .value = &member });
+}
+
+static int abstract_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
+			   const void *arguments)
+{
+	struct graphql_abstract_mark abstract = { 0 };
+
+	if (!cell_macro_has(work, "cell", "oneof"))
+		return cell_macro_refuse(work, mine, NULL,
+					 "'%s' needs the attribute cell::oneof",
+					 cell_macro_declaration(work)->name);
+	if (strcmp(mine->name, "interface") == 0) {
+		abstract.fields = ((const struct graphql_abstract_mark *)arguments)->fields;
+		abstract.n_fields = abstract.fields ? strings_count(abstract.fields) : 0;
+		if (!abstract.n_fields || cell_macro_has(work, "graphql", "union"))
+			return cell_macro_refuse(work, mine, NULL,
+						 "an interface has fields, and is no union");
+	}
+	return cell_macro_mark(work, mine,
+			       &(struct cell_mark){ .number = MARK_GRAPHQL_ABSTRACT,
+						    .type = &graphql_abstract_mark_type,
+						    .value = &abstract });
+}
+
 #define INTO(member) CELL_KIT_INTO(struct graphql_resolver, member)
 
 static const struct cell_kit_argument of_field[] = {
@@ -112,12 +151,27 @@ static const struct cell_kit_argument of_field[] = {
 	  .doc = "of the field (that of the handler, in camel case)" },
 	{ "public", CELL_KIT_FLAG, INTO(public_),
 	  .doc = "anybody may call it (required without a guard)" },
+	{ "unwrap", CELL_KIT_FLAG, INTO(unwrap),
+	  .doc = "the value is the reply's only member" },
+	{ 0 },
+};
+
+static const struct cell_kit_argument of_interface[] = {
+	{ "fields", CELL_KIT_TEXTS, .is_required = true,
+	  CELL_KIT_INTO(struct graphql_abstract_mark, fields),
+	  .doc = "that all alternatives have, as GraphQL names them: [\"id\"]" },
 	{ 0 },
 };
 
 /* The other macros have all but the first. */
 #define OF_ROOT  (of_field + 1)
 #define RESOLVER .plan = resolver_expand, .expand = resolver_expand
+#define MEMBER                                                                               \
+	.places = CELL_MACRO_BIT(MACRO_PLACE_MEMBER), .plan = member_expand,                 \
+	.expand = member_expand
+#define ABSTRACT                                                                             \
+	.places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT), .plan = abstract_expand,               \
+	.expand = abstract_expand
 
 static const struct cell_kit_macro macros[] = {
 	{ "query", "Makes the handler a field of GraphQL's Query.", OF_ROOT, RESOLVER },
@@ -126,6 +180,13 @@ static const struct cell_kit_macro macros[] = {
 	  OF_ROOT, RESOLVER },
 	{ "field", "Makes the handler a field of another type of GraphQL.", of_field,
 	  RESOLVER },
+	{ "id", "Gives a string or an integer the type ID.", MEMBER },
+	{ "required", "Makes an argument, or a field of an input, required.", MEMBER },
+	{ "nullable", "Lets the type of a result's member, and of its items, allow null.",
+	  MEMBER },
+	{ "union", "Makes a tagged union a union of GraphQL.", ABSTRACT },
+	{ "interface", "Makes a tagged union an interface, which its alternatives implement.",
+	  of_interface, ABSTRACT },
 	{ 0 },
 };
 

@@ -16,7 +16,7 @@ static void check_resolved(const struct gql_selection *selections, unsigned dept
 			cell_assert(d->arguments && !d->arguments->next);
 		if (s->kind != GQL_FIELD)
 			check_resolved(s->selections, depth);
-		else if (gql_type_named(s->field->type)->kind == GQL_OBJECT)
+		else if (gql_type_is_composite(gql_type_named(s->field->type)))
 			check_resolved(s->selections, depth + 1);
 	}
 }

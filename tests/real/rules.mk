@@ -308,7 +308,8 @@ check-shop: everything $(TEST_TOOLS) s3-tools
 # QUERIES and SEED choose the requests. It leaves a screenshot in $(O)/real/graphql.
 check-graphql: everything $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
-	@O=$(O) TEST_TIMEOUT=1200 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/graphql.bats
+	@O=$(O) TEST_TIMEOUT=1200 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/graphql.bats \
+		tests/real/graphql_types.bats
 	@cat $(O)/real/graphql/report
 
 check-conduit: everything $(TEST_TOOLS)

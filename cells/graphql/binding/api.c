@@ -1,9 +1,12 @@
 #include "api.h"
 
+#include "abstract.h"
 #include "binding.h"
+#include "graphql_marks.cell.h"
 #include "types.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/http_marks.h>
 #include <cell/internal/json/members.h>
 #include <cell/internal/memory.h>
 #include <ctype.h>
@@ -77,7 +80,7 @@ static int parent_bind(struct gql_binding *b, struct cell_error *err)
 /* The only member of SHAPE, or NULL. */
 static const struct gql_member *only_member(const struct gql_shape *shape)
 {
-	return shape && shape->n_own == 1 ? shape->members : NULL;
+	return shape && !shape->abstract && shape->n_own == 1 ? shape->members : NULL;
 }
 
 static int value_bind(struct gql_binding *b, struct cell_arena *arena, struct cell_error *err)
@@ -105,7 +108,14 @@ static int value_bind(struct gql_binding *b, struct cell_arena *arena, struct ce
 		b->value = *only;
 		only = only_member(only->shape);
 	}
-	if (only && (only->field->is_repeated || (b->batch && only->field->has_presence))) {
+	if (b->unwraps && !only && (b->value.shape || !b->batch))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"the field '%s' of the cell '%s' has `unwrap`, so %s must have exactly one member",
+			b->resolver->name, b->resolver->cell,
+			b->value.field->message->short_name);
+	if (only && (b->unwraps || only->field->is_repeated ||
+		     (b->batch && only->field->has_presence))) {
 		b->wrapper = b->value.shape;
 		b->value = *only;
 	}
@@ -132,11 +142,18 @@ static int binding_add(struct gql_api *api, struct gql_resolver *resolver,
 {
 	struct gql_binding *b =
 		array_push(api->schema->arena, api->bindings, api->n_bindings);
+	struct graphql_resolver mark;
 	int r;
 
 	if (!b)
 		return -ENOMEM;
+	r = schema_mark(&resolver->method->options,
+			resolver->of ? MARK_FIELD : MARK_QUERY + resolver->kind,
+			&graphql_resolver_type, &mark, api->schema->arena, err);
+	if (r < 0)
+		return r;
 	b->resolver = resolver;
+	b->unwraps = mark.unwrap;
 	r = gql_shapes_get(&api->shapes, resolver->cell, resolver->method->in, &b->request,
 			   err);
 	if (r < 0)
@@ -264,6 +281,11 @@ static int parents_bind(struct gql_api *api, struct gql_binding *b, struct cell_
 
 		if (!shape->object || !is_named(shape, b->resolver->of))
 			continue;
+		if (shape->abstract)
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"the field '%s' cannot be of the union or interface %s; give each of its types a resolver",
+				b->resolver->name, shape->object->name);
 		b->resolver->is_orphan = false;
 		if (gql_member_own(shape, b->resolver->name))
 			r = rival_check(b->resolver, shape->object, shape->cell,
@@ -324,6 +346,10 @@ int gql_api_finish(struct gql_api *api, struct cell_error *err)
 		r = type_bind(api, &api->bindings[i]);
 	for (size_t i = 0; r == 0 && i < api->n_bindings; i++)
 		r = resolver_bind(api, &api->bindings[i], err);
+	for (size_t i = 0; r == 0 && i < api->shapes.n; i++)
+		if (api->shapes.items[i]->abstract && api->shapes.items[i]->object)
+			r = gql_interface_fill(&api->types, api->shapes.items[i],
+					       api->bindings, api->n_bindings);
 	if (r == -ENOMEM)
 		return no_memory(err, "the GraphQL schema");
 	if (r < 0)

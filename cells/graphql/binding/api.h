@@ -3,7 +3,8 @@
  * Pure.
  *
  * The members of a resolver's request are its arguments, and its reply is its value. A reply
- * whose only member is a list stands for that list. An empty message stands for `true`.
+ * whose only member is a list stands for that list. With the mark `unwrap`, it stands for any
+ * only member. An empty message stands for `true`.
  *
  * The request of a field's resolver is the parent, or has a member of the parent's type. If
  * that member is a list, the resolver is a batch: its reply has one list, with an item for

@@ -19,4 +19,5 @@ struct gql_binding {
 	const struct gql_shape *wrapper;
 	struct gql_member value;
 	const struct gql_type *type;
+	bool unwraps; /* its mark asks for a WRAPPER */
 };

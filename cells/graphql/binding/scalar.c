@@ -27,11 +27,17 @@ static bool is_duration(const json_t *value)
 	       text_duration_read(&seconds, &nanos, json_string_value(value));
 }
 
+static bool is_id(const json_t *value)
+{
+	return json_is_text(value) || json_is_integer(value) || json_is_big(value);
+}
+
 enum {
 	INT,
 	FLOAT,
 	STRING,
 	BOOLEAN,
+	ID,
 	UINT32,
 	INT64,
 	UINT64,
@@ -48,6 +54,7 @@ static const struct gql_scalar_spec scalars[N_SCALARS] = {
 	[FLOAT] = { .name = "Float", .type = FIELD_DOUBLE, .accepts = is_number },
 	[STRING] = { .name = "String", .type = FIELD_STRING },
 	[BOOLEAN] = { .name = "Boolean", .type = FIELD_BOOL },
+	[ID] = { .name = "ID", .type = FIELD_MESSAGE, .accepts = is_id },
 	[UINT32] = { .name = "UInt32",
 		     .description = "An integer from 0 to 4294967295.",
 		     .type = FIELD_UINT32,
@@ -105,6 +112,8 @@ static int scalar_index(const struct schema_field *field)
 
 const struct gql_scalar_spec *gql_scalar_of(const struct gql_member *member)
 {
+	if (member->is_id)
+		return &scalars[ID];
 	return &scalars[member->time_digits >= 0 ? TIMESTAMP : scalar_index(member->field)];
 }
 

@@ -9,7 +9,7 @@
 struct gql_scalar_spec {
 	const char *name;
 	const char *description; /* NULL for those of GraphQL itself */
-	enum field_type type;
+	enum field_type type;    /* FIELD_MESSAGE: only ACCEPTS decides */
 	bool (*accepts)(
 		const json_t *value); /* NULL: all that protobuf's JSON takes for TYPE */
 };

@@ -1,5 +1,7 @@
 #include "shape.h"
 
+#include "abstract.h"
+#include "graphql_marks.cell.h"
 #include "http_marks.cell.h"
 
 #include <cell/internal/array.h>
@@ -111,6 +113,45 @@ static const char *member_name(const struct schema_field *field)
 	return *name > '9' && !name[strspn(name, allowed)] ? name : field->name;
 }
 
+static bool can_be_id(const struct gql_member *member)
+{
+	switch (member->field->type) {
+	case FIELD_BOOL:
+	case FIELD_BYTES:
+	case FIELD_DOUBLE:
+	case FIELD_ENUM:
+	case FIELD_FLOAT:
+	case FIELD_MESSAGE: return false;
+	default: return member->time_digits < 0;
+	}
+}
+
+static int member_mark_read(struct cell_arena *arena, const struct gql_shape *shape,
+			    struct gql_member *member, struct cell_error *err)
+{
+	const struct schema_field *field = member->field;
+	struct graphql_member_mark mark;
+	int r = schema_mark(&field->options, MARK_GRAPHQL_MEMBER, &graphql_member_mark_type,
+			    &mark, arena, err);
+
+	if (r < 0)
+		return r;
+	if (mark.id && !can_be_id(member))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"%s.%s is a GraphQL ID, so it must be a string or an integer",
+			shape->message->short_name, field->name);
+	if (mark.required && field->oneof)
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"%s.%s is one of several alternatives, so GraphQL cannot require it",
+			shape->message->short_name, field->name);
+	member->is_id = mark.id;
+	member->is_required = mark.required;
+	member->is_nullable = mark.nullable;
+	return 0;
+}
+
 static int field_read(struct gql_shapes *shapes, struct gql_shape *shape,
 		      const struct schema_field *field, struct cell_error *err)
 {
@@ -135,6 +176,9 @@ static int field_read(struct gql_shapes *shapes, struct gql_shape *shape,
 		if (r < 0)
 			return r;
 	}
+	r = member_mark_read(shapes->arena, shape, &member, err);
+	if (r < 0)
+		return r;
 	if (field->message && field->message->special == SCHEMA_ORDINARY) {
 		member.shape = shape_intern(shapes, shape->cell, field->message);
 		if (!member.shape)
@@ -144,27 +188,44 @@ static int field_read(struct gql_shapes *shapes, struct gql_shape *shape,
 	return member_add(shapes->arena, shape, member);
 }
 
+static int shape_read(struct gql_shapes *shapes, struct gql_shape *shape,
+		      struct cell_error *err)
+{
+	struct graphql_abstract_mark mark;
+	int r = schema_mark(&shape->message->options, MARK_GRAPHQL_ABSTRACT,
+			    &graphql_abstract_mark_type, &mark, shapes->arena, err);
+
+	if (r < 0)
+		return r;
+	if (r > 0) {
+		shape->abstract = arena_copy(shapes->arena, &mark, sizeof mark);
+		if (!shape->abstract)
+			return -ENOMEM;
+	}
+	for (size_t i = 0; i < shape->message->n_fields; i++) {
+		r = field_read(shapes, shape, &shape->message->fields[i], err);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
 int gql_shapes_get(struct gql_shapes *shapes, const char *cell,
 		   const struct schema_message *message, struct gql_shape **ret_shape,
 		   struct cell_error *err)
 {
-	size_t next = shapes->n;
+	const size_t first = shapes->n;
 	struct gql_shape *root = shape_intern(shapes, cell, message);
+	int r = root ? 0 : -ENOMEM;
 
-	if (!root)
-		return -ENOMEM;
-	for (; next < shapes->n; next++) {
-		struct gql_shape *shape = shapes->items[next];
-
-		for (size_t i = 0; i < shape->message->n_fields; i++) {
-			int r = field_read(shapes, shape, &shape->message->fields[i], err);
-
-			if (r < 0)
-				return r;
-		}
-	}
-	*ret_shape = root;
-	return 0;
+	for (size_t i = first; r == 0 && i < shapes->n; i++)
+		r = shape_read(shapes, shapes->items[i], err);
+	for (size_t i = first; r == 0 && i < shapes->n; i++)
+		if (shapes->items[i]->abstract)
+			r = gql_abstract_check(shapes->items[i], err);
+	if (r == 0)
+		*ret_shape = root;
+	return r;
 }
 
 /* ---- several versions ---- */
@@ -213,6 +274,7 @@ static int member_merge(struct cell_arena *arena, struct gql_shape *shape,
 		member.slot = present->slot; /* it was renamed */
 	else
 		return 0;
+	member.is_required = false; /* the clients of SHAPE do not know it */
 	return member_add(arena, shape, member);
 }
 
@@ -224,7 +286,8 @@ int gql_shapes_merge(struct gql_shapes *shapes)
 		for (size_t j = 0; j < shapes->n; j++) {
 			const struct gql_shape *other = shapes->items[j];
 
-			if (i == j || !gql_shapes_are_versions(shape, other))
+			if (i == j || !gql_shapes_are_versions(shape, other) ||
+			    !shape->abstract != !other->abstract)
 				continue;
 			for (size_t m = 0; m < other->n_own; m++)
 				if (member_merge(shapes->arena, shape, other,

@@ -3,6 +3,9 @@
 
 #include "api.h"
 
+/* Of proto/graphql_marks.proto. */
+enum { MARK_GRAPHQL_MEMBER = 211036, MARK_GRAPHQL_ABSTRACT };
+
 /* Tags below this take one byte. */
 #define GQL_SHORT_TAGS 128
 
@@ -15,6 +18,7 @@ struct gql_member {
 	const struct schema_enum
 		*enumeration; /* with the values of other versions; or NULL */
 	size_t slot;          /* its index; for a former name, that of the present one */
+	bool is_id, is_required, is_nullable; /* as its mark says */
 };
 
 /* A member with http::sent or http::sent_null. */
@@ -32,6 +36,8 @@ struct gql_shape {
 	struct gql_flag *flags;
 	size_t n_flags;
 
+	const struct graphql_abstract_mark
+		*abstract;               /* the mark of a union or interface; or NULL */
 	struct gql_type *object, *input; /* NULL unless the schema uses it so */
 	/* The slot plus 1, for single scalars outside any oneof. 0 for all other tags. */
 	uint8_t slot_by_tag[GQL_SHORT_TAGS];

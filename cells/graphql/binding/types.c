@@ -1,5 +1,7 @@
 #include "types.h"
 
+#include "abstract.h"
+#include "graphql_marks.cell.h"
 #include "scalar.h"
 
 #include <cell/internal/array.h>
@@ -102,6 +104,15 @@ static int origin_add(struct gql_types *types, struct gql_origin *origin, enum g
 	return 0;
 }
 
+static enum gql_kind kind_of(const struct gql_shape *shape, bool is_input)
+{
+	if (is_input)
+		return GQL_INPUT_OBJECT;
+	if (!shape->abstract)
+		return GQL_OBJECT;
+	return shape->abstract->n_fields ? GQL_INTERFACE : GQL_UNION;
+}
+
 static int object_name(struct gql_types *types, struct gql_origin *origin,
 		       const struct gql_member *member, bool is_input)
 {
@@ -113,7 +124,7 @@ static int object_name(struct gql_types *types, struct gql_origin *origin,
 	origin->type = *type;
 	if (*type)
 		return 0;
-	r = origin_add(types, origin, is_input ? GQL_INPUT_OBJECT : GQL_OBJECT,
+	r = origin_add(types, origin, kind_of(shape, is_input),
 		       type_name(types, member, is_input ? "Input" : ""),
 		       shape->message->comment);
 	*type = origin->type;
@@ -161,6 +172,7 @@ int gql_types_whole(struct gql_types *types, const char *cell,
 		    const struct gql_type **ret_type)
 {
 	const struct schema_field *field = member->field;
+	const bool is_nullable = !is_input && member->is_nullable;
 	const struct gql_type *type;
 	int r = gql_types_named(types, cell, member, is_input, &type);
 
@@ -168,13 +180,17 @@ int gql_types_whole(struct gql_types *types, const char *cell,
 		return r;
 	if (field->is_repeated) {
 		const bool has_nulls =
-			field->message && field->message->special == SCHEMA_VALUE;
+			is_nullable ||
+			(field->message && field->message->special == SCHEMA_VALUE);
 
 		type = gql_list_of(types->schema->arena, has_nulls ? type : type->non_null);
 		if (!type)
 			return -ENOMEM;
 	}
-	*ret_type = is_input || field->has_presence ? type : type->non_null;
+	if (is_input)
+		*ret_type = member->is_required ? type->non_null : type;
+	else
+		*ret_type = is_nullable || field->has_presence ? type : type->non_null;
 	return 0;
 }
 
@@ -196,13 +212,15 @@ static const char *shapes_differ(const struct gql_shape *small, const struct gql
 
 		if (!b || a->field->is_repeated != b->field->is_repeated ||
 		    a->field->has_presence != b->field->has_presence ||
+		    a->is_required != b->is_required || a->is_nullable != b->is_nullable ||
 		    strcmp(member_type_name(a), member_type_name(b)) != 0)
 			return a->name;
 	}
 	for (size_t i = 0; i < large->n_own; i++) {
 		const struct gql_member *member = &large->members[i];
 
-		if (!member->field->has_presence && !gql_member_own(small, member->name))
+		if ((!member->field->has_presence || member->is_required) &&
+		    !gql_member_own(small, member->name))
 			return member->name;
 	}
 	return NULL;
@@ -285,7 +303,10 @@ int gql_types_fill(struct gql_types *types)
 		const struct gql_origin *origin = &types->origins[types->n_filled++];
 		int r = origin_compare(types, origin);
 
-		if (r == 0 && origin->shape)
+		if (r == 0 && origin->shape && origin->shape->abstract &&
+		    origin->type == origin->shape->object)
+			r = gql_abstract_fill(types, origin->shape);
+		else if (r == 0 && origin->shape)
 			r = fields_fill(types, origin->type, origin->shape);
 		else if (r == 0 && origin->enumeration)
 			r = values_fill(types, origin->type, origin->enumeration);

@@ -69,6 +69,13 @@ static int object_check(struct json_encoder *e, const struct json_path *path,
 	struct json_path inner = { .up = path };
 	json_t *value;
 
+	for (size_t i = 0; i < type->fields.n; i++) {
+		inner.name = type->fields.items[i]->name;
+		if (gql_field_is_required(type->fields.items[i]) &&
+		    !json_object_get(object, inner.name))
+			return json_path_fail(e, &inner, CELL_INVALID_ARGUMENT,
+					      "a value is required");
+	}
 	json_object_foreach(object, inner.name, value) {
 		const struct gql_field *field = gql_field_find(&type->fields, inner.name);
 		int r;
@@ -152,6 +159,21 @@ int gql_variables_coerce(const struct gql_operation *operation, const json_t *gi
 static int object_put(struct json_encoder *e, const struct json_path *path,
 		      const struct gql_shape *shape, json_t *object);
 
+/* An ID may come as an integer. */
+static int id_put(struct json_encoder *e, const struct json_path *path,
+		  const struct schema_field *field, const json_t *value)
+{
+	json_auto_t *text = NULL;
+
+	if (json_is_integer(value))
+		text = json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(value));
+	else if (json_is_big(value))
+		text = json_string(json_string_value(value) + 1);
+	else
+		return json_kind_fail(e, path, "an ID", value);
+	return text ? json_put_one(e, path, 0, field, text) : -ENOMEM;
+}
+
 static int scalar_put(struct json_encoder *e, const struct json_path *path,
 		      const struct gql_member *member, const json_t *value)
 {
@@ -159,6 +181,8 @@ static int scalar_put(struct json_encoder *e, const struct json_path *path,
 	struct schema_field field = *member->field;
 	int r;
 
+	if (member->is_id && field.type == FIELD_STRING && !json_is_text(value))
+		return id_put(e, path, &field, value);
 	field.enumeration = member->enumeration;
 	e->style = (struct json_style){ .times = &time, .n_times = 1 };
 	r = json_put_one(e, path, 0, &field, value);
@@ -234,6 +258,10 @@ static int object_put(struct json_encoder *e, const struct json_path *path,
 		if (!member && !json_is_null(value))
 			return json_path_fail(e, &inner, CELL_INVALID_ARGUMENT,
 					      "this resolver does not know the field");
+		/* A variable with a default may be null all the same. */
+		if (member && member->is_required && json_is_null(value))
+			return json_path_fail(e, &inner, CELL_INVALID_ARGUMENT,
+					      "a value is required");
 		if (!member || !is_set(member, value))
 			continue;
 		r = oneof_check(e, &inner, shape, member, object)

@@ -102,6 +102,30 @@ static bool field_write(struct gql_writer *w, const struct gql_path *path, const
 	return text_write(w, field->deprecation);
 }
 
+static bool possible_write(struct gql_writer *w, const struct gql_path *path,
+			   const struct gql_type *type)
+{
+	gql_write_word(w, "[");
+	for (size_t i = 0; i < type->n_possible; i++)
+		if (!item_write(w, path, i, type_write, type->possible[i]))
+			return false;
+	return word_write(w, "]");
+}
+
+static bool interfaces_write(struct gql_writer *w, const struct gql_path *path,
+			     const struct gql_type *type)
+{
+	const struct gql_schema *schema = w->run->request->schema;
+	size_t n = 0;
+
+	gql_write_word(w, "[");
+	for (size_t i = 0; i < schema->n_types; i++)
+		if (gql_type_is_interface_of(schema->types[i], type) &&
+		    !item_write(w, path, n++, type_write, schema->types[i]))
+			return false;
+	return word_write(w, "]");
+}
+
 static bool type_write(struct gql_writer *w, const struct gql_path *path, const void *object)
 {
 	static const struct {
@@ -110,6 +134,8 @@ static bool type_write(struct gql_writer *w, const struct gql_path *path, const 
 	} kinds[] = {
 		[GQL_SCALAR] = { "SCALAR", "" },
 		[GQL_OBJECT] = { "OBJECT", "fields" },
+		[GQL_INTERFACE] = { "INTERFACE", "fields" },
+		[GQL_UNION] = { "UNION", "" },
 		[GQL_ENUM] = { "ENUM", "enumValues" },
 		[GQL_INPUT_OBJECT] = { "INPUT_OBJECT", "inputFields" },
 		[GQL_LIST] = { "LIST", "" },
@@ -127,8 +153,11 @@ static bool type_write(struct gql_writer *w, const struct gql_path *path, const 
 		return text_write(w, type->description);
 	if (asks_for(path, kinds[type->kind].list))
 		return fields_write(w, path, &type->fields);
-	if (asks_for(path, "interfaces") && type->kind == GQL_OBJECT)
-		return word_write(w, "[]");
+	if (asks_for(path, "interfaces") &&
+	    (type->kind == GQL_OBJECT || type->kind == GQL_INTERFACE))
+		return interfaces_write(w, path, type);
+	if (asks_for(path, "possibleTypes") && type->n_possible)
+		return possible_write(w, path, type);
 	if (asks_for(path, "isOneOf") && type->kind == GQL_INPUT_OBJECT)
 		return word_write(w, "false");
 	return word_write(w, "null");

@@ -117,7 +117,8 @@ static bool scalar_write(struct gql_writer *w, const struct gql_path *path,
 	case FIELD_UINT64:
 	case FIELD_FIXED64: return wide_write(w, path, value.bits, false);
 	default:
-		json_out_integer(&w->out, json_integer_of(field, value.bits), true, false);
+		json_out_integer(&w->out, json_integer_of(field, value.bits), true,
+				 path->node->member->is_id);
 		return true;
 	}
 }

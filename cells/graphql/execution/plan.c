@@ -1,5 +1,7 @@
 #include "plan.h"
 
+#include "../language/limit.h"
+
 #include <cell/internal/array.h>
 
 struct planner {
@@ -8,6 +10,7 @@ struct planner {
 	const json_t *variables;
 	const struct gql_node **spread_in; /* for each fragment, the last node that used it */
 	struct gql_plan *plan;
+	size_t n_selections;
 };
 
 static bool is_skipped(struct planner *p, struct gql_node *node,
@@ -31,9 +34,16 @@ static bool is_skipped(struct planner *p, struct gql_node *node,
 	return false;
 }
 
-/* The functions below return false without memory. */
+/* The functions below return false without memory, or if the plan is too large. */
+
+static bool selection_count(struct planner *p)
+{
+	p->plan->is_too_large = ++p->n_selections > GQL_SELECTIONS_MAX;
+	return !p->plan->is_too_large;
+}
 
 static bool field_collect(struct planner *p, struct gql_node *node,
+			  const struct gql_type *object,
 			  const struct gql_selection *selection)
 {
 	struct gql_node *child = NULL;
@@ -46,18 +56,24 @@ static bool field_collect(struct planner *p, struct gql_node *node,
 		return false;
 	child->key = selection->key;
 	child->field = selection->field;
+	if (selection->on != object && selection->field != p->schema->typename_field)
+		child->field = gql_field_find(&object->fields, selection->name);
 	child->selections[child->n_selections - 1] = selection;
 	return true;
 }
 
 static bool fields_collect(struct planner *p, struct gql_node *node,
+			   const struct gql_type *object,
 			   const struct gql_selection *selection)
 {
 	for (; selection; selection = selection->next) {
-		if (is_skipped(p, node, selection))
+		if (!selection_count(p))
+			return false;
+		if (is_skipped(p, node, selection) ||
+		    !gql_type_includes(selection->on, object))
 			continue;
 		if (selection->kind == GQL_FIELD) {
-			if (!field_collect(p, node, selection))
+			if (!field_collect(p, node, object, selection))
 				return false;
 			continue;
 		}
@@ -66,7 +82,7 @@ static bool fields_collect(struct planner *p, struct gql_node *node,
 				continue;
 			p->spread_in[selection->fragment->index] = node;
 		}
-		if (!fields_collect(p, node, selection->selections))
+		if (!fields_collect(p, node, object, selection->selections))
 			return false;
 	}
 	return true;
@@ -79,7 +95,7 @@ static bool member_fits(const struct gql_member *member, const struct gql_type *
 		return false;
 	if (gql_member_is_object(member))
 		return member->shape->object == gql_type_named(type);
-	return gql_type_named(type)->kind != GQL_OBJECT;
+	return !gql_type_is_composite(gql_type_named(type));
 }
 
 /* Tie NODE to a member of PARENT, which is NULL for a root. */
@@ -123,9 +139,39 @@ static void source_bind(struct planner *p, struct gql_node *node,
 static bool children_plan(struct planner *p, struct gql_node *node,
 			  const struct gql_type *type, size_t n_slots);
 
+static bool node_plan(struct planner *p, struct gql_node *node, size_t n_slots);
+
+static bool variants_plan(struct planner *p, struct gql_node *node, size_t n_slots)
+{
+	node->n_children = node->shape->n_members;
+	node->children =
+		cell_arena_calloc(p->arena, node->n_children, sizeof *node->children);
+	if (!node->children)
+		return false;
+	for (size_t i = 0; i < node->n_children; i++) {
+		struct gql_node *variant = &node->children[i];
+
+		*variant = (struct gql_node){ .source = GQL_FROM_MEMBER,
+					      .key = node->key,
+					      .owner = node->owner,
+					      .field = node->field,
+					      .selections = node->selections,
+					      .n_selections = node->n_selections,
+					      .member = &node->shape->members[i],
+					      .shape = node->shape->members[i].shape };
+		if (!node_plan(p, variant, n_slots))
+			return false;
+		node->has_resolvers_below |= variant->has_resolvers_below;
+	}
+	return true;
+}
+
 /* The messages around NODE take N_SLOTS. */
 static bool node_plan(struct planner *p, struct gql_node *node, size_t n_slots)
 {
+	const struct gql_type *type =
+		node->shape ? node->shape->object : gql_type_named(node->field->type);
+
 	if (node->source == GQL_FROM_NOWHERE)
 		return true;
 	if (node->source == GQL_FROM_RESOLVER && node->field->binding->wrapper)
@@ -134,10 +180,12 @@ static bool node_plan(struct planner *p, struct gql_node *node, size_t n_slots)
 		n_slots += node->shape->n_members;
 	if (n_slots > p->plan->n_slots)
 		p->plan->n_slots = n_slots;
+	if (node->shape && node->shape->abstract)
+		return variants_plan(p, node, n_slots);
 	for (size_t i = 0; i < node->n_selections; i++)
-		if (!fields_collect(p, node, node->selections[i]->selections))
+		if (!fields_collect(p, node, type, node->selections[i]->selections))
 			return false;
-	return children_plan(p, node, gql_type_named(node->field->type), n_slots);
+	return children_plan(p, node, type, n_slots);
 }
 
 static bool prefix_make(struct planner *p, struct gql_node *node, bool is_first)
@@ -181,13 +229,15 @@ const struct gql_plan *gql_plan_make(struct cell_arena *arena,
 				     const json_t *variables)
 {
 	struct planner p = { .arena = arena, .schema = schema, .variables = variables };
+	const struct gql_type *root = schema->roots[operation->kind];
 
 	p.plan = cell_arena_calloc(arena, 1, sizeof *p.plan);
 	p.spread_in =
 		cell_arena_calloc(arena, document->n_fragments, sizeof(struct gql_node *));
-	if (!p.plan || !p.spread_in ||
-	    !fields_collect(&p, &p.plan->root, operation->selections) ||
-	    !children_plan(&p, &p.plan->root, schema->roots[operation->kind], 0))
+	if (!p.plan || !p.spread_in)
 		return NULL;
-	return p.plan;
+	if (fields_collect(&p, &p.plan->root, root, operation->selections) &&
+	    children_plan(&p, &p.plan->root, root, 0))
+		return p.plan;
+	return p.plan->is_too_large ? p.plan : NULL;
 }

@@ -13,7 +13,10 @@ enum gql_source {
 	GQL_FROM_NOWHERE /* only another cell or version has this member */
 };
 
-/* One key of an object in the response. */
+/*
+ * One key of an object in the response. If its shape is abstract, its children are variants:
+ * the same key again, once for each alternative.
+ */
 struct gql_node {
 	enum gql_source source;
 	const char *key;
@@ -41,6 +44,7 @@ struct gql_plan {
 	size_t n_resolvers;
 	size_t n_slots;      /* for all messages on any one path; see gql_wire_scan() */
 	bool uses_variables; /* in @skip or @include, so other requests cannot share it */
+	bool is_too_large;   /* past GQL_SELECTIONS_MAX; it must not run */
 };
 
 /* Plan an OPERATION of a valid DOCUMENT. NULL without memory. */

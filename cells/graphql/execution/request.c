@@ -1,6 +1,7 @@
 /* Prepares requests, and caches all that does not depend on their variables. */
 #include "request.h"
 
+#include "../language/limit.h"
 #include "input.h"
 
 #include <cell/internal/array.h>
@@ -184,7 +185,15 @@ static int variables_apply(struct gql_request *request, const json_t *given,
 		request->plan =
 			gql_plan_make(errors->arena, request->schema, prepared->document,
 				      prepared->operation, request->variables);
-	return request->plan ? 0 : -ENOMEM;
+	if (!request->plan)
+		return -ENOMEM;
+	if (!request->plan->is_too_large)
+		return 0;
+	(void)gql_errors_add(
+		errors, prepared->operation->location,
+		"The number of selections for all possible types passes the limit of %d.",
+		GQL_SELECTIONS_MAX);
+	return CELL_RESOURCE_EXHAUSTED;
 }
 
 int gql_request_new(struct gql_request **ret_request, struct gql_cache *cache,

@@ -20,12 +20,41 @@ static bool null_write(struct gql_writer *w, const struct gql_path *path)
 	return true;
 }
 
+static bool abstract_write(struct gql_writer *w, const struct gql_path *path,
+			   struct gql_piece value, struct gql_piece *slots)
+{
+	const struct gql_shape *shape = path->node->shape;
+	const struct gql_type *type = path->node->field->type;
+	struct gql_path inner = *path;
+
+	if (!gql_wire_scan(shape, value, slots))
+		return gql_writer_fail(w, path, &gql_broken_reply);
+	inner.node = gql_run_variant(path->node, slots);
+	if (inner.node) {
+		const struct gql_member *member = inner.node->member;
+
+		value = gql_run_message(w->run, member->field, slots[member->slot]);
+		return object_write(w, &inner, value, slots + shape->n_members);
+	}
+	if (value.bits)
+		return gql_writer_refuse(w, path,
+					 "the value has a type that the schema lacks");
+	if (path->is_item)
+		type = gql_type_nullable(type)->of;
+	if (type->kind == GQL_NON_NULL)
+		return gql_writer_refuse(w, path, "the union has no alternative");
+	gql_write_word(w, "null");
+	return true;
+}
+
 static bool value_write(struct gql_writer *w, const struct gql_path *path,
 			struct gql_piece value, struct gql_piece *slots)
 {
-	if (path->node->shape)
-		return object_write(w, path, value, slots);
-	return gql_leaf_write(w, path, value);
+	if (!path->node->shape)
+		return gql_leaf_write(w, path, value);
+	if (path->node->shape->abstract)
+		return abstract_write(w, path, value, slots);
+	return object_write(w, path, value, slots);
 }
 
 static bool list_write(struct gql_writer *w, const struct gql_path *path,
@@ -62,7 +91,7 @@ static bool member_write(struct gql_writer *w, const struct gql_path *path,
 
 	if (field->is_repeated)
 		return list_write(w, path, slot, slots);
-	if (!slot.at)
+	if (!slot.at && field->has_presence)
 		return null_write(w, path);
 	if (field->message)
 		slot = gql_run_message(w->run, field, slot);

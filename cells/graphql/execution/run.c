@@ -78,6 +78,15 @@ struct gql_piece gql_run_message(struct gql_run *run, const struct schema_field 
 	return (struct gql_piece){ .at = merged, .bits = len };
 }
 
+const struct gql_node *gql_run_variant(const struct gql_node *node,
+				       const struct gql_piece *slots)
+{
+	for (size_t i = 0; i < node->n_children; i++)
+		if (slots[node->children[i].member->slot].at)
+			return &node->children[i];
+	return NULL;
+}
+
 static void parent_add(struct gql_run *run, const struct gql_node *node,
 		       struct gql_piece parent)
 {
@@ -109,11 +118,16 @@ static void member_visit(struct gql_run *run, const struct gql_node *node,
 static void object_visit(struct gql_run *run, const struct gql_node *node,
 			 struct gql_piece object, struct gql_piece *slots)
 {
+	const struct gql_node *variant;
+
 	if (!gql_wire_scan(node->shape, object, slots))
 		return;
+	variant = node->shape->abstract ? gql_run_variant(node, slots) : NULL;
 	for (size_t i = 0; i < node->n_children; i++) {
 		const struct gql_node *child = &node->children[i];
 
+		if (variant && child != variant)
+			continue;
 		if (child->source == GQL_FROM_RESOLVER)
 			parent_add(run, child, object);
 		else if (child->has_resolvers_below)

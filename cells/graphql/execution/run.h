@@ -50,6 +50,10 @@ void gql_run_exceed(struct gql_run *run, int limit, const char *things);
 struct gql_piece gql_run_message(struct gql_run *run, const struct schema_field *field,
 				 struct gql_piece slot);
 
+/* The variant of the abstract NODE whose member is in SLOTS; or NULL. */
+const struct gql_node *gql_run_variant(const struct gql_node *node,
+				       const struct gql_piece *slots);
+
 /* calls.c: make the calls of the run's level; turn their outcomes into its results. */
 void gql_calls_make(struct gql_run *run);
 void gql_calls_take(struct gql_run *run);

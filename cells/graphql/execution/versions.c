@@ -20,7 +20,26 @@ static const struct gql_member *counterpart(const struct gql_shape *other,
 	return gql_members_are_alike(found, member) ? found : NULL;
 }
 
-/* Whether OTHER knows all that is set in MESSAGE, which has SHAPE. */
+/* Whether MESSAGE, which has SHAPE, has all that only OTHER requires. */
+static bool has_required(const struct gql_shape *other, const struct gql_shape *shape,
+			 struct gql_piece message)
+{
+	for (size_t i = 0; i < other->n_own; i++) {
+		const struct gql_member *member = &other->members[i];
+		const struct gql_member *mine = counterpart(shape, member);
+		struct gql_items items;
+		struct gql_piece item;
+
+		if (!member->is_required || (mine && mine->is_required))
+			continue;
+		gql_items_init(&items, member->field, message);
+		if (!gql_items_next(&items, &item))
+			return false;
+	}
+	return true;
+}
+
+/* Whether OTHER knows all that is set in MESSAGE, which has SHAPE, and needs no more. */
 static bool knows_input(const struct gql_shape *other, const struct gql_shape *shape,
 			struct gql_piece message)
 {
@@ -42,7 +61,7 @@ static bool knows_input(const struct gql_shape *other, const struct gql_shape *s
 				return false;
 		}
 	}
-	return true;
+	return has_required(other, shape, message);
 }
 
 /* A field that only one version has may need members of the parent that only it fills. */
@@ -60,6 +79,8 @@ static bool knows_output(const struct gql_shape *other, const struct gql_node *n
 {
 	if (!other)
 		return !node->n_children;
+	if (node->shape && !node->shape->abstract != !other->abstract)
+		return false;
 	for (size_t i = 0; i < node->n_children; i++) {
 		const struct gql_node *child = &node->children[i];
 		const struct gql_member *known;
@@ -69,6 +90,9 @@ static bool knows_output(const struct gql_shape *other, const struct gql_node *n
 				return false;
 		} else if (child->member) {
 			known = counterpart(other, child->member);
+			/* A version never returns an alternative that it lacks. */
+			if (!known && other->abstract)
+				continue;
 			if (!known || !knows_output(known->shape, child))
 				return false;
 		}
@@ -84,6 +108,8 @@ static bool can_answer(const struct gql_binding *version, const struct gql_queue
 
 	if (!version->wrapper != !b->wrapper || !version->batch != !b->batch ||
 	    !version->parent_field != !b->parent_field)
+		return false;
+	if (b->wrapper && !counterpart(version->wrapper, &b->value))
 		return false;
 	for (const struct gql_queue *queue = first; queue; queue = queue->next_in_batch)
 		if (!knows_output(version->value.shape, queue->node))

@@ -53,7 +53,6 @@ struct gql_type_name {
 
 enum gql_selection_kind { GQL_FIELD, GQL_FRAGMENT_SPREAD, GQL_INLINE_FRAGMENT };
 
-/* Schemas have no abstract types, so each type condition of a valid document holds. */
 struct gql_selection {
 	struct gql_selection *next;
 	enum gql_selection_kind kind;
@@ -61,6 +60,9 @@ struct gql_selection {
 	const char *name; /* of the field, or of the fragment that is spread */
 	struct gql_directive *directives;
 	struct gql_selection *selections; /* of a spread: those of its fragment; resolved */
+
+	/* Resolved: the type that has the field, or that to which the fragment applies. */
+	const struct gql_type *on;
 
 	const char *key; /* of a field in the response: its alias, or else its name */
 	struct gql_value *arguments;

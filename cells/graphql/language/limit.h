@@ -18,6 +18,12 @@
 #define GQL_ALIASES_MAX 100
 #define GQL_COST_MAX    100000
 
+/*
+ * The selections below a union or an interface count once for each possible type. Without
+ * such types, GQL_EXPANDED_MAX_BYTES keeps a document below this.
+ */
+#define GQL_SELECTIONS_MAX 150000
+
 /* A field costs 1, or this if it has a resolver. */
 #define GQL_RESOLVER_COST 10
 /* A list multiplies the cost of the fields below it. */

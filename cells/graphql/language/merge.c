@@ -1,8 +1,9 @@
 /*
  * The rules and limits for the fields of an operation, as they merge in the response.
  *
- * The specification compares all pairs of fields with one key. Without abstract types they
- * have one parent type, so all must be equal. It is enough to compare each with the first.
+ * The specification compares all pairs of fields with one key. All need types of one shape.
+ * Those that can meet in one object also need one name and equal arguments. Both rules are
+ * transitive within such a set, so it is enough to compare each field with the first.
  */
 #include "limit.h"
 #include "validator.h"
@@ -19,12 +20,15 @@ struct merge {
 	struct gql_validator *v;
 	uint64_t cost;
 	unsigned n_aliases;
+	size_t n_rechecked; /* fields that were visited only for their names */
 };
 
 struct level {
 	unsigned depth;
 	uint64_t factor;       /* of the lists above */
 	unsigned n_type_lists; /* above */
+	bool skips_shapes;     /* and limits, since another visit has them */
+	bool skips_names;      /* and arguments */
 };
 
 static bool values_are_equal(struct gql_validator *v, const struct gql_value *a,
@@ -60,10 +64,28 @@ static bool values_are_equal(struct gql_validator *v, const struct gql_value *a,
 	return !a && !b;
 }
 
-static bool check_pair(struct gql_validator *v, const struct gql_selection *a,
-		       const struct gql_selection *b)
+static bool check_shapes(struct gql_validator *v, const struct gql_selection *a,
+			 const struct gql_selection *b)
 {
-	if (a->field != b->field) {
+	const struct gql_type *left = a->field->type, *right = b->field->type;
+
+	while (left->of && left->kind == right->kind) {
+		left = left->of;
+		right = right->of;
+	}
+	if (left == right || (gql_type_is_composite(left) && gql_type_is_composite(right)))
+		return true;
+	gql_invalid(v, b->location,
+		    "\"%s\" has both the types \"%s\" and \"%s\". Use two aliases.", a->key,
+		    gql_type_text(&v->scratch, a->field->type),
+		    gql_type_text(&v->scratch, b->field->type));
+	return false;
+}
+
+static bool check_names(struct gql_validator *v, const struct gql_selection *a,
+			const struct gql_selection *b)
+{
+	if (strcmp(a->name, b->name) != 0) {
 		gql_invalid(v, b->location,
 			    "\"%s\" stands for both \"%s\" and \"%s\". Use two aliases.",
 			    a->key, a->name, b->name);
@@ -120,11 +142,11 @@ static struct level charge(struct merge *m, const struct gql_selection *s, struc
 
 static void check_fields(struct merge *m, struct gql_names *fields, struct level level);
 
-/* The N fields of GROUP have one key. */
-static void check_group(struct merge *m, const struct gql_name *group, size_t n,
-			struct level level)
+/* Of the N fields of GROUP, check those that OBJECT may have. NULL stands for all. */
+static void check_set(struct merge *m, const struct gql_name *group, size_t n,
+		      const struct gql_type *object, struct level level)
 {
-	const struct gql_selection *first = group[0].node;
+	const struct gql_selection *first = NULL, *dearest = NULL;
 	struct gql_names below = { 0 };
 
 	for (size_t i = 0; i < n; i++) {
@@ -133,11 +155,60 @@ static void check_group(struct merge *m, const struct gql_name *group, size_t n,
 		/* A fragment that is spread twice adds nothing new. */
 		if (i && s == group[i - 1].node)
 			continue;
-		if (i && !check_pair(m->v, first, s))
+		if (object && s->on->kind == GQL_OBJECT && s->on != object)
+			continue;
+		if (first && !level.skips_names && !check_names(m->v, first, s))
 			return;
+		if (first && !level.skips_shapes && !check_shapes(m->v, first, s))
+			return;
+		first = first ?: s;
+		if (!dearest || s->field->has_resolver)
+			dearest = s;
 		collect(m->v, &below, s->selections);
 	}
-	check_fields(m, &below, charge(m, first, level));
+	if (level.skips_shapes)
+		m->n_rechecked += n + below.n;
+	else if (dearest)
+		level = charge(m, dearest, level);
+	if (m->n_rechecked > GQL_SELECTIONS_MAX)
+		gql_past_limit(m->v, group->location,
+			       "The number of selections for all possible types",
+			       GQL_SELECTIONS_MAX);
+	check_fields(m, &below, level);
+}
+
+/* Add the different objects that have the N fields of GROUP to OBJECTS. */
+static void objects_collect(struct gql_validator *v, struct gql_names *objects,
+			    const struct gql_name *group, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		const struct gql_selection *s = group[i].node;
+
+		if (s->on->kind != GQL_OBJECT || gql_names_find(objects, s->on->name))
+			continue;
+		gql_names_add(v, objects, s->on->name, s->location, (void *)s->on);
+		gql_names_sort(objects);
+	}
+}
+
+/* The N fields of GROUP have one key. */
+static void check_group(struct merge *m, const struct gql_name *group, size_t n,
+			struct level level)
+{
+	struct gql_names objects = { 0 };
+	struct level shapes = level, names = level;
+
+	if (n > 1 && !level.skips_names)
+		objects_collect(m->v, &objects, group, n);
+	if (objects.n < 2) {
+		check_set(m, group, n, NULL, level);
+		return;
+	}
+	shapes.skips_names = names.skips_shapes = true;
+	if (!level.skips_shapes)
+		check_set(m, group, n, NULL, shapes);
+	for (size_t i = 0; i < objects.n && !gql_validator_is_done(m->v); i++)
+		check_set(m, group, n, objects.items[i].node, names);
 }
 
 static void check_fields(struct merge *m, struct gql_names *fields, struct level level)

@@ -34,6 +34,14 @@ const char *gql_type_text(struct cell_arena *arena, const struct gql_type *type)
 	return type->name;
 }
 
+bool gql_type_includes(const struct gql_type *type, const struct gql_type *object)
+{
+	for (size_t i = 0; i < type->n_possible; i++)
+		if (type->possible[i] == object)
+			return true;
+	return type == object;
+}
+
 const char *gql_operation_word(enum gql_operation_kind kind)
 {
 	static const char *const words[] = {
@@ -141,10 +149,10 @@ static int check_field(const struct gql_field *field, enum gql_kind kind,
 		return 0;
 	}
 	type = gql_type_named(field->type);
-	if (kind == GQL_OBJECT && type->kind == GQL_INPUT_OBJECT)
+	if (kind != GQL_INPUT_OBJECT && type->kind == GQL_INPUT_OBJECT)
 		return invalid(err, "the output '%s' has the input type %s", field->name,
 			       type->name);
-	if (kind == GQL_INPUT_OBJECT && type->kind == GQL_OBJECT)
+	if (kind == GQL_INPUT_OBJECT && gql_type_is_composite(type))
 		return invalid(err, "the input '%s' has the output type %s", field->name,
 			       type->name);
 	if (kind == GQL_INPUT_OBJECT && field->deprecation && gql_field_is_required(field))
@@ -175,7 +183,7 @@ static int check_type(const struct gql_schema *schema, const struct gql_type *ty
 		return 0;
 	if (gql_type_find(schema, type->name) != type)
 		return invalid(err, "two GraphQL types have the name %s", type->name);
-	if (type->kind != GQL_SCALAR && !type->fields.n)
+	if (type->kind != GQL_SCALAR && type->kind != GQL_UNION && !type->fields.n)
 		return invalid(err, "the GraphQL type %s is empty", type->name);
 	return check_name(type->name, err)
 		       ?: check_fields(type->name, &type->fields, type->kind, err);

@@ -1,6 +1,6 @@
 /*
- * The type system of GraphQL, as far as protobuf messages need it: there are no interfaces
- * and no unions. Each schema has the built-in scalars, directives and introspection types.
+ * The type system of GraphQL, as far as protobuf messages need it: no interface implements
+ * another. Each schema has the built-in scalars, directives and introspection types.
  * Pure.
  *
  *	struct gql_schema *schema = gql_schema_new(arena);
@@ -19,7 +19,16 @@
 /* The executor defines this. It ties a field to protobuf. */
 struct gql_binding;
 
-enum gql_kind { GQL_SCALAR, GQL_OBJECT, GQL_ENUM, GQL_INPUT_OBJECT, GQL_LIST, GQL_NON_NULL };
+enum gql_kind {
+	GQL_SCALAR,
+	GQL_OBJECT,
+	GQL_INTERFACE,
+	GQL_UNION,
+	GQL_ENUM,
+	GQL_INPUT_OBJECT,
+	GQL_LIST,
+	GQL_NON_NULL
+};
 
 /* Validation lets any literal pass as a custom scalar, unless the type has `accepts`. */
 enum gql_scalar { GQL_CUSTOM, GQL_INT, GQL_FLOAT, GQL_STRING, GQL_BOOLEAN, GQL_ID };
@@ -54,6 +63,8 @@ struct gql_type {
 	const struct gql_type
 		*non_null;        /* this type with "!"; a non-null type names itself */
 	struct gql_fields fields; /* or the values of an enum */
+	const struct gql_type **possible; /* the objects of an interface or a union */
+	size_t n_possible;
 	bool is_built_in;
 
 	enum gql_scalar scalar;
@@ -116,6 +127,24 @@ struct gql_field *gql_field_find(const struct gql_fields *fields, const char *na
 
 /* TYPE as GraphQL spells it, such as "[Int!]!". "?" without memory. */
 const char *gql_type_text(struct cell_arena *arena, const struct gql_type *type);
+
+/* Whether TYPE is OBJECT, or has it as a possible type. */
+bool gql_type_includes(const struct gql_type *type, const struct gql_type *object);
+
+/* Whether TYPE is an interface of OBJECT. */
+static inline bool gql_type_is_interface_of(const struct gql_type *type,
+					    const struct gql_type *object)
+{
+	return type->kind == GQL_INTERFACE && type != object &&
+	       gql_type_includes(type, object);
+}
+
+/* Whether a field of TYPE needs a selection. */
+static inline bool gql_type_is_composite(const struct gql_type *type)
+{
+	return type->kind == GQL_OBJECT || type->kind == GQL_INTERFACE ||
+	       type->kind == GQL_UNION;
+}
 
 /* "query", "mutation" or "subscription". */
 const char *gql_operation_word(enum gql_operation_kind kind);

@@ -114,18 +114,33 @@ static void put_arguments(struct strbuf *out, const struct gql_fields *arguments
 	strbuf_put(out, ")");
 }
 
-static void put_type(struct strbuf *out, const struct gql_type *type)
+static void put_interfaces(struct strbuf *out, const struct gql_schema *schema,
+			   const struct gql_type *object)
+{
+	const char *separator = "implements";
+
+	for (size_t i = 0; i < schema->n_types; i++) {
+		if (!gql_type_is_interface_of(schema->types[i], object))
+			continue;
+		strbuf_put(out, " %s %s", separator, schema->types[i]->name);
+		separator = "&";
+	}
+}
+
+static void put_type(struct strbuf *out, const struct gql_schema *schema,
+		     const struct gql_type *type)
 {
 	static const char *const keywords[] = {
-		[GQL_SCALAR] = "scalar",
-		[GQL_OBJECT] = "type",
-		[GQL_ENUM] = "enum",
-		[GQL_INPUT_OBJECT] = "input",
+		[GQL_SCALAR] = "scalar", [GQL_OBJECT] = "type", [GQL_INTERFACE] = "interface",
+		[GQL_UNION] = "union",   [GQL_ENUM] = "enum",   [GQL_INPUT_OBJECT] = "input",
 	};
 
 	strbuf_put(out, "\n");
 	put_description(out, type->description, 0);
 	strbuf_put(out, "%s %s", keywords[type->kind], type->name);
+	put_interfaces(out, schema, type);
+	for (size_t i = 0; type->kind == GQL_UNION && i < type->n_possible; i++)
+		strbuf_put(out, " %s %s", i ? "|" : "=", type->possible[i]->name);
 	if (type->fields.n) {
 		strbuf_put(out, " {\n");
 		put_lines(out, &type->fields, INDENT);
@@ -147,6 +162,6 @@ const char *gql_sdl_print(struct cell_arena *arena, const struct gql_schema *sch
 	strbuf_put(&out, "}\n");
 	for (size_t i = 0; i < schema->n_types; i++)
 		if (!schema->types[i]->is_built_in)
-			put_type(&out, schema->types[i]);
+			put_type(&out, schema, schema->types[i]);
 	return strbuf_text(&out);
 }

@@ -111,6 +111,7 @@ static void check_field(struct gql_validator *v, struct gql_selection *s,
 {
 	const struct gql_type *type;
 
+	s->on = parent;
 	s->field = field_find(v->schema, parent, s->name);
 	if (!s->field) {
 		gql_unknown(v, s->location, parent->name, "field", s->name, &parent->fields);
@@ -123,36 +124,51 @@ static void check_field(struct gql_validator *v, struct gql_selection *s,
 						  .values = s->arguments });
 	check_directives(v, s->directives, "FIELD");
 	type = gql_type_named(s->field->type);
-	if (type->kind == GQL_OBJECT && s->selections)
+	if (gql_type_is_composite(type) && s->selections)
 		check_selections(v, s->selections, type);
-	else if (type->kind == GQL_OBJECT)
+	else if (gql_type_is_composite(type))
 		gql_invalid(v, s->location,
 			    "\"%s\" needs a selection of fields, such as { %s }.", s->name,
-			    type->fields.items[0]->name);
+			    type->fields.n ? type->fields.items[0]->name : "__typename");
 	else if (s->selections)
 		gql_invalid(v, s->location,
 			    "\"%s\" has the type \"%s\", which has no fields.", s->name,
 			    type->name);
 }
 
-static bool check_condition(struct gql_validator *v, const struct gql_selection *s,
+/* Whether some object has both types. */
+static bool types_overlap(const struct gql_type *a, const struct gql_type *b)
+{
+	for (size_t i = 0; i < a->n_possible; i++)
+		if (gql_type_includes(b, a->possible[i]))
+			return true;
+	return gql_type_includes(b, a);
+}
+
+static bool check_condition(struct gql_validator *v, struct gql_selection *s,
 			    const struct gql_type_name *condition,
 			    const struct gql_type *parent)
 {
 	const struct gql_type *type = type_resolve(v, condition);
 
-	if (type && type != parent)
+	if (!type)
+		return false;
+	if (!types_overlap(type, parent)) {
 		gql_invalid(v, s->location, "A fragment on \"%s\" cannot apply to \"%s\".",
 			    type->name, parent->name);
-	return type == parent;
+		return false;
+	}
+	s->on = type;
+	return true;
 }
 
 static void check_inline_fragment(struct gql_validator *v, struct gql_selection *s,
 				  const struct gql_type *parent)
 {
 	check_directives(v, s->directives, "INLINE_FRAGMENT");
+	s->on = parent;
 	if (!s->condition || check_condition(v, s, s->condition, parent))
-		check_selections(v, s->selections, parent);
+		check_selections(v, s->selections, s->on);
 }
 
 static void charge_size(struct gql_validator *v, struct gql_location location, size_t bytes)
@@ -188,7 +204,7 @@ static void check_spread(struct gql_validator *v, struct gql_selection *s,
 	charge_size(v, s->location, fragment->size_bytes);
 	check_directives(v, fragment->directives, "FRAGMENT_DEFINITION");
 	v->fragment_is_open[fragment->index] = true;
-	check_selections(v, s->selections, parent);
+	check_selections(v, s->selections, s->on);
 	v->fragment_is_open[fragment->index] = false;
 }
 
@@ -219,7 +235,7 @@ static void check_variable(struct gql_validator *v, struct gql_variable *variabl
 	check_directives(v, variable->directives, "VARIABLE_DEFINITION");
 	if (!type)
 		return;
-	if (gql_type_named(type)->kind == GQL_OBJECT) {
+	if (gql_type_is_composite(gql_type_named(type))) {
 		gql_invalid(v, variable->type_name->location,
 			    "\"$%s\" cannot have the output type \"%s\".", variable->name,
 			    gql_type_named(type)->name);

@@ -36,6 +36,18 @@ stars() { ask "$@" | jq -c '[.data[]?.stars]'; }
 	[ "$(stars '{ older { stars } }')" = '[1]' ]
 }
 
+@test "an interface has the types of both versions, and a version gets what it requires" {
+	deploy stars -DBODIES=1 '' --instances 2
+	deploy stars -DBODIES=2 '' --force --strategy canary --steps 50%,100% --wait 10m --detach
+	types() { for _ in {1..8}; do ask '{ body(n: 0) { __typename stars } }'; done | jq -sc 'map(.data.body) | unique'; }
+	until_so 60 prints '[{"__typename":"Comet","stars":2},{"__typename":"Moon","stars":1}]' types
+	for _ in {1..10}; do
+		[ "$(stars '{ body { stars } }')" = '[2]' ]
+	done
+	cell -q rollout undo stars
+	until_so 60 eval '! cell graphql schema | grep -q Comet'
+}
+
 @test "the first resolver of a cell runs on all new instances, and on no old one" {
 	deploy stars -DNONE '' --instances 4
 	deploy stars -DCOUNT='"count"' '' --force --strategy canary --steps 50%,100% --wait 10m --detach

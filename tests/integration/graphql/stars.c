@@ -87,3 +87,33 @@ struct [[cell::message]] upload { size_t n_body; [[http::raw]] const uint8_t *bo
 [[cell::handler, graphql::mutation(public = true)]]
 static int put(struct cell_call *, const struct upload *) { return 0; }
 #endif
+
+#ifdef BODIES
+/* Version 2 has comets too, and no longer requires the argument. */
+struct [[cell::message]] moon { int32_t stars; };
+struct [[cell::message]] comet { int32_t stars; };
+
+struct [[cell::message, cell::oneof, graphql::interface(fields = ["stars"])]] body {
+#if BODIES == 1
+	enum { BODY_NONE, BODY_MOON } kind;
+	union { struct moon moon; };
+#else
+	enum { BODY_NONE, BODY_MOON, BODY_COMET } kind;
+	union { struct moon moon; struct comet comet; };
+#endif
+};
+
+struct [[cell::message]] orbit {
+#if BODIES == 1
+	[[graphql::required]]
+#endif
+	int32_t n;
+};
+
+[[cell::handler, graphql::query(public = true)]]
+static int body(struct cell_call *, const struct orbit *, struct body *out)
+{
+	*out = (struct body){ .kind = BODIES, .moon.stars = BODIES };
+	return 0;
+}
+#endif
