@@ -8,7 +8,8 @@ usage() {
 usage: O=BUILD tests/bench/queries.sh [-h] [-q]
 
 Loads the same blog into a local celldb, SQLite and PostgreSQL. Prints the median time of ten
-queries on each, and the targets. It fails if they give different rows.
+queries on each, and the targets. It fails if they give different rows. Then it prints what a
+change of one entry of a persistent map writes.
 
   -q   a few calls on a small blog: do the programs work?
 TXT
@@ -62,3 +63,23 @@ cellc -std=gnu2x -O2 -I"$O/include" -I"$O/gen" -o blog blog.c "$O/lib/libcell.a"
 	$(pkg-config --cflags --libs libprotobuf-c libsodium sqlite3 libpq)
 echo "queries: ${size[2]} articles; $(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 ./blog "host=$pg user=bench dbname=postgres" "${size[@]}"
+
+# written METHOD: what its change of one entry writes, and how long the command takes
+written() {
+	local began=${EPOCHREALTIME//[.,]/} took_us
+	cell call book "$1" '{"key": "k777", "value": 1}' >/dev/null
+	took_us=$((${EPOCHREALTIME//[.,]/} - began))
+	cell call book cost | jq -r "\"\(.writes) row, \(.bytes) bytes, $((took_us / 1000)) ms\""
+}
+
+mkdir ../book
+cd ../book
+cp "$CELL_TOP/tests/integration/engines/entries/book.c" .
+printf '[uses]\ncelldb = app macro\n' >book.cell
+# shellcheck disable=SC2046 # lists of words
+cellc -std=gnu2x -O2 -I"$O/include" -I"$O/gen" -o book book.c "$O/lib/libcell-main.a" \
+	"$O/lib/libcell.a" -lev -lm -lpthread $(pkg-config --cflags --libs libprotobuf-c libsodium inih)
+cell -q run .
+put=$(written put)
+cell call book fill "{\"to\": $((4 * size[2]))}" >/dev/null
+echo "one entry of a persistent map of $((4 * size[2])): $(written add); one put: $put"

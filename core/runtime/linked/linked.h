@@ -16,6 +16,8 @@ struct linked_service {
 	const struct cell_table *kept; /* where its state lasts; NULL = it does not */
 	bool is_partly_kept;           /* the other members are in STATE */
 	const struct cell_column *members; /* then: where the columns of KEPT are in STATE */
+	const struct cell_linked_entries **maps; /* of the state, with tables of their own */
+	size_t n_maps;
 };
 
 struct linked {

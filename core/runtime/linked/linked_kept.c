@@ -3,6 +3,7 @@
 #include "../libcell/call/server.h"
 #include "../table-client/table_row.h"
 #include "../table-client/tables.h"
+#include "linked_entries.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -35,6 +36,7 @@ struct kept_run {
 	 */
 	const uint8_t *was;
 	size_t was_len;
+	struct kept_map *maps; /* one for each of the service's */
 };
 
 static void bytes_swap(struct kept_run *run, uint32_t in_copy, uint32_t in_struct,
@@ -77,6 +79,24 @@ static void *state_swap(struct cell_call *call, struct kept_run *run)
 	return run->service->state;
 }
 
+static int maps_load(struct cell_call *call, struct kept_run *run)
+{
+	const struct linked_service *service = run->service;
+	int r = 0;
+
+	run->maps = cell_arena_calloc(cell_arena(call), service->n_maps, sizeof *run->maps);
+	if (!run->maps)
+		return call_refuse(call, -ENOMEM, "the maps of a state");
+	for (size_t i = 0; r == 0 && i < service->n_maps; i++) {
+		struct kept_map *map = &run->maps[i];
+
+		map->record = service->maps[i];
+		map->column = &service->kept->columns[map->record->column];
+		r = map->record->steps->load(call, map, run->state);
+	}
+	return r;
+}
+
 static int state_load(struct cell_call *call, struct kept_run *run)
 {
 	const struct cell_table *table = run->service->kept;
@@ -99,7 +119,7 @@ static int state_load(struct cell_call *call, struct kept_run *run)
 	 * are. */
 	if (r == 0 && is_new)
 		r = table_complete(table, run->state, cell_error_slot(call));
-	return r;
+	return r == 0 && run->service->n_maps ? maps_load(call, run) : r;
 }
 
 static int state_store(struct cell_call *call, const struct kept_run *run)
@@ -107,8 +127,12 @@ static int state_store(struct cell_call *call, const struct kept_run *run)
 	const struct cell_table *table = run->service->kept;
 	const uint8_t *is;
 	size_t len;
-	int r = table_row_bytes(call, table, run->state, cell_arena(call), &is, &len);
+	int r = 0;
 
+	for (size_t i = 0; r == 0 && i < run->service->n_maps; i++)
+		r = run->maps[i].record->steps->store(call, &run->maps[i], run->state);
+	if (r == 0)
+		r = table_row_bytes(call, table, run->state, cell_arena(call), &is, &len);
 	if (r < 0 || (len == run->was_len && memcmp(is, run->was, len) == 0))
 		return r;
 	return cell_table_put(call, table, run->state);
@@ -254,15 +278,43 @@ static int columns_pack(struct cell_call *call, struct linked_service *service,
 	return 0;
 }
 
+static int maps_find(struct cell_call *call, struct linked_service *service,
+		     struct cell_arena *arena)
+{
+	const struct linked *linked = call->root->rt->linked;
+
+	for (size_t i = 0; i < linked->n; i++) {
+		const struct cell_linked_entries *record = (const void *)linked->begin[i];
+
+		if (linked->begin[i]->kind != CELL_LINKED_ENTRIES ||
+		    record_is_repeated(linked->begin, i) ||
+		    strcmp(record->service, service->name) != 0)
+			continue;
+		if (!array_push(arena, service->maps, service->n_maps))
+			return call_refuse(call, -ENOMEM, "its maps");
+		service->maps[service->n_maps - 1] = record;
+	}
+	return 0;
+}
+
+static int load_once(struct cell_call *call, void *service)
+{
+	return state_load(call, &(struct kept_run){ .service = service });
+}
+
 int kept_load(struct cell_call *call, struct linked_service *service,
 	      struct cell_arena *arena)
 {
 	struct cell_arena_mark mark = cell_mark(call);
-	struct kept_run run = { .service = service };
 	int r = service->is_partly_kept ? columns_pack(call, service, arena) : 0;
 
 	if (r == 0)
-		r = state_load(call, &run);
+		r = maps_find(call, service, arena);
+	/* The row and its maps must be of one moment. */
+	if (r == 0 && service->n_maps)
+		r = cell_atomically(call, load_once, service);
+	else if (r == 0)
+		r = load_once(call, service);
 	cell_rewind(call, mark);
 	return r < 0 ? cell_wrap(cell_error_slot(call), r, "the state in table %s",
 				 service->kept->name)

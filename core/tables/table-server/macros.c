@@ -82,6 +82,13 @@ static const struct cell_macro_argument persist_arguments[] = {
 	TABLE_MODE_ARGUMENTS,
 	{ 0 }
 };
+static const struct cell_macro_argument entries_arguments[] = {
+	{ .name = "name",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .is_positional = true,
+	  .doc = "The name of its table. Default: the state's table, '__' and the member." },
+	{ 0 }
+};
 static const struct cell_macro_argument merge_arguments[] = {
 	{ .name = "rule",
 	  .kind = MACRO_VALUE_KIND_ANY,
@@ -241,6 +248,12 @@ static const struct cell_macro macros[] = {
 		 "On members it keeps only those; the others stay in memory.",
 	  .plan = macro_persist_plan,
 	  .expand = macro_persist_expand },
+	{ .name = "entries",
+	  .places = ON_MEMBER,
+	  .arguments = entries_arguments,
+	  .plan = macro_entries_plan,
+	  .doc = "Keeps a map of a persistent state in a table, with a row for each entry.\n"
+		 "A call then writes only the entries that it has changed." },
 	{ .name = "atomic",
 	  .places = BIT(MACRO_PLACE_FUNCTION),
 	  .may = BIT(MACRO_ADDITION_WRAP) | BIT(MACRO_ADDITION_DECLARATIONS),

@@ -10,6 +10,7 @@ int macro_table_plan(struct cell_macro_work *work, const struct macro_attribute 
 int macro_table_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_persist_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_persist_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
+int macro_entries_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_crud_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_crud_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_atomic_plan(struct cell_macro_work *work, const struct macro_attribute *mine);

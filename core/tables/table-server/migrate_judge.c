@@ -231,6 +231,12 @@ static bool judge_members(struct judging *j, const struct migration_step *step)
 	return false;
 }
 
+/* In a state, a bool stands for a map that has a table of its own. */
+static bool is_entries_of(const struct table_column *column, const struct table_column *map)
+{
+	return column->type == TABLE_COLUMN_TYPE_BOOL && column_is_nested(map);
+}
+
 static bool judge_retyped(struct judging *j, const struct migration_step *step)
 {
 	const struct table_column *before = before_column(j, step), *after = after_column(j, step);
@@ -248,6 +254,12 @@ static bool judge_retyped(struct judging *j, const struct migration_step *step)
 		needs_successor(j, before->name, "the new type and a default");
 		if (column_is_nested(before) && after->type == TABLE_COLUMN_TYPE_MESSAGE)
 			SAY(j->note, "write [[%s::nested]] before it", j->ns);
+		if (!j->migration->after->keys[0].n &&
+		    (is_entries_of(before, after) || is_entries_of(after, before)))
+			SAY(j->note,
+			    "a stored map cannot gain or lose %s::entries: keep '%s' as it was, "
+			    "and copy it to a new member; see \"Large maps\" in db-macros(7)",
+			    j->ns, before->name);
 		return false;
 	}
 	SAY(j->text, ROWS_FORMAT " %s a value of '%s' that does not fit %s", ROWS(step->n),

@@ -392,6 +392,12 @@ int numbers_give(struct read *read)
 	struct numbering n = { .read = read };
 	int r = look(&n);
 
+	/* The lock has the numbers of the state. An entry always has the same two columns. */
+	if (r == 0 && read->kind == READ_ENTRIES) {
+		give_live(&n);
+		give_next(&n);
+		return 0;
+	}
 	kept_find(&n);
 	if (r == 0)
 		r = kept_check(&n);

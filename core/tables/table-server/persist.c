@@ -35,6 +35,51 @@ static int check_further(struct cell_macro_work *work, const struct macro_attrib
 					   "arguments of the first one here");
 }
 
+int macro_entries_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	if (cell_macro_has(work, mine->ns, "persist"))
+		return 0;
+	return cell_macro_refuse(work, mine, NULL, "only a map of a persistent state can have it");
+}
+
+static int map_plan(struct read *state, const struct read_column *c)
+{
+	struct read read;
+	int r = read_entries(&read, state, c);
+
+	if (r == 0)
+		r = cell_plan_header(state->work, "<cell/entries.h>");
+	return r == 0 ? macro_plan_uses(&read) : r;
+}
+
+static int map_expand(struct read *state, const struct read_column *c, const char *service,
+			  struct text *once)
+{
+	struct read read;
+	int r = read_entries(&read, state, c);
+
+	if (r < 0)
+		return r;
+	emit_layout(once, &read);
+	r = macro_describe(&read, once);
+	if (r < 0)
+		return r;
+	text_template(
+		once,
+		"__attribute__((weak)) const struct cell_linked_entries cell_$noun$ = {\n"
+		"\t.linked = { CELL_LINKED_ENTRIES, sizeof(struct cell_linked_entries) },\n"
+		"\t.service = \"$service$\",\n"
+		"\t.table = &cell_$noun$_table,\n"
+		"\t.column = $column$,\n"
+		"\t.steps = &cell_entries_steps,\n"
+		"};\n"
+		"CELL_LINK(cell_$noun$_link, cell_$noun$);\n",
+		(const char *const[]){
+			EMIT_WORDS(&read), "service", service, "column",
+			cell_macro_printf(state->work, "%td", c - state->columns), NULL });
+	return 0;
+}
+
 int macro_persist_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	const struct table_provider *provider = cell_macro_self(work);
@@ -57,6 +102,9 @@ int macro_persist_plan(struct cell_macro_work *work, const struct macro_attribut
 		return CELL_INVALID_ARGUMENT;
 	}
 	r = read_declaration(&read, work, mine, READ_PERSISTED);
+	for (size_t i = 0; r == 0 && i < read.n_columns; i++)
+		if (read.columns[i].entries)
+			r = map_plan(&read, &read.columns[i]);
 	return r == 0 ? macro_plan_uses(&read) : r;
 }
 
@@ -73,9 +121,12 @@ int macro_persist_expand(struct cell_macro_work *work, const struct macro_attrib
 	r = read_declaration(&read, work, mine, READ_PERSISTED);
 	if (r == 0)
 		r = macro_describe(&read, &once);
+	service = service ? service : read.tag;
+	for (size_t i = 0; r == 0 && i < read.n_columns; i++)
+		if (read.columns[i].entries)
+			r = map_expand(&read, &read.columns[i], service, &once);
 	if (r < 0)
 		return r;
-	service = service ? service : read.tag;
 	text_template(
 		&once,
 		"__attribute__((weak)) const struct cell_linked_kept cell_kept_$word$ = {\n"

@@ -261,6 +261,8 @@ static int read_column(struct read *read, const struct cell_macro_member *m,
 		return CELL_INVALID_ARGUMENT;
 	if (nested && !c->shape)
 		return READ_REFUSE(read, nested, NULL, "'%s' is not a struct", m->at->name);
+	if (read_entries_mark(read, c) < 0)
+		return CELL_INVALID_ARGUMENT;
 	if (m->kind == CELL_MEMBER_ENUM)
 		read_values(read, c);
 	if (strlen(m->at->name) > SCHEMA_NAME_MAX)
@@ -303,7 +305,7 @@ static void check_in_memory(struct read *read, const struct macro_member *m)
 					  m->name, read->provider->ns);
 }
 
-static int read_members(struct read *read)
+int read_members(struct read *read)
 {
 	const struct macro_type *type = read->type;
 

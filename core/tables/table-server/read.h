@@ -16,6 +16,7 @@ struct mode_fault;
 enum read_kind {
 	READ_TABLE,     /* db::table */
 	READ_PERSISTED, /* db::persist: one row without a key */
+	READ_ENTRIES,   /* db::entries: a map of such a row */
 	READ_COLUMNS    /* of a query: no table at all */
 };
 
@@ -27,6 +28,7 @@ struct read_column {
 	struct table_column column; /* its number is 0 until numbers_give() */
 	const char *message;        /* what the names of its message begin with; or NULL */
 	const struct macro_attribute *counter; /* or NULL */
+	const struct macro_attribute *entries; /* or NULL */
 	bool has_fallback;          /* a constant, that is */
 	struct value fallback;
 	/* Of a nested column: its entries, and the initialisers of their sizes and offsets.
@@ -109,6 +111,9 @@ int read_declaration(struct read *ret, struct cell_macro_work *work,
 int read_columns(struct read *ret, struct cell_macro_work *work,
 		 const struct macro_type *type);
 
+/* The table of the column C of STATE, which has `entries`. The same results. */
+int read_entries(struct read *ret, struct read *state, const struct read_column *c);
+
 /* --- what the files of this reader share --------------------------------------------- */
 
 /* A refusal, kept in READ. Each returns CELL_INVALID_ARGUMENT. */
@@ -142,6 +147,10 @@ const char *read_literal(const struct read *read, const struct macro_value *valu
 int read_no_column(struct read *read, const struct macro_attribute *at,
 		   const struct macro_value *value, const char *name);
 
+/* Make the members of the type columns. Returns as read_declaration(). */
+int read_members(struct read *read);
+/* read_entries.c: if C has that attribute, make it a bool. Negative after a refusal. */
+int read_entries_mark(struct read *read, struct read_column *c);
 /* read_nested.c: make C a nested column. Negative after a refusal. */
 int read_nested(struct read *read, struct read_column *c);
 /* read_key.c: key, unique and index, on members and on the struct. */
