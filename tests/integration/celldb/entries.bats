@@ -35,6 +35,19 @@ shows() { [ "$(mesh_on "$1" cell call book show | jq -r .first)" = "$2" ]; }
 	until_so 60 shows 1 'a=1;bank=-1;'
 }
 
+@test "the rows of format 1 are a map, but not without their entries" {
+	local rows=$CELL_TOP/tests/formats/entries-1
+	compile_setup
+	mesh_up 1
+	book_build
+	cell -q deploy .
+	cell -q db put book <"$rows/book.json"
+	run ! cell call book show
+	[[ $output == *"had entries, but table book/book__positions has none"* ]]
+	cell -q db put book__positions <"$rows/book__positions.json"
+	shows 1 'a=1;b=2;'
+}
+
 @test "three nodes share the map of a raft state" {
 	local node payers=()
 	replicas_start 3 3 "deployers = node1-$$" "observers = *"
