@@ -48,6 +48,30 @@ build() {
 	./shop "${SEED:-2}"
 }
 
+@test "conditions hold on columns of the engine's own forms" {
+	local seconds='' labels='' uuid='' index
+	case $database in
+	postgres) seconds='db::timestamptz(0)' labels='db::enum("mood")' uuid=db::uuid ;;
+	sqlite | mongo) seconds='db::time(seconds)' ;;
+	esac
+	for index in '' '[[db::index]]'; do
+		build "$index [[$seconds]] cell_time at; $index [[$labels]] enum mood { SAD, GLAD } mood;
+			$index [[$uuid]] uint8_t tag[16];" '
+			const uint8_t tag[16] = { 2 };
+			for (int i = 1; i <= 3; i++)
+				PUT(.id = i, .at = i * 1000000, .mood = i == 2, .tag = { i });
+			FIND(.at = DB_BETWEEN(1000001, 2999999));
+			FIND(.at = DB_AND(DB_GT(1999999), DB_LT(2000001)));
+			FIND(.at = DB_EQ(2000001));
+			FIND(.mood = DB_EQ(GLAD));
+			FIND(.mood = DB_GT(SAD));
+			FIND(.tag = DB_EQ(DB_BYTES(16, tag)));
+			FIND(.tag = DB_LT(DB_BYTES(16, tag)));'
+		run -0 ./shop
+		[ "$output" = '2 ;2 ;;2 ;2 ;2 ;1 ;' ]
+	done
+}
+
 @test "a wrong member or type does not compile" {
 	local members='int32_t age; const char *name; double score; [[db::encrypted]] const char *pin;
 		size_t n_tags; const char *const *tags;' wrong
@@ -111,6 +135,32 @@ build() {
 			CHECK(cell_txn_end(call, 0) == (age == 18 ? CELL_ABORTED : 0));
 		}'
 	./shop
+}
+
+@test "a find in a transaction sees what the owner's trigger makes of its writes" {
+	local table='CREATE TABLE "user" (id bigint NOT NULL PRIMARY KEY, score double precision NOT NULL);'
+	case $database in
+	postgres)
+		sql "$table CREATE FUNCTION twice() RETURNS trigger LANGUAGE plpgsql AS
+			'BEGIN NEW.score = 2 * NEW.score; RETURN NEW; END';
+			CREATE TRIGGER twice BEFORE INSERT ON \"user\" FOR EACH ROW EXECUTE FUNCTION twice()"
+		;;
+	sqlite)
+		sqlite3 their.db "$table CREATE TRIGGER twice AFTER INSERT ON user
+			BEGIN UPDATE user SET score = 2 * score WHERE id = NEW.id; END"
+		cell -q sqlite adopt shop their.db
+		;;
+	*) skip "$database has no triggers" ;;
+	esac
+	# No expression holds an infinity, so the program tests the second find's rows.
+	build 'double score;' '
+		CHECK(cell_txn_begin(call) == 0);
+		for (int i = 1; i <= 4; i++)
+			PUT(.id = i, .score = i);
+		FIND(.score = DB_GE(4.0), .limit = 2);
+		FIND(.score = DB_GE(__builtin_inf()));' '(external = true)'
+	run -0 ./shop
+	[ "$output" = '2 3 ;;' ]
 }
 
 @test "a find opens personal members, and takes no condition on them" {
