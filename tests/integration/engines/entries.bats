@@ -35,7 +35,8 @@ fill() { cell call book fill "{\"from\": $1, \"to\": $2}" >/dev/null; }
 shown() { cell call book show | jq -er ".${1:-first} // \"\""; }
 shows() {
 	local first
-	first=$(shown) && [ "$first" = "$1" ]
+	first=$(shown) || return 1
+	[ "$first" = "$1" ]
 }
 cost() { cell call book cost | jq -r '"\(.writes // 0) \(.bytes // 0)"'; }
 crash() { kill -9 $(node_pids book); }
