@@ -435,8 +435,7 @@ int driver_traits_send(struct cell_call *call, struct driver *driver,
 	for (size_t i = 0; i < declared->n_references; i++)
 		traits.follows |=
 			declared->references[i].on_delete != TABLE_ON_DELETE_RESTRICT;
-	if (traits.is_adopted)
-		r = read(&s, view->now, &traits);
+	r = read(&s, view->now, &traits);
 	traits.compares_loosely |= has_typed_key(view->now->schema);
 	driver_close(&s);
 	return r
