@@ -5,6 +5,7 @@
 #include "../libcell/base/clock.h"
 #include "table_column.h"
 #include "table_conflict.h"
+#include "table_exec_trigger.h"
 #include "txn_trial.h"
 
 #include <cell/cell.h>
@@ -13,7 +14,10 @@
 #include <cell/nested.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/database_default.h>
+#include <cell/internal/table/transient.h>
 #include <cell/internal/table/write_flags.h>
+#include <cell/internal/text.h>
+#include <stdio.h>
 
 /* A commit has at most so many writes, and is one message. */
 #define ROWS_MAX  200000
@@ -40,8 +44,10 @@ struct exec {
 	uint32_t found;       /* the result that a row has if it gets that; or 0 */
 	bool has_clause;      /* ON CONFLICT, or the RETURNING of an UPDATE */
 	bool tries_rows;      /* the database says of each row whether it conflicts */
+	bool skips_any;       /* DO NOTHING also means the indexes that the struct lacks */
 	bool is_counted;      /* the caller wants the number of deleted rows */
 	bool *is_excluded; /* for each column: the statement uses it of `excluded`; or NULL */
+	struct known_traits traits;
 	struct conflicts conflicts;
 	uint64_t n_before; /* writes of the transaction before this run */
 	uint64_t n_rows;
@@ -185,6 +191,18 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 	return 0;
 }
 
+static int row_put(struct exec *exec, const struct action *action, struct cell_bytes result,
+		   struct strbuf *out)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < exec->table->n_columns; i++)
+		r = column_put(exec, action, i, result, out);
+	if (r < 0 || !exec->hook || action == &exec->update || out->failed)
+		return r;
+	return exec->hook->run(exec->call, exec->hook->userdata, out);
+}
+
 static bool is_arbiter(const struct exec *exec, size_t i)
 {
 	for (size_t k = 0; k < exec->conflicts.n_results; k++)
@@ -209,21 +227,22 @@ static bool is_copied(struct exec *exec, size_t i, struct cell_bytes result)
 
 /* A trigger may change the row of the INSERT, which the query has not seen. The cell checks.
  */
-static int excluded_put(struct exec *exec, struct cell_bytes result, struct strbuf *out)
+static int excluded_put(struct exec *exec, struct cell_bytes result, bool updates,
+			struct strbuf *out)
 {
 	struct strbuf row = strbuf_new(&exec->scratch);
+	const int r = row_put(exec, &exec->action, result, &row);
 
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < exec->table->n_columns; i++) {
-		const int r = column_put(exec, &exec->action, i, result, &row);
 		uint32_t flag = WRITE_FLAG_USED;
 
-		if (r < 0)
-			return r;
 		if (!exec->is_excluded[i])
 			continue;
 		if (is_arbiter(exec, i))
 			flag = WRITE_FLAG_ARBITER;
-		else if (is_copied(exec, i, result))
+		else if (updates && is_copied(exec, i, result))
 			flag = WRITE_FLAG_COPIED;
 		flag_put(&row, flag, exec->table->columns[i].number);
 	}
@@ -277,6 +296,21 @@ static int limits_check(struct exec *exec, size_t len)
 	return 0;
 }
 
+static bool has_result(struct cell_bytes result, uint32_t number)
+{
+	struct part field;
+
+	for (const uint8_t *at = result.at; part_next(&at, result.at + result.len, &field);)
+		if (field.field == number)
+			return true;
+	return false;
+}
+
+static bool has_own_triggers(const struct exec *exec)
+{
+	return !exec->traits.is_adopted && traits_have_triggers(&exec->traits);
+}
+
 static int write_add(struct exec *exec, const struct action *action, struct cell_bytes result)
 {
 	const bool updates = action == &exec->update;
@@ -284,18 +318,17 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 	struct txn_named named = { 0 };
 	struct cell_bytes row;
 	struct strbuf out;
-	int r = 0;
+	int r;
 
 	cell_arena_reset(&exec->scratch);
 	out = strbuf_new(&exec->scratch);
-	for (size_t i = 0; r == 0 && i < exec->table->n_columns; i++)
-		r = column_put(exec, action, i, result, &out);
-	if (r == 0 && exec->hook && !updates && !out.failed)
-		r = exec->hook->run(exec->call, exec->hook->userdata, &out);
-	if (r == 0 && updates && exec->is_excluded)
-		r = excluded_put(exec, result, &out);
+	r = row_put(exec, action, result, &out);
+	if (r == 0 && exec->found && exec->is_excluded && has_result(result, exec->found))
+		r = excluded_put(exec, result, updates, &out);
 	if (r < 0)
 		return r;
+	if (has_own_triggers(exec))
+		flag_put(&out, WRITE_FLAG_TRIGGERED, 0);
 	if (n_alike == 1 && !table_database_is_default(exec->table->ref))
 		flag_put(&out, WRITE_FLAG_SECOND, 0);
 	if (action->kind == TABLE_WRITE_KIND_DELETE)
@@ -320,31 +353,119 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 		       ?: table_txn_write_bytes(exec->call, named.row, action->kind, row);
 }
 
-static bool has_result(struct cell_bytes result, uint32_t number)
+/* Whether the query has NAME in quotes between BEFORE and AFTER. */
+static bool query_has(const struct exec *exec, const char *before, const char *name,
+		      const char *after)
 {
-	struct part field;
+	char part[256];
 
-	for (const uint8_t *at = result.at; part_next(&at, result.at + result.len, &field);)
-		if (field.field == number)
+	return snprintf(part, sizeof part, "%s\"%s\"%s", before, name, after) <
+		       (int)sizeof part &&
+	       strstr(exec->query.text, part);
+}
+
+/* PostgreSQL has its own names for an external table. The query shows them: see
+ * exec_select.c. */
+static bool violation_has(const struct exec *exec, const struct table_violation *broken,
+			  const char *member)
+{
+	char as[128];
+
+	if (!query_has(exec, ".", broken->table, " AS cell__table)"))
+		return strcmp(broken->table, exec->table->name) == 0 &&
+		       strings_have(broken->columns, broken->n_columns, member);
+	(void)snprintf(as, sizeof as, " AS \"%s\"", member);
+	for (size_t i = 0; i < broken->n_columns; i++)
+		if (query_has(exec, "cell__table.", broken->columns[i], as))
 			return true;
 	return false;
+}
+
+/* Whether the N columns of a key of ON CONFLICT, at RESULTS, are those of BROKEN. */
+static bool is_broken(const struct exec *exec, const uint32_t *results, size_t n,
+		      const struct table_violation *broken)
+{
+	size_t n_equal = 0;
+
+	for (size_t i = 0; i < exec->table->n_columns; i++)
+		for (size_t k = 0; k < n; k++)
+			n_equal += exec->action.results[i] == results[k] &&
+				   violation_has(exec, broken, exec->table->columns[i].name);
+	return n_equal == n && n == broken->n_columns;
+}
+
+/* Whether the call has failed with R, because a key of ON CONFLICT is taken. */
+static bool is_conflict(const struct exec *exec, int r)
+{
+	const uint32_t *at = exec->conflicts.results, *end = at + exec->conflicts.n_results;
+	struct table_violation broken;
+
+	if (r != CELL_ALREADY_EXISTS)
+		return false;
+	if (exec->skips_any)
+		return true;
+	if (!cell_error_detail(exec->call, &table_violation_type, &broken))
+		return false;
+	/* A 0 stands before the columns of each key. */
+	while (at < end) {
+		const uint32_t *first = ++at;
+
+		while (at < end && *at)
+			at++;
+		if (is_broken(exec, first, (size_t)(at - first), &broken))
+			return true;
+	}
+	return false;
+}
+
+static bool has_one_key(const struct exec *exec)
+{
+	for (size_t i = 1; i < exec->conflicts.n_results; i++)
+		if (!exec->conflicts.results[i])
+			return false;
+	return !exec->skips_any;
 }
 
 static int write_try(struct exec *exec, struct cell_bytes result)
 {
 	int r = cell_txn_begin(exec->call);
+	bool skips;
 
 	if (r < 0)
 		return r;
 	r = write_add(exec, &exec->action, result)
 		    ?: txn_trial_check(exec->call, exec->table);
-	if (r == CELL_ALREADY_EXISTS)
+	skips = is_conflict(exec, r);
+	if (skips)
 		r = txn_trial_note_conflict(exec->call, exec->table) ?: r;
 	r = cell_txn_end(exec->call, r);
-	if (r != CELL_ALREADY_EXISTS)
+	if (!skips || r != CELL_ALREADY_EXISTS)
 		return r;
 	exec->n_rows--;
-	return 0;
+	return exec_trigger_check_conflict(exec->call, exec->table, &exec->traits);
+}
+
+/* Plain SQL shows a row to the BEFORE INSERT triggers, even if it conflicts. So try that. */
+static int conflict_try(void *userdata, struct cell_bytes result)
+{
+	struct exec *exec = userdata;
+	const struct exec before = *exec;
+	int r;
+
+	if (!exec->traits.sees_inserts)
+		return 0;
+	r = exec_trigger_check_conflict(exec->call, exec->table, &exec->traits)
+		    ?: cell_txn_begin(exec->call);
+	if (r < 0)
+		return r;
+	r = write_add(exec, &exec->action, result)
+		    ?: txn_trial_check(exec->call, exec->table);
+	if (r == 0)
+		r = exec_trigger_refuse_key(exec->call, exec->table, &exec->traits);
+	r = cell_txn_end(exec->call, r);
+	exec->n_rows = before.n_rows;
+	exec->size_bytes = before.size_bytes;
+	return r == CELL_ALREADY_EXISTS ? 0 : r;
 }
 
 static int on_result(void *userdata, struct cell_bytes result)
@@ -352,7 +473,8 @@ static int on_result(void *userdata, struct cell_bytes result)
 	struct exec *exec = userdata;
 	bool is_taken = false;
 
-	if (exec->tries_rows)
+	/* A row that the database skips for one key does not take the others. */
+	if (exec->tries_rows && !has_one_key(exec))
 		return write_try(exec, result);
 	if (exec->conflicts.n_results &&
 	    conflicts_add(&exec->conflicts, result, &is_taken) < 0)
@@ -362,10 +484,42 @@ static int on_result(void *userdata, struct cell_bytes result)
 				   "ON CONFLICT DO UPDATE would write one row of %s twice",
 				   exec->table->name);
 	if (is_taken)
-		return 0;
-	if (exec->found && has_result(result, exec->found))
+		return conflict_try(exec, result);
+	if (exec->tries_rows)
+		return write_try(exec, result);
+	if (!exec->found || !has_result(result, exec->found))
+		return write_add(exec, &exec->action, result);
+	/* PostgreSQL fires the triggers of the INSERT with the patch. */
+	if (exec->is_excluded)
 		return write_add(exec, &exec->update, result);
-	return write_add(exec, &exec->action, result);
+	return conflict_try(exec, result) ?: write_add(exec, &exec->update, result);
+}
+
+/* Try the rows that the query leaves out. */
+static int skipped_try(struct exec *exec)
+{
+	struct cell_query query = exec->query;
+	struct cell_statement statement = exec->statement;
+	int r;
+
+	if (!exec->traits.sees_inserts || !exec->conflicts.n_results)
+		return 0;
+	r = exec_trigger_skipped_text(exec->call, exec->query.text, exec->found, &query.text);
+	if (r < 0 || !query.text)
+		return r;
+	statement.query = &query;
+	return table_statement_each(exec->call, &statement, exec->parameters, 2 * ROWS_MAX,
+				    NULL, conflict_try, exec);
+}
+
+static int statement_check(const struct exec *exec)
+{
+	const struct exec_counts counts = { .kind = exec->action.kind,
+					    .upserts = exec->found,
+					    .n_rows = exec->n_rows,
+					    .n_updated = exec->n_updated };
+
+	return exec_trigger_check_statement(exec->call, exec->table, &exec->traits, &counts);
 }
 
 static int on_patch(void *userdata, struct cell_bytes patch, uint64_t version)
@@ -386,7 +540,9 @@ static int run(struct cell_call *call, void *userdata)
 						 .userdata = exec };
 	const bool takes_patch = exec->action.kind == TABLE_WRITE_KIND_INCREMENT &&
 				 !exec->has_clause && !exec->hook &&
+				 !has_own_triggers(exec) &&
 				 table_txn_may_presume(call, exec->table);
+	int r;
 
 	/* PostgreSQL converts each time to the type of the column that gets it. */
 	if (!table_database_is_default(exec->table->ref) &&
@@ -398,41 +554,81 @@ static int run(struct cell_call *call, void *userdata)
 	exec->n_before = txn->n_writes;
 	exec->n_rows = exec->n_updated = exec->size_bytes = 0;
 	conflicts_clear(&exec->conflicts);
+	r = skipped_try(exec);
+	if (r < 0)
+		return r;
 	/* A query runs to its end, also after our refusal. This limit makes sure that it has
 	 * one. */
-	return table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
-				    takes_patch ? &updating : NULL, on_result, exec);
+	r = table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
+				 takes_patch ? &updating : NULL, on_result, exec);
+	return r ?: statement_check(exec);
 }
 
-/* Only the database knows the owner's indexes. It gets all rows at once, or else one by one.
+/* The query has compared the rows with the stored ones. We have compared their own bytes. */
+static int rows_try(struct exec *exec, bool *ret_conflicts)
+{
+	int r;
+
+	if (exec->n_rows < (exec->skips_any ? 1 : 2))
+		return 0;
+	if (!exec->skips_any && !exec->traits.compares_loosely)
+		return 0;
+	r = txn_trial_check(exec->call, exec->table);
+	*ret_conflicts = is_conflict(exec, r);
+	if (*ret_conflicts || exec->skips_any || table_status_is_transient(r))
+		return r;
+	/* A later write may mend another rule, so the commit decides. */
+	return 0;
+}
+
+/*
+ * Only the database knows the owner's indexes, and which texts of a type such as citext are
+ * equal. It gets all rows at once, or else one by one.
  */
 static int run_skipping(struct cell_call *call, void *userdata)
 {
 	struct exec *exec = userdata;
+	bool conflicts = false;
 	int r = cell_txn_begin(call);
 
 	if (r < 0)
 		return r;
 	exec->tries_rows = false;
-	r = run(call, exec);
-	if (r == 0 && exec->n_rows)
-		r = txn_trial_check(call, exec->table);
+	r = run(call, exec) ?: rows_try(exec, &conflicts);
 	r = cell_txn_end(call, r);
-	if (r != CELL_ALREADY_EXISTS)
+	if (!conflicts || r != CELL_ALREADY_EXISTS)
 		return r;
-	exec->tries_rows = true;
+	/* If the earlier writes break a rule, each row would seem to conflict. */
+	r = call_txn(call)->n_writes ? txn_trial_check(call, exec->table) : 0;
+	if (table_status_is_transient(r))
+		return r;
+	exec->tries_rows = r == 0;
 	return run(call, exec);
 }
 
-static int run_atomically(struct cell_call *call, struct exec *exec, bool skips_any_conflict)
+static bool may_skip_spellings(const struct exec *exec)
+{
+	if (exec->found || table_database_is_default(exec->table->ref))
+		return false;
+	for (size_t i = 0; i < exec->table->n_columns; i++) {
+		const uint8_t kind = exec->table->columns[i].kind;
+
+		if (is_arbiter(exec, i) &&
+		    (kind == CELL_COLUMN_TEXT || kind == CELL_COLUMN_CHARS))
+			return true;
+	}
+	return false;
+}
+
+static int run_atomically(struct cell_call *call, struct exec *exec)
 {
 	int r;
 
-	if (!skips_any_conflict)
+	if (!exec->skips_any && !may_skip_spellings(exec))
 		return cell_atomically(call, run, exec);
 	r = cell_atomically(call, run_skipping, exec);
 	/* Another writer has taken a value between the trial and the commit. */
-	if (r == CELL_ALREADY_EXISTS && !call_has_txn(call))
+	if (r == CELL_ALREADY_EXISTS && exec->skips_any && !call_has_txn(call))
 		return cell_atomically(call, run_skipping, exec);
 	return r;
 }
@@ -529,14 +725,10 @@ static int excluded_describe(struct exec *exec)
 {
 	const struct cell_table *table = exec->table;
 	struct cell_arena *arena = cell_arena(exec->call);
-	struct known_traits traits;
-	int r;
 
-	if (!exec->conflicts.n_results || exec->hook)
+	if (!exec->conflicts.n_results || !exec->traits.holds ||
+	    !traits_have_triggers(&exec->traits))
 		return 0;
-	r = table_traits(exec->call, table, &traits);
-	if (r < 0 || !traits.holds || !traits_have_triggers(&traits))
-		return r;
 	exec->is_excluded = cell_arena_calloc(arena, table->n_columns, sizeof(bool));
 	for (size_t i = 0; i < table->n_columns; i++) {
 		const char *name = cell_arena_printf(arena, ".\"%s.%s\"", table->name,
@@ -549,26 +741,6 @@ static int excluded_describe(struct exec *exec)
 		exec->is_excluded[i] = first && strstr(first + 1, name);
 	}
 	return 0;
-}
-
-/* The query has found the key of ON CONFLICT free. If it is taken, a trigger has changed it.
- */
-static bool has_missed_conflict(const struct exec *exec)
-{
-	const struct cell_table *table = exec->table;
-	struct table_violation broken;
-	size_t n = 0;
-
-	if (!exec->is_excluded ||
-	    !cell_error_detail(exec->call, &table_violation_type, &broken) ||
-	    strcmp(broken.table, table->name) != 0)
-		return false;
-	for (size_t k = 0; k < broken.n_columns; k++)
-		for (size_t i = 0; i < table->n_columns; i++)
-			n += is_arbiter(exec, i) &&
-			     strcmp(table->columns[i].name, broken.columns[k]) == 0;
-	/* A 0 stands before the columns of each key. */
-	return n == broken.n_columns && n + 1 == exec->conflicts.n_results;
 }
 
 int table_statement_write(struct cell_call *call, const struct cell_statement *statement,
@@ -594,12 +766,16 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	exec.statement.query = &exec.query;
 	exec.is_counted = ret_n && kind == TABLE_WRITE_KIND_DELETE &&
 			  !table_database_is_default(table->ref);
-	r = results_describe(&exec, columns, n_columns) ?: excluded_describe(&exec);
+	r = table_traits(call, table, &exec.traits);
+	if (r == 0)
+		r = results_describe(&exec, columns, n_columns) ?: excluded_describe(&exec);
 	if (r < 0)
 		return r;
 	cell_arena_init(&exec.scratch, 0);
-	r = run_atomically(call, &exec, n_columns && columns[0] & RESULT_SKIPS_ANY_CONFLICT);
-	if (r == CELL_ALREADY_EXISTS && has_missed_conflict(&exec))
+	exec.skips_any = n_columns && columns[0] & RESULT_SKIPS_ANY_CONFLICT;
+	r = run_atomically(call, &exec);
+	/* The query has found the key free. If it is taken, a trigger has changed it. */
+	if (exec.is_excluded && has_one_key(&exec) && is_conflict(&exec, r))
 		r = cell_wrap(cell_error_slot(call), r,
 			      "ON CONFLICT in an exec misses a key that a trigger changes; "
 			      "run it with %s::query",
