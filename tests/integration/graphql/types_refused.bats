@@ -21,8 +21,8 @@ refused() {
 }
 
 @test "each type of an interface needs its fields" {
-	refused "gives Ship no member or resolver" 's/fields = \["id"/&, "age"/'
-	refused 'needs the same type' 's/int32_t age/int32_t dock/; s/\.age/.dock/; s/fields = \["id"/&, "dock"/'
+	refused "gives Ship no member or resolver" 's/"id"/&, "age"/'
+	refused 'needs the same type' 's/int32_t age/int32_t dock/; s/\.age/.dock/; s/"id"/&, "dock"/'
 	refused 'give each of its types a resolver' 's/of = "pilot"/of = "node"/; s/const struct pilot \*,/const struct node *,/'
 }
 
@@ -34,5 +34,5 @@ refused() {
 
 @test "an ID is a string or an integer, and a plain result is one member" {
 	refused 'must be a string or an integer' 's/int32_t dock/double dock/'
-	refused 'must have exactly one member' '/text {/s/.*/struct [[cell::message]] text { const char *text; bool more; };/'
+	refused 'must have exactly one member' 's/const char \*text;/& bool more;/'
 }
