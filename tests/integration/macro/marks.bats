@@ -159,12 +159,13 @@ serve() {
 		  option (cell.marked.v1.limit) = { calls: 5 level: HIGH };
 		  string user = 1 [(cell.validate.rules) = { min_length: 1 one_of: ["ada", "bob"] }];
 		  string password = 2 [(cell.secret) = true];
+		  string note = 3;
 		}
 	TXT
 	)" ]
 	tap_begin marked
-	# http may fetch the schema meanwhile, so the user is a word that the schema lacks.
-	cell call marked echo '{"user": "zora", "password": "MARKER"}' | grep -q MARKER
+	# http may fetch the schema meanwhile, so the note is a word that the schema lacks.
+	cell call marked echo '{"user": "ada", "note": "zora", "password": "MARKER"}' | grep -q MARKER
 	tap_end marked zora
 	[ "$(grep -ao 'zora\|MARKER' bodies | xargs)" = 'zora zora' ]
 }
