@@ -51,11 +51,24 @@ static bool may_stand_for(struct typing *typing, const struct term *value,
 	return is_exact(other) || other->type == TERM_NULL || is_decimal_string(other);
 }
 
+static void order_refuse(struct typing *typing, const struct term *term)
+{
+	typing_refuse(typing, "SQLite would compare this decimal as text", term,
+		      "%.*s COLLATE decimal", SPELLING(term));
+}
+
 void exact_order_check(struct typing *typing, const struct term *term)
 {
 	if (is_exact(term) && !term->is_in_value_order)
-		typing_refuse(typing, "SQLite would compare this decimal as text", term,
-			      "%.*s COLLATE decimal", SPELLING(term));
+		order_refuse(typing, term);
+}
+
+/* A column of a subquery may have a decimal's text. Of two columns, the left gives the order. */
+static void left_check(struct typing *typing, const struct term *left, const struct term *right)
+{
+	if (is_exact(right) && right->is_column && !is_exact(left) && left->is_column &&
+	    !left->is_in_value_order)
+		order_refuse(typing, left);
 }
 
 static void side_check(struct typing *typing, const struct term *value,
@@ -79,6 +92,7 @@ bool exact_compare(struct typing *typing, const struct term *a, const struct ter
 	if (a->type != TERM_NULL && b->type != TERM_NULL) {
 		side_check(typing, a, b);
 		side_check(typing, b, a);
+		left_check(typing, a, b);
 	}
 	return is_exact(a) || is_exact(b);
 }
@@ -94,7 +108,7 @@ void exact_item_check(struct typing *typing, const struct term *left, const stru
 struct term exact_computed(struct term term)
 {
 	term.is_computed = true;
-	term.is_stored = term.is_in_value_order = false;
+	term.is_stored = term.is_in_value_order = term.is_column = false;
 	return term;
 }
 
@@ -187,6 +201,8 @@ bool exact_call(struct typing *typing, const struct sql_token *name,
 	for (const struct term *it = arguments; it < arguments + n; it++) {
 		if (!is_exact(it))
 			continue;
+		if (sql_token_is(name, "min max nullif"))
+			left_check(typing, arguments, it);
 		if (sql_token_is(name, "min max"))
 			exact_order_check(typing, it);
 		else if (sql_token_is(name, "sum total"))

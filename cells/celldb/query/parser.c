@@ -80,6 +80,7 @@ static struct term column_read(struct parser *p, const char *name)
 
 				p->n_collations += column->may_be_collated;
 				found.is_computed = false;
+				found.is_column = true;
 				return found;
 			}
 		}
@@ -301,7 +302,7 @@ static struct term operation_read(struct parser *p, const struct term *left,
 		struct term result = *left;
 
 		result.is_in_value_order = is_same(p->at->text, "decimal");
-		result.is_computed = false;
+		result.is_computed = result.is_column = false;
 		if (!is_same(take(p)->text, "BINARY"))
 			p->n_collations++;
 		result.has_collation = true;

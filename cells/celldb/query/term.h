@@ -79,6 +79,7 @@ struct term {
 	bool is_in_value_order; /* of a decimal: it has the collation `decimal` */
 	bool is_stored;         /* a decimal column, which has the affinity TEXT */
 	bool is_computed;       /* a decimal without any collation, not even BINARY */
+	bool is_column;         /* so it has a collation, if only BINARY */
 	bool may_be_collated;   /* a part of it has another collation than BINARY */
 	bool is_json_item;      /* of the array that `parameter` gives */
 	bool is_for_all_rows;   /* a branch of a CASE that a parameter picks */

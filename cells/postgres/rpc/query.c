@@ -4,6 +4,7 @@
  */
 #include "query.h"
 #include "adopted.h"
+#include "excluded.h"
 #include "hold.h"
 #include "query_declared.h"
 #include "violation.h"
@@ -315,6 +316,20 @@ static uint8_t *null_lists_put(const struct querying *q, const struct pg_result 
 	return end;
 }
 
+/* An exec names a result "TABLE.COLUMN", and writes it as a list, which begins at 1. */
+static int bounds_check(struct querying *q, size_t i, const uint8_t *cell, size_t len)
+{
+	const char *name = q->zoned.described.columns[i].name;
+
+	if (!q->held || !q->types.columns[i].is_array || !strchr(name, '.') ||
+	    !type_has_bounds(cell, len))
+		return 0;
+	return cell_refuse(q->call, CELL_OUT_OF_RANGE,
+			   "%s: an exec cannot write an array whose first index is not 1; "
+			   "write (value)[:] to renumber it, or use postgres::query",
+			   name);
+}
+
 static int row_take(struct querying *q, const struct pg_result *result, size_t row,
 		    struct cell_bytes *ret)
 {
@@ -334,6 +349,8 @@ static int row_take(struct querying *q, const struct pg_result *result, size_t r
 			r = type_decode(&values[i], &q->types.columns[i],
 					schema->columns[i].told, cell, len,
 					cell_arena(q->call), cell_error_slot(q->call));
+		if (!r && cell)
+			r = bounds_check(q, i, cell, len);
 		if (!r && !cell && !q->takes_null[i])
 			r = cell_refuse(q->call, CELL_FAILED_PRECONDITION, "column '%s' is NULL",
 					schema->columns[i].told->name);
@@ -624,7 +641,7 @@ int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_sess
 	       struct query_held *held)
 {
 	const struct table_query_request plain = {
-		.text = in->text,
+		.text = excluded_cast(in->text, trial, cell_arena(call)),
 		.n_parameters = in->n_parameters,
 		.parameters = in->parameters,
 		.n_parameter_types = in->n_parameter_types,
@@ -641,6 +658,8 @@ int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_sess
 			      .trial = trial };
 	int r;
 
+	if (!plain.text)
+		return cell_refuse(call, -ENOMEM, "a query");
 	if (!in->n_column_types)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "a query without columns");
 	*held = (struct query_held){ .keeps_rows = held->keeps_rows };

@@ -106,3 +106,6 @@ int type_check_stored(const struct type *type, const struct table_column *column
  */
 int type_decode(struct value *ret, const struct type *type, const struct table_column *column,
 		const uint8_t *bytes, size_t len, struct cell_arena *arena, struct cell_error *err);
+
+/* Whether the first index of ARRAY, in the binary format, is not 1. A list cannot say so. */
+bool type_has_bounds(const uint8_t *array, size_t len);

@@ -540,6 +540,11 @@ static int take_array(struct value *ret, const struct encoding *e, const uint8_t
 	return take_items(ret, e, bytes + 20, len - 20, n);
 }
 
+bool type_has_bounds(const uint8_t *array, size_t len)
+{
+	return len >= 20 && load(array, 4) && load(array + 16, 4) != 1;
+}
+
 int type_decode(struct value *ret, const struct type *type, const struct table_column *column,
 		const uint8_t *bytes, size_t len, struct cell_arena *arena, struct cell_error *err)
 {

@@ -20,3 +20,6 @@ const struct table_column *sql_exec_column(const struct sql_exec *exec, uint32_t
 /* If AT begins "excluded.NAME": the inserted column of that name; else NULL. */
 const struct table_column *sql_exec_excluded(const struct sql_exec *exec,
 					     const struct sql_token *at);
+/* What the SELECT has for "excluded.COLUMN" in an expression. NULL without memory. */
+const char *sql_exec_excluded_text(const struct sql_exec *exec,
+				   const struct table_column *column);

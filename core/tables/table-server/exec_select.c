@@ -42,6 +42,21 @@ static void name_put(struct sql_exec *exec, const char *before,
 	strbuf_put(&exec->select, "%s\"%s.%s\"", before, exec->table->name, column->name);
 }
 
+/* Put the "excluded.NAME" at AT, which is a part of an expression. */
+static void operand_put(struct sql_exec *exec, const struct sql_token *at)
+{
+	const char *text = sql_exec_excluded_text(exec, sql_exec_excluded(exec, at));
+	struct sql_copy *copy = array_push(exec->arena, exec->copies, exec->n_copies);
+
+	if (!text || !copy) {
+		exec->select.failed = true;
+		return;
+	}
+	*copy = (struct sql_copy){ .from = (size_t)(at->start - exec->text),
+				   .to = exec->select.len };
+	strbuf_put(&exec->select, "%s", text);
+}
+
 /* The columns of `excluded` have the names of results. So a bare name means the stored row.
  */
 static void phrase_put(struct sql_exec *exec, const char *before, struct sql_phrase phrase,
@@ -61,8 +76,10 @@ static void phrase_put(struct sql_exec *exec, const char *before, struct sql_phr
 		}
 		if (!column || at + 3 > phrase.end)
 			continue;
-		tokens_put(exec, before, (struct sql_phrase){ phrase.first, at + 2 }, "");
-		name_put(exec, "", column);
+		if (at == phrase.first)
+			strbuf_put(&exec->select, "%s", before);
+		tokens_put(exec, before, (struct sql_phrase){ phrase.first, at }, " ");
+		operand_put(exec, at);
 		phrase.first = at + 3;
 		before = " ";
 		if (sql_phrase_is_empty(phrase))
@@ -275,6 +292,13 @@ static void match_put(struct sql_exec *exec, const char *before,
 	}
 }
 
+/* Whether RESULT is "x = excluded.x". The write then gives the value its column's type. */
+static bool is_copy(const struct sql_exec *exec, const struct sql_result *result)
+{
+	return result->value.end - result->value.first == 3 &&
+	       sql_exec_excluded(exec, result->value.first) == result->column;
+}
+
 /* A result of DO UPDATE. The first is of the key, and so NULL for a new row. */
 static void update_put(struct sql_exec *exec, const struct sql_result *result)
 {
@@ -283,7 +307,14 @@ static void update_put(struct sql_exec *exec, const struct sql_result *result)
 		return;
 	}
 	column_put(exec, ", CASE WHEN ", exec->results[exec->n_inserted].column);
-	phrase_put(exec, " IS NOT NULL THEN (", result->value, ")");
+	if (is_copy(exec, result)) {
+		tokens_put(exec, " IS NOT NULL THEN (",
+			   (struct sql_phrase){ result->value.first, result->value.first + 2 }, "");
+		name_put(exec, "", result->column);
+		strbuf_put(&exec->select, ")");
+	} else {
+		phrase_put(exec, " IS NOT NULL THEN (", result->value, ")");
+	}
 	if (exec->syntax != SQL_SYNTAX_SQLITE && !result->column->encrypted)
 		column_put(exec, " ELSE ", result->column);
 	strbuf_put(&exec->select, " END");

@@ -92,8 +92,10 @@ const char *signature_order_text(struct signature *q)
 
 int signature_refuse_at(struct signature *q, size_t offset, const char *message)
 {
-	if (q->exec)
+	if (q->exec) {
 		offset = sql_exec_offset(&q->exec->sql, offset);
+		message = sql_exec_message(&q->exec->sql, message);
+	}
 	offset += (size_t)q->shift;
 	for (const struct sql_token *at = q->tokens; (at = place_find(q, at)); at++) {
 		const size_t start = (size_t)(at->start - q->statement),

@@ -87,6 +87,8 @@ uint32_t *sql_exec_numbers(const struct sql_exec *exec, size_t *ret_n);
 
 /* The place in the text that OFFSET in the SELECT comes from. */
 size_t sql_exec_offset(const struct sql_exec *exec, size_t offset);
+/* MESSAGE, which may quote the SELECT, with `excluded` spelled as in the text. */
+const char *sql_exec_message(const struct sql_exec *exec, const char *message);
 
 static inline bool sql_phrase_is_empty(struct sql_phrase phrase)
 {

@@ -1,0 +1,280 @@
+#!/usr/bin/env bats
+# A value in an exec has the type, the collation and the rules of its column.
+# shellcheck disable=SC2016,SC2086,SC2154 # parameters of SQL; lists of words; variables of the helpers
+
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# build: each line of the input is "WANT | STATEMENT [| PARAMETER | ARGUMENT]", for tables.h.
+# The program runs the line with that number, and prints the count.
+build() {
+	cat >lines
+	awk -F ' [|] ' '
+		BEGIN { print "#include <cell/cell.h>\n#include <cell/decimal.h>\n#include <stdio.h>\n#include <stdlib.h>\n#include \"tables.h\"" }
+		{
+			gsub("\"", "\\\"", $2)
+			printf "[[db::exec(\"%s\", full_scan = true)]] int s%d(struct cell_call *call, %suint64_t *ret_n);\n", $2, NR, $3 ? $3 ", " : ""
+			cases = cases "if (line == " NR ") err = s" NR "(call, " ($4 ? $4 ", " : "") "&n);\n"
+		}
+		END {
+			print "int main(int, char **argv) { struct cell_call *call = cell_open(\"shop\"); uint64_t n = 0; int err = 0, line = atoi(argv[1]);"
+			print cases "if (!err) printf(\"%d\\n\", (int)n);\nreturn cell_exit(call, err); }"
+		}' lines | sed "$to_engine" >shop.c
+	sed -i "$to_engine" tables.h
+	cellc --start $flags -o shop shop.c $libs
+}
+
+# counts: WANT is the count of the line, or a part of its error
+counts() {
+	local want rest got number=0 status=0
+	while IFS='|' read -r want rest; do
+		number=$((number + 1))
+		got=$(./shop $number 2>&1) || true
+		[[ "$got " == "$want" || ($want != [0-9]* && $got == *"${want% }"*) ]] && continue
+		echo "$rest: $got, not $want"
+		status=1
+	done <lines
+	return $status
+}
+
+# compare: WANT is "same", "both fail", or a part of Cell's refusal. It needs `plain` and $fill.
+compare() {
+	local want statement rest plain got number=0 status=0
+	local dump='SELECT * FROM item ORDER BY id'
+	while IFS='|' read -r want statement rest; do
+		number=$((number + 1))
+		plain=$(plain "$fill ${statement//\$1/NULL}; $dump" 2>&1) || plain=error
+		plain "$fill"
+		got=$(./shop $number 2>&1 >/dev/null && plain "$dump") || got="error: $got"
+		case $want in
+		'same ') [ "$got" = "$plain" ] && continue ;;
+		'both fail ') [[ $got == error:* && $plain == error ]] && continue ;;
+		*) [[ $got == error:*"${want% }"* ]] && continue ;;
+		esac
+		echo "$statement: $got <> $plain"
+		status=1
+	done <lines
+	return $status
+}
+
+postgres_use() {
+	engine_choose postgres
+	engine_start
+	plain() { "$PG_BIN/psql" -XqAt -v ON_ERROR_STOP=1 <<<"$1"; }
+	plain "$1"
+	cell postgres pull >tables.h
+}
+
+sqlite_use() {
+	engine_choose sqlite
+	engine_start
+	sqlite3 owner.db "$1"
+	cell -q sqlite adopt shop owner.db
+	file=$(cell sqlite path shop)
+	plain() { sqlite3 -bail -cmd '.timeout 60000' "$file" "$1"; }
+	cell sqlite pull >tables.h
+}
+
+# upsert COLUMN VALUE: the head of a statement whose row conflicts
+upsert() { echo "INSERT INTO item (id, $1) VALUES (1, $2) ON CONFLICT (id) DO"; }
+
+own_check() {
+	engine_choose "$1"
+	engine_start
+	echo 'struct [[db::table]] item { [[db::key]] int64_t id; [[db::default(0)]] int64_t n;
+		bool has_price; cell_decimal price; bool has_rate; double rate; };' >tables.h
+	local max=max decimal=decimal
+	[ "$1" != postgres ] || max=greatest decimal=
+	build <<-END
+		1 | INSERT INTO item (id, price, rate) VALUES (1, '10.0', 1)
+		0 | $(upsert price "'9.5'") UPDATE SET n = 1 WHERE excluded.price > item.price
+		0 | $(upsert price '$1') UPDATE SET n = 1 WHERE excluded.price > item.price | cell_decimal price | cell_decimal_from_units(95, 1)
+		0 | $(upsert price "'9.5'") UPDATE SET n = 1 WHERE excluded.price > '10'
+		0 | $(upsert price "'9.5'") UPDATE SET n = 1 WHERE excluded.price > $decimal(\$1) | cell_decimal price | cell_decimal_from_units(10, 0)
+		0 | INSERT INTO item (id, price) VALUES (1, \$1) ON CONFLICT (id) DO UPDATE SET price = excluded.price WHERE excluded.price > item.price | cell_decimal price | cell_decimal_from_units(95, 1)
+		2 | INSERT INTO item (id, price) VALUES (2, \$1), (3, \$2) ON CONFLICT (id) DO UPDATE SET price = excluded.price WHERE excluded.price > item.price | cell_decimal a, cell_decimal b | cell_decimal_from_units(1, 0), cell_decimal_from_units(2, 0)
+		1 | $(upsert price "'10.00'") UPDATE SET n = 0 WHERE excluded.price = item.price
+		1 | $(upsert price "'10.00'") UPDATE SET n = 0 WHERE excluded.price IN ('10', '11')
+		1 | $(upsert price "'9.5'") UPDATE SET n = CASE WHEN excluded.price < item.price THEN 2 ELSE 3 END
+		1 | $(upsert price "'9.5'") UPDATE SET price = $max(excluded.price, item.price)
+		1 | UPDATE item SET n = 0 WHERE n = 2 AND price = '10'
+		1 | $(upsert price "'9.5'") UPDATE SET price = excluded.price WHERE item.price > excluded.price
+		1 | $(upsert rate 3) UPDATE SET rate = excluded.rate / 2
+		1 | $(upsert n 'round(3.0)') UPDATE SET n = 0 WHERE excluded.n / 2 = 1
+		1 | DELETE FROM item WHERE rate = 1.5 AND price = '9.5'
+	END
+	counts
+}
+
+@test "excluded has the types of a table in celldb" { own_check celldb; }
+@test "excluded has the types of a table that Cell made in SQLite" { own_check sqlite; }
+@test "excluded has the types of a table that Cell made in PostgreSQL" { own_check postgres; }
+
+@test "a refusal spells excluded as the statement does" {
+	engine_start
+	echo 'struct [[db::table]] item { [[db::key]] int64_t id; cell_decimal price; };' >tables.h
+	run ! build <<<"0 | $(upsert price "'1'") UPDATE SET price = price + excluded.price"
+	[[ $output == *'write decimal_add(price, excluded.price) in place of price + excluded.price '* ]]
+	build <<<"1 | $(upsert price "'1'") UPDATE SET price = decimal_add(price, excluded.price)"
+	counts
+}
+
+@test "a column of a subquery cannot compare a decimal as text" {
+	engine_start
+	echo 'struct [[db::table]] item { [[db::key]] int64_t id; cell_decimal price; };' >tables.h
+	local head="WITH v(p) AS (VALUES ('9.5')) DELETE FROM item USING v WHERE"
+	run ! build <<<"0 | $head v.p > item.price"
+	[[ $output == *'v.p COLLATE decimal'* ]]
+	build <<-END
+		1 | INSERT INTO item VALUES (1, '10.0')
+		0 | $head v.p COLLATE decimal > item.price
+		0 | $head item.price < v.p
+	END
+	counts
+}
+
+@test "excluded has the types and collations of an external table of SQLite" {
+	sqlite_use "CREATE TABLE item (id INTEGER PRIMARY KEY, n integer, name text COLLATE NOCASE, price decimal(10, 2),
+		rate real, at datetime); INSERT INTO item (id, at) VALUES (1, 1600000000)"
+	fill="DELETE FROM item; INSERT INTO item VALUES (1, 0, 'b', 10, 1, 1600000000);"
+	build <<-END
+		same | $(upsert name "'B'") UPDATE SET n = 1 WHERE excluded.name = item.name
+		same | $(upsert name "'B'") UPDATE SET n = 1 WHERE excluded.name = 'b'
+		same | $(upsert name "'C'") UPDATE SET name = max(excluded.name, item.name)
+		same | $(upsert name "'C'") UPDATE SET n = CASE WHEN excluded.name > name THEN 1 ELSE 2 END
+		same | $(upsert price "'9.5'") UPDATE SET n = 1 WHERE excluded.price > item.price
+		same | $(upsert price "'9.5'") UPDATE SET price = max(excluded.price, item.price)
+		same | $(upsert rate 3) UPDATE SET rate = excluded.rate / 2
+		same | INSERT INTO item (id, name) SELECT id, name FROM item WHERE true ON CONFLICT (id) DO UPDATE SET n = 1 WHERE excluded.name = 'B'
+	END
+	compare
+	# The column keeps seconds.
+	build <<-END
+		0 | $(upsert at '$1') UPDATE SET n = 1 WHERE excluded.at > item.at | cell_time at | 1600000000999999
+		1 | $(upsert at '$1') UPDATE SET n = 1 WHERE excluded.at > item.at | cell_time at | 1600000001000000
+	END
+	counts
+}
+
+@test "excluded has the precision of an external table of PostgreSQL" {
+	postgres_use 'CREATE EXTENSION citext; CREATE TABLE item (id bigint PRIMARY KEY, n integer, at timestamp(3), zoned timestamptz(0),
+		price numeric(10, 2), rate real, name varchar(3), code char(3), mail citext UNIQUE, note text)'
+	fill="DELETE FROM item; INSERT INTO item VALUES (1, 0, '2020-01-01 00:00:00.123', '2020-01-01 00:00:00+00', 10, 0.1, 'abc', 'a', 'a@b', '');"
+	build <<-END
+		same | $(upsert at "'2020-01-01 00:00:00.1234'") UPDATE SET n = 1 WHERE excluded.at > item.at
+		same | $(upsert at "'2020-01-01 00:00:00.124'") UPDATE SET n = 1 WHERE excluded.at > item.at
+		same | $(upsert zoned "'2020-01-01 00:00:00.4+00'") UPDATE SET n = 1 WHERE excluded.zoned = item.zoned
+		same | $(upsert price 1.5) UPDATE SET note = excluded.price::text
+		same | $(upsert rate 0.1) UPDATE SET n = 1 WHERE excluded.rate = item.rate
+		same | $(upsert code "'b'") UPDATE SET n = octet_length(excluded.code)
+		same | $(upsert mail "upper('a@b')") UPDATE SET n = 1 WHERE excluded.mail = item.mail
+		same | INSERT INTO item (id, mail) VALUES (2, upper('a@b')) ON CONFLICT (mail) DO UPDATE SET n = 1
+		round it first | $(upsert price 10.004) UPDATE SET n = 1 WHERE excluded.price > item.price
+		does not fit | $(upsert name "'abc  '") UPDATE SET n = length(excluded.name)
+	END
+	compare
+}
+
+@test "excluded has the precision of a table that Cell made in PostgreSQL" {
+	engine_choose postgres
+	engine_start
+	echo 'struct [[db::table]] item { [[db::key]] int64_t id; [[db::default(0)]] int64_t n;
+		bool has_price; [[postgres::numeric(10, 2)]] cell_decimal price;
+		bool has_name; [[postgres::varchar(3)]] const char *name; };' >tables.h
+	build <<-END
+		1 | INSERT INTO item (id, price, name) VALUES (1, 10, 'abc')
+		0 | $(upsert price 10.004) UPDATE SET n = 1 WHERE excluded.price > item.price
+		1 | $(upsert price 0.005) UPDATE SET price = item.price + excluded.price
+		round it first | $(upsert price 0.005) UPDATE SET price = excluded.price
+		1 | $(upsert name "'abc  '") UPDATE SET n = length(excluded.name)
+		too long | $(upsert name "'abcd'") UPDATE SET name = lower(excluded.name)
+		1 | DELETE FROM item WHERE n = 3 AND price = 10.01
+	END
+	counts
+}
+
+rules="id bigint NOT NULL PRIMARY KEY, n integer NOT NULL DEFAULT 5 CHECK (n >= 0), name varchar(3) NOT NULL DEFAULT 'new' CHECK (length(name) <= 3)"
+
+nulls_check() {
+	fill="DELETE FROM item; INSERT INTO item VALUES (1, 0, 'a', 'done');"
+	build <<-END
+		both fail | INSERT INTO item (id, name) VALUES (2, NULL)
+		both fail | INSERT INTO item (id, name) VALUES (2, \$1) | const char *name | NULL
+		both fail | INSERT INTO item (id, state) VALUES (2, NULL)
+		both fail | INSERT INTO item (id, n) VALUES (2, NULL)
+		both fail | INSERT INTO item (id, name) SELECT 2, nullif(name, 'a') FROM item
+		both fail | UPDATE item SET name = NULL
+		both fail | UPDATE item SET name = \$1 WHERE id = 1 | const char *name | NULL
+		both fail | UPDATE item SET state = NULL WHERE id = 1
+		both fail | $(upsert n 1) UPDATE SET name = NULL
+		same | INSERT INTO item (id) VALUES (2)
+		same | INSERT INTO item (id, name) VALUES (2, '')
+	END
+	compare
+}
+
+@test "a given NULL does not take the default of PostgreSQL" {
+	postgres_use "CREATE TYPE state AS ENUM ('open', 'done'); CREATE TABLE item ($rules, state state NOT NULL DEFAULT 'open')"
+	nulls_check
+}
+
+@test "a given NULL does not take the default of SQLite" {
+	sqlite_use "CREATE TABLE item ($rules, state text NOT NULL DEFAULT 'open')"
+	nulls_check
+}
+
+proposed_check() {
+	fill="DELETE FROM item; INSERT INTO item VALUES (1, 4, 'a', 'x'), (2, 4, 'b', 'y');"
+	build <<-END
+		both fail | $(upsert 'code, n' "'x', -1") UPDATE SET n = item.n + excluded.n
+		both fail | $(upsert 'code, n' "'x', -1") UPDATE SET n = 7 WHERE excluded.n > 0
+		both fail | $(upsert 'code, n' "'x', -1") NOTHING
+		both fail | $(upsert 'code, n' "'x', NULL") UPDATE SET n = 7
+		both fail | $(upsert 'code, name' "'x', NULL") NOTHING
+		both fail | $(upsert 'code, name' "'x', 'long'") UPDATE SET n = 7
+		both fail | $(upsert n 1) UPDATE SET n = 7
+		both fail | INSERT INTO item (id, code, n) VALUES (1, 'x', 1), (2, 'y', -1) ON CONFLICT (id) DO UPDATE SET n = 7
+		both fail | INSERT INTO item (id, code, n) VALUES (3, 'z', 1), (3, 'z', -1) ON CONFLICT (id) DO NOTHING
+		both fail | INSERT INTO item (id, code, n) VALUES (3, 'x', -1) ON CONFLICT DO NOTHING
+		same | $(upsert 'code, n' "'y', 1") UPDATE SET n = item.n + excluded.n
+		same | $(upsert 'code, n' "'x', 0") UPDATE SET n = item.n / excluded.n WHERE excluded.n > 0
+		same | INSERT INTO item (id, code) VALUES (3, 'x'), (4, 'z') ON CONFLICT (code) DO UPDATE SET code = 'w'
+		same | INSERT INTO item (id, code) VALUES (3, 'x'), (4, 'z'), (4, 'w') ON CONFLICT DO NOTHING
+	END
+	compare
+}
+
+@test "a row that conflicts obeys the rules of PostgreSQL" {
+	postgres_use "CREATE TABLE item ($rules, code text NOT NULL UNIQUE)"
+	proposed_check
+}
+
+@test "a row that conflicts obeys the rules of SQLite" {
+	sqlite_use "CREATE TABLE item ($rules, code text NOT NULL UNIQUE)"
+	proposed_check
+}
+
+@test "an array does not lose its bounds" {
+	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, n integer, tags text[])'
+	fill="DELETE FROM item; INSERT INTO item VALUES (1, 0, '[0:0]={a}');"
+	build <<-END
+		(value)[:] | INSERT INTO item (id, tags) VALUES (2, '[0:1]={x,y}')
+		(value)[:] | UPDATE item SET tags = '[0:1]={x,y}' WHERE id = 1
+		(value)[:] | UPDATE item SET tags = array_append(tags, 'b')
+		same | UPDATE item SET tags = (array_append(tags, 'b'))[:]
+		same | UPDATE item SET tags = '[1:2]={x,y}'
+		same | UPDATE item SET n = 1
+		same | $(upsert tags "'{}'") UPDATE SET n = 1
+	END
+	compare
+}
