@@ -202,6 +202,7 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 		return r;
 	row->turn = (uint32_t)(write - commit->in->writes) + 1;
 	row->knows = version->knows;
+	row->former = version->former;
 	draft_change(draft, row, values);
 	*ret_row = row;
 	return table->schema->expires ? unique_meet_holders(draft, row, err) : 0;

@@ -30,6 +30,7 @@ struct draft_row {
 		*read; /* as the client read it, if a rider forgave that; else NULL */
 	const struct value *last; /* before a write or a cascade deleted it */
 	const bool *knows;        /* of its last put: see struct catalog_version */
+	const struct schema *former; /* likewise */
 	uint32_t turn;            /* of its last write, from 1; 0 = none */
 	bool is_changed;
 	bool has_followed;           /* a cascade has deleted it */

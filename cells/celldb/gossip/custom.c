@@ -5,6 +5,7 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/versions.h>
 
@@ -112,31 +113,80 @@ static int columns_inherit(const struct change *change, const struct spread_stam
 	return r;
 }
 
-/* 1 if the column NUMBER is one that the writer of ROW has, or that the table has dropped. */
-static int is_known(const struct ledger *ledger, const struct draft_row *row, uint32_t number)
+static struct value text_of(const struct spread_stamp *stamp)
 {
-	const int at = schema_column_by_number(ledger->table->schema, number);
-	struct lineage lineage;
-	int r;
+	return (struct value){ .kind = VALUE_TEXT,
+			       .bytes = stamp->data,
+			       .len = stamp->n_data };
+}
 
-	if (at >= 0)
-		return !row->knows || row->knows[at];
-	r = catalog_lineage(ledger->table, ledger->view->txn, ledger->arena, &lineage,
-			    ledger->err);
+/* 1 if a declaration of the table has had the column of STAMP, with all its nested members.
+ */
+static int was_declared(const struct ledger *ledger, const struct spread_stamp *stamp)
+{
+	const bool is_dropped =
+		schema_column_by_number(ledger->table->schema, stamp->column) < 0;
+	const struct value text = text_of(stamp);
+	struct lineage lineage;
+	const int r = catalog_lineage(ledger->table, ledger->view->txn, ledger->arena,
+				      &lineage, ledger->err);
+
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < lineage.n; i++)
-		for (size_t k = 0; k < lineage.versions[i].n_columns; k++)
-			if (lineage.versions[i].columns[k].number == number)
+		for (size_t k = 0; k < lineage.versions[i].n_columns; k++) {
+			const struct table_column *column = &lineage.versions[i].columns[k];
+
+			if (column->number == stamp->column &&
+			    (is_dropped ||
+			     (column_is_nested(column) && nested_fits(column, &text))))
 				return 1;
+		}
 	return 0;
+}
+
+/* As is_known(), for the members of the nested COLUMN. Another node may know more of them. */
+static int members_are_known(const struct ledger *ledger, const struct draft_row *row,
+			     const struct schema_column *column,
+			     const struct spread_stamp *stamp)
+{
+	const int was =
+		row->former ? schema_column_by_number(row->former, stamp->column) : -1;
+	const struct value text = text_of(stamp);
+
+	if (was >= 0 &&
+	    nested_grown(&row->former->columns[was], ledger->table->schema) >= 0) {
+		const int r = nested_hides(row->former->columns[was].nested, column->nested,
+					   &text, ledger->err);
+
+		if (r)
+			return r == -ENOMEM ? r : 0;
+	}
+	return nested_fits(column->told, &text) ? 1 : was_declared(ledger, stamp);
+}
+
+/* 1 if each part of STAMP is one that the writer of ROW has, or that the table has dropped.
+ */
+static int is_known(const struct ledger *ledger, const struct draft_row *row,
+		    const struct spread_stamp *stamp)
+{
+	const struct schema *schema = ledger->table->schema;
+	const int at = schema_column_by_number(schema, stamp->column);
+
+	if (at < 0)
+		return was_declared(ledger, stamp);
+	if (row->knows && !row->knows[at])
+		return 0;
+	if (!schema->columns[at].nested || !stamp->type)
+		return 1;
+	return members_are_known(ledger, row, &schema->columns[at], stamp);
 }
 
 /*
  * Remove the version HEAD, which COLUMNS replaces. An older program cannot have merged a
- * column that it lacks. So a version with another value there stays, until a newer program
- * reads it. So does one that the program has not seen whole, as a value does not fit this
- * node's table.
+ * column or a nested member that it lacks. So a version with another value there stays, until
+ * a newer program reads it. So does one that the program has not seen whole, as a value does
+ * not fit this node's table.
  */
 static int version_replace(const struct change *change, const struct draft_row *row,
 			   const struct spread_stamp *head, const struct spread_row *columns)
@@ -154,7 +204,7 @@ static int version_replace(const struct change *change, const struct draft_row *
 	     at++) {
 		if (stamp_has_same_value(at, column_find(columns, at->column)))
 			continue;
-		r = is_known(change->ledger, row, at->column);
+		r = is_known(change->ledger, row, at);
 		if (r <= 0)
 			return r;
 	}

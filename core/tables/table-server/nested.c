@@ -70,6 +70,18 @@ int nested_keep_value(const struct cell_nested *then, const struct cell_nested *
 	return 0;
 }
 
+int nested_hides(const struct cell_nested *then, const struct cell_nested *now,
+		 const struct value *value, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	struct value whole = *value, seen = *value;
+	int r = nested_finish(now, &whole, NESTED_SKIP, &scratch, err);
+
+	if (r == 0)
+		r = seen_by(then, now, &seen, &scratch, err);
+	return r < 0 ? r : !value_equal(&whole, &seen);
+}
+
 int nested_grown(const struct schema_column *column, const struct schema *now)
 {
 	int i = column->nested ? schema_column_by_number(now, column->told->number) : -1;

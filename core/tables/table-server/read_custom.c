@@ -31,6 +31,23 @@ static void attributes_check(struct read *read)
 	}
 }
 
+/* celldb cannot see which members of a message a program knows. */
+static void messages_check(struct read *read)
+{
+	for (size_t i = 0; i < read->n_columns; i++) {
+		const char *name = read->columns[i].column.name;
+
+		if (read->columns[i].column.type != TABLE_COLUMN_TYPE_MESSAGE)
+			continue;
+		(void)READ_REFUSE_MEMBER(
+			read, name,
+			"a custom table cannot hold '%s' in its wire format: an older program would drop its new members",
+			name);
+		cell_macro_note(read->work, "write [[%s::nested]] before it",
+				read->provider->ns);
+	}
+}
+
 /* It holds whole rows, so it is as secret as any of their columns. */
 static void hidden_add(struct read *read)
 {
@@ -86,6 +103,7 @@ void read_custom(struct read *read)
 		return;
 	}
 	attributes_check(read);
+	messages_check(read);
 	if (read_column_by_name(read, VERSIONS_COLUMN) >= 0)
 		(void)READ_REFUSE_MEMBER(read, VERSIONS_COLUMN,
 					 "a custom table keeps this name for its versions");

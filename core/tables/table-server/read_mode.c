@@ -164,6 +164,15 @@ static void check_no_oneof(struct read *read, const struct read_column *c)
 {
 	if (!nested_has_oneof(&c->column))
 		return;
+	if (argument(read, "merge")) {
+		(void)READ_REFUSE_MEMBER(
+			read, c->column.name,
+			"'%s' has a tagged union, which a custom table cannot hold",
+			c->column.name);
+		cell_macro_note(read->work,
+				"use a plain struct with a member for each alternative");
+		return;
+	}
 	(void)READ_REFUSE_MEMBER(
 		read, c->column.name,
 		"'%s' has a tagged union, which a gossip table cannot hold as JSON",

@@ -257,6 +257,8 @@ versions() { versions_on 1 "$1"; }
 is_refused() {
 	cat >bad.c <<-C
 		#include <cell/cell.h>
+		struct [[cell::message]] entry { const char *key; int64_t value; };
+		struct [[cell::message, cell::oneof]] pay { enum { NONE, CASH } kind; union { bool cash; }; };
 		struct [[$2]] bad { [[db::key]] int64_t id; ${3:-int n;} };
 		static int join(struct cell_call *, struct bad *, const struct bad *) { return 0; }
 		${4:-}
@@ -278,6 +280,8 @@ is_refused() {
 	is_refused 'cannot have a computed column' "$custom" '[[db::computed(id + 1)]] int64_t n;'
 	is_refused 'cannot have db::crud' "$custom, db::crud"
 	is_refused 'cannot have cache::table' "$custom, cache::table"
+	is_refused 'write [[db::nested]]' "$custom" 'struct entry entry;'
+	is_refused 'a member for each alternative' "$custom" 'struct pay pay;'
 	is_refused 'cannot have security::subject' "$custom, security::subject(id)"
 	is_refused 'SQL cannot use the custom table bad' "$custom" '' \
 		'[[db::query("select count(*) from bad")]] int total(struct cell_call *call, int64_t *ret_n);'

@@ -47,6 +47,10 @@ int nested_keep(const struct schema *then, const struct schema *now,
 int nested_keep_value(const struct cell_nested *then, const struct cell_nested *now,
 		      const struct value *stored, struct value *value,
 		      struct cell_error *err);
+/* 1 if the text VALUE has data in members that NOW has and THEN lacks. Else 0, or negative.
+ */
+int nested_hides(const struct cell_nested *then, const struct cell_nested *now,
+		 const struct value *value, struct cell_error *err);
 /* The index in NOW of an older COLUMN, if that is nested and has more members there; or -1.
  */
 int nested_grown(const struct schema_column *column, const struct schema *now);
