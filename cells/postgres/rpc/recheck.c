@@ -159,6 +159,66 @@ static int reads_check(struct committing *c, const struct recheck *recheck)
 	return r;
 }
 
+/* A query within a hold follows writes too, but does not list them. */
+static bool asks_behind_writes(const struct committing *c)
+{
+	for (size_t i = 0; i < c->in->n_ranges; i++) {
+		const struct query_request *query = c->commit->ranges[i].query;
+
+		if (query && *query->text && query_is_held(query))
+			return true;
+	}
+	return recheck_lacks_writes(c);
+}
+
+/* A table of which C changes rows behind a query, without seeing who has locked them. */
+static const struct driver_view *blind_find(const struct committing *c)
+{
+	for (size_t i = 0; i < c->in->n_writes; i++) {
+		const struct driver_write *write = &c->commit->writes[i];
+
+		if (write->view->is_external && !write->view->shows_lockers &&
+		    write->told->kind != TABLE_WRITE_KIND_INSERT)
+			return asks_behind_writes(c) ? write->view : NULL;
+	}
+	return NULL;
+}
+
+/* Then each transaction that has committed since the snapshot of C may have held one. */
+static int blind_check(struct committing *c, struct committing *second)
+{
+	const struct driver_view *view = blind_find(c);
+	const struct pg_result *own, *result;
+	struct pg_value relation, snapshot;
+	int r;
+
+	if (!view)
+		return 0;
+	relation = pg_text_value(view->relation);
+	r = pg_do(c->call, c->session,
+		  "SELECT pg_current_snapshot()::text, quote_ident(current_user), "
+		  "has_column_privilege($1, 'xmax', 'SELECT')",
+		  &relation, 1, &own);
+	if (r)
+		return r;
+	snapshot = pg_text_value(pg_text(own, 0, 0));
+	r = pg_do(c->call, second->session,
+		  "SELECT FROM (SELECT pg_snapshot_xip($1::pg_snapshot) UNION ALL SELECT "
+		  "generate_series(pg_snapshot_xmax($1::pg_snapshot)::text::bigint, "
+		  "pg_snapshot_xmax(pg_current_snapshot())::text::bigint - 1)::text::xid8) "
+		  "AS later (id) WHERE pg_xact_status(id) = 'committed' LIMIT 1",
+		  &snapshot, 1, &result);
+	if (r || !pg_rows(result))
+		return r;
+	/* The owner has followed the advice. */
+	c->commit->is_stale |= pg_integer(own, 0, 2) != 0;
+	return cell_refuse(
+		c->call, CELL_ABORTED,
+		"another writer may have locked a row that this transaction needs; "
+		"to tell, Cell needs GRANT SELECT (xmax) ON %s TO %s",
+		view->relation, pg_text(own, 0, 1));
+}
+
 /* A copy of a commit, in a new snapshot. */
 struct second {
 	struct committing c;
@@ -201,10 +261,12 @@ static int second_begin(struct second *second, const struct committing *c)
 int recheck_run(struct committing *c, const struct recheck *recheck)
 {
 	cell_cleanup(second_end) struct second second = { 0 };
+	int r;
 
 	if (!recheck->is_needed)
 		return 0;
-	return second_begin(&second, c) ?: reads_check(&second.c, recheck);
+	r = second_begin(&second, c) ?: reads_check(&second.c, recheck);
+	return r ?: blind_check(c, &second.c);
 }
 
 int recheck_held(struct committing *c)

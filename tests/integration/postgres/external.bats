@@ -412,9 +412,8 @@ check_query_after_delete() {
 }
 
 # The trigger opens a hold, whose snapshot is older than the owner's commit.
-@test "nor if the owner has locked the row twice, or behind a savepoint" {
-	sql "CREATE TABLE seat (id int PRIMARY KEY);
-		CREATE FUNCTION idle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END';
+check_query_in_hold() {
+	sql "CREATE FUNCTION idle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END';
 		CREATE TRIGGER idle BEFORE UPDATE ON $bill FOR EACH ROW EXECUTE FUNCTION idle()"
 	functions='struct [[postgres::table(external = true)]] seat { [[postgres::key]] int32_t id; };
 	[[postgres::query("SELECT count(*) FROM seat JOIN \"Sales\".\"Open Bill\" ON cents = seat.id", atomic = true)]]
@@ -448,4 +447,17 @@ check_query_after_delete() {
 	}
 	check "SAVEPOINT a; $lock UPDATE" SELECT
 	check SELECT "$lock KEY SHARE; SAVEPOINT a; $lock UPDATE"
+}
+
+@test "nor if the owner has locked the row twice, or behind a savepoint" {
+	sql 'CREATE TABLE seat (id int PRIMARY KEY)'
+	check_query_in_hold
+}
+
+@test "nor if the user may not see who has locked the row" {
+	sql "CREATE TABLE seat (id int PRIMARY KEY); CREATE ROLE guest LOGIN; GRANT ALL ON seat, numbers TO guest;
+		GRANT USAGE ON SCHEMA \"Sales\" TO guest; CREATE SCHEMA cell AUTHORIZATION guest;
+		GRANT SELECT (id, cents, xmin), UPDATE (cents) ON $bill TO guest"
+	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
+	check_query_in_hold
 }
