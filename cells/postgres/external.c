@@ -296,11 +296,13 @@ int external_bind(struct driver_session *s, struct driver_view *view)
 	int r = pg_do(
 		s->call, s->connection,
 		"SELECT has_any_column_privilege($1, 'UPDATE'), row_security_active($1), "
-		"has_column_privilege($1, 'xmax', 'SELECT')",
+		"has_column_privilege($1, 'xmax', 'SELECT'), "
+		"has_table_privilege($1, 'UPDATE, DELETE')",
 		&relation, 1, &result);
 
 	view->locks_writes = !r && pg_integer(result, 0, 0);
 	view->shows_lockers = !r && pg_integer(result, 0, 2);
+	view->locks_table = !r && pg_integer(result, 0, 3);
 	view->locks_reads = view->locks_writes && !pg_integer(result, 0, 1);
 	return r;
 }

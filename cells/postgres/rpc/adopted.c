@@ -1,5 +1,7 @@
 #include "adopted.h"
 
+#include "exec.h"
+
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/table/value_decimal.h>
@@ -46,24 +48,53 @@ static const char traits_sql[] = TREE_SQL
 	") AS unsteady (name) ON true";
 
 /* In tgtype, 7 means BEFORE INSERT for each row. 4, 16 and 8 are the kinds of writes. */
-static const char triggers_sql[] = TREE_SQL
+const char adopted_triggers_sql[] = TREE_SQL
 	"SELECT count(*) > 0, count(*) FILTER (WHERE tgtype & 7 = 7) > 0, "
 	"coalesce(bit_or(tgtype) FILTER (WHERE tgtype & 1 = 0 "
 	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM fired WHERE tgenabled <> 'R'";
 
-/* `reached` has the functions of such triggers, and the volatile ones that they name. */
-static const char acts_sql[] = TREE_SQL
-	"SELECT EXISTS (WITH RECURSIVE f AS NOT MATERIALIZED (SELECT p.oid, proname, provolatile, "
-	"lanname, regexp_replace(prosrc, $r$'[^']*'|--[^\\n]*|/\\*([^*]|\\*+[^*/])*\\*+/"
-	"|\\mfor\\s+(no\\s+key\\s+)?update\\M$r$, ' ', 'gi') AS code "
-	"FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384), "
-	"reached (id) AS (SELECT tgfoid FROM fired WHERE tgtype & 7 = 7 AND tgenabled <> 'R' UNION "
-	"SELECT callee.oid FROM reached JOIN f ON f.oid = id, "
-	"regexp_matches(lower(f.code), '(\\w+)\"?\\s*\\(', 'g') AS m, f callee "
-	"WHERE lower(callee.proname) = m[1] AND callee.provolatile = 'v') "
-	"SELECT FROM reached JOIN f ON f.oid = id WHERE code = '' "
-	"OR lanname NOT IN ('plpgsql', 'sql', 'c', 'internal') OR code ~* "
-	"'\\m(insert|update|delete|merge|truncate|execute|call|(pg_)?notify|setval|dblink\\w*)\\M')";
+/*
+ * Asks whether a trigger's text has certain words. The arguments are a condition on the
+ * triggers, their events, a condition on the volatility of the functions that they call, and
+ * the words. A function in another language may do anything, except in some known modules.
+ */
+#define MAY_DO_FORMAT                                                                               \
+	TREE_SQL                                                                                    \
+	"SELECT EXISTS (WITH RECURSIVE f AS NOT MATERIALIZED (SELECT p.oid, proname, provolatile, " \
+	"lanname, regexp_replace(prosrc, $r$'[^']*'|--[^\\n]*|/\\*([^*]|\\*+[^*/])*\\*+/"           \
+	"|\\mfor\\s+(no\\s+key\\s+)?update\\M|\\mdistinct\\s+from\\M$r$, ' ', 'gi') AS code "       \
+	"FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384 AND "            \
+	"coalesce(probin, '') !~ '^.libdir/(moddatetime|insert_username|uuid-ossp|pgcrypto)$'), "   \
+	"reached (id) AS (SELECT tgfoid FROM fired WHERE %s AND tgtype & %u <> 0 "                  \
+	"AND tgenabled <> 'R' UNION SELECT callee.oid FROM reached JOIN f ON f.oid = id, "          \
+	"regexp_matches(lower(f.code), '(\\w+)\"?\\s*\\(', 'g') AS m, f callee "                    \
+	"WHERE lower(callee.proname) = m[1] AND callee.provolatile %s) "                            \
+	"SELECT FROM reached JOIN f ON f.oid = id WHERE code = '' "                                 \
+	"OR lanname NOT IN ('plpgsql', 'sql') OR code ~* "                                          \
+	"'\\m(update|delete|merge|truncate|execute|call|dblink\\w*|%s)\\M')"
+
+static int may_do(struct driver_session *s, const struct driver_view *view, const char *text,
+		  bool *ret)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	int r;
+
+	if (!text)
+		return cell_refuse(s->call, -ENOMEM, "a statement");
+	r = pg_do(s->call, s->connection, text, &relation, 1, &result);
+	*ret = !r && pg_integer(result, 0, 0);
+	return r;
+}
+
+int adopted_triggers_may_read(struct driver_session *s, const struct driver_view *view,
+			      unsigned events, bool *ret)
+{
+	return may_do(s, view,
+		      cell_arena_printf(cell_arena(s->call), MAY_DO_FORMAT, TRIGGER_AFTER_ROW,
+					events, "<> 'i'", "select|perform|table|from"),
+		      ret);
+}
 
 static int triggers_read(struct driver_session *s, const struct driver_view *view,
 			 struct query_traits *traits)
@@ -71,7 +102,7 @@ static int triggers_read(struct driver_session *s, const struct driver_view *vie
 	const struct pg_value relation = pg_text_value(view->relation);
 	const struct pg_result *result;
 	int64_t type;
-	int r = pg_do(s->call, s->connection, triggers_sql, &relation, 1, &result);
+	int r = pg_do(s->call, s->connection, adopted_triggers_sql, &relation, 1, &result);
 
 	if (r)
 		return r;
@@ -86,9 +117,13 @@ static int triggers_read(struct driver_session *s, const struct driver_view *vie
 		traits->statement_triggers |= 1u << TABLE_WRITE_KIND_DELETE;
 	if (!traits->sees_inserts)
 		return 0;
-	r = pg_do(s->call, s->connection, acts_sql, &relation, 1, &result);
-	traits->acts_on_inserts = !r && pg_integer(result, 0, 0);
-	return r;
+	return may_do(
+		s, view,
+		cell_arena_printf(
+			cell_arena(s->call), MAY_DO_FORMAT, TRIGGER_BEFORE_ROW,
+			TRIGGER_ON_INSERT, "= 'v'",
+			"insert|(pg_)?notify|setval|lo_(creat|from|put|unlink|import)\\w*"),
+		&traits->acts_on_inserts);
 }
 
 static bool has_column(const struct driver_view *view, const char *name)

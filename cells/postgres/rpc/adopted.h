@@ -10,6 +10,12 @@
 
 driver_traits_fn adopted_traits;
 
+/* Its first column says whether the relation $1 has triggers of its owner. */
+extern const char adopted_triggers_sql[];
+/* Whether an AFTER trigger of a row may read a table on EVENTS; see exec.h. Waits. */
+int adopted_triggers_may_read(struct driver_session *s, const struct driver_view *view,
+			      unsigned events, bool *ret);
+
 /* Before the transaction: read which columns are guarded, if the commit needs that. Waits. */
 int adopted_prepare(struct committing *c);
 

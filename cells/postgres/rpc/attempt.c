@@ -1,6 +1,8 @@
 #include "attempt.h"
 
 #include "../partition.h"
+#include "adopted.h"
+#include "exec.h"
 #include "limits.h"
 #include "log.h"
 #include "lone.h"
@@ -12,10 +14,17 @@
 #include <cell/internal/driver/trial.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/write_flags.h>
 #include <inttypes.h>
 #include <string.h>
 
 /* ---- the writes ---- */
+
+static int refuse_new_trigger(struct committing *c, const struct driver_view *view)
+{
+	c->commit->violation = (struct table_violation){ .table = view->name };
+	return cell_refuse(c->call, CELL_ABORTED, WRITE_NEW_TRIGGER_FORMAT, view->name);
+}
 
 /* TRIP has run. Begin the next one with the writes whose rows it has read. */
 static int take_trip(struct committing *c, struct trip *trip,
@@ -30,7 +39,12 @@ static int take_trip(struct committing *c, struct trip *trip,
 		const struct step *step = &done.steps[i];
 
 		if (step->kind == STEP_WRITE)
-			r = trip_take_write(c, step->index, results[i]);
+			r = trip_take_write(c, step->index,
+					    &(struct trip_answer){
+						    .result = results[i],
+						    .n_rows = pg_rows(results[i]) });
+		if (step->kind == STEP_TRIGGERS && pg_integer(results[i], 0, 0))
+			r = refuse_new_trigger(c, c->commit->views[step->index]);
 		if (step->kind == STEP_ROW)
 			r = trip_add_write(c, trip, step->index, results[i]);
 		if (step->kind == STEP_LIMITS) {
@@ -88,6 +102,7 @@ static int send_writes(struct committing *c, struct trip *trip)
 {
 	size_t at = 0;
 
+	c->n_single = 0;
 	for (;;) {
 		const struct cell_arena_mark mark = cell_mark(c->call);
 		const struct pg_result *const *results;
@@ -128,21 +143,31 @@ static bool gets_values(const struct committing *c, size_t table)
 	return false;
 }
 
-/* Ask for the limits of the tables that get values. Run each trip that is full. */
-static int add_limits(struct committing *c, struct trip *trip)
+/*
+ * Ask for the limits of the tables that get values, and for the triggers that an exec does
+ * not expect. Run each trip that is full.
+ */
+static int add_checks(struct committing *c, struct trip *trip)
 {
 	for (size_t t = 0; t < c->in->n_tables; t++) {
+		const struct driver_view *view = c->commit->views[t];
+		const struct pg_value relation = pg_text_value(view->relation);
+		const bool has_limits = limits_matter(view) && gets_values(c, t);
+		const bool is_plain = exec_assumes_plain(c, t);
 		const struct pg_result *const *results;
 		const char *text;
 		int r = 0;
 
-		if (!limits_matter(c->commit->views[t]) || !gets_values(c, t))
-			continue;
-		if (trip->n >= TRIP_MAX)
+		if ((has_limits || is_plain) && trip->n >= TRIP_MAX)
 			r = trip_run(c, trip, &results) ?: take_trip(c, trip, results);
 		if (r)
 			return r;
-		text = limits_text(c->commit->views[t], cell_arena(c->call));
+		if (is_plain)
+			trip_add(c, trip, STEP_TRIGGERS, t, adopted_triggers_sql, &relation,
+				 1);
+		if (!has_limits)
+			continue;
+		text = limits_text(view, cell_arena(c->call));
 		if (!text)
 			return no_memory(slot(c), "a statement");
 		trip_add(c, trip, STEP_LIMITS, t, text, NULL, 0);
@@ -154,7 +179,7 @@ static int run_writes(struct committing *c, struct trip *trip)
 {
 	const struct pg_value lock = lock_value(c);
 	const struct pg_result *const *results;
-	int r = add_limits(c, trip);
+	int r = add_checks(c, trip);
 
 	if (r)
 		return r;
@@ -465,8 +490,12 @@ int attempt_finish(struct committing *c, struct trip *trip)
 int attempt_commit(struct committing *c)
 {
 	struct trip trip = { .n = 0 };
+	int r;
 
 	trip_add(c, &trip, STEP_OTHER, 0, "BEGIN ISOLATION LEVEL SERIALIZABLE", NULL, 0);
+	r = exec_add_locks(c);
+	if (r)
+		return r;
 	trip_add(c, &trip, STEP_OTHER, 0, ATTEMPT_SETTINGS, NULL, 0);
 	if (may_read_partitions(c))
 		trip_add(c, &trip, STEP_OTHER, 0,

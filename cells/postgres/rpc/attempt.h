@@ -48,6 +48,7 @@ struct committing {
 	size_t n_logged;    /* changes that are sent */
 	size_t n_forgotten; /* of those, the ones that are no longer among those of `commit`
 			     */
+	size_t n_single;    /* the writes before this one need nothing more of whole.h */
 	struct doubts doubts;
 	uint64_t *written; /* with doubts: the hash of each written key, sorted */
 	/* From reorder.h: */

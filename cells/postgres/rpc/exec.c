@@ -6,29 +6,28 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/write_flags.h>
 
-/* Values of pg_trigger.tgtype. Its bit 1 means a row, and 2 means BEFORE. */
-#define STATEMENT_ON_INSERT "tgtype & 5 = 4"
-#define STATEMENT_ON_DELETE "tgtype & 9 = 8"
-#define STATEMENT_ON_UPDATE "tgtype & 17 = 16"
-#define BEFORE_ROW_INSERT   "tgtype & 7 = 7"
+unsigned exec_event_of(const struct table_write *write)
+{
+	if (write->kind == TABLE_WRITE_KIND_INSERT)
+		return TRIGGER_ON_INSERT;
+	return write->kind == TABLE_WRITE_KIND_DELETE ? TRIGGER_ON_DELETE : TRIGGER_ON_UPDATE;
+}
 
-#define ADVICE "run it with postgres::query, outside of a transaction"
-
-/* The name of an enabled trigger of the owner with CONDITION; or "". Only a row's triggers
- * fire in a partition. */
-static int trigger_find(struct committing *c, const struct driver_view *view,
-			const char *condition, const char **ret)
+/* Only a row's triggers fire in a partition. */
+int exec_trigger_find(struct committing *c, const struct driver_view *view,
+		      const char *condition, unsigned events, const char **ret)
 {
 	const struct pg_value relation = pg_text_value(view->relation);
 	const struct pg_result *result;
 	const char *text = cell_arena_printf(
 		cell_arena(c->call),
 		"SELECT coalesce(min(tgname::text), '') FROM pg_trigger WHERE %s "
+		"AND tgtype & %u <> 0 AND (NOT tgisinternal OR tgconstraint = 0) "
 		"AND tgrelid = ANY (ARRAY(SELECT relid::oid FROM "
 		"pg_partition_tree($1::text::regclass) WHERE tgtype & 1 = 1) "
 		"|| $1::text::regclass::oid) AND tgenabled IN ('O', 'A') "
 		"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid",
-		condition);
+		condition, events);
 	int r;
 
 	*ret = "";
@@ -46,25 +45,53 @@ int exec_check_rows(struct committing *c)
 	for (size_t i = 0; i < c->in->n_writes; i++) {
 		const struct table_write *write = &c->in->writes[i];
 		const struct driver_view *view = c->commit->views[write->table];
-		const char *condition = STATEMENT_ON_UPDATE, *name;
+		const char *name;
 		int r;
 
 		if (!write_has_flag(write, WRITE_FLAG_SECOND, 0))
 			continue;
-		if (write->kind == TABLE_WRITE_KIND_INSERT)
-			condition = STATEMENT_ON_INSERT;
-		if (write->kind == TABLE_WRITE_KIND_DELETE)
-			condition = STATEMENT_ON_DELETE;
-		r = trigger_find(c, view, condition, &name);
+		r = exec_trigger_find(c, view, TRIGGER_STATEMENT, exec_event_of(write),
+				      &name);
 		if (r)
 			return r;
 		if (*name)
 			return cell_refuse(
 				c->call, CELL_FAILED_PRECONDITION,
 				"an exec would fire the statement trigger %s of %s "
-				"once for each row: " ADVICE,
+				"once for each row: " EXEC_ADVICE,
 				name, view->name);
 	}
+	return 0;
+}
+
+/* ---- new triggers ---- */
+
+bool exec_assumes_plain(const struct committing *c, size_t table)
+{
+	for (size_t i = 0; i < c->in->n_writes; i++)
+		if (c->in->writes[i].table == table &&
+		    write_has_flag(&c->in->writes[i], WRITE_FLAG_PLAIN, 0))
+			return true;
+	return false;
+}
+
+int exec_add_locks(struct committing *c)
+{
+	struct strbuf sql = strbuf_new(cell_arena(c->call));
+
+	for (size_t t = 0; t < c->in->n_tables; t++) {
+		const struct driver_view *view = c->commit->views[t]->now;
+
+		if ((!view->is_external || view->locks_table) && exec_assumes_plain(c, t))
+			strbuf_put(&sql, "%s ONLY %s", sql.len ? "," : "LOCK",
+				   view->relation);
+	}
+	if (!sql.len)
+		return 0;
+	strbuf_put(&sql, " IN ROW EXCLUSIVE MODE");
+	if (!strbuf_text(&sql))
+		return no_memory(slot(c), "a statement");
+	pg_add_hidden(c->session, sql.text, NULL, 0);
 	return 0;
 }
 
@@ -264,7 +291,8 @@ int exec_check_excluded(struct committing *c, const struct driver_write *write)
 	struct probe probe;
 	const char *name;
 	bool matters = false;
-	int r = trigger_find(c, write->view, BEFORE_ROW_INSERT, &name);
+	int r = exec_trigger_find(c, write->view, TRIGGER_BEFORE_ROW, TRIGGER_ON_INSERT,
+				  &name);
 
 	if (r || !*name)
 		return r;
@@ -278,6 +306,6 @@ int exec_check_excluded(struct committing *c, const struct driver_write *write)
 	return cell_refuse(
 		c->call, CELL_FAILED_PRECONDITION,
 		"a BEFORE INSERT trigger of %s skips the row or changes a column that "
-		"ON CONFLICT uses, and an exec cannot see that: " ADVICE,
+		"ON CONFLICT uses, and an exec cannot see that: " EXEC_ADVICE,
 		write->view->name);
 }

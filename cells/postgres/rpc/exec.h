@@ -1,10 +1,38 @@
 /*
- * An exec reaches the server as one statement for each row: see table/exec.h. These checks
+ * An exec reaches the server as rows: see table/exec.h and whole.h. These checks
  * refuse it where the owner's triggers would then give another result than plain SQL.
  */
 #pragma once
 
 #include "attempt.h"
+
+#define EXEC_ADVICE "run it with postgres::query, outside of a transaction"
+
+/* Conditions on pg_trigger. In tgtype, the bit 1 means a row, and 2 means BEFORE. */
+#define TRIGGER_STATEMENT  "tgtype & 1 = 0"
+#define TRIGGER_BEFORE_ROW "tgtype & 3 = 3"
+#define TRIGGER_AFTER_ROW  "tgtype & 3 = 1 AND NOT tginitdeferred"
+
+/* The other bits of tgtype. */
+enum {
+	TRIGGER_ON_INSERT = 4,
+	TRIGGER_ON_DELETE = 8,
+	TRIGGER_ON_UPDATE = 16,
+	TRIGGER_ON_WRITE = 28,
+};
+
+unsigned exec_event_of(const struct table_write *write);
+/* The name of an enabled trigger of the owner with CONDITION and one of EVENTS; or "". */
+int exec_trigger_find(struct committing *c, const struct driver_view *view,
+		      const char *condition, unsigned events, const char **ret);
+
+/* Whether an exec has written the table with this index, and knew of no trigger. */
+bool exec_assumes_plain(const struct committing *c, size_t table);
+/*
+ * Before the first statement of a transaction: lock such tables. Then its snapshot has each
+ * trigger that its writes fire.
+ */
+int exec_add_locks(struct committing *c);
 
 /* Before the transaction: refuse a statement of several rows that has a statement trigger. */
 int exec_check_rows(struct committing *c);

@@ -2,6 +2,7 @@
 #include "hold.h"
 
 #include "../partition.h"
+#include "exec.h"
 #include "recheck.h"
 #include "trip.h"
 
@@ -243,6 +244,60 @@ static int hold_write(struct committing *c, struct hold *hold,
 
 /* ---- reads ---- */
 
+static uint64_t read_digest(const struct query_held *held)
+{
+	const struct driver_found *found = held->found;
+
+	if (!found)
+		return fnv64(FNV64_BASIS, held->mark, sizeof held->mark);
+	return fnv64(FNV64_BASIS + found->count, found->digests, sizeof found->digests);
+}
+
+/* The first table of the writes of QUERY that has triggers, or NULL. */
+static int triggered_find(struct committing *c, const struct query_request *query,
+			  const struct driver_view **ret)
+{
+	const struct table_commit_request in = driver_query_writes(query);
+
+	*ret = NULL;
+	for (size_t t = 0; !*ret && t < in.n_tables; t++) {
+		const char *name = "";
+		size_t i = 0;
+		int r = 0;
+
+		while (i < in.n_writes && in.writes[i].table != t)
+			i++;
+		if (i < in.n_writes)
+			r = exec_trigger_find(c, c->commit->views[t], "true",
+					      TRIGGER_ON_WRITE, &name);
+		if (r)
+			return r;
+		if (*name)
+			*ret = c->commit->views[t];
+	}
+	return 0;
+}
+
+/* The commit makes the postponed writes again. So a second run must give the same read. */
+static int read_repeat(struct committing *c, const struct commit_plan *plan)
+{
+	const uint64_t first = read_digest(plan->held);
+	const struct driver_view *view;
+	int r = triggered_find(c, plan->query, &view);
+
+	if (r || !view)
+		return r;
+	r = attempt_ask(c, plan->query, plan->held);
+	if (r || read_digest(plan->held) == first)
+		return r;
+	return cell_refuse(
+		c->call, CELL_UNIMPLEMENTED,
+		"the triggers of %s give other values on each run, and behind a "
+		"deletion or a broken rule they run again at the commit: write and "
+		"read such rows first",
+		view->name);
+}
+
 static int hold_read(struct committing *c, struct hold *hold, const struct commit_plan *plan)
 {
 	int r = point_save(c, hold);
@@ -250,7 +305,7 @@ static int hold_read(struct committing *c, struct hold *hold, const struct commi
 	if (r)
 		return r;
 	c->has_savepoint = true;
-	r = attempt_ask(c, plan->query, plan->held);
+	r = attempt_ask(c, plan->query, plan->held) ?: read_repeat(c, plan);
 	if (!r && !plan->held->found)
 		r = recheck_mark(c, plan->query, plan->held->mark);
 	if (r)

@@ -2,6 +2,7 @@
 #include "reorder.h"
 
 #include "adopted.h"
+#include "exec.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -25,7 +26,8 @@ struct reordering {
 	/* The stored rows of the writes from `first_ahead` on. A step makes them stale. */
 	struct value *ahead[AHEAD_MAX];
 	size_t first_ahead, n_ahead;
-	bool has_logged_parking; /* by a trigger */
+	const struct driver_view *plain; /* one that has no triggers */
+	bool has_logged_parking;         /* by a trigger */
 };
 
 static struct reordering *of_engine(struct net_engine *engine)
@@ -119,11 +121,39 @@ static int park(struct reordering *it, const struct net_step *step)
 	return pg_do(call, it->c->session, strbuf_text(&sql), values, key->n + 1, NULL);
 }
 
+/* The owner's triggers must see only what the program has written. */
+static int step_check(struct reordering *it, const struct net_step *step)
+{
+	unsigned events = TRIGGER_ON_UPDATE;
+	const char *name;
+	int r;
+
+	if ((!step->is_parking && !step->is_replaced) || step->view == it->plain)
+		return 0;
+	if (step->is_replaced)
+		events = TRIGGER_ON_WRITE;
+	r = exec_trigger_find(it->c, step->view, "true", events, &name);
+	if (!r && !*name && step->is_replaced)
+		it->plain = step->view;
+	if (r || !*name)
+		return r;
+	return cell_refuse(
+		it->c->call, CELL_FAILED_PRECONDITION, "the trigger %s of %s would see %s",
+		name, step->view->name,
+		step->is_parking
+			? NET_PARKING_TEXT
+			: "an UPDATE for a row that is deleted and inserted again: update the "
+			  "row, or use two transactions");
+}
+
 static int step_add(struct net_engine *engine, const struct net_step *step)
 {
 	struct reordering *it = of_engine(engine);
 	const size_t i = it->n_steps;
+	const int r = step_check(it, step);
 
+	if (r)
+		return r;
 	it->n_ahead = 0;
 	if (step->is_parking)
 		return park(it, step);

@@ -10,12 +10,18 @@ void trip_add(struct committing *c, struct trip *trip, enum step_kind kind, size
 	pg_add(c->session, text, values, n);
 }
 
-static int explain_write(struct committing *c, int r, size_t index)
+/* A column, a table or a type that is not there: somebody else has changed them. */
+static bool is_missing(const struct committing *c)
+{
+	return pg_fault_is(c->session, "42703") || pg_fault_is(c->session, "42P01") ||
+	       pg_fault_is(c->session, "42704");
+}
+
+/* KEY names the row of TABLE. */
+static int explain_row(struct committing *c, int r, const struct driver_view *table,
+		       const char *key)
 {
 	const struct pg_fault *fault = pg_fault(c->session);
-	const struct driver_write *write = &c->commit->writes[index];
-	const struct driver_view *table = write->view;
-	const char *key = driver_write_print(c->commit, write);
 
 	/* The server's detail has values: of an index, or of the whole row. */
 	for (size_t i = 0; i < table->now->schema->n_columns; i++)
@@ -31,6 +37,14 @@ static int explain_write(struct committing *c, int r, size_t index)
 	}
 	return cell_refuse(c->call, r, "%s with %s: %s%s%s", table->name, key, fault->message,
 			   *fault->detail ? ": " : "", fault->detail);
+}
+
+int trip_explain_rows(struct committing *c, int r, const struct driver_view *view)
+{
+	c->commit->is_stale |= is_missing(c);
+	if (!*pg_fault(c->session)->sqlstate || r == CELL_ABORTED || r == CELL_UNAVAILABLE)
+		return r;
+	return explain_row(c, r, view, "several rows");
 }
 
 int trip_explain_end(struct committing *c, int r)
@@ -61,12 +75,11 @@ static int explain(struct committing *c, int r, const struct trip *trip)
 	    (step > trip->steps && step->kind == STEP_WRITE && step[-1].kind == STEP_WATCH &&
 	     pg_fault_is(c->session, "55P03")))
 		return attempt_explain_locker(c, r);
-	/* A column, a table or a type that is not there: somebody else has changed them. */
-	if (pg_fault_is(c->session, "42703") || pg_fault_is(c->session, "42P01") ||
-	    pg_fault_is(c->session, "42704"))
-		c->commit->is_stale = true;
+	c->commit->is_stale |= is_missing(c);
 	if (step->kind == STEP_WRITE && r != CELL_ABORTED && r != CELL_UNAVAILABLE)
-		return explain_write(c, r, step->index);
+		return explain_row(c, r, c->commit->writes[step->index].view,
+				   driver_write_print(c->commit,
+						      &c->commit->writes[step->index]));
 	return r;
 }
 

@@ -15,6 +15,7 @@ enum step_kind {
 	STEP_ROW,
 	STEP_WRITE,
 	STEP_LIMITS,
+	STEP_TRIGGERS,
 	STEP_ID,
 	STEP_WATCH,  /* attempt_watch_delete() */
 	STEP_LOCKER, /* attempt_check_delete() */
@@ -37,6 +38,8 @@ int trip_run(struct committing *c, struct trip *trip,
 	     const struct pg_result *const **results);
 /* Explain the failure R of the last trip. PREPARE TRANSACTION has its own reasons. */
 int trip_explain_end(struct committing *c, int r);
+/* The same for one statement that has written several rows of VIEW. */
+int trip_explain_rows(struct committing *c, int r, const struct driver_view *view);
 
 /* ---- trip_read.c ---- */
 
@@ -56,5 +59,25 @@ int trip_add_writes(struct committing *c, struct trip *trip, size_t *at);
 /* Add the write INDEX. FOUND is the answer to its STEP_ROW, or NULL. */
 int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 		   const struct pg_result *found);
-/* Record what the write INDEX did, as RESULT says. */
-int trip_take_write(struct committing *c, size_t index, const struct pg_result *result);
+
+/* A write that shares its statement with others: see whole.h. */
+struct trip_row {
+	enum table_write_kind kind;
+	const struct driver_view *view; /* with the columns that it sets */
+	struct value *values;
+	struct pg_value *parameters; /* one for each column */
+	const char *text;            /* of a statement of its own */
+	bool is_single;              /* it needs that */
+};
+
+/* Waits, if the write INDEX needs its stored row. */
+int trip_row_make(struct committing *c, size_t index, struct trip_row *ret);
+
+/* The part of a result that answers one write. */
+struct trip_answer {
+	const struct pg_result *result;
+	size_t row, n_rows, column;
+};
+
+/* Record what the write INDEX did. */
+int trip_take_write(struct committing *c, size_t index, const struct trip_answer *answer);

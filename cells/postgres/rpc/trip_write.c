@@ -6,6 +6,7 @@
 #include "generated.h"
 #include "hold.h"
 #include "reorder.h"
+#include "whole.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
@@ -59,7 +60,8 @@ static int refuse_missing(struct committing *c, const struct driver_write *write
 
 /* The row of VIEW in RESULT, from column FIRST on; not sealed. */
 static int row_read(struct committing *c, const struct driver_view *view,
-		    const struct pg_result *result, size_t first, struct value **ret)
+		    const struct pg_result *result, size_t row, size_t first,
+		    struct value **ret)
 {
 	int r = rows_check(c->call, view, result, first);
 
@@ -67,7 +69,7 @@ static int row_read(struct committing *c, const struct driver_view *view,
 		c->commit->is_stale = true;
 		return r;
 	}
-	return rows_values(c->call, view, result, 0, first, ret)
+	return rows_values(c->call, view, result, row, first, ret)
 		       ?: driver_row_unseal(&c->commit->env, view, *ret, ret);
 }
 
@@ -100,7 +102,7 @@ static int members_keep(struct committing *c, const struct driver_view *view,
 {
 	const struct schema *then = view->schema, *now = view->now->schema;
 	struct value *stored;
-	int r = row_read(c, view, found, 1, &stored)
+	int r = row_read(c, view, found, 0, 1, &stored)
 			?: driver_row_copy(&c->commit->env, view, values, ret);
 
 	for (size_t i = 0; !r && i < then->n_columns; i++) {
@@ -122,7 +124,7 @@ static int row_patch(struct committing *c, const struct driver_write *write,
 {
 	const struct driver_env *env = &c->commit->env;
 	struct value *stored;
-	int r = row_read(c, write->view, found, 1, &stored);
+	int r = row_read(c, write->view, found, 0, 1, &stored);
 
 	if (!r)
 		r = driver_row_copy(env, write->view, stored, ret);
@@ -243,7 +245,7 @@ static int parameters_make(struct committing *c, const struct driver_write *writ
 		stored = c->steps[write - c->commit->writes].stored;
 	/* A whole row may replace values that no member can hold. */
 	if (found && pg_rows(found) && write->told->kind != TABLE_WRITE_KIND_INSERT &&
-	    row_read(c, view, found, 1, &stored) < 0)
+	    row_read(c, view, found, 0, 1, &stored) < 0)
 		stored = NULL;
 	*ret_view = adopted_narrow(&named, stored, values, *ret, cell_arena(c->call));
 	return *ret_view ? 0 : no_memory(slot(c), "a statement");
@@ -378,9 +380,62 @@ static int add_rows(struct committing *c, struct trip *trip, size_t *at)
 		if (r)
 			return r;
 		trip_add(c, trip, STEP_ROW, (*at)++, text, parameters, key->n);
-	} while (trip->n < TRIP_MAX / 2 && needs_row(c, *at) &&
+	} while (trip->n < TRIP_MAX / 2 && needs_row(c, *at) && !whole_may_begin(c, *at) &&
 		 is_independent(c, first, *at));
 	return 0;
+}
+
+static int row_fetch(struct committing *c, const struct driver_write *write,
+		     const struct pg_result **ret)
+{
+	const struct schema_key *key = &write->view->schema->keys[0];
+	const char *text = sql_get(write->view, key, cell_arena(c->call));
+	struct pg_value *parameters;
+
+	if (!text)
+		return no_memory(slot(c), "a statement");
+	return rows_key(c->call, write->view, key, write->values, &parameters)
+		       ?: pg_do(c->call, c->session, text, parameters, key->n, ret);
+}
+
+/* The columns outside of the key are NULL. */
+static int deletion_make(struct committing *c, struct trip_row *row)
+{
+	static const struct value none = { .kind = VALUE_NULL };
+	const struct schema *schema = row->view->schema;
+	int r = 0;
+
+	row->parameters = cell_arena_calloc(cell_arena(c->call), schema->n_columns,
+					    sizeof *row->parameters);
+	if (!row->parameters)
+		return no_memory(slot(c), "a statement");
+	for (size_t i = 0; !r && i < schema->n_columns; i++)
+		r = rows_parameter(c->call, row->view, i,
+				   schema->columns[i].is_key ? &row->values[i] : &none,
+				   &row->parameters[i]);
+	return r;
+}
+
+int trip_row_make(struct committing *c, size_t index, struct trip_row *ret)
+{
+	const struct driver_write *write = &c->commit->writes[index];
+	const struct pg_result *found = NULL;
+	int r = needs_row(c, index) ? row_fetch(c, write, &found) : 0;
+
+	*ret = (struct trip_row){ .kind = kind_choose(c, write, found),
+				  .view = write->view,
+				  .values = write->values,
+				  .is_single = is_watched(c, write) };
+	if (!r && driver_write_deletes(write))
+		r = deletion_make(c, ret);
+	else if (!r)
+		r = parameters_make(c, write, found, &ret->values, &ret->parameters,
+				    &ret->view);
+	if (r)
+		return r;
+	ret->text = write_text(ret->view, ret->view->now, ret->kind, ret->values,
+			       cell_arena(c->call));
+	return ret->text ? 0 : no_memory(slot(c), "a statement");
 }
 
 static int check_kept_key(struct committing *c, const struct driver_write *write,
@@ -441,18 +496,20 @@ static int refuse_unwritten(struct committing *c, const struct driver_write *wri
 			   driver_write_print(c->commit, write));
 }
 
-int trip_take_write(struct committing *c, size_t index, const struct pg_result *result)
+int trip_take_write(struct committing *c, size_t index, const struct trip_answer *answer)
 {
 	const struct driver_write *write = &c->commit->writes[index];
 	const struct driver_view *now = write->view->now;
+	const struct pg_result *result = answer->result;
+	const size_t row = answer->row, was = answer->column;
 	size_t n = now->schema->n_columns;
 	struct value *before = NULL, *after = NULL;
-	bool had = pg_rows(result) && pg_cell(result, 0, 0, &(size_t){ 0 });
-	bool had_expired = had && !pg_integer(result, 0, 0);
+	bool had = answer->n_rows && pg_cell(result, row, was, &(size_t){ 0 });
+	bool had_expired = had && !pg_integer(result, row, was);
 	int r = 0;
 
 	/* A DEFERRABLE key may be taken twice for a while. Only a delete means both rows. */
-	if (pg_rows(result) > 1 &&
+	if (answer->n_rows > 1 &&
 	    (!driver_write_deletes(write) || write_is_of_sql(write->told)))
 		return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
 				   "%s has several rows with %s, as its key is deferred: "
@@ -463,12 +520,12 @@ int trip_take_write(struct committing *c, size_t index, const struct pg_result *
 				   "%s with %s has expired, but its key is not free: this "
 				   "transaction wrote it, or other rows refer to it",
 				   now->name, driver_write_print(c->commit, write));
-	if (!pg_rows(result) && (now->is_adopted || triggered_find(c, write)) &&
+	if (!answer->n_rows && (now->is_adopted || triggered_find(c, write)) &&
 	    !now->expired && !driver_write_deletes(write))
 		return refuse_unwritten(c, write);
-	if ((!pg_rows(result) || had_expired) && write->told->kind != TABLE_WRITE_KIND_DELETE)
+	if ((!answer->n_rows || had_expired) && write->told->kind != TABLE_WRITE_KIND_DELETE)
 		return refuse_missing(c, write);
-	if (!pg_rows(result))
+	if (!answer->n_rows)
 		return 0;
 	if (!had &&
 	    write_has_flag(triggered_find(c, write) ?: write->told, WRITE_FLAG_COUNTED, 0))
@@ -478,13 +535,13 @@ int trip_take_write(struct committing *c, size_t index, const struct pg_result *
 	if (c->steps && c->steps[index].before != c->steps[index].stored)
 		before = c->steps[index].before;
 	else if (had)
-		r = row_read(c, now, result, 1, &before);
+		r = row_read(c, now, result, row, was + 1, &before);
 	/* A read takes such a row for missing, as expiry's does. Only a blind delete may go
 	 * on. */
 	if (!r && had_expired && c->in->n_reads && unit_is_coarse(now, before))
 		return unit_fail(slot(c), now, UNIT_COARSE);
-	if (!r && pg_integer(result, 0, n + 1))
-		r = row_read(c, now, result, n + 2, &after);
+	if (!r && pg_integer(result, row, was + n + 1))
+		r = row_read(c, now, result, row, was + n + 2, &after);
 	if (!r && after && write->told->kind != TABLE_WRITE_KIND_INSERT)
 		r = generated_check_row(c, write, before, after);
 	else if (!r && after)
@@ -501,6 +558,8 @@ int trip_add_writes(struct committing *c, struct trip *trip, size_t *at)
 		const struct driver_write *write = &c->commit->writes[*at];
 		int r;
 
+		if (whole_may_begin(c, *at))
+			return trip->n ? 0 : whole_write(c, at);
 		if (c->steps)
 			write = c->steps[*at].write;
 		if (write && exec_excluded_of(write).len) {

@@ -12,6 +12,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/driver/external.h>
+#include <cell/internal/table/write_flags.h>
 
 struct attempt {
 	struct driver_txn txn;
@@ -50,6 +51,11 @@ static int txn_scan(struct driver_txn *txn, const struct driver_scan *scan,
 static int txn_has_triggers(struct driver_txn *txn, const struct driver_view *view, bool *ret)
 {
 	return query_has_triggers(db_of(txn, view), view, ret);
+}
+
+static int txn_sees_updates(struct driver_txn *txn, const struct driver_view *view, bool *ret)
+{
+	return query_sees_updates(db_of(txn, view), view, ret);
 }
 
 static int txn_write(struct driver_txn *txn, const struct driver_view *view,
@@ -238,6 +244,32 @@ static const struct query_origin *origin_find(const struct driver_commit *commit
 	return told && told->n_id ? told : NULL;
 }
 
+/* Refuse the write of an exec that knows of no trigger, if its table has one. */
+static int plain_check(struct driver_txn *txn)
+{
+	struct driver_commit *commit = txn->commit;
+	const struct driver_view *plain = NULL;
+
+	for (size_t i = 0; i < commit->in->n_writes; i++) {
+		const struct driver_write *write = &commit->writes[i];
+		bool has_triggers;
+		int r;
+
+		if (write->view == plain || !write_has_flag(write->told, WRITE_FLAG_PLAIN, 0))
+			continue;
+		plain = write->view;
+		r = txn_has_triggers(txn, plain, &has_triggers);
+		if (r)
+			return r;
+		if (!has_triggers)
+			continue;
+		commit->violation = (struct table_violation){ .table = plain->name };
+		return cell_fail(commit->env.err, CELL_ABORTED, WRITE_NEW_TRIGGER_FORMAT,
+				 plain->name);
+	}
+	return 0;
+}
+
 static int attempt_run(struct db *db, void *userdata)
 {
 	struct attempt *attempt = userdata;
@@ -254,7 +286,7 @@ static int attempt_run(struct db *db, void *userdata)
 	attempt->origin = (struct origin){ .told = origin_find(commit) };
 	if (commit->is_trial)
 		return query_try(attempt, commit, commit->own);
-	r = driver_apply(&attempt->txn);
+	r = plain_check(&attempt->txn) ?: driver_apply(&attempt->txn);
 	if (r || !commit->in->n_writes)
 		return r;
 	db->env = commit->env;
@@ -321,6 +353,7 @@ int sqlite_commit(struct driver_session *s, struct driver_commit *commit)
 			 .scan = txn_scan,
 			 .write = txn_write,
 			 .has_triggers = txn_has_triggers,
+			 .sees_updates = txn_sees_updates,
 			 .check_query = txn_check_query },
 	};
 	int r;

@@ -438,7 +438,8 @@ static void traits_take(const struct driver_view *view, const struct query_value
 static const char triggers_sql[] =
 	"SELECT count(*) > 0, coalesce(max(sees), 0), coalesce(max(sees AND (code GLOB "
 	"'* INSERT *INSERT*' OR code GLOB '* INSERT *UPDATE*' OR code GLOB '* INSERT *DELETE*' "
-	"OR code GLOB '* INSERT *REPLACE*INTO*')), 0) FROM (SELECT code, "
+	"OR code GLOB '* INSERT *REPLACE*INTO*')), 0), "
+	"coalesce(max(head GLOB '* UPDATE *'), 0) FROM (SELECT code, head, "
 	"head GLOB '* INSERT *' AND head NOT GLOB '* AFTER *' AS sees FROM ("
 	"SELECT code, substr(code, 1, coalesce(nullif(instr(code, ' ON '), 0), length(code))) AS head "
 	"FROM (SELECT replace(replace(replace(upper(sql), char(9), ' '), char(10), ' '), "
@@ -451,6 +452,15 @@ int query_has_triggers(struct db *db, const struct driver_view *view, bool *ret)
 	const int r = db_run(db, triggers_sql, DB_ARGS(db_text(ROWS_TABLE(view))), &found);
 
 	*ret = !r && found.rows[0][0].integer;
+	return r;
+}
+
+int query_sees_updates(struct db *db, const struct driver_view *view, bool *ret)
+{
+	struct db_result found;
+	const int r = db_run(db, triggers_sql, DB_ARGS(db_text(ROWS_TABLE(view))), &found);
+
+	*ret = !r && found.rows[0][3].integer;
 	return r;
 }
 

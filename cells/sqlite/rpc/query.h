@@ -30,3 +30,5 @@ int query_traits_check(struct db *db, const struct driver_view *view,
 
 /* Whether the table of VIEW has any trigger. */
 int query_has_triggers(struct db *db, const struct driver_view *view, bool *ret);
+/* The same for one on UPDATE. */
+int query_sees_updates(struct db *db, const struct driver_view *view, bool *ret);

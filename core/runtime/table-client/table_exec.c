@@ -311,6 +311,17 @@ static bool has_own_triggers(const struct exec *exec)
 	return !exec->traits.is_adopted && traits_have_triggers(&exec->traits);
 }
 
+/* Tell the engine what the write assumes of the triggers. */
+static void traits_put(const struct exec *exec, struct strbuf *out)
+{
+	if (has_own_triggers(exec))
+		flag_put(out, WRITE_FLAG_TRIGGERED, 0);
+	if (traits_have_triggers(&exec->traits))
+		flag_put(out, WRITE_FLAG_ROW, (uint32_t)exec->n_rows + 1);
+	else if (exec->traits.now_us)
+		flag_put(out, WRITE_FLAG_PLAIN, 0);
+}
+
 static int write_add(struct exec *exec, const struct action *action, struct cell_bytes result)
 {
 	const bool updates = action == &exec->update;
@@ -327,8 +338,7 @@ static int write_add(struct exec *exec, const struct action *action, struct cell
 		r = excluded_put(exec, result, updates, &out);
 	if (r < 0)
 		return r;
-	if (has_own_triggers(exec))
-		flag_put(&out, WRITE_FLAG_TRIGGERED, 0);
+	traits_put(exec, &out);
 	if (n_alike == 1 && !table_database_is_default(exec->table->ref))
 		flag_put(&out, WRITE_FLAG_SECOND, 0);
 	if (action->kind == TABLE_WRITE_KIND_DELETE)
@@ -526,14 +536,46 @@ static int on_patch(void *userdata, struct cell_bytes patch, uint64_t version)
 {
 	struct exec *exec = userdata;
 	struct txn_named named = { 0 };
+	struct strbuf out;
+	int r;
 
 	cell_arena_reset(&exec->scratch);
-	return limits_check(exec, patch.len) ?: row_name(exec, patch, &named) ?: table_txn_presume(exec->call, named.row, patch, version);
+	out = strbuf_new(&exec->scratch);
+	strbuf_add(&out, (const char *)patch.at, patch.len);
+	traits_put(exec, &out);
+	if (out.failed)
+		return no_memory(cell_error_slot(exec->call), "a row");
+	patch = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };
+	r = limits_check(exec, patch.len) ?: row_name(exec, patch, &named);
+	return r ?: table_txn_presume(exec->call, named.row, patch, version);
 }
 
-static int run(struct cell_call *call, void *userdata)
+/* The query names each column of `excluded` once as a result: see exec_select.c. */
+static int excluded_describe(struct exec *exec)
 {
-	struct exec *exec = userdata;
+	const struct cell_table *table = exec->table;
+	struct cell_arena *arena = cell_arena(exec->call);
+
+	exec->is_excluded = NULL;
+	if (!exec->conflicts.n_results || !exec->traits.holds ||
+	    !traits_have_triggers(&exec->traits))
+		return 0;
+	exec->is_excluded = cell_arena_calloc(arena, table->n_columns, sizeof(bool));
+	for (size_t i = 0; i < table->n_columns; i++) {
+		const char *name = cell_arena_printf(arena, ".\"%s.%s\"", table->name,
+						     table->columns[i].name);
+		const char *first;
+
+		if (!name || !exec->is_excluded)
+			return no_memory(cell_error_slot(exec->call), "a statement");
+		first = strstr(exec->query.text, name);
+		exec->is_excluded[i] = first && strstr(first + 1, name);
+	}
+	return 0;
+}
+
+static int rows_write(struct cell_call *call, struct exec *exec)
+{
 	struct txn *txn = call_txn(call);
 	const struct table_updating updating = { .table = table_ref_of(exec->table),
 						 .on_patch = on_patch,
@@ -554,7 +596,7 @@ static int run(struct cell_call *call, void *userdata)
 	exec->n_before = txn->n_writes;
 	exec->n_rows = exec->n_updated = exec->size_bytes = 0;
 	conflicts_clear(&exec->conflicts);
-	r = skipped_try(exec);
+	r = excluded_describe(exec) ?: skipped_try(exec);
 	if (r < 0)
 		return r;
 	/* A query runs to its end, also after our refusal. This limit makes sure that it has
@@ -562,6 +604,30 @@ static int run(struct cell_call *call, void *userdata)
 	r = table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
 				 takes_patch ? &updating : NULL, on_result, exec);
 	return r ?: statement_check(exec);
+}
+
+/*
+ * The owner may add a trigger at any time. The engine checks a write that knows of none. In
+ * the other cases, the cache of traits may not answer.
+ */
+static int run(struct cell_call *call, void *userdata)
+{
+	struct exec *exec = userdata;
+	int r = table_traits(call, exec->table, &exec->traits);
+
+	if (r < 0)
+		return r;
+	if (traits_have_triggers(&exec->traits))
+		return table_traits_renew(call, exec->table, &exec->traits)
+			       ?: rows_write(call, exec);
+	r = rows_write(call, exec);
+	/* Without rows, only a statement trigger or a conflict fires anything. */
+	if (r < 0 || exec->n_rows || !(exec->traits.holds || exec->has_clause))
+		return r;
+	r = table_traits_renew(call, exec->table, &exec->traits);
+	if (r < 0 || !traits_have_triggers(&exec->traits))
+		return r;
+	return rows_write(call, exec);
 }
 
 /* The query has compared the rows with the stored ones. We have compared their own bytes. */
@@ -720,29 +786,6 @@ static int results_describe(struct exec *exec, const uint32_t *numbers, size_t n
 		       ?: conflicts_describe(exec, at, (size_t)(end - at));
 }
 
-/* The query names each column of `excluded` once as a result: see exec_select.c. */
-static int excluded_describe(struct exec *exec)
-{
-	const struct cell_table *table = exec->table;
-	struct cell_arena *arena = cell_arena(exec->call);
-
-	if (!exec->conflicts.n_results || !exec->traits.holds ||
-	    !traits_have_triggers(&exec->traits))
-		return 0;
-	exec->is_excluded = cell_arena_calloc(arena, table->n_columns, sizeof(bool));
-	for (size_t i = 0; i < table->n_columns; i++) {
-		const char *name = cell_arena_printf(arena, ".\"%s.%s\"", table->name,
-						     table->columns[i].name);
-		const char *first;
-
-		if (!name || !exec->is_excluded)
-			return no_memory(cell_error_slot(exec->call), "a statement");
-		first = strstr(exec->query.text, name);
-		exec->is_excluded[i] = first && strstr(first + 1, name);
-	}
-	return 0;
-}
-
 int table_statement_write(struct cell_call *call, const struct cell_statement *statement,
 			  const void *parameters, const struct cell_table *table, int kind,
 			  const uint32_t *columns, size_t n_columns,
@@ -766,9 +809,7 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	exec.statement.query = &exec.query;
 	exec.is_counted = ret_n && kind == TABLE_WRITE_KIND_DELETE &&
 			  !table_database_is_default(table->ref);
-	r = table_traits(call, table, &exec.traits);
-	if (r == 0)
-		r = results_describe(&exec, columns, n_columns) ?: excluded_describe(&exec);
+	r = results_describe(&exec, columns, n_columns);
 	if (r < 0)
 		return r;
 	cell_arena_init(&exec.scratch, 0);

@@ -115,6 +115,16 @@ int table_traits(struct cell_call *call, const struct cell_table *table,
 	return traits_get(call, table, false, ret);
 }
 
+int table_traits_renew(struct cell_call *call, const struct cell_table *table,
+		       struct known_traits *ret)
+{
+	struct known_traits *known = table_traits_find(call, table);
+
+	if (known)
+		known->until_ns = 0;
+	return table_traits(call, table, ret);
+}
+
 /* The owner may add a trigger or a cascade before the commit, which a read did not show. */
 static int traits_note(struct cell_call *call, struct txn_table *where,
 		       const struct known_traits *traits)
@@ -380,8 +390,10 @@ void txn_trial_learn(struct cell_call *call)
 		if (strcmp(it->table->name, wrong.table) != 0)
 			continue;
 		known = table_traits_find(&to, it->table);
-		if (known)
-			known->defeats_guesses = true;
+		if (!known)
+			continue;
+		known->defeats_guesses = true;
+		known->until_ns = 0;
 	}
 }
 

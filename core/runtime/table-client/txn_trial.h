@@ -22,6 +22,10 @@
 int table_traits(struct cell_call *call, const struct cell_table *table,
 		 struct known_traits *ret);
 
+/* The same, but the engine is asked now. */
+int table_traits_renew(struct cell_call *call, const struct cell_table *table,
+		       struct known_traits *ret);
+
 /* The place of TABLE in the process's cache. NULL without memory. */
 struct known_traits *table_traits_find(struct cell_call *call,
 				       const struct cell_table *table);
@@ -96,7 +100,8 @@ bool txn_trial_may_guess(struct cell_call *call, const struct cell_table *table)
 /* The commit must find VERSION behind the writes so far, at the KEY that ROW has. */
 int txn_trial_note_guess(struct cell_call *call, const struct cell_table *table, unsigned key,
 			 const void *row, uint64_t version);
-/* The transaction is ABORTED. If a guess was wrong, its table gets no more guesses. */
+/* The transaction is ABORTED. If a guess or a trait was wrong, its table gets no more
+ * guesses, and its traits are forgotten. */
 void txn_trial_learn(struct cell_call *call);
 
 /* As table_txn_get() and table_count_range(), but without the writes in the gaps. */

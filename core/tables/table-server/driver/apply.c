@@ -125,12 +125,29 @@ static int row_write(struct driver_txn *txn, const struct driver_view *view,
 				  taken ?: taken_find(txn, view, before, after));
 }
 
+/* The owner's triggers must see only what the program has written. */
+static int parking_check(struct driver_txn *txn, const struct net_step *step)
+{
+	bool sees_updates = false;
+	int r;
+
+	if (!step->is_parking || !txn->sees_updates)
+		return 0;
+	r = txn->sees_updates(txn, step->view, &sees_updates);
+	if (r || !sees_updates)
+		return r;
+	return cell_fail(txn->commit->env.err, CELL_FAILED_PRECONDITION,
+			 "a trigger of %s would see " NET_PARKING_TEXT, step->view->name);
+}
+
 static int step_make(struct net_engine *engine, const struct net_step *step)
 {
 	struct driver_txn *txn = engine->txn;
 	struct value *after = step->after;
-	int r;
+	int r = parking_check(txn, step);
 
+	if (r)
+		return r;
 	txn->told = step->write ? step->write->told : NULL;
 	txn->stored = NULL;
 	/* A new row does not inherit what other programs have stored beside our columns. */

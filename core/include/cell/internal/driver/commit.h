@@ -101,6 +101,9 @@ struct driver_txn {
 	/* May be NULL. Whether the owner has put a trigger on VIEW. */
 	int (*has_triggers)(struct driver_txn *txn, const struct driver_view *view,
 			    bool *ret);
+	/* May be NULL. Whether one of those fires on an update. */
+	int (*sees_updates)(struct driver_txn *txn, const struct driver_view *view,
+			    bool *ret);
 	/* May be NULL. CELL_ABORTED unless RANGE's query still gives its mark. */
 	int (*check_query)(struct driver_txn *txn, const struct driver_range *range);
 };

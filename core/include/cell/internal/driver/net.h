@@ -15,6 +15,8 @@
 
 #include <cell/internal/driver/commit.h>
 
+#define NET_PARKING_TEXT "an interim value of a swap: give one row a free value first"
+
 /* One change of a stored row, in a newest view. The rows are finished, and not sealed. */
 struct net_step {
 	const struct driver_view *view;

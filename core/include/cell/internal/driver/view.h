@@ -59,6 +59,7 @@ struct driver_view {
 	const char *expired;  /* with has_filters: whether a row has, as SQL; or NULL */
 	bool locks_reads;     /* a commit that writes locks the rows that it has read */
 	bool locks_writes;    /* it may lock rows before it writes them */
+	bool locks_table;     /* the user may lock the table as a write does */
 	bool shows_lockers;   /* the user may read who has locked a row last */
 	const char *alive;    /* the opposite. Default: "true" */
 

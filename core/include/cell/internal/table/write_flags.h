@@ -32,6 +32,14 @@
 #define WRITE_FLAG_USED 0x1fffffebu
 /* With the number 0: it is of an exec, and Cell's own table has triggers of its owner. */
 #define WRITE_FLAG_TRIGGERED 0x1fffffeau
+/* It is of an exec, and its table has triggers. The number is its place there, from 1. */
+#define WRITE_FLAG_ROW 0x1fffffe9u
+/*
+ * With the number 0: it is of an exec that knows of no trigger. If its table has one, the
+ * commit is ABORTED with a Violation of no kind.
+ */
+#define WRITE_FLAG_PLAIN         0x1fffffe8u
+#define WRITE_NEW_TRIGGER_FORMAT "%s has got a trigger since the program last asked"
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING"
@@ -57,6 +65,18 @@ static inline bool row_has_flag(struct cell_bytes row, uint32_t flag, uint32_t n
 		if (field.field == flag && field.value == number)
 			return true;
 	return false;
+}
+
+/* 0 if WRITE lacks FLAG. */
+static inline uint64_t write_flag_number(const struct table_write *write, uint32_t flag)
+{
+	const struct cell_bytes row = write_key(write);
+	struct part field;
+
+	for (const uint8_t *at = row.at; part_next(&at, row.at + row.len, &field);)
+		if (field.field == flag)
+			return field.value;
+	return 0;
 }
 
 /* WRITE may be NULL. */
