@@ -298,7 +298,10 @@ int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 	kind = kind_choose(c, write, found);
 	if (kind > TABLE_WRITE_KIND_INSERT)
 		view = hold_locate(c->s, view, values);
-	text = write_text(view, view->now, kind, values, cell_arena(c->call));
+	if (exec_is_proposed(write))
+		text = exec_proposed_text(write, view, values, cell_arena(c->call));
+	else
+		text = write_text(view, view->now, kind, values, cell_arena(c->call));
 	if (text && kind == TABLE_WRITE_KIND_DELETE &&
 	    (view->is_adopted || triggered_find(c, write)))
 		text = sql_or_spared(text, view, view->now, cell_arena(c->call));
@@ -508,6 +511,8 @@ int trip_take_write(struct committing *c, size_t index, const struct trip_answer
 	bool had_expired = had && !pg_integer(result, row, was);
 	int r = 0;
 
+	if (exec_is_proposed(write))
+		return 0;
 	/* A DEFERRABLE key may be taken twice for a while. Only a delete means both rows. */
 	if (answer->n_rows > 1 &&
 	    (!driver_write_deletes(write) || write_is_of_sql(write->told)))

@@ -10,6 +10,7 @@
 
 #include <cell/cell.h>
 #include <cell/exec.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/nested.h>
 #include <cell/internal/strbuf.h>
@@ -22,6 +23,9 @@
 /* A commit has at most so many writes, and is one message. */
 #define ROWS_MAX  200000
 #define BYTES_MAX ((size_t)15 << 20)
+/* A trial of rows that conflict has about so many bytes; each row adds its flags to them. */
+#define TRIAL_BYTES     ((size_t)2 << 20)
+#define TRIAL_ROW_BYTES 64
 /* The tags and lengths around a write in that message. */
 #define WRITE_HEAD_BYTES 12
 
@@ -30,6 +34,12 @@ struct action {
 	enum table_write_kind kind;
 	uint32_t *results; /* for each column of the table: the number of its result, or 0 */
 	bool *is_default;  /* for each: a NULL result stands for the keyword DEFAULT */
+};
+
+/* Rows of the query, for later. */
+struct results {
+	struct cell_bytes *at;
+	size_t n;
 };
 
 struct exec {
@@ -54,6 +64,9 @@ struct exec {
 	uint64_t n_updated; /* of those, by DO UPDATE */
 	size_t size_bytes;
 	struct cell_arena scratch; /* of one row */
+	struct results waiting;    /* for the check of those that conflict */
+	struct results proposed;   /* they conflict, and are not checked yet */
+	struct cell_arena kept;    /* has both */
 };
 
 static void varint_put(struct strbuf *out, uint64_t value)
@@ -154,6 +167,25 @@ static int default_leave(struct exec *exec, const struct cell_column *column,
 	return 0;
 }
 
+/* The query refuses most such NULLs. But not those that might stand for a default. */
+static bool refuses_null(const struct exec *exec, const struct action *action, size_t i)
+{
+	const struct cell_column *column = &exec->table->columns[i];
+	const bool is_text = column->kind == CELL_COLUMN_TEXT || column->kind == CELL_COLUMN_CHARS;
+
+	if (column->flags & CELL_COLUMN_REPEATED)
+		return false;
+	/* The results of DO UPDATE are NULL for new rows. */
+	if (action == &exec->update)
+		return column->has_offset == UINT32_MAX && column->kind != CELL_COLUMN_NESTED;
+	if (!column_has_database_default(column))
+		return false;
+	/* SQLite numbers a row whose integer key is NULL. Only PostgreSQL has holds. */
+	if (is_in_key(exec->table, i))
+		return is_text || exec->traits.holds;
+	return column->has_offset == UINT32_MAX;
+}
+
 /* Add the column I of the table to a write, as RESULT has it. */
 static int column_put(struct exec *exec, const struct action *action, size_t i,
 		      struct cell_bytes result, struct strbuf *out)
@@ -167,13 +199,12 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 		return 0;
 	if (!inserts && !action->results[i])
 		return 0;
+	if (action->results[i] && !action->is_default[i] && refuses_null(exec, action, i))
+		return call_refuse(exec->call, CELL_FAILED_PRECONDITION,
+				   "%s.%s may not be NULL", exec->table->name, column->name);
 	if ((inserts || action->is_default[i]) && computes_default(exec->table, i))
 		return default_put(exec, column, out);
-	/* A member without has_x cannot say NULL, so it gets the default instead of a zero.
-	 */
-	if (action->is_default[i] || !action->results[i] ||
-	    (inserts && column_has_database_default(column) && !is_list &&
-	     column->has_offset == UINT32_MAX)) {
+	if (action->is_default[i] || !action->results[i]) {
 		if (!inserts)
 			table_patch_put_null(out, column->number);
 		return default_leave(exec, column, out);
@@ -182,11 +213,6 @@ static int column_put(struct exec *exec, const struct action *action, size_t i,
 		flag_put(out, WRITE_FLAG_NULL_LIST, column->number);
 	if (inserts)
 		return 0;
-	/* The query refuses that for an UPDATE. But these results are NULL for new rows. */
-	if (action == &exec->update && column->has_offset == UINT32_MAX && !is_list &&
-	    column->kind != CELL_COLUMN_NESTED)
-		return call_refuse(exec->call, CELL_FAILED_PRECONDITION,
-				   "%s.%s may not be NULL", exec->table->name, column->name);
 	table_patch_put_null(out, column->number);
 	return 0;
 }
@@ -455,10 +481,87 @@ static int write_try(struct exec *exec, struct cell_bytes result)
 	return exec_trigger_check_conflict(exec->call, exec->table, &exec->traits);
 }
 
-/* Plain SQL shows a row to the BEFORE INSERT triggers, even if it conflicts. So try that. */
-static int conflict_try(void *userdata, struct cell_bytes result)
+/* Plain SQL checks a row by the table's rules, even if it conflicts. Cell's own tables do not. */
+static bool checks_proposed(const struct exec *exec)
 {
-	struct exec *exec = userdata;
+	return exec->traits.is_adopted && !exec->traits.sees_inserts &&
+	       exec->conflicts.n_results;
+}
+
+static int result_keep(struct exec *exec, struct results *results, struct cell_bytes result)
+{
+	result.at = arena_copy(&exec->kept, result.at, result.len);
+	if (!result.at || !array_push(&exec->kept, results->at, results->n))
+		return no_memory(cell_error_slot(exec->call), "the rows of a statement");
+	results->at[results->n - 1] = result;
+	return 0;
+}
+
+static int proposed_add(struct exec *exec, struct cell_bytes result)
+{
+	struct txn_named named = { 0 };
+	struct cell_bytes row;
+	struct strbuf out;
+	int r;
+
+	cell_arena_reset(&exec->scratch);
+	out = strbuf_new(&exec->scratch);
+	r = row_put(exec, &exec->action, result, &out);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; has_one_key(exec) && i < exec->table->n_columns; i++)
+		if (is_arbiter(exec, i))
+			flag_put(&out, WRITE_FLAG_ARBITER, exec->table->columns[i].number);
+	flag_put(&out, WRITE_FLAG_NAMED, 0);
+	flag_put(&out, WRITE_FLAG_PROPOSED, 0);
+	if (out.failed)
+		return no_memory(cell_error_slot(exec->call), "a row");
+	row = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };
+	return row_name(exec, row, &named)
+		       ?: table_txn_write_bytes(exec->call, named.row, TABLE_WRITE_KIND_INSERT, row);
+}
+
+/* One trial, which fits into a message, takes the proposed rows from *AT on. */
+static int proposed_try(struct exec *exec, size_t *at)
+{
+	size_t size_bytes = 0;
+	int r = cell_txn_begin(exec->call);
+
+	if (r < 0)
+		return r;
+	for (; r == 0 && *at < exec->proposed.n && size_bytes < TRIAL_BYTES; ++*at) {
+		size_bytes += TRIAL_ROW_BYTES + exec->proposed.at[*at].len;
+		r = proposed_add(exec, exec->proposed.at[*at]);
+	}
+	if (r == 0)
+		r = txn_trial_check(exec->call, exec->table);
+	/* The writes are taken back in any case. An older cell reports the conflict. */
+	r = cell_txn_end(exec->call, r ?: CELL_ALREADY_EXISTS);
+	return r == CELL_ALREADY_EXISTS ? 0 : r;
+}
+
+static int proposed_check(struct exec *exec)
+{
+	struct cell_error error;
+	int r = 0, earlier;
+
+	for (size_t at = 0; r == 0 && at < exec->proposed.n;)
+		r = proposed_try(exec, &at);
+	exec->proposed.n = 0;
+	if (r == 0 || table_status_is_transient(r) || !exec->n_before)
+		return r;
+	/* An earlier write may break a rule that a later one mends, so the commit decides. */
+	error = *cell_error(exec->call);
+	earlier = txn_trial_check(exec->call, exec->table);
+	if (table_status_is_transient(earlier))
+		return earlier;
+	*cell_error_slot(exec->call) = error;
+	return earlier < 0 ? 0 : r;
+}
+
+/* Plain SQL shows a row to the BEFORE INSERT triggers, even if it conflicts. So try that. */
+static int conflict_try(struct exec *exec, struct cell_bytes result)
+{
 	const struct exec before = *exec;
 	int r;
 
@@ -478,6 +581,16 @@ static int conflict_try(void *userdata, struct cell_bytes result)
 	return r == CELL_ALREADY_EXISTS ? 0 : r;
 }
 
+/* The statement leaves out the row of RESULT. */
+static int on_skipped(void *userdata, struct cell_bytes result)
+{
+	struct exec *exec = userdata;
+
+	if (checks_proposed(exec))
+		return result_keep(exec, &exec->proposed, result);
+	return conflict_try(exec, result);
+}
+
 static int on_result(void *userdata, struct cell_bytes result)
 {
 	struct exec *exec = userdata;
@@ -494,7 +607,7 @@ static int on_result(void *userdata, struct cell_bytes result)
 				   "ON CONFLICT DO UPDATE would write one row of %s twice",
 				   exec->table->name);
 	if (is_taken)
-		return conflict_try(exec, result);
+		return on_skipped(exec, result);
 	if (exec->tries_rows)
 		return write_try(exec, result);
 	if (!exec->found || !has_result(result, exec->found))
@@ -512,14 +625,36 @@ static int skipped_try(struct exec *exec)
 	struct cell_statement statement = exec->statement;
 	int r;
 
-	if (!exec->traits.sees_inserts || !exec->conflicts.n_results)
+	if (!checks_proposed(exec) && (!exec->traits.sees_inserts || !exec->conflicts.n_results))
 		return 0;
 	r = exec_trigger_skipped_text(exec->call, exec->query.text, exec->found, &query.text);
 	if (r < 0 || !query.text)
 		return r;
 	statement.query = &query;
 	return table_statement_each(exec->call, &statement, exec->parameters, 2 * ROWS_MAX,
-				    NULL, conflict_try, exec);
+				    NULL, on_skipped, exec);
+}
+
+static int on_waiting(void *userdata, struct cell_bytes result)
+{
+	struct exec *exec = userdata;
+	const int r = result_keep(exec, &exec->waiting, result);
+
+	if (r < 0 || !exec->found || !has_result(result, exec->found))
+		return r;
+	return result_keep(exec, &exec->proposed, result);
+}
+
+/* An update may free a key, so the rows that meet stored ones are checked before all writes. */
+static int checked_write(struct exec *exec)
+{
+	int r = table_statement_each(exec->call, &exec->statement, exec->parameters,
+				     2 * ROWS_MAX, NULL, on_waiting, exec)
+			?: proposed_check(exec);
+
+	for (size_t i = 0; r == 0 && i < exec->waiting.n; i++)
+		r = on_result(exec, exec->waiting.at[i]);
+	return r ?: proposed_check(exec);
 }
 
 static int statement_check(const struct exec *exec)
@@ -596,9 +731,13 @@ static int rows_write(struct cell_call *call, struct exec *exec)
 	exec->n_before = txn->n_writes;
 	exec->n_rows = exec->n_updated = exec->size_bytes = 0;
 	conflicts_clear(&exec->conflicts);
+	cell_arena_reset(&exec->kept);
+	exec->waiting = exec->proposed = (struct results){ 0 };
 	r = excluded_describe(exec) ?: skipped_try(exec);
 	if (r < 0)
 		return r;
+	if (checks_proposed(exec))
+		return checked_write(exec) ?: statement_check(exec);
 	/* A query runs to its end, also after our refusal. This limit makes sure that it has
 	 * one. */
 	r = table_statement_each(call, &exec->statement, exec->parameters, 2 * ROWS_MAX,
@@ -813,6 +952,7 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	if (r < 0)
 		return r;
 	cell_arena_init(&exec.scratch, 0);
+	cell_arena_init(&exec.kept, 0);
 	exec.skips_any = n_columns && columns[0] & RESULT_SKIPS_ANY_CONFLICT;
 	r = run_atomically(call, &exec);
 	/* The query has found the key free. If it is taken, a trigger has changed it. */
@@ -822,6 +962,7 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 			      "run it with %s::query",
 			      table->ref->cell);
 	cell_arena_deinit(&exec.scratch);
+	cell_arena_deinit(&exec.kept);
 	conflicts_clear(&exec.conflicts);
 	if (r == 0 && ret_n)
 		*ret_n = exec.n_rows;

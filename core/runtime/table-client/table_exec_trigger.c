@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/strbuf.h>
 #include <string.h>
 
 #define REFUSAL "a BEFORE INSERT trigger of %s %s: "
@@ -75,12 +76,30 @@ static const char *last_find(const char *text, const char *words)
 	return last;
 }
 
+/* Put TEXT up to END. No value of DO UPDATE is computed: its WHERE may guard a division. */
+static void values_disable(struct strbuf *out, const char *text, const char *end)
+{
+	static const char head[] = ", CASE WHEN ", tail[] = " IS NOT NULL THEN (";
+	const char *list = strstr(text, "SELECT excluded.\"");
+	const char *first = list ? strstr(list, head) : NULL;
+	const char *last = first ? strstr(first, tail) : NULL;
+
+	for (const char *at = last ? first : NULL; at && at < end; at = strstr(at + 1, head)) {
+		if (strncmp(at, first, (size_t)(last - first) + strlen(tail)) != 0)
+			continue;
+		strbuf_put(out, "%.*s%s1 = 0 AND ", (int)(at - text), text, head);
+		text = at + strlen(head);
+	}
+	strbuf_put(out, "%.*s", (int)(end - text), text);
+}
+
 /* The condition ends the text: see do_nothing_put() and do_update_put() in exec_select.c. */
 int exec_trigger_skipped_text(struct cell_call *call, const char *text, bool upserts,
 			      const char **ret)
 {
 	const char *at = last_find(text, upserts ? " AS excluded LEFT JOIN "
 						 : " AS excluded WHERE NOT EXISTS (");
+	struct strbuf out = strbuf_new(cell_arena(call));
 
 	*ret = NULL;
 	if (at)
@@ -88,7 +107,8 @@ int exec_trigger_skipped_text(struct cell_call *call, const char *text, bool ups
 	if (!at)
 		return 0;
 	at += strlen(" WHERE ");
-	*ret = cell_arena_printf(cell_arena(call), "%.*s(%s) IS NOT TRUE", (int)(at - text),
-				 text, at);
+	values_disable(&out, text, at);
+	strbuf_put(&out, "(%s) IS NOT TRUE", at);
+	*ret = strbuf_text(&out);
 	return *ret ? 0 : no_memory(cell_error_slot(call), "a statement");
 }

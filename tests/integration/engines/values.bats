@@ -93,8 +93,8 @@ own_check() {
 	engine_start
 	echo 'struct [[db::table]] item { [[db::key]] int64_t id; [[db::default(0)]] int64_t n;
 		bool has_price; cell_decimal price; bool has_rate; double rate; };' >tables.h
-	local max=max decimal=decimal
-	[ "$1" != postgres ] || max=greatest decimal=
+	local max=max decimal=decimal whole='round(3.0)'
+	[ "$1" != postgres ] || max=greatest decimal='' whole=3
 	build <<-END
 		1 | INSERT INTO item (id, price, rate) VALUES (1, '10.0', 1)
 		0 | $(upsert price "'9.5'") UPDATE SET n = 1 WHERE excluded.price > item.price
@@ -110,7 +110,7 @@ own_check() {
 		1 | UPDATE item SET n = 0 WHERE n = 2 AND price = '10'
 		1 | $(upsert price "'9.5'") UPDATE SET price = excluded.price WHERE item.price > excluded.price
 		1 | $(upsert rate 3) UPDATE SET rate = excluded.rate / 2
-		1 | $(upsert n 'round(3.0)') UPDATE SET n = 0 WHERE excluded.n / 2 = 1
+		1 | $(upsert n "$whole") UPDATE SET n = 0 WHERE excluded.n / 2 = 1
 		1 | DELETE FROM item WHERE rate = 1.5 AND price = '9.5'
 	END
 	counts
@@ -153,13 +153,14 @@ own_check() {
 		same | $(upsert name "'C'") UPDATE SET name = max(excluded.name, item.name)
 		same | $(upsert name "'C'") UPDATE SET n = CASE WHEN excluded.name > name THEN 1 ELSE 2 END
 		same | $(upsert price "'9.5'") UPDATE SET n = 1 WHERE excluded.price > item.price
-		same | $(upsert price "'9.5'") UPDATE SET price = max(excluded.price, item.price)
 		same | $(upsert rate 3) UPDATE SET rate = excluded.rate / 2
 		same | INSERT INTO item (id, name) SELECT id, name FROM item WHERE true ON CONFLICT (id) DO UPDATE SET n = 1 WHERE excluded.name = 'B'
 	END
 	compare
-	# The column keeps seconds.
+	# sqlite3 has no decimals, and does not know that the column keeps seconds.
+	sed -i 's/int64_t at;/[[sqlite::time(seconds)]] cell_time at;/' tables.h
 	build <<-END
+		0 | $(upsert price "'9.5'") UPDATE SET n = 1 WHERE max(excluded.price, item.price) <> item.price
 		0 | $(upsert at '$1') UPDATE SET n = 1 WHERE excluded.at > item.at | cell_time at | 1600000000999999
 		1 | $(upsert at '$1') UPDATE SET n = 1 WHERE excluded.at > item.at | cell_time at | 1600000001000000
 	END
@@ -209,12 +210,12 @@ nulls_check() {
 	fill="DELETE FROM item; INSERT INTO item VALUES (1, 0, 'a', 'done');"
 	build <<-END
 		both fail | INSERT INTO item (id, name) VALUES (2, NULL)
-		both fail | INSERT INTO item (id, name) VALUES (2, \$1) | const char *name | NULL
+		both fail | INSERT INTO item (id, name) VALUES (2, \$1) | bool has_name, const char *name | false, NULL
 		both fail | INSERT INTO item (id, state) VALUES (2, NULL)
 		both fail | INSERT INTO item (id, n) VALUES (2, NULL)
 		both fail | INSERT INTO item (id, name) SELECT 2, nullif(name, 'a') FROM item
 		both fail | UPDATE item SET name = NULL
-		both fail | UPDATE item SET name = \$1 WHERE id = 1 | const char *name | NULL
+		both fail | UPDATE item SET name = \$1 WHERE id = 1 | bool has_name, const char *name | false, NULL
 		both fail | UPDATE item SET state = NULL WHERE id = 1
 		both fail | $(upsert n 1) UPDATE SET name = NULL
 		same | INSERT INTO item (id) VALUES (2)
@@ -250,18 +251,29 @@ proposed_check() {
 		same | $(upsert 'code, n' "'x', 0") UPDATE SET n = item.n / excluded.n WHERE excluded.n > 0
 		same | INSERT INTO item (id, code) VALUES (3, 'x'), (4, 'z') ON CONFLICT (code) DO UPDATE SET code = 'w'
 		same | INSERT INTO item (id, code) VALUES (3, 'x'), (4, 'z'), (4, 'w') ON CONFLICT DO NOTHING
+		same | INSERT INTO item (id, code) VALUES (3, 'z'), (3, 'x') ON CONFLICT (id) DO NOTHING
 	END
 	compare
+	# More rows than one trial takes. Only the last is wrong.
+	local many="WITH RECURSIVE k(i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM k WHERE i < 3000)
+		INSERT INTO item (id, code, n) SELECT i, i || '$(printf %0800d 0)',"
+	many=${many//[$'\n\t']/ }
+	build <<-END
+		2997 | $many 1 FROM k WHERE true ON CONFLICT (id) DO NOTHING
+		0 | $many 3000 - i FROM k WHERE true ON CONFLICT (id) DO NOTHING
+		$1 | $many 2999 - i FROM k WHERE true ON CONFLICT (id) DO NOTHING
+	END
+	counts
 }
 
 @test "a row that conflicts obeys the rules of PostgreSQL" {
 	postgres_use "CREATE TABLE item ($rules, code text NOT NULL UNIQUE)"
-	proposed_check
+	proposed_check item_n_check
 }
 
 @test "a row that conflicts obeys the rules of SQLite" {
 	sqlite_use "CREATE TABLE item ($rules, code text NOT NULL UNIQUE)"
-	proposed_check
+	proposed_check 'n >= 0'
 }
 
 @test "an array does not lose its bounds" {

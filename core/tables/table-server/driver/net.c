@@ -309,6 +309,20 @@ static int needs_earlier(struct applying *a, struct driver_write *write)
 	return links_from(a, write->view, on_parent, write);
 }
 
+/* The engine checks the other rules of WRITE before it finds the key taken. */
+static int proposed_try(struct applying *a, const struct driver_write *write)
+{
+	const struct net_row none = { .view = write->view };
+	struct net_step step = { .view = write->view, .write = write };
+	const int r =
+		values_make(a, write, &none, &step.after) ?: a->engine->step(a->engine, &step);
+
+	if (r != CELL_ALREADY_EXISTS)
+		return r;
+	a->commit->violation = (struct table_violation){ 0 };
+	return 0;
+}
+
 static int write_adopted(struct applying *a, size_t index)
 {
 	struct driver_write *write = &a->commit->writes[index];
@@ -320,6 +334,8 @@ static int write_adopted(struct applying *a, size_t index)
 		return r;
 	if (apply_has_server(a))
 		return a->engine->pass(a->engine, write);
+	if (a->commit->is_trial && write_has_flag(write->told, WRITE_FLAG_PROPOSED, 0))
+		return proposed_try(a, write);
 	r = write_make(a, index);
 	if (r || !a->written[index] || a->written[index]->after)
 		return r;

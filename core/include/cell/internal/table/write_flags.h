@@ -40,6 +40,11 @@
  */
 #define WRITE_FLAG_PLAIN         0x1fffffe8u
 #define WRITE_NEW_TRIGGER_FORMAT "%s has got a trigger since the program last asked"
+/*
+ * With the number 0: this insert of a trial has conflicted, and only meets the owner's rules.
+ * If it has WRITE_FLAG_ARBITER, other keys may still refuse it.
+ */
+#define WRITE_FLAG_PROPOSED 0x1fffffe7u
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING"
