@@ -63,8 +63,10 @@ void exact_order_check(struct typing *typing, const struct term *term)
 		order_refuse(typing, term);
 }
 
-/* A column of a subquery may have a decimal's text. Of two columns, the left gives the order. */
-static void left_check(struct typing *typing, const struct term *left, const struct term *right)
+/* A column of a subquery may have a decimal's text. Of two columns, the left gives the order.
+ */
+static void left_check(struct typing *typing, const struct term *left,
+		       const struct term *right)
 {
 	if (is_exact(right) && right->is_column && !is_exact(left) && left->is_column &&
 	    !left->is_in_value_order)

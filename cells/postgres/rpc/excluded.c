@@ -74,7 +74,8 @@ static void time_put(struct strbuf *sql, const char *value, const struct type *t
 	strbuf_put(sql,
 		   "(%s::%s - CASE WHEN %s::%s > %s THEN interval '%d microseconds' "
 		   "ELSE interval '0' END)",
-		   value, type_base(type), value, type_base(type), value, type_time_unit(type));
+		   value, type_base(type), value, type_base(type), value,
+		   type_time_unit(type));
 }
 
 /* A write cuts only spaces, and a cast any text. */

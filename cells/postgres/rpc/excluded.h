@@ -1,6 +1,7 @@
 /*
  * The SELECT of an exec has `excluded` as a subquery, whose columns lack the digits and the
- * lengths of the table's. A struct need not declare those, so the build cannot add them. Pure.
+ * lengths of the table's. A struct need not declare those, so the build cannot add them.
+ * Pure.
  */
 #pragma once
 

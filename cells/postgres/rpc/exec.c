@@ -103,8 +103,9 @@ bool exec_is_proposed(const struct driver_write *write)
 	       write_has_flag(write->told, WRITE_FLAG_PROPOSED, 0);
 }
 
-const char *exec_proposed_text(const struct driver_write *write, const struct driver_view *view,
-			       const struct value *row, struct cell_arena *arena)
+const char *exec_proposed_text(const struct driver_write *write,
+			       const struct driver_view *view, const struct value *row,
+			       struct cell_arena *arena)
 {
 	struct strbuf sql = strbuf_new(arena);
 	size_t n = 0;
@@ -112,7 +113,8 @@ const char *exec_proposed_text(const struct driver_write *write, const struct dr
 	sql_put_insert(&sql, view, row);
 	strbuf_put(&sql, " ON CONFLICT");
 	for (size_t i = 0; i < view->schema->n_columns; i++)
-		if (write_has_flag(write->told, WRITE_FLAG_ARBITER, view->columns[i].told->number))
+		if (write_has_flag(write->told, WRITE_FLAG_ARBITER,
+				   view->columns[i].told->number))
 			strbuf_put(&sql, "%s%s", n++ ? ", " : " (", view->columns[i].quoted);
 	strbuf_put(&sql, "%s DO NOTHING", n ? ")" : "");
 	return strbuf_text(&sql);

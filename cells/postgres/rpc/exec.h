@@ -45,6 +45,8 @@ int exec_check_excluded(struct committing *c, const struct driver_write *write);
 
 /* Whether WRITE has WRITE_FLAG_PROPOSED. */
 bool exec_is_proposed(const struct driver_write *write);
-/* Its statement, which gives no row. VIEW has the columns that it names. NULL without memory. */
-const char *exec_proposed_text(const struct driver_write *write, const struct driver_view *view,
-			       const struct value *row, struct cell_arena *arena);
+/* Its statement, which gives no row. VIEW has the columns that it names. NULL without memory.
+ */
+const char *exec_proposed_text(const struct driver_write *write,
+			       const struct driver_view *view, const struct value *row,
+			       struct cell_arena *arena);

@@ -1,6 +1,6 @@
 /*
- * Statements in PostgreSQL's own SQL. The first column of the request's row is $1; the columns
- * of the rows that come back are numbered from 1.
+ * Statements in PostgreSQL's own SQL. The first column of the request's row is $1; the
+ * columns of the rows that come back are numbered from 1.
  */
 #include "query.h"
 #include "adopted.h"
@@ -34,31 +34,39 @@
 /* Of a query that joins: its rows wait here, so that no lock waits for the client. */
 #define HELD_BYTES_MAX (32u << 20)
 
-/* ---- rows of no table ------------------------------------------------------------------------- */
+/* ---- rows of no table
+ * ------------------------------------------------------------------------- */
 
-/* A schema for COLUMNS: what row_encode() and row_decode() need of one. NULL for none of them. */
+/* A schema for COLUMNS: what row_encode() and row_decode() need of one. NULL for none of
+ * them. */
 static int schema_of(struct cell_call *call, const struct table_column *columns,
 		     const size_t *places, size_t n, struct schema **ret)
 {
 	struct cell_arena *arena = cell_arena(call);
 	struct table_column *loose = cell_arena_calloc(arena, n + 1, sizeof *loose);
 	const struct table_index key = { .name = "" };
-	const struct table_table table = { .store = "query", .name = "query", .columns = loose,
-					   .n_columns = n, .key = &key, .doc = "", .schema = "" };
+	const struct table_table table = { .store = "query",
+					   .name = "query",
+					   .columns = loose,
+					   .n_columns = n,
+					   .key = &key,
+					   .doc = "",
+					   .schema = "" };
 	struct cell_bytes body;
 
 	*ret = NULL;
 	if (!n)
 		return 0;
 	if (!loose || n > COLUMNS_MAX)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%zu columns, at most %d", n, COLUMNS_MAX);
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "%zu columns, at most %d", n,
+				   COLUMNS_MAX);
 	/* It has the order of the statement, wherever the struct has each column. */
 	for (size_t at = 0; at < n; at++) {
 		size_t i = places[at];
 
 		if (i >= n || loose[i].number)
-			return cell_refuse(call, CELL_INVALID_ARGUMENT, "column number %u of %zu",
-					   columns[at].number, n);
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "column number %u of %zu", columns[at].number, n);
 		loose[i] = columns[at];
 		loose[i].fallback = loose[i].computed = loose[i].renamed_from = "";
 		loose[i].serial = loose[i].encrypted = false;
@@ -83,13 +91,15 @@ static size_t count(const struct schema *schema)
 	return schema ? schema->n_columns : 0;
 }
 
-/* ---- types that only the server knows ------------------------------------------------------------ */
+/* ---- types that only the server knows
+ * ------------------------------------------------------------ */
 
 /*
  * Enums: what PostgreSQL calls the type OID, whether it is an enum or an array of one. *RET's
  * codec is TYPE_UNKNOWN for all else.
  */
-int query_type(struct cell_call *call, struct pg_session *session, uint32_t oid, struct type *ret)
+int query_type(struct cell_call *call, struct pg_session *session, uint32_t oid,
+	       struct type *ret)
 {
 	const uint32_t big = __builtin_bswap32(oid);
 	const struct pg_value value = { .bytes = &big, .len = 4, .oid = 26 };
@@ -98,13 +108,14 @@ int query_type(struct cell_call *call, struct pg_session *session, uint32_t oid,
 
 	if (type_by_oid(oid, ret))
 		return 0;
-	r = pg_do(call, session,
-		  "SELECT format_type(t.oid, NULL), t.typtype = 'e', coalesce(e.oid, 0), t.typarray, "
-		  "CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE 0 END, "
-		  "t.typname = 'citext' "
-		  "FROM pg_type t LEFT JOIN pg_type e ON e.typarray = t.oid AND e.typtype = 'e' "
-		  "WHERE t.oid = $1",
-		  &value, 1, &result);
+	r = pg_do(
+		call, session,
+		"SELECT format_type(t.oid, NULL), t.typtype = 'e', coalesce(e.oid, 0), t.typarray, "
+		"CASE WHEN t.typtype = 'd' THEN t.typbasetype ELSE 0 END, "
+		"t.typname = 'citext' "
+		"FROM pg_type t LEFT JOIN pg_type e ON e.typarray = t.oid AND e.typtype = 'e' "
+		"WHERE t.oid = $1",
+		&value, 1, &result);
 	if (r)
 		return r;
 	*ret = (struct type){ .oid = oid, .name = "unknown" };
@@ -115,8 +126,11 @@ int query_type(struct cell_call *call, struct pg_session *session, uint32_t oid,
 		ret->codec = TYPE_LABEL;
 		ret->array = (uint32_t)pg_integer(result, 0, 3);
 	} else if (pg_integer(result, 0, 2)) {
-		*ret = (struct type){ .oid = (uint32_t)pg_integer(result, 0, 2), .array = oid,
-				      .is_array = true, .codec = TYPE_LABEL, .name = ret->name };
+		*ret = (struct type){ .oid = (uint32_t)pg_integer(result, 0, 2),
+				      .array = oid,
+				      .is_array = true,
+				      .codec = TYPE_LABEL,
+				      .name = ret->name };
 	} else if (pg_integer(result, 0, 5)) {
 		ret->codec = TYPE_TEXT;
 	} else if (pg_integer(result, 0, 4)) {
@@ -125,14 +139,16 @@ int query_type(struct cell_call *call, struct pg_session *session, uint32_t oid,
 	return ret->name ? 0 : cell_refuse(call, -ENOMEM, "a type");
 }
 
-int query_types(struct cell_call *call, struct pg_session *session, const struct pg_described *described,
-		struct query_types *ret)
+int query_types(struct cell_call *call, struct pg_session *session,
+		const struct pg_described *described, struct query_types *ret)
 {
 	struct cell_arena *arena = cell_arena(call);
 	int r = 0;
 
-	ret->parameters = cell_arena_calloc(arena, described->n_parameters + 1, sizeof *ret->parameters);
-	ret->columns = cell_arena_calloc(arena, described->n_columns + 1, sizeof *ret->columns);
+	ret->parameters = cell_arena_calloc(arena, described->n_parameters + 1,
+					    sizeof *ret->parameters);
+	ret->columns =
+		cell_arena_calloc(arena, described->n_columns + 1, sizeof *ret->columns);
 	if (!ret->parameters || !ret->columns)
 		return cell_refuse(call, -ENOMEM, "a query");
 	for (size_t i = 0; !r && i < described->n_parameters; i++)
@@ -142,7 +158,8 @@ int query_types(struct cell_call *call, struct pg_session *session, const struct
 	return r;
 }
 
-/* ---- running --------------------------------------------------------------------------------------- */
+/* ---- running
+ * --------------------------------------------------------------------------------------- */
 
 struct querying {
 	struct cell_call *call;
@@ -151,7 +168,7 @@ struct querying {
 	const struct table_query_request *in;
 	const char *text; /* of IN, specialized for its parameters */
 	struct table_query_rows_sink *out;
-	struct query_held *held; /* in place of OUT */
+	struct query_held *held;           /* in place of OUT */
 	const struct driver_commit *trial; /* with HELD */
 	struct zoned zoned;
 	struct schema *parameters, *columns;
@@ -211,7 +228,8 @@ static bool value_fits(const struct value *value, const struct table_column *dec
 	if (type->is_array || declared->repeated)
 		return false;
 	if (declared->type == TABLE_COLUMN_TYPE_INT64 && type->codec == TYPE_FLOAT8)
-		return value->integer >= -(INT64_C(1) << 53) && value->integer <= INT64_C(1) << 53;
+		return value->integer >= -(INT64_C(1) << 53) &&
+		       value->integer <= INT64_C(1) << 53;
 	return (declared->type == TABLE_COLUMN_TYPE_INT64 ||
 		declared->type == TABLE_COLUMN_TYPE_UINT64) &&
 	       (type->codec == TYPE_INT2 || type->codec == TYPE_INT4);
@@ -225,7 +243,8 @@ static int parameters_read(struct querying *q, const struct pg_described *descri
 	int r;
 
 	if (described->n_parameters != n + q->zoned.n_added)
-		return cell_refuse(q->call, CELL_INVALID_ARGUMENT, "the statement has %zu parameters, not %zu",
+		return cell_refuse(q->call, CELL_INVALID_ARGUMENT,
+				   "the statement has %zu parameters, not %zu",
 				   described->n_parameters, n);
 	q->values = cell_arena_calloc(cell_arena(q->call), described->n_parameters + 1,
 				      sizeof *q->values);
@@ -245,7 +264,8 @@ static int parameters_read(struct querying *q, const struct pg_described *descri
 					   q->types.parameters[i].name,
 					   type_member(declared, cell_arena(q->call)));
 		r = type_encode(&q->values[i], &q->types.parameters[i], declared,
-				&values[given], cell_arena(q->call), cell_error_slot(q->call));
+				&values[given], cell_arena(q->call),
+				cell_error_slot(q->call));
 	}
 	return r;
 }
@@ -270,7 +290,8 @@ static int column_check(struct querying *q, const struct pg_described *described
 	if (sealed->view &&
 	    !is_same_type(declared, sealed->view->columns[sealed->column].told))
 		driver_view_unref(cell_steal(&sealed->view));
-	if (r || sealed->view || type_can_read(declared, type) || type_is_wider(declared, type))
+	if (r || sealed->view || type_can_read(declared, type) ||
+	    type_is_wider(declared, type))
 		return r;
 	return cell_refuse(q->call, CELL_FAILED_PRECONDITION,
 			   "column '%s' is %s in PostgreSQL, not %s: build it again",
@@ -283,7 +304,8 @@ static int columns_check(struct querying *q, const struct pg_described *describe
 	const struct schema *schema = q->columns;
 	int r = 0;
 
-	q->takes_null = cell_arena_calloc(cell_arena(q->call), count(schema) + 1, sizeof(bool));
+	q->takes_null =
+		cell_arena_calloc(cell_arena(q->call), count(schema) + 1, sizeof(bool));
 	q->sealed =
 		cell_arena_calloc(cell_arena(q->call), count(schema) + 1, sizeof *q->sealed);
 	if (!q->takes_null || !q->sealed)
@@ -334,7 +356,8 @@ static int row_take(struct querying *q, const struct pg_result *result, size_t r
 		    struct cell_bytes *ret)
 {
 	const struct schema *schema = q->columns;
-	struct value *values = cell_arena_calloc(cell_arena(q->call), schema->n_columns + 1, sizeof *values);
+	struct value *values =
+		cell_arena_calloc(cell_arena(q->call), schema->n_columns + 1, sizeof *values);
 	uint8_t *bytes, *end;
 	int r = values ? 0 : cell_refuse(q->call, -ENOMEM, "a row");
 
@@ -352,8 +375,8 @@ static int row_take(struct querying *q, const struct pg_result *result, size_t r
 		if (!r && cell)
 			r = bounds_check(q, i, cell, len);
 		if (!r && !cell && !q->takes_null[i])
-			r = cell_refuse(q->call, CELL_FAILED_PRECONDITION, "column '%s' is NULL",
-					schema->columns[i].told->name);
+			r = cell_refuse(q->call, CELL_FAILED_PRECONDITION,
+					"column '%s' is NULL", schema->columns[i].told->name);
 	}
 	if (r)
 		return r;
@@ -380,7 +403,8 @@ static int rows_send(struct querying *q, const struct pg_result *result)
 
 		if (!rows)
 			return cell_refuse(q->call, -ENOMEM, "rows");
-		for (; !r && at < pg_rows(result) && n < ITEM_ROWS && bytes < ITEM_BYTES; at++) {
+		for (; !r && at < pg_rows(result) && n < ITEM_ROWS && bytes < ITEM_BYTES;
+		     at++) {
 			if (q->in->limit && q->sent == q->in->limit)
 				return cell_refuse_as(
 					q->call, CELL_ORIGIN_SERVER, CELL_FAILED_PRECONDITION,
@@ -392,8 +416,9 @@ static int rows_send(struct querying *q, const struct pg_result *result)
 			q->sent++;
 		}
 		if (!r)
-			r = table_query_rows_send(q->out, &(struct table_query_rows){ .n_rows = n,
-										      .rows = rows });
+			r = table_query_rows_send(q->out,
+						  &(struct table_query_rows){ .n_rows = n,
+									      .rows = rows });
 		if (!r)
 			cell_rewind(q->call, mark);
 	}
@@ -480,8 +505,8 @@ static int run_cursor(struct querying *q)
 static int run_whole(struct querying *q, uint64_t *ret_changed)
 {
 	const struct pg_result *result;
-	int r = partitions_do(q->call, q->session, q->text, q->values, q->zoned.described.n_parameters,
-			      &result);
+	int r = partitions_do(q->call, q->session, q->text, q->values,
+			      q->zoned.described.n_parameters, &result);
 
 	if (r)
 		return r;
@@ -624,8 +649,8 @@ static int query_in(struct querying *q)
 	else
 		r = run_whole(q, &changed);
 	return r ? r
-		 : table_query_rows_send(q->out, &(struct table_query_rows){ .done = true,
-									     .changed = changed });
+		 : table_query_rows_send(q->out, &(struct table_query_rows){
+							 .done = true, .changed = changed });
 }
 
 static void querying_deinit(struct querying *q)

@@ -1,8 +1,8 @@
 /*
  * PostgreSQL's types and ours: which stands for which, and their binary formats. Pure.
  *
- *	bool            boolean         const char *    text, varchar(n), char(n), json, jsonb,
- *	int32_t         integer,                        numeric, and labels of an enum
+ *	bool            boolean         const char *    text, varchar(n), char(n), json,
+ *jsonb, int32_t         integer,                        numeric, and labels of an enum
  *	                smallint, date  bytes           bytea
  *	int64_t         bigint, timestamp, timestamptz  uint8_t [16]    uuid
  *	uint32_t        bigint          float           real
@@ -12,9 +12,9 @@
  *
  * Text with postgres::type is any other type, in PostgreSQL's text format.
  *
- * Dates are days, timestamps microseconds since 1970-01-01 UTC; infinity is the largest number,
- * -infinity the smallest. An unsigned 64-bit number is a numeric(20,0): bigint ends half-way.
- * Lists are arrays of one dimension without NULLs.
+ * Dates are days, timestamps microseconds since 1970-01-01 UTC; infinity is the largest
+ *number, -infinity the smallest. An unsigned 64-bit number is a numeric(20,0): bigint ends
+ *half-way. Lists are arrays of one dimension without NULLs.
  */
 #pragma once
 
@@ -77,8 +77,10 @@ bool type_is(const struct table_column *column, const struct type *type);
 bool type_can_read(const struct table_column *column, const struct type *type);
 bool type_can_write(const struct table_column *column, const struct type *type);
 /* Whether COLUMN has TYPE only in its text format. Then *RET is the type for such values. */
-bool type_as_text(const struct table_column *column, const struct type *type, struct type *ret);
-/* Whether a widening of the 32-bit COLUMN gives TYPE. type_decode() refuses a larger value. */
+bool type_as_text(const struct table_column *column, const struct type *type,
+		  struct type *ret);
+/* Whether a widening of the 32-bit COLUMN gives TYPE. type_decode() refuses a larger value.
+ */
 bool type_is_wider(const struct table_column *column, const struct type *type);
 
 /* The type of COLUMN for people: "int32_t (integer)". In ARENA. */
@@ -88,8 +90,9 @@ const char *type_member(const struct table_column *column, struct cell_arena *ar
  * VALUE of COLUMN as a parameter of TYPE. Its bytes live in ARENA or in VALUE. Returns 0,
  * -ENOMEM, or CELL_INVALID_ARGUMENT or CELL_OUT_OF_RANGE naming the column.
  */
-int type_encode(struct pg_value *ret, const struct type *type, const struct table_column *column,
-		const struct value *value, struct cell_arena *arena, struct cell_error *err);
+int type_encode(struct pg_value *ret, const struct type *type,
+		const struct table_column *column, const struct value *value,
+		struct cell_arena *arena, struct cell_error *err);
 
 /* The microseconds between two times that a column of TYPE can keep. */
 int32_t type_time_unit(const struct type *type);
@@ -105,7 +108,8 @@ int type_check_stored(const struct type *type, const struct table_column *column
  * the column, or CELL_DATA_LOSS for what makes no sense.
  */
 int type_decode(struct value *ret, const struct type *type, const struct table_column *column,
-		const uint8_t *bytes, size_t len, struct cell_arena *arena, struct cell_error *err);
+		const uint8_t *bytes, size_t len, struct cell_arena *arena,
+		struct cell_error *err);
 
 /* Whether the first index of ARRAY, in the binary format, is not 1. A list cannot say so. */
 bool type_has_bounds(const uint8_t *array, size_t len);

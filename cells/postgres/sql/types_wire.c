@@ -1,4 +1,5 @@
-/* The binary formats: src/backend/utils/adt of PostgreSQL, the functions …_send and …_recv. */
+/* The binary formats: src/backend/utils/adt of PostgreSQL, the functions …_send and …_recv.
+ */
 #include "numeric.h"
 #include "types.h"
 
@@ -35,7 +36,8 @@ static void store(uint8_t *at, size_t len, uint64_t n)
 	}
 }
 
-/* ---- to PostgreSQL ------------------------------------------------------------------------------ */
+/* ---- to PostgreSQL
+ * ------------------------------------------------------------------------------ */
 
 struct encoding {
 	const struct type *type;
@@ -46,8 +48,8 @@ struct encoding {
 
 static int out_of_range(const struct encoding *e, const char *what)
 {
-	return cell_fail(e->err, CELL_OUT_OF_RANGE, "%.60s: %s does not fit %.60s", e->column->name,
-			 what, e->type->name);
+	return cell_fail(e->err, CELL_OUT_OF_RANGE, "%.60s: %s does not fit %.60s",
+			 e->column->name, what, e->type->name);
 }
 
 static int put_bytes(struct pg_value *ret, const struct encoding *, const void *bytes,
@@ -69,7 +71,8 @@ static int put_fixed(struct pg_value *ret, const struct encoding *e, uint64_t n,
 	return put_bytes(ret, e, bytes, len);
 }
 
-static int put_numeric(struct pg_value *ret, const struct encoding *e, const char *text, size_t len)
+static int put_numeric(struct pg_value *ret, const struct encoding *e, const char *text,
+		       size_t len)
 {
 	const uint8_t *bytes;
 	size_t n = 0;
@@ -78,7 +81,8 @@ static int put_numeric(struct pg_value *ret, const struct encoding *e, const cha
 		return cell_fail(e->err, CELL_INVALID_ARGUMENT,
 				 "%.60s: '%.*s' is not a number", e->column->name,
 				 (int)(len > 60 ? 60 : len), text);
-	return bytes ? put_bytes(ret, e, bytes, n) : cell_fail(e->err, -ENOMEM, "a parameter");
+	return bytes ? put_bytes(ret, e, bytes, n)
+		     : cell_fail(e->err, -ENOMEM, "a parameter");
 }
 
 /* A label's number is its place among the values. */
@@ -99,11 +103,14 @@ static int put_integer(struct pg_value *ret, const struct encoding *e, int64_t n
 	(void)snprintf(text, sizeof text, "%" PRId64, n);
 	switch (e->type->codec) {
 	case TYPE_INT2:
-		return n == (int16_t)n ? put_fixed(ret, e, (uint64_t)n, 2) : out_of_range(e, text);
+		return n == (int16_t)n ? put_fixed(ret, e, (uint64_t)n, 2)
+				       : out_of_range(e, text);
 	case TYPE_INT4:
-		return n == (int32_t)n ? put_fixed(ret, e, (uint64_t)n, 4) : out_of_range(e, text);
+		return n == (int32_t)n ? put_fixed(ret, e, (uint64_t)n, 4)
+				       : out_of_range(e, text);
 	case TYPE_OID:
-		return n == (uint32_t)n ? put_fixed(ret, e, (uint64_t)n, 4) : out_of_range(e, text);
+		return n == (uint32_t)n ? put_fixed(ret, e, (uint64_t)n, 4)
+					: out_of_range(e, text);
 	case TYPE_INT8: return put_fixed(ret, e, (uint64_t)n, 8);
 	case TYPE_FLOAT8: {
 		double real = (double)n;
@@ -158,17 +165,20 @@ static int put_real(struct pg_value *ret, const struct encoding *e, double real)
 					     : put_fixed(ret, e, bits, 8);
 }
 
-static int put_text(struct pg_value *ret, const struct encoding *e, const uint8_t *text, size_t len)
+static int put_text(struct pg_value *ret, const struct encoding *e, const uint8_t *text,
+		    size_t len)
 {
 	uint8_t *bytes;
 
 	if (e->type->codec == TYPE_NUMERIC)
 		return put_numeric(ret, e, (const char *)text, len);
 	if (e->type->codec == TYPE_AS_TEXT || e->type->codec == TYPE_UNKNOWN) {
-		const char *copy = cell_arena_strndup(e->arena, len ? (const char *)text : "", len);
+		const char *copy =
+			cell_arena_strndup(e->arena, len ? (const char *)text : "", len);
 
 		ret->is_text = true;
-		return copy ? put_bytes(ret, e, copy, len) : cell_fail(e->err, -ENOMEM, "a parameter");
+		return copy ? put_bytes(ret, e, copy, len)
+			    : cell_fail(e->err, -ENOMEM, "a parameter");
 	}
 	if (e->type->codec != TYPE_JSONB)
 		return put_bytes(ret, e, text, len);
@@ -187,8 +197,10 @@ static const char *plain_text(const cell_decimal *number, struct cell_arena *are
 	struct strbuf text = strbuf_new(arena);
 
 	strbuf_put(&text, "%s", number->is_negative ? "-" : "");
-	for (int place = highest > 0 ? highest : 0; place >= 0 || place >= -number->scale; place--) {
-		const char digit = (char)('0' + decimal_digit_at(number, place + number->scale));
+	for (int place = highest > 0 ? highest : 0; place >= 0 || place >= -number->scale;
+	     place--) {
+		const char digit =
+			(char)('0' + decimal_digit_at(number, place + number->scale));
 
 		if (place == -1)
 			strbuf_add(&text, ".", 1);
@@ -197,7 +209,8 @@ static const char *plain_text(const cell_decimal *number, struct cell_arena *are
 	return strbuf_text(&text);
 }
 
-static int put_decimal(struct pg_value *ret, const struct encoding *e, const struct value *value)
+static int put_decimal(struct pg_value *ret, const struct encoding *e,
+		       const struct value *value)
 {
 	const cell_decimal number = value_decimal_of(value);
 	const char *text = plain_text(&number, e->arena);
@@ -206,7 +219,8 @@ static int put_decimal(struct pg_value *ret, const struct encoding *e, const str
 		    : cell_fail(e->err, -ENOMEM, "a parameter");
 }
 
-static int put_scalar(struct pg_value *ret, const struct encoding *e, const struct value *value)
+static int put_scalar(struct pg_value *ret, const struct encoding *e,
+		      const struct value *value)
 {
 	switch (value->kind) {
 	case VALUE_BOOL: return put_fixed(ret, e, value->boolean, 1);
@@ -226,7 +240,8 @@ static int put_scalar(struct pg_value *ret, const struct encoding *e, const stru
 			 (int)value->kind);
 }
 
-/* Number of dimensions, whether there are NULLs, the type; then length and first index; items. */
+/* Number of dimensions, whether there are NULLs, the type; then length and first index;
+ * items. */
 static int put_array(struct pg_value *ret, const struct encoding *e, struct value list)
 {
 	struct value counted = list, item;
@@ -246,7 +261,8 @@ static int put_array(struct pg_value *ret, const struct encoding *e, struct valu
 	}
 	bytes = r ? NULL : cell_arena_alloc(e->arena, room);
 	if (!bytes)
-		return r ? r : cell_fail(e->err, -ENOMEM, "%.60s: %zu items", e->column->name, n);
+		return r ? r
+			 : cell_fail(e->err, -ENOMEM, "%.60s: %zu items", e->column->name, n);
 	store(bytes, 4, n > 0);
 	store(bytes + 4, 4, 0);
 	store(bytes + 8, 4, e->type->oid);
@@ -261,18 +277,21 @@ static int put_array(struct pg_value *ret, const struct encoding *e, struct valu
 	return put_bytes(ret, e, bytes, (size_t)(at - bytes));
 }
 
-int type_encode(struct pg_value *ret, const struct type *type, const struct table_column *column,
-		const struct value *value, struct cell_arena *arena, struct cell_error *err)
+int type_encode(struct pg_value *ret, const struct type *type,
+		const struct table_column *column, const struct value *value,
+		struct cell_arena *arena, struct cell_error *err)
 {
 	const struct encoding e = { type, column, arena, err };
 
 	*ret = (struct pg_value){ .oid = type->is_array ? type->array : type->oid };
 	if (value->kind == VALUE_NULL)
 		return 0;
-	return value->kind == VALUE_LIST ? put_array(ret, &e, *value) : put_scalar(ret, &e, value);
+	return value->kind == VALUE_LIST ? put_array(ret, &e, *value)
+					 : put_scalar(ret, &e, value);
 }
 
-/* ---- from PostgreSQL ------------------------------------------------------------------------------ */
+/* ---- from PostgreSQL
+ * ------------------------------------------------------------------------------ */
 
 static int makes_no_sense(const struct encoding *e, size_t len)
 {
@@ -282,8 +301,9 @@ static int makes_no_sense(const struct encoding *e, size_t len)
 
 static int does_not_fit(const struct encoding *e, const char *what)
 {
-	return cell_fail(e->err, CELL_OUT_OF_RANGE, "%.60s: %.60s of PostgreSQL does not fit %.60s",
-			 e->column->name, what, type_member(e->column, e->arena));
+	return cell_fail(e->err, CELL_OUT_OF_RANGE,
+			 "%.60s: %.60s of PostgreSQL does not fit %.60s", e->column->name,
+			 what, type_member(e->column, e->arena));
 }
 
 /* N as the column has numbers. */
@@ -327,7 +347,8 @@ static int take_number(struct value *ret, const struct encoding *e, int64_t n)
 	}
 }
 
-static int take_decimal(struct value *ret, const struct encoding *e, const uint8_t *bytes, size_t len)
+static int take_decimal(struct value *ret, const struct encoding *e, const uint8_t *bytes,
+			size_t len)
 {
 	const char *text;
 	uint64_t n = 0;
@@ -344,8 +365,9 @@ static int take_decimal(struct value *ret, const struct encoding *e, const uint8
 		return r ? does_not_fit(e, text) : 0;
 	}
 	if (e->column->type == TABLE_COLUMN_TYPE_TEXT) {
-		*ret = (struct value){ .kind = VALUE_TEXT, { .bytes = (const uint8_t *)text,
-							     .len = strlen(text) } };
+		*ret = (struct value){ .kind = VALUE_TEXT,
+				       { .bytes = (const uint8_t *)text,
+					 .len = strlen(text) } };
 		return 0;
 	}
 	for (const char *at = text; *at; at++)
@@ -358,7 +380,8 @@ static int take_decimal(struct value *ret, const struct encoding *e, const uint8
 	return e->column->type == TABLE_COLUMN_TYPE_UINT64 ? 0 : does_not_fit(e, text);
 }
 
-static int take_label(struct value *ret, const struct encoding *e, const uint8_t *bytes, size_t len)
+static int take_label(struct value *ret, const struct encoding *e, const uint8_t *bytes,
+		      size_t len)
 {
 	for (size_t i = 0; i < e->column->n_values; i++)
 		if (strlen(e->column->values[i].name) == len &&
@@ -397,7 +420,8 @@ static size_t width_of(enum type_codec codec)
 	return widths[codec];
 }
 
-static int take_scalar(struct value *ret, const struct encoding *e, const uint8_t *bytes, size_t len)
+static int take_scalar(struct value *ret, const struct encoding *e, const uint8_t *bytes,
+		       size_t len)
 {
 	int64_t n;
 
@@ -413,10 +437,12 @@ static int take_scalar(struct value *ret, const struct encoding *e, const uint8_
 	case TYPE_INT8: return take_number(ret, e, (int64_t)load(bytes, 8));
 	case TYPE_DATE:
 		n = (int32_t)load(bytes, 4);
-		return take_number(ret, e, n == INT32_MAX || n == INT32_MIN ? n : n + EPOCH_DAYS);
+		return take_number(ret, e,
+				   n == INT32_MAX || n == INT32_MIN ? n : n + EPOCH_DAYS);
 	case TYPE_TIMESTAMP:
 		n = (int64_t)load(bytes, 8);
-		if (n != INT64_MAX && n != INT64_MIN && __builtin_add_overflow(n, EPOCH_US, &n))
+		if (n != INT64_MAX && n != INT64_MIN &&
+		    __builtin_add_overflow(n, EPOCH_US, &n))
 			return makes_no_sense(e, len);
 		return take_number(ret, e, n);
 	case TYPE_FLOAT4:
@@ -445,7 +471,8 @@ static int take_scalar(struct value *ret, const struct encoding *e, const uint8_
 	return 0;
 }
 
-/* ---- lists: items in wire format, one behind the other -------------------------------------------- */
+/* ---- lists: items in wire format, one behind the other
+ * -------------------------------------------- */
 
 static uint8_t *put_varint(uint8_t *at, uint64_t n)
 {
@@ -462,7 +489,8 @@ static uint8_t *put_little(uint8_t *at, uint64_t n, size_t len)
 	return at;
 }
 
-static uint8_t *put_item(uint8_t *at, const struct table_column *column, const struct value *item)
+static uint8_t *put_item(uint8_t *at, const struct table_column *column,
+			 const struct value *item)
 {
 	float narrow = (float)item->real;
 	uint32_t narrow_bits;
@@ -475,8 +503,9 @@ static uint8_t *put_item(uint8_t *at, const struct table_column *column, const s
 	case VALUE_REAL:
 		memcpy(&narrow_bits, &narrow, sizeof narrow_bits);
 		memcpy(&bits, &item->real, sizeof bits);
-		return column->type == TABLE_COLUMN_TYPE_FLOAT ? put_little(at, narrow_bits, 4)
-							       : put_little(at, bits, 8);
+		return column->type == TABLE_COLUMN_TYPE_FLOAT
+			       ? put_little(at, narrow_bits, 4)
+			       : put_little(at, bits, 8);
 	default:
 		at = put_varint(at, item->len);
 		memcpy(at, item->bytes, item->len);
@@ -484,8 +513,8 @@ static uint8_t *put_item(uint8_t *at, const struct table_column *column, const s
 	}
 }
 
-static int take_items(struct value *ret, const struct encoding *e, const uint8_t *bytes, size_t len,
-		      size_t n)
+static int take_items(struct value *ret, const struct encoding *e, const uint8_t *bytes,
+		      size_t len, size_t n)
 {
 	/* No item takes more than ten bytes for a number, or its own and ten. */
 	uint8_t *out = cell_arena_alloc(e->arena, len + 10 * n + 10), *at = out;
@@ -514,11 +543,13 @@ static int take_items(struct value *ret, const struct encoding *e, const uint8_t
 		if (!r)
 			at = put_item(at, e->column, &item);
 	}
-	*ret = (struct value){ .kind = VALUE_LIST, { .bytes = out, .len = (size_t)(at - out) } };
+	*ret = (struct value){ .kind = VALUE_LIST,
+			       { .bytes = out, .len = (size_t)(at - out) } };
 	return r;
 }
 
-static int take_array(struct value *ret, const struct encoding *e, const uint8_t *bytes, size_t len)
+static int take_array(struct value *ret, const struct encoding *e, const uint8_t *bytes,
+		      size_t len)
 {
 	uint64_t dimensions, n;
 
@@ -546,7 +577,8 @@ bool type_has_bounds(const uint8_t *array, size_t len)
 }
 
 int type_decode(struct value *ret, const struct type *type, const struct table_column *column,
-		const uint8_t *bytes, size_t len, struct cell_arena *arena, struct cell_error *err)
+		const uint8_t *bytes, size_t len, struct cell_arena *arena,
+		struct cell_error *err)
 {
 	const struct encoding e = { type, column, arena, err };
 
@@ -554,5 +586,6 @@ int type_decode(struct value *ret, const struct type *type, const struct table_c
 		*ret = (struct value){ .kind = VALUE_NULL };
 		return 0;
 	}
-	return type->is_array ? take_array(ret, &e, bytes, len) : take_scalar(ret, &e, bytes, len);
+	return type->is_array ? take_array(ret, &e, bytes, len)
+			      : take_scalar(ret, &e, bytes, len);
 }

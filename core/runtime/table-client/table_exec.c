@@ -171,7 +171,8 @@ static int default_leave(struct exec *exec, const struct cell_column *column,
 static bool refuses_null(const struct exec *exec, const struct action *action, size_t i)
 {
 	const struct cell_column *column = &exec->table->columns[i];
-	const bool is_text = column->kind == CELL_COLUMN_TEXT || column->kind == CELL_COLUMN_CHARS;
+	const bool is_text =
+		column->kind == CELL_COLUMN_TEXT || column->kind == CELL_COLUMN_CHARS;
 
 	if (column->flags & CELL_COLUMN_REPEATED)
 		return false;
@@ -481,7 +482,8 @@ static int write_try(struct exec *exec, struct cell_bytes result)
 	return exec_trigger_check_conflict(exec->call, exec->table, &exec->traits);
 }
 
-/* Plain SQL checks a row by the table's rules, even if it conflicts. Cell's own tables do not. */
+/* Plain SQL checks a row by the table's rules, even if it conflicts. Cell's own tables do
+ * not. */
 static bool checks_proposed(const struct exec *exec)
 {
 	return exec->traits.is_adopted && !exec->traits.sees_inserts &&
@@ -518,7 +520,8 @@ static int proposed_add(struct exec *exec, struct cell_bytes result)
 		return no_memory(cell_error_slot(exec->call), "a row");
 	row = (struct cell_bytes){ .at = (const uint8_t *)out.text, .len = out.len };
 	return row_name(exec, row, &named)
-		       ?: table_txn_write_bytes(exec->call, named.row, TABLE_WRITE_KIND_INSERT, row);
+		       ?: table_txn_write_bytes(exec->call, named.row,
+						TABLE_WRITE_KIND_INSERT, row);
 }
 
 /* One trial, which fits into a message, takes the proposed rows from *AT on. */
@@ -625,7 +628,8 @@ static int skipped_try(struct exec *exec)
 	struct cell_statement statement = exec->statement;
 	int r;
 
-	if (!checks_proposed(exec) && (!exec->traits.sees_inserts || !exec->conflicts.n_results))
+	if (!checks_proposed(exec) &&
+	    (!exec->traits.sees_inserts || !exec->conflicts.n_results))
 		return 0;
 	r = exec_trigger_skipped_text(exec->call, exec->query.text, exec->found, &query.text);
 	if (r < 0 || !query.text)
@@ -645,7 +649,8 @@ static int on_waiting(void *userdata, struct cell_bytes result)
 	return result_keep(exec, &exec->proposed, result);
 }
 
-/* An update may free a key, so the rows that meet stored ones are checked before all writes. */
+/* An update may free a key, so the rows that meet stored ones are checked before all writes.
+ */
 static int checked_write(struct exec *exec)
 {
 	int r = table_statement_each(exec->call, &exec->statement, exec->parameters,

@@ -84,7 +84,8 @@ static void values_disable(struct strbuf *out, const char *text, const char *end
 	const char *first = list ? strstr(list, head) : NULL;
 	const char *last = first ? strstr(first, tail) : NULL;
 
-	for (const char *at = last ? first : NULL; at && at < end; at = strstr(at + 1, head)) {
+	for (const char *at = last ? first : NULL; at && at < end;
+	     at = strstr(at + 1, head)) {
 		if (strncmp(at, first, (size_t)(last - first) + strlen(tail)) != 0)
 			continue;
 		strbuf_put(out, "%.*s%s1 = 0 AND ", (int)(at - text), text, head);

@@ -18,8 +18,8 @@ static const char *floor_make(const struct sql_exec *exec, const char *time, int
 	if (unit_us == 1)
 		return time;
 	return cell_arena_printf(exec->arena,
-				 "(%s - (%s %% %" PRId64 " + %" PRId64 ") %% %" PRId64 ")", time,
-				 time, unit_us, unit_us, unit_us);
+				 "(%s - (%s %% %" PRId64 " + %" PRId64 ") %% %" PRId64 ")",
+				 time, time, unit_us, unit_us, unit_us);
 }
 
 const char *sql_exec_excluded_text(const struct sql_exec *exec,

@@ -309,7 +309,9 @@ static void update_put(struct sql_exec *exec, const struct sql_result *result)
 	column_put(exec, ", CASE WHEN ", exec->results[exec->n_inserted].column);
 	if (is_copy(exec, result)) {
 		tokens_put(exec, " IS NOT NULL THEN (",
-			   (struct sql_phrase){ result->value.first, result->value.first + 2 }, "");
+			   (struct sql_phrase){ result->value.first,
+						result->value.first + 2 },
+			   "");
 		name_put(exec, "", result->column);
 		strbuf_put(&exec->select, ")");
 	} else {

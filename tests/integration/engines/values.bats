@@ -255,7 +255,8 @@ proposed_check() {
 	END
 	compare
 	# More rows than one trial takes. Only the last is wrong.
-	local many="WITH RECURSIVE k(i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM k WHERE i < 3000)
+	local many
+	many="WITH RECURSIVE k(i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM k WHERE i < 3000)
 		INSERT INTO item (id, code, n) SELECT i, i || '$(printf %0800d 0)',"
 	many=${many//[$'\n\t']/ }
 	build <<-END

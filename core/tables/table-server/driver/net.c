@@ -314,8 +314,8 @@ static int proposed_try(struct applying *a, const struct driver_write *write)
 {
 	const struct net_row none = { .view = write->view };
 	struct net_step step = { .view = write->view, .write = write };
-	const int r =
-		values_make(a, write, &none, &step.after) ?: a->engine->step(a->engine, &step);
+	const int r = values_make(a, write, &none, &step.after)
+			      ?: a->engine->step(a->engine, &step);
 
 	if (r != CELL_ALREADY_EXISTS)
 		return r;
