@@ -60,6 +60,13 @@ static int map_load(struct cell_call *call, struct kept_map *map, void *state)
 			"the map '%s' had entries, but table %s/%s has none: give "
 			"entries(name =) the table that has them, or put them back",
 			map->column->name, table->store, table->name);
+	/* db::dropped has removed an earlier map of this name, but not its table. */
+	if (!*(const bool *)member && map->n_was)
+		return call_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the map '%s' is empty, but its table has entries, perhaps of a dropped "
+			"map; to delete them, run: cell db delete %s:%s/%s --where true",
+			map->column->name, table->ref->cell, table->store, table->name);
 	entries = cell_arena_calloc(cell_arena(call), map->n_was + 1, table->row_size);
 	if (!entries)
 		return no_memory(cell_error_slot(call), "the entries of %s", table->name);

@@ -179,6 +179,25 @@ pay_often() {
 	shows 'a=1;'
 }
 
+@test "a dropped map names its table, and no later map gets its entries" {
+	local more='s/^\tsize_t n_positions;/size_t n_more; [[cell::map, db::entries]] struct position *more;\n&/'
+	local advice="cell db delete $database:book/book__more --where true"
+	deploy "$more"'; s/(void)book;/if (!book->n_more) cell_append(call, book->n_more, book->more, (struct position){ "old", 1 });/'
+	[ "$(cell db count "$database:book/book__more")" = 1 ]
+	cell -q scale book 0
+	run -0 deploy 's/db::persist/&, db::dropped("more")/'
+	[[ $output == *"book__more has 1 row, and this release lacks it"* ]]
+	cell -q scale book 1
+	until_so 60 shows ''
+
+	run ! deploy "$more"
+	[[ $output$(cell logs book) == *"'more' is empty, but its table has entries"*"$advice"* ]]
+	$advice
+	deploy "$more"
+	shows ''
+	[ "$(cell db count "$database:book/book__more")" = 0 ]
+}
+
 @test "a version from before the map leaves it alone" {
 	printf '%s\n' '#include <cell/cell.h>' \
 		'struct [[cell::service("book"), db::persist]] book { int64_t n; };' \
@@ -200,6 +219,8 @@ pay_often() {
 	refuses 'cannot have it' build 's/db::entries/&, db::encrypted/'
 	refuses 'only a map of a persistent state' build 's/, db::persist//'
 	refuses 'only a map of a persistent state' build 's/\[\[db::key]] const char \*key;/& [[db::entries]]/'
+	refuses 'cache::table' build 's/db::persist/&, cache::table/'
+	refuses "$ns::find" build 's/db::persist/&, db::find/'
 	refuses "'twin' cannot name" build 's/db::entries/&("twin")/
 		s/^\tsize_t n_positions;/size_t n_more; [[cell::map, db::entries("twin")]] struct position *more;\n&/'
 	[ "$database" = celldb ] || return 0
