@@ -5,6 +5,7 @@
 #include "compile.h"
 
 #include "cache/check_cache.h"
+#include "output/bare_values.h"
 #include "output/blame.h"
 #include "output/depfile.h"
 #include "expand/deployed.h"
@@ -161,6 +162,7 @@ static const char **compiler_words(struct job *job, bool only_looks)
 		.made = job->made,
 		.only_looks = only_looks,
 		.shows_hidden = job->shows_hidden,
+		.shows_defaults = job->shows_defaults,
 	};
 	const char **argv = step.output_folder ? compile_step_argv(&step, job->arena) : NULL;
 
@@ -193,6 +195,18 @@ static int compiler_run(struct job *job, int messages)
 	process.err = messages;
 	r = say(job, process_run(&process, &status, &job->err));
 	return r < 0 ? r : status;
+}
+
+/* The same with MESSAGES, and a later run has the user's language again. */
+static int compiler_look(struct job *job, int messages)
+{
+	const char *locale = getenv("LC_ALL");
+	int status;
+
+	locale = locale ? must_printf(job->arena, "%s", locale) : NULL;
+	status = compiler_run(job, messages);
+	(void)(locale ? setenv("LC_ALL", locale, 1) : unsetenv("LC_ALL"));
+	return status;
 }
 
 /*
@@ -242,7 +256,7 @@ static bool has_foreign_code(const struct expansion *expansion)
  */
 static const char *hidden_find(struct job *job, size_t *ret_len)
 {
-	const char *text = NULL, *locale = getenv("LC_ALL");
+	const char *text = NULL;
 	struct cache_file checked;
 	struct cell_error err;
 	int fd, status;
@@ -257,17 +271,42 @@ static const char *hidden_find(struct job *job, size_t *ret_len)
 	fd = process_memory("messages", &err);
 	if (fd < 0)
 		return NULL;
-	locale = locale ? must_printf(job->arena, "%s", locale) : NULL;
 	job->shows_hidden = true;
-	status = compiler_run(job, fd);
+	status = compiler_look(job, fd);
 	if (status == 0)
 		check_cache_add(&checked);
 	if (status > 0)
 		(void)process_text(fd, &text, ret_len, &err);
 	job->shows_hidden = false;
-	(void)(locale ? setenv("LC_ALL", locale, 1) : unsetenv("LC_ALL"));
 	(void)close(fd);
 	return text;
+}
+
+/*
+ * Refuse the values that gcc would drop; see bare_values.h. Returns 0, or negative after an
+ * error was said. As hidden_find(), it must come before the real run.
+ */
+static int bare_values_check(struct job *job)
+{
+	const char *text;
+	size_t len;
+	int fd, r;
+
+	if (is_clang(job) || job->line->mode == COMMAND_PREPROCESS ||
+	    !bare_values_are_possible(job->text, job->text_len))
+		return 0;
+	fd = process_memory("messages", &job->err);
+	if (fd < 0)
+		return say(job, fd);
+	job->shows_defaults = true;
+	r = compiler_look(job, fd);
+	job->shows_defaults = false;
+	if (r >= 0)
+		r = say(job, process_text(fd, &text, &len, &job->err));
+	(void)close(fd);
+	if (r < 0)
+		return r;
+	return bare_values_say(text, len, job->arena, job->diag) ? -EINVAL : 0;
 }
 
 /*
@@ -445,6 +484,11 @@ static int job_try(struct job *job, int *ret_status)
 		r = text_put(job);
 	if (r < 0)
 		return r;
+	r = bare_values_check(job);
+	if (r < 0) {
+		expand_undo(&job->expansion, job->diag);
+		return r;
+	}
 	hidden = hidden_find(job, &len);
 	*ret_status = job->line->mode == COMMAND_PREPROCESS ? text_print(job)
 							    : compiler_run(job, -1);

@@ -17,10 +17,11 @@ struct job {
 	struct unit unit;
 	struct includes *includes; /* LINE and SOURCE have those that are read */
 	struct expansion expansion;
-	bool is_from_cache; /* text and expansion come from the unit cache */
-	bool has_changed;   /* by provisioning: do not cache it */
-	bool shows_hidden;  /* during hidden_find() */
-	const char *text;   /* spliced */
+	bool is_from_cache;  /* text and expansion come from the unit cache */
+	bool has_changed;    /* by provisioning: do not cache it */
+	bool shows_hidden;   /* during hidden_find() */
+	bool shows_defaults; /* see struct compile_step */
+	const char *text;    /* spliced */
 	size_t text_len;
 	const struct splice_copy *copies;
 	size_t n_copies;

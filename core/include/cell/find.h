@@ -67,17 +67,18 @@ struct cell_find_test {
 
 /*
  * Structs for each kind of value, so that the compiler checks it. The empty array makes it
- * complain of `.age = 0`, which would otherwise mean no condition.
+ * complain of `.age = 0`, which would otherwise mean no condition. cellc knows the array's
+ * name, and makes gcc's warning an error.
  */
 #define CELL_FIND_KIND(kind)                                                                 \
 	struct cell_find_##kind##_test {                                                     \
 		struct cell_find_test is;                                                    \
 	};                                                                                   \
 	struct cell_find_##kind {                                                            \
-		__extension__ int write_db_eq[0];                                            \
+		__extension__ int cell_write_db_eq[0];                                       \
 		struct cell_find_##kind##_test test;                                         \
 		struct {                                                                     \
-			__extension__ int write_db_eq[0];                                    \
+			__extension__ int cell_write_db_eq[0];                               \
 			struct cell_find_##kind##_test test;                                 \
 		} both[2];                                                                   \
 	}

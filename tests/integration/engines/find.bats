@@ -76,10 +76,14 @@ build() {
 	local members='int32_t age; const char *name; double score; [[db::encrypted]] const char *pin;
 		size_t n_tags; const char *const *tags;' wrong
 	build "$members" 'FIND(.age = DB_GE(18), .name = DB_EQ("x"), .score = DB_LT(1.0));'
-	for wrong in '.age = 0' '.age = 18'; do
-		run ! build "$members" "FIND($wrong);"
-	done
 	flags+=' -w'
+	for wrong in 'FIND(.age = 0);' 'FIND(.age = 18);' 'FIND(.score = 0.5);' 'FIND(.name = NULL);' \
+		'int n = 1; struct user_where all[] = { { .id = DB_EQ(1), .age = n } };' \
+		'FIND(.age = DB_AND(DB_GE(1), 5));'; do
+		run ! build "$members" "$wrong"
+		[[ $output == *"shop.c:14:"*"error: a condition needs a test"*DB_EQ* ]]
+	done
+	build "$members" 'struct user_where none = { 0 }, empty = {}, copy = { .age = none.age };'
 	for wrong in '.aeg = DB_GE(18)' '.age = DB_GE("18")' '.age = DB_GE(1.5)' '.name = DB_EQ(7)' \
 		'.name = DB_EQ(NULL)' '.name = "x"' '.id = DB_AND(DB_NE(3), DB_BETWEEN(1, 5))' \
 		'.age = DB_PREFIX("1")' '.age = DB_BETWEEN(1, "2")' \

@@ -149,11 +149,16 @@ static const char *mode_word(enum command_mode mode)
 	return "-c";
 }
 
-/* WORDS without those that add warnings, or that change how messages look. */
-static const char **warnings_drop(const char **words, struct cell_arena *arena)
+static bool hides_warnings(const char *word)
 {
+	return strcmp(word, "-w") == 0 || strcmp(word, "--no-warnings") == 0;
+}
+
+/* The user's words without those that add warnings, or that change how messages look. */
+static const char **warnings_drop(const struct compile_step *step, struct cell_arena *arena)
+{
+	const char **words = step->line->compile, **kept;
 	size_t n = 0;
-	const char **kept;
 
 	while (words[n])
 		n++;
@@ -164,7 +169,8 @@ static const char **warnings_drop(const char **words, struct cell_arena *arena)
 
 		if (strncmp(*words, "-X", 2) == 0 && words[1])
 			kept[n++] = *words++;
-		else if (is_warning || strstr(*words, "-pedantic") == *words ||
+		else if (is_warning || (step->shows_defaults && hides_warnings(*words)) ||
+			 strstr(*words, "-pedantic") == *words ||
 			 strstr(*words, "-fdiagnostics-format") == *words)
 			continue;
 		kept[n++] = *words;
@@ -200,8 +206,9 @@ const char **compile_step_argv(const struct compile_step *step, struct cell_aren
 			return NULL;
 	/* Ours come first, so that the user's -Wno-… wins. */
 	return compiler_argv(step->compiler, arena, strict_words,
-			     step->shows_hidden ? warnings_drop(step->line->compile, arena)
-						: step->line->compile,
+			     step->shows_hidden || step->shows_defaults
+				     ? warnings_drop(step, arena)
+				     : step->line->compile,
 			     is_clang && !step->is_plain ? step->line->defines : none,
 			     words.list, NULL);
 }

@@ -19,6 +19,7 @@ struct compile_step {
 	const char *made;          /* where the compiler writes; NULL = nowhere */
 	bool shows_hidden; /* with only_looks: the strict errors alone, also in generated code
 			    */
+	bool shows_defaults;       /* with only_looks: gcc's default warnings, even with -w */
 	bool only_looks;           /* no output, and no colors in messages */
 };
 
