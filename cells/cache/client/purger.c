@@ -197,9 +197,14 @@ int cell_cache_cdn_start(struct cell_call *call, const char *format)
 	struct memo *memo = memo_get(call);
 	struct purger *purger = cell_slot_get(call, &slot);
 	struct route *route;
+	int r;
 
 	if (!memo || !purger)
 		return cell_error(call)->code;
+	r = cell_outbox_open(call, &cache_ref);
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r,
+				 "cache::cdn keeps its purges in a database");
 	route = malloc(sizeof *route);
 	if (!route)
 		return cell_fail(cell_error_slot(call), -ENOMEM, "a route of cache::cdn");

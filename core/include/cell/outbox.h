@@ -32,6 +32,9 @@ int cell_after_commit_joined(struct cell_call *call, struct cell_ref *ref,
 
 /* --- what generated code calls ------------------------------------------------------ */
 
+/* Create the outbox now, and not for the first entry. REF is one of the program's. Waits. */
+int cell_outbox_open(struct cell_call *call, const struct cell_ref *ref);
+
 /*
  * For the wrapper of db::idempotent. IN and OUT are the handler's, or NULL.
  *

@@ -289,3 +289,10 @@ int cell_after_commit_joined(struct cell_call *call, struct cell_ref *ref,
 {
 	return store(call, ref, method, in, true);
 }
+
+int cell_outbox_open(struct cell_call *call, const struct cell_ref *ref)
+{
+	const struct cell_table *table;
+
+	return own_table_open(call, &outbox_table, ref, &table);
+}

@@ -209,3 +209,54 @@ new_row() {
 	run ! cell run "$dir/nosy"
 	[[ $output == *"cache::cdn cannot share them"* ]]
 }
+
+@test "a program that has no database for its outbox does not start" {
+	cat >"$dir/news.c" <<-'C'
+		#include <cell/cell.h>
+		[[cell::service("news")]];
+		struct [[cell::message]] page { int32_t id; };
+		[[cell::handler, http::get("/news", public = true), cache::cdn(until = "#news")]]
+		static int show(struct cell_call *, struct page *) { return 0; }
+	C
+	cdn_set xkey
+	MANIFEST='[uses]\ncache = app' http_build news "$dir/news.c"
+	run ! cell run "$dir/news"
+	[[ $output$(cell logs -n 0 news) == *"cache::cdn keeps its purges in a database"*celldb* ]]
+	MANIFEST='[uses]\ncache = app\ncelldb = app macro' http_build news "$dir/news.c"
+	cell -q run "$dir/news"
+	until_so 30 is_shared /news
+}
+
+@test "each new version of a custom table's row purges it" {
+	cat >"$dir/best.c" <<-'C'
+		#include <cell/cell.h>
+		[[cell::service("scores")]];
+		struct [[cell::message, db::table(replicate = "custom", merge = join)]] best {
+			[[db::key]] const char *name;
+			int32_t score;
+		};
+		static int join(struct cell_call *, struct best *into, const struct best *other)
+		{
+			if (other->score > into->score)
+				*into = *other;
+			return 0;
+		}
+		struct [[cell::message]] player { const char *name; };
+		[[cell::handler, http::get("/best/{name}", public = true), cache::cdn(until = "best:{name}")]]
+		static int show(struct cell_call *call, const struct player *in, struct best *out)
+		{
+			return best_get(call, in->name, out);
+		}
+	C
+	cdn_set xkey
+	MANIFEST='[uses]\ncache = app\ncelldb = app macro' http_build best "$dir/best.c"
+	cell -q run "$dir/best"
+	echo '{"name": "al", "score": 9}' | cell -q db put best
+	until_so 30 is_shared /best/al
+	tag=$(tag_of /best/al)
+	until_so 60 is_purged "$tag" 3
+	: >purges
+	echo '{"name": "al", "score": 3}' | cell -q db put best
+	until_so 30 is_purged "$tag"
+	[ "$(http_get /best/al | jq .score)" = 9 ]
+}
