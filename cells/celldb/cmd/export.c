@@ -1,6 +1,7 @@
 /*
  * One statement reads all tables, and so has one snapshot of each mode. Sharded tables and
  * several modes have none in common. Then a commit without writes checks what was read.
+ * SQL cannot read a custom table, so a scan does.
  */
 #include "export.h"
 
@@ -26,7 +27,8 @@ struct exporting {
 	struct cell_call *call;
 	struct db_table *tables;
 	size_t n_tables;
-	size_t width; /* of the statement: the table's index, and the most columns */
+	size_t width; /* of the statement: the table's index, and the most columns; 0 = there
+			 is no statement */
 	struct db_export_file *file;
 	struct cell_arena kept; /* the reads */
 	struct table_commit_request reads;
@@ -45,12 +47,6 @@ static int table_add(struct exporting *it, const char *store, const char *name)
 	r = db_table_open(table, it->command, store, name);
 	if (r < 0)
 		return r;
-	if (table->versions)
-		return command_fail(
-			it->command, CELL_FAILED_PRECONDITION,
-			"%s/%s is a custom table; name the other tables, and for this one use: "
-			"cell db scan %s/%s --csv",
-			table->info->store, name, table->info->store, name);
 	for (const struct db_table *other = it->tables; other < table; other++)
 		if (strcasecmp(other->info->name, table->info->name) == 0)
 			return command_fail(
@@ -58,7 +54,8 @@ static int table_add(struct exporting *it, const char *store, const char *name)
 				"%s/%s and %s/%s would have one name; add --store, or name the tables",
 				other->info->store, other->info->name, table->info->store,
 				table->info->name);
-	it->width = MAX(it->width, 1 + table->schema->n_columns);
+	if (!table->versions)
+		it->width = MAX(it->width, 1 + table->schema->n_columns);
 	return 0;
 }
 
@@ -121,12 +118,17 @@ static int all_add(struct exporting *it, const char *store)
 
 static bool has_one_snapshot(const struct exporting *it)
 {
-	const char *mode = it->tables[0].info->mode;
+	const char *mode = NULL;
 
-	for (size_t i = 1; i < it->n_tables; i++)
-		if (strcmp(it->tables[i].info->mode, mode) != 0)
+	for (const struct db_table *table = it->tables; table < it->tables + it->n_tables;
+	     table++) {
+		if (table->versions)
+			continue;
+		if (mode && strcmp(table->info->mode, mode) != 0)
 			return false;
-	return strcmp(mode, "sharded") != 0;
+		mode = table->info->mode;
+	}
+	return !mode || strcmp(mode, "sharded") != 0;
 }
 
 /* ---- the rows ---- */
@@ -138,7 +140,9 @@ static const char *statement_make(const struct exporting *it)
 	for (size_t t = 0; t < it->n_tables; t++) {
 		const struct table_table *table = it->tables[t].schema->told;
 
-		strbuf_put(&text, "%sSELECT %zu", t ? " UNION ALL " : "", t);
+		if (it->tables[t].versions)
+			continue;
+		strbuf_put(&text, "%sSELECT %zu", text.len ? " UNION ALL " : "", t);
 		for (size_t i = 0; i < table->n_columns; i++)
 			strbuf_put(&text, ", \"%s\"", table->columns[i].name);
 		for (size_t i = 1 + table->n_columns; i < it->width; i++)
@@ -212,9 +216,7 @@ static int reads_check(struct exporting *it)
 static int rows_write(struct exporting *it)
 {
 	struct table_table_ref *refs = db_take(it->call, it->n_tables, sizeof *refs);
-	struct query_request request = { .text = statement_make(it),
-					 .n_tables = it->n_tables,
-					 .tables = refs };
+	struct query_request request = { .text = statement_make(it), .tables = refs };
 	struct query_queries_run_cursor cursor;
 	const struct query_item *item;
 	int r = 0, end;
@@ -222,9 +224,10 @@ static int rows_write(struct exporting *it)
 	if (!request.text)
 		return -ENOMEM;
 	for (size_t i = 0; i < it->n_tables; i++)
-		refs[i] = it->tables[i].ref;
+		if (!it->tables[i].versions)
+			refs[request.n_tables++] = it->tables[i].ref;
 	it->reads.tables = refs;
-	it->reads.n_tables = it->n_tables;
+	it->reads.n_tables = request.n_tables;
 	if (!has_one_snapshot(it))
 		request.joined = &it->reads;
 	cursor = query_queries_run(it->call, &request);
@@ -236,6 +239,42 @@ static int rows_write(struct exporting *it)
 	return request.joined ? reads_check(it) : 0;
 }
 
+/* ---- custom tables ---- */
+
+struct scanning {
+	struct exporting *export;
+	size_t index; /* of the table */
+};
+
+static int version_write(void *userdata, const uint8_t *bytes, size_t len)
+{
+	const struct scanning *scanning = userdata;
+	struct exporting *it = scanning->export;
+	const struct db_table *table = &it->tables[scanning->index];
+	struct value *values = db_row_new(table);
+	const int r = db_row_decode(table, bytes, len, values);
+
+	if (r < 0)
+		return r;
+	it->n_rows++;
+	return db_export_add(it->file, scanning->index, values);
+}
+
+static int versions_write(struct exporting *it, size_t index)
+{
+	const struct db_table *table = &it->tables[index];
+
+	command_note(it->command,
+		     "%s/%s is custom: each version is a row, so a key may repeat",
+		     table->info->store, table->info->name);
+	return db_scan_each(table,
+			    &(struct table_scan_request){ .table = &table->ref, .where = "" },
+			    version_write,
+			    &(struct scanning){ .export = it, .index = index });
+}
+
+/* ---- the file ---- */
+
 static int file_write(struct exporting *it, const struct options *options)
 {
 	struct command *command = it->command;
@@ -245,8 +284,11 @@ static int file_write(struct exporting *it, const struct options *options)
 	if (r < 0)
 		return r;
 	r = db_export_open(&it->file, command, file.temporary, it->tables, it->n_tables);
-	if (r == 0)
+	if (r == 0 && it->width)
 		r = rows_write(it);
+	for (size_t i = 0; r == 0 && i < it->n_tables; i++)
+		if (it->tables[i].versions)
+			r = versions_write(it, i);
 	r = backup_file_close(&file, command, db_export_close(it->file, r));
 	if (r < 0)
 		return r;

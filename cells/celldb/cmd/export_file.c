@@ -55,6 +55,8 @@ static int table_create(struct db_export_file *file, size_t index)
 						  [SQLITE_BLOB] = "BLOB" };
 	const struct schema *schema = file->tables[index].schema;
 	const struct schema_key *key = &schema->keys[0];
+	/* The versions of a custom table's row have one key. */
+	const size_t n_key = file->tables[index].versions ? 0 : key->n;
 	struct strbuf create = strbuf_new(cell_arena(command_call(file->command)));
 	struct strbuf insert = strbuf_new(create.arena);
 	const char *comma = "";
@@ -72,10 +74,10 @@ static int table_create(struct db_export_file *file, size_t index)
 		strbuf_put(&insert, "%s?%zu", comma, i + 1);
 		comma = ", ";
 	}
-	for (size_t i = 0; i < key->n; i++)
+	for (size_t i = 0; i < n_key; i++)
 		strbuf_put(&create, "%s\"%s\"", i ? ", " : ", PRIMARY KEY (",
 			   schema->columns[key->columns[i]].told->name);
-	strbuf_put(&create, key->n ? "))" : ")");
+	strbuf_put(&create, n_key ? "))" : ")");
 	strbuf_put(&insert, ")");
 	r = file_run(file, insert.failed ? NULL : strbuf_text(&create));
 	if (r == 0 &&
@@ -121,9 +123,11 @@ static int json_bind(sqlite3_stmt *insert, int at, const struct table_column *co
 	return text ? sqlite3_bind_text(insert, at, text, -1, free) : SQLITE_NOMEM;
 }
 
-static enum value_kind kind_in_query(const struct table_column *column)
+/* A query gives decimals and dates as text, and a scan as they are stored. */
+static bool kind_fits(const struct table_column *column, enum value_kind kind)
 {
-	return column_is_exact(column) ? VALUE_TEXT : value_kind_of(column->type);
+	return kind == value_kind_of(column->type) ||
+	       (column_is_exact(column) && kind == VALUE_TEXT);
 }
 
 static int value_bind(sqlite3_stmt *insert, int at, const struct table_column *column,
@@ -143,7 +147,7 @@ static int value_bind(sqlite3_stmt *insert, int at, const struct table_column *c
 					   value->len, SQLITE_STATIC);
 	default: break;
 	}
-	if (!column->repeated && value->kind != kind_in_query(column))
+	if (!column->repeated && !kind_fits(column, value->kind))
 		return SQLITE_MISMATCH;
 	return json_bind(insert, at, column, value);
 }

@@ -89,8 +89,6 @@ versions() { versions_on 1 "$1"; }
 	db_on 1 update cart --where 'id == 1' 'items=[5]'
 	[ "$(versions 1)" = "[1] [5]" ]
 
-	run -1 db_on 1 export --sqlite all.sqlite
-	[[ $output == *"cart/cart is a custom table"* ]]
 	for sql in 'select count(*) from cart' 'delete from cart'; do
 		run ! db_on 1 sql --write "$sql"
 		[[ $output == *"SQL cannot use the custom table cart"* ]]
@@ -101,6 +99,33 @@ versions() { versions_on 1 "$1"; }
 	[[ $output == *"table cart is custom"* ]]
 	mesh_on 1 cell health celldb
 	[ "$(db_on 1 scan cart/cart --csv | xargs)" = "id,items 1,[1] 1,[5] 2,[3]" ]
+}
+
+@test "an export has each version as a row, beside the other tables" {
+	cart_start 1
+	cart new 1 add 1 put new 1 add 2 put new 2 add 3 put
+	run -0 db_on 1 export --sqlite alone.sqlite
+	[[ $output == *"cart/cart is custom: each version is a row"*"3 rows of 1 table"* ]]
+	cat >more.c <<-'C'
+		#include <cell/cell.h>
+		#include <cell/date.h>
+		#include <cell/decimal.h>
+		struct [[db::table]] plain { [[db::key]] int64_t id; };
+		struct [[db::table(replicate = "custom", merge = join)]] bill {
+			[[db::key]] uint64_t id;
+			cell_decimal sum;
+			cell_date day;
+			struct { int32_t zip; } to;
+		};
+		static int join(struct cell_call *, struct bill *, const struct bill *) { return 0; }
+	C
+	# shellcheck disable=SC2086 # a list of words
+	mesh_on 1 cellc --start $flags -c more.c
+	db_on 1 put plain id=7
+	db_on 1 put bill id=1 sum=1.50 day=2020-02-29 'to={"zip": 5}'
+	db_on 1 export --sqlite all.sqlite
+	[ "$(sqlite3 all.sqlite 'select * from cart; select * from plain' | xargs)" = "1|[1] 1|[2] 2|[3] 7" ]
+	[ "$(sqlite3 all.sqlite 'select * from bill')" = '1|1.50|2020-02-29|{"zip":5}' ]
 }
 
 @test "a table becomes custom, or plain again, only by way of a file" {
@@ -280,6 +305,13 @@ is_refused() {
 	is_refused 'cannot have a computed column' "$custom" '[[db::computed(id + 1)]] int64_t n;'
 	is_refused 'cannot have db::crud' "$custom, db::crud"
 	is_refused 'cannot have cache::table' "$custom, cache::table"
+	is_refused 'cannot have db::find' "$custom, db::find"
+	is_refused 'cannot have cache::borrow' "$custom, cache::table, cache::borrow"
+	is_refused 'only a map of a persistent state' "$custom" \
+		'size_t n_all; [[cell::map, db::entries]] const struct entry *all;'
+	is_refused 'a persistent state cannot be custom' db::table '' \
+		'struct [[cell::service("bad"), db::persist(replicate = "custom")]] state { int n; };'
+	is_refused 'a member for each alternative' "$custom" 'size_t n_pays; const struct pay *pays;'
 	is_refused 'write [[db::nested]]' "$custom" 'struct entry entry;'
 	is_refused 'a member for each alternative' "$custom" 'struct pay pay;'
 	is_refused 'cannot have security::subject' "$custom, security::subject(id)"
