@@ -20,6 +20,19 @@ struct [[db::table(prefix = "tile"), cache::table("1h"), cache::borrow]] map_til
 	const int64_t *heights;
 };
 
+struct [[cell::oneof]] pay {
+	enum { PAY_NONE, PAY_CENTS, PAY_IBAN } kind;
+	union {
+		int64_t cents;
+		const char *iban;
+	};
+};
+
+struct [[db::table, db::find, cache::table("1h"), cache::borrow]] sale {
+	[[db::key]] uint64_t id;
+	struct pay pay;
+};
+
 static const char *text_of(char letter, size_t len)
 {
 	static char text[LARGE + 1];
@@ -127,6 +140,28 @@ static void borrow_by_columns(struct cell_call *call)
 	       CELL_INVALID_ARGUMENT);
 }
 
+static void borrow_union(struct cell_call *call)
+{
+	const struct sale by_iban = {
+		.id = 1, .pay = { .kind = PAY_IBAN, .iban = text_of('i', 4000) }
+	};
+	const struct sale in_cash = { .id = 1, .pay = { .kind = PAY_CENTS, .cents = 7 } };
+	const struct sale *sales[3], *found;
+	struct sale_cursor cursor;
+
+	assert(sale_put(call, &by_iban) == 0);
+	for (int i = 0; i < 3; i++)
+		assert(sale_borrow(call, 1, &sales[i]) == 0);
+	assert(sales[1] == sales[2]);
+	assert(sale_put(call, &in_cash) == 0);
+	cursor = sale_find(call, &(struct sale_where){ .id = DB_EQ(1) });
+	found = sale_next(&cursor);
+	assert(found && found->pay.kind == PAY_CENTS && found->pay.cents == 7);
+	assert(sale_end(&cursor) == 0);
+	assert(sales[2]->pay.kind == PAY_IBAN);
+	assert(strcmp(sales[2]->pay.iban, text_of('i', 4000)) == 0);
+}
+
 /* Callgrind counts each call of this. */
 void counted(struct cell_call *call, uint64_t id);
 __attribute__((noipa)) void counted(struct cell_call *call, uint64_t id)
@@ -153,5 +188,6 @@ int main(int, char **argv)
 	outlive_branch(call);
 	assert(cell_call_apart(call, outlive_evictions, NULL) == 0);
 	borrow_by_columns(call);
+	borrow_union(call);
 	return cell_exit(call, 0);
 }
