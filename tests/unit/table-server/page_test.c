@@ -6,6 +6,8 @@
 #include "test.h"
 
 #define MARK ".\\\" compiles\n"
+/* cellc includes the headers that a macro asks for. These expansions have no cellc. */
+#define ASKED_HEADERS "#include <cell/entries.h>\n"
 
 static struct builtin builtin_self;
 
@@ -21,8 +23,9 @@ static char *example(const char *at)
 	char *text, *to;
 
 	ck_assert_ptr_nonnull(end);
-	to = text = malloc((size_t)(end - at) + 64);
+	text = malloc(sizeof ASKED_HEADERS + (size_t)(end - at) + 64);
 	ck_assert_ptr_nonnull(text);
+	to = stpcpy(text, ASKED_HEADERS);
 	for (; at < end; at++)
 		if (strncmp(at, "\\e", 2) == 0) {
 			*to++ = '\\';
@@ -36,14 +39,15 @@ static char *example(const char *at)
 	return text;
 }
 
-TEST_DEFAULTS(.before_all = expansion_prepare, .before = fixture_setup, .after = fixture_teardown, .timeout_s = 120);
+TEST_DEFAULTS(.before_all = expansion_prepare, .before = fixture_setup,
+	      .after = fixture_teardown, .timeout_s = 120);
 
 TEST(every_example_compiles)
 {
 	static char output[1 << 14];
-	const struct expansion_provider providers[] = {
-		{ &cell_builtin, &builtin_self }, { &fixture.db, &fixture }, { NULL, NULL }
-	};
+	const struct expansion_provider providers[] = { { &cell_builtin, &builtin_self },
+							{ &fixture.db, &fixture },
+							{ NULL, NULL } };
 	const struct expansion_project project = { .program = "page", .kept_ns = "" };
 	const char *at = page();
 	size_t n = 0;
