@@ -7,7 +7,10 @@
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/mode.h>
+#include <cell/internal/table/row.h>
 #include <cell/internal/table/unit.h>
+#include <cell/internal/table/versions.h>
 #include <string.h>
 
 /* From so many rows on, their changes take megabytes, and seldom fit the journal. */
@@ -48,6 +51,22 @@ static bool rewrites(const struct alter *alter, const struct migration_step *ste
 
 /* ---- one row ---- */
 
+/* Convert the values of the columns that stay. */
+static void values_convert(struct work *work, bool *unfit)
+{
+	struct alter *alter = work->alter;
+	const struct schema *before = alter->before->schema, *after = alter->after.schema;
+
+	for (size_t i = 0; i < after->n_columns; i++) {
+		const struct table_column *is = after->columns[i].told;
+		int was = schema_column_by_number(before, is->number);
+
+		if (was >= 0 && work->was[was].kind != VALUE_NULL)
+			unfit[i] = !migration_convert(before->columns[was].told, is,
+						      &work->was[was], &work->is[i], alter->arena);
+	}
+}
+
 /* The row by the new schema, as far as there are values for it. */
 static int row_convert(struct work *work, bool *unfit, struct cell_error *err)
 {
@@ -58,17 +77,11 @@ static int row_convert(struct work *work, bool *unfit, struct cell_error *err)
 	struct row_moment finish = { .now_us = moment.now_us };
 	int r;
 
-	for (size_t i = 0; i < after->n_columns; i++) {
-		const struct table_column *is = after->columns[i].told;
-		int was = schema_column_by_number(before, is->number);
-
-		if (was < 0)
+	values_convert(work, unfit);
+	for (size_t i = 0; i < after->n_columns; i++)
+		if (schema_column_by_number(before, after->columns[i].told->number) < 0)
 			draft_fall_back(&after->columns[i], &moment, alter->arena,
 					&work->is[i]);
-		else if (work->was[was].kind != VALUE_NULL)
-			unfit[i] = !migration_convert(before->columns[was].told, is,
-						      &work->was[was], &work->is[i], alter->arena);
-	}
 	if (alter->after.has_uuid)
 		moment.fill_random(finish.random);
 	r = row_finish(after, work->is, false, &finish, alter->arena, err);
@@ -255,6 +268,58 @@ static void unit_check(struct work *work)
 		work->wrong_unit = UNIT_FINE.unit;
 }
 
+/* Count the older version WAS of the row at hand, for each step that would lose a value. */
+static int version_count(const struct work *work, struct value *was, struct cell_error *err)
+{
+	struct alter *alter = work->alter;
+	const struct schema *after = alter->after.schema;
+	bool *unfit = cell_arena_calloc(alter->arena, after->n_columns, sizeof *unfit);
+	struct work version = { .alter = alter,
+				.was = was,
+				.is = rows_values(&alter->after, alter->arena),
+				.unfit = unfit };
+	int r = 0;
+
+	if (!unfit || !version.is)
+		return no_memory(err, "a change of a table");
+	values_convert(&version, unfit);
+	for (size_t i = 0; r == 0 && i < alter->migration.n_steps; i++) {
+		struct migration_step *step = &alter->migration.steps[i];
+
+		if (step->count == MIGRATION_COUNT_HELD ||
+		    step->count == MIGRATION_COUNT_UNFIT)
+			r = step_count(&version, step, err);
+	}
+	return r;
+}
+
+/* A row of a custom table holds its older versions. */
+static int versions_count(const struct work *work, struct cell_error *err)
+{
+	const struct catalog_table *before = work->alter->before;
+	struct cell_arena *arena = work->alter->arena;
+	const struct value *hidden = &work->was[table_versions_column(before->schema->told)];
+	struct versions versions;
+	struct cell_bytes bytes;
+	int r = 0;
+
+	if (hidden->kind == VALUE_NULL)
+		return 0;
+	if (!versions_read(hidden->bytes, hidden->len, &versions))
+		return cell_fail(err, CELL_DATA_LOSS, "%s." VERSIONS_COLUMN " is damaged",
+				 before->name);
+	while (r == 0 && versions_next(&versions.others, &bytes)) {
+		struct value *was = rows_values(before, arena);
+
+		if (!was)
+			return no_memory(err, "a change of a table");
+		r = row_decode(before->schema, bytes.at, bytes.len, was, arena, err);
+		if (r == 0)
+			r = version_count(work, was, err);
+	}
+	return r;
+}
+
 /* KEY and VALUE are copies. */
 static int row_alter(struct work *work, struct cell_error *err)
 {
@@ -275,6 +340,8 @@ static int row_alter(struct work *work, struct cell_error *err)
 		unit_check(work);
 	for (size_t i = 0; r == 0 && i < alter->migration.n_steps; i++)
 		r = step_count(work, &alter->migration.steps[i], err);
+	if (r == 0 && table_is_custom(alter->before->schema->told))
+		r = versions_count(work, err);
 	if (r == 0)
 		r = entries_add(work, err);
 	if (r == 0 && work->rewrites && !alter->row_error.code)

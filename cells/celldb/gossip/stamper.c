@@ -436,7 +436,7 @@ static int altered(struct rider *rider, struct engine *engine, uint32_t id,
 				 err);
 		if (r == 0)
 			r = rows_visit(&intake, &from, row_renew);
-		/* The migration has checked only the newest versions. */
+		/* The migration has checked its rules only on the newest versions. */
 		if (r >= 0 && intake.n_unfit && ledger_is_custom(&intake.ledger))
 			r = cell_fail(
 				err, CELL_FAILED_PRECONDITION,

@@ -11,10 +11,11 @@ teardown() { replicas_stop; }
 build() {
 	cat >best.c <<-C
 		#include <cell/cell.h>
-		struct scores { $3 };
+		struct ${DROPPED:-} scores { $3 };
 		struct [[db::table(replicate = "custom", merge = best_merge)]] best {
 			[[db::key]] int64_t id;
 			struct scores scores;
+			${COLUMN:-}
 		};
 		#define KEEP(m) if (other->scores.m > into->scores.m) into->scores.m = other->scores.m
 		static int best_merge(struct cell_call *, struct best *into, const struct best *other)
@@ -69,12 +70,25 @@ versions() { db_on "$1" get best 1 --json | jq -r '.scores | "\(.day)/\(.night /
 	[ "$(versions 2)" = "3/7" ]
 }
 
-@test "a member that the table has given up keeps no version" {
+@test "a member that only an older version fills is given up only when asked" {
 	replicas_start 0 1
 	project_enter "$BATS_TEST_TMPDIR/best" best
 	new_build 1
 	add 1 '{"day": 1, "night": 7}' '{"day": 2}'
-	build 1 last 'int32_t day, dusk;' 'KEEP(day);'
+	run -1 build 1 last 'int32_t day, dusk;' 'KEEP(day);'
+	[[ $output == *night* ]]
+	[ "$(versions 1)" = "1/7 2/0" ]
+	DROPPED='[[db::dropped("night")]]' build 1 last 'int32_t day, dusk;' 'KEEP(day);'
 	mesh_on 1 ./last
 	[ "$(versions 1)" = "2/0" ]
+}
+
+@test "a column that only an older version fills is not dropped unasked" {
+	replicas_start 0 1
+	project_enter "$BATS_TEST_TMPDIR/best" best
+	COLUMN='bool has_note; const char *note;' old_build 1
+	printf '%s\n' '{"id": 1, "note": "mine"}' '{"id": 1}' | db_on 1 put best
+	run -1 old_build 1
+	[[ $output == *'dropped("note")'* ]]
+	db_on 1 get best 1 | grep -q mine
 }
