@@ -173,6 +173,11 @@ static int check_column(struct signature *q, struct pg_session *session,
 		return at;
 	is_sealed = q->out[at].encrypted && column->table &&
 		    type_is(&q->out[at], &types->columns[i]);
+	if (q->exec && !is_sealed && !type_can_read(&q->out[at], &types->columns[i]))
+		return cell_macro_refuse(q->work, q->mine, q->value,
+					 "the value for %s is %s: write CAST(value AS %s)",
+					 column->name, types->columns[i].name,
+					 type_declared(&q->out[at], cell_arena(call)));
 	if (!is_sealed && !type_can_read(&q->out[at], &types->columns[i]))
 		return cell_macro_refuse(q->work, q->mine, q->value,
 					 "column '%s' is %s in PostgreSQL, and %s in %s%s",

@@ -59,6 +59,22 @@ static int default_put(struct db *db, struct evaluation *e, size_t i, struct str
 	return 0;
 }
 
+/* Some programs store numbers in a column whose default is the text CURRENT_TIMESTAMP. */
+static int default_take(struct db *db, sqlite3_value *in, const struct driver_view *view,
+			size_t i, struct value *ret)
+{
+	const struct table_column *column = view->columns[i].stored;
+
+	if (column->type == TABLE_COLUMN_TYPE_INT64 && !column->repeated &&
+	    sqlite3_value_type(in) == SQLITE_TEXT)
+		return cell_fail(
+			db->env.err, CELL_FAILED_PRECONDITION,
+			"the default of %s.%s is text: give the member a value, or make it a "
+			"cell_time with sqlite::time and default(now())",
+			view->name, view->columns[i].name);
+	return rows_stored(db, in, column, ret);
+}
+
 static int evaluate(struct db *db, void *userdata)
 {
 	cell_cleanup(db_finish) struct db_statement statement = { 0 };
@@ -79,8 +95,8 @@ static int evaluate(struct db *db, void *userdata)
 	r = 0;
 	for (size_t i = 0; !r && i < n; i++)
 		if (e->is_wanted[i])
-			r = rows_stored(db, sqlite3_column_value(statement.handle, at++),
-					e->view->columns[i].stored, &e->row[i]);
+			r = default_take(db, sqlite3_column_value(statement.handle, at++),
+					 e->view, i, &e->row[i]);
 	return r;
 }
 

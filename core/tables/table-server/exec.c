@@ -29,6 +29,13 @@ static int frame_check(struct sql_exec *exec)
 		    (exec->kind != TABLE_WRITE_KIND_INSERT &&
 		     sql_token_is(at, "GROUP HAVING UNION INTERSECT EXCEPT")))
 			return refuse(exec, at, "'%s' is not allowed here", at->text);
+		if (at < exec->with.end && sql_token_is(at, "(") &&
+		    sql_token_is(at - 1, "AS MATERIALIZED") &&
+		    sql_token_is(at + 1, "INSERT UPDATE DELETE"))
+			return refuse(
+				exec, at + 1,
+				"a WITH of an exec cannot write: make it an exec of its "
+				"own, and call both in one transaction");
 		if (at < exec->with.end && strcasecmp(at->text, exec->name->text) == 0)
 			return refuse(exec, at,
 				      "this name hides the table that the statement writes");
@@ -56,6 +63,19 @@ static int tail_read(struct sql_exec *exec)
 	return 0;
 }
 
+/* An alias without AS. A misspelled keyword is none: no clause follows it. */
+static bool is_bare_alias(const struct sql_exec *exec, const struct sql_token *at)
+{
+	static const char clauses[] = "SET USING WHERE ORDER LIMIT RETURNING";
+
+	if (exec->kind == TABLE_WRITE_KIND_INSERT || !sql_token_is_name(at) ||
+	    sql_token_is(at, clauses))
+		return false;
+	if (at[1].kind == SQL_END)
+		return exec->syntax == SQL_SYNTAX_POSTGRES;
+	return sql_token_is(at + 1, clauses);
+}
+
 static int target_read(struct sql_exec *exec, const struct sql_token *at)
 {
 	exec->target.first = at;
@@ -67,6 +87,8 @@ static int target_read(struct sql_exec *exec, const struct sql_token *at)
 	if (sql_token_is(at, "AS") && sql_token_is_name(at->next)) {
 		exec->alias = at + 1;
 		at += 2;
+	} else if (is_bare_alias(exec, at)) {
+		exec->alias = at++;
 	}
 	exec->target.end = exec->rest.first = at;
 	return frame_check(exec) ?: tail_read(exec);

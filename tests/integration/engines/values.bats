@@ -291,3 +291,38 @@ proposed_check() {
 	END
 	compare
 }
+
+@test "an alias needs no AS, and a refusal says what to write" {
+	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, n integer NOT NULL)'
+	fill='DELETE FROM item; INSERT INTO item VALUES (1, 3), (2, 4);'
+	run ! build <<<'0 | UPDATE item SET n = n * 1.5'
+	[[ $output == *'the value for item.n is numeric: write CAST(value AS integer)'* ]]
+	run ! build <<<'0 | WITH d AS (DELETE FROM item RETURNING id) INSERT INTO item SELECT id + 5, 0 FROM d'
+	[[ $output == *'a WITH of an exec cannot write'* ]]
+	build <<-END
+		same | UPDATE item SET n = CAST(n * 1.5 AS integer)
+		same | UPDATE item i SET n = i.n + 1 WHERE i.id = 1
+		same | UPDATE item i SET n = k.n FROM item k WHERE k.id = i.id + 1
+		same | DELETE FROM item i WHERE i.id = 1
+		same | DELETE FROM item USING item k WHERE k.id = item.id + 1
+		same | DELETE FROM item i
+	END
+	compare
+}
+
+@test "a default of SQLite that does not fit its member names the way out" {
+	sqlite_use "CREATE TABLE item (id INTEGER PRIMARY KEY, at datetime NOT NULL DEFAULT CURRENT_TIMESTAMP);
+		INSERT INTO item VALUES (1, 1600000000000)"
+	cat >insert.c <<-END
+		#include <cell/cell.h>
+		#include "tables.h"
+		int main(void) { struct cell_call *call = cell_open("shop"); return cell_exit(call, item_insert(call, &(struct item){ .id = 2 })); }
+	END
+	cellc --start $flags -o insert insert.c $libs
+	run ! ./insert
+	[[ $output == *'give the member a value, or make it a cell_time with sqlite::time and default(now())'* ]]
+	sed -i '/has_at/d; s/\[\[.*int64_t at;/[[sqlite::time(milliseconds), sqlite::default(now())]] cell_time at;/' tables.h
+	cellc --start $flags -o insert insert.c $libs
+	./insert
+	[ "$(plain 'SELECT at > 1600000000000 AND typeof(at) = typeof(1) FROM item WHERE id = 2')" = 1 ]
+}
