@@ -6,6 +6,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/sqlite_decimal.h>
+#include <cell/internal/table/sqlite_float.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
 #include <stdlib.h>
@@ -31,8 +32,9 @@ int statement_fail(struct statement *statement, int code, struct cell_error *err
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "LIMIT and OFFSET take a whole number");
 	return cell_fail(err,
-			 code == SQLITE_RANGE || library_says_overflow(text) ? CELL_OUT_OF_RANGE
-						     : CELL_INVALID_ARGUMENT,
+			 code == SQLITE_RANGE || library_says_overflow(text)
+				 ? CELL_OUT_OF_RANGE
+				 : CELL_INVALID_ARGUMENT,
 			 "%s", text);
 }
 
@@ -150,7 +152,7 @@ static int db_open(struct statement *statement, struct source *const *sources, s
 	if (code == 0)
 		code = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
 	if (code == 0)
-		code = sqlite_decimal_install(db);
+		code = sqlite_decimal_install(db) ?: sqlite_float_install(db);
 	if (code == 0)
 		code = sqlite3_set_authorizer(db, on_authorize, statement);
 	for (size_t i = 0; !code && i < n; i++) {

@@ -71,29 +71,47 @@ static bool yields_in_union(const struct type *type)
 /* A write rounds a time down, and a cast to the nearest. */
 static void time_put(struct strbuf *sql, const char *value, const struct type *type)
 {
+	const char *name = type_base(type);
+	const int len = (int)strcspn(name, "[");
+
 	strbuf_put(sql,
-		   "(%s::%s - CASE WHEN %s::%s > %s THEN interval '%d microseconds' "
+		   "(%s::%.*s - CASE WHEN %s::%.*s > %s THEN interval '%d microseconds' "
 		   "ELSE interval '0' END)",
-		   value, type_base(type), value, type_base(type), value,
-		   type_time_unit(type));
+		   value, len, name, value, len, name, value, type_time_unit(type));
 }
 
-/* A write cuts only spaces, and a cast any text. */
+static void times_put(struct strbuf *sql, const char *value, const struct type *type)
+{
+	strbuf_put(sql, "(CASE WHEN %s::%s <> %s THEN ARRAY(SELECT ", value, type_base(type),
+		   value);
+	time_put(sql, "cell__item", type);
+	strbuf_put(sql, " FROM unnest(%s) cell__item) ELSE %s END)", value, value);
+}
+
+/* A write cuts only spaces, and a cast any text. An array counts by its longest item. */
 static void text_put(struct strbuf *sql, const char *value, const char *name)
 {
-	strbuf_put(sql, "CASE WHEN length(rtrim(%s)) > %d THEN %s ELSE %s::%s END", value,
-		   atoi(strchr(name, '(') + 1), value, value, name);
+	strbuf_put(
+		sql,
+		strchr(name, '[')
+			? "(CASE WHEN (SELECT max(length(rtrim(cell__item))) FROM unnest(%s) cell__item)"
+			: "(CASE WHEN length(rtrim(%s))",
+		value);
+	strbuf_put(sql, " > %d THEN %s ELSE %s::%s END)", atoi(strchr(name, '(') + 1), value,
+		   value, name);
 }
 
 static void value_put(struct strbuf *sql, const char *value, const struct type *type)
 {
 	const char *name = type_base(type);
 	const bool has_limit = strchr(name, '(');
-	const bool is_scalar = !strchr(name, '[');
+	const bool is_time = has_limit && starts_with(name, "timestamp");
 
-	if (has_limit && is_scalar && type->codec == TYPE_TIMESTAMP)
+	if (is_time && strchr(name, '['))
+		times_put(sql, value, type);
+	else if (is_time)
 		time_put(sql, value, type);
-	else if (has_limit && is_scalar && starts_with(name, "character"))
+	else if (has_limit && starts_with(name, "character"))
 		text_put(sql, value, name);
 	else if (yields_in_union(type) || starts_with(name, "numeric(") ||
 		 starts_with(name, "time(") || (has_limit && starts_with(name, "interval")))

@@ -6,6 +6,7 @@
 #include <cell/internal/hash.h>
 #include <cell/internal/strbuf.h>
 #include <cell/internal/table/sqlite_decimal.h>
+#include <cell/internal/table/sqlite_float.h>
 #include <cell/internal/table/token.h>
 #include <cell/internal/workers.h>
 
@@ -104,7 +105,7 @@ int db_open(struct db *db)
 	if (!code)
 		code = sqlite3_db_config(db->handle, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
 	if (!code)
-		code = sqlite_decimal_install(db->handle) ?: origin_install(db->handle);
+		code = sqlite_decimal_install(db->handle) ?: sqlite_float_install(db->handle) ?: origin_install(db->handle);
 	if (!code)
 		code = sqlite3_exec(db->handle,
 				    "PRAGMA synchronous = FULL; PRAGMA foreign_keys = OFF; "

@@ -53,6 +53,7 @@ int conflicts_add(struct conflicts *conflicts, struct cell_bytes row, bool *ret_
 			has_null |= !field_add(&it->key, row, *at);
 		if (it->key.failed)
 			return -ENOMEM;
+		conflicts->has_null |= has_null;
 		if (has_null)
 			continue;
 		it->link.hash = hash_bytes(0, it->key.text, it->key.len);
@@ -69,6 +70,7 @@ void conflicts_clear(struct conflicts *conflicts)
 {
 	hash_deinit(&conflicts->seen);
 	conflicts->seen = (struct hash){ 0 };
+	conflicts->has_null = false;
 	cell_arena_deinit(&conflicts->arena);
 	cell_arena_init(&conflicts->arena, 0);
 }

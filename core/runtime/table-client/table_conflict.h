@@ -10,6 +10,7 @@
 struct conflicts {
 	const uint32_t *results; /* each key: 0, and then the results with its columns */
 	size_t n_results;
+	bool has_null; /* a key of a row had a NULL */
 	struct hash seen;
 	struct cell_arena arena;
 };

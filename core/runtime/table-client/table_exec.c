@@ -167,6 +167,12 @@ static int default_leave(struct exec *exec, const struct cell_column *column,
 	return 0;
 }
 
+/* Only PostgreSQL has holds. */
+static bool is_adopted_in_postgres(const struct exec *exec)
+{
+	return exec->traits.is_adopted && exec->traits.holds;
+}
+
 /* The query refuses most such NULLs. But not those that might stand for a default. */
 static bool refuses_null(const struct exec *exec, const struct action *action, size_t i)
 {
@@ -180,8 +186,8 @@ static bool refuses_null(const struct exec *exec, const struct action *action, s
 	if (action == &exec->update)
 		return column->has_offset == UINT32_MAX && column->kind != CELL_COLUMN_NESTED;
 	if (!column_has_database_default(column))
-		return false;
-	/* SQLite numbers a row whose integer key is NULL. Only PostgreSQL has holds. */
+		return column->flags & CELL_COLUMN_SERIAL && is_adopted_in_postgres(exec);
+	/* SQLite numbers a row whose integer key is NULL. */
 	if (is_in_key(exec->table, i))
 		return is_text || exec->traits.holds;
 	return column->has_offset == UINT32_MAX;
@@ -543,23 +549,15 @@ static int proposed_try(struct exec *exec, size_t *at)
 	return r == CELL_ALREADY_EXISTS ? 0 : r;
 }
 
+/* If an earlier write breaks a rule, the rows cannot be checked. Its error is the result. */
 static int proposed_check(struct exec *exec)
 {
-	struct cell_error error;
-	int r = 0, earlier;
+	int r = 0;
 
 	for (size_t at = 0; r == 0 && at < exec->proposed.n;)
 		r = proposed_try(exec, &at);
 	exec->proposed.n = 0;
-	if (r == 0 || table_status_is_transient(r) || !exec->n_before)
-		return r;
-	/* An earlier write may break a rule that a later one mends, so the commit decides. */
-	error = *cell_error(exec->call);
-	earlier = txn_trial_check(exec->call, exec->table);
-	if (table_status_is_transient(earlier))
-		return earlier;
-	*cell_error_slot(exec->call) = error;
-	return earlier < 0 ? 0 : r;
+	return r;
 }
 
 /* Plain SQL shows a row to the BEFORE INSERT triggers, even if it conflicts. So try that. */
@@ -774,14 +772,25 @@ static int run(struct cell_call *call, void *userdata)
 	return rows_write(call, exec);
 }
 
+/* The query takes each NULL as a new key. An index with NULLS NOT DISTINCT does not. */
+static bool may_miss_null(const struct exec *exec)
+{
+	return exec->conflicts.has_null && is_adopted_in_postgres(exec);
+}
+
 /* The query has compared the rows with the stored ones. We have compared their own bytes. */
+static bool may_have_missed(const struct exec *exec)
+{
+	if (exec->skips_any || may_miss_null(exec))
+		return exec->n_rows > 0;
+	return exec->traits.compares_loosely && exec->n_rows > 1;
+}
+
 static int rows_try(struct exec *exec, bool *ret_conflicts)
 {
 	int r;
 
-	if (exec->n_rows < (exec->skips_any ? 1 : 2))
-		return 0;
-	if (!exec->skips_any && !exec->traits.compares_loosely)
+	if (!may_have_missed(exec))
 		return 0;
 	r = txn_trial_check(exec->call, exec->table);
 	*ret_conflicts = is_conflict(exec, r);
@@ -816,25 +825,41 @@ static int run_skipping(struct cell_call *call, void *userdata)
 	return run(call, exec);
 }
 
-static bool may_skip_spellings(const struct exec *exec)
+/* Whether only the database may know that two keys are equal: texts, or NULLs. */
+static bool may_skip_unseen(const struct exec *exec)
 {
 	if (exec->found || table_database_is_default(exec->table->ref))
 		return false;
 	for (size_t i = 0; i < exec->table->n_columns; i++) {
-		const uint8_t kind = exec->table->columns[i].kind;
+		const struct cell_column *column = &exec->table->columns[i];
 
 		if (is_arbiter(exec, i) &&
-		    (kind == CELL_COLUMN_TEXT || kind == CELL_COLUMN_CHARS))
+		    (column->kind == CELL_COLUMN_TEXT || column->kind == CELL_COLUMN_CHARS ||
+		     column->has_offset != UINT32_MAX))
 			return true;
 	}
 	return false;
+}
+
+/* Within the caller's transaction, the commit would report a NULL key without its cause. */
+static int run_upserting(struct cell_call *call, void *userdata)
+{
+	struct exec *exec = userdata;
+	int r = run(call, exec);
+
+	if (r < 0 || !exec->n_rows || !may_miss_null(exec))
+		return r;
+	r = txn_trial_check(call, exec->table);
+	return is_conflict(exec, r) || table_status_is_transient(r) ? r : 0;
 }
 
 static int run_atomically(struct cell_call *call, struct exec *exec)
 {
 	int r;
 
-	if (!exec->skips_any && !may_skip_spellings(exec))
+	if (exec->found && call_has_txn(call))
+		return cell_atomically(call, run_upserting, exec);
+	if (!exec->skips_any && !may_skip_unseen(exec))
 		return cell_atomically(call, run, exec);
 	r = cell_atomically(call, run_skipping, exec);
 	/* Another writer has taken a value between the trial and the commit. */
@@ -960,8 +985,15 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 	cell_arena_init(&exec.kept, 0);
 	exec.skips_any = n_columns && columns[0] & RESULT_SKIPS_ANY_CONFLICT;
 	r = run_atomically(call, &exec);
-	/* The query has found the key free. If it is taken, a trigger has changed it. */
-	if (exec.is_excluded && has_one_key(&exec) && is_conflict(&exec, r))
+	/* The query has found the key free. If it is taken, it is NULL, or a trigger has
+	 * changed it. */
+	if (may_miss_null(&exec) && has_one_key(&exec) && is_conflict(&exec, r))
+		r = cell_wrap(
+			cell_error_slot(call), r,
+			"DO UPDATE in an exec misses a NULL key if the index has NULLS NOT DISTINCT; "
+			"run it with %s::query",
+			table->ref->cell);
+	else if (exec.is_excluded && has_one_key(&exec) && is_conflict(&exec, r))
 		r = cell_wrap(cell_error_slot(call), r,
 			      "ON CONFLICT in an exec misses a key that a trigger changes; "
 			      "run it with %s::query",

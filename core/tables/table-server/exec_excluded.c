@@ -33,6 +33,7 @@ const char *sql_exec_excluded_text(const struct sql_exec *exec,
 	case TABLE_COLUMN_TYPE_DECIMAL:
 		return cell_arena_printf(exec->arena, "decimal(%s) COLLATE decimal", plain);
 	case TABLE_COLUMN_TYPE_FLOAT:
+		return cell_arena_printf(exec->arena, "cell_float(%s)", plain);
 	case TABLE_COLUMN_TYPE_DOUBLE:
 		/* The text of a NaN is no number. */
 		return cell_arena_printf(exec->arena,
