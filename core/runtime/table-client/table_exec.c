@@ -167,8 +167,8 @@ static int default_leave(struct exec *exec, const struct cell_column *column,
 	return 0;
 }
 
-/* Only PostgreSQL has holds. */
-static bool is_adopted_in_postgres(const struct exec *exec)
+/* The table is adopted, and in PostgreSQL: only that has holds. */
+static bool is_adopted_on_server(const struct exec *exec)
 {
 	return exec->traits.is_adopted && exec->traits.holds;
 }
@@ -186,7 +186,7 @@ static bool refuses_null(const struct exec *exec, const struct action *action, s
 	if (action == &exec->update)
 		return column->has_offset == UINT32_MAX && column->kind != CELL_COLUMN_NESTED;
 	if (!column_has_database_default(column))
-		return column->flags & CELL_COLUMN_SERIAL && is_adopted_in_postgres(exec);
+		return column->flags & CELL_COLUMN_SERIAL && is_adopted_on_server(exec);
 	/* SQLite numbers a row whose integer key is NULL. */
 	if (is_in_key(exec->table, i))
 		return is_text || exec->traits.holds;
@@ -775,7 +775,7 @@ static int run(struct cell_call *call, void *userdata)
 /* The query takes each NULL as a new key. An index with NULLS NOT DISTINCT does not. */
 static bool may_miss_null(const struct exec *exec)
 {
-	return exec->conflicts.has_null && is_adopted_in_postgres(exec);
+	return exec->conflicts.has_null && is_adopted_on_server(exec);
 }
 
 /* The query has compared the rows with the stored ones. We have compared their own bytes. */

@@ -516,7 +516,7 @@ returned() {
 		want=$(plain "$fill $statement")
 		plain "$fill"
 		got=$(./shop $number 2>&1) || true
-		[[ $want && $got == "$want" ]] && continue
+		if [[ $want && $got == "$want" ]]; then continue; fi
 		echo "$statement: $got <> $want"
 		status=1
 	done <lines

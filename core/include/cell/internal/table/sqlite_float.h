@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <sqlite3.h>
+#include <stddef.h>
 
 /* A number that is too large stays, so that its write is refused. So does the text of a NaN.
  */
