@@ -69,10 +69,10 @@ SMALL_SOURCES += $(patsubst %,cells/postgres/sql/%.c,retype_exact type_name type
 # These read the text of a statement or a declaration, or serve the owner of an engine.
 SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer atomic expression expression_sql float_member grant \
 	literal mode nested_shape number persist personal_sql* reader seal_file specialize sql_outline text token \
-	driver/checks driver/database driver/deployed driver/inventory driver/keys driver/misread driver/rotate))
+	driver/checks driver/column_order driver/database driver/deployed driver/inventory driver/keys driver/misread driver/rotate))
 # Each of their steps waits for PostgreSQL.
 SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopted rpc/hold rpc/hold_address rpc/hold_attempt rpc/hold_pool rpc/locks \
-	rpc/excluded rpc/next rpc/query rpc/recheck rpc/watch rpc/whole rpc/zone sql/whole)
+	rpc/assumed rpc/excluded rpc/next rpc/query rpc/recheck rpc/watch rpc/whole rpc/zone sql/whole)
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \

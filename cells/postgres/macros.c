@@ -2,6 +2,7 @@
 #include "macros.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/column_order.h>
 #include <cell/internal/table/signature.h>
 
 #define ON_MEMBER CELL_MACRO_BIT(MACRO_PLACE_MEMBER)
@@ -129,4 +130,5 @@ const struct table_provider postgres_provider = {
 	.has_partitions = true,
 	.has_replicas = true,
 	.native = native_read,
+	.check_order = column_order_check_declared,
 };

@@ -1,6 +1,7 @@
 /* sqlite:: has the attributes of all tables, the argument `file`, and the queries of db::. */
 #include "sqlite.h"
 
+#include <cell/internal/driver/column_order.h>
 #include <cell/internal/table/signature.h>
 #include <cell/internal/table/time_form.h>
 
@@ -49,4 +50,5 @@ const struct table_provider sqlite_provider = {
 	.no_modes = "an SQLite file is on one node; use db:: for a replicated table",
 	.native = native,
 	.describe = describe,
+	.check_order = column_order_check_declared,
 };

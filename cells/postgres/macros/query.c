@@ -1,10 +1,13 @@
 /* postgres::query: while the program is compiled, the server says what a statement takes and
  * gives. */
 #include "../macros.h"
+#include "../rpc/assumed.h"
 #include "../rpc/query_declared.h"
 #include "../sql/statement.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/sql.h>
+#include <cell/internal/table/external.h>
 #include <cell/internal/table/personal_names.h>
 #include <cell/internal/table/signature.h>
 #include <sodium.h>
@@ -265,6 +268,30 @@ static int check_reads_only(struct signature *q, struct pg_session *session,
 		"with atomic = true a query only reads, and needs no lock: write with the table's functions");
 }
 
+/* If TEXT is the query of a RETURNING. The cell checks it again when it runs. */
+static int check_returning(struct signature *q, struct pg_session *session, const char *text)
+{
+	struct cell_call *call = cell_macro_call(q->work);
+	const struct pg_result *const *results;
+	struct assumed assumed = { 0 };
+	const char *relation;
+	int r;
+
+	if (!q->returning_of)
+		return 0;
+	assumed.kind = sql_note_of_returning(q->returning_of);
+	if (assumed.kind == SQL_NOTE_NONE)
+		return 0;
+	relation = cell_macro_printf(
+		q->work, "%s.%s", sql_name(q->returning_of->schema, cell_arena(call)) ?: "",
+		sql_name(external_table_name(q->returning_of->table), cell_arena(call)) ?: "");
+	if (!relation)
+		return -ENOMEM;
+	r = assumed_add(call, session, assumed.kind, relation, text)
+		    ?: pg_run(call, session, &results);
+	return r ?: assumed_check(call, assumed, results[0]);
+}
+
 static int check_in(struct signature *q, struct pg_session *session)
 {
 	struct cell_call *call = cell_macro_call(q->work);
@@ -284,6 +311,7 @@ static int check_in(struct signature *q, struct pg_session *session)
 	r = query_types(call, session, &described, &types);
 	r = r ? r : check_parameters(q, session, &described, &types);
 	r = r ? r : check_columns(q, session, &described, &types);
+	r = r ? r : check_returning(q, session, text);
 	return r || !q->joins ? r : check_reads_only(q, session, text);
 }
 

@@ -4,6 +4,7 @@
  */
 #include "query.h"
 #include "adopted.h"
+#include "assumed.h"
 #include "excluded.h"
 #include "hold.h"
 #include "query_declared.h"
@@ -170,6 +171,7 @@ struct querying {
 	struct table_query_rows_sink *out;
 	struct query_held *held;           /* in place of OUT */
 	const struct driver_commit *trial; /* with HELD */
+	struct assumed assumed;            /* the same */
 	struct zoned zoned;
 	struct schema *parameters, *columns;
 	struct query_types types;
@@ -490,9 +492,19 @@ static int run_cursor(struct querying *q)
 		at++;
 	}
 	pg_add(q->session, text, q->values, q->zoned.described.n_parameters);
+	/* The cursor has locked its tables, so their columns stay as they are. */
+	if (q->assumed.view) {
+		r = assumed_add(q->call, q->session, q->assumed.kind,
+				q->assumed.view->now->relation, q->in->text);
+		if (r)
+			return r;
+		at++;
+	}
 	do {
 		pg_add(q->session, "FETCH 256 FROM cell_query", NULL, 0);
 		r = pg_run(q->call, q->session, &results);
+		if (!r && at && q->assumed.view)
+			r = assumed_check(q->call, q->assumed, results[at - 1]);
 		if (r)
 			return r;
 		result = results[at];
@@ -665,8 +677,9 @@ int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_sess
 	       const struct driver_commit *trial, const struct query_request *in,
 	       struct query_held *held)
 {
+	const char *typed = zone_cast_rows(in->text, trial, cell_arena(call));
 	const struct table_query_request plain = {
-		.text = excluded_cast(in->text, trial, cell_arena(call)),
+		.text = typed ? excluded_cast(typed, trial, cell_arena(call)) : NULL,
 		.n_parameters = in->n_parameters,
 		.parameters = in->parameters,
 		.n_parameter_types = in->n_parameter_types,
@@ -680,7 +693,8 @@ int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_sess
 			      .session = session,
 			      .in = &plain,
 			      .held = held,
-			      .trial = trial };
+			      .trial = trial,
+			      .assumed = assumed_find(in->text, trial) };
 	int r;
 
 	if (!plain.text)

@@ -103,7 +103,8 @@ int zone_split_parameters(struct cell_call *call, struct pg_session *session,
 
 /* ---- results ---- */
 
-static bool goes_to_timestamp(const struct driver_commit *commit, const char *result)
+/* The type of the column of RESULT, if that has `timestamp` or a list of it; or NULL. */
+static const struct type *timestamp_find(const struct driver_commit *commit, const char *result)
 {
 	for (size_t t = 0; t < commit->in->n_tables; t++) {
 		const struct driver_view *view = commit->known[t];
@@ -116,10 +117,10 @@ static bool goes_to_timestamp(const struct driver_commit *commit, const char *re
 			(void)snprintf(name, sizeof name, "%s.%s", view->schema->told->name,
 				       view->columns[i].told->name);
 			if (strcmp(name, result) == 0)
-				return true;
+				return view_type(view, i);
 		}
 	}
-	return false;
+	return NULL;
 }
 
 int zone_cast_results(struct cell_call *call, struct pg_session *session,
@@ -134,7 +135,7 @@ int zone_cast_results(struct cell_call *call, struct pg_session *session,
 	for (size_t i = 0; i < n; i++) {
 		const struct pg_described_column *column = &it->described.columns[i];
 		const bool needs_cast = column->oid == TIMESTAMPTZ_OID &&
-					goes_to_timestamp(commit, column->name);
+					timestamp_find(commit, column->name);
 
 		strbuf_put(&sql, "%sc%zu%s", i ? ", " : "SELECT ", i,
 			   needs_cast ? "::timestamp" : "");
@@ -150,4 +151,58 @@ int zone_cast_results(struct cell_call *call, struct pg_session *session,
 	if (!it->text)
 		return no_memory(cell_error_slot(call), "a query");
 	return pg_describe(call, session, it->text, &it->described);
+}
+
+/* ---- rows of VALUES ---- */
+
+#define ROW_START " UNION ALL (SELECT "
+
+/* Add the text from *REST on, up to the last cast of the row at OPEN. HEAD is its SELECT. */
+static void row_put(struct strbuf *sql, const char **rest, const struct driver_commit *commit,
+		    const struct sql_token *head, const struct sql_token *open)
+{
+	const struct sql_token *end = open->next - 1;
+
+	for (const struct sql_token *at = open + 1; at + 1 < end && !sql_token_is(head, "FROM");) {
+		const struct sql_token *value = at + 1;
+		const struct type *type;
+
+		head = sql_token_find(head + 1, open, ", FROM");
+		at = sql_token_find(value, end, ",");
+		type = timestamp_find(commit, head[-1].text);
+		if (!type || at == value)
+			continue;
+		strbuf_put(sql, "%.*sCAST(%.*s AS timestamp%s)", (int)(value->start - *rest), *rest,
+			   (int)(at[-1].end - value->start), value->start,
+			   type->is_array ? "[]" : "");
+		*rest = at[-1].end;
+	}
+}
+
+const char *zone_cast_rows(const char *text, const struct driver_commit *commit,
+			   struct cell_arena *arena)
+{
+	const char *first_row = strstr(text, " WHERE false" ROW_START);
+	struct strbuf sql = strbuf_new(arena);
+	const struct sql_token *at, *head = NULL;
+
+	if (!first_row || !strstr(first_row + strlen(" WHERE false" ROW_START), ROW_START))
+		return text;
+	at = sql_tokens_in(SQL_SYNTAX_POSTGRES, text, arena);
+	if (!at)
+		return NULL;
+	while (at->kind != SQL_END && at->start < first_row) {
+		if (sql_token_is(at, "SELECT"))
+			head = at;
+		/* Enter only the parentheses that have the rows. */
+		at = at->next[-1].end > first_row ? at + 1 : at->next;
+	}
+	if (!head || !sql_token_is(at, "WHERE") || !sql_token_is(at[4].next, "UNION"))
+		return text;
+	for (at += 2; sql_token_is(at, "UNION") && sql_token_is(at + 1, "ALL") &&
+		      sql_token_is(at + 2, "(") && sql_token_is(at + 3, "SELECT");
+	     at = at[2].next)
+		row_put(&sql, &text, commit, head, at + 2);
+	strbuf_put(&sql, "%s", text);
+	return strbuf_text(&sql);
 }

@@ -23,6 +23,13 @@ struct zoned {
 int zone_split_parameters(struct cell_call *call, struct pg_session *session,
 			  bool is_in_transaction, struct zoned *it);
 
+/*
+ * The rows of an exec's VALUES are a UNION. One `timestamptz` among them would give its type
+ * to all. So cast each value for a `timestamp` by itself. Pure. NULL without memory.
+ */
+const char *zone_cast_rows(const char *text, const struct driver_commit *commit,
+			   struct cell_arena *arena);
+
 /* A result of an exec is named after its column. Cast it as an assignment to that would. */
 int zone_cast_results(struct cell_call *call, struct pg_session *session,
 		      const struct driver_commit *commit, struct zoned *it);

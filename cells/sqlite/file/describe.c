@@ -59,6 +59,7 @@ static int column_read(struct db *db, const char *table, const struct query_valu
 					 .is_nullable = row[IS_NULLABLE].integer,
 					 .has_default = row[HAS_DEFAULT].integer,
 					 .is_serial = is_serial,
+					 .has_no_place = facts->is_generated,
 					 .own = facts };
 	if (row[DEFAULT_TEXT].kind != QUERY_VALUE_KIND_NONE)
 		ret->default_text = db_text_of(row[DEFAULT_TEXT]);

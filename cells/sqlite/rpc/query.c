@@ -4,6 +4,7 @@
 #include "../file/session.h"
 #include "../sql/shadow.h"
 #include "../sqlite.h"
+#include "places.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/clock.h>
@@ -122,6 +123,8 @@ static int run_begin(struct db *db, struct run *run)
 
 	if (!r)
 		r = names_check(db, in.text, run->tables);
+	if (!r)
+		r = places_check(db, run->in->text, run->tables);
 	if (!r)
 		r = db_prepare(db,
 			       shadow_tables(in.text, run->tables->views, run->tables->n,

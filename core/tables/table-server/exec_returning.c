@@ -5,7 +5,9 @@
 #include "exec_inside.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/exec_note.h>
 #include <cell/internal/text.h>
+#include <strings.h>
 
 /* Whether "IN ($1)" can take all keys at once. Else the query runs for each row. */
 bool sql_exec_takes_list(const struct sql_exec *sql)
@@ -30,6 +32,18 @@ static bool is_aggregate(const struct sql_token *at)
 	       sql_token_find(at + 2, at[1].next, ",") == at[1].next;
 }
 
+/* The commit makes the write anew, and PostgreSQL then gives these other values. */
+static bool is_system_column(const struct sql_exec *sql, const struct sql_token *at)
+{
+	if (sql->syntax != SQL_SYNTAX_POSTGRES || sql_token_is(at - 1, "AS") ||
+	    !sql_token_is(at, "xmax cmin cmax xmin ctid"))
+		return false;
+	for (size_t i = 0; i < sql->table->n_columns; i++)
+		if (strcasecmp(sql->table->columns[i].name, at->text) == 0)
+			return false;
+	return sql->kind != TABLE_WRITE_KIND_DELETE || !sql_token_is(at, "xmin ctid");
+}
+
 static int list_check(struct sql_exec *sql)
 {
 	const struct sql_phrase list = sql->returning;
@@ -37,6 +51,13 @@ static int list_check(struct sql_exec *sql)
 	for (const struct sql_token *at = list.first; at < list.end; at++)
 		if (at->kind == SQL_PARAMETER)
 			return refuse(sql, at, "'%s' cannot stand in RETURNING", at->text);
+	for (const struct sql_token *at = list.first; at < list.end; at++)
+		if (is_system_column(sql, at))
+			return refuse(sql, at,
+				      "'%s' is a system column, which the RETURNING of an exec "
+				      "cannot give: run it with postgres::query, outside of a "
+				      "transaction",
+				      at->text);
 	for (const struct sql_token *at = list.first; at < list.end; at = at->next)
 		if (is_aggregate(at) || sql_token_is(at, "OVER DISTINCT"))
 			if (!sql_token_is(at - 1, "IS NOT"))
@@ -64,12 +85,13 @@ static const char *text_make(const struct sql_exec *sql, size_t n_keys)
 	if (sql_exec_takes_list(sql)) {
 		key_put(sql, " WHERE ", 0, &out);
 		key_put(sql, " IN ($1) ORDER BY ", 0, &out);
-		return strbuf_text(&out);
+	} else {
+		for (size_t i = 0; i < n_keys; i++) {
+			key_put(sql, i ? " AND " : " WHERE ", i, &out);
+			strbuf_put(&out, " = $%zu", i + 1);
+		}
 	}
-	for (size_t i = 0; i < n_keys; i++) {
-		key_put(sql, i ? " AND " : " WHERE ", i, &out);
-		strbuf_put(&out, " = $%zu", i + 1);
-	}
+	sql_note_put(&out, sql_note_of_returning(sql), sql->table);
 	return strbuf_text(&out);
 }
 

@@ -7,6 +7,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/exec_note.h>
 #include <cell/internal/table/external.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/text.h>
@@ -389,6 +390,7 @@ int sql_exec_select(struct sql_exec *exec)
 		do_nothing_put(exec);
 	else
 		do_update_put(exec);
+	sql_note_put(&exec->select, sql_note_of_select(exec), exec->table);
 	return exec->select.failed ? no_memory(&exec->error, "a statement") : 0;
 }
 

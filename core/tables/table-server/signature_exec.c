@@ -5,6 +5,8 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/engine.h>
+#include <cell/internal/table/exec_note.h>
+#include <cell/internal/table/external.h>
 #include <strings.h>
 
 static const struct cell_macro_argument arguments[] = {
@@ -144,6 +146,21 @@ static int results_take(struct signature *q, bool is_repeated)
 	return r;
 }
 
+/* The engine checks again when the statement runs. Any other error is the table's own. */
+static int order_check(struct signature *q)
+{
+	struct table_provider *provider = cell_macro_self(q->work);
+	struct cell_call *call = cell_macro_call(q->work);
+	const struct sql_exec *sql = &q->exec->sql;
+
+	if (!table_is_external(sql->table) || sql_note_of_select(sql) == SQL_NOTE_NONE ||
+	    !provider->check_order ||
+	    provider->check_order(call, provider, sql->table) != CELL_FAILED_PRECONDITION)
+		return 0;
+	return signature_refuse_statement(q, (size_t)(sql->name->start - sql->text),
+					  cell_error(call)->text);
+}
+
 int signature_exec_plan(struct signature *q, enum sql_syntax syntax)
 {
 	struct sql_exec *sql = &q->exec->sql;
@@ -162,6 +179,9 @@ int signature_exec_plan(struct signature *q, enum sql_syntax syntax)
 		return r;
 	if (sql_exec_plan(sql, &q->exec->table) < 0)
 		return refuse_sql(q);
+	r = order_check(q);
+	if (r < 0)
+		return r;
 	r = q->personal ? signature_personal_finish(q, sql) : 0;
 	if (r < 0)
 		return r;

@@ -64,6 +64,7 @@ int signature_returning_check(struct signature *q, signature_check_fn *check, vo
 		in[i].repeated = sql_exec_takes_list(sql);
 		in[i].native = "";
 	}
+	back->returning_of = sql;
 	back->in = in;
 	back->n_in = n;
 	back->statement = bound.text;

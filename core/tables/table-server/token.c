@@ -132,6 +132,8 @@ static void tokens_link(struct sql_token *tokens, size_t n)
 		tokens[i].next = &tokens[i + 1];
 		if (sql_token_is(&tokens[i], "("))
 			tokens[i].next = sql_token_find(&tokens[i + 1], end, ")")->next;
+		else if (sql_token_is(&tokens[i], "["))
+			tokens[i].next = sql_token_find(&tokens[i + 1], end, "]")->next;
 	}
 }
 

@@ -21,6 +21,7 @@ struct external_column {
 	bool is_computed;   /* the engine computes it, and takes no value */
 	bool is_identity;   /* the engine numbers it, and no write changes that */
 	bool is_denied;     /* the database's user may not read it */
+	bool has_no_place;  /* an INSERT without a list of columns passes it over */
 	bool is_local_time; /* its default is a time without a zone, and not in UTC */
 	/* NULL, or the default that `defaults` evaluates, in the engine's words. */
 	const char *default_text;

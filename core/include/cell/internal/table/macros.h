@@ -55,6 +55,8 @@ struct table_provider {
 	int (*describe)(struct cell_call *call, void *self,
 			const struct query_describe_request *in,
 			struct query_description *out);
+	/* May be NULL. CELL_FAILED_PRECONDITION if the external TABLE has another order. */
+	int (*check_order)(struct cell_call *call, void *self, const struct table_table *table);
 };
 
 /*

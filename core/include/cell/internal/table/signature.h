@@ -47,6 +47,7 @@ struct signature {
 	const char *order_parameter;
 	const struct sql_token *tokens; /* of `statement` */
 	struct signature_exec *exec;    /* NULL for a query */
+	const struct sql_exec *returning_of; /* NULL unless this is the query of a RETURNING */
 	const char **enum_nouns; /* the tables whose enums `statement` has numbers of */
 	size_t n_enum_nouns;
 	ptrdiff_t shift; /* of a RETURNING: from an offset in its query to one in the

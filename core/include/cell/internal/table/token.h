@@ -21,7 +21,8 @@ struct sql_token {
 	enum sql_token_kind kind;
 	const char *start, *end;      /* in the statement */
 	const char *text;             /* without its outer quotes */
-	const struct sql_token *next; /* of "(": the one behind its ")"; of SQL_END: itself */
+	/* Of "(" and "[": the one behind its partner. Of SQL_END: itself. */
+	const struct sql_token *next;
 };
 
 /* An array in ARENA that ends with SQL_END. It has no semicolons. NULL without memory. */

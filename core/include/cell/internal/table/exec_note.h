@@ -1,0 +1,28 @@
+/*
+ * The queries of an exec may assume things that only the live catalog can confirm. A comment
+ * at the end of such a query tells its engine. Pure.
+ */
+#pragma once
+
+#include <cell/internal/table/exec.h>
+
+enum sql_note_kind {
+	SQL_NOTE_NONE,
+	/* An INSERT has no list of columns. Its values have the order of the struct. */
+	SQL_NOTE_ORDER = 'o',
+	/* The same, but a star gives the order of a table in PostgreSQL. */
+	SQL_NOTE_STAR = 's',
+	/* The RETURNING of this kind of statement may read tables of PostgreSQL. */
+	SQL_NOTE_INSERT = 'i',
+	SQL_NOTE_UPDATE = 'u',
+	SQL_NOTE_UPSERT = 'c',
+	SQL_NOTE_DELETE = 'd',
+};
+
+/* The note for the SELECT of a planned EXEC, and the one for its RETURNING. */
+enum sql_note_kind sql_note_of_select(const struct sql_exec *exec);
+enum sql_note_kind sql_note_of_returning(const struct sql_exec *exec);
+
+void sql_note_put(struct strbuf *out, enum sql_note_kind kind, const struct table_table *table);
+/* The note that the query TEXT has for TABLE. */
+enum sql_note_kind sql_note_find(const char *text, const struct table_table *table);

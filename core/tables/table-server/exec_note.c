@@ -1,0 +1,76 @@
+#include <cell/internal/table/exec_note.h>
+
+#include <cell/internal/text.h>
+
+#define NOTE_START " /* exec:"
+
+/* Whether SOURCE has "t.*", or "* FROM" and a name that is no function's. */
+static bool has_star_of_table(struct sql_phrase source)
+{
+	for (const struct sql_token *at = source.first + 1; at < source.end; at++) {
+		const struct sql_token *from;
+
+		if (sql_token_is(at, "TABLE"))
+			return true;
+		if (!sql_token_is(at, "*") || !sql_token_is(at - 1, "SELECT DISTINCT ALL , . )") ||
+		    !sql_token_is(at + 1, "FROM ,"))
+			continue;
+		from = sql_token_find(at, source.end, "FROM");
+		if (from + 1 < source.end && sql_token_is_name(from + 1) &&
+		    !sql_token_is(from + 2, "("))
+			return true;
+	}
+	return false;
+}
+
+enum sql_note_kind sql_note_of_select(const struct sql_exec *exec)
+{
+	if (exec->kind != TABLE_WRITE_KIND_INSERT || sql_token_is(exec->rest.first, "("))
+		return SQL_NOTE_NONE;
+	if (exec->syntax == SQL_SYNTAX_POSTGRES && has_star_of_table(exec->source))
+		return SQL_NOTE_STAR;
+	return SQL_NOTE_ORDER;
+}
+
+/* It takes a subquery or a function. */
+static bool may_read(struct sql_phrase list)
+{
+	for (const struct sql_token *at = list.first; at < list.end; at++)
+		if (sql_token_is(at, "SELECT TABLE") ||
+		    (sql_token_is_name(at) && sql_token_is(at + 1, "(") &&
+		     !sql_token_is(at, "coalesce nullif greatest least CAST IN AND OR NOT")))
+			return true;
+	return false;
+}
+
+enum sql_note_kind sql_note_of_returning(const struct sql_exec *exec)
+{
+	if (exec->syntax != SQL_SYNTAX_POSTGRES || !may_read(exec->returning))
+		return SQL_NOTE_NONE;
+	if (exec->kind == TABLE_WRITE_KIND_DELETE)
+		return SQL_NOTE_DELETE;
+	if (exec->kind != TABLE_WRITE_KIND_INSERT)
+		return SQL_NOTE_UPDATE;
+	if (exec->n_arbiters && exec->n_results > exec->n_inserted)
+		return SQL_NOTE_UPSERT;
+	return SQL_NOTE_INSERT;
+}
+
+void sql_note_put(struct strbuf *out, enum sql_note_kind kind, const struct table_table *table)
+{
+	if (kind != SQL_NOTE_NONE)
+		strbuf_put(out, NOTE_START "%c%s */", (int)kind, table->name);
+}
+
+enum sql_note_kind sql_note_find(const char *text, const struct table_table *table)
+{
+	for (const char *at = text; (at = strstr(at, NOTE_START));) {
+		const char *rest;
+
+		at += strlen(NOTE_START);
+		rest = *at ? text_after(at + 1, table->name) : NULL;
+		if (rest && strcmp(rest, " */") == 0)
+			return (enum sql_note_kind)at[0];
+	}
+	return SQL_NOTE_NONE;
+}

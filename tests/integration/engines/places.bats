@@ -1,0 +1,178 @@
+#!/usr/bin/env bats
+# Values by their place, and subqueries in RETURNING: an exec agrees with plain SQL, or refuses.
+# shellcheck disable=SC2016,SC2086,SC2154 # parameters of SQL; lists of words; variables of the helpers
+
+load "$CELL_TOP/tests/lib/engine"
+load statements
+
+setup() {
+	compile_setup
+	node_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# refused STATEMENT PART: the build or the run fails, and says PART
+refused() {
+	local got
+	if got=$({ build <<<"0 | $1" && ./shop 1; } 2>&1); then
+		echo "$1 has passed"
+		return 1
+	fi
+	[[ $got == *"$2"* ]] || { echo "$1: $got" && return 1; }
+}
+
+tables='CREATE TABLE item (id bigint PRIMARY KEY, a bigint, b bigint);
+	CREATE TABLE late (a bigint, id bigint PRIMARY KEY, b bigint); INSERT INTO late VALUES (5, 1, 100);'
+
+order_check() {
+	refused 'INSERT INTO late VALUES (6, 2, 200)' 'column 1 of late is a, and its struct has id there'
+	refused 'INSERT INTO late VALUES (6, 2, 200) ON CONFLICT DO NOTHING' 'write the columns'
+	build <<-END
+		1 | INSERT INTO late (a, id, b) VALUES (6, 2, 200)
+		1 | INSERT INTO item VALUES (1, 2, 3)
+	END
+	counts
+	plain 'DROP TABLE item; CREATE TABLE item (id bigint PRIMARY KEY, b bigint, a bigint)'
+	run ! ./shop 2
+	[[ $output == *'column 2 of item is b, and its struct has a there'* ]]
+	[ "$(plain 'SELECT count(*) FROM item')" = 0 ]
+	sed -i '/has_b;/d; / b;/d' tables.h
+	refused 'INSERT INTO item VALUES (1, 2)' 'column 2 of item is b'
+}
+
+@test "an INSERT without a list needs the order of PostgreSQL" {
+	postgres_use "$tables"
+	run ! build <<<'0 | INSERT INTO late VALUES (6, 2, 200)'
+	order_check
+}
+
+@test "an INSERT without a list needs the order of SQLite" {
+	sqlite_use "$tables"
+	order_check
+}
+
+adopted_check() {
+	echo 'struct [[db::table]] late { [[db::key]] int64_t id; bool has_a; int64_t a; bool has_b; int64_t b; };' >tables.h
+	refused 'INSERT INTO late VALUES (6, 2, 200)' 'column 1 of late is a'
+}
+
+@test "an adopted table of PostgreSQL has its own order" {
+	postgres_use "$tables"
+	adopted_check
+}
+
+@test "an adopted table of SQLite has its own order" {
+	sqlite_use "$tables"
+	adopted_check
+}
+
+@test "a star of SQLite gives no columns by a wrong place" {
+	sqlite_use "$tables"
+	refused 'INSERT INTO item (a, id, b) SELECT * FROM late' 'write the columns in place of *'
+	refused 'WITH v(x, y, z) AS (SELECT * FROM late) DELETE FROM item WHERE id IN (SELECT x FROM v)' 'in place of *'
+	refused 'DELETE FROM item WHERE (a, id, b) IN (SELECT l.* FROM late l)' 'in place of *'
+	build <<-END
+		1 | INSERT INTO item (a, id, b) SELECT a, id, b * 2 FROM (SELECT * FROM late) WHERE EXISTS (SELECT * FROM late)
+		1 | INSERT INTO item (id, a, b) SELECT count(*) + 1, 0, 0 FROM late
+		2 | WITH v AS (SELECT * FROM late) UPDATE item SET a = (SELECT a FROM v)
+	END
+	counts
+}
+
+@test "a star of PostgreSQL does not meet the order of a migrated struct" {
+	engine_choose postgres
+	engine_start
+	declare_both() {
+		for name in item old; do echo "struct [[db::table]] $name { [[db::key]] int64_t id; $1 int64_t b; };"; done >tables.h
+	}
+	declare_both ''
+	build <<-END
+		1 | INSERT INTO item VALUES (1, 2)
+		1 | INSERT INTO old SELECT * FROM item
+	END
+	counts
+	declare_both '[[db::default(0)]] int64_t a;'
+	refused 'INSERT INTO old SELECT * FROM item WHERE id > 1' 'column 2 of old is b'
+	build <<<'1 | INSERT INTO item VALUES (2, 3, 4)'
+	counts
+}
+
+# returning MACRO STATEMENT: build a program that prints the one number of the statement
+returning() {
+	cat >shop.c <<-END
+		#include <stdio.h>
+		#include "tables.h"
+		[[postgres::$1("$2")]] int change(struct cell_call *call, int64_t *ret);
+		int main(void) { struct cell_call *call = cell_open("shop"); int64_t n = 0; int err = change(call, &n);
+			if (!err) printf("%d\n", (int)n);
+			return cell_exit(call, err); }
+	END
+	cellc --start $flags -o shop shop.c $libs
+}
+
+@test "a subquery in RETURNING cannot read what the statement changes" {
+	postgres_use "CREATE TABLE par (id bigint PRIMARY KEY, n bigint NOT NULL UNIQUE); INSERT INTO par VALUES (1, 7);
+		CREATE TABLE kid (id bigint PRIMARY KEY, par bigint REFERENCES par (n) ON UPDATE CASCADE, n bigint NOT NULL);
+		INSERT INTO kid VALUES (1, 7, 10), (2, 7, 20); CREATE VIEW kids AS SELECT * FROM kid;
+		CREATE FUNCTION total() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT sum(n) FROM kids';
+		CREATE FUNCTION fresh() RETURNS bigint LANGUAGE sql AS 'SELECT sum(n) FROM kid';
+		CREATE FUNCTION bump() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE par SET n = n + 1; RETURN NULL; END';
+		CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+		CREATE TRIGGER stamp BEFORE UPDATE ON kid FOR EACH ROW EXECUTE FUNCTION stamp()"
+	local update='UPDATE kid SET n = 0 WHERE id = 1 RETURNING' statement
+	for statement in "$update (SELECT o.n FROM kid o WHERE o.id = kid.id)" "$update (SELECT max(n) FROM public.kids)" \
+		"$update total()" 'INSERT INTO kid (id, n) VALUES (3, 0) RETURNING (SELECT count(*) FROM par, kid)' \
+		'UPDATE par SET n = 8 WHERE id = 1 RETURNING (SELECT max(par) FROM kid)' \
+		'DELETE FROM kid WHERE id = 2 RETURNING fresh()'; do
+		run ! returning exec "$statement"
+		[[ $output == *'RETURNING reads kid, which the statement may change'* ]]
+	done
+	returning exec 'DELETE FROM kid WHERE id = 2 RETURNING (SELECT count(*) FROM kid) + total()'
+	[ "$(./shop)" = 32 ]
+	returning query "$update (SELECT o.n FROM kid o WHERE o.id = kid.id)"
+	[ "$(./shop)" = 10 ]
+	returning exec "$update abs((SELECT par.n FROM par WHERE par.n = kid.par))"
+	[ "$(./shop)" = 7 ]
+	plain 'CREATE TRIGGER bump AFTER UPDATE OF n ON kid FOR EACH ROW EXECUTE FUNCTION bump()'
+	run ! ./shop
+	[[ $output == *'RETURNING reads par'* ]]
+	[ "$(plain 'SELECT n FROM par')" = 7 ]
+}
+
+@test "RETURNING has no system column of a write" {
+	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, n bigint); INSERT INTO item VALUES (1, 1)'
+	local statement='INSERT INTO item VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET n = excluded.n RETURNING (xmax = 0)::int::bigint'
+	run ! returning exec "$statement"
+	[[ $output == *"'xmax' is a system column"*postgres::query* ]]
+	returning query "$statement"
+	[ "$(./shop)" = 0 ]
+}
+
+@test "each row of VALUES gets the type of its column by itself" {
+	postgres_use "CREATE TABLE item (id bigint PRIMARY KEY, at timestamp, rate float8, name varchar(5), tags text[]);
+		DO 'BEGIN EXECUTE format(''ALTER DATABASE %I SET timezone = %L'', current_database(), ''Europe/Berlin''); END'"
+	fill='DELETE FROM item; INSERT INTO item (id) VALUES (1);'
+	local rows="(2, TIMESTAMPTZ '2020-06-01 12:00Z'), (3, TIMESTAMP '2020-03-29 02:30'), (4, '2020-06-01 12:00+05'), (5, NULL)"
+	build <<-END
+		same | INSERT INTO item (id, at) VALUES $rows
+		same | INSERT INTO item (id, at) VALUES $rows ON CONFLICT (id) DO UPDATE SET at = excluded.at
+		same | INSERT INTO item (id, rate) VALUES (2, 0.1::real), (3, 16777217), (4, 0.1)
+		same | INSERT INTO item (id, name) VALUES (2, 'a'::char(3)), (3, 'b '::text), (4, 'c ')
+	END
+	compare
+}
+
+@test "a comma within brackets ends no value" {
+	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, tags text[], n bigint DEFAULT 3)'
+	fill='DELETE FROM item; INSERT INTO item (id) VALUES (1);'
+	build <<-END
+		same | UPDATE item SET tags = ARRAY['a', 'b'], n = (ARRAY[[1, 2], [3, 4]])[2][1] WHERE id = 1
+		same | INSERT INTO item (id, tags, n) VALUES (2, ARRAY['a', 'b'], DEFAULT)
+	END
+	compare
+}
