@@ -193,14 +193,17 @@ static int check_form(struct read *read, const struct cell_macro_member *m)
 	return 0;
 }
 
-/* A single embedded message is stored in its wire format. Unions and all else are nested. */
+/*
+ * A single embedded message is stored in its wire format. Unions and all else are nested. So
+ * is the value of a map, also if the map has a table of its own.
+ */
 static int read_struct(struct read *read, struct read_column *c, bool is_nested)
 {
 	const struct macro_type *type = cell_macro_plain_type(read->work, c->member.value);
 	const struct macro_attribute *message =
 		cell_macro_find(type->attributes, type->n_attributes, "cell", "message");
 
-	if (is_nested || !message || c->member.is_repeated ||
+	if (is_nested || read->kind == READ_ENTRIES || !message || c->member.is_repeated ||
 	    c->member.kind == CELL_MEMBER_POINTER || macro_is_oneof(type))
 		return read_nested(read, c);
 	c->message = type->tag;

@@ -100,6 +100,21 @@ unmarked='s/, db::entries//'
 	until_so 60 shows 'a=2;b=2;'
 }
 
+@test "an older version does not erase a new member of a value" {
+	local boxed='/^struct position/s/.*/struct [[cell::message]] box { int64_t n; MORE };\n&/
+		s/int64_t value; };$/struct box value; };/; /plain {/s/struct box/int64_t/
+		s/position->value/&.n/; s/positions\[i].value/&.n/; s/{ key, \(by\|1\) }/{ key, { .n = \1 } }/'
+	deploy "${boxed/MORE/}"
+	change add a 1
+	deploy "${boxed/MORE/int64_t more;}; s/.n = by/&, .more = 7/"
+	change add b 2
+	cell -q rollout undo book
+	change add a 1
+	refuses 'value: the write would lose members' cell call book add '{"key": "b", "value": 1}'
+	shows 'a=2;b=2;'
+	[ "$(cell db get "$database:book/book__positions" b --json | jq .value.more)" = 7 ]
+}
+
 @test "a state has several maps, with keys and values of each form" {
 	sed "$to_engine" "$BATS_TEST_DIRNAME/entries/forms.c" >book.c
 	cellc --start $flags -o book book.c $main $libs
