@@ -6,6 +6,7 @@
 #include <cell/internal/table/interim.h>
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/nested.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/rename.h>
 #include <cell/internal/table/row.h>
@@ -100,6 +101,7 @@ struct search {
 	const struct table_column *old;        /* as that version has it */
 	const struct table_enum_value *wanted; /* NULL: a number that needs 64 bits */
 	bool wants_null;                       /* in place of either */
+	char choice[SCHEMA_NAME_MAX + 1]; /* of a nested column: what its first row has */
 	uint64_t n;
 	char hint[256]; /* how to find those rows */
 };
@@ -123,22 +125,48 @@ static bool search_matches(const struct search *search, struct value value)
 	return value.integer > INT32_MAX || value.integer < INT32_MIN;
 }
 
+/* Whether the nested VALUE has an alternative or an enumerator that the older version lacks.
+ */
+static bool choice_matches(const struct live *live, struct search *search,
+			   const struct value *value)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const char *choice = nested_lost_choice(live->schema->columns[search->column].told,
+						search->old, value, &scratch);
+
+	if (choice && !search->n)
+		(void)snprintf(search->choice, sizeof search->choice, "%s", choice);
+	return choice != NULL;
+}
+
+static bool wants_choice(const struct search *search)
+{
+	return column_is_nested(search->old) && !search->wants_null;
+}
+
 static int search_row(const struct live *live, struct search *search, struct cell_bytes row)
 {
 	struct cell_call *call = command_call(live->command);
 	struct value values[SCHEMA_COLUMNS_MAX];
 	int err = row_decode(live->schema, row.at, row.len, values, cell_arena(call),
 			     cell_error_slot(call));
+	bool matches;
 
-	if (err || !search_matches(search, values[search->column]) || search->n++)
+	if (err)
 		return err;
+	if (wants_choice(search))
+		matches = choice_matches(live, search, &values[search->column]);
+	else
+		matches = search_matches(search, values[search->column]);
+	if (!matches || search->n++)
+		return 0;
 	(void)snprintf(search->hint, sizeof search->hint, "the first has %s",
 		       row_key_print(live->schema, live->schema->keys, values,
 				     cell_arena(call)));
 	return 0;
 }
 
-/* No filter looks into a list or an encrypted column. */
+/* No filter looks into a list, a nested column or an encrypted one. */
 static int search_scan(const struct live *live, struct search *search)
 {
 	const struct table_table_ref ref = { .store = live->schema->told->store,
@@ -184,7 +212,7 @@ static bool search_run(const struct live *live, struct search search, struct str
 
 	if (personal_is_member(table, column->name))
 		return false;
-	if (column->repeated || column->encrypted)
+	if (column->repeated || column->encrypted || wants_choice(&search))
 		err = search_scan(live, &search);
 	else
 		err = search_count(live, &search);
@@ -199,6 +227,8 @@ static bool search_run(const struct live *live, struct search search, struct str
 	if (search.wanted)
 		cause = command_text(command, "%s %s", column->repeated ? "has" : "is",
 				     search.wanted->name);
+	if (wants_choice(&search))
+		cause = command_text(command, "has %s", search.choice);
 	if (search.n)
 		strbuf_put(harms,
 			   "this version cannot read %s of %s, since '%s' %s there\n"
@@ -222,11 +252,19 @@ const char *table_lost_value(struct command *command, const struct schema *old,
 	for (size_t i = 0; i < old->n_columns; i++) {
 		const struct table_column *column = old->columns[i].told;
 		const int at = schema_column_by_number(next, column->number);
+		const char *choice;
 
-		if (at >= 0 && migration_widens(next->columns[at].told, column))
+		if (at < 0)
+			continue;
+		choice = nested_lost_choice(column, next->columns[at].told, NULL,
+					    cell_arena(command_call(command)));
+		if (choice)
+			return command_text(command, "%s of %s.%s", choice, old->told->name,
+					    column->name);
+		if (migration_widens(next->columns[at].told, column))
 			return command_text(command, "the 64 bits of %s.%s", old->told->name,
 					    column->name);
-		if (at < 0 || column->type != TABLE_COLUMN_TYPE_ENUM)
+		if (column->type != TABLE_COLUMN_TYPE_ENUM)
 			continue;
 		for (size_t k = 0; k < column->n_values; k++)
 			if (!has_value(next->columns[at].told, column->values[k].number))
@@ -264,7 +302,9 @@ static bool column_check(const struct live *live, struct search search, struct s
 	/* If it cannot look, the rule fails health after the rollout. */
 	if (loses_null(now, search.old))
 		(void)search_run(live, nulls, harms);
-	if (migration_widens(search.old, now))
+	if (migration_widens(search.old, now) ||
+	    nested_lost_choice(now, search.old, NULL,
+			       cell_arena(command_call(live->command))))
 		return search_run(live, search, harms);
 	for (size_t i = 0; search.old->type == TABLE_COLUMN_TYPE_ENUM && i < now->n_values;
 	     i++) {
@@ -318,7 +358,8 @@ void table_advise_dropped(struct command *command, const char *database,
 	const size_t len = harms->len;
 	struct migration m;
 
-	if (live_read(&live, table) < 0 || !live.has_had)
+	if (live_read(&live, table) < 0 || !live.has_had ||
+	    table_is_custom(live.schema->told) != table_is_custom(table->schema->told))
 		return;
 	for (size_t i = 0; i < table->schema->n_columns; i++) {
 		const char *name = table->schema->columns[i].told->name;

@@ -51,7 +51,8 @@ bool table_is_local(const struct table *table);
 
 bool table_loses_null(const struct schema *old, const struct schema *next);
 
-/* The first enumerator or wide number of OLD that NEXT lacks, as for `lost_value`; or NULL.
+/* The first enumerator, alternative or wide number of OLD that NEXT lacks, as for
+ * `lost_value`; or NULL.
  */
 const char *table_lost_value(struct command *command, const struct schema *old,
 			     const struct schema *next);

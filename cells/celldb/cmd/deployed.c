@@ -1,6 +1,7 @@
 /*
  * A table keeps an enumerator after an undo. The deployed version does not know it, and
- * would take it for a plain number. So commands do not store it.
+ * would take it for a plain number. So commands do not store it. The same holds for the
+ * alternatives and enumerators in a nested column, which that version could not read.
  */
 #include "cmd.h"
 
@@ -9,14 +10,15 @@
 
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/table/nested.h>
 #include <string.h>
 
 #define NUCLEUS "nucleus"
 
-static bool has_enum(const struct table_table *table)
+static bool has_choices(const struct table_table *table)
 {
 	for (size_t i = 0; i < table->n_columns; i++)
-		if (table->columns[i].type == TABLE_COLUMN_TYPE_ENUM)
+		if (table->columns[i].n_values)
 			return true;
 	return false;
 }
@@ -41,7 +43,7 @@ int db_deployed_read(struct command *command, const struct table_table *table,
 {
 	struct cell_call *call = command_call(command);
 	struct ops_declared_tables found = { 0 };
-	int r = has_enum(table) ? declared_list(call, table->name, &found) : 0;
+	int r = has_choices(table) ? declared_list(call, table->name, &found) : 0;
 
 	*ret = (struct db_deployed){ 0 };
 	for (size_t i = 0; r == 0 && i < found.n_tables; i++) {
@@ -80,6 +82,29 @@ static bool is_lacking(const struct db_deployed *deployed, const struct table_co
 	return has_column;
 }
 
+/* The same for a nested COLUMN: the name of such a choice in VALUE, or without one in any. */
+static const char *choice_lacking(struct command *command, const struct db_deployed *deployed,
+				  const struct table_column *column,
+				  const struct value *value)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	const char *choice = NULL;
+
+	for (const struct table_table *it = deployed->tables;
+	     it < deployed->tables + deployed->n; it++)
+		for (size_t i = 0; i < it->n_columns; i++) {
+			if (it->columns[i].number != column->number)
+				continue;
+			choice = nested_lost_choice(column, &it->columns[i], value, &scratch);
+			if (!choice)
+				return NULL;
+		}
+	if (!choice)
+		return NULL;
+	return cell_arena_printf(cell_arena(command_call(command)), "%s", choice)
+		       ?: "a value";
+}
+
 static bool value_has(struct value value, int64_t number)
 {
 	struct value item;
@@ -92,23 +117,34 @@ static bool value_has(struct value value, int64_t number)
 	return false;
 }
 
+/* The name of an enumerator or alternative that deployed versions lack; or NULL. With VALUE,
+ * only one that it has. */
+static const char *lacking_find(struct command *command, const struct db_deployed *deployed,
+				const struct table_column *column, const struct value *value)
+{
+	if (column->type != TABLE_COLUMN_TYPE_ENUM)
+		return choice_lacking(command, deployed, column, value);
+	for (size_t i = 0; i < column->n_values; i++)
+		if ((!value || value_has(*value, column->values[i].number)) &&
+		    is_lacking(deployed, column, column->values[i].number))
+			return column->values[i].name;
+	return NULL;
+}
+
 int db_deployed_check(const struct db_table *table, const struct value *values)
 {
 	const struct db_deployed *deployed = &table->deployed;
 
 	for (size_t i = 0; deployed->n && i < table->schema->n_columns; i++) {
 		const struct table_column *column = table->schema->columns[i].told;
+		const char *name = lacking_find(table->command, deployed, column, &values[i]);
 
-		for (size_t k = 0;
-		     column->type == TABLE_COLUMN_TYPE_ENUM && k < column->n_values; k++)
-			if (value_has(values[i], column->values[k].number) &&
-			    is_lacking(deployed, column, column->values[k].number))
-				return command_fail(
-					table->command, CELL_FAILED_PRECONDITION,
-					"the deployed version of %s lacks %s of %s.%s; use another "
-					"value, or first deploy a version that has it",
-					deployed->program, column->values[k].name,
-					table->info->name, column->name);
+		if (name)
+			return command_fail(
+				table->command, CELL_FAILED_PRECONDITION,
+				"the deployed version of %s lacks %s of %s.%s; use another "
+				"value, or first deploy a version that has it",
+				deployed->program, name, table->info->name, column->name);
 	}
 	return 0;
 }
@@ -116,14 +152,13 @@ int db_deployed_check(const struct db_table *table, const struct value *values)
 int db_deployed_check_column(struct command *command, const struct db_deployed *deployed,
 			     const struct table_column *column)
 {
-	for (size_t i = 0; column->type == TABLE_COLUMN_TYPE_ENUM && i < column->n_values;
-	     i++)
-		if (is_lacking(deployed, column, column->values[i].number))
-			return command_fail(
-				command, CELL_FAILED_PRECONDITION,
-				"the deployed version of %s lacks %s, which SQL could "
-				"store in '%s'; set that column with `cell db put` or "
-				"`cell db update`",
-				deployed->program, column->values[i].name, column->name);
-	return 0;
+	const char *name = lacking_find(command, deployed, column, NULL);
+
+	if (!name)
+		return 0;
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "the deployed version of %s lacks %s, which SQL could "
+			    "store in '%s'; set that column with `cell db put` or "
+			    "`cell db update`",
+			    deployed->program, name, column->name);
 }

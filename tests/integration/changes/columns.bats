@@ -256,6 +256,44 @@ title_rename='s/const char .name;/[[db::renamed(from = "name")]] const char *tit
 	cell -q db put "$item" id=3 kind=GIFT
 }
 
+@test "an undo or a deploy is refused while rows have an alternative that it lacks" {
+	local gift='s/CASH }/CASH, GIFT }/; s/int32_t cash;/& bool gift;/'
+	shop_change "s|^struct .* item {|struct [[cell::oneof]] pay { enum { NONE, CASH } kind; union { int32_t cash; }; }; &|
+		s|/\* members|struct pay pay; &|"
+	site_deploy -q
+	shop_try "$gift"
+	site_deploy -q
+	cell -q db put "$item" id=1 pay='{"cash": 1}'
+	cell -q db put "$item" id=3 pay='{"gift": false}'
+	run -1 site_undo
+	says "this version cannot read 1 row of item, since 'pay' has gift"
+	says 'change or delete them first; the first has id 3'
+	shop_try 's/"new"/"same table"/'
+	run -1 site_deploy
+	says "this version cannot read 1 row of item, since 'pay' has gift"
+	shop_try 's/int32_t qty;/& [[db::default(0)]] int32_t more;/'
+	run -1 site_deploy --accept old-version
+	says 'pay.gift is gone'
+
+	cell -q db put "$item" id=3 pay='{}'
+	site_undo
+	run -1 cell db put "$item" id=3 pay='{"gift": true}'
+	says 'the deployed version of shop lacks gift of item.pay'
+	cell -q db put "$item" id=3 pay='{"cash": 2}'
+}
+
+@test "an undo is refused while a nested struct has an enumerator that it lacks" {
+	shop_change "s|^struct .* item {|struct tag { enum kind { PLAIN } kind; }; &|
+		s|/\* members|size_t n_tags; const struct tag *tags; &|"
+	site_deploy -q
+	shop_change 's/PLAIN }/PLAIN, GIFT }/'
+	site_deploy -q
+	cell -q db put "$item" id=3 tags='[{"kind": "PLAIN"}, {"kind": "GIFT"}]'
+	run -1 site_undo
+	says "this version cannot read 1 row of item, since 'tags' has GIFT"
+	site_undo --accept old-version
+}
+
 @test "an undo past an enumerator names the row whose list has it" {
 	shop_change "s|^struct .* item {|enum kind { PLAIN }; &|
 		s|/\* members|size_t n_kinds; const enum kind *kinds; &|"

@@ -58,5 +58,11 @@ int nested_grown(const struct schema_column *column, const struct schema *now);
 /* The first entry of A that B lacks, or has with another type: ".price one int64"; or NULL.
  */
 const char *nested_lacks(const struct table_column *a, const struct table_column *b);
+/*
+ * The name of an alternative or enumerator of A that B cannot read, in ARENA; or NULL. With
+ * VALUE, which is by A, only one counts that VALUE has.
+ */
+const char *nested_lost_choice(const struct table_column *a, const struct table_column *b,
+			       const struct value *value, struct cell_arena *arena);
 /* False if a member has got a type that would give its JSON another meaning. */
 bool nested_may_become(const struct table_column *before, const struct table_column *after);
