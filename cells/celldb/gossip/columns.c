@@ -84,6 +84,18 @@ static int nested_of(const struct schema_column *column, const struct spread_sta
 	return nested_finish(column->nested, ret, NESTED_SKIP, arena, NULL);
 }
 
+int columns_can_show(const struct schema_column *column, const struct spread_stamp *stamp,
+		     struct cell_arena *arena)
+{
+	struct value value;
+	int r;
+
+	if (!column->nested)
+		return value_of(column->told, stamp, &value, arena);
+	r = nested_of(column, stamp, &value, arena);
+	return r == -ENOMEM ? r : r == 0;
+}
+
 static struct value nearest(const struct table_column *column, __int128 sum)
 {
 	bool is_signed = value_kind_of(column->type) == VALUE_INT;

@@ -37,6 +37,10 @@ int columns_fill(const struct schema *schema, struct spread_row *row,
 int columns_show(const struct schema *schema, const struct spread_row *row,
 		 struct value *values, struct cell_arena *arena);
 
+/* 1 if the value of STAMP fits the type of COLUMN. Else 0, or -ENOMEM. */
+int columns_can_show(const struct schema_column *column, const struct spread_stamp *stamp,
+		     struct cell_arena *arena);
+
 /* Whether THEIRS numbers and merges its columns as SCHEMA does. Else
  * CELL_FAILED_PRECONDITION. */
 int columns_agree(const struct schema *schema, const struct table_table *theirs,

@@ -145,70 +145,141 @@ static int was_declared(const struct ledger *ledger, const struct spread_stamp *
 	return 0;
 }
 
-/* As is_known(), for the members of the nested COLUMN. Another node may know more of them. */
-static int members_are_known(const struct ledger *ledger, const struct draft_row *row,
-			     const struct schema_column *column,
-			     const struct spread_stamp *stamp)
+/* The members of the nested COLUMN that the writer of ROW has. */
+static const struct cell_nested *shape_known(const struct ledger *ledger,
+					     const struct draft_row *row,
+					     const struct schema_column *column)
 {
 	const int was =
-		row->former ? schema_column_by_number(row->former, stamp->column) : -1;
-	const struct value text = text_of(stamp);
+		row->former ? schema_column_by_number(row->former, column->told->number) : -1;
 
-	if (was >= 0 &&
-	    nested_grown(&row->former->columns[was], ledger->table->schema) >= 0) {
-		const int r = nested_hides(row->former->columns[was].nested, column->nested,
-					   &text, ledger->err);
-
-		if (r)
-			return r == -ENOMEM ? r : 0;
-	}
-	return nested_fits(column->told, &text) ? 1 : was_declared(ledger, stamp);
+	if (was >= 0 && nested_grown(&row->former->columns[was], ledger->table->schema) >= 0)
+		return row->former->columns[was].nested;
+	return column->nested;
 }
 
-/* 1 if each part of STAMP is one that the writer of ROW has, or that the table has dropped.
- */
-static int is_known(const struct ledger *ledger, const struct draft_row *row,
-		    const struct spread_stamp *stamp)
+/* 1 if STAMP has data in members that KNOWN lacks. Another node may know more of them. */
+static int members_are_hidden(const struct ledger *ledger, const struct cell_nested *known,
+			      const struct schema_column *column,
+			      const struct spread_stamp *stamp)
 {
-	const struct schema *schema = ledger->table->schema;
-	const int at = schema_column_by_number(schema, stamp->column);
+	const struct value text = text_of(stamp);
+	int r = 0;
 
-	if (at < 0)
-		return was_declared(ledger, stamp);
-	if (row->knows && !row->knows[at])
-		return 0;
-	if (!schema->columns[at].nested || !stamp->type)
+	if (known != column->nested)
+		r = nested_hides(known, column->nested, &text, ledger->err);
+	if (r || nested_fits(column->told, &text))
+		return r;
+	r = was_declared(ledger, stamp);
+	return r < 0 ? r : !r;
+}
+
+/* As must_keep(). A nested value stays whole, so the put must agree with all that it knows of
+ * it. */
+static int members_must_keep(const struct ledger *ledger, const struct draft_row *row,
+			     const struct schema_column *column,
+			     const struct spread_stamp *old, const struct spread_stamp *put)
+{
+	const struct cell_nested *known = shape_known(ledger, row, column);
+	struct value seen = text_of(old), written = text_of(put), whole = seen;
+	struct cell_error why = { .code = 0 };
+	int r = members_are_hidden(ledger, known, column, old);
+
+	if (r <= 0)
+		return r;
+	r = nested_finish(known, &seen, NESTED_SKIP, ledger->arena, ledger->err)
+		    ?: nested_finish(known, &written, NESTED_SKIP, ledger->arena,
+				     ledger->err);
+	if (r < 0)
+		return r;
+	if (value_equal(&seen, &written))
 		return 1;
-	return members_are_known(ledger, row, &schema->columns[at], stamp);
+	(void)nested_finish(known, &whole, NESTED_REFUSE, ledger->arena, &why);
+	return cell_fail(
+		ledger->err, CELL_FAILED_PRECONDITION,
+		"%s: the write would lose members that this program was built without "
+		"(%s); declare them, and build it again",
+		rows_print(ledger->table, row->after, ledger->arena), why.text);
 }
 
 /*
- * Remove the version HEAD, which COLUMNS replaces. An older program cannot have merged a
- * column or a nested member that it lacks. So a version with another value there stays, until
- * a newer program reads it. So does one that the program has not seen whole, as a value does
- * not fit this node's table.
+ * 1 if the writer of ROW cannot have merged OLD, which must then stay in place of PUT. 0 if
+ * PUT replaces it. CELL_FAILED_PRECONDITION if either choice would lose a value.
  */
-static int version_replace(const struct change *change, const struct draft_row *row,
-			   const struct spread_stamp *head, const struct spread_row *columns)
+static int must_keep(const struct ledger *ledger, const struct draft_row *row,
+		     const struct spread_stamp *old, const struct spread_stamp *put)
 {
-	struct value *values = rows_values(change->ledger->table, change->ledger->arena);
-	struct spread_row old;
+	const struct schema *schema = ledger->table->schema;
+	const int at = schema_column_by_number(schema, old->column);
 	int r;
 
-	if (!values || versions_columns(change->state, head, change->ledger->arena, &old) < 0)
-		return -ENOMEM;
-	r = version_show(change->ledger, change->state, head, values);
-	if (r)
-		return r < 0 ? r : 0;
-	for (const struct spread_stamp *at = old.stamps; at < old.stamps + old.n_stamps;
-	     at++) {
-		if (stamp_has_same_value(at, column_find(columns, at->column)))
-			continue;
-		r = is_known(change->ledger, row, at);
-		if (r <= 0)
-			return r;
+	if (stamp_has_same_value(old, put))
+		return 0;
+	if (at < 0) {
+		r = was_declared(ledger, old);
+		return r < 0 ? r : !r;
 	}
-	return versions_remove(change->state, head, change->ledger->arena);
+	if (row->knows && !row->knows[at])
+		return 1;
+	r = columns_can_show(&schema->columns[at], old, ledger->arena);
+	if (r < 0)
+		return r;
+	if (!r)
+		return cell_fail(
+			ledger->err, CELL_FAILED_PRECONDITION,
+			"%s: the write would lose a value of '%s' that does not fit this "
+			"node's table; put the row with a program whose type holds it",
+			rows_print(ledger->table, row->after, ledger->arena),
+			schema->columns[at].told->name);
+	if (!schema->columns[at].nested || !old->type || !put->type)
+		return 0;
+	return members_must_keep(ledger, row, &schema->columns[at], old, put);
+}
+
+/*
+ * What becomes of the version HEAD: the COLUMNS of the put, but its own values where the
+ * writer lacks a column or a member. A newer program merges those later.
+ */
+static int successor_make(const struct change *change, const struct draft_row *row,
+			  const struct spread_stamp *head, const struct spread_row *columns,
+			  struct spread_row *ret)
+{
+	struct cell_arena *arena = change->ledger->arena;
+	struct spread_stamp *stamps =
+		cell_arena_calloc(arena, columns->n_stamps, sizeof *stamps);
+	struct spread_row old;
+
+	if (!stamps || versions_columns(change->state, head, arena, &old) < 0)
+		return -ENOMEM;
+	for (size_t i = 0; i < columns->n_stamps; i++) {
+		const struct spread_stamp *put = &columns->stamps[i];
+		const struct spread_stamp *own = column_find(&old, put->column);
+		const int r = own ? must_keep(change->ledger, row, own, put) : 0;
+
+		if (r < 0)
+			return r;
+		stamps[i] = r ? *own : *put;
+	}
+	*ret = (struct spread_row){ .stamps = stamps, .n_stamps = columns->n_stamps };
+	return 0;
+}
+
+/* A and B are successors of one put, so they have the same columns. */
+static bool successors_are_same(const struct spread_row *a, const struct spread_row *b)
+{
+	for (size_t i = 0; i < a->n_stamps; i++)
+		if (!stamp_has_same_value(&a->stamps[i], &b->stamps[i]))
+			return false;
+	return true;
+}
+
+/* Whether one of ALL behind the Ith of N is the same. */
+static bool successor_repeats(const struct spread_row *all, size_t i, size_t n)
+{
+	for (size_t later = i + 1; later < n; later++)
+		if (successors_are_same(&all[i], &all[later]))
+			return true;
+	return false;
 }
 
 /* ---- writes ---- */
@@ -263,6 +334,26 @@ static int others_add(const struct change *change, struct cell_bytes rows,
 	return 0;
 }
 
+/* Replace the N versions HEADS by their successors. Equal ones become one. */
+static int versions_replace(const struct change *change, const struct draft_row *row,
+			    const struct spread_stamp *heads, size_t n,
+			    struct spread_row *columns, uint64_t author)
+{
+	struct spread_row *all = cell_arena_calloc(change->ledger->arena, n, sizeof *all);
+	int r = all ? 0 : -ENOMEM;
+
+	for (size_t i = n; r == 0 && i > 0; i--)
+		r = columns_inherit(change, &heads[i - 1], columns);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = successor_make(change, row, &heads[i], columns, &all[i])
+			    ?: versions_remove(change->state, &heads[i],
+					       change->ledger->arena);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (!successor_repeats(all, i, n))
+			r = version_add(change, &all[i], author);
+	return r;
+}
+
 static int row_put(const struct change *change, const struct draft_row *row)
 {
 	struct spread_stamp *heads;
@@ -275,14 +366,13 @@ static int row_put(const struct change *change, const struct draft_row *row)
 		r = columns_of(change->ledger, row->after, &columns);
 	if (r == 0)
 		r = seen_list(change, &seen, &heads, &n);
-	for (size_t i = n; r == 0 && i > 0; i--)
-		r = columns_inherit(change, &heads[i - 1], &columns);
-	for (size_t i = 0; r == 0 && i < n; i++)
-		r = version_replace(change, row, &heads[i], &columns);
+	if (r == 0)
+		r = others_add(change, seen.others, row);
 	if (r < 0)
 		return r;
-	return others_add(change, seen.others, row)
-		       ?: version_add(change, &columns, seen.author);
+	if (!n)
+		return version_add(change, &columns, seen.author);
+	return versions_replace(change, row, heads, n, &columns, seen.author);
 }
 
 /* Remove the versions that the call has read; without a read, all that this node has. */

@@ -57,6 +57,7 @@ TEST_DEFAULTS(.before = setup, .after = teardown, .before_all = nodes_before_all
 struct read {
 	uint64_t version, writes;
 	int64_t extras; /* their sum */
+	size_t n_versions;
 	struct value dots;
 };
 
@@ -77,6 +78,7 @@ static struct read get(unsigned i, int64_t id)
 	schema = node_begin(nodes[i]).table->schema;
 	for (;;) {
 		read.writes |= UINT64_C(1) << values[WRITE].integer;
+		read.n_versions++;
 		read.extras += told[i] == &newer ? values[EXTRA].integer : 0;
 		if (!versions_next(&versions.others, &other))
 			break;
@@ -84,7 +86,7 @@ static struct read get(unsigned i, int64_t id)
 					 &base->err));
 	}
 	engine_abort(base->engine);
-	ck_assert_uint_eq(versions.n_dots, (unsigned)__builtin_popcountll(read.writes));
+	ck_assert_uint_eq(versions.n_dots, read.n_versions);
 	return read;
 }
 
@@ -243,6 +245,7 @@ TEST(nodes_end_with_the_versions_that_no_write_has_seen, .times = 100)
 		for (int64_t id = 0; id < ROWS; id++) {
 			const uint64_t writes = get(0, id).writes;
 
+			ck_assert_int_eq(get(0, id).n_versions, __builtin_popcountll(writes));
 			ck_assert_uint_eq(get(1, id).writes, writes);
 			ck_assert_uint_eq(get(2, id).writes, writes);
 			ck_assert_uint_eq(has_absences ? writes & model.live[id] : writes,
@@ -318,11 +321,48 @@ TEST(a_node_that_lacks_a_column_loses_none_of_its_values)
 	settle();
 	ck_assert_int_eq(put(1, 1, 3, get(1, 1)), 0);
 	settle();
-	ck_assert_uint_eq(get(0, 1).writes, 1 << 1 | 1 << 3);
+	ck_assert_uint_eq(get(0, 1).writes, 1 << 3);
 	ck_assert_int_eq(get(0, 1).extras, 1 + 2);
 }
 
-TEST(a_put_spares_a_version_that_does_not_fit_its_node)
+TEST(nodes_that_lack_a_column_keep_one_version_for_each_of_its_values)
+{
+	declare(0, &newer);
+	ck_assert_int_eq(put(0, 1, 1, BLIND), 0);
+	ck_assert_int_eq(put(0, 1, 2, BLIND), 0);
+	settle();
+	for (int64_t write = 3; write < 13; write += 2) {
+		ck_assert_int_eq(put(1, 1, write, get(1, 1)), 0);
+		ck_assert_int_eq(put(2, 1, write + 1, get(2, 1)), 0);
+		settle();
+		ck_assert_uint_eq(get(0, 1).n_versions, 4);
+	}
+	ck_assert_int_eq(put(1, 1, 20, get(1, 1)), 0);
+	settle();
+	ck_assert_uint_eq(get(0, 1).writes, 1 << 20);
+	ck_assert_int_eq(get(0, 1).extras, 1 + 2);
+}
+
+TEST(a_put_fails_if_its_node_could_not_show_a_value)
+{
+	const struct value wide[N_COLUMNS] = {
+		[ID] = { .kind = VALUE_INT, .integer = 1 },
+		[WRITE] = { .kind = VALUE_INT },
+		[EXTRA] = { .kind = VALUE_INT, .integer = INT64_MAX },
+	};
+
+	declare(1, &newer);
+	ck_assert_int_eq(write_row(1, TABLE_WRITE_KIND_PUT, wide, 0), 0);
+	columns[EXTRA].type = TABLE_COLUMN_TYPE_INT32;
+	declare(0, &newer);
+	settle();
+	ck_assert_int_eq(put(0, 1, 1, get(0, 1)), CELL_FAILED_PRECONDITION);
+	ck_assert_ptr_nonnull(strstr(nodes[0]->base.err.text, "'extra'"));
+	settle();
+	ck_assert_int_eq(get(1, 1).extras, INT64_MAX);
+}
+
+TEST(a_put_replaces_a_version_that_breaks_a_check_of_its_node)
 {
 	const struct table_check check = { .text = "write < 5", .column = "" };
 	struct table_table checked = older;
@@ -332,8 +372,9 @@ TEST(a_put_spares_a_version_that_does_not_fit_its_node)
 	declare(0, &checked);
 	ck_assert_int_eq(put(1, 1, 7, BLIND), 0);
 	settle();
+	ck_assert_uint_eq(get(0, 1).writes, 1 << 7);
 	ck_assert_int_eq(put(0, 1, 1, get(0, 1)), 0);
-	ck_assert_uint_eq(get(0, 1).writes, 1 << 7 | 1 << 1);
+	ck_assert_uint_eq(get(0, 1).writes, 1 << 1);
 }
 
 TEST(a_dropped_column_keeps_no_version_alive)

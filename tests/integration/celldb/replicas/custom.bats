@@ -94,7 +94,7 @@ versions() { versions_on 1 "$1"; }
 		[[ $output == *"SQL cannot use the custom table cart"* ]]
 	done
 	run ! db_on 1 replicate cart --to local
-	[[ $output == *"table cart is custom, not local; save its rows"* ]]
+	[[ $output == *"table cart is custom, not local; stop its programs, save its rows"* ]]
 	run ! db_on 1 rename cart basket
 	[[ $output == *"table cart is custom"* ]]
 	mesh_on 1 cell health celldb
@@ -137,7 +137,7 @@ versions() { versions_on 1 "$1"; }
 	for from in local gossip; do
 		mesh_on 1 "./$from" new 1 add 1 put
 		run -1 cart each
-		[[ $output == *"table cart is $from, not custom; save its rows (cell db scan cart/cart --csv)"*"db-custom(7)"* ]]
+		[[ $output == *"table cart is $from, not custom; stop its programs, save its rows (cell db scan cart/cart --csv)"*"db-custom(7)"* ]]
 		db_on 1 scan cart/cart --csv >rows.csv
 		db_on 1 drop --force cart/cart
 		cart new 1 add 2 put
@@ -154,7 +154,7 @@ versions() { versions_on 1 "$1"; }
 	done
 }
 
-@test "an older program replaces no version whose new column it could not merge" {
+@test "an older program replaces what it knows of a version, and keeps the new column" {
 	cart_start 1
 	cart_build newer -DNEWER
 	cart new 1 add 1 put new 1 add 2 put
@@ -163,10 +163,56 @@ versions() { versions_on 1 "$1"; }
 	run ! grep -rq swordfish "${home[1]}/state/celldb"
 	run ! db_on 1 scan cart --where 'note == "apple"'
 	[[ $output == *"can use only the key, not 'note'"* ]]
-	cart get 1 add 5 put
-	[ "$(mesh_on 1 ./newer get 1 show put)" = "1: 1 2 3 4 5 'swordfish'" ]
+	cart get 1 add 5 remove 3 put remove 4 put
+	[ "$(versions 1)" = "[1,2,5] [1,2,5]" ]
+	[ "$(mesh_on 1 ./newer get 1 show put)" = "1: 1 2 5 'swordfish'" ]
 	cart get 1 remove 1 put
-	[ "$(db_on 1 scan cart --csv | tail -n +2)" = '1,"[2,3,4,5]",swordfish' ]
+	[ "$(db_on 1 scan cart --csv | tail -n +2)" = '1,"[2,5]",swordfish' ]
+}
+
+# box_build NAME MEMBERS: a program that gets row 1, adds its arguments to n and in.a, and puts it
+# shellcheck disable=SC2086 # lists of words
+box_build() {
+	cat >box.c <<-C
+		#include <cell/cell.h>
+		#include <stdlib.h>
+		struct [[db::table(replicate = "custom", merge = join)]] box {
+			[[db::key]] int64_t id;
+			int32_t n;
+			struct { int32_t a; $2 } in;
+		};
+		static int join(struct cell_call *, struct box *into, const struct box *other)
+		{
+			*into = *other;
+			return 0;
+		}
+		int main(int, char **argv)
+		{
+			struct cell_call *call = cell_open("box");
+			struct box box;
+			int err = box_get(call, 1, &box);
+			box.n += atoi(argv[1]);
+			box.in.a += atoi(argv[2]);
+			return cell_exit(call, err ?: box_put(call, &box));
+		}
+	C
+	mesh_on 1 cellc --start $flags -o "$1" box.c $libs
+}
+boxes() { db_on 1 get box 1 --json | jq -r '"\(.n),\(.in.a),\(.in.b)"' | xargs; }
+
+@test "an older program cannot change a struct in which a version has a new member" {
+	replicas_start 0 1
+	project_enter "$BATS_TEST_TMPDIR/box" box
+	box_build older ''
+	box_build newer 'int32_t b;'
+	printf '{"id": 1, "n": %d, "in": {"a": 1, "b": %d}}\n' 1 9 2 0 | db_on 1 put box
+	mesh_on 1 ./older 5 0
+	[ "$(boxes)" = '7,1,9 7,1,0' ]
+	run -1 mesh_on 1 ./older 0 1
+	[[ $output == *"box with id 1: the write would lose members"*"in: has no member 'b'"* ]]
+	[ "$(boxes)" = '7,1,9 7,1,0' ]
+	mesh_on 1 ./newer 0 1
+	[ "$(boxes)" = 7,2,0 ]
 }
 
 @test "a struct in a header, with a text key, pages, and a migration that an old version stops" {

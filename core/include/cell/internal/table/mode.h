@@ -59,8 +59,8 @@ const char *table_replicate_name(const struct table_table *table);
 
 /* No rows move to or from a custom table. The name, both modes, the store, the name. */
 #define TABLE_CUSTOM_CHANGE_TEXT                                                             \
-	"table %s is %s, not %s; save its rows (cell db scan %s/%s --csv), drop it on "      \
-	"each node, and put them back; see db-custom(7)"
+	"table %s is %s, not %s; stop its programs, save its rows (cell db scan %s/%s "      \
+	"--csv), drop it on each node, and put them back; db-custom(7) has the steps"
 
 enum table_merge table_merge_of(const struct table_column *column);
 /* "newest", "sum", "max". */
