@@ -328,12 +328,28 @@ static int plan_choose(struct finding *it, struct plan *best)
 			   it->table->name, it->order->name);
 }
 
+/* A token does not say how many rows came before it. */
+static int check_limit(const struct finding *it, const struct cell_find *find)
+{
+	const struct call_page *page = it->call->page;
+
+	if (!find->limit || !page || (!page->ret_next && !(page->token && *page->token)))
+		return 0;
+	return call_refuse(
+		it->call, CELL_INVALID_ARGUMENT,
+		"a find in %s cannot have a limit and page tokens: leave .limit out, "
+		"and stop when you have enough rows",
+		it->table->name);
+}
+
 static int find_plan(struct finding *it, const struct cell_find *find, struct plan *plan)
 {
 	struct table_filter *filter = &it->filter;
 	size_t n_left = 0;
-	int r = 0;
+	int r = check_limit(it, find);
 
+	if (r < 0)
+		return r;
 	filter->terms = cell_arena_calloc(&it->arena, find->n_members * CELL_FIND_TESTS_MAX,
 					  sizeof *filter->terms);
 	if (!filter->terms)

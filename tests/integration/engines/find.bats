@@ -126,6 +126,19 @@ build() {
 	[[ $output == *"write DB_NULL;"*"not UTF-8;"*"only its commit computes twice"* ]]
 }
 
+@test "a find has a limit or page tokens, but not both" {
+	build '' '
+		const char *token = "";
+		for (int i = 1; i <= 4; i++)
+			PUT(.id = i);
+		show(user_find(cell_page(call, 2, NULL, NULL), WHERE(.limit = 3)));
+		show(user_find(cell_page(call, 2, token, &token), WHERE()));
+		show(user_find(cell_page(call, 2, NULL, &token), WHERE(.limit = 3)));
+		show(user_find(cell_page(call, 2, token, NULL), WHERE(.limit = 3)));'
+	run -0 ./shop
+	[[ $output == "1 2 ;1 2 ;a find in user"*"leave .limit out"*";a find in user"* ]]
+}
+
 @test "a transaction loses to a new row that it would have found, and to no other" {
 	build 'int32_t age;' '
 		for (int age = 17; age <= 18; age++) {
