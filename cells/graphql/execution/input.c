@@ -174,6 +174,17 @@ static int id_put(struct json_encoder *e, const struct json_path *path,
 	return text ? json_put_one(e, path, 0, field, text) : -ENOMEM;
 }
 
+/* Whether the text VALUE is an integer as a result has it. No two such IDs name one row. */
+static bool is_plain_integer(const json_t *value)
+{
+	const char *text = json_string_value(value);
+	const size_t len = json_string_length(value), sign = *text == '-';
+
+	if (text[sign] == '0')
+		return len == 1;
+	return len > sign && sign + strspn(text + sign, "0123456789") == len;
+}
+
 static int scalar_put(struct json_encoder *e, const struct json_path *path,
 		      const struct gql_member *member, const json_t *value)
 {
@@ -183,6 +194,10 @@ static int scalar_put(struct json_encoder *e, const struct json_path *path,
 
 	if (member->is_id && field.type == FIELD_STRING && !json_is_text(value))
 		return id_put(e, path, &field, value);
+	if (member->is_id && field.type != FIELD_STRING && json_is_text(value) &&
+	    !is_plain_integer(value))
+		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
+				      "this ID must be plain digits, without leading zeros");
 	field.enumeration = member->enumeration;
 	e->style = (struct json_style){ .times = &time, .n_times = 1 };
 	r = json_put_one(e, path, 0, &field, value);

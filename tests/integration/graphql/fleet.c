@@ -149,3 +149,18 @@ static int assign(struct cell_call *call, const struct order *in, struct text *o
 				  in->ship_is_null ? "clear" : verb, (int)in->input.pilot);
 	return 0;
 }
+
+struct [[cell::message]] draft {
+	struct change input;
+	[[http::sent("input.ship")]] bool ship_sent;
+	[[http::sent_null("input.ship")]] bool ship_is_null;
+};
+
+/* Says which bools are set. */
+[[cell::handler, graphql::mutation(public = true, unwrap = true)]]
+static int sketch(struct cell_call *call, const struct draft *in, struct text *out)
+{
+	out->text =
+		cell_arena_printf(cell_arena(call), "%d %d", in->ship_sent, in->ship_is_null);
+	return 0;
+}

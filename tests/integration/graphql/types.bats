@@ -58,7 +58,11 @@ is_invalid() { ask "$2" | jq -e --arg words "$1" '(has("data") | not) and (.erro
 	ask 'mutation { deleteShip(id: 123456789012345678901234) { deletedId } }' |
 		jq -e '.data.deleteShip.deletedId == "123456789012345678901234"'
 	with 'query($id: ID!) { node(id: $id) { id } }' '{"id": 7.5}' | jq -e 'has("data") | not'
-	[ "$(ask 'mutation { assign(input: {pilot: "han"}) }' | codes)" = INVALID_ARGUMENT ]
+	for id in han 1e3 1.0 007 -0 +1 ' 1' ''; do
+		[ "$(ask "mutation { assign(input: {pilot: \"$id\"}) }" | codes)" = INVALID_ARGUMENT ]
+	done
+	ask 'mutation { a: assign(input: {pilot: "0"}) b: assign(input: {pilot: "1000"}) }' |
+		jq -e '.data == {a: "keep 0", b: "keep 1000"}'
 }
 
 @test "a required input cannot be absent or null" {
@@ -76,6 +80,7 @@ is_invalid() { ask "$2" | jq -e --arg words "$1" '(has("data") | not) and (.erro
 @test "a resolver tells null from absent in an input object" {
 	ask 'mutation { a: assign(input: {pilot: 1, ship: null}) b: assign(input: {pilot: "2"})
 		c: assign(input: {pilot: 3, ship: ""}) }' | jq -e '.data == {a: "clear 1", b: "keep 2", c: "set 3"}'
+	ask 'mutation { a: sketch(input: null) b: sketch }' | jq -e '.data == {a: "1 1", b: "0 0"}'
 }
 
 @test "a small document with too many combinations of types is refused" {
