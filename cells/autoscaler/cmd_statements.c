@@ -43,6 +43,26 @@ static const char *statement_start(const char *text)
 	return first;
 }
 
+/*
+ * A text ends at NUL, or at a control character outside of quotes. So the comments in an
+ * encoded description of a service do not run together into one statement.
+ */
+static size_t text_len(const char *text, size_t max)
+{
+	bool is_quoted = false;
+	size_t len = 0;
+
+	for (; len < max && text[len]; len++) {
+		const unsigned char c = (unsigned char)text[len];
+
+		if (c == '\'')
+			is_quoted = !is_quoted;
+		if (!is_quoted && iscntrl(c) && !isspace(c))
+			break;
+	}
+	return len;
+}
+
 const char **statements_find(struct command *command, const struct elf_view *constants)
 {
 	/* No statement is shorter than its verb. */
@@ -54,12 +74,12 @@ const char **statements_find(struct command *command, const struct elf_view *con
 		const char *text = (const char *)constants->bytes + at;
 		const char *start;
 
-		len = strnlen(text, constants->len - at);
-		if (at + len == constants->len)
-			break;
-		start = statement_start(text);
+		len = text_len(text, constants->len - at);
+		if (len < strlen("MERGE"))
+			continue;
+		start = statement_start(command_text(command, "%.*s", (int)len, text));
 		if (start)
-			all[n++] = command_text(command, "%s", start);
+			all[n++] = start;
 	}
 	return all;
 }
