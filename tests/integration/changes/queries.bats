@@ -283,12 +283,15 @@ add_year='s|/\* members|[[db::default(0)]] int32_t year; &|'
 
 	shop_revert
 	shop_build "$no_query; $to_writer"
+	run -1 site_deploy --accept sql
+	says "renaming 'composer' could break the function composers(), which names it as text"
+	sql "DROP FUNCTION composers; COMMENT ON TRIGGER keep ON track IS '(track.composer may change)'"
 	run -1 site_deploy
-	says $'    function clone(), function composers(), function tracks(), rule _RETURN on view docs, trigger keep on table track\n'
+	says $'    function clone(), function tracks(), rule _RETURN on view docs, trigger keep on table track\n'
 	says 'add --accept sql'
 	sql 'SELECT composer FROM track'
 	site_deploy --check --accept sql
-	sql 'DROP FUNCTION keep, composers, clone, tracks CASCADE; DROP VIEW docs'
+	sql 'DROP FUNCTION keep, clone, tracks CASCADE; DROP VIEW docs'
 
 	# finds OBJECT SQL: the check names OBJECT, which SQL makes in the schema x
 	finds() {
@@ -297,7 +300,7 @@ add_year='s|/\* members|[[db::default(0)]] int32_t year; &|'
 		says "$1"
 		sql 'DROP SCHEMA x CASCADE'
 	}
-	finds 'trigger words on table x.old' "CREATE TABLE x.old (doc tsvector) INHERITS (track);
+	finds 'could break the trigger words' "CREATE TABLE x.old (doc tsvector) INHERITS (track);
 		CREATE TRIGGER words BEFORE INSERT ON x.old FOR EACH ROW
 		EXECUTE FUNCTION tsvector_update_trigger(doc, 'pg_catalog.simple', composer)"
 	finds 'trigger look on table x.other' "CREATE TABLE x.other (id int);
