@@ -5,6 +5,7 @@
 #include "batch.h"
 #include "exec.h"
 #include "hold.h"
+#include "recheck.h"
 #include "reorder.h"
 #include "violation.h"
 
@@ -89,6 +90,16 @@ static int attempt_run(struct committing *c, const struct commit_plan *plan)
 	return r;
 }
 
+/*
+ * The program has refused, so only its queries are checked, each behind its writes. A hold
+ * gets no second attempt, so a child must be able to wait for its parent in the first.
+ */
+static bool is_held_refusal(const struct committing *c, const struct commit_plan *plan)
+{
+	return !plan->hold && !plan->query && !c->in->n_writes &&
+	       driver_origin_find(c->commit) && recheck_lacks_writes(c);
+}
+
 static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 {
 	struct committing c = committing_of(s, commit);
@@ -103,7 +114,7 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 		c.doubts = atomic->doubts;
 	}
 	skew_begin(&postgres_of(s)->skews, &skew, commit);
-	c.is_strict = plan->is_strict;
+	c.is_strict = plan->is_strict || is_held_refusal(&c, plan);
 	r = exec_check_rows(&c) ?: adopted_prepare(&c) ?: reorder_prepare(&c);
 	if (r)
 		attempt_note_failure(&c, r);

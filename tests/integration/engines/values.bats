@@ -555,3 +555,23 @@ returned() {
 		INSERT INTO item (id, name) VALUES (2, 'X') RETURNING printf('%d %d', name = 'x', name IN ('x', 'y'))
 	END
 }
+
+@test "an upsert reports its error while a child waits for its parent" {
+	postgres_use "CREATE TABLE item ($rules); INSERT INTO item VALUES (1, 4, 'a')"
+	cat >orphan.c <<-END
+		#include <cell/cell.h>
+		#include <stdlib.h>
+		#include "tables.h"
+		struct [[postgres::table]] parent { [[postgres::key]] int64_t id; };
+		struct [[postgres::table]] child { [[postgres::key]] int64_t id; [[postgres::ref("parent")]] int64_t parent; };
+		[[postgres::exec("$(upsert n '$1') NOTHING")]] int item_add(struct cell_call *call, int32_t n);
+		int main(int, char **argv) { struct cell_call *call = cell_open("shop");
+			int err = cell_txn_begin(call) ?: child_put(call, &(struct child){ .id = 1, .parent = 2 })
+				?: item_add(call, atoi(argv[1])) ?: parent_put(call, &(struct parent){ .id = 2 });
+			return cell_exit(call, cell_txn_end(call, err)); }
+	END
+	cellc --start $flags -o orphan orphan.c $libs
+	run ! ./orphan -1
+	[[ $output == *item_n_check* ]]
+	./orphan 1
+}
