@@ -34,7 +34,7 @@ static const char traits_sql[] = TREE_SQL
 	"EXISTS (SELECT FROM pg_constraint JOIN tree ON confrelid = id "
 	"WHERE confdeltype IN ('c', 'n', 'd')), "
 	"EXISTS (SELECT FROM pg_constraint JOIN tree ON conrelid = id "
-	"WHERE confdeltype IN ('c', 'n', 'd')) "
+	"WHERE confdeltype IN ('c', 'n', 'd')), EXISTS (" SELF_REFERENCE_SQL ") "
 	"FROM pg_attribute JOIN pg_type y ON y.oid = atttypid "
 	"LEFT JOIN pg_collation c ON c.oid = attcollation "
 	"WHERE attrelid = $1::text::regclass AND attnum > 0) AS traits LEFT JOIN ("
@@ -152,8 +152,9 @@ int adopted_traits(struct driver_session *s, const struct driver_view *view,
 	traits->changes_others = pg_integer(result, 0, 2);
 	traits->cascades = pg_integer(result, 0, 3);
 	traits->follows |= pg_integer(result, 0, 4) != 0;
+	traits->refers_to_itself = pg_integer(result, 0, 5);
 	for (size_t row = 0; row < pg_rows(result); row++) {
-		const char *name = pg_text(result, row, 5);
+		const char *name = pg_text(result, row, 6);
 
 		traits->hides_defaults |= *name && !has_column(view, name);
 	}

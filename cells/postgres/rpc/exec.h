@@ -13,6 +13,10 @@
 #define TRIGGER_BEFORE_ROW "tgtype & 3 = 3"
 #define TRIGGER_AFTER_ROW  "tgtype & 3 = 1 AND NOT tginitdeferred"
 
+/* It gives a row if a row of the table $1 needs its parent there by the statement's end. */
+#define SELF_REFERENCE_SQL "SELECT FROM pg_constraint WHERE conrelid = $1::text::regclass " \
+	"AND confrelid = conrelid AND NOT condeferred"
+
 /* The other bits of tgtype. */
 enum {
 	TRIGGER_ON_INSERT = 4,

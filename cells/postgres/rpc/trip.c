@@ -1,5 +1,7 @@
 #include "trip.h"
 
+#include "exec.h"
+
 #include <cell/cell.h>
 #include <string.h>
 
@@ -23,6 +25,10 @@ static int explain_row(struct committing *c, int r, const struct driver_view *ta
 {
 	const struct pg_fault *fault = pg_fault(c->session);
 
+	if (pg_fault_is(c->session, "0A000") && *fault->hint)
+		return cell_refuse(c->call, r,
+				   "%s with %s: %s; if a RULE takes this write, " EXEC_ADVICE,
+				   table->name, key, fault->message);
 	/* The server's detail has values: of an index, or of the whole row. */
 	for (size_t i = 0; i < table->now->schema->n_columns; i++)
 		if (table->now->columns[i].told->secret)
@@ -30,6 +36,11 @@ static int explain_row(struct committing *c, int r, const struct driver_view *ta
 					   pg_fault_is(c->session, "22")
 						   ? "a value does not fit its column"
 						   : fault->message);
+	if (pg_fault_is(c->session, "23P01"))
+		return cell_refuse(c->call, r,
+				   "%s with %s: %s; only postgres::query can skip that with ON "
+				   "CONFLICT: %s",
+				   table->name, key, fault->message, fault->detail);
 	if (strcmp(fault->sqlstate, "23505") == 0 && strcmp(fault->table, table->name) == 0) {
 		/* "Key (owner)=(Ada) already exists." */
 		return cell_refuse(c->call, r, "%s with %s: %s", table->name, key,

@@ -213,12 +213,22 @@ static int split_check(struct committing *c, const struct driver_view *view, uns
 			   view->name);
 }
 
+static int self_reference_find(struct committing *c, const struct driver_view *view, bool *ret)
+{
+	const struct pg_value relation = pg_text_value(view->relation);
+	const struct pg_result *result;
+	const int r = pg_do(c->call, c->session, SELF_REFERENCE_SQL, &relation, 1, &result);
+
+	*ret = !r && pg_rows(result);
+	return r;
+}
+
 int whole_write(struct committing *c, size_t *at)
 {
 	const size_t place = place_of(c, *at);
 	struct whole whole = { .c = c, .view = c->commit->writes[*at].view, .first = *at };
 	const char *after, *before = "";
-	bool has_excluded = false;
+	bool has_excluded = false, refers_to_itself = false;
 	unsigned events = 0;
 	int r;
 
@@ -230,10 +240,12 @@ int whole_write(struct committing *c, size_t *at)
 	}
 	c->n_single = *at + whole.n_rows;
 	r = exec_trigger_find(c, whole.view, TRIGGER_AFTER_ROW, events, &after);
-	if (!r && *after && has_excluded)
+	if (!r && !*after && whole.view->is_adopted && events & TRIGGER_ON_INSERT)
+		r = self_reference_find(c, whole.view, &refers_to_itself);
+	if (!r && (*after || refers_to_itself) && has_excluded)
 		r = exec_trigger_find(c, whole.view, TRIGGER_BEFORE_ROW, TRIGGER_ON_INSERT,
 				      &before);
-	if (r || !*after)
+	if (r || (!*after && !refers_to_itself))
 		return r;
 	/* exec_check_excluded() fires a row's BEFORE triggers in a statement of its own. */
 	r = place > 1 || *before ? SPLIT : rows_write(&whole);

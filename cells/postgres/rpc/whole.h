@@ -1,6 +1,6 @@
 /*
- * PostgreSQL fires AFTER triggers at the end of a statement, so they see all its rows. The
- * rows of an exec must then reach the server as one statement. WRITE_FLAG_ROW numbers them.
+ * PostgreSQL fires AFTER triggers at the end of a statement, so they see all its rows.
+ * Its foreign keys wait as long. The rows of an exec must then reach the server as one statement. WRITE_FLAG_ROW numbers them.
  */
 #pragma once
 

@@ -8,6 +8,7 @@
 #include "../file/replies.h"
 #include "../file/rows.h"
 #include "../file/writer.h"
+#include "places.h"
 #include "query.h"
 
 #include <cell/internal/array.h>
@@ -284,6 +285,9 @@ static int attempt_run(struct db *db, void *userdata)
 		return cell_fail(db->env.err, CELL_ABORTED, "a table has changed meanwhile");
 	}
 	attempt->origin = (struct origin){ .told = origin_find(commit) };
+	r = places_check_writes(db, commit);
+	if (r)
+		return r;
 	if (commit->is_trial)
 		return query_try(attempt, commit, commit->own);
 	r = plain_check(&attempt->txn) ?: driver_apply(&attempt->txn);

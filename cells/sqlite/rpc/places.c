@@ -4,7 +4,9 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/driver/column_order.h>
+#include <cell/internal/driver/driver.h>
 #include <cell/internal/table/exec_note.h>
+#include <cell/internal/table/write_flags.h>
 
 /* The "(" around AT, or NULL. */
 static const struct sql_token *open_find(const struct sql_token *first,
@@ -124,6 +126,22 @@ int places_check(struct db *db, const char *text, const struct query_tables *tab
 			r = order_check(db, view, COLUMN_ORDER_INSERT);
 		else if (is_named(tokens, view->schema->told->name) && has_star_by_place(tokens))
 			r = order_check(db, view, COLUMN_ORDER_STAR);
+	}
+	return r;
+}
+
+int places_check_writes(struct db *db, const struct driver_commit *commit)
+{
+	const struct driver_view *checked = NULL;
+	int r = 0;
+
+	for (size_t i = 0; !r && i < commit->in->n_writes; i++) {
+		const struct driver_write *write = &commit->writes[i];
+
+		if (write->view == checked || !write_has_flag(write->told, WRITE_FLAG_BY_PLACE, 0))
+			continue;
+		checked = write->view;
+		r = order_check(db, checked, COLUMN_ORDER_INSERT);
 	}
 	return r;
 }

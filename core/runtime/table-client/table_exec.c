@@ -14,6 +14,7 @@
 #include <cell/internal/memory.h>
 #include <cell/nested.h>
 #include <cell/internal/strbuf.h>
+#include <cell/internal/table/exec_note.h>
 #include <cell/internal/table/database_default.h>
 #include <cell/internal/table/transient.h>
 #include <cell/internal/table/write_flags.h>
@@ -55,6 +56,7 @@ struct exec {
 	bool has_clause;      /* ON CONFLICT, or the RETURNING of an UPDATE */
 	bool tries_rows;      /* the database says of each row whether it conflicts */
 	bool skips_any;       /* DO NOTHING also means the indexes that the struct lacks */
+	bool is_by_place;     /* an INSERT without a list of columns */
 	bool is_counted;      /* the caller wants the number of deleted rows */
 	bool *is_excluded; /* for each column: the statement uses it of `excluded`; or NULL */
 	struct known_traits traits;
@@ -344,15 +346,22 @@ static bool has_own_triggers(const struct exec *exec)
 	return !exec->traits.is_adopted && traits_have_triggers(&exec->traits);
 }
 
-/* Tell the engine what the write assumes of the triggers. */
+static bool may_refer_to_later_row(const struct exec *exec)
+{
+	return exec->traits.refers_to_itself && exec->action.kind == TABLE_WRITE_KIND_INSERT;
+}
+
+/* Tell the engine what the write assumes of its table. */
 static void traits_put(const struct exec *exec, struct strbuf *out)
 {
 	if (has_own_triggers(exec))
 		flag_put(out, WRITE_FLAG_TRIGGERED, 0);
-	if (traits_have_triggers(&exec->traits))
+	if (traits_have_triggers(&exec->traits) || may_refer_to_later_row(exec))
 		flag_put(out, WRITE_FLAG_ROW, (uint32_t)exec->n_rows + 1);
-	else if (exec->traits.now_us)
+	if (!traits_have_triggers(&exec->traits) && exec->traits.now_us)
 		flag_put(out, WRITE_FLAG_PLAIN, 0);
+	if (exec->traits.is_adopted && exec->is_by_place)
+		flag_put(out, WRITE_FLAG_BY_PLACE, 0);
 }
 
 static int write_add(struct exec *exec, const struct action *action, struct cell_bytes result)
@@ -976,6 +985,7 @@ int table_statement_write(struct cell_call *call, const struct cell_statement *s
 			"SQL cannot write %s while it is rebuilt: use the table's functions",
 			table->name);
 	exec.statement.query = &exec.query;
+	exec.is_by_place = strstr(exec.query.text, SQL_NOTE_START);
 	exec.is_counted = ret_n && kind == TABLE_WRITE_KIND_DELETE &&
 			  !table_database_is_default(table->ref);
 	r = results_describe(&exec, columns, n_columns);

@@ -215,7 +215,7 @@ struct known_traits {
 	uint64_t until_ns;
 	bool is_adopted, changes_rows, compares_loosely, changes_others, cascades, follows;
 	bool defeats_guesses;
-	bool holds, hides_defaults, sees_inserts, acts_on_inserts;
+	bool holds, hides_defaults, sees_inserts, acts_on_inserts, refers_to_itself;
 	uint32_t statement_triggers;
 	uint64_t cursor_rows; /* the most that a cursor has read while a hold began */
 	int64_t now_us;       /* the engine's clock then; 0 = it takes no origin */

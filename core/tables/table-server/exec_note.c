@@ -2,8 +2,6 @@
 
 #include <cell/internal/text.h>
 
-#define NOTE_START " /* exec:"
-
 /* Whether SOURCE has "t.*", or "* FROM" and a name that is no function's. */
 static bool has_star_of_table(struct sql_phrase source)
 {
@@ -59,15 +57,15 @@ enum sql_note_kind sql_note_of_returning(const struct sql_exec *exec)
 void sql_note_put(struct strbuf *out, enum sql_note_kind kind, const struct table_table *table)
 {
 	if (kind != SQL_NOTE_NONE)
-		strbuf_put(out, NOTE_START "%c%s */", (int)kind, table->name);
+		strbuf_put(out, SQL_NOTE_START "%c%s */", (int)kind, table->name);
 }
 
 enum sql_note_kind sql_note_find(const char *text, const struct table_table *table)
 {
-	for (const char *at = text; (at = strstr(at, NOTE_START));) {
+	for (const char *at = text; (at = strstr(at, SQL_NOTE_START));) {
 		const char *rest;
 
-		at += strlen(NOTE_START);
+		at += strlen(SQL_NOTE_START);
 		rest = *at ? text_after(at + 1, table->name) : NULL;
 		if (rest && strcmp(rest, " */") == 0)
 			return (enum sql_note_kind)at[0];

@@ -119,20 +119,20 @@ returning() {
 	postgres_use "CREATE TABLE par (id bigint PRIMARY KEY, n bigint NOT NULL UNIQUE); INSERT INTO par VALUES (1, 7);
 		CREATE TABLE kid (id bigint PRIMARY KEY, par bigint REFERENCES par (n) ON UPDATE CASCADE, n bigint NOT NULL);
 		INSERT INTO kid VALUES (1, 7, 10), (2, 7, 20); CREATE VIEW kids AS SELECT * FROM kid;
-		CREATE FUNCTION total() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT sum(n) FROM kids';
+		CREATE FUNCTION amount() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT sum(n) FROM kids';
 		CREATE FUNCTION fresh() RETURNS bigint LANGUAGE sql AS 'SELECT sum(n) FROM kid';
 		CREATE FUNCTION bump() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE par SET n = n + 1; RETURN NULL; END';
 		CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
 		CREATE TRIGGER stamp BEFORE UPDATE ON kid FOR EACH ROW EXECUTE FUNCTION stamp()"
 	local update='UPDATE kid SET n = 0 WHERE id = 1 RETURNING' statement
 	for statement in "$update (SELECT o.n FROM kid o WHERE o.id = kid.id)" "$update (SELECT max(n) FROM public.kids)" \
-		"$update total()" 'INSERT INTO kid (id, n) VALUES (3, 0) RETURNING (SELECT count(*) FROM par, kid)' \
+		"$update amount()" 'INSERT INTO kid (id, n) VALUES (3, 0) RETURNING (SELECT count(*) FROM par, kid)' \
 		'UPDATE par SET n = 8 WHERE id = 1 RETURNING (SELECT max(par) FROM kid)' \
 		'DELETE FROM kid WHERE id = 2 RETURNING fresh()'; do
 		run ! returning exec "$statement"
 		[[ $output == *'RETURNING reads kid, which the statement may change'* ]]
 	done
-	returning exec 'DELETE FROM kid WHERE id = 2 RETURNING (SELECT count(*) FROM kid) + total()'
+	returning exec 'DELETE FROM kid WHERE id = 2 RETURNING (SELECT count(*) FROM kid) + amount()'
 	[ "$(./shop)" = 32 ]
 	returning query "$update (SELECT o.n FROM kid o WHERE o.id = kid.id)"
 	[ "$(./shop)" = 10 ]
@@ -175,4 +175,28 @@ returning() {
 		same | INSERT INTO item (id, tags, n) VALUES (2, ARRAY['a', 'b'], DEFAULT)
 	END
 	compare
+}
+
+@test "a child may come before its parent in PostgreSQL" {
+	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, up bigint REFERENCES item, n bigint)'
+	fill='DELETE FROM item; INSERT INTO item VALUES (1, NULL, 0);'
+	build <<-END
+		same | INSERT INTO item VALUES (5, 6, 0), (6, 1, 0)
+		same | INSERT INTO item VALUES (5, 6, 0), (1, 5, 0), (6, 5, 0) ON CONFLICT (id) DO NOTHING
+		same | INSERT INTO item VALUES (1, 6, 0), (6, NULL, 0) ON CONFLICT (id) DO UPDATE SET up = excluded.up
+		same | INSERT INTO item VALUES (5, 1, 0)
+		both fail | INSERT INTO item VALUES (5, 7, 0), (6, 1, 0)
+	END
+	compare
+}
+
+@test "an exclusion constraint and a rule name the way out" {
+	postgres_use "CREATE TABLE item (id bigint PRIMARY KEY, during int4range, EXCLUDE USING gist (during WITH &&));
+		CREATE RULE keep AS ON DELETE TO item DO INSTEAD UPDATE item SET during = NULL WHERE id = old.id;
+		INSERT INTO item VALUES (1, '[1,5)')"
+	local insert="INSERT INTO item VALUES (2, '[2,3)'), (3, '[7,9)') ON CONFLICT DO NOTHING"
+	refused "$insert" 'only postgres::query can skip that'
+	refused 'DELETE FROM item WHERE id = 1' 'if a RULE takes this write, run it with postgres::query'
+	returning query "$insert RETURNING id"
+	[ "$(./shop)" = 3 ]
 }

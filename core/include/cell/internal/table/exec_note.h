@@ -6,6 +6,9 @@
 
 #include <cell/internal/table/exec.h>
 
+/* The kind, the table's name and the comment's end follow. */
+#define SQL_NOTE_START " /* exec:"
+
 enum sql_note_kind {
 	SQL_NOTE_NONE,
 	/* An INSERT has no list of columns. Its values have the order of the struct. */

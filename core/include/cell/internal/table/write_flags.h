@@ -32,7 +32,7 @@
 #define WRITE_FLAG_USED 0x1fffffebu
 /* With the number 0: it is of an exec, and Cell's own table has triggers of its owner. */
 #define WRITE_FLAG_TRIGGERED 0x1fffffeau
-/* It is of an exec, and its table has triggers. The number is its place there, from 1. */
+/* It is of an exec whose rows may depend on each other. The number is its place, from 1. */
 #define WRITE_FLAG_ROW 0x1fffffe9u
 /*
  * With the number 0: it is of an exec that knows of no trigger. If its table has one, the
@@ -45,6 +45,8 @@
  * If it has WRITE_FLAG_ARBITER, other keys may still refuse it.
  */
 #define WRITE_FLAG_PROPOSED 0x1fffffe7u
+/* With the number 0: its INSERT has no list of columns. See table/exec_note.h. */
+#define WRITE_FLAG_BY_PLACE 0x1fffffe2u
 #define WRITE_KEPT_FORMAT                                                                    \
 	"a trigger or row security keeps a row of %s, so the DELETE cannot report it: "      \
 	"leave out ret_n and RETURNING"
