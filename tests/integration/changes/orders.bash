@@ -111,7 +111,8 @@ while_buying() {
 shop_close() {
 	cell db delete global.books/hold 1
 	cell db delete global.books/hold 2
-	cell -q retire stream
+	# A restart ends the wait for a retry. After a move, any server may be the one that waits.
+	for node in $(seq "$site_nodes"); do mesh_on "$node" cell -q retire stream; done
 	until_so 60 prints 0 lag .lag
 	cell stream redrive "$1" "$2"
 	[ "$(bills)" = "$sold" ]

@@ -17,7 +17,8 @@ site_start() {
 	skip_if_sanitized
 	compile_by_make
 	export CELL_TELEMETRY_HTTP=off
-	if [ "${1:-1}" -eq 1 ]; then
+	site_nodes=${1:-1}
+	if [ "$site_nodes" -eq 1 ]; then
 		mesh_up 1
 	else
 		servers_start "$1"

@@ -141,6 +141,7 @@ build() {
 	./shop
 }
 
+# bats test_tags=not-celldb,not-mongo
 @test "a find in a transaction sees what the owner's trigger makes of its writes" {
 	local table='CREATE TABLE "user" (id bigint NOT NULL PRIMARY KEY, score double precision NOT NULL);'
 	case $database in
@@ -154,7 +155,6 @@ build() {
 			BEGIN UPDATE user SET score = 2 * score WHERE id = NEW.id; END"
 		cell -q sqlite adopt shop their.db
 		;;
-	*) skip "$database has no triggers" ;;
 	esac
 	# No expression holds an infinity, so the program tests the second find's rows.
 	build 'double score;' '

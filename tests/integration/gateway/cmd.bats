@@ -161,7 +161,7 @@ pending() {
 @test "a removal takes a majority, and the nodes that it had let in are named" {
 	three
 	run -0 on 3 cell gateway trust remove "n2-$$"
-	[[ "$output" = *"needs 1 more signature"*"remove n2-$$\` on 1 of: n1-$$" ]]
+	[[ "$output" = *"needs 1 more signature"*"remove n2-$$\` on 1 of: n1-$$"$'\n'* ]]
 	until_is "n2 by n3, 1" pending 1
 	on 1 cell gateway trust pending | grep -Eq "^n2-$$\s+1\s+n3-$$\s+n1-$$"
 	[ "$(members 3)" = "n1 member, n2 blocked, n3 member" ]
