@@ -28,7 +28,7 @@ struct postgres {
 		unsigned size, room; /* so many they get at once, and so many at all */
 		uint64_t pairs_max, room_until_ms, admitted_ms, stalled_ms;
 	} hold_pool;
-	bool has_changed; /* and other instances have not been told */
+	bool has_changed;       /* and other instances have not been told */
 	uint64_t upgrade_at_ms; /* no commit tries upgrade_tables() again before */
 };
 
@@ -107,12 +107,16 @@ int postgres_failed(struct driver_session *s, struct driver_commit *commit, int 
 
 /* How a transaction ends that is not COMMIT: "PREPARE TRANSACTION '…'". */
 int commit_as(struct cell_call *call, struct postgres *postgres,
-	      const struct table_commit_request *in, const char *end, struct table_committed *out);
+	      const struct table_commit_request *in, const char *end,
+	      struct table_committed *out);
 
 /* ---- rpc/next.c ---- */
 
 int postgres_next(struct driver_session *s, const struct driver_view *view, size_t column,
 		  uint32_t n, int64_t *ret_first);
+/* For Traits.generation. */
+int postgres_generation(struct driver_session *s, const struct driver_view *view,
+			uint64_t *ret);
 int postgres_raise(struct driver_session *s, const struct driver_view *view, size_t column,
 		   int64_t first);
 

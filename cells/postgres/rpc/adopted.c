@@ -143,7 +143,8 @@ int adopted_traits(struct driver_session *s, const struct driver_view *view,
 
 	traits->holds = true;
 	if (!view->is_adopted)
-		return triggers_read(s, view, traits);
+		return postgres_generation(s, view, &traits->generation)
+			       ?: triggers_read(s, view, traits);
 	r = pg_do(s->call, s->connection, traits_sql, &relation, 1, &result);
 	if (r)
 		return r;

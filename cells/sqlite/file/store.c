@@ -257,6 +257,7 @@ int store_load(struct store *store, struct cell_call *call)
 	store->catalog = loading.catalog;
 	store->is_foreign = loading.is_foreign;
 	store->inode = loading.status.st_ino;
+	store->loaded_us = clock_us(CLOCK_MONOTONIC);
 	store->fault.code = 0;
 	return 0;
 }

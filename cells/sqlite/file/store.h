@@ -21,6 +21,7 @@ struct store {
 	char heir[SCHEMA_NAME_MAX + 1]; /* the store that shares the file for a move; or "" */
 	char path[PATH_MAX];            /* "" = it has no file */
 	ino_t inode;                    /* of the file, since it was loaded; else 0 */
+	uint64_t loaded_us;             /* of CLOCK_MONOTONIC */
 	struct catalog catalog;
 	uint64_t n_migrations; /* rises when the catalog changes */
 

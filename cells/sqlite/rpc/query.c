@@ -464,6 +464,17 @@ int query_sees_updates(struct db *db, const struct driver_view *view, bool *ret)
 	return r;
 }
 
+/* A restore into the file raises its schema version. Another file is loaded anew. */
+static int generation_read(struct driver_session *s, struct store *store, uint64_t *ret)
+{
+	struct db_result found;
+	const int r = session_select(s, store, "PRAGMA schema_version", DB_NO_ARGS, &found);
+
+	if (!r)
+		*ret = store->loaded_us + (uint64_t)found.rows[0][0].integer;
+	return r;
+}
+
 static int traits_read(struct driver_session *s, const struct driver_view *view,
 		       struct query_traits *traits)
 {
@@ -477,7 +488,7 @@ static int traits_read(struct driver_session *s, const struct driver_view *view,
 	traits->sees_inserts = found.rows[0][1].integer;
 	traits->acts_on_inserts = found.rows[0][2].integer;
 	if (!view->is_adopted)
-		return 0;
+		return generation_read(s, rows_store(view), &traits->generation);
 	r = session_select(s, rows_store(view), traits_sql,
 			   DB_ARGS(db_text(ROWS_TABLE(view))), &found);
 	if (!r)

@@ -1,6 +1,7 @@
 #include "sealed_ids.h"
 #include "table_column.h"
 #include "table_default.h"
+#include "table_serial.h"
 #include "table_violation.h"
 #include "table_time.h"
 #include "txn_trial.h"
@@ -14,11 +15,6 @@
 #include <sys/random.h>
 
 /* Inserting: what a new row gets that its struct lacks. */
-
-/* Serial numbers are taken so many at a time when they are wanted often. */
-#define SERIAL_BATCH_MAX 32u
-/* And for a statement that inserts many rows. */
-#define SERIAL_BULK_MAX 1000u
 
 /* --- defaults ------------------------------------------------------------------------------
  */
@@ -86,72 +82,13 @@ int table_complete(const struct cell_table *table, void *row, struct cell_error 
 /* --- serial numbers
  * --------------------------------------------------------------------------- */
 
-static struct serial *serial_get(struct cell_call *call, const struct cell_table *table,
-				 const struct cell_column *column)
-{
-	struct tables *all = call->root->rt->tables;
-	struct serial *serial;
-
-	for (serial = all->serials; serial; serial = serial->next)
-		if (serial->table == table && serial->column == column)
-			return serial;
-	serial = calloc(1, sizeof *serial);
-	if (!serial) {
-		(void)call_refuse(call, -ENOMEM, "numbers of %s.%s", table->name,
-				  column->name);
-		return NULL;
-	}
-	*serial = (struct serial){
-		.next = all->serials, .table = table, .column = column, .batch = 1
-	};
-	all->serials = serial;
-	return serial;
-}
-
-static int serial_next(struct cell_call *call, const struct cell_table *table,
-		       const struct cell_column *column, uint64_t n_more, int64_t *ret)
-{
-	struct table_table_ref ref = table_ref_of(table);
-	struct table_next_request request = { .table = &ref, .column = column->number };
-	/* Asked again it gives other numbers: that is no harm, also in a transaction. */
-	struct cell_method method = table_tables_methods[TABLES_NEXT];
-	struct serial *serial;
-	struct table_next_reply reply;
-	int r;
-
-	if (!call_tables_get(call))
-		return -ENOMEM;
-	serial = serial_get(call, table, column);
-	if (!serial)
-		return -ENOMEM;
-	if (!serial->left) {
-		request.n = serial->batch;
-		if (n_more > request.n)
-			request.n =
-				n_more < SERIAL_BULK_MAX ? (uint32_t)n_more : SERIAL_BULK_MAX;
-		method.flags |= CELL_METHOD_IDEMPOTENT;
-		r = tables_invoke(call, table, &method, &request, &reply);
-		if (r < 0)
-			return r;
-		/* Another handler may have been faster: what it did not use is lost, not
-		 * shared. */
-		serial->at = reply.first;
-		serial->left = request.n;
-		if (serial->batch < SERIAL_BATCH_MAX)
-			serial->batch *= 2;
-	}
-	serial->left--;
-	*ret = serial->at++;
-	return 0;
-}
-
 /* A restored or new table counts again. A new person must not get a former one's id. */
 static int serial_next_unused(struct cell_call *call, const struct cell_table *table,
 			      const struct cell_column *column, uint64_t n_more, int64_t *ret)
 {
 	for (uint64_t n_skipped = 0;; n_skipped++) {
 		bool is_used = false;
-		int r = serial_next(call, table, column, n_more + n_skipped, ret);
+		int r = table_serial_next(call, table, column, n_more + n_skipped, ret);
 
 		if (r == 0 && &ids_hook)
 			r = ids_hook.probe(call, table, column, *ret, &is_used);
@@ -172,10 +109,7 @@ static bool number_is_zero(const struct cell_column *column, const void *row)
 static void number_forget(struct cell_call *call, const struct cell_table *table, void *row,
 			  uint64_t were_zero)
 {
-	for (struct serial *serial = call->root->rt->tables->serials; serial;
-	     serial = serial->next)
-		if (serial->table == table)
-			serial->left = 0;
+	table_serials_forget(call, table);
 	for (size_t i = 0; i < table->n_columns && i < 64; i++)
 		if (were_zero >> i & 1)
 			memset((uint8_t *)row + table->columns[i].offset, 0,

@@ -150,11 +150,25 @@ struct txn_level {
 	struct txn_write *last;
 };
 
+/* Numbers of a serial column, taken in advance. */
+struct serial {
+	struct serial *next;
+	const struct cell_table *table;
+	const struct cell_column *column;
+	int64_t at;
+	uint32_t left, batch;
+	uint64_t generation; /* of the table, when they were taken */
+};
+
+/* A transaction holds numbers for so many columns of adopted tables. */
+#define TXN_SERIALS_MAX 8
+
 struct txn {
 	struct txn_level *level; /* innermost; NULL = no transaction */
 	struct txn_level outermost;
 	struct txn_party *parties; /* the default database is first */
 	uint32_t n_parties;
+	uint32_t n_serials;       /* in the call's `serials` */
 	struct txn_table *tables; /* the last one used is first */
 	struct txn_row **buckets;
 	uint32_t n_buckets, n_rows;
@@ -185,6 +199,7 @@ struct call_tables {
 	struct call_tables *next; /* in the process's spare ones */
 	struct cell_arena arena;  /* the transaction's */
 	struct txn txn;
+	struct serial serials[TXN_SERIALS_MAX]; /* the transaction's */
 	struct seen seen;
 	struct list cursors;
 	struct turn turns[TABLE_TURNS_HELD_MAX];
@@ -195,15 +210,6 @@ struct call_tables {
 	struct fenced *fenced;     /* table_fence.h: innermost first */
 	const struct cell_table *redirected, *redirected_to; /* cell_table_redirect() */
 	bool is_broken; /* there was no memory for one: everything fails */
-};
-
-/* Numbers of a serial column, taken in advance. */
-struct serial {
-	struct serial *next;
-	const struct cell_table *table;
-	const struct cell_column *column;
-	int64_t at;
-	uint32_t left, batch;
 };
 
 /* Of a commit's id. */
@@ -217,6 +223,7 @@ struct known_traits {
 	bool defeats_guesses;
 	bool holds, hides_defaults, sees_inserts, acts_on_inserts;
 	uint32_t statement_triggers;
+	uint64_t generation;
 	uint64_t cursor_rows; /* the most that a cursor has read while a hold began */
 	int64_t now_us;       /* the engine's clock then; 0 = it takes no origin */
 };

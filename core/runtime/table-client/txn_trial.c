@@ -55,6 +55,7 @@ static int traits_ask(struct cell_call *call, const struct cell_table *table,
 		known->sees_inserts = item->traits->sees_inserts;
 		known->acts_on_inserts = item->traits->acts_on_inserts;
 		known->statement_triggers = item->traits->statement_triggers;
+		known->generation = item->traits->generation;
 		known->now_us = item->traits->now_us;
 	}
 	return cell_stream_end(stream, NULL);
