@@ -72,7 +72,9 @@ SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer ato
 	driver/checks driver/database driver/deployed driver/inventory driver/keys driver/misread driver/rotate))
 # Each of their steps waits for PostgreSQL.
 SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopted rpc/hold rpc/hold_address rpc/hold_attempt rpc/hold_pool rpc/locks \
-	rpc/excluded rpc/next rpc/query rpc/recheck rpc/watch rpc/whole rpc/zone sql/whole)
+	rpc/blind rpc/excluded rpc/next rpc/query rpc/recheck rpc/watch rpc/whole rpc/zone sql/whole)
+# These serve the catalog, watches, reads behind triggers, and prepared transactions.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,catalog trial watch) cells/postgres/rpc/prepared.c
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \

@@ -297,7 +297,7 @@ int external_bind(struct driver_session *s, struct driver_view *view)
 		s->call, s->connection,
 		"SELECT has_any_column_privilege($1, 'UPDATE'), row_security_active($1), "
 		"has_column_privilege($1, 'xmax', 'SELECT'), "
-		"has_table_privilege($1, 'UPDATE, DELETE')",
+		"has_table_privilege($1, 'INSERT, UPDATE, DELETE')",
 		&relation, 1, &result);
 
 	view->locks_writes = !r && pg_integer(result, 0, 0);

@@ -14,13 +14,13 @@ struct pg_waiter {
 };
 
 struct pg {
-	char path[256]; /* of the settings */
+	char path[256];                 /* of the settings */
 	const char *replica;            /* the name of this standby; NULL for the primary */
 	struct inifile_warning warning; /* about that file; logged once */
 	unsigned limit, wait_ms, pause_s;
 	bool is_for_holds; /* then pause_s is the setting `hold` */
-	unsigned open;   /* connections, and attempts at one */
-	unsigned n_long; /* of those taken */
+	unsigned open;     /* connections, and attempts at one */
+	unsigned n_long;   /* of those taken */
 	struct pg_session *idle;
 	struct pg_waiter *waiters;
 	uint64_t generation; /* statements of an older one are prepared anew */
@@ -51,7 +51,7 @@ struct pg_pending {
 	bool is_hidden; /* its answer is not given to whoever runs the trip */
 };
 
-#define PENDING_MAX (2 * PG_BATCH_MAX + 2)
+#define PENDING_MAX (2 * PG_BATCH_MAX + 4)
 
 /* What each session is set to; until the end of the transaction if IS_LOCAL. */
 #define PG_SESSION_SETTINGS(is_local)                                                        \
@@ -70,11 +70,11 @@ struct pg_session {
 	struct pg_session *next; /* idle */
 	PGconn *conn;
 	bool is_long;
-	bool is_broken;    /* to be closed, not used again */
-	bool is_settling;  /* a ROLLBACK is on its way */
+	bool is_broken;     /* to be closed, not used again */
+	bool is_settling;   /* a ROLLBACK is on its way */
 	bool commits_later; /* COMMIT takes its place */
-	bool is_stale;     /* its statements are to be prepared anew */
-	bool is_pooled;    /* a pooler is between: nothing that is prepared stays */
+	bool is_stale;      /* its statements are to be prepared anew */
+	bool is_pooled;     /* a pooler is between: nothing that is prepared stays */
 	bool lacks_standby; /* a commit of this trip has not waited for the standby */
 	uint64_t generation;
 	size_t n_statements;
@@ -84,7 +84,7 @@ struct pg_session {
 	size_t n_pending;
 	struct pg_pending pending[PENDING_MAX];
 	size_t n_forgets; /* statements that are taken from the server before those */
-	int add_err; /* -errno: something could not be added */
+	int add_err;      /* -errno: something could not be added */
 	size_t n_results;
 	PGresult *results[PENDING_MAX];
 	struct pg_fault fault;

@@ -1,9 +1,9 @@
 /*
- * A PostgreSQL server: a pool of connections, and statements on one of them. The one place that
- * sees libpq.
+ * A PostgreSQL server: a pool of connections, and statements on one of them. The one place
+ *that sees libpq.
  *
- * Nothing here blocks the loop: what waits, waits as a call does, with its deadline, so it must
- * run in handlers and tasks. Errors are kept in the call, with PostgreSQL's own text.
+ * Nothing here blocks the loop: what waits, waits as a call does, with its deadline, so it
+ *must run in handlers and tasks. Errors are kept in the call, with PostgreSQL's own text.
  *
  *	pg_take → a session → pg_add, pg_add, … pg_run (one round trip) → pg_give
  */
@@ -26,9 +26,9 @@ struct pg_result;
 
 /*
  * Read the settings (conf.h) in the file PATH; without that file libpq's defaults and the
- * environment count. It connects when first asked for a session; the file is read anew for each
- * connection. Returns 0, CELL_INVALID_ARGUMENT for a setting, CELL_PERMISSION_DENIED for a file
- * with a password that others may read, or -errno.
+ * environment count. It connects when first asked for a session; the file is read anew for
+ * each connection. Returns 0, CELL_INVALID_ARGUMENT for a setting, CELL_PERMISSION_DENIED for
+ * a file with a password that others may read, or -errno.
  */
 int pg_open(struct pg **ret, const char *path, struct cell_error *err);
 /*
@@ -56,12 +56,12 @@ void pg_status(const struct pg *pg, struct pg_status *ret);
 bool pg_has_server(const struct pg *pg);
 
 /* Built-in types that the cell's own statements use. */
-#define BOOL_OID  16
-#define BYTEA_OID 17
-#define INT8_OID  20
-#define INT4_OID  23
-#define TEXT_OID  25
-#define XID_OID   28
+#define BOOL_OID        16
+#define BYTEA_OID       17
+#define INT8_OID        20
+#define INT4_OID        23
+#define TEXT_OID        25
+#define XID_OID         28
 #define BYTEA_ARRAY_OID 1001
 #define INT4_ARRAY_OID  1007
 #define TEXT_ARRAY_OID  1009
@@ -71,8 +71,8 @@ bool pg_has_server(const struct pg *pg);
 struct pg_value {
 	const void *bytes; /* NULL = NULL */
 	size_t len;
-	uint32_t oid;  /* of its type; 0: PostgreSQL finds out */
-	bool is_text;  /* in PostgreSQL's text format; with a NUL behind it */
+	uint32_t oid; /* of its type; 0: PostgreSQL finds out */
+	bool is_text; /* in PostgreSQL's text format; with a NUL behind it */
 };
 
 static inline struct pg_value pg_text_value(const char *text)
@@ -91,23 +91,30 @@ bool pg_array(struct pg_value *ret, uint32_t oid, const struct pg_value *items, 
 	      struct cell_arena *arena);
 
 /*
- * A connection of one's own until pg_give(). IS_LONG: it will be held for as long as the client
- * likes; of these there is always one less than there may be connections, so that commits go on.
- * Returns 0, CELL_UNAVAILABLE if the server cannot be reached within the setting `wait`, or
- * CELL_RESOURCE_EXHAUSTED when all are in use until the call's deadline.
+ * A connection of one's own until pg_give(). IS_LONG: it will be held for as long as the
+ * client likes; of these there is always one less than there may be connections, so that
+ * commits go on. Returns 0, CELL_UNAVAILABLE if the server cannot be reached within the
+ * setting `wait`, or CELL_RESOURCE_EXHAUSTED when all are in use until the call's deadline.
  */
 int pg_take(struct cell_call *call, struct pg *pg, bool is_long, struct pg_session **ret);
 
-/* Accepts NULL. A transaction that is open is rolled back; one whose answer is due is cut off. */
+/* Accepts NULL. A transaction that is open is rolled back; one whose answer is due is cut
+ * off. */
 void pg_give(struct pg_session *session);
 
 /*
- * Add a statement to the next round trip. It is prepared once per connection. What VALUES point
- * to is copied. A failure shows in pg_run().
+ * Add a statement to the next round trip. It is prepared once per connection. What VALUES
+ * point to is copied. A failure shows in pg_run().
  */
-void pg_add(struct pg_session *session, const char *text, const struct pg_value *values, size_t n);
+void pg_add(struct pg_session *session, const char *text, const struct pg_value *values,
+	    size_t n);
 
-/* The same for one that gets no result. Each statement may have one such before it. */
+/* Add the BEGIN in TEXT. The statement LOCK, unless NULL, runs before the snapshot is taken.
+ */
+void pg_begin_locked(struct pg_session *session, const char *text, const char *lock);
+
+/* The same as pg_add() for one that gets no result. Each statement may have one such before
+ * it. */
 void pg_add_hidden(struct pg_session *session, const char *text,
 		   const struct pg_value *values, size_t n);
 
@@ -138,8 +145,9 @@ void pg_roll_back(struct cell_call *call, struct pg_session *session);
 
 /*
  * Send what was added and wait for all answers. RET_RESULTS, if not NULL, gets one result for
- * each; they live until the next pg_run() or pg_give(). Without BEGIN they are one transaction.
- * The first one to fail ends it. Returns 0, or the status of the error: see pg_fault().
+ * each; they live until the next pg_run() or pg_give(). Without BEGIN they are one
+ * transaction. The first one to fail ends it. Returns 0, or the status of the error: see
+ * pg_fault().
  */
 int pg_run(struct cell_call *call, struct pg_session *session,
 	   const struct pg_result *const **ret_results);
@@ -150,7 +158,8 @@ int pg_do(struct cell_call *call, struct pg_session *session, const char *text,
 
 size_t pg_rows(const struct pg_result *result);
 /* The bytes of a value in binary format; NULL for NULL. */
-const uint8_t *pg_cell(const struct pg_result *result, size_t row, size_t column, size_t *ret_len);
+const uint8_t *pg_cell(const struct pg_result *result, size_t row, size_t column,
+		       size_t *ret_len);
 uint32_t pg_column_oid(const struct pg_result *result, size_t column);
 int32_t pg_column_modifier(const struct pg_result *result, size_t column);
 /* How many rows the statement changed, or gave. */
@@ -170,9 +179,9 @@ struct pg_fault {
 	char schema[64];
 	char table[64];
 	char column[64];
-	size_t statement; /* which of those of the round trip failed */
-	size_t position; /* of the character in the statement, from 1; 0 = not known */
-	bool is_stale;   /* the statement was prepared for other columns: run it again */
+	size_t statement;     /* which of those of the round trip failed */
+	size_t position;      /* of the character in the statement, from 1; 0 = not known */
+	bool is_stale;        /* the statement was prepared for other columns: run it again */
 	bool lacks_partition; /* of TABLE, for a row */
 };
 const struct pg_fault *pg_fault(const struct pg_session *session);
@@ -188,14 +197,16 @@ bool pg_fault_is_race(const struct pg_session *session);
  */
 uint64_t pg_place(const struct pg *pg);
 
-/* The number of the transaction that the server will give next, or a late one: see rpc/rows.c. */
+/* The number of the transaction that the server will give next, or a late one: see
+ * rpc/rows.c. */
 uint64_t pg_transaction_seen(const struct pg *pg);
 void pg_saw_transaction(struct pg *pg, uint64_t number);
 
 /* From now on all statements are prepared anew: a table is another than it was. */
 void pg_forget_statements(struct pg *pg);
 
-/* --- what a statement takes and gives ------------------------------------------------------ */
+/* --- what a statement takes and gives ------------------------------------------------------
+ */
 
 struct pg_described {
 	size_t n_parameters;
@@ -217,7 +228,8 @@ int pg_describe(struct cell_call *call, struct pg_session *session, const char *
 /* Whether the server has said that SESSION's time zone is UTC. */
 bool pg_zone_is_utc(const struct pg_session *session);
 
-/* --- notifications --------------------------------------------------------------------------- */
+/* --- notifications
+ * --------------------------------------------------------------------------- */
 
 /* Whether SESSION can get any: behind a pooler LISTEN is nobody's. */
 bool pg_can_listen(const struct pg_session *session);

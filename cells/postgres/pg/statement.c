@@ -1,4 +1,5 @@
-/* Statements: prepared once a connection, several in one round trip (libpq's pipeline mode). */
+/* Statements: prepared once a connection, several in one round trip (libpq's pipeline mode).
+ */
 #include "inside.h"
 
 #include <cell/cell.h>
@@ -10,9 +11,11 @@
 
 #define VALUES_MAX 1600 /* columns of a table, PostgreSQL's own limit */
 
-/* ---- the statements that a connection knows ------------------------------------------------ */
+/* ---- the statements that a connection knows
+ * ------------------------------------------------ */
 
-/* The types of the parameters as one number: equal texts of other types are other statements. */
+/* The types of the parameters as one number: equal texts of other types are other statements.
+ */
 static uint64_t types_of(const Oid *oids, int n)
 {
 	return fnv64(FNV64_BASIS, oids, (size_t)n * sizeof *oids);
@@ -22,7 +25,8 @@ static int statement_find(const struct pg_session *session, const char *text, ui
 			  uint64_t types)
 {
 	for (size_t i = 0; i < session->n_statements; i++)
-		if (session->statements[i].hash == hash && session->statements[i].types == types &&
+		if (session->statements[i].hash == hash &&
+		    session->statements[i].types == types &&
 		    strcmp(session->statements[i].text, text) == 0)
 			return (int)i;
 	return -1;
@@ -86,7 +90,8 @@ void pg_statements_clear(struct pg_session *session)
 	session->n_statements = 0;
 }
 
-/* ---- sending --------------------------------------------------------------------------------- */
+/* ---- sending
+ * --------------------------------------------------------------------------------- */
 
 struct arguments {
 	Oid types[VALUES_MAX];
@@ -214,12 +219,26 @@ static void add_hidden(struct pg_session *session, const char *text)
 	pg_add_hidden(session, text, NULL, 0);
 }
 
-void pg_add(struct pg_session *session, const char *text, const struct pg_value *values, size_t n)
+void pg_add(struct pg_session *session, const char *text, const struct pg_value *values,
+	    size_t n)
 {
 	if (!session->add_err)
 		session->add_err = send(session, text, values, n, false);
 	/* Behind a pooler each transaction may be another session of the server. */
 	if (session->is_pooled && strncmp(text, "BEGIN", 5) == 0)
+		add_hidden(session, "SELECT " PG_SESSION_SETTINGS("true"));
+}
+
+void pg_begin_locked(struct pg_session *session, const char *text, const char *lock)
+{
+	if (!session->add_err)
+		session->add_err = send(session, text, NULL, 0, false);
+	/* Unlike a SELECT, this takes no snapshot. */
+	if (session->is_pooled && lock)
+		add_hidden(session, "SET LOCAL lock_timeout = '2s'");
+	if (lock)
+		add_hidden(session, lock);
+	if (session->is_pooled)
 		add_hidden(session, "SELECT " PG_SESSION_SETTINGS("true"));
 }
 
@@ -274,7 +293,8 @@ void pg_commit_later(struct pg_session *session)
 	session->commits_later = true;
 }
 
-/* ---- receiving ------------------------------------------------------------------------------ */
+/* ---- receiving
+ * ------------------------------------------------------------------------------ */
 
 /* The next result of CONN when it is there; NULL as PQgetResult() has it. Waits. */
 static int pg_next_result(struct cell_call *call, PGconn *conn, PGresult **ret)
@@ -312,7 +332,8 @@ static bool is_good(const PGresult *result)
  * The answer to one message, and the NULL behind it. *ERR keeps the first failure; later ones
  * say only that the batch was given up.
  */
-static int answer_take(struct cell_call *call, struct pg_session *session, PGresult **ret, int *err)
+static int answer_take(struct cell_call *call, struct pg_session *session, PGresult **ret,
+		       int *err)
 {
 	PGresult *result = NULL, *end = NULL;
 	int r = pg_next_result(call, session->conn, &result);
@@ -398,7 +419,8 @@ int pg_run(struct cell_call *call, struct pg_session *session,
 	call = pg_bounded(call, session->pg);
 	pg_results_clear(session);
 	if (session->is_broken)
-		return cell_refuse(call, CELL_UNAVAILABLE, "the connection to PostgreSQL broke");
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "the connection to PostgreSQL broke");
 	if (r == -EIO)
 		r = pg_failed(call, session, NULL);
 	else if (r)
@@ -445,7 +467,8 @@ int pg_do(struct cell_call *call, struct pg_session *session, const char *text,
 	return r;
 }
 
-/* ---- the end of a transaction that was left open --------------------------------------------- */
+/* ---- the end of a transaction that was left open
+ * --------------------------------------------- */
 
 void pg_roll_back(struct cell_call *call, struct pg_session *session)
 {
@@ -484,7 +507,8 @@ int pg_settle_end(struct cell_call *call, struct pg_session *session)
 	return r ? r : err;
 }
 
-/* ---- results ---------------------------------------------------------------------------------- */
+/* ---- results
+ * ---------------------------------------------------------------------------------- */
 
 static const PGresult *native(const struct pg_result *result)
 {
@@ -496,7 +520,8 @@ size_t pg_rows(const struct pg_result *result)
 	return (size_t)PQntuples(native(result));
 }
 
-const uint8_t *pg_cell(const struct pg_result *result, size_t row, size_t column, size_t *ret_len)
+const uint8_t *pg_cell(const struct pg_result *result, size_t row, size_t column,
+		       size_t *ret_len)
 {
 	if (PQgetisnull(native(result), (int)row, (int)column))
 		return NULL;
@@ -541,7 +566,8 @@ const char *pg_text(const struct pg_result *result, size_t row, size_t column)
 	return PQgetvalue(native(result), (int)row, (int)column);
 }
 
-/* ---- describing ---------------------------------------------------------------------------------- */
+/* ---- describing
+ * ---------------------------------------------------------------------------------- */
 
 static int described(struct cell_call *call, const PGresult *result, struct pg_described *ret)
 {
@@ -549,7 +575,8 @@ static int described(struct cell_call *call, const PGresult *result, struct pg_d
 
 	ret->n_parameters = (size_t)PQnparams(result);
 	ret->n_columns = (size_t)PQnfields(result);
-	ret->parameters = cell_arena_calloc(arena, ret->n_parameters + 1, sizeof *ret->parameters);
+	ret->parameters =
+		cell_arena_calloc(arena, ret->n_parameters + 1, sizeof *ret->parameters);
 	ret->columns = cell_arena_calloc(arena, ret->n_columns + 1, sizeof *ret->columns);
 	if (!ret->parameters || !ret->columns)
 		return cell_refuse(call, -ENOMEM, "describing a statement");
@@ -599,7 +626,8 @@ bool pg_zone_is_utc(const struct pg_session *session)
 	return zone && (strcmp(zone, "UTC") == 0 || strcmp(zone, "Etc/UTC") == 0);
 }
 
-/* ---- notifications --------------------------------------------------------------------------------- */
+/* ---- notifications
+ * --------------------------------------------------------------------------------- */
 
 bool pg_can_listen(const struct pg_session *session)
 {

@@ -53,18 +53,24 @@ const char adopted_triggers_sql[] = TREE_SQL
 	"coalesce(bit_or(tgtype) FILTER (WHERE tgtype & 1 = 0 "
 	"AND tgrelid = $1::text::regclass), 0::int2)::bigint FROM fired WHERE tgenabled <> 'R'";
 
+/* A function's text without strings, comments, and words that only look like statements. */
+#define CODE_SQL                                                                             \
+	"regexp_replace(prosrc, $r$'[^']*'|--[^\\n]*|/\\*([^*]|\\*+[^*/])*\\*+/"             \
+	"|\\mfor\\s+(no\\s+key\\s+)?update\\M|\\mdistinct\\s+from\\M$r$, ' ', 'gi')"
+/* A function in another language may do anything, except in some known modules. */
+#define OWNERS_FUNCTIONS_SQL                                                                 \
+	"pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384 AND "          \
+	"coalesce(probin, '') !~ '^.libdir/(moddatetime|insert_username|uuid-ossp|pgcrypto)$'"
+
 /*
  * Asks whether a trigger's text has certain words. The arguments are a condition on the
  * triggers, their events, a condition on the volatility of the functions that they call, and
- * the words. A function in another language may do anything, except in some known modules.
+ * the words.
  */
 #define MAY_DO_FORMAT                                                                               \
 	TREE_SQL                                                                                    \
 	"SELECT EXISTS (WITH RECURSIVE f AS NOT MATERIALIZED (SELECT p.oid, proname, provolatile, " \
-	"lanname, regexp_replace(prosrc, $r$'[^']*'|--[^\\n]*|/\\*([^*]|\\*+[^*/])*\\*+/"           \
-	"|\\mfor\\s+(no\\s+key\\s+)?update\\M|\\mdistinct\\s+from\\M$r$, ' ', 'gi') AS code "       \
-	"FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384 AND "            \
-	"coalesce(probin, '') !~ '^.libdir/(moddatetime|insert_username|uuid-ossp|pgcrypto)$'), "   \
+	"lanname, " CODE_SQL " AS code FROM " OWNERS_FUNCTIONS_SQL "), "                            \
 	"reached (id) AS (SELECT tgfoid FROM fired WHERE %s AND tgtype & %u <> 0 "                  \
 	"AND tgenabled <> 'R' UNION SELECT callee.oid FROM reached JOIN f ON f.oid = id, "          \
 	"regexp_matches(lower(f.code), '(\\w+)\"?\\s*\\(', 'g') AS m, f callee "                    \
@@ -93,6 +99,40 @@ int adopted_triggers_may_read(struct driver_session *s, const struct driver_view
 	return may_do(s, view,
 		      cell_arena_printf(cell_arena(s->call), MAY_DO_FORMAT, TRIGGER_AFTER_ROW,
 					events, "<> 'i'", "select|perform|table|from"),
+		      ret);
+}
+
+/*
+ * Each function and table has texts, whose words lead to others. Those of a table are its
+ * triggers, defaults, partitions and cascades.
+ */
+#define REACHES_FORMAT                                                                             \
+	"WITH RECURSIVE texts (id, code) AS NOT MATERIALIZED (SELECT p.oid, CASE WHEN lanname IN " \
+	"('plpgsql', 'sql') AND prosrc <> '' THEN " CODE_SQL                                       \
+	" ELSE 'execute' END FROM " OWNERS_FUNCTIONS_SQL                                           \
+	" UNION ALL SELECT tgrelid, tgfoid::text FROM pg_trigger WHERE tgenabled IN ('O', 'A') "   \
+	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid "                  \
+	"UNION ALL SELECT adrelid, regexp_replace(pg_get_expr(adbin, adrelid), "                   \
+	"$r$^nextval.*|'[^']*'$r$, '', 'g') FROM pg_attrdef "                                      \
+	"UNION ALL SELECT inhparent, inhrelid::text FROM pg_inherits "                             \
+	"UNION ALL SELECT confrelid, conrelid || ' cascade' FROM pg_constraint "                   \
+	"WHERE confdeltype IN ('c', 'n', 'd') "                                                    \
+	"UNION ALL SELECT confrelid, conrelid || ' update' FROM pg_constraint JOIN pg_index "      \
+	"ON indexrelid = conindid WHERE confupdtype IN ('c', 'n', 'd') AND NOT indisprimary), "    \
+	"names (id, word) AS (SELECT oid, unnest(ARRAY[oid::text, lower(name)]) FROM ("            \
+	"SELECT oid, proname::text FROM pg_proc WHERE oid >= 16384 AND provolatile <> 'i' "        \
+	"UNION ALL SELECT oid, relname::text FROM pg_class WHERE oid >= 16384 "                    \
+	"AND relkind IN ('r', 'p')) AS named (oid, name)), "                                       \
+	"reached (id) AS (SELECT $1::text::regclass::oid UNION SELECT names.id FROM reached "      \
+	"JOIN texts USING (id), regexp_matches(lower(code), '\"[^\"]+\"|\\w+', 'g') AS m, names "  \
+	"WHERE word = btrim(m[1], '\"')) "                                                         \
+	"SELECT EXISTS (SELECT FROM texts WHERE id = ANY (ARRAY(TABLE reached)) "                  \
+	"AND code ~* '\\m(execute|%s)\\M')"
+
+int adopted_reaches(struct driver_session *s, const struct driver_view *view,
+		    const char *words, bool *ret)
+{
+	return may_do(s, view, cell_arena_printf(cell_arena(s->call), REACHES_FORMAT, words),
 		      ret);
 }
 

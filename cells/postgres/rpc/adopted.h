@@ -16,6 +16,16 @@ extern const char adopted_triggers_sql[];
 int adopted_triggers_may_read(struct driver_session *s, const struct driver_view *view,
 			      unsigned events, bool *ret);
 
+#define REACH_CHANGES "update|delete|merge"
+#define REACH_VARIES  "clock_timestamp|statement_timestamp|timeofday|random\\w*|nextval"
+
+/*
+ * Whether a write to VIEW may run code with one of WORDS, or code that cannot be read. That
+ * includes what its triggers call, and the tables that they name. Waits.
+ */
+int adopted_reaches(struct driver_session *s, const struct driver_view *view,
+		    const char *words, bool *ret);
+
 /* Before the transaction: read which columns are guarded, if the commit needs that. Waits. */
 int adopted_prepare(struct committing *c);
 

@@ -20,12 +20,6 @@
 
 /* ---- the writes ---- */
 
-static int refuse_new_trigger(struct committing *c, const struct driver_view *view)
-{
-	c->commit->violation = (struct table_violation){ .table = view->name };
-	return cell_refuse(c->call, CELL_ABORTED, WRITE_NEW_TRIGGER_FORMAT, view->name);
-}
-
 /* TRIP has run. Begin the next one with the writes whose rows it has read. */
 static int take_trip(struct committing *c, struct trip *trip,
 		     const struct pg_result *const *results)
@@ -44,7 +38,7 @@ static int take_trip(struct committing *c, struct trip *trip,
 						    .result = results[i],
 						    .n_rows = pg_rows(results[i]) });
 		if (step->kind == STEP_TRIGGERS && pg_integer(results[i], 0, 0))
-			r = refuse_new_trigger(c, c->commit->views[step->index]);
+			r = exec_refuse_new_trigger(c, c->commit->views[step->index]);
 		if (step->kind == STEP_ROW)
 			r = trip_add_write(c, trip, step->index, results[i]);
 		if (step->kind == STEP_LIMITS) {
@@ -144,8 +138,8 @@ static bool gets_values(const struct committing *c, size_t table)
 }
 
 /*
- * Ask for the limits of the tables that get values, and for the triggers that an exec does
- * not expect. Run each trip that is full.
+ * Ask for the limits of the tables that get values, and for the triggers that the program
+ * does not expect. Run each trip that is full.
  */
 static int add_checks(struct committing *c, struct trip *trip)
 {
@@ -402,7 +396,8 @@ static bool may_read_partitions(const struct committing *c)
 		if (table_month_column(c->commit->views[i]->now->schema->told))
 			return true;
 	for (size_t i = 0; i < c->in->n_ranges; i++)
-		if (c->commit->ranges[i].query)
+		if (c->commit->ranges[i].query &&
+		    !driver_range_is_plain_note(&c->commit->ranges[i]))
 			return true;
 	return false;
 }
@@ -437,7 +432,7 @@ int attempt_check_reads(struct committing *c, struct trip *trip)
 {
 	int r = trip_add_reads(c, trip, NULL);
 
-	if (r || !c->in->n_ranges)
+	if (r || !driver_commit_has_ranges(c->commit))
 		return r;
 	r = trip_run(c, trip, NULL);
 	trip->n = 0;
@@ -490,12 +485,11 @@ int attempt_finish(struct committing *c, struct trip *trip)
 int attempt_commit(struct committing *c)
 {
 	struct trip trip = { .n = 0 };
-	int r;
+	const int r = exec_begin(c);
 
-	trip_add(c, &trip, STEP_OTHER, 0, "BEGIN ISOLATION LEVEL SERIALIZABLE", NULL, 0);
-	r = exec_add_locks(c);
 	if (r)
 		return r;
+	trip.steps[trip.n++] = (struct step){ .kind = STEP_OTHER };
 	trip_add(c, &trip, STEP_OTHER, 0, ATTEMPT_SETTINGS, NULL, 0);
 	if (may_read_partitions(c))
 		trip_add(c, &trip, STEP_OTHER, 0,

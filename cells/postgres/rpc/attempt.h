@@ -55,9 +55,10 @@ struct committing {
 	const char *deferral;         /* the statement that defers references; or NULL */
 	const struct net_step *steps; /* that the writes stand for; or NULL */
 	bool is_strict;
-	bool wants_strict;   /* the next attempt must be */
-	bool met_locker;     /* attempt_lock_writes() has failed; a new snapshot may do */
-	bool checks_lockers; /* attempt_lock_writes() has run */
+	bool wants_strict; /* the next attempt must be */
+	bool met_locker;   /* attempt_lock_writes() has failed; a new snapshot may do */
+	bool is_as_given;  /* its one write is a lone insert, and the server has changed
+			      nothing */
 	/* For hold.h: */
 	bool needs_version; /* even without writes */
 	bool has_savepoint; /* the last one is from before this attempt */
@@ -114,12 +115,3 @@ int attempt_make_months(struct committing *c, size_t t);
 int attempt_lock_reads(struct committing *c);
 /* Before the writes, lock their rows there. It fails if one was locked since the snapshot. */
 int attempt_lock_writes(struct committing *c);
-/*
- * A user who may only delete a row cannot lock it first. Then these two add the same check to
- * TRIP, before and behind the statement that deletes the row of WRITE.
- */
-int attempt_watch_delete(struct committing *c, struct trip *trip,
-			 const struct driver_write *write);
-void attempt_check_delete(struct committing *c, struct trip *trip);
-/* The last trip has failed with R. CELL_ABORTED if a locker was the cause, or else R. */
-int attempt_explain_locker(struct committing *c, int r);

@@ -148,6 +148,7 @@ static int begin_add(struct batch *batch)
 				     pg_text_value(batch->view->relation),
 				     { .bytes = &deletes, .len = 1, .oid = BOOL_OID },
 				     number_value(&n_unique) };
+	const char *lock;
 
 	for (size_t i = 1; i < schema->n_keys; i++)
 		n_unique += schema->keys[i].is_unique;
@@ -158,7 +159,12 @@ static int begin_add(struct batch *batch)
 	}
 	if (!pg_array(values, INT8_ARRAY_OID, locks, batch->n, cell_arena(batch->call)))
 		return -ENOMEM;
-	pg_add(batch->session, "BEGIN ISOLATION LEVEL SERIALIZABLE", NULL, 0);
+	lock = cell_arena_printf(cell_arena(batch->call),
+				 "LOCK ONLY %s IN ROW EXCLUSIVE MODE", batch->view->relation);
+	if (!lock)
+		return -ENOMEM;
+	/* Then the snapshot has each trigger that the writes would fire. */
+	pg_begin_locked(batch->session, "BEGIN ISOLATION LEVEL SERIALIZABLE", lock);
 	pg_add(batch->session, settings_text, NULL, 0);
 	pg_add(batch->session, begin_text, values, 4);
 	return 0;

@@ -3,6 +3,7 @@
 #include "adopted.h"
 
 #include <cell/cell.h>
+#include <cell/internal/driver/trial.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/write_flags.h>
 
@@ -72,27 +73,40 @@ bool exec_assumes_plain(const struct committing *c, size_t table)
 		if (c->in->writes[i].table == table &&
 		    write_has_flag(&c->in->writes[i], WRITE_FLAG_PLAIN, 0))
 			return true;
+	for (size_t i = 0; i < c->in->n_ranges; i++)
+		if (driver_range_is_plain_note(&c->commit->ranges[i]) &&
+		    driver_traits_view(c->commit, &c->commit->ranges[i]) ==
+			    c->commit->views[table]->now)
+			return true;
 	return false;
 }
 
-int exec_add_locks(struct committing *c)
+bool exec_may_lock(const struct driver_view *view)
+{
+	return !view->now->is_external || view->now->locks_table;
+}
+
+int exec_begin(struct committing *c)
 {
 	struct strbuf sql = strbuf_new(cell_arena(c->call));
 
-	for (size_t t = 0; t < c->in->n_tables; t++) {
-		const struct driver_view *view = c->commit->views[t]->now;
-
-		if ((!view->is_external || view->locks_table) && exec_assumes_plain(c, t))
-			strbuf_put(&sql, "%s ONLY %s", sql.len ? "," : "LOCK",
-				   view->relation);
-	}
-	if (!sql.len)
-		return 0;
-	strbuf_put(&sql, " IN ROW EXCLUSIVE MODE");
-	if (!strbuf_text(&sql))
+	for (size_t t = 0; t < c->in->n_tables; t++)
+		if (exec_may_lock(c->commit->views[t]) && exec_assumes_plain(c, t))
+			strbuf_put(&sql, "%s %s", sql.len ? "," : "LOCK",
+				   c->commit->views[t]->now->relation);
+	if (sql.len)
+		strbuf_put(&sql, " IN ROW EXCLUSIVE MODE");
+	if (sql.failed)
 		return no_memory(slot(c), "a statement");
-	pg_add_hidden(c->session, sql.text, NULL, 0);
+	pg_begin_locked(c->session, "BEGIN ISOLATION LEVEL SERIALIZABLE",
+			sql.len ? sql.text : NULL);
 	return 0;
+}
+
+int exec_refuse_new_trigger(struct committing *c, const struct driver_view *view)
+{
+	c->commit->violation = (struct table_violation){ .table = view->name };
+	return cell_refuse(c->call, CELL_ABORTED, WRITE_NEW_TRIGGER_FORMAT, view->name);
 }
 
 /* ---- rows that conflict ---- */

@@ -26,13 +26,14 @@ unsigned exec_event_of(const struct table_write *write);
 int exec_trigger_find(struct committing *c, const struct driver_view *view,
 		      const char *condition, unsigned events, const char **ret);
 
-/* Whether an exec has written the table with this index, and knew of no trigger. */
+/* Whether the program relies on it that the table with this index has no trigger. */
 bool exec_assumes_plain(const struct committing *c, size_t table);
-/*
- * Before the first statement of a transaction: lock such tables. Then its snapshot has each
- * trigger that its writes fire.
+/* Grants on single columns do not allow LOCK. */
+bool exec_may_lock(const struct driver_view *view);
+/* Add BEGIN, and lock such tables. Then the snapshot has each trigger that the writes fire.
  */
-int exec_add_locks(struct committing *c);
+int exec_begin(struct committing *c);
+int exec_refuse_new_trigger(struct committing *c, const struct driver_view *view);
 
 /* Before the transaction: refuse a statement of several rows that has a statement trigger. */
 int exec_check_rows(struct committing *c);

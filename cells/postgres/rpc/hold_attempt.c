@@ -2,6 +2,7 @@
 #include "hold.h"
 
 #include "../partition.h"
+#include "adopted.h"
 #include "exec.h"
 #include "recheck.h"
 #include "trip.h"
@@ -253,49 +254,56 @@ static uint64_t read_digest(const struct query_held *held)
 	return fnv64(FNV64_BASIS + found->count, found->digests, sizeof found->digests);
 }
 
-/* The first table of the writes of QUERY that has triggers, or NULL. */
-static int triggered_find(struct committing *c, const struct query_request *query,
-			  const struct driver_view **ret)
+static int refuse_varying(struct committing *c, const struct driver_view *view)
 {
-	const struct table_commit_request in = driver_query_writes(query);
+	return cell_refuse(
+		c->call, CELL_UNIMPLEMENTED,
+		"the triggers of %s can give other values on each run, and behind a "
+		"deletion or a broken rule they run again at the commit: write and "
+		"read such rows first",
+		view->name);
+}
 
-	*ret = NULL;
-	for (size_t t = 0; !*ret && t < in.n_tables; t++) {
-		const char *name = "";
-		size_t i = 0;
-		int r = 0;
+/* Two runs can agree by chance, or within one second. So the triggers' text counts too. */
+static int table_check(struct committing *c, const struct driver_view *view,
+		       const struct driver_view **triggered)
+{
+	const char *name;
+	bool varies;
+	int r = adopted_reaches(c->s, view, REACH_VARIES, &varies);
 
-		while (i < in.n_writes && in.writes[i].table != t)
-			i++;
-		if (i < in.n_writes)
-			r = exec_trigger_find(c, c->commit->views[t], "true",
-					      TRIGGER_ON_WRITE, &name);
-		if (r)
-			return r;
-		if (*name)
-			*ret = c->commit->views[t];
-	}
-	return 0;
+	if (r)
+		return r;
+	if (varies)
+		return refuse_varying(c, view);
+	r = exec_trigger_find(c, view, "true", TRIGGER_ON_WRITE, &name);
+	if (*name)
+		*triggered = view;
+	return r;
 }
 
 /* The commit makes the postponed writes again. So a second run must give the same read. */
 static int read_repeat(struct committing *c, const struct commit_plan *plan)
 {
+	const struct table_commit_request in = driver_query_writes(plan->query);
 	const uint64_t first = read_digest(plan->held);
-	const struct driver_view *view;
-	int r = triggered_find(c, plan->query, &view);
+	const struct driver_view *triggered = NULL;
+	int r = 0;
 
-	if (r || !view)
+	for (size_t t = 0; !r && t < in.n_tables; t++) {
+		size_t i = 0;
+
+		while (i < in.n_writes && in.writes[i].table != t)
+			i++;
+		if (i < in.n_writes)
+			r = table_check(c, c->commit->views[t], &triggered);
+	}
+	if (r || !triggered)
 		return r;
 	r = attempt_ask(c, plan->query, plan->held);
 	if (r || read_digest(plan->held) == first)
 		return r;
-	return cell_refuse(
-		c->call, CELL_UNIMPLEMENTED,
-		"the triggers of %s give other values on each run, and behind a "
-		"deletion or a broken rule they run again at the commit: write and "
-		"read such rows first",
-		view->name);
+	return refuse_varying(c, triggered);
 }
 
 static int hold_read(struct committing *c, struct hold *hold, const struct commit_plan *plan)

@@ -3,8 +3,8 @@
  * table mostly writes at READ COMMITTED. So a commit also locks the rows that it has read
  * there. It does that last, and never waits: a deadlock could end the owner's transaction.
  */
+#include "blind.h"
 #include "hold.h"
-#include "trip.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -32,40 +32,44 @@
 	"pg_xact_status(older) = 'committed') THEN pg_xact_status(id) = 'committed' END))::int"
 
 static int lock_add(struct committing *c, const struct driver_view *view,
-		    const struct value *row, bool is_written)
+		    const struct value *row, bool is_written, bool deletes)
 {
 	const struct schema_key *key = &view->schema->keys[0];
 	struct strbuf sql = strbuf_new(cell_arena(c->call));
 	const bool is_checked = is_written && view->shows_lockers;
+	const bool may_be_hidden = is_checked && deletes && !view->locks_reads;
 	struct pg_value *values;
 	int r = rows_key(c->call, view, key, row, &values);
 
 	if (r)
 		return r;
+	/* A policy may let the user delete a row, but not lock it. */
+	if (may_be_hidden)
+		strbuf_put(&sql,
+			   "SELECT set_config('" BLIND_SETTING "', 'yes', true) FROM (");
 	strbuf_put(&sql, "SELECT %s FROM (SELECT %s FROM %s WHERE ",
 		   is_checked ? LOCKER_CHECK : "", is_checked ? "xmax AS locker" : "",
 		   view->relation);
 	sql_put_key_is(&sql, hold_locate(c->s, view, row), key);
 	strbuf_put(&sql, " FOR %s NOWAIT) AS locked", is_written ? "NO KEY UPDATE" : "SHARE");
+	if (may_be_hidden)
+		strbuf_put(&sql, ") AS checked (one) HAVING sum(one) IS NULL");
 	if (!strbuf_text(&sql))
 		return no_memory(slot(c), "a statement");
 	pg_add(c->session, sql.text, values, key->n);
 	return 0;
 }
 
-int attempt_explain_locker(struct committing *c, int r)
+static int locks_take(struct committing *c)
 {
+	const int r = pg_run(c->call, c->session, NULL);
+
 	if (!r || !(pg_fault_is(c->session, "55P03") || pg_fault_is(c->session, "22012")))
 		return r;
 	/* This forgets the server's error, which would stand for a long wait. */
 	(void)pg_do(c->call, c->session, "ROLLBACK", NULL, 0, NULL);
 	return cell_refuse(c->call, CELL_ABORTED,
 			   "another writer has locked a row that this transaction needs");
-}
-
-static int locks_take(struct committing *c)
-{
-	return attempt_explain_locker(c, pg_run(c->call, c->session, NULL));
 }
 
 int attempt_lock_reads(struct committing *c)
@@ -78,7 +82,7 @@ int attempt_lock_reads(struct committing *c)
 
 		if (!read->view->locks_reads || !read->version)
 			continue;
-		r = lock_add(c, read->view, read->key, false);
+		r = lock_add(c, read->view, read->key, false, false);
 		/* The changes of the last writes may wait in the first trip. */
 		if (!r && ++n % (PG_BATCH_MAX / 2) == 0)
 			r = locks_take(c);
@@ -93,7 +97,6 @@ int attempt_lock_writes(struct committing *c)
 	size_t n = 0;
 	int r = 0;
 
-	c->checks_lockers = true;
 	for (size_t i = 0; !r && i < c->in->n_writes; i++) {
 		const struct driver_write *write = &c->commit->writes[i];
 
@@ -101,44 +104,12 @@ int attempt_lock_writes(struct committing *c)
 		    write->told->kind == TABLE_WRITE_KIND_INSERT ||
 		    row_key_has_null(write->view->schema->keys, write->values))
 			continue;
-		r = lock_add(c, write->view, write->values, true);
+		r = lock_add(c, write->view, write->values, true,
+			     driver_write_deletes(write));
 		if (!r && ++n % (PG_BATCH_MAX / 2) == 0)
 			r = locks_take(c);
 	}
 	if (r || n % (PG_BATCH_MAX / 2) == 0)
 		return r;
 	return locks_take(c);
-}
-
-/* DELETE has no NOWAIT. It overwrites xmax, so a setting keeps that meanwhile. */
-int attempt_watch_delete(struct committing *c, struct trip *trip,
-			 const struct driver_write *write)
-{
-	const struct driver_view *view = write->view;
-	const struct schema_key *key = &view->schema->keys[0];
-	struct strbuf sql = strbuf_new(cell_arena(c->call));
-	struct pg_value *values;
-	const int r = rows_key(c->call, view, key, write->values, &values);
-
-	if (r)
-		return r;
-	strbuf_put(
-		&sql,
-		"SELECT set_config('lock_timeout', '1ms', true), set_config('cell.locker', "
-		"coalesce((SELECT xmax::text FROM %s WHERE ",
-		view->relation);
-	sql_put_key_is(&sql, view, key);
-	strbuf_put(&sql, "), '0'), true)");
-	if (!strbuf_text(&sql))
-		return no_memory(slot(c), "a statement");
-	trip_add(c, trip, STEP_WATCH, 0, sql.text, values, key->n);
-	return 0;
-}
-
-void attempt_check_delete(struct committing *c, struct trip *trip)
-{
-	trip_add(c, trip, STEP_LOCKER, 0,
-		 "SELECT set_config('lock_timeout', '2s', true), " LOCKER_CHECK
-		 " FROM (SELECT current_setting('cell.locker')::xid AS locker) AS watched",
-		 NULL, 0);
 }

@@ -1,6 +1,8 @@
 #include "recheck.h"
 
 #include "adopted.h"
+#include "blind.h"
+#include "exec.h"
 #include "trip.h"
 
 #include <cell/cell.h>
@@ -28,7 +30,17 @@ static bool is_no_fence(const struct driver_read *read)
 /* A query may read any table. */
 static bool is_external(const struct driver_range *range)
 {
-	return range->query || range->scan.view->is_external;
+	if (range->query)
+		return !driver_range_is_plain_note(range);
+	return range->scan.view->is_external;
+}
+
+/* The newest view of the table whose traits RANGE has noted, or NULL. */
+static const struct driver_view *noted_find(const struct committing *c,
+					    const struct driver_range *range)
+{
+	return driver_range_is_plain_note(range) ? NULL
+						 : driver_traits_view(c->commit, range);
 }
 
 static bool is_needed(const struct committing *c)
@@ -36,7 +48,7 @@ static bool is_needed(const struct committing *c)
 	bool writes = false, reads = false;
 
 	for (size_t i = 0; c->in->n_writes && i < c->in->n_ranges; i++)
-		if (driver_traits_view(c->commit, &c->commit->ranges[i]))
+		if (noted_find(c, &c->commit->ranges[i]))
 			return true;
 	for (size_t i = 0; i < c->in->n_writes; i++)
 		writes |= c->commit->writes[i].view->is_external;
@@ -123,7 +135,7 @@ static int query_check(struct committing *c, const struct query_request *query,
 /* The writes have locked their tables, so no trigger can come between this and the commit. */
 static int traits_check(struct committing *c, const struct driver_range *note)
 {
-	const struct driver_view *view = driver_traits_view(c->commit, note);
+	const struct driver_view *view = noted_find(c, note);
 	struct query_traits traits = { 0 };
 
 	if (!view)
@@ -159,64 +171,41 @@ static int reads_check(struct committing *c, const struct recheck *recheck)
 	return r;
 }
 
-/* A query within a hold follows writes too, but does not list them. */
-static bool asks_behind_writes(const struct committing *c)
+/* Whether the snapshot of C may lack a trigger of the table T that the program does not
+ * expect. */
+static bool may_miss_trigger(const struct committing *c, const struct recheck *recheck,
+			     size_t t)
 {
-	for (size_t i = 0; i < c->in->n_ranges; i++) {
-		const struct query_request *query = c->commit->ranges[i].query;
+	if (!recheck->is_held && (exec_may_lock(c->commit->views[t]) || c->is_as_given))
+		return false;
+	return exec_assumes_plain(c, t);
+}
 
-		if (query && *query->text && query_is_held(query))
+static bool may_miss_triggers(const struct committing *c, const struct recheck *recheck)
+{
+	for (size_t t = 0; t < c->in->n_tables; t++)
+		if (may_miss_trigger(c, recheck, t))
 			return true;
-	}
-	return recheck_lacks_writes(c);
+	return false;
 }
 
-/* A table of which C changes rows behind a query, without seeing who has locked them. */
-static const struct driver_view *blind_find(const struct committing *c)
+static int triggers_check(struct committing *c, const struct recheck *recheck)
 {
-	for (size_t i = 0; i < c->in->n_writes; i++) {
-		const struct driver_write *write = &c->commit->writes[i];
+	for (size_t t = 0; t < c->in->n_tables; t++) {
+		const struct driver_view *view = c->commit->views[t];
+		const struct pg_value relation = pg_text_value(view->relation);
+		const struct pg_result *result;
+		int r;
 
-		if (write->view->is_external && !write->view->shows_lockers &&
-		    write->told->kind != TABLE_WRITE_KIND_INSERT)
-			return asks_behind_writes(c) ? write->view : NULL;
+		if (!may_miss_trigger(c, recheck, t))
+			continue;
+		r = pg_do(c->call, c->session, adopted_triggers_sql, &relation, 1, &result);
+		if (r)
+			return r;
+		if (pg_integer(result, 0, 0))
+			return exec_refuse_new_trigger(c, view);
 	}
-	return NULL;
-}
-
-/* Then each transaction that has committed since the snapshot of C may have held one. */
-static int blind_check(struct committing *c, struct committing *second)
-{
-	const struct driver_view *view = blind_find(c);
-	const struct pg_result *own, *result;
-	struct pg_value relation, snapshot;
-	int r;
-
-	if (!view)
-		return 0;
-	relation = pg_text_value(view->relation);
-	r = pg_do(c->call, c->session,
-		  "SELECT pg_current_snapshot()::text, quote_ident(current_user), "
-		  "has_column_privilege($1, 'xmax', 'SELECT')",
-		  &relation, 1, &own);
-	if (r)
-		return r;
-	snapshot = pg_text_value(pg_text(own, 0, 0));
-	r = pg_do(c->call, second->session,
-		  "SELECT FROM (SELECT pg_snapshot_xip($1::pg_snapshot) UNION ALL SELECT "
-		  "generate_series(pg_snapshot_xmax($1::pg_snapshot)::text::bigint, "
-		  "pg_snapshot_xmax(pg_current_snapshot())::text::bigint - 1)::text::xid8) "
-		  "AS later (id) WHERE pg_xact_status(id) = 'committed' LIMIT 1",
-		  &snapshot, 1, &result);
-	if (r || !pg_rows(result))
-		return r;
-	/* The owner has followed the advice. */
-	c->commit->is_stale |= pg_integer(own, 0, 2) != 0;
-	return cell_refuse(
-		c->call, CELL_ABORTED,
-		"another writer may have locked a row that this transaction needs; "
-		"to tell, Cell needs GRANT SELECT (xmax) ON %s TO %s",
-		view->relation, pg_text(own, 0, 1));
+	return 0;
 }
 
 /* A copy of a commit, in a new snapshot. */
@@ -263,10 +252,12 @@ int recheck_run(struct committing *c, const struct recheck *recheck)
 	cell_cleanup(second_end) struct second second = { 0 };
 	int r;
 
-	if (!recheck->is_needed)
+	if (!recheck->is_needed && !may_miss_triggers(c, recheck))
 		return 0;
-	r = second_begin(&second, c) ?: reads_check(&second.c, recheck);
-	return r ?: blind_check(c, &second.c);
+	r = second_begin(&second, c) ?: triggers_check(&second.c, recheck);
+	if (r || !recheck->is_needed)
+		return r;
+	return reads_check(&second.c, recheck) ?: blind_check(c, &second.c);
 }
 
 int recheck_held(struct committing *c)

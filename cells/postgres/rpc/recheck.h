@@ -10,7 +10,10 @@
  *
  * The second connection cannot see the writes that a query has followed. So such a commit
  * locks its rows first, and runs again if another has held one since its snapshot. Then that
- * snapshot has all owners who are ordered before it.
+ * snapshot has all owners who are ordered before it. See blind.h for rows that it cannot
+ * lock.
+ *
+ * The new snapshot also shows a new trigger, if the commit could not lock its table first.
  *
  * The functions return as those of attempt.h.
  */

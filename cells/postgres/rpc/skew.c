@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/driver/trial.h>
 
 #define NS_PER_MS UINT64_C(1000000)
 /* An older commit waits for a lock or a standby, and must not stop all readers. */
@@ -30,7 +31,7 @@ static bool has_other_reads(const struct driver_commit *commit)
 		if (commit->in->n_writes > WRITES_MAX ||
 		    !is_locked(commit, &commit->reads[i]))
 			return true;
-	return commit->in->n_ranges > 0;
+	return driver_commit_has_ranges(commit);
 }
 
 void skew_begin(struct skews *skews, struct skew *skew, const struct driver_commit *commit)

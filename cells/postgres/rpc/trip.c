@@ -71,10 +71,6 @@ static int explain(struct committing *c, int r, const struct trip *trip)
 		return r;
 	if (step->kind == STEP_READ && strcmp(fault->sqlstate, "22012") == 0)
 		return trip_explain_read(c, step->index);
-	if (step->kind == STEP_LOCKER ||
-	    (step > trip->steps && step->kind == STEP_WRITE && step[-1].kind == STEP_WATCH &&
-	     pg_fault_is(c->session, "55P03")))
-		return attempt_explain_locker(c, r);
 	c->commit->is_stale |= is_missing(c);
 	if (step->kind == STEP_WRITE && r != CELL_ABORTED && r != CELL_UNAVAILABLE)
 		return explain_row(c, r, c->commit->writes[step->index].view,

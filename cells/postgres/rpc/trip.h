@@ -6,7 +6,7 @@
 
 #include "attempt.h"
 
-/* Statements of one trip; a write may take three. */
+/* Statements of one trip. */
 #define TRIP_MAX (PG_BATCH_MAX - 6)
 
 enum step_kind {
@@ -17,8 +17,6 @@ enum step_kind {
 	STEP_LIMITS,
 	STEP_TRIGGERS,
 	STEP_ID,
-	STEP_WATCH,  /* attempt_watch_delete() */
-	STEP_LOCKER, /* attempt_check_delete() */
 };
 
 struct trip {
@@ -67,7 +65,6 @@ struct trip_row {
 	struct value *values;
 	struct pg_value *parameters; /* one for each column */
 	const char *text;            /* of a statement of its own */
-	bool is_single;              /* it needs that */
 };
 
 /* Waits, if the write INDEX needs its stored row. */

@@ -17,6 +17,8 @@
 #include <cell/internal/table/float_member.h>
 #include <cell/internal/table/nested.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/time_unit.h>
+#include <cell/internal/table/value_decimal.h>
 #include <cell/internal/table/write_flags.h>
 
 /* A row that row security keeps counts as missing. The statement ends with a condition. */
@@ -208,15 +210,22 @@ static int floats_keep(struct committing *c, const struct driver_view *view, siz
 	return parameter->bytes ? 0 : no_memory(slot(c), "a row of %s", view->name);
 }
 
-/* The write of an exec that WRITE makes, if Cell's table has triggers. Otherwise NULL. */
-static const struct table_write *triggered_find(const struct committing *c,
-						const struct driver_write *write)
+/* The program's write that WRITE makes, or NULL. */
+static const struct table_write *original_find(const struct committing *c,
+					       const struct driver_write *write)
 {
 	if (c->steps)
 		write = c->steps[write - c->commit->writes].write;
-	if (!write || !write_has_flag(write->told, WRITE_FLAG_TRIGGERED, 0))
-		return NULL;
-	return write->told;
+	return write ? write->told : NULL;
+}
+
+/* The same, if it is of an exec, and Cell's table has triggers. */
+static const struct table_write *triggered_find(const struct committing *c,
+						const struct driver_write *write)
+{
+	const struct table_write *told = original_find(c, write);
+
+	return write_has_flag(told, WRITE_FLAG_TRIGGERED, 0) ? told : NULL;
 }
 
 /* Set *RET_VIEW to the one whose settable columns the statement names. */
@@ -267,13 +276,6 @@ static enum table_write_kind kind_choose(struct committing *c,
 	return kind;
 }
 
-/* Whether attempt_lock_writes() may have left out the row of WRITE. */
-static bool is_watched(const struct committing *c, const struct driver_write *write)
-{
-	return c->checks_lockers && driver_write_deletes(write) && write->view->is_external &&
-	       write->view->shows_lockers && !write->view->locks_reads;
-}
-
 int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 		   const struct pg_result *found)
 {
@@ -307,13 +309,7 @@ int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 		text = sql_or_spared(text, view, view->now, cell_arena(c->call));
 	if (!text)
 		return no_memory(slot(c), "a statement");
-	if (is_watched(c, write))
-		r = attempt_watch_delete(c, trip, write);
-	if (r)
-		return r;
 	trip_add(c, trip, STEP_WRITE, index, text, parameters, n);
-	if (is_watched(c, write))
-		attempt_check_delete(c, trip);
 	return 0;
 }
 
@@ -427,8 +423,7 @@ int trip_row_make(struct committing *c, size_t index, struct trip_row *ret)
 
 	*ret = (struct trip_row){ .kind = kind_choose(c, write, found),
 				  .view = write->view,
-				  .values = write->values,
-				  .is_single = is_watched(c, write) };
+				  .values = write->values };
 	if (!r && driver_write_deletes(write))
 		r = deletion_make(c, ret);
 	else if (!r)
@@ -447,12 +442,14 @@ static int check_kept_key(struct committing *c, const struct driver_write *write
 	const struct driver_view *view = write->view;
 	const struct schema_key *key = &view->schema->keys[0];
 
-	if (!write_has_flag(write->told, WRITE_FLAG_KEEPS_KEY, 0))
+	if (!write_has_flag(original_find(c, write), WRITE_FLAG_KEEPS_KEY, 0))
 		return 0;
 	for (size_t i = 0; i < key->n; i++) {
 		const size_t column = key->columns[i];
 		const struct driver_column *it = &view->columns[column];
 		const int at = schema_column_by_number(view->now->schema, it->told->number);
+		const int64_t round_us = view_type(view, column)->round_us;
+		struct value given = write->values[column];
 
 		/* The server may also generate a key, or spell it in its own way. */
 		if (at < 0 || it->is_generated ||
@@ -460,7 +457,9 @@ static int check_kept_key(struct committing *c, const struct driver_write *write
 		    (it->told->type == TABLE_COLUMN_TYPE_TEXT && *it->told->native &&
 		     !starts_with(it->told->native, "varchar")))
 			continue;
-		if (value_compare(&write->values[column], &after[at]) != 0)
+		if (round_us && given.kind != VALUE_NULL)
+			given.integer = time_unit_floor(round_us, given.integer);
+		if (value_compare(&given, &after[at]) != 0)
 			return cell_refuse(
 				c->call, CELL_FAILED_PRECONDITION,
 				"%s with %s: a trigger sets another '%s'; only an insert "
@@ -497,6 +496,19 @@ static int refuse_unwritten(struct committing *c, const struct driver_write *wri
 	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
 			   "%s with %s: a trigger has skipped the write", view->name,
 			   driver_write_print(c->commit, write));
+}
+
+static bool is_as_given(const struct committing *c, const struct driver_write *write,
+			const struct value *after)
+{
+	if (c->in->n_writes > 1 || c->in->n_ranges || write->view != write->view->now ||
+	    write->told->kind != TABLE_WRITE_KIND_INSERT ||
+	    write_has_flag(write->told, WRITE_FLAG_NAMED, 0))
+		return false;
+	for (size_t i = 0; i < write->view->schema->n_columns; i++)
+		if (!value_is_same(&write->values[i], &after[i]))
+			return false;
+	return true;
 }
 
 int trip_take_write(struct committing *c, size_t index, const struct trip_answer *answer)
@@ -552,6 +564,7 @@ int trip_take_write(struct committing *c, size_t index, const struct trip_answer
 	else if (!r && after)
 		r = check_kept_key(c, write, after)
 			    ?: generated_check_insert(c, write, after);
+	c->is_as_given = !r && after && is_as_given(c, write, after);
 	if (!r && (before || after))
 		r = driver_commit_record(c->commit, write, now, before, after);
 	return r;

@@ -136,7 +136,7 @@ static int row_add(struct whole *whole, size_t row)
 			cell_rewind(c->call, mark);
 		return 0;
 	}
-	if (whole->n_runs == RUNS_MAX || made.is_single)
+	if (whole->n_runs == RUNS_MAX)
 		return SPLIT;
 	whole->text = made.text;
 	whole->runs[whole->n_runs++] = (struct whole_run){ .kind = made.kind,

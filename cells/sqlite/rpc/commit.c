@@ -179,11 +179,28 @@ static int notes_repeat(struct attempt *attempt, const struct driver_range *rang
 	return r;
 }
 
+/* The program knows of no trigger of VIEW. Refuse the commit if it has one. */
+static int triggers_check(struct driver_txn *txn, const struct driver_view *view)
+{
+	bool has_triggers;
+	const int r = txn_has_triggers(txn, view, &has_triggers);
+
+	if (r || !has_triggers)
+		return r;
+	txn->commit->violation = (struct table_violation){ .table = view->name };
+	return cell_fail(txn->commit->env.err, CELL_ABORTED, WRITE_NEW_TRIGGER_FORMAT,
+			 view->name);
+}
+
 static int txn_check_query(struct driver_txn *txn, const struct driver_range *range)
 {
 	const struct driver_view *view = driver_traits_view(txn->commit, range);
-	const int r = view ? query_traits_check(db_of(txn, view), view, range) : 0;
+	int r = 0;
 
+	if (view && driver_range_is_plain_note(range))
+		r = triggers_check(txn, view);
+	else if (view)
+		r = query_traits_check(db_of(txn, view), view, range);
 	if (r)
 		return r;
 	if (driver_range_is_note(range))
@@ -244,7 +261,6 @@ static const struct query_origin *origin_find(const struct driver_commit *commit
 	return told && told->n_id ? told : NULL;
 }
 
-/* Refuse the write of an exec that knows of no trigger, if its table has one. */
 static int plain_check(struct driver_txn *txn)
 {
 	struct driver_commit *commit = txn->commit;
@@ -252,20 +268,14 @@ static int plain_check(struct driver_txn *txn)
 
 	for (size_t i = 0; i < commit->in->n_writes; i++) {
 		const struct driver_write *write = &commit->writes[i];
-		bool has_triggers;
 		int r;
 
 		if (write->view == plain || !write_has_flag(write->told, WRITE_FLAG_PLAIN, 0))
 			continue;
 		plain = write->view;
-		r = txn_has_triggers(txn, plain, &has_triggers);
+		r = triggers_check(txn, plain);
 		if (r)
 			return r;
-		if (!has_triggers)
-			continue;
-		commit->violation = (struct table_violation){ .table = plain->name };
-		return cell_fail(commit->env.err, CELL_ABORTED, WRITE_NEW_TRIGGER_FORMAT,
-				 plain->name);
 	}
 	return 0;
 }

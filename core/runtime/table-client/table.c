@@ -3,6 +3,7 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/write_flags.h>
 #include <cell/internal/error_mark.h>
 #include <cell/internal/table/births.h>
 #include <errno.h>
@@ -16,7 +17,8 @@ bool table_database_is_default(const struct cell_ref *ref)
 	return strcmp(ref->cell, "celldb") == 0;
 }
 
-/* A cell that may not read its catalog denies each table that it does not know as external. */
+/* A cell that may not read its catalog denies each table that it does not know as external.
+ */
 static bool asks_for_provision(const struct cell_ref *ref, int status)
 {
 	if (status == CELL_PERMISSION_DENIED)
@@ -396,7 +398,8 @@ static int batch_send(struct cell_call *call, struct batch *batch,
 		.want_rows = want_rows,
 	};
 	struct table_births births = { 0 };
-	int r = table_births_list(call, table, &request, 0, &births) ?: table_births_begin(call, &births);
+	int r = table_births_list(call, table, &request, 0, &births)
+			?: table_births_begin(call, &births);
 
 	if (r < 0)
 		return r;
@@ -428,6 +431,38 @@ int table_write_now(struct cell_call *call, const struct cell_table *table,
 		r = batch_add(call, &batch, table, kind, row);
 	if (r == 0)
 		r = batch_send(call, &batch, table, &committed, false);
+	cell_arena_rewind(&call->root->arena, mark);
+	return r;
+}
+
+static int plain_mark(struct cell_call *call, struct table_write *write)
+{
+	uint8_t *bytes =
+		cell_arena_alloc(&call->root->arena, write->n_row + WRITE_FLAG_BYTES_MAX);
+	uint8_t *end;
+
+	if (!bytes)
+		return call_refuse(call, -ENOMEM, "a write");
+	end = write_flag_encode(mempcpy(bytes, write->row, write->n_row), WRITE_FLAG_PLAIN,
+				0);
+	write->row = bytes;
+	write->n_row = (size_t)(end - bytes);
+	return 0;
+}
+
+int table_insert_plain(struct cell_call *call, const struct cell_table *table,
+		       const void *row)
+{
+	struct cell_arena_mark mark = cell_arena_mark(&call->root->arena);
+	struct table_committed committed;
+	struct batch batch;
+	int r = batch_new(call, &batch, 1);
+
+	if (r == 0)
+		r = batch_add(call, &batch, table, TABLE_WRITE_KIND_INSERT, row);
+	if (r == 0)
+		r = plain_mark(call, batch.writes)
+			    ?: batch_send(call, &batch, table, &committed, false);
 	cell_arena_rewind(&call->root->arena, mark);
 	return r;
 }

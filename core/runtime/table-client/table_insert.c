@@ -6,7 +6,6 @@
 #include "txn_trial.h"
 
 #include <cell/cell.h>
-#include <cell/internal/table/write_flags.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -253,21 +252,21 @@ static bool is_beside_stored_members(const struct cell_call *call)
 	return call_has_txn(call) && call->root->rt->loan;
 }
 
-/* A trigger may give the last write another key. The caller would never learn of that. */
-static int key_keep(struct cell_call *call)
+/* The owner may have added a trigger since the program asked. Then ROW gets what that makes.
+ */
+static int insert_plain(struct cell_call *call, const struct cell_table *table, void *row)
 {
-	struct txn_write *write = call_txn(call)->last_write;
-	uint8_t *bytes = cell_arena_alloc(&call->root->tables->arena,
-					  write->len + WRITE_FLAG_BYTES_MAX);
-	uint8_t *end;
+	struct known_traits traits;
+	const int r = table_insert_plain(call, table, row);
+	struct cell_error error;
 
-	if (!bytes)
-		return table_txn_too_large(call);
-	end = write_flag_encode(mempcpy(bytes, write->bytes, write->len),
-				WRITE_FLAG_KEEPS_KEY, 0);
-	write->bytes = bytes;
-	write->len = (size_t)(end - bytes);
-	return 0;
+	if (r != CELL_ABORTED)
+		return r;
+	error = call->root->error;
+	if (table_traits_renew(call, table, &traits) == 0 && traits.changes_rows)
+		return table_insert_now(call, table, row);
+	call->root->error = error;
+	return r;
 }
 
 static int insert(struct cell_call *call, const struct cell_table *table, void *row,
@@ -284,12 +283,15 @@ static int insert(struct cell_call *call, const struct cell_table *table, void *
 		r = table_check_free(call, table, row, wants);
 	if (r < 0)
 		return r;
-	if (call_has_txn(call)) {
-		r = table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
-		return r == 0 && traits.changes_rows ? key_keep(call) : r;
-	}
+	/* Only PostgreSQL has holds, and only its triggers set keys. */
+	if (call_has_txn(call) && traits.holds)
+		return table_txn_insert_keeping_key(call, table, row);
+	if (call_has_txn(call))
+		return table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
 	if (table_has_computed(table) || traits.changes_rows)
 		return table_insert_now(call, table, row);
+	if (traits.holds)
+		return insert_plain(call, table, row);
 	return table_write_now(call, table, TABLE_WRITE_KIND_INSERT, row);
 }
 

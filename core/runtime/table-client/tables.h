@@ -135,6 +135,7 @@ struct txn_table {
 	bool has_defaults;    /* a write has left a column to the database */
 	bool has_traits;      /* they are from the time of this transaction */
 	bool has_traits_note; /* the commit checks that it has gained none */
+	bool has_plain_note;  /* the same, for triggers alone */
 	bool is_adopted;      /* with has_traits */
 };
 
@@ -370,6 +371,9 @@ int table_fetch(struct cell_call *call, const struct cell_table *table, unsigned
 /* One write, outside of a transaction. */
 int table_write_now(struct cell_call *call, const struct cell_table *table,
 		    enum table_write_kind kind, const void *row);
+/* Insert ROW with WRITE_FLAG_PLAIN. */
+int table_insert_plain(struct cell_call *call, const struct cell_table *table,
+		       const void *row);
 /* Insert ROW, and fill it with what was stored. */
 int table_insert_now(struct cell_call *call, const struct cell_table *table, void *row);
 /* CALL knows that ROW has VERSION; 0: it is not there. */
@@ -437,6 +441,10 @@ int table_txn_add(struct cell_call *call, const struct cell_table *table,
 
 int table_txn_write(struct cell_call *call, const struct cell_table *table,
 		    enum table_write_kind kind, const void *row);
+/* An insert that fails if a trigger sets another key: the caller would never learn of that.
+ */
+int table_txn_insert_keeping_key(struct cell_call *call, const struct cell_table *table,
+				 const void *row);
 /* HEAD is that of an increment; see table/increment.h. */
 int table_txn_increment(struct cell_call *call, const struct cell_table *table,
 			const void *row, const uint8_t *head);

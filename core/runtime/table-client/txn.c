@@ -4,6 +4,7 @@
 #include "txn_trial.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/write_flags.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/engine.h>
@@ -401,6 +402,34 @@ int table_txn_write(struct cell_call *call, const struct cell_table *table,
 	}
 	return r < 0 ? r == -ENOMEM ? table_txn_too_large(call) : r
 		     : write_add(call, named.row, kind, bytes, len);
+}
+
+int table_txn_insert_keeping_key(struct cell_call *call, const struct cell_table *table,
+				 const void *row)
+{
+	struct cell_arena *scratch = &call->root->arena;
+	struct cell_arena_mark mark;
+	struct txn_named named = { 0 };
+	const uint8_t *plain;
+	uint8_t *bytes, *end;
+	size_t len;
+	int r = write_begin(call, table, TABLE_WRITE_KIND_INSERT, row, &named);
+
+	if (r < 0)
+		return r;
+	mark = cell_arena_mark(scratch);
+	r = table_row_bytes(call, table, row, scratch, &plain, &len);
+	if (r < 0)
+		return r;
+	bytes = cell_arena_alloc(&call->root->tables->arena, len + WRITE_FLAG_BYTES_MAX);
+	if (bytes)
+		memcpy(bytes, plain, len);
+	cell_arena_rewind(scratch, mark);
+	if (!bytes)
+		return table_txn_too_large(call);
+	end = write_flag_encode(bytes + len, WRITE_FLAG_KEEPS_KEY, 0);
+	return write_add(call, named.row, TABLE_WRITE_KIND_INSERT, bytes,
+			 (size_t)(end - bytes));
 }
 
 /* Take back what was written behind LAST (NULL: all of it). */

@@ -126,6 +126,14 @@ static bool range_is_unlocked(struct cell_call *call, const struct txn_range *ra
 	return r == 0;
 }
 
+static bool assumes_plain(const struct txn *txn)
+{
+	for (const struct txn_table *it = txn->tables; it; it = it->next)
+		if (it->has_plain_note)
+			return true;
+	return false;
+}
+
 static int lone_range_check(struct cell_call *call, const struct txn_range *range)
 {
 	struct seen_row *before = &call->root->tables->lone_read;
@@ -134,7 +142,7 @@ static int lone_range_check(struct cell_call *call, const struct txn_range *rang
 	int r;
 
 	/* It may be a guess, or stand for the reads of a hold: see txn_trial.h. */
-	if (party->noted || party->origin)
+	if (party->noted || party->origin || assumes_plain(call_txn(call)))
 		return party_check(call, party, NULL);
 	/* Others wait for prepared commits before they scan. */
 	if (!table_database_is_default(party->ref))

@@ -125,6 +125,24 @@ int table_traits_renew(struct cell_call *call, const struct cell_table *table,
 	return table_traits(call, table, ret);
 }
 
+/* The commit must find that the table of WHERE has no trigger. */
+static int plain_note(struct cell_call *call, struct txn_table *where)
+{
+	const struct table_table_ref ref = table_ref_of(where->table);
+	const struct query_request request = { .text = "",
+					       .asks_traits = &ref,
+					       .limit = TRIAL_NOTE_PLAIN };
+	const uint8_t mark[TRIAL_MARK_SIZE] = { UINT8_MAX };
+	const struct table_range_read range = { .n_mark = sizeof mark, .mark = mark };
+	int r;
+
+	if (where->has_plain_note)
+		return 0;
+	r = table_replay_note(call, where->table->ref, &request, &range);
+	where->has_plain_note = r == 0;
+	return r;
+}
+
 /* The owner may add a trigger or a cascade before the commit, which a read did not show. */
 static int traits_note(struct cell_call *call, struct txn_table *where,
 		       const struct known_traits *traits)
@@ -135,9 +153,10 @@ static int traits_note(struct cell_call *call, struct txn_table *where,
 	const struct table_range_read range = { .n_mark = sizeof mark, .mark = mark };
 	int r;
 
-	if (where->has_traits_note || !traits->is_adopted || !traits->now_us ||
-	    txn_party_is_held(where->party) || traits_have_triggers(traits))
+	if (where->has_traits_note || !traits->now_us || traits_have_triggers(traits))
 		return 0;
+	if (!traits->is_adopted || txn_party_is_held(where->party))
+		return plain_note(call, where);
 	r = table_replay_note(call, where->table->ref, &request, &range);
 	where->has_traits_note = r == 0;
 	return r;

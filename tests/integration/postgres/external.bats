@@ -373,8 +373,8 @@ check_query_after_write() {
 	[[ $output != *'a double'* ]]
 }
 
-# check_query_after_delete SQL: SQL limits the user guest. The owner's seat counts only without its bill.
-check_query_after_delete() {
+# build_delete SQL: SQL limits the user guest. The owner's seat counts only without its bill.
+build_delete() {
 	sql "CREATE TABLE seat (id int PRIMARY KEY); CREATE ROLE guest LOGIN; GRANT ALL ON seat, $bill, numbers TO guest;
 		GRANT USAGE ON SCHEMA \"Sales\" TO guest; CREATE SCHEMA cell AUTHORIZATION guest; $1"
 	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
@@ -389,10 +389,14 @@ check_query_after_delete() {
 		return err ?: seat_insert(call, &(struct seat){ (int32_t)n + 100 });
 	}'
 	build "$key int32_t cents;" 'err = err ?: take(call);'
-	has_tried() { has_waiter || grep -q 'lock timeout' "$dir/pg.log"; }
+}
+
+# check_query_after_delete SQL
+check_query_after_delete() {
+	build_delete "$1"
 	{
 		echo "BEGIN; SELECT cents FROM $bill WHERE id = 2 FOR UPDATE;"
-		until_so 60 has_tried
+		until_so 60 has_waiter
 		echo "INSERT INTO seat VALUES (1); COMMIT;"
 	} 3>&- | "$PG_BIN/psql" -X -q 3>&- &
 	locker=$!
@@ -411,9 +415,28 @@ check_query_after_delete() {
 		CREATE POLICY reads ON $bill FOR SELECT USING (true); CREATE POLICY deletes ON $bill FOR DELETE USING (true)"
 }
 
+# The trigger stops the second DELETE once, before it reaches its row.
+@test "nor if the owner comes and goes just before such a deletion" {
+	build_delete "REVOKE UPDATE ON $bill FROM guest; CREATE SEQUENCE stage; GRANT ALL ON stage TO guest;
+		CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS \$\$ BEGIN
+			IF (SELECT count(*) FROM $bill) = 1 THEN PERFORM nextval('stage');
+				WHILE (SELECT last_value FROM stage) = 1 LOOP PERFORM pg_sleep(0.01); END LOOP;
+			END IF; RETURN NULL; END \$\$;
+		CREATE TRIGGER pause BEFORE DELETE ON $bill EXECUTE FUNCTION pause()"
+	{
+		until_so 60 prints t sql 'SELECT is_called FROM stage'
+		sql "SELECT FROM $bill WHERE id = 2 FOR UPDATE; INSERT INTO seat VALUES (1)"
+		sql "SELECT nextval('stage')"
+	} 3>&- &
+	locker=$!
+	./shop
+	[ "$(sql 'SELECT max(id) FROM seat')" = 101 ]
+}
+
+# check_query_in_hold [TRIGGER LOCK]: a statement of the trigger, and what the owner locks.
 # The trigger opens a hold, whose snapshot is older than the owner's commit.
 check_query_in_hold() {
-	sql "CREATE FUNCTION idle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END';
+	sql "CREATE FUNCTION idle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN ${1:-NULL}; RETURN new; END';
 		CREATE TRIGGER idle BEFORE UPDATE ON $bill FOR EACH ROW EXECUTE FUNCTION idle()"
 	functions='struct [[postgres::table(external = true)]] seat { [[postgres::key]] int32_t id; };
 	[[postgres::query("SELECT count(*) FROM seat JOIN \"Sales\".\"Open Bill\" ON cents = seat.id", atomic = true)]]
@@ -430,7 +453,7 @@ check_query_in_hold() {
 	}'
 	build "$key int32_t cents;" 'err = err ?: take(call);'
 	mkfifo ask answer
-	lock="SELECT cents FROM $bill WHERE id = 2 FOR"
+	lock="SELECT FROM ${2:-$bill WHERE id = 2} FOR"
 	# check BEFORE AFTER: the owner's statements around the snapshot
 	check() {
 		sql "DELETE FROM seat; UPDATE $bill SET cents = 7"
@@ -452,6 +475,11 @@ check_query_in_hold() {
 @test "nor if the owner has locked the row twice, or behind a savepoint" {
 	sql 'CREATE TABLE seat (id int PRIMARY KEY)'
 	check_query_in_hold
+}
+
+@test "nor if the owner has locked a row that a trigger writes" {
+	sql 'CREATE TABLE seat (id int PRIMARY KEY); CREATE TABLE tally AS SELECT 0 AS n'
+	check_query_in_hold 'UPDATE tally SET n = n + 1 WHERE new.id = 2' tally
 }
 
 @test "nor if the user may not see who has locked the row" {

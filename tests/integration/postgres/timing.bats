@@ -21,8 +21,8 @@ teardown() {
 build() {
 	local edit=
 	if [ "${1:-}" ]; then
-		sql "CREATE TABLE item (id bigint PRIMARY KEY, name text NOT NULL UNIQUE, n bigint NOT NULL, marks float8[] NOT NULL DEFAULT '{}')"
-		edit='s/table]] item/table(external = true)]] item/; /]] part {/,/^}/d'
+		sql "CREATE TABLE item (id bigint PRIMARY KEY, name text NOT NULL UNIQUE, n bigint NOT NULL, marks float8[])"
+		edit='s/table]] item/table(external = true)]] item/; /]] part {/,/^}/d; 1i #define EXTERNAL'
 	fi
 	sed "$edit" "$BATS_TEST_DIRNAME/timing.c" | sed "$to_engine" >shop.c
 	cellc --start $flags -o shop shop.c $libs
@@ -92,8 +92,7 @@ check_later_rows() {
 	[[ $output == *'statement triggers of item'* ]]
 }
 
-@test "also if it has waited for the owner's migration" {
-	build external
+check_migration() {
 	waiters="SELECT count(*) FROM pg_locks WHERE NOT granted"
 	mkfifo ask answer
 	{
@@ -105,6 +104,83 @@ check_later_rows() {
 	} 3>&- | "$PG_BIN/psql" -Xq 3>&- &
 	OTHER='echo >ask; read -r line <answer' ./shop add_all other add_all
 	[ "$(sql 'SELECT what FROM log' | xargs)" = '7 7' ]
+}
+
+@test "also if it has waited for the owner's migration" {
+	build external
+	check_migration
+}
+
+@test "also behind a pooler" {
+	command -v pgbouncer >/dev/null || skip "PgBouncer is not installed (apt install pgbouncer)"
+	pg_pooler
+	sed -i '/^port =/d' "$PG_STATE/postgres.conf"
+	echo "port = $PG_POOLER" >>"$PG_STATE/postgres.conf"
+	build external
+	check_migration
+}
+
+@test "also with grants on single columns" {
+	build external
+	cell -q retire postgres
+	sql 'DROP SCHEMA IF EXISTS cell CASCADE; CREATE ROLE guest LOGIN; CREATE SCHEMA cell AUTHORIZATION guest;
+		GRANT SELECT, UPDATE (n) ON item TO guest; GRANT ALL ON log, log_id_seq TO guest'
+	sed -i 's/^user = .*/user = guest/' "$PG_STATE/postgres.conf"
+	cell -q run postgres
+	check_migration
+}
+
+@test "also within a transaction that is open in the server" {
+	build
+	sql "CREATE FUNCTION idle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END';
+		CREATE TRIGGER idle BEFORE INSERT ON part FOR EACH ROW EXECUTE FUNCTION idle()"
+	trigger 'AFTER UPDATE' ROW 'INSERT INTO log (what) SELECT sum(n) FROM item' >new.sql
+	OTHER="$PG_BIN/psql -Xq -f new.sql" ./shop add_one begin attach other add_all
+	[ "$(sql 'SELECT what FROM log' | xargs)" = '6 6' ]
+}
+
+check_new_inserts() {
+	export OTHER="$PG_BIN/psql -Xq -f new.sql"
+	trigger 'BEFORE INSERT' ROW 'new.n = 2 * new.n' >new.sql
+	[ "$(./shop add_one other insert)" = 18 ]
+	sql 'DROP TRIGGER t ON item; DELETE FROM item WHERE id = 3'
+	trigger 'BEFORE INSERT' ROW 'new.id = 4' >new.sql
+	run ! ./shop add_one other begin insert
+	[[ $output == *"a trigger sets another 'id'"* ]]
+}
+
+@test "an insert heeds a trigger that the owner has just added" {
+	build
+	check_new_inserts
+}
+
+@test "so does one into an external table" {
+	build external
+	check_new_inserts
+}
+
+@test "so does a read behind a write" {
+	build
+	export OTHER="$PG_BIN/psql -Xq -f new.sql"
+	trigger 'BEFORE UPDATE' ROW 'new.n = 2 * new.n' >new.sql
+	[ "$(./shop add_one other begin show | tail -1)" = 18 ]
+	sql 'DROP TRIGGER t ON item'
+	./shop add_one other begin expect
+}
+
+@test "a trigger that changes other rows lets simple execs pass beside other writers" {
+	build external
+	sql "$(trigger 'AFTER UPDATE' ROW 'UPDATE log SET what = new.n')"
+	OTHER="$PG_BIN/psql -Xqc 'SELECT pg_current_xact_id()' >/dev/null" ./shop begin add_one add_all other
+}
+
+@test "an INSERT that leaves out a list stores NULL" {
+	build external
+	dump='SELECT * FROM item ORDER BY id;'
+	alike upsert
+	sql "DELETE FROM item WHERE id > 2; $(trigger 'AFTER INSERT' ROW "$note")"
+	alike upsert
+	alike copy_all
 }
 
 @test "a function in C counts as one that writes" {
@@ -124,7 +200,23 @@ check_later_rows() {
 	[ "$(./shop begin show)" = 18 ]
 	sql "INSERT INTO item VALUES (2, 'b', 2, '{}'); $(trigger 'BEFORE UPDATE' ROW 'new.n = random() * 1e15')"
 	run ! ./shop begin show
-	[[ $output == *'triggers of item give other values'* ]]
+	[[ $output == *'triggers of item can give other values'* ]]
+	sql "$(trigger 'BEFORE UPDATE' ROW 'new.n = hashtext(gen_random_uuid()::text)')"
+	run ! ./shop begin show
+	[[ $output == *'triggers of item can give other values'* ]]
+}
+
+@test "nor a clock that is equal on two quick runs" {
+	build
+	sql "CREATE FUNCTION hour() RETURNS bigint LANGUAGE sql AS 'SELECT extract(epoch FROM clock_timestamp()) / 3600';
+		CREATE TABLE stamp (at bigint DEFAULT hour())"
+	for body in 'new.n = hour()' 'INSERT INTO stamp DEFAULT VALUES RETURNING at INTO new.n'; do
+		sql "$(trigger 'BEFORE UPDATE' ROW "$body")"
+		run ! ./shop begin show
+		[[ $output == *'triggers of item can give other values'* ]]
+	done
+	sql "$(trigger 'BEFORE UPDATE' ROW "$note; new.n = extract(epoch FROM now())")"
+	[ "$(./shop begin show)" = "$(sql 'SELECT n FROM item')" ]
 }
 
 @test "a trigger sees no UPDATE for a row that is made again" {

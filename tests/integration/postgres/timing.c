@@ -64,6 +64,34 @@ static int show(struct cell_call *call)
 	return err;
 }
 
+static int insert(struct cell_call *call)
+{
+	struct item row = { .id = 3, .name = "c", .n = 9 };
+	const int err = item_insert(call, &row);
+
+	if (!err)
+		printf("%lld\n", (long long)row.n);
+	return err;
+}
+
+/* Refuses unless a trigger has changed the row. */
+static int expect(struct cell_call *call)
+{
+	struct item row;
+	const int err = put(call, 1, "a") ?: item_get(call, 1, &row);
+
+	return err || row.n != 9 ? err : CELL_OUT_OF_RANGE;
+}
+
+#ifndef EXTERNAL
+static int attach(struct cell_call *call)
+{
+	struct part row = { .id = 1, .item = 1 };
+
+	return part_put(call, &row) ?: part_get(call, 1, &row);
+}
+#endif
+
 static int other(struct cell_call *)
 {
 	return system(getenv("OTHER")) ? CELL_INTERNAL : 0;
@@ -79,6 +107,10 @@ static const struct {
 	{ "swap", swap },         { "renew", renew },
 	{ "show", show },         { "other", other },
 	{ "fill", fill },         { "detour", detour },
+	{ "insert", insert },     { "expect", expect },
+#ifndef EXTERNAL
+	{ "attach", attach },
+#endif
 };
 
 static int step_run(struct cell_call *call, const char *name)

@@ -34,6 +34,14 @@ trigger() { echo "CREATE TRIGGER $1 $2 ON item BEGIN INSERT INTO log VALUES ('$1
 	[[ $output == *'BEFORE INSERT trigger of item may write'* ]]
 }
 
+@test "so does a read behind a write" {
+	export OTHER="sqlite3 -cmd '.timeout 60000' $file <new.sql"
+	echo 'CREATE TRIGGER t AFTER UPDATE ON item BEGIN UPDATE item SET n = 18 WHERE id = new.id; END;' >new.sql
+	[ "$(./shop add_one other begin show | tail -1)" = 18 ]
+	sql 'DROP TRIGGER t'
+	./shop add_one other begin expect
+}
+
 @test "triggers see a row that is made again as deleted and inserted" {
 	sql "$(trigger gone 'AFTER DELETE') $(trigger made 'AFTER INSERT') $(trigger changed 'AFTER UPDATE')"
 	./shop begin renew

@@ -380,6 +380,14 @@ int driver_trials_repeat(struct driver_repeater *repeater)
 
 /* ---- traits ---- */
 
+bool driver_commit_has_ranges(const struct driver_commit *commit)
+{
+	for (size_t i = 0; i < commit->in->n_ranges; i++)
+		if (!driver_range_is_plain_note(&commit->ranges[i]))
+			return true;
+	return false;
+}
+
 const struct driver_view *driver_traits_view(const struct driver_commit *commit,
 					     const struct driver_range *note)
 {

@@ -40,6 +40,14 @@ static inline bool driver_range_is_note(const struct driver_range *range)
 	return range->query && !*range->query->text;
 }
 
+static inline bool driver_range_is_plain_note(const struct driver_range *range)
+{
+	return driver_range_is_note(range) && range->query->limit == TRIAL_NOTE_PLAIN;
+}
+
+/* Whether COMMIT has other ranges than such notes. */
+bool driver_commit_has_ranges(const struct driver_commit *commit);
+
 /* The note with the origin of COMMIT's transaction, or NULL. */
 const struct driver_range *driver_origin_find(const struct driver_commit *commit);
 

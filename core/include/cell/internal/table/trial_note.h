@@ -29,3 +29,8 @@
 	((uint8_t)((traits).changes_rows | (traits).compares_loosely << 1 |                  \
 		   (traits).changes_others << 2 | (traits).cascades << 3 |                   \
 		   (traits).follows << 4 | (traits).hides_defaults << 5))
+/*
+ * With this limit, it only says what WRITE_FLAG_PLAIN does. Its byte has all bits, so that an
+ * older cell lets it pass.
+ */
+#define TRIAL_NOTE_PLAIN 8u

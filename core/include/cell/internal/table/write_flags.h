@@ -35,8 +35,8 @@
 /* It is of an exec, and its table has triggers. The number is its place there, from 1. */
 #define WRITE_FLAG_ROW 0x1fffffe9u
 /*
- * With the number 0: it is of an exec that knows of no trigger. If its table has one, the
- * commit is ABORTED with a Violation of no kind.
+ * With the number 0: it is of an exec or a lone insert that knows of no trigger. If its table
+ * has one, the commit is ABORTED with a Violation of no kind.
  */
 #define WRITE_FLAG_PLAIN         0x1fffffe8u
 #define WRITE_NEW_TRIGGER_FORMAT "%s has got a trigger since the program last asked"
