@@ -75,6 +75,9 @@ SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopte
 	rpc/blind rpc/excluded rpc/next rpc/query rpc/recheck rpc/watch rpc/whole rpc/zone sql/whole)
 # These serve the catalog, watches, reads behind triggers, and prepared transactions.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,catalog trial watch) cells/postgres/rpc/prepared.c
+# Only some tables need these, and each step waits for a database.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,convert float_search reference) \
+	$(patsubst %,cells/postgres/rpc/%.c,generated limits)
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \

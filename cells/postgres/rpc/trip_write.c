@@ -448,7 +448,7 @@ static int check_kept_key(struct committing *c, const struct driver_write *write
 		const size_t column = key->columns[i];
 		const struct driver_column *it = &view->columns[column];
 		const int at = schema_column_by_number(view->now->schema, it->told->number);
-		const int64_t round_us = view_type(view, column)->round_us;
+		const struct type *type = view_type(view, column);
 		struct value given = write->values[column];
 
 		/* The server may also generate a key, or spell it in its own way. */
@@ -457,8 +457,8 @@ static int check_kept_key(struct committing *c, const struct driver_write *write
 		    (it->told->type == TABLE_COLUMN_TYPE_TEXT && *it->told->native &&
 		     !starts_with(it->told->native, "varchar")))
 			continue;
-		if (round_us && given.kind != VALUE_NULL)
-			given.integer = time_unit_floor(round_us, given.integer);
+		if (type->codec == TYPE_TIMESTAMP)
+			given.integer = time_unit_floor(type_time_unit(type), given.integer);
 		if (value_compare(&given, &after[at]) != 0)
 			return cell_refuse(
 				c->call, CELL_FAILED_PRECONDITION,
