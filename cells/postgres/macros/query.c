@@ -35,7 +35,7 @@ int macro_query_plan(struct cell_macro_work *work, const struct macro_attribute 
 	return r ? r : cell_plan_use(work, mine, "postgres", "app");
 }
 
-/* ---- what the server says ----------------------------------------------------------------------- */
+/* ---- what the server says ---- */
 
 /* The byte at which character N (from 1) of TEXT begins. */
 static size_t offset_of(const char *text, size_t n)
@@ -108,10 +108,11 @@ static int check_parameters(struct signature *q, struct pg_session *session,
 		return r;
 	for (size_t i = 0; i < q->n_in; i++)
 		if (!type_can_write(&q->in[i], &types->parameters[i]))
-			r = cell_macro_refuse_member(q->work, q->in[i].name,
-						     "'%s' is %s, and $%zu is %s in PostgreSQL",
-						     q->in[i].name, type_member(&q->in[i], arena), i + 1,
-						     types->parameters[i].name);
+			r = cell_macro_refuse_member(
+				q->work, q->in[i].name,
+				"'%s' is %s, and $%zu is %s in PostgreSQL", q->in[i].name,
+				type_member(&q->in[i], arena), i + 1,
+				types->parameters[i].name);
 	for (size_t i = 0; !r && i < q->n_in; i++)
 		r = check_labels(q, session, &q->in[i], &types->parameters[i]);
 	return r;
@@ -131,10 +132,11 @@ static int may_be_null(struct cell_call *call, struct pg_session *session,
 	*ret = false;
 	if (!column->table)
 		return 0;
-	r = pg_do(call, session,
-		  "SELECT NOT a.attnotnull AND c.relkind IN ('r', 'p') FROM pg_attribute a "
-		  "JOIN pg_class c ON c.oid = a.attrelid WHERE a.attrelid = $1 AND a.attnum = $2",
-		  values, 2, &result);
+	r = pg_do(
+		call, session,
+		"SELECT NOT a.attnotnull AND c.relkind IN ('r', 'p') FROM pg_attribute a "
+		"JOIN pg_class c ON c.oid = a.attrelid WHERE a.attrelid = $1 AND a.attnum = $2",
+		values, 2, &result);
 	if (!r && pg_rows(result))
 		*ret = pg_integer(result, 0, 0);
 	return r;
@@ -274,7 +276,7 @@ static int check_returning(struct signature *q, struct pg_session *session, cons
 	struct cell_call *call = cell_macro_call(q->work);
 	const struct pg_result *const *results;
 	struct assumed assumed = { 0 };
-	const char *relation;
+	const char *schema, *name, *relation;
 	int r;
 
 	if (!q->returning_of)
@@ -282,9 +284,11 @@ static int check_returning(struct signature *q, struct pg_session *session, cons
 	assumed.kind = sql_note_of_returning(q->returning_of);
 	if (assumed.kind == SQL_NOTE_NONE)
 		return 0;
-	relation = cell_macro_printf(
-		q->work, "%s.%s", sql_name(q->returning_of->schema, cell_arena(call)) ?: "",
-		sql_name(external_table_name(q->returning_of->table), cell_arena(call)) ?: "");
+	schema = sql_name(q->returning_of->schema, cell_arena(call));
+	name = sql_name(external_table_name(q->returning_of->table), cell_arena(call));
+	if (!schema || !name)
+		return -ENOMEM;
+	relation = cell_macro_printf(q->work, "%s.%s", schema, name);
 	if (!relation)
 		return -ENOMEM;
 	r = assumed_add(call, session, assumed.kind, relation, text)
@@ -334,12 +338,13 @@ static int say(struct signature *q, const struct pg_session *session, int r)
 	/* What the types say has been said. */
 	if (!r || r == CELL_INVALID_ARGUMENT)
 		return r;
-	return cell_macro_refuse(q->work, q->mine, NULL, "%s", cell_error(cell_macro_call(q->work))->text);
+	return cell_macro_refuse(q->work, q->mine, NULL, "%s",
+				 cell_error(cell_macro_call(q->work))->text);
 }
 
 /*
- * The declarations of one file are worked on at once: a table that is missing may be the next to
- * be declared.
+ * The declarations of one file are worked on at once: a table that is missing may be the next
+ * to be declared.
  */
 static int check(struct signature *q, void *)
 {
@@ -354,7 +359,8 @@ static int check(struct signature *q, void *)
 		int r = pg_take(call, postgres->pg, false, &session);
 
 		if (r)
-			return cell_macro_refuse(q->work, q->mine, NULL, "%s", cell_error(call)->text);
+			return cell_macro_refuse(q->work, q->mine, NULL, "%s",
+						 cell_error(call)->text);
 		r = check_in(q, session);
 		is_last = !r || !is_missing(session) || waits >= WAITS_MAX;
 		if (is_last)
@@ -381,7 +387,7 @@ int macro_query_expand(struct cell_macro_work *work, const struct macro_attribut
 	return r;
 }
 
-/* ---- what statements depend on ------------------------------------------------------------------ */
+/* ---- what statements depend on ---- */
 
 int postgres_schema_digest(struct driver_session *s, uint8_t ret[static TABLE_DIGEST_SIZE])
 {

@@ -132,7 +132,9 @@ static int order_check(struct cell_call *call, const struct driver_view *view,
 		return cell_refuse(call, CELL_ABORTED, "%s has been replaced", view->name);
 	for (size_t i = 0; !r && i < pg_rows(result); i++)
 		r = cell_append(call, live.n, live.names, pg_text(result, i, 0));
-	return r ?: column_order_check(view, live, COLUMN_ORDER_INSERT, cell_error_slot(call));
+	return r
+		       ?: column_order_check(view, live, COLUMN_ORDER_INSERT,
+					     cell_error_slot(call));
 }
 
 int assumed_check(struct cell_call *call, struct assumed assumed,

@@ -37,10 +37,11 @@ static int explain_row(struct committing *c, int r, const struct driver_view *ta
 						   ? "a value does not fit its column"
 						   : fault->message);
 	if (pg_fault_is(c->session, "23P01"))
-		return cell_refuse(c->call, r,
-				   "%s with %s: %s; only postgres::query can skip that with ON "
-				   "CONFLICT: %s",
-				   table->name, key, fault->message, fault->detail);
+		return cell_refuse(
+			c->call, r,
+			"%s with %s: %s; only postgres::query can skip that with ON "
+			"CONFLICT: %s",
+			table->name, key, fault->message, fault->detail);
 	if (strcmp(fault->sqlstate, "23505") == 0 && strcmp(fault->table, table->name) == 0) {
 		/* "Key (owner)=(Ada) already exists." */
 		return cell_refuse(c->call, r, "%s with %s: %s", table->name, key,
@@ -82,10 +83,6 @@ static int explain(struct committing *c, int r, const struct trip *trip)
 		return r;
 	if (step->kind == STEP_READ && strcmp(fault->sqlstate, "22012") == 0)
 		return trip_explain_read(c, step->index);
-	if (step->kind == STEP_LOCKER ||
-	    (step > trip->steps && step->kind == STEP_WRITE && step[-1].kind == STEP_WATCH &&
-	     pg_fault_is(c->session, "55P03")))
-		return attempt_explain_locker(c, r);
 	c->commit->is_stale |= is_missing(c);
 	if (step->kind == STEP_WRITE && r != CELL_ABORTED && r != CELL_UNAVAILABLE)
 		return explain_row(c, r, c->commit->writes[step->index].view,

@@ -136,7 +136,7 @@ static int row_add(struct whole *whole, size_t row)
 			cell_rewind(c->call, mark);
 		return 0;
 	}
-	if (whole->n_runs == RUNS_MAX || made.is_single)
+	if (whole->n_runs == RUNS_MAX)
 		return SPLIT;
 	whole->text = made.text;
 	whole->runs[whole->n_runs++] = (struct whole_run){ .kind = made.kind,
@@ -213,7 +213,8 @@ static int split_check(struct committing *c, const struct driver_view *view, uns
 			   view->name);
 }
 
-static int self_reference_find(struct committing *c, const struct driver_view *view, bool *ret)
+static int self_reference_find(struct committing *c, const struct driver_view *view,
+			       bool *ret)
 {
 	const struct pg_value relation = pg_text_value(view->relation);
 	const struct pg_result *result;

@@ -104,7 +104,8 @@ int zone_split_parameters(struct cell_call *call, struct pg_session *session,
 /* ---- results ---- */
 
 /* The type of the column of RESULT, if that has `timestamp` or a list of it; or NULL. */
-static const struct type *timestamp_find(const struct driver_commit *commit, const char *result)
+static const struct type *timestamp_find(const struct driver_commit *commit,
+					 const char *result)
 {
 	for (size_t t = 0; t < commit->in->n_tables; t++) {
 		const struct driver_view *view = commit->known[t];
@@ -163,7 +164,8 @@ static void row_put(struct strbuf *sql, const char **rest, const struct driver_c
 {
 	const struct sql_token *end = open->next - 1;
 
-	for (const struct sql_token *at = open + 1; at + 1 < end && !sql_token_is(head, "FROM");) {
+	for (const struct sql_token *at = open + 1;
+	     at + 1 < end && !sql_token_is(head, "FROM");) {
 		const struct sql_token *value = at + 1;
 		const struct type *type;
 
@@ -172,8 +174,8 @@ static void row_put(struct strbuf *sql, const char **rest, const struct driver_c
 		type = timestamp_find(commit, head[-1].text);
 		if (!type || at == value)
 			continue;
-		strbuf_put(sql, "%.*sCAST(%.*s AS timestamp%s)", (int)(value->start - *rest), *rest,
-			   (int)(at[-1].end - value->start), value->start,
+		strbuf_put(sql, "%.*sCAST(%.*s AS timestamp%s)", (int)(value->start - *rest),
+			   *rest, (int)(at[-1].end - value->start), value->start,
 			   type->is_array ? "[]" : "");
 		*rest = at[-1].end;
 	}

@@ -20,7 +20,8 @@ static const struct sql_token *open_find(const struct sql_token *first,
 	return NULL;
 }
 
-/* Whether the columns of the SELECT around AT count by their place. END ends the statement. */
+/* Whether the columns of the SELECT around AT count by their place. END ends the statement.
+ */
 static bool counts_by_place(const struct sql_token *first, const struct sql_token *end,
 			    const struct sql_token *at)
 {
@@ -72,7 +73,8 @@ static bool has_star_by_place(const struct sql_token *first)
 	while (end->kind != SQL_END)
 		end++;
 	for (const struct sql_token *at = first + 1; at < end; at++)
-		if (sql_token_is(at, "*") && sql_token_is(at - 1, "SELECT DISTINCT ALL , .") &&
+		if (sql_token_is(at, "*") &&
+		    sql_token_is(at - 1, "SELECT DISTINCT ALL , .") &&
 		    counts_by_place(first, end, at))
 			return !has_one_source(first);
 	return false;
@@ -124,7 +126,8 @@ int places_check(struct db *db, const char *text, const struct query_tables *tab
 			return db_no_memory(db);
 		if (sql_note_find(text, view->schema->told) != SQL_NOTE_NONE)
 			r = order_check(db, view, COLUMN_ORDER_INSERT);
-		else if (is_named(tokens, view->schema->told->name) && has_star_by_place(tokens))
+		else if (is_named(tokens, view->schema->told->name) &&
+			 has_star_by_place(tokens))
 			r = order_check(db, view, COLUMN_ORDER_STAR);
 	}
 	return r;
@@ -138,7 +141,8 @@ int places_check_writes(struct db *db, const struct driver_commit *commit)
 	for (size_t i = 0; !r && i < commit->in->n_writes; i++) {
 		const struct driver_write *write = &commit->writes[i];
 
-		if (write->view == checked || !write_has_flag(write->told, WRITE_FLAG_BY_PLACE, 0))
+		if (write->view == checked ||
+		    !write_has_flag(write->told, WRITE_FLAG_BY_PLACE, 0))
 			continue;
 		checked = write->view;
 		r = order_check(db, checked, COLUMN_ORDER_INSERT);

@@ -1,12 +1,12 @@
 #include "sealed_ids.h"
 #include "table_column.h"
 #include "table_default.h"
+#include "table_serial.h"
 #include "table_violation.h"
 #include "table_time.h"
 #include "txn_trial.h"
 
 #include <cell/cell.h>
-#include <cell/internal/table/write_flags.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -14,11 +14,6 @@
 #include <sys/random.h>
 
 /* Inserting: what a new row gets that its struct lacks. */
-
-/* Serial numbers are taken so many at a time when they are wanted often. */
-#define SERIAL_BATCH_MAX 32u
-/* And for a statement that inserts many rows. */
-#define SERIAL_BULK_MAX 1000u
 
 /* --- defaults ------------------------------------------------------------------------------
  */
@@ -86,72 +81,13 @@ int table_complete(const struct cell_table *table, void *row, struct cell_error 
 /* --- serial numbers
  * --------------------------------------------------------------------------- */
 
-static struct serial *serial_get(struct cell_call *call, const struct cell_table *table,
-				 const struct cell_column *column)
-{
-	struct tables *all = call->root->rt->tables;
-	struct serial *serial;
-
-	for (serial = all->serials; serial; serial = serial->next)
-		if (serial->table == table && serial->column == column)
-			return serial;
-	serial = calloc(1, sizeof *serial);
-	if (!serial) {
-		(void)call_refuse(call, -ENOMEM, "numbers of %s.%s", table->name,
-				  column->name);
-		return NULL;
-	}
-	*serial = (struct serial){
-		.next = all->serials, .table = table, .column = column, .batch = 1
-	};
-	all->serials = serial;
-	return serial;
-}
-
-static int serial_next(struct cell_call *call, const struct cell_table *table,
-		       const struct cell_column *column, uint64_t n_more, int64_t *ret)
-{
-	struct table_table_ref ref = table_ref_of(table);
-	struct table_next_request request = { .table = &ref, .column = column->number };
-	/* Asked again it gives other numbers: that is no harm, also in a transaction. */
-	struct cell_method method = table_tables_methods[TABLES_NEXT];
-	struct serial *serial;
-	struct table_next_reply reply;
-	int r;
-
-	if (!call_tables_get(call))
-		return -ENOMEM;
-	serial = serial_get(call, table, column);
-	if (!serial)
-		return -ENOMEM;
-	if (!serial->left) {
-		request.n = serial->batch;
-		if (n_more > request.n)
-			request.n =
-				n_more < SERIAL_BULK_MAX ? (uint32_t)n_more : SERIAL_BULK_MAX;
-		method.flags |= CELL_METHOD_IDEMPOTENT;
-		r = tables_invoke(call, table, &method, &request, &reply);
-		if (r < 0)
-			return r;
-		/* Another handler may have been faster: what it did not use is lost, not
-		 * shared. */
-		serial->at = reply.first;
-		serial->left = request.n;
-		if (serial->batch < SERIAL_BATCH_MAX)
-			serial->batch *= 2;
-	}
-	serial->left--;
-	*ret = serial->at++;
-	return 0;
-}
-
 /* A restored or new table counts again. A new person must not get a former one's id. */
 static int serial_next_unused(struct cell_call *call, const struct cell_table *table,
 			      const struct cell_column *column, uint64_t n_more, int64_t *ret)
 {
 	for (uint64_t n_skipped = 0;; n_skipped++) {
 		bool is_used = false;
-		int r = serial_next(call, table, column, n_more + n_skipped, ret);
+		int r = table_serial_next(call, table, column, n_more + n_skipped, ret);
 
 		if (r == 0 && &ids_hook)
 			r = ids_hook.probe(call, table, column, *ret, &is_used);
@@ -172,10 +108,7 @@ static bool number_is_zero(const struct cell_column *column, const void *row)
 static void number_forget(struct cell_call *call, const struct cell_table *table, void *row,
 			  uint64_t were_zero)
 {
-	for (struct serial *serial = call->root->rt->tables->serials; serial;
-	     serial = serial->next)
-		if (serial->table == table)
-			serial->left = 0;
+	table_serials_forget(call, table);
 	for (size_t i = 0; i < table->n_columns && i < 64; i++)
 		if (were_zero >> i & 1)
 			memset((uint8_t *)row + table->columns[i].offset, 0,
@@ -253,21 +186,21 @@ static bool is_beside_stored_members(const struct cell_call *call)
 	return call_has_txn(call) && call->root->rt->loan;
 }
 
-/* A trigger may give the last write another key. The caller would never learn of that. */
-static int key_keep(struct cell_call *call)
+/* The owner may have added a trigger since the program asked. Then ROW gets what that makes.
+ */
+static int insert_plain(struct cell_call *call, const struct cell_table *table, void *row)
 {
-	struct txn_write *write = call_txn(call)->last_write;
-	uint8_t *bytes = cell_arena_alloc(&call->root->tables->arena,
-					  write->len + WRITE_FLAG_BYTES_MAX);
-	uint8_t *end;
+	struct known_traits traits;
+	const int r = table_insert_plain(call, table, row);
+	struct cell_error error;
 
-	if (!bytes)
-		return table_txn_too_large(call);
-	end = write_flag_encode(mempcpy(bytes, write->bytes, write->len),
-				WRITE_FLAG_KEEPS_KEY, 0);
-	write->bytes = bytes;
-	write->len = (size_t)(end - bytes);
-	return 0;
+	if (r != CELL_ABORTED)
+		return r;
+	error = call->root->error;
+	if (table_traits_renew(call, table, &traits) == 0 && traits.changes_rows)
+		return table_insert_now(call, table, row);
+	call->root->error = error;
+	return r;
 }
 
 static int insert(struct cell_call *call, const struct cell_table *table, void *row,
@@ -284,12 +217,15 @@ static int insert(struct cell_call *call, const struct cell_table *table, void *
 		r = table_check_free(call, table, row, wants);
 	if (r < 0)
 		return r;
-	if (call_has_txn(call)) {
-		r = table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
-		return r == 0 && traits.changes_rows ? key_keep(call) : r;
-	}
+	/* Only PostgreSQL has holds, and only its triggers set keys. */
+	if (call_has_txn(call) && traits.holds)
+		return table_txn_insert_keeping_key(call, table, row);
+	if (call_has_txn(call))
+		return table_txn_write(call, table, TABLE_WRITE_KIND_INSERT, row);
 	if (table_has_computed(table) || traits.changes_rows)
 		return table_insert_now(call, table, row);
+	if (traits.holds)
+		return insert_plain(call, table, row);
 	return table_write_now(call, table, TABLE_WRITE_KIND_INSERT, row);
 }
 

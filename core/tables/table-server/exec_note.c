@@ -10,7 +10,8 @@ static bool has_star_of_table(struct sql_phrase source)
 
 		if (sql_token_is(at, "TABLE"))
 			return true;
-		if (!sql_token_is(at, "*") || !sql_token_is(at - 1, "SELECT DISTINCT ALL , . )") ||
+		if (!sql_token_is(at, "*") ||
+		    !sql_token_is(at - 1, "SELECT DISTINCT ALL , . )") ||
 		    !sql_token_is(at + 1, "FROM ,"))
 			continue;
 		from = sql_token_find(at, source.end, "FROM");
@@ -54,7 +55,8 @@ enum sql_note_kind sql_note_of_returning(const struct sql_exec *exec)
 	return SQL_NOTE_INSERT;
 }
 
-void sql_note_put(struct strbuf *out, enum sql_note_kind kind, const struct table_table *table)
+void sql_note_put(struct strbuf *out, enum sql_note_kind kind,
+		  const struct table_table *table)
 {
 	if (kind != SQL_NOTE_NONE)
 		strbuf_put(out, SQL_NOTE_START "%c%s */", (int)kind, table->name);

@@ -53,11 +53,12 @@ static int list_check(struct sql_exec *sql)
 			return refuse(sql, at, "'%s' cannot stand in RETURNING", at->text);
 	for (const struct sql_token *at = list.first; at < list.end; at++)
 		if (is_system_column(sql, at))
-			return refuse(sql, at,
-				      "'%s' is a system column, which the RETURNING of an exec "
-				      "cannot give: run it with postgres::query, outside of a "
-				      "transaction",
-				      at->text);
+			return refuse(
+				sql, at,
+				"'%s' is a system column, which the RETURNING of an exec "
+				"cannot give: run it with postgres::query, outside of a "
+				"transaction",
+				at->text);
 	for (const struct sql_token *at = list.first; at < list.end; at = at->next)
 		if (is_aggregate(at) || sql_token_is(at, "OVER DISTINCT"))
 			if (!sql_token_is(at - 1, "IS NOT"))

@@ -40,10 +40,11 @@ static int names_compare(const struct table_table *table, const struct driver_vi
 		if (next == table->n_columns)
 			return 0;
 		if (strcasecmp(name_of(table, view, next), live.names[place]) != 0)
-			return cell_fail(err, CELL_FAILED_PRECONDITION,
-					 "column %zu of %s is %s, and its struct has %s there: %s",
-					 place + 1, table->name, live.names[place],
-					 table->columns[next].name, advice);
+			return cell_fail(
+				err, CELL_FAILED_PRECONDITION,
+				"column %zu of %s is %s, and its struct has %s there: %s",
+				place + 1, table->name, live.names[place],
+				table->columns[next].name, advice);
 		next++;
 	}
 	return 0;

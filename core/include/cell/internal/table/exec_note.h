@@ -26,6 +26,7 @@ enum sql_note_kind {
 enum sql_note_kind sql_note_of_select(const struct sql_exec *exec);
 enum sql_note_kind sql_note_of_returning(const struct sql_exec *exec);
 
-void sql_note_put(struct strbuf *out, enum sql_note_kind kind, const struct table_table *table);
+void sql_note_put(struct strbuf *out, enum sql_note_kind kind,
+		  const struct table_table *table);
 /* The note that the query TEXT has for TABLE. */
 enum sql_note_kind sql_note_find(const char *text, const struct table_table *table);

@@ -24,8 +24,8 @@ struct table_provider {
 	bool has_replicas;
 	bool has_external;
 	/*
-	 * The table as it is now: *ret lives in CALL; NULL if there is none. For column numbers.
-	 * Returns 0 or why it cannot be said.
+	 * The table as it is now: *ret lives in CALL; NULL if there is none. For column
+	 * numbers. Returns 0 or why it cannot be said.
 	 */
 	int (*live)(struct cell_call *call, void *self, const char *store, const char *name,
 		    const struct table_table **ret);
@@ -40,14 +40,14 @@ struct table_provider {
 	int (*replicated)(struct cell_call *call, void *self, enum table_mode mode,
 			  const char *store, const char *name, struct lineage *ret);
 	/*
-	 * May be NULL. Make COLUMN what this database's own attributes at MEMBER say (varchar,
-	 * uuid): `native` and what follows from it. 0, or negative after a refusal.
+	 * May be NULL. Make COLUMN what this database's own attributes at MEMBER say
+	 * (varchar, uuid): `native` and what follows from it. 0, or negative after a refusal.
 	 */
 	int (*native)(struct cell_macro_work *work, const struct macro_member *member,
 		      struct table_column *column);
 	/*
-	 * May be NULL. A table that the program declares was expanded; it may never be provisioned.
-	 * BODY is an encoded table.v1.Table, good until this returns.
+	 * May be NULL. A table that the program declares was expanded; it may never be
+	 * provisioned. BODY is an encoded table.v1.Table, good until this returns.
 	 */
 	void (*declared)(struct cell_macro_work *work, const char *store, const char *name,
 			 const uint8_t *body, size_t len);
@@ -56,7 +56,8 @@ struct table_provider {
 			const struct query_describe_request *in,
 			struct query_description *out);
 	/* May be NULL. CELL_FAILED_PRECONDITION if the external TABLE has another order. */
-	int (*check_order)(struct cell_call *call, void *self, const struct table_table *table);
+	int (*check_order)(struct cell_call *call, void *self,
+			   const struct table_table *table);
 };
 
 /*
@@ -71,20 +72,20 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 
 /* The arguments of `table`, for a database that puts its own between them. */
 #define TABLE_NAME_ARGUMENT                                                                  \
-	{                                                                                    \
-		.name = "name", .kind = MACRO_VALUE_KIND_STRING, .is_positional = true,      \
-		.doc = "The table's name. Default: the struct's tag."                        \
-	}
+	{ .name = "name",                                                                    \
+	  .kind = MACRO_VALUE_KIND_STRING,                                                   \
+	  .is_positional = true,                                                             \
+	  .doc = "The table's name. Default: the struct's tag." }
 #define TABLE_SHARED_ARGUMENT                                                                             \
 	{                                                                                                 \
-		.name = "shared", .kind = MACRO_VALUE_KIND_STRING,                                        \
+		.name = "shared",                                                                         \
+		.kind = MACRO_VALUE_KIND_STRING,                                                          \
 		.doc = "A store for all programs, such as \"global.config\". Default: the program's own." \
 	}
 #define TABLE_PREFIX_ARGUMENT                                                                \
-	{                                                                                    \
-		.name = "prefix", .kind = MACRO_VALUE_KIND_STRING,                           \
-		.doc = "The prefix of generated names. Default: the struct's tag."           \
-	}
+	{ .name = "prefix",                                                                  \
+	  .kind = MACRO_VALUE_KIND_STRING,                                                   \
+	  .doc = "The prefix of generated names. Default: the struct's tag." }
 #define TABLE_EXTERNAL_ARGUMENT                                                              \
 	{ .name = "external",                                                                \
 	  .kind = MACRO_VALUE_KIND_BOOL,                                                     \
@@ -98,16 +99,14 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 		.doc = "db:: only. How all nodes get the same rows; true is \"gossip\". Default: \"local\"." \
 	}
 #define TABLE_KEY_ARGUMENT                                                                   \
-	{                                                                                    \
-		.name = "key", .kind = MACRO_VALUE_KIND_ANY,                                 \
-		.doc = "db:: only. The member of the primary key that picks a row's shard."  \
-	}
+	{ .name = "key",                                                                     \
+	  .kind = MACRO_VALUE_KIND_ANY,                                                      \
+	  .doc = "db:: only. The member of the primary key that picks a row's shard." }
 #define TABLE_REGIONS_ARGUMENT                                                               \
-	{                                                                                    \
-		.name = "regions", .kind = MACRO_VALUE_KIND_LIST,                            \
-		.of = MACRO_VALUE_KIND_STRING,                                               \
-		.doc = "db:: only. Each shard has one copy in each of these regions."        \
-	}
+	{ .name = "regions",                                                                 \
+	  .kind = MACRO_VALUE_KIND_LIST,                                                     \
+	  .of = MACRO_VALUE_KIND_STRING,                                                     \
+	  .doc = "db:: only. Each shard has one copy in each of these regions." }
 #define TABLE_HOME_ARGUMENT                                                                  \
 	{ .name = "home",                                                                    \
 	  .kind = MACRO_VALUE_KIND_ANY,                                                      \
@@ -117,10 +116,9 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 	  .kind = MACRO_VALUE_KIND_ANY,                                                      \
 	  .doc = "db:: only. The function that merges two versions of a custom table's row." }
 #define TABLE_PARTITIONS_ARGUMENT                                                            \
-	{                                                                                    \
-		.name = "partitions", .kind = MACRO_VALUE_KIND_STRING,                       \
-		.doc = "postgres:: only. \"by_month(created)\": a partition for each month." \
-	}
+	{ .name = "partitions",                                                              \
+	  .kind = MACRO_VALUE_KIND_STRING,                                                   \
+	  .doc = "postgres:: only. \"by_month(created)\": a partition for each month." }
 #define TABLE_SHARD_BY_ARGUMENT                                                              \
 	{ .name = "shard_by",                                                                \
 	  .kind = MACRO_VALUE_KIND_STRING,                                                   \
@@ -163,6 +161,8 @@ int table_state_digest(struct cell_arena *arena, const struct table_table *table
 int table_columns_of(struct cell_macro_work *work, const struct macro_type *type,
 		     const struct table_column **ret_columns, size_t *ret_n);
 
-/* The text of a `static const struct cell_column NAME[]` for columns of TYPE as read above. */
-void table_put_columns(struct cell_macro_work *work, struct cell_piece *piece, const char *name,
-		       const struct macro_type *type, const struct table_column *columns, size_t n);
+/* The text of a `static const struct cell_column NAME[]` for columns of TYPE as read above.
+ */
+void table_put_columns(struct cell_macro_work *work, struct cell_piece *piece,
+		       const char *name, const struct macro_type *type,
+		       const struct table_column *columns, size_t n);

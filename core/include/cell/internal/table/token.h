@@ -19,8 +19,8 @@ enum sql_token_kind {
 
 struct sql_token {
 	enum sql_token_kind kind;
-	const char *start, *end;      /* in the statement */
-	const char *text;             /* without its outer quotes */
+	const char *start, *end; /* in the statement */
+	const char *text;        /* without its outer quotes */
 	/* Of "(" and "[": the one behind its partner. Of SQL_END: itself. */
 	const struct sql_token *next;
 };
