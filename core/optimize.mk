@@ -72,7 +72,7 @@ SMALL_SOURCES += $(wildcard $(patsubst %,core/tables/table-server/%.c,answer ato
 	driver/checks driver/database driver/deployed driver/inventory driver/keys driver/misread driver/rotate))
 # Each of their steps waits for PostgreSQL.
 SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopted rpc/hold rpc/hold_address rpc/hold_attempt rpc/hold_pool rpc/locks \
-	rpc/blind rpc/excluded rpc/next rpc/query rpc/recheck rpc/watch rpc/whole rpc/zone sql/whole)
+	rpc/blind rpc/broken rpc/excluded rpc/next rpc/query rpc/recheck rpc/watch rpc/whole rpc/zone sql/whole)
 # These serve the catalog, watches, reads behind triggers, and prepared transactions.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,catalog trial watch) cells/postgres/rpc/prepared.c
 # Only some tables need these, and each step waits for a database.

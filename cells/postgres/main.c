@@ -61,19 +61,20 @@ static void postgres_close(struct driver_session *s)
 static const char *postgres_place(const struct driver *, const struct table_table *table,
 				  struct cell_arena *arena)
 {
-	return cell_arena_printf(arena, "%s.%s", sql_schema_of(table), external_table_name(table));
+	return cell_arena_printf(arena, "%s.%s", sql_schema_of(table),
+				 external_table_name(table));
 }
 
 static const char *postgres_trouble(struct cell_call *call, struct driver *driver)
 {
-	const struct postgres *postgres = cell_container_of(driver, struct postgres, driver);
+	struct postgres *postgres = cell_container_of(driver, struct postgres, driver);
 	const char *trouble = NULL;
 
 	/* The cell may also run on a node that does not use PostgreSQL. */
 	if (!pg_has_server(postgres->pg))
 		return "";
 	if (replicas_look(call, driver, &trouble) == 0)
-		return trouble ?: holds_trouble(call, postgres);
+		return trouble ?: holds_trouble(call, postgres) ?: broken_trouble(&postgres->broken, call, postgres->pg);
 	if (cell_call_is_cancelled(call))
 		return "PostgreSQL does not answer";
 	return cell_error(call)->text;
@@ -151,6 +152,7 @@ int main(void)
 	int r = cell_exit(call, start(call, &postgres) ?: driver_run(&postgres.driver));
 
 	driver_deinit(&postgres.driver);
+	broken_deinit(&postgres.broken);
 	replicas_free(postgres.replicas);
 	pg_close(postgres.held);
 	pg_close(postgres.second);

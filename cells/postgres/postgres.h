@@ -4,6 +4,7 @@
 
 #include "catalog.h"
 #include "pg/pg.h"
+#include "rpc/broken.h"
 #include "rpc/group.h"
 #include "rpc/prepared.h"
 #include "rpc/skew.h"
@@ -19,6 +20,7 @@ struct postgres {
 	struct catalog catalog;
 	struct groups groups;
 	struct skews skews;
+	struct broken broken;
 	struct pg *second; /* for rpc/recheck.c, which holds this lock meanwhile */
 	struct task_lock second_lock;
 	struct pg *held; /* for the holds of rpc/hold.h */

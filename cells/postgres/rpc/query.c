@@ -633,8 +633,13 @@ static int query_in(struct querying *q)
 {
 	struct pg_described described;
 	uint64_t changed = 0;
-	int r = text_specialize(q) ?: text_describe(q, &described);
+	int r = text_specialize(q);
 
+	if (r)
+		return r;
+	r = text_describe(q, &described);
+	if (r)
+		broken_note(&q->postgres->broken, q->call, q->session, q->text);
 	r = r ? r : text_zone(q, &described);
 	r = r ? r : query_types(q->call, q->session, &described, &q->types);
 	r = r ? r : schemas_make(q, &described);
