@@ -229,6 +229,13 @@ static void harm_find(const struct check *check, const struct table *old, struct
 	now->advice = "";
 	if (migration_plan(&migration, old->schema, now->schema, NULL, arena) == 0)
 		now->advice = migration_advise(&migration, now->declared.ns, arena);
+	if (table_is_custom(old->schema->told) != table_is_custom(now->schema->told))
+		now->advice = command_text(
+			check->command,
+			"a rollout starts the old version, which makes its table again; so first "
+			"run `cell forget %s`, or `cell app remove` for its application; "
+			"db-custom(7) has the steps",
+			check->cell);
 	if (interim.schema && !now->harm.code && table_engine_of_namespace(now->declared.ns))
 		interim_harm_find(check->command, old, now);
 	schema_free(interim.schema);

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define NUMBER_MAX 536870911u /* of fields in protobuf */
-/* The hidden column of a custom table comes last, and leaves the next numbers to members. */
+/* Of the hidden column of a custom table, whatever the lock has reserved. */
 #define VERSIONS_NUMBER 2000
 
 struct numbering {
@@ -173,6 +173,8 @@ static void give_live(const struct numbering *n)
 		c->number = live_number(n, c->name);
 		if (!c->number)
 			c->number = live_number(n, c->renamed_from);
+		if (n->read->columns[i].role == READ_VERSIONS)
+			c->number = VERSIONS_NUMBER;
 	}
 }
 
@@ -286,8 +288,6 @@ static void give_next(const struct numbering *n)
 	for (size_t i = 0; i < n->read->n_columns; i++) {
 		if (n->read->columns[i].column.number)
 			continue;
-		if (n->read->columns[i].role == READ_VERSIONS)
-			next = VERSIONS_NUMBER;
 		while (is_taken(n, next))
 			next++;
 		n->read->columns[i].column.number = next;
