@@ -2,6 +2,7 @@
  */
 #include "findings.h"
 
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/schema.h>
 #include <cell/internal/text.h>
 #include <sys/param.h>
@@ -135,6 +136,48 @@ static bool is_cell_replaced(struct planner *planner, const struct entry *entry,
 	return was->heir == is;
 }
 
+/* The column of STATE that stands for the map whose table is ITEM; or NULL. */
+static const char *map_find(const struct table_table *state, const char *item)
+{
+	const char *rest = text_after(item_base(item), state->name);
+	const char *member = rest ? text_after(rest, "__") : NULL;
+
+	if (!member || (state->key && state->key->n_columns))
+		return NULL;
+	for (size_t i = 0; i < state->n_columns; i++)
+		if (state->columns[i].type == TABLE_COLUMN_TYPE_BOOL &&
+		    strcmp(state->columns[i].name, member) == 0)
+			return member;
+	return NULL;
+}
+
+/*
+ * If TO is the table of a map that had the table FROM, the advice for that; else NULL. A line
+ * in [renamed] would leave out the state's column.
+ */
+static const char *map_advice(struct planner *planner, const char *from, const char *to)
+{
+	for (size_t i = 0; item_same_cell(planner, from, to) && i < planner->n_entries; i++) {
+		const struct item *state = planner->entries[i]->next;
+		const char *member, *former, *ns;
+
+		if (!state || !state->table || !item_same_cell(planner, state->name, to))
+			continue;
+		member = map_find(state->table, to);
+		former = text_after(item_base(from),
+				    planner_text(planner, "%s__", state->table->name));
+		if (!member || !former)
+			continue;
+		ns = table_engine_namespace(table_engine_of_cell(state->keeper)
+						    ?: table_engine_default());
+		return planner_text(planner,
+				    "give the map '%s' these attributes:   "
+				    "[[%s::entries(\"%s\"), %s::renamed(from = \"%s\")]]",
+				    member, ns, item_base(from), ns, former);
+	}
+	return NULL;
+}
+
 static void replaced_report(struct planner *planner, struct entry *entry,
 			    const struct entry *successor, struct amount amount)
 {
@@ -150,7 +193,10 @@ static void replaced_report(struct planner *planner, struct entry *entry,
 		from = planner_text(planner, "cell %s", entry->stored.cell);
 		to = planner_text(planner, "cell %s", successor->stored.cell);
 	}
-	finding.advice[0] = rename_advice(planner, from, to);
+	if (item_is(from, "table"))
+		finding.advice[0] = map_advice(planner, from, to);
+	if (!finding.advice[0])
+		finding.advice[0] = rename_advice(planner, from, to);
 	finding.advice[1] =
 		planner_text(planner, "or, to %s:   %s",
 			     item_is(from, "group") ? "handle all again" : "leave it",

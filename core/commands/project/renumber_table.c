@@ -14,6 +14,12 @@
 
 #define ASK_MS 60000
 
+/* For a state that loses all its columns. It has no values, so the next build drops it. */
+static const struct table_column placeholder = { .name = "cell_placeholder",
+						 .number = 10000,
+						 .type = TABLE_COLUMN_TYPE_BOOL,
+						 .nullable = true };
+
 static int table_describe(struct cell_call *call, const struct facts *engine,
 			  const struct renumbering *wanted, struct table_table *ret_table)
 {
@@ -150,6 +156,10 @@ static int columns_drop(struct command *command, struct cell_call *root,
 			"%s is deployed on this node, and %s would lose the values of "
 			"%s; run this on another node",
 			wanted->cell, path, names.text);
+	if (!table.n_columns) {
+		table.columns = &placeholder;
+		table.n_columns = 1;
+	}
 	r = table_declare(call, ns, wanted->cell, &table, arena);
 	if (r < 0)
 		return command_fail(
