@@ -135,6 +135,7 @@ struct txn_table {
 	bool has_defaults;    /* a write has left a column to the database */
 	bool has_traits;      /* they are from the time of this transaction */
 	bool has_traits_note; /* the commit checks that it has gained none */
+	bool has_plain_note;  /* the same, for triggers alone */
 	bool is_adopted;      /* with has_traits */
 };
 
@@ -150,11 +151,25 @@ struct txn_level {
 	struct txn_write *last;
 };
 
+/* Numbers of a serial column, taken in advance. */
+struct serial {
+	struct serial *next;
+	const struct cell_table *table;
+	const struct cell_column *column;
+	int64_t at;
+	uint32_t left, batch;
+	uint64_t generation; /* of the table, when they were taken */
+};
+
+/* A transaction holds numbers for so many columns of adopted tables. */
+#define TXN_SERIALS_MAX 8
+
 struct txn {
 	struct txn_level *level; /* innermost; NULL = no transaction */
 	struct txn_level outermost;
 	struct txn_party *parties; /* the default database is first */
 	uint32_t n_parties;
+	uint32_t n_serials;       /* in the call's `serials` */
 	struct txn_table *tables; /* the last one used is first */
 	struct txn_row **buckets;
 	uint32_t n_buckets, n_rows;
@@ -185,6 +200,7 @@ struct call_tables {
 	struct call_tables *next; /* in the process's spare ones */
 	struct cell_arena arena;  /* the transaction's */
 	struct txn txn;
+	struct serial serials[TXN_SERIALS_MAX]; /* the transaction's */
 	struct seen seen;
 	struct list cursors;
 	struct turn turns[TABLE_TURNS_HELD_MAX];
@@ -195,15 +211,6 @@ struct call_tables {
 	struct fenced *fenced;     /* table_fence.h: innermost first */
 	const struct cell_table *redirected, *redirected_to; /* cell_table_redirect() */
 	bool is_broken; /* there was no memory for one: everything fails */
-};
-
-/* Numbers of a serial column, taken in advance. */
-struct serial {
-	struct serial *next;
-	const struct cell_table *table;
-	const struct cell_column *column;
-	int64_t at;
-	uint32_t left, batch;
 };
 
 /* Of a commit's id. */
@@ -217,6 +224,7 @@ struct known_traits {
 	bool defeats_guesses;
 	bool holds, hides_defaults, sees_inserts, acts_on_inserts;
 	uint32_t statement_triggers;
+	uint64_t generation;
 	uint64_t cursor_rows; /* the most that a cursor has read while a hold began */
 	int64_t now_us;       /* the engine's clock then; 0 = it takes no origin */
 };
@@ -370,6 +378,9 @@ int table_fetch(struct cell_call *call, const struct cell_table *table, unsigned
 /* One write, outside of a transaction. */
 int table_write_now(struct cell_call *call, const struct cell_table *table,
 		    enum table_write_kind kind, const void *row);
+/* Insert ROW with WRITE_FLAG_PLAIN. */
+int table_insert_plain(struct cell_call *call, const struct cell_table *table,
+		       const void *row);
 /* Insert ROW, and fill it with what was stored. */
 int table_insert_now(struct cell_call *call, const struct cell_table *table, void *row);
 /* CALL knows that ROW has VERSION; 0: it is not there. */
@@ -437,6 +448,10 @@ int table_txn_add(struct cell_call *call, const struct cell_table *table,
 
 int table_txn_write(struct cell_call *call, const struct cell_table *table,
 		    enum table_write_kind kind, const void *row);
+/* An insert that fails if a trigger sets another key: the caller would never learn of that.
+ */
+int table_txn_insert_keeping_key(struct cell_call *call, const struct cell_table *table,
+				 const void *row);
 /* HEAD is that of an increment; see table/increment.h. */
 int table_txn_increment(struct cell_call *call, const struct cell_table *table,
 			const void *row, const uint8_t *head);
