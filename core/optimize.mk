@@ -78,6 +78,8 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,catalog trial 
 # Only some tables need these, and each step waits for a database.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,convert float_search reference) \
 	$(patsubst %,cells/postgres/rpc/%.c,generated limits)
+# These put statements together or in order, which takes far less time than running them.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,links net_order sql) cells/postgres/rpc/log.c
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
