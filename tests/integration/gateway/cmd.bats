@@ -167,7 +167,7 @@ pending() {
 	[ "$(members 3)" = "n1 member, n2 blocked, n3 member" ]
 	greet 2 1
 	run on 1 cell gateway trust remove "n2-$$"
-	[[ "$output" = *"removed from the mesh"*"1 that it had invited stays: n3-$$" ]]
+	[[ "$output" = *"removed from the mesh"*"1 that it had invited stays: n3-$$"$'\n'* ]]
 	until_is "n1 member, n2 removed, n3 member" members 3
 	[ -z "$(pending 3)" ]
 	run -4 greet 2 1
