@@ -103,8 +103,8 @@ int adopted_triggers_may_read(struct driver_session *s, const struct driver_view
 }
 
 /*
- * Each function and table has texts, whose words lead to others. Those of a table are its
- * triggers, defaults, partitions and cascades.
+ * Each function, table and view has texts, whose words lead to others. Those of a table are
+ * its triggers, defaults, rules, partitions and cascades.
  */
 #define REACHES_FORMAT                                                                             \
 	"WITH RECURSIVE texts (id, code) AS NOT MATERIALIZED (SELECT p.oid, CASE WHEN lanname IN " \
@@ -114,6 +114,8 @@ int adopted_triggers_may_read(struct driver_session *s, const struct driver_view
 	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid "                  \
 	"UNION ALL SELECT adrelid, regexp_replace(pg_get_expr(adbin, adrelid), "                   \
 	"$r$^nextval.*|'[^']*'$r$, '', 'g') FROM pg_attrdef "                                      \
+	"UNION ALL SELECT ev_class, regexp_replace(pg_get_ruledef(oid), $r$'[^']*'$r$, '', 'g') "  \
+	"FROM pg_rewrite WHERE ev_class >= 16384 "                                                 \
 	"UNION ALL SELECT inhparent, inhrelid::text FROM pg_inherits "                             \
 	"UNION ALL SELECT confrelid, conrelid || ' cascade' FROM pg_constraint "                   \
 	"WHERE confdeltype IN ('c', 'n', 'd') "                                                    \
@@ -122,7 +124,7 @@ int adopted_triggers_may_read(struct driver_session *s, const struct driver_view
 	"names (id, word) AS (SELECT oid, unnest(ARRAY[oid::text, lower(name)]) FROM ("            \
 	"SELECT oid, proname::text FROM pg_proc WHERE oid >= 16384 AND provolatile <> 'i' "        \
 	"UNION ALL SELECT oid, relname::text FROM pg_class WHERE oid >= 16384 "                    \
-	"AND relkind IN ('r', 'p')) AS named (oid, name)), "                                       \
+	"AND relkind IN ('r', 'p', 'v')) AS named (oid, name)), "                                  \
 	"reached (id) AS (SELECT $1::text::regclass::oid UNION SELECT names.id FROM reached "      \
 	"JOIN texts USING (id), regexp_matches(lower(code), '\"[^\"]+\"|\\w+', 'g') AS m, names "  \
 	"WHERE word = btrim(m[1], '\"')) "                                                         \

@@ -209,8 +209,12 @@ check_new_inserts() {
 @test "nor a clock that is equal on two quick runs" {
 	build
 	sql "CREATE FUNCTION hour() RETURNS bigint LANGUAGE sql AS 'SELECT extract(epoch FROM clock_timestamp()) / 3600';
-		CREATE TABLE stamp (at bigint DEFAULT hour())"
-	for body in 'new.n = hour()' 'INSERT INTO stamp DEFAULT VALUES RETURNING at INTO new.n'; do
+		CREATE TABLE stamp (at bigint DEFAULT hour());
+		CREATE VIEW clock AS SELECT hour() AS at;
+		CREATE TABLE ruled (at bigint);
+		CREATE RULE also AS ON INSERT TO ruled DO ALSO INSERT INTO stamp VALUES (hour())"
+	for body in 'new.n = hour()' 'INSERT INTO stamp DEFAULT VALUES RETURNING at INTO new.n' \
+		'SELECT at INTO new.n FROM clock' 'INSERT INTO ruled VALUES (1)'; do
 		sql "$(trigger 'BEFORE UPDATE' ROW "$body")"
 		run ! ./shop begin show
 		[[ $output == *'triggers of item can give other values'* ]]
