@@ -80,11 +80,23 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,convert float_
 	$(patsubst %,cells/postgres/rpc/%.c,generated limits)
 # These put statements together or in order, which takes far less time than running them.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,links net_order sql) cells/postgres/rpc/log.c
+# These bind a table once, or run once for a page of a scan or for a wait.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,scan turn view) \
+	$(patsubst %,cells/postgres/%.c,rpc/scan rpc/skew rpc/trip sql/statement)
+# These make the text of a statement, or order the writes of a transaction, for a database.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,net net_rows) \
+	$(patsubst %,cells/postgres/sql/%.c,batch sql)
+# Libraries do the hashing and the encryption for these.
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,personal personal_row seal)
+# These send the steps of a transaction, and wait for PostgreSQL.
+SMALL_SOURCES += $(patsubst %,cells/postgres/rpc/%.c,attempt trip_read trip_write)
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
 	gateway_alarms gateway_keys locator majority mesh payment payment_admin postgres record registry secret tables_backup telemetry topics_backup vivaldi witness \
 	$(filter ops_%,$(PROTOS)))
+# These wait far longer for a commit, or for the disk.
+SMALL_OBJECTS += $(O)/obj/gen/reader.cell.o $(O)/obj/gen/running.cell.o
 # Their requests wait far longer for the network.
 SMALL_OBJECTS += $(O)/obj/gen/egress.cell.o $(O)/obj/gen/mail.cell.o
 SMALL_OBJECTS += $(O)/obj/gen/node_files.cell.o $(call objects,core/kernel/launch/node_files.c)
