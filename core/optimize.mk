@@ -76,7 +76,7 @@ SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/error replica rpc rpc/adopte
 # These serve the catalog, watches, reads behind triggers, and prepared transactions.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,catalog trial watch) cells/postgres/rpc/prepared.c
 # Only some tables need these, and each step waits for a database.
-SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,convert float_search reference) \
+SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,by_key_sum convert float_search reference) \
 	$(patsubst %,cells/postgres/rpc/%.c,generated limits)
 # These put statements together or in order, which takes far less time than running them.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,links net_order sql) cells/postgres/rpc/log.c
@@ -89,7 +89,7 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,net net_rows) 
 # Libraries do the hashing and the encryption for these.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,personal personal_row seal)
 # These send the steps of a transaction, and wait for PostgreSQL.
-SMALL_SOURCES += $(patsubst %,cells/postgres/rpc/%.c,attempt trip_read trip_write)
+SMALL_SOURCES += $(patsubst %,cells/postgres/%.c,pg/pg rpc/attempt rpc/commit rpc/group rpc/lone rpc/trip_read rpc/trip_write)
 SMALL_OBJECTS := $(call objects,$(filter-out core/commands/cell/cli/csv%,$(SMALL_SOURCES)))
 # Several commands link these codecs, and no request waits for them.
 SMALL_OBJECTS += $(patsubst %,$(O)/obj/gen/%.cell.o,alert autoscaler backup celldb config database deploy deploy_check due gateway \
