@@ -232,7 +232,7 @@ static void harm_find(const struct check *check, const struct table *old, struct
 	if (table_is_custom(old->schema->told) != table_is_custom(now->schema->told))
 		now->advice = command_text(
 			check->command,
-			"a rollout starts the old version, which makes its table again; so first "
+			"the old version would make its table again whenever it starts; so first "
 			"run `cell forget %s`, or `cell app remove` for its application; "
 			"db-custom(7) has the steps",
 			check->cell);

@@ -9,6 +9,18 @@
 #define PROGRESS(watch, ...)                                                                 \
 	((void)snprintf((watch)->progress, sizeof(watch)->progress, __VA_ARGS__))
 
+/* The owner may have stopped the cell to move its rows. The old version must write no more. */
+static bool is_stopped(const struct record *record, const struct deploy_revision *old)
+{
+	uint32_t placed = 0;
+
+	if (record->wanted.scaling)
+		return false;
+	for (size_t i = 0; i < old->n_shares; i++)
+		placed += old->shares[i].count;
+	return !record->wanted.count || !placed;
+}
+
 /* The current step. The count may have changed since the rollout began, and the list with it.
  */
 static struct step step_now(struct record *record, uint32_t *ret_n_steps)
@@ -17,7 +29,7 @@ static struct step step_now(struct record *record, uint32_t *ret_n_steps)
 	const struct deploy_revision *old = record_revision(record, rollout->from);
 	const struct deploy_revision *new = record_revision(record, rollout->to);
 	uint32_t count = record->wanted.count ? record->wanted.count : 1;
-	struct step steps[DEPLOYMENT_STEPS_MAX];
+	struct step steps[DEPLOYMENT_STEPS_MAX], step;
 	size_t n;
 
 	*ret_n_steps = 1;
@@ -26,7 +38,12 @@ static struct step step_now(struct record *record, uint32_t *ret_n_steps)
 	n = steps_make(steps, rollout->pace, count,
 		       new->policy->node_max == 1 || old->policy->node_max == 1);
 	*ret_n_steps = (uint32_t)n;
-	return steps[rollout->step < n ? rollout->step : n - 1];
+	step = steps[rollout->step < n ? rollout->step : n - 1];
+	if (step.old && is_stopped(record, old)) {
+		step.old = 0;
+		step.weight_before = step.weight = 100;
+	}
+	return step;
 }
 
 static bool is_under_way(const struct record *record)

@@ -46,6 +46,32 @@ custom='replicate = "custom", merge = join'
 	grep -r 'column cell_versions = 2000$' --include=db.schema.lock .
 }
 
+@test "a deploy to a stopped cell does not start the old version" {
+	start_build() {
+		site_program shop <<-C
+			struct [[db::table]] start { [[db::key, db::serial]] int64_t id; int32_t version; };
+			struct [[cell::service("shop")]] shop { int unused; };
+			[[cell::start]] static int begin(struct cell_call *call, struct shop *)
+			{
+				return start_insert(call, &(struct start){ .version = $1 });
+			}
+			[[cell::handler]] static int ping(struct cell_call *, struct shop *) { return 0; }
+		C
+		site_build
+	}
+	start_build 1
+	site_deploy ./shop
+	for version in 2 3; do
+		cell scale shop 0
+		until_so 30 prints '' node_pids shop
+		n_starts=$(site_rows shop/start)
+		start_build "$version"
+		if [ "$version" = 2 ]; then site_deploy ./shop; else site_deploy ./shop --instances 2; fi
+		[ "$(site_rows shop/start --where "version < $version")" = "$n_starts" ]
+	done
+	cell call shop ping
+}
+
 @test "a deploy to a cell that is only scaled to 0 names the step that ends it" {
 	cart_build "$custom"
 	site_deploy ./shop
