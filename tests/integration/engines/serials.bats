@@ -55,7 +55,7 @@ tell() {
 	for line; do
 		echo "$line" >&7
 		read -r answer <&8
-		[ "$answer" = OK ]
+		[ "$answer" = OK ] || { echo "$line: $answer"; return 1; }
 	done
 }
 
@@ -107,6 +107,17 @@ restored_check() {
 	yes other | head -20 | ./shop
 	tell new new
 	[ "$(count lost) $(count early) $(count other) $(count new)" = '0 1 20 2' ]
+}
+
+@test "a row fails, and is not skipped, for a number that its program has held" {
+	engine_choose postgres
+	engine_start
+	program_start 's/(external = true)//'
+	tell old old old old
+	sql "SELECT setval(pg_get_serial_sequence('tag', 'id'), max(id)) FROM tag"
+	sql "INSERT INTO tag (name) SELECT 'owner' FROM generate_series(1, 20)"
+	run ! tell new
+	[ "$output" = 'new: ALREADY_EXISTS' ]
 }
 
 @test "a table that Cell made is restored by pg_restore" {

@@ -31,6 +31,7 @@ send_all() {
 	echo '554 Relay access denied' >"$smtp/relay"
 	send_all remote 20
 	until_so 60 prints 20 n_mails stuck
+	until_so 60 mail_health_says 'mail is stuck: 554'
 	cell mail test ada@example.org
 	mail_health_says 'mail is stuck: 554'
 	rm "$smtp/relay"
