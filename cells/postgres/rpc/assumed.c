@@ -16,15 +16,19 @@ static const char order_sql[] =
  * cascades. A text with EXECUTE may reach any table, and so may a trigger in C.
  *
  * $2 has the names in RETURNING, and $3 the events of triggers. A DELETE reads its rows
- * before it writes, which is wrong only for a volatile function.
+ * before it writes, which is wrong only for a volatile function. Nothing is searched if all
+ * those names are built in.
  */
 static const char returning_sql[] =
 	"WITH RECURSIVE reach(writes, id, body) AS ("
-	"VALUES (true, to_regclass($1)::oid, '' COLLATE \"C\"), (false, 0, $2) "
+	"SELECT * FROM (VALUES (true, to_regclass($1)::oid, '' COLLATE \"C\"), (false, 0, $2)) v "
+	"WHERE EXISTS (SELECT FROM (SELECT oid, relname FROM pg_class UNION ALL "
+	"SELECT oid, proname FROM pg_proc) o WHERE oid >= 16384 "
+	"AND strpos(lower($2), lower(relname)) > 0) "
 	"UNION SELECT writes, n.* FROM reach r, "
 	"regexp_split_to_array(lower(body), '\\W+') w, LATERAL ("
 	"SELECT oid, CASE relkind WHEN 'v' THEN pg_get_viewdef(oid) ELSE '' END "
-	"FROM pg_class WHERE body <> '' AND relkind IN ('r', 'p', 'v') "
+	"FROM pg_class WHERE oid >= 16384 AND body <> '' AND relkind IN ('r', 'p', 'v') "
 	"AND CASE WHEN writes THEN w && '{insert,update,delete,merge,truncate,execute}' "
 	"ELSE id <> 0 OR $3::int <> 8 END AND (lower(relname) = ANY (w) "
 	"OR strpos(body, '\"' || relname || '\"') > 0 OR 'execute' = ANY (w)) "
