@@ -75,8 +75,9 @@ static int name_find(struct read *state, const struct read_column *c, const char
 	if (!*ret && (*c->column.renamed_from || *state->renamed_from))
 		return READ_REFUSE(
 			state, c->entries, NULL,
-			"the table of '%s' keeps its name: write %s::entries(\"%s__%s\")",
-			c->column.name, c->entries->ns, table, member);
+			"the table of '%s' keeps its name: if %s::entries gave it one, write that again; "
+			"else write %s::entries(\"%s__%s\")",
+			c->column.name, c->entries->ns, c->entries->ns, table, member);
 	if (!*ret)
 		*ret = cell_macro_printf(state->work, "%s__%s", table, member);
 	if (!*ret)

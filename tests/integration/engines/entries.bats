@@ -184,7 +184,7 @@ pay_often() {
 	deploy
 	change add a 1
 	renamed='s/positions/held/g; s/cell::map/&, db::renamed(from = "positions")/'
-	refuses "write $ns::entries(\"book__positions\")" build "$renamed"
+	refuses "gave it one, write that again; else write $ns::entries(\"book__positions\")" build "$renamed"
 	run ! deploy 's/db::entries/&("other")/'
 	[[ $output$(cell logs book) == *"had entries, but table book/other has none"* ]]
 	shows 'a=1;'
