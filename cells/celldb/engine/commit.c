@@ -14,6 +14,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/mode.h>
+#include <cell/internal/table/versions.h>
 #include <string.h>
 
 static int version_of(const struct commit *commit, uint32_t i,
@@ -124,6 +125,33 @@ static void keep_unknown(const struct catalog_version *version, struct value *va
 	}
 }
 
+/* Whether VALUES, a row of a custom table, was put without a read. */
+static bool is_blind(const struct table_table *table, const struct value *values)
+{
+	const struct value *hidden = &values[table_versions_column(table)];
+	struct versions seen;
+
+	return hidden->kind == VALUE_NULL ||
+	       !versions_read(hidden->bytes, hidden->len, &seen) || !seen.n_dots;
+}
+
+/* Give VALUES the columns and nested members that their writer lacks. BEFORE may be NULL. */
+static int keep_newer(const struct catalog_version *version, struct value *values,
+		      const struct value *before, const struct draft_moment *moment,
+		      struct cell_arena *arena, struct cell_error *err)
+{
+	const struct schema *schema = version->table->schema;
+	const bool is_custom = table_is_custom(schema->told);
+
+	if (is_custom && is_blind(schema->told, values))
+		before = NULL;
+	keep_unknown(version, values, before, moment, arena);
+	/* BEFORE shows only the newest version. gossip/custom.c keeps the members of each. */
+	if (is_custom || !version->former || !before)
+		return 0;
+	return nested_keep(version->former, schema, before, values, err);
+}
+
 /* A key that the client left to its default is made before the row can be looked for. */
 static void key_fall_back(const struct catalog_table *table, struct value *values,
 			  const struct draft_moment *moment, struct cell_arena *arena)
@@ -192,9 +220,7 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 	}
 	if (write->kind == TABLE_WRITE_KIND_UPDATE && !row->after)
 		return absent(draft, table, values, err);
-	keep_unknown(version, values, row->after, moment, draft->arena);
-	if (version->former && row->after)
-		r = nested_keep(version->former, table->schema, row->after, values, err);
+	r = keep_newer(version, values, row->after, moment, draft->arena, err);
 	if (r == 0)
 		r = draft_finish(draft, table, values, write->kind == TABLE_WRITE_KIND_INSERT,
 				 moment, err);
@@ -357,7 +383,8 @@ COSTLY_CHECK static void locks_assert(const struct draft *draft)
 		if (!row->is_changed || (!row->before && !row->after))
 			continue;
 		rows_place(row->table, row->key, &key);
-		cell_assert(!participants_holder(draft->participants, layout_bytes(&key), true));
+		cell_assert(
+			!participants_holder(draft->participants, layout_bytes(&key), true));
 	}
 }
 

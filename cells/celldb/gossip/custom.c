@@ -35,17 +35,24 @@ static struct spread_stamp dot_next(const struct change *change, uint64_t author
 }
 
 /* A column that came later has its default. That must be the same on each node. */
+static int version_fill(const struct ledger *ledger, const struct spread_row *state,
+			const struct spread_stamp *head, struct spread_row *ret)
+{
+	const struct draft_moment moment = { .now_us = (int64_t)head->time };
+
+	if (versions_columns(state, head, ledger->arena, ret) < 0)
+		return -ENOMEM;
+	return columns_fill(ledger->table->schema, ret, NULL, &moment, ledger->arena);
+}
+
 static int version_show(const struct ledger *ledger, const struct spread_row *state,
 			const struct spread_stamp *head, struct value *values)
 {
-	const struct draft_moment moment = { .now_us = (int64_t)head->time };
-	const struct schema *schema = ledger->table->schema;
 	struct spread_row columns;
 
-	if (versions_columns(state, head, ledger->arena, &columns) < 0 ||
-	    columns_fill(schema, &columns, NULL, &moment, ledger->arena) < 0)
+	if (version_fill(ledger, state, head, &columns) < 0)
 		return -ENOMEM;
-	return columns_show(schema, &columns, values, ledger->arena);
+	return columns_show(ledger->table->schema, &columns, values, ledger->arena);
 }
 
 /* ---- what a write has seen ---- */
@@ -145,6 +152,19 @@ static int was_declared(const struct ledger *ledger, const struct spread_stamp *
 	return 0;
 }
 
+/* 1 if the writer of ROW lacks the column of STAMP, and that column was not dropped. */
+static int column_is_hidden(const struct ledger *ledger, const struct draft_row *row,
+			    const struct spread_stamp *stamp)
+{
+	const int at = schema_column_by_number(ledger->table->schema, stamp->column);
+	int r;
+
+	if (at >= 0)
+		return row->knows && !row->knows[at];
+	r = was_declared(ledger, stamp);
+	return r < 0 ? r : !r;
+}
+
 /* The members of the nested COLUMN that the writer of ROW has. */
 static const struct cell_nested *shape_known(const struct ledger *ledger,
 					     const struct draft_row *row,
@@ -215,12 +235,9 @@ static int must_keep(const struct ledger *ledger, const struct draft_row *row,
 
 	if (stamp_has_same_value(old, put))
 		return 0;
-	if (at < 0) {
-		r = was_declared(ledger, old);
-		return r < 0 ? r : !r;
-	}
-	if (row->knows && !row->knows[at])
-		return 1;
+	r = column_is_hidden(ledger, row, old);
+	if (r || at < 0)
+		return r;
 	r = columns_can_show(&schema->columns[at], old, ledger->arena);
 	if (r < 0)
 		return r;
@@ -238,7 +255,8 @@ static int must_keep(const struct ledger *ledger, const struct draft_row *row,
 
 /*
  * What becomes of the version HEAD: the COLUMNS of the put, but its own values where the
- * writer lacks a column or a member. A newer program merges those later.
+ * writer lacks a column or a member. A column that it never had stays absent, and so keeps
+ * its default. A newer program merges those later.
  */
 static int successor_make(const struct change *change, const struct draft_row *row,
 			  const struct spread_stamp *head, const struct spread_row *columns,
@@ -248,27 +266,34 @@ static int successor_make(const struct change *change, const struct draft_row *r
 	struct spread_stamp *stamps =
 		cell_arena_calloc(arena, columns->n_stamps, sizeof *stamps);
 	struct spread_row old;
+	size_t n = 0;
 
-	if (!stamps || versions_columns(change->state, head, arena, &old) < 0)
+	if (!stamps || version_fill(change->ledger, change->state, head, &old) < 0)
 		return -ENOMEM;
 	for (size_t i = 0; i < columns->n_stamps; i++) {
 		const struct spread_stamp *put = &columns->stamps[i];
 		const struct spread_stamp *own = column_find(&old, put->column);
-		const int r = own ? must_keep(change->ledger, row, own, put) : 0;
+		const int r = own ? must_keep(change->ledger, row, own, put)
+				  : column_is_hidden(change->ledger, row, put);
 
 		if (r < 0)
 			return r;
-		stamps[i] = r ? *own : *put;
+		if (!r)
+			stamps[n++] = *put;
+		else if (own)
+			stamps[n++] = *own;
 	}
-	*ret = (struct spread_row){ .stamps = stamps, .n_stamps = columns->n_stamps };
+	*ret = (struct spread_row){ .stamps = stamps, .n_stamps = n };
 	return 0;
 }
 
-/* A and B are successors of one put, so they have the same columns. */
 static bool successors_are_same(const struct spread_row *a, const struct spread_row *b)
 {
+	if (a->n_stamps != b->n_stamps)
+		return false;
 	for (size_t i = 0; i < a->n_stamps; i++)
-		if (!stamp_has_same_value(&a->stamps[i], &b->stamps[i]))
+		if (a->stamps[i].column != b->stamps[i].column ||
+		    !stamp_has_same_value(&a->stamps[i], &b->stamps[i]))
 			return false;
 	return true;
 }

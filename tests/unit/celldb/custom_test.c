@@ -343,6 +343,19 @@ TEST(nodes_that_lack_a_column_keep_one_version_for_each_of_its_values)
 	ck_assert_int_eq(get(0, 1).extras, 1 + 2);
 }
 
+TEST(a_node_that_lacks_a_column_keeps_the_default_of_a_version_without_it)
+{
+	declare(0, &newer);
+	ck_assert_int_eq(put(0, 1, 5, BLIND), 0);
+	ck_assert_int_eq(put(1, 1, 1, BLIND), 0);
+	settle();
+	for (int64_t write = 6; write < 9; write++)
+		ck_assert_int_eq(put(1, 1, write, get(1, 1)), 0);
+	settle();
+	ck_assert_uint_eq(get(0, 1).n_versions, 2);
+	ck_assert_int_eq(get(0, 1).extras, 5 + 0);
+}
+
 TEST(a_put_fails_if_its_node_could_not_show_a_value)
 {
 	const struct value wide[N_COLUMNS] = {

@@ -164,7 +164,8 @@ versions() { versions_on 1 "$1"; }
 	run ! db_on 1 scan cart --where 'note == "apple"'
 	[[ $output == *"can use only the key, not 'note'"* ]]
 	cart get 1 add 5 remove 3 put remove 4 put
-	[ "$(versions 1)" = "[1,2,5] [1,2,5]" ]
+	# One for each note: none, swordfish and apple.
+	[ "$(versions 1)" = "[1,2,5] [1,2,5] [1,2,5]" ]
 	[ "$(mesh_on 1 ./newer get 1 show put)" = "1: 1 2 5 'swordfish'" ]
 	cart get 1 remove 1 put
 	[ "$(db_on 1 scan cart --csv | tail -n +2)" = '1,"[2,5]",swordfish' ]

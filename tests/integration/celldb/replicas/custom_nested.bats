@@ -28,7 +28,7 @@ build() {
 			struct cell_call *call = cell_open("best");
 			struct best best;
 
-			return cell_exit(call, best_get(call, 1, &best) ?: best_put(call, &best));
+			return cell_exit(call, ${READ:-best_get(call, 1, &best)} ?: best_put(call, &best));
 		}
 	C
 	mesh_on "$1" cellc --start $flags -o "$2" best.c $libs
@@ -39,6 +39,7 @@ new_build() { build "$1" new 'int32_t day, night;' 'KEEP(day); KEEP(night);'; }
 # add NODE SCORES...: a version for each
 add() { printf '{"id": 1, "scores": %s}\n' "${@:2}" | db_on "$1" put best; }
 versions() { db_on "$1" get best 1 --json | jq -r '.scores | "\(.day)/\(.night // 0)"' | xargs; }
+ranks() { db_on "$1" get best 1 --json | jq -r .rank | xargs; }
 
 @test "an older program replaces no version with a nested member that it lacks" {
 	replicas_start 0 1
@@ -46,9 +47,9 @@ versions() { db_on "$1" get best 1 --json | jq -r '.scores | "\(.day)/\(.night /
 	old_build 1
 	new_build 1
 	add 1 '{"day": 1, "night": 7}' '{"day": 3}' '{"day": 2}'
-	mesh_on 1 ./old
-	mesh_on 1 ./old
-	[ "$(versions 1)" = "1/7 3/0" ]
+	run -1 mesh_on 1 ./old
+	[[ $output == *"would lose members"*"'night'"* ]]
+	[ "$(versions 1)" = "1/7 3/0 2/0" ]
 	mesh_on 1 ./new
 	mesh_on 1 ./old
 	[ "$(versions 1)" = "3/7" ]
@@ -63,7 +64,8 @@ versions() { db_on "$1" get best 1 --json | jq -r '.scores | "\(.day)/\(.night /
 	run -3 mesh_on 2 ./new
 	add 2 '{"day": 1, "night": 7}' '{"day": 2}'
 	until_so 60 prints "1/0 2/0" versions 1
-	mesh_on 1 ./old
+	run -1 mesh_on 1 ./old
+	[[ $output == *"would lose members"*"'night'"* ]]
 	add 1 '{"day": 3}'
 	until_so 60 prints "1/7 2/0 3/0" versions 2
 	mesh_on 2 ./new
@@ -91,4 +93,46 @@ versions() { db_on "$1" get best 1 --json | jq -r '.scores | "\(.day)/\(.night /
 	run -1 old_build 1
 	[[ $output == *'dropped("note")'* ]]
 	db_on 1 get best 1 | grep -q mine
+}
+
+@test "an older program keeps a version whose new member is zero" {
+	replicas_start 0 1
+	project_enter "$BATS_TEST_TMPDIR/best" best
+	old_build 1
+	new_build 1
+	add 1 '{"day": 1, "night": 0}' '{"day": 1, "night": 5}'
+	mesh_on 1 ./old
+	[ "$(versions 1)" = "1/0 1/5" ]
+	db_on 1 delete best 1
+	add 1 '{"day": 1}' '{"day": 2}' '{"day": 3, "night": 5}'
+	mesh_on 1 ./old
+	[ "$(versions 1)" = "3/0 3/5" ]
+}
+
+@test "an older program's blind put takes nothing from other versions" {
+	replicas_start 0 1
+	project_enter "$BATS_TEST_TMPDIR/best" best
+	local day
+	for day in 1 2; do
+		READ="(best = (struct best){ .id = 1, .scores.day = $day }, 0)" \
+			build 1 "blind$day" 'int32_t day;' 'KEEP(day);'
+	done
+	COLUMN='[[db::default(3)]] int32_t rank;' new_build 1
+	echo '{"id": 1, "scores": {"day": 1, "night": 5}, "rank": 9}' | db_on 1 put best
+	mesh_on 1 ./blind2
+	echo '{"id": 1, "scores": {"day": 1, "night": 5}, "rank": 9}' | db_on 1 put best
+	mesh_on 1 ./blind1
+	[ "$(versions 1)" = "1/5 2/0 1/5 1/0" ]
+	[ "$(ranks 1)" = "9 3 9 3" ]
+}
+
+@test "an older program keeps the default of a version from before a column" {
+	replicas_start 0 1
+	project_enter "$BATS_TEST_TMPDIR/best" best
+	old_build 1
+	add 1 '{"day": 1}'
+	COLUMN='[[db::default(3)]] int32_t rank;' new_build 1
+	echo '{"id": 1, "scores": {"day": 1}, "rank": 9}' | db_on 1 put best
+	mesh_on 1 ./old
+	[ "$(ranks 1)" = "3 9" ]
 }
