@@ -337,13 +337,16 @@ static int defaults_select(struct driver_session *s, const struct driver_view *v
 			strbuf_put(sql, ", %s",
 				   view->columns[i].selected ?: view->columns[i].quoted);
 	for (size_t i = 0; !r && i < view->schema->n_columns; i++) {
+		const char *text = default_find(result, view, i);
+
 		if (!is_wanted[i])
 			continue;
-		if (!default_find(result, view, i))
+		/* Without default(database()), the column need not have one. */
+		if (!text && *view->columns[i].told->fallback)
 			return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
 					   "column %s of %s has no default",
 					   view->columns[i].quoted, view->relation);
-		strbuf_put(sql, "%s(%s)::%s AS %s", between, default_find(result, view, i),
+		strbuf_put(sql, "%s(%s)::%s AS %s", between, text ?: "NULL",
 			   view_type(view, i)->name, view->columns[i].quoted);
 		between = ", ";
 	}

@@ -72,6 +72,7 @@ struct db_table {
 	uint32_t versions;           /* see versions.c; 0 = it is no custom table */
 	uint32_t max_age_ms;         /* of --stale; 0 = reads are fresh */
 	struct db_deployed deployed; /* only for a command that stores new values */
+	bool has_owner; /* only for a put: it is an external or adopted table of SQL */
 };
 
 /* Fill *RET, if TABLE has an enum column. See deployed.c. */
@@ -146,7 +147,31 @@ size_t db_engines_note(struct command *command, const char *store, const char *n
  */
 int db_check_node(struct command *command, const char *store, const char *name);
 
+/* ---- owner.c. IS_GIVEN says for each column whether the input names it. ---- */
+
+/* Set `has_owner`. */
+int db_owner_read(struct db_table *table);
+/* Whether the database decides the value of column I. */
+bool db_is_left(const struct db_table *table, const bool *is_given, size_t i);
+
+/* Its default may use up a number, so DB_SCOPE_REQUIRED leaves it out. */
+bool db_is_number_key(const struct schema_column *column);
+
+enum db_scope { DB_SCOPE_KEY, DB_SCOPE_REQUIRED, DB_SCOPE_ALL };
+/* Give VALUES the database's defaults for such columns of SCOPE. */
+int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum db_scope scope,
+		      struct value *values);
+
+/* Add the write flags for VALUES behind their bytes, at OUT. Returns the new end. */
+uint8_t *db_flags_encode(const struct db_table *table, const bool *is_given,
+			 const struct value *values, bool is_new, uint8_t *out);
+size_t db_flags_bound(const struct db_table *table);
+
 /* ---- value.c ---- */
+
+/* False unless TEXT is a UUID with hyphens, and COLUMN is for one. */
+bool db_uuid_parse(const struct db_table *table, const struct table_column *column,
+		   const char *text, struct value *ret);
 
 /*
  * TEXT, as typed, for COLUMN: a literal as in C, text with or without its quotes, bytes as

@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/internal/fnv.h>
+#include <cell/internal/table/engine.h>
 #include <cell/internal/table/row.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -126,6 +127,25 @@ static int blame(const struct import *import, struct db_place place, int r)
 
 /* ---- checking ---- */
 
+/* Whether the database makes a part of the key. Such a row may not replace another. */
+static bool key_is_generated(const struct import *import, const struct value *values)
+{
+	const struct schema *schema = import->table->schema;
+
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (schema->columns[i].is_key && !schema->columns[i].computed &&
+		    values[i].kind == VALUE_NULL &&
+		    schema->columns[i].fallback != SCHEMA_FALLBACK_VALUE)
+			return true;
+	return false;
+}
+
+static bool lacks_number(const struct import *import, const struct value *values)
+{
+	return db_lacks_serial(import->table, values) ||
+	       (import->table->has_owner && key_is_generated(import, values));
+}
+
 static int row_check(struct import *import, const struct value *values)
 {
 	const struct db_table *table = import->table;
@@ -141,7 +161,7 @@ static int row_check(struct import *import, const struct value *values)
 				    "the row has %zu bytes, limit %u", len, ROW_BYTES_MAX);
 	import->n_rows++;
 	import->n_bytes += len;
-	import->n_lacking += db_lacks_serial(table, values);
+	import->n_lacking += lacks_number(import, values);
 	r = db_check_row(import->check, import->place, values);
 	if (r || import->options->keeps)
 		return r;
@@ -293,12 +313,40 @@ static int version_admit(struct import *import, const struct value *values)
 	return r;
 }
 
+static int key_generate(struct import *import, struct value *values)
+{
+	const struct db_table *table = import->table;
+	int r = db_serials_fill(table, values);
+
+	/* SQLite takes a number above the stored rows, so no row may wait. */
+	if (r == 0 && table->has_owner && strcmp(table->engine->name, "sqlite") == 0 &&
+	    key_is_generated(import, values))
+		r = batch_commit(import);
+	return r ?: db_defaults_fetch(table, import->gaps.is_given, DB_SCOPE_KEY, values);
+}
+
+/* A new row gets the owner's defaults in another way than a stored one. So it must be known.
+ */
+static int gaps_close(struct import *import, struct value *values, bool *ret_is_new)
+{
+	int r = 0;
+
+	import->gaps.has_repeats =
+		import->findings.n_repeats && db_gaps_are_left(&import->gaps);
+	if (import->gaps.has_repeats)
+		r = batch_commit(import);
+	return r ?: db_gaps_reset(&import->gaps, values, ret_is_new);
+}
+
 static int batch_add(struct import *import, struct value *values)
 {
-	const struct schema *schema = import->table->schema;
-	int r = db_serials_fill(import->table, values);
-	size_t bound = row_bound(schema, values), len;
-	uint8_t *row;
+	const struct db_table *table = import->table;
+	const struct schema *schema = table->schema;
+	const bool is_insert = key_is_generated(import, values);
+	bool is_new = true;
+	int r = gaps_close(import, values, &is_new) ?: key_generate(import, values);
+	size_t bound = row_bound(schema, values) + db_flags_bound(table), len;
+	uint8_t *row, *end;
 
 	if (r == 0 && (import->n_writes == import->max_writes ||
 		       import->bytes + bound > import->max_bytes))
@@ -310,12 +358,16 @@ static int batch_add(struct import *import, struct value *values)
 	row = malloc(bound + 1);
 	if (!row)
 		return command_fail(import->table->command, -ENOMEM, "no memory for a row");
-	len = (size_t)(row_encode(schema, values, row) - row);
+	end = row_encode(schema, values, row);
+	len = (size_t)(db_flags_encode(table, import->gaps.is_given, values, is_new, end) -
+		       row);
 	if (!import->n_writes)
 		import->first_line = import->place.line;
-	import->writes[import->n_writes++] = (struct table_write){
-		.kind = TABLE_WRITE_KIND_PUT, .row = row, .n_row = len
-	};
+	import->writes[import->n_writes++] =
+		(struct table_write){ .kind = is_insert ? TABLE_WRITE_KIND_INSERT
+							: TABLE_WRITE_KIND_PUT,
+				      .row = row,
+				      .n_row = len };
 	import->bytes += len;
 	return 0;
 }
@@ -330,7 +382,7 @@ static int rows_write_some(struct import *import, bool lack_serial)
 	while (r == 0) {
 		cell_rewind(import->table->call, mark);
 		r = row_read(import, &values);
-		if (r == 0 && db_lacks_serial(import->table, values) == lack_serial)
+		if (r == 0 && lacks_number(import, values) == lack_serial)
 			r = batch_add(import, values);
 	}
 	if (r < 0)
@@ -368,8 +420,10 @@ static int import_open(struct import *import)
 
 	if (!flags)
 		return command_fail(table->command, -ENOMEM, "no memory for a row");
-	import->gaps =
-		(struct db_gaps){ .table = table, .is_given = flags, .is_reset = flags + n };
+	import->gaps = (struct db_gaps){ .table = table,
+					 .is_given = flags,
+					 .keeps = options->keeps,
+					 .is_reset = flags + n };
 	if (!import->file) {
 		r = db_scratch_open(table->command, &import->file);
 		if (r == 0)
@@ -377,7 +431,7 @@ static int import_open(struct import *import)
 					  import->file);
 	}
 	if (r == 0)
-		r = db_check_open(&import->check, table);
+		r = db_check_open(&import->check, &import->gaps);
 	if (r < 0 || !options->csv)
 		return r;
 	r = db_sheet_open(&import->sheet, table, import->file, options);
@@ -398,6 +452,23 @@ static void import_close(struct import *import)
 	db_sheet_close(import->sheet);
 	if (import->file)
 		(void)fclose(import->file);
+}
+
+/* PostgreSQL does not move a sequence past the numbers that rows bring along. */
+static void sequence_note(const struct import *import)
+{
+	const struct db_table *table = import->table;
+
+	if (!table->has_owner || strcmp(table->engine->name, "postgres") != 0 ||
+	    import->n_lacking == import->n_rows)
+		return;
+	for (size_t i = 0; i < table->schema->n_columns; i++)
+		if (table->schema->columns[i].told->serial)
+			command_note(
+				table->command,
+				"the sequence of '%s' has not moved; if it is behind these rows, "
+				"inserts fail until its owner calls setval()",
+				table->schema->columns[i].told->name);
 }
 
 int db_import_file(const struct db_table *table, FILE *file)
@@ -436,6 +507,7 @@ int db_import(const struct db_table *table, const struct options *options)
 			     import.n_written == 1 ? " was" : "s were");
 		return r;
 	}
+	sequence_note(&import);
 	if (command->is_json)
 		return command_json(command,
 				    json_pack("{s:I, s:I, s:I}", "rows",

@@ -88,12 +88,18 @@ void db_sheet_tell(const struct db_sheet *sheet);
 struct db_gaps {
 	const struct db_table *table;
 	bool *is_given;      /* of each column: the row at hand names it */
+	bool keeps;          /* a stored row keeps its values in the gaps */
+	bool has_repeats;    /* an earlier row of the input may have the same key */
 	bool *is_reset;      /* of each column: a stored row loses its value */
 	uint64_t n_replaced; /* rows with gaps whose key is stored */
 };
 
 /* Give VALUES what the stored row with their key has in the gaps. */
 int db_gaps_fill(const struct db_gaps *gaps, struct value *values);
+/* Give VALUES the database's defaults, if they replace a stored row. Else set *RET_IS_NEW. */
+int db_gaps_reset(const struct db_gaps *gaps, struct value *values, bool *ret_is_new);
+/* Whether the row at hand leaves a column to the owner of the table. */
+bool db_gaps_are_left(const struct db_gaps *gaps);
 /* Note what that row loses without it. */
 int db_gaps_count(struct db_gaps *gaps, const struct value *values);
 /* Warn of the losses, also with -q. */
@@ -137,7 +143,7 @@ int db_claims_compare(FILE *file, uint64_t n, struct db_findings *ret);
 struct db_check;
 
 /* *RET is for db_check_close(), also after an error. */
-int db_check_open(struct db_check **ret, const struct db_table *table);
+int db_check_open(struct db_check **ret, const struct db_gaps *gaps);
 void db_check_close(struct db_check *check);
 
 /* Check the row at PLACE by itself, and against the rows that are stored. */
@@ -150,6 +156,10 @@ int db_check_unmet(struct db_check *check, const struct db_claim *unmet,
 
 /* The stored row that has these VALUES of KEY. */
 int db_stored_get(const struct db_table *table, unsigned key, const struct value *values,
+		  struct table_get_reply *ret);
+
+/* The same, even if the table was empty at first. */
+int db_stored_ask(const struct db_table *table, unsigned key, const struct value *values,
 		  struct table_get_reply *ret);
 
 /* Whether celldb must give the row a serial number. */

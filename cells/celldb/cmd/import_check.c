@@ -25,6 +25,7 @@ struct parent {
 
 struct db_check {
 	const struct db_table *table;
+	const bool *is_given; /* of each column: the row at hand names it */
 	FILE *claims;
 	uint64_t n_claims;
 	uint8_t secret[crypto_shorthash_siphashx24_KEYBYTES];
@@ -58,19 +59,26 @@ static int finish(struct db_check *check, const struct value *given, int64_t ser
 {
 	const struct db_table *table = check->table;
 	const struct schema *schema = table->schema;
+	struct value *defaults = db_row_new(table);
 	bool has_unknown = false;
+	int r = db_defaults_fetch(table, check->is_given, DB_SCOPE_REQUIRED, defaults);
 
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < schema->n_columns; i++) {
 		const struct schema_column *column = &schema->columns[i];
 
 		row->values[i] = given[i];
 		if (given[i].kind != VALUE_NULL)
 			continue;
+		row->values[i] = defaults[i];
 		row->is_unknown[i] = column->told->serial ||
+				     db_is_left(table, check->is_given, i) ||
 				     column->fallback == SCHEMA_FALLBACK_NOW ||
 				     column->fallback == SCHEMA_FALLBACK_UUID;
 		has_unknown |= row->is_unknown[i];
-		if (column->told->serial)
+		if (column->told->serial ||
+		    (db_is_number_key(column) && db_is_left(table, check->is_given, i)))
 			row->values[i] = (struct value){ value_kind_of(column->told->type),
 							 .integer = serial };
 	}
@@ -149,19 +157,22 @@ static int need(struct db_check *check, const struct row *row, unsigned key,
 	return memcmp(claim.digest, check->unmet->digest, DB_DIGEST_SIZE) ? 0 : NEED_IS_UNMET;
 }
 
-int db_stored_get(const struct db_table *table, unsigned key, const struct value *values,
+int db_stored_ask(const struct db_table *table, unsigned key, const struct value *values,
 		  struct table_get_reply *ret)
 {
 	struct table_get_request in = { .table = &table->ref, .index = key };
-	int r;
 
+	return db_index_encode(table, key, values, &in.key, &in.n_key)
+		       ?: table_tables_get(table->call, &in, ret);
+}
+
+int db_stored_get(const struct db_table *table, unsigned key, const struct value *values,
+		  struct table_get_reply *ret)
+{
 	*ret = (struct table_get_reply){ .found = false };
 	if (table->info->rows == 0 && !table->info->n_uncounted)
 		return 0;
-	r = db_index_encode(table, key, values, &in.key, &in.n_key);
-	if (r < 0)
-		return r;
-	return table_tables_get(table->call, &in, ret);
+	return db_stored_ask(table, key, values, ret);
 }
 
 /* A stored row that has ROW's value of a unique index must be replaced by the file. */
@@ -304,8 +315,9 @@ static int parent_open(struct parent *parent, const struct db_table *table,
 			    reference->table, table->info->name);
 }
 
-int db_check_open(struct db_check **ret, const struct db_table *table)
+int db_check_open(struct db_check **ret, const struct db_gaps *gaps)
 {
+	const struct db_table *table = gaps->table;
 	const struct table_table *declaration = table->schema->told;
 	struct db_check *check = *ret =
 		calloc(1, sizeof *check + declaration->n_references * sizeof *check->parents);
@@ -314,6 +326,7 @@ int db_check_open(struct db_check **ret, const struct db_table *table)
 	if (!check)
 		return command_fail(table->command, -ENOMEM, "no memory for the check");
 	check->table = table;
+	check->is_given = gaps->is_given;
 	check->n_parents = declaration->n_references;
 	check->moment.now_us = (int64_t)clock_us(CLOCK_REALTIME);
 	randombytes_buf(check->secret, sizeof check->secret);

@@ -35,8 +35,10 @@ static int replaced_get(const struct db_gaps *gaps, const struct value *values,
 			return 0;
 		has_gap |= is_gap(gaps, i);
 	}
-	r = has_gap ? db_stored_get(table, 0, row, &stored) : 0;
-	if (r < 0 || !has_gap || !stored.found)
+	if (!has_gap)
+		return 0;
+	r = (gaps->has_repeats ? db_stored_ask : db_stored_get)(table, 0, row, &stored);
+	if (r < 0 || !stored.found)
 		return r;
 	*ret = db_row_new(table);
 	return db_row_decode(table, stored.row, stored.n_row, *ret);
@@ -53,6 +55,27 @@ int db_gaps_fill(const struct db_gaps *gaps, struct value *values)
 	return r;
 }
 
+bool db_gaps_are_left(const struct db_gaps *gaps)
+{
+	for (size_t i = 0; gaps->table->has_owner && i < gaps->table->schema->n_columns; i++)
+		if (db_is_left(gaps->table, gaps->is_given, i))
+			return true;
+	return false;
+}
+
+int db_gaps_reset(const struct db_gaps *gaps, struct value *values, bool *ret_is_new)
+{
+	struct value *stored = NULL;
+	int r = gaps->table->has_owner ? replaced_get(gaps, values, &stored) : 0;
+
+	*ret_is_new = !stored;
+	if (r < 0 || !stored)
+		return r;
+	if (gaps->keeps)
+		return gaps->has_repeats ? db_gaps_fill(gaps, values) : 0;
+	return db_defaults_fetch(gaps->table, gaps->is_given, DB_SCOPE_ALL, values);
+}
+
 /* Whether a row that leaves COLUMN out gets VALUE anyway. */
 static bool is_default(const struct schema_column *column, const struct value *value)
 {
@@ -66,16 +89,20 @@ static bool is_default(const struct schema_column *column, const struct value *v
 int db_gaps_count(struct db_gaps *gaps, const struct value *values)
 {
 	const struct schema *schema = gaps->table->schema;
-	struct value *stored;
+	struct value *stored, *defaults = db_row_new(gaps->table);
 	int r = replaced_get(gaps, values, &stored);
 
 	if (r < 0 || !stored)
 		return r;
 	gaps->n_replaced++;
-	for (size_t i = 0; i < schema->n_columns; i++)
-		gaps->is_reset[i] |=
-			is_gap(gaps, i) && !is_default(&schema->columns[i], &stored[i]);
-	return 0;
+	r = db_defaults_fetch(gaps->table, gaps->is_given, DB_SCOPE_ALL, defaults);
+	for (size_t i = 0; r == 0 && i < schema->n_columns; i++) {
+		if (defaults[i].kind != VALUE_NULL)
+			gaps->is_reset[i] |= !value_is_same(&defaults[i], &stored[i]);
+		else if (is_gap(gaps, i))
+			gaps->is_reset[i] |= !is_default(&schema->columns[i], &stored[i]);
+	}
+	return r;
 }
 
 void db_gaps_tell(const struct db_gaps *gaps)

@@ -73,6 +73,8 @@ static int bytes_from_json(const struct db_table *table, const struct table_colu
 	if (!bytes)
 		return command_fail(table->command, -ENOMEM, "no memory for %zu bytes",
 				    text_len);
+	if (db_uuid_parse(table, column, json_string_value(json), ret))
+		return 0;
 	if (sodium_base642bin(bytes, text_len + 1, json_string_value(json), text_len, NULL,
 			      &len, &end, sodium_base64_VARIANT_ORIGINAL) < 0 ||
 	    end != json_string_value(json) + text_len)
@@ -233,10 +235,13 @@ static int list_from_json(const struct db_table *table, const struct table_colum
 				    n);
 	for (size_t i = 0; i < n; i++)
 		end = db_item_encode(column->type, &items[i], end);
-	*ret = n ? (struct value){ .kind = VALUE_LIST,
-				   .bytes = bytes,
-				   .len = (size_t)(end - bytes) }
-		 : (struct value){ .kind = VALUE_NULL };
+	/* Only an owner's table tells an empty list from NULL. */
+	if (!n && !table->has_owner)
+		*ret = (struct value){ .kind = VALUE_NULL };
+	else
+		*ret = (struct value){ .kind = VALUE_LIST,
+				       .bytes = bytes,
+				       .len = (size_t)(end - bytes) };
 	return 0;
 }
 

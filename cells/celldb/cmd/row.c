@@ -393,6 +393,17 @@ int db_serials_fill(const struct db_table *table, struct value *values)
 	return 0;
 }
 
+static void flags_add(const struct db_table *table, const struct db_given *given,
+		      const struct value *row, struct table_write *write)
+{
+	const bool is_new = write->kind == TABLE_WRITE_KIND_INSERT;
+	uint8_t *bytes = db_take(table->call, write->n_row + db_flags_bound(table), 1);
+	uint8_t *end = mempcpy(bytes, write->row, write->n_row);
+
+	write->row = bytes;
+	write->n_row = (size_t)(db_flags_encode(table, given->has, row, is_new, end) - bytes);
+}
+
 /* Change the row that there is, or insert one: *ret_was says which. */
 static int put_once(const struct db_table *table, const struct db_given *given, bool *ret_was,
 		    struct table_committed *ret)
@@ -418,6 +429,8 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 		if (given->has[i])
 			row[i] = given->values[i];
 	r = *ret_was ? 0 : db_serials_fill(table, row);
+	if (r == 0 && !*ret_was)
+		r = db_defaults_fetch(table, given->has, DB_SCOPE_KEY, row);
 	if (r == 0 && *ret_was)
 		r = db_key_encode(table, row, &read.key, &read.n_key);
 	read.version = version;
@@ -428,6 +441,7 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 	in.n_reads = *ret_was;
 	if (r < 0)
 		return r;
+	flags_add(table, given, row, &write);
 	return db_commit(table, &in, ret);
 }
 
@@ -493,7 +507,8 @@ int db_put(struct command *command, const struct options *options)
 	if (r < 0)
 		return r;
 	db_audit_write(command, table.ref.store, table.ref.name);
-	r = db_deployed_read(command, table.schema->told, &table.deployed);
+	r = db_deployed_read(command, table.schema->told, &table.deployed)
+		    ?: db_owner_read(&table);
 	if (r == 0 && command->opts.n_args > 1)
 		r = put_row(&table);
 	else if (r == 0)

@@ -3,8 +3,11 @@
 
 #include <cell/cell.h>
 #include <cell/codec.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/uuid.h>
 #include <errno.h>
+#include <sodium.h>
 #include <string.h>
 
 /* ---- reading ---- */
@@ -21,6 +24,26 @@ int db_text_parse(const struct db_table *table, const struct table_column *colum
 			       .bytes = (const uint8_t *)text,
 			       .len = len };
 	return 0;
+}
+
+bool db_uuid_parse(const struct db_table *table, const struct table_column *column,
+		   const char *text, struct value *ret)
+{
+	static const char form[] = "00000000-0000-0000-0000-000000000000";
+	uint8_t *bytes;
+	size_t len;
+
+	if (column->type != TABLE_COLUMN_TYPE_BYTES || strlen(text) != strlen(form) ||
+	    (column->length != UUID_BYTES && strcmp(table_native_type(column), "uuid") != 0))
+		return false;
+	for (size_t i = 0; form[i]; i++)
+		if ((form[i] == '-') != (text[i] == '-'))
+			return false;
+	bytes = db_take(table->call, UUID_BYTES, 1);
+	if (sodium_hex2bin(bytes, UUID_BYTES, text, strlen(text), "-", &len, NULL) < 0)
+		return false;
+	*ret = (struct value){ .kind = VALUE_BYTES, .bytes = bytes, .len = len };
+	return true;
 }
 
 static int parse_list(const struct db_table *table, const struct table_column *column,
@@ -54,6 +77,9 @@ int db_value_parse(const struct db_table *table, const struct table_column *colu
 	if (strcmp(text, "NULL") != 0 && column->type == TABLE_COLUMN_TYPE_TEXT &&
 	    text[0] != '"')
 		return db_text_parse(table, column, text, ret);
+	plain.nullable |= column->repeated && table->has_owner;
+	if (db_uuid_parse(table, column, text, ret))
+		return 0;
 	if (column->type == TABLE_COLUMN_TYPE_MESSAGE)
 		plain.type = TABLE_COLUMN_TYPE_BYTES;
 	r = value_parse(ret, text, &plain, cell_arena(table->call), &err);

@@ -45,6 +45,12 @@ static int default_put(struct db *db, struct evaluation *e, size_t i, struct str
 			   e->view->relation);
 		return 0;
 	}
+	/* Without default(database()), the column need not have one. */
+	if (found.n && found.rows[0][0].kind == QUERY_VALUE_KIND_NONE &&
+	    !*column->told->fallback) {
+		strbuf_put(sql, ", NULL");
+		return 0;
+	}
 	if (!found.n || found.rows[0][0].kind == QUERY_VALUE_KIND_NONE)
 		return cell_fail(db->env.err, CELL_FAILED_PRECONDITION,
 				 "column %s of %s has no default", column->quoted,
@@ -65,6 +71,8 @@ static int default_take(struct db *db, sqlite3_value *in, const struct driver_vi
 {
 	const struct table_column *column = view->columns[i].stored;
 
+	if (sqlite3_value_type(in) == SQLITE_NULL && !*view->columns[i].told->fallback)
+		return 0;
 	if (column->type == TABLE_COLUMN_TYPE_INT64 && !column->repeated &&
 	    sqlite3_value_type(in) == SQLITE_TEXT)
 		return cell_fail(

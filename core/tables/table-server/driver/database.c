@@ -4,7 +4,6 @@
 #include <cell/internal/array.h>
 #include <cell/internal/driver/external.h>
 #include <cell/internal/encode.h>
-#include <cell/internal/table/database_default.h>
 #include <cell/internal/table/external.h>
 #include <cell/internal/table/seal.h>
 #include <database.cell.h>
@@ -66,8 +65,7 @@ static int wanted_read(struct cell_call *call, const struct driver_view *view,
 	while (value_next(&numbers, TABLE_COLUMN_TYPE_UINT32, &number)) {
 		const int i = schema_column_by_number(view->schema, (uint32_t)number.natural);
 
-		if (i < 0 || !view->is_external ||
-		    strcmp(view->columns[i].told->fallback, FALLBACK_DATABASE) != 0)
+		if (i < 0 || !view->is_adopted)
 			return cell_refuse(call, CELL_INVALID_ARGUMENT,
 					   "%s: column %u has no default of the database",
 					   view->name, (unsigned)number.natural);

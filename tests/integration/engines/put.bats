@@ -1,0 +1,135 @@
+#!/usr/bin/env bats
+# `cell db put` on a table that Cell did not make stores what the database's own shell would.
+# shellcheck disable=SC2086,SC2154 # variables of the helpers; lists of words
+
+load "$CELL_TOP/tests/lib/engine"
+
+setup() {
+	compile_setup
+	node_start
+	project_enter "$dir/shop" shop
+}
+
+teardown() {
+	engine_stop
+	node_stop
+}
+
+# declare_item ENGINE ARGUMENTS MEMBERS
+declare_item() {
+	cat >shop.c <<-C
+		#include <cell/cell.h>
+		struct [[db::table$2]] item { $3 };
+		int main(void)
+		{
+			struct cell_call *call = cell_open("shop");
+			uint64_t n;
+
+			return cell_exit(call, item_count(call, &n));
+		}
+	C
+	sed -i "s/db::/$1::/g" shop.c
+	cellc $flags -o shop shop.c $libs
+	./shop
+}
+
+# table_make ENGINE COLUMNS
+table_make() {
+	engine_choose $1
+	engine_start
+	if [ $1 = postgres ]; then
+		sql "CREATE TABLE item ($2)"
+		return
+	fi
+	sqlite3 owner.db "CREATE TABLE item ($2)"
+	cell -q sqlite adopt shop owner.db
+	sql() { sqlite3 -cmd '.timeout 60000' "$(cell sqlite path shop)" "$1"; }
+}
+
+csv() { printf '%s\n' "$@" | cell db put item --csv; }
+rows() { sql "SELECT $1 FROM item ORDER BY id" | paste -sd' ' | tee /dev/stderr; }
+
+@test "a row with a generated key replaces no other" {
+	table_make postgres 'id serial PRIMARY KEY, name text NOT NULL'
+	declare_item postgres '(external = true)' '[[db::key, db::serial]] int32_t id; const char *name;'
+	noted=$(csv id,name 1,Ann 2,Bo 3,Cy 2>&1)
+	run ! csv name New
+	[[ $output == *ALREADY_EXISTS* || $output == *already* ]]
+	run ! cell db put item <<<'{"name": "New"}'
+	run ! cell db put item name=New
+	csv name Di
+	[ "$(rows 'id, name')" = '1|Ann 2|Bo 3|Cy 4|Di' ]
+	[[ $noted == *"the sequence of 'id' has not moved"* ]]
+}
+
+# defaults_check ENGINE ARGUMENTS ATTRIBUTE
+defaults_check() {
+	table_make $1 "id bigint NOT NULL PRIMARY KEY, name text NOT NULL, role text DEFAULT 'member', plan text NOT NULL DEFAULT 'free', city text"
+	declare_item $1 "$2" "[[db::key]] int64_t id; const char *name; bool has_role; $3 const char *role; $3 const char *plan;
+		bool has_city; const char *city;"
+	csv id,name 1,a 2,b 2,c
+	cell db put item <<<'{"id": 3, "name": "d"} {"id": 4, "name": "e", "role": null}'
+	cell db put item id=5 name=f
+	csv id,name,role,plan,city 6,g,,paid,Rome 7,h,boss,paid,Rome
+	[ "$(rows 'role, plan')" = 'member|free member|free member|free |free member|free |paid boss|paid' ]
+
+	cell db put item id=6 name=i
+	cell db put item --keep <<<'{"id": 6, "name": "j"} {"id": 8, "name": "k"}'
+	[[ $(rows 'role, plan, city') == *' |paid|Rome boss|paid|Rome member|free|' ]]
+	run -0 csv id,name 6,l 7,m
+	[[ $output == *'resets role, plan, city;'* ]]
+	[[ $(rows 'role, plan, city') == *' member|free| member|free| member|free|' ]]
+
+	run ! csv id 9
+	[[ $output == *'nothing was written'* && $output == *'name: is NULL'* ]]
+}
+
+@test "omitted columns get default(database()) on PostgreSQL" {
+	defaults_check postgres '(external = true)' '[[db::default(database())]]'
+}
+
+@test "omitted columns get default(database()) on SQLite" {
+	defaults_check sqlite '(external = true)' '[[db::default(database())]]'
+}
+
+@test "omitted columns of an adopted table get the owner's defaults on PostgreSQL" {
+	defaults_check postgres '' ''
+}
+
+@test "omitted columns of an adopted table get the owner's defaults on SQLite" {
+	defaults_check sqlite '' ''
+}
+
+@test "SQLite numbers each row that lacks its key" {
+	table_make sqlite 'id INTEGER PRIMARY KEY, name text NOT NULL'
+	declare_item sqlite '(external = true)' '[[db::key, db::default(database())]] int64_t id; const char *name;'
+	csv name a b
+	cell db put item <<<'{"name": "d"} {"id": 3, "name": "c"}'
+	cell db put item name=e
+	[ "$(rows 'id, name')" = '1|a 2|b 3|c 4|d 5|e' ]
+}
+
+@test "a NULL array differs from an empty one, and from an omitted one" {
+	table_make postgres "id int PRIMARY KEY, tags text[] DEFAULT '{x}'"
+	declare_item postgres '(external = true)' '[[db::key]] int32_t id; size_t n_tags; const char *const *tags;'
+	csv id,tags 1, '2,{}' '3,{a}' '4,{a}'
+	csv id,tags 4,
+	csv id 5
+	cell db put item <<<'{"id": 6, "tags": null} {"id": 7, "tags": []}'
+	cell db put item id=8 tags=NULL
+	[ "$(rows 'id, tags')" = '1| 2|{} 3|{a} 4| 5|{x} 6| 7|{} 8|' ]
+}
+
+@test "a uuid is read as psql writes it" {
+	local id=e9c8517f-36ee-4a01-8b02-00000000000
+	table_make postgres 'id uuid PRIMARY KEY DEFAULT gen_random_uuid(), name text NOT NULL'
+	declare_item postgres '(external = true)' '[[db::key, db::uuid, db::default(database())]] uint8_t id[16]; const char *name;'
+	csv id,name ${id}1,Ann
+	cell db put item id=${id}2 name=Bo
+	cell db put item <<<"{\"id\": \"${id}3\", \"name\": \"Cy\"}"
+	[ "$(rows 'id, name')" = "${id}1|Ann ${id}2|Bo ${id}3|Cy" ]
+	[[ $(cell db get item ${id}2) == *Bo* ]]
+	run ! cell db get item ${id}g
+	csv name Di Ed
+	[ "$(sql 'SELECT count(*) FROM item')" = 5 ]
+}
