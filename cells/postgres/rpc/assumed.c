@@ -12,8 +12,9 @@ static const char order_sql[] =
 
 /*
  * A table that RETURNING reads and the statement may change. Both sides follow the names in
- * the texts of views and functions, and partitions. The writes also follow triggers and
- * cascades. A text with EXECUTE may reach any table, and so may a trigger in C.
+ * the texts of views and functions, operators, and partitions. The reads also follow
+ * policies, and the writes triggers and cascades. A text with EXECUTE may reach any table. So
+ * may a trigger in C, and a function in another language that is not of an extension.
  *
  * $2 has the names in RETURNING, and $3 the events of triggers. A DELETE reads its rows
  * before it writes, which is wrong only for a volatile function. Nothing is searched if all
@@ -23,8 +24,8 @@ static const char returning_sql[] =
 	"WITH RECURSIVE reach(writes, id, body) AS ("
 	"SELECT * FROM (VALUES (true, to_regclass($1)::oid, '' COLLATE \"C\"), (false, 0, $2)) v "
 	"WHERE EXISTS (SELECT FROM (SELECT oid, relname FROM pg_class UNION ALL "
-	"SELECT oid, proname FROM pg_proc) o WHERE oid >= 16384 "
-	"AND strpos(lower($2), lower(relname)) > 0) "
+	"SELECT oid, proname FROM pg_proc UNION ALL SELECT oid, oprname FROM pg_operator) o "
+	"WHERE oid >= 16384 AND strpos(lower($2), lower(relname)) > 0) "
 	"UNION SELECT writes, n.* FROM reach r, "
 	"regexp_split_to_array(lower(body), '\\W+') w, LATERAL ("
 	"SELECT oid, CASE relkind WHEN 'v' THEN pg_get_viewdef(oid) ELSE '' END "
@@ -35,7 +36,8 @@ static const char returning_sql[] =
 	"UNION ALL SELECT p.oid, CASE WHEN lanname IN ('sql', 'plpgsql') "
 	"THEN regexp_replace(pg_get_functiondef(p.oid), '^.*?\\n', '') "
 	"WHEN writes AND prorettype = 'trigger'::regtype AND proname <> 'moddatetime' "
-	"THEN 'execute' ELSE '' END FROM pg_proc p JOIN pg_language l ON l.oid = prolang "
+	"OR NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid "
+	"AND deptype = 'e') THEN 'execute' ELSE '' END FROM pg_proc p JOIN pg_language l ON l.oid = prolang "
 	"WHERE p.oid >= 16384 AND prokind IN ('f', 'p') "
 	"AND pronamespace IS DISTINCT FROM to_regnamespace('cell') "
 	"AND (lower(proname) = ANY (w) AND provolatile <> 'i' "
@@ -45,6 +47,10 @@ static const char returning_sql[] =
 	"UNION ALL SELECT conrelid, '' FROM pg_constraint WHERE writes AND confrelid = id "
 	"AND (($3::int & 16 <> 0 OR id <> to_regclass($1)) AND confupdtype NOT IN ('a', 'r') "
 	"OR ($3::int & 8 <> 0 OR id <> to_regclass($1)) AND confdeltype NOT IN ('a', 'r')) "
+	"UNION ALL SELECT oid, oprcode::text FROM pg_operator WHERE oid >= 16384 "
+	"AND strpos(body, oprname) > 0 "
+	"UNION ALL SELECT oid, pg_get_expr(polqual, polrelid) FROM pg_policy "
+	"WHERE NOT writes AND polrelid = id "
 	"UNION ALL SELECT inhrelid, '' FROM pg_inherits WHERE inhparent = id) n) "
 	"SELECT relname::text FROM reach JOIN pg_class ON oid = id WHERE relkind <> 'v' "
 	"GROUP BY oid, relname HAVING count(DISTINCT writes) = 2 ORDER BY 1 LIMIT 1";
@@ -69,7 +75,7 @@ struct assumed assumed_find(const char *text, const struct driver_commit *trial)
 	return (struct assumed){ 0 };
 }
 
-/* The names in the list of the query TEXT that may be of tables or functions. */
+/* The names in the list of the query TEXT that may be of tables, functions or operators. */
 static const char *names_make(const char *text, struct cell_arena *arena)
 {
 	const struct sql_token *first = sql_tokens_in(SQL_SYNTAX_POSTGRES, text, arena);
@@ -87,6 +93,9 @@ static const char *names_make(const char *text, struct cell_arena *arena)
 
 		if (sql_token_is(at, "FROM TABLE") && at >= sources_end)
 			sources_end = sql_token_find(at, from, ")");
+		if (at->kind == SQL_SIGN)
+			strbuf_put(&names, "%s%s", at->text,
+				   at->end == at[1].start ? "" : " ");
 		if (!sql_token_is_name(at) || sql_token_is(at + 1, ".") || before < first)
 			continue;
 		if (sql_token_is(at + 1, "(") ||

@@ -1,6 +1,7 @@
 #include <cell/internal/table/exec_note.h>
 
 #include <cell/internal/text.h>
+#include <string.h>
 
 /* Whether SOURCE has "t.*", or "* FROM" and a name that is no function's. */
 static bool has_star_of_table(struct sql_phrase source)
@@ -31,11 +32,19 @@ enum sql_note_kind sql_note_of_select(const struct sql_exec *exec)
 	return SQL_NOTE_ORDER;
 }
 
-/* It takes a subquery or a function. */
+/* An operator calls a function, which may be the owner's. */
+static bool is_operator(struct sql_phrase list, const struct sql_token *at)
+{
+	if (sql_token_is(at, "*"))
+		return at > list.first && !sql_token_is(at - 1, ", .");
+	return at->kind == SQL_SIGN && strchr("+-/<>=~!@#%^&|`?", *at->start);
+}
+
+/* It takes a subquery, a function or an operator. */
 static bool may_read(struct sql_phrase list)
 {
 	for (const struct sql_token *at = list.first; at < list.end; at++)
-		if (sql_token_is(at, "SELECT TABLE") ||
+		if (sql_token_is(at, "SELECT TABLE") || is_operator(list, at) ||
 		    (sql_token_is_name(at) && sql_token_is(at + 1, "(") &&
 		     !sql_token_is(at, "coalesce nullif greatest least CAST IN AND OR NOT")))
 			return true;

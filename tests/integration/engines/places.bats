@@ -144,6 +144,20 @@ returning() {
 	[ "$(plain 'SELECT n FROM par')" = 7 ]
 }
 
+@test "nor through a policy or an operator" {
+	postgres_use "CREATE TABLE kid (id bigint PRIMARY KEY, n bigint NOT NULL); INSERT INTO kid VALUES (1, 10);
+		CREATE TABLE seen (id bigint PRIMARY KEY); ALTER TABLE seen ENABLE ROW LEVEL SECURITY;
+		CREATE POLICY of_kids ON seen USING (id IN (SELECT n FROM kid))"
+	local update='UPDATE kid SET n = 0 WHERE id = 1 RETURNING'
+	run ! returning exec "$update (SELECT count(*) FROM seen)"
+	[[ $output == *'RETURNING reads kid, which the statement may change'* ]]
+	plain "CREATE FUNCTION total(bigint) RETURNS bigint STABLE LANGUAGE sql AS 'SELECT sum(n) + \$1 FROM kid';
+		CREATE OPERATOR @@@ (RIGHTARG = bigint, FUNCTION = total)"
+	run ! returning exec "$update @@@ id"
+	[[ $output == *'RETURNING reads kid, which the statement may change'* ]]
+	returning exec "$update id + 1"
+}
+
 @test "RETURNING has no system column of a write" {
 	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, n bigint); INSERT INTO item VALUES (1, 1)'
 	local statement='INSERT INTO item VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET n = excluded.n RETURNING (xmax = 0)::int::bigint'
