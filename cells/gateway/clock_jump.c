@@ -49,6 +49,9 @@ static void number_store(const char *name, const char *prefix, int64_t number)
 	char text[BOOT_ID_SIZE + 32];
 	struct cell_error err;
 
+	/* Outside a node, as in tests, a gateway has no folder. */
+	if (!cell_state_folder())
+		return;
 	(void)snprintf(text, sizeof text, "%s%" PRId64 "\n", prefix, number);
 	if (file_replace(cell_state_folder(), name, text, &err) < 0)
 		cell_log(CELL_LOG_WARN, "clocks", "not_stored", "reason=\"%s\"", err.text);
