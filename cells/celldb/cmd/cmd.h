@@ -72,7 +72,7 @@ struct db_table {
 	uint32_t versions;           /* see versions.c; 0 = it is no custom table */
 	uint32_t max_age_ms;         /* of --stale; 0 = reads are fresh */
 	struct db_deployed deployed; /* only for a command that stores new values */
-	bool has_owner; /* only for a put: it is an external or adopted table of SQL */
+	bool has_owner; /* only for writes: it is an external or adopted table of SQL */
 };
 
 /* Fill *RET, if TABLE has an enum column. See deployed.c. */
@@ -162,10 +162,19 @@ enum db_scope { DB_SCOPE_KEY, DB_SCOPE_REQUIRED, DB_SCOPE_ALL };
 int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum db_scope scope,
 		      struct value *values);
 
-/* Add the write flags for VALUES behind their bytes, at OUT. Returns the new end. */
-uint8_t *db_flags_encode(const struct db_table *table, const bool *is_given,
-			 const struct value *values, bool is_new, uint8_t *out);
-size_t db_flags_bound(const struct db_table *table);
+bool db_list_is_empty(const struct schema_column *column, const struct value *value);
+
+struct db_change {
+	const bool *is_given;
+	const struct value *values;
+	const struct value *stored; /* NULL: the row is new */
+	bool keeps;                 /* a stored row keeps the columns that are not given */
+};
+
+/* Make WRITE tell the owner's database what the bytes of a row cannot. In the table's call.
+ */
+void db_write_amend(const struct db_table *table, const struct db_change *change,
+		    struct table_write *write);
 
 /* ---- value.c ---- */
 

@@ -327,48 +327,60 @@ static int key_generate(struct import *import, struct value *values)
 
 /* A new row gets the owner's defaults in another way than a stored one. So it must be known.
  */
-static int gaps_close(struct import *import, struct value *values, bool *ret_is_new)
+static int gaps_close(struct import *import, struct value *values, struct value **ret_stored)
 {
 	int r = 0;
 
 	import->gaps.has_repeats =
-		import->findings.n_repeats && db_gaps_are_left(&import->gaps);
+		import->findings.n_repeats && db_gaps_need_stored(&import->gaps);
 	if (import->gaps.has_repeats)
 		r = batch_commit(import);
-	return r ?: db_gaps_reset(&import->gaps, values, ret_is_new);
+	return r ?: db_gaps_reset(&import->gaps, values, ret_stored);
+}
+
+/* *RET lives in the table's call. */
+static int write_make(struct import *import, struct value *values, struct table_write *ret)
+{
+	const struct db_table *table = import->table;
+	struct value *stored = NULL;
+	int r;
+
+	*ret = (struct table_write){ .kind = TABLE_WRITE_KIND_PUT };
+	if (key_is_generated(import, values))
+		ret->kind = TABLE_WRITE_KIND_INSERT;
+	r = gaps_close(import, values, &stored) ?: key_generate(import, values)
+		?: db_row_encode(table, values, &ret->row, &ret->n_row);
+	if (r == 0)
+		db_write_amend(table,
+			       &(struct db_change){ .is_given = import->gaps.is_given,
+						    .values = values,
+						    .stored = stored,
+						    .keeps = import->gaps.keeps },
+			       ret);
+	return r;
 }
 
 static int batch_add(struct import *import, struct value *values)
 {
-	const struct db_table *table = import->table;
-	const struct schema *schema = table->schema;
-	const bool is_insert = key_is_generated(import, values);
-	bool is_new = true;
-	int r = gaps_close(import, values, &is_new) ?: key_generate(import, values);
-	size_t bound = row_bound(schema, values) + db_flags_bound(table), len;
-	uint8_t *row, *end;
+	struct table_write write;
+	int r = write_make(import, values, &write);
+	uint8_t *row;
 
 	if (r == 0 && (import->n_writes == import->max_writes ||
-		       import->bytes + bound > import->max_bytes))
+		       import->bytes + write.n_row > import->max_bytes))
 		r = batch_commit(import);
 	if (r == 0 && import->table->versions && import->findings.n_repeats)
 		r = version_admit(import, values);
-	if (r < 0)
+	if (r != 0)
 		return r;
-	row = malloc(bound + 1);
+	row = malloc(write.n_row + 1);
 	if (!row)
 		return command_fail(import->table->command, -ENOMEM, "no memory for a row");
-	end = row_encode(schema, values, row);
-	len = (size_t)(db_flags_encode(table, import->gaps.is_given, values, is_new, end) -
-		       row);
+	write.row = memcpy(row, write.row, write.n_row);
 	if (!import->n_writes)
 		import->first_line = import->place.line;
-	import->writes[import->n_writes++] =
-		(struct table_write){ .kind = is_insert ? TABLE_WRITE_KIND_INSERT
-							: TABLE_WRITE_KIND_PUT,
-				      .row = row,
-				      .n_row = len };
-	import->bytes += len;
+	import->writes[import->n_writes++] = write;
+	import->bytes += write.n_row;
 	return 0;
 }
 

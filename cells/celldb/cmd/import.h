@@ -96,10 +96,11 @@ struct db_gaps {
 
 /* Give VALUES what the stored row with their key has in the gaps. */
 int db_gaps_fill(const struct db_gaps *gaps, struct value *values);
-/* Give VALUES the database's defaults, if they replace a stored row. Else set *RET_IS_NEW. */
-int db_gaps_reset(const struct db_gaps *gaps, struct value *values, bool *ret_is_new);
-/* Whether the row at hand leaves a column to the owner of the table. */
-bool db_gaps_are_left(const struct db_gaps *gaps);
+/* Give VALUES the database's defaults, if they replace a stored row. That is *RET_STORED. */
+int db_gaps_reset(const struct db_gaps *gaps, struct value *values,
+		  struct value **ret_stored);
+/* Whether the write of the row at hand may depend on the row that it replaces. */
+bool db_gaps_need_stored(const struct db_gaps *gaps);
 /* Note what that row loses without it. */
 int db_gaps_count(struct db_gaps *gaps, const struct value *values);
 /* Warn of the losses, also with -q. */

@@ -12,11 +12,10 @@ static bool is_gap(const struct db_gaps *gaps, size_t i)
 	return !gaps->is_given[i] && !column->is_key && !column->computed;
 }
 
-/*
- * *RET is the stored row that VALUES replace. NULL if there is none, or VALUES have no gap.
+/* *RET is the stored row that VALUES replace, if they have a gap or it IS_NEEDED. Else NULL.
  */
-static int replaced_get(const struct db_gaps *gaps, const struct value *values,
-			struct value **ret)
+static int stored_find(const struct db_gaps *gaps, const struct value *values, bool is_needed,
+		       struct value **ret)
 {
 	const struct db_table *table = gaps->table;
 	struct value *row = db_row_new(table);
@@ -35,7 +34,7 @@ static int replaced_get(const struct db_gaps *gaps, const struct value *values,
 			return 0;
 		has_gap |= is_gap(gaps, i);
 	}
-	if (!has_gap)
+	if (!has_gap && !is_needed)
 		return 0;
 	r = (gaps->has_repeats ? db_stored_ask : db_stored_get)(table, 0, row, &stored);
 	if (r < 0 || !stored.found)
@@ -47,7 +46,7 @@ static int replaced_get(const struct db_gaps *gaps, const struct value *values,
 int db_gaps_fill(const struct db_gaps *gaps, struct value *values)
 {
 	struct value *stored;
-	int r = replaced_get(gaps, values, &stored);
+	int r = stored_find(gaps, values, false, &stored);
 
 	for (size_t i = 0; r == 0 && stored && i < gaps->table->schema->n_columns; i++)
 		if (is_gap(gaps, i))
@@ -55,21 +54,28 @@ int db_gaps_fill(const struct db_gaps *gaps, struct value *values)
 	return r;
 }
 
-bool db_gaps_are_left(const struct db_gaps *gaps)
+bool db_gaps_need_stored(const struct db_gaps *gaps)
 {
 	for (size_t i = 0; gaps->table->has_owner && i < gaps->table->schema->n_columns; i++)
-		if (db_is_left(gaps->table, gaps->is_given, i))
+		if (db_is_left(gaps->table, gaps->is_given, i) ||
+		    gaps->table->schema->columns[i].told->repeated)
 			return true;
 	return false;
 }
 
-int db_gaps_reset(const struct db_gaps *gaps, struct value *values, bool *ret_is_new)
+int db_gaps_reset(const struct db_gaps *gaps, struct value *values, struct value **ret_stored)
 {
-	struct value *stored = NULL;
-	int r = gaps->table->has_owner ? replaced_get(gaps, values, &stored) : 0;
+	bool has_empty_list = false;
+	int r;
 
-	*ret_is_new = !stored;
-	if (r < 0 || !stored)
+	*ret_stored = NULL;
+	if (!gaps->table->has_owner)
+		return 0;
+	for (size_t i = 0; i < gaps->table->schema->n_columns; i++)
+		has_empty_list |=
+			db_list_is_empty(&gaps->table->schema->columns[i], &values[i]);
+	r = stored_find(gaps, values, has_empty_list, ret_stored);
+	if (r < 0 || !*ret_stored)
 		return r;
 	if (gaps->keeps)
 		return gaps->has_repeats ? db_gaps_fill(gaps, values) : 0;
@@ -90,7 +96,7 @@ int db_gaps_count(struct db_gaps *gaps, const struct value *values)
 {
 	const struct schema *schema = gaps->table->schema;
 	struct value *stored, *defaults = db_row_new(gaps->table);
-	int r = replaced_get(gaps, values, &stored);
+	int r = stored_find(gaps, values, false, &stored);
 
 	if (r < 0 || !stored)
 		return r;

@@ -15,6 +15,27 @@ struct many {
 	size_t n_mark;
 };
 
+static int write_amend(const struct many *many, struct cell_bytes row,
+		       struct table_write *write)
+{
+	const struct db_table *table = many->table;
+	struct value *stored;
+	int r;
+
+	if (!many->given || !table->has_owner)
+		return 0;
+	stored = db_row_new(table);
+	r = db_row_decode(table, row.at, row.len, stored);
+	if (r == 0)
+		db_write_amend(table,
+			       &(struct db_change){ .is_given = many->given->has,
+						    .values = many->row,
+						    .stored = stored,
+						    .keeps = true },
+			       write);
+	return r;
+}
+
 static int take_row(struct many *many, const uint8_t *bytes, size_t len)
 {
 	const struct db_table *table = many->table;
@@ -37,7 +58,7 @@ static int take_row(struct many *many, const uint8_t *bytes, size_t len)
 						write);
 	else if (r == 0)
 		r = db_key_encode(table, many->row, &write->row, &write->n_row);
-	return r;
+	return r ?: write_amend(many, (struct cell_bytes){ .at = bytes, .len = len }, write);
 }
 
 /* Items live until the next one: what is kept of them is copied. */
@@ -142,7 +163,7 @@ int db_update(struct command *command, const struct options *options)
 		return r;
 	db_audit_write(command, table.ref.store, table.ref.name);
 	r = db_deployed_read(command, table.schema->told, &table.deployed)
-		    ?: db_given_read(&table, &given);
+		    ?: db_owner_read(&table) ?: db_given_read(&table, &given);
 	for (size_t i = 0; r == 0 && i < table.schema->n_columns; i++)
 		if (given.has[i] && table.schema->columns[i].is_key)
 			r = command_fail(command, CELL_INVALID_ARGUMENT,

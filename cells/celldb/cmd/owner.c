@@ -8,6 +8,7 @@
 #include <cell/internal/table/database_default.h>
 #include <cell/internal/table/engine.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/value_decimal.h>
 #include <cell/internal/table/write_flags.h>
 #include <string.h>
 
@@ -84,23 +85,89 @@ int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum d
 	return r;
 }
 
-size_t db_flags_bound(const struct db_table *table)
+bool db_list_is_empty(const struct schema_column *column, const struct value *value)
 {
-	return table->has_owner ? table->schema->n_columns * WRITE_FLAG_BYTES_MAX : 0;
+	return column->told->repeated && (value->kind == VALUE_NULL || !value->len);
 }
 
-uint8_t *db_flags_encode(const struct db_table *table, const bool *is_given,
-			 const struct value *values, bool is_new, uint8_t *out)
+static bool takes_default(const struct db_table *table, const struct db_change *change,
+			  size_t i)
 {
-	for (size_t i = 0; table->has_owner && i < table->schema->n_columns; i++) {
-		const struct table_column *column = table->schema->columns[i].told;
+	if (!db_is_left(table, change->is_given, i) || (change->stored && change->keeps))
+		return false;
+	return change->values[i].kind == VALUE_NULL ||
+	       db_list_is_empty(&table->schema->columns[i], &change->values[i]);
+}
 
-		if (values[i].kind != VALUE_NULL)
+/* A NULL list reads as an empty one. So the engine sees no change, unless a patch names it.
+ */
+static bool is_hidden(const struct db_table *table, const struct db_change *change, size_t i)
+{
+	const struct schema_column *column = &table->schema->columns[i];
+
+	return change->stored && (change->is_given[i] || !change->keeps) &&
+	       db_list_is_empty(column, &change->stored[i]) &&
+	       db_list_is_empty(column, &change->values[i]);
+}
+
+static bool needs_patch(const struct db_table *table, const struct db_change *change)
+{
+	for (size_t i = 0; !table->stored && i < table->schema->n_columns; i++)
+		if (is_hidden(table, change, i))
+			return true;
+	return false;
+}
+
+/* It has the key, and the columns that change. Returns its end. */
+static uint8_t *patch_encode(const struct db_table *table, const struct db_change *change,
+			     uint8_t *out)
+{
+	const struct schema *schema = table->schema;
+	struct value *changed = db_row_new(table);
+
+	increment_encode((struct increment){ 0 }, out);
+	out += TABLE_INCREMENT_HEAD;
+	for (size_t i = 0; i < schema->n_columns; i++) {
+		const struct schema_column *column = &schema->columns[i];
+		const struct value *value = &change->values[i];
+
+		if (!column->is_key && !is_hidden(table, change, i) &&
+		    (column->computed || value_is_same(value, &change->stored[i])))
 			continue;
-		if (is_new && db_is_left(table, is_given, i))
-			out = write_flag_encode(out, WRITE_FLAG_DEFAULT, column->number);
-		else if (is_given[i] && column->repeated)
-			out = write_flag_encode(out, WRITE_FLAG_NULL_LIST, column->number);
+		changed[i] = *value;
+		if (value->kind == VALUE_NULL || db_list_is_empty(column, value))
+			out = write_flag_encode(out, TABLE_PATCH_NULL, column->told->number);
 	}
-	return out;
+	return row_encode(schema, changed, out);
+}
+
+void db_write_amend(const struct db_table *table, const struct db_change *change,
+		    struct table_write *write)
+{
+	const struct schema *schema = table->schema;
+	uint8_t *bytes, *end;
+
+	if (!table->has_owner)
+		return;
+	bytes = db_take(table->call,
+			TABLE_INCREMENT_HEAD + row_bound(schema, change->values) +
+				2 * schema->n_columns * WRITE_FLAG_BYTES_MAX,
+			1);
+	if (needs_patch(table, change)) {
+		write->kind = TABLE_WRITE_KIND_INCREMENT;
+		end = patch_encode(table, change, bytes);
+	} else {
+		end = row_encode(schema, change->values, bytes);
+	}
+	for (size_t i = 0; i < schema->n_columns; i++) {
+		const struct table_column *column = schema->columns[i].told;
+
+		if (takes_default(table, change, i))
+			end = write_flag_encode(end, WRITE_FLAG_DEFAULT, column->number);
+		else if (change->is_given[i] && column->repeated &&
+			 change->values[i].kind == VALUE_NULL)
+			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
+	}
+	write->row = bytes;
+	write->n_row = (size_t)(end - bytes);
 }

@@ -393,23 +393,12 @@ int db_serials_fill(const struct db_table *table, struct value *values)
 	return 0;
 }
 
-static void flags_add(const struct db_table *table, const struct db_given *given,
-		      const struct value *row, struct table_write *write)
-{
-	const bool is_new = write->kind == TABLE_WRITE_KIND_INSERT;
-	uint8_t *bytes = db_take(table->call, write->n_row + db_flags_bound(table), 1);
-	uint8_t *end = mempcpy(bytes, write->row, write->n_row);
-
-	write->row = bytes;
-	write->n_row = (size_t)(db_flags_encode(table, given->has, row, is_new, end) - bytes);
-}
-
 /* Change the row that there is, or insert one: *ret_was says which. */
 static int put_once(const struct db_table *table, const struct db_given *given, bool *ret_was,
 		    struct table_committed *ret)
 {
 	struct table_write write = { .kind = TABLE_WRITE_KIND_INSERT };
-	struct value *row = db_row_new(table);
+	struct value *row = db_row_new(table), *before = db_row_new(table);
 	struct table_row_read read = { 0 };
 	struct table_commit_request in = {
 		.n_writes = 1, .writes = &write, .reads = &read, .want_rows = true
@@ -420,14 +409,13 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 				      : CELL_NOT_FOUND;
 
 	if (r == 0)
-		r = db_row_decode(table, stored.at, stored.len, row);
+		r = db_row_decode(table, stored.at, stored.len, before);
 	if (r < 0 && r != CELL_NOT_FOUND)
 		return r;
 	*ret_was = r == 0;
 	write.kind = r == 0 ? TABLE_WRITE_KIND_UPDATE : TABLE_WRITE_KIND_INSERT;
 	for (size_t i = 0; i < table->schema->n_columns; i++)
-		if (given->has[i])
-			row[i] = given->values[i];
+		row[i] = given->has[i] ? given->values[i] : before[i];
 	r = *ret_was ? 0 : db_serials_fill(table, row);
 	if (r == 0 && !*ret_was)
 		r = db_defaults_fetch(table, given->has, DB_SCOPE_KEY, row);
@@ -441,7 +429,12 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 	in.n_reads = *ret_was;
 	if (r < 0)
 		return r;
-	flags_add(table, given, row, &write);
+	db_write_amend(table,
+		       &(struct db_change){ .is_given = given->has,
+					    .values = row,
+					    .stored = *ret_was ? before : NULL,
+					    .keeps = true },
+		       &write);
 	return db_commit(table, &in, ret);
 }
 

@@ -120,6 +120,21 @@ defaults_check() {
 	[ "$(rows 'id, tags')" = '1| 2|{} 3|{a} 4| 5|{x} 6| 7|{} 8|' ]
 }
 
+@test "a stored array changes between NULL and empty" {
+	table_make postgres 'id int PRIMARY KEY, name text, tags text[]'
+	declare_item postgres '(external = true)' '[[db::key]] int32_t id; bool has_name; const char *name; size_t n_tags; const char *const *tags;'
+	sql "INSERT INTO item SELECT i, 'a', CASE WHEN i % 2 = 1 THEN '{}'::text[] END FROM generate_series(1, 8) i;
+		INSERT INTO item VALUES (9, 'a', '{a}')"
+	csv id,name,tags 1,b, '2,,{}'
+	cell db put item id=3 tags=NULL
+	cell db put item id=4 name=c 'tags=[]'
+	cell db update item --where 'id == 5' tags=NULL
+	cell db update item --where 'id == 6' 'tags=[]'
+	cell db put item id=8 name=d
+	csv id,name 7,e 9,f
+	[ "$(rows 'name, tags')" = 'b| |{} a| c|{} a| a|{} e| d| f|' ]
+}
+
 @test "a uuid is read as psql writes it" {
 	local id=e9c8517f-36ee-4a01-8b02-00000000000
 	table_make postgres 'id uuid PRIMARY KEY DEFAULT gen_random_uuid(), name text NOT NULL'
