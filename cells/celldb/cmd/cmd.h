@@ -162,6 +162,10 @@ enum db_scope { DB_SCOPE_KEY, DB_SCOPE_REQUIRED, DB_SCOPE_ALL };
 int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum db_scope scope,
 		      struct value *values);
 
+/* As db_row_decode(), but a list that the owner's database has as NULL is NULL. */
+int db_row_decode_exact(const struct db_table *table, const uint8_t *bytes, size_t len,
+			struct value *values);
+
 bool db_list_is_empty(const struct schema_column *column, const struct value *value);
 
 struct db_change {

@@ -29,7 +29,9 @@ json_t *db_row_json(const struct db_table *table, const struct value *values)
 			(void)nested_finish(column->nested, &value, NESTED_REFUSE,
 					    cell_arena(table->call), NULL);
 		(void)json_object_set_new(row, column->told->name,
-					  value_to_json(column->told, &value));
+					  value.kind == VALUE_NULL && !column->told->nullable
+						  ? json_null()
+						  : value_to_json(column->told, &value));
 	}
 	return row;
 }

@@ -12,13 +12,18 @@
 #include <cell/internal/table/write_flags.h>
 #include <string.h>
 
+static bool is_of_sql(const struct db_table *table)
+{
+	return table->engine && strcmp(table->engine->name, "mongo") != 0;
+}
+
 int db_owner_read(struct db_table *table)
 {
 	struct database_status_report report;
 	int r;
 
 	/* MongoDB has no defaults, but for a key. */
-	if (!table->engine || strcmp(table->engine->name, "mongo") == 0)
+	if (!is_of_sql(table))
 		return 0;
 	r = database_status(table->call, &(struct database_status_request){ 0 }, &report);
 	for (size_t i = 0; r == 0 && i < report.n_tables + report.n_external; i++) {
@@ -29,6 +34,24 @@ int db_owner_read(struct db_table *table)
 			table->has_owner = it->adopted || i >= report.n_tables;
 	}
 	return r;
+}
+
+int db_row_decode_exact(const struct db_table *table, const uint8_t *bytes, size_t len,
+			struct value *values)
+{
+	const struct cell_bytes row = { .at = bytes, .len = len };
+	const int r = db_row_decode(table, bytes, len, values);
+
+	if (r < 0 || !is_of_sql(table))
+		return r;
+	for (size_t i = 0; i < table->schema->n_columns; i++) {
+		const struct schema_column *column = &table->schema->columns[i];
+
+		if (db_list_is_empty(column, &values[i]) &&
+		    row_has_flag(row, WRITE_FLAG_NULL_LIST, column->told->number))
+			values[i] = (struct value){ .kind = VALUE_NULL };
+	}
+	return 0;
 }
 
 bool db_is_left(const struct db_table *table, const bool *is_given, size_t i)
@@ -79,9 +102,16 @@ int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum d
 	r = database_defaults(table->call, &in, &out)
 		    ?: row_decode(schema, out.row, out.n_row, defaults,
 				  cell_arena(table->call), &table->command->error);
-	for (size_t i = 0; r == 0 && i < schema->n_columns; i++)
-		if (db_is_left(table, is_given, i) && is_in_scope(&schema->columns[i], scope))
-			values[i] = defaults[i];
+	for (size_t i = 0; r == 0 && i < schema->n_columns; i++) {
+		const struct cell_bytes row = { .at = out.row, .len = out.n_row };
+
+		if (!db_is_left(table, is_given, i) ||
+		    !is_in_scope(&schema->columns[i], scope))
+			continue;
+		values[i] = defaults[i];
+		if (row_has_flag(row, WRITE_FLAG_NULL_LIST, schema->columns[i].told->number))
+			values[i] = (struct value){ .kind = VALUE_NULL };
+	}
 	return r;
 }
 
@@ -99,13 +129,19 @@ static bool takes_default(const struct db_table *table, const struct db_change *
 	       db_list_is_empty(&table->schema->columns[i], &change->values[i]);
 }
 
+/* Whether the command decides the value of column I. */
+static bool is_written(const struct db_change *change, size_t i)
+{
+	return change->is_given[i] || (change->stored && !change->keeps);
+}
+
 /* A NULL list reads as an empty one. So the engine sees no change, unless a patch names it.
  */
 static bool is_hidden(const struct db_table *table, const struct db_change *change, size_t i)
 {
 	const struct schema_column *column = &table->schema->columns[i];
 
-	return change->stored && (change->is_given[i] || !change->keeps) &&
+	return change->stored && is_written(change, i) &&
 	       db_list_is_empty(column, &change->stored[i]) &&
 	       db_list_is_empty(column, &change->values[i]);
 }
@@ -164,8 +200,8 @@ void db_write_amend(const struct db_table *table, const struct db_change *change
 
 		if (takes_default(table, change, i))
 			end = write_flag_encode(end, WRITE_FLAG_DEFAULT, column->number);
-		else if (change->is_given[i] && column->repeated &&
-			 change->values[i].kind == VALUE_NULL)
+		if (is_written(change, i) && column->repeated &&
+		    change->values[i].kind == VALUE_NULL)
 			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
 	}
 	write->row = bytes;

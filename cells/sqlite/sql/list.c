@@ -154,7 +154,7 @@ int list_from_json(struct value *ret, enum table_column_type type, const char *j
 	if (list.failed)
 		return -ENOMEM;
 	*ret = (struct value){ .kind = VALUE_LIST,
-			       .bytes = (const uint8_t *)list.text,
+			       .bytes = (const uint8_t *)(list.text ?: ""),
 			       .len = list.len };
 	return 0;
 }

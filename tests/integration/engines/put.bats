@@ -148,3 +148,43 @@ defaults_check() {
 	csv name Di Ed
 	[ "$(sql 'SELECT count(*) FROM item')" = 5 ]
 }
+
+# lists_make ENGINE TYPE EMPTY FULL
+lists_make() {
+	table_make $1 "id bigint NOT NULL PRIMARY KEY, name text NOT NULL, tags $2"
+	declare_item $1 '(external = true)' '[[db::key]] int64_t id; const char *name; size_t n_tags; const char *const *tags;'
+	sql "INSERT INTO item VALUES (1, 'a', NULL), (2, 'a', '$3'), (3, 'a', '$4')"
+}
+
+# round_trip_check ENGINE TYPE EMPTY FULL
+round_trip_check() {
+	lists_make "$@"
+	cell db scan item --csv >rows.csv
+	cell db scan item --json >rows.json
+	cell db put item --csv <rows.csv
+	[ "$(rows 'id, tags')" = "1| 2|$3 3|$4" ]
+	cell db put item <rows.json
+	[ "$(rows 'id, tags')" = "1| 2|$3 3|$4" ]
+	sql 'DELETE FROM item'
+	cell db put item <rows.json
+	[ "$(rows 'id, tags')" = "1| 2|$3 3|$4" ]
+	[[ $(cell db get item 1) == *NULL* && $(cell db get item 2) == *'[]'* ]]
+	[[ $(cell db get item 1 --json) == *null* ]]
+}
+
+@test "a scan shows a NULL list, and its rows go back unchanged on PostgreSQL" {
+	round_trip_check postgres 'text[]' '{}' '{a}'
+}
+
+@test "a scan shows a NULL list, and its rows go back unchanged on SQLite" {
+	round_trip_check sqlite text '[]' '["a"]'
+}
+
+@test "a replaced row gets the default of a list that it omits on SQLite" {
+	table_make sqlite "id bigint NOT NULL PRIMARY KEY, tags text, seen text DEFAULT '[]'"
+	declare_item sqlite '(external = true)' '[[db::key]] int64_t id; size_t n_tags; const char *const *tags;
+		size_t n_seen; const char *const *seen;'
+	sql "INSERT INTO item VALUES (1, NULL, NULL), (2, '[]', '[]'), (3, '[\"a\"]', '[\"a\"]')"
+	csv id 1 2 3
+	[ "$(rows 'tags, seen')" = '|[] |[] |[]' ]
+}

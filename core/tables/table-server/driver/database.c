@@ -1,5 +1,6 @@
 /* The methods of database.proto, and Tables.Next. */
 #include "inside.h"
+#include "null_lists.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/driver/external.h>
@@ -96,6 +97,8 @@ static int on_defaults(struct cell_call *call, void *self, const struct table_ge
 		r = s.driver->ops->external->defaults(&s, view, is_wanted, row);
 	if (!r)
 		r = driver_row_encode(&env, view, row, &encoded);
+	if (!r && !in->table->version)
+		r = null_lists_add(&env, view, row, &encoded);
 	if (!r)
 		*out = (struct table_get_reply){ .row = encoded.at, .n_row = encoded.len };
 	return r;

@@ -1,5 +1,6 @@
 /* Get, Scan and Count. */
 #include "inside.h"
+#include "null_lists.h"
 #include "request.h"
 
 #include <cell/internal/clock.h>
@@ -117,11 +118,12 @@ static int get_once(struct cell_call *call, struct driver *driver,
 		    ?: driver_row_encode(&env, view, row.values, &bytes);
 	if (r)
 		return r;
+	out->version = row.version ?: reading_digest(bytes);
+	r = in->table->version ? 0 : null_lists_add(&env, view, row.values, &bytes);
 	out->found = true;
 	out->row = bytes.at;
 	out->n_row = bytes.len;
-	out->version = row.version ?: reading_digest(bytes);
-	return 0;
+	return r;
 }
 
 int driver_on_get(struct cell_call *call, void *self, const struct table_get_request *in,
@@ -148,6 +150,7 @@ struct sending {
 	uint64_t versions[DRIVER_SCAN_SHORT];
 	size_t n, size_bytes;
 	bool sends_marks;
+	bool is_for_tool;
 	struct sent *sent;
 };
 
@@ -162,6 +165,9 @@ static int item_add(struct reading *reading, const struct driver_row *row)
 		return reading_check(reading, it->sent->mark);
 	r = driver_row_encode(&reading->env, reading->scan->view, row->values,
 			      &it->rows[it->n]);
+	if (!r && it->is_for_tool)
+		r = null_lists_add(&reading->env, reading->scan->view, row->values,
+				   &it->rows[it->n]);
 	if (r)
 		return r;
 	it->size_bytes += it->rows[it->n].len;
@@ -242,6 +248,7 @@ static int scan_once(struct cell_call *call, struct driver *driver,
 		.call = call,
 		.out = out,
 		.sends_marks = in->counts,
+		.is_for_tool = in->table && !in->table->version,
 		.sent = sent,
 	};
 	int r = scan_open(&s, in, age_ms, &known, &scan) ?: driver_read(&s, &it.reading);

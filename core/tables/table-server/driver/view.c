@@ -1,11 +1,14 @@
 #include <cell/internal/driver/view.h>
 
+#include "null_lists.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/driver/sql.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/external.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/seal.h>
+#include <cell/internal/table/write_flags.h>
 
 /* Of the key of a row with encrypted columns. */
 #define SEALED_KEY_MAX 2048
@@ -124,6 +127,33 @@ int driver_row_encode(const struct driver_env *env, const struct driver_view *vi
 	return 0;
 }
 
+static bool is_null_list(const struct value *value)
+{
+	return value->kind == VALUE_NULL || (value->kind == VALUE_LIST && !value->bytes);
+}
+
+int null_lists_add(const struct driver_env *env, const struct driver_view *view,
+		   const struct value *values, struct cell_bytes *row)
+{
+	const size_t n = view->schema->n_columns;
+	uint8_t *bytes, *end;
+
+	if (!view->now->is_adopted || !view->schema->has_lists)
+		return 0;
+	bytes = cell_arena_alloc(env->arena, row->len + n * WRITE_FLAG_BYTES_MAX);
+	if (!bytes)
+		return no_memory(env->err, "a row of %s", view->name);
+	end = mempcpy(bytes, row->at, row->len);
+	for (size_t i = 0; i < n; i++) {
+		const struct table_column *column = view->columns[i].told;
+
+		if (column->repeated && is_null_list(&values[i]))
+			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
+	}
+	*row = (struct cell_bytes){ .at = bytes, .len = (size_t)(end - bytes) };
+	return 0;
+}
+
 int driver_row_copy(const struct driver_env *env, const struct driver_view *view,
 		    const struct value *values, struct value **ret)
 {
@@ -133,7 +163,7 @@ int driver_row_copy(const struct driver_env *env, const struct driver_view *view
 	if (!copy)
 		return no_memory(env->err, "a row of %s", view->name);
 	for (struct value *it = copy; it < copy + n; it++) {
-		if (it->kind < VALUE_TEXT)
+		if (it->kind < VALUE_TEXT || is_null_list(it))
 			continue;
 		it->bytes = arena_copy(env->arena, it->bytes, it->len);
 		if (!it->bytes)

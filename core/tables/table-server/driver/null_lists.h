@@ -1,0 +1,8 @@
+/* Tells a tool which lists of an owner's row are NULL. A program reads them as empty. */
+#pragma once
+
+#include <cell/internal/driver/view.h>
+
+/* Add WRITE_FLAG_NULL_LIST to ROW, which encodes VALUES. */
+int null_lists_add(const struct driver_env *env, const struct driver_view *view,
+		   const struct value *values, struct cell_bytes *row);
