@@ -531,6 +531,11 @@ static void direct_end(struct cell_store_txn *txn)
 
 void settle_abort(struct cell_store_txn *txn)
 {
+	/* A merged branch has given its changes away, and would pass for a direct one. */
+	if (txn->store->trunk) {
+		branch_end(txn);
+		return;
+	}
 	if (txn_is_direct(txn)) {
 		mdb_txn_abort(txn->handle);
 		direct_end(txn);
@@ -538,10 +543,6 @@ void settle_abort(struct cell_store_txn *txn)
 	}
 	if (!txn->is_write) {
 		view_drop(txn);
-		return;
-	}
-	if (txn->store->trunk) {
-		branch_end(txn);
 		return;
 	}
 	forget(txn);
