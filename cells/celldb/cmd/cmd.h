@@ -179,6 +179,9 @@ struct db_change {
  */
 void db_write_amend(const struct db_table *table, const struct db_change *change,
 		    struct table_write *write);
+/* Give WRITE the sealed VALUES. It keeps what db_write_amend() has told. */
+void db_write_replace(const struct db_table *table, const struct value *values,
+		      struct table_write *write);
 
 /* ---- value.c ---- */
 

@@ -84,9 +84,10 @@ static int row_read(struct import *import, struct value **ret_values)
 	} else {
 		r = db_documents_read(&import->documents, *ret_values, &import->place.line);
 	}
-	if (r == 0 && import->options->keeps)
-		return db_gaps_fill(&import->gaps, *ret_values);
-	return r;
+	if (r != 0)
+		return r;
+	db_gaps_default(&import->gaps, *ret_values);
+	return import->options->keeps ? db_gaps_fill(&import->gaps, *ret_values) : 0;
 }
 
 /* Read on up to the row at PLACE. */

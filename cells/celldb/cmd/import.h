@@ -94,6 +94,9 @@ struct db_gaps {
 	uint64_t n_replaced; /* rows with gaps whose key is stored */
 };
 
+/* Give VALUES their members' defaults in the gaps that may be NULL. A put would leave those.
+ */
+void db_gaps_default(const struct db_gaps *gaps, struct value *values);
 /* Give VALUES what the stored row with their key has in the gaps. */
 int db_gaps_fill(const struct db_gaps *gaps, struct value *values);
 /* Give VALUES the database's defaults, if they replace a stored row. That is *RET_STORED. */

@@ -2,8 +2,13 @@
 #include "import.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/table/time_form.h>
+#include <cell/internal/table/time_unit.h>
 #include <cell/internal/table/value_decimal.h>
+#include <cell/internal/uuid.h>
 #include <inttypes.h>
+#include <sodium.h>
 
 static bool is_gap(const struct db_gaps *gaps, size_t i)
 {
@@ -41,6 +46,36 @@ static int stored_find(const struct db_gaps *gaps, const struct value *values, b
 		return r;
 	*ret = db_row_new(table);
 	return db_row_decode(table, stored.row, stored.n_row, *ret);
+}
+
+static struct value uuid_new(const struct db_table *table)
+{
+	uint8_t *bytes = db_take(table->call, UUID_BYTES, 1);
+
+	randombytes_buf(bytes, UUID_BYTES);
+	bytes[6] = (bytes[6] & 0x0f) | 0x40; /* version 4 */
+	bytes[8] = (bytes[8] & 0x3f) | 0x80;
+	return (struct value){ .kind = VALUE_BYTES, .bytes = bytes, .len = UUID_BYTES };
+}
+
+void db_gaps_default(const struct db_gaps *gaps, struct value *values)
+{
+	for (size_t i = 0; i < gaps->table->schema->n_columns; i++) {
+		const struct schema_column *column = &gaps->table->schema->columns[i];
+
+		if (!is_gap(gaps, i) || !column->told->nullable)
+			continue;
+		if (column->fallback == SCHEMA_FALLBACK_VALUE)
+			values[i] = column->value;
+		else if (column->fallback == SCHEMA_FALLBACK_UUID)
+			values[i] = uuid_new(gaps->table);
+		else if (column->fallback == SCHEMA_FALLBACK_NOW)
+			values[i] = (struct value){
+				.kind = VALUE_INT,
+				.integer = time_unit_floor(time_unit_of(column->told),
+							   (int64_t)clock_us(CLOCK_REALTIME))
+			};
+	}
 }
 
 int db_gaps_fill(const struct db_gaps *gaps, struct value *values)
@@ -85,10 +120,10 @@ int db_gaps_reset(const struct db_gaps *gaps, struct value *values, struct value
 /* Whether a row that leaves COLUMN out gets VALUE anyway. */
 static bool is_default(const struct schema_column *column, const struct value *value)
 {
-	if (column->told->nullable || value->kind == VALUE_NULL)
-		return value->kind == VALUE_NULL;
 	if (column->fallback == SCHEMA_FALLBACK_VALUE)
 		return value_is_same(value, &column->value);
+	if (column->told->nullable || value->kind == VALUE_NULL)
+		return value->kind == VALUE_NULL;
 	return value->kind == VALUE_LIST && !value->len;
 }
 

@@ -148,7 +148,7 @@ static bool is_hidden(const struct db_table *table, const struct db_change *chan
 
 static bool needs_patch(const struct db_table *table, const struct db_change *change)
 {
-	for (size_t i = 0; !table->stored && i < table->schema->n_columns; i++)
+	for (size_t i = 0; i < table->schema->n_columns; i++)
 		if (is_hidden(table, change, i))
 			return true;
 	return false;
@@ -189,20 +189,58 @@ void db_write_amend(const struct db_table *table, const struct db_change *change
 			TABLE_INCREMENT_HEAD + row_bound(schema, change->values) +
 				2 * schema->n_columns * WRITE_FLAG_BYTES_MAX,
 			1);
-	if (needs_patch(table, change)) {
+	if (needs_patch(table, change))
 		write->kind = TABLE_WRITE_KIND_INCREMENT;
+	/* Sealing needs the whole row. db_write_replace() makes the patch then. */
+	if (write->kind == TABLE_WRITE_KIND_INCREMENT && !table->stored)
 		end = patch_encode(table, change, bytes);
-	} else {
+	else
 		end = row_encode(schema, change->values, bytes);
-	}
 	for (size_t i = 0; i < schema->n_columns; i++) {
 		const struct table_column *column = schema->columns[i].told;
 
 		if (takes_default(table, change, i))
 			end = write_flag_encode(end, WRITE_FLAG_DEFAULT, column->number);
+		if (table->stored && write->kind == TABLE_WRITE_KIND_INCREMENT &&
+		    db_list_is_empty(&schema->columns[i], &change->values[i]) &&
+		    is_written(change, i))
+			end = write_flag_encode(end, TABLE_PATCH_NULL, column->number);
 		if (is_written(change, i) && column->repeated &&
 		    change->values[i].kind == VALUE_NULL)
 			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
+	}
+	write->row = bytes;
+	write->n_row = (size_t)(end - bytes);
+}
+
+void db_write_replace(const struct db_table *table, const struct value *values,
+		      struct table_write *write)
+{
+	static const uint32_t flags[] = { WRITE_FLAG_DEFAULT, WRITE_FLAG_NULL_LIST,
+					  TABLE_PATCH_NULL };
+	const struct schema *schema = table->schema;
+	const struct cell_bytes old = { .at = write->row, .len = write->n_row };
+	const bool is_patch = write->kind == TABLE_WRITE_KIND_INCREMENT;
+	uint8_t *bytes = db_take(table->call,
+				 TABLE_INCREMENT_HEAD + row_bound(schema, values) +
+					 4 * schema->n_columns * WRITE_FLAG_BYTES_MAX,
+				 1);
+	uint8_t *end = bytes;
+
+	if (is_patch) {
+		increment_encode((struct increment){ 0 }, end);
+		end += TABLE_INCREMENT_HEAD;
+	}
+	end = row_encode(schema, values, end);
+	for (size_t i = 0; i < schema->n_columns; i++) {
+		const struct schema_column *column = &schema->columns[i];
+		const uint32_t number = column->told->number;
+
+		for (size_t k = 0; k < sizeof flags / sizeof *flags; k++)
+			if (row_has_flag(old, flags[k], number))
+				end = write_flag_encode(end, flags[k], number);
+		if (is_patch && values[i].kind == VALUE_NULL && !column->computed)
+			end = write_flag_encode(end, TABLE_PATCH_NULL, number);
 	}
 	write->row = bytes;
 	write->n_row = (size_t)(end - bytes);

@@ -255,7 +255,12 @@ static int write_seal(const struct db_table *stored, const struct value *clear,
 
 	if (r == 0 && table_mode_of(declaration) == TABLE_GOSSIP)
 		r = envelopes_keep(stored, clear, row);
-	return r ?: db_row_encode(stored, row, &write->row, &write->n_row);
+	if (r < 0)
+		return r;
+	if (!stored->has_owner)
+		return db_row_encode(stored, row, &write->row, &write->n_row);
+	db_write_replace(stored, row, write);
+	return 0;
 }
 
 /* Seal the N WRITES, whose keys fit the cache. */

@@ -29,7 +29,7 @@ declare_item() {
 		}
 	C
 	sed -i "s/db::/$1::/g" shop.c
-	cellc $flags -o shop shop.c $libs
+	cellc --start $flags -o shop shop.c $libs
 	./shop
 }
 
@@ -187,4 +187,43 @@ round_trip_check() {
 	sql "INSERT INTO item VALUES (1, NULL, NULL), (2, '[]', '[]'), (3, '[\"a\"]', '[\"a\"]')"
 	csv id 1 2 3
 	[ "$(rows 'tags, seen')" = '|[] |[] |[]' ]
+}
+
+# personal_check ENGINE TYPE EMPTY BYTES
+personal_check() {
+	table_make $1 "id bigint NOT NULL PRIMARY KEY, mail text, role text DEFAULT 'member', tags $2,
+		mail__sealed $4, cell__stamp integer NOT NULL DEFAULT 0"
+	sql 'CREATE INDEX by_stamp ON item (cell__stamp)'
+	declare_item $1 ', security::subject(id)' '[[db::key]] int64_t id; bool has_mail; [[security::pii]] const char *mail;
+		bool has_role; const char *role; size_t n_tags; const char *const *tags;'
+	csv id,mail,tags 1,a, '2,b,[]' 3,c, '4,d,[]' 5,e, '6,f,[]'
+	[ "$(rows 'role, tags')" = "member| member|$3 member| member|$3 member| member|$3" ]
+	csv id,mail,role,tags '1,g,x,[]' 2,,,
+	cell db put item id=3 'tags=[]'
+	cell db put item id=4 mail=h tags=NULL
+	cell db update item --where 'id == 5' 'tags=[]'
+	cell db update item --where 'id == 6' tags=NULL
+	[ "$(rows 'role, tags')" = "x|$3 | member|$3 member| member|$3 member|" ]
+	[ "$(cell db scan item --csv | cut -d, -f2 | paste -sd' ')" = 'mail g  c h e f' ]
+}
+
+@test "a table with personal data tells a NULL list from an empty one on PostgreSQL" {
+	personal_check postgres 'text[]' '{}' bytea
+}
+
+@test "a table with personal data tells a NULL list from an empty one on SQLite" {
+	personal_check sqlite text '[]' blob
+}
+
+@test "an omitted column that may be NULL gets the default of its member" {
+	table_make postgres 'id bigint NOT NULL PRIMARY KEY, score int, seen timestamptz'
+	declare_item postgres '' '[[db::key]] int64_t id; bool has_score; [[db::default(7)]] int32_t score;
+		bool has_seen; [[db::default(now())]] cell_time seen;'
+	csv id,score,seen 1,1, 2,, 3,, 4,7,
+	run -0 csv id 1 5
+	[[ $output == *'resets score'* ]]
+	cell db put item --keep <<<'{"id": 2} {"id": 6} {"id": 7, "score": null}'
+	[ "$(rows 'score, seen IS NOT NULL')" = '7|t |f |f 7|f 7|t 7|t |t' ]
+	run -0 csv id,seen 4,
+	[[ $output != *resets* ]]
 }
