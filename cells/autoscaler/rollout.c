@@ -161,6 +161,17 @@ static void note_faults(struct turn *turn, bool is_undo)
 		turn->record->history[0].reason = text;
 }
 
+/* Clients may all stick to old instances. Then the gate has seen nothing of the new ones. */
+static void note_no_calls(struct turn *turn)
+{
+	const struct gate *gate = &turn->watch->gate;
+
+	if (!gate->new.calls && gate->old.calls >= GATE_CALLS_MIN)
+		turn->record->history[0].reason =
+			"all calls of the last step went to the old version, so the gate "
+			"could not judge it";
+}
+
 static bool watch_step(struct turn *turn, const struct step *step)
 {
 	struct rollout_watch *watch = turn->watch;
@@ -173,8 +184,11 @@ static bool watch_step(struct turn *turn, const struct step *step)
 	if (verdict != GATE_PASSES || turn->record->rollout.paused)
 		return false;
 	rollout_pass(turn->record);
-	if (!is_under_way(turn->record))
-		note_faults(turn, step->rule.is_undo);
+	if (is_under_way(turn->record))
+		return true;
+	note_faults(turn, step->rule.is_undo);
+	if (!step->rule.is_undo)
+		note_no_calls(turn);
 	return true;
 }
 

@@ -86,7 +86,9 @@ express_deploy() {
 	[ "$(node "$tools/clients/chat.cjs" "$url")" = talked ]
 
 	rm stop
-	mesh_begin 1 sh -c "until [ -e stop ]; do curl -s --noproxy '*' -o /dev/null -d a '$url/page?[1-50]'; done"
+	# The cell is sticky, so only many clients are sure to meet the new instances.
+	mesh_begin 1 sh -c "until [ -e stop ]; do for i in \$(seq 2 50); do
+		curl -s --noproxy '*' --interface 127.0.0.\$i -o /dev/null -d a '$url/page?[1-5]'; done; done"
 	run ! express_deploy broken
 	[[ $output == *'rolled back'* ]]
 	until_so 30 prints 1 http_get /page -d a

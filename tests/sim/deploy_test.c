@@ -243,6 +243,17 @@ TEST(a_version_that_fails_as_the_old_one_does_passes_with_a_reason)
 	ck_assert_ptr_nonnull(strstr(last()->reason, "it failed"));
 }
 
+TEST(a_version_that_gets_none_of_many_calls_passes_with_a_reason)
+{
+	world_deploy(3, 3, 16);
+	world.calls_per_s = 1000;
+	world.programs[1].gets_no_calls = true;
+	roll_out(1, DEPLOY_STRATEGY_ROLLING);
+	(void)world_settle();
+	ck_assert_int_eq(last()->outcome, DEPLOY_OUTCOME_DONE);
+	ck_assert_ptr_nonnull(strstr(last()->reason, "the gate could not judge it"));
+}
+
 TEST(a_newer_deploy_replaces_a_rollout)
 {
 	world_deploy(3, 4, 16);

@@ -22,6 +22,7 @@
 struct program {
 	double fault_share, handler_us;
 	bool crashes, hangs, is_unhealthy, is_singleton;
+	bool gets_no_calls; /* all clients stick to other instances */
 	uint64_t drain_ms; /* 0: DRAIN_MS */
 	uint32_t node_max;
 	const struct deploy_goals *goals;
@@ -182,6 +183,8 @@ static inline void load_make(struct deploy_load *load, const struct instance *it
 		load->stuck_ms = world.now - it->ready_ms;
 		return;
 	}
+	if (it->program->gets_no_calls)
+		return;
 	load->calls += calls;
 	while (calls-- > 0) {
 		load->faults += draw_percent(100 * it->program->fault_share);
