@@ -34,11 +34,17 @@ static struct spread_stamp dot_next(const struct change *change, uint64_t author
 				      .low = (int64_t)author };
 }
 
+/* The now() of columns that the version HEAD lacks. A put that replaces it passes that on. */
+static int64_t origin_of(const struct spread_stamp *head)
+{
+	return head->high ? head->high : (int64_t)head->time;
+}
+
 /* A column that came later has its default. That must be the same on each node. */
 static int version_fill(const struct ledger *ledger, const struct spread_row *state,
 			const struct spread_stamp *head, struct spread_row *ret)
 {
-	const struct draft_moment moment = { .now_us = (int64_t)head->time };
+	const struct draft_moment moment = { .now_us = origin_of(head) };
 
 	if (versions_columns(state, head, ledger->arena, ret) < 0)
 		return -ENOMEM;
@@ -207,12 +213,12 @@ static int members_must_keep(const struct ledger *ledger, const struct draft_row
 
 	if (r <= 0)
 		return r;
-	r = nested_finish(known, &seen, NESTED_SKIP, ledger->arena, ledger->err)
-		    ?: nested_finish(known, &written, NESTED_SKIP, ledger->arena,
-				     ledger->err);
+	r = nested_finish(known, &seen, NESTED_SKIP, ledger->arena, ledger->err);
+	if (r == 0 && put->type)
+		r = nested_finish(known, &written, NESTED_SKIP, ledger->arena, ledger->err);
 	if (r < 0)
 		return r;
-	if (value_equal(&seen, &written))
+	if (put->type && value_equal(&seen, &written))
 		return 1;
 	(void)nested_finish(known, &whole, NESTED_REFUSE, ledger->arena, &why);
 	return cell_fail(
@@ -222,13 +228,38 @@ static int members_must_keep(const struct ledger *ledger, const struct draft_row
 		rows_print(ledger->table, row->after, ledger->arena), why.text);
 }
 
+/* The versions that a put has seen, oldest first. */
+struct replaced {
+	const struct spread_stamp *heads;
+	size_t n;
+};
+
+/* Whether each of them has a value in the column NUMBER. */
+static bool column_is_always_set(const struct spread_row *state, struct replaced replaced,
+				 uint32_t number)
+{
+	size_t n_set = 0;
+
+	for (size_t i = 0; i < state->n_stamps; i++) {
+		const struct spread_stamp *stamp = &state->stamps[i];
+
+		if (stamp->column != number || !stamp->type)
+			continue;
+		for (size_t k = 0; k < replaced.n; k++)
+			n_set += version_has(&replaced.heads[k], stamp);
+	}
+	return n_set == replaced.n;
+}
+
 /*
  * 1 if the writer of ROW cannot have merged OLD, which must then stay in place of PUT. 0 if
  * PUT replaces it. CELL_FAILED_PRECONDITION if either choice would lose a value.
  */
-static int must_keep(const struct ledger *ledger, const struct draft_row *row,
-		     const struct spread_stamp *old, const struct spread_stamp *put)
+static int must_keep(const struct change *change, const struct draft_row *row,
+		     struct replaced replaced, const struct spread_stamp *old,
+		     const struct spread_stamp *put)
 {
+	const struct ledger *ledger = change->ledger;
 	const struct schema *schema = ledger->table->schema;
 	const int at = schema_column_by_number(schema, old->column);
 	int r;
@@ -248,7 +279,11 @@ static int must_keep(const struct ledger *ledger, const struct draft_row *row,
 			"node's table; put the row with a program whose type holds it",
 			rows_print(ledger->table, row->after, ledger->arena),
 			schema->columns[at].told->name);
-	if (!schema->columns[at].nested || !old->type || !put->type)
+	if (!schema->columns[at].nested || !old->type)
+		return 0;
+	/* The writer means this NULL. One that it has read may only be the result of a merge.
+	 */
+	if (!put->type && column_is_always_set(change->state, replaced, put->column))
 		return 0;
 	return members_must_keep(ledger, row, &schema->columns[at], old, put);
 }
@@ -259,8 +294,8 @@ static int must_keep(const struct ledger *ledger, const struct draft_row *row,
  * its default. A newer program merges those later.
  */
 static int successor_make(const struct change *change, const struct draft_row *row,
-			  const struct spread_stamp *head, const struct spread_row *columns,
-			  struct spread_row *ret)
+			  struct replaced replaced, const struct spread_stamp *head,
+			  const struct spread_row *columns, struct spread_row *ret)
 {
 	struct cell_arena *arena = change->ledger->arena;
 	struct spread_stamp *stamps =
@@ -273,7 +308,7 @@ static int successor_make(const struct change *change, const struct draft_row *r
 	for (size_t i = 0; i < columns->n_stamps; i++) {
 		const struct spread_stamp *put = &columns->stamps[i];
 		const struct spread_stamp *own = column_find(&old, put->column);
-		const int r = own ? must_keep(change->ledger, row, own, put)
+		const int r = own ? must_keep(change, row, replaced, own, put)
 				  : column_is_hidden(change->ledger, row, put);
 
 		if (r < 0)
@@ -307,6 +342,16 @@ static bool successor_repeats(const struct spread_row *all, size_t i, size_t n)
 	return false;
 }
 
+/* The first of ALL that is the same as the Ith. */
+static size_t successor_first(const struct spread_row *all, size_t i)
+{
+	size_t first = 0;
+
+	while (!successors_are_same(&all[first], &all[i]))
+		first++;
+	return first;
+}
+
 /* ---- writes ---- */
 
 static int columns_of(const struct ledger *ledger, const struct value *values,
@@ -317,11 +362,14 @@ static int columns_of(const struct ledger *ledger, const struct value *values,
 			     ledger->arena);
 }
 
+/* FORMER is the head of the version that it replaces, or NULL. */
 static int version_add(const struct change *change, const struct spread_row *columns,
-		       uint64_t author)
+		       uint64_t author, const struct spread_stamp *former)
 {
-	const struct spread_stamp dot = dot_next(change, author);
+	struct spread_stamp dot = dot_next(change, author);
 
+	if (former)
+		dot.high = origin_of(former);
 	return versions_add(change->state, &dot, columns, change->ledger->arena);
 }
 
@@ -352,7 +400,7 @@ static int others_add(const struct change *change, struct cell_bytes rows,
 		if (r == 0)
 			r = columns_of(ledger, values, &columns);
 		if (r == 0)
-			r = version_add(change, &columns, 0);
+			r = version_add(change, &columns, 0, NULL);
 		if (r < 0)
 			return r;
 	}
@@ -364,18 +412,20 @@ static int versions_replace(const struct change *change, const struct draft_row 
 			    const struct spread_stamp *heads, size_t n,
 			    struct spread_row *columns, uint64_t author)
 {
+	const struct replaced replaced = { .heads = heads, .n = n };
 	struct spread_row *all = cell_arena_calloc(change->ledger->arena, n, sizeof *all);
 	int r = all ? 0 : -ENOMEM;
 
 	for (size_t i = n; r == 0 && i > 0; i--)
 		r = columns_inherit(change, &heads[i - 1], columns);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = successor_make(change, row, &heads[i], columns, &all[i])
-			    ?: versions_remove(change->state, &heads[i],
-					       change->ledger->arena);
+		r = successor_make(change, row, replaced, &heads[i], columns, &all[i]);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = versions_remove(change->state, &heads[i], change->ledger->arena);
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (!successor_repeats(all, i, n))
-			r = version_add(change, &all[i], author);
+			r = version_add(change, &all[i], author,
+					&heads[successor_first(all, i)]);
 	return r;
 }
 
@@ -396,7 +446,7 @@ static int row_put(const struct change *change, const struct draft_row *row)
 	if (r < 0)
 		return r;
 	if (!n)
-		return version_add(change, &columns, seen.author);
+		return version_add(change, &columns, seen.author, NULL);
 	return versions_replace(change, row, heads, n, &columns, seen.author);
 }
 
@@ -481,7 +531,7 @@ int custom_restore(const struct ledger *ledger, struct spread_row *state,
 		if (r == 0)
 			r = versions_remove(state, &heads[i], ledger->arena);
 		if (r == 0)
-			r = version_add(&change, &columns, 0);
+			r = version_add(&change, &columns, 0, &heads[i]);
 	}
 	return r;
 }

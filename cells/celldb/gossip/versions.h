@@ -2,7 +2,8 @@
  * The state of a row of a custom table: a dotted version vector. Pure.
  *
  * A version is the stamps of one put. They share its dot: the writer and the time. Its head
- * is a stamp of column 0, whose number is the author. The vector is one more stamp for each
+ * is a stamp of column 0. Its `low` is the author. Its `high` is the time of the first
+ * version that it descends from, or 0 for its own. The vector is one more stamp for each
  * writer, with the time of its last put or delete. A version that the vector covers, and that
  * the state lacks, was replaced or deleted. So such a row has no marks.
  */
@@ -45,7 +46,7 @@ int versions_remove(struct spread_row *row, const struct spread_stamp *head,
 /* Enter a write in the vector. DOT has its writer, time and place. */
 int versions_advance(struct spread_row *row, const struct spread_stamp *dot,
 		     struct cell_arena *arena);
-/* The same, and add the stamps of COLUMNS as its version. DOT's number is the author. */
+/* The same, and add the stamps of COLUMNS as its version. DOT becomes its head. */
 int versions_add(struct spread_row *row, const struct spread_stamp *dot,
 		 const struct spread_row *columns, struct cell_arena *arena);
 /* The stamps of the version HEAD, as a row of a plain gossip table has them. */

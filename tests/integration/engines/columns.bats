@@ -73,6 +73,22 @@ build() {
 	[[ $output == *"for another type, add a new member"* ]]
 }
 
+@test "an older program keeps the new members of a nullable struct, unless it writes NULL" {
+	local old='s/size_t n_items;//; s/ .n_items = 1,//'
+	local clears='s/CHECK(cart_put/cart.items = NULL; &/'
+	items() { cell db get "$database:columns/cart" 1 --json | jq -c .items; }
+	build cart "$old; $clears"
+	mv cart clears
+	build cart "$old"
+	mv cart old
+	build cart "$old; s/struct item {/& int32_t n;/"
+	echo '{"id": 1, "items": {"n": 3}}' | cell -q db put "$database:columns/cart"
+	./old
+	[ "$(items | jq .n)" = 3 ]
+	./clears
+	[ "$(items)" = null ]
+}
+
 pay() { cell db get "$database:columns/wallet" 1 --json | jq -c .pay; }
 pay_set() { cell -q db update "$database:columns/wallet" --where 'id == 1' "pay=$1"; }
 

@@ -356,6 +356,26 @@ TEST(a_node_that_lacks_a_column_keeps_the_default_of_a_version_without_it)
 	ck_assert_int_eq(get(0, 1).extras, 5 + 0);
 }
 
+TEST(a_node_that_lacks_a_column_does_not_move_its_default_of_now)
+{
+	int64_t first_us;
+
+	columns[EXTRA].fallback = "now()";
+	declare(0, &newer);
+	ck_assert_int_eq(put(1, 1, 1, BLIND), 0);
+	settle();
+	first_us = get(0, 1).extras;
+	ck_assert_int_gt(first_us, 0);
+	ck_assert_int_eq(put(2, 1, 2, BLIND), 0);
+	settle();
+	for (int64_t write = 3; write < 6; write++) {
+		ck_assert_int_eq(put(1, 1, write, get(1, 1)), 0);
+		settle();
+		ck_assert_uint_eq(get(0, 1).n_versions, 1);
+		ck_assert_int_eq(get(0, 1).extras, first_us);
+	}
+}
+
 TEST(a_put_fails_if_its_node_could_not_show_a_value)
 {
 	const struct value wide[N_COLUMNS] = {

@@ -14,7 +14,7 @@ build() {
 		struct ${DROPPED:-} scores { $3 };
 		struct [[db::table(replicate = "custom", merge = best_merge)]] best {
 			[[db::key]] int64_t id;
-			struct scores scores;
+			${SCORES:-struct scores scores;}
 			${COLUMN:-}
 		};
 		#define KEEP(m) if (other->scores.m > into->scores.m) into->scores.m = other->scores.m
@@ -135,4 +135,26 @@ ranks() { db_on "$1" get best 1 --json | jq -r .rank | xargs; }
 	echo '{"id": 1, "scores": {"day": 1}, "rank": 9}' | db_on 1 put best
 	mesh_on 1 ./old
 	[ "$(ranks 1)" = "3 9" ]
+}
+
+@test "an older program's NULL removes a new member only if no version gave it that NULL" {
+	local SCORES='const struct scores *scores;'
+	local merge='if (other->scores && other->scores->day) *into = *other;'
+	replicas_start 0 1
+	project_enter "$BATS_TEST_TMPDIR/best" best
+	build 1 old 'int32_t day;' "$merge"
+	READ='best_get(call, 1, &best) ?: (best.scores = NULL, 0)' \
+		build 1 clears 'int32_t day;' "$merge"
+	build 1 new 'int32_t day, night;' "$merge"
+	add 1 null '{"night": 7}'
+	run -1 mesh_on 1 ./old
+	[[ $output == *"would lose members"*"'night'"* ]]
+	[ "$(versions 1)" = "null/0 0/7" ]
+
+	db_on 1 delete best 1
+	add 1 null '{"day": 1, "night": 7}'
+	mesh_on 1 ./old
+	[ "$(versions 1)" = "1/0 1/7" ]
+	mesh_on 1 ./clears
+	[ "$(versions 1)" = "null/0" ]
 }
