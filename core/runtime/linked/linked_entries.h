@@ -9,6 +9,10 @@ struct kept_map {
 	const struct cell_column *column; /* of the state's table */
 	struct cell_bytes *was;           /* the rows as they were loaded, by rising key */
 	size_t n_was;
+	uint8_t *lent; /* a copy of those rows, into which the entries point */
+	size_t lent_len;
+	/* LENT and the entries before the handler; NULL if entries have other memory too. */
+	const uint8_t *lent_before, *entries_before;
 };
 
 /* Both run in CALL's transaction, and use its memory. */

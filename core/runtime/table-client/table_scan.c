@@ -385,6 +385,31 @@ static void *merged_next(struct cursor *cursor, int *err)
 	return scan->buffer;
 }
 
+/* For table_scan_encoded(). */
+static void *encoded_next(struct cursor *cursor, int *err)
+{
+	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
+	const void *row;
+
+	if (scan->hides) {
+		row = merged_next(cursor, err);
+		if (row)
+			*err = table_row_bytes(&cursor->call, scan->table, row, &scan->arena,
+					       &scan->encoded.at, &scan->encoded.len);
+		return row && !*err ? &scan->encoded : NULL;
+	}
+	while (!scan->item || scan->at == scan->item->n_rows) {
+		const int r = item_receive(scan);
+
+		if (r < 0)
+			*err = r;
+		if (r <= 0)
+			return NULL;
+	}
+	scan->encoded = scan->item->rows[scan->at++];
+	return &scan->encoded;
+}
+
 /* For a cursor whose caller wants a token. */
 static void *paged_next(struct cursor *cursor, int *err)
 {
@@ -670,4 +695,15 @@ struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_tab
 {
 	table = table_meant(call, table);
 	return table_scan_open(call, table, range, NULL, call->page);
+}
+
+struct cell_cursor table_scan_encoded(struct cell_call *call, const struct cell_table *table)
+{
+	const struct cell_cursor all = table_scan_open(call, table_meant(call, table),
+						       &(struct cell_scan){ 0 }, NULL, NULL);
+	struct cursor *cursor = all.state;
+
+	if (cursor)
+		cursor->next = encoded_next;
+	return all;
 }

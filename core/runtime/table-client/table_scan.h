@@ -35,6 +35,7 @@ struct scan {
 	void *row; /* the cell's next one, if it is there already */
 	bool has_row;
 	void *buffer;
+	struct cell_bytes encoded; /* what table_scan_encoded() gave last */
 
 	void **own; /* structs, in the order of the scan */
 	size_t n_own, own_at;

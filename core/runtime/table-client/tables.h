@@ -702,6 +702,8 @@ int table_cursor_stop(struct cursor *cursor);
 int table_cursor_end_stream(struct cursor *cursor, struct cell_stream *stream);
 /* End those of the transaction that ends; COUNTS: what they have read is part of it. */
 int table_cursors_stop(struct cell_call *call, bool counts);
+/* All rows of TABLE in CALL's transaction. Each is a struct cell_bytes, valid until the next. */
+struct cell_cursor table_scan_encoded(struct cell_call *call, const struct cell_table *table);
 /* The encoded rows that a scan or a query has received and not yet given. */
 size_t table_scan_ahead(struct cursor *cursor, const struct cell_bytes **ret_rows);
 size_t table_query_ahead(struct cursor *cursor, const struct cell_bytes **ret_rows);

@@ -87,6 +87,18 @@ unmarked='s/, db::entries//'
 	[ "$(cell db count "$database:book/book__positions")" = 0 ]
 }
 
+@test "a handler may change a key in place, and move entries" {
+	deploy 's/position->value += by;/if (by) position->value += by; else ++*(char *)position->key;/
+		s/\*position = book->positions\[--book->n_positions];/memmove(position, position + 1, (size_t)(book->positions + --book->n_positions - position) * sizeof *position);/'
+	for key in a c d f g; do change add $key 1; done
+	change add a 0
+	[[ $(cost) == '2 '* ]]
+	refuses 'has the key d twice' change add c 0
+	change drop c
+	[[ $(cost) == '1 '* ]]
+	shows 'b=1;d=1;f=1;g=1;'
+}
+
 @test "members beside a map stay in memory, and a value may be a struct" {
 	deploy 's/, db::persist]] book {/]] book { long in_memory;/
 		s/cell::map, db::entries/db::persist, &("held")/
