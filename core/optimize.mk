@@ -123,6 +123,21 @@ QUICK_OBJECTS := $(filter-out $(SMALL_OBJECTS),$(call objects,$(QUICK_SOURCES)))
 ifeq ($(SAN),)
 $(SMALL_OBJECTS): private LEVEL := -Os
 $(QUICK_OBJECTS): private LEVEL := -Og
+LEVELS := $(sort $(SMALL_OBJECTS:$(O)/obj/%=%-Os) $(QUICK_OBJECTS:$(O)/obj/%=%-Og))
+endif
+
+# ---- An object is built again when its level changes ----
+
+LEVELS_BUILT := $(file <$(O)/obj/levels)
+LEVELS_CHANGED := $(filter-out $(LEVELS_BUILT),$(LEVELS)) $(filter-out $(LEVELS),$(LEVELS_BUILT))
+STALE_OBJECTS := $(sort $(addsuffix .o,$(basename $(LEVELS_CHANGED))))
+ifneq ($(STALE_OBJECTS),)
+# They are removed, since this goal may not need them all.
+$(O)/obj/levels: FORCE
+	@mkdir -p $(@D)
+	@cd $(@D) && rm -f $(STALE_OBJECTS)
+	@echo $(LEVELS) >$@
+$(STALE_OBJECTS:%=$(O)/obj/%): FORCE | $(O)/obj/levels
 endif
 
 # ---- A precompiled header for each level ----
