@@ -289,16 +289,38 @@ static void say_where(struct command *command, const struct autoscaler_status *s
 		     nodes.text ?: "");
 }
 
+static const char *env_option(struct command *command)
+{
+	const char *env = command->opts.common.env;
+
+	return env ? command_text(command, " --env %s", env) : "";
+}
+
 /* The node that ran the version may be another one, and may not be known any more. */
 static void say_logs(struct command *command, const char *cell)
 {
-	const char *env = command->opts.common.env, *option = "";
-
-	if (env)
-		option = command_text(command, " --env %s", env);
 	out_print(&command->err, OUT_PLAIN,
 		  "  `cell logs %s --mesh%s` has its log, with the place of any crash\n",
-		  cell, option);
+		  cell, env_option(command));
+}
+
+/* Whether PAST has replaced another bundle. Only then is that the one of an undo. */
+static bool replaces_bundle(const struct deploy_deployment *wanted,
+			    const struct deploy_past *past)
+{
+	for (const struct deploy_past *it = past + 1;
+	     it < wanted->history + wanted->n_history; it++)
+		if (it->outcome == DEPLOY_OUTCOME_DONE)
+			return strcmp(it->revision->bundle, past->revision->bundle) != 0;
+	return false;
+}
+
+static void say_undo(struct command *command, const struct deploy_deployment *wanted)
+{
+	const struct deploy_application *application = application_of(wanted);
+
+	out_print(&command->err, OUT_PLAIN, "  `cell rollout undo %s%s` goes back\n",
+		  application ? application->name : wanted->cell, env_option(command));
 }
 
 static int judge(struct command *command, const struct autoscaler_status *status,
@@ -337,6 +359,8 @@ static int judge(struct command *command, const struct autoscaler_status *status
 		warn_always(command, "%s %s, but %s", wanted->cell,
 			    is_undo ? "is back" : "is deployed", past->reason);
 		say_logs(command, wanted->cell);
+		if (!is_undo && replaces_bundle(wanted, past))
+			say_undo(command, wanted);
 	}
 	warn_of_refusals(command, status);
 	port_routes_warn(command, wanted->cell);

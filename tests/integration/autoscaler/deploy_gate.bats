@@ -47,7 +47,18 @@ bad_replaces_good() {
 	cell deploy ./shop
 	callers
 	run -0 cell -q rollout undo shop --wait 4s
-	[[ $output == *'warning: shop is back, but it failed'* ]]
+	[[ $output == *'warning: shop is back, but it failed'* && $output != *'goes back'* ]]
+}
+
+@test "a deploy that passes with a warning names its undo" {
+	shop_version first FAULT=fail
+	cell deploy ./shop
+	MAY_FAIL=1 shop_callers 4 4 50
+	shop_version second FAULT=fail
+	run -0 cell -q deploy ./shop --wait 4s
+	[[ $output == *'warning: shop is deployed, but '*"\`cell rollout undo shop\` goes back"* ]]
+	cell rollout undo shop
+	cell rollout history shop --json | jq -e '.history | .[0].bundle == .[2].bundle'
 }
 
 @test "a slower fix passes with the option that its refusal names" {
