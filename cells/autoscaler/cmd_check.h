@@ -269,12 +269,14 @@ struct planned_changes {
 struct planned_changes table_changes_list(struct command *command,
 					  const struct planned *cell);
 
+/* CELL has gone back to its stable version. Warn of the changes that stay. */
+void table_changes_report_kept(struct command *command, const struct planned *cell);
+
+/* ---- cmd_table_moved.c ---- */
+
 /* Refuse CELL if it takes a table from another cell, and changes it too much for that one. */
 int check_moved_tables(struct command *command, const struct options *o,
 		       const struct planned *cell);
-
-/* CELL has gone back to its stable version. Warn of the changes that stay. */
-void table_changes_report_kept(struct command *command, const struct planned *cell);
 
 /* ---- cmd_check_sql.c ---- */
 
