@@ -8,7 +8,8 @@ usage() {
 usage: O=BUILD tests/bench/cache.sh [-h] [-q]
 
 Prints the median time of a hit in the process, of one in the cell and of a Redis GET, for a
-caller that does nothing else. The same for a table's get, with and without cache::table.
+caller that does nothing else. The same for a table's get, with and without cache::table, and
+for a borrow and a get of 64 bytes and of 64 KiB.
 Then the hit rates of the cell's store and of Redis in equal memory.
 
   -q   a few calls: do the programs work?
@@ -49,6 +50,7 @@ cellc -std=gnu2x -O2 -I"$O/include" -I"$O/gen" -o hits cache_hits.c "$O"/lib/lib
 echo "cache: $(nproc) CPUs, load $(cut -d ' ' -f 1 /proc/loadavg)"
 ./hits process redis "${size[0]}"
 ./hits table redis "${size[1]}"
+./hits borrow redis $((size[1] / 5))
 cell -q cache flush
 CELL_CACHE_PROCESS_KIB=0 ./hits cell redis "${size[1]}"
 ./hits zipf redis "${size[2]}"

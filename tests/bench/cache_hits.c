@@ -1,6 +1,6 @@
 /*
- * cache_hits process|cell|table SOCKET CALLS, and cache_hits zipf SOCKET REQUESTS: see cache.sh.
- * SOCKET is that of an empty Redis.
+ * cache_hits process|cell|table|borrow SOCKET CALLS, and cache_hits zipf SOCKET REQUESTS: see
+ * cache.sh. SOCKET is that of an empty Redis.
  */
 #include "store.h"
 
@@ -16,6 +16,8 @@
 #define BATCH       100
 #define VALUE_BYTES 200
 #define ZIPF_SKEW   0.9
+#define PAGE_SMALL  64
+#define PAGE_LARGE  (64 << 10)
 
 struct [[cell::message]] product_id { uint64_t id; };
 struct [[cell::message]] product { uint64_t id; const char *name; int64_t cents; };
@@ -27,6 +29,12 @@ struct [[db::table, cache::table("1h")]] cached {
 	int64_t cents;
 };
 
+struct [[db::table, cache::table("1h"), cache::borrow]] page {
+	[[db::key]] uint64_t id; /* the length of its text */
+	const char *text;
+};
+
+static uint64_t page_id;
 static struct cell_call *root;
 static redisContext *redis;
 static unsigned computations;
@@ -61,11 +69,14 @@ static int reply_type(void *reply)
 static inline void memory_reuse(unsigned i)
 {
 	static struct cell_arena_mark mark;
+	static bool has_mark;
 
-	if (i == 0)
-		mark = cell_mark(root);
-	else if (i % 16 == 0)
+	if (i % 16 != 0)
+		return;
+	if (has_mark)
 		cell_rewind(root, mark);
+	mark = cell_mark(root);
+	has_mark = true;
 }
 
 static void call_plain_get(unsigned i)
@@ -82,6 +93,24 @@ static void call_cached_get(unsigned i)
 
 	memory_reuse(i);
 	must(cached_get(root, i % 128, &row) == 0, "a get has failed");
+}
+
+/* Each frees its memory, as a handler's call does. */
+static void call_page_get(unsigned)
+{
+	struct page page;
+
+	memory_reuse(0);
+	must(page_get(root, page_id, &page) == 0 && page.text[page_id - 1], "a get has failed");
+}
+
+static void call_page_borrow(unsigned)
+{
+	const struct page *page;
+
+	memory_reuse(0);
+	must(page_borrow(root, page_id, &page) == 0 && page->text[page_id - 1],
+	     "a borrow has failed");
 }
 
 static void call_cache(unsigned i)
@@ -151,6 +180,38 @@ static void table_gets(unsigned n)
 	printf("a get with cache::table         %8.0f ns\n", cached_ns);
 	printf("a get without it                %8.0f ns, %.1f times as long (target: 10)\n",
 	       plain_ns, plain_ns / cached_ns);
+}
+
+static double page_ns(void (*call)(unsigned), size_t len, unsigned n)
+{
+	page_id = len;
+	return median_ns(call, n);
+}
+
+static void page_store(size_t len)
+{
+	static char text[PAGE_LARGE + 1];
+
+	memset(text, 'a', len);
+	text[len] = '\0';
+	must(page_put(root, &(struct page){ .id = len, .text = text }) == 0, "a put has failed");
+}
+
+static void pages_print(const char *what, void (*call)(unsigned), unsigned n, const char *target)
+{
+	const double small_ns = page_ns(call, PAGE_SMALL, n);
+	const double large_ns = page_ns(call, PAGE_LARGE, n);
+
+	printf("%-31s %8.0f ns; of 64 KiB %.0f ns, %.1f times as long%s\n", what, small_ns, large_ns,
+	       large_ns / small_ns, target);
+}
+
+static void borrows(unsigned n)
+{
+	page_store(PAGE_SMALL);
+	page_store(PAGE_LARGE);
+	pages_print("a borrow of 64 bytes", call_page_borrow, n, " (target: 1)");
+	pages_print("a copying get of 64 bytes", call_page_get, n, "");
 }
 
 /* --- hit rates --- */
@@ -268,6 +329,8 @@ int main(int argc, char **argv)
 		zipf((unsigned)atoi(argv[3]));
 	else if (strcmp(argv[1], "table") == 0)
 		table_gets((unsigned)atoi(argv[3]));
+	else if (strcmp(argv[1], "borrow") == 0)
+		borrows((unsigned)atoi(argv[3]));
 	else
 		hits(strcmp(argv[1], "process") == 0, (unsigned)atoi(argv[3]));
 	redisFree(redis);
