@@ -8,6 +8,7 @@
 
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/rfc3339.h>
 #include <stdlib.h>
 
 /* ---- keys ---- */
@@ -132,9 +133,8 @@ static const struct note *note_find(struct notes notes, const char *node, const 
 /* What this node's table says. */
 struct local {
 	struct notes wanted;
-	/* The end of the last run that has succeeded, if that makes failed ones good; or 0.
-	 */
-	int64_t done_at;
+	/* Of the last run that has succeeded, if that makes failed ones good; or 0. */
+	int64_t done_created, done_at;
 };
 
 static struct note note_of(const struct job *job, const struct run *run, uint32_t state)
@@ -179,8 +179,10 @@ static int local_read(struct cell_call *call, const struct job *job,
 	err = runs_read(call, job, JOBS_STATE_DONE, 1, last, &done);
 	if (err)
 		return err;
-	if (done.n)
+	if (done.n) {
+		local->done_created = done.items->created;
 		local->done_at = done.items->due;
+	}
 	return wanted_add(call, job, JOBS_STATE_FAILED, NOTES_MAX, last, local);
 }
 
@@ -336,6 +338,14 @@ static int note_drop_restored(struct cell_call *call, const struct job *job,
 	return note_replace(call, job, note, NULL);
 }
 
+/* The id of a scheduled run is its time. */
+static bool is_scheduled_before(const struct note *note, cell_time limit)
+{
+	cell_time due;
+
+	return time_parse(&due, note->id) && due < limit;
+}
+
 /*
  * Sets *ORPHANED_ON to its node if NOTE is from before a restore, and this node lacks its
  * run. No node takes it by itself, since another one may still be restored with that run.
@@ -366,6 +376,8 @@ static int note_check(struct cell_call *call, struct job *job, const struct note
 	err = note_drop_restored(call, job, note);
 	if (err != CELL_NOT_FOUND)
 		return err;
+	if (is_scheduled_before(note, local->done_created))
+		return note_replace(call, job, note, NULL);
 	*orphaned_on = note->node;
 	return 0;
 }
@@ -421,7 +433,7 @@ static void orphans_report(struct job *job, const char *node)
 	if (node)
 		(void)cell_fail(
 			&job->orphans, CELL_DATA_LOSS,
-			"%s had runs on %s, which is not restored; see `cell jobs list --state failed %s`, then retry or cancel",
+			"%s had runs on %s that the restore lacks; see `cell jobs list --state failed %s`, then retry or cancel",
 			job->name, node, job->name);
 }
 

@@ -157,3 +157,16 @@ n_failed() { cell jobs list --json --state failed -n 500 shop/tock | jq '.runs |
 	until_so 30 prints a ids nightly failed
 	until_so 30 one_says 'the last run of shop/nightly has failed'
 }
+
+# A backup saves consensus a moment after the tables, so it may have the note of a newer run.
+@test "after a restore, a later run makes good a scheduled one that no node has" {
+	cell consensus put jobs/shop/nightly/runs/omitted/2026-12-31T03:00:00Z '1 0 0 '
+	cell consensus put jobs/shop/nightly/runs/omitted/mine '1 0 0 '
+	kill "$(node_pids jobs)"
+	until_so 30 health_says 'shop/nightly had runs on omitted'
+	mesh_on 1 switch mended
+	cell jobs run --wait shop/nightly
+	until_so 30 prints mine ids nightly failed
+	cell jobs cancel shop/nightly mine
+	for node in 1 2 3; do until_so 30 mesh_on $node is_healthy; done
+}
