@@ -86,6 +86,8 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,scan turn view
 # These make the text of a statement, or order the writes of a transaction, for a database.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,net net_rows) \
 	$(patsubst %,cells/postgres/sql/%.c,batch sql)
+# Only changes of lists and nested values need these, and each waits for a database.
+SMALL_SOURCES += $(wildcard core/tables/table-server/merge/*.c) cells/mongo/document/merge.c
 # Libraries do the hashing and the encryption for these.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,personal personal_row seal)
 # These send the steps of a transaction, and wait for PostgreSQL.

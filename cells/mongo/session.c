@@ -1,6 +1,8 @@
 /* Sessions, and the catalog that they see. One that provisions has its own, in `own`. */
 #include "mongo.h"
 
+#include "provision/collection.h"
+
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/float_member.h>
@@ -130,6 +132,25 @@ int session_list(struct driver_session *s, const struct driver_filter *filter,
 	return 0;
 }
 
+static int required_find(struct driver_session *s, struct layout *layout)
+{
+	cell_cleanup(doc_freep) bson_t *entry = NULL;
+	bson_iter_t at, name;
+	struct link *link;
+	int r = session_link(s, &link) ?: collection_find(link, layout->collection, &entry);
+
+	if (r || !doc_find(entry, FIRST_DOC ".options.validator.$jsonSchema.required", &at) ||
+	    !bson_iter_recurse(&at, &name))
+		return r;
+	while (bson_iter_next(&name) && BSON_ITER_HOLDS_UTF8(&name)) {
+		const int i = layout_find(layout, bson_iter_utf8(&name, NULL));
+
+		if (i >= 0 && strcmp(layout->fields[i].name, FIELD_ID) != 0)
+			layout->fields[i].is_required = true;
+	}
+	return 0;
+}
+
 /* It has no entry in the catalog, so its version numbers it. */
 static int external_bind(struct driver_session *s, struct driver_view *view,
 			 struct layout *layout)
@@ -162,6 +183,7 @@ int session_bind(struct driver_session *s, struct driver_view *view)
 			cell_error_slot(s->call));
 	layout->table = table ? table->id : 0;
 	layout->view = view;
+	layout->is_adopted = view->is_adopted;
 	view->own = layout;
 	if (!r && view->is_external) {
 		layout->witnesses = witnesses_of(&mongo_of(s)->witnesses, collection);
@@ -174,5 +196,5 @@ int session_bind(struct driver_session *s, struct driver_view *view)
 	}
 	if (r || !view->is_external)
 		return r;
-	return external_bind(s, view, layout);
+	return external_bind(s, view, layout) ?: required_find(s, layout);
 }

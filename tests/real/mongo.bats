@@ -220,13 +220,29 @@ one = {'_id': 1, 'weight': 0.123456789012, 'items': [{'n': 1, 'at': datetime(197
 	mongo_py "$start; db.cart.insert_many([one, {**one, '_id': 2}])"
 	build "$cart" 'struct cart c = { 0 }; err = cart_delete(call, 2) ?: cart_insert(call, &c) ?: cart_get(call, 1, &c);
 		c.items = &(struct item){ .n = 2, .at = 1000000 }; if (!err) err = cart_update(call, &c);'
-	./one
+	run ! ./one
+	[[ $output == *"which item keeps 'color'"* ]]
 	cart=${cart/int32_t n;/'[[mongo::renamed(from = "n")]] int32_t count; const char *color;'}
 	build "${cart/const struct item/'[[mongo::field("lines")]] const struct item'}"
 	mongo_py "$start
 one['lines'] = one.pop('items')
-one['lines'][0].update(count=one['lines'][0].pop('n') + 1, at=datetime(1970, 1, 1, 0, 0, 1))
+one['lines'][0].update(count=one['lines'][0].pop('n'))
 assert db.cart.find_one(1) == one and db.cart.distinct('_id') == [1, 3], list(db.cart.find())"
+}
+
+@test "an older program keeps the nested members of a newer one" {
+	cart() { echo "struct item { int32_t n; $1 }; struct [[mongo::table]] cart { [[mongo::key]] int32_t id; int32_t v; size_t n_items; const struct item *items; };"; }
+	build "$(cart '')" 'struct cart c; err = cart_get(call, 1, &c); if (err) return 1;
+		struct item item = c.items[0]; c.items = &item; c.v++; item.n += getchar() == 110; err = cart_put(call, &c);'
+	mv one old
+	build "$(cart 'const char *color;')"
+	cell db put cart id=1 v=0 'items=[{"n": 1}]'
+	./old <<<n
+	cell db put cart id=1 'items=[{"n": 2, "color": "red"}]'
+	./old <<<v
+	run ! ./old <<<n
+	[[ $output == *'would lose members that this program was built without'* ]]
+	[ "$(mongo_py "print(db.cart.find_one())")" = "{'_id': 1, 'v': 2, 'items': [{'n': 2, 'color': 'red'}]}" ]
 }
 
 @test "what MongoDB cannot promise does not compile" {

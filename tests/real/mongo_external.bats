@@ -205,8 +205,9 @@ db.visit.create_index([('page', 1), ('_id', 1)], name='theirs', hidden=True)"
 }
 
 @test "a pulled key gets an id, and a long that no double holds is not read" {
-	mongo_py "db.sums.insert_many([{'_id': ObjectId('ab' * 12), 'x': Int64(2**53 + 1)}, {'x': 1.5}])"
+	mongo_py "db.sums.insert_many([{'x': 1.5}])"
 	cell mongo pull sums >tables.h
+	mongo_py "db.sums.insert_one({'_id': ObjectId('ab' * 12), 'x': Int64(2**53 + 1)})"
 	build '#include "tables.h"' 'struct sums row = { .x = 2 };
 		err = sums_insert(call, &row) ?: sums_get(call, row.id, &row);
 		printf("%g %s", row.x, cell_status_name(sums_get(call, '"$ada"', &(struct sums){ 0 })));'
@@ -354,4 +355,70 @@ sys.stdout.buffer.write(bson.encode(dict(json_util.loads(sys.stdin.read()), coll
 	./shop
 	is_quiet() { [[ $(cell health 2>&1) != *Users* ]]; }
 	until_so 60 is_quiet
+}
+
+@test "a random change gives the bytes that the driver gives, or is refused" {
+	documents() { /usr/bin/python3 "$CELL_TOP/tests/lib/owner_documents.py" mongo "$(mongo_uri)" "$1"; }
+	documents fill
+	cp "$CELL_TOP/tests/lib/owner_documents.h" .
+	build '#include "owner_documents.h"
+		struct [[mongo::table(external = true)]] doc { [[mongo::key, mongo::column("_id")]] int32_t id;
+			struct home home; size_t n_items; const struct item *items; size_t n_sums; const double *sums; };'
+	documents change
+}
+
+@test "pulled nested structs let a program edit, replace and remove items" {
+	start="import datetime
+def item(i, **more): return dict({'_id': ObjectId('%024x' % i), 'sku': 'a', 'n': i}, **more)
+one = {'_id': 1, 'shipTo': {'zip': None, 'city': 'Rome', 'default': 1, 'geo': {'at': datetime.datetime(2020, 1, 1)}},
+    'items': [item(1, secret='A'), item(2, tags=['x']), item(3, secret=None), item(4, secret='D')]}"
+	mongo_py "$start; db.cart.insert_one(one)"
+	edit='struct cart c; err = cart_get(call, 1, &c); if (err) return 1;
+		typeof(*c.items) was[] = { c.items[1], c.items[2], c.items[3] };
+		struct cart_items_part now[] = { was[0], was[1], was[2] };
+		now[0].n = 8; now[1].n = 9; c.items = now; c.n_items = 3; c.ship_to.city = "Oslo";'
+	build 'struct cart_items_part { const char *sku; int32_t n; }; struct to { const char *city; };
+		struct [[mongo::table(external = true)]] cart { [[mongo::key, mongo::column("_id")]] int32_t id;
+		[[mongo::column("shipTo")]] struct to ship_to; size_t n_items; const struct cart_items_part *items; };' \
+		"$edit err = cart_put(call, &c);"
+	run ! ./shop
+	[[ $output == *"which item keeps '_id', which the struct lacks; add that member"* ]]
+
+	cell mongo pull cart >tables.h
+	[[ $(<tables.h) == *'cell_time at;'*'No member fits the field "default"'*'bool has_secret;'* ]]
+	build '#include "tables.h"' "$edit"'
+		now[2] = (struct cart_items_part){ ._id = "0000000000000000000000ff", .sku = "z", .n = 5 };
+		err = cart_put(call, &c);'
+	./shop
+	mongo_py "$start
+one['shipTo']['city'] = 'Oslo'
+one['items'] = [item(2, tags=['x'], n=8), item(3, secret=None, n=9), item(255, sku='z', n=5, tags=[])]
+assert encode(db.cart.find_one()) == encode(one), db.cart.find_one()"
+}
+
+@test "a validator's required field takes NULL, and its refusal names the field" {
+	mongo_py "db.create_collection('val', validator={'\$jsonSchema': {'required': ['age', 'score'], 'properties': {
+    'age': {'bsonType': 'int', 'minimum': 0}, 'score': {'bsonType': ['double', 'null']}, 'st': {'enum': ['a', 'b']}}}})
+db.val.insert_one({'_id': 1, 'age': 1, 'score': 1.5, 'st': 'a', 'x': 1.5})
+db.val.insert_one({'_id': 2, 'age': 1, 'score': 1.5, 'st': 'a', 'x': Int64(2**53 + 1)})"
+	cell mongo pull val >tables.h
+	[[ $(<tables.h) == *'bool has_st;'*'No member fits the column "x"'* ]]
+	build '#include "tables.h"'
+	cell db put val id=1 score=NULL
+	cell db put val id=3 age=1
+	[ "$(mongo_py "print(*[d['score'] for d in db.val.find()])")" = 'None 1.5 None' ]
+	run ! cell db put val id=1 age=-77
+	[[ $output == *"field 'age' breaks the rule minimum"* && $output != *77* ]]
+	build 'struct [[mongo::table(external = true)]] val { [[mongo::key, mongo::column("_id")]] int32_t id; int32_t age; };' \
+		'err = val_insert(call, &(struct val){ .id = 4 });'
+	run ! ./shop
+	[[ $output == *"field 'score' breaks the rule required"* ]]
+}
+
+@test "a write leaves a missing field that reads as its default" {
+	mongo_py "db.odd.insert_many([{'_id': 1, 'n': 1, 'k': 5.0}])"
+	build 'struct [[mongo::table]] odd { [[mongo::key]] int32_t id; int32_t n;
+		[[mongo::default(5)]] int32_t k; [[mongo::default(6)]] int32_t m; };'
+	cell db put odd id=1 n=2
+	[ "$(mongo_py "print(db.odd.find_one())")" = "{'_id': 1, 'n': 2, 'k': 5.0}" ]
 }

@@ -1,7 +1,7 @@
 #include "document.h"
 
 #include "field_exact.h"
-#include "nested.h"
+#include "merge.h"
 
 #include <cell/internal/memory.h>
 #include <cell/internal/table/float_member.h>
@@ -147,7 +147,7 @@ int document_write(bson_t *doc, const struct layout *layout, const struct value 
 	int r = 0;
 
 	for (size_t i = 0; !r && i < layout->schema->n_columns; i++)
-		if (row[i].kind != VALUE_NULL)
+		if (row[i].kind != VALUE_NULL || layout->fields[i].is_required)
 			r = field_store(doc, &layout->fields[i], &row[i], err);
 	return r;
 }
@@ -158,12 +158,26 @@ static bool is_same(const struct value *before, const struct value *value)
 	       (value->kind != VALUE_REAL || signbit(value->real) == signbit(before->real));
 }
 
-/* Whether the field is known to hold VALUE. A default may stand for a missing field. */
-static bool is_stored(const struct schema_column *column, const struct value *before,
+/*
+ * Whether field I needs no write to hold VALUE. A default may stand for a missing field, and
+ * only our own collections get that field.
+ */
+static bool is_stored(const struct layout *layout, size_t i, const struct value *before,
 		      const struct value *value)
 {
-	return is_same(before, value) && (column->fallback != SCHEMA_FALLBACK_VALUE ||
-					  !value_equal(&column->value, value));
+	const struct schema_column *column = &layout->schema->columns[i];
+
+	if (!is_same(before, value))
+		return false;
+	return layout->is_adopted || column->fallback != SCHEMA_FALLBACK_VALUE ||
+	       !value_equal(&column->value, value);
+}
+
+/* Whether the items of the list may have several types. */
+static bool is_list_of_numbers(const struct field *field)
+{
+	return field->column->repeated && field->form == FORM_PLAIN &&
+	       strcmp(field_type(field), "number") == 0;
 }
 
 static bool has_plain_floats(const struct field *field)
@@ -179,16 +193,25 @@ bool document_needs_stored(const struct layout *layout, const struct value *befo
 
 		if (field->form == FORM_NESTED && !value_equal(&before[i], &after[i]))
 			return true;
-		if (has_plain_floats(field) &&
-		    !is_stored(&layout->schema->columns[i], &before[i], &after[i]) &&
-		    (field->column->repeated || is_same(&before[i], &after[i])))
+		if (is_stored(layout, i, &before[i], &after[i]))
+			continue;
+		if (is_list_of_numbers(field) ||
+		    (has_plain_floats(field) && is_same(&before[i], &after[i])))
 			return true;
 	}
 	return false;
 }
 
+static int plain_store(bson_t *set, const struct field_change *change, struct cell_error *err)
+{
+	if (is_list_of_numbers(change->to) &&
+	    change->from->column->type == change->to->column->type)
+		return field_merge(set, change, err);
+	return field_store(set, change->to, change->after, err);
+}
+
 /* Store a value that is not nested. The stored field may have more digits than its floats. */
-static int change_store(bson_t *set, const struct nested_change *change,
+static int change_store(bson_t *set, const struct field_change *change,
 			const struct schema_column *column, struct cell_error *err)
 {
 	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
@@ -200,7 +223,7 @@ static int change_store(bson_t *set, const struct nested_change *change,
 
 	if (!has_plain_floats(change->from) || !has_plain_floats(change->to) ||
 	    !doc_find(change->stored, change->from->name, &at) || BSON_ITER_HOLDS_NULL(&at))
-		return field_store(set, change->to, change->after, err);
+		return plain_store(set, change, err);
 	if (is_same(change->before, change->after)) {
 		(void)bson_append_iter(set, change->to->name, -1, &at);
 		return 0;
@@ -209,7 +232,7 @@ static int change_store(bson_t *set, const struct nested_change *change,
 	if (wide.repeated)
 		r = field_read(&at, &doubles, &stored, &scratch, err)
 			    ?: float_write_check(column, &stored, change->after, err);
-	return r < 0 ? r : field_store(set, change->to, change->after, err);
+	return r < 0 ? r : plain_store(set, change, err);
 }
 
 int document_update(bson_t *update, const bson_t *stored, const struct layout *from,
@@ -223,7 +246,7 @@ int document_update(bson_t *update, const bson_t *stored, const struct layout *f
 		const struct field *field = &to->fields[i];
 		int old = schema_column_by_number(from->schema, field->column->number);
 		bool is_moved = old >= 0 && strcmp(from->fields[old].name, field->name) != 0;
-		struct nested_change change;
+		struct field_change change;
 
 		if (after[i].kind == VALUE_NULL)
 			continue;
@@ -236,16 +259,17 @@ int document_update(bson_t *update, const bson_t *stored, const struct layout *f
 			r = field_store(set, field, &after[i], err);
 			continue;
 		}
-		change = (struct nested_change){ .stored = stored,
-						 .from = &from->fields[old],
-						 .to = field,
-						 .before = &before[old],
-						 .after = &after[i] };
+		change = (struct field_change){ .stored = stored,
+						.from = &from->fields[old],
+						.to = field,
+						.before = &before[old],
+						.after = &after[i],
+						.is_adopted = to->is_adopted };
 		if (field->form == FORM_NESTED) {
 			if (is_moved || !value_equal(&before[old], &after[i]))
-				r = nested_merge(set, &change, err);
+				r = field_merge(set, &change, err);
 		} else if (is_moved ||
-			   !is_stored(&from->schema->columns[old], &before[old], &after[i])) {
+			   !is_stored(from, (size_t)old, &before[old], &after[i])) {
 			r = change_store(set, &change, &to->schema->columns[i], err);
 		}
 	}
@@ -253,8 +277,12 @@ int document_update(bson_t *update, const bson_t *stored, const struct layout *f
 		const char *name = from->fields[i].name;
 		int next = find_from(to, name, i);
 
-		if (before[i].kind != VALUE_NULL && strcmp(name, FIELD_ID) != 0 &&
-		    (next < 0 || after[next].kind == VALUE_NULL))
+		if (before[i].kind == VALUE_NULL || strcmp(name, FIELD_ID) == 0 ||
+		    (next >= 0 && after[next].kind != VALUE_NULL))
+			continue;
+		if (from->fields[i].is_required)
+			(void)BSON_APPEND_NULL(set, name);
+		else
 			(void)BSON_APPEND_BOOL(unset, name, true);
 	}
 	if (!bson_empty(set))

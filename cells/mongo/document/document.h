@@ -18,6 +18,7 @@ struct layout {
 	const char *collection;
 	const struct driver_view *view; /* that is bound to it; or NULL */
 	struct witnesses *witnesses;    /* of an external view; or NULL */
+	bool is_adopted;                /* other programs have made the collection */
 	int64_t table;                  /* its number in the catalog */
 };
 
@@ -32,7 +33,7 @@ int layout_find(const struct layout *layout, const char *name);
 /* The row of DOC. It points into DOC and ARENA. An error names the document and the field. */
 int document_read(const struct layout *layout, const bson_t *doc, struct value **ret,
 		  struct cell_arena *arena, struct cell_error *err);
-/* The fields of ROW that are not NULL. */
+/* The fields of ROW that are not NULL, and the required ones. */
 int document_write(bson_t *doc, const struct layout *layout, const struct value *row,
 		   struct cell_error *err);
 /*

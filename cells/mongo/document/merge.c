@@ -1,279 +1,276 @@
-/* Changes a nested field, and keeps the members and types that other programs gave it. */
-#include "nested.h"
+/* BSON as the trees of <cell/internal/table/merge.h>, and back. */
+#include "merge.h"
+
+#include "field_exact.h"
 #include "path.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/rfc3339.h>
-#include <cell/internal/table/nested_json.h>
+#include <cell/internal/table/merge.h>
+#include <math.h>
+#include <sodium.h>
 
-/* One value inside the field. */
-struct part {
-	const struct cell_nested *shape;
-	const bson_iter_t *stored; /* NULL: it is new */
-	json_t *before, *after;    /* as the struct has it */
-	bool is_migration;
-};
+/* A new item takes its types from this many old ones. */
+#define MODELS_MAX 32
 
-static int part_append(bson_t *doc, const char *key, const struct part *part);
+/* ---- reading ---- */
 
-static int appended(bool ok)
+static enum merge_kind kind_of(bson_type_t type)
 {
-	return ok ? 0 : -ENOMEM;
-}
-
-/* ---- objects ---- */
-
-static bool member_find(const bson_iter_t *object, const char *name, bson_iter_t *ret)
-{
-	return name && bson_iter_recurse(object, ret) && bson_iter_find(ret, name) &&
-	       !BSON_ITER_HOLDS_NULL(ret);
-}
-
-/* The entry below SHAPE that has or had NAME; or NULL. */
-static const struct cell_nested *shape_find(const struct cell_nested *shape, const char *name)
-{
-	if (shape->form == CELL_NESTED_MAP)
-		return nested_next(shape + 1);
-	return nested_find(shape, name);
-}
-
-static int member_append(bson_t *doc, const char *name, const struct part *object)
-{
-	struct part part = { .shape = shape_find(object->shape, name),
-			     .before = json_object_get(object->before, name),
-			     .after = json_object_get(object->after, name),
-			     .is_migration = object->is_migration };
-	const char *former = part.shape ? part.shape->former : NULL;
-	bson_iter_t at;
-
-	if (member_find(object->stored, name, &at)) {
-		if (!part.before && json_object_get(object->before, former))
-			return CELL_FAILED_PRECONDITION;
-		/* A new member takes the value that is there. */
-		if (!part.before)
-			part.before = part.after;
-		part.stored = &at;
-	} else if (member_find(object->stored, former, &at)) {
-		if (!part.before)
-			part.before = json_object_get(object->before, former);
-		part.stored = &at;
+	switch ((int)type) {
+	case BSON_TYPE_DOCUMENT: return MERGE_OBJECT;
+	case BSON_TYPE_ARRAY: return MERGE_LIST;
+	case BSON_TYPE_NULL: return MERGE_NULL;
+	default: return MERGE_SCALAR;
 	}
-	return part_append(doc, name, &part);
 }
 
-static bool is_unknown(const struct part *object, const char *name)
+/* Add the fields of the document BYTES to NODE. The `own` of each is a bson_value_t. */
+static bool below_read(struct merge_node *node, unsigned depth, struct cell_arena *arena)
 {
-	if (json_object_get(object->before, name) || json_object_get(object->after, name))
+	const struct cell_bytes bytes = node->bytes;
+	struct merge_node *below = NULL;
+	bson_iter_t at;
+	bool has_next =
+		bson_iter_init_from_data(&at, bytes.at, bytes.len) && bson_iter_next(&at);
+
+	while (has_next) {
+		struct merge_node *next = array_push(arena, below, node->n);
+		const char *name = bson_iter_key(&at);
+		const uint8_t *start = (const uint8_t *)name + strlen(name) + 1;
+		size_t end = bytes.len - 1;
+
+		if (!next)
+			return false;
+		*next = (struct merge_node){
+			.kind = kind_of(bson_iter_type(&at)),
+			.type = (int)bson_iter_type(&at),
+			.name = name,
+			.own = arena_copy(arena, bson_iter_value(&at), sizeof(bson_value_t)),
+		};
+		has_next = bson_iter_next(&at);
+		if (has_next)
+			end = bson_iter_offset(&at);
+		next->bytes = (struct cell_bytes){ .at = start,
+						   .len = (size_t)(bytes.at + end - start) };
+		if (!next->own || (next->kind >= MERGE_OBJECT && depth < MERGE_DEPTH_MAX &&
+				   !below_read(next, depth + 1, arena)))
+			return false;
+	}
+	node->below = below;
+	return true;
+}
+
+/* ---- a changed value keeps the stored type, if that can hold it ---- */
+
+static bool number_convert(bson_value_t *value, bson_type_t type)
+{
+	const bool is_real = value->value_type == BSON_TYPE_DOUBLE;
+	int64_t whole = value->value_type == BSON_TYPE_INT32 ? value->value.v_int32
+							     : value->value.v_int64;
+	const double real = is_real ? value->value.v_double : (double)whole;
+
+	/* Below 2^53, each type has all whole numbers. */
+	if (!(fabs(real) < 0x1p53) || real != (double)(int64_t)real ||
+	    (real == 0 && signbit(real)))
 		return false;
-	return object->is_migration || !shape_find(object->shape, name);
+	whole = (int64_t)real;
+	if (type == BSON_TYPE_DOUBLE)
+		value->value.v_double = real;
+	else if (type == BSON_TYPE_INT64)
+		value->value.v_int64 = whole;
+	else if (type == BSON_TYPE_INT32 && whole >= INT32_MIN && whole <= INT32_MAX)
+		value->value.v_int32 = (int32_t)whole;
+	else
+		return false;
+	return true;
 }
 
-static int object_append(bson_t *doc, const char *key, const struct part *object)
+static bool binary_convert(bson_value_t *value, const bson_value_t *model,
+			   struct cell_arena *arena)
 {
-	cell_cleanup(doc_freep) bson_t *inner = bson_new();
-	const char *name;
-	json_t *member;
-	bson_iter_t at;
-	int r = appended(bson_iter_recurse(object->stored, &at));
+	const char *text = value->value.v_utf8.str;
+	const size_t size = value->value.v_utf8.len;
+	uint8_t *bytes = cell_arena_alloc(arena, size + 1);
+	size_t len;
 
-	json_object_foreach(object->after, name, member) {
-		if (!r)
-			r = member_append(inner, name, object);
+	if (!bytes || sodium_base642bin(bytes, size, text, size, NULL, &len, NULL,
+					sodium_base64_VARIANT_ORIGINAL) < 0)
+		return false;
+	*value = *model;
+	value->value.v_binary.data = bytes;
+	value->value.v_binary.data_len = (uint32_t)len;
+	if (len != model->value.v_binary.data_len)
+		value->value.v_binary.subtype = BSON_SUBTYPE_BINARY;
+	return true;
+}
+
+/* A nested member has these types as text. */
+static bool text_convert(bson_value_t *value, const bson_value_t *model,
+			 struct cell_arena *arena)
+{
+	const char *text = value->value.v_utf8.str;
+	cell_time time;
+
+	switch ((int)model->value_type) {
+	case BSON_TYPE_DATE_TIME:
+		if (!time_parse(&time, text))
+			return false;
+		value->value.v_datetime = time / 1000 - (time % 1000 < 0);
+		return true;
+	case BSON_TYPE_OID:
+		if (strspn(text, "0123456789abcdef") != 24 || text[24])
+			return false;
+		bson_oid_init_from_string(&value->value.v_oid, text);
+		return true;
+	case BSON_TYPE_DOUBLE:
+		value->value.v_double = strtod(text, NULL);
+		return strcmp(text, "NaN") == 0 ||
+		       strcmp(text + (*text == '-'), "Infinity") == 0;
+	case BSON_TYPE_DECIMAL128:
+		return bson_decimal128_from_string(text, &value->value.v_decimal128);
+	case BSON_TYPE_BINARY: return binary_convert(value, model, arena);
+	default: return false;
 	}
-	while (!r && bson_iter_next(&at))
-		if (is_unknown(object, bson_iter_key(&at)))
-			r = appended(bson_append_iter(inner, NULL, 0, &at));
-	return r ?: appended(BSON_APPEND_DOCUMENT(doc, key, inner));
 }
 
-/* ---- lists ---- */
-
-static bool has_number(json_t *json, double real)
+static bson_value_t value_convert(const bson_value_t *value, const bson_value_t *model,
+				  struct cell_arena *arena)
 {
-	const char *name;
-	json_t *inner;
-	size_t i;
+	bson_value_t converted = *value;
+	bool fits = false;
 
-	json_array_foreach(json, i, inner)
-		if (has_number(inner, real))
-			return true;
-	json_object_foreach(json, name, inner)
-		if (has_number(inner, real))
-			return true;
-	return json_is_number(json) && json_number_value(json) == real;
+	if (value->value_type == BSON_TYPE_UTF8)
+		fits = text_convert(&converted, model, arena);
+	else if (value->value_type == BSON_TYPE_INT32 ||
+		 value->value_type == BSON_TYPE_INT64 ||
+		 value->value_type == BSON_TYPE_DOUBLE)
+		fits = number_convert(&converted, model->value_type);
+	converted.value_type = model->value_type;
+	return fits ? converted : *value;
 }
 
-/* Whether AT has members or types that SEEN does not show, or a number that AFTER has
- * rounded. */
-static bool has_more(const bson_iter_t *at, json_t *seen, json_t *after)
-{
-	bson_iter_t inner;
+/* ---- writing ---- */
 
-	if (!seen)
-		return !BSON_ITER_HOLDS_NULL(at);
-	if (BSON_ITER_HOLDS_DOUBLE(at) && json_is_number(seen))
-		return bson_iter_double(at) != json_number_value(seen) &&
-		       has_number(after, json_number_value(seen));
-	if (!bson_iter_recurse(at, &inner))
-		return BSON_ITER_HOLDS_OID(at) || BSON_ITER_HOLDS_DATE_TIME(at) ||
-		       BSON_ITER_HOLDS_BINARY(at) || BSON_ITER_HOLDS_DECIMAL128(at);
-	for (size_t i = 0; bson_iter_next(&inner); i++)
-		if (has_more(&inner,
-			     json_array_get(seen, i)
-				     ?: json_object_get(seen, bson_iter_key(&inner)),
-			     after))
-			return true;
-	return false;
-}
-
-/* One place in the old list and in the new one. */
-struct place {
-	bson_iter_t stored;
-	json_t *before; /* NULL behind the old list's end */
-	bool is_taken;
-	const struct place *source; /* of the new item */
+/* Stored values in the same place as a written one. It takes their type if they agree. */
+struct models {
+	const struct merge_node *at[MODELS_MAX];
+	size_t n;
 };
 
-static void place_take(struct place *place, struct place *source)
+static void models_add(struct models *models, const struct merge_node *nodes, size_t n)
 {
-	place->source = source;
-	source->is_taken = true;
+	for (size_t i = 0; i < n && models->n < MODELS_MAX; i++)
+		if (nodes[i].kind != MERGE_NULL)
+			models->at[models->n++] = &nodes[i];
 }
 
-/* Items have no identity. They are known if they are unchanged, or if only one is not. */
-static int items_match(const struct part *list, struct place *places, size_t n)
+/* Those for NODE, which is below the value that has OUTER. */
+static struct models models_of(const struct merge_node *node, bool is_item,
+			       const struct models *outer)
 {
-	size_t n_new = 0, n_gone = 0, next = 0;
-	struct place *changed = NULL;
-	bool would_lose = false;
+	struct models models = { 0 };
 
-	for (size_t i = 0;
-	     json_array_size(list->before) == json_array_size(list->after) && i < n; i++)
-		if (places[i].before &&
-		    (list->is_migration ||
-		     json_equal(places[i].before, json_array_get(list->after, i))))
-			place_take(&places[i], &places[i]);
-	for (size_t i = 0; i < json_array_size(list->after); i++) {
-		for (size_t k = 0; !places[i].source && k < n; k++, next = (next + 1) % n)
-			if (!places[next].is_taken &&
-			    json_equal(places[next].before, json_array_get(list->after, i)))
-				place_take(&places[i], &places[next]);
-		n_new += !places[i].source;
+	models_add(&models, node->models, node->n_models);
+	for (size_t i = 0; i < outer->n; i++) {
+		const struct merge_node *member = merge_member(outer->at[i], node->name);
+
+		if (is_item)
+			models_add(&models, outer->at[i]->below, outer->at[i]->n);
+		else if (member)
+			models_add(&models, member, 1);
 	}
-	for (struct place *it = places; it < places + n; it++) {
-		if (!it->before || it->is_taken)
-			continue;
-		n_gone++;
-		would_lose |= has_more(&it->stored, it->before, list->after);
-		changed = it;
-	}
-	if (n_new == 1 && n_gone == 1 && !changed->source)
-		place_take(changed, changed);
-	else if (n_new && would_lose)
-		return CELL_FAILED_PRECONDITION;
-	return 0;
+	return models;
 }
 
-static int list_merge(bson_t *doc, const char *key, const struct part *list)
+static bool models_agree(const struct models *models)
 {
-	size_t n = BSON_MAX(json_array_size(list->before), json_array_size(list->after));
-	struct place *places =
-		aligned_alloc(_Alignof(struct place), (n + 1) * sizeof *places);
+	for (size_t i = 1; i < models->n; i++)
+		if (models->at[i]->type != models->at[0]->type)
+			return false;
+	return models->n > 0;
+}
+
+static bool node_append(bson_t *doc, const char *key, const struct merge_node *node,
+			const struct models *models, struct cell_arena *arena);
+
+static bool below_append(bson_t *doc, const char *key, const struct merge_node *node,
+			 const struct models *models, struct cell_arena *arena)
+{
 	cell_cleanup(doc_freep) bson_t *inner = bson_new();
-	bson_iter_t at;
-	int r = appended(places && bson_iter_recurse(list->stored, &at));
+	const bool is_list = node->kind == MERGE_LIST;
 
-	for (size_t i = 0; !r && i < n; i++) {
-		bool is_there = bson_iter_next(&at);
+	for (size_t i = 0; i < node->n; i++) {
+		const struct merge_node *it = &node->below[i];
+		const struct models own = models_of(it, is_list, models);
 
-		places[i] =
-			(struct place){ .stored = at,
-					.before = is_there ? json_array_get(list->before, i)
-							   : NULL };
+		if (!node_append(inner, is_list ? DOC_INDEX(i) : it->name, it, &own, arena))
+			return false;
 	}
-	if (!r)
-		r = items_match(list, places, n);
-	for (size_t i = 0; !r && i < json_array_size(list->after); i++) {
-		struct part item = { .shape = list->shape,
-				     .after = json_array_get(list->after, i),
-				     .is_migration = list->is_migration };
-
-		if (places[i].source) {
-			item.stored = &places[i].source->stored;
-			item.before = places[i].source->before;
-		}
-		r = part_append(inner, DOC_INDEX(i), &item);
-	}
-	free(places);
-	return r ?: appended(BSON_APPEND_ARRAY(doc, key, inner));
+	if (is_list)
+		return BSON_APPEND_ARRAY(doc, key, inner);
+	return BSON_APPEND_DOCUMENT(doc, key, inner);
 }
 
-/* ---- any value ---- */
-
-/* A date or an ObjectId stays one, if TEXT is one. */
-static bool text_append(bson_t *doc, const char *key, const bson_iter_t *stored,
-			const char *text)
+static bool node_append(bson_t *doc, const char *key, const struct merge_node *node,
+			const struct models *models, struct cell_arena *arena)
 {
-	cell_time time;
-	bson_oid_t id;
+	bson_value_t value = *(const bson_value_t *)node->own;
 
-	if (BSON_ITER_HOLDS_DATE_TIME(stored) && time_parse(&time, text))
-		return BSON_APPEND_DATE_TIME(doc, key, time / 1000 - (time % 1000 < 0));
-	if (!BSON_ITER_HOLDS_OID(stored) || strspn(text, "0123456789abcdef") != 24 ||
-	    text[24])
-		return BSON_APPEND_UTF8(doc, key, text);
-	bson_oid_init_from_string(&id, text);
-	return BSON_APPEND_OID(doc, key, &id);
+	if (node->is_rebuilt || (models->n && node->kind >= MERGE_OBJECT))
+		return below_append(doc, key, node, models, arena);
+	if (models_agree(models))
+		value = value_convert(node->own, models->at[0]->own, arena);
+	return BSON_APPEND_VALUE(doc, key, &value);
 }
 
-/* Whether only Cell has written the value. That saves the search in long lists and maps. */
-static bool is_ours(const struct part *part)
+/* VALUES has the stored value, the one that was read, and the new one. */
+static int values_merge(bson_t *doc, const struct field_change *change, const bson_t *values,
+			const struct merge *merge)
 {
-	cell_cleanup(doc_freep) bson_t *stored = bson_new(), *ours = bson_new();
+	struct merge_node all = { .bytes = { .at = bson_get_data(values),
+					     .len = values->len } };
+	struct merge_part part = { .old_shape = change->from->shape,
+				   .shape = change->to->shape };
+	struct models models = { 0 };
+	struct merge_node merged;
+	int r = 0;
 
-	return bson_append_iter(stored, "", 0, part->stored) &&
-	       nested_append_json(ours, "", part->before) && bson_equal(stored, ours);
-}
-
-static int part_append(bson_t *doc, const char *key, const struct part *part)
-{
-	if (!part->stored || !part->before || !part->shape || is_ours(part))
-		return appended(nested_append_json(doc, key, part->after));
-	if (json_equal(part->before, part->after))
-		return appended(bson_append_iter(doc, key, -1, part->stored));
-	if (BSON_ITER_HOLDS_DOCUMENT(part->stored) && json_is_object(part->after))
-		return object_append(doc, key, part);
-	if (BSON_ITER_HOLDS_ARRAY(part->stored) && json_is_array(part->after))
-		return list_merge(doc, key, part);
-	if (json_is_string(part->after))
-		return appended(
-			text_append(doc, key, part->stored, json_string_value(part->after)));
-	return appended(nested_append_json(doc, key, part->after));
-}
-
-int nested_merge(bson_t *doc, const struct nested_change *change, struct cell_error *err)
-{
-	json_auto_t *before = nested_load(change->before),
-		    *after = nested_load(change->after);
-	struct part part = { .shape = change->to->shape,
-			     .before = before,
-			     .after = after,
-			     .is_migration = change->from->column != change->to->column };
-	const char *name = change->to->name;
-	bson_iter_t at;
-	int r;
-
-	if (doc_find(change->stored, change->from->name, &at))
-		part.stored = &at;
-	r = before && after ? part_append(doc, name, &part) : -ENOMEM;
-	if (r == -ENOMEM)
-		return no_memory(err, "field '%s'", name);
+	if (!below_read(&all, 0, merge->arena) || all.n != 3)
+		return no_memory(merge->err, "field '%s'", merge->column);
+	part.stored = &all.below[0];
+	part.before = &all.below[1];
+	part.after = &all.below[2];
+	/* What only Cell has written keeps the order of the struct. */
+	if (!change->is_adopted && merge_node_equal(part.stored, part.before))
+		merged = *part.after;
+	else
+		r = merge_value(merge, &part, &merged);
 	if (r)
-		return cell_fail(err, r,
-				 "%s: this would lose data that the struct does not have; %s",
-				 name,
-				 part.is_migration
-					 ? "choose another name for the renamed member"
-					 : "change one item of a list in each transaction");
+		return r;
+	models_add(&models, merged.models, merged.n_models);
+	if (!node_append(doc, merge->column, &merged, &models, merge->arena))
+		return no_memory(merge->err, "field '%s'", merge->column);
 	return 0;
+}
+
+int field_merge(bson_t *doc, const struct field_change *change, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena scratch = { 0 };
+	cell_cleanup(doc_freep) bson_t *values = bson_new();
+	struct merge merge = { .column = change->to->name,
+			       .is_migration = change->from->column != change->to->column,
+			       .arena = &scratch,
+			       .err = err };
+	bson_iter_t at;
+
+	if (!doc_find(change->stored, change->from->name, &at))
+		return field_append(doc, merge.column, change->to, change->after, err);
+	merge.has_rounded = field_float_rounds(&at, change->from);
+	if (!bson_append_iter(values, "stored", -1, &at))
+		return no_memory(err, "field '%s'", merge.column);
+	return field_append(values, "before", change->from, change->before, err)
+		       ?: field_append(values, "after", change->to, change->after, err)
+		       ?: values_merge(doc, change, values, &merge);
 }

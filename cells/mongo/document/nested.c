@@ -5,14 +5,14 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/rfc3339.h>
-#include <cell/internal/table/nested.h>
+#include <cell/internal/table/merge.h>
+#include <jansson.h>
 #include <math.h>
 #include <sodium.h>
 
-/* Each struct of a shape may lie in a list. No shape has a deeper member. */
-#define DEPTH_MAX (2 * NESTED_DEPTH_MAX + 2)
-
 /* ---- to BSON ---- */
+
+static bool json_append(bson_t *doc, const char *key, json_t *json);
 
 static bool members_append(bson_t *doc, const char *key, json_t *json)
 {
@@ -23,19 +23,19 @@ static bool members_append(bson_t *doc, const char *key, json_t *json)
 
 	if (json_is_array(json)) {
 		json_array_foreach(json, i, member) {
-			if (!nested_append_json(inner, DOC_INDEX(i), member))
+			if (!json_append(inner, DOC_INDEX(i), member))
 				return false;
 		}
 		return BSON_APPEND_ARRAY(doc, key, inner);
 	}
 	json_object_foreach(json, name, member) {
-		if (!nested_append_json(inner, name, member))
+		if (!json_append(inner, name, member))
 			return false;
 	}
 	return BSON_APPEND_DOCUMENT(doc, key, inner);
 }
 
-bool nested_append_json(bson_t *doc, const char *key, json_t *json)
+static bool json_append(bson_t *doc, const char *key, json_t *json)
 {
 	switch (json_typeof(json)) {
 	case JSON_OBJECT:
@@ -50,16 +50,12 @@ bool nested_append_json(bson_t *doc, const char *key, json_t *json)
 	return BSON_APPEND_NULL(doc, key);
 }
 
-json_t *nested_load(const struct value *value)
-{
-	return json_loadb((const char *)value->bytes, value->len, JSON_DECODE_ANY, NULL);
-}
-
 bool nested_append(bson_t *doc, const char *key, const struct value *value)
 {
-	json_auto_t *json = nested_load(value);
+	json_auto_t *json =
+		json_loadb((const char *)value->bytes, value->len, JSON_DECODE_ANY, NULL);
 
-	return json && nested_append_json(doc, key, json);
+	return json && json_append(doc, key, json);
 }
 
 /* ---- from BSON ---- */
@@ -74,7 +70,7 @@ static json_t *members_of(const bson_iter_t *at, unsigned depth)
 
 	if (!bson_iter_recurse(at, &member))
 		return NULL;
-	while (!r && depth < DEPTH_MAX && bson_iter_next(&member)) {
+	while (!r && depth < MERGE_DEPTH_MAX && bson_iter_next(&member)) {
 		json_t *item = json_of(&member, depth + 1);
 
 		if (json_is_array(json))

@@ -1,6 +1,7 @@
 #include "fault.h"
 
 #include "../document/path.h"
+#include "violation.h"
 
 /* That of MongoDB 5.0, the first that reads snapshots outside of transactions. */
 #define WIRE_VERSION_MIN 13
@@ -67,6 +68,9 @@ static int client_fail(const bson_error_t *error, struct cell_error *err)
 int fault_judge(struct fault *fault, const bson_error_t *error, const bson_t *reply,
 		struct cell_error *err)
 {
+	char why[VIOLATION_SIZE];
+	bson_iter_t info;
+
 	*fault = (struct fault){ 0 };
 	if (bson_has_field(reply, "writeConcernError") ||
 	    mongoc_error_has_label(reply, "UnknownTransactionCommitResult"))
@@ -83,6 +87,10 @@ int fault_judge(struct fault *fault, const bson_error_t *error, const bson_t *re
 	if (!bson_has_field(reply, "writeErrors.0"))
 		return 0;
 	fault->code = (uint32_t)doc_integer(reply, "writeErrors.0.code");
+	if (fault->code == FAULT_VALIDATION_FAILED &&
+	    doc_find(reply, "writeErrors.0.errInfo", &info) && violation_print(why, &info))
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "%s of the collection's validator", why);
 	return server_fail(fault, doc_text(reply, "writeErrors.0.errmsg"), err);
 }
 

@@ -15,7 +15,7 @@
 #include <cell/internal/driver/unit.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/float_member.h>
-#include <cell/internal/table/nested.h>
+#include <cell/internal/table/merge.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/time_unit.h>
 #include <cell/internal/table/value_decimal.h>
@@ -82,9 +82,10 @@ static int foreign_keep(struct committing *c, const struct schema_column *column
 	struct value seen = *stored;
 	int r;
 
-	if (stored->kind != VALUE_TEXT || value->kind != VALUE_TEXT ||
-	    nested_fits(column->told, stored))
+	if (stored->kind != VALUE_TEXT || value->kind != VALUE_TEXT)
 		return 0;
+	if (nested_fits(column->told, stored))
+		return merge_json(column, stored, value, c->commit->env.arena, slot(c));
 	r = nested_finish(column->nested, &seen, NESTED_SKIP, c->commit->env.arena, slot(c));
 	if (r)
 		return r;
@@ -97,15 +98,13 @@ static int foreign_keep(struct committing *c, const struct schema_column *column
 	return 0;
 }
 
-/* Keep the nested members of the row in FOUND that VIEW lacks. *RET is a copy of VALUES. */
+/* Keep the nested members of the row STORED that VIEW lacks. *RET is a copy of VALUES. */
 static int members_keep(struct committing *c, const struct driver_view *view,
-			const struct pg_result *found, const struct value *values,
+			const struct value *stored, const struct value *values,
 			struct value **ret)
 {
 	const struct schema *then = view->schema, *now = view->now->schema;
-	struct value *stored;
-	int r = row_read(c, view, found, 0, 1, &stored)
-			?: driver_row_copy(&c->commit->env, view, values, ret);
+	int r = driver_row_copy(&c->commit->env, view, values, ret);
 
 	for (size_t i = 0; !r && i < then->n_columns; i++) {
 		int grown = nested_grown(&then->columns[i], now);
@@ -120,6 +119,34 @@ static int members_keep(struct committing *c, const struct driver_view *view,
 	return r;
 }
 
+/* Finish VALUES. The owner's JSON that they have as it is STORED may have unknown members. */
+static int values_finish(struct committing *c, const struct driver_write *write,
+			 const struct value *stored, struct value *values)
+{
+	const struct schema *schema = write->view->schema;
+	int r = 0;
+
+	for (size_t i = 0; !r && write->view->is_adopted && i < schema->n_columns; i++)
+		if (schema->columns[i].nested && stored[i].kind == VALUE_TEXT &&
+		    value_is_same(&stored[i], &values[i]))
+			r = nested_finish(schema->columns[i].nested, &values[i], NESTED_SKIP,
+					  c->commit->env.arena, slot(c));
+	return r ?: driver_write_finish(c->commit, write, values);
+}
+
+/* Give VALUES the owner's JSON that the patch WRITE does not set. */
+static void unpatched_keep(const struct driver_write *write, const struct value *stored,
+			   struct value *values)
+{
+	const struct schema *schema = write->view->schema;
+
+	for (size_t i = 0; write->view->is_adopted && i < schema->n_columns; i++)
+		if (schema->columns[i].nested && stored[i].kind == VALUE_TEXT &&
+		    !(write_is_patch(write->told) &&
+		      patch_has(write->told, schema->columns[i].told->number)))
+			values[i] = stored[i];
+}
+
 /* The row in FOUND, as the increment or patch WRITE changes it. */
 static int row_patch(struct committing *c, const struct driver_write *write,
 		     const struct pg_result *found, struct value **ret)
@@ -132,18 +159,20 @@ static int row_patch(struct committing *c, const struct driver_write *write,
 		r = driver_row_copy(env, write->view, stored, ret);
 	if (!r)
 		r = by_key_increment(env, write, *ret);
-	if (r)
-		return r;
-	return generated_check_patch(c, write, stored, *ret);
+	if (!r)
+		r = generated_check_patch(c, write, stored, *ret)
+			    ?: values_finish(c, write, stored, *ret);
+	if (!r)
+		unpatched_keep(write, stored, *ret);
+	return r;
 }
 
 /* The row that WRITE makes, not sealed. FOUND has its old row, if needs_row() says so. */
 static int row_make(struct committing *c, const struct driver_write *write,
 		    const struct pg_result *found, struct value **ret)
 {
-	struct value *values = write->values;
+	struct value *values = write->values, *stored = NULL;
 	bool increments = write->told->kind == TABLE_WRITE_KIND_INCREMENT;
-	int r = 0;
 
 	*ret = values;
 	if (c->steps)
@@ -151,14 +180,12 @@ static int row_make(struct committing *c, const struct driver_write *write,
 	if (increments && !pg_rows(found))
 		return refuse_missing(c, write);
 	if (increments)
-		r = row_patch(c, write, found, &values);
-	if (r)
-		return r;
-	r = driver_write_finish(c->commit, write, values);
-	if (!r && !increments && found && pg_rows(found))
-		r = members_keep(c, write->view, found, values, &values);
-	*ret = values;
-	return r;
+		return row_patch(c, write, found, ret);
+	if (!found || !pg_rows(found))
+		return driver_write_finish(c->commit, write, values);
+	return row_read(c, write->view, found, 0, 1, &stored)
+		       ?: values_finish(c, write, stored, values)
+		       ?: members_keep(c, write->view, stored, values, ret);
 }
 
 /* Whether column I is a list or a nested struct whose floats may stand for doubles. */

@@ -5,7 +5,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/driver/sql.h>
 #include <cell/internal/table/float_member.h>
-#include <cell/internal/table/nested.h>
+#include <cell/internal/table/merge.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/time_form.h>
 #include <cell/internal/table/value_decimal.h>
@@ -504,13 +504,40 @@ static int insert_prepare(struct db *db, const struct driver_view *view,
 	return db_prepare(db, strbuf_text(&sql), ret);
 }
 
+/* Make *AFTER a copy that keeps all of the owner's JSON which the program has not changed. */
+static int json_keep(struct db *db, const struct driver_view *view,
+		     const struct value *before, const struct value **after)
+{
+	const struct schema *schema = view->schema;
+	struct value *row =
+		arena_copy(db->env.arena, *after, schema->n_columns * sizeof *row);
+	int r = 0;
+
+	if (!row)
+		return db_no_memory(db);
+	for (size_t i = 0; !r && i < schema->n_columns; i++) {
+		const struct schema_column *column = &schema->columns[i];
+
+		if (column->nested && before[i].kind == VALUE_TEXT &&
+		    nested_fits(column->told, &before[i]))
+			r = merge_json(column, &before[i], &row[i], db->env.arena,
+				       db->env.err);
+	}
+	*after = row;
+	return r;
+}
+
 int rows_write(struct db *db, const struct driver_view *view, const struct table_write *told,
 	       const struct value *before, const struct value *after,
 	       struct value **ret_stored)
 {
 	cell_cleanup(db_finish) struct db_statement statement = { 0 };
-	int r;
+	int r = 0;
 
+	if (before && after && view->is_adopted && view->schema->has_nested)
+		r = json_keep(db, view, before, &after);
+	if (r)
+		return r;
 	if (!after)
 		r = delete_prepare(db, view, &statement)
 			    ?: key_bind(&statement, view, view->schema->keys, before);

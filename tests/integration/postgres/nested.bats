@@ -36,3 +36,52 @@ teardown() {
 	cellc $flags -c note.c
 	[ "$(sql "SELECT pos ->> 'street' FROM note")" = Via ]
 }
+
+@test "a random change keeps all other text of the owner's JSON, or is refused" {
+	documents() { PG_BIN=$PG_BIN python3 "$CELL_TOP/tests/lib/owner_documents.py" postgres "$1"; }
+	documents fill
+	cp "$CELL_TOP/tests/lib/owner_documents.h" .
+	cat >doc.c <<-'E'
+		#include "owner_documents.h"
+		struct [[postgres::table(external = true)]] doc {
+			[[postgres::key, postgres::column("_id")]] int32_t id;
+			struct home home;
+			size_t n_items;
+			const struct item *items;
+		};
+	E
+	cellc --start $flags -c doc.c
+	documents change
+}
+
+@test "each kind of write keeps the nulls and digits of the owner's jsonb" {
+	sql "CREATE TABLE note (id integer PRIMARY KEY, n integer NOT NULL, pos jsonb NOT NULL);
+		INSERT INTO note VALUES (1, 0, '{\"x\": 1.50, \"zip\": null, \"paid\": false}'), (2, 0, '{\"street\": \"Via\"}')"
+	cat >note.c <<-'E'
+		#include <cell/cell.h>
+		struct pos { int32_t zip; double x; double y; const char *city; };
+		struct [[postgres::table(external = true)]] note { [[postgres::key]] int32_t id; int32_t n; struct pos pos; };
+		[[postgres::exec("UPDATE note SET n = n + 1")]] int count(struct cell_call *call);
+		[[postgres::exec("UPDATE note SET n = n + 1 WHERE id = $1")]] int count_one(struct cell_call *call, int32_t id);
+		[[postgres::atomic]] static int move(struct cell_call *call)
+		{
+			struct note row;
+			int err = note_get(call, 1, &row);
+
+			row.pos.y = 0.1;
+			return err ?: note_update(call, &row);
+		}
+		int main(void)
+		{
+			struct cell_call *call = cell_open("shop");
+
+			return cell_exit(call, count(call) ?: count_one(call, 1) ?: count_one(call, 2) ?: move(call));
+		}
+	E
+	cellc --start $flags -o note note.c $libs
+	./note
+	cell db put note id=2 n=7
+	cell db update --where true note n=8
+	[ "$(sql 'SELECT pos FROM note ORDER BY id')" = '{"x": 1.50, "y": 0.1, "zip": null, "paid": false}
+{"street": "Via"}' ]
+}

@@ -438,3 +438,27 @@ remove() {
 	sql 'ALTER TABLE span DROP high'
 	own '' ', sqlite::dropped("high")'
 }
+
+@test "a random change keeps all other text of the owner's JSON, or is refused" {
+	documents() { python3 "$CELL_TOP/tests/lib/owner_documents.py" sqlite "$(cell sqlite path shop)" "$1"; }
+	documents fill
+	cp "$CELL_TOP/tests/lib/owner_documents.h" .
+	more='#include "owner_documents.h"
+		struct [[sqlite::table(external = true)]] doc { [[sqlite::key, sqlite::column("_id")]] int32_t id;
+			struct home home; size_t n_items; const struct item *items; };'
+	view "$key"
+	documents change
+}
+
+@test "a write of another column leaves the owner's JSON" {
+	sql "CREATE TABLE note (id integer PRIMARY KEY, n integer NOT NULL, pos text NOT NULL);
+		INSERT INTO note VALUES (1, 0, '{\"x\": 1.50, \"zip\": null}'), (2, 0, '{\"street\": \"Via\"}')"
+	more='struct pos { int32_t zip; double x; };
+		struct [[sqlite::table(external = true)]] note { [[sqlite::key]] int32_t id; int32_t n; struct pos pos; };
+		[[sqlite::exec("UPDATE note SET n = n + 1")]] int count(struct cell_call *call);'
+	view "$key" 'struct note it; err = count(call) ?: note_get(call, 1, &it); it.pos.zip = 5; err = err ?: note_put(call, &it);'
+	./shop
+	cell db put note id=2 n=7
+	[ "$(sql 'SELECT n, pos FROM note')" = '1|{"x": 1.50, "zip": 5}
+7|{"street": "Via"}' ]
+}

@@ -102,11 +102,11 @@ TEST(an_update_has_only_what_differs)
 		update("{'_id': 1, 'city': 'Rome', 'age': 3, 'home': {'floor': 1, 'x': 1}}",
 		       "{'_id': 1, 'city': 'Rome', 'home': {'floor': 2}}"),
 		&err);
-	made_is("{'$set': {'home': {'floor': 2, 'rooms': [], 'x': 1}}, '$unset': {'age': true}}");
+	made_is("{'$set': {'home': {'floor': 2, 'x': 1}}, '$unset': {'age': true}}");
 }
 
 #define ROOMS(items)     "{'_id': 1, 'home': {'rooms': [" items "]}}"
-#define SET_ROOMS(items) "{'$set': {'home': {'floor': 0, 'rooms': [" items "]}}}"
+#define SET_ROOMS(items) "{'$set': {'home': {'rooms': [" items "]}}}"
 
 TEST(the_items_of_a_list_keep_their_unknown_fields)
 {
@@ -116,11 +116,35 @@ TEST(the_items_of_a_list_keep_their_unknown_fields)
 	made_is(SET_ROOMS("{'size': 2, 'x': 2}, {'size': 3}, {'size': 1, 'x': 1}"));
 	ck_assert_ok(update(stored, ROOMS("{'size': 2}")), &err);
 	made_is(SET_ROOMS("{'size': 2, 'x': 2}"));
-	ck_assert_ok(update(stored, ROOMS("{'size': 2}, {'size': 2}")), &err);
-	made_is(SET_ROOMS("{'size': 2, 'x': 1}, {'size': 2, 'x': 2}"));
+	ck_assert_int_eq(update(stored, ROOMS("{'size': 1}, {'size': 9}")),
+			 CELL_FAILED_PRECONDITION);
+	ck_assert_msg(strstr(err.text, "keeps 'x'"), "%s", err.text);
 	ck_assert_int_eq(update(stored, ROOMS("{'size': 3}, {'size': 4}")),
 			 CELL_FAILED_PRECONDITION);
 	ck_assert_int_eq(update(stored, ROOMS("{'size': 3}")), CELL_FAILED_PRECONDITION);
+}
+
+TEST(an_item_is_not_mistaken_for_its_twin)
+{
+	const char *stored =
+		ROOMS("{'size': 1, 'x': 1}, {'size': 1, 'x': 2}, {'size': 2}, {'size': 3}");
+
+	ck_assert_int_eq(update(stored, ROOMS("{'size': 1}, {'size': 2}, {'size': 3}")),
+			 CELL_FAILED_PRECONDITION);
+	ck_assert_int_eq(update(stored, ROOMS("{'size': 1}, {'size': 2}")),
+			 CELL_FAILED_PRECONDITION);
+	ck_assert_int_eq(update(ROOMS("{'size': null}, {'size': 0}"), ROOMS("{'size': 0}")),
+			 CELL_FAILED_PRECONDITION);
+	ck_assert_ok(update(stored, ROOMS("{'size': 1}, {'size': 1}, {'size': 4}")), &err);
+	made_is(SET_ROOMS("{'size': 1, 'x': 1}, {'size': 1, 'x': 2}, {'size': 4}"));
+}
+
+TEST(several_changed_items_keep_their_types)
+{
+	ck_assert_ok(update(ROOMS("{'size': 1.0}, {'size': 2.0}"),
+			    ROOMS("{'size': 5}, {'size': 6}, {'size': 7}")),
+		     &err);
+	made_is(SET_ROOMS("{'size': 5.0}, {'size': 6.0}, {'size': 7.0}"));
 }
 
 TEST(a_page_backwards_reaches_the_nulls)

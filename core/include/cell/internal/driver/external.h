@@ -12,6 +12,18 @@
 #include <cell/internal/driver/driver.h>
 #include <cell/internal/table/external.h>
 
+/* A subdocument or one of its fields, for `pull`. */
+struct external_part {
+	const char *name;
+	const char *type; /* of a scalar, as C has it before a name: "bool "; or NULL */
+	bool is_list, is_nullable;
+	size_t n_parts; /* of a struct */
+	const struct external_part *parts;
+};
+
+/* Whether a nested struct can have a member for PART. */
+bool external_part_is_member(const struct external_part *part);
+
 struct external_column {
 	const char *name;
 	const char *type; /* in the engine's words, for people */
@@ -25,9 +37,10 @@ struct external_column {
 	bool is_local_time; /* its default is a time without a zone, and not in UTC */
 	/* NULL, or the default that `defaults` evaluates, in the engine's words. */
 	const char *default_text;
-	/* The next three are for `pull`, and may be NULL. */
-	const char *time_attribute; /* that a cell_time needs: "timestamp(3)" */
-	const char *native;         /* the attribute that its member needs: "object_id" */
+	/* The next four are for `pull`, and may be NULL. */
+	const struct external_part *part; /* its nested struct */
+	const char *time_attribute;       /* that a cell_time needs: "timestamp(3)" */
+	const char *native; /* the attribute that its member needs: "object_id" */
 	const char
 		*text_type; /* for type("…"), by which text views it if nothing else does */
 	const void *own;    /* the engine's, for `fit` */
