@@ -141,7 +141,7 @@ int places_check_writes(struct db *db, const struct driver_commit *commit)
 	for (size_t i = 0; !r && i < commit->in->n_writes; i++) {
 		const struct driver_write *write = &commit->writes[i];
 
-		if (write->view == checked ||
+		if (write->view == checked || !write->view->is_adopted ||
 		    !write_has_flag(write->told, WRITE_FLAG_BY_PLACE, 0))
 			continue;
 		checked = write->view;

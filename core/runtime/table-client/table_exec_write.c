@@ -284,6 +284,14 @@ static bool may_refer_to_later_row(const struct exec *exec)
 	return exec->traits.refers_to_itself && exec->action.kind == TABLE_WRITE_KIND_INSERT;
 }
 
+/* An engine that has not told the traits may have the table by the time of the commit. */
+static bool may_be_adopted(const struct exec *exec)
+{
+	if (table_database_is_default(exec->table->ref))
+		return false;
+	return exec->traits.is_adopted || !exec->traits.now_us;
+}
+
 /* Tell the engine what the write assumes of its table. */
 static void traits_put(const struct exec *exec, struct strbuf *out)
 {
@@ -293,7 +301,7 @@ static void traits_put(const struct exec *exec, struct strbuf *out)
 		flag_put(out, WRITE_FLAG_ROW, (uint32_t)exec->n_rows + 1);
 	if (!traits_have_triggers(&exec->traits) && exec->traits.now_us)
 		flag_put(out, WRITE_FLAG_PLAIN, 0);
-	if (exec->traits.is_adopted && exec->is_by_place)
+	if (exec->is_by_place && may_be_adopted(exec))
 		flag_put(out, WRITE_FLAG_BY_PLACE, 0);
 }
 

@@ -107,6 +107,9 @@ static int traits_get(struct cell_call *call, const struct cell_table *table, bo
 		return r;
 	/* An older cell refuses the question. Any other failure comes again with the read. */
 	ret->until_ns = now_ns + KNOWN_NS;
+	/* A table that is missing now may be there for the next call. */
+	if (r == CELL_FAILED_PRECONDITION)
+		ret->until_ns = 0;
 	*known = *ret;
 	return 0;
 }

@@ -71,6 +71,52 @@ adopted_check() {
 	adopted_check
 }
 
+@test "a later write of the row hides no INSERT from that check" {
+	sqlite_use "$tables"
+	cat >shop.c <<-'END'
+		#include <stdlib.h>
+		struct [[sqlite::table]] late { [[sqlite::key]] int64_t id; bool has_a; int64_t a; bool has_b; int64_t b; };
+		[[sqlite::exec("INSERT INTO late VALUES (6, 2, 200)")]] int add(struct cell_call *call);
+		[[sqlite::exec("UPDATE late SET b = 1 WHERE id = 6")]] int change(struct cell_call *call);
+		static int run(struct cell_call *call, void *userdata) {
+			struct late row = { .id = 6 };
+			int err = add(call);
+			if (err) return err;
+			switch (atoi(userdata)) {
+			case 1: return late_put(call, &row) ?: late_put(call, &row);
+			case 2: return late_get(call, 6, &row) ?: late_update(call, &row);
+			case 3: return late_delete(call, 6) ?: late_insert(call, &row);
+			default: return change(call);
+			}
+		}
+		int main(int, char **argv) { struct cell_call *call = cell_open("shop");
+			return cell_exit(call, cell_atomically(call, run, argv[1])); }
+	END
+	cellc --start $flags -o shop shop.c $libs
+	for write in 1 2 3 4; do
+		run ! ./shop $write
+		[[ $output == *'column 1 of late is a'* ]]
+	done
+}
+
+@test "a program that started before its file was adopted gets that check" {
+	sqlite_use "$tables"
+	cat >shop.c <<-'END'
+		#include <stdlib.h>
+		#include "tables.h"
+		[[sqlite::exec("INSERT INTO item VALUES (1, 2, 3)")]] int add(struct cell_call *call);
+		int main(int, char **argv) { struct cell_call *call = cell_open("shop");
+			if (add(call) == 0 || system(argv[1]) != 0) return 2;
+			return cell_exit(call, add(call)); }
+	END
+	cellc --start $flags -o shop shop.c $libs
+	rm -r "${file%/*}"
+	engine_crash_cell
+	sqlite3 server.db 'CREATE TABLE item (id bigint PRIMARY KEY, b bigint, a bigint)'
+	run ! ./shop 'cell sqlite adopt shop server.db'
+	[[ $output == *'column 2 of item is b'* ]]
+}
+
 @test "a star of SQLite gives no columns by a wrong place" {
 	sqlite_use "$tables"
 	refused 'INSERT INTO item (a, id, b) SELECT * FROM late' 'write the columns in place of *'
