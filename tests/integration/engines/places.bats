@@ -250,6 +250,28 @@ returning() {
 	compare
 }
 
+child_check() {
+	echo 'struct [[db::table]] item { [[db::key]] int64_t id; bool has_up; [[db::ref("item")]] int64_t up; };' >tables.h
+	build <<-END
+		2 | INSERT INTO item VALUES (1, 2), (2, NULL)
+		2 | INSERT INTO item VALUES (3, 4), (1, 3), (4, 3) ON CONFLICT DO NOTHING
+		2 | INSERT INTO item VALUES (1, 5), (5, NULL) ON CONFLICT (id) DO UPDATE SET up = excluded.up
+		that row must exist | INSERT INTO item VALUES (6, 8), (7, NULL)
+	END
+	counts
+}
+
+@test "a child may come before its parent in a table that Cell made in SQLite" {
+	engine_choose sqlite
+	engine_start
+	child_check
+}
+
+@test "a child may come before its parent in an adopted table of SQLite" {
+	sqlite_use 'CREATE TABLE item (id bigint PRIMARY KEY, up bigint REFERENCES item)'
+	child_check
+}
+
 @test "an exclusion constraint and a rule name the way out" {
 	postgres_use "CREATE TABLE item (id bigint PRIMARY KEY, during int4range, EXCLUDE USING gist (during WITH &&));
 		CREATE RULE keep AS ON DELETE TO item DO INSTEAD UPDATE item SET during = NULL WHERE id = old.id;
