@@ -60,7 +60,7 @@ static bool is_order(enum sql_note_kind kind)
 	return kind == SQL_NOTE_ORDER || kind == SQL_NOTE_STAR;
 }
 
-struct assumed assumed_find(const char *text, const struct driver_commit *trial)
+static struct assumed noted_find(const char *text, const struct driver_commit *trial)
 {
 	for (size_t t = 0; t < trial->in->n_tables; t++) {
 		const struct driver_view *view = trial->known[t];
@@ -73,6 +73,21 @@ struct assumed assumed_find(const char *text, const struct driver_commit *trial)
 			return (struct assumed){ .kind = kind, .view = view };
 	}
 	return (struct assumed){ 0 };
+}
+
+int assumed_find(struct cell_call *call, const char *text, const struct driver_commit *trial,
+		 struct assumed *ret)
+{
+	struct assumed found = noted_find(text, trial);
+	int r = 0;
+
+	if (found.view && !is_order(found.kind))
+		r = sql_note_confirm(text, found.view->schema->told, &found.kind,
+				     cell_arena(call), cell_error_slot(call));
+	if (r)
+		return r;
+	*ret = found.kind == SQL_NOTE_NONE ? (struct assumed){ 0 } : found;
+	return 0;
 }
 
 /* The names in the list of the query TEXT that may be of tables, functions or operators. */

@@ -13,8 +13,9 @@ struct assumed {
 	const struct driver_view *view;
 };
 
-/* What the query TEXT assumes of a table of TRIAL. Pure. */
-struct assumed assumed_find(const char *text, const struct driver_commit *trial);
+/* What the query TEXT assumes of a table of TRIAL. Returns as sql_note_confirm(). Pure. */
+int assumed_find(struct cell_call *call, const char *text, const struct driver_commit *trial,
+		 struct assumed *ret);
 
 /* Add one statement to the next round trip. RELATION is the table as SQL. 0 or -ENOMEM. */
 int assumed_add(struct cell_call *call, struct pg_session *session, enum sql_note_kind kind,

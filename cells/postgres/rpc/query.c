@@ -698,8 +698,7 @@ int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_sess
 			      .session = session,
 			      .in = &plain,
 			      .held = held,
-			      .trial = trial,
-			      .assumed = assumed_find(in->text, trial) };
+			      .trial = trial };
 	int r;
 
 	if (!plain.text)
@@ -707,7 +706,7 @@ int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_sess
 	if (!in->n_column_types)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "a query without columns");
 	*held = (struct query_held){ .keeps_rows = held->keeps_rows };
-	r = query_in(&q);
+	r = assumed_find(call, in->text, trial, &q.assumed) ?: query_in(&q);
 	querying_deinit(&q);
 	return r;
 }

@@ -1,10 +1,11 @@
 /* RETURNING: a query for the rows that the innermost level of the transaction has written. */
 #include "table_column.h"
-#include "tables.h"
+#include "txn_trial.h"
 
 #include <cell/cell.h>
 #include <cell/exec.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/exec_note.h>
 #include <cell/internal/table/write_flags.h>
 #include <cell/row.h>
 
@@ -42,6 +43,36 @@ static int keys_read(struct returning *it)
 			r = cell_table_decode(call, it->table, at->row->key, at->row->key_len,
 					      key_at(it, it->n_keys++));
 	return r;
+}
+
+static enum sql_note_kind note_of_writes(const struct returning *it)
+{
+	bool inserts = false, updates = false;
+
+	for (const struct txn_write *at = it->first; at; at = at->next) {
+		inserts |= at->kind == TABLE_WRITE_KIND_INSERT;
+		updates |= at->kind == TABLE_WRITE_KIND_INCREMENT;
+	}
+	if (inserts)
+		return updates ? SQL_NOTE_UPSERT : SQL_NOTE_INSERT;
+	return updates ? SQL_NOTE_UPDATE : SQL_NOTE_DELETE;
+}
+
+/* The builds of 53d92b58 wrote no note. Without one, PostgreSQL gets no check. */
+static int note_add(struct returning *it)
+{
+	struct known_traits traits;
+	int r;
+
+	if (!it->n_keys || strstr(it->query.text, SQL_NOTE_START))
+		return 0;
+	r = table_traits(it->call, it->table, &traits);
+	if (r < 0 || !traits.holds)
+		return r;
+	it->query.text =
+		cell_arena_printf(cell_arena(it->call), "%s" SQL_NOTE_FORMAT, it->query.text,
+				  (int)note_of_writes(it), it->table->name);
+	return it->query.text ? 0 : no_memory(cell_error_slot(it->call), "a statement");
 }
 
 static int list_ask(struct returning *it, size_t *ret_n, void **ret_rows)
@@ -177,7 +208,7 @@ int cell_statement_returning(struct cell_call *call, int err,
 		.first = txn->level->last ? txn->level->last->next : txn->writes,
 	};
 	size_t n = 0;
-	int r = err ?: keys_read(&it);
+	int r = err ?: keys_read(&it) ?: note_add(&it);
 
 	if (r == 0 && !ret_n && it.n_keys > 1)
 		r = call_refuse(

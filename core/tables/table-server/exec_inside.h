@@ -7,6 +7,9 @@
 	((exec)->error_offset = (size_t)((token)->start - (exec)->text),                     \
 	 cell_fail(&(exec)->error, CELL_INVALID_ARGUMENT, __VA_ARGS__))
 
+/* Refuse a RETURNING that has a system column of PostgreSQL. */
+int sql_exec_check_system_columns(struct sql_exec *exec);
+
 /* Refuse AT, where WHAT must stand. */
 int sql_exec_expected(struct sql_exec *exec, const struct sql_token *at, const char *what);
 

@@ -1,5 +1,8 @@
 #include <cell/internal/table/exec_note.h>
 
+#include "exec_inside.h"
+
+#include <cell/internal/memory.h>
 #include <cell/internal/text.h>
 #include <string.h>
 
@@ -68,7 +71,7 @@ void sql_note_put(struct strbuf *out, enum sql_note_kind kind,
 		  const struct table_table *table)
 {
 	if (kind != SQL_NOTE_NONE)
-		strbuf_put(out, SQL_NOTE_START "%c%s */", (int)kind, table->name);
+		strbuf_put(out, SQL_NOTE_FORMAT, (int)kind, table->name);
 }
 
 enum sql_note_kind sql_note_find(const char *text, const struct table_table *table)
@@ -82,4 +85,29 @@ enum sql_note_kind sql_note_find(const char *text, const struct table_table *tab
 			return (enum sql_note_kind)at[0];
 	}
 	return SQL_NOTE_NONE;
+}
+
+int sql_note_confirm(const char *text, const struct table_table *table,
+		     enum sql_note_kind *kind, struct cell_arena *arena,
+		     struct cell_error *err)
+{
+	const struct sql_token *first = sql_tokens_in(SQL_SYNTAX_POSTGRES, text, arena);
+	struct sql_exec exec = { .text = text,
+				 .syntax = SQL_SYNTAX_POSTGRES,
+				 .table = table };
+
+	if (!first)
+		return no_memory(err, "a query");
+	for (const struct sql_token *at = first; at->kind != SQL_END; at = at->next)
+		if (at > first && sql_token_is(at, "FROM"))
+			exec.returning = (struct sql_phrase){ .first = first + 1, .end = at };
+	if (*kind == SQL_NOTE_DELETE)
+		exec.kind = TABLE_WRITE_KIND_DELETE;
+	if (sql_exec_check_system_columns(&exec) < 0) {
+		*err = exec.error;
+		return CELL_INVALID_ARGUMENT;
+	}
+	if (!may_read(exec.returning))
+		*kind = SQL_NOTE_NONE;
+	return 0;
 }

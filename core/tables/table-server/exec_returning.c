@@ -44,13 +44,10 @@ static bool is_system_column(const struct sql_exec *sql, const struct sql_token 
 	return sql->kind != TABLE_WRITE_KIND_DELETE || !sql_token_is(at, "xmin ctid");
 }
 
-static int list_check(struct sql_exec *sql)
+int sql_exec_check_system_columns(struct sql_exec *sql)
 {
 	const struct sql_phrase list = sql->returning;
 
-	for (const struct sql_token *at = list.first; at < list.end; at++)
-		if (at->kind == SQL_PARAMETER)
-			return refuse(sql, at, "'%s' cannot stand in RETURNING", at->text);
 	for (const struct sql_token *at = list.first; at < list.end; at++)
 		if (is_system_column(sql, at))
 			return refuse(
@@ -59,6 +56,18 @@ static int list_check(struct sql_exec *sql)
 				"cannot give: run it with postgres::query, outside of a "
 				"transaction",
 				at->text);
+	return 0;
+}
+
+static int list_check(struct sql_exec *sql)
+{
+	const struct sql_phrase list = sql->returning;
+
+	for (const struct sql_token *at = list.first; at < list.end; at++)
+		if (at->kind == SQL_PARAMETER)
+			return refuse(sql, at, "'%s' cannot stand in RETURNING", at->text);
+	if (sql_exec_check_system_columns(sql) < 0)
+		return CELL_INVALID_ARGUMENT;
 	for (const struct sql_token *at = list.first; at < list.end; at = at->next)
 		if (is_aggregate(at) || sql_token_is(at, "OVER DISTINCT"))
 			if (!sql_token_is(at - 1, "IS NOT"))

@@ -204,6 +204,37 @@ returning() {
 	returning exec "$update id + 1"
 }
 
+# unnoted: the program becomes what 53d92b58 has built. Its queries have no notes.
+unnoted() {
+	cp shop noted
+	LC_ALL=C sed -i -E 's|/\* exec:[iucd]kid \*/|               |; s|\(nmax = 0\)|(xmax = 0)|' shop
+	run ! cmp -s shop noted
+}
+
+@test "the RETURNING of an earlier build is checked when it runs" {
+	postgres_use "CREATE TABLE kid (id bigint PRIMARY KEY, nmax bigint NOT NULL); INSERT INTO kid VALUES (1, 10), (2, 20);
+		CREATE FUNCTION amount() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT 1::bigint'"
+	local statement number=0
+	for statement in 'UPDATE kid SET nmax = 0 WHERE id = 1' 'INSERT INTO kid VALUES (3, 5)' 'DELETE FROM kid WHERE id = 2'; do
+		returning exec "$statement RETURNING amount()"
+		unnoted
+		mv shop "shop$((++number))"
+	done
+	[ "$(./shop1)" = 1 ]
+	plain "CREATE OR REPLACE FUNCTION amount() RETURNS bigint STABLE LANGUAGE sql AS 'SELECT sum(nmax) FROM kid'"
+	for number in 1 2; do
+		run ! "./shop$number"
+		[[ $output == *'RETURNING reads kid, which the statement may change'* ]]
+	done
+	[ "$(./shop3)" = 20 ]
+
+	returning exec 'INSERT INTO kid VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET nmax = 5 RETURNING (nmax = 0)::int::bigint'
+	unnoted
+	run ! ./shop
+	[[ $output == *"'xmax' is a system column"*postgres::query* ]]
+	[ "$(plain 'SELECT * FROM kid')" = '1|0' ]
+}
+
 @test "RETURNING has no system column of a write" {
 	postgres_use 'CREATE TABLE item (id bigint PRIMARY KEY, n bigint); INSERT INTO item VALUES (1, 1)'
 	local statement='INSERT INTO item VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET n = excluded.n RETURNING (xmax = 0)::int::bigint'

@@ -6,8 +6,9 @@
 
 #include <cell/internal/table/exec.h>
 
-/* The kind, the table's name and the comment's end follow. */
 #define SQL_NOTE_START " /* exec:"
+/* It takes the kind and the table's name. */
+#define SQL_NOTE_FORMAT SQL_NOTE_START "%c%s */"
 
 enum sql_note_kind {
 	SQL_NOTE_NONE,
@@ -30,3 +31,12 @@ void sql_note_put(struct strbuf *out, enum sql_note_kind kind,
 		  const struct table_table *table);
 /* The note that the query TEXT has for TABLE. */
 enum sql_note_kind sql_note_find(const char *text, const struct table_table *table);
+
+/*
+ * A program adds the note of a RETURNING if its build has written none. So check the query
+ * TEXT as a build does. *KIND becomes SQL_NOTE_NONE if it reads no other rows.
+ * Returns 0, CELL_INVALID_ARGUMENT for a system column, or -ENOMEM.
+ */
+int sql_note_confirm(const char *text, const struct table_table *table,
+		     enum sql_note_kind *kind, struct cell_arena *arena,
+		     struct cell_error *err);
