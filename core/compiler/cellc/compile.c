@@ -12,6 +12,7 @@
 #include "expand/expand.h"
 #include "expand/grant_list.h"
 #include "output/link.h"
+#include "output/link_trial.h"
 #include "util/fs.h"
 #include "util/process.h"
 #include "output/compile_step.h"
@@ -22,6 +23,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <cell/internal/policy.h>
+#include <cell/internal/table/engine.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -471,6 +473,56 @@ static int places_find(struct job *job)
 			 : say(job, no_memory(&job->err, "'%s'", job->source->input->path));
 }
 
+static int link_all(struct job *job, const char *const *objects)
+{
+	struct link link;
+	int status, r;
+
+	r = link_read(&link, job->line, objects, job->arena, &job->err);
+	if (r == 0)
+		r = link_run(&link, job->line, job->compiler, objects, &status);
+	if (r < 0) {
+		(void)say(job, r);
+		return 1;
+	}
+	if (status == 0)
+		compile_advise(job->line, job->arena);
+	return status;
+}
+
+/* Others may use the tables of these engines, and would see a migration at once. */
+static bool may_have_adopted(const struct expansion *expansion)
+{
+	for (size_t i = 0; i < expansion->n_declared; i++) {
+		const char *ns = expansion->declared[i].ns;
+
+		if (strcmp(ns, LINK_TABLES) != 0 && table_engine_of_namespace(ns))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * The status of a command that would fail after JOB has provisioned, or 0. Only its last
+ * source can wait for that: later ones may need the tables of an earlier one.
+ */
+static int failure_foresee(struct job *job)
+{
+	if (!job->objects || !may_have_adopted(&job->expansion))
+		return 0;
+	if (job->earlier_status)
+		return job->earlier_status;
+	job->objects[job->source->input - job->line->inputs] = job->made;
+	/* A source without attributes may include these. */
+	if (files_write(job) < 0)
+		return 1;
+	if (!link_trial_fails(job->line, job->compiler, job->objects, job->folder,
+			      job->arena))
+		return 0;
+	/* The real link says why. */
+	return link_all(job, job->objects);
+}
+
 /* Expand, compile, provision. Returns 0, EXPAND_CHANGED, or negative; *RET_STATUS is what the
  * compiler returned. */
 static int job_try(struct job *job, int *ret_status)
@@ -499,6 +551,8 @@ static int job_try(struct job *job, int *ret_status)
 	if (*ret_status == 0 && hidden &&
 	    blame_hidden(hidden, len, &job->expansion, job->arena, job->diag))
 		*ret_status = 1;
+	if (*ret_status == 0)
+		*ret_status = failure_foresee(job);
 	if (*ret_status)
 		expand_undo(&job->expansion, job->diag);
 	/* -E and -fsyntax-only provision nothing. */
@@ -586,29 +640,13 @@ static int others_run(struct job *job)
 
 	for (size_t i = 0; i < job->line->n_inputs; i++) {
 		const struct command_input *input = &job->line->inputs[i];
-		const int status = input->kind == COMMAND_INPUT_OTHER ? plain_run(job, input) : 0;
+		const int status =
+			input->kind == COMMAND_INPUT_OTHER ? plain_run(job, input) : 0;
 
 		if (!first)
 			first = status;
 	}
 	return first;
-}
-
-static int link_all(struct job *job, const char *const *objects)
-{
-	struct link link;
-	int status, r;
-
-	r = link_read(&link, job->line, objects, job->arena, &job->err);
-	if (r == 0)
-		r = link_run(&link, job->line, job->compiler, objects, &status);
-	if (r < 0) {
-		(void)say(job, r);
-		return 1;
-	}
-	if (status == 0)
-		compile_advise(job->line, job->arena);
-	return status;
 }
 
 void compile_advise(const struct command_line *line, struct cell_arena *arena)
@@ -633,9 +671,13 @@ int compile_run(const struct command_line *line, const struct compiler *compiler
 	const char **objects = cell_arena_calloc(arena, line->n_inputs + 1, sizeof *objects);
 	struct job job = { 0 };
 	int status = 0, first = 0;
+	size_t last = 0;
 
 	if (!objects)
 		return 1;
+	for (size_t i = 0; i < n; i++)
+		if (sources[i].has_attributes)
+			last = i;
 	/* Like gcc, compile all sources even if one fails. */
 	for (size_t i = 0; i < n; i++) {
 		job = (struct job){ .line = line,
@@ -643,7 +685,10 @@ int compile_run(const struct command_line *line, const struct compiler *compiler
 				    .source = &sources[i],
 				    .includes = must_new(arena, struct includes, 1),
 				    .arena = arena,
+				    .earlier_status = first,
 				    .diag = diag };
+		if (i == last && line->mode == COMMAND_LINK)
+			job.objects = objects;
 		if (sources[i].has_attributes) {
 			status = job_run(&job);
 			objects[sources[i].input - line->inputs] = job.made;

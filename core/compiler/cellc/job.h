@@ -29,6 +29,9 @@ struct job {
 	const char *file;      /* the text in it */
 	const char *output;    /* the final path; NULL = standard output, or none */
 	const char *made;      /* where the compiler puts it */
+	/* For the last source with attributes of a command that links. */
+	const char **objects; /* as for link_read(); else NULL */
+	int earlier_status;   /* of the first source before it that has failed */
 	struct cell_error err;
 };
 

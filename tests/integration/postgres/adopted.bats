@@ -17,8 +17,8 @@ teardown() {
 	node_stop
 }
 
-# build MEMBERS [STATEMENT]: a program with the table chore, and with $before, $at and $after
-build() {
+# source_write MEMBERS [STATEMENT]: a program with the table chore, and with $before, $at and $after
+source_write() {
 	cat >shop.c <<-C
 		#include <cell/cell.h>
 		${before:-}
@@ -26,6 +26,10 @@ build() {
 		${after:-}
 		int main(void) { struct cell_call *call = cell_open("shop"); return cell_exit(call, ${2:-0}); }
 	C
+}
+
+build() {
+	source_write "$@"
 	cellc --start $flags -o shop shop.c $libs
 }
 
@@ -104,12 +108,39 @@ phase='[[postgres::enum("phase")]] enum phase phase;'
 	[[ $output == *'no foreign key to boss'* ]]
 }
 
+@test "a command whose link or earlier source fails migrates nothing" {
+	sql "CREATE TABLE chore (id int PRIMARY KEY, note text NOT NULL); INSERT INTO chore VALUES (1, 'a')"
+	build "$key const char *note;"
+	cp shop shop.before
+	saved=$(cat .cell/*.lock)
+	after='int missing(void);' run ! build "$key const char *note; bool has_x; int32_t x;" 'missing()'
+	[ "$(grep -c 'undefined reference' <<<"$output")" = 1 ]
+	[ "$(sql 'SELECT to_jsonb(chore) FROM chore')" = '{"id": 1, "note": "a"}' ]
+	[ "$(cat .cell/*.lock)" = "$saved" ]
+
+	echo 'int missing(void) { return undeclared; }' >plain.c
+	echo 'struct [[cell::message]] first { int32_t n; };' | cat - plain.c >first.c
+	run ! cellc --start $flags -o shop plain.c shop.c $libs
+	run ! cellc --start $flags -o shop first.c shop.c $libs
+	[ "$(sql 'SELECT to_jsonb(chore) FROM chore')" = '{"id": 1, "note": "a"}' ]
+
+	# Standard input can be read only once.
+	printf '.globl missing\nmissing:\n' | cellc --start $flags -o shop shop.c -x assembler - -x none $libs
+	[ "$(sql 'SELECT to_jsonb(chore) FROM chore')" = '{"x": null, "id": 1, "note": "a"}' ]
+
+	# The link passes and the database refuses: the old program stays.
+	cp shop.before shop
+	run ! build "$key const char *note; bool has_x; int32_t x; int32_t y;"
+	cmp shop shop.before
+}
+
 @test "a compile says how to take back what it has changed in an adopted table" {
 	sql "CREATE TYPE phase AS ENUM ('todo'); CREATE TABLE chore (id int PRIMARY KEY, phase phase NOT NULL, note text NOT NULL);
 		INSERT INTO chore VALUES (1, 'todo', 'a')"
 	before='enum phase { todo };' at='cell::message,' build "$key $phase const char *note;"
-	before='enum phase { todo, ended };' at='cell::message,' after='int missing(void);' \
-		run ! build "$key $phase [[postgres::renamed(from = \"note\")]] const char *memo; bool has_x; int32_t x;" 'missing()'
+	before='enum phase { todo, ended };' at='cell::message,' \
+		source_write "$key $phase [[postgres::renamed(from = \"note\")]] const char *memo; bool has_x; int32_t x;"
+	run -0 cellc --start $flags -c shop.c
 	[[ $output == *'even if the rest of the build fails'*'added ended to the type phase'* ]]
 	renamed=$(grep -oP "member 'note' again, with \K\S+ = \S+" <<<"$output")
 	dropped=$(grep -oP "remove the member 'x', and write \[\[\K[^]]+" <<<"$output")
