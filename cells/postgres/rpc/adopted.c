@@ -57,35 +57,59 @@ const char adopted_triggers_sql[] = TREE_SQL
 #define CODE_SQL                                                                             \
 	"regexp_replace(prosrc, $r$'[^']*'|--[^\\n]*|/\\*([^*]|\\*+[^*/])*\\*+/"             \
 	"|\\mfor\\s+(no\\s+key\\s+)?update\\M|\\mdistinct\\s+from\\M$r$, ' ', 'gi')"
+
+/* Functions, tables and views have texts, whose words lead to others. Members are SQL. */
+struct search {
+	const char *start;       /* the first oids */
+	const char *table_texts; /* with "", only functions are followed */
+	const char *name;        /* a pattern: its first group, or all of it, is a name */
+	const char *volatility;  /* a condition on the functions that names lead to */
+	const char *words;       /* a pattern for what is searched */
+};
+
 /* A function in another language may do anything, except in some known modules. */
-#define OWNERS_FUNCTIONS_SQL                                                                 \
-	"pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384 AND "          \
-	"coalesce(probin, '') !~ '^.libdir/(moddatetime|insert_username|uuid-ossp|pgcrypto)$'"
+#define SEARCH_FORMAT                                                                           \
+	"WITH RECURSIVE texts (id, code) AS NOT MATERIALIZED (SELECT p.oid, CASE WHEN "         \
+	"lanname IN ('plpgsql', 'sql') AND prosrc <> '' THEN " CODE_SQL                         \
+	" ELSE 'execute' END "                                                                  \
+	"FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE p.oid >= 16384 AND "        \
+	"coalesce(probin, '') !~ '^.libdir/(moddatetime|insert_username|uuid-ossp|pgcrypto)$' " \
+	"%s), names (id, word) AS (SELECT oid, unnest(ARRAY[oid::text, lower(name)]) FROM ("    \
+	"SELECT oid, proname::text FROM pg_proc WHERE oid >= 16384 AND provolatile %s "         \
+	"UNION ALL SELECT oid, relname::text FROM pg_class WHERE %s AND oid >= 16384 "          \
+	"AND relkind IN ('r', 'p', 'v')) AS named (oid, name)), "                               \
+	"reached (id) AS ((%s) UNION SELECT names.id FROM reached JOIN texts USING (id), "      \
+	"regexp_matches(lower(code), '%s', 'g') AS m, names WHERE word = btrim(m[1], '\"')) "   \
+	"SELECT EXISTS (SELECT FROM texts WHERE id = ANY (ARRAY(TABLE reached)) "               \
+	"AND code ~* '\\m(execute|%s)\\M')"
 
-/*
- * Asks whether a trigger's text has certain words. The arguments are a condition on the
- * triggers, their events, a condition on the volatility of the functions that they call, and
- * the words.
- */
-#define MAY_DO_FORMAT                                                                               \
-	TREE_SQL                                                                                    \
-	"SELECT EXISTS (WITH RECURSIVE f AS NOT MATERIALIZED (SELECT p.oid, proname, provolatile, " \
-	"lanname, " CODE_SQL " AS code FROM " OWNERS_FUNCTIONS_SQL "), "                            \
-	"reached (id) AS (SELECT tgfoid FROM fired WHERE %s AND tgtype & %u <> 0 "                  \
-	"AND tgenabled <> 'R' UNION SELECT callee.oid FROM reached JOIN f ON f.oid = id, "          \
-	"regexp_matches(lower(f.code), '(\\w+)\"?\\s*\\(', 'g') AS m, f callee "                    \
-	"WHERE lower(callee.proname) = m[1] AND callee.provolatile %s) "                            \
-	"SELECT FROM reached JOIN f ON f.oid = id WHERE code = '' "                                 \
-	"OR lanname NOT IN ('plpgsql', 'sql') OR code ~* "                                          \
-	"'\\m(update|delete|merge|truncate|execute|call|dblink\\w*|%s)\\M')"
+/* The texts of a table are its triggers, defaults, rules, partitions and cascades. */
+static const char table_texts_sql[] =
+	"UNION ALL SELECT tgrelid, tgfoid::text FROM pg_trigger WHERE tgenabled IN ('O', 'A') "
+	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid "
+	"UNION ALL SELECT adrelid, regexp_replace(pg_get_expr(adbin, adrelid), "
+	"$r$^nextval.*|'[^']*'$r$, '', 'g') FROM pg_attrdef "
+	"UNION ALL SELECT ev_class, regexp_replace(pg_get_ruledef(oid), $r$'[^']*'$r$, '', 'g') "
+	"FROM pg_rewrite WHERE ev_class >= 16384 "
+	"UNION ALL SELECT inhparent, inhrelid::text FROM pg_inherits "
+	"UNION ALL SELECT confrelid, conrelid || ' cascade' FROM pg_constraint "
+	"WHERE confdeltype IN ('c', 'n', 'd') "
+	"UNION ALL SELECT confrelid, conrelid || ' update' FROM pg_constraint JOIN pg_index "
+	"ON indexrelid = conindid WHERE confupdtype IN ('c', 'n', 'd') AND NOT indisprimary";
 
-static int may_do(struct driver_session *s, const struct driver_view *view, const char *text,
-		  bool *ret)
+static int search_run(struct driver_session *s, const struct driver_view *view,
+		      const struct search *search, bool *ret)
 {
 	const struct pg_value relation = pg_text_value(view->relation);
 	const struct pg_result *result;
+	const char *text = NULL;
 	int r;
 
+	if (search->start)
+		text = cell_arena_printf(cell_arena(s->call), SEARCH_FORMAT,
+					 search->table_texts, search->volatility,
+					 *search->table_texts ? "true" : "false",
+					 search->start, search->name, search->words);
 	if (!text)
 		return cell_refuse(s->call, -ENOMEM, "a statement");
 	r = pg_do(s->call, s->connection, text, &relation, 1, &result);
@@ -93,49 +117,54 @@ static int may_do(struct driver_session *s, const struct driver_view *view, cons
 	return r;
 }
 
+#define ACTION_WORDS "update|delete|merge|truncate|call|dblink\\w*"
+
+/* A search from the triggers with CONDITION and EVENTS through all that they call. */
+static struct search search_of_triggers(struct driver_session *s, const char *condition,
+					unsigned events)
+{
+	return (struct search){
+		.start = cell_arena_printf(cell_arena(s->call),
+					   TREE_SQL
+					   "SELECT tgfoid FROM fired WHERE %s "
+					   "AND tgtype & %u <> 0 AND tgenabled <> 'R'",
+					   condition, events),
+		.table_texts = "",
+		.name = "(\\w+)\"?\\s*\\(",
+	};
+}
+
 int adopted_triggers_may_read(struct driver_session *s, const struct driver_view *view,
 			      unsigned events, bool *ret)
 {
-	return may_do(s, view,
-		      cell_arena_printf(cell_arena(s->call), MAY_DO_FORMAT, TRIGGER_AFTER_ROW,
-					events, "<> 'i'", "select|perform|table|from"),
-		      ret);
+	struct search search = search_of_triggers(s, TRIGGER_AFTER_ROW, events);
+
+	search.volatility = "<> 'i'";
+	search.words = ACTION_WORDS "|select|perform|table|from";
+	return search_run(s, view, &search, ret);
 }
 
-/*
- * Each function, table and view has texts, whose words lead to others. Those of a table are
- * its triggers, defaults, rules, partitions and cascades.
- */
-#define REACHES_FORMAT                                                                             \
-	"WITH RECURSIVE texts (id, code) AS NOT MATERIALIZED (SELECT p.oid, CASE WHEN lanname IN " \
-	"('plpgsql', 'sql') AND prosrc <> '' THEN " CODE_SQL                                       \
-	" ELSE 'execute' END FROM " OWNERS_FUNCTIONS_SQL                                           \
-	" UNION ALL SELECT tgrelid, tgfoid::text FROM pg_trigger WHERE tgenabled IN ('O', 'A') "   \
-	"AND tgfoid IS DISTINCT FROM to_regprocedure('cell.note_change()')::oid "                  \
-	"UNION ALL SELECT adrelid, regexp_replace(pg_get_expr(adbin, adrelid), "                   \
-	"$r$^nextval.*|'[^']*'$r$, '', 'g') FROM pg_attrdef "                                      \
-	"UNION ALL SELECT ev_class, regexp_replace(pg_get_ruledef(oid), $r$'[^']*'$r$, '', 'g') "  \
-	"FROM pg_rewrite WHERE ev_class >= 16384 "                                                 \
-	"UNION ALL SELECT inhparent, inhrelid::text FROM pg_inherits "                             \
-	"UNION ALL SELECT confrelid, conrelid || ' cascade' FROM pg_constraint "                   \
-	"WHERE confdeltype IN ('c', 'n', 'd') "                                                    \
-	"UNION ALL SELECT confrelid, conrelid || ' update' FROM pg_constraint JOIN pg_index "      \
-	"ON indexrelid = conindid WHERE confupdtype IN ('c', 'n', 'd') AND NOT indisprimary), "    \
-	"names (id, word) AS (SELECT oid, unnest(ARRAY[oid::text, lower(name)]) FROM ("            \
-	"SELECT oid, proname::text FROM pg_proc WHERE oid >= 16384 AND provolatile <> 'i' "        \
-	"UNION ALL SELECT oid, relname::text FROM pg_class WHERE oid >= 16384 "                    \
-	"AND relkind IN ('r', 'p', 'v')) AS named (oid, name)), "                                  \
-	"reached (id) AS (SELECT $1::text::regclass::oid UNION SELECT names.id FROM reached "      \
-	"JOIN texts USING (id), regexp_matches(lower(code), '\"[^\"]+\"|\\w+', 'g') AS m, names "  \
-	"WHERE word = btrim(m[1], '\"')) "                                                         \
-	"SELECT EXISTS (SELECT FROM texts WHERE id = ANY (ARRAY(TABLE reached)) "                  \
-	"AND code ~* '\\m(execute|%s)\\M')"
+static int triggers_may_act(struct driver_session *s, const struct driver_view *view,
+			    bool *ret)
+{
+	struct search search = search_of_triggers(s, TRIGGER_BEFORE_ROW, TRIGGER_ON_INSERT);
+
+	search.volatility = "= 'v'";
+	search.words = ACTION_WORDS
+		"|insert|(pg_)?notify|setval|lo_(creat|from|put|unlink|import)\\w*";
+	return search_run(s, view, &search, ret);
+}
 
 int adopted_reaches(struct driver_session *s, const struct driver_view *view,
 		    const char *words, bool *ret)
 {
-	return may_do(s, view, cell_arena_printf(cell_arena(s->call), REACHES_FORMAT, words),
-		      ret);
+	const struct search search = { .start = "SELECT $1::text::regclass::oid",
+				       .table_texts = table_texts_sql,
+				       .name = "\"[^\"]+\"|\\w+",
+				       .volatility = "<> 'i'",
+				       .words = words };
+
+	return search_run(s, view, &search, ret);
 }
 
 static int triggers_read(struct driver_session *s, const struct driver_view *view,
@@ -159,13 +188,7 @@ static int triggers_read(struct driver_session *s, const struct driver_view *vie
 		traits->statement_triggers |= 1u << TABLE_WRITE_KIND_DELETE;
 	if (!traits->sees_inserts)
 		return 0;
-	return may_do(
-		s, view,
-		cell_arena_printf(
-			cell_arena(s->call), MAY_DO_FORMAT, TRIGGER_BEFORE_ROW,
-			TRIGGER_ON_INSERT, "= 'v'",
-			"insert|(pg_)?notify|setval|lo_(creat|from|put|unlink|import)\\w*"),
-		&traits->acts_on_inserts);
+	return triggers_may_act(s, view, &traits->acts_on_inserts);
 }
 
 static bool has_column(const struct driver_view *view, const char *name)
