@@ -37,16 +37,23 @@ static const struct driver_write *origin_of(const struct committing *c, size_t i
 /* The place of the write INDEX in its exec, from 1. Otherwise 0. */
 static size_t place_of(const struct committing *c, size_t index)
 {
-	const struct driver_write *write =
-		index < c->in->n_writes ? origin_of(c, index) : NULL;
+	const struct driver_write *write;
 
-	return write ? write_flag_number(write->told, WRITE_FLAG_ROW) : 0;
+	if (index >= c->in->n_writes)
+		return 0;
+	write = origin_of(c, index);
+	if (!write)
+		return 0;
+	return write_flag_number(write->told, WRITE_FLAG_ROW);
 }
 
 bool whole_may_begin(const struct committing *c, size_t index)
 {
-	const size_t place = index < c->n_single ? 0 : place_of(c, index);
+	size_t place;
 
+	if (index < c->n_single)
+		return false;
+	place = place_of(c, index);
 	return place > 1 || (place == 1 && place_of(c, index + 1) == 2);
 }
 
@@ -76,24 +83,30 @@ static int item_spell(struct whole *whole, size_t i, struct pg_value *item)
 			  &result);
 		if (r)
 			return r;
-		whole->casts[i] =
-			whole->casts[i]
-				?: cell_arena_strdup(&whole->arena, pg_text(result, 0, 1));
+		if (!whole->casts[i])
+			whole->casts[i] =
+				cell_arena_strdup(&whole->arena, pg_text(result, 0, 1));
 		if (item->bytes)
 			*item = pg_text_value(pg_text(result, 0, 0));
 	}
 	item->oid = TEXT_OID;
-	return whole->casts[i] ? 0 : no_memory(slot(c), "a statement");
+	if (!whole->casts[i])
+		return no_memory(slot(c), "a statement");
+	return 0;
 }
 
 static int item_keep(struct whole *whole, struct pg_value *item, size_t spare_bytes)
 {
 	if (!item->bytes)
 		return 0;
-	item->bytes =
-		item->len ? arena_copy(&whole->arena, item->bytes, item->len + spare_bytes)
-			  : "";
-	return item->bytes ? 0 : no_memory(slot(whole->c), "a row");
+	if (!item->len) {
+		item->bytes = "";
+		return 0;
+	}
+	item->bytes = arena_copy(&whole->arena, item->bytes, item->len + spare_bytes);
+	if (!item->bytes)
+		return no_memory(slot(whole->c), "a row");
+	return 0;
 }
 
 /* PARAMETERS may point into the last answer of the server, so they are copied first. */
@@ -196,7 +209,9 @@ static int rows_write(struct whole *whole)
 			      whole->items + i * whole->n_rows, whole->n_rows, &whole->arena))
 			return no_memory(slot(c), "a statement");
 	r = pg_do(c->call, c->session, text, arrays, n, &result);
-	return r ? trip_explain_rows(c, r, whole->view) : rows_take(whole, result);
+	if (r)
+		return trip_explain_rows(c, r, whole->view);
+	return rows_take(whole, result);
 }
 
 /* One by one, the rows give the same result unless an AFTER trigger reads. */
@@ -249,7 +264,9 @@ int whole_write(struct committing *c, size_t *at)
 	if (r || (!*after && !refers_to_itself))
 		return r;
 	/* exec_check_excluded() fires a row's BEFORE triggers in a statement of its own. */
-	r = place > 1 || *before ? SPLIT : rows_write(&whole);
+	if (place > 1 || *before)
+		return split_check(c, whole.view, events);
+	r = rows_write(&whole);
 	cell_arena_deinit(&whole.arena);
 	if (r == SPLIT)
 		return split_check(c, whole.view, events);

@@ -81,8 +81,9 @@ static int put_numeric(struct pg_value *ret, const struct encoding *e, const cha
 		return cell_fail(e->err, CELL_INVALID_ARGUMENT,
 				 "%.60s: '%.*s' is not a number", e->column->name,
 				 (int)(len > 60 ? 60 : len), text);
-	return bytes ? put_bytes(ret, e, bytes, n)
-		     : cell_fail(e->err, -ENOMEM, "a parameter");
+	if (!bytes)
+		return cell_fail(e->err, -ENOMEM, "a parameter");
+	return put_bytes(ret, e, bytes, n);
 }
 
 /* A label's number is its place among the values. */
@@ -103,14 +104,17 @@ static int put_integer(struct pg_value *ret, const struct encoding *e, int64_t n
 	(void)snprintf(text, sizeof text, "%" PRId64, n);
 	switch (e->type->codec) {
 	case TYPE_INT2:
-		return n == (int16_t)n ? put_fixed(ret, e, (uint64_t)n, 2)
-				       : out_of_range(e, text);
+		if (n != (int16_t)n)
+			return out_of_range(e, text);
+		return put_fixed(ret, e, (uint64_t)n, 2);
 	case TYPE_INT4:
-		return n == (int32_t)n ? put_fixed(ret, e, (uint64_t)n, 4)
-				       : out_of_range(e, text);
+		if (n != (int32_t)n)
+			return out_of_range(e, text);
+		return put_fixed(ret, e, (uint64_t)n, 4);
 	case TYPE_OID:
-		return n == (uint32_t)n ? put_fixed(ret, e, (uint64_t)n, 4)
-					: out_of_range(e, text);
+		if (n != (uint32_t)n)
+			return out_of_range(e, text);
+		return put_fixed(ret, e, (uint64_t)n, 4);
 	case TYPE_INT8: return put_fixed(ret, e, (uint64_t)n, 8);
 	case TYPE_FLOAT8: {
 		double real = (double)n;
@@ -120,9 +124,12 @@ static int put_integer(struct pg_value *ret, const struct encoding *e, int64_t n
 		return put_fixed(ret, e, bits, 8);
 	}
 	case TYPE_DATE:
-		moved = n == INT32_MAX || n == INT32_MIN ? n : n - EPOCH_DAYS;
-		return moved == (int32_t)moved ? put_fixed(ret, e, (uint64_t)moved, 4)
-					       : out_of_range(e, text);
+		moved = n;
+		if (n != INT32_MAX && n != INT32_MIN)
+			moved -= EPOCH_DAYS;
+		if (moved != (int32_t)moved)
+			return out_of_range(e, text);
+		return put_fixed(ret, e, (uint64_t)moved, 4);
 	case TYPE_TIMESTAMP:
 		if (e->type->round_us)
 			n = time_unit_floor(e->type->round_us, n);
@@ -134,10 +141,11 @@ static int put_integer(struct pg_value *ret, const struct encoding *e, int64_t n
 	case TYPE_NUMERIC: return put_numeric(ret, e, text, strlen(text));
 	case TYPE_LABEL:
 		label = label_of(e->column, n);
-		return label ? put_bytes(ret, e, label, strlen(label))
-			     : cell_fail(e->err, CELL_INVALID_ARGUMENT,
+		if (!label)
+			return cell_fail(e->err, CELL_INVALID_ARGUMENT,
 					 "%.60s: %s is not a value of its enum",
 					 e->column->name, text);
+		return put_bytes(ret, e, label, strlen(label));
 	default: return out_of_range(e, text);
 	}
 }
@@ -149,8 +157,9 @@ static int put_natural(struct pg_value *ret, const struct encoding *e, uint64_t 
 	if (n <= INT64_MAX)
 		return put_integer(ret, e, (int64_t)n);
 	(void)snprintf(text, sizeof text, "%" PRIu64, n);
-	return e->type->codec == TYPE_NUMERIC ? put_numeric(ret, e, text, strlen(text))
-					      : out_of_range(e, text);
+	if (e->type->codec != TYPE_NUMERIC)
+		return out_of_range(e, text);
+	return put_numeric(ret, e, text, strlen(text));
 }
 
 static int put_real(struct pg_value *ret, const struct encoding *e, double real)
@@ -161,8 +170,9 @@ static int put_real(struct pg_value *ret, const struct encoding *e, double real)
 
 	memcpy(&bits, &real, sizeof bits);
 	memcpy(&narrow_bits, &narrow, sizeof narrow_bits);
-	return e->type->codec == TYPE_FLOAT4 ? put_fixed(ret, e, narrow_bits, 4)
-					     : put_fixed(ret, e, bits, 8);
+	if (e->type->codec == TYPE_FLOAT4)
+		return put_fixed(ret, e, narrow_bits, 4);
+	return put_fixed(ret, e, bits, 8);
 }
 
 static int put_text(struct pg_value *ret, const struct encoding *e, const uint8_t *text,
@@ -177,8 +187,9 @@ static int put_text(struct pg_value *ret, const struct encoding *e, const uint8_
 			cell_arena_strndup(e->arena, len ? (const char *)text : "", len);
 
 		ret->is_text = true;
-		return copy ? put_bytes(ret, e, copy, len)
-			    : cell_fail(e->err, -ENOMEM, "a parameter");
+		if (!copy)
+			return cell_fail(e->err, -ENOMEM, "a parameter");
+		return put_bytes(ret, e, copy, len);
 	}
 	if (e->type->codec != TYPE_JSONB)
 		return put_bytes(ret, e, text, len);
@@ -215,8 +226,9 @@ static int put_decimal(struct pg_value *ret, const struct encoding *e,
 	const cell_decimal number = value_decimal_of(value);
 	const char *text = plain_text(&number, e->arena);
 
-	return text ? put_numeric(ret, e, text, strlen(text))
-		    : cell_fail(e->err, -ENOMEM, "a parameter");
+	if (!text)
+		return cell_fail(e->err, -ENOMEM, "a parameter");
+	return put_numeric(ret, e, text, strlen(text));
 }
 
 static int put_scalar(struct pg_value *ret, const struct encoding *e,
@@ -246,23 +258,25 @@ static int put_array(struct pg_value *ret, const struct encoding *e, struct valu
 {
 	struct value counted = list, item;
 	size_t n = 0, room = 20;
-	struct pg_value *items;
+	struct pg_value *items = NULL;
 	uint8_t *bytes, *at;
-	int r = 0;
 
 	while (value_next(&counted, e->column->type, &item))
 		n++;
-	items = n > ITEMS_MAX ? NULL : cell_arena_calloc(e->arena, n + 1, sizeof *items);
+	if (n <= ITEMS_MAX)
+		items = cell_arena_calloc(e->arena, n + 1, sizeof *items);
 	if (!items)
 		return cell_fail(e->err, -ENOMEM, "%.60s: %zu items", e->column->name, n);
-	for (size_t i = 0; !r && i < n && value_next(&list, e->column->type, &item); i++) {
-		r = put_scalar(&items[i], e, &item);
+	for (size_t i = 0; i < n && value_next(&list, e->column->type, &item); i++) {
+		const int r = put_scalar(&items[i], e, &item);
+
+		if (r)
+			return r;
 		room += 4 + items[i].len;
 	}
-	bytes = r ? NULL : cell_arena_alloc(e->arena, room);
+	bytes = cell_arena_alloc(e->arena, room);
 	if (!bytes)
-		return r ? r
-			 : cell_fail(e->err, -ENOMEM, "%.60s: %zu items", e->column->name, n);
+		return cell_fail(e->err, -ENOMEM, "%.60s: %zu items", e->column->name, n);
 	store(bytes, 4, n > 0);
 	store(bytes + 4, 4, 0);
 	store(bytes + 8, 4, e->type->oid);
@@ -286,8 +300,9 @@ int type_encode(struct pg_value *ret, const struct type *type,
 	*ret = (struct pg_value){ .oid = type->is_array ? type->array : type->oid };
 	if (value->kind == VALUE_NULL)
 		return 0;
-	return value->kind == VALUE_LIST ? put_array(ret, &e, *value)
-					 : put_scalar(ret, &e, value);
+	if (value->kind == VALUE_LIST)
+		return put_array(ret, &e, *value);
+	return put_scalar(ret, &e, value);
 }
 
 /* ---- from PostgreSQL
@@ -316,30 +331,36 @@ static int take_number(struct value *ret, const struct encoding *e, int64_t n)
 	case TABLE_COLUMN_TYPE_INT32:
 	case TABLE_COLUMN_TYPE_ENUM:
 		*ret = (struct value){ .kind = VALUE_INT, .integer = n };
-		return n == (int32_t)n ? 0 : does_not_fit(e, text);
+		if (n != (int32_t)n)
+			return does_not_fit(e, text);
+		return 0;
 	case TABLE_COLUMN_TYPE_INT64:
 		*ret = (struct value){ .kind = VALUE_INT, .integer = n };
 		return 0;
 	case TABLE_COLUMN_TYPE_TIME:
 		*ret = (struct value){ .kind = VALUE_INT, .integer = n };
-		return cell_time_is_valid(n)
-			       ? 0
-			       : does_not_fit(e, "a time outside the years 1 to 9999");
+		if (!cell_time_is_valid(n))
+			return does_not_fit(e, "a time outside the years 1 to 9999");
+		return 0;
 	case TABLE_COLUMN_TYPE_DATE:
 		*ret = (struct value){ .kind = VALUE_INT, .integer = n };
-		return cell_date_is_valid(n)
-			       ? 0
-			       : does_not_fit(e, "a date outside the years 1 to 9999");
+		if (!cell_date_is_valid(n))
+			return does_not_fit(e, "a date outside the years 1 to 9999");
+		return 0;
 	case TABLE_COLUMN_TYPE_DECIMAL:
-		return value_decimal_make(ret, cell_decimal_from_units(n, 0), e->arena)
-			       ? 0
-			       : cell_fail(e->err, -ENOMEM, "a number");
+		if (!value_decimal_make(ret, cell_decimal_from_units(n, 0), e->arena))
+			return cell_fail(e->err, -ENOMEM, "a number");
+		return 0;
 	case TABLE_COLUMN_TYPE_UINT32:
 		*ret = (struct value){ .kind = VALUE_UINT, .natural = (uint64_t)n };
-		return n == (uint32_t)n ? 0 : does_not_fit(e, text);
+		if (n != (uint32_t)n)
+			return does_not_fit(e, text);
+		return 0;
 	case TABLE_COLUMN_TYPE_UINT64:
 		*ret = (struct value){ .kind = VALUE_UINT, .natural = (uint64_t)n };
-		return n >= 0 ? 0 : does_not_fit(e, text);
+		if (n < 0)
+			return does_not_fit(e, text);
+		return 0;
 	case TABLE_COLUMN_TYPE_DOUBLE:
 		*ret = (struct value){ .kind = VALUE_REAL, .real = (double)n };
 		return 0;
@@ -362,7 +383,9 @@ static int take_decimal(struct value *ret, const struct encoding *e, const uint8
 
 		if (r == -ENOMEM)
 			return cell_fail(e->err, r, "a number");
-		return r ? does_not_fit(e, text) : 0;
+		if (r)
+			return does_not_fit(e, text);
+		return 0;
 	}
 	if (e->column->type == TABLE_COLUMN_TYPE_TEXT) {
 		*ret = (struct value){ .kind = VALUE_TEXT,
@@ -377,7 +400,9 @@ static int take_decimal(struct value *ret, const struct encoding *e, const uint8
 	*ret = (struct value){ .kind = VALUE_UINT, .natural = n };
 	if (e->column->type == TABLE_COLUMN_TYPE_UINT32 && n <= UINT32_MAX)
 		return 0;
-	return e->column->type == TABLE_COLUMN_TYPE_UINT64 ? 0 : does_not_fit(e, text);
+	if (e->column->type != TABLE_COLUMN_TYPE_UINT64)
+		return does_not_fit(e, text);
+	return 0;
 }
 
 static int take_label(struct value *ret, const struct encoding *e, const uint8_t *bytes,
@@ -437,8 +462,9 @@ static int take_scalar(struct value *ret, const struct encoding *e, const uint8_
 	case TYPE_INT8: return take_number(ret, e, (int64_t)load(bytes, 8));
 	case TYPE_DATE:
 		n = (int32_t)load(bytes, 4);
-		return take_number(ret, e,
-				   n == INT32_MAX || n == INT32_MIN ? n : n + EPOCH_DAYS);
+		if (n != INT32_MAX && n != INT32_MIN)
+			n += EPOCH_DAYS;
+		return take_number(ret, e, n);
 	case TYPE_TIMESTAMP:
 		n = (int64_t)load(bytes, 8);
 		if (n != INT64_MAX && n != INT64_MIN &&
@@ -503,9 +529,9 @@ static uint8_t *put_item(uint8_t *at, const struct table_column *column,
 	case VALUE_REAL:
 		memcpy(&narrow_bits, &narrow, sizeof narrow_bits);
 		memcpy(&bits, &item->real, sizeof bits);
-		return column->type == TABLE_COLUMN_TYPE_FLOAT
-			       ? put_little(at, narrow_bits, 4)
-			       : put_little(at, bits, 8);
+		if (column->type == TABLE_COLUMN_TYPE_FLOAT)
+			return put_little(at, narrow_bits, 4);
+		return put_little(at, bits, 8);
 	default:
 		at = put_varint(at, item->len);
 		memcpy(at, item->bytes, item->len);
@@ -586,6 +612,7 @@ int type_decode(struct value *ret, const struct type *type, const struct table_c
 		*ret = (struct value){ .kind = VALUE_NULL };
 		return 0;
 	}
-	return type->is_array ? take_array(ret, &e, bytes, len)
-			      : take_scalar(ret, &e, bytes, len);
+	if (type->is_array)
+		return take_array(ret, &e, bytes, len);
+	return take_scalar(ret, &e, bytes, len);
 }
