@@ -103,6 +103,7 @@ restored_check() {
 	$2
 	# The program may use one more old number. It learns of the restore within 2 s.
 	tell early
+	# That bound is under test, so no event can replace this pause.
 	sleep 2.1
 	yes other | head -20 | ./shop
 	tell new new

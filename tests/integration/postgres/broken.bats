@@ -41,6 +41,12 @@ teardown() {
 
 health_says() { ! cell health >health 2>&1 && grep "$1" health; }
 
+is_replaced() { [[ $(node_pids shop) =~ ^[0-9]+$ && ${BASH_REMATCH[0]} != "$1" ]]; }
+
+# The cell prepares a broken statement at each look, and the server logs that.
+looks() { grep -c 'STATEMENT:.*count(worker) + rate()' "$dir/pg.log"; }
+has_looks() { [ "$(looks)" -ge "$1" ]; }
+
 # breaks CHANGE UNDO METHOD PATTERN
 breaks() {
 	sql "$1"
@@ -63,8 +69,11 @@ breaks() {
 	sql 'ALTER TABLE task RENAME worker TO w'
 	run ! cell call shop workers
 	until_so 20 health_says '"worker"'
-	kill -9 "$(node_pids shop)"
-	sleep 3
+	old=$(node_pids shop)
+	kill -9 "$old"
+	until_so 20 is_replaced "$old"
+	# One look may have begun before. The third begins when the second has given its verdict.
+	until_so 20 has_looks $(($(looks) + 3))
 	health_says '"worker"'
 	sed -i 's/count(worker)/count(w)/' shop.c
 	cellc $flags -o shop shop.c $main $libs
