@@ -1,5 +1,6 @@
 #include "table_fence.h"
 #include "table_getter.h"
+#include "table_zero_key.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -478,7 +479,8 @@ static int write_row(struct cell_call *call, const struct cell_table *table,
 
 int cell_table_put(struct cell_call *call, const struct cell_table *table, const void *row)
 {
-	return write_row(call, table, TABLE_WRITE_KIND_PUT, row);
+	return table_zero_key_check(call, table_meant(call, table), row)
+		       ?: write_row(call, table, TABLE_WRITE_KIND_PUT, row);
 }
 
 int cell_table_update(struct cell_call *call, const struct cell_table *table, const void *row)
@@ -503,6 +505,11 @@ int cell_table_put_all(struct cell_call *call, const struct cell_table *table,
 	table = table_meant(call, table);
 	if (n == 0)
 		return 0;
+	for (size_t i = 0; i < n; i++) {
+		r = table_zero_key_check(call, table, at + i * table->row_size);
+		if (r < 0)
+			return r;
+	}
 	if (call_has_txn(call)) {
 		for (size_t i = 0; i < n && r == 0; i++)
 			r = table_txn_write(call, table, TABLE_WRITE_KIND_PUT,
