@@ -72,7 +72,7 @@ struct db_table {
 	uint32_t versions;           /* see versions.c; 0 = it is no custom table */
 	uint32_t max_age_ms;         /* of --stale; 0 = reads are fresh */
 	struct db_deployed deployed; /* only for a command that stores new values */
-	bool has_owner; /* only for writes: it is an external or adopted table of SQL */
+	bool has_owner;              /* only for writes: it is an external or adopted table */
 };
 
 /* Fill *RET, if TABLE has an enum column. See deployed.c. */
@@ -162,8 +162,9 @@ enum db_scope { DB_SCOPE_KEY, DB_SCOPE_REQUIRED, DB_SCOPE_ALL };
 int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum db_scope scope,
 		      struct value *values);
 
-/* As db_row_decode(), but a list that the owner's database has as NULL is NULL. */
-int db_row_decode_exact(const struct db_table *table, const uint8_t *bytes, size_t len,
+/* VALUES are decoded from ROW. Make those lists NULL that are NULL in the owner's database.
+ */
+void db_null_lists_read(const struct db_table *table, struct cell_bytes row,
 			struct value *values);
 
 bool db_list_is_empty(const struct schema_column *column, const struct value *value);
@@ -173,6 +174,7 @@ struct db_change {
 	const struct value *values;
 	const struct value *stored; /* NULL: the row is new */
 	bool keeps;                 /* a stored row keeps the columns that are not given */
+	bool is_typed; /* as COLUMN=VALUE, and not a row that a scan may have printed */
 };
 
 /* Make WRITE tell the owner's database what the bytes of a row cannot. In the table's call.

@@ -25,7 +25,9 @@ struct copy {
 	bool refers_to_itself;
 	/* While rows are written out. */
 	FILE *file;
-	bool is_draft; /* its references to itself are left for a second round */
+	bool is_draft;       /* its references to itself are left for a second round */
+	uint64_t *n_emptied; /* of each column of the source: NULL lists that the target
+				cannot keep */
 	/* While rows are compared. */
 	bool deletes; /* those that the source lacks */
 	uint64_t n_equal, n_other;
@@ -46,6 +48,14 @@ static const struct table_column *column_named(const struct db_table *table, con
 	return i < 0 ? NULL : table->schema->columns[i].told;
 }
 
+/* Whether VALUE is a NULL list, and TO is of a table that Cell made, which has none. */
+static bool becomes_empty(const struct copy *copy, const struct table_column *to,
+			  const struct value *value)
+{
+	return !copy->to.has_owner && to && to->repeated && !to->nullable &&
+	       value->kind == VALUE_NULL;
+}
+
 /* The row BYTES of TABLE, with the columns that are copied. *RET is the caller's. */
 static int row_json(const struct copy *copy, const struct db_table *table,
 		    const uint8_t *bytes, size_t len, json_t **ret)
@@ -63,6 +73,8 @@ static int row_json(const struct copy *copy, const struct db_table *table,
 		if (!to || !column_named(&copy->from, name) ||
 		    (*to->computed && !table->schema->columns[i].is_key))
 			(void)json_object_del(*ret, name);
+		else if (becomes_empty(copy, to, &values[i]))
+			(void)json_object_set_new(*ret, name, json_array());
 	}
 	return *ret ? 0 : -ENOMEM;
 }
@@ -225,12 +237,48 @@ static int result_check(struct copy *copy, bool deletes)
 
 /* ---- writing ---- */
 
+static int emptied_count(struct copy *copy, const uint8_t *bytes, size_t len)
+{
+	const struct schema *schema = copy->from.schema;
+	struct value *values = db_row_new(&copy->from);
+	const int r = db_row_decode(&copy->from, bytes, len, values);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (becomes_empty(copy,
+				  column_named(&copy->to, schema->columns[i].told->name),
+				  &values[i]))
+			copy->n_emptied[i]++;
+	return 0;
+}
+
+/* Values change here, so even -q does not hide it. */
+static void emptied_tell(const struct copy *copy)
+{
+	struct command *command = copy->from.command;
+
+	for (size_t i = 0; i < copy->from.schema->n_columns; i++) {
+		const uint64_t n = copy->n_emptied[i];
+
+		if (!n)
+			continue;
+		out_print(&command->err, OUT_PLAIN,
+			  "%s: warning: %s.%s is NULL in %" PRIu64
+			  " row%s; a table that Cell made has an empty list for that\n",
+			  command->name, copy->from.info->name,
+			  copy->from.schema->columns[i].told->name, n, n == 1 ? "" : "s");
+	}
+}
+
 static int row_export(void *userdata, const uint8_t *bytes, size_t len)
 {
 	struct copy *copy = userdata;
 	json_auto_t *row = NULL;
 	int r = row_json(copy, &copy->from, bytes, len, &row);
 
+	if (r == 0 && !copy->is_draft && copy->from.schema->has_lists)
+		r = emptied_count(copy, bytes, len);
 	if (r < 0)
 		return r;
 	if (copy->is_draft)
@@ -308,6 +356,8 @@ static int table_copy(struct copy *copy)
 {
 	int r = 0;
 
+	copy->n_emptied = db_take(copy->from.call, copy->from.schema->n_columns,
+				  sizeof *copy->n_emptied);
 	if (copy->refers_to_itself)
 		r = rows_copy(copy, true);
 	if (r)
@@ -315,6 +365,7 @@ static int table_copy(struct copy *copy)
 	r = rows_copy(copy, false);
 	if (r)
 		return r;
+	emptied_tell(copy);
 	return serials_copy(copy);
 }
 
@@ -430,7 +481,7 @@ static int copy_open(struct copy *copy, struct command *command, const char *typ
 			"its rows and put them back",
 			name);
 	copy->refers_to_itself = refers_to(&copy->to, &copy->to);
-	return columns_check(copy);
+	return columns_check(copy) ?: db_owner_read(&copy->to);
 }
 
 static bool waits_for_any(const struct copy *copy, const struct copy *others, size_t n)

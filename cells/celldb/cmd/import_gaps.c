@@ -138,7 +138,10 @@ int db_gaps_count(struct db_gaps *gaps, const struct value *values)
 	gaps->n_replaced++;
 	r = db_defaults_fetch(gaps->table, gaps->is_given, DB_SCOPE_ALL, defaults);
 	for (size_t i = 0; r == 0 && i < schema->n_columns; i++) {
-		if (defaults[i].kind != VALUE_NULL)
+		const bool is_owners_list = schema->columns[i].told->repeated &&
+					    db_is_left(gaps->table, gaps->is_given, i);
+
+		if (defaults[i].kind != VALUE_NULL || is_owners_list)
 			gaps->is_reset[i] |= !value_is_same(&defaults[i], &stored[i]);
 		else if (is_gap(gaps, i))
 			gaps->is_reset[i] |= !is_default(&schema->columns[i], &stored[i]);

@@ -31,7 +31,8 @@ static int write_amend(const struct many *many, struct cell_bytes row,
 			       &(struct db_change){ .is_given = many->given->has,
 						    .values = many->row,
 						    .stored = stored,
-						    .keeps = true },
+						    .keeps = true,
+						    .is_typed = true },
 			       write);
 	return r;
 }

@@ -121,8 +121,8 @@ static int show(struct order *order, struct db_rows *rows)
 	for (size_t i = 0; r == 0 && i < order->n; i++) {
 		struct cell_arena_mark mark = cell_mark(call);
 
-		r = db_row_decode_exact(order->table, order->rows[i]->bytes,
-					order->rows[i]->len, order->values);
+		r = db_row_decode(order->table, order->rows[i]->bytes, order->rows[i]->len,
+				  order->values);
 		if (r == 0)
 			r = db_rows_add(rows, order->values);
 		cell_rewind(call, mark);

@@ -12,9 +12,10 @@
 #include <cell/internal/table/write_flags.h>
 #include <string.h>
 
-static bool is_of_sql(const struct db_table *table)
+/* MongoDB has no defaults, but for a key. */
+static bool has_owner_defaults(const struct db_table *table)
 {
-	return table->engine && strcmp(table->engine->name, "mongo") != 0;
+	return table->has_owner && strcmp(table->engine->name, "mongo") != 0;
 }
 
 int db_owner_read(struct db_table *table)
@@ -22,8 +23,7 @@ int db_owner_read(struct db_table *table)
 	struct database_status_report report;
 	int r;
 
-	/* MongoDB has no defaults, but for a key. */
-	if (!is_of_sql(table))
+	if (!table->engine)
 		return 0;
 	r = database_status(table->call, &(struct database_status_request){ 0 }, &report);
 	for (size_t i = 0; r == 0 && i < report.n_tables + report.n_external; i++) {
@@ -36,22 +36,16 @@ int db_owner_read(struct db_table *table)
 	return r;
 }
 
-int db_row_decode_exact(const struct db_table *table, const uint8_t *bytes, size_t len,
+void db_null_lists_read(const struct db_table *table, struct cell_bytes row,
 			struct value *values)
 {
-	const struct cell_bytes row = { .at = bytes, .len = len };
-	const int r = db_row_decode(table, bytes, len, values);
-
-	if (r < 0 || !is_of_sql(table))
-		return r;
-	for (size_t i = 0; i < table->schema->n_columns; i++) {
+	for (size_t i = 0; table->engine && i < table->schema->n_columns; i++) {
 		const struct schema_column *column = &table->schema->columns[i];
 
 		if (db_list_is_empty(column, &values[i]) &&
 		    row_has_flag(row, WRITE_FLAG_NULL_LIST, column->told->number))
 			values[i] = (struct value){ .kind = VALUE_NULL };
 	}
-	return 0;
 }
 
 bool db_is_left(const struct db_table *table, const bool *is_given, size_t i)
@@ -62,7 +56,7 @@ bool db_is_left(const struct db_table *table, const bool *is_given, size_t i)
 		return false;
 	if (strcmp(column->told->fallback, FALLBACK_DATABASE) == 0)
 		return true;
-	return table->has_owner && !column->is_key &&
+	return has_owner_defaults(table) && !column->is_key &&
 	       column->fallback == SCHEMA_FALLBACK_NONE;
 }
 
@@ -102,17 +96,14 @@ int db_defaults_fetch(const struct db_table *table, const bool *is_given, enum d
 	r = database_defaults(table->call, &in, &out)
 		    ?: row_decode(schema, out.row, out.n_row, defaults,
 				  cell_arena(table->call), &table->command->error);
-	for (size_t i = 0; r == 0 && i < schema->n_columns; i++) {
-		const struct cell_bytes row = { .at = out.row, .len = out.n_row };
-
-		if (!db_is_left(table, is_given, i) ||
-		    !is_in_scope(&schema->columns[i], scope))
-			continue;
-		values[i] = defaults[i];
-		if (row_has_flag(row, WRITE_FLAG_NULL_LIST, schema->columns[i].told->number))
-			values[i] = (struct value){ .kind = VALUE_NULL };
-	}
-	return r;
+	if (r < 0)
+		return r;
+	db_null_lists_read(table, (struct cell_bytes){ .at = out.row, .len = out.n_row },
+			   defaults);
+	for (size_t i = 0; i < schema->n_columns; i++)
+		if (db_is_left(table, is_given, i) && is_in_scope(&schema->columns[i], scope))
+			values[i] = defaults[i];
+	return 0;
 }
 
 bool db_list_is_empty(const struct schema_column *column, const struct value *value)
@@ -130,9 +121,10 @@ static bool takes_default(const struct db_table *table, const struct db_change *
 }
 
 /* Whether the command decides the value of column I. */
-static bool is_written(const struct db_change *change, size_t i)
+static bool is_written(const struct db_table *table, const struct db_change *change, size_t i)
 {
-	return change->is_given[i] || (change->stored && !change->keeps);
+	return change->is_given[i] ||
+	       (has_owner_defaults(table) && change->stored && !change->keeps);
 }
 
 /* A NULL list reads as an empty one. So the engine sees no change, unless a patch names it.
@@ -141,13 +133,22 @@ static bool is_hidden(const struct db_table *table, const struct db_change *chan
 {
 	const struct schema_column *column = &table->schema->columns[i];
 
-	return change->stored && is_written(change, i) &&
+	return change->stored && is_written(table, change, i) &&
 	       db_list_is_empty(column, &change->stored[i]) &&
 	       db_list_is_empty(column, &change->values[i]);
 }
 
+/* PostgreSQL's cell ignores a generated column of a whole row, but not of a patch or an exec.
+ */
+static bool may_name_generated(const struct db_table *table, const struct db_change *change)
+{
+	return change->is_typed && strcmp(table->engine->name, "postgres") == 0;
+}
+
 static bool needs_patch(const struct db_table *table, const struct db_change *change)
 {
+	if (change->stored && may_name_generated(table, change))
+		return true;
 	for (size_t i = 0; i < table->schema->n_columns; i++)
 		if (is_hidden(table, change, i))
 			return true;
@@ -187,7 +188,7 @@ void db_write_amend(const struct db_table *table, const struct db_change *change
 		return;
 	bytes = db_take(table->call,
 			TABLE_INCREMENT_HEAD + row_bound(schema, change->values) +
-				2 * schema->n_columns * WRITE_FLAG_BYTES_MAX,
+				4 * schema->n_columns * WRITE_FLAG_BYTES_MAX,
 			1);
 	if (needs_patch(table, change))
 		write->kind = TABLE_WRITE_KIND_INCREMENT;
@@ -203,12 +204,14 @@ void db_write_amend(const struct db_table *table, const struct db_change *change
 			end = write_flag_encode(end, WRITE_FLAG_DEFAULT, column->number);
 		if (table->stored && write->kind == TABLE_WRITE_KIND_INCREMENT &&
 		    db_list_is_empty(&schema->columns[i], &change->values[i]) &&
-		    is_written(change, i))
+		    is_written(table, change, i))
 			end = write_flag_encode(end, TABLE_PATCH_NULL, column->number);
-		if (is_written(change, i) && column->repeated &&
+		if (is_written(table, change, i) && column->repeated &&
 		    change->values[i].kind == VALUE_NULL)
 			end = write_flag_encode(end, WRITE_FLAG_NULL_LIST, column->number);
 	}
+	if (!change->stored && may_name_generated(table, change))
+		end = write_flag_encode(end, WRITE_FLAG_NAMED, 0);
 	write->row = bytes;
 	write->n_row = (size_t)(end - bytes);
 }
@@ -223,7 +226,7 @@ void db_write_replace(const struct db_table *table, const struct value *values,
 	const bool is_patch = write->kind == TABLE_WRITE_KIND_INCREMENT;
 	uint8_t *bytes = db_take(table->call,
 				 TABLE_INCREMENT_HEAD + row_bound(schema, values) +
-					 4 * schema->n_columns * WRITE_FLAG_BYTES_MAX,
+					 (4 * schema->n_columns + 1) * WRITE_FLAG_BYTES_MAX,
 				 1);
 	uint8_t *end = bytes;
 
@@ -242,6 +245,8 @@ void db_write_replace(const struct db_table *table, const struct value *values,
 		if (is_patch && values[i].kind == VALUE_NULL && !column->computed)
 			end = write_flag_encode(end, TABLE_PATCH_NULL, number);
 	}
+	if (row_has_flag(old, WRITE_FLAG_NAMED, 0))
+		end = write_flag_encode(end, WRITE_FLAG_NAMED, 0);
 	write->row = bytes;
 	write->n_row = (size_t)(end - bytes);
 }

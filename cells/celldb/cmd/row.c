@@ -101,8 +101,7 @@ int db_rows_add_stored(void *userdata, const uint8_t *bytes, size_t len)
 	struct db_rows *rows = userdata;
 	struct value *values = db_row_new(rows->table);
 
-	return db_row_decode_exact(rows->table, bytes, len, values)
-		       ?: db_rows_add(rows, values);
+	return db_row_decode(rows->table, bytes, len, values) ?: db_rows_add(rows, values);
 }
 
 /* The one row that is the answer: a table, or a document for each version. */
@@ -113,7 +112,7 @@ static int row_show(const struct db_table *table, struct cell_bytes stored)
 	int r, end;
 
 	if (table->command->is_json && !table->versions)
-		return db_row_decode_exact(table, stored.at, stored.len, values)
+		return db_row_decode(table, stored.at, stored.len, values)
 			       ?: command_json(table->command, db_row_json(table, values));
 	db_rows_begin(&rows, table, false);
 	r = db_versions_each(table, stored, db_rows_add_stored, &rows);
@@ -434,7 +433,8 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 		       &(struct db_change){ .is_given = given->has,
 					    .values = row,
 					    .stored = *ret_was ? before : NULL,
-					    .keeps = true },
+					    .keeps = true,
+					    .is_typed = true },
 		       &write);
 	return db_commit(table, &in, ret);
 }

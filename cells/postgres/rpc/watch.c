@@ -199,7 +199,11 @@ static int row_from_json(struct driver_session *s, const struct driver_view *vie
 				   "older changes of '%s' have other columns: "
 				   "read the table again, and watch from there",
 				   view->name);
-	return rows_check(s->call, view, result, 1) ?: rows_values(s->call, view, result, 0, 1, &values) ?: driver_row_encode(&env, view, values, row);
+	r = rows_check(s->call, view, result, 1)
+		    ?: rows_values(s->call, view, result, 0, 1, &values);
+	if (r)
+		return r;
+	return driver_row_encode_exact(&env, view, values, row);
 }
 
 int postgres_log_decode(struct driver_session *s, const struct driver_view *view,

@@ -227,3 +227,35 @@ personal_check() {
 	run -0 csv id,seen 4,
 	[[ $output != *resets* ]]
 }
+
+@test "COLUMN=VALUE cannot set a generated column, but a scanned row may have it" {
+	table_make postgres 'id int PRIMARY KEY, n int NOT NULL, twice int GENERATED ALWAYS AS (n * 2) STORED'
+	declare_item postgres '(external = true)' '[[db::key]] int32_t id; int32_t n; bool has_twice; int32_t twice;'
+	cell db put item id=1 n=1
+	for command in 'put item id=2 n=2' 'put item id=1' 'update item --where true'; do
+		run ! cell db $command twice=9
+		[[ $output == *"PostgreSQL generates 'twice'"* ]]
+	done
+	cell db put item id=1 n=3
+	csv id,n,twice 2,4,9
+	[ "$(rows 'id, twice')" = '1|6 2|8' ]
+}
+
+@test "a replaced row that loses its empty list gets a warning" {
+	lists_make postgres 'text[]' '{}' '{a}'
+	run -0 csv id,name 1,b
+	[[ $output != *resets* ]]
+	run -0 csv id,name 2,b
+	[[ $output == *'resets tags;'* ]]
+	[ "$(rows 'id, tags')" = '1| 2| 3|{a}' ]
+}
+
+@test "a copy leaves the target's other columns to its owner" {
+	table_make postgres "id bigint PRIMARY KEY, role text DEFAULT 'member', tags text[] DEFAULT '{x}'"
+	cell -q run celldb
+	declare_item db '' '[[db::key]] int64_t id;'
+	csv id 1
+	declare_item postgres '' '[[db::key]] int64_t id; bool has_role; const char *role; size_t n_tags; const char *const *tags;'
+	cell db copy shop/item --to postgres
+	[ "$(rows 'role, tags')" = 'member|{x}' ]
+}

@@ -6,3 +6,5 @@
 /* Add WRITE_FLAG_NULL_LIST to ROW, which encodes VALUES. */
 int null_lists_add(const struct driver_env *env, const struct driver_view *view,
 		   const struct value *values, struct cell_bytes *row);
+/* ROW without those flags, which are at its end. */
+struct cell_bytes null_lists_strip(struct cell_bytes row);

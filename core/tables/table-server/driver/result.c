@@ -30,11 +30,11 @@ int driver_commit_record(struct driver_commit *commit, const struct driver_write
 		return no_memory(env->err, "%zu changes", commit->n_changes);
 	change->view = view;
 	if (before)
-		r = driver_row_encode(env, view, before, &change->before)
+		r = driver_row_encode_exact(env, view, before, &change->before)
 			    ?: driver_log_seal(env, view, &change->before);
 	if (r || !after)
 		return r;
-	r = driver_row_encode(env, view, after, &change->after);
+	r = driver_row_encode_exact(env, view, after, &change->after);
 	if (r)
 		return r;
 	if (write)

@@ -132,6 +132,13 @@ static bool is_null_list(const struct value *value)
 	return value->kind == VALUE_NULL || (value->kind == VALUE_LIST && !value->bytes);
 }
 
+int driver_row_encode_exact(const struct driver_env *env, const struct driver_view *view,
+			    const struct value *values, struct cell_bytes *ret)
+{
+	return driver_row_encode(env, view, values, ret)
+		       ?: null_lists_add(env, view, values, ret);
+}
+
 int null_lists_add(const struct driver_env *env, const struct driver_view *view,
 		   const struct value *values, struct cell_bytes *row)
 {
@@ -152,6 +159,17 @@ int null_lists_add(const struct driver_env *env, const struct driver_view *view,
 	}
 	*row = (struct cell_bytes){ .at = bytes, .len = (size_t)(end - bytes) };
 	return 0;
+}
+
+struct cell_bytes null_lists_strip(struct cell_bytes row)
+{
+	struct part field;
+
+	for (const uint8_t *at = row.at; row.len && part_next(&at, row.at + row.len, &field);)
+		if (field.field == WRITE_FLAG_NULL_LIST)
+			return (struct cell_bytes){ .at = row.at,
+						    .len = (size_t)(field.start - row.at) };
+	return row;
 }
 
 int driver_row_copy(const struct driver_env *env, const struct driver_view *view,

@@ -1,5 +1,6 @@
 /* Tables.Watch and Readers.Look, from the engine's log of changes. */
 #include "inside.h"
+#include "null_lists.h"
 
 #include <cell/internal/encode.h>
 #include <cell/internal/node.h>
@@ -24,7 +25,8 @@ struct watching {
 	uint64_t memo;      /* of log_check */
 	uint64_t n_forgets; /* of the driver, when VIEW was found */
 	bool has_caught_up; /* its last batch has reached the end of the log */
-	bool is_reader;     /* a named one, or a cache: it must hear when the table changes */
+	bool is_for_tool;
+	bool is_reader; /* a named one, or a cache: it must hear when the table changes */
 };
 
 int driver_log_next(struct driver_session *s, const struct driver_view *view, uint64_t after,
@@ -120,6 +122,10 @@ static int change_read(struct watching *w, struct driver_session *s, struct driv
 	else
 		r = driver_log_unseal(&env, w->view, it.store, it.name, &it.before)
 			    ?: driver_log_unseal(&env, w->view, it.store, it.name, &it.after);
+	if (!w->is_for_tool && w->view->is_adopted) {
+		it.before = null_lists_strip(it.before);
+		it.after = null_lists_strip(it.after);
+	}
 	*ret = (struct table_change){ .n_before = it.before.len,
 				      .before = it.before.at,
 				      .n_row = it.after.len,
@@ -230,6 +236,7 @@ static int watch_begin(struct watching *w, const struct table_watch_request *in)
 	if (r)
 		return r;
 	w->view = driver_view_ref(known->now);
+	w->is_for_tool = !in->table->version;
 	w->is_reader = cell_call_value(w->call, CELL_MEMOIZED_WATCH) ||
 		       grant_of(w->view->schema->told, cell_call_peer(w->call)->cell);
 	return in->has_after ? 0

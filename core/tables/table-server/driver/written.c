@@ -4,6 +4,7 @@
  * that commit, and so their digests. A read that the log does not explain fails as changed.
  */
 #include "inside.h"
+#include "null_lists.h"
 
 #include <cell/internal/array.h>
 
@@ -51,7 +52,7 @@ static void change_match(const struct driver_env *env, const struct driver_logge
 	while (found > group && pending_compare(found - 1, &wanted) == 0)
 		found--;
 	for (; found < group + n && pending_compare(found, &wanted) == 0; found++)
-		found->read->version = reading_digest(row);
+		found->read->version = reading_digest(null_lists_strip(row));
 }
 
 /* N reads of one table and one commit. */

@@ -98,6 +98,9 @@ int driver_row_decode(const struct driver_env *env, const struct driver_view *vi
 		      const uint8_t *bytes, size_t len, struct value **ret);
 int driver_row_encode(const struct driver_env *env, const struct driver_view *view,
 		      const struct value *values, struct cell_bytes *ret);
+/* The same, with WRITE_FLAG_NULL_LIST for each NULL list of an owner's table. */
+int driver_row_encode_exact(const struct driver_env *env, const struct driver_view *view,
+			    const struct value *values, struct cell_bytes *ret);
 /* A copy that has its own text and bytes. */
 int driver_row_copy(const struct driver_env *env, const struct driver_view *view,
 		    const struct value *values, struct value **ret);
