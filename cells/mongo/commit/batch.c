@@ -4,6 +4,7 @@
  */
 #include "batch.h"
 
+#include "adopted.h"
 #include "buffer.h"
 
 /* A large commit keeps sending, so that no instance takes it for an orphan. */
@@ -111,6 +112,17 @@ static int txn_write(struct driver_txn *txn, const struct driver_view *view,
 					  .driver = &batch->mongo->driver };
 	int r = 0;
 
+	if (view->is_adopted && !before) {
+		r = adopted_key_check(txn, view, after);
+		if (r)
+			return r;
+	}
+	if (view->is_adopted && after && view->schema->has_lists) {
+		r = adopted_row_make(txn, view, before, after);
+		if (r)
+			return r;
+		after = txn->stored;
+	}
 	if (view->is_external && !before)
 		driver_external_note_insert(&session, view);
 	for (size_t i = 0; !r && i < n_keys; i++) {

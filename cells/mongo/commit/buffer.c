@@ -1,6 +1,7 @@
 #include "buffer.h"
 
 #include "../server/bulk.h"
+#include "adopted.h"
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
@@ -197,25 +198,29 @@ static int stored_fetch(struct buffer *buffer, const struct buffer_row *row, bso
 }
 
 static int write_describe(struct buffer_write *write, const bson_t *stored,
-			  const struct value *after, struct cell_error *err)
+			  const struct value *after, const struct driver_env *env)
 {
 	cell_cleanup(doc_freep) bson_t *doc = bson_new();
 	const struct buffer_row *row = write->row;
-	int r;
+	const struct value *before;
+	int r = adopted_row_fields(env, row->view, write->before, &before)
+			?: adopted_row_fields(env, row->view, after, &after);
 
+	if (r)
+		return r;
 	if (!after) {
 		write->kind = BULK_DELETE;
 		write->item =
 			BCON_NEW("q", BCON_DOCUMENT(row->filter), "limit", BCON_INT32(1));
 		return 0;
 	}
-	if (!write->before) {
+	if (!before) {
 		write->kind = BULK_INSERT;
 		write->item = cell_steal(&doc);
-		return document_write(write->item, row->layout, after, err);
+		return document_write(write->item, row->layout, after, env->err);
 	}
 	write->kind = BULK_UPDATE;
-	r = document_update(doc, stored, row->layout, write->before, row->layout, after, err);
+	r = document_update(doc, stored, row->layout, before, row->layout, after, env->err);
 	if (!r && !bson_empty(doc))
 		write->item =
 			BCON_NEW("q", BCON_DOCUMENT(row->filter), "u", BCON_DOCUMENT(doc));
@@ -246,7 +251,7 @@ int buffer_put(struct buffer *buffer, const struct driver_view *view,
 	*write = (struct buffer_write){ .row = row, .before = cell_steal(&row->values) };
 	if (after)
 		r = driver_row_copy(&env, view, after, &row->values);
-	return r ?: write_describe(write, stored, after, env.err);
+	return r ?: write_describe(write, stored, after, &env);
 }
 
 static int write_send(struct bulk *bulk, struct buffer_write *write)

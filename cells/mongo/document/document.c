@@ -42,13 +42,12 @@ int layout_find(const struct layout *layout, const char *name)
 
 /* ---- reading ---- */
 
-/* An index would not find a document by a default that it lacks. */
 static int missing_fill(const struct layout *layout, size_t i, struct value *value,
 			struct cell_error *err)
 {
 	const struct schema_column *column = &layout->schema->columns[i];
 	const struct field *field = &layout->fields[i];
-	bool may_lack = !field->is_indexed && field->form != FORM_SEALED;
+	bool may_lack = field_may_be_missing(field);
 
 	if (column->told->nullable)
 		return 0;

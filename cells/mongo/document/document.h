@@ -27,6 +27,12 @@ int layout_init(struct layout *ret, const struct schema *schema, const char *col
 /* The column whose field is NAME, or -1. */
 int layout_find(const struct layout *layout, const char *name);
 
+/* An index would not find a document by a default that it lacks. */
+static inline bool field_may_be_missing(const struct field *field)
+{
+	return !field->is_indexed && field->form != FORM_SEALED;
+}
+
 /* ---- document.c ---- */
 
 /* The row of DOC. It points into DOC and ARENA. An error names the document and the field. */

@@ -275,7 +275,7 @@ static int list_read(const bson_iter_t *at, const struct field *field, struct va
 	if (!strbuf_text(&list))
 		return no_memory(err, "field '%s'", field->name);
 	*ret = (struct value){ .kind = VALUE_LIST,
-			       .bytes = (const uint8_t *)list.text,
+			       .bytes = (const uint8_t *)(list.text ?: ""),
 			       .len = list.len };
 	if (!list.len && field->column->nullable)
 		ret->kind = VALUE_NULL;
