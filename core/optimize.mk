@@ -80,6 +80,8 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,by_key_sum con
 	$(patsubst %,cells/postgres/rpc/%.c,generated limits)
 # These put statements together or in order, which takes far less time than running them.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,links net_order sql) cells/postgres/rpc/log.c
+# It waits for the change log of a database.
+SMALL_SOURCES += core/tables/table-server/driver/written.c
 # These bind a table once, or run once for a page of a scan or for a wait.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,scan turn view) \
 	$(patsubst %,cells/postgres/%.c,rpc/scan rpc/skew rpc/trip sql/statement)
