@@ -16,7 +16,7 @@ import sys
 from random import Random
 
 SEED = int(os.environ.get("SEED", "1"))
-COUNT = int(os.environ.get("DOCUMENTS", "300"))
+COUNT = int(os.environ.get("DOCUMENTS", "100"))
 
 # A dict is a struct, a list a list, and a tuple a map. "?" marks an optional member.
 ITEM = {"sku": "text", "n": "int", "note": "text?", "sizes": ["real"]}

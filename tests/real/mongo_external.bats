@@ -358,6 +358,7 @@ sys.stdout.buffer.write(bson.encode(dict(json_util.loads(sys.stdin.read()), coll
 }
 
 @test "a random change gives the bytes that the driver gives, or is refused" {
+	export DOCUMENTS=${DOCUMENTS:-600}
 	documents() { /usr/bin/python3 "$CELL_TOP/tests/lib/owner_documents.py" mongo "$(mongo_uri)" "$1"; }
 	documents fill
 	cp "$CELL_TOP/tests/lib/owner_documents.h" .
