@@ -90,6 +90,8 @@ SMALL_SOURCES += $(patsubst %,core/tables/table-server/driver/%.c,net net_rows) 
 	$(patsubst %,cells/postgres/sql/%.c,batch sql)
 # Only changes of lists and nested values need these, and each waits for a database.
 SMALL_SOURCES += $(wildcard core/tables/table-server/merge/*.c) cells/mongo/document/merge.c
+# These write C text during a build, and the compiler takes far longer to read it.
+SMALL_SOURCES += $(wildcard core/compiler/libcellgen/*.c)
 # Libraries do the hashing and the encryption for these.
 SMALL_SOURCES += $(patsubst %,core/tables/table-server/%.c,personal personal_row seal)
 # These send the steps of a transaction, and wait for PostgreSQL.

@@ -134,19 +134,6 @@ static int values_finish(struct committing *c, const struct driver_write *write,
 	return r ?: driver_write_finish(c->commit, write, values);
 }
 
-/* Give VALUES the owner's JSON that the patch WRITE does not set. */
-static void unpatched_keep(const struct driver_write *write, const struct value *stored,
-			   struct value *values)
-{
-	const struct schema *schema = write->view->schema;
-
-	for (size_t i = 0; write->view->is_adopted && i < schema->n_columns; i++)
-		if (schema->columns[i].nested && stored[i].kind == VALUE_TEXT &&
-		    !(write_is_patch(write->told) &&
-		      patch_has(write->told, schema->columns[i].told->number)))
-			values[i] = stored[i];
-}
-
 /* The row in FOUND, as the increment or patch WRITE changes it. */
 static int row_patch(struct committing *c, const struct driver_write *write,
 		     const struct pg_result *found, struct value **ret)
@@ -162,9 +149,9 @@ static int row_patch(struct committing *c, const struct driver_write *write,
 	if (!r)
 		r = generated_check_patch(c, write, stored, *ret)
 			    ?: values_finish(c, write, stored, *ret);
-	if (!r)
-		unpatched_keep(write, stored, *ret);
-	return r;
+	if (r || !write->view->is_adopted)
+		return r;
+	return members_keep(c, write->view, stored, *ret, ret);
 }
 
 /* The row that WRITE makes, not sealed. FOUND has its old row, if needs_row() says so. */
