@@ -13,6 +13,7 @@
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/outbox.h>
 #include <cell/internal/table/own.h>
+#include <cell/internal/table/visible.h>
 #include <cell/internal/text.h>
 #include <cell/own.h>
 #include <unistd.h>
@@ -77,6 +78,15 @@ static bool has_rows(const struct moves *moves, const struct facts *engine,
 	return table_tables_count(call_to(moves, engine), &first, &counted) == 0 && counted.n;
 }
 
+static bool may_have_rows(const struct moves *moves, const struct facts *engine,
+			  const struct table_table *table)
+{
+	const struct table_table_ref ref = { .store = table->store, .name = table->name };
+
+	return has_rows(moves, engine, table) ||
+	       table_check_visible(call_to(moves, engine), &ref) == CELL_FAILED_PRECONDITION;
+}
+
 /* Add TABLE if its rows are in FROM. Without an old version of it, this node's rows tell. */
 static int move_find(struct moves *moves, const struct table *table, const struct facts *from)
 {
@@ -90,7 +100,7 @@ static int move_find(struct moves *moves, const struct table *table, const struc
 	if (!move.to || namesake_find(&moves->next, from, table) ||
 	    namesake_find(&moves->old, move.to, table))
 		return 0;
-	if (!old && (!table_engine_runs(call, from) || !has_rows(moves, from, told) ||
+	if (!old && (!table_engine_runs(call, from) || !may_have_rows(moves, from, told) ||
 		     has_rows(moves, move.to, told)))
 		return 0;
 	moves->has_local_source |= old && table_is_local(old);

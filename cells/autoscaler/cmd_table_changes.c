@@ -11,6 +11,7 @@
 #include <cell/internal/table/rename.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/rules.h>
+#include <cell/internal/table/visible.h>
 #include <cell/internal/text.h>
 
 #define ASK_MS 60000
@@ -81,7 +82,8 @@ static int live_count(const struct live *live, const char *where, uint64_t *ret_
 					     .name = live->schema->told->name };
 	const struct table_scan_request scan = { .table = &ref, .where = where };
 	struct table_counted counted;
-	int err = table_tables_count(live_call(live), &scan, &counted);
+	int err = table_check_visible(live_call(live), &ref)
+			  ?: table_tables_count(live_call(live), &scan, &counted);
 
 	if (!err)
 		*ret_n = counted.n;
@@ -172,10 +174,13 @@ static int search_scan(const struct live *live, struct search *search)
 	const struct table_table_ref ref = { .store = live->schema->told->store,
 					     .name = live->schema->told->name };
 	const struct table_scan_request scan = { .table = &ref, .where = "" };
-	struct table_tables_scan_cursor cursor = table_tables_scan(live_call(live), &scan);
+	struct table_tables_scan_cursor cursor;
 	const struct table_rows *items;
-	int err = 0, end;
+	int err = table_check_visible(live_call(live), &ref), end;
 
+	if (err)
+		return err;
+	cursor = table_tables_scan(live_call(live), &scan);
 	while (!err && (items = table_tables_scan_next(&cursor)))
 		for (size_t i = 0; !err && i < items->n_rows; i++)
 			err = search_row(live, search, items->rows[i]);

@@ -241,7 +241,7 @@ int postgres_bind(struct driver_session *s, struct driver_view *view)
 		return cell_refuse(s->call, CELL_FAILED_PRECONDITION,
 				   "table %s.%s is gone from PostgreSQL", schema, name);
 	r = view_bind(view, facts, n, cell_error_slot(s->call));
-	if (r || !view->is_external)
+	if (r || !view->is_adopted)
 		return r;
 	return external_bind(s, view);
 }

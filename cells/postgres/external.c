@@ -297,14 +297,20 @@ int external_bind(struct driver_session *s, struct driver_view *view)
 		s->call, s->connection,
 		"SELECT has_any_column_privilege($1, 'UPDATE'), row_security_active($1), "
 		"has_column_privilege($1, 'xmax', 'SELECT'), "
-		"has_table_privilege($1, 'INSERT, UPDATE, DELETE')",
+		"has_table_privilege($1, 'INSERT, UPDATE, DELETE'), "
+		"EXISTS (SELECT FROM pg_index WHERE indrelid = $1::regclass AND NOT indimmediate)",
 		&relation, 1, &result);
 
-	view->locks_writes = !r && pg_integer(result, 0, 0);
-	view->shows_lockers = !r && pg_integer(result, 0, 2);
-	view->locks_table = !r && pg_integer(result, 0, 3);
+	if (r)
+		return r;
+	view->defers_key = pg_integer(result, 0, 4);
+	if (!view->is_external)
+		return 0;
+	view->locks_writes = pg_integer(result, 0, 0);
+	view->shows_lockers = pg_integer(result, 0, 2);
+	view->locks_table = pg_integer(result, 0, 3);
 	view->locks_reads = view->locks_writes && !pg_integer(result, 0, 1);
-	return r;
+	return 0;
 }
 
 /* ---- defaults ---- */

@@ -5,7 +5,7 @@
 
 extern const struct driver_external_ops postgres_external;
 
-/* Complete the external VIEW, whose columns are bound. */
+/* Complete the external or adopted VIEW, whose columns are bound. */
 int external_bind(struct driver_session *s, struct driver_view *view);
 
 /* SQL for the sequence that the default of the pg_attribute `a` takes its numbers from. */

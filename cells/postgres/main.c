@@ -108,6 +108,7 @@ static const struct driver_ops ops = {
 	.log_check = postgres_log_check,
 	.prune = postgres_prune,
 	.expiry_start = postgres_expiry_start,
+	.check_visible = postgres_check_visible,
 	.reseal = postgres_reseal,
 	.trouble = postgres_trouble,
 	.place = postgres_place,

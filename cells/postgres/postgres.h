@@ -57,6 +57,9 @@ static inline int session_do(struct driver_session *s, const char *text)
 	return pg_do(s->call, s->connection, text, NULL, 0, NULL);
 }
 
+/* For the rest of the transaction, a statement fails if row security applies to it. */
+#define ALL_ROWS_SQL "SELECT set_config('row_security', 'off', true)"
+
 /* A session's `connection` is a struct pg_session. If it is_atomic, this is its `own`. */
 struct atomic_session {
 	struct doubts doubts;
@@ -88,6 +91,9 @@ int rows_parameters(struct cell_call *call, const struct driver_view *view,
 /* The columns of KEY as parameters, with room for one more. */
 int rows_key(struct cell_call *call, const struct driver_view *view,
 	     const struct schema_key *key, const struct value *values, struct pg_value **ret);
+/* Refuse a key of VIEW that names several rows. KEY is its text. */
+int rows_refuse_several(struct cell_call *call, const struct driver_view *view,
+			const char *key);
 /* The version of a row from its xmin, which has 32 of its bits. */
 uint64_t rows_version(const struct postgres *postgres, uint32_t xmin);
 
@@ -99,6 +105,7 @@ int postgres_get(struct driver_session *s, const struct driver_view *view,
 int postgres_scan(struct driver_session *s, const struct driver_scan *scan,
 		  struct driver_sink *sink);
 int postgres_count(struct driver_session *s, const struct driver_scan *scan, uint64_t *ret);
+int postgres_check_visible(struct driver_session *s, const struct driver_view *view);
 
 /* ---- rpc/commit.c ---- */
 

@@ -143,6 +143,8 @@ void db_audit_count(const char *name, uint64_t n);
  * of STORE, which may be "" for any. Returns the number of tables.
  */
 size_t db_engines_note(struct command *command, const char *store, const char *name);
+/* Name each engine that has run here before, and is stopped. ONLY may be NULL for all. */
+void db_stopped_note(struct command *command, const struct facts *only);
 /* Fail if the program of STORE (or "") with the table NAME (or NULL) is tied to another node.
  */
 int db_check_node(struct command *command, const char *store, const char *name);

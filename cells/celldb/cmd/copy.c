@@ -13,6 +13,7 @@
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/visible.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -398,7 +399,7 @@ static int side_open(struct db_table *table, struct command *command,
 	if (!table->engine)
 		table->call = db_call(command, true);
 	*store = table->info->store;
-	return 0;
+	return table->engine ? table_check_visible(table->call, &table->ref) : 0;
 }
 
 static int copy_open(struct copy *copy, struct command *command, const char *typed,

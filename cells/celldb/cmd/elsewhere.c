@@ -42,6 +42,25 @@ size_t db_engines_note(struct command *command, const char *store, const char *n
 	return n;
 }
 
+void db_stopped_note(struct command *command, const struct facts *only)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+
+	table_engine_each(engine) {
+		const struct core_list_request request = { .cell = engine->name };
+		struct core_cell_page page;
+
+		if ((only && engine != only) || core_list_cells(call, &request, &page) < 0 ||
+		    !page.n_cells || page.cells->of_user)
+			continue;
+		if (page.cells->has_state && !page.cells->instances)
+			command_note(command,
+				     "%s is stopped, so its tables were not searched; run: "
+				     "cell run %s",
+				     engine->name, engine->name);
+	}
+}
+
 static bool declares_table(struct cell_arena *arena,
 			   const struct deploy_deployment *deployment, const char *name)
 {

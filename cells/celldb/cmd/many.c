@@ -3,6 +3,8 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/table/write_flags.h>
+#include <string.h>
 
 struct many {
 	const struct db_table *table;
@@ -36,6 +38,23 @@ static int write_amend(const struct many *many, struct cell_bytes row,
 	return r;
 }
 
+/* The command prints the number of rows. So the engine must refuse if one of them stays. */
+static int deletion_encode(const struct many *many, struct table_write *write)
+{
+	const struct db_table *table = many->table;
+	const int r = db_key_encode(table, many->row, &write->row, &write->n_row);
+	uint8_t *bytes, *end;
+
+	if (r < 0 || !table->engine)
+		return r;
+	bytes = db_take(table->call, write->n_row + WRITE_FLAG_BYTES_MAX, 1);
+	end = write_flag_encode(mempcpy(bytes, write->row, write->n_row), WRITE_FLAG_COUNTED,
+				0);
+	write->row = bytes;
+	write->n_row = (size_t)(end - bytes);
+	return 0;
+}
+
 static int take_row(struct many *many, const uint8_t *bytes, size_t len)
 {
 	const struct db_table *table = many->table;
@@ -57,7 +76,7 @@ static int take_row(struct many *many, const uint8_t *bytes, size_t len)
 								     .len = len },
 						write);
 	else if (r == 0)
-		r = db_key_encode(table, many->row, &write->row, &write->n_row);
+		r = deletion_encode(many, write);
 	return r ?: write_amend(many, (struct cell_bytes){ .at = bytes, .len = len }, write);
 }
 

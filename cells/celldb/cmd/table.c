@@ -164,10 +164,11 @@ static int other_find(struct db_table *ret, struct command *command, const struc
 			owner = engine;
 		}
 	}
-	if (!found)
-		return db_check_node(command, store, name)
-			       ?: cell_refuse(call, CELL_NOT_FOUND, "%s", missing.text);
-	return other_open(ret, command, owner, found->store, name);
+	if (found)
+		return other_open(ret, command, owner, found->store, name);
+	db_stopped_note(command, only);
+	return db_check_node(command, store, name)
+		       ?: cell_refuse(call, CELL_NOT_FOUND, "%s", missing.text);
 }
 
 /* For the commands that only celldb has. */

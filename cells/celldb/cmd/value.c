@@ -80,6 +80,11 @@ int db_value_parse(const struct db_table *table, const struct table_column *colu
 	plain.nullable |= column->repeated && table->has_owner;
 	if (db_uuid_parse(table, column, text, ret))
 		return 0;
+	if (value_kind_of(column->type) == VALUE_REAL &&
+	    db_real_from_name(text, &ret->real)) {
+		ret->kind = VALUE_REAL;
+		return 0;
+	}
 	if (column->type == TABLE_COLUMN_TYPE_MESSAGE)
 		plain.type = TABLE_COLUMN_TYPE_BYTES;
 	r = value_parse(ret, text, &plain, cell_arena(table->call), &err);

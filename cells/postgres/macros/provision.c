@@ -38,6 +38,7 @@ static int prepare(struct driver_provision *p)
 int provision_lock(struct driver_session *s)
 {
 	pg_add(s->connection, "BEGIN", NULL, 0);
+	pg_add(s->connection, ALL_ROWS_SQL, NULL, 0);
 	return session_do(s, "SELECT pg_advisory_xact_lock(1667591276)");
 }
 

@@ -20,7 +20,7 @@ int provision_end(struct driver_session *s, bool commits);
 int provision_drop(struct driver_session *s, const struct driver_record *record,
 		   bool only_empty);
 
-/* Begin a transaction, and lock out others who provision. */
+/* Begin a transaction, and lock out others who provision. It sees all rows, or fails. */
 int provision_lock(struct driver_session *s);
 
 /* Run TEXT, which may name a new label of AFTER. */

@@ -111,6 +111,8 @@ static void fault_fill(struct pg_fault *fault, const PGresult *result)
 	fault->is_stale = is_stale(fault, routine);
 	fault->lacks_partition = strcmp(fault->sqlstate, "23514") == 0 && routine &&
 				 strcmp(routine, "ExecFindPartition") == 0;
+	fault->hides_rows = strcmp(fault->sqlstate, "42501") == 0 && routine &&
+			    strcmp(routine, "check_enable_rls") == 0;
 }
 
 /*
@@ -184,6 +186,12 @@ int pg_failed(struct cell_call *call, struct pg_session *session, const PGresult
 			"the reader paused for longer than %u s, and PostgreSQL ended the "
 			"transaction: begin again, or raise '%s' in postgres.conf",
 			session->pg->pause_s, session->pg->is_for_holds ? "hold" : "pause");
+	/* Only the server's message names the table. */
+	if (fault->hides_rows)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "this needs every row: %s; first run `ALTER ROLE \"%s\" "
+				   "BYPASSRLS`",
+				   fault->message, PQuser(session->conn));
 	if (pg_fault_is(session, "54000"))
 		(void)snprintf(fault->detail, sizeof fault->detail,
 			       "if an index is to hold long text, give it long = true");

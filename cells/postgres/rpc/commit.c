@@ -124,12 +124,32 @@ static int attempt_alone(struct driver_session *s, struct driver_commit *commit)
 	return r;
 }
 
+/* A write needs the catalog. But that is no help to a user who may not write the table. */
+static int rights_check(struct driver_session *s, const struct driver_commit *commit)
+{
+	const struct pg_value relation = pg_text_value(commit->writes->view->relation);
+	const struct pg_result *result;
+	const int r = catalog_require(s);
+
+	if (r != CELL_PERMISSION_DENIED ||
+	    pg_do(s->call, s->connection,
+		  "SELECT quote_ident(current_user) WHERE NOT has_table_privilege($1, 'DELETE') "
+		  "AND NOT has_any_column_privilege($1, 'INSERT, UPDATE')",
+		  &relation, 1, &result) ||
+	    !pg_rows(result))
+		return r;
+	return cell_refuse(s->call, r,
+			   "the cell's user may not write this table; run `GRANT INSERT, "
+			   "UPDATE, DELETE ON %s TO %s`",
+			   commit->writes->view->relation, pg_text(result, 0, 0));
+}
+
 int postgres_commit(struct driver_session *s, struct driver_commit *commit)
 {
 	struct group_member member = { 0 };
 	struct commit_plan *plan;
 	bool is_final;
-	int r = commit->in->n_writes ? catalog_require(s) : 0;
+	int r = commit->in->n_writes ? rights_check(s, commit) : 0;
 
 	if (r)
 		return r;

@@ -385,8 +385,10 @@ int postgres_reseal(struct driver_session *s, struct driver_view *view, uint64_t
 	const char *lock =
 		cell_arena_printf(cell_arena(s->call), "LOCK TABLE %s IN EXCLUSIVE MODE",
 				  view->relation);
-	int r = session_do(s, "BEGIN") ?: session_do(s, lock) ?: rows_reseal(s, &resealing);
+	int r = session_do(s, "BEGIN") ?: session_do(s, ALL_ROWS_SQL);
 
+	if (!r)
+		r = session_do(s, lock) ?: rows_reseal(s, &resealing);
 	*n += resealing.n;
 	return r ?: session_do(s, "COMMIT");
 }

@@ -138,3 +138,15 @@ int rows_key(struct cell_call *call, const struct driver_view *view,
 	*ret = out;
 	return r;
 }
+
+int rows_refuse_several(struct cell_call *call, const struct driver_view *view,
+			const char *key)
+{
+	const char *why =
+		": a table inherits from it, or its unique index is gone; use a postgres::query";
+
+	if (view->defers_key)
+		why = ", as its key is deferred: delete the old row before you insert the new one";
+	return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s has several rows with %s%s",
+			   view->name, key, why);
+}

@@ -7,6 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/table/row.h>
 
 #define FETCH_ROWS 256
 #define FETCH_TEXT "FETCH 256 FROM cell_scan"
@@ -43,6 +44,10 @@ int postgres_get(struct driver_session *s, const struct driver_view *view,
 		      &result);
 	if (r || !pg_rows(result))
 		return r;
+	if (pg_rows(result) > 1 && !view->defers_key)
+		return rows_refuse_several(s->call, view,
+					   row_key_print(view->schema, key, values,
+							 cell_arena(s->call)));
 	ret->version = rows_version(postgres_of(s), (uint32_t)pg_integer(result, 0, 0));
 	return rows_check(s->call, view, result, 1)
 		       ?: rows_values(s->call, view, result, 0, 1, &ret->values);
@@ -213,4 +218,14 @@ int postgres_count(struct driver_session *s, const struct driver_scan *scan, uin
 	if (!r)
 		*ret = (uint64_t)pg_integer(result, 0, 0);
 	return r;
+}
+
+int postgres_check_visible(struct driver_session *s, const struct driver_view *view)
+{
+	const char *text = cell_arena_printf(cell_arena(s->call), "SELECT FROM %s LIMIT 0",
+					     view->relation);
+
+	if (text)
+		pg_add(s->connection, ALL_ROWS_SQL, NULL, 0);
+	return session_do(s, text);
 }

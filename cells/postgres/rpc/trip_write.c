@@ -52,11 +52,14 @@ static const char *write_text(const struct driver_view *view, const struct drive
 	return sql_delete_row(view, now, arena);
 }
 
+static int missing_code(const struct driver_write *write)
+{
+	return write_is_presumed(write->told) ? CELL_ABORTED : CELL_NOT_FOUND;
+}
+
 static int refuse_missing(struct committing *c, const struct driver_write *write)
 {
-	const int code = write_is_presumed(write->told) ? CELL_ABORTED : CELL_NOT_FOUND;
-
-	return cell_refuse(c->call, code, "no %s with %s", write->view->name,
+	return cell_refuse(c->call, missing_code(write), "no %s with %s", write->view->name,
 			   driver_write_print(c->commit, write));
 }
 
@@ -228,6 +231,12 @@ static const struct table_write *triggered_find(const struct committing *c,
 	return write_has_flag(told, WRITE_FLAG_TRIGGERED, 0) ? told : NULL;
 }
 
+/* Whether the caller reports the deletion WRITE as done. */
+static bool is_counted(const struct committing *c, const struct driver_write *write)
+{
+	return write_has_flag(original_find(c, write), WRITE_FLAG_COUNTED, 0);
+}
+
 /* Set *RET_VIEW to the one whose settable columns the statement names. */
 static int parameters_make(struct committing *c, const struct driver_write *write,
 			   const struct pg_result *found, struct value **ret_values,
@@ -305,7 +314,7 @@ int trip_add_write(struct committing *c, struct trip *trip, size_t index,
 	else
 		text = write_text(view, view->now, kind, values, cell_arena(c->call));
 	if (text && kind == TABLE_WRITE_KIND_DELETE &&
-	    (view->is_adopted || triggered_find(c, write)))
+	    (view->is_adopted || triggered_find(c, write) || is_counted(c, write)))
 		text = sql_or_spared(text, view, view->now, cell_arena(c->call));
 	if (!text)
 		return no_memory(slot(c), "a statement");
@@ -475,27 +484,31 @@ static int refuse_unwritten(struct committing *c, const struct driver_write *wri
 	const struct driver_view *view = write->view;
 	const struct schema_key *key = &view->schema->keys[0];
 	struct strbuf sql = strbuf_new(cell_arena(c->call));
+	const bool updates = write->told->kind > TABLE_WRITE_KIND_INSERT;
+	const char *why = "a trigger has skipped the write";
+	int code = CELL_FAILED_PRECONDITION;
 	const struct pg_result *result;
 	struct pg_value *values;
-	int r;
+	bool is_there;
 
-	if (write->told->kind > TABLE_WRITE_KIND_INSERT) {
-		r = rows_key(c->call, view, key, write->values, &values);
-		if (r)
-			return r;
-		strbuf_put(&sql,
-			   "SELECT FROM %s WHERE NOT row_security_active(tableoid) AND ",
-			   view->relation);
-		sql_put_key_is(&sql, view, key);
-		if (!strbuf_text(&sql))
-			return no_memory(slot(c), "a statement");
-		r = pg_do(c->call, c->session, sql.text, values, key->n, &result);
-		if (r || !pg_rows(result))
-			return refuse_missing(c, write);
+	strbuf_put(&sql, "SELECT row_security_active(tableoid) FROM %s WHERE ",
+		   view->relation);
+	sql_put_key_is(&sql, view, key);
+	if (!strbuf_text(&sql))
+		return no_memory(slot(c), "a statement");
+	is_there = rows_key(c->call, view, key, write->values, &values) == 0 &&
+		   pg_do(c->call, c->session, sql.text, values, key->n, &result) == 0 &&
+		   pg_rows(result);
+	if (updates && !is_there)
+		return refuse_missing(c, write);
+	if (is_there && pg_integer(result, 0, 0)) {
+		why = "row security or a trigger keeps the row";
+		/* As in SQL, where such an UPDATE finds no row. */
+		if (updates)
+			code = missing_code(write);
 	}
-	return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
-			   "%s with %s: a trigger has skipped the write", view->name,
-			   driver_write_print(c->commit, write));
+	return cell_refuse(c->call, code, "%s with %s: %s", view->name,
+			   driver_write_print(c->commit, write), why);
 }
 
 static bool is_as_given(const struct committing *c, const struct driver_write *write,
@@ -509,6 +522,13 @@ static bool is_as_given(const struct committing *c, const struct driver_write *w
 		if (!value_is_same(&write->values[i], &after[i]))
 			return false;
 	return true;
+}
+
+/* A DEFERRABLE key may be taken twice for a while. Only a delete by key means both rows. */
+static bool may_mean_several(const struct committing *c, const struct driver_write *write)
+{
+	return write->view->now->defers_key && driver_write_deletes(write) &&
+	       !write_is_of_sql(write->told) && !is_counted(c, write);
 }
 
 int trip_take_write(struct committing *c, size_t index, const struct trip_answer *answer)
@@ -525,13 +545,9 @@ int trip_take_write(struct committing *c, size_t index, const struct trip_answer
 
 	if (exec_is_proposed(write))
 		return 0;
-	/* A DEFERRABLE key may be taken twice for a while. Only a delete means both rows. */
-	if (answer->n_rows > 1 &&
-	    (!driver_write_deletes(write) || write_is_of_sql(write->told)))
-		return cell_refuse(c->call, CELL_FAILED_PRECONDITION,
-				   "%s has several rows with %s, as its key is deferred: "
-				   "delete the old row before you insert the new one",
-				   now->name, driver_write_print(c->commit, write));
+	if (answer->n_rows > 1 && !may_mean_several(c, write))
+		return rows_refuse_several(c->call, now,
+					   driver_write_print(c->commit, write));
 	if (had_expired && write->told->kind == TABLE_WRITE_KIND_PUT)
 		return cell_refuse(c->call, CELL_ALREADY_EXISTS,
 				   "%s with %s has expired, but its key is not free: this "
@@ -544,8 +560,7 @@ int trip_take_write(struct committing *c, size_t index, const struct trip_answer
 		return refuse_missing(c, write);
 	if (!answer->n_rows)
 		return 0;
-	if (!had &&
-	    write_has_flag(triggered_find(c, write) ?: write->told, WRITE_FLAG_COUNTED, 0))
+	if (!had && is_counted(c, write))
 		return cell_refuse(c->call, CELL_FAILED_PRECONDITION, WRITE_KEPT_FORMAT,
 				   now->name);
 	/* The log must not show that a row was parked. */

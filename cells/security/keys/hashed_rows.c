@@ -7,6 +7,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
+#include <cell/internal/table/visible.h>
 #include <cell/internal/text.h>
 
 /* From each end. A large table has no hash just after its marking, and a program waits. */
@@ -48,7 +49,8 @@ static int column_search(struct cell_call *call, const struct held_table *table,
 
 	if (!body.at)
 		return no_memory(cell_error_slot(call), "a table");
-	err = schema_new(&schema, body.at, body.len, cell_error_slot(call));
+	err = table_check_visible(cell_to(call, table->engine, 0), &ref)
+		      ?: schema_new(&schema, body.at, body.len, cell_error_slot(call));
 	if (err)
 		return err;
 	cursor = table_tables_scan(cell_to(call, table->engine, 0), &request);

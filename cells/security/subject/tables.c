@@ -9,6 +9,7 @@
 #include <cell/internal/table/personal.h>
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/value_json.h>
+#include <cell/internal/table/visible.h>
 #include <cell/internal/text.h>
 #include <cell/personal.h>
 #include <sodium.h>
@@ -162,6 +163,9 @@ static int scan_run(struct cell_call *call, struct scan *scan)
 	scan->schema = schema;
 	scan->ref =
 		(struct table_table_ref){ .store = declared->store, .name = declared->name };
+	err = table_check_visible(cell_to(call, scan->table->engine, 0), &scan->ref);
+	if (err)
+		return err;
 	scan->id_column = personal_subject_of(declared);
 	index = index_find(scan);
 	if (index < 0 || scan->reads_all)

@@ -529,7 +529,7 @@ int rows_write(struct db *db, const struct driver_view *view, const struct table
 		return cell_fail(db->env.err, CELL_FAILED_PRECONDITION, WRITE_KEPT_FORMAT,
 				 view->name);
 	/* The owner's trigger may keep the row, and mark it as deleted. */
-	if (!after && view->is_external)
+	if (!after && view->is_external && !sqlite3_changes(db->handle))
 		return 0;
 	if (sqlite3_changes(db->handle) != 1)
 		return cell_fail(

@@ -104,6 +104,14 @@ remedy_works() {
 	remedy_works 'do not open item'
 }
 
+@test "a node with other keys is unhealthy once the program starts, without a read" {
+	cell -q retire shop
+	rm "$(keys_of 1)"
+	restart 1
+	cell call shop ping
+	until_so 30 lacks_keys 1
+}
+
 @test "a node that meets a value of another key behind the first rows is unhealthy" {
 	sed -i 's/\[\[db::encrypted\]\]\|\[\[[a-z]*::encrypted\]\]/bool has_note; &/; s/item/memo/' shop/shop.c
 	cell -q build --fix -- -s

@@ -45,6 +45,8 @@ check() {
 		./shop delete
 	} >found
 	[ "$(paste -sd' ' found)" = "6 $1 2 $2 $2 2 FAILED_PRECONDITION FAILED_PRECONDITION 1" ] || { cat found && false; }
+	run ! cell db delete item --where true
+	[[ $output == *'keeps a row of item'* ]]
 }
 
 @test "the triggers of PostgreSQL" {

@@ -75,6 +75,8 @@ static bool may_have_rows(struct driver_session *s, const struct driver_record *
 	int r = driver_view_of(s->call, record, NULL, &view) ?: driver_bind(s, view);
 
 	if (!r)
+		r = driver_check_visible(s, view);
+	if (!r)
 		r = s->driver->ops->count(s,
 					  &(struct driver_scan){ .view = view,
 								 .key = view->schema->keys,

@@ -127,6 +127,21 @@ static int on_describe(struct cell_call *call, void *self, const struct table_ta
 	return 0;
 }
 
+int driver_check_visible(struct driver_session *s, const struct driver_view *view)
+{
+	return s->driver->ops->check_visible ? s->driver->ops->check_visible(s, view) : 0;
+}
+
+static int on_check_visible(struct cell_call *call, void *self,
+			    const struct table_table_ref *in, struct database_visible *)
+{
+	DRIVER_SESSION s = { .call = call, .driver = self };
+	DRIVER_VIEW *view = NULL;
+	const int r = driver_open(&s) ?: driver_view_find(&s, in, &view);
+
+	return r ?: driver_check_visible(&s, view);
+}
+
 const char *driver_place(struct cell_call *call, const struct driver *driver,
 			 const struct table_table *table)
 {
@@ -211,4 +226,5 @@ const struct database_handlers driver_database = {
 	.raise_serial = on_raise_serial,
 	.pull = driver_on_pull,
 	.defaults = on_defaults,
+	.check_visible = on_check_visible,
 };

@@ -142,11 +142,12 @@ int driver_adopted_check(struct driver_provision *p)
 	for (size_t i = 0; i < report.n; i++) {
 		const struct external_fault *it = &report.faults[i];
 		const bool is_reference = strcmp(it->macro, "ref") == 0;
+		const bool stops_adoption = is_reference || report.has_obstacle;
 
-		if (!is_rule(it))
+		if (!is_rule(it) && !report.has_obstacle)
 			continue;
 		p->session->driver->external.lacks_reference |= is_reference;
-		if (driver_provision_is_compiling(p) || (is_reference && !p->before))
+		if (driver_provision_is_compiling(p) || (stops_adoption && !p->before))
 			r = driver_provision_refuse(p, it->member, it->macro, "%s", it->text);
 		else
 			cell_macro_warn(p->work, &at, "%s", it->text);

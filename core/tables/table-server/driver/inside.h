@@ -111,6 +111,8 @@ int driver_reseal(struct cell_call *call, struct driver *driver,
 
 /* ---- database.c ---- */
 
+/* As `check_visible` of struct driver_ops, for any engine. */
+int driver_check_visible(struct driver_session *s, const struct driver_view *view);
 int driver_on_next(struct cell_call *call, void *self, const struct table_next_request *in,
 		   struct table_next_reply *out);
 /* The engine's name for TABLE, in CALL. */
@@ -250,6 +252,9 @@ int driver_keys_check_mark(struct driver_session *s);
 int driver_keys_check(struct driver_session *s, struct driver_view *view);
 /* The text of such a refusal, in CALL; or NULL. */
 const char *driver_keys_trouble(struct cell_call *call, struct driver *driver);
+/* A program starts with TABLE. Let health check its keys before the first read fails. */
+void driver_keys_watch(struct driver_session *s, const struct table_table *table);
+bool driver_has_encrypted(const struct table_table *table);
 
 /* ---- rotate.c ---- */
 

@@ -38,7 +38,16 @@ int driver_table_count(struct cell_call *call, void *self, enum table_mode, cons
 		ret->may_be_more = true;
 		return 0;
 	}
-	return r ?: rows_count(&s, view, ret);
+	if (!r)
+		r = rows_count(&s, view, ret);
+	if (r)
+		return r;
+	r = driver_check_visible(&s, view);
+	/* Callers take a count of 0 for an empty table, so that must be certain. */
+	if (r != CELL_FAILED_PRECONDITION || !ret->n_rows)
+		return r;
+	ret->may_be_more = true;
+	return 0;
 }
 
 int driver_table_list(struct cell_call *call, void *self, enum table_mode, const char *store,

@@ -156,6 +156,24 @@ int driver_keys_check(struct driver_session *s, struct driver_view *view)
 	return rows_check(s, view->now);
 }
 
+bool driver_has_encrypted(const struct table_table *table)
+{
+	for (size_t i = 0; i < table->n_columns; i++)
+		if (table->columns[i].encrypted)
+			return true;
+	return false;
+}
+
+void driver_keys_watch(struct driver_session *s, const struct table_table *table)
+{
+	const struct table_table_ref ref = { .store = table->store, .name = table->name };
+	DRIVER_VIEW *view = NULL;
+
+	if (s->driver->ops->marks && driver_has_encrypted(table) &&
+	    driver_view_find(s, &ref, &view) == 0)
+		driver_hurry(s->driver);
+}
+
 /* Only tables that this node has used count. Another node may have some with its own keys. */
 const char *driver_keys_trouble(struct cell_call *call, struct driver *driver)
 {

@@ -556,6 +556,8 @@ static int pass(const struct driver_provision *model, bool commits, bool tells)
 						    p->lasting);
 		if (commits)
 			forget(p);
+		if (!r && commits && !driver_provision_is_compiling(p))
+			driver_keys_watch(p->session, p->after->told);
 		schema_free(p->after);
 		schema_free(p->before);
 		driver_view_unref(p->stored);

@@ -8,14 +8,6 @@
 
 #define ASK_MS 5000
 
-static bool has_encrypted(const struct table_table *table)
-{
-	for (size_t i = 0; i < table->n_columns; i++)
-		if (table->columns[i].encrypted)
-			return true;
-	return false;
-}
-
 /* Refuse if another node is in the mesh. It may use the same server. */
 static int check_alone(struct driver_session *s)
 {
@@ -50,9 +42,12 @@ static int check_table(struct driver_session *s, const struct driver_record *rec
 {
 	const struct table_table_ref ref = { .store = record->store, .name = record->name };
 	DRIVER_VIEW *view = NULL;
+	const int r =
+		driver_deployed_check(s, record->store) ?: driver_view_find(s, &ref, &view);
 
-	return driver_deployed_check(s, record->store)
-		       ?: driver_view_find(s, &ref, &view) ?: driver_keys_check(s, view);
+	if (r)
+		return r;
+	return driver_check_visible(s, view) ?: driver_keys_check(s, view);
 }
 
 static int check_others(struct driver_session *s, const struct database_rotate_request *in,
@@ -62,7 +57,8 @@ static int check_others(struct driver_session *s, const struct database_rotate_r
 	if (!s->driver->ops->marks)
 		return 0;
 	for (size_t i = 0; i < n; i++) {
-		int r = has_encrypted(records[i].table) ? check_table(s, &records[i]) : 0;
+		int r = driver_has_encrypted(records[i].table) ? check_table(s, &records[i])
+							       : 0;
 
 		if (r)
 			return r;

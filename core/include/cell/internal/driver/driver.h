@@ -218,6 +218,9 @@ struct driver_ops {
 	/* Clear `expiry_waits` in the record of VIEW. */
 	int (*expiry_start)(struct driver_session *s, const struct driver_view *view);
 
+	/* May be NULL. Fail if the engine may hide rows of VIEW. S is in no transaction. */
+	int (*check_visible)(struct driver_session *s, const struct driver_view *view);
+
 	/* May be NULL: then commits do it. Seal all rows with the newest key; add to *N. */
 	int (*reseal)(struct driver_session *s, struct driver_view *view, uint64_t *n);
 

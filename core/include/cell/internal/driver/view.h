@@ -62,6 +62,7 @@ struct driver_view {
 	bool locks_table;     /* the user may lock the table as a write does */
 	bool shows_lockers;   /* the user may read who has locked a row last */
 	const char *alive;    /* the opposite. Default: "true" */
+	bool defers_key;      /* two rows may have one key until the commit */
 
 	const char
 		*row_place; /* in a copy for one row: a condition beside its key; or NULL */
