@@ -51,6 +51,12 @@ needs_all() {
 	[[ $output == *'this needs every row: '*item*'`ALTER ROLE "app" BYPASSRLS`'* ]]
 }
 
+# finds_two COMMAND...
+finds_two() {
+	run ! "$@"
+	[[ $output == *'item has several rows with id 1: a table inherits from it'* ]]
+}
+
 @test "a migration that must see every row is refused under row security" {
 	local first='bool has_v; [[postgres::varchar(20)]] const char *v;'
 
@@ -97,7 +103,7 @@ needs_all() {
 	./shop
 	hide_second
 	cell security export shop/item:2 | grep '^missing: postgres: table shop/item: this needs every row'
-	run cell security forget shop/item:2
+	run cell security forget --yes shop/item:2
 	[[ $output == *'table shop/item'*'this needs every row'* ]]
 }
 
@@ -135,10 +141,10 @@ needs_all() {
 	as_app 'DROP TABLE kid'
 	build 'const char *v;' '' 'err = item_delete(call, 1);'
 	as_app "$child"
-	for command in ./shop 'cell db delete item -w v=="kid"' 'cell db update item -w v=="kid" v=x' 'cell db get item 1'; do
-		run ! $command
-		[[ $output == *'item has several rows with id 1: a table inherits from it'* ]]
-	done
+	finds_two ./shop
+	finds_two cell db delete item -w 'v == "kid"'
+	finds_two cell db update item -w 'v == "kid"' v=x
+	finds_two cell db get item 1
 	[ "$(rows)" = '1|kid 1|parent' ]
 }
 
